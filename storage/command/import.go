@@ -1,0 +1,105 @@
+package command
+
+// Import adds lines of an export to a room. The first line creates the room, which must never have had an entry. All
+// entries therefore keep their numbers, and references between them stay valid. Until the last line the room is
+// private, and it gets its members only after all entries.
+//
+// Lines are counted, and each has the hash of the file up to it. An interrupted import can therefore resume, and a
+// repeated one changes nothing. Result.Seq is the number of lines imported so far, whatever the outcome. If a line is
+// refused, the lines before it in the same command stay imported.
+type Import struct {
+	Room  RoomKey      `cbor:"1,keyasint"`
+	By    Actor        `cbor:"2,keyasint"`
+	File  [16]byte     `cbor:"3,keyasint"` // hash of its first line
+	From  uint64       `cbor:"4,keyasint"` // number of the first line in the file, from 1
+	Lines []ImportLine `cbor:"5,keyasint"`
+}
+
+// Apply checks the lines one by one.
+func (c *Import) valid() bool { return validRoom(c.Room) && ValidName(c.By.User) }
+
+func (c *Import) fieldsSince() int {
+	for i := range c.Lines {
+		if r := c.Lines[i].Room; r != nil {
+			return sinceAttributes(r.Attributes)
+		}
+	}
+	return 1
+}
+
+// ImportLine is one line of an export. Exactly one field is set besides Upto.
+type ImportLine struct {
+	Upto     [16]byte        `cbor:"1,keyasint"` // hash of the file up to and including this line
+	Room     *ImportRoom     `cbor:"2,keyasint,omitempty"`
+	Entry    *ImportEntry    `cbor:"3,keyasint,omitempty"`
+	State    *ImportState    `cbor:"4,keyasint,omitempty"`
+	Member   *ImportMember   `cbor:"5,keyasint,omitempty"`
+	Mark     *ImportMark     `cbor:"6,keyasint,omitempty"`
+	Reaction *ImportReaction `cbor:"7,keyasint,omitempty"`
+	End      bool            `cbor:"8,keyasint,omitempty"`
+}
+
+// ImportRoom is the first line: the settings that the room gets at the end of the import.
+type ImportRoom struct {
+	Kind    RoomKind    `cbor:"1,keyasint"`
+	Name    string      `cbor:"2,keyasint,omitempty"`
+	Guest   GuestAccess `cbor:"3,keyasint,omitempty"`
+	Frozen  bool        `cbor:"4,keyasint,omitempty"`
+	Slow    int64       `cbor:"5,keyasint,omitempty"`
+	Pinned  []uint64    `cbor:"6,keyasint,omitempty"`
+	StateBy StateBy     `cbor:"7,keyasint,omitempty"`
+	StateMS int64       `cbor:"8,keyasint,omitempty"`
+	LiveMS  int64       `cbor:"9,keyasint,omitempty"`
+	Made    int64       `cbor:"10,keyasint,omitempty"` // ms; 0 = now
+	Owner   string      `cbor:"11,keyasint,omitempty"`
+
+	BeforeSend BeforeSend  `cbor:"12,keyasint,omitempty"`
+	Attributes []Attribute `cbor:"13,keyasint,omitempty"` // from level 2 on
+}
+
+// ImportEntry is an entry with its original numbers. With Seq 0 it gets the next number, with N 0 the current count of
+// messages.
+type ImportEntry struct {
+	Seq      uint64 `cbor:"1,keyasint,omitempty"`
+	N        uint64 `cbor:"2,keyasint,omitempty"`
+	TS       int64  `cbor:"3,keyasint"`
+	Type     string `cbor:"4,keyasint"`
+	From     Actor  `cbor:"5,keyasint,omitempty"`
+	Role     Role   `cbor:"6,keyasint,omitempty"`
+	Device   string `cbor:"7,keyasint,omitempty"`
+	Tail     []byte `cbor:"8,keyasint"` // JSON members that follow "from", each with a leading comma
+	TTL      int64  `cbor:"9,keyasint,omitempty"`
+	Collapse string `cbor:"10,keyasint,omitempty"`
+	Target   uint64 `cbor:"11,keyasint,omitempty"`
+	ReplyTo  uint64 `cbor:"12,keyasint,omitempty"`
+	Emoji    string `cbor:"13,keyasint,omitempty"`
+	Off      bool   `cbor:"14,keyasint,omitempty"`
+	Erased   bool   `cbor:"15,keyasint,omitempty"`
+}
+
+// ImportState is the value of a state key.
+type ImportState struct {
+	Key  string `cbor:"1,keyasint"`
+	Ver  uint64 `cbor:"2,keyasint"`
+	Tail []byte `cbor:"3,keyasint"` // JSON members of the value that follow "room"
+}
+
+// ImportMember is a user of the room: a member, or a user who is muted or banned.
+type ImportMember struct {
+	User   string `cbor:"1,keyasint"`
+	Member Member `cbor:"2,keyasint"`
+}
+
+// ImportMark is the read position of a member.
+type ImportMark struct {
+	User      string `cbor:"1,keyasint"`
+	Read      uint64 `cbor:"2,keyasint"`
+	Delivered uint64 `cbor:"3,keyasint,omitempty"`
+}
+
+// ImportReaction is a reaction to a message. Reactions of large rooms have no entry of their own.
+type ImportReaction struct {
+	Seq   uint64 `cbor:"1,keyasint"`
+	User  string `cbor:"2,keyasint"`
+	Emoji string `cbor:"3,keyasint"`
+}

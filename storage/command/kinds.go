@@ -1,0 +1,175 @@
+package command
+
+// RoomKind says who may read and write a room.
+type RoomKind byte
+
+// Kinds of rooms. The zero value is not a kind.
+const (
+	Public  RoomKind = iota + 1 // any user reads and writes without joining
+	Private                     // members only
+	Direct                      // two users
+)
+
+var kindNames = [...]string{"", "public", "private", "direct"}
+
+// String returns the name used in JSON, "" for an unknown kind.
+func (k RoomKind) String() string {
+	if int(k) < len(kindNames) {
+		return kindNames[k]
+	}
+	return ""
+}
+
+// ParseRoomKind parses a name used in JSON; ok is false for any other text.
+func ParseRoomKind(s string) (k RoomKind, ok bool) {
+	for i, n := range kindNames {
+		if i > 0 && n == s {
+			return RoomKind(i), true
+		}
+	}
+	return 0, false
+}
+
+// Known reports whether k is a kind of room that users can create.
+func (k RoomKind) Known() bool { return k >= Public && k <= Direct }
+
+// GuestAccess says what guests may do in a room.
+type GuestAccess byte
+
+// Levels of guest access. With GuestDefault, guests read public rooms and have no access to other rooms.
+const (
+	GuestDefault GuestAccess = iota
+	GuestNone
+	GuestRead
+	GuestWrite
+)
+
+var guestNames = [...]string{"", "none", "read", "write"}
+
+// String returns the name used in JSON, "" for the default.
+func (g GuestAccess) String() string {
+	if int(g) < len(guestNames) {
+		return guestNames[g]
+	}
+	return ""
+}
+
+// ParseGuestAccess parses a name used in JSON; ok is false for any other text.
+func ParseGuestAccess(s string) (g GuestAccess, ok bool) {
+	for i, n := range guestNames {
+		if i > 0 && n == s {
+			return GuestAccess(i), true
+		}
+	}
+	return 0, false
+}
+
+// Known reports whether g is a valid value.
+func (g GuestAccess) Known() bool { return g <= GuestWrite }
+
+// StateBy says who may set the state keys of a room.
+type StateBy byte
+
+// Values of StateBy. The zero value allows every member.
+const (
+	StateByMembers StateBy = iota
+	StateByOperators
+)
+
+var stateByNames = [...]string{"members", "operators"}
+
+// String returns the name used in JSON.
+func (s StateBy) String() string {
+	if int(s) < len(stateByNames) {
+		return stateByNames[s]
+	}
+	return ""
+}
+
+// ParseStateBy parses a name used in JSON; ok is false for any other text.
+func ParseStateBy(s string) (by StateBy, ok bool) {
+	for i, n := range stateByNames {
+		if n == s {
+			return StateBy(i), true
+		}
+	}
+	return 0, false
+}
+
+// BeforeSend says whether the before-send hook checks the messages of a room, and what happens if it does not answer.
+type BeforeSend byte
+
+// Values of BeforeSend. The zero value uses the configuration.
+const (
+	BeforeSendDefault BeforeSend = iota
+	BeforeSendOff
+	BeforeSendOpen   // without an answer, the message is accepted
+	BeforeSendClosed // without an answer, the message is refused
+)
+
+var beforeSendNames = [...]string{"default", "off", "open", "closed"}
+
+// String returns the name used in JSON.
+func (b BeforeSend) String() string {
+	if int(b) < len(beforeSendNames) {
+		return beforeSendNames[b]
+	}
+	return ""
+}
+
+// ParseBeforeSend parses a name used in JSON; ok is false for any other text.
+func ParseBeforeSend(s string) (b BeforeSend, ok bool) {
+	for i, n := range beforeSendNames {
+		if n == s {
+			return BeforeSend(i), true
+		}
+	}
+	return 0, false
+}
+
+// Role is the role of a user in a room.
+type Role string
+
+// Roles of users in rooms.
+const (
+	RoleOwner    Role = "owner"
+	RoleOperator Role = "operator"
+	RoleMember   Role = "member"
+	RoleGuest    Role = "guest"
+)
+
+// Member is the state of a user in a room: the membership, and mutes and bans. Muted and Banned are the log times (ms)
+// at which they end: Forever = no end, 0 = not muted or banned. Users who are not members can have them too.
+type Member struct {
+	Role   Role   `cbor:"1,keyasint"`
+	Since  uint64 `cbor:"2,keyasint"` // seq of the entry that announced the membership; the head if it began with the room
+	At     int64  `cbor:"3,keyasint"` // log time, ms
+	Muted  int64  `cbor:"4,keyasint,omitempty"`
+	Banned int64  `cbor:"5,keyasint,omitempty"`
+}
+
+// Forever is a time that never comes. It is below 2^53, so that JSON clients can represent it exactly.
+const Forever = 1<<53 - 1
+
+// Restricted reports whether the user has a mute or a ban, including ended ones.
+func (m Member) Restricted() bool { return m.Muted != 0 || m.Banned != 0 }
+
+// Silenced returns Banned, Muted or Done for a user at a log time, and the remaining time in ms, 0 = no end.
+func (m Member) Silenced(now int64) (is Outcome, ms int64) {
+	until := m.Banned
+	switch {
+	case m.Banned > now:
+		is = Banned
+	case m.Muted > now:
+		is, until = Muted, m.Muted
+	default:
+		return Done, 0
+	}
+	if until == Forever {
+		return is, 0
+	}
+	return is, until - now
+}
+
+// Known reports whether the member has any state to store.
+func (m Member) Known() bool { return m.Role != "" || m.Muted != 0 || m.Banned != 0 }

@@ -1,0 +1,29 @@
+package command
+
+// RaiseLevel raises the level of the cluster. A node whose build does not know the new level stops, so the command may
+// only be proposed when all members know it. If the cluster has the level already, nothing changes.
+type RaiseLevel struct {
+	Level int `cbor:"1,keyasint"`
+}
+
+func (c *RaiseLevel) valid() bool { return true }
+
+// Raise returns the encoded command that raises the level.
+func Raise(level int) []byte { return Encode(&RaiseLevel{Level: level}) }
+
+// Compare makes every node compute a checksum of its data at this position of the log. It covers Bytes bytes, starting
+// at the key From. The nodes then compare their results.
+type Compare struct {
+	From  []byte `cbor:"1,keyasint,omitempty"`
+	Bytes int64  `cbor:"2,keyasint"`
+}
+
+func (c *Compare) valid() bool { return true }
+
+// sinceAttributes returns the first level at which a room may have these attributes.
+func sinceAttributes(all []Attribute) int {
+	if len(all) > 0 {
+		return 2
+	}
+	return 1
+}

@@ -1,0 +1,80 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"fmt"
+)
+
+// Log is the replicated log. All nodes apply its commands in the same order.
+type Log interface {
+	// Propose passes a command to the log. done is called once, with the result or an error, and must not block.
+	Propose(cmd Command, done func(Result, error))
+}
+
+// Wait proposes a command and waits for its result. The error comes from the log or from ctx.
+func Wait(ctx context.Context, log Log, cmd Command) (Result, error) {
+	type answer struct {
+		r   Result
+		err error
+	}
+	got := make(chan answer, 1)
+	log.Propose(cmd, func(r Result, err error) { got <- answer{r, err} })
+	select {
+	case a := <-got:
+		return a.r, a.err
+	case <-ctx.Done():
+		return Result{}, ctx.Err()
+	}
+}
+
+// Ignore is a done function for Log.Propose. It suits commands that are repeated, or whose effect is checked,
+// elsewhere.
+func Ignore(Result, error) {}
+
+// Node is a log of bytes, such as the node of package cluster.
+type Node interface {
+	Propose(cmd []byte, done func(result []byte, err error))
+	Space() <-chan struct{}
+}
+
+// NodeLog makes a Log from a Node by encoding the commands. All proposals of a node pass through it, except for the
+// commands that raise the level.
+type NodeLog struct {
+	Node  Node
+	Level func() int // Store.Level; nil: 1
+}
+
+// ErrLevel means that the cluster cannot use a command yet, because some of its nodes may run an older version.
+var ErrLevel = errors.New("the cluster does not have this command yet; upgrade all of its nodes, then run `madang cluster upgrade`")
+
+// Propose encodes cmd for the log and decodes the result of Apply. It refuses a command that is above the level of this
+// node's store, because older nodes would stop at it.
+func (l NodeLog) Propose(cmd Command, done func(Result, error)) {
+	data, level := Encode(cmd), 1
+	if l.Level != nil {
+		level = l.Level()
+	}
+	since := Since(data)
+	if c, ok := cmd.(interface{ fieldsSince() int }); ok { // the first level that has all fields of the command
+		since = max(since, c.fieldsSince())
+	}
+	if since > level {
+		done(Result{}, ErrLevel)
+		return
+	}
+	l.Node.Propose(data, func(b []byte, err error) {
+		if err != nil {
+			done(Result{}, err)
+			return
+		}
+		r, err := DecodeResult(b)
+		if err != nil {
+			err = fmt.Errorf("answer of the log: %w", err)
+		}
+		done(r, err)
+	})
+}
+
+// Space returns the channel of Node.Space.
+func (l NodeLog) Space() <-chan struct{} { return l.Node.Space() }

@@ -1,0 +1,43 @@
+package command
+
+// Act is a moderation action on a room or on a user in it. The names are those of the calls (mod.freeze).
+type Act string
+
+// Moderation actions. Each appends a system entry and an audit record, unless it changes nothing.
+const (
+	ActFreeze   Act = "freeze"
+	ActUnfreeze Act = "unfreeze"
+	ActSlow     Act = "slow" // sets the Seconds between two messages of a member; 0 disables slow mode
+	ActMute     Act = "mute" // for Seconds, 0 = until unmuted; the same for a ban
+	ActUnmute   Act = "unmute"
+	ActBan      Act = "ban" // also ends the membership and stops the user from reading
+	ActUnban    Act = "unban"
+	ActKick     Act = "kick"     // ends the membership
+	ActPin      Act = "pin"      // pins the message Target
+	ActUnpin    Act = "unpin"    // unpins the message Target
+	ActAnnounce Act = "announce" // publishes Data, also in a frozen room
+	ActRole     Act = "role"     // gives a member the role Role
+	ActInvite   Act = "invite"   // makes User a member
+)
+
+// Moderate performs a moderation action. Owners, operators and admins of the namespace may do so. Only admins may act
+// on a user of the same or a higher role. Only owners and admins change roles; an owner may change their own.
+type Moderate struct {
+	Room       RoomKey `cbor:"1,keyasint"`
+	By         Actor   `cbor:"2,keyasint"`
+	Act        Act     `cbor:"3,keyasint"`
+	User       string  `cbor:"4,keyasint,omitempty"`
+	Seconds    int64   `cbor:"5,keyasint,omitempty"`
+	Role       Role    `cbor:"6,keyasint,omitempty"`
+	Target     uint64  `cbor:"7,keyasint,omitempty"`  // seq
+	Reason     string  `cbor:"8,keyasint,omitempty"`  // free text; shown in the room and kept in its audit log
+	Data       []byte  `cbor:"9,keyasint,omitempty"`  // a JSON value
+	MaxMembers uint64  `cbor:"10,keyasint,omitempty"` // limit of members of the room, for an invitation; 0 = no limit
+}
+
+func (c *Moderate) valid() bool {
+	return isRoom(c.Room) && ValidName(c.By.User) && ValidName(c.User) && ValidName(string(c.Role))
+}
+
+// Actor returns the user who moderates.
+func (c *Moderate) Actor() UserKey { return c.By.in(c.Room) }

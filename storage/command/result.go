@@ -1,0 +1,121 @@
+package command
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+
+	"github.com/madang-chat/madang/internal/wire"
+)
+
+// Outcome is the result code of a command. Its names are the error codes that clients get.
+type Outcome byte
+
+// Outcomes of commands. Done is the only success. Fenced means that a newer connection owns the session: the command
+// changed nothing, and its sender is gone.
+const (
+	Done Outcome = iota
+	Fenced
+	NotFound
+	NotMember
+	Forbidden
+	GuestReadOnly
+	Frozen
+	CIDConflict
+	Conflict
+	Limit
+	Muted
+	Banned
+	SlowMode
+)
+
+var outcomeNames = [...]string{
+	"done", "fenced", "not_found", "not_member", "forbidden", "guest_read_only", "room_frozen", "cid_conflict", "conflict", "limit",
+	"muted", "banned", "slow_mode",
+}
+
+// String returns the code that clients get.
+func (o Outcome) String() string {
+	if int(o) < len(outcomeNames) {
+		return outcomeNames[o]
+	}
+	return "unknown"
+}
+
+// Result is the answer to a command.
+type Result struct {
+	Outcome   Outcome
+	Duplicate bool   // the message exists already: Seq and TS are those of its entry
+	Present   bool   // Take: the session existed and was kept; Join, Moderate: nothing changed
+	Created   bool   // Append, RoomCreate: the room was created
+	Seq       uint64 // Append, Join, Leave, Moderate: seq of the entry
+	// TS is the time of the entry in ms. With Muted, Banned and SlowMode it is the remaining time in ms, 0 = no end.
+	TS    int64
+	Epoch uint64 // Take; Renew: number of the user's logouts; SetState, PutSettings: version
+	// Outbox is the number of the outbox item whose FollowUp updates the lists of the user, 0 = none.
+	Outbox uint64
+	// Detail explains a refusal to users. For a limit it ends with the configuration key in parentheses.
+	Detail string
+}
+
+const (
+	resultVersion  = 1
+	flagDuplicate  = 1
+	flagPresent    = 2
+	flagCreated    = 4
+	resultMinBytes = 7
+)
+
+// Encode returns the stored form: version, outcome, flags, uvarints seq ts epoch outbox, then detail.
+func (r *Result) Encode() []byte {
+	b := make([]byte, 3, resultMinBytes+16+len(r.Detail))
+	b[0], b[1] = resultVersion, byte(r.Outcome)
+	if r.Duplicate {
+		b[2] |= flagDuplicate
+	}
+	if r.Present {
+		b[2] |= flagPresent
+	}
+	if r.Created {
+		b[2] |= flagCreated
+	}
+	b = binary.AppendUvarint(b, r.Seq)
+	b = binary.AppendUvarint(b, uint64(r.TS))
+	b = binary.AppendUvarint(b, r.Epoch)
+	b = binary.AppendUvarint(b, r.Outbox)
+	return append(b, r.Detail...)
+}
+
+// ErrResult is returned for bytes that are not a result.
+var ErrResult = errors.New("result cannot be decoded")
+
+// DecodeResult decodes the output of Encode.
+func DecodeResult(b []byte) (Result, error) {
+	if r := wire.Record(b, resultVersion); r.Bad {
+		return Result{}, fmt.Errorf("result: %w", r.Fault(ErrResult))
+	}
+	if len(b) < resultMinBytes {
+		return Result{}, ErrResult
+	}
+	r := Result{
+		Outcome:   Outcome(b[1]),
+		Duplicate: b[2]&flagDuplicate != 0,
+		Present:   b[2]&flagPresent != 0,
+		Created:   b[2]&flagCreated != 0,
+	}
+	b = b[3:]
+	for _, dst := range []*uint64{&r.Seq, (*uint64)(nil), &r.Epoch, &r.Outbox} {
+		v, n := binary.Uvarint(b)
+		if n <= 0 {
+			return Result{}, ErrResult
+		}
+		if dst == nil {
+			r.TS = int64(v)
+		} else {
+			*dst = v
+		}
+		b = b[n:]
+	}
+	r.Detail = string(b)
+	return r, nil
+}

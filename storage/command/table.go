@@ -1,0 +1,128 @@
+package command
+
+import "reflect"
+
+// Newest is the newest level that this build knows. Level 1 is the first release. Every node follows the rules of the
+// level in its store. RaiseLevel raises it once all members know the next level.
+const Newest = 2
+
+// row describes one kind of command.
+type row struct {
+	kind      byte // number in the log, never reused
+	since     int  // first level that has the command
+	alone     bool // the command must be the only one in its log entry
+	fillsDisk bool // see FillsDisk
+	typ       reflect.Type
+	empty     func() Command
+}
+
+func kind[T any, P interface {
+	*T
+	Command
+}](number byte, since int) row {
+	return row{kind: number, since: since, typ: reflect.TypeFor[P](), empty: func() Command { return P(new(T)) }}
+}
+
+const kindAppend = 1
+
+// table lists all commands.
+var table = []row{
+	fillsDisk(kind[Append](kindAppend, 1)),
+	fillsDisk(kind[RoomCreate](2, 1)),
+	fillsDisk(kind[RoomSet](3, 1)),
+	kind[RoomDelete](4, 1),
+	fillsDisk(kind[Join](5, 1)),
+	kind[Leave](6, 1),
+	kind[FollowUp](7, 1),
+	kind[Take](8, 1),
+	kind[Drop](9, 1),
+	kind[Subscribe](10, 1),
+	kind[Release](11, 1),
+	kind[SavePositions](12, 1),
+	kind[Expire](13, 1),
+	kind[FireWill](14, 1),
+	kind[NodeUp](15, 1),
+	kind[Trim](16, 1),
+	kind[ForgetCIDs](17, 1),
+	kind[Secret](18, 1),
+	kind[NodeLost](19, 1),
+	kind[Moderate](20, 1),
+	kind[Marks](21, 1),
+	kind[SetState](22, 1),
+	kind[PutUser](40, 1),
+	kind[DeleteUser](41, 1),
+	kind[DeletePage](42, 1),
+	kind[Logout](43, 1),
+	kind[Renew](44, 2),
+	fillsDisk(kind[PutSettings](45, 2)),
+	fillsDisk(kind[Contact](50, 1)),
+	kind[Block](51, 1),
+	kind[InboxRead](52, 1),
+	kind[Active](60, 1),
+	kind[SetPush](61, 1),
+	kind[EndDevice](62, 1),
+	fillsDisk(kind[PutDeviceKeys](63, 2)),
+	kind[FeedHooks](70, 1),
+	kind[SaveHookPositions](71, 1),
+	kind[FeedTrim](72, 1),
+	kind[FeedDead](73, 1),
+	kind[FeedRetry](74, 1),
+	kind[Import](80, 1),
+
+	fillsDisk(kind[PlainPublish](100, 2)),
+	kind[PlainComplete](101, 2),
+	kind[PlainSubscribe](102, 2),
+	kind[PlainSave](103, 2),
+	kind[PlainTrim](104, 2),
+	// RaiseLevel belongs to level 1, because it leads from level 1 to 2. Package cluster proposes it once all members
+	// know the new level.
+	alone(kind[RaiseLevel](90, 1)),
+	alone(kind[Compare](91, 2)),
+}
+
+func alone(r row) row {
+	r.alone = true
+	return r
+}
+
+func fillsDisk(r row) row {
+	r.fillsDisk = true
+	return r
+}
+
+// rows finds a row by its number, kinds a number by the type of the struct.
+var rows, kinds = index(table)
+
+func index(table []row) (rows [256]*row, kinds map[reflect.Type]byte) {
+	kinds = map[reflect.Type]byte{}
+	for i := range table {
+		r := &table[i]
+		rows[r.kind] = r
+		kinds[r.typ] = r.kind
+	}
+	return rows, kinds
+}
+
+// Alone reports whether an encoded command must be the only one in its log entry.
+func Alone(data []byte) bool {
+	return len(data) > 1 && rows[data[1]] != nil && rows[data[1]].alone
+}
+
+// FillsDisk reports whether a command stores data that clients write, so that a full disk refuses it. All other commands
+// maintain sessions and rooms, or free space.
+func FillsDisk(c Command) bool { return rows[KindOf(c)].fillsDisk }
+
+// Since returns the first level that has the kind of an encoded command. For a kind or version that this build does not
+// know, it returns a level above Newest.
+func Since(data []byte) int {
+	if len(data) < 2 || data[0] == 0 {
+		return 1 // damaged; Decode returns the error
+	}
+	if r := rows[data[1]]; r != nil && data[0] == version {
+		return r.since
+	}
+	return Newest + 1
+}
+
+// KindOf returns the number of a command's kind in the log.
+func KindOf(c Command) byte { return kinds[reflect.TypeOf(c)] }

@@ -1,0 +1,180 @@
+package command
+
+import (
+	"slices"
+	"strings"
+)
+
+// Contact adds a user to the contacts of another user, or removes them. For the added user this is a request: a
+// FollowUp updates their inbox and their list. Two users who have added each other are mutual contacts. Repeating the
+// command changes nothing.
+type Contact struct {
+	NS    string `cbor:"1,keyasint"`
+	User  string `cbor:"2,keyasint"`
+	Name  string `cbor:"3,keyasint,omitempty"` // display name of the user, shown with the request
+	Other string `cbor:"4,keyasint"`
+	On    bool   `cbor:"5,keyasint"`
+	Max   int    `cbor:"6,keyasint,omitempty"` // limit of contacts of one user, 0 = no limit
+
+	PerDay int `cbor:"7,keyasint,omitempty"` // limit of contacts added per day, 0 = no limit
+}
+
+func (c *Contact) valid() bool { return ValidName(c.NS) && validPerson(c.User) && validPerson(c.Other) }
+
+// Actor returns the user whose contacts change.
+func (c *Contact) Actor() UserKey { return UserKey{NS: c.NS, User: c.User} }
+
+// Block makes a user block another user, or unblock them. Commands check the record of the pair, which is stored by the
+// name of their direct room even if that room does not exist. A FollowUp updates the user's own list. Repeating the
+// command changes nothing.
+type Block struct {
+	NS    string `cbor:"1,keyasint"`
+	User  string `cbor:"2,keyasint"`
+	Other string `cbor:"3,keyasint"`
+	On    bool   `cbor:"4,keyasint"`
+}
+
+func (c *Block) valid() bool { return ValidName(c.NS) && validPerson(c.User) && validPerson(c.Other) }
+
+// Actor returns the user who blocks.
+func (c *Block) Actor() UserKey { return UserKey{NS: c.NS, User: c.User} }
+
+// InboxRead moves the read position of an inbox forward. A position beyond the head is set to the head.
+type InboxRead struct {
+	NS   string `cbor:"1,keyasint"`
+	User string `cbor:"2,keyasint"`
+	Seq  uint64 `cbor:"3,keyasint"`
+}
+
+func (c *InboxRead) valid() bool { return ValidName(c.NS) && validPerson(c.User) }
+
+// Actor returns the user of the inbox.
+func (c *InboxRead) Actor() UserKey { return UserKey{NS: c.NS, User: c.User} }
+
+// HasInbox reports whether a user can have an inbox. Guests and service keys have none.
+func HasInbox(user string) bool { return user != "" && !strings.Contains(user, "~") }
+
+// UserKey identifies a user.
+type UserKey struct {
+	NS   string `cbor:"1,keyasint"`
+	User string `cbor:"2,keyasint"`
+}
+
+// Attribute is one attribute of a user.
+type Attribute struct {
+	Name  string `cbor:"1,keyasint"`
+	Value []byte `cbor:"2,keyasint,omitempty"` // a JSON value; in a PutUser, nil removes the attribute
+}
+
+// PutUser creates or changes a user. Users may change themselves, and admins any user. The proposer checks passwords,
+// and which attributes a user may change; the command has only the hash of a password.
+//
+// With Register, the user must not exist. Only an admin can assign the name of a deleted user again, with Again,
+// because rooms and other users may still refer to it.
+type PutUser struct {
+	Key      UserKey `cbor:"1,keyasint"`
+	By       Actor   `cbor:"2,keyasint"`
+	Register bool    `cbor:"3,keyasint,omitempty"`
+	Again    bool    `cbor:"4,keyasint,omitempty"`
+	Name     *string `cbor:"5,keyasint,omitempty"` // display name
+	Fold     string  `cbor:"6,keyasint,omitempty"` // lower-case form of the display name, for searches
+	Hash     *string `cbor:"7,keyasint,omitempty"` // of the password; "" removes it
+	// IfHash is the hash that the user must have now. The old password was checked against it.
+	IfHash   *string     `cbor:"8,keyasint,omitempty"`
+	Set      []Attribute `cbor:"9,keyasint,omitempty"`
+	Disabled *bool       `cbor:"10,keyasint,omitempty"` // the user can neither log in nor write
+}
+
+func (c *PutUser) valid() bool {
+	for i := range c.Set {
+		if !ValidName(c.Set[i].Name) {
+			return false
+		}
+	}
+	return validUser(c.Key) && ValidName(c.Fold)
+}
+
+// Logout invalidates tokens, renewal secrets and sessions of a user: all of them (All), those of one Device, or one Token by its id. A
+// logout of one device or token is stored for Keep ms, the lifetime of a token.
+type Logout struct {
+	Key    UserKey `cbor:"1,keyasint"`
+	All    bool    `cbor:"2,keyasint,omitempty"`
+	Device string  `cbor:"3,keyasint,omitempty"`
+	Token  string  `cbor:"4,keyasint,omitempty"`
+	Keep   int64   `cbor:"5,keyasint,omitempty"`
+}
+
+func (c *Logout) valid() bool { return validUser(c.Key) }
+
+// Renew stores the hash of a renewal secret, with which a device gets tokens without the password (New), or records the
+// use of a stored one. Both keep the secret valid for TTL more ms. A device has one secret, which New replaces.
+type Renew struct {
+	Device SessionID `cbor:"1,keyasint"`
+	Sum    []byte    `cbor:"2,keyasint"`
+	New    bool      `cbor:"3,keyasint,omitempty"`
+	TTL    int64     `cbor:"4,keyasint"`
+}
+
+func (c *Renew) valid() bool { return validSession(c.Device) }
+
+// Actor returns the user of the device.
+func (c *Renew) Actor() UserKey { return UserKey{NS: c.Device.NS, User: c.Device.User} }
+
+// PutSettings changes private settings of a user. With IfVer it changes nothing if one of them was changed after that
+// version. Result.Epoch is the version of the settings.
+type PutSettings struct {
+	Key   UserKey     `cbor:"1,keyasint"`
+	Set   []Attribute `cbor:"2,keyasint"`
+	IfVer *uint64     `cbor:"3,keyasint,omitempty"`
+}
+
+func (c *PutSettings) valid() bool {
+	return ValidName(c.Key.NS) && validPerson(c.Key.User) &&
+		!slices.ContainsFunc(c.Set, func(a Attribute) bool { return a.Name == "" || !ValidName(a.Name) })
+}
+
+// Actor returns the user of the settings.
+func (c *PutSettings) Actor() UserKey { return c.Key }
+
+// DeleteMode says what happens to the messages of a deleted user.
+type DeleteMode string
+
+// Modes of a deletion. Both remove the name of the writer.
+const (
+	Anonymise DeleteMode = "anonymise" // the content of the messages stays
+	Erase     DeleteMode = "erase"     // stubs replace the messages, as if they were deleted
+)
+
+// DeleteUser deletes a user: the name can no longer log in or do anything, and searches do not find it. DeletePage
+// commands then remove the data in rooms, page by page, because there may be any number of rooms and messages.
+type DeleteUser struct {
+	Key  UserKey    `cbor:"1,keyasint"`
+	By   Actor      `cbor:"2,keyasint"`
+	Mode DeleteMode `cbor:"3,keyasint"`
+}
+
+func (c *DeleteUser) valid() bool { return validUser(c.Key) }
+
+// DeletePage is one step of a deletion. It ends memberships, or removes the name from entries and state keys of one
+// room. The position reached is stored, so that another leader can continue. A page of an older deletion changes
+// nothing.
+type DeletePage struct {
+	Key     UserKey   `cbor:"1,keyasint"`
+	Run     uint64    `cbor:"2,keyasint"`           // Deletion.Run
+	Leave   []string  `cbor:"3,keyasint,omitempty"` // rooms
+	Room    string    `cbor:"4,keyasint,omitempty"` // the room of Entries and States
+	Entries []uint64  `cbor:"5,keyasint,omitempty"`
+	States  []string  `cbor:"8,keyasint,omitempty"` // state keys
+	To      DeletedTo `cbor:"6,keyasint"`
+	Done    bool      `cbor:"7,keyasint,omitempty"`
+}
+
+func (c *DeletePage) valid() bool {
+	return validUser(c.Key) && !slices.ContainsFunc(c.States, func(s string) bool { return !ValidName(s) || s == "" })
+}
+
+// DeletedTo is the position of a deletion. Rooms are processed in byte order, then the entries of each room.
+type DeletedTo struct {
+	Room string `cbor:"1,keyasint,omitempty"` // "" = the memberships have not ended yet
+	Seq  uint64 `cbor:"2,keyasint,omitempty"`
+}
