@@ -1,0 +1,40 @@
+// Reads new messages to users of screen readers, at most every two seconds. The feed itself is silent.
+import type { Message, Room } from '@madang/chat'
+import { useSignal } from '@preact/signals'
+import { useLayoutEffect } from 'preact/hooks'
+import { textOf } from './content'
+import { texts } from './texts'
+
+const pause = 2000
+
+// Announcer must be mounted after the room has loaded: it treats all later messages as new.
+export function Announcer({ room, me }: { room: Room; me: string }) {
+  const announcement = useSignal({ key: '', text: '' })
+  useLayoutEffect(() => {
+    const newest = () => room.messages.findLast(m => m.seq !== undefined)?.seq ?? 0
+    let seen = newest()
+    let inHistory = room.hasNewer // messages that are added then come from pages of history
+    const pending: Message[] = []
+    let timer = 0
+    const announce = () => {
+      const [first, ...more] = pending.splice(0)
+      timer = first ? window.setTimeout(announce, pause) : 0
+      if (!first) return
+      const t = texts.value
+      announcement.value = { key: first.key, text: more.length ? t.manyNew(more.length + 1) : t.said(first.from.name, textOf(first)) }
+    }
+    const stop = room.on('change', () => {
+      if (!inHistory) pending.push(...room.messages.filter(m => (m.seq ?? 0) > seen && m.from.id !== me))
+      seen = Math.max(seen, newest())
+      inHistory = room.hasNewer
+      if (!timer) announce()
+    })
+    return () => {
+      stop()
+      clearTimeout(timer)
+    }
+  }, [room, me])
+  // Each announcement gets a new element, because screen readers ignore a text that has not changed.
+  const { key, text } = announcement.value
+  return <div class="hidden" aria-live="polite"><span key={key}>{text}</span></div>
+}

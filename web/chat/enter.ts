@@ -1,0 +1,53 @@
+// Decides when the Enter key sends a message. With Korean input the key ends the last syllable and sends; with Japanese and
+// Chinese input it accepts a candidate. Browsers send the events of this key in different orders.
+
+const endsInHangul = /[\u1100-\u11ff\u3130-\u318f\ua960-\ua97f\uac00-\ud7ff]$/
+
+const isEnter = (event: KeyboardEvent) => event.key === 'Enter' || event.code === 'Enter' || event.code === 'NumpadEnter'
+
+export class EnterKey {
+  private composed = ''      // the text of the last compositionupdate
+  private composing = false
+  private sendAtEnd = false  // Enter came during a Korean composition
+  private used = false       // this key press has sent a message or accepted a candidate
+
+  constructor(private readonly send: () => void) {}
+
+  // attach listens to the field. It returns a function that stops.
+  attach(field: HTMLElement): () => void {
+    const stop = new AbortController()
+    const on = <K extends keyof HTMLElementEventMap>(type: K, work: (event: HTMLElementEventMap[K]) => void) => {
+      field.addEventListener(type, work, { signal: stop.signal })
+    }
+    on('compositionstart', () => { this.composing = true })
+    on('compositionupdate', event => { this.composed = event.data })
+    on('compositionend', () => {
+      this.composing = false
+      if (this.sendAtEnd) this.send()
+      this.sendAtEnd = false
+    })
+    on('keydown', event => { this.press(event) })
+    on('keyup', event => { if (isEnter(event) || event.key === 'Process') this.used = false })
+    on('blur', () => { this.used = false })
+    on('beforeinput', event => {
+      if (this.used && (event.inputType === 'insertLineBreak' || event.inputType === 'insertParagraph')) event.preventDefault()
+    })
+    return () => { stop.abort() }
+  }
+
+  private press(event: KeyboardEvent): void {
+    if (!isEnter(event) || event.shiftKey) return
+    if (this.used) {
+      event.preventDefault()
+      return
+    }
+    // 229 marks a key that the input method has handled. Only this old property shows it after compositionend.
+    // eslint-disable-next-line @typescript-eslint/no-deprecated
+    const byInputMethod = this.composing || event.isComposing || event.keyCode === 229
+    this.used = true
+    if (byInputMethod && !endsInHangul.test(this.composed)) return
+    event.preventDefault()
+    if (this.composing) this.sendAtEnd = true
+    else this.send()
+  }
+}

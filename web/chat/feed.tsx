@@ -1,0 +1,233 @@
+// The messages of a room. The scroller is a reversed column, so rows that are added above move nothing, in any browser.
+import type { Message } from '@madang/chat'
+import { Component, createRef, type ComponentChildren } from 'preact'
+import { IconButton } from './icons'
+import { Row, type Actions } from './message'
+import { attempt } from './overlay'
+import { target } from './route'
+import { texts } from './texts'
+import { isSameDay, isSameMinute } from './time'
+
+const maxRows = 300
+const step = 100         // rows by which the part of the feed in the page moves
+const nearEnd = 40       // pixels from the newest message that still count as reading it
+const together = 5 * 60_000 // messages of one writer within this time share a name
+
+interface Props {
+  actions: Actions
+  messages: readonly Message[]
+  language: string
+  line: number             // the "new messages" line stands below this seq
+}
+
+interface State {
+  last: string | null      // key of the last row, while the reader is above the newest messages
+  active: string | null    // key of the row under the pointer or with the focus
+  marked: number | null    // seq of the message to which the reader has jumped
+}
+
+interface Place { key: string; top: number }
+
+export class Feed extends Component<Props, State> {
+  override state: State = { last: null, active: null, marked: null }
+  private readonly scroller = createRef<HTMLDivElement>()
+  private loading = false
+  private reading = 0 // timer of the read mark
+  private newestShown = 0 // highest seq that has been in the page
+  private atStart = true // the feed was just opened
+  private hadNewer = false // at the last update the loaded part ended before the newest message
+
+  override componentDidMount(): void {
+    document.addEventListener('visibilitychange', this.markRead)
+    window.addEventListener('focus', this.markRead)
+    this.hadNewer = this.props.actions.room.hasNewer
+    this.arrive()
+  }
+
+  override componentWillUnmount(): void {
+    document.removeEventListener('visibilitychange', this.markRead)
+    window.removeEventListener('focus', this.markRead)
+    clearTimeout(this.reading)
+  }
+
+  // Before each update the place of the first visible row is noted, so that rows added or removed below do not move the text
+  // that somebody reads. At the newest message the view follows by itself.
+  override getSnapshotBeforeUpdate(_: Props, old: State): Place | null {
+    const box = this.scroller.current
+    if (!box || (old.last === null && !this.hadNewer)) return null
+    const top = box.getBoundingClientRect().top
+    for (const row of this.rows()) {
+      const place = row.getBoundingClientRect()
+      if (place.bottom > top && row.dataset.key) return { key: row.dataset.key, top: place.top }
+    }
+    return null
+  }
+
+  override componentDidUpdate(_: Props, __: State, place: Place | null): void {
+    const box = this.scroller.current
+    const row = place && this.rows().find(r => r.dataset.key === place.key)
+    if (box && row) {
+      const moved = row.getBoundingClientRect().top - place.top
+      if (Math.abs(moved) > 1) box.scrollTop += moved
+    }
+    this.arrive()
+    this.hadNewer = this.props.actions.room.hasNewer
+    // At both ends of the rows the browser sends no more scroll events, but there may be more messages.
+    if (box) {
+      const needsNewer = (this.hadNewer || this.state.last !== null) && box.scrollTop > -nearEnd
+      const needsOlder = this.state.last !== null && this.part().start > 0 && box.scrollHeight + box.scrollTop < 2 * box.clientHeight
+      if (needsNewer || needsOlder) this.scrolled()
+    }
+    this.markRead()
+  }
+
+  private rows(): HTMLElement[] { return [...this.scroller.current?.querySelectorAll('article') ?? []] }
+
+  // arrive scrolls to the message that was asked for, or at first to the first unread one.
+  private arrive(): void {
+    const { actions, line, messages } = this.props
+    const wanted = target.peek()
+    if (wanted?.room === actions.room.id) {
+      const index = messages.findIndex(m => m.seq === wanted.seq)
+      if (index < 0) return
+      target.value = null
+      const end = messages[index + step]
+      this.setState({ last: end?.key ?? null, marked: wanted.seq }, () => {
+        const row = this.rows().find(r => r.dataset.seq === String(wanted.seq))
+        row?.scrollIntoView({ block: 'center' })
+        row?.focus({ preventScroll: true })
+      })
+    } else if (this.atStart && messages.length) {
+      this.atStart = false
+      const first = line > 0 && this.scroller.current?.querySelector('.new-line')
+      if (first && first.getBoundingClientRect().top < (this.scroller.current?.getBoundingClientRect().top ?? 0)) first.scrollIntoView()
+    }
+  }
+
+  // toNewest shows the newest messages, also those that came while older ones were read.
+  readonly toNewest = (): void => {
+    const { room } = this.props.actions
+    const show = () => { this.setState({ last: null, marked: null }, () => { this.scroller.current?.scrollTo({ top: 0 }) }) }
+    if (room.hasNewer) void attempt(() => room.open().then(show))
+    else show()
+  }
+
+  private readonly scrolled = (): void => {
+    const box = this.scroller.current
+    const { messages, actions: { room } } = this.props
+    if (!box || !messages.length) return
+    const { start, end } = this.part()
+    const fromEnd = -box.scrollTop
+    const fromStart = box.scrollHeight - box.clientHeight - fromEnd
+    if (fromStart < box.clientHeight) {
+      if (start > 0) this.setState({ last: messages[Math.max(end - step, Math.min(maxRows, messages.length)) - 1]?.key ?? null })
+      else if (room.hasOlder) this.load(() => room.older())
+    }
+    if (fromEnd > nearEnd) {
+      if (this.state.last === null) this.setState({ last: messages.at(-1)?.key ?? null })
+    } else if (end < messages.length) {
+      this.setState({ last: messages[end + step]?.key ?? null })
+    } else if (room.hasNewer) {
+      this.load(() => room.newer())
+    } else if (this.state.last !== null) {
+      this.setState({ last: null })
+    }
+    this.markRead()
+  }
+
+  private load(work: () => Promise<void>): void {
+    if (this.loading) return
+    this.loading = true
+    void attempt(work).then(() => {
+      this.loading = false
+      if (this.scroller.current) this.forceUpdate()
+    })
+  }
+
+  // markRead moves the read mark to the last message on the screen, while somebody looks at it.
+  private readonly markRead = (): void => {
+    clearTimeout(this.reading)
+    this.reading = window.setTimeout(() => {
+      const { room } = this.props.actions
+      const bottom = this.scroller.current?.getBoundingClientRect().bottom ?? 0
+      if (!room.role || document.hidden || !document.hasFocus()) return
+      const row = this.rows().findLast(r => r.dataset.seq && r.getBoundingClientRect().bottom <= bottom + nearEnd)
+      const seq = Number(row?.dataset.seq ?? 0)
+      if (seq > room.readUntil) room.markRead(seq)
+    }, 300)
+  }
+
+  // part returns the part of the loaded messages that is in the page.
+  private part(): { start: number; end: number } {
+    const { messages } = this.props
+    const { last } = this.state
+    const index = last === null ? -1 : messages.findLastIndex(m => m.key === last)
+    const end = index < 0 ? messages.length : index + 1
+    return { start: Math.max(0, end - maxRows), end }
+  }
+
+  private readonly activate = (event: Event): void => {
+    const row = (event.target as Element).closest<HTMLElement>('article')
+    const key = row?.dataset.key ?? null
+    if (key !== this.state.active) this.setState({ active: key })
+  }
+
+  private readonly deactivate = (): void => {
+    if (!this.scroller.current?.contains(document.activeElement)) this.setState({ active: null })
+  }
+
+  // Page Up and Page Down walk through the messages, as in any feed for screen readers.
+  private readonly walk = (event: KeyboardEvent): void => {
+    const by = { PageUp: -1, PageDown: 1 }[event.key]
+    if (!by) return
+    const rows = this.rows()
+    const now = rows.findIndex(row => row.contains(document.activeElement))
+    event.preventDefault()
+    rows[now < 0 ? rows.length - 1 : Math.min(rows.length - 1, Math.max(0, now + by))]?.focus()
+  }
+
+  override render({ actions, messages, language, line }: Props, { active, marked }: State): ComponentChildren {
+    const t = texts.value
+    const { start, end } = this.part()
+    const shown = messages.slice(start, end)
+    this.newestShown = Math.max(this.newestShown, shown.findLast(m => m.seq !== undefined)?.seq ?? 0)
+    const seen = Math.max(this.newestShown, actions.room.readUntil)
+    const below = messages.slice(end).filter(m => (m.seq ?? 0) > seen && m.from.id !== actions.me).length
+    const firstNew = line > 0 ? shown.find(m => (m.seq ?? 0) > line && m.from.id !== actions.me)?.key : undefined
+    const pinned = new Set(actions.room.pinned)
+    const tabStop = shown.some(m => m.key === active) ? active : shown.at(-1)?.key
+    const isAway = this.state.last !== null || actions.room.hasNewer
+    return (
+      <div class="feed-frame">
+        <div
+          class="feed" ref={this.scroller} onScroll={this.scrolled} onPointerOver={this.activate} onFocusIn={this.activate}
+          onClick={this.activate} onPointerLeave={this.deactivate} onKeyDown={this.walk}
+        >
+          <div class="rows" role="feed" aria-label={t.messages} aria-busy={this.loading}>
+            {shown.map((message, i) => {
+              const above = shown[i - 1] ?? messages[start + i - 1]
+              const next = shown[i + 1]
+              const newDay = !above || !isSameDay(above.at, message.at)
+              return (
+                <Row
+                  key={message.key} message={message} actions={actions} language={language} newDay={newDay}
+                  quoted={message.replyTo === undefined ? undefined : messages.find(m => m.seq === message.replyTo)}
+                  continues={!newDay && message.key !== firstNew && above.from.id === message.from.id && message.at - above.at < together}
+                  timed={!next || next.from.id !== message.from.id || !isSameMinute(next.at, message.at)}
+                  firstNew={message.key === firstNew} active={message.key === active} inTabOrder={message.key === tabStop}
+                  pinned={message.seq !== undefined && pinned.has(message.seq)} marked={message.seq !== undefined && message.seq === marked}
+                />
+              )
+            })}
+          </div>
+        </div>
+        {isAway && (
+          <div class="to-newest">
+            {below > 0 && <button type="button" class="button" onClick={this.toNewest}>{t.moreBelow(below)}</button>}
+            <IconButton icon="down" label={t.toNewest} onClick={this.toNewest} />
+          </div>
+        )}
+      </div>
+    )
+  }
+}

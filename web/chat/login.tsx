@@ -1,0 +1,108 @@
+// The first screen. A node for development asks for a name only; other nodes also for a password.
+import type { Accounts } from '@madang/chat'
+import { useSignal } from '@preact/signals'
+import { useEffect, useLayoutEffect, useRef } from 'preact/hooks'
+import { read } from './form'
+import { enter, enterByName, lookAround, signUp, waysIn } from './session'
+import { explain, setLanguage, texts } from './texts'
+
+function Field({ label, name, first, complete, hint }: {
+  label: string; name: string; first?: boolean; complete: string; hint?: string
+}) {
+  const ref = useRef<HTMLInputElement>(null)
+  useLayoutEffect(() => { if (first) ref.current?.focus() }, [first])
+  const common = { ref, name, autocomplete: complete, required: name !== 'display', maxLength: 100 }
+  return (
+    <label class="field">
+      <span>{label}</span>
+      {name === 'password'
+        ? <input {...common} type="password" />
+        : <input {...common} placeholder={hint} autocapitalize="off" spellcheck={false} />}
+    </label>
+  )
+}
+
+const allowed = /^[\w.:@|=-]{1,60}$/ // in a user name
+
+export function LogIn({ ended }: { ended: boolean }) {
+  const t = texts.value
+  const ways = useSignal<Accounts | null>(null)
+  const signingUp = useSignal(false)
+  const busy = useSignal(false)
+  const problem = useSignal(ended ? t.loggedOut : '')
+  useEffect(() => {
+    let timer = 0
+    const load = () => {
+      waysIn().then(found => { ways.value = found; problem.value = ended ? t.loggedOut : '' }, (err: unknown) => {
+        problem.value = explain(err)
+        timer = window.setTimeout(load, 3000)
+      })
+    }
+    load()
+    return () => { clearTimeout(timer) }
+  }, [])
+
+  const submit = async (event: SubmitEvent) => {
+    event.preventDefault()
+    if (busy.value) return
+    const form = event.currentTarget
+    const user = read(form, 'user')
+    const password = new FormData(form as HTMLFormElement).get('password') as string // spaces are part of it
+    busy.value = true
+    problem.value = ''
+    try {
+      if (ways.value?.password === 'any') await enterByName(user)
+      else if (signingUp.value) await signUp(user, password, read(form, 'display'), read(form, 'token'))
+      else await enter(user, password)
+    } catch (err) {
+      problem.value = signingUp.value && !allowed.test(user) ? t.badUserName : explain(err)
+    } finally {
+      busy.value = false
+    }
+  }
+  const turn = () => {
+    problem.value = ''
+    signingUp.value = !signingUp.value
+  }
+
+  if (!ways.value) return <main class="log-in"><Mark />{problem.value && <p role="alert">{problem.value}</p>}</main>
+  const { password, register, guest } = ways.value
+  const form = password === 'any' ? 'trial' : password === 'none' ? 'none' : signingUp.value ? 'sign-up' : 'log-in'
+  const title = { trial: t.welcome, none: t.welcome, 'log-in': t.logIn, 'sign-up': t.signUp }[form]
+  const hint = { trial: t.welcomeText, none: t.noPasswords, 'log-in': '', 'sign-up': t.signUpText }[form]
+  return (
+    <main class="log-in">
+      <div class="log-in-card">
+        <Mark />
+        <h1>{title}</h1>
+        {hint && <p>{hint}</p>}
+        {form !== 'none' && (
+          <form onSubmit={event => { void submit(event) }}>
+            {form === 'trial'
+              ? <Field first label={t.name} name="user" complete="username" hint={t.namePlaceholder} />
+              : <Field first label={t.userName} name="user" complete="username" />}
+            {form === 'sign-up' && <Field label={t.displayName} name="display" complete="name" />}
+            {form !== 'trial' && <Field label={t.password} name="password" complete={form === 'sign-up' ? 'new-password' : 'current-password'} />}
+            {form === 'sign-up' && register === 'token' && <Field label={t.registrationToken} name="token" complete="off" />}
+            {problem.value && <p class="problem" role="alert">{problem.value}</p>}
+            <button type="submit" class="button button-main" aria-busy={busy.value}>{form === 'trial' ? t.start : title}</button>
+          </form>
+        )}
+        {password === 'needed' && register !== 'closed' && <button type="button" class="link" onClick={turn}>{signingUp.value ? t.haveAccount : t.signUp}</button>}
+        {guest && <button type="button" class="link" onClick={lookAround}>{t.lookAround}</button>}
+      </div>
+      <button type="button" class="link" lang={t.otherLanguageCode} onClick={() => { setLanguage(t.otherLanguageCode) }}>{t.otherLanguage}</button>
+    </main>
+  )
+}
+
+// Mark is the sign of the project: a courtyard between four houses.
+export function Mark() {
+  return (
+    <svg class="mark" viewBox="0 0 48 48" aria-hidden="true">
+      <rect width="48" height="48" rx="14" />
+      <path d="M13 20v-7h15M35 15v13M35 35H20M13 33V27" />
+      <circle cx="24" cy="24" r="4" />
+    </svg>
+  )
+}

@@ -1,0 +1,173 @@
+// One message of the feed with its reactions, delivery marks and actions.
+import type { Chat, Message, Room } from '@madang/chat'
+import { Component, type ComponentChildren } from 'preact'
+import { PersonAvatar } from './avatar'
+import { Content, isOnlyEmoji, languageOf, textOf } from './content'
+import { useEarlier } from './earlier'
+import { showEmoji } from './emoji'
+import { Icon, IconButton, type IconName } from './icons'
+import { ask, attempt, closePopup, showPopup } from './overlay'
+import { explain, texts } from './texts'
+import { dayOf, exactTime, timeOf } from './time'
+
+export interface Actions {
+  chat: Chat
+  room: Room
+  me: string
+  isGuest: boolean
+  canModerate: boolean
+  reply(message: Message): void
+  edit(message: Message): void
+  jump(seq: number): void
+  pin(message: Message, on: boolean): void
+}
+
+export interface RowProps {
+  message: Message
+  quoted: Message | undefined // what the message answers, if it is loaded
+  actions: Actions
+  language: string
+  newDay: boolean
+  continues: boolean          // the row above has the same writer
+  timed: boolean              // the row below does not have the same writer and time
+  firstNew: boolean
+  active: boolean             // the pointer or the focus is here
+  inTabOrder: boolean
+  pinned: boolean
+  marked: boolean             // the reader has jumped here
+}
+
+// Row renders again only if one of its properties has changed: a feed has up to 300 rows.
+export class Row extends Component<RowProps> {
+  override shouldComponentUpdate(next: RowProps): boolean {
+    return (Object.keys(next) as (keyof RowProps)[]).some(key => next[key] !== this.props[key])
+  }
+
+  override render(props: RowProps): ComponentChildren {
+    const { message, actions, active } = props
+    const t = texts.value
+    const own = message.from.id === actions.me
+    const kind = ['row', own && 'row-own', props.continues && 'row-continues', props.marked && 'row-marked']
+    return (
+      <article
+        class={kind.filter(Boolean).join(' ')} data-key={message.key} data-seq={message.seq} tabIndex={props.inTabOrder ? 0 : -1}
+        aria-label={t.messageFrom(message.from.name, timeOf(message.at))}
+      >
+        {props.newDay && <h2 class="day">{dayOf(message.at)}</h2>}
+        {props.firstNew && <div class="new-line">{t.newMessages}</div>}
+        {!own && !props.continues && <PersonAvatar user={message.from} small />}
+        {!own && !props.continues && <span class="writer">{message.from.name}</span>}
+        <div class="line">
+          <Bubble {...props} />
+          {(props.timed || message.status !== 'sent') && (
+            <span class="marks">
+              {own && <Delivery message={message} />}
+              <span title={exactTime(message.at)}>{timeOf(message.at)}</span>
+            </span>
+          )}
+          {active && message.seq !== undefined && !message.deleted && <Tools {...props} />}
+        </div>
+        {message.reactions.length > 0 && <Reactions message={message} actions={actions} />}
+        {message.status === 'refused' && <Refusal message={message} room={actions.room} />}
+      </article>
+    )
+  }
+}
+
+function Bubble({ message, quoted, actions }: RowProps) {
+  const t = texts.value
+  const text = textOf(message)
+  const { replyTo } = message
+  const big = !message.deleted && replyTo === undefined && isOnlyEmoji(text)
+  return (
+    <div class={`bubble${message.deleted ? ' bubble-deleted' : ''}${big ? ' bubble-emoji' : ''}`}>
+      {replyTo !== undefined && !message.deleted && (
+        <Quote seq={replyTo} quoted={quoted} actions={actions} />
+      )}
+      <span class="text" dir="auto" lang={languageOf(text)}><Content text={text} mentions={message.mentions} /></span>
+      {message.edited && !message.deleted && <span class="edited">{t.edited}</span>}
+    </div>
+  )
+}
+
+function Quote({ seq, quoted, actions }: { seq: number; quoted: Message | undefined; actions: Actions }) {
+  const { name, text } = useEarlier(actions.chat, actions.room.id, seq, quoted) ?? { name: texts.value.earlierMessage, text: '' }
+  return (
+    <button type="button" class="quote" onClick={() => { actions.jump(seq) }}>
+      <b>{name}</b>
+      <span>{text}</span>
+    </button>
+  )
+}
+
+// Delivery shows how far a message of the reader has come.
+function Delivery({ message }: { message: Message }) {
+  const t = texts.value
+  const { status, readBy, deliveredTo } = message
+  const [icon, label, kind]: [IconName, string, string] =
+    status === 'waiting' ? ['clock', t.waiting, '']
+    : status === 'refused' ? ['alert', t.refused, 'is-refused']
+    : readBy.length ? ['checks', t.readBy(readBy.length, readBy.map(u => u.name)), 'is-read']
+    : deliveredTo.length ? ['checks', t.delivered, '']
+    : ['check', t.sent, '']
+  return <span class={`delivery ${kind}`} title={label}><Icon name={icon} /><span class="hidden">{label}</span></span>
+}
+
+function Reactions({ message, actions }: { message: Message; actions: Actions }) {
+  return (
+    <div class="reactions">
+      {message.reactions.map(({ emoji, count, mine }) => (
+        <button
+          type="button" key={emoji} class="reaction" aria-pressed={mine} aria-label={texts.value.reactions(emoji, count)}
+          disabled={actions.isGuest} onClick={() => { actions.room.react(message, emoji, !mine) }}
+        >{emoji} <span>{count}</span></button>
+      ))}
+    </div>
+  )
+}
+
+function Refusal({ message, room }: { message: Message; room: Room }) {
+  const t = texts.value
+  return (
+    <div class="refusal">
+      <span>{message.problem ? explain(message.problem) : t.refused}</span>
+      <button type="button" class="link" onClick={() => { room.retry(message) }}>{t.retry}</button>
+      <button type="button" class="link" onClick={() => { room.discard(message) }}>{t.discard}</button>
+    </div>
+  )
+}
+
+function Tools(props: RowProps) {
+  const { message, actions } = props
+  const t = texts.value
+  const react = (emoji: string) => {
+    actions.room.react(message, emoji, !message.reactions.some(r => r.emoji === emoji && r.mine))
+  }
+  return (
+    <div class="tools" role="group" aria-label={t.actions}>
+      {!actions.isGuest && <>
+        <IconButton icon="smile" label={t.react} onClick={event => { showEmoji(event.currentTarget as Element, t.react, react) }} />
+        <IconButton icon="reply" label={t.reply} onClick={() => { actions.reply(message) }} />
+      </>}
+      <IconButton icon="more" label={t.more} onClick={event => { showPopup(event.currentTarget as Element, t.actions, () => <More {...props} />) }} />
+    </div>
+  )
+}
+
+function More({ message, actions, pinned }: RowProps) {
+  const t = texts.value
+  const own = message.from.id === actions.me
+  const item = (icon: IconName, label: string, run: () => unknown) => (
+    <button type="button" onClick={() => { closePopup(); void attempt(run) }}><Icon name={icon} />{label}</button>
+  )
+  const remove = async () => { if (await ask(t.deleteAsk, t.delete)) actions.room.delete(message) }
+  return (
+    <div class="menu">
+      {window.isSecureContext && item('copy', t.copy, () => navigator.clipboard.writeText(textOf(message)))}
+      {own && message.type === 'text' && item('edit', t.edit, () => { actions.edit(message) })}
+      {actions.canModerate && item('pin', pinned ? t.unpin : t.pin, () => { actions.pin(message, !pinned) })}
+      {(own || actions.canModerate) && item('trash', t.delete, remove)}
+      <p class="hint">{exactTime(message.at)}</p>
+    </div>
+  )
+}

@@ -1,0 +1,23 @@
+// The pinned messages below the header of a room, one at a time.
+import type { Chat, Room } from '@madang/chat'
+import { useSignal } from '@preact/signals'
+import { useEarlier } from './earlier'
+import { Icon } from './icons'
+import { useChanges } from './live'
+import { texts } from './texts'
+
+export function Pins({ chat, room, jump }: { chat: Chat; room: Room; jump: (seq: number) => void }) {
+  useChanges(room)
+  const t = texts.value
+  const turn = useSignal(0)
+  const pins = room.pinned
+  const index = (pins.length - 1 - turn.value % pins.length + pins.length) % pins.length // newest first
+  const seq = pins[index] ?? 0
+  const text = useEarlier(chat, room.id, seq, room.messages.find(m => m.seq === seq))?.text
+  return (
+    <button type="button" class="pins" onClick={() => { jump(seq); turn.value++ }}>
+      <Icon name="pin" />
+      <span><b>{pins.length > 1 ? t.pinnedOf(index + 1, pins.length) : t.pinned}</b>{text}</span>
+    </button>
+  )
+}

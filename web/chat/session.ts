@@ -1,0 +1,89 @@
+// Who uses this tab, and the connection of that user.
+import { accounts, connect, logIn, logOut, register, renew, type Accounts, type Chat, type Login } from '@madang/chat'
+import { signal } from '@preact/signals'
+import { keepInTab, keptInTab } from './memory'
+import { go, openRoom } from './route'
+
+// The page is one level below the API, also if a proxy serves both under a longer path.
+const broker = new URL('..', location.href).href.replace(/\/$/, '')
+
+export const chat = signal<Chat | null>(null)
+export const isGuest = signal(false)
+export const isTrial = signal(keptInTab('trial') !== null) // on a node for development, where a name is enough
+
+let login: Login | null = null
+
+const userName = /^[a-z0-9._@-]{1,60}$/
+
+// userFor returns a user name for any name of a person, always the same one. Names like 김하나 contain letters that user names
+// cannot have.
+export function userFor(name: string): string {
+  const plain = name.trim().toLowerCase().replace(/\s+/g, '.')
+  if (userName.test(plain)) return plain
+  let hash = 0xcbf29ce484222325n
+  for (const byte of new TextEncoder().encode(plain.normalize())) hash = BigInt.asUintN(64, (hash ^ BigInt(byte)) * 0x100000001b3n)
+  return `u-${hash.toString(36)}`
+}
+
+// start connects as the user whose login is given, or as a guest. The login stays in this tab only.
+function start(first: Login | null): Chat {
+  const keep = (now: Login | null) => {
+    login = now
+    keepInTab('login', JSON.stringify(now))
+  }
+  keep(first)
+  isGuest.value = first === null
+  return chat.value = connect({
+    url: broker,
+    async login(last) {
+      if (!login) return null
+      if (last ?? login.expires_at < Date.now() + 60_000) keep(await renew(broker, login))
+      return login
+    },
+  })
+}
+
+// resume continues after a reload.
+export function resume(): void {
+  const kept = keptInTab('login')
+  if (kept) start(JSON.parse(kept) as Login | null)
+}
+
+// waysIn returns how people can log in here.
+export const waysIn = (): Promise<Accounts> => accounts(broker)
+
+// enterByName logs in on a node for development, which accepts any password, and opens the room that each such node has.
+export async function enterByName(name: string): Promise<void> {
+  const user = userFor(name)
+  const now = start(await logIn(broker, user, ''))
+  keepInTab('trial', 'yes')
+  isTrial.value = true
+  await now.call('user.set', { user, name: name.trim() })
+  if (openRoom.value) return
+  const lobby = now.room('lobby')
+  if (!lobby.role) await lobby.join()
+  go(lobby.id)
+}
+
+export async function enter(user: string, password: string): Promise<void> {
+  start(await logIn(broker, user, password))
+}
+
+export async function signUp(user: string, password: string, name: string, token: string): Promise<void> {
+  await register(broker, { user, password, ...name && { name }, ...token && { token } })
+  await enter(user, password)
+}
+
+export function lookAround(): void { start(null) }
+
+export async function leave(): Promise<void> {
+  const [old, ended] = [chat.value, login]
+  login = null
+  chat.value = null
+  isTrial.value = false
+  keepInTab('login', null)
+  keepInTab('trial', null)
+  go('')
+  await old?.close()
+  if (ended) await logOut(broker, ended).catch(() => undefined) // without a connection the login ends by itself
+}

@@ -1,0 +1,160 @@
+import { pause } from './events.js'
+import { browser } from './globals.js'
+import { randomID } from './login.js'
+import { asError, ChatError } from './problem.js'
+import type { Client, Login, Options } from './types.js'
+
+/** Handlers are what a connection reports to. */
+export interface Handlers {
+  loggedIn(login: Login | null): void
+  opened(client: Client): Promise<void> // subscribes and loads; if that fails, the connection is opened again
+  closed(problem?: ChatError): void // with the reason if no connection was opened
+  received(topic: string, payload: string): void
+  loggedOut(problem: ChatError): void
+}
+
+const decoder = new TextDecoder()
+const text = (payload: unknown) => typeof payload === 'string' ? payload : decoder.decode(payload as Uint8Array)
+
+/** Reason codes of a CONNACK that a new token can cure: bad user name or password, not authorized, banned. */
+const refusedLogin: unknown[] = [0x86, 0x87, 0x8a]
+const endedLogin = ['unauthenticated', 'token_expired', 'forbidden', 'banned']
+
+/** Connection keeps one MQTT connection open. After a loss it opens a new one, with a client and a client id of its own. */
+export class Connection {
+  login: Login | null | undefined // null: guest
+  #client: Client | undefined
+  #stopped = false
+  #ended: Promise<void> | undefined
+  retry = () => {} // ends a pause between two attempts
+  drop = () => {}  // closes a connection that no longer answers, and opens a new one
+  readonly url: string
+
+  constructor(readonly options: Options, readonly handlers: Handlers) {
+    this.url = options.url ?? browser.location?.origin ?? ''
+  }
+
+  /** client is the connected MQTT client, if there is one. */
+  get client(): Client | undefined { return this.#client?.connected ? this.#client : undefined }
+
+  start(): void {
+    const given = this.options.mqtt
+    if (!given) {
+      this.#ended = this.#keepConnected()
+      return
+    }
+    // Reconnects and the login of this client belong to its owner.
+    this.#client = given
+    const opened = () => {
+      if (!this.isStopped() && given.connected) {
+        this.handlers.opened(given).catch((error: unknown) => { if (asError(error).code !== 'offline') setTimeout(opened, 2000) })
+      }
+    }
+    given.on('message', (topic: string, payload: unknown) => { if (!this.isStopped()) this.handlers.received(topic, text(payload)) })
+    given.on('connect', opened)
+    given.on('close', () => { if (!this.isStopped()) this.handlers.closed() })
+    opened()
+  }
+
+  /** stop closes the connection and returns when that is done. */
+  async stop(): Promise<void> {
+    this.#stopped = true
+    this.retry()
+    this.drop()
+    await this.#ended
+  }
+  isStopped(): boolean { return this.#stopped }
+
+  async #keepConnected(): Promise<void> {
+    for (let failures = 0, refused = false; !this.isStopped();) {
+      const fresh = refused || !this.login || this.login.expires_at < Date.now() + 60_000
+      try {
+        if (fresh) this.handlers.loggedIn(this.login = await this.#logIn())
+        refused = false
+        await this.#connect()
+        failures = 0
+      } catch (thrown) {
+        const error = asError(thrown)
+        const wasRefused = endedLogin.includes(error.code)
+        if (wasRefused && fresh) {
+          this.#stopped = true
+          this.handlers.loggedOut(error)
+          return
+        }
+        refused = wasRefused
+        if (!refused) {
+          failures++
+          this.handlers.closed(error)
+        }
+      }
+      if (!this.isStopped() && !refused) await this.#pause(Math.random() * Math.min(30_000, 500 * 2 ** failures))
+    }
+  }
+
+  /** logIn asks the app for a login. If the last one cannot be renewed, it asks for a new one. */
+  async #logIn(): Promise<Login | null> {
+    const { login } = this.options
+    if (!login) return null
+    if (!this.login) return login()
+    try {
+      return await login(this.login)
+    } catch (error) {
+      if (!endedLogin.includes(asError(error).code)) throw error
+      return login()
+    }
+  }
+
+  /** renew passes the next login to the open connection. If that fails, the broker closes it, and the next one logs in again. */
+  async renew(pass: (token: string) => Promise<unknown>): Promise<void> {
+    const next = this.login && await this.options.login?.(this.login)
+    if (!next) return
+    await pass(next.token)
+    this.login = next
+  }
+
+  #pause(ms: number): Promise<void> {
+    return new Promise(resolve => {
+      const timer = setTimeout(resolve, ms)
+      this.retry = () => {
+        clearTimeout(timer)
+        resolve()
+      }
+    })
+  }
+
+  /** connect opens a connection and returns when it has ended. It throws if none was opened. */
+  async #connect(): Promise<void> {
+    const { default: mqtt } = await import('mqtt')
+    if (this.isStopped()) return
+    const client = mqtt.connect(`${this.url.replace(/^http/, 'ws').replace(/\/$/, '')}/mqtt`, {
+      protocolVersion: 5, clean: true, clientId: randomID(), reconnectPeriod: 0,
+      keepalive: 240, timerVariant: 'native', // the default timers need a blob: worker, which strict pages forbid
+      ...this.login && { username: '-', password: this.login.token },
+    })
+    let opened = false
+    try {
+      await new Promise<void>((resolve, reject) => {
+        this.drop = resolve
+        client.on('message', (topic, payload) => { this.handlers.received(topic, text(payload)) })
+        client.on('connect', () => {
+          opened = true
+          this.#client = client
+          this.handlers.opened(client).catch(reject)
+        })
+        const failed = ({ message, code }: { message: string; code?: unknown }) => {
+          if (opened) resolve()
+          else reject(new ChatError(refusedLogin.includes(code) ? 'unauthenticated' : 'offline', `${this.url}: ${message}`))
+        }
+        client.on('error', failed)
+        client.on('close', () => { failed({ message: 'no connection' }) })
+      })
+    } finally {
+      const last = this.#client
+      this.#client = undefined
+      if (last) this.handlers.closed()
+      // The DISCONNECT says that the user has left. A dead socket would take long to close.
+      if (this.isStopped() && client.connected) await Promise.race([client.endAsync(), pause(500)])
+      client.end(true)
+    }
+  }
+}

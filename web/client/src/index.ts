@@ -1,0 +1,9 @@
+import { MadangChat } from './chat.js'
+import type { Chat, Options } from './types.js'
+
+export { accounts, logIn, logOut, register, renew } from './login.js'
+export { ChatError } from './problem.js'
+export type * from './types.js'
+
+/** connect opens a chat and keeps it connected until it is closed or the login ends. */
+export function connect(options: Options = {}): Chat { return new MadangChat(options) }

@@ -1,0 +1,42 @@
+import { ChatError, problemFrom } from './problem.js'
+import type { Accounts, Login } from './types.js'
+import type { Failure } from './wire.js'
+
+/** logIn exchanges a password for a token. The random device name gives this login a renewal secret of its own. */
+export async function logIn(url: string, user: string, password: string): Promise<Login> {
+  const device = randomID()
+  return { ...await request<Login>(url, 'auth/login', { user, password, device }), user }
+}
+
+/** renew returns a new token for a login that has a renewal secret, also after its token has ended. */
+export async function renew(url: string, last: Login): Promise<Login> {
+  if (!last.renewal) throw new ChatError('unauthenticated', 'Log in again.')
+  return { ...last, ...await request<Login>(url, 'auth/renew', { renewal: last.renewal }) }
+}
+
+/** logOut ends a login: its token, its renewal secret and the connections that use it. */
+export async function logOut(url: string, login: Login): Promise<void> { await request(url, 'auth/logout', {}, login.token) }
+
+/** register creates a user who can then log in. The broker's settings say who may do that. */
+export async function register(url: string, user: { user: string; password: string; name?: string; token?: string }): Promise<void> {
+  await request(url, 'users', user)
+}
+
+/** accounts returns how people can come in, so that a page shows the right form. */
+export async function accounts(url: string): Promise<Accounts> { return (await request<{ accounts: Accounts }>(url, 'connect')).accounts }
+
+async function request<T>(url: string, path: string, body?: object, token?: string): Promise<T> {
+  const answer = await fetch(`${url.replace(/\/$/, '')}/api/v1/${path}`, body && {
+    method: 'POST',
+    headers: { 'Content-Type': 'application/json', ...token && { Authorization: `Bearer ${token}` } },
+    body: JSON.stringify(body),
+  })
+  if (answer.ok) return await answer.json() as T
+  const failure = await answer.json().catch(() => null) as Failure | null // a proxy may answer with a page
+  throw failure?.code ? problemFrom(failure) : new ChatError('offline', `The server answered ${answer.status}. Try again later.`)
+}
+
+/** randomID also works on pages without https, which have no crypto.randomUUID. */
+export function randomID(): string {
+  return Array.from(crypto.getRandomValues(new Uint8Array(16)), byte => byte.toString(16).padStart(2, '0')).join('')
+}

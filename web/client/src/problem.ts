@@ -1,0 +1,34 @@
+import type { Problem } from './types.js'
+import type { Failure } from './wire.js'
+
+/** ChatError is what a failed call throws. Its code is one of docs/reference.md, or "offline" or "closed". */
+export class ChatError extends Error implements Problem {
+  readonly code: string
+  readonly title: string
+  readonly retryAfter?: number
+
+  constructor(code: string, title: string, retryAfter?: number) {
+    super(title)
+    this.name = 'ChatError'
+    this.code = code
+    this.title = title
+    if (retryAfter !== undefined) this.retryAfter = retryAfter
+  }
+}
+
+export function problemFrom(failure: Failure): ChatError {
+  return new ChatError(failure.code, failure.detail ?? failure.title, failure.retry_after)
+}
+
+/** asError returns an error that has a code, whatever was thrown. */
+export function asError(thrown: unknown): ChatError {
+  if (thrown instanceof ChatError) return thrown
+  return new ChatError('offline', thrown instanceof Error ? thrown.message : String(thrown))
+}
+
+/** sendError returns why MQTT.js could not publish: a PUBACK with a reason code, or a lost connection. */
+export function sendError(error: unknown): ChatError {
+  return typeof (error as { code?: unknown }).code === 'number'
+    ? new ChatError('refused', 'The server did not accept this.')
+    : new ChatError('offline', 'The connection was lost. Check whether the call had its effect.')
+}

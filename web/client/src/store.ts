@@ -1,0 +1,35 @@
+/** Store keeps values under keys that begin with a prefix. Where storage is forbidden or full, the app goes on without it. */
+export class Store {
+  readonly #storage: Storage | undefined
+
+  constructor(storage: Storage | undefined, readonly prefix: string) {
+    this.#storage = storage ?? attempt(() => globalThis.localStorage)
+  }
+
+  /** get returns undefined if there is no value. */
+  get(key: string): unknown {
+    return attempt(() => JSON.parse(this.#storage?.getItem(this.prefix + key) ?? 'null') as unknown) ?? undefined
+  }
+
+  set(key: string, value: unknown): void {
+    attempt(() => { this.#storage?.setItem(this.prefix + key, JSON.stringify(value)) })
+  }
+
+  remove(key: string): void { attempt(() => { this.#storage?.removeItem(this.prefix + key) }) }
+
+  keys(): string[] {
+    return attempt(() => {
+      const storage = this.#storage
+      const all = Array.from({ length: storage?.length ?? 0 }, (_, i) => storage?.key(i) ?? '')
+      return all.filter(key => key.startsWith(this.prefix)).map(key => key.slice(this.prefix.length))
+    }) ?? []
+  }
+}
+
+function attempt<T>(use: () => T): T | undefined {
+  try {
+    return use()
+  } catch {
+    return undefined // private windows throw
+  }
+}

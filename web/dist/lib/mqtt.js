@@ -1,0 +1,1 @@
+export{l as Client,i as DefaultMessageIdProvider,t as ErrorWithReasonCode,m as ErrorWithSubackPacket,a as KeepaliveManager,s as MQTTJS_VERSION,c as MqttClient,h as ReasonCodes,_ as Store,f as UniqueMessageIdProvider,v as applyMixin,n as connect,u as connectAsync,r as default,p as nextTick,o as validateTopic,d as validateTopics}from"./mqtt.esm.js";

@@ -1,0 +1,86 @@
+// Who may do what in the chat page: accounts, guests, frozen rooms and bans.
+import assert from 'node:assert/strict'
+import { after, afterEach, before, test } from 'node:test'
+import { start } from './madang.mjs'
+import { bubble, openBrowser, say } from './people.mjs'
+
+let node, browser
+before(async () => {
+  node = await start({ set: ['auth.trust=false', 'rooms.typing_ttl=1m'] }) // passwords count, and anybody can register
+  browser = await openBrowser(node.url)
+})
+afterEach(() => browser.closePages())
+after(async () => {
+  await browser?.close()
+  await node?.stop()
+  assert.deepEqual(browser.faults, [])
+})
+
+const button = (page, name) => page.getByRole('button', { name, exact: true })
+
+async function signUp(user, name) {
+  const page = await browser.visit()
+  await button(page, 'Create an account').click()
+  await page.getByLabel('User name').fill(user)
+  await page.getByLabel('Display name').fill(name)
+  await page.getByLabel('Password').fill('correct horse')
+  await button(page, 'Create an account').click()
+  await page.locator('.rooms').waitFor()
+  return page
+}
+
+async function logIn(user, password) {
+  const page = await browser.visit()
+  await page.getByLabel('User name').fill(user)
+  await page.getByLabel('Password').fill(password)
+  await button(page, 'Log in').click()
+  return page
+}
+
+test('from the sign-up to a group with a second device, a frozen room and a ban', async () => {
+  const ann = await signUp('ann', 'Ann Lee')
+  const bob = await signUp('bob', 'Bob')
+  await button(ann, 'New room').click()
+  await ann.getByLabel('Name of the room').fill('Tea club')
+  await button(ann, 'Create').click()
+  await ann.locator('.bar-title', { hasText: 'Tea club' }).waitFor()
+  await button(ann, 'Members and settings').click()
+  await ann.getByLabel('Invite').fill('bob')
+  await ann.locator('.invite .member', { hasText: 'Bob' }).click()
+  await bob.getByText('Ann Lee invited you to Tea club').waitFor()
+  await bob.locator('.toast').getByRole('button', { name: 'Open' }).click()
+  await say(bob, 'hello Ann')
+  await bubble(ann, 'hello Ann').waitFor()
+
+  const wrong = await logIn('ann', 'wrong')
+  await wrong.getByText('The user name or the password is wrong.').waitFor()
+  const second = await logIn('ann', 'correct horse')
+  await second.locator('.room-row', { hasText: 'Tea club' }).click()
+  await say(second, 'from my phone')
+  await bubble(ann, 'from my phone').waitFor()
+  await bubble(bob, 'from my phone').waitFor()
+  assert.equal(await ann.locator('.row-own').count(), 1)
+
+  await button(ann, 'Freeze the room').click()
+  await bob.getByText('The room is frozen.').waitFor()
+  assert.equal(await bob.locator('textarea').count(), 0)
+  await button(ann, 'Unfreeze the room').click()
+  await bob.locator('textarea').pressSequentially('I am just')
+  await ann.getByText('Bob is typing').first().waitFor()
+  await button(ann, 'Manage Bob').click()
+  await button(ann, 'Ban').click()
+  await ann.locator('dialog').getByRole('button', { name: 'Ban' }).click()
+  await bob.getByText('You were banned from Tea club').waitFor()
+  await bob.locator('textarea').waitFor({ state: 'detached' })
+  await bob.getByText('You are in no room yet.').waitFor()
+})
+
+test('a guest reads public rooms and is asked to log in to write', async () => {
+  const guest = await browser.visit()
+  await button(guest, 'Look in as a guest').click()
+  await guest.locator('.room-row', { hasText: 'lobby' }).click()
+  await guest.getByText('You are reading as a guest.').waitFor()
+  assert.equal(await guest.locator('textarea').count(), 0)
+  await button(guest, 'Log in to write').click()
+  await guest.getByLabel('User name').waitFor()
+})

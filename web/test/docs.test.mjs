@@ -1,0 +1,73 @@
+// Opens the pages of docs/browser.md as a reader would save them.
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { readFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import { after, afterEach, before, test } from 'node:test'
+import { launch } from './browser.mjs'
+import { start } from './madang.mjs'
+
+const guide = await readFile(new URL('../../docs/browser.md', import.meta.url), 'utf8')
+const blocks = (language) => [...guide.matchAll(new RegExp(`\`\`\`${language}\n(.*?)\`\`\``, 'gs'))].map((m) => m[1])
+const [readPage, writePage, line] = blocks('html')
+const [script] = blocks('javascript')
+
+let node, browser, site, saved
+before(async () => {
+  [node, browser] = await Promise.all([start({ set: ['rooms.typing_ttl=1m'] }), launch()])
+  site = createServer((_, answer) => answer.setHeader('Content-Type', 'text/html; charset=utf-8').end(saved)).listen(0, '127.0.0.1')
+  await once(site, 'listening')
+})
+afterEach(() => Promise.all(browser.contexts().map((context) => context.close())))
+after(async () => {
+  await browser?.close()
+  site?.close()
+  await node?.stop()
+})
+
+// open shows a page as one user would see it. The page asks for a name with a dialog.
+async function open(text, name) {
+  saved = text.replaceAll('http://127.0.0.1:8080', node.url)
+  const page = await (await browser.newContext()).newPage()
+  page.setDefaultTimeout(60_000)
+  page.on('dialog', (dialog) => dialog.accept(name))
+  page.on('pageerror', (error) => assert.fail(String(error)))
+  await page.goto(`http://127.0.0.1:${site.address().port}/`)
+  return page
+}
+
+async function say(page, text) {
+  await page.locator('input').fill(text)
+  await page.locator('input').press('Enter')
+}
+
+test('two people write, and a guest reads', async () => {
+  const ann = await open(writePage, 'ann')
+  await say(ann, '안녕 <b>all</b>')
+  await ann.getByText('ann: 안녕 <b>all</b>').waitFor()
+  const guest = await open(readPage)
+  await guest.getByText('ann: 안녕 <b>all</b>').waitFor()
+  const bob = await open(writePage, 'bob')
+  await say(bob, 'hello ann')
+  for (const page of [ann, guest]) await page.getByText('bob: hello ann').waitFor()
+})
+
+test('a message that was written while the node was down arrives once', async () => {
+  const ann = await open(writePage, 'ann')
+  await say(ann, 'before')
+  await ann.getByText('ann: before', { exact: true }).waitFor()
+  await node.kill()
+  await say(ann, 'while it was down')
+  await ann.getByText('while it was down …').waitFor()
+  await node.run()
+  await ann.getByText('ann: while it was down', { exact: true }).waitFor()
+  assert.equal(await ann.getByText('while it was down').count(), 1)
+})
+
+test('the page shows who types', async () => {
+  const page = writePage.replace('<form', `${line}<form`).replace('</script>', `${script}</script>`)
+  const [ann, bob] = [await open(page, 'ann'), await open(page, 'bob')]
+  await ann.getByText('2 online').waitFor()
+  await bob.locator('input').pressSequentially('he')
+  await ann.getByText('bob …').waitFor()
+})

@@ -1,0 +1,112 @@
+// The npm package of the client library, as an app installs it: its types, its README's examples and its size.
+import assert from 'node:assert/strict'
+import { execFile, spawn } from 'node:child_process'
+import { mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { after, before, test } from 'node:test'
+import { promisify } from 'node:util'
+import { gzipSync } from 'node:zlib'
+import { launch } from './browser.mjs'
+import { start } from './madang.mjs'
+import { until } from './until.mjs'
+
+const run = promisify(execFile)
+const web = new URL('..', import.meta.url).pathname
+const client = join(web, 'client')
+const readme = await readFile(join(client, 'README.md'), 'utf8')
+const examples = (language) => [...readme.matchAll(new RegExp('```' + language + '\\n(.*?)```', 'gs'))].map(([, code]) => code)
+
+let app // an empty project with the package
+before(async () => {
+  app = await mkdtemp(join(tmpdir(), 'madang-app-'))
+  const { stdout } = await run('npm', ['pack', '--silent', '--pack-destination', app], { cwd: client })
+  await writeFile(join(app, 'package.json'), '{"name":"app","private":true,"type":"module"}')
+  // MQTT.js comes from the lock file of this repository, so that the test does not depend on a registry.
+  await run('npm', ['install', '--no-audit', '--no-fund', '--offline', '--legacy-peer-deps', join(app, stdout.trim().split('\n').at(-1))], { cwd: app })
+  await symlink(join(web, 'node_modules/mqtt'), join(app, 'node_modules/mqtt'))
+})
+after(() => rm(app, { recursive: true, force: true }))
+
+test('the package has a licence, and types for programs', async () => {
+  const licence = await readFile(join(app, 'node_modules/@madang/chat/LICENSE'), 'utf8')
+  assert.equal(licence, await readFile(join(web, '../LICENSE'), 'utf8'))
+  const program = `import { connect, logIn, type Message, type Room } from '@madang/chat'
+const url = 'http://127.0.0.1:8080'
+const chat = connect({ url, login: () => logIn(url, 'ann', 'secret') })
+const room: Room = chat.room('lobby')
+const last: Message | undefined = room.messages.at(-1)
+chat.on('notice', notice => { console.log(notice.type, notice.by?.name) })
+export const title: string = last?.from.name ?? room.name
+`
+  await writeFile(join(app, 'program.ts'), program)
+  const tsc = (module) => run(process.execPath, [join(web, 'node_modules/typescript/bin/tsc'), '--noEmit', '--strict', '--target', 'es2022', '--module', module,
+    '--moduleResolution', module === 'esnext' ? 'bundler' : 'nodenext', '--lib', 'es2023,dom', '--skipDefaultLibCheck', 'program.ts'], { cwd: app })
+  for (const module of ['esnext', 'nodenext']) await tsc(module)
+  await writeFile(join(app, 'program.ts'), program.replace("logIn(url, 'ann', 'secret')", 'logIn(url)'))
+  await assert.rejects(tsc('esnext'), ({ stdout }) => stdout.includes('Expected 3 arguments'))
+})
+
+// Each comment after console.log in an example is a line that it prints.
+test('the examples of the README run and print what they say', async (t) => {
+  const node = await start()
+  t.after(() => node.stop())
+  const codes = examples('js')
+  assert.equal(codes.length, 4)
+  for (const [i, code] of codes.entries()) {
+    const file = join(app, `example${i}.js`)
+    await writeFile(file, code.replaceAll('http://127.0.0.1:8080', node.url).replaceAll('ws://127.0.0.1:8080', node.url.replace('http', 'ws')))
+    const child = spawn(process.execPath, [file], { cwd: app, stdio: 'pipe' })
+    let output = ''
+    for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => { output += text })
+    t.after(() => child.kill())
+    if (code.includes('chat.handle')) await pingBot(t, node.url)
+    const lines = [...code.matchAll(/console\.log\(.*\/\/ (.*)/g)].map(([, line]) => line)
+    await until(() => lines.every((line) => output.includes(line)) || (child.exitCode ?? 0) !== 0)
+      .catch((error) => { throw new Error(`example ${i + 1} printed:\n${output}`, { cause: error }) })
+    for (const line of lines) assert.ok(output.includes(line), `example ${i + 1} does not print "${line}":\n${output}`)
+    if (code.includes('chat.close()')) await until(() => child.exitCode !== null)
+    else child.kill()
+    assert.ok(!child.exitCode, output)
+  }
+})
+
+async function pingBot(t, url) {
+  const { connect, logIn } = await import('@madang/chat')
+  const chat = connect({ url, login: () => logIn(url, 'cat', 'x') })
+  t.after(() => chat.close())
+  const room = await chat.create('tea', { kind: 'private' })
+  await room.invite('teabot')
+  await room.open()
+  await until(() => room.messages.some(({ data }) => data.text === 'pong') || (room.send('!ping'), false), room)
+}
+
+test('the example page shows a room to a guest in a browser', async (t) => {
+  let html = ''
+  const server = createServer((_, answer) => { answer.setHeader('Content-Type', 'text/html').end(html) }).listen(0, '127.0.0.1')
+  t.after(() => server.close())
+  await until(() => server.listening)
+  const origin = `http://127.0.0.1:${server.address().port}`
+  const node = await start({ set: [`listeners.web.origins=${origin}`] })
+  t.after(() => node.stop())
+  html = examples('html')[0].replaceAll('http://127.0.0.1:8080', node.url)
+  const post = (path, body, token) => fetch(`${node.url}/api/v1/${path}`, {
+    method: 'POST', body: JSON.stringify(body), headers: { 'Content-Type': 'application/json', ...token && { Authorization: `Bearer ${token}` } } })
+  const { token } = await (await post('auth/login', { user: 'ann', password: 'x' })).json()
+  await post('rooms/lobby/messages', { data: { text: 'from the broker' } }, token)
+
+  const browser = await launch()
+  t.after(() => browser.close())
+  const page = await browser.newPage()
+  const errors = []
+  page.on('pageerror', (error) => { errors.push(error.message) })
+  await page.goto(origin)
+  await page.getByText('from the broker').waitFor({ timeout: 60_000 })
+  assert.deepEqual(errors, [])
+})
+
+test('the library has at most 10 kB without MQTT.js', async () => {
+  const size = gzipSync(await readFile(join(web, 'dist/lib/madang-chat.js')), { level: 9 }).length
+  assert.ok(size <= 10_000, `${size} bytes`)
+})

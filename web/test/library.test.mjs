@@ -1,0 +1,66 @@
+// The client library with real nodes, in Node.
+import assert from 'node:assert/strict'
+import { after, before, test } from 'node:test'
+import { openChat, texts } from './chats.mjs'
+import { start } from './madang.mjs'
+import { until } from './until.mjs'
+
+let node
+before(async () => { node = await start() })
+after(() => node.stop())
+
+const user = (t, name, options) => openChat(t, node, name, options)
+
+test('two users write in a room and see the same messages', async (t) => {
+  const [ann, bob] = await Promise.all([user(t, 'ann'), user(t, 'bob')])
+  assert.deepEqual(ann.me, { id: 'ann', name: 'ann' })
+  const room = await ann.create('first', { kind: 'private', name: 'The First' })
+  await room.open()
+  await room.invite('bob')
+  const sent = room.send('hello')
+  assert.equal(sent.status, 'waiting')
+  assert.equal(sent.seq, undefined)
+
+  await until(() => bob.rooms.some(({ id }) => id === 'first'), bob)
+  const same = bob.room('first')
+  assert.equal(same.name, 'The First')
+  await same.open()
+  await until(() => texts(same).includes('hello'), same)
+  same.send('and to you')
+  await until(() => room.messages.length === 2 && room.messages.every(({ status }) => status === 'sent'), room)
+  assert.deepEqual(texts(room), ['hello', 'and to you'])
+  assert.equal(room.messages[0].key, sent.key, 'the message keeps its key')
+  assert.deepEqual(room.messages.map(({ seq }) => seq), [2, 3])
+  assert.equal(room.messages[1].from.name, 'bob')
+})
+
+test('edits, deletions and reactions change their messages for all readers', async (t) => {
+  const [ann, bob] = await Promise.all([user(t, 'ann'), user(t, 'bob')])
+  const room = await ann.create('changes', { kind: 'public' })
+  const same = bob.room('changes')
+  await Promise.all([room.open(), same.open()])
+  room.send('helo')
+  room.send('oops')
+  await until(() => same.messages.length === 2, same)
+  room.edit(room.messages[0], { text: 'hello' })
+  room.delete(room.messages[1])
+  same.react(same.messages[0], '❤', true)
+  for (const view of [room, same]) {
+    await until(() => view.messages[0].reactions.length === 1 && view.messages[0].edited && view.messages[1].deleted
+      && view.messages.every(({ status }) => status === 'sent'), view)
+    assert.deepEqual(view.messages.map(({ data }) => data), [{ text: 'hello' }, {}])
+  }
+  assert.deepEqual(room.messages[0].reactions, [{ emoji: '❤️', count: 1, mine: false }])
+  assert.deepEqual(same.messages[0].reactions.map(({ mine }) => mine), [true])
+})
+
+test('a guest reads a public room', async (t) => {
+  const ann = await user(t, 'ann')
+  const room = await ann.create('square', { kind: 'public' })
+  room.send('for all')
+  await until(() => room.messages.length === 0, room)
+  const guest = await user(t, '', { login: undefined })
+  assert.match(guest.me.id, /^guest~/)
+  await guest.room('square').open()
+  assert.deepEqual(texts(guest.room('square')), ['for all'])
+})

@@ -1,0 +1,68 @@
+// Starts nodes of bin/madang for tests, each with ports and a data directory of its own.
+import { spawn } from 'node:child_process'
+import { randomInt } from 'node:crypto'
+import { once } from 'node:events'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { createServer } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+
+const binary = process.env.MADANG ?? new URL('../../bin/madang', import.meta.url).pathname
+
+// The ports lie below the range that the kernel assigns, so no other socket gets one while its node is down.
+let nextPort = randomInt(20_000, 30_000)
+
+async function freePort() {
+  const port = nextPort++
+  const server = createServer().listen(port, '127.0.0.1')
+  try {
+    await once(server, 'listening')
+  } catch (error) {
+    if (error.code === 'EADDRINUSE') return freePort()
+    throw error
+  }
+  await once(server.close(), 'close')
+  return port
+}
+
+// start returns a running node. kill ends it as a crash does, run starts it again with the same data and ports.
+export async function start({ set = [], env = {} } = {}) {
+  const dir = await mkdtemp(join(tmpdir(), 'madang-web-'))
+  const [mqtt, web, ops, cluster] = await Promise.all([freePort(), freePort(), freePort(), freePort()])
+  const url = `http://127.0.0.1:${web}`
+  const args = ['serve', '--dev', '--data-dir', dir]
+  const settings = [
+    `listeners.mqtt.bind=127.0.0.1:${mqtt}`, `listeners.web.bind=127.0.0.1:${web}`, `listeners.ops.bind=127.0.0.1:${ops}`,
+    `cluster.bind=127.0.0.1:${cluster}`, ...set,
+  ]
+  for (const s of settings) args.push('--set', s)
+  let child
+  let log = ''
+  const node = {
+    url, mqtt: `mqtt://127.0.0.1:${mqtt}`,
+    get log() { return log },
+    async run() {
+      child = spawn(binary, args, { stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, ...env } })
+      const ended = once(child, 'exit')
+      for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => { log += text })
+      for (;;) {
+        const ready = await fetch(`http://127.0.0.1:${ops}/readyz`).then((answer) => answer.ok, () => false)
+        if (ready) return
+        const gone = await Promise.race([ended, new Promise((later) => { setTimeout(later, 50) })])
+        if (gone) throw new Error(`the node ended with ${gone}:\n${log}`)
+      }
+    },
+    async kill(signal = 'SIGKILL') {
+      if (child.exitCode !== null || child.signalCode !== null) return
+      const ended = once(child, 'exit')
+      child.kill(signal)
+      await ended
+    },
+    async stop() {
+      await node.kill()
+      await rm(dir, { recursive: true, force: true })
+    },
+  }
+  await node.run()
+  return node
+}

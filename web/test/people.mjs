@@ -1,0 +1,58 @@
+// People who use the chat page, each in a browser of their own, and the library for what happens elsewhere meanwhile.
+import { connect, logIn } from '@madang/chat'
+import { launch } from './browser.mjs'
+import { until } from './until.mjs'
+
+const patience = 60_000 // for a slow, loaded machine
+
+// openBrowser returns a function that opens the page for one person. The test fails if a page logs an error.
+export async function openBrowser(url) {
+  const browser = await launch()
+  const faults = []
+  const visit = async ({ hash = '', origin = url, ...options } = {}) => {
+    const context = await browser.newContext({ viewport: { width: 1100, height: 760 }, locale: 'en', ...options })
+    const page = await context.newPage()
+    page.setDefaultTimeout(patience)
+    page.on('pageerror', (error) => faults.push(String(error)))
+    page.on('console', (message) => { if (/Content Security Policy|TrustedHTML/.test(message.text())) faults.push(message.text()) })
+    await page.goto(`${origin}/chat/${hash}`)
+    return page
+  }
+  return {
+    faults, visit,
+    // enter opens the page on a node for development, which asks for a name only.
+    async enter(name, options) {
+      const page = await visit(options)
+      await page.getByRole('textbox').fill(name)
+      await page.keyboard.press('Enter')
+      await page.locator('.composer').waitFor()
+      return page
+    },
+    closePages: () => Promise.all(browser.contexts().map((context) => context.close())),
+    close: () => browser.close(),
+  }
+}
+
+// write sends a message and waits until it is in the feed.
+export async function write(page, text) {
+  await page.locator('textarea').fill(text)
+  await page.locator('textarea').press('Enter')
+  await bubble(page, text).waitFor()
+}
+
+// say also waits until the broker has stored the message. Only then can it be edited or answered.
+export async function say(page, text) {
+  await write(page, text)
+  await page.locator('article[data-seq] .text').getByText(text, { exact: true }).waitFor()
+}
+
+export const bubble = (page, text) => page.locator('article .text').getByText(text, { exact: true })
+export const textsOf = (page) => page.locator('article .text').allTextContents()
+
+// elsewhere connects a user with the library.
+export async function elsewhere(t, url, name) {
+  const chat = connect({ url, login: () => logIn(url, name, 'x') })
+  t.after(() => chat.close())
+  await until(() => chat.status === 'online', chat)
+  return chat
+}

@@ -1,0 +1,38 @@
+import { defineConfig } from 'vite'
+
+const source = (path: string) => new URL(path, import.meta.url).pathname
+
+// The pages and the two modules under them. File names have no hashes: nodes of two versions serve one page during an upgrade.
+export default defineConfig({
+  base: './',
+  publicDir: false,
+  // The library loads MQTT.js when it connects. Vite's preload helper for such an import is larger than some modules here.
+  plugins: [{
+    name: 'plain-imports',
+    enforce: 'pre',
+    load: (id) => (id.includes('vite/preload-helper') ? 'export const __vitePreload = (load) => load()' : undefined),
+  }],
+  resolve: { alias: { '@madang/chat': source('client/src/index.ts') } },
+  build: {
+    outDir: 'dist',
+    target: 'es2022',
+    assetsInlineLimit: 0, // the pages' policy forbids data: addresses
+    modulePreload: false,
+    license: { fileName: 'licenses.md' },
+    rolldownOptions: {
+      input: {
+        'chat/chat': source('chat/index.html'),
+        'examples/board/board': source('examples/board/index.html'),
+        'lib/madang-chat': source('client/src/index.ts'),
+        'lib/mqtt': source('lib/mqtt.ts'),
+      },
+      preserveEntrySignatures: 'allow-extension', // pages without a build step import the modules in lib
+      output: {
+        comments: { legal: true },
+        entryFileNames: '[name].js',
+        chunkFileNames: 'lib/[name].js',
+        assetFileNames: 'lib/[name][extname]',
+      },
+    },
+  },
+})

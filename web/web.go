@@ -1,0 +1,114 @@
+// Package web serves the chat page, the status board and the client library to browsers. Their sources are the other
+// files of this directory; make web builds dist from them.
+package web
+
+import (
+	"bytes"
+	"compress/gzip"
+	"crypto/sha256"
+	"embed"
+	"encoding/hex"
+	"io/fs"
+	"mime"
+	"net/http"
+	"path"
+	"strings"
+	"sync"
+	"time"
+)
+
+// ChatPath is the address of the chat page.
+const ChatPath = "/chat/"
+
+// policy allows the pages to load their own files and to reach their own node, and nothing else.
+const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob:; connect-src 'self'; " +
+	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'"
+
+//go:embed dist
+var dist embed.FS
+
+// file is one built file. Each is read and compressed once, when it is first asked for.
+type file struct {
+	kind, tag    string
+	plain, small []byte
+}
+
+// Pages serves the files under dist.
+type Pages struct{ files map[string]func() *file }
+
+// New returns the handler of all pages.
+func New() *Pages {
+	p := &Pages{files: map[string]func() *file{}}
+	_ = fs.WalkDir(dist, "dist", func(name string, d fs.DirEntry, _ error) error { // an embedded directory has no errors
+		if !d.IsDir() {
+			p.files[strings.TrimPrefix(name, "dist")] = sync.OnceValue(func() *file { return read(name) })
+		}
+		return nil
+	})
+	return p
+}
+
+func read(name string) *file {
+	plain, _ := dist.ReadFile(name)
+	sum := sha256.Sum256(plain)
+	var small bytes.Buffer
+	w, _ := gzip.NewWriterLevel(&small, gzip.BestCompression)
+	_, _ = w.Write(plain)
+	_ = w.Close() // a buffer accepts everything
+	return &file{kind: mime.TypeByExtension(path.Ext(name)), tag: hex.EncodeToString(sum[:12]), plain: plain, small: small.Bytes()}
+}
+
+// Has reports whether a page or one of its files answers the request. A browser that opens "/" is sent to the chat page;
+// other programs get there what the API says.
+func (p *Pages) Has(r *http.Request) bool {
+	if r.Method != http.MethodGet && r.Method != http.MethodHead {
+		return false
+	}
+	name := r.URL.Path
+	if name == "/" {
+		return strings.Contains(r.Header.Get("Accept"), "text/html")
+	}
+	return p.files[name] != nil || p.files[name+"index.html"] != nil || p.files[name+"/index.html"] != nil
+}
+
+// ServeHTTP answers a request for which Has reported true.
+func (p *Pages) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	name := r.URL.Path
+	switch {
+	case name == "/":
+		redirect(w, strings.TrimPrefix(ChatPath, "/"))
+		return
+	case p.files[name] != nil:
+	case strings.HasSuffix(name, "/"):
+		name += "index.html"
+	default: // the page's own links need the slash
+		redirect(w, path.Base(name)+"/")
+		return
+	}
+	f := p.files[name]()
+	h := w.Header()
+	h.Set("Content-Type", f.kind)
+	h.Set("Cache-Control", "no-cache") // the browser asks each time whether its copy is still the newest
+	h.Set("Content-Security-Policy", policy)
+	h.Set("X-Content-Type-Options", "nosniff")
+	h.Set("Referrer-Policy", "no-referrer")
+	if strings.HasPrefix(name, "/lib/") { // pages of other origins may import the library
+		h.Set("Access-Control-Allow-Origin", "*")
+		h.Set("Cross-Origin-Resource-Policy", "cross-origin")
+	}
+	h.Set("Vary", "Accept-Encoding")
+	body, tag := f.plain, `"`+f.tag+`"`
+	if strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") && len(f.small) < len(f.plain) {
+		body, tag = f.small, `"`+f.tag+`-gz"`
+		h.Set("Content-Encoding", "gzip")
+	}
+	h.Set("ETag", tag)
+	http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(body))
+}
+
+// redirect sends the browser to a relative address, since a proxy may serve the node under another path.
+func redirect(w http.ResponseWriter, to string) {
+	w.Header().Set("Location", to)
+	w.Header().Set("Cache-Control", "no-store")
+	w.WriteHeader(http.StatusFound)
+}

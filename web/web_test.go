@@ -1,0 +1,81 @@
+package web
+
+import (
+	"compress/gzip"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+)
+
+// get asks for a file as a browser does. Each header has the form "Name: value".
+func get(t *testing.T, p *Pages, path string, headers ...string) *httptest.ResponseRecorder {
+	t.Helper()
+	r := httptest.NewRequest(http.MethodGet, path, http.NoBody)
+	for _, h := range headers {
+		name, value, _ := strings.Cut(h, ": ")
+		r.Header.Set(name, value)
+	}
+	if !p.Has(r) {
+		t.Fatalf("%s is not answered here", path)
+	}
+	w := httptest.NewRecorder()
+	p.ServeHTTP(w, r)
+	return w
+}
+
+func TestPages(t *testing.T) {
+	p := New()
+	for path, kind := range map[string]string{
+		"/chat/": "text/html", "/examples/board/": "text/html", "/chat/chat.js": "text/javascript", "/lib/madang-chat.js": "text/javascript",
+		"/lib/mqtt.js": "text/javascript", "/lib/chat.css": "text/css", "/lib/icon.svg": "image/svg+xml",
+	} {
+		w := get(t, p, path, "Accept-Encoding: gzip, br")
+		h := w.Header()
+		if w.Code != http.StatusOK || !strings.HasPrefix(h.Get("Content-Type"), kind) || h.Get("Content-Security-Policy") != policy {
+			t.Errorf("%s: %d %v", path, w.Code, h)
+		}
+		var body io.Reader = w.Body
+		if h.Get("Content-Encoding") == "gzip" {
+			z, err := gzip.NewReader(w.Body)
+			if err != nil {
+				t.Fatal(err)
+			}
+			body = z
+		}
+		unpacked, err := io.ReadAll(body)
+		if plain := get(t, p, path).Body.String(); err != nil || plain != string(unpacked) || plain == "" {
+			t.Errorf("%s has %d bytes, unpacked %d, %v", path, len(plain), len(unpacked), err)
+		}
+		if again := get(t, p, path, "Accept-Encoding: gzip, br", "If-None-Match: "+h.Get("ETag")); again.Code != http.StatusNotModified {
+			t.Errorf("%s is sent again: %d", path, again.Code)
+		}
+	}
+	if own := get(t, p, "/chat/").Header().Get("Access-Control-Allow-Origin"); own != "" {
+		t.Errorf("other origins may read the chat page: %q", own)
+	}
+	if shared := get(t, p, "/lib/madang-chat.js").Header().Get("Access-Control-Allow-Origin"); shared != "*" {
+		t.Errorf("pages of other origins cannot import the library: %q", shared)
+	}
+}
+
+// Only browsers are sent from the address of the node to the chat page. The addresses are relative, for proxies that
+// serve the node under a path.
+func TestRedirects(t *testing.T) {
+	p := New()
+	for path, want := range map[string]string{"/": "chat/", "/chat": "chat/", "/examples/board": "board/"} {
+		if w := get(t, p, path, "Accept: text/html,*/*;q=0.8"); w.Code != http.StatusFound || w.Header().Get("Location") != want {
+			t.Errorf("%s: %d to %q, want %q", path, w.Code, w.Header().Get("Location"), want)
+		}
+	}
+	for _, r := range []*http.Request{
+		httptest.NewRequest(http.MethodGet, "/", http.NoBody), httptest.NewRequest(http.MethodPost, "/chat/", http.NoBody),
+		httptest.NewRequest(http.MethodGet, "/chat/../api/docs", http.NoBody), httptest.NewRequest(http.MethodGet, "/api/v1/rooms", http.NoBody),
+		httptest.NewRequest(http.MethodGet, "/web.go", http.NoBody), httptest.NewRequest(http.MethodGet, "/chat/none.js", http.NoBody),
+	} {
+		if p.Has(r) {
+			t.Errorf("%s %s is taken from the API", r.Method, r.URL)
+		}
+	}
+}
