@@ -92,7 +92,7 @@ linters:
         linters: [depguard]
         text: for tests
       # The server is a peer to measure there.
-      - path: internal/peers/mochi/
+      - path: internal/lab/peers/mochi/
         linters: [depguard]
         text: only its codec is used
       # A test may leave a deferred Close unchecked.

@@ -1,16 +1,24 @@
-# What can be asked of this tree. A line with two # after its target is listed by `make` alone.
+# Targets for development. `make` without a target lists those with a ## description.
 GO       ?= go
 FUZZTIME ?= 30s
 ROUNDS   ?= 30
 BENCH    ?= .
+RACE     ?= ./...
+# Tests of one package that run at the same time. They mostly wait.
+PARALLEL ?= 8
 ARGS     ?=
 
+# Tests are compiled like the binary. So no package is compiled twice, and none needs the slower external linker.
+export CGO_ENABLED = 0
+export GOFLAGS := $(GOFLAGS) -trimpath
+
 GOLANGCI = $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
+comma    = ,
 CORE     = ./storage/... ./cluster/... ./hooks/... ./broker/...
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo devel)
 
-# Fails when no test has that word in its name: a target that runs nothing must not look green.
-some-tests = @$(GO) test -list $(1) ./... | grep -q '^Test' || { echo "no test is called ...$(1)..." >&2; exit 1; }
+# Fails if no test name contains the word. Otherwise a target that runs no tests would succeed.
+some-tests = @$(GO) test -list $(1) $(or $(2),./...) | grep -q '^Test' || { echo "no test is called ...$(1)..." >&2; exit 1; }
 
 .DEFAULT_GOAL := help
 .DELETE_ON_ERROR:
@@ -22,7 +30,7 @@ help:
 
 .PHONY: build
 build: ## bin/madang, one static binary
-	CGO_ENABLED=0 $(GO) build -trimpath -ldflags '-X main.version=$(VERSION)' -o bin/madang ./cmd/madang
+	$(GO) build -ldflags '-X main.version=$(VERSION)' -o bin/madang ./cmd/madang
 
 .PHONY: run
 run: build ## build, then start a node for development: make run ARGS='--set log.level=debug'
@@ -30,21 +38,27 @@ run: build ## build, then start a node for development: make run ARGS='--set log
 
 NET ?= 127.0.0.
 .PHONY: node
-node: build ## one of three nodes on this machine: make node N=1, N=2 and N=3, each in a terminal of its own
+node: build ## one of three nodes on this machine: make node N=1, N=2 and N=3, each in its own terminal
 	./bin/madang serve --dev --data-dir madang-data/$(N) --set node.name=n$(N) \
 		--set listeners.mqtt.bind=$(NET)$(N):1883 --set listeners.web.bind=$(NET)$(N):8080 \
 		--set listeners.ops.bind=$(NET)$(N):8081 --set cluster.bind=$(NET)$(N):7946 --set cluster.bootstrap_expect=3 \
 		--set cluster.join=$(NET)1:7946,$(NET)2:7946,$(NET)3:7946 $(ARGS)
 
 .PHONY: test
-test: deps ## all tests but those of a browser
+test: deps ## all tests except those that need a browser
 	$(GO) vet ./...
-	$(GO) test -timeout 30m ./...
+	MADANG_TEST_TOOLS=required $(GO) test -parallel $(PARALLEL) -timeout 30m ./...
 
 .PHONY: race
-race: deps ## the same under the race detector
+race: deps ## all tests with the race detector; fewer with SHORT=-short or RACE=./broker/...
 	scripts/deps.sh race
-	CGO_ENABLED=1 $(GO) test -race -timeout 30m ./...
+	CGO_ENABLED=1 $(GO) test -race $(SHORT) -timeout 30m $(RACE)
+
+.PHONY: systems
+systems: ## vet for macOS and Windows, and run the broker on this system as it runs there
+	GOOS=darwin $(GO) vet ./...
+	GOOS=windows $(GO) vet ./...
+	$(GO) test -tags portable -timeout 10m ./broker/... ./internal/test/node
 
 .PHONY: lint
 lint: ## golangci-lint with .golangci.yml, gofumpt included
@@ -60,15 +74,28 @@ crash: ## kill and power-cut tests, ROUNDS (30) of each
 	MADANG_CRASH_ROUNDS=$(ROUNDS) $(GO) test -count=1 -timeout 60m -run Crash ./...
 
 .PHONY: chaos
-chaos: ## clusters of processes that die, hang, lose each other, power and disks, ROUNDS (30) of each; more as root
+chaos: ## process, network, power and disk failures in clusters, ROUNDS (30) of each; more tests as root
 	scripts/deps.sh chaos
-	MADANG_CHAOS_ROUNDS=$(ROUNDS) $(GO) test -count=1 -timeout 120m -v -run 'Chaos|Wandering|ClockSteps' ./internal/chaos
+	MADANG_CHAOS_ROUNDS=$(ROUNDS) $(GO) test -count=1 -timeout 120m -v -run 'Chaos|Wandering|ClockSteps|FullDisks' ./internal/test/chaos ./cmd/madang
+
+.PHONY: upgrade
+upgrade: ## rolling upgrade from the last release and back under load, ROUNDS (30) times
+	MADANG_UPGRADE_ROUNDS=$(ROUNDS) $(GO) test -count=1 -timeout 120m -v ./internal/test/upgrade
 
 DURATION ?= 10m
 .PHONY: soak
-soak: ## random load and faults on three nodes for DURATION (10m, up to 24h), and what of them grows; more as root
+soak: ## random load and faults on three nodes for DURATION (10m, up to 24h), to find leaks; more faults as root
 	scripts/deps.sh chaos
-	MADANG_SOAK=$(DURATION) $(GO) test -count=1 -timeout 26h -v -run '^TestS(oak|lope)$$' ./internal/chaos
+	MADANG_SOAK=$(DURATION) $(GO) test -count=1 -timeout 26h -v -run '^TestS(oak|lope)$$' ./internal/test/chaos
+
+RELEASE ?= $(error usage: make golden RELEASE=COMMIT)
+.PHONY: golden
+golden: ## record logs and data of a new release for compatibility tests: make golden RELEASE=COMMIT
+	scripts/golden.sh $(RELEASE)
+
+.PHONY: conformance
+conformance: build ## the Eclipse Paho suites, from a checkout of eclipse/paho.mqtt.testing: make conformance SUITES=DIR
+	scripts/conformance.sh '$(SUITES)'
 
 .PHONY: bench
 bench: ## Go benchmarks: make bench BENCH=Apply
@@ -77,33 +104,51 @@ bench: ## Go benchmarks: make bench BENCH=Apply
 .PHONY: bench-peers
 bench-peers: ## compare with other brokers, into docs/performance.md: make bench-peers ARGS='-rows room -runs 1'
 	scripts/deps.sh peers
-	$(GO) run ./internal/peers $(ARGS)
+	$(GO) run ./internal/lab/peers $(ARGS)
 
 .PHONY: bench-hostile
-bench-hostile: ## what floods, storms and slow readers cost others, beside mosquitto, into docs/hostile.md
+bench-hostile: ## effect of hostile clients on others, compared with mosquitto, into docs/hostile.md
 	scripts/deps.sh peers
-	$(GO) run ./internal/peers -hostile -peers mosquitto -out docs/hostile.md $(ARGS)
+	$(GO) run ./internal/lab/peers -hostile -peers mosquitto -out docs/hostile.md $(ARGS)
+
+.PHONY: load
+load: ## tests under load with ten times as many clients and packets as in make test
+	MADANG_LOAD=full $(GO) test -count=1 -timeout 30m -v ./internal/test/load
 
 CLIENTS ?= 8000
 .PHONY: storm
-storm: ## CLIENTS (8000) stored sessions that lose their node and come back at once, one node and three
+storm: ## CLIENTS (8000) stored sessions that reconnect at once after a node failure, with one node and three
 	$(call some-tests,ReconnectStorm)
-	MADANG_STORM_CLIENTS=$(CLIENTS) $(GO) test -count=1 -timeout 30m -v -run 'ReconnectStorm' ./broker
+	MADANG_STORM_CLIENTS=$(CLIENTS) $(GO) test -count=1 -timeout 30m -v -run ReconnectStorm ./internal/test/load
+
+.PHONY: web
+web: web/node_modules/.done ## build the pages and the client library into web/dist, after their linter and type check
+	cd web && npm run check && npm run build
+	cd web/client && npm run prepack
+
+web/node_modules/.done: web/package-lock.json
+	cd web && npm ci --no-audit --no-fund --loglevel=error
+	touch $@
 
 .PHONY: test-browser
-test-browser: testdata/browser/node_modules/.done ## tests with a real Chromium
-	$(call some-tests,Browser)
-	MADANG_TEST_BROWSER=1 $(GO) test -count=1 -timeout 30m -run Browser ./...
+test-browser: testdata/browser/node_modules/.done web/node_modules/.done build ## tests with a real Chromium
+	$(call some-tests,Browser,./internal/test/interop)
+	MADANG_TEST_BROWSER=1 $(GO) test -count=1 -timeout 30m -run Browser ./internal/test/interop
+	cd web/client && npm run prepack
+	node --test --test-concurrency=1 --test-timeout=600000 web/test/*.test.mjs
 
 .PHONY: cover
 cover: deps ## coverage of storage, cluster, hooks and broker, by package
-	$(GO) test -timeout 30m -cover $(CORE)
+	rm -rf bin/cover && mkdir -p bin/cover
+	$(GO) test -parallel $(PARALLEL) -timeout 30m -cover -coverpkg=$(subst $() ,$(comma),$(CORE)) \
+		$(CORE) ./internal/test/... -args -test.gocoverdir=$(CURDIR)/bin/cover
+	$(GO) tool covdata percent -i=bin/cover
 
 .PHONY: deps
 deps: testdata/mqttjs/node_modules/.done ## install what the tests need (Debian packages, npm modules)
-	scripts/deps.sh test
+	scripts/deps.sh test unit
 
-# npm ci empties node_modules first, so that the mark is there only after a complete install.
+# npm ci empties node_modules first, so .done exists only after a complete install.
 testdata/mqttjs/node_modules/.done: testdata/mqttjs/package-lock.json
 	scripts/deps.sh test
 	cd $(@D)/.. && npm ci --no-audit --no-fund --loglevel=error

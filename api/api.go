@@ -3,10 +3,10 @@ package api
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"log/slog"
 	"net/http"
 	"net/netip"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -18,42 +18,46 @@ import (
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/internal/panics"
 )
 
 // Paths of the API.
 const (
 	Base         = "/api/v1"
 	OpenAPIPath  = "/api/openapi.json"
-	AsyncAPIPath = "/api/asyncapi.json" // what is said over MQTT
-	DocsPath     = "/api/docs"          // the calls for people
+	AsyncAPIPath = "/api/asyncapi.json" // messages over MQTT
+	DocsPath     = "/api/docs"          // the HTTP calls as a page for people
 )
 
-// Readiness says when a node can answer.
+// Readiness reports when a node can answer requests.
 type Readiness interface {
 	// Ready returns a channel that is closed while the node can answer.
 	Ready() <-chan struct{}
 }
 
-// Config of New. Calls and Ready are needed; a zero elsewhere takes the default named beside it.
+// Config configures New. Calls and Ready are required. Other zero values take the default at the end of the field's
+// comment.
 type Config struct {
 	Calls       *calls.Calls
 	Ready       Readiness
-	Address     func(*http.Request) netip.Addr // where a request comes from, for the login back-off; its RemoteAddr
-	Rules       *hooks.Publishing              // what a publish comes to; nil: there is no POST /publish
-	Quotas      *quota.Quotas                  // what a user, or a guest's address, may send, by MQTT and HTTP together; no limits
-	Addresses   *quota.Quotas                  // what everybody at an address may send, likewise; no limits
-	Shared      func(netip.Addr) bool          // whether an address is a proxy's that does not tell its clients apart; none is
-	Refusals    *limit.Refusals                // counts refusals by their limits; nobody does
-	AllowOrigin func(origin, host string) bool // whether pages of that origin may call; none but the node's own
-	Barrier     func(context.Context) error    // waits until this node has all that was acknowledged; nil: it always has
-	Members     Members                        // what admins see and change of the cluster; nil: nothing of it is served
+	Address     func(*http.Request) netip.Addr // client address, for the login back-off; default: RemoteAddr
+	Rules       *hooks.Publishing              // rules for publishes; nil = no POST /publish
+	Live        Live                           // takes live values and cheers; nil = no publish of them
+	Quotas      *quota.Quotas                  // limits per user or guest address, shared with MQTT; default: no limits
+	Addresses   *quota.Quotas                  // limits per address, shared with MQTT; default: no limits
+	Shared      func(netip.Addr) bool          // whether an address is a proxy that hides its clients; default: no
+	Refusals    *limit.Refusals                // counts refusals by limit; default: not counted
+	AllowOrigin func(origin, host string) bool // whether pages of an origin may call; default: only the node's
+	Barrier     func(context.Context) error    // waits until this node has all acknowledged writes; nil = no wait
+	Accounts    Accounts                       // for clients that show a login form
+	Members     Members                        // the cluster, for admins; nil = not served
 
-	DefaultNamespace string        // whose admins those are; "chat"
-	Discard          func() int64  // bytes of a refused body that are read and thrown away; 16 MiB
-	Version          string        // in the OpenAPI document; "dev"
-	ReadyWait        time.Duration // for a node that is starting; 5 s
-	Timeout          time.Duration // of a request; the calls' AckWait and 5 s
-	Logger           *slog.Logger  // nothing is logged
+	DefaultNamespace string        // admins of this namespace may change the cluster; "chat"
+	Discard          func() int64  // maximal bytes of a refused body to read and discard; 16 MiB
+	Version          string        // for the OpenAPI document; "dev"
+	ReadyWait        time.Duration // how long a request waits while the node starts; 5 s
+	Timeout          time.Duration // for a request; the AckWait of the calls and 5 s
+	Logger           *slog.Logger  // default: nothing is logged
 }
 
 const (
@@ -61,7 +65,7 @@ const (
 	defaultDiscard   = 16 << 20
 )
 
-// API serves everything below /api. It is safe for concurrent use and holds nothing that must be closed.
+// API serves all paths below /api. It is safe for concurrent use and need not be closed.
 type API struct {
 	cfg     Config
 	log     *slog.Logger
@@ -69,17 +73,21 @@ type API struct {
 	budgets *budgets
 	streams *streams
 	doc     *huma.OpenAPI
-	backing atomic.Bool // a backup is being made
+	bodies  map[string]*huma.Schema // see jsonBodies
+	cached  map[string]bool         // see cachedRoutes
+	backing atomic.Bool             // a backup is running
+	panics  panics.Log
 
-	exports   chan struct{} // those under way
+	exports   chan struct{} // one value for each running export
 	importing atomic.Bool
 
-	openAPI []byte
-	async   []byte // the AsyncAPI document
-	page    []byte // the same for people
+	// These documents are made for their first request, since that takes longer than the rest of a node's start.
+	openAPI func() ([]byte, error)
+	async   func() ([]byte, error) // the AsyncAPI document
+	page    func() ([]byte, error) // the OpenAPI document as a page for people
 }
 
-// New returns the handler of /api.
+// New returns the handler for /api.
 func New(cfg Config) (*API, error) {
 	setDefault(&cfg.Version, "dev")
 	setDefault(&cfg.DefaultNamespace, topic.DefaultNamespace)
@@ -107,31 +115,21 @@ func New(cfg Config) (*API, error) {
 	h.UseMiddleware(a.identify)
 	registerHealth(h)
 	a.registerTokens(h)
-	a.registerUsers(h)
-	a.registerRooms(h)
+	a.registerCalls(h)
 	a.registerMessages(h)
-	a.registerSync(h)
-	a.registerModeration(h)
-	a.registerState(h)
-	a.registerPeople(h)
 	a.registerPresence(h)
-	a.registerSearch(h)
 	a.registerExport(h)
 	a.registerEvents(h)
 	a.registerPublish(h)
 	a.registerCluster(h)
-	a.registerWebhooks(h)
 	var err error
-	a.doc = finish(h.OpenAPI())
-	if a.openAPI, err = json.Marshal(a.doc); err != nil {
-		return nil, fmt.Errorf("OpenAPI document: %w", err)
-	}
-	if a.page, err = describe(a.doc); err != nil {
-		return nil, fmt.Errorf("page of the OpenAPI document: %w", err)
-	}
-	if a.async, err = asyncDocument(); err != nil {
+	if a.doc, err = clientDocument(finish(h.OpenAPI())); err != nil {
 		return nil, err
 	}
+	a.bodies, a.cached = jsonBodies(a.doc), cachedRoutes(a.doc)
+	a.openAPI = sync.OnceValues(func() ([]byte, error) { return json.Marshal(a.doc) })
+	a.page = sync.OnceValues(func() ([]byte, error) { return describe(a.doc) })
+	a.async = sync.OnceValues(asyncDocument)
 	a.mux.HandleFunc("GET "+OpenAPIPath, a.serveOpenAPI)
 	a.mux.HandleFunc("GET "+AsyncAPIPath, a.serveAsyncAPI)
 	a.mux.HandleFunc("GET "+DocsPath, a.serveDocs)
@@ -142,7 +140,7 @@ func humaConfig(version string) huma.Config {
 	c := huma.DefaultConfig("Madang", version)
 	c.Info.Description = "Rooms and messages of a Madang broker. Every refusal is application/problem+json with a code."
 	c.OpenAPIPath, c.DocsPath, c.SchemasPath = "", "", ""
-	c.CreateHooks = nil // no $schema members: what is answered is what design says
+	c.CreateHooks = nil // no $schema members in the answers
 	c.RejectUnknownQueryParameters = true
 	c.Formats = map[string]huma.Format{"application/json": jsonFormat, "json": jsonFormat}
 	c.Servers = []*huma.Server{{URL: Base}}
@@ -152,12 +150,12 @@ func humaConfig(version string) huma.Config {
 	return c
 }
 
-// finish removes what huma documents of its own accord and this API never answers, and adds what a service key without the
-// scope may be answered anywhere.
+// finish removes responses that huma documents by default but this API never returns. It adds the 403 that a service
+// key without the required scope gets.
 func finish(doc *huma.OpenAPI) *huma.OpenAPI {
 	for _, p := range doc.Paths {
 		for _, op := range operations(p) {
-			delete(op.Responses, "422") // bad_payload is 400
+			delete(op.Responses, "422") // invalid input is 400 (bad_payload)
 			if refused := op.Responses["401"]; len(op.Security) > 0 && op.Responses["403"] == nil && refused != nil {
 				forbidden := *refused
 				forbidden.Description = http.StatusText(http.StatusForbidden)
@@ -170,17 +168,18 @@ func finish(doc *huma.OpenAPI) *huma.OpenAPI {
 
 func (a *API) serveOpenAPI(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
-	_, _ = w.Write(a.openAPI) // a client that is gone needs no answer
+	a.writeDocument(w, a.openAPI)
 }
 
-// healthPath answers also while the node starts.
+// healthPath is served even while the node starts.
 const healthPath = "/health"
 
 type health struct {
 	Status string `json:"status" enum:"ok"`
 }
 
-// registerHealth says that this process answers HTTP. Whether the node is ready is for /readyz of the ops listener.
+// registerHealth adds a call that shows that this process answers HTTP. The readiness of the node is /readyz of the ops
+// listener.
 func registerHealth(h huma.API) {
 	huma.Register(h, huma.Operation{
 		OperationID: "health", Method: http.MethodGet, Path: healthPath, Tags: []string{"health"},

@@ -1,5 +1,5 @@
-# What is said over MQTT. The broker speaks of itself: what it receives is published by clients, what it sends is
-# subscribed to by them. Served as JSON at /api/asyncapi.json.
+# The topics and messages over MQTT, from the view of the broker: clients publish what it receives, and subscribe to what
+# it sends. Served as JSON at /api/asyncapi.json.
 asyncapi: 3.0.0
 info:
   title: Madang
@@ -16,7 +16,7 @@ channels:
     messages: {posted: {$ref: "#/components/messages/posted"}}
   sendTyped:
     address: "{ns}/rooms/{room}/send/{type}"
-    description: "A message of a type of its own; edit, delete and reaction name another by target."
+    description: "A message of another type. edit, delete and reaction change the message in target."
     messages: {posted: {$ref: "#/components/messages/posted"}}
   userSend:
     address: "{ns}/users/{user}/send"
@@ -27,15 +27,15 @@ channels:
     messages: {posted: {$ref: "#/components/messages/posted"}}
   msg:
     address: "{ns}/rooms/{room}/msg/{type}"
-    description: "The room's log: the same bytes to everyone. QoS 1 at most."
+    description: "The entries of the room's log, with the same bytes for every subscriber. QoS is 0 or 1."
     messages: {entry: {$ref: "#/components/messages/entry"}}
   live:
     address: "{ns}/rooms/{room}/live/{name}/{user}"
-    description: "What is true for seconds. At most 4 KiB, at most once, never stored; retained to new subscribers while it lives; empty when it ends."
+    description: "A value that is not stored, such as typing. At most 4 KiB, delivered at most once. New subscribers get the newest one as a retained message for rooms.live_ttl. Empty when it ends; typing ends by itself after rooms.typing_ttl."
     messages: {live: {$ref: "#/components/messages/live"}}
   state:
     address: "{ns}/rooms/{room}/state/{key}"
-    description: "The replicated last value of a key. Written as data or an envelope with if_ver, an empty payload deletes; read as the broker stamped it, retained."
+    description: "The last value of a key, stored on all nodes. Publish data or an envelope with if_ver; an empty payload deletes the key. Subscribers get it as a retained message with version, time and writer."
     messages:
       set: {$ref: "#/components/messages/set"}
       state: {$ref: "#/components/messages/state"}
@@ -44,43 +44,43 @@ channels:
     messages: {mark: {$ref: "#/components/messages/mark"}}
   meta:
     address: "{ns}/rooms/{room}/meta"
-    description: "Retained, with every change."
+    description: "Settings of the room. Retained, published after each change."
     messages: {meta: {$ref: "#/components/messages/meta"}}
   head:
     address: "{ns}/rooms/{room}/head"
-    description: "Retained, at most once a second."
+    description: "Number, time, writer and first 80 characters of the newest message. Retained, at most once a second."
     messages: {head: {$ref: "#/components/messages/head"}}
   roomPresence:
     address: "{ns}/rooms/{room}/presence"
-    description: "The roster, retained, to a new subscriber, and then who comes and goes. Of more than 100 online only that they are counted."
+    description: "The users who are online in the room. A new subscriber gets the list as a retained message, then the changes. With more than 100 users online there is only mode count."
     messages: {roomPresence: {$ref: "#/components/messages/roomPresence"}}
   occupancy:
     address: "{ns}/rooms/{room}/occupancy"
-    description: "Retained, at most once a second. Guests count."
+    description: "Number of users and connections in the room, guests included. Retained, at most once a second."
     messages: {occupancy: {$ref: "#/components/messages/occupancy"}}
   userPresence:
     address: "{ns}/users/{user}/presence"
-    description: "Retained. To contacts and to members of a direct or private room of both."
+    description: "Whether the user is online. Retained. Contacts and users who share a direct or private room can read it."
     messages: {userPresence: {$ref: "#/components/messages/userPresence"}}
   receipts:
     address: "{ns}/rooms/{room}/receipts"
-    description: "To members, in rooms of at most 100, per user at most once a second."
+    description: "Read marks of the members, in rooms of at most 100 members. At most once a second for each user."
     messages: {receipt: {$ref: "#/components/messages/receipt"}}
   cheer:
     address: "{ns}/rooms/{room}/cheer/{name}"
-    description: "Counted, never stored. The payload does not matter."
+    description: "A cheer is counted and not stored. The payload has no meaning."
     messages: {cheer: {$ref: "#/components/messages/cheer"}}
   tally:
     address: "{ns}/rooms/{room}/tally"
-    description: "At most once a second."
+    description: "New cheers, and reactions in large rooms. At most once a second."
     messages: {tally: {$ref: "#/components/messages/tally"}}
   inbox:
     address: "{ns}/users/{user}/inbox"
-    description: "To that user alone: a log of what concerns them, resumed and replayed as a room is, under the name inbox~{user}."
+    description: "A log that only this user reads: invitations, removals, roles, mentions and contacts. It is resumed and replayed like a room, under the name inbox~{user}."
     messages: {told: {$ref: "#/components/messages/told"}}
   broadcast:
     address: "{ns}/broadcast/{type}"
-    description: "Written by admins and service keys of the namespace, read by every user; a log too, by the name broadcast~."
+    description: "Messages of admins and service keys to all users of the namespace. A log like that of a room, under the name broadcast~."
     messages:
       posted: {$ref: "#/components/messages/posted"}
       broadcast: {$ref: "#/components/messages/broadcast"}
@@ -92,20 +92,32 @@ channels:
     messages: {reply: {$ref: "#/components/messages/reply"}}
   ack:
     address: "{ns}/me/ack"
-    description: "Before each acknowledgement of a message that was stored."
+    description: "Sent before the acknowledgement of a message that was stored."
     messages: {ack: {$ref: "#/components/messages/ack"}}
   error:
     address: "{ns}/me/error"
-    description: "Before each acknowledgement of what was refused."
+    description: "Sent before the acknowledgement of a publish that was refused, and for refused subscriptions, wills and sessions. Also for subscriptions that deliver nothing yet, and once for messages above the client's Maximum Packet Size."
     messages: {error: {$ref: "#/components/messages/error"}}
   sync:
     address: "{ns}/me/sync"
-    description: "In order with the entries, whenever the newest has been given, and before a jump."
+    description: "Sent in order with the entries: after the newest entry of a room, and where the entries from to to are skipped (gap)."
     messages: {sync: {$ref: "#/components/messages/sync"}}
   meRead:
     address: "{ns}/me/read"
-    description: "To all devices of the user, when one has read."
+    description: "Sent to all devices of the user when one of them moved a read mark."
     messages: {read: {$ref: "#/components/messages/read"}}
+  meRooms:
+    address: "{ns}/me/rooms"
+    description: "Sent to all devices of the user when a room in their list is new, has changed or has gone: membership, role, name, settings and read mark. New messages come on head."
+    messages: {listed: {$ref: "#/components/messages/listed"}}
+  meSettings:
+    address: "{ns}/me/settings"
+    description: "The private settings of the user. A new subscriber gets all of them as a retained message, if there are any. Then all devices of the user get each change."
+    messages: {settings: {$ref: "#/components/messages/settings"}}
+  meSignal:
+    address: "{ns}/me/signal"
+    description: "What another device sent to this one by the call signal. It is not stored."
+    messages: {signal: {$ref: "#/components/messages/signal"}}
 operations:
   post: {action: receive, channel: {$ref: "#/channels/send"}}
   postTyped: {action: receive, channel: {$ref: "#/channels/sendTyped"}}
@@ -137,19 +149,22 @@ operations:
   refuse: {action: send, channel: {$ref: "#/channels/error"}}
   tellSync: {action: send, channel: {$ref: "#/channels/sync"}}
   tellRead: {action: send, channel: {$ref: "#/channels/meRead"}}
+  tellRooms: {action: send, channel: {$ref: "#/channels/meRooms"}}
+  sendSettings: {action: send, channel: {$ref: "#/channels/meSettings"}}
+  sendSignal: {action: send, channel: {$ref: "#/channels/meSignal"}}
 components:
   messages:
     posted:
-      description: "Any bytes. A JSON object that has data and whose other keys are all among those of the schema is an envelope."
+      description: "Any bytes. A JSON object with data and otherwise only keys of this schema is an envelope."
       payload: {$ref: "#/components/schemas/posted"}
       examples:
         - payload: {data: {text: "안녕"}, cid: c-7f3, ttl: 3600}
         - payload: {data: {text: "hello"}, reply_to: 1, mentions: [alice]}
     set:
-      description: "Any bytes, or an envelope, as posted ones, but without ttl. An empty payload deletes."
+      description: "Any bytes, or an envelope without ttl. An empty payload deletes the key."
       payload: {$ref: "#/components/schemas/set"}
       examples: [{payload: {data: {home: 1}, cid: c-7f3}}]
-    entry: {payload: {$ref: "#/components/schemas/entry"}}
+    entry: {payload: {$ref: "#/components/schemas/Message"}}
     live:
       description: "Any bytes, as they were sent."
       contentType: application/octet-stream
@@ -179,12 +194,72 @@ components:
     error: {payload: {$ref: "#/components/schemas/error"}}
     sync: {payload: {$ref: "#/components/schemas/sync"}}
     read: {payload: {$ref: "#/components/schemas/read"}}
+    listed: {payload: {$ref: "#/components/schemas/listed"}}
+    settings: {payload: {$ref: "#/components/schemas/settings"}}
+    signal: {payload: {$ref: "#/components/schemas/signal"}}
   schemas:
-    number: {type: integer, minimum: 0, exclusiveMaximum: 9007199254740992}
+    number: {type: integer, format: int64, minimum: 0, exclusiveMaximum: 9007199254740992}
     user: {type: string, pattern: '^(guest~|svc~)?[A-Za-z0-9._:@|=-]{1,60}$'}
     room: {type: string, pattern: '^[A-Za-z0-9._:@|=~-]{1,128}$'}
     cid: {type: string, minLength: 1, maxLength: 64}
-    role: {enum: [owner, operator, member, guest, admin, service]}
+    role: {type: string, enum: [owner, operator, member, guest, admin, service]}
+    listed:
+      oneOf:
+        - description: "The room as in the result of the call rooms.list."
+          type: object
+          required: [room, kind, name, role, members, head, n, read, unread]
+          properties:
+            room: {$ref: "#/components/schemas/room"}
+            kind: {type: string, enum: [public, private, direct]}
+            name: {type: string}
+            role: {$ref: "#/components/schemas/role"}
+            members: {$ref: "#/components/schemas/number"}
+            head: {$ref: "#/components/schemas/number"}
+            n: {$ref: "#/components/schemas/number"}
+            read: {$ref: "#/components/schemas/number"}
+            unread: {$ref: "#/components/schemas/number"}
+            attributes: {type: object}
+            last:
+              description: "The newest message. Absent if no message is stored."
+              type: object
+              required: [seq, ts, type]
+              properties:
+                seq: {$ref: "#/components/schemas/number"}
+                ts: {$ref: "#/components/schemas/number"}
+                type: {type: string}
+                from: {$ref: "#/components/schemas/from"}
+                text: {type: string}
+        - description: "The room has gone from the list."
+          type: object
+          required: [room, removed]
+          additionalProperties: false
+          properties:
+            room: {$ref: "#/components/schemas/room"}
+            removed: {const: true}
+    signal:
+      type: object
+      required: [from, ts, data]
+      additionalProperties: false
+      properties:
+        from: {$ref: "#/components/schemas/from"}
+        ts: {$ref: "#/components/schemas/number"}
+        data: true
+    settings:
+      oneOf:
+        - description: "All settings. They replace those that the client has."
+          type: object
+          required: [ver, settings]
+          additionalProperties: false
+          properties:
+            ver: {$ref: "#/components/schemas/number"}
+            settings: {type: object}
+        - description: "The settings that have changed. A removed one is null."
+          type: object
+          required: [ver, changed]
+          additionalProperties: false
+          properties:
+            ver: {$ref: "#/components/schemas/number"}
+            changed: {type: object, minProperties: 1}
     roomPresence:
       oneOf:
         - type: object
@@ -201,6 +276,9 @@ components:
                 additionalProperties: false
                 properties:
                   user: {$ref: "#/components/schemas/user"}
+                  name: {type: string}
+                  avatar: {type: string, description: "The attribute avatar, if it is a string of at most 1024 bytes."}
+                  level: {type: integer}
                   devices: {type: integer, minimum: 1}
         - type: object
           required: [mode]
@@ -211,9 +289,12 @@ components:
           additionalProperties: false
           properties:
             v: {$ref: "#/components/schemas/number"}
-            event: {enum: [join, leave, update]}
+            event: {description: "update: the user has another number of devices, or another name, avatar or level.", type: string, enum: [join, leave, update]}
             user: {$ref: "#/components/schemas/user"}
-            devices: {description: "With update: how many there are now.", type: integer, minimum: 1}
+            name: {type: string}
+            avatar: {type: string, description: "The attribute avatar, if it is a string of at most 1024 bytes."}
+            level: {type: integer}
+            devices: {description: "Number of devices, with update.", type: integer, minimum: 1}
     occupancy:
       type: object
       required: [users, connections]
@@ -226,8 +307,10 @@ components:
       required: [status, devices]
       additionalProperties: false
       properties:
-        level: {type: integer, description: "the attribute, where the user has one"}
-        status: {enum: [online, offline]}
+        name: {type: string}
+        avatar: {type: string, description: "The attribute avatar, if it is a string of at most 1024 bytes."}
+        level: {type: integer}
+        status: {type: string, enum: [online, offline]}
         devices: {$ref: "#/components/schemas/number"}
         last_active_at: {$ref: "#/components/schemas/number"}
     posted:
@@ -268,28 +351,41 @@ components:
         role: {$ref: "#/components/schemas/role"}
         level: {type: integer}
         device: {type: string}
-    entry:
+    Message: &message
+      description: "An entry of a room's log: a message, or a change of one (edit, delete, reaction), or an event of the room (system)."
       type: object
       required: [room, seq, n, ts, type, from, data]
       additionalProperties: false
       properties:
         room: {$ref: "#/components/schemas/room"}
-        seq: {$ref: "#/components/schemas/number"}
-        n: {$ref: "#/components/schemas/number"}
-        ts: {$ref: "#/components/schemas/number"}
-        type: {type: string}
-        from: {$ref: "#/components/schemas/from"}
-        cid: {$ref: "#/components/schemas/cid"}
-        target: {$ref: "#/components/schemas/number"}
-        reply_to: {$ref: "#/components/schemas/number"}
-        thread: {$ref: "#/components/schemas/number"}
-        mentions: {type: array, maxItems: 50, items: {$ref: "#/components/schemas/user"}}
-        ttl: {$ref: "#/components/schemas/number"}
-        collapse_key: {type: string}
-        meta: true
-        encoding: {const: base64}
-        deleted: {const: true}
-        data: true
+        seq: {description: "number of the entry in the room", $ref: "#/components/schemas/number"}
+        n: {description: "number of the message among the messages of the room; other entries have that of the message before them", $ref: "#/components/schemas/number"}
+        ts: {description: "when the broker stored it, in ms since the epoch", $ref: "#/components/schemas/number"}
+        type: {description: "text, edit, delete, reaction, system, or a type of your app", type: string}
+        from: {description: "the writer", $ref: "#/components/schemas/from"}
+        cid: {description: "the writer's id of the message; a message that is sent again with it is stored once", $ref: "#/components/schemas/cid"}
+        target: {description: "seq of the message that this entry changes", $ref: "#/components/schemas/number"}
+        reply_to: {description: "seq of the message that this one answers", $ref: "#/components/schemas/number"}
+        thread: {description: "seq of the message that began the thread", $ref: "#/components/schemas/number"}
+        mentions: {description: "users that the message names", type: array, maxItems: 50, items: {$ref: "#/components/schemas/user"}}
+        ttl: {description: "seconds after which the message expires", $ref: "#/components/schemas/number"}
+        collapse_key: {description: "of one writer's messages with the same key, only the newest counts", type: string}
+        meta: {description: "JSON object of the app"}
+        encoding: {description: "data has bytes that are not UTF-8, in base64", type: string, const: base64}
+        deleted: {description: "the message was deleted; data is empty", type: boolean, const: true}
+        data: {description: "the content: any JSON; messages of type text have an object with text"}
+        edited:
+          description: "the newest edit, whose content data has; only in pages and searches"
+          type: object
+          required: [seq, ts]
+          additionalProperties: false
+          properties:
+            seq: {description: "seq of the edit", $ref: "#/components/schemas/number"}
+            ts: {description: "when it was edited, in ms since the epoch", $ref: "#/components/schemas/number"}
+        reactions: {description: "how many users chose each emoji; only in pages and searches", type: object, additionalProperties: {$ref: "#/components/schemas/number"}}
+        mine: {description: "emoji that you chose; only in pages and searches", type: array, items: {type: string}}
+        replies: {description: "number of replies; only in pages and searches", $ref: "#/components/schemas/number"}
+    entry: *message # the name in earlier documents
     broadcast:
       type: object
       required: [seq, n, ts, type, from, data]
@@ -308,7 +404,7 @@ components:
         ttl: {$ref: "#/components/schemas/number"}
         collapse_key: {type: string}
         meta: true
-        encoding: {const: base64}
+        encoding: {type: string, const: base64}
         data: true
     told:
       type: object
@@ -319,7 +415,7 @@ components:
         seq: {$ref: "#/components/schemas/number"}
         n: {$ref: "#/components/schemas/number"}
         ts: {$ref: "#/components/schemas/number"}
-        type: {enum: [invited, removed, role, mentioned, contact, system]}
+        type: {type: string, enum: [invited, removed, role, mentioned, contact, system]}
         data:
           type: object
           properties:
@@ -329,8 +425,8 @@ components:
             role: {$ref: "#/components/schemas/role"}
             user: {$ref: "#/components/schemas/user"}
             name: {type: string}
-            event: {enum: [removed, banned, deleted, added, requested, accepted, withdrawn, blocked, unblocked, restored]}
-            status: {enum: [none, pending, requested, mutual, blocked]}
+            event: {type: string, enum: [removed, banned, deleted, added, requested, accepted, withdrawn, blocked, unblocked, restored]}
+            status: {type: string, enum: [none, pending, requested, mutual, blocked]}
             reason: {type: string}
             until: {$ref: "#/components/schemas/number"}
     state:
@@ -344,8 +440,8 @@ components:
         seq: {$ref: "#/components/schemas/number"}
         ts: {$ref: "#/components/schemas/number"}
         from: {$ref: "#/components/schemas/from"}
-        encoding: {const: base64}
-        deleted: {const: true}
+        encoding: {type: string, const: base64}
+        deleted: {type: boolean, const: true}
         data: true
     mark:
       type: object
@@ -360,12 +456,13 @@ components:
       properties:
         room: {$ref: "#/components/schemas/room"}
         name: {type: string}
-        kind: {enum: [public, private, direct]}
+        kind: {type: string, enum: [public, private, direct]}
         frozen: {type: boolean}
         slow_mode: {$ref: "#/components/schemas/number"}
-        guest: {enum: [none, read, write]}
+        guest: {type: string, enum: [none, read, write]}
         limits: {type: object}
         pinned: {type: array, items: {$ref: "#/components/schemas/number"}}
+        attributes: {type: object}
     head:
       type: object
       required: [seq, n, ts]
@@ -382,6 +479,9 @@ components:
       additionalProperties: false
       properties:
         user: {$ref: "#/components/schemas/user"}
+        name: {type: string}
+        avatar: {type: string, description: "The attribute avatar, if it is a string of at most 1024 bytes."}
+        level: {type: integer}
         seq: {$ref: "#/components/schemas/number"}
         delivered: {$ref: "#/components/schemas/number"}
     tally:
@@ -392,7 +492,7 @@ components:
         cheer: {type: object, additionalProperties: {$ref: "#/components/schemas/number"}}
         reactions: {type: object, additionalProperties: {type: object, additionalProperties: {$ref: "#/components/schemas/number"}}}
     callID:
-      description: "As the client chose it; it comes back as it was sent."
+      description: "Chosen by the client. The answer has the same id."
       oneOf: [{type: string, maxLength: 126}, {type: number}]
     call:
       type: object
@@ -438,7 +538,7 @@ components:
       required: [op, status, code, title]
       additionalProperties: false
       properties:
-        op: {enum: [publish, subscribe, will, session]}
+        op: {type: string, enum: [publish, subscribe, will, session]}
         topic: {type: string}
         cid: {$ref: "#/components/schemas/cid"}
         mid: {type: integer, minimum: 1, maximum: 65535}

@@ -15,18 +15,21 @@ import (
 	"github.com/madang-chat/madang/hooks/quota"
 )
 
-// bearer is the name of the security scheme. An operation without it asks nobody who they are.
+// bearer is the name of the security scheme. An operation without it does not identify the caller.
 const bearer = "bearer"
 
-// byToken marks an operation whose caller is identified; without a token it is a guest.
+// byToken marks an operation that identifies the caller. A caller without a token is a guest.
 var byToken = []map[string][]string{{bearer: {}}, {}}
 
-// maxToken bounds the header; keys of 4096 bits and a full set of claims stay far below.
+// maxToken limits the size of the header. Tokens with 4096-bit keys and many claims are much smaller.
 const maxToken = 16 << 10
+
+// nobody marks an operation that needs no token, even if the node refuses guests.
+var nobody = map[string]any{"nobody": true}
 
 type identityKey struct{}
 
-// identify finds out who calls, before any body is read.
+// identify authenticates the caller before any body is read.
 func (a *API) identify(ctx huma.Context, next func(huma.Context)) {
 	if len(ctx.Operation().Security) == 0 {
 		next(ctx)
@@ -46,13 +49,13 @@ func (a *API) identify(ctx huma.Context, next func(huma.Context)) {
 	next(huma.WithValue(ctx, identityKey{}, &who{id, addr}))
 }
 
-// who is calling, and from where.
+// who is a caller with its address.
 type who struct {
 	auth.Identity
 	addr netip.Addr
 }
 
-// spend takes a message of that many bytes from the caller's quota, which connections by MQTT use too.
+// spend counts a message of that many bytes against the caller's quota, which MQTT connections share.
 func (a *API) spend(ctx context.Context, bytes int) error {
 	w, _ := ctx.Value(identityKey{}).(*who)
 	if w == nil {
@@ -62,7 +65,7 @@ func (a *API) spend(ctx context.Context, bytes int) error {
 		defer q.Done()
 		return q.Refuse(bytes)
 	}
-	// In this order: who floods alone takes nothing from the others at the address.
+	// The user's quota comes first, so that a flooding user does not use up the quota of others at the address.
 	if bad := refused(a.cfg.Quotas.Of(quota.Holder(w.Identity, w.addr))); bad != nil {
 		return bad
 	}
@@ -72,7 +75,7 @@ func (a *API) spend(ctx context.Context, bytes int) error {
 	return nil
 }
 
-// ofAddress is the quota of an address, nil where it stands for many clients.
+// ofAddress returns the quota of an address, or nil if the address stands for many clients.
 func (a *API) ofAddress(addr netip.Addr) *quota.Quota {
 	if !addr.IsValid() || a.cfg.Shared(addr) {
 		return nil
@@ -80,7 +83,7 @@ func (a *API) ofAddress(addr netip.Addr) *quota.Quota {
 	return a.cfg.Addresses.Of(quota.Address(addr))
 }
 
-// spendOne makes an operation that writes cost a message, as the same call by MQTT does.
+// spendOne counts a write as one message, like the same call over MQTT.
 func (a *API) spendOne(ctx huma.Context, next func(huma.Context)) {
 	if err := a.spend(ctx.Context(), 0); err != nil {
 		_, w := humago.Unwrap(ctx)
@@ -90,7 +93,8 @@ func (a *API) spendOne(ctx huma.Context, next func(huma.Context)) {
 	next(ctx)
 }
 
-// caller is who asks; nobody says that it may be nobody. A service key acts as the user in Madang-As.
+// caller returns the identity of the caller. nobody allows a request without a token. A service key with the header
+// Madang-As acts as that user.
 func (a *API) caller(r *http.Request, nobody bool) (auth.Identity, error) {
 	headers := r.Header.Values("Authorization")
 	if as := r.Header.Values("Madang-As"); len(as) > 0 {
@@ -118,7 +122,7 @@ func (a *API) bearer(r *http.Request, headers []string) (auth.Identity, error) {
 	return a.cfg.Calls.Identify(r.Context(), token)
 }
 
-// identityOf is who calls. identify has put it there for every operation marked with byToken.
+// identityOf returns the identity that identify stored for an operation marked with byToken.
 func identityOf(ctx context.Context) auth.Identity {
 	if w, ok := ctx.Value(identityKey{}).(*who); ok {
 		return w.Identity

@@ -15,16 +15,16 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 )
 
-// What requests may hold in memory, all together.
+// Limits for the memory of all requests together.
 const (
-	maxBodies   = 64 << 20         // bytes of bodies that have arrived; the buffers they are read into are about twice as large
-	maxAnswers  = 64 << 20         // bytes of large answers on their way
-	largeAnswer = 64 << 10         // smaller ones are not counted: the socket takes them
-	maxReads    = 16               // pages that are put together at the same time; others wait
-	discardTime = 10 * time.Second // for what is left of a body that nobody reads
+	maxBodies   = 64 << 20         // received bodies; their buffers take about twice as much
+	maxAnswers  = 64 << 20         // large answers that are being sent
+	largeAnswer = 64 << 10         // smaller answers are not counted, since they fit in the socket's buffer
+	maxReads    = 16               // pages that are built at the same time; other requests wait
+	discardTime = 10 * time.Second // for reading and discarding the rest of a refused body
 )
 
-// budgets keep the memory of the node bounded, however many requests are open.
+// budgets limit the memory that requests use, however many are open.
 type budgets struct {
 	bodies, answers transfers
 	reads           chan struct{}
@@ -36,7 +36,7 @@ func newBudgets() *budgets {
 	}
 }
 
-// read waits for its turn to put a page together. The caller calls done unless there is an error.
+// read waits for a turn to build a page. Without an error the caller must call done.
 func (b *budgets) read(ctx context.Context) (done func(), err error) {
 	select {
 	case b.reads <- struct{}{}:
@@ -48,8 +48,8 @@ func (b *budgets) read(ctx context.Context) (done func(), err error) {
 
 func overloaded() *problem.Problem { return calls.Refused(calls.ErrOverloaded) }
 
-// transfers are bodies or answers on their way, oldest first. A client that sends, or reads, is done in no time, so the
-// oldest belongs to the slowest: when there is no memory left it is the one to go.
+// transfers are the bodies or answers in transit, oldest first. Normal clients finish quickly, so the oldest transfer
+// belongs to the slowest client. When the limit is exceeded, that transfer is cut.
 type transfers struct {
 	limit int64
 
@@ -60,12 +60,12 @@ type transfers struct {
 
 type transfer struct {
 	of    *transfers
-	cut   func() // called once at most, with of.mu held; it does not wait
+	cut   func() // called at most once, with of.mu held; must not block
 	place *list.Element
 	bytes int64
 }
 
-// begin counts a transfer until its end.
+// begin adds a transfer, which lasts until its end is called.
 func (t *transfers) begin(cut func()) *transfer {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -74,7 +74,8 @@ func (t *transfers) begin(cut func()) *transfer {
 	return mine
 }
 
-// grow adds bytes and cuts older transfers if there are too many, this one only when it is the oldest.
+// grow adds bytes to a transfer. If the limit is then exceeded, it cuts the oldest transfers, which may include this
+// one.
 func (x *transfer) grow(bytes int64) {
 	x.of.mu.Lock()
 	defer x.of.mu.Unlock()
@@ -90,14 +91,14 @@ func (x *transfer) grow(bytes int64) {
 	}
 }
 
-// end forgets the transfer. It may have been cut before.
+// end removes the transfer. It may have been cut before.
 func (x *transfer) end() {
 	x.of.mu.Lock()
 	defer x.of.mu.Unlock()
 	x.drop()
 }
 
-// drop is end. of.mu is held.
+// drop is end for callers that hold of.mu.
 func (x *transfer) drop() {
 	if x.place == nil {
 		return
@@ -107,10 +108,10 @@ func (x *transfer) drop() {
 	x.place = nil
 }
 
-// long is past whatever deadline there was.
+// long is a deadline in the past, which interrupts a read or write at once.
 var long = time.Unix(1, 0)
 
-// send writes a large answer that may be cut meanwhile.
+// send writes a large answer. It may be cut meanwhile.
 func (t *transfers) send(w http.ResponseWriter, b []byte) (int, error) {
 	control := http.NewResponseController(w)
 	x := t.begin(func() { _ = control.SetWriteDeadline(long) })
@@ -119,24 +120,25 @@ func (t *transfers) send(w http.ResponseWriter, b []byte) (int, error) {
 	return w.Write(b)
 }
 
-// errBodies ends a body for which there is no memory.
+// errBodies is the error for a body that was cut because the memory limit was exceeded.
 var errBodies = errors.New("too much of other requests waits in memory")
 
-// errLong ends a body that is longer than any message may be.
+// errLong is the error for a body that is longer than any message may be.
 var errLong = errors.New("the body is too long")
 
-// body counts what arrives of a request, from the first byte that is read to the end of the request.
+// body counts the received bytes of a request against the limit, from the first read to the end of the request.
 type body struct {
 	io.ReadCloser
+	sent    io.Reader // the same body as it arrives, before decompression
 	of      *transfers
 	control *http.ResponseController
 	mine    *transfer // nil before the first Read
 	cut     atomic.Bool
-	left    int64 // bytes that may come yet; below 0: what is announced is too long, and not waited for
-	err     error // that ended reading
+	left    int64 // bytes that may still follow; below 0 the announced length is too long, and the body is not read
+	err     error // error that ended reading
 }
 
-// Read reads on as long as there is memory for it.
+// Read reads as long as the memory limit allows it.
 func (b *body) Read(p []byte) (n int, err error) {
 	if b.mine == nil {
 		b.mine = b.of.begin(func() {
@@ -155,25 +157,25 @@ func (b *body) Read(p []byte) (n int, err error) {
 	if err != nil {
 		b.err = err
 	}
-	if b.left -= int64(n); b.left < 0 { // what more there is is for finish
+	if b.left -= int64(n); b.left < 0 { // finish discards the rest
 		return 0, errLong
 	}
 	return n, err
 }
 
-// Close does nothing: net/http closes the body itself, after finish.
+// Close does nothing. net/http closes the body itself, after finish.
 func (b *body) Close() error { return nil }
 
-// finish gives back what the request held, and throws away what was not read of it, up to most bytes: a client that is
-// still sending would be reset and never see why it was refused.
+// finish releases the memory of the request. It then reads and discards the rest of the body, up to most bytes.
+// Otherwise a client that is still sending would get a reset connection and not see the refusal.
 func (b *body) finish(r *http.Request, most int64) {
 	if b.mine != nil {
 		b.mine.end()
 	}
-	waits := b.mine == nil && r.Header.Get("Expect") != "" // it asks before it sends
+	waits := b.mine == nil && r.Header.Get("Expect") != "" // the client waits for 100 Continue
 	if b.err != nil || waits || r.ContentLength > most {
 		return
 	}
 	_ = b.control.SetReadDeadline(clock.Now().Add(discardTime))
-	_, _ = io.CopyN(io.Discard, b.ReadCloser, most) // whoever does not get it sent is reset after all
+	_, _ = io.CopyN(io.Discard, b.sent, most) // a client that sends more gets a reset connection
 }

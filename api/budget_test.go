@@ -15,10 +15,10 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 )
 
-// slowBody is a request whose body does not end.
+// slowBody is a request body that does not end.
 type slowBody struct {
 	first   []byte
-	waiting chan struct{} // closed when all of first was read
+	waiting chan struct{} // closed when first has been read
 	end     chan struct{}
 }
 
@@ -33,7 +33,8 @@ func (s *slowBody) Read(p []byte) (int, error) {
 	return 0, io.ErrUnexpectedEOF
 }
 
-// The bodies of all requests together have a limit. Beyond it the one that is longest on its way goes; others are served.
+// The bodies of all requests share a memory limit. When it is exceeded, the slowest body is cut and other requests are
+// served.
 func TestSlowestBodyIsCut(t *testing.T) {
 	r := newRig(t, func(c *calls.Config, _ *Config) { c.Message = 64 << 10 }).rooms()
 	r.budgets.bodies.limit = 100 << 10
@@ -46,13 +47,13 @@ func TestSlowestBodyIsCut(t *testing.T) {
 	if w := r.do("alice", "POST /rooms/pub/messages", strings.Repeat("x", 60<<10), asText); w.Code != 201 {
 		t.Errorf("%d %s", w.Code, w.Body)
 	}
-	close(slow.end) // httptest has no deadline that would do it
+	close(slow.end) // httptest has no deadline that would end the body
 	w := <-answer
 	r.refused(w, 503, problem.RateLimited, "too much")
 	if w.Header().Get("Retry-After") == "" {
 		t.Error("no Retry-After")
 	}
-	// Alone, a request may be larger than the limit.
+	// A single request may be larger than the limit.
 	r.budgets.bodies.limit = 100
 	if w := r.do("alice", "POST /rooms/pub/messages", strings.Repeat("x", 60<<10), asText); w.Code != 201 {
 		t.Errorf("%d %s", w.Code, w.Body)
@@ -72,9 +73,9 @@ func TestTransfers(t *testing.T) {
 	}
 	a, b := begin("a", 40), begin("b", 40)
 	begin("c", 10).end()
-	d := begin("d", 50) // a goes
-	a.grow(1000)        // it does not count any more
-	b.grow(40)          // b is the oldest and goes itself
+	d := begin("d", 50) // cuts a
+	a.grow(1000)        // has no effect after the cut
+	b.grow(40)          // cuts b itself, which is the oldest
 	e := begin("e", 300)
 	if got := strings.Join(cut, ""); got != "abd" || ts.held != 300 || ts.order.Len() != 1 {
 		t.Errorf("cut %q, held %d by %d", got, ts.held, ts.order.Len())
@@ -87,7 +88,7 @@ func TestTransfers(t *testing.T) {
 	}
 }
 
-// unfinished starts a server with do, sends it the start of a request and waits until do is at work.
+// unfinished starts a server with the handler do, sends it the beginning of a request and waits until do runs.
 func unfinished(t *testing.T, send string, do func(w http.ResponseWriter, r *http.Request) error) (net.Conn, <-chan error) {
 	t.Helper()
 	done := make(chan error, 1)
@@ -105,7 +106,7 @@ func unfinished(t *testing.T, send string, do func(w http.ResponseWriter, r *htt
 	return conn, done
 }
 
-// cutSoon expects that what is under way ends with an error.
+// cutSoon checks that the handler ends with an error.
 func cutSoon(t *testing.T, done <-chan error) {
 	t.Helper()
 	select {
@@ -118,14 +119,14 @@ func cutSoon(t *testing.T, done <-chan error) {
 	}
 }
 
-// A client that does not read a large answer loses its connection when others need the memory.
+// A client that does not read a large answer is disconnected when other requests need the memory.
 func TestUnreadAnswerIsCut(t *testing.T) {
 	ts := transfers{limit: 20 << 20}
 	conn, done := unfinished(t, "GET / HTTP/1.1\r\nHost: x\r\n\r\n", func(w http.ResponseWriter, _ *http.Request) error {
 		_, err := ts.send(w, make([]byte, 20<<20))
 		return err
 	})
-	if _, err := io.ReadFull(conn, make([]byte, 15)); err != nil { // it is on its way
+	if _, err := io.ReadFull(conn, make([]byte, 15)); err != nil { // the answer is being sent
 		t.Fatal(err)
 	}
 	x := ts.begin(func() { t.Error("the newest was cut") })
@@ -134,7 +135,7 @@ func TestUnreadAnswerIsCut(t *testing.T) {
 	x.end()
 }
 
-// So does one that does not send what it said it would.
+// The same applies to a client that does not send its announced body.
 func TestUnsentBodyIsCut(t *testing.T) {
 	ts := transfers{limit: 10}
 	read := make(chan struct{})
@@ -158,7 +159,7 @@ func TestUnsentBodyIsCut(t *testing.T) {
 	x.end()
 }
 
-// Pages are put together a few at a time; who waits for a turn does so no longer than its request.
+// The number of pages built at the same time is limited. A request waits for its turn no longer than it lasts.
 func TestReadsTakeTurns(t *testing.T) {
 	r := newRig(t).rooms()
 	for range maxReads {

@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// What became of a message is in its present form, and a room list says what is new.
+// Messages have their current form, with edits and reactions, and room lists show the number of unread messages.
 func TestChat(t *testing.T) {
 	r := newRig(t)
 	const asJSON = "Content-Type: application/json"
@@ -124,7 +124,7 @@ func TestChat(t *testing.T) {
 	}
 }
 
-// Who makes a room again under an old name runs the new one, and reads nothing of what those did who ran the old.
+// A user who creates a room with the name of a deleted one cannot read the audit log of the old room.
 func TestAuditOfARoomMadeAgain(t *testing.T) {
 	r := newRig(t)
 	const asJSON = "Content-Type: application/json"
@@ -147,7 +147,7 @@ func TestAuditOfARoomMadeAgain(t *testing.T) {
 	}
 }
 
-// An edit of a text is a text, whatever form it has, and one of bytes says that it is bytes.
+// Editing a text results in a text, whatever the format of the edit. Binary data keeps its encoding.
 func TestEditedForms(t *testing.T) {
 	r := newRig(t)
 	const asJSON = "Content-Type: application/json"
@@ -178,7 +178,7 @@ func TestEditedForms(t *testing.T) {
 	}
 }
 
-// A page by type, thread, mention and time, in either direction.
+// The history can be filtered by type, thread, mention and time, in both directions.
 func TestHistoryFilters(t *testing.T) {
 	r := newRig(t)
 	const asJSON = "Content-Type: application/json"

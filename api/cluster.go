@@ -14,16 +14,18 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 )
 
-// Members is the cluster as an admin sees and changes it; any node answers for all. Errors are problems.
+// Members lets an admin see and change the cluster. Every node can do this for the whole cluster. Errors are of type
+// *problem.Problem.
 type Members interface {
 	Cluster() ClusterStatus
-	Servers(zone string) []Server // those that take clients, the best first
+	Servers(zone string) []Server // nodes that accept clients, the best first
 	Add(ctx context.Context, node, address string) error
 	Drain(ctx context.Context, node string, on bool) error
-	Backup(w io.Writer) error // everything this node has applied, as one file
+	Backup(w io.Writer) error // writes everything that this node has applied
 	Promote(ctx context.Context, node string) error
 	Remove(ctx context.Context, node string) error
 	Transfer(ctx context.Context, node string) error
+	Upgrade(ctx context.Context) error
 }
 
 type memberRequest struct {
@@ -35,29 +37,37 @@ type memberRequest struct {
 type addRequest struct {
 	Body struct {
 		Node    string `json:"node" doc:"the node's name" minLength:"1" maxLength:"255"`
-		Address string `json:"address,omitempty" doc:"host:port of its cluster.bind, where it waits to be told whom to join" maxLength:"300"`
+		Address string `json:"address,omitempty" doc:"host:port of the node's cluster.bind, to invite it" maxLength:"300"`
 	}
 }
 
 type drainRequest struct {
 	Body struct {
 		Node string `json:"node" doc:"the node's name" minLength:"1" maxLength:"255"`
-		End  bool   `json:"end,omitempty" doc:"let clients come again"`
+		End  bool   `json:"end,omitempty" doc:"accept clients again"`
 	}
 }
 
-// Server is a node as clients reach it, by URLs; one that it does not offer is absent.
+// Server has the URLs of a node for clients. URLs of protocols that the node does not offer are absent.
 type Server struct {
 	Node  string  `json:"node"`
 	Zone  string  `json:"zone,omitempty"`
 	MQTT  string  `json:"mqtt,omitempty" example:"mqtt://10.0.0.1:1883"`
 	MQTTS string  `json:"mqtts,omitempty" example:"mqtts://chat.example.com:8883"`
 	WS    string  `json:"ws,omitempty" example:"wss://chat.example.com/mqtt"`
-	Load  float64 `json:"load" doc:"connections as a share of what the node takes"`
+	Load  float64 `json:"load" doc:"connections divided by limits.connections"`
 }
 
 type servers struct {
-	Servers []Server `json:"servers" doc:"the best first"`
+	Servers  []Server `json:"servers" doc:"the best one first"`
+	Accounts Accounts `json:"accounts" doc:"how people can come in"`
+}
+
+// Accounts says how people can come in, so that an app shows the right form.
+type Accounts struct {
+	Password string `json:"password" enum:"any,needed,none" doc:"any: a name is enough; none: users have tokens of another service"`
+	Register string `json:"register" enum:"open,token,closed" doc:"who can register"`
+	Guest    bool   `json:"guest" doc:"public rooms can be read without a login"`
 }
 
 type connectRequest struct {
@@ -66,11 +76,11 @@ type connectRequest struct {
 
 type transferRequest struct {
 	Body struct {
-		Node string `json:"node,omitempty" doc:"the voter that shall lead; the fittest when absent" maxLength:"255"`
+		Node string `json:"node,omitempty" doc:"the voter that becomes leader; if absent, the one with the newest log" maxLength:"255"`
 	}
 }
 
-// registerCluster adds what an admin of the default namespace may do with nodes.
+// registerCluster adds the calls with which admins of the default namespace manage nodes.
 func (a *API) registerCluster(h huma.API) {
 	m := a.cfg.Members
 	if m == nil {
@@ -79,13 +89,13 @@ func (a *API) registerCluster(h huma.API) {
 	tags := []string{"cluster"}
 	huma.Register(h, huma.Operation{
 		OperationID: "connect", Method: http.MethodGet, Path: "/connect", Tags: []string{"connect"},
-		Summary: "Where to connect by MQTT and WebSocket: the nodes that take clients, by zone and load", Errors: errorsOf(),
+		Summary: "List the nodes that accept clients, with their URLs, by zone and load", Errors: errorsOf(),
 	}, func(_ context.Context, in *connectRequest) (*answer[servers], error) {
-		return &answer[servers]{servers{m.Servers(in.Zone)}}, nil
+		return &answer[servers]{servers{m.Servers(in.Zone), a.cfg.Accounts}}, nil
 	})
 	huma.Register(h, huma.Operation{
 		OperationID: "cluster.status", Method: http.MethodGet, Path: "/cluster", Tags: tags,
-		Summary: "The cluster as this node sees it, for admins", Security: byToken, Errors: errorsOf(http.StatusForbidden),
+		Summary: "Get the nodes of the cluster", Security: byToken, Errors: errorsOf(http.StatusForbidden),
 	}, func(ctx context.Context, _ *struct{}) (*answer[ClusterStatus], error) {
 		if err := a.operator(ctx); err != nil {
 			return nil, err
@@ -94,7 +104,7 @@ func (a *API) registerCluster(h huma.API) {
 	})
 	backup := huma.Operation{
 		OperationID: "cluster.backup", Method: http.MethodGet, Path: "/cluster/backup", Tags: tags,
-		Summary:  "A backup of everything that was acknowledged before, for `madang restore`",
+		Summary:  "Get a backup of everything that was acknowledged before, for `madang restore`",
 		Security: byToken, Errors: errorsOf(http.StatusForbidden, http.StatusConflict),
 		Responses: map[string]*huma.Response{"200": {
 			Description: "one file with checksums",
@@ -109,7 +119,7 @@ func (a *API) registerCluster(h huma.API) {
 			return nil, fail(err)
 		}
 		if !a.backing.CompareAndSwap(false, true) {
-			return nil, fail(problem.New(problem.Conflict, "A backup is being made already; each keeps files that would go otherwise."))
+			return nil, fail(problem.New(problem.Conflict, "Another backup is running; try again when it has ended."))
 		}
 		return &huma.StreamResponse{Body: a.backup}, nil
 	})
@@ -119,11 +129,11 @@ func (a *API) registerCluster(h huma.API) {
 			MaxBodyBytes: maxSmallBody, Errors: bodyErrors(http.StatusForbidden, http.StatusNotFound, http.StatusConflict),
 		}
 	}
-	huma.Register(h, change("cluster.add", "/cluster/add", "Let a node come in, and with an address tell it whom to join"),
+	huma.Register(h, change("cluster.add", "/cluster/add", "Allow a node to join; with an address also invite it"),
 		func(ctx context.Context, in *addRequest) (*answer[ClusterStatus], error) {
 			return a.change(ctx, func(ctx context.Context, node string) error { return m.Add(ctx, node, in.Body.Address) }, in.Body.Node)
 		})
-	huma.Register(h, change("cluster.drain", "/cluster/drain", "Send a node's clients to the others and let no new ones in"),
+	huma.Register(h, change("cluster.drain", "/cluster/drain", "Move the clients of a node to other nodes and refuse new ones"),
 		func(ctx context.Context, in *drainRequest) (*answer[ClusterStatus], error) {
 			return a.change(ctx, func(ctx context.Context, node string) error { return m.Drain(ctx, node, !in.Body.End) }, in.Body.Node)
 		})
@@ -131,23 +141,28 @@ func (a *API) registerCluster(h huma.API) {
 		func(ctx context.Context, in *memberRequest) (*answer[ClusterStatus], error) {
 			return a.change(ctx, m.Promote, in.Body.Node)
 		})
-	huma.Register(h, change("cluster.remove", "/cluster/remove", "Take a node out of the cluster"),
+	huma.Register(h, change("cluster.remove", "/cluster/remove", "Remove a node from the cluster"),
 		func(ctx context.Context, in *memberRequest) (*answer[ClusterStatus], error) {
 			return a.change(ctx, m.Remove, in.Body.Node)
 		})
-	huma.Register(h, change("cluster.transfer", "/cluster/transfer", "Hand leadership over"),
+	huma.Register(h, change("cluster.transfer", "/cluster/transfer", "Transfer leadership"),
 		func(ctx context.Context, in *transferRequest) (*answer[ClusterStatus], error) {
 			return a.change(ctx, m.Transfer, in.Body.Node)
+		})
+	huma.Register(h, change("cluster.upgrade", "/cluster/upgrade", "Raise the cluster to the newest level; all nodes must run the new version"),
+		func(ctx context.Context, _ *struct{}) (*answer[ClusterStatus], error) {
+			return a.change(ctx, func(ctx context.Context, _ string) error { return m.Upgrade(ctx) }, "")
 		})
 }
 
 const (
 	backupType = "application/octet-stream"
 	backupPart = 1 << 20
-	backupStep = 30 * time.Second // for the client to take the next part: the files wait for it
+	backupStep = 30 * time.Second // time for the client to read the next part, since the backup's files are kept open
 )
 
-// backup streams a backup. One that cannot be finished is cut off, so that nobody takes it for a whole one.
+// backup streams a backup. If it fails, the connection is cut, so that the client notices that the backup is
+// incomplete.
 func (a *API) backup(ctx huma.Context) {
 	defer a.backing.Store(false)
 	_, w := humago.Unwrap(ctx)
@@ -159,7 +174,7 @@ func (a *API) backup(ctx huma.Context) {
 	}
 }
 
-// patient writes a long answer: the deadline is for each part.
+// patient writes a long answer with a new deadline for each part.
 type patient struct {
 	w       io.Writer
 	control *http.ResponseController
@@ -167,11 +182,11 @@ type patient struct {
 }
 
 func (p *patient) Write(b []byte) (int, error) {
-	_ = p.control.SetWriteDeadline(clock.Deadline(p.step)) // one that cannot be set is that of the server
+	_ = p.control.SetWriteDeadline(clock.Deadline(p.step)) // on an error the server's deadline applies
 	return p.w.Write(b)
 }
 
-// operator refuses whoever is no admin of the default namespace: nodes belong to no namespace.
+// operator refuses callers who are not admins of the default namespace, since nodes belong to no namespace.
 func (a *API) operator(ctx context.Context) error {
 	if id := identityOf(ctx); !id.Admin || id.Namespace != a.cfg.DefaultNamespace {
 		return fail(problem.New(problem.Forbidden, "Only an admin of the default namespace sees and changes the cluster."))
@@ -179,7 +194,7 @@ func (a *API) operator(ctx context.Context) error {
 	return nil
 }
 
-// change makes a change for an admin and answers with what the cluster is then.
+// change makes a change for an admin and returns the new state of the cluster.
 func (a *API) change(ctx context.Context, f func(context.Context, string) error, node string) (*answer[ClusterStatus], error) {
 	if err := a.operator(ctx); err != nil {
 		return nil, err

@@ -11,11 +11,11 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 )
 
-// members is a cluster that does what it is told to nodes called n..., and notes it.
+// members is a cluster that records changes, and accepts them for nodes whose name begins with n.
 type members struct{ done []string }
 
 func (m *members) Cluster() ClusterStatus {
-	return ClusterStatus{Node: "n1", Leader: "n2", Role: "follower", Term: 3, Applied: 4, Nodes: []ClusterNode{{Node: "n1", Address: "a:1", Voter: true, Up: true, Zone: "z"}}}
+	return ClusterStatus{Node: "n1", Leader: "n2", Role: "follower", Term: 3, Applied: 4, Level: 1, Nodes: []ClusterNode{{Node: "n1", Address: "a:1", Voter: true, Up: true, Zone: "z"}}}
 }
 
 func (m *members) do(what, node string) error {
@@ -51,10 +51,12 @@ func (m *members) Promote(_ context.Context, node string) error  { return m.do("
 func (m *members) Remove(_ context.Context, node string) error   { return m.do("remove", node) }
 func (m *members) Transfer(_ context.Context, node string) error { return m.do("transfer", node) }
 
+func (m *members) Upgrade(context.Context) error { return m.do("upgrade", "") }
+
 func TestClusterIsForAdmins(t *testing.T) {
 	m := &members{}
 	r := newRig(t, func(_ *calls.Config, c *Config) { c.Members = m })
-	const status = `{"node":"n1","leader":"n2","role":"follower","term":3,"applied":4,"nodes":[{"node":"n1","address":"a:1","voter":true,"up":true,"zone":"z","connections":0}]}`
+	const status = `{"node":"n1","leader":"n2","role":"follower","term":3,"applied":4,"level":1,"nodes":[{"node":"n1","address":"a:1","voter":true,"up":true,"zone":"z","connections":0}]}`
 	for _, tc := range []struct{ line, body, did string }{
 		{"GET /cluster", "", ""},
 		{"POST /cluster/promote", `{"node":"n3"}`, "promote n3"},
@@ -64,6 +66,7 @@ func TestClusterIsForAdmins(t *testing.T) {
 		{"POST /cluster/drain", `{"node":"n3","end":true}`, "drain false n3"},
 		{"POST /cluster/transfer", `{"node":"n3"}`, "transfer n3"},
 		{"POST /cluster/transfer", `{}`, "transfer "},
+		{"POST /cluster/upgrade", "", "upgrade "},
 	} {
 		m.done = nil
 		if w := r.do("admin", tc.line, tc.body); w.Code != 200 || answerOf(w) != status {
@@ -85,10 +88,13 @@ func TestClusterIsForAdmins(t *testing.T) {
 	r.refused(r.do("admin", "POST /cluster/remove", `{"node":""}`), 400, problem.BadPayload, "")
 }
 
-// Where to connect is for everybody.
+// Everybody may ask for the servers to connect to.
 func TestConnect(t *testing.T) {
-	r := newRig(t, func(_ *calls.Config, c *Config) { c.Members = &members{} })
-	const want = `{"servers":[{"node":"n1","zone":"kr","mqtt":"mqtt://a:1883","load":0.5}]}`
+	r := newRig(t, func(_ *calls.Config, c *Config) {
+		c.Members, c.Accounts = &members{}, Accounts{Password: "needed", Register: "open", Guest: true}
+	})
+	const want = `{"servers":[{"node":"n1","zone":"kr","mqtt":"mqtt://a:1883","load":0.5}],` +
+		`"accounts":{"password":"needed","register":"open","guest":true}}`
 	for _, user := range []string{"", "alice"} {
 		if w := r.do(user, "GET /connect?zone=kr", ""); w.Code != 200 || answerOf(w) != want {
 			t.Errorf("%d %s", w.Code, w.Body)
@@ -97,7 +103,7 @@ func TestConnect(t *testing.T) {
 	r.refused(r.do("", "GET /connect?where=kr", ""), 400, problem.BadPayload, "where")
 }
 
-// A backup is everything, so it is for admins.
+// Only admins may make a backup, because it contains everything.
 func TestBackupIsForAdmins(t *testing.T) {
 	m := &members{}
 	r := newRig(t, func(_ *calls.Config, c *Config) { c.Members = m })

@@ -12,7 +12,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 )
 
-// operation is what the OpenAPI document says of a request, nil when it says nothing.
+// operation returns the operation in the OpenAPI document for a request, or nil if there is none.
 func (r *rig) operation(req *http.Request) *huma.Operation {
 	if !cleanPath(req.URL.EscapedPath()) {
 		return nil
@@ -31,8 +31,8 @@ func (r *rig) operation(req *http.Request) *huma.Operation {
 	return nil
 }
 
-// conforms holds an answer against the OpenAPI document: its status, its content type and its body are described. Every
-// answer that a test of this package asks for goes through here.
+// conforms checks an answer against the OpenAPI document, which must describe its status, content type and body. All
+// answers in the tests of this package are checked.
 func (r *rig) conforms(w *httptest.ResponseRecorder, req *http.Request) {
 	r.t.Helper()
 	op := r.operation(req)
@@ -43,6 +43,12 @@ func (r *rig) conforms(w *httptest.ResponseRecorder, req *http.Request) {
 	resp := op.Responses[strconv.Itoa(w.Code)]
 	if resp == nil {
 		r.t.Errorf("%s answers %d, which is not documented: %s", name, w.Code, w.Body)
+		return
+	}
+	if w.Code == http.StatusNotModified {
+		if w.Body.Len() != 0 || w.Header().Get("ETag") == "" {
+			r.t.Errorf("%s: 304 with %q and ETag %q", name, w.Body, w.Header().Get("ETag"))
+		}
 		return
 	}
 	ct, _, err := mime.ParseMediaType(w.Header().Get("Content-Type"))
@@ -58,10 +64,21 @@ func (r *rig) conforms(w *httptest.ResponseRecorder, req *http.Request) {
 		r.t.Errorf("%s: %d: %v: %s", name, w.Code, err, w.Body)
 		return
 	}
+	for log, schema := range map[string]string{"/inbox~": "Notice", "/broadcast~": "Broadcast"} { // as the field messages says
+		if page, ok := body.(map[string]any); ok && strings.Contains(req.URL.Path, log) && page["messages"] != nil {
+			r.matches(name, &huma.Schema{Type: huma.TypeArray, Items: &huma.Schema{Ref: schemaPrefix + schema}}, page["messages"])
+			page["messages"] = []any{}
+		}
+	}
+	r.matches(name+": "+strconv.Itoa(w.Code), resp.Content[ct].Schema, body)
+}
+
+// matches checks a JSON value against a schema of the OpenAPI document.
+func (r *rig) matches(name string, s *huma.Schema, value any) {
+	r.t.Helper()
 	var faults huma.ValidateResult
-	path := huma.NewPathBuffer([]byte{}, 0)
-	huma.Validate(r.doc.Components.Schemas, resp.Content[ct].Schema, path, huma.ModeReadFromServer, body, &faults)
+	huma.Validate(r.doc.Components.Schemas, s, huma.NewPathBuffer([]byte{}, 0), huma.ModeReadFromServer, value, &faults)
 	if err := errors.Join(faults.Errors...); err != nil {
-		r.t.Errorf("%s: %d is not as documented: %v: %.300s", name, w.Code, err, w.Body)
+		r.t.Errorf("%s is not as documented: %v: %.300v", name, err, value)
 	}
 }

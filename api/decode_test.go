@@ -8,7 +8,7 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 )
 
-// Whatever stands in a body, the answer is in the words of the API: every key of every body, with values that it cannot have.
+// Errors use the terms of the API. The test sends invalid values for every key of every body.
 func TestFaultsAreInPlainWords(t *testing.T) {
 	r := newRig(t).rooms()
 	doc, _ := documentOf(t, r)
@@ -58,7 +58,7 @@ func TestFaultsAreInPlainWords(t *testing.T) {
 	}
 }
 
-// A key of a body that is there twice is refused, and nothing is done.
+// A body with a duplicate key is refused, and nothing is changed.
 func TestKeysOnce(t *testing.T) {
 	r := newRig(t).rooms()
 	for _, c := range []struct{ line, body, says string }{

@@ -1,17 +1,19 @@
-// Package api is the HTTP side of the broker: /api/v1 for users, and the listener of the operator.
+// Package api serves HTTP: /api/v1 for users, and the listener for operators.
 //
-//	request ─> Front: a name of this node? ─> /mqtt: WebSocket
+//	request ─> Front: Host is this node's? ─> /mqtt: WebSocket
 //	                                       ─> everything else:
 //	           headers, CORS ─> recover ─> known path and method? ─> node ready? (held up to 5 s)
-//	        ─> huma: who is it ─> quota ─> params and body ─> calls.Calls ─> JSON, or RFC 9457 with a code of package problem
+//	        ─> huma: authentication ─> quota ─> params and body ─> calls.Calls ─> JSON or a problem (RFC 9457)
 //
-// What a call means is decided in package calls, the same for MQTT. This package decides what is particular to HTTP:
-// paths, statuses, headers, how large a body may be, how long a request may take, what all requests may hold in memory
-// together (budget.go). Every refusal, also that of a path that does not exist, is application/problem+json; only what
-// net/http cannot read as a request at all (400, 417, 431, 501, 505) it answers itself.
+// Package calls implements the calls, also for MQTT. Most routes come from its table (calls.go). This package adds what
+// is specific to HTTP: headers, sizes of bodies, time limits, and the memory of all requests together (budget.go).
 //
-// No header Authorization means a guest, who reads where guests may and writes nothing.
+// Every refusal is application/problem+json, also for an unknown path. Only requests that net/http cannot parse (400,
+// 417, 431, 501, 505) are answered by net/http itself.
 //
-// OpenAPIPath describes the routes for programs, DocsPath for people, both made of the same document. Every answer that a
-// test asks for is held against it (conform_test.go).
+// A request without the header Authorization comes from a guest, who may read where guests are allowed, and may not
+// write.
+//
+// OpenAPIPath describes the routes for programs, and DocsPath for people. Both come from the same document. The tests
+// compare every answer with it (conform_test.go).
 package api

@@ -10,7 +10,7 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 )
 
-// A long poll and a stream of one who is logged out, or has lost a role or a scope, meanwhile give nothing more.
+// Long polls and streams return no more entries after the user has logged out, or has lost a role or a scope.
 func TestPollsAndStreamsEndWithTheirUser(t *testing.T) {
 	r := newRig(t).rooms()
 	r.do("bob", "POST /rooms/pub/messages", "secret", "Content-Type: text/plain")
@@ -34,7 +34,7 @@ func TestPollsAndStreamsEndWithTheirUser(t *testing.T) {
 		r.tokens.Now = tc.now
 		for _, query := range []string{"?after=0&wait=1", "?after=0"} {
 			w := httptest.NewRecorder()
-			r.ServeHTTP(w, request(tc.token, "GET /rooms/pub/events"+query, "")) // a stream is no JSON
+			r.ServeHTTP(w, request(tc.token, "GET /rooms/pub/events"+query, "")) // the answer is a stream, not JSON
 			if body := w.Body.String(); strings.Contains(body, "secret") || !strings.Contains(body, tc.code) {
 				t.Errorf("%s, %s: %d %s", tc.what, query, w.Code, body)
 			}

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"net/http"
@@ -19,36 +20,29 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 )
 
-// Times of streams and long polls.
+// Limits for streams and long polls.
 const (
-	eventsBeat     = 15 * time.Second // a comment that keeps proxies from closing a silent stream
-	eventsWrite    = 30 * time.Second // for a client to take what is written
-	longPoll       = 25 * time.Second // the longest wait
-	maxEvents      = 1000             // streams and long polls at once,
-	maxEventsOfOne = 20               // those of one user, or of the guests of one address
+	eventsBeat     = 15 * time.Second // between comments that keep proxies from closing an idle stream
+	eventsWrite    = 30 * time.Second // for the client to read what was written
+	longPoll       = 25 * time.Second // longest wait
+	maxEvents      = 1000             // streams and long polls at the same time,
+	maxEventsOfOne = 20               // and those of one user, or of the guests of one address
 )
 
 type eventsRequest struct {
 	Room        string           `path:"room" doc:"the room's id"`
 	After       optional[uint64] `query:"after" doc:"entries after this seq; those to come when not given"`
 	LastEventID optional[uint64] `header:"Last-Event-ID" doc:"after, as browsers say it when they come back"`
+	LastQuery   optional[uint64] `query:"lastEventId" doc:"the same, for libraries that cannot set the header"`
 	Wait        optional[uint64] `query:"wait" doc:"seconds, at most 25: a long poll in place of a stream"`
 	Accept      string           `header:"Accept" hidden:"true"`
 }
 
 func (a *API) registerEvents(h huma.API) {
-	const path = "/rooms/{room}/events"
-	huma.Register(h, huma.Operation{
-		OperationID: "events", Method: http.MethodGet, Path: path, Tags: []string{"messages"},
-		Summary: "Follow a room: a stream of server-sent events, or with wait a long poll",
-		Description: "Each event is an entry of the room's log, as delivered by MQTT; its id is its seq, so that a browser that comes back " +
-			"goes on where it was (Last-Event-ID). An event `gap` says which entries are not kept any more, `error` why the stream ends.",
-		Security: byToken, Errors: errorsOf(http.StatusForbidden, http.StatusNotFound),
-	}, func(ctx context.Context, in *eventsRequest) (*huma.StreamResponse, error) {
-		after := in.LastEventID.pointer() // a browser that comes back asks at the address it was given first
-		if after == nil {
-			after = in.After.pointer()
-		}
+	events := a.operation("events")
+	huma.Register(h, events, func(ctx context.Context, in *eventsRequest) (*huma.StreamResponse, error) {
+		// A client that reconnects sends its original URL, too.
+		after := cmp.Or(in.LastEventID.pointer(), in.LastQuery.pointer(), in.After.pointer())
 		who, _ := ctx.Value(identityKey{}).(*who)
 		leave, bad := a.streams.enter(who)
 		if bad != nil {
@@ -67,6 +61,10 @@ func (a *API) registerEvents(h huma.API) {
 			ctx, cancel := context.WithCancel(r.Context())
 			defer cancel()
 			defer context.AfterFunc(a.streams.ctx, cancel)()
+			if r.Method == http.MethodHead { // it would last until the time limit
+				w.Header().Set("Content-Type", "text/event-stream")
+				return
+			}
 			there := func() error { return a.cfg.Calls.StillThere(identityOf(hc.Context())) }
 			if wait != nil || !takesEvents(in.Accept) {
 				poll(ctx, w, f, wait, there)
@@ -81,20 +79,19 @@ func (a *API) registerEvents(h huma.API) {
 			s.run(ctx, f, func() bool { return a.streams.ctx.Err() != nil }, there)
 		}}, nil
 	})
-	op := h.OpenAPI().Paths[path].Get
-	op.Responses["200"] = &huma.Response{Description: "OK", Content: map[string]*huma.MediaType{
+	h.OpenAPI().Paths[events.Path].Get.Responses["200"] = &huma.Response{Description: "OK", Content: map[string]*huma.MediaType{
 		"text/event-stream": {Schema: &huma.Schema{Type: huma.TypeString}},
 		"application/json":  {Schema: h.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[calls.Polled](), true, "Polled")},
 	}}
 }
 
-// takesEvents reports whether a client that says nothing of wait wants a stream.
+// takesEvents reports whether a client without the parameter wait gets a stream.
 func takesEvents(accept string) bool {
 	return accept == "" || strings.Contains(accept, "text/event-stream") || strings.Contains(accept, "*/*")
 }
 
-// poll answers a long poll: with what there is, or what comes while it waits, if there says that
-// the caller is admitted still.
+// poll answers a long poll with the existing entries, or waits for new ones. Before it answers, it calls there, which
+// returns an error if the caller may no longer read.
 func poll(ctx context.Context, w http.ResponseWriter, f *calls.Follower, wait *uint64, there func() error) {
 	limit := longPoll
 	if wait != nil {
@@ -111,24 +108,25 @@ func poll(ctx context.Context, w http.ResponseWriter, f *calls.Follower, wait *u
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
-	_, _ = w.Write(append(got.Polled().AppendJSON(nil), '\n')) // a client that is gone needs no answer
+	_, _ = w.Write(append(got.Polled().AppendJSON(nil), '\n')) // ignore an error: the client is gone
 }
 
-// stream is a stream of server-sent events.
+// stream writes server-sent events.
 type stream struct {
 	w       http.ResponseWriter
 	control *http.ResponseController
 	buf     []byte
 }
 
-// run sends what follows until ctx ends, the room may not be read any more, or the client takes nothing.
+// run sends new entries until ctx ends, the caller may no longer read the room, or the client stops reading.
 func (s *stream) run(ctx context.Context, f *calls.Follower, stopping func() bool, there func() error) {
-	_ = s.control.SetReadDeadline(time.Time{}) // the request has been read; what is left is to notice that the client goes
+	_ = s.control.SetReadDeadline(time.Time{}) // further reads only detect a disconnect
 	h := s.w.Header()
 	h.Set("Content-Type", "text/event-stream")
-	h.Set("X-Accel-Buffering", "no") // nginx would hold events back
+	h.Set("X-Accel-Buffering", "no") // nginx would buffer the events
 	s.w.WriteHeader(http.StatusOK)
-	s.buf = append(s.buf[:0], "retry: 1000\n\n"...)
+	// With an id, a browser resumes after it even if no event comes before the connection breaks.
+	s.buf = append(strconv.AppendUint(append(s.buf[:0], "id: "...), f.At(), 10), "\nretry: 1000\n\n"...)
 	for s.flush() == nil {
 		look, cancel := context.WithTimeout(ctx, eventsBeat)
 		got, err := f.Next(look)
@@ -138,15 +136,13 @@ func (s *stream) run(ctx context.Context, f *calls.Follower, stopping func() boo
 		}
 		switch {
 		case err != nil:
-			s.event("error", 0, calls.ProblemFrom(err).AppendJSON(nil))
-			_ = s.flush()
+			s.end(calls.ProblemFrom(err))
 			return
 		case stopping():
 			return
 		case ctx.Err() != nil:
 			if ctx.Err() == context.DeadlineExceeded { //nolint:errorlint // Err returns it as it is
-				s.event("error", 0, problem.New(problem.TokenExpired, "").AppendJSON(nil))
-				_ = s.flush()
+				s.end(problem.New(problem.TokenExpired, ""))
 			}
 			return
 		}
@@ -166,9 +162,18 @@ func (s *stream) run(ctx context.Context, f *calls.Follower, stopping func() boo
 	}
 }
 
+// end sends the reason for the end of the stream. It uses the event "problem", because an EventSource cannot
+// distinguish an event "error" from a lost connection. "error" follows for clients that only handle that name.
+func (s *stream) end(p *problem.Problem) {
+	data := p.AppendJSON(nil)
+	s.event("problem", 0, data)
+	s.event("error", 0, data)
+	_ = s.flush() // ignore an error: the client is gone
+}
+
 var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 
-// event appends an event; a name "" is that of a message.
+// event appends an event. Entries have the name "".
 func (s *stream) event(name string, id uint64, data []byte) {
 	if id != 0 {
 		s.buf = append(strconv.AppendUint(append(s.buf, "id: "...), id, 10), '\n')
@@ -176,7 +181,7 @@ func (s *stream) event(name string, id uint64, data []byte) {
 	if name != "" {
 		s.buf = append(append(append(s.buf, "event: "...), name...), '\n')
 	}
-	// JSON may hold line ends between its tokens, of any kind that the standard knows.
+	// JSON may contain line breaks between tokens. All kinds that the standard defines must be split.
 	for line := range strings.SplitSeq(lineEnds.Replace(string(data)), "\n") {
 		s.buf = append(append(append(s.buf, "data: "...), line...), '\n')
 	}
@@ -184,7 +189,7 @@ func (s *stream) event(name string, id uint64, data []byte) {
 }
 
 func (s *stream) flush() error {
-	_ = s.control.SetWriteDeadline(clock.Deadline(eventsWrite)) // not offered by every server; then the server's own holds
+	_ = s.control.SetWriteDeadline(clock.Deadline(eventsWrite)) // on an error the server's applies
 	_, err := s.w.Write(s.buf)
 	s.buf = s.buf[:0]
 	if err != nil {
@@ -193,13 +198,13 @@ func (s *stream) flush() error {
 	return s.control.Flush()
 }
 
-// streams bounds streams and long polls, and ends them when the node stops.
+// streams limits the number of streams and long polls, and ends them when the node stops.
 type streams struct {
 	mu   sync.Mutex
 	all  int
-	held map[quota.Name]int // by who holds them
+	held map[quota.Name]int // number per user or guest address
 
-	ctx context.Context //nolint:containedctx // the life of the port
+	ctx context.Context //nolint:containedctx // ends with the listener
 	end context.CancelFunc
 }
 
@@ -209,7 +214,7 @@ func newStreams() *streams {
 	return s
 }
 
-// enter takes a place for a caller, who has a share of them.
+// enter reserves a stream for a caller, unless a limit is reached.
 func (s *streams) enter(by *who) (leave func(), bad *problem.Problem) {
 	var holder quota.Name
 	if by != nil {
@@ -235,5 +240,5 @@ func (s *streams) enter(by *who) (leave func(), bad *problem.Problem) {
 	}), nil
 }
 
-// EndStreams ends every stream and long poll: the port is about to close.
+// EndStreams ends all streams and long polls, before the listener closes.
 func (a *API) EndStreams() { a.streams.end() }

@@ -12,9 +12,10 @@ import (
 
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// events is a client of a stream.
+// events is a client of an event stream.
 type events struct {
 	t    *testing.T
 	resp *http.Response
@@ -42,7 +43,7 @@ func (r *rig) follow(t *testing.T, url, token, query string, headers ...string) 
 	return e
 }
 
-// next returns the next event as "id name data"; "" at the end of the stream.
+// next returns the next event as "id name data", or "" at the end of the stream.
 func (e *events) next() string {
 	e.t.Helper()
 	var id, name, data string
@@ -56,6 +57,9 @@ func (e *events) next() string {
 		case "data":
 			data += value
 		case "":
+			if data == "" {
+				id = "" // it counts for a reconnect, not for the next event
+			}
 			if data != "" {
 				return strings.TrimSpace(id + " " + name + " " + data)
 			}
@@ -96,26 +100,33 @@ func TestEvents(t *testing.T) {
 	live := r.follow(t, srv.URL, "dave", "/rooms/pub/events")
 	back := r.follow(t, srv.URL, "dave", "/rooms/pub/events", "Last-Event-ID: 4")
 	back.want("5 ", `"seq":5,`)
+	polyfill := r.follow(t, srv.URL, "carol", "/rooms/pub/events?lastEventId=4&_=1700000000000")
+	polyfill.want("5 ", `"seq":5,`)
+	quiet := r.follow(t, srv.URL, "carol", "/rooms/pub/events")
+	if quiet.r.Scan(); quiet.r.Text() != "id: 5" {
+		t.Errorf("a stream without events begins with %q, so a browser cannot resume it", quiet.r.Text())
+	}
 	say("six\r\nlines\n")
 	for _, f := range []*events{e, live, back} {
 		f.want("6 ", `"seq":6,`, `six\r\nlines`)
 	}
 
-	// What retention has removed is a gap, with the place to go on from.
-	if res := r.log.Apply(&storage.Trim{Room: storage.RoomKey{NS: "chat", Room: "pub"}, Upto: 4, MaxCount: 2}); res.Outcome != storage.Done {
+	// Entries removed by retention are reported as a gap, with the position to continue from.
+	if res := r.log.Apply(&command.Trim{Room: storage.RoomKey{NS: "chat", Room: "pub"}, Upto: 4, MaxCount: 2}); res.Outcome != command.Done {
 		t.Fatalf("%+v", res)
 	}
 	late := r.follow(t, srv.URL, "carol", "/rooms/pub/events?after=1")
 	late.want("4 gap ", `{"from":2,"to":4,"first":5}`)
 	late.want("5 ", `"seq":5,`)
 
-	// Who may not read any more is told why, and the stream ends.
+	// When a user may no longer read the room, the stream sends the reason and ends.
 	for _, line := range []string{"POST /rooms/pub/ban"} {
 		if w := r.do("alice", line, `{"user":"dave"}`, "Content-Type: application/json"); w.Code != 200 {
 			t.Fatal(w.Body)
 		}
 	}
 	for _, f := range []*events{live, back} {
+		f.want("problem ", `"code":"banned"`)
 		f.want("error ", `"code":"banned"`)
 		if got := f.next(); got != "" {
 			t.Errorf("after the end: %s", got)
@@ -193,7 +204,7 @@ func TestLongPoll(t *testing.T) {
 	}
 }
 
-// As many streams as are allowed, and one more; places come back. Nobody takes all of them.
+// The number of streams is limited, in total and per user. Closed streams make room for new ones.
 func TestStreamsAreLimited(t *testing.T) {
 	r := newRig(t).rooms()
 	var leave []func()

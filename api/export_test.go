@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// An export goes out as lines, packed for those who take it so; an import comes in as it is read.
+// An export is sent as lines, compressed if the client accepts that. An import is processed while it arrives.
 func TestExportAndImport(t *testing.T) {
 	r := newRig(t).rooms()
 	for range 300 {
@@ -16,7 +16,7 @@ func TestExportAndImport(t *testing.T) {
 			t.Fatal(w.Body)
 		}
 	}
-	get := func(who, path string, headers ...string) *httptest.ResponseRecorder { // lines are no JSON, which do checks
+	get := func(who, path string, headers ...string) *httptest.ResponseRecorder { // do expects JSON
 		w := httptest.NewRecorder()
 		r.ServeHTTP(w, request(who, "GET "+path, "", headers...))
 		return w

@@ -5,18 +5,20 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"maps"
 	"reflect"
 	"unicode/utf8"
 
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/internal/textfile"
 )
 
-// appender is a result that writes its own JSON, because messages must keep their bytes.
+// appender is a result that writes its own JSON, because messages must be returned byte for byte.
 type appender interface{ AppendJSON(dst []byte) []byte }
 
-// jsonFormat is how bodies are written and read. What a client is no longer there to read is no error.
+// jsonFormat encodes and decodes bodies. It ignores write errors, since the client is then gone.
 var jsonFormat = huma.Format{
 	Marshal: func(w io.Writer, v any) error {
 		if a, ok := v.(appender); ok {
@@ -37,31 +39,52 @@ var jsonFormat = huma.Format{
 		return nil
 	},
 	Unmarshal: func(b []byte, v any) error {
-		if !utf8.Valid(b) { // encoding/json would put other characters in the place of what is none
+		b, err := textfile.UTF8(b)
+		if err != nil {
+			return err
+		}
+		if !utf8.Valid(b) { // encoding/json would replace invalid bytes
 			return errors.New("JSON is UTF-8")
 		}
-		return calls.Decode(b, v)
+		if err := calls.Decode(b, v); err != nil {
+			return err
+		}
+		if parsed, ok := v.(*any); ok { // for validation
+			*parsed = withoutNulls(*parsed)
+		}
+		return nil
 	},
 }
 
-// optional is a query parameter that may be absent, which is not the same as 0.
+// withoutNulls removes members that are null. Several libraries send them for values that are not set.
+func withoutNulls(body any) any {
+	if body == nil {
+		return map[string]any{}
+	}
+	if object, ok := body.(map[string]any); ok {
+		maps.DeleteFunc(object, func(_ string, v any) bool { return v == nil })
+	}
+	return body
+}
+
+// optional is a query parameter that distinguishes absent from 0.
 type optional[T any] struct {
 	Value T
 	Set   bool
 }
 
-// Schema is that of the value.
+// Schema returns the schema of the value.
 func (o optional[T]) Schema(r huma.Registry) *huma.Schema {
 	return huma.SchemaFromType(r, reflect.TypeOf(o.Value))
 }
 
-// Receiver is where huma puts the value.
+// Receiver returns the field that huma sets.
 func (o *optional[T]) Receiver() reflect.Value { return reflect.ValueOf(o).Elem().Field(0) }
 
-// OnParamSet notes whether there was one.
+// OnParamSet records whether the parameter is present.
 func (o *optional[T]) OnParamSet(set bool, _ any) { o.Set = set }
 
-// pointer is the value, nil when there was none.
+// pointer returns the value, or nil if the parameter is absent.
 func (o *optional[T]) pointer() *T {
 	if !o.Set {
 		return nil

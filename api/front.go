@@ -2,46 +2,61 @@ package api
 
 import (
 	"net/http"
+	"strings"
 
 	"github.com/madang-chat/madang/hooks/problem"
 )
 
-// MQTTPath is where MQTT clients open their WebSocket.
+// MQTTPath is the path for MQTT over WebSocket.
 const MQTTPath = "/mqtt"
 
-// Front is the web port: MQTT over WebSocket at MQTTPath, everything else is the API's. It is no http.ServeMux, which
-// sends a request for a path that is not clean elsewhere, and with that makes a GET of a POST.
+// Front is the handler of the web port. It passes MQTTPath, and MQTT handshakes for "/", to MQTT, the addresses of pages
+// to Pages, and everything else to the API. It does not use http.ServeMux, which redirects paths that are not clean, and thereby turns a POST into a GET.
 type Front struct {
 	MQTT http.Handler
 	API  http.Handler
 
-	// AllowHost says whether a request to this Host (the header as sent) is meant for this node; nil = always. Where
-	// nobody proves who they are it keeps out pages of the web whose name was made to point at this machine (DNS
-	// rebinding): to the browser they are of the same origin as the node.
+	// Pages answers the requests for which its method Has reports true; nil = this node serves no pages.
+	Pages interface {
+		http.Handler
+		Has(r *http.Request) bool
+	}
+
+	// AllowHost reports whether a request with this Host header is meant for this node; nil = always. It protects nodes
+	// without authentication against DNS rebinding. In that attack a web page lets its own name point to this machine,
+	// and the browser then treats the node as the page's origin.
 	AllowHost func(host string) bool
 }
 
-// ServeHTTP passes the request on.
+// ServeHTTP passes the request to MQTT or to the API.
 func (f *Front) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case f.AllowHost != nil && !f.AllowHost(r.Host):
 		securityHeaders(w.Header())
 		writeProblem(w, otherHost(r.Host))
-	case r.URL.Path == MQTTPath:
+	case r.URL.Path == MQTTPath, r.URL.Path == "/" && asksForMQTT(r):
 		f.MQTT.ServeHTTP(w, r)
+	case f.Pages != nil && f.Pages.Has(r):
+		f.Pages.ServeHTTP(w, r)
 	default:
 		f.API.ServeHTTP(w, r)
 	}
 }
 
-// otherHost is the refusal of a request that was meant for a name this node does not know as its own.
+// asksForMQTT reports whether a request is a WebSocket handshake for MQTT. Several libraries use the path "/" by default.
+func asksForMQTT(r *http.Request) bool {
+	return strings.EqualFold(r.Header.Get("Upgrade"), "websocket") &&
+		strings.Contains(strings.ToLower(r.Header.Get("Sec-Websocket-Protocol")), "mqtt")
+}
+
+// otherHost returns the refusal for a request whose Host is not a name of this node.
 func otherHost(host string) *problem.Problem {
 	return withStatus(problem.New(problem.Forbidden, "This node believes everybody who reaches it, and so does not answer to "+
 		"the name %.100q, which any page on the web could have given it: use localhost or the address, or add the name to "+
 		"listeners.web.origins, or let users prove who they are (auth.users_file, auth.jwt).", host), http.StatusMisdirectedRequest)
 }
 
-// Refuse answers a request that is no call of the API, such as a WebSocket handshake, with a status and why.
+// Refuse answers a request outside the API, such as a WebSocket handshake, with a status and a reason.
 func Refuse(w http.ResponseWriter, status int, why string) {
 	code := problem.BadPayload
 	switch status {

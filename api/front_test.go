@@ -10,7 +10,7 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 )
 
-// No path is sent elsewhere: what is not there is a problem, for a POST above all.
+// No path is redirected, since that would turn a POST into a GET. Unknown paths get a problem.
 func TestFrontPaths(t *testing.T) {
 	r := newRig(t).rooms()
 	mqtt := 0
@@ -41,6 +41,15 @@ func TestFrontPaths(t *testing.T) {
 	f.ServeHTTP(w, httptest.NewRequest(http.MethodGet, Base+"/health", nil))
 	if mqtt != 1 || w.Code != 200 {
 		t.Errorf("MQTT was asked %d times; %d %s", mqtt, w.Code, w.Body)
+	}
+	for protocol, want := range map[string]int{"mqtt": 2, "chat": 1} { // several libraries use the path "/"
+		mqtt = 1
+		handshake := httptest.NewRequest(http.MethodGet, "/", nil)
+		handshake.Header.Set("Upgrade", "websocket")
+		handshake.Header.Set("Sec-WebSocket-Protocol", protocol)
+		if f.ServeHTTP(httptest.NewRecorder(), handshake); mqtt != want {
+			t.Errorf("MQTT was asked %d times after a handshake for %s at /, want %d", mqtt, protocol, want)
+		}
 	}
 }
 

@@ -11,8 +11,7 @@ import (
 	"time"
 )
 
-// FuzzRequest makes any HTTP request: path, query, headers and body of anybody. The answer is one of the API's own, and never
-// a fault of the server's.
+// FuzzRequest sends arbitrary HTTP requests. The answer must be one of the API, and never an internal error.
 func FuzzRequest(f *testing.F) {
 	add := func(line, headers, body string) { f.Add(line + " HTTP/1.1\r\nHost: x\r\n" + headers + "\r\n" + body) }
 	token := "Authorization: Bearer alice\r\n"
@@ -33,7 +32,7 @@ func FuzzRequest(f *testing.F) {
 		if err != nil || req.URL.Path == "" || strings.Contains(req.URL.RawQuery, "wait=") && !strings.Contains(req.URL.RawQuery, "wait=0") {
 			return
 		}
-		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond) // streams do not end
+		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond) // because streams do not end
 		defer cancel()
 		req.RemoteAddr = "192.0.2.1:1234"
 		w := httptest.NewRecorder()

@@ -15,11 +15,11 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"github.com/madang-chat/madang/internal/mqtttest"
-	"github.com/madang-chat/madang/internal/testcluster"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
-// raw opens a TCP connection to the web port. It ends with the test, or after the patience of one.
+// raw opens a TCP connection to the web port. It has a deadline and is closed when the test ends.
 func raw(t testing.TB, n *testcluster.Node) *net.TCPConn {
 	t.Helper()
 	c, err := net.Dial("tcp", n.Addr("web"))
@@ -31,7 +31,7 @@ func raw(t testing.TB, n *testcluster.Node) *net.TCPConn {
 	return c.(*net.TCPConn)
 }
 
-// others checks that somebody else is served, and soon.
+// others checks that another user is still served without a long delay.
 func others(t testing.TB, n *testcluster.Node, beside string) {
 	t.Helper()
 	start := time.Now()
@@ -51,7 +51,7 @@ func heap() uint64 {
 	return m.HeapInuse
 }
 
-// Requests that are none, or could be read in two ways, are refused, end the connection, and change nothing.
+// Invalid or ambiguous requests are refused, their connection is closed, and nothing is changed.
 func TestGarbageRequests(t *testing.T) {
 	n := testcluster.Start(t, testcluster.Options{})
 	post := "POST /api/v1/rooms/garbage/messages HTTP/1.1\r\nHost: localhost\r\n" + login(t, web(n), "alice") + "\r\n"
@@ -84,11 +84,11 @@ func TestGarbageRequests(t *testing.T) {
 		"query with semicolon":   {"GET /api/v1/health?a;b HTTP/1.1\r\nHost: localhost\r\n\r\n", 400},
 	} {
 		conn := raw(t, n)
-		go func() { // it may be refused before all of it is sent
+		go func() { // the request may be refused before all of it is sent
 			_, _ = io.WriteString(conn, c.send)
 			_ = conn.CloseWrite()
 		}()
-		b, _ := io.ReadAll(conn) // a reset is fine, after the answer
+		b, _ := io.ReadAll(conn) // a reset after the answer is allowed
 		want := fmt.Sprintf("HTTP/1.1 %d ", c.status)
 		if !bytes.HasPrefix(b, []byte(want)) || bytes.Count(b, []byte("HTTP/1.1 ")) != 1 {
 			t.Errorf("%s: %.300q, want %s and nothing more", name, b, want)
@@ -100,7 +100,8 @@ func TestGarbageRequests(t *testing.T) {
 	}
 }
 
-// A client that sends more than it may still learns why it is refused, as long as it is below limits.packet.
+// A client that sends a body above the limit still gets the reason for the refusal, if the body is smaller than
+// limits.packet.
 func TestLargeBodiesAreReadAndThrownAway(t *testing.T) {
 	n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.packet=8MiB"}})
 	alice := login(t, web(n), "alice")
@@ -117,7 +118,7 @@ func TestLargeBodiesAreReadAndThrownAway(t *testing.T) {
 			if strings.HasPrefix(length, "T") {
 				data = "700000\r\n" + data + "\r\n0\r\n\r\n"
 			}
-			if _, err := io.WriteString(conn, head+data); err != nil { // reads nothing before all is sent
+			if _, err := io.WriteString(conn, head+data); err != nil { // reads the answer only after everything is sent
 				t.Errorf("%s: %v", name, err)
 				continue
 			}
@@ -132,23 +133,23 @@ func TestLargeBodiesAreReadAndThrownAway(t *testing.T) {
 			}
 		}
 	}
-	conn := raw(t, n) // beyond it nobody waits
+	conn := raw(t, n) // larger bodies are not read to the end
 	_, _ = io.WriteString(conn, "POST /api/v1/rooms/lobby/messages HTTP/1.1\r\nHost: localhost\r\n"+alice+"\r\nContent-Length: 9000000\r\n\r\n"+strings.Repeat("x", 300<<10))
 	if b, err := io.ReadAll(conn); isTimeout(err) || !bytes.HasPrefix(b, []byte("HTTP/1.1 413 ")) {
 		t.Errorf("%.100q %v", b, err)
 	}
-	conn = raw(t, n) // and who asks first is not made to send
+	conn = raw(t, n) // a client that sends Expect gets the answer before it sends the body
 	_, _ = io.WriteString(conn, "POST /api/v1/nothing HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\nContent-Length: 1000000\r\n\r\n")
 	if b, err := io.ReadAll(conn); isTimeout(err) || !bytes.HasPrefix(b, []byte("HTTP/1.1 404 ")) {
 		t.Errorf("%.100q %v", b, err)
 	}
 }
 
-// Hundreds of requests that do not end, and answers that nobody reads, cost a bounded amount of memory and delay nobody.
+// Hundreds of unfinished requests and unread answers use a limited amount of memory, and do not delay other users.
 func TestRequestsThatDoNotEnd(t *testing.T) {
 	const (
 		many  = 600
-		bound = 220 << 20 // of the whole process: 64 MB of bodies, or of answers, are about twice that with their buffers
+		bound = 220 << 20 // for the process: 64 MB of bodies or of answers need about twice that with their buffers
 	)
 	n := testcluster.Start(t, testcluster.Options{})
 	alice := login(t, web(n), "alice")
@@ -189,8 +190,8 @@ func TestRequestsThatDoNotEnd(t *testing.T) {
 	settles(t, before+bound, "requests in a row")
 }
 
-// settles waits for the heap to be below a bound. What is on its way out may take a moment; requests that do not end
-// would hold on for half a minute.
+// settles waits until the heap is below a limit. Requests that are being cut may take a moment to end; unfinished
+// requests would last half a minute.
 func settles(t testing.TB, bound uint64, beside string) {
 	t.Helper()
 	tick := time.NewTicker(50 * time.Millisecond)
@@ -209,7 +210,7 @@ func settles(t testing.TB, bound uint64, beside string) {
 	}
 }
 
-// A client that breaks the rules of WebSocket loses its connection, and nobody else does.
+// A client that violates the WebSocket protocol is disconnected. Other clients are not affected.
 func TestHostileWebSockets(t *testing.T) {
 	n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.connect_timeout=2s"}})
 	dial := func() net.Conn {
@@ -225,7 +226,7 @@ func TestHostileWebSockets(t *testing.T) {
 		_ = conn.SetDeadline(time.Now().Add(mqtttest.Patience))
 		return conn
 	}
-	masked := func(first byte, payload string) []byte { // with a key of zeros
+	masked := func(first byte, payload string) []byte { // with a mask of zeros
 		return append([]byte{first, 0x80 | byte(len(payload)), 0, 0, 0, 0}, payload...)
 	}
 	const connect = "\x10\x0c\x00\x04MQTT\x04\x02\x00\x00\x00\x00"
@@ -254,7 +255,7 @@ func TestHostileWebSockets(t *testing.T) {
 
 	before := heap()
 	var wg sync.WaitGroup
-	for range 20 { // pings whose pongs nobody reads
+	for range 20 { // pings without reading the pongs
 		conn := dial()
 		wg.Go(func() {
 			_, _ = conn.Write(masked(0x82, connect))
@@ -270,7 +271,7 @@ func TestHostileWebSockets(t *testing.T) {
 	settles(t, before+64<<20, "pings")
 	others(t, n, "pings")
 
-	for i := range 200 { // both sides end at once, in every state
+	for i := range 200 { // both sides close at the same time, in every state
 		conn := dial()
 		wg.Go(func() {
 			_, _ = conn.Write(append(masked(0x82, connect), masked(0x82, "\xe0\x00")...)[:1+i%27])
@@ -288,6 +289,6 @@ func TestHostileWebSockets(t *testing.T) {
 }
 
 func isTimeout(err error) bool {
-	e, ok := err.(net.Error) //nolint:errorlint // what io.ReadAll passes on
+	e, ok := err.(net.Error) //nolint:errorlint // io.ReadAll returns it unwrapped
 	return ok && e.Timeout()
 }

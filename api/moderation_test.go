@@ -10,8 +10,8 @@ import (
 	"github.com/madang-chat/madang/hooks/calls"
 )
 
-// moderation is a conversation in a room of alice: HTTP, the same as an rpc, and what both answer. carol becomes an
-// operator, dave and eve are nobody, admin is admin.
+// moderation is a sequence of HTTP requests in a room of alice, with the equivalent rpc and the common result. carol
+// becomes an operator; dave and eve have no role.
 var moderation = []struct {
 	by, line, body, method, params, want string
 }{
@@ -72,12 +72,12 @@ var moderation = []struct {
 	{"dave", "POST /rooms/pub/join", ``, "room.join", `{"room":"pub"}`, `{"room":"pub","role":"member","seq":20}`},
 	{
 		"dave", "GET /rooms/pub/members?limit=2", ``, "members", `{"room":"pub","limit":2}`,
-		`{"members":[{"user":"alice","role":"owner","since":0,"joined_at":TS},{"user":"carol","role":"operator","since":2,"joined_at":TS}],` +
-			`"total":3,"next":"carol","more":true}`,
+		`{"members":[{"user":"alice","role":"owner","since":0,"joined_at":TS,"read":0,"delivered":0},` +
+			`{"user":"carol","role":"operator","since":2,"joined_at":TS,"read":2,"delivered":2}],"total":3,"next":"carol","more":true}`,
 	},
 	{
 		"dave", "GET /rooms/pub/members?after=carol", ``, "members", `{"room":"pub","after":"carol"}`,
-		`{"members":[{"user":"dave","role":"member","since":20,"joined_at":TS}],"total":3,"more":false}`,
+		`{"members":[{"user":"dave","role":"member","since":20,"joined_at":TS,"read":20,"delivered":20}],"total":3,"more":false}`,
 	},
 	{"guest~1", "GET /rooms/pub/members", ``, "members", `{"room":"pub"}`, "guest_read_only"},
 	{
@@ -112,7 +112,7 @@ func TestModerationByHTTP(t *testing.T) {
 	}
 }
 
-// next replaces the place of a page's end, which counts over all rooms.
+// next replaces the position at the end of a page, because it depends on all rooms.
 func next(s string) string {
 	if i := strings.Index(s, `"next":`); i >= 0 && s[i+7] != '"' {
 		end := strings.IndexByte(s[i:], ',')
@@ -121,7 +121,7 @@ func next(s string) string {
 	return s
 }
 
-// The same by rpc: the same names, the same results.
+// The rpc methods have the same params and results.
 func TestModerationByRPC(t *testing.T) {
 	r := newRig(t)
 	r.do("alice", "POST /rooms", `{"room":"pub","kind":"public"}`, "Content-Type: application/json")
@@ -146,7 +146,7 @@ func TestModerationByRPC(t *testing.T) {
 	}
 }
 
-// call is an rpc by whom the token names; a refusal is its code.
+// call makes an rpc with a token. For a refusal it returns the code.
 func (r *rig) call(token, method, params string) string {
 	r.t.Helper()
 	id, err := r.cfg.Calls.Identify(r.t.Context(), token)

@@ -20,19 +20,19 @@ import (
 	"github.com/gorilla/websocket"
 
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/internal/certtest"
-	"github.com/madang-chat/madang/internal/mqtttest"
-	"github.com/madang-chat/madang/internal/testcluster"
+	"github.com/madang-chat/madang/internal/test/certtest"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
-// reply is an answer of a node, read whole.
+// reply is a complete answer of a node.
 type reply struct {
 	status int
 	header http.Header
 	body   string
 }
 
-// code is the code of a problem, "" when the answer is none.
+// code returns the code of a problem, or "" if the answer is not a problem.
 func (r reply) code() string {
 	var p struct{ Code string }
 	if r.header.Get("Content-Type") != "application/problem+json" || json.Unmarshal([]byte(r.body), &p) != nil {
@@ -46,7 +46,7 @@ var client = &http.Client{
 	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 }
 
-// ask sends "POST http://127.0.0.1/x" with headers that are "Name: value" each; Host is one of them.
+// ask sends a request such as "POST http://127.0.0.1/x". Headers have the form "Name: value", and may include Host.
 func ask(t testing.TB, line, body string, headers ...string) reply {
 	t.Helper()
 	method, url, _ := strings.Cut(line, " ")
@@ -74,7 +74,7 @@ func ask(t testing.TB, line, body string, headers ...string) reply {
 	return reply{resp.StatusCode, resp.Header, string(b)}
 }
 
-// login returns the header of a user on a node with --dev.
+// login returns the Authorization header for a user of a node with --dev.
 func login(t testing.TB, web, user string) string {
 	t.Helper()
 	r := ask(t, "POST "+web+"/api/v1/auth/login", `{"user":"`+user+`","password":"x"}`, "Content-Type: application/json")
@@ -87,7 +87,7 @@ func login(t testing.TB, web, user string) string {
 
 func web(n *testcluster.Node) string { return "http://" + n.Addr("web") }
 
-// handshake tries a WebSocket and returns the status. The connection stays open until the test ends.
+// handshake opens a WebSocket and returns the status. The connection stays open until the test ends.
 func handshake(t testing.TB, addr string, conn net.Conn, headers ...string) int {
 	t.Helper()
 	h := http.Header{}
@@ -108,12 +108,13 @@ func handshake(t testing.TB, addr string, conn net.Conn, headers ...string) int 
 	return resp.StatusCode
 }
 
-// A message that the log cannot take is refused for certain: not "outcome unknown", which a client would send again.
+// A message that does not fit in the log is refused definitely, not with outcome_unknown, after which a client would
+// repeat it.
 func TestNodeRefusesWhatTheLogCannotTake(t *testing.T) {
 	n := testcluster.Start(t, testcluster.Options{})
 	alice := login(t, web(n), "alice")
 	post := "POST " + web(n) + "/api/v1/rooms/lobby/messages"
-	r := ask(t, post, strings.Repeat("\x01", 256<<10), alice) // as JSON six times as long
+	r := ask(t, post, strings.Repeat("\x01", 256<<10), alice) // six times as long in JSON
 	if r.status != http.StatusRequestEntityTooLarge || r.code() != "too_large" {
 		t.Errorf("%d %s", r.status, r.body)
 	}
@@ -146,7 +147,8 @@ func TestNodeSendsNobodyElsewhere(t *testing.T) {
 	}
 }
 
-// With --dev everybody is believed, so a page whose name was made to point at this machine must be kept out.
+// A node with --dev accepts every user without a password. It must therefore refuse web pages whose name points to this
+// machine.
 func TestNodeKnowsItsNames(t *testing.T) {
 	n := testcluster.Start(t, testcluster.Options{Set: []string{"listeners.web.origins=localhost,https://chat.example"}})
 	_, port, _ := net.SplitHostPort(n.Addr("web"))
@@ -162,7 +164,7 @@ func TestNodeKnowsItsNames(t *testing.T) {
 				t.Errorf("%s as %s: %d %s", url, host, r.status, r.body)
 			}
 		}
-		// The page is of the same origin as the node, so that its Origin says nothing.
+		// The page has the same origin as the node, so the header Origin does not reveal it.
 		status := handshake(t, n.Addr("web"), nil, "Host: "+host, "Origin: http://"+host)
 		if want := map[bool]int{true: http.StatusSwitchingProtocols, false: http.StatusMisdirectedRequest}[ok]; status != want {
 			t.Errorf("WebSocket as %s: %d", host, status)
@@ -174,7 +176,7 @@ func TestNodeKnowsItsNames(t *testing.T) {
 	}
 }
 
-// In a container the node is called by names of its network; those that anybody could register stay out.
+// A node in a container accepts names of its network, but not public names, which anybody could register.
 func TestNodeOfANetworkKnowsItsNames(t *testing.T) {
 	n := testcluster.Start(t, testcluster.Options{Set: []string{"auth.trust_network=true"}})
 	for host, status := range map[string]int{
@@ -190,7 +192,7 @@ func TestNodeOfANetworkKnowsItsNames(t *testing.T) {
 	}
 }
 
-// Where users prove who they are any name will do.
+// A node that authenticates its users accepts any host name.
 func TestNodeWithUsersTakesAnyName(t *testing.T) {
 	f := auth.NewUsersFile("users")
 	if err := f.Set("alice", []byte("secret")); err != nil {
@@ -207,14 +209,14 @@ func TestNodeWithUsersTakesAnyName(t *testing.T) {
 	}
 }
 
-// HTTP and MQTT take from one quota.
+// HTTP and MQTT share one quota per user.
 func TestNodeHasOneQuotaPerUser(t *testing.T) {
 	n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.messages_per_second=1"}})
 	alice := login(t, web(n), "alice")
 	post := "POST " + web(n) + "/api/v1/rooms/lobby/messages"
 	c := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "alice", ClientID: "a"})
 	limited := 0
-	for range 12 { // four seconds' worth, and those of the time this takes
+	for range 6 { // four seconds' worth at once, and then one a second
 		c.Say("lobby", "x")
 	}
 	for range 3 {
@@ -223,14 +225,14 @@ func TestNodeHasOneQuotaPerUser(t *testing.T) {
 		}
 	}
 	if limited < 2 {
-		t.Errorf("%d of 3 posts were refused after 12 publishes", limited)
+		t.Errorf("%d of 3 posts were refused after 6 publishes", limited)
 	}
 	if r := ask(t, post, "x", login(t, web(n), "bob")); r.status != http.StatusCreated {
 		t.Errorf("another user: %d %s", r.status, r.body)
 	}
 }
 
-// proxyHeader is PROXY protocol version 2 for a client at addr.
+// proxyHeader returns a header of PROXY protocol version 2 for a client at addr.
 func proxyHeader(addr string) []byte {
 	a := netip.MustParseAddrPort(addr)
 	b := append([]byte("\r\n\r\n\x00\r\nQUIT\n"), 0x21, 0x11, 0, 12)
@@ -241,7 +243,7 @@ func proxyHeader(addr string) []byte {
 	return binary.BigEndian.AppendUint16(b, 80)
 }
 
-// limits.connections_per_address counts clients, not the proxy they come through.
+// limits.connections_per_address counts the addresses of clients, not that of their proxy.
 func TestNodeLimitsAddressesBehindProxies(t *testing.T) {
 	set := []string{"limits.connections_per_address=2", "listeners.web.trusted_proxies=127.0.0.1"}
 	n := testcluster.Start(t, testcluster.Options{Set: set})
@@ -253,7 +255,7 @@ func TestNodeLimitsAddressesBehindProxies(t *testing.T) {
 	if got := handshake(t, n.Addr("web"), nil, "X-Forwarded-For: 192.0.2.1, 192.0.2.2"); got != 101 {
 		t.Errorf("another client: %d", got)
 	}
-	for i := range 4 { // a proxy that does not tell: many clients
+	for i := range 4 { // a proxy that does not send client addresses stands for many clients
 		if got := handshake(t, n.Addr("web"), nil); got != 101 {
 			t.Errorf("the proxy itself, connection %d: %d", i+1, got)
 		}
@@ -274,7 +276,7 @@ func TestNodeLimitsAddressesBehindProxies(t *testing.T) {
 		return conn
 	}
 	for i, want := range []int{101, 101, 0} {
-		// What the client says of itself in X-Forwarded-For is not believed.
+		// The header X-Forwarded-For of the client itself is ignored.
 		got := handshake(t, n.Addr("web"), open("web", fmt.Sprintf("192.0.2.1:%d", 1000+i)), fmt.Sprintf("X-Forwarded-For: 192.0.2.%d", 50+i))
 		if got != want {
 			t.Errorf("WebSocket behind PROXY, connection %d: %d", i+1, got)
@@ -300,7 +302,7 @@ func TestNodeLimitsAddressesBehindProxies(t *testing.T) {
 	}
 }
 
-// With listeners.ops.client_ca_file callers show a certificate, and one that was made for servers is none.
+// With listeners.ops.client_ca_file callers need a client certificate. A server certificate is refused.
 func TestNodeAsksOperatorsForACertificate(t *testing.T) {
 	dir := t.TempDir()
 	ca := certtest.New(t)
@@ -325,7 +327,7 @@ func TestNodeAsksOperatorsForACertificate(t *testing.T) {
 		want int
 	}{{"operator", operator, 200}, {"nobody", nil, 401}, {"a server", server, 401}, {"a stranger", stranger, 401}} {
 		cfg := &tls.Config{RootCAs: ca.Pool}
-		if c.cert != nil { // shown whatever the server says it wants
+		if c.cert != nil { // sent whatever the server requests
 			cfg.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return c.cert, nil }
 		}
 		tr := &http.Transport{TLSClientConfig: cfg}

@@ -10,10 +10,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/danielgtaylor/huma/v2"
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/problem"
 )
 
-// document is as much of OpenAPI 3.1 as is checked here.
+// document is the part of OpenAPI 3.1 that the tests check.
 type document struct {
 	OpenAPI string
 	Info    struct{ Title, Version string }
@@ -54,7 +58,7 @@ func documentOf(t *testing.T, r *rig) (document, []byte) {
 	return d, w.Body.Bytes()
 }
 
-// The routes of this release. What is described is what is served, and nothing else is.
+// The document describes exactly the routes that are served, which are those of calls.Table and four without a login.
 func TestOpenAPIRoutes(t *testing.T) {
 	r := newRig(t).rooms()
 	d, _ := documentOf(t, r)
@@ -67,37 +71,27 @@ func TestOpenAPIRoutes(t *testing.T) {
 			routes = append(routes, strings.ToUpper(method)+" "+path)
 		}
 	}
+	want := []string{"GET /health", "POST /auth/guest", "POST /auth/login", "POST /auth/renew"}
+	for _, c := range calls.Table {
+		if c.Path != "" {
+			want = append(want, c.Method+" "+c.Path)
+		}
+	}
+	sort.Strings(want)
 	sort.Strings(routes)
-	if diff := cmp.Diff([]string{
-		"DELETE /me/blocks/{user}", "DELETE /me/contacts/{user}", "DELETE /me/devices", "DELETE /me/devices/{device}",
-		"DELETE /rooms/{room}", "DELETE /rooms/{room}/messages/{seq}", "DELETE /users/{user}", "DELETE /users/{user}/devices",
-		"DELETE /users/{user}/devices/{device}", "GET /broadcast", "GET /health", "GET /me/blocks", "GET /me/contacts",
-		"GET /me/devices", "GET /me/inbox", "GET /rooms", "GET /rooms/{room}", "GET /rooms/{room}/audit",
-		"GET /rooms/{room}/events", "GET /rooms/{room}/export", "GET /rooms/{room}/members", "GET /rooms/{room}/messages",
-		"GET /rooms/{room}/presence", "GET /rooms/{room}/state/{key}", "GET /search", "GET /users", "GET /users/{user}",
-		"GET /users/{user}/devices", "GET /users/{user}/export", "GET /users/{user}/presence", "GET /webhooks",
-		"GET /webhooks/{name}/dead", "GET /whoami", "PATCH /rooms/{room}", "PATCH /users/{user}", "POST /auth/guest",
-		"POST /auth/login", "POST /auth/logout", "POST /auth/register_token", "POST /broadcast", "POST /me/inbox/read",
-		"POST /publish", "POST /publish/bulk", "POST /rooms", "POST /rooms/{room}/announce", "POST /rooms/{room}/ban",
-		"POST /rooms/{room}/freeze", "POST /rooms/{room}/import", "POST /rooms/{room}/invite", "POST /rooms/{room}/join",
-		"POST /rooms/{room}/kick", "POST /rooms/{room}/leave", "POST /rooms/{room}/messages", "POST /rooms/{room}/mute",
-		"POST /rooms/{room}/pin", "POST /rooms/{room}/read", "POST /rooms/{room}/role", "POST /rooms/{room}/slow",
-		"POST /rooms/{room}/unban", "POST /rooms/{room}/unfreeze", "POST /rooms/{room}/unmute", "POST /sync", "POST /users",
-		"POST /webhooks/{name}/dead/retry", "PUT /me/blocks/{user}", "PUT /me/contacts/{user}",
-		"PUT /me/devices/{device}/push", "PUT /rooms/{room}/state/{key}",
-	}, routes); diff != "" {
+	if diff := cmp.Diff(want, routes); diff != "" {
 		t.Error(diff)
 	}
 	for path, ops := range d.Paths {
 		at := strings.ReplaceAll(path, "{room}", "none")
-		// Every route described is served: it does not answer that there is nothing, or only other methods.
+		// Every described route is served: the answer is neither an unknown path nor a wrong method.
 		for method := range ops {
 			w := r.do("alice", strings.ToUpper(method)+" "+at, "")
 			if w.Code == http.StatusMethodNotAllowed || strings.Contains(w.Body.String(), OpenAPIPath) {
 				t.Errorf("%s %s: %d %s", method, path, w.Code, w.Body)
 			}
 		}
-		// And of a path that is described only the methods that are.
+		// A described path serves no other methods.
 		var served []string
 		for _, method := range []string{"delete", "get", "patch", "post", "put"} {
 			if w := r.do("alice", strings.ToUpper(method)+" "+at, ""); w.Code != http.StatusMethodNotAllowed {
@@ -146,16 +140,24 @@ func TestOpenAPIOperations(t *testing.T) {
 				switch {
 				case resp.Description == "" || len(status) != 3:
 					t.Errorf("%s: response %q %+v", name, status, resp)
+				case status == "304":
+					if len(resp.Content) != 0 {
+						t.Errorf("%s: 304 has a body: %+v", name, resp.Content)
+					}
 				case status[0] == '2':
 					good++
 					if resp.Content["application/json"].Schema == nil && resp.Content[linesType].Schema == nil {
 						t.Errorf("%s: %s has no schema", name, status)
 					}
-				case len(resp.Content) != 1 || resp.Content["application/problem+json"].Schema["$ref"] != "#/components/schemas/Problem":
+				case len(resp.Content) != 1 && op.OperationID != "publish.bulk" || resp.Content["application/problem+json"].Schema["$ref"] != "#/components/schemas/Problem":
 					t.Errorf("%s: %s is no problem: %+v", name, status, resp.Content)
 				}
 			}
-			if good != 1 || op.Responses["422"].Description != "" {
+			want := 1
+			if op.OperationID == "publish.bulk" { // 202 if some of them are refused
+				want = 2
+			}
+			if good != want || op.Responses["422"].Description != "" {
 				t.Errorf("%s: responses %v", name, op.Responses)
 			}
 			for _, s := range op.Security {
@@ -169,7 +171,7 @@ func TestOpenAPIOperations(t *testing.T) {
 			if open != (len(op.Security) == 0) {
 				t.Errorf("%s: security %v", name, op.Security)
 			}
-			named := path == "/me/contacts/{user}" || path == "/me/blocks/{user}" // the path says it all
+			named := path == "/me/contacts/{user}" || path == "/me/blocks/{user}" // the path has all params
 			if (op.RequestBody != nil) != (method == "patch" || method == "post" || method == "put" && !named) {
 				t.Errorf("%s: body %v", name, op.RequestBody)
 			}
@@ -178,7 +180,7 @@ func TestOpenAPIOperations(t *testing.T) {
 	refs(t, d, raw)
 }
 
-// refs checks that every $ref leads somewhere and that every schema is used.
+// refs checks that every $ref has a target and that every schema is used.
 func refs(t *testing.T, d document, raw []byte) {
 	t.Helper()
 	used := map[string]bool{}
@@ -201,4 +203,74 @@ func refs(t *testing.T, d document, raw []byte) {
 			}
 		}
 	}
+}
+
+// Each field has a description, and each example is valid. Requests like the examples are accepted.
+func TestFieldsAreDescribed(t *testing.T) {
+	r := newRig(t, func(_ *calls.Config, c *Config) { c.Members = &members{} })
+	used := map[string]bool{}
+	for name, s := range r.doc.Components.Schemas.Map() {
+		for key, p := range s.Properties {
+			used[key], used[name+"."+key] = true, true
+			if p.Description == "" {
+				t.Errorf("%s.%s has no description: add a doc tag, or a row to fieldDocs", name, key)
+			}
+			for _, e := range p.Examples {
+				r.matchesJSON(name+"."+key, p, e)
+			}
+		}
+	}
+	for name := range fieldDocs {
+		if !used[name] {
+			t.Errorf("fieldDocs describes %s, which does not exist", name)
+		}
+	}
+	for name, text := range schemaExamples {
+		r.matchesJSON(name, &huma.Schema{Ref: schemaPrefix + name}, json.RawMessage(text))
+	}
+	known := map[string]bool{}
+	for path, item := range r.doc.Paths {
+		for _, op := range operations(item) {
+			known[op.OperationID] = true
+			name := op.Method + " " + path
+			body := ""
+			if op.RequestBody != nil && op.RequestBody.Content["application/json"] != nil {
+				m := op.RequestBody.Content["application/json"]
+				r.matchesJSON(name+": request", m.Schema, m.Example)
+				raw, _ := m.Example.(json.RawMessage)
+				body = string(raw)
+			}
+			for status, answer := range op.Responses {
+				if m := answer.Content["application/json"]; m != nil && status[0] == '2' {
+					r.matchesJSON(name+": "+status, m.Schema, m.Example)
+				}
+			}
+			if slices.Contains([]string{"room.import", "room.export", "user.export"}, op.OperationID) { // files, not JSON
+				continue
+			}
+			w := r.do("ann", exampleRequest(op), body)
+			if w.Code == 415 || strings.Contains(w.Body.String(), string(problem.BadPayload)) {
+				t.Errorf("%s %s: %d %s", exampleRequest(op), body, w.Code, w.Body)
+			}
+		}
+	}
+	for name := range callExamples {
+		if !known[name] {
+			t.Errorf("callExamples has %s, which does not exist", name)
+		}
+	}
+}
+
+func (r *rig) matchesJSON(name string, s *huma.Schema, example any) {
+	r.t.Helper()
+	text, err := json.Marshal(example)
+	if err != nil {
+		r.t.Errorf("%s: %v", name, err)
+	}
+	var value any
+	if err := json.Unmarshal(text, &value); err != nil || value == nil {
+		r.t.Errorf("%s has no example: %s", name, text)
+		return
+	}
+	r.matches(name+": the example", s, value)
 }

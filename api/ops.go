@@ -20,22 +20,25 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/textfile"
 	"github.com/madang-chat/madang/storage"
 )
 
-// Check is one condition of a node's health. A nil Err means that it is met.
+// Check is one condition of a node's health. It is met if Err is nil.
 type Check struct {
 	Name string
 	Err  error
 }
 
-// ClusterStatus is how a node sees its cluster. Node and Leader are node names; Leader is "" when none is known.
+// ClusterStatus is the state of the cluster as one node sees it. Node and Leader are node names; Leader is "" if it is
+// unknown.
 type ClusterStatus struct {
 	Node    string        `json:"node"`
 	Leader  string        `json:"leader"`
 	Role    string        `json:"role"` // leader, follower, candidate, replica
 	Term    uint64        `json:"term"`
 	Applied uint64        `json:"applied"`
+	Level   int           `json:"level" doc:"of the formats and rules in force; madang cluster upgrade raises it"`
 	Nodes   []ClusterNode `json:"nodes"`
 }
 
@@ -44,34 +47,38 @@ type ClusterNode struct {
 	Node    string `json:"node"`
 	Address string `json:"address"`
 	Voter   bool   `json:"voter"`
-	Up      bool   `json:"up" doc:"it has told the asked node of itself within the last seconds"`
+	Up      bool   `json:"up" doc:"the asked node has heard from it within the last seconds"`
 
 	Zone        string `json:"zone,omitempty"`
 	Connections int    `json:"connections"`
 	Draining    bool   `json:"draining,omitempty"`
+
+	Version string   `json:"version,omitempty" doc:"absent for a node that is not up, and for the first release, which does not report it"`
+	Level   int      `json:"level,omitempty" doc:"the newest one that its version knows; absent for a node that is not up"`
+	Failed  []string `json:"failed,omitempty" doc:"checks of /readyz that fail there: disk"`
 }
 
-// Node is what the operator may ask of a node. All of it is answered at once, without the cluster.
+// Node is the part of a node that operators can query. All methods return at once, without contacting other nodes.
 type Node interface {
-	Live(ctx context.Context) []Check  // a failed one calls for a restart
-	Ready(ctx context.Context) []Check // a failed one means: send no clients
+	Live(ctx context.Context) []Check  // if a check fails, the node should be restarted
+	Ready(ctx context.Context) []Check // if a check fails, the node should get no clients
 	Cluster() ClusterStatus
 }
 
-// Digester sums up what a room holds; *storage.Store does.
+// Digester computes a digest of a room; *storage.Store implements it.
 type Digester interface {
 	Digest(k storage.RoomKey) (storage.Digest, error)
 }
 
-// OpsConfig of NewOps. Node, Digester and Metrics are needed.
+// OpsConfig configures NewOps. Node, Digester and Metrics are required.
 type OpsConfig struct {
 	Node             Node
 	Digester         Digester
 	Metrics          prometheus.Gatherer
 	DefaultNamespace string                 // "chat"
-	Token            string                 // asked of every caller as a bearer token; "" = nobody is asked
-	ClientCAs        *x509.CertPool         // who must have signed every caller's certificate; nil = nobody is asked
-	AllowHost        func(host string) bool // as of Front; nil = every name
+	Token            string                 // required bearer token; "" = none
+	ClientCAs        *x509.CertPool         // authorities for the required client certificate; nil = none
+	AllowHost        func(host string) bool // as in Front; nil = every name
 	Logger           *slog.Logger
 }
 
@@ -80,8 +87,8 @@ type ops struct {
 	mux *http.ServeMux
 }
 
-// NewOps returns the handler of the operator's listener: /livez, /readyz, /metrics, /cluster, /digest, /debug/pprof/.
-// All of it only reads.
+// NewOps returns the handler of the operator's listener: /livez, /readyz, /metrics, /cluster, /digest and
+// /debug/pprof/. None of these changes anything.
 func NewOps(cfg OpsConfig) http.Handler {
 	setDefault(&cfg.DefaultNamespace, topic.DefaultNamespace)
 	if cfg.Logger == nil {
@@ -101,7 +108,7 @@ func NewOps(cfg OpsConfig) http.Handler {
 	return o
 }
 
-// ServeHTTP answers the operator, with a token if one is asked for.
+// ServeHTTP checks the host, the certificate and the token, and then answers the request.
 func (o *ops) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	h.Set("X-Content-Type-Options", "nosniff")
@@ -115,7 +122,7 @@ func (o *ops) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	handler, pattern := o.mux.Handler(r)
-	if !cleanPath(r.URL.EscapedPath()) { // the mux would send it elsewhere
+	if !cleanPath(r.URL.EscapedPath()) { // the mux would redirect it
 		handler, pattern = http.NotFoundHandler(), ""
 	}
 	if pattern == "" {
@@ -133,7 +140,7 @@ func (o *ops) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	o.mux.ServeHTTP(w, r)
 }
 
-// admit says why a caller is not let in: what is asked of callers is asked of all of them.
+// admit returns a refusal if the caller lacks the required certificate or token.
 func (o *ops) admit(r *http.Request) *problem.Problem {
 	if o.cfg.ClientCAs != nil {
 		if err := verify(r.TLS, o.cfg.ClientCAs); err != nil {
@@ -146,14 +153,14 @@ func (o *ops) admit(r *http.Request) *problem.Problem {
 		return nil
 	}
 	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
-	if strings.EqualFold(scheme, "Bearer") &&
-		subtle.ConstantTimeCompare([]byte(strings.TrimSpace(token)), []byte(o.cfg.Token)) == 1 {
+	token = strings.TrimPrefix(strings.TrimSpace(token), textfile.Mark) // a shell copies it from the token file
+	if strings.EqualFold(scheme, "Bearer") && subtle.ConstantTimeCompare([]byte(token), []byte(o.cfg.Token)) == 1 {
 		return nil
 	}
 	return problem.New(problem.Unauthenticated, "The header is: Authorization: Bearer TOKEN.")
 }
 
-// verify checks the certificate a client showed.
+// verify checks the certificate of a client.
 func verify(state *tls.ConnectionState, authorities *x509.CertPool) error {
 	if state == nil || len(state.PeerCertificates) == 0 {
 		return errors.New("none was shown")
@@ -169,7 +176,8 @@ func verify(state *tls.ConnectionState, authorities *x509.CertPool) error {
 	return err
 }
 
-// writeChecks answers 200 when every check is met, else 503; with ?verbose, or on a failure, it says which are not.
+// writeChecks answers 200 if all checks are met, else 503. It lists the failed checks, and with ?verbose also the
+// others.
 func writeChecks(w http.ResponseWriter, r *http.Request, checks []Check) {
 	var b strings.Builder
 	status, failed := http.StatusOK, 0
@@ -190,7 +198,7 @@ func writeChecks(w http.ResponseWriter, r *http.Request, checks []Check) {
 	}
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	w.WriteHeader(status)
-	_, _ = w.Write([]byte(b.String())) // a client that is gone needs no answer
+	_, _ = w.Write([]byte(b.String())) // ignore an error: the client is gone
 }
 
 func (o *ops) cluster(w http.ResponseWriter, _ *http.Request) {
@@ -201,12 +209,16 @@ func (o *ops) cluster(w http.ResponseWriter, _ *http.Request) {
 	writeJSON(w, s)
 }
 
-// digest reads a whole room, so that operators can compare nodes.
+// digest returns the digest of a whole room, with which operators can compare nodes.
 func (o *ops) digest(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	k := storage.RoomKey{NS: q.Get("ns"), Room: q.Get("room")}
 	setDefault(&k.NS, o.cfg.DefaultNamespace)
-	if !topic.ValidNamespace(k.NS) || !topic.IsRoom(k.Room) {
+	if k.Room != "" && !topic.IsRoom(k.Room) {
+		writeProblem(w, problem.New(problem.BadPayload, "%s", topic.BadRoom(k.Room).Detail))
+		return
+	}
+	if !topic.ValidNamespace(k.NS) || k.Room == "" {
 		writeProblem(w, problem.New(problem.BadPayload, "Name a room: /digest?room=general, and with ns= a namespace."))
 		return
 	}
@@ -229,5 +241,5 @@ func writeJSON(w http.ResponseWriter, v any) {
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
-	_, _ = w.Write(append(b, '\n')) // a client that is gone needs no answer
+	_, _ = w.Write(append(b, '\n')) // ignore an error: the client is gone
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/madang-chat/madang/storage"
 )
 
-// node is what the operator asks.
+// node has configurable answers for the operator's listener.
 type node struct {
 	live, ready []Check
 	cluster     ClusterStatus
@@ -90,11 +90,11 @@ func TestOpsAnswers(t *testing.T) {
 	r := newRig(t).rooms()
 	r.do("bob", "POST /rooms/pub/messages", "one", asText)
 	r.do("ns/bob", "POST /rooms", `{"room":"theirs"}`, asJSON)
-	n := &node{cluster: ClusterStatus{Node: "n1", Leader: "", Role: "follower", Term: 3, Applied: 9}}
+	n := &node{cluster: ClusterStatus{Node: "n1", Leader: "", Role: "follower", Term: 3, Applied: 9, Level: 1}}
 	get := newOps(t, r, n, nil)
 	empty := fmt.Sprintf("%x", sha256.Sum256(nil))
 	for line, want := range map[string]string{
-		"GET /cluster":                   `{"node":"n1","leader":"","role":"follower","term":3,"applied":9,"nodes":[]}`,
+		"GET /cluster":                   `{"node":"n1","leader":"","role":"follower","term":3,"applied":9,"level":1,"nodes":[]}`,
 		"GET /digest?room=open":          `{"room":"open","first":1,"head":0,"sha256":"` + empty + `"}`,
 		"GET /digest?ns=ns&room=theirs":  `{"room":"theirs","first":1,"head":0,"sha256":"` + empty + `"}`,
 		"GET /digest?ns=chat&room=open":  `{"room":"open","first":1,"head":0,"sha256":"` + empty + `"}`,
@@ -145,7 +145,8 @@ func TestOpsRefuses(t *testing.T) {
 		{"DELETE /digest?room=pub", 405, problem.Unsupported, "GET"},
 		{"POST /debug/pprof/profile", 405, problem.Unsupported, "GET"},
 		{"GET /digest", 400, problem.BadPayload, "Name a room"},
-		{"GET /digest?room=a%20b", 400, problem.BadPayload, "Name a room"},
+		{"GET /digest?room=a%20b", 400, problem.BadPayload, "is not a valid room"},
+		{"GET /digest?room=dm~bob~ann", 400, problem.BadPayload, "dm~ann~bob"},
 		{"GET /digest?room=pub&ns=a/b", 400, problem.BadPayload, "Name a room"},
 		{"GET /digest?room=none", 404, problem.NotFound, "none"},
 		{"GET /digest?room=pub&ns=other", 404, problem.NotFound, "other"},

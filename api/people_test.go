@@ -8,7 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// people is a conversation by HTTP, the same as an rpc, and what both answer.
+// people is a sequence of HTTP requests, with the equivalent rpc and the common result.
 var people = []struct {
 	by, line, body, method, params, want string
 }{
@@ -123,8 +123,8 @@ func TestPeopleByHTTPAndRPC(t *testing.T) {
 	}
 }
 
-// An inbox is its user's alone, whoever asks and however its log is named; and nothing tells whether it exists. Nobody
-// writes to the broker's own logs as to a room.
+// Only its user can read an inbox, by any name of its log. Other users cannot find out whether it exists. Nobody can
+// post to the broker's own logs as if they were rooms.
 func TestInboxesAreTheirUsers(t *testing.T) {
 	r := newRig(t)
 	r.do("alice", "PUT /me/contacts/bob", "")
@@ -136,7 +136,7 @@ func TestInboxesAreTheirUsers(t *testing.T) {
 				"GET /rooms/" + room + "/state/x", "DELETE /rooms/" + room, "DELETE /rooms/" + room + "/messages/1",
 			} {
 				if by == "ns/alice" && strings.HasPrefix(room, "inbox~alice") {
-					continue // another inbox, their own: empty
+					continue // the inbox of a different user of that name, which is empty
 				}
 				w := r.do(by, line, "")
 				if s := w.Body.String(); w.Code < 400 || w.Code >= 500 || strings.Contains(s, "added") || strings.Contains(s, "requested") {

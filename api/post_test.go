@@ -9,16 +9,17 @@ import (
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-func autoCreate(c *calls.Config, _ *Config) { c.AutoCreate, c.RoomsPerDay = storage.Public, 1 }
+func autoCreate(c *calls.Config, _ *Config) { c.AutoCreate, c.RoomsPerDay = command.Public, 1 }
 
 const (
 	asJSON = "Content-Type: application/json"
 	asText = "Content-Type: text/plain"
 )
 
-// What a body becomes in the log: the members after "from".
+// How bodies are stored: the members after "from".
 func TestPostBodies(t *testing.T) {
 	for _, c := range []struct {
 		query, body string
@@ -61,7 +62,7 @@ func TestPostBodies(t *testing.T) {
 			t.Errorf("%s %q: %d %s", c.query, c.body, w.Code, w.Body)
 			continue
 		}
-		got := r.log.Seen[0].(*storage.Append)
+		got := r.log.Seen[0].(*command.Append)
 		if diff := cmp.Diff([]string{c.typ, c.tail}, []string{got.Type, string(got.Tail)}); diff != "" {
 			t.Errorf("%s %q: %s", c.query, c.body, diff)
 		}
@@ -113,7 +114,7 @@ func TestPostRefuses(t *testing.T) {
 		{"bob", "pub/messages", `{"data":{},"type":"edit"}`, []string{asJSON}, 400, problem.BadPayload, "target"},
 		{"bob", "none/messages", `x`, []string{asText}, 404, problem.NotFound, "none"},
 		{"bob", "a%2Fb/messages", `x`, []string{asText}, 404, problem.NotFound, "a/b"},
-		{"bob", "%00/messages", `x`, []string{asText}, 404, problem.NotFound, "no room"},
+		{"bob", "%00/messages", `x`, []string{asText}, 404, problem.NotFound, "not a valid room"},
 		{"carol", "priv/messages", `x`, []string{asText}, 403, problem.NotMember, "priv"},
 		{"", "pub/messages", `x`, []string{asText}, 403, problem.GuestReadOnly, ""},
 		{"", "open/messages", `x`, []string{asText}, 403, problem.GuestReadOnly, "/auth/guest"},
@@ -128,7 +129,7 @@ func TestPostRefuses(t *testing.T) {
 			t.Logf("%s %s %.60q", c.token, c.path, c.body)
 		}
 	}
-	// Of all these only what the log decides has reached it: cids, rooms, members.
+	// Only requests that the log must decide have reached it: cids, rooms, members.
 	if n := r.log.Proposed() - proposed; n != 5 {
 		t.Errorf("%d commands", n)
 	}
@@ -138,11 +139,11 @@ func TestPostRefuses(t *testing.T) {
 	}
 }
 
-// A conflict leaves the first message as it was, and a refusal is not remembered.
+// After a cid_conflict the first message is unchanged. A refused message does not reserve its cid.
 func TestCIDAfterRefusal(t *testing.T) {
 	r := newRig(t).rooms()
 	r.refused(r.do("carol", "POST /rooms/priv/messages?cid=c", "x", asText), 403, problem.NotMember, "")
-	r.log.Apply(&storage.Join{Room: storage.RoomKey{NS: "chat", Room: "priv"}, By: storage.Actor{User: "carol", Admin: true}})
+	r.log.Apply(&command.Join{Room: storage.RoomKey{NS: "chat", Room: "priv"}, By: command.Actor{User: "carol", Admin: true}})
 	if w := r.do("carol", "POST /rooms/priv/messages?cid=c", "x", asText); stamps(answerOf(w)) != `{"seq":3,"ts":TS}` {
 		t.Errorf("%d %s", w.Code, w.Body)
 	}

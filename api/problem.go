@@ -15,10 +15,10 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 )
 
-// problemDetails is a problem as huma wants errors: with headers and a schema.
+// problemDetails adapts a problem to huma's errors, with headers and a schema.
 type problemDetails struct{ *problem.Problem }
 
-// GetHeaders returns Retry-After, and for 401 how to log in.
+// GetHeaders returns Retry-After, and for status 401 WWW-Authenticate.
 func (p *problemDetails) GetHeaders() http.Header {
 	h := http.Header{}
 	if s := p.RetryAfterSeconds(); s > 0 {
@@ -30,7 +30,7 @@ func (p *problemDetails) GetHeaders() http.Header {
 	return h
 }
 
-// Schema refers to the one description of the RFC 9457 form.
+// Schema returns a reference to the common schema of the RFC 9457 format.
 func (*problemDetails) Schema(r huma.Registry) *huma.Schema {
 	const name = "Problem"
 	if all := r.Map(); all[name] == nil {
@@ -60,11 +60,11 @@ func problemSchema() *huma.Schema {
 	}
 }
 
-// fail is what handlers return for an error of a call.
+// fail converts the error of a call for huma.
 func fail(err error) error { return &problemDetails{calls.ProblemFrom(err)} }
 
-// huma has one place for the form of its own errors, and it is global, as is that "Room" is not "room". Both are set before
-// anything can be served.
+// huma's error constructors and its case sensitivity for names are global variables. They are set before anything is
+// served.
 func init() {
 	huma.ValidateStrictCasing = true
 	huma.NewError = func(status int, msg string, errs ...error) huma.StatusError {
@@ -72,7 +72,7 @@ func init() {
 	}
 	huma.NewErrorWithContext = func(ctx huma.Context, status int, msg string, errs ...error) huma.StatusError {
 		p := &problemDetails{ofHuma(status, msg, errs)}
-		if ctx != nil { // huma forgets the headers of its own errors
+		if ctx != nil { // huma does not set the headers of its own errors
 			for name, values := range p.GetHeaders() {
 				ctx.SetHeader(name, values[0])
 			}
@@ -81,10 +81,11 @@ func init() {
 	}
 }
 
-// maxFaults is how many faults of a request a problem names.
+// maxFaults is how many faults of a request an error lists.
 const maxFaults = 3
 
-// ofHuma is the problem for an error that huma found in a request. Values are never quoted: a body may hold a password.
+// ofHuma returns the problem for an error that huma found in a request. It never quotes values, because a body may
+// contain a password.
 func ofHuma(status int, msg string, errs []error) *problem.Problem {
 	var faults []string
 	for _, err := range errs {
@@ -122,21 +123,26 @@ func ofHuma(status int, msg string, errs []error) *problem.Problem {
 		if slices.ContainsFunc(errs, func(err error) bool { return errors.Is(err, errLong) }) {
 			return problem.Over(problem.TooLarge, limit.Message, "The body is too large.")
 		}
-		if strings.HasPrefix(msg, "cannot read request body") { // the client's connection, not a fault of ours
+		for _, err := range errs {
+			if p, ok := errors.AsType[*problem.Problem](err); ok {
+				return p
+			}
+		}
+		if strings.HasPrefix(msg, "cannot read request body") { // the client disconnected; not a fault of the broker
 			return problem.New(problem.BadPayload, "The body did not arrive whole.")
 		}
 	}
 	return problem.New(calls.Internal, "")
 }
 
-// withStatus is p under a status that HTTP has a better name for.
+// withStatus returns p with an HTTP status that fits better than that of its code.
 func withStatus(p *problem.Problem, status int) *problem.Problem {
 	q := *p
 	q.Status = status
 	return &q
 }
 
-// counted counts the refusals that huma answers with, by their limits. It changes nothing.
+// counted counts the refusals that huma returns, by limit. It returns v unchanged.
 func (a *API) counted(_ huma.Context, _ string, v any) (any, error) {
 	if p, ok := v.(*problemDetails); ok {
 		a.cfg.Refusals.Add(p.Limit)
@@ -144,7 +150,7 @@ func (a *API) counted(_ huma.Context, _ string, v any) (any, error) {
 	return v, nil
 }
 
-// writeProblem is the function of this name for what may be over a limit.
+// writeProblem answers a request with p, and counts p if it is for a limit.
 func (a *API) writeProblem(w http.ResponseWriter, p *problem.Problem) {
 	a.cfg.Refusals.Add(p.Limit)
 	writeProblem(w, p)
@@ -156,7 +162,7 @@ func writeProblem(w http.ResponseWriter, p *problem.Problem) {
 	maps.Copy(h, (&problemDetails{p}).GetHeaders())
 	h.Set("Content-Type", problem.ContentType)
 	w.WriteHeader(p.Status)
-	_, _ = w.Write(append(p.AppendJSON(nil), '\n')) // a client that is gone needs no answer
+	_, _ = w.Write(append(p.AppendJSON(nil), '\n')) // ignore an error: the client is gone
 }
 
 var (

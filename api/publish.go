@@ -1,8 +1,10 @@
 package api
 
 import (
+	"bytes"
 	"context"
 	"encoding/base64"
+	"encoding/json"
 	"net/http"
 	"net/url"
 	"reflect"
@@ -13,24 +15,26 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/madang-chat/madang/hooks"
-	"github.com/madang-chat/madang/hooks/before"
+	"github.com/madang-chat/madang/hooks/beforesend"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/internal/textfile"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// Publishing by HTTP, with the names that EMQX's API gave its fields, for clients whose network blocks MQTT and for
-// servers that know it from there. A publish meets the same rules as one by MQTT, and its answer comes after the commit.
+// Publishing over HTTP, with the field names of EMQX's API. It is for clients whose network blocks MQTT, and for
+// servers that already use that API. The rules are those of an MQTT publish, and the answer is sent after the commit.
 
-// Bounds of a bulk publish.
+// Limits of a bulk publish.
 const (
 	maxBulk      = 1000
 	maxBulkBytes = 4 << 20
 )
 
-// published is a PUBLISH as EMQX names its parts. retain and qos are taken and change nothing: what becomes of a publish is
-// its topic's to say, and the answer is that of QoS 1.
+// published is a PUBLISH with EMQX's field names. retain and qos are accepted and have no effect: the topic determines
+// what is stored, and the answer always corresponds to QoS 1.
 type published struct {
 	Topic           string             `json:"topic" doc:"as by MQTT: chat/rooms/{room}/send, .../state/{key}, .../read"`
 	Payload         string             `json:"payload,omitempty"`
@@ -41,15 +45,15 @@ type published struct {
 	Properties      *publishProperties `json:"properties,omitempty"`
 }
 
-// publishProperties are those that EMQX takes. Of some nothing comes, as by MQTT: a message that is stored has data, and its
-// readers are told of its type.
+// publishProperties are the properties that EMQX accepts. Some have no effect, as over MQTT, because stored messages
+// have only data and a type.
 type publishProperties struct {
 	MessageExpiry   uint32            `json:"message_expiry_interval,omitempty" doc:"seconds"`
 	UserProperties  map[string]string `json:"user_properties,omitempty" doc:"cid: the same message sent again under it is stored once"`
-	PayloadFormat   int               `json:"payload_format_indicator,omitempty" minimum:"0" maximum:"1" doc:"taken, and not passed on: readers are told whether it is text"`
-	ContentType     string            `json:"content_type,omitempty" doc:"taken, and not passed on: put it into data or meta"`
-	ResponseTopic   string            `json:"response_topic,omitempty" doc:"taken, and not passed on: an answer has reply_to"`
-	CorrelationData string            `json:"correlation_data,omitempty" doc:"taken, and not passed on: put it into meta"`
+	PayloadFormat   int               `json:"payload_format_indicator,omitempty" minimum:"0" maximum:"1" doc:"accepted and ignored: the broker detects text itself"`
+	ContentType     string            `json:"content_type,omitempty" doc:"accepted and ignored: put it into data or meta"`
+	ResponseTopic   string            `json:"response_topic,omitempty" doc:"accepted and ignored: an answer has reply_to"`
+	CorrelationData string            `json:"correlation_data,omitempty" doc:"accepted and ignored: put it into meta"`
 }
 
 func (p *published) cid() string {
@@ -73,14 +77,15 @@ func (p *published) expiry() uint32 {
 	return p.Properties.MessageExpiry
 }
 
-// publishAnswer is what became of one.
+// publishAnswer is the result of one publish.
 type publishAnswer struct {
-	ID  string `json:"id" doc:"room and seq of what was stored"`
-	Seq uint64 `json:"seq,omitempty"`
-	TS  int64  `json:"ts,omitempty" doc:"ms since the epoch"`
+	ID    string          `json:"id" doc:"room and seq of what was stored; empty if nothing is, as for live values"`
+	Seq   uint64          `json:"seq,omitempty"`
+	TS    int64           `json:"ts,omitempty" doc:"ms since the epoch"`
+	Reply json.RawMessage `json:"reply,omitempty" doc:"of a call (me/rpc/{method}): what an MQTT client gets on me/reply"`
 }
 
-// bulkAnswer is publishAnswer, or why there is none.
+// bulkAnswer is a publishAnswer, or the reason for a refusal.
 type bulkAnswer struct {
 	ID         string       `json:"id,omitempty" doc:"room and seq of what was stored"`
 	Seq        uint64       `json:"seq,omitempty"`
@@ -89,6 +94,12 @@ type bulkAnswer struct {
 	Message    string       `json:"message,omitempty" doc:"why not"`
 	Code       problem.Code `json:"code,omitempty"`
 	RetryAfter int64        `json:"retry_after,omitempty" doc:"seconds"`
+}
+
+// bulkReply is the answer to a bulk publish, with the same status as EMQX's.
+type bulkReply struct {
+	Status int
+	Body   []bulkAnswer
 }
 
 type publishRequest struct {
@@ -105,75 +116,94 @@ func (a *API) registerPublish(h huma.API) {
 	if a.cfg.Rules == nil {
 		return
 	}
-	errors := errorsOf(http.StatusForbidden, http.StatusNotFound, http.StatusRequestTimeout, http.StatusConflict,
-		http.StatusRequestEntityTooLarge, http.StatusUnsupportedMediaType)
-	huma.Register(h, huma.Operation{
-		OperationID: "publish", Method: http.MethodPost, Path: "/publish", Tags: []string{"publish"},
-		Summary:     "Publish to a topic",
-		Description: "The body is JSON, or a form (application/x-www-form-urlencoded).",
-		Security:    byToken, BodyReadTimeout: messageReadTimeout, MaxBodyBytes: mostBody, Errors: errors,
-	}, func(ctx context.Context, in *publishRequest) (*answer[publishAnswer], error) {
+	publish := a.messageOperation("publish")
+	huma.Register(h, publish, func(ctx context.Context, in *publishRequest) (*answer[publishAnswer], error) {
 		p, bad := parsePublish(in)
 		if bad != nil {
 			return nil, fail(bad)
 		}
-		wait, err := a.publish(ctx, &before.Line{}, &p)
+		wait, err := a.publish(ctx, &beforesend.Queue{}, &p, true)
 		if err != nil {
 			return nil, fail(err)
 		}
 		return answered(wait())
 	})
-	body := h.OpenAPI().Paths["/publish"].Post.RequestBody
+	body := h.OpenAPI().Paths[publish.Path].Post.RequestBody
 	schema := h.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[published](), true, "Publish")
 	body.Required = true
 	body.Content = map[string]*huma.MediaType{
 		"application/json":                  {Schema: schema},
 		"application/x-www-form-urlencoded": {Schema: formSchema()},
 	}
-	huma.Register(h, huma.Operation{
-		OperationID: "publish.bulk", Method: http.MethodPost, Path: "/publish/bulk", Tags: []string{"publish"},
-		Summary: "Publish many, in order", Description: "Each has an answer of its own, in the same order; one that is refused does not hold up the others.",
-		Security: byToken, BodyReadTimeout: messageReadTimeout, MaxBodyBytes: maxBulkBytes, Errors: errors,
-	}, func(ctx context.Context, in *bulkRequest) (*answer[[]bulkAnswer], error) {
+	bulk := a.messageOperation("publish.bulk")
+	bulk.MaxBodyBytes = maxBulkBytes
+	huma.Register(h, bulk, func(ctx context.Context, in *bulkRequest) (*bulkReply, error) {
 		if len(in.Body) > maxBulk {
 			return nil, fail(problem.New(problem.TooLarge, "At most %d at a time; these are %d.", maxBulk, len(in.Body)))
 		}
-		return &answer[[]bulkAnswer]{a.publishAll(ctx, in.Body)}, nil
+		return a.publishAll(ctx, in.Body), nil
 	})
+	answers := h.OpenAPI().Paths[bulk.Path].Post.Responses
+	inJSON := answers[strconv.Itoa(http.StatusOK)].Content["application/json"]
+	answers[strconv.Itoa(http.StatusAccepted)] = &huma.Response{
+		Description: http.StatusText(http.StatusAccepted), Content: map[string]*huma.MediaType{"application/json": inJSON},
+	}
+	for _, status := range []int{http.StatusBadRequest, http.StatusServiceUnavailable} {
+		answers[strconv.Itoa(status)].Content["application/json"] = inJSON
+	}
 }
 
-// publishAll hands all of them to the log in order, then waits for their answers.
-func (a *API) publishAll(ctx context.Context, all []published) []bulkAnswer {
+// publishAll proposes all publishes in order, and then waits for their results.
+func (a *API) publishAll(ctx context.Context, all []published) *bulkReply {
 	waits := make([]func() (publishAnswer, error), len(all))
-	line := &before.Line{}
+	line := &beforesend.Queue{}
 	for i := range all {
-		wait, err := a.publish(ctx, line, &all[i])
+		wait, err := a.publish(ctx, line, &all[i], false)
 		if err != nil {
 			wait = func() (publishAnswer, error) { return publishAnswer{}, err }
 		}
 		waits[i] = wait
 	}
 	out := make([]bulkAnswer, len(all))
+	refused, later := 0, 0
 	for i, wait := range waits {
 		got, err := wait()
 		out[i].ID, out[i].Seq, out[i].TS = got.ID, got.Seq, got.TS
 		if err != nil {
 			p := calls.ProblemFrom(err)
 			out[i].ReasonCode, out[i].Message, out[i].Code, out[i].RetryAfter = int(p.Reason()), p.Sentence(), p.Code, p.RetryAfterSeconds()
+			if refused++; p.Status == http.StatusTooManyRequests || p.Status >= http.StatusInternalServerError {
+				later++
+			}
 		}
 	}
-	return out
+	return &bulkReply{Status: bulkStatus(len(all), refused, later), Body: out}
 }
 
-// publish sets a publish in motion, after those that are in the line before it; wait returns what became of it.
-func (a *API) publish(ctx context.Context, line *before.Line, p *published) (wait func() (publishAnswer, error), err error) {
+// bulkStatus returns the status of a bulk publish. later is the number of refused publishes that may succeed if they
+// are repeated.
+func bulkStatus(all, refused, later int) int {
+	switch {
+	case refused == 0:
+		return http.StatusOK
+	case later > 0:
+		return http.StatusServiceUnavailable
+	case refused == all:
+		return http.StatusBadRequest
+	}
+	return http.StatusAccepted
+}
+
+// publish starts a publish, after the earlier ones in line. wait returns its result. With alone it may be a call, whose
+// result can be large.
+func (a *API) publish(ctx context.Context, line *beforesend.Queue, p *published, alone bool) (wait func() (publishAnswer, error), err error) {
 	if !topic.ValidClientID(p.ClientID) {
-		return nil, problem.New(problem.BadPayload, "clientid: it is UTF-8 of at most %d bytes.", topic.MaxClientID)
+		return nil, problem.New(problem.BadPayload, "clientid must be UTF-8 of at most %d bytes.", topic.MaxClientID)
 	}
 	payload := []byte(p.Payload)
 	if p.PayloadEncoding == "base64" {
 		if payload, err = base64.StdEncoding.DecodeString(p.Payload); err != nil {
-			return nil, problem.New(problem.BadPayload, "payload: it is no base64.")
+			return nil, problem.New(problem.BadPayload, "payload must be base64, as payload_encoding says.")
 		}
 	}
 	if err := a.spend(ctx, len(payload)); err != nil {
@@ -183,7 +213,7 @@ func (a *API) publish(ctx context.Context, line *before.Line, p *published) (wai
 		From: identityOf(ctx), Device: p.ClientID, Topic: p.Topic, Payload: payload, CID: p.cid(),
 		Expiry: p.expiry(),
 	})
-	var cmd storage.Command
+	var cmd command.Command
 	var room storage.RoomKey
 	switch {
 	case bad != nil:
@@ -193,9 +223,13 @@ func (a *API) publish(ctx context.Context, line *before.Line, p *published) (wai
 	case action.State != nil:
 		cmd, room = action.State, action.State.Room
 	case action.Mark != nil:
-		cmd, room = &storage.Marks{Marks: []storage.MarkOf{*action.Mark}}, action.Mark.Room
+		cmd, room = &command.Marks{Marks: []command.MarkOf{*action.Mark}}, action.Mark.Room
+	case action.Call != nil && alone:
+		return func() (publishAnswer, error) { return a.call(ctx, action.Call) }, nil
+	case action.Call != nil:
+		return nil, problem.New(problem.Unsupported, "A call cannot be one of many publishes; use POST /publish, or the route of the call.")
 	default:
-		return nil, problem.New(problem.Unsupported, "Only messages, state and read marks are published by HTTP; calls have routes of their own.")
+		return func() (publishAnswer, error) { return publishAnswer{}, nil }, a.publishLive(action)
 	}
 	done := a.cfg.Calls.BeginIn(ctx, line, cmd, room)
 	return func() (publishAnswer, error) {
@@ -207,7 +241,7 @@ func (a *API) publish(ctx context.Context, line *before.Line, p *published) (wai
 	}, nil
 }
 
-// parsePublish reads a body: JSON, or a form.
+// parsePublish parses a body: JSON or a form.
 func parsePublish(in *publishRequest) (p published, bad *problem.Problem) {
 	media, _, _ := strings.Cut(in.ContentType, ";")
 	if strings.EqualFold(strings.TrimSpace(media), "application/x-www-form-urlencoded") {
@@ -220,11 +254,11 @@ func parsePublish(in *publishRequest) (p published, bad *problem.Problem) {
 	}
 	switch {
 	case p.PayloadEncoding != "" && p.PayloadEncoding != "plain" && p.PayloadEncoding != "base64":
-		return p, problem.New(problem.BadPayload, "payload_encoding: %.40q is none; plain and base64 are.", p.PayloadEncoding)
+		return p, problem.New(problem.BadPayload, "payload_encoding must be plain or base64, not %.40q.", p.PayloadEncoding)
 	case p.QoS < 0 || p.QoS > 2:
-		return p, problem.New(problem.BadPayload, "qos: it is 0, 1 or 2.")
+		return p, problem.New(problem.BadPayload, "qos must be 0, 1 or 2.")
 	case p.Properties != nil && (p.Properties.PayloadFormat < 0 || p.Properties.PayloadFormat > 1):
-		return p, problem.New(problem.BadPayload, "payload_format_indicator: it is 0 or 1.")
+		return p, problem.New(problem.BadPayload, "payload_format_indicator must be 0 or 1.")
 	}
 	if k := in.IdempotencyKey; k != "" {
 		if cid := p.cid(); cid != "" && cid != k {
@@ -235,7 +269,7 @@ func parsePublish(in *publishRequest) (p published, bad *problem.Problem) {
 	return p, nil
 }
 
-// formFields are those of a form, each with how it is read; false: it is none of its kind.
+// formFields are the fields of a form. set parses a value, and returns false if it is invalid.
 var formFields = []struct {
 	name   string
 	schema huma.Schema
@@ -297,7 +331,7 @@ func parseForm(body []byte) (p published, bad *problem.Problem) {
 				continue
 			}
 			if known = true; !f.set(&p, values[0]) {
-				return p, problem.New(problem.BadPayload, "%s: %.40q is no %s.", name, values[0], f.schema.Type)
+				return p, problem.New(problem.BadPayload, "%s: %.40q is not a valid %s.", name, values[0], f.schema.Type)
 			}
 		}
 		if !known {
@@ -307,10 +341,18 @@ func parseForm(body []byte) (p published, bad *problem.Problem) {
 	return p, nil
 }
 
-// parseJSONBody decodes a body into what p points to. Unknown keys and wrong types are refused, saying which.
+// parseJSONBody decodes a body into p, which must be a pointer. It refuses unknown keys and wrong types, and names
+// them.
 func parseJSONBody(body []byte, p any) *problem.Problem {
+	body, err := textfile.UTF8(body)
+	if err != nil {
+		return problem.New(problem.BadPayload, "The body: %s.", err)
+	}
+	if text := bytes.TrimSpace(body); len(text) == 0 || string(text) == "null" {
+		return nil
+	}
 	if !utf8.Valid(body) {
-		return problem.New(problem.BadPayload, "The body is JSON in UTF-8.")
+		return problem.New(problem.BadPayload, "The body must be JSON in UTF-8.")
 	}
 	if err := calls.Params(body, p); err != nil {
 		return problem.New(problem.BadPayload, "%s", strings.Replace(calls.ProblemFrom(err).Sentence(), "params: ", "The body: ", 1))

@@ -10,11 +10,16 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 func TestPublish(t *testing.T) {
-	r := newRig(t).rooms()
+	live := &lives{}
+	r := newRig(t, func(_ *calls.Config, c *Config) { c.Live = live }).rooms()
 	const asJSON, asForm = "Content-Type: application/json", "Content-Type: application/x-www-form-urlencoded"
 	for _, c := range []struct {
 		by, header, body, want string
@@ -30,8 +35,16 @@ func TestPublish(t *testing.T) {
 		{"bob", asJSON, `{"topic":"chat/rooms/priv/send","payload":"x","qos":2}`, `{"id":"priv:2","seq":2,"ts":TS}`},
 		{"carol", asJSON, `{"topic":"chat/rooms/priv/send","payload":"x"}`, "not_member"},
 		{"carol", asJSON, `{"topic":"chat/rooms/none/send","payload":"x"}`, "not_found"},
-		{"carol", asJSON, `{"topic":"chat/me/rpc/whoami","payload":"{}"}`, "unsupported"},
-		{"carol", asJSON, `{"topic":"chat/rooms/pub/live/typing/carol","payload":"{}"}`, "unsupported"},
+		{
+			"carol", asJSON, `{"topic":"chat/me/rpc/whoami","payload":"{\"id\":7}"}`,
+			`{"id":"","reply":{"id":7,"ok":true,"result":{"user":"carol","namespace":"chat","guest":false,"admin":false,"node":"n1"}}}`,
+		},
+		{"carol", asJSON, `{"topic":"chat/me/rpc/room.get","payload":"{\"params\":{\"room\":\"priv\"}}"}`, "not_member"},
+		{"carol", asJSON, `{"topic":"chat/me/rpc/session.set","payload":"{}"}`, "unsupported"},
+		{"carol", asJSON, `{"topic":"chat/rooms/pub/live/typing/carol","payload":"1"}`, `{"id":""}`},
+		{"carol", asJSON, `{"topic":"chat/rooms/pub/live/typing/bob","payload":"1"}`, "forbidden"},
+		{"carol", asJSON, `{"topic":"chat/rooms/pub/cheer/heart"}`, `{"id":""}`},
+		{"carol", asJSON, `{"topic":"chat/rooms/priv/cheer/heart"}`, "not_member"},
 		{"carol", asJSON, `{"topic":"other/rooms/pub/send","payload":"x"}`, "forbidden"},
 		{"carol", asJSON, `{"topic":"chat/rooms/pub/send","payload":"?","payload_encoding":"base64"}`, "bad_payload"},
 		{"carol", asJSON, `{"topic":"chat/rooms/pub/send","payload":"?","payload_encoding":"hex"}`, "bad_payload"},
@@ -67,9 +80,27 @@ func TestPublish(t *testing.T) {
 	if s := r.do("dave", "GET /rooms/pub/messages?limit=10", "").Body.String(); !strings.Contains(s, `"device":"pos-1"`) || !strings.Contains(s, `{"text":"a form"}`) {
 		t.Error(s)
 	}
+	if diff := cmp.Diff([]string{"pub typing carol 1", "pub heart"}, live.got); diff != "" {
+		t.Error(diff)
+	}
+	if w := r.do("bob", "POST /publish/bulk", `[{"topic":"chat/me/rpc/whoami"}]`, asJSON); !strings.Contains(w.Body.String(), `"unsupported"`) {
+		t.Error(w.Body)
+	}
 }
 
-// The fields of a form are in the OpenAPI document, and so are all the properties that are taken.
+// lives records live values and cheers.
+type lives struct{ got []string }
+
+func (l *lives) PublishLive(v *hooks.Live) {
+	l.got = append(l.got, fmt.Sprintf("%s %s %s %s", v.Room.Room, v.Name, v.User, v.Payload))
+}
+
+func (l *lives) Cheer(room storage.RoomKey, name string) *problem.Problem {
+	l.got = append(l.got, room.Room+" "+name)
+	return nil
+}
+
+// The OpenAPI document has all fields of a form and all accepted properties.
 func TestPublishIsDescribed(t *testing.T) {
 	d, _ := documentOf(t, newRig(t))
 	names := func(schema map[string]any) []string {
@@ -88,7 +119,7 @@ func TestPublishIsDescribed(t *testing.T) {
 	}
 }
 
-// A token in an address would stand in logs: it is refused, with a word on what is in the way, also where a guest may read.
+// A token in a URL would appear in logs. It is therefore refused with an explanation, even where guests may read.
 func TestNoTokenInTheAddress(t *testing.T) {
 	r := newRig(t).rooms()
 	for _, line := range []string{"GET /rooms/pub/events?wait=0&access_token=alice", "GET /rooms/pub/messages?access_token=alice"} {
@@ -96,7 +127,7 @@ func TestNoTokenInTheAddress(t *testing.T) {
 	}
 }
 
-// A bulk publish keeps its order, and one that is refused holds up nobody.
+// A bulk publish keeps its order, and a refused message does not stop the others.
 func TestPublishBulk(t *testing.T) {
 	r := newRig(t).rooms()
 	var all []string
@@ -114,7 +145,7 @@ func TestPublishBulk(t *testing.T) {
 		ReasonCode int `json:"reason_code"`
 		Code       string
 	}
-	if err := json.Unmarshal(w.Body.Bytes(), &got); err != nil || w.Code != 200 || len(got) != 50 {
+	if err := json.Unmarshal(w.Body.Bytes(), &got); err != nil || w.Code != 202 || len(got) != 50 {
 		t.Fatalf("%d %s", w.Code, w.Body)
 	}
 	seq := uint64(0)
@@ -131,4 +162,35 @@ func TestPublishBulk(t *testing.T) {
 	}
 	r.refused(r.do("bob", "POST /publish/bulk", "["+strings.Repeat(`{"topic":"x"},`, maxBulk)+`{"topic":"x"}]`, "Content-Type: application/json"), 400, "bad_payload", "")
 	r.refused(r.do("bob", "POST /publish/bulk", `{"topic":"x"}`, "Content-Type: application/json"), 400, "bad_payload", "")
+}
+
+// A bulk publish has the same status as with EMQX. Clients written for EMQX then do not count refused messages as sent.
+func TestPublishBulkStatus(t *testing.T) {
+	r := newRig(t).rooms()
+	const stored, refused, paced = `{"topic":"chat/rooms/pub/send","payload":"x"}`, `{"topic":"chat/rooms/none/send","payload":"x"}`, `{"topic":"chat/rooms/slow/send","payload":"x"}`
+	for _, cmd := range []command.Command{
+		&command.RoomCreate{Room: storage.RoomKey{NS: "chat", Room: "slow"}, By: command.Actor{User: "alice"}, Kind: command.Public},
+		&command.Moderate{Room: storage.RoomKey{NS: "chat", Room: "slow"}, By: command.Actor{User: "alice"}, Act: command.ActSlow, Seconds: 3600},
+	} {
+		if res := r.log.Apply(cmd); res.Outcome != command.Done {
+			t.Fatalf("%+v", res)
+		}
+	}
+	for _, c := range []struct {
+		all  []string
+		want int
+	}{
+		{nil, 200},
+		{[]string{stored, stored}, 200},
+		{[]string{stored, refused}, 202},
+		{[]string{refused, refused}, 400},
+		{[]string{stored, paced, paced}, 503}, // slow mode accepts only the first
+		{[]string{refused, paced}, 503},
+	} {
+		w := r.do("bob", "POST /publish/bulk", "["+strings.Join(c.all, ",")+"]", "Content-Type: application/json")
+		var got []struct{ Code string }
+		if err := json.Unmarshal(w.Body.Bytes(), &got); err != nil || len(got) != len(c.all) || w.Code != c.want {
+			t.Errorf("%v: %d %s, want %d", c.all, w.Code, w.Body, c.want)
+		}
+	}
 }

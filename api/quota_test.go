@@ -11,7 +11,7 @@ import (
 	"github.com/madang-chat/madang/hooks/quota"
 )
 
-// Posts and other writes use the quota that connections by MQTT use; reads and logins do not.
+// Messages and other writes share a quota with MQTT. Reads and logins do not count.
 func TestQuota(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := quota.New(quota.Limits{Messages: 1})
@@ -49,7 +49,7 @@ func TestQuota(t *testing.T) {
 				t.Errorf("%s: %d %s", line, w.Code, w.Body)
 			}
 		}
-		if w := r.do("bob", post, "x", asText); w.Code != 201 { // others are not concerned
+		if w := r.do("bob", post, "x", asText); w.Code != 201 { // other users are not affected
 			t.Errorf("%d %s", w.Code, w.Body)
 		}
 		time.Sleep(time.Second)
@@ -59,7 +59,7 @@ func TestQuota(t *testing.T) {
 	})
 }
 
-// Guests share the quota of their address; bytes count as well as messages.
+// Guests share the quota of their address. The quota also limits bytes.
 func TestQuotaOfGuestsAndBytes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, func(_ *calls.Config, c *Config) {

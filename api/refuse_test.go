@@ -75,6 +75,9 @@ func TestRoutesRefuse(t *testing.T) {
 		{"alice", "PATCH /rooms/pub", `{"frozen":true}`, 400, problem.BadPayload, "frozen"},
 		{"alice", "PATCH /rooms/none", `{"name":"x"}`, 404, problem.NotFound, "none"},
 		{"", "PATCH /rooms/pub", `{"name":"x"}`, 403, problem.GuestReadOnly, ""},
+		{"alice", "POST /rooms", `{"room":"x","guest":"read"}`, 400, problem.BadPayload, "only public rooms admit guests"},
+		{"alice", "PATCH /rooms/priv", `{"guest":"write"}`, 400, problem.BadPayload, "only public rooms admit guests"},
+		{"alice", "PATCH /rooms/pub", `{"kind":"private","guest":"write"}`, 400, problem.BadPayload, "only public rooms admit guests"},
 		{"carol", "DELETE /rooms/pub", "", 403, problem.Forbidden, "wners"},
 		{"carol", "DELETE /rooms/none", "", 404, problem.NotFound, ""},
 		{"guest~1", "DELETE /rooms/open", "", 403, problem.GuestReadOnly, ""},
@@ -134,7 +137,7 @@ func TestAuthorizationHeader(t *testing.T) {
 	}
 	r.refused(r.do("alice", "GET /whoami", "", "Madang-As: bob"), 403, problem.Forbidden, "send_as")
 	r.refused(r.do("svc~bot:read", "GET /whoami", "", "Madang-As: bob"), 403, problem.Forbidden, "send_as")
-	// Nobody is asked who they are where it does not matter.
+	// Calls that need no authentication ignore an invalid token.
 	if w := r.do("expired", "POST /auth/login", `{"user":"alice","password":"secret"}`, asJSON); w.Code != 200 {
 		t.Errorf("%d %s", w.Code, w.Body)
 	}
@@ -155,7 +158,7 @@ func TestNoGuests(t *testing.T) {
 func TestLoginBackOff(t *testing.T) {
 	r := newRig(t)
 	req := request("", "POST /auth/login", `{"user":"alice","password":"secret"}`, asJSON)
-	req.RemoteAddr = "192.0.2.66:1234" // callstest.Tokens has had enough of it
+	req.RemoteAddr = "192.0.2.66:1234" // callstest.Tokens refuses this address
 	w := r.serve(req)
 	r.refused(w, 429, problem.RateLimited, "Too many failed logins")
 	if after := w.Header().Get("Retry-After"); after != "4" {
@@ -170,11 +173,13 @@ func TestLoginBackOff(t *testing.T) {
 func TestContentTypes(t *testing.T) {
 	r := newRig(t).rooms()
 	for _, line := range []string{"POST /auth/login", "POST /auth/guest", "POST /rooms", "PATCH /rooms/pub"} {
-		r.refused(r.do("alice", line, `user=alice`, "Content-Type: application/x-www-form-urlencoded"), 415, problem.Unsupported, "application/json")
+		for _, ct := range []string{"multipart/form-data; boundary=x", "application/xml"} {
+			r.refused(r.do("alice", line, `user=alice`, "Content-Type: "+ct), 415, problem.Unsupported, "application/json")
+		}
 	}
-	// Text that is not UTF-8, and compressed bodies, would be stored as something else than was meant.
+	// Text that is not UTF-8, and bodies with an unknown compression, would be stored incorrectly.
 	for _, h := range []string{
-		"Content-Type: text/plain; charset=euc-kr", "Content-Type: application/json; charset=utf-16", "Content-Encoding: gzip", "Content-Encoding: br",
+		"Content-Type: text/plain; charset=euc-kr", "Content-Type: application/json; charset=utf-16", "Content-Encoding: zstd", "Content-Encoding: br", "Content-Encoding: gzip, gzip",
 	} {
 		for _, line := range []string{"POST /rooms/pub/messages", "POST /auth/login", "POST /rooms", "PATCH /rooms/pub"} {
 			r.refused(r.do("alice", line, `{"data":1}`, h), 415, problem.Unsupported, "")
@@ -194,7 +199,7 @@ func TestContentTypes(t *testing.T) {
 	}
 }
 
-// What the log answers instead of a result.
+// Errors of the log and the resulting answers.
 func TestLogErrors(t *testing.T) {
 	r := newRig(t).rooms()
 	for _, c := range []struct {
@@ -212,7 +217,7 @@ func TestLogErrors(t *testing.T) {
 		r.log.Err = c.err
 		for _, line := range []string{"POST /rooms/pub/messages", "POST /rooms/pub/join", "POST /rooms/pub/leave", "DELETE /rooms/pub"} {
 			if c.status == 413 && strings.HasPrefix(line, "DELETE") {
-				continue // it carries nothing that could be too large
+				continue // it has no body that could be too large
 			}
 			w := r.do("bob", line, "")
 			r.refused(w, c.status, c.code, "")
@@ -238,7 +243,8 @@ func TestStoreIsClosed(t *testing.T) {
 	}
 }
 
-// Admins and auditors read every room, which is audited; only admins write, and that does not join.
+// Admins and auditors may read every room, and these reads are audited. Only admins may write, which does not make them
+// members.
 func TestAdminsAndAuditorsRead(t *testing.T) {
 	var seen []string
 	r := newRig(t, func(c *calls.Config, _ *Config) {

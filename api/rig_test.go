@@ -17,9 +17,10 @@ import (
 	"github.com/madang-chat/madang/hooks/calls/callstest"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// rig is the API over a real store and a log that applies at once. The bearer tokens are the names of their users.
+// rig is the API with a real store and a log that applies commands at once. The bearer tokens are user names.
 type rig struct {
 	*API
 	t      testing.TB
@@ -27,7 +28,7 @@ type rig struct {
 	tokens *callstest.Tokens
 }
 
-// change is what a test wants other than usual.
+// change changes the default configuration of a rig.
 type change func(*calls.Config, *Config)
 
 func newRig(t testing.TB, changes ...change) *rig {
@@ -38,7 +39,8 @@ func newRig(t testing.TB, changes ...change) *rig {
 	ready := make(chan struct{})
 	close(ready)
 	c := Config{
-		Ready: readiness(ready), Version: "v1",
+		Accounts: Accounts{Password: "any", Register: "open"},
+		Ready:    readiness(ready), Version: "v1",
 		AllowOrigin: func(origin, host string) bool { return origin == "http://"+host || origin == "https://chat.example" },
 	}
 	for _, f := range changes {
@@ -57,25 +59,25 @@ type readiness chan struct{}
 
 func (r readiness) Ready() <-chan struct{} { return r }
 
-// rooms makes pub and priv of alice, with bob in priv, and open, where guests write.
+// rooms creates the rooms pub and priv of alice, with bob as a member of priv, and open, where guests may write.
 func (r *rig) rooms() *rig {
 	r.t.Helper()
 	key := func(room string) storage.RoomKey { return storage.RoomKey{NS: "chat", Room: room} }
-	for _, c := range []storage.Command{
-		&storage.RoomCreate{Room: key("pub"), By: storage.Actor{User: "alice"}, Kind: storage.Public, Name: "Public"},
-		&storage.RoomCreate{Room: key("priv"), By: storage.Actor{User: "alice"}, Kind: storage.Private},
-		&storage.Join{Room: key("priv"), By: storage.Actor{User: "bob", Admin: true}},
-		&storage.RoomCreate{Room: key("open"), By: storage.Actor{User: "alice"}, Kind: storage.Public, Guest: storage.GuestWrite},
+	for _, c := range []command.Command{
+		&command.RoomCreate{Room: key("pub"), By: command.Actor{User: "alice"}, Kind: command.Public, Name: "Public"},
+		&command.RoomCreate{Room: key("priv"), By: command.Actor{User: "alice"}, Kind: command.Private},
+		&command.Join{Room: key("priv"), By: command.Actor{User: "bob", Admin: true}},
+		&command.RoomCreate{Room: key("open"), By: command.Actor{User: "alice"}, Kind: command.Public, Guest: command.GuestWrite},
 	} {
-		if res := r.log.Apply(c); res.Outcome != storage.Done {
+		if res := r.log.Apply(c); res.Outcome != command.Done {
 			r.t.Fatalf("%T: %+v", c, res)
 		}
 	}
 	return r
 }
 
-// request makes a request: "POST /rooms" is below Base, a path that begins with /api, or with two slashes, is taken as it
-// stands. headers are "Name: value" each.
+// request makes a request. "POST /rooms" is relative to Base; a path that begins with /api or two slashes is used
+// unchanged. Headers have the form "Name: value".
 func request(token, line, body string, headers ...string) *http.Request {
 	method, path, _ := strings.Cut(line, " ")
 	if !strings.HasPrefix(path, "/api") && !strings.HasPrefix(path, "//") {
@@ -107,10 +109,10 @@ func (r *rig) serve(req *http.Request) *httptest.ResponseRecorder {
 	return w
 }
 
-// answer is the body of an answer without its line end.
+// answerOf returns the body of an answer without the line break at the end.
 func answerOf(w *httptest.ResponseRecorder) string { return strings.TrimSuffix(w.Body.String(), "\n") }
 
-// problemOf checks that an answer is a refusal in the RFC 9457 form, and returns its members.
+// problemOf checks that an answer is a problem in the RFC 9457 format, and returns its code and detail.
 func problemOf(t testing.TB, w *httptest.ResponseRecorder) (code problem.Code, detail string) {
 	t.Helper()
 	var p struct {
@@ -136,7 +138,7 @@ func problemOf(t testing.TB, w *httptest.ResponseRecorder) (code problem.Code, d
 	return problem.Code(p.Code), p.Detail
 }
 
-// refused checks a refusal.
+// refused checks the status, code and text of a refusal.
 func (r *rig) refused(w *httptest.ResponseRecorder, status int, code problem.Code, says string) {
 	r.t.Helper()
 	if w.Code < 400 {
@@ -149,5 +151,5 @@ func (r *rig) refused(w *httptest.ResponseRecorder, status int, code problem.Cod
 	}
 }
 
-// logged collects what is logged.
+// logged returns a logger that writes to b.
 func logged(b *strings.Builder) *slog.Logger { return slog.New(slog.NewTextHandler(b, nil)) }

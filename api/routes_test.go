@@ -10,10 +10,10 @@ import (
 
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
-	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// stamps replaces times of the log.
+// stamps replaces timestamps of the log by TS.
 func stamps(s string) string {
 	for i := strings.Index(s, "17954300"); i >= 0; i = strings.Index(s, "17954300") {
 		s = s[:i] + "TS" + s[i+13:]
@@ -21,7 +21,7 @@ func stamps(s string) string {
 	return s
 }
 
-// One conversation with every route, in order.
+// A sequence of requests that uses every route.
 func TestRoutesAnswer(t *testing.T) {
 	r := newRig(t).rooms()
 	const (
@@ -75,8 +75,8 @@ func TestRoutesAnswer(t *testing.T) {
 		{"alice", "GET /rooms?limit=1&after=open", "", 200, `{"rooms":[{"room":"priv","kind":"private","name":"","role":"owner","members":2,"head":1,"n":0,"read":0,"unread":0}],"next":"priv","more":true}`},
 		{"", "GET /rooms", "", 200, `{"rooms":[],"more":false}`},
 		{
-			"eve", "PATCH /rooms/new", `{"name":"N","kind":"private","guest":"write"}`, 200,
-			strings.NewReplacer(`"public"`, `"private"`, `"<New>"`, `"N"`, `"guest":"read"`, `"guest":"write"`).Replace(info),
+			"eve", "PATCH /rooms/new", `{"name":"N","guest":"write"}`, 200,
+			strings.NewReplacer(`"<New>"`, `"N"`, `"guest":"read"`, `"guest":"write"`).Replace(info),
 		},
 		{"carol", "POST /rooms/pub/leave", "", 200, `{"room":"pub","seq":4}`},
 		{"eve", "DELETE /rooms/new", "", 200, `{"room":"new","head":0}`},
@@ -94,7 +94,7 @@ func TestRoutesAnswer(t *testing.T) {
 	}
 }
 
-// contentType is what a client would say of the body: messages here are bytes, all else is JSON.
+// contentType returns the content type for a body: text for messages, JSON for everything else.
 func contentType(line, body string) []string {
 	if body == "" {
 		return nil
@@ -105,7 +105,7 @@ func contentType(line, body string) []string {
 	return []string{"Content-Type: application/json"}
 }
 
-// The same names as other people's rooms are other rooms.
+// Rooms of the same name in different namespaces are independent.
 func TestNamespacesAreApart(t *testing.T) {
 	r := newRig(t).rooms()
 	if w := r.do("ns/bob", "POST /rooms", `{"room":"pub","kind":"public"}`); w.Code != http.StatusCreated {
@@ -119,7 +119,7 @@ func TestNamespacesAreApart(t *testing.T) {
 	r.refused(r.do("ns/bob", "GET /rooms/open", ""), 404, "not_found", "open")
 }
 
-// The body of a HEAD is left out by net/http; the rest is as for GET.
+// net/http removes the body of the answer to HEAD. The rest is the same as for GET.
 func TestHead(t *testing.T) {
 	r := newRig(t).rooms()
 	if w := r.do("bob", "HEAD /rooms/pub", ""); w.Code != http.StatusOK || w.Header().Get("Content-Type") != "application/json" {
@@ -127,7 +127,7 @@ func TestHead(t *testing.T) {
 	}
 }
 
-// consistency=strong waits for the node to have everything; other reads do not.
+// consistency=strong waits until the node has everything; other reads do not wait.
 func TestConsistency(t *testing.T) {
 	waited, err := 0, error(nil)
 	r := newRig(t, func(_ *calls.Config, c *Config) {
@@ -161,7 +161,7 @@ func TestAutoCreate(t *testing.T) {
 	if !strings.Contains(w.Body.String(), `"seq":1,"n":1,`) || !strings.Contains(w.Body.String(), `"role":"owner"`) {
 		t.Error(w.Body)
 	}
-	if r.log.Seen[0].(*storage.Append).AutoCreate != storage.Public {
+	if r.log.Seen[0].(*command.Append).AutoCreate != command.Public {
 		t.Errorf("%+v", r.log.Seen[0])
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// A search by HTTP is the one by rpc.
+// A search over HTTP has the same result as the rpc.
 func TestSearch(t *testing.T) {
 	r := newRig(t).rooms()
 	for _, text := range []string{"오늘 저녁", "dinner at eight", "no"} {

@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"net/url"
 	"path"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"time"
@@ -15,22 +14,23 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 )
 
-// ServeHTTP answers a request for anything below /api.
+// ServeHTTP answers all requests below /api.
 func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	out := &response{ResponseWriter: w, answers: &a.budgets.answers}
+	badMethod := overrideMethod(&r)
 	switch {
 	case r.Body == nil || r.Body == http.NoBody:
 	case isImport(r):
-		body := &steady{r.Body, http.NewResponseController(w)}
+		body := decompress(encodingOf(r.Header), &steady{r.Body, http.NewResponseController(w)})
 		r = r.WithContext(r.Context())
 		r.Body = body
 	default:
-		b := &body{ReadCloser: r.Body, of: &a.budgets.bodies, left: a.mostOfBody(), control: http.NewResponseController(w)}
+		b := &body{ReadCloser: decompress(encodingOf(r.Header), r.Body), sent: r.Body, of: &a.budgets.bodies, left: a.mostOfBody(), control: http.NewResponseController(w)}
 		if r.ContentLength > b.left {
 			b.left = -1
 		}
 		defer b.finish(r, a.cfg.Discard())
-		r = r.WithContext(r.Context()) // a copy: net/http looks at the body of its own
+		r = r.WithContext(r.Context()) // net/http needs its own body in the original request
 		r.Body = b
 	}
 	defer a.recover(out, r)
@@ -38,6 +38,11 @@ func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if a.cors(out, r) {
 		return
 	}
+	if badMethod != nil {
+		writeProblem(out, badMethod)
+		return
+	}
+	a.trimSlash(&r)
 	handler, pattern := a.mux.Handler(r)
 	if pattern == "" || !cleanPath(r.URL.EscapedPath()) {
 		writeProblem(out, a.noRoute(out, r, handler))
@@ -48,6 +53,9 @@ func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		p = checkBody(r.Header)
 	}
 	if p != nil {
+		if p.Status == http.StatusUnsupportedMediaType {
+			out.Header().Set("Accept-Encoding", encodings)
+		}
 		writeProblem(out, p)
 		return
 	}
@@ -61,25 +69,43 @@ func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		writeProblem(out, problem.New(problem.NoQuorum, "This node is starting; try again.").After(retryStart))
 		return
 	}
-	a.mux.ServeHTTP(out, r.WithContext(ctx))
+	r = r.WithContext(ctx)
+	r.URL = withoutCacheParam(r.URL)
+	a.acceptBody(r, pattern)
+	if a.cached[pattern] {
+		a.mux.ServeHTTP(&etagWriter{ResponseWriter: out, known: r.Header.Get("If-None-Match")}, r)
+		return
+	}
+	a.mux.ServeHTTP(out, r)
 }
 
-// checkBody refuses bodies whose bytes are not what they seem: compressed ones, and text that is not UTF-8.
+// withoutCacheParam removes the parameter "_", with which jQuery and others keep browsers from using their cache.
+func withoutCacheParam(u *url.URL) *url.URL {
+	if !strings.Contains(u.RawQuery, "_=") { // nearly always: the query is parsed only once
+		return u
+	}
+	query := u.Query()
+	query.Del("_")
+	without := *u
+	without.RawQuery = query.Encode()
+	return &without
+}
+
+// checkBody refuses bodies with an unknown compression, and text that is not UTF-8.
 func checkBody(h http.Header) *problem.Problem {
-	if e := h.Get("Content-Encoding"); e != "" && !strings.EqualFold(e, "identity") {
-		return withStatus(problem.New(problem.Unsupported, "Bodies are taken as they are; send this one without Content-Encoding %.40s.", e),
-			http.StatusUnsupportedMediaType)
+	if e := encodingOf(h); e != "" && e != "gzip" && e != "deflate" {
+		return withStatus(problem.New(problem.Unsupported, "The Content-Encoding can be %s, not %.40s.", encodings, e), http.StatusUnsupportedMediaType)
 	}
 	_, params, err := mime.ParseMediaType(h.Get("Content-Type"))
 	c := params["charset"]
 	if err == nil && c != "" && !slices.Contains([]string{"utf-8", "utf8", "us-ascii"}, strings.ToLower(c)) {
-		return withStatus(problem.New(problem.Unsupported, "Text is UTF-8 here, not %.40s.", c), http.StatusUnsupportedMediaType)
+		return withStatus(problem.New(problem.Unsupported, "Text is UTF-8 here, not %.40s; convert it, and send charset=utf-8.", c), http.StatusUnsupportedMediaType)
 	}
 	return nil
 }
 
-// checkQuery refuses a query that could be read in two ways: escapes that are none, a parameter without a value, and one
-// that is there twice with different values.
+// checkQuery refuses ambiguous queries: those with invalid escapes, a parameter without a value, or a parameter with
+// two different values.
 func checkQuery(raw string) *problem.Problem {
 	if raw == "" {
 		return nil
@@ -109,7 +135,7 @@ func needsNode(p string) bool {
 	return strings.HasPrefix(p, Base+"/") && p != Base+healthPath
 }
 
-// ready waits for the node to be ready, for ReadyWait.
+// ready waits up to ReadyWait until the node is ready.
 func (a *API) ready(ctx context.Context) bool {
 	ready := a.cfg.Ready.Ready()
 	select {
@@ -128,7 +154,7 @@ func (a *API) ready(ctx context.Context) bool {
 	return false
 }
 
-// securityHeaders says that nothing here is a page, and that no cache may keep what one user may read.
+// securityHeaders sets headers that forbid caches to store answers, and browsers to treat them as pages.
 func securityHeaders(h http.Header) {
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Cache-Control", "no-store")
@@ -137,8 +163,8 @@ func securityHeaders(h http.Header) {
 	h.Set("Cross-Origin-Resource-Policy", "same-origin")
 }
 
-// cors answers preflights and marks the answers that pages of other, allowed origins may read. Tokens travel in a header
-// and there are no cookies, so credentials are never allowed.
+// cors answers preflight requests, and allows pages of accepted origins to read the answers. It never allows
+// credentials, since tokens are sent in a header and there are no cookies.
 func (a *API) cors(w http.ResponseWriter, r *http.Request) (answered bool) {
 	origin := r.Header.Get("Origin")
 	if origin == "" {
@@ -146,28 +172,39 @@ func (a *API) cors(w http.ResponseWriter, r *http.Request) (answered bool) {
 	}
 	h := w.Header()
 	h.Add("Vary", "Origin")
-	if !a.cfg.AllowOrigin(origin, r.Host) {
+	preflight := r.Method == http.MethodOptions && r.Header.Get("Access-Control-Request-Method") != ""
+	if r.Header.Get("Sec-Fetch-Site") == "same-origin" { // also behind a proxy that changes the Host
 		return false
 	}
+	if !a.cfg.AllowOrigin(origin, r.Host) {
+		if preflight {
+			writeProblem(w, problem.New(problem.Forbidden, "Pages of origin %.100q may not call this API: add it to listeners.web.origins.", origin))
+		}
+		return preflight
+	}
 	h.Set("Access-Control-Allow-Origin", origin)
-	h.Set("Access-Control-Expose-Headers", "Retry-After")
+	h.Set("Access-Control-Expose-Headers", "ETag, Retry-After")
 	h.Set("Cross-Origin-Resource-Policy", "cross-origin")
-	if r.Method != http.MethodOptions || r.Header.Get("Access-Control-Request-Method") == "" {
+	if !preflight {
 		return false
 	}
 	h.Set("Access-Control-Allow-Methods", "GET, POST, PUT, PATCH, DELETE")
-	h.Set("Access-Control-Allow-Headers", "Authorization, Content-Type, Idempotency-Key, Last-Event-ID")
+	// Libraries add headers of their own, such as X-Requested-With. They have no effect here.
+	h.Set("Access-Control-Allow-Headers", strings.Join(append([]string{"Authorization, Content-Type, Idempotency-Key, Last-Event-ID"},
+		r.Header.Values("Access-Control-Request-Headers")...), ", "))
+	h.Add("Vary", "Access-Control-Request-Headers")
 	h.Set("Access-Control-Max-Age", "600")
 	w.WriteHeader(http.StatusNoContent)
 	return true
 }
 
-// cleanPath reports whether the mux takes the path as it stands; it would redirect others, which turns a POST into a GET.
+// cleanPath reports whether the mux accepts the path unchanged. It would redirect any other path, which turns a POST
+// into a GET.
 func cleanPath(p string) bool {
 	return path.Clean(p) == p || p != "/" && path.Clean(p)+"/" == p
 }
 
-// noRoute says why the mux has no handler: the path is unknown, or the method is.
+// noRoute returns the refusal for an unknown path, or for a method that the path does not have.
 func (a *API) noRoute(w http.ResponseWriter, r *http.Request, handler http.Handler) *problem.Problem {
 	answer := &discard{header: http.Header{}}
 	if cleanPath(r.URL.EscapedPath()) {
@@ -177,10 +214,14 @@ func (a *API) noRoute(w http.ResponseWriter, r *http.Request, handler http.Handl
 		w.Header().Set("Allow", allow)
 		return withStatus(problem.New(problem.Unsupported, "%s is not offered here; %s is.", r.Method, allow), answer.status)
 	}
-	return problem.New(problem.NotFound, "There is nothing at %s; %s lists what there is.", r.URL.Path, OpenAPIPath)
+	hint := ""
+	if p, found := strings.CutSuffix(r.URL.Path, "/"); found && a.hasRoute(p, anyMethod...) {
+		hint = " An id is missing at its end, or the slash is one too many."
+	}
+	return problem.New(problem.NotFound, "There is nothing at %s; %s lists what there is.%s", r.URL.Path, OpenAPIPath, hint)
 }
 
-// recover answers a request whose handler panicked, without saying why, and logs it.
+// recover logs the panic of a handler and answers with an error without details.
 func (a *API) recover(w *response, r *http.Request) {
 	v := recover()
 	if v == nil {
@@ -189,14 +230,14 @@ func (a *API) recover(w *response, r *http.Request) {
 	if v == http.ErrAbortHandler { //nolint:errorlint // panic value, compared as net/http does
 		panic(v)
 	}
-	a.log.Error("a request panicked", "method", r.Method, "path", r.URL.Path, "panic", v, "stack", string(debug.Stack()))
+	a.panics.Record(a.log, "a request panicked", v, "method", r.Method, "path", r.URL.Path)
 	if w.wrote {
-		panic(http.ErrAbortHandler) // half an answer must not look whole
+		panic(http.ErrAbortHandler) // the client must notice that the answer is incomplete
 	}
 	writeProblem(w, problem.New(calls.Internal, ""))
 }
 
-// response remembers whether an answer was begun.
+// response records whether the answer has begun.
 type response struct {
 	http.ResponseWriter
 	answers *transfers
@@ -216,10 +257,10 @@ func (w *response) Write(b []byte) (int, error) {
 	return w.ResponseWriter.Write(b)
 }
 
-// Unwrap is for http.ResponseController.
+// Unwrap returns the original writer, for http.ResponseController.
 func (w *response) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
-// discard is an answer of which only status and header matter.
+// discard is a ResponseWriter that keeps only status and header.
 type discard struct {
 	header http.Header
 	status int

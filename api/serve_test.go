@@ -49,7 +49,7 @@ func TestUnknownPathsAndMethods(t *testing.T) {
 			t.Errorf("%s: Allow %q, want %q", line, got, allow)
 		}
 	}
-	// The operator's things are not here.
+	// The paths of the operator's listener do not exist here.
 	for _, p := range []string{"/debug/pprof/", "/metrics", "/livez", "/readyz", "/cluster", "/digest"} {
 		w := httptest.NewRecorder()
 		r.ServeHTTP(w, httptest.NewRequest(http.MethodGet, p, nil))
@@ -59,7 +59,7 @@ func TestUnknownPathsAndMethods(t *testing.T) {
 
 func TestHeaders(t *testing.T) {
 	r := newRig(t).rooms()
-	for _, line := range []string{"GET /rooms/pub", "GET /rooms/none", "GET /nothing", "PUT /rooms", "GET /health", "GET /api/openapi.json"} {
+	for _, line := range []string{"GET /rooms/none", "GET /nothing", "PUT /rooms", "GET /health", "GET /api/openapi.json"} {
 		h := r.do("alice", line, "").Header()
 		for name, want := range map[string]string{
 			"X-Content-Type-Options":       "nosniff",
@@ -87,11 +87,11 @@ func TestCORS(t *testing.T) {
 		{"GET /rooms/pub", "https://chat.example", 200, true},
 		{"GET /rooms/none", "https://chat.example", 404, true},
 		{"GET /nothing", "https://chat.example", 404, true},
-		{"GET /rooms/pub", "http://example.com", 200, true}, // the host of httptest
+		{"GET /rooms/pub", "http://example.com", 200, true}, // same host as in the requests of httptest
 		{"GET /rooms/pub", "https://evil.example", 200, false},
 		{"GET /rooms/pub", "null", 200, false},
 		{"OPTIONS /rooms", "https://chat.example", 204, true},
-		{"OPTIONS /rooms", "https://evil.example", 405, false},
+		{"OPTIONS /rooms", "https://evil.example", 403, false},
 	} {
 		headers := []string{"Origin: " + c.origin}
 		if strings.HasPrefix(c.line, "OPTIONS") {
@@ -114,7 +114,7 @@ func TestCORS(t *testing.T) {
 			t.Errorf("preflight: %v %s", h, w.Body)
 		}
 	}
-	if w := r.do("", "OPTIONS /rooms", "", "Origin: https://chat.example"); w.Code != 405 { // no preflight
+	if w := r.do("", "OPTIONS /rooms", "", "Origin: https://chat.example"); w.Code != 405 { // no preflight header
 		t.Errorf("%d", w.Code)
 	}
 	closed := newRig(t, func(_ *calls.Config, c *Config) { c.AllowOrigin = nil })
@@ -123,7 +123,8 @@ func TestCORS(t *testing.T) {
 	}
 }
 
-// A request that comes while the node starts is held for a while; health and the description are answered at once.
+// Requests wait for a while if the node is still starting. The health check and the OpenAPI document are served at
+// once.
 func TestNodeStarts(t *testing.T) {
 	r := newRig(t).rooms()
 	synctest.Test(t, func(t *testing.T) {
@@ -172,22 +173,22 @@ func TestNoOutcome(t *testing.T) {
 	})
 }
 
-// panics is an authority that fails badly.
-type panics struct {
+// panicking is an authentication whose calls panic.
+type panicking struct {
 	calls.Tokens
 	with any
 }
 
-func (p panics) VerifyToken(context.Context, string) (auth.Identity, error) { panic(p.with) }
+func (p panicking) VerifyToken(context.Context, string) (auth.Identity, error) { panic(p.with) }
 
-func (p panics) LoginOn(context.Context, string, string, string, netip.Addr) (string, time.Time, auth.Identity, error) {
+func (p panicking) LoginOn(context.Context, string, string, string, netip.Addr) (string, time.Time, auth.Identity, error) {
 	return "", time.Time{}, auth.Identity{}, errors.New("/etc/secret: no such file")
 }
 
 func TestPanics(t *testing.T) {
 	var out strings.Builder
 	r := newRig(t, func(c *calls.Config, a *Config) {
-		c.Auth, a.Logger = panics{c.Auth, "secret"}, logged(&out)
+		c.Auth, a.Logger = panicking{c.Auth, "secret"}, logged(&out)
 	})
 	w := r.do("alice", "GET /whoami", "")
 	r.refused(w, 500, calls.Internal, "")
@@ -204,11 +205,11 @@ func TestPanics(t *testing.T) {
 			t.Errorf("%v", v)
 		}
 	}()
-	newRig(t, func(c *calls.Config, _ *Config) { c.Auth = panics{c.Auth, http.ErrAbortHandler} }).do("alice", "GET /whoami", "")
+	newRig(t, func(c *calls.Config, _ *Config) { c.Auth = panicking{c.Auth, http.ErrAbortHandler} }).do("alice", "GET /whoami", "")
 	t.Error("the abort was swallowed")
 }
 
-// An answer that was begun cannot become a refusal: the connection is cut.
+// If a handler panics after it has begun to answer, the connection is cut, so that the answer does not look complete.
 func TestPanicInTheMiddleOfAnAnswer(t *testing.T) {
 	r := newRig(t)
 	r.mux.HandleFunc("GET /api/half", func(w http.ResponseWriter, _ *http.Request) {

@@ -11,7 +11,7 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 )
 
-// What is missing in several rooms is one call: with the params of the rpc, and its result.
+// POST /sync has the params and the result of the rpc.
 func TestSync(t *testing.T) {
 	waited := 0
 	r := newRig(t, func(_ *calls.Config, c *Config) {
@@ -41,7 +41,7 @@ func TestSync(t *testing.T) {
 			t.Errorf("%s by rpc: %s %v", body, rpc, err)
 		}
 	}
-	// A room that may not be read says why; the others are there.
+	// A room that the caller may not read has an error; the others have their entries.
 	w := r.do("dave", "POST /sync", `{"rooms":{"pub":2,"none":0,"priv":0}}`)
 	if got := answerOf(w); !strings.Contains(got, `{"room":"pub","from":3,"to":2,`) || !strings.Contains(got, `{"room":"none","error":{`) ||
 		!strings.Contains(got, `"code":"not_member"`) {

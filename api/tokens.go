@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"net/netip"
+	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
@@ -11,15 +12,18 @@ import (
 	"github.com/madang-chat/madang/hooks/calls"
 )
 
-// maxSmallBody bounds every body that is not a message.
+// maxSmallBody limits the size of all bodies that are not messages.
 const maxSmallBody = 64 << 10
+
+// smallReadTimeout is the time for the client to send such a body.
+const smallReadTimeout = 5 * time.Second
 
 type loginRequest struct {
 	Body calls.LoginInput
 	addr netip.Addr
 }
 
-// Resolve notes where the request comes from.
+// Resolve stores the address of the client.
 func (l *loginRequest) Resolve(ctx huma.Context) []error {
 	l.addr, _ = ctx.Context().Value(addressKey{}).(netip.Addr)
 	return nil
@@ -27,10 +31,21 @@ func (l *loginRequest) Resolve(ctx huma.Context) []error {
 
 type addressKey struct{}
 
-// address puts where the request comes from where Resolve finds it.
+// address stores the client address in the context, for Resolve.
 func (a *API) address(ctx huma.Context, next func(huma.Context)) {
 	r, _ := humago.Unwrap(ctx)
 	next(huma.WithValue(ctx, addressKey{}, a.cfg.Address(r)))
+}
+
+type renewRequest struct {
+	Body calls.RenewInput
+	addr netip.Addr
+}
+
+// Resolve stores the address of the client.
+func (r *renewRequest) Resolve(ctx huma.Context) []error {
+	r.addr, _ = ctx.Context().Value(addressKey{}).(netip.Addr)
+	return nil
 }
 
 type guestRequest struct {
@@ -41,7 +56,7 @@ type answer[T any] struct {
 	Body T
 }
 
-// answered makes the answer of what a call returned.
+// answered converts the result of a call into an answer.
 func answered[T any](v T, err error) (*answer[T], error) {
 	if err != nil {
 		return nil, fail(err)
@@ -49,7 +64,7 @@ func answered[T any](v T, err error) (*answer[T], error) {
 	return &answer[T]{v}, nil
 }
 
-// errorsOf are the statuses that a problem may have: what every operation may answer, and these.
+// errorsOf returns the error statuses of an operation: the common ones and those in more.
 func errorsOf(more ...int) []int {
 	return append([]int{
 		http.StatusBadRequest, http.StatusUnauthorized, http.StatusTooManyRequests, http.StatusInternalServerError,
@@ -57,7 +72,7 @@ func errorsOf(more ...int) []int {
 	}, more...)
 }
 
-// bodyErrors are those an operation with a JSON body may answer beside errorsOf.
+// bodyErrors is errorsOf for operations with a JSON body.
 func bodyErrors(more ...int) []int {
 	return errorsOf(append([]int{
 		http.StatusRequestTimeout, http.StatusRequestEntityTooLarge, http.StatusUnsupportedMediaType,
@@ -74,6 +89,13 @@ func (a *API) registerTokens(h huma.API) {
 		return answered(c.Login(ctx, in.addr, in.Body))
 	})
 	huma.Register(h, huma.Operation{
+		OperationID: "renew", Method: http.MethodPost, Path: "/auth/renew", Tags: []string{"auth"},
+		Summary:      "Get a new token for a renewal secret, without the password",
+		MaxBodyBytes: maxSmallBody, Errors: bodyErrors(), Middlewares: huma.Middlewares{a.address},
+	}, func(ctx context.Context, in *renewRequest) (*answer[calls.Token], error) {
+		return answered(c.Renew(ctx, in.addr, in.Body))
+	})
+	huma.Register(h, huma.Operation{
 		OperationID: "guest", Method: http.MethodPost, Path: "/auth/guest", Tags: []string{"auth"},
 		Summary:       "Get a token for a guest who can be known again",
 		DefaultStatus: http.StatusCreated, MaxBodyBytes: maxSmallBody, Errors: bodyErrors(http.StatusForbidden),
@@ -83,12 +105,9 @@ func (a *API) registerTokens(h huma.API) {
 		}
 		return answered(c.GuestToken(ctx, *in.Body))
 	})
-	huma.Register(h, huma.Operation{
-		OperationID: "whoami", Method: http.MethodGet, Path: "/whoami", Tags: []string{"auth"},
-		Summary: "Who the token says you are", Security: byToken, Errors: errorsOf(),
-	}, func(ctx context.Context, _ *struct{}) (*answer[calls.Self], error) {
-		return answered(c.Whoami(ctx, identityOf(ctx)))
-	})
 }
 
-var _ huma.Resolver = (*loginRequest)(nil)
+var (
+	_ huma.Resolver = (*loginRequest)(nil)
+	_ huma.Resolver = (*renewRequest)(nil)
+)

@@ -4,89 +4,104 @@ import (
 	"errors"
 	"time"
 
+	"github.com/madang-chat/madang/broker/frame"
+	"github.com/madang-chat/madang/broker/gate"
 	"github.com/madang-chat/madang/broker/transport"
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/internal/clock"
 )
 
-// arrival is a connection before it is a client. Over plain TCP it waits for its CONNECT, and in line for its turn, without
-// a goroutine, a stack or a buffer: the CONNECT stays with the kernel.
+// errClientLeft is not a refusal: the client closed the connection while it waited.
+var errClientLeft = errors.New("the client left while it waited for its turn")
+
+// arrival is a connection before its CONNECT is accepted. Over plain TCP it waits without a goroutine, a stack or a
+// buffer, both for its CONNECT and for its turn. The CONNECT stays in the kernel's buffer meanwhile.
 type arrival struct {
-	b     *Broker
-	conn  *transport.Conn
-	pr    *transport.PacketReader
-	asked bool  // whether it is its turn was settled before the CONNECT was read
-	err   error // why it is not
+	b        *Broker
+	conn     *transport.Conn
+	pr       *transport.PacketReader
+	isBridge bool  // the CONNECT came from a bridge of mosquitto
+	answered bool  // the queue has answered, or checkConnectRate refused the address
+	err      error // why the CONNECT is refused, nil = it has its turn
 }
 
-// first takes a place in line for a client whose whole CONNECT is there. One that sends it in pieces is read first, lest it
-// keep others waiting. It does not block.
-func (a *arrival) first(head []byte, start func()) {
+// onFirstBytes queues a client whose complete CONNECT has arrived. An incomplete CONNECT is read before it enters the
+// queue, so that a slow client does not take a turn from others. It does not block.
+func (a *arrival) onFirstBytes(head []byte, start func()) {
 	if !wholeConnect(head) {
 		start()
 		return
 	}
-	settle := func(err error) {
-		a.asked, a.err = true, err
+	answer := func(err error) {
+		a.answered, a.err = true, err
 		start()
 	}
-	if err := a.b.admit(a.conn.Client()); err != nil {
-		settle(err)
+	if err := a.b.checkConnectRate(a.conn.Client()); err != nil {
+		answer(err)
 		return
 	}
-	a.b.admission.ask(settle)
+	a.b.connects.Ask(answer)
 }
 
-// wholeConnect says whether b begins with a CONNECT of which nothing is missing.
+// wholeConnect reports whether b begins with a complete CONNECT.
 func wholeConnect(b []byte) bool {
-	return b[0]&typeMask == typeConnect && transport.Whole(b)
+	return b[0]&frame.TypeMask == frame.TypeConnect && transport.Whole(b)
 }
 
 // serve is a transport.Handler.
 func (a *arrival) serve(*transport.Conn) transport.Handler {
-	if a.asked { // the line has taken its time
+	if a.answered { // the wait in the queue does not count
 		_ = a.conn.SetReadDeadline(clock.Now().Add(a.b.limits().ConnectTimeout))
 	}
-	c := a.enter()
+	c := a.accept()
 	if c == nil {
 		return nil
 	}
-	return a.b.welcome(c, a.pr)
+	return a.b.serveFirst(c, a.pr)
 }
 
-// enter makes a client of the connection. Its turn, if it had one, is over then.
-func (a *arrival) enter() *client {
+// accept makes a client of the connection, and ends its turn.
+func (a *arrival) accept() *client {
 	defer func() {
-		if a.asked && a.err == nil {
-			a.b.admission.leave()
+		if a.answered && a.err == nil {
+			a.b.connects.Leave()
 		}
 	}()
 	return a.b.connect(a)
 }
 
-// takeTurn returns when a CONNECT that has been read may be worked on, or why it will not be.
-func (a *arrival) takeTurn() error {
+// awaitTurn waits until the CONNECT may be handled. It returns an error when the CONNECT is refused.
+func (a *arrival) awaitTurn() error {
 	b := a.b
-	if !a.asked {
-		a.asked = true
-		if a.err = b.admit(a.conn.Client()); a.err == nil {
-			a.err = b.admission.enter(b.ctx)
+	if !a.answered {
+		a.answered = true
+		if a.err = b.checkConnectRate(a.conn.Client()); a.err == nil {
+			a.err = b.connects.Enter(b.ctx)
 		}
 	}
 	switch {
 	case a.err == nil && a.conn.Left():
-		return errLeft
+		return errClientLeft
 	case a.err == nil:
 		return nil
 	case b.ctx.Err() != nil:
-		return &refusal{v5: reasonShuttingDown, v3: v3Unavailable, why: "the node is shutting down"}
-	case errors.Is(a.err, errLineLong) && !b.admission.isOpen():
-		return &refusal{v5: reasonBusy, v3: v3Unavailable, why: "the node is not ready; try again in a few seconds"}
-	case errors.Is(a.err, errLineLong), errors.Is(a.err, errLineFull):
+		return &refusal{v5: frame.ReasonUnavailable, v3: frame.V3Unavailable, why: "the node is shutting down"}
+	case errors.Is(a.err, gate.ErrLate) && !b.connects.IsOpen():
+		return &refusal{v5: frame.ReasonUnavailable, v3: frame.V3Unavailable, why: "the node is not ready; try again in a few seconds"}
+	case errors.Is(a.err, gate.ErrLate), errors.Is(a.err, gate.ErrFull):
 		return &refusal{
-			v5: reasonServerBusy, v3: v3Unavailable, hasty: true, limit: limit.ConnectQueue,
-			why: "too many connect at once; try again in " + b.admission.after().Round(time.Second).String(),
+			v5: frame.ReasonServerBusy, v3: frame.V3Unavailable, delayed: true, limit: limit.ConnectQueue,
+			why: "too many connect at once; try again in " + b.connects.RetryAfter().Round(time.Second).String(),
 		}
 	}
 	return a.err
+}
+
+// Busy returns 0, or, while the queue of CONNECTs is full, when to try again. The WebSocket listener then refuses a
+// request before the upgrade.
+func (b *Broker) Busy() time.Duration {
+	if _, full := b.connects.Waiting(); full {
+		return b.connects.RetryAfter()
+	}
+	return 0
 }

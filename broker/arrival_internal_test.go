@@ -2,7 +2,7 @@ package broker
 
 import "testing"
 
-// A place in line is for whoever has sent all of a CONNECT.
+// TestWholeConnect checks that only a complete CONNECT may enter the queue at once.
 func TestWholeConnect(t *testing.T) {
 	for _, c := range []struct {
 		name  string

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"math"
 	"net"
 	"net/netip"
 	"runtime"
@@ -20,23 +21,48 @@ import (
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/internal/logentry"
-	"github.com/madang-chat/madang/internal/mqtttest"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// appliedLog is a log without raft and disk: a command is applied when it is proposed.
+// appliedLog is a log without raft and disk. It applies a command when it is proposed.
 type appliedLog struct {
 	store *storage.Store
 	mu    sync.Mutex
 	n     uint64
-	free  bool  // answers at once, applying nothing
-	err   error // the answer, if there is one
-	watch func(storage.Command)
+	free  bool  // answers at once without applying commands
+	err   error // answer to every command, nil = apply it
+	watch func(command.Command)
 
 	silent bool // never answers
+
+	holding bool // commands wait for commit
+	waiting []laterCommand
 }
 
-func (l *appliedLog) Propose(cmd storage.Command, done func(storage.Result, error)) {
+// hold(true) makes commands wait for commit. hold(false) applies them all and ends the waiting.
+func (l *appliedLog) hold(on bool) {
+	l.mu.Lock()
+	l.holding = on
+	l.mu.Unlock()
+	if !on {
+		l.commit(math.MaxInt)
+	}
+}
+
+// commit applies up to n waiting commands, oldest first.
+func (l *appliedLog) commit(n int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for ; n > 0 && len(l.waiting) > 0; n-- {
+		next := l.waiting[0]
+		l.waiting = l.waiting[1:]
+		l.apply(next.cmd, next.done)
+	}
+}
+
+func (l *appliedLog) Propose(cmd command.Command, done func(command.Result, error)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.watch != nil {
@@ -46,26 +72,34 @@ func (l *appliedLog) Propose(cmd storage.Command, done func(storage.Result, erro
 		return
 	}
 	if l.err != nil {
-		done(storage.Result{}, l.err)
+		done(command.Result{}, l.err)
 		return
 	}
 	if l.free {
-		done(storage.Result{Seq: 1, TS: 1}, nil)
+		done(command.Result{Seq: 1, TS: 1}, nil)
 		return
 	}
+	if l.holding {
+		l.waiting = append(l.waiting, laterCommand{cmd, done})
+		return
+	}
+	l.apply(cmd, done)
+}
+
+func (l *appliedLog) apply(cmd command.Command, done func(command.Result, error)) {
 	l.n++
-	g := logentry.Group{Node: "one", Boot: 1, First: l.n, Commands: [][]byte{storage.Encode(cmd)}}
+	g := logentry.Group{Node: "one", Boot: 1, First: l.n, Commands: [][]byte{command.Encode(cmd)}}
 	out, err := l.store.Apply([]logentry.Entry{{Index: l.n, Time: int64(l.n), Groups: []logentry.Group{g}}})
 	if err != nil {
-		done(storage.Result{}, err)
+		done(command.Result{}, err)
 		return
 	}
-	done(storage.DecodeResult(out[0][0][0]))
+	done(command.DecodeResult(out[0][0][0]))
 }
 
 func (l *appliedLog) Space() <-chan struct{} { return nil }
 
-// everybody lets all in, as --dev does.
+// everybody accepts all clients, as --dev does.
 type everybody struct{}
 
 func (everybody) Authenticate(_ context.Context, c auth.Credentials) (auth.Identity, error) {
@@ -80,14 +114,18 @@ func (everybody) OnDevice(id auth.Identity, _ string) (auth.Identity, error) { r
 
 func (everybody) Recheck(id auth.Identity) (auth.Identity, error) { return id, nil }
 
-// rig is a broker of one worker behind a real port.
+// rig is a broker with one worker and a real listener.
 type rig struct {
 	b    *Broker
 	log  *appliedLog
 	addr string
+	keep bool // connect stores the sessions of further devices
 }
 
-func newRig(tb testing.TB) *rig {
+func newRig(tb testing.TB) *rig { return newRigWith(tb, nil) }
+
+// newRigWith returns a rig whose users have contacts and blocks.
+func newRigWith(tb testing.TB, relations calls.Relations) *rig {
 	tb.Helper()
 	quiet := slog.New(slog.DiscardHandler)
 	store, err := storage.Open(storage.Options{Dir: "db", FS: vfs.NewMem(), Logger: quiet, TailBytes: 64 << 20})
@@ -95,7 +133,7 @@ func newRig(tb testing.TB) *rig {
 		tb.Fatal(err)
 	}
 	log := &appliedLog{store: store}
-	posting := calls.New(calls.Config{Log: log, Store: store, AutoCreate: storage.Public})
+	posting := calls.New(calls.Config{Log: log, Store: store, AutoCreate: command.Public, Relations: relations})
 	ready := make(chan struct{})
 	close(ready)
 	b := New(Config{
@@ -114,7 +152,7 @@ func newRig(tb testing.TB) *rig {
 	var serving sync.WaitGroup
 	b.Start()
 	serving.Go(func() { _ = l.Serve(ctx, b.Serve) })
-	log.Propose(&storage.NodeUp{Node: "one", Boot: 1}, func(storage.Result, error) {})
+	log.Propose(&command.NodeUp{Node: "one", Boot: 1}, func(command.Result, error) {})
 	tb.Cleanup(func() {
 		cancel()
 		_ = l.Close()
@@ -122,10 +160,10 @@ func newRig(tb testing.TB) *rig {
 		serving.Wait()
 		_ = store.Close()
 	})
-	return &rig{b, log, l.Addr().String()}
+	return &rig{b: b, log: log, addr: l.Addr().String()}
 }
 
-// enter is connect for a device that reads everything and acknowledges nothing.
+// enter connects a device that reads everything and acknowledges nothing.
 func (r *rig) enter(tb testing.TB, version byte, user, filter string, qos byte) *client {
 	tb.Helper()
 	c, conn := r.connect(tb, version, user, filter, qos)
@@ -133,7 +171,7 @@ func (r *rig) enter(tb testing.TB, version byte, user, filter string, qos byte) 
 	return c
 }
 
-// connect connects a device that does nothing more, and returns the broker's side of it too.
+// connect connects a device that does nothing more. It also returns the broker's side of the connection.
 func (r *rig) connect(tb testing.TB, version byte, user, filter string, qos byte) (*client, net.Conn) {
 	tb.Helper()
 	conn, err := net.Dial("tcp", r.addr)
@@ -157,9 +195,9 @@ func (r *rig) connect(tb testing.TB, version byte, user, filter string, qos byte
 	}
 	ask(packets.Packet{FixedHeader: packets.FixedHeader{Type: packets.Connect}, Connect: packets.ConnectParams{
 		ProtocolName: []byte("MQTT"), ClientIdentifier: user, Username: []byte(user), UsernameFlag: user != "",
-		Password: []byte("x"), PasswordFlag: user != "", Clean: true,
+		Password: []byte("x"), PasswordFlag: user != "", Clean: !r.keep,
 	}})
-	if filter == "" { // the CONNACK is out a moment before the broker has the client
+	if filter == "" { // the CONNACK is sent a moment before the broker has the client
 		ask(packets.Packet{FixedHeader: packets.FixedHeader{Type: packets.Pingreq}})
 	} else {
 		ask(packets.Packet{
@@ -170,7 +208,7 @@ func (r *rig) connect(tb testing.TB, version byte, user, filter string, qos byte
 	r.b.mu.Lock()
 	defer r.b.mu.Unlock()
 	for c := range r.b.clients {
-		if addr := netip.MustParseAddrPort(conn.LocalAddr().String()); c.conn.RemoteAddr() == addr {
+		if addr := netip.MustParseAddrPort(conn.LocalAddr().String()); c.Conn.RemoteAddr() == addr {
 			return c, conn
 		}
 	}
@@ -178,7 +216,7 @@ func (r *rig) connect(tb testing.TB, version byte, user, filter string, qos byte
 	return nil, nil
 }
 
-// say publishes a text to room r as a client does.
+// say publishes a text to room r on behalf of a client.
 func say(tb testing.TB, c *client, text string) {
 	tb.Helper()
 	pk := mqtttest.Message("chat/rooms/r/send", text, 0)
@@ -194,8 +232,8 @@ func say(tb testing.TB, c *client, text string) {
 
 const benchLine = "hello there, this is a line of chat as people write it to each other"
 
-// BenchmarkPublish takes PUBLISH packets of one client from bytes to their PUBACK in the socket. "decide" has a log that
-// answers at once; "apply" includes encoding the command, Apply of a batch of one, and the result.
+// BenchmarkPublish measures PUBLISH packets of one client, from their bytes to the PUBACK in the socket. The log of
+// "decide" answers at once. "apply" includes encoding the command, applying a batch of one, and the result.
 func BenchmarkPublish(b *testing.B) {
 	for _, version := range []byte{mqtttest.V311, mqtttest.V5} {
 		for _, free := range []bool{true, false} {
@@ -213,7 +251,7 @@ func BenchmarkPublish(b *testing.B) {
 					b.Fatal(err)
 				}
 				body := raw[2:]
-				if err := c.packet(raw[0], body); err != nil { // makes the room
+				if err := c.packet(raw[0], body); err != nil { // creates the room
 					b.Fatal(err)
 				}
 				r.log.mu.Lock()
@@ -224,94 +262,17 @@ func BenchmarkPublish(b *testing.B) {
 					if err := c.packet(raw[0], body); err != nil {
 						b.Fatal(err)
 					}
-					if c.acks.inFlight() > 500 { // a v5 client keeps its Receive Maximum
-						c.acks.settled(b.Context())
+					if c.Answers.Full(0, 500, 0) { // a client respects its Receive Maximum
+						c.Answers.Wait(b.Context())
 					}
 				}
-				c.acks.settled(b.Context())
+				c.Answers.Wait(b.Context())
 			})
 		}
 	}
 }
 
-// BenchmarkDelivery gives new entries to the readers of a room as a sweep does: what a message costs per reader when it
-// comes alone, and when sixteen have gathered. "queued" takes the way of readers for whom something waits already. The
-// readers' acknowledgements, at QoS 1, are taken as they would come.
-func BenchmarkDelivery(b *testing.B) {
-	for _, way := range []string{"live", "queued"} {
-		for _, version := range []byte{mqtttest.V311, mqtttest.V5} {
-			for qos := range byte(2) {
-				for _, count := range []int{1, 16} {
-					b.Run(fmt.Sprintf("%s/v%d/qos%d/%d", way, version, qos, count), func(b *testing.B) {
-						benchmarkDelivery(b, way == "live", version, qos, count)
-					})
-				}
-			}
-		}
-	}
-}
-
-func benchmarkDelivery(b *testing.B, live bool, version, qos byte, count int) {
-	const readers = 500
-	r := newRig(b)
-	for i := range readers {
-		r.enter(b, version, fmt.Sprint("reader", i), "chat/rooms/r/msg/#", qos)
-	}
-	alice := r.enter(b, version, "alice", "", 0)
-	pk := mqtttest.Message("chat/rooms/r/send", benchLine, 1)
-	pk.ProtocolVersion, pk.PacketID = version, 1
-	raw, err := mqtttest.Encode(&pk)
-	for range count {
-		if err == nil {
-			err = alice.packet(raw[0], raw[2:])
-		}
-	}
-	if err != nil {
-		b.Fatal(err)
-	}
-	k := storage.RoomKey{NS: "chat", Room: "r"}
-	entries, err := r.b.cfg.Store.Entries(k, 1, uint64(count), count, 1<<20)
-	if err != nil || len(entries) != count {
-		b.Fatal(len(entries), err)
-	}
-	w := r.b.workers[0]
-	b.ReportAllocs()
-	b.ResetTimer()
-	w.call(func() {
-		room := w.rooms[k]
-		for range b.N {
-			w.sweepEntries(room, entries, live)
-			for _, cur := range room.cursors {
-				cur.client.window.base = cur.client.window.top
-				if !live {
-					w.flushTogether(cur.client)
-					cur.client.touched = false
-				}
-			}
-			w.sendTogether()
-			w.touched = w.touched[:0]
-		}
-	})
-	b.StopTimer()
-	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*readers*count), "ns/delivery")
-}
-
-// sweepEntries is what sweep does with new entries, without looking them up.
-func (w *worker) sweepEntries(r *room, entries []*storage.Entry, live bool) {
-	w.entries = append(w.entries[:0], entries...)
-	w.pieces.reset()
-	head := entries[len(entries)-1].Seq
-	for _, cur := range r.cursors {
-		cur.next = entries[0].Seq
-		if !live || !w.sendPiece(cur) {
-			w.advance(cur, w.entries, head, len(entries))
-		}
-		cur.next = head + 1
-	}
-	w.sendTogether()
-}
-
-// BenchmarkIdleConnection reports what a connection with one subscription costs the heap, and with its goroutine's stack.
+// BenchmarkIdleConnection reports the heap and the goroutine stack of a connection with one subscription.
 func BenchmarkIdleConnection(b *testing.B) {
 	const count = 2000
 	for range b.N {

@@ -5,18 +5,25 @@ import (
 	"hash/maphash"
 	"log/slog"
 	"maps"
-	"runtime"
 	"slices"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"golang.org/x/time/rate"
 
+	"github.com/madang-chat/madang/broker/delivery"
+	"github.com/madang-chat/madang/broker/frame"
+	"github.com/madang-chat/madang/broker/gate"
+	"github.com/madang-chat/madang/broker/live"
 	"github.com/madang-chat/madang/broker/presence"
 	"github.com/madang-chat/madang/broker/transport"
+	"github.com/madang-chat/madang/hooks/acl"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/panics"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // Broker serves MQTT connections over the state of one node.
@@ -26,52 +33,51 @@ type Broker struct {
 
 	ctx     context.Context // ends with Stop
 	cancel  context.CancelFunc
-	running sync.WaitGroup // workers, dispatcher, catch-up, places
+	running sync.WaitGroup // dispatcher and periodic jobs
 
-	workers   []*worker
-	pages     chan func() // work of the catch-up goroutines
-	names     atomic.Uint64
-	began     time.Time // of millis
-	lim       atomic.Pointer[Limits]
-	coarse    atomic.Int64 // ms; moved by the ticker, so that readers need no clock
-	queued    atomic.Int64 // bytes waiting for sockets, about
-	stats     stats
-	live      liveValues
-	ownedBy   maphash.Seed
-	mark      byte           // of this node's claims
-	refusals  rate.Sometimes // of CONNECT, in the log: whoever is refused tries again at once
-	presence  *presence.Table
-	floods    floods
-	admission admission
-	ends      ends
-	lookers   atomic.Int64  // clients that follow the presence of users
-	told      atomic.Uint64 // pos: everything the store has up to here has been told to the workers
+	pool           *delivery.Pool
+	clock          *clock.Coarse
+	assignedIDs    atomic.Uint64
+	assignedSuffix string // makes assigned client ids differ between nodes and boots
+	lim            atomic.Pointer[Limits]
+	stats          stats
+	panics         panics.Log
+	live           *live.Values
+	hashSeed       maphash.Seed
+	claimSuffix    byte           // last byte of this node's claims (claims.go)
+	refusals       rate.Sometimes // limits the log lines about refused CONNECTs
+	presence       *presence.Table
+	refusalCounts  refusalCounts
+	delayedBytes   atomic.Int64 // memory of all delayed publishes
+	connects       *gate.Connects
+	releases       gate.Releases
+	lastSeen       lastSeen
+	policy         atomic.Pointer[acl.Policy]
+	sys            sysState
+	startedAt      int64 // ms of now
 
 	mu     sync.Mutex
-	claims uint64 // the highest number of a claim that is known
-	cheers cheers
+	claims uint64 // highest claim number seen so far
+	cheers live.Cheers
 
 	marksMu sync.Mutex
-	marks   map[markKey]storage.MarkOf // published and not proposed yet
+	marks   map[markKey]command.MarkOf // published and not proposed yet
 
-	meeting   map[string]context.CancelFunc // nodes that are told this node's claims
-	sessions  map[storage.SessionID]*client // the one live connection of each device; guests are not in it
+	linkSyncs map[string]context.CancelFunc // by node: stops sending it this node's claims and presence
+	sessions  map[storage.SessionID]*client // the one live connection of each device
 	clients   map[*client]struct{}          // all live connections
-	users     clientsOf                     // those of users
-	unsettled map[*client]uint64            // those that no worker answers for, with an epoch below theirs: they take their session, or leave (places.go)
-	draining  context.CancelFunc            // ends what sends clients elsewhere; nil = they may come
-	stopping  bool                          // no new connections
-	stopped   bool                          // nothing is started any more
+	users     clientsByUser                 // live connections by user, without guests
+	// inTransition has the clients whose session is being taken over or released. The value is an epoch below that of
+	// the session (positions.go).
+	inTransition map[*client]uint64
+	mostClients  int                // highest number of clients so far
+	draining     context.CancelFunc // stops draining; nil = the node accepts clients
+	stopping     bool               // no new connections
+	stopped      bool               // no new goroutines
 }
 
-// catchUpReaders is how many goroutines read for cursors that are behind: enough to keep a disk busy, few enough to leave
-// the processors to delivery.
-const catchUpReaders = 2
-
-const (
-	coarseTick = 250 * time.Millisecond
-	placesTick = 5 * time.Second // rules.md 4: the common place of a node's sessions
-)
+// positionEvery is how often the common position of the node's sessions is committed.
+const positionEvery = 5 * time.Second
 
 // New makes a broker. Start runs it.
 func New(cfg Config) *Broker {
@@ -79,74 +85,67 @@ func New(cfg Config) *Broker {
 		cfg.Logger = slog.Default()
 	}
 	if cfg.Peers == nil {
-		cfg.Peers = alone{}
+		cfg.Peers = singleNode{}
 	}
 	if cfg.Elsewhere == nil {
 		cfg.Elsewhere = func(string) string { return "" }
 	}
-	if cfg.Workers == 0 {
-		cfg.Workers = max(runtime.GOMAXPROCS(0)/2, 1)
-	}
 	b := &Broker{
-		cfg: cfg, log: cfg.Logger, sessions: map[storage.SessionID]*client{}, clients: map[*client]struct{}{}, users: clientsOf{},
-		unsettled: map[*client]uint64{}, marks: map[markKey]storage.MarkOf{}, meeting: map[string]context.CancelFunc{}, pages: make(chan func(), 1024), ownedBy: maphash.MakeSeed(),
-		mark: claimMark(cfg.Node),
+		cfg: cfg, log: cfg.Logger, sessions: map[storage.SessionID]*client{}, clients: map[*client]struct{}{}, users: clientsByUser{},
+		inTransition: map[*client]uint64{}, marks: map[markKey]command.MarkOf{}, linkSyncs: map[string]context.CancelFunc{}, hashSeed: maphash.MakeSeed(),
+		claimSuffix: claimSuffix(cfg.Node),
 	}
 	b.refusals = rate.Sometimes{First: 10, Interval: time.Second}
 	b.ctx, b.cancel = context.WithCancel(context.Background())
 	limits := cfg.Limits.withoutEnd()
 	b.lim.Store(&limits)
-	b.began = clock.Now()
-	b.coarse.Store(b.reckon())
+	b.clock = clock.NewCoarse()
+	b.startedAt = b.now()
+	b.assignedSuffix = strconv.FormatUint(maphash.String(b.hashSeed, cfg.Node)>>16, 36)
+	b.policy.Store(new(acl.Policy))
 	b.presence = presence.New(cfg.Node, cfg.Boot, cfg.Limits.PresenceGrace.Milliseconds())
-	b.live.init()
-	b.admission = admission{wait: takeWait, working: cfg.Limits.Connecting, most: cfg.Limits.ConnectQueue}
-	for range cfg.Workers {
-		b.workers = append(b.workers, newWorker(b))
-	}
+	b.live = live.NewValues()
+	b.connects = gate.NewConnects(takeWait, cfg.Limits.Connecting, cfg.Limits.ConnectQueue)
+	b.pool = delivery.New(delivery.Config{
+		Store: cfg.Store, Log: cfg.Log, Access: cfg.Rules.Access, Calls: cfg.Calls, Peers: cfg.Peers, Presence: b.presence,
+		Live: b.live, Clock: b.clock, Refusals: cfg.Refusals, Limits: limits.delivery(), Logger: cfg.Logger, Workers: cfg.Workers, Alone: cfg.Alone,
+	})
 	return b
 }
 
-// Start runs the broker's goroutines. Connections may be served from here on.
+// Start runs the broker's goroutines. Connections may be served from then on.
 func (b *Broker) Start() {
-	b.openTogether()
-	for _, w := range b.workers {
-		b.running.Go(w.run)
-	}
-	for range catchUpReaders {
-		b.running.Go(b.catchUp)
+	b.pool.Start(b.ctx)
+	if b.cfg.Store.Pos() > 0 {
+		b.lastSeen.forget(b.cfg.Store.Now())
 	}
 	b.running.Go(func() {
 		select {
 		case <-b.cfg.Ready:
-			b.admission.begin()
+			b.connects.Open()
 			<-b.ctx.Done()
 		case <-b.ctx.Done():
 		}
-		b.admission.stop()
+		b.connects.Stop()
 	})
-	b.told.Store(b.cfg.Store.Pos())
 	watch := b.cfg.Store.Watch()
-	b.knowNodes()
+	b.loadNodes()
 	b.running.Go(func() { b.dispatch(watch) })
-	b.running.Go(b.keepPresence)
+	b.running.Go(b.updatePresenceRegularly)
 	b.running.Go(b.tick)
-	b.running.Go(b.keepPlaces)
-	b.running.Go(b.keepActive)
-	b.running.Go(b.keepMarks)
+	b.running.Go(b.commitPositionRegularly)
+	b.running.Go(b.commitActiveRegularly)
+	b.running.Go(b.commitMarksRegularly)
+	b.updateLoads()
+	b.running.Go(b.sendSysRegularly)
 }
 
-// now returns the time in ms, at most coarseTick old: that of the wall clock when the node began, and what has passed since.
-// Whoever sets the clock moves nobody's keep-alive, and makes nothing wait or end.
-func (b *Broker) now() int64 { return b.coarse.Load() }
+// now returns the time in ms, at most clock.CoarseTick old. Changing the wall clock does not affect it.
+func (b *Broker) now() int64 { return b.clock.Now() }
 
-func (b *Broker) reckon() int64 { return b.began.UnixMilli() + b.millis() }
-
-// onTheWall is a time of now as the wall clock has it today.
-func (b *Broker) onTheWall(at int64) int64 { return clock.UnixMilli() - (b.reckon() - at) }
-
+// tick updates the clock, and does the work of each second.
 func (b *Broker) tick() {
-	t := time.NewTicker(coarseTick)
+	t := time.NewTicker(clock.CoarseTick)
 	defer t.Stop()
 	for n := 0; ; n++ {
 		select {
@@ -154,50 +153,33 @@ func (b *Broker) tick() {
 			return
 		case <-t.C:
 		}
-		b.coarse.Store(b.reckon())
-		for _, w := range b.workers {
-			if w.pacing.Load() {
-				w.post(w.tellPaced)
-			}
-		}
-		if n%int(time.Second/coarseTick) == 0 {
-			for _, w := range b.workers {
-				w.post(w.inspect)
-			}
-			b.live.expire(b.now())
-			b.emptyLeft()
-			b.tellTallies()
+		b.clock.Update()
+		b.pool.Tick()
+		if n%int(time.Second/clock.CoarseTick) == 0 {
+			b.pool.Inspect()
+			b.expireLive()
+			b.endLeft()
+			b.sendTallies()
 		}
 	}
 }
 
-// catchUp runs reads that may touch the disk, so that no worker waits for it.
-func (b *Broker) catchUp() {
+// each calls do at regular intervals until ctx ends.
+func each(ctx context.Context, every time.Duration, do func(context.Context)) {
+	tick := time.NewTicker(every)
+	defer tick.Stop()
 	for {
 		select {
-		case <-b.ctx.Done():
+		case <-ctx.Done():
 			return
-		case f := <-b.pages:
-			f()
+		case <-tick.C:
+			do(ctx)
 		}
 	}
 }
 
-// read hands work to the catch-up goroutines; it is dropped when the broker stops.
-func (b *Broker) read(f func()) {
-	select {
-	case b.pages <- f:
-	default:
-		b.running.Go(func() { // the queue is full: wait outside the worker
-			select {
-			case b.pages <- f:
-			case <-b.ctx.Done():
-			}
-		})
-	}
-}
-
-// dispatch tells workers and sessions what Apply changed. Access goes first: who lost it gets nothing more.
+// dispatch passes the changes of Apply to sessions and to delivery. Changes of users and access go first, so that a
+// client that lost access gets no new entries.
 func (b *Broker) dispatch(watch *storage.Watcher) {
 	defer watch.Close()
 	for {
@@ -206,67 +188,72 @@ func (b *Broker) dispatch(watch *storage.Watcher) {
 			return
 		case <-watch.Wake():
 		}
-		pos := b.cfg.Store.Pos() // before Take: everything up to it is in what Take returns, or was before
+		pos := b.cfg.Store.Pos() // before Take: changes up to pos are then in this result or in an earlier one
 		ch := watch.Take()
-		b.usersChanged(ch.Users) // before their sessions, so that they are told why
+		b.usersChanged(ch.Users) // before their sessions, so that clients get the right reason
+		for k, u := range ch.Users {
+			if u.Renamed {
+				b.presence.Renamed(presence.User(k))
+			}
+		}
 		for _, t := range ch.Taken {
 			b.fence(t)
 		}
 		if ch.Reset {
-			b.goRun(b.Recheck) // what a snapshot says of users is told of none of them
-			b.knowNodes()
+			b.goIfRunning(b.Recheck) // a snapshot does not say which users changed: check all clients
+			b.loadNodes()
 		}
 		for _, n := range ch.Nodes {
 			b.presence.NodeChanged(presence.NodeState{Node: n.Node, Boot: n.Boot, Up: n.Up})
-			if n.Node == b.cfg.Node && n.Boot == b.cfg.Boot && !n.Up { // it was taken for lost, and is not
-				b.cfg.Log.Propose(&storage.NodeUp{Node: n.Node, Boot: n.Boot}, ignore)
+			if n.Node == b.cfg.Node && n.Boot == b.cfg.Boot && !n.Up { // another node declared this one lost, but it runs
+				b.cfg.Log.Propose(&command.NodeUp{Node: n.Node, Boot: n.Boot}, command.Ignore)
 			}
 		}
 		for r := range ch.Relations {
-			b.RelationChanged(r.NS, r.One, r.Two)
+			b.pool.RelationChanged(r.NS, r.One, r.Two)
 		}
-		for _, w := range b.workers {
-			w.changed(&ch)
-		}
-		b.told.Store(pos)
+		b.pool.Changed(&ch, pos)
 	}
 }
 
-// Serve begins with a connection. It is what a listener calls.
+// Serve starts to serve a connection. Listeners call it.
 func (b *Broker) Serve(conn *transport.Conn) transport.Handler {
 	_ = conn.SetReadDeadline(clock.Now().Add(b.limits().ConnectTimeout))
 	a := &arrival{b: b, conn: conn, pr: transport.NewPacketReader(conn)}
-	if conn.AwaitFirst(a.first) {
+	if conn.AwaitFirst(a.onFirstBytes) {
 		return a.serve
 	}
 	return a.serve(conn)
 }
 
-// welcome serves a client that is let in.
-func (b *Broker) welcome(c *client, pr *transport.PacketReader) transport.Handler {
-	if !b.enter(c) {
-		c.disconnect(reasonShuttingDown)
+// serveFirst serves a client whose CONNECT was accepted.
+func (b *Broker) serveFirst(c *client, pr *transport.PacketReader) transport.Handler {
+	if !c.admitted {
+		c.Disconnect(frame.ReasonShuttingDown)
 		b.finish(c)
 		return nil
 	}
-	if !c.identity().Guest {
-		b.stillThere(c) // what happened to its user while it came in was told to those who were in
+	if !c.Identity().Guest {
+		b.disconnectIfEnded(c) // usersChanged did not see this client until addClient
 	}
 	pr.OnPuback(func(id uint16) {
-		c.lastRead.Store(b.now())
-		c.acked(id)
+		c.LastRead.Store(b.now())
+		b.stats.pubacks.Add(1)
+		c.Acked(id)
 	})
-	pr.OnPacket(c.atOnce)
+	pr.OnPart(c.receivedPart)
+	pr.OnPacket(c.handleParked)
 	c.next = func(*transport.Conn) transport.Handler { return b.serve(c, pr) }
 	return b.serve(c, pr)
 }
 
-// serve reads from a client until it is silent for now, and returns what goes on then, or until its connection ends.
+// serve reads from a client until it is idle or its connection ends. For an idle client it returns the handler that
+// continues.
 func (b *Broker) serve(c *client, pr *transport.PacketReader) transport.Handler {
 	silent := false
 	defer func() {
-		if !silent { // also after a panic: no ghost stays behind
-			defer b.exit(c)
+		if !silent { // also after a panic, so that the client is always removed
+			defer b.removeClient(c)
 			b.finish(c)
 		}
 	}()
@@ -276,17 +263,20 @@ func (b *Broker) serve(c *client, pr *transport.PacketReader) transport.Handler 
 	return nil
 }
 
-func (b *Broker) enter(c *client) bool {
+// addClient adds a client to those that the node serves. It returns false when the broker is stopping.
+func (b *Broker) addClient(c *client) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.clients[c] = struct{}{}
-	if !c.identity().Guest {
+	b.mostClients = max(b.mostClients, len(b.clients))
+	if !c.Identity().Guest {
 		b.users.add(c)
 	}
 	return !b.stopping
 }
 
-func (b *Broker) exit(c *client) {
+// removeClient removes a client whose connection has ended.
+func (b *Broker) removeClient(c *client) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	delete(b.clients, c)
@@ -300,8 +290,8 @@ func (b *Broker) Connections() int {
 	return len(b.clients)
 }
 
-// Recheck asks about everybody who is connected, after users or roles have changed: who may not be here any more is
-// disconnected, and what the others may read is looked at again. Stored sessions stay.
+// Recheck checks every connected client after users or roles have changed. It disconnects clients whose access has
+// ended and updates which rooms the other clients may read. Stored sessions stay.
 func (b *Broker) Recheck() {
 	b.mu.Lock()
 	all := slices.Collect(maps.Keys(b.clients))
@@ -311,29 +301,29 @@ func (b *Broker) Recheck() {
 	}
 }
 
-// Stop ends all connections: nothing more is read, what was read is answered as long as ctx lasts, v5 clients get
-// DISCONNECT 0x8B, places are proposed to the log. It returns when nothing of the broker runs.
-// Listeners must have been closed before.
+// Stop ends all connections. It reads nothing more and answers the packets it has read for as long as ctx lasts. Then
+// v5 clients get a DISCONNECT, and the log gets the position of each session. Stop returns when no goroutine of the
+// broker runs. Close the listeners first.
 func (b *Broker) Stop(ctx context.Context) {
 	b.mu.Lock()
 	b.stopping = true
-	b.ends.stop()
+	b.releases.Stop()
 	all := make([]*client, 0, len(b.clients))
 	for c := range b.clients {
 		all = append(all, c)
 	}
 	b.mu.Unlock()
 	for _, c := range all {
-		c.leave(b.parting(ctx, c))
+		c.shutDown(b.shutdownOf(ctx, c))
 	}
 	ended, cancel := context.WithCancel(ctx)
-	cancel() // nobody waits for marks and times: the node gives the log its time when it ends
+	cancel() // propose marks and activity without waiting for the results
 	b.commitMarks(ended)
 	late := 0
 	for _, c := range all {
 		select {
 		case <-c.released:
-		case <-ctx.Done(): // all that are left are looked at, without waiting
+		case <-ctx.Done(): // time is up: only count the clients that are not finished
 			select {
 			case <-c.released:
 			default:
@@ -346,6 +336,7 @@ func (b *Broker) Stop(ctx context.Context) {
 	b.stopped = true
 	b.mu.Unlock()
 	b.cancel()
+	b.pool.Wait()
 	b.running.Wait()
 	if late > 0 {
 		b.log.Warn("connections were cut off before everything that they had sent had its outcome; their clients send it again",
@@ -353,20 +344,12 @@ func (b *Broker) Stop(ctx context.Context) {
 	}
 }
 
-// goRun runs f on a goroutine of the broker. False: the broker has stopped.
-func (b *Broker) goRun(f func()) bool {
+// goIfRunning runs f on a goroutine of the broker. It returns false when the broker has stopped.
+func (b *Broker) goIfRunning(f func()) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if !b.stopped {
 		b.running.Go(f)
 	}
 	return !b.stopped
-}
-
-// workerFor spreads connections over the workers by session, guests in turn.
-func (b *Broker) workerFor(c *client) *worker {
-	if len(b.workers) == 1 {
-		return b.workers[0]
-	}
-	return b.workers[maphash.Comparable(b.ownedBy, c.sid)%uint64(len(b.workers))]
 }

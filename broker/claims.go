@@ -7,57 +7,71 @@ import (
 	"hash/fnv"
 	"time"
 
+	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
 )
 
-// One device has one connection, on whatever node. The log says so of stored sessions, a moment late; of others it knows
-// nothing. So a node that takes a connection in claims the device of the nodes it can reach, and waits until an older
-// connection there has ended, and its last words and what it may repeat are in the log. Claims are numbered like Lamport's
-// clock, with the wall clock as its least value: whoever has heard of a claim makes a higher one, whatever its clock says,
-// and of two that have not heard of each other one is higher all the same. Nodes that meet again tell each other all their
-// claims.
+// A device has only one connection in the whole cluster. The log ensures this for stored sessions, with a short delay,
+// but does not know other sessions. So a node that accepts a connection claims the device: it sends a claim to all
+// nodes it can reach. It then waits until older connections there have ended, and their last messages and
+// unacknowledged publishes are in the log.
 //
-// A question is any number of claims, each the namespace, user and client id behind their lengths, and the number, as
-// uvarints; the answer is the highest number by which one of them is refused, 0 for none.
+// Claims are numbered like a Lamport clock whose lowest value is the wall clock. A node that has seen a claim
+// therefore makes a higher one, whatever its clock says. Two nodes that have not seen each other's claims still make
+// different numbers. Nodes that reconnect send each other all their claims.
+//
+// A question has any number of claims. Each is the namespace, user and client id, with their lengths in front, and the
+// number; lengths and numbers are uvarints. The answer is the number of the newest connection that refuses a claim, 0
+// for none. The answer to a single claim also has the time at which the node last saw the device (lastseen.go).
 
 const (
-	claimsPage  = 32 << 10               // bytes of claims that are told at once
-	claimsAgain = 200 * time.Millisecond // before a page that was not answered is told again
+	claimsPerQuestion = 32 << 10               // bytes of claims per question
+	claimsRetry       = 200 * time.Millisecond // before an unanswered question is repeated
 )
 
-// claimMark is the last byte of a node's claims: it tells nodes apart that have not heard of each other.
-func claimMark(node string) byte {
+// claimSuffix returns the last byte of a node's claims. It makes the claims of different nodes differ.
+func claimSuffix(node string) byte {
 	h := fnv.New32a()
 	_, _ = h.Write([]byte(node)) // never fails (hash.Hash)
 	return byte(h.Sum32())
 }
 
-// nextClaim returns a number above all that are known. b.mu is held.
+// nextClaim returns a number above all known ones. The caller holds b.mu.
 func (b *Broker) nextClaim() uint64 {
-	b.claims = max(b.claims>>8+1, uint64(clock.UnixMilli()))<<8 | uint64(b.mark)
+	b.claims = max(b.claims>>8+1, uint64(clock.UnixMilli()))<<8 | uint64(b.claimSuffix)
 	return b.claims
 }
 
-// claim makes c, which owns its device on this node, its one connection on all nodes that can be reached.
+// claim makes c the one connection of its device on all nodes that can be reached. c already owns the device on this
+// node.
 func (b *Broker) claim(c *client) error {
-	question := appendClaim(nil, c.sid, c.claimed)
-	for _, a := range b.cfg.Peers.Ask(c.ctx, "", question) {
+	question := appendClaim(nil, c.device(), c.claimNumber)
+	answers := b.cfg.Peers.Ask(c.Context, "", question)
+	b.lastSeen.answered(len(answers), b.cfg.Store.Now())
+	for _, a := range answers {
 		number, n := binary.Uvarint(a)
-		if n <= 0 || number == 0 {
+		if n <= 0 {
+			continue
+		}
+		if seen, n := binary.Uvarint(a[n:]); n > 0 { // older versions do not send it
+			c.LastSeen = max(c.LastSeen, int64(seen))
+		}
+		if number == 0 {
 			continue
 		}
 		b.mu.Lock()
 		b.claims = max(b.claims, number)
 		b.mu.Unlock()
-		c.taken.Store(true)
+		c.TakenOver.Store(true)
 	}
-	if c.taken.Load() {
-		return &refusal{v5: reasonTakenOver, v3: v3Unavailable, why: "the device was taken over meanwhile"}
+	if c.TakenOver.Load() {
+		return &refusal{v5: frame.ReasonUnavailable, v3: frame.V3Unavailable, why: "the device was taken over meanwhile"}
 	}
 	return nil
 }
 
+// appendClaim appends the encoding of a claim.
 func appendClaim(dst []byte, sid storage.SessionID, number uint64) []byte {
 	for _, s := range [...]string{sid.NS, sid.User, sid.Client} {
 		dst = append(binary.AppendUvarint(dst, uint64(len(s))), s...)
@@ -67,8 +81,8 @@ func appendClaim(dst []byte, sid storage.SessionID, number uint64) []byte {
 
 var errClaim = errors.New("malformed claim")
 
-// cutClaim takes a claim from the front of a question.
-func cutClaim(b []byte) (sid storage.SessionID, number uint64, rest []byte, err error) {
+// readClaim decodes the first claim of a question.
+func readClaim(b []byte) (sid storage.SessionID, number uint64, rest []byte, err error) {
 	for _, s := range [...]*string{&sid.NS, &sid.User, &sid.Client} {
 		n, size := binary.Uvarint(b)
 		if size <= 0 || n > uint64(len(b)-size) {
@@ -83,35 +97,39 @@ func cutClaim(b []byte) (sid storage.SessionID, number uint64, rest []byte, err 
 	return sid, number, b[size:], nil
 }
 
-// Asked takes the claims of another node, and answers when those that are older have ended here. It does not block.
-func (b *Broker) Asked(question []byte, answer func([]byte)) {
+// AnswerPeer handles a question of another node. For claims it answers when the older connections have ended here. It
+// does not block.
+func (b *Broker) AnswerPeer(question []byte, answer func([]byte)) {
 	if len(question) > 0 && question[0] == 0 {
-		b.askedMore(question, answer)
+		b.answerOther(question, answer)
 		return
 	}
 	var refused uint64
 	var ending []*client
+	var device storage.SessionID
+	claims := 0
 	for len(question) > 0 {
-		sid, number, rest, err := cutClaim(question)
+		sid, number, rest, err := readClaim(question)
 		if err != nil {
-			break // of a version that says more than this one knows
+			break // a newer version sent it
 		}
 		question = rest
-		b.presence.Back(sid)
+		device, claims = sid, claims+1
+		b.presence.ConnectedElsewhere(sid)
 		b.mu.Lock()
 		b.claims = max(b.claims, number)
 		switch c := b.sessions[sid]; {
 		case c == nil:
-		case c.claimed >= number:
-			refused = max(refused, c.claimed)
+		case c.claimNumber >= number:
+			refused = max(refused, c.claimNumber)
 		default:
 			ending = append(ending, c)
 		}
 		b.mu.Unlock()
 	}
 	for _, c := range ending {
-		c.taken.Store(true)
-		c.disconnect(reasonTakenOver)
+		c.TakenOver.Store(true)
+		c.Disconnect(frame.ReasonTakenOver)
 	}
 	ended := func() {
 		for _, c := range ending {
@@ -120,34 +138,40 @@ func (b *Broker) Asked(question []byte, answer func([]byte)) {
 			case <-b.ctx.Done():
 			}
 		}
-		answer(binary.AppendUvarint(nil, refused))
+		a := binary.AppendUvarint(nil, refused)
+		if claims == 1 {
+			a = binary.AppendUvarint(a, uint64(b.lastSeen.get(device)))
+		}
+		answer(a)
 	}
-	if len(ending) == 0 || !b.goRun(ended) {
+	if len(ending) == 0 || !b.goIfRunning(ended) {
 		ended()
 	}
 }
 
-// Met tells another node all claims of this one, since they may not have heard of each other for a while. It does not block.
-func (b *Broker) Met(node string) {
+// SyncPeer sends all claims and the presence of this node to another node, after the link between them was down. It
+// does not block.
+func (b *Broker) SyncPeer(node string) {
 	ctx, cancel := context.WithCancel(b.ctx)
 	b.mu.Lock()
-	before := b.meeting[node]
-	b.meeting[node] = cancel
+	before := b.linkSyncs[node]
+	b.linkSyncs[node] = cancel
 	b.mu.Unlock()
 	if before != nil {
 		before()
 	}
-	if !b.goRun(func() { b.tellClaims(ctx, node) }) || !b.goRun(func() { b.tellPresence(ctx, node) }) {
+	if !b.goIfRunning(func() { b.sendClaims(ctx, node) }) || !b.goIfRunning(func() { b.sendPresence(ctx, node) }) {
 		cancel()
 	}
 }
 
-func (b *Broker) tellClaims(ctx context.Context, node string) {
+// sendClaims sends all claims of this node to another node. It returns when ctx ends.
+func (b *Broker) sendClaims(ctx context.Context, node string) {
 	var pages [][]byte
 	var page []byte
 	b.mu.Lock()
 	for sid, c := range b.sessions {
-		if page = appendClaim(page, sid, c.claimed); len(page) >= claimsPage {
+		if page = appendClaim(page, sid, c.claimNumber); len(page) >= claimsPerQuestion {
 			pages, page = append(pages, page), nil
 		}
 	}
@@ -157,10 +181,10 @@ func (b *Broker) tellClaims(ctx context.Context, node string) {
 	}
 	for _, p := range pages { // one after the other, so that no queue overflows
 		for len(b.cfg.Peers.Ask(ctx, node, p)) == 0 {
-			t := time.NewTimer(claimsAgain)
+			t := time.NewTimer(claimsRetry)
 			select {
 			case <-t.C:
-			case <-ctx.Done(): // also when the nodes meet anew
+			case <-ctx.Done(): // also when the nodes reconnect again
 				t.Stop()
 				return
 			}

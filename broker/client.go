@@ -1,249 +1,192 @@
 package broker
 
 import (
-	"bytes"
 	"context"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/mochi-mqtt/server/v2/packets"
 	"golang.org/x/time/rate"
 
+	"github.com/madang-chat/madang/broker/delivery"
+	"github.com/madang-chat/madang/broker/frame"
+	"github.com/madang-chat/madang/broker/gate"
+	"github.com/madang-chat/madang/broker/live"
 	"github.com/madang-chat/madang/broker/presence"
 	"github.com/madang-chat/madang/broker/transport"
-	"github.com/madang-chat/madang/hooks"
-	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/before"
+	"github.com/madang-chat/madang/hooks/beforesend"
 	"github.com/madang-chat/madang/hooks/calls"
-	"github.com/madang-chat/madang/hooks/limit"
-	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/clock"
-	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// client is one MQTT connection after its CONNECT was accepted.
+// client is one MQTT connection after its CONNECT was accepted. It has the fields of the connection's reader. The
+// worker that delivers to it knows only the Subscriber.
 type client struct {
-	b    *Broker
-	conn *transport.Conn
-	next transport.Handler // reads on after a rest
-	w    *worker
+	delivery.Subscriber
+	b     *Broker
+	plain plainState
+	next  transport.Handler // continues to read after the connection was idle
 
 	// Fixed at CONNECT.
-	sid         storage.SessionID
-	device      string // client id as the client sent it or as assigned
-	unnamed     bool   // it was assigned
-	version     byte   // 3 (MQIsdp), 4 or 5
-	stored      bool   // the session outlives the connection; changed by holds only
-	epoch       uint64 // of the stored session; likewise
-	claimed     uint64 // number of its claim (claims.go); guarded by Broker.mu
-	expires     uint32 // seconds the session is kept after the connection, as granted
-	keepAlive   time.Duration
-	told        told   // what its CONNACK said
-	maxPacket   uint32 // the client's Maximum Packet Size, 0 = none
-	problemInfo bool   // the client wants reason strings and user properties in answers
+	unnamed     bool      // the broker assigned the client id
+	claimNumber uint64    // see claims.go; guarded by Broker.mu
+	askedExpiry uint32    // session expiry (s) that a v5 CONNECT asked for
+	announced   announced // limits in its CONNACK
 	will        *will
 	quota       *quota.Quota // shared with the user's other connections; nil = no limits
-	address     *quota.Quota // shared with everybody at its address, nil where many clients have one
+	address     *quota.Quota // shared by all clients of its address; nil = no limits
+	since       int64        // time of its CONNECT, in ms of Broker.now
+	admitted    bool         // false: the broker stops
 
-	since  int64            // wall clock (ms) of its CONNECT
-	online *presence.Device // set with its CONNACK
-
-	ctx       context.Context // ends with the connection
-	cancel    context.CancelFunc
-	finished  chan struct{} // closed when nothing of the connection is left
-	released  chan struct{} // closed after it, when the log has taken note of the end, or will not
+	finished  chan struct{} // closed when the connection has been cleaned up
+	released  chan struct{} // closed when the log has answered the Release, or none is needed
 	running   sync.WaitGroup
-	departure ending
-	releasing bool // the log is told of the end; set before finished is closed
+	release   gate.Release
+	releasing bool // a Release was proposed; set before finished is closed
 
-	id         atomic.Pointer[auth.Identity] // renewed by auth.renew
-	lastRead   atomic.Int64                  // coarse ms
-	held       atomic.Bool                   // the reader waits: silence is ours
-	taken      atomic.Bool                   // a newer connection owns the session
-	fenced     atomic.Bool                   // and the log says so: it takes nothing more of this one
-	reason     atomic.Uint32                 // first reason code given for closing, plus 1
-	unanswered atomic.Bool                   // a message is left without an answer, and so are all after it (unsaid)
-	normal     atomic.Bool                   // the client said DISCONNECT: no will
-	goodbyes   atomic.Bool                   // it did, and may have asked for its will all the same
-	leaving    atomic.Pointer[parting]       // the node sends the client away: what was read is answered first
-	expiry     atomic.Int64                  // session expiry (s) of a v5 DISCONNECT, -1 = as it was
+	// Safe for concurrent use.
+	fenced         atomic.Bool                      // the log has given the session to a newer connection
+	refusalNow     atomic.Pointer[temporaryRefusal] // refuses further messages for a moment (extendRefusal)
+	withheld       atomic.Bool                      // a message got no answer, so later ones get none either
+	noWill         atomic.Bool                      // a DISCONNECT came that does not ask for the will
+	sentDisconnect atomic.Bool                      // a DISCONNECT came, possibly one that asks for the will
+	shutdown       atomic.Pointer[shutdown]         // the node disconnects the client after answering what it read
+	expiry         atomic.Int64                     // session expiry (s) of a v5 DISCONNECT, -1 = unchanged
+	calling        atomic.Int32                     // running calls
+	delayed        atomic.Pointer[delayed]          // publishes that a rate limit delays; nil = none
+	flood          flood
+	replies        *calls.Replies
+	closing        closeAfterCall
 
-	acks    acks
-	replies *calls.Replies
-	calling atomic.Int32 // calls that run
-
-	farewell farewell
-
-	// Shared with the worker through its inbox.
-	queued  atomic.Bool // on the worker's dirty list
-	pubacks pubacks
-
-	// Owned by the reader.
-	filters  *topic.Held // granted, counted against limits.filters_per_session
-	aliases  map[uint16]string
-	line     *before.Line                  // of what waits for the hook before a send; nil = nothing ever did
-	previous map[uint16]storage.Unfinished // what the connection before left and the client has not come back to
-	pings    uint64                        // PINGREQs so far
-	flood    *flood                        // of its device; nil = it was never above the quota
-	flooding int                           // how often its device was, 0 = not lately
-	others   *rate.Limiter                 // of packets that are no messages
-	hasty    bool                          // the last time has not been waited for
-	hastyAt  int64                         // coarse ms of that
-	lastSent uint64                        // hash of the last message, while flooding is above 0
-
-	// Owned by the worker.
-	place    int // in the worker's list of clients
-	gone     bool
-	touched  bool  // has bytes queued in this round
-	counted  int64 // bytes of its queue in Broker.queued
-	subs     []*sub
-	cursors  map[storage.RoomKey]*cursor
-	behind   []*cursor
-	owing    []*cursor // with values to be sent
-	window   window
-	takes    int              // deliveries the client takes at once, whatever limits.window is
-	resuming *storage.Session // until every room of a stored session has its cursor
-	joining  int              // filters whose joined rooms are being looked up
-	joinPos  uint64           // where the oldest of these filters began
-
-	overseenFrom uint64 // pos at which the last $all/ filter on every room began
-	sentPos      uint64 // what a resumed session was sent before is at or below this pos
-	backlog      uint64
-	focus        map[string]bool
-	notices      []problem.Event // refusals that came before the client subscribed to me/error
-	expiring     bool            // token_expiring was sent
-	live         map[liveKey]struct{}
-	looks        looks
+	// Owned by the reader. While publishes are delayed, their goroutine owns hookQueue and live.
+	filters        *topic.Held // granted, counted against limits.filters_per_session
+	aliases        map[uint16]string
+	hookQueue      *beforesend.Queue                 // messages that wait for the before-send hook; nil = none so far
+	previous       map[uint16]command.Unacknowledged // publishes of the previous connection that the client may repeat
+	live           map[live.Key]struct{}             // its live values, which end with it
+	countedFilters int                               // in stats.filters
+	partBytes      int                               // of incomplete packets since they last counted as a packet
+	pings          uint64                            // PINGREQs so far
+	controlRate    *rate.Limiter                     // for packets that are not messages
+	replays        bool                              // it asked for the last entries of a room ($last/)
 }
 
-// sub is one subscription of a client. Immutable.
-type sub struct {
-	filter  topic.Filter
-	qos     byte
-	id      uint32
-	noLocal bool
-	rap     bool
-	pos     uint64 // where a stored one began
+// shutdown says how the node disconnects a client.
+type shutdown struct {
+	ctx       context.Context // limits the time for answers to packets that were read
+	reason    byte
+	reference string // where to connect instead, "" = nowhere
 }
 
-// will is what is to be published when the connection ends without a DISCONNECT.
-type will struct {
-	action  hooks.Action
-	publish hooks.Publish // it came from
-	delay   uint32        // seconds
+// shutDown makes the reader stop, answer the packets it has read, and disconnect. It does not block and is safe for
+// concurrent use.
+func (c *client) shutDown(p *shutdown) {
+	c.shutdown.Store(p)
+	_ = c.Conn.SetReadDeadline(clock.Now()) // fails only on a connection that has ended
+	if d := c.delayed.Load(); d != nil {
+		d.stop()
+	}
 }
 
-func (c *client) identity() auth.Identity { return *c.id.Load() }
-
-// holding says that the reader waits: it is not the client that is silent. Call what it returns when it goes on.
-func (c *client) holding() (end func()) {
-	c.held.Store(true)
+// pauseReading marks the reader as paused by the broker, so that the client does not count as silent. Call end when the
+// reader continues.
+func (c *client) pauseReading() (end func()) {
+	c.ReadPaused.Store(true)
 	return func() {
-		c.lastRead.Store(c.b.now()) // its keep alive begins anew
-		c.held.Store(false)
+		c.LastRead.Store(c.b.now()) // the keep-alive starts again
+		c.ReadPaused.Store(false)
 	}
 }
 
-// dirty asks the worker to look at the client. Any goroutine.
-func (c *client) dirty() {
-	if !c.queued.Swap(true) {
-		c.w.enqueue(c)
+// sessionEpoch returns the epoch of the stored session, 0 for a client without one.
+func (c *client) sessionEpoch() uint64 {
+	if c.Stored {
+		return c.Epoch
 	}
+	return 0
 }
 
-// acked takes note of a PUBACK. The reader calls it.
-func (c *client) acked(id uint16) {
-	if c.pubacks.add(id) {
-		c.dirty()
-	}
+// closeAfterCall delays the end of a connection until a call that may have caused it is answered. Such calls are
+// devices.kick and logout of the client's own device, and user.delete and user.set of its own user. The connection
+// then ends after the answer, or after answerWait. Without such a running call it ends at once.
+type closeAfterCall struct {
+	mu      sync.Mutex
+	running int         // running calls that may end the connection
+	reason  byte        // end the connection with it after the first answer, 0 = do not
+	timeout *time.Timer // ends the connection without the answer
 }
 
-// takeAcks settles in the window what the client acknowledged. The worker calls it.
-func (c *client) takeAcks() {
-	for _, id := range c.pubacks.take() {
-		c.window.ack(id)
-	}
-}
+// answerWait is how long the connection waits for the answer before it ends.
+const answerWait = 3 * time.Second
 
-// fitWindow makes the window as large as limits.window is now. The worker calls it.
-func (c *client) fitWindow() { c.window.setLimit(min(c.takes, c.b.limits().Window)) }
-
-// inFlight reports whether the client has as many deliveries in flight as it may. Then the next PUBACK brings the worker
-// back to it. The worker calls it.
-func (c *client) inFlight() bool {
-	c.fitWindow()
-	for c.window.full() {
-		c.takeAcks()
-		if c.window.full() && c.pubacks.want() {
-			c.b.cfg.Refusals.Add(limit.Window)
-			return true
-		}
+// mayEndCaller reports whether a call may end the connection that makes it.
+func mayEndCaller(method string) bool {
+	switch method {
+	case "devices.kick", "logout", "user.delete", "user.set":
+		return true
 	}
 	return false
 }
 
-// disconnect ends the connection with a reason; v5 clients are told. Any goroutine, does not wait.
-func (c *client) disconnect(reason byte) { c.disconnectTo(reason, "") }
-
-// disconnectTo is disconnect, with where the client may go instead.
-func (c *client) disconnectTo(reason byte, reference string) { c.end(reason, reference, "") }
-
-// end is disconnectTo, with a sentence that says why. A client that takes small packets only hears the code alone.
-func (c *client) end(reason byte, reference, why string) {
-	if !c.reason.CompareAndSwap(0, uint32(reason)+1) {
-		return
+// closeAfterAnswer ends the connection. It first waits for the answer to a call that may have caused the end. It does
+// not block and is safe for concurrent use.
+func (c *client) closeAfterAnswer(reason byte) {
+	f := &c.closing
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	switch {
+	case f.reason != 0: // already under way
+	case f.running == 0:
+		c.Disconnect(reason)
+	default:
+		f.reason = reason
+		f.timeout = time.AfterFunc(answerWait, func() { c.Disconnect(reason) })
 	}
-	if c.version == version5 {
-		pk := encodeDisconnect(reason, reference, why)
-		if c.maxPacket > 0 && uint32(len(pk)) > c.maxPacket {
-			pk = encodeDisconnect(reason, "", "")
+}
+
+// trackEndingCall records that a call may end the connection. Call answered when its answer has been passed to the
+// worker.
+func (c *client) trackEndingCall() (answered func()) {
+	f := &c.closing
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.running++
+	return func() {
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		if f.running--; f.reason != 0 {
+			f.timeout.Stop()
+			c.Disconnect(f.reason)
 		}
-		c.conn.Queue(pk, false)
 	}
-	c.conn.CloseAfterFlush(disconnectGrace)
-	c.cancel()
-	c.acks.shut()
 }
 
-// encodeDisconnect makes a DISCONNECT of MQTT 5.
-func encodeDisconnect(reason byte, reference, why string) []byte {
-	if reference == "" && why == "" {
-		return []byte{typeDisconnect, 2, reason, 0}
-	}
-	pk := packets.Packet{
-		ProtocolVersion: version5, FixedHeader: packets.FixedHeader{Type: packets.Disconnect}, ReasonCode: reason,
-		Properties: packets.Properties{ServerReference: reference, ReasonString: why},
-	}
-	var buf bytes.Buffer
-	if err := pk.DisconnectEncode(&buf); err != nil {
-		return []byte{typeDisconnect, 2, reason, 0}
-	}
-	return buf.Bytes()
+// callerKey is the context key of the client that makes a call.
+type callerKey struct{}
+
+// callerOf returns the client that makes the call, nil when the call came by HTTP or from another node.
+func callerOf(ctx context.Context) *client {
+	c, _ := ctx.Value(callerKey{}).(*client)
+	return c
 }
 
-// parting is how the node sends a client away.
-type parting struct {
-	ctx       context.Context // how long what was read may take to be answered
-	reason    byte
-	reference string // where to go instead, if anywhere
-}
-
-// leave makes the reader stop, answer what it has read, and disconnect. Any goroutine, does not wait.
-func (c *client) leave(p *parting) {
-	c.leaving.Store(p)
-	_ = c.conn.SetReadDeadline(clock.Now()) // fails only on a connection that has ended
-}
-
-// disconnectGrace is how long a DISCONNECT packet may take to leave.
-const disconnectGrace = 500 * time.Millisecond
-
-// session returns the reference of commands to the stored session, zero for others.
-func (c *client) sessionEpoch() uint64 {
-	if c.stored {
-		return c.epoch
+// recordActivity records that the client is active. Keep-alive packets do not count.
+func (c *client) recordActivity() {
+	if c.Online != nil {
+		c.b.presence.RecordActivity(c.Online, c.b.now())
 	}
-	return 0
+}
+
+// ending returns how the connection of c ends.
+func (c *client) ending() presence.Ending {
+	switch reason, _ := c.Reason(); {
+	case c.sentDisconnect.Load(), reason == frame.ReasonAdministrative, reason == frame.ReasonNotAuthorized:
+		return presence.Closed
+	case c.TakenOver.Load():
+		return presence.TakenOver
+	}
+	return presence.Interrupted
 }

@@ -5,115 +5,120 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/madang-chat/madang/broker/delivery"
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/before"
+	"github.com/madang-chat/madang/hooks/beforesend"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// Log is the replicated log as the broker sees it.
+// Log is the replicated log.
 type Log interface {
-	// Propose hands a command to the log. done is called once with its result, in the order of the calls, and must not
-	// block; an error means that the outcome will never be known here.
-	Propose(cmd storage.Command, done func(storage.Result, error))
-	// Space returns nil, or, while too much waits for its outcome, a channel that is closed when that has passed.
+	// Propose passes a command to the log. done is called once with the result, in the order of the calls, and must not
+	// block. After an error the command may still be in the log, unless calls.Refused returns a refusal for it.
+	Propose(cmd command.Command, done func(command.Result, error))
+	// Space returns nil when the log accepts commands. When too many commands wait for their outcome, it returns a
+	// channel that is closed when there is space again.
 	Space() <-chan struct{}
 }
 
-// Peers passes on to other nodes what does not go through the log, at most once; nil is a node alone. Only Ask blocks.
+// Peers sends to other nodes what does not go through the log, at most once. Only Ask blocks.
 type Peers interface {
-	Want(key string)   // this node has readers for what is told under a key,
-	Unwant(key string) // and has them no more
-	Tell(key, slot string, data []byte)
-	// Ask returns what the nodes that can be reached, or the one that is named, answer within a moment.
+	Watch(key string)   // this node has readers for messages under a key
+	Unwatch(key string) // this node has no more readers for them
+	Send(key, slot string, data []byte)
+	// Ask sends a question to one node, or with node "" to all, and returns the answers that come within a moment.
 	Ask(ctx context.Context, node string, question []byte) [][]byte
 }
 
-// Authenticator says who a connection is. Its errors are *auth.Refusal.
+// Authenticator finds the identity of a connection. Its errors are *auth.Refusal.
 type Authenticator interface {
 	Authenticate(ctx context.Context, c auth.Credentials) (auth.Identity, error)
 	VerifyToken(ctx context.Context, token string) (auth.Identity, error)
-	// OnDevice returns an identity as that of a connection with a client id, or why it has ended there.
+	// OnDevice binds an identity to a client id. The error says why the identity has ended on that device.
 	OnDevice(id auth.Identity, client string) (auth.Identity, error)
-	// Recheck returns an identity as it stands now, or why it has ended.
+	// Recheck returns the identity with its current rights. The error says why it has ended.
 	Recheck(id auth.Identity) (auth.Identity, error)
 }
 
-// Calls answers rpc methods; own are those of the connection itself. The result is the payload of the answer.
+// Calls answers rpc methods. own has the methods of the connection itself. The result is the payload of the answer.
 type Calls interface {
 	Serve(
 		ctx context.Context, id auth.Identity, replies *calls.Replies, own map[string]calls.Method, method string, payload []byte,
 	) []byte
-	Meta(r *storage.Room) []byte                           // payload of the room's topic meta
-	Head(h storage.Head, last, edit *storage.Entry) []byte // of head; its newest message and what it says since, nil = none
-	SeesUser(id auth.Identity, user string) (bool, error)  // whether the presence of a user is for id
-	// Apart reports whether id is one of a direct room's two with a block between them.
-	Apart(id auth.Identity, k storage.RoomKey) (bool, error)
-	Knows(ns, user string) ([]string, error) // those whose presence users/+/presence is about
+	LogCreated(k storage.RoomKey, user string) // logs a room that a message created
+	delivery.Calls
 }
 
-// Limits bound what one connection and the node may take. Zero means no limit where the comment does not say otherwise.
+// Limits bound what a connection and the node may use. Zero means no limit, unless the comment says otherwise.
 type Limits struct {
 	Connect         int           // bytes of a CONNECT
-	Packet          int           // bytes of a control packet; beyond it 0x95 and the connection ends
+	Packet          int           // bytes of a control packet; a larger one ends the connection with 0x95
 	Message         int           // bytes of a payload
-	AckWait         time.Duration // an acknowledgement whose outcome stays unknown this long ends the connection
-	InFlight        int           // unacknowledged publishes of a client (announced as Receive Maximum); at least 1
-	InFlightBytes   int64         // of their payloads
+	AckWait         time.Duration // a connection ends when the outcome of a publish is unknown for so long
+	InFlight        int           // unacknowledged publishes of a client (its Receive Maximum); at least 1
+	InFlightBytes   int64         // bytes of their payloads
+	DelayedBytes    int64         // bytes of all publishes that rate limits delay; above it their clients are not read
 	Window          int           // unacknowledged deliveries to a client; at least 1
-	ConnectionBytes int           // queued for a socket before its cursors wait in the log
-	OutboundBytes   int64         // queued for all sockets together; above it cursors wait at once
-	QoS0Lag         uint64        // entries a QoS 0 reader may be behind
-	QoS0LagTime     time.Duration // how long it may be behind
+	ConnectionBytes int           // bytes queued for a socket; above it delivery to the client pauses
+	OutboundBytes   int64         // bytes queued for all sockets; above it ConnectionBytes counts as 1
+	QoS0Lag         uint64        // entries that a QoS 0 reader may be behind
+	QoS0LagTime     time.Duration // how long a QoS 0 reader may be behind
 	Filters         int           // per SUBSCRIBE
 	SessionFilters  int           // per session
 	SessionsPerUser int
 	SessionExpiry   time.Duration // longest granted
 	RoomsPerUser    int
+	Retained        uint64 // values of plain topics
+	SharedGroups    uint64
 	Connections     int           // of the node
-	Connecting      int           // CONNECTs that are worked on at once
-	ConnectQueue    int           // those that wait for their turn
-	FloodRefusals   int           // publishes refused since they were above the quota, before the connection ends
-	ConnectTimeout  time.Duration // from the first byte to a complete CONNECT
-	KeepAliveMin    time.Duration // shortest keep alive
-	KeepAliveMax    time.Duration // longest keep alive of a v5 client
-	Stalled         time.Duration // a socket that takes nothing this long is closed
-	TopicLevels     int           // of a topic or filter
-	TopicLength     int           // bytes
+	Connecting      int           // CONNECTs handled at once
+	ConnectQueue    int           // CONNECTs that wait for their turn
+	FloodRefusals   int           // useless packets of a client above its limits before it is disconnected
+	ConnectTimeout  time.Duration // from the start of a connection to a complete CONNECT
+	KeepAliveMin    time.Duration // shortest keep-alive
+	KeepAliveMax    time.Duration // longest keep-alive of a v5 client
+	Stalled         time.Duration // a socket that accepts no bytes for so long is closed
+	TopicLevels     int           // of a filter
+	TopicLength     int           // bytes of a topic or filter
 	ClientID        int           // bytes
 	WillDelay       time.Duration // longest granted
-	PresenceGrace   time.Duration // a device is online for so long after an end without DISCONNECT
+	PresenceGrace   time.Duration // how long a device stays online after its connection broke without DISCONNECT
 	LiveTTL         time.Duration
 	TypingTTL       time.Duration
 }
 
-// Config is what a Broker is made of.
+// Config has the parts and settings of a Broker.
 type Config struct {
-	Node   string
-	Boot   uint64
-	Store  *storage.Store
-	Log    Log
-	Peers  Peers // nil = none
-	Auth   Authenticator
-	Rules  *hooks.Publishing
-	Calls  Calls
-	Before *before.Asker // asked before a message is taken; nil = nobody is
-	Quotas *quota.Quotas // what a user, or a guest's address, may send; nil = no limits
-	Logins *quota.Quotas // how often an address may connect; nil = no limits
-	// Addresses is what everybody at an address may send together; nil = no limits.
+	Node    string
+	Boot    uint64
+	Version string // for $SYS
+	Store   *storage.Store
+	Log     Log
+	Peers   Peers // nil = a single node
+	Auth    Authenticator
+	Rules   *hooks.Publishing
+	Calls   Calls
+	Before  *beforesend.Client // the before-send hook; nil = none
+	Quotas  *quota.Quotas      // what a user, or a guest's address, may send; nil = no limits
+	Logins  *quota.Quotas      // how often an address may connect; nil = no limits
+	// PlainQuotas limits what a device may send to plain topics; nil = no limits.
+	PlainQuotas *quota.Quotas
+	// Addresses limits what all clients of an address may send together; nil = no limits.
 	Addresses *quota.Quotas
-	Refusals  *limit.Refusals // counts refusals by their limits; nil = nobody does
+	Refusals  *limit.Refusals // counts refusals by limit; nil = not counted
 	Ready     <-chan struct{} // closed when the node may serve
-	// UserNews is told how many devices of a user are online, on any node, whenever that is another number; nil = nobody is.
+	// UserNews is called when the number of a user's online devices, over all nodes, changes. nil = not called.
 	UserNews func(ns, user string, devices int)
-	// Elsewhere is where a client that came by a transport may go instead: a server reference (MQTT 5, 4.13), "" = nowhere.
+	// Elsewhere returns a server reference (MQTT 5, 4.13) for clients of a transport, "" = none.
 	Elsewhere func(transport string) string
-	Limits    Limits // to begin with; see SetLimits
+	Limits    Limits // initial limits; see SetLimits
 	Logger    *slog.Logger
 
 	Workers int  // 0 = one for two processors
-	Alone   bool // each send is a system call of its own, also where the kernel takes many with one
+	Alone   bool // one system call for each send, even where the kernel can batch them
 }

@@ -5,58 +5,77 @@ import (
 	"encoding/json"
 	"time"
 
+	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/broker/presence"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/storage"
 )
 
-// What is known of a connection is known where it is: lists of devices are asked for, and connections are closed, on all
-// nodes at once, past the log. A node that does not answer within a moment is named.
+// Only its own node knows a connection. To list or close the connections of a user, a node therefore asks all nodes,
+// without the log. The result names the nodes that did not answer in time.
 
 const (
-	deviceAnswer = 48 << 10               // bytes of one node's list, which a frame of the peer link has room for
-	kickWait     = 900 * time.Millisecond // for connections to end: less than those who asked wait
+	maxDeviceAnswer = 48 << 10               // bytes of one node's list; it must fit into a frame of the peer link
+	disconnectWait  = 900 * time.Millisecond // for connections to end; shorter than the asking node waits
 )
 
-// deviceQuestion is what nodes ask each other about the devices of a user.
+// deviceQuestion is a question to other nodes about the devices of a user.
 type deviceQuestion struct {
 	NS     string `json:"ns"`
 	User   string `json:"user"`
 	Device string `json:"device,omitempty"` // "" = all
 	Except string `json:"except,omitempty"`
+
+	Signal json.RawMessage `json:"signal,omitempty"` // to send to these devices; the answer then has no list
 }
 
-// deviceNews is an answer.
-type deviceNews struct {
+// deviceReply is the answer of a node.
+type deviceReply struct {
 	Node      string            `json:"node"`
 	Connected []calls.Connected `json:"connected,omitempty"`
+	Signalled int               `json:"signalled,omitempty"` // connections that got the signal
 }
 
-// askedMore answers the questions of other nodes that are no claims. It does not block.
-func (b *Broker) askedMore(question []byte, answer func([]byte)) {
+// answerOther answers the questions of other nodes that are not claims. It does not block.
+func (b *Broker) answerOther(question []byte, answer func([]byte)) {
 	kind := string(question[:min(len(question), 2)])
 	if kind == askPresence {
-		answer([]byte{b.presence.Heard(question[2:])})
+		answer([]byte{b.presence.Receive(question[2:])})
+		return
+	}
+	if kind == askSys {
+		answer(toJSON(b.ownFigures()))
+		return
+	}
+	if kind == askRoomUsers {
+		var q roomQuestion
+		if json.Unmarshal(question[len(kind):], &q) == nil {
+			b.goIfRunning(func() { answer(toJSON(b.roomUsers(&q))) })
+		}
 		return
 	}
 	var q deviceQuestion
 	if json.Unmarshal(question[len(kind):], &q) != nil {
-		return // of a version that says more than this one knows
+		return // a newer version sent it
 	}
 	switch kind {
 	case askDevices:
-		answer(toJSON(deviceNews{b.cfg.Node, b.connected(&q)}))
-	case askKick:
-		ended := func() {
-			b.kick(b.ctx, &q)
-			answer(toJSON(deviceNews{Node: b.cfg.Node}))
+		if q.Signal != nil {
+			b.goIfRunning(func() { answer(toJSON(deviceReply{Node: b.cfg.Node, Signalled: b.signal(&q)})) })
+			return
 		}
-		b.goRun(ended)
+		answer(toJSON(deviceReply{Node: b.cfg.Node, Connected: b.connected(&q)}))
+	case askDisconnect:
+		ended := func() {
+			b.closeConnections(b.ctx, &q)
+			answer(toJSON(deviceReply{Node: b.cfg.Node}))
+		}
+		b.goIfRunning(ended)
 	}
 }
 
-// clientsOf are the connections of a user to this node that a question is about.
-func (b *Broker) clientsOf(q *deviceQuestion) (out []*client) {
+// clientsFor returns the connections on this node that a question covers.
+func (b *Broker) clientsFor(q *deviceQuestion) (out []*client) {
 	ids := b.presence.DevicesOf(presence.User{NS: q.NS, User: q.User})
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -68,12 +87,12 @@ func (b *Broker) clientsOf(q *deviceQuestion) (out []*client) {
 	return out
 }
 
-// connected describes them, as many as fit into an answer.
+// connected describes these connections, as many as fit into an answer.
 func (b *Broker) connected(q *deviceQuestion) (out []calls.Connected) {
 	size := 0
-	for _, c := range b.clientsOf(q) {
+	for _, c := range b.clientsFor(q) {
 		x := c.describe()
-		if size += 256 + 6*len(x.Device); size > deviceAnswer {
+		if size += 256 + 6*len(x.Device); size > maxDeviceAnswer {
 			break
 		}
 		out = append(out, x)
@@ -81,29 +100,30 @@ func (b *Broker) connected(q *deviceQuestion) (out []calls.Connected) {
 	return out
 }
 
+// describe returns what devices.list reports of a connection.
 func (c *client) describe() calls.Connected {
 	protocol := "mqtt 3.1.1"
-	switch c.version {
-	case version5:
+	switch c.Version {
+	case frame.V5:
 		protocol = "mqtt 5"
 	case 3:
 		protocol = "mqtt 3.1"
 	}
 	return calls.Connected{
-		Device: c.device, Node: c.b.cfg.Node, Protocol: protocol, Transport: c.conn.Transport(),
-		Address: c.conn.RemoteAddr().Addr().String(), Since: c.b.onTheWall(c.since),
-		LastActive: c.b.onTheWall(c.lastRead.Load()),
+		Device: c.Session.Client, Node: c.b.cfg.Node, Protocol: protocol, Transport: c.Conn.Transport(),
+		Address: c.Conn.RemoteAddr().Addr().String(), Since: c.b.clock.Wall(c.since),
+		LastActive: c.b.clock.Wall(c.LastRead.Load()),
 	}
 }
 
-// kick closes connections and returns when they have ended, and what they left is with the log, or after a moment. That of
-// the client who asks for it ends after the answer.
-func (b *Broker) kick(ctx context.Context, q *deviceQuestion) {
-	all := b.clientsOf(q)
+// closeConnections closes connections. It returns when they have ended and their sessions are released in the log, or
+// after disconnectWait. A client that kicks itself is disconnected after the answer.
+func (b *Broker) closeConnections(ctx context.Context, q *deviceQuestion) {
+	all := b.clientsFor(q)
 	for _, c := range all {
-		c.sendAway(reasonAdministrative)
+		c.closeAfterAnswer(frame.ReasonAdministrative)
 	}
-	limit := time.NewTimer(kickWait)
+	limit := time.NewTimer(disconnectWait)
 	defer limit.Stop()
 	for _, c := range all {
 		if c == callerOf(ctx) {
@@ -119,16 +139,22 @@ func (b *Broker) kick(ctx context.Context, q *deviceQuestion) {
 	}
 }
 
-// askAll puts a question to all nodes and returns what they answer, and who of those that live according to the log did not.
-func (b *Broker) askAll(ctx context.Context, kind string, q *deviceQuestion) (out []deviceNews, missing []string) {
+// askAll asks all nodes and returns their answers. missing has the nodes that did not answer, although they are up
+// according to the log.
+func (b *Broker) askAll(ctx context.Context, kind string, q *deviceQuestion) (out []deviceReply, missing []string) {
 	answered := map[string]bool{b.cfg.Node: true}
 	for _, a := range b.cfg.Peers.Ask(ctx, "", append([]byte(kind), toJSON(q)...)) {
-		var n deviceNews
+		var n deviceReply
 		if json.Unmarshal(a, &n) == nil {
 			answered[n.Node] = true
 			out = append(out, n)
 		}
 	}
+	return out, b.unanswered(answered)
+}
+
+// unanswered returns the nodes that did not answer a question, although they are up according to the log.
+func (b *Broker) unanswered(answered map[string]bool) (missing []string) {
 	nodes, err := b.cfg.Store.Nodes()
 	if err != nil {
 		b.log.Error("read nodes", "err", err)
@@ -138,10 +164,10 @@ func (b *Broker) askAll(ctx context.Context, kind string, q *deviceQuestion) (ou
 			missing = append(missing, n.Name)
 		}
 	}
-	return out, missing
+	return missing
 }
 
-// Connected returns the connections of a user to all nodes, and the nodes that did not say what they have.
+// Connected returns the connections of a user on all nodes. missing has the nodes that did not answer.
 func (b *Broker) Connected(ctx context.Context, ns, user string) (all []calls.Connected, missing []string) {
 	q := &deviceQuestion{NS: ns, User: user}
 	news, missing := b.askAll(ctx, askDevices, q)
@@ -152,27 +178,25 @@ func (b *Broker) Connected(ctx context.Context, ns, user string) (all []calls.Co
 	return all, missing
 }
 
-// Disconnect ends connections of a user on all nodes: of a device, or with "" of all but one ("" = none). It returns when they
-// have ended; missing are the nodes that did not say so.
+// Disconnect ends connections of a user on all nodes. An empty device means all devices but except. It returns when
+// the connections have ended. missing has the nodes that did not confirm it.
 func (b *Broker) Disconnect(ctx context.Context, ns, user, device, except string) (missing []string) {
 	q := &deviceQuestion{NS: ns, User: user, Device: device, Except: except}
 	done := make(chan struct{})
-	if !b.goRun(func() { defer close(done); b.kick(ctx, q) }) {
+	if !b.goIfRunning(func() { defer close(done); b.closeConnections(ctx, q) }) {
 		close(done)
 	}
-	_, missing = b.askAll(ctx, askKick, q)
+	_, missing = b.askAll(ctx, askDisconnect, q)
 	<-done
 	return missing
 }
 
-// UserPresence returns whether a user is online, as all nodes see it.
+// UserPresence returns whether a user is online on any node.
 func (b *Broker) UserPresence(ns, user string) calls.UserPresence {
-	k := presence.User{NS: ns, User: user}
-	n, active := b.presence.UserNow(k)
-	return b.userPresence(k, n, active)
+	return b.pool.UserPresence(presence.User{NS: ns, User: user})
 }
 
-// RoomPresence returns who is in a room, as all nodes see it.
+// RoomPresence returns the users present in a room, over all nodes.
 func (b *Broker) RoomPresence(k storage.RoomKey) calls.RoomPresence {
 	r := b.presence.RoomNow(k)
 	out := calls.RoomPresence{Room: k.Room, Mode: "full", V: r.V, Users: r.Users, Connections: r.Connections}
@@ -180,10 +204,7 @@ func (b *Broker) RoomPresence(k storage.RoomKey) calls.RoomPresence {
 		out.Mode = calls.ModeCount
 		return out
 	}
-	out.Online = make([]calls.OnlineUser, 0, len(r.Online))
-	for _, o := range r.Online {
-		out.Online = append(out.Online, calls.OnlineUser(o))
-	}
+	out.Online = b.pool.OnlineUsers(k.NS, r.Online)
 	return out
 }
 

@@ -1,18 +1,15 @@
-// Package broker speaks MQTT: it accepts connections, keeps their sessions, turns what they send into calls of hooks and
-// commands for the log, and delivers what the store holds.
+// Package broker serves MQTT. It accepts connections and keeps their sessions. It turns packets of clients into calls
+// of hooks and commands for the log. Package delivery sends clients what their subscriptions cover.
 //
-// Of mochi-mqtt it uses the packet codec alone (DESIGN.md, "Why not mochi's server half", has the figures).
+// From mochi-mqtt it uses only the packet codec.
 //
-// # Goroutines and who owns what
+// # Goroutines
 //
-//	reader     one per connection: reads and decodes packets, decides, proposes. Owns the alias table.
-//	worker     one per processor: owns the delivery state of its connections (subscriptions, cursors, windows)
-//	           and does all their writing. Others reach it by post and by marking clients and rooms dirty.
-//	dispatcher one: takes what Apply changed from the store's watcher and tells the workers.
-//	catch-up   a few: read pages of entries and room lists from the disk for cursors that are behind.
+//	reader     one per connection: reads and decodes packets, checks them, proposes commands.
+//	dispatcher one: takes the changes of Apply from the store's watcher and passes them to the workers of delivery.
 //
-// A message goes one way: reader -> log -> store -> dispatcher -> worker -> socket. Nothing here blocks Apply, and no
-// reader waits for another connection's socket.
+// The path of a message is: reader -> log -> store -> dispatcher -> worker -> socket. Nothing in this package blocks
+// Apply, and no reader waits for the socket of another connection.
 //
-// Lock order: Broker.mu before client.acks.mu; workers' inbox locks are leaves.
+// Lock order: Broker.mu before the lock of a client's Answers.
 package broker

@@ -4,33 +4,35 @@ import (
 	"context"
 	"time"
 
+	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/broker/transport"
 	"github.com/madang-chat/madang/hooks/limit"
 )
 
 const (
-	drainSteps = 50 // a node's clients leave in so many portions, one each drainPause, so that the others are not stormed
+	drainSteps = 50 // clients leave in so many portions, one each drainPause, to spread the load on other nodes
 	drainPause = 200 * time.Millisecond
-	drainGrace = 5 * time.Second // for what a client has sent to have its outcome
+	drainGrace = 5 * time.Second // for the answers to packets that a client has sent
 )
 
-// turnAway refuses a CONNECT that the node has no place for, and says where there may be one.
-func (b *Broker) turnAway(conn *transport.Conn) *refusal {
+// checkCapacity refuses a CONNECT while the node drains or has too many connections. The refusal names another server
+// if there is one.
+func (b *Broker) checkCapacity(conn *transport.Conn) *refusal {
 	b.mu.Lock()
 	draining, n := b.draining != nil, len(b.clients)
 	b.mu.Unlock()
-	r := &refusal{v5: reasonServerBusy, v3: v3Unavailable, hasty: true}
+	r := &refusal{v5: frame.ReasonServerBusy, v3: frame.V3Unavailable, delayed: true}
 	switch most := b.limits().Connections; {
 	case draining:
-		r.why = "the node is about to be taken down"
+		r.why = "the node is shutting down for maintenance"
 	case most > 0 && n >= most:
-		r.why, r.limit = "the node has as many connections as it may have", limit.Connections
+		r.why, r.limit = "the node has reached its limit of connections", limit.Connections
 	default:
 		return nil
 	}
 	if r.reference = b.cfg.Elsewhere(conn.Transport()); r.reference != "" {
-		r.v5 = reasonUseAnother
-		r.hasty = false
+		r.v5 = frame.ReasonUseAnother
+		r.delayed = false
 		r.why += "; use another one"
 	} else {
 		r.why += "; try again later"
@@ -38,8 +40,8 @@ func (b *Broker) turnAway(conn *transport.Conn) *refusal {
 	return r
 }
 
-// Drain sends the clients of this node elsewhere, a few at a time, and lets no new ones in, until it is called with false.
-// It does not wait.
+// Drain starts or ends draining. While it is on, the node accepts no clients and disconnects its own, a few at a time.
+// Drain does not block.
 func (b *Broker) Drain(on bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -56,13 +58,14 @@ func (b *Broker) Drain(on bool) {
 	b.running.Go(func() { b.drain(ctx) })
 }
 
-// Draining reports whether clients are sent elsewhere.
+// Draining reports whether the node is draining.
 func (b *Broker) Draining() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.draining != nil
 }
 
+// drain disconnects clients, a few at a time, until ctx ends.
 func (b *Broker) drain(ctx context.Context) {
 	t := time.NewTicker(drainPause)
 	defer t.Stop()
@@ -71,15 +74,15 @@ func (b *Broker) drain(ctx context.Context) {
 		var some []*client
 		b.mu.Lock()
 		for c := range b.clients {
-			if len(some) < portion && c.leaving.Load() == nil {
+			if len(some) < portion && c.shutdown.Load() == nil {
 				some = append(some, c)
 			}
 		}
 		b.mu.Unlock()
 		for _, c := range some {
 			grace, cancel := context.WithTimeout(b.ctx, drainGrace)
-			context.AfterFunc(c.ctx, cancel)
-			c.leave(b.parting(grace, c))
+			context.AfterFunc(c.Context, cancel)
+			c.shutDown(b.shutdownOf(grace, c))
 		}
 		select {
 		case <-t.C:
@@ -89,12 +92,12 @@ func (b *Broker) drain(ctx context.Context) {
 	}
 }
 
-// parting is how a client is told that the node stops, or sends it elsewhere.
-func (b *Broker) parting(ctx context.Context, c *client) *parting {
+// shutdownOf returns how to disconnect a client when the node stops or drains.
+func (b *Broker) shutdownOf(ctx context.Context, c *client) *shutdown {
 	if b.Draining() {
-		if to := b.cfg.Elsewhere(c.conn.Transport()); to != "" {
-			return &parting{ctx, reasonUseAnother, to}
+		if to := b.cfg.Elsewhere(c.Conn.Transport()); to != "" {
+			return &shutdown{ctx, frame.ReasonUseAnother, to}
 		}
 	}
-	return &parting{ctx, reasonShuttingDown, ""}
+	return &shutdown{ctx, frame.ReasonShuttingDown, ""}
 }

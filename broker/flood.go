@@ -9,6 +9,8 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"github.com/madang-chat/madang/broker/delivery"
+	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/problem"
@@ -16,190 +18,211 @@ import (
 	"github.com/madang-chat/madang/storage"
 )
 
-// A client that goes on sending above its quota is answered each time, read more and more slowly, and in the end sent
-// away: its library may send the same message for ever, and nobody else shall notice. What the quota lets through in
-// between forgives nothing, since the slow reading itself fills the quota again; only time without a refusal does. The
-// count is the device's, not the connection's: a library that sends for ever also comes back at once for ever.
+// A publish above the quota waits (delayed.go), so a flood of messages needs no further defence. Packets that have no
+// effect are a flood too, if a client sends them above its limits: refused messages, repetitions, SUBSCRIBEs without end.
+// For each of them the client is read more slowly, and in the end it is disconnected. Its library may repeat the same
+// packet for ever, and other clients must not notice.
+//
+// Only time without such a packet resets the count. Other packets in between do not, since the slow reading itself
+// refills the quota. The count belongs to the device, not to the connection, because such a library also reconnects at
+// once.
 const (
-	floodPause    = 5 * time.Millisecond // more with each refusal
-	floodPauseMax = time.Second
-	floodForgiven = 30 * time.Second // without a refusal; so long a device that was sent away is not let in again
-	floodsKept    = 10_000           // devices that are remembered; above it those that are forgiven go
-	floodsMost    = 100_000          // and no more than that: further ones are counted by connection
-	otherRate     = 50               // packets a second that are no messages: SUBSCRIBE, AUTH, and QoS 2 over again
-	otherBurst    = 1000             // of them at once, or as many as a session may have filters
+	refusalPause     = 5 * time.Millisecond // added with each useless packet
+	maxRefusalPause  = time.Second
+	refusalsExpire   = 30 * time.Second // time without a useless packet that resets the count and lets the device connect
+	cleanCounts      = 10_000           // devices counted; above it those whose count has expired are removed
+	maxCounts        = 100_000          // most devices counted; further ones are counted by connection
+	controlPerSecond = 50               // packets a second that are not messages: SUBSCRIBE, AUTH, repeated QoS 2 publishes
+	controlBurst     = 1000             // such packets at once, or as many as a session may have filters
 )
 
-// flood is what is known of a device that was above its quota. It is safe for concurrent use.
-type flood struct {
-	mu       sync.Mutex
-	refusals int
-	last     int64 // coarse ms
+// refusalCount counts the useless packets of a device above its limits. It is safe for concurrent use.
+type refusalCount struct {
+	mu   sync.Mutex
+	n    int
+	last int64 // coarse ms of the last one
 }
 
-// refused counts a refusal and returns how many there were.
-func (f *flood) refused(now int64) int {
+// add counts a useless packet and returns the new count.
+func (f *refusalCount) add(now int64) int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.forgiven(now) {
-		f.refusals = 0
+	if f.expiredLocked(now) {
+		f.n = 0
 	}
-	f.refusals++
+	f.n++
 	f.last = now
-	return f.refusals
+	return f.n
 }
 
-// left returns how long a device with so many refusals is not let in.
-func (f *flood) left(now int64, limit int) time.Duration {
+// remaining returns how much longer the device is refused, 0 when it may connect.
+func (f *refusalCount) remaining(now int64, limit int) time.Duration {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.refusals < limit || f.forgiven(now) {
+	if f.n < limit || f.expiredLocked(now) {
 		return 0
 	}
-	return floodForgiven - time.Duration(now-f.last)*time.Millisecond
+	return refusalsExpire - time.Duration(now-f.last)*time.Millisecond
 }
 
-// forgiven is called under mu.
-func (f *flood) forgiven(now int64) bool { return now-f.last >= floodForgiven.Milliseconds() }
-
-// floods are those of a node, by device. The zero value has none.
-type floods struct {
-	n atomic.Int64 // of them: nearly always none, and then a CONNECT takes no lock
-
-	mu    sync.Mutex
-	of    map[storage.SessionID]*flood
-	sweep int // number at which those that are forgiven go
+// expiredLocked reports whether the count has expired.
+func (f *refusalCount) expiredLocked(now int64) bool {
+	return now-f.last >= refusalsExpire.Milliseconds()
 }
 
-// begin returns the count of a device, which goes on where it was.
-func (s *floods) begin(device storage.SessionID, now int64) *flood {
+// refusalCounts has the counts of a node, by device. The zero value is empty.
+type refusalCounts struct {
+	size atomic.Int64 // size of the map; it is nearly always 0, and then a CONNECT takes no lock
+
+	mu       sync.Mutex
+	byDevice map[storage.SessionID]*refusalCount
+	cleanAt  int // size at which expired counts are removed next
+}
+
+// get returns the count of a device. It continues an existing one.
+func (s *refusalCounts) get(device storage.SessionID, now int64) *refusalCount {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if f := s.of[device]; f != nil {
+	if f := s.byDevice[device]; f != nil {
 		return f
 	}
-	f := &flood{last: now}
-	if len(s.of) >= max(s.sweep, floodsKept) {
-		for d, old := range s.of {
+	f := &refusalCount{last: now}
+	if len(s.byDevice) >= max(s.cleanAt, cleanCounts) {
+		for d, old := range s.byDevice {
 			old.mu.Lock()
-			if old.forgiven(now) {
-				delete(s.of, d)
+			if old.expiredLocked(now) {
+				delete(s.byDevice, d)
 			}
 			old.mu.Unlock()
 		}
-		s.sweep = 2 * len(s.of)
+		s.cleanAt = 2 * len(s.byDevice)
 	}
-	if len(s.of) < floodsMost {
-		if s.of == nil {
-			s.of = map[storage.SessionID]*flood{}
+	if len(s.byDevice) < maxCounts {
+		if s.byDevice == nil {
+			s.byDevice = map[storage.SessionID]*refusalCount{}
 		}
-		s.of[device] = f
+		s.byDevice[device] = f
 	}
-	s.n.Store(int64(len(s.of)))
+	s.size.Store(int64(len(s.byDevice)))
 	return f
 }
 
-// shut returns how long a device is not let in, since it was sent away for flooding.
-func (s *floods) shut(device storage.SessionID, now int64, limit int) time.Duration {
-	if limit <= 0 || s.n.Load() == 0 {
+// blockedFor returns how much longer a device is refused after it was disconnected for flooding.
+func (s *refusalCounts) blockedFor(device storage.SessionID, now int64, limit int) time.Duration {
+	if limit <= 0 || s.size.Load() == 0 {
 		return 0
 	}
 	s.mu.Lock()
-	f := s.of[device]
+	f := s.byDevice[device]
 	s.mu.Unlock()
 	if f == nil {
 		return 0
 	}
-	return f.left(now, limit)
+	return f.remaining(now, limit)
 }
 
-// stillFlooding refuses the CONNECT of a device that was sent away a moment ago. Guests are another device each time.
-func (b *Broker) stillFlooding(id auth.Identity, clientID string) *problem.Problem {
+// checkFlood refuses the CONNECT of a device that was recently disconnected for flooding. Guests get a new device
+// each time, so it does not apply to them.
+func (b *Broker) checkFlood(id auth.Identity, clientID string) *problem.Problem {
 	if id.Guest {
 		return nil
 	}
 	device := storage.SessionID{NS: id.Namespace, User: id.User, Client: clientID}
-	wait := b.floods.shut(device, b.now(), b.limits().FloodRefusals)
+	wait := b.refusalCounts.blockedFor(device, b.now(), b.limits().FloodRefusals)
 	if wait <= 0 {
 		return nil
 	}
 	return problem.Over(problem.RateLimited, limit.FloodRefusals,
-		"This device went on sending above its limits and was sent away; try again later.").After(wait)
+		"This device was disconnected, because it kept sending above its limits; try again later.").After(wait)
 }
 
-// throttle returns the refusal of a publish above the quota, nil when it is within. Of a device that was above it lately, the
-// same message again is slowed down as a refused one is: what is sent over and over must not cost what the quota allows.
-func (c *client) throttle(topic string, payload []byte, size int) *problem.Problem {
-	again := false
-	if c.flooding > 0 {
-		if c.b.now()-c.hastyAt >= floodForgiven.Milliseconds() {
-			c.flooding = 0
-		}
-		h := maphash.Bytes(c.b.ownedBy, payload) ^ maphash.String(c.b.ownedBy, topic)
-		again = h == c.lastSent
-		c.lastSent = h
-	}
-	bad := c.quota.Refuse(size)
-	if bad == nil { // first: who floods alone takes nothing from the others at the address
-		bad = c.address.Refuse(size)
-	}
-	if bad == nil {
-		if again {
-			c.flooded()
-		}
-		return nil
-	}
-	c.flooded()
-	return bad
+// flood is the count of a device as one of its connections uses it. It is safe for concurrent use.
+type flood struct {
+	count atomic.Int32 // useless packets of the device, 0 = none lately
+	due   atomic.Bool  // the reader must delay the next packet
+
+	mu          sync.Mutex
+	device      *refusalCount // nil = none on this connection
+	countedAt   int64         // coarse ms of the last useless packet
+	lastPublish uint64        // hash of the last publish that was checked
 }
 
-// slow counts a packet that is no message and costs about as much. Who sends too many of them is answered all the same,
-// and read more slowly as if each were a message above the quota. Without a quota there is no limit here either.
-func (c *client) slow() {
+// countUseless counts a publish without effect if the client is above its quota, or was a moment ago. A publish has no
+// effect if it was refused, or if it repeats the last one and can be recognised by its cid or by DUP. Otherwise endless
+// repetition would cost as much as the quota allows.
+func (c *client) countUseless(p *publication) {
+	f := &c.flood
+	if !p.delayed && f.count.Load() == 0 {
+		return
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if c.b.now()-f.countedAt >= refusalsExpire.Milliseconds() {
+		f.count.Store(0)
+	}
+	h := maphash.Bytes(c.b.hashSeed, p.Payload) ^ maphash.String(c.b.hashSeed, p.Topic)
+	again := h == f.lastPublish
+	f.lastPublish = h
+	useless := p.refusal != nil || again && (p.Dup || p.answer.CID != "")
+	if useless && (p.delayed || again && f.count.Load() > 0) {
+		c.countRefusalLocked()
+	}
+}
+
+// countControl counts a packet that is not a message but costs about as much. Above the rate the client still gets its
+// answers, but is read more slowly, as if the packet were a refused message. A client without a quota has no limit
+// here either.
+func (c *client) countControl() {
 	if !c.quota.Limited() {
 		return
 	}
-	if c.others == nil {
-		c.others = rate.NewLimiter(otherRate, max(otherBurst, c.b.limits().SessionFilters))
+	if c.controlRate == nil {
+		c.controlRate = rate.NewLimiter(controlPerSecond, max(controlBurst, c.b.limits().SessionFilters))
 	}
-	if !c.others.AllowN(clock.Now(), 1) {
-		c.flooded()
+	if !c.controlRate.AllowN(clock.Now(), 1) {
+		c.flood.mu.Lock()
+		defer c.flood.mu.Unlock()
+		c.countRefusalLocked()
 	}
 }
 
-// flooded notes that the client is above its quota.
-func (c *client) flooded() {
-	if c.flood == nil {
-		device := c.sid
+// countRefusalLocked counts a useless packet. c.flood.mu must be held.
+func (c *client) countRefusalLocked() {
+	f := &c.flood
+	if f.device == nil {
+		device := c.Session
 		if c.unnamed {
-			device.Client = "" // the next connection has another name
+			device.Client = "" // the next connection gets another client id
 		}
-		c.flood = c.b.floods.begin(device, c.b.now())
+		f.device = c.b.refusalCounts.get(device, c.b.now())
 	}
-	c.hasty, c.hastyAt = true, c.b.now()
-	c.flooding = c.flood.refused(c.hastyAt)
+	f.countedAt = c.b.now()
+	f.count.Store(int32(f.device.add(f.countedAt)))
+	f.due.Store(true)
 }
 
-// calm waits, once for each refusal, before the next packet of a client that floods, and says when it is enough. The
-// reader calls it.
-func (c *client) calm() error {
-	if !c.hasty {
+// throttle delays the next packet of a client that sent a useless one above its limits. It returns an error when the
+// client must be disconnected. The reader calls it.
+func (c *client) throttle() error {
+	if !c.flood.due.Load() {
 		return nil
 	}
-	if most := c.b.limits().FloodRefusals; most > 0 && c.flooding >= most {
+	n := int(c.flood.count.Load())
+	if most := c.b.limits().FloodRefusals; most > 0 && n >= most {
 		c.b.stats.flooded.Add(1)
-		ctx, cancel := context.WithTimeout(c.ctx, disconnectGrace) // what was read is answered
+		c.stopDelayed()
+		ctx, cancel := context.WithTimeout(c.Context, delivery.DisconnectGrace) // first send the answers to the packets that were read
 		defer cancel()
-		c.acks.settled(ctx)
-		return c.over(limit.FloodRefusals, reasonRate, "%d messages were refused; slow down", c.flooding)
+		c.Answers.Wait(ctx)
+		return c.overLimit(limit.FloodRefusals, frame.ReasonRate, "%d messages were refused; slow down", n)
 	}
-	c.hasty = false
-	defer c.holding()()
-	t := time.NewTimer(min(time.Duration(c.flooding)*floodPause, floodPauseMax))
+	c.flood.due.Store(false)
+	defer c.pauseReading()()
+	t := time.NewTimer(min(time.Duration(n)*refusalPause, maxRefusalPause))
 	defer t.Stop()
 	select {
 	case <-t.C:
-	case <-c.ctx.Done():
+	case <-c.Context.Done():
 	}
 	return nil
 }

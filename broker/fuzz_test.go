@@ -10,31 +10,33 @@ import (
 
 	"github.com/mochi-mqtt/server/v2/packets"
 
-	"github.com/madang-chat/madang/internal/mqtttest"
-	"github.com/madang-chat/madang/internal/testcluster"
+	"github.com/madang-chat/madang/internal/test/chat"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
-// What a node that says anything asks: claims are answered always; other questions, which begin with a 0, when this
-// version knows them.
+// FuzzClaims passes any bytes as a question of another node. Claims must always be answered. Questions that begin with
+// 0 are answered if this version knows them.
 func FuzzClaims(f *testing.F) {
 	f.Add([]byte("\x04chat\x05alice\x05phone\x07"))
 	f.Add([]byte("\x00d{\"ns\":\"chat\",\"user\":\"alice\"}"))
+	f.Add([]byte("\x00d{\"ns\":\"chat\",\"user\":\"alice\",\"signal\":{\"data\":1}}"))
 	f.Add([]byte("\x00k{\"ns\":\"chat\",\"user\":\"alice\",\"device\":\"phone\"}"))
 	f.Add([]byte("\x00p\x01\x02"))
 	n := testcluster.Start(f, testcluster.Options{Memory: true})
-	mqtttest.Dial(f, n.At(), mqtttest.Options{User: "alice", ClientID: "phone"}).Subscribe(msgs("lobby"))
+	mqtttest.Dial(f, n.At(), mqtttest.Options{User: "alice", ClientID: "phone"}).Subscribe(chat.MsgFilter("lobby"))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		var answered atomic.Bool
-		n.Broker().Asked(b, func([]byte) { answered.Store(true) })
+		n.Broker().AnswerPeer(b, func([]byte) { answered.Store(true) })
 		if claims := len(b) == 0 || b[0] != 0; claims && !bytes.Contains(b, []byte("alice")) && !answered.Load() {
 			t.Fatal("no answer")
 		}
 	})
 }
 
-// What another node tells: live values and counts of cheers, of any room, name and user. Readers of the room get what is
-// well formed, and are served after it.
-func FuzzTold(f *testing.F) {
+// FuzzReceiveLive passes any live values and cheers of another node, with any room, name and user. Readers of the room must
+// get only well-formed messages and stay connected.
+func FuzzReceiveLive(f *testing.F) {
 	f.Add("chat\x00lobby", "typing\x00ann", []byte("\xa0\x9c\x01{}"))
 	f.Add("chat\x00lobby", "typing\x00ann", []byte("\x00"))
 	f.Add("chat\x00lobby", "\x00n2", []byte("\x01\x02\x05heart\x03"))
@@ -52,11 +54,11 @@ func FuzzTold(f *testing.F) {
 			reader = dial(t)
 		}
 		fatal := func(err error) {
-			lasting = nil // the inputs that follow, smaller ones of this among them, fail for what they are
+			lasting = nil // later inputs need a new reader, so that they fail only through their own fault
 			t.Fatalf("%q %q %q: %v", key, slot, data, err)
 		}
-		n.Broker().Told(key, slot, data)
-		n.Broker().Kept(key, func(string, []byte) {})
+		n.Broker().ReceiveLive(key, slot, data)
+		n.Broker().OwnLive(key, func(string, []byte) {})
 		if err := reader.Ping(); err != nil {
 			fatal(err)
 		}
@@ -68,8 +70,9 @@ func FuzzTold(f *testing.F) {
 	})
 }
 
-// Any bytes on a connection of our own, from its first byte on or after a CONNECT that was right: the connection is closed
-// once its client has ended it, others are served, and nobody is left.
+// FuzzConnection sends any bytes on a connection to the test's own node, from the first byte on or after a valid
+// CONNECT. The connection must end when the client closes it, other clients must be served, and no client may be left
+// over.
 func FuzzConnection(f *testing.F) {
 	connect := map[byte][]byte{}
 	encode := func(pk packets.Packet, version byte) []byte {
@@ -84,10 +87,10 @@ func FuzzConnection(f *testing.F) {
 		connect[v] = encode(packets.Packet{FixedHeader: packets.FixedHeader{Type: packets.Connect}, Connect: packets.ConnectParams{
 			ProtocolName: []byte("MQTT"), ClientIdentifier: "m", Username: []byte("mallory"), UsernameFlag: true,
 			Password: []byte("x"), PasswordFlag: true, Clean: true,
-			WillFlag: true, WillTopic: send("lobby"), WillPayload: []byte("bye"), WillQos: 1,
+			WillFlag: true, WillTopic: chat.SendTopic("lobby"), WillPayload: []byte("bye"), WillQos: 1,
 		}}, v)
 		f.Add(v == mqtttest.V5, false, connect[v])
-		say := mqtttest.Message(send("lobby"), `{"cid":"c","data":{"text":"hi"}}`, 2)
+		say := mqtttest.Message(chat.SendTopic("lobby"), `{"cid":"c","data":{"text":"hi"}}`, 2)
 		say.PacketID = 5
 		rpc := mqtttest.Message("chat/me/rpc/whoami", `{"id":"1"}`, 1)
 		rpc.PacketID = 6
@@ -95,7 +98,7 @@ func FuzzConnection(f *testing.F) {
 			return packets.Packet{FixedHeader: packets.FixedHeader{Type: typ}, PacketID: 5}
 		}
 		sub := header(packets.Subscribe)
-		sub.Filters = packets.Subscriptions{{Filter: "$last/5/" + msgs("lobby"), Qos: 1}, {Filter: "#"}, {Filter: "chat/me/#"}}
+		sub.Filters = packets.Subscriptions{{Filter: "$last/5/" + chat.MsgFilter("lobby"), Qos: 1}, {Filter: "#"}, {Filter: "chat/me/#"}}
 		all := encode(sub, v)
 		for _, pk := range []packets.Packet{say, header(packets.Pubrel), rpc, header(packets.Puback), header(packets.Pingreq), header(packets.Disconnect)} {
 			all = append(all, encode(pk, v)...)

@@ -9,12 +9,11 @@ import (
 
 	"github.com/mochi-mqtt/server/v2/packets"
 
-	"github.com/madang-chat/madang/broker/presence"
 	"github.com/madang-chat/madang/hooks/calls"
-	"github.com/madang-chat/madang/internal/mqtttest"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
 )
 
-// circle is people who come to know each other, and who block each other.
+// circle has the contacts and blocks of the test's users.
 type circle struct {
 	mu       sync.Mutex
 	contacts map[string][]string
@@ -51,15 +50,15 @@ func (c *circle) EachContact(_, user string, f func(string) bool) error {
 	return nil
 }
 
-// users/+/presence is about contacts, from when they are until they are not; a block ends it both ways.
+// TestPresenceOfContacts checks that users/+/presence covers exactly the current contacts, and that a block hides both
+// users from each other.
 func TestPresenceOfContacts(t *testing.T) {
 	people := &circle{contacts: map[string][]string{"ann": {"bob"}, "bob": {"ann"}}, blocked: map[string]bool{}}
-	r := newRig(t)
-	r.b.cfg.Calls = calls.New(calls.Config{Log: r.log, Store: r.b.cfg.Store, Online: r.b, Relations: people})
+	r := newRigWith(t, people)
 	told := func(conn net.Conn, user, status string, retain bool) {
 		t.Helper()
 		pk, err := mqtttest.ReadPacket(conn, mqtttest.V5)
-		for err == nil && pk.TopicName == "chat/users/bob/presence" { // of oneself, as often as it comes
+		for err == nil && pk.TopicName == "chat/users/bob/presence" { // the user's own presence may come at any time
 			pk, err = mqtttest.ReadPacket(conn, mqtttest.V5)
 		}
 		var p calls.UserPresence
@@ -76,30 +75,19 @@ func TestPresenceOfContacts(t *testing.T) {
 
 	_, eve := r.connect(t, mqtttest.V5, "eve", "chat/users/ann/presence", 0)
 	people.set(func(c *circle) { c.contacts["ann"], c.contacts["eve"] = []string{"bob", "eve"}, []string{"ann"} })
-	r.b.RelationChanged("chat", "ann", "eve")
-	told(eve, "ann", "online", true) // the subscription has woken
+	r.b.pool.RelationChanged("chat", "ann", "eve")
+	told(eve, "ann", "online", true) // eve may see ann now
 	people.set(func(c *circle) { c.blocked["ann eve"] = true })
-	r.b.RelationChanged("chat", "ann", "eve")
+	r.b.pool.RelationChanged("chat", "ann", "eve")
 	people.set(func(c *circle) { c.blocked["bob ann"] = true })
-	r.b.RelationChanged("chat", "bob", "ann")
-	until(t, "eve may not see ann any more", func() bool {
-		may := true
-		r.b.workers[0].call(func() {
-			for c := range r.b.workers[0].lookers[presence.User{NS: "chat", User: "ann"}] {
-				if c.sid.User == "eve" {
-					may = c.looks.at["ann"].may
-				}
-			}
-		})
-		return !may
-	})
-	told(eve, "ann", "offline", false) // to her
+	r.b.pool.RelationChanged("chat", "bob", "ann")
+	told(eve, "ann", "offline", false) // for eve
 	told(bob, "ann", "offline", false)
 	_ = ann.Close()
 	until(t, "ann is offline", func() bool { return r.b.UserPresence("chat", "ann").Devices == 0 })
 	people.set(func(c *circle) { clear(c.blocked) })
-	r.b.RelationChanged("chat", "ann", "eve")
+	r.b.pool.RelationChanged("chat", "ann", "eve")
 	told(eve, "ann", "offline", true)
-	r.b.RelationChanged("chat", "ann", "bob")
+	r.b.pool.RelationChanged("chat", "ann", "bob")
 	told(bob, "ann", "offline", true)
 }

@@ -1,93 +1,281 @@
 package broker
 
 import (
+	"bytes"
 	"context"
-	"encoding/binary"
-	"strings"
+	"encoding/json"
 	"time"
 
+	"github.com/madang-chat/madang/broker/delivery"
+	"github.com/madang-chat/madang/broker/live"
+	"github.com/madang-chat/madang/broker/presence"
 	"github.com/madang-chat/madang/hooks"
-	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/storage"
 )
 
-// Live values reach the readers of other nodes by the peer link: told under the room, in the slot of name and user, as
-// a uvarint and the payload. The number is twice the time they have left, in ms, and one more for a value that was kept
-// and is told to a node that has its first reader now: those get it as new subscribers do.
+// Live values and cheers reach the readers on other nodes by the peer link. This file connects package live with the
+// clients, the workers and that link.
 
-// alone is the peer link of a node without others.
-type alone struct{}
+// singleNode is the peer link of a node without other nodes.
+type singleNode struct{}
 
-func (alone) Want(string)                 {}
-func (alone) Unwant(string)               {}
-func (alone) Tell(string, string, []byte) {}
+func (singleNode) Watch(string)                {}
+func (singleNode) Unwatch(string)              {}
+func (singleNode) Send(string, string, []byte) {}
 
-func (alone) Ask(context.Context, string, []byte) [][]byte { return nil }
+func (singleNode) Ask(context.Context, string, []byte) [][]byte { return nil }
 
-func peerKey(k storage.RoomKey) string { return k.NS + "\x00" + k.Room }
-
-func liveSlot(name, user string) string { return name + "\x00" + user }
-
-// tellLive passes a value of one of this node's clients to other nodes that have readers of its room.
-func (b *Broker) tellLive(l *hooks.Live, ttl time.Duration) {
-	b.cfg.Peers.Tell(peerKey(l.Room), liveSlot(l.Name, l.User), appendLive(ttl.Milliseconds(), false, l.Payload))
+// publishLive sends a live value of a client to the readers of its room, on this node and others, at most once.
+func (b *Broker) publishLive(c *client, l *hooks.Live, keep bool) {
+	if keep {
+		c.keepLive(live.Key{Room: l.Room, Name: l.Name, User: l.User}, len(l.Payload) > 0)
+	}
+	b.sendLive(l, &c.Subscriber, keep)
 }
 
-func appendLive(ms int64, kept bool, payload []byte) []byte {
-	n := 2 * uint64(max(ms, 0))
-	if kept {
-		n++
-	}
-	return append(binary.AppendUvarint(make([]byte, 0, binary.MaxVarintLen64+len(payload)), n), payload...)
-}
+// PublishLive sends a live value of a user without a connection, such as over HTTP. It lasts as long as one of a client
+// that stays connected.
+func (b *Broker) PublishLive(l *hooks.Live) { b.sendLive(l, nil, true) }
 
-// Told takes what another node tells, and leaves out what no client could have sent: names become a topic, and clients
-// close the connection on one that is malformed (MQTT 5, 1.5.4). It does not block.
-func (b *Broker) Told(key, slot string, data []byte) {
-	ns, room, ok1 := strings.Cut(key, "\x00")
-	name, user, ok2 := strings.Cut(slot, "\x00")
-	if !ok1 || !ok2 || !topic.ValidNamespace(ns) || !topic.IsRoom(room) {
-		return
+func (b *Broker) sendLive(l *hooks.Live, from *delivery.Subscriber, keep bool) {
+	ttl := b.limits().LiveTTL
+	if l.Name == live.Typing {
+		ttl = b.limits().TypingTTL
 	}
-	if name == "" {
-		if n, ok := decodeCheers(data); ok {
-			b.cheers.heard(storage.RoomKey{NS: ns, Room: room}, user, n)
+	if keep {
+		k := live.Key{Room: l.Room, Name: l.Name, User: l.User}
+		val := live.Value{Until: b.now() + ttl.Milliseconds(), Own: true}
+		if ttl > 0 {
+			val.Payload = l.Payload
 		}
-		return
+		b.live.Put(k, val)
+	} else {
+		ttl = 0
 	}
-	number, n := binary.Uvarint(data)
-	if n <= 0 || !topic.ValidType(name) || !topic.IsSender(user) {
-		return // of a version that says more than this one knows
-	}
-	l := &hooks.Live{Room: storage.RoomKey{NS: ns, Room: room}, Name: name, User: user, Payload: data[n:]}
-	left, kept := number/2, number%2 == 1
-	longest := uint64(max(b.limits().LiveTTL, b.limits().TypingTTL).Milliseconds())
-	val := liveValue{payload: l.Payload, until: b.now() + int64(min(left, longest))}
-	if left == 0 {
-		val.payload = nil
-	}
-	if kept && b.live.has(l.Room, liveKey{room, name, user}, val.payload) {
-		return // told again, since the link was interrupted
-	}
-	b.live.put(l.Room, liveKey{room, name, user}, val)
-	b.passLive(l, nil, kept)
+	b.stats.live.Add(1)
+	b.sendLiveToPeers(l, ttl)
+	b.pool.SendLive(l, from, false)
 }
 
-// Kept calls f with the live values under a key that came from this node's own clients.
-func (b *Broker) Kept(key string, f func(slot string, data []byte)) {
-	ns, room, ok := strings.Cut(key, "\x00")
+// keepLive records which live values the client has. They end with its connection. The reader calls it.
+func (c *client) keepLive(k live.Key, set bool) {
+	switch {
+	case !set:
+		delete(c.live, k)
+	case len(c.live) < live.PerUser:
+		if c.live == nil {
+			c.live = map[live.Key]struct{}{}
+		}
+		c.live[k] = struct{}{}
+	}
+}
+
+// sendLiveToPeers sends a value of one of this node's clients to the other nodes that have readers of its room.
+func (b *Broker) sendLiveToPeers(l *hooks.Live, ttl time.Duration) {
+	b.cfg.Peers.Send(live.PeerKey(l.Room), live.Slot(l.Name, l.User), live.AppendValue(ttl, false, l.Payload))
+}
+
+// ReceiveLive takes a live value or cheers from another node. It ignores malformed ones and does not block.
+func (b *Broker) ReceiveLive(key, slot string, data []byte) {
+	m, ok := live.Decode(key, slot, data)
 	if !ok {
 		return
 	}
-	k, now := storage.RoomKey{NS: ns, Room: room}, b.now()
-	if n := b.cheers.kept(k); n != nil {
-		f(cheerSlot(b.cfg.Node), n.appendTo(nil))
+	l := &m.Value
+	if m.Count != nil {
+		b.cheers.Merge(l.Room, m.Node, *m.Count)
+		return
 	}
-	b.live.mu.Lock()
-	defer b.live.mu.Unlock()
-	for lk, val := range b.live.values[k] {
-		if val.own && val.until > now {
-			f(liveSlot(lk.name, lk.user), appendLive(val.until-now, true, val.payload))
+	longest := uint64(max(b.limits().LiveTTL, b.limits().TypingTTL).Milliseconds())
+	val := live.Value{Payload: l.Payload, Until: b.now() + int64(min(m.Left, longest))}
+	if m.Left == 0 {
+		val.Payload = nil
+	}
+	k := live.Key{Room: l.Room, Name: l.Name, User: l.User}
+	if m.Initial && bytes.Equal(b.live.Get(k).Payload, val.Payload) {
+		return // sent again after the link was interrupted
+	}
+	b.live.Put(k, val)
+	b.pool.SendLive(l, nil, m.Initial)
+}
+
+// OwnLive calls f with the live values and cheers under a key that came from this node's own clients.
+func (b *Broker) OwnLive(key string, f func(slot string, data []byte)) {
+	room, ok := live.ParsePeerKey(key)
+	if !ok {
+		return
+	}
+	if n := b.cheers.Initial(room); n != nil {
+		f(live.CountSlot(b.cfg.Node), n.Encode())
+	}
+	now := b.now()
+	b.live.Own(room, now, func(k live.Key, val live.Value) {
+		left := time.Duration(val.Until-now) * time.Millisecond
+		f(live.Slot(k.Name, k.User), live.AppendValue(left, true, val.Payload))
+	})
+}
+
+// endLive ends the live values of a connection that ends, at once or when the user has gone offline.
+func (b *Broker) endLive(c *client, how presence.Ending) {
+	if len(c.live) == 0 {
+		return
+	}
+	l := live.Leaving{User: storage.UserKey{NS: c.Session.NS, User: c.Session.User}}
+	for k := range c.live {
+		l.Keys = append(l.Keys, k)
+	}
+	if how == presence.Closed || c.Identity().Guest || !b.live.Leave(l, b.now(), b.limits().PresenceGrace) {
+		b.endValues(l.Keys, &c.Subscriber)
+	}
+}
+
+// endValues sends readers empty payloads for live values. from is the connection that set them, nil when it ended some
+// time ago.
+func (b *Broker) endValues(keys []live.Key, from *delivery.Subscriber) {
+	for _, k := range keys {
+		if b.live.Delete(k) || k.Name != live.Typing || b.limits().TypingTTL <= 0 { // otherwise expireLive has ended it
+			ended := &hooks.Live{Room: k.Room, Name: k.Name, User: k.User}
+			b.sendLiveToPeers(ended, 0)
+			b.pool.SendLive(ended, from, false)
+		}
+	}
+}
+
+// expireLive removes the live values whose time to live has passed, and sends readers the end of those named typing. It
+// runs once a second.
+func (b *Broker) expireLive() {
+	for _, e := range b.live.Expire(b.now()) {
+		l := &hooks.Live{Room: e.Room, Name: e.Name, User: e.User}
+		if e.Own {
+			b.sendLiveToPeers(l, 0)
+		}
+		b.pool.SendLive(l, nil, false)
+		if again := b.live.Get(e.Key); again.Own { // renewed meanwhile: the end must not be the last that readers get
+			l = &hooks.Live{Room: e.Room, Name: e.Name, User: e.User, Payload: again.Payload}
+			b.sendLiveToPeers(l, time.Duration(again.Until-b.now())*time.Millisecond)
+			b.pool.SendLive(l, nil, false)
+		}
+	}
+}
+
+// endLeft ends the values of users who have gone offline. It runs once a second.
+func (b *Broker) endLeft() {
+	for _, l := range b.live.Left(b.now()) {
+		if devices, _ := b.presence.UserNow(presence.User(l.User)); devices == 0 {
+			b.endValues(l.Keys, nil)
+		}
+	}
+}
+
+// Cheer counts a cheer.
+func (b *Broker) Cheer(room storage.RoomKey, name string) *problem.Problem {
+	if !b.cheers.Add(room, name) {
+		return problem.New(problem.RateLimited, "Too many rooms are cheered in at the moment.").After(time.Second)
+	}
+	return nil
+}
+
+// sendTallies sends this node's counts of cheers to other nodes, and tallies to readers. It runs once a second.
+func (b *Broker) sendTallies() {
+	cheers := map[storage.RoomKey]map[string]uint64{}
+	for _, t := range b.cheers.Tick() {
+		if t.Own != nil {
+			b.cfg.Peers.Send(live.PeerKey(t.Room), live.CountSlot(b.cfg.Node), t.Own.Encode())
+		}
+		if t.Cheers != nil {
+			cheers[t.Room] = t.Cheers
+		}
+	}
+	b.pool.SendTally(cheers)
+}
+
+// toJSON encodes a value whose encoding cannot fail.
+func toJSON(v any) []byte {
+	b, err := json.Marshal(v)
+	if err != nil {
+		return nil
+	}
+	return b
+}
+
+// Every node finds out for its own clients who is online, from the tables of all nodes (package presence). A connection
+// is in the table from its CONNACK to its end. It is in a room while one of its filters reads the room's content and
+// the client has access. The log contains only when users were last active.
+
+const (
+	presenceTick     = 100 * time.Millisecond
+	presenceRetry    = 100 * time.Millisecond // wait before an unanswered page is sent again; it doubles up to maxPresenceRetry
+	maxPresenceRetry = 2 * time.Second
+)
+
+// Requests to other nodes that are not claims begin with a zero byte, which no claim does, and a byte for the kind of
+// request.
+const (
+	askPresence   = "\x00p"
+	askDevices    = "\x00d"
+	askDisconnect = "\x00k"
+	askRoomUsers  = "\x00o"
+	askSys        = "\x00s"
+)
+
+// updatePresenceRegularly passes changes of presence to their readers and to Config.UserNews, every presenceTick.
+func (b *Broker) updatePresenceRegularly() {
+	each(b.ctx, presenceTick, func(context.Context) {
+		rooms, users := b.presence.Turn(b.clock.Elapsed())
+		b.pool.SendRoomPresence(rooms)
+		if b.cfg.UserNews != nil {
+			for i := range users {
+				b.cfg.UserNews(users[i].NS, users[i].User.User, users[i].Devices)
+			}
+		}
+		b.pool.SendUserPresence(users)
+	})
+}
+
+// loadNodes passes the state of all nodes in the log to the presence table.
+func (b *Broker) loadNodes() {
+	nodes, err := b.cfg.Store.Nodes()
+	if err != nil {
+		b.log.Error("read nodes", "err", err)
+	}
+	for _, n := range nodes {
+		b.presence.NodeChanged(presence.NodeState{Node: n.Name, Boot: n.Boot, Up: n.Up})
+	}
+}
+
+// sendPresence sends this node's presence table to another node: first all of it, then the changes. It returns when ctx
+// ends.
+func (b *Broker) sendPresence(ctx context.Context, node string) {
+	m := b.presence.SyncWith(node)
+	pause := presenceRetry
+	for {
+		var wait <-chan time.Time
+		page := m.Page()
+		if page != nil {
+			answer := byte(0)
+			for _, a := range b.cfg.Peers.Ask(ctx, node, append([]byte(askPresence), page...)) {
+				if len(a) > 0 {
+					answer = a[0]
+				}
+			}
+			m.Answered(answer)
+			if answer != 0 {
+				pause = presenceRetry
+				continue
+			}
+			wait = time.After(pause)
+			pause = min(2*pause, maxPresenceRetry)
+		}
+		wake := m.Wake()
+		if wait != nil {
+			wake = nil
+		}
+		select {
+		case <-wake:
+		case <-wait:
+		case <-ctx.Done(): // ctx also ends when the nodes connect again
+			return
 		}
 	}
 }

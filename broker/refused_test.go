@@ -7,11 +7,12 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/hooks/calls"
-	"github.com/madang-chat/madang/internal/mqtttest"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
 )
 
-// What the log certainly did not take is refused and the connection stays; what it may have taken is answered by the end
-// of the connection, so that the client sends it again.
+// TestErrorsOfTheLog checks two kinds of errors. If the log has certainly not taken a message, the message is refused
+// and the connection stays. If the log may have taken it, the connection ends, so that the client sends the message
+// again.
 func TestErrorsOfTheLog(t *testing.T) {
 	for _, version := range []byte{mqtttest.V311, mqtttest.V5} {
 		for qos := range byte(3) {
@@ -19,7 +20,7 @@ func TestErrorsOfTheLog(t *testing.T) {
 				err     error
 				refused string
 				reason  byte
-			}{{calls.ErrTooLarge, "too_large", 0x97}, {calls.ErrOverloaded, "rate_limited", 0x97}, {errors.New("who knows"), "", 0x88}} {
+			}{{calls.ErrTooLarge, "too_large", 0x97}, {calls.ErrOverloaded, "rate_limited", 0x97}, {errors.New("who knows"), "", 0x89}} {
 				t.Run(fmt.Sprintf("v%d/qos%d/%v", version, qos, tc.err), func(t *testing.T) {
 					r := newRig(t)
 					c := mqtttest.Dial(t, mqtttest.Addresses{MQTT: r.addr}, mqtttest.Options{
@@ -30,6 +31,7 @@ func TestErrorsOfTheLog(t *testing.T) {
 					r.log.mu.Lock()
 					r.log.err = tc.err
 					r.log.mu.Unlock()
+					withheld := tc.refused == "rate_limited" && version != mqtttest.V5 && qos > 0 // the client would take a PUBACK for success
 					reason := tc.reason
 					if version != mqtttest.V5 {
 						reason = 0
@@ -47,14 +49,19 @@ func TestErrorsOfTheLog(t *testing.T) {
 						}
 						return
 					}
-					if ack := c.Publish(pk); qos > 0 && ack.ReasonCode != reason {
+					if withheld {
+						pk.PacketID = 1000
+						if _, err := c.Send(pk); err != nil {
+							t.Fatal(err)
+						}
+					} else if ack := c.Publish(pk); qos > 0 && ack.ReasonCode != reason {
 						t.Errorf("answered with %#x, want %#x", ack.ReasonCode, reason)
 					}
 					if why := string(c.Next().Payload); !strings.Contains(why, `"code":"`+tc.refused+`"`) {
 						t.Errorf("me/error %s", why)
 					}
-					if err := c.Ping(); err != nil {
-						t.Error(err)
+					if err := c.Ping(); err != nil || withheld && c.Answered(pk.PacketID) {
+						t.Errorf("answered: %v, %v", c.Answered(pk.PacketID), err)
 					}
 				})
 			}

@@ -1,53 +1,70 @@
 package broker
 
 import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
 	"time"
 
+	"github.com/mochi-mqtt/server/v2/packets"
+
+	"github.com/madang-chat/madang/broker/frame"
+	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// own makes c the one live connection of its device on this node. An older one is told 0x8E and ends first, so that its
-// last words are in the log before c's first.
-func (b *Broker) own(c *client) error {
+// takePatience is how long a CONNECT waits before the end of the old connection skips the queue.
+const takePatience = time.Second
+
+// claimLocal makes c the only live connection of its device on this node. An older connection gets a DISCONNECT with
+// 0x8E and must end first, so that its last messages are in the log before c's first ones.
+func (b *Broker) claimLocal(c *client) error {
 	limit, patience := time.NewTimer(takeWait), time.NewTimer(takePatience)
 	defer limit.Stop()
 	defer patience.Stop()
 	for {
 		b.mu.Lock()
-		old := b.sessions[c.sid]
+		old := b.sessions[c.device()]
 		if old == nil {
-			b.sessions[c.sid] = c
-			c.claimed = b.nextClaim()
+			b.sessions[c.device()] = c
+			c.claimNumber = b.nextClaim()
 			b.mu.Unlock()
 			return nil
 		}
 		b.mu.Unlock()
-		old.taken.Store(true)
-		old.disconnect(reasonTakenOver)
+		old.TakenOver.Store(true)
+		old.Disconnect(frame.ReasonTakenOver)
 		select {
 		case <-old.finished:
+			c.inherit(old)
 		case <-patience.C:
-			b.ends.hurry(&old.departure)
+			b.releases.Hurry(&old.release)
 		case <-limit.C:
-			return &refusal{v5: reasonBusy, v3: v3Unavailable, why: "the device's other connection has not ended; try again in a few seconds"}
+			return &refusal{v5: frame.ReasonUnavailable, v3: frame.V3Unavailable, why: "the device's other connection has not ended; try again in a few seconds"}
 		case <-b.ctx.Done():
-			return &refusal{v5: reasonShuttingDown, v3: v3Unavailable, why: "the node is shutting down"}
+			return &refusal{v5: frame.ReasonUnavailable, v3: frame.V3Unavailable, why: "the node is shutting down"}
 		}
 	}
 }
 
-// holds notes that c has a stored session, and under which epoch (0 = not known yet).
-func (b *Broker) holds(c *client, epoch uint64) {
+// setEpoch records that c has a stored session, and the session's epoch (0 = not known yet).
+func (b *Broker) setEpoch(c *client, epoch uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	c.stored, c.epoch = true, epoch
+	c.Stored, c.Epoch = true, epoch
 }
 
-func (b *Broker) disown(c *client) {
+// releaseLocal lets another connection of the device begin on this node.
+func (b *Broker) releaseLocal(c *client) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.sessions[c.sid] == c {
-		delete(b.sessions, c.sid)
+	if b.sessions[c.device()] == c {
+		delete(b.sessions, c.device())
 	}
 	close(c.finished)
 	if !c.releasing {
@@ -55,85 +72,332 @@ func (b *Broker) disown(c *client) {
 	}
 }
 
-// fence closes a connection whose session was taken over in the log by somebody else.
+// fence closes a connection whose session another connection has taken over in the log, or whose session is gone.
 func (b *Broker) fence(t storage.Taken) {
 	b.mu.Lock()
 	c := b.sessions[t.Session]
-	older := c != nil && c.stored && c.epoch != 0 && (t.Epoch == 0 || c.epoch < t.Epoch)
+	older := c != nil && c.Stored && c.Epoch != 0 && (t.Epoch == 0 || c.Epoch < t.Epoch)
 	b.mu.Unlock()
 	if !older {
 		return
 	}
-	c.taken.Store(true)
+	c.TakenOver.Store(true)
 	c.fenced.Store(true)
 	if t.Epoch == 0 {
-		c.sendAway(reasonTakenOver)
+		c.closeAfterAnswer(frame.ReasonTakenOver)
 	} else {
-		c.disconnect(reasonTakenOver)
+		c.Disconnect(frame.ReasonTakenOver)
 	}
 }
 
-// finish ends everything of a connection: cursors, calls, its hold on the session, its will. After it c.finished is closed.
+// finish ends everything that belongs to a connection: cursors, calls, its claim on the session, and its will. Then it
+// closes c.finished.
 func (b *Broker) finish(c *client) {
-	c.cancel()
-	c.acks.shut()
-	if c.reason.Load() == 0 {
-		_ = c.conn.Close()
+	c.finishDelayed()
+	c.Cancel()
+	c.Answers.Close()
+	if _, disconnected := c.Reason(); !disconnected {
+		_ = c.Conn.Close()
 	}
 	c.running.Wait()
-	done := b.ends.enter(&c.departure)
+	done := b.releases.Enter(&c.release)
 	how := c.ending()
-	b.beginLeave(c)
-	defer b.settle(c)
-	left := c.w.detach(c, how)
-	b.presence.End(c.online, how, c.lastRead.Load())
-	unfinished := c.acks.drain(b.ctx)
-	if c.stored && !c.fenced.Load() {
-		cmd := &storage.Release{
-			Session: c.sid, Epoch: c.epoch, Place: left.pos, Lag: left.lag, Unfinished: unfinished, KeepWill: !c.normal.Load(),
-		}
-		if e := c.expiry.Load(); e >= 0 {
+	b.beginRelease(c)
+	defer b.endTransition(c)
+	left := c.Detach(how)
+	b.presence.End(c.Online, how, c.LastRead.Load())
+	unfinished := c.Answers.Drain(b.ctx)
+	var cmd *command.Release
+	switch o := c.plain.owner; {
+	case c.fenced.Load():
+	case c.Stored:
+		cmd = &command.Release{Session: c.Session, Epoch: c.Epoch, Pos: left.Pos, Lag: left.Lag, Unacknowledged: unfinished}
+	case o != nil:
+		cmd = &command.Release{Session: o.Session, Epoch: o.Epoch}
+	}
+	if cmd != nil {
+		cmd.KeepWill = !c.noWill.Load() && (c.will == nil || c.will.plain == nil || c.rights().MayWrite(c.will.plain.Topic))
+		if e := c.expiry.Load(); e >= 0 && (c.Stored || c.plain.isPersistent) {
 			v := uint32(e)
 			cmd.Expiry = &v
 		}
 		c.releasing = true
-		b.cfg.Log.Propose(cmd, func(storage.Result, error) { close(c.released); done() })
+		b.cfg.Log.Propose(cmd, func(command.Result, error) { close(c.released); done() })
 	} else {
 		done()
 	}
-	if c.will != nil && !c.normal.Load() {
-		b.publishWill(c)
+	if c.will != nil && !c.noWill.Load() {
+		b.publishWillLater(c)
 	}
 	b.endLive(c, how)
+	b.remember(c)
 	c.quota.Done()
+	c.plain.quota.Done()
+	c.countFilters(0)
 	c.address.Done()
 	b.stats.disconnected.Add(1)
-	if c.identity().Guest {
-		close(c.finished)
-		close(c.released)
-		return
-	}
-	b.disown(c)
+	b.releaseLocal(c)
 }
 
-// ignore takes an answer nobody waits for. What it answers is repeated or checked elsewhere.
-func ignore(storage.Result, error) {}
+// publishWillLater publishes the will of a connection that ended without a DISCONNECT. A live value of a stored session
+// waits for its delay, or until the session expires if that is earlier. It is not sent if the device has connected again
+// (MQTT 5, 3.1.3.2.2), nor if the node stops meanwhile.
+func (b *Broker) publishWillLater(c *client) {
+	delay := c.will.delay
+	if e := c.expiry.Load(); e >= 0 {
+		delay = min(delay, uint32(e))
+	} else {
+		delay = min(delay, c.askedExpiry, b.longestExpiry())
+	}
+	if c.will.action.Live == nil || !c.Stored || delay == 0 {
+		b.publishWill(c)
+		return
+	}
+	time.AfterFunc(time.Duration(delay)*time.Second, func() {
+		b.goIfRunning(func() {
+			if s, err := b.cfg.Store.Session(c.Session); err == nil && (s == nil || s.Epoch <= c.Epoch) {
+				b.publishWill(c)
+			}
+		})
+	})
+}
 
-// publishWill publishes the will of a connection that ended without a DISCONNECT. The will of a stored session is in the
-// log and fired from there; one that is passed on live has nobody to wait for a delay.
+// publishWill publishes the will of a connection. The will of a stored session is in the log and is published from there,
+// unless it is a live value.
 func (b *Broker) publishWill(c *client) {
-	if u, err := b.cfg.Store.User(c.sid.NS, c.sid.User); err == nil && u != nil && u.Gone() != "" {
-		return // who was deleted says nothing more; of a message the log would say so too
+	if u, err := b.cfg.Store.User(c.Session.NS, c.Session.User); err == nil && u != nil && u.Gone() != "" {
+		return // a deleted user publishes nothing more; for messages the log checks it too
 	}
 	switch a := c.will.action; {
-	case a.Append != nil && !c.stored:
-		b.cfg.Log.Propose(a.Append, ignore)
+	case a.Append != nil && !c.Stored:
+		b.cfg.Log.Propose(a.Append, command.Ignore)
 	case a.Live != nil:
-		// The rules may be others than when it was given; those of a message are asked by the log.
+		// The rules may have changed since the CONNECT. For a message the log checks them.
 		again := c.will.publish
-		again.From = c.identity()
+		again.From = c.Identity()
 		if now, bad := b.cfg.Rules.Decide(&again); bad == nil && now.Live != nil {
 			b.publishLive(c, now.Live, false)
 		}
 	}
+}
+
+// usersChanged rechecks the connections of users who were logged out, disabled or deleted.
+func (b *Broker) usersChanged(users map[storage.UserKey]storage.UserChange) {
+	var affected []*client
+	b.mu.Lock()
+	for k, change := range users {
+		if !change.Ended {
+			continue
+		}
+		for c := range b.users[k] {
+			affected = append(affected, c)
+		}
+	}
+	b.mu.Unlock()
+	for _, c := range affected {
+		b.recheck(c)
+	}
+}
+
+// recheck checks whether a client may still be connected, and disconnects it if not.
+func (b *Broker) recheck(c *client) {
+	old := c.ID.Load()
+	id, err := b.cfg.Auth.Recheck(*old)
+	if err != nil {
+		c.closeAfterAnswer(frame.ReasonNotAuthorized)
+		return
+	}
+	if c.ID.CompareAndSwap(old, &id) { // false: the token was renewed meanwhile
+		c.RecheckRooms()
+	}
+}
+
+// disconnectIfEnded disconnects a client that may no longer be connected.
+func (b *Broker) disconnectIfEnded(c *client) {
+	if _, err := b.cfg.Auth.Recheck(c.Identity()); err != nil {
+		c.Disconnect(frame.ReasonNotAuthorized)
+	}
+}
+
+// clientsByUser holds clients by their user.
+type clientsByUser map[storage.UserKey]map[*client]struct{}
+
+func (m clientsByUser) add(c *client) {
+	k := storage.UserKey{NS: c.Session.NS, User: c.Session.User}
+	if m[k] == nil {
+		m[k] = map[*client]struct{}{}
+	}
+	m[k][c] = struct{}{}
+}
+
+func (m clientsByUser) remove(c *client) {
+	k := storage.UserKey{NS: c.Session.NS, User: c.Session.User}
+	delete(m[k], c)
+	if len(m[k]) == 0 {
+		delete(m, k)
+	}
+}
+
+// sessionExpiry returns how many seconds the session is kept after its connection, as granted.
+func (b *Broker) sessionExpiry(pk *packets.Packet) uint32 {
+	if pk.ProtocolVersion == frame.V5 {
+		return b.expiryOf(pk.Properties.SessionExpiryInterval)
+	}
+	if pk.Connect.Clean {
+		return 0
+	}
+	return b.longestExpiry()
+}
+
+// prepareWill checks the will of a CONNECT. A refused will does not prevent the connection.
+func (b *Broker) prepareWill(c *client, pk *packets.Packet) *problem.Problem {
+	if !pk.Connect.WillFlag {
+		return nil
+	}
+	if bad := b.checkTopic(pk.Connect.WillTopic); bad != nil {
+		return bad
+	}
+	wp := &pk.Connect.WillProperties
+	if cp := &pk.Connect; c.isPlain(cp.WillTopic) {
+		cmd := c.draftPlain(cp.WillTopic, cp.WillPayload, cp.WillQos, cp.WillRetain, wp)
+		bad := cmp.Or(c.checkPlain(cmd), checkPassedProperties(wp))
+		if bad == nil {
+			c.will = &will{plain: cmd, delay: b.willDelay(wp.WillDelayInterval)}
+		}
+		return bad
+	}
+	p := hooks.Publish{
+		From: c.Identity(), Device: c.Session.Client, Topic: pk.Connect.WillTopic, Payload: pk.Connect.WillPayload,
+		CID: userProperty(wp.User, "cid"), Expiry: wp.MessageExpiryInterval, Will: true,
+	}
+	a, bad := b.cfg.Rules.Decide(&p)
+	if bad == nil && a.Append == nil && a.Live == nil {
+		bad = problem.New(problem.Unsupported, "A will is a message or a live value; nothing else.")
+	}
+	if bad == nil && a.Append != nil && b.cfg.Before.Asks(a.Append) {
+		bad = b.cfg.Before.Wait(c.Context, a.Append) // ask the hook now: the log publishes the will without asking
+	}
+	if bad != nil {
+		return c.explainClosed(p.Topic, bad)
+	}
+	c.will = &will{action: a, publish: p, delay: b.willDelay(wp.WillDelayInterval)}
+	return nil
+}
+
+// userProperty returns the first user property with a name.
+func userProperty(user []packets.UserProperty, name string) string {
+	for _, p := range user {
+		if p.Key == name {
+			return p.Val
+		}
+	}
+	return ""
+}
+
+// takeSession makes c the owner of its stored session in the log, or deletes the session. It runs before the CONNACK.
+func (b *Broker) takeSession(c *client, pk *packets.Packet, expiry uint32) (present bool, sess *storage.Session, err error) {
+	if !c.Stored {
+		old, err := b.cfg.Store.Session(c.Session)
+		if err != nil || old == nil {
+			return false, nil, err
+		}
+		if pk.Connect.Clean {
+			_, err = proposeWait(c.Context, b.cfg.Log, &command.Drop{Session: c.Session})
+			return false, nil, err
+		}
+		b.setEpoch(c, 0) // MQTT 5, 3.1.2.4: the session continues, and ends with this connection
+	}
+	take := &command.Take{
+		Session: c.Session, Node: b.cfg.Node, Boot: b.cfg.Boot, Clean: pk.Connect.Clean, Expiry: expiry,
+		MaxSessions: b.limits().SessionsPerUser, Backlog: askedBacklog(pk),
+	}
+	if c.will != nil && c.will.action.Live == nil {
+		take.Will, take.PlainWill, take.WillDelay = c.will.action.Append, c.will.plain, c.will.delay
+	}
+	r, err := b.take(c.Context, take)
+	if err != nil {
+		return false, nil, err
+	}
+	b.setEpoch(c, r.Epoch)
+	sess, err = b.cfg.Store.Session(c.Session)
+	if err != nil || sess == nil || sess.Epoch != r.Epoch {
+		return false, nil, errors.Join(err, &refusal{v5: frame.ReasonUnavailable, v3: frame.V3Unavailable, why: "the session was taken over meanwhile"})
+	}
+	for _, u := range sess.Previous {
+		if c.previous == nil {
+			c.previous = map[uint16]command.Unacknowledged{}
+		}
+		c.previous[u.PacketID] = u
+	}
+	return r.Present, sess, nil
+}
+
+// take commits a Take. If the connection does not wait for the result, the session is released again. It would otherwise
+// count as connected: it would not expire, and shared groups would assign messages to it.
+func (b *Broker) take(ctx context.Context, cmd *command.Take) (command.Result, error) {
+	late := make(chan command.Result, 1)
+	r, err := proposeWait(ctx, resultCopier{b.cfg.Log, late}, cmd)
+	if err != nil {
+		b.goIfRunning(func() {
+			select {
+			case r := <-late:
+				if r.Epoch > 0 {
+					b.cfg.Log.Propose(&command.Release{Session: cmd.Session, Epoch: r.Epoch}, command.Ignore)
+				}
+			case <-b.ctx.Done():
+			}
+		})
+		return r, err
+	}
+	if bad := calls.ProblemOf(r); bad != nil {
+		return r, bad
+	}
+	return r, nil
+}
+
+// resultCopier is a log that also sends the result of its one command to a channel.
+type resultCopier struct {
+	log    Log
+	result chan<- command.Result
+}
+
+func (l resultCopier) Propose(cmd command.Command, done func(command.Result, error)) {
+	l.log.Propose(cmd, func(r command.Result, err error) {
+		l.result <- r
+		done(r, err)
+	})
+}
+
+// heldFilters returns the filters of a stored session; nil has none.
+func heldFilters(sess *storage.Session) *topic.Held {
+	var names []string
+	if sess != nil {
+		for _, f := range slices.Concat(sess.Filters, sess.Plain) {
+			names = append(names, f.Filter)
+		}
+	}
+	return topic.NewHeld(names...)
+}
+
+// proposeWait proposes a command and waits for its result, for takeWait at most. Its error is the answer for the
+// client: a *problem.Problem when the log certainly did not accept the command, else a *refusal.
+func proposeWait(ctx context.Context, log command.Log, cmd command.Command) (command.Result, error) {
+	ctx, cancel := context.WithTimeout(ctx, takeWait)
+	defer cancel()
+	r, err := command.Wait(ctx, log, cmd)
+	if err == nil {
+		return r, nil
+	}
+	if bad := calls.Refused(err); bad != nil {
+		return command.Result{}, bad
+	}
+	return command.Result{}, &refusal{v5: frame.ReasonUnavailable, v3: frame.V3Unavailable, why: "the log does not answer; try again in a few seconds"}
+}
+
+// will is the will message of a connection.
+type will struct {
+	plain   *command.PlainPublish // for a plain topic, instead of action
+	action  hooks.Action
+	publish hooks.Publish // the publish that action was made from
+	delay   uint32        // seconds
 }

@@ -4,19 +4,39 @@ import (
 	"sync/atomic"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/madang-chat/madang/broker/frame"
+	"github.com/madang-chat/madang/internal/panics"
 )
 
-// stats are counters since the start.
+// stats holds counters since the start of the broker.
 type stats struct {
 	connected, disconnected, rejected atomic.Uint64
-	published, refused                atomic.Uint64 // PUBLISH packets in, refusals out
-	delivered, live                   atomic.Uint64 // PUBLISH packets queued to sockets, live values passed on
-	together                          atomic.Uint64 // sends that shared a system call with others
-	unknown, stalled, flooded         atomic.Uint64 // connections ended for these reasons
+	published                         atomic.Uint64 // PUBLISH packets received
+	live                              atomic.Uint64 // live values sent to readers
+	flooded                           atomic.Uint64 // connections ended for flooding
+
+	// For $SYS.
+	packets, bytes atomic.Uint64 // received, without pubacks
+	pubacks        atomic.Uint64 // that the transport has decoded
+	payloadBytes   atomic.Uint64
+	filters        atomic.Int64 // of connected clients
 }
 
-// Traffic rises with every PUBLISH that is received or sent.
-func (b *Broker) Traffic() uint64 { return b.stats.published.Load() + b.stats.delivered.Load() }
+// countPacket counts a received packet.
+func (s *stats) countPacket(body []byte) {
+	s.packets.Add(1)
+	s.bytes.Add(uint64(frame.Size(len(body))))
+}
+
+// countFilters records how many filters the client has now.
+func (c *client) countFilters(n int) {
+	c.b.stats.filters.Add(int64(n - c.countedFilters))
+	c.countedFilters = n
+}
+
+// Traffic returns a number that rises with every PUBLISH received or sent.
+func (b *Broker) Traffic() uint64 { return b.stats.published.Load() + b.pool.Stats.Delivered.Load() }
 
 // Collectors returns the broker's metrics.
 func (b *Broker) Collectors() []prometheus.Collector {
@@ -27,27 +47,30 @@ func (b *Broker) Collectors() []prometheus.Collector {
 	gauge := func(name, help string, f func() float64) prometheus.Collector {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Namespace: "madang", Name: name, Help: help}, f)
 	}
-	s := &b.stats
+	s, d := &b.stats, &b.pool.Stats
 	return []prometheus.Collector{
 		counter("connections_opened_total", "Connections whose CONNECT was accepted.", &s.connected),
 		counter("connections_closed_total", "Accepted connections that ended.", &s.disconnected),
 		counter("connections_rejected_total", "Connections whose CONNECT was refused or did not come.", &s.rejected),
 		counter("publishes_received_total", "PUBLISH packets received.", &s.published),
-		counter("publishes_refused_total", "Publishes answered with a refusal.", &s.refused),
-		counter("publishes_sent_total", "PUBLISH packets queued to clients.", &s.delivered),
-		counter("sends_together_total", "Sends to sockets that shared a system call with others (node.io_uring).", &s.together),
-		counter("live_values_total", "Live values passed on.", &s.live),
-		counter("unknown_outcomes_total", "Connections closed since an outcome stayed unknown.", &s.unknown),
-		counter("stalled_closed_total", "Connections closed since their socket took nothing.", &s.stalled),
-		counter("flood_closed_total", "Connections closed since they went on sending above their limits.", &s.flooded),
-		counter("connections_refused_busy_total", "Connections refused since too many came at once.", &b.admission.refused),
-		counter("connections_delayed_refusals_total", "Refusals that were held back for a second.", &b.admission.hasty),
-		gauge("connections_waiting", "Connections whose CONNECT waits for its turn.", func() float64 {
-			n, _ := b.admission.waiting()
+		counter("publishes_refused_total", "Publishes answered with a refusal.", &d.Refused),
+		counter("publishes_sent_total", "PUBLISH packets queued to clients.", &d.Delivered),
+		counter("sends_together_total", "Sends to sockets that shared a system call with others (node.io_uring).", &d.Batched),
+		counter("live_values_total", "Live values sent to subscribers.", &s.live),
+		counter("unknown_outcomes_total", "Connections closed because the outcome of a publish stayed unknown (limits.ack_wait).", &d.Unknown),
+		counter("stalled_closed_total", "Connections closed because their socket accepted no data (limits.stalled).", &d.Stalled),
+		counter("flood_closed_total", "Connections closed because the client kept sending above its limits (limits.flood_refusals).", &s.flooded),
+		prometheus.NewCounterFunc(prometheus.CounterOpts{
+			Namespace: "madang", Name: "panics_total", Help: "Panics from which the process recovered. The first one of each line of code is logged.",
+		}, func() float64 { return float64(panics.Total()) }),
+		counter("connections_refused_busy_total", "Connections refused because too many clients connected at once (limits.connect_queue).", &b.connects.Refused),
+		counter("connections_delayed_refusals_total", "Refusals of a CONNECT that were sent after a delay of one second.", &b.connects.Delayed),
+		gauge("connections_waiting", "Connections whose CONNECT waits in the queue.", func() float64 {
+			n, _ := b.connects.Waiting()
 			return float64(n)
 		}),
-		gauge("connections", "Live connections.", func() float64 { return float64(b.Connections()) }),
-		gauge("outbound_bytes", "Bytes waiting for sockets.", func() float64 { return float64(b.queued.Load()) }),
-		gauge("tail_bytes", "Memory of recent entries.", func() float64 { return float64(b.cfg.Store.TailBytes()) }),
+		gauge("connections", "Open MQTT connections.", func() float64 { return float64(b.Connections()) }),
+		gauge("outbound_bytes", "Bytes queued for sockets.", func() float64 { return float64(b.pool.QueuedBytes()) }),
+		gauge("tail_bytes", "Bytes of recent entries in memory (limits.tail_bytes).", func() float64 { return float64(b.cfg.Store.TailBytes()) }),
 	}
 }

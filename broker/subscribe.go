@@ -2,141 +2,161 @@ package broker
 
 import (
 	"bytes"
-	"maps"
+	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/mochi-mqtt/server/v2/packets"
 
+	"github.com/madang-chat/madang/broker/delivery"
+	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/internal/wildcard"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// subscribeRefused is the only code a v3.1.1 SUBACK has for no.
+// subscribeRefused is the only reason code of a v3.1.1 SUBACK for a refused filter.
 const subscribeRefused = 0x80
 
-// Retain Handling (MQTT 5, 3.8.3.1): what is retained is given always (0), to new subscriptions, never.
-const (
-	retainNew   = 1
-	retainNever = 2
-)
-
-// request is a SUBSCRIBE in the making.
-type request struct {
-	codes   []byte
-	subs    []*sub
-	retain  []byte // Retain Handling, by sub
-	starts  map[string]uint64
-	refused []problem.Event
-	wild    *topic.Replay // the largest replay asked of filters that cover the joined rooms
-}
-
-// subscribe handles SUBSCRIBE. The SUBACK of a stored session follows the commit; entries follow the SUBACK.
+// subscribe handles SUBSCRIBE. The SUBACK of a stored session is sent after the commit, and entries are sent after the
+// SUBACK.
 func (c *client) subscribe(body []byte) error {
-	pk := packets.Packet{ProtocolVersion: c.version, FixedHeader: packets.FixedHeader{Type: packets.Subscribe, Remaining: len(body)}}
-	if err := decode(func() error { return pk.SubscribeDecode(body) }); err != nil {
-		return closing{reasonMalformed}
+	pk := packets.Packet{ProtocolVersion: c.Version, FixedHeader: packets.FixedHeader{Type: packets.Subscribe, Remaining: len(body)}}
+	if reason := checkSubscribe(body[min(2, len(body)):], c.Version); reason != 0 {
+		return closeError{reason}
+	}
+	if err := c.b.decode(func() error { return pk.SubscribeDecode(body) }); err != nil {
+		return closeError{frame.ReasonMalformed}
+	}
+	if pk.PacketID == 0 || len(pk.Filters) == 0 { // MQTT 5, 2.2.1 and 3.8.3
+		return closeError{frame.ReasonProtocol}
 	}
 	if code := pk.SubscribeValidate(); code != packets.CodeSuccess && code.Code != packets.ErrProtocolViolationInvalidSharedNoLocal.Code {
-		return closing{code.Code}
+		return closeError{code.Code}
 	}
-	r := c.request(&pk)
-	a := &ack{kind: typeSubscribe, pid: pk.PacketID, since: c.b.now()}
-	if !c.acks.push(a, 1<<16, 0) {
-		return closing{}
+	if ids := pk.Properties.SubscriptionIdentifier; len(ids) > 0 && ids[0] == 0 { // MQTT 5, 3.8.2.1.2
+		return closeError{frame.ReasonProtocol}
 	}
-	out := packets.Packet{ProtocolVersion: c.version, PacketID: pk.PacketID, ReasonCodes: r.codes, FixedHeader: packets.FixedHeader{Type: packets.Suback}}
-	if c.version == version5 && c.problemInfo && len(r.refused) > 0 {
-		out.Properties.ReasonString = r.refused[0].Problem.Sentence()
+	if slices.ContainsFunc(pk.Filters, func(f packets.Subscription) bool { return f.NoLocal && wildcard.IsShared(f.Filter) }) && c.plainOpen() {
+		return closeError{frame.ReasonProtocol} // MQTT 5, 3.8.3.1
 	}
-	var buf bytes.Buffer
-	if err := out.SubackEncode(&buf); err != nil {
-		return closing{reasonImplementation}
+	r, codes := c.request(&pk)
+	c.countFilters(c.filters.Len())
+	if err := c.preparePlainSubscribe(r.Plain); err != nil {
+		return err
 	}
-	a.raw = buf.Bytes()
-	a.after = func() { c.w.subscribe(c, r) }
-	if !c.stored || len(r.subs) == 0 {
-		c.settle(a, storage.Result{}, nil)
-		return nil
+	a := &delivery.Answer{Kind: frame.TypeSubscribe, PacketID: pk.PacketID, Since: c.b.now()}
+	if !c.Answers.Push(a, 1<<16, 0) {
+		return closeError{}
 	}
-	cmd := &storage.Subscribe{Session: c.sid, Epoch: c.epoch}
-	for _, s := range r.subs {
-		cmd.Add = append(cmd.Add, storage.Subscription{Filter: s.filter.Raw, QoS: s.qos, ID: s.id, NoLocal: s.noLocal, RAP: s.rap})
+	out := packets.Packet{ProtocolVersion: c.Version, PacketID: pk.PacketID, ReasonCodes: codes, FixedHeader: packets.FixedHeader{Type: packets.Suback}}
+	if why := slices.Concat(r.Refused, r.Silent); c.Version == frame.V5 && c.ProblemInfo && len(why) > 0 {
+		out.Properties.ReasonString = why[0].Problem.Sentence()
 	}
-	for room, seq := range c.asked(r.starts) {
-		cmd.Places = append(cmd.Places, storage.RoomSeq{Room: room, Seq: seq})
-	}
-	slices.SortFunc(cmd.Places, func(a, b storage.RoomSeq) int { return bytes.Compare([]byte(a.Room), []byte(b.Room)) })
-	c.b.cfg.Log.Propose(cmd, func(res storage.Result, err error) { c.answered(a, res, err) })
+	a.Raw, a.Request = fit(&out, out.SubackEncode, c.MaxPacket), r
+	c.answerAfter(a, c.subscribePlain(r.Plain), c.subscribeChat(r))
 	return nil
 }
 
-// asked returns where the session is to go on, by room, when a replay from starts is asked for: where it lags behind that, it
-// still does. It waits for the worker.
-func (c *client) asked(starts map[string]uint64) map[string]uint64 {
-	if len(starts) == 0 {
+// subscribeChat puts the filters of chat in force. It returns the command that stores them, nil if none is needed.
+func (c *client) subscribeChat(r *delivery.Request) command.Command {
+	positions := c.Subscribe(r)
+	if !c.Stored || len(r.Granted) == 0 {
 		return nil
 	}
-	places := maps.Clone(starts)
-	c.w.call(func() {
-		for room, seq := range starts {
-			if cur := c.cursors[storage.RoomKey{NS: c.sid.NS, Room: room}]; cur != nil {
-				if lag := c.w.lag(cur); lag > 0 {
-					places[room] = min(seq, lag)
-				}
-			}
-		}
-	})
-	return places
+	cmd := &command.Subscribe{Session: c.Session, Epoch: c.Epoch}
+	for _, s := range r.Granted {
+		cmd.Add = append(cmd.Add, command.Subscription{Filter: s.Filter.Raw, QoS: s.QoS, ID: s.ID, NoLocal: s.NoLocal, RAP: s.RetainAsPublished})
+	}
+	for room, seq := range positions {
+		cmd.Positions = append(cmd.Positions, command.RoomSeq{Room: room, Seq: seq})
+	}
+	slices.SortFunc(cmd.Positions, func(a, b command.RoomSeq) int { return bytes.Compare([]byte(a.Room), []byte(b.Room)) })
+	return cmd
 }
 
-// request decides on every filter of the packet.
-func (c *client) request(pk *packets.Packet) *request {
-	r := &request{starts: map[string]uint64{}}
+// request decides on every filter of the packet, and returns the reason codes for the SUBACK.
+func (c *client) request(pk *packets.Packet) (r *delivery.Request, codes []byte) {
+	r = new(delivery.Request)
+	for i := range pk.Filters {
+		code, bad := c.addFilter(r, pk, i)
+		if bad != nil {
+			c.b.count(bad)
+			r.Refused = append(r.Refused, problem.Event{Op: problem.OpSubscribe, Topic: pk.Filters[i].Filter, MID: pk.PacketID, Problem: bad})
+			if code = subscribeRefused; c.Version == frame.V5 && bad != notReadable {
+				code = bad.SubackReason()
+			}
+		}
+		codes = append(codes, code)
+	}
+	return r, codes
+}
+
+// addFilter adds a filter of the packet to the request, for chat, for plain topics or for both. It returns the granted
+// QoS, or why the filter is refused.
+func (c *client) addFilter(r *delivery.Request, pk *packets.Packet, index int) (qos byte, bad *problem.Problem) {
+	f := &pk.Filters[index]
+	if l := c.b.limits(); l.Filters > 0 && index >= l.Filters {
+		return 0, problem.Over(problem.Limit, limit.FiltersPerSubscribe, "A SUBSCRIBE has at most %d filters; send several.", l.Filters)
+	}
+	if bad := c.b.checkFilter(f.Filter); bad != nil {
+		return 0, bad
+	}
+	if c.plain.isBridge {
+		f.NoLocal, f.RetainAsPublished = true, true
+	}
 	id := uint32(0)
 	if len(pk.Properties.SubscriptionIdentifier) > 0 {
 		id = uint32(pk.Properties.SubscriptionIdentifier[0])
 	}
-	for i := range pk.Filters {
-		s, start, bad := c.grant(pk, &pk.Filters[i], i)
-		if bad != nil {
-			c.b.count(bad)
-			r.refused = append(r.refused, problem.Event{Op: problem.OpSubscribe, Topic: pk.Filters[i].Filter, MID: pk.PacketID, Problem: bad})
-			code := byte(subscribeRefused)
-			if c.version == version5 {
-				code = bad.SubackReason()
-			}
-			r.codes = append(r.codes, code)
-			continue
-		}
-		s.id = id
-		r.codes = append(r.codes, s.qos)
-		r.subs = append(r.subs, s)
-		c.replayLogs(r, s)
-		r.retain = append(r.retain, pk.Filters[i].RetainHandling)
-		if room, named := s.filter.Room(); named && start > 0 {
-			if old, again := r.starts[room]; !again || start < old {
-				r.starts[room] = start
-			}
-		} else if last := &s.filter.Replay; last.Mode == topic.ReplayLast && s.filter.JoinedRooms() {
-			if r.wild == nil || r.wild.Last < last.Last {
-				r.wild = last
-			}
+	g, plainRefusal := c.grantPlain(f)
+	if g != nil {
+		g.ID, qos = id, g.QoS
+		r.Plain = append(r.Plain, *g)
+		if c.Identity().Guest && strings.Trim(f.Filter, "+#/") == "" {
+			return qos, nil // guests have joined no rooms, and plain clients expect no topics of chat
 		}
 	}
-	return r
+	s, start, bad := c.grant(pk, f)
+	switch {
+	case bad != nil && g != nil:
+		return qos, nil
+	case bad != nil:
+		return 0, cmp.Or(plainRefusal, c.explainClosed(f.Filter, bad))
+	}
+	if bad := c.silent(&s.Filter); bad != nil && g == nil && len(r.Silent) < maxSilent {
+		r.Silent = append(r.Silent, problem.Event{Op: problem.OpSubscribe, Topic: f.Filter, MID: pk.PacketID, Problem: bad})
+	}
+	s.ID = id
+	c.Grant(r, s, f.RetainHandling, start)
+	return max(qos, s.QoS), nil
 }
 
-// grant decides on one filter, and where in its room the session is to go on (0 = where it is).
-func (c *client) grant(pk *packets.Packet, f *packets.Subscription, index int) (*sub, uint64, *problem.Problem) {
-	l := c.b.limits()
-	if l.Filters > 0 && index >= l.Filters {
-		return nil, 0, problem.Over(problem.Limit, limit.FiltersPerSubscribe, "A SUBSCRIBE has at most %d filters; send several.", l.Filters)
+// maxSilent is how many filters that match nothing are explained for one SUBSCRIBE.
+const maxSilent = 10
+
+// silent explains why a granted filter delivers nothing now: its user may not read the room. The text is the same whether
+// the room exists or not. It returns nil for filters with a wildcard in place of the room, and for the user's own direct
+// rooms, which begin with their first message.
+func (c *client) silent(f *topic.Filter) *problem.Problem {
+	room, named := f.Room()
+	id := c.Identity()
+	if !named || f.All || topic.InDirect(room, id.User) {
+		return nil
 	}
-	if bad := c.b.checkFilter(f.Filter); bad != nil {
-		return nil, 0, bad
+	may, err := c.b.cfg.Rules.Access.MayRead(id, storage.RoomKey{NS: id.Namespace, Room: room})
+	if may || err != nil {
+		return nil
 	}
+	return problem.New(problem.NotFound, "There is no room %q that you may read. The subscription is kept, and delivers as soon as you may.", room)
+}
+
+// grant decides on one filter by the rules of chat. It also returns the seq at which a replay of the filter's room
+// begins, 0 for no replay.
+func (c *client) grant(pk *packets.Packet, f *packets.Subscription) (*delivery.Subscription, uint64, *problem.Problem) {
 	filter, bad := topic.ParseFilter(f.Filter)
 	if bad != nil {
 		return nil, 0, bad
@@ -153,75 +173,64 @@ func (c *client) grant(pk *packets.Packet, f *packets.Subscription, index int) (
 			return nil, 0, bad
 		}
 	}
-	ident := c.identity()
+	ident := c.Identity()
 	if bad := c.b.cfg.Rules.Access.Grant(ident, filter); bad != nil {
 		return nil, 0, bad
 	}
-	s := &sub{filter: filter, qos: min(f.Qos, 1), noLocal: f.NoLocal, rap: f.RetainAsPublished}
+	c.replays = c.replays || filter.Replay.Mode == topic.ReplayLast
+	s := &delivery.Subscription{Filter: filter, QoS: min(f.Qos, 1), NoLocal: f.NoLocal, RetainAsPublished: f.RetainAsPublished}
 	if filter.All {
-		s.qos = 0
-		c.b.log.Info("audit: everything is read", "reader", ident, "device", c.device, "filter", filter.Raw)
+		s.QoS = 0
+		c.b.log.Info("audit: everything is read", "reader", ident, "device", c.Session.Client, "filter", filter.Raw)
 	}
 	start := uint64(0)
 	if room, named := filter.Room(); named {
-		if start, bad = c.b.replayStart(storage.RoomKey{NS: ident.Namespace, Room: room}, filter.Replay); bad != nil {
+		k := storage.RoomKey{NS: ident.Namespace, Room: room}
+		if start, bad = c.b.pool.ReplayStart(k, filter.Replay, s); bad != nil {
 			return nil, 0, bad
 		}
 	}
-	return s, start, c.filters.Add(filter, l.SessionFilters)
-}
-
-// replayStart returns the first entry a replay asks for, 0 when there is no replay.
-func (b *Broker) replayStart(k storage.RoomKey, r topic.Replay) (uint64, *problem.Problem) {
-	if r.Mode == topic.ReplayNone {
-		return 0, nil
-	}
-	room, err := b.cfg.Store.Room(k)
-	if err != nil {
-		return 0, problem.New(problem.NoQuorum, "")
-	}
-	if room == nil {
-		return 1, nil // whatever comes first
-	}
-	h := room.Head
-	if r.Mode == topic.ReplaySince {
-		return min(r.Since+1, h.Seq+1), nil
-	}
-	return h.Back(uint64(r.Last)), nil
+	return s, start, c.filters.Add(filter, c.b.limits().SessionFilters)
 }
 
 // unsubscribe handles UNSUBSCRIBE. Any form of a filter ends its subscription.
 func (c *client) unsubscribe(body []byte) error {
-	pk := packets.Packet{ProtocolVersion: c.version, FixedHeader: packets.FixedHeader{Type: packets.Unsubscribe, Remaining: len(body)}}
-	if err := decode(func() error { return pk.UnsubscribeDecode(body) }); err != nil {
-		return closing{reasonMalformed}
+	pk := packets.Packet{ProtocolVersion: c.Version, FixedHeader: packets.FixedHeader{Type: packets.Unsubscribe, Remaining: len(body)}}
+	if err := c.b.decode(func() error { return pk.UnsubscribeDecode(body) }); err != nil {
+		return closeError{frame.ReasonMalformed}
+	}
+	if err := c.checkProperties(body[2:]); err != nil {
+		return err
+	}
+	if pk.PacketID == 0 || len(pk.Filters) == 0 { // MQTT 5, 2.2.1 and 3.10.3
+		return closeError{frame.ReasonProtocol}
 	}
 	if code := pk.UnsubscribeValidate(); code != packets.CodeSuccess {
-		return closing{code.Code}
+		return closeError{code.Code}
 	}
 	names := make([]string, len(pk.Filters))
 	for i := range pk.Filters {
 		names[i] = topic.Identity(pk.Filters[i].Filter)
 		c.filters.Remove(pk.Filters[i].Filter)
 	}
-	a := &ack{kind: typeUnsubscribe, pid: pk.PacketID, since: c.b.now()}
-	if !c.acks.push(a, 1<<16, 0) {
-		return closing{}
+	a := &delivery.Answer{Kind: frame.TypeUnsubscribe, PacketID: pk.PacketID, Since: c.b.now()}
+	if !c.Answers.Push(a, 1<<16, 0) {
+		return closeError{}
 	}
-	// Which of the filters existed is known to the worker; the answer is written there.
-	a.after = func() { c.w.unsubscribe(c, pk.PacketID, names) }
-	if !c.stored {
-		c.settle(a, storage.Result{}, nil)
-		return nil
+	codes, forget, plainFilters := c.Unsubscribe(names)
+	c.countFilters(c.filters.Len())
+	a.Raw = c.unsuback(pk.PacketID, codes)
+	var cmd command.Command
+	if c.Stored {
+		cmd = &command.Subscribe{Session: c.Session, Epoch: c.Epoch, Remove: names, Positions: forget}
 	}
-	c.b.cfg.Log.Propose(&storage.Subscribe{Session: c.sid, Epoch: c.epoch, Remove: names},
-		func(res storage.Result, err error) { c.answered(a, res, err) })
+	c.answerAfter(a, c.unsubscribePlain(plainFilters), cmd)
 	return nil
 }
 
-// unsuback is the answer to UNSUBSCRIBE; v3.1.1 has no codes in it.
+// unsuback returns an encoded UNSUBACK. That of v3.1.1 has no reason codes.
 func (c *client) unsuback(pid uint16, codes []byte) []byte {
-	out := packets.Packet{ProtocolVersion: c.version, PacketID: pid, ReasonCodes: codes, FixedHeader: packets.FixedHeader{Type: packets.Unsuback}}
+	out := packets.Packet{ProtocolVersion: c.Version, PacketID: pid, ReasonCodes: codes, FixedHeader: packets.FixedHeader{Type: packets.Unsuback}}
 	var buf bytes.Buffer
 	if err := out.UnsubackEncode(&buf); err != nil {
 		c.b.log.Error("encode UNSUBACK", "err", err)

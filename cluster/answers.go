@@ -1,17 +1,20 @@
 package cluster
 
-// answer is a call of done that is due.
+import "bytes"
+
+// answer is a pending call of a command's done function.
 type answer struct {
 	done   func(result []byte, err error)
 	result []byte
 	err    error
 }
 
-// resolve takes the results of a group of this node's own commands, in log order. results[i] answers number first+i;
-// nil means that the state machine ignored the command. Called by the fsm only.
-func (p *proposer) resolve(first uint64, count int, results [][]byte) {
+// resolve records the results of a group of this node's own commands, in log order. results[i] belongs to commands[i],
+// which has the number first+i. A nil result means that the state machine ignored the command. Only the fsm calls
+// resolve.
+func (p *proposer) resolve(first uint64, commands, results [][]byte) {
 	p.mu.Lock()
-	for i := range count {
+	for i := range commands {
 		n := first + uint64(i)
 		if n < p.head || n >= p.tail {
 			continue
@@ -23,15 +26,19 @@ func (p *proposer) resolve(first uint64, count int, results [][]byte) {
 		c := p.at(n)
 		switch {
 		case c.answered:
+		case result != nil && c.givenUp && bytes.Equal(commands[i], p.noEffect):
+			c.err, c.answered = ErrTooLarge, true
+			p.accepted = max(p.accepted, n)
+			p.stats.refusals++
 		case result != nil:
 			c.result, c.answered = result, true
 			p.accepted = max(p.accepted, n)
 			p.stats.answered++
 		case n < p.accepted:
-			// A later one was accepted, so this one was too: it is older than what is remembered.
+			// A later command was accepted, so this one was too, but its result is no longer remembered.
 			c.err, c.answered = ErrForgotten, true
 		default:
-			// An earlier one is missing in the log. Both come again.
+			// An earlier command is missing in the log. Both are proposed again.
 			if !p.broken {
 				p.failures++
 			}
@@ -42,7 +49,8 @@ func (p *proposer) resolve(first uint64, count int, results [][]byte) {
 	p.mu.Unlock()
 }
 
-// advance hands what is answered, up to the first that is not, to the answering goroutine. p.mu is held.
+// advance passes the answered commands to the answering goroutine, up to the first command without an answer. p.mu is
+// held.
 func (p *proposer) advance() {
 	from := p.head
 	for p.head < p.tail {
@@ -76,7 +84,7 @@ func (p *proposer) advance() {
 	}
 }
 
-// answer calls done, in order, until stop and everything is answered.
+// answer calls the done functions in order. It returns after stop, when all are called.
 func (p *proposer) answer() {
 	var batch []answer
 	for {

@@ -1,15 +1,17 @@
 package cluster
 
 import (
+	"bufio"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"path/filepath"
 )
 
-// A backup is one file: what it is, then the store as a snapshot goes to another node (snapshot_stream.go).
+// A backup is one file. It has a header, followed by the store in the format of snapshot_stream.go.
 //
 //	0..7    "madangb1"
 //	8..11   length of what follows
@@ -21,20 +23,20 @@ const (
 	backupInfoLimit = 64 << 10
 )
 
-// BackupInfo says what a backup holds.
+// BackupInfo describes a backup.
 type BackupInfo struct {
-	Node    string `json:"node"`    // that made it
-	Made    int64  `json:"made"`    // ms since the epoch, by its clock
-	Applied uint64 `json:"applied"` // at least this entry of the log is in it
+	Node    string `json:"node"`    // the node that made it
+	Made    int64  `json:"made"`    // ms since the epoch, by that node's clock
+	Applied uint64 `json:"applied"` // the backup has at least the log up to this entry
 	LogTime int64  `json:"log_time"`
-	Version string `json:"version,omitempty"` // of the program
+	Version string `json:"version,omitempty"` // of madang
 }
 
-// ErrBackup means that a file is no backup, or a damaged one.
+// ErrBackup means that a file is not a backup, or is damaged.
 var ErrBackup = errors.New("no backup, or a damaged one")
 
-// Backup writes the store as it is at this moment to w: everything this node had applied when it was called. Apply goes on
-// meanwhile; the disk holds on to the files until the end.
+// Backup writes the store to w, with everything that this node had applied at the time of the call. The node continues
+// to apply entries. The disk keeps the replaced files of the store until Backup returns.
 func (n *Node) Backup(w io.Writer, version string) (err error) {
 	applied, logTime := n.sm.Applied()
 	info := BackupInfo{
@@ -70,8 +72,8 @@ func writeBackup(w io.Writer, d Disk, db string, info BackupInfo) error {
 	return errors.Join(err, stream.Close())
 }
 
-// ReadBackup writes the store of a backup into dir, which is made, and makes it durable. Every byte is checked; an error
-// that matches ErrBackup means that the backup is at fault.
+// ReadBackup creates dir, writes the store of a backup into it and syncs it. It checks every byte. An error that
+// matches ErrBackup means that the backup is damaged.
 func ReadBackup(r io.Reader, d Disk, dir string) (BackupInfo, error) {
 	info, err := readBackupInfo(r)
 	if err != nil {
@@ -91,7 +93,12 @@ func ReadBackup(r io.Reader, d Disk, dir string) (BackupInfo, error) {
 
 func readBackupInfo(r io.Reader) (info BackupInfo, err error) {
 	var head [len(backupMagic) + 4]byte
-	if _, err := io.ReadFull(r, head[:]); err != nil || string(head[:len(backupMagic)]) != backupMagic {
+	if _, err := io.ReadFull(r, head[:]); err != nil {
+		return info, fmt.Errorf("%w: it is too short", ErrBackup)
+	}
+	if err := checkMagic(backupMagic, head[:]); errors.Is(err, ErrNewer) {
+		return info, err
+	} else if err != nil {
 		return info, fmt.Errorf("%w: it does not begin as one", ErrBackup)
 	}
 	n := binary.BigEndian.Uint32(head[len(backupMagic):])
@@ -106,16 +113,55 @@ func readBackupInfo(r io.Reader) (info BackupInfo, err error) {
 	if err == nil {
 		err = json.Unmarshal(payload, &info)
 	}
+	if errors.Is(err, ErrNewer) {
+		return info, err
+	}
 	if err != nil {
 		return info, fmt.Errorf("%w: head: %w", ErrBackup, err)
 	}
 	return info, nil
 }
 
-// CheckBackup reads a backup to its end and checks every byte.
+// CheckBackup reads a whole backup and checks every byte.
 func CheckBackup(r io.Reader) (BackupInfo, error) { return ReadBackup(r, nowhere{}, "") }
 
-// nowhere is a disk that keeps nothing.
+// BackupFile is the location of a file of the store inside a backup.
+type BackupFile struct {
+	Name   string // with slashes
+	Offset int64
+	Size   int64
+}
+
+// BackupFiles lists the files of the store in a backup.
+func BackupFiles(r io.Reader) ([]BackupFile, error) {
+	in := &countingReader{r: bufio.NewReader(r)}
+	if _, err := readBackupInfo(in); err != nil {
+		return nil, err
+	}
+	_, files, err := readStreamHead(in)
+	if err != nil {
+		return nil, err
+	}
+	out, at := make([]BackupFile, len(files)), in.n
+	for i, f := range files {
+		out[i] = BackupFile{Name: f.path, Offset: at, Size: int64(f.size)}
+		at += int64(f.size) + crc32.Size
+	}
+	return out, nil
+}
+
+type countingReader struct {
+	r io.Reader
+	n int64
+}
+
+func (c *countingReader) Read(p []byte) (int, error) {
+	n, err := c.r.Read(p)
+	c.n += int64(n)
+	return n, err
+}
+
+// nowhere is a Disk that discards everything.
 type nowhere struct{ Disk }
 
 func (nowhere) MkdirAll(string) error       { return nil }

@@ -53,8 +53,8 @@ func TestBackupComesBackAsItWas(t *testing.T) {
 func FuzzBackup(f *testing.F) {
 	f.Add(backupOf(f, map[string]string{"a": "first"}))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if _, err := CheckBackup(bytes.NewReader(b)); err != nil && !errors.Is(err, ErrBackup) {
-			t.Fatalf("%v is not the backup's fault", err)
+		if _, err := CheckBackup(bytes.NewReader(b)); err != nil && !errors.Is(err, ErrBackup) && !errors.Is(err, ErrNewer) {
+			t.Fatalf("%v blames neither the backup nor this build's age", err)
 		}
 	})
 }

@@ -8,107 +8,142 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+	"github.com/hashicorp/raft-wal/segment"
 
 	"github.com/madang-chat/madang/cluster/link"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/logentry"
 )
 
-// Config is what a node is made of. Take DefaultConfig and change what must differ.
-type Config struct {
-	NodeID string       // raft server id, part of every command's number; never reused with an empty disk
-	Dir    string       // the node's own directory, made when missing
-	Logger *slog.Logger // nil: nothing is logged
+// LogEntryLimit is the largest entry that the log store can read, in bytes.
+const LogEntryLimit = segment.MaxEntrySize
 
-	// Port is the node's port for others; nil: a node alone. Open takes it over unless it fails.
+// Config configures a node. Start with DefaultConfig and change what must differ.
+type Config struct {
+	NodeID string       // raft server id, part of every command's number; never reuse it with an empty disk
+	Dir    string       // the node's own directory, created if missing
+	Logger *slog.Logger // nil: no log
+
+	// Port is the node's port for other nodes; nil: a node without a cluster. Open takes ownership unless it fails.
 	Port    *link.Port
-	Address string        // host:port by which others reach Port
-	Seeds   []string      // where to look for them: host:port, dns:host:port, dns+srv:name
-	DNS     *net.Resolver // of the seeds that are names; nil: net.DefaultResolver
-	// Expect is how many nodes found a cluster together. Below 2 a fresh node with Seeds waits to be taken in, one without
-	// is a cluster of its own.
+	Address string        // host:port at which other nodes reach Port
+	Seeds   []string      // where to find other nodes: host:port, dns:host:port, dns+srv:name
+	DNS     *net.Resolver // resolver for Seeds; nil: net.DefaultResolver
+	// Expect is the number of nodes that found a cluster together. Below 2, a fresh node with Seeds waits until a cluster
+	// admits it. A fresh node without Seeds founds a cluster of its own.
 	Expect  int
-	Replica bool // never to have a vote
-	// Invited: only nodes that Add has named are taken in. For certificates whose authority signs others than nodes too.
+	Replica bool // the node never gets a vote
+	// Invited admits only nodes that were named with Add. It is for certificates whose authority also signs certificates
+	// for other purposes.
 	Invited bool
 
-	HeartbeatTimeout   time.Duration // how long a follower waits for the leader before it asks for votes
-	ElectionTimeout    time.Duration // how long a candidate waits for votes
-	LeaderLeaseTimeout time.Duration // how long a leader without contact to a majority stays one
-	CommitTimeout      time.Duration // how late followers learn of a commit when nothing follows
+	HeartbeatTimeout   time.Duration // time without contact to the leader after which a follower starts an election
+	ElectionTimeout    time.Duration // time that a candidate waits for votes
+	LeaderLeaseTimeout time.Duration // time after which a leader without contact to a majority steps down
+	CommitTimeout      time.Duration // time between two appends of an idle leader
 
-	SnapshotInterval  time.Duration // how often raft looks whether a snapshot is due (once to twice this)
+	SnapshotInterval  time.Duration // how often raft checks whether a snapshot is due (once to twice this)
 	SnapshotThreshold uint64        // a snapshot is due after this many entries
 	SnapshotBytes     int64         // or after this many bytes of log
-	TrailingLogs      uint64        // entries kept behind a snapshot, for followers that lag
-	KeepLogBytes      int64         // bytes of log kept behind the head, in whole segments, where that is more
+	TrailingLogs      uint64        // entries that compaction keeps, for followers that lag
+	KeepLogBytes      int64         // bytes that compaction keeps, in whole segments, if that is more
 	SegmentBytes      int           // size of a log segment
 
-	MaxEntryBytes    int   // commands gathered into one entry, and the largest command
-	MaxEntryCommands int   // commands gathered into one entry
-	InFlight         int   // entries handed to raft and not answered
-	PendingBytes     int64 // Space makes callers wait from here on; at twice this Propose refuses
+	MaxEntryBytes    int   // limit of the commands in one entry, and of a single command
+	MaxEntryCommands int   // number of commands in one entry
+	InFlight         int   // entries handed to raft without an answer yet
+	PendingBytes     int64 // from here on Space makes callers wait; at twice this Propose refuses
 
-	// DiskPatience is how long a write that raft waits for may take before the node takes no part in the cluster; 0: it may
-	// take for ever.
+	// DiskPatience is how long a write that raft waits for may take. After that the node takes no part in the cluster
+	// until the write ends. 0 means no limit.
 	DiskPatience time.Duration
 
+	Version string // of this build; other nodes see it
+	// The level of a cluster says which commands its log may hold and by which rules they are applied. This build supports
+	// OldestLevel to NewestLevel; 0 means 1. See level.go.
+	OldestLevel, NewestLevel int
+	Level                    func() int             // returns the current level of the state machine; nil: always 1
+	RaiseLevel               func(level int) []byte // returns the command that raises the level
+	RaiseAfter               time.Duration          // how long all members must support a newer level before it is raised
+	// Alone reports whether a command needs a log entry of its own; nil: none does.
+	Alone func(cmd []byte) bool
+	// Compare returns the command at which each node computes a checksum of its data. The leader commits one per
+	// CompareEvery while the log grows. Comparisons returns the newest checksums of this node. If Compare is nil, the data
+	// are not compared.
+	Compare      func() ([]byte, error)
+	Comparisons  func() []Comparison
+	CompareEvery time.Duration
+
+	// DiskFull reports whether the disk is nearly full; nil: never. While it is, the node keeps no log for nodes that lag.
+	DiskFull func() bool
+
 	Clock func() time.Time // the wall clock; nil: clock.Now
-	// Monotonic returns the time since some fixed moment and never jumps; nil: taken from the monotonic reading of Clock.
+	// Monotonic returns the time since some fixed moment and never jumps; nil: use the monotonic reading of Clock.
 	Monotonic func() time.Duration
 	Disk      Disk // nil: OSDisk
 }
 
-// DefaultConfig returns the configuration of a node alone, with the reasons for what differs from raft's defaults.
+// mostEntryBytes is the upper limit of Config.MaxEntryBytes.
+const mostEntryBytes = 16 << 20
+
+// DefaultConfig returns the configuration of a node without a cluster.
 func DefaultConfig(dir, nodeID string) Config {
 	return Config{
 		NodeID: nodeID,
 		Dir:    dir,
 
-		// A single voter has nobody to wait for: it should lead as soon as it is up. Raft waits one to two heartbeat
+		// A single voter has no other node to wait for and should lead as soon as it is up. Raft waits one to two heartbeat
 		// timeouts before the first election. With several voters: see Several.
 		HeartbeatTimeout:   100 * time.Millisecond,
 		ElectionTimeout:    100 * time.Millisecond,
 		LeaderLeaseTimeout: 50 * time.Millisecond,
-		// A follower delivers what it knows to be committed; 50 ms would be the delay of every lonely message there.
-		CommitTimeout: 5 * time.Millisecond,
+		// Commits are announced at once (announce.go). This time remains for a lost announcement, and between the appends to
+		// a follower that catches up while nothing is written.
+		CommitTimeout: 50 * time.Millisecond,
 
-		// A snapshot here is a sync and a mark of a few hundred bytes, so it can be frequent: it bounds the log to read
-		// at the next start.
+		// A snapshot is only a sync and a mark of a few hundred bytes, so it can be frequent. It bounds the log to read at
+		// the next start.
 		SnapshotInterval:  10 * time.Second,
 		SnapshotThreshold: 8192,
 		SnapshotBytes:     256 << 20,
-		// A follower that comes back within this needs no snapshot. An entry carries many commands.
+		// A follower that lags by less than this needs no snapshot. An entry carries many commands.
 		TrailingLogs: 10240,
 		KeepLogBytes: 256 << 20,
 		SegmentBytes: 64 << 20,
 
-		// Large enough that the fsync is shared by all who wait, small enough that an entry travels in well under a
-		// heartbeat.
+		// Large enough that many commands share an fsync, small enough to send an entry in well under a heartbeat.
 		MaxEntryBytes:    1 << 20,
 		MaxEntryCommands: 4096,
-		// One entry is being synced while the next ones gather; more would only make smaller entries.
+		// One entry is being synced while the next ones fill. More would only make the entries smaller.
 		InFlight:     4,
 		PendingBytes: 256 << 20,
-		// Nothing is acknowledged while a write hangs, so that waiting longer is no kinder than an election.
+		// While a write hangs, nothing is acknowledged. An election is no worse than waiting longer.
 		DiskPatience: 3 * time.Second,
+		// Leaves time to notice a fault of the new build while the old one can still run.
+		RaiseAfter: 24 * time.Hour,
+		// Finds a fault within a minute. Each comparison reads only a few MB.
+		CompareEvery: 20 * time.Second,
 	}
 }
 
-// Several makes the times those of a cluster of several voters: heartbeat is how long a follower waits for the leader
-// before it asks for votes; a leader that is cut off knows it after half of that. The default is 700 ms.
+// Several sets the timeouts for a cluster of several voters. heartbeat is the time without contact to the leader after
+// which a follower starts an election. An isolated leader steps down after half of that. The default is 700 ms.
 func (c *Config) Several(heartbeat time.Duration) {
 	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = heartbeat, heartbeat, heartbeat/2
 }
 
-// check fills in what was left out and refuses what cannot work.
+// urgentTime is the time limit of calls whose answer is useless when late. A follower that takes longer for a heartbeat
+// starts an election. A busy machine may take a second for a new connection.
+func (c *Config) urgentTime() time.Duration { return max(2*c.HeartbeatTimeout, time.Second) }
+
+// check sets defaults and returns an error for invalid settings.
 func (c *Config) check() error {
 	switch {
 	case c.NodeID == "" || len(c.NodeID) > logentry.MaxNodeID:
 		return fmt.Errorf("node id must have 1 to %d bytes, has %d", logentry.MaxNodeID, len(c.NodeID))
 	case c.Dir == "":
 		return errors.New("the node needs a directory")
-	case c.MaxEntryBytes < 1 || c.MaxEntryBytes > 16<<20:
+	case c.MaxEntryBytes < 1 || c.MaxEntryBytes > mostEntryBytes:
 		return fmt.Errorf("MaxEntryBytes must be 1 to 16 MiB, is %d", c.MaxEntryBytes)
 	case c.MaxEntryCommands < 1 || c.MaxEntryCommands > logentry.MaxCommands:
 		return fmt.Errorf("MaxEntryCommands must be 1 to %d, is %d", logentry.MaxCommands, c.MaxEntryCommands)
@@ -123,6 +158,7 @@ func (c *Config) check() error {
 	case c.SegmentBytes < 4096:
 		return fmt.Errorf("SegmentBytes must be at least 4096, is %d", c.SegmentBytes)
 	}
+	c.checkLevels()
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
 	}
@@ -154,8 +190,8 @@ func (c *Config) raftConfig() *raft.Config {
 	rc.SnapshotInterval = c.SnapshotInterval
 	rc.SnapshotThreshold = c.SnapshotThreshold
 	rc.TrailingLogs = c.TrailingLogs
-	rc.BatchApplyCh = true             // raft gathers what waits into one append
-	rc.NoSnapshotRestoreOnStart = true // the store is its own snapshot
+	rc.BatchApplyCh = true             // raft puts the waiting entries into one append
+	rc.NoSnapshotRestoreOnStart = true // the store keeps its own state
 	rc.ShutdownOnRemove = false        // the process decides when it ends
 	rc.NoLegacyTelemetry = true
 	return rc

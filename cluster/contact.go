@@ -6,15 +6,17 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/madang-chat/madang/internal/clock"
 )
 
-// contact is what a leader knows of which nodes answer it.
+// contact records which members answer this leader's heartbeats.
 type contact struct {
 	mu    sync.Mutex
-	since map[string]time.Duration // nodes that do not answer, and since when, by Config.Monotonic
+	since map[string]time.Duration // members that do not answer, with the time of the last answer by Config.Monotonic
 }
 
-// lost notes that a node did not answer, resumed that it did again.
+// lost records that a node did not answer; resumed records that it answers again.
 func (c *contact) lost(id string, now time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -32,31 +34,43 @@ func (c *contact) resumed(id string) {
 	delete(c.since, id)
 }
 
-// clear forgets all: a leadership begins.
+// answers reports whether a node answered the last heartbeat.
+func (c *contact) answers(id string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	_, silent := c.since[id]
+	return !silent
+}
+
+// clear removes all records when a leadership begins.
 func (c *contact) clear() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.since = nil
 }
 
-// heard takes what raft says of its heartbeats.
+// heard processes raft's observations of its heartbeats.
 func (n *Node) heard(o raft.Observation) {
 	switch o := o.Data.(type) {
-	case raft.FailedHeartbeatObservation:
-		n.contact.lost(string(o.PeerID), n.cfg.Monotonic())
+	case raft.FailedHeartbeatObservation: // comes some time after the last answer
+		since := n.cfg.Monotonic()
+		if !o.LastContact.IsZero() {
+			since -= clock.Since(o.LastContact)
+		}
+		n.contact.lost(string(o.PeerID), since)
 	case raft.ResumedHeartbeatObservation:
 		n.contact.resumed(string(o.PeerID))
 	}
 }
 
-// IsMember reports whether a node belongs to the cluster, as far as this one knows.
+// IsMember reports whether a node belongs to the cluster, according to the newest configuration this node knows.
 func (n *Node) IsMember(id string) bool {
 	_, found := n.member(id)
 	return found
 }
 
-// Silent returns the members that have not answered this leader for so long, in order; nothing on a node that does not
-// lead.
+// Silent returns the members that have not answered this leader for at least d, sorted. On a node that does not lead it
+// returns nil.
 func (n *Node) Silent(d time.Duration) []string {
 	if !n.IsLeader() {
 		return nil

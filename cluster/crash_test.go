@@ -16,8 +16,8 @@ import (
 	"github.com/madang-chat/madang/cluster/clustertest"
 )
 
-// TestPowerCutLosesNothingAcknowledged cuts the power again and again under load, each time at some moment, keeping a
-// random part of what was not synced, and starts the next node on what is left.
+// TestPowerCutLosesNothingAcknowledged cuts the power repeatedly under load, at random moments. Each cut keeps a random
+// part of the unsynced data, and the next node starts on what is left.
 func TestPowerCutLosesNothingAcknowledged(t *testing.T) {
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
@@ -38,7 +38,7 @@ func TestPowerCutLosesNothingAcknowledged(t *testing.T) {
 		wait(t, n.Ready(), "ready")
 		checkAll(t, round, n.sm.Commands(), acked, sent)
 
-		// The first rounds are short, so that cuts hit the very beginning too.
+		// The first rounds are short, so that some cuts hit the very beginning.
 		target := rng.IntN(1 + 40*round)
 		var mu sync.Mutex
 		var fresh []string
@@ -74,17 +74,17 @@ func TestPowerCutLosesNothingAcknowledged(t *testing.T) {
 		}
 		wait(t, enough, "commands")
 		mu.Lock()
-		acked = append(acked, fresh...) // what was acknowledged before the cut
+		acked = append(acked, fresh...) // acknowledged before the cut
 		mu.Unlock()
 		next := fs.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: rng.IntN(101), RNG: rng})
 		close(stop)
 		callers.Wait()
-		n.close(t) // the old node lives on a disk that nobody will look at again
+		n.close(t) // the old node uses a disk that is no longer needed
 		fs = next
 	}
 }
 
-// checkAll checks that got has every acknowledged command, each once, and nothing that nobody sent.
+// checkAll checks that got has every acknowledged command, each once, and no command that was never sent.
 func checkAll(t *testing.T, round int, got, acked []string, sent map[string]bool) {
 	t.Helper()
 	seen := map[string]bool{}
@@ -101,7 +101,7 @@ func checkAll(t *testing.T, round int, got, acked []string, sent map[string]bool
 	}
 }
 
-// faultyDisk fails every write operation from the n-th on.
+// faultyDisk fails every write operation after the first left ones.
 type faultyDisk struct {
 	cluster.Disk
 	mu   sync.Mutex
@@ -145,7 +145,7 @@ func (d *faultyDisk) OpenReadWrite(name string) (cluster.File, error) {
 }
 
 func (d *faultyDisk) Rename(from, to string) error {
-	return errors.Join(d.op(), d.Disk.Rename(from, to)) // it may have happened all the same
+	return errors.Join(d.op(), d.Disk.Rename(from, to)) // the rename may have happened despite the error
 }
 
 func (d *faultyDisk) SyncDir(dir string) error {
@@ -174,7 +174,7 @@ func (f faultyFile) Sync() error {
 	return f.File.Sync()
 }
 
-// TestFullDiskEndsInOneClearErrorAndARestartIsEnough lets the disk fail at every operation in turn.
+// TestFullDiskEndsInOneClearErrorAndARestartIsEnough lets the disk fail at each operation in turn.
 func TestFullDiskEndsInOneClearErrorAndARestartIsEnough(t *testing.T) {
 	step := 1
 	if testing.Short() {
@@ -215,8 +215,8 @@ func TestFullDiskEndsInOneClearErrorAndARestartIsEnough(t *testing.T) {
 					t.Fatalf("operation %d: failed with %v", at, err)
 				}
 			case <-all:
-				survived = true // the disk never got so far
-			case <-time.After(10 * time.Second):
+				survived = true // the node needed fewer operations
+			case <-time.After(patience):
 				t.Fatalf("operation %d: the node does not say that its disk is full", at)
 			}
 			n.close(t)
@@ -224,7 +224,7 @@ func TestFullDiskEndsInOneClearErrorAndARestartIsEnough(t *testing.T) {
 				acked = append(acked, <-answered)
 			}
 		}
-		// A store whose writes are lost, a disk that has room again.
+		// The store loses its unsynced writes, and the disk has space again.
 		d.Disk = clustertest.Disk(fs.CrashClone(vfs.CrashCloneCfg{}))
 		d.set(-1)
 		n, err = tryOpen(cfg)

@@ -7,30 +7,31 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"runtime"
 	"sort"
 )
 
-// Disk is the file system a node lives on. OSDisk is the real one; a test may use one that forgets what was not
-// synced. Errors for files that do not exist match os.ErrNotExist. All methods may be called by many goroutines.
+// Disk is the file system of a node. OSDisk is the real one; a test may use one that loses what was not synced. Errors
+// for files that do not exist match os.ErrNotExist. All methods are safe for concurrent use.
 type Disk interface {
-	// Create makes a new empty file for reading and writing; one that exists is replaced. The file survives a power
-	// cut only after Sync on it and SyncDir on its directory.
+	// Create creates an empty file for reading and writing, and replaces an existing one. The file survives a power cut
+	// only after Sync on it and SyncDir on its directory.
 	Create(name string) (File, error)
-	// Open opens a file that exists for reading.
+	// Open opens an existing file for reading.
 	Open(name string) (File, error)
-	// OpenReadWrite opens a file that exists for reading and writing in place.
+	// OpenReadWrite opens an existing file for reading and writing in place.
 	OpenReadWrite(name string) (File, error)
-	// Rename moves a file or directory; a file at newname is replaced. Atomic; durable after SyncDir.
+	// Rename moves a file or directory and replaces a file at newname. It is atomic, and durable after SyncDir.
 	Rename(oldname, newname string) error
 	// Remove removes a file.
 	Remove(name string) error
-	// RemoveAll removes a file or a directory with all it holds; none there is no error.
+	// RemoveAll removes a file or a directory with its content. It is no error if name does not exist.
 	RemoveAll(name string) error
-	// MkdirAll makes a directory and its parents; durable after SyncDir on the parents.
+	// MkdirAll creates a directory and its parents; durable after SyncDir on the parents.
 	MkdirAll(dir string) error
-	// List returns the names of what a directory holds.
+	// List returns the names of the entries in a directory.
 	List(dir string) ([]string, error)
-	// IsDir reports whether name is a directory; os.ErrNotExist when there is nothing.
+	// IsDir reports whether name is a directory. It returns os.ErrNotExist if name does not exist.
 	IsDir(name string) (bool, error)
 	// SyncDir makes creations, renames and removals in dir durable.
 	SyncDir(dir string) error
@@ -43,16 +44,16 @@ type File interface {
 	io.Writer
 	io.WriterAt
 	io.Closer
-	// Sync makes everything written durable.
+	// Sync makes all written data durable.
 	Sync() error
 	// Size returns the length of the file.
 	Size() (int64, error)
-	// Preallocate reserves size bytes from the start where the disk can, and extends the file to it. It fails when
-	// there is no room; a disk that cannot reserve does nothing.
+	// Preallocate reserves size bytes from the start and extends the file to that size. It fails when the disk is full. On
+	// a disk that cannot reserve space it does nothing.
 	Preallocate(size int64) error
 }
 
-// OSDisk returns the file system of the machine.
+// OSDisk returns the file system of the operating system.
 func OSDisk() Disk { return osDisk{} }
 
 type osDisk struct{}
@@ -90,6 +91,9 @@ func (osDisk) IsDir(name string) (bool, error) {
 }
 
 func (osDisk) SyncDir(dir string) error {
+	if runtime.GOOS == "windows" {
+		return nil // Windows cannot sync a directory; NTFS keeps names in a journal
+	}
 	d, err := os.Open(dir)
 	if err != nil {
 		return err
@@ -97,7 +101,7 @@ func (osDisk) SyncDir(dir string) error {
 	return errors.Join(d.Sync(), d.Close())
 }
 
-// osFile adds to os.File what File has more.
+// osFile adds the methods of File that os.File lacks.
 type osFile struct{ *os.File }
 
 func wrapOS(f *os.File, err error) (File, error) {
@@ -117,7 +121,7 @@ func (f osFile) Size() (int64, error) {
 
 func (f osFile) Preallocate(size int64) error { return preallocate(f.File, size) }
 
-// readFile returns the whole content of a file of at most limit bytes.
+// readFile returns the whole content of a file. A file of more than limit bytes is an error.
 func readFile(d Disk, name string, limit int64) ([]byte, error) {
 	f, err := d.Open(name)
 	if err != nil {
@@ -139,15 +143,15 @@ func readFile(d Disk, name string, limit int64) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// writeFile replaces the file name by data so that after a power cut either the old or the new content is there. It
-// is durable on return.
+// writeFile replaces the file name by data. After a power cut either the old or the new content is there. The new
+// content is durable on return.
 func writeFile(d Disk, name string, data []byte) error {
 	tmp := name + ".tmp"
 	f, err := d.Create(tmp)
 	if err != nil {
 		return err
 	}
-	// File.Write may use data as scratch space on some disks, so that it gets a copy.
+	// Some disks use the argument of Write as scratch space, so pass a copy.
 	if _, err := f.Write(bytes.Clone(data)); err != nil {
 		return errors.Join(err, f.Close())
 	}
@@ -163,8 +167,8 @@ func writeFile(d Disk, name string, data []byte) error {
 	return d.SyncDir(filepath.Dir(name))
 }
 
-// makeDir makes dir with all parents, durably. Parents that were there are synced too, where that is possible: whoever
-// made them may not have done it.
+// makeDir creates dir with all parents and syncs them. It also tries to sync parents that existed before, because their
+// creator may not have done so.
 func makeDir(d Disk, dir string) error {
 	dir = filepath.Clean(dir)
 	made := dir // the topmost directory that is new

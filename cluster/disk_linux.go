@@ -6,8 +6,8 @@ import (
 	"syscall"
 )
 
-// preallocate reserves size bytes for f, so that appends need no new blocks and a full disk shows at once. A file
-// system that cannot reserve gets a sparse file.
+// preallocate reserves size bytes for f. Appends then need no new blocks, and a full disk is noticed at once. On a file
+// system that cannot reserve space, the file becomes sparse.
 func preallocate(f *os.File, size int64) error {
 	for {
 		err := syscall.Fallocate(int(f.Fd()), 0, 0, size)

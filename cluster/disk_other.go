@@ -4,5 +4,5 @@ package cluster
 
 import "os"
 
-// preallocate extends f to size; the blocks are taken when they are written.
+// preallocate extends f to size; the file system allocates the blocks when they are written.
 func preallocate(f *os.File, size int64) error { return f.Truncate(size) }

@@ -13,13 +13,13 @@ import (
 	"github.com/madang-chat/madang/cluster"
 )
 
-// zone is a name server on loopback. It answers what it has, and for everything else that there is no such name.
+// zone is a name server on loopback. It knows the names in its maps and answers that all other names do not exist.
 type zone struct {
 	hosts map[string][]string // name -> IPv4 addresses
 	srv   map[string][]string // name -> host:port
 }
 
-// serve answers until the test ends and returns a resolver that asks it.
+// serve answers until the test ends. It returns a resolver that uses this server.
 func (z *zone) serve(t *testing.T) *net.Resolver {
 	t.Helper()
 	pc, err := net.ListenPacket("udp", "127.0.0.1:0")
@@ -77,7 +77,8 @@ func (z *zone) answer(query []byte) ([]byte, error) {
 	return m.Pack()
 }
 
-// Nodes find each other by a name with several addresses, and by SRV records; a name that is not there yet is asked again.
+// TestNodesFindEachOtherByName checks that nodes find each other by a name with several addresses and by SRV records,
+// even if another name does not exist.
 func TestNodesFindEachOtherByName(t *testing.T) {
 	_, port, err := net.SplitHostPort(freeAddress(t))
 	if err != nil {

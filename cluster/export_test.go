@@ -1,9 +1,40 @@
 package cluster
 
-import "github.com/hashicorp/raft"
+import (
+	"io"
+	"path/filepath"
+	"strings"
 
-// Raft gives tests what membership will use.
+	"github.com/hashicorp/raft"
+)
+
+// Raft returns the raft node.
 func (n *Node) Raft() *raft.Raft { return n.raft }
 
-// OpenSnapshots gives tests the snapshot store of a node that does not run.
+// OpenSnapshots opens the snapshot store of a stopped node.
 var OpenSnapshots = openSnapshots
+
+// RestoreOn restores a received snapshot on a stopped node, as raft would.
+func RestoreOn(cfg Config, sm StateMachine, id string) error {
+	if err := cfg.check(); err != nil {
+		return err
+	}
+	fail := newFailure()
+	logs, err := openLog(&cfg, filepath.Join(cfg.Dir, "wal"), fail)
+	if err != nil {
+		return err
+	}
+	defer logs.Close()
+	snaps, err := openSnapshots(cfg.Disk, filepath.Join(cfg.Dir, "snapshots"), sm)
+	if err != nil {
+		return err
+	}
+	f := &fsm{sm: sm, fail: fail, snaps: snaps, logs: logs, applied: func(int64) {}, again: func() {}}
+	return f.Restore(io.NopCloser(strings.NewReader(makeToken(id))))
+}
+
+// LimitForwarded makes a leader accept only smaller batches of other nodes, like a leader of the first release.
+func (n *Node) LimitForwarded(bytes int64) { n.forwardMost.Store(bytes) }
+
+// KeepLog keeps the log as while a snapshot is sent.
+func (n *Node) KeepLog() (sent func()) { return n.keepLog() }

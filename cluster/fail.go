@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// failure is the first thing that went wrong beyond repair. From then on the node writes nothing and applies nothing.
+// failure holds the first error from which the node cannot recover. After it the node writes and applies nothing.
 type failure struct {
 	mu  sync.Mutex
 	err error
@@ -17,7 +17,7 @@ func newFailure() *failure {
 	return &failure{out: make(chan error, 1), set: make(chan struct{})}
 }
 
-// report notes err if it is the first and returns the first.
+// report records err if it is the first error, and returns the first error.
 func (f *failure) report(err error) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -29,7 +29,7 @@ func (f *failure) report(err error) error {
 	return f.err
 }
 
-// get returns what was reported, nil if nothing was.
+// get returns the recorded error, or nil.
 func (f *failure) get() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -37,6 +37,6 @@ func (f *failure) get() error {
 }
 
 // leaveRaft ends the calling goroutine, which is one of raft's, with its deferred calls. Raft panics when it cannot
-// save its term or read its log; a goroutine that ends instead leaves the process the time to say why and to exit.
-// Raft's main loop stands still afterwards, which is right: a node that cannot write must not vote.
+// save its term or read its log. Ending only the goroutine gives the process time to log the reason and exit. Raft's
+// main loop then stands still, as it must: a node that cannot write must not vote.
 func leaveRaft() { runtime.Goexit() }

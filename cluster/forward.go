@@ -16,28 +16,36 @@ import (
 	"github.com/madang-chat/madang/internal/logentry"
 )
 
-// protoForward carries commands from a node to the leader. After a greeting, batches go one way and a byte for each comes
-// back, in order:
+// protoForward carries commands from a node to the leader. After a greeting, the node sends batches and the leader
+// answers each with one byte, in order:
 //
 //	node    1  version, uvarint boot
-//	leader  1  go on, or 0 and the end: it does not lead
+//	leader  1  accepted, or 0 and the end of the stream: it does not lead
 //	node       4 bytes length, then uvarint first, uvarint count, per command: uvarint length, bytes
 //	leader  1  the batch is committed
 //
-// Anything but that 1 is the end of the stream: the leader takes nothing more from it, and the node sends everything
-// unresolved again, oldest first, to whoever leads then. So no command overtakes one before it that was refused. The
-// answer says that the log has the batch; what became of its commands the node learns where it learns everything, from
-// its own log.
+// Any other byte ends the stream: the leader accepts no more batches from it. The node then sends every command without
+// a result again, oldest first, to the next leader. So no command overtakes an earlier one that was refused. The answer
+// says only that the log has the batch. The node learns the results of the commands from its own log.
 const protoForward = "madang-forward/1"
 
 const (
 	forwardVersion  = 1
-	forwardPatience = 10 * time.Second // for the answer to a batch
-	forwardWrite    = 5 * time.Second
-	forwardBatches  = 8       // of one node that the leader holds at once
-	forwardOverhead = 1 << 16 // of a batch beside its commands' bytes and lengths
+	forwardPatience = 10 * time.Second // for the answer to a batch, plus its transfer time
+	forwardWrite    = 5 * time.Second  // for a write, plus its transfer time
+	forwardSlowest  = 256 << 10        // bytes per second of the slowest supported link
+	forwardBatches  = 8                // batches of one node that the leader holds at once
+	forwardOverhead = 1 << 16          // of a batch, in addition to its commands and their lengths
 	forwardRetry    = 20 * time.Millisecond
 	forwardRetryMax = 500 * time.Millisecond
+
+	// forwardGather bounds the commands in one batch. A leader of the first release accepts batches up to its own limit,
+	// which depends on its limits.message and is at least 1 MiB.
+	forwardGather = 512 << 10
+	// forwardSure is the largest command that every leader accepts.
+	forwardSure = 1 << 20
+	// forwardRefusals is how often a leader may close the stream at the same large command before the command is refused.
+	forwardRefusals = 3
 )
 
 var (
@@ -54,21 +62,30 @@ type forwardLink struct {
 	mu      sync.Mutex
 	err     error
 	waiting []*forwarded // sent and not answered, oldest first
+	used    bool         // something was sent
+	large   uint64       // number of the first command sent, if it is alone in its batch and larger than forwardSure
 }
 
 // forwarded is the outcome of a batch.
 type forwarded struct {
 	done chan struct{}
 	err  error
+	size int // bytes of the batch
 }
 
-// Error waits. nil says that the log has the batch; any error that it may have.
+// transferTime returns how long the bytes take on the slowest supported link.
+func transferTime(bytes int) time.Duration {
+	return time.Duration(bytes) * time.Second / forwardSlowest
+}
+
+// Error waits for the answer. nil means that the log has the batch; after any error it may have it.
 func (f *forwarded) Error() error {
 	<-f.done
 	return f.err
 }
 
-// openForward greets the leader. inFlight is how many batches the proposer has under way at most.
+// openForward connects to the leader and sends the greeting. inFlight is the maximum number of batches that the
+// proposer has in flight.
 func openForward(ctx context.Context, port *link.Port, address, leader string, boot uint64, inFlight int) (*forwardLink, error) {
 	conn, err := port.Dial(ctx, address, protoForward, leader)
 	if err != nil {
@@ -95,8 +112,8 @@ func openForward(ctx context.Context, port *link.Port, address, leader string, b
 
 // carry implements carrier.
 func (l *forwardLink) carry(first uint64, commands [][]byte) outcome {
-	f := &forwarded{done: make(chan struct{})}
 	frame := appendBatch(make([]byte, 4, batchSize(commands)), first, commands)
+	f := &forwarded{done: make(chan struct{}), size: len(frame)}
 	binary.BigEndian.PutUint32(frame, uint32(len(frame)-4))
 	l.mu.Lock()
 	if l.err != nil {
@@ -105,8 +122,12 @@ func (l *forwardLink) carry(first uint64, commands [][]byte) outcome {
 		close(f.done)
 		return f
 	}
+	if !l.used && len(commands) == 1 && len(commands[0]) > forwardSure {
+		l.large = first
+	}
+	l.used = true
 	if l.waiting = append(l.waiting, f); len(l.waiting) == 1 {
-		_ = l.conn.SetReadDeadline(clock.Deadline(forwardPatience))
+		_ = l.conn.SetReadDeadline(clock.Deadline(forwardPatience + transferTime(f.size)))
 	}
 	l.mu.Unlock()
 	select {
@@ -120,7 +141,7 @@ func (l *forwardLink) write() {
 	for {
 		select {
 		case frame := <-l.frames:
-			_ = l.conn.SetWriteDeadline(clock.Deadline(forwardWrite))
+			_ = l.conn.SetWriteDeadline(clock.Deadline(forwardWrite + transferTime(len(frame))))
 			if _, err := l.conn.Write(frame); err != nil {
 				l.end(err)
 				return
@@ -159,16 +180,28 @@ func (l *forwardLink) answered() bool {
 		return false
 	}
 	close(l.waiting[0].done)
-	l.waiting[0] = nil
+	l.waiting[0], l.large = nil, 0
 	if l.waiting = l.waiting[1:]; len(l.waiting) == 0 {
 		_ = l.conn.SetReadDeadline(time.Time{})
 	} else {
-		_ = l.conn.SetReadDeadline(clock.Deadline(forwardPatience))
+		_ = l.conn.SetReadDeadline(clock.Deadline(forwardPatience + transferTime(l.waiting[0].size)))
 	}
 	return true
 }
 
-// end closes the stream. What is not answered has an unknown outcome.
+// closedAt returns the number of a large command at which the leader closed the stream, or 0 if the stream ended
+// otherwise. A leader of the first release closes the stream, without an answer, at a command above its own limit.
+func (l *forwardLink) closedAt() uint64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	var late net.Error
+	if l.err == nil || errors.Is(l.err, errLinkClosed) || errors.As(l.err, &late) && late.Timeout() {
+		return 0
+	}
+	return l.large
+}
+
+// end closes the stream. Batches without an answer have an unknown outcome.
 func (l *forwardLink) end(err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -185,9 +218,10 @@ func (l *forwardLink) end(err error) {
 	l.waiting = nil
 }
 
-// forward keeps a stream to whoever leads, until Close.
+// forward keeps a stream to the current leader, until Close.
 func (n *Node) forward() {
 	pause := time.Duration(0)
+	var refused refusal
 	for n.ctx.Err() == nil {
 		changed := n.LeaderChanges()
 		address, leader := n.raft.LeaderWithID()
@@ -200,6 +234,10 @@ func (n *Node) forward() {
 				n.stay(l, string(leader))
 				n.prop.follow(nil)
 				l.end(errLinkClosed)
+				if refused.again(string(leader), n.raft.CurrentTerm(), l.closedAt()) {
+					n.log.Warn("the leader does not take a large command: limits.message must be the same on all nodes", "leader", leader)
+					n.prop.giveUp(refused.command)
+				}
 				continue
 			}
 			n.log.Debug("cannot reach the leader", "leader", leader, "address", address, "err", err)
@@ -214,7 +252,24 @@ func (n *Node) forward() {
 	}
 }
 
-// stay returns when a stream is of no use any more.
+// refusal counts how often a leader has closed the stream at the same large command.
+type refusal struct {
+	leader  string
+	term    uint64
+	command uint64
+	times   int
+}
+
+// again counts a refusal and reports whether the command should be given up. Command 0 means that there was no refusal.
+func (r *refusal) again(leader string, term, command uint64) bool {
+	if leader != r.leader || term != r.term || command != r.command {
+		*r = refusal{leader, term, command, 0}
+	}
+	r.times++
+	return command != 0 && r.times == forwardRefusals
+}
+
+// stay returns when the stream has ended or the leader has changed.
 func (n *Node) stay(l *forwardLink, leader string) {
 	for {
 		changed := n.LeaderChanges()
@@ -231,7 +286,7 @@ func (n *Node) stay(l *forwardLink, leader string) {
 	}
 }
 
-// takeForwarded is the leader's side of a stream.
+// takeForwarded serves a stream at the leader.
 func (n *Node) takeForwarded(c *link.Conn) {
 	r := bufio.NewReaderSize(c, 64<<10)
 	_ = c.SetDeadline(clock.Deadline(forwardWrite))
@@ -253,7 +308,7 @@ func (n *Node) takeForwarded(c *link.Conn) {
 	_ = c.SetDeadline(time.Time{})
 
 	slots := make(chan struct{}, forwardBatches)
-	results := make(chan error, forwardBatches) // never full: a batch has a slot until its result is taken out
+	results := make(chan error, forwardBatches) // never full: a batch keeps its slot until its result is read
 	end, ended := make(chan struct{}), make(chan struct{})
 	defer func() { close(end); <-ended }()
 	go func() {
@@ -276,7 +331,7 @@ func (n *Node) takeForwarded(c *link.Conn) {
 		}
 	}()
 	for {
-		g, size, err := readBatch(r, n.cfg.MaxEntryBytes)
+		g, size, err := readBatch(r, int(n.forwardMost.Load()))
 		if err != nil {
 			if !errors.Is(err, io.EOF) && !errors.Is(err, net.ErrClosed) {
 				n.log.Debug("stream of forwarded commands ended", "node", c.Peer, "err", err)
@@ -284,7 +339,7 @@ func (n *Node) takeForwarded(c *link.Conn) {
 			return
 		}
 		if !n.IsMember(c.Peer) {
-			return // it was removed
+			return // the node was removed
 		}
 		g.Node, g.Boot = c.Peer, boot
 		select {
@@ -292,7 +347,7 @@ func (n *Node) takeForwarded(c *link.Conn) {
 		case <-ended:
 			return
 		}
-		if !n.prop.offer(foreign{group: g, size: size, done: func(err error) { results <- err }}) {
+		if !n.prop.offer(forwardedGroup{group: g, size: size, done: func(err error) { results <- err }}) {
 			return
 		}
 	}
@@ -316,10 +371,10 @@ func appendBatch(dst []byte, first uint64, commands [][]byte) []byte {
 	return dst
 }
 
-// errBatch refuses what no node of this version sends.
+// errBatch refuses a batch that no node of this version sends.
 var errBatch = errors.New("malformed batch of commands")
 
-// readBatch reads one batch. limit bounds the bytes of its commands; memory is taken after the length was checked.
+// readBatch reads one batch. limit bounds the bytes of its commands. The length is checked before memory is allocated.
 func readBatch(r *bufio.Reader, limit int) (g logentry.Group, size int, err error) {
 	var length [4]byte
 	if _, err := io.ReadFull(r, length[:]); err != nil {
@@ -337,7 +392,7 @@ func readBatch(r *bufio.Reader, limit int) (g logentry.Group, size int, err erro
 	return g, n, err
 }
 
-// decodeBatch takes a batch apart. The commands alias b.
+// decodeBatch decodes a batch. The commands alias b.
 func decodeBatch(b []byte) (g logentry.Group, err error) {
 	next := func() uint64 {
 		v, n := binary.Uvarint(b)

@@ -69,7 +69,8 @@ func FuzzBatch(f *testing.F) {
 	})
 }
 
-// A question or an answer of a node is JSON behind a length that is checked before memory is taken.
+// FuzzQuestion checks that readJSON handles any input. The question is JSON after a length, which must be checked
+// before memory is allocated.
 func FuzzQuestion(f *testing.F) {
 	var b bytes.Buffer
 	if err := writeJSON(&b, question{Ask: askAdd, ID: "a", Voters: []Member{{ID: "a", Address: "b:1", Voter: true}}}); err != nil {

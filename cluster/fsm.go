@@ -12,13 +12,13 @@ import (
 	"github.com/madang-chat/madang/internal/logentry"
 )
 
-// StateMachine is what the log is applied to. The node calls Apply, Applied and Swap from one goroutine at a time;
-// Sync and Checkpoint may run beside Apply.
+// StateMachine is the store to which the log is applied. The node calls Apply, Applied and Swap from one goroutine at a
+// time. Sync and Checkpoint may run concurrently with Apply.
 type StateMachine interface {
-	// Apply applies entries in order and answers them: result[i][g][c] belongs to entries[i].Groups[g].Commands[c].
-	// nil means that the command was ignored: its number was not the next one, or is older than what is remembered. It
-	// must be deterministic and skip entries at or below Applied. The entries and what they point to must not be
-	// changed, nor kept after the call. An error means that the node must stop.
+	// Apply applies entries in order and returns the results: result[i][g][c] belongs to entries[i].Groups[g].Commands[c].
+	// nil means that the command was ignored, because its number was not the next one or is older than what is remembered.
+	// Apply must be deterministic and skip entries at or below Applied. It must not modify the entries, nor keep
+	// references to them. An error means that the node must stop.
 	Apply(entries []logentry.Entry) (results [][][][]byte, err error)
 
 	// Applied returns the index and the log time (ms) of the last applied entry, as of the last call of Apply or Swap.
@@ -27,25 +27,31 @@ type StateMachine interface {
 	// Sync makes everything applied so far durable.
 	Sync() error
 
-	// Checkpoint writes a consistent, self-contained copy into dir, which must not exist, with hard links where it can.
+	// Checkpoint writes a consistent, self-contained copy of the store into dir, which must not exist. It uses hard links
+	// where possible.
 	Checkpoint(dir string) error
 
-	// Swap atomically becomes the store whose files are in dir. They are moved, not copied: afterwards dir is gone.
+	// Check opens the store in dir, as Swap would, and returns the last entry it has applied. It changes nothing.
+	Check(dir string) (applied uint64, err error)
+
+	// Swap atomically replaces the store by the store in dir. The files are moved, not copied, and dir is removed.
 	Swap(dir string) error
 }
 
-// fsm applies the log to the state machine and gives this node's own commands their results.
+// fsm applies the log to the state machine and passes the results of this node's own commands to the proposer.
 type fsm struct {
 	node  string
 	boot  uint64
 	sm    StateMachine
 	fail  *failure
 	snaps *snapshotStore
+	logs  *logStore
 
-	resolve func(first uint64, count int, results [][]byte)
-	again   func()                // results were missed, everything unresolved must come again
-	applied func(entryTime int64) // an entry with this log time was applied
-	seen    func(index uint64)    // everything up to this raft index is applied
+	resolve  func(first uint64, commands, results [][]byte)
+	again    func()                // some results were missed: propose every command without a result again
+	applied  func(entryTime int64) // an entry with this log time was applied
+	announce func(position)        // an entry is committed; nil = there are no followers
+	seen     func(index uint64)    // everything up to this raft index is applied
 
 	entries []logentry.Entry // scratch
 
@@ -58,6 +64,9 @@ type fsm struct {
 
 // ApplyBatch implements raft.BatchingFSM. Raft sends configuration entries too.
 func (f *fsm) ApplyBatch(logs []*raft.Log) []any {
+	if last := logs[len(logs)-1]; f.announce != nil {
+		f.announce(position{last.Term, last.Index})
+	}
 	responses := make([]any, len(logs))
 	err := f.fail.get()
 	if err == nil {
@@ -93,8 +102,8 @@ func (f *fsm) applyBatch(logs []*raft.Log) error {
 			missed = missed || f.own(&e)
 			continue
 		}
-		// A leader stamps after everything before has been applied to it, so that this changes nothing; an entry that
-		// waited in raft through a short loss of leadership could carry an older time.
+		// A leader stamps an entry after it has applied everything before, so this normally changes nothing. An entry that
+		// waited in raft during a short loss of leadership could carry an older time.
 		last = max(last, e.Time)
 		e.Time = last
 		f.entries = append(f.entries, e)
@@ -123,7 +132,7 @@ func (f *fsm) applyBatch(logs []*raft.Log) error {
 			if i < len(results) && g < len(results[i]) {
 				answers = results[i][g]
 			}
-			f.resolve(group.First, len(group.Commands), answers)
+			f.resolve(group.First, group.Commands, answers)
 		}
 	}
 	f.batches.Add(1)
@@ -132,7 +141,7 @@ func (f *fsm) applyBatch(logs []*raft.Log) error {
 	return nil
 }
 
-// own reports whether e has commands of this node and boot.
+// own reports whether e has commands of this boot of the node.
 func (f *fsm) own(e *logentry.Entry) bool {
 	for i := range e.Groups {
 		if e.Groups[i].Node == f.node && e.Groups[i].Boot == f.boot {
@@ -145,7 +154,7 @@ func (f *fsm) own(e *logentry.Entry) bool {
 // Apply implements raft.FSM; raft uses ApplyBatch.
 func (f *fsm) Apply(l *raft.Log) any { return f.ApplyBatch([]*raft.Log{l})[0] }
 
-// Snapshot implements raft.FSM: the snapshot is how far the store is.
+// Snapshot implements raft.FSM. The snapshot holds only the last applied entry.
 func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 	if err := f.fail.get(); err != nil {
 		return nil, err
@@ -154,7 +163,7 @@ func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 	return &markSnapshot{f: f, applied: applied}, nil
 }
 
-// Restore implements raft.FSM: the store becomes the one a received snapshot holds.
+// Restore implements raft.FSM. It replaces the store by that of a received snapshot.
 func (f *fsm) Restore(r io.ReadCloser) error {
 	if err := f.fail.get(); err != nil {
 		return err
@@ -164,8 +173,11 @@ func (f *fsm) Restore(r io.ReadCloser) error {
 		return err
 	}
 	if err := f.snaps.restore(id); err != nil {
-		// The store may be half way; raft would go on with it.
+		// The store may be replaced in part, and raft would continue with it.
 		return f.fail.report(fmt.Errorf("restore snapshot %s: %w", id, err))
+	}
+	if err := f.overlap(id); err != nil {
+		return f.fail.report(err)
 	}
 	f.restored.Add(1)
 	_, last := f.sm.Applied()
@@ -174,13 +186,41 @@ func (f *fsm) Restore(r io.ReadCloser) error {
 	return nil
 }
 
-// markSnapshot is a snapshot that is about to become a mark.
+// errOverlap stops a node whose log extends beyond a snapshot that it received.
+var errOverlap = errors.New("this node's log differed from the leader's and was replaced by a snapshot: start the node again")
+
+// overlap returns an error if the log has entries at or after the last entry of a restored snapshot. Raft would delete
+// the log and still count on those entries. It would then panic, or request snapshots forever (hashicorp/raft issue
+// 697). The next start reads log and snapshot again, and keeps or deletes the entries as the raft paper says.
+func (f *fsm) overlap(id string) error {
+	m, err := f.snaps.find(id)
+	if err != nil {
+		return err
+	}
+	first, err := f.logs.FirstIndex()
+	if err != nil {
+		return err
+	}
+	last, err := f.logs.LastIndex()
+	if err != nil || last < m.Index {
+		return err
+	}
+	if first > m.Index+1 {
+		if err := f.logs.truncate(); err != nil {
+			return err
+		}
+	}
+	return fmt.Errorf("%w (the log ended at entry %d, the snapshot covers %d)", errOverlap, last, m.Index)
+}
+
+// markSnapshot is a snapshot that is about to be written as a mark.
 type markSnapshot struct {
 	f       *fsm
 	applied uint64
 }
 
-// Persist implements raft.FSMSnapshot. The store is synced first: when the mark is there, raft cuts its log.
+// Persist implements raft.FSMSnapshot. It syncs the store before it writes the mark, because raft then truncates its
+// log.
 func (m *markSnapshot) Persist(sink raft.SnapshotSink) error {
 	s, ok := sink.(*snapshotSink)
 	if !ok {

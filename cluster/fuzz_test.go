@@ -19,8 +19,8 @@ import (
 	"github.com/madang-chat/madang/cluster/link"
 )
 
-// FuzzFiles reads any bytes as the small files of a node: its boot number, its word, raft's term and vote. They are read
-// before anything else is there that could help, and must be refused, not believed.
+// FuzzFiles reads random bytes as the small files of a node: boot number, promise, and raft's term and vote. A damaged
+// file must be refused.
 func FuzzFiles(f *testing.F) {
 	f.Add([]byte(bootMagic + " 7 one\n"))
 	f.Add([]byte(`{"founder":"a","voters":["a","b"],"taken":true}`))
@@ -39,18 +39,18 @@ func FuzzFiles(f *testing.F) {
 		}
 		n := &Node{cfg: Config{Disk: OSDisk(), Dir: dir}}
 		write(promiseFile, data)
-		if w, err := n.readWord(); err == nil {
+		if w, err := n.readPromise(); err == nil {
 			w.promises(nil)
-		} else if !errors.Is(err, ErrDamaged) {
-			t.Fatalf("%q as a word: %v", data, err)
+		} else if !damagedOrNewer(err) {
+			t.Fatalf("%q as a promise: %v", data, err)
 		}
-		for _, d := range [][]byte{data, seal(metaMagic, data)} { // most inputs have no right checksum
+		for _, d := range [][]byte{data, seal(metaMagic, data)} { // most inputs have a wrong checksum
 			write(metaFile, d)
 			m := &metaStore{disk: OSDisk(), failed: func(error) {}}
-			if _, err := m.Load(dir); err != nil && !errors.Is(err, ErrDamaged) {
+			if _, err := m.Load(dir); err != nil && !damagedOrNewer(err) {
 				t.Fatalf("%q as term and vote: %v", d, err)
 			}
-			_, _ = m.GetStable([]byte("CurrentTerm")) // it is only read
+			_, _ = m.GetStable([]byte("CurrentTerm")) // must not panic
 		}
 		if id, err := readToken(bytes.NewReader(data)); err == nil && makeToken(id) != string(data) {
 			t.Fatalf("%q names snapshot %q", data, id)
@@ -58,8 +58,11 @@ func FuzzFiles(f *testing.F) {
 	})
 }
 
-// FuzzSegment opens a log whose segment was overwritten from anywhere on. It opens, with the entries before that, or is
-// refused; and a log that has opened takes the next entry.
+// damagedOrNewer reports whether a file was refused for one of the two reasons that random bytes can give.
+func damagedOrNewer(err error) bool { return errors.Is(err, ErrDamaged) || errors.Is(err, ErrNewer) }
+
+// FuzzSegment opens a log whose segment was overwritten at a random offset. The log either refuses to open, or opens
+// with the entries before the damage and accepts the next entry.
 func FuzzSegment(f *testing.F) {
 	const name = "00000000000000000001-0000000000000000.wal"
 	dir := filepath.Join(f.TempDir(), "log")
@@ -120,8 +123,8 @@ func FuzzSegment(f *testing.F) {
 	})
 }
 
-// FuzzRaftPort is a node that says anything on the Raft port, under the certificate of another one. What it says under its
-// own name is raft's to judge, and nothing else gets there.
+// FuzzRaftPort sends random bytes to the raft port, with the certificate of node a. Only calls that name a as their
+// sender may reach raft.
 func FuzzRaftPort(f *testing.F) {
 	call := func(kind byte, command any) []byte {
 		b := bytes.NewBuffer([]byte{kind})
@@ -151,7 +154,7 @@ func FuzzRaftPort(f *testing.F) {
 		f.Fatal(err)
 	}
 	f.Cleanup(func() { _ = port.Close() })
-	tr := newRaftTransport(port, "us:1", log)
+	tr := newRaftTransport(port, "us:1", time.Second, log)
 	tr.open()
 	f.Cleanup(func() { _ = tr.Close() })
 	in := tr.inboundOf("a")
@@ -169,7 +172,7 @@ func FuzzRaftPort(f *testing.F) {
 						t.Errorf("%q is taken for a call of a: %+v", b, rpc.Command)
 					}
 					if rpc.Reader != nil {
-						_, _ = io.Copy(io.Discard, io.LimitReader(rpc.Reader, 1<<20)) // as a sink does
+						_, _ = io.Copy(io.Discard, io.LimitReader(rpc.Reader, 1<<20)) // as a snapshot sink does
 					}
 					rpc.Respond(nil, errNotYourself)
 				case <-ctx.Done():
@@ -179,7 +182,7 @@ func FuzzRaftPort(f *testing.F) {
 		})
 		wait.Go(func() { _, _ = io.Copy(io.Discard, theirs) })
 		_ = theirs.SetWriteDeadline(time.Now().Add(10 * time.Second))
-		_, _ = theirs.Write(b) // it may be closed before the end
+		_, _ = theirs.Write(b) // the connection may be closed before all is written
 		_ = theirs.Close()
 		select {
 		case <-ended:

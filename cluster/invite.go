@@ -9,18 +9,18 @@ import (
 )
 
 const (
-	permitTime = time.Hour // for a node that was named to come
+	permitTime = time.Hour // for a node that was named with Add to join
 	permitMost = 100
 )
 
-// Add lets a node come in that is not a member yet. Where its name must be known (Config.Invited), it is for an hour, at
-// the node that leads now. With an address the leader also goes and tells the node, which waits there with an empty disk,
-// whom to ask. Any node may be asked.
+// Add permits a node to join the cluster. This is necessary only with Config.Invited. The permission lasts an hour and
+// ends with the current leadership. With an address, the leader also connects to the node, which must have an empty
+// disk, and gives it a member to join. Any member may be asked.
 func (n *Node) Add(ctx context.Context, id, address string) error {
 	return n.command(ctx, question{Ask: askPermit, ID: id, Address: address})
 }
 
-// permit does what Add asks, at the leader.
+// permit carries out Add at the leader.
 func (n *Node) permit(ctx context.Context, q question, member bool) error {
 	if member {
 		return fmt.Errorf("%w: %q", ErrMember, q.ID)
@@ -46,13 +46,13 @@ func (n *Node) permit(ctx context.Context, q question, member bool) error {
 	return r.err()
 }
 
-// accept notes who invited this node; its next try to join asks there.
+// accept records the address of the member that invited this node. The next attempt to join asks it first.
 func (n *Node) accept(q question) error {
 	switch {
 	case !n.fresh.Load():
 		return errors.New("the node has data: it belongs to a cluster already")
-	case n.cfg.Invited: // who asks may be anybody whom the authority has signed
-		return errors.New("with certificates of your own a node is told whom to join by its configuration: set cluster.join")
+	case n.cfg.Invited: // the authority may have signed the certificate for another purpose
+		return errors.New("with certificates of your own a node joins only the nodes in its configuration: set cluster.join")
 	}
 	n.inviteMu.Lock()
 	defer n.inviteMu.Unlock()
@@ -60,7 +60,7 @@ func (n *Node) accept(q question) error {
 	return nil
 }
 
-// seeds are where to look for other nodes.
+// seeds returns the addresses at which to look for other nodes.
 func (n *Node) seeds() []string {
 	n.inviteMu.Lock()
 	defer n.inviteMu.Unlock()

@@ -16,32 +16,32 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// How a node with an empty disk comes into a cluster, whatever the order in which nodes start:
+// A node with an empty disk joins a cluster as follows, whatever the order in which nodes start:
 //
-//	1  it asks every seed who it is
-//	2  one belongs to a cluster      the node asks that cluster's leader to be taken in, as a replica; the leader gives
-//	                                 it its vote when it has caught up
-//	3  as many as Expect are fresh   the one with the lowest id asks the others to promise that they take part in the
-//	                                 cluster it is about to found, and when all have, founds it with all of them
-//	4  else it asks again
+//	1  it asks every seed for its state
+//	2  a seed belongs to a cluster   the node asks that cluster's leader to admit it as a replica; the leader gives it a
+//	                                 vote when it has caught up
+//	3  as many as Expect are fresh   the node with the lowest id asks the others to promise that they take part in the
+//	                                 cluster it is about to found; when all have promised, it founds the cluster
+//	4  otherwise                     it asks again
 //
-// A promise is given once and is durable, so two founders never both have all of theirs: of two sets of Expect nodes
-// among fewer than twice as many, one node is in both.
+// A node promises only once, and the promise is durable. Two founders never both get all their promises: of two sets of
+// Expect nodes among fewer than twice as many, one node is in both.
 //
-// Until it has been taken in or has given its promise, a node with an empty disk answers no call of raft. A cluster in
-// which its name had a place would otherwise fill it at once, though what the name has voted for is on the lost disk; the
-// leader refuses such a node (ErrHadData).
+// A node with an empty disk answers no call of raft until a cluster has admitted it or it has given its promise. Its
+// name may belong to a former member whose disk is lost, together with the record of its votes. That cluster would send
+// its log to the node at once. The leader refuses such a node (ErrHadData).
 //
-// A node with data tells its address to the leader when the seeds say that the cluster knows another one.
+// A node with data sends its address to the leader if the cluster knows another address.
 const (
 	joinFirst    = 50 * time.Millisecond
 	joinMost     = time.Second
-	joinTellEach = 10 * time.Second // how often the log says what the node waits for
+	joinTellEach = 10 * time.Second // how often the log says why the node waits
 	promiseFile  = "promise"
 	promiseLimit = 64 << 10
 )
 
-// join brings the node into a cluster. It returns when it is in one, or with an error that waiting will not mend.
+// join brings the node into a cluster. It returns when the node is a member, or with an error that a retry cannot fix.
 func (n *Node) join(ctx context.Context) error {
 	pause, told := joinFirst, time.Duration(0)
 	for {
@@ -49,9 +49,10 @@ func (n *Node) join(ctx context.Context) error {
 			if err := n.tellAddress(ctx); err != nil {
 				return err
 			}
+			n.waits.Store(nil)
 			select {
 			case <-n.ready:
-				return n.retireWord()
+				return n.retirePromise()
 			case <-ctx.Done():
 				return nil
 			}
@@ -60,6 +61,7 @@ func (n *Node) join(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		n.waits.Store(&why)
 		if now := n.cfg.Monotonic(); why != "" && (told == 0 || now-told > joinTellEach) {
 			n.log.Info("waiting for a cluster", "why", why)
 			told = now
@@ -71,7 +73,15 @@ func (n *Node) join(ctx context.Context) error {
 	}
 }
 
-// sleep returns false when ctx ended first.
+// Waiting returns why a node with an empty disk does not belong to a cluster yet, or "" if it does.
+func (n *Node) Waiting() string {
+	if why := n.waits.Load(); why != nil {
+		return *why
+	}
+	return ""
+}
+
+// sleep returns false if ctx ended first.
 func sleep(ctx context.Context, d time.Duration) bool {
 	t := time.NewTimer(d)
 	defer t.Stop()
@@ -83,7 +93,7 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// tryJoin is one round. why says what is missing.
+// tryJoin makes one attempt to join. why says what is missing.
 func (n *Node) tryJoin(ctx context.Context) (why string, err error) {
 	seen, unreachable := n.look(ctx)
 	leader, address := "", ""
@@ -94,29 +104,31 @@ func (n *Node) tryJoin(ctx context.Context) (why string, err error) {
 		}
 	}
 	if leader != "" {
-		w, err := n.readWord()
+		w, err := n.readPromise()
 		if err != nil {
 			return "", err
 		}
-		if w.promises(members) { // it is founded, with this node; where this one is now may be news
+		if w.promises(members) { // the cluster is founded, with this node; send the current address, which may be new
 			_, _ = n.ask(ctx, address, leader, question{
-				Ask: askAdd, ID: n.cfg.NodeID, Address: n.cfg.Address, Replica: n.cfg.Replica, Boot: n.boot,
+				Ask: askAdd, ID: n.cfg.NodeID, Address: n.cfg.Address, Replica: n.cfg.Replica, Boot: n.boot, levels: n.levels(),
 			})
 			return "the first entries of the log", nil
 		}
-		// With the word of an earlier start the disk is the one that was taken in, though nothing of the log has come yet.
+		// If an earlier start recorded an admission, this is the disk that was admitted, though it has no entries of the log
+		// yet.
 		taken := w != nil && w.Taken && !w.Kept
 		r, err := n.ask(ctx, address, leader, question{
 			Ask: askAdd, ID: n.cfg.NodeID, Address: n.cfg.Address, Replica: n.cfg.Replica, Fresh: !taken, Boot: n.boot,
+			levels: n.levels(),
 		})
 		if err == nil {
 			err = r.err()
 		}
-		if errors.Is(err, ErrHadData) && n.fresh.Load() {
+		if (errors.Is(err, ErrHadData) || errors.Is(err, ErrLevel)) && n.fresh.Load() {
 			return "", err
 		}
 		if err == nil {
-			err = n.giveWord(word{Taken: true})
+			err = n.makePromise(foundingPromise{Taken: true})
 		}
 		if err != nil {
 			return fmt.Sprintf("leader %s did not take this node in: %v", leader, err), nil
@@ -134,7 +146,7 @@ func (n *Node) tryJoin(ctx context.Context) (why string, err error) {
 	return n.tryFound(ctx, seen, unreachable)
 }
 
-// tryFound founds a cluster if it is this node's to do.
+// tryFound founds a cluster if enough fresh nodes are up and this node has the lowest id.
 func (n *Node) tryFound(ctx context.Context, seen []*reply, unreachable string) (why string, err error) {
 	voters := []Member{{ID: n.cfg.NodeID, Address: n.cfg.Address, Voter: true}}
 	for _, r := range seen {
@@ -180,25 +192,26 @@ func (n *Node) tryFound(ctx context.Context, seen []*reply, unreachable string) 
 	return "", nil
 }
 
-// word is what the file promise holds: the cluster this node is to be part of.
-type word struct {
+// foundingPromise is the content of the file promise: the cluster that this node joins.
+type foundingPromise struct {
 	Founder string   `json:"founder,omitempty"`
 	Voters  []string `json:"voters,omitempty"`
-	Taken   bool     `json:"taken,omitempty"` // a leader has taken the node in
-	// Kept: the node has had data since. Without it the word is worth nothing: the disk is another one, or was emptied.
+	Taken   bool     `json:"taken,omitempty"` // a leader has admitted the node
+	// Kept means that the node has had data since. If the disk is empty again, the promise is void: the disk was replaced or
+	// wiped.
 	Kept bool `json:"kept,omitempty"`
 }
 
-// promises reports whether the word was given to take part in a cluster of these members, and has not been kept yet.
-func (w *word) promises(members []Member) bool {
+// promises reports whether this is a promise to found a cluster of these members, and not kept yet.
+func (w *foundingPromise) promises(members []Member) bool {
 	return w != nil && !w.Kept && w.Founder != "" && !slices.ContainsFunc(w.Voters, func(id string) bool {
 		return !slices.ContainsFunc(members, func(m Member) bool { return m.ID == id })
 	})
 }
 
-// promise gives this node's word to take part in the cluster that a node founds, once and for all.
+// promise makes this node promise to take part in the cluster that a node founds. It is final.
 func (n *Node) promise(from string, q question) error {
-	w := word{Founder: q.Founder}
+	w := foundingPromise{Founder: q.Founder}
 	for _, v := range q.Voters {
 		w.Voters = append(w.Voters, v.ID)
 	}
@@ -208,84 +221,90 @@ func (n *Node) promise(from string, q question) error {
 	if !n.fresh.Load() {
 		return errors.New("this node belongs to a cluster already")
 	}
-	return n.giveWord(w)
+	return n.makePromise(w)
 }
 
-// giveWord makes the node's word durable and lets others in. One that was given before stays.
-func (n *Node) giveWord(w word) error {
+// makePromise makes the promise durable and opens raft's transport to other nodes. An earlier promise stays in force.
+func (n *Node) makePromise(w foundingPromise) error {
 	n.admitMu.Lock()
 	defer n.admitMu.Unlock()
-	old, err := n.readWord()
+	old, err := n.readPromise()
 	if err != nil {
 		return err
 	}
 	switch {
 	case old == nil || old.Kept:
-		if err := n.writeWord(w); err != nil {
+		if err := n.writePromise(w); err != nil {
 			return err
 		}
+		if w.Founder != "" {
+			n.founded()
+		}
 	case old.Taken != w.Taken || old.Founder != w.Founder || !slices.Equal(old.Voters, w.Voters):
-		return fmt.Errorf("it gave its word to node %s, for a cluster of %s; if that one will never come, remove %s", old.Founder,
-			strings.Join(old.Voters, ", "), n.wordFile())
+		return fmt.Errorf("it has promised to join node %s, for a cluster of %s; if that one will never come, remove %s", old.Founder,
+			strings.Join(old.Voters, ", "), n.promisePath())
 	}
-	n.letIn()
+	n.openTransport()
 	return nil
 }
 
-// recallWord lets others in where the node has data or gave its word before.
-func (n *Node) recallWord() error {
-	w, err := n.readWord()
+// recallPromise opens raft's transport to other nodes if this node has data or made a promise before.
+func (n *Node) recallPromise() error {
+	w, err := n.readPromise()
 	if w != nil && !w.Kept || !n.fresh.Load() {
-		n.letIn()
+		n.openTransport()
+	}
+	if w != nil && !w.Kept && w.Founder != "" {
+		n.founded()
 	}
 	return err
 }
 
-// retireWord notes that the word has been kept.
-func (n *Node) retireWord() error {
+// retirePromise records that the promise has been kept.
+func (n *Node) retirePromise() error {
 	n.admitMu.Lock()
 	defer n.admitMu.Unlock()
-	w, err := n.readWord()
+	w, err := n.readPromise()
 	if err != nil || w == nil || w.Kept {
 		return err
 	}
 	w.Kept = true
-	return n.writeWord(*w)
+	return n.writePromise(*w)
 }
 
-func (n *Node) writeWord(w word) error {
+func (n *Node) writePromise(w foundingPromise) error {
 	data, err := json.Marshal(w)
 	if err != nil {
 		return err
 	}
-	return writeFile(n.cfg.Disk, n.wordFile(), data)
+	return writeFile(n.cfg.Disk, n.promisePath(), data)
 }
 
-func (n *Node) wordFile() string { return filepath.Join(n.cfg.Dir, promiseFile) }
+func (n *Node) promisePath() string { return filepath.Join(n.cfg.Dir, promiseFile) }
 
-func (n *Node) readWord() (*word, error) {
-	data, err := readFile(n.cfg.Disk, n.wordFile(), promiseLimit)
+func (n *Node) readPromise() (*foundingPromise, error) {
+	data, err := readFile(n.cfg.Disk, n.promisePath(), promiseLimit)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
 	}
 	if err != nil {
 		return nil, err
 	}
-	var w word
+	var w foundingPromise
 	if err := json.Unmarshal(data, &w); err != nil {
-		return nil, fmt.Errorf("%w: %s", ErrDamaged, n.wordFile())
+		return nil, fmt.Errorf("%w: %s", ErrDamaged, n.promisePath())
 	}
 	return &w, nil
 }
 
-// tellAddress tells the cluster where this node is now, if it thinks it somewhere else.
+// tellAddress sends this node's address to the leader if the cluster has an old one.
 func (n *Node) tellAddress(ctx context.Context) error {
 	for pause := joinFirst; ; pause = min(2*pause, joinMost) {
 		if m, found := n.member(n.cfg.NodeID); !found || m.Address == n.cfg.Address {
 			return nil
 		}
 		if n.IsLeader() {
-			if n.admit(question{ID: n.cfg.NodeID, Address: n.cfg.Address, Boot: n.boot}) == nil {
+			if n.admit(question{ID: n.cfg.NodeID, Address: n.cfg.Address, Boot: n.boot, levels: n.levels()}) == nil {
 				return nil
 			}
 		}
@@ -295,10 +314,13 @@ func (n *Node) tellAddress(ctx context.Context) error {
 				continue
 			}
 			a, err := n.ask(ctx, r.LeaderAddress, r.Leader, question{
-				Ask: askAdd, ID: n.cfg.NodeID, Address: n.cfg.Address, Replica: n.cfg.Replica, Boot: n.boot,
+				Ask: askAdd, ID: n.cfg.NodeID, Address: n.cfg.Address, Replica: n.cfg.Replica, Boot: n.boot, levels: n.levels(),
 			})
-			if err == nil && a.err() == nil {
-				return nil
+			if err == nil {
+				err = a.err()
+			}
+			if err == nil || errors.Is(err, ErrLevel) {
+				return err
 			}
 		}
 		if !sleep(ctx, pause) {
@@ -307,7 +329,7 @@ func (n *Node) tellAddress(ctx context.Context) error {
 	}
 }
 
-// look asks every seed who it is. unreachable names those that did not answer.
+// look asks every seed for its state. unreachable names the seeds that did not answer.
 func (n *Node) look(ctx context.Context) (seen []*reply, unreachable string) {
 	addresses, missing := n.resolve(ctx)
 	type answer struct {
@@ -340,8 +362,8 @@ func (n *Node) look(ctx context.Context) (seen []*reply, unreachable string) {
 	return seen, unreachable
 }
 
-// resolve returns the addresses of the seeds: host:port as it is, dns:host:port as all addresses of the name,
-// dns+srv:name as the targets of its SRV records.
+// resolve returns the addresses of the seeds. host:port is an address, dns:host:port stands for all addresses of the
+// name, and dns+srv:name for the targets of its SRV records.
 func (n *Node) resolve(ctx context.Context) (addresses, missing []string) {
 	for _, seed := range n.seeds() {
 		var found []string

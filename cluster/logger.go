@@ -8,13 +8,17 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+	"sync"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+
+	"github.com/madang-chat/madang/internal/clock"
 )
 
-// hcLogger hands what raft and raft-wal log to slog. Their Info lines tell every election step and every snapshot, so
-// they come as Debug; the node itself logs what an operator should see.
+// hcLogger passes the log of raft and raft-wal to slog. Their Info lines report every election step and every snapshot,
+// so they become Debug. The node itself logs what an operator should see.
 type hcLogger struct {
 	log  *slog.Logger
 	name string
@@ -39,7 +43,7 @@ func slogLevel(l hclog.Level) slog.Level {
 
 // Log implements hclog.Logger.
 func (h *hcLogger) Log(level hclog.Level, msg string, args ...any) {
-	if firstElection(msg, args) {
+	if firstElection(msg, args) || slices.Contains(ordinary, msg) {
 		level = hclog.Debug
 	}
 	level = h.gate.level(level, msg, args)
@@ -56,8 +60,15 @@ func (h *hcLogger) Log(level hclog.Level, msg string, args ...any) {
 	h.log.Log(context.Background(), slogLevel(level), msg, plain...) //nolint:sloglint // the text is raft's
 }
 
-// firstElection knows the line with which every start of a lone voter begins: raft warns of a leader that fell silent,
-// also where there has been none.
+// ordinary are warnings and errors of raft that are normal at a start and at a change of leader. A node with an empty
+// disk takes part in no election, and a leader that returns learns of the new one.
+var ordinary = []string{
+	"no known peers, aborting election", "not part of stable configuration, aborting election",
+	"peer has newer term, stopping replication",
+}
+
+// firstElection reports whether this is the first line of every start of a single voter. Raft then warns of a lost
+// leader although there was none.
 func firstElection(msg string, args []any) bool {
 	if !strings.HasPrefix(msg, "heartbeat timeout reached") {
 		return false
@@ -123,7 +134,7 @@ func (h *hcLogger) ResetNamed(name string) hclog.Logger {
 	return &hcLogger{log: h.log, name: name, args: h.args, gate: h.gate}
 }
 
-// SetLevel implements hclog.Logger. The level is slog's.
+// SetLevel implements hclog.Logger. It does nothing: slog decides the level.
 func (h *hcLogger) SetLevel(hclog.Level) {}
 
 // GetLevel implements hclog.Logger.
@@ -153,3 +164,46 @@ func (w lineWriter) Write(p []byte) (int, error) {
 }
 
 var _ hclog.Logger = (*hcLogger)(nil)
+
+// peerTroubles are the beginnings of raft's log lines while a node cannot be reached. Raft logs them as errors, and at
+// each of its many retries, even if either node was stopped on purpose.
+var peerTroubles = []string{
+	"failed to heartbeat to", "failed to appendEntries to", "failed to pipeline appendEntries to",
+	"failed to make requestVote RPC", "failed to make requestPreVote RPC", "failed to decode incoming command",
+	"failed to get previous log", "appendEntries rejected, sending older logs", "failed to contact",
+}
+
+const (
+	troubleEvery = 10 * time.Second // interval between two lines with the same key
+	troublesMost = 256              // number of keys that are remembered
+)
+
+// troubleGate passes each of these lines once per interval, as a warning, and turns the rest into debug lines.
+type troubleGate struct {
+	mu   sync.Mutex
+	last map[string]time.Time
+}
+
+// level returns the level at which to log a line.
+func (g *troubleGate) level(level hclog.Level, msg string, args []any) hclog.Level {
+	if level < hclog.Warn || !slices.ContainsFunc(peerTroubles, func(s string) bool { return strings.HasPrefix(msg, s) }) {
+		return level
+	}
+	key := msg
+	for i := 0; i+1 < len(args); i += 2 {
+		if name, _ := args[i].(string); name == "peer" || name == "target" || name == "server-id" {
+			key = fmt.Sprint(msg, " ", args[i+1]) // the argument names a node
+		}
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	now := clock.Now()
+	if last, said := g.last[key]; said && now.Sub(last) < troubleEvery {
+		return hclog.Debug
+	}
+	if g.last == nil || len(g.last) >= troublesMost {
+		g.last = map[string]time.Time{}
+	}
+	g.last[key] = now
+	return hclog.Warn
+}

@@ -17,33 +17,33 @@ import (
 	"github.com/hashicorp/raft-wal/types"
 )
 
-// raft-wal v0.4.0 cannot go on from four states a crash can leave. repairLog brings them, before raft-wal opens the
-// log, to states it knows:
+// repairLog prepares a log for raft-wal, before raft-wal opens it. raft-wal v0.4.1 does not handle four states:
 //
-//	the last segment was sealed on disk, its list        every append fails with "segment is sealed": the segment is
-//	of segments not yet                                  listed as sealed, with an empty one behind it
-//	the append that would have sealed it was torn        the same: what is behind the last whole append is zeroed
-//	an older append is damaged, later ones are whole     served as if right: the node refuses to start
-//	a segment was sealed by deleting the log's end,      "sealed segment has no index block": the index is written
-//	without an index
+//	a crash came after the last segment was sealed    raft-wal refuses every append ("segment is sealed"). The segment
+//	and before the list of segments said so           is listed as sealed, and an empty one follows it.
+//	the append that seals a segment was torn          The same. The bytes after the last complete append are zeroed.
+//	an older append is damaged, later ones are whole  raft-wal serves the damaged entries. The node refuses to start.
+//	the list has a sealed segment without an index    raft-wal cannot read the segment. The index is written. Only
+//	                                                  raft-wal v0.4.0 left this state, when the log's end was deleted.
 //
-// And it reads every segment that is kept, since raft-wal looks at no checksum when it reads: an entry that was changed on the
-// disk would be applied here, and sent to others, as if somebody had proposed it.
+// repairLog also checks every segment that is kept, because raft-wal ignores checksums when it reads. A changed entry
+// would otherwise be applied here and sent to other nodes.
 //
-// A segment is a header of 32 bytes and frames, each with a header of 8 bytes (type, length or CRC) and padded to 8
-// bytes; integers are little endian. An append is entry frames, an index frame when it seals the segment, and a commit
-// frame with the CRC32C of everything since the commit before. Only the newest append can be torn: every other one was
-// fsynced before the next began.
+// A segment has a header of 32 bytes, followed by frames. Each frame has a header of 8 bytes (type, length or CRC) and
+// is padded to 8 bytes. Integers are little endian. An append consists of entry frames, an index frame if it seals the
+// segment, and a commit frame. The commit frame has the CRC32C of everything since the previous commit. Only the newest
+// append can be torn, because every other one was synced before the next began.
 const (
 	segmentHeader = 32
+	segmentMagic  = 0x58eb6b0d // first four bytes; the version is byte 7
 	frameHeader   = 8
 )
 
-// segmentScan is what a segment holds up to its last whole append.
+// segmentScan describes a segment up to its last complete append.
 type segmentScan struct {
 	offsets    []uint32 // of the entry frames
-	end        int64    // behind the last whole append; 0: there is none
-	indexStart uint64   // of the array in the index frame, if the last append sealed the segment
+	end        int64    // offset after the last complete append, or 0
+	indexStart uint64   // offset of the array in the index frame, if the last append sealed the segment
 }
 
 // scanSegment reads a segment from its start.
@@ -59,13 +59,16 @@ func scanSegment(f File) (segmentScan, error) {
 	return scan, err
 }
 
-// scanAppends reads up to the last append that is whole.
+// scanAppends reads a segment up to the last complete append.
 func scanAppends(f File, size int64) (segmentScan, error) {
 	r := bufio.NewReaderSize(io.NewSectionReader(f, 0, size), 1<<18)
 	var whole, cur segmentScan
 	torn := false // a commit did not match
 	sum := crc32.New(crcTable)
 	at := int64(segmentHeader)
+	if b, err := r.Peek(segmentHeader); err == nil && binary.LittleEndian.Uint32(b) == segmentMagic && b[7] > 0 && b[7] < 16 {
+		return whole, fmt.Errorf("%w (log segment of version %d)", ErrNewer, b[7])
+	}
 	if _, err := io.CopyN(sum, r, segmentHeader); err != nil {
 		return whole, ignoreEOF(err)
 	}
@@ -104,8 +107,8 @@ func scanAppends(f File, size int64) (segmentScan, error) {
 	}
 }
 
-// laterAppend looks behind the last append that can be read, where something else is, for one that is whole: then what is
-// between is no torn append, since that is always the newest.
+// laterAppend looks for a complete append after the last one that can be read. If there is one, the bytes between them
+// are damaged and not a torn append, since only the newest append can be torn.
 func laterAppend(f File, from, size int64) error {
 	end, err := lastWritten(f, from, size)
 	if err != nil || end == from {
@@ -123,7 +126,7 @@ func laterAppend(f File, from, size int64) error {
 	return nil
 }
 
-// lastWritten returns where the zeros begin that a file ends with, at least from.
+// lastWritten returns the offset where the zeros at the end of the file begin, at least from.
 func lastWritten(f File, from, size int64) (int64, error) {
 	buf, end := make([]byte, 1<<16), from
 	for at := from; at < size; {
@@ -139,7 +142,8 @@ func lastWritten(f File, from, size int64) (int64, error) {
 	return end, nil
 }
 
-// wholeAppend reports whether b begins with an append. The first of a segment is not recognized: its checksum is of the header too.
+// wholeAppend reports whether b begins with a complete append. It does not recognize the first append of a segment,
+// whose checksum includes the header.
 func wholeAppend(b []byte) bool {
 	for at := int64(0); at+frameHeader <= int64(len(b)); {
 		value := binary.LittleEndian.Uint32(b[at+4:])
@@ -162,7 +166,7 @@ func ignoreEOF(err error) error {
 	return err
 }
 
-// repairLog makes the log in dir one that raft-wal can open and append to.
+// repairLog repairs the log in dir, so that raft-wal can open it and append to it.
 func repairLog(d Disk, dir string, meta *metaStore, segmentBytes int, now time.Time) error {
 	state, err := meta.Load(dir)
 	if err != nil {
@@ -176,7 +180,7 @@ func repairLog(d Disk, dir string, meta *metaStore, segmentBytes int, now time.T
 		name := filepath.Join(dir, segment.FileName(*info))
 		f, err := d.OpenReadWrite(name)
 		if errors.Is(err, os.ErrNotExist) && tail {
-			continue // listed, but not made: raft-wal makes it
+			continue // listed, but not created yet: raft-wal creates it
 		}
 		if errors.Is(err, os.ErrNotExist) {
 			return fmt.Errorf("%w: %s is missing", ErrDamaged, name)
@@ -211,7 +215,7 @@ func repairLog(d Disk, dir string, meta *metaStore, segmentBytes int, now time.T
 	return meta.CommitState(state)
 }
 
-// repairTail marks the last segment as sealed if it is, else removes what a torn append left behind.
+// repairTail marks the last segment as sealed if its data say so. Otherwise it removes what a torn append left behind.
 func repairTail(f File, info *types.SegmentInfo, now time.Time) error {
 	scan, err := scanSegment(f)
 	if err != nil {
@@ -226,7 +230,7 @@ func repairTail(f File, info *types.SegmentInfo, now time.Time) error {
 	return zeroFrom(f, scan.end)
 }
 
-// zeroFrom overwrites what is not zero from offset at on.
+// zeroFrom overwrites everything from offset at on with zeros.
 func zeroFrom(f File, at int64) error {
 	size, err := f.Size()
 	if err != nil {
@@ -238,11 +242,7 @@ func zeroFrom(f File, at int64) error {
 		if n == 0 {
 			return noEOF(err)
 		}
-		zero := true
-		for _, b := range buf[:n] {
-			zero = zero && b == 0
-		}
-		if !zero {
+		if bytes.Count(buf[:n], []byte{0}) < n {
 			clear(buf[:n])
 			if _, err := f.WriteAt(buf[:n], at); err != nil {
 				return err
@@ -257,7 +257,7 @@ func zeroFrom(f File, at int64) error {
 	return f.Sync()
 }
 
-// checkSealed reads a segment that is complete.
+// checkSealed checks a sealed segment.
 func checkSealed(f File, info *types.SegmentInfo) error {
 	scan, err := scanSegment(f)
 	if err != nil {
@@ -266,7 +266,7 @@ func checkSealed(f File, info *types.SegmentInfo) error {
 	if err := endsWith(scan, info); err != nil {
 		return err
 	}
-	// The index is looked at itself: one that was written by repairIndex has no checksum.
+	// Compare the index separately: repairIndex writes one without a checksum.
 	index := make([]byte, 4*(info.MaxIndex-info.BaseIndex+1))
 	if _, err := f.ReadAt(index, int64(info.IndexStart)); err != nil {
 		return fmt.Errorf("%w: its index: %w", ErrDamaged, err)
@@ -279,7 +279,7 @@ func checkSealed(f File, info *types.SegmentInfo) error {
 	return nil
 }
 
-// endsWith refuses a segment without all entries that the list of segments says it has.
+// endsWith returns an error if the segment lacks entries that the list of segments says it has.
 func endsWith(scan segmentScan, info *types.SegmentInfo) error {
 	if info.MaxIndex < info.BaseIndex || info.MaxIndex-info.BaseIndex >= uint64(len(scan.offsets)) {
 		return fmt.Errorf("%w: it ends before entry %d", ErrDamaged, info.MaxIndex)
@@ -287,7 +287,7 @@ func endsWith(scan segmentScan, info *types.SegmentInfo) error {
 	return nil
 }
 
-// repairIndex writes the index of a segment that was sealed without one, behind its last append.
+// repairIndex writes the index of a segment that was sealed without one, after its last append.
 func repairIndex(f File, info *types.SegmentInfo) error {
 	scan, err := scanSegment(f)
 	if err != nil {

@@ -22,39 +22,40 @@ import (
 // Config.MaxEntryBytes, usually a few kilobytes.
 const logCacheEntries = 128
 
-// logStore is raft's log and its stable store: raft-wal, with one rule added. After the first error nothing is written
-// any more (a failed append may be on disk or not, and what follows it would be wrong either way), the error goes to
-// Failed once, and the goroutine of raft that cannot save its term or read its log ends instead of panicking.
+// logStore is raft's log and its stable store. It is raft-wal, with one rule added: after the first error it writes
+// nothing any more. A failed append may be on disk or not, and what follows it would be wrong either way. The error
+// goes to Failed once. If raft cannot save its term or read its log, its goroutine ends instead of panicking.
 //
-// A disk that hangs: see stalls.
+// A disk that hangs is handled by stalls.
 //
-// What remains: raft still panics when its log lacks an entry that should be there (raft-wal does not check CRCs of
-// what it reads, damage inside a segment can show that way).
+// Raft still panics if its log lacks an entry that should be there. raft-wal does not check the CRC of what it reads,
+// so damage inside a segment can cause that.
 //
-// Kept log: raft deletes all but TrailingLogs entries after a snapshot. DeleteRange leaves, besides, the newest whole
-// segments that hold keepBytes; raft only needs what is deleted to be deletable later.
+// Raft deletes all but TrailingLogs entries after a snapshot. DeleteRange also keeps the newest whole segments that
+// hold KeepLogBytes. Raft does not depend on the deletion.
 type logStore struct {
 	wal     *wal.WAL
 	fail    *failure
 	fs      *walFS
 	dir     string
-	keep    int // newest segments never deleted by compaction
+	keep    int // compaction never deletes this many of the newest segments
 	clock   func() time.Time
 	started atomic.Bool // raft runs: its goroutines may be ended
-	stalls  *stalls     // told of what is under way
-	grown   func()      // more than snapshotBytes were appended since the last call
+	stalls  *stalls     // records writes in progress
+	synced  *syncedLog  // nil while the node does not run
+	grown   func()      // called when more than snapshotBytes were appended since the last call
 
 	snapshotBytes int64
-	sinceGrown    int64 // raft's main goroutine only
+	sinceGrown    int64 // used by raft's main goroutine only
 
 	holdMu sync.Mutex
-	holds  int // open snapshot streams: compaction waits
+	holds  int // open snapshot streams, which block compaction
 
 	appends, entries, bytes atomic.Uint64
 	appendNanos             atomic.Int64
 }
 
-// openLog opens or makes the log in dir.
+// openLog opens or creates the log in dir.
 func openLog(c *Config, dir string, fail *failure) (*logStore, error) {
 	if err := makeDir(c.Disk, dir); err != nil {
 		return nil, err
@@ -79,13 +80,13 @@ func openLog(c *Config, dir string, fail *failure) (*logStore, error) {
 	}, nil
 }
 
-// failed notes a write that failed. While raft runs, the goroutine ends if raft would panic on the error.
+// failed records a write that failed. If raft would panic on the error, failed ends raft's goroutine instead.
 func (s *logStore) failed(what string, err error, panics bool) error {
 	if errors.Is(err, wal.ErrClosed) {
 		return err
 	}
 	if cause := s.fs.broken.Load(); cause != nil && errors.Is(err, wal.ErrSealed) {
-		err = *cause // raft-wal changes segments in the background and only logs what went wrong there
+		err = *cause // raft-wal changes segments in the background and only logs errors there
 	}
 	err = s.fail.report(fmt.Errorf("%s: %w", what, err))
 	if panics && s.started.Load() {
@@ -102,6 +103,9 @@ func (s *logStore) StoreLogs(logs []*raft.Log) error {
 	start := s.clock()
 	s.stalls.begin(stallAppend)
 	err := s.wal.StoreLogs(logs)
+	if last := len(logs) - 1; err == nil && s.synced != nil && last >= 0 {
+		s.synced.advance(position{logs[last].Term, logs[last].Index})
+	}
 	s.stalls.end(stallAppend)
 	if err != nil {
 		return s.failed("append to the log", err, false)
@@ -139,8 +143,8 @@ func (s *logStore) FirstIndex() (uint64, error) { return s.wal.FirstIndex() }
 // LastIndex implements raft.LogStore.
 func (s *logStore) LastIndex() (uint64, error) { return s.wal.LastIndex() }
 
-// DeleteRange implements raft.LogStore. A range that ends before the last entry is compaction: less may be deleted, or
-// nothing while a snapshot is streamed.
+// DeleteRange implements raft.LogStore. A range that ends before the last entry is compaction. Compaction may delete
+// less, and it deletes nothing while a snapshot is sent.
 func (s *logStore) DeleteRange(first, last uint64) error {
 	if err := s.fail.get(); err != nil {
 		return err
@@ -175,7 +179,7 @@ func (s *logStore) DeleteRange(first, last uint64) error {
 	return nil
 }
 
-// deletable returns the last index that compaction may delete: everything before the newest segments to keep.
+// deletable returns the last index that compaction may delete, which is before the newest segments to keep.
 func (s *logStore) deletable() (uint64, error) {
 	if s.keep == 0 {
 		return math.MaxUint64, nil
@@ -195,14 +199,14 @@ func (s *logStore) deletable() (uint64, error) {
 		}
 	}
 	slices.Sort(bases)
-	// The newest segment is being filled and counts for nothing.
+	// The newest segment is still being filled and does not count.
 	if i := len(bases) - 1 - s.keep; i >= 0 && bases[i] > 0 {
 		return bases[i] - 1, nil
 	}
 	return 0, nil
 }
 
-// hold keeps compaction away until release is called.
+// hold blocks compaction until release is called.
 func (s *logStore) hold() (release func()) {
 	s.holdMu.Lock()
 	s.holds++
@@ -214,7 +218,7 @@ func (s *logStore) hold() (release func()) {
 	})
 }
 
-// IsMonotonic implements raft.MonotonicLogStore: after a received snapshot raft deletes the whole log.
+// IsMonotonic implements raft.MonotonicLogStore. It makes raft delete the whole log after a received snapshot.
 func (s *logStore) IsMonotonic() bool { return true }
 
 // Set implements raft.StableStore.
@@ -265,13 +269,18 @@ func (s *logStore) truncate() error {
 }
 
 // Close closes the files.
-func (s *logStore) Close() error { return s.wal.Close() }
+func (s *logStore) Close() error {
+	if s.synced == nil {
+		return s.wal.Close()
+	}
+	return errors.Join(s.wal.Close(), s.synced.Close())
+}
 
-// walFS lets raft-wal's segments live on a Disk.
+// walFS stores raft-wal's segments on a Disk.
 type walFS struct {
 	disk   Disk
 	syncs  atomic.Uint64
-	broken atomic.Pointer[error] // the last change of segments that failed
+	broken atomic.Pointer[error] // the last failed change of segments
 }
 
 func (w *walFS) note(err error) { w.broken.Store(&err) }
@@ -318,7 +327,7 @@ func (w *walFS) OpenReader(dir, name string) (types.ReadableFile, error) {
 	return w.disk.Open(filepath.Join(dir, name))
 }
 
-// OpenWriter implements types.VFS. The file may have been made just before a crash, its name not yet durable.
+// OpenWriter implements types.VFS. The file may have been created just before a crash, before its name was durable.
 func (w *walFS) OpenWriter(dir, name string) (types.WritableFile, error) {
 	f, err := w.disk.OpenReadWrite(filepath.Join(dir, name))
 	if err != nil {
@@ -327,11 +336,11 @@ func (w *walFS) OpenWriter(dir, name string) (types.WritableFile, error) {
 	return &walFile{File: f, fs: w, newIn: dir}, nil
 }
 
-// walFile is a segment. Its first Sync makes its name durable too.
+// walFile is a segment. Its first Sync also makes its name durable.
 type walFile struct {
 	File
 	fs    *walFS
-	newIn string // directory to sync; "" after that. Used by the one writer.
+	newIn string // directory to sync; "" after that. Only the writer uses it.
 }
 
 // Sync implements types.WritableFile.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+	"github.com/hashicorp/raft-wal/segment"
 )
 
 func testLog(t *testing.T, dir string) *logStore {
@@ -78,15 +79,15 @@ func TestCompactionKeepsWholeSegmentsAndWaitsForStreams(t *testing.T) {
 		t.Fatalf("log begins at %d; two segments of about 11 entries and the last one should be left", first)
 	}
 	checkEntries(t, s, first, 100)
-	if err := s.DeleteRange(first, 100); err != nil { // after a received snapshot: all
+	if err := s.DeleteRange(first, 100); err != nil { // the whole log, as after a received snapshot
 		t.Fatal(err)
 	}
 	appendEntries(t, s, 500, 520)
 	checkEntries(t, s, 500, 520)
 }
 
-// Raft deletes the end of a follower's log when a new leader has other entries. raft-wal seals the segment without an
-// index then and cannot read it after a restart.
+// TestLogWhoseEndWasDeletedOpensAgain checks that the log opens after its end was deleted. Raft deletes the end of a
+// follower's log if a new leader has other entries.
 func TestLogWhoseEndWasDeletedOpensAgain(t *testing.T) {
 	dir := t.TempDir()
 	s := testLog(t, dir)
@@ -107,7 +108,46 @@ func TestLogWhoseEndWasDeletedOpensAgain(t *testing.T) {
 	}
 }
 
-// TestTornAppend cuts the newest append at every place, also the one that seals a segment, and damages older ones.
+// TestSegmentSealedWithoutIndexOpens checks that a segment without an index opens. raft-wal v0.4.0 left such a segment
+// when the end of the log was deleted.
+func TestSegmentSealedWithoutIndexOpens(t *testing.T) {
+	dir := t.TempDir()
+	s := testLog(t, dir)
+	appendEntries(t, s, 1, 8)
+	if err := s.DeleteRange(6, 8); err != nil {
+		t.Fatal(err)
+	}
+	s.Close()
+	meta := &metaStore{disk: OSDisk(), failed: func(error) {}}
+	state, err := meta.Load(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	sealed := &state.Segments[0]
+	if sealed.IndexStart == 0 || sealed.MaxIndex != 5 {
+		t.Fatalf("the first segment is %+v; want it sealed after entry 5", sealed)
+	}
+	f, err := OSDisk().OpenReadWrite(filepath.Join(dir, segment.FileName(*sealed)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(zeroFrom(f, int64(sealed.IndexStart)-frameHeader), f.Close()); err != nil {
+		t.Fatal(err)
+	}
+	sealed.IndexStart = 0
+	if err := meta.CommitState(state); err != nil {
+		t.Fatal(err)
+	}
+	for last := uint64(5); last < 40; last += 7 {
+		s := testLog(t, dir)
+		checkEntries(t, s, 1, last)
+		appendEntries(t, s, last+1, last+7)
+		s.Close()
+	}
+}
+
+// TestTornAppend cuts the newest append at every offset, including the append that seals a segment, and damages older
+// ones.
 func TestTornAppend(t *testing.T) {
 	for _, count := range []uint64{5, 11, 12} { // the 11th or 12th seals the first segment
 		base := t.TempDir()
@@ -133,7 +173,7 @@ func TestTornAppend(t *testing.T) {
 			from++
 		}
 		if from == len(after) {
-			continue // this one went to the next segment
+			continue // this append went to the next segment
 		}
 		for to > 0 && after[to-1] == 0 {
 			to--
@@ -151,7 +191,7 @@ func TestTornAppend(t *testing.T) {
 			return tryTestLog(dir)
 		}
 		for cut := from; cut <= to; cut += 7 {
-			// What came before the cut is not there, what came behind is: worse than most disks.
+			// The bytes before the cut are missing and the ones after it are present. Most disks do less harm.
 			content := append([]byte(nil), after...)
 			copy(content[from:cut], make([]byte, cut-from))
 			copy(content, before[:min(len(before), cut)])
@@ -226,7 +266,7 @@ func TestBootNumberRises(t *testing.T) {
 	if last != 1000 {
 		t.Fatalf("boot %d does not follow the wall clock", last)
 	}
-	for _, content := range []string{"", "madang-boot 1 \n", "madang-boot 1 x a\n", "madang-boot 2 5 a\n"} {
+	for _, content := range []string{"", "madang-boot 1 \n", "madang-boot 1 x a\n", "madang-boot 0 5 a\n"} {
 		if err := writeFile(OSDisk(), filepath.Join(dir, bootFile), []byte(content)); err != nil {
 			t.Fatal(err)
 		}
@@ -236,7 +276,8 @@ func TestBootNumberRises(t *testing.T) {
 	}
 }
 
-// An interrupted bootstrap has saved raft's term and nothing else.
+// TestInterruptedBootstrapIsFinished checks that bootstrap completes an interrupted bootstrap, which has saved raft's
+// term and nothing else.
 func TestInterruptedBootstrapIsFinished(t *testing.T) {
 	s := testLog(t, t.TempDir())
 	snaps, err := openSnapshots(OSDisk(), t.TempDir(), nil)
@@ -277,7 +318,7 @@ func FuzzMark(f *testing.F) {
 	f.Add(data)
 	f.Add(seal(markMagic, []byte(`{"index":1,"term":1,"servers":[{"suffrage":9}]}`)))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		// Most inputs have no right checksum: try the content too.
+		// Most inputs have a wrong checksum, so try the content with a correct one too.
 		for _, d := range [][]byte{data, seal(markMagic, data)} {
 			m, err := parseMark(d)
 			if err != nil {

@@ -4,21 +4,21 @@ import "time"
 
 // Rules of log time.
 const (
-	stepAtOnce   = 10 * time.Second // a wall clock this much ahead is followed at once
-	stepPatience = 10 * time.Minute // a larger step is believed when it has lasted this long
+	stepAtOnce   = 10 * time.Second // log time follows at once if the wall clock is ahead by no more than this
+	stepPatience = 10 * time.Minute // a larger step is accepted after it has lasted this long
 	slewPercent  = 10               // log time runs this much slower while the wall clock is behind
-	holdAfter    = time.Minute      // a jump larger than this holds what destroys,
+	holdAfter    = time.Minute      // a jump larger than this blocks expiry and retention
 	holdFor      = time.Hour        // for this long
 )
 
-// logTime decides what log time is. It is a pure function of the readings it is given: wall is the wall clock, mono a
-// clock that never jumps (the time since some moment). Not safe for concurrent use.
+// logTime computes log time. It is a pure function of its readings: wall is the wall clock, and mono a clock that never
+// jumps (the time since some moment). It is not safe for concurrent use.
 //
-// Log time continues by mono and is drawn to the wall clock: up to 10 s ahead at once, further ahead only when that
-// lasts 10 minutes, behind by running 10 % slower. It never goes back. After a full stop of the cluster time has
-// passed that no mono has seen, so a wall clock that is ahead is believed at once.
+// Log time advances with mono and is corrected towards the wall clock. If the wall clock is up to 10 s ahead, log time
+// follows at once; if it is further ahead, only after 10 minutes. If it is behind, log time runs 10 % slower. It never
+// goes back. After a full stop of the cluster, mono lacks the time of the stop, so log time follows at once.
 type logTime struct {
-	at   time.Duration // log time since the epoch at the reading mono
+	at   time.Duration // log time since the epoch, at the reading mono
 	mono time.Duration
 
 	ahead      bool          // the wall clock is more than stepAtOnce ahead,
@@ -30,7 +30,7 @@ type logTime struct {
 	heldUntil time.Duration // by mono
 }
 
-// timeEvent is what an operator should hear of.
+// timeEvent is an event of log time that the node logs.
 type timeEvent int
 
 const (
@@ -40,19 +40,20 @@ const (
 	timeJumped           // log time jumped forward to the wall clock
 )
 
-// start begins after a boot: log time goes on from last, the log time of the last applied entry (0: there is none).
+// start begins after a boot. Log time continues from last, the log time of the last applied entry, or 0 without
+// entries.
 func (l *logTime) start(last, mono time.Duration) {
 	*l = logTime{at: last, mono: mono}
 }
 
-// observe takes the time of an entry that another leader stamped, applied now. Log time goes on from there, even when
-// it had run ahead: a new leader continues from what was applied.
+// observe takes the time of an applied entry that another leader stamped. Log time continues from there, even if it was
+// ahead: a new leader continues from the last applied entry.
 func (l *logTime) observe(entry, mono time.Duration) {
 	l.at, l.mono = entry, mono
 }
 
-// resume begins a leadership whose last applied entry has the time last. With fullStop nobody led since this node
-// started, so a wall clock that is ahead is believed at once.
+// resume begins a leadership. last is the time of the last applied entry. fullStop means that there was no leader since
+// this node started. Log time then follows a wall clock that is ahead at once.
 func (l *logTime) resume(last, wall, mono time.Duration, fullStop bool) timeEvent {
 	l.run(mono)
 	l.at = max(l.at, last)
@@ -63,7 +64,7 @@ func (l *logTime) resume(last, wall, mono time.Duration, fullStop bool) timeEven
 	return l.jump(wall, mono, last != 0)
 }
 
-// now returns log time at the readings wall and mono, which must not be before earlier ones.
+// now returns log time at the readings wall and mono. mono must not go back between calls.
 func (l *logTime) now(wall, mono time.Duration) (time.Duration, timeEvent) {
 	elapsed := l.run(mono)
 	switch diff := wall - l.at; {
@@ -84,7 +85,7 @@ func (l *logTime) now(wall, mono time.Duration) (time.Duration, timeEvent) {
 		return l.at, timeQuiet
 	default:
 		l.ahead = false
-		// Give back up to a tenth of the time that has passed, but not more than what log time is ahead.
+		// Reduce log time by up to a tenth of the elapsed time, but not below the wall clock.
 		l.at -= min(elapsed*slewPercent/100, -diff)
 		if step := -diff > stepAtOnce; step != l.behind {
 			l.behind = step
@@ -96,8 +97,8 @@ func (l *logTime) now(wall, mono time.Duration) (time.Duration, timeEvent) {
 	}
 }
 
-// follow returns log time on a node that does not lead: it runs by mono and is drawn to a wall clock that is a little
-// ahead, and believes no other. What the leader made of it comes with its next entry.
+// follow returns log time on a node that does not lead. It advances with mono and follows a wall clock that is slightly
+// ahead. Larger corrections come with the leader's next entry.
 func (l *logTime) follow(wall, mono time.Duration) time.Duration {
 	l.run(mono)
 	if wall > l.at && wall-l.at <= stepAtOnce {
@@ -111,7 +112,7 @@ func (l *logTime) destructionHeld(mono time.Duration) bool {
 	return l.held && mono < l.heldUntil
 }
 
-// run moves log time to mono and returns how much time passed.
+// run advances log time to mono and returns the elapsed time.
 func (l *logTime) run(mono time.Duration) time.Duration {
 	elapsed := max(mono-l.mono, 0)
 	l.at += elapsed
@@ -119,7 +120,8 @@ func (l *logTime) run(mono time.Duration) time.Duration {
 	return elapsed
 }
 
-// jump sets log time to wall, which is ahead. hold tells whether there are entries with an earlier time at all.
+// jump sets log time to wall, which is ahead. hold is false if there are no earlier entries; the jump then blocks
+// nothing.
 func (l *logTime) jump(wall, mono time.Duration, hold bool) timeEvent {
 	by := wall - l.at
 	l.at, l.ahead = wall, false
@@ -130,4 +132,64 @@ func (l *logTime) jump(wall, mono time.Duration, hold bool) timeEvent {
 		return timeJumped
 	}
 	return timeQuiet
+}
+
+// read returns the wall clock and the monotonic clock in the form that logTime needs.
+func (n *Node) read() (wall, mono time.Duration) {
+	return time.Duration(n.cfg.Clock().UnixNano()), n.cfg.Monotonic()
+}
+
+// stamp advances log time and returns it in ms.
+func (n *Node) stamp() int64 {
+	n.timeMu.Lock()
+	wall, mono := n.read() // under the lock, so that readings are in order
+	at, event := n.time.now(wall, mono)
+	n.timeMu.Unlock()
+	n.logTimeEvent(event)
+	return at.Milliseconds()
+}
+
+// observe records the log time of an applied entry.
+func (n *Node) observe(entry int64) {
+	n.timeMu.Lock()
+	n.applied = entry
+	if !n.timeLead {
+		n.time.observe(time.Duration(entry)*time.Millisecond, n.cfg.Monotonic())
+	}
+	n.timeMu.Unlock()
+}
+
+func (n *Node) logTimeEvent(e timeEvent) {
+	switch e {
+	case timeQuiet:
+		return
+	case timeAhead:
+		n.log.Warn("wall clock stepped forward, log time follows when that has lasted", "after", stepPatience)
+	case timeBehind:
+		n.log.Warn("wall clock stepped back, log time runs slower until it is caught up")
+	case timeJumped:
+		n.log.Warn("log time jumped forward to the wall clock", "destruction_held", n.DestructionHeld())
+	}
+	n.timeSteps.Add(1)
+}
+
+// LogTime returns the log time, in ms since the epoch, that an entry stamped now would get. On a node that does not
+// lead it is an estimate based on the last applied entry. Only the leader accepts a jump of the wall clock.
+func (n *Node) LogTime() int64 {
+	n.timeMu.Lock()
+	if !n.timeLead {
+		defer n.timeMu.Unlock()
+		return n.time.follow(n.read()).Milliseconds()
+	}
+	n.timeMu.Unlock()
+	return n.stamp()
+}
+
+// DestructionHeld reports whether expiry and retention must not be proposed. This is so for an hour after log time
+// jumped by more than a minute, because a wrong clock could still be corrected. Only the node that led at the jump
+// knows of it.
+func (n *Node) DestructionHeld() bool {
+	n.timeMu.Lock()
+	defer n.timeMu.Unlock()
+	return n.time.destructionHeld(n.cfg.Monotonic())
 }

@@ -14,7 +14,7 @@ func TestLogTime(t *testing.T) {
 		h    = time.Hour
 		t0   = 1000 * h // some log time
 	)
-	// Each step moves mono by pass and the wall clock by pass plus step, then reads log time.
+	// Each step advances mono by pass and the wall clock by pass plus step, and then reads log time.
 	type step struct {
 		pass, step time.Duration
 		want       time.Duration // log time, since t0
@@ -84,7 +84,7 @@ func TestLogTime(t *testing.T) {
 				{pass: 0, step: -6 * s, want: 0},
 				{pass: 10 * s, want: 9 * s},
 				{pass: 40 * s, want: 45 * s},
-				{pass: 10 * s, want: 54 * s}, // caught up: 60 s passed, 6 s given back
+				{pass: 10 * s, want: 54 * s}, // caught up: 60 s have passed, of which log time skipped 6 s
 				{pass: 10 * s, want: 64 * s},
 			},
 		},
@@ -184,20 +184,20 @@ func TestLogTimeNeverGoesBack(t *testing.T) {
 	})
 }
 
-// A node that follows runs on between the entries it applies, is drawn to a wall clock that is a little ahead, and leaves it
-// to the leader to believe any other.
+// TestFollowerRunsOnBetweenEntries checks that log time on a follower advances between the entries, follows a wall
+// clock that is slightly ahead, and ignores larger differences.
 func TestFollowerRunsOnBetweenEntries(t *testing.T) {
 	const s = time.Second
 	var l logTime
 	l.start(time.Hour, 0)
 	l.observe(2*time.Hour, s)
 	for i, st := range []struct{ wall, mono, want time.Duration }{
-		{2*time.Hour + 3*s, 4 * s, 3 * s},                       // both ran on
+		{2*time.Hour + 3*s, 4 * s, 3 * s},                       // both have advanced
 		{2*time.Hour + 12*s, 5 * s, 12 * s},                     // 8 s ahead
 		{2*time.Hour - time.Minute, 7 * s, 14 * s},              // behind
 		{3 * time.Hour, 8 * s, 15 * s},                          // far ahead,
 		{4 * time.Hour, time.Hour + 8*s, time.Hour + 15*s},      // for an hour
-		{3*time.Hour + 20*s, time.Hour + 8*s, time.Hour + 20*s}, // and right again
+		{3*time.Hour + 20*s, time.Hour + 8*s, time.Hour + 20*s}, // then nearly correct again
 	} {
 		if got := l.follow(st.wall, st.mono); got-2*time.Hour != st.want {
 			t.Errorf("step %d: %v after the entry, want %v", i, got-2*time.Hour, st.want)

@@ -16,14 +16,14 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 )
 
-// protoMembers asks a node who it is, and changes who belongs to the cluster. One question and one answer, JSON behind a
-// length of four bytes, per connection.
+// protoMembers asks a node for its state, or changes the members of the cluster. Each connection has one question and
+// one answer, both in JSON after a length of four bytes.
 const protoMembers = "madang-members/1"
 
 const (
 	askTime    = 10 * time.Second
 	askLimit   = 64 << 10
-	changeTime = 8 * time.Second // for the log to take a change of the members
+	changeTime = 8 * time.Second // for the log to commit a change of the members
 )
 
 // Role returns "leader", "follower", "candidate", "replica" (a node without a vote) or "shutdown".
@@ -46,7 +46,7 @@ type Member struct {
 	Voter   bool
 }
 
-// Members returns the nodes of the newest configuration this node knows.
+// Members returns the nodes of the newest configuration that this node knows.
 func (n *Node) Members() []Member {
 	f := n.raft.GetConfiguration()
 	if f.Error() != nil {
@@ -61,26 +61,26 @@ func (n *Node) Members() []Member {
 
 // Errors of changes to the members.
 var (
-	// ErrNoLeader means that nobody leads who could make the change; it was not made.
+	// ErrNoLeader means that there is no leader to make the change. It was not made.
 	ErrNoLeader = errors.New("no leader is known: wait for an election, or look at the nodes that are missing")
 
-	// ErrNotMember means that there is no such node.
+	// ErrNotMember means that no member has that name.
 	ErrNotMember = errors.New("no node of that name belongs to the cluster")
 
-	// ErrMember means that there is such a node already.
+	// ErrMember means that a member has that name already.
 	ErrMember = errors.New("a node of that name belongs to the cluster already")
 
-	// ErrNotInvited means that a node asks to be taken in that nobody has named.
+	// ErrNotInvited means that a node wants to join that was not named with Add.
 	ErrNotInvited = errors.New("the nodes prove themselves by certificates of an authority that may sign others too, so a new " +
 		"one is named first (madang cluster add NAME)")
 
-	// ErrHadData means that a node with an empty disk asks for the place of one that had data. It may have voted, and it
-	// would not know.
+	// ErrHadData means that a node with an empty disk has the name of a member that had data. That member may have voted,
+	// and the record of its vote is lost.
 	ErrHadData = errors.New("a node of that name belongs to the cluster and its disk was not empty: remove it first " +
 		"(madang cluster remove NAME), or give the new node another name")
 )
 
-// What is asked.
+// Values of question.Ask.
 const (
 	askHello    = "hello"
 	askAdd      = "add"
@@ -90,21 +90,24 @@ const (
 	askPromise  = "promise"
 	askPermit   = "permit"
 	askInvite   = "invite"
+	askUpgrade  = "upgrade"
+	askDiffers  = "differs"
 )
 
-// question is what one node asks another.
+// question is a request of one node to another.
 type question struct {
 	Ask     string   `json:"ask"`
-	ID      string   `json:"id,omitempty"` // whom it is about
+	ID      string   `json:"id,omitempty"` // the node concerned
 	Address string   `json:"address,omitempty"`
 	Replica bool     `json:"replica,omitempty"`
 	Fresh   bool     `json:"fresh,omitempty"` // its disk was empty at its start
 	Boot    uint64   `json:"boot,omitempty"`
 	Founder string   `json:"founder,omitempty"`
 	Voters  []Member `json:"voters,omitempty"`
+	levels           // of the node that wants to join
 }
 
-// reply is the answer. Who answers tells how it sees itself and the cluster, whatever was asked.
+// reply is the answer. It always describes the answering node and its view of the cluster.
 type reply struct {
 	Error         string   `json:"error,omitempty"`
 	Code          string   `json:"code,omitempty"` // names the errors above
@@ -117,10 +120,12 @@ type reply struct {
 	Leader        string   `json:"leader,omitempty"`
 	LeaderAddress string   `json:"leader_address,omitempty"`
 	Members       []Member `json:"members,omitempty"`
+	levels
+	Comparisons []Comparison `json:"comparisons,omitempty"`
 }
 
-// coded are the errors that keep their identity from node to node.
-var coded = map[string]error{"no_leader": ErrNoLeader, "not_member": ErrNotMember, "had_data": ErrHadData, "member": ErrMember, "not_invited": ErrNotInvited}
+// coded are the errors that other nodes can recognize by their code.
+var coded = map[string]error{"no_leader": ErrNoLeader, "not_member": ErrNotMember, "had_data": ErrHadData, "member": ErrMember, "not_invited": ErrNotInvited, "level": ErrLevel}
 
 func (r *reply) fail(err error) {
 	r.Error = err.Error()
@@ -133,15 +138,15 @@ func (r *reply) fail(err error) {
 
 func (r *reply) err() error {
 	switch {
-	case coded[r.Code] != nil:
-		return coded[r.Code]
+	case coded[r.Code] != nil && r.Error != "":
+		return wrapped{r.Error, coded[r.Code]}
 	case r.Error != "":
 		return errors.New(r.Error)
 	}
 	return nil
 }
 
-// ask puts a question to the node at an address; want is its id where that is known.
+// ask sends a question to the node at an address. want is the node's id, or "" if it is unknown.
 func (n *Node) ask(ctx context.Context, address, want string, q question) (*reply, error) {
 	c, err := n.cfg.Port.Dial(ctx, address, protoMembers, want)
 	if err != nil {
@@ -189,7 +194,7 @@ func readJSON(r io.Reader, v any) error {
 	return json.Unmarshal(b, v)
 }
 
-// answerMember is the other side of ask.
+// answerMember answers the questions of ask.
 func (n *Node) answerMember(c *link.Conn) {
 	_ = c.SetDeadline(clock.Deadline(askTime))
 	var q question
@@ -212,10 +217,11 @@ func (n *Node) whoAmI() *reply {
 	return &reply{
 		ID: n.cfg.NodeID, Address: n.cfg.Address, Replica: n.cfg.Replica, Fresh: n.fresh.Load(), Expect: n.cfg.Expect,
 		Applied: n.raft.AppliedIndex(), Leader: string(leader), LeaderAddress: string(address), Members: n.Members(),
+		levels: n.levels(), Comparisons: n.cfg.Comparisons(),
 	}
 }
 
-// do carries out what a node asks.
+// do carries out the request of a node.
 func (n *Node) do(ctx context.Context, from string, q question) error {
 	switch q.Ask {
 	case askHello:
@@ -229,8 +235,13 @@ func (n *Node) do(ctx context.Context, from string, q question) error {
 		return n.admit(q)
 	case askInvite:
 		return n.accept(q)
-	case askPromote, askRemove, askTransfer, askPermit:
-		if !n.IsMember(from) { // a certificate alone, which others may have too, changes nothing
+	case askDiffers:
+		if !n.IsMember(from) {
+			return fmt.Errorf("%w: %q", ErrNotMember, from)
+		}
+		return n.endIfDiffering(ctx)
+	case askPromote, askRemove, askTransfer, askPermit, askUpgrade:
+		if !n.IsMember(from) { // not only a certificate, which may also exist outside the cluster
 			return fmt.Errorf("%w: %q", ErrNotMember, from)
 		}
 		if !n.IsLeader() {
@@ -241,23 +252,22 @@ func (n *Node) do(ctx context.Context, from string, q question) error {
 	return fmt.Errorf("unknown question %q: the nodes are of different versions", q.Ask)
 }
 
-// Promote gives a replica a vote; Remove takes a node out, which then serves nobody; Transfer hands leadership to a node,
-// or to the fittest where id is empty. Any node may be asked; the change is made when they return nil.
+// Promote gives a replica a vote. Any member may be asked; the change is made when Promote returns nil.
 func (n *Node) Promote(ctx context.Context, id string) error {
 	return n.command(ctx, question{Ask: askPromote, ID: id})
 }
 
-// Remove takes a node out of the cluster. See Promote.
+// Remove removes a node from the cluster. The node then stops. See Promote.
 func (n *Node) Remove(ctx context.Context, id string) error {
 	return n.command(ctx, question{Ask: askRemove, ID: id})
 }
 
-// Transfer hands leadership over. See Promote.
+// Transfer hands leadership to a node, or to the best voter if id is empty. See Promote.
 func (n *Node) Transfer(ctx context.Context, id string) error {
 	return n.command(ctx, question{Ask: askTransfer, ID: id})
 }
 
-// command carries out a change where it can be made: at the leader.
+// command carries out a change at the leader.
 func (n *Node) command(ctx context.Context, q question) error {
 	if n.IsLeader() {
 		return n.carryOut(ctx, q)
@@ -270,14 +280,20 @@ func (n *Node) command(ctx context.Context, q question) error {
 	if err != nil {
 		return fmt.Errorf("ask the leader %q: %w", leader, err)
 	}
+	if q.Ask == askUpgrade && r.Newest == 0 {
+		return fmt.Errorf("node %q leads and runs an older version of madang: replace it first", leader)
+	}
 	return r.err()
 }
 
-// carryOut makes a change of the members at the leader.
+// carryOut makes a change of the members. Only the leader calls it.
 func (n *Node) carryOut(ctx context.Context, q question) error {
 	m, found := n.member(q.ID)
-	if q.Ask == askPermit {
+	switch q.Ask {
+	case askPermit:
 		return n.permit(ctx, q, found)
+	case askUpgrade:
+		return n.raiseLevel(ctx)
 	}
 	if !found && (q.Ask != askTransfer || q.ID != "") {
 		return fmt.Errorf("%w: %q", ErrNotMember, q.ID)
@@ -302,6 +318,8 @@ func (n *Node) carryOut(ctx context.Context, q question) error {
 			return fmt.Errorf("node %q is a replica, which never leads", m.ID)
 		case m.ID == n.cfg.NodeID:
 			return nil
+		case !n.contact.answers(m.ID):
+			return fmt.Errorf("node %q does not answer this leader: wait until it does, or choose another node", m.ID)
 		default:
 			f = n.raft.LeadershipTransferToServer(raft.ServerID(m.ID), raft.ServerAddress(m.Address))
 		}
@@ -309,7 +327,7 @@ func (n *Node) carryOut(ctx context.Context, q question) error {
 	return wait(ctx, f)
 }
 
-// wait waits for a future of raft as long as ctx allows.
+// wait waits for a future of raft until ctx ends.
 func wait(ctx context.Context, f raft.Future) error {
 	done := make(chan error, 1)
 	go func() { done <- f.Error() }()
@@ -330,7 +348,8 @@ func (n *Node) member(id string) (Member, bool) {
 	return Member{}, false
 }
 
-// admit takes a node in as a replica, or notes its new address. The leader does it; tend promotes it later.
+// admit adds a node as a replica, or records its new address. Only the leader calls it; maintainMembers gives the node a vote
+// later.
 func (n *Node) admit(q question) error {
 	if !n.IsLeader() {
 		return ErrNoLeader
@@ -340,6 +359,9 @@ func (n *Node) admit(q question) error {
 	}
 	n.admitMu.Lock()
 	defer n.admitMu.Unlock()
+	if err := n.checkLevel(q); err != nil {
+		return err
+	}
 	m, found := n.member(q.ID)
 	switch {
 	case found && q.Fresh && n.admitted[q.ID] != q.Boot:
@@ -352,7 +374,7 @@ func (n *Node) admit(q question) error {
 		return fmt.Errorf("node %q was removed from this cluster: empty its data directory to let it join anew", q.ID)
 	}
 	if q.Fresh {
-		n.admitted[q.ID] = q.Boot // before: what fails here may still be done, and then it asks again
+		n.admitted[q.ID] = q.Boot // recorded first: a change that fails here may still be made, and the node then asks again
 	}
 	id, address := raft.ServerID(q.ID), raft.ServerAddress(q.Address)
 	var f raft.IndexFuture
@@ -369,11 +391,11 @@ func (n *Node) admit(q question) error {
 	return nil
 }
 
-// tend promotes nodes that are to have a vote and have caught up, while this node leads.
-func (n *Node) tend() {
+// maintainMembers gives new nodes a vote when they have caught up, while this node leads.
+func (n *Node) maintainMembers() {
 	t := time.NewTicker(tendEvery)
 	defer t.Stop()
-	later := map[string]time.Duration{} // when nodes that want no vote are asked again
+	later := map[string]time.Duration{} // when to ask nodes with role replica again
 	for {
 		select {
 		case <-t.C:
@@ -394,11 +416,11 @@ func (n *Node) tend() {
 
 const (
 	tendEvery   = 500 * time.Millisecond
-	tendReplica = 5 * time.Second // between questions to a replica: each is a handshake, and it may stay one for ever
-	tendLag     = 256             // entries a node may be behind to be given a vote: it has them within a moment
+	tendReplica = 5 * time.Second // between questions to a replica: each costs a handshake, and it may stay one forever
+	tendLag     = 256             // entries that a node may lag to get a vote: it catches up within a moment
 )
 
-// tendOne gives a node its vote if it is time, and reports whether it wants none.
+// tendOne gives a node a vote if it has caught up. It reports whether the node is to remain a replica.
 func (n *Node) tendOne(m Member) (replica bool) {
 	ctx, cancel := context.WithTimeout(n.ctx, time.Second)
 	defer cancel()
@@ -417,5 +439,55 @@ func (n *Node) tendOne(m Member) (replica bool) {
 		return false
 	}
 	n.log.Info("node given a vote", "node", m.ID)
+	return false
+}
+
+const (
+	removedLook  = 5 * time.Second // interval between checks while this node knows no leader
+	removedTwice = 2               // consecutive checks that must agree: a member that lags may not know of this node yet
+)
+
+// noticeRemoval stops a node that was removed from the cluster. The leader does not notify a removed node; it only ends
+// the contact. So a node without a leader asks the other members for their view of the cluster.
+func (n *Node) noticeRemoval() {
+	t := time.NewTicker(removedLook)
+	defer t.Stop()
+	found := 0
+	for {
+		select {
+		case <-t.C:
+		case <-n.ctx.Done():
+			return
+		}
+		if n.fresh.Load() || n.Leader() != "" || !n.isRemoved() {
+			found = 0
+			continue
+		}
+		if found++; found == removedTwice {
+			_ = n.fail.report(ErrRemoved)
+			return
+		}
+	}
+}
+
+// isRemoved reports whether another node knows a leader and its members do not include this node.
+func (n *Node) isRemoved() bool {
+	for _, m := range n.Members() {
+		if m.ID == n.cfg.NodeID {
+			continue
+		}
+		ctx, cancel := context.WithTimeout(n.ctx, time.Second)
+		r, err := n.ask(ctx, m.Address, m.ID, question{Ask: askHello})
+		cancel()
+		if err != nil || r.Leader == "" || len(r.Members) == 0 {
+			continue
+		}
+		for _, o := range r.Members {
+			if o.ID == n.cfg.NodeID {
+				return false
+			}
+		}
+		return true
+	}
 	return false
 }

@@ -14,19 +14,18 @@ import (
 	"github.com/hashicorp/raft-wal/types"
 )
 
-// metaStore holds raft's term and vote and the log's list of segments in one small file that is replaced as a whole.
+// metaStore holds raft's term and vote and the log's list of segments in one small file, which is replaced as a whole.
 //
-// raft-wal's own is bbolt. A file is enough: it has a few hundred bytes and is written three times per election and
-// once per 64 MB of log. The cost is the same (a fsync of the file and one of its directory, as bbolt syncs pages and
-// meta page), there is no mapped file and no free list, and it runs on any Disk. It is sound because rename is atomic
-// and a torn file can only be the temporary one.
+// It replaces raft-wal's own store, which is bbolt. The file has a few hundred bytes and is written three times per
+// election and once per 64 MB of log. A write costs the same as with bbolt: two fsyncs. The file needs no memory map
+// and no free list, and works on any Disk. Rename is atomic, so only the temporary file can be torn.
 //
 //	0..7    "madangm1"
 //	8..11   CRC32C of what follows
 //	12..    JSON of metaContent
 type metaStore struct {
 	disk   Disk
-	failed func(error) // told of a write that failed
+	failed func(error) // called when a write failed
 
 	mu      sync.Mutex
 	name    string
@@ -64,7 +63,7 @@ func (m *metaStore) Load(dir string) (types.PersistentState, error) {
 		err = json.Unmarshal(payload, &m.content)
 	}
 	if err != nil {
-		return types.PersistentState{}, fmt.Errorf("%w: %s: %w", ErrDamaged, m.name, err)
+		return types.PersistentState{}, damaged(m.name, err)
 	}
 	if m.content.Stable == nil {
 		m.content.Stable = map[string][]byte{}
@@ -79,15 +78,15 @@ func (m *metaStore) CommitState(s types.PersistentState) error {
 	return m.write(metaContent{State: s, Stable: m.content.Stable})
 }
 
-// GetStable implements types.MetaStore. The result must not be changed.
+// GetStable implements types.MetaStore. The caller must not modify the result.
 func (m *metaStore) GetStable(key []byte) ([]byte, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.content.Stable[string(key)], nil
 }
 
-// SetStable implements types.MetaStore. A value that is there already costs nothing: raft writes its term again at
-// every start.
+// SetStable implements types.MetaStore. It does not write a value that is already stored, because raft writes its term
+// again at every start.
 func (m *metaStore) SetStable(key, value []byte) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -102,7 +101,7 @@ func (m *metaStore) SetStable(key, value []byte) error {
 // Close implements types.MetaStore.
 func (m *metaStore) Close() error { return nil }
 
-// write makes c durable, then current. m.mu is held.
+// write makes c durable and then current. m.mu is held.
 func (m *metaStore) write(c metaContent) error {
 	payload, err := json.Marshal(c)
 	if err != nil {
@@ -117,7 +116,7 @@ func (m *metaStore) write(c metaContent) error {
 	return nil
 }
 
-// seal puts magic and a checksum before payload.
+// seal returns payload with magic and a checksum before it.
 func seal(magic string, payload []byte) []byte {
 	out := make([]byte, 0, len(magic)+4+len(payload))
 	out = append(out, magic...)
@@ -127,8 +126,11 @@ func seal(magic string, payload []byte) []byte {
 
 // unseal checks magic and checksum and returns the payload.
 func unseal(magic string, data []byte) ([]byte, error) {
-	if len(data) < len(magic)+4 || string(data[:len(magic)]) != magic {
-		return nil, errors.New("not a file of this format")
+	if err := checkMagic(magic, data); err != nil {
+		return nil, err
+	}
+	if len(data) < len(magic)+4 {
+		return nil, errors.New("it is cut off")
 	}
 	payload := data[len(magic)+4:]
 	if binary.BigEndian.Uint32(data[len(magic):]) != crc32.Checksum(payload, crcTable) {

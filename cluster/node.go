@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Node is one running raft node. All methods may be called by many goroutines.
+// Node is a running raft node. All methods are safe for concurrent use.
 type Node struct {
 	cfg   Config
 	log   *slog.Logger
@@ -21,50 +21,58 @@ type Node struct {
 	sm    StateMachine
 	fail  *failure
 	logs  *logStore
+	holds logHolds
 	snaps *snapshotStore
 	fsm   *fsm
 	prop  *proposer
 	trans io.Closer // raft's transport
 	raft  *raft.Raft
 
-	fresh    atomic.Bool              // the node has not been in a cluster yet
-	letIn    func()                   // opens raft's transport to others
-	mute     func(on bool)            // takes raft's transport away, and gives it back; nil for a node alone
-	admitMu  sync.Mutex               // one admission or promise at a time; guards admitted and permits
-	admitted map[string]uint64        // boots of fresh nodes that this leader has taken in
-	permits  map[string]time.Duration // nodes that Add has named, and until when they may come
-	inviteMu sync.Mutex
-	invited  string // address of a member that has invited this node
-	contact  contact
-	peers    *Peers
+	fresh            atomic.Bool              // the node has never been in a cluster
+	waits            atomic.Pointer[string]   // see Waiting
+	openTransport    func()                   // opens raft's transport to other nodes
+	suspendTransport func(on bool)            // suspends and resumes raft's transport; nil for a node without a cluster
+	committed        func() uint64            // the leader's commit index at the first contact; nil without a cluster
+	admitMu          sync.Mutex               // one admission or promise at a time; guards admitted and permits
+	admitted         map[string]uint64        // boots of fresh nodes that this leader has admitted
+	permits          map[string]time.Duration // nodes that were named with Add, and until when they may join
+	inviteMu         sync.Mutex
+	invited          string // address of a member that has invited this node
+	contact          contact
+	// forwardMost is the largest batch that this leader accepts from another node. It is equal on all nodes, whatever
+	// their MaxEntryBytes. Tests set it to the limit of a leader of the first release.
+	forwardMost atomic.Int64
+	peers       *Peers
+	differs     differing
+	newUntil    atomic.Int64 // until when, by Config.Monotonic, the cluster counts as just founded; see level.go
 
-	leading atomic.Bool   // leader, and everything before is applied
+	leading atomic.Bool   // this node leads and has applied everything before
 	ready   chan struct{} // closed once
-	seenFSM atomic.Uint64 // last index the fsm is done with
+	seenFSM atomic.Uint64 // last index that the fsm has processed
 
 	stalls    *stalls
-	stallSeen chan struct{} // 1-buffered: the disk has begun or ended to hang
+	stallSeen chan struct{} // 1-buffered: the disk has begun or ceased to hang
 
 	timeSteps atomic.Uint64
 	grown     chan struct{} // 1-buffered: a snapshot is due by size
 	observer  *raft.Observer
 	seen      chan raft.Observation
 
-	timeMu   sync.Mutex // guards what follows
+	timeMu   sync.Mutex // guards the following fields
 	time     logTime
 	applied  int64 // log time of the last applied entry, ms
-	timeLead bool  // this node stamps; what it applies does not move its clock
+	timeLead bool  // this node stamps entries; applied entries do not change its log time
 
 	changeMu sync.Mutex
-	change   chan struct{} // closed at the next change of leader
+	change   chan struct{} // closed at the next change of the leader
 
 	stop    context.CancelFunc
 	ctx     context.Context
-	watched chan struct{}  // closed when watch ended
+	watched chan struct{}  // closed when watch has ended
 	wg      sync.WaitGroup // the other goroutines
 	closed  chan struct{}  // closed at the end of the first Close
 	once    sync.Once
-	err     error // of Close; readable when closed is
+	err     error // of Close; read it only after closed is closed
 }
 
 func newNode(cfg Config, boot uint64, sm StateMachine, fail *failure, logs *logStore, snaps *snapshotStore,
@@ -81,25 +89,27 @@ func newNode(cfg Config, boot uint64, sm StateMachine, fail *failure, logs *logS
 		watched: make(chan struct{}),
 		stalls:  newStalls(cfg.Monotonic, cfg.DiskPatience), stallSeen: make(chan struct{}, 1),
 	}
+	n.forwardMost.Store(mostEntryBytes)
 	logs.stalls = n.stalls
 	logs.grown = func() { signal(n.grown) }
 	n.ctx, n.stop = context.WithCancel(context.Background())
 	_, n.applied = sm.Applied()
 	n.time.start(time.Duration(n.applied)*time.Millisecond, cfg.Monotonic())
-	// The proposer gets raft in run, before it is started.
+	// run sets the proposer's raft before it starts the proposer.
 	n.prop = newProposer(cfg.NodeID, boot, nil, n.stamp, proposeLimits{
 		entryBytes: cfg.MaxEntryBytes, entryCommands: cfg.MaxEntryCommands,
 		inFlight: cfg.InFlight, pendingBytes: cfg.PendingBytes,
 	})
+	n.prop.alone = cfg.Alone
 	n.fsm = &fsm{
-		node: cfg.NodeID, boot: boot, sm: sm, fail: fail, snaps: snaps, clock: cfg.Clock,
+		node: cfg.NodeID, boot: boot, sm: sm, fail: fail, snaps: snaps, logs: logs, clock: cfg.Clock,
 		stalls:  n.stalls,
 		resolve: n.prop.resolve, again: n.prop.again, applied: n.observe, seen: n.seenFSM.Store,
 	}
 	return n
 }
 
-// run starts the goroutines of the node around r, which runs already.
+// run starts the node's goroutines. r runs already.
 func (n *Node) run(r *raft.Raft) {
 	n.raft = r
 	n.logs.started.Store(true)
@@ -119,6 +129,11 @@ func (n *Node) run(r *raft.Raft) {
 	}()
 	n.wg.Go(n.snapshotBySize)
 	n.wg.Go(n.watchStalls)
+	n.wg.Go(n.keepLevel)
+	n.wg.Go(n.releaseLog)
+	if n.cfg.Compare != nil && n.cfg.CompareEvery > 0 {
+		n.wg.Go(n.keepComparing)
+	}
 	if port := n.cfg.Port; port != nil {
 		port.Handle(protoForward, n.takeForwarded)
 		port.Handle(protoMembers, n.answerMember)
@@ -126,7 +141,7 @@ func (n *Node) run(r *raft.Raft) {
 		n.wg.Go(port.Serve)
 		n.wg.Go(n.keepPeers)
 		n.wg.Go(n.forward)
-		n.wg.Go(n.tend)
+		n.wg.Go(n.maintainMembers)
 		n.wg.Go(n.noticeRemoval)
 		n.wg.Go(func() {
 			if err := n.join(n.ctx); err != nil {
@@ -136,7 +151,8 @@ func (n *Node) run(r *raft.Raft) {
 	}
 }
 
-// seenBuffer is how many observations may wait: raft drops what does not fit, and "answers again" is said once.
+// seenBuffer is the buffer for raft's observations. Raft drops what does not fit, and reports only once that a node
+// answers again.
 const seenBuffer = 1024
 
 // watch follows leadership, readiness and the clocks until Close.
@@ -146,7 +162,7 @@ func (n *Node) watch() {
 	poll := time.NewTicker(20 * time.Millisecond) // until the node is ready
 	defer poll.Stop()
 	var barrier chan error // answers when everything before this leadership is applied
-	first := true          // nobody has led since this node started, as far as it knows
+	first := true          // this node has seen no other leader since its start
 	failed := n.fail.set
 	for {
 		select {
@@ -161,7 +177,7 @@ func (n *Node) watch() {
 			barrier = nil
 			if n.stalls.hangs() {
 				n.endLeading()
-			} else if n.raft.State() == raft.Leader { // nobody has been elected meanwhile, as far as it knows
+			} else if n.raft.State() == raft.Leader { // no other leader that this node knows of
 				barrier = n.barrier()
 			}
 			n.broadcast()
@@ -178,7 +194,7 @@ func (n *Node) watch() {
 			n.heard(o)
 		case <-tick.C:
 			if n.leading.Load() {
-				n.stamp() // a step of the wall clock is noticed on an idle node too
+				n.stamp() // detects a step of the wall clock on an idle node too
 			}
 		case <-poll.C:
 			if n.caughtUp() {
@@ -191,9 +207,9 @@ func (n *Node) watch() {
 			n.broadcast()
 		case <-n.ctx.Done():
 			if barrier != nil {
-				// Raft still runs and will answer, unless it failed or stands still.
+				// Raft still runs and will answer, unless it has failed or hangs.
 				select {
-				case <-barrier: //nolint:errcheck // nobody waits for it any more
+				case <-barrier: //nolint:errcheck // its result is no longer needed
 				case <-n.fail.set:
 				case <-time.After(stuckAfter):
 				}
@@ -212,7 +228,7 @@ func (n *Node) watch() {
 	}
 }
 
-// barrier returns what answers when everything before this leadership is applied.
+// barrier returns a channel that answers when everything before this leadership is applied.
 func (n *Node) barrier() chan error {
 	done := make(chan error, 1)
 	go func() { done <- n.raft.Barrier(0).Error() }()
@@ -254,17 +270,17 @@ func (n *Node) setReady() {
 	}
 }
 
-// caughtUp reports, for a follower, whether everything the leader has told it to be committed is applied. Only watch
+// caughtUp reports whether a follower has applied everything that is committed according to the leader. Only watch
 // calls it.
 func (n *Node) caughtUp() bool {
 	if n.raft.State() != raft.Follower || n.Leader() == "" || n.raft.LastContact().IsZero() {
 		return false
 	}
 	commit := n.raft.CommitIndex()
-	if commit == 0 {
+	if commit == 0 || n.committed != nil && commit < n.committed() {
 		return false
 	}
-	// The fsm sees commands and configurations only: find the last of them.
+	// The fsm gets commands and configurations only. Find the last of them.
 	mark, _ := n.snaps.newest()
 	for i := commit; i > mark.Index && i > n.seenFSM.Load(); i-- {
 		var entry raft.Log
@@ -278,7 +294,7 @@ func (n *Node) caughtUp() bool {
 	return true
 }
 
-// snapshotBySize takes a snapshot when the log has grown by Config.SnapshotBytes; raft itself counts entries only.
+// snapshotBySize takes a snapshot when the log has grown by Config.SnapshotBytes. Raft itself only counts entries.
 func (n *Node) snapshotBySize() {
 	for {
 		select {
@@ -307,19 +323,28 @@ func (n *Node) broadcast() {
 	n.changeMu.Unlock()
 }
 
-// Propose hands in a command, which is the node's from then on. It never blocks. done is called exactly once, in the
-// order of the calls of Propose, from one goroutine of the node, and must not block. It gets the state machine's own
-// result, or an error:
+// Propose proposes a command and takes ownership of cmd. It never blocks. done is called exactly once, in the order of
+// the calls of Propose, from one goroutine of the node, and must not block. It gets the result of the state machine, or
+// an error:
 //
 //	ErrTooLarge, ErrOverloaded   not in the log
 //	ErrForgotten                 applied, result lost (only after a snapshot was received)
 //	ErrClosed                    Close was called before the outcome was known
 //
 // While there is no leader or the outcome of an attempt is unknown, the command is proposed again and done waits. The
-// result must not be changed. After Close has returned, Propose calls done itself.
+// caller must not modify the result. After Close has returned, Propose calls done itself.
 func (n *Node) Propose(cmd []byte, done func(result []byte, err error)) { n.prop.propose(cmd, done) }
 
-// ProposeWait is Propose that waits. When ctx ends first it returns an error that matches ErrUnknown and the cause.
+// SetNoEffect sets the encoding of a command that changes nothing. The node proposes it in place of a command that a
+// leader of the first release refuses as too large.
+func (n *Node) SetNoEffect(cmd []byte) {
+	n.prop.mu.Lock()
+	defer n.prop.mu.Unlock()
+	n.prop.noEffect = cmd
+}
+
+// ProposeWait proposes a command and waits for its result. If ctx ends first, it returns an error that matches
+// ErrUnknown and the cause.
 func (n *Node) ProposeWait(ctx context.Context, cmd []byte) ([]byte, error) {
 	type outcome struct {
 		result []byte
@@ -350,7 +375,7 @@ func (n *Node) Leader() string {
 	return string(id)
 }
 
-// LeaderChanges returns a channel that is closed when leader or leadership may have changed; call it again after.
+// LeaderChanges returns a channel that is closed when leader or leadership may have changed. Call it again after that.
 func (n *Node) LeaderChanges() <-chan struct{} {
 	n.changeMu.Lock()
 	defer n.changeMu.Unlock()
@@ -360,27 +385,28 @@ func (n *Node) LeaderChanges() <-chan struct{} {
 // Term returns raft's term.
 func (n *Node) Term() uint64 { return n.raft.CurrentTerm() }
 
-// Ready is closed when everything is applied that was committed when this node started: on a leader, what is before
-// its leadership; on a follower, what the leader has told it. It stays closed.
+// Ready returns a channel that is closed when everything committed before this node's start is applied. On a leader
+// this is everything before its leadership; on a follower, what the leader has reported as committed. The channel stays
+// closed.
 func (n *Node) Ready() <-chan struct{} { return n.ready }
 
-// Pending returns the commands without an answer and about how much memory they hold.
+// Pending returns the number of commands without an answer and their approximate memory.
 func (n *Node) Pending() (commands int, bytes int64) { return n.prop.pending() }
 
-// Space returns nil, or, while Config.PendingBytes are pending, a channel that is closed when they are not any more:
-// callers should not read from their clients until then. It costs one atomic load.
+// Space returns nil while less than Config.PendingBytes are pending. Otherwise it returns a channel that is closed when
+// there is space again. Callers should not read from their clients until then. It costs one atomic load.
 func (n *Node) Space() <-chan struct{} { return n.prop.space() }
 
-// SetPendingBytes changes Config.PendingBytes; 0 or less leaves it as it is.
+// SetPendingBytes changes Config.PendingBytes. A value of 0 or less changes nothing.
 func (n *Node) SetPendingBytes(bytes int64) { n.prop.setPending(bytes) }
 
-// Failed yields one error when the node cannot go on: a disk that cannot be written, an entry that cannot be decoded
-// or applied. Nothing is written or applied any more; the process should log the error and exit with code 1.
+// Failed delivers one error when the node cannot continue: a disk that cannot be written, or an entry that cannot be
+// decoded or applied. The node then writes and applies nothing. The process should log the error and exit with code 1.
 func (n *Node) Failed() <-chan error { return n.fail.out }
 
-// Close refuses new commands, waits until the ones taken are answered (if this node leads), hands over leadership if
-// there is another voter, and stops. ctx bounds the waiting; what is not answered by then gets ErrClosed. On return all
-// files are closed and nothing is applied any more, unless the error says that raft did not stop in time.
+// Close refuses new commands and waits until earlier ones are answered, if this node leads. It then hands leadership to
+// another voter, if there is one, and stops. ctx bounds the waiting; commands without an answer then get ErrClosed. On
+// return all files are closed and nothing more is applied, unless the error says that raft did not stop in time.
 func (n *Node) Close(ctx context.Context) error {
 	n.once.Do(func() {
 		n.err = n.close(ctx)
@@ -409,7 +435,7 @@ func (n *Node) close(ctx context.Context) error {
 	n.raft.DeregisterObserver(n.observer)
 
 	var errs []error
-	if n.cfg.Port != nil { // raft waits for its calls, and this node for nobody's any more
+	if n.cfg.Port != nil { // raft waits for its calls to end, and closing the transport ends them
 		errs = append(errs, n.trans.Close())
 	}
 	down := make(chan error, 1)
@@ -418,7 +444,7 @@ func (n *Node) close(ctx context.Context) error {
 	case err := <-down:
 		errs = append(errs, err)
 	case <-ctx.Done():
-		// Raft is stuck, most likely in the disk; its files cannot be closed under it.
+		// Raft is stuck, most likely in a write. Its files must not be closed while it uses them.
 		select {
 		case err := <-down:
 			errs = append(errs, err)
@@ -443,10 +469,11 @@ func (n *Node) close(ctx context.Context) error {
 	return nil
 }
 
-// stuckAfter is what raft gets to stop when the caller's time is over already.
+// stuckAfter is the time that raft gets to stop when the caller's ctx has already ended.
 const stuckAfter = time.Second
 
-// HandOver gives leadership to another voter, if this node leads and there is one, and waits for it as long as ctx allows.
+// HandOver hands leadership to another voter and waits until ctx ends. It does nothing if this node does not lead or is
+// the only voter.
 func (n *Node) HandOver(ctx context.Context) {
 	if n.raft.State() != raft.Leader || ctx.Err() != nil {
 		return

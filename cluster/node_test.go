@@ -18,18 +18,19 @@ import (
 	"github.com/madang-chat/madang/cluster/clustertest"
 )
 
-// Raft does not answer entries it holds when its main loop ends. A failed node, and one that loses a leadership while it is
-// shut down, keep the goroutine that waits for them. Tests of nodes that do neither check themselves.
+// Raft does not answer the entries that it holds when its main loop ends. So a goroutine that waits for them can
+// remain. This happens on a node that has failed, and on one that loses its leadership during shutdown. The other tests
+// check for leaked goroutines themselves.
 func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m,
 		goleak.IgnoreAnyFunction("github.com/madang-chat/madang/cluster.(*proposer).wait"),
-		goleak.IgnoreAnyFunction("github.com/madang-chat/madang/cluster.(*Node).watch.func1"), // a barrier, likewise
-		// Raft's own: a leadership offered to a node that is gone, until the call times out.
+		goleak.IgnoreAnyFunction("github.com/madang-chat/madang/cluster.(*Node).watch.func1"), // a barrier, for the same reason
+		// Raft's own: it offered leadership to a stopped node, and waits until the call times out.
 		goleak.IgnoreAnyFunction("github.com/hashicorp/raft.(*InmemTransport).makeRPC"),
 		goleak.IgnoreAnyFunction("github.com/hashicorp/raft.(*Raft).leaderLoop.func2"))
 }
 
-// testConfig makes a node that is quick to lead.
+// testConfig returns the configuration of a node that becomes leader quickly.
 func testConfig(t testing.TB, dir string) cluster.Config {
 	cfg := cluster.DefaultConfig(dir, "a")
 	cfg.Logger = slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelInfo}))
@@ -61,31 +62,36 @@ func tryOpen(cfg cluster.Config) (running, error) {
 	if err != nil {
 		return running{}, err
 	}
+	cfg.Level, cfg.RaiseLevel, cfg.Alone = sm.Level, clustertest.RaiseLevel, clustertest.Alone
+	cfg.Compare, cfg.Comparisons = sm.Compare, sm.Comparisons
 	n, err := cluster.Open(cfg, sm)
 	return running{n, sm}, err
 }
 
 func (r running) close(t testing.TB) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	if err := r.Close(ctx); err != nil {
 		t.Error(err)
 	}
 }
 
+// patience is how long tests wait for anything. With the race detector on a busy machine, an election takes many seconds.
+const patience = 30 * time.Second
+
 func wait(t testing.TB, c <-chan struct{}, what string) {
 	t.Helper()
 	select {
 	case <-c:
-	case <-time.After(10 * time.Second):
-		t.Fatalf("%s: nothing after 10 s", what)
+	case <-time.After(patience):
+		t.Fatalf("%s: nothing after %v", what, patience)
 	}
 }
 
 func (r running) put(t testing.TB, cmd string) uint64 {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	res, err := r.ProposeWait(ctx, []byte(cmd))
 	if err != nil {
@@ -116,7 +122,7 @@ func TestNodeLeadsAppliesAndStartsAgain(t *testing.T) {
 		t.Fatalf("propose after close: %v", err)
 	}
 
-	n = open(t, cfg) // the machine was never synced: all comes from the log
+	n = open(t, cfg) // the machine was never synced: everything comes from the log
 	if n.Boot() <= boot {
 		t.Fatalf("boot %d after %d", n.Boot(), boot)
 	}
@@ -134,12 +140,12 @@ func TestNodeLeadsAppliesAndStartsAgain(t *testing.T) {
 func TestDoneIsCalledOnceInOrder(t *testing.T) {
 	n := open(t, testConfig(t, filepath.Join(t.TempDir(), "raft")))
 	const count = 5000
-	var got []int // the answering goroutine's, until the last
+	var got []int // used by the answering goroutine until the last answer
 	last := make(chan struct{})
 	for i := range count {
 		cmd := []byte(fmt.Sprint(i))
 		if i%1000 == 500 {
-			cmd = make([]byte, 2<<20) // refused, in its place
+			cmd = make([]byte, 2<<20) // refused, but answered in order
 		}
 		n.Propose(cmd, func(result []byte, err error) {
 			if (err != nil) != (i%1000 == 500) || (err != nil && !errors.Is(err, cluster.ErrTooLarge)) {
@@ -184,7 +190,7 @@ func TestSnapshotTruncatesAndStartsAgain(t *testing.T) {
 		t.Fatalf("%d commands after restart, want %d", got, want)
 	}
 
-	// A store that lost what its mark says is durable must not start.
+	// A store that lost durable data must not start.
 	n.close(t)
 	if err := cluster.OSDisk().RemoveAll(filepath.Join(filepath.Dir(cfg.Dir), "a-store")); err != nil {
 		t.Fatal(err)
@@ -230,7 +236,7 @@ func TestApplyErrorStopsTheNode(t *testing.T) {
 		if !errors.Is(err, boom) {
 			t.Fatalf("failed with %v", err)
 		}
-	case <-time.After(10 * time.Second):
+	case <-time.After(patience):
 		t.Fatal("the node goes on")
 	}
 	select {
@@ -266,7 +272,7 @@ func TestProposeWaitGivesUpAsUnknown(t *testing.T) {
 	}
 }
 
-// BenchmarkPropose measures group commit with a real fsync: 256 callers, each waiting for its result.
+// BenchmarkPropose measures group commit with a real fsync. Each of 256 callers waits for its result.
 func BenchmarkPropose(b *testing.B) {
 	cfg := cluster.DefaultConfig(filepath.Join(b.TempDir(), "raft"), "a")
 	n, err := cluster.Open(cfg, &clustertest.Counter{})

@@ -1,33 +1,34 @@
 package cluster
 
 import (
+	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
+	"strconv"
+	"strings"
 
 	"github.com/hashicorp/raft"
 )
 
-// keyCurrentTerm is where raft keeps its term in the stable store.
+// keyCurrentTerm is the key of raft's term in the stable store.
 var keyCurrentTerm = []byte("CurrentTerm")
 
-// checkBoot compares log, snapshots and store before raft sees them, finishes what a crash interrupted, and refuses a
-// node that lost something.
+// checkBoot compares log, snapshots and store before raft uses them. It completes what a crash interrupted, and returns
+// an error if the node lost data.
 //
-//	a received snapshot is visible but not restored      restore it now
-//	the store is behind its newest mark                  refuse: what the mark says was synced is gone
-//	the log ends before the newest snapshot, or has      delete the log: what it held is in the snapshot, raft-wal
-//	another entry at its index                           refuses gaps, and nothing else clears it
-//	the log begins after what the snapshot covers        refuse: entries are missing
-//	the store is ahead of log and snapshot               refuse: the end of the log is gone
+//	a received snapshot exists and was not restored      restore it now, or remove it if its store does not open
+//	the store is behind its newest mark                  error: data that the mark says were synced are gone
+//	the log ends before the newest snapshot, or has      delete the log: the snapshot covers its entries, raft-wal
+//	another entry at its index                           refuses gaps, and nothing else removes them
+//	the log begins after what the snapshot covers        error: entries are missing
+//	the store is ahead of log and snapshot               error: the end of the log is gone
 func checkBoot(sm StateMachine, snaps *snapshotStore, logs *logStore) error {
-	newest, found := snaps.newest()
-	if found && newest.Received {
-		if err := snaps.restore(newest.id); err != nil {
-			return fmt.Errorf("restore received snapshot: %w", err)
-		}
-		newest, _ = snaps.newest()
+	if err := snaps.restoreReceived(logs); err != nil {
+		return fmt.Errorf("restore received snapshot: %w", err)
 	}
+	newest, found := snaps.newest()
 	applied, _ := sm.Applied()
 	if applied < newest.StoreApplied {
 		return fmt.Errorf("%w (store applied %d, mark says %d)", ErrBehindMark, applied, newest.StoreApplied)
@@ -65,7 +66,7 @@ func checkBoot(sm StateMachine, snaps *snapshotStore, logs *logStore) error {
 	return nil
 }
 
-// bootstrap makes a fresh node the only voter of a new cluster. On a node that has a log or a snapshot it does nothing.
+// bootstrap makes a fresh node the only voter of a new cluster. It does nothing on a node that has a log or a snapshot.
 func bootstrap(rc *raft.Config, logs *logStore, snaps *snapshotStore, trans raft.Transport) error {
 	last, err := logs.LastIndex()
 	if err != nil {
@@ -89,7 +90,8 @@ func bootstrap(rc *raft.Config, logs *logStore, snaps *snapshotStore, trans raft
 		}
 		return err
 	case 1:
-		// An earlier bootstrap saved its term and was interrupted before its entry. Raft refuses to go on from there.
+		// An earlier bootstrap saved its term and was interrupted before it stored its entry. Raft refuses to continue from
+		// there.
 		return logs.StoreLog(&raft.Log{
 			Index: 1, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(configuration),
 		})
@@ -122,17 +124,18 @@ func startRaft(rc *raft.Config, f *fsm, logs *logStore, snaps *snapshotStore, tr
 	return raft.NewRaft(rc, f, cache, logs, snaps, trans)
 }
 
-// Open starts a node on cfg.Dir, which must be its own, and applies its log to sm. A fresh directory becomes a cluster
-// of this one voter, unless there are Seeds: then the node looks for others (join.go). It returns without waiting for leadership or for the log: see Ready. The caller
-// owns sm and closes it after Close. Errors that match ErrBehindMark, ErrLogLost, ErrDamaged or ErrOtherNode will not
-// go away by trying again.
+// Open starts a node on cfg.Dir, which no other node may use, and applies its log to sm. With an empty directory and no
+// Seeds, the node founds a cluster with itself as the only voter. With Seeds it looks for other nodes; see join.go.
+//
+// Open returns without waiting for leadership or for the log: see Ready. The caller owns sm and closes it after Close.
+// Errors that match ErrBehindMark, ErrLogLost, ErrDamaged or ErrOtherNode persist when Open is called again.
 func Open(cfg Config, sm StateMachine) (*Node, error) {
 	if err := cfg.check(); err != nil {
 		return nil, fmt.Errorf("cluster: %w", err)
 	}
 	n, err := open(cfg, sm)
 	if err != nil {
-		return nil, fmt.Errorf("open node %q in %s: %w", cfg.NodeID, cfg.Dir, err)
+		return nil, fmt.Errorf("open node %q in %s: %w", cfg.NodeID, cfg.Dir, advise(err))
 	}
 	return n, nil
 }
@@ -145,6 +148,9 @@ func open(cfg Config, sm StateMachine) (_ *Node, err error) {
 		}
 	}()
 	if err := makeDir(cfg.Disk, cfg.Dir); err != nil {
+		return nil, err
+	}
+	if err := cfg.checkDiffers(); err != nil {
 		return nil, err
 	}
 	boot, err := nextBoot(cfg.Disk, cfg.Dir, cfg.NodeID, cfg.Clock().UnixNano())
@@ -161,23 +167,43 @@ func open(cfg Config, sm StateMachine) (_ *Node, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("open snapshots: %w", err)
 	}
-	snaps.hold = logs.hold
+	snaps.log = cfg.Logger
 	if err := checkBoot(sm, snaps, logs); err != nil {
+		return nil, err
+	}
+	synced, lost, err := checkSynced(cfg.Disk, logs.dir, cfg.NodeID, logs, snaps)
+	if err != nil {
+		return nil, err
+	}
+	if logs.synced, err = openSynced(cfg.Disk, logs.dir, synced, func(err error) {
+		cfg.Logger.Warn("cannot record how far the log was synced", "error", err)
+	}); err != nil {
 		return nil, err
 	}
 	var trans raft.Transport
 	var own io.Closer
 	var over *raftTransport
 	if cfg.Port != nil {
-		over = newRaftTransport(cfg.Port, cfg.Address, cfg.Logger)
+		over = newRaftTransport(cfg.Port, cfg.Address, cfg.urgentTime(), cfg.Logger)
 		trans, own = over, over
+		if lost != (position{}) {
+			cfg.Logger.Warn("the end of this node's log is damaged; it asks the leader for the entries and does not lead before it has them",
+				"synced", lost.index)
+			guard := guardVotes(over, lost, func() (position, error) { return lastPosition(logs, snaps) })
+			trans, own = guard, guard
+		}
 	} else {
 		_, t := raft.NewInmemTransport(raft.ServerAddress(cfg.NodeID))
 		trans, own = t, t
 	}
 	undo = append(undo, own.Close)
 	rc := cfg.raftConfig()
-	if len(cfg.Seeds) == 0 && cfg.Expect < 2 && !cfg.Replica {
+	empty, err := isFresh(logs, snaps)
+	if err != nil {
+		return nil, err
+	}
+	alone := len(cfg.Seeds) == 0 && cfg.Expect < 2 && !cfg.Replica
+	if alone {
 		if err := bootstrap(rc, logs, snaps, trans); err != nil {
 			return nil, fmt.Errorf("begin a cluster: %w", err)
 		}
@@ -187,10 +213,15 @@ func open(cfg Config, sm StateMachine) (_ *Node, err error) {
 		return nil, err
 	}
 	n := newNode(cfg, boot, sm, fail, logs, snaps, own)
+	snaps.hold = n.keepLog
 	n.fresh.Store(fresh)
+	if alone && empty {
+		n.founded()
+	}
 	if over != nil {
-		n.letIn, n.mute = over.open, over.mute
-		if err := n.recallWord(); err != nil {
+		n.openTransport, n.suspendTransport, n.committed = over.open, over.suspend, over.committed.Load
+		n.fsm.announce = over.commit
+		if err := n.recallPromise(); err != nil {
 			return nil, err
 		}
 	}
@@ -199,5 +230,59 @@ func open(cfg Config, sm StateMachine) (_ *Node, err error) {
 		return nil, err
 	}
 	n.run(r)
+	if over != nil {
+		replicates := n.replicatesTo
+		over.leads.Store(&replicates)
+	}
 	return n, nil
+}
+
+// The file boot is one line: "madang-boot 1 <boot number> <node id>\n".
+const (
+	bootFile  = "boot"
+	bootMagic = "madang-boot 1"
+)
+
+// nextBoot returns the number of this start of the node, which is larger than every earlier one. It syncs the number
+// before it returns, because (node, boot, n) must identify one command only. wallNanos is the wall clock. It keeps the
+// number rising when the directory was wiped since the last start.
+func nextBoot(d Disk, dir, node string, wallNanos int64) (uint64, error) {
+	name := filepath.Join(dir, bootFile)
+	last, owner, err := readBoot(d, name)
+	switch {
+	case errors.Is(err, os.ErrNotExist):
+	case err != nil:
+		return 0, fmt.Errorf("read boot number: %w", err)
+	case owner != node:
+		return 0, fmt.Errorf("%w: %s is node %q, started as %q", ErrOtherNode, dir, owner, node)
+	}
+	boot := max(last+1, uint64(max(wallNanos, 0)))
+	line := fmt.Sprintf("%s %d %s\n", bootMagic, boot, node)
+	if err := writeFile(d, name, []byte(line)); err != nil {
+		return 0, fmt.Errorf("write boot number: %w", err)
+	}
+	return boot, nil
+}
+
+func readBoot(d Disk, name string) (boot uint64, node string, err error) {
+	data, err := readFile(d, name, 4096)
+	if err != nil {
+		return 0, "", err
+	}
+	if err := checkMagic(bootMagic, data); err != nil {
+		return 0, "", damaged(name, err)
+	}
+	rest, ok := strings.CutPrefix(string(data), bootMagic+" ")
+	if !ok {
+		return 0, "", fmt.Errorf("%w: %s", ErrDamaged, name)
+	}
+	number, node, ok := strings.Cut(strings.TrimSuffix(rest, "\n"), " ")
+	if !ok {
+		return 0, "", fmt.Errorf("%w: %s", ErrDamaged, name)
+	}
+	boot, err = strconv.ParseUint(number, 10, 64)
+	if err != nil || boot == 0 {
+		return 0, "", fmt.Errorf("%w: %s", ErrDamaged, name)
+	}
+	return boot, node, nil
 }

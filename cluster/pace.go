@@ -6,36 +6,36 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 )
 
-// Figures of pace. An entry costs a disk sync and some ten changes of goroutine whether it holds one command or a
-// hundred, and each of its rooms then a round of the delivery.
+// An entry costs a disk sync and about ten switches between goroutines, whether it holds one command or a hundred. Each
+// of its rooms then costs a round of delivery.
 const (
-	paceGoal    = 8                     // commands after which nothing waits
-	paceLongest = 4 * time.Millisecond  // between entries that wait for company
-	paceFrom    = 1000                  // commands a second below which nothing waits
-	paceMemory  = 20 * time.Millisecond // over which the rate is taken
-	paceDoubt   = 6                     // waits of no use in a row, of which the last lets 2^6 entries go at once
+	paceGoal    = 8                     // an entry with this many commands is sent at once
+	paceLongest = 4 * time.Millisecond  // between two entries, if the second waits for more commands
+	paceFrom    = 1000                  // commands per second below which no entry waits
+	paceMemory  = 20 * time.Millisecond // period over which the rate is averaged
+	paceDoubt   = 6                     // useless waits in a row after which the maximum of 2^6 entries skip the wait
 )
 
-// pace decides how long commands wait for company before they become an entry.
+// pace decides how long commands wait for more commands before they become an entry.
 //
-// Below paceFrom commands a second they never do: each goes at once. Above, an entry waits until it has paceGoal
-// commands or paceLongest has passed since the one before, so that the work per entry is shared while the delay stays
-// below what a person notices. A fast stream never waits: it has gathered enough while the disk was busy.
+// Below paceFrom commands per second they do not wait. Above it, an entry waits until it has paceGoal commands, or
+// until paceLongest has passed since the previous entry. The commands then share the cost of an entry, and users do not
+// notice the delay. A fast stream never waits, since enough commands arrive during the disk sync.
 //
-// Whoever sends the next command only when this one is answered would be slowed down for nothing. So a wait must pay:
-// when nothing has come in its last three quarters, the next entries go at once: 2, then 4, up to 64 of them.
+// A client that sends its next command only after the answer would be slowed down for nothing. If no command arrives in
+// the last three quarters of a wait, the next entries do not wait: first 2, then 4, up to 64.
 //
 // Times are counted from any fixed point.
 type pace struct {
 	rate    float64       // commands a second
-	taken   time.Duration // when the newest entry was
-	begun   time.Duration // of the wait that is on
+	taken   time.Duration // when the newest entry was taken
+	begun   time.Duration // start of the current wait
 	waiting bool
-	useless int // waits in a row
-	skip    int // entries that go at once
+	useless int // useless waits in a row
+	skip    int // entries that skip the wait
 }
 
-// hold returns how long n commands should go on waiting, 0 = not any more.
+// hold returns how much longer n commands should wait; 0 means that they should be sent.
 func (p *pace) hold(now time.Duration, n int) time.Duration {
 	if p.rate < paceFrom || n >= paceGoal {
 		return 0
@@ -53,7 +53,7 @@ func (p *pace) hold(now time.Duration, n int) time.Duration {
 	return left
 }
 
-// take notes that n commands became an entry; the last of them came at newest.
+// take records that n commands became an entry. The last of them arrived at newest.
 func (p *pace) take(now, newest time.Duration, n int) {
 	since := max(now-p.taken, time.Microsecond)
 	weight := min(float64(since)/float64(paceMemory), 1)
@@ -72,8 +72,8 @@ func (p *pace) take(now, newest time.Duration, n int) {
 	p.useless = 0
 }
 
-// began is what the times of the pace are counted from.
+// began is the point from which pace counts its times.
 var began = clock.Now()
 
-// sinceBegan is the time of the pace, monotonic.
+// sinceBegan returns the monotonic time for pace.
 func sinceBegan() time.Duration { return clock.Since(began) }

@@ -7,14 +7,13 @@ import (
 	"pgregory.net/rapid"
 )
 
-// arrivals plays commands that come at the given times through a pace, and returns how long each waited before its entry
-// was made, and the number of entries. respond, when set, gives the time at which the next commands come after an entry.
+// played holds how long each command waited for its entry, and the number of entries.
 type played struct {
 	waits   []time.Duration
 	entries int
 }
 
-// play is open: the times are given beforehand.
+// play simulates commands that arrive at the given times.
 func play(times []time.Duration) (out played) {
 	var p pace
 	var now, newest time.Duration
@@ -30,7 +29,7 @@ func play(times []time.Duration) (out played) {
 		}
 		if left := p.hold(now, len(waiting)); left > 0 {
 			next := now + left
-			// What comes meanwhile is looked at when the goal is reached, as run does.
+			// Commands that arrive during the wait count only when paceGoal is reached, as in proposer.run.
 			for i < len(times) && times[i] <= next && len(waiting) < paceGoal {
 				now, newest = max(now, times[i]), times[i]
 				waiting = append(waiting, times[i])
@@ -49,7 +48,7 @@ func play(times []time.Duration) (out played) {
 			out.waits = append(out.waits, now-at)
 		}
 		waiting = waiting[:0]
-		now += 500 * time.Microsecond // the disk
+		now += 500 * time.Microsecond // the disk sync
 	}
 	return out
 }
@@ -84,7 +83,8 @@ func TestPaceGathers(t *testing.T) {
 	}
 }
 
-// A caller that sends the next command when the last is answered is slowed down only now and then.
+// TestPaceDoesNotSlowTurnsDown checks that a caller that sends its next command after each answer is rarely slowed
+// down.
 func TestPaceDoesNotSlowTurnsDown(t *testing.T) {
 	for _, window := range []int{1, 2, 5} {
 		var p pace
@@ -103,7 +103,7 @@ func TestPaceDoesNotSlowTurnsDown(t *testing.T) {
 			} else {
 				p.take(now, now, window)
 			}
-			now += 450 * time.Microsecond // committed, answered, sent again
+			now += 450 * time.Microsecond // commit, answer, next command
 		}
 		if busy := now - time.Second - waited; waited > busy/4 {
 			t.Errorf("%d in flight: %v of waiting for nothing in %v", window, waited, busy)
@@ -111,18 +111,19 @@ func TestPaceDoesNotSlowTurnsDown(t *testing.T) {
 	}
 }
 
-// However long waiting was of no use, a stream that begins then is gathered soon.
+// TestPaceTriesAgain checks that pace soon gathers commands again when a stream begins, however long its waits were
+// useless before.
 func TestPaceTriesAgain(t *testing.T) {
 	var p pace
 	now := time.Second
-	for range 20_000 { // one at a time
+	for range 20_000 { // one command at a time
 		begun := now
 		now += p.hold(now, 1)
 		p.take(now, begun, 1)
 		now += 450 * time.Microsecond
 	}
 	waits := 0
-	for range 200 { // two have come whenever an entry may be made, and more do while it waits
+	for range 200 { // two commands are ready for each entry, and more arrive during a wait
 		if left := p.hold(now, 2); left > 0 {
 			waits++
 			now += left
@@ -151,7 +152,7 @@ func TestPaceWaitsAreBounded(t *testing.T) {
 			t.Fatalf("%d of %d commands became part of an entry", len(out.waits), len(times))
 		}
 		for i, w := range out.waits {
-			// 0.5 ms are the disk's, not the pace's.
+			// The simulated disk sync takes 0.5 ms.
 			if w > paceLongest+500*time.Microsecond {
 				t.Fatalf("the %dth waited %v", i, w)
 			}

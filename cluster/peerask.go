@@ -5,20 +5,20 @@ import (
 	"time"
 )
 
-// peerAsk is how long the other nodes have for an answer. One that takes longer is not waited for again until it answers
-// something: a node that hangs costs one question its time, not each.
+// peerAsk is how long Ask waits for answers. A node that takes longer is marked late, and Ask does not wait for it
+// until it answers a question. So a node that hangs delays one question, not each.
 const peerAsk = time.Second
 
-// asking is a question on its way.
+// asking is a question that waits for answers.
 type asking struct {
-	waits   map[string]struct{} // nodes that have not answered and are waited for
+	waits   map[string]struct{} // nodes that Ask waits for and that have not answered
 	answers [][]byte
 	done    chan struct{} // closed when waits is empty
 }
 
-// Ask puts a question to the nodes that can be reached, or to one of them, and returns what they answered when all have,
-// after a second, or when ctx ends. It is for what need not be certain: a node that cannot be reached, or has too much
-// waiting for it, is not asked. One that is named is waited for whatever it did before.
+// Ask sends a question to all nodes that can be reached, or to one of them, and returns their answers. It returns when
+// all have answered, after a second, or when ctx ends. Delivery is not guaranteed: it skips a node that cannot be
+// reached or has too much queued. If node is set, Ask waits for it even if it was late before.
 func (p *Peers) Ask(ctx context.Context, node string, question []byte) [][]byte {
 	p.mu.Lock()
 	p.asked++
@@ -60,7 +60,8 @@ func (p *Peers) Ask(ctx context.Context, node string, question []byte) [][]byte 
 	return a.answers
 }
 
-// say queues a question or an answer for a node. False: it cannot be reached, or too much waits for it. p.mu is held.
+// say queues a question or an answer for a node. It returns false if the node cannot be reached or has too much queued.
+// p.mu is held.
 func (n *peer) say(frame []byte) bool {
 	if !n.up || len(n.said)+len(frame) > peerSaid {
 		return false
@@ -70,8 +71,8 @@ func (n *peer) say(frame []byte) bool {
 	return true
 }
 
-// answer sends what this node says to a question of another. Who asks may be heard before it can be reached: what is said to
-// it then waits for this node's stream.
+// answer sends the answer to a question of another node. The question may arrive before this node's stream to the other
+// node is open. The answer then waits for that stream.
 func (p *Peers) answer(id string, number uint64, answer []byte) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -82,12 +83,12 @@ func (p *Peers) answer(id string, number uint64, answer []byte) {
 	}
 }
 
-// answered takes what a node says to a question of this one. p.mu is held.
+// answered takes the answer of a node to a question of this one. p.mu is held.
 func (p *Peers) answered(id string, number uint64, answer []byte) {
 	p.node(id).late = false
 	a := p.asking[number]
 	if a == nil {
-		return // nobody waits any more
+		return // Ask has already returned
 	}
 	if _, waited := a.waits[id]; waited {
 		a.answers = append(a.answers, answer)
@@ -95,14 +96,14 @@ func (p *Peers) answered(id string, number uint64, answer []byte) {
 	}
 }
 
-// forget stops waiting for a node that cannot be reached any more. p.mu is held.
+// forget stops waiting for the answers of a node that can no longer be reached. p.mu is held.
 func (p *Peers) forget(id string) {
 	for _, a := range p.asking {
 		a.settle(id)
 	}
 }
 
-// settle waits for one node less.
+// settle removes a node from those that Ask waits for.
 func (a *asking) settle(id string) {
 	if _, waited := a.waits[id]; !waited {
 		return

@@ -28,7 +28,7 @@ func appendNumbered(dst []byte, kind byte, number uint64, data []byte) []byte {
 
 var errPeerFrame = errors.New("malformed frame of a node")
 
-// saying is a frame, taken apart. data aliases the frame.
+// saying is a decoded frame. data aliases the frame.
 type saying struct {
 	kind      byte
 	key, slot string
@@ -57,12 +57,12 @@ func decodePeerFrame(b []byte) (s saying, err error) {
 		}
 		s.number, s.data = n, b[size:]
 	default:
-		err = errPeerFrame
+		// A newer release may send more kinds. The reader skips them.
 	}
 	return s, err
 }
 
-// cutText takes a string behind its length from the front of b.
+// cutText cuts a string with its length prefix from the front of b.
 func cutText(b []byte) (text string, rest []byte, err error) {
 	n, size := binary.Uvarint(b)
 	if size <= 0 || n > uint64(len(b)-size) {

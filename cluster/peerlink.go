@@ -16,7 +16,7 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 )
 
-// hearPeer is the other end of a stream.
+// hearPeer reads the stream of another node.
 func (n *Node) hearPeer(c *link.Conn) {
 	p := n.peers
 	select {
@@ -25,7 +25,7 @@ func (n *Node) hearPeer(c *link.Conn) {
 		return
 	}
 	if !n.IsMember(c.Peer) {
-		return // or not yet, as far as this node knows; it tries again
+		return // not a member, or this node does not know it yet; the other node tries again
 	}
 	p.mu.Lock()
 	from := p.node(c.Peer)
@@ -34,7 +34,7 @@ func (n *Node) hearPeer(c *link.Conn) {
 	defer func() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		if from.from == c { // else a newer stream has come
+		if from.from == c { // else a newer stream has replaced this one
 			from.from, from.wants, from.held = nil, map[string]struct{}{}, nil
 		}
 	}()
@@ -49,7 +49,7 @@ func (n *Node) hearPeer(c *link.Conn) {
 	}
 }
 
-// hear takes one frame.
+// hear reads and handles one frame.
 func (p *Peers) hear(r io.Reader, c *link.Conn) error {
 	var length [4]byte
 	if _, err := io.ReadFull(r, length[:]); err != nil {
@@ -68,7 +68,7 @@ func (p *Peers) hear(r io.Reader, c *link.Conn) error {
 		return err
 	}
 	p.mu.Lock()
-	h := p.hearing
+	h := p.handler
 	from := p.node(c.Peer)
 	current := from.from == c
 	switch {
@@ -92,7 +92,7 @@ func (p *Peers) hear(r io.Reader, c *link.Conn) error {
 	return nil
 }
 
-// keepPeers keeps a stream to every other member.
+// keepPeers keeps a stream open to every other member.
 func (n *Node) keepPeers() {
 	select {
 	case <-n.peers.listens:
@@ -107,7 +107,7 @@ func (n *Node) keepPeers() {
 	for {
 		members := n.Members()
 		for _, m := range members {
-			m.Voter = false // whether it votes makes no difference to the stream
+			m.Voter = false // the stream does not depend on whether the member votes
 			if streams[m] == nil && m.ID != n.cfg.NodeID {
 				ctx, cancel := context.WithCancel(n.ctx)
 				streams[m] = cancel
@@ -132,7 +132,7 @@ func (n *Node) keepPeers() {
 	}
 }
 
-// speak keeps a stream to one member until ctx ends.
+// speak keeps a stream open to one member until ctx ends.
 func (n *Node) speak(ctx context.Context, m Member) {
 	pause := peerPause
 	for ctx.Err() == nil {
@@ -155,7 +155,7 @@ func (n *Node) speakOn(ctx context.Context, c *link.Conn, p *peer) error {
 	defer stop()
 	defer c.Close()
 	ended := make(chan error, 1)
-	go func() { // the other side says nothing; reading finds its end
+	go func() { // the other side sends nothing; the read detects the end of the connection
 		_, err := io.Copy(io.Discard, c)
 		ended <- err
 	}()
@@ -176,10 +176,11 @@ func (n *Node) speakOn(ctx context.Context, c *link.Conn, p *peer) error {
 	}
 }
 
-// Peers is how this node passes on what does not go through the log; on a node alone it reaches nobody.
+// Peers returns the part of this node that exchanges messages with other nodes without the log. On a node without a
+// cluster it reaches no node.
 func (n *Node) Peers() *Peers { return n.peers }
 
-// keepOnly stops hearing those who are not members any more.
+// keepOnly closes the streams of nodes that are no longer members.
 func (p *Peers) keepOnly(members []Member) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

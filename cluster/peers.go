@@ -7,24 +7,24 @@ import (
 	"github.com/madang-chat/madang/cluster/link"
 )
 
-// protoPeers passes values that live for seconds from node to node, past the log: at most once, and only to nodes that
-// want them. A node opens one stream to each other one and says on it, in frames of a length of four bytes, a kind, and
-// strings behind their lengths:
+// protoPeers carries short-lived values between nodes without the log: at most once, and only to nodes that subscribed
+// to their key. Each node opens one stream to each other node. A frame on it has a length of four bytes, a kind, and
+// strings with length prefixes:
 //
-//	W key              it wants what is told under this key
-//	U key              no longer
+//	W key              subscribe to the values of this key
+//	U key              unsubscribe
 //	V key slot value   a value
 //	Q number question  a question
-//	A number answer    what it says to one
+//	A number answer    the answer to a question
 const protoPeers = "madang-peers/1"
 
 const (
 	peerFrame   = 64 << 10        // largest frame
-	peerQueue   = 1 << 20         // bytes of values that wait for one node; the oldest go first
-	peerSaid    = 4 << 20         // bytes of questions and answers that wait for one; then there is no room for more
-	peerWrite   = 2 * time.Second // for what waits to be taken
+	peerQueue   = 1 << 20         // bytes of values queued for one node; the oldest are dropped first
+	peerSaid    = 4 << 20         // bytes of questions and answers queued for one node; more are refused
+	peerWrite   = 2 * time.Second // for one write of the queue
 	peerTend    = 500 * time.Millisecond
-	peerPause   = 100 * time.Millisecond // before the first new try to reach a node; then doubled up to
+	peerPause   = 100 * time.Millisecond // before the first retry to reach a node; then doubled up to peerBackOff
 	peerBackOff = 2 * time.Second
 )
 
@@ -36,49 +36,50 @@ const (
 	kindAnswer = 'A'
 )
 
-// Value is one that is kept by who told it, for nodes that begin to want its key.
+// Value is a value that its node keeps, to send it to nodes that subscribe to its key later.
 type Value struct {
 	Slot string
 	Data []byte
 }
 
-// Hearing is what is done with what other nodes say past the log. Nothing of it may block; nil = nothing is done.
-type Hearing struct {
-	// Told gets what another node tells.
+// PeerHandler handles the messages of other nodes. Its functions must not block; nil functions are skipped.
+type PeerHandler struct {
+	// Told handles a value of another node.
 	Told func(key, slot string, data []byte)
-	// Kept returns what this node has to tell under a key that another begins to want.
+	// Kept returns the current values of a key for a node that has just subscribed to it.
 	Kept func(key string) []Value
-	// Asked gets a question and answers it, once, now or later.
+	// Asked handles a question. It must call answer once, immediately or later.
 	Asked func(question []byte, answer func([]byte))
-	// Met is called when a node can be asked and told things, again or for the first time.
+	// Met is called when a node becomes reachable, for the first time or again.
 	Met func(node string)
 }
 
-// Peers is what a node tells and asks others past the log. Its methods may be called by many goroutines; only Ask blocks.
+// Peers exchanges values and questions with other nodes without the log. Its methods are safe for concurrent use; only
+// Ask blocks.
 type Peers struct {
-	listens chan struct{} // closed by Listen: until then nobody is heard or reached
+	listens chan struct{} // closed by Listen; before that no stream is read or opened
 
 	mu      sync.Mutex
-	hearing Hearing
-	wants   map[string]int // how often this node wants a key
+	handler PeerHandler
+	wants   map[string]int // number of subscriptions of this node, by key
 	nodes   map[string]*peer
-	asked   uint64 // questions so far
+	asked   uint64 // number of questions so far
 	asking  map[uint64]*asking
 }
 
 // peer is another node.
 type peer struct {
-	wants map[string]struct{} // what it wants, as its stream to this node says
+	wants map[string]struct{} // keys that it subscribed to, on its stream to this node
 	from  *link.Conn          // that stream; nil = none
 
 	up     bool            // this node's stream to it is open
-	delta  map[string]bool // changes of what this node wants that it has not been told
+	delta  map[string]bool // changes of this node's subscriptions that were not sent yet
 	values map[valueKey][]byte
-	order  []valueKey // of values, oldest first
+	order  []valueKey // keys of values, oldest first
 	bytes  int
 	said   []byte        // frames of questions and answers
-	held   []byte        // frames of answers to a node that is heard and not reached yet
-	late   bool          // it left a question unanswered, and has answered none since
+	held   []byte        // answers to a node whose stream is open, while this node's stream to it is not
+	late   bool          // it left a question unanswered, and has not answered any since
 	wake   chan struct{} // 1-buffered
 }
 
@@ -88,21 +89,21 @@ func newPeers() *Peers {
 	return &Peers{listens: make(chan struct{}), wants: map[string]int{}, nodes: map[string]*peer{}, asking: map[uint64]*asking{}}
 }
 
-// Listen sets what is done with what others say, and begins to reach them. Call it once.
-func (p *Peers) Listen(h Hearing) {
+// Listen sets the handler for messages of other nodes and starts the streams. Call it once.
+func (p *Peers) Listen(h PeerHandler) {
 	p.mu.Lock()
-	p.hearing = h
+	p.handler = h
 	p.mu.Unlock()
 	close(p.listens)
 }
 
-func (p *Peers) listening() Hearing {
+func (p *Peers) handlers() PeerHandler {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.hearing
+	return p.handler
 }
 
-// Reached returns the nodes that can be told and asked things, and answer.
+// Reached returns the nodes with which streams are open in both directions.
 func (p *Peers) Reached() []string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -115,7 +116,7 @@ func (p *Peers) Reached() []string {
 	return out
 }
 
-// node returns what is known of another node. p.mu is held.
+// node returns the state of another node. p.mu is held.
 func (p *Peers) node(id string) *peer {
 	n := p.nodes[id]
 	if n == nil {
@@ -130,11 +131,11 @@ func (n *peer) clear() {
 	n.delta, n.values, n.order, n.bytes, n.said = map[string]bool{}, map[valueKey][]byte{}, nil, 0, nil
 }
 
-// Want asks all nodes for what they tell under a key, until as many Unwant.
-func (p *Peers) Want(key string) { p.want(key, 1) }
+// Watch subscribes to the values that other nodes send under a key. Each Watch needs an Unwatch to end the subscription.
+func (p *Peers) Watch(key string) { p.want(key, 1) }
 
-// Unwant takes a Want back.
-func (p *Peers) Unwant(key string) { p.want(key, -1) }
+// Unwatch ends a subscription made by Watch.
+func (p *Peers) Unwatch(key string) { p.want(key, -1) }
 
 func (p *Peers) want(key string, by int) {
 	p.mu.Lock()
@@ -155,8 +156,9 @@ func (p *Peers) want(key string, by int) {
 	}
 }
 
-// Tell passes a value to the nodes that want its key. Of values of one slot that wait the newest is sent.
-func (p *Peers) Tell(key, slot string, data []byte) {
+// Send sends a value to the nodes that subscribed to its key. A newer value of the same slot replaces one that is still
+// queued.
+func (p *Peers) Send(key, slot string, data []byte) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, n := range p.nodes {
@@ -166,7 +168,7 @@ func (p *Peers) Tell(key, slot string, data []byte) {
 	}
 }
 
-// put queues a value for a node that can be reached.
+// put queues a value for a node, if the node can be reached.
 func (n *peer) put(k valueKey, data []byte) {
 	if !n.up {
 		return
@@ -187,9 +189,9 @@ func (n *peer) put(k valueKey, data []byte) {
 	signal(n.wake)
 }
 
-// giveAll queues everything this node has to tell under a key. p.mu is not held: Kept has locks of its own.
+// giveAll queues all current values of a key for a node. p.mu is not held, because Kept takes other locks.
 func (p *Peers) giveAll(id, key string) {
-	kept := p.listening().Kept
+	kept := p.handlers().Kept
 	if kept == nil {
 		return
 	}
@@ -201,7 +203,8 @@ func (p *Peers) giveAll(id, key string) {
 	}
 }
 
-// connected begins a stream to a node: it is told what this node wants, and given what it wants.
+// connected prepares a new stream to a node. It queues this node's subscriptions, and the current values of the keys to
+// which the other node subscribed.
 func (p *Peers) connected(id string) *peer {
 	p.mu.Lock()
 	n := p.node(id)
@@ -220,7 +223,7 @@ func (p *Peers) connected(id string) *peer {
 		p.giveAll(id, key)
 	}
 	signal(n.wake)
-	if met := p.listening().Met; met != nil {
+	if met := p.handlers().Met; met != nil {
 		met(id)
 	}
 	return n
@@ -235,11 +238,11 @@ func (p *Peers) disconnected(id string) {
 	p.forget(id)
 }
 
-// take returns what waits for a node, as frames.
+// take returns everything queued for a node, as frames.
 func (p *Peers) take(n *peer) []byte {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	out := n.said // first: somebody waits for it
+	out := n.said // first, because a caller waits for them
 	for key, on := range n.delta {
 		kind := byte(kindUnwant)
 		if on {

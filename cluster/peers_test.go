@@ -11,7 +11,8 @@ import (
 	"github.com/madang-chat/madang/cluster/link"
 )
 
-// What waits for a node is bounded, and of what does not fit the newest survives; of one slot only the newest is sent.
+// TestPeerQueueKeepsTheNewest checks that the queue for a node is bounded. If it is full the newest values remain, and
+// of each slot only the newest value is sent.
 func TestPeerQueueKeepsTheNewest(t *testing.T) {
 	p := newPeers()
 	n := p.connected("b")
@@ -19,13 +20,13 @@ func TestPeerQueueKeepsTheNewest(t *testing.T) {
 	n.wants["room"] = struct{}{}
 	p.mu.Unlock()
 	big := strings.Repeat("x", 4<<10)
-	const slots = 1000 // four times what fits
+	const slots = 1000 // four times the capacity
 	for i := range slots {
 		for range 3 {
-			p.Tell("room", fmt.Sprint(i), []byte(big))
+			p.Send("room", fmt.Sprint(i), []byte(big))
 		}
-		p.Tell("room", fmt.Sprint(i), []byte("newest"+big))
-		p.Tell("elsewhere", fmt.Sprint(i), []byte(big))
+		p.Send("room", fmt.Sprint(i), []byte("newest"+big))
+		p.Send("elsewhere", fmt.Sprint(i), []byte(big))
 	}
 	if n.bytes > peerQueue {
 		t.Fatalf("%d bytes wait", n.bytes)
@@ -48,13 +49,13 @@ func TestPeerQueueKeepsTheNewest(t *testing.T) {
 		t.Fatalf("%d values were sent", sent)
 	}
 	p.disconnected("b")
-	p.Tell("room", "0", nil)
+	p.Send("room", "0", nil)
 	if len(p.take(n)) > 0 {
 		t.Fatal("something waits for a node that cannot be reached")
 	}
 }
 
-// Wishes reach a node as they stand, however often they changed.
+// TestPeerWishes checks that a node receives the current subscriptions, however often they have changed.
 func TestPeerWishes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p := newPeers()
@@ -65,11 +66,11 @@ func TestPeerWishes(t *testing.T) {
 			switch rapid.IntRange(0, 2).Draw(t, "step") {
 			case 0:
 				want[key]++
-				p.Want(key)
+				p.Watch(key)
 			case 1:
 				if want[key] > 0 {
 					want[key]--
-					p.Unwant(key)
+					p.Unwatch(key)
 				}
 			case 2:
 				for b := p.take(n); len(b) > 0; {
@@ -91,7 +92,7 @@ func TestPeerWishes(t *testing.T) {
 	})
 }
 
-// again encodes a frame that was taken apart.
+// again encodes a decoded frame.
 func (s *saying) again() []byte {
 	if s.kind == kindAsk || s.kind == kindAnswer {
 		return appendNumbered(nil, s.kind, s.number, s.data)
@@ -99,14 +100,14 @@ func (s *saying) again() []byte {
 	return appendPeerFrame(nil, s.kind, s.key, s.slot, s.data)
 }
 
-// A node that asks is heard before it can be reached: it gets its answer as soon as it can be.
+// TestPeerAnswersWait checks that an answer waits until this node's stream to the asking node is open.
 func TestPeerAnswersWait(t *testing.T) {
 	p := newPeers()
 	n := p.node("new")
 	p.answer("new", 1, []byte("lost: it is not heard"))
 	n.from = new(link.Conn)
 	p.answer("new", 2, []byte("here"))
-	p.answer("new", 3, bytes.Repeat([]byte("x"), peerSaid)) // more than may wait
+	p.answer("new", 3, bytes.Repeat([]byte("x"), peerSaid)) // more than the queue accepts
 	p.connected("new")
 	s, err := decodePeerFrame(p.take(n)[4:])
 	if err != nil || s.kind != kindAnswer || s.number != 2 || string(s.data) != "here" {
@@ -116,6 +117,21 @@ func TestPeerAnswersWait(t *testing.T) {
 	p.connected("new")
 	if again := p.take(n); len(again) > 0 {
 		t.Errorf("again: %q", again)
+	}
+}
+
+func TestUnknownPeerFramesAreSkipped(t *testing.T) {
+	p, c := newPeers(), &link.Conn{Peer: "newer"}
+	from := p.node(c.Peer)
+	from.from, from.wants = c, map[string]struct{}{}
+	r := bytes.NewReader(append(appendNumbered(nil, 'z', 7, []byte("of a later release")), appendPeerFrame(nil, kindWant, "key", "", nil)...))
+	for range 2 {
+		if err := p.hear(r, c); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, ok := from.wants["key"]; !ok {
+		t.Error("the frame after an unknown one was not read")
 	}
 }
 
@@ -135,7 +151,7 @@ func FuzzPeerFrame(f *testing.F) {
 	})
 }
 
-// Who answers is waited for, and who does not only once.
+// TestPeersAreAsked checks that Ask waits for nodes that answer, and only once for a node that does not.
 func TestPeersAreAsked(t *testing.T) {
 	p := newPeers()
 	for _, id := range []string{"quick", "hangs", "away"} {
@@ -144,7 +160,7 @@ func TestPeersAreAsked(t *testing.T) {
 	}
 	p.disconnected("away")
 	quick := p.node("quick")
-	p.node("hangs").late = true // it left one unanswered
+	p.node("hangs").late = true // it left a question unanswered
 	ask := func() chan [][]byte {
 		got := make(chan [][]byte, 1)
 		go func() { got <- p.Ask(t.Context(), "", []byte("who?")) }()
@@ -159,13 +175,13 @@ func TestPeersAreAsked(t *testing.T) {
 		return s.number
 	}
 	p.take(quick)
-	select { // of the beginning
+	select { // from the connection
 	case <-quick.wake:
 	default:
 	}
 	got := ask()
 	p.mu.Lock()
-	p.answered("hangs", 12345, nil) // to something long ago; it is back
+	p.answered("hangs", 12345, nil) // an answer to an old question: the node is no longer late
 	p.mu.Unlock()
 	number := last()
 	p.mu.Lock()
@@ -180,7 +196,7 @@ func TestPeersAreAsked(t *testing.T) {
 	p.mu.Lock()
 	p.answered("quick", number, []byte("I"))
 	p.mu.Unlock()
-	p.disconnected("hangs") // it is waited for again, but not when it is gone
+	p.disconnected("hangs") // the node is waited for again, but not after it has disconnected
 	if a := <-got; len(a) != 1 {
 		t.Fatalf("answers %q", a)
 	}

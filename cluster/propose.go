@@ -1,42 +1,39 @@
 package cluster
 
 import (
-	"encoding/binary"
 	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
-
-	"github.com/madang-chat/madang/internal/logentry"
 )
 
-// applier is the part of raft the proposer needs. Apply answers in the order in which it was called, or with an error;
-// it may block only while raft itself stands still.
+// applier is the part of raft that the proposer needs. Apply must return answers in the order of the calls, or errors.
+// It may block only while raft itself stands still.
 type applier interface {
 	Apply(cmd []byte, timeout time.Duration) raft.ApplyFuture
 }
 
-// Pauses before everything unresolved is proposed again.
+// Delays before all commands without a result are proposed again.
 const (
 	retryFirst = 2 * time.Millisecond
 	retryMost  = 500 * time.Millisecond
 )
 
-// carrier takes commands to a leader that is another node, in order. It does not block, and keeps nothing of what it is
-// given after it has returned.
+// carrier sends commands to a leader on another node, in order. It does not block, and does not keep its arguments
+// after it has returned.
 type carrier interface {
 	carry(first uint64, commands [][]byte) outcome
 }
 
-// outcome says whether the log has what was sent. raft's futures are outcomes.
+// outcome says whether the log has what was sent. Raft's futures implement it.
 type outcome interface{ Error() error }
 
-// flight is an entry, or a batch that is carried to the leader, under way.
+// flight is an entry handed to raft, or a batch sent to the leader, without an answer yet.
 type flight struct {
 	outcome
-	foreign []foreign
+	forwarded []forwardedGroup
 }
 
 // proposer turns commands into log entries and results into calls of done.
@@ -47,56 +44,56 @@ type flight struct {
 //	head ... sent-1  in an entry of this round, some may be answered already
 //	sent ... tail-1  waiting
 //
-// A command's number is its place in the order of Propose calls, given when it arrives. An entry takes the next
-// waiting numbers, without holes. Going back is sent = head. It happens when a future reports an error or an entry was
-// applied without a result for one of its commands, but only after all entries in flight are answered, so that the
-// troubles of one round do not start two more. Until then nothing is sent.
+// A command's number is its position in the order of Propose calls, assigned when it arrives. An entry takes the next
+// waiting numbers, without gaps. To propose everything without a result again, the proposer sets sent = head. It does
+// so when a future reports an error, or when an entry was applied without a result for one of its commands. It first
+// waits until all entries in flight are answered, so that the errors of one round do not start two more. Until then it
+// sends nothing.
 //
-// Results come from the fsm (resolve), never from a future: a future's error only says that this round is broken.
-//
-// Tried and left: numbering at send time needs a second queue and a place for refusals between the two; one goroutine
-// per future costs more than the one that waits for them in order, since raft answers in order.
+// Results come from the fsm (resolve), never from a future. A future's error only says that this round is broken.
 type proposer struct {
 	node    string
 	boot    uint64
 	raft    applier
-	stamp   func() int64 // log time of an entry handed to raft now, ms
+	stamp   func() int64          // log time in ms of an entry handed to raft now
+	alone   func(cmd []byte) bool // Config.Alone
 	limits  proposeLimits
 	retries struct{ first, most time.Duration }
 
-	kick    chan struct{}                 // 1-buffered: something changed for run
-	answers chan struct{}                 // 1-buffered: out is not empty, or closed
-	flights chan flight                   // what is under way, oldest first; run sends, wait receives
+	kick    chan struct{}                 // 1-buffered: run has something to check
+	answers chan struct{}                 // 1-buffered: out is not empty, or the proposer has ended
+	flights chan flight                   // entries and batches in flight, oldest first; run sends, wait receives
 	stopped chan struct{}                 // closed by stop: run and wait end
-	idle    chan struct{}                 // 1-buffered: something changed for drain
+	idle    chan struct{}                 // 1-buffered: drain has something to check
 	wg      sync.WaitGroup                // run, answer
 	waited  chan struct{}                 // closed when wait ended
 	once    sync.Once                     // stop
-	scratch [][]byte                      // run's own
-	full    atomic.Pointer[chan struct{}] // not nil while pendingBytes are reached; closed when they are not any more
+	scratch [][]byte                      // used by run only
+	full    atomic.Pointer[chan struct{}] // not nil while pendingBytes are reached; closed when there is space again
 
-	mu       sync.Mutex
-	ring     []command // command n is at n & (len-1)
-	head     uint64    // oldest number without done
-	sent     uint64    // next number to send
-	tail     uint64    // next number to give
-	accepted uint64    // highest number the state machine ever answered
-	inFlight int       // entries without an answered future
-	broken   bool      // go back when inFlight is 0
-	failures int       // rounds broken one after the other, for the pause
-	leading  bool      // entries may be made
-	via      carrier   // while another node leads and can be reached
-	guests   []foreign // groups of other nodes that wait for an entry
-	guestN   int       // commands in them
-	pace     pace
-	holding  bool          // run waits for company of the commands from sent on
-	newest   time.Duration // when the newest command came, while holding
-	closing  bool          // Propose refuses
-	ended    bool          // no result comes any more
-	bytes    int64         // of commands without done
-	refused  map[uint64][]answer
-	out      []answer // for the answering goroutine, in order
-	stats    proposeStats
+	mu         sync.Mutex
+	ring       []command        // command n is at n & (len-1)
+	head       uint64           // oldest number whose done was not called
+	sent       uint64           // next number to send
+	tail       uint64           // next number to assign
+	accepted   uint64           // highest number that the state machine ever answered
+	inFlight   int              // entries without an answered future
+	broken     bool             // propose again when inFlight is 0
+	failures   int              // consecutive broken rounds, for the delay
+	leading    bool             // this node may create entries
+	via        carrier          // set while another node leads and can be reached
+	forwarded  []forwardedGroup // groups of other nodes that wait for an entry
+	forwardedN int              // number of commands in them
+	pace       pace
+	holding    bool          // run waits for more commands before it sends
+	newest     time.Duration // when the newest command arrived, while holding
+	closing    bool          // Propose refuses
+	ended      bool          // no more results will come
+	bytes      int64         // of commands whose done was not called
+	noEffect   []byte        // a command that changes nothing, see giveUp
+	refused    map[uint64][]answer
+	out        []answer // for the answering goroutine, in order
+	stats      proposeStats
 }
 
 type proposeLimits struct {
@@ -108,23 +105,25 @@ type proposeLimits struct {
 
 type proposeStats struct {
 	commands, entries, bytes uint64 // handed to raft, repetitions included
-	errors, unknown          uint64 // entries raft refused; entries whose outcome it did not know
-	repeats                  uint64 // rounds begun again
+	errors, unknown          uint64 // entries that raft refused; entries whose outcome is unknown
+	repeats                  uint64 // rounds that were repeated
 	answered, refusals       uint64 // commands answered by the state machine; refused by Propose
 }
 
-// command is one that waits for its result.
+// command is a command that waits for its result.
 type command struct {
 	data     []byte
 	done     func(result []byte, err error)
 	result   []byte
 	err      error
 	answered bool
+	givenUp  bool // data is proposer.noEffect
 }
 
 func newProposer(node string, boot uint64, r applier, stamp func() int64, limits proposeLimits) *proposer {
 	p := &proposer{
 		node: node, boot: boot, raft: r, stamp: stamp, limits: limits,
+		alone:   func([]byte) bool { return false },
 		kick:    make(chan struct{}, 1),
 		answers: make(chan struct{}, 1),
 		flights: make(chan flight, limits.inFlight),
@@ -149,7 +148,7 @@ func (p *proposer) start() {
 	}()
 }
 
-// propose takes a command in. See Node.Propose.
+// propose queues a command. See Node.Propose.
 func (p *proposer) propose(data []byte, done func([]byte, error)) {
 	p.mu.Lock()
 	size := commandSize(data)
@@ -169,7 +168,7 @@ func (p *proposer) propose(data []byte, done func([]byte, error)) {
 		}
 		p.mu.Unlock()
 		if ended {
-			done(nil, err) // there is no answering goroutine any more
+			done(nil, err) // the answering goroutine has ended
 		}
 		return
 	}
@@ -190,7 +189,7 @@ func (p *proposer) propose(data []byte, done func([]byte, error)) {
 	}
 }
 
-// setPending changes from how many bytes on callers wait. Those who wait are let on where it is more now.
+// setPending changes the limit at which callers wait. If the new limit leaves space, waiting callers continue.
 func (p *proposer) setPending(bytes int64) {
 	if bytes <= 0 {
 		return
@@ -204,7 +203,7 @@ func (p *proposer) setPending(bytes int64) {
 	}
 }
 
-// arrived reports whether run must be told of what has just come. p.mu is held.
+// arrived reports whether run must be woken for a new command. p.mu is held.
 func (p *proposer) arrived() bool {
 	wake := (p.leading || p.via != nil) && p.inFlight < p.limits.inFlight
 	if p.holding {
@@ -214,16 +213,16 @@ func (p *proposer) arrived() bool {
 	return wake
 }
 
-// ready is how many commands wait to be sent. p.mu is held.
+// ready returns the number of commands that wait to be sent. p.mu is held.
 func (p *proposer) ready() int {
 	n := int(p.tail - p.sent)
 	if p.leading {
-		n += p.guestN
+		n += p.forwardedN
 	}
 	return n
 }
 
-// refuse answers a after every command taken before it. p.mu is held.
+// refuse answers a after every command that was accepted before it. p.mu is held.
 func (p *proposer) refuse(a answer) {
 	p.stats.refusals++
 	if p.head == p.tail {
@@ -234,7 +233,7 @@ func (p *proposer) refuse(a answer) {
 	p.refused[p.tail-1] = append(p.refused[p.tail-1], a)
 }
 
-// commandSize is what a waiting command costs in memory, about.
+// commandSize returns the approximate memory of a waiting command.
 func commandSize(data []byte) int64 { return int64(len(data)) + 96 }
 
 func (p *proposer) at(n uint64) *command { return &p.ring[n&uint64(len(p.ring)-1)] }
@@ -249,15 +248,15 @@ func (p *proposer) resize(size int) {
 	p.ring = ring
 }
 
-// lead allows or forbids making entries.
+// lead allows or forbids to create entries.
 func (p *proposer) lead(leading bool) {
 	p.mu.Lock()
 	p.leading = leading
-	var refused []foreign
+	var refused []forwardedGroup
 	if leading {
 		p.failures = 0
 	} else {
-		refused, p.guests, p.guestN = p.guests, nil, 0
+		refused, p.forwarded, p.forwardedN = p.forwarded, nil, 0
 	}
 	p.mu.Unlock()
 	for _, f := range refused {
@@ -267,7 +266,8 @@ func (p *proposer) lead(leading bool) {
 	signal(p.idle)
 }
 
-// follow sets what carries commands to the leader; nil = it cannot be reached. Everything unresolved goes first.
+// follow sets the carrier to the leader; nil means that the leader cannot be reached. Everything without a result is
+// sent again first.
 func (p *proposer) follow(via carrier) {
 	p.mu.Lock()
 	p.via = via
@@ -279,12 +279,27 @@ func (p *proposer) follow(via carrier) {
 	signal(p.idle)
 }
 
-// again makes everything unresolved be proposed again, for entries whose results this node will never see.
+// again proposes everything without a result again. It is for entries whose results this node will never see.
 func (p *proposer) again() {
 	p.mu.Lock()
 	p.broken = true
 	p.mu.Unlock()
 	signal(p.kick)
+}
+
+// giveUp refuses command n as too large, because the leader does not accept it. The state machine accepts numbers
+// without gaps only, so a command without effect is sent in its place. If the log has the original command after all,
+// that keeps its result.
+func (p *proposer) giveUp(n uint64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if n < p.head || n >= p.tail || p.noEffect == nil {
+		return
+	}
+	if c := p.at(n); !c.answered {
+		p.bytes += commandSize(p.noEffect) - commandSize(c.data)
+		c.data, c.givenUp = p.noEffect, true
+	}
 }
 
 // run sends entries until stop.
@@ -298,7 +313,7 @@ func (p *proposer) run() {
 	pausing := false
 	for {
 		p.mu.Lock()
-		pausing = pausing && p.failures > 0 // a new leadership starts at once
+		pausing = pausing && p.failures > 0 // a new leadership starts without a delay
 		if p.broken && p.inFlight == 0 && !pausing {
 			p.broken = false
 			p.sent = p.head
@@ -311,13 +326,14 @@ func (p *proposer) run() {
 		send := (p.leading || p.via != nil) && !p.broken && !pausing && p.inFlight < p.limits.inFlight && p.ready() > 0
 		var first uint64
 		var via carrier
-		var guests []foreign
+		var forwarded []forwardedGroup
 		p.holding = false
 		switch {
 		case !send:
-		case !p.leading: // who leads waits for company
+		case !p.leading: // the leader waits for more commands, so this node does not
 			via = p.via
-			first = p.take(p.limits.entryBytes / 2)
+			first = p.take(min(p.limits.entryBytes/2, forwardGather))
+			p.inFlight++
 		default:
 			now := sinceBegan()
 			ready := p.ready()
@@ -326,20 +342,19 @@ func (p *proposer) run() {
 				hold.Reset(wait)
 				break
 			}
-			var size int
-			guests, size = p.takeGuests(p.limits.entryBytes / 2)
-			first = p.take(p.limits.entryBytes - size)
+			first, forwarded = p.takeEntry()
+			p.inFlight++
 			p.pace.take(now, p.newest, ready-p.ready())
 		}
 		p.mu.Unlock()
 
 		if send {
-			f := flight{foreign: guests}
+			f := flight{forwarded: forwarded}
 			if via != nil {
 				f.outcome = via.carry(first, p.scratch)
 				clear(p.scratch)
 			} else {
-				f.outcome = p.raft.Apply(p.encode(first, guests), 0)
+				f.outcome = p.raft.Apply(p.encode(first, forwarded), 0)
 			}
 			select {
 			case p.flights <- f:
@@ -359,55 +374,12 @@ func (p *proposer) run() {
 	}
 }
 
-// pauseLength returns how long to wait after so many broken rounds. p.mu is held.
+// pauseLength returns the delay after consecutive broken rounds. p.mu is held.
 func (p *proposer) pauseLength() time.Duration {
 	return min(p.retries.first<<min(p.failures-1, 20), p.retries.most)
 }
 
-// take moves the next waiting commands into scratch, as many as fit into limit bytes, at least one, and counts a flight.
-// p.mu is held.
-func (p *proposer) take(limit int) (first uint64) {
-	first = p.sent
-	p.scratch = p.scratch[:0]
-	size := 0
-	for p.sent < p.tail && len(p.scratch) < p.limits.entryCommands {
-		data := p.at(p.sent).data
-		if size += len(data); size > limit && len(p.scratch) > 0 {
-			break
-		}
-		p.scratch = append(p.scratch, data)
-		p.sent++
-	}
-	p.inFlight++
-	p.stats.entries++
-	p.stats.commands += uint64(len(p.scratch))
-	return first
-}
-
-// encode stamps and encodes the commands in scratch, and the groups of other nodes. Only run calls it, so that stamps rise
-// in the order of entries.
-func (p *proposer) encode(first uint64, guests []foreign) []byte {
-	size := 9 + len(p.node) + 6*binary.MaxVarintLen64
-	for _, c := range p.scratch {
-		size += len(c) + binary.MaxVarintLen32
-	}
-	e := logentry.Entry{Time: p.stamp()}
-	if len(p.scratch) > 0 {
-		e.Groups = append(e.Groups, logentry.Group{Node: p.node, Boot: p.boot, First: first, Commands: p.scratch})
-	}
-	for i := range guests {
-		e.Groups = append(e.Groups, guests[i].group)
-		size += guests[i].size + len(guests[i].group.Node) + 4*binary.MaxVarintLen64
-	}
-	data := e.Append(make([]byte, 0, size))
-	clear(p.scratch)
-	p.mu.Lock()
-	p.stats.bytes += uint64(len(data))
-	p.mu.Unlock()
-	return data
-}
-
-// wait takes the answers of raft until stop.
+// wait processes the answers of raft until stop.
 func (p *proposer) wait() {
 	for {
 		select {
@@ -433,7 +405,7 @@ func (p *proposer) wait() {
 			more := p.broken || p.ready() > 0 && !p.holding
 			ending := p.closing
 			p.mu.Unlock()
-			for _, g := range f.foreign {
+			for _, g := range f.forwarded {
 				g.done(err)
 			}
 			if more {
@@ -448,8 +420,8 @@ func (p *proposer) wait() {
 	}
 }
 
-// drain refuses new commands and waits until all are answered, or until there is nobody to answer them: the node does
-// not lead, reaches nobody who does, and nothing is in flight. It gives up when giveUp is closed.
+// drain refuses new commands and waits until all earlier ones are answered. It also returns if no answer can come: the
+// node does not lead, cannot reach a leader, and nothing is in flight. It gives up when giveUp is closed.
 func (p *proposer) drain(giveUp <-chan struct{}) {
 	p.mu.Lock()
 	p.closing = true
@@ -469,9 +441,9 @@ func (p *proposer) drain(giveUp <-chan struct{}) {
 	}
 }
 
-// stop answers everything that is left with ErrClosed and waits for the goroutines. Apply must not block any more. An
-// entry that raft never answers (it drops some when it is shut down in the middle) keeps the goroutine that waits for
-// it; giveUp ends the wait for that one.
+// stop answers all remaining commands with ErrClosed and waits for the goroutines. Apply must not block any more. Raft
+// never answers some entries if it is shut down at the wrong moment. The goroutine that waits for such an entry does
+// not end; giveUp or stuckAfter ends the wait for it.
 func (p *proposer) stop(giveUp <-chan struct{}) {
 	p.once.Do(func() {
 		p.mu.Lock()
@@ -491,10 +463,12 @@ func (p *proposer) stop(giveUp <-chan struct{}) {
 	select {
 	case <-p.waited:
 	case <-giveUp:
+	case <-time.After(stuckAfter):
 	}
 }
 
-// space returns nil while there is room for commands, else a channel that is closed when there is again.
+// space returns nil while there is space for commands. Otherwise it returns a channel that is closed when there is
+// space again.
 func (p *proposer) space() <-chan struct{} {
 	if full := p.full.Load(); full != nil {
 		return *full

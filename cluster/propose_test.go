@@ -15,29 +15,29 @@ import (
 	"github.com/madang-chat/madang/internal/logentry"
 )
 
-// fate is what happens to an entry in flakyRaft.
+// fate is what flakyRaft does with an entry.
 type fate int
 
 const (
 	committed     fate = iota
-	refused            // answered as not in the log, and it is not
+	refused            // answered as not in the log, which is true
 	lost               // answered as unknown, and not in the log
 	lostCommitted      // answered as unknown, but committed at once
 	lostLate           // answered as unknown, and committed after some later entries
-	missed             // committed, but applied through a snapshot: the fsm never sees the results
+	missed             // committed, but applied through a snapshot: the fsm never gets the results
 	fates
 )
 
-// flakyRaft is a log with mishaps, applied to a model of the state machine.
+// flakyRaft is a raft log that fails in several ways. It applies the entries to a model of the state machine.
 type flakyRaft struct {
 	p        *proposer
 	fates    []fate
-	late     []int // how many entries a lostLate one waits
+	late     []int // how many entries later a lostLate entry is committed
 	remember uint64
 
 	entries chan flakyEntry
 
-	// The state machine, used by serve only.
+	// The state machine; only serve uses it.
 	list    []string
 	last    uint64
 	results map[uint64][]byte
@@ -67,7 +67,7 @@ func (r *flakyRaft) Apply(cmd []byte, _ time.Duration) raft.ApplyFuture {
 	return f
 }
 
-// serve decides about entries, in order, until entries is closed.
+// serve processes the entries in order until the channel is closed.
 func (r *flakyRaft) serve() {
 	for i := 0; ; i++ {
 		e, ok := <-r.entries
@@ -130,7 +130,7 @@ func (r *flakyRaft) commit(data []byte, visible bool) {
 		answers[i] = r.results[n]
 	}
 	if visible {
-		r.p.resolve(g.First, len(g.Commands), answers)
+		r.p.resolve(g.First, g.Commands, answers)
 	}
 }
 
@@ -217,7 +217,7 @@ func TestEveryCommandOnceInOrder(t *testing.T) {
 	})
 }
 
-// stuckRaft takes entries and never answers.
+// stuckRaft accepts entries and never answers.
 type stuckRaft struct{ taken chan []byte }
 
 func (s stuckRaft) Apply(cmd []byte, _ time.Duration) raft.ApplyFuture {
@@ -245,7 +245,7 @@ func TestWhatArrivesGathersWhileEntriesAreInFlight(t *testing.T) {
 	if len(r.taken) != 0 {
 		t.Fatal("a second entry was sent while one is in flight")
 	}
-	p.resolve(1, 1, [][]byte{[]byte("ok")})
+	p.resolve(1, make([][]byte, 1), [][]byte{[]byte("ok")})
 	p.mu.Lock()
 	p.inFlight--
 	p.mu.Unlock()
@@ -254,12 +254,12 @@ func TestWhatArrivesGathersWhileEntriesAreInFlight(t *testing.T) {
 	if err != nil || e.Groups[0].First != 2 || len(e.Groups[0].Commands) != 12 {
 		t.Fatalf("second entry %+v, %v", e, err)
 	}
-	// 97 bytes per command: at 1000 callers are to wait, beyond 2000 they are refused.
+	// Each command counts as 97 bytes. From 1000 bytes on callers should wait; beyond 2000 Propose refuses.
 	space := p.space()
 	if space == nil {
 		t.Fatal("1164 bytes are pending, and nobody is told to wait")
 	}
-	p.resolve(2, 3, [][]byte{{1}, {1}, {1}})
+	p.resolve(2, make([][]byte, 3), [][]byte{{1}, {1}, {1}})
 	<-space
 	if p.space() != nil {
 		t.Fatal("873 bytes are pending, and callers wait")

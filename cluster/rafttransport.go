@@ -19,62 +19,75 @@ import (
 	"github.com/madang-chat/madang/cluster/link"
 )
 
-// protoRaft is what raft speaks on the cluster port.
+// protoRaft is the protocol of raft on the cluster port.
 const protoRaft = "madang-raft/1"
 
 const (
-	raftIOTime = 10 * time.Second
-	raftPool   = 3 // idle connections kept to a node
+	// raftIOTime bounds a call with entries. The largest entry of 16 MiB needs 2.2 Mbit/s. A connection to a node that has
+	// vanished ends much earlier (link.Port).
+	raftIOTime = time.Minute
+	raftPool   = 3 // idle connections kept per node
 )
 
-// raftTransport is raft's transport over the cluster port. Raft's own takes whatever an RPC says of its sender for true;
-// here what a connection carries must come from the node whose certificate opened it.
+// raftTransport is raft's transport over the cluster port. Raft's own transport trusts what an RPC says about its
+// sender. This one accepts an RPC only if it names the node whose certificate opened the connection.
 //
-// Calls go out through one raft.NetworkTransport. For what comes in there is one per node, since raft's does not tell
-// which connection an RPC came by.
+// Outgoing calls use two instances of raft.NetworkTransport, since each has one deadline for all calls. Incoming calls
+// use one instance per node, since raft does not report by which connection a call came.
 type raftTransport struct {
-	*raft.NetworkTransport // calls out
+	*raft.NetworkTransport                        // outgoing calls
+	urgent                 *raft.NetworkTransport // outgoing calls whose answer is useless when late
 
-	port    *link.Port
-	address raft.ServerAddress // as others reach this node
-	log     *slog.Logger
-	rpcs    chan raft.RPC
-	done    chan struct{}
-	running sync.WaitGroup
-	gate    atomic.Bool // what others call is taken
-	muted   atomic.Bool // the disk hangs: nobody is called, and what others call is refused
+	heartbeats heartbeats
+	announcers sync.Map // its keys are the *announcer of each pipeline
+	// committed is the leader's commit index in the first append that arrived. Raft itself only reports how much of it
+	// this node has.
+	committed atomic.Uint64
+	// leads is called by replicates; nil until raft has started.
+	leads atomic.Pointer[func(term uint64, id raft.ServerID, at raft.ServerAddress) bool]
+
+	port      *link.Port
+	address   raft.ServerAddress // at which other nodes reach this one
+	log       *slog.Logger
+	rpcs      chan raft.RPC
+	done      chan struct{}
+	running   sync.WaitGroup
+	gate      atomic.Bool // calls of other nodes are accepted
+	suspended atomic.Bool // the disk hangs: no calls are made, and those of other nodes are refused
 
 	mu        sync.Mutex
 	in        map[string]*inbound
-	out       map[*watched]struct{} // connections for calls out
+	out       map[*watched]struct{} // outgoing connections
 	heartbeat func(raft.RPC)
 	closed    bool
 }
 
-// newRaftTransport takes the raft protocol of a port.
-func newRaftTransport(port *link.Port, address string, log *slog.Logger) *raftTransport {
+// newRaftTransport registers the raft protocol on a port. urgentTime bounds heartbeats and the request to take over
+// leadership.
+func newRaftTransport(port *link.Port, address string, urgentTime time.Duration, log *slog.Logger) *raftTransport {
 	t := &raftTransport{
 		port: port, address: raft.ServerAddress(address), log: log, rpcs: make(chan raft.RPC), done: make(chan struct{}),
 		in: map[string]*inbound{}, out: map[*watched]struct{}{},
 	}
-	t.NetworkTransport = t.network(&dialer{t: t, done: t.done})
+	t.NetworkTransport = t.network(&dialer{t: t, done: t.done}, raftIOTime)
+	t.urgent = t.network(&dialer{t: t, done: t.done}, urgentTime)
 	port.Handle(protoRaft, t.serve)
 	return t
 }
 
-func (t *raftTransport) network(s raft.StreamLayer) *raft.NetworkTransport {
+func (t *raftTransport) network(s raft.StreamLayer, timeout time.Duration) *raft.NetworkTransport {
 	return raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream: s, MaxPool: raftPool, Timeout: raftIOTime, Logger: newHCLogger(t.log, "raft"),
+		Stream: s, MaxPool: raftPool, Timeout: timeout, Logger: newHCLogger(t.log, "raft"),
 	})
 }
 
-// inbound is what one node says to this one.
+// inbound has the calls of one other node.
 type inbound struct {
 	streams chan net.Conn
 	trans   *raft.NetworkTransport
 }
 
-// serve hands a connection of a node to raft and waits for its end.
+// serve passes a connection of a node to raft and waits until it ends.
 func (t *raftTransport) serve(c *link.Conn) {
 	in := t.inboundOf(c.Peer)
 	if in == nil {
@@ -101,7 +114,7 @@ func (t *raftTransport) inboundOf(peer string) *inbound {
 	in := t.in[peer]
 	if in == nil {
 		in = &inbound{streams: make(chan net.Conn)}
-		in.trans = t.network(&acceptor{t: t, streams: in.streams, done: t.done})
+		in.trans = t.network(&acceptor{t: t, streams: in.streams, done: t.done}, raftIOTime)
 		in.trans.SetHeartbeatHandler(func(rpc raft.RPC) { t.beat(peer, rpc) })
 		t.in[peer] = in
 		t.running.Go(func() { t.relay(peer, in.trans) })
@@ -109,13 +122,16 @@ func (t *raftTransport) inboundOf(peer string) *inbound {
 	return in
 }
 
-// relay passes on what a node calls, if it is true who it says it is.
+// relay passes on the calls of a node if they name that node as their sender.
 func (t *raftTransport) relay(peer string, from *raft.NetworkTransport) {
 	for {
 		select {
 		case rpc := <-from.Consumer():
 			if !t.genuine(peer, rpc) {
 				continue
+			}
+			if call, ok := rpc.Command.(*raft.AppendEntriesRequest); ok {
+				t.committed.CompareAndSwap(0, call.LeaderCommitIndex)
 			}
 			select {
 			case t.rpcs <- rpc:
@@ -141,13 +157,15 @@ func (t *raftTransport) beat(peer string, rpc raft.RPC) {
 	}
 }
 
-// open lets others in. Until then a node with an empty disk answers nobody: a cluster that knows another disk under its
-// name and address would fill it, and take its vote for the one that was given there.
+// open accepts calls of other nodes. Before that, a node with an empty disk refuses them. A cluster may know a former
+// disk under the node's name and address. It would send its log to the node, and the node could vote twice in a term in
+// which the former disk has voted.
 func (t *raftTransport) open() { t.gate.Store(true) }
 
-// mute ends the calls that are out and lets nobody call or be called, until it is called with false: see stalls.
-func (t *raftTransport) mute(on bool) {
-	t.muted.Store(on)
+// suspend suspends the transport while the disk hangs; see stalls. It ends running calls, makes no new ones and refuses
+// those of other nodes. suspend(false) resumes it.
+func (t *raftTransport) suspend(on bool) {
+	t.suspended.Store(on)
 	if !on {
 		return
 	}
@@ -155,23 +173,24 @@ func (t *raftTransport) mute(on bool) {
 	out := slices.Collect(maps.Keys(t.out))
 	t.mu.Unlock()
 	for _, c := range out {
-		_ = c.Conn.Close() // its user closes the rest
+		_ = c.Conn.Close() // raft closes the rest
 	}
 }
 
-// errNotTakenIn answers whoever calls a node that has not been let into a cluster.
+// errNotTakenIn refuses calls to a node that no cluster has admitted.
 var errNotTakenIn = errors.New("this node's disk is empty and it has not been taken in")
 
-// errNotYourself answers a call whose sender is another node than the certificate's.
+// errNotYourself refuses a call whose sender is not the node of the certificate.
 var errNotYourself = errors.New("the certificate is another node's")
 
-// genuine says whether a call may be taken: it names the node it came from, and this node takes part. It refuses others.
+// genuine reports whether a call may be processed: it names the node it came from, and the transport is open and not
+// suspended. It refuses all other calls.
 func (t *raftTransport) genuine(peer string, rpc raft.RPC) bool {
 	if !t.gate.Load() {
 		rpc.Respond(nil, errNotTakenIn)
 		return false
 	}
-	if t.muted.Load() {
+	if t.suspended.Load() {
 		rpc.Respond(nil, ErrStalled)
 		return false
 	}
@@ -197,13 +216,13 @@ func (t *raftTransport) SetHeartbeatHandler(f func(raft.RPC)) {
 	t.heartbeat = f
 }
 
-// Close ends all connections, and with them all calls, which would else wait for their time-outs: for a node that has
-// stopped, or to one. The port is its owner's.
+// Close ends all connections and with them all running calls, which would otherwise wait for their timeouts. It does
+// not close the port.
 func (t *raftTransport) Close() error {
 	t.mu.Lock()
 	again := t.closed
 	t.closed = true
-	networks, out := []*raft.NetworkTransport{t.NetworkTransport}, slices.Collect(maps.Keys(t.out))
+	networks, out := []*raft.NetworkTransport{t.NetworkTransport, t.urgent}, slices.Collect(maps.Keys(t.out))
 	for _, in := range t.in {
 		networks = append(networks, in.trans)
 	}
@@ -211,51 +230,62 @@ func (t *raftTransport) Close() error {
 	if again {
 		return nil
 	}
-	close(t.done)
 	var errs []error
 	for _, n := range networks {
-		errs = append(errs, n.Close())
+		errs = append(errs, n.Close()) // before done: raft logs an error when a network that is open accepts no more
+	}
+	close(t.done)
+	for _, n := range networks {
 		n.CloseStreams()
 	}
 	for _, c := range out {
-		_ = c.Conn.Close() // its user closes the rest
+		_ = c.Conn.Close() // raft closes the rest
 	}
 	t.running.Wait()
 	return errors.Join(errs...)
 }
 
-// target is an address as the dialer needs it: with the id of the node that must be there.
+// target returns an address for the dialer, with the id of the node that must be there.
 func target(id raft.ServerID, at raft.ServerAddress) raft.ServerAddress {
 	return raft.ServerAddress(string(id) + "\x00" + string(at))
 }
 
 // AppendEntriesPipeline implements raft.Transport.
 func (t *raftTransport) AppendEntriesPipeline(id raft.ServerID, at raft.ServerAddress) (raft.AppendPipeline, error) {
-	if t.muted.Load() {
+	if t.suspended.Load() {
 		return nil, ErrStalled
 	}
 	p, err := t.NetworkTransport.AppendEntriesPipeline(id, target(id, at))
 	if err != nil {
 		return nil, err
 	}
-	return newPipeline(p), nil
+	w := &pipeline{AppendPipeline: p, answers: make(chan raft.AppendFuture, pipelineAnswers), end: make(chan struct{})}
+	w.announcer = t.announce(id, at, w.end)
+	go w.relay()
+	return w, nil
 }
 
 // AppendEntries implements raft.Transport.
 func (t *raftTransport) AppendEntries(id raft.ServerID, at raft.ServerAddress, args *raft.AppendEntriesRequest,
 	resp *raft.AppendEntriesResponse,
 ) error {
-	if t.muted.Load() {
+	if t.suspended.Load() {
 		return ErrStalled
 	}
-	return t.NetworkTransport.AppendEntries(id, target(id, at), args, resp)
+	if isHeartbeat(args) {
+		err := t.urgent.AppendEntries(id, target(id, at), args, resp)
+		t.heartbeats.record(id, err)
+		return err
+	}
+	limitAppend(args)
+	return t.appendUntilAnswered(id, at, args, resp)
 }
 
 // RequestVote implements raft.Transport.
 func (t *raftTransport) RequestVote(id raft.ServerID, at raft.ServerAddress, args *raft.RequestVoteRequest,
 	resp *raft.RequestVoteResponse,
 ) error {
-	if t.muted.Load() {
+	if t.suspended.Load() {
 		return ErrStalled
 	}
 	return t.NetworkTransport.RequestVote(id, target(id, at), args, resp)
@@ -265,7 +295,7 @@ func (t *raftTransport) RequestVote(id raft.ServerID, at raft.ServerAddress, arg
 func (t *raftTransport) RequestPreVote(id raft.ServerID, at raft.ServerAddress, args *raft.RequestPreVoteRequest,
 	resp *raft.RequestPreVoteResponse,
 ) error {
-	if t.muted.Load() {
+	if t.suspended.Load() {
 		return ErrStalled
 	}
 	return t.NetworkTransport.RequestPreVote(id, target(id, at), args, resp)
@@ -275,7 +305,7 @@ func (t *raftTransport) RequestPreVote(id raft.ServerID, at raft.ServerAddress, 
 func (t *raftTransport) InstallSnapshot(id raft.ServerID, at raft.ServerAddress, args *raft.InstallSnapshotRequest,
 	resp *raft.InstallSnapshotResponse, data io.Reader,
 ) error {
-	if t.muted.Load() {
+	if t.suspended.Load() {
 		return ErrStalled
 	}
 	return t.NetworkTransport.InstallSnapshot(id, target(id, at), args, resp, data)
@@ -285,13 +315,13 @@ func (t *raftTransport) InstallSnapshot(id raft.ServerID, at raft.ServerAddress,
 func (t *raftTransport) TimeoutNow(id raft.ServerID, at raft.ServerAddress, args *raft.TimeoutNowRequest,
 	resp *raft.TimeoutNowResponse,
 ) error {
-	if t.muted.Load() {
+	if t.suspended.Load() {
 		return ErrStalled
 	}
-	return t.NetworkTransport.TimeoutNow(id, target(id, at), args, resp)
+	return t.urgent.TimeoutNow(id, target(id, at), args, resp)
 }
 
-// dialer is the stream layer of calls out: it accepts nothing.
+// dialer is the stream layer for outgoing calls. It accepts no connections.
 type dialer struct {
 	t    *raftTransport
 	done chan struct{}
@@ -304,7 +334,7 @@ func (d *dialer) Dial(at raft.ServerAddress, timeout time.Duration) (net.Conn, e
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	go func() { // raft waits for its calls when it stops, and a node that is away does not answer soon
+	go func() { // when raft stops it waits for its calls, and a node that is down does not answer soon
 		select {
 		case <-d.done:
 			cancel()
@@ -323,7 +353,7 @@ func (d *dialer) Dial(at raft.ServerAddress, timeout time.Duration) (net.Conn, e
 		_ = c.Close()
 		return nil, raft.ErrTransportShutdown
 	}
-	if t.muted.Load() {
+	if t.suspended.Load() {
 		_ = c.Close()
 		return nil, ErrStalled
 	}
@@ -343,7 +373,7 @@ func (d *dialer) Accept() (net.Conn, error) {
 func (d *dialer) Close() error   { return nil }
 func (d *dialer) Addr() net.Addr { return d.t.port.Addr() }
 
-// acceptor is the stream layer of what one node says: it calls nobody.
+// acceptor is the stream layer for the calls of one other node. It makes no connections.
 type acceptor struct {
 	t       *raftTransport
 	streams chan net.Conn
@@ -365,7 +395,7 @@ func (a *acceptor) Dial(raft.ServerAddress, time.Duration) (net.Conn, error) {
 	return nil, errors.ErrUnsupported
 }
 
-// watched is a connection whose end somebody waits for.
+// watched is a connection that calls ended when it is closed.
 type watched struct {
 	net.Conn
 	once  sync.Once
@@ -383,3 +413,53 @@ var (
 	_ raft.WithPreVote = (*raftTransport)(nil)
 	_ raft.WithClose   = (*raftTransport)(nil)
 )
+
+// pipeline is raft's pipeline of appends to a follower. It never blocks when raft stops reading the answers.
+//
+// Raft's own pipeline (v1.8.0) can hang forever. A leader that learns of a newer term from an answer reads no more
+// answers. Its sender then waits in AppendEntries for space that only reading an answer would free. The sender never
+// notices the end of the leadership, and Shutdown waits for it.
+type pipeline struct {
+	raft.AppendPipeline
+	announcer *announcer
+	answers   chan raft.AppendFuture
+	end       chan struct{}
+}
+
+// pipelineAnswers is more than raft ever leaves unread: without a reader, the sender checks once per append whether it
+// should end.
+const pipelineAnswers = 256
+
+func (p *pipeline) relay() {
+	for {
+		select {
+		case f := <-p.AppendPipeline.Consumer():
+			if f.Error() == nil && f.Response().Success {
+				p.announcer.confirm(f.Request())
+			}
+			select {
+			case p.answers <- f:
+			case <-p.end:
+				return
+			}
+		case <-p.end:
+			return
+		}
+	}
+}
+
+// AppendEntries implements raft.AppendPipeline.
+func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
+	limitAppend(args)
+	p.announcer.sending(args)
+	return p.AppendPipeline.AppendEntries(args, resp)
+}
+
+// Consumer implements raft.AppendPipeline.
+func (p *pipeline) Consumer() <-chan raft.AppendFuture { return p.answers }
+
+// Close implements raft.AppendPipeline. Raft calls it once.
+func (p *pipeline) Close() error {
+	close(p.end)
+	return p.AppendPipeline.Close()
+}

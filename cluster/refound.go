@@ -9,22 +9,22 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// refoundJump is how many numbers of the log a new cluster leaves out.
+// refoundJump is how many log indexes a new cluster skips.
 const refoundJump = 1_000_000
 
-// Refounded says what Refound found.
+// Refounded is the result of Refound.
 type Refounded struct {
 	Replayed int    // entries of the log that the store had not applied
-	Index    uint64 // of the last entry; the new cluster goes on from there
+	Index    uint64 // index of the last entry; the new cluster continues after it
 }
 
-// Refound makes the data of a node that does not run the beginning of a new cluster, with this node at cfg.Address as its
-// only voter. Everything in its log is applied to sm, committed or not: the others, who would know, are given up. sm is
-// durable and the log is empty on return. It may be called again after an interruption.
+// Refound turns the data of a stopped node into a new cluster, with this node at cfg.Address as its only voter. It
+// applies every entry of the log to sm, committed or not, because the nodes that would know are given up. When it
+// returns, sm is durable and the log is empty. After an interruption it can be called again.
 //
-// restored says that sm comes from a backup and that the node has never run: there is no log to hold it against.
+// restored means that sm comes from a backup and that the node has never run. There is then no log to compare it with.
 //
-// Nodes of the old cluster should not run again with their data; a majority of them would be the old cluster.
+// Nodes of the old cluster should not run again with their data. A majority of them would continue the old cluster.
 func Refound(cfg Config, sm StateMachine, restored bool) (out Refounded, err error) {
 	cfg.Port, cfg.Seeds, cfg.Expect, cfg.Replica = nil, nil, 0, false
 	address := cfg.Address
@@ -58,6 +58,9 @@ func Refound(cfg Config, sm StateMachine, restored bool) (out Refounded, err err
 	}
 	if !restored {
 		err = checkBoot(sm, snaps, logs)
+		if covered, errCovered := storeCovers(sm, logs); errors.Is(err, ErrLogLost) && covered {
+			err = errCovered
+		}
 		if fresh, errFresh := isFresh(logs, snaps); err == nil && (fresh || errFresh != nil) {
 			err = errors.Join(fmt.Errorf("%w: there is neither a log nor a snapshot", ErrLogLost), errFresh)
 		}
@@ -66,7 +69,7 @@ func Refound(cfg Config, sm StateMachine, restored bool) (out Refounded, err err
 		}
 	}
 	f := &fsm{
-		sm: sm, fail: failure, snaps: snaps, clock: cfg.Clock, resolve: func(uint64, int, [][]byte) {}, again: func() {},
+		sm: sm, fail: failure, snaps: snaps, clock: cfg.Clock, resolve: func(uint64, [][]byte, [][]byte) {}, again: func() {},
 		applied: func(int64) {}, seen: func(uint64) {},
 	}
 	term, err := out.replay(f, logs, snaps)
@@ -77,11 +80,9 @@ func Refound(cfg Config, sm StateMachine, restored bool) (out Refounded, err err
 		return fail(err)
 	}
 	applied, _ := sm.Applied()
-	if restored {
-		out.Index = max(applied, 1)
-	}
-	// Whatever a node of the old cluster still has is older than this and lies below it, so that one that runs again after all
-	// is given the new cluster's store, and never leads.
+	out.Index = max(out.Index, applied, 1)
+	// The new index and term are above those of every node of the old cluster. If such a node runs again after all, it
+	// gets the store of the new cluster and never leads.
 	out.Index += refoundJump
 	term = max(term+1, uint64(cfg.Clock().Unix()))
 	if err := logs.SetUint64(keyCurrentTerm, term); err != nil {
@@ -104,10 +105,26 @@ func Refound(cfg Config, sm StateMachine, restored bool) (out Refounded, err err
 	if err := logs.truncate(); err != nil {
 		return fail(err)
 	}
+	// There is no majority any more with which to compare the data.
+	err = cfg.Disk.Remove(filepath.Join(cfg.Dir, differsFile))
+	if err == nil {
+		err = cfg.Disk.SyncDir(cfg.Dir)
+	}
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return fail(err)
+	}
 	return out, nil
 }
 
-// replay applies what the log has and the store has not, and returns the last term.
+// storeCovers reports whether the store has every entry before the log. If the log has lost its end, nothing is missing
+// then, since the store has applied those entries.
+func storeCovers(sm StateMachine, logs *logStore) (bool, error) {
+	first, err := logs.FirstIndex()
+	applied, _ := sm.Applied()
+	return applied+1 >= first, err
+}
+
+// replay applies the entries of the log that the store lacks, and returns the last term.
 func (out *Refounded) replay(f *fsm, logs *logStore, snaps *snapshotStore) (term uint64, err error) {
 	newest, _ := snaps.newest()
 	out.Index, term = newest.Index, max(newest.Term, 1)

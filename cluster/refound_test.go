@@ -24,7 +24,8 @@ func machineOf(t testing.TB, cfg cluster.Config) *clustertest.Machine {
 	return sm
 }
 
-// What one of three has left becomes a cluster of its own, with everything that is in its log, and others can join it.
+// TestRefound checks that the data of one node of three become a new cluster with everything in its log. Other nodes
+// can then join it.
 func TestRefound(t *testing.T) {
 	configs := several(t, 3)
 	nodes := founded(t, configs)
@@ -37,7 +38,8 @@ func TestRefound(t *testing.T) {
 	}
 	cfg := configs[1]
 	cfg.Disk, cfg.Port = cluster.OSDisk(), nil
-	if err := os.RemoveAll(filepath.Join(filepath.Dir(cfg.Dir), cfg.NodeID+"-store")); err != nil { // so that all is in the log only
+	// Without the store, everything is in the log only.
+	if err := os.RemoveAll(filepath.Join(filepath.Dir(cfg.Dir), cfg.NodeID+"-store")); err != nil {
 		t.Fatal(err)
 	}
 	other := cfg
@@ -81,7 +83,7 @@ func TestRefound(t *testing.T) {
 	}
 }
 
-// Verify finds nothing wrong with what a power cut leaves, and changes nothing of it.
+// TestVerifyAfterAPowerCut checks that Verify reports no fault after a power cut, and changes nothing.
 func TestVerifyAfterAPowerCut(t *testing.T) {
 	for seed := range uint64(10) {
 		mem := vfs.NewCrashableMem()

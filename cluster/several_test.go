@@ -18,12 +18,12 @@ import (
 
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/cluster/link"
-	"github.com/madang-chat/madang/internal/porttest"
+	"github.com/madang-chat/madang/internal/test/porttest"
 )
 
 const testSecret = "a secret of the tests"
 
-// withPort opens the port of a node, on the address it had where it had one.
+// withPort opens the port of a node, on its previous address if it has one.
 func withPort(t testing.TB, cfg *cluster.Config) {
 	t.Helper()
 	id, err := link.FromSecret(cfg.NodeID, []byte(testSecret))
@@ -39,7 +39,7 @@ func withPort(t testing.TB, cfg *cluster.Config) {
 	}
 	cfg.Address = cfg.Port.Addr().String()
 	port := cfg.Port
-	t.Cleanup(func() { _ = port.Close() }) // for those that never opened
+	t.Cleanup(func() { _ = port.Close() }) // for nodes that are never opened
 }
 
 func testLogger() *slog.Logger {
@@ -49,7 +49,7 @@ func testLogger() *slog.Logger {
 	return slog.New(slog.DiscardHandler)
 }
 
-// several makes the configurations of n nodes that are to found a cluster together.
+// several returns the configurations of n nodes that found a cluster together.
 func several(t testing.TB, n int) []cluster.Config {
 	t.Helper()
 	base := t.TempDir()
@@ -69,7 +69,7 @@ func several(t testing.TB, n int) []cluster.Config {
 	return configs
 }
 
-// founded opens nodes and waits until all of them are ready.
+// founded opens the nodes and waits until all are ready.
 func founded(t testing.TB, configs []cluster.Config) []running {
 	t.Helper()
 	var nodes []running
@@ -114,7 +114,8 @@ func TestThreeNodesFoundACluster(t *testing.T) {
 	}
 }
 
-// Whatever the order in which they start, and if they are stopped and started again before there is a cluster.
+// TestNodesFindEachOtherInAnyOrder checks that nodes found a cluster in whatever order they start, even if some restart
+// before the cluster exists.
 func TestNodesFindEachOtherInAnyOrder(t *testing.T) {
 	configs := several(t, 3)
 	c := open(t, configs[2])
@@ -151,7 +152,8 @@ func TestARestartedClusterGoesOn(t *testing.T) {
 	eventually(t, "all have both", func() bool { return len(nodes[2].sm.Commands()) == 2 })
 }
 
-// A follower's commands go to the leader; whoever leads, and however often that changes, each is taken once and in order.
+// TestForwardedCommandsKeepTheirOrder checks that the commands of every node are applied once and in order, however
+// often the leader changes.
 func TestForwardedCommandsKeepTheirOrder(t *testing.T) {
 	nodes := founded(t, several(t, 3))
 	const each = 400
@@ -214,7 +216,7 @@ func TestForwardedCommandsKeepTheirOrder(t *testing.T) {
 	}
 }
 
-// A leader that ends politely hands over: nobody's commands fail.
+// TestTheLeaderLeaves checks that a leader that shuts down hands over leadership, and that no command fails.
 func TestTheLeaderLeaves(t *testing.T) {
 	nodes := founded(t, several(t, 3))
 	leader := leaderOf(t, nodes)
@@ -250,7 +252,7 @@ func TestAReplicaIsTakenInAndNeverVotes(t *testing.T) {
 	eventually(t, "it is gone", func() bool { return len(leaderOf(t, nodes[:3]).Members()) == 3 })
 }
 
-// A node that comes later gets its vote when it has caught up.
+// TestALateVoterIsPromoted checks that a node that joins later gets a vote when it has caught up.
 func TestALateVoterIsPromoted(t *testing.T) {
 	configs := several(t, 4)
 	for i := range configs {
@@ -267,7 +269,8 @@ func TestALateVoterIsPromoted(t *testing.T) {
 	eventually(t, "it has all", func() bool { return len(late.sm.Commands()) == 50 })
 }
 
-// The place of a node is not given to one whose disk is empty: it may have voted there.
+// TestAnEmptyDiskIsRefusedThePlaceItHad checks that a node with an empty disk cannot take the place of a former member
+// with the same name, which may have voted.
 func TestAnEmptyDiskIsRefusedThePlaceItHad(t *testing.T) {
 	configs := several(t, 3)
 	nodes := founded(t, configs)
@@ -288,12 +291,12 @@ func TestAnEmptyDiskIsRefusedThePlaceItHad(t *testing.T) {
 		}
 	case <-again.Ready():
 		t.Fatal("it was taken back")
-	case <-time.After(10 * time.Second):
+	case <-time.After(patience):
 		t.Fatal("it still waits")
 	}
 	again.close(t)
 
-	// Once it has been removed it may come as a new one.
+	// After the member was removed, a node with its name can join as a new one.
 	rest := slices.Delete(slices.Clone(nodes), lost, lost+1)
 	if err := rest[0].Remove(t.Context(), cfg.NodeID); err != nil {
 		t.Fatal(err)
@@ -305,7 +308,7 @@ func TestAnEmptyDiskIsRefusedThePlaceItHad(t *testing.T) {
 	again.put(t, "y")
 }
 
-// A node that comes back at another address says so.
+// TestANodeMoves checks that a node that returns with another address reports it to the cluster.
 func TestANodeMoves(t *testing.T) {
 	configs := several(t, 3)
 	nodes := founded(t, configs)
@@ -343,7 +346,7 @@ func TestChangesThatCannotBeMade(t *testing.T) {
 	}
 }
 
-// A node that knows nobody is told by the cluster whom to join.
+// TestANodeIsInvited checks that a node without seeds joins the cluster that invites it.
 func TestANodeIsInvited(t *testing.T) {
 	configs := several(t, 4)
 	late := configs[3]
@@ -372,7 +375,7 @@ func TestANodeIsInvited(t *testing.T) {
 	}
 }
 
-// add is Add at a node that may have no leader just now: on a machine that has much to do there is an election now and then.
+// add calls Add and repeats it while there is no leader. On a busy machine an election can happen at any time.
 func add(t *testing.T, n running, id, address string) (err error) {
 	t.Helper()
 	eventually(t, "there is a leader to ask", func() bool {
@@ -382,7 +385,7 @@ func add(t *testing.T, n running, id, address string) (err error) {
 	return err
 }
 
-// Where certificates come from an authority that may sign others too, nobody comes in who has not been named.
+// TestOnlyTheInvitedComeIn checks that with Config.Invited only nodes that were named with Add can join.
 func TestOnlyTheInvitedComeIn(t *testing.T) {
 	configs := several(t, 4)
 	for i := range configs {
@@ -403,14 +406,14 @@ func TestOnlyTheInvitedComeIn(t *testing.T) {
 	wait(t, d.Ready(), "d is ready")
 }
 
-// A node that was removed is not heard any more, though it has the secret.
+// TestARemovedNodeIsNotHeard checks that the cluster ignores a removed node, although that node still has the secret.
 func TestARemovedNodeIsNotHeard(t *testing.T) {
 	nodes := founded(t, several(t, 3))
 	leader := leaderOf(t, nodes)
 	i := slices.IndexFunc(nodes, func(n running) bool { return n.NodeID() != leader.NodeID() })
 	gone := nodes[i]
 	for _, n := range nodes {
-		n.Peers().Listen(cluster.Hearing{})
+		n.Peers().Listen(cluster.PeerHandler{})
 	}
 	gone.put(t, "heard")
 	if err := leader.Remove(t.Context(), gone.NodeID()); err != nil {
@@ -428,7 +431,7 @@ func TestARemovedNodeIsNotHeard(t *testing.T) {
 	eventually(t, "nobody hears it", func() bool { return !slices.Contains(leader.Peers().Reached(), gone.NodeID()) })
 }
 
-// lines is a log that a test looks into.
+// lines is a log that a test can search.
 type lines struct {
 	mu  sync.Mutex
 	all strings.Builder

@@ -6,13 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -21,23 +21,22 @@ import (
 //
 //	snapshots/<term>-<index>-<nr>/mark
 //	snapshots/<term>-<index>-<nr>/db/     a received store, until it is restored
-//	snapshots/tmp-<nr>/                   one that is being made; removed at boot
+//	snapshots/tmp-<nr>/                   one that is being created; removed at boot
 //	snapshots/stream-<nr>/                a checkpoint that is being sent; removed at boot
 //
-// A directory appears under its final name when all that is in it is durable. Only the newest is kept.
+// A directory gets its final name after its content is durable. The newest snapshot is kept. A received snapshot does
+// not replace the previous snapshot until it is restored.
 type snapshotStore struct {
 	disk Disk
 	dir  string
 	sm   StateMachine
-	hold func() (release func()) // keeps the log from being compacted
+	hold func() (sent func()) // blocks compaction of the log until some time after the snapshot was sent
+	log  *slog.Logger
 
 	mu    sync.Mutex
 	marks []mark // newest first
 	seq   uint64
 }
-
-// streamHold is how long a snapshot that is being sent may keep the log from being compacted.
-const streamHold = 10 * time.Minute
 
 const (
 	markFile  = "mark"
@@ -46,14 +45,15 @@ const (
 	storeDir  = "db"
 )
 
-// mark is what the file mark holds, as checksummed JSON.
+// mark is the content of the file mark, as JSON with a checksum.
 type mark struct {
-	Index              uint64       `json:"index"` // raft's, of the last entry the snapshot covers
+	Index              uint64       `json:"index"` // raft's index of the last entry that the snapshot covers
 	Term               uint64       `json:"term"`
 	Servers            []markServer `json:"servers"`
 	ConfigurationIndex uint64       `json:"configuration_index"`
-	// StoreApplied is what the store had applied, durably, when the mark was made; it may be below Index, since raft's
-	// index also moves on entries the store never sees. Of a received snapshot that is not restored: at least this.
+	// StoreApplied is what the store had durably applied when the mark was created. It may be below Index, since raft's
+	// index also counts entries that the store never gets. For a received snapshot that is not restored it is a lower
+	// bound.
 	StoreApplied uint64 `json:"store_applied"`
 	// Received is true until the store in db has become the node's own.
 	Received bool `json:"received,omitempty"`
@@ -96,7 +96,7 @@ func (m *mark) encode() ([]byte, error) {
 	return seal(markMagic, payload), nil
 }
 
-// parseMark reads the content of a mark file.
+// parseMark decodes the content of a mark file.
 func parseMark(data []byte) (mark, error) {
 	payload, err := unseal(markMagic, data)
 	if err != nil {
@@ -122,7 +122,7 @@ func openSnapshots(d Disk, dir string, sm StateMachine) (*snapshotStore, error) 
 	if err := makeDir(d, dir); err != nil {
 		return nil, err
 	}
-	s := &snapshotStore{disk: d, dir: dir, sm: sm, hold: func() func() { return func() {} }}
+	s := &snapshotStore{disk: d, dir: dir, sm: sm, hold: func() func() { return func() {} }, log: slog.New(slog.DiscardHandler)}
 	names, err := d.List(dir)
 	if err != nil {
 		return nil, err
@@ -137,7 +137,7 @@ func openSnapshots(d Disk, dir string, sm StateMachine) (*snapshotStore, error) 
 		file := filepath.Join(dir, name, markFile)
 		data, err := readFile(d, file, markLimit)
 		if errors.Is(err, os.ErrNotExist) {
-			// A removal that was interrupted: a directory gets its name only after its mark.
+			// An interrupted removal: a directory gets its name only after its mark.
 			if err := d.RemoveAll(filepath.Join(dir, name)); err != nil {
 				return nil, err
 			}
@@ -148,7 +148,7 @@ func openSnapshots(d Disk, dir string, sm StateMachine) (*snapshotStore, error) 
 		}
 		m, err := parseMark(data)
 		if err != nil {
-			return nil, fmt.Errorf("%w: %s: %w", ErrDamaged, file, err)
+			return nil, damaged(file, err)
 		}
 		m.id = name
 		if _, nr, ok := cutLast(name, "-"); ok {
@@ -176,7 +176,7 @@ func (s *snapshotStore) sort() {
 	})
 }
 
-// newest returns the newest mark; ok is false when there is none.
+// newest returns the newest mark. ok is false if there are no marks.
 func (s *snapshotStore) newest() (m mark, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -215,7 +215,7 @@ func (s *snapshotStore) List() ([]*raft.SnapshotMeta, error) {
 	return out, nil
 }
 
-// Create implements raft.SnapshotStore, for a mark of this node and for a stream from the leader alike.
+// Create implements raft.SnapshotStore. Both marks of this node and snapshots from the leader use it.
 func (s *snapshotStore) Create(version raft.SnapshotVersion, index, term uint64, configuration raft.Configuration,
 	configurationIndex uint64, _ raft.Transport,
 ) (raft.SnapshotSink, error) {
@@ -232,8 +232,8 @@ func (s *snapshotStore) Create(version raft.SnapshotVersion, index, term uint64,
 	return &snapshotSink{store: s, m: m, tmp: tmp}, nil
 }
 
-// Open implements raft.SnapshotStore. Of a received snapshot it returns a token that fsm.Restore understands, of a
-// mark a stream of the store as it is now; the receiver skips entries it has through that.
+// Open implements raft.SnapshotStore. For a received snapshot it returns a token for fsm.Restore. For a mark it returns
+// a stream of the current store, which may be newer than the mark. The receiver skips the entries that it already has.
 func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	m, err := s.find(id)
 	if err != nil {
@@ -249,11 +249,9 @@ func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, erro
 	if err := s.disk.MkdirAll(tmp); err != nil {
 		return nil, nil, err
 	}
-	release := s.hold()
-	timer := time.AfterFunc(streamHold, release)
+	sent := s.hold()
 	cleanup := func() error {
-		timer.Stop()
-		release()
+		sent()
 		return s.disk.RemoveAll(tmp)
 	}
 	db := filepath.Join(tmp, storeDir)
@@ -269,52 +267,8 @@ func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, erro
 	return meta, stream, nil
 }
 
-// restore makes the store of a received snapshot the node's own and turns the snapshot into a mark. It may be called
-// again after a crash at any point.
-func (s *snapshotStore) restore(id string) error {
-	m, err := s.find(id)
-	if err != nil {
-		return err
-	}
-	if !m.Received {
-		return errors.New("it was restored before")
-	}
-	dir := filepath.Join(s.dir, id)
-	db := filepath.Join(dir, storeDir)
-	switch _, err := s.disk.IsDir(db); {
-	case err == nil:
-		if err := s.sm.Swap(db); err != nil {
-			return err
-		}
-		if err := s.disk.SyncDir(dir); err != nil {
-			return err
-		}
-	case !errors.Is(err, os.ErrNotExist):
-		return err
-	}
-	applied, _ := s.sm.Applied()
-	if applied < m.StoreApplied {
-		return fmt.Errorf("%w (store applied %d, snapshot at least %d)", ErrBehindMark, applied, m.StoreApplied)
-	}
-	m.Received, m.StoreApplied = false, applied
-	data, err := m.encode()
-	if err != nil {
-		return err
-	}
-	if err := writeFile(s.disk, filepath.Join(dir, markFile), data); err != nil {
-		return err
-	}
-	s.mu.Lock()
-	for i := range s.marks {
-		if s.marks[i].id == id {
-			s.marks[i] = m
-		}
-	}
-	s.mu.Unlock()
-	return nil
-}
-
-// publish gives the finished directory tmp its final name and drops older snapshots.
+// publish gives the finished directory tmp its final name. A received snapshot replaces older ones only after it is
+// restored, because its store may not open.
 func (s *snapshotStore) publish(m mark, tmp string) error {
 	data, err := m.encode()
 	if err != nil {
@@ -332,31 +286,46 @@ func (s *snapshotStore) publish(m mark, tmp string) error {
 	s.mu.Lock()
 	s.marks = append(s.marks, m)
 	s.sort()
-	old := slices.Clone(s.marks[1:])
-	s.marks = s.marks[:1]
+	s.mu.Unlock()
+	return s.prune()
+}
+
+// prune removes everything older than the newest snapshot that needs no restore.
+func (s *snapshotStore) prune() error {
+	s.mu.Lock()
+	keep := 1 + slices.IndexFunc(s.marks, func(m mark) bool { return !m.Received })
+	if keep == 0 {
+		keep = len(s.marks)
+	}
+	old := slices.Clone(s.marks[keep:])
+	s.marks = s.marks[:keep]
 	s.mu.Unlock()
 	for _, o := range old {
-		// The mark goes first, so that half a removal is not taken for a snapshot.
-		dir := filepath.Join(s.dir, o.id)
-		err := s.disk.Remove(filepath.Join(dir, markFile))
-		if err == nil {
-			err = s.disk.SyncDir(dir)
-		}
-		if err := errors.Join(err, s.disk.RemoveAll(dir)); err != nil {
+		if err := s.remove(o); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// snapshotSink takes either a mark or the bytes of a stream.
+// remove deletes the directory of a snapshot. It deletes the mark first: a directory without a mark is not a snapshot.
+func (s *snapshotStore) remove(m mark) error {
+	dir := filepath.Join(s.dir, m.id)
+	err := s.disk.Remove(filepath.Join(dir, markFile))
+	if err == nil {
+		err = s.disk.SyncDir(dir)
+	}
+	return errors.Join(err, s.disk.RemoveAll(dir))
+}
+
+// snapshotSink receives either a mark or the bytes of a stream.
 type snapshotSink struct {
 	store *snapshotStore
 	m     mark
 	tmp   string
 
 	marked bool
-	pipe   *io.PipeWriter // to the goroutine that reads the stream, from the first Write on
+	pipe   *io.PipeWriter // to the goroutine that reads the stream; set by the first Write
 	result chan streamResult
 	over   bool
 }
@@ -369,13 +338,13 @@ type streamResult struct {
 // ID implements raft.SnapshotSink.
 func (k *snapshotSink) ID() string { return k.m.id }
 
-// mark makes it a mark of this node's store, which has durably applied at least this index.
+// mark makes the snapshot a mark of this node's store, which has durably applied at least this index.
 func (k *snapshotSink) mark(storeApplied uint64) {
 	k.m.StoreApplied = storeApplied
 	k.marked = true
 }
 
-// Write takes the next bytes of a stream. The files go straight to their place.
+// Write receives the next bytes of a stream and writes the files to their final place.
 func (k *snapshotSink) Write(p []byte) (int, error) {
 	if k.over {
 		return 0, os.ErrClosed
@@ -392,7 +361,7 @@ func (k *snapshotSink) Write(p []byte) (int, error) {
 	return k.pipe.Write(p)
 }
 
-// Close implements io.Closer: the snapshot is complete and, when everything in it is right, visible and durable.
+// Close implements io.Closer. It checks the snapshot, makes it durable and adds it to the list.
 func (k *snapshotSink) Close() error {
 	if k.over {
 		return nil
@@ -417,7 +386,10 @@ func (k *snapshotSink) received() error {
 	res := <-k.result
 	k.pipe = nil
 	k.m.Received, k.m.StoreApplied = true, res.applied
-	return res.err
+	if res.err != nil {
+		return res.err
+	}
+	return k.store.check(filepath.Join(k.tmp, storeDir), res.applied)
 }
 
 // Cancel implements raft.SnapshotSink.

@@ -14,7 +14,7 @@ import (
 	"strings"
 )
 
-// The bytes of a snapshot on its way to another node. Integers are big endian.
+// The format of a snapshot that is sent to another node. Integers are big endian.
 //
 //	0..7    "madangs1"
 //	8..15   at least this index is applied in the store
@@ -36,7 +36,7 @@ type streamFile struct {
 	size uint64
 }
 
-// streamWriter yields the stream of the files in a directory that does not change.
+// streamWriter returns the stream of the files in a directory. The directory must not change.
 type streamWriter struct {
 	disk    Disk
 	dir     string
@@ -44,13 +44,13 @@ type streamWriter struct {
 	size    int64        // of the whole stream
 	onClose func() error
 
-	buf  []byte // next bytes: head or checksum
-	file File   // being sent, nil between files
+	buf  []byte // next bytes of the head or a checksum
+	file File   // file being sent, nil between files
 	left uint64 // bytes of file
 	sum  hash.Hash32
 }
 
-// newStreamWriter reads the sizes of all files below dir; contents are read as the stream is.
+// newStreamWriter reads the sizes of all files below dir. Their contents are read while the stream is read.
 func newStreamWriter(d Disk, dir string, applied uint64) (*streamWriter, error) {
 	paths, err := walkFiles(d, dir)
 	if err != nil {
@@ -148,7 +148,7 @@ func (w *streamWriter) Close() error {
 	return errors.Join(w.closeFile(), done())
 }
 
-// readStreamHead reads and checks the head of a stream. Memory is taken only for bytes that came.
+// readStreamHead reads and checks the head of a stream. It allocates memory only for bytes that have arrived.
 func readStreamHead(r io.Reader) (applied uint64, files []streamFile, err error) {
 	sum := crc32.New(crcTable)
 	in := io.TeeReader(r, sum)
@@ -156,8 +156,11 @@ func readStreamHead(r io.Reader) (applied uint64, files []streamFile, err error)
 	if _, err := io.ReadFull(in, fixed[:]); err != nil {
 		return 0, nil, fmt.Errorf("%w: head: %w", errStream, noEOF(err))
 	}
-	if string(fixed[:len(streamMagic)]) != streamMagic {
-		return 0, nil, fmt.Errorf("%w: not a snapshot of this format", errStream)
+	if err := checkMagic(streamMagic, fixed[:]); err != nil {
+		if !errors.Is(err, ErrNewer) {
+			err = fmt.Errorf("%w: %w", errStream, err)
+		}
+		return 0, nil, err
 	}
 	applied = binary.BigEndian.Uint64(fixed[len(streamMagic):])
 	count := binary.BigEndian.Uint32(fixed[len(streamMagic)+8:])
@@ -191,12 +194,12 @@ func readStreamHead(r io.Reader) (applied uint64, files []streamFile, err error)
 	return applied, files, nil
 }
 
-// safePath reports whether a path from another node stays inside the directory it is put into.
+// safePath reports whether a path from another node stays inside its target directory.
 func safePath(p string) bool {
 	return p != "." && fs.ValidPath(p) && !strings.ContainsAny(p, "\\:\x00")
 }
 
-// receiveStream writes the files of a stream into dir and makes them durable. The stream must end after the last one.
+// receiveStream writes the files of a stream into dir and syncs them. The stream must end after the last file.
 func receiveStream(r io.Reader, d Disk, dir string) (applied uint64, err error) {
 	in := bufio.NewReaderSize(r, 1<<16)
 	applied, files, err := readStreamHead(in)
@@ -255,7 +258,7 @@ func receiveFile(r io.Reader, d Disk, name string, size uint64, buf []byte) (err
 	return f.Sync()
 }
 
-// checkSum reads a checksum and compares it.
+// checkSum reads a checksum and compares it with want.
 func checkSum(r io.Reader, want uint32) error {
 	var b [crc32.Size]byte
 	if _, err := io.ReadFull(r, b[:]); err != nil {
@@ -267,7 +270,7 @@ func checkSum(r io.Reader, want uint32) error {
 	return nil
 }
 
-// noEOF turns an end in the middle of something into an error that says so.
+// noEOF turns io.EOF into io.ErrUnexpectedEOF.
 func noEOF(err error) error {
 	if errors.Is(err, io.EOF) {
 		return io.ErrUnexpectedEOF
@@ -275,7 +278,7 @@ func noEOF(err error) error {
 	return err
 }
 
-// A token is what raft passes from snapshotStore.Open to fsm.Restore for a snapshot whose files are in place already.
+// Raft passes a token from snapshotStore.Open to fsm.Restore for a snapshot whose files are already in place.
 const tokenPrefix = "madang-received "
 
 func makeToken(id string) string { return tokenPrefix + id }

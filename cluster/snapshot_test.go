@@ -15,19 +15,19 @@ import (
 	"github.com/madang-chat/madang/cluster/clustertest"
 )
 
-// eventually waits for a condition that nothing announces.
+// eventually polls until a condition is true.
 func eventually(t testing.TB, what string, ok func() bool) {
 	t.Helper()
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
-	for end := time.Now().Add(10 * time.Second); !ok(); <-tick.C {
+	for end := time.Now().Add(patience); !ok(); <-tick.C {
 		if time.Now().After(end) {
-			t.Fatalf("%s: not after 10 s", what)
+			t.Fatalf("%s: not after %v", what, patience)
 		}
 	}
 }
 
-// pair opens a, which leads alone, and makes the configuration of b, which finds it.
+// pair opens a, the only voter, and returns the configuration of b, which joins a.
 func pair(t *testing.T) (a running, b cluster.Config) {
 	t.Helper()
 	base := t.TempDir()
@@ -62,7 +62,7 @@ func TestNodeThatLagsGetsACheckpointAndFollows(t *testing.T) {
 	if st := a.Stats(); st.LogFirst <= 1 {
 		t.Fatalf("the log was not shortened: %+v", st)
 	}
-	fill(t, a, 5) // the store is ahead of its mark
+	fill(t, a, 5) // the store is now ahead of its mark
 	b := open(t, config)
 	wait(t, b.Ready(), "b is ready")
 	same := func() bool { return slices.Equal(a.sm.Commands(), b.sm.Commands()) }
@@ -98,8 +98,8 @@ func TestLeadershipIsHandedOverAndLogTimeGoesOn(t *testing.T) {
 	eventually(t, "b follows", func() bool { return len(b.sm.Commands()) == 10 })
 	stamped := a.LogTime()
 	changed := b.LeaderChanges()
-	// Transferred rather than closed: one of two voters alone could not lead on. Raft gives it one election time-out, which a
-	// busy machine may need.
+	// Transfer leadership instead of closing a, since one of two voters cannot lead alone. Raft allows one election
+	// timeout for it, which may be too short on a busy machine.
 	eventually(t, "a hands over", func() bool { return a.Raft().LeadershipTransfer().Error() == nil || b.IsLeader() })
 	wait(t, changed, "b hears of it")
 	eventually(t, "b leads", b.IsLeader)
@@ -109,7 +109,7 @@ func TestLeadershipIsHandedOverAndLogTimeGoesOn(t *testing.T) {
 	}
 	eventually(t, "a follows", func() bool { return len(a.sm.Commands()) == 11 })
 
-	// What a is given while it does not lead goes to b, and is taken once.
+	// A follower forwards its commands to the leader, and each is applied once.
 	a.put(t, "by way of b")
 	if got := a.sm.Commands(); len(got) != 12 || got[11] != "by way of b" {
 		t.Fatalf("%d commands, last %q", len(got), got[len(got)-1])
@@ -128,10 +128,10 @@ func TestReceivedSnapshotIsRestoredAtBoot(t *testing.T) {
 	to := testConfig(t, filepath.Join(base, "b"))
 	to.NodeID = "b"
 	b := open(t, to)
-	fill(t, b, 3) // a stale log of its own
+	fill(t, b, 3) // a stale log
 	b.close(t)
 
-	// The snapshot arrives, becomes visible, and the power goes.
+	// The snapshot arrives and is published, and then the power fails.
 	disk := cluster.OSDisk()
 	sender, err := cluster.OpenSnapshots(disk, filepath.Join(from.Dir, "snapshots"), a.sm)
 	if err != nil {
@@ -166,7 +166,7 @@ func TestReceivedSnapshotIsRestoredAtBoot(t *testing.T) {
 	a.close(t)
 
 	to.Replica = true
-	for range 2 { // the second time it is a mark
+	for range 2 { // in the second round it is only a mark
 		withPort(t, &to)
 		b = open(t, to)
 		if !slices.Equal(b.sm.Commands(), a.sm.Commands()) {

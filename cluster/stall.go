@@ -8,29 +8,30 @@ import (
 	"time"
 )
 
-// A disk may hang instead of failing: a write begins and does not end. Raft does not notice. Its main loop waits in the
-// write, other goroutines go on telling followers that the leader lives, and nobody commits anything (consul issue 3552).
+// stalls detects a disk that hangs: a write begins and does not end. Raft does not notice that. Its main loop waits in
+// the write while other goroutines continue the heartbeats, so the leader stays and nothing is committed (consul issue
+// 3552).
 //
-// So the node watches the writes that raft waits for: appends to the log, term and vote, and the store's Apply. When one of
-// them has been under way for Config.DiskPatience, the node takes no part in raft: it calls nobody and refuses what others
-// call. If it led, they elect another leader after their heartbeat time-out; if it followed, the leader does not count on
-// it. Nothing it could acknowledge meanwhile is lost, since acknowledgements come from Apply, which is behind those writes.
-// When the write ends, the node takes part again, and learns who leads now.
+// So the node watches the writes for which raft waits: appends to the log, term and vote, and the store's Apply. If one
+// of them takes longer than Config.DiskPatience, the node leaves raft: it makes no calls and refuses those of other
+// nodes. If it led, the other nodes elect a new leader after their heartbeat timeout. If it followed, the leader does
+// not count on it. No acknowledged command is lost, since acknowledgements come from Apply, which follows those writes.
+// When the write ends, the node takes part again and learns who leads.
 //
-// Handing leadership over is no way out: raft's own transfer goes through the main loop that stands still.
+// A transfer of leadership would not help: it goes through raft's main loop, which is blocked.
 type stalls struct {
 	monotonic func() time.Duration
 	patience  time.Duration // 0 = not watched
 	under     [stallKinds]atomic.Int64
-	since     atomic.Int64 // when what hangs began, 0 = nothing does
-	kind      atomic.Int32 // what hangs
+	since     atomic.Int64 // start of the write that hangs, 0 = none hangs
+	kind      atomic.Int32 // the write that hangs
 	times     atomic.Uint64
 
 	mu     sync.Mutex
-	change chan struct{} // closed when a disk has begun or ended to hang
+	change chan struct{} // closed when the disk has begun or ceased to hang
 }
 
-// stallKind is one of the writes that raft waits for. Of each kind there is one at a time.
+// stallKind is a kind of write for which raft waits. There is at most one write of each kind at a time.
 type stallKind int
 
 const (
@@ -49,7 +50,7 @@ func newStalls(monotonic func() time.Duration, patience time.Duration) *stalls {
 	return &stalls{monotonic: monotonic, patience: patience, change: make(chan struct{})}
 }
 
-// begin notes that a write begins, end that it has ended. A nil *stalls watches nothing.
+// begin records the start of a write, and end its end. A nil *stalls watches nothing.
 func (s *stalls) begin(k stallKind) {
 	if s != nil {
 		s.under[k].Store(int64(s.monotonic()) | 1) // 0 means none
@@ -62,7 +63,7 @@ func (s *stalls) end(k stallKind) {
 	}
 }
 
-// look looks at what is under way, and reports whether a disk has begun or ended to hang.
+// look checks the writes in progress. It reports whether the disk has begun or ceased to hang.
 func (s *stalls) look() (changed bool) {
 	now := int64(s.monotonic())
 	oldest, kind := int64(0), stallKind(0)
@@ -88,17 +89,17 @@ func (s *stalls) look() (changed bool) {
 	return true
 }
 
-// changes returns a channel that is closed at the next begin or end of a hang.
+// changes returns a channel that is closed when the disk next begins or ceases to hang.
 func (s *stalls) changes() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.change
 }
 
-// hangs reports whether the disk does.
+// hangs reports whether the disk hangs.
 func (s *stalls) hangs() bool { return s != nil && s.since.Load() != 0 }
 
-// ErrStalled matches what Stalled returns while the disk hangs.
+// ErrStalled matches the error that Stalled returns while the disk hangs.
 var ErrStalled = errors.New("the disk hangs")
 
 func (s *stalls) err() error {
@@ -117,17 +118,17 @@ func aStall(k stallKind) string {
 	return "a " + k.String()
 }
 
-// Stalled returns nil, or which write of the node has not ended for Config.DiskPatience. The node takes no part in the
-// cluster as long as that lasts, and goes on when the write ends.
+// Stalled returns an error that names the write that has taken longer than Config.DiskPatience, or nil. The node takes
+// no part in the cluster until the write ends.
 func (n *Node) Stalled() error { return n.stalls.err() }
 
-// StallChanges returns a channel that is closed when Stalled has begun or ended to return an error; call it again after.
+// StallChanges returns a channel that is closed when the result of Stalled changes. Call it again after that.
 func (n *Node) StallChanges() <-chan struct{} { return n.stalls.changes() }
 
-// stallLooks is how often a patience is looked at while it lasts.
+// stallLooks is the number of checks per DiskPatience.
 const stallLooks = 8
 
-// watchStalls takes the node out of raft while its disk hangs.
+// watchStalls suspends raft's transport while the disk hangs.
 func (n *Node) watchStalls() {
 	if n.cfg.DiskPatience <= 0 {
 		return
@@ -147,13 +148,13 @@ func (n *Node) watchStalls() {
 		if err := n.stalls.err(); err != nil {
 			began = time.Duration(n.stalls.since.Load())
 			n.log.Error("the node takes no part in the cluster until its disk goes on", "err", err, "led", n.leading.Load())
-			if n.mute != nil {
-				n.mute(true)
+			if n.suspendTransport != nil {
+				n.suspendTransport(true)
 			}
 		} else {
 			n.log.Warn("the disk goes on", "hung", (n.cfg.Monotonic() - began).Round(time.Millisecond))
-			if n.mute != nil {
-				n.mute(false)
+			if n.suspendTransport != nil {
+				n.suspendTransport(false)
 			}
 		}
 		signal(n.stallSeen)

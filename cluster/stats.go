@@ -7,11 +7,11 @@ type Stats struct {
 	Commands  uint64 // put into entries, repetitions included
 	Entries   uint64 // handed to raft
 	Bytes     uint64 // of these entries
-	Answered  uint64 // commands whose result came
-	Refused   uint64 // commands Propose refused
-	Errors    uint64 // entries raft refused: they are not in the log
+	Answered  uint64 // commands whose result arrived
+	Refused   uint64 // commands that Propose refused
+	Errors    uint64 // entries that raft refused: they are not in the log
 	Unknown   uint64 // entries whose outcome raft did not know
-	Repeats   uint64 // times everything unresolved was proposed again
+	Repeats   uint64 // how often all commands without a result were proposed again
 	Pending   int    // commands without an answer now
 	InFlight  int    // entries without an answer now
 	TimeSteps uint64 // steps of the wall clock that log time did not follow at once, and jumps of log time
@@ -27,12 +27,12 @@ type Stats struct {
 	ApplyBatches uint64        // calls of StateMachine.Apply
 	ApplyEntries uint64        // entries in them
 	ApplyTime    time.Duration // spent in them, decoding and answers included
-	CommitIndex  uint64        // raft's
+	CommitIndex  uint64        // raft's commit index
 	SnapshotAt   uint64        // raft index of the newest snapshot
 
-	DiskStalls uint64 // times a write did not end for Config.DiskPatience
+	DiskStalls uint64 // how often a write took longer than Config.DiskPatience
 
-	SnapshotsReceived uint64 // that became this node's store
+	SnapshotsReceived uint64 // snapshots that became this node's store
 }
 
 // Stats returns the counters.
@@ -42,7 +42,7 @@ func (n *Node) Stats() Stats {
 	pending, inFlight := int(n.prop.tail-n.prop.head), n.prop.inFlight
 	n.prop.mu.Unlock()
 	mark, _ := n.snaps.newest()
-	// On a closed log both are 0.
+	// Both are 0 if the log is closed.
 	first, _ := n.logs.FirstIndex()
 	last, _ := n.logs.LastIndex()
 	return Stats{

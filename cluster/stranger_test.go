@@ -13,7 +13,8 @@ import (
 	"github.com/madang-chat/madang/cluster"
 )
 
-// A node that stopped after it was taken in, before anything of the log had come, goes on with its next start.
+// TestANodeThatStopsAsItJoins checks that a node that stopped after it was admitted, before it received any entry,
+// continues at its next start.
 func TestANodeThatStopsAsItJoins(t *testing.T) {
 	configs := several(t, 4)
 	for i := range configs {
@@ -23,12 +24,12 @@ func TestANodeThatStopsAsItJoins(t *testing.T) {
 	d := open(t, configs[3])
 	eventually(t, "it is taken in", func() bool { return nodes[0].IsMember("d") })
 	wait(t, d.Ready(), "d is ready")
-	eventually(t, "its word is kept", func() bool {
+	eventually(t, "its promise is kept", func() bool {
 		text, err := os.ReadFile(filepath.Join(configs[3].Dir, "promise"))
 		return err == nil && strings.Contains(string(text), `"kept":true`)
 	})
 	d.close(t)
-	for _, name := range []string{"wal", "snapshots"} { // as if nothing had come
+	for _, name := range []string{"wal", "snapshots"} { // as if no entry had arrived
 		if err := os.RemoveAll(filepath.Join(configs[3].Dir, name)); err != nil {
 			t.Fatal(err)
 		}
@@ -39,7 +40,7 @@ func TestANodeThatStopsAsItJoins(t *testing.T) {
 	again := configs[3]
 	withPort(t, &again)
 	nodes[0].put(t, "hello")
-	// It had data, and so its disk was emptied, whatever word lies there.
+	// The promise file says that the node had data, so its disk was emptied. The leader refuses it.
 	d = open(t, again)
 	select {
 	case err := <-d.Failed():
@@ -52,7 +53,7 @@ func TestANodeThatStopsAsItJoins(t *testing.T) {
 		t.Fatal("nothing happened")
 	}
 	d.close(t)
-	// With the word alone nothing had come.
+	// Without that record, no data had arrived, and the node can continue.
 	if err := os.WriteFile(filepath.Join(configs[3].Dir, "promise"), []byte(`{"taken":true}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -62,7 +63,8 @@ func TestANodeThatStopsAsItJoins(t *testing.T) {
 	eventually(t, "it has all", func() bool { return len(d.sm.Commands()) == len(nodes[0].sm.Commands()) })
 }
 
-// Whoever has a certificate of the authority and does not belong to the cluster can change nothing, and name nobody.
+// TestAStrangerWithACertificateChangesNothing checks that a client with a valid certificate that is not a member cannot
+// change the cluster or add a node.
 func TestAStrangerWithACertificateChangesNothing(t *testing.T) {
 	configs := several(t, 4)
 	for i := range configs {

@@ -18,28 +18,85 @@ import (
 	"github.com/madang-chat/madang/internal/logentry"
 )
 
-// LogReport is what a node's log and marks hold.
+// LogReport describes the log and the marks of a node.
 type LogReport struct {
-	Node     string // whose it is, "" = it never ran
-	First    uint64 // entry of the log, 0 = it is empty
+	Node     string // id of the node, "" = it never ran
+	First    uint64 // first entry of the log, 0 = the log is empty
 	Last     uint64
-	Term     uint64 // of the last entry, or of the snapshot
+	Term     uint64 // term of the last entry, or of the snapshot
 	Commands int
 	Mark     uint64 // last entry that the newest snapshot covers
-	Alone    bool   // it makes this node the only one
-	Synced   uint64 // what the store had applied, durably, when that was made
+	Alone    bool   // this node is the only member in that snapshot
+	Synced   uint64 // what the store had durably applied when the snapshot was created
+	others   bool   // other nodes have a vote
+	Received string // directory of a received store that the next start restores, "" = none
 }
 
-// Verify reads every byte of the log and of the marks in the directory of a node that does not run, and changes nothing.
-// What is wrong with them goes to fault; an error means that they could not be read.
+// Replay reads the log of a stopped node. It calls apply with the commands after an entry, in order, and changes
+// nothing.
+func Replay(d Disk, dir string, after uint64, apply func([]logentry.Entry) error) error {
+	dir = filepath.Join(dir, "wal")
+	state, err := (&metaStore{disk: d}).Load(dir)
+	if err != nil {
+		return err
+	}
+	for i := range state.Segments {
+		info := &state.Segments[i]
+		if !info.SealTime.IsZero() && info.MaxIndex <= after {
+			continue
+		}
+		f, err := d.Open(filepath.Join(dir, segment.FileName(*info)))
+		if errors.Is(err, os.ErrNotExist) && info.SealTime.IsZero() {
+			continue // listed, but not created yet
+		}
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(replaySegment(f, info, after, apply), f.Close()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func replaySegment(f File, info *types.SegmentInfo, after uint64, apply func([]logentry.Entry) error) error {
+	scan, err := scanSegment(f)
+	if err != nil {
+		return err
+	}
+	for i, at := range scan.offsets {
+		index := info.BaseIndex + uint64(i)
+		if index <= after || index < info.MinIndex || !info.SealTime.IsZero() && index > info.MaxIndex {
+			continue
+		}
+		var entry raft.Log
+		if err := readEntryFrame(f, int64(at), &entry); err != nil {
+			return err
+		}
+		if entry.Type != raft.LogCommand {
+			continue
+		}
+		e, err := logentry.Decode(index, entry.Data)
+		if err == nil {
+			err = apply([]logentry.Entry{e})
+		}
+		if err != nil {
+			return fmt.Errorf("apply entry %d of the log: %w", index, err)
+		}
+	}
+	return nil
+}
+
+// Verify reads every byte of the log and the marks of a stopped node, and changes nothing. It reports damage to fault.
+// An error means that the files could not be read.
 //
-// What a crash leaves behind is not wrong: the append that was torn, a snapshot that was being made.
+// A torn append or an unfinished snapshot is a normal result of a crash and not reported.
 func Verify(d Disk, dir string, fault func(what error)) (LogReport, error) {
 	var r LogReport
 	_, node, err := readBoot(d, filepath.Join(dir, bootFile))
 	switch {
 	case errors.Is(err, os.ErrNotExist):
-	case errors.Is(err, ErrDamaged):
+	case errors.Is(err, ErrDamaged), errors.Is(err, ErrNewer):
 		fault(err)
 	case err != nil:
 		return r, err
@@ -48,7 +105,14 @@ func Verify(d Disk, dir string, fault func(what error)) (LogReport, error) {
 	if err := r.verifyMarks(d, filepath.Join(dir, "snapshots"), fault); err != nil {
 		return r, err
 	}
-	return r, r.verifyLog(d, filepath.Join(dir, "wal"), fault)
+	if err := r.verifyLog(d, filepath.Join(dir, "wal"), fault); err != nil {
+		return r, err
+	}
+	synced, err := readSynced(d, filepath.Join(dir, "wal"))
+	if have := (position{r.Term, max(r.Last, r.Mark)}); !r.others && have.before(synced) {
+		fault(endLost(have, synced))
+	}
+	return r, err
 }
 
 func (r *LogReport) verifyMarks(d Disk, dir string, fault func(error)) error {
@@ -73,14 +137,16 @@ func (r *LogReport) verifyMarks(d Disk, dir string, fault func(error)) error {
 		}
 		m, err := parseMark(data)
 		if err != nil {
-			fault(fmt.Errorf("%w: %s: %w", ErrDamaged, file, err))
+			fault(damaged(file, err))
 			continue
 		}
 		if m.Index > r.Mark {
 			r.Mark, r.Synced, r.Term = m.Index, m.StoreApplied, m.Term
 			r.Alone = len(m.Servers) == 1
+			r.others = othersVote(m.meta().Configuration, r.Node)
+			r.Received = ""
 			if m.Received {
-				r.Synced = 0 // the next start makes it the store
+				r.Synced, r.Received = m.StoreApplied, filepath.Join(dir, name, storeDir)
 			}
 		}
 	}
@@ -90,7 +156,7 @@ func (r *LogReport) verifyMarks(d Disk, dir string, fault func(error)) error {
 func (r *LogReport) verifyLog(d Disk, dir string, fault func(error)) error {
 	meta := &metaStore{disk: d, failed: func(error) {}}
 	state, err := meta.Load(dir)
-	if errors.Is(err, ErrDamaged) {
+	if errors.Is(err, ErrDamaged) || errors.Is(err, ErrNewer) {
 		fault(err)
 		return nil
 	}
@@ -120,7 +186,7 @@ func (r *LogReport) verifyLog(d Disk, dir string, fault func(error)) error {
 			return err
 		}
 		if err != nil {
-			fault(fmt.Errorf("%w: %s: %w", ErrDamaged, name, err))
+			fault(damaged(name, err))
 		}
 		next = info.BaseIndex + uint64(entries)
 		if !tail {
@@ -130,7 +196,7 @@ func (r *LogReport) verifyLog(d Disk, dir string, fault func(error)) error {
 	return nil
 }
 
-// verifySegment reads a segment and returns how many whole entries it has.
+// verifySegment checks a segment and returns how many complete entries it has.
 func (r *LogReport) verifySegment(f File, info *types.SegmentInfo, tail bool) (entries int, err error) {
 	scan, err := scanSegment(f)
 	if err != nil {
@@ -151,7 +217,7 @@ func (r *LogReport) verifySegment(f File, info *types.SegmentInfo, tail bool) (e
 	for i, at := range scan.offsets {
 		index := info.BaseIndex + uint64(i)
 		if index < info.MinIndex || index > last {
-			continue // deleted from the log's ends
+			continue // deleted from the beginning or the end of the log
 		}
 		var entry raft.Log
 		if err := readEntryFrame(f, int64(at), &entry); err != nil {
@@ -164,6 +230,9 @@ func (r *LogReport) verifySegment(f File, info *types.SegmentInfo, tail bool) (e
 			r.First = index
 		}
 		r.Last, r.Term = index, entry.Term
+		if entry.Type == raft.LogConfiguration {
+			r.others = othersVote(raft.DecodeConfiguration(entry.Data), r.Node)
+		}
 		if entry.Type != raft.LogCommand {
 			continue
 		}

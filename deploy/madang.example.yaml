@@ -1,41 +1,42 @@
-# Madang, an example for production. Copy it to /etc/madang/madang.yaml and take out what you do not need: every line
-# that is left out has its default. docs/configuration.md lists all keys; `madang config --config FILE` prints what is in
-# effect and where it comes from, `madang config --check --config FILE` only says what is wrong.
+# Example configuration for production. Copy it to /etc/madang/madang.yaml and remove the lines you do not need: every
+# missing key has its default. docs/configuration.md lists all keys. `madang config --config FILE` prints all values
+# with their sources, and `madang config --check --config FILE` prints only errors.
 
 node:
-  # The id of this node; do not change it once there is data. Default: the host name.
+  # The id of this node. Do not change it after the first start. Default: the host name.
   name: chat-1
   data_dir: /var/lib/madang
 
 listeners:
-  # Plain MQTT, for this machine only: passwords travel in the clear.
+  # MQTT without TLS, for this machine only, because passwords are not encrypted.
   mqtt:
     bind: 127.0.0.1:1883
 
-  # MQTT over TLS, for everybody.
+  # MQTT over TLS, for all clients.
   mqtts:
     bind: ":8883"
     cert_file: /etc/madang/tls/fullchain.pem
     key_file: /etc/madang/tls/privkey.pem
 
-  # HTTP API and MQTT over WebSocket (path /mqtt), behind a reverse proxy on this machine that speaks TLS.
-  # Without a proxy: bind ":443" with cert_file and key_file, as above.
+  # HTTP API and MQTT over WebSocket (path /mqtt), behind a reverse proxy on this machine that terminates TLS.
+  # Without a proxy, use bind ":443" with cert_file and key_file, as above. With systemd, ports below 1024 need the
+  # drop-in deploy/systemd/drop-ins/low-ports.conf.
   web:
     bind: 127.0.0.1:8080
     trusted_proxies: [127.0.0.1, "::1"]
-    # Pages that may connect, beside those of the same origin.
+    # Origins of web pages that may connect, besides the same origin.
     origins:
       - https://chat.example.com
 
-  # Health, metrics, profiles. Beyond loopback it needs token_file or client_ca_file.
+  # Health, metrics and profiles. An address other than loopback needs token_file or client_ca_file.
   ops:
     bind: 127.0.0.1:8081
 
 auth:
-  # Users and password hashes, kept by `madang user add|passwd|del|list`. Read again on SIGHUP.
+  # Users with password hashes. Edit the file with `madang user add|passwd|del|list`. SIGHUP reloads it.
   users_file: /etc/madang/users
 
-  # Tokens of your own login service. One of the three kinds of keys, or several.
+  # Tokens of your own login service. Set at least one of the three keys.
   jwt:
     # hmac_secret_file: /etc/madang/jwt.secret   # openssl rand -hex 32
     # public_key_file: /etc/madang/jwt.pub
@@ -43,29 +44,29 @@ auth:
     issuer: https://id.example.com/
     audience: madang
 
-  # Administrators of their namespace, by login: alice, or ns/alice outside the default namespace.
+  # Administrators, each for one namespace: alice in the default namespace, or ns/alice in namespace ns.
   admins: [alice]
-  # Whether connections without a user name may read public rooms: off or read.
+  # Access to public rooms for clients without a user name: off or read.
   guest: off
 
 rooms:
-  # What a first message to an unknown room makes: off, private or public.
+  # Kind of room that the first message to an unknown room creates: off, private or public.
   auto_create: off
   retention:
-    age: 365d        # 0 = kept for ever
+    age: 365d        # 0 = keep forever
     count: 0         # entries per room, 0 = all
     bytes: 0         # bytes per room, 0 = all
 
-# Every limit is off when it is 0. These are the ones most often changed.
+# 0 switches a limit off. These limits are changed most often.
 limits:
   message: 256KiB
   messages_per_second: 50
   bytes_per_second: 1MiB
   connections: 100000
-  connections_per_address: 1000   # raise it when many users share one address
+  connections_per_address: 1000   # increase it if many users share one address
   sessions_per_user: 100
   session_expiry: 30d
 
 log:
   level: info
-  format: text      # json for a collector of logs
+  format: text      # json for log collectors

@@ -5,32 +5,26 @@ import (
 	"go/parser"
 	"go/token"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 )
 
-// leastAttacks is how many rows the table of attacks has at least.
+// leastAttacks is how many rows the tables of attacks have at least.
 const leastAttacks = 60
 
-// Each row of the table of attacks and faults names tests that exist.
+// Each row in the tables of attacks and faults names tests that exist.
 func TestAttacksAreTested(t *testing.T) {
-	design, err := os.ReadFile("../DESIGN.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, table, found := strings.Cut(string(design), "## 7. Attacks and faults\n")
+	_, tables, found := strings.Cut(read(t, "../internal/test/chaos/README.md"), "\n| attack or fault |")
 	if !found {
-		t.Fatal("DESIGN.md has no table of attacks")
+		t.Fatal("internal/test/chaos/README.md has no table of attacks")
 	}
-	table, _, _ = strings.Cut(table, "\n## ")
 	tests := testNames(t)
 	name := regexp.MustCompile("`((?:Test|Fuzz)[A-Za-z0-9]+)`")
 	rows := 0
-	for line := range strings.SplitSeq(table, "\n") {
-		if !strings.HasPrefix(line, "| ") || strings.HasPrefix(line, "| **") || strings.HasPrefix(line, "| attack") {
+	for line := range strings.SplitSeq(tables, "\n") {
+		if !strings.HasPrefix(line, "| ") || strings.HasPrefix(line, "| attack or fault |") {
 			continue
 		}
 		rows++
@@ -49,11 +43,14 @@ func TestAttacksAreTested(t *testing.T) {
 	}
 }
 
-// testNames are the tests and fuzz targets of the whole tree.
+// testNames are the tests, benchmarks and fuzz targets of the whole tree.
 func testNames(t *testing.T) map[string]bool {
 	t.Helper()
 	names := map[string]bool{}
 	err := filepath.WalkDir("..", func(path string, d fs.DirEntry, err error) error {
+		if err == nil && d.IsDir() && d.Name() == "node_modules" {
+			return filepath.SkipDir
+		}
 		if err != nil || d.IsDir() || !strings.HasSuffix(path, "_test.go") {
 			return err
 		}

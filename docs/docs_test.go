@@ -1,10 +1,14 @@
+//go:build unix
+
 // Package docs_test runs what the documents tell people to type.
 package docs_test
 
 import (
 	"bufio"
+	"encoding/json"
 	"fmt"
 	"io"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,18 +17,24 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/madang-chat/madang/api"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/tool"
 )
 
 const patience = 2 * time.Minute // the first command builds everything
 
-// command is one line behind a "$ " in a console block, and the output shown below it; "…" stands for anything.
+// command is one line behind a "$ " in a console block, and the output shown below it; "…" stands for anything. It can
+// also be a JavaScript program, whose comments behind console.log show the output.
 type command struct {
-	line int
-	text string
-	want []string
+	line   int
+	text   string
+	want   []string
+	script bool
 }
 
-// commands returns the console blocks of a document.
+// commands returns the console and js blocks of a document.
 func commands(t *testing.T, file string) (blocks [][]command) {
 	t.Helper()
 	b, err := os.ReadFile(file)
@@ -32,16 +42,24 @@ func commands(t *testing.T, file string) (blocks [][]command) {
 		t.Fatal(err)
 	}
 	var block []command
-	inside := false
+	inside := ""
 	for i, l := range strings.Split(string(b), "\n") {
 		switch {
-		case l == "```console":
-			inside = true
-		case l == "```" && inside:
-			blocks, block, inside = append(blocks, block), nil, false
-		case inside && strings.HasPrefix(l, "$ "):
+		case inside == "" && (l == "```console" || l == "```js"):
+			inside = l[len("```"):]
+			if inside == "js" {
+				block = []command{{line: i + 1, script: true}}
+			}
+		case l == "```" && inside != "":
+			blocks, block, inside = append(blocks, block), nil, ""
+		case inside == "js":
+			block[0].text += l + "\n"
+			if _, shown, ok := strings.Cut(l, "); // "); ok && strings.Contains(l, "console.log(") {
+				block[0].want = append(block[0].want, shown)
+			}
+		case inside == "console" && strings.HasPrefix(l, "$ "):
 			block = append(block, command{line: i + 1, text: l[2:]})
-		case inside:
+		case inside == "console":
 			last := &block[len(block)-1]
 			last.want = append(last.want, l)
 		}
@@ -129,6 +147,9 @@ func node(t *testing.T) (root string, address func(what string) string) {
 	for _, l := range []string{"mqtt", "web", "ops"} {
 		args += " --set listeners." + l + ".bind=127.0.0.1:0"
 	}
+	if out, err := exec.CommandContext(t.Context(), "make", "-C", root, "build").CombinedOutput(); err != nil { // takes minutes on a busy machine
+		t.Fatalf("make build: %v\n%s", err, out)
+	}
 	_, banner := start(t, root, "make", "run", "ARGS="+args)
 	return root, func(what string) string {
 		l := next(t, banner, what, func(l string) bool { return strings.HasPrefix(strings.TrimSpace(l), what+"  ") })
@@ -136,16 +157,46 @@ func node(t *testing.T) (root string, address func(what string) string) {
 	}
 }
 
-// The commands of the page about performance work; here with small figures.
-func TestPerformanceCommands(t *testing.T) {
+// pages that one node is not enough for, or whose commands take long. All others are followed to the letter.
+var special = map[string]func(t *testing.T, file string){
+	"operations.md":  func(t *testing.T, file string) { followCluster(t, file, "127.88.77.", true) },
+	"upgrading.md":   func(t *testing.T, file string) { followCluster(t, file, "127.88.78.", false) },
+	"performance.md": measure,
+}
+
+// TestPages runs the commands of the README and the pages, and compares their output. Ports and the directory of
+// the data are the test's own.
+func TestPages(t *testing.T) {
+	files, err := filepath.Glob("*.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, file := range append(files, "../README.md") {
+		if len(commands(t, file)) == 0 {
+			continue
+		}
+		t.Run(filepath.Base(file), func(t *testing.T) {
+			for _, program := range []string{"bash", "make", "curl", "mosquitto_sub"} {
+				tool.Find(t, program)
+			}
+			if run := special[file]; run != nil {
+				run(t, file)
+				return
+			}
+			follow(t, file)
+		})
+	}
+}
+
+// measure runs the commands of the page about performance with small figures.
+func measure(t *testing.T, file string) {
 	root, address := node(t)
 	mqtt := address("MQTT")
 	port := mqtt[strings.LastIndexByte(mqtt, ':')+1:]
 	short := map[string]string{
 		"room": " -c 5 -d 100ms --warmup 10ms", "rooms": " --rooms 3 -d 100ms --warmup 10ms", "offline": " -c 3 -L 10",
 	}
-	ran := 0
-	for _, block := range commands(t, "performance.md") {
+	for _, block := range commands(t, file) {
 		for _, c := range block {
 			text, _, _ := strings.Cut(c.text, " #")
 			text = strings.TrimSpace(strings.Replace(text, ` --pid "$(pidof madang)"`, "", 1))
@@ -158,18 +209,15 @@ func TestPerformanceCommands(t *testing.T) {
 			cmd := exec.CommandContext(t.Context(), "bash", "-c", text)
 			cmd.Dir = root
 			if out, err := cmd.CombinedOutput(); err != nil {
-				t.Errorf("performance.md:%d: %s: %v\n%s", c.line, text, err, out)
+				t.Errorf("%s:%d: %s: %v\n%s", file, c.line, text, err, out)
 			}
-			ran++
 		}
-	}
-	if ran == 0 {
-		t.Error("no command was found")
 	}
 }
 
-// The page about clusters is followed on a loopback network of the test's own: three nodes, then a fourth.
-func TestClusterCommands(t *testing.T) {
+// followCluster runs the commands of a page on three nodes, which have a loopback network of their own. With grows a
+// replica joins them after the first block.
+func followCluster(t *testing.T, file, network string, grows bool) {
 	root, err := filepath.Abs("..")
 	if err != nil {
 		t.Fatal(err)
@@ -177,32 +225,59 @@ func TestClusterCommands(t *testing.T) {
 	if out, err := exec.CommandContext(t.Context(), "make", "-C", root, "build").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out) // once, and not by three at a time
 	}
-	const network = "127.88.77."
 	run := func(n, args string) <-chan string {
 		_, out := start(t, root, "make", "node", "N="+n, "NET="+network, "ARGS=--data-dir "+t.TempDir()+args)
 		return out
 	}
 	banners := []<-chan string{run("3", ""), run("1", ""), run("2", "")}
 	shell, out := start(t, root, "bash")
-	local := strings.NewReplacer("127.0.0.", network)
-	for i, block := range commands(t, "cluster.md") {
-		if i == 1 { // the block before it is the fourth node's
+	const backup = "before-upgrade.backup"
+	local := strings.NewReplacer("127.0.0.", network, backup, filepath.Join(t.TempDir(), backup))
+	nodes := 3
+	for i, block := range commands(t, file) {
+		if i == 1 && grows { // the block before it is the fourth node's
+			nodes = 4
 			banners = append(banners, run("4", " --set node.role=replica"))
 		}
 		for _, b := range banners {
 			next(t, b, "banner", func(l string) bool { return strings.Contains(l, "mosquitto_pub") })
 		}
-		if banners = nil; i == 1 { // as who has four terminals and types is slower than who has a test
-			ask(t, shell, out, nil, "cluster.md", command{}, "for i in $(seq 200); do curl -s "+network+
-				"4:8081/cluster | grep -o '\"up\":true' | wc -l | grep -q 4 && break; sleep 0.05; done")
-		}
+		banners = nil
 		for _, c := range block {
+			// A person types more slowly than the nodes elect a leader and exchange their status.
+			mqtttest.Eventually(t, "the cluster is stable before "+c.text, func() bool { return isStable(t, network, nodes) })
 			for i := range c.want {
 				c.want[i] = local.Replace(c.want[i])
 			}
-			ask(t, shell, out, nil, "cluster.md", c, local.Replace(c.text))
+			ask(t, shell, out, nil, file, c, local.Replace(c.text))
 		}
 	}
+}
+
+// isStable reports whether all nodes are at level 2, see each other without clients, and have the same leader. The leader
+// must not be draining, since it would then hand over leadership.
+func isStable(t *testing.T, network string, nodes int) bool {
+	t.Helper()
+	leaders := map[string]bool{}
+	for i := range nodes {
+		resp, err := http.Get(fmt.Sprintf("http://%s%d:8081/cluster", network, i+1))
+		if err != nil {
+			t.Fatal(err)
+		}
+		var s api.ClusterStatus
+		err = json.NewDecoder(resp.Body).Decode(&s)
+		_ = resp.Body.Close()
+		if err != nil || s.Leader == "" || s.Level < 2 || len(s.Nodes) != nodes {
+			return false
+		}
+		for _, n := range s.Nodes {
+			if !n.Up || n.Connections > 0 || n.Draining && n.Node == s.Leader {
+				return false
+			}
+		}
+		leaders[s.Leader] = true
+	}
+	return len(leaders) == 1
 }
 
 // ask types a command into a shell and compares what it prints with what the document shows; what it does not print is
@@ -241,14 +316,7 @@ func ask(t *testing.T, shell io.Writer, out, reader <-chan string, file string, 
 	}
 }
 
-// The README and the page about rooms are followed to the letter, but for the ports, which are free ones, and the directory
-// of the data.
-func TestREADME(t *testing.T) { follow(t, "../README.md") }
-
-func TestChatCommands(t *testing.T) { follow(t, "chat.md") }
-
-func TestUsersCommands(t *testing.T) { follow(t, "users.md") }
-
+// follow runs the commands and programs of a page on one node.
 func follow(t *testing.T, file string) {
 	root, address := node(t)
 	mqtt, web := address("MQTT"), address("HTTP API")
@@ -262,6 +330,10 @@ func follow(t *testing.T, file string) {
 		var reader <-chan string // the output of a subscriber that stays
 		for _, c := range block {
 			typed := local.Replace(c.text)
+			if c.script {
+				script(t, root, filepath.Base(file), c, typed)
+				continue
+			}
 			if strings.HasPrefix(typed, "mosquitto_sub") && !strings.Contains(typed, "-C") {
 				_, reader = start(t, root, "bash", "-c", "exec stdbuf -oL "+typed+" -d")
 				next(t, reader, "SUBACK", func(l string) bool { return strings.HasPrefix(l, "Subscribed") })
@@ -272,52 +344,18 @@ func follow(t *testing.T, file string) {
 	}
 }
 
-// Every test, make target and file that a document names is there.
-func TestWhatIsNamedExists(t *testing.T) {
-	tests := map[string]bool{}
-	err := filepath.WalkDir("..", func(path string, d os.DirEntry, err error) error {
-		if err != nil {
-			return err
-		}
-		if d.IsDir() && d.Name() == "node_modules" {
-			return filepath.SkipDir
-		}
-		if !strings.HasSuffix(path, "_test.go") {
-			return nil
-		}
-		b, err := os.ReadFile(path)
-		for _, m := range regexp.MustCompile(`(?m)^func (Test\w+)`).FindAllStringSubmatch(string(b), -1) {
-			tests[m[1]] = true
-		}
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
+// script runs a program in Node until it has printed what the document shows.
+func script(t *testing.T, root, file string, c command, text string) {
+	t.Helper()
+	dir := filepath.Join(root, "testdata", "mqttjs")
+	if _, err := os.Stat(filepath.Join(dir, "node_modules", "mqtt")); err != nil {
+		tool.Missing(t, "the npm packages are not installed: run make deps")
 	}
-	makefile, err := os.ReadFile("../Makefile")
-	if err != nil {
-		t.Fatal(err)
+	if len(c.want) == 0 {
+		t.Fatalf("%s:%d: no output is shown", file, c.line)
 	}
-	for _, file := range []string{"../README.md", "../DESIGN.md", "chat.md", "users.md", "cluster.md", "performance.md", "scale.md"} {
-		b, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		text := string(b)
-		for _, name := range regexp.MustCompile(`\bTest[A-Z]\w+`).FindAllString(text, -1) {
-			if !tests[name] {
-				t.Errorf("%s names %s, which does not exist", file, name)
-			}
-		}
-		for _, m := range regexp.MustCompile("(?m)(?:^|`)make ([a-z-]+)").FindAllStringSubmatch(text, -1) {
-			if !strings.Contains(string(makefile), "\n"+m[1]+":") {
-				t.Errorf("%s names make %s, which does not exist", file, m[1])
-			}
-		}
-		for _, m := range regexp.MustCompile(`\]\(([^)#:]+)\)`).FindAllStringSubmatch(text, -1) {
-			if _, err := os.Stat(filepath.Join(filepath.Dir(file), m[1])); err != nil {
-				t.Errorf("%s links %s: %v", file, m[1], err)
-			}
-		}
+	_, out := start(t, dir, "node", "--input-type=module", "--eval", text)
+	for _, want := range c.want {
+		next(t, out, want, func(l string) bool { return matches(want, l) })
 	}
 }

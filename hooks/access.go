@@ -7,21 +7,22 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// Rooms is what the rules read of the replicated state.
+// Rooms is the part of the replicated state that the rules read.
 type Rooms interface {
 	Room(k storage.RoomKey) (*storage.Room, error)
-	Member(k storage.RoomKey, user string) (storage.Member, error)
-	Now() int64 // log time, ms; it goes on while nothing is written
+	Member(k storage.RoomKey, user string) (command.Member, error)
+	Now() int64 // log time, ms; it advances also while nothing is written
 	Blocked(ns, by, other string) (bool, error)
 }
 
-// Access answers who may read and write. It is asked at every subscription and again whenever a room changes.
+// Access decides who may read and write. The broker asks it at every subscription, and again whenever a room changes.
 type Access struct{ Rooms Rooms }
 
-// MayRead reports whether id may read the room now. A room that does not exist is read by nobody. An inbox is read by its
-// user, and broadcasts by all users; both are there before their first entry. A service key reads with the scope read.
+// MayRead reports whether id may read the room now. Nobody may read a room that does not exist. An inbox may be read by
+// its user, and broadcasts by all users, even before their first entry. A service key needs the scope read.
 func (a Access) MayRead(id auth.Identity, k storage.RoomKey) (bool, error) {
 	if !id.May(auth.ScopeRead) {
 		return false, nil
@@ -41,21 +42,21 @@ func (a Access) MayRead(id auth.Identity, k storage.RoomKey) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		if is, _ := m.Silenced(a.Rooms.Now()); is == storage.Banned && !id.Admin {
+		if is, _ := m.Silenced(a.Rooms.Now()); is == command.Banned && !id.Admin {
 			return false, nil
 		}
 	}
 	if id.Guest {
-		return r.GuestMay() >= storage.GuestRead, nil
+		return r.GuestMay() >= command.GuestRead, nil
 	}
-	if r.Kind == storage.Public {
+	if r.Kind == command.Public {
 		return true, nil
 	}
 	return a.Joined(id, k)
 }
 
-// BanEnds returns the log time, after now, at which a ban that keeps id from reading the room ends; 0 = there is none, or it
-// has no end. Whoever may not read before asks again then.
+// BanEnds returns the log time, after now, at which a ban that keeps id from reading the room ends. 0 = there is no
+// ban, or it does not end by itself. The broker checks access again at that time.
 func (a Access) BanEnds(id auth.Identity, k storage.RoomKey, now int64) (int64, error) {
 	if !k.IsRoom() {
 		return 0, nil
@@ -65,7 +66,7 @@ func (a Access) BanEnds(id auth.Identity, k storage.RoomKey, now int64) (int64, 
 		return 0, err
 	}
 	m, err := a.Rooms.Member(k, id.User)
-	if err != nil || m.Banned <= now || m.Banned == storage.Forever {
+	if err != nil || m.Banned <= now || m.Banned == command.Forever {
 		return 0, err
 	}
 	return m.Banned, nil
@@ -80,8 +81,8 @@ func (a Access) Joined(id auth.Identity, k storage.RoomKey) (bool, error) {
 	return m.Role != "", err
 }
 
-// mayWriteLive reports why id may not write what is never in the log. Users meet the rules a message meets in the log;
-// that a guest may write at all is asked before.
+// mayWriteLive returns why id may not send live values to the room, nil if it may. Live values are not in the log, so
+// the checks that the log makes for messages are made here. The caller has checked that a guest may write.
 func (a Access) mayWriteLive(id auth.Identity, k storage.RoomKey) *problem.Problem {
 	r, err := a.Rooms.Room(k)
 	if err != nil {
@@ -90,31 +91,31 @@ func (a Access) mayWriteLive(id auth.Identity, k storage.RoomKey) *problem.Probl
 	if r == nil {
 		return problem.New(problem.NotFound, "There is no room %q.", k.Room)
 	}
-	if r.Kind == storage.Direct {
+	if r.Kind == command.Direct {
 		if bad := a.apart(id, k); bad != nil {
 			return bad
 		}
 	}
-	if id.Admin || r.Kind == storage.Public && !r.Frozen && !r.Restricted {
+	if id.Admin || r.Kind == command.Public && !r.Frozen && !r.Restricted {
 		return nil
 	}
 	m, err := a.Rooms.Member(k, id.User)
 	if err != nil {
 		return refusal(err)
 	}
-	if is, ms := m.Silenced(a.Rooms.Now()); is != storage.Done {
+	if is, ms := m.Silenced(a.Rooms.Now()); is != command.Done {
 		return problem.New(problem.Code(is.String()), "").After(time.Duration(ms) * time.Millisecond)
 	}
-	if m.Role == "" && !id.Guest && r.Kind != storage.Public {
+	if m.Role == "" && !id.Guest && r.Kind != command.Public {
 		return problem.New(problem.NotMember, "")
 	}
-	if r.Frozen && m.Role != storage.RoleOwner && m.Role != storage.RoleOperator {
+	if r.Frozen && m.Role != command.RoleOwner && m.Role != command.RoleOperator {
 		return problem.New(problem.RoomFrozen, "")
 	}
 	return nil
 }
 
-// apart refuses one of a direct room's two while either has blocked the other.
+// apart refuses a member of a direct room while either of its two members has blocked the other.
 func (a Access) apart(id auth.Identity, k storage.RoomKey) *problem.Problem {
 	one, other, ok := topic.SplitDirect(k.Room)
 	if !ok || id.User != one && id.User != other {
@@ -130,8 +131,9 @@ func (a Access) apart(id auth.Identity, k storage.RoomKey) *problem.Problem {
 	return nil
 }
 
-// Grant decides on one filter of a SUBSCRIBE. A user is granted whatever can ever match something they may read, also a
-// room that does not exist yet; a guest, who joins nothing and waits for nothing, only a room that may be read now.
+// Grant decides on one filter of a SUBSCRIBE. A user gets any filter that may ever match a topic they may read, also
+// for a room that does not exist yet. A guest gets only filters for rooms that guests may read now, since guests cannot
+// join a room.
 func (a Access) Grant(id auth.Identity, f topic.Filter) *problem.Problem {
 	if _, named := f.Room(); !id.May(auth.ScopeRead) && (named || f.JoinedRooms() || f.AllRooms() || f.Broadcasts()) {
 		return problem.New(problem.Forbidden, "To read rooms and broadcasts a service key needs the scope %s; this one has %s.", auth.ScopeRead, id.Scopes)

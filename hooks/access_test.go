@@ -16,13 +16,13 @@ func TestMayRead(t *testing.T) {
 	rules, store := newRules(t)
 	for _, c := range []struct {
 		room   string
-		may    string // who of everybody below
+		may    string // users of the list below who may read it
 		joined string
 	}{
 		{"pub", "alice bob carol admin auditor guest~0 guest~1", "alice"},
 		{"open", "alice bob carol admin auditor guest~0 guest~1", "alice"},
 		{"shut", "alice bob carol admin auditor", "alice"},
-		{"priv", "alice bob", "alice bob"}, // admins and auditors by $all/ and HTTP, audited
+		{"priv", "alice bob", "alice bob"}, // admins and auditors read it by $all/ and HTTP, which is audited
 		{"dm~alice~bob", "alice bob", "alice bob"},
 		{"fpub", "alice bob carol admin auditor guest~0 guest~1", "alice"},
 		{"none", "", ""},
@@ -73,8 +73,8 @@ func TestGrant(t *testing.T) {
 		code          problem.Code // "" = granted
 	}{
 		{"alice", "chat/rooms/pub/#", ""},
-		{"alice", "chat/rooms/none/msg/+", ""}, // it may come to be
-		{"carol", "chat/rooms/priv/#", ""},     // asleep until carol joins
+		{"alice", "chat/rooms/none/msg/+", ""}, // the room may be created later
+		{"carol", "chat/rooms/priv/#", ""},     // delivers nothing until carol joins
 		{"carol", "chat/rooms/dm~alice~bob/#", problem.Forbidden},
 		{"bob", "chat/rooms/dm~alice~bob/#", ""},
 		{"alice", "chat/rooms/+/msg/#", ""},
@@ -104,7 +104,7 @@ func TestGrant(t *testing.T) {
 		{"", "+/rooms/pub/#", ""},
 		{"", "chat/me/error", ""},
 		{"", "chat/me/#", ""},
-		{"", "chat/#", ""}, // only what is under me: a guest has joined nothing
+		{"", "chat/#", ""}, // delivers only topics under me: a guest has joined no room
 		{"", "chat/rooms/+/#", problem.Forbidden},
 		{"", "chat/rooms/none/#", problem.Forbidden},
 		{"", "chat/rooms/shut/#", problem.Forbidden},

@@ -6,9 +6,10 @@ import (
 
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// later is a store some time after its newest entry.
+// later is a store whose log time is ahead of its newest entry.
 type later struct {
 	*rooms
 	by int64
@@ -16,7 +17,7 @@ type later struct {
 
 func (l later) Now() int64 { return l.rooms.Now() + l.by }
 
-// Who is banned may not read until the ban has ended by the clock, and when that is can be asked.
+// A banned user may not read the room until the log time reaches the end of the ban, which BanEnds returns.
 func TestBanEnds(t *testing.T) {
 	rules, store := newRules(t)
 	access := rules.Access
@@ -24,8 +25,8 @@ func TestBanEnds(t *testing.T) {
 		t.Errorf("nobody is banned: %d, %v", end, err)
 	}
 	for user, seconds := range map[string]int64{"carol": 60, "dave": 0} {
-		c := &storage.Moderate{Room: key("pub"), By: storage.Actor{User: "alice"}, Act: storage.ActBan, User: user, Seconds: seconds}
-		if r := store.log.Apply(c); r.Outcome != storage.Done {
+		c := &command.Moderate{Room: key("pub"), By: command.Actor{User: "alice"}, Act: command.ActBan, User: user, Seconds: seconds}
+		if r := store.log.Apply(c); r.Outcome != command.Done {
 			t.Fatalf("%+v", r)
 		}
 	}

@@ -21,7 +21,7 @@ func benchmarkDecide(b *testing.B, token, topic, payload string) {
 
 const line = "hello there, this is a line of chat as people write it to each other"
 
-// The first one is the publish that nearly all are: QoS 1, text, by a user.
+// BenchmarkDecideText measures the most frequent publish: QoS 1, text, from a user.
 func BenchmarkDecideText(b *testing.B) { benchmarkDecide(b, "bob", "chat/rooms/pub/send", line) }
 
 func BenchmarkDecideEnvelope(b *testing.B) {

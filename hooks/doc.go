@@ -1,7 +1,6 @@
-// Package hooks holds the rules of chat: what a publish to a topic means, who may write and read a room, which filters
-// are granted. They are plain functions over our own types; the broker calls them where an MQTT server calls its hooks,
-// and knows no rule itself.
+// Package hooks holds the rules of chat: what a publish to a topic means, who may use a room, and which filters are
+// granted. The rules are plain functions, and the broker calls them for every PUBLISH and SUBSCRIBE.
 //
-// The rules here decide what can be decided on this node at once: topic, payload, guests, limits. What the log decides
-// (membership, frozen rooms, duplicates) is decided again by storage.Apply, whose word counts.
+// They decide what this node can decide at once: topic, payload, guests, limits. Membership, frozen rooms and
+// duplicates are checked when storage.Apply applies the command, and that result is final.
 package hooks

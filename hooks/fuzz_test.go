@@ -7,10 +7,11 @@ import (
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// FuzzDecide checks what no publish may ever do: panic, write as somebody else or elsewhere, or, as a guest, write to a
-// room that does not let guests write.
+// FuzzDecide checks that no publish causes a panic or writes as another user or in another namespace. A guest must not
+// write to a room in which guests may not write.
 func FuzzDecide(f *testing.F) {
 	for _, t := range []string{
 		"chat/rooms/pub/send", "chat/rooms/open/send/note", "chat/rooms/fopen/live/typing/guest~1", "chat/rooms/open/live/x/alice",
@@ -58,7 +59,7 @@ func guestMayWrite(t *testing.T, store *rooms, guest bool, k storage.RoomKey) {
 		return
 	}
 	r, err := store.Room(k)
-	if err != nil || r == nil || r.Guest != storage.GuestWrite {
+	if err != nil || r == nil || r.Guest != command.GuestWrite {
 		t.Fatalf("a guest writes to %v: %+v %v", k, r, err)
 	}
 }

@@ -1,19 +1,24 @@
 package hooks
 
 import (
+	"bytes"
+	"encoding/json"
 	"errors"
 
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/envelope"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // MaxLive is the largest payload of a live value, in bytes.
 const MaxLive = 4096
 
-// Publish is a PUBLISH, or a will, as the rules see it. The strings and the payload may be kept.
+// Publish is a PUBLISH packet, or a will, as input for the rules. The rules may keep references to its strings and
+// payload.
 type Publish struct {
 	From     auth.Identity
 	Device   string // client id
@@ -24,25 +29,26 @@ type Publish struct {
 	Dup      bool
 	PacketID uint16 // 0 for QoS 0
 	Epoch    uint64 // of the stored session, 0 = none
+	Will     bool   // of a CONNECT
 }
 
-// Action is what a publish comes to. Exactly one field is set.
+// Action is the effect of a publish. Exactly one field is set.
 type Action struct {
-	Append *storage.Append
+	Append *command.Append
 	Live   *Live
 	Call   *Call
-	Mark   *storage.MarkOf
-	State  *storage.SetState
+	Mark   *command.MarkOf
+	State  *command.SetState
 	Cheer  *Cheer
 }
 
-// Cheer is one of many that are counted and never stored.
+// Cheer is a reaction that is only counted, never stored.
 type Cheer struct {
 	Room storage.RoomKey
 	Name string
 }
 
-// Live is a value that is passed on and never stored.
+// Live is a value that is sent to subscribers and never stored.
 type Live struct {
 	Room    storage.RoomKey
 	Name    string
@@ -50,34 +56,35 @@ type Live struct {
 	Payload []byte
 }
 
-// Call is an rpc: its method, and the payload as sent.
+// Call is an rpc: its method and the unparsed payload.
 type Call struct {
 	Method  string
 	Payload []byte
 }
 
-// Posting knows the rules of messages, which HTTP and MQTT share. Its errors are problems.
+// Posting holds the rules for messages, which HTTP and MQTT share. Its errors are of type *problem.Problem.
 type Posting interface {
-	// MayPost says why id may not post to the room, whatever the message is.
+	// MayPost returns why id may not post to the room, whatever the message; nil if it may.
 	MayPost(id auth.Identity, room string) error
-	// DraftState makes the command of a state value, or says why it may not be set. An empty payload deletes the key. Of opt
-	// it takes the expiry, which no value may have.
-	DraftState(id auth.Identity, room, key string, payload []byte, opt envelope.Options) (*storage.SetState, error)
-	// ParseMark reads a read mark, or says why it is none.
-	ParseMark(id auth.Identity, room string, payload []byte) (storage.MarkOf, error)
-	// DraftBroadcast makes the command of a broadcast, or says why it may not be sent.
-	DraftBroadcast(id auth.Identity, typ string, payload []byte, opt envelope.Options) (*storage.Append, error)
-	// Draft makes the command of a payload, or says why it may not be posted. The command does not alias the payload.
-	Draft(id auth.Identity, room, typ string, payload []byte, opt envelope.Options) (*storage.Append, error)
+	// DraftState returns the command that sets a state value. An empty payload deletes the key. Of opt it uses only the
+	// expiry, which it refuses, because state values do not expire.
+	DraftState(id auth.Identity, room, key string, payload []byte, opt envelope.Options) (*command.SetState, error)
+	// ParseMark parses a read mark.
+	ParseMark(id auth.Identity, room string, payload []byte) (command.MarkOf, error)
+	// DraftBroadcast returns the command of a broadcast.
+	DraftBroadcast(id auth.Identity, typ string, payload []byte, opt envelope.Options) (*command.Append, error)
+	// Draft returns the command of a message. The command does not alias the payload.
+	Draft(id auth.Identity, room, typ string, payload []byte, opt envelope.Options) (*command.Append, error)
 }
 
-// Publishing holds the rules of writing. Its fields are fixed before use; any number of goroutines may call Decide.
+// Publishing holds the rules for writing. Its fields must not change after the first use; Decide is safe for concurrent
+// use.
 type Publishing struct {
 	Access  Access
 	Posting Posting
 }
 
-// Decide says what p comes to, or why it is refused. It changes nothing and does not wait.
+// Decide returns the effect of p, or why it is refused. It changes nothing and does not block.
 func (r *Publishing) Decide(p *Publish) (Action, *problem.Problem) {
 	t, bad := topic.ParsePublish(p.Topic)
 	if bad != nil {
@@ -145,12 +152,12 @@ func (r *Publishing) Decide(p *Publish) (Action, *problem.Problem) {
 }
 
 func (r *Publishing) send(p *Publish, k storage.RoomKey, typ string) (Action, *problem.Problem) {
-	a, err := r.Posting.Draft(p.From, k.Room, typ, p.Payload, envelope.Options{CID: p.CID, MessageExpiry: p.Expiry})
+	a, err := r.Posting.Draft(p.From, k.Room, typ, p.Payload, envelope.Options{CID: p.CID, MessageExpiry: p.Expiry, Will: p.Will})
 	return p.from(a, err)
 }
 
-// from makes the action of a drafted message: what it is known by comes with the PUBLISH.
-func (p *Publish) from(a *storage.Append, err error) (Action, *problem.Problem) {
+// from makes the action of a drafted message. It adds the fields of the PUBLISH by which a duplicate is detected.
+func (p *Publish) from(a *command.Append, err error) (Action, *problem.Problem) {
 	if err != nil {
 		return Action{}, refusal(err)
 	}
@@ -173,10 +180,18 @@ func (r *Publishing) live(p *Publish, k storage.RoomKey, t topic.Publish) (Actio
 	if len(p.Payload) > MaxLive {
 		return Action{}, problem.New(problem.TooLarge, "A live value has at most %d bytes, this one has %d.", MaxLive, len(p.Payload))
 	}
-	return Action{Live: &Live{Room: k, Name: t.Name, User: t.User, Payload: p.Payload}}, nil
+	return Action{Live: &Live{Room: k, Name: t.Name, User: t.User, Payload: wholePayload(p.Payload)}}, nil
 }
 
-// refusal is the problem in err. An error that is none is a fault of the broker.
+// wholePayload returns a live value that every JSON parser accepts, if it is JSON at all; see text.WholeJSON.
+func wholePayload(b []byte) []byte {
+	if whole := text.WholeJSON(b); !bytes.Equal(whole, b) && json.Valid(b) {
+		return whole
+	}
+	return b
+}
+
+// refusal returns the *problem.Problem in err. Any other error is a fault of the broker, and becomes Internal.
 func refusal(err error) *problem.Problem {
 	if p := (*problem.Problem)(nil); errors.As(err, &p) {
 		return p

@@ -9,10 +9,10 @@ import (
 
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/problem"
-	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// decided names what a publish came to: append, live, call, or the code of its refusal.
+// decided returns the kind of an action (append, live, call), or the code of its refusal.
 func decided(t testing.TB, a hooks.Action, bad *problem.Problem) string {
 	t.Helper()
 	var is []string
@@ -43,11 +43,12 @@ func decided(t testing.TB, a hooks.Action, bad *problem.Problem) string {
 	return is[0]
 }
 
-// Who publishes is a column, what to is a row. ME is the publisher. What the log decides (members, frozen rooms, rooms
-// that do not exist) is an append here; what is never in the log is decided here.
+// Columns are publishers, rows are topics; ME stands for the publisher. Rules about members, frozen rooms and missing
+// rooms are checked when the log is applied, so such messages are "append" here. For live values the same rules are
+// checked here.
 //
-// owner alice, member bob (of the private rooms), operator oscar (not of pub and open), carol is nobody, guest~0 has no
-// token and guest~1 has one, other/alice is in another namespace.
+// alice is owner, bob is member of the private rooms, and oscar is operator except of pub and open. carol has no role.
+// guest~0 has no token, guest~1 has one, and other/alice is in another namespace.
 const decisions = `
 topic                                alice        bob          oscar        carol        admin        guest~0          guest~1          other/alice
 chat/rooms/pub/send                  append       append       append       append       append       guest_read_only  guest_read_only  forbidden
@@ -145,8 +146,8 @@ func TestDecideMakesTheCommand(t *testing.T) {
 		t.Error("no hash")
 	}
 	got.Hash = [16]byte{}
-	want := storage.Append{
-		Room: key("pub"), From: storage.Actor{User: "alice", Name: "Alice", Level: &level}, Device: "web-1", Type: "note",
+	want := command.Append{
+		Room: key("pub"), From: command.Actor{User: "alice", Name: "Alice", Level: &level}, Device: "web-1", Type: "note",
 		CID: "c-1", ReplyTo: 4, TTL: 60, Dup: true, PacketID: 7, Epoch: 9, Tail: []byte(`,"cid":"c-1","reply_to":4,"ttl":60,"data":[1]`),
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -159,6 +160,12 @@ func TestDecideMakesTheCommand(t *testing.T) {
 	if diff := cmp.Diff(hooks.Live{Room: key("pub"), Name: "typing", User: "alice", Payload: []byte("\xff")}, *a.Live); diff != "" {
 		t.Error(diff)
 	}
+	for sent, want := range map[string]string{`{"a":"\ud83d"}`: `{"a":"\ufffd"}`, `C:\ud83d`: `C:\ud83d`} {
+		a, bad = rules.Decide(&hooks.Publish{From: id, Topic: "chat/rooms/pub/live/typing/alice", Payload: []byte(sent)})
+		if bad != nil || string(a.Live.Payload) != want {
+			t.Errorf("the live value %s became %s, %v", sent, a.Live.Payload, bad)
+		}
+	}
 	a, bad = rules.Decide(&hooks.Publish{From: id, Topic: "chat/me/rpc/room.get", Payload: []byte(`{}`)})
 	if bad != nil {
 		t.Fatal(bad)
@@ -168,7 +175,7 @@ func TestDecideMakesTheCommand(t *testing.T) {
 	}
 }
 
-// A publish meets the rules about its writer before those about its bytes.
+// Rules about the writer are checked before the payload.
 func TestDecideRefusesPayloads(t *testing.T) {
 	rules, _ := newRules(t)
 	large := strings.Repeat("x", 256<<10+1)
@@ -199,7 +206,7 @@ func TestDecideRefusesPayloads(t *testing.T) {
 	}
 }
 
-// A store that cannot be read is a fault of the broker, and never "no leader": that is no answer to a publish.
+// If the store cannot be read, the error is internal and never no_leader, which is not valid as an answer to a publish.
 func TestDecideWithoutAStore(t *testing.T) {
 	rules, store := newRules(t)
 	members := &hooks.Publishing{Access: hooks.Access{Rooms: memberFails{store}}, Posting: rules.Posting}
@@ -215,7 +222,7 @@ func TestDecideWithoutAStore(t *testing.T) {
 			t.Errorf("%s to %s: %v", c.token, c.topic, bad)
 		}
 	}
-	// What does not need the store goes on: users' messages are judged by the log.
+	// Messages of users do not need the store here: the log checks them.
 	if a, bad := rules.Decide(&hooks.Publish{From: as("bob"), Topic: "chat/rooms/pub/send"}); decided(t, a, bad) != "append" {
 		t.Error(bad)
 	}

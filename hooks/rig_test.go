@@ -12,10 +12,11 @@ import (
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/calls/callstest"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// rooms is a store in which rooms can be frozen and users made operators, for which there is no command yet, and which
-// can fail.
+// rooms is a store whose reads can fail, and in which tests can freeze rooms and make users operators without a
+// command.
 type rooms struct {
 	*storage.Store
 	log       *callstest.Log
@@ -37,44 +38,44 @@ func (r *rooms) Room(k storage.RoomKey) (*storage.Room, error) {
 	return room, err
 }
 
-func (r *rooms) Member(k storage.RoomKey, user string) (storage.Member, error) {
+func (r *rooms) Member(k storage.RoomKey, user string) (command.Member, error) {
 	if r.err != nil {
-		return storage.Member{}, r.err
+		return command.Member{}, r.err
 	}
 	if user != "" && r.operators[k.Room] == user {
-		return storage.Member{Role: storage.RoleOperator}, nil
+		return command.Member{Role: command.RoleOperator}, nil
 	}
 	return r.Store.Member(k, user)
 }
 
-// memberFails is a store that knows rooms and fails for their members.
+// memberFails is a store that can read rooms but not their members.
 type memberFails struct{ *rooms }
 
-func (memberFails) Member(storage.RoomKey, string) (storage.Member, error) {
-	return storage.Member{}, errors.New("disk on fire")
+func (memberFails) Member(storage.RoomKey, string) (command.Member, error) {
+	return command.Member{}, errors.New("disk on fire")
 }
 
-// newRules returns rules over rooms of alice: pub, open (guests write), shut (guests read nothing), priv with bob as a
-// member and oscar as an operator, dm~alice~bob, and frozen ones: fpub, fopen, fpriv.
+// newRules returns rules for rooms that alice owns. These are pub, open (guests may write), shut (guests may not read),
+// priv and dm~alice~bob. In priv, bob is a member and oscar an operator. fpub, fopen and fpriv are frozen.
 func newRules(t testing.TB) (*hooks.Publishing, *rooms) {
 	t.Helper()
 	log := callstest.NewLog(t, storage.Options{Dir: "data", FS: vfs.NewMem()})
-	alice := storage.Actor{User: "alice"}
-	for _, c := range []storage.Command{
-		&storage.RoomCreate{Room: key("pub"), By: alice, Kind: storage.Public},
-		&storage.RoomCreate{Room: key("open"), By: alice, Kind: storage.Public, Guest: storage.GuestWrite},
-		&storage.RoomCreate{Room: key("shut"), By: alice, Kind: storage.Public, Guest: storage.GuestNone},
-		&storage.RoomCreate{Room: key("priv"), By: alice, Kind: storage.Private},
-		&storage.Append{
-			Room: key("dm~alice~bob"), From: alice, Type: "text", Tail: []byte(`,"data":{"text":"hi"}`), AutoCreate: storage.Direct,
+	alice := command.Actor{User: "alice"}
+	for _, c := range []command.Command{
+		&command.RoomCreate{Room: key("pub"), By: alice, Kind: command.Public},
+		&command.RoomCreate{Room: key("open"), By: alice, Kind: command.Public, Guest: command.GuestWrite},
+		&command.RoomCreate{Room: key("shut"), By: alice, Kind: command.Public, Guest: command.GuestNone},
+		&command.RoomCreate{Room: key("priv"), By: alice, Kind: command.Private},
+		&command.Append{
+			Room: key("dm~alice~bob"), From: alice, Type: "text", Tail: []byte(`,"data":{"text":"hi"}`), AutoCreate: command.Direct,
 		},
-		&storage.RoomCreate{Room: key("fpub"), By: alice, Kind: storage.Public},
-		&storage.RoomCreate{Room: key("fopen"), By: alice, Kind: storage.Public, Guest: storage.GuestWrite},
-		&storage.RoomCreate{Room: key("fpriv"), By: alice, Kind: storage.Private},
-		&storage.Join{Room: key("priv"), By: storage.Actor{User: "bob", Admin: true}},
-		&storage.Join{Room: key("fpriv"), By: storage.Actor{User: "bob", Admin: true}},
+		&command.RoomCreate{Room: key("fpub"), By: alice, Kind: command.Public},
+		&command.RoomCreate{Room: key("fopen"), By: alice, Kind: command.Public, Guest: command.GuestWrite},
+		&command.RoomCreate{Room: key("fpriv"), By: alice, Kind: command.Private},
+		&command.Join{Room: key("priv"), By: command.Actor{User: "bob", Admin: true}},
+		&command.Join{Room: key("fpriv"), By: command.Actor{User: "bob", Admin: true}},
 	} {
-		if r := log.Apply(c); r.Outcome != storage.Done {
+		if r := log.Apply(c); r.Outcome != command.Done {
 			t.Fatalf("%T: %+v", c, r)
 		}
 	}
@@ -90,7 +91,7 @@ func newRules(t testing.TB) (*hooks.Publishing, *rooms) {
 
 func key(room string) storage.RoomKey { return storage.RoomKey{NS: "chat", Room: room} }
 
-// as returns the identity of a token of callstest.Tokens; "" is a guest without one.
+// as returns the identity for a token of callstest.Tokens; "" is a guest without a token.
 func as(token string) auth.Identity {
 	tokens := &callstest.Tokens{}
 	if token == "" {

@@ -1,10 +1,10 @@
 #!/bin/sh
-# Installs what a make target needs beside Go, from Debian's packages, and only what is missing.
+# Installs the missing Debian packages that a make target needs besides Go.
 # usage: scripts/deps.sh [test] [race] [unit] [browser] [chaos] [peers]
 set -eu
 
 missing=
-need() { # command, packages that bring it
+need() { # command, packages that contain it
 	command -v "$1" >/dev/null 2>&1 && return
 	shift
 	missing="$missing $*"
@@ -13,9 +13,12 @@ need() { # command, packages that bring it
 for what in "${@:-test}"; do
 	case $what in
 	test)
+		need curl curl
 		need mosquitto_sub mosquitto-clients
+		[ -x /usr/sbin/mosquitto ] || need mosquitto mosquitto # for the test of a bridge
 		need node nodejs
 		need npm npm
+		/usr/bin/python3 -c 'import paho.mqtt' 2>/dev/null || missing="$missing python3-paho-mqtt"
 		;;
 	race) need gcc gcc libc6-dev ;;
 	unit) need systemd-analyze systemd ;;
@@ -29,7 +32,7 @@ for what in "${@:-test}"; do
 		[ -x /usr/sbin/mkfs.ext4 ] || [ -x /sbin/mkfs.ext4 ] || need mkfs.ext4 e2fsprogs
 		;;
 	peers)
-		# It lies in /usr/sbin, which may not be on the PATH. Debian also starts it as a service, on port 1883.
+		# It is in /usr/sbin, which may not be in the PATH.
 		[ -x /usr/sbin/mosquitto ] || need mosquitto mosquitto
 		;;
 	*)
@@ -57,5 +60,7 @@ install() {
 	# shellcheck disable=SC2086 # a list of words
 	$as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends $missing >&2
 }
-# The lists of packages may be old, or not there at all.
+# The package lists may be missing or out of date.
 install || { $as_root apt-get update >&2 && install; }
+# Debian starts a new mosquitto as a service, on the port that make run needs.
+case "$missing " in *" mosquitto "*) $as_root systemctl disable --now mosquitto >/dev/null 2>&1 || true ;; esac

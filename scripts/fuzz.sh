@@ -1,6 +1,7 @@
 #!/bin/sh
-# Runs every fuzz target of the module, one after the other, and stops at the first that fails.
-# usage: scripts/fuzz.sh [DURATION] [PACKAGE PATTERN...]
+# Runs all fuzz targets of the module in turn, and stops at the first failure.
+# usage: [SINCE=COMMIT] scripts/fuzz.sh [DURATION] [PACKAGE PATTERN...]
+# With SINCE, the targets of packages without a change since that commit run for one second each.
 set -eu
 
 duration=${1:-30s}
@@ -8,20 +9,27 @@ duration=${1:-30s}
 [ $# -gt 0 ] || set -- ./...
 
 dirs=$(go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.Dir}}{{end}}' "$@")
-out=$(mktemp)
-trap 'rm -f "$out"' EXIT
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
 count=0
 for dir in $dirs; do
 	targets=$(grep -hoE '^func Fuzz[A-Za-z0-9_]+\([a-z]+ \*testing\.F\)' "$dir"/*_test.go |
 		sed 's/^func //; s/(.*//' | sort)
+	[ -n "$targets" ] || continue
+	time=$duration
+	if [ -n "${SINCE:-}" ] && git diff --quiet "$SINCE" -- "$dir"; then
+		time=1s
+	fi
+	go test -c -fuzz . -o "$work/fuzz.test" "$dir" # once, and not for each target
 	for target in $targets; do
-		echo "== $target in ${dir#"$PWD"/} for $duration"
-		if ! go test -run '^$' -fuzz "^$target\$" -fuzztime "$duration" "$dir" >"$out" 2>&1; then
-			cat "$out"
-			# A worker that is busy when the time is over is counted as a failure by Go, with nothing found.
-			grep -qx ' *context deadline exceeded' "$out" && ! grep -q 'Failing input\|panic\|terminated' "$out" || exit 1
+		echo "== $target in ${dir#"$PWD"/} for $time"
+		if ! (cd "$dir" && "$work/fuzz.test" -test.run '^$' -test.fuzz "^$target\$" -test.fuzztime "$time" \
+			-test.fuzzcachedir "$(go env GOCACHE)/fuzz/$(go list .)" -test.timeout 0) >"$work/out" 2>&1; then
+			cat "$work/out"
+			# Go reports a failure if a worker is still busy at the end, even if it found no error.
+			grep -qx ' *context deadline exceeded' "$work/out" && ! grep -q 'Failing input\|panic\|terminated' "$work/out" || exit 1
 		fi
-		tail -n 1 "$out"
+		tail -n 1 "$work/out"
 		count=$((count + 1))
 	done
 done

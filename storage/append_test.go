@@ -5,55 +5,56 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 func freeze(l *testLog, name string) {
 	l.t.Helper()
-	l.done(&Moderate{Room: room(name), By: Actor{User: "root", Admin: true}, Act: ActFreeze})
+	l.done(&command.Moderate{Room: room(name), By: command.Actor{User: "root", Admin: true}, Act: command.ActFreeze})
 }
 
-func from(user string) Actor { return Actor{User: user} }
+func from(user string) command.Actor { return command.Actor{User: user} }
 
-func TestWhoMayWrite(t *testing.T) {
-	member, guest, admin := from("ann"), Actor{User: "guest~1", Guest: true}, Actor{User: "root", Admin: true}
+func TestWriteAccess(t *testing.T) {
+	member, guest, admin := from("ann"), command.Actor{User: "guest~1", Guest: true}, command.Actor{User: "root", Admin: true}
 	owner, other := from("olga"), from("eve")
 	for name, tc := range map[string]struct {
-		kind   RoomKind
-		guest  GuestAccess
+		kind   command.RoomKind
+		guest  command.GuestAccess
 		frozen bool
-		from   Actor
-		want   Outcome
+		from   command.Actor
+		want   command.Outcome
 		role   Role
 	}{
-		"public, owner":               {Public, 0, false, owner, Done, RoleOwner},
-		"public, member":              {Public, 0, false, member, Done, RoleMember},
-		"public, anybody":             {Public, 0, false, other, Done, RoleMember},
-		"public, guest":               {Public, 0, false, guest, GuestReadOnly, ""},
-		"public, guests write":        {Public, GuestWrite, false, guest, Done, RoleGuest},
-		"public, guests read":         {Public, GuestRead, false, guest, GuestReadOnly, ""},
-		"private, owner":              {Private, 0, false, owner, Done, RoleOwner},
-		"private, anybody":            {Private, 0, false, other, NotMember, ""},
-		"private, admin":              {Private, 0, false, admin, Done, RoleMember},
-		"private, guest":              {Private, 0, false, guest, GuestReadOnly, ""},
-		"private, guests write":       {Private, GuestWrite, false, guest, Done, RoleGuest},
-		"direct, owner":               {Direct, 0, false, owner, Done, RoleOwner},
-		"direct, anybody":             {Direct, 0, false, other, NotMember, ""},
-		"frozen, owner":               {Public, 0, true, owner, Done, RoleOwner},
-		"frozen, admin":               {Public, 0, true, admin, Done, RoleMember},
-		"frozen, member":              {Public, 0, true, member, Frozen, ""},
-		"frozen, anybody":             {Public, 0, true, other, Frozen, ""},
-		"frozen, guests write":        {Public, GuestWrite, true, guest, Frozen, ""},
-		"frozen and private, anybody": {Private, 0, true, other, NotMember, ""},
+		"public, owner":               {command.Public, 0, false, owner, command.Done, command.RoleOwner},
+		"public, member":              {command.Public, 0, false, member, command.Done, command.RoleMember},
+		"public, anybody":             {command.Public, 0, false, other, command.Done, command.RoleMember},
+		"public, guest":               {command.Public, 0, false, guest, command.GuestReadOnly, ""},
+		"public, guests write":        {command.Public, command.GuestWrite, false, guest, command.Done, command.RoleGuest},
+		"public, guests read":         {command.Public, command.GuestRead, false, guest, command.GuestReadOnly, ""},
+		"private, owner":              {command.Private, 0, false, owner, command.Done, command.RoleOwner},
+		"private, anybody":            {command.Private, 0, false, other, command.NotMember, ""},
+		"private, admin":              {command.Private, 0, false, admin, command.Done, command.RoleMember},
+		"private, guest":              {command.Private, 0, false, guest, command.GuestReadOnly, ""},
+		"private, guests write":       {command.Private, command.GuestWrite, false, guest, command.Done, command.RoleGuest},
+		"direct, owner":               {command.Direct, 0, false, owner, command.Done, command.RoleOwner},
+		"direct, anybody":             {command.Direct, 0, false, other, command.NotMember, ""},
+		"frozen, owner":               {command.Public, 0, true, owner, command.Done, command.RoleOwner},
+		"frozen, admin":               {command.Public, 0, true, admin, command.Done, command.RoleMember},
+		"frozen, member":              {command.Public, 0, true, member, command.Frozen, ""},
+		"frozen, anybody":             {command.Public, 0, true, other, command.Frozen, ""},
+		"frozen, guests write":        {command.Public, command.GuestWrite, true, guest, command.Frozen, ""},
+		"frozen and private, anybody": {command.Private, 0, true, other, command.NotMember, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newTestLog(t)
-			l.done(&RoomCreate{Room: room("r"), By: owner, Kind: tc.kind, Guest: tc.guest})
-			if tc.kind == Public {
-				l.done(&Join{Room: room("r"), By: member})
+			l.done(&command.RoomCreate{Room: room("r"), By: owner, Kind: tc.kind, Guest: tc.guest})
+			if tc.kind == command.Public {
+				l.done(&command.Join{Room: room("r"), By: member})
 			}
 			if tc.frozen {
 				freeze(l, "r")
@@ -65,7 +66,7 @@ func TestWhoMayWrite(t *testing.T) {
 			if r.Outcome != tc.want {
 				t.Fatalf("outcome %v (%s), want %v", r.Outcome, r.Detail, tc.want)
 			}
-			if tc.want != Done {
+			if tc.want != command.Done {
 				if got := l.head("r").Seq; got != before || r.Seq != 0 {
 					t.Fatalf("refused, yet the head went from %d to %d (seq %d)", before, got, r.Seq)
 				}
@@ -82,7 +83,7 @@ func TestWhoMayWrite(t *testing.T) {
 	}
 }
 
-// head returns the head of a room that exists.
+// head returns the head of a room that must exist.
 func (l *testLog) head(name string) Head {
 	l.t.Helper()
 	r, err := l.s.Room(room(name))
@@ -92,7 +93,7 @@ func (l *testLog) head(name string) Head {
 	return r.Head
 }
 
-// json reads what is delivered of one entry.
+// json decodes the delivered form of one entry.
 func (l *testLog) json(name string, seq uint64, into any) {
 	l.t.Helper()
 	es, err := l.s.Entries(room(name), seq, seq, 1, 1)
@@ -106,35 +107,35 @@ func (l *testLog) json(name string, seq uint64, into any) {
 
 func TestAutoCreate(t *testing.T) {
 	for name, tc := range map[string]struct {
-		from Actor
-		kind RoomKind
-		want Outcome
+		from command.Actor
+		kind command.RoomKind
+		want command.Outcome
 	}{
-		"public":          {from("ann"), Public, Done},
-		"private":         {from("ann"), Private, Done},
-		"switched off":    {from("ann"), 0, NotFound},
-		"no such kind":    {from("ann"), 9, Conflict},
-		"guest":           {Actor{User: "guest~1", Guest: true}, Public, NotFound},
-		"without a user":  {Actor{}, Public, NotFound},
-		"admin all alone": {Actor{User: "root", Admin: true}, 0, NotFound},
+		"public":          {from("ann"), command.Public, command.Done},
+		"private":         {from("ann"), command.Private, command.Done},
+		"switched off":    {from("ann"), 0, command.NotFound},
+		"no such kind":    {from("ann"), 9, command.Conflict},
+		"guest":           {command.Actor{User: "guest~1", Guest: true}, command.Public, command.NotFound},
+		"without a user":  {command.Actor{}, command.Public, command.NotFound},
+		"admin all alone": {command.Actor{User: "root", Admin: true}, 0, command.NotFound},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newTestLog(t)
 			c := say("r", "", "hi")
 			c.From, c.AutoCreate = tc.from, tc.kind
 			r := l.do(c)
-			if r.Outcome != tc.want || r.Created != (tc.want == Done) {
+			if r.Outcome != tc.want || r.Created != (tc.want == command.Done) {
 				t.Fatalf("%+v, want %v", r, tc.want)
 			}
 			got, err := l.s.Room(room("r"))
-			if err != nil || (got != nil) != (tc.want == Done) {
+			if err != nil || (got != nil) != (tc.want == command.Done) {
 				t.Fatalf("room %v, %v", got, err)
 			}
 			if got == nil {
 				return
 			}
 			m, err := l.s.Member(room("r"), tc.from.User)
-			if err != nil || m.Role != RoleOwner || got.Kind != tc.kind || got.Owner != tc.from.User || got.Members != 1 {
+			if err != nil || m.Role != command.RoleOwner || got.Kind != tc.kind || got.Owner != tc.from.User || got.Members != 1 {
 				t.Fatalf("room %+v with owner %+v, %v", got, m, err)
 			}
 			if r.Seq != 1 || got.Head.Seq != 1 || got.Head.N != 1 {
@@ -144,28 +145,28 @@ func TestAutoCreate(t *testing.T) {
 	}
 }
 
-func TestAutoCreateIsLimitedPerDayOfLogTime(t *testing.T) {
+func TestAutoCreateLimitPerDay(t *testing.T) {
 	l := newTestLog(t)
 	l.now = 10 * msPerDay
-	first := func(room, user string) Outcome {
+	first := func(room, user string) command.Outcome {
 		c := say(room, user, "hi")
 		c.RoomsPerDay = 2
 		return l.do(c).Outcome
 	}
-	var got []Outcome
+	var got []command.Outcome
 	got = append(got, first("r1", "ann"), first("r2", "ann"), first("r3", "ann"), first("r1", "ann"), first("r3", "bob"))
 	l.now += msPerDay - 1
 	got = append(got, first("r4", "ann"))
 	l.now++
 	got = append(got, first("r4", "ann"))
-	if d := cmp.Diff([]Outcome{Done, Done, Limit, Done, Done, Limit, Done}, got); d != "" {
+	if d := cmp.Diff([]command.Outcome{command.Done, command.Done, command.Limit, command.Done, command.Done, command.Limit, command.Done}, got); d != "" {
 		t.Fatalf("outcomes (-want +got):\n%s", d)
 	}
 }
 
-// Whatever is written, when, and however time jumps: seq is dense, n counts messages, ts never goes back, and it all is
-// what the delivered JSON says.
-func TestNumbersOfARoom(t *testing.T) {
+// For any messages and any jumps of time, seq has no gaps, n counts messages and ts never goes back. The delivered JSON
+// has the same numbers.
+func TestEntryNumbers(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := openOn(t, vfs.NewMem())
 		defer func() { _ = s.Close() }()
@@ -240,17 +241,17 @@ func TestTTL(t *testing.T) {
 	}
 }
 
-func TestNamesThatCannotStandInKeysOrJSONAreRefused(t *testing.T) {
+func TestInvalidNamesAreRefused(t *testing.T) {
 	for _, bad := range []string{"a\x00b", "a\"b", `a\b`, "a\nb", "a\x7f", "a\xff"} {
 		l := newTestLog(t)
-		for _, c := range []*Append{
-			{Room: RoomKey{NS: bad, Room: "r"}, From: from("ann"), Type: "text", AutoCreate: Public},
-			{Room: room(bad), From: from("ann"), Type: "text", AutoCreate: Public},
-			{Room: room("r"), From: from(bad), Type: "text", AutoCreate: Public},
-			{Room: room("r"), From: from("ann"), Type: bad, AutoCreate: Public},
-			{Room: room(""), From: from("ann"), Type: "text", AutoCreate: Public},
+		for _, c := range []*command.Append{
+			{Room: RoomKey{NS: bad, Room: "r"}, From: from("ann"), Type: "text", AutoCreate: command.Public},
+			{Room: room(bad), From: from("ann"), Type: "text", AutoCreate: command.Public},
+			{Room: room("r"), From: from(bad), Type: "text", AutoCreate: command.Public},
+			{Room: room("r"), From: from("ann"), Type: bad, AutoCreate: command.Public},
+			{Room: room(""), From: from("ann"), Type: "text", AutoCreate: command.Public},
 		} {
-			if r := l.do(c); r.Outcome != Forbidden {
+			if r := l.do(c); r.Outcome != command.Forbidden {
 				t.Fatalf("%q: %+v answers %+v", bad, c, r)
 			}
 		}

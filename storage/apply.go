@@ -7,12 +7,15 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/madang-chat/madang/internal/logentry"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// Apply applies entries in order in one batch; results[i][g][c] answers entries[i].Groups[g].Commands[c], nil where the
-// command was ignored. Entries at or below Applied are skipped: their results[i] is nil. Everything applied can be read
-// when Apply returns; it is durable after Sync. Nothing of entries is kept. After an error the store must not be used
-// further: the node stops.
+// Apply applies entries in order, in one batch unless an entry needs a batch of its own. results[i][g][c] is the answer
+// to entries[i].Groups[g].Commands[c], nil if the command was ignored. Entries at or below Applied are skipped: their
+// results[i] is nil.
+//
+// When Apply returns, readers see all entries; they are durable after Sync. Apply keeps no reference to entries. After
+// an error the store must not be used: the node stops.
 func (s *Store) Apply(entries []logentry.Entry) ([][][][]byte, error) {
 	s.applyMu.Lock()
 	defer s.applyMu.Unlock()
@@ -21,9 +24,23 @@ func (s *Store) Apply(entries []logentry.Entry) ([][][][]byte, error) {
 	if s.db == nil {
 		return nil, ErrClosed
 	}
+	results := make([][][][]byte, len(entries))
+	for from := 0; from < len(entries); {
+		to := batchEnd(entries, from)
+		if err := s.applyBatch(entries[from:to], results[from:to]); err != nil {
+			return nil, err
+		}
+		from = to
+	}
+	return results, nil
+}
+
+// applyBatch applies entries in one batch and sets their results.
+func (s *Store) applyBatch(entries []logentry.Entry, results [][][][]byte) error {
 	t := s.begin()
 	defer t.close()
-	results := make([][][][]byte, len(entries))
+	t.ownBatch = needsOwnBatch(&entries[0])
+	before := t.level
 	for i := range entries {
 		e := &entries[i]
 		if e.Index <= t.meta.Applied {
@@ -34,153 +51,195 @@ func (s *Store) Apply(entries []logentry.Entry) ([][][][]byte, error) {
 		for g := range e.Groups {
 			results[i][g] = t.applyGroup(&e.Groups[g])
 			if t.err != nil {
-				return nil, fmt.Errorf("apply entry %d: %w", e.Index, t.err)
+				return fmt.Errorf("apply entry %d: %w", e.Index, t.err)
 			}
 		}
 		t.meta.Applied, t.meta.Time = e.Index, t.now
 		t.stats.Entries++
 	}
 	if t.stats.Entries == 0 {
-		return results, nil
+		return nil
 	}
 	if err := t.commit(); err != nil {
-		return nil, err
+		return err
 	}
-	return results, nil
+	if t.level > before {
+		go func() { // in the background, because it syncs
+			s.dbMu.RLock()
+			defer s.dbMu.RUnlock()
+			s.upgradeFiles()
+		}()
+	}
+	if t.comparing != nil {
+		s.startComparison(t.meta.Applied, t.comparing)
+	}
+	return nil
 }
 
 // applyCommand decodes and applies one command and returns its encoded result.
 func (t *tx) applyCommand(data []byte) []byte {
-	c, err := decodeShared(data, &t.scratch)
+	if r, unknown := t.checkLevel(data); unknown {
+		return r.Encode()
+	}
+	c, err := command.DecodeShared(data, &t.scratch)
 	if err != nil {
 		t.fail(err)
 		return nil
 	}
 	t.stats.Commands++
-	r := Result{Outcome: Forbidden, Detail: "a name holds a character that names cannot have"}
-	if wellNamed(c) {
+	r := command.Result{Outcome: command.Forbidden, Detail: "a name has a character that names must not have"}
+	if command.Valid(c) {
 		r = t.dispatch(c)
 	}
 	return r.Encode()
 }
 
-func (t *tx) dispatch(c Command) Result {
-	if r := t.mayAct(c); r.Outcome != Done {
+func (t *tx) dispatch(c command.Command) command.Result {
+	if r := t.checkActor(c); r.Outcome != command.Done {
 		return r
 	}
 	switch c := c.(type) {
-	case *Append:
+	case *command.Append:
 		return t.append(c)
-	case *RoomCreate:
+	case *command.RoomCreate:
 		return t.roomCreate(c)
-	case *RoomSet:
+	case *command.RoomSet:
 		return t.roomSet(c)
-	case *RoomDelete:
+	case *command.RoomDelete:
 		return t.roomDelete(c)
-	case *Join:
+	case *command.Join:
 		return t.join(c)
-	case *Leave:
+	case *command.Leave:
 		return t.leave(c)
-	case *Moderate:
+	case *command.Moderate:
 		return t.moderate(c)
-	case *Marks:
+	case *command.Marks:
 		return t.marks(c)
-	case *SetState:
+	case *command.SetState:
 		return t.setState(c)
-	case *Contact:
+	case *command.Contact:
 		return t.contact(c)
-	case *Block:
+	case *command.Block:
 		return t.block(c)
-	case *InboxRead:
+	case *command.InboxRead:
 		return t.inboxRead(c)
-	case *FollowUp:
+	case *command.FollowUp:
 		return t.followUp(c)
-	case *Take:
+	case *command.Take:
 		return t.take(c)
-	case *Drop:
+	case *command.Drop:
 		return t.drop(c)
-	case *Subscribe:
+	case *command.Subscribe:
 		return t.subscribe(c)
-	case *Release:
+	case *command.Release:
 		return t.release(c)
-	case *Places:
-		return t.places(c)
-	case *Expire:
+	case *command.SavePositions:
+		return t.savePositions(c)
+	case *command.Expire:
 		return t.expire(c)
-	case *FireWill:
+	case *command.FireWill:
 		return t.fireWill(c)
-	case *NodeUp:
+	case *command.NodeUp:
 		return t.nodeUp(c)
-	case *NodeLost:
+	case *command.NodeLost:
 		return t.nodeLost(c)
-	case *Trim:
+	case *command.Trim:
 		return t.trim(c)
-	case *Forget:
-		return t.forget(c)
-	case *Secret:
+	case *command.ForgetCIDs:
+		return t.forgetCIDs(c)
+	case *command.Secret:
 		return t.secret(c)
-	case *PutUser:
+	case *command.PutUser:
 		return t.putUser(c)
-	case *DeleteUser:
+	case *command.DeleteUser:
 		return t.deleteUser(c)
-	case *DeletePage:
+	case *command.DeletePage:
 		return t.deletePage(c)
-	case *Logout:
+	case *command.Logout:
 		return t.logout(c)
-	case *Active:
+	case *command.Renew:
+		return t.renew(c)
+	case *command.Active:
 		return t.active(c)
-	case *SetPush:
+	case *command.SetPush:
 		return t.setPush(c)
-	case *EndDevice:
+	case *command.PutSettings:
+		return t.putSettings(c)
+	case *command.PutDeviceKeys:
+		return t.putDeviceKeys(c)
+	case *command.EndDevice:
 		return t.endDevice(c)
-	case *FeedHooks:
+	case *command.FeedHooks:
 		return t.feedHooks(c)
-	case *FeedPlaces:
-		return t.feedPlaces(c)
-	case *FeedTrim:
+	case *command.SaveHookPositions:
+		return t.saveHookPositions(c)
+	case *command.FeedTrim:
 		return t.feedTrim(c)
-	case *FeedDead:
+	case *command.FeedDead:
 		return t.feedDead(c)
-	case *FeedRetry:
+	case *command.FeedRetry:
 		return t.feedRetry(c)
-	case *Import:
+	case *command.Import:
 		return t.importLines(c)
+	case *command.PlainPublish:
+		return t.plainPublish(c)
+	case *command.PlainComplete:
+		return t.plainComplete(c)
+	case *command.PlainSubscribe:
+		return t.plainSubscribe(c)
+	case *command.PlainSave:
+		return t.plainSave(c)
+	case *command.PlainTrim:
+		return t.plainTrim(c)
+	case *command.RaiseLevel:
+		return t.raiseLevel(c)
+	case *command.Compare:
+		return t.compare(c)
 	}
-	t.fail(fmt.Errorf("%w: no rule for %T", ErrCommand, c))
-	return Result{}
+	t.fail(fmt.Errorf("%w: no rule for %T", command.ErrDamaged, c))
+	return command.Result{}
 }
 
-// tx is one batch in the making. Owned by Apply's goroutine.
+// tx is one batch while it is built. Only the goroutine of Apply uses it.
 //
-// What a command reads must be what the log says at its place, wherever the batches of this node happen to begin and end.
-// So each kind of record is read in one of three ways: rooms, heads, members and entries through drafts; keys given to
-// set and del through the overlay (get); ranges removed are remembered (gone). Keys given to write are read by no
-// command of the same batch.
+// A command must read the state that the log defines at its position, no matter how this node splits the log into
+// batches. Rooms, heads, members and entries are therefore read through drafts, and keys written by set and del through
+// the overlay (overlay.go). Keys written by setUncached are never read by a command of the same
+// batch.
 type tx struct {
-	s     *Store
-	batch *pebble.Batch
-	over  map[string][]byte // what set and del did, nil = deleted
-	gone  []keyRange        // ranges removed; over holds nothing older that lies in one
-	meta  meta
-	feed  feed
-	now   int64 // log time of the entry in hand
-	group group
-	rings []ringRecord           // written by this batch
-	lags  map[SessionID][][]byte // keys written by this batch
+	s             *Store
+	batch         *pebble.Batch
+	written       map[string][]byte // values written by set; nil = deleted by del
+	removedRanges []keyRange        // ranges deleted by this batch; written has no older keys in them
+	meta          meta
+	feed          feed
+	level         int   // level whose rules apply to the batch (level.go)
+	ownBatch      bool  // the batch has one entry with one command
+	now           int64 // log time of the current entry
+	group         group
+	resultSlots   []resultSlot           // ring slots read or written by this batch
+	lags          map[SessionID][][]byte // keys written by this batch
 
-	drafts  map[RoomKey]*draft
-	order   []*draft
+	comparing *command.Compare // requested by this batch; nil = no comparison
+
+	drafts     map[RoomKey]*draft
+	order      []*draft
+	draftMarks map[markOf]*draftMark
+	plain      plainDraft
+
 	changed Changes
+	renamed bool // the index of users changed
 	stats   Stats
-	scratch Append
-	buf     []byte // for values that the batch copies
+	scratch command.Append
+	buf     []byte // scratch buffer for values; the batch copies them
 	json    []byte
 	err     error
 }
 
 func (s *Store) begin() *tx {
-	t := &tx{s: s, batch: s.db.NewBatch(), meta: s.current(), drafts: map[RoomKey]*draft{}, over: map[string][]byte{}}
-	t.buf, t.json, t.feed = s.scratchBuf, s.scratchJSON, s.feed
+	t := &tx{s: s, batch: s.db.NewBatch(), meta: s.current(), drafts: map[RoomKey]*draft{}, draftMarks: map[markOf]*draftMark{}, written: map[string][]byte{}}
+	t.buf, t.json, t.feed, t.level = s.scratchBuf, s.scratchJSON, s.feed, s.level
+	t.plain.head = s.plain.head
 	return t
 }
 
@@ -190,12 +249,14 @@ func (t *tx) fail(err error) {
 	}
 }
 
-// commit writes the batch and shows it to readers.
+// commit writes the batch and makes it visible to readers.
 func (t *tx) commit() error {
 	for _, d := range t.order {
 		t.writeDraft(d)
 	}
-	t.write([]byte(keyMetaApplied), t.meta.encode())
+	t.writeMarks()
+	t.writePlain()
+	t.setUncached([]byte(keyMetaApplied), t.meta.encode(t.level))
 	t.link(t.s.current().Applied)
 	if t.err != nil {
 		return t.err
@@ -210,25 +271,29 @@ func (t *tx) commit() error {
 	return err
 }
 
-// publish moves heads, tail and members in memory, tells the watchers, and moves Applied and Pos last: who reads Pos and
-// then takes from a watcher has been told of every entry up to it.
+// publish updates the rooms in memory and adds the changes to the watchers. Then it updates Applied and Pos, and wakes
+// the watchers. A reader that loads Pos and then calls Watcher.Take has therefore seen every change up to Pos.
 func (t *tx) publish() {
 	s := t.s
 	for _, d := range t.order {
 		d.publish(&s.tail)
-		t.changed.room(d)
+		t.changed.addDraft(d)
 	}
 	s.tail.trim()
+	s.plain.add(&t.plain)
 	s.rooms.evict(t.drafts)
-	s.watchers.gather(&t.changed)
+	s.watchers.add(&t.changed)
+	if t.renamed {
+		s.names.changes.Add(1)
+	}
 	s.metaMu.Lock()
-	s.meta, s.feed = t.meta, t.feed
+	s.meta, s.feed, s.level = t.meta, t.feed, t.level
 	s.stats.add(&t.stats)
 	s.metaMu.Unlock()
-	s.watchers.wake()
+	s.watchers.wakeAll()
 }
 
-// scratchKept bounds the buffers that outlive a batch.
+// scratchKept limits the size of buffers that are reused for the next batch.
 const scratchKept = 1 << 20
 
 func (t *tx) close() {

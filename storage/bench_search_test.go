@@ -7,9 +7,12 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/search"
 )
 
-// talk makes short messages of words that are as unequally frequent as those of a language.
+// talk generates short messages from words whose frequencies are as uneven as in a language.
 type talk struct {
 	r     *rand.Rand
 	zipf  *rand.Zipf
@@ -44,8 +47,8 @@ func (t *talk) say() string {
 	return b.String()
 }
 
-// BenchmarkSearch searches a room of 1,000,000 short messages (100,000 with -short) for what is rare and what is frequent
-// there, a page of 20.
+// BenchmarkSearch searches a room of 1,000,000 short messages (100,000 with -short) for rare and frequent words, with
+// pages of 20.
 func BenchmarkSearch(b *testing.B) {
 	const batch = 500
 	messages := 1_000_000
@@ -56,7 +59,7 @@ func BenchmarkSearch(b *testing.B) {
 	defer func() { _ = s.Close() }()
 	l := newLog(b, s)
 	talk := newTalk()
-	cmds := make([]Command, batch)
+	cmds := make([]command.Command, batch)
 	for i := range messages / batch {
 		for j := range cmds {
 			cmds[j] = say("r", fmt.Sprint("user", talk.r.IntN(500)), talk.say())
@@ -76,11 +79,11 @@ func BenchmarkSearch(b *testing.B) {
 				b.Fatal(err)
 			}
 			b.StartTimer()
-			if _, _, err := s.indexStep(room("r"), blockEntries); err != nil {
+			if _, _, err := s.indexStep(room("r"), search.BlockEntries); err != nil {
 				b.Fatal(err)
 			}
 		}
-		b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*blockEntries), "ns/msg")
+		b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*search.BlockEntries), "ns/msg")
 	})
 	x := s.Indexer(false)
 	defer x.Close()
@@ -88,7 +91,7 @@ func BenchmarkSearch(b *testing.B) {
 	if err := s.db.Flush(); err != nil {
 		b.Fatal(err)
 	}
-	size, err := s.db.EstimateDiskUsage([]byte{prefixIndex}, []byte{prefixIndex + 1})
+	size, err := s.db.EstimateDiskUsage([]byte{prefixSearch}, []byte{prefixSearch + 1})
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -131,7 +134,7 @@ func BenchmarkSearch(b *testing.B) {
 	}
 }
 
-// frequent returns the most frequent word that is of a kind.
+// frequent returns the most frequent word for which is returns true.
 func (t *talk) frequent(is func(string) bool) string {
 	for _, w := range t.words {
 		if is(w) {

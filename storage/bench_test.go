@@ -8,22 +8,24 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/madang-chat/madang/internal/logentry"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 const benchBatch = 64
 
-// BenchmarkApply applies one entry of 64 messages of 128 bytes per round. The figures that count are those per message.
+// BenchmarkApply applies one entry of 64 messages of 128 bytes per round. Compare the figures per message.
 func BenchmarkApply(b *testing.B) {
 	for name, tc := range map[string]struct {
 		rooms int
 		cid   bool
-	}{"one room": {1, false}, "64 rooms": {64, false}, "one room with cids": {1, true}} {
+		level int
+	}{"one room": {1, false, 1}, "64 rooms": {64, false, 1}, "one room with cids": {1, true, 1}, "one room at level 2": {1, false, 2}, "64 rooms at level 2": {64, false, 2}} {
 		b.Run(name, func(b *testing.B) {
 			s := openOn(b, vfs.Default, func(o *Options) { o.Dir, o.CacheSize = b.TempDir()+"/db", 0 })
 			defer func() { _ = s.Close() }()
 			l := newLog(b, s)
-			commands := func(round int) []Command {
-				out := make([]Command, benchBatch)
+			commands := func(round int) []command.Command {
+				out := make([]command.Command, benchBatch)
 				for i := range out {
 					c := say(fmt.Sprint("r", i%tc.rooms), "ann", strings.Repeat("x", 128))
 					c.Device = "web-1"
@@ -34,6 +36,7 @@ func BenchmarkApply(b *testing.B) {
 				}
 				return out
 			}
+			l.as("a", &command.RaiseLevel{Level: tc.level})
 			l.as("a", commands(-1)...)
 			b.ReportAllocs()
 			b.ResetTimer()
@@ -51,8 +54,7 @@ func BenchmarkApply(b *testing.B) {
 	}
 }
 
-// BenchmarkSessions applies one entry in which 64 new sessions are taken, one in which they are released, and one in which they
-// are taken again, per round.
+// BenchmarkSessions applies three entries per round: 64 new sessions are taken, released, and taken again.
 func BenchmarkSessions(b *testing.B) {
 	s := openOn(b, vfs.Default, func(o *Options) { o.Dir, o.CacheSize = b.TempDir()+"/db", 0 })
 	defer func() { _ = s.Close() }()
@@ -62,14 +64,14 @@ func BenchmarkSessions(b *testing.B) {
 	b.ResetTimer()
 	for round := range b.N {
 		b.StopTimer()
-		take, release, again := make([]Command, benchBatch), make([]Command, benchBatch), make([]Command, benchBatch)
+		take, release, again := make([]command.Command, benchBatch), make([]command.Command, benchBatch), make([]command.Command, benchBatch)
 		id := func(i int) SessionID { return SessionID{User: fmt.Sprint("u", round, "-", i), Client: "phone"} }
 		for i := range benchBatch {
-			t := Take{Session: id(i), Node: "a", Boot: 1, Expiry: NeverExpires}
+			t := command.Take{Session: id(i), Node: "a", Boot: 1, Expiry: NeverExpires}
 			take[i], again[i] = &t, &t
-			release[i] = &Release{Session: id(i), Epoch: uint64(2*benchBatch*round + i + 1), Place: 1}
+			release[i] = &command.Release{Session: id(i), Epoch: uint64(2*benchBatch*round + i + 1), Pos: 1}
 		}
-		for _, batch := range [][]Command{take, release, again} {
+		for _, batch := range [][]command.Command{take, release, again} {
 			l.now++
 			e := []logentry.Entry{l.entry(l.group("a", batch...))}
 			b.StartTimer()
@@ -83,13 +85,13 @@ func BenchmarkSessions(b *testing.B) {
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*3*benchBatch), "ns/command")
 }
 
-// benchStore is a room of n entries, of which memory holds none or all.
+// benchStore returns a store with a room of n entries. tail limits the entries in memory.
 func benchStore(b *testing.B, n int, tail int64) *Store {
 	b.Helper()
 	s := openOn(b, vfs.Default, func(o *Options) { o.Dir, o.CacheSize, o.TailBytes = b.TempDir()+"/db", 0, tail })
 	b.Cleanup(func() { _ = s.Close() })
 	l := newLog(b, s)
-	cmds := make([]Command, 500)
+	cmds := make([]command.Command, 500)
 	for i := range cmds {
 		cmds[i] = say("r", "ann", strings.Repeat("x", 128))
 	}

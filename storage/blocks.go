@@ -1,28 +1,21 @@
 package storage
 
-import "fmt"
+import (
+	"fmt"
 
-// Block makes a user hear nothing more of another one, or lifts that. What it forbids is decided where it would happen: by
-// the record of the pair, which stands beside their direct room, whether that exists or not. The user's own list follows,
-// as the list of rooms follows the rooms. Doing it twice changes nothing.
-type Block struct {
-	NS    string `cbor:"1,keyasint"`
-	User  string `cbor:"2,keyasint"`
-	Other string `cbor:"3,keyasint"`
-	On    bool   `cbor:"4,keyasint"`
-}
+	"github.com/madang-chat/madang/storage/command"
+)
 
-func (*Block) kind() commandKind { return kindBlock }
-
-// pair says since when (log time, ms) the first of a direct room's two users, in byte order, has blocked the second, and
-// the second the first; 0 = not.
-type pair struct {
+// blockPair is the record of the blocks between two users. The first user is the one
+// whose name sorts first in byte order. First is the log time (ms) at which the first user blocked the second, 0 = not
+// blocked. Second is the same for the other direction.
+type blockPair struct {
 	First  int64 `cbor:"1,keyasint,omitempty"`
 	Second int64 `cbor:"2,keyasint,omitempty"`
 }
 
-// by is what the pair's record says of the one with the lower name, or of the other.
-func (p *pair) by(lower bool) *int64 {
+// by returns the block set by the user whose name comes first, or the one set by the other user.
+func (p *blockPair) by(lower bool) *int64 {
 	if lower {
 		return &p.First
 	}
@@ -36,25 +29,27 @@ func directRoom(a, b string) string {
 	return "dm~" + a + "~" + b
 }
 
-func pairKey(ns, a, b string) []byte { return last(key(prefixPair, ns), directRoom(a, b)) }
+func blockPairKey(ns, a, b string) []byte {
+	return appendName(key(prefixBlockPair, ns), directRoom(a, b))
+}
 
-func (t *tx) pair(ns, a, b string) (p pair) {
-	if v := t.get(pairKey(ns, a, b)); v != nil {
+func (t *tx) blockPair(ns, a, b string) (p blockPair) {
+	if v := t.get(blockPairKey(ns, a, b)); v != nil {
 		if err := decodeRecord(v, &p); err != nil {
-			t.fail(fmt.Errorf("%w: blocks of %q and %q: %w", ErrEntry, a, b, err))
+			t.fail(fmt.Errorf("blocks of %q and %q: %w", a, b, err))
 		}
 	}
 	return p
 }
 
-func (t *tx) block(c *Block) Result {
+func (t *tx) block(c *command.Block) command.Result {
 	if c.User == c.Other {
-		return Result{Outcome: Conflict, Detail: "that is your own name"}
+		return command.Result{Outcome: command.Conflict, Detail: "that is your own name"}
 	}
-	p := t.pair(c.NS, c.User, c.Other)
+	p := t.blockPair(c.NS, c.User, c.Other)
 	since := p.by(c.User < c.Other)
 	if (*since != 0) == c.On {
-		return Result{Present: true}
+		return command.Result{Present: true}
 	}
 	it := &outboxItem{Do: followUnblock, Room: RoomKey{NS: c.NS}, User: c.User, Other: c.Other}
 	if *since = 0; c.On {
@@ -62,65 +57,65 @@ func (t *tx) block(c *Block) Result {
 		it.Do, it.At = followBlock, *since
 	}
 	t.changed.related(c.NS, c.User, c.Other)
-	k := pairKey(c.NS, c.User, c.Other)
-	if p == (pair{}) {
+	k := blockPairKey(c.NS, c.User, c.Other)
+	if p == (blockPair{}) {
 		t.del(k)
 	} else {
 		t.set(k, encodeRecord(p))
 	}
-	return Result{TS: t.now, Outbox: t.postItem(it)}
+	return command.Result{TS: t.now, Outbox: t.queueFollowUp(it)}
 }
 
-// blocked reports whether one user has blocked another.
+// blocked reports whether user by has blocked user other.
 func (t *tx) blocked(ns, by, other string) bool {
-	p := t.pair(ns, by, other)
+	p := t.blockPair(ns, by, other)
 	return *p.by(by < other) != 0
 }
 
-// apart refuses what one of a direct room's two writes in it while either has blocked the other, or when the other was deleted.
-// A block is between people: it holds for admins as for anybody. What the refusal says to the one who is blocked could have
-// many reasons.
-func (t *tx) apart(k RoomKey, from Actor) Result {
+// checkBlocks refuses entries in a direct room while one of its users blocks the other, or after the other user was
+// deleted. Blocks also apply to admins. The error that a blocked user gets does not reveal the block.
+func (t *tx) checkBlocks(k RoomKey, from command.Actor) command.Result {
 	a, b, ok := directPair(k.Room)
 	if !ok || from.Guest || from.User != a && from.User != b {
-		return Result{}
+		return command.Result{}
 	}
-	p := t.pair(k.NS, a, b)
+	p := t.blockPair(k.NS, a, b)
 	other := a
 	if from.User == a {
 		other = b
 	}
 	switch {
 	case t.deleted(k.NS, other):
-		return Result{Outcome: NotFound, Detail: fmt.Sprintf("%q was deleted, and cannot be written to", other)}
+		return command.Result{Outcome: command.NotFound, Detail: fmt.Sprintf("%q was deleted and cannot receive messages", other)}
 	case *p.by(from.User == a) != 0:
-		return Result{Outcome: Forbidden, Detail: fmt.Sprintf("you have blocked %s; lift the block to write to them", other)}
+		return command.Result{Outcome: command.Forbidden, Detail: fmt.Sprintf("you have blocked %s; lift the block to write to them", other)}
 	case *p.by(from.User != a) != 0:
-		return Result{Outcome: Forbidden, Detail: fmt.Sprintf("%q cannot be written to", other)}
+		return command.Result{Outcome: command.Forbidden, Detail: fmt.Sprintf("you cannot send messages to %q", other)}
 	}
-	return Result{}
+	return command.Result{}
 }
 
-// Blocked reports whether a user has blocked another one. It is true as soon as this node has applied the command.
+// Blocked reports whether user by has blocked user other. The result is current as soon as this node has applied the
+// command.
 func (s *Store) Blocked(ns, by, other string) (bool, error) {
-	v, err := s.read(pairKey(ns, by, other))
+	v, err := s.read(blockPairKey(ns, by, other))
 	if v == nil || err != nil {
 		return false, err
 	}
-	var p pair
+	var p blockPair
 	if err := decodeRecord(v, &p); err != nil {
-		return false, fmt.Errorf("%w: blocks of %q and %q: %w", ErrEntry, by, other, err)
+		return false, fmt.Errorf("blocks of %q and %q: %w", by, other, err)
 	}
 	return *p.by(by < other) != 0, nil
 }
 
-// BlockOf is somebody a user has blocked.
+// BlockOf is a user whom another user has blocked.
 type BlockOf struct {
 	User  string
 	Since int64 // log time, ms
 }
 
-// Blocks returns at most limit of those the user has blocked, in byte order, from the one after the given name.
+// Blocks returns at most limit users whom a user has blocked, in byte order, starting after the given name.
 func (s *Store) Blocks(ns, user, after string, limit int) (out []BlockOf, err error) {
 	err = s.relations(ns, user, after, func(other string, r relation) bool {
 		if r.Blocked != 0 && len(out) < limit {
@@ -131,8 +126,8 @@ func (s *Store) Blocks(ns, user, after string, limit int) (out []BlockOf, err er
 	return out, err
 }
 
-// BlockCount returns how many a user has blocked, as the user's list has it.
+// BlockCount returns how many users a user has blocked, according to the user's own record.
 func (s *Store) BlockCount(ns, user string) (int, error) {
-	p, err := s.person(ns, user)
+	p, err := s.userSummary(ns, user)
 	return p.Blocks, err
 }

@@ -9,9 +9,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// A list of tables that ends early, or has a flipped bit, hides no entry that was applied: the store opens with all of them or
-// does not open.
-func TestLostTablesAreMissed(t *testing.T) {
+// If the MANIFEST is cut short or has a flipped bit, the store either opens with all applied entries or does not open.
+func TestLostTablesAreDetected(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "db")
 	open := func() (*Store, error) {
 		return Open(Options{Dir: dir, Fatal: func(error) {}, FS: vfs.Default, Logger: quiet})

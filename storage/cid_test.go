@@ -4,15 +4,17 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/madang-chat/madang/storage/command"
 )
 
-func sayAs(r, user, text, cid string) *Append {
+func sayAs(r, user, text, cid string) *command.Append {
 	c := say(r, user, text)
 	c.CID = cid
 	return c
 }
 
-func TestSameCIDAndContentIsAnsweredOnce(t *testing.T) {
+func TestRepeatedCIDIsAppendedOnce(t *testing.T) {
 	l := newTestLog(t)
 	first := l.done(sayAs("r", "ann", "hi", "c1"))
 	l.now += 5_000
@@ -29,7 +31,7 @@ func TestSameCIDAndContentIsAnsweredOnce(t *testing.T) {
 func TestSameCIDWithinOneEntry(t *testing.T) {
 	l := newTestLog(t)
 	got := l.as("a", sayAs("r", "ann", "hi", "c1"), sayAs("r", "ann", "hi", "c1"), sayAs("r", "ann", "ho", "c1"))
-	if got[0].Duplicate || !got[1].Duplicate || got[1].Seq != 1 || got[2].Outcome != CIDConflict {
+	if got[0].Duplicate || !got[1].Duplicate || got[1].Seq != 1 || got[2].Outcome != command.CIDConflict {
 		t.Fatalf("%+v", got)
 	}
 }
@@ -37,7 +39,7 @@ func TestSameCIDWithinOneEntry(t *testing.T) {
 func TestSameCIDWithOtherContentConflicts(t *testing.T) {
 	l := newTestLog(t)
 	l.done(sayAs("r", "ann", "hi", "c1"))
-	if r := l.do(sayAs("r", "ann", "ho", "c1")); r.Outcome != CIDConflict || r.Seq != 1 {
+	if r := l.do(sayAs("r", "ann", "ho", "c1")); r.Outcome != command.CIDConflict || r.Seq != 1 {
 		t.Fatalf("%+v", r)
 	}
 	if got := l.head("r").Seq; got != 1 {
@@ -51,7 +53,7 @@ func TestSameCIDWithOtherContentConflicts(t *testing.T) {
 func TestCIDBelongsToOneUserAndRoom(t *testing.T) {
 	l := newTestLog(t)
 	l.done(sayAs("r", "ann", "hi", "c1"))
-	for _, c := range []*Append{
+	for _, c := range []*command.Append{
 		sayAs("r", "bob", "ho", "c1"), sayAs("r2", "ann", "ho", "c1"), sayAs("r", "ann", "ho", "c"), sayAs("r", "an", "ho", "nc1"),
 	} {
 		if r := l.done(c); r.Duplicate {
@@ -67,20 +69,20 @@ func TestCIDBelongsToOneUserAndRoom(t *testing.T) {
 
 func TestRefusedCIDIsNotRemembered(t *testing.T) {
 	l := newTestLog(t)
-	l.done(&RoomCreate{Room: room("r"), By: from("olga"), Kind: Private})
-	if r := l.do(sayAs("r", "ann", "hi", "c1")); r.Outcome != NotMember {
+	l.done(&command.RoomCreate{Room: room("r"), By: from("olga"), Kind: command.Private})
+	if r := l.do(sayAs("r", "ann", "hi", "c1")); r.Outcome != command.NotMember {
 		t.Fatalf("%+v", r)
 	}
-	public := Public
-	l.done(&RoomSet{Room: room("r"), By: from("olga"), Kind: &public})
+	public := command.Public
+	l.done(&command.RoomSet{Room: room("r"), By: from("olga"), Kind: &public})
 	if r := l.done(sayAs("r", "ann", "other", "c1")); r.Duplicate || r.Seq != 1 {
 		t.Fatalf("%+v", r)
 	}
 }
 
-func TestCIDIsAnsweredWhenItsSenderMayNoLongerWrite(t *testing.T) {
+func TestRepeatedCIDAfterLostAccess(t *testing.T) {
 	l := newTestLog(t)
-	l.done(&RoomCreate{Room: room("r"), By: from("olga"), Kind: Public})
+	l.done(&command.RoomCreate{Room: room("r"), By: from("olga"), Kind: command.Public})
 	l.done(sayAs("r", "ann", "hi", "c1"))
 	freeze(l, "r")
 	if r := l.done(sayAs("r", "ann", "hi", "c1")); !r.Duplicate || r.Seq != 1 {
@@ -88,7 +90,7 @@ func TestCIDIsAnsweredWhenItsSenderMayNoLongerWrite(t *testing.T) {
 	}
 }
 
-func TestForgottenCIDMayBeUsedAgain(t *testing.T) {
+func TestForgottenCIDCanBeReused(t *testing.T) {
 	l := newTestLog(t)
 	l.done(sayAs("r", "ann", "hi", "c1"))
 	l.done(sayAs("r", "ann", "hi", "c2"))
@@ -98,7 +100,7 @@ func TestForgottenCIDMayBeUsedAgain(t *testing.T) {
 	if seq, ts, ok, err := l.s.OldestCID(room("r")); seq != 1 || ts != 1_000_000 || !ok || err != nil {
 		t.Fatalf("oldest: %d, %d, %v, %v", seq, ts, ok, err)
 	}
-	if r := l.done(&Forget{Room: room("r"), Upto: 1, Window: 100}); r.Seq != 1 {
+	if r := l.done(&command.ForgetCIDs{Room: room("r"), Upto: 1, Window: 100}); r.Seq != 1 {
 		t.Fatalf("forget: %+v", r)
 	}
 	if r := l.done(sayAs("r", "ann", "other", "c1")); r.Duplicate || r.Seq != 4 {
@@ -115,31 +117,31 @@ func TestForgottenCIDMayBeUsedAgain(t *testing.T) {
 	}
 }
 
-func TestForgetKeepsWhatTheWindowAndTheNewestCover(t *testing.T) {
+func TestForgetKeepsWindowAndNewestCIDs(t *testing.T) {
 	for name, tc := range map[string]struct {
-		c    Forget
-		want Outcome
+		c    command.ForgetCIDs
+		want command.Outcome
 		kept uint64 // oldest cid afterwards, 0 = none
 	}{
-		"too young":                 {Forget{Upto: 3, Window: 100}, Done, 1},
-		"one is old":                {Forget{Upto: 3, Window: 99}, Done, 2},
-		"all are old":               {Forget{Upto: 3, Window: -1}, Done, 0},
-		"up to the second":          {Forget{Upto: 2, Window: -1}, Done, 3},
-		"the newest two stay":       {Forget{Upto: 1, Window: -1, Keep: 2}, Done, 2},
-		"among the newest":          {Forget{Upto: 2, Window: -1, Keep: 2}, Conflict, 1},
-		"fewer than are to be kept": {Forget{Upto: 1, Window: -1, Keep: 4}, Conflict, 1},
-		"beyond the head":           {Forget{Upto: 4, Window: -1}, Conflict, 1},
+		"too young":                 {command.ForgetCIDs{Upto: 3, Window: 100}, command.Done, 1},
+		"one is old":                {command.ForgetCIDs{Upto: 3, Window: 99}, command.Done, 2},
+		"all are old":               {command.ForgetCIDs{Upto: 3, Window: -1}, command.Done, 0},
+		"up to the second":          {command.ForgetCIDs{Upto: 2, Window: -1}, command.Done, 3},
+		"the newest two stay":       {command.ForgetCIDs{Upto: 1, Window: -1, Keep: 2}, command.Done, 2},
+		"among the newest":          {command.ForgetCIDs{Upto: 2, Window: -1, Keep: 2}, command.Conflict, 1},
+		"fewer than are to be kept": {command.ForgetCIDs{Upto: 1, Window: -1, Keep: 4}, command.Conflict, 1},
+		"beyond the head":           {command.ForgetCIDs{Upto: 4, Window: -1}, command.Conflict, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, together := range []bool{false, true} {
 				l := newTestLog(t)
-				cmds := []Command{
+				cmds := []command.Command{
 					sayAs("r", "ann", "1", "c1"), sayAs("r", "ann", "2", "c2"), sayAs("r", "ann", "3", "c3"),
 				}
 				l.as("a", cmds[0])
 				l.now += 100
 				tc.c.Room = room("r")
-				var r Result
+				var r command.Result
 				if together {
 					r = l.as("a", append(cmds[1:], &tc.c)...)[2]
 				} else {
@@ -161,7 +163,7 @@ func TestCIDSurvivesReopeningAndTrim(t *testing.T) {
 	l := newLog(t, s)
 	l.done(sayAs("r", "ann", "hi", "c1"))
 	l.done(say("r", "ann", "more"))
-	l.done(&Trim{Room: room("r"), Upto: 1, MaxCount: 1})
+	l.done(&command.Trim{Room: room("r"), Upto: 1, MaxCount: 1})
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -172,10 +174,10 @@ func TestCIDSurvivesReopeningAndTrim(t *testing.T) {
 	}
 }
 
-func TestCIDsEndWithTheirRoom(t *testing.T) {
+func TestCIDsAreDeletedWithRoom(t *testing.T) {
 	l := newTestLog(t)
 	l.done(sayAs("r", "ann", "hi", "c1"))
-	got := l.as("a", &RoomDelete{Room: room("r"), By: from("ann")}, sayAs("r", "ann", "hi", "c1"), sayAs("r", "ann", "hi", "c1"))
+	got := l.as("a", &command.RoomDelete{Room: room("r"), By: from("ann")}, sayAs("r", "ann", "hi", "c1"), sayAs("r", "ann", "hi", "c1"))
 	if got[1].Duplicate || got[1].Seq != 2 || !got[2].Duplicate || got[2].Seq != 2 {
 		t.Fatalf("%+v", got)
 	}

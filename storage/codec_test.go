@@ -2,26 +2,29 @@ package storage
 
 import (
 	"reflect"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"pgregory.net/rapid"
+
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// anyBytes is text of any kind, UTF-8 or not: what is in the log must come back as it was.
+// anyBytes generates strings that need not be UTF-8, because the log must preserve all bytes.
 var anyBytes = rapid.Custom(func(t *rapid.T) string { return string(rapid.SliceOfN(rapid.Byte(), 0, 12).Draw(t, "bytes")) })
 
 func generators() rapid.MakeConfig {
 	return rapid.MakeConfig{Types: map[reflect.Type]*rapid.Generator[any]{
-		reflect.TypeFor[string]():   anyBytes.AsAny(),
-		reflect.TypeFor[Role]():     rapid.Map(anyBytes, func(s string) Role { return Role(s) }).AsAny(),
-		reflect.TypeFor[int]():      rapid.Map(rapid.Int32(), func(v int32) int { return int(v) }).AsAny(),
-		reflect.TypeFor[RoomKind](): rapid.Map(rapid.Byte(), func(v byte) RoomKind { return RoomKind(v) }).AsAny(),
+		reflect.TypeFor[string]():           anyBytes.AsAny(),
+		reflect.TypeFor[Role]():             rapid.Map(anyBytes, func(s string) Role { return Role(s) }).AsAny(),
+		reflect.TypeFor[int]():              rapid.Map(rapid.Int32(), func(v int32) int { return int(v) }).AsAny(),
+		reflect.TypeFor[command.RoomKind](): rapid.Map(rapid.Byte(), func(v byte) command.RoomKind { return command.RoomKind(v) }).AsAny(),
 	}}
 }
 
-// roundTrip checks that a value of T comes back from its stored form.
+// roundTrip checks that a value of T is unchanged after encoding and decoding.
 func roundTrip[T any](t *testing.T, again func(v *T) (*T, error)) {
 	t.Helper()
 	t.Run(reflect.TypeFor[T]().Name(), func(t *testing.T) {
@@ -41,11 +44,11 @@ func roundTrip[T any](t *testing.T, again func(v *T) (*T, error)) {
 
 func commandRoundTrip[T any, P interface {
 	*T
-	Command
+	command.Command
 }](t *testing.T) {
 	t.Helper()
 	roundTrip(t, func(v *T) (*T, error) {
-		c, err := Decode(Encode(P(v)))
+		c, err := command.Decode(command.Encode(P(v)))
 		if err != nil {
 			return nil, err
 		}
@@ -54,34 +57,34 @@ func commandRoundTrip[T any, P interface {
 }
 
 func TestCommandsSurviveEncoding(t *testing.T) {
-	commandRoundTrip[Append](t)
-	commandRoundTrip[RoomCreate](t)
-	commandRoundTrip[RoomSet](t)
-	commandRoundTrip[RoomDelete](t)
-	commandRoundTrip[Join](t)
-	commandRoundTrip[Leave](t)
-	commandRoundTrip[Moderate](t)
-	commandRoundTrip[Marks](t)
-	commandRoundTrip[Active](t)
-	commandRoundTrip[SetPush](t)
-	commandRoundTrip[EndDevice](t)
-	commandRoundTrip[SetState](t)
-	commandRoundTrip[FollowUp](t)
-	commandRoundTrip[Take](t)
-	commandRoundTrip[Drop](t)
-	commandRoundTrip[Subscribe](t)
-	commandRoundTrip[Release](t)
-	commandRoundTrip[Places](t)
-	commandRoundTrip[Expire](t)
-	commandRoundTrip[FireWill](t)
-	commandRoundTrip[NodeUp](t)
-	commandRoundTrip[NodeLost](t)
-	commandRoundTrip[Trim](t)
-	commandRoundTrip[Forget](t)
-	commandRoundTrip[Secret](t)
-	commandRoundTrip[Contact](t)
-	commandRoundTrip[Block](t)
-	commandRoundTrip[InboxRead](t)
+	commandRoundTrip[command.Append](t)
+	commandRoundTrip[command.RoomCreate](t)
+	commandRoundTrip[command.RoomSet](t)
+	commandRoundTrip[command.RoomDelete](t)
+	commandRoundTrip[command.Join](t)
+	commandRoundTrip[command.Leave](t)
+	commandRoundTrip[command.Moderate](t)
+	commandRoundTrip[command.Marks](t)
+	commandRoundTrip[command.Active](t)
+	commandRoundTrip[command.SetPush](t)
+	commandRoundTrip[command.EndDevice](t)
+	commandRoundTrip[command.SetState](t)
+	commandRoundTrip[command.FollowUp](t)
+	commandRoundTrip[command.Take](t)
+	commandRoundTrip[command.Drop](t)
+	commandRoundTrip[command.Subscribe](t)
+	commandRoundTrip[command.Release](t)
+	commandRoundTrip[command.SavePositions](t)
+	commandRoundTrip[command.Expire](t)
+	commandRoundTrip[command.FireWill](t)
+	commandRoundTrip[command.NodeUp](t)
+	commandRoundTrip[command.NodeLost](t)
+	commandRoundTrip[command.Trim](t)
+	commandRoundTrip[command.ForgetCIDs](t)
+	commandRoundTrip[command.Secret](t)
+	commandRoundTrip[command.Contact](t)
+	commandRoundTrip[command.Block](t)
+	commandRoundTrip[command.InboxRead](t)
 }
 
 func recordRoundTrip[T any](t *testing.T) {
@@ -94,41 +97,55 @@ func recordRoundTrip[T any](t *testing.T) {
 
 func TestRecordsSurviveEncoding(t *testing.T) {
 	recordRoundTrip[settings](t)
-	recordRoundTrip[Member](t)
+	recordRoundTrip[command.Member](t)
 	recordRoundTrip[sessionRecord](t)
 	recordRoundTrip[outboxItem](t)
 	recordRoundTrip[userCounts](t)
-	recordRoundTrip[Mark](t)
+	roundTrip(t, func(m *Mark) (*Mark, error) {
+		m.own = ownRuns("").with(m.N | 1)
+		out, err := decodeMark(m.appendTo(nil))
+		return &out, err
+	})
 	recordRoundTrip[relation](t)
-	recordRoundTrip[pair](t)
-	recordRoundTrip[person](t)
+	recordRoundTrip[blockPair](t)
+	recordRoundTrip[userSummary](t)
 	roundTrip(t, func(e *Entry) (*Entry, error) { return decodeEntry(e.Seq, e.appendTo(nil)) })
 	roundTrip(t, func(a *AuditRecord) (*AuditRecord, error) {
-		out := &AuditRecord{Pos: a.Pos} // of the key
+		out := &AuditRecord{Pos: a.Pos} // from the key
 		return out, decodeRecord(encodeRecord(a), out)
 	})
 	roundTrip(t, func(f *Fold) (*Fold, error) {
-		out := &Fold{Seq: f.Seq} // of the key
+		out := &Fold{Seq: f.Seq} // from the key
 		return out, decodeRecord(encodeRecord(f), out)
 	})
 	roundTrip(t, func(n *nodeState) (*nodeState, error) { out, err := decodeNode(n.encode()); return &out, err })
-	roundTrip(t, func(p *bootPlace) (*bootPlace, error) { out, err := decodeBootPlace(p.encode()); return &out, err })
-	roundTrip(t, func(x *bySeq) (*bySeq, error) { out, err := decodeBySeq(x.seq, x.appendTo(nil)); return &out, err })
+	roundTrip(t, func(p *bootPosition) (*bootPosition, error) {
+		out, err := decodeBootPosition(p.encode())
+		return &out, err
+	})
+	roundTrip(t, func(x *cidBySeq) (*cidBySeq, error) {
+		out, err := decodeCIDBySeq(x.seq, x.appendTo(nil))
+		return &out, err
+	})
 	roundTrip(t, func(m *meta) (*meta, error) {
 		m.FollowedUp = min(m.FollowedUp, m.Outbox)
-		out, err := decodeMeta(m.encode())
+		out, err := decodeMeta(m.encode(2))
 		return &out, err
 	})
 	roundTrip(t, func(h *Head) (*Head, error) {
 		h.First, h.Gone = min(max(h.First, 1), h.Seq, 1<<62)+1, min(h.Gone, h.Total)
-		h.GonePos, h.Holes = min(h.GonePos, h.Pos), nil // holes: TestHeadWithHoles
+		h.GoneN, h.Removed = min(h.GoneN, h.N), min(h.Removed, h.N)
+		h.GonePos, h.Holes = min(h.GonePos, h.Pos), nil // TestHeadWithHoles covers holes
 		out, err := decodeHead(h.appendTo(nil))
 		return &out, err
 	})
-	roundTrip(t, func(r *Result) (*Result, error) { out, err := DecodeResult(r.Encode()); return &out, err })
+	roundTrip(t, func(r *command.Result) (*command.Result, error) {
+		out, err := command.DecodeResult(r.Encode())
+		return &out, err
+	})
 }
 
-// The forms on disk and in the log are read by later builds: they may not change unnoticed.
+// Later builds read the forms on disk and in the log, so changes of them must be noticed.
 func TestFormsAreFixed(t *testing.T) {
 	level := int64(2)
 	e := Entry{Seq: 9, N: 1, Pos: 2, TS: 300, Total: 4, Expiry: 5, Type: "t", User: "u", Device: "d", JSON: []byte("{}")}
@@ -136,16 +153,26 @@ func TestFormsAreFixed(t *testing.T) {
 		got  []byte
 		want string
 	}{
-		"entry":      {e.appendTo(nil), "\x01\x02\x01\xac\x02\x04\x05\x01t\x01u\x01d{}"},
-		"head":       {Head{Seq: 1, N: 2, TS: 3, First: 1, Pos: 5, Total: 6, Gone: 7, GonePos: 4}.appendTo(nil), "\x01\x01\x02\x03\x01\x05\x06\x07\x04"},
-		"meta":       {meta{1, 2, 3, 4, 5, 6}.encode(), "\x01\x01\x02\x03\x04\x05\x06"},
+		"entry": {e.appendTo(nil), "\x01\x02\x01\xac\x02\x04\x05\x01t\x01u\x01d{}"},
+		"head":  {Head{Seq: 1, N: 2, TS: 3, First: 1, Pos: 5, Total: 6, Gone: 7, GonePos: 4}.appendTo(nil), "\x01\x01\x02\x03\x01\x05\x06\x07\x04"},
+		"head 2": {
+			Head{Seq: 1, N: 2, TS: 3, First: 1, Pos: 5, Total: 6, Gone: 7, GonePos: 4, Said: 5, SaidTS: 3, GoneN: 1, Removed: 2}.appendTo(nil),
+			"\x03\x01\x02\x03\x01\x05\x06\x07\x04\x05\x03\x01\x02",
+		},
+		"mark 2": {(&Mark{Read: 9, N: 5, Delivered: 10, own: ownRuns("").with(7).with(8).with(10)}).appendTo(nil), "\x02\x09\x05\x0a\x07\x01\x00\x02\x00\x00"},
+		"removed": {
+			(&removedMessages{gone: [4]uint64{3}, expiring: []expiring{{2, 5}, {4, 3}}}).appendTo(nil),
+			"\x01\x00\x00\x00\x00\x00\x00\x00\x03" + strings.Repeat("\x00", 24) + "\x02\x0a\x04\x03",
+		},
+		"meta":       {meta{1, 2, 3, 4, 5, 6, 7}.encode(1), "\x01\x01\x02\x03\x04\x05\x06"},
+		"meta 2":     {meta{1, 2, 3, 4, 5, 6, 7}.encode(2), "\x02\x01\x02\x03\x04\x05\x06\x00\x00\x00\x00\x00\x00\x00\x07"},
 		"node":       {nodeState{1, 2, 3, 4, 5}.encode(), "\x01\x01\x02\x03\x04\x05"},
-		"boot place": {bootPlace{1, 2, 3}.encode(), "\x01\x01\x02\x03"},
-		"result":     {(&Result{Outcome: Frozen, Present: true, Seq: 1, TS: 2, Epoch: 3, Outbox: 4, Detail: "d"}).Encode(), "\x01\x06\x02\x01\x02\x03\x04d"},
-		"member":     {encodeRecord(Member{Role: "m", Since: 1, At: 2}), "\x01\xa3\x01am\x02\x01\x03\x02"},
-		"join":       {Encode(&Join{Room: RoomKey{"n", "r"}, By: Actor{User: "u"}}), "\x01\x05\xa2\x01\xa2\x01an\x02ar\x02\xa1\x01au"},
+		"boot place": {bootPosition{1, 2, 3}.encode(), "\x01\x01\x02\x03"},
+		"result":     {(&command.Result{Outcome: command.Frozen, Present: true, Seq: 1, TS: 2, Epoch: 3, Outbox: 4, Detail: "d"}).Encode(), "\x01\x06\x02\x01\x02\x03\x04d"},
+		"member":     {encodeRecord(command.Member{Role: "m", Since: 1, At: 2}), "\x01\xa3\x01am\x02\x01\x03\x02"},
+		"join":       {command.Encode(&command.Join{Room: RoomKey{NS: "n", Room: "r"}, By: command.Actor{User: "u"}}), "\x01\x05\xa2\x01\xa2\x01an\x02ar\x02\xa1\x01au"},
 		"append": {
-			Encode(&Append{Room: RoomKey{"n", "r"}, From: Actor{User: "u", Level: &level}, Type: "t", Tail: []byte(",x"), Epoch: 3, Dup: true}),
+			command.Encode(&command.Append{Room: RoomKey{NS: "n", Room: "r"}, From: command.Actor{User: "u", Level: &level}, Type: "t", Tail: []byte(",x"), Epoch: 3, Dup: true}),
 			"\x01\x01\x0c\x01n\x01r\x01u\x00\x00\x01t\x00\x00\x00\x04\x03\x00\x00,x",
 		},
 	} {
@@ -156,28 +183,28 @@ func TestFormsAreFixed(t *testing.T) {
 }
 
 func TestNamesOnTheWire(t *testing.T) {
-	for k := Public; k <= Direct; k++ {
-		if got, ok := ParseRoomKind(k.String()); got != k || !ok {
+	for k := command.Public; k <= command.Direct; k++ {
+		if got, ok := command.ParseRoomKind(k.String()); got != k || !ok {
 			t.Errorf("%v comes back as %v, %v", k, got, ok)
 		}
 	}
-	for g := GuestNone; g <= GuestWrite; g++ {
-		if got, ok := ParseGuestAccess(g.String()); got != g || !ok {
+	for g := command.GuestNone; g <= command.GuestWrite; g++ {
+		if got, ok := command.ParseGuestAccess(g.String()); got != g || !ok {
 			t.Errorf("%v comes back as %v, %v", g, got, ok)
 		}
 	}
 	for _, bad := range []string{"", "Public", "dm"} {
-		if k, ok := ParseRoomKind(bad); ok {
+		if k, ok := command.ParseRoomKind(bad); ok {
 			t.Errorf("%q is %v", bad, k)
 		}
-		if g, ok := ParseGuestAccess(bad); ok {
+		if g, ok := command.ParseGuestAccess(bad); ok {
 			t.Errorf("%q is %v", bad, g)
 		}
 	}
-	if RoomKind(9).String() != "" || GuestAccess(9).String() != "" || Outcome(99).String() != "unknown" {
+	if command.RoomKind(9).String() != "" || command.GuestAccess(9).String() != "" || command.Outcome(99).String() != "unknown" {
 		t.Error("unknown values have names")
 	}
-	if Frozen.String() != "room_frozen" || Limit.String() != "limit" {
-		t.Errorf("%v, %v", Frozen, Limit)
+	if command.Frozen.String() != "room_frozen" || command.Limit.String() != "limit" {
+		t.Errorf("%v, %v", command.Frozen, command.Limit)
 	}
 }

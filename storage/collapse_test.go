@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/madang-chat/madang/storage/command"
 )
 
-func collapsing(text, name string) *Append {
+func collapsing(text, name string) *command.Append {
 	c := say("r", "ann", text)
 	c.Collapse = name
 	return c
@@ -38,7 +40,7 @@ func TestCollapse(t *testing.T) {
 			t.Errorf("entry %d: %v, %v", e.Seq, gone, err)
 		}
 	}
-	l.done(&Append{Room: room("r"), From: from("ann"), Type: TypeDelete, Target: 5}) // entry 6
+	l.done(&command.Append{Room: room("r"), From: from("ann"), Type: TypeDelete, Target: 5}) // entry 6
 	if l.newest("k") != 5 {
 		t.Errorf("what a deleted message had replaced is back: %d", l.newest("k"))
 	}
@@ -46,7 +48,7 @@ func TestCollapse(t *testing.T) {
 	theirs := collapsing("8", "k")
 	theirs.From.User = "eve"
 	l.done(theirs)
-	l.done(&Trim{Room: room("r"), Upto: 6, MaxCount: 2})
+	l.done(&command.Trim{Room: room("r"), Upto: 6, MaxCount: 2})
 	if l.newest("k") != 7 || l.newest("other") != 0 {
 		t.Errorf("after retention: newest %d and %d", l.newest("k"), l.newest("other"))
 	}
@@ -57,23 +59,23 @@ func TestCollapse(t *testing.T) {
 	}
 }
 
-// What a message has replaced does not come back: not when it is deleted, by its writer or by others, nor when its writer is,
-// whichever the mode; after retention nothing of the keys is left, and while they are there they do not name who is gone.
-func TestReplacedStaysReplaced(t *testing.T) {
-	for _, mode := range []DeleteMode{"", Anonymise, Erase} {
+// Replaced messages stay replaced when the newest one is deleted by its sender or an operator, or when its sender is
+// deleted, in both modes. The stored keys do not contain the name of a deleted user, and trimming removes all of them.
+func TestCollapsedMessageStaysReplaced(t *testing.T) {
+	for _, mode := range []command.DeleteMode{"", command.Anonymise, command.Erase} {
 		t.Run(string(mode), func(t *testing.T) {
 			l := newTestLog(t)
 			l.done(say("r", "olga", "hello")) // 1, by the owner
 			for i, name := range []string{"k", "k", "other", "k", "other", "alone"} {
 				l.done(collapsing(fmt.Sprint(i), name)) // 2 to 7
 			}
-			l.done(&Append{Room: room("r"), From: from("olga"), Type: TypeDelete, Target: 5}) // 8
+			l.done(&command.Append{Room: room("r"), From: from("olga"), Type: TypeDelete, Target: 5}) // 8
 			if mode != "" {
-				l.done(&DeleteUser{Key: someone("ann"), By: from("ann"), Mode: mode})
+				l.done(&command.DeleteUser{Key: someone("ann"), By: from("ann"), Mode: mode})
 				for seq := range uint64(9) {
-					l.done(&DeletePage{Key: someone("ann"), Run: 1, Room: "r", Entries: []uint64{seq}, To: DeletedTo{Room: "r", Seq: seq}})
+					l.done(&command.DeletePage{Key: someone("ann"), Run: 1, Room: "r", Entries: []uint64{seq}, To: command.DeletedTo{Room: "r", Seq: seq}})
 				}
-				l.done(&DeletePage{Key: someone("ann"), Run: 1, Done: true})
+				l.done(&command.DeletePage{Key: someone("ann"), Run: 1, Done: true})
 				for key, v := range dump(t, l.s) {
 					if (key[0] == prefixCollapse || key[0] == prefixCollapseBySeq) && (strings.Contains(key, "ann") || strings.Contains(string(v), "ann")) {
 						t.Errorf("%q: %q", key, v)
@@ -90,7 +92,7 @@ func TestReplacedStaysReplaced(t *testing.T) {
 					t.Errorf("entry %d: %v, %v", e.Seq, gone, err)
 				}
 			}
-			l.done(&Trim{Room: room("r"), Upto: 7, MaxCount: 1})
+			l.done(&command.Trim{Room: room("r"), Upto: 7, MaxCount: 1})
 			for key := range dump(t, l.s) {
 				if key[0] == prefixCollapse || key[0] == prefixCollapseBySeq {
 					t.Errorf("left: %q", key)

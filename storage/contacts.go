@@ -1,59 +1,30 @@
 package storage
 
-import "fmt"
+import (
+	"fmt"
 
-// Commands about people.
-const (
-	kindContact commandKind = iota + 50
-	kindBlock
-	kindInboxRead
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// newPeopleCommand is newCommand for the commands about people.
-func newPeopleCommand(k commandKind) Command {
-	switch k {
-	case kindContact:
-		return new(Contact)
-	case kindBlock:
-		return new(Block)
-	case kindInboxRead:
-		return new(InboxRead)
-	}
-	return nil
-}
-
-// Contact puts somebody on a user's list, or takes them off. To the other one the first is a request: a follow-up tells
-// their inbox, and their list. Two who have both done it are mutual contacts. Doing it twice changes nothing.
-type Contact struct {
-	NS    string `cbor:"1,keyasint"`
-	User  string `cbor:"2,keyasint"`
-	Name  string `cbor:"3,keyasint,omitempty"` // display name of the user, shown with the request
-	Other string `cbor:"4,keyasint"`
-	On    bool   `cbor:"5,keyasint"`
-	Max   int    `cbor:"6,keyasint,omitempty"` // contacts of one user, 0 = no limit
-
-	PerDay int `cbor:"7,keyasint,omitempty"` // limit of those put on the list in a day, 0 = none
-}
-
-func (*Contact) kind() commandKind { return kindContact }
-
-// maxAsked bounds the requests that wait for a user's answer; those that come while there are as many are lost.
+// maxAsked limits the unanswered contact requests to a user. Requests beyond it are dropped.
 const maxAsked = 1000
 
-// relation is what a user's own records say of another one, with the log time (ms) since when, 0 = not so. Asked and
-// Blocked follow what was decided elsewhere: Asked by the other's list, Blocked by the record of the pair (blocks.go).
+// relation is a user's own record of another user. Each field is a log time (ms) since when it is true, 0 = not true.
+// FollowUps copy Asked from the other user's list, and Blocked from the record of the pair (blocks.go).
 type relation struct {
-	Added   int64 `cbor:"1,keyasint,omitempty"` // the user has the other on the list
-	Asked   int64 `cbor:"2,keyasint,omitempty"` // the other has the user on theirs
-	Blocked int64 `cbor:"3,keyasint,omitempty"` // the user wants to hear nothing of the other
+	Added   int64 `cbor:"1,keyasint,omitempty"` // the user has added the other user
+	Asked   int64 `cbor:"2,keyasint,omitempty"` // the other user has added the user
+	Blocked int64 `cbor:"3,keyasint,omitempty"` // the user has blocked the other user
 }
 
-func relationKey(ns, user, other string) []byte { return last(key(prefixRelation, ns, user), other) }
+func relationKey(ns, user, other string) []byte {
+	return appendName(key(prefixRelation, ns, user), other)
+}
 
 func (t *tx) relation(ns, user, other string) (r relation) {
 	if b := t.get(relationKey(ns, user, other)); b != nil {
 		if err := decodeRecord(b, &r); err != nil {
-			t.fail(fmt.Errorf("%w: contact %q of %q: %w", ErrEntry, other, user, err))
+			t.fail(fmt.Errorf("contact %q of %q: %w", other, user, err))
 		}
 	}
 	return r
@@ -61,10 +32,10 @@ func (t *tx) relation(ns, user, other string) (r relation) {
 
 func (t *tx) setRelation(ns, user, other string, r relation) {
 	t.changed.related(ns, user, other)
-	was, p := t.relation(ns, user, other), t.person(ns, user)
+	was, p := t.relation(ns, user, other), t.userSummary(ns, user)
 	was.count(&p, -1)
 	r.count(&p, 1)
-	t.setPerson(ns, user, p)
+	t.setUserSummary(ns, user, p)
 	k := relationKey(ns, user, other)
 	if r == (relation{}) {
 		t.del(k)
@@ -73,8 +44,8 @@ func (t *tx) setRelation(ns, user, other string, r relation) {
 	t.set(k, encodeRecord(r))
 }
 
-// count adds the relation n times to what a user's record counts.
-func (r relation) count(p *person, n int) {
+// count adds n to each counter of p that includes the relation.
+func (r relation) count(p *userSummary, n int) {
 	if r.Added != 0 {
 		p.Contacts += n
 	} else if r.Asked != 0 {
@@ -85,14 +56,14 @@ func (r relation) count(p *person, n int) {
 	}
 }
 
-// ContactStatus says how a user and another one stand.
+// ContactStatus is the relation of a user to another user.
 type ContactStatus string
 
-// The states. A user lists Pending, Requested and Mutual ones.
+// Values of ContactStatus. The contacts of a user are those with Pending, Requested and Mutual.
 const (
 	ContactNone      ContactStatus = "none"
-	ContactPending   ContactStatus = "pending"   // the user has asked
-	ContactRequested ContactStatus = "requested" // the other has asked
+	ContactPending   ContactStatus = "pending"   // the user has sent a request
+	ContactRequested ContactStatus = "requested" // the user has received a request
 	ContactMutual    ContactStatus = "mutual"
 	ContactBlocked   ContactStatus = "blocked"
 )
@@ -111,75 +82,80 @@ func (r relation) status() ContactStatus {
 	return ContactNone
 }
 
-func (t *tx) contact(c *Contact) Result {
+func (t *tx) contact(c *command.Contact) command.Result {
 	if c.User == c.Other {
-		return Result{Outcome: Conflict, Detail: "that is your own name"}
+		return command.Result{Outcome: command.Conflict, Detail: "that is your own name"}
 	}
 	r := t.relation(c.NS, c.User, c.Other)
 	if !c.On {
 		return t.dropContact(c, r)
 	}
 	if r.Blocked != 0 {
-		return Result{Outcome: Conflict, Detail: fmt.Sprintf("you have blocked %s; lift the block first", c.Other)}
+		return command.Result{Outcome: command.Conflict, Detail: fmt.Sprintf("you have blocked %s; lift the block first", c.Other)}
 	}
 	if r.Added != 0 {
 		if r.Asked != 0 {
-			return Result{Present: true}
+			return command.Result{Present: true}
 		}
-		// The request may have met a block that is lifted by now, or a list that was full.
-		return Result{Present: true, Outbox: t.ask(c, followAsk)}
+		// Send the request again. The first one may have been dropped because of a block or a full list.
+		return command.Result{Present: true, Outbox: t.queueContact(c, followAsk)}
 	}
-	p := t.person(c.NS, c.User)
+	p := t.userSummary(c.NS, c.User)
 	if c.Max > 0 && p.Contacts >= c.Max {
-		return Result{Outcome: Limit, Detail: fmt.Sprintf("you have %d contacts, which is the limit; remove some (limits.contacts)", p.Contacts)}
+		return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf("you have %d contacts, which is the limit; remove some (limits.contacts)", p.Contacts)}
 	}
 	if day := t.now / msPerDay; p.Day != day {
 		p.Day, p.Added = day, 0
 	}
 	if c.PerDay > 0 && p.Added >= c.PerDay {
-		return Result{Outcome: Limit, Detail: fmt.Sprintf("%d contacts added today are the limit; try again tomorrow (limits.contacts_per_day)", c.PerDay)}
+		return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf("%d contacts added today are the limit; try again tomorrow (limits.contacts_per_day)", c.PerDay)}
 	}
 	p.Added++
-	t.setPerson(c.NS, c.User, p)
+	t.setUserSummary(c.NS, c.User, p)
 	r.Added = max(t.now, 1)
 	t.setRelation(c.NS, c.User, c.Other, r)
-	e := t.tellContact(c.NS, c.User, c.Other, "", "added", r, true)
-	return Result{Seq: e.Seq, TS: e.TS, Outbox: t.ask(c, followAsk)}
+	e := t.notifyContact(c.NS, c.User, c.Other, "", "added", r, true)
+	return command.Result{Seq: e.Seq, TS: e.TS, Outbox: t.queueContact(c, followAsk)}
 }
 
-// dropContact takes the other off the user's list, a request of theirs included.
-func (t *tx) dropContact(c *Contact, r relation) Result {
+// dropContact removes the other user from the user's contacts, and rejects their request.
+func (t *tx) dropContact(c *command.Contact, r relation) command.Result {
 	if r.Added == 0 && r.Asked == 0 {
-		return Result{Present: true}
+		return command.Result{Present: true}
 	}
 	was := r
 	r.Added, r.Asked = 0, 0
 	t.setRelation(c.NS, c.User, c.Other, r)
-	e := t.tellContact(c.NS, c.User, c.Other, "", "removed", r, true)
-	out := Result{Seq: e.Seq, TS: e.TS}
+	e := t.notifyContact(c.NS, c.User, c.Other, "", "removed", r, true)
+	out := command.Result{Seq: e.Seq, TS: e.TS}
 	if was.Added != 0 {
-		out.Outbox = t.ask(c, followNo)
+		out.Outbox = t.queueContact(c, followNo)
 	}
 	return out
 }
 
-// ask puts in the outbox what the command means for the other's list.
-func (t *tx) ask(c *Contact, do follow) uint64 {
-	return t.postItem(&outboxItem{Do: do, Room: RoomKey{NS: c.NS}, User: c.Other, Other: c.User, Name: c.Name})
+// queueContact adds the effect of the command on the other user's list to the outbox.
+func (t *tx) queueContact(c *command.Contact, do followUpKind) uint64 {
+	return t.queueFollowUp(&outboxItem{Do: do, Room: RoomKey{NS: c.NS}, User: c.Other, Other: c.User, Name: c.Name})
 }
 
-// tellContact puts in a user's inbox what became of a contact.
-func (t *tx) tellContact(ns, user, other, name, event string, r relation, own bool) *Entry {
+// notifyContact appends the change of a contact to a user's inbox.
+func (t *tx) notifyContact(ns, user, other, name, event string, r relation, own bool) *Entry {
 	data := append(append([]byte(`{"user":"`), other...), '"')
 	if name != "" {
 		data = appendString(append(data, `,"name":`...), name)
 	}
 	data = append(append(append(data, `,"event":"`...), event...), `","status":"`...)
 	data = append(append(data, r.status()...), `"}`...)
-	return t.inbox(ns, user, InboxContact, data, own)
+	return t.appendInbox(ns, user, InboxContact, data, own)
 }
 
-// followContact carries what somebody else's list, or the pair's record, says to the user's own.
+// isOwnContactEvent reports whether the owner of the inbox caused the event.
+func isOwnContactEvent(event string) bool {
+	return event == "added" || event == "removed" || event == "blocked" || event == "unblocked"
+}
+
+// followContact applies an outbox item about a contact or a block to the user's own record.
 func (t *tx) followContact(it *outboxItem) {
 	ns := it.Room.NS
 	if t.deleted(ns, it.User) {
@@ -192,11 +168,11 @@ func (t *tx) followContact(it *outboxItem) {
 		switch {
 		case r.Blocked != 0 && r.Added == 0:
 			return
-		case r.Blocked != 0: // the user hears of it when the block is lifted: the two are mutual then
+		case r.Blocked != 0: // no event now; when the block is lifted, "unblocked" reports the new status
 		case r.Asked != 0:
 		case r.Added != 0:
 			event = "accepted"
-		case t.person(ns, it.User).Asked >= maxAsked:
+		case t.userSummary(ns, it.User).Asked >= maxAsked:
 			return
 		default:
 			event = "requested"
@@ -204,8 +180,8 @@ func (t *tx) followContact(it *outboxItem) {
 		if r.Asked == 0 {
 			r.Asked = max(t.now, 1)
 		}
-		if r.Added != 0 { // the other may have turned down the request that this one accepts
-			t.postItem(&outboxItem{Do: followYes, Room: it.Room, User: it.Other, Other: it.User})
+		if r.Added != 0 { // the other user may have rejected this user's earlier request: restore it
+			t.queueFollowUp(&outboxItem{Do: followYes, Room: it.Room, User: it.Other, Other: it.User})
 		}
 	case followYes:
 		if r.Added == 0 || r.Asked != 0 {
@@ -232,19 +208,19 @@ func (t *tx) followContact(it *outboxItem) {
 		t.setRelation(ns, it.User, it.Other, r)
 	}
 	if event != "" {
-		t.tellContact(ns, it.User, it.Other, it.Name, event, r, own)
+		t.notifyContact(ns, it.User, it.Other, it.Name, event, r, own)
 	}
 }
 
-// ContactOf is one contact of a user, or a request.
+// ContactOf is one contact of a user, or an unanswered request.
 type ContactOf struct {
 	User   string
 	Status ContactStatus // ContactPending, ContactRequested or ContactMutual
-	Since  int64         // log time (ms) of the older half of it
+	Since  int64         // log time (ms) of the first request between the two
 }
 
-// Contacts returns at most limit contacts of the user, requests that wait for an answer included, in byte order of their
-// names, from the one after the given name. Who is blocked is left out.
+// Contacts returns at most limit contacts of the user, in byte order, starting after the given name. Unanswered
+// requests are included; blocked users are not.
 func (s *Store) Contacts(ns, user, after string, limit int) (out []ContactOf, err error) {
 	err = s.relations(ns, user, after, func(other string, r relation) bool {
 		if st := r.status(); st != ContactNone && st != ContactBlocked && len(out) < limit {
@@ -259,7 +235,7 @@ func (s *Store) Contacts(ns, user, after string, limit int) (out []ContactOf, er
 	return out, err
 }
 
-// ContactStatus returns how a user stands with another one, as the user's own records have it.
+// ContactStatus returns the relation of a user to another user, according to the user's own record.
 func (s *Store) ContactStatus(ns, user, other string) (ContactStatus, error) {
 	r, err := s.relation(ns, user, other)
 	return r.status(), err
@@ -271,12 +247,12 @@ func (s *Store) relation(ns, user, other string) (r relation, err error) {
 		return r, err
 	}
 	if err := decodeRecord(b, &r); err != nil {
-		return r, fmt.Errorf("%w: contact %q of %q: %w", ErrEntry, other, user, err)
+		return r, fmt.Errorf("contact %q of %q: %w", other, user, err)
 	}
 	return r, nil
 }
 
-// MutualContacts reports whether both users have each other on their lists. A block does not change that; see Blocked.
+// MutualContacts reports whether both users have added each other. A block does not change that; see Blocked.
 func (s *Store) MutualContacts(ns, a, b string) (bool, error) {
 	one, err := s.relation(ns, a, b)
 	if err != nil || one.Added == 0 {
@@ -286,14 +262,15 @@ func (s *Store) MutualContacts(ns, a, b string) (bool, error) {
 	return other.Added != 0, err
 }
 
-// EachContact calls f with the mutual contacts of a user, as the user's own records have them, until it says stop.
+// EachContact calls f for each mutual contact of a user, according to the user's own records, until f returns false.
 func (s *Store) EachContact(ns, user string, f func(other string) (more bool)) error {
 	return s.relations(ns, user, "", func(other string, r relation) bool {
 		return r.status() != ContactMutual || f(other)
 	})
 }
 
-// relations calls f for everybody a user's records name, in byte order, from the one after the given name, until f says stop.
+// relations calls f for each record that a user has of other users, in byte order, starting after the given name, until
+// f returns false.
 func (s *Store) relations(ns, user, after string, f func(other string, r relation) (more bool)) error {
 	prefix := key(prefixRelation, ns, user)
 	var start []byte
@@ -303,7 +280,7 @@ func (s *Store) relations(ns, user, after string, f func(other string, r relatio
 	return s.scan(prefix, start, func(k, v []byte) (bool, error) {
 		var r relation
 		if err := decodeRecord(v, &r); err != nil {
-			return false, fmt.Errorf("%w: contact %q: %w", ErrEntry, k, err)
+			return false, fmt.Errorf("contact %q: %w", k, err)
 		}
 		return f(string(k[len(prefix):]), r), nil
 	})

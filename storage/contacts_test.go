@@ -8,21 +8,23 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
+
+	"github.com/madang-chat/madang/storage/command"
 )
 
-func (l *testLog) contact(user, other string, on bool) Result {
+func (l *testLog) contact(user, other string, on bool) command.Result {
 	l.t.Helper()
-	r := l.do(&Contact{NS: "chat", User: user, Other: other, On: on, Max: 3})
+	r := l.do(&command.Contact{NS: "chat", User: user, Other: other, On: on, Max: 3})
 	l.carry()
 	return r
 }
 
-func (l *testLog) block(user, other string, on bool) Result {
+func (l *testLog) block(user, other string, on bool) command.Result {
 	l.t.Helper()
-	return l.done(&Block{NS: "chat", User: user, Other: other, On: on})
+	return l.done(&command.Block{NS: "chat", User: user, Other: other, On: on})
 }
 
-// contacts are those on a user's list, each with its status.
+// contacts returns the contacts of a user, each with its status.
 func (l *testLog) contacts(user string) string {
 	l.t.Helper()
 	list, err := l.s.Contacts("chat", user, "", 100)
@@ -44,21 +46,21 @@ func TestContacts(t *testing.T) {
 	for i, tc := range []struct {
 		user, other string
 		on          bool
-		outcome     Outcome
+		outcome     command.Outcome
 		ann, bob    string
 	}{
-		{"ann", "ann", true, Conflict, "", ""},
-		{"ann", "bob", true, Done, "bob pending", "ann requested"},
-		{"ann", "bob", true, Done, "bob pending", "ann requested"},
-		{"bob", "ann", true, Done, "bob mutual", "ann mutual"},
-		{"bob", "ann", false, Done, "bob pending", ""},
-		{"bob", "ann", true, Done, "bob mutual", "ann mutual"},
-		{"ann", "bob", false, Done, "", "ann pending"},
-		{"ann", "bob", false, Done, "", "ann pending"},
-		{"bob", "ann", false, Done, "", ""},
-		{"ann", "bob", true, Done, "bob pending", "ann requested"},
-		{"bob", "ann", false, Done, "bob pending", ""}, // turned down
-		{"ann", "bob", false, Done, "", ""},
+		{"ann", "ann", true, command.Conflict, "", ""},
+		{"ann", "bob", true, command.Done, "bob pending", "ann requested"},
+		{"ann", "bob", true, command.Done, "bob pending", "ann requested"},
+		{"bob", "ann", true, command.Done, "bob mutual", "ann mutual"},
+		{"bob", "ann", false, command.Done, "bob pending", ""},
+		{"bob", "ann", true, command.Done, "bob mutual", "ann mutual"},
+		{"ann", "bob", false, command.Done, "", "ann pending"},
+		{"ann", "bob", false, command.Done, "", "ann pending"},
+		{"bob", "ann", false, command.Done, "", ""},
+		{"ann", "bob", true, command.Done, "bob pending", "ann requested"},
+		{"bob", "ann", false, command.Done, "bob pending", ""}, // rejected
+		{"ann", "bob", false, command.Done, "", ""},
 	} {
 		if r := l.contact(tc.user, tc.other, tc.on); r.Outcome != tc.outcome {
 			t.Fatalf("%d: %+v", i, r)
@@ -84,33 +86,33 @@ func TestContacts(t *testing.T) {
 	)
 }
 
-func TestContactsAreBounded(t *testing.T) {
+func TestContactsAreLimited(t *testing.T) {
 	l := newTestLog(t)
-	for i, want := range []Outcome{Done, Done, Limit} {
-		c := &Contact{NS: "chat", User: "often", Other: fmt.Sprint("u", i), On: true, PerDay: 2}
+	for i, want := range []command.Outcome{command.Done, command.Done, command.Limit} {
+		c := &command.Contact{NS: "chat", User: "often", Other: fmt.Sprint("u", i), On: true, PerDay: 2}
 		if r := l.do(c); r.Outcome != want {
 			t.Errorf("contact %d of a day: %+v", i, r)
 		}
-		if i < 2 { // taken off again, it counts all the same
-			l.done(&Contact{NS: "chat", User: "often", Other: c.Other})
+		if i < 2 { // removed contacts count too
+			l.done(&command.Contact{NS: "chat", User: "often", Other: c.Other})
 		}
 	}
 	l.now += msPerDay
-	l.done(&Contact{NS: "chat", User: "often", Other: "u9", On: true, PerDay: 2})
+	l.done(&command.Contact{NS: "chat", User: "often", Other: "u9", On: true, PerDay: 2})
 	for i := range 4 {
-		want := Done
+		want := command.Done
 		if i == 3 {
-			want = Limit
+			want = command.Limit
 		}
 		if r := l.contact("ann", fmt.Sprint("u", i), true); r.Outcome != want {
 			t.Errorf("contact %d: %+v", i, r)
 		}
 	}
 	for i := range maxAsked + 5 {
-		l.do(&Contact{NS: "chat", User: fmt.Sprint("v", i), Other: "ann", On: true})
+		l.do(&command.Contact{NS: "chat", User: fmt.Sprint("v", i), Other: "ann", On: true})
 	}
 	l.carry()
-	p, err := l.s.person("chat", "ann")
+	p, err := l.s.userSummary("chat", "ann")
 	if err != nil || p.Contacts != 3 || p.Asked != maxAsked {
 		t.Errorf("%+v, %v", p, err)
 	}
@@ -120,14 +122,14 @@ func TestContactsAreBounded(t *testing.T) {
 	}
 }
 
-// What a block forbids, from its place in the log on: whether the room exists or not, and the other way round too.
+// A block takes effect at its position in the log. It works in both directions, whether the direct room exists or not.
 func TestBlock(t *testing.T) {
 	for _, exists := range []bool{false, true} {
 		t.Run(fmt.Sprint("room exists ", exists), func(t *testing.T) {
 			l := newTestLog(t)
-			dm := func(user string) *Append {
+			dm := func(user string) *command.Append {
 				c := say("dm~ann~bob", user, "x")
-				c.AutoCreate = Direct
+				c.AutoCreate = command.Direct
 				return c
 			}
 			if exists {
@@ -143,15 +145,15 @@ func TestBlock(t *testing.T) {
 				l.block("ann", "bob", true)
 			}
 			before := l.s.Pos()
-			state := &SetState{Room: room("dm~ann~bob"), From: from("bob"), Key: "k", Data: []byte("1")}
+			state := &command.SetState{Room: room("dm~ann~bob"), From: from("bob"), Key: "k", Data: []byte("1")}
 			edit := dm("bob")
 			edit.Type, edit.Target = TypeEdit, 1
-			for _, c := range []Command{dm("bob"), dm("ann"), state, edit} {
-				want := Forbidden
-				if c == Command(state) && !exists {
-					want = NotFound
+			for _, c := range []command.Command{dm("bob"), dm("ann"), state, edit} {
+				want := command.Forbidden
+				if c == command.Command(state) && !exists {
+					want = command.NotFound
 				}
-				if r := l.do(c); r.Outcome != want || strings.Contains(r.Detail, "block") && c.(*Append).From.User == "bob" {
+				if r := l.do(c); r.Outcome != want || strings.Contains(r.Detail, "block") && c.(*command.Append).From.User == "bob" {
 					t.Errorf("%T: %+v", c, r)
 				}
 			}
@@ -174,17 +176,17 @@ func TestBlock(t *testing.T) {
 					t.Errorf("what tells of the deletion: %s", s)
 				}
 			}
-			l.done(&RoomCreate{Room: room("r"), By: from("bob"), Kind: Private})
-			if r := l.do(&Moderate{Room: room("r"), By: from("bob"), Act: ActInvite, User: "ann"}); r.Outcome != Forbidden {
+			l.done(&command.RoomCreate{Room: room("r"), By: from("bob"), Kind: command.Private})
+			if r := l.do(&command.Moderate{Room: room("r"), By: from("bob"), Act: command.ActInvite, User: "ann"}); r.Outcome != command.Forbidden {
 				t.Errorf("invitation: %+v", r)
 			}
-			l.done(&Join{Room: room("r"), By: Actor{User: "ann", Admin: true}})
+			l.done(&command.Join{Room: room("r"), By: command.Actor{User: "ann", Admin: true}})
 			said := say("r", "bob", "you")
 			said.Mentions = []string{"ann"}
 			l.done(said)
 			l.contact("bob", "ann", true)
 			l.wantInbox("ann", `contact {"user":"bob","event":"blocked","status":"blocked"}`)
-			if r := l.do(&Contact{NS: "chat", User: "ann", Other: "bob", On: true}); r.Outcome != Conflict {
+			if r := l.do(&command.Contact{NS: "chat", User: "ann", Other: "bob", On: true}); r.Outcome != command.Conflict {
 				t.Errorf("contact of one who is blocked: %+v", r)
 			}
 			if b, err := l.s.Blocked("chat", "ann", "bob"); !b || err != nil {
@@ -199,7 +201,7 @@ func TestBlock(t *testing.T) {
 			}
 			l.block("ann", "bob", false)
 			l.done(dm("bob"))
-			l.contact("bob", "ann", true) // asks again
+			l.contact("bob", "ann", true) // sends a new request
 			if got := l.contacts("ann"); got != "bob requested" {
 				t.Errorf("after the block: %q", got)
 			}
@@ -207,11 +209,12 @@ func TestBlock(t *testing.T) {
 	}
 }
 
-// A request that answers one's own is kept behind a block, without a word: both lists say the same when it is lifted.
+// While a block exists, an answer to the user's own request is stored without a notification. Both lists agree after
+// the block is lifted.
 func TestRequestBehindABlock(t *testing.T) {
 	l := newTestLog(t)
 	l.contact("bob", "ann", true)
-	l.contact("ann", "bob", false) // turned down
+	l.contact("ann", "bob", false) // rejected
 	l.block("bob", "ann", true)
 	l.carry()
 	before := len(l.inbox("bob"))
@@ -231,9 +234,9 @@ func TestRequestBehindABlock(t *testing.T) {
 	)
 }
 
-// Lists agree with what was done, whatever the order of commands and follow-ups, and messages of a pair are appended only
-// while neither has blocked the other.
-func TestPeopleAgreeWithAModel(t *testing.T) {
+// For any order of commands and FollowUps, the lists match the model. Messages of a pair are appended only while
+// neither user has blocked the other.
+func TestContactsMatchModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		l := newLog(t, openOn(t, vfs.NewMem()))
 		defer func() { _ = l.s.Close() }()
@@ -248,18 +251,18 @@ func TestPeopleAgreeWithAModel(t *testing.T) {
 			on := rapid.Bool().Draw(t, "on")
 			switch rapid.IntRange(0, 4).Draw(t, "step") {
 			case 0, 1:
-				if r := l.do(&Contact{NS: "chat", User: w.from, Other: w.to, On: on}); r.Outcome == Done {
+				if r := l.do(&command.Contact{NS: "chat", User: w.from, Other: w.to, On: on}); r.Outcome == command.Done {
 					added[w] = on
 				}
 			case 2:
-				l.done(&Block{NS: "chat", User: w.from, Other: w.to, On: on})
+				l.done(&command.Block{NS: "chat", User: w.from, Other: w.to, On: on})
 				blocked[w] = on
 			case 3:
 				c := say(directRoom(w.from, w.to), w.from, "x")
-				c.AutoCreate = Direct
-				want := Done
+				c.AutoCreate = command.Direct
+				want := command.Done
 				if blocked[w] || blocked[way{w.to, w.from}] {
-					want = Forbidden
+					want = command.Forbidden
 				}
 				if r := l.do(c); r.Outcome != want {
 					t.Fatalf("%v writes: %+v", w, r)
@@ -270,7 +273,7 @@ func TestPeopleAgreeWithAModel(t *testing.T) {
 					t.Fatal(err)
 				}
 				if len(items) > 0 {
-					l.done(&FollowUp{ID: items[0].ID})
+					l.done(&command.FollowUp{ID: items[0].ID})
 				}
 			}
 		}

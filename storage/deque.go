@@ -1,14 +1,14 @@
 package storage
 
-// dequeChunk is how many items one piece of a deque has.
+// dequeChunk is the number of items in one chunk of a deque.
 const dequeChunk = 512
 
-// deque is a first-in-first-out list with access by index. It grows piece by piece: nothing that is in it is ever moved,
-// so that an append costs the same with ten items and with a million. (A slice of a million tail items took 10 ms to grow,
-// and all publishers waited.) The zero value is empty.
+// deque is a first-in-first-out list with access by index. It grows by whole chunks and never moves its items, so an
+// append costs the same at any length. A slice would copy all items when it grows, while publishers wait. The zero
+// value is empty.
 type deque[T any] struct {
 	chunks [][]T // all but the last are full
-	first  int   // items of chunks[0] that are gone
+	first  int   // number of items removed from chunks[0]
 	n      int
 }
 
@@ -31,14 +31,14 @@ func (q *deque[T]) push(v T) {
 	if last < 0 || len(q.chunks[last]) == dequeChunk {
 		q.chunks = append(q.chunks, nil)
 		if last++; last > 0 {
-			q.chunks[last] = make([]T, 0, dequeChunk) // the first grows as it needs to: most lists are short
+			q.chunks[last] = make([]T, 0, dequeChunk) // the first chunk grows on demand, because most lists are short
 		}
 	}
 	q.chunks[last] = append(q.chunks[last], v)
 	q.n++
 }
 
-// pop removes the oldest item. There must be one.
+// pop removes the oldest item. The deque must not be empty.
 func (q *deque[T]) pop() {
 	var zero T
 	q.chunks[0][q.first] = zero

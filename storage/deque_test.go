@@ -7,8 +7,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// A deque is a slice that items leave at the front, whatever the order of steps.
-func TestDequeIsASlice(t *testing.T) {
+// A deque behaves like a slice whose first items are removed, for any order of steps.
+func TestDequeMatchesSlice(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var q deque[int]
 		var want []int
@@ -37,8 +37,8 @@ func TestDequeIsASlice(t *testing.T) {
 	})
 }
 
-// What is popped is let go: the collector gets it even while its piece is in use.
-func TestDequeLetsGo(t *testing.T) {
+// Popped items can be garbage-collected even while their chunk is in use.
+func TestDequeReleasesItems(t *testing.T) {
 	var q deque[*int]
 	q.push(new(int))
 	q.push(new(int))

@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/madang-chat/madang/internal/logentry"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 var (
@@ -27,23 +28,24 @@ func drawSession(t *rapid.T) SessionID {
 	}
 }
 
-// drawCommand makes any command; epochs and numbers are small so that they often hit.
-func drawCommand(t *rapid.T) Command {
+// drawCommand generates any command. Epochs and numbers are small, so that they often match existing ones.
+func drawCommand(t *rapid.T) command.Command {
 	r := room(rapid.SampledFrom(testRooms).Draw(t, "room"))
-	user := Actor{User: rapid.SampledFrom(testUsers).Draw(t, "user"), Admin: rapid.IntRange(0, 9).Draw(t, "admin") == 0}
+	user := command.Actor{User: rapid.SampledFrom(testUsers).Draw(t, "user"), Admin: rapid.IntRange(0, 9).Draw(t, "admin") == 0}
 	small := func(name string, most uint64) uint64 { return rapid.Uint64Range(0, most).Draw(t, name) }
 	id := drawSession(t)
 	node := rapid.SampledFrom([]string{"n1", "n2"}).Draw(t, "session node")
 	boot := 1 + small("session boot", 2)
 	epoch := small("epoch", 12)
-	appendOf := func() *Append {
+	appendOf := func() *command.Append {
 		text := fmt.Sprint(small("text", 2))
 		a := say(r.Room, user.User, text)
 		a.From = user
-		a.AutoCreate = RoomKind(small("kind", 3))
+		a.AutoCreate = command.RoomKind(small("kind", 3))
 		a.RoomsPerDay = int(small("per day", 3))
 		a.Mentions = rapid.SliceOfN(rapid.SampledFrom(testUsers), 0, 3).Draw(t, "mentions")
 		a.Collapse = rapid.SampledFrom([]string{"", "", "c", "d\x00"}).Draw(t, "collapse key")
+		a.TTL = int64(max(small("ttl", 9), 7) - 7)
 		if rapid.Bool().Draw(t, "with cid") {
 			a.CID = fmt.Sprint("c", small("cid", 2))
 		} else if rapid.Bool().Draw(t, "from session") {
@@ -53,83 +55,83 @@ func drawCommand(t *rapid.T) Command {
 	}
 	switch rapid.IntRange(0, 56).Draw(t, "command") {
 	case 33, 34:
-		return &Contact{NS: "chat", User: user.User, Other: rapid.SampledFrom(testUsers).Draw(t, "other"), On: rapid.Bool().Draw(t, "on"), Max: int(small("contacts", 2))}
+		return &command.Contact{NS: "chat", User: user.User, Other: rapid.SampledFrom(testUsers).Draw(t, "other"), On: rapid.Bool().Draw(t, "on"), Max: int(small("contacts", 2))}
 	case 35:
-		return &Block{NS: "chat", User: user.User, Other: rapid.SampledFrom(testUsers).Draw(t, "other"), On: rapid.Bool().Draw(t, "on")}
+		return &command.Block{NS: "chat", User: user.User, Other: rapid.SampledFrom(testUsers).Draw(t, "other"), On: rapid.Bool().Draw(t, "on")}
 	case 36:
-		return &InboxRead{NS: "chat", User: user.User, Seq: small("read", 8)}
+		return &command.InboxRead{NS: "chat", User: user.User, Seq: small("read", 8)}
 	case 37:
 		a := appendOf()
-		a.Room = BroadcastLog("chat")
-		a.AutoCreate = rapid.SampledFrom([]RoomKind{0, Public, Broadcast, Broadcast}).Draw(t, "may broadcast")
+		a.Room = command.BroadcastLog("chat")
+		a.AutoCreate = rapid.SampledFrom([]command.RoomKind{0, command.Public, command.Broadcast, command.Broadcast}).Draw(t, "may broadcast")
 		return a
 	case 43:
-		c := new(Active)
+		c := new(command.Active)
 		for range small("users", 3) {
-			c.Users = append(c.Users, ActiveAt{NS: "chat", User: rapid.SampledFrom(testUsers).Draw(t, "active"), At: int64(small("at", 2000))})
+			c.Users = append(c.Users, command.ActiveAt{NS: "chat", User: rapid.SampledFrom(testUsers).Draw(t, "active"), At: int64(small("at", 2000))})
 		}
 		return c
 	case 44, 45:
-		return &SetPush{
+		return &command.SetPush{
 			Session: id, Provider: rapid.SampledFrom([]string{"fcm", "apns", "a", "b", "c"}).Draw(t, "provider"),
 			Token: rapid.SampledFrom([]string{"", "t", "u"}).Draw(t, "token"),
 		}
 	case 46:
-		return &EndDevice{Session: id}
+		return &command.EndDevice{Session: id}
 	case 47, 48:
-		return &FeedHooks{Names: rapid.SampledFrom([][]string{{"h"}, {"h", "i"}, {"i"}, nil}).Draw(t, "hooks"), Keep: int64(small("keep", 2)) * 1000}
+		return &command.FeedHooks{Names: rapid.SampledFrom([][]string{{"h"}, {"h", "i"}, {"i"}, nil}).Draw(t, "hooks"), Keep: int64(small("keep", 2)) * 1000}
 	case 49:
-		return &FeedPlaces{Places: []HookPlace{{Name: "h", Place: small("place", 9), Error: "e"}, {Name: "i", Place: small("other place", 9)}}}
+		return &command.SaveHookPositions{Positions: []command.HookPosition{{Name: "h", Pos: small("place", 9), Error: "e"}, {Name: "i", Pos: small("other place", 9)}}}
 	case 50:
-		return &FeedTrim{Upto: small("upto", 9), MaxAge: int64(small("age", 1)) * 1000, MaxCount: small("count", 3)}
+		return &command.FeedTrim{Upto: small("upto", 9), MaxAge: int64(small("age", 1)) * 1000, MaxCount: small("count", 3)}
 	case 51, 52:
-		return &FeedDead{Hook: "h", ID: small("item", 9), Tries: 3, Error: "e", Max: 2}
+		return &command.FeedDead{Hook: "h", ID: small("item", 9), Tries: 3, Error: "e", Max: 2}
 	case 53:
-		return &FeedRetry{Hook: "h", IDs: rapid.SampledFrom([][]uint64{nil, {1, 3}}).Draw(t, "ids")}
+		return &command.FeedRetry{Hook: "h", IDs: rapid.SampledFrom([][]uint64{nil, {1, 3}}).Draw(t, "ids")}
 	case 25, 26:
 		all := slices.Sorted(maps.Keys(acts))
-		return &Moderate{
+		return &command.Moderate{
 			Room: r, By: user, Act: rapid.SampledFrom(all).Draw(t, "act"), User: rapid.SampledFrom(testUsers).Draw(t, "whom"),
-			Seconds: int64(small("seconds", 2)), Role: rapid.SampledFrom([]Role{RoleOwner, RoleOperator, RoleMember, "x"}).Draw(t, "role"),
+			Seconds: int64(small("seconds", 2)), Role: rapid.SampledFrom([]Role{command.RoleOwner, command.RoleOperator, command.RoleMember, "x"}).Draw(t, "role"),
 			Target: small("target", 6), Reason: "why", Data: []byte(`{"text":"hear"}`), MaxMembers: small("members", 3),
 		}
 	case 27, 28, 29:
 		a := appendOf()
 		a.Type = rapid.SampledFrom([]string{TypeDelete, TypeEdit, TypeReaction}).Draw(t, "about")
 		a.Target, a.Reason = small("target", 6), "spam"
-		a.Emoji, a.Off = rapid.SampledFrom([]string{"", "x", "y"}).Draw(t, "emoji"), rapid.Bool().Draw(t, "off")
+		a.Emoji, a.Off = rapid.SampledFrom([]string{"", "x", "y", "x\ufe0f"}).Draw(t, "emoji"), rapid.Bool().Draw(t, "off")
 		return a
 	case 54, 55, 56:
-		c := &Import{Room: room(rapid.SampledFrom([]string{"r", "s", "imported", "imported"}).Draw(t, "into")), File: hashOf("f"), From: 1 + small("from line", 5)}
-		c.By = Actor{User: "root", Admin: small("by admin", 9) > 0}
+		c := &command.Import{Room: room(rapid.SampledFrom([]string{"r", "s", "imported", "imported"}).Draw(t, "into")), File: hashOf("f"), From: 1 + small("from line", 5)}
+		c.By = command.Actor{User: "root", Admin: small("by admin", 9) > 0}
 		for range 1 + small("lines", 5) {
-			l := ImportLine{Upto: hashOf(fmt.Sprint(small("upto", 9)))}
+			l := command.ImportLine{Upto: hashOf(fmt.Sprint(small("upto", 9)))}
 			switch small("line", 9) {
 			case 0:
-				l.Member = &ImportMember{User: user.User, Member: Member{Role: RoleMember}}
+				l.Member = &command.ImportMember{User: user.User, Member: command.Member{Role: command.RoleMember}}
 			case 1:
-				l.State = &ImportState{Key: "k", Ver: 3, Tail: []byte(`,"key":"k","ver":3,"data":1}`)}
+				l.State = &command.ImportState{Key: "k", Ver: 3, Tail: []byte(`,"key":"k","ver":3,"data":1}`)}
 			case 2:
-				l.Mark = &ImportMark{User: user.User, Read: small("mark", 9)}
+				l.Mark = &command.ImportMark{User: user.User, Read: small("mark", 9)}
 			case 3:
-				l.Reaction = &ImportReaction{Seq: small("of", 9), User: user.User, Emoji: "x"}
+				l.Reaction = &command.ImportReaction{Seq: small("of", 9), User: user.User, Emoji: "x"}
 			case 4:
 				l.End = true
 			default:
-				l.Entry = &ImportEntry{
+				l.Entry = &command.ImportEntry{
 					Seq: small("seq", 9), TS: int64(small("ts", 3)), Type: rapid.SampledFrom([]string{TypeText, TypeEdit, TypeDelete, TypeReaction}).Draw(t, "type"),
-					From: Actor{User: user.User}, Tail: []byte(`,"data":{"text":"old"}`), Target: small("target", 6), ReplyTo: small("reply", 6), Emoji: "x",
+					From: command.Actor{User: user.User}, Tail: []byte(`,"data":{"text":"old"}`), Target: small("target", 6), ReplyTo: small("reply", 6), Emoji: "x",
 					Off: rapid.Bool().Draw(t, "off"), Erased: small("erased", 5) == 0,
 				}
 			}
 			c.Lines = append(c.Lines, l)
 		}
 		if c.From == 1 {
-			c.Lines[0] = ImportLine{Room: &ImportRoom{Kind: Public, Pinned: []uint64{1}}}
+			c.Lines[0] = command.ImportLine{Room: &command.ImportRoom{Kind: command.Public, Pinned: []uint64{1}}}
 		}
 		return c
 	case 31, 32:
-		c := &SetState{Room: r, From: user, Key: rapid.SampledFrom([]string{"k", "l"}).Draw(t, "key"), MaxKeys: small("keys", 2)}
+		c := &command.SetState{Room: r, From: user, Key: rapid.SampledFrom([]string{"k", "l"}).Draw(t, "key"), MaxKeys: small("keys", 2)}
 		if rapid.Bool().Draw(t, "set") {
 			c.Data = []byte(`{"x":1}`)
 		}
@@ -138,29 +140,30 @@ func drawCommand(t *rapid.T) Command {
 		}
 		return c
 	case 30:
-		return &Marks{Marks: []MarkOf{
+		return &command.Marks{Marks: []command.MarkOf{
 			{Room: r, User: user.User, Read: small("read", 8), Delivered: small("delivered", 8)},
 			{Room: room("s"), User: "b", Read: small("read", 8)},
 		}}
 	case 38, 39, 40, 41, 42:
 		return drawOfUser(t, r.Room, user)
 	case 0:
-		return &RoomCreate{Room: r, By: user, Kind: RoomKind(small("kind", 3)), Guest: GuestAccess(small("guest", 3))}
+		return &command.RoomCreate{Room: r, By: user, Kind: command.RoomKind(small("kind", 3)), Guest: command.GuestAccess(small("guest", 3))}
 	case 1:
-		k := RoomKind(small("kind", 4))
+		k := command.RoomKind(small("kind", 4))
 		name := "named"
-		return &RoomSet{Room: r, By: user, Kind: &k, Name: &name}
+		set := []command.Attribute{{Name: "topic", Value: []byte(fmt.Sprint(k))}, {Name: "x"}}
+		return &command.RoomSet{Room: r, By: user, Kind: &k, Name: &name, Attributes: set[:small("attributes", 2)]}
 	case 2:
 		user.Admin = true
-		return &RoomDelete{Room: r, By: user}
+		return &command.RoomDelete{Room: r, By: user}
 	case 3, 4:
-		return &Join{Room: r, By: user}
+		return &command.Join{Room: r, By: user}
 	case 5:
-		return &Leave{Room: r, By: user}
+		return &command.Leave{Room: r, By: user}
 	case 6, 7:
-		return &FollowUp{ID: small("item", 20)}
+		return &command.FollowUp{ID: small("item", 20)}
 	case 8, 9:
-		c := &Take{
+		c := &command.Take{
 			Session: id, Node: node, Boot: boot, Clean: rapid.IntRange(0, 3).Draw(t, "clean") == 0,
 			Expiry: uint32(small("expiry", 3)), MaxSessions: int(small("most", 3)), WillDelay: uint32(small("delay", 2)),
 		}
@@ -169,17 +172,17 @@ func drawCommand(t *rapid.T) Command {
 		}
 		return c
 	case 10:
-		return &Drop{Session: id}
+		return &command.Drop{Session: id}
 	case 11:
-		return &Subscribe{
-			Session: id, Epoch: epoch, Add: []Subscription{{Filter: r.Room}}, Remove: []string{"s"},
-			Places: []RoomSeq{{Room: r.Room, Seq: small("seq", 5)}},
+		return &command.Subscribe{
+			Session: id, Epoch: epoch, Add: []command.Subscription{{Filter: r.Room}}, Remove: []string{"s"},
+			Positions: []command.RoomSeq{{Room: r.Room, Seq: small("seq", 5)}},
 		}
 	case 12:
-		c := &Release{
-			Session: id, Epoch: epoch, Place: small("place", 9), KeepWill: rapid.Bool().Draw(t, "keep will"),
-			Lag:        []RoomSeq{{Room: r.Room, Seq: small("seq", 5)}},
-			Unfinished: []Unfinished{{PacketID: 1, Hash: hashOf("1"), Room: r.Room, Seq: 1, TS: 1}},
+		c := &command.Release{
+			Session: id, Epoch: epoch, Pos: small("place", 9), KeepWill: rapid.Bool().Draw(t, "keep will"),
+			Lag:            []command.RoomSeq{{Room: r.Room, Seq: small("seq", 5)}},
+			Unacknowledged: []command.Unacknowledged{{PacketID: 1, Hash: hashOf("1"), Room: r.Room, Seq: 1, TS: 1}},
 		}
 		if rapid.Bool().Draw(t, "with expiry") {
 			e := uint32(small("expiry", 2))
@@ -187,29 +190,29 @@ func drawCommand(t *rapid.T) Command {
 		}
 		return c
 	case 13:
-		return &Places{
+		return &command.SavePositions{
 			Node: node, Boot: boot, Pos: small("pos", 9), Epoch: epoch,
-			Lags: []LagOf{{Session: id, Epoch: epoch, Room: r.Room, Seq: small("seq", 5)}},
+			Lags: []command.LagOf{{Session: id, Epoch: epoch, Room: r.Room, Seq: small("seq", 5)}},
 		}
 	case 14:
-		return &Expire{Session: id, Epoch: epoch}
+		return &command.Expire{Session: id, Epoch: epoch}
 	case 15:
-		return &FireWill{Session: id, Epoch: epoch}
+		return &command.FireWill{Session: id, Epoch: epoch}
 	case 16:
-		return &NodeUp{Node: node, Boot: boot}
+		return &command.NodeUp{Node: node, Boot: boot}
 	case 17:
-		return &NodeLost{Node: node, Boot: boot}
+		return &command.NodeLost{Node: node, Boot: boot}
 	case 18:
-		return &Trim{Room: r, Upto: small("upto", 9), MaxAge: int64(small("age", 1)), MaxCount: small("count", 3), MaxBytes: small("bytes", 300)}
+		return &command.Trim{Room: r, Upto: small("upto", 9), MaxAge: int64(small("age", 1)), MaxCount: small("count", 3), MaxBytes: small("bytes", 300)}
 	case 19:
-		return &Forget{Room: r, Upto: small("upto", 9), Window: int64(small("window", 1)), Keep: small("keep", 3)}
+		return &command.ForgetCIDs{Room: r, Upto: small("upto", 9), Window: int64(small("window", 1)), Keep: small("keep", 3)}
 	case 20:
-		return &Secret{Name: "k", Value: fmt.Append(nil, small("secret", 9))}
+		return &command.Secret{Name: "k", Value: fmt.Append(nil, small("secret", 9))}
 	}
 	return appendOf()
 }
 
-// drawLog makes a log of two nodes with restarts, repeated groups, and groups of older boots.
+// drawLog generates a log of two nodes with restarts, repeated groups and groups of older boots.
 func drawLog(t *rapid.T) []logentry.Entry {
 	var entries []logentry.Entry
 	boots := map[string]uint64{"n1": 1, "n2": 1}
@@ -220,6 +223,17 @@ func drawLog(t *rapid.T) []logentry.Entry {
 		index += rapid.Uint64Range(1, 2).Draw(t, "index step")
 		now += rapid.Int64Range(-500, 2_000).Draw(t, "time step")
 		e := logentry.Entry{Index: index, Time: now}
+		if rapid.IntRange(0, 15).Draw(t, "stands alone") == 0 {
+			last["n1"]++
+			c := command.Raise(rapid.IntRange(1, command.Newest).Draw(t, "level"))
+			if rapid.Bool().Draw(t, "compare") {
+				c = command.Encode(&command.Compare{Bytes: 1000})
+			}
+			entries = append(entries, logentry.Entry{Index: index, Time: now, Groups: []logentry.Group{{
+				Node: "n1", Boot: boots["n1"], First: last["n1"], Commands: [][]byte{c},
+			}}})
+			continue
+		}
 		for range rapid.IntRange(0, 3).Draw(t, "groups") {
 			node := rapid.SampledFrom([]string{"n1", "n2"}).Draw(t, "node")
 			switch rapid.IntRange(0, 9).Draw(t, "group kind") {
@@ -231,15 +245,15 @@ func drawLog(t *rapid.T) []logentry.Entry {
 					e.Groups = append(e.Groups, rapid.SampledFrom(seen).Draw(t, "again"))
 					continue
 				}
-			case 3: // a hole
+			case 3: // a gap in the numbers
 				e.Groups = append(e.Groups, logentry.Group{
-					Node: node, Boot: boots[node], First: last[node] + 3, Commands: [][]byte{Encode(drawCommand(t))},
+					Node: node, Boot: boots[node], First: last[node] + 3, Commands: [][]byte{command.Encode(drawCommand(t))},
 				})
 				continue
 			}
 			g := logentry.Group{Node: node, Boot: boots[node], First: last[node] + 1}
 			for range rapid.IntRange(0, 5).Draw(t, "commands") {
-				g.Commands = append(g.Commands, Encode(drawCommand(t)))
+				g.Commands = append(g.Commands, command.Encode(drawCommand(t)))
 			}
 			last[node] += uint64(len(g.Commands))
 			seen = append(seen, g)
@@ -250,10 +264,12 @@ func drawLog(t *rapid.T) []logentry.Entry {
 	return entries
 }
 
-// The same log gives the same bytes and the same answers, wherever batches end, with restarts and crashes between them.
-func TestApplyIsDeterministic(t *testing.T) {
+// The same log gives the same bytes and answers for any batches, also with restarts and crashes between them.
+func TestApplyIsDeterministic(t *testing.T) { checkDeterministic(t, drawLog) }
+
+func checkDeterministic(t *testing.T, draw func(*rapid.T) []logentry.Entry) {
 	rapid.Check(t, func(t *rapid.T) {
-		entries := drawLog(t)
+		entries := draw(t)
 		one := openOn(t, vfs.NewMem())
 		defer func() { _ = one.Close() }()
 		var want [][][][]byte
@@ -309,6 +325,17 @@ func TestApplyIsDeterministic(t *testing.T) {
 			}
 		}
 		diffDumps(t, dump(t, one), dump(t, s))
+		sums := map[uint64]uint64{}
+		for _, c := range one.Comparisons() {
+			if c.Complete {
+				sums[c.ID] = c.Sum
+			}
+		}
+		for _, c := range s.Comparisons() {
+			if want, ok := sums[c.ID]; ok && c.Complete && want != c.Sum {
+				t.Fatalf("comparison %d gives %x in batches, %x one by one", c.ID, c.Sum, want)
+			}
+		}
 		checkStore(t, one)
 		checkStore(t, s)
 		if err := errors.Join(s.Sync(), s.Close()); err != nil {
@@ -335,7 +362,7 @@ func sameAnswers(a, b [][][]byte) bool {
 	return true
 }
 
-// checkStore checks what must hold of any store, by reading it the ways the program does.
+// checkStore checks invariants that hold for every store, with the read methods that the broker uses.
 func checkStore(t fataler, s *Store) {
 	t.Helper()
 	type listed struct{ room, user string }
@@ -387,6 +414,9 @@ func checkStore(t fataler, s *Store) {
 			is[m.User] = true
 		}
 		for _, u := range testUsers {
+			if _, n, err := s.Unread(k, u); err != nil || n > 0 && !is[u] {
+				t.Fatalf("%s has %d unread in room %s, %v", u, n, name, err)
+			}
 			if l := (listed{name, u}); !unsettled[l] && lists[l] != is[u] {
 				t.Fatalf("%s in the list of %s: %v; member: %v", name, u, lists[l], is[u])
 			}
@@ -398,9 +428,9 @@ func checkStore(t fataler, s *Store) {
 			lastPos[e.Pos] = true
 		}
 	}
-	logs := []RoomKey{BroadcastLog("chat")}
+	logs := []RoomKey{command.BroadcastLog("chat")}
 	for _, u := range testUsers {
-		logs = append(logs, InboxLog("chat", u))
+		logs = append(logs, command.InboxLog("chat", u))
 	}
 	for _, k := range logs {
 		r, err := s.Room(k)
@@ -435,12 +465,12 @@ func checkStore(t fataler, s *Store) {
 	}
 }
 
-// checkRoom compares a room's head with its entries, and every way of reading them.
+// checkRoom compares a room's head with its entries, as returned by each read method.
 func checkRoom(t fataler, s *Store, r *Room, entries []*Entry) {
 	t.Helper()
 	h := r.Head
 	if len(h.Holes) > 0 {
-		return // Verify looks at rooms with holes, which imports make here
+		return // Verify checks rooms with holes, which imports create here
 	}
 	if uint64(len(entries)) != h.Seq+1-h.First {
 		t.Fatalf("room %s has %d entries, head says %d..%d", r.Key.Room, len(entries), h.First, h.Seq)

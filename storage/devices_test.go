@@ -3,9 +3,11 @@ package storage
 import (
 	"fmt"
 	"testing"
+
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// When a user was active last goes forward only, and never beyond log time.
+// The time of the last activity only moves forward, and never exceeds log time.
 func TestLastActive(t *testing.T) {
 	l := newTestLog(t)
 	at := func() int64 {
@@ -17,7 +19,7 @@ func TestLastActive(t *testing.T) {
 		return v
 	}
 	tell := func(ms int64) {
-		l.done(&Active{Users: []ActiveAt{{NS: "chat", User: "ann", At: ms}, {NS: "chat", User: "bob", At: ms}}})
+		l.done(&command.Active{Users: []command.ActiveAt{{NS: "chat", User: "ann", At: ms}, {NS: "chat", User: "bob", At: ms}}})
 	}
 	if got := at(); got != 0 {
 		t.Errorf("of nobody: %d", got)
@@ -33,12 +35,13 @@ func TestLastActive(t *testing.T) {
 	}
 }
 
-// A device has one token of each provider, and few of them; a user has few devices. They go with the device's session.
+// A device has one token per provider. Tokens per device and devices per user are limited. The tokens are deleted when
+// the session of the device ends.
 func TestPush(t *testing.T) {
 	l := newTestLog(t)
 	id := func(device string) SessionID { return SessionID{NS: "chat", User: "ann", Client: device} }
 	set := func(device, provider, token string) {
-		l.done(&SetPush{Session: id(device), Provider: provider, Token: token})
+		l.done(&command.SetPush{Session: id(device), Provider: provider, Token: token})
 	}
 	has := func() map[string]string {
 		t.Helper()
@@ -71,7 +74,7 @@ func TestPush(t *testing.T) {
 		t.Errorf("phone: %s", got)
 	}
 
-	l.done(&Take{Session: id("phone"), Node: "n1", Boot: 1, Expiry: 60})
+	l.done(&command.Take{Session: id("phone"), Node: "n1", Boot: 1, Expiry: 60})
 	for i := range PushDevices {
 		set(fmt.Sprint("d", i), "fcm", "x")
 	}
@@ -79,24 +82,24 @@ func TestPush(t *testing.T) {
 	if _, gone := got["d0"]; len(got) != PushDevices || gone || got["phone"] == "" {
 		t.Errorf("%d devices: %v", len(got), got)
 	}
-	r := l.done(&Take{Session: id("phone"), Node: "n1", Boot: 1, Expiry: 60})
+	r := l.done(&command.Take{Session: id("phone"), Node: "n1", Boot: 1, Expiry: 60})
 	expiry := uint32(0)
-	l.done(&Release{Session: id("phone"), Epoch: r.Epoch, Expiry: &expiry}) // the device says that it is no more
+	l.done(&command.Release{Session: id("phone"), Epoch: r.Epoch, Expiry: &expiry}) // the client ends its session
 	if got := has(); got["phone"] != "" {
 		t.Errorf("the session ended: %v", got)
 	}
-	l.done(&Take{Session: id("d5"), Node: "n1", Boot: 1, Expiry: 60})
-	if r := l.done(&EndDevice{Session: id("d5")}); !r.Present {
+	l.done(&command.Take{Session: id("d5"), Node: "n1", Boot: 1, Expiry: 60})
+	if r := l.done(&command.EndDevice{Session: id("d5")}); !r.Present {
 		t.Error("there was a device")
 	}
 	if s, err := l.s.Session(id("d5")); s != nil || err != nil || has()["d5"] != "" {
 		t.Errorf("what is left of an ended device: %v, %v, %v", s, err, has()["d5"])
 	}
-	if r := l.done(&EndDevice{Session: id("d5")}); r.Present {
+	if r := l.done(&command.EndDevice{Session: id("d5")}); r.Present {
 		t.Error("it is there no more")
 	}
-	l.done(&Take{Session: id("x"), Node: "n1", Boot: 1, Expiry: 60})
-	l.done(&Take{Session: SessionID{NS: "chat", User: "anna", Client: "x"}, Node: "n1", Boot: 1, Expiry: 60})
+	l.done(&command.Take{Session: id("x"), Node: "n1", Boot: 1, Expiry: 60})
+	l.done(&command.Take{Session: SessionID{NS: "chat", User: "anna", Client: "x"}, Node: "n1", Boot: 1, Expiry: 60})
 	all, err := l.s.SessionsOf("chat", "ann", 100)
 	if err != nil || len(all) != 1 || all[0].ID != id("x") {
 		t.Errorf("sessions: %v, %v", all, err)

@@ -1,13 +1,22 @@
-// Package storage is the replicated state of a Madang node: rooms and their numbered logs, members, sessions and their
-// places, in one Pebble store, changed only by Apply.
+// Package storage keeps the replicated state of a Madang node in one Pebble store: rooms and their logs, members,
+// users, and sessions with their positions. Only Apply changes it.
 //
-// Apply takes the entries of the Raft log in order and is deterministic: it reads no clock, no randomness, no
-// configuration of the node; the time is the entry's log time, every limit is in the command. One call is one Pebble
-// batch that carries the applied index, committed without sync: the Raft log is the durable copy, and Sync makes the
-// store durable before that log is cut.
+// A command of the log takes this path:
 //
-// One goroutine calls Apply. Everything else may be called by any number of goroutines at any time. Reads see whole
-// batches: what a Watcher announces can be read.
+//	Apply             puts log entries into batches                     apply.go
+//	tx.applyGroup     returns the stored result of a repeated command   numbering.go
+//	tx.checkLevel     refuses commands that older nodes do not know     level.go
+//	tx.dispatch       calls the method for the command                  apply.go
+//	tx.join, ...      checks the rules and changes the state            members.go, rooms.go, message.go, ...
+//	tx.commit         writes the batch, then informs the watchers       apply.go, watch.go
 //
-// Layout of keys: keys.go. Layout of an entry: entry.go. Rules of numbering: numbering.go.
+// A method reads rooms through drafts (draft.go) and other keys through the changes of the batch (overlay.go). The
+// layout of the keys is in keys.go, that of entries in entry.go.
+//
+// Apply is deterministic. It uses no clock, no random numbers and no configuration of the node: the time is the log
+// time of the entry, and the commands contain all limits. Batches are not synced, because the Raft log is durable. Sync
+// makes the store durable before the Raft log is truncated.
+//
+// Only one goroutine may call Apply. All other methods are safe for concurrent use. Readers see whole batches, and
+// everything that a Watcher reports can be read.
 package storage

@@ -6,37 +6,39 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"pgregory.net/rapid"
+
+	"github.com/madang-chat/madang/storage/command"
 )
 
 var phone = SessionID{NS: "chat", User: "ann", Client: "phone"}
 
-// takes makes node a of the log the owner of a session.
-func (l *testLog) takes(id SessionID) Result {
+// takes makes node a the owner of a session.
+func (l *testLog) takes(id SessionID) command.Result {
 	l.t.Helper()
-	return l.done(&Take{Session: id, Node: "a", Boot: max(l.boots["a"], 1), Expiry: 3600})
+	return l.done(&command.Take{Session: id, Node: "a", Boot: max(l.boots["a"], 1), Expiry: 3600})
 }
 
-// sends is a publish of a stored session without a cid.
-func sends(id SessionID, epoch uint64, pid uint16, text string, dup bool) *Append {
+// sends returns a publish of a stored session without a cid.
+func sends(id SessionID, epoch uint64, pid uint16, text string, dup bool) *command.Append {
 	c := say("r", id.User, text)
 	c.Device, c.Epoch, c.PacketID, c.Dup = id.Client, epoch, pid, dup
 	return c
 }
 
 func TestDUPIsRecognisedWhenCertain(t *testing.T) {
-	left := Unfinished{PacketID: 7, Hash: hashOf("hi"), Room: "r", Seq: 1, TS: 1_000_000}
+	left := command.Unacknowledged{PacketID: 7, Hash: hashOf("hi"), Room: "r", Seq: 1, TS: 1_000_000}
 	for name, tc := range map[string]struct {
-		change func(*Append)
+		change func(*command.Append)
 		want   bool
 	}{
-		"the same":          {func(*Append) {}, true},
-		"DUP is not set":    {func(c *Append) { c.Dup = false }, false},
-		"another packet id": {func(c *Append) { c.PacketID = 8 }, false},
-		"other content":     {func(c *Append) { c.Hash = hashOf("ho") }, false},
-		"another room":      {func(c *Append) { c.Room.Room = "s" }, false},
-		"another client":    {func(c *Append) { c.Device, c.Epoch = "tablet", 2 }, false},
-		"no session":        {func(c *Append) { c.Epoch = 0 }, false},
-		"with a cid":        {func(c *Append) { c.CID = "c1" }, false},
+		"the same":          {func(*command.Append) {}, true},
+		"DUP is not set":    {func(c *command.Append) { c.Dup = false }, false},
+		"another packet id": {func(c *command.Append) { c.PacketID = 8 }, false},
+		"other content":     {func(c *command.Append) { c.Hash = hashOf("ho") }, false},
+		"another room":      {func(c *command.Append) { c.Room.Room = "s" }, false},
+		"another client":    {func(c *command.Append) { c.Device, c.Epoch = "tablet", 2 }, false},
+		"no session":        {func(c *command.Append) { c.Epoch = 0 }, false},
+		"with a cid":        {func(c *command.Append) { c.CID = "c1" }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newTestLog(t)
@@ -45,7 +47,7 @@ func TestDUPIsRecognisedWhenCertain(t *testing.T) {
 			tablet.Client = "tablet"
 			l.takes(tablet)
 			first := l.done(sends(phone, e, 7, "hi", false))
-			l.done(&Release{Session: phone, Epoch: e, Unfinished: []Unfinished{left}})
+			l.done(&command.Release{Session: phone, Epoch: e, Unacknowledged: []command.Unacknowledged{left}})
 			c := sends(phone, l.takes(phone).Epoch, 7, "hi", true)
 			tc.change(c)
 			r := l.done(c)
@@ -64,21 +66,21 @@ func TestDUPAfterAConnectionWithoutReleaseIsAppended(t *testing.T) {
 	}
 }
 
-// What two connections repeat is as certain as what one does; what the one in between left alone is in doubt, for a
-// client that lost its state may have used the packet id for the same words again.
+// A DUP is certain if both connections repeated the publish. If the connection in between did not, it is in doubt: a
+// client that lost its state may have used the packet id again for the same content.
 func TestDUPOverTwoConnections(t *testing.T) {
 	for _, repeated := range []bool{true, false} {
 		t.Run(fmt.Sprint("repeated in between: ", repeated), func(t *testing.T) {
 			l := newTestLog(t)
-			left := []Unfinished{{PacketID: 1, Hash: hashOf("ok"), Room: "r", Seq: 1, TS: 1_000_000}}
+			left := []command.Unacknowledged{{PacketID: 1, Hash: hashOf("ok"), Room: "r", Seq: 1, TS: 1_000_000}}
 			e := l.takes(phone).Epoch
 			l.done(sends(phone, e, 1, "ok", false))
-			l.done(&Release{Session: phone, Epoch: e, Unfinished: left})
+			l.done(&command.Release{Session: phone, Epoch: e, Unacknowledged: left})
 			e = l.takes(phone).Epoch
 			if repeated {
 				l.done(sends(phone, e, 1, "ok", true))
 			}
-			l.done(&Release{Session: phone, Epoch: e, Unfinished: left})
+			l.done(&command.Release{Session: phone, Epoch: e, Unacknowledged: left})
 			e = l.takes(phone).Epoch
 			if r := l.done(sends(phone, e, 1, "ok", true)); r.Duplicate != repeated {
 				t.Fatalf("%+v", r)
@@ -87,19 +89,19 @@ func TestDUPOverTwoConnections(t *testing.T) {
 	}
 }
 
-// wire is a client and its broker around a network that loses the end of what either side sent.
-type wire struct {
+// lossyLink simulates a client and a broker whose network can lose the last packets in both directions.
+type lossyLink struct {
 	t        *rapid.T
 	l        *testLog
-	waiting  []written      // the client's messages without an answer, in order
-	nextID   uint16         // of the client's next packet
-	made     int            // messages written so far
-	stored   map[uint64]int // seq -> message, as appended
-	previous []Unfinished   // what the broker has from the connection before and has not heard of
+	waiting  []written                // unanswered messages of the client, in order
+	nextID   uint16                   // packet id of the client's next message
+	made     int                      // number of messages written so far
+	stored   map[uint64]int           // seq -> message id, as appended
+	previous []command.Unacknowledged // unfinished publishes of the previous connection that the client has not repeated yet
 	doubles  int
 }
 
-// written is a message as its author knows it: two with the same text are two messages.
+// written is a message with the identity that its writer gives it: two messages may have the same text.
 type written struct {
 	id   int
 	pid  uint16
@@ -107,31 +109,31 @@ type written struct {
 	sent bool
 }
 
-// mostWaiting is how many messages the client sends without an answer.
+// mostWaiting is the maximum number of unanswered messages.
 const mostWaiting = 8
 
-// connection runs one connection of the client from CONNECT to its end.
-func (w *wire) connection() {
-	take := &Take{Session: phone, Node: "a", Boot: 1, Expiry: 3600, Clean: rapid.IntRange(0, 5).Draw(w.t, "clean") == 0}
+// connection simulates one connection of the client, from CONNECT to its end.
+func (w *lossyLink) connection() {
+	take := &command.Take{Session: phone, Node: "a", Boot: 1, Expiry: 3600, Clean: rapid.IntRange(0, 5).Draw(w.t, "clean") == 0}
 	r := w.l.done(take)
 	w.previous = nil
 	if sess, err := w.l.s.Session(phone); err == nil && r.Present {
 		w.previous = sess.Previous
 	}
 	if !r.Present {
-		w.waiting = nil // MQTT: without a session nothing is sent again
+		w.waiting = nil // MQTT: without a session the client repeats nothing
 	}
 	var out []written
 	for range min(rapid.IntRange(0, 3).Draw(w.t, "new messages"), mostWaiting-len(w.waiting)) {
 		w.made++
 		w.waiting = append(w.waiting, written{id: w.made, pid: w.freeID(), text: rapid.SampledFrom([]string{"ok", "hm"}).Draw(w.t, "text")})
 	}
-	out = append(out, w.waiting...) // copies: sent is as it was before this connection
+	out = append(out, w.waiting...) // a copy, because the loop below changes sent
 	for i := range w.waiting {
 		w.waiting[i].sent = true
 	}
 	received := rapid.IntRange(0, len(out)).Draw(w.t, "received")
-	var unfinished []Unfinished
+	var unfinished []command.Unacknowledged
 	told := rapid.IntRange(0, received).Draw(w.t, "answers handed to the socket")
 	for i, m := range out[:received] {
 		u := w.publish(r.Epoch, m)
@@ -142,17 +144,17 @@ func (w *wire) connection() {
 	heard := rapid.IntRange(0, told).Draw(w.t, "answers received")
 	w.waiting = append([]written(nil), w.waiting[heard:]...)
 	switch rapid.IntRange(0, 4).Draw(w.t, "end") {
-	case 0: // the node dies
-	case 1: // the client dies and forgets
+	case 0: // the node crashes
+	case 1: // the client crashes and loses its state
 		w.waiting, w.nextID = nil, 0
 		fallthrough
 	default:
-		w.l.done(&Release{Session: phone, Epoch: r.Epoch, Unfinished: append(unfinished, w.previous...)})
+		w.l.done(&command.Release{Session: phone, Epoch: r.Epoch, Unacknowledged: append(unfinished, w.previous...)})
 	}
 }
 
-// freeID counts packet ids up to mostWaiting, so that they are soon used again.
-func (w *wire) freeID() uint16 {
+// freeID returns a free packet id of at most mostWaiting, so that ids are reused soon.
+func (w *lossyLink) freeID() uint16 {
 	for {
 		w.nextID = w.nextID%mostWaiting + 1
 		used := false
@@ -165,8 +167,8 @@ func (w *wire) freeID() uint16 {
 	}
 }
 
-// publish is the broker receiving m: what it answers is what the log says, and must be true of m.
-func (w *wire) publish(epoch uint64, m written) Unfinished {
+// publish delivers m to the broker and checks that the answer refers to m.
+func (w *lossyLink) publish(epoch uint64, m written) command.Unacknowledged {
 	for i, u := range w.previous {
 		if u.PacketID == m.pid {
 			w.previous = append(w.previous[:i:i], w.previous[i+1:]...)
@@ -186,16 +188,17 @@ func (w *wire) publish(epoch uint64, m written) Unfinished {
 		}
 		w.stored[r.Seq] = m.id
 	}
-	return Unfinished{PacketID: m.pid, Hash: c.Hash, Room: "r", Seq: r.Seq, TS: r.TS}
+	return command.Unacknowledged{PacketID: m.pid, Hash: c.Hash, Room: "r", Seq: r.Seq, TS: r.TS}
 }
 
-// Whatever the network and the client lose, an answered message is in the log: nothing is called a duplicate of another.
-func TestNothingIsWronglyADuplicate(t *testing.T) {
+// Whatever the network and the client lose, each answered message is in the log. No message is taken for a duplicate of
+// another one.
+func TestDifferentMessagesAreNotDuplicates(t *testing.T) {
 	recognised := 0
 	rapid.Check(t, func(t *rapid.T) {
 		s := openOn(t, vfs.NewMem())
 		defer func() { _ = s.Close() }()
-		w := &wire{t: t, l: newLog(t, s), stored: map[uint64]int{}}
+		w := &lossyLink{t: t, l: newLog(t, s), stored: map[uint64]int{}}
 		for range rapid.IntRange(2, 12).Draw(t, "connections") {
 			w.connection()
 		}

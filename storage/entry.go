@@ -3,29 +3,33 @@ package storage
 import (
 	"bytes"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"strconv"
+
+	"github.com/madang-chat/madang/internal/text"
+	"github.com/madang-chat/madang/internal/wire"
+	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/kv"
 )
 
-// Entry is one numbered item of a room's log. It is immutable; any number of readers share it.
+// Entry is one numbered entry of a room's log. It is immutable and shared by all readers.
 type Entry struct {
-	Seq      uint64 // place in the room, dense from 1
-	N        uint64 // messages up to and including this entry
-	Pos      uint64 // place over all rooms, rising
+	Seq      uint64 // number in the room, from 1
+	N        uint64 // number of messages up to and including this entry
+	Pos      uint64 // position over all rooms, ascending
 	TS       int64  // log time, ms since the epoch
 	Total    uint64 // bytes of all entries of the room up to and including this one, trimmed ones included
-	Expiry   int64  // log time (ms) after which the entry is not delivered late; 0 = never
-	Collapse string // collapse_key: of messages with the same one only the newest is delivered late
-	Erased   uint64 // bytes the JSON had before the message was deleted and a stub took its place; 0 = it is whole
-	Was      uint64 // bytes the JSON had before the name of a deleted user was taken off it; 0 = it is as it was
+	Expiry   int64  // log time (ms) after which offline clients no longer get the entry; 0 = never
+	Collapse string // collapse_key: offline clients get only the newest message with the same key
+	Erased   uint64 // size of the JSON before a stub replaced the message; 0 = not deleted
+	Was      uint64 // size of the JSON before the name of a deleted user was removed; 0 = unchanged
 	Type     string
-	User     string // sender; with Device the sender's session (No Local)
+	User     string // sender; User and Device identify the sending session (No Local)
 	Device   string
-	JSON     []byte // what is delivered, the same bytes to everyone
+	JSON     []byte // delivered form, the same bytes for every client
 }
 
-// Message reports whether the entry counts in n: everything people wrote, not what happened to it.
+// Message reports whether the entry counts as a message. System entries, edits, deletes and reactions do not.
 func (e *Entry) Message() bool { return countsAsMessage(e.Type) }
 
 func countsAsMessage(typ string) bool {
@@ -36,22 +40,26 @@ func countsAsMessage(typ string) bool {
 	return true
 }
 
-// TypeSystem is the type of entries the broker writes: joined, left.
-const TypeSystem = "system"
+// Types of entries. Other types are those of messages, which apps choose.
+const (
+	TypeSystem = "system" // written by the broker, such as joined and left
+	TypeText   = "text"   // a message whose data is {"text":"..."}
+)
 
-// A stub, a message with a collapse_key, and an entry of a deleted user, have versions of their own: hardly any entry is one.
+// Stubs, messages with a collapse_key and entries of deleted users are rare. Their additional fields need other
+// versions.
 const (
 	entryVersion     = 1
 	entryVersionMore = 2
 	entryVersionWas  = 3
 )
 
-// ErrEntry is returned for a stored entry that cannot be read.
-var ErrEntry = errors.New("stored entry is damaged")
+// ErrEntry is returned for a stored record that cannot be decoded.
+var ErrEntry = kv.ErrDamaged
 
-// appendTo appends the stored value: version, uvarints pos n ts total expiry, three names with length, the JSON;
-// versions 2 and 3 have erased and the collapse_key with length
-// before the names, and version 3 was before these.
+// appendTo appends the stored value: version, uvarints pos n ts total expiry, then type, user and device with their
+// lengths, then the JSON. Versions 2 and 3 have erased and the collapse_key with its length before the type. Version 3
+// also has was before erased.
 func (e *Entry) appendTo(b []byte) []byte {
 	version := byte(entryVersion)
 	if e.Erased > 0 || e.Collapse != "" {
@@ -68,32 +76,42 @@ func (e *Entry) appendTo(b []byte) []byte {
 		b = binary.AppendUvarint(b, e.Was)
 	}
 	if version != entryVersion {
-		b = appendSized(binary.AppendUvarint(b, e.Erased), e.Collapse)
+		b = wire.AppendSized(binary.AppendUvarint(b, e.Erased), e.Collapse)
 	}
 	for _, s := range [...]string{e.Type, e.User, e.Device} {
-		b = appendSized(b, s)
+		b = wire.AppendSized(b, s)
 	}
 	return append(b, e.JSON...)
 }
 
-// decodeEntry reads a stored value. The result does not alias b.
+// decodeEntry decodes a stored value. The result does not alias b.
 func decodeEntry(seq uint64, b []byte) (*Entry, error) {
 	r := readRecord(b, versionOfEntry(b))
 	e := &Entry{
-		Seq: seq, Pos: r.uvarint(), N: r.uvarint(), TS: int64(r.uvarint()), Total: r.uvarint(), Expiry: int64(r.uvarint()),
+		Seq: seq, Pos: r.Uvarint(), N: r.Uvarint(), TS: int64(r.Uvarint()), Total: r.Uvarint(), Expiry: int64(r.Uvarint()),
 	}
 	if versionOfEntry(b) == entryVersionWas {
-		e.Was = r.uvarint()
+		e.Was = r.Uvarint()
 	}
 	if versionOfEntry(b) != entryVersion {
-		e.Erased, e.Collapse = r.uvarint(), string(r.sized())
+		e.Erased, e.Collapse = r.Uvarint(), string(r.Sized())
 	}
-	e.Type, e.User, e.Device = string(r.sized()), string(r.sized()), string(r.sized())
-	if r.bad {
-		return nil, fmt.Errorf("%w: seq %d", ErrEntry, seq)
+	e.Type, e.User, e.Device = string(r.Sized()), string(r.Sized()), string(r.Sized())
+	if r.Bad {
+		return nil, fmt.Errorf("%w: seq %d", r.Fault(ErrEntry), seq)
 	}
-	e.JSON = bytes.Clone(r.b)
+	e.JSON = bytes.Clone(r.Rest)
 	return e, nil
+}
+
+// readEntry decodes a stored value for a reader. JSON of the first release can have halves of surrogate pairs, which
+// strict parsers refuse; the repaired JSON has the same size. Apply uses decodeEntry, since all nodes must store the same.
+func readEntry(seq uint64, b []byte) (*Entry, error) {
+	e, err := decodeEntry(seq, b)
+	if err == nil {
+		e.JSON = text.WholeJSON(e.JSON)
+	}
+	return e, err
 }
 
 func versionOfEntry(b []byte) byte {
@@ -103,19 +121,19 @@ func versionOfEntry(b []byte) byte {
 	return entryVersion
 }
 
-// entryPos reads the place of a stored entry and nothing else.
+// entryPos decodes only the position of a stored entry.
 func entryPos(seq uint64, b []byte) (uint64, error) {
 	r := readRecord(b, versionOfEntry(b))
-	pos := r.uvarint()
-	if r.bad {
-		return 0, fmt.Errorf("%w: seq %d", ErrEntry, seq)
+	pos := r.Uvarint()
+	if r.Bad {
+		return 0, fmt.Errorf("%w: seq %d", r.Fault(ErrEntry), seq)
 	}
 	return pos, nil
 }
 
-// appendJSON writes the delivered form. Every name is free of characters that JSON must escape but name and device,
-// which arrive escaped; tail is JSON members led by commas.
-func appendJSON(dst []byte, r RoomKey, e *Entry, from Actor, role Role, tail []byte) []byte {
+// appendJSON appends the delivered form. Only the display name and the device are escaped, because the other names
+// never need it. tail has the remaining JSON members, each with a leading comma.
+func appendJSON(dst []byte, r RoomKey, e *Entry, from command.Actor, role Role, tail []byte) []byte {
 	dst = appendLogName(dst, r)
 	dst = strconv.AppendUint(dst, e.Seq, 10)
 	dst = append(dst, `,"n":`...)
@@ -130,8 +148,8 @@ func appendJSON(dst []byte, r RoomKey, e *Entry, from Actor, role Role, tail []b
 	return append(dst, '}')
 }
 
-// appendFrom writes the member "from" with a comma before it; nothing when nobody is named.
-func appendFrom(dst []byte, from Actor, role Role, device string) []byte {
+// appendFrom appends the member "from" with a leading comma, or nothing if there is no user.
+func appendFrom(dst []byte, from command.Actor, role Role, device string) []byte {
 	if from.User == "" {
 		return dst
 	}
@@ -161,7 +179,7 @@ func appendFrom(dst []byte, from Actor, role Role, device string) []byte {
 	return append(dst, '}')
 }
 
-// appendString writes s as a JSON string. Bytes that are not UTF-8 become U+FFFD.
+// appendString appends s as a JSON string. Bytes that are not UTF-8 become U+FFFD.
 func appendString(dst []byte, s string) []byte {
 	const hex = "0123456789abcdef"
 	dst = append(dst, '"')
@@ -176,4 +194,30 @@ func appendString(dst []byte, s string) []byte {
 		}
 	}
 	return append(dst, '"')
+}
+
+// appendLogName appends the beginning of the delivered form of an entry: with the room, with the user of the inbox, or
+// with neither for a broadcast.
+func appendLogName(dst []byte, k RoomKey) []byte {
+	name, inbox := k.InboxUser()
+	switch {
+	case inbox:
+		dst = append(append(dst, `{"user":"`...), name...)
+	case k.IsBroadcast():
+		return append(dst, `{"seq":`...)
+	default:
+		dst = append(append(dst, `{"room":"`...), k.Room...)
+	}
+	return append(dst, `","seq":`...)
+}
+
+// size returns the bytes that the entry adds to the total of the room.
+func (e *Entry) size() uint64 {
+	if e.Erased > 0 {
+		return e.Erased
+	}
+	if e.Was > 0 {
+		return e.Was
+	}
+	return uint64(len(e.JSON))
 }

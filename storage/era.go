@@ -2,101 +2,24 @@ package storage
 
 import (
 	"slices"
-	"sort"
 	"strconv"
+
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// A store that was restored from a backup, or from what one node had left, may lack entries that others have seen. It opens
-// a new era: every room goes on a million numbers later, so that no old cursor meets a new entry under a number that it
-// knows, and its first entry says so. The numbers between are a hole: the one exception to "without holes".
+// A store restored from a backup, or from the data of a single node, may lack entries that clients have already seen.
+// It therefore starts a new era: every room skips a million numbers, so that an old cursor never finds a new entry
+// under a number that it knows. The first entry after the gap announces it. The skipped numbers are a hole in the
+// room's log.
 
-// EraJump is how many numbers a new era leaves out in every room.
+// EraJump is how many numbers each room skips when a new era starts.
 const EraJump = 1_000_000
 
-// Hole is a range of numbers, both ends included, that a room's log does not have.
-type Hole struct{ From, To uint64 }
-
-// Kept returns how many entries the room has.
-func (h *Head) Kept() uint64 { return h.Index(h.Seq + 1) }
-
-// Index returns how many of the kept entries come before seq.
-func (h *Head) Index(seq uint64) uint64 {
-	seq = min(seq, h.Seq+1)
-	if seq <= h.First {
-		return 0
-	}
-	n := seq - h.First
-	for _, hole := range h.Holes {
-		if hole.From >= seq {
-			break
-		}
-		n -= min(hole.To+1, seq) - hole.From
-	}
-	return n
-}
-
-// At returns the seq of the kept entry that i others come before; Seq+1 where there is none.
-func (h *Head) At(i uint64) uint64 {
-	seq := h.First + i
-	for _, hole := range h.Holes {
-		if seq >= hole.From {
-			seq += hole.To - hole.From + 1
-		}
-	}
-	return min(seq, h.Seq+1)
-}
-
-// Back returns the lowest of the newest n numbers that were given, whether their entries are kept or not. Of holes below
-// First nothing is known any more.
-func (h *Head) Back(n uint64) uint64 {
-	above := h.Seq + 1
-	for _, hole := range slices.Backward(h.Holes) {
-		if run := above - 1 - hole.To; n > run {
-			n -= run
-			above = hole.From
-			continue
-		}
-		break
-	}
-	return above - min(n, above-1)
-}
-
-// Run returns the ends of the last run of at most n kept entries without a hole up to and including to; from is above last
-// when there is none.
-func (h *Head) Run(to, n uint64) (from, last uint64) {
-	from, last = h.First, min(to, h.Seq)
-	for _, hole := range slices.Backward(h.Holes) {
-		if hole.To < last {
-			from = hole.To + 1
-			break
-		}
-		last = min(last, hole.From-1)
-	}
-	if last >= from && last-from >= n {
-		from = last - n + 1
-	}
-	return from, last
-}
-
-// HoleAfter reports whether numbers from seq on are missing before the head.
-func (h *Head) HoleAfter(seq uint64) bool {
-	i := sort.Search(len(h.Holes), func(i int) bool { return h.Holes[i].To >= seq })
-	return i < len(h.Holes)
-}
-
-// trimTo makes seq the oldest entry kept, or what follows the hole it lies in.
-func (h *Head) trimTo(seq uint64) {
-	h.First = seq
-	for len(h.Holes) > 0 && h.Holes[0].From <= h.First {
-		h.First, h.Holes = max(h.First, h.Holes[0].To+1), h.Holes[1:]
-	}
-}
-
-// eraRooms is how many rooms go into one batch.
+// eraRooms is the number of rooms per batch.
 const eraRooms = 256
 
-// NewEra opens a new era in every room. The store must be used by nobody else; it is durable after Sync. Called again after
-// an interruption, it begins anew: rooms that had their entry get another.
+// NewEra starts a new era in every room. Nothing else may use the store meanwhile. The era is durable after Sync. If
+// NewEra is interrupted, call it again: it starts over, so some rooms skip numbers twice.
 func (s *Store) NewEra() error {
 	if err := s.feedEra(); err != nil {
 		return err
@@ -111,10 +34,10 @@ func (s *Store) NewEra() error {
 	return err
 }
 
-// headKeys calls f for every room that is or was.
+// headKeys calls f for every room, deleted ones included.
 func (s *Store) headKeys(f func(RoomKey)) error {
 	return s.scan([]byte{prefixHead}, nil, func(k, _ []byte) (bool, error) {
-		if n := split(k, 2); n != nil {
+		if n := splitKey(k, 2); n != nil {
 			f(RoomKey{NS: n[0], Room: n[1]})
 		}
 		return true, nil
@@ -145,7 +68,7 @@ func (s *Store) newEra(rooms []RoomKey) error {
 		}
 		tail := strconv.AppendUint([]byte(`,"data":{"event":"restored","from":`), hole.From, 10)
 		tail = append(strconv.AppendUint(append(tail, `,"to":`...), hole.To, 10), '}')
-		t.push(d, TypeSystem, Actor{}, "", "", tail, 0)
+		t.push(d, TypeSystem, command.Actor{}, "", "", tail, 0)
 	}
 	if t.err != nil {
 		return t.err

@@ -8,9 +8,11 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"pgregory.net/rapid"
+
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// A head's numbers are those of a plain list of the entries that are kept.
+// The methods of Head agree with a plain list of the stored entries.
 func TestHeadWithHoles(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		h := Head{First: 1}
@@ -32,7 +34,7 @@ func TestHeadWithHoles(t *testing.T) {
 				} else {
 					h.Holes = append(h.Holes, hole)
 				}
-				h.Seq++ // an era has an entry at once
+				h.Seq++ // a new era appends an entry at once
 				kept = append(kept, h.Seq)
 			}
 		}
@@ -80,14 +82,14 @@ func TestHeadWithHoles(t *testing.T) {
 	})
 }
 
-// A new era leaves a million numbers out in every room and says so; all readings get over the hole.
+// A new era skips a million numbers in every room and appends an entry about it. All read methods handle the hole.
 func TestNewEra(t *testing.T) {
 	fs := vfs.NewMem()
 	l := newLog(t, openOn(t, fs))
 	fill(l)
 	l.done(say("gone", "olga", "x"))
-	l.done(&RoomDelete{Room: room("gone"), By: from("olga")})
-	l.done(&RoomCreate{Room: room("empty"), By: from("olga"), Kind: Public})
+	l.done(&command.RoomDelete{Room: room("gone"), By: from("olga")})
+	l.done(&command.RoomCreate{Room: room("empty"), By: from("olga"), Kind: command.Public})
 	before, err := l.s.Entries(room("r"), 1, 99, 99, 1<<20)
 	if err != nil || len(before) != 3 {
 		t.Fatal(before, err)
@@ -100,7 +102,7 @@ func TestNewEra(t *testing.T) {
 	if err := l.s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	l.s = openOn(t, fs) // from the disk
+	l.s = openOn(t, fs) // so that reads go to disk
 	defer func() { _ = l.s.Close() }()
 	l.boot("b")
 	l.done(say("r", "olga", "after"))
@@ -142,10 +144,10 @@ func TestNewEra(t *testing.T) {
 			t.Errorf("%s: %+v, %v", name, r, err)
 		}
 	}
-	if got := l.do(&Trim{Room: room("r"), Upto: 5, MaxCount: 1}); got.Outcome != Conflict {
+	if got := l.do(&command.Trim{Room: room("r"), Upto: 5, MaxCount: 1}); got.Outcome != command.Conflict {
 		t.Errorf("trimmed up to a number that is in a hole: %+v", got)
 	}
-	l.done(&Trim{Room: room("r"), Upto: first, MaxCount: 2})
+	l.done(&command.Trim{Room: room("r"), Upto: first, MaxCount: 2})
 	if r, err = l.s.Room(room("r")); err != nil || r.Head.First != first+EraJump+1 || len(r.Head.Holes) != 0 {
 		t.Fatalf("%+v, %v", r.Head, err)
 	}

@@ -3,62 +3,69 @@ package storage
 import (
 	"encoding/json"
 	"fmt"
+
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// TypeDelete is the type of entries that delete an earlier message (Append.Target): its place keeps a stub that says who
-// wrote it and when.
+// TypeDelete is the type of entries that delete an earlier message (Append.Target). A stub with the sender and the time
+// replaces the message.
 const TypeDelete = "delete"
 
-// target returns the message an entry is about, as the batch leaves it; nil with why when there is none.
-func (t *tx) target(d *draft, seq uint64) (*Entry, Result) {
+// referencedMessage returns the message that an entry refers to, with the changes of this batch. If the entry
+// does not exist or is no message, it returns nil and the refusal.
+func (t *tx) referencedMessage(d *draft, seq uint64) (*Entry, command.Result) {
 	h := &d.head
 	if seq < h.First || seq > h.Seq || h.Index(seq) == h.Index(seq+1) {
-		return nil, Result{Outcome: NotFound, Detail: fmt.Sprintf("room %q has no message %d", d.key.Room, seq)}
+		return nil, command.Result{Outcome: command.NotFound, Detail: fmt.Sprintf("room %q has no message %d", d.key.Room, seq)}
 	}
 	e := t.entry(d, seq)
 	if e == nil {
-		return nil, Result{}
+		return nil, command.Result{}
 	}
 	if !e.Message() {
-		return nil, Result{Outcome: Conflict, Detail: fmt.Sprintf("entry %d is no message", seq)}
+		return nil, command.Result{Outcome: command.Conflict, Detail: fmt.Sprintf("entry %d is not a message", seq)}
 	}
-	return e, Result{}
+	return e, command.Result{}
 }
 
-// standing is target for what adds to a message: one whose ttl has passed is not there any more, though its place is.
-func (t *tx) standing(d *draft, seq uint64) (*Entry, Result) {
-	e, r := t.target(d, seq)
+// unexpiredMessage is like referencedMessage, but also refuses expired messages. It is for entries that add something to a
+// message.
+func (t *tx) unexpiredMessage(d *draft, seq uint64) (*Entry, command.Result) {
+	e, r := t.referencedMessage(d, seq)
 	if e != nil && e.Expiry != 0 && e.Expiry <= t.now {
-		return nil, Result{Outcome: NotFound, Detail: fmt.Sprintf("message %d of room %q has expired", seq, d.key.Room)}
+		return nil, command.Result{Outcome: command.NotFound, Detail: fmt.Sprintf("message %d of room %q has expired", seq, d.key.Room)}
 	}
 	return e, r
 }
 
-// mayErase returns the message that a delete is about: one's own, or anybody's for those who run the room.
-func (t *tx) mayErase(d *draft, c *Append, role Role) (*Entry, Result) {
-	e, r := t.target(d, c.Target)
+// messageToDelete returns the message to delete. Users may delete their own messages, operators and admins all
+// messages.
+func (t *tx) messageToDelete(d *draft, c *command.Append, role Role) (*Entry, command.Result) {
+	e, r := t.referencedMessage(d, c.Target)
 	switch {
 	case e == nil:
 		return nil, r
 	case e.Erased > 0:
-		return nil, Result{Outcome: Conflict, Detail: fmt.Sprintf("message %d is deleted already", c.Target)}
+		return nil, command.Result{Outcome: command.Conflict, Detail: fmt.Sprintf("message %d is deleted already", c.Target)}
 	case e.User != c.From.User && !c.From.Admin && rankOf(role) < rankOperator:
-		return nil, Result{Outcome: Forbidden, Detail: "only its writer and those who run the room delete a message"}
+		return nil, command.Result{Outcome: command.Forbidden, Detail: "only the sender, operators, owners and admins can delete a message"}
 	}
-	return e, Result{}
+	return e, command.Result{}
 }
 
-// erase puts stubs in the places of a message and of its edits. by is the entry that says so.
-func (t *tx) erase(d *draft, e, by *Entry, c *Append) {
-	t.unfold(d, e)
-	t.replyGone(d, e)
-	t.stub(d, e, stubTail(e.Collapse))
+// eraseMessage replaces a message and its edits by stubs. by is the entry that deletes the message.
+func (t *tx) eraseMessage(d *draft, e, by *Entry, c *command.Append) {
+	t.removeFold(d, e)
+	t.countReplyRemoved(d, e)
+	t.removeMessage(d, e)
+	t.replaceByStub(d, e, stubTail(e.Collapse))
 	if c.From.User != e.User {
 		t.audit(d, by, AuditRecord{By: c.From.User, Act: TypeDelete, User: e.User, Target: e.Seq, Reason: c.Reason})
 	}
 }
 
-// stubTail is what a stub says. With its collapse_key it still replaces, in an import too, what the message did.
+// stubTail returns the JSON members of a stub. The stub keeps the collapse_key, so that it still replaces older
+// messages, also after an import.
 func stubTail(collapse string) []byte {
 	const tail = `,"data":{},"deleted":true`
 	if collapse == "" {
@@ -67,8 +74,9 @@ func stubTail(collapse string) []byte {
 	return append(appendString([]byte(`,"collapse_key":`), collapse), tail...)
 }
 
-// replyGone takes a reply whose stub is about to take its place from the count of the message it answers.
-func (t *tx) replyGone(d *draft, e *Entry) {
+// countReplyRemoved removes a reply from the count of the message that it answers. It is called before a stub replaces
+// the reply.
+func (t *tx) countReplyRemoved(d *draft, e *Entry) {
 	var j struct {
 		ReplyTo uint64 `json:"reply_to"`
 	}
@@ -80,12 +88,12 @@ func (t *tx) replyGone(d *draft, e *Entry) {
 	}
 	if f := t.fold(d.key, j.ReplyTo); f.Replies > 0 {
 		f.Replies--
-		t.keepFold(d.key, &f)
+		t.storeFold(d.key, &f)
 	}
 }
 
-// keepFold stores what is left of a fold, if anything is.
-func (t *tx) keepFold(k RoomKey, f *Fold) {
+// storeFold stores a fold, or deletes it if it is empty.
+func (t *tx) storeFold(k RoomKey, f *Fold) {
 	if len(f.Edits) == 0 && len(f.Reactions) == 0 && f.Replies == 0 {
 		t.del(foldKey(k, f.Seq))
 		return
@@ -93,43 +101,44 @@ func (t *tx) keepFold(k RoomKey, f *Fold) {
 	t.setFold(k, f.Seq, f)
 }
 
-// unfold forgets what was folded into a message, but for how many replies it has, and puts stubs in the places of its edits.
-func (t *tx) unfold(d *draft, e *Entry) {
+// removeFold removes the edits and reactions of a message, but keeps its count of replies. Stubs replace the edits. It
+// also unpins the message.
+func (t *tx) removeFold(d *draft, e *Entry) {
 	f := t.fold(d.key, e.Seq)
 	for _, seq := range f.Edits {
 		if edit := t.entry(d, seq); edit != nil {
-			t.stub(d, edit, append(targetJSON(e.Seq), `,"data":{},"deleted":true`...))
+			t.replaceByStub(d, edit, append(targetJSON(e.Seq), `,"data":{},"deleted":true`...))
 		}
 	}
 	if len(f.Reactions) > 0 {
-		t.forgetFolds(d.key, e.Seq, e.Seq+1)
+		t.deleteFolds(d.key, e.Seq, e.Seq+1)
 	}
-	t.keepFold(d.key, &Fold{Seq: e.Seq, Replies: f.Replies})
+	t.storeFold(d.key, &Fold{Seq: e.Seq, Replies: f.Replies})
 	d.unpin(e.Seq)
 }
 
-// stub replaces what an entry says by tail.
-func (t *tx) stub(d *draft, e *Entry, tail []byte) {
+// replaceByStub replaces the content of an entry by tail.
+func (t *tx) replaceByStub(d *draft, e *Entry, tail []byte) {
 	stub := *e
 	stub.Erased, stub.Was, stub.Device = e.size(), 0, ""
-	stub.JSON = appendJSON(nil, d.key, &stub, Actor{User: e.User}, "", tail)
+	stub.JSON = appendJSON(nil, d.key, &stub, command.Actor{User: e.User}, "", tail)
 	stub.Device = e.Device
-	t.replace(d, &stub)
+	t.replaceEntry(d, &stub)
 }
 
-// replace writes an entry in the place of the one it was made of, in the store, and in memory when the batch is shown.
-func (t *tx) replace(d *draft, e *Entry) {
+// replaceEntry overwrites an entry in the store. The copy in memory is replaced when the batch is published.
+func (t *tx) replaceEntry(d *draft, e *Entry) {
 	t.buf = e.appendTo(t.buf[:0])
-	t.write(entryKey(d.key, e.Seq), t.buf)
+	t.setUncached(entryKey(d.key, e.Seq), t.buf)
 	if e.Message() {
-		t.says(d.key, e.Seq)
+		t.queueReindex(d.key, e.Seq)
 	}
 	if n := len(d.entries); n > 0 && e.Seq >= d.entries[0].Seq {
 		d.entries[e.Seq-d.entries[0].Seq] = e
 		return
 	}
-	if d.erased == nil {
-		d.erased = map[uint64]*Entry{}
+	if d.replaced == nil {
+		d.replaced = map[uint64]*Entry{}
 	}
-	d.erased[e.Seq] = e
+	d.replaced[e.Seq] = e
 }

@@ -1,35 +1,39 @@
 package storage
 
-import "testing"
+import (
+	"testing"
 
-// A message whose ttl has passed is not there for what would add to it; its writer may still delete it.
-func TestExpiredMessagesAreLeftAlone(t *testing.T) {
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// Expired messages cannot be edited, pinned or reacted to. Their sender can still delete them.
+func TestExpiredMessagesCannotChange(t *testing.T) {
 	l := newTestLog(t)
 	short := say("r", "ann", "short")
 	short.TTL = 10
 	l.done(short)
 	l.done(say("r", "ann", "long"))
-	adds := func(seq uint64) map[string]Command {
-		return map[string]Command{
-			"pin":      &Moderate{Room: room("r"), By: from("ann"), Act: ActPin, Target: seq},
-			"edit":     &Append{Room: room("r"), From: from("ann"), Type: TypeEdit, Target: seq, Tail: []byte(`,"data":{"text":"x"}`)},
-			"reaction": &Append{Room: room("r"), From: from("bob"), Type: TypeReaction, Target: seq, Emoji: "x", Tail: []byte(`,"data":{"emoji":"x"}`)},
+	adds := func(seq uint64) map[string]command.Command {
+		return map[string]command.Command{
+			"pin":      &command.Moderate{Room: room("r"), By: from("ann"), Act: command.ActPin, Target: seq},
+			"edit":     &command.Append{Room: room("r"), From: from("ann"), Type: TypeEdit, Target: seq, Tail: []byte(`,"data":{"text":"x"}`)},
+			"reaction": &command.Append{Room: room("r"), From: from("bob"), Type: TypeReaction, Target: seq, Emoji: "x", Tail: []byte(`,"data":{"emoji":"x"}`)},
 		}
 	}
 	l.now += 9_999
 	for name, c := range adds(1) {
-		if r := l.do(c); r.Outcome != Done {
+		if r := l.do(c); r.Outcome != command.Done {
 			t.Errorf("%s before its end: %+v", name, r)
 		}
 	}
-	l.done(&Moderate{Room: room("r"), By: from("ann"), Act: ActUnpin, Target: 1})
+	l.done(&command.Moderate{Room: room("r"), By: from("ann"), Act: command.ActUnpin, Target: 1})
 	l.now++
 	head, err := l.s.Room(room("r"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name, c := range adds(1) {
-		if r := l.do(c); r.Outcome != NotFound || r.Detail == "" {
+		if r := l.do(c); r.Outcome != command.NotFound || r.Detail == "" {
 			t.Errorf("%s: %+v", name, r)
 		}
 	}
@@ -37,10 +41,10 @@ func TestExpiredMessagesAreLeftAlone(t *testing.T) {
 		t.Errorf("%+v, %v", now, err)
 	}
 	for name, c := range adds(2) {
-		if r := l.do(c); r.Outcome != Done {
+		if r := l.do(c); r.Outcome != command.Done {
 			t.Errorf("%s of one without a ttl: %+v", name, r)
 		}
 	}
-	l.done(&Append{Room: room("r"), From: from("ann"), Type: TypeDelete, Target: 1, Tail: []byte(`,"target":1,"data":{}`)})
+	l.done(&command.Append{Room: room("r"), From: from("ann"), Type: TypeDelete, Target: 1, Tail: []byte(`,"target":1,"data":{}`)})
 	checkStore(t, l.s)
 }

@@ -6,103 +6,32 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+
+	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/kv"
 )
 
-// The feed is what webhooks are made of: one small item per entry of any room, and one for what happens to a room without
-// an entry in it, in the order of the log. It is written only while the log knows a webhook (FeedHooks), so that nothing
-// is paid for what nobody wants, and it is the log that says so, not the configuration of a node.
+// The feed is the list of events for webhooks, in the order of the log. It has one small item for each entry of a room,
+// and one for each change of a room that appends no entry. Items are written only while the log knows a webhook
+// (FeedHooks), so clusters without webhooks pay nothing. The configuration of a node does not matter, because all nodes
+// must write the same items.
 //
 //	x 'f' id:  1 2 3 [4 5 6 7 8 9] 10 ...      ids are dense within an era and never used again
 //	                  ^first        ^next
 //
-// What every webhook has behind it is removed; what one that does not answer still needs is kept until FeedTrim.
+// Items that all webhooks have processed are removed. Items that a slow webhook still needs are kept until FeedTrim.
 
-// FeedHooks says which webhooks there are. A new one begins at the end of the feed. One that is not named is forgotten,
-// with its dead letters, when it has not been named for Keep ms: nodes whose configurations differ for a while lose nothing.
-type FeedHooks struct {
-	Names []string `cbor:"1,keyasint"`
-	Keep  int64    `cbor:"2,keyasint,omitempty"`
-}
-
-// FeedPlaces says how far webhooks are. A place never goes back.
-type FeedPlaces struct {
-	Places []HookPlace `cbor:"1,keyasint"`
-}
-
-// HookPlace is where one webhook stands: everything up to Place is done. Error is why its last try failed, "" when it did
-// not; Off means that the receiver asked for no more.
-type HookPlace struct {
-	Name  string `cbor:"1,keyasint"`
-	Place uint64 `cbor:"2,keyasint"`
-	Error string `cbor:"3,keyasint,omitempty"`
-	Off   bool   `cbor:"4,keyasint,omitempty"`
-}
-
-// FeedTrim removes the items up to Upto that a bound allows to go: older than MaxAge (ms), or beyond the newest MaxCount; 0 =
-// that bound does not apply. Checked again in Apply. A webhook that was behind finds a gap.
-type FeedTrim struct {
-	Upto     uint64 `cbor:"1,keyasint"`
-	MaxAge   int64  `cbor:"2,keyasint,omitempty"`
-	MaxCount uint64 `cbor:"3,keyasint,omitempty"`
-}
-
-// FeedDead puts an item on the dead letters of a webhook, in place of the oldest when there are Max.
-type FeedDead struct {
-	Hook  string `cbor:"1,keyasint"`
-	ID    uint64 `cbor:"2,keyasint"`
-	Tries int    `cbor:"3,keyasint"`
-	Error string `cbor:"4,keyasint"`
-	Max   uint64 `cbor:"5,keyasint"`
-}
-
-// FeedRetry puts dead letters at the end of the feed again, for their webhook alone; no IDs = all of them.
-type FeedRetry struct {
-	Hook string   `cbor:"1,keyasint"`
-	IDs  []uint64 `cbor:"2,keyasint,omitempty"`
-}
-
-const (
-	kindFeedHooks  commandKind = 70
-	kindFeedPlaces commandKind = 71
-	kindFeedTrim   commandKind = 72
-	kindFeedDead   commandKind = 73
-	kindFeedRetry  commandKind = 74
-)
-
-func (*FeedHooks) kind() commandKind  { return kindFeedHooks }
-func (*FeedPlaces) kind() commandKind { return kindFeedPlaces }
-func (*FeedTrim) kind() commandKind   { return kindFeedTrim }
-func (*FeedDead) kind() commandKind   { return kindFeedDead }
-func (*FeedRetry) kind() commandKind  { return kindFeedRetry }
-
-// newFeedCommand is newCommand for the kinds of this file.
-func newFeedCommand(k commandKind) Command {
-	switch k {
-	case kindFeedHooks:
-		return new(FeedHooks)
-	case kindFeedPlaces:
-		return new(FeedPlaces)
-	case kindFeedTrim:
-		return new(FeedTrim)
-	case kindFeedDead:
-		return new(FeedDead)
-	case kindFeedRetry:
-		return new(FeedRetry)
-	}
-	return nil
-}
-
-// MaxWebhooks bounds the webhooks of a cluster.
+// MaxWebhooks is the maximum number of webhooks of a cluster.
 const MaxWebhooks = 64
 
-// What happens to a room without an entry in it.
+// Changes of a room that append no entry.
 const (
 	FeedCreated = "created"
 	FeedUpdated = "updated"
 	FeedDeleted = "deleted"
 )
 
-// FeedItem is one event. It names an entry (Seq and Type), or carries what happened to the room (Event and Data).
+// FeedItem is one event. It refers to an entry (Seq and Type), or describes a change of the room (Event and Data).
 type FeedItem struct {
 	ID    uint64  `cbor:"-"`
 	Room  RoomKey `cbor:"1,keyasint"`
@@ -111,11 +40,11 @@ type FeedItem struct {
 	Type  string  `cbor:"4,keyasint,omitempty"` // of the entry
 	Event string  `cbor:"5,keyasint,omitempty"`
 	Data  []byte  `cbor:"6,keyasint,omitempty"` // JSON
-	Only  string  `cbor:"7,keyasint,omitempty"` // the one webhook it is for; "" = all
-	Was   uint64  `cbor:"8,keyasint,omitempty"` // its first id, of one that is tried again
+	Only  string  `cbor:"7,keyasint,omitempty"` // the only webhook that gets the item; "" = all
+	Was   uint64  `cbor:"8,keyasint,omitempty"` // id of the original item, if this is a retry
 }
 
-// First returns the id the event had when it happened: the same however often it is tried again.
+// First returns the id that the event had at first. Retries do not change it.
 func (it *FeedItem) First() uint64 {
 	if it.Was != 0 {
 		return it.Was
@@ -123,27 +52,27 @@ func (it *FeedItem) First() uint64 {
 	return it.ID
 }
 
-// Webhook is where a webhook stands.
+// Webhook is the state of a webhook.
 type Webhook struct {
 	Name    string `cbor:"-"`
-	Place   uint64 `cbor:"1,keyasint"`
-	Seen    int64  `cbor:"2,keyasint"` // log time (ms) when a configuration named it last
+	Pos     uint64 `cbor:"1,keyasint"`
+	Seen    int64  `cbor:"2,keyasint"` // log time (ms) when a configuration last listed it
 	Error   string `cbor:"3,keyasint,omitempty"`
 	Off     bool   `cbor:"4,keyasint,omitempty"`
-	Dead    uint64 `cbor:"5,keyasint,omitempty"` // letters that are kept
-	Dropped uint64 `cbor:"6,keyasint,omitempty"` // and those that made room for newer ones
+	Dead    uint64 `cbor:"5,keyasint,omitempty"` // number of stored dead letters
+	Dropped uint64 `cbor:"6,keyasint,omitempty"` // number of dead letters replaced by newer ones
 }
 
-// DeadLetter is an event that a webhook did not take.
+// DeadLetter is an event that a webhook failed to deliver.
 type DeadLetter struct {
 	Item  FeedItem `cbor:"1,keyasint"`
 	ID    uint64   `cbor:"2,keyasint"`
-	At    int64    `cbor:"3,keyasint"` // log time (ms) when it was given up
+	At    int64    `cbor:"3,keyasint"` // log time (ms) when delivery was given up
 	Tries int      `cbor:"4,keyasint"`
 	Error string   `cbor:"5,keyasint"`
 }
 
-// feed is the ends of the feed; on while there is a webhook.
+// feed has the oldest and the next id of the feed. On is true while there is a webhook.
 type feed struct {
 	First, Next uint64
 	On          bool
@@ -155,18 +84,18 @@ const (
 	feedLetters = 'd'
 )
 
-// feedMetaKey is a key of its own before all items.
+// feedMetaKey returns the key of the feed's own record. It sorts before all items.
 func feedMetaKey() []byte { return []byte{prefixFeed} }
 
-func feedItemKey(id uint64) []byte { return withNumber([]byte{prefixFeed, feedItems}, id) }
+func feedItemKey(id uint64) []byte { return kv.AppendNumber([]byte{prefixFeed, feedItems}, id) }
 
-func webhookKey(name string) []byte { return last([]byte{prefixWebhook}, name) }
+func webhookKey(name string) []byte { return appendName([]byte{prefixWebhook}, name) }
 
 func lettersPrefix(hook string) []byte {
 	return append(append([]byte{prefixFeed, feedLetters}, hook...), separator)
 }
 
-func letterKey(hook string, id uint64) []byte { return withNumber(lettersPrefix(hook), id) }
+func letterKey(hook string, id uint64) []byte { return kv.AppendNumber(lettersPrefix(hook), id) }
 
 func (f feed) encode() []byte {
 	b := append(make([]byte, 0, 24), feedVersion)
@@ -180,47 +109,48 @@ func (f feed) encode() []byte {
 	return b
 }
 
-// decodeFeed reads the ends of the feed; none is one that was never on.
+// decodeFeed decodes the feed's own record. A store without one has an empty feed.
 func decodeFeed(b []byte) (feed, error) {
 	if b == nil {
 		return feed{First: 1, Next: 1}, nil
 	}
 	r := readRecord(b, feedVersion)
-	f := feed{First: r.uvarint(), Next: r.uvarint(), On: r.uvarint() == 1}
-	if !r.end() || f.First == 0 || f.First > f.Next {
-		return feed{}, fmt.Errorf("%w: ends of the feed", ErrEntry)
+	f := feed{First: r.Uvarint(), Next: r.Uvarint(), On: r.Uvarint() == 1}
+	if !r.End() || f.First == 0 || f.First > f.Next {
+		return feed{}, fmt.Errorf("%w: ends of the feed", r.Fault(ErrEntry))
 	}
 	return f, nil
 }
 
 func (t *tx) setFeed(f feed) {
 	t.feed = f
-	t.write(feedMetaKey(), f.encode())
+	t.setUncached(feedMetaKey(), f.encode())
 }
 
-// tellFeed puts an item at the end of the feed.
-func (t *tx) tellFeed(it FeedItem) {
+// appendFeed appends an item to the feed.
+func (t *tx) appendFeed(it FeedItem) {
 	f := t.feed
 	t.set(feedItemKey(f.Next), encodeRecord(it))
 	f.Next++
 	t.setFeed(f)
 }
 
-// tellEntry tells the feed of an entry. Inboxes and broadcasts are logs too, and no rooms: nobody is told of them.
-func (t *tx) tellEntry(d *draft, e *Entry) {
-	if t.feed.On && ofRoom(d) {
-		t.tellFeed(FeedItem{Room: d.key, At: e.TS, Seq: e.Seq, Type: e.Type})
+// appendFeedEntry adds an entry to the feed. Inboxes and broadcasts are not rooms, and webhooks get no events of them.
+func (t *tx) appendFeedEntry(d *draft, e *Entry) {
+	if t.feed.On && isRoomLog(d) {
+		t.appendFeed(FeedItem{Room: d.key, At: e.TS, Seq: e.Seq, Type: e.Type})
 	}
 }
 
-// ofRoom reports whether a log is that of a room.
-func ofRoom(d *draft) bool {
-	return d.settings != nil && d.settings.Kind != Inbox && d.settings.Kind != Broadcast
+// isRoomLog reports whether a log belongs to a room of users.
+func isRoomLog(d *draft) bool {
+	return d.settings != nil && d.settings.Kind != command.Inbox && d.settings.Kind != command.Broadcast
 }
 
-// tellRoom tells the feed of what happens to a room without an entry, with the room as it is then.
-func (t *tx) tellRoom(d *draft, event, by string) {
-	if !t.feed.On || !ofRoom(d) {
+// appendFeedChange adds a change of a room without an entry to the feed. The item has the room's settings after the
+// change.
+func (t *tx) appendFeedChange(d *draft, event, by string) {
+	if !t.feed.On || !isRoomLog(d) {
 		return
 	}
 	st := d.settings
@@ -232,13 +162,30 @@ func (t *tx) tellRoom(d *draft, event, by string) {
 	if event != FeedDeleted {
 		b = append(append(append(b, `,"kind":"`...), st.Kind.String()...), `","name":`...)
 		b = appendString(b, st.Name)
-		guest := (&Room{Kind: st.Kind, Guest: st.Guest}).GuestMay()
+		guest := t.guestMay(st)
 		b = append(append(append(b, `,"guest":"`...), guest.String()...), '"')
+		b = appendAttributes(b, st.Attributes)
 	}
-	t.tellFeed(FeedItem{Room: d.key, At: t.now, Event: event, Data: append(b, '}')})
+	t.appendFeed(FeedItem{Room: d.key, At: t.now, Event: event, Data: append(b, '}')})
 }
 
-// webhook reads a record as the batch leaves it, nil when there is none.
+// appendAttributes appends the member "attributes", or nothing if there are none.
+func appendAttributes(b []byte, all []command.Attribute) []byte {
+	for i, a := range all {
+		if i == 0 {
+			b = append(b, `,"attributes":{`...)
+		} else {
+			b = append(b, ',')
+		}
+		b = append(append(appendString(b, a.Name), ':'), a.Value...)
+	}
+	if len(all) > 0 {
+		b = append(b, '}')
+	}
+	return b
+}
+
+// webhook returns a webhook with the changes of this batch, nil if it does not exist.
 func (t *tx) webhook(name string) *Webhook {
 	b := t.get(webhookKey(name))
 	if b == nil {
@@ -246,7 +193,7 @@ func (t *tx) webhook(name string) *Webhook {
 	}
 	w := &Webhook{}
 	if err := decodeRecord(b, w); err != nil {
-		t.fail(fmt.Errorf("%w: webhook %q: %w", ErrEntry, name, err))
+		t.fail(fmt.Errorf("webhook %q: %w", name, err))
 	}
 	w.Name = name
 	return w
@@ -254,26 +201,26 @@ func (t *tx) webhook(name string) *Webhook {
 
 func (t *tx) setWebhook(w *Webhook) { t.set(webhookKey(w.Name), encodeRecord(w)) }
 
-// webhooks returns all of them as the batch leaves them, by name.
+// webhooks returns all webhooks by name, with the changes of this batch.
 func (t *tx) webhooks() map[string]*Webhook {
 	all := map[string]*Webhook{}
 	p := []byte{prefixWebhook}
-	t.each(p, end(p), func(k, _ []byte) { all[string(k[1:])] = nil })
+	t.eachKey(p, kv.End(p), func(k, _ []byte) { all[string(k[1:])] = nil })
 	for name := range all {
 		all[name] = t.webhook(name)
 	}
 	return all
 }
 
-func (t *tx) feedHooks(c *FeedHooks) Result {
+func (t *tx) feedHooks(c *command.FeedHooks) command.Result {
 	all := t.webhooks()
 	for _, name := range c.Names {
 		w := all[name]
 		if w == nil && len(all) >= MaxWebhooks {
-			return Result{Outcome: Limit, Detail: fmt.Sprintf("a cluster has at most %d webhooks", MaxWebhooks)}
+			return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf("a cluster has at most %d webhooks", MaxWebhooks)}
 		}
 		if w == nil {
-			w = &Webhook{Name: name, Place: t.feed.Next - 1}
+			w = &Webhook{Name: name, Pos: t.feed.Next - 1}
 			all[name] = w
 		}
 		w.Seen = t.now
@@ -283,7 +230,7 @@ func (t *tx) feedHooks(c *FeedHooks) Result {
 		if w := all[name]; !slices.Contains(c.Names, name) && w.Seen+c.Keep <= t.now {
 			t.del(webhookKey(name))
 			p := lettersPrefix(name)
-			t.forgetRange(p, end(p))
+			t.delRange(p, kv.End(p))
 			delete(all, name)
 		}
 	}
@@ -295,45 +242,45 @@ func (t *tx) feedHooks(c *FeedHooks) Result {
 	} else {
 		t.dropDone(all)
 	}
-	return Result{Seq: f.Next}
+	return command.Result{Seq: f.Next}
 }
 
-// dropItems removes everything before an id.
+// dropItems removes all items before an id.
 func (t *tx) dropItems(before uint64) {
 	f := t.feed
 	if before <= f.First {
 		return
 	}
-	t.forgetRange(feedItemKey(f.First), feedItemKey(before))
+	t.delRange(feedItemKey(f.First), feedItemKey(before))
 	f.First = before
 	t.setFeed(f)
 }
 
-// dropDone removes what every webhook has behind it.
+// dropDone removes the items that every webhook has processed.
 func (t *tx) dropDone(all map[string]*Webhook) {
 	done := t.feed.Next - 1
 	for _, w := range all {
-		done = min(done, w.Place)
+		done = min(done, w.Pos)
 	}
 	t.dropItems(done + 1)
 }
 
-func (t *tx) feedPlaces(c *FeedPlaces) Result {
+func (t *tx) saveHookPositions(c *command.SaveHookPositions) command.Result {
 	all := t.webhooks()
-	for i := range c.Places {
-		p := &c.Places[i]
+	for i := range c.Positions {
+		p := &c.Positions[i]
 		w := all[p.Name]
-		if w == nil || p.Place >= t.feed.Next {
+		if w == nil || p.Pos >= t.feed.Next {
 			continue
 		}
-		w.Place = max(w.Place, p.Place)
+		w.Pos = max(w.Pos, p.Pos)
 		w.Error, w.Off = p.Error, p.Off
 		t.setWebhook(w)
 	}
 	if len(all) > 0 {
 		t.dropDone(all)
 	}
-	return Result{Seq: t.feed.First}
+	return command.Result{Seq: t.feed.First}
 }
 
 func (t *tx) feedItem(id uint64) *FeedItem {
@@ -352,37 +299,37 @@ func (t *tx) feedItem(id uint64) *FeedItem {
 func decodeItem(id uint64, b []byte) (FeedItem, error) {
 	it := FeedItem{ID: id}
 	if err := decodeRecord(b, &it); err != nil {
-		return it, fmt.Errorf("%w: item %d of the feed: %w", ErrEntry, id, err)
+		return it, fmt.Errorf("item %d of the feed: %w", id, err)
 	}
 	return it, nil
 }
 
-func (t *tx) feedTrim(c *FeedTrim) Result {
+func (t *tx) feedTrim(c *command.FeedTrim) command.Result {
 	f := t.feed
 	if c.Upto < f.First || c.Upto >= f.Next {
-		return Result{Outcome: Conflict, Detail: "nothing to remove there"}
+		return command.Result{Outcome: command.Conflict, Detail: "there is nothing to remove"}
 	}
 	tooMany := c.MaxCount > 0 && f.Next-1-c.Upto >= c.MaxCount
 	it := t.feedItem(c.Upto)
 	tooOld := it != nil && c.MaxAge > 0 && it.At < t.now-c.MaxAge
 	if !tooMany && !tooOld {
-		return Result{Outcome: Conflict, Detail: "no bound lets that item go"}
+		return command.Result{Outcome: command.Conflict, Detail: "no limit allows removing this item"}
 	}
 	t.dropItems(c.Upto + 1)
-	return Result{Seq: c.Upto}
+	return command.Result{Seq: c.Upto}
 }
 
-func (t *tx) feedDead(c *FeedDead) Result {
+func (t *tx) feedDead(c *command.FeedDead) command.Result {
 	w := t.webhook(c.Hook)
 	it := t.feedItem(c.ID)
 	k := letterKey(c.Hook, c.ID)
 	switch {
 	case w == nil:
-		return Result{Outcome: NotFound, Detail: fmt.Sprintf("webhook %q is not known", c.Hook)}
+		return command.Result{Outcome: command.NotFound, Detail: fmt.Sprintf("webhook %q does not exist", c.Hook)}
 	case it == nil:
-		return Result{Outcome: NotFound, Detail: fmt.Sprintf("item %d of the feed is gone", c.ID)}
+		return command.Result{Outcome: command.NotFound, Detail: fmt.Sprintf("item %d of the feed does not exist any more", c.ID)}
 	case t.get(k) != nil:
-		return Result{Present: true}
+		return command.Result{Present: true}
 	}
 	if c.Max > 0 && w.Dead >= c.Max {
 		t.del(letterKey(c.Hook, slices.Min(t.letters(c.Hook))))
@@ -392,22 +339,22 @@ func (t *tx) feedDead(c *FeedDead) Result {
 	t.set(k, encodeRecord(DeadLetter{Item: *it, ID: c.ID, At: t.now, Tries: c.Tries, Error: c.Error}))
 	w.Dead++
 	t.setWebhook(w)
-	return Result{}
+	return command.Result{}
 }
 
-// letters returns the ids of a webhook's dead letters, in no order.
+// letters returns the ids of a webhook's dead letters, not sorted.
 func (t *tx) letters(hook string) (ids []uint64) {
 	p := lettersPrefix(hook)
-	t.each(p, end(p), func(k, _ []byte) {
-		ids = append(ids, binary.BigEndian.Uint64(k[len(k)-seqBytes:]))
+	t.eachKey(p, kv.End(p), func(k, _ []byte) {
+		ids = append(ids, kv.LastNumber(k))
 	})
 	return ids
 }
 
-func (t *tx) feedRetry(c *FeedRetry) Result {
+func (t *tx) feedRetry(c *command.FeedRetry) command.Result {
 	w := t.webhook(c.Hook)
 	if w == nil {
-		return Result{Outcome: NotFound, Detail: fmt.Sprintf("webhook %q is not known", c.Hook)}
+		return command.Result{Outcome: command.NotFound, Detail: fmt.Sprintf("webhook %q does not exist", c.Hook)}
 	}
 	ids := slices.Clone(c.IDs)
 	if len(ids) == 0 {
@@ -423,17 +370,79 @@ func (t *tx) feedRetry(c *FeedRetry) Result {
 		}
 		var l DeadLetter
 		if err := decodeRecord(b, &l); err != nil {
-			t.fail(fmt.Errorf("%w: dead letter %d of %q: %w", ErrEntry, id, c.Hook, err))
-			return Result{}
+			t.fail(fmt.Errorf("dead letter %d of %q: %w", id, c.Hook, err))
+			return command.Result{}
 		}
 		l.Item.ID = l.ID
 		it := l.Item
 		it.Only, it.Was = c.Hook, l.Item.First()
 		t.del(k)
-		t.tellFeed(it)
+		t.appendFeed(it)
 		n++
 	}
 	w.Dead -= n
 	t.setWebhook(w)
-	return Result{Seq: n}
+	return command.Result{Seq: n}
+}
+
+// Feed returns the ids of the oldest stored item and of the next new item; they are equal if the feed is empty. on
+// reports whether items are written.
+func (s *Store) Feed() (first, next uint64, on bool) {
+	s.metaMu.RLock()
+	defer s.metaMu.RUnlock()
+	return s.feed.First, s.feed.Next, s.feed.On
+}
+
+// FeedItems returns at most limit items in order, starting with the id from.
+func (s *Store) FeedItems(from uint64, limit int) (out []FeedItem, err error) {
+	err = s.scan([]byte{prefixFeed, feedItems}, feedItemKey(from), func(k, v []byte) (bool, error) {
+		it, err := decodeItem(kv.LastNumber(k), v)
+		out = append(out, it)
+		return len(out) < limit, err
+	})
+	return out, err
+}
+
+// Webhooks returns all webhooks that the log knows, by name.
+func (s *Store) Webhooks() (out []Webhook, err error) {
+	err = s.scan([]byte{prefixWebhook}, nil, func(k, v []byte) (bool, error) {
+		w := Webhook{Name: string(k[1:])}
+		if err := decodeRecord(v, &w); err != nil {
+			return false, fmt.Errorf("webhook %q: %w", w.Name, err)
+		}
+		out = append(out, w)
+		return true, nil
+	})
+	return out, err
+}
+
+// DeadLetters returns at most limit dead letters of a webhook, oldest first, starting after an id.
+func (s *Store) DeadLetters(hook string, after uint64, limit int) (out []DeadLetter, err error) {
+	err = s.scan(lettersPrefix(hook), letterKey(hook, after+1), func(_, v []byte) (bool, error) {
+		var l DeadLetter
+		if err := decodeRecord(v, &l); err != nil {
+			return false, fmt.Errorf("dead letter of %q: %w", hook, err)
+		}
+		l.Item.ID = l.ID
+		out = append(out, l)
+		return len(out) < limit, nil
+	})
+	return out, err
+}
+
+// feedEra starts a new era of the feed, so that ids known to receivers are not assigned again.
+func (s *Store) feedEra() error {
+	s.applyMu.Lock()
+	defer s.applyMu.Unlock()
+	s.dbMu.RLock()
+	defer s.dbMu.RUnlock()
+	t := s.begin()
+	defer t.close()
+	f := t.feed
+	f.Next += EraJump
+	t.setFeed(f)
+	if t.err != nil {
+		return t.err
+	}
+	return t.commit()
 }

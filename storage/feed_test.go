@@ -8,9 +8,11 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// told is the feed in short: room/seq:type, or room:event.
+// told returns the feed in short form: room/seq:type, or room:event.
 func (l *testLog) told(from uint64) (out []string) {
 	l.t.Helper()
 	items, err := l.s.FeedItems(from, 1000)
@@ -39,26 +41,26 @@ func (l *testLog) hooks() (out []Webhook) {
 	return out
 }
 
-var ann = Actor{User: "ann"}
+var ann = command.Actor{User: "ann"}
 
-// Without a webhook nothing is written; with one, everything that happens to rooms is, in the order of the log.
-func TestFeedTellsOfRooms(t *testing.T) {
+// Without a webhook the feed is empty. With one, it has all changes of rooms in the order of the log.
+func TestFeedReportsRooms(t *testing.T) {
 	l := newTestLog(t)
-	l.done(&RoomCreate{Room: room("before"), By: ann, Kind: Public})
+	l.done(&command.RoomCreate{Room: room("before"), By: ann, Kind: command.Public})
 	if got := l.told(0); got != nil {
 		t.Fatalf("a feed that nobody wants holds %q", got)
 	}
-	l.done(&FeedHooks{Names: []string{"h"}})
+	l.done(&command.FeedHooks{Names: []string{"h"}})
 	name := "New"
-	l.done(&RoomCreate{Room: room("r"), By: ann, Kind: Public, Name: `a "room"`})
+	l.done(&command.RoomCreate{Room: room("r"), By: ann, Kind: command.Public, Name: `a "room"`})
 	l.done(say("r", "ann", "one"))
-	l.done(&Join{Room: room("r"), By: Actor{User: "bob"}})
-	l.done(&RoomSet{Room: room("r"), By: ann, Name: &name})
-	l.done(&Moderate{Room: room("r"), By: ann, Act: ActFreeze})
+	l.done(&command.Join{Room: room("r"), By: command.Actor{User: "bob"}})
+	l.done(&command.RoomSet{Room: room("r"), By: ann, Name: &name})
+	l.done(&command.Moderate{Room: room("r"), By: ann, Act: command.ActFreeze})
 	a := say("dm~ann~bob", "ann", "psst")
-	a.AutoCreate = Direct
+	a.AutoCreate = command.Direct
 	l.done(a)
-	l.done(&RoomDelete{Room: room("r"), By: ann})
+	l.done(&command.RoomDelete{Room: room("r"), By: ann})
 	want := []string{"r:created", "r/1:text", "r/2:system", "r:updated", "r/3:system", "dm~ann~bob:created", "dm~ann~bob/1:text", "r:deleted"}
 	if d := cmp.Diff(want, l.told(0)); d != "" {
 		t.Errorf("(-want +got):\n%s", d)
@@ -70,16 +72,16 @@ func TestFeedTellsOfRooms(t *testing.T) {
 	verifyIsClean(t, l)
 }
 
-// What all webhooks have behind them is removed; a place never goes back, and none goes past what there is.
-func TestFeedPlaces(t *testing.T) {
+// Items that all webhooks have processed are removed. A position never moves back or beyond the end of the feed.
+func TestFeedPositions(t *testing.T) {
 	l := newTestLog(t)
-	l.done(&RoomCreate{Room: room("r"), By: ann, Kind: Public})
-	l.done(&FeedHooks{Names: []string{"h", "i"}})
+	l.done(&command.RoomCreate{Room: room("r"), By: ann, Kind: command.Public})
+	l.done(&command.FeedHooks{Names: []string{"h", "i"}})
 	for range 5 {
 		l.done(say("r", "ann", "x"))
 	}
 	places := func(h, i uint64) {
-		l.done(&FeedPlaces{Places: []HookPlace{{Name: "h", Place: h}, {Name: "i", Place: i, Error: "503"}, {Name: "unknown", Place: 9}}})
+		l.done(&command.SaveHookPositions{Positions: []command.HookPosition{{Name: "h", Pos: h}, {Name: "i", Pos: i, Error: "503"}, {Name: "unknown", Pos: 9}}})
 	}
 	ends := func(first, next uint64) {
 		t.Helper()
@@ -91,56 +93,56 @@ func TestFeedPlaces(t *testing.T) {
 	ends(2, 6)
 	places(2, 99)
 	ends(2, 6)
-	if d := cmp.Diff([]Webhook{{Name: "h", Place: 3}, {Name: "i", Place: 1, Error: "503"}}, l.hooks()); d != "" {
+	if d := cmp.Diff([]Webhook{{Name: "h", Pos: 3}, {Name: "i", Pos: 1, Error: "503"}}, l.hooks()); d != "" {
 		t.Fatal(d)
 	}
-	if r := l.do(&FeedTrim{Upto: 4, MaxCount: 2}); r.Outcome != Conflict {
+	if r := l.do(&command.FeedTrim{Upto: 4, MaxCount: 2}); r.Outcome != command.Conflict {
 		t.Fatalf("trimmed what a bound keeps: %+v", r)
 	}
-	l.done(&FeedTrim{Upto: 3, MaxCount: 2})
+	l.done(&command.FeedTrim{Upto: 3, MaxCount: 2})
 	ends(4, 6)
 	l.now += 10_000
 	l.done(say("r", "ann", "later"))
-	if r := l.do(&FeedTrim{Upto: 6, MaxAge: 5_000}); r.Outcome != Conflict {
+	if r := l.do(&command.FeedTrim{Upto: 6, MaxAge: 5_000}); r.Outcome != command.Conflict {
 		t.Fatalf("trimmed what is not old: %+v", r)
 	}
-	l.done(&FeedTrim{Upto: 5, MaxAge: 5_000})
+	l.done(&command.FeedTrim{Upto: 5, MaxAge: 5_000})
 	ends(6, 7)
 	places(6, 6)
 	ends(7, 7)
-	// One that is named no more goes after a while, and with the last one the feed.
-	l.done(&FeedHooks{Names: []string{"h"}, Keep: 60_000})
+	// A webhook that is no longer configured is removed after a while. The feed ends with the last webhook.
+	l.done(&command.FeedHooks{Names: []string{"h"}, Keep: 60_000})
 	if len(l.hooks()) != 2 {
 		t.Fatal("a webhook is forgotten at once")
 	}
 	l.now += 60_000
-	l.done(&FeedHooks{Names: []string{"h"}, Keep: 60_000})
-	if d := cmp.Diff([]Webhook{{Name: "h", Place: 6}}, l.hooks()); d != "" {
+	l.done(&command.FeedHooks{Names: []string{"h"}, Keep: 60_000})
+	if d := cmp.Diff([]Webhook{{Name: "h", Pos: 6}}, l.hooks()); d != "" {
 		t.Fatal(d)
 	}
 	l.done(say("r", "ann", "x"))
-	l.done(&FeedHooks{})
+	l.done(&command.FeedHooks{})
 	if f, n, on := l.s.Feed(); on || f != n || l.told(0) != nil {
 		t.Fatal("a feed without webhooks goes on")
 	}
 	verifyIsClean(t, l)
 }
 
-// Dead letters are bounded, and tried again under the number they had.
+// Dead letters are limited. Retried items keep their first id.
 func TestFeedDeadLetters(t *testing.T) {
 	l := newTestLog(t)
-	l.done(&RoomCreate{Room: room("r"), By: ann, Kind: Public})
-	l.done(&FeedHooks{Names: []string{"h", "i"}})
+	l.done(&command.RoomCreate{Room: room("r"), By: ann, Kind: command.Public})
+	l.done(&command.FeedHooks{Names: []string{"h", "i"}})
 	for range 4 {
 		l.done(say("r", "ann", "x"))
 	}
 	for id := uint64(1); id <= 4; id++ {
-		l.done(&FeedDead{Hook: "h", ID: id, Tries: 5, Error: "410", Max: 3})
+		l.done(&command.FeedDead{Hook: "h", ID: id, Tries: 5, Error: "410", Max: 3})
 	}
-	if r := l.do(&FeedDead{Hook: "h", ID: 4, Max: 3}); !r.Present {
+	if r := l.do(&command.FeedDead{Hook: "h", ID: 4, Max: 3}); !r.Present {
 		t.Fatalf("a letter is there twice: %+v", r)
 	}
-	if r := l.do(&FeedDead{Hook: "h", ID: 9, Max: 3}); r.Outcome != NotFound {
+	if r := l.do(&command.FeedDead{Hook: "h", ID: 9, Max: 3}); r.Outcome != command.NotFound {
 		t.Fatalf("a letter about nothing: %+v", r)
 	}
 	dead := func() (ids []uint64) {
@@ -159,10 +161,10 @@ func TestFeedDeadLetters(t *testing.T) {
 	if d := cmp.Diff(Webhook{Name: "h", Dead: 3, Dropped: 1}, l.hooks()[0]); d != "" {
 		t.Fatal(d)
 	}
-	if r := l.done(&FeedRetry{Hook: "h", IDs: []uint64{3, 3, 77}}); r.Seq != 1 {
+	if r := l.done(&command.FeedRetry{Hook: "h", IDs: []uint64{3, 3, 77}}); r.Seq != 1 {
 		t.Fatalf("%d tried again, want 1", r.Seq)
 	}
-	if r := l.done(&FeedRetry{Hook: "h"}); r.Seq != 2 {
+	if r := l.done(&command.FeedRetry{Hook: "h"}); r.Seq != 2 {
 		t.Fatalf("%d tried again, want 2", r.Seq)
 	}
 	if got := dead(); got != nil {
@@ -180,13 +182,13 @@ func TestFeedDeadLetters(t *testing.T) {
 	verifyIsClean(t, l)
 }
 
-// The feed survives a restart, and an era gives no number again.
+// The feed survives a restart, and a new era never reuses its ids.
 func TestFeedReopened(t *testing.T) {
 	fs := vfs.NewMem()
 	s := openOn(t, fs)
 	l := newLog(t, s)
-	l.done(&RoomCreate{Room: room("r"), By: ann, Kind: Public})
-	l.done(&FeedHooks{Names: []string{"h"}})
+	l.done(&command.RoomCreate{Room: room("r"), By: ann, Kind: command.Public})
+	l.done(&command.FeedHooks{Names: []string{"h"}})
 	l.done(say("r", "ann", "x"))
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
@@ -206,7 +208,7 @@ func TestFeedReopened(t *testing.T) {
 	}
 }
 
-// verifyIsClean closes the store and lets Verify read it.
+// verifyIsClean closes the store and checks it with Verify.
 func verifyIsClean(t *testing.T, l *testLog) {
 	t.Helper()
 	if err := l.s.Close(); err != nil {

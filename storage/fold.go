@@ -1,54 +1,62 @@
 package storage
 
 import (
+	"bytes"
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/madang-chat/madang/internal/text"
+	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/kv"
 )
 
-// Types of entries that change how an earlier message looks (Append.Target). They are entries of the log like any other;
-// what comes of them is folded per target, so that a page of messages needs no look at what follows it.
+// Types of entries that change an earlier message (Append.Target). They are normal entries of the log. Their effect is
+// also stored with the message, as its fold, so that clients can show a page of messages without the entries after it.
 const (
 	TypeEdit     = "edit"
 	TypeReaction = "reaction"
 )
 
-// Bounds of what is folded into one message.
+// Limits of the fold of one message.
 const (
 	maxEmojis = 50  // different reactions
-	maxEdits  = 100 // which are entries, and have to be found again when the message is deleted
+	maxEdits  = 100 // edits; a delete must find and replace each of them
 )
 
-// Fold is what later entries made of a message.
+// Fold has the edits, reactions and replies of a message.
 type Fold struct {
 	Seq       uint64     `cbor:"-"`
-	Edits     []uint64   `cbor:"1,keyasint,omitempty"` // seqs of its edits; what the newest says is in that entry
-	Reactions []Reaction `cbor:"4,keyasint,omitempty"` // in the order in which they came first
+	Edits     []uint64   `cbor:"1,keyasint,omitempty"` // seqs of the edits; the newest edit has the current content
+	Reactions []Reaction `cbor:"4,keyasint,omitempty"` // in the order of their first use
 	Replies   uint64     `cbor:"5,keyasint,omitempty"`
 }
 
-// Reaction is how many users react with something.
+// Reaction is an emoji and the number of users who reacted with it.
 type Reaction struct {
 	Emoji string `cbor:"1,keyasint"`
 	N     uint64 `cbor:"2,keyasint"`
 }
 
-func foldKey(k RoomKey, seq uint64) []byte { return withNumber(key(prefixFold, k.NS, k.Room), seq) }
+func foldKey(k RoomKey, seq uint64) []byte {
+	return kv.AppendNumber(key(prefixFold, k.NS, k.Room), seq)
+}
 
-// reactionKey says that a user reacts to a message with an emoji, which may hold any UTF-8.
+// reactionKey returns the key of a user's reaction to a message. The emoji may be any UTF-8.
 func reactionKey(k RoomKey, seq uint64, user, emoji string) []byte {
-	b := append(withNumber(key(prefixReaction, k.NS, k.Room), seq), user...)
-	return last(append(b, separator), emoji)
+	b := append(kv.AppendNumber(key(prefixReaction, k.NS, k.Room), seq), user...)
+	return appendName(append(b, separator), emoji)
 }
 
 func (t *tx) fold(k RoomKey, seq uint64) (f Fold) {
 	f.Seq = seq
 	if b := t.get(foldKey(k, seq)); b != nil {
 		if err := decodeRecord(b, &f); err != nil {
-			t.fail(fmt.Errorf("%w: fold of message %d of room %q: %w", ErrEntry, seq, k.Room, err))
+			t.fail(fmt.Errorf("fold of message %d of room %q: %w", seq, k.Room, err))
 		}
 	}
 	return f
@@ -56,87 +64,89 @@ func (t *tx) fold(k RoomKey, seq uint64) (f Fold) {
 
 func (t *tx) setFold(k RoomKey, seq uint64, f *Fold) { t.set(foldKey(k, seq), encodeRecord(f)) }
 
-// forgetFolds removes what was folded into the messages from..to-1 of a room.
-func (t *tx) forgetFolds(k RoomKey, from, to uint64) {
-	t.forgetRange(foldKey(k, from), foldKey(k, to))
+// deleteFolds deletes the folds and reactions of the messages from..to-1 of a room.
+func (t *tx) deleteFolds(k RoomKey, from, to uint64) {
+	t.delRange(foldKey(k, from), foldKey(k, to))
 	p := key(prefixReaction, k.NS, k.Room)
-	t.forgetRange(withNumber(slices.Clone(p), from), withNumber(slices.Clone(p), to))
+	t.delRange(kv.AppendNumber(slices.Clone(p), from), kv.AppendNumber(slices.Clone(p), to))
 }
 
-// refer checks what an entry of a type with a meaning is about, and says what it will do. again is set when all is so
-// already, and nothing is to be appended.
-func (t *tx) refer(d *draft, c *Append, role Role) (do func(e *Entry), again bool, r Result) {
+// checkReference checks the message that an edit, a reaction, a delete or a reply refers to. It returns the function
+// that updates this message after the entry was appended. repeated is true if no entry is to be appended: the reaction
+// has been counted already.
+func (t *tx) checkReference(d *draft, c *command.Append, role Role) (do func(e *Entry), repeated bool, r command.Result) {
 	switch c.Type {
 	case TypeDelete:
-		target, r := t.mayErase(d, c, role)
+		target, r := t.messageToDelete(d, c, role)
 		if target == nil {
 			return nil, false, r
 		}
-		return func(e *Entry) { t.erase(d, target, e, c) }, false, Result{}
+		return func(e *Entry) { t.eraseMessage(d, target, e, c) }, false, command.Result{}
 	case TypeEdit:
 		return t.edit(d, c)
 	case TypeReaction:
 		return t.react(d, c)
 	}
 	if c.ReplyTo == 0 {
-		return nil, false, Result{}
+		return nil, false, command.Result{}
 	}
-	if _, r := t.target(d, c.ReplyTo); r.Outcome != Done { // an answer to what is gone is a message all the same
-		return nil, false, Result{}
+	if _, r := t.referencedMessage(d, c.ReplyTo); r.Outcome != command.Done { // a reply to a missing message is appended as a normal message
+		return nil, false, command.Result{}
 	}
-	return func(*Entry) { t.replied(d, c.ReplyTo) }, false, Result{}
+	return func(*Entry) { t.countReply(d, c.ReplyTo) }, false, command.Result{}
 }
 
-// replied counts a reply to a message.
-func (t *tx) replied(d *draft, seq uint64) {
+// countReply increments the reply count of a message.
+func (t *tx) countReply(d *draft, seq uint64) {
 	f := t.fold(d.key, seq)
 	f.Replies++
 	t.setFold(d.key, seq, &f)
 }
 
-// edit gives a message of one's own other data. Operators delete what others write, and do not put words in their mouth.
-func (t *tx) edit(d *draft, c *Append) (do func(e *Entry), again bool, r Result) {
-	target, r := t.standing(d, c.Target)
+// edit checks an edit. Only the sender may edit a message; operators may delete messages of other users, but not edit
+// them.
+func (t *tx) edit(d *draft, c *command.Append) (do func(e *Entry), repeated bool, r command.Result) {
+	target, r := t.unexpiredMessage(d, c.Target)
 	switch {
 	case target == nil:
 		return nil, false, r
 	case target.Erased > 0:
-		return nil, false, Result{Outcome: Conflict, Detail: fmt.Sprintf("message %d is deleted", c.Target)}
+		return nil, false, command.Result{Outcome: command.Conflict, Detail: fmt.Sprintf("message %d is deleted", c.Target)}
 	case target.User != c.From.User:
-		return nil, false, Result{Outcome: Forbidden, Detail: "only its writer edits a message"}
+		return nil, false, command.Result{Outcome: command.Forbidden, Detail: "only the sender can edit a message"}
 	}
 	f := t.fold(d.key, c.Target)
 	if len(f.Edits) >= maxEdits {
-		return nil, false, Result{Outcome: Limit, Detail: fmt.Sprintf("a message is edited at most %d times; write a new one", maxEdits)}
+		return nil, false, command.Result{Outcome: command.Limit, Detail: fmt.Sprintf("a message can be edited at most %d times; send a new one", maxEdits)}
 	}
 	return func(e *Entry) {
 		f.Edits = append(f.Edits, e.Seq)
-		t.says(d.key, c.Target)
+		t.queueReindex(d.key, c.Target)
 		t.setFold(d.key, c.Target, &f)
-	}, false, Result{}
+	}, false, command.Result{}
 }
 
-// react begins or ends a user's reaction to a message.
-func (t *tx) react(d *draft, c *Append) (do func(e *Entry), again bool, r Result) {
-	target, r := t.standing(d, c.Target)
+// react adds or removes a user's reaction to a message.
+func (t *tx) react(d *draft, c *command.Append) (do func(e *Entry), repeated bool, r command.Result) {
+	target, r := t.unexpiredMessage(d, c.Target)
 	if target == nil {
 		return nil, false, r
 	}
 	if target.Erased > 0 {
-		return nil, false, Result{Outcome: Conflict, Detail: fmt.Sprintf("message %d is deleted", c.Target)}
+		return nil, false, command.Result{Outcome: command.Conflict, Detail: fmt.Sprintf("message %d is deleted", c.Target)}
 	}
 	if c.Emoji == "" {
-		return nil, false, Result{Outcome: Conflict, Detail: "a reaction needs an emoji"}
-	}
-	k := reactionKey(d.key, c.Target, c.From.User, c.Emoji)
-	has := t.get(k) != nil
-	if has != c.Off {
-		return nil, true, Result{Seq: d.head.Seq, TS: d.head.TS, Present: true}
+		return nil, false, command.Result{Outcome: command.Conflict, Detail: "a reaction needs an emoji"}
 	}
 	f := t.fold(d.key, c.Target)
-	i := slices.IndexFunc(f.Reactions, func(r Reaction) bool { return r.Emoji == c.Emoji })
+	emoji, has := t.countedEmoji(d, &f, c.From.User, c.Emoji)
+	if has != c.Off {
+		return nil, true, command.Result{Seq: d.head.Seq, TS: d.head.TS, Present: true}
+	}
+	k := reactionKey(d.key, c.Target, c.From.User, emoji)
+	i := slices.IndexFunc(f.Reactions, func(r Reaction) bool { return r.Emoji == emoji })
 	if i < 0 && len(f.Reactions) >= maxEmojis {
-		return nil, false, Result{Outcome: Limit, Detail: fmt.Sprintf("a message has at most %d different reactions", maxEmojis)}
+		return nil, false, command.Result{Outcome: command.Limit, Detail: fmt.Sprintf("a message has at most %d different reactions", maxEmojis)}
 	}
 	apply := func(*Entry) {
 		switch {
@@ -147,7 +157,7 @@ func (t *tx) react(d *draft, c *Append) (do func(e *Entry), again bool, r Result
 			}
 		case i < 0:
 			t.set(k, []byte{recordVersion})
-			f.Reactions = append(f.Reactions, Reaction{Emoji: strings.Clone(c.Emoji), N: 1})
+			f.Reactions = append(f.Reactions, Reaction{Emoji: strings.Clone(emoji), N: 1})
 		default:
 			t.set(k, []byte{recordVersion})
 			f.Reactions[i].N++
@@ -155,18 +165,41 @@ func (t *tx) react(d *draft, c *Append) (do func(e *Entry), again bool, r Result
 		t.setFold(d.key, c.Target, &f)
 	}
 	if d.settings.Members <= largeRoom && !c.Many {
-		return apply, false, Result{}
+		return apply, false, command.Result{}
 	}
 	apply(nil)
 	t.changed.reacted(Reacted{Room: d.key, Seq: c.Target})
-	return nil, true, Result{Seq: d.head.Seq, TS: d.head.TS}
+	return nil, true, command.Result{Seq: d.head.Seq, TS: d.head.TS}
 }
 
-// largeRoom is from how many members on reactions are no entries: they are counted, and told in tallies (design.md section
-// 3, Sending). How many are online Apply does not know: the command says it.
+// countedEmoji returns the form of an emoji under which a message counts a user's reaction, and whether the user has
+// this reaction. Clients send some emoji in several forms; the first one counts for all of them. Reactions that were
+// counted apart at level 1 stay so.
+func (t *tx) countedEmoji(d *draft, f *Fold, user, emoji string) (counted string, has bool) {
+	reacted := func(emoji string) bool { return t.get(reactionKey(d.key, f.Seq, user, emoji)) != nil }
+	if reacted(emoji) {
+		return emoji, true
+	}
+	if t.level < 2 {
+		return emoji, false
+	}
+	for _, r := range f.Reactions {
+		if !text.SameEmoji(r.Emoji, emoji) {
+			continue
+		}
+		if reacted(r.Emoji) {
+			return r.Emoji, true
+		}
+		counted = cmp.Or(counted, r.Emoji)
+	}
+	return cmp.Or(counted, emoji), false
+}
+
+// largeRoom is the number of members above which reactions are only counted, not appended as entries. Clients then get
+// the counts at intervals. The command says whether many users are online, because Apply does not know.
 const largeRoom = 100
 
-// Fold returns what was folded into a message; the zero Fold when nothing was.
+// Fold returns the fold of a message; the zero Fold if it has none.
 func (s *Store) Fold(k RoomKey, seq uint64) (f Fold, err error) {
 	f.Seq = seq
 	b, err := s.read(foldKey(k, seq))
@@ -174,26 +207,73 @@ func (s *Store) Fold(k RoomKey, seq uint64) (f Fold, err error) {
 		return f, err
 	}
 	if err := decodeRecord(b, &f); err != nil {
-		return f, fmt.Errorf("%w: fold of message %d of room %q: %w", ErrEntry, seq, k.Room, err)
+		return f, fmt.Errorf("fold of message %d of room %q: %w", seq, k.Room, err)
 	}
 	return f, nil
 }
 
-// Folds returns what was folded into the messages from..to of a room, in order of their seq, those without any left out.
+// Folds returns the folds of the messages from..to of a room, in order of their seq. Messages without a fold are left
+// out.
 func (s *Store) Folds(k RoomKey, from, to uint64) (out []Fold, err error) {
 	err = s.snapshot(func(r pebble.Reader) error {
 		prefix := key(prefixFold, k.NS, k.Room)
-		return scan(r, prefix, foldKey(k, from), func(key, v []byte) (bool, error) {
-			f := Fold{Seq: binary.BigEndian.Uint64(key[len(key)-seqBytes:])}
+		return kv.Scan(r, prefix, foldKey(k, from), func(key, v []byte) (bool, error) {
+			f := Fold{Seq: kv.LastNumber(key)}
 			if f.Seq > to {
 				return false, nil
 			}
 			if err := decodeRecord(v, &f); err != nil {
-				return false, fmt.Errorf("%w: fold of message %d of room %q: %w", ErrEntry, f.Seq, k.Room, err)
+				return false, fmt.Errorf("fold of message %d of room %q: %w", f.Seq, k.Room, err)
 			}
 			out = append(out, f)
 			return true, nil
 		})
+	})
+	return out, err
+}
+
+// ReactionsBy returns the emojis with which a user reacted to each of the messages. Messages without a reaction of the
+// user are left out.
+func (s *Store) ReactionsBy(k RoomKey, user string, seqs []uint64) (map[uint64][]string, error) {
+	out := map[uint64][]string{}
+	err := s.snapshot(func(r pebble.Reader) error {
+		for _, seq := range seqs {
+			prefix := reactionKey(k, seq, user, "")
+			if err := kv.Scan(r, prefix, nil, func(key, _ []byte) (bool, error) {
+				out[seq] = append(out[seq], string(key[len(prefix):]))
+				return true, nil
+			}); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	return out, err
+}
+
+// UserReaction is the reaction of a user to a message.
+type UserReaction struct {
+	Seq   uint64
+	User  string
+	Emoji string
+}
+
+// Reactions returns at most limit reactions in the room, in the order of the messages, starting after the given
+// reaction.
+func (s *Store) Reactions(k RoomKey, after UserReaction, limit int) (out []UserReaction, err error) {
+	prefix := key(prefixReaction, k.NS, k.Room)
+	start := prefix
+	if after.Seq > 0 {
+		start = append(reactionKey(k, after.Seq, after.User, after.Emoji), separator)
+	}
+	err = s.scan(prefix, start, func(key, _ []byte) (bool, error) {
+		rest := key[len(prefix):]
+		if len(rest) < kv.NumberBytes {
+			return false, fmt.Errorf("%w: reaction in room %q", ErrEntry, k.Room)
+		}
+		user, emoji, _ := bytes.Cut(rest[kv.NumberBytes:], []byte{separator})
+		out = append(out, UserReaction{Seq: binary.BigEndian.Uint64(rest), User: string(user), Emoji: string(emoji)})
+		return len(out) < limit, nil
 	})
 	return out, err
 }

@@ -6,17 +6,19 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/madang-chat/madang/storage/command"
 )
 
-func edited(user string, target uint64, data string) *Append {
-	return &Append{
+func edited(user string, target uint64, data string) *command.Append {
+	return &command.Append{
 		Room: room("r"), From: from(user), Type: TypeEdit, Target: target,
 		Tail: fmt.Appendf(nil, `,"target":%d,"meta":{"data":1},"data":%s`, target, data),
 	}
 }
 
-func reacted(user string, target uint64, emoji string, on bool) *Append {
-	return &Append{
+func reacted(user string, target uint64, emoji string, on bool) *command.Append {
+	return &command.Append{
 		Room: room("r"), From: from(user), Type: TypeReaction, Target: target, Emoji: emoji, Off: !on,
 		Tail: fmt.Appendf(nil, `,"target":%d,"data":{"emoji":%q,"on":%v}`, target, emoji, on),
 	}
@@ -40,13 +42,13 @@ func TestFolds(t *testing.T) {
 	l.done(reply)
 	l.done(edited("ann", 1, `{"text":"uno"}`))
 	last := l.done(edited("ann", 1, `{"text":"eins"}`))
-	for _, c := range []*Append{
+	for _, c := range []*command.Append{
 		reacted("ann", 2, "👍", true), reacted("bob", 2, "👍", true), reacted("eve", 2, "🎉", true), reacted("ann", 2, "👍", false),
 	} {
 		l.done(c)
 	}
 	head := l.head("r").Seq
-	for _, c := range []*Append{reacted("bob", 2, "👍", true), reacted("ann", 2, "👍", false), reacted("ann", 2, "?", false)} {
+	for _, c := range []*command.Append{reacted("bob", 2, "👍", true), reacted("ann", 2, "👍", false), reacted("ann", 2, "?", false)} {
 		if r := l.done(c); !r.Present || l.head("r").Seq != head {
 			t.Errorf("a reaction that is so already was appended: %+v", r)
 		}
@@ -62,15 +64,15 @@ func TestFolds(t *testing.T) {
 		t.Errorf("%d messages", n)
 	}
 	for what, c := range map[string]struct {
-		c    *Append
-		want Outcome
+		c    *command.Append
+		want command.Outcome
 	}{
-		"edit another's":     {edited("bob", 1, `{}`), Forbidden},
-		"edit nothing":       {edited("bob", 99, `{}`), NotFound},
-		"edit an edit":       {edited("ann", 4, `{}`), Conflict},
-		"react to nothing":   {reacted("bob", 99, "x", true), NotFound},
-		"react to an edit":   {reacted("bob", 4, "x", true), Conflict},
-		"react with nothing": {reacted("bob", 1, "", true), Conflict},
+		"edit another's":     {edited("bob", 1, `{}`), command.Forbidden},
+		"edit nothing":       {edited("bob", 99, `{}`), command.NotFound},
+		"edit an edit":       {edited("ann", 4, `{}`), command.Conflict},
+		"react to nothing":   {reacted("bob", 99, "x", true), command.NotFound},
+		"react to an edit":   {reacted("bob", 4, "x", true), command.Conflict},
+		"react with nothing": {reacted("bob", 1, "", true), command.Conflict},
 	} {
 		if r := l.do(c.c); r.Outcome != c.want || l.head("r").Seq != head {
 			t.Errorf("%s: %+v", what, r)
@@ -81,10 +83,10 @@ func TestFolds(t *testing.T) {
 			t.Errorf("a deleted message keeps the count of its replies: %+v", f)
 		}
 		l.done(deleteOf(map[uint64]string{1: "ann", 2: "bob"}[seq], seq))
-		if r := l.do(edited("ann", seq, `{}`)); r.Outcome != Conflict {
+		if r := l.do(edited("ann", seq, `{}`)); r.Outcome != command.Conflict {
 			t.Errorf("edit what is deleted: %+v", r)
 		}
-		if r := l.do(reacted("bob", seq, "x", true)); r.Outcome != Conflict {
+		if r := l.do(reacted("bob", seq, "x", true)); r.Outcome != command.Conflict {
 			t.Errorf("react to what is deleted: %+v", r)
 		}
 	}
@@ -103,14 +105,14 @@ func TestFolds(t *testing.T) {
 	}
 }
 
-// A message takes so many different reactions, and any number of the same.
+// A message can have a limited number of different reactions, and any number of equal ones.
 func TestReactionsAreLimited(t *testing.T) {
 	l := newTestLog(t)
 	l.done(say("r", "ann", "one"))
 	for i := range maxEmojis {
 		l.done(reacted("ann", 1, fmt.Sprint("e", i), true))
 	}
-	if r := l.do(reacted("ann", 1, "one more", true)); r.Outcome != Limit {
+	if r := l.do(reacted("ann", 1, "one more", true)); r.Outcome != command.Limit {
 		t.Errorf("%+v", r)
 	}
 	for i := range 100 {

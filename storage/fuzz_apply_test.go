@@ -7,24 +7,25 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/madang-chat/madang/internal/logentry"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// FuzzApply applies commands of any bytes after others that make a room, members, a session and what they hold. What is no
-// command stops the node, which is right; what is one has an outcome, and leaves a store in which all fits together.
+// FuzzApply applies commands from arbitrary bytes to a store with a room, members and a session. Bytes that are not a
+// command are skipped, because they stop a node. Each valid command must have a result and leave a consistent store.
 func FuzzApply(f *testing.F) {
-	for _, c := range []Command{
-		sayAs("r", "ann", "hi", "c1"), sends(phone, 3, 7, "hi", true), &RoomCreate{Room: room("r"), Kind: Public},
-		&RoomDelete{Room: room("r"), By: Actor{User: "admin", Admin: true}},
-		&Join{Room: room("r"), By: Actor{User: "bob"}}, &Take{Session: phone, Node: "a", Boot: 1, Will: say("r", "ann", "gone")},
-		&Release{Session: phone, Epoch: 1, Unfinished: []Unfinished{{PacketID: 1}}, Expiry: new(uint32(3))},
-		&Subscribe{Session: phone, Add: []Subscription{{Filter: "f", QoS: 1}}, Places: []RoomSeq{{"r", 1}}},
-		&Places{Node: "a", Boot: 1, Pos: 1, Lags: []LagOf{{phone, 1, "r", 2}}}, &NodeLost{Node: "a"},
-		&SetState{Room: room("r"), Key: "k", From: Actor{User: "ann"}, Data: []byte(`{}`)},
-		&Contact{NS: "chat", User: "ann", Name: "A", Other: "bob", On: true, Max: 5}, &Block{NS: "chat", User: "ann", Other: "bob", On: true},
-		&InboxRead{NS: "chat", User: "ann", Seq: 3}, &FeedHooks{Names: []string{"h"}},
-		&Active{Users: []ActiveAt{{"chat", "ann", 3}}},
+	for _, c := range []command.Command{
+		sayAs("r", "ann", "hi", "c1"), sends(phone, 3, 7, "hi", true), &command.RoomCreate{Room: room("r"), Kind: command.Public},
+		&command.RoomDelete{Room: room("r"), By: command.Actor{User: "admin", Admin: true}},
+		&command.Join{Room: room("r"), By: command.Actor{User: "bob"}}, &command.Take{Session: phone, Node: "a", Boot: 1, Will: say("r", "ann", "gone")},
+		&command.Release{Session: phone, Epoch: 1, Unacknowledged: []command.Unacknowledged{{PacketID: 1}}, Expiry: new(uint32(3))},
+		&command.Subscribe{Session: phone, Add: []command.Subscription{{Filter: "f", QoS: 1}}, Positions: []command.RoomSeq{{Room: "r", Seq: 1}}},
+		&command.SavePositions{Node: "a", Boot: 1, Pos: 1, Lags: []command.LagOf{{Session: phone, Epoch: 1, Room: "r", Seq: 2}}}, &command.NodeLost{Node: "a"},
+		&command.SetState{Room: room("r"), Key: "k", From: command.Actor{User: "ann"}, Data: []byte(`{}`)},
+		&command.Contact{NS: "chat", User: "ann", Name: "A", Other: "bob", On: true, Max: 5}, &command.Block{NS: "chat", User: "ann", Other: "bob", On: true},
+		&command.InboxRead{NS: "chat", User: "ann", Seq: 3}, &command.FeedHooks{Names: []string{"h"}},
+		&command.Active{Users: []command.ActiveAt{{NS: "chat", User: "ann", At: 3}}},
 	} {
-		f.Add(Encode(c), Encode(say("r", "ann", "more")))
+		f.Add(command.Encode(c), command.Encode(say("r", "ann", "more")))
 	}
 	f.Fuzz(func(t *testing.T, one, two []byte) {
 		fs := vfs.NewMem()
@@ -32,17 +33,17 @@ func FuzzApply(f *testing.F) {
 		closed := false
 		defer func() {
 			if !closed {
-				_ = s.Close() // of an input that is not judged
+				_ = s.Close() // the input was skipped or the test failed
 			}
 		}()
 		l := newLog(t, s)
 		l.boot("a")
-		l.done(&RoomCreate{Room: room("r"), By: Actor{User: "ann"}, Kind: Public})
-		l.done(&Join{Room: room("r"), By: Actor{User: "bob"}})
+		l.done(&command.RoomCreate{Room: room("r"), By: command.Actor{User: "ann"}, Kind: command.Public})
+		l.done(&command.Join{Room: room("r"), By: command.Actor{User: "bob"}})
 		l.done(sayAs("r", "ann", "hi", "c1"))
-		l.done(&Take{Session: phone, Node: "a", Boot: 1})
+		l.done(&command.Take{Session: phone, Node: "a", Boot: 1})
 		for _, b := range [][]byte{one, two} {
-			c, err := Decode(b)
+			c, err := command.Decode(b)
 			if err != nil || !proposed(c) {
 				continue
 			}
@@ -54,7 +55,7 @@ func FuzzApply(f *testing.F) {
 			if err != nil {
 				t.Fatalf("apply %q: %v", b, err)
 			}
-			if _, err := DecodeResult(out[0][0][0]); err != nil {
+			if _, err := command.DecodeResult(out[0][0][0]); err != nil {
 				t.Fatalf("the result of %q: %v", b, err)
 			}
 		}
@@ -68,26 +69,28 @@ func FuzzApply(f *testing.F) {
 	})
 }
 
-// proposed reports whether the JSON of a command is some: nodes make it, and Apply takes it as it is.
-func proposed(c Command) bool {
+// proposed reports whether a node could have proposed the command. Its JSON must be valid, because Apply does not check
+// it.
+func proposed(c command.Command) bool {
 	whole := func(tail []byte) bool { return json.Valid(append(append([]byte(`{"x":0`), tail...), '}')) }
 	switch c := c.(type) {
-	case *Append:
+	case *command.Append:
 		return whole(c.Tail)
-	case *Take:
+	case *command.Take:
 		return c.Will == nil || whole(c.Will.Tail)
-	case *SetState:
+	case *command.RaiseLevel:
+		return c.Level <= command.Newest
+	case *command.SetState:
 		return c.Data == nil || json.Valid(c.Data)
 	}
 	return true
 }
 
-// FuzzValues reads any bytes as the small values of the store.
+// FuzzValues decodes arbitrary bytes as small records of the store.
 func FuzzValues(f *testing.F) {
 	f.Add(feed{First: 1, Next: 4, On: true}.encode())
-	f.Add(indexPlace{1, 2, 3}.encode())
 	f.Add(encodeRecord(FeedItem{Room: room("r"), At: 1, Seq: 2, Type: "text"}))
-	f.Add(encodeRecord(userRecord{Name: "Ann", Created: 1, Attributes: []Attribute{{"level", []byte("3")}}}))
+	f.Add(encodeRecord(userRecord{Name: "Ann", Created: 1, Attributes: []command.Attribute{{Name: "level", Value: []byte("3")}}}))
 	f.Add([]byte{stateVersion, 3, '{', '}'})
 	f.Add([]byte{stateVersionTomb, 3, '{', '}'})
 	f.Add([]byte{collapseVersion, 0, 0, 0, 0, 0, 0, 0, 1})
@@ -95,9 +98,6 @@ func FuzzValues(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if v, err := decodeFeed(b); err == nil {
 			stable(t, v.First, func(uint64) (uint64, error) { again, err := decodeFeed(v.encode()); return again.First, err })
-		}
-		if v, _, err := decodeIndexPlace(b); err == nil {
-			stable(t, v.Next, func(uint64) (uint64, error) { again, _, err := decodeIndexPlace(v.encode()); return again.Next, err })
 		}
 		if v, err := decodeItem(7, b); err == nil {
 			stable(t, v, func(v FeedItem) (FeedItem, error) { return decodeItem(7, encodeRecord(v)) })

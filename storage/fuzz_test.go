@@ -6,42 +6,20 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// stable checks that what was read from any bytes is written and read again as the same.
+// stable checks that a decoded value stays the same after encoding and decoding it again.
 func stable[T any](t *testing.T, v T, again func(T) (T, error)) {
 	t.Helper()
 	got, err := again(v)
 	if err != nil {
 		t.Fatalf("own form of %+v refused: %v", v, err)
 	}
-	if d := cmp.Diff(v, got, cmpopts.EquateEmpty(), cmp.AllowUnexported(bySeq{})); d != "" {
+	if d := cmp.Diff(v, got, cmpopts.EquateEmpty(), cmp.AllowUnexported(cidBySeq{})); d != "" {
 		t.Fatalf("changed (-first +second):\n%s", d)
 	}
-}
-
-func FuzzCommand(f *testing.F) {
-	for _, c := range []Command{
-		sayAs("r", "ann", "hi", "c1"), sends(phone, 3, 7, "hi", true), &RoomCreate{Room: room("r"), Kind: Public},
-		&Take{Session: phone, Node: "a", Boot: 1, Will: say("r", "ann", "gone")},
-		&Release{Session: phone, Epoch: 1, Unfinished: []Unfinished{{PacketID: 1}}, Expiry: new(uint32(3))},
-		&Subscribe{Session: phone, Add: []Subscription{{Filter: "f", QoS: 1}}, Places: []RoomSeq{{"r", 1}}},
-		&Places{Node: "a", Boot: 1, Pos: 1, Lags: []LagOf{{phone, 1, "r", 2}}}, &NodeLost{Node: "a"}, &Secret{Name: "k"},
-		&Append{Room: BroadcastLog("chat"), Type: "text", Mentions: []string{"ann", "bob"}, AutoCreate: Broadcast},
-		&Contact{NS: "chat", User: "ann", Name: "A", Other: "bob", On: true, Max: 5}, &Block{NS: "chat", User: "ann", Other: "bob", On: true},
-		&InboxRead{NS: "chat", User: "ann", Seq: 3},
-		&FeedHooks{Names: []string{"h"}}, &FeedPlaces{Places: []HookPlace{{Name: "h", Place: 1}}}, &FeedDead{Hook: "h", ID: 1}, &FeedRetry{Hook: "h", IDs: []uint64{1}},
-	} {
-		f.Add(Encode(c))
-	}
-	f.Fuzz(func(t *testing.T, data []byte) {
-		c, err := Decode(data)
-		if err != nil {
-			return
-		}
-		stable(t, c, func(c Command) (Command, error) { return Decode(Encode(c)) })
-		wellNamed(c)
-	})
 }
 
 func FuzzEntry(f *testing.F) {
@@ -73,11 +51,20 @@ func FuzzHead(f *testing.F) {
 	})
 }
 
+func FuzzLevel(f *testing.F) {
+	f.Add(encodeLevel(2))
+	f.Fuzz(func(t *testing.T, data []byte) {
+		if level, err := decodeLevel(data); err == nil && data != nil {
+			stable(t, level, func(level int) (int, error) { return decodeLevel(encodeLevel(level)) })
+		}
+	})
+}
+
 func FuzzMeta(f *testing.F) {
-	f.Add(meta{1, 2, 3, 4, 5, 4}.encode())
+	f.Add(meta{1, 2, 3, 4, 5, 4, 6}.encode(2))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if m, err := decodeMeta(data); err == nil {
-			stable(t, m, func(m meta) (meta, error) { return decodeMeta(m.encode()) })
+			stable(t, m, func(m meta) (meta, error) { return decodeMeta(m.encode(int(data[0]))) })
 		}
 	})
 }
@@ -91,11 +78,11 @@ func FuzzNode(f *testing.F) {
 	})
 }
 
-func FuzzBootPlace(f *testing.F) {
-	f.Add(bootPlace{1, 2, 3}.encode())
+func FuzzBootPosition(f *testing.F) {
+	f.Add(bootPosition{1, 2, 3}.encode())
 	f.Fuzz(func(t *testing.T, data []byte) {
-		if p, err := decodeBootPlace(data); err == nil {
-			stable(t, p, func(p bootPlace) (bootPlace, error) { return decodeBootPlace(p.encode()) })
+		if p, err := decodeBootPosition(data); err == nil {
+			stable(t, p, func(p bootPosition) (bootPosition, error) { return decodeBootPosition(p.encode()) })
 		}
 	})
 }
@@ -113,30 +100,18 @@ func FuzzCID(f *testing.F) {
 	})
 }
 
-func FuzzBySeq(f *testing.F) {
-	f.Add((&bySeq{seq: 1, ts: 2, user: "ann", cid: "c1"}).appendTo(nil))
+func FuzzCIDBySeq(f *testing.F) {
+	f.Add((&cidBySeq{seq: 1, ts: 2, user: "ann", cid: "c1"}).appendTo(nil))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		if x, err := decodeBySeq(1, data); err == nil {
-			stable(t, x, func(x bySeq) (bySeq, error) { return decodeBySeq(1, x.appendTo(nil)) })
+		if x, err := decodeCIDBySeq(1, data); err == nil {
+			stable(t, x, func(x cidBySeq) (cidBySeq, error) { return decodeCIDBySeq(1, x.appendTo(nil)) })
 		}
-	})
-}
-
-func FuzzResult(f *testing.F) {
-	f.Add((&Result{Outcome: CIDConflict, Created: true, Seq: 1, TS: 2, Epoch: 3, Outbox: 4, Detail: "why"}).Encode())
-	f.Fuzz(func(t *testing.T, data []byte) {
-		r, err := DecodeResult(data)
-		if err != nil {
-			return
-		}
-		_ = r.Outcome.String()
-		stable(t, r, func(r Result) (Result, error) { return DecodeResult(r.Encode()) })
 	})
 }
 
 func FuzzSession(f *testing.F) {
 	f.Add(encodeRecord(sessionRecord{
-		Epoch: 1, Node: "a", Boot: 1, Filters: []Subscription{{Filter: "f"}}, Unfinished: []Unfinished{{PacketID: 1}},
+		Epoch: 1, Node: "a", Boot: 1, Filters: []command.Subscription{{Filter: "f"}}, Unacknowledged: []command.Unacknowledged{{PacketID: 1}},
 		Will: say("r", "ann", "gone"), Repeated: []uint16{1},
 	}))
 	f.Fuzz(func(t *testing.T, data []byte) {
@@ -152,13 +127,13 @@ func FuzzSession(f *testing.F) {
 }
 
 func FuzzSettings(f *testing.F) {
-	f.Add(encodeRecord(settings{Kind: Public, Name: "n", Owner: "ann", Made: 1, Members: 1}))
+	f.Add(encodeRecord(settings{Kind: command.Public, Name: "n", Owner: "ann", Made: 1, Members: 1}))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		var st settings
 		if decodeRecord(data, &st) != nil {
 			return
 		}
-		picture(room("r"), &st, Head{First: 1})
+		newRoom(room("r"), &st, Head{First: 1})
 		stable(t, st, func(st settings) (out settings, err error) {
 			err = decodeRecord(encodeRecord(st), &out)
 			return out, err
@@ -176,6 +151,6 @@ func FuzzClientIDInAKey(f *testing.F) {
 			t.Fatalf("%q is %q in a key and comes back as %q", client, escaped, unescapeName(escaped))
 		}
 		unescapeName(client)
-		split(append([]byte{prefixSession}, client...), 2)
+		splitKey(append([]byte{prefixSession}, client...), 2)
 	})
 }

@@ -9,9 +9,10 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/madang-chat/madang/internal/logentry"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// fataler is what *testing.T, *testing.B and *rapid.T have in common.
+// fataler has the common methods of *testing.T, *testing.B and *rapid.T.
 type fataler interface {
 	Helper()
 	Fatalf(format string, args ...any)
@@ -35,7 +36,7 @@ func openOn(t fataler, fs vfs.FS, change ...func(*Options)) *Store {
 	return s
 }
 
-// log is a log in the making with one node that numbers its commands.
+// testLog is a log with nodes that number their commands.
 type testLog struct {
 	t     fataler
 	s     *Store
@@ -64,17 +65,17 @@ func newTestLog(t *testing.T) *testLog {
 func (l *testLog) boot(node string) uint64 {
 	l.boots[node]++
 	l.last[node] = 0
-	l.as(node, &NodeUp{Node: node, Boot: l.boots[node]})
+	l.as(node, &command.NodeUp{Node: node, Boot: l.boots[node]})
 	return l.boots[node]
 }
 
-func (l *testLog) group(node string, cmds ...Command) logentry.Group {
+func (l *testLog) group(node string, cmds ...command.Command) logentry.Group {
 	if l.boots[node] == 0 {
 		l.boots[node] = 1
 	}
 	g := logentry.Group{Node: node, Boot: l.boots[node], First: l.last[node] + 1}
 	for _, c := range cmds {
-		g.Commands = append(g.Commands, Encode(c))
+		g.Commands = append(g.Commands, command.Encode(c))
 	}
 	l.last[node] += uint64(len(cmds))
 	return g
@@ -86,15 +87,15 @@ func (l *testLog) entry(groups ...logentry.Group) logentry.Entry {
 }
 
 // as applies commands of a node as one entry and returns their results.
-func (l *testLog) as(node string, cmds ...Command) []Result {
+func (l *testLog) as(node string, cmds ...command.Command) []command.Result {
 	l.t.Helper()
 	out, err := l.s.Apply([]logentry.Entry{l.entry(l.group(node, cmds...))})
 	if err != nil {
 		l.t.Fatalf("apply: %v", err)
 	}
-	results := make([]Result, len(cmds))
+	results := make([]command.Result, len(cmds))
 	for i, b := range out[0][0] {
-		if results[i], err = DecodeResult(b); err != nil {
+		if results[i], err = command.DecodeResult(b); err != nil {
 			l.t.Fatalf("result %d of %T: %v", i, cmds[i], err)
 		}
 	}
@@ -102,16 +103,16 @@ func (l *testLog) as(node string, cmds ...Command) []Result {
 }
 
 // do applies one command of node a.
-func (l *testLog) do(c Command) Result {
+func (l *testLog) do(c command.Command) command.Result {
 	l.t.Helper()
 	return l.as("a", c)[0]
 }
 
-// done is do for a command that must succeed.
-func (l *testLog) done(c Command) Result {
+// done is like do, for a command that must succeed.
+func (l *testLog) done(c command.Command) command.Result {
 	l.t.Helper()
 	r := l.do(c)
-	if r.Outcome != Done {
+	if r.Outcome != command.Done {
 		l.t.Fatalf("%T: %v (%s)", c, r.Outcome, r.Detail)
 	}
 	return r
@@ -119,10 +120,10 @@ func (l *testLog) done(c Command) Result {
 
 func room(name string) RoomKey { return RoomKey{NS: "chat", Room: name} }
 
-func say(r, user, text string) *Append {
-	return &Append{
-		Room: room(r), From: Actor{User: user}, Type: "text", Tail: fmt.Appendf(nil, `,"data":{"text":%q}`, text),
-		Hash: hashOf(text), AutoCreate: Public,
+func say(r, user, text string) *command.Append {
+	return &command.Append{
+		Room: room(r), From: command.Actor{User: user}, Type: "text", Tail: fmt.Appendf(nil, `,"data":{"text":%q}`, text),
+		Hash: hashOf(text), AutoCreate: command.Public,
 	}
 }
 
@@ -141,7 +142,7 @@ func dump(t fataler, s *Store) map[string][]byte {
 		t.Fatalf("iterate: %v", err)
 	}
 	for ok := it.First(); ok; ok = it.Next() {
-		if it.Key()[0] != prefixChain { // it says where batches began and ended
+		if it.Key()[0] != prefixChain { // the chain depends on how the log is split into batches
 			out[string(it.Key())] = bytes.Clone(it.Value())
 		}
 	}
@@ -165,4 +166,10 @@ func diffDumps(t fataler, want, got map[string][]byte) {
 			t.Fatalf("key %q should not be there", k)
 		}
 	}
+}
+
+// raise raises the level of the store.
+func (l *testLog) raise(level int) {
+	l.t.Helper()
+	l.done(&command.RaiseLevel{Level: level})
 }

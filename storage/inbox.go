@@ -5,9 +5,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// The types of an inbox's entries (design.md section 3, "Topics").
+// Types of the entries of an inbox.
 const (
 	InboxInvited   = "invited"
 	InboxRemoved   = "removed"
@@ -16,32 +18,30 @@ const (
 	InboxContact   = "contact"
 )
 
-// Bounds of inboxes. An inbox keeps its newest entries; trimming goes in steps, so that most entries trim nothing.
+// Limits of inboxes. An inbox keeps its newest entries. It is trimmed in steps, so that most entries trim nothing.
 const (
 	inboxKept   = 1000
 	inboxStep   = 100
-	maxMentions = 50 // told of one message
-	// maxWaiting is how many items the outbox may hold before mentions are left out of it. Everything else that is put
-	// there is a call of somebody; of mentions one client can ask for thousands a second.
+	maxMentions = 50 // users notified of one message
+	// maxWaiting is the number of waiting outbox items above which mentions are dropped. All other items need a call
+	// each, but a single client can mention thousands of users a second.
 	maxWaiting = 100_000
 )
 
-// note is what an inbox is told. It travels in the outbox.
-type note struct {
+// notification is a notification for an inbox. The outbox carries it there.
+type notification struct {
 	Type string `cbor:"1,keyasint"`
 	Data []byte `cbor:"2,keyasint"`           // JSON object
-	By   string `cbor:"3,keyasint,omitempty"` // whose doing it is
+	By   string `cbor:"3,keyasint,omitempty"` // user who caused it
 
-	Reason string `cbor:"4,keyasint,omitempty"` // in their words, put at the end of Data
+	Reason string `cbor:"4,keyasint,omitempty"` // reason given by that user; added at the end of Data
 }
 
-// hasInbox reports whether a name is that of somebody who can have an inbox: guests and service keys have none.
-func hasInbox(user string) bool { return user != "" && !strings.Contains(user, "~") }
-
-// noteOf makes the note of what somebody did to another in a room: {"room","by","at"} and more. nil when nobody is to be
-// told: of what one does oneself, and where there is no inbox.
-func noteOf(typ string, k RoomKey, by Actor, user string, at uint64, more []byte) *note {
-	if by.User == user || !hasInbox(user) {
+// newNotification returns the notification for a user about an action of another user in a room: {"room","by","at"} and
+// the members in more. It returns nil if no notification is needed: for the user's own actions, and for users without
+// an inbox.
+func newNotification(typ string, k RoomKey, by command.Actor, user string, at uint64, more []byte) *notification {
+	if by.User == user || !command.HasInbox(user) {
 		return nil
 	}
 	data := append(append([]byte(`{"room":"`), k.Room...), '"')
@@ -53,10 +53,10 @@ func noteOf(typ string, k RoomKey, by Actor, user string, at uint64, more []byte
 		data = append(data, '}')
 	}
 	data = strconv.AppendUint(append(data, `,"at":`...), at, 10)
-	return &note{Type: typ, Data: append(append(data, more...), '}'), By: by.User}
+	return &notification{Type: typ, Data: append(append(data, more...), '}'), By: by.User}
 }
 
-// reasonJSON is the member that says why, nothing without a reason.
+// reasonJSON returns the JSON member with the reason, or nothing without a reason.
 func reasonJSON(reason string) []byte {
 	if reason == "" {
 		return nil
@@ -64,16 +64,16 @@ func reasonJSON(reason string) []byte {
 	return appendString([]byte(`,"reason":`), reason)
 }
 
-// because adds the words of whoever did it.
-func (n *note) because(reason string) *note {
+// withReason sets the reason that the acting user gave. n may be nil.
+func (n *notification) withReason(reason string) *notification {
 	if n != nil {
 		n.Reason = reason
 	}
 	return n
 }
 
-// mention puts in the outbox that members of the room are mentioned in a message.
-func (t *tx) mention(d *draft, c *Append, e *Entry) {
+// notifyMentioned adds notifications for the members that a message mentions to the outbox.
+func (t *tx) notifyMentioned(d *draft, c *command.Append, e *Entry) {
 	for i, u := range c.Mentions[:min(len(c.Mentions), maxMentions)] {
 		if t.meta.Outbox-t.meta.FollowedUp >= maxWaiting {
 			return
@@ -81,15 +81,15 @@ func (t *tx) mention(d *draft, c *Append, e *Entry) {
 		if slices.Contains(c.Mentions[:i], u) || t.member(d, u).Role == "" {
 			continue
 		}
-		if n := noteOf(InboxMentioned, d.key, c.From, u, e.Seq, nil); n != nil {
-			t.postItem(&outboxItem{Do: followNote, Room: d.key, User: u, Seq: e.Seq, Note: n})
+		if n := newNotification(InboxMentioned, d.key, c.From, u, e.Seq, nil); n != nil {
+			t.queueFollowUp(&outboxItem{Do: followNote, Room: d.key, User: u, Seq: e.Seq, Note: n})
 		}
 	}
 }
 
-// tell puts a note in an inbox. Who has blocked whose doing it is hears nothing that these want of them, and none of their
-// words; what has become of the user's own membership is a fact that they need.
-func (t *tx) tell(ns, user string, n *note) {
+// notify appends a notification to a user's inbox. If the user has blocked the sender, mentions and invitations are
+// dropped and the reason is left out. Users still learn of changes of their own membership.
+func (t *tx) notify(ns, user string, n *notification) {
 	if t.deleted(ns, user) {
 		return
 	}
@@ -101,106 +101,111 @@ func (t *tx) tell(ns, user string, n *note) {
 	} else if n.Reason != "" {
 		data = append(append(data[:len(data)-1:len(data)-1], reasonJSON(n.Reason)...), '}')
 	}
-	t.inbox(ns, user, n.Type, data, false)
+	t.appendInbox(ns, user, n.Type, data, false)
 }
 
-// acquainted reports whether a user is known by what one look each tells: an account, stored sessions, rooms made, contacts,
-// or an inbox that has begun. Others may exist, by a token alone; but of a name that somebody has made up nothing is kept.
-func (t *tx) acquainted(ns, user string) bool {
-	return t.get(userRecordKey(UserKey{NS: ns, User: user})) != nil || t.counts(ns, user) != (userCounts{}) || t.person(ns, user) != (person{}) ||
-		t.room(InboxLog(ns, user)).exists()
+// isKnownUser reports whether the store knows a user: by an account, stored sessions, created rooms, contacts or an
+// inbox. Other users may exist by a token alone, but nothing is stored for them, because the name may be made up.
+func (t *tx) isKnownUser(ns, user string) bool {
+	return t.get(userKey(UserKey{NS: ns, User: user})) != nil || t.counts(ns, user) != (userCounts{}) || t.userSummary(ns, user) != (userSummary{}) ||
+		t.room(command.InboxLog(ns, user)).exists()
 }
 
-// inbox appends to a user's inbox. What the user did on another device is read as soon as everything before it is.
-func (t *tx) inbox(ns, user, typ string, data []byte, own bool) *Entry {
-	d := t.ownLog(InboxLog(ns, user), Inbox)
-	p := t.person(ns, user)
+// appendInbox appends an entry to a user's inbox. An entry about the user's own action is marked as read if all entries
+// before it are read.
+func (t *tx) appendInbox(ns, user, typ string, data []byte, own bool) *Entry {
+	d := t.ownLog(command.InboxLog(ns, user), command.Inbox)
+	p := t.userSummary(ns, user)
 	read := p.ReadN == d.head.N
-	e := t.push(d, typ, Actor{}, "", "", append([]byte(`,"data":`), data...), 0)
+	e := t.push(d, typ, command.Actor{}, "", "", append([]byte(`,"data":`), data...), 0)
 	if own && read {
 		t.readInbox(d, user, p, e.Seq)
 	}
 	if kept := d.head.Kept(); kept >= inboxKept+inboxStep {
-		t.trim(&Trim{Room: d.key, Upto: d.head.At(kept - inboxKept - 1), MaxCount: inboxKept})
+		t.trim(&command.Trim{Room: d.key, Upto: d.head.At(kept - inboxKept - 1), MaxCount: inboxKept})
 	}
 	return e
 }
 
-// person is what is known of a user beside what is in rooms.
-type person struct {
-	Read     uint64 `cbor:"1,keyasint,omitempty"` // seq up to which the inbox was read
-	ReadN    uint64 `cbor:"2,keyasint,omitempty"` // and how many entries that are
+// userSummary is the record of a user's inbox and contacts.
+type userSummary struct {
+	Read     uint64 `cbor:"1,keyasint,omitempty"` // seq up to which the inbox is read
+	ReadN    uint64 `cbor:"2,keyasint,omitempty"` // number of entries up to Read
 	Contacts int    `cbor:"3,keyasint,omitempty"`
-	Asked    int    `cbor:"4,keyasint,omitempty"` // others who have added the user, and not the other way round
+	Asked    int    `cbor:"4,keyasint,omitempty"` // unanswered requests of other users
 	Blocks   int    `cbor:"5,keyasint,omitempty"`
 	Day      int64  `cbor:"6,keyasint,omitempty"` // days since the epoch, of log time
 	Added    int    `cbor:"7,keyasint,omitempty"` // contacts added on that day
 }
 
-func personKey(ns, user string) []byte { return last(key(prefixPerson, ns), user) }
+func userSummaryKey(ns, user string) []byte { return appendName(key(prefixUserSummary, ns), user) }
 
-func (t *tx) person(ns, user string) (p person) {
-	if b := t.get(personKey(ns, user)); b != nil {
+func (t *tx) userSummary(ns, user string) (p userSummary) {
+	if b := t.get(userSummaryKey(ns, user)); b != nil {
 		if err := decodeRecord(b, &p); err != nil {
-			t.fail(fmt.Errorf("%w: user %q: %w", ErrEntry, user, err))
+			t.fail(fmt.Errorf("user %q: %w", user, err))
 		}
 	}
 	return p
 }
 
-func (t *tx) setPerson(ns, user string, p person) {
-	k := personKey(ns, user)
-	if p == (person{}) {
+func (t *tx) setUserSummary(ns, user string, p userSummary) {
+	k := userSummaryKey(ns, user)
+	if p == (userSummary{}) {
 		t.del(k)
 		return
 	}
 	t.set(k, encodeRecord(p))
 }
 
-// InboxRead moves the read mark of an inbox forward. What is beyond the head means the head.
-type InboxRead struct {
-	NS   string `cbor:"1,keyasint"`
-	User string `cbor:"2,keyasint"`
-	Seq  uint64 `cbor:"3,keyasint"`
-}
-
-func (*InboxRead) kind() commandKind { return kindInboxRead }
-
-func (t *tx) inboxRead(c *InboxRead) Result {
-	d := t.room(InboxLog(c.NS, c.User))
+func (t *tx) inboxRead(c *command.InboxRead) command.Result {
+	d := t.room(command.InboxLog(c.NS, c.User))
 	if !d.exists() {
-		return Result{Present: true}
+		return command.Result{Present: true}
 	}
-	p := t.person(c.NS, c.User)
+	p := t.userSummary(c.NS, c.User)
 	seq := min(c.Seq, d.head.Seq)
 	if seq <= p.Read {
-		return Result{Present: true, Seq: p.Read}
+		return command.Result{Present: true, Seq: p.Read}
 	}
 	t.readInbox(d, c.User, p, seq)
-	return Result{Seq: seq}
+	return command.Result{Seq: seq}
 }
 
-func (t *tx) readInbox(d *draft, user string, p person, seq uint64) {
+func (t *tx) readInbox(d *draft, user string, p userSummary, seq uint64) {
 	p.Read, p.ReadN = seq, t.countUpTo(d, seq)
-	t.setPerson(d.key.NS, user, p)
+	t.setUserSummary(d.key.NS, user, p)
 	t.changed.Marks = append(t.changed.Marks, MarkChange{
-		Room: d.key, User: strings.Clone(user), Mark: Mark{Read: p.Read, N: p.ReadN, Delivered: p.Read},
+		Room: d.key, User: strings.Clone(user), Mark: Mark{Read: p.Read, N: p.ReadN, Delivered: p.Read}, Read: true,
 	})
 }
 
-// InboxMark returns how far a user has read the inbox.
+// InboxMark returns the read position of a user in the inbox.
 func (s *Store) InboxMark(ns, user string) (Mark, error) {
-	p, err := s.person(ns, user)
+	p, err := s.userSummary(ns, user)
 	return Mark{Read: p.Read, N: p.ReadN, Delivered: p.Read}, err
 }
 
-func (s *Store) person(ns, user string) (p person, err error) {
-	b, err := s.read(personKey(ns, user))
+func (s *Store) userSummary(ns, user string) (p userSummary, err error) {
+	b, err := s.read(userSummaryKey(ns, user))
 	if b == nil || err != nil {
 		return p, err
 	}
 	if err := decodeRecord(b, &p); err != nil {
-		return p, fmt.Errorf("%w: user %q: %w", ErrEntry, user, err)
+		return p, fmt.Errorf("user %q: %w", user, err)
 	}
 	return p, nil
+}
+
+// ownLog returns the draft of one of the broker's own logs: the inbox of a user, or the broadcasts of a namespace. It
+// creates the log if necessary.
+//
+// The code of rooms numbers, stores, trims, reads and resumes these logs, under names that no room can have. They have
+// no members, and no command of a client can create, join, moderate or delete them.
+func (t *tx) ownLog(k RoomKey, kind command.RoomKind) *draft {
+	d := t.room(k)
+	if !d.exists() {
+		t.makeRoom(d, "", kind, "", command.GuestNone)
+	}
+	return d
 }

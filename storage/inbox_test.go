@@ -6,9 +6,11 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// carry applies everything that waits in the outbox.
+// carry applies all waiting items of the outbox.
 func (l *testLog) carry() {
 	l.t.Helper()
 	for {
@@ -19,14 +21,14 @@ func (l *testLog) carry() {
 		if len(items) == 0 {
 			return
 		}
-		l.done(&FollowUp{ID: items[0].ID})
+		l.done(&command.FollowUp{ID: items[0].ID})
 	}
 }
 
-// inbox returns type and data of everything in a user's inbox, in the form {"type":...,"data":...}.
+// inbox returns the type and the data of each entry in a user's inbox, separated by a space.
 func (l *testLog) inbox(user string) (out []string) {
 	l.t.Helper()
-	es, err := l.s.Entries(InboxLog("chat", user), 0, 1<<60, 1<<20, 1<<30)
+	es, err := l.s.Entries(command.InboxLog("chat", user), 0, 1<<60, 1<<20, 1<<30)
 	if err != nil {
 		l.t.Fatalf("inbox of %s: %v", user, err)
 	}
@@ -49,24 +51,24 @@ func (l *testLog) wantInbox(user string, want ...string) {
 	}
 }
 
-// What becomes of somebody in a room is in their inbox, once, and in the order in which it happened.
-func TestInboxTells(t *testing.T) {
+// A user's inbox reports each change of their membership once, in the order of the changes.
+func TestInboxNotifications(t *testing.T) {
 	l := newTestLog(t)
-	olga := Actor{User: "olga", Name: `O"l`}
-	l.done(&RoomCreate{Room: room("r"), By: olga, Kind: Private})
-	l.done(&Moderate{Room: room("r"), By: olga, Act: ActInvite, User: "mia", Reason: "hi"})
-	l.done(&Moderate{Room: room("r"), By: olga, Act: ActInvite, User: "mia"}) // is a member already
-	l.done(&Moderate{Room: room("r"), By: olga, Act: ActRole, User: "mia", Role: RoleOperator})
-	l.done(&Moderate{Room: room("r"), By: olga, Act: ActKick, User: "mia", Reason: "bye"})
-	l.done(&Moderate{Room: room("r"), By: olga, Act: ActInvite, User: "mia"})
-	l.done(&Moderate{Room: room("r"), By: olga, Act: ActBan, User: "mia", Seconds: 60, Reason: "loud"})
-	l.done(&Moderate{Room: room("r"), By: olga, Act: ActUnban, User: "mia"})
-	l.done(&Contact{NS: "chat", User: "eve", Other: "zoe", On: true})
-	l.done(&Moderate{Room: room("r"), By: olga, Act: ActBan, User: "eve"})     // no member, and kept out
-	l.done(&Moderate{Room: room("r"), By: olga, Act: ActBan, User: "made-up"}) // of whom nothing is known
-	l.done(&Moderate{Room: room("r"), By: olga, Act: ActBan, User: "guest~1"}) // has no inbox
-	l.done(&Moderate{Room: room("r"), By: olga, Act: ActInvite, User: "mia"})
-	l.done(&RoomDelete{Room: room("r"), By: olga})
+	olga := command.Actor{User: "olga", Name: `O"l`}
+	l.done(&command.RoomCreate{Room: room("r"), By: olga, Kind: command.Private})
+	l.done(&command.Moderate{Room: room("r"), By: olga, Act: command.ActInvite, User: "mia", Reason: "hi"})
+	l.done(&command.Moderate{Room: room("r"), By: olga, Act: command.ActInvite, User: "mia"}) // is a member already
+	l.done(&command.Moderate{Room: room("r"), By: olga, Act: command.ActRole, User: "mia", Role: command.RoleOperator})
+	l.done(&command.Moderate{Room: room("r"), By: olga, Act: command.ActKick, User: "mia", Reason: "bye"})
+	l.done(&command.Moderate{Room: room("r"), By: olga, Act: command.ActInvite, User: "mia"})
+	l.done(&command.Moderate{Room: room("r"), By: olga, Act: command.ActBan, User: "mia", Seconds: 60, Reason: "loud"})
+	l.done(&command.Moderate{Room: room("r"), By: olga, Act: command.ActUnban, User: "mia"})
+	l.done(&command.Contact{NS: "chat", User: "eve", Other: "zoe", On: true})
+	l.done(&command.Moderate{Room: room("r"), By: olga, Act: command.ActBan, User: "eve"})     // not a member, but loses access
+	l.done(&command.Moderate{Room: room("r"), By: olga, Act: command.ActBan, User: "made-up"}) // an unknown user
+	l.done(&command.Moderate{Room: room("r"), By: olga, Act: command.ActBan, User: "guest~1"}) // guests have no inbox
+	l.done(&command.Moderate{Room: room("r"), By: olga, Act: command.ActInvite, User: "mia"})
+	l.done(&command.RoomDelete{Room: room("r"), By: olga})
 	by := `"by":{"user":"olga","name":"O\"l"}`
 	l.wantInbox("mia",
 		`invited {"room":"r",`+by+`,"at":1,"reason":"hi"}`,
@@ -80,23 +82,24 @@ func TestInboxTells(t *testing.T) {
 	l.wantInbox("eve", `contact {"user":"zoe","event":"added","status":"pending"}`, `removed {"room":"r",`+by+`,"at":7,"event":"banned"}`)
 	l.wantInbox("olga")
 	for _, u := range []string{"guest~1", "olga", "made-up"} {
-		if r, err := l.s.Room(InboxLog("chat", u)); r != nil || err != nil {
+		if r, err := l.s.Room(command.InboxLog("chat", u)); r != nil || err != nil {
 			t.Errorf("%s has an inbox: %+v %v", u, r, err)
 		}
 	}
 }
 
-// Of one whom they have blocked, users hear what has become of their own membership, without a word of theirs, and no more.
-func TestInboxTellsFactsInSpiteOfABlock(t *testing.T) {
+// Users still learn of changes of their own membership by a user they have blocked, but not the reason. They get no
+// other notifications from that user.
+func TestInboxReportsMembershipDespiteBlock(t *testing.T) {
 	l := newTestLog(t)
-	l.done(&RoomCreate{Room: room("r"), By: from("olga"), Kind: Private})
-	l.done(&Moderate{Room: room("r"), By: from("olga"), Act: ActInvite, User: "mia"})
+	l.done(&command.RoomCreate{Room: room("r"), By: from("olga"), Kind: command.Private})
+	l.done(&command.Moderate{Room: room("r"), By: from("olga"), Act: command.ActInvite, User: "mia"})
 	l.block("mia", "olga", true)
 	said := say("r", "olga", "x")
 	said.Mentions = []string{"mia"}
 	l.done(said)
-	l.done(&Moderate{Room: room("r"), By: from("olga"), Act: ActRole, User: "mia", Role: RoleOperator, Reason: "hear"})
-	l.done(&Moderate{Room: room("r"), By: from("olga"), Act: ActKick, User: "mia", Reason: "hear"})
+	l.done(&command.Moderate{Room: room("r"), By: from("olga"), Act: command.ActRole, User: "mia", Role: command.RoleOperator, Reason: "hear"})
+	l.done(&command.Moderate{Room: room("r"), By: from("olga"), Act: command.ActKick, User: "mia", Reason: "hear"})
 	l.wantInbox("mia",
 		`invited {"room":"r","by":{"user":"olga"},"at":1}`,
 		`contact {"user":"olga","event":"blocked","status":"blocked"}`,
@@ -105,18 +108,19 @@ func TestInboxTellsFactsInSpiteOfABlock(t *testing.T) {
 	)
 }
 
-// Mentions reach members, each once, the writer left out; not what an edit says, and no more than fifty.
+// Each mentioned member gets one notification, except for the sender. Edits cause none, and a message causes at most
+// fifty.
 func TestMentions(t *testing.T) {
 	l := newTestLog(t)
-	l.done(&RoomCreate{Room: room("r"), By: from("olga"), Kind: Public})
+	l.done(&command.RoomCreate{Room: room("r"), By: from("olga"), Kind: command.Public})
 	var many []string
 	for i := range maxMentions + 5 {
 		many = append(many, fmt.Sprint("u", i))
-		l.done(&Join{Room: room("r"), By: from(many[i])})
+		l.done(&command.Join{Room: room("r"), By: from(many[i])})
 	}
-	l.done(&Join{Room: room("r"), By: from("mia")})
+	l.done(&command.Join{Room: room("r"), By: from("mia")})
 	head := l.head("r").Seq
-	mention := func(typ string, target uint64, users ...string) *Append {
+	mention := func(typ string, target uint64, users ...string) *command.Append {
 		c := say("r", "olga", fmt.Sprint(users, typ))
 		c.Type, c.Target, c.Mentions = typ, target, users
 		return c
@@ -145,15 +149,15 @@ func TestMentions(t *testing.T) {
 	}
 }
 
-// Mentions are left out while too much waits; the message is there.
-func TestMentionsAreBounded(t *testing.T) {
+// While too many outbox items wait, messages are appended but mentions cause no notifications.
+func TestMentionsAreLimited(t *testing.T) {
 	l := newTestLog(t)
-	l.done(&RoomCreate{Room: room("r"), By: from("olga"), Kind: Public})
-	l.done(&Join{Room: room("r"), By: from("mia")})
+	l.done(&command.RoomCreate{Room: room("r"), By: from("olga"), Kind: command.Public})
+	l.done(&command.Join{Room: room("r"), By: from("mia")})
 	l.carry()
 	c := say("r", "olga", "x")
 	c.Mentions = []string{"mia"}
-	batch := make([]Command, 5000)
+	batch := make([]command.Command, 5000)
 	for i := range batch {
 		batch[i] = c
 	}
@@ -165,11 +169,11 @@ func TestMentionsAreBounded(t *testing.T) {
 	}
 }
 
-// An inbox keeps its newest entries.
-func TestInboxIsBounded(t *testing.T) {
+// An inbox keeps only its newest entries.
+func TestInboxIsLimited(t *testing.T) {
 	l := newTestLog(t)
-	l.done(&RoomCreate{Room: room("r"), By: from("olga"), Kind: Public})
-	l.done(&Join{Room: room("r"), By: from("mia")})
+	l.done(&command.RoomCreate{Room: room("r"), By: from("olga"), Kind: command.Public})
+	l.done(&command.Join{Room: room("r"), By: from("mia")})
 	c := say("r", "olga", "x")
 	c.Mentions = []string{"mia"}
 	const n = inboxKept + 3*inboxStep + 7
@@ -177,77 +181,77 @@ func TestInboxIsBounded(t *testing.T) {
 		l.done(c)
 	}
 	l.carry()
-	r, err := l.s.Room(InboxLog("chat", "mia"))
+	r, err := l.s.Room(command.InboxLog("chat", "mia"))
 	if err != nil || r.Head.Seq != n || r.Head.Kept() < inboxKept || r.Head.Kept() > inboxKept+inboxStep {
 		t.Fatalf("inbox %+v, %v", r, err)
 	}
-	l.done(&InboxRead{NS: "chat", User: "mia", Seq: n - 2})
+	l.done(&command.InboxRead{NS: "chat", User: "mia", Seq: n - 2})
 	if m, err := l.s.InboxMark("chat", "mia"); err != nil || m.Read != n-2 || r.Head.N-m.N != 2 {
 		t.Errorf("mark %+v of %+v, %v", m, r.Head, err)
 	}
 }
 
-// The read mark of an inbox goes forward, and what one does oneself is read when everything before it is.
+// The read position of an inbox only moves forward. A user's own action counts as read if everything before it is read.
 func TestInboxMark(t *testing.T) {
 	l := newTestLog(t)
 	unread := func() uint64 {
 		t.Helper()
 		l.carry()
-		r, err := l.s.Room(InboxLog("chat", "mia"))
+		r, err := l.s.Room(command.InboxLog("chat", "mia"))
 		m, err2 := l.s.InboxMark("chat", "mia")
 		if err != nil || err2 != nil {
 			t.Fatal(err, err2)
 		}
 		return r.Head.N - m.N
 	}
-	if r := l.done(&InboxRead{NS: "chat", User: "mia", Seq: 1}); !r.Present {
+	if r := l.done(&command.InboxRead{NS: "chat", User: "mia", Seq: 1}); !r.Present {
 		t.Errorf("an inbox that is empty was read: %+v", r)
 	}
-	l.done(&Contact{NS: "chat", User: "mia", Other: "max", On: true})
+	l.done(&command.Contact{NS: "chat", User: "mia", Other: "max", On: true})
 	if n := unread(); n != 0 {
 		t.Errorf("%d unread after what was one's own doing", n)
 	}
-	l.done(&Contact{NS: "chat", User: "eve", Other: "mia", On: true})
-	l.done(&Contact{NS: "chat", User: "bob", Other: "mia", On: true})
+	l.done(&command.Contact{NS: "chat", User: "eve", Other: "mia", On: true})
+	l.done(&command.Contact{NS: "chat", User: "bob", Other: "mia", On: true})
 	l.carry()
-	l.done(&Contact{NS: "chat", User: "mia", Other: "zoe", On: true})
+	l.done(&command.Contact{NS: "chat", User: "mia", Other: "zoe", On: true})
 	if n := unread(); n != 3 {
 		t.Errorf("%d unread, want 3", n)
 	}
 	for _, tc := range []struct{ seq, read, unread uint64 }{{2, 2, 2}, {1, 2, 2}, {99, 4, 0}} {
-		if r := l.done(&InboxRead{NS: "chat", User: "mia", Seq: tc.seq}); r.Seq != tc.read || unread() != tc.unread {
+		if r := l.done(&command.InboxRead{NS: "chat", User: "mia", Seq: tc.seq}); r.Seq != tc.read || unread() != tc.unread {
 			t.Errorf("after reading %d: %+v, %d unread", tc.seq, r, unread())
 		}
 	}
 }
 
-// No command of a client touches one of the broker's own logs as if it was a room.
-func TestOwnLogsAreNoRooms(t *testing.T) {
+// Commands of clients cannot use the broker's own logs as rooms.
+func TestInboxesAndBroadcastsAreNotRooms(t *testing.T) {
 	l := newTestLog(t)
-	l.done(&Contact{NS: "chat", User: "mia", Other: "max", On: true})
-	l.done(&Append{Room: BroadcastLog("chat"), From: from("root"), Type: "text", Tail: []byte(`,"data":{}`), AutoCreate: Broadcast})
-	root := Actor{User: "mia", Admin: true}
-	kind := Public
-	for _, k := range []RoomKey{InboxLog("chat", "mia"), InboxLog("chat", "zoe"), BroadcastLog("chat")} {
+	l.done(&command.Contact{NS: "chat", User: "mia", Other: "max", On: true})
+	l.done(&command.Append{Room: command.BroadcastLog("chat"), From: from("root"), Type: "text", Tail: []byte(`,"data":{}`), AutoCreate: command.Broadcast})
+	root := command.Actor{User: "mia", Admin: true}
+	kind := command.Public
+	for _, k := range []RoomKey{command.InboxLog("chat", "mia"), command.InboxLog("chat", "zoe"), command.BroadcastLog("chat")} {
 		before, err := l.s.head(k)
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, c := range []Command{
-			&Append{Room: k, From: root, Type: "text", Tail: []byte(`,"data":{}`)},
-			&Append{Room: k, From: root, Type: "text", Tail: []byte(`,"data":{}`), AutoCreate: Public},
-			&Append{Room: k, From: root, Type: TypeDelete, Target: 1, Tail: []byte(`,"data":{}`), AutoCreate: Broadcast},
-			&RoomCreate{Room: k, By: root, Kind: Public},
-			&RoomSet{Room: k, By: root, Kind: &kind},
-			&RoomDelete{Room: k, By: root},
-			&Join{Room: k, By: root},
-			&Leave{Room: k, By: root},
-			&Moderate{Room: k, By: root, Act: ActFreeze},
-			&Moderate{Room: k, By: root, Act: ActInvite, User: "max"},
-			&SetState{Room: k, From: root, Key: "x", Data: []byte("1")},
-			&Marks{Marks: []MarkOf{{Room: k, User: "mia", Read: 1}}},
+		for _, c := range []command.Command{
+			&command.Append{Room: k, From: root, Type: "text", Tail: []byte(`,"data":{}`)},
+			&command.Append{Room: k, From: root, Type: "text", Tail: []byte(`,"data":{}`), AutoCreate: command.Public},
+			&command.Append{Room: k, From: root, Type: TypeDelete, Target: 1, Tail: []byte(`,"data":{}`), AutoCreate: command.Broadcast},
+			&command.RoomCreate{Room: k, By: root, Kind: command.Public},
+			&command.RoomSet{Room: k, By: root, Kind: &kind},
+			&command.RoomDelete{Room: k, By: root},
+			&command.Join{Room: k, By: root},
+			&command.Leave{Room: k, By: root},
+			&command.Moderate{Room: k, By: root, Act: command.ActFreeze},
+			&command.Moderate{Room: k, By: root, Act: command.ActInvite, User: "max"},
+			&command.SetState{Room: k, From: root, Key: "x", Data: []byte("1")},
+			&command.Marks{Marks: []command.MarkOf{{Room: k, User: "mia", Read: 1}}},
 		} {
-			if r := l.do(c); r.Outcome == Done {
+			if r := l.do(c); r.Outcome == command.Done {
 				t.Errorf("%T on %s: %+v", c, k.Room, r)
 			}
 		}
@@ -264,12 +268,12 @@ func TestOwnLogsAreNoRooms(t *testing.T) {
 	}
 }
 
-// A broadcast is appended where the broker allows it, once per cid.
+// A broadcast is appended only if the broker allows it, and once per cid.
 func TestBroadcasts(t *testing.T) {
 	l := newTestLog(t)
-	c := &Append{
-		Room: BroadcastLog("chat"), From: from("root"), Type: "notice", Tail: []byte(`,"data":{"text":"hear"}`), CID: "1", Hash: hashOf("1"),
-		AutoCreate: Broadcast,
+	c := &command.Append{
+		Room: command.BroadcastLog("chat"), From: from("root"), Type: "notice", Tail: []byte(`,"data":{"text":"hear"}`), CID: "1", Hash: hashOf("1"),
+		AutoCreate: command.Broadcast,
 	}
 	if r := l.done(c); r.Seq != 1 || !r.Created {
 		t.Errorf("first: %+v", r)

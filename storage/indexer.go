@@ -6,383 +6,223 @@ import (
 	"fmt"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/madang-chat/madang/storage/kv"
+	"github.com/madang-chat/madang/storage/search"
 )
 
-// Indexer keeps the index of a store up with its entries. There is one per store; it is used by one goroutine.
+// Indexer keeps the search index of a store up to date. A store has one Indexer, which one goroutine uses.
 //
-// All it does follows from what the store holds, so it may stop anywhere. What Apply does while a step is under way brings
-// the room up again, and what the step then wrote is put right: it reads a room of another making, an oldest entry that lies
-// higher, or a change that it has not seen.
+// Its work depends only on the content of the store, so it may stop at any time. If Apply changes a room during a step,
+// the room is queued again, and the next step corrects the index.
 type Indexer struct {
-	s     *Store
-	watch *Watcher
-	due   deque[RoomKey]
-	is    map[RoomKey]bool // in due
-	full  map[RoomKey]uint64
-	walk  []byte // where to look for more rooms; nil = all have been looked at
-	off   bool
-	size  uint64 // entries in a block
+	s      *Store
+	watch  *Watcher
+	queue  deque[RoomKey]
+	queued map[RoomKey]bool // rooms in queue
+	// next has, for each room, the lowest seq at which it can have another block.
+	next map[RoomKey]uint64
+	scan []byte // key at which the scan for rooms continues; nil = all rooms were queued
+	off  bool
+	size uint64 // entries per block
 }
 
-// Indexer returns the store's indexer, which begins with a look at every room. With off it removes the index instead, and
-// what Apply leaves for it.
+// Indexer returns the store's indexer, which first checks every room. With off, it deletes the index instead, and the
+// changes that Apply records for it.
 func (s *Store) Indexer(off bool) *Indexer {
-	return &Indexer{s: s, watch: s.Watch(), is: map[RoomKey]bool{}, full: map[RoomKey]uint64{}, walk: []byte{prefixHead}, off: off, size: blockEntries}
+	return &Indexer{
+		s: s, watch: s.Watch(), queued: map[RoomKey]bool{}, next: map[RoomKey]uint64{}, scan: []byte{prefixHead}, off: off, size: search.BlockEntries,
+	}
 }
 
-// Wake is ready when there may be something to do.
+// Wake returns a channel that receives a value when there may be work to do.
 func (x *Indexer) Wake() <-chan struct{} { return x.watch.Wake() }
 
-// Close ends its watch.
+// Close ends the indexer's watch of the store.
 func (x *Indexer) Close() { x.watch.Close() }
 
-// Step does a bounded piece of work. more says that there is more to do now; otherwise Wake tells.
+// Step does a limited amount of work. more reports that there is more to do now; otherwise the caller waits for Wake.
 func (x *Indexer) Step() (more bool, err error) {
 	ch := x.watch.Take()
 	if x.off {
-		if x.walk == nil && len(ch.Indexed) == 0 && !ch.Reset {
+		if x.scan == nil && len(ch.Indexed) == 0 && !ch.Reset {
 			return false, nil
 		}
-		x.walk = nil
+		x.scan = nil
 		return false, x.s.dropIndex()
 	}
 	if ch.Reset {
-		x.walk = []byte{prefixHead}
-		clear(x.full)
+		x.scan = []byte{prefixHead}
+		clear(x.next)
 	}
 	for k, rc := range ch.Rooms {
 		if rc.Entries && x.mayHaveBlock(k) {
-			x.add(k)
+			x.enqueue(k)
 		}
 	}
 	for k := range ch.Indexed {
-		x.add(k)
+		x.enqueue(k)
 	}
-	if x.due.len() == 0 {
-		if x.walk == nil {
+	if x.queue.len() == 0 {
+		if x.scan == nil {
 			return false, nil
 		}
-		return true, x.look()
+		return true, x.findRooms()
 	}
-	k := x.due.at(0)
-	more, full, err := x.s.indexStep(k, x.size)
-	x.due.pop()
-	delete(x.is, k)
-	if len(x.full) >= indexedRooms {
-		clear(x.full)
+	k := x.queue.at(0)
+	more, next, err := x.s.indexStep(k, x.size)
+	x.queue.pop()
+	delete(x.queued, k)
+	if len(x.next) >= indexedRooms {
+		clear(x.next)
 	}
-	x.full[k] = full
+	x.next[k] = next
 	if more || err != nil {
-		x.add(k) // rooms take turns
+		x.enqueue(k) // at the end of the queue, so that rooms take turns
 	}
-	return x.due.len() > 0 || x.walk != nil, err
+	return x.queue.len() > 0 || x.scan != nil, err
 }
 
-// indexedRooms is how many rooms' full are remembered: 10 MB.
+// indexedRooms is the maximum number of rooms in Indexer.next, which takes 10 MB.
 const indexedRooms = 100_000
 
-// mayHaveBlock reports whether a room may have entries enough for a block. Looking at every room that somebody has written
-// to would be a tenth of what messages in small rooms cost.
+// mayHaveBlock reports whether a room may have enough entries for another block. Without this check, indexing would add
+// a tenth to the cost of messages in small rooms.
 func (x *Indexer) mayHaveBlock(k RoomKey) bool {
 	h, err := x.s.head(k)
-	return err != nil || h.Seq >= x.full[k]
+	return err != nil || h.Seq >= x.next[k]
 }
 
-func (x *Indexer) add(k RoomKey) {
-	if k.IsRoom() && !x.is[k] { // inboxes and broadcasts are not searched
-		x.is[k] = true
-		x.due.push(k)
+func (x *Indexer) enqueue(k RoomKey) {
+	if k.IsRoom() && !x.queued[k] { // inboxes and broadcasts are not searched
+		x.queued[k] = true
+		x.queue.push(k)
 	}
 }
 
-// look adds the next rooms of the walk. Rooms that were deleted are among them: their head stays.
-func (x *Indexer) look() error {
-	start := x.walk
-	x.walk = nil
+// findRooms adds the next rooms of the scan to the queue. Deleted rooms are included, because their heads remain.
+func (x *Indexer) findRooms() error {
+	start := x.scan
+	x.scan = nil
 	n := 0
 	return x.s.scan([]byte{prefixHead}, start, func(k, _ []byte) (bool, error) {
-		names := split(bytes.TrimSuffix(k, []byte{separator}), 1)
+		names := splitKey(bytes.TrimSuffix(k, []byte{separator}), 1)
 		if names == nil {
 			return false, fmt.Errorf("%w: head key %q", ErrEntry, k)
 		}
-		x.add(RoomKey{NS: names[0], Room: names[1]})
+		x.enqueue(RoomKey{NS: names[0], Room: names[1]})
 		if n++; n == pageSize {
-			x.walk = append(bytes.Clone(k), 0)
+			x.scan = append(bytes.Clone(k), 0)
 			return false, nil
 		}
 		return true, nil
 	})
 }
 
-var indexKinds = [...]byte{indexPlaces, indexBlocks, indexTerms, indexChanges}
-
-// dropIndex removes everything an index is made of.
-func (s *Store) dropIndex() error {
+// updateIndex commits the changes that f adds to a batch. f may read the snapshot.
+func (s *Store) updateIndex(f func(r pebble.Reader, b *pebble.Batch) error) error {
 	s.dbMu.RLock()
 	defer s.dbMu.RUnlock()
 	if s.db == nil {
 		return ErrClosed
 	}
-	var err error
-	for _, kind := range indexKinds {
-		err = errors.Join(err, s.db.DeleteRange([]byte{prefixIndex, kind}, []byte{prefixIndex, kind + 1}, pebble.NoSync))
+	snapshot, b := s.db.NewSnapshot(), s.db.NewBatch()
+	err := f(snapshot, b)
+	if err == nil && !b.Empty() {
+		err = s.commit(b)
 	}
-	return err
+	return errors.Join(err, b.Close(), snapshot.Close())
 }
 
-// indexStep brings the index of a room one step nearer to its entries; more says that it is not there yet. Else there is nothing to
-// do before the room has the entry full, unless it is told of in Changes.Indexed.
-func (s *Store) indexStep(k RoomKey, size uint64) (more bool, full uint64, err error) {
-	s.dbMu.RLock()
-	defer s.dbMu.RUnlock()
-	if s.db == nil {
-		return false, 0, ErrClosed
-	}
-	snap := s.db.NewSnapshot()
-	w := &indexWork{k: k, r: snap, b: s.db.NewBatch(), size: size}
-	more, err = w.step()
-	if err == nil && !w.b.Empty() {
-		err = s.commit(w.b)
-	}
-	if err != nil {
-		err = fmt.Errorf("index room %q: %w", k.Room, err)
-	}
-	if err == nil && !more {
-		full = w.full
-	}
-	return more, full, errors.Join(err, w.b.Close(), snap.Close())
+// dropIndex deletes the search index.
+func (s *Store) dropIndex() error {
+	return s.updateIndex(func(_ pebble.Reader, b *pebble.Batch) error { return search.DeleteAll(b) })
 }
 
-// indexWork is a step over one moment's state of a room.
-type indexWork struct {
-	k RoomKey
-	r pebble.Reader
-	b *pebble.Batch
-
-	size  uint64
-	head  Head
-	place indexPlace
-	full  uint64 // seq that the room needs for its next block, at least; 0 = not known
-}
-
-func (w *indexWork) step() (more bool, err error) {
-	room, err := readRoom(w.r, w.k)
-	if err != nil {
-		return false, err
-	}
-	record, err := get(w.r, indexPrefix(indexPlaces, w.k))
-	if err != nil {
-		return false, err
-	}
-	place, ok, err := decodeIndexPlace(record)
-	if err != nil {
-		return false, err
-	}
-	switch {
-	case room == nil, record != nil && (!ok || place.MadePos != room.MadePos):
-		return room != nil, w.clear()
-	case record == nil:
-		place = indexPlace{MadePos: room.MadePos, Next: room.Head.First, First: room.Head.First}
-	}
-	w.head, w.place = room.Head, place
-	for _, do := range []func() (bool, error){w.forget, w.change, w.extend} {
-		if did, err := do(); did || err != nil {
-			return did, err
+// indexStep does one step of the index of a room; see search.Step.
+func (s *Store) indexStep(k RoomKey, size uint64) (more bool, next uint64, err error) {
+	err = s.updateIndex(func(r pebble.Reader, b *pebble.Batch) error {
+		room, err := openSearched(r, k)
+		switch {
+		case err != nil:
+		case room == nil:
+			err = search.Delete(b, k)
+		default:
+			more, next, err = search.Step(r, b, room, size)
 		}
-	}
-	return false, nil
-}
-
-// clear removes the room's index.
-func (w *indexWork) clear() (err error) {
-	for _, kind := range indexKinds {
-		from := indexPrefix(kind, w.k)
-		err = errors.Join(err, w.b.DeleteRange(from, end(from), nil))
-	}
-	return err
-}
-
-func (w *indexWork) setPlace() error {
-	w.place.Next = max(w.place.Next, w.place.First)
-	return w.b.Set(indexPrefix(indexPlaces, w.k), w.place.encode(), nil)
-}
-
-// forget takes out of the index what retention removed: a block at a time.
-func (w *indexWork) forget() (did bool, err error) {
-	if w.place.First >= w.head.First {
-		return false, nil
-	}
-	first, record, err := w.oldest()
-	switch {
-	case err != nil:
-		return true, err
-	case record == nil || first >= w.head.First:
-		w.place.First = w.head.First
-		return true, w.setPlace()
-	}
-	old, err := decodeBlock(record)
-	if err != nil {
-		return true, err
-	}
-	if err = w.rebuild(first, old); err != nil {
-		return true, err
-	}
-	if first+old.entries > w.head.First { // what follows is kept
-		w.place.First = w.head.First
-		return true, w.setPlace()
-	}
-	return true, nil
-}
-
-// oldest returns the oldest block, nil when there is none.
-func (w *indexWork) oldest() (first uint64, record []byte, err error) {
-	prefix := indexPrefix(indexBlocks, w.k)
-	it, err := w.r.NewIter(&pebble.IterOptions{LowerBound: prefix, UpperBound: end(prefix)})
-	if err != nil {
-		return 0, nil, err
-	}
-	if it.Last() {
-		first, record = ^lastNumber(it.Key()), append([]byte{}, it.Value()...)
-	}
-	return first, record, errors.Join(it.Error(), it.Close())
-}
-
-// holding returns the block that holds an entry, nil when none does.
-func holding(r pebble.Reader, k RoomKey, seq uint64) (first uint64, record []byte, err error) {
-	err = scan(r, indexPrefix(indexBlocks, k), blockKey(k, seq), func(key, v []byte) (bool, error) {
-		first, record = ^lastNumber(key), append([]byte{}, v...)
-		return false, nil
-	})
-	return first, record, err
-}
-
-// change brings a block up whose messages say something else now.
-func (w *indexWork) change() (did bool, err error) {
-	var seen [][]byte
-	var first uint64
-	var old *block
-	prefix := indexPrefix(indexChanges, w.k)
-	err = scan(w.r, prefix, nil, func(key, _ []byte) (bool, error) {
-		if len(key) != len(prefix)+2*seqBytes {
-			return false, fmt.Errorf("%w: change of an index", ErrEntry)
-		}
-		seq := lastNumber(key[:len(key)-seqBytes])
-		if len(seen) == 0 && seq < w.place.Next {
-			at, record, err := holding(w.r, w.k, seq)
-			if err != nil {
-				return false, err
-			}
-			if record != nil {
-				if old, err = decodeBlock(record); err != nil {
-					return false, err
-				}
-				first = at
-			}
-		}
-		if len(seen) > 0 && (old == nil || seq >= first+old.entries) || len(seen) == pageSize {
-			return false, nil
-		}
-		seen = append(seen, bytes.Clone(key))
-		return true, nil
-	})
-	if err != nil || len(seen) == 0 {
-		return false, err
-	}
-	if old != nil {
-		if err := w.rebuild(first, old); err != nil {
-			return true, err
-		}
-	}
-	for _, key := range seen {
-		if err := w.b.Delete(key, nil); err != nil {
-			return true, err
-		}
-	}
-	return true, nil
-}
-
-// rebuild makes the record of a block anew and changes the keys of its terms accordingly.
-func (w *indexWork) rebuild(first uint64, old *block) error {
-	fresh := &block{entries: old.entries, terms: map[string]*entrySet{}}
-	kept := false
-	if err := w.read(first, first+old.entries-1, func(e *Entry, folded string) bool {
-		kept = true
-		fresh.add(e.Seq-first, e, folded)
-		return true
-	}); err != nil {
 		return err
+	})
+	if err != nil {
+		return false, 0, fmt.Errorf("index room %q: %w", k.Room, err)
 	}
-	var err error
-	for term := range old.terms {
-		if fresh.terms[term] == nil {
-			err = errors.Join(err, w.b.Delete(termKey(w.k, term, first), nil))
-		}
-	}
-	for term := range fresh.terms {
-		if old.terms[term] == nil {
-			err = errors.Join(err, w.b.Set(termKey(w.k, term, first), nil, nil))
-		}
-	}
-	if !kept {
-		return errors.Join(err, w.b.Delete(blockKey(w.k, first), nil))
-	}
-	return errors.Join(err, w.b.Set(blockKey(w.k, first), fresh.encode(), nil))
+	return more, next, nil
 }
 
-// extend makes the next block, when there are entries enough for one.
-func (w *indexWork) extend() (did bool, err error) {
-	w.place.Next = max(w.place.Next, w.head.First)
-	if n := w.head.Kept() - w.head.Index(w.place.Next); n < w.size {
-		w.full = w.head.Seq + w.size - n
-		return false, nil
-	}
-	first := w.head.At(w.head.Index(w.place.Next)) // past a hole
-	fresh := &block{terms: map[string]*entrySet{}}
-	if err := w.read(first, first+w.size-1, func(e *Entry, folded string) bool {
-		if e.Seq != first+fresh.entries { // a hole
-			return false
-		}
-		fresh.entries++
-		fresh.add(e.Seq-first, e, folded)
-		return len(fresh.terms) < blockTerms
-	}); err != nil {
-		return true, err
-	}
-	if fresh.entries == 0 {
-		return true, fmt.Errorf("%w: room %q has no entry %d", ErrEntry, w.k.Room, first)
-	}
-	for term := range fresh.terms {
-		err = errors.Join(err, w.b.Set(termKey(w.k, term, first), nil, nil))
-	}
-	w.place.Next = first + fresh.entries
-	return true, errors.Join(err, w.b.Set(blockKey(w.k, first), fresh.encode(), nil), w.setPlace())
+// searchedRoom implements search.Room with a snapshot of the store.
+type searchedRoom struct {
+	r    pebble.Reader
+	room *Room
 }
 
-// read calls f for the entries from..to that there are, in order, with what is searched of them, until it says stop.
-func (w *indexWork) read(from, to uint64, f func(e *Entry, folded string) (more bool)) error {
-	return readWords(w.r, w.k, from, to, f)
+// openSearched returns a room for package search, or nil if it does not exist.
+func openSearched(r pebble.Reader, k RoomKey) (search.Room, error) {
+	room, err := readRoom(r, k)
+	if room == nil || err != nil {
+		return nil, err
+	}
+	return &searchedRoom{r, room}, nil
 }
 
-func readWords(r pebble.Reader, k RoomKey, from, to uint64, f func(e *Entry, folded string) (more bool)) error {
-	edits, err := readEdits(r, k, from, to)
+// Info implements search.Room.
+func (s *searchedRoom) Info() search.Info {
+	return search.Info{Key: s.room.Key, MadePos: s.room.MadePos, First: s.room.Head.First, Last: s.room.Head.Seq}
+}
+
+// From implements search.Room.
+func (s *searchedRoom) From(seq uint64) (first, n uint64) {
+	h := &s.room.Head
+	before := h.Index(seq)
+	return h.At(before), h.Kept() - before
+}
+
+// Entries implements search.Room.
+func (s *searchedRoom) Entries(from, to uint64, f func(search.Entry) (more bool)) error {
+	k := s.room.Key
+	edits, err := readEdits(s.r, k, from, to)
 	if err != nil {
 		return err
 	}
-	return scanRange(r, entryKey(k, from), entryKey(k, to+1), func(key, v []byte) (bool, error) {
-		e, err := decodeEntry(lastNumber(key), v)
+	return kv.ScanRange(s.r, entryKey(k, from), entryKey(k, to+1), func(key, v []byte) (bool, error) {
+		e, err := decodeEntry(kv.LastNumber(key), v)
 		if err != nil {
 			return false, err
 		}
-		return f(e, wordsOf(e, edits[e.Seq])), nil
+		found := search.Entry{Seq: e.Seq, Message: isSearched(e), Sender: e.User}
+		if found.Message {
+			found.Text = searchedText(e, edits[e.Seq])
+		}
+		return f(found), nil
 	})
 }
 
-// readEdits returns the newest edits of the messages from..to.
+// isSearched reports whether a search can find the entry: it is a message and not deleted.
+func isSearched(e *Entry) bool { return e.Message() && e.Erased == 0 }
+
+// searchedText returns the searchable text of a message. edit is its newest edit; nil = none.
+func searchedText(e, edit *Entry) string {
+	current := e.JSON
+	if edit != nil && edit.Erased == 0 {
+		current = edit.JSON
+	}
+	return search.Text(current, e.Type == TypeText)
+}
+
+// readEdits returns the newest edit of each edited message in from..to.
 func readEdits(r pebble.Reader, k RoomKey, from, to uint64) (map[uint64]*Entry, error) {
 	var out map[uint64]*Entry
-	err := scanRange(r, foldKey(k, from), foldKey(k, to+1), func(key, v []byte) (bool, error) {
-		seq := lastNumber(key)
-		edit, err := editIn(r, k, seq, v)
+	err := kv.ScanRange(r, foldKey(k, from), foldKey(k, to+1), func(key, v []byte) (bool, error) {
+		seq := kv.LastNumber(key)
+		edit, err := newestEdit(r, k, seq, v)
 		if edit != nil {
 			if out == nil {
 				out = map[uint64]*Entry{}
@@ -394,19 +234,25 @@ func readEdits(r pebble.Reader, k RoomKey, from, to uint64) (map[uint64]*Entry, 
 	return out, err
 }
 
-// editIn returns the newest edit that a stored fold names, nil when there is none.
-func editIn(r pebble.Reader, k RoomKey, seq uint64, fold []byte) (*Entry, error) {
+// newestEdit returns the newest edit listed in a stored fold, or nil for a message without edits.
+func newestEdit(r pebble.Reader, k RoomKey, seq uint64, fold []byte) (*Entry, error) {
 	var f Fold
 	if err := decodeRecord(fold, &f); err != nil {
-		return nil, fmt.Errorf("%w: fold of message %d of room %q: %w", ErrEntry, seq, k.Room, err)
+		return nil, fmt.Errorf("fold of message %d of room %q: %w", seq, k.Room, err)
 	}
 	if len(f.Edits) == 0 {
 		return nil, nil
 	}
 	newest := f.Edits[len(f.Edits)-1]
-	b, err := get(r, entryKey(k, newest))
+	b, err := kv.Get(r, entryKey(k, newest))
 	if b == nil || err != nil {
 		return nil, err
 	}
 	return decodeEntry(newest, b)
+}
+
+// queueReindex records that the content of a message changed, so that the search index is updated.
+func (t *tx) queueReindex(k RoomKey, seq uint64) {
+	t.setUncached(search.ChangeKey(k, seq, t.meta.Pos), nil)
+	t.changed.indexed(k)
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/madang-chat/madang/storage/kv"
 )
 
 var (
@@ -16,7 +18,7 @@ var (
 	})
 )
 
-// Keys order as their fields do: that is what scans of a room, a user or a session rely on.
+// Keys sort by their fields. Scans of a room, a user or a session rely on this.
 func TestKeysOrderAsTheirFields(t *testing.T) {
 	type fields struct {
 		names  []string
@@ -30,14 +32,18 @@ func TestKeysOrderAsTheirFields(t *testing.T) {
 		last  *rapid.Generator[string]
 		key   func(f fields) []byte
 	}{
-		"entry":   {2, nil, func(f fields) []byte { return entryKey(RoomKey{f.names[0], f.names[1]}, f.number) }},
-		"by seq":  {2, nil, func(f fields) []byte { return bySeqKey(RoomKey{f.names[0], f.names[1]}, f.number) }},
-		"boot":    {1, nil, func(f fields) []byte { return bootPlaceKey(f.names[0], f.number) }},
-		"outbox":  {0, nil, func(f fields) []byte { return outboxKey(f.number) }},
-		"member":  {3, nil, func(f fields) []byte { return memberKey(RoomKey{f.names[0], f.names[1]}, f.names[2]) }},
-		"list":    {3, nil, func(f fields) []byte { return userRoomKey(f.names[0], f.names[1], f.names[2]) }},
-		"cid":     {3, keyClient, func(f fields) []byte { return cidKey(RoomKey{f.names[0], f.names[1]}, f.names[2], f.names[3]) }},
-		"session": {2, keyClient, func(f fields) []byte { return sessionKey(SessionID{f.names[0], f.names[1], f.names[2]}) }},
+		"entry":  {2, nil, func(f fields) []byte { return entryKey(RoomKey{NS: f.names[0], Room: f.names[1]}, f.number) }},
+		"by seq": {2, nil, func(f fields) []byte { return cidBySeqKey(RoomKey{NS: f.names[0], Room: f.names[1]}, f.number) }},
+		"boot":   {1, nil, func(f fields) []byte { return bootPositionKey(f.names[0], f.number) }},
+		"outbox": {0, nil, func(f fields) []byte { return outboxKey(f.number) }},
+		"member": {3, nil, func(f fields) []byte { return memberKey(RoomKey{NS: f.names[0], Room: f.names[1]}, f.names[2]) }},
+		"list":   {3, nil, func(f fields) []byte { return userRoomKey(f.names[0], f.names[1], f.names[2]) }},
+		"cid": {3, keyClient, func(f fields) []byte {
+			return cidKey(RoomKey{NS: f.names[0], Room: f.names[1]}, f.names[2], f.names[3])
+		}},
+		"session": {2, keyClient, func(f fields) []byte {
+			return sessionKey(SessionID{NS: f.names[0], User: f.names[1], Client: f.names[2]})
+		}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			numbered := tc.last == nil && tc.names < 3
@@ -63,36 +69,36 @@ func TestKeysOrderAsTheirFields(t *testing.T) {
 	}
 }
 
-// The lags of a session are those keys that begin with its prefix, whatever bytes the client ids hold.
-func TestPrefixesDoNotMix(t *testing.T) {
+// The lags of a session are exactly the keys with its prefix, whatever bytes the client ids have.
+func TestPrefixesAreDistinct(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		id := func() SessionID {
-			return SessionID{keyName.Draw(t, "ns"), keyName.Draw(t, "user"), keyClient.Draw(t, "client")}
+			return SessionID{NS: keyName.Draw(t, "ns"), User: keyName.Draw(t, "user"), Client: keyClient.Draw(t, "client")}
 		}
 		a, b, r := id(), id(), keyClient.Draw(t, "room")
 		if got := bytes.HasPrefix(lagKey(b, r), lagPrefix(a)); got != (a == b) {
 			t.Fatalf("a lag of %q in %q is one of %q: %v", b, r, a, got)
 		}
 		k := sessionKey(a)
-		n := split(k, 2)
-		if back := (SessionID{n[0], n[1], unescapeName(n[2])}); back != a {
+		n := splitKey(k, 2)
+		if back := (SessionID{NS: n[0], User: n[1], Client: unescapeName(n[2])}); back != a {
 			t.Fatalf("%q comes back from its key as %q", a, back)
 		}
 	})
 }
 
-func TestTheEndOfAPrefix(t *testing.T) {
+func TestPrefixEnd(t *testing.T) {
 	for _, tc := range []struct{ prefix, want string }{
 		{"a", "b"}, {"a\x00", "a\x01"}, {"a\xff", "b"}, {"a\xff\xff", "b"}, {"\xff\xff", ""}, {"", ""},
 	} {
-		if got := end([]byte(tc.prefix)); string(got) != tc.want {
+		if got := kv.End([]byte(tc.prefix)); string(got) != tc.want {
 			t.Errorf("%q ends at %q, want %q", tc.prefix, got, tc.want)
 		}
 	}
 	rapid.Check(t, func(t *rapid.T) {
 		p := rapid.SliceOfN(rapid.Byte(), 1, 4).Draw(t, "prefix")
 		k := rapid.SliceOfN(rapid.Byte(), 0, 6).Draw(t, "key")
-		e := end(p)
+		e := kv.End(p)
 		in := bytes.Compare(k, p) >= 0 && (e == nil || bytes.Compare(k, e) < 0)
 		if in != bytes.HasPrefix(k, p) {
 			t.Fatalf("%q lies in [%q, %q): %v", k, p, e, in)
@@ -101,7 +107,7 @@ func TestTheEndOfAPrefix(t *testing.T) {
 }
 
 func TestSplitOfAKeyWithTooFewNames(t *testing.T) {
-	if got := split([]byte("Sa\x00b"), 2); got != nil {
+	if got := splitKey([]byte("Sa\x00b"), 2); got != nil {
 		t.Fatalf("%q", got)
 	}
 }

@@ -4,17 +4,19 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// A page of public rooms passes over inboxes, and names no other room to go on from.
-func TestPublicRoomsPassOverOthers(t *testing.T) {
+// A page of public rooms skips inboxes, and its Next never reveals another room.
+func TestPublicRoomsSkipsOtherRooms(t *testing.T) {
 	l := newTestLog(t)
 	for _, r := range []string{"a", "iz", "z"} {
-		l.done(&RoomCreate{Room: room(r), By: from("olga"), Kind: Public})
+		l.done(&command.RoomCreate{Room: room(r), By: from("olga"), Kind: command.Public})
 	}
 	for i := range 5 {
-		l.done(&RoomCreate{Room: room(fmt.Sprint("hidden", i)), By: from("olga"), Kind: Private})
-		l.done(&Contact{NS: "chat", User: "olga", Other: fmt.Sprint("u", i), On: true})
+		l.done(&command.RoomCreate{Room: room(fmt.Sprint("hidden", i)), By: from("olga"), Kind: command.Private})
+		l.done(&command.Contact{NS: "chat", User: "olga", Other: fmt.Sprint("u", i), On: true})
 	}
 	l.carry()
 	var got []string

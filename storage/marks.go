@@ -1,86 +1,146 @@
 package storage
 
 import (
+	"encoding/binary"
 	"fmt"
+
+	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/kv"
 )
 
-// Mark is how far a member has read a room, and how far it was delivered to one of their devices. It never goes back. One
-// who joins begins with a mark at the entry that says so.
+// Mark is the read position of a member in a room, and the newest entry delivered to one of their devices. Neither
+// moves back. The mark of a new member begins at the entry that announces them.
 type Mark struct {
 	Read      uint64 `cbor:"1,keyasint"` // seq
-	N         uint64 `cbor:"2,keyasint"` // messages up to Read: what is unread is the head's N less this
+	N         uint64 `cbor:"2,keyasint"` // messages up to Read
 	Delivered uint64 `cbor:"3,keyasint,omitempty"`
+
+	own ownRuns // messages after Read that the member wrote; since level 2
 }
 
-// MarkOf is a member's mark in a room. Zero leaves one as it is.
-type MarkOf struct {
-	Room      RoomKey `cbor:"1,keyasint"`
-	User      string  `cbor:"2,keyasint"`
-	Read      uint64  `cbor:"3,keyasint,omitempty"`
-	Delivered uint64  `cbor:"4,keyasint,omitempty"`
-}
+// Marks are CBOR until level 2. The newer form is shorter and faster, because a member's message changes their mark.
+const markVersionOwn = 2
 
-// Marks moves marks forward, those of many members in one command. What is beyond the head means the head; what is of
-// nobody's membership changes nothing. The outcome is that of the last one.
-type Marks struct {
-	Marks []MarkOf `cbor:"1,keyasint"`
-}
+func markKey(ns, user, room string) []byte { return appendName(key(prefixMark, ns, user), room) }
 
-func (*Marks) kind() commandKind { return kindMarks }
-
-func markKey(ns, user, room string) []byte { return last(key(prefixMark, ns, user), room) }
-
-func (t *tx) mark(k RoomKey, user string) (m Mark) {
-	if b := t.get(markKey(k.NS, user, k.Room)); b != nil {
-		if err := decodeRecord(b, &m); err != nil {
-			t.fail(fmt.Errorf("%w: mark of %q in room %q: %w", ErrEntry, user, k.Room, err))
-		}
+// appendTo appends the stored mark of level 2: version, uvarints, and the member's own messages.
+func (m *Mark) appendTo(b []byte) []byte {
+	b = append(b, markVersionOwn)
+	for _, v := range [...]uint64{m.Read, m.N, m.Delivered} {
+		b = binary.AppendUvarint(b, v)
 	}
+	return append(b, m.own...)
+}
+
+func decodeMark(b []byte) (m Mark, err error) {
+	if len(b) == 0 || b[0] != markVersionOwn {
+		err = decodeRecord(b, &m)
+		return m, err
+	}
+	r := readRecord(b, markVersionOwn)
+	m.Read, m.N, m.Delivered = r.Uvarint(), r.Uvarint(), r.Uvarint()
+	if len(r.Rest) > 0 {
+		_, ok := parseOwnRuns(nil, r.Rest)
+		r.Bad = r.Bad || !ok
+		m.own = ownRuns(r.Rest)
+	}
+	if r.Bad {
+		return Mark{}, fmt.Errorf("%w: mark", ErrEntry)
+	}
+	return m, nil
+}
+
+// markOf names a mark in a batch.
+type markOf struct {
+	room *draft
+	user string
+}
+
+// draftMark is a mark with the changes of the current batch.
+type draftMark struct {
+	Mark
+	key     []byte
+	exists  bool // only members have a mark
+	changed bool
+}
+
+// mark returns the mark of a user, with the changes of this batch. The caller may change it with set.
+func (t *tx) mark(d *draft, user string) *draftMark {
+	k := markOf{d, user}
+	if m := t.draftMarks[k]; m != nil {
+		return m
+	}
+	m := &draftMark{key: markKey(d.key.NS, user, d.key.Room)}
+	if err := kv.View(t.s.db, m.key, func(b []byte) (err error) {
+		m.exists = true
+		m.Mark, err = decodeMark(b)
+		return err
+	}); err != nil {
+		t.fail(fmt.Errorf("mark of %q in room %q: %w", user, d.key.Room, err))
+	}
+	t.draftMarks[k] = m
 	return m
 }
 
-func (t *tx) setMark(k RoomKey, user string, m Mark) {
-	t.set(markKey(k.NS, user, k.Room), encodeRecord(m))
-}
+func (m *draftMark) set(to Mark) { m.Mark, m.exists, m.changed = to, true, true }
 
-// beginMark is called when a membership begins or ends.
-func (t *tx) beginMark(d *draft, user string, member bool, since uint64) {
-	if member {
-		t.setMark(d.key, user, Mark{Read: since, N: d.head.N, Delivered: since})
-	} else {
-		t.del(markKey(d.key.NS, user, d.key.Room))
+// writeMarks writes the changed marks, each once per batch.
+func (t *tx) writeMarks() {
+	for _, m := range t.draftMarks {
+		switch {
+		case !m.changed:
+		case !m.exists:
+			t.delUncached(m.key)
+		case t.level >= 2:
+			t.buf = m.appendTo(t.buf[:0])
+			t.setUncached(m.key, t.buf)
+		default:
+			t.setUncached(m.key, encodeRecord(m.Mark))
+		}
 	}
 }
 
-func (t *tx) marks(c *Marks) (r Result) {
+// beginMark creates the mark of a new member, or deletes that of a former member.
+func (t *tx) beginMark(d *draft, user string, member bool, since uint64) {
+	m := t.mark(d, user)
+	m.set(Mark{Read: since, N: d.head.N, Delivered: since})
+	if !member {
+		m.Mark, m.exists = Mark{}, false
+	}
+}
+
+func (t *tx) marks(c *command.Marks) (r command.Result) {
 	for i := range c.Marks {
 		r = t.moveMark(&c.Marks[i])
 	}
 	return r
 }
 
-func (t *tx) moveMark(c *MarkOf) Result {
+func (t *tx) moveMark(c *command.MarkOf) command.Result {
 	d := t.room(c.Room)
 	if !d.exists() {
 		return noRoom(c.Room)
 	}
 	if t.member(d, c.User).Role == "" {
-		return Result{Outcome: NotMember}
+		return command.Result{Outcome: command.NotMember}
 	}
-	was := t.mark(d.key, c.User)
+	m := t.mark(d, c.User)
+	was := m.Mark
 	now := was
 	if read := min(c.Read, d.head.Seq); read > now.Read {
 		now.Read, now.N = read, t.countUpTo(d, read)
+		now.own = now.own.after(now.N)
 	}
 	now.Delivered = max(now.Delivered, min(c.Delivered, d.head.Seq), now.Read)
 	if now != was {
-		t.setMark(d.key, c.User, now)
-		t.changed.Marks = append(t.changed.Marks, MarkChange{Room: d.key, User: c.User, Mark: now})
+		m.set(now)
+		t.changed.Marks = append(t.changed.Marks, MarkChange{Room: d.key, User: c.User, Mark: now, Read: now.Read != was.Read})
 	}
-	return Result{Seq: now.Read, Present: now == was}
+	return command.Result{Seq: now.Read, Present: now == was}
 }
 
-// countUpTo returns the messages of the room up to an entry: of one that is gone, as many as are gone.
+// countUpTo returns the number of messages of the room up to an entry. For a trimmed entry, this is the number of all
+// trimmed messages.
 func (t *tx) countUpTo(d *draft, seq uint64) uint64 {
 	switch h := &d.head; {
 	case seq >= h.Seq:
@@ -92,14 +152,14 @@ func (t *tx) countUpTo(d *draft, seq uint64) uint64 {
 		if e == nil {
 			return 0
 		}
-		return e.N - one(e.Message())
-	case h.Index(seq) == h.Index(seq+1): // in a hole: what comes before it
+		return e.N - countIf(e.Message())
+	case h.Index(seq) == h.Index(seq+1): // in a hole: the messages before the hole
 		seq = h.At(h.Index(seq)) // first entry after the hole
 		e := t.entry(d, seq)
 		if e == nil {
 			return 0
 		}
-		return e.N - one(e.Message())
+		return e.N - countIf(e.Message())
 	}
 	if e := t.entry(d, seq); e != nil {
 		return e.N
@@ -107,20 +167,26 @@ func (t *tx) countUpTo(d *draft, seq uint64) uint64 {
 	return 0
 }
 
-// Mark returns the mark of a member, the zero Mark of anybody else.
-func (s *Store) Mark(k RoomKey, user string) (m Mark, err error) {
-	b, err := s.read(markKey(k.NS, user, k.Room))
-	if b == nil || err != nil {
-		return m, err
-	}
-	if err := decodeRecord(b, &m); err != nil {
-		return m, fmt.Errorf("%w: mark of %q in room %q: %w", ErrEntry, user, k.Room, err)
-	}
-	return m, nil
+// Mark returns the mark of a member, and the zero Mark for other users.
+func (s *Store) Mark(k RoomKey, user string) (Mark, error) {
+	m, _, err := s.storedMark(k, user)
+	return m, err
 }
 
-// UserMarks calls f for every mark of the user, in byte order of the rooms, from the one after the given name, until f
-// says stop. f must not use the store.
+// storedMark returns the mark of a member; ok is false for other users.
+func (s *Store) storedMark(k RoomKey, user string) (m Mark, ok bool, err error) {
+	b, err := s.read(markKey(k.NS, user, k.Room))
+	if b == nil || err != nil {
+		return m, false, err
+	}
+	if m, err = decodeMark(b); err != nil {
+		return m, false, fmt.Errorf("mark of %q in room %q: %w", user, k.Room, err)
+	}
+	return m, true, nil
+}
+
+// UserMarks calls f for each mark of the user, in byte order of the rooms, starting after the given name, until f
+// returns false. f must not use the store.
 func (s *Store) UserMarks(ns, user, after string, f func(room string, m Mark) (more bool)) error {
 	prefix := key(prefixMark, ns, user)
 	var start []byte
@@ -128,9 +194,9 @@ func (s *Store) UserMarks(ns, user, after string, f func(room string, m Mark) (m
 		start = append(append(append([]byte(nil), prefix...), after...), separator)
 	}
 	return s.scan(prefix, start, func(k, v []byte) (bool, error) {
-		var m Mark
-		if err := decodeRecord(v, &m); err != nil {
-			return false, fmt.Errorf("%w: mark %q: %w", ErrEntry, k, err)
+		m, err := decodeMark(v)
+		if err != nil {
+			return false, fmt.Errorf("mark %q: %w", k, err)
 		}
 		return f(string(k[len(prefix):]), m), nil
 	})

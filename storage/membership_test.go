@@ -4,9 +4,11 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// settle carries everything in the outbox, as a leader does.
+// settle applies all items of the outbox, as a leader does.
 func (l *testLog) settle() {
 	l.t.Helper()
 	for {
@@ -18,7 +20,7 @@ func (l *testLog) settle() {
 			return
 		}
 		for _, it := range items {
-			l.done(&FollowUp{ID: it.ID})
+			l.done(&command.FollowUp{ID: it.ID})
 		}
 	}
 }
@@ -32,24 +34,24 @@ func (l *testLog) rooms(user string) []UserRoom {
 	return out
 }
 
-func TestWhoMayJoin(t *testing.T) {
+func TestJoinAccess(t *testing.T) {
 	for name, tc := range map[string]struct {
-		kind RoomKind
-		by   Actor
-		want Outcome
+		kind command.RoomKind
+		by   command.Actor
+		want command.Outcome
 	}{
-		"public":           {Public, from("ann"), Done},
-		"private":          {Private, from("ann"), Forbidden},
-		"private, admin":   {Private, Actor{User: "root", Admin: true}, Done},
-		"direct":           {Direct, from("ann"), Forbidden},
-		"public, as guest": {Public, Actor{User: "guest~1", Guest: true}, GuestReadOnly},
+		"public":           {command.Public, from("ann"), command.Done},
+		"private":          {command.Private, from("ann"), command.Forbidden},
+		"private, admin":   {command.Private, command.Actor{User: "root", Admin: true}, command.Done},
+		"direct":           {command.Direct, from("ann"), command.Forbidden},
+		"public, as guest": {command.Public, command.Actor{User: "guest~1", Guest: true}, command.GuestReadOnly},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newTestLog(t)
-			l.done(&RoomCreate{Room: room("r"), By: from("olga"), Kind: tc.kind})
-			r := l.do(&Join{Room: room("r"), By: tc.by})
+			l.done(&command.RoomCreate{Room: room("r"), By: from("olga"), Kind: tc.kind})
+			r := l.do(&command.Join{Room: room("r"), By: tc.by})
 			m, err := l.s.Member(room("r"), tc.by.User)
-			if err != nil || r.Outcome != tc.want || (m.Role == RoleMember) != (tc.want == Done) {
+			if err != nil || r.Outcome != tc.want || (m.Role == command.RoleMember) != (tc.want == command.Done) {
 				t.Fatalf("%+v, member %+v, %v, want %v", r, m, err, tc.want)
 			}
 			got, err := l.s.Room(room("r"))
@@ -63,14 +65,14 @@ func TestWhoMayJoin(t *testing.T) {
 func TestJoinAndLeaveAreInTheLog(t *testing.T) {
 	l := newTestLog(t)
 	l.done(say("r", "olga", "hi"))
-	join := l.done(&Join{Room: room("r"), By: Actor{User: "ann", Name: "Ann"}})
-	again := l.done(&Join{Room: room("r"), By: from("ann")})
+	join := l.done(&command.Join{Room: room("r"), By: command.Actor{User: "ann", Name: "Ann"}})
+	again := l.done(&command.Join{Room: room("r"), By: from("ann")})
 	if join.Seq != 2 || join.Outbox == 0 || !again.Present || again.Seq != 2 || again.Outbox != 0 {
 		t.Fatalf("join %+v, again %+v", join, again)
 	}
 	l.now += 5
-	leave := l.done(&Leave{Room: room("r"), By: from("ann")})
-	idle := l.done(&Leave{Room: room("r"), By: from("ann")})
+	leave := l.done(&command.Leave{Room: room("r"), By: from("ann")})
+	idle := l.done(&command.Leave{Room: room("r"), By: from("ann")})
 	if leave.Seq != 3 || !leave.Present || leave.Outbox == 0 || idle.Present || idle.Outbox != 0 {
 		t.Fatalf("leave %+v, again %+v", leave, idle)
 	}
@@ -95,22 +97,22 @@ func TestJoinAndLeaveAreInTheLog(t *testing.T) {
 	}
 }
 
-func TestAJoinMakesAMemberWithinTheSameEntry(t *testing.T) {
+func TestJoinTakesEffectInSameEntry(t *testing.T) {
 	l := newTestLog(t)
 	got := l.as("a",
-		&RoomCreate{Room: room("r"), By: from("olga"), Kind: Public}, &Join{Room: room("r"), By: from("ann")},
-		&RoomSet{Room: room("r"), By: from("olga"), Kind: new(Private)},
-		say("r", "ann", "may"), &Leave{Room: room("r"), By: from("ann")}, say("r", "ann", "may not"))
-	if got[3].Outcome != Done || got[5].Outcome != NotMember {
+		&command.RoomCreate{Room: room("r"), By: from("olga"), Kind: command.Public}, &command.Join{Room: room("r"), By: from("ann")},
+		&command.RoomSet{Room: room("r"), By: from("olga"), Kind: new(command.Private)},
+		say("r", "ann", "may"), &command.Leave{Room: room("r"), By: from("ann")}, say("r", "ann", "may not"))
+	if got[3].Outcome != command.Done || got[5].Outcome != command.NotMember {
 		t.Fatalf("%+v", got)
 	}
 }
 
-func TestFollowUpsCarryTheOutboxInOrder(t *testing.T) {
+func TestFollowUpsAreAppliedInOrder(t *testing.T) {
 	l := newTestLog(t)
-	l.done(&RoomCreate{Room: room("r"), By: from("olga"), Kind: Public})
-	l.done(&Join{Room: room("r"), By: from("ann")})
-	last := l.done(&Leave{Room: room("r"), By: from("ann")})
+	l.done(&command.RoomCreate{Room: room("r"), By: from("olga"), Kind: command.Public})
+	l.done(&command.Join{Room: room("r"), By: from("ann")})
+	last := l.done(&command.Leave{Room: room("r"), By: from("ann")})
 	items, err := l.s.Outbox(10)
 	if err != nil {
 		t.Fatal(err)
@@ -121,22 +123,22 @@ func TestFollowUpsCarryTheOutboxInOrder(t *testing.T) {
 	}
 	for _, step := range []struct {
 		id   uint64
-		want Outcome
+		want command.Outcome
 		dup  bool
-		next uint64 // of the outbox afterwards, 0 = none
-		ann  int    // rooms
+		next uint64 // first waiting item afterwards, 0 = none
+		ann  int    // number of ann's rooms
 	}{
-		{2, Conflict, false, 1, 0},
-		{0, Done, true, 1, 0},
-		{1, Done, false, 2, 0},
-		{1, Done, true, 2, 0},
-		{3, Conflict, false, 2, 0},
-		{2, Done, false, 3, 1},
-		{3, Done, false, 0, 0},
-		{4, Conflict, false, 0, 0},
-		{3, Done, true, 0, 0},
+		{2, command.Conflict, false, 1, 0},
+		{0, command.Done, true, 1, 0},
+		{1, command.Done, false, 2, 0},
+		{1, command.Done, true, 2, 0},
+		{3, command.Conflict, false, 2, 0},
+		{2, command.Done, false, 3, 1},
+		{3, command.Done, false, 0, 0},
+		{4, command.Conflict, false, 0, 0},
+		{3, command.Done, true, 0, 0},
 	} {
-		r := l.do(&FollowUp{ID: step.id})
+		r := l.do(&command.FollowUp{ID: step.id})
 		items, err := l.s.Outbox(1)
 		var next uint64
 		if len(items) > 0 {
@@ -145,21 +147,21 @@ func TestFollowUpsCarryTheOutboxInOrder(t *testing.T) {
 		if err != nil || r.Outcome != step.want || r.Duplicate != step.dup || next != step.next || len(l.rooms("ann")) != step.ann {
 			t.Fatalf("%+v: %+v, next %d, %v, rooms %v", step, r, next, err, l.rooms("ann"))
 		}
-		if done, err := l.s.Delivered(step.id); err != nil || done != (step.want == Done) {
+		if done, err := l.s.Delivered(step.id); err != nil || done != (step.want == command.Done) {
 			t.Fatalf("%+v: delivered %v, %v", step, done, err)
 		}
 	}
-	if d := cmp.Diff([]UserRoom{{Room: "r", Role: RoleOwner}}, l.rooms("olga")); d != "" {
+	if d := cmp.Diff([]UserRoom{{Room: "r", Role: command.RoleOwner}}, l.rooms("olga")); d != "" {
 		t.Fatal(d)
 	}
 }
 
-func TestListsGoOnAfterAName(t *testing.T) {
+func TestListsContinueAfterName(t *testing.T) {
 	l := newTestLog(t)
 	for _, r := range []string{"a", "aa", "ab", "b"} {
-		l.done(&RoomCreate{Room: room(r), By: from("olga"), Kind: Public})
+		l.done(&command.RoomCreate{Room: room(r), By: from("olga"), Kind: command.Public})
 		for _, u := range []string{"x", "xx", "y"} {
-			l.done(&Join{Room: room(r), By: from(u)})
+			l.done(&command.Join{Room: room(r), By: from(u)})
 		}
 	}
 	l.settle()

@@ -2,142 +2,146 @@ package storage
 
 import (
 	"bytes"
-	"encoding/binary"
 	"fmt"
-	"slices"
+
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// append puts a message at the end of its room, or says why not. Order of the checks: a fenced sender is nobody; what was
-// appended before is answered as it was then; then the rules of the room.
-func (t *tx) append(c *Append) Result {
-	if c.Epoch != 0 && t.fenced(c.session(), c.Epoch) {
-		return Result{Outcome: Fenced}
+// append appends a message to its room, or returns why it is refused. The order of the checks matters. A sender that
+// lost its session is refused first. A repeated message then gets its first answer, even if the rules of the room have
+// changed since.
+func (t *tx) append(c *command.Append) command.Result {
+	if c.Epoch != 0 && t.fenced(sessionOf(c), c.Epoch) {
+		return command.Result{Outcome: command.Fenced}
 	}
 	return t.appendMessage(c)
 }
 
-func (c *Append) session() SessionID {
+func sessionOf(c *command.Append) SessionID {
 	return SessionID{NS: c.Room.NS, User: c.From.User, Client: c.Device}
 }
 
-func (t *tx) appendMessage(c *Append) Result {
+func (t *tx) appendMessage(c *command.Append) command.Result {
 	if c.Room.IsBroadcast() {
-		if r := mayBroadcast(c); r.Outcome != Done {
+		if r := checkBroadcast(c); r.Outcome != command.Done {
 			return r
 		}
 	}
-	if r := t.barred(c.Room.NS, c.From.User); r.Outcome != Done {
+	if r := t.checkAccount(c.Room.NS, c.From.User); r.Outcome != command.Done {
 		return r
 	}
 	d := t.room(c.Room)
 	create := !d.exists()
 	if !create {
-		if r, again := t.again(c); again {
+		if r, again := t.findDuplicate(c); again {
 			return r
 		}
 	}
-	if r := t.apart(d.key, c.From); r.Outcome != Done {
+	if r := t.checkBlocks(d.key, c.From); r.Outcome != command.Done {
 		if c.Type != TypeDelete {
 			return r
 		}
-		c = c.wordless()
+		c = withoutContent(c)
 	}
 	if create {
-		if r := t.autoCreate(d, c); r.Outcome != Done {
+		if r := t.autoCreate(d, c); r.Outcome != command.Done {
 			return r
 		}
 	}
-	role, refusal := t.mayWrite(d, c.From)
-	if refusal.Outcome != Done {
+	role, refusal := t.checkWriter(d, c.From)
+	if refusal.Outcome != command.Done {
 		return refusal
 	}
-	do, again, refusal := t.refer(d, c, role)
-	if refusal.Outcome != Done || again {
+	do, again, refusal := t.checkReference(d, c, role)
+	if refusal.Outcome != command.Done || again {
 		return refusal
 	}
-	if refusal = t.slowed(d, c, role); refusal.Outcome != Done {
+	if refusal = t.checkSlowMode(d, c, role); refusal.Outcome != command.Done {
 		return refusal
 	}
 	e := t.pushEntry(d, &Entry{Type: c.Type, User: c.From.User, Device: c.Device, Collapse: c.Collapse}, c.From, role, c.Tail, c.TTL)
 	if c.CID != "" {
-		t.rememberCID(d, c, e)
+		t.storeCID(d, c, e)
 	}
 	if do != nil {
 		do(e)
 	}
 	if len(c.Mentions) > 0 && e.Message() {
-		t.mention(d, c, e)
+		t.notifyMentioned(d, c, e)
 	}
-	return Result{Seq: e.Seq, TS: e.TS, Created: create}
+	return command.Result{Seq: e.Seq, TS: e.TS, Created: create}
 }
 
-// wordless is a delete that says nothing but what is deleted. What one has said oneself one may take back, also from somebody
-// whom a block sets apart, or who was deleted; of what the client has sent with it, its own name included, nothing reaches them.
-func (c *Append) wordless() *Append {
+// withoutContent returns a delete that keeps only the target from what the client sent. Users may delete their own
+// messages even if a block separates them from the other user, or if that user was deleted. But no other data may reach
+// that user, not even a client id.
+func withoutContent(c *command.Append) *command.Append {
 	w := *c
 	w.Tail, w.Reason, w.Device, w.Collapse = append(targetJSON(c.Target), `,"data":{}`...), "", "", ""
 	return &w
 }
 
-// mayWrite applies the rules of the room to a sender and returns the role shown with the message.
-func (t *tx) mayWrite(d *draft, from Actor) (Role, Result) {
-	if d.settings.Kind == Broadcast { // mayBroadcast was asked
-		return "", Result{}
+// checkWriter checks the rules of the room for a sender, and returns the role to show with the message. It is "" for a
+// sender who is not a member; level 1 shows them as members.
+func (t *tx) checkWriter(d *draft, from command.Actor) (Role, command.Result) {
+	if d.settings.Kind == command.Broadcast { // checkBroadcast has allowed it
+		return "", command.Result{}
 	}
 	if from.Guest {
-		if (&Room{Kind: d.settings.Kind, Guest: d.settings.Guest}).GuestMay() != GuestWrite {
-			return "", Result{Outcome: GuestReadOnly}
+		if t.guestMay(d.settings) != command.GuestWrite {
+			return "", command.Result{Outcome: command.GuestReadOnly}
 		}
 		if d.settings.Frozen {
-			return "", Result{Outcome: Frozen}
+			return "", command.Result{Outcome: command.Frozen}
 		}
-		if r := t.silenced(t.member(d, from.User)); r.Outcome != Done {
+		if r := t.checkSilenced(t.member(d, from.User)); r.Outcome != command.Done {
 			return "", r
 		}
-		return RoleGuest, Result{}
+		return command.RoleGuest, command.Result{}
 	}
 	m := t.member(d, from.User)
 	if m.Banned > t.now && !from.Admin {
-		return "", t.silenced(m)
+		return "", t.checkSilenced(m)
 	}
-	if m.Role == "" && d.settings.Kind != Public && !from.Admin {
-		return "", Result{Outcome: NotMember, Detail: fmt.Sprintf("room %q is %s: its members write in it", d.key.Room, d.settings.Kind)}
+	if m.Role == "" && d.settings.Kind != command.Public && !from.Admin {
+		return "", command.Result{Outcome: command.NotMember, Detail: fmt.Sprintf("room %q is %s; only members can send messages", d.key.Room, d.settings.Kind)}
 	}
-	if d.settings.Frozen && !from.Admin && m.Role != RoleOwner && m.Role != RoleOperator {
-		return "", Result{Outcome: Frozen}
+	if d.settings.Frozen && !from.Admin && m.Role != command.RoleOwner && m.Role != command.RoleOperator {
+		return "", command.Result{Outcome: command.Frozen}
 	}
-	if r := t.silenced(m); r.Outcome != Done && !from.Admin {
+	if r := t.checkSilenced(m); r.Outcome != command.Done && !from.Admin {
 		return "", r
 	}
-	if m.Role == "" {
-		return RoleMember, Result{}
+	if m.Role == "" && t.level < 2 {
+		return command.RoleMember, command.Result{}
 	}
-	return m.Role, Result{}
+	return m.Role, command.Result{}
 }
 
-// silenced refuses one who is banned or muted now.
-func (t *tx) silenced(m Member) Result {
+// checkSilenced refuses a user who is banned or muted now.
+func (t *tx) checkSilenced(m command.Member) command.Result {
 	is, ms := m.Silenced(t.now)
-	return Result{Outcome: is, TS: ms}
+	return command.Result{Outcome: is, TS: ms}
 }
 
-// maxTTL (seconds) keeps what a ttl leads to below 2^53 ms.
+// maxTTL (seconds) keeps expiry times below 2^53 ms.
 const maxTTL = 1 << 42
 
-// push writes the next entry of the room.
-func (t *tx) push(d *draft, typ string, from Actor, device string, role Role, tail []byte, ttl int64) *Entry {
+// push appends an entry to the room.
+func (t *tx) push(d *draft, typ string, from command.Actor, device string, role Role, tail []byte, ttl int64) *Entry {
 	return t.pushEntry(d, &Entry{Type: typ, User: from.User, Device: device}, from, role, tail, ttl)
 }
 
-// pushEntry is push of an entry that says its type, user and device, and may have a collapse_key.
-func (t *tx) pushEntry(d *draft, e *Entry, from Actor, role Role, tail []byte, ttl int64) *Entry {
-	t.pushAt(d, e, max(t.now, d.head.TS), t.stamp(d.key.NS, from), role, tail, ttl)
-	t.tellEntry(d, e)
+// pushEntry is like push, for an entry with type, user, device and maybe a collapse_key.
+func (t *tx) pushEntry(d *draft, e *Entry, from command.Actor, role Role, tail []byte, ttl int64) *Entry {
+	t.pushAt(d, e, max(t.now, d.head.TS), t.currentSender(d.key.NS, from), role, tail, ttl)
+	t.appendFeedEntry(d, e)
 	return e
 }
 
-// pushAt is pushEntry at a time that is not before that of the newest entry, from a writer as given, and told to nobody.
-func (t *tx) pushAt(d *draft, e *Entry, ts int64, from Actor, role Role, tail []byte, ttl int64) *Entry {
+// pushAt is like pushEntry, but uses the given time and sender, and adds nothing to the feed. The time must not be
+// before that of the newest entry.
+func (t *tx) pushAt(d *draft, e *Entry, ts int64, from command.Actor, role Role, tail []byte, ttl int64) *Entry {
 	t.meta.Pos++
 	h := &d.head
 	h.Seq++
@@ -152,7 +156,7 @@ func (t *tx) pushAt(d *draft, e *Entry, ts int64, from Actor, role Role, tail []
 	}
 	t.json = appendJSON(t.json[:0], d.key, e, from, role, tail)
 	e.JSON = bytes.Clone(t.json)
-	if e.Erased > 0 { // of an import: what it was is not known
+	if e.Erased > 0 { // an imported stub: the original size is not known
 		e.Erased = uint64(len(e.JSON))
 	}
 	h.Total += uint64(len(e.JSON))
@@ -160,127 +164,56 @@ func (t *tx) pushAt(d *draft, e *Entry, ts int64, from Actor, role Role, tail []
 	d.headChanged = true
 	d.entries = append(d.entries, e)
 	t.buf = e.appendTo(t.buf[:0])
-	t.write(entryKey(d.key, e.Seq), t.buf)
+	t.setUncached(entryKey(d.key, e.Seq), t.buf)
+	if t.level >= 2 {
+		t.meta.sumEntry(t.buf)
+	}
+	if e.Message() {
+		t.countMessage(d, e)
+	}
 	if e.Collapse != "" {
-		t.rememberCollapse(d, e)
+		t.removeReplaced(d, e)
+		t.storeCollapseKey(d, e)
 	}
 	return e
 }
 
-// autoCreate makes the room a first message asks for, where the sender's broker allows it.
-func (t *tx) autoCreate(d *draft, c *Append) Result {
-	if c.AutoCreate == Broadcast && c.Room.IsBroadcast() {
-		t.makeRoom(d, "", Broadcast, "", GuestNone)
-		return Result{}
+// autoCreate creates the room for its first message, if the sender's broker allows it.
+func (t *tx) autoCreate(d *draft, c *command.Append) command.Result {
+	if c.AutoCreate == command.Broadcast && c.Room.IsBroadcast() {
+		t.makeRoom(d, "", command.Broadcast, "", command.GuestNone)
+		return command.Result{}
 	}
 	if c.AutoCreate == 0 || c.From.Guest || c.From.User == "" {
-		return Result{Outcome: NotFound, Detail: fmt.Sprintf("room %q does not exist", c.Room.Room)}
+		return command.Result{Outcome: command.NotFound, Detail: fmt.Sprintf("room %q does not exist", c.Room.Room)}
 	}
-	if !c.AutoCreate.known() {
-		return Result{Outcome: Conflict, Detail: "there is no such kind of room"}
+	if !c.AutoCreate.Known() {
+		return command.Result{Outcome: command.Conflict, Detail: "unknown kind of room"}
 	}
-	if c.AutoCreate == Direct {
+	if c.AutoCreate == command.Direct {
 		if a, b, ok := directPair(c.Room.Room); !ok || c.From.User != a && c.From.User != b {
-			return Result{Outcome: Forbidden, Detail: "a direct room is made by one of its two users"}
-		} else if r := t.barred(c.Room.NS, other(a, b, c.From.User)); r.Outcome != Done {
-			return Result{Outcome: NotFound, Detail: r.Detail}
+			return command.Result{Outcome: command.Forbidden, Detail: "only its two users can create a direct room"}
+		} else if r := t.checkAccount(c.Room.NS, otherUser(a, b, c.From.User)); r.Outcome != command.Done {
+			return command.Result{Outcome: command.NotFound, Detail: r.Detail}
 		}
 	}
 	if c.RoomsPerDay > 0 && !t.countRoomMade(c.Room.NS, c.From.User, c.RoomsPerDay) {
-		return Result{Outcome: Limit, Detail: fmt.Sprintf("%d rooms made today are the limit; try again tomorrow (limits.rooms_per_day)", c.RoomsPerDay)}
+		return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf("%d rooms made today are the limit; try again tomorrow (limits.rooms_per_day)", c.RoomsPerDay)}
 	}
-	if c.AutoCreate == Direct {
+	if c.AutoCreate == command.Direct {
 		return t.makeDirect(d, c.From.User)
 	}
-	t.makeRoom(d, c.From.User, c.AutoCreate, "", GuestDefault)
-	return Result{}
+	t.makeRoom(d, c.From.User, c.AutoCreate, "", command.GuestDefault)
+	return command.Result{}
 }
 
-// again answers a message that was appended before: by cid, or by DUP when that is certain.
-func (t *tx) again(c *Append) (Result, bool) {
-	if c.CID != "" {
-		if b := t.get(cidKey(c.Room, c.From.User, c.CID)); b != nil {
-			seq, ts, hash, err := decodeCID(b)
-			if err != nil {
-				t.fail(fmt.Errorf("room %q: %w", c.Room.Room, err))
-				return Result{}, true
-			}
-			if hash != c.Hash {
-				return Result{Outcome: CIDConflict, Detail: fmt.Sprintf("cid %q was used for another message (seq %d)", c.CID, seq), Seq: seq}, true
-			}
-			return Result{Seq: seq, TS: ts, Duplicate: true}, true
-		}
-		return Result{}, false
+// checkBroadcast refuses a broadcast if the sender's broker did not allow it, or if it is not a message.
+func checkBroadcast(c *command.Append) command.Result {
+	if c.AutoCreate != command.Broadcast {
+		return command.Result{Outcome: command.Forbidden, Detail: "only admins and service keys of the namespace can broadcast"}
 	}
-	if !c.Dup || c.Epoch == 0 {
-		return Result{}, false
+	if !countsAsMessage(c.Type) {
+		return command.Result{Outcome: command.Forbidden, Detail: "broadcasts cannot be edited or deleted; send another one"}
 	}
-	rec := t.session(c.session())
-	if rec == nil {
-		return Result{}, false
-	}
-	for _, u := range rec.Previous {
-		if u.PacketID == c.PacketID && u.Hash == c.Hash && u.Room == c.Room.Room {
-			if !slices.Contains(rec.Repeated, u.PacketID) {
-				rec.Repeated = append(rec.Repeated, u.PacketID)
-				t.setSession(c.session(), rec)
-			}
-			return Result{Seq: u.Seq, TS: u.TS, Duplicate: true}, true
-		}
-	}
-	return Result{}, false
-}
-
-const (
-	cidVersion   = 1
-	bySeqVersion = 1
-)
-
-// rememberCID stores a cid: version, hash, uvarint seq, uvarint ts; and beside it, by seq, who sent which cid.
-func (t *tx) rememberCID(d *draft, c *Append, e *Entry) {
-	b := append(make([]byte, 0, 32), cidVersion)
-	b = append(b, c.Hash[:]...)
-	b = binary.AppendUvarint(b, e.Seq)
-	b = binary.AppendUvarint(b, uint64(e.TS))
-	t.set(cidKey(c.Room, c.From.User, c.CID), b)
-	x := bySeq{seq: e.Seq, ts: e.TS, user: c.From.User, cid: c.CID}
-	t.buf = x.appendTo(t.buf[:0])
-	t.write(bySeqKey(d.key, e.Seq), t.buf)
-	d.cids = append(d.cids, x)
-}
-
-func decodeCID(b []byte) (seq uint64, ts int64, hash [16]byte, err error) {
-	r := readRecord(b, cidVersion)
-	copy(hash[:], r.fixed(uint64(len(hash))))
-	seq, ts = r.uvarint(), int64(r.uvarint())
-	if !r.end() {
-		return 0, 0, hash, fmt.Errorf("%w: cid", ErrEntry)
-	}
-	return seq, ts, hash, nil
-}
-
-// bySeq finds the cid of an entry, to forget it by age: version, uvarint ts, user with length, cid.
-type bySeq struct {
-	seq  uint64
-	ts   int64
-	user string
-	cid  string
-}
-
-func bySeqKey(k RoomKey, seq uint64) []byte {
-	return withNumber(key(prefixCIDBySeq, k.NS, k.Room), seq)
-}
-
-func (x *bySeq) appendTo(b []byte) []byte {
-	b = binary.AppendUvarint(append(b, bySeqVersion), uint64(x.ts))
-	return append(appendSized(b, x.user), x.cid...)
-}
-
-func decodeBySeq(seq uint64, b []byte) (bySeq, error) {
-	r := readRecord(b, bySeqVersion)
-	x := bySeq{seq: seq, ts: int64(r.uvarint()), user: string(r.sized()), cid: string(r.b)}
-	if r.bad {
-		return bySeq{}, fmt.Errorf("%w: cid of seq %d", ErrEntry, seq)
-	}
-	return x, nil
+	return command.Result{}
 }

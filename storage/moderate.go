@@ -5,68 +5,36 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/kv"
 )
 
-// Act is what somebody who runs a room does to it, or to somebody in it. The names are those of the calls (mod.freeze).
-type Act string
-
-// The acts. Each leaves a system entry in the room and a record in its audit log, unless everything is so already.
-const (
-	ActFreeze   Act = "freeze"
-	ActUnfreeze Act = "unfreeze"
-	ActSlow     Act = "slow" // Seconds between two messages of a member, 0 ends it
-	ActMute     Act = "mute" // for Seconds, 0 = until unmuted; as ban
-	ActUnmute   Act = "unmute"
-	ActBan      Act = "ban" // ends the membership too, and keeps the user from reading
-	ActUnban    Act = "unban"
-	ActKick     Act = "kick"     // ends the membership
-	ActPin      Act = "pin"      // Target
-	ActUnpin    Act = "unpin"    // Target
-	ActAnnounce Act = "announce" // Data, also in a frozen room
-	ActRole     Act = "role"     // of a member: Role
-	ActInvite   Act = "invite"   // makes User a member
-)
-
-// MaxPinned is how many messages of a room may be pinned.
+// MaxPinned is the maximum number of pinned messages of a room.
 const MaxPinned = 50
 
-// maxSeconds keeps an end below Forever.
+// maxSeconds keeps the end of a mute or ban below Forever.
 const maxSeconds = 1 << 42
 
-// Moderate carries out an act. Owners, operators and admins of the namespace may; on somebody who stands as high as
-// oneself only admins, and roles are given by owners.
-type Moderate struct {
-	Room       RoomKey `cbor:"1,keyasint"`
-	By         Actor   `cbor:"2,keyasint"`
-	Act        Act     `cbor:"3,keyasint"`
-	User       string  `cbor:"4,keyasint,omitempty"`
-	Seconds    int64   `cbor:"5,keyasint,omitempty"`
-	Role       Role    `cbor:"6,keyasint,omitempty"`
-	Target     uint64  `cbor:"7,keyasint,omitempty"`  // seq
-	Reason     string  `cbor:"8,keyasint,omitempty"`  // for people; shown in the room and kept in its audit log
-	Data       []byte  `cbor:"9,keyasint,omitempty"`  // a JSON value
-	MaxMembers uint64  `cbor:"10,keyasint,omitempty"` // of the room, for an invitation; 0 = no limit
-}
-
-func (*Moderate) kind() commandKind { return kindModerate }
-
-// rule is who may do an act, and what it does. do returns nil when everything is so already.
+// rule defines who may do an act, and what the act does. do returns nil if the act changes nothing.
 type rule struct {
-	event string // of the system entry
+	event string // event in the system entry
 	least rank
-	user  bool // the act is about somebody
-	do    func(t *tx, d *draft, c *Moderate, m Member) (*done, Result)
+	user  bool // the act affects a user
+	do    func(t *tx, d *draft, c *command.Moderate, m command.Member) (*actResult, command.Result)
 }
 
-// done is what an act has done, for the entry and the audit log.
-type done struct {
-	extra   []byte // JSON members of the entry's data, each led by a comma
+// actResult is the result of an act, for the system entry and the audit log.
+type actResult struct {
+	extra   []byte // JSON members of the entry's data, each with a leading comma
 	until   int64
 	seconds int64
-	after   func(e *Entry) (outbox uint64) // what needs the entry's seq
+	after   func(e *Entry) (outbox uint64) // changes that need the entry's seq
 }
 
-// rank orders those who are in a room.
+// rank orders the roles of users in a room.
 type rank int
 
 const (
@@ -79,17 +47,17 @@ const (
 
 func rankOf(r Role) rank {
 	switch r {
-	case RoleOwner:
+	case command.RoleOwner:
 		return rankOwner
-	case RoleOperator:
+	case command.RoleOperator:
 		return rankOperator
-	case RoleMember:
+	case command.RoleMember:
 		return rankMember
 	}
 	return rankNone
 }
 
-func (t *tx) rank(d *draft, by Actor) rank {
+func (t *tx) rank(d *draft, by command.Actor) rank {
 	switch {
 	case by.Admin:
 		return rankAdmin
@@ -99,30 +67,30 @@ func (t *tx) rank(d *draft, by Actor) rank {
 	return rankOf(t.member(d, by.User).Role)
 }
 
-var acts = map[Act]rule{
-	ActFreeze:   {event: "frozen", least: rankOperator, do: freezing(true)},
-	ActUnfreeze: {event: "unfrozen", least: rankOperator, do: freezing(false)},
-	ActSlow:     {event: "slow", least: rankOperator, do: (*tx).slow},
-	ActMute:     {event: "muted", least: rankOperator, user: true, do: (*tx).mute},
-	ActUnmute:   {event: "unmuted", least: rankOperator, user: true, do: (*tx).unmute},
-	ActBan:      {event: "banned", least: rankOperator, user: true, do: (*tx).ban},
-	ActUnban:    {event: "unbanned", least: rankOperator, user: true, do: (*tx).unban},
-	ActKick:     {event: "removed", least: rankOperator, user: true, do: (*tx).kick},
-	ActPin:      {event: "pinned", least: rankOperator, do: (*tx).pin},
-	ActUnpin:    {event: "unpinned", least: rankOperator, do: (*tx).unpin},
-	ActAnnounce: {event: "announced", least: rankOperator, do: (*tx).announce},
-	ActRole:     {event: "role", least: rankOwner, user: true, do: (*tx).setRole},
-	ActInvite:   {event: "invited", least: rankOperator, user: true, do: (*tx).invite},
+var acts = map[command.Act]rule{
+	command.ActFreeze:   {event: "frozen", least: rankOperator, do: setFrozen(true)},
+	command.ActUnfreeze: {event: "unfrozen", least: rankOperator, do: setFrozen(false)},
+	command.ActSlow:     {event: "slow", least: rankOperator, do: (*tx).setSlowMode},
+	command.ActMute:     {event: "muted", least: rankOperator, user: true, do: (*tx).mute},
+	command.ActUnmute:   {event: "unmuted", least: rankOperator, user: true, do: (*tx).unmute},
+	command.ActBan:      {event: "banned", least: rankOperator, user: true, do: (*tx).ban},
+	command.ActUnban:    {event: "unbanned", least: rankOperator, user: true, do: (*tx).unban},
+	command.ActKick:     {event: "removed", least: rankOperator, user: true, do: (*tx).kick},
+	command.ActPin:      {event: "pinned", least: rankOperator, do: (*tx).pin},
+	command.ActUnpin:    {event: "unpinned", least: rankOperator, do: (*tx).unpin},
+	command.ActAnnounce: {event: "announced", least: rankOperator, do: (*tx).announce},
+	command.ActRole:     {event: "role", least: rankOwner, user: true, do: (*tx).setRole},
+	command.ActInvite:   {event: "invited", least: rankOperator, user: true, do: (*tx).invite},
 }
 
-func (t *tx) moderate(c *Moderate) Result {
+func (t *tx) moderate(c *command.Moderate) command.Result {
 	d := t.room(c.Room)
 	if !d.exists() {
 		return noRoom(c.Room)
 	}
 	a, ok := acts[c.Act]
 	if !ok {
-		return Result{Outcome: Conflict, Detail: "there is no such act"}
+		return command.Result{Outcome: command.Conflict, Detail: "unknown action"}
 	}
 	by := t.rank(d, c.By)
 	if by < a.least {
@@ -130,24 +98,24 @@ func (t *tx) moderate(c *Moderate) Result {
 		if a.least == rankOwner {
 			who = "owners of the room"
 		}
-		return Result{Outcome: Forbidden, Detail: who + ", and admins, do that"}
+		return command.Result{Outcome: command.Forbidden, Detail: who + ", and admins, do that"}
 	}
-	var m Member
+	var m command.Member
 	if a.user {
 		if c.User == "" {
-			return Result{Outcome: NotFound, Detail: "the user is not named"}
+			return command.Result{Outcome: command.NotFound, Detail: "user is missing"}
 		}
 		m = t.member(d, c.User)
-		if own := c.Act == ActRole && c.User == c.By.User; by != rankAdmin && by <= rankOf(m.Role) && !own {
-			return Result{Outcome: Forbidden, Detail: fmt.Sprintf("%q is %s here: only who stands above may do that", c.User, m.Role)}
+		if own := c.Act == command.ActRole && c.User == c.By.User; by != rankAdmin && by <= rankOf(m.Role) && !own {
+			return command.Result{Outcome: command.Forbidden, Detail: fmt.Sprintf("%q is %s here; only a user with a higher role can do this", c.User, m.Role)}
 		}
 	}
 	did, refused := a.do(t, d, c, m)
-	if refused.Outcome != Done {
+	if refused.Outcome != command.Done {
 		return refused
 	}
 	if did == nil {
-		return Result{Present: true, Seq: d.head.Seq}
+		return command.Result{Present: true, Seq: d.head.Seq}
 	}
 	tail := append([]byte(`,"data":{"event":"`), a.event...)
 	tail = append(tail, '"')
@@ -159,7 +127,7 @@ func (t *tx) moderate(c *Moderate) Result {
 		tail = appendString(append(tail, `,"reason":`...), c.Reason)
 	}
 	e := t.push(d, TypeSystem, c.By, "", t.member(d, c.By.User).Role, append(tail, '}'), 0)
-	r := Result{Seq: e.Seq, TS: e.TS}
+	r := command.Result{Seq: e.Seq, TS: e.TS}
 	if did.after != nil {
 		r.Outbox = did.after(e)
 	}
@@ -170,96 +138,96 @@ func (t *tx) moderate(c *Moderate) Result {
 	return r
 }
 
-// end is when something that is to last for seconds ends; 0 = Forever.
-func (t *tx) end(seconds int64) int64 {
+// endTime returns the log time at which a restriction of that many seconds ends; 0 = Forever.
+func (t *tx) endTime(seconds int64) int64 {
 	if seconds <= 0 {
-		return Forever
+		return command.Forever
 	}
 	return t.now + min(seconds, maxSeconds)*1000
 }
 
 func untilJSON(until int64) []byte {
-	if until == Forever {
+	if until == command.Forever {
 		return nil
 	}
 	return strconv.AppendInt([]byte(`,"until":`), until, 10)
 }
 
-func freezing(on bool) func(*tx, *draft, *Moderate, Member) (*done, Result) {
-	return func(_ *tx, d *draft, _ *Moderate, _ Member) (*done, Result) {
+func setFrozen(on bool) func(*tx, *draft, *command.Moderate, command.Member) (*actResult, command.Result) {
+	return func(_ *tx, d *draft, _ *command.Moderate, _ command.Member) (*actResult, command.Result) {
 		if d.settings.Frozen == on {
-			return nil, Result{}
+			return nil, command.Result{}
 		}
-		d.change().Frozen = on
-		return &done{}, Result{}
+		d.changeSettings().Frozen = on
+		return &actResult{}, command.Result{}
 	}
 }
 
-const saidVersion = 1
+const lastMessageVersion = 1
 
-// said returns the log time of a user's last message in a room in slow mode, 0 = none.
-func (t *tx) said(k RoomKey, user string) int64 {
-	b := t.get(saidKey(k, user))
+// lastMessageTime returns the log time of a user's last message in a room with slow mode, 0 = none.
+func (t *tx) lastMessageTime(k RoomKey, user string) int64 {
+	b := t.get(lastMessageKey(k, user))
 	if b == nil {
 		return 0
 	}
-	r := readRecord(b, saidVersion)
-	v := r.fixed(seqBytes)
-	if !r.end() {
-		t.fail(fmt.Errorf("%w: last message of %q in room %q", ErrEntry, user, k.Room))
+	r := readRecord(b, lastMessageVersion)
+	v := r.Fixed(kv.NumberBytes)
+	if !r.End() {
+		t.fail(fmt.Errorf("%w: last message of %q in room %q", r.Fault(ErrEntry), user, k.Room))
 		return 0
 	}
 	return int64(binary.BigEndian.Uint64(v))
 }
 
-// slowed refuses a message that comes too soon in slow mode, which is for whoever does not run the room.
-func (t *tx) slowed(d *draft, c *Append, role Role) Result {
+// checkSlowMode refuses a message that comes too early in slow mode. Operators, owners and admins are exempt.
+func (t *tx) checkSlowMode(d *draft, c *command.Append, role Role) command.Result {
 	if d.settings.Slow == 0 || c.From.Admin || rankOf(role) >= rankOperator || !countsAsMessage(c.Type) {
-		return Result{}
+		return command.Result{}
 	}
-	if last := t.said(d.key, c.From.User); last != 0 && t.now < last+d.settings.Slow*1000 {
-		return Result{
-			Outcome: SlowMode, TS: last + d.settings.Slow*1000 - t.now,
+	if last := t.lastMessageTime(d.key, c.From.User); last != 0 && t.now < last+d.settings.Slow*1000 {
+		return command.Result{
+			Outcome: command.SlowMode, TS: last + d.settings.Slow*1000 - t.now,
 			Detail: fmt.Sprintf("the room is in slow mode: one message every %d seconds", d.settings.Slow),
 		}
 	}
-	t.set(saidKey(d.key, c.From.User), withNumber([]byte{saidVersion}, uint64(max(t.now, 1))))
-	return Result{}
+	t.set(lastMessageKey(d.key, c.From.User), kv.AppendNumber([]byte{lastMessageVersion}, uint64(max(t.now, 1))))
+	return command.Result{}
 }
 
-func (t *tx) forgetSaid(k RoomKey) {
-	p := key(prefixSaid, k.NS, k.Room)
-	t.forgetRange(p, end(p))
+func (t *tx) deleteLastMessageTimes(k RoomKey) {
+	p := key(prefixLastMessage, k.NS, k.Room)
+	t.delRange(p, kv.End(p))
 }
 
-func (t *tx) slow(d *draft, c *Moderate, _ Member) (*done, Result) {
+func (t *tx) setSlowMode(d *draft, c *command.Moderate, _ command.Member) (*actResult, command.Result) {
 	if c.Seconds < 0 || c.Seconds > maxSeconds {
-		return nil, Result{Outcome: Conflict, Detail: "slow mode is a number of seconds"}
+		return nil, command.Result{Outcome: command.Conflict, Detail: "seconds must not be negative or too large"}
 	}
 	if d.settings.Slow == c.Seconds {
-		return nil, Result{}
+		return nil, command.Result{}
 	}
-	d.change().Slow = c.Seconds
+	d.changeSettings().Slow = c.Seconds
 	if c.Seconds == 0 {
-		t.forgetSaid(d.key)
+		t.deleteLastMessageTimes(d.key)
 	}
-	return &done{extra: strconv.AppendInt([]byte(`,"seconds":`), c.Seconds, 10), seconds: c.Seconds}, Result{}
+	return &actResult{extra: strconv.AppendInt([]byte(`,"seconds":`), c.Seconds, 10), seconds: c.Seconds}, command.Result{}
 }
 
-// maxRestricted bounds the users of a room who are muted or banned.
+// maxRestricted limits the number of muted or banned users of a room.
 const maxRestricted = 10_000
 
-// sweepEach is how often, in ms of log time, a room that is full of ended mutes and bans forgets them.
+// sweepEach is the interval, in ms of log time, at which a room at this limit removes ended mutes and bans.
 const sweepEach = 60 * 60 * 1000
 
-// restrictable refuses one more mute or ban where there are as many as are allowed.
-func (t *tx) restrictable(d *draft, m Member) Result {
-	if m.restricted() || d.settings.Restricted < maxRestricted {
-		return Result{}
+// checkRestricted refuses another mute or ban if the room is at the limit.
+func (t *tx) checkRestricted(d *draft, m command.Member) command.Result {
+	if m.Restricted() || d.settings.Restricted < maxRestricted {
+		return command.Result{}
 	}
 	if t.now >= d.settings.Swept+sweepEach {
-		d.change().Swept = t.now
-		for _, u := range t.known(d) {
+		d.changeSettings().Swept = t.now
+		for _, u := range t.usersIn(d) {
 			old := t.member(d, u)
 			left := old
 			if left.Muted <= t.now {
@@ -274,181 +242,219 @@ func (t *tx) restrictable(d *draft, m Member) Result {
 		}
 	}
 	if d.settings.Restricted < maxRestricted {
-		return Result{}
+		return command.Result{}
 	}
-	return Result{Outcome: Limit, Detail: fmt.Sprintf("%d users are muted or banned here, which is the limit; lift some first", maxRestricted)}
+	return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf("%d users are muted or banned here, which is the limit; unmute or unban some first", maxRestricted)}
 }
 
-func (t *tx) mute(d *draft, c *Moderate, m Member) (*done, Result) {
-	if r := t.restrictable(d, m); r.Outcome != Done {
+func (t *tx) mute(d *draft, c *command.Moderate, m command.Member) (*actResult, command.Result) {
+	if r := t.checkRestricted(d, m); r.Outcome != command.Done {
 		return nil, r
 	}
-	m.Muted = t.end(c.Seconds)
+	m.Muted = t.endTime(c.Seconds)
 	t.setMember(d, c.User, m)
-	return &done{extra: untilJSON(m.Muted), until: m.Muted}, Result{}
+	return &actResult{extra: untilJSON(m.Muted), until: m.Muted}, command.Result{}
 }
 
-func (t *tx) unmute(d *draft, c *Moderate, m Member) (*done, Result) {
+func (t *tx) unmute(d *draft, c *command.Moderate, m command.Member) (*actResult, command.Result) {
 	if m.Muted <= t.now {
-		return nil, Result{}
+		return nil, command.Result{}
 	}
 	m.Muted = 0
 	t.setMember(d, c.User, m)
-	return &done{}, Result{}
+	return &actResult{}, command.Result{}
 }
 
-func (t *tx) ban(d *draft, c *Moderate, m Member) (*done, Result) {
-	if r := t.restrictable(d, m); r.Outcome != Done {
+func (t *tx) ban(d *draft, c *command.Moderate, m command.Member) (*actResult, command.Result) {
+	if r := t.checkRestricted(d, m); r.Outcome != command.Done {
 		return nil, r
 	}
-	until := t.end(c.Seconds)
-	if d.settings.Kind == Direct { // which keeps its two
+	until := t.endTime(c.Seconds)
+	if d.settings.Kind == command.Direct { // its two users stay members
 		m.Banned = until
 		t.setMember(d, c.User, m)
-		return &done{extra: untilJSON(until), until: until}, Result{}
+		t.changed.list(d.key, c.User)
+		return &actResult{extra: untilJSON(until), until: until}, command.Result{}
 	}
-	return &done{extra: untilJSON(until), until: until, after: func(e *Entry) uint64 {
+	return &actResult{extra: untilJSON(until), until: until, after: func(e *Entry) uint64 {
 		more := append([]byte(`,"event":"banned"`), untilJSON(until)...)
-		n := noteOf(InboxRemoved, d.key, c.By, c.User, e.Seq, more).because(c.Reason)
-		return t.expel(d, c.User, m, Member{Since: e.Seq, At: t.now, Muted: m.Muted, Banned: until}, n)
-	}}, Result{}
+		n := newNotification(InboxRemoved, d.key, c.By, c.User, e.Seq, more).withReason(c.Reason)
+		return t.endMembership(d, c.User, m, command.Member{Since: e.Seq, At: t.now, Muted: m.Muted, Banned: until}, n)
+	}}, command.Result{}
 }
 
-// expel ends a membership, where there is one, and writes what is left of it. The user is told, also one who was no member
-// and is known: of a public room they are kept out all the same.
-func (t *tx) expel(d *draft, user string, was, left Member, n *note) (outbox uint64) {
-	t.setMember(d, user, left)
-	if was.Role != "" {
-		d.change().Members--
-		return t.post(d.key, user, Member{Since: left.Since}, n)
-	}
-	if n == nil || !t.acquainted(d.key.NS, user) {
-		return 0
-	}
-	return t.postItem(&outboxItem{Do: followNote, Room: d.key, User: user, Seq: left.Since, Note: n})
-}
-
-func (t *tx) unban(d *draft, c *Moderate, m Member) (*done, Result) {
+func (t *tx) unban(d *draft, c *command.Moderate, m command.Member) (*actResult, command.Result) {
 	if m.Banned <= t.now {
-		return nil, Result{}
+		return nil, command.Result{}
 	}
 	m.Banned = 0
 	t.setMember(d, c.User, m)
-	return &done{}, Result{}
+	if m.Role != "" { // in a direct room
+		t.changed.list(d.key, c.User)
+	}
+	return &actResult{}, command.Result{}
 }
 
-func (t *tx) kick(d *draft, c *Moderate, m Member) (*done, Result) {
+func (t *tx) kick(d *draft, c *command.Moderate, m command.Member) (*actResult, command.Result) {
 	if m.Role == "" {
-		return nil, Result{}
+		return nil, command.Result{}
 	}
-	if d.settings.Kind == Direct {
+	if d.settings.Kind == command.Direct {
 		return nil, directKeepsItsTwo()
 	}
-	return &done{after: func(e *Entry) uint64 {
-		n := noteOf(InboxRemoved, d.key, c.By, c.User, e.Seq, []byte(`,"event":"removed"`)).because(c.Reason)
-		return t.expel(d, c.User, m, Member{Since: e.Seq, At: t.now, Muted: m.Muted}, n)
-	}}, Result{}
+	return &actResult{after: func(e *Entry) uint64 {
+		n := newNotification(InboxRemoved, d.key, c.By, c.User, e.Seq, []byte(`,"event":"removed"`)).withReason(c.Reason)
+		return t.endMembership(d, c.User, m, command.Member{Since: e.Seq, At: t.now, Muted: m.Muted}, n)
+	}}, command.Result{}
 }
 
-func directKeepsItsTwo() Result {
-	return Result{Outcome: Conflict, Detail: "a direct room has its two users, always"}
+func directKeepsItsTwo() command.Result {
+	return command.Result{Outcome: command.Conflict, Detail: "the members of a direct room cannot change"}
 }
 
-func (t *tx) setRole(d *draft, c *Moderate, m Member) (*done, Result) {
+func (t *tx) setRole(d *draft, c *command.Moderate, m command.Member) (*actResult, command.Result) {
 	if rankOf(c.Role) == rankNone {
-		return nil, Result{Outcome: Conflict, Detail: "a role is owner, operator or member"}
+		return nil, command.Result{Outcome: command.Conflict, Detail: "role must be owner, operator or member"}
 	}
 	if m.Role == "" {
-		return nil, Result{Outcome: NotMember, Detail: fmt.Sprintf("%q is not a member; invite them first", c.User)}
+		return nil, command.Result{Outcome: command.NotMember, Detail: fmt.Sprintf("%q is not a member; invite them first", c.User)}
 	}
 	if m.Role == c.Role {
-		return nil, Result{}
+		return nil, command.Result{}
 	}
 	extra := append(append([]byte(`,"role":"`), c.Role...), '"')
-	return &done{extra: extra, after: func(e *Entry) uint64 {
+	return &actResult{extra: extra, after: func(e *Entry) uint64 {
 		m.Role = c.Role
 		t.setMember(d, c.User, m)
-		return t.postItem(&outboxItem{
+		return t.queueFollowUp(&outboxItem{
 			Room: d.key, User: c.User, Role: m.Role, Seq: m.Since, At: m.At, Quiet: true,
-			Note: noteOf(InboxRole, d.key, c.By, c.User, e.Seq, extra),
+			Note: newNotification(InboxRole, d.key, c.By, c.User, e.Seq, extra),
 		})
-	}}, Result{}
+	}}, command.Result{}
 }
 
-func (t *tx) invite(d *draft, c *Moderate, m Member) (*done, Result) {
+func (t *tx) invite(d *draft, c *command.Moderate, m command.Member) (*actResult, command.Result) {
 	if m.Role != "" {
-		return nil, Result{}
+		return nil, command.Result{}
 	}
-	if d.settings.Kind == Direct {
+	if d.settings.Kind == command.Direct {
 		return nil, directKeepsItsTwo()
 	}
 	if m.Banned > t.now {
-		return nil, Result{Outcome: Conflict, Detail: fmt.Sprintf("%q is banned; lift the ban first", c.User)}
+		return nil, command.Result{Outcome: command.Conflict, Detail: fmt.Sprintf("%q is banned; lift the ban first", c.User)}
 	}
-	if hasInbox(c.By.User) && t.blocked(d.key.NS, c.User, c.By.User) {
-		return nil, Result{Outcome: Forbidden, Detail: fmt.Sprintf("%q cannot be invited", c.User)}
+	if command.HasInbox(c.By.User) && t.blocked(d.key.NS, c.User, c.By.User) {
+		return nil, command.Result{Outcome: command.Forbidden, Detail: fmt.Sprintf("%q cannot be invited", c.User)}
 	}
-	if r := t.full(d, c.MaxMembers); r.Outcome != Done {
+	if r := t.checkMemberLimit(d, c.MaxMembers); r.Outcome != command.Done {
 		return nil, r
 	}
-	return &done{after: func(e *Entry) uint64 {
-		d.change().Members++
-		m = Member{Role: RoleMember, Since: e.Seq, At: t.now, Muted: m.Muted}
+	return &actResult{after: func(e *Entry) uint64 {
+		d.changeSettings().Members++
+		m = command.Member{Role: command.RoleMember, Since: e.Seq, At: t.now, Muted: m.Muted}
 		t.setMember(d, c.User, m)
-		return t.post(d.key, c.User, m, noteOf(InboxInvited, d.key, c.By, c.User, e.Seq, nil).because(c.Reason))
-	}}, Result{}
-}
-
-// full refuses one more member of a room that has as many as are allowed.
-func (t *tx) full(d *draft, limit uint64) Result {
-	if limit > 0 && d.settings.Members >= limit {
-		return Result{Outcome: Limit, Detail: fmt.Sprintf("the room has %d members, which is the limit (rooms.members)", d.settings.Members)}
-	}
-	return Result{}
+		return t.queueMembership(d.key, c.User, m, newNotification(InboxInvited, d.key, c.By, c.User, e.Seq, nil).withReason(c.Reason))
+	}}, command.Result{}
 }
 
 func targetJSON(seq uint64) []byte { return strconv.AppendUint([]byte(`,"target":`), seq, 10) }
 
-func (t *tx) pin(d *draft, c *Moderate, _ Member) (*done, Result) {
+func (t *tx) pin(d *draft, c *command.Moderate, _ command.Member) (*actResult, command.Result) {
 	if slices.Contains(d.settings.Pinned, c.Target) {
-		return nil, Result{}
+		return nil, command.Result{}
 	}
 	if len(d.settings.Pinned) >= MaxPinned {
-		return nil, Result{Outcome: Limit, Detail: fmt.Sprintf("%d messages are pinned, which is the limit; unpin one first", MaxPinned)}
+		return nil, command.Result{Outcome: command.Limit, Detail: fmt.Sprintf("%d messages are pinned, which is the limit; unpin one first", MaxPinned)}
 	}
-	e, r := t.standing(d, c.Target)
+	e, r := t.unexpiredMessage(d, c.Target)
 	if e == nil {
 		return nil, r
 	}
 	if e.Erased > 0 {
-		return nil, Result{Outcome: Conflict, Detail: fmt.Sprintf("message %d is deleted", c.Target)}
+		return nil, command.Result{Outcome: command.Conflict, Detail: fmt.Sprintf("message %d is deleted", c.Target)}
 	}
-	st := d.change()
+	st := d.changeSettings()
 	st.Pinned = append([]uint64{c.Target}, st.Pinned...)
-	return &done{extra: targetJSON(c.Target)}, Result{}
+	return &actResult{extra: targetJSON(c.Target)}, command.Result{}
 }
 
-func (t *tx) unpin(d *draft, c *Moderate, _ Member) (*done, Result) {
+func (t *tx) unpin(d *draft, c *command.Moderate, _ command.Member) (*actResult, command.Result) {
 	if !d.unpin(c.Target) {
-		return nil, Result{}
+		return nil, command.Result{}
 	}
-	return &done{extra: targetJSON(c.Target)}, Result{}
+	return &actResult{extra: targetJSON(c.Target)}, command.Result{}
 }
 
-// unpin reports whether the message was pinned.
+// unpin unpins a message and reports whether it was pinned.
 func (d *draft) unpin(seq uint64) bool {
 	i := slices.Index(d.settings.Pinned, seq)
 	if i < 0 {
 		return false
 	}
-	st := d.change()
+	st := d.changeSettings()
 	st.Pinned = slices.Delete(slices.Clone(st.Pinned), i, i+1)
 	return true
 }
 
-func (t *tx) announce(d *draft, c *Moderate, _ Member) (*done, Result) {
-	if r := t.silenced(t.member(d, c.By.User)); r.Outcome != Done && !c.By.Admin {
+func (t *tx) announce(d *draft, c *command.Moderate, _ command.Member) (*actResult, command.Result) {
+	if r := t.checkSilenced(t.member(d, c.By.User)); r.Outcome != command.Done && !c.By.Admin {
 		return nil, r
 	}
-	return &done{extra: append([]byte(`,"announcement":`), c.Data...)}, Result{}
+	return &actResult{extra: append([]byte(`,"announcement":`), c.Data...)}, command.Result{}
+}
+
+// AuditRecord is one moderation action in a room. Records are kept when entries of the room, or the room itself, are
+// deleted.
+type AuditRecord struct {
+	At      int64  `cbor:"1,keyasint"` // log time, ms
+	Seq     uint64 `cbor:"2,keyasint"` // of the entry that reports the action in the room
+	By      string `cbor:"3,keyasint"`
+	Act     string `cbor:"4,keyasint"` // an Act, "delete" or "import"
+	User    string `cbor:"5,keyasint,omitempty"`
+	Reason  string `cbor:"6,keyasint,omitempty"`
+	Until   int64  `cbor:"7,keyasint,omitempty"` // log time (ms); Forever = no end
+	Seconds int64  `cbor:"8,keyasint,omitempty"`
+	Role    Role   `cbor:"9,keyasint,omitempty"`
+	Target  uint64 `cbor:"10,keyasint,omitempty"` // seq of the message affected
+
+	Pos uint64 `cbor:"-"` // position over all rooms; identifies the record for the next page
+}
+
+func (t *tx) audit(d *draft, e *Entry, r AuditRecord) {
+	r.At, r.Seq = e.TS, e.Seq
+	t.setUncached(auditKey(d.key, e.Pos), encodeRecord(r))
+}
+
+// Audit returns at most limit audit records of the room, newest first. It starts before the record with the given Pos,
+// or at the newest if before is 0.
+func (s *Store) Audit(k RoomKey, before uint64, limit int) (out []AuditRecord, err error) {
+	prefix := key(prefixAudit, k.NS, k.Room)
+	upper := kv.End(prefix)
+	if before != 0 {
+		upper = auditKey(k, before)
+	}
+	err = s.snapshot(func(r pebble.Reader) (err error) {
+		it, err := r.NewIter(&pebble.IterOptions{LowerBound: prefix, UpperBound: upper})
+		if err != nil {
+			return fmt.Errorf("read the store: %w", err)
+		}
+		defer func() {
+			if closing := it.Close(); err == nil && closing != nil {
+				err = fmt.Errorf("read the store: %w", closing)
+			}
+		}()
+		for ok := it.Last(); ok && len(out) < limit; ok = it.Prev() {
+			v, err := it.ValueAndErr()
+			if err != nil {
+				return fmt.Errorf("read the store: %w", err)
+			}
+			a := AuditRecord{Pos: kv.LastNumber(it.Key())}
+			if err := decodeRecord(v, &a); err != nil {
+				return fmt.Errorf("audit log of room %q: %w", k.Room, err)
+			}
+			out = append(out, a)
+		}
+		return nil
+	})
+	return out, err
 }

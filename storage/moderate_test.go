@@ -11,50 +11,52 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
+
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// moderated is a room with an owner, two operators, two members, and nobody else.
-func moderated(t *testing.T, kind RoomKind) *testLog {
+// moderated returns a log with a room that has an owner, two operators and two members.
+func moderated(t *testing.T, kind command.RoomKind) *testLog {
 	t.Helper()
 	l := newTestLog(t)
-	l.done(&RoomCreate{Room: room("r"), By: from("olga"), Kind: kind})
+	l.done(&command.RoomCreate{Room: room("r"), By: from("olga"), Kind: kind})
 	for _, u := range []string{"opa", "otto", "mia", "max"} {
-		l.done(&Join{Room: room("r"), By: Actor{User: u, Admin: true}})
+		l.done(&command.Join{Room: room("r"), By: command.Actor{User: u, Admin: true}})
 	}
 	for _, u := range []string{"opa", "otto"} {
-		l.done(&Moderate{Room: room("r"), By: from("olga"), Act: ActRole, User: u, Role: RoleOperator})
+		l.done(&command.Moderate{Room: room("r"), By: from("olga"), Act: command.ActRole, User: u, Role: command.RoleOperator})
 	}
-	l.done(&Append{Room: room("r"), From: from("mia"), Type: "text", Tail: []byte(`,"data":{"text":"pin me"}`)})
+	l.done(&command.Append{Room: room("r"), From: from("mia"), Type: "text", Tail: []byte(`,"data":{"text":"pin me"}`)})
 	return l
 }
 
-func act(by string, a Act, user string) *Moderate {
-	c := &Moderate{
-		Room: room("r"), By: Actor{User: by, Admin: by == "root", Guest: by == "guest~1"}, Act: a, User: user, Role: RoleOperator,
+func act(by string, a command.Act, user string) *command.Moderate {
+	c := &command.Moderate{
+		Room: room("r"), By: command.Actor{User: by, Admin: by == "root", Guest: by == "guest~1"}, Act: a, User: user, Role: command.RoleOperator,
 		Data: []byte(`{"text":"hear"}`), Target: 7, Seconds: 60,
 	}
 	return c
 }
 
-// Every act by everybody on everybody.
-func TestWhoMayModerate(t *testing.T) {
+// Tests each act by each role on each role.
+func TestModerationAccess(t *testing.T) {
 	ranks := map[string]int{"root": 4, "olga": 3, "opa": 2, "otto": 2, "mia": 1, "max": 1, "eve": 0, "guest~1": 0}
 	for _, a := range slices.Sorted(maps.Keys(acts)) {
 		for by, rank := range ranks {
 			for _, whom := range []string{"olga", "otto", "max", "zoe"} {
-				l := moderated(t, Private)
+				l := moderated(t, command.Private)
 				before := l.head("r").Seq
 				r := l.do(act(by, a, whom))
 				least := 2
-				if a == ActRole {
+				if a == command.ActRole {
 					least = 3
 				}
-				above := rank > ranks[whom] || rank == 4 || a == ActRole && by == whom
+				above := rank > ranks[whom] || rank == 4 || a == command.ActRole && by == whom
 				may := rank >= least && (!acts[a].user || above)
-				if forbidden := r.Outcome == Forbidden; forbidden == may {
+				if forbidden := r.Outcome == command.Forbidden; forbidden == may {
 					t.Errorf("%s by %s on %s: %v %s", a, by, whom, r.Outcome, r.Detail)
 				}
-				if appended := l.head("r").Seq - before; r.Outcome != Done && appended != 0 || appended > 1 {
+				if appended := l.head("r").Seq - before; r.Outcome != command.Done && appended != 0 || appended > 1 {
 					t.Errorf("%s by %s on %s: %v, and %d entries", a, by, whom, r.Outcome, appended)
 				}
 			}
@@ -62,23 +64,23 @@ func TestWhoMayModerate(t *testing.T) {
 	}
 }
 
-// What an act leaves: an entry that says so, a record in the audit log, and nothing when it is done again.
-func TestActsAreToldOnce(t *testing.T) {
-	for a, want := range map[Act]string{
-		ActFreeze:   `{"event":"frozen"}`,
-		ActSlow:     `{"event":"slow","seconds":60}`,
-		ActMute:     `{"event":"muted","user":"max","until":1060000}`,
-		ActBan:      `{"event":"banned","user":"max","until":1060000}`,
-		ActKick:     `{"event":"removed","user":"max"}`,
-		ActPin:      `{"event":"pinned","target":7}`,
-		ActAnnounce: `{"event":"announced","announcement":{"text":"hear"}}`,
-		ActRole:     `{"event":"role","user":"max","role":"operator"}`,
-		ActInvite:   `{"event":"invited","user":"zoe"}`,
+// Each act appends one entry and one audit record. Repeating it changes nothing.
+func TestRepeatedActsAppendNothing(t *testing.T) {
+	for a, want := range map[command.Act]string{
+		command.ActFreeze:   `{"event":"frozen"}`,
+		command.ActSlow:     `{"event":"slow","seconds":60}`,
+		command.ActMute:     `{"event":"muted","user":"max","until":1060000}`,
+		command.ActBan:      `{"event":"banned","user":"max","until":1060000}`,
+		command.ActKick:     `{"event":"removed","user":"max"}`,
+		command.ActPin:      `{"event":"pinned","target":7}`,
+		command.ActAnnounce: `{"event":"announced","announcement":{"text":"hear"}}`,
+		command.ActRole:     `{"event":"role","user":"max","role":"operator"}`,
+		command.ActInvite:   `{"event":"invited","user":"zoe"}`,
 	} {
 		t.Run(string(a), func(t *testing.T) {
-			l := moderated(t, Private)
+			l := moderated(t, command.Private)
 			c := act("olga", a, "max")
-			if a == ActInvite {
+			if a == command.ActInvite {
 				c.User = "zoe"
 			}
 			c.Reason = `be "nice"`
@@ -99,7 +101,7 @@ func TestActsAreToldOnce(t *testing.T) {
 				log[0].Reason != c.Reason || log[0].At != l.now {
 				t.Errorf("audit log %+v, %v", log, err)
 			}
-			if a == ActMute || a == ActBan || a == ActAnnounce { // these begin anew
+			if a == command.ActMute || a == command.ActBan || a == command.ActAnnounce { // repeating these has an effect
 				return
 			}
 			if again := l.done(c); !again.Present || l.head("r").Seq != r.Seq {
@@ -110,83 +112,83 @@ func TestActsAreToldOnce(t *testing.T) {
 }
 
 func TestMuteEnds(t *testing.T) {
-	l := moderated(t, Public)
-	l.done(act("opa", ActMute, "max"))
-	l.done(act("opa", ActMute, "visitor")) // no member
+	l := moderated(t, command.Public)
+	l.done(act("opa", command.ActMute, "max"))
+	l.done(act("opa", command.ActMute, "visitor")) // not a member
 	for _, u := range []string{"max", "visitor"} {
-		if r := l.do(say("r", u, "hi")); r.Outcome != Muted || r.TS != 60_000 {
+		if r := l.do(say("r", u, "hi")); r.Outcome != command.Muted || r.TS != 60_000 {
 			t.Errorf("%s: %+v", u, r)
 		}
 	}
 	l.now += 59_999
-	if r := l.do(say("r", "max", "hi")); r.Outcome != Muted {
+	if r := l.do(say("r", "max", "hi")); r.Outcome != command.Muted {
 		t.Errorf("a moment before: %+v", r)
 	}
 	l.now++
 	l.done(say("r", "max", "hi"))
 	l.done(say("r", "visitor", "hi"))
 
-	forever := act("opa", ActMute, "max")
+	forever := act("opa", command.ActMute, "max")
 	forever.Seconds = 0
 	l.done(forever)
 	l.now += 1 << 45
-	if r := l.do(say("r", "max", "hi")); r.Outcome != Muted || r.TS != 0 {
+	if r := l.do(say("r", "max", "hi")); r.Outcome != command.Muted || r.TS != 0 {
 		t.Errorf("without an end: %+v", r)
 	}
-	l.done(act("otto", ActUnmute, "max"))
+	l.done(act("otto", command.ActUnmute, "max"))
 	l.done(say("r", "max", "hi"))
 }
 
-// A mute goes along when its user leaves and comes back.
+// A mute remains when its user leaves the room and joins again.
 func TestLeavingDoesNotUnmute(t *testing.T) {
-	l := moderated(t, Public)
-	l.done(act("opa", ActMute, "max"))
-	l.done(&Leave{Room: room("r"), By: from("max")})
-	l.done(&Join{Room: room("r"), By: from("max")})
-	if r := l.do(say("r", "max", "hi")); r.Outcome != Muted {
+	l := moderated(t, command.Public)
+	l.done(act("opa", command.ActMute, "max"))
+	l.done(&command.Leave{Room: room("r"), By: from("max")})
+	l.done(&command.Join{Room: room("r"), By: from("max")})
+	if r := l.do(say("r", "max", "hi")); r.Outcome != command.Muted {
 		t.Errorf("%+v", r)
 	}
-	l.done(act("opa", ActKick, "max"))
-	if r := l.do(say("r", "max", "hi")); r.Outcome != Muted {
+	l.done(act("opa", command.ActKick, "max"))
+	if r := l.do(say("r", "max", "hi")); r.Outcome != command.Muted {
 		t.Errorf("after a kick: %+v", r)
 	}
 }
 
 func TestBan(t *testing.T) {
-	l := moderated(t, Public)
+	l := moderated(t, command.Public)
 	members := l.count("r")
-	r := l.done(act("opa", ActBan, "max"))
+	r := l.done(act("opa", command.ActBan, "max"))
 	if l.count("r") != members-1 || r.Outbox == 0 {
 		t.Errorf("%d members of %d, %+v", l.count("r"), members, r)
 	}
-	for _, c := range []Command{say("r", "max", "hi"), &Join{Room: room("r"), By: from("max")}} {
-		if r := l.do(c); r.Outcome != Banned || r.TS != 60_000 {
+	for _, c := range []command.Command{say("r", "max", "hi"), &command.Join{Room: room("r"), By: from("max")}} {
+		if r := l.do(c); r.Outcome != command.Banned || r.TS != 60_000 {
 			t.Errorf("%T: %+v", c, r)
 		}
 	}
-	if r := l.do(act("opa", ActInvite, "max")); r.Outcome != Conflict {
+	if r := l.do(act("opa", command.ActInvite, "max")); r.Outcome != command.Conflict {
 		t.Errorf("invited: %+v", r)
 	}
 	l.now += 60_000
-	l.done(&Join{Room: room("r"), By: from("max")})
+	l.done(&command.Join{Room: room("r"), By: from("max")})
 	l.done(say("r", "max", "hi"))
 
-	forever := act("opa", ActBan, "stranger")
+	forever := act("opa", command.ActBan, "stranger")
 	forever.Seconds = 0
-	if r := l.done(forever); r.Outbox != 0 || l.count("r") != members { // nobody knows them: there is no inbox to tell
+	if r := l.done(forever); r.Outbox != 0 || l.count("r") != members { // an unknown user gets no notification
 		t.Errorf("one who was no member: %+v, %d members", r, l.count("r"))
 	}
 	if list, err := l.s.Members(room("r"), "", 100); err != nil || len(list) != int(members) {
 		t.Errorf("%d in the list, %v", len(list), err)
 	}
-	l.done(&RoomDelete{Room: room("r"), By: from("olga")})
-	l.done(&RoomCreate{Room: room("r"), By: from("olga"), Kind: Public})
+	l.done(&command.RoomDelete{Room: room("r"), By: from("olga")})
+	l.done(&command.RoomCreate{Room: room("r"), By: from("olga"), Kind: command.Public})
 	l.done(say("r", "stranger", "a new room knows no old bans"))
 }
 
 func TestSlowMode(t *testing.T) {
-	l := moderated(t, Public)
-	c := act("opa", ActSlow, "")
+	l := moderated(t, command.Public)
+	c := act("opa", command.ActSlow, "")
 	c.Seconds = 10
 	l.done(c)
 	l.done(say("r", "max", "1"))
@@ -195,7 +197,7 @@ func TestSlowMode(t *testing.T) {
 		l.done(say("r", u, "2"))
 	}
 	l.now += 4_000
-	if r := l.do(say("r", "max", "2")); r.Outcome != SlowMode || r.TS != 6_000 {
+	if r := l.do(say("r", "max", "2")); r.Outcome != command.SlowMode || r.TS != 6_000 {
 		t.Errorf("%+v", r)
 	}
 	l.done(say("r", "mia", "1"))
@@ -207,79 +209,79 @@ func TestSlowMode(t *testing.T) {
 	c.Seconds = 20
 	l.done(c)
 	l.done(say("r", "max", "slow mode begins anew"))
-	if r := l.do(say("r", "max", "5")); r.Outcome != SlowMode {
+	if r := l.do(say("r", "max", "5")); r.Outcome != command.SlowMode {
 		t.Errorf("%+v", r)
 	}
 }
 
 func TestAnnouncedInAFrozenRoom(t *testing.T) {
-	l := moderated(t, Public)
-	l.done(act("opa", ActFreeze, ""))
-	if r := l.do(say("r", "max", "hi")); r.Outcome != Frozen {
+	l := moderated(t, command.Public)
+	l.done(act("opa", command.ActFreeze, ""))
+	if r := l.do(say("r", "max", "hi")); r.Outcome != command.Frozen {
 		t.Errorf("%+v", r)
 	}
-	l.done(act("opa", ActAnnounce, ""))
-	l.done(act("opa", ActUnfreeze, ""))
+	l.done(act("opa", command.ActAnnounce, ""))
+	l.done(act("opa", command.ActUnfreeze, ""))
 	l.done(say("r", "max", "hi"))
 }
 
 func TestMembersAreLimited(t *testing.T) {
-	l := moderated(t, Public)
+	l := moderated(t, command.Public)
 	limit := l.count("r")
-	if r := l.do(&Join{Room: room("r"), By: from("zoe"), MaxMembers: limit}); r.Outcome != Limit {
+	if r := l.do(&command.Join{Room: room("r"), By: from("zoe"), MaxMembers: limit}); r.Outcome != command.Limit {
 		t.Errorf("%+v", r)
 	}
-	c := act("opa", ActInvite, "zoe")
+	c := act("opa", command.ActInvite, "zoe")
 	c.MaxMembers = limit
-	if r := l.do(c); r.Outcome != Limit {
+	if r := l.do(c); r.Outcome != command.Limit {
 		t.Errorf("%+v", r)
 	}
 	c.MaxMembers++
 	l.done(c)
 }
 
-func TestDirectRoomsKeepTheirTwo(t *testing.T) {
+func TestDirectRoomMembersCannotChange(t *testing.T) {
 	const dm = "dm~max~olga"
 	l := newTestLog(t)
-	there := func(by string, a Act, user string) *Moderate {
+	there := func(by string, a command.Act, user string) *command.Moderate {
 		c := act(by, a, user)
 		c.Room = room(dm)
 		return c
 	}
 	first := say(dm, "olga", "hi")
-	first.AutoCreate = Direct
+	first.AutoCreate = command.Direct
 	l.done(first)
-	if r := l.do(&Leave{Room: room(dm), By: from("max")}); r.Outcome != Conflict {
+	if r := l.do(&command.Leave{Room: room(dm), By: from("max")}); r.Outcome != command.Conflict {
 		t.Errorf("left: %+v", r)
 	}
-	if r := l.do(&Join{Room: room(dm), By: Actor{User: "root", Admin: true}}); r.Outcome != Conflict {
+	if r := l.do(&command.Join{Room: room(dm), By: command.Actor{User: "root", Admin: true}}); r.Outcome != command.Conflict {
 		t.Errorf("joined by an admin: %+v", r)
 	}
-	for a, user := range map[Act]string{ActInvite: "zoe", ActKick: "max"} {
-		if r := l.do(there("root", a, user)); r.Outcome != Conflict {
+	for a, user := range map[command.Act]string{command.ActInvite: "zoe", command.ActKick: "max"} {
+		if r := l.do(there("root", a, user)); r.Outcome != command.Conflict {
 			t.Errorf("%s: %+v", a, r)
 		}
 	}
-	l.done(there("root", ActBan, "max"))
-	if r := l.do(say(dm, "max", "hi")); r.Outcome != Banned || l.count(dm) != 2 {
+	l.done(there("root", command.ActBan, "max"))
+	if r := l.do(say(dm, "max", "hi")); r.Outcome != command.Banned || l.count(dm) != 2 {
 		t.Errorf("banned by an admin: %+v, %d members", r, l.count(dm))
 	}
-	l.done(there("root", ActUnban, "max"))
+	l.done(there("root", command.ActUnban, "max"))
 	l.done(say(dm, "max", "hi"))
 }
 
-// Mutes and bans have a limit; ended ones make room.
+// The number of mutes and bans is limited. Ended ones are removed when the limit is reached.
 func TestRestrictionsAreLimited(t *testing.T) {
-	l := moderated(t, Public)
-	mute := func(i int) *Moderate { return act("opa", ActMute, fmt.Sprint("u", i)) }
+	l := moderated(t, command.Public)
+	mute := func(i int) *command.Moderate { return act("opa", command.ActMute, fmt.Sprint("u", i)) }
 	for at := 0; at < maxRestricted; at += 500 {
-		var cmds []Command
+		var cmds []command.Command
 		for i := range 500 {
 			cmds = append(cmds, mute(at+i))
 		}
 		l.as("a", cmds...)
 	}
-	if r := l.do(mute(maxRestricted)); r.Outcome != Limit {
+	if r := l.do(mute(maxRestricted)); r.Outcome != command.Limit {
 		t.Errorf("one more: %+v", r)
 	}
 	l.now += sweepEach
@@ -292,36 +294,36 @@ func TestRestrictionsAreLimited(t *testing.T) {
 	}
 }
 
-// Who is muted announces nothing either.
+// A muted operator cannot send announcements either.
 func TestMutedOperator(t *testing.T) {
-	l := moderated(t, Public)
-	l.done(act("olga", ActMute, "opa"))
-	if r := l.do(act("opa", ActAnnounce, "")); r.Outcome != Muted {
+	l := moderated(t, command.Public)
+	l.done(act("olga", command.ActMute, "opa"))
+	if r := l.do(act("opa", command.ActAnnounce, "")); r.Outcome != command.Muted {
 		t.Errorf("%+v", r)
 	}
-	l.done(act("olga", ActAnnounce, ""))
+	l.done(act("olga", command.ActAnnounce, ""))
 }
 
-func deleteOf(user string, seq uint64) *Append {
-	return &Append{Room: room("r"), From: from(user), Type: TypeDelete, Target: seq, Tail: fmt.Appendf(nil, `,"target":%d,"data":{}`, seq)}
+func deleteOf(user string, seq uint64) *command.Append {
+	return &command.Append{Room: room("r"), From: from(user), Type: TypeDelete, Target: seq, Tail: fmt.Appendf(nil, `,"target":%d,"data":{}`, seq)}
 }
 
-// A deleted message keeps its place, its number and its writer's name, in memory and on disk, in the batch that wrote it
-// and later; nothing of what it said is left.
+// A deleted message keeps its position, its number and its sender, but none of its content. This holds in memory and on
+// disk, and also if the delete is in the same batch.
 func TestDelete(t *testing.T) {
 	for _, same := range []bool{false, true} {
 		fs := vfs.NewMem()
 		s := openOn(t, fs)
 		l := newLog(t, s)
 		first := say("r", "ann", "hello")
-		first.Device, first.From.Name, first.AutoCreate = "web-1", "Ann", Public
+		first.Device, first.From.Name, first.AutoCreate = "web-1", "Ann", command.Public
 		secret := say("r", "ann", "a secret")
 		secret.Device, secret.From.Name = "web-1", "Ann"
 		if same {
 			l.as("a", first, secret, deleteOf("ann", 2))
 		} else {
 			l.as("a", first, secret)
-			l.done(&Moderate{Room: room("r"), By: from("ann"), Act: ActPin, Target: 2})
+			l.done(&command.Moderate{Room: room("r"), By: from("ann"), Act: command.ActPin, Target: 2})
 			l.done(deleteOf("ann", 2))
 		}
 		want := fmt.Sprintf(`{"room":"r","seq":2,"n":2,"ts":%d,"type":"text","from":{"user":"ann"},"data":{},"deleted":true}`, l.now)
@@ -337,7 +339,7 @@ func TestDelete(t *testing.T) {
 		if err != nil || len(r.Pinned) != 0 {
 			t.Errorf("still pinned: %+v, %v", r, err)
 		}
-		if r := l.do(deleteOf("ann", 2)); r.Outcome != Conflict {
+		if r := l.do(deleteOf("ann", 2)); r.Outcome != command.Conflict {
 			t.Errorf("deleted twice: %+v", r)
 		}
 		if err := s.Sync(); err != nil {
@@ -352,9 +354,9 @@ func TestDelete(t *testing.T) {
 	}
 }
 
-func TestWhoMayDelete(t *testing.T) {
-	for by, want := range map[string]Outcome{"mia": Done, "max": Forbidden, "opa": Done, "olga": Done, "eve": NotMember} {
-		l := moderated(t, Private)
+func TestDeleteAccess(t *testing.T) {
+	for by, want := range map[string]command.Outcome{"mia": command.Done, "max": command.Forbidden, "opa": command.Done, "olga": command.Done, "eve": command.NotMember} {
+		l := moderated(t, command.Private)
 		c := deleteOf(by, 7)
 		c.Reason = "spam"
 		if r := l.do(c); r.Outcome != want {
@@ -368,8 +370,8 @@ func TestWhoMayDelete(t *testing.T) {
 			t.Errorf("%s: audit log %+v", by, log[0])
 		}
 	}
-	l := moderated(t, Private)
-	for target, want := range map[uint64]Outcome{0: NotFound, 1: Conflict, 99: NotFound} {
+	l := moderated(t, command.Private)
+	for target, want := range map[uint64]command.Outcome{0: command.NotFound, 1: command.Conflict, 99: command.NotFound} {
 		if r := l.do(deleteOf("opa", target)); r.Outcome != want {
 			t.Errorf("entry %d: %v", target, r.Outcome)
 		}
@@ -377,9 +379,9 @@ func TestWhoMayDelete(t *testing.T) {
 }
 
 func TestAuditPages(t *testing.T) {
-	l := moderated(t, Public)
+	l := moderated(t, command.Public)
 	for i := range 5 {
-		c := act("opa", ActMute, fmt.Sprint("u", i))
+		c := act("opa", command.ActMute, fmt.Sprint("u", i))
 		l.done(c)
 	}
 	var got []string
@@ -402,69 +404,68 @@ func TestAuditPages(t *testing.T) {
 	}
 }
 
-// Whatever operators and members do in whatever order: after an act nothing that it forbids is appended, until it ends or
-// is lifted.
+// For any order of acts and messages, a message that an act forbids is not appended until the act ends or is lifted.
 func TestForbiddenIsNotAppended(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := openOn(t, vfs.NewMem())
 		defer func() { _ = s.Close() }()
 		l := newLog(t, s)
-		l.done(&RoomCreate{Room: room("r"), By: from("olga"), Kind: Public})
+		l.done(&command.RoomCreate{Room: room("r"), By: from("olga"), Kind: command.Public})
 		users := []string{"ann", "bob"}
 		muted, banned, last := map[string]int64{}, map[string]int64{}, map[string]int64{}
 		frozen, slow := false, int64(0)
 		for range rapid.IntRange(1, 60).Draw(t, "steps") {
 			l.now += rapid.Int64Range(0, 3000).Draw(t, "ms")
 			u := rapid.SampledFrom(users).Draw(t, "user")
-			a := rapid.SampledFrom([]Act{"", "", "", ActFreeze, ActUnfreeze, ActSlow, ActMute, ActUnmute, ActBan, ActUnban}).Draw(t, "act")
+			a := rapid.SampledFrom([]command.Act{"", "", "", command.ActFreeze, command.ActUnfreeze, command.ActSlow, command.ActMute, command.ActUnmute, command.ActBan, command.ActUnban}).Draw(t, "act")
 			seconds := rapid.Int64Range(0, 5).Draw(t, "seconds")
 			until := l.now + seconds*1000
 			if seconds == 0 {
-				until = Forever
+				until = command.Forever
 			}
 			switch a {
 			case "":
-				want := Done
+				want := command.Done
 				switch {
 				case banned[u] > l.now:
-					want = Banned
+					want = command.Banned
 				case frozen:
-					want = Frozen
+					want = command.Frozen
 				case muted[u] > l.now:
-					want = Muted
+					want = command.Muted
 				case slow > 0 && last[u] > 0 && l.now < last[u]+slow*1000:
-					want = SlowMode
+					want = command.SlowMode
 				}
 				before := l.head("r").Seq
 				r := l.do(say("r", u, "hi"))
-				if r.Outcome != want || (l.head("r").Seq > before) != (want == Done) {
+				if r.Outcome != want || (l.head("r").Seq > before) != (want == command.Done) {
 					t.Fatalf("%s at %d: %+v, want %v", u, l.now, r, want)
 				}
-				if want == Done && slow > 0 {
+				if want == command.Done && slow > 0 {
 					last[u] = l.now
 				}
 				continue
-			case ActFreeze, ActUnfreeze:
-				frozen = a == ActFreeze
-			case ActSlow:
+			case command.ActFreeze, command.ActUnfreeze:
+				frozen = a == command.ActFreeze
+			case command.ActSlow:
 				if slow = seconds; slow == 0 {
 					clear(last)
 				}
-			case ActMute:
+			case command.ActMute:
 				muted[u] = until
-			case ActUnmute:
+			case command.ActUnmute:
 				muted[u] = 0
-			case ActBan:
+			case command.ActBan:
 				banned[u] = until
-			case ActUnban:
+			case command.ActUnban:
 				banned[u] = 0
 			}
-			l.done(&Moderate{Room: room("r"), By: from("olga"), Act: a, User: u, Seconds: seconds})
+			l.done(&command.Moderate{Room: room("r"), By: from("olga"), Act: a, User: u, Seconds: seconds})
 		}
 	})
 }
 
-// count returns how many members the room says it has.
+// count returns the member count of the room.
 func (l *testLog) count(name string) uint64 {
 	l.t.Helper()
 	r, err := l.s.Room(room(name))
@@ -474,16 +475,16 @@ func (l *testLog) count(name string) uint64 {
 	return r.Members
 }
 
-func TestDirectRoomIsMade(t *testing.T) {
+func TestDirectRoomIsCreated(t *testing.T) {
 	l := newTestLog(t)
 	c := say("dm~ann~bob", "bob", "hi")
-	c.AutoCreate = Direct
+	c.AutoCreate = command.Direct
 	if r := l.done(c); r.Seq != 1 || !r.Created {
 		t.Errorf("%+v", r)
 	}
 	l.settle()
 	for _, u := range []string{"ann", "bob"} {
-		if rooms := l.rooms(u); len(rooms) != 1 || rooms[0].Role != RoleMember || rooms[0].Since != 0 {
+		if rooms := l.rooms(u); len(rooms) != 1 || rooms[0].Role != command.RoleMember || rooms[0].Since != 0 {
 			t.Errorf("%s: %+v", u, rooms)
 		}
 	}
@@ -492,8 +493,8 @@ func TestDirectRoomIsMade(t *testing.T) {
 		"dm~ann~bob": "eve", "dm~bob~ann": "ann", "dm~ann~ann": "ann", "dm~ann": "ann", "dm~ann~bob~eve": "ann", "other": "ann", "dm~~ann": "ann",
 	} {
 		c := say(room, by, "hi")
-		c.AutoCreate = Direct
-		if r := l.do(c); r.Outcome == Done {
+		c.AutoCreate = command.Direct
+		if r := l.do(c); r.Outcome == command.Done {
 			t.Errorf("%s in %s: %+v", by, room, r)
 		}
 	}

@@ -1,12 +1,16 @@
 package storage
 
-import "testing"
+import (
+	"testing"
 
-// Without a clock readers go by the newest entry; with one they go by it, and never by a time before that entry. Apply goes
-// by its entries alone.
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// Without a clock, reads use the time of the newest entry. With a clock they use its time, but never one before the
+// newest entry. Apply uses only the time of its entries.
 func TestNow(t *testing.T) {
 	l := newTestLog(t)
-	l.done(&RoomCreate{Room: room("r"), By: Actor{User: "ann"}, Kind: Public})
+	l.done(&command.RoomCreate{Room: room("r"), By: command.Actor{User: "ann"}, Kind: command.Public})
 	short := say("r", "ann", "goes")
 	short.TTL = 5
 	l.done(short)

@@ -7,18 +7,20 @@ import (
 	"slices"
 
 	"github.com/madang-chat/madang/internal/logentry"
+	"github.com/madang-chat/madang/internal/wire"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// resultSlots is how many groups of results are kept per node. A node has at most a few entries in flight, each with one
-// group of its own, so what it may ask for again is among them.
-const resultSlots = 64
+// slotsPerNode is the number of groups whose results are kept per node. A node has only a few entries in flight, each
+// with one group of its commands. The results that it may ask for again are therefore always kept.
+const slotsPerNode = 64
 
-// nodeState is where a node stands in its numbering: Apply takes number Last+1 of the current boot, answers lower ones
-// from the ring and ignores everything else, so that a node may always propose again.
+// nodeState is the numbering of a node's commands. Apply accepts number Last+1 of the current boot, answers lower
+// numbers from the ring, and ignores all others. A node can therefore propose the same command again safely.
 type nodeState struct {
 	Boot   uint64
-	Last   uint64 // number of its last command applied
-	Groups uint64 // groups of results written; the ring slot is Groups mod resultSlots
+	Last   uint64 // number of the last applied command
+	Groups uint64 // number of groups of results written; the slot is Groups mod slotsPerNode
 	Since  int64  // log time (ms) of the first entry of the boot
 	Lost   int64  // log time (ms) of NodeLost, 0 = alive
 }
@@ -36,15 +38,15 @@ func (n nodeState) encode() []byte {
 func decodeNode(b []byte) (nodeState, error) {
 	r := readRecord(b, nodeVersion)
 	n := nodeState{
-		Boot: r.uvarint(), Last: r.uvarint(), Groups: r.uvarint(), Since: int64(r.uvarint()), Lost: int64(r.uvarint()),
+		Boot: r.Uvarint(), Last: r.Uvarint(), Groups: r.Uvarint(), Since: int64(r.Uvarint()), Lost: int64(r.Uvarint()),
 	}
-	if !r.end() {
-		return nodeState{}, fmt.Errorf("%w: node record", ErrEntry)
+	if !r.End() {
+		return nodeState{}, fmt.Errorf("%w: node record", r.Fault(ErrEntry))
 	}
 	return n, nil
 }
 
-// group is the run of commands in hand and what they were answered.
+// group is the group of commands that is being applied, with the results so far.
 type group struct {
 	node    string
 	first   uint64 // number of results[0]
@@ -52,10 +54,10 @@ type group struct {
 	state   *nodeState
 }
 
-// applyGroup applies the commands of g that are due and returns an answer per command; nil where there is none.
+// applyGroup applies the new commands of g and returns one answer per command; nil if there is none.
 func (t *tx) applyGroup(g *logentry.Group) [][]byte {
 	results := make([][]byte, len(g.Commands))
-	if !good(g.Node) {
+	if !command.ValidName(g.Node) {
 		return results
 	}
 	st, known := t.s.nodes[g.Node]
@@ -77,79 +79,79 @@ func (t *tx) applyGroup(g *logentry.Group) [][]byte {
 			st.Last = n
 			t.group.results = append(t.group.results, results[i])
 		case n <= st.Last && n != 0:
-			results[i] = t.remembered(n)
+			results[i] = t.storedResult(n)
 		}
 		if t.err != nil {
 			return results
 		}
 	}
-	t.writeGroup()
+	t.writeResults()
 	return results
 }
 
-// ringRecord is one slot of a node's ring, as this batch wrote it.
-type ringRecord struct {
+// resultSlot is one slot of a node's ring, as this batch wrote or read it.
+type resultSlot struct {
 	node  string
 	slot  uint64
 	value []byte
 }
 
-const ringVersion = 1
+const resultVersion = 1
 
-func ringKey(node string, slot uint64) []byte { return append(key(prefixGroup, node), byte(slot)) }
+func resultKey(node string, slot uint64) []byte { return append(key(prefixGroup, node), byte(slot)) }
 
-// writeGroup puts the results of the group in the ring and the numbering in the batch.
-func (t *tx) writeGroup() {
+// writeResults writes the results of the group to the ring, and the numbering of the node.
+func (t *tx) writeResults() {
 	g := &t.group
 	if len(g.results) > 0 {
 		size := 24
 		for _, r := range g.results {
 			size += len(r) + 2
 		}
-		b := append(make([]byte, 0, size), ringVersion)
+		b := append(make([]byte, 0, size), resultVersion)
 		for _, v := range [...]uint64{g.state.Boot, g.first, uint64(len(g.results))} {
 			b = binary.AppendUvarint(b, v)
 		}
 		for _, r := range g.results {
-			b = appendSized(b, r)
+			b = wire.AppendSized(b, r)
 		}
-		slot := g.state.Groups % resultSlots
-		t.write(ringKey(g.node, slot), b)
-		t.rings = append(t.rings, ringRecord{g.node, slot, b})
+		slot := g.state.Groups % slotsPerNode
+		t.setUncached(resultKey(g.node, slot), b)
+		t.resultSlots = append(t.resultSlots, resultSlot{g.node, slot, b})
 		g.state.Groups++
 	}
 	t.s.nodes[g.node] = *g.state
-	t.write(key(prefixNode, g.node), g.state.encode())
+	t.setUncached(key(prefixNode, g.node), g.state.encode())
 	t.group = group{}
 }
 
-// remembered returns the result of command n of the node and boot in hand, nil when it is older than what is kept.
-func (t *tx) remembered(n uint64) []byte {
+// storedResult returns the result of command n of the current node and boot, or nil if it is no longer kept.
+func (t *tx) storedResult(n uint64) []byte {
 	g := &t.group
 	if i := n - g.first; n >= g.first && i < uint64(len(g.results)) {
 		return g.results[i]
 	}
 	groups := g.state.Groups
-	for back := uint64(1); back <= resultSlots && back <= groups; back++ {
-		b := t.ring(g.node, (groups-back)%resultSlots)
-		r := readRecord(b, ringVersion)
-		boot, first, count := r.uvarint(), r.uvarint(), r.uvarint()
-		if r.bad || first > math.MaxUint64-count || count > uint64(len(b)) {
-			t.fail(fmt.Errorf("%w: results of node %q", ErrEntry, g.node))
+	for back := uint64(1); back <= slotsPerNode && back <= groups; back++ {
+		b := t.resultSlot(g.node, (groups-back)%slotsPerNode)
+		r := readRecord(b, resultVersion)
+		boot, first, count := r.Uvarint(), r.Uvarint(), r.Uvarint()
+		if r.Bad || first > math.MaxUint64-count || count > uint64(len(b)) {
+			t.fail(fmt.Errorf("%w: results of node %q", r.Fault(ErrEntry), g.node))
 			return nil
 		}
 		if boot != g.state.Boot {
-			return nil // older boots lie behind it
+			return nil // all earlier groups are of older boots
 		}
 		if n < first || n >= first+count {
 			continue
 		}
 		for range n - first {
-			r.sized()
+			r.Sized()
 		}
-		out := r.sized()
-		if r.bad {
-			t.fail(fmt.Errorf("%w: results of node %q", ErrEntry, g.node))
+		out := r.Sized()
+		if r.Bad {
+			t.fail(fmt.Errorf("%w: results of node %q", r.Fault(ErrEntry), g.node))
 			return nil
 		}
 		return slices.Clip(out)
@@ -157,17 +159,18 @@ func (t *tx) remembered(n uint64) []byte {
 	return nil
 }
 
-// ring returns a slot of the node's ring as the batch leaves it. What the store holds is read once per batch.
-func (t *tx) ring(node string, slot uint64) []byte {
-	for i := len(t.rings) - 1; i >= 0; i-- {
-		if r := &t.rings[i]; r.slot == slot && r.node == node {
+// resultSlot returns a slot of the node's ring with the changes of this batch. The store is read once per slot and
+// batch.
+func (t *tx) resultSlot(node string, slot uint64) []byte {
+	for i := len(t.resultSlots) - 1; i >= 0; i-- {
+		if r := &t.resultSlots[i]; r.slot == slot && r.node == node {
 			return r.value
 		}
 	}
-	b, err := t.s.get(ringKey(node, slot))
+	b, err := t.s.get(resultKey(node, slot))
 	if err != nil {
 		t.fail(err)
 	}
-	t.rings = append(t.rings, ringRecord{node, slot, b})
+	t.resultSlots = append(t.resultSlots, resultSlot{node, slot, b})
 	return b
 }

@@ -8,9 +8,10 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/madang-chat/madang/internal/logentry"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// apply applies one group as one entry and returns its raw answers.
+// apply applies one group as one entry and returns its encoded results.
 func (l *testLog) apply(g logentry.Group) [][]byte {
 	l.t.Helper()
 	out, err := l.s.Apply([]logentry.Entry{l.entry(g)})
@@ -20,15 +21,15 @@ func (l *testLog) apply(g logentry.Group) [][]byte {
 	return out[0][0]
 }
 
-func texts(n int) []Command {
-	cmds := make([]Command, n)
+func texts(n int) []command.Command {
+	cmds := make([]command.Command, n)
 	for i := range cmds {
 		cmds[i] = say("r", "ann", fmt.Sprint(i))
 	}
 	return cmds
 }
 
-func TestARepeatedGroupGetsItsFirstAnswers(t *testing.T) {
+func TestRepeatedGroupGetsFirstResults(t *testing.T) {
 	fs := vfs.NewMem()
 	l := newLog(t, openOn(t, fs))
 	defer func() { _ = l.s.Close() }()
@@ -53,8 +54,8 @@ func TestARepeatedGroupGetsItsFirstAnswers(t *testing.T) {
 	check("after reopening")
 }
 
-// After a lost answer a node may cut what is unresolved into other groups than at first.
-func TestARepeatMayOverlapInAnyWay(t *testing.T) {
+// After a lost answer, a node may propose the unanswered commands again in different groups.
+func TestOverlappingGroupsAreAppliedOnce(t *testing.T) {
 	l := newTestLog(t)
 	cmds := texts(6)
 	whole := l.group("a", cmds...)
@@ -79,7 +80,7 @@ func TestARepeatMayOverlapInAnyWay(t *testing.T) {
 	}
 }
 
-func TestARepeatInTheSameBatch(t *testing.T) {
+func TestRepeatInSameBatch(t *testing.T) {
 	l := newTestLog(t)
 	g := l.group("a", texts(2)...)
 	twice := l.entry(g, g)
@@ -95,7 +96,7 @@ func TestARepeatInTheSameBatch(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotNextIsIgnored(t *testing.T) {
+func TestOutOfOrderCommandsAreIgnored(t *testing.T) {
 	for name, g := range map[string]logentry.Group{
 		"a gap":                {Node: "a", Boot: 2, First: 4},
 		"an older boot":        {Node: "a", Boot: 1, First: 3},
@@ -107,7 +108,7 @@ func TestWhatIsNotNextIsIgnored(t *testing.T) {
 			l := newTestLog(t)
 			l.boots["a"] = 2
 			l.apply(l.group("a", texts(2)...))
-			g.Commands = [][]byte{Encode(say("r", "ann", "no"))}
+			g.Commands = [][]byte{command.Encode(say("r", "ann", "no"))}
 			if got := l.apply(g); len(got) != 1 || got[0] != nil {
 				t.Fatalf("answered %q", got)
 			}
@@ -118,7 +119,7 @@ func TestWhatIsNotNextIsIgnored(t *testing.T) {
 	}
 }
 
-func TestANewBootCountsFromOne(t *testing.T) {
+func TestNewBootCountsFromOne(t *testing.T) {
 	l := newTestLog(t)
 	old := l.group("a", texts(3)...)
 	l.apply(old)
@@ -131,12 +132,12 @@ func TestANewBootCountsFromOne(t *testing.T) {
 	}
 }
 
-// The ring covers everything a node may have in flight, and has a constant size.
-func TestTheRingHoldsTheNewestGroups(t *testing.T) {
+// The ring covers all groups that a node may have in flight, and has a constant size.
+func TestNewestResultsAreKept(t *testing.T) {
 	l := newTestLog(t)
 	var groups []logentry.Group
 	var answers [][][]byte
-	for range resultSlots + 5 {
+	for range slotsPerNode + 5 {
 		g := l.group("a", texts(2)...)
 		groups, answers = append(groups, g), append(answers, l.apply(g))
 	}
@@ -156,8 +157,8 @@ func TestTheRingHoldsTheNewestGroups(t *testing.T) {
 			slots++
 		}
 	}
-	if slots != resultSlots {
-		t.Fatalf("%d slots, want %d", slots, resultSlots)
+	if slots != slotsPerNode {
+		t.Fatalf("%d slots, want %d", slots, slotsPerNode)
 	}
 }
 
@@ -196,17 +197,16 @@ func TestLogTimeNeverGoesBack(t *testing.T) {
 	}
 }
 
-func TestACommandOfANewerBuildStopsTheNode(t *testing.T) {
+func TestDamagedCommandStopsNode(t *testing.T) {
 	for name, data := range map[string][]byte{
-		"empty": {}, "newer version": {commandVersion + 1, byte(kindJoin)}, "unknown kind": {commandVersion, 200, 0xa0},
-		"damaged": {commandVersion, byte(kindJoin), 0xff}, "damaged append": {commandVersion, byte(kindAppend), 0xff},
+		"empty": {}, "damaged": {1, 5, 0xff}, "damaged append": {1, 1, 0xff},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newTestLog(t)
 			l.done(say("r", "ann", "1"))
 			before := dump(t, l.s)
 			e := l.entry(logentry.Group{
-				Node: "a", Boot: 1, First: 2, Commands: [][]byte{Encode(say("r", "ann", "2")), data},
+				Node: "a", Boot: 1, First: 2, Commands: [][]byte{command.Encode(say("r", "ann", "2")), data},
 			})
 			if out, err := l.s.Apply([]logentry.Entry{e}); err == nil {
 				t.Fatalf("answered %q", out)

@@ -1,6 +1,10 @@
 package storage
 
-import "bytes"
+import (
+	"bytes"
+
+	"github.com/madang-chat/madang/storage/kv"
+)
 
 // keyRange is [from, to).
 type keyRange struct{ from, to []byte }
@@ -9,9 +13,9 @@ func (r keyRange) holds(k []byte) bool {
 	return bytes.Compare(k, r.from) >= 0 && bytes.Compare(k, r.to) < 0
 }
 
-// get returns the value of k as the batch leaves it, nil when there is none.
+// get returns the value of k with the changes of this batch, or nil if there is none.
 func (t *tx) get(k []byte) []byte {
-	if v, ok := t.over[string(k)]; ok {
+	if v, ok := t.written[string(k)]; ok {
 		return v
 	}
 	if t.removed(k) {
@@ -24,19 +28,19 @@ func (t *tx) get(k []byte) []byte {
 	return v
 }
 
-// each calls f for every key in [from, to) that get knows of as the batch leaves it, in no order. f keeps neither k nor v;
-// it may del k, and set and del what lies elsewhere.
-func (t *tx) each(from, to []byte, f func(k, v []byte)) {
+// eachKey calls f for each key in [from, to) with the changes of this batch, in no particular order. It finds only keys
+// that get can read. f must not keep k or v. It may delete k, and set or delete keys outside the range.
+func (t *tx) eachKey(from, to []byte, f func(k, v []byte)) {
 	r := keyRange{from, to}
 	var changed []string
-	for k, v := range t.over {
+	for k, v := range t.written {
 		if v != nil && r.holds([]byte(k)) {
 			changed = append(changed, k)
 		}
 	}
 	if !t.removed(from) {
-		if err := scanRange(t.s.db, from, to, func(k, v []byte) (bool, error) {
-			if _, over := t.over[string(k)]; !over {
+		if err := kv.ScanRange(t.s.db, from, to, func(k, v []byte) (bool, error) {
+			if _, over := t.written[string(k)]; !over {
 				f(k, v)
 			}
 			return true, nil
@@ -45,13 +49,13 @@ func (t *tx) each(from, to []byte, f func(k, v []byte)) {
 		}
 	}
 	for _, k := range changed {
-		f([]byte(k), t.over[k])
+		f([]byte(k), t.written[k])
 	}
 }
 
-// removed reports whether k lies in a range that the batch removed.
+// removed reports whether k is in a range that this batch removed.
 func (t *tx) removed(k []byte) bool {
-	for _, r := range t.gone {
+	for _, r := range t.removedRanges {
 		if r.holds(k) {
 			return true
 		}
@@ -59,47 +63,47 @@ func (t *tx) removed(k []byte) bool {
 	return false
 }
 
-// set writes k; v is kept and must not be changed.
+// set writes k. It keeps v, which must not be changed.
 func (t *tx) set(k, v []byte) {
-	t.over[string(k)] = v
-	t.write(k, v)
+	t.written[string(k)] = v
+	t.setUncached(k, v)
 }
 
-// write is set for keys that no command of the same batch reads by get. k and v are copied.
-func (t *tx) write(k, v []byte) {
+// setUncached is like set, for keys that no command of the same batch reads with get. It copies k and v.
+func (t *tx) setUncached(k, v []byte) {
 	if err := t.batch.Set(k, v, nil); err != nil {
 		t.fail(err)
 	}
 }
 
 func (t *tx) del(k []byte) {
-	t.over[string(k)] = nil
-	t.remove(k)
+	t.written[string(k)] = nil
+	t.delUncached(k)
 }
 
-// remove is del for keys that no command of the same batch reads by get. k is copied.
-func (t *tx) remove(k []byte) {
+// delUncached is like del, for keys that no command of the same batch reads with get. It copies k.
+func (t *tx) delUncached(k []byte) {
 	if err := t.batch.Delete(k, nil); err != nil {
 		t.fail(err)
 	}
 }
 
-// delRange removes the keys in [from, to), what this batch wrote included. Keys that get may ask for must be removed by
-// forgetRange.
-func (t *tx) delRange(from, to []byte) {
+// delRangeUncached deletes the keys in [from, to), including those written by this batch. Keys that get may read must
+// be deleted with delRange.
+func (t *tx) delRangeUncached(from, to []byte) {
 	if err := t.batch.DeleteRange(from, to, nil); err != nil {
 		t.fail(err)
 	}
 }
 
-// forgetRange is delRange for keys that a later get or scan of the batch may meet.
-func (t *tx) forgetRange(from, to []byte) {
-	t.delRange(from, to)
+// delRange is like delRangeUncached, for keys that a later get or eachKey of this batch may read.
+func (t *tx) delRange(from, to []byte) {
+	t.delRangeUncached(from, to)
 	r := keyRange{from, to}
-	for k := range t.over {
+	for k := range t.written {
 		if r.holds([]byte(k)) {
-			delete(t.over, k)
+			delete(t.written, k)
 		}
 	}
-	t.gone = append(t.gone, r)
+	t.removedRanges = append(t.removedRanges, r)
 }

@@ -3,7 +3,6 @@ package storage
 import (
 	"bytes"
 	"crypto/sha256"
-	"encoding/binary"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -11,11 +10,13 @@ import (
 	"sort"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/madang-chat/madang/storage/kv"
 )
 
-// Entries returns the entries from..to of a room in order, at most limit of them and, beyond the first, at most maxBytes
-// of JSON, up to the next hole. It reads memory where it can. What was trimmed is left out: the first entry may be later
-// than from; the others follow it without a gap.
+// Entries returns the entries from..to of a room in order, up to the next hole. It returns at most limit entries and at
+// most maxBytes of JSON, but always the first entry. Trimmed entries are left out, so the first entry may be later than
+// from. Entries reads from memory if possible.
 func (s *Store) Entries(k RoomKey, from, to uint64, limit, maxBytes int) ([]*Entry, error) {
 	s.dbMu.RLock()
 	defer s.dbMu.RUnlock()
@@ -25,7 +26,7 @@ func (s *Store) Entries(k RoomKey, from, to uint64, limit, maxBytes int) ([]*Ent
 	if limit <= 0 || from > to {
 		return nil, nil
 	}
-	if c := s.rooms.peek(k); c != nil {
+	if c := s.rooms.cached(k); c != nil {
 		if out, ok := c.recent(nil, from, to, limit, maxBytes); ok {
 			return out, nil
 		}
@@ -33,12 +34,12 @@ func (s *Store) Entries(k RoomKey, from, to uint64, limit, maxBytes int) ([]*Ent
 	var out []*Entry
 	size := 0
 	prefix := key(prefixEntry, k.NS, k.Room)
-	err := scan(s.db, prefix, entryKey(k, from), func(key, v []byte) (bool, error) {
-		seq := binary.BigEndian.Uint64(key[len(key)-seqBytes:])
+	err := kv.Scan(s.db, prefix, entryKey(k, from), func(key, v []byte) (bool, error) {
+		seq := kv.LastNumber(key)
 		if seq > to {
 			return false, nil
 		}
-		e, err := decodeEntry(seq, v)
+		e, err := readEntry(seq, v)
 		if err != nil {
 			return false, fmt.Errorf("room %q: %w", k.Room, err)
 		}
@@ -51,8 +52,8 @@ func (s *Store) Entries(k RoomKey, from, to uint64, limit, maxBytes int) ([]*Ent
 	return out, err
 }
 
-// EntriesBefore returns the newest entries below before, in ascending order, at most limit of them and, beyond the newest,
-// at most maxBytes of JSON. Its cost does not depend on how deep before lies.
+// EntriesBefore returns the newest entries below before, in ascending order. It returns at most limit entries and at
+// most maxBytes of JSON, but always the newest entry. Its cost does not depend on the age of the entries.
 func (s *Store) EntriesBefore(k RoomKey, before uint64, limit, maxBytes int) ([]*Entry, error) {
 	r, err := s.Room(k)
 	if err != nil || r == nil || limit <= 0 {
@@ -73,7 +74,7 @@ func (s *Store) EntriesBefore(k RoomKey, before uint64, limit, maxBytes int) ([]
 	}
 	var out []*Entry
 	ok := false
-	if c := s.rooms.peek(k); c != nil {
+	if c := s.rooms.cached(k); c != nil {
 		out, ok = c.before(nil, from, to, maxBytes)
 	}
 	if !ok {
@@ -83,7 +84,7 @@ func (s *Store) EntriesBefore(k RoomKey, before uint64, limit, maxBytes int) ([]
 	return out, err
 }
 
-// entriesDown reads the entries to..from, newest first. Callers hold dbMu.
+// entriesDown returns the entries to..from, newest first. Callers hold dbMu.
 func (s *Store) entriesDown(k RoomKey, from, to uint64, maxBytes int) (out []*Entry, err error) {
 	it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: entryKey(k, from), UpperBound: entryKey(k, to+1)})
 	if err != nil {
@@ -100,7 +101,7 @@ func (s *Store) entriesDown(k RoomKey, from, to uint64, maxBytes int) (out []*En
 		if err != nil {
 			return nil, fmt.Errorf("read the store: %w", err)
 		}
-		e, err := decodeEntry(binary.BigEndian.Uint64(it.Key()[len(it.Key())-seqBytes:]), v)
+		e, err := readEntry(kv.LastNumber(it.Key()), v)
 		if err != nil {
 			return nil, fmt.Errorf("room %q: %w", k.Room, err)
 		}
@@ -112,16 +113,16 @@ func (s *Store) entriesDown(k RoomKey, from, to uint64, maxBytes int) (out []*En
 	return out, nil
 }
 
-// Recent is Entries for what memory holds: ok is false when from is not in it. It never reads the disk.
+// Recent is like Entries, but reads only from memory; ok is false if from is not in memory.
 func (s *Store) Recent(dst []*Entry, k RoomKey, from, to uint64, limit, maxBytes int) (out []*Entry, ok bool) {
-	c := s.rooms.peek(k)
+	c := s.rooms.cached(k)
 	if c == nil {
 		return dst, false
 	}
 	return c.recent(dst, from, to, limit, maxBytes)
 }
 
-// entry reads one committed entry. Callers hold dbMu or applyMu.
+// entry reads one entry from the store. Callers hold dbMu or applyMu.
 func (s *Store) entry(k RoomKey, seq uint64) (*Entry, error) {
 	b, err := s.get(entryKey(k, seq))
 	if err != nil {
@@ -137,9 +138,9 @@ func (s *Store) entry(k RoomKey, seq uint64) (*Entry, error) {
 	return e, nil
 }
 
-// SeqAfter returns the first seq of the room whose entry came after pos: where a session at that place goes on. It is
-// head+1 when there is nothing after it, also in a room that was deleted or never existed: what it will hold goes on from
-// there. Its cost is a search in memory, or a few reads that grow with the logarithm of the room.
+// SeqAfter returns the first seq of the room whose entry came after pos. This is the next entry for a session at that
+// position. If there is none it returns head+1, also for a deleted or missing room, because new entries will begin
+// there. It costs a search in memory, or a number of reads that grows with the logarithm of the room's length.
 func (s *Store) SeqAfter(k RoomKey, pos uint64) (uint64, error) {
 	h, err := s.head(k)
 	for err == nil {
@@ -147,7 +148,8 @@ func (s *Store) SeqAfter(k RoomKey, pos uint64) (uint64, error) {
 		if err != nil || missing == 0 {
 			return seq, err
 		}
-		// Trimmed since the head was read? Then a newer head to start from is stored; in memory it may not be yet.
+		// The entry may have been trimmed after the head was read. The new head is in the store, but maybe not in
+		// memory yet.
 		if h, err = s.storedHead(k); err == nil && h.First <= missing {
 			err = fmt.Errorf("%w: room %q has no entry %d", ErrEntry, k.Room, missing)
 		}
@@ -158,6 +160,27 @@ func (s *Store) SeqAfter(k RoomKey, pos uint64) (uint64, error) {
 	return 0, err
 }
 
+// SeqSince returns the first entry of the room that is not older than the log time ts (ms), or head+1. It costs a number
+// of reads that grows with the logarithm of the room's length.
+func (s *Store) SeqSince(k RoomKey, h *Head, ts int64) (uint64, error) {
+	var err error
+	i := sort.Search(int(h.Kept()), func(i int) bool {
+		if err != nil {
+			return true
+		}
+		seq := h.At(uint64(i))
+		var es []*Entry
+		if es, err = s.Entries(k, seq, seq, 1, 1); err != nil || len(es) == 0 {
+			return false // trimmed meanwhile, so it is older
+		}
+		return es[0].TS >= ts
+	})
+	if uint64(i) >= h.Kept() {
+		return h.Seq + 1, err
+	}
+	return h.At(uint64(i)), err
+}
+
 func (s *Store) storedHead(k RoomKey) (h Head, err error) {
 	err = s.snapshot(func(r pebble.Reader) (err error) {
 		_, h, err = readSettings(r, k)
@@ -166,12 +189,13 @@ func (s *Store) storedHead(k RoomKey) (h Head, err error) {
 	return h, err
 }
 
-// seqAfter is SeqAfter for one state of the head; missing names an entry that should have been there, 0 = none.
+// seqAfter is SeqAfter for one state of the head. missing is the seq of an entry that should exist but does not, 0 =
+// none.
 func (s *Store) seqAfter(k RoomKey, pos uint64, h Head) (seq, missing uint64, err error) {
 	if h.Pos <= pos {
 		return h.Seq + 1, 0, nil
 	}
-	if c := s.rooms.peek(k); c != nil {
+	if c := s.rooms.cached(k); c != nil {
 		if seq, ok := c.seqAfter(pos); ok {
 			return seq, 0, nil
 		}
@@ -187,7 +211,7 @@ func (s *Store) seqAfter(k RoomKey, pos uint64, h Head) (seq, missing uint64, er
 		}
 		at := h.At(uint64(i))
 		found, after := false, false
-		err = view(s.db, entryKey(k, at), func(v []byte) error {
+		err = kv.View(s.db, entryKey(k, at), func(v []byte) error {
 			p, err := entryPos(at, v)
 			found, after = true, p > pos
 			return err
@@ -203,12 +227,12 @@ func (s *Store) seqAfter(k RoomKey, pos uint64, h Head) (seq, missing uint64, er
 	return h.At(uint64(i)), missing, err
 }
 
-// RoomIDs returns the rooms of people in a namespace that exist, in byte order, from the one after the given id, at most limit.
+// RoomIDs returns at most limit existing rooms of users in a namespace, in byte order, starting after the given id.
 func (s *Store) RoomIDs(ns, after string, limit int) ([]string, error) {
 	var out []string
 	all := func(string, string) bool { return true }
 	for len(out) < limit {
-		found, err := s.roomsLike(ns, after, roomsLook, func(st *settings) bool { return !st.Deleted && st.Kind.known() }, all, limit-len(out))
+		found, err := s.roomsLike(ns, after, roomsLook, func(st *settings) bool { return !st.Deleted && st.Kind.Known() }, all, limit-len(out))
 		if err != nil {
 			return nil, err
 		}
@@ -221,21 +245,25 @@ func (s *Store) RoomIDs(ns, after string, limit int) ([]string, error) {
 	return out, nil
 }
 
-// roomsLook is how many rooms are looked at in one read.
+// roomsLook is the number of rooms checked per read.
 const roomsLook = 1000
 
-// RoomKeys calls f for every room of people that exists, in byte order, until f says stop. f may use the store.
+// RoomKeys calls f for each existing room of users, in byte order, until f returns false. f may use the store.
 func (s *Store) RoomKeys(f func(RoomKey) (more bool)) error {
 	return s.LogKeys(func(k RoomKey) bool { return !k.IsRoom() || f(k) })
 }
 
-// LogKeys is RoomKeys with the broker's own logs among them.
+// LogKeys is like RoomKeys, but includes the broker's own logs.
 func (s *Store) LogKeys(f func(RoomKey) (more bool)) error {
 	return s.pages([]byte{prefixRoom}, func(r pebble.Reader, k, v []byte) (func() bool, error) {
-		n := split(k, 2)
+		n := splitKey(k, 2)
 		var st settings
-		if err := decodeRecord(v, &st); err != nil || n == nil {
-			return nil, fmt.Errorf("%w: settings of room %q", ErrEntry, k)
+		err := decodeRecord(v, &st)
+		if err == nil && n == nil {
+			err = ErrEntry
+		}
+		if err != nil {
+			return nil, fmt.Errorf("settings of room %q: %w", k, err)
 		}
 		if st.Deleted {
 			return nil, nil
@@ -244,18 +272,19 @@ func (s *Store) LogKeys(f func(RoomKey) (more bool)) error {
 	})
 }
 
-// pageSize is how many records a walk reads at a time.
+// pageSize is the number of records per read when all records of a kind are read.
 const pageSize = 256
 
-// pages reads all records below prefix and calls what read makes of them, if anything, until that says stop. The calls
-// are made with no lock held: they may take their time and use the store.
+// pages reads all records that begin with prefix, page by page. read may return a function for a record; these
+// functions are called until one returns false. No lock is held during the calls, so they may be slow and use the
+// store.
 func (s *Store) pages(prefix []byte, read func(r pebble.Reader, k, v []byte) (func() bool, error)) error {
 	var start []byte
 	for {
 		var calls []func() bool
 		n := 0
 		err := s.snapshot(func(r pebble.Reader) error {
-			return scan(r, prefix, start, func(k, v []byte) (bool, error) {
+			return kv.Scan(r, prefix, start, func(k, v []byte) (bool, error) {
 				call, err := read(r, k, v)
 				if err != nil {
 					return false, err
@@ -283,7 +312,7 @@ func (s *Store) pages(prefix []byte, read func(r pebble.Reader, k, v []byte) (fu
 	}
 }
 
-// snapshot calls f with one moment's state of the store, for readings that belong together.
+// snapshot calls f with a consistent snapshot of the store, for reads that belong together.
 func (s *Store) snapshot(f func(r pebble.Reader) error) error {
 	s.dbMu.RLock()
 	defer s.dbMu.RUnlock()
@@ -294,7 +323,7 @@ func (s *Store) snapshot(f func(r pebble.Reader) error) error {
 	return errors.Join(f(snap), snap.Close())
 }
 
-// Digest is a sum over the stored entries of a room, equal on every node that holds the same ones.
+// Digest is a checksum of the stored entries of a room. It is equal on all nodes that have the same entries.
 type Digest struct {
 	Room   string `json:"room"`
 	First  uint64 `json:"first"`
@@ -302,7 +331,7 @@ type Digest struct {
 	SHA256 string `json:"sha256"`
 }
 
-// Digest reads all entries of the room, as they are at one moment.
+// Digest computes the checksum of the room from a consistent snapshot.
 func (s *Store) Digest(k RoomKey) (Digest, error) {
 	d := Digest{Room: k.Room}
 	err := s.snapshot(func(r pebble.Reader) error {
@@ -315,7 +344,7 @@ func (s *Store) Digest(k RoomKey) (Digest, error) {
 		}
 		d.First, d.Head = room.Head.First, room.Head.Seq
 		h := sha256.New()
-		err = scan(r, key(prefixEntry, k.NS, k.Room), nil, func(key, v []byte) (bool, error) {
+		err = kv.Scan(r, key(prefixEntry, k.NS, k.Room), nil, func(key, v []byte) (bool, error) {
 			h.Write(key)
 			h.Write(v)
 			return true, nil
@@ -324,4 +353,50 @@ func (s *Store) Digest(k RoomKey) (Digest, error) {
 		return err
 	})
 	return d, err
+}
+
+// LastMessage reads at most lastMessageReads entries, lastChunk of them at a time.
+const (
+	lastMessageReads = 256
+	lastChunk        = 16
+)
+
+// LastMessage returns the newest message of the room that is neither deleted nor expired, and its newest edit. It
+// returns nil if the newest 256 entries contain no such message.
+func (s *Store) LastMessage(k RoomKey) (last, edit *Entry, err error) {
+	r, err := s.Room(k)
+	if err != nil || r == nil {
+		return nil, nil, err
+	}
+	now := s.Now()
+	for before, looked := r.Head.Seq+1, 0; looked < lastMessageReads; {
+		es, err := s.EntriesBefore(k, before, lastChunk, int(^uint(0)>>1))
+		if err != nil || len(es) == 0 {
+			return nil, nil, err
+		}
+		for _, e := range slices.Backward(es) {
+			if e.Message() && e.Erased == 0 && (e.Expiry == 0 || e.Expiry > now) {
+				f, err := s.Fold(k, e.Seq)
+				if err == nil {
+					edit, err = s.EditOf(k, &f)
+				}
+				return e, edit, err
+			}
+		}
+		before, looked = es[0].Seq, looked+len(es)
+	}
+	return nil, nil, nil
+}
+
+// EditOf returns the newest edit of the message with the fold f, or nil for a message without edits.
+func (s *Store) EditOf(k RoomKey, f *Fold) (*Entry, error) {
+	if len(f.Edits) == 0 {
+		return nil, nil
+	}
+	newest := f.Edits[len(f.Edits)-1]
+	es, err := s.Entries(k, newest, newest, 1, 1)
+	if err != nil || len(es) == 0 {
+		return nil, err
+	}
+	return es[0], nil
 }

@@ -11,6 +11,8 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"pgregory.net/rapid"
+
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // modelRoom is a room as a plain list.
@@ -19,7 +21,7 @@ type modelRoom struct {
 	head    uint64
 }
 
-// page cuts the entries from..to like Entries and, from the other end, EntriesBefore.
+// page limits a list of entries as Entries and EntriesBefore do.
 func page(all []*Entry, limit, maxBytes int) []*Entry {
 	var out []*Entry
 	size := 0
@@ -49,8 +51,8 @@ func sameEntries(a, b []*Entry) bool {
 	})
 }
 
-// Whatever was appended, trimmed, deleted and pushed out of memory, every way of reading a room agrees with a plain list.
-func TestReadsAgreeWithAList(t *testing.T) {
+// After any appends, trims, deletions and evictions from memory, each read method agrees with a plain list.
+func TestReadsMatchModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		fs := vfs.NewMem()
 		small := func(o *Options) { o.TailBytes, o.Rooms = 3*(entryOverhead+120), 2 }
@@ -67,12 +69,12 @@ func TestReadsAgreeWithAList(t *testing.T) {
 				if n := len(m.entries); n > 0 {
 					cut := rapid.IntRange(1, n).Draw(t, "trim")
 					l.now += 10
-					l.done(&Trim{Room: room(name), Upto: m.entries[cut-1].Seq, MaxAge: 1})
+					l.done(&command.Trim{Room: room(name), Upto: m.entries[cut-1].Seq, MaxAge: 1})
 					m.entries = m.entries[cut:]
 				}
 			case 1:
 				if r, _ := s.Room(room(name)); r != nil {
-					l.done(&RoomDelete{Room: room(name), By: Actor{Admin: true}})
+					l.done(&command.RoomDelete{Room: room(name), By: command.Actor{Admin: true}})
 					m.entries = nil
 				}
 			case 2:
@@ -82,7 +84,7 @@ func TestReadsAgreeWithAList(t *testing.T) {
 				s = openOn(t, fs, small)
 				l.s = s
 			default:
-				cmds := make([]Command, rapid.IntRange(1, 3).Draw(t, "appends"))
+				cmds := make([]command.Command, rapid.IntRange(1, 3).Draw(t, "appends"))
 				for i := range cmds {
 					cmds[i] = say(name, "ann", strings.Repeat("x", rapid.IntRange(0, 100).Draw(t, "size")))
 				}
@@ -98,7 +100,7 @@ func TestReadsAgreeWithAList(t *testing.T) {
 	})
 }
 
-// fromStore reads an entry past all memory.
+// fromStore reads an entry from the store, not from memory.
 func (l *testLog) fromStore(name string, seq uint64) *Entry {
 	l.t.Helper()
 	e, err := l.s.entry(room(name), seq)
@@ -157,7 +159,7 @@ func seqs(es []*Entry) (out []uint64) {
 	return out
 }
 
-func TestReadsOfNothing(t *testing.T) {
+func TestReadsOfEmptyStore(t *testing.T) {
 	l := newTestLog(t)
 	k := room("never")
 	if es, err := l.s.Entries(k, 0, 9, 9, 9); es != nil || err != nil {
@@ -174,8 +176,9 @@ func TestReadsOfNothing(t *testing.T) {
 	}
 }
 
-// Apply commits a batch a moment before memory shows it. A reader in between finds entries gone below the head it knows.
-func TestSeqAfterWhileATrimIsBeingCommitted(t *testing.T) {
+// Apply commits a batch shortly before it updates the memory. A reader in between does not find entries that its head
+// still lists.
+func TestSeqAfterDuringTrim(t *testing.T) {
 	s := openOn(t, vfs.NewMem(), func(o *Options) { o.TailBytes = 1 })
 	defer func() { _ = s.Close() }()
 	l := newLog(t, s)
@@ -212,7 +215,7 @@ func TestDigest(t *testing.T) {
 			}
 			l.done(say("r", "ann", text))
 		}
-		l.done(&Trim{Room: room("r"), Upto: 1, MaxCount: 1})
+		l.done(&command.Trim{Room: room("r"), Upto: 1, MaxCount: 1})
 		d, err := l.s.Digest(room("r"))
 		if err != nil || d.Room != "r" || d.First != 2 || d.Head != 4 {
 			t.Fatalf("%+v, %v", d, err)

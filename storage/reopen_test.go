@@ -13,7 +13,7 @@ import (
 	"github.com/madang-chat/madang/internal/logentry"
 )
 
-// A power cut at any time keeps everything up to the last Sync, and what it keeps is the state after some entry: never a
+// After a power cut the store has at least everything up to the last Sync. Its state is that after some entry, never a
 // part of a batch.
 func TestPowerCutKeepsWhatWasSynced(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
@@ -65,7 +65,7 @@ func TestPowerCutKeepsWhatWasSynced(t *testing.T) {
 	})
 }
 
-// makeDurable makes a directory whose name a power cut does not take.
+// makeDurable creates a directory that survives a power cut.
 func makeDurable(t fataler, fs vfs.FS, dir string) {
 	t.Helper()
 	err := fs.MkdirAll(dir, 0o755)
@@ -78,7 +78,7 @@ func makeDurable(t fataler, fs vfs.FS, dir string) {
 	}
 }
 
-func TestCloseIsASync(t *testing.T) {
+func TestCloseSyncs(t *testing.T) {
 	fs := vfs.NewCrashableMem()
 	makeDurable(t, fs, "data")
 	l := newLog(t, openOn(t, fs))
@@ -113,7 +113,7 @@ func TestCheckpointIsCompleteAndDurable(t *testing.T) {
 	diffDumps(t, want, dump(t, s))
 }
 
-// everyRead calls everything that reads, Room last.
+// everyRead calls all read methods, Room last.
 func everyRead(s *Store) map[string]error {
 	k := room("r")
 	out := map[string]error{}
@@ -136,7 +136,7 @@ func everyRead(s *Store) map[string]error {
 	return out
 }
 
-func TestAfterCloseEverythingSaysSo(t *testing.T) {
+func TestCallsAfterCloseReturnErrClosed(t *testing.T) {
 	l := newTestLog(t)
 	l.done(say("r", "ann", "hi"))
 	if err := errors.Join(l.s.Close(), l.s.Close()); err != nil {
@@ -156,8 +156,8 @@ func TestAfterCloseEverythingSaysSo(t *testing.T) {
 	}
 }
 
-// Readers never hold up Swap, Swap never holds up readers for good, and in between a room is never said to be missing.
-func TestReadersBesideSwap(t *testing.T) {
+// Readers and Swap never block each other for long, and readers never miss a room while Swap runs.
+func TestReadsDuringSwap(t *testing.T) {
 	fs := vfs.NewMem()
 	l := newLog(t, openOn(t, fs))
 	for range 3 {

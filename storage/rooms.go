@@ -1,399 +1,342 @@
 package storage
 
 import (
-	"errors"
+	"bytes"
 	"fmt"
 	"strings"
-	"sync"
-	"sync/atomic"
 
-	"github.com/cockroachdb/pebble/v2"
+	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/kv"
 )
 
-// rooms holds a cell for every room asked for lately, rooms that do not exist included. Cells are evicted by Apply alone,
-// so that the cell Apply works on is the one readers see. When the limit is reached readers get a cell of their own, which
-// is not kept: asking for names, existing or not, costs no memory beyond the limit.
-type rooms struct {
-	mu    sync.RWMutex
-	cells map[RoomKey]*cell
-	limit int
+// makeRoom creates the room. If a room of that name existed before, the numbers continue after the old head.
+func (t *tx) makeRoom(d *draft, owner string, kind command.RoomKind, name string, guest command.GuestAccess) (outbox uint64) {
+	st := d.changeSettings()
+	*st = settings{Kind: kind, Name: name, Guest: guest, Owner: owner, Made: t.now, MadePos: t.meta.Pos}
+	d.head.First, d.head.Holes = d.head.Seq+1, nil
+	d.head.Gone = d.head.Total
+	if t.level >= 2 {
+		d.head.Said, d.head.SaidTS = max(t.meta.Pos, 1), st.Made
+	}
+	d.headChanged, d.accessChanged = true, true
+	if owner == "" {
+		if kind != command.Direct { // makeDirect adds it after its two users
+			t.appendFeedChange(d, FeedCreated, "")
+		}
+		return 0
+	}
+	t.appendFeedChange(d, FeedCreated, owner)
+	st.Members = 1
+	m := command.Member{Role: command.RoleOwner, Since: d.head.Seq, At: t.now}
+	t.setMember(d, owner, m)
+	return t.queueMembership(d.key, owner, m, nil)
 }
 
-// cell is the memory of one room: an immutable picture, the members met lately, and the newest entries.
-type cell struct {
-	key  RoomKey
-	room atomic.Pointer[Room] // nil when the room does not exist
-	pins atomic.Int32         // local subscribers; a pinned cell is not evicted
-	used atomic.Bool          // since evict last passed
-
-	mu       sync.Mutex
-	loaded   bool
-	settings *settings // nil: never existed. Kept for a deleted room. Immutable once set
-	head     Head
-	members  map[string]Member // Role "" = not a member
-	changes  uint64            // rises when Apply changes members; a reader stores what it read only if it did not
-	entries  deque[*Entry]     // the tail: dense, ascending, newest last
+// directPair returns the two users of a direct room. The name of such a room is dm~{a}~{b}, in byte order.
+func directPair(room string) (a, b string, ok bool) {
+	rest, ok := strings.CutPrefix(room, "dm~")
+	if !ok {
+		return "", "", false
+	}
+	a, b, ok = strings.Cut(rest, "~")
+	return a, b, ok && a != "" && a < b && !strings.Contains(b, "~")
 }
 
-// membersPerCell bounds the members remembered per room; beyond it the map starts anew.
-const membersPerCell = 4096
-
-// newCell copies the names: those of a command share the memory of all its strings.
-func newCell(k RoomKey) *cell {
-	return &cell{key: RoomKey{NS: strings.Clone(k.NS), Room: strings.Clone(k.Room)}}
+// otherUser returns the user of a and b that is not user.
+func otherUser(a, b, user string) string {
+	if a == user {
+		return b
+	}
+	return a
 }
 
-// reset forgets everything but the pins. Callers hold dbMu: nobody reads.
-func (r *rooms) reset(limit int) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	old := r.cells
-	r.cells, r.limit = map[RoomKey]*cell{}, limit
-	for k, c := range old {
-		c.forget()
-		if c.pins.Load() > 0 {
-			r.cells[k] = c
+// makeDirect creates the direct room of two users. Both are members from its first entry on.
+func (t *tx) makeDirect(d *draft, by string) command.Result {
+	a, b, _ := directPair(d.key.Room)
+	t.makeRoom(d, "", command.Direct, "", command.GuestDefault)
+	st := d.changeSettings()
+	st.Members, st.Owner = 2, by
+	t.appendFeedChange(d, FeedCreated, by)
+	for _, u := range [...]string{a, b} {
+		m := command.Member{Role: command.RoleMember, Since: d.head.Seq, At: t.now}
+		t.setMember(d, u, m)
+		t.queueMembership(d.key, u, m, nil)
+	}
+	return command.Result{}
+}
+
+func (t *tx) roomCreate(c *command.RoomCreate) command.Result {
+	d := t.room(c.Room)
+	if d.exists() {
+		return command.Result{Outcome: command.Conflict, Detail: fmt.Sprintf("room %q exists", c.Room.Room)}
+	}
+	if c.By.Guest {
+		return command.Result{Outcome: command.GuestReadOnly, Detail: "guests cannot create rooms; log in first"}
+	}
+	if !c.Kind.Known() || !c.Guest.Known() {
+		return command.Result{Outcome: command.Conflict, Detail: "unknown kind of room or guest access"}
+	}
+	if r := t.checkGuestAccess(c.Kind, c.Guest); r.Outcome != command.Done {
+		return r
+	}
+	return command.Result{Created: true, Seq: d.head.Seq, Outbox: t.makeRoom(d, c.By.User, c.Kind, c.Name, c.Guest)}
+}
+
+// mayChangeRoom reports whether the actor may change the settings of the room or delete it.
+func (t *tx) mayChangeRoom(d *draft, by command.Actor) bool {
+	return by.Admin || !by.Guest && t.member(d, by.User).Role == command.RoleOwner
+}
+
+func noRoom(k RoomKey) command.Result {
+	return command.Result{Outcome: command.NotFound, Detail: fmt.Sprintf("room %q does not exist", k.Room)}
+}
+
+func (t *tx) roomSet(c *command.RoomSet) command.Result {
+	d := t.room(c.Room)
+	if !d.exists() {
+		return noRoom(c.Room)
+	}
+	if !t.mayChangeRoom(d, c.By) {
+		return command.Result{Outcome: command.Forbidden, Detail: "only owners of the room and admins can change its settings"}
+	}
+	if c.Kind != nil && *c.Kind != d.settings.Kind && (d.settings.Kind == command.Direct || *c.Kind == command.Direct) {
+		return command.Result{Outcome: command.Conflict, Detail: "the kind of a direct room cannot change, and no other room can become one"}
+	}
+	if c.Kind != nil && !c.Kind.Known() || c.Guest != nil && !c.Guest.Known() {
+		return command.Result{Outcome: command.Conflict, Detail: "unknown kind of room or guest access"}
+	}
+	if c.BeforeSend != nil && *c.BeforeSend > command.BeforeSendClosed {
+		return command.Result{Outcome: command.Conflict, Detail: "unknown value of before_send"}
+	}
+	if c.StateBy != nil && *c.StateBy > command.StateByOperators || c.StateMS != nil && *c.StateMS < 0 || c.LiveMS != nil && *c.LiveMS < 0 {
+		return command.Result{Outcome: command.Conflict, Detail: "unknown setting for state keys"}
+	}
+	kind, guest := d.settings.Kind, d.settings.Guest
+	if c.Kind != nil {
+		kind = *c.Kind
+	}
+	if c.Guest != nil {
+		guest = *c.Guest
+		if r := t.checkGuestAccess(kind, guest); r.Outcome != command.Done {
+			return r
+		}
+	} else if t.level >= 2 && kind != d.settings.Kind && guest != command.GuestNone {
+		guest = command.GuestDefault // what the owner allowed was meant for the old kind
+	}
+	attributes, r := mergeAttributes("room", d.settings.Attributes, c.Attributes)
+	if r.Outcome != command.Done {
+		return r
+	}
+	st := d.changeSettings()
+	st.Attributes, d.described = attributes, true
+	if c.StateBy != nil {
+		st.StateBy = *c.StateBy
+	}
+	if c.StateMS != nil {
+		st.StateMS = *c.StateMS
+	}
+	if c.LiveMS != nil {
+		st.LiveMS = *c.LiveMS
+	}
+	if c.Name != nil {
+		st.Name = *c.Name
+	}
+	if c.Guest != nil || guest != st.Guest {
+		st.Guest, d.accessChanged = guest, true
+	}
+	if c.Kind != nil {
+		d.kindChanged = d.kindChanged || st.Kind != *c.Kind
+		st.Kind, d.accessChanged = *c.Kind, true
+	}
+	if c.BeforeSend != nil {
+		st.BeforeSend = *c.BeforeSend
+	}
+	t.appendFeedChange(d, FeedUpdated, c.By.User)
+	return command.Result{Seq: d.head.Seq}
+}
+
+func (t *tx) roomDelete(c *command.RoomDelete) command.Result {
+	d := t.room(c.Room)
+	if !d.exists() {
+		return noRoom(c.Room)
+	}
+	if !t.mayChangeRoom(d, c.By) {
+		return command.Result{Outcome: command.Forbidden, Detail: "only owners of the room and admins can delete it"}
+	}
+	for _, u := range t.usersIn(d) {
+		was, m := t.member(d, u), command.Member{Since: d.head.Seq, At: t.now}
+		t.setMember(d, u, m)
+		if was.Role != "" {
+			t.queueMembership(d.key, u, m, newNotification(InboxRemoved, d.key, c.By, u, d.head.Seq, []byte(`,"event":"deleted"`)))
 		}
 	}
+	t.deleteLastMessageTimes(d.key)
+	t.deleteStates(d.key)
+	from := key(prefixEntry, c.Room.NS, c.Room.Room)
+	t.delRangeUncached(from, kv.End(from))
+	for _, p := range []byte{prefixCID, prefixCIDBySeq} {
+		from := key(p, c.Room.NS, c.Room.Room)
+		t.delRange(from, kv.End(from))
+	}
+	d.cids = nil
+	t.deleteFolds(c.Room, 0, ^uint64(0))
+	for _, p := range []byte{prefixCollapse, prefixCollapseBySeq, prefixRemoved} {
+		from := key(p, c.Room.NS, c.Room.Room)
+		t.delRange(from, kv.End(from))
+	}
+	d.removed, d.head.Removed = nil, 0
+	st := d.changeSettings()
+	st.Deleted, st.Members, st.States, st.Tombs = true, 0, 0, 0
+	st.Attributes = nil
+	d.head.First, d.head.Gone, d.head.GonePos = d.head.Seq+1, d.head.Total, d.head.Pos
+	d.head.Holes = nil
+	d.headChanged, d.accessChanged = true, true
+	t.appendFeedChange(d, FeedDeleted, c.By.User)
+	t.changed.indexed(d.key)
+	return command.Result{Seq: d.head.Seq}
 }
 
-// forget empties the cell; the next use loads it again.
-func (c *cell) forget() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.loaded, c.settings, c.head, c.members, c.entries = false, nil, Head{}, nil, deque[*Entry]{}
-	c.changes++
-	c.room.Store(nil)
+// system appends a system entry, with the acting user as sender.
+func (t *tx) system(d *draft, by command.Actor, role Role, event string) *Entry {
+	tail := append([]byte(`,"data":{"event":"`), event...)
+	tail = append(append(append(tail, `","user":"`...), by.User...), `"}`...)
+	return t.push(d, TypeSystem, by, "", role, tail, 0)
 }
 
-// peek returns the cell of k if there is one.
-func (r *rooms) peek(k RoomKey) *cell {
-	r.mu.RLock()
-	defer r.mu.RUnlock()
-	return r.cells[k]
+// settings are the stored settings of a room.
+type settings struct {
+	Kind    command.RoomKind    `cbor:"1,keyasint"`
+	Name    string              `cbor:"2,keyasint,omitempty"`
+	Guest   command.GuestAccess `cbor:"3,keyasint,omitempty"`
+	Frozen  bool                `cbor:"4,keyasint,omitempty"`
+	Owner   string              `cbor:"5,keyasint,omitempty"` // user who created the room
+	Made    int64               `cbor:"6,keyasint"`           // log time, ms
+	Members uint64              `cbor:"7,keyasint,omitempty"`
+	Deleted bool                `cbor:"8,keyasint,omitempty"`
+	Slow    int64               `cbor:"9,keyasint,omitempty"`  // seconds between two messages of a member, 0 = no slow mode
+	Pinned  []uint64            `cbor:"10,keyasint,omitempty"` // seqs, newest pin first; immutable once stored
+
+	Restricted uint64 `cbor:"11,keyasint,omitempty"` // number of users with a mute or ban, ended ones included
+
+	States  uint64          `cbor:"12,keyasint,omitempty"` // number of state keys that are set
+	Tombs   uint64          `cbor:"13,keyasint,omitempty"` // number of tombstones of deleted state keys
+	StateBy command.StateBy `cbor:"14,keyasint,omitempty"`
+	StateMS int64           `cbor:"15,keyasint,omitempty"` // minimum ms between two updates of a state key, 0 = no limit
+	LiveMS  int64           `cbor:"16,keyasint,omitempty"` // the same for live values
+
+	MadePos uint64 `cbor:"17,keyasint,omitempty"` // position at which the room was created
+	Swept   int64  `cbor:"18,keyasint,omitempty"` // log time (ms) when ended mutes and bans were last removed
+
+	Attributes []command.Attribute `cbor:"19,keyasint,omitempty"` // by name; immutable once stored
+
+	BeforeSend command.BeforeSend `cbor:"70,keyasint,omitempty"`
 }
 
-// lookup returns a cell for a reader.
-func (r *rooms) lookup(k RoomKey) *cell { return r.find(k, false) }
+// Room is an immutable snapshot of a room: its settings and its head.
+type Room struct {
+	Key     RoomKey
+	Kind    command.RoomKind
+	Name    string
+	Guest   command.GuestAccess // as set; GuestMay applies the default
+	Frozen  bool
+	Owner   string
+	Made    int64 // ms
+	Members uint64
+	Slow    int64    // seconds between two messages of a member, 0 = no slow mode
+	Pinned  []uint64 // seqs, newest pin first; must not be changed
 
-// own returns the cell that readers see, for Apply.
-func (r *rooms) own(k RoomKey) *cell { return r.find(k, true) }
+	Restricted bool // there may be muted or banned users; Member returns the state of each
 
-func (r *rooms) find(k RoomKey, keep bool) *cell {
-	c := r.peek(k)
-	if c == nil {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		if c = r.cells[k]; c == nil {
-			c = newCell(k)
-			if keep || len(r.cells) < r.limit {
-				r.cells[c.key] = c
-			}
-			return c
-		}
-	}
-	if !c.used.Load() {
-		c.used.Store(true)
-	}
-	return c
+	States  uint64 // number of state keys that are set
+	StateBy command.StateBy
+	StateMS int64  // minimum ms between two updates of a state key, 0 = no limit
+	LiveMS  int64  // the same for live values
+	MadePos uint64 // position at which it was created; earlier ones belong to an older room of that name
+
+	BeforeSend command.BeforeSend
+	Attributes []command.Attribute // by name; must not be changed
+
+	Head Head
 }
 
-// evictLook bounds the cells one Apply looks at, so that its cost does not grow with the rooms in memory.
-const evictLook = 256
-
-// evict drops cells when the limit is reached, never those of the batch in hand or of local subscribers; those used since
-// it last passed get a second chance, unless memory is well over the limit.
-func (r *rooms) evict(inHand map[RoomKey]*draft) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if len(r.cells) < r.limit {
-		return
-	}
-	pressed := len(r.cells) > r.limit+r.limit/4
-	looks := evictLook + 2*len(inHand)
-	for k, c := range r.cells {
-		if looks--; looks < 0 || len(r.cells) < r.limit*9/10 {
-			return
-		}
-		if _, busy := inHand[k]; busy || c.pins.Load() > 0 || c.used.Swap(false) && !pressed {
-			continue
-		}
-		delete(r.cells, k)
-	}
-}
-
-func (r *rooms) count() int {
-	r.mu.RLock()
-	defer r.mu.RUnlock()
-	return len(r.cells)
-}
-
-// load reads the room from the store once. Callers hold dbMu or applyMu.
-func (c *cell) load(s *Store, k RoomKey) error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.loaded {
-		return nil
-	}
-	st, head, err := readSettings(s.db, k)
-	if err != nil {
-		return err
-	}
-	c.settings, c.head = st, head
-	c.room.Store(picture(c.key, st, head))
-	c.loaded = true
-	return nil
-}
-
-// readSettings reads what is stored of a room; nil when it never existed.
-func readSettings(r pebble.Reader, k RoomKey) (*settings, Head, error) {
-	b, err := get(r, key(prefixRoom, k.NS, k.Room))
-	if b == nil || err != nil {
-		return nil, Head{}, err
-	}
-	st := &settings{}
-	if err := decodeRecord(b, st); err != nil {
-		return nil, Head{}, fmt.Errorf("%w: settings of room %q: %w", ErrEntry, k.Room, err)
-	}
-	if b, err = get(r, key(prefixHead, k.NS, k.Room)); err != nil {
-		return nil, Head{}, err
-	}
-	head, err := decodeHead(b)
-	if err != nil {
-		return nil, Head{}, fmt.Errorf("room %q: %w", k.Room, err)
-	}
-	return st, head, nil
-}
-
-func readRoom(r pebble.Reader, k RoomKey) (*Room, error) {
-	st, head, err := readSettings(r, k)
-	return picture(k, st, head), err
-}
-
-func picture(k RoomKey, st *settings, h Head) *Room {
-	if st == nil || st.Deleted {
-		return nil
-	}
-	return &Room{
-		Key: k, Kind: st.Kind, Name: st.Name, Guest: st.Guest, Frozen: st.Frozen, Owner: st.Owner,
-		Made: st.Made, Members: st.Members, Slow: st.Slow, Pinned: st.Pinned, Restricted: st.Restricted > 0,
-		States: st.States, StateBy: st.StateBy, StateMS: st.StateMS, LiveMS: st.LiveMS, MadePos: st.MadePos, BeforeSend: st.BeforeSend, Head: h,
-	}
-}
-
-// draft is a room as the batch in hand leaves it.
-type draft struct {
-	key      RoomKey
-	cell     *cell
-	settings *settings // copy-on-write; nil when the room never existed
-	head     Head
-	entries  []*Entry          // of this batch, dense; those below head.First are gone again
-	members  map[string]Member // changed ones; Role "" = left
-	cids     []bySeq           // of this batch, ascending
-	erased   map[uint64]*Entry // stubs of earlier entries, by seq
-
-	settingsChanged, headChanged, access bool
-	rewritten                            bool // entries of before are others now
-	kindChanged                          bool
-}
-
-// room returns the draft of k. After an error of the store it is empty and t.err is set.
-func (t *tx) room(k RoomKey) *draft {
-	if d := t.drafts[k]; d != nil {
-		return d
-	}
-	c := t.s.rooms.own(k)
-	if err := c.load(t.s, k); err != nil {
-		t.fail(err)
-	}
-	d := &draft{key: c.key, cell: c, settings: c.settings, head: c.head}
-	t.drafts[c.key] = d
-	t.order = append(t.order, d)
-	return d
-}
-
-func (d *draft) exists() bool { return d.settings != nil && !d.settings.Deleted }
-
-// change returns the settings to write to.
-func (d *draft) change() *settings {
-	if !d.settingsChanged {
-		st := settings{}
-		if d.settings != nil {
-			st = *d.settings
-		}
-		d.settings, d.settingsChanged = &st, true
-	}
-	return d.settings
-}
-
-// member returns what the log says of user in the room; Role "" = not a member.
-func (t *tx) member(d *draft, user string) Member {
-	if m, ok := d.members[user]; ok {
-		return m
-	}
-	m, err := d.cell.member(t.s, d.key, user)
-	if err != nil {
-		t.fail(err)
-	}
-	return m
-}
-
-// member reads a membership. Callers hold dbMu or applyMu.
-func (c *cell) member(s *Store, k RoomKey, user string) (Member, error) {
-	c.mu.Lock()
-	m, ok := c.members[user]
-	before := c.changes
-	c.mu.Unlock()
-	if ok {
-		return m, nil
-	}
-	b, err := s.get(memberKey(k, user))
-	if err != nil {
-		return Member{}, err
-	}
-	if b != nil {
-		if err := decodeRecord(b, &m); err != nil {
-			return Member{}, fmt.Errorf("%w: member %q of room %q: %w", ErrEntry, user, k.Room, err)
-		}
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.changes == before {
-		c.remember(user, m)
-	}
-	return m, nil
-}
-
-// remember caches a member; callers hold c.mu.
-func (c *cell) remember(user string, m Member) {
-	if c.members == nil || len(c.members) >= membersPerCell {
-		c.members = map[string]Member{}
-	}
-	c.members[strings.Clone(user)] = m
-}
-
-// setMember writes a membership; Role "" ends it, and what operators decided stays.
-func (t *tx) setMember(d *draft, user string, m Member) {
-	was := t.member(d, user)
-	if joins := m.Role != ""; joins != (was.Role != "") {
-		t.beginMark(d, user, joins, m.Since)
-	}
+// GuestMay returns the access of guests to the room. They reach only public rooms, whatever is set for others.
+func (r *Room) GuestMay() command.GuestAccess {
 	switch {
-	case m.restricted() && !was.restricted():
-		d.change().Restricted++
-	case !m.restricted() && was.restricted():
-		d.change().Restricted--
+	case r.Kind != command.Public:
+		return command.GuestNone
+	case r.Guest == command.GuestDefault:
+		return command.GuestRead
 	}
-	if d.members == nil {
-		d.members = map[string]Member{}
-	}
-	d.members[user] = m
-	d.access = true
-	k := memberKey(d.key, user)
-	if m.known() {
-		t.write(k, encodeRecord(m))
-	} else {
-		t.remove(k)
-		d.members[user] = Member{} // as who reads the store finds it
-	}
-	if (m.Role != "") != (was.Role != "") {
-		t.changed.Members = append(t.changed.Members, MemberChange{Room: d.key, User: user, Role: m.Role, Since: m.Since})
-	}
+	return r.Guest
 }
 
-func (t *tx) writeDraft(d *draft) {
-	if d.settingsChanged {
-		t.write(key(prefixRoom, d.key.NS, d.key.Room), encodeRecord(d.settings))
+// guestMay is Room.GuestMay for Apply. At level 1, a room that is not public can admit guests.
+func (t *tx) guestMay(st *settings) command.GuestAccess {
+	if t.level < 2 && st.Guest != command.GuestDefault {
+		return st.Guest
 	}
-	if d.headChanged {
-		t.buf = d.head.appendTo(t.buf[:0])
-		t.write(key(prefixHead, d.key.NS, d.key.Room), t.buf)
-	}
+	return (&Room{Kind: st.Kind, Guest: st.Guest}).GuestMay()
 }
 
-// publish shows the draft to readers.
-func (d *draft) publish(tail *tailBudget) {
-	if !d.settingsChanged && !d.headChanged && d.members == nil && d.erased == nil {
-		return
+// checkGuestAccess refuses to admit guests to a room that is not public, since anybody who knows its name could read it.
+func (t *tx) checkGuestAccess(kind command.RoomKind, guest command.GuestAccess) command.Result {
+	if t.level >= 2 && kind != command.Public && guest > command.GuestNone {
+		return command.Result{Outcome: command.Conflict, Detail: "guests can only be admitted to public rooms"}
 	}
-	c := d.cell
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.settings, c.head = d.settings, d.head
-	if len(d.members) > 0 {
-		c.changes++
-		for u, m := range d.members {
-			c.remember(u, m)
+	return command.Result{}
+}
+
+// RoomsPage is a page of rooms found by PublicRooms.
+type RoomsPage struct {
+	Rooms []string
+	Next  string // last room checked, after which the next page begins; "" = no more rooms
+}
+
+// PublicRooms returns at most limit public rooms for which match returns true, in byte order, starting after the given
+// id. It checks at most about look rooms.
+func (s *Store) PublicRooms(ns, after string, look int, match func(room, name string) bool, limit int) (out RoomsPage, err error) {
+	public := func(st *settings) bool { return !st.Deleted && st.Kind == command.Public }
+	return s.roomsLike(ns, after, look, public, match, limit)
+}
+
+func (s *Store) roomsLike(
+	ns, after string, look int, of func(*settings) bool, match func(room, name string) bool, limit int,
+) (out RoomsPage, err error) {
+	prefix := key(prefixRoom, ns)
+	var start []byte
+	if after != "" {
+		start = append(key(prefixRoom, ns, after), 0)
+	}
+	for most := 10 * look; ; {
+		jump := ""
+		err = s.scan(prefix, start, func(k, v []byte) (bool, error) {
+			room := string(bytes.TrimSuffix(k[len(prefix):], []byte{separator}))
+			if !(RoomKey{NS: ns, Room: room}).IsRoom() { // skips all inboxes at once: there is one per user
+				jump, _, _ = strings.Cut(room, "~")
+				return false, nil
+			}
+			var st settings
+			if err := decodeRecord(v, &st); err != nil {
+				return false, fmt.Errorf("settings of room %q: %w", room, err)
+			}
+			is := of(&st)
+			if is && match(room, st.Name) {
+				out.Rooms = append(out.Rooms, room)
+			}
+			look--
+			most--
+			// The caller passes Next on to a client, so it should be a room that the client may know. Only a long run
+			// of other rooms is an exception.
+			if len(out.Rooms) >= limit || look <= 0 && is || most <= 0 {
+				out.Next = room
+				return false, nil
+			}
+			return true, nil
+		})
+		if jump == "" || err != nil {
+			break
 		}
+		start = append(bytes.Clone(prefix), jump+"\x7f"...)
 	}
-	c.extend(d.entries, d.head, tail)
-	for _, e := range d.erased {
-		c.replace(e)
-	}
-	c.room.Store(picture(d.key, d.settings, d.head))
+	return out, err
 }
-
-// Room returns the room as it is now, nil when it does not exist. The result is shared and must not be changed.
-func (s *Store) Room(k RoomKey) (*Room, error) {
-	s.dbMu.RLock()
-	defer s.dbMu.RUnlock()
-	c, err := s.loaded(k)
-	if err != nil {
-		return nil, err
-	}
-	return c.room.Load(), nil
-}
-
-// head returns the head of the room, a deleted one's too; the zero Head when it never existed.
-func (s *Store) head(k RoomKey) (Head, error) {
-	s.dbMu.RLock()
-	defer s.dbMu.RUnlock()
-	c, err := s.loaded(k)
-	if err != nil {
-		return Head{}, err
-	}
-	if r := c.room.Load(); r != nil {
-		return r.Head, nil
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.head, nil
-}
-
-// loaded returns the cell of a room, read from the store if it must be. Callers hold dbMu until they are done with it.
-func (s *Store) loaded(k RoomKey) (*cell, error) {
-	if s.db == nil {
-		return nil, ErrClosed
-	}
-	c := s.rooms.lookup(k)
-	if c.room.Load() != nil {
-		return c, nil
-	}
-	return c, c.load(s, k)
-}
-
-// Member returns user's membership of the room; Role is "" for others.
-func (s *Store) Member(k RoomKey, user string) (Member, error) {
-	s.dbMu.RLock()
-	defer s.dbMu.RUnlock()
-	if s.db == nil {
-		return Member{}, ErrClosed
-	}
-	return s.rooms.lookup(k).member(s, k, user)
-}
-
-// Pin keeps the room's head and settings in memory until the returned function is called.
-func (s *Store) Pin(k RoomKey) (unpin func()) {
-	s.rooms.mu.Lock()
-	c := s.rooms.cells[k]
-	if c == nil {
-		c = newCell(k)
-		s.rooms.cells[c.key] = c
-	}
-	c.pins.Add(1)
-	s.rooms.mu.Unlock()
-	return sync.OnceFunc(func() { c.pins.Add(-1) })
-}
-
-// ErrNoRoom is returned where a room is needed that does not exist.
-var ErrNoRoom = errors.New("no such room")

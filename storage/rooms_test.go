@@ -6,20 +6,21 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/madang-chat/madang/internal/logentry"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 func TestRoomCreate(t *testing.T) {
 	for name, tc := range map[string]struct {
-		c    RoomCreate
-		want Outcome
+		c    command.RoomCreate
+		want command.Outcome
 	}{
-		"private":          {RoomCreate{By: from("olga"), Kind: Private, Name: "The Room"}, Done},
-		"guests write":     {RoomCreate{By: from("olga"), Kind: Public, Guest: GuestWrite}, Done},
-		"without an owner": {RoomCreate{Kind: Public}, Done},
-		"by a guest":       {RoomCreate{By: Actor{User: "guest~1", Guest: true}, Kind: Public}, GuestReadOnly},
-		"no kind":          {RoomCreate{By: from("olga")}, Conflict},
-		"no such kind":     {RoomCreate{By: from("olga"), Kind: 4}, Conflict},
-		"no such access":   {RoomCreate{By: from("olga"), Kind: Public, Guest: 4}, Conflict},
+		"private":          {command.RoomCreate{By: from("olga"), Kind: command.Private, Name: "The Room"}, command.Done},
+		"guests write":     {command.RoomCreate{By: from("olga"), Kind: command.Public, Guest: command.GuestWrite}, command.Done},
+		"without an owner": {command.RoomCreate{Kind: command.Public}, command.Done},
+		"by a guest":       {command.RoomCreate{By: command.Actor{User: "guest~1", Guest: true}, Kind: command.Public}, command.GuestReadOnly},
+		"no kind":          {command.RoomCreate{By: from("olga")}, command.Conflict},
+		"no such kind":     {command.RoomCreate{By: from("olga"), Kind: 4}, command.Conflict},
+		"no such access":   {command.RoomCreate{By: from("olga"), Kind: command.Public, Guest: 4}, command.Conflict},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newTestLog(t)
@@ -29,7 +30,7 @@ func TestRoomCreate(t *testing.T) {
 			if err != nil || r.Outcome != tc.want {
 				t.Fatalf("%+v, %v, want %v", r, err, tc.want)
 			}
-			if tc.want != Done {
+			if tc.want != command.Done {
 				if got != nil || l.s.current().Outbox != 0 {
 					t.Fatalf("refused, yet there is %+v", got)
 				}
@@ -45,7 +46,7 @@ func TestRoomCreate(t *testing.T) {
 			if d := cmp.Diff(want, got); d != "" {
 				t.Fatalf("room (-want +got):\n%s", d)
 			}
-			if again := l.do(&tc.c); again.Outcome != Conflict {
+			if again := l.do(&tc.c); again.Outcome != command.Conflict {
 				t.Fatalf("made twice: %+v", again)
 			}
 		})
@@ -53,36 +54,36 @@ func TestRoomCreate(t *testing.T) {
 }
 
 func TestRoomSet(t *testing.T) {
-	kind := func(k RoomKind) *RoomKind { return &k }
-	access := func(g GuestAccess) *GuestAccess { return &g }
+	kind := func(k command.RoomKind) *command.RoomKind { return &k }
+	access := func(g command.GuestAccess) *command.GuestAccess { return &g }
 	name := "New"
 	for title, tc := range map[string]struct {
-		made RoomKind
-		c    RoomSet
-		want Outcome
+		made command.RoomKind
+		c    command.RoomSet
+		want command.Outcome
 	}{
-		"all by the owner":  {Private, RoomSet{By: from("olga"), Name: &name, Guest: access(GuestNone), Kind: kind(Public)}, Done},
-		"by an admin":       {Private, RoomSet{By: Actor{User: "root", Admin: true}, Name: &name}, Done},
-		"nothing":           {Private, RoomSet{By: from("olga")}, Done},
-		"by anybody":        {Public, RoomSet{By: from("eve"), Name: &name}, Forbidden},
-		"by a guest":        {Public, RoomSet{By: Actor{User: "olga", Guest: true}, Name: &name}, Forbidden},
-		"no such kind":      {Public, RoomSet{By: from("olga"), Kind: kind(7)}, Conflict},
-		"kind 0":            {Public, RoomSet{By: from("olga"), Kind: kind(0)}, Conflict},
-		"no such access":    {Public, RoomSet{By: from("olga"), Guest: access(7)}, Conflict},
-		"becomes direct":    {Public, RoomSet{By: from("olga"), Kind: kind(Direct)}, Conflict},
-		"direct to public":  {Direct, RoomSet{By: from("olga"), Kind: kind(Public)}, Conflict},
-		"direct stays":      {Direct, RoomSet{By: from("olga"), Kind: kind(Direct), Name: &name}, Done},
-		"partly impossible": {Public, RoomSet{By: from("olga"), Name: &name, Kind: kind(7)}, Conflict},
+		"all by the owner":  {command.Private, command.RoomSet{By: from("olga"), Name: &name, Guest: access(command.GuestNone), Kind: kind(command.Public)}, command.Done},
+		"by an admin":       {command.Private, command.RoomSet{By: command.Actor{User: "root", Admin: true}, Name: &name}, command.Done},
+		"nothing":           {command.Private, command.RoomSet{By: from("olga")}, command.Done},
+		"by anybody":        {command.Public, command.RoomSet{By: from("eve"), Name: &name}, command.Forbidden},
+		"by a guest":        {command.Public, command.RoomSet{By: command.Actor{User: "olga", Guest: true}, Name: &name}, command.Forbidden},
+		"no such kind":      {command.Public, command.RoomSet{By: from("olga"), Kind: kind(7)}, command.Conflict},
+		"kind 0":            {command.Public, command.RoomSet{By: from("olga"), Kind: kind(0)}, command.Conflict},
+		"no such access":    {command.Public, command.RoomSet{By: from("olga"), Guest: access(7)}, command.Conflict},
+		"becomes direct":    {command.Public, command.RoomSet{By: from("olga"), Kind: kind(command.Direct)}, command.Conflict},
+		"direct to public":  {command.Direct, command.RoomSet{By: from("olga"), Kind: kind(command.Public)}, command.Conflict},
+		"direct stays":      {command.Direct, command.RoomSet{By: from("olga"), Kind: kind(command.Direct), Name: &name}, command.Done},
+		"partly impossible": {command.Public, command.RoomSet{By: from("olga"), Name: &name, Kind: kind(7)}, command.Conflict},
 	} {
 		t.Run(title, func(t *testing.T) {
 			l := newTestLog(t)
-			l.done(&RoomCreate{Room: room("r"), By: from("olga"), Kind: tc.made, Name: "Old"})
+			l.done(&command.RoomCreate{Room: room("r"), By: from("olga"), Kind: tc.made, Name: "Old"})
 			before, err := l.s.Room(room("r"))
 			if err != nil {
 				t.Fatal(err)
 			}
 			want := *before
-			if tc.want == Done {
+			if tc.want == command.Done {
 				if tc.c.Name != nil {
 					want.Name = *tc.c.Name
 				}
@@ -108,14 +109,14 @@ func TestRoomSet(t *testing.T) {
 	}
 }
 
-func TestARoomThatIsNotThere(t *testing.T) {
+func TestMissingRoom(t *testing.T) {
 	l := newTestLog(t)
-	admin := Actor{User: "root", Admin: true}
-	for _, c := range []Command{
-		&RoomSet{Room: room("r"), By: admin}, &RoomDelete{Room: room("r"), By: admin},
-		&Join{Room: room("r"), By: admin}, &Leave{Room: room("r"), By: admin},
+	admin := command.Actor{User: "root", Admin: true}
+	for _, c := range []command.Command{
+		&command.RoomSet{Room: room("r"), By: admin}, &command.RoomDelete{Room: room("r"), By: admin},
+		&command.Join{Room: room("r"), By: admin}, &command.Leave{Room: room("r"), By: admin},
 	} {
-		if r := l.do(c); r.Outcome != NotFound || r.Detail == "" {
+		if r := l.do(c); r.Outcome != command.NotFound || r.Detail == "" {
 			t.Errorf("%T: %+v", c, r)
 		}
 	}
@@ -123,18 +124,18 @@ func TestARoomThatIsNotThere(t *testing.T) {
 
 func TestRoomDelete(t *testing.T) {
 	l := newTestLog(t)
-	l.done(&RoomCreate{Room: room("r"), By: from("olga"), Kind: Public})
-	l.done(&RoomCreate{Room: room("rr"), By: from("olga"), Kind: Public})
+	l.done(&command.RoomCreate{Room: room("r"), By: from("olga"), Kind: command.Public})
+	l.done(&command.RoomCreate{Room: room("rr"), By: from("olga"), Kind: command.Public})
 	l.done(say("rr", "olga", "stays"))
-	l.done(&Join{Room: room("r"), By: from("ann")})
+	l.done(&command.Join{Room: room("r"), By: from("ann")})
 	for range 3 {
 		l.done(say("r", "ann", "hi"))
 	}
-	if r := l.do(&RoomDelete{Room: room("r"), By: from("ann")}); r.Outcome != Forbidden {
+	if r := l.do(&command.RoomDelete{Room: room("r"), By: from("ann")}); r.Outcome != command.Forbidden {
 		t.Fatalf("by a member: %+v", r)
 	}
 	pos := l.s.Pos()
-	l.done(&RoomDelete{Room: room("r"), By: from("olga")})
+	l.done(&command.RoomDelete{Room: room("r"), By: from("olga")})
 	l.settle()
 
 	if r, err := l.s.Room(room("r")); r != nil || err != nil {
@@ -165,9 +166,9 @@ func TestRoomDelete(t *testing.T) {
 	}
 }
 
-func TestARoomMadeAgainGoesOnAfterItsOldHead(t *testing.T) {
-	again := map[string]Command{
-		"by a call":    &RoomCreate{Room: room("r"), By: from("ann"), Kind: Private},
+func TestRecreatedRoomContinuesNumbers(t *testing.T) {
+	again := map[string]command.Command{
+		"by a call":    &command.RoomCreate{Room: room("r"), By: from("ann"), Kind: command.Private},
 		"by a message": say("r", "ann", "again"),
 	}
 	for name, c := range again {
@@ -175,7 +176,7 @@ func TestARoomMadeAgainGoesOnAfterItsOldHead(t *testing.T) {
 			l := newTestLog(t)
 			l.done(say("r", "olga", "1"))
 			l.done(say("r", "olga", "2"))
-			del, more := &RoomDelete{Room: room("r"), By: from("olga")}, say("r", "ann", "more")
+			del, more := &command.RoomDelete{Room: room("r"), By: from("olga")}, say("r", "ann", "more")
 			if together {
 				l.as("a", del, c, more)
 			} else {
@@ -222,7 +223,7 @@ func TestRoomKeysLeavesOutDeletedRooms(t *testing.T) {
 	for _, n := range []string{"b", "a", "ab", "c"} {
 		l.done(say(n, "olga", "hi"))
 	}
-	l.done(&RoomDelete{Room: room("ab"), By: from("olga")})
+	l.done(&command.RoomDelete{Room: room("ab"), By: from("olga")})
 	var got []string
 	walk := func(upto int) {
 		got = nil
@@ -243,9 +244,9 @@ func TestRoomKeysLeavesOutDeletedRooms(t *testing.T) {
 func TestRoomKeysOverManyPages(t *testing.T) {
 	l := newTestLog(t)
 	var g logentry.Group
-	cmds := make([]Command, 0, 2*pageSize+3)
+	cmds := make([]command.Command, 0, 2*pageSize+3)
 	for i := range cap(cmds) {
-		cmds = append(cmds, &RoomCreate{Room: room(string(rune('a'+i%26)) + string(rune('a'+i/26))), Kind: Public})
+		cmds = append(cmds, &command.RoomCreate{Room: room(string(rune('a'+i%26)) + string(rune('a'+i/26))), Kind: command.Public})
 	}
 	g = l.group("a", cmds...)
 	l.apply(g)

@@ -1,8 +1,10 @@
 package storage
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -10,10 +12,12 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"pgregory.net/rapid"
 
-	"github.com/madang-chat/madang/storage/text"
+	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/kv"
+	"github.com/madang-chat/madang/storage/search"
 )
 
-// indexed does all there is to do.
+// indexed runs the indexer until it has nothing more to do.
 func indexed(t fataler, x *Indexer) {
 	t.Helper()
 	for more := true; more; {
@@ -24,17 +28,17 @@ func indexed(t fataler, x *Indexer) {
 	}
 }
 
-func query(t fataler, s string) *text.Query {
+func query(t fataler, s string) *search.Query {
 	t.Helper()
-	q, err := text.ParseQuery(s)
+	q, err := search.Parse(s)
 	if err != nil {
 		t.Fatalf("query %q: %v", s, err)
 	}
 	return q
 }
 
-// search returns the seqs of everything found, asking for so many at a time with so much work each time.
-func search(t fataler, s *Store, k RoomKey, f Find, limit, work int) (out []uint64) {
+// searchAll returns the seqs of all results, with the given limit and budget for each call.
+func searchAll(t fataler, s *Store, k RoomKey, f Find, limit, work int) (out []uint64) {
 	t.Helper()
 	for before := ^uint64(0); before != 0; {
 		left := work
@@ -54,11 +58,11 @@ func search(t fataler, s *Store, k RoomKey, f Find, limit, work int) (out []uint
 	return out
 }
 
-// wanted is what a search must find, by looking at everything.
+// wanted returns the expected results of a search by checking every entry.
 func wanted(t fataler, s *Store, k RoomKey, f Find) (out []uint64) {
 	t.Helper()
 	var es []*Entry
-	for from := uint64(0); ; from = es[len(es)-1].Seq + 1 { // past holes
+	for from := uint64(0); ; from = es[len(es)-1].Seq + 1 { // continues after holes
 		more, err := s.Entries(k, from, 1<<60, 1<<30, 1<<30)
 		if err != nil {
 			t.Fatalf("entries: %v", err)
@@ -77,8 +81,7 @@ func wanted(t fataler, s *Store, k RoomKey, f Find) (out []uint64) {
 		if err != nil {
 			t.Fatalf("edit: %v", err)
 		}
-		words := wordsOf(e, edit)
-		if !e.Message() || e.Erased > 0 || f.Query != nil && !f.Query.Match(words) || f.From != "" && e.User != f.From || e.Expiry != 0 && e.Expiry <= now ||
+		if !isSearched(e) || f.Query != nil && !f.Query.Match(searchedText(e, edit)) || f.From != "" && e.User != f.From || e.Expiry != 0 && e.Expiry <= now ||
 			e.Seq < f.Low || f.High != 0 && e.Seq > f.High {
 			continue
 		}
@@ -95,8 +98,8 @@ var asked = []string{
 	"hello", "hello wo", "wo", "안녕", "녕", "하세요", "저녁 먹", "東京", "京", "天气", "สวัส", "🎉", `"lo wor"`, "안녕 hello", `"world"`, "nothing", `"o"`,
 }
 
-// Whatever happened, and wherever the index is, a search finds what a look at everything finds.
-func TestSearchFindsWhatIsThere(t *testing.T) {
+// For any commands and any progress of the index, a search finds the same messages as a check of every entry.
+func TestSearchMatchesScan(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		fs := vfs.NewMem()
 		l := newLog(t, openOn(t, fs))
@@ -125,10 +128,10 @@ func TestSearchFindsWhatIsThere(t *testing.T) {
 				a.Type, a.Target, a.From.Admin = TypeDelete, target, true
 				l.do(a)
 			case 3:
-				l.do(&Trim{Room: r, Upto: target, MaxCount: 1})
+				l.do(&command.Trim{Room: r, Upto: target, MaxCount: 1})
 			case 4:
 				if number("delete", 3) == 0 {
-					l.do(&RoomDelete{Room: r, By: Actor{User: "ann", Admin: true}})
+					l.do(&command.RoomDelete{Room: r, By: command.Actor{User: "ann", Admin: true}})
 				}
 			case 5:
 				if number("era", 3) == 0 {
@@ -168,12 +171,12 @@ func TestSearchFindsWhatIsThere(t *testing.T) {
 			}
 			f.Low, f.High = number("low", 9), number("high", 40)
 			want := wanted(t, l.s, r, f)
-			if got := search(t, l.s, r, f, 1+int(number("limit", 4)), int(number("work", 40))); !slices.Equal(got, want) {
+			if got := searchAll(t, l.s, r, f, 1+int(number("limit", 4)), int(number("work", 40))); !slices.Equal(got, want) {
 				t.Fatalf("%q from %q, %d to %d: found %v, want %v", s, f.From, f.Low, f.High, got, want)
 			}
 		}
 		f := Find{From: "ann"}
-		if got, want := search(t, l.s, r, f, 3, 100), wanted(t, l.s, r, f); !slices.Equal(got, want) {
+		if got, want := searchAll(t, l.s, r, f, 3, 100), wanted(t, l.s, r, f); !slices.Equal(got, want) {
 			t.Fatalf("of ann: found %v, want %v", got, want)
 		}
 		if err := errors.Join(l.s.Sync(), l.s.Close()); err != nil {
@@ -186,10 +189,10 @@ func TestSearchFindsWhatIsThere(t *testing.T) {
 	})
 }
 
-// filled is a room of n messages with the index brought up.
+// filled returns a log with a room of n messages, and its complete index.
 func filled(t *testing.T, n int) (*testLog, *Indexer) {
 	l := newTestLog(t)
-	cmds := make([]Command, n)
+	cmds := make([]command.Command, n)
 	for i := range cmds {
 		cmds[i] = say("r", "ann", fmt.Sprint("number ", i+1, " 저녁", i+1, "번"))
 	}
@@ -200,22 +203,22 @@ func filled(t *testing.T, n int) (*testLog, *Indexer) {
 	return l, x
 }
 
-// holds reports whether any key or value of the index has that in it.
+// holds reports whether any key or value of the index contains what.
 func holds(t *testing.T, s *Store, what string) bool {
 	t.Helper()
 	for k, v := range dump(t, s) {
-		if k[0] == prefixIndex && (strings.Contains(k, what) || strings.Contains(string(v), what)) {
+		if k[0] == prefixSearch && (strings.Contains(k, what) || strings.Contains(string(v), what)) {
 			return true
 		}
 	}
 	return false
 }
 
-// What is taken back, or removed, is gone from the index too: it would tell what was said.
-func TestIndexForgets(t *testing.T) {
+// Deleted and trimmed messages are also removed from the index, which would otherwise reveal their content.
+func TestDeletedMessagesLeaveIndex(t *testing.T) {
 	l, x := filled(t, 1000)
 	r := room("r")
-	find := func(s string) []uint64 { return search(t, l.s, r, Find{Query: query(t, s)}, 10, 1000) }
+	find := func(s string) []uint64 { return searchAll(t, l.s, r, Find{Query: query(t, s)}, 10, 1000) }
 	if got := find("저녁77번"); !slices.Equal(got, []uint64{77}) || !holds(t, l.s, "저녁") {
 		t.Fatalf("found %v", got)
 	}
@@ -248,15 +251,15 @@ func TestIndexForgets(t *testing.T) {
 	if got := find("other words"); !slices.Equal(got, []uint64{500}) || find("number 500 ") != nil {
 		t.Errorf("found %v", got)
 	}
-	l.done(&Trim{Room: r, Upto: 600, MaxCount: 1})
+	l.done(&command.Trim{Room: r, Upto: 600, MaxCount: 1})
 	indexed(t, x)
 	if got := find("number 6"); len(got) == 0 || got[len(got)-1] != 601 {
 		t.Errorf("after the trim: %v", got)
 	}
-	if holds(t, l.s, "other") || holds(t, l.s, termStart(r, "599")) {
+	if holds(t, l.s, "other") || holds(t, l.s, "\x00599\x00") {
 		t.Error("the index still has what was trimmed")
 	}
-	l.done(&RoomDelete{Room: r, By: from("ann")})
+	l.done(&command.RoomDelete{Room: r, By: from("ann")})
 	indexed(t, x)
 	if holds(t, l.s, "") {
 		t.Error("the index of a deleted room is still there")
@@ -271,9 +274,7 @@ func TestIndexForgets(t *testing.T) {
 	}
 }
 
-func termStart(k RoomKey, term string) string { return string(termPrefix(k, term)) }
-
-// A snapshot brings its index along, and the indexer goes on from there.
+// A snapshot includes its index, and the indexer continues from there.
 func TestIndexAfterSwap(t *testing.T) {
 	l, x := filled(t, 600)
 	if err := l.s.Checkpoint("data/copy"); err != nil {
@@ -285,39 +286,40 @@ func TestIndexAfterSwap(t *testing.T) {
 	}
 	indexed(t, x)
 	f := Find{Query: query(t, "number")}
-	if got := search(t, l.s, room("r"), f, 100, 1000); len(got) != 600 {
+	if got := searchAll(t, l.s, room("r"), f, 100, 1000); len(got) != 600 {
 		t.Errorf("found %d", len(got))
 	}
 }
 
-// An index of other terms, or of a room that was made again, is made anew.
-func TestIndexIsMadeAnew(t *testing.T) {
+// An index is rebuilt if it has terms of another version, or if the room was created again.
+func TestIndexIsRebuilt(t *testing.T) {
 	l, x := filled(t, 600)
-	k := indexPrefix(indexPlaces, room("r"))
-	b, err := get(l.s.db, k)
+	k := indexKey(t, l.s, "gP", "")
+	b, err := kv.Get(l.s.db, k)
 	if err != nil {
 		t.Fatal(err)
 	}
-	b[1] = text.Version + 1
+	version := b[1]
+	b[1]++
 	if err := l.s.db.Set(k, b, nil); err != nil {
 		t.Fatal(err)
 	}
 	f := Find{Query: query(t, "number")}
-	if got := search(t, l.s, room("r"), f, 100, 1000); len(got) != 600 {
+	if got := searchAll(t, l.s, room("r"), f, 100, 1000); len(got) != 600 {
 		t.Errorf("found %d without an index that can be used", len(got))
 	}
 	again := l.s.Indexer(false)
 	defer again.Close()
 	indexed(t, again)
-	if b, err = get(l.s.db, k); err != nil || b[1] != text.Version {
+	if b, err = kv.Get(l.s.db, k); err != nil || b[1] != version {
 		t.Errorf("%v, %v", b, err)
 	}
-	l.done(&RoomDelete{Room: room("r"), By: from("ann")})
+	l.done(&command.RoomDelete{Room: room("r"), By: from("ann")})
 	for range 600 {
 		l.done(say("r", "ann", "new room"))
 	}
 	indexed(t, x)
-	if got := search(t, l.s, room("r"), f, 100, 1000); got != nil {
+	if got := searchAll(t, l.s, room("r"), f, 100, 1000); got != nil {
 		t.Errorf("the room before is found: %v", got)
 	}
 	if holds(t, l.s, "number") {
@@ -325,12 +327,12 @@ func TestIndexIsMadeAnew(t *testing.T) {
 	}
 }
 
-// What a message says, by its type and form.
-func TestWordsOf(t *testing.T) {
+// Tests the searchable text of messages by type and form.
+func TestSearchedText(t *testing.T) {
 	for _, c := range []struct{ typ, tail, want string }{
 		{"text", `,"data":{"text":"Hi","n":"no"}`, "hi"},
 		{"text", `,"data":{"n":1}`, ""},
-		{"text", `,"data":{"text":"a \"b\" \u00e9"}`, "a \"b\" é"},
+		{"text", `,"data":{"text":"a \"b\" \u00e9"}`, "a \"b\" e"},
 		{"text", `,"meta":{"x":1,"data":{"text":"no"}},"data":{"text":"yes"}`, "yes"},
 		{"text", `,"meta":{"x":1,"data":{"text":"no"}},"data":{"n":{"text":"no"}}`, ""},
 		{"text", `,"data":{"text":7}`, ""},
@@ -343,60 +345,55 @@ func TestWordsOf(t *testing.T) {
 		{TypeEdit, `,"target":1,"data":{"text":"no"}`, ""},
 	} {
 		e := &Entry{Type: c.typ, Seq: 1}
-		e.JSON = appendJSON(nil, room("r"), e, Actor{User: "ann"}, "", []byte(c.tail))
-		if got := wordsOf(e, nil); got != c.want {
+		e.JSON = appendJSON(nil, room("r"), e, command.Actor{User: "ann"}, "", []byte(c.tail))
+		got := ""
+		if isSearched(e) {
+			got = searchedText(e, nil)
+		}
+		if got != c.want {
 			t.Errorf("%s %s: %q", c.typ, c.tail, got)
 		}
 	}
 }
 
-// Bytes that are no block are refused, and those that are one come back as they were.
-func FuzzBlock(f *testing.F) {
-	b := &block{entries: 3, terms: map[string]*entrySet{}}
-	for i, s := range []string{"hello world", "안녕", "hello"} {
-		b.add(uint64(i), &Entry{User: "ann", Type: TypeText}, s)
+// indexKey returns the first key of the search index that begins with prefix and contains what.
+func indexKey(t fataler, s *Store, prefix, what string) []byte {
+	t.Helper()
+	for _, k := range slices.Sorted(maps.Keys(dump(t, s))) {
+		if strings.HasPrefix(k, prefix) && strings.Contains(k, what) {
+			return []byte(k)
+		}
 	}
-	f.Add(b.encode())
-	f.Fuzz(func(t *testing.T, record []byte) {
-		b, err := decodeBlock(record)
-		if err != nil {
-			return
-		}
-		again, err := decodeBlock(b.encode())
-		if err != nil || len(again.terms) != len(b.terms) || again.entries != b.entries {
-			t.Fatalf("%v: %+v, then %+v", err, b, again)
-		}
-		for term, set := range b.terms {
-			if *again.terms[term] != *set {
-				t.Fatalf("term %q", term)
-			}
-		}
-	})
+	t.Fatalf("the index has no key %s with %q", prefix, what)
+	return nil
 }
 
-// Verify holds the index against the entries, and its records against each other.
-func TestVerifyFindsAWrongIndex(t *testing.T) {
-	r := room("r")
-	for name, change := range map[string]func(s *Store) error{
-		"a term without a key": func(s *Store) error { return s.db.Delete(termKey(r, "hello", 1), nil) },
-		"a key without a term": func(s *Store) error { return s.db.Set(termKey(r, "nobody", 1), nil, nil) },
-		"a key with a value":   func(s *Store) error { return s.db.Set(termKey(r, "hello", 1), []byte("x"), nil) },
-		"no block":             func(s *Store) error { return s.db.Delete(blockKey(r, 1), nil) },
-		"a damaged block":      func(s *Store) error { return s.db.Set(blockKey(r, 1), []byte{1, 4, 9}, nil) },
-		"a place too early": func(s *Store) error {
-			return s.db.Set(indexPrefix(indexPlaces, r), indexPlace{Next: 1, First: 1}.encode(), nil)
-		},
-		"no place":               func(s *Store) error { return s.db.Delete(indexPrefix(indexPlaces, r), nil) },
-		"a kind that is none":    func(s *Store) error { return s.db.Set(indexPrefix('?', r), nil, nil) },
-		"a change with no place": func(s *Store) error { return s.db.Set(indexPrefix(indexChanges, r), nil, nil) },
-		"other messages": func(s *Store) error {
-			b := &block{entries: 4, terms: map[string]*entrySet{}}
-			for i := range uint64(4) {
-				b.add(i, &Entry{User: "ann", Type: TypeText}, "hello")
-			}
-			b.terms["hello"] = &entrySet{1}
-			return s.db.Set(blockKey(r, 1), b.encode(), nil)
-		},
+// Verify checks the index against the entries, and its records against each other.
+func TestVerifyFindsIndexFaults(t *testing.T) {
+	type change struct {
+		prefix, what string // the key; see indexKey
+		to           func(k, v []byte) (newKey, newValue []byte)
+	}
+	remove := func(_, _ []byte) ([]byte, []byte) { return nil, nil }
+	replace := func(old, fresh string) func(k, v []byte) ([]byte, []byte) {
+		return func(k, v []byte) ([]byte, []byte) { return bytes.Replace(k, []byte(old), []byte(fresh), 1), v }
+	}
+	value := func(v ...byte) func(k, v []byte) ([]byte, []byte) {
+		return func(k, _ []byte) ([]byte, []byte) { return k, v }
+	}
+	for name, c := range map[string]change{
+		"a term without a key":       {"gT", "hello", remove},
+		"a key without a term":       {"gT", "hello", replace("hello", "nobody")},
+		"a key with a value":         {"gT", "hello", value('x')},
+		"no block":                   {"gB", "", remove},
+		"a damaged block":            {"gB", "", value(1, 4, 9)},
+		"progress before the block":  {"gP", "", value(1, 1, 0, 1, 1)},
+		"no progress":                {"gP", "", remove},
+		"an unknown kind":            {"gP", "", replace("gP", "g?")},
+		"a change without a message": {"gP", "", replace("gP", "gX")},
+		"a term of one message instead of all": {"gB", "", func(k, v []byte) ([]byte, []byte) {
+			return k, append(v[:len(v)-5], 1, 0) // the record ends with: 4 messages, 0 1 1 1
+		}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			fs := vfs.NewMem()
@@ -407,7 +404,18 @@ func TestVerifyFindsAWrongIndex(t *testing.T) {
 			x := l.s.Indexer(false)
 			x.size = 4
 			indexed(t, x)
-			if err := errors.Join(change(l.s), l.s.Close()); err != nil {
+			key := indexKey(t, l.s, c.prefix, c.what)
+			v, err := kv.Get(l.s.db, key)
+			if err != nil {
+				t.Fatal(err)
+			}
+			to, v := c.to(bytes.Clone(key), v)
+			if to == nil {
+				err = l.s.db.Delete(key, nil)
+			} else {
+				err = l.s.db.Set(to, v, nil)
+			}
+			if err := errors.Join(err, l.s.Close()); err != nil {
 				t.Fatal(err)
 			}
 			if _, found := faults(t, fs); len(found) == 0 {

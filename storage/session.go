@@ -4,27 +4,37 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/kv"
 )
 
-// sessionRecord is a stored session: a cursor, not a queue. While a connection holds it, its place is the common place of
-// its node's boot (Places) with the lags beside it; Release writes its own.
+// sessionRecord is a stored session. It has a position, not a queue of messages. While a connection owns the session,
+// its position is the common position of the node's boot (SavePositions), together with its lags. Release stores a
+// position for the session itself.
 type sessionRecord struct {
-	Epoch      uint64         `cbor:"1,keyasint"`
-	Node       string         `cbor:"2,keyasint"`
-	Boot       uint64         `cbor:"3,keyasint"`
-	Expiry     uint32         `cbor:"4,keyasint"` // seconds
-	EndedAt    int64          `cbor:"5,keyasint,omitempty"`
-	Place      uint64         `cbor:"6,keyasint"`
-	Filters    []Subscription `cbor:"7,keyasint,omitempty"`
-	Unfinished []Unfinished   `cbor:"8,keyasint,omitempty"` // of the connection that ended last
-	Previous   []Unfinished   `cbor:"9,keyasint,omitempty"` // what the current connection may repeat
-	Will       *Append        `cbor:"10,keyasint,omitempty"`
-	WillDelay  uint32         `cbor:"11,keyasint,omitempty"` // seconds
-	Backlog    uint64         `cbor:"12,keyasint,omitempty"`
-	Repeated   []uint16       `cbor:"13,keyasint,omitempty"` // packet ids of Previous that the current connection did repeat
+	Epoch          uint64                   `cbor:"1,keyasint"`
+	Node           string                   `cbor:"2,keyasint"`
+	Boot           uint64                   `cbor:"3,keyasint"`
+	Expiry         uint32                   `cbor:"4,keyasint"` // seconds
+	EndedAt        int64                    `cbor:"5,keyasint,omitempty"`
+	Pos            uint64                   `cbor:"6,keyasint"`
+	Filters        []command.Subscription   `cbor:"7,keyasint,omitempty"`
+	Unacknowledged []command.Unacknowledged `cbor:"8,keyasint,omitempty"` // of the last connection that ended
+	Previous       []command.Unacknowledged `cbor:"9,keyasint,omitempty"` // publishes that the current connection may repeat
+	Will           *command.Append          `cbor:"10,keyasint,omitempty"`
+	WillDelay      uint32                   `cbor:"11,keyasint,omitempty"` // seconds
+	Backlog        uint64                   `cbor:"12,keyasint,omitempty"`
+	Repeated       []uint16                 `cbor:"13,keyasint,omitempty"` // packet ids in Previous that it has repeated
+	SentUntil      int64                    `cbor:"14,keyasint,omitempty"` // log time until which entries after Pos may have been sent
+	NeverResumed   bool                     `cbor:"15,keyasint,omitempty"` // since level 2: only one connection has used it
+	Plain          []command.Subscription   `cbor:"16,keyasint,omitempty"` // since level 2: filters on plain topics
+	PlainWill      *command.PlainPublish    `cbor:"17,keyasint,omitempty"` // since level 2
 }
 
-// epochsKept bounds the epochs remembered for publishing sessions; beyond it the map starts anew.
+func (rec *sessionRecord) hasWill() bool { return rec.Will != nil || rec.PlainWill != nil }
+
+// epochsKept limits the cached epochs of sessions that publish. The map is cleared when it is full.
 const epochsKept = 200_000
 
 func (t *tx) session(id SessionID) *sessionRecord {
@@ -34,7 +44,7 @@ func (t *tx) session(id SessionID) *sessionRecord {
 	}
 	rec := &sessionRecord{}
 	if err := decodeRecord(b, rec); err != nil {
-		t.fail(fmt.Errorf("%w: session %q of %q: %w", ErrEntry, id.Client, id.User, err))
+		t.fail(fmt.Errorf("session %q of %q: %w", id.Client, id.User, err))
 		return nil
 	}
 	return rec
@@ -42,10 +52,10 @@ func (t *tx) session(id SessionID) *sessionRecord {
 
 func (t *tx) setSession(id SessionID, rec *sessionRecord) {
 	t.set(sessionKey(id), encodeRecord(rec))
-	t.rememberEpoch(id, rec.Epoch)
+	t.cacheEpoch(id, rec.Epoch)
 }
 
-func (t *tx) rememberEpoch(id SessionID, epoch uint64) {
+func (t *tx) cacheEpoch(id SessionID, epoch uint64) {
 	if _, ok := t.s.epochs[id]; !ok {
 		if len(t.s.epochs) >= epochsKept {
 			clear(t.s.epochs)
@@ -55,7 +65,7 @@ func (t *tx) rememberEpoch(id SessionID, epoch uint64) {
 	t.s.epochs[id] = epoch
 }
 
-// fenced reports whether a command of epoch comes from a connection that no longer holds the session.
+// fenced reports whether a command with this epoch comes from a connection that no longer owns the session.
 func (t *tx) fenced(id SessionID, epoch uint64) bool {
 	if e, ok := t.s.epochs[id]; ok {
 		return e != epoch
@@ -64,14 +74,15 @@ func (t *tx) fenced(id SessionID, epoch uint64) bool {
 	if rec == nil {
 		return true
 	}
-	t.rememberEpoch(id, rec.Epoch)
+	t.cacheEpoch(id, rec.Epoch)
 	return rec.Epoch != epoch
 }
 
-// where returns where the session is and when its connection ended (0: it has one), given what is stored of the boot
-// that holds it and of that boot's node. The common place of the boot counts once it speaks of this epoch.
-func (rec *sessionRecord) where(p bootPlace, n nodeState) (pos uint64, ended int64) {
-	pos, ended = rec.Place, rec.EndedAt
+// position returns the position of the session, and the log time at which its connection ended (0 = connected). p is
+// the common position of the boot that owns the session, n the state of that boot's node. p counts only if it covers
+// the epoch of this session.
+func (rec *sessionRecord) position(p bootPosition, n nodeState) (pos uint64, ended int64) {
+	pos, ended = rec.Pos, rec.EndedAt
 	if ended != 0 {
 		return pos, ended
 	}
@@ -89,43 +100,50 @@ func (rec *sessionRecord) where(p bootPlace, n nodeState) (pos uint64, ended int
 	return pos, ended
 }
 
-// expiresAt returns the log time at which a session without a connection since ended goes; ok is false for never.
+// expiresAt returns the log time at which a session expires that was disconnected at ended; ok is false if it never
+// does.
 func (rec *sessionRecord) expiresAt(ended int64) (at int64, ok bool) {
 	return ended + int64(rec.Expiry)*1000, rec.Expiry != NeverExpires
 }
 
-// willDue returns the log time at which the will of a session without a connection since ended is published: after its
-// delay, or when the session ends if that is sooner.
+// willDue returns the log time at which the will of a session is published that was disconnected at ended. This is
+// after the will delay, or when the session expires if that is earlier.
 func (rec *sessionRecord) willDue(ended int64) int64 {
 	return ended + int64(min(rec.WillDelay, rec.Expiry))*1000
 }
 
-func (t *tx) where(rec *sessionRecord) (pos uint64, ended int64) {
+func (t *tx) sessionPosition(rec *sessionRecord) (pos uint64, ended int64) {
 	if rec.EndedAt != 0 {
-		return rec.Place, rec.EndedAt
+		return rec.Pos, rec.EndedAt
 	}
-	return rec.where(t.bootPlace(rec.Node, rec.Boot), t.node(rec.Node))
+	return rec.position(t.bootPosition(rec.Node, rec.Boot), t.node(rec.Node))
 }
 
-func (t *tx) take(c *Take) Result {
+func (t *tx) take(c *command.Take) command.Result {
 	rec := t.session(c.Session)
 	present := rec != nil && !c.Clean
 	var pos uint64
 	var ended int64
 	if rec != nil {
-		pos, ended = t.where(rec)
+		pos, ended = t.sessionPosition(rec)
 		if at, expires := rec.expiresAt(ended); ended != 0 && expires && at <= t.now {
-			present = false // the leader has not come to say so
+			present = false // the leader has not removed it yet
 		}
-		if t.ended(c.Session, rec) {
-			present = false // with a logout of everything
+		if t.level >= 2 && rec.Expiry == 0 {
+			present = false // it ends with its connection, also if the log does not know of that end yet
+		}
+		if t.loggedOut(c.Session, rec) {
+			present = false // by a logout from all devices
 		}
 	}
 	known := rec != nil
 	if !known {
 		n := t.counts(c.Session.NS, c.Session.User)
 		if c.MaxSessions > 0 && n.Sessions >= c.MaxSessions {
-			return Result{Outcome: Limit, Detail: fmt.Sprintf("%d stored sessions are the limit; end one first (limits.sessions_per_user)", c.MaxSessions)}
+			if r := t.replaceSession(c); r.Outcome != command.Done {
+				return r
+			}
+			n = t.counts(c.Session.NS, c.Session.User)
 		}
 		n.Sessions++
 		t.setCounts(c.Session.NS, c.Session.User, n)
@@ -134,70 +152,92 @@ func (t *tx) take(c *Take) Result {
 	t.meta.Epoch++
 	next := &sessionRecord{
 		Epoch: t.meta.Epoch, Node: c.Node, Boot: c.Boot, Expiry: c.Expiry,
-		Will: c.Will, WillDelay: c.WillDelay, Backlog: c.Backlog, Place: t.meta.Pos,
+		Will: c.Will, WillDelay: c.WillDelay, Backlog: c.Backlog, Pos: t.meta.Pos,
+	}
+	if t.level >= 2 {
+		next.NeverResumed, next.PlainWill = !present, c.PlainWill
 	}
 	if present {
-		next.Place = pos
-		next.Filters = rec.Filters
-		next.Previous = rec.Unfinished
+		next.Pos = pos
+		next.SentUntil = t.sentUntil(rec, ended)
+		next.Filters, next.Plain = rec.Filters, rec.Plain
+		next.Previous = rec.Unacknowledged
 		if c.Backlog == 0 {
 			next.Backlog = rec.Backlog
 		}
 	} else if known {
-		t.delLags(c.Session)
+		t.deleteLags(c.Session)
+		t.endPlain(c.Session, rec)
 	}
 	t.setSession(c.Session, next)
-	// MQTT 5, 3.1.3.2.2: a connection that takes the session again before the will's delay has passed keeps it from being
-	// published. Where the old connection is still open, this is its end without a normal DISCONNECT.
-	if rec.Will != nil && !(present && rec.WillDelay > 0 && (ended == 0 || rec.willDue(ended) > t.now)) {
+	t.drainGroups(next.Plain)
+	// MQTT 5, 3.1.3.2.2: a will is not published if a new connection takes the session before the will delay has
+	// passed. If the old connection is still open, it ends here without a normal DISCONNECT.
+	if rec.hasWill() && !(present && rec.WillDelay > 0 && (ended == 0 || rec.willDue(ended) > t.now)) {
 		t.publishWill(c.Session, rec)
 	}
 	t.changed.Taken = append(t.changed.Taken, Taken{Session: c.Session, Epoch: next.Epoch, Node: c.Node, Boot: c.Boot})
-	return Result{Epoch: next.Epoch, Present: present}
+	return command.Result{Epoch: next.Epoch, Present: present}
 }
 
-// NeverExpires is the Session Expiry Interval that means: keep for ever (MQTT 5, 3.1.2.11.2).
+// sentUntil returns the log time until which earlier connections of a session may have been sent entries after its
+// position, 0 = none. ended is when the last of them ended, 0 = it has not. It stored its exact position only if its node
+// committed a Release.
+func (t *tx) sentUntil(rec *sessionRecord, ended int64) int64 {
+	switch {
+	case t.level < 2:
+		return 0
+	case rec.EndedAt != 0:
+		return rec.SentUntil
+	case ended != 0:
+		return ended
+	}
+	return t.now
+}
+
+// NeverExpires is the Session Expiry Interval of sessions that never expire (MQTT 5, 3.1.2.11.2).
 const NeverExpires = 0xffffffff
 
-// endSession removes a session and publishes the will it still has.
+// endSession removes a session and publishes its will, if it still has one.
 func (t *tx) endSession(id SessionID, rec *sessionRecord) {
 	t.del(sessionKey(id))
-	t.delLags(id)
-	t.forgetPush(id)
-	t.rememberEpoch(id, 0)
+	t.deleteLags(id)
+	t.endPlain(id, rec)
+	t.deletePushTokens(id)
+	t.cacheEpoch(id, 0)
 	t.changed.Taken = append(t.changed.Taken, Taken{Session: id})
 	n := t.counts(id.NS, id.User)
 	n.Sessions = max(n.Sessions-1, 0)
 	t.setCounts(id.NS, id.User, n)
-	if rec.Will != nil {
+	if rec.hasWill() {
 		t.publishWill(id, rec)
 	}
 }
 
-func (t *tx) drop(c *Drop) Result {
+func (t *tx) drop(c *command.Drop) command.Result {
 	rec := t.session(c.Session)
 	if rec == nil {
-		return Result{}
+		return command.Result{}
 	}
 	t.endSession(c.Session, rec)
-	return Result{Present: true}
+	return command.Result{Present: true}
 }
 
-// held returns the record if epoch holds the session.
-func (t *tx) held(id SessionID, epoch uint64) *sessionRecord {
+// ownedSession returns the session if the connection with this epoch owns it, otherwise nil.
+func (t *tx) ownedSession(id SessionID, epoch uint64) *sessionRecord {
 	if rec := t.session(id); rec != nil && rec.Epoch == epoch {
 		return rec
 	}
 	return nil
 }
 
-func (t *tx) subscribe(c *Subscribe) Result {
-	rec := t.held(c.Session, c.Epoch)
+func (t *tx) subscribe(c *command.Subscribe) command.Result {
+	rec := t.ownedSession(c.Session, c.Epoch)
 	if rec == nil {
-		return Result{Outcome: Fenced}
+		return command.Result{Outcome: command.Fenced}
 	}
 	for _, f := range c.Add {
-		i := slices.IndexFunc(rec.Filters, func(old Subscription) bool { return old.Filter == f.Filter })
+		i := slices.IndexFunc(rec.Filters, func(old command.Subscription) bool { return old.Filter == f.Filter })
 		if i >= 0 {
 			f.Pos = rec.Filters[i].Pos
 			rec.Filters[i] = f
@@ -207,89 +247,164 @@ func (t *tx) subscribe(c *Subscribe) Result {
 		rec.Filters = append(rec.Filters, f)
 	}
 	for _, name := range c.Remove {
-		rec.Filters = slices.DeleteFunc(rec.Filters, func(old Subscription) bool { return old.Filter == name })
+		rec.Filters = slices.DeleteFunc(rec.Filters, func(old command.Subscription) bool { return old.Filter == name })
 	}
-	for _, p := range c.Places {
+	for _, p := range c.Positions {
 		t.setLag(c.Session, p.Room, p.Seq)
 	}
 	if len(c.Add) > 0 || len(c.Remove) > 0 {
 		t.setSession(c.Session, rec)
 	}
-	return Result{Epoch: c.Epoch, Seq: t.meta.Pos}
+	return command.Result{Epoch: c.Epoch, Seq: t.meta.Pos}
 }
 
-func (t *tx) release(c *Release) Result {
-	rec := t.held(c.Session, c.Epoch)
+func (t *tx) release(c *command.Release) command.Result {
+	rec := t.ownedSession(c.Session, c.Epoch)
 	if rec == nil || rec.EndedAt != 0 {
-		return Result{Outcome: Fenced}
+		return command.Result{Outcome: command.Fenced}
 	}
 	if c.Expiry != nil {
 		rec.Expiry = *c.Expiry
 	}
 	if !c.KeepWill {
-		rec.Will = nil
+		rec.Will, rec.PlainWill = nil, nil
 	}
 	if rec.Expiry == 0 {
 		t.endSession(c.Session, rec)
-		return Result{}
+		return command.Result{}
 	}
-	if c.Place != 0 {
-		rec.Place = min(c.Place, t.meta.Pos)
-		t.delLags(c.Session)
+	if c.Pos != 0 {
+		if c.Pos > rec.Pos {
+			rec.SentUntil = 0
+		}
+		rec.Pos = min(c.Pos, t.meta.Pos)
+		t.deleteLags(c.Session)
 	} else {
-		rec.Place, _ = t.where(rec)
+		rec.Pos, _ = t.sessionPosition(rec)
 	}
 	rec.EndedAt = max(t.now, 1)
-	rec.Unfinished = rec.unfinished(c.Unfinished)
+	rec.Unacknowledged = rec.mayBeRepeated(c.Unacknowledged)
 	rec.Previous, rec.Repeated = nil, nil
-	if rec.Will != nil && rec.WillDelay == 0 {
+	if rec.hasWill() && rec.WillDelay == 0 {
+		t.setSession(c.Session, rec) // so that no shared group assigns the will to this session
 		t.publishWill(c.Session, rec)
-		rec.Will = nil
+		rec.Will, rec.PlainWill = nil, nil
 	}
-	t.changed.Wills = t.changed.Wills || rec.Will != nil
+	t.changed.Wills = t.changed.Wills || rec.hasWill()
 	for _, l := range c.Lag {
 		t.setLag(c.Session, l.Room, l.Seq)
 	}
 	t.setSession(c.Session, rec)
-	return Result{}
+	t.reassign(c.Session)
+	return command.Result{}
 }
 
-// unfinished returns what the next connection may repeat of what the current one reports. Leaves out what came from the
-// connection before and was not repeated on this one: a client that lost its state counts packet ids from 1 again, and
-// the same words under the same id may be a new message that this connection lost on its way.
-func (rec *sessionRecord) unfinished(all []Unfinished) []Unfinished {
-	return slices.DeleteFunc(all, func(u Unfinished) bool {
+// mayBeRepeated returns the publishes that the next connection may repeat. It leaves out publishes of the previous
+// connection that the current one did not repeat. A client that lost its state starts again with packet id 1. The same
+// content with the same id may then be a new message that was lost with this connection.
+func (rec *sessionRecord) mayBeRepeated(all []command.Unacknowledged) []command.Unacknowledged {
+	return slices.DeleteFunc(all, func(u command.Unacknowledged) bool {
 		return slices.Contains(rec.Previous, u) && !slices.Contains(rec.Repeated, u.PacketID)
 	})
 }
 
-func (t *tx) places(c *Places) Result {
+func (t *tx) savePositions(c *command.SavePositions) command.Result {
 	for _, l := range c.Lags {
-		if rec := t.held(l.Session, l.Epoch); rec != nil && rec.EndedAt == 0 {
+		if rec := t.ownedSession(l.Session, l.Epoch); rec != nil && rec.EndedAt == 0 {
 			t.setLag(l.Session, l.Room, l.Seq)
 		}
 	}
 	if c.Pos == 0 {
-		return Result{}
+		return command.Result{}
 	}
-	p := t.bootPlace(c.Node, c.Boot)
+	p := t.bootPosition(c.Node, c.Boot)
 	if p.Ended != 0 || c.Pos < p.Pos || c.Epoch < p.Epoch || c.Pos > t.meta.Pos || c.Epoch > t.meta.Epoch {
-		return Result{}
+		return command.Result{}
 	}
 	p.Pos, p.Epoch = c.Pos, c.Epoch
-	t.set(bootPlaceKey(c.Node, c.Boot), p.encode())
-	return Result{}
+	t.set(bootPositionKey(c.Node, c.Boot), p.encode())
+	return command.Result{}
 }
 
-func (t *tx) expire(c *Expire) Result {
-	rec := t.held(c.Session, c.Epoch)
+func (t *tx) expire(c *command.Expire) command.Result {
+	rec := t.ownedSession(c.Session, c.Epoch)
 	if rec == nil {
-		return Result{Outcome: Fenced}
+		return command.Result{Outcome: command.Fenced}
 	}
-	_, ended := t.where(rec)
+	_, ended := t.sessionPosition(rec)
 	if at, expires := rec.expiresAt(ended); ended == 0 || !expires || at > t.now {
-		return Result{Outcome: Conflict, Detail: "the session has not expired"}
+		return command.Result{Outcome: command.Conflict, Detail: "the session has not expired"}
 	}
+	t.stats.ExpiredSessions++
 	t.endSession(c.Session, rec)
-	return Result{}
+	return command.Result{}
+}
+
+const lagVersion = 1
+
+// setLag stores the next entry for a session in a room. With 0 it deletes the lag, so that the session's position over
+// all rooms applies.
+func (t *tx) setLag(id SessionID, room string, seq uint64) {
+	k := lagKey(id, room)
+	if seq == 0 {
+		t.delUncached(k)
+		return
+	}
+	if t.lags == nil {
+		t.lags = map[SessionID][][]byte{}
+	}
+	t.lags[id] = append(t.lags[id], k)
+	t.setUncached(k, kv.AppendNumber([]byte{lagVersion}, seq))
+}
+
+// deleteLags deletes all lags of a session one by one. There are few of them, and thousands of sessions may end at
+// once: as many range deletions would slow down every read of the store.
+func (t *tx) deleteLags(id SessionID) {
+	p := lagPrefix(id)
+	if err := kv.ScanRange(t.s.db, p, kv.End(p), func(k, _ []byte) (bool, error) {
+		t.delUncached(k)
+		return true, nil
+	}); err != nil {
+		t.fail(err)
+	}
+	for _, k := range t.lags[id] {
+		t.delUncached(k)
+	}
+	delete(t.lags, id)
+}
+
+// A stored will is published once. This happens when its connection ends without a normal DISCONNECT, if it has no
+// delay. Otherwise FireWill publishes it after the delay, or it is published when the session ends, whichever is first.
+// It is not published if a connection takes the session before that (MQTT 5, 3.1.3.2.2). The rules of the room apply as
+// for any message. If the room refuses the will, it is discarded.
+
+func (t *tx) publishWill(id SessionID, rec *sessionRecord) command.Result {
+	if p := t.account(UserKey{NS: id.NS, User: id.User}); p != nil && rec.Epoch <= p.epoch {
+		return command.Result{Outcome: command.Forbidden, Detail: "the user was deleted"} // also if the name has been assigned again since
+	}
+	if rec.PlainWill != nil {
+		return t.plainPublish(rec.PlainWill)
+	}
+	w := *rec.Will
+	w.Room.NS, w.From.User, w.Device = id.NS, id.User, id.Client
+	w.Epoch, w.Dup = 0, false
+	return t.appendMessage(&w)
+}
+
+func (t *tx) fireWill(c *command.FireWill) command.Result {
+	rec := t.ownedSession(c.Session, c.Epoch)
+	if rec == nil || !rec.hasWill() {
+		return command.Result{Outcome: command.Fenced}
+	}
+	_, ended := t.sessionPosition(rec)
+	if ended == 0 {
+		return command.Result{Outcome: command.Conflict, Detail: "the session has a connection"}
+	}
+	if rec.willDue(ended) > t.now {
+		return command.Result{Outcome: command.Conflict, Detail: "the will is not due"}
+	}
+	r := t.publishWill(c.Session, rec)
+	rec.Will, rec.PlainWill = nil, nil
+	t.setSession(c.Session, rec)
+	return r
 }

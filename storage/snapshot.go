@@ -5,34 +5,18 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Checkpoint writes a consistent copy of the store into dir, which must not exist: hard links where the file system has
-// them, so it costs little. The copy is complete and durable on return and holds at least what Applied said before the
-// call.
-func (s *Store) Checkpoint(dir string) error {
-	s.dbMu.RLock()
-	defer s.dbMu.RUnlock()
-	if s.db == nil {
-		return ErrClosed
-	}
-	if err := s.db.Checkpoint(dir, pebble.WithFlushedWAL()); err != nil {
-		return fmt.Errorf("checkpoint the store into %s: %w", dir, err)
-	}
-	return nil
-}
-
-// asideSuffix marks the store a Swap replaces, until it is done.
+// asideSuffix marks the old store while Swap replaces it.
 const asideSuffix = ".replaced"
 
-// Aside is where the old store in dir is while a Swap replaces it.
+// Aside returns the path of the old store while Swap replaces the store in dir.
 func Aside(dir string) string { return dir + asideSuffix }
 
-// Swap makes the store whose files are in dir this store; they must be durable. Readers wait meanwhile; watchers get
-// Changes with Reset: every cursor must be looked up again. After an error the store is closed; where the files of dir
-// were at fault, the old store is back in its place.
+// Swap replaces this store by the store in dir, whose files must be durable. Readers wait meanwhile. Watchers get
+// Changes with Reset: all cursors must be looked up again. After an error the store is closed. If the files in dir
+// caused the error, the old store is back in its place.
 //
 //	store.replaced   store      dir
 //	-                old        new     before
@@ -40,7 +24,7 @@ func Aside(dir string) string { return dir + asideSuffix }
 //	old              new        -       Recover removes old
 //	-                new        -       after
 //
-// Each step is durable before the next, so a crash leaves one of these lines.
+// Each step is durable before the next one, so a crash leaves one of these states.
 func (s *Store) Swap(dir string) error {
 	s.applyMu.Lock()
 	defer s.applyMu.Unlock()
@@ -49,14 +33,16 @@ func (s *Store) Swap(dir string) error {
 	if s.db == nil {
 		return ErrClosed
 	}
+	s.compared.end()
 	err := s.db.Close()
 	s.db = nil
-	// Before Pos can move: who reads the new Pos and then takes must be told that what lies below it may be unknown.
-	s.watchers.gather(&Changes{Reset: true})
+	// Pos may change from here on. A reader that loads the new Pos and then calls Take must get the Reset.
+	s.watchers.add(&Changes{Reset: true})
 	if err == nil {
 		err = s.replace(dir)
 	}
-	s.watchers.wake()
+	s.names.changes.Add(1)
+	s.watchers.wakeAll()
 	if err != nil {
 		s.rooms.reset(s.opts.Rooms)
 		s.tail.reset(s.tailBytes.Load())
@@ -94,7 +80,7 @@ func (s *Store) replace(dir string) error {
 	return nil
 }
 
-// putBack undoes the second half of replace: the first line of the table is reached again through the second.
+// putBack restores the old store if the new one cannot be opened.
 func (s *Store) putBack(dir string) error {
 	if err := s.opts.FS.Rename(s.opts.Dir, dir); err != nil {
 		return err
@@ -105,7 +91,7 @@ func (s *Store) putBack(dir string) error {
 	return Recover(s.opts)
 }
 
-// Recover finishes or undoes a Swap that a crash interrupted. Open does it first.
+// Recover completes or undoes a Swap that a crash interrupted. Open calls it first.
 func Recover(o Options) error {
 	fs, old := o.FS, o.Dir+asideSuffix
 	if fs == nil {

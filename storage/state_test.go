@@ -3,10 +3,12 @@ package storage
 import (
 	"fmt"
 	"testing"
+
+	"github.com/madang-chat/madang/storage/command"
 )
 
-func set(user, key, data string) *SetState {
-	c := &SetState{Room: room("r"), From: from(user), Key: key}
+func set(user, key, data string) *command.SetState {
+	c := &command.SetState{Room: room("r"), From: from(user), Key: key}
 	if data != "" {
 		c.Data = []byte(data)
 	}
@@ -26,7 +28,7 @@ func (l *testLog) state(key string) string {
 }
 
 func TestState(t *testing.T) {
-	l := moderated(t, Public)
+	l := moderated(t, command.Public)
 	want := func(key string, ver int, rest string) {
 		t.Helper()
 		w := fmt.Sprintf(`{"room":"r","key":"%s","ver":%d,"seq":%d,"ts":%d,"from":{"user":"mia","role":"member"},%s}`, key, ver, l.head("r").Seq, l.now, rest)
@@ -42,10 +44,10 @@ func TestState(t *testing.T) {
 	l.now += 1000
 	l.done(set("mia", "topic", `"x"`))
 	want("topic", 2, `"data":"x"`)
-	for ver, outcome := range map[uint64]Outcome{0: Conflict, 1: Conflict, 3: Conflict, 2: Done} {
+	for ver, outcome := range map[uint64]command.Outcome{0: command.Conflict, 1: command.Conflict, 3: command.Conflict, 2: command.Done} {
 		c := set("mia", "topic", `3`)
 		c.IfVer = new(ver)
-		if outcome == Done {
+		if outcome == command.Done {
 			continue
 		}
 		if r := l.do(c); r.Outcome != outcome || r.Epoch != 2 {
@@ -63,7 +65,7 @@ func TestState(t *testing.T) {
 		t.Errorf("deleted twice: %+v", r)
 	}
 	c = set("mia", "topic", `5`)
-	c.IfVer = new(uint64(0)) // only if it is not set
+	c.IfVer = new(uint64(0)) // only if the key is not set
 	if r := l.done(c); r.Epoch != 5 {
 		t.Errorf("set again: %+v", r)
 	}
@@ -73,10 +75,11 @@ func TestState(t *testing.T) {
 	}
 }
 
-// Whoever may not send may not set either, nor who is no member; the room may leave it to those who run it.
-func TestWhoSetsState(t *testing.T) {
-	l := moderated(t, Public)
-	try := func(user string, want Outcome) {
+// Users who may not send messages, and users who are not members, cannot set state keys. The room can allow only its
+// operators to set them.
+func TestStateAccess(t *testing.T) {
+	l := moderated(t, command.Public)
+	try := func(user string, want command.Outcome) {
 		t.Helper()
 		c := set(user, "k", `1`)
 		c.From.Admin, c.From.Guest = user == "root", user == "guest~1"
@@ -84,37 +87,37 @@ func TestWhoSetsState(t *testing.T) {
 			t.Errorf("%s: %v %s", user, r.Outcome, r.Detail)
 		}
 	}
-	for user, want := range map[string]Outcome{"olga": Done, "opa": Done, "mia": Done, "root": Done, "eve": NotMember, "guest~1": GuestReadOnly} {
+	for user, want := range map[string]command.Outcome{"olga": command.Done, "opa": command.Done, "mia": command.Done, "root": command.Done, "eve": command.NotMember, "guest~1": command.GuestReadOnly} {
 		try(user, want)
 	}
-	l.done(act("opa", ActMute, "mia"))
-	try("mia", Muted)
-	l.done(act("opa", ActFreeze, ""))
-	try("max", Frozen)
-	try("opa", Done)
-	l.done(act("opa", ActUnfreeze, ""))
-	l.done(&RoomSet{Room: room("r"), By: from("olga"), StateBy: new(StateByOperators)})
-	try("max", Forbidden)
-	try("opa", Done)
-	if r := l.do(&SetState{Room: room("none"), From: from("olga"), Key: "k", Data: []byte("1")}); r.Outcome != NotFound {
+	l.done(act("opa", command.ActMute, "mia"))
+	try("mia", command.Muted)
+	l.done(act("opa", command.ActFreeze, ""))
+	try("max", command.Frozen)
+	try("opa", command.Done)
+	l.done(act("opa", command.ActUnfreeze, ""))
+	l.done(&command.RoomSet{Room: room("r"), By: from("olga"), StateBy: new(command.StateByOperators)})
+	try("max", command.Forbidden)
+	try("opa", command.Done)
+	if r := l.do(&command.SetState{Room: room("none"), From: from("olga"), Key: "k", Data: []byte("1")}); r.Outcome != command.NotFound {
 		t.Errorf("%+v", r)
 	}
 }
 
 func TestStateKeysAreLimited(t *testing.T) {
-	l := moderated(t, Public)
+	l := moderated(t, command.Public)
 	for i := range 5 {
 		c := set("mia", fmt.Sprint("k", i), `1`)
 		c.MaxKeys = 3
-		want := Done
+		want := command.Done
 		if i >= 3 {
-			want = Limit
+			want = command.Limit
 		}
 		if r := l.do(c); r.Outcome != want {
 			t.Errorf("key %d: %+v", i, r)
 		}
 	}
-	for i := range maxTombs + 5 { // deleted keys are forgotten in the end
+	for i := range maxTombstones + 5 { // old tombstones are removed
 		name := fmt.Sprint("t", i)
 		l.as("a", set("mia", name, `1`), set("mia", name, ""))
 	}

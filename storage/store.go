@@ -1,39 +1,41 @@
 package storage
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
-	"runtime"
-	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"golang.org/x/time/rate"
+
+	"github.com/madang-chat/madang/internal/wire"
+	"github.com/madang-chat/madang/storage/kv"
 )
 
-// Options of Open. The zero value of a field other than Dir takes the default named beside it.
+// Options of Open. The zero value of an optional field selects the default in its comment.
 type Options struct {
 	Dir       string
-	FS        vfs.FS           // the operating system's
-	TailBytes int64            // memory of recent entries over all rooms; 64 MiB
-	Rooms     int              // rooms whose head and settings stay in memory; 100,000
-	CacheSize int64            // Pebble's block cache; 32 MiB
-	Files     int              // files open at once, beside a few; 1,000
-	Logger    *slog.Logger     // slog.Default
-	Fatal     func(line error) // called when Pebble cannot go on (it cannot write); must not return, may be called again
+	FS        vfs.FS       // default: the operating system's
+	TailBytes int64        // memory for recent entries of all rooms; default 64 MiB
+	Rooms     int          // rooms whose head and settings are cached; default 100,000
+	CacheSize int64        // Pebble's block cache; default 32 MiB
+	Files     int          // approximate limit of open files; default 1,000
+	Logger    *slog.Logger // default: slog.Default
+	// Fatal is called when Pebble cannot continue, because a write failed or a file is damaged. It must not return, and
+	// may be called more than once.
+	Fatal func(line error)
 }
 
-// Errors of Open and of the reads.
+// Errors of Open and of reads.
 var (
-	ErrFormat = errors.New("data directory was written by a newer madang")
+	ErrFormat = wire.ErrNewer
 	ErrClosed = errors.New("store is closed")
 )
 
@@ -43,56 +45,87 @@ const (
 	defaultCache     = 32 << 20
 	bloomBits        = 10
 	memTableSize     = 16 << 20
-	memTables        = 3         // at most: one written to, one written out, one kept for the next; Pebble takes them out of the cache
-	walBytesPerSync  = 512 << 10 // written back as it grows: a snapshot's sync then finds little left, and publishers do not wait for it
-	formatVersion    = 1
+	// memTables is the maximum number of memtables: one being filled, one being flushed and a spare one. Pebble takes
+	// their memory from the cache.
+	memTables = 3
+	// walBytesPerSync is the number of new bytes after which Pebble writes its log to the disk in the background. A
+	// sync for a snapshot then has little left to write, so publishers do not wait for it.
+	walBytesPerSync = 512 << 10
 )
 
-// Store is the replicated state of one node. See the package comment for who may call what.
+// Store is the replicated state of one node. The package comment says which methods may be called concurrently.
 type Store struct {
 	opts Options
 	log  *slog.Logger
 
-	// dbMu guards db against Swap and Close: readers and Apply hold it shared for the length of one call.
+	// dbMu protects db against Swap and Close. Readers and Apply hold it shared for the length of one call.
 	dbMu  sync.RWMutex
 	db    *pebble.DB
+	wal   *walReader // the file system of db
 	cache *pebble.Cache
 
-	// applyMu serialises Apply, Swap and Close. Lock order: applyMu, dbMu, rooms.mu, cell.mu.
+	// applyMu serialises Apply, Swap and Close. Lock order: applyMu, dbMu, rooms.mu, cachedRoom.mu.
 	applyMu  sync.Mutex
-	meta     meta                         // as committed; changed under applyMu, read through metaMu
-	nodes    map[string]nodeState         // numbering; owned by Apply
+	meta     meta                         // committed state; written under applyMu, read through metaMu
+	nodes    map[string]nodeState         // numbering of commands; owned by Apply
 	clock    atomic.Pointer[func() int64] // see Clock
-	epochs   map[SessionID]uint64         // newest epoch of sessions that published lately; owned by Apply
-	accounts map[UserKey]*account         // users who did something lately, nil = there is no such user; owned by Apply
-	feed     feed                         // as meta
+	epochs   map[SessionID]uint64         // epochs of sessions that published recently; owned by Apply
+	accounts map[UserKey]*account         // recently active users, nil = the user does not exist; owned by Apply
+	feed     feed                         // guarded like meta
+	level    int                          // guarded like meta; see level.go
 	chain    *chain                       // owned by Apply
+	groups   sharedGroups                 // owned by Apply
 	metaMu   sync.RWMutex
-	stats    Stats // under metaMu
+	stats    Stats // guarded by metaMu
 
-	scratchBuf, scratchJSON []byte // of the next batch; owned by Apply
+	scratchBuf, scratchJSON []byte // buffers for the next batch; owned by Apply
 
-	rooms     rooms
+	rooms     roomCache
 	tail      tailBudget
-	tailBytes atomic.Int64 // its limit
+	tailBytes atomic.Int64 // limit of tail
+	plain     plainTail
+	blocks    plainBlocks
 	watchers  watchers
+	names     userNames
+	compared  comparisons
+	faults    diskFaults
+	slow      struct {
+		times atomic.Uint64
+		log   rate.Sometimes
+	}
 }
 
-// meta is the record that makes a batch one step of the log.
+// meta is the record that each batch updates, with the position in the log and all counters.
 type meta struct {
 	Applied uint64 // Raft index
 	Time    int64  // log time of that entry, ms
-	Pos     uint64 // last place given to an entry
-	Outbox  uint64 // last item given
-	Epoch   uint64 // last epoch given
+	Pos     uint64 // last position assigned to an entry
+	Outbox  uint64 // number of the last outbox item
+	Epoch   uint64 // last epoch assigned to a session
 
-	FollowedUp uint64 // last item of the outbox that was carried to its user
+	FollowedUp uint64 // last outbox item whose FollowUp was applied
+
+	Sum uint64 // checksum of all entries since level 2 (compare.go)
 }
 
-func (m meta) encode() []byte {
-	b := append(make([]byte, 0, 48), formatVersion)
+// Versions of the meta record. Levels above 1 use the second version, which has Sum. Builds that know no levels refuse
+// it.
+const (
+	metaVersion       = 1
+	metaVersionLevels = 2
+)
+
+func (m meta) encode(level int) []byte {
+	version := byte(metaVersion)
+	if level > 1 {
+		version = metaVersionLevels
+	}
+	b := append(make([]byte, 0, 64), version)
 	for _, v := range [...]uint64{m.Applied, uint64(m.Time), m.Pos, m.Outbox, m.Epoch, m.FollowedUp} {
 		b = binary.AppendUvarint(b, v)
+	}
+	if version == metaVersionLevels {
+		b = binary.BigEndian.AppendUint64(b, m.Sum)
 	}
 	return b
 }
@@ -101,21 +134,27 @@ func decodeMeta(b []byte) (meta, error) {
 	if len(b) == 0 {
 		return meta{}, fmt.Errorf("%w: empty meta record", ErrEntry)
 	}
-	if b[0] != formatVersion {
-		return meta{}, fmt.Errorf("%w (format %d, this build reads %d)", ErrFormat, b[0], formatVersion)
+	if b[0] > metaVersionLevels {
+		return meta{}, fmt.Errorf("%w (format %d, this build reads up to %d)", ErrFormat, b[0], metaVersionLevels)
 	}
-	r := readRecord(b, formatVersion)
+	r := readRecord(b, max(b[0], metaVersion))
 	m := meta{
-		Applied: r.uvarint(), Time: int64(r.uvarint()), Pos: r.uvarint(), Outbox: r.uvarint(), Epoch: r.uvarint(),
-		FollowedUp: r.uvarint(),
+		Applied: r.Uvarint(), Time: int64(r.Uvarint()), Pos: r.Uvarint(), Outbox: r.Uvarint(), Epoch: r.Uvarint(),
+		FollowedUp: r.Uvarint(),
 	}
-	if !r.end() || m.FollowedUp > m.Outbox {
-		return meta{}, fmt.Errorf("%w: meta record", ErrEntry)
+	if b[0] == metaVersionLevels {
+		if sum := r.Fixed(8); !r.Bad {
+			m.Sum = binary.BigEndian.Uint64(sum)
+		}
+	}
+	if !r.End() || m.FollowedUp > m.Outbox {
+		return meta{}, fmt.Errorf("%w: meta record", r.Fault(ErrEntry))
 	}
 	return m, nil
 }
 
-// Open opens or makes the store in o.Dir, after Recover. A damaged store is an error, never an empty one.
+// Open opens the store in o.Dir, or creates it. It first completes an interrupted Swap (Recover). A damaged store is an
+// error, and is never replaced by an empty one.
 func Open(o Options) (*Store, error) {
 	if o.FS == nil {
 		o.FS = vfs.Default
@@ -140,30 +179,32 @@ func Open(o Options) (*Store, error) {
 	}
 	s := &Store{opts: o, log: o.Logger, cache: pebble.NewCache(o.CacheSize + memTables*memTableSize)}
 	s.tailBytes.Store(o.TailBytes)
+	s.compared.ready = make(chan struct{}, 1)
+	s.slow.log.Interval = 10 * time.Second
 	if err := s.open(false); err != nil {
 		s.cache.Unref()
-		return nil, err
+		return nil, withAdvice(err)
 	}
 	return s, nil
 }
 
-// open opens Pebble and loads what Apply keeps in memory; mustExist refuses to make a new store. Callers hold applyMu and
-// dbMu, or are alone.
+// open opens Pebble and loads the state that Apply keeps in memory. With mustExist it does not create a new store.
+// Callers hold applyMu and dbMu, or nothing else uses the store yet.
 func (s *Store) open(mustExist bool) error {
+	wal := &walReader{FS: s.opts.FS}
 	po := &pebble.Options{
-		FS:                 s.opts.FS,
+		FS:                 wal,
 		Cache:              s.cache,
 		MemTableSize:       memTableSize,
 		WALBytesPerSync:    walBytesPerSync,
 		MaxOpenFiles:       s.opts.Files,
 		ErrorIfNotExists:   mustExist,
-		FormatMajorVersion: pebble.FormatTableFormatV6, // ratcheted one release after every node can read it
-		EventListener:      &pebble.EventListener{BackgroundError: s.backgroundError, DataCorruption: s.damaged},
+		FormatMajorVersion: pebbleFormat, // see upgradeFiles
+		EventListener:      &pebble.EventListener{BackgroundError: s.backgroundError, DataCorruption: s.damaged, DiskSlow: s.slowDisk},
 		Logger:             pebbleLogger{s.log, s.opts.Fatal, &rate.Sometimes{First: 10, Interval: time.Second}},
 	}
-	for i := range po.Levels {
-		po.Levels[i].FilterPolicy = bloom.FilterPolicy(bloomBits)
-	}
+	po.WithFSDefaults() // enables reports of slow disk writes
+	setFilters(po)
 	links := new(chain)
 	po.EventListener.FlushEnd = func(i pebble.FlushInfo) {
 		if i.Err == nil {
@@ -174,7 +215,8 @@ func (s *Store) open(mustExist bool) error {
 	if err != nil {
 		return fmt.Errorf("open the store in %s: %w", s.opts.Dir, unreadable(err))
 	}
-	s.db, s.chain = db, links
+	s.db, s.wal, s.chain = db, wal, links
+	wal.db.Store(db)
 	s.nodes = map[string]nodeState{}
 	s.epochs = map[SessionID]uint64{}
 	s.accounts = map[UserKey]*account{}
@@ -184,7 +226,15 @@ func (s *Store) open(mustExist bool) error {
 		s.db = nil
 		return errors.Join(fmt.Errorf("open the store in %s: %w", s.opts.Dir, err), db.Close())
 	}
+	s.upgradeFiles()
 	return nil
+}
+
+// setFilters enables Bloom filters, with which Pebble skips tables that do not have a key.
+func setFilters(po *pebble.Options) {
+	for i := range po.Levels {
+		po.Levels[i].FilterPolicy = bloom.FilterPolicy(bloomBits)
+	}
 }
 
 func (s *Store) load() error {
@@ -192,7 +242,7 @@ func (s *Store) load() error {
 	if err != nil {
 		return err
 	}
-	m := meta{}
+	m, version := meta{}, byte(metaVersion)
 	if b != nil {
 		m, err = decodeMeta(b)
 	} else {
@@ -200,6 +250,19 @@ func (s *Store) load() error {
 	}
 	if err != nil {
 		return err
+	}
+	if b != nil {
+		version = b[0]
+	}
+	if b, err = s.get([]byte(keyLevel)); err != nil {
+		return err
+	}
+	level, err := decodeLevel(b)
+	if err != nil {
+		return err
+	}
+	if (level > 1) != (version == metaVersionLevels) {
+		return fmt.Errorf("%w: level %d, and a meta record of version %d", ErrEntry, level, version)
 	}
 	if b, err = s.get(feedMetaKey()); err != nil {
 		return err
@@ -212,13 +275,16 @@ func (s *Store) load() error {
 		return err
 	}
 	s.metaMu.Lock()
-	s.meta, s.feed = m, f
+	s.meta, s.feed, s.level = m, f, level
 	s.metaMu.Unlock()
 	s.chain.opened()
+	if err := s.loadPlain(); err != nil {
+		return err
+	}
 	return s.scanNodes(func(name string, st nodeState) { s.nodes[name] = st })
 }
 
-// mustBeEmpty keeps a store that lost its meta record from starting over: every batch writes one.
+// mustBeEmpty refuses a store that has records but no meta record. Every batch writes one, so the store is damaged.
 func (s *Store) mustBeEmpty() (err error) {
 	it, err := s.db.NewIter(nil)
 	if err != nil {
@@ -231,17 +297,17 @@ func (s *Store) mustBeEmpty() (err error) {
 	return it.Error()
 }
 
-// Applied returns the index and the log time (ms) of the last entry applied.
+// Applied returns the index and the log time (ms) of the last applied entry.
 func (s *Store) Applied() (index uint64, logTime int64) {
 	m := s.current()
 	return m.Applied, m.Time
 }
 
-// Pos returns the place of the newest entry over all rooms. Whoever reads Pos and then takes from a Watcher has been told
-// of every entry up to it: in this order nothing at or below Pos is missed.
+// Pos returns the position of the newest entry over all rooms. A reader that loads Pos first and then calls
+// Watcher.Take misses no entry up to Pos.
 func (s *Store) Pos() uint64 { return s.current().Pos }
 
-// Epoch returns the newest epoch given to a session: every Take applied so far has at most this one.
+// Epoch returns the newest epoch assigned to a session. No Take applied so far has a higher one.
 func (s *Store) Epoch() uint64 { return s.current().Epoch }
 
 func (s *Store) current() meta {
@@ -257,10 +323,12 @@ func (s *Store) Sync() error {
 	if s.db == nil {
 		return ErrClosed
 	}
+	s.wal.mu.RLock()
+	defer s.wal.mu.RUnlock()
 	return s.db.LogData(nil, pebble.Sync)
 }
 
-// Close syncs and closes the store. Later calls of anything return ErrClosed.
+// Close syncs and closes the store. All later calls return ErrClosed.
 func (s *Store) Close() error {
 	s.applyMu.Lock()
 	defer s.applyMu.Unlock()
@@ -269,6 +337,7 @@ func (s *Store) Close() error {
 	if s.db == nil {
 		return nil
 	}
+	s.compared.end()
 	err := errors.Join(s.db.LogData(nil, pebble.Sync), s.db.Close())
 	s.db = nil
 	s.rooms.reset(s.opts.Rooms)
@@ -277,148 +346,97 @@ func (s *Store) Close() error {
 	return err
 }
 
-// get returns a copy of the value of k, nil when there is none. Callers hold dbMu or applyMu.
+// get returns a copy of the value of k, or nil if there is none. Callers hold dbMu or applyMu.
 func (s *Store) get(k []byte) ([]byte, error) {
 	if s.db == nil {
 		return nil, ErrClosed
 	}
-	return get(s.db, k)
+	return kv.Get(s.db, k)
 }
 
-func get(r pebble.Reader, k []byte) (out []byte, err error) {
-	err = view(r, k, func(v []byte) error {
-		out = append(make([]byte, 0, len(v)+1), v...)
-		return nil
-	})
-	return out, err
-}
-
-// view calls f with the value of k, which is valid during the call only; not at all when there is none.
-func view(r pebble.Reader, k []byte, f func(v []byte) error) error {
-	v, closer, err := r.Get(k)
-	if errors.Is(err, pebble.ErrNotFound) {
-		return nil
-	}
-	if err != nil {
-		return fmt.Errorf("read the store: %w", err)
-	}
-	return errors.Join(f(v), closer.Close())
-}
-
-// read is get for callers that hold no lock.
+// read is like get, for callers that hold no lock.
 func (s *Store) read(k []byte) ([]byte, error) {
 	s.dbMu.RLock()
 	defer s.dbMu.RUnlock()
 	return s.get(k)
 }
 
-// scan calls f for the keys from start (or prefix, when start is nil) that begin with prefix, in order, until f says
-// stop. k and v are valid during the call only.
-func scan(r pebble.Reader, prefix, start []byte, f func(k, v []byte) (more bool, err error)) (err error) {
-	if start == nil {
-		start = prefix
-	}
-	return scanRange(r, start, end(prefix), f)
-}
-
-// scanRange calls f for every key in [from, to), in order, until it says stop. f keeps neither k nor v.
-func scanRange(r pebble.Reader, from, to []byte, f func(k, v []byte) (more bool, err error)) (err error) {
-	it, err := r.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: to})
-	if err != nil {
-		return fmt.Errorf("read the store: %w", err)
-	}
-	defer func() { err = errors.Join(err, it.Close()) }()
-	for ok := it.First(); ok; ok = it.Next() {
-		v, err := it.ValueAndErr()
-		if err != nil {
-			return fmt.Errorf("read the store: %w", err)
-		}
-		more, err := f(it.Key(), v)
-		if err != nil || !more {
-			return err
-		}
-	}
-	if err := it.Error(); err != nil {
-		return fmt.Errorf("read the store: %w", err)
-	}
-	return nil
-}
-
-// scan is scan of the newest state, for readers that hold no lock.
+// scan is kv.Scan on the current state, for callers that hold no lock.
 func (s *Store) scan(prefix, start []byte, f func(k, v []byte) (more bool, err error)) error {
 	s.dbMu.RLock()
 	defer s.dbMu.RUnlock()
 	if s.db == nil {
 		return ErrClosed
 	}
-	return scan(s.db, prefix, start, f)
+	return kv.Scan(s.db, prefix, start, f)
 }
 
-// pebbleLogger passes on what Pebble finds worth a line; Fatalf means it cannot go on.
-type pebbleLogger struct {
-	log    *slog.Logger
-	fatal  func(error)
-	errors *rate.Sometimes // Pebble tries again at once, and says so each time
-}
-
-func (l pebbleLogger) Infof(format string, args ...any) {
-	l.log.Debug("pebble", "says", fmt.Sprintf(format, args...))
-}
-
-func (l pebbleLogger) Errorf(format string, args ...any) {
-	l.errors.Do(func() { l.log.Error("pebble", "says", fmt.Sprintf(format, args...)) })
-}
-
-func (l pebbleLogger) Fatalf(format string, args ...any) {
-	for _, a := range args {
-		if err, ok := a.(error); ok {
-			l.fatal(cannotWrite(err))
-			return
-		}
-	}
-	l.fatal(cannotWrite(fmt.Errorf(format, args...)))
-}
-
-func cannotWrite(err error) error { return fmt.Errorf("the store cannot be written: %w", err) }
-
-// commit writes a batch. Where its write-ahead log has no room Pebble panics with what the disk said, and is of no use
-// afterwards.
-func (s *Store) commit(b *pebble.Batch) error {
-	defer func() {
-		if r := recover(); r != nil {
-			err, ok := r.(error)
-			if _, bug := r.(runtime.Error); bug || !ok {
-				panic(r)
-			}
-			s.opts.Fatal(cannotWrite(err))
-		}
-	}()
-	return b.Commit(pebble.NoSync)
-}
-
-// ErrDamaged means that a file of the store is not what was written.
-var ErrDamaged = errors.New("a file of the store is damaged: `madang verify` tells more; wipe the data and let the node join anew, " +
-	"or restore a backup")
-
-// unreadable says of an error of Pebble's at its start what to do. What the disk itself says, and a store of a newer release,
-// are no damage; that a file is missing, in a store that is there, is.
-func unreadable(err error) error {
-	var disk syscall.Errno
-	missing := errors.Is(err, os.ErrNotExist) && !errors.Is(err, pebble.ErrDBDoesNotExist)
-	if errors.As(err, &disk) && !missing || errors.Is(err, pebble.ErrDBDoesNotExist) || strings.Contains(err.Error(), "format major version") {
+// withAdvice adds instructions to an error that reports a damaged store.
+func withAdvice(err error) error {
+	if !errors.Is(err, ErrDamaged) && !errors.Is(err, ErrEntry) && !pebble.IsCorruptionError(err) {
 		return err
 	}
-	return fmt.Errorf("%w (%w)", ErrDamaged, err)
+	return fmt.Errorf("%w: `madang verify` tells more; wipe the data and let the node join anew, or restore a backup", err)
 }
 
-// damaged ends a node that would serve less than it has, or something else.
-func (s *Store) damaged(i pebble.DataCorruptionInfo) {
-	go s.opts.Fatal(fmt.Errorf("%w (%s: %w)", ErrDamaged, i.Path, i.Details)) // Pebble holds locks here
-}
+// Clock sets the function that returns the current log time in ms. The store calls f from any goroutine, without
+// holding a lock. Clock must be called before the first read that needs the time.
+func (s *Store) Clock(f func() int64) { s.clock.Store(&f) }
 
-// backgroundError ends what Pebble would try again for ever, without a pause.
-func (s *Store) backgroundError(err error) {
-	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
-		go s.opts.Fatal(cannotWrite(err)) // Pebble holds locks here
+// Now returns the current log time in ms. Reads use it to decide whether messages have expired and whether bans and
+// mutes have ended. It advances while nothing is written, and is never before the newest entry. Without a Clock it is
+// the time of the newest entry.
+//
+// Apply must not use Now. It uses the time of the entry that it applies, which is the same on every node.
+func (s *Store) Now() int64 {
+	f := s.clock.Load()
+	_, last := s.Applied()
+	if f == nil {
+		return last
 	}
+	return max((*f)(), last)
 }
+
+// Stats are counters since Open and current sizes, for metrics.
+type Stats struct {
+	Entries    uint64 // log entries applied
+	Commands   uint64 // commands applied, without those ignored or answered from earlier results
+	Batches    uint64
+	BatchKeys  uint64 // keys and ranges written
+	BatchBytes uint64 // bytes of the batches in Pebble's log
+	TailBytes  int64  // memory used by recent entries
+	Rooms      int    // rooms in the cache
+	SlowWrites uint64 // reports of disk writes that take more than 5 s
+
+	ExpiredSessions uint64
+}
+
+func (s *Stats) add(n *Stats) {
+	s.Entries += n.Entries
+	s.Commands += n.Commands
+	s.Batches += n.Batches
+	s.ExpiredSessions += n.ExpiredSessions
+	s.BatchKeys += n.BatchKeys
+	s.BatchBytes += n.BatchBytes
+}
+
+// Stats returns the current values. It is cheap.
+func (s *Store) Stats() Stats {
+	s.metaMu.RLock()
+	out := s.stats
+	s.metaMu.RUnlock()
+	out.SlowWrites = s.slow.times.Load()
+	out.TailBytes, out.Rooms = s.tail.size(), s.rooms.count()
+	return out
+}
+
+// SetTailBytes changes Options.TailBytes; 0 selects the default. Memory above a lower limit is released when the next
+// entries arrive.
+func (s *Store) SetTailBytes(bytes int64) {
+	bytes = cmp.Or(max(bytes, 0), defaultTailBytes)
+	s.tailBytes.Store(bytes)
+	s.tail.setLimit(bytes)
+}
+
+// TailBytes returns the memory used by recent entries.
+func (s *Store) TailBytes() int64 { return s.tail.size() }

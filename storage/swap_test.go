@@ -17,8 +17,8 @@ import (
 
 const received = "snapshots/1/db"
 
-// twoStores makes a store with 3 entries in data/db and one with 7 in received, all of it durable, and returns what each
-// holds. open opens the first one on a file system over fs.
+// twoStores creates a store with 3 entries in data/db and one with 7 in received. Both are durable. It returns their
+// contents.
 func twoStores(t *testing.T, fs *vfs.MemFS) (older, newer map[string][]byte) {
 	t.Helper()
 	for _, dir := range []string{"data", "snapshots/1"} {
@@ -95,18 +95,19 @@ func TestSwap(t *testing.T) {
 	}
 }
 
-// A power cut before any call of the disk leaves the whole old store or the whole new one, and Open finds it.
+// After a power cut before any disk operation, Open finds either the complete old store or the complete new one.
 func TestCrashAtEveryStepOfASwap(t *testing.T) {
 	fs := vfs.NewCrashableMem()
 	older, newer := twoStores(t, fs)
-	var mu sync.Mutex // Pebble also works in the background
+	var mu sync.Mutex // Pebble also calls this in the background
 	var clones []*vfs.MemFS
 	steps := 0
 	s := openOn(t, errorfs.Wrap(fs, errorfs.InjectorFunc(func(op errorfs.Op) error {
 		mu.Lock()
 		defer mu.Unlock()
 		steps++
-		// Inside its directory Pebble relies on the order in which names are kept: no random choice among them.
+		// Within its directory, Pebble relies on the order in which names become durable, so do not keep a random part
+		// of them.
 		inside := strings.HasPrefix(op.Path, "data/db/") || op.Path == "data/db" && op.Kind == errorfs.OpFileSync
 		for _, percent := range []int{0, 50, 100} {
 			if percent == 50 && inside {
@@ -150,12 +151,13 @@ func TestCrashAtEveryStepOfASwap(t *testing.T) {
 	}
 }
 
-// faulty are the calls made to fail: not those of Pebble's own files once it is open, after which it may not go on.
+// faulty are the operations that fail in tests. Operations on Pebble's own open files are not included, because Pebble
+// may not continue after such an error.
 var faulty = []errorfs.OpKind{
 	errorfs.OpRename, errorfs.OpRemoveAll, errorfs.OpStat, errorfs.OpOpenDir, errorfs.OpList, errorfs.OpOpen, errorfs.OpLock,
 }
 
-// failing fails the n-th faulty call, and counts them.
+// failing counts the faulty operations and returns an error for the n-th one.
 type failing struct {
 	mu      sync.Mutex
 	n, seen int
@@ -187,8 +189,9 @@ func (f *failing) failed() bool {
 	return f.n > 0 && f.seen >= f.n
 }
 
-// Whichever call fails: after an error the store is closed, and what Open finds then is one of the two, whole.
-func TestASwapThatFails(t *testing.T) {
+// If an operation of Swap fails, the store is closed. Open then finds either the complete old store or the complete new
+// one.
+func TestFailedSwapKeepsStore(t *testing.T) {
 	for n := 1; ; n++ {
 		fs := vfs.NewCrashableMem()
 		older, newer := twoStores(t, fs)
@@ -225,8 +228,8 @@ func TestASwapThatFails(t *testing.T) {
 	}
 }
 
-// An Open that cannot see whether there is a store must not make an empty one.
-func TestOpenThatFailsInTheMiddleOfASwap(t *testing.T) {
+// If Open cannot determine whether a store exists, it must not create an empty one.
+func TestFailedOpenDuringSwap(t *testing.T) {
 	for n := 1; ; n++ {
 		fs := vfs.NewCrashableMem()
 		older, _ := twoStores(t, fs)
@@ -254,8 +257,8 @@ func TestOpenThatFailsInTheMiddleOfASwap(t *testing.T) {
 	}
 }
 
-// Files that are no store must not take the place of one.
-func TestSwapForSomethingThatIsNoStore(t *testing.T) {
+// Swap must not replace a store by files that are not a store.
+func TestSwapRefusesInvalidStore(t *testing.T) {
 	for name, prepare := range map[string]func(fs vfs.FS) error{
 		"nothing":         func(fs vfs.FS) error { return fs.RemoveAll(received) },
 		"empty directory": func(fs vfs.FS) error { return errors.Join(fs.RemoveAll(received), fs.MkdirAll(received, 0o755)) },
@@ -287,13 +290,14 @@ func TestSwapForSomethingThatIsNoStore(t *testing.T) {
 	}
 }
 
-// Pos moves to the new store's only after watchers were told of the Reset; the disk calls of Swap are where to look.
+// Pos changes to that of the new store only after the watchers have the Reset. The test checks this at each disk
+// operation of Swap.
 func TestResetComesBeforeTheNewPos(t *testing.T) {
 	fs := vfs.NewCrashableMem()
 	twoStores(t, fs)
 	var s *Store
 	var w *Watcher
-	var mu sync.Mutex // Pebble also works in the background
+	var mu sync.Mutex // Pebble also calls this in the background
 	reset, seen := false, false
 	s = openOn(t, errorfs.Wrap(fs, errorfs.InjectorFunc(func(errorfs.Op) error {
 		mu.Lock()

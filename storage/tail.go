@@ -5,8 +5,8 @@ import (
 	"sync"
 )
 
-// tailBudget bounds the bytes of recent entries held over all rooms. The oldest entry goes first, whichever its room.
-// Apply adds and trims; readers never wait for it.
+// tailBudget limits the memory for recent entries of all rooms. The oldest entry of all rooms is removed first. Only
+// Apply adds and removes entries, and readers never wait for the budget.
 type tailBudget struct {
 	mu    sync.Mutex
 	limit int64
@@ -15,12 +15,14 @@ type tailBudget struct {
 }
 
 type tailItem struct {
-	c    *cell
+	c    *cachedRoom
 	seq  uint64
 	size int64
 }
 
-const entryOverhead = 288 // bytes of an Entry beside its JSON, counted in the budget: the struct, its names, its place here
+// entryOverhead is the memory in bytes that an Entry needs besides its JSON: the struct, its names, and its item in the
+// queue.
+const entryOverhead = 288
 
 func (b *tailBudget) reset(limit int64) {
 	b.mu.Lock()
@@ -34,22 +36,22 @@ func (b *tailBudget) setLimit(limit int64) {
 	b.limit = limit
 }
 
-// size returns what the tail holds now.
+// size returns the memory used by recent entries.
 func (b *tailBudget) size() int64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.bytes
 }
 
-// extend adds entries to the cell's tail; callers hold c.mu. Entries below head.First are gone from it too.
-func (c *cell) extend(entries []*Entry, head Head, b *tailBudget) {
+// addToTail adds entries to the room's tail and removes entries below head.First. Callers hold c.mu.
+func (c *cachedRoom) addToTail(entries []*Entry, head Head, b *tailBudget) {
 	for len(entries) > 0 && entries[0].Seq < head.First {
 		entries = entries[1:]
 	}
 	if n := c.entries.len(); n > 0 && len(entries) > 0 && c.entries.at(n-1).Seq+1 != entries[0].Seq {
-		c.entries = deque[*Entry]{} // the entries between were trimmed before they came here
+		c.entries = deque[*Entry]{} // there is a gap: the entries between were trimmed already
 	}
-	c.dropBelow(head.First)
+	c.removeBelow(head.First)
 	if len(entries) == 0 {
 		return
 	}
@@ -63,21 +65,22 @@ func (c *cell) extend(entries []*Entry, head Head, b *tailBudget) {
 	}
 }
 
-// replace puts a stub in the place of the entry it is of; callers hold c.mu. The budget goes on counting what was there.
-func (c *cell) replace(e *Entry) {
+// replace replaces an entry in the tail, for example by its stub. Callers hold c.mu. The budget still counts the old
+// size.
+func (c *cachedRoom) replace(e *Entry) {
 	if n := c.entries.len(); n > 0 && e.Seq >= c.entries.at(0).Seq && e.Seq <= c.entries.at(n-1).Seq {
 		c.entries.set(int(e.Seq-c.entries.at(0).Seq), e)
 	}
 }
 
-// dropBelow removes the entries below seq from the tail; callers hold c.mu.
-func (c *cell) dropBelow(seq uint64) {
+// removeBelow removes the entries below seq from the tail. Callers hold c.mu.
+func (c *cachedRoom) removeBelow(seq uint64) {
 	for c.entries.len() > 0 && c.entries.at(0).Seq < seq {
 		c.entries.pop()
 	}
 }
 
-// trim drops the oldest entries beyond the budget. Called by Apply without any cell's lock.
+// trim removes the oldest entries while the budget is exceeded. Apply calls it without holding the lock of a room.
 func (b *tailBudget) trim() {
 	for {
 		b.mu.Lock()
@@ -91,14 +94,14 @@ func (b *tailBudget) trim() {
 		b.mu.Unlock()
 
 		it.c.mu.Lock()
-		it.c.dropBelow(it.seq + 1)
+		it.c.removeBelow(it.seq + 1)
 		it.c.mu.Unlock()
 	}
 }
 
-// recent appends to dst the entries from..to that the tail holds, and whether it holds
-// from. limit and maxBytes count what is appended; the first entry comes whatever its size.
-func (c *cell) recent(dst []*Entry, from, to uint64, limit, maxBytes int) ([]*Entry, bool) {
+// recent appends the entries from..to in the tail to dst, and reports whether the tail has from. limit and maxBytes
+// apply to the appended entries, but the first one is always appended.
+func (c *cachedRoom) recent(dst []*Entry, from, to uint64, limit, maxBytes int) ([]*Entry, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	n := c.entries.len()
@@ -118,8 +121,9 @@ func (c *cell) recent(dst []*Entry, from, to uint64, limit, maxBytes int) ([]*En
 	return dst, true
 }
 
-// before appends to dst, newest first, the entries from..to that fit, and whether the tail holds all of from..to.
-func (c *cell) before(dst []*Entry, from, to uint64, maxBytes int) ([]*Entry, bool) {
+// before appends the entries from..to to dst, newest first, up to maxBytes. It reports whether the tail has all of
+// from..to.
+func (c *cachedRoom) before(dst []*Entry, from, to uint64, maxBytes int) ([]*Entry, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	n := c.entries.len()
@@ -139,8 +143,8 @@ func (c *cell) before(dst []*Entry, from, to uint64, maxBytes int) ([]*Entry, bo
 	return dst, true
 }
 
-// seqAfter returns the first seq of the tail whose entry came after pos, when the tail can tell.
-func (c *cell) seqAfter(pos uint64) (seq uint64, ok bool) {
+// seqAfter returns the first seq whose entry came after pos; ok is false if the tail does not go back to pos.
+func (c *cachedRoom) seqAfter(pos uint64) (seq uint64, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	n := c.entries.len()

@@ -6,13 +6,15 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// held returns the bytes that the cells hold, counted one by one.
+// held returns the memory used by the entries in all cached rooms, counted one by one.
 func held(s *Store) (bytes int64) {
 	s.rooms.mu.RLock()
 	defer s.rooms.mu.RUnlock()
-	for _, c := range s.rooms.cells {
+	for _, c := range s.rooms.rooms {
 		c.mu.Lock()
 		for i := range c.entries.len() {
 			bytes += int64(len(c.entries.at(i).JSON)) + entryOverhead
@@ -22,7 +24,7 @@ func held(s *Store) (bytes int64) {
 	return bytes
 }
 
-func TestTheTailIsBoundedOverAllRooms(t *testing.T) {
+func TestTailMemoryIsLimited(t *testing.T) {
 	const budget = 10_000
 	s := openOn(t, vfs.NewMem(), func(o *Options) { o.TailBytes = budget })
 	defer func() { _ = s.Close() }()
@@ -41,7 +43,7 @@ func TestTheTailIsBoundedOverAllRooms(t *testing.T) {
 	}
 }
 
-func TestTheOldestEntryLeavesMemoryFirst(t *testing.T) {
+func TestTailDropsOldestEntryFirst(t *testing.T) {
 	s := openOn(t, vfs.NewMem(), func(o *Options) { o.TailBytes = 4 * (entryOverhead + 200) })
 	defer func() { _ = s.Close() }()
 	l := newLog(t, s)
@@ -68,7 +70,7 @@ func TestTheOldestEntryLeavesMemoryFirst(t *testing.T) {
 	}
 }
 
-func TestAnEntryLargerThanTheTail(t *testing.T) {
+func TestEntryLargerThanTail(t *testing.T) {
 	s := openOn(t, vfs.NewMem(), func(o *Options) { o.TailBytes = 500 })
 	defer func() { _ = s.Close() }()
 	l := newLog(t, s)
@@ -81,7 +83,7 @@ func TestAnEntryLargerThanTheTail(t *testing.T) {
 	}
 }
 
-func TestRoomsInMemoryAreBounded(t *testing.T) {
+func TestCachedRoomsAreLimited(t *testing.T) {
 	const limit = 40
 	s := openOn(t, vfs.NewMem(), func(o *Options) { o.Rooms = limit })
 	defer func() { _ = s.Close() }()
@@ -97,7 +99,7 @@ func TestRoomsInMemoryAreBounded(t *testing.T) {
 			t.Fatalf("%d rooms in memory, the limit is %d", got, limit)
 		}
 	}
-	if c := s.rooms.peek(room("pinned")); c == nil || c.room.Load() == nil {
+	if c := s.rooms.cached(room("pinned")); c == nil || c.room.Load() == nil {
 		t.Fatal("a pinned room left memory")
 	}
 	for i := range 10 * limit {
@@ -107,29 +109,29 @@ func TestRoomsInMemoryAreBounded(t *testing.T) {
 	}
 	unpin()
 	unpin()
-	if got := s.rooms.peek(room("pinned")).pins.Load(); got != 0 {
+	if got := s.rooms.cached(room("pinned")).pins.Load(); got != 0 {
 		t.Fatalf("%d pins", got)
 	}
 	for i := range 10 * limit {
 		l.done(say(fmt.Sprint("more", i), "ann", "hi"))
 	}
-	if s.rooms.peek(room("pinned")) != nil {
+	if s.rooms.cached(room("pinned")) != nil {
 		t.Fatal("a room nobody pins any more stays for ever")
 	}
 }
 
-func TestMembersInMemoryAreBounded(t *testing.T) {
+func TestCachedMembersAreLimited(t *testing.T) {
 	l := newTestLog(t)
-	l.done(&RoomCreate{Room: room("r"), By: from("olga"), Kind: Public})
-	for i := range membersPerCell + 10 {
+	l.done(&command.RoomCreate{Room: room("r"), By: from("olga"), Kind: command.Public})
+	for i := range membersPerRoom + 10 {
 		if _, err := l.s.Member(room("r"), fmt.Sprint("u", i)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if got := len(l.s.rooms.peek(room("r")).members); got > membersPerCell {
+	if got := len(l.s.rooms.cached(room("r")).members); got > membersPerRoom {
 		t.Fatalf("%d members remembered", got)
 	}
-	if m, err := l.s.Member(room("r"), "olga"); err != nil || m.Role != RoleOwner {
+	if m, err := l.s.Member(room("r"), "olga"); err != nil || m.Role != command.RoleOwner {
 		t.Fatalf("%+v, %v", m, err)
 	}
 }

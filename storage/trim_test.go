@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"reflect"
 	"testing"
+
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// Five entries, ten seconds apart, all of the same size.
-func TestTrimChecksItsBounds(t *testing.T) {
+// The room has five entries of the same size, ten seconds apart.
+func TestTrimChecksLimits(t *testing.T) {
 	var size uint64
 	{
 		l := newTestLog(t)
@@ -15,22 +17,22 @@ func TestTrimChecksItsBounds(t *testing.T) {
 		size = l.head("r").Total
 	}
 	for name, tc := range map[string]struct {
-		c    Trim
+		c    command.Trim
 		want bool
 	}{
-		"old enough":             {Trim{Upto: 2, MaxAge: 29_999}, true},
-		"not old enough":         {Trim{Upto: 2, MaxAge: 30_000}, false},
-		"all are old":            {Trim{Upto: 5, MaxAge: 1}, false},
-		"too many":               {Trim{Upto: 2, MaxCount: 3}, true},
-		"not too many":           {Trim{Upto: 2, MaxCount: 4}, false},
-		"too large":              {Trim{Upto: 2, MaxBytes: 3 * size}, true},
-		"not too large":          {Trim{Upto: 2, MaxBytes: 3*size + 1}, false},
-		"no bound":               {Trim{Upto: 2}, false},
-		"one bound of three":     {Trim{Upto: 2, MaxAge: 1 << 40, MaxCount: 100, MaxBytes: size}, true},
-		"beyond the head":        {Trim{Upto: 6, MaxCount: 1}, false},
-		"nothing":                {Trim{Upto: 0, MaxCount: 1}, false},
-		"an age that is no age":  {Trim{Upto: 2, MaxAge: -1}, false},
-		"the whole room by size": {Trim{Upto: 5, MaxBytes: 1}, false},
+		"old enough":             {command.Trim{Upto: 2, MaxAge: 29_999}, true},
+		"not old enough":         {command.Trim{Upto: 2, MaxAge: 30_000}, false},
+		"all are old":            {command.Trim{Upto: 5, MaxAge: 1}, false},
+		"too many":               {command.Trim{Upto: 2, MaxCount: 3}, true},
+		"not too many":           {command.Trim{Upto: 2, MaxCount: 4}, false},
+		"too large":              {command.Trim{Upto: 2, MaxBytes: 3 * size}, true},
+		"not too large":          {command.Trim{Upto: 2, MaxBytes: 3*size + 1}, false},
+		"no bound":               {command.Trim{Upto: 2}, false},
+		"one bound of three":     {command.Trim{Upto: 2, MaxAge: 1 << 40, MaxCount: 100, MaxBytes: size}, true},
+		"beyond the head":        {command.Trim{Upto: 6, MaxCount: 1}, false},
+		"nothing":                {command.Trim{Upto: 0, MaxCount: 1}, false},
+		"an age that is no age":  {command.Trim{Upto: 2, MaxAge: -1}, false},
+		"the whole room by size": {command.Trim{Upto: 5, MaxBytes: 1}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newTestLog(t)
@@ -46,7 +48,7 @@ func TestTrimChecksItsBounds(t *testing.T) {
 			if tc.want {
 				want.First, want.Gone, want.GonePos = tc.c.Upto+1, tc.c.Upto*size, tc.c.Upto
 			}
-			if (r.Outcome == Done) != tc.want || !reflect.DeepEqual(h, want) {
+			if (r.Outcome == command.Done) != tc.want || !reflect.DeepEqual(h, want) {
 				t.Fatalf("%+v, head %+v, want %+v", r, h, want)
 			}
 			checkRoomOf(t, l.s, "r")
@@ -58,7 +60,7 @@ func TestTrimAllByAge(t *testing.T) {
 	l := newTestLog(t)
 	l.done(say("r", "ann", "x"))
 	l.now += 100
-	l.done(&Trim{Room: room("r"), Upto: 1, MaxAge: 10})
+	l.done(&command.Trim{Room: room("r"), Upto: 1, MaxAge: 10})
 	if h := l.head("r"); h.First != 2 || h.Seq != 1 || h.Gone != h.Total {
 		t.Fatalf("head %+v", h)
 	}
@@ -68,16 +70,16 @@ func TestTrimAllByAge(t *testing.T) {
 	checkRoomOf(t, l.s, "r")
 }
 
-// Trim sees what the batch has written, whichever way the batch is cut.
+// Trim handles entries of its own batch like older ones.
 func TestTrimInTheBatchOfItsEntries(t *testing.T) {
 	for upto := uint64(1); upto <= 4; upto++ {
 		t.Run(fmt.Sprint(upto), func(t *testing.T) {
 			l := newTestLog(t)
 			l.done(say("r", "ann", "1"))
-			cmds := append(texts(3), &Trim{Room: room("r"), Upto: upto, MaxBytes: 1, MaxAge: 1}, &Trim{Room: room("r"), Upto: upto, MaxBytes: 1})
+			cmds := append(texts(3), &command.Trim{Room: room("r"), Upto: upto, MaxBytes: 1, MaxAge: 1}, &command.Trim{Room: room("r"), Upto: upto, MaxBytes: 1})
 			l.now += 100
 			got := l.as("a", append(cmds, texts(2)...)...)
-			if ok := got[3].Outcome == Done; ok != (upto < 4) || got[4].Outcome != Conflict {
+			if ok := got[3].Outcome == command.Done; ok != (upto < 4) || got[4].Outcome != command.Conflict {
 				t.Fatalf("%+v", got)
 			}
 			checkRoomOf(t, l.s, "r")
@@ -90,11 +92,11 @@ func TestSecretIsSetOnce(t *testing.T) {
 	if b, err := l.s.Secret("k"); b != nil || err != nil {
 		t.Fatalf("%q, %v", b, err)
 	}
-	got := l.as("a", &Secret{Name: "k", Value: []byte("one")}, &Secret{Name: "k", Value: []byte("two")}, &Secret{Name: "empty"})
+	got := l.as("a", &command.Secret{Name: "k", Value: []byte("one")}, &command.Secret{Name: "k", Value: []byte("two")}, &command.Secret{Name: "empty"})
 	if got[0].Present || !got[1].Present || got[2].Present {
 		t.Fatalf("%+v", got)
 	}
-	if r := l.done(&Secret{Name: "empty", Value: []byte("x")}); !r.Present {
+	if r := l.done(&command.Secret{Name: "empty", Value: []byte("x")}); !r.Present {
 		t.Fatalf("%+v", r)
 	}
 	if b, err := l.s.Secret("k"); string(b) != "one" || err != nil {

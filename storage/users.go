@@ -7,143 +7,101 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/kv"
 )
 
-// Commands about users.
-const (
-	kindPutUser    commandKind = 40
-	kindDeleteUser commandKind = 41
-	kindDeletePage commandKind = 42
-	kindLogout     commandKind = 43
-)
-
-// Bounds of what is kept of one user.
+// Limits of the data stored per user. Rooms have the same limits for attributes.
 const (
 	MaxAttributes     = 32
-	MaxAttributeBytes = 4 << 10 // of all names and values
-	maxEndings        = 64      // logouts of one device or one token whose tokens have not run out yet
-	sessionsPerEnd    = 256     // sessions that one command ends by itself; the others end when their device comes
+	MaxAttributeBytes = 4 << 10 // of all names and values together
+	maxEndings        = 64      // logouts of one device or token whose tokens have not expired yet
+	sessionsPerEnd    = 256     // sessions that one command removes; the others expire, or end at a reconnect
 )
 
-// AttributeLevel is the attribute that is shown beside the name of whoever writes, when it is an integer.
+// AttributeLevel is the attribute that messages of the user show as from.level, if it is an integer.
 const AttributeLevel = "level"
 
-// UserKey names a user.
-type UserKey struct {
-	NS   string `cbor:"1,keyasint"`
-	User string `cbor:"2,keyasint"`
-}
+// AttributeAvatar is the attribute that lists of users show, if it is a string.
+const AttributeAvatar = "avatar"
 
-// Attribute is one member of a user's attributes.
-type Attribute struct {
-	Name  string `cbor:"1,keyasint"`
-	Value []byte `cbor:"2,keyasint,omitempty"` // a JSON value; in a PutUser nil removes the attribute
-}
-
-// PutUser makes a user, or changes one. The user and admins may; what a user may not change of themselves is for the
-// proposer to know, as are the passwords: Hash is one.
-//
-// Register is for a user who must not exist, nor have existed: the name of one who was deleted is given again by admins
-// only (Again), since rooms and people still know it.
-type PutUser struct {
-	Key      UserKey     `cbor:"1,keyasint"`
-	By       Actor       `cbor:"2,keyasint"`
-	Register bool        `cbor:"3,keyasint,omitempty"`
-	Again    bool        `cbor:"4,keyasint,omitempty"`
-	Name     *string     `cbor:"5,keyasint,omitempty"` // display name, and
-	Fold     string      `cbor:"6,keyasint,omitempty"` // what it is found by: in lower case
-	Hash     *string     `cbor:"7,keyasint,omitempty"` // of the password; "" takes it away
-	IfHash   *string     `cbor:"8,keyasint,omitempty"` // the hash it must have now: the old password was checked with it
-	Set      []Attribute `cbor:"9,keyasint,omitempty"`
-	Disabled *bool       `cbor:"10,keyasint,omitempty"` // keeps the user from logging in and from writing
-}
-
-// Logout ends what was issued to a user before: with All everything, else the tokens and the session of Device, or one
-// Token by its id. What is ended for one device or token is remembered for Keep (ms), which is as long as a token lives.
-type Logout struct {
-	Key    UserKey `cbor:"1,keyasint"`
-	All    bool    `cbor:"2,keyasint,omitempty"`
-	Device string  `cbor:"3,keyasint,omitempty"`
-	Token  string  `cbor:"4,keyasint,omitempty"`
-	Keep   int64   `cbor:"5,keyasint,omitempty"`
-}
-
-func (*PutUser) kind() commandKind { return kindPutUser }
-func (*Logout) kind() commandKind  { return kindLogout }
-
-// userRecord is what is stored of a user. Of one who was deleted the name stays, and what logouts left.
+// userRecord is the stored record of a user. The record of a deleted user remains, so that the name stays reserved and
+// logouts stay in effect.
 type userRecord struct {
-	Name       string      `cbor:"1,keyasint,omitempty"`
-	Fold       string      `cbor:"2,keyasint,omitempty"`
-	Hash       string      `cbor:"3,keyasint,omitempty"`
-	Attributes []Attribute `cbor:"4,keyasint,omitempty"` // by name
-	Created    int64       `cbor:"5,keyasint,omitempty"` // log time; 0 = there is no profile, only what logouts left
-	Updated    int64       `cbor:"6,keyasint,omitempty"`
-	Disabled   bool        `cbor:"7,keyasint,omitempty"`
-	Deleted    DeleteMode  `cbor:"8,keyasint,omitempty"`
-	Logouts    uint64      `cbor:"9,keyasint,omitempty"`  // so many times something was ended
-	EndedAll   uint64      `cbor:"10,keyasint,omitempty"` // Logouts when everything was ended last
-	NotBefore  int64       `cbor:"11,keyasint,omitempty"` // log time of that
-	EndedEpoch uint64      `cbor:"12,keyasint,omitempty"` // sessions up to this epoch ended with it
-	Endings    []Ending    `cbor:"13,keyasint,omitempty"` // oldest first
-	Page       *DeletedTo  `cbor:"14,keyasint,omitempty"` // how far the deletion is; nil = it is done, or there is none
-	GoneEpoch  uint64      `cbor:"15,keyasint,omitempty"` // sessions up to this epoch are of one who was deleted
+	Name       string              `cbor:"1,keyasint,omitempty"`
+	Fold       string              `cbor:"2,keyasint,omitempty"`
+	Hash       string              `cbor:"3,keyasint,omitempty"`
+	Attributes []command.Attribute `cbor:"4,keyasint,omitempty"` // by name
+	Created    int64               `cbor:"5,keyasint,omitempty"` // log time; 0 = no profile, only data of logouts
+	Updated    int64               `cbor:"6,keyasint,omitempty"`
+	Disabled   bool                `cbor:"7,keyasint,omitempty"`
+	Deleted    command.DeleteMode  `cbor:"8,keyasint,omitempty"`
+	Logouts    uint64              `cbor:"9,keyasint,omitempty"`  // number of logouts
+	EndedAll   uint64              `cbor:"10,keyasint,omitempty"` // value of Logouts after the last logout from everything
+	NotBefore  int64               `cbor:"11,keyasint,omitempty"` // log time of that logout
+	EndedEpoch uint64              `cbor:"12,keyasint,omitempty"` // sessions up to this epoch ended with it
+	Endings    []Ending            `cbor:"13,keyasint,omitempty"` // oldest first
+	Page       *command.DeletedTo  `cbor:"14,keyasint,omitempty"` // progress of the deletion; nil = finished, or not deleted
+	GoneEpoch  uint64              `cbor:"15,keyasint,omitempty"` // sessions up to this epoch are of a deleted user
+	Removed    *Removed            `cbor:"16,keyasint,omitempty"` // by the deletion; nil before its first page, and at level 1
 }
 
 // Ending is a logout of one device or one token.
 type Ending struct {
 	Device  string `cbor:"1,keyasint,omitempty"`
 	Token   string `cbor:"2,keyasint,omitempty"` // id
-	Logouts uint64 `cbor:"3,keyasint"`           // the user's count then
+	Logouts uint64 `cbor:"3,keyasint"`           // value of the user's Logouts after it
 	At      int64  `cbor:"4,keyasint"`           // log time
-	Until   int64  `cbor:"5,keyasint"`           // log time at which the last token it is about has run out
+	Until   int64  `cbor:"5,keyasint"`           // log time at which the last affected token expires
 }
 
-func userRecordKey(k UserKey) []byte { return last(key(prefixUser, k.NS), k.User) }
+func userKey(k UserKey) []byte { return appendName(key(prefixUser, k.NS), k.User) }
 
-// userIndexKey is where a user is found by the beginning of their id or name, in lower case.
+// userIndexKey returns the key that finds a user by the beginning of their id or name, in lower case.
 func userIndexKey(k UserKey, fold string) []byte {
-	return last(key(prefixUserIndex, k.NS, fold), k.User)
+	return appendName(key(prefixUserIndex, k.NS, fold), k.User)
 }
 
-// deletingKey says that a deletion is not done. No namespace is empty, so it is no index key.
-func deletingKey(k UserKey) []byte { return last(key(prefixUserIndex, "", k.NS), k.User) }
+// deletingKey returns the key that marks an unfinished deletion. No namespace is empty, so it differs from all index
+// keys.
+func deletingKey(k UserKey) []byte { return appendName(key(prefixUserIndex, "", k.NS), k.User) }
 
-// foldID is an id in lower case; ids are ASCII.
+// foldID returns an id in lower case. Ids are ASCII.
 func foldID(user string) string { return strings.ToLower(user) }
 
 func (t *tx) user(k UserKey) *userRecord {
-	b := t.get(userRecordKey(k))
+	b := t.get(userKey(k))
 	if b == nil {
 		return nil
 	}
 	rec := &userRecord{}
 	if err := decodeRecord(b, rec); err != nil {
-		t.fail(fmt.Errorf("%w: user %q: %w", ErrEntry, k.User, err))
+		t.fail(fmt.Errorf("user %q: %w", k.User, err))
 		return nil
 	}
 	return rec
 }
 
-func (t *tx) setUser(k UserKey, rec *userRecord, ended bool) {
-	t.set(userRecordKey(k), encodeRecord(rec))
-	t.rememberAccount(k, rec)
-	t.changed.user(UserKey{NS: strings.Clone(k.NS), User: strings.Clone(k.User)}, ended)
+func (t *tx) setUser(k UserKey, rec *userRecord, change UserChange) {
+	t.set(userKey(k), encodeRecord(rec))
+	t.cacheAccount(k, rec)
+	t.changed.user(UserKey{NS: strings.Clone(k.NS), User: strings.Clone(k.User)}, change)
 }
 
-// account is what Apply needs of a user for each message.
+// account is the part of a user's record that Apply needs for each message.
 type account struct {
 	name    string
 	level   *int64
-	gone    string // why the user may do nothing, "" = they may
+	gone    string // reason why the user may do nothing, "" = active
 	deleted bool
 	epoch   uint64 // userRecord.GoneEpoch
 }
 
-// accountsKept bounds the users remembered; beyond it the map starts anew.
+// accountsKept limits the cached accounts. The map is cleared when it is full.
 const accountsKept = 100_000
 
-func (t *tx) rememberAccount(k UserKey, rec *userRecord) *account {
+func (t *tx) cacheAccount(k UserKey, rec *userRecord) *account {
 	var p *account
 	if rec != nil && (rec.Created != 0 || rec.Deleted != "") {
 		p = &account{name: rec.Name, level: levelOf(rec.Attributes), epoch: rec.GoneEpoch}
@@ -164,7 +122,7 @@ func (t *tx) rememberAccount(k UserKey, rec *userRecord) *account {
 	return p
 }
 
-// account returns what is known of a user, nil where nothing is. Guests and service keys are no users.
+// account returns the account of a user, or nil if there is none. Guests and service keys have none.
 func (t *tx) account(k UserKey) *account {
 	if k.User == "" || strings.IndexByte(k.User, '~') >= 0 {
 		return nil
@@ -172,11 +130,12 @@ func (t *tx) account(k UserKey) *account {
 	if p, ok := t.s.accounts[k]; ok {
 		return p
 	}
-	return t.rememberAccount(k, t.user(k))
+	return t.cacheAccount(k, t.user(k))
 }
 
-// stamp returns who writes, as the log knows them: what is recorded of a user is newer than what their token says.
-func (t *tx) stamp(ns string, from Actor) Actor {
+// currentSender returns the sender with the display name and the level of the user's record, which are newer than those
+// of the token.
+func (t *tx) currentSender(ns string, from command.Actor) command.Actor {
 	p := t.account(UserKey{NS: ns, User: from.User})
 	if p == nil {
 		return from
@@ -190,64 +149,49 @@ func (t *tx) stamp(ns string, from Actor) Actor {
 	return from
 }
 
-// barred refuses whatever a user does who was deleted or is disabled.
-func (t *tx) barred(ns, user string) Result {
+// checkAccount refuses actions of deleted and disabled users.
+func (t *tx) checkAccount(ns, user string) command.Result {
 	if p := t.account(UserKey{NS: ns, User: user}); p != nil && p.gone != "" {
-		return Result{Outcome: Forbidden, Detail: p.gone}
+		return command.Result{Outcome: command.Forbidden, Detail: p.gone}
 	}
-	return Result{}
+	return command.Result{}
 }
 
-// mayAct is barred for the one who asks for a command that says so. Those that write are asked with the rules of the room.
-func (t *tx) mayAct(c Command) Result {
-	switch c := c.(type) {
-	case *RoomCreate:
-		return t.barred(c.Room.NS, c.By.User)
-	case *RoomSet:
-		return t.barred(c.Room.NS, c.By.User)
-	case *RoomDelete:
-		return t.barred(c.Room.NS, c.By.User)
-	case *Join:
-		return t.barred(c.Room.NS, c.By.User)
-	case *Moderate:
-		if r := t.barred(c.Room.NS, c.By.User); r.Outcome != Done {
-			return r
-		}
-		if p := t.account(UserKey{NS: c.Room.NS, User: c.User}); c.Act == ActInvite && p != nil && p.gone != "" {
-			return Result{Outcome: NotFound, Detail: p.gone}
-		}
-	case *Take:
-		return t.barred(c.Session.NS, c.Session.User)
-	case *Contact:
-		return t.barred(c.NS, c.User)
-	case *Block:
-		return t.barred(c.NS, c.User)
-	case *InboxRead:
-		return t.barred(c.NS, c.User)
-	}
-	return Result{}
-}
-
-func levelOf(all []Attribute) *int64 {
-	i, ok := slices.BinarySearchFunc(all, AttributeLevel, byAttribute)
+// checkActor refuses a command whose actor was deleted or is disabled, and invitations of such users. Commands that
+// write to a room are checked together with the rules of the room.
+func (t *tx) checkActor(c command.Command) command.Result {
+	a, ok := c.(interface{ Actor() UserKey })
 	if !ok {
-		return nil
+		return command.Result{}
 	}
-	n, err := strconv.ParseInt(string(all[i].Value), 10, 64)
+	by := a.Actor()
+	if r := t.checkAccount(by.NS, by.User); r.Outcome != command.Done {
+		return r
+	}
+	if m, ok := c.(*command.Moderate); ok && m.Act == command.ActInvite {
+		if p := t.account(UserKey{NS: by.NS, User: m.User}); p != nil && p.gone != "" {
+			return command.Result{Outcome: command.NotFound, Detail: p.gone}
+		}
+	}
+	return command.Result{}
+}
+
+func levelOf(all []command.Attribute) *int64 {
+	n, err := strconv.ParseInt(string(valueOf(all, AttributeLevel)), 10, 64)
 	if err != nil {
 		return nil
 	}
 	return &n
 }
 
-func byAttribute(a Attribute, name string) int { return cmp.Compare(a.Name, name) }
+func byAttribute(a command.Attribute, name string) int { return cmp.Compare(a.Name, name) }
 
-func (t *tx) putUser(c *PutUser) Result {
+func (t *tx) putUser(c *command.PutUser) command.Result {
 	if !c.By.Admin && (c.By.User != c.Key.User || c.By.Guest) {
-		return Result{Outcome: Forbidden, Detail: "users change themselves, and admins others"}
+		return command.Result{Outcome: command.Forbidden, Detail: "only the user and admins can change a user"}
 	}
 	rec := t.user(c.Key)
-	if r := c.may(rec); r.Outcome != Done {
+	if r := checkPutUser(c, rec); r.Outcome != command.Done {
 		return r
 	}
 	created := rec == nil || rec.Created == 0
@@ -256,10 +200,10 @@ func (t *tx) putUser(c *PutUser) Result {
 		next = *rec
 	}
 	if created {
-		next.Created, next.Deleted, next.Disabled = max(t.now, 1), "", false
+		next.Created, next.Deleted, next.Disabled, next.Removed = max(t.now, 1), "", false, nil
 	}
-	var r Result
-	if next.Attributes, r = mergeAttributes(next.Attributes, c.Set); r.Outcome != Done {
+	var r command.Result
+	if next.Attributes, r = mergeAttributes("user", next.Attributes, c.Set); r.Outcome != command.Done {
 		return r
 	}
 	if c.Name != nil {
@@ -271,44 +215,66 @@ func (t *tx) putUser(c *PutUser) Result {
 	if c.Disabled != nil {
 		next.Disabled = *c.Disabled
 	}
-	if rec != nil && !created && same(rec, &next) {
-		return Result{Present: true, TS: rec.Updated}
+	if rec != nil && !created && equalUsers(rec, &next) {
+		return command.Result{Present: true, TS: rec.Updated}
+	}
+	if c.Hash != nil || next.Disabled {
+		t.deleteRenewals(c.Key)
 	}
 	next.Updated = max(t.now, next.Updated, 1)
-	t.index(c.Key, rec, &next)
-	t.setUser(c.Key, &next, next.Disabled)
-	return Result{Created: created, TS: next.Updated}
+	t.updateUserIndex(c.Key, rec, &next)
+	t.setUser(c.Key, &next, UserChange{Ended: next.Disabled, Renamed: renamed(rec, &next)})
+	return command.Result{Created: created, TS: next.Updated}
 }
 
-// may holds a change against what is there.
-func (c *PutUser) may(rec *userRecord) Result {
+// checkPutUser checks a change against the current record.
+func checkPutUser(c *command.PutUser, rec *userRecord) command.Result {
 	switch {
 	case rec != nil && rec.Deleted != "" && !(c.Register && c.Again && c.By.Admin):
 		if c.Register {
-			return Result{Outcome: Conflict, Detail: fmt.Sprintf("%q was deleted; an admin may give the name again", c.Key.User)}
+			return command.Result{Outcome: command.Conflict, Detail: fmt.Sprintf("%q was deleted; only an admin can create a user with this name again", c.Key.User)}
 		}
-		return Result{Outcome: NotFound, Detail: "the user was deleted"}
+		return command.Result{Outcome: command.NotFound, Detail: "the user was deleted"}
 	case rec != nil && rec.Page != nil:
-		return Result{Outcome: Conflict, Detail: "the deletion is not done yet; try again later"}
+		return command.Result{Outcome: command.Conflict, Detail: "the deletion has not finished; try again later"}
 	case c.Register && rec != nil && rec.Deleted == "" && (rec.Created != 0 || !c.By.Admin):
-		return Result{Outcome: Conflict, Detail: fmt.Sprintf("there is a user %s already", c.Key.User)}
+		return command.Result{Outcome: command.Conflict, Detail: fmt.Sprintf("user %s exists already", c.Key.User)}
 	case c.IfHash != nil && (rec == nil || rec.Hash != *c.IfHash):
-		return Result{Outcome: Conflict, Detail: "the password was changed meanwhile; try again"}
+		return command.Result{Outcome: command.Conflict, Detail: "the password was changed meanwhile; try again"}
 	case rec != nil && rec.Disabled && !c.By.Admin:
-		return Result{Outcome: Forbidden, Detail: "the user is disabled"}
+		return command.Result{Outcome: command.Forbidden, Detail: "the user is disabled"}
 	}
-	return Result{}
+	return command.Result{}
 }
 
-func same(a, b *userRecord) bool {
+func equalUsers(a, b *userRecord) bool {
 	return a.Name == b.Name && a.Hash == b.Hash && a.Disabled == b.Disabled && a.Deleted == b.Deleted &&
-		slices.EqualFunc(a.Attributes, b.Attributes, func(x, y Attribute) bool { return x.Name == y.Name && bytes.Equal(x.Value, y.Value) })
+		slices.EqualFunc(a.Attributes, b.Attributes, func(x, y command.Attribute) bool { return x.Name == y.Name && bytes.Equal(x.Value, y.Value) })
 }
 
-// mergeAttributes applies changes to attributes and returns them by name.
-func mergeAttributes(old, set []Attribute) ([]Attribute, Result) {
+// renamed reports whether a change of a user concerns what apps show beside the id.
+func renamed(was, is *userRecord) bool {
+	if was == nil {
+		was = &userRecord{}
+	}
+	return was.Name != is.Name ||
+		!bytes.Equal(valueOf(was.Attributes, AttributeAvatar), valueOf(is.Attributes, AttributeAvatar)) ||
+		!bytes.Equal(valueOf(was.Attributes, AttributeLevel), valueOf(is.Attributes, AttributeLevel))
+}
+
+// valueOf returns the value of an attribute, nil = none.
+func valueOf(all []command.Attribute, name string) []byte {
+	i, ok := slices.BinarySearchFunc(all, name, byAttribute)
+	if !ok {
+		return nil
+	}
+	return all[i].Value
+}
+
+// mergeAttributes returns the attributes of a user or room (what) after the changes, sorted by name.
+func mergeAttributes(what string, old, set []command.Attribute) ([]command.Attribute, command.Result) {
 	if len(set) == 0 {
-		return old, Result{}
+		return old, command.Result{}
 	}
 	out := slices.Clone(old)
 	for _, a := range set {
@@ -327,13 +293,13 @@ func mergeAttributes(old, set []Attribute) ([]Attribute, Result) {
 		size += len(a.Name) + len(a.Value)
 	}
 	if len(out) > MaxAttributes || size > MaxAttributeBytes {
-		return nil, Result{Outcome: Limit, Detail: fmt.Sprintf("a user has at most %d attributes of together %d bytes", MaxAttributes, MaxAttributeBytes)}
+		return nil, command.Result{Outcome: command.Limit, Detail: fmt.Sprintf("a %s can have at most %d attributes with together %d bytes", what, MaxAttributes, MaxAttributeBytes)}
 	}
-	return out, Result{}
+	return out, command.Result{}
 }
 
-// index moves a user to where they are found now. Either may be nil, for nowhere.
-func (t *tx) index(k UserKey, was, is *userRecord) {
+// updateUserIndex updates the index keys of a user. was or is may be nil, for a user without index keys.
+func (t *tx) updateUserIndex(k UserKey, was, is *userRecord) {
 	places := func(rec *userRecord) (out []string) {
 		if rec == nil || rec.Created == 0 {
 			return nil
@@ -345,19 +311,20 @@ func (t *tx) index(k UserKey, was, is *userRecord) {
 		return out
 	}
 	before, after := places(was), places(is)
+	t.renamed = t.renamed || !slices.Equal(before, after)
 	for _, fold := range before {
 		if !slices.Contains(after, fold) {
-			t.remove(userIndexKey(k, fold))
+			t.delUncached(userIndexKey(k, fold))
 		}
 	}
 	for _, fold := range after {
 		if !slices.Contains(before, fold) {
-			t.write(userIndexKey(k, fold), []byte{recordVersion})
+			t.setUncached(userIndexKey(k, fold), []byte{recordVersion})
 		}
 	}
 }
 
-func (t *tx) logout(c *Logout) Result {
+func (t *tx) logout(c *command.Logout) command.Result {
 	rec := t.user(c.Key)
 	if rec == nil {
 		rec = &userRecord{}
@@ -366,37 +333,41 @@ func (t *tx) logout(c *Logout) Result {
 	next.Logouts++
 	switch {
 	case c.All:
-		t.endAll(c.Key, &next)
+		t.endEverything(c.Key, &next)
 	case c.Device != "" || c.Token != "":
 		next.Endings = slices.DeleteFunc(slices.Clone(next.Endings), func(e Ending) bool {
 			return e.Until <= t.now || e.Device == c.Device && e.Token == c.Token
 		})
 		if len(next.Endings) >= maxEndings {
-			return Result{Outcome: Limit, Detail: fmt.Sprintf("%d logouts are remembered at most; log out of everything", maxEndings)}
+			return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf("at most %d logouts can be stored; log out everywhere instead", maxEndings)}
 		}
 		next.Endings = append(next.Endings, Ending{
 			Device: c.Device, Token: c.Token, Logouts: next.Logouts, At: t.now, Until: t.now + min(max(c.Keep, 0), maxTTL),
 		})
 		if c.Device != "" {
 			id := SessionID{NS: c.Key.NS, User: c.Key.User, Client: c.Device}
+			t.deleteRenewal(id)
+			t.deleteDeviceKeys(id)
 			if s := t.session(id); s != nil {
 				t.endSession(id, s)
 			}
 		}
 	default:
-		return Result{Outcome: Conflict, Detail: "a logout is of a device, of a token, or of everything"}
+		return command.Result{Outcome: command.Conflict, Detail: "a logout must name a device or a token, or be for all of them"}
 	}
-	t.setUser(c.Key, &next, true)
-	return Result{TS: t.now}
+	t.setUser(c.Key, &next, UserChange{Ended: true})
+	return command.Result{TS: t.now}
 }
 
-// endAll ends everything that was issued to a user. Of their sessions the first are removed at once; the others are of no
-// use to the devices that come for them, and expire.
-func (t *tx) endAll(k UserKey, rec *userRecord) {
+// endEverything ends all sessions, tokens and renewal secrets of a user, and removes the keys of their devices. It
+// removes at most sessionsPerEnd sessions at once. The others expire, and are discarded if their device reconnects.
+func (t *tx) endEverything(k UserKey, rec *userRecord) {
 	rec.EndedAll, rec.NotBefore, rec.Endings, rec.EndedEpoch = rec.Logouts, t.now, nil, t.meta.Epoch
+	t.deleteRenewals(k)
+	t.deleteAllDeviceKeys(k)
 	prefix := key(prefixSession, k.NS, k.User)
 	var clients []string
-	t.each(prefix, end(prefix), func(k, _ []byte) { clients = append(clients, string(k[len(prefix):])) })
+	t.eachKey(prefix, kv.End(prefix), func(k, _ []byte) { clients = append(clients, string(k[len(prefix):])) })
 	slices.Sort(clients)
 	for _, c := range clients[:min(len(clients), sessionsPerEnd)] {
 		id := SessionID{NS: k.NS, User: k.User, Client: unescapeName(c)}
@@ -406,8 +377,49 @@ func (t *tx) endAll(k UserKey, rec *userRecord) {
 	}
 }
 
-// ended reports whether a stored session ended with all others of its user.
-func (t *tx) ended(id SessionID, s *sessionRecord) bool {
+// loggedOut reports whether a stored session ended with a logout from everything.
+func (t *tx) loggedOut(id SessionID, s *sessionRecord) bool {
 	rec := t.user(UserKey{NS: id.NS, User: id.User})
 	return rec != nil && s.Epoch <= rec.EndedEpoch
+}
+
+// userCounts are counters of a user for limits.
+type userCounts struct {
+	Sessions int   `cbor:"1,keyasint,omitempty"`
+	Day      int64 `cbor:"2,keyasint,omitempty"` // days since the epoch, of log time
+	Made     int   `cbor:"3,keyasint,omitempty"` // rooms created by a first message on that day
+}
+
+const msPerDay = 24 * 60 * 60 * 1000
+
+func (t *tx) counts(ns, user string) userCounts {
+	var n userCounts
+	if b := t.get(appendName(key(prefixUserCounts, ns), user)); b != nil {
+		if err := decodeRecord(b, &n); err != nil {
+			t.fail(fmt.Errorf("counts of user %q: %w", user, err))
+		}
+	}
+	return n
+}
+
+func (t *tx) setCounts(ns, user string, n userCounts) {
+	k := appendName(key(prefixUserCounts, ns), user)
+	if n == (userCounts{}) {
+		t.del(k)
+		return
+	}
+	t.set(k, encodeRecord(n))
+}
+
+func (t *tx) countRoomMade(ns, user string, limit int) bool {
+	n := t.counts(ns, user)
+	if day := t.now / msPerDay; n.Day != day {
+		n.Day, n.Made = day, 0
+	}
+	if n.Made >= limit {
+		return false
+	}
+	n.Made++
+	t.setCounts(ns, user, n)
+	return true
 }

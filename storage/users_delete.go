@@ -6,181 +6,169 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/kv"
 )
 
-// DeleteMode says what becomes of the messages of a user who is deleted.
-type DeleteMode string
-
-// Modes of a deletion. Either way who wrote them is not known any more.
-const (
-	Anonymise DeleteMode = "anonymise" // what they say stays
-	Erase     DeleteMode = "erase"     // stubs stay in their places, as of deleted messages
-)
-
-// DeletedUser is whom messages of deleted users are from. It is one name for all of them.
+// DeletedUser is the sender of messages whose writer was deleted. All deleted users share this name.
 const DeletedUser = "deleted~"
 
-// Bounds of one DeletePage.
+// Limits of one DeletePage.
 const (
 	MaxPageRooms   = 16
 	MaxPageEntries = 256
 )
 
-// DeleteUser deletes a user: from here on the name logs in and does nothing, and nobody finds it. What it has left in rooms
-// goes with the DeletePages that follow, in pages, since it may be any number of rooms and messages.
-type DeleteUser struct {
-	Key  UserKey    `cbor:"1,keyasint"`
-	By   Actor      `cbor:"2,keyasint"`
-	Mode DeleteMode `cbor:"3,keyasint"`
+// Removed has what the deletion of a user removed. Repeated pages do not count again.
+type Removed struct {
+	Rooms    uint64 `cbor:"1,keyasint,omitempty"` // memberships that ended
+	Messages uint64 `cbor:"2,keyasint,omitempty"` // messages without their sender and, with Erase, their content
+	States   uint64 `cbor:"3,keyasint,omitempty"` // state keys without their writer or, with Erase, their value
+	Done     int64  `cbor:"4,keyasint,omitempty"` // log time of the end; 0 = not finished
 }
 
-// DeletePage is one step of a deletion: it ends memberships, and takes the name off entries and state of one room. The place up to
-// which all is done is kept, so that another leader goes on from there. A page of an older deletion changes nothing.
-type DeletePage struct {
-	Key     UserKey   `cbor:"1,keyasint"`
-	Run     uint64    `cbor:"2,keyasint"`           // Deletion.Run
-	Leave   []string  `cbor:"3,keyasint,omitempty"` // rooms
-	Room    string    `cbor:"4,keyasint,omitempty"` // of
-	Entries []uint64  `cbor:"5,keyasint,omitempty"` // these,
-	States  []string  `cbor:"8,keyasint,omitempty"` // and these state keys
-	To      DeletedTo `cbor:"6,keyasint"`
-	Done    bool      `cbor:"7,keyasint,omitempty"`
-}
-
-// DeletedTo is how far a deletion is: rooms in byte order, and the entries of one of them.
-type DeletedTo struct {
-	Room string `cbor:"1,keyasint,omitempty"` // "" = memberships have not ended yet
-	Seq  uint64 `cbor:"2,keyasint,omitempty"`
-}
-
-func (*DeleteUser) kind() commandKind { return kindDeleteUser }
-func (*DeletePage) kind() commandKind { return kindDeletePage }
-
-func (t *tx) deleteUser(c *DeleteUser) Result {
+func (t *tx) deleteUser(c *command.DeleteUser) command.Result {
 	if !c.By.Admin && (c.By.User != c.Key.User || c.By.Guest) {
-		return Result{Outcome: Forbidden, Detail: "users delete themselves, and admins others"}
+		return command.Result{Outcome: command.Forbidden, Detail: "only the user and admins can delete a user"}
 	}
-	if c.Mode != Anonymise && c.Mode != Erase {
-		return Result{Outcome: Conflict, Detail: "a deletion is anonymise or erase"}
+	if c.Mode != command.Anonymise && c.Mode != command.Erase {
+		return command.Result{Outcome: command.Conflict, Detail: "mode must be anonymise or erase"}
 	}
 	rec := t.user(c.Key)
 	if rec == nil {
 		rec = &userRecord{}
 	}
-	if rec.Deleted == Anonymise && c.Mode == Erase {
-		return Result{Outcome: Conflict, Detail: "the user was deleted with anonymise: who wrote what is not known any more, so nothing is found to erase; delete the messages themselves"}
+	if rec.Deleted == command.Anonymise && c.Mode == command.Erase {
+		return command.Result{Outcome: command.Conflict, Detail: "the user was deleted with anonymise, so their messages can no longer be found; delete the messages one by one"}
 	}
-	if rec.Deleted != "" && (rec.Deleted == c.Mode || c.Mode == Anonymise) {
-		return Result{Present: true}
+	if rec.Deleted != "" && (rec.Deleted == c.Mode || c.Mode == command.Anonymise) {
+		return command.Result{Present: true}
 	}
 	next := &userRecord{
-		Deleted: c.Mode, Updated: max(t.now, 1), Logouts: rec.Logouts + 1, Page: &DeletedTo{}, GoneEpoch: t.meta.Epoch,
+		Deleted: c.Mode, Updated: max(t.now, 1), Logouts: rec.Logouts + 1, Page: &command.DeletedTo{}, GoneEpoch: t.meta.Epoch,
 	}
-	t.rememberAccount(c.Key, next) // before their sessions end, so that no will is published
-	t.endAll(c.Key, next)
-	t.index(c.Key, rec, nil)
-	t.write(deletingKey(c.Key), []byte{recordVersion})
-	t.setUser(c.Key, next, true)
-	t.forgetPeople(c.Key)
+	t.cacheAccount(c.Key, next) // before endEverything, so that the sessions publish no wills
+	t.endEverything(c.Key, next)
+	t.updateUserIndex(c.Key, rec, nil)
+	t.setUncached(deletingKey(c.Key), []byte{recordVersion})
+	t.setUser(c.Key, next, UserChange{Ended: true, Renamed: renamed(rec, next)})
+	t.deletePersonalRecords(c.Key)
 	t.changed.Deletions = true
-	return Result{TS: t.now}
+	return command.Result{TS: t.now}
 }
 
-func (t *tx) deletePage(c *DeletePage) Result {
+func (t *tx) deletePage(c *command.DeletePage) command.Result {
 	rec := t.user(c.Key)
 	if rec == nil || rec.Page == nil || rec.Logouts != c.Run {
-		return Result{Outcome: Conflict, Detail: "there is no such deletion"}
+		return command.Result{Outcome: command.Conflict, Detail: "this deletion does not exist or has ended"}
 	}
 	if len(c.Leave) > MaxPageRooms || len(c.Entries)+len(c.States) > MaxPageEntries {
-		return Result{Outcome: Limit, Detail: "a page of a deletion is smaller"}
+		return command.Result{Outcome: command.Limit, Detail: "the page of the deletion is too large"}
+	}
+	removed := Removed{}
+	if rec.Removed != nil {
+		removed = *rec.Removed
 	}
 	for _, name := range c.Leave {
-		t.leaveForGood(RoomKey{NS: c.Key.NS, Room: name}, c.Key.User)
+		if t.endMembershipOfDeleted(RoomKey{NS: c.Key.NS, Room: name}, c.Key.User) {
+			removed.Rooms++
+		}
 	}
 	if len(c.Entries)+len(c.States) > 0 {
 		d := t.room(RoomKey{NS: c.Key.NS, Room: c.Room})
 		for _, name := range c.States {
-			t.takeNameOffState(d, name, c.Key.User, rec.Deleted)
+			if t.removeNameFromState(d, name, c.Key.User, rec.Deleted) {
+				removed.States++
+			}
 		}
 		for _, seq := range c.Entries {
-			t.takeNameOff(d, seq, c.Key.User, rec.Deleted)
+			if t.removeName(d, seq, c.Key.User, rec.Deleted) {
+				removed.Messages++
+			}
 		}
 	}
 	next := *rec
 	next.Page = &c.To
 	if c.Done {
-		next.Page = nil
-		t.remove(deletingKey(c.Key))
+		next.Page, removed.Done = nil, t.now
+		t.delUncached(deletingKey(c.Key))
 	}
-	t.setUser(c.Key, &next, false)
-	return Result{}
+	if t.level >= 2 {
+		next.Removed = &removed
+	}
+	t.setUser(c.Key, &next, UserChange{})
+	return command.Result{}
 }
 
-// leaveForGood ends a membership. Rooms are told, so that those who show their members need not ask; the name goes off that
-// entry too. The other one of a direct room keeps it.
-func (t *tx) leaveForGood(k RoomKey, user string) {
+// endMembershipOfDeleted ends a membership of a deleted user. A system entry reports it, so that clients can update
+// their lists of members. The name is later removed from this entry too. A direct room gets no such entry, and the
+// other user keeps the room. The result is false if there was no membership.
+func (t *tx) endMembershipOfDeleted(k RoomKey, user string) bool {
 	d := t.room(k)
 	if !d.exists() {
-		return
+		return false
 	}
 	was := t.member(d, user)
 	if was.Role == "" {
-		return
+		return false
 	}
-	d.change().Members--
-	left := Member{Since: d.head.Seq, At: t.now, Muted: was.Muted, Banned: was.Banned}
-	if d.settings.Kind != Direct {
-		left.Since = t.system(d, Actor{User: user}, was.Role, "left").Seq
+	d.changeSettings().Members--
+	left := command.Member{Since: d.head.Seq, At: t.now, Muted: was.Muted, Banned: was.Banned}
+	if d.settings.Kind != command.Direct {
+		left.Since = t.system(d, command.Actor{User: user}, was.Role, "left").Seq
 	}
 	t.setMember(d, user, left)
-	t.post(k, user, Member{Since: left.Since}, nil)
+	t.queueMembership(k, user, command.Member{Since: left.Since}, nil)
+	return true
 }
 
-// Concerns reports whether an entry of a log is by a user, or says something about them that the broker wrote.
+// Concerns reports whether a user wrote the entry, or whether it is a system entry or a notification about them.
 func (e *Entry) Concerns(k RoomKey, user string) bool {
 	if _, inbox := k.InboxUser(); inbox {
 		_, _, tail, ok := splitJSON(k, e)
 		if ok {
-			_, ok = nameOffNote(tail, user)
+			_, ok = removeNameFromNotification(tail, user)
 		}
 		return ok
 	}
 	return e.User == user || e.Type == TypeSystem && bytes.Contains(e.JSON, fmt.Appendf(nil, `"user":"%s"`, user))
 }
 
-// takeNameOff rewrites an entry of a deleted user, or one about them. It is the same when it is done again.
-func (t *tx) takeNameOff(d *draft, seq uint64, user string, mode DeleteMode) {
+// removeName removes the name of a deleted user from an entry by them or about them. Repeating it changes nothing. The
+// result is true if the entry was a message of the user.
+func (t *tx) removeName(d *draft, seq uint64, user string, mode command.DeleteMode) bool {
 	if h := &d.head; !d.exists() || seq < h.First || seq > h.Seq || h.Index(seq) == h.Index(seq+1) {
-		return // retention was faster
+		return false // trimmed already
 	}
 	e := t.entry(d, seq)
 	if e == nil || !e.Concerns(d.key, user) {
-		return
+		return false
 	}
 	prefix, from, tail, ok := splitJSON(d.key, e)
 	if !ok {
 		t.fail(fmt.Errorf("%w: seq %d of room %q", ErrEntry, seq, d.key.Room))
-		return
+		return false
 	}
 	next := *e
 	if e.User == user {
 		next.User, next.Device = DeletedUser, ""
-		from = appendFrom(nil, Actor{User: DeletedUser}, "", "")
+		from = appendFrom(nil, command.Actor{User: DeletedUser}, "", "")
 		if e.Collapse != "" {
-			next.Collapse = t.disownCollapsed(d.key, seq, user, e.Collapse)
+			next.Collapse = t.replaceCollapseKey(d.key, seq, user, e.Collapse)
 		}
-		if mode == Erase && e.Erased == 0 && (e.Message() || e.Type == TypeEdit) {
-			tail = t.erased(d, e, next.Collapse)
+		if mode == command.Erase && e.Erased == 0 && (e.Message() || e.Type == TypeEdit) {
+			tail = t.eraseContent(d, e, next.Collapse)
 			next.Erased = e.size()
 		}
 		if e.Type == TypeReaction {
-			t.takeReaction(d, e, user)
+			t.removeReactionOf(d, e, user)
 		}
 	}
 	if _, inbox := d.key.InboxUser(); inbox {
-		tail, _ = nameOffNote(tail, user)
+		tail, _ = removeNameFromNotification(tail, user)
 	} else if e.Type == TypeSystem {
-		tail = nameOffEvent(tail, user)
+		tail = removeNameFromEvent(tail, user)
 	}
 	if next.Erased == 0 {
 		next.Was = e.size()
@@ -189,13 +177,15 @@ func (t *tx) takeNameOff(d *draft, seq uint64, user string, mode DeleteMode) {
 	}
 	next.JSON = slices.Concat(prefix, from, tail, []byte("}"))
 	if !bytes.Equal(next.JSON, e.JSON) {
-		t.replace(d, &next)
+		t.replaceEntry(d, &next)
 		d.rewritten = true
 	}
+	return e.User == user && e.Message()
 }
 
-// erased forgets what hangs on an entry whose stub is about to take its place, and returns what the stub says.
-func (t *tx) erased(d *draft, e *Entry, collapse string) (tail []byte) {
+// eraseContent removes the edits and reactions of an entry that a stub is about to replace. It returns the JSON members
+// of the stub.
+func (t *tx) eraseContent(d *draft, e *Entry, collapse string) (tail []byte) {
 	if e.Type == TypeEdit {
 		var j struct{ Target uint64 }
 		if err := json.Unmarshal(e.JSON, &j); err != nil {
@@ -203,28 +193,29 @@ func (t *tx) erased(d *draft, e *Entry, collapse string) (tail []byte) {
 		}
 		return append(targetJSON(j.Target), stubTail("")...)
 	}
-	t.unfold(d, e)
-	t.replyGone(d, e)
+	t.removeFold(d, e)
+	t.countReplyRemoved(d, e)
+	t.removeMessage(d, e)
 	return stubTail(collapse)
 }
 
-// splitJSON takes the delivered form of an entry apart: what stands before "from", that member with a comma in front, and
-// what follows but for the last brace.
+// splitJSON splits the delivered form of an entry into three parts: the JSON before "from", that member with its
+// leading comma, and the rest without the last brace.
 func splitJSON(k RoomKey, e *Entry) (prefix, from, tail []byte, ok bool) {
-	prefix = appendJSON(nil, k, e, Actor{}, "", nil)
+	prefix = appendJSON(nil, k, e, command.Actor{}, "", nil)
 	prefix = prefix[:len(prefix)-1]
 	rest, ok := bytes.CutPrefix(e.JSON, prefix)
 	if !ok || len(rest) == 0 || rest[len(rest)-1] != '}' {
 		return nil, nil, nil, false
 	}
-	from, tail, ok = cutFrom(rest[:len(rest)-1])
+	from, tail, ok = splitFrom(rest[:len(rest)-1])
 	return prefix, from, tail, ok
 }
 
 const fromMember = `,"from":{`
 
-// cutFrom cuts the member "from" off the front of what begins with it, or with something else.
-func cutFrom(b []byte) (from, tail []byte, ok bool) {
+// splitFrom cuts the member "from" off the front of b. from is empty if b begins with another member.
+func splitFrom(b []byte) (from, tail []byte, ok bool) {
 	if !bytes.HasPrefix(b, []byte(fromMember)) {
 		return nil, b, true
 	}
@@ -242,13 +233,13 @@ func cutFrom(b []byte) (from, tail []byte, ok bool) {
 	return nil, nil, false
 }
 
-// By reports whether the state key was set, or deleted, by a user.
+// By reports whether a user set or deleted the state key.
 func (v *StateValue) By(user string) bool {
 	_, _, after := v.split()
 	return bytes.HasPrefix(after, fmt.Appendf(nil, `%s"user":"%s"`, fromMember, user))
 }
 
-// split returns what stands before "from", and the rest. Nothing before it can hold a quote but its own.
+// split returns the JSON before "from", and the rest. Names have no quotes, so the first match is the member itself.
 func (v *StateValue) split() (before []byte, found bool, rest []byte) {
 	i := bytes.Index(v.JSON, []byte(fromMember))
 	if i < 0 {
@@ -257,36 +248,38 @@ func (v *StateValue) split() (before []byte, found bool, rest []byte) {
 	return v.JSON[:i], true, v.JSON[i:]
 }
 
-// takeNameOffState rewrites a state key that a deleted user set. To erase it is to delete it, which readers are told.
-func (t *tx) takeNameOffState(d *draft, name, user string, mode DeleteMode) {
+// removeNameFromState removes the name of a deleted user from a state key that they set. With Erase it deletes the key,
+// and readers get the deletion. The result is false if the user did not set the key.
+func (t *tx) removeNameFromState(d *draft, name, user string, mode command.DeleteMode) bool {
 	k := stateKey(d.key, name)
 	stored := t.get(k)
 	v, err := decodeState(stored)
 	if err != nil {
 		t.fail(fmt.Errorf("room %q, %w %q", d.key.Room, err, name))
-		return
+		return false
 	}
 	if !d.exists() || !v.By(user) {
-		return
+		return false
 	}
-	if mode == Erase && v.set() {
-		t.setState(&SetState{Room: d.key, From: Actor{User: DeletedUser, Admin: true}, Key: name})
-		return
+	if mode == command.Erase && v.set() {
+		t.setState(&command.SetState{Room: d.key, From: command.Actor{User: DeletedUser, Admin: true}, Key: name})
+		return true
 	}
 	before, _, rest := v.split()
-	_, tail, ok := cutFrom(rest)
+	_, tail, ok := splitFrom(rest)
 	if !ok {
 		t.fail(fmt.Errorf("%w: state key %q of room %q", ErrEntry, name, d.key.Room))
-		return
+		return false
 	}
 	head := stored[:len(stored)-len(v.JSON)]
-	t.set(k, slices.Concat(head, before, appendFrom(nil, Actor{User: DeletedUser}, "", ""), tail))
-	t.changed.state(StateName{Room: d.key, Key: strings.Clone(name)})
+	t.set(k, slices.Concat(head, before, appendFrom(nil, command.Actor{User: DeletedUser}, "", ""), tail))
+	t.changed.state(StateName{Room: d.key, Key: strings.Clone(name)}, StateWriter{})
+	return true
 }
 
-// nameOffEvent takes a name off what the broker said in a room: data of an entry of type system begins with the event and
-// whom it is about.
-func nameOffEvent(tail []byte, user string) []byte {
+// removeNameFromEvent removes a name from the data of a system entry, which begins with the event and the affected
+// user.
+func removeNameFromEvent(tail []byte, user string) []byte {
 	const begin = `,"data":{"event":"`
 	rest, ok := bytes.CutPrefix(tail, []byte(begin))
 	event, _, quoted := bytes.Cut(rest, []byte{'"'})
@@ -295,4 +288,107 @@ func nameOffEvent(tail []byte, user string) []byte {
 		return tail
 	}
 	return slices.Concat([]byte(begin), event, []byte(`","user":"`+DeletedUser+`"`), rest[len(event)+len(about):])
+}
+
+// deletePersonalRecords deletes the records of a deleted user: contacts, requests and blocks, the inbox and its read
+// position, the last activity, the push tokens and the private settings. Through the outbox, other users are notified as if the user had
+// removed them as contacts. The limits of contacts, requests and blocks also limit the work.
+func (t *tx) deletePersonalRecords(k UserKey) {
+	prefix := key(prefixRelation, k.NS, k.User)
+	var others []string
+	t.eachKey(prefix, kv.End(prefix), func(name, _ []byte) { others = append(others, string(bytes.TrimPrefix(name, prefix))) })
+	slices.Sort(others) // all nodes must number the outbox items in the same order
+	for _, other := range others {
+		r := t.relation(k.NS, k.User, other)
+		t.queueFollowUp(&outboxItem{Do: followGone, Room: RoomKey{NS: k.NS}, User: other, Other: k.User})
+		if r.Blocked != 0 {
+			t.unblock(k.NS, k.User, other)
+		}
+		t.changed.related(k.NS, k.User, other)
+		t.del(relationKey(k.NS, k.User, other))
+	}
+	t.del(userSummaryKey(k.NS, k.User))
+	t.del(activeKey(k.NS, k.User))
+	t.del(pushKey(k.NS, k.User))
+	t.del(userSettingsKey(k))
+	t.roomDelete(&command.RoomDelete{Room: command.InboxLog(k.NS, k.User), By: command.Actor{Admin: true}})
+}
+
+// removeDeletedContact removes a deleted user from the contacts and requests of another user. The notification has the
+// id of the deleted user, so that clients can find the contact to remove.
+func (t *tx) removeDeletedContact(it *outboxItem) {
+	ns := it.Room.NS
+	r := t.relation(ns, it.User, it.Other)
+	if t.deleted(ns, it.User) || r.Added == 0 && r.Asked == 0 {
+		return
+	}
+	r.Added, r.Asked = 0, 0
+	t.setRelation(ns, it.User, it.Other, r)
+	if r.Blocked == 0 {
+		t.notifyContact(ns, it.User, it.Other, "", eventWithdrawn, r, false)
+	}
+}
+
+// eventWithdrawn is the event in a user's inbox when a contact removed them, or was deleted.
+const eventWithdrawn = "withdrawn"
+
+// removeReactionOf removes the reaction that an entry of a deleted user made. The key of a reaction has the user's
+// name, and the counts must match the keys.
+func (t *tx) removeReactionOf(d *draft, e *Entry, user string) {
+	var j struct {
+		Target uint64
+		Data   struct{ Emoji string }
+	}
+	if err := json.Unmarshal(e.JSON, &j); err != nil {
+		t.fail(fmt.Errorf("%w: seq %d of room %q: %w", ErrEntry, e.Seq, d.key.Room, err))
+		return
+	}
+	t.removeReaction(d, j.Target, user, j.Data.Emoji)
+}
+
+// removeNameFromNotification removes a name from a notification: that of the acting user, or of the contact it is
+// about. A "withdrawn" notification keeps the id, because clients need it to find the contact. ok reports whether the
+// notification has a name to remove.
+func removeNameFromNotification(tail []byte, user string) (next []byte, ok bool) {
+	const data = `,"data":`
+	rest, ok := bytes.CutPrefix(tail, []byte(data))
+	if !ok || !bytes.Contains(rest, fmt.Appendf(nil, `"user":"%s"`, user)) {
+		return tail, false
+	}
+	var note map[string]json.RawMessage
+	if json.Unmarshal(rest, &note) != nil {
+		return tail, false
+	}
+	about := note
+	if by := note["by"]; by != nil {
+		about = nil
+		_ = json.Unmarshal(by, &about) // an object, as newNotification writes it
+	}
+	if string(about["user"]) != `"`+user+`"` || string(note["event"]) == `"`+eventWithdrawn+`"` {
+		return tail, false
+	}
+	before, after, found := bytes.Cut(rest, []byte(`{"user":"`+user+`"`))
+	if !found {
+		return tail, false
+	}
+	if name := about["name"]; name != nil {
+		after, _ = bytes.CutPrefix(after, append([]byte(`,"name":`), name...))
+	}
+	return slices.Concat([]byte(data), before, []byte(`{"user":"`+DeletedUser+`"`), after), true
+}
+
+// unblock removes the block that one user set from the record of the pair.
+func (t *tx) unblock(ns, by, other string) {
+	p := t.blockPair(ns, by, other)
+	if *p.by(by < other) = 0; p == (blockPair{}) {
+		t.del(blockPairKey(ns, by, other))
+		return
+	}
+	t.set(blockPairKey(ns, by, other), encodeRecord(p))
+}
+
+// deleted reports whether a user was deleted. Deleted users get no notifications and no requests.
+func (t *tx) deleted(ns, user string) bool {
+	a := t.account(UserKey{NS: ns, User: user})
+	return a != nil && a.deleted
 }

@@ -7,26 +7,27 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/madang-chat/madang/internal/logentry"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// willed is a session with a will.
-func willed(user, client, r string, delay uint32) *Take {
+// willed returns a Take of a session with a will.
+func willed(user, client, r string, delay uint32) *command.Take {
 	c := taking(SessionID{NS: "chat", User: user, Client: client}, 100)
 	c.Will, c.WillDelay = say(r, user, "my will"), delay
 	return c
 }
 
-// Who was deleted says nothing more: not by the wills of the sessions that end with the deletion, nor by those that end later, nor
-// when the name is somebody else's.
-func TestADeletedUserHasNoWill(t *testing.T) {
-	for _, mode := range []DeleteMode{Anonymise, Erase} {
+// No will of a deleted user is published: not when the deletion ends the session, not when it ends later, and not after
+// the name was assigned again.
+func TestDeletedUserPublishesNoWill(t *testing.T) {
+	for _, mode := range []command.DeleteMode{command.Anonymise, command.Erase} {
 		l := newTestLog(t)
 		l.done(say("r", "olga", "hello"))
-		for i := range sessionsPerEnd + 9 { // more than one command ends
+		for i := range sessionsPerEnd + 9 { // more than one command removes
 			l.done(willed("ann", fmt.Sprint("d", i), "r", uint32(i%2*10)))
 		}
 		l.done(willed("olga", "d", "r", 0))
-		l.done(&DeleteUser{Key: someone("ann"), By: from("ann"), Mode: mode})
+		l.done(&command.DeleteUser{Key: someone("ann"), By: from("ann"), Mode: mode})
 		var rest []Session
 		if err := l.s.Sessions(func(s *Session) bool {
 			if s.ID.User == "ann" {
@@ -36,26 +37,26 @@ func TestADeletedUserHasNoWill(t *testing.T) {
 		}); err != nil || len(rest) != 9 {
 			t.Fatalf("%d sessions are left: %v", len(rest), err)
 		}
-		l.do(&Release{Session: rest[0].ID, Epoch: rest[0].Epoch, KeepWill: true})
-		l.do(&Drop{Session: rest[1].ID})
-		l.done(&DeletePage{Key: someone("ann"), Run: 1, Done: true})
-		l.done(&PutUser{Key: someone("ann"), By: Actor{User: "root", Admin: true}, Register: true, Again: true})
-		l.do(&Release{Session: rest[2].ID, Epoch: rest[2].Epoch, KeepWill: true})
-		l.do(&Drop{Session: rest[3].ID})
+		l.do(&command.Release{Session: rest[0].ID, Epoch: rest[0].Epoch, KeepWill: true})
+		l.do(&command.Drop{Session: rest[1].ID})
+		l.done(&command.DeletePage{Key: someone("ann"), Run: 1, Done: true})
+		l.done(&command.PutUser{Key: someone("ann"), By: command.Actor{User: "root", Admin: true}, Register: true, Again: true})
+		l.do(&command.Release{Session: rest[2].ID, Epoch: rest[2].Epoch, KeepWill: true})
+		l.do(&command.Drop{Session: rest[3].ID})
 		l.do(taking(rest[4].ID, 100))
-		l.do(&NodeLost{Node: "a", Boot: 1})
+		l.do(&command.NodeLost{Node: "a", Boot: 1})
 		l.now += 1_000_000
 		for _, s := range rest[5:] {
-			l.do(&FireWill{Session: s.ID, Epoch: s.Epoch})
-			l.do(&Expire{Session: s.ID, Epoch: s.Epoch})
+			l.do(&command.FireWill{Session: s.ID, Epoch: s.Epoch})
+			l.do(&command.Expire{Session: s.ID, Epoch: s.Epoch})
 		}
 		if r, err := l.s.Room(room("r")); err != nil || r.Head.Seq != 1 {
 			t.Errorf("%s: %d entries: %s", mode, r.Head.Seq, newest(t, l, "r"))
 		}
-		// The new one has a will of their own, and others keep theirs.
+		// The new user of that name has a will of their own, and the wills of other users are not affected.
 		l.done(willed("ann", "new", "r", 0))
-		l.done(&Drop{Session: SessionID{NS: "chat", User: "ann", Client: "new"}})
-		l.done(&Drop{Session: SessionID{NS: "chat", User: "olga", Client: "d"}})
+		l.done(&command.Drop{Session: SessionID{NS: "chat", User: "ann", Client: "new"}})
+		l.done(&command.Drop{Session: SessionID{NS: "chat", User: "olga", Client: "d"}})
 		if r, err := l.s.Room(room("r")); err != nil || r.Head.Seq != 3 {
 			t.Errorf("%s: %d entries, %v", mode, r.Head.Seq, err)
 		}
@@ -63,20 +64,20 @@ func TestADeletedUserHasNoWill(t *testing.T) {
 	}
 }
 
-// Whether a will is one of a deleted user does not hang on where batches end, nor on a restart.
+// Whether a will belongs to a deleted user does not depend on batches or restarts.
 func TestNoWillIsDeterministic(t *testing.T) {
 	maker := newLog(t, nil)
 	var entries []logentry.Entry
-	add := func(c Command) { entries = append(entries, maker.entry(maker.group("a", c))) }
+	add := func(c command.Command) { entries = append(entries, maker.entry(maker.group("a", c))) }
 	add(say("r", "olga", "hello"))
 	for i := range 5 {
 		add(willed("ann", fmt.Sprint("d", i), "r", 0))
 	}
-	add(&DeleteUser{Key: someone("ann"), By: from("ann"), Mode: Erase})
-	add(&DeletePage{Key: someone("ann"), Run: 1, Done: true})
-	add(&PutUser{Key: someone("ann"), By: Actor{User: "root", Admin: true}, Register: true, Again: true})
+	add(&command.DeleteUser{Key: someone("ann"), By: from("ann"), Mode: command.Erase})
+	add(&command.DeletePage{Key: someone("ann"), Run: 1, Done: true})
+	add(&command.PutUser{Key: someone("ann"), By: command.Actor{User: "root", Admin: true}, Register: true, Again: true})
 	add(willed("ann", "new", "r", 0))
-	add(&Drop{Session: SessionID{NS: "chat", User: "ann", Client: "new"}})
+	add(&command.Drop{Session: SessionID{NS: "chat", User: "ann", Client: "new"}})
 	want := map[string][]byte(nil)
 	for batch := 1; batch <= len(entries); batch += 3 {
 		fs := vfs.NewMem()

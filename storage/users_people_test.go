@@ -7,27 +7,28 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/madang-chat/madang/internal/logentry"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// A deletion tells many contacts in one order, wherever batches end: what is in the store and what is not yet are read
-// differently.
+// The outbox items of a deletion have the same order for any batches, although Apply reads stored records and those of
+// the same batch differently.
 func TestForgetPeopleIsDeterministic(t *testing.T) {
 	const others = 12
 	maker := newLog(t, nil)
 	var entries []logentry.Entry
-	add := func(c Command) { entries = append(entries, maker.entry(maker.group("a", c))) }
+	add := func(c command.Command) { entries = append(entries, maker.entry(maker.group("a", c))) }
 	for i := range others {
 		other := fmt.Sprint("u", i)
-		add(&Contact{NS: "chat", User: "ann", Other: other, On: true})
-		add(&Contact{NS: "chat", User: other, Other: "ann", On: true})
+		add(&command.Contact{NS: "chat", User: "ann", Other: other, On: true})
+		add(&command.Contact{NS: "chat", User: other, Other: "ann", On: true})
 		if i%3 == 0 {
-			add(&Block{NS: "chat", User: "ann", Other: other, On: true})
+			add(&command.Block{NS: "chat", User: "ann", Other: other, On: true})
 		}
 	}
-	for id := range uint64(others) { // some are carried, some are not
-		add(&FollowUp{ID: id + 1})
+	for id := range uint64(others) { // some FollowUps are applied before the deletion, some are not
+		add(&command.FollowUp{ID: id + 1})
 	}
-	add(&DeleteUser{Key: someone("ann"), By: from("ann"), Mode: Erase})
+	add(&command.DeleteUser{Key: someone("ann"), By: from("ann"), Mode: command.Erase})
 	want := map[string][]byte(nil)
 	for batch := 1; batch <= len(entries); batch += 5 {
 		s := openOn(t, vfs.NewMem())

@@ -8,9 +8,11 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// faults are what Verify finds in a store.
+// faults returns the errors that Verify finds in a store.
 func faults(t *testing.T, fs vfs.FS) (v Verified, found []error) {
 	t.Helper()
 	v, err := Verify(Options{Dir: "data/db", FS: fs}, func(err error) { found = append(found, err) })
@@ -24,9 +26,9 @@ func TestVerifyOfAHealthyStore(t *testing.T) {
 	fs := vfs.NewMem()
 	l := newLog(t, openOn(t, fs))
 	fill(l)
-	l.done(&Trim{Room: room("r"), Upto: 1, MaxCount: 1})
+	l.done(&command.Trim{Room: room("r"), Upto: 1, MaxCount: 1})
 	l.done(say("gone", "olga", "x"))
-	l.done(&RoomDelete{Room: room("gone"), By: from("olga")})
+	l.done(&command.RoomDelete{Room: room("gone"), By: from("olga")})
 	for range 2 {
 		if err := l.s.NewEra(); err != nil {
 			t.Fatal(err)
@@ -45,9 +47,9 @@ func TestVerifyOfAHealthyStore(t *testing.T) {
 	}
 }
 
-// Whatever record is damaged, missing or of another, Verify says so.
+// Verify finds each damaged, missing or misplaced record.
 func TestVerifyFindsDamage(t *testing.T) {
-	missing := map[string]bool{ // by themselves nothing says that these should be there
+	missing := map[string]bool{ // no other record shows that these are missing
 		"secret": true, "place of a boot": true, "place, for Apply": true, "node": true, "nodes": true, "counts": true, "lag": true,
 		"results of a group": true, "outbox": true, "outbox, for Apply": true, "last activity": true, "push tokens": true, "room of a user": true, "cid by seq": true, "oldest cid": true,
 		"session": false, "entry": false, "block": true, "block, for Apply": true,
@@ -76,8 +78,8 @@ func TestVerifyFindsDamage(t *testing.T) {
 	}
 }
 
-// An entry that is whole but not the one that belongs there is found by what it says of itself.
-func TestVerifyFindsEntriesThatDoNotBelong(t *testing.T) {
+// Verify finds a valid entry in the wrong place by the fields of the entry.
+func TestVerifyFindsForeignEntries(t *testing.T) {
 	r := room("r")
 	for name, change := range map[string]func(e *Entry){
 		"another room": func(e *Entry) { e.JSON = []byte(strings.Replace(string(e.JSON), `"r"`, `"q"`, 1)) },
@@ -110,7 +112,7 @@ func TestVerifyFindsEntriesThatDoNotBelong(t *testing.T) {
 	}
 }
 
-// A flipped bit anywhere in a table is found.
+// Verify finds a flipped bit anywhere in a table.
 func TestVerifyFindsAFlippedBit(t *testing.T) {
 	fs := vfs.NewMem()
 	l := newLog(t, openOn(t, fs))

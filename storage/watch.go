@@ -5,68 +5,85 @@ import (
 	"sync"
 )
 
-// Changes is what batches did since a watcher last looked, gathered per room.
+// Changes are the changes since a watcher's last Take, merged per room.
 type Changes struct {
 	Rooms      map[RoomKey]RoomChange
-	Members    []MemberChange // in log order
-	Taken      []Taken        // in log order
-	Marks      []MarkChange   // in log order
-	States     map[StateName]struct{}
+	Members    []MemberChange   // in log order
+	Taken      []Taken          // in log order
+	Marks      []MarkChange     // in log order
+	Lists      []ListChange     // in log order
+	Settings   []SettingsChange // in log order
+	States     map[StateName]StateWriter
 	Reacted    map[Reacted]struct{}
-	Indexed    map[RoomKey]struct{} // of which messages say something else now, or are gone
+	Indexed    map[RoomKey]struct{} // rooms with changed or trimmed messages, whose index needs an update
 	Users      map[UserKey]UserChange
 	Relations  map[Related]struct{}
-	Outbox     bool // items wait
-	Deletions  bool // a user is to be deleted
-	FollowedUp bool // items were carried to their users
-	Wills      bool // a will waits for its time
+	Assigned   map[SessionID]struct{} // sessions with new messages of shared groups
+	Outbox     bool                   // the outbox has waiting items
+	Deletions  bool                   // the deletion of a user has begun
+	FollowedUp bool                   // FollowUps were applied
+	Wills      bool                   // a will waits for its delay
 	Secrets    bool
 	Nodes      []NodeChange // in log order
-	Reset      bool         // Swap: everything may have changed, what was read before says nothing about now
+	Reset      bool         // Swap replaced the store: everything read before may be wrong
 }
 
-// MarkChange says how far a member has read now.
+// MarkChange is the new read position of a member.
 type MarkChange struct {
 	Room RoomKey
 	User string
 	Mark Mark
+	Read bool // Mark.Read has moved, and not only Mark.Delivered
 }
 
-// UserChange says that a user is another one now. What they are, is read from the store.
+// ListChange reports that a room in a user's own list is new, has gone, or has another role for the user. The store has
+// the new list.
+type ListChange struct {
+	Room RoomKey
+	User string
+}
+
+// UserChange reports that the record of a user changed. The store has the new one.
 type UserChange struct {
-	Ended bool // connections of theirs may have to end
+	Ended   bool // connections of the user may have to be closed
+	Renamed bool // the name, the avatar or the level changed
 }
 
-// StateName names a state key that has another value now. What it is, is read from the store.
+// StateName identifies a state key that changed. The store has the new value.
 type StateName struct {
 	Room RoomKey
 	Key  string
 }
 
-// Reacted names a message of a large room whose reactions are others now.
+// StateWriter is the device whose publish set the newest value of a state key. It is empty if no MQTT client did.
+type StateWriter struct{ User, Client string }
+
+// Reacted identifies a message of a large room whose reactions changed.
 type Reacted struct {
 	Room RoomKey
 	Seq  uint64
 }
 
-// RoomChange says what kind of thing changed in a room. What it is now is read from the store.
+// RoomChange reports what changed in a room. The store has the new state.
 type RoomChange struct {
-	Entries   bool // its head moved
-	Access    bool // settings or members that decide who may read
-	Rewritten bool // entries of before are others now
-	Kind      bool // public or private
-	Settings  bool // anything the room says about itself: name, kind, guests, number of members, made, deleted
+	Entries   bool // there are new entries
+	Access    bool // settings or members changed that decide who may read
+	Rewritten bool // earlier entries were rewritten
+	Kind      bool // the kind changed, for example from public to private
+	Settings  bool // any setting changed: name, kind, guests, number of members; also for a new or deleted room
+	Described bool // an owner changed the settings: the members' lists of rooms show another name or kind
 }
 
-// NodeChange says that a boot of a node came up (or came back), or was lost.
+// NodeChange reports that a boot of a node is up (again), or was lost.
 type NodeChange struct {
 	Node string
 	Boot uint64
 	Up   bool
 }
 
-// MemberChange is a change of one membership; Role "" = no longer a member. A join is told twice: when the room has the
-// member, and when the user's list has the room. Both may be old news by the time they are read; the room decides.
+// MemberChange is a change of one membership; Role "" = not a member any more. A join is reported twice: when the room
+// has the member, and when the user's list has the room. It may be outdated when it is read; the room has the current
+// state.
 type MemberChange struct {
 	Room  RoomKey
 	User  string
@@ -74,7 +91,8 @@ type MemberChange struct {
 	Since uint64
 }
 
-// Taken says who holds a session now. A connection with a lower epoch must close. Epoch 0: the session is gone.
+// Taken reports the current owner of a session. Connections with a lower epoch must close. Epoch 0 means that the
+// session was removed.
 type Taken struct {
 	Session SessionID
 	Epoch   uint64
@@ -82,25 +100,25 @@ type Taken struct {
 	Boot    uint64
 }
 
-func (c *Changes) room(d *draft) {
-	rc := RoomChange{Entries: len(d.entries) > 0, Access: d.access, Settings: d.settingsChanged, Rewritten: d.rewritten, Kind: d.kindChanged}
+func (c *Changes) addDraft(d *draft) {
+	rc := RoomChange{Entries: len(d.entries) > 0, Access: d.accessChanged, Settings: d.settingsChanged, Rewritten: d.rewritten, Kind: d.kindChanged, Described: d.described}
 	if rc != (RoomChange{}) {
-		c.mark(d.key, rc)
+		c.addRoom(d.key, rc)
 	}
 }
 
-func (c *Changes) mark(k RoomKey, rc RoomChange) {
+func (c *Changes) addRoom(k RoomKey, rc RoomChange) {
 	if c.Rooms == nil {
 		c.Rooms = map[RoomKey]RoomChange{}
 	}
 	old := c.Rooms[k]
 	c.Rooms[k] = RoomChange{
 		Entries: old.Entries || rc.Entries, Access: old.Access || rc.Access, Settings: old.Settings || rc.Settings, Rewritten: old.Rewritten || rc.Rewritten,
-		Kind: old.Kind || rc.Kind,
+		Kind: old.Kind || rc.Kind, Described: old.Described || rc.Described,
 	}
 }
 
-// Related names two users who stand otherwise to each other now: contacts, or not, or one has blocked the other.
+// Related identifies two users whose relation changed: contacts or a block.
 type Related struct{ NS, One, Two string }
 
 func (c *Changes) related(ns, one, two string) {
@@ -110,18 +128,23 @@ func (c *Changes) related(ns, one, two string) {
 	c.Relations[Related{strings.Clone(ns), strings.Clone(one), strings.Clone(two)}] = struct{}{}
 }
 
-func (c *Changes) state(k StateName) {
-	if c.States == nil {
-		c.States = map[StateName]struct{}{}
-	}
-	c.States[k] = struct{}{}
+func (c *Changes) list(k RoomKey, user string) {
+	c.Lists = append(c.Lists, ListChange{Room: k, User: strings.Clone(user)})
 }
 
-func (c *Changes) user(k UserKey, ended bool) {
+func (c *Changes) state(k StateName, by StateWriter) {
+	if c.States == nil {
+		c.States = map[StateName]StateWriter{}
+	}
+	c.States[k] = by
+}
+
+func (c *Changes) user(k UserKey, u UserChange) {
 	if c.Users == nil {
 		c.Users = map[UserKey]UserChange{}
 	}
-	c.Users[k] = UserChange{Ended: c.Users[k].Ended || ended}
+	old := c.Users[k]
+	c.Users[k] = UserChange{Ended: old.Ended || u.Ended, Renamed: old.Renamed || u.Renamed}
 }
 
 func (c *Changes) reacted(k Reacted) {
@@ -138,15 +161,24 @@ func (c *Changes) indexed(k RoomKey) {
 	c.Indexed[k] = struct{}{}
 }
 
+func (c *Changes) assigned(id SessionID) {
+	if c.Assigned == nil {
+		c.Assigned = map[SessionID]struct{}{}
+	}
+	c.Assigned[id] = struct{}{}
+}
+
 func (c *Changes) add(n *Changes) {
 	for k, rc := range n.Rooms {
-		c.mark(k, rc)
+		c.addRoom(k, rc)
 	}
 	c.Members = append(c.Members, n.Members...)
 	c.Taken = append(c.Taken, n.Taken...)
 	c.Marks = append(c.Marks, n.Marks...)
-	for k := range n.States {
-		c.state(k)
+	c.Lists = append(c.Lists, n.Lists...)
+	c.Settings = append(c.Settings, n.Settings...)
+	for k, by := range n.States {
+		c.state(k, by)
 	}
 	for k := range n.Reacted {
 		c.reacted(k)
@@ -155,11 +187,14 @@ func (c *Changes) add(n *Changes) {
 		c.related(k.NS, k.One, k.Two)
 	}
 	for k, u := range n.Users {
-		c.user(k, u.Ended)
+		c.user(k, u)
 	}
 	c.Deletions = c.Deletions || n.Deletions
 	for k := range n.Indexed {
 		c.indexed(k)
+	}
+	for id := range n.Assigned {
+		c.assigned(id)
 	}
 	c.Outbox = c.Outbox || n.Outbox
 	c.FollowedUp = c.FollowedUp || n.FollowedUp
@@ -169,7 +204,7 @@ func (c *Changes) add(n *Changes) {
 	c.Reset = c.Reset || n.Reset
 }
 
-// Watcher gathers changes for one reader. Nothing is lost: what the reader has not taken yet waits, rooms merged.
+// Watcher collects changes for one reader. Changes are kept until the reader takes them, merged per room.
 type Watcher struct {
 	mu      sync.Mutex
 	pending Changes
@@ -182,7 +217,7 @@ type watchers struct {
 	all []*Watcher
 }
 
-// Watch returns a watcher of everything applied from now on. Close it when done.
+// Watch returns a watcher for all changes from now on. The caller must close it.
 func (s *Store) Watch() *Watcher {
 	w := &Watcher{wake: make(chan struct{}, 1)}
 	s.watchers.mu.Lock()
@@ -201,10 +236,10 @@ func (s *Store) Watch() *Watcher {
 	return w
 }
 
-// Wake is ready when there may be something to Take.
+// Wake returns a channel that receives a value when there may be changes to take.
 func (w *Watcher) Wake() <-chan struct{} { return w.wake }
 
-// Take returns what changed since the last Take. The result is the caller's.
+// Take returns the changes since the last Take. The caller owns the result.
 func (w *Watcher) Take() Changes {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -216,8 +251,8 @@ func (w *Watcher) Take() Changes {
 // Close ends the watch.
 func (w *Watcher) Close() { w.close() }
 
-// gather gives every watcher its copy of c, without waking it.
-func (ws *watchers) gather(c *Changes) {
+// add adds c to the pending changes of all watchers, without waking them.
+func (ws *watchers) add(c *Changes) {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 	for _, w := range ws.all {
@@ -227,8 +262,8 @@ func (ws *watchers) gather(c *Changes) {
 	}
 }
 
-// wake wakes every watcher.
-func (ws *watchers) wake() {
+// wakeAll wakes every watcher.
+func (ws *watchers) wakeAll() {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 	for _, w := range ws.all {

@@ -6,61 +6,63 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/madang-chat/madang/storage/command"
 )
 
-func TestWatcherIsToldWhatChanged(t *testing.T) {
+func TestWatcherReportsChanges(t *testing.T) {
 	r := room("r")
 	for name, tc := range map[string]struct {
-		before []Command
-		c      Command
+		before []command.Command
+		c      command.Command
 		want   Changes
 	}{
 		"message": {
-			[]Command{say("r", "olga", "x")},
+			[]command.Command{say("r", "olga", "x")},
 			say("r", "ann", "hi"),
 			Changes{Rooms: map[RoomKey]RoomChange{r: {Entries: true}}},
 		},
 		"refused message": {
-			[]Command{&RoomCreate{Room: r, By: from("olga"), Kind: Private}}, say("r", "ann", "hi"), Changes{},
+			[]command.Command{&command.RoomCreate{Room: r, By: from("olga"), Kind: command.Private}}, say("r", "ann", "hi"), Changes{},
 		},
 		"first message makes the room": {nil, say("r", "ann", "hi"), Changes{
 			Rooms: map[RoomKey]RoomChange{r: {Entries: true, Access: true, Settings: true}}, Outbox: true,
-			Members: []MemberChange{{r, "ann", RoleOwner, 0}},
+			Members: []MemberChange{{r, "ann", command.RoleOwner, 0}},
 		}},
-		"room made": {nil, &RoomCreate{Room: r, Kind: Public}, Changes{
+		"room made": {nil, &command.RoomCreate{Room: r, Kind: command.Public}, Changes{
 			Rooms: map[RoomKey]RoomChange{r: {Access: true, Settings: true}},
 		}},
 		"room renamed": {
-			[]Command{say("r", "olga", "x")},
-			&RoomSet{Room: r, By: from("olga"), Name: new("new")},
-			Changes{Rooms: map[RoomKey]RoomChange{r: {Settings: true}}},
+			[]command.Command{say("r", "olga", "x")},
+			&command.RoomSet{Room: r, By: from("olga"), Name: new("new")},
+			Changes{Rooms: map[RoomKey]RoomChange{r: {Settings: true, Described: true}}},
 		},
 		"room closed": {
-			[]Command{say("r", "olga", "x")},
-			&RoomSet{Room: r, By: from("olga"), Kind: new(Private)},
-			Changes{Rooms: map[RoomKey]RoomChange{r: {Access: true, Settings: true, Kind: true}}},
+			[]command.Command{say("r", "olga", "x")},
+			&command.RoomSet{Room: r, By: from("olga"), Kind: new(command.Private)},
+			Changes{Rooms: map[RoomKey]RoomChange{r: {Access: true, Settings: true, Kind: true, Described: true}}},
 		},
-		"room deleted": {[]Command{say("r", "olga", "x")}, &RoomDelete{Room: r, By: from("olga")}, Changes{
+		"room deleted": {[]command.Command{say("r", "olga", "x")}, &command.RoomDelete{Room: r, By: from("olga")}, Changes{
 			Rooms: map[RoomKey]RoomChange{r: {Access: true, Settings: true}}, Outbox: true,
 			Members: []MemberChange{{r, "olga", "", 1}}, Indexed: map[RoomKey]struct{}{r: {}},
 		}},
-		"join": {[]Command{say("r", "olga", "x")}, &Join{Room: r, By: from("ann")}, Changes{
+		"join": {[]command.Command{say("r", "olga", "x")}, &command.Join{Room: r, By: from("ann")}, Changes{
 			Rooms: map[RoomKey]RoomChange{r: {Entries: true, Access: true, Settings: true}}, Outbox: true,
-			Members: []MemberChange{{r, "ann", RoleMember, 2}},
+			Members: []MemberChange{{r, "ann", command.RoleMember, 2}},
 		}},
-		"leave": {[]Command{say("r", "olga", "x")}, &Leave{Room: r, By: from("olga")}, Changes{
+		"leave": {[]command.Command{say("r", "olga", "x")}, &command.Leave{Room: r, By: from("olga")}, Changes{
 			Rooms: map[RoomKey]RoomChange{r: {Entries: true, Access: true, Settings: true}}, Outbox: true,
 			Members: []MemberChange{{r, "olga", "", 2}},
 		}},
-		"follow-up": {[]Command{say("r", "olga", "x")}, &FollowUp{ID: 1}, Changes{
-			FollowedUp: true, Members: []MemberChange{{r, "olga", RoleOwner, 0}},
+		"follow-up": {[]command.Command{say("r", "olga", "x")}, &command.FollowUp{ID: 1}, Changes{
+			FollowedUp: true, Members: []MemberChange{{r, "olga", command.RoleOwner, 0}}, Lists: []ListChange{{r, "olga"}},
 		}},
-		"trim":      {[]Command{say("r", "olga", "x"), say("r", "olga", "y")}, &Trim{Room: r, Upto: 1, MaxCount: 1}, Changes{Indexed: map[RoomKey]struct{}{r: {}}}},
+		"trim":      {[]command.Command{say("r", "olga", "x"), say("r", "olga", "y")}, &command.Trim{Room: r, Upto: 1, MaxCount: 1}, Changes{Indexed: map[RoomKey]struct{}{r: {}}}},
 		"take":      {nil, taking(phone, 60), Changes{Taken: []Taken{{phone, 1, "a", 1}}}},
-		"drop":      {[]Command{taking(phone, 60)}, &Drop{Session: phone}, Changes{Taken: []Taken{{Session: phone}}}},
-		"subscribe": {[]Command{taking(phone, 60)}, &Subscribe{Session: phone, Epoch: 1, Add: []Subscription{{Filter: "f"}}}, Changes{}},
-		"node lost": {nil, &NodeLost{Node: "b", Boot: 1}, Changes{Nodes: []NodeChange{{"b", 1, false}}, Wills: true}},
-		"secret":    {nil, &Secret{Name: "k"}, Changes{Secrets: true}},
+		"drop":      {[]command.Command{taking(phone, 60)}, &command.Drop{Session: phone}, Changes{Taken: []Taken{{Session: phone}}}},
+		"subscribe": {[]command.Command{taking(phone, 60)}, &command.Subscribe{Session: phone, Epoch: 1, Add: []command.Subscription{{Filter: "f"}}}, Changes{}},
+		"node lost": {nil, &command.NodeLost{Node: "b", Boot: 1}, Changes{Nodes: []NodeChange{{"b", 1, false}}, Wills: true}},
+		"secret":    {nil, &command.Secret{Name: "k"}, Changes{Secrets: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newTestLog(t)
@@ -82,7 +84,7 @@ func TestWatcherIsToldWhatChanged(t *testing.T) {
 	}
 }
 
-func TestWatcherGathersUntilItTakes(t *testing.T) {
+func TestWatcherMergesChanges(t *testing.T) {
 	l := newTestLog(t)
 	slow, gone := l.s.Watch(), l.s.Watch()
 	defer slow.Close()
@@ -92,7 +94,7 @@ func TestWatcherGathersUntilItTakes(t *testing.T) {
 	for i := range 100 {
 		l.done(say(fmt.Sprint("r", i%2), "ann", "hi"))
 	}
-	l.done(&RoomSet{Room: room("r0"), By: from("ann"), Name: new("x")})
+	l.done(&command.RoomSet{Room: room("r0"), By: from("ann"), Name: new("x")})
 	select {
 	case <-slow.Wake():
 	default:
@@ -104,9 +106,11 @@ func TestWatcherGathersUntilItTakes(t *testing.T) {
 	default:
 	}
 	all := RoomChange{Entries: true, Access: true, Settings: true}
+	renamed := all
+	renamed.Described = true
 	want := Changes{
-		Rooms: map[RoomKey]RoomChange{room("r0"): all, room("r1"): all}, Outbox: true, Wills: true,
-		Members: []MemberChange{{room("r0"), "ann", RoleOwner, 0}, {room("r1"), "ann", RoleOwner, 0}},
+		Rooms: map[RoomKey]RoomChange{room("r0"): renamed, room("r1"): all}, Outbox: true, Wills: true,
+		Members: []MemberChange{{room("r0"), "ann", command.RoleOwner, 0}, {room("r1"), "ann", command.RoleOwner, 0}},
 		Nodes:   []NodeChange{{"a", 1, true}, {"a", 2, true}},
 	}
 	if d := cmp.Diff(want, slow.Take()); d != "" {
@@ -117,8 +121,8 @@ func TestWatcherGathersUntilItTakes(t *testing.T) {
 	}
 }
 
-// Each entry is in a room of its own, so that the rooms told of say which places were told of.
-func TestPosThenTakeMissesNothing(t *testing.T) {
+// Each entry is in a room of its own, so the changed rooms show which positions the watcher has seen.
+func TestTakeAfterPosIsComplete(t *testing.T) {
 	const entries = 300
 	l := newTestLog(t)
 	w := l.s.Watch()

@@ -3,39 +3,41 @@ package storage
 import (
 	"fmt"
 	"testing"
+
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// What a message writes does not grow with who is away, who is a member, or how long the room is.
+// The number of keys written per message does not depend on offline clients, members or the length of the room.
 func TestWritesPerMessage(t *testing.T) {
 	const many = 1000
 	absent := func(l *testLog) {
-		var cmds []Command
+		var cmds []command.Command
 		for i := range many {
 			id := SessionID{NS: "chat", User: fmt.Sprint("u", i), Client: "phone"}
 			cmds = append(cmds, taking(id, 3600),
-				&Subscribe{Session: id, Epoch: uint64(i + 1), Add: []Subscription{{Filter: "chat/rooms/r/msg/#", QoS: 1}}},
-				&Release{Session: id, Epoch: uint64(i + 1)})
+				&command.Subscribe{Session: id, Epoch: uint64(i + 1), Add: []command.Subscription{{Filter: "chat/rooms/r/msg/#", QoS: 1}}},
+				&command.Release{Session: id, Epoch: uint64(i + 1)})
 		}
 		for i, r := range l.as("a", cmds...) {
-			if r.Outcome != Done {
+			if r.Outcome != command.Done {
 				l.t.Fatalf("%T: %+v", cmds[i], r)
 			}
 		}
 	}
 	live := func(l *testLog) {
-		var cmds []Command
+		var cmds []command.Command
 		for i := range many {
 			cmds = append(cmds, taking(SessionID{NS: "chat", User: fmt.Sprint("u", i), Client: "web"}, 3600))
 		}
 		l.as("a", cmds...)
 	}
 	members := func(l *testLog) {
-		var cmds []Command
+		var cmds []command.Command
 		for i := range many {
-			cmds = append(cmds, &Join{Room: room("r"), By: from(fmt.Sprint("u", i))})
+			cmds = append(cmds, &command.Join{Room: room("r"), By: from(fmt.Sprint("u", i))})
 		}
 		for _, r := range l.as("a", cmds...) {
-			if r.Outcome != Done {
+			if r.Outcome != command.Done {
 				l.t.Fatalf("join: %+v", r)
 			}
 		}
@@ -43,14 +45,15 @@ func TestWritesPerMessage(t *testing.T) {
 	history := func(l *testLog) { l.as("a", texts(many)...) }
 
 	type cost struct{ alone, together, cid uint64 }
-	measure := func(setups ...func(*testLog)) cost {
+	measure := func(level int, setups ...func(*testLog)) cost {
 		l := newTestLog(t)
+		l.raise(level)
 		l.boot("a")
 		l.done(say("r", "olga", "first"))
 		for _, f := range setups {
 			f(l)
 		}
-		keys := func(cmds ...Command) uint64 {
+		keys := func(cmds ...command.Command) uint64 {
 			before := l.s.Stats().BatchKeys
 			l.as("a", cmds...)
 			return l.s.Stats().BatchKeys - before
@@ -61,16 +64,21 @@ func TestWritesPerMessage(t *testing.T) {
 			cid:      keys(sayAs("r", "olga", "x", "c1")),
 		}
 	}
-	want := measure()
-	// The entry, the room's head, the node's numbering and answers, meta, the chain; a cid adds itself and its place.
-	if want != (cost{alone: 6, together: 5 + 64, cid: 8}) {
+	// Keys: the entry, the head of the room, numbering and results of the node, meta, the chain. A cid adds its own key
+	// and the one by seq. Since level 2, the mark of a sender who is a member (alone and cid)
+	// changes too.
+	if got := measure(1); got != (cost{alone: 6, together: 5 + 64, cid: 8}) {
+		t.Errorf("with nobody there, at level 1: %+v", got)
+	}
+	want := measure(2)
+	if want != (cost{alone: 7, together: 5 + 64, cid: 9}) {
 		t.Errorf("with nobody there: %+v", want)
 	}
 	for name, setups := range map[string][]func(*testLog){
 		"1000 absent sessions": {absent}, "1000 live sessions": {live}, "1000 members": {members},
 		"1000 messages before": {history}, "all of it": {absent, live, members, history},
 	} {
-		if got := measure(setups...); got != want {
+		if got := measure(2, setups...); got != want {
 			t.Errorf("%s: %+v keys, with nobody there %+v", name, got, want)
 		}
 	}

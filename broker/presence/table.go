@@ -13,255 +13,265 @@ type User struct{ NS, User string }
 
 // Times of a Table, in ms.
 const (
-	settle      = 2_000  // for a device that is back to be in its rooms again
-	activeEvery = 60_000 // between two times the log is told of a user's activity
+	rejoinTime  = 2_000  // how long a device that has reconnected keeps its old rooms; it enters them again in that time
+	activeEvery = 60_000 // shortest time between two commits of a user's activity
 )
 
-// Table is what one node knows of who is online. It is safe for concurrent use.
+// Table holds what one node knows of the users who are online. It is safe for concurrent use. Its unexported methods
+// need mu.
 type Table struct {
-	node  string
-	boot  uint64
-	grace int64
-	page  int // bytes of a page
+	node     string
+	boot     uint64
+	grace    int64
+	pageSize int // approximate size of a page in bytes
 
 	mu      sync.Mutex
-	now     int64 // ms, of the last Turn: monotonic
+	now     int64 // ms, monotonic: the time of the last Turn
 	devices map[storage.SessionID]*Device
-	users   map[User]*person
-	rooms   map[storage.RoomKey]*room
-	others  map[string]*other   // what other nodes have told
-	log     map[string]nodeBoot // what the log says of nodes
-	peers   map[string]*peer    // what other nodes are to be told
+	users   map[User]*localUser
+	rooms   map[storage.RoomKey]*localRoom
+	remotes map[string]*remote   // by node: its table, as it has sent it
+	nodes   map[string]nodeState // by node: its state in the log
+	peers   map[string]*peer     // by node: the state of sending to it
 
-	graces, settles queue[*Device] // devices whose rooms are given up then
+	graceEnds, rejoinEnds queue[*Device] // devices, by the time at which they leave their kept rooms
 
-	dirtyRooms map[storage.RoomKey]struct{} // that may look different since the last Turn
-	dirtyUsers map[User]struct{}
-	told       map[User]int      // devices of those who are online, as they were told
-	ahead      map[User]struct{} // who was looked at since, when it was something else
-	left       map[User]leftAt
-	leaving    queue[User] // of left
-	views      map[storage.RoomKey]*view
-	late       map[storage.RoomKey]struct{} // whose occupancy waits for its second
+	changedRooms  map[storage.RoomKey]struct{} // may have changed since the last Turn
+	changedUsers  map[User]struct{}
+	reported      map[User]int      // number of devices of each online user, as Turn last returned it
+	recheck       map[User]struct{} // users for whom UserNow returned another number since then
+	offline       map[User]offlineUser
+	offlineEnds   queue[User]       // the keys of offline, by time
+	renamed       map[User]struct{} // users with another name, avatar or level
+	renamedSent   int64             // when Turn last returned them
+	watched       map[storage.RoomKey]*watchedRoom
+	lateOccupancy map[storage.RoomKey]struct{} // rooms whose new occupancy waits until occupancyEvery has passed
 
-	active  map[User]*person // the log is to be told of them
-	resting queue[*person]   // those whose last activity waits for its minute
+	toCommit map[User]*localUser // users whose activity is to be committed
+	waiting  queue[*localUser]   // users whose last activity waits until activeEvery has passed
 }
 
-// leftAt is when a user was active last who has gone: until the log is certain to know.
-type leftAt struct{ active, until int64 }
+// offlineUser says when a user who is offline was last active. It is kept until the log is certain to have it.
+type offlineUser struct{ active, until int64 }
 
-// Device is one device of a user on this node: with a connection, or in its grace after one.
+// Device is one device of a user on this node: it has a connection, or is in the grace period after one.
 type Device struct {
 	id     storage.SessionID
 	hash   uint64
-	person *person
-	active atomic.Int64 // ms since the epoch, never back
+	user   *localUser
+	active atomic.Int64 // ms since the epoch; never decreases
 
-	live  bool
-	cut   bool              // its connection is ending: the rooms that are left now are kept
-	kept  []storage.RoomKey // those it was in when its connection was cut
-	until int64             // when they are given up; 0 = nothing waits for that
+	connected   bool
+	interrupted bool              // its connection is ending: the rooms that it leaves now are kept
+	keptRooms   []storage.RoomKey // the rooms it was in when its connection was interrupted
+	keptUntil   int64             // when it leaves keptRooms; 0 = no time is set
 }
 
-// person is a user with devices on this node, or one whose last activity is not in the log yet.
-type person struct {
-	key     User
-	guest   bool
-	devices map[*Device]struct{}
-	active  int64        // of devices that are gone
-	written atomic.Int64 // when the log was told last
-	rests   bool         // in resting
+// localUser is a user with devices on this node, or a user whose last activity is not in the log yet.
+type localUser struct {
+	key       User
+	guest     bool
+	devices   map[*Device]struct{}
+	active    int64        // newest activity of devices that are gone
+	committed atomic.Int64 // newest activity that the log has, or is about to get
+	waits     bool         // is in Table.waiting
 }
 
-// in says why a device is in a room.
-type in uint8
+// reason is a set of reasons why a device is in a room.
+type reason uint8
 
 const (
-	reads in = 1 << iota // its connection reads the room
-	keeps                // it did when it was cut
+	reads reason = 1 << iota // its connection reads the room
+	kept                     // its connection did so when it was interrupted
 )
 
-// room is a room with devices of this node.
-type room struct {
-	devices map[*Device]in
-	persons map[*person]int // their devices here
-	online  int             // of persons, those who are no guests
-	named   bool            // the others are told who they are
+// localRoom is a room with devices of this node.
+type localRoom struct {
+	devices    map[*Device]reason
+	users      map[*localUser]int // number of their devices in the room
+	online     int                // number of users that are not guests
+	sendsNames bool               // this node sends the names of its users in the room to other nodes
 }
 
-// New returns the table of a node's boot. A device is kept for grace ms after an end without a goodbye.
+// New returns the table for one boot of a node. A device stays online for grace ms after its connection ended without a
+// DISCONNECT.
 func New(node string, boot uint64, grace int64) *Table {
 	return &Table{
-		node: node, boot: boot, grace: grace, page: pageMost,
-		devices: map[storage.SessionID]*Device{}, users: map[User]*person{}, rooms: map[storage.RoomKey]*room{},
-		others: map[string]*other{}, log: map[string]nodeBoot{}, peers: map[string]*peer{},
-		dirtyRooms: map[storage.RoomKey]struct{}{}, dirtyUsers: map[User]struct{}{}, told: map[User]int{}, ahead: map[User]struct{}{}, left: map[User]leftAt{},
-		views: map[storage.RoomKey]*view{}, late: map[storage.RoomKey]struct{}{}, active: map[User]*person{},
+		node: node, boot: boot, grace: grace, pageSize: maxPage,
+		devices: map[storage.SessionID]*Device{}, users: map[User]*localUser{}, rooms: map[storage.RoomKey]*localRoom{},
+		remotes: map[string]*remote{}, nodes: map[string]nodeState{}, peers: map[string]*peer{},
+		changedRooms: map[storage.RoomKey]struct{}{}, changedUsers: map[User]struct{}{},
+		reported: map[User]int{}, recheck: map[User]struct{}{}, offline: map[User]offlineUser{},
+		renamed: map[User]struct{}{}, renamedSent: -renamedEvery, watched: map[storage.RoomKey]*watchedRoom{}, lateOccupancy: map[storage.RoomKey]struct{}{},
+		toCommit: map[User]*localUser{},
 	}
 }
 
-// hashOf names a device among those of its user, on every node alike.
+// hashOf identifies a device among those of its user. It is the same on every node.
 func hashOf(client string) uint64 {
 	h := fnv.New64a()
-	_, _ = h.Write([]byte(client)) // never fails (hash.Hash)
+	_, _ = h.Write([]byte(client)) // a hash.Hash never fails
 	return h.Sum64()
 }
 
-// Connect notes that a device has a connection since at (wall clock, ms).
+// Connect adds a connection of a device, which began at the given time (wall clock, ms).
 func (t *Table) Connect(id storage.SessionID, guest bool, at int64) *Device {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	d := t.devices[id]
 	if d == nil {
-		d = &Device{id: id, hash: hashOf(id.Client), person: t.person(User{id.NS, id.User}, guest)}
+		d = &Device{id: id, hash: hashOf(id.Client), user: t.localUser(User{id.NS, id.User}, guest)}
 		t.devices[id] = d
-		d.person.devices[d] = struct{}{}
-		t.userChanged(d.person)
+		d.user.devices[d] = struct{}{}
+		t.userChanged(d.user)
 	}
-	d.live, d.cut = true, false
+	d.connected, d.interrupted = true, false
 	d.active.Store(at)
-	if len(d.kept) > 0 {
-		t.giveUpAt(d, t.now+settle)
+	if len(d.keptRooms) > 0 {
+		t.expireAt(d, t.now+rejoinTime)
 	} else {
-		d.until = 0
+		d.keptUntil = 0
 	}
-	t.acted(d, at)
+	t.queueActivity(d, at)
 	return d
 }
 
-func (t *Table) person(k User, guest bool) *person {
-	p := t.users[k]
-	if p == nil {
-		p = &person{key: k, guest: guest, devices: map[*Device]struct{}{}}
-		t.users[k] = p
+// localUser returns a user, and adds it if it is new.
+func (t *Table) localUser(k User, guest bool) *localUser {
+	u := t.users[k]
+	if u == nil {
+		u = &localUser{key: k, guest: guest, devices: map[*Device]struct{}{}}
+		t.users[k] = u
 	}
-	return p
+	return u
 }
 
-// Act notes that the client did something at (wall clock, ms).
-func (t *Table) Act(d *Device, at int64) {
+// RecordActivity records that the client was active at the given time (wall clock, ms).
+func (t *Table) RecordActivity(d *Device, at int64) {
 	d.active.Store(at)
-	if at-d.person.written.Load() < activeEvery || d.person.guest {
+	if at-d.user.committed.Load() < activeEvery || d.user.guest {
 		return
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.acted(d, at)
+	t.queueActivity(d, at)
 }
 
-// acted has the log told of it, unless it was less than a minute ago.
-func (t *Table) acted(d *Device, at int64) {
-	p := d.person
-	if !p.guest && at-p.written.Load() >= activeEvery {
-		p.written.Store(at)
-		t.active[p.key] = p
+// queueActivity queues the user's activity for the log, unless the log got one less than activeEvery ago.
+func (t *Table) queueActivity(d *Device, at int64) {
+	u := d.user
+	if !u.guest && at-u.committed.Load() >= activeEvery {
+		u.committed.Store(at)
+		t.toCommit[u.key] = u
 	}
 }
 
-// DevicesOf returns the devices of a user on this node, those in their grace too.
+// DevicesOf returns the devices of a user on this node, including those in their grace period.
 func (t *Table) DevicesOf(k User) (out []storage.SessionID) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if p := t.users[k]; p != nil {
-		for d := range p.devices {
+	if u := t.users[k]; u != nil {
+		for d := range u.devices {
 			out = append(out, d.id)
 		}
 	}
 	return out
 }
 
-// Cut says that the connection of a device is ending without a goodbye: it stays in the rooms that it leaves from now on.
-func (t *Table) Cut(d *Device) {
+// Interrupt records that the connection of a device is ending without a DISCONNECT. The device stays present in the
+// rooms that it leaves from now on.
+func (t *Table) Interrupt(d *Device) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	d.cut = true
+	d.interrupted = true
 }
 
-// How a connection ended.
-type How byte
+// Ending says how a connection ended.
+type Ending byte
 
-// Ways to end.
+// Ways in which a connection can end.
 const (
-	Gone  How = iota // with a goodbye, or the node has sent it away for good: there is no grace
-	Cut              // without: the device may be back
-	Moved            // another connection of the device took over, here or on another node
+	Closed      Ending = iota // with a DISCONNECT, or ended by the node for good: there is no grace period
+	Interrupted               // without a DISCONNECT: the device may come back
+	TakenOver                 // another connection of the device took over, here or on another node
 )
 
-// End notes that the connection of a device has ended; it was heard last at (wall clock, ms). All its rooms have been left.
-func (t *Table) End(d *Device, how How, at int64) {
+// End removes the connection of a device. The client was last active at the given time (wall clock, ms).
+// Call Leave for all its rooms before.
+func (t *Table) End(d *Device, how Ending, at int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	d.live, d.cut = false, false
+	d.connected, d.interrupted = false, false
 	d.active.Store(max(d.active.Load(), at))
 	switch {
-	case how == Gone || d.person.guest || t.grace <= 0 && how == Cut:
-		t.giveUp(d)
-	case how == Moved:
-		t.giveUpAt(d, t.now+settle)
+	case how == Closed || d.user.guest || t.grace <= 0 && how == Interrupted:
+		t.expire(d)
+	case how == TakenOver:
+		t.expireAt(d, t.now+rejoinTime)
 	default:
-		t.giveUpAt(d, t.now+t.grace)
+		t.expireAt(d, t.now+t.grace)
 	}
 }
 
-// Back says that a device has a connection on another node.
-func (t *Table) Back(id storage.SessionID) {
+// ConnectedElsewhere records that a device has a connection on another node. If the device is in its grace period here,
+// that period ends soon.
+func (t *Table) ConnectedElsewhere(id storage.SessionID) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if d := t.devices[id]; d != nil && !d.live {
-		t.giveUpAt(d, t.now+settle)
+	if d := t.devices[id]; d != nil && !d.connected {
+		t.expireAt(d, t.now+rejoinTime)
 	}
 }
 
-// giveUpAt sets when what is kept of a device is given up.
-func (t *Table) giveUpAt(d *Device, at int64) {
-	d.until = max(at, 1)
-	if at <= t.now+settle {
-		t.settles.add(d, d.until)
+// expireAt sets the time at which a device leaves its kept rooms.
+func (t *Table) expireAt(d *Device, at int64) {
+	d.keptUntil = max(at, 1)
+	if at <= t.now+rejoinTime {
+		t.rejoinEnds.add(d, d.keptUntil)
 	} else {
-		t.graces.add(d, d.until)
+		t.graceEnds.add(d, d.keptUntil)
 	}
 }
 
-// giveUp lets go what is kept of a device, and the device if it has no connection.
-func (t *Table) giveUp(d *Device) {
-	for _, k := range d.kept {
-		t.leave(d, k, keeps)
+// expire takes a device out of its kept rooms, and deletes the device if it has no connection.
+func (t *Table) expire(d *Device) {
+	for _, k := range d.keptRooms {
+		t.leave(d, k, kept)
 	}
-	d.kept, d.until = nil, 0
-	if d.live {
+	d.keptRooms, d.keptUntil = nil, 0
+	if d.connected {
 		return
 	}
-	p := d.person
+	u := d.user
 	delete(t.devices, d.id)
-	delete(p.devices, d)
-	p.active = max(p.active, d.active.Load())
-	t.userChanged(p)
-	if len(p.devices) > 0 {
+	delete(u.devices, d)
+	u.active = max(u.active, d.active.Load())
+	t.userChanged(u)
+	if len(u.devices) > 0 {
 		return
 	}
-	if p.guest {
-		delete(t.users, p.key)
+	if u.guest {
+		delete(t.users, u.key)
 		return
 	}
-	t.remember(p.key, p.active)
-	t.rest(p)
+	t.keepOffline(u.key, u.active)
+	t.commitLast(u)
 }
 
-// remember keeps when a user was active last until the log is certain to know.
-func (t *Table) remember(k User, active int64) {
-	l := leftAt{max(active, t.left[k].active), t.now + 3*activeEvery}
-	t.left[k] = l
-	t.leaving.add(k, l.until)
+// keepOffline keeps the time of a user's last activity until the log is certain to have it.
+func (t *Table) keepOffline(k User, active int64) {
+	l := offlineUser{max(active, t.offline[k].active), t.now + 3*activeEvery}
+	t.offline[k] = l
+	t.offlineEnds.add(k, l.until)
 }
 
-// Enter notes that the connection of a device reads a room.
+// Enter records that the connection of a device reads a room.
 func (t *Table) Enter(d *Device, k storage.RoomKey) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	r := t.rooms[k]
 	if r == nil {
-		r = &room{devices: map[*Device]in{}, persons: map[*person]int{}}
+		r = &localRoom{devices: map[*Device]reason{}, users: map[*localUser]int{}}
 		t.rooms[k] = r
 	}
 	was := r.devices[d]
@@ -269,34 +279,34 @@ func (t *Table) Enter(d *Device, k storage.RoomKey) {
 	if was != 0 {
 		return
 	}
-	if r.persons[d.person]++; r.persons[d.person] == 1 && !d.person.guest {
+	if r.users[d.user]++; r.users[d.user] == 1 && !d.user.guest {
 		r.online++
 	}
 	t.roomChanged(k)
 	if len(r.devices) == 1 {
-		r.named = t.mayName(k)
+		r.sendsNames = t.startsNames(k)
 	}
 }
 
-// Leave notes that the connection of a device reads a room no more.
+// Leave records that the connection of a device no longer reads a room.
 func (t *Table) Leave(d *Device, k storage.RoomKey) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	r := t.rooms[k]
 	switch {
 	case r == nil:
-	case d.cut && !d.person.guest:
-		if was := r.devices[d]; was&keeps == 0 {
-			d.kept = append(d.kept, k)
+	case d.interrupted && !d.user.guest:
+		if was := r.devices[d]; was&kept == 0 {
+			d.keptRooms = append(d.keptRooms, k)
 		}
-		r.devices[d] = keeps
+		r.devices[d] = kept
 	default:
-		t.leave(d, k, reads|keeps)
+		t.leave(d, k, reads|kept)
 	}
 }
 
-// leave takes reasons away for which a device is in a room.
-func (t *Table) leave(d *Device, k storage.RoomKey, why in) {
+// leave removes reasons why a device is in a room. Without any reason left, the device leaves the room.
+func (t *Table) leave(d *Device, k storage.RoomKey, why reason) {
 	r := t.rooms[k]
 	if r == nil || r.devices[d] == 0 {
 		return
@@ -305,9 +315,9 @@ func (t *Table) leave(d *Device, k storage.RoomKey, why in) {
 		return
 	}
 	delete(r.devices, d)
-	if r.persons[d.person]--; r.persons[d.person] == 0 {
-		delete(r.persons, d.person)
-		if !d.person.guest {
+	if r.users[d.user]--; r.users[d.user] == 0 {
+		delete(r.users, d.user)
+		if !d.user.guest {
 			r.online--
 		}
 	}
@@ -317,16 +327,40 @@ func (t *Table) leave(d *Device, k storage.RoomKey, why in) {
 	}
 }
 
-// roomChanged notes that this node has something else to tell of a room.
+// roomChanged records that this node's part of a room has changed, and queues it for the other nodes.
 func (t *Table) roomChanged(k storage.RoomKey) {
-	t.dirtyRooms[k] = struct{}{}
-	t.tell(item{room: true, ns: k.NS, name: k.Room})
+	t.changedRooms[k] = struct{}{}
+	t.queueForPeers(item{room: true, ns: k.NS, name: k.Room})
 }
 
-func (t *Table) userChanged(p *person) {
-	if p.guest {
+// userChanged records that this node's part of a user has changed, and queues it for the other nodes.
+func (t *Table) userChanged(u *localUser) {
+	if u.guest {
 		return
 	}
-	t.dirtyUsers[p.key] = struct{}{}
-	t.tell(item{ns: p.key.NS, name: p.key.User})
+	t.changedUsers[u.key] = struct{}{}
+	t.queueForPeers(item{ns: u.key.NS, name: u.key.User})
+}
+
+// queue holds items that wait for a time. Items must be added in the order of their times. An item may be in the queue
+// more than once. The caller then compares at with the time that the item waits for now, and ignores other times.
+type queue[T any] struct{ items []timed[T] }
+
+type timed[T any] struct {
+	v  T
+	at int64 // ms
+}
+
+func (q *queue[T]) add(v T, at int64) { q.items = append(q.items, timed[T]{v, at}) }
+
+// takeDue removes the items whose time has come and calls f with each.
+func (q *queue[T]) takeDue(now int64, f func(v T, at int64)) {
+	n := 0
+	for ; n < len(q.items) && q.items[n].at <= now; n++ {
+		f(q.items[n].v, q.items[n].at)
+	}
+	clear(q.items[:n])
+	if q.items = q.items[n:]; len(q.items) == 0 {
+		q.items = nil
+	}
 }

@@ -7,65 +7,66 @@ import (
 	"github.com/madang-chat/madang/storage"
 )
 
-// Bounds of what is told by name.
+// Limits of the lists that nodes and clients get.
 const (
-	NamesMost  = 100 // users online in a room; of more only how many is told
-	NamesAgain = 80  // below this they are told by name again
-	hashesMost = 16  // devices of a user in a room that are told one by one
+	maxNames    = 100 // users online in a room; a room with more has a count instead of a roster
+	resumeNames = 80  // a room with a count gets a roster again below this number
+	maxHashes   = 16  // devices of a user that are sent with their hashes; of further ones only the number is sent
 )
 
-// other is what another node has told.
-type other struct {
-	boot   uint64
-	number uint64 // of the newest page
-	begun  bool   // a digest has begun, so that what it has told can be relied on
-	digest uint64 // counts them
-	rooms  map[storage.RoomKey]roomEntry
-	users  map[User]userEntry
+// remote is the table of another node, as it has sent it.
+type remote struct {
+	boot       uint64
+	newestPage uint64 // of the newest page
+	hasBase    bool   // the first page of a snapshot came; the changes that follow need it
+	snapshots  uint64 // number of snapshots that have begun
+	rooms      map[storage.RoomKey]roomPart
+	users      map[User]userPart
 }
 
-// nodeBoot is what the log says of a node.
-type nodeBoot struct {
+// nodeState is the state of a node in the log.
+type nodeState struct {
 	boot uint64
 	up   bool
 }
 
-// roomEntry is what one node tells of a room: everything there is, in place of what it told before.
-type roomEntry struct {
-	digest      uint64
+// roomPart is one node's part of a room. A new one replaces the old one as a whole.
+type roomPart struct {
+	snapshot    uint64
 	connections uint64
-	users       uint64 // guests included
-	online      uint64 // without them
-	named       bool
-	names       []named // where named: of all who are online, in byte order
+	users       uint64 // including guests
+	online      uint64 // without guests
+	hasNames    bool
+	names       []namedUser // with hasNames: all users online, in byte order
 }
 
-type named struct {
+// namedUser is a user in a room, with the devices that are there.
+type namedUser struct {
 	user    string
-	devices devices
+	devices deviceSet
 }
 
-// devices are those of one user: some by their hashes, and how many more there are.
-type devices struct {
+// deviceSet is a set of one user's devices: some by their hashes, and the number of further ones.
+type deviceSet struct {
 	hashes []uint64
 	more   uint64
 }
 
-func (d *devices) count() int { return len(d.hashes) + int(d.more) }
+func (d *deviceSet) count() int { return len(d.hashes) + int(d.more) }
 
-// userEntry is what one node tells of a user.
-type userEntry struct {
-	digest  uint64
-	devices devices
-	active  int64 // ms since the epoch
+// userPart is one node's part of a user.
+type userPart struct {
+	snapshot uint64
+	devices  deviceSet
+	active   int64 // ms since the epoch
 }
 
-// devicesOf are the devices of a person that in accepts, nil = all.
-func (p *person) devicesOf(r *room) (out devices) {
-	for d := range p.devices {
+// devicesOf returns the devices of a user that are in a room, or with nil all of them on this node.
+func (u *localUser) devicesOf(r *localRoom) (out deviceSet) {
+	for d := range u.devices {
 		switch {
 		case r != nil && r.devices[d] == 0:
-		case len(out.hashes) == hashesMost:
+		case len(out.hashes) == maxHashes:
 			out.more++
 		default:
 			out.hashes = append(out.hashes, d.hash)
@@ -75,60 +76,60 @@ func (p *person) devicesOf(r *room) (out devices) {
 	return out
 }
 
-// own is what this node tells of a room.
-func (t *Table) own(k storage.RoomKey) (e roomEntry, ok bool) {
+// localPart returns this node's part of a room.
+func (t *Table) localPart(k storage.RoomKey) (e roomPart, ok bool) {
 	r := t.rooms[k]
 	if r == nil {
 		return e, false
 	}
-	e = roomEntry{connections: uint64(len(r.devices)), users: uint64(len(r.persons)), online: uint64(r.online), named: r.named}
-	if r.named {
-		for p := range r.persons {
-			if !p.guest {
-				e.names = append(e.names, named{p.key.User, p.devicesOf(r)})
+	e = roomPart{connections: uint64(len(r.devices)), users: uint64(len(r.users)), online: uint64(r.online), hasNames: r.sendsNames}
+	if r.sendsNames {
+		for u := range r.users {
+			if !u.guest {
+				e.names = append(e.names, namedUser{u.key.User, u.devicesOf(r)})
 			}
 		}
-		slices.SortFunc(e.names, func(a, b named) int { return cmp.Compare(a.user, b.user) })
+		slices.SortFunc(e.names, func(a, b namedUser) int { return cmp.Compare(a.user, b.user) })
 	}
 	return e, true
 }
 
-// counts reports whether what a node has told is part of the whole: the log alone says which of its boots lives.
-func (t *Table) counts(node string, o *other) bool {
-	l := t.log[node]
+// isUp reports whether a node's table counts, which is while the log says that this boot of the node is up.
+func (t *Table) isUp(node string, o *remote) bool {
+	l := t.nodes[node]
 	return l.up && l.boot == o.boot
 }
 
-// eachRoom calls f with what every node tells of a room, this one first.
-func (t *Table) eachRoom(k storage.RoomKey, f func(e *roomEntry)) {
-	if e, ok := t.own(k); ok {
+// eachPart calls f with every node's part of a room, this node's first.
+func (t *Table) eachPart(k storage.RoomKey, f func(e *roomPart)) {
+	if e, ok := t.localPart(k); ok {
 		f(&e)
 	}
-	for node, o := range t.others {
-		if e, ok := o.rooms[k]; ok && t.counts(node, o) {
+	for node, o := range t.remotes {
+		if e, ok := o.rooms[k]; ok && t.isUp(node, o) {
 			f(&e)
 		}
 	}
 }
 
-// sum adds what nodes tell of one room.
-type sum struct {
+// roomSum adds up the nodes' parts of one room.
+type roomSum struct {
 	connections, users, online uint64
-	unnamed                    bool
-	names                      map[string]devices // of those nodes that tell them
-	twice                      uint64             // devices that two nodes tell of
+	noNames                    bool
+	names                      map[string]deviceSet // from the nodes that send names
+	repeated                   uint64               // devices that more than one node has sent
 }
 
-func (s *sum) add(e *roomEntry) {
+func (s *roomSum) add(e *roomPart) {
 	s.connections += e.connections
 	s.users += e.users
 	s.online += e.online
-	if !e.named {
-		s.unnamed = true
+	if !e.hasNames {
+		s.noNames = true
 		return
 	}
 	if s.names == nil {
-		s.names = make(map[string]devices, len(e.names))
+		s.names = make(map[string]deviceSet, len(e.names))
 	}
 	for _, n := range e.names {
 		before, again := s.names[n.user]
@@ -138,65 +139,67 @@ func (s *sum) add(e *roomEntry) {
 		}
 		both, twice := before.union(n.devices)
 		s.names[n.user] = both
-		s.twice += twice
+		s.repeated += twice
 		s.users--
 		s.online--
 	}
 }
 
-// union returns the devices of both, and how many are in each.
-func (d *devices) union(o devices) (out devices, twice uint64) {
-	out = devices{hashes: slices.Concat(d.hashes, o.hashes), more: d.more + o.more}
+// union returns the devices that are in either set, and the number of those in both.
+func (d *deviceSet) union(o deviceSet) (out deviceSet, twice uint64) {
+	out = deviceSet{hashes: slices.Concat(d.hashes, o.hashes), more: d.more + o.more}
 	slices.Sort(out.hashes)
 	n := len(out.hashes)
 	out.hashes = slices.Compact(out.hashes)
 	return out, uint64(n - len(out.hashes))
 }
 
-func (t *Table) sum(k storage.RoomKey) (s sum) {
-	t.eachRoom(k, s.add)
+// sumParts adds up all nodes' parts of a room.
+func (t *Table) sumParts(k storage.RoomKey) (s roomSum) {
+	t.eachPart(k, s.add)
 	return s
 }
 
-// mayName decides for a room that is new on this node whether it tells names.
-func (t *Table) mayName(k storage.RoomKey) bool {
-	s := t.sum(k) // with this node's own, as yet without names
+// startsNames decides for a room that is new on this node whether the node sends names.
+func (t *Table) startsNames(k storage.RoomKey) bool {
+	s := t.sumParts(k) // includes this node's part, which has no names yet
 	unnamed := false
-	for node, o := range t.others {
-		if e, ok := o.rooms[k]; ok && t.counts(node, o) && !e.named {
+	for node, o := range t.remotes {
+		if e, ok := o.rooms[k]; ok && t.isUp(node, o) && !e.hasNames {
 			unnamed = true
 		}
 	}
-	return s.online < NamesAgain || s.online <= NamesMost && !unnamed
+	return s.online < resumeNames || s.online <= maxNames && !unnamed
 }
 
-// rename looks again whether this node tells the names of a room: from 101 on it does not, and below 80 it does again.
-// Every node decides by the same numbers; a room has a roster while all its nodes tell names.
-func (t *Table) rename(k storage.RoomKey, s *sum) (changed bool) {
+// updateNames decides again whether this node sends the names of a room. Above maxNames users it stops, and below
+// resumeNames it begins again. All nodes decide by the same numbers. A room has a roster only while all its nodes send
+// names.
+func (t *Table) updateNames(k storage.RoomKey, s *roomSum) (changed bool) {
 	r := t.rooms[k]
 	if r == nil {
 		return false
 	}
-	names := r.named && s.online <= NamesMost || !r.named && s.online < NamesAgain
-	if names == r.named {
+	names := r.sendsNames && s.online <= maxNames || !r.sendsNames && s.online < resumeNames
+	if names == r.sendsNames {
 		return false
 	}
-	r.named = names
+	r.sendsNames = names
 	t.roomChanged(k)
 	return true
 }
 
-// userNow is how many devices of a user are online, and when the user was active last as far as is known here.
+// userNow returns how many devices of a user are online, and when the user was last active as far as this node knows.
 func (t *Table) userNow(k User) (n int, active int64) {
-	active = t.left[k].active
-	var all devices
-	if p := t.users[k]; p != nil {
-		all = p.devicesOf(nil)
-		active = max(active, p.lastActive())
+	active = t.offline[k].active
+	var all deviceSet
+	if u := t.users[k]; u != nil {
+		all = u.devicesOf(nil)
+		active = max(active, u.lastActive())
 	}
-	for node, o := range t.others {
+	for node, o := range t.remotes {
 		e, ok := o.users[k]
-		if !ok || !t.counts(node, o) {
+		if !ok || !t.isUp(node, o) {
 			continue
 		}
 		all, _ = all.union(e.devices)

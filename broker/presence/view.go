@@ -8,116 +8,124 @@ import (
 	"github.com/madang-chat/madang/storage"
 )
 
-// Online is one user of a room's roster.
+// Online is one user in a room's roster.
 type Online struct {
 	User    string `json:"user"`
 	Devices int    `json:"devices"`
 }
 
-// Room is who is in a room, as all nodes see it. It is not changed once it was handed out.
+// Room is the presence in a room over all nodes. It must not be changed once it was returned.
 type Room struct {
-	V           uint64   // counts what this node has told of its roster
-	Count       bool     // there are too many for a roster
-	Online      []Online // in byte order; without Count
-	Users       uint64   // guests included
+	V           uint64   // version of the roster on this node; it grows with each event
+	Count       bool     // the room has too many users for a roster
+	Online      []Online // in byte order; empty with Count
+	Users       uint64   // including guests
 	Connections uint64
 }
 
-// Event is a change of a roster.
+// Kinds of events.
+const (
+	EventJoin   = "join"
+	EventLeave  = "leave"
+	EventUpdate = "update"
+)
+
+// Event is a change of a roster. An update is another number of devices, or another name or avatar.
 type Event struct {
 	V       uint64
-	Event   string // join, leave, update
+	Event   string
 	User    string
 	Devices int
 }
 
-// RoomNews is what is new of a room.
+// RoomNews holds the changes in a room.
 type RoomNews struct {
-	Key       storage.RoomKey
-	Room      *Room // as it is now
-	Events    []Event
-	Turned    bool // between a roster and a count; without events
-	Occupancy bool // how many there are is to be told
+	Key         storage.RoomKey
+	Room        *Room // the state after the change
+	Events      []Event
+	ModeChanged bool // the room changed from a roster to a count, or back; there are no events then
+	Occupancy   bool // the occupancy is to be sent
 }
 
-// UserNews is what is new of a user.
+// UserNews is a change of a user's presence.
 type UserNews struct {
 	User
+	Renamed bool // the name, avatar or level changed, maybe nothing else
 	Devices int
-	Active  int64 // wall clock, ms; as far as is known
+	Active  int64 // ms since the epoch, as far as this node knows
 }
 
-// occupancyEvery is how often a room is told how many there are, in ms.
+// occupancyEvery is the shortest time between two messages about a room's occupancy, in ms.
 const occupancyEvery = 1000
 
-// view is what the readers of a room on this node have been told.
-type view struct {
-	watched     int // by so many
-	room        *Room
-	at          int64 // when occupancy was told
-	users       uint64
-	connections uint64
+// watchedRoom is the state of a room that its readers on this node have received.
+type watchedRoom struct {
+	watchers        int
+	room            *Room
+	sentAt          int64 // when the occupancy was last sent
+	sentUsers       uint64
+	sentConnections uint64
 }
 
-// Watch says that there are readers of a room's presence or occupancy, and returns how it stands. News of it tell what
-// comes after.
+// Watch adds a watcher of a room's presence or occupancy, and returns the room's state. Turn returns the changes that
+// follow.
 func (t *Table) Watch(k storage.RoomKey) *Room {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	v := t.views[k]
+	v := t.watched[k]
 	if v == nil {
-		v = &view{room: t.look(k)}
-		v.users, v.connections, v.at = v.room.Users, v.room.Connections, t.now
-		t.views[k] = v
+		v = &watchedRoom{room: t.build(k)}
+		v.sentUsers, v.sentConnections, v.sentAt = v.room.Users, v.room.Connections, t.now
+		t.watched[k] = v
 	}
-	v.watched++
+	v.watchers++
 	return v.room
 }
 
-// Unwatch takes a Watch back.
+// Unwatch removes a watcher that Watch has added.
 func (t *Table) Unwatch(k storage.RoomKey) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if v := t.views[k]; v != nil {
-		if v.watched--; v.watched <= 0 {
-			delete(t.views, k)
-			delete(t.late, k)
+	if v := t.watched[k]; v != nil {
+		if v.watchers--; v.watchers <= 0 {
+			delete(t.watched, k)
+			delete(t.lateOccupancy, k)
 		}
 	}
 }
 
-// RoomNow returns who is in a room.
+// RoomNow returns the presence in a room.
 func (t *Table) RoomNow(k storage.RoomKey) *Room {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if v := t.views[k]; v != nil {
-		if _, dirty := t.dirtyRooms[k]; !dirty {
+	if v := t.watched[k]; v != nil {
+		if _, dirty := t.changedRooms[k]; !dirty {
 			return v.room
 		}
 	}
-	r := t.look(k)
-	if v := t.views[k]; v != nil {
+	r := t.build(k)
+	if v := t.watched[k]; v != nil {
 		r.V = v.room.V
 	}
 	return r
 }
 
-// UserNow returns how many devices of a user are online, and when the user was active last as far as it is known here. Whoever
-// is told so hears of what comes next, also when it is what was told before.
+// UserNow returns how many devices of a user are online, and when the user was last active as far as this node knows.
+// If the number differs from the one that Turn last returned, the next Turn returns the user in any case.
 func (t *Table) UserNow(k User) (devices int, active int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	devices, active = t.userNow(k)
-	if devices != t.told[k] {
-		t.ahead[k] = struct{}{}
+	if devices != t.reported[k] {
+		t.recheck[k] = struct{}{}
 	}
 	return devices, active
 }
 
-// look makes a picture of a room.
-func (t *Table) look(k storage.RoomKey) *Room {
-	s := t.sum(k)
-	r := &Room{Count: s.unnamed, Users: s.users, Connections: s.connections - min(s.twice, s.connections)}
+// build builds the state of a room from the parts of all nodes.
+func (t *Table) build(k storage.RoomKey) *Room {
+	s := t.sumParts(k)
+	r := &Room{Count: s.noNames, Users: s.users, Connections: s.connections - min(s.repeated, s.connections)}
 	if !r.Count {
 		r.Online = make([]Online, 0, len(s.names))
 		for user, d := range s.names {
@@ -128,94 +136,100 @@ func (t *Table) look(k storage.RoomKey) *Room {
 	return r
 }
 
-// Turn moves the time to now (ms, monotonic), gives up what is due, and returns what is new since the last Turn.
+// Turn advances the clock to now (ms, monotonic), expires overdue devices and returns the changes since the last call.
 func (t *Table) Turn(now int64) (rooms []RoomNews, users []UserNews) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.now = now
-	for _, q := range []*queue[*Device]{&t.graces, &t.settles} {
-		q.ripe(now, func(d *Device, at int64) {
-			if d.until == at {
-				t.giveUp(d)
+	for _, q := range []*queue[*Device]{&t.graceEnds, &t.rejoinEnds} {
+		q.takeDue(now, func(d *Device, at int64) {
+			if d.keptUntil == at {
+				t.expire(d)
 			}
 		})
 	}
-	for k := range t.dirtyRooms {
-		s := t.sum(k)
-		t.rename(k, &s)
-		if v := t.views[k]; v != nil {
-			if n, some := t.see(k, v); some {
+	renamed := t.takeRenamed()
+	for k := range t.changedRooms {
+		s := t.sumParts(k)
+		t.updateNames(k, &s)
+		if v := t.watched[k]; v != nil {
+			if n, some := t.update(k, v, renamed); some {
 				rooms = append(rooms, n)
 			}
 		}
 	}
-	clear(t.dirtyRooms)
-	for k := range t.late {
-		v := t.views[k]
-		if now-v.at < occupancyEvery {
+	clear(t.changedRooms)
+	for k := range t.lateOccupancy {
+		v := t.watched[k]
+		if now-v.sentAt < occupancyEvery {
 			continue
 		}
-		delete(t.late, k)
-		if t.tellsOccupancy(v) {
+		delete(t.lateOccupancy, k)
+		if t.takeOccupancy(v) {
 			rooms = append(rooms, RoomNews{Key: k, Room: v.room, Occupancy: true})
 		}
 	}
-	for k := range t.dirtyUsers {
+	for k := range t.changedUsers {
 		n, active := t.userNow(k)
-		if _, ahead := t.ahead[k]; n == t.told[k] && !ahead {
+		_, ahead := t.recheck[k]
+		_, other := renamed[k]
+		if n == t.reported[k] && !ahead && !other {
 			continue
 		}
-		if t.told[k] = n; n == 0 {
-			delete(t.told, k)
+		if t.reported[k] = n; n == 0 {
+			delete(t.reported, k)
 		}
-		users = append(users, UserNews{User: k, Devices: n, Active: active})
+		users = append(users, UserNews{User: k, Renamed: other, Devices: n, Active: active})
 	}
-	clear(t.dirtyUsers)
-	clear(t.ahead)
-	t.leaving.ripe(now, func(k User, at int64) {
-		if t.left[k].until == at {
-			delete(t.left, k)
+	clear(t.changedUsers)
+	clear(t.recheck)
+	t.offlineEnds.takeDue(now, func(k User, at int64) {
+		if t.offline[k].until == at {
+			delete(t.offline, k)
 		}
 	})
 	t.wakePeers()
 	return rooms, users
 }
 
-// see looks at a room again and returns what is new of it.
-func (t *Table) see(k storage.RoomKey, v *view) (n RoomNews, some bool) {
-	was, is := v.room, t.look(k)
+// update builds the state of a room again and returns the changes. Users in renamed get an event in any case.
+func (t *Table) update(k storage.RoomKey, v *watchedRoom, renamed map[User]struct{}) (n RoomNews, some bool) {
+	was, is := v.room, t.build(k)
 	is.V = was.V
 	v.room = is
 	n = RoomNews{Key: k, Room: is}
 	switch {
 	case was.Count != is.Count:
 		is.V++
-		n.Turned = true
+		n.ModeChanged = true
 	case !is.Count:
-		n.Events = compare(was.Online, is.Online, is.V)
+		n.Events = rosterEvents(was.Online, is.Online, is.V, func(user string) bool {
+			_, ok := renamed[User{k.NS, user}]
+			return ok
+		})
 		is.V += uint64(len(n.Events))
 	}
-	if v.users != is.Users || v.connections != is.Connections {
-		if n.Occupancy = t.now-v.at >= occupancyEvery; n.Occupancy {
-			t.tellsOccupancy(v)
+	if v.sentUsers != is.Users || v.sentConnections != is.Connections {
+		if n.Occupancy = t.now-v.sentAt >= occupancyEvery; n.Occupancy {
+			t.takeOccupancy(v)
 		} else {
-			t.late[k] = struct{}{}
+			t.lateOccupancy[k] = struct{}{}
 		}
 	}
-	return n, n.Turned || len(n.Events) > 0 || n.Occupancy
+	return n, n.ModeChanged || len(n.Events) > 0 || n.Occupancy
 }
 
-// tellsOccupancy notes that it is told now, and reports whether it is another one.
-func (t *Table) tellsOccupancy(v *view) bool {
-	if v.users == v.room.Users && v.connections == v.room.Connections {
+// takeOccupancy records the occupancy as sent. It returns false if it has not changed since it was last sent.
+func (t *Table) takeOccupancy(v *watchedRoom) bool {
+	if v.sentUsers == v.room.Users && v.sentConnections == v.room.Connections {
 		return false
 	}
-	v.users, v.connections, v.at = v.room.Users, v.room.Connections, t.now
+	v.sentUsers, v.sentConnections, v.sentAt = v.room.Users, v.room.Connections, t.now
 	return true
 }
 
-// compare returns what turns one roster into another, numbered after v.
-func compare(was, is []Online, v uint64) (out []Event) {
+// rosterEvents returns the events that turn the roster was into the roster is, numbered from v+1.
+func rosterEvents(was, is []Online, v uint64, renamed func(user string) bool) (out []Event) {
 	before := make(map[string]int, len(was))
 	for _, o := range was {
 		before[o.User] = o.Devices
@@ -229,13 +243,13 @@ func compare(was, is []Online, v uint64) (out []Event) {
 		delete(before, o.User)
 		switch {
 		case !there:
-			event("join", o.User, o.Devices)
-		case n != o.Devices:
-			event("update", o.User, o.Devices)
+			event(EventJoin, o.User, o.Devices)
+		case n != o.Devices || renamed(o.User):
+			event(EventUpdate, o.User, o.Devices)
 		}
 	}
 	for _, user := range slices.Sorted(maps.Keys(before)) {
-		event("leave", user, 0)
+		event(EventLeave, user, 0)
 	}
 	return out
 }

@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/madang-chat/madang/internal/wire"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -20,13 +21,13 @@ func deviceID(user, client string) storage.SessionID {
 	return storage.SessionID{NS: "chat", User: user, Client: client}
 }
 
-// world is several nodes with their tables, the connections there really are, and the links between the nodes.
+// world is several nodes with their tables, the real connections, and the links between the nodes.
 type world struct {
 	t     rapid.TB
 	now   int64
-	page  int // bytes of a page, about
+	page  int // approximate size of a page in bytes
 	nodes []*node
-	links map[[2]int]*wire // from, to
+	links map[[2]int]*link // from, to
 }
 
 type node struct {
@@ -43,14 +44,14 @@ type conn struct {
 	rooms map[string]bool
 }
 
-// wire carries pages from one node to another while it is up.
-type wire struct {
+// link carries pages from one node to another while it is up.
+type link struct {
 	up      bool
-	meeting *Meeting
-	old     [][]byte // pages that came
+	meeting *Sync
+	old     [][]byte // pages that have arrived
 }
 
-// follower is a reader who knows a roster and hears what is told of it.
+// follower is a reader who holds a copy of a roster and applies the events to it.
 type follower struct {
 	v      uint64
 	count  bool
@@ -60,7 +61,7 @@ type follower struct {
 }
 
 func newWorld(t rapid.TB, n int) *world {
-	w := &world{t: t, now: 1000, page: 24, links: map[[2]int]*wire{}}
+	w := &world{t: t, now: 1000, page: 24, links: map[[2]int]*link{}}
 	for i := range n {
 		w.nodes = append(w.nodes, &node{name: fmt.Sprint("n", i)})
 		w.start(i)
@@ -68,7 +69,7 @@ func newWorld(t rapid.TB, n int) *world {
 	for i := range n {
 		for k := range n {
 			if i != k {
-				w.links[[2]int{i, k}] = &wire{}
+				w.links[[2]int{i, k}] = &link{}
 				w.meet(i, k)
 			}
 		}
@@ -76,7 +77,7 @@ func newWorld(t rapid.TB, n int) *world {
 	return w
 }
 
-// start starts a node anew: the log says so to all.
+// start restarts a node; the log reports the new boot to all nodes.
 func (w *world) start(i int) {
 	n := w.nodes[i]
 	n.boot++
@@ -88,16 +89,16 @@ func (w *world) start(i int) {
 			n.table.NodeChanged(NodeState{o.name, o.boot, true})
 		}
 	}
-	n.table.page = w.page
+	n.table.pageSize = w.page
 	n.table.Turn(w.now)
 }
 
 func (w *world) meet(from, to int) {
 	l := w.links[[2]int{from, to}]
-	l.up, l.meeting = true, w.nodes[from].table.Meet(w.nodes[to].name)
+	l.up, l.meeting = true, w.nodes[from].table.SyncWith(w.nodes[to].name)
 }
 
-// carry takes one page over a link. lost: 0 nothing, 1 the page, 2 the answer.
+// carry carries one page over a link. With lost = 1 the page is lost, with 2 the answer.
 func (w *world) carry(from, to, lost int) (carried bool) {
 	l := w.links[[2]int{from, to}]
 	page := l.meeting.Page()
@@ -106,7 +107,7 @@ func (w *world) carry(from, to, lost int) (carried bool) {
 	}
 	answer := byte(0)
 	if l.up && lost != 1 {
-		answer = w.nodes[to].table.Heard(page)
+		answer = w.nodes[to].table.Receive(page)
 		l.old = append(l.old, page)
 	}
 	if lost == 2 || !l.up {
@@ -116,7 +117,7 @@ func (w *world) carry(from, to, lost int) (carried bool) {
 	return true
 }
 
-// settle lets all links carry what there is, and the time pass.
+// settle lets all links carry everything that is queued, and lets all grace periods end.
 func (w *world) settle() {
 	for at, l := range w.links {
 		if !l.up {
@@ -145,7 +146,7 @@ func (w *world) turn(ms int64) {
 	}
 }
 
-// hear applies news to what a reader knows.
+// hear applies the news of a room to its follower.
 func (w *world) hear(n *node, news *RoomNews) {
 	f := n.watched[news.Key]
 	if f == nil {
@@ -166,7 +167,7 @@ func (w *world) hear(n *node, news *RoomNews) {
 			f.online[e.User] = e.Devices
 		}
 	}
-	if news.Turned {
+	if news.ModeChanged {
 		f.v++
 		f.know(news.Room)
 	}
@@ -199,17 +200,17 @@ func (w *world) watch(i int, room string) {
 	n.watched[k] = f
 }
 
-// connect connects a device; older connections of it end where the nodes see each other.
+// connect connects a device. Its older connections end on all nodes that this one can reach.
 func (w *world) connect(i int, id storage.SessionID, guest bool) *conn {
 	n := w.nodes[i]
 	if old := n.conns[id]; old != nil {
-		w.end(i, id, Moved)
+		w.end(i, id, TakenOver)
 	}
 	for k, o := range w.nodes {
 		if k != i && w.links[[2]int{i, k}].up {
-			o.table.Back(id)
+			o.table.ConnectedElsewhere(id)
 			if o.conns[id] != nil {
-				w.end(k, id, Moved)
+				w.end(k, id, TakenOver)
 			}
 		}
 	}
@@ -218,11 +219,11 @@ func (w *world) connect(i int, id storage.SessionID, guest bool) *conn {
 	return c
 }
 
-func (w *world) end(i int, id storage.SessionID, how How) {
+func (w *world) end(i int, id storage.SessionID, how Ending) {
 	n := w.nodes[i]
 	c := n.conns[id]
-	if how != Gone {
-		n.table.Cut(c.d)
+	if how != Closed {
+		n.table.Interrupt(c.d)
 	}
 	for _, r := range slices.Sorted(maps.Keys(c.rooms)) {
 		n.table.Leave(c.d, roomKey(r))
@@ -246,7 +247,7 @@ func (w *world) set(i int, id storage.SessionID, room string, in bool) {
 	}
 }
 
-// check holds what every node says against the connections there are.
+// check compares the state on every node with the real connections.
 func (w *world) check(rooms, users []string) {
 	for _, room := range rooms {
 		devices, guests, who := map[string]map[string]bool{}, 0, map[string]bool{}
@@ -256,7 +257,7 @@ func (w *world) check(rooms, users []string) {
 					continue
 				}
 				who[id.User] = true
-				if c.d.person.guest {
+				if c.d.user.guest {
 					guests++
 					continue
 				}
@@ -304,22 +305,22 @@ func (w *world) check(rooms, users []string) {
 			if got, _ := n.table.UserNow(User{"chat", user}); got != len(there) {
 				w.t.Fatalf("%s says that %s has %d devices; there are %v", n.name, user, got, there)
 			}
-			if _, told := n.table.told[User{"chat", user}]; told != (len(there) > 0) {
+			if _, told := n.table.reported[User{"chat", user}]; told != (len(there) > 0) {
 				w.t.Fatalf("%s has told that %s is online: %v", n.name, user, told)
 			}
 		}
 	}
 }
 
-// empty checks that nothing is kept of what is gone.
+// empty checks that the tables keep nothing of devices, users and rooms that are gone.
 func (w *world) empty() {
 	for _, n := range w.nodes {
-		n.table.Active(true)
+		n.table.TakeActivity(true)
 		t := n.table
-		if len(t.devices)+len(t.users)+len(t.rooms)+len(t.told)+len(t.active)+len(t.late)+len(t.graces.all)+len(t.settles.all) > 0 {
-			w.t.Fatalf("%s keeps %d devices, %d users, %d rooms, %d told, %d active", n.name, len(t.devices), len(t.users), len(t.rooms), len(t.told), len(t.active))
+		if len(t.devices)+len(t.users)+len(t.rooms)+len(t.reported)+len(t.toCommit)+len(t.lateOccupancy)+len(t.graceEnds.items)+len(t.rejoinEnds.items) > 0 {
+			w.t.Fatalf("%s keeps %d devices, %d users, %d rooms, %d told, %d active", n.name, len(t.devices), len(t.users), len(t.rooms), len(t.reported), len(t.toCommit))
 		}
-		for name, o := range t.others {
+		for name, o := range t.remotes {
 			if len(o.rooms)+len(o.users) > 0 {
 				w.t.Fatalf("%s keeps %v of %s", n.name, o, name)
 			}
@@ -327,7 +328,8 @@ func (w *world) empty() {
 	}
 }
 
-// Whatever happens to connections, links, pages and nodes: when it is quiet, every node says what there is.
+// TestCountsDoNotDrift changes connections, links, pages and nodes at random. Afterwards every node must report the
+// real connections.
 func TestCountsDoNotDrift(t *testing.T) {
 	rooms, users, clients := []string{"r", "s"}, []string{"ann", "bob", "cat"}, []string{"p", "l"}
 	rapid.Check(t, func(rt *rapid.T) {
@@ -354,7 +356,7 @@ func TestCountsDoNotDrift(t *testing.T) {
 			"end": func(*rapid.T) {
 				i, id, _ := draw()
 				if w.nodes[i].conns[id] != nil {
-					w.end(i, id, []How{Gone, Cut}[one(2, "how")])
+					w.end(i, id, []Ending{Closed, Interrupted}[one(2, "how")])
 				}
 			},
 			"turn": func(*rapid.T) { w.turn([]int64{100, 900, 2500, testGrace}[one(4, "ms")]) },
@@ -369,7 +371,7 @@ func TestCountsDoNotDrift(t *testing.T) {
 				from := one(3, "from")
 				to := (from + 1 + one(2, "to")) % 3
 				if old := w.links[[2]int{from, to}].old; len(old) > 0 {
-					w.nodes[to].table.Heard(old[one(len(old), "which")])
+					w.nodes[to].table.Receive(old[one(len(old), "which")])
 				}
 			},
 			"cut a link": func(*rapid.T) {
@@ -380,7 +382,7 @@ func TestCountsDoNotDrift(t *testing.T) {
 				from := one(3, "from")
 				w.meet(from, (from+1+one(2, "to"))%3)
 			},
-			"lose a node": func(*rapid.T) { // and it comes back, as it was
+			"lose a node": func(*rapid.T) { // and it comes back with the same boot
 				n := w.nodes[one(3, "node")]
 				for _, up := range []bool{false, true} {
 					for _, o := range w.nodes {
@@ -406,7 +408,7 @@ func TestCountsDoNotDrift(t *testing.T) {
 		w.check(rooms, users)
 		for i, n := range w.nodes {
 			for id := range maps.Clone(n.conns) {
-				w.end(i, id, Gone)
+				w.end(i, id, Closed)
 			}
 		}
 		w.settle()
@@ -415,7 +417,8 @@ func TestCountsDoNotDrift(t *testing.T) {
 	})
 }
 
-// While a phone is in a tunnel nobody hears of it: it is back on the same node, or on another.
+// TestTunnel cuts a connection for less than the grace period. The device comes back on the same node or on a different
+// node, and readers get no event.
 func TestTunnel(t *testing.T) {
 	for _, back := range []int{0, 1} {
 		w := newWorld(t, 2)
@@ -441,13 +444,13 @@ func TestTunnel(t *testing.T) {
 				}
 			}
 		}
-		w.end(0, id, Cut)
+		w.end(0, id, Interrupted)
 		quiet(20_000)
 		w.connect(back, id, false)
 		quiet(500)
 		w.set(back, id, "r", true)
 		quiet(100_000)
-		w.end(back, id, Gone)
+		w.end(back, id, Closed)
 		w.turn(100)
 		w.settle()
 		for _, n := range w.nodes {
@@ -458,7 +461,8 @@ func TestTunnel(t *testing.T) {
 	}
 }
 
-// Another connection of a device takes over, here or there: nobody hears of it.
+// TestTakeOver lets a new connection of a device take over, on the same node and on a different node. Readers get no
+// event.
 func TestTakeOver(t *testing.T) {
 	w := newWorld(t, 2)
 	id := deviceID("ann", "phone")
@@ -481,7 +485,7 @@ func TestTakeOver(t *testing.T) {
 	}
 }
 
-// The log alone says whether a node lives: what a lost one told counts no more, until it is back.
+// TestLostNode checks that the data of a node counts only while the log says that the node is up.
 func TestLostNode(t *testing.T) {
 	w := newWorld(t, 2)
 	for i := range w.nodes {
@@ -516,8 +520,8 @@ func TestLostNode(t *testing.T) {
 	}
 }
 
-// One who does not come back leaves when the grace is over, and not before; one who comes back and does not read the room
-// leaves it a moment later.
+// TestGraceEnds checks that a device that does not come back leaves its rooms exactly when the grace period ends. A
+// device that comes back but does not read the room leaves it after a shorter time.
 func TestGraceEnds(t *testing.T) {
 	w := newWorld(t, 1)
 	n := w.nodes[0]
@@ -529,8 +533,8 @@ func TestGraceEnds(t *testing.T) {
 	}
 	w.turn(100)
 	f := n.watched[roomKey("r")]
-	w.end(0, ann, Cut)
-	w.end(0, bob, Cut)
+	w.end(0, ann, Interrupted)
+	w.end(0, bob, Interrupted)
 	w.turn(testGrace - 100)
 	if len(f.online) != 2 {
 		t.Fatalf("before the end of the grace there are %v", f.online)
@@ -540,7 +544,7 @@ func TestGraceEnds(t *testing.T) {
 	if len(f.online) != 1 || f.online["bob"] != 1 {
 		t.Fatalf("after it there are %v", f.online)
 	}
-	w.turn(settle)
+	w.turn(rejoinTime)
 	if len(f.online) != 0 {
 		t.Fatalf("one who is back and reads nothing is there: %v", f.online)
 	}
@@ -549,10 +553,11 @@ func TestGraceEnds(t *testing.T) {
 	}
 }
 
-// From 101 on a room has no roster, and below 80 it has one again, on all nodes alike.
+// TestRosterOrCount checks that a room with more than 100 users has a count instead of a roster. Below 80 users it has
+// a roster again, on all nodes.
 func TestRosterOrCount(t *testing.T) {
 	w := newWorld(t, 3)
-	for i := range 2 { // and none on the third
+	for i := range 2 { // the third node has no watcher
 		w.watch(i, "r")
 	}
 	of := func(i int) storage.SessionID { return deviceID(fmt.Sprint("u", i), "d") }
@@ -585,7 +590,7 @@ func TestRosterOrCount(t *testing.T) {
 		}
 		for n > want {
 			n--
-			w.end(n%3, of(n), Gone)
+			w.end(n%3, of(n), Closed)
 		}
 	}
 	for _, step := range []struct {
@@ -599,7 +604,7 @@ func TestRosterOrCount(t *testing.T) {
 	w.empty()
 }
 
-// Five thousand who leave at once cost one word a second about how many are left, and no more.
+// TestMassLeaving checks that 5,000 users who leave at once cause one occupancy message a second.
 func TestMassLeaving(t *testing.T) {
 	w := newWorld(t, 1)
 	w.watch(0, "r")
@@ -616,8 +621,8 @@ func TestMassLeaving(t *testing.T) {
 	}
 	told := 0
 	for i := range many {
-		w.end(0, deviceID(fmt.Sprint("u", i), "d"), Gone)
-		if i%100 == 0 { // in five seconds
+		w.end(0, deviceID(fmt.Sprint("u", i), "d"), Closed)
+		if i%100 == 0 { // every 100 ms, for 5 s
 			before := f.told
 			w.turn(100)
 			if f.told != before {
@@ -631,7 +636,7 @@ func TestMassLeaving(t *testing.T) {
 	}
 }
 
-// The log is told of a user's activity once a minute, and of the last before they left.
+// TestActive checks that a user's activity is committed once a minute, and once more after the user has left.
 func TestActive(t *testing.T) {
 	w := newWorld(t, 1)
 	tb := w.nodes[0].table
@@ -639,7 +644,7 @@ func TestActive(t *testing.T) {
 	clock := int64(1_000_000)
 	d := tb.Connect(id, false, clock)
 	written := func(all bool) (out []int64) {
-		for _, a := range tb.Active(all) {
+		for _, a := range tb.TakeActivity(all) {
 			out = append(out, a.At)
 		}
 		return out
@@ -651,14 +656,14 @@ func TestActive(t *testing.T) {
 		}
 	}
 	expect("after CONNECT", written(false), clock)
-	for range 120 { // a message each second
+	for range 120 { // one message a second
 		clock += 1000
-		tb.Act(d, clock)
+		tb.RecordActivity(d, clock)
 	}
 	expect("once", written(false), clock)
-	tb.Act(d, clock+1000)
+	tb.RecordActivity(d, clock+1000)
 	expect("within the minute", written(false))
-	tb.End(d, Gone, clock+2000)
+	tb.End(d, Closed, clock+2000)
 	expect("and when it ends", written(false))
 	w.turn(activeEvery)
 	expect("a minute later", written(false), clock+2000)
@@ -669,16 +674,16 @@ func TestActive(t *testing.T) {
 		t.Errorf("%d devices, active at %d", n, at)
 	}
 	d = tb.Connect(id, false, clock+3000)
-	tb.End(d, Gone, clock+4000)
+	tb.End(d, Closed, clock+4000)
 	expect("when the node stops", written(true), clock+4000)
 	tb.Connect(deviceID("guest~1", "x"), true, clock)
 	expect("of guests", written(true))
 }
 
-// A long table is told in many pages, and what is lost on the way is told again.
+// TestPages sends a long table in many pages. Lost pages are sent again.
 func TestPages(t *testing.T) {
 	w := newWorld(t, 2)
-	w.nodes[0].table.page = pageMost
+	w.nodes[0].table.pageSize = maxPage
 	const many = 3000
 	for i := range many {
 		id := deviceID(strings.Repeat("u", 30)+fmt.Sprint(i), "d")
@@ -692,12 +697,12 @@ func TestPages(t *testing.T) {
 	if pages < 10 {
 		t.Errorf("%d pages", pages)
 	}
-	o := w.nodes[1].table.others["n0"]
+	o := w.nodes[1].table.remotes["n0"]
 	if len(o.users) != many || len(o.rooms) != many/10 {
 		t.Fatalf("%d users and %d rooms were told in %d pages", len(o.users), len(o.rooms), pages)
 	}
-	for i := range many { // unseen by the other
-		w.end(0, deviceID(strings.Repeat("u", 30)+fmt.Sprint(i), "d"), Gone)
+	for i := range many { // while the other node gets no pages
+		w.end(0, deviceID(strings.Repeat("u", 30)+fmt.Sprint(i), "d"), Closed)
 	}
 	w.links[[2]int{0, 1}].up = false
 	for range 10 {
@@ -707,7 +712,7 @@ func TestPages(t *testing.T) {
 	w.empty()
 }
 
-func FuzzHeard(f *testing.F) {
+func FuzzReceive(f *testing.F) {
 	w := newWorld(f, 2)
 	for i := range 3 {
 		id := deviceID(fmt.Sprint("u", i), "d")
@@ -719,10 +724,10 @@ func FuzzHeard(f *testing.F) {
 	f.Fuzz(func(t *testing.T, page []byte) {
 		tb := New("n1", 1, testGrace)
 		tb.NodeChanged(NodeState{"n0", 1, true})
-		tb.Heard(page)
+		tb.Receive(page)
 		tb.Watch(roomKey("r"))
 		tb.Turn(1000)
-		r := &reader{b: page}
+		r := pageReader{wire.Reader{Rest: page}}
 		if _, err := r.header(); err != nil {
 			return
 		}
@@ -731,14 +736,14 @@ func FuzzHeard(f *testing.F) {
 			if err != nil || !ok {
 				return
 			}
-			// What was understood is written as it was read.
+			// Encoding a decoded item and decoding it again must give the same item.
 			var b []byte
 			if it.room.Room != "" {
-				b = appendRoom(nil, it.room, &it.there)
+				b = appendRoom(nil, it.room, &it.roomPart)
 			} else {
-				b = appendUser(nil, it.user, it.of)
+				b = appendUser(nil, it.user, it.userPart)
 			}
-			again, ok, err := (&reader{b: b}).next()
+			again, ok, err := (&pageReader{wire.Reader{Rest: b}}).next()
 			if err != nil || !ok || fmt.Sprint(again) != fmt.Sprint(it) {
 				t.Fatalf("%+v became %+v, %v", it, again, err)
 			}

@@ -4,11 +4,8 @@ import (
 	"errors"
 	"net"
 	"net/netip"
-	"os"
 	"sync/atomic"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/madang-chat/madang/internal/clock"
 )
@@ -19,12 +16,12 @@ const (
 	logEvery   = 10 * time.Second
 )
 
-// accept calls next, which accepts a connection and must not block for long with it, until the listener is closed. No
-// error but that ends it: out of descriptors or memory it waits, from 5 ms up to 1 s, and tries again, while the kernel
-// keeps the clients in its queue.
+// accept calls next, which accepts one connection, until the listener is closed. next must not block for long with
+// that connection. No other error ends the loop. Without free descriptors or memory it waits 5 ms, later up to 1 s,
+// and tries again; the kernel keeps the clients in its queue meanwhile.
 func (l *Listener) accept(next func() error) {
 	var wait time.Duration
-	arriving := courtesy{traffic: l.cfg.Traffic}
+	arriving := yielder{traffic: l.cfg.Traffic}
 	for {
 		l.sleep(arriving.pause(0))
 		err := next()
@@ -45,7 +42,7 @@ func (l *Listener) accept(next func() error) {
 	}
 }
 
-// sleep waits, until the listener is closed at most.
+// sleep waits for d, or until the listener is closed.
 func (l *Listener) sleep(d time.Duration) {
 	if d <= 0 {
 		return
@@ -56,9 +53,9 @@ func (l *Listener) sleep(d time.Duration) {
 	}
 }
 
-// acceptNet accepts a connection that net and the runtime look after.
+// acceptNet accepts a connection that uses net and the poller of the Go runtime.
 func (l *Listener) acceptNet() (*socket, error) {
-	tcp, err := l.tcp.AcceptTCP()
+	tcp, err := l.acceptTCP()
 	if err != nil {
 		return nil, err
 	}
@@ -70,54 +67,15 @@ func (l *Listener) acceptNet() (*socket, error) {
 	return s, nil
 }
 
-// acceptDescriptor accepts a connection that a poller of the listener looks after.
-func (l *Listener) acceptDescriptor() (*descriptor, netip.AddrPort, error) {
-	var (
-		fd    int
-		peer  unix.Sockaddr
-		errno error
-	)
-	err := l.raw.Read(func(s uintptr) bool {
-		for {
-			fd, peer, errno = unix.Accept4(int(s), unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC)
-			switch errno {
-			case unix.EINTR, unix.ECONNABORTED: // the client has gone already
-			default:
-				return errno != unix.EAGAIN
-			}
-		}
-	})
-	if err != nil { // what the runtime says of a file that was closed is no error of net or os
-		return nil, netip.AddrPort{}, net.ErrClosed
-	}
-	if errno != nil {
-		return nil, netip.AddrPort{}, os.NewSyscallError("accept4", errno)
-	}
-	l.accepted.Add(1)
-	d, err := newDescriptor(fd, l.pollers[fd%len(l.pollers)])
-	return d, sockaddr(peer), err
-}
-
-// sockaddr is the address in a. It has no zone, which link-local addresses have, since nothing here asks for one.
-func sockaddr(a unix.Sockaddr) netip.AddrPort {
-	switch a := a.(type) {
-	case *unix.SockaddrInet4:
-		return netip.AddrPortFrom(netip.AddrFrom4(a.Addr), uint16(a.Port))
-	case *unix.SockaddrInet6:
-		return unmapped(netip.AddrPortFrom(netip.AddrFrom16(a.Addr), uint16(a.Port)))
-	}
-	return netip.AddrPort{}
-}
-
 func unmapped(a netip.AddrPort) netip.AddrPort { return netip.AddrPortFrom(a.Addr().Unmap(), a.Port()) }
 
-// logGate lets one log line through every ten seconds.
+// logGate allows one log line every ten seconds.
 type logGate struct {
 	next atomic.Int64 // ns after base
 	held atomic.Int64
 }
 
-// pass says whether to log now, and for how many events since the last line that is.
+// pass reports whether to log now, and returns the number of events since the last line.
 func (g *logGate) pass() (events int64, ok bool) {
 	g.held.Add(1)
 	now := int64(clock.Since(base)) + 1

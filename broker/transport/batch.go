@@ -6,42 +6,43 @@ import (
 )
 
 const (
-	batchSends = 32                     // with one system call, in which no goroutine has the thread's processor
-	batchBytes = batchSends * (2 << 10) // that are held for it, of all pieces together
-	batchFew   = 3                      // so many are sent one by one: the call for many costs as much
+	// batchSends is the number of sends in one system call. The call keeps a processor from other goroutines.
+	batchSends = 32
+	batchBytes = batchSends * (2 << 10) // total size of the pieces held for one call
+	batchFew   = 3                      // up to this many are sent one by one: the batch call costs as much
 )
 
-// Batch sends to many connections with one system call, where the kernel lets it (io_uring, Linux 5.17). One goroutine uses
-// it.
+// Batch sends to many connections with one system call, where the kernel offers it (io_uring, Linux 5.17). It must be
+// used by one goroutine.
 type Batch struct {
 	ring  *ring
 	sends []batched
-	bytes []byte // pieces that are held
-	era   uint64 // rises when they are held no more
+	bytes []byte // memory of the held pieces
+	era   uint64 // counts calls of Send; a Held of an earlier era is no longer valid
 	each  func(user uint64, n int, errno syscall.Errno)
 }
 
-// batched is one send: of a piece, or of what the connection has queued.
+// batched is one send: either a piece, or the queue of the connection.
 type batched struct {
 	c *Conn
-	h Held // none: what is queued
-	// out is what the socket takes as it is; wmu is held then, from when that was found to the end of the send. nil: the
-	// usual way, or it has been sent.
+	h Held // the zero value means: send the queue
+	// out is the memory that the socket gets without a copy. While it is set, wmu is held. It is nil when the send
+	// goes through Conn.Send or Conn.Flush, and after the send.
 	out []byte
-	own bool // the usual way
+	own bool // send through Conn.Send or Conn.Flush
 }
 
-// Held is a piece of memory that a Batch keeps, framed for those connections that have frames.
+// Held is a piece of memory that a Batch keeps. It has a frame header for connections that use frames.
 type Held struct {
 	framed []byte
 	header int
 	era    uint64
 }
 
-// Bytes is the piece, which may be changed until it is first added.
+// Bytes returns the piece. The caller may change it until the first Add.
 func (h Held) Bytes() []byte { return h.framed[h.header:] }
 
-// NewBatch fails where the kernel does not offer it, or does not do it: then everything is sent by Conn.Send.
+// NewBatch returns an error where the kernel does not support io_uring or refuses it. The caller then uses Conn.Send.
 func NewBatch() (*Batch, error) {
 	r, err := newRing(batchSends)
 	if err != nil {
@@ -55,10 +56,10 @@ func NewBatch() (*Batch, error) {
 	return b, nil
 }
 
-// Full reports whether no more can be added before Send.
+// Full reports whether the batch takes no more sends before the next Send.
 func (b *Batch) Full() bool { return len(b.sends) == cap(b.sends) }
 
-// Hold copies a piece until the next Send. ok is false when there is no room for it beside those that are held.
+// Hold copies a piece and keeps it until the next Send. ok is false when the batch has no memory left for it.
 func (b *Batch) Hold(p []byte) (h Held, ok bool) {
 	at := len(b.bytes)
 	if at+headroom+len(p) > cap(b.bytes) {
@@ -71,21 +72,23 @@ func (b *Batch) Hold(p []byte) (h Held, ok bool) {
 	return h, true
 }
 
-// Holds reports whether h has not been given up by a Send.
+// Holds reports whether h is still valid. Send invalidates it.
 func (b *Batch) Holds(h Held) bool { return h.era == b.era }
 
-// Add puts a send of h to c into a batch that is not full: what Conn.Send does, but that a connection whose queue is full is
-// closed. It is worth it where Takes says so.
+// Add adds a send of h to c. The batch must not be full. It has the effect of Conn.Send, except that a connection
+// whose queue is full is closed. Add saves time only where Takes returns true.
 func (b *Batch) Add(c *Conn, h Held) { b.sends = append(b.sends, batched{c: c, h: h}) }
 
-// Takes reports whether sends to c go with others: TLS makes bytes of its own for each connection.
+// Takes reports whether sends to c can share a system call. With TLS each connection has its own bytes, so they
+// cannot.
 func (b *Batch) Takes(c *Conn) bool { return c.tls == nil }
 
-// AddFlush is Add for what Conn.Flush does.
+// AddFlush adds a send with the effect of Conn.Flush.
 func (b *Batch) AddFlush(c *Conn) { b.sends = append(b.sends, batched{c: c}) }
 
-// Send does what was added, with one system call for all whose sockets take something as it is, and gives up what is held.
-// Errors end the connections. It returns how many went with one call.
+// Send executes the added sends and invalidates the held pieces. One system call serves all connections whose sockets
+// can take the bytes without a copy. An error closes the connection that it concerns. Send returns the number of
+// sends that shared the call.
 func (b *Batch) Send() (together int) {
 	direct := 0
 	for i := range b.sends {
@@ -101,7 +104,7 @@ func (b *Batch) Send() (together int) {
 			s.alone()
 		}
 	}
-	for i := range b.sends { // these may take their time: nothing is locked any more
+	for i := range b.sends { // these may take longer; no lock is held any more
 		if s := &b.sends[i]; s.own {
 			s.usual()
 		}
@@ -112,7 +115,7 @@ func (b *Batch) Send() (together int) {
 	return together
 }
 
-// together sends what is direct with one call. It returns how many it left.
+// together executes the direct sends with one call. It returns how many the kernel did not process.
 func (b *Batch) together() (left int) {
 	for i := range b.sends {
 		if s := &b.sends[i]; s.out != nil {
@@ -123,8 +126,8 @@ func (b *Batch) together() (left int) {
 	return left
 }
 
-// begin finds what can be given to the socket as it is, and then keeps wmu. It waits for no lock: who has it may take long,
-// and others are locked already.
+// begin looks for bytes that the socket can get without a copy, and then keeps wmu locked. It never waits for a lock:
+// the holder may take long, and the batch holds locks of other connections.
 func (s *batched) begin() bool {
 	c := s.c
 	if c.tls == nil && c.wmu.TryLock() {
@@ -145,8 +148,8 @@ func (s *batched) begin() bool {
 	return !s.own
 }
 
-// came deals with what became of a send of many. Why the kernel took none may be a matter of the call for many: the socket
-// is asked itself.
+// came handles the result of one send of the shared call. An error may concern the shared call itself, so the send is
+// repeated with its own system call.
 func (s *batched) came(n int, errno syscall.Errno) {
 	if errno != 0 && errno != syscall.EAGAIN {
 		s.alone()
@@ -155,13 +158,13 @@ func (s *batched) came(n int, errno syscall.Errno) {
 	s.end(n, errno)
 }
 
-// alone sends out with a call of its own.
+// alone sends out with its own system call.
 func (s *batched) alone() {
 	n, errno := send(s.c.fd, s.out)
 	s.end(n, errno)
 }
 
-// end deals with what the socket took of out, or why it took nothing.
+// end handles the result of the send: the number of bytes that the socket took, or the error.
 func (s *batched) end(n int, errno syscall.Errno) {
 	defer s.c.wmu.Unlock()
 	s.out = nil
@@ -175,16 +178,16 @@ func (s *batched) end(n int, errno syscall.Errno) {
 	}
 }
 
-// usual is Conn.Flush or Conn.Send.
+// usual sends with Conn.Flush or Conn.Send.
 func (s *batched) usual() {
 	if s.h.framed == nil {
 		_, _ = s.c.Flush()
 		return
 	}
 	if _, err := s.c.Send(s.h.Bytes()); err != nil && s.c.open.Load() {
-		_ = s.c.Close() // it would miss the piece
+		_ = s.c.Close() // the client would miss the piece
 	}
 }
 
-// Close gives the ring back. Nothing waits.
+// Close frees the ring. No send may be in progress.
 func (b *Batch) Close() error { return b.ring.close() }

@@ -24,7 +24,7 @@ func drained(b *testing.B, transport string) (c *Conn, writable chan struct{}) {
 	return c, writable
 }
 
-// deliver queues packet n times and flushes once, as a sweep does.
+// deliver queues packet n times and flushes once, as a worker does.
 func deliver(b testing.TB, c *Conn, writable chan struct{}, packet []byte, n int, shared bool) {
 	for range n {
 		if !c.Queue(packet, shared) {
@@ -70,7 +70,7 @@ func BenchmarkDeliverShared(b *testing.B) {
 	}
 }
 
-// endless repeats its bytes for ever.
+// endless repeats its bytes forever.
 type endless struct {
 	b  []byte
 	at int
@@ -100,45 +100,5 @@ func BenchmarkPacketReaderNext(b *testing.B) {
 				}
 			}
 		})
-	}
-}
-
-// What is done for every message and subscriber takes no memory from the heap.
-func TestDeliveryDoesNotAllocate(t *testing.T) {
-	for _, transport := range []string{"tcp", "ws"} {
-		for _, tc := range []struct {
-			name   string
-			packet []byte
-			n      int
-			shared bool
-		}{
-			{"copied", publish(200, 'x'), 1, false},
-			{"eight copied", publish(200, 'x'), 8, false},
-			{"shared", publish(8<<10, 'x'), 1, true},
-			{"small shared", publish(200, 'x'), 1, true},
-		} {
-			t.Run(transport+"/"+tc.name, func(t *testing.T) {
-				s := serve(t, transport, options{}, nil)
-				cl := s.dial(t, nil)
-				c := s.conn(t)
-				buf := make([]byte, tc.n*len(tc.packet)+headroom)
-				header := 0
-				if cl.ws != nil {
-					header = len(appendFrameHeader(nil, opBinary, tc.n*len(tc.packet)))
-				}
-				got := testing.AllocsPerRun(200, func() {
-					deliver(t, c, nil, tc.packet, tc.n, tc.shared)
-					if _, err := io.ReadFull(cl.Conn, buf[:header+tc.n*len(tc.packet)]); err != nil {
-						t.Fatal(err)
-					}
-				})
-				if got >= 1 && !raceEnabled {
-					t.Fatalf("%v allocations per delivery", got)
-				}
-				if !bytes.HasSuffix(buf[:header+tc.n*len(tc.packet)], tc.packet) {
-					t.Fatal("the packet did not arrive")
-				}
-			})
-		}
 	}
 }

@@ -3,47 +3,69 @@ package transport
 import (
 	"crypto/tls"
 	"errors"
-	"io"
 	"log/slog"
 	"net"
 	"net/netip"
-	"runtime/debug"
 	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/panics"
+)
+
+var (
+	// ErrTooLarge is wrapped by a TooLargeError: a packet announces more bytes than the reader allows.
+	ErrTooLarge = errors.New("packet too large")
+	// ErrMalformed means that the bytes are not an MQTT packet: the remaining length has more than four bytes.
+	ErrMalformed = errors.New("malformed remaining length")
+	// ErrTextFrame means that a WebSocket client sent text. MQTT is carried in binary frames only.
+	ErrTextFrame = errors.New("websocket: text frame: MQTT needs binary frames")
+	// ErrFrameTooLarge means that a frame would take its WebSocket message above the read limit.
+	ErrFrameTooLarge = errors.New("websocket: frame above the read limit")
+	// ErrFrame means that a WebSocket client broke the framing rules of RFC 6455.
+	ErrFrame = errors.New("websocket: protocol error")
+	// ErrUnreadAnswers means that a TLS client kept requesting key updates and did not read the answers.
+	ErrUnreadAnswers = errors.New("tls: answers to key updates are not read")
+	// ErrUntrustedPeer means that a peer outside trusted_proxies connected to a port with proxy_protocol.
+	ErrUntrustedPeer = errors.New("peer is not in trusted_proxies")
+	// ErrProxyHeader means that a connection did not start with a correct PROXY protocol v2 header.
+	ErrProxyHeader = errors.New("bad PROXY protocol header")
+	// ErrTooManyConnections means that the limit of a listener, of the node or of one address is reached.
+	ErrTooManyConnections = errors.New("too many connections")
+	// ErrHandshakeTimeout means that a client did not finish the PROXY header or the TLS handshake in time.
+	ErrHandshakeTimeout = errors.New("handshake timed out")
 )
 
 // DefaultQueueLimit is the hard limit of one connection's outgoing queue, in bytes, where the configuration sets none.
 const DefaultQueueLimit = 1 << 20
 
-// maxUnasked bounds the TLS answers (key updates, alerts) that wait for a client who asks for them and reads none.
+// maxUnasked limits the TLS answers (key updates, alerts) that wait for a client that requests them and does not
+// read.
 const maxUnasked = 16 << 10
 
-// lingerBytes is how much a closing connection reads and throws away at most, so that its last packets arrive.
+// lingerBytes limits how much a closing connection reads and discards, so that its last packets arrive.
 const lingerBytes = 16 << 20
 
 type connState uint8
 
 const (
 	stateOpen    connState = iota
-	stateClosing           // CloseAfterFlush: nothing more is queued or read, what is queued still goes out
+	stateClosing           // CloseAfterFlush was called: Queue and Read refuse, queued bytes are still sent
 	stateClosed
 )
 
-// base is what stall times are counted from.
+// base is the start of the clock for stall times.
 var base = clock.Now()
 
-// host is what the connections of one listener or handler share.
+// host holds what the connections of one listener or handler share.
 type host struct {
-	name   string
-	log    *slog.Logger
-	panics atomic.Int64
-	limit  atomic.Int64 // bytes in one outgoing queue
+	name      string
+	log       *slog.Logger
+	panics    atomic.Int64
+	recovered panics.Log
+	limit     atomic.Int64 // bytes in one outgoing queue
 }
 
 func newHost(name string, queueLimit int, log *slog.Logger) *host {
@@ -59,76 +81,68 @@ func (h *host) setLimit(queue int) {
 	h.limit.Store(int64(queue))
 }
 
-// Conn is one client connection: TCP, TLS or WebSocket, all the same to the broker.
+// Conn is one client connection over TCP, TLS or WebSocket. The broker uses all of them in the same way.
 //
-// Read belongs to one goroutine. Everything else may be called from any number of goroutines at
-// once, and nothing but Read waits for the client.
+// One goroutine calls Read. All other methods are safe for concurrent use, and only Read waits for the client.
 type Conn struct {
+	parking
 	host   *host
 	tcp    stream
-	desc   *descriptor // tcp, for plain MQTT over TCP; else nil
-	fd     uintptr     // of tcp; usable under wmu while gone is false
-	sock   *socket     // what tls.Conn or net/http holds; nil for plain MQTT over TCP
-	tls    *tls.Conn   // nil without TLS
-	ws     *wsConn     // nil without WebSocket
+	fd     uintptr   // descriptor of tcp; valid while wmu is held and gone is false
+	sock   *socket   // the connection below tls.Conn or net/http; nil for plain MQTT over TCP
+	tls    *tls.Conn // nil without TLS
+	ws     *wsConn   // nil without WebSocket
 	sendFn func(uintptr) bool
-	reader *PacketReader        // what reads while the Conn rests; nil = it never does
-	next   Handler              // and what goes on afterwards
-	first  func([]byte, func()) // see AwaitFirst; nil = it is over, or there is none
-	free   func()               // gives back a place under the limits, once the socket is closed; may be nil
-	end    func()               // called when nothing of the Conn is left; may be nil
+	free   func() // releases the connection's slot under the limits after the socket is closed; may be nil
+	end    func() // called when all goroutines of the Conn have ended; may be nil
 	remote netip.AddrPort
 	client netip.Addr // see Client
 
 	queued     atomic.Int64 // bytes of pending, sealed and wire
-	stalled    atomic.Int64 // since when the socket takes nothing, in ns after base; 0 = not stalled
+	stalled    atomic.Int64 // when the socket stopped taking bytes, in ns after base; 0 = not stalled
 	onWritable atomic.Pointer[func()]
 	open       atomic.Bool // state is stateOpen; written under mu
 
-	// wmu is held while bytes move from pending to the socket. wire, sendErr and waiting belong to the holder, or to
-	// the goroutine of park while parked is set.
-	wmu      sync.Mutex
-	gone     bool           // the descriptor is closed, or about to be
-	header   [headroom]byte // of the frame that sendDirect sends
-	wire     queue          // as the client will get it: framed and encrypted
-	sendErr  syscall.Errno
-	waiting  bool          // sendFn shall wait for room
-	parked   bool          // the socket is full; park owns wire
-	want     bool          // a Flush was told done=false since the Conn was parked
-	tailDone bool          // close frame and close_notify were made
-	finDone  bool          // our half of the connection is shut down
-	parkDone chan struct{} // closed when the newest park has ended; nil before the first
+	// wmu is held while bytes move from pending to the socket. The holder owns wire, sendErr and waiting; while
+	// sending is set, the background goroutine owns them.
+	wmu         sync.Mutex
+	gone        bool           // the descriptor is closed or is being closed
+	header      [headroom]byte // of the frame that sendDirect sends
+	wire        queue          // bytes in their final form: framed and encrypted
+	sendErr     syscall.Errno
+	waiting     bool          // sendFn waits for room in the socket
+	sending     bool          // the socket is full; a background goroutine owns wire
+	want        bool          // Flush returned done=false since sending was set
+	tailDone    bool          // the close frame and close_notify are in the queue
+	finDone     bool          // the sending half of the connection is shut down
+	sendingDone chan struct{} // closed when the newest background goroutine has ended; nil before the first one
 
-	// mu guards what follows. It is never held across a system call or a call of somebody else's code.
+	// mu guards the fields below. It is never held during a system call or a callback.
 	mu      sync.Mutex
 	pending queue // MQTT bytes as queued
-	sealed  queue // TLS records made of pending, or by tls.Conn itself while reading
+	sealed  queue // TLS records made from pending, or by tls.Conn itself while reading
 	state   connState
 	grace   *time.Timer // closes a closing Conn
 }
 
-// newConn makes a Conn of an accepted socket. For TLS and WebSocket the layers must have finished their handshakes;
-// from here on writes of the layers go to the queue.
+// newConn returns a Conn for an accepted socket. The TLS and WebSocket handshakes must be complete: from now on,
+// writes of these layers go to the queue.
 func newConn(h *host, tcp stream, remote netip.AddrPort) *Conn {
 	c := &Conn{host: h, tcp: tcp, fd: tcp.number(), remote: remote}
 	c.sendFn = c.sendOnce
-	if d, ok := tcp.(*descriptor); ok {
-		c.desc = d
-		d.rest = c
-	}
 	c.open.Store(true)
 	return c
 }
 
-// RemoteAddr is the client's real address: the one in the PROXY header or X-Forwarded-For when a trusted proxy sent
-// one (the port is 0 when the proxy did not tell it), else the peer's.
+// RemoteAddr returns the address of the client. Behind a trusted proxy it comes from the PROXY header or from
+// X-Forwarded-For; the port is 0 when the proxy does not send it.
 func (c *Conn) RemoteAddr() netip.AddrPort { return c.remote }
 
-// Client is what limits per address count the connection by (IPv6: the /64); invalid for one of a proxy that does not say
-// whose it is.
+// Client returns the address that limits per address use (IPv6: the /64). It is invalid for a connection of a trusted
+// proxy that does not send the client's address.
 func (c *Conn) Client() netip.Addr { return c.client }
 
-// Transport is "tcp", "tls", "ws" or "wss".
+// Transport returns "tcp", "tls", "ws" or "wss".
 func (c *Conn) Transport() string {
 	switch {
 	case c.ws == nil && c.tls == nil:
@@ -141,15 +155,15 @@ func (c *Conn) Transport() string {
 	return "wss"
 }
 
-// Listener is the name of the listener or handler that accepted the connection.
+// Listener returns the name of the listener or handler that accepted the connection.
 func (c *Conn) Listener() string { return c.host.name }
 
-// SetOnWritable sets the function that is called once after a Flush returned done=false, when everything queued has
-// gone out. It runs on a goroutine of the Conn and may call any method of it. It is not called once the Conn is closed
-// or closing. Set it before the first Flush.
+// SetOnWritable sets a function that is called once after Flush returned done=false, when all queued bytes are sent.
+// It runs on a goroutine of the Conn and may call any of its methods. It is not called when the Conn is closed or
+// closing. Set it before the first Flush.
 func (c *Conn) SetOnWritable(fn func()) { c.onWritable.Store(&fn) }
 
-// Read reads the MQTT byte stream. WebSocket frames are unwrapped, pings answered; a text frame is ErrTextFrame. After
+// Read reads the MQTT byte stream. It unwraps WebSocket frames and answers pings; a text frame is ErrTextFrame. After
 // Close or CloseAfterFlush it returns net.ErrClosed.
 func (c *Conn) Read(p []byte) (int, error) {
 	if len(p) == 0 {
@@ -171,7 +185,7 @@ func (c *Conn) Read(p []byte) (int, error) {
 			}
 		}
 		if n > 0 {
-			return n, nil // an error, if there was one, comes again
+			return n, nil // the next Read returns the error, if there was one
 		}
 		return 0, c.readError(err)
 	}
@@ -183,7 +197,7 @@ func (c *Conn) readSocket(p []byte) (int, error) {
 	}
 	n, err := c.tls.Read(p)
 	c.mu.Lock()
-	own := c.sealed.head != nil // alerts and key updates that tls.Conn wrote while reading
+	own := c.sealed.head != nil // tls.Conn wrote alerts or key updates while reading
 	c.mu.Unlock()
 	if own && !c.sendOwn() {
 		return 0, ErrUnreadAnswers
@@ -191,8 +205,8 @@ func (c *Conn) readSocket(p []byte) (int, error) {
 	return n, err
 }
 
-// sendOwn sends what tls.Conn wrote while reading, and returns false when too much of it waits for a full socket. Under
-// wmu nothing else is ever left in sealed.
+// sendOwn sends what tls.Conn wrote while reading. It returns false when too much of it waits for a full socket.
+// While wmu is held, sealed contains nothing else.
 func (c *Conn) sendOwn() bool {
 	c.wmu.Lock()
 	defer c.wmu.Unlock()
@@ -202,66 +216,7 @@ func (c *Conn) sendOwn() bool {
 	return c.sealed.n <= maxUnasked
 }
 
-// readLazily waits until bytes are there and only then takes r's buffer and fills it, so that a waiting client holds
-// none. For connections without TLS.
-func (c *Conn) readLazily(r *PacketReader) (int, error) {
-	if c.desc != nil {
-		return c.readDescriptor(r)
-	}
-	c.ws.reading.Store(true)
-	defer c.ws.reading.Store(false)
-	for {
-		if c.ws.err != nil {
-			return 0, c.readError(c.ws.err)
-		}
-		n, err := c.tcp.(*netStream).readWhenThere(r)
-		if err != nil {
-			return 0, c.readError(err)
-		}
-		if n = c.unframe(r.store.b[:n]); n > 0 {
-			return n, nil
-		}
-		r.release()
-	}
-}
-
-// readDescriptor is readLazily of plain MQTT over TCP. PUBACKs that come alone are handed over, and the wait goes on.
-func (c *Conn) readDescriptor(r *PacketReader) (int, error) {
-	for {
-		if err := c.desc.wait(); err != nil {
-			return 0, c.readError(err)
-		}
-		n, err := c.tryRead(r)
-		if n > 0 || err != nil {
-			return n, err
-		}
-	}
-}
-
-// tryRead fills r's buffer with what is there, without waiting. n is 0 when that is nothing, or PUBACKs alone.
-func (c *Conn) tryRead(r *PacketReader) (n int, err error) {
-	b := r.acquire()
-	n, errno := c.desc.recv(b)
-	switch {
-	case errno == syscall.EAGAIN:
-		r.release()
-		return 0, nil
-	case errno != 0:
-		r.release()
-		return 0, c.readError(c.desc.readError(errno))
-	case n == 0:
-		r.release()
-		return 0, c.readError(io.EOF)
-	}
-	rest := r.pubacks(b[:n])
-	if len(rest) == 0 {
-		r.release()
-		return 0, nil
-	}
-	return copy(b, rest), nil
-}
-
-// readError replaces an error that our own closing caused.
+// readError returns net.ErrClosed instead of an error that was caused by closing the Conn.
 func (c *Conn) readError(err error) error {
 	c.mu.Lock()
 	state := c.state
@@ -272,8 +227,8 @@ func (c *Conn) readError(err error) error {
 	return net.ErrClosed
 }
 
-// SetReadDeadline sets the time after which Read fails with os.ErrDeadlineExceeded; the zero time means never. It does
-// nothing on a closing Conn.
+// SetReadDeadline sets the time after which Read fails with os.ErrDeadlineExceeded; the zero time means never. On a
+// closing Conn it does nothing.
 func (c *Conn) SetReadDeadline(t time.Time) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -283,19 +238,19 @@ func (c *Conn) SetReadDeadline(t time.Time) error {
 	return c.tcp.SetReadDeadline(t)
 }
 
-// Close closes the connection at once. Bytes still queued are lost, and then the client sees a reset and not an end.
-// It may be called any number of times.
+// Close closes the connection at once. Queued bytes are lost; the client then gets a reset instead of an orderly end.
+// It may be called more than once.
 func (c *Conn) Close() error {
 	if !c.markClosed() {
 		return nil
 	}
-	c.wmu.Lock() // whoever sends now uses the descriptor's number: it must not become another connection's
+	c.wmu.Lock() // a sender uses the descriptor by number: the number must not be reused for another connection
 	c.gone = true
 	c.wmu.Unlock()
 	return c.closeSocket()
 }
 
-// markClosed makes the Conn a closed one, whose queue is empty. It returns false when it was one already.
+// markClosed closes the Conn's state and empties its queue. It returns false when the Conn was already closed.
 func (c *Conn) markClosed() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -305,7 +260,7 @@ func (c *Conn) markClosed() bool {
 	c.state = stateClosed
 	c.open.Store(false)
 	if c.queued.Load() > 0 {
-		_ = c.tcp.SetLinger(0) // nobody reads what is left: the kernel shall not keep it either
+		_ = c.tcp.SetLinger(0) // discard the kernel's buffer too: the client does not read it
 	}
 	c.queued.Add(-int64(c.pending.drop() + c.sealed.drop()))
 	if c.grace != nil {
@@ -325,14 +280,15 @@ func (c *Conn) closeSocket() error {
 	return c.tcp.Close()
 }
 
-// CloseAfterFlush ends the connection in an orderly way: Read returns net.ErrClosed from now on, Queue refuses, what is
-// queued (a DISCONNECT) still goes out, followed by a WebSocket close frame with code 1000 and TLS close_notify. After
-// grace, or when the client has closed its side too, the connection is closed. It does not block.
+// CloseAfterFlush closes the connection in order. Read returns net.ErrClosed from now on, and Queue refuses. Queued
+// bytes, such as a DISCONNECT, are still sent, followed by a WebSocket close frame with code 1000 and TLS
+// close_notify. The connection is closed after grace, or earlier when the client has closed its side. CloseAfterFlush
+// does not block.
 func (c *Conn) CloseAfterFlush(grace time.Duration) {
 	c.CloseWithStatus(grace, CloseNormal, "")
 }
 
-// CloseWithStatus is CloseAfterFlush with the code and reason of the WebSocket close frame. Other transports ignore
+// CloseWithStatus is CloseAfterFlush with a code and reason for the WebSocket close frame. Other transports ignore
 // both.
 func (c *Conn) CloseWithStatus(grace time.Duration, code int, reason string) {
 	c.mu.Lock()
@@ -354,17 +310,17 @@ func (c *Conn) CloseWithStatus(grace time.Duration, code int, reason string) {
 	c.wmu.Unlock()
 }
 
-// Handler serves a connection. It returns nil when it is done with it, or what shall be called, on another goroutine,
-// when the client says something more: see PacketReader.Idle.
+// Handler serves a connection. It returns nil when the connection is finished. Otherwise it returns the Handler that
+// another goroutine calls when the client sends more; see PacketReader.Idle.
 type Handler func(*Conn) Handler
 
-// run calls h, and what it returns, until the Conn rests or is done with. Then, or after a panic, it leaves nothing of
-// the connection behind.
+// run calls h and the Handlers that follow it, until the Conn is parked or finished. When the Conn is finished, or
+// after a panic, run closes it and waits for its goroutines.
 func (c *Conn) run(h Handler) {
-	resting := false
+	parked := false
 	defer func() {
-		if resting {
-			return // another goroutine may have it by now
+		if parked {
+			return // another goroutine may already own the Conn
 		}
 		if v := recover(); v != nil {
 			c.host.panicked(c, v)
@@ -377,19 +333,8 @@ func (c *Conn) run(h Handler) {
 	}()
 	for h != nil {
 		h = h(c)
-		switch {
-		case h == nil:
-		case c.first != nil:
-			c.next, resting = h, true
-			if !c.desc.lie() {
-				c.greet(nil)
-			}
+		if parked = h != nil && c.parkFor(h); parked {
 			return
-		case c.reader != nil:
-			c.next = h
-			if resting = c.desc.lie(); resting {
-				return
-			}
 		}
 	}
 	c.linger()
@@ -397,13 +342,12 @@ func (c *Conn) run(h Handler) {
 
 func (h *host) panicked(c *Conn, v any) {
 	h.panics.Add(1)
-	h.log.Error("connection handler panicked; the connection is closed", "listener", h.name, "remote", c.remote,
-		"panic", v, "stack", string(debug.Stack()))
+	h.recovered.Record(h.log, "connection handler panicked; the connection is closed", v, "listener", h.name, "remote", c.remote)
 }
 
-// linger lets a closing Conn finish: it waits until the queue has gone out and then reads until the client closes too.
-// Closing a socket with unread bytes would make the kernel send a reset, which can overtake the DISCONNECT. The timer
-// of CloseAfterFlush ends it.
+// linger completes the orderly end of a closing Conn. It waits until the queue is sent and then reads until the
+// client closes its side. If a socket with unread bytes were closed, the kernel would send a reset, which can
+// overtake the DISCONNECT. The timer of CloseAfterFlush limits the wait.
 func (c *Conn) linger() {
 	c.mu.Lock()
 	closing := c.state == stateClosing
@@ -415,7 +359,7 @@ func (c *Conn) linger() {
 		return
 	}
 	c.wmu.Lock()
-	_, _ = c.flush(false) // whoever closed the Conn may not have come to it yet
+	_, _ = c.flush(false) // the goroutine that closed the Conn may not have flushed yet
 	c.wmu.Unlock()
 	s := takeStore(storeSize)
 	defer s.free()
@@ -426,27 +370,15 @@ func (c *Conn) linger() {
 		}
 		left -= n
 	}
-	c.wait() // a client that shut down its half only may still be reading
+	c.wait() // a client that closed only its sending half may still read
 }
 
-// wait returns when no goroutine of the Conn is left. Without Close before it that is when the queue has gone out.
+// wait returns when no goroutine of the Conn is left. Unless Close was called, that is when the queue has been sent.
 func (c *Conn) wait() {
 	c.wmu.Lock()
-	done := c.parkDone
+	done := c.sendingDone
 	c.wmu.Unlock()
 	if done != nil {
 		<-done
 	}
-}
-
-// Left reports whether the client has closed the connection, as far as that is known without reading what it sent.
-func (c *Conn) Left() bool {
-	c.wmu.Lock()
-	defer c.wmu.Unlock()
-	if c.gone {
-		return true
-	}
-	var one [1]byte
-	n, _, err := unix.Recvfrom(int(c.fd), one[:], unix.MSG_PEEK|unix.MSG_DONTWAIT)
-	return err == nil && n == 0 || err != nil && !errors.Is(err, unix.EAGAIN) && !errors.Is(err, unix.EINTR)
 }

@@ -9,13 +9,13 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 )
 
-// sealBatch is how many bytes are framed or encrypted ahead of the socket.
+// sealBatch is how many bytes are framed or encrypted before the socket takes them.
 const sealBatch = 64 << 10
 
-// Queue appends b, whole MQTT packets, to the outgoing queue without sending and without blocking. With shared, b is
-// immutable from now on and may be referred to instead of copied: for one payload to many subscribers. It returns false,
-// and queues nothing, when the connection is closed, closing, or b does not fit under its hard byte limit; the caller
-// then closes it.
+// Queue appends b, which contains whole MQTT packets, to the outgoing queue. It neither sends nor blocks. With
+// shared, b must not change any more, and Queue may keep a reference instead of a copy: this serves one payload for
+// many subscribers. Queue returns false and queues nothing when the connection is closed or closing, or when b
+// exceeds the hard limit of the queue. The caller then closes the connection.
 func (c *Conn) Queue(b []byte, shared bool) bool {
 	n := int64(len(b))
 	c.mu.Lock()
@@ -29,11 +29,11 @@ func (c *Conn) Queue(b []byte, shared bool) bool {
 	return true
 }
 
-// Queued is the number of bytes that the socket has not taken yet, with the framing and TLS overhead of those that are
-// under way.
+// Queued returns the number of bytes that the socket has not taken yet. Framing and TLS overhead count for bytes that
+// are already framed or encrypted.
 func (c *Conn) Queued() int { return int(c.queued.Load()) }
 
-// StalledFor is how long the socket has taken nothing while bytes wait for it; 0 when it is not stalled.
+// StalledFor returns how long the socket has taken no bytes while some were waiting; 0 when it is not stalled.
 func (c *Conn) StalledFor() time.Duration {
 	since := c.stalled.Load()
 	if since == 0 {
@@ -42,18 +42,19 @@ func (c *Conn) StalledFor() time.Duration {
 	return max(clock.Since(base)-time.Duration(since), 1)
 }
 
-// Flush gives what is queued to the socket, with one system call where it fits, and never blocks. done=false without an
-// error means that the socket is full: the function of SetOnWritable is called once when everything has gone out, and
-// until then Flush returns false at once. After an error the connection is closed.
+// Flush sends the queue, with one system call if possible, and never blocks. done=false without an error means that
+// the socket is full. The function of SetOnWritable is then called once when all bytes are sent; until then Flush
+// returns false at once. After an error the connection is closed.
 func (c *Conn) Flush() (done bool, err error) {
 	c.wmu.Lock()
 	defer c.wmu.Unlock()
 	return c.flush(true)
 }
 
-// Send is Queue, with a copy of b, and Flush. While nothing waits for the socket, and there is no TLS, it gives b to the
-// socket as it is and copies only what that does not take: for one piece of memory to many subscribers. On a connection
-// that is closed or closing, or whose queue is full, it sends nothing and returns net.ErrClosed.
+// Send is Queue, with a copy of b, and Flush. If the queue is empty and there is no TLS, it passes b directly to the
+// socket. It then copies only the bytes that the socket does not take. This serves one piece of memory for many
+// subscribers. When the connection is closed or closing, or its queue is full, Send sends nothing and returns
+// net.ErrClosed.
 func (c *Conn) Send(b []byte) (done bool, err error) {
 	c.wmu.Lock()
 	defer c.wmu.Unlock()
@@ -66,13 +67,13 @@ func (c *Conn) Send(b []byte) (done bool, err error) {
 	return c.flush(true)
 }
 
-// direct reports whether bytes may be given to the socket as they are: nothing waits for it, and there is no TLS. The caller
+// direct reports whether the socket can get bytes without a copy: nothing is queued, and there is no TLS. The caller
 // holds wmu.
 func (c *Conn) direct() bool {
-	return c.tls == nil && !c.parked && c.queued.Load() == 0 && c.open.Load()
+	return c.tls == nil && !c.sending && c.queued.Load() == 0 && c.open.Load()
 }
 
-// sendDirect sends b, framed where the transport has frames. The caller holds wmu, and nothing else waits.
+// sendDirect sends b, with a frame header on WebSocket. The caller holds wmu, and the queue is empty.
 func (c *Conn) sendDirect(b []byte) (bool, error) {
 	var header []byte
 	if c.ws != nil {
@@ -82,7 +83,8 @@ func (c *Conn) sendDirect(b []byte) (bool, error) {
 	return c.sentDirect(header, b, n, errno)
 }
 
-// sentDirect deals with what the socket took of header and b, or why it took nothing. The caller holds wmu.
+// sentDirect handles the result of sending header and b: n bytes were taken, or errno says why none. The caller holds
+// wmu.
 func (c *Conn) sentDirect(header, b []byte, n int, errno syscall.Errno) (bool, error) {
 	if errno != 0 && errno != syscall.EAGAIN {
 		c.abandon()
@@ -98,15 +100,15 @@ func (c *Conn) sentDirect(header, b []byte, n int, errno syscall.Errno) (bool, e
 	c.wire.add(b[n-len(header):], false)
 	c.queued.Add(int64(c.wire.n))
 	c.note(true)
-	c.startPark(true)
+	c.startSending(true)
 	return false, nil
 }
 
-// flush is Flush under wmu. want says that the caller waits for onWritable.
+// flush is Flush for a caller that holds wmu. want requests the call of onWritable.
 func (c *Conn) flush(want bool) (bool, error) {
 	for {
-		if c.parked {
-			if c.closed() { // park is about to find out
+		if c.sending {
+			if c.closed() { // the background goroutine will notice it soon
 				return false, net.ErrClosed
 			}
 			c.want = c.want || want
@@ -115,7 +117,7 @@ func (c *Conn) flush(want bool) (bool, error) {
 		if c.wire.head == nil {
 			more, err := c.fill()
 			if err != nil {
-				c.abandon() // TLS can fail too, after an alert of its own
+				c.abandon() // TLS can fail too, after it wrote an alert
 				return false, err
 			}
 			if !more {
@@ -127,21 +129,21 @@ func (c *Conn) flush(want bool) (bool, error) {
 			return false, err
 		}
 		if c.wire.head != nil {
-			c.startPark(want)
+			c.startSending(want)
 			return false, nil
 		}
 	}
 }
 
-// single moves what is queued to wire, as flush does, and returns it where it is one piece of memory, else nil: then flush
-// is the way. The caller holds wmu.
+// single moves queued bytes to wire, as flush does, and returns them if they are one piece of memory. It returns nil
+// otherwise; the caller then uses flush. The caller holds wmu.
 func (c *Conn) single() []byte {
-	if c.parked || c.gone {
+	if c.sending || c.gone {
 		return nil
 	}
 	if c.wire.head == nil {
 		if more, err := c.fill(); err != nil || !more {
-			return nil // flush finds it too
+			return nil // flush gets the same result
 		}
 	}
 	if c.wire.head.next != nil {
@@ -150,7 +152,7 @@ func (c *Conn) single() []byte {
 	return c.wire.head.b
 }
 
-// took is what flush goes on with when the socket took n bytes of single, or why it took none.
+// took completes the send of the bytes from single: the socket took n bytes, or errno says why none.
 func (c *Conn) took(n int, errno syscall.Errno) (bool, error) {
 	if errno != 0 && errno != syscall.EAGAIN {
 		c.abandon()
@@ -163,29 +165,29 @@ func (c *Conn) took(n int, errno syscall.Errno) (bool, error) {
 	if whole {
 		return c.flush(true)
 	}
-	c.startPark(true)
+	c.startSending(true)
 	return false, nil
 }
 
-// startPark leaves wire to a goroutine. The caller holds wmu, and nothing is parked.
-func (c *Conn) startPark(want bool) {
+// startSending starts the background goroutine that sends wire. The caller holds wmu, and no such goroutine runs.
+func (c *Conn) startSending(want bool) {
 	c.want = want
-	c.parked = true
-	before := c.parkDone
-	c.parkDone = make(chan struct{})
-	go c.park(before, c.parkDone)
+	c.sending = true
+	before := c.sendingDone
+	c.sendingDone = make(chan struct{})
+	go c.sendInBackground(before, c.sendingDone)
 }
 
-// closed says whether Close has been called.
+// closed reports whether Close has been called.
 func (c *Conn) closed() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.state == stateClosed
 }
 
-// park sends wire as the socket takes it and ends when nothing is left or the connection is closed. before is the
-// channel of the park before this one, which may still be inside onWritable.
-func (c *Conn) park(before, done chan struct{}) {
+// sendInBackground sends wire as the socket takes it. It ends when nothing is left or the connection is closed. before is the
+// channel of the previous background goroutine, which may still run onWritable.
+func (c *Conn) sendInBackground(before, done chan struct{}) {
 	defer func() {
 		if v := recover(); v != nil {
 			c.host.panicked(c, v)
@@ -207,7 +209,7 @@ func (c *Conn) park(before, done chan struct{}) {
 			c.wmu.Unlock()
 			continue
 		}
-		c.parked = false
+		c.sending = false
 		want := c.want && err == nil && !c.finDone
 		c.want = false
 		if err != nil {
@@ -221,8 +223,8 @@ func (c *Conn) park(before, done chan struct{}) {
 	}
 }
 
-// fill moves queued bytes to the empty wire, framed and encrypted. It returns false when there is nothing to send. The
-// caller holds wmu.
+// fill moves queued bytes to the empty wire, framed and encrypted. It returns false when there is nothing to send.
+// The caller holds wmu.
 func (c *Conn) fill() (bool, error) {
 	for {
 		c.mu.Lock()
@@ -267,8 +269,8 @@ func (c *Conn) fill() (bool, error) {
 	}
 }
 
-// wrap turns MQTT bytes into a WebSocket frame, into TLS records, or into one inside the other. Without TLS the chunks
-// go to wire as they are, with TLS its records arrive in sealed.
+// wrap converts MQTT bytes to a WebSocket frame, to TLS records, or to a frame within TLS records. Without TLS the
+// chunks move to wire; with TLS the records arrive in sealed.
 func (c *Conn) wrap(batch *queue) error {
 	if c.ws != nil {
 		var header [headroom]byte
@@ -288,7 +290,7 @@ func (c *Conn) wrap(batch *queue) error {
 	return err
 }
 
-// wrapTail makes the last bytes of a closing connection: close frame and close_notify.
+// wrapTail writes the last bytes of a closing connection: the close frame and close_notify.
 func (c *Conn) wrapTail() error {
 	if c.ws != nil {
 		if err := c.wrapControl(c.ws.closeFrame); err != nil {
@@ -311,11 +313,12 @@ func (c *Conn) wrapControl(frame []byte) error {
 	return nil
 }
 
-// control sends a ping or pong. While the socket is full it is left out: the client has other things to read first.
+// control sends a ping or pong. It skips the frame while the socket is full, because the client has earlier bytes to
+// read.
 func (c *Conn) control(frame []byte) {
 	c.wmu.Lock()
 	defer c.wmu.Unlock()
-	if c.parked {
+	if c.sending {
 		return
 	}
 	c.mu.Lock()
@@ -327,7 +330,7 @@ func (c *Conn) control(frame []byte) {
 	_, _ = c.flush(false)
 }
 
-// seal takes the records that tls.Conn writes. It is called by tls.Conn only, under its lock.
+// seal queues the records that tls.Conn writes. Only tls.Conn calls it, under its lock.
 func (c *Conn) seal(p []byte) (int, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -339,8 +342,8 @@ func (c *Conn) seal(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// sendNow gives wire to the socket, as much as it takes now. The caller holds wmu, which keeps the descriptor open: the
-// runtime's own hold on it and its readiness are not needed to send without waiting.
+// sendNow sends as much of wire as the socket takes now. The caller holds wmu, which keeps the descriptor open. So
+// the call needs neither the runtime's reference to the descriptor nor its poller.
 func (c *Conn) sendNow() error {
 	if c.gone {
 		return net.ErrClosed
@@ -353,27 +356,15 @@ func (c *Conn) sendNow() error {
 	return nil
 }
 
-// sendWait gives wire to the socket as soon as that takes at least one byte. The caller owns wire.
-func (c *Conn) sendWait() error {
-	c.waiting, c.sendErr = true, 0
-	if err := c.tcp.writeWhen(c.sendFn); err != nil {
-		return err
-	}
-	if c.sendErr != 0 {
-		return c.sendError(c.sendErr)
-	}
-	return nil
-}
-
 func (c *Conn) sendError(errno syscall.Errno) error {
 	return &net.OpError{
 		Op: "write", Net: "tcp", Addr: net.TCPAddrFromAddrPort(c.remote), Err: os.NewSyscallError("send", errno),
 	}
 }
 
-// sendOnce sends what the socket takes. With waiting it runs inside the runtime's hold on the descriptor, and returning
-// false waits until the socket has room: the first try must come after that hold has begun, else a readiness event in
-// between would be lost.
+// sendOnce sends what the socket takes. With waiting, the runtime calls it and holds a reference to the descriptor;
+// the result false makes the runtime wait for room. The first attempt must run under that reference: otherwise a
+// readiness event before it would be lost.
 func (c *Conn) sendOnce(fd uintptr) bool {
 	progress := false
 	for c.wire.head != nil {
@@ -389,14 +380,14 @@ func (c *Conn) sendOnce(fd uintptr) bool {
 		c.wire.advance(n)
 		c.queued.Add(-int64(n))
 		if n < asked {
-			break // full; asking again would only be told so
+			break // the socket is full; another attempt would return EAGAIN
 		}
 	}
 	c.note(progress)
 	return progress || !c.waiting || c.wire.head == nil
 }
 
-// note keeps since when the socket takes nothing, after it took something of wire or nothing.
+// note updates the time since which the socket takes no bytes. progress means that the last send took some.
 func (c *Conn) note(progress bool) {
 	switch {
 	case c.wire.head == nil:
@@ -406,12 +397,13 @@ func (c *Conn) note(progress bool) {
 	}
 }
 
-// abandon drops wire after an error and closes the connection. The caller holds wmu and nobody is parked.
+// abandon drops wire after an error and closes the connection. The caller holds wmu, and no background goroutine
+// runs.
 func (c *Conn) abandon() {
 	c.queued.Add(-int64(c.wire.drop()))
 	if c.markClosed() {
 		c.gone = true
 		_ = c.closeSocket()
 	}
-	c.stalled.Store(0) // the last send may have come after the one in markClosed
+	c.stalled.Store(0) // the last send may have set it after markClosed
 }

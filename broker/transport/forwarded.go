@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// ClientAddr is the address of the client behind r: the rightmost address in X-Forwarded-For that is no trusted proxy,
-// when the peer itself is one, else the peer's. What stands left of an address that cannot be read is not believed.
-// The port is 0 when the proxy did not tell it.
+// ClientAddr returns the address of the client behind r. If the peer is a trusted proxy, that is the rightmost
+// address in X-Forwarded-For that is not a trusted proxy; otherwise it is the peer's address. Entries to the left of
+// an unreadable address are ignored. The port is 0 when the proxy does not send it.
 func ClientAddr(r *http.Request, trusted []netip.Prefix) netip.AddrPort {
 	peer, err := netip.ParseAddrPort(r.RemoteAddr)
 	if err != nil {
@@ -52,7 +52,7 @@ func parseHop(s string) (netip.AddrPort, bool) {
 	return netip.AddrPortFrom(addr.Unmap().WithZone(""), 0), true
 }
 
-// contains says whether addr is in one of the prefixes.
+// contains reports whether addr is in one of the prefixes.
 func contains(prefixes []netip.Prefix, addr netip.Addr) bool {
 	addr = addr.Unmap().WithZone("")
 	for _, p := range prefixes {

@@ -26,7 +26,7 @@ const (
 	maxControl = 125 // bytes in a control frame
 )
 
-// frameError is a broken rule and the close code that tells the client about it.
+// frameError is a violation of the protocol, with the close code that reports it to the client.
 type frameError struct {
 	code   int
 	reason string
@@ -40,8 +40,8 @@ func protocolError(reason string) error {
 	return &frameError{code: CloseProtocol, reason: reason, err: ErrFrame}
 }
 
-// frameReader takes the frames off a client's byte stream. It needs no buffer of its own: feed works in place, and
-// what is kept from call to call is a header in the making.
+// frameReader removes the frames from a client's byte stream. It needs no buffer: feed works in place. Between two
+// calls only an incomplete header or control frame is kept.
 //
 //	byte 0     FIN RSV1-3 opcode
 //	byte 1     MASK length (126: 2 more bytes, 127: 8 more bytes)
@@ -50,24 +50,24 @@ func protocolError(reason string) error {
 type frameReader struct {
 	limit      uint64 // payload bytes of one message, over all its frames
 	message    uint64 // payload bytes that the frames of the current message announced
-	left       uint64 // payload bytes of the current frame still to come
+	left       uint64 // payload bytes of the current frame that have not arrived
 	head       [14]byte
 	have       uint8 // bytes in head
 	key        [4]byte
 	keyPos     uint8
-	op         uint8 // of the current frame
+	op         uint8 // opcode of the current frame
 	inFrame    bool  // head is complete and left counts
 	fragmented bool  // a binary message is not finished
 	control    []byte
 }
 
-// controlSink is told of every control frame. payload is valid during the call. An error ends the stream.
+// controlSink gets every control frame. payload is valid during the call. An error ends the stream.
 type controlSink interface {
 	onControl(op byte, payload []byte) error
 }
 
-// feed takes the next bytes of the stream, moves the unmasked payload of data frames to the front of p and returns its
-// length. Bytes before an error are valid.
+// feed takes the next bytes of the stream. It moves the unmasked payload of data frames to the front of p and returns
+// its length. On an error, the n bytes before it are valid.
 func (f *frameReader) feed(p []byte, sink controlSink) (n int, err error) {
 	for at := 0; ; {
 		if !f.inFrame {
@@ -102,7 +102,7 @@ func (f *frameReader) feed(p []byte, sink controlSink) (n int, err error) {
 	}
 }
 
-// header gathers the header from the front of p. done means that it is complete and the frame has begun.
+// header reads the header from the front of p. done means that it is complete and the payload follows.
 func (f *frameReader) header(p []byte) (used int, done bool, err error) {
 	for {
 		need := 2
@@ -153,7 +153,7 @@ func (f *frameReader) header(p []byte) (used int, done bool, err error) {
 	return used, true, nil
 }
 
-// headerSize is the size of a masked frame's header by its second byte.
+// headerSize returns the header size of a masked frame, given its second byte.
 func headerSize(second byte) int {
 	switch second & 0x7f {
 	case 126:
@@ -164,7 +164,7 @@ func headerSize(second byte) int {
 	return 2 + 4
 }
 
-// check judges the first two bytes of a frame.
+// check validates the first two bytes of a frame.
 func (f *frameReader) check(b0, b1 byte) error {
 	switch op := b0 & 0x0f; {
 	case b0&0x70 != 0:
@@ -219,7 +219,7 @@ func appendFrameHeader(b []byte, op byte, length int) []byte {
 	return binary.BigEndian.AppendUint64(append(b, 127), uint64(length))
 }
 
-// appendCloseFrame appends a close frame. A reason that does not fit is cut at a character.
+// appendCloseFrame appends a close frame. It cuts a long reason at a character boundary.
 func appendCloseFrame(b []byte, code int, reason string) []byte {
 	for len(reason) > maxControl-2 || !utf8.ValidString(reason) {
 		_, size := utf8.DecodeLastRuneInString(reason)
@@ -230,7 +230,7 @@ func appendCloseFrame(b []byte, code int, reason string) []byte {
 	return append(b, reason...)
 }
 
-// closeStatus reads the code of a close frame's payload. ok is false when the payload breaks a rule.
+// closeStatus returns the code in the payload of a close frame. ok is false when the payload is invalid.
 func closeStatus(payload []byte) (code int, ok bool) {
 	switch len(payload) {
 	case 0:

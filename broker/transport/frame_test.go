@@ -23,13 +23,13 @@ func frame(first byte, payload []byte) []byte {
 	return b
 }
 
-// claim makes the header of a client frame that announces any length.
+// claim makes the header of a client frame that announces length bytes.
 func claim(first byte, length uint64) []byte {
 	b := binary.BigEndian.AppendUint64([]byte{first, 0x80 | 127}, length)
 	return append(b, 1, 2, 3, 4)
 }
 
-// recorder keeps what a frameReader tells about control frames.
+// recorder records the control frames that a frameReader reports.
 type recorder struct {
 	got  []string
 	fail error
@@ -146,7 +146,7 @@ func TestCloseFrames(t *testing.T) {
 	}
 }
 
-// plainFrames is the frame format told again in the simplest way: whole input, no state, no work in place.
+// plainFrames decodes frames in the simplest way: from the whole input, without state, and not in place.
 func plainFrames(in []byte, limit uint64) (data []byte, controls []string, broken bool) {
 	fragmented, message := false, uint64(0)
 	for len(in) >= 2 {
@@ -224,7 +224,7 @@ func FuzzFrames(f *testing.F) {
 	})
 }
 
-// A claimed length takes no memory, and no frame is copied to be unmasked.
+// TestFramesTakeNoMemory checks that an announced length allocates no memory, and frames are unmasked without a copy.
 func TestFramesTakeNoMemory(t *testing.T) {
 	head := claim(0x82, 256<<20)
 	body := make([]byte, 8<<10)

@@ -20,12 +20,18 @@ import (
 	"github.com/gorilla/websocket"
 	"go.uber.org/goleak"
 
-	"github.com/madang-chat/madang/internal/certtest"
+	"github.com/madang-chat/madang/internal/test/certtest"
 )
 
+// childEnv makes the test binary run childMain instead of the tests.
+const childEnv = "TRANSPORT_TEST_CHILD"
+
+// childMain is the main function of a process that a test starts; nil where no test does so.
+var childMain func() int
+
 func TestMain(m *testing.M) {
-	if os.Getenv(fdChildEnv) != "" {
-		os.Exit(fdChild())
+	if os.Getenv(childEnv) != "" {
+		os.Exit(childMain())
 	}
 	goleak.VerifyTestMain(m)
 }
@@ -54,7 +60,7 @@ var quiet = slog.New(slog.DiscardHandler)
 
 var loopback = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8"), netip.MustParsePrefix("::1/128")}
 
-// until waits for a condition.
+// until waits until ok returns true.
 func until(t testing.TB, what string, ok func() bool) {
 	t.Helper()
 	tick := time.NewTicker(2 * time.Millisecond)
@@ -77,7 +83,7 @@ func certified(t testing.TB, dir, name string) (certFile, keyFile string, pool *
 	return certFile, keyFile, ca.Pool
 }
 
-// server is a running listener of one transport, with the Conns it hands out.
+// server is a running listener of one transport. It passes its Conns to the test.
 type server struct {
 	transport string
 	l         *Listener
@@ -91,11 +97,11 @@ type options struct {
 	ws       WSConfig
 	log      *slog.Logger
 	mux      func(*http.ServeMux)
-	handler  Handler // instead of handle
+	handler  Handler // replaces handle
 }
 
-// serve starts a listener whose handle is given, or, when it is nil, hands the Conn to the test and waits until the
-// test closes it.
+// serve starts a listener that runs handle for each connection. If handle is nil, the test gets the Conn, and the
+// connection ends when the test closes it.
 func serve(t testing.TB, transport string, o options, handle func(*Conn)) *server {
 	t.Helper()
 	s := &server{transport: transport, conns: make(chan *Conn, 4096)}
@@ -169,7 +175,7 @@ func (s *server) closeAll() {
 
 func (s *server) addr() string { return s.l.Addr().String() }
 
-// conn is the server's side of the next connection. The caller closes it.
+// conn returns the server's side of the next connection. The caller closes it.
 func (s *server) conn(t testing.TB) *Conn {
 	t.Helper()
 	select {
@@ -182,7 +188,7 @@ func (s *server) conn(t testing.TB) *Conn {
 	}
 }
 
-// client is the other side: a byte stream over any transport.
+// client is the client's side of a connection: a byte stream over any transport.
 type client struct {
 	net.Conn
 	ws   *websocket.Conn
@@ -223,7 +229,7 @@ func (c *client) Write(p []byte) (int, error) {
 	return len(p), c.ws.WriteMessage(websocket.BinaryMessage, p)
 }
 
-// dial connects a client; before runs on the bare TCP connection.
+// dial connects a client. before runs on the bare TCP connection.
 func (s *server) dial(t testing.TB, header http.Header, before ...func(*net.TCPConn)) *client {
 	t.Helper()
 	tcp, err := net.Dial("tcp", s.addr())
@@ -263,14 +269,14 @@ func (s *server) dial(t testing.TB, header http.Header, before ...func(*net.TCPC
 
 var transports = []string{"tcp", "tls", "ws", "wss"}
 
-// forTransports runs a test over each transport.
+// forTransports runs a test for each transport.
 func forTransports(t *testing.T, fn func(t *testing.T, transport string)) {
 	for _, tr := range transports {
 		t.Run(tr, func(t *testing.T) { fn(t, tr) })
 	}
 }
 
-// publish makes a PUBLISH-like packet of n body bytes.
+// publish makes a packet like a PUBLISH with n body bytes.
 func publish(n int, fill byte) []byte {
 	b := []byte{0x30}
 	for l := n; ; {
@@ -285,7 +291,7 @@ func publish(n int, fill byte) []byte {
 	return append(b, strings.Repeat(string(rune(fill)), n)...)
 }
 
-// once makes a Handler of a function that serves a connection to its end.
+// once makes a Handler from a function that serves a connection until its end.
 func once(f func(*Conn)) Handler {
 	return func(c *Conn) Handler {
 		f(c)

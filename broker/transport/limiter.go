@@ -10,7 +10,7 @@ import (
 	"github.com/madang-chat/madang/hooks/limit"
 )
 
-// limiter counts connections, in all and per client address.
+// limiter counts connections, in total and per client address.
 type limiter struct {
 	all   int    // 0 = no limit
 	total *Total // nil = no limit
@@ -21,16 +21,16 @@ type limiter struct {
 	addrs map[netip.Addr]int
 }
 
-// Total bounds the connections of several listeners together. Any number of goroutines may use it; nil bounds nothing.
+// Total limits the connections of several listeners together. It is safe for concurrent use; nil means no limit.
 type Total struct {
 	limit atomic.Int64
 	n     atomic.Int64
 }
 
-// SetLimit changes the bound; who is in stays.
+// SetLimit changes the limit. Existing connections stay.
 func (t *Total) SetLimit(limit int) { t.limit.Store(int64(limit)) }
 
-// perAddress is the error of one address that has too many connections.
+// perAddress is the error for an address that has too many connections.
 type perAddress struct {
 	addr  netip.Addr
 	limit int
@@ -42,7 +42,7 @@ func (e *perAddress) Error() string {
 
 func (e *perAddress) Unwrap() error { return ErrTooManyConnections }
 
-// limitOf is the limit that an error of acquire or take is about.
+// limitOf returns the key of the limit that caused an error of acquire or take.
 func limitOf(err error) limit.Key {
 	if one := (*perAddress)(nil); errors.As(err, &one) {
 		return limit.ConnectionsPerAddress
@@ -50,7 +50,7 @@ func limitOf(err error) limit.Key {
 	return limit.Connections
 }
 
-// NewTotal makes a bound of that many connections.
+// NewTotal returns a Total with a limit.
 func NewTotal(limit int) *Total {
 	t := new(Total)
 	t.SetLimit(limit)
@@ -78,15 +78,15 @@ func newLimiter(all, per int) *limiter {
 	return &limiter{all: all, per: per, addrs: make(map[netip.Addr]int)}
 }
 
-// setPer changes the limit per address; who is in stays.
+// setPer changes the limit per address. Existing connections stay.
 func (l *limiter) setPer(per int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.per = per
 }
 
-// acquire takes a place for a client, or returns an error that wraps ErrTooManyConnections. release gives the place
-// back and must be called once.
+// acquire reserves a connection for a client, or returns an error that wraps ErrTooManyConnections. release frees it
+// and must be called once.
 func (l *limiter) acquire(addr netip.Addr) (release func(), err error) {
 	key := addressKey(addr)
 	if err := l.take(key); err != nil {
@@ -128,7 +128,7 @@ func (l *limiter) give(key netip.Addr) {
 	}
 }
 
-// addressKey is what the limit per address counts by: an IPv4 address, or the /64 that one IPv6 customer has.
+// addressKey returns the key for the limit per address: an IPv4 address, or the /64 that one IPv6 customer has.
 func addressKey(addr netip.Addr) netip.Addr {
 	addr = addr.Unmap()
 	if !addr.Is6() {

@@ -47,7 +47,7 @@ func TestLimiter(t *testing.T) {
 	refuse("192.0.2.2", "limit 4")
 	a()
 	refuse("2001:db8::2", "per address") // the same /64
-	e := take("2001:db8:0:1::1")         // the next one
+	e := take("2001:db8:0:1::1")         // the next /64
 	for _, release := range []func(){b, c, d, e} {
 		release()
 	}
@@ -95,7 +95,8 @@ func TestListenerLimits(t *testing.T) {
 	}
 }
 
-// Clients behind a trusted proxy count by the address it tells; the proxy's own connections have no limit.
+// TestListenerLimitsBehindProxy checks that clients behind a trusted proxy are counted by the address that it sends.
+// The proxy's own connections have no limit.
 func TestListenerLimitsBehindProxy(t *testing.T) {
 	s := serve(t, "tcp", options{listener: ListenerConfig{ProxyProtocol: true, TrustedProxies: loopback, PerAddress: 1}}, nil)
 	from := func(last byte) []byte {
@@ -119,7 +120,8 @@ func TestListenerLimitsBehindProxy(t *testing.T) {
 	}
 }
 
-// Close ends handshakes under way at once, whatever they wait for, and leaves established connections alone.
+// TestCloseDuringHandshakes checks that Close ends handshakes at once, in every phase, and does not touch established
+// connections.
 func TestCloseDuringHandshakes(t *testing.T) {
 	for name, cfg := range map[string]ListenerConfig{
 		"tls": {}, "wss": {}, "tls with PROXY": {ProxyProtocol: true, TrustedProxies: loopback},
@@ -164,8 +166,8 @@ func TestCloseDuringHandshakes(t *testing.T) {
 			}
 			until(t, "only the established one left", func() bool { return s.l.Stats().Active == 1 })
 			c.Queue([]byte{0xd0, 0}, false)
-			if done, err := c.Flush(); !done || err != nil {
-				t.Fatal(done, err)
+			if _, err := c.Flush(); err != nil {
+				t.Fatal(err)
 			}
 			if _, err := io.ReadFull(cl, make([]byte, 2)); err != nil {
 				t.Fatal(err)

@@ -9,14 +9,11 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
-	"os"
 	"runtime"
 	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/madang-chat/madang/hooks/limit"
 )
@@ -25,28 +22,32 @@ const defaultProxyTimeout = 5 * time.Second
 
 // ListenerConfig describes one port. Its configuration keys are listeners.{Name}.bind and so on; errors name them.
 type ListenerConfig struct {
-	Name             string // mqtt, mqtts, web
-	Bind             string // host:port; :port is all addresses
-	CertFile         string // PEM; with it the port speaks TLS and nothing else
-	KeyFile          string
-	AskClientCert    bool            // ask TLS clients for a certificate; the caller verifies it, clients without one come in too
-	ProxyProtocol    bool            // every connection starts with a PROXY protocol v2 header
-	TrustedProxies   []netip.Prefix  // who may send one; others are refused then. Their connections have no PerAddress limit
+	Name     string // mqtt, mqtts, web
+	Bind     string // host:port; :port is all addresses
+	CertFile string // PEM; with it the port speaks TLS and nothing else
+	KeyFile  string
+	// request a certificate from TLS clients; the caller verifies it, and clients without one are accepted too
+	AskClientCert bool
+	ProxyProtocol bool // every connection starts with a PROXY protocol v2 header
+	// peers that may send the header; with ProxyProtocol all others are refused. PerAddress does not apply to their
+	// own addresses
+	TrustedProxies   []netip.Prefix
 	ProxyTimeout     time.Duration   // for the PROXY header; default 5 s
 	HandshakeTimeout time.Duration   // for TLS; default 10 s
 	MaxConnections   int             // 0 = no limit
-	Total            *Total          // bounds this and other listeners together; nil = nothing does
+	Total            *Total          // limits this and other listeners together; nil = no limit
 	PerAddress       int             // connections per client address (IPv6: per /64); 0 = no limit
 	QueueLimit       int             // hard limit of an outgoing queue in bytes; default DefaultQueueLimit
 	SendBuffer       int             // SO_SNDBUF of the connections; 0 = the kernel's choice
-	Refusals         *limit.Refusals // counts who is refused by a limit; nil = nobody does
+	Refusals         *limit.Refusals // counts the clients that a limit refuses; nil = not counted
 
-	// Traffic rises with what those who are connected send and receive, whoever they are, so that who comes and goes makes way
-	// for them; nil = nobody has to. It is called by several goroutines at once, once Serve or NetListener has been.
+	// Traffic returns a counter that rises with everything that connected clients send and receive. While it rises,
+	// new and ending connections are delayed in favor of that traffic; nil = never. Several goroutines call it at
+	// once after Serve or NetListener.
 	Traffic func() uint64
 }
 
-// ListenerStats are counters since the start, and Active.
+// ListenerStats contains counters since the start, and the current number of connections in Active.
 type ListenerStats struct {
 	Active           int64 // connections open or in their handshake
 	Accepted         int64 // by the kernel's accept
@@ -63,8 +64,7 @@ type Listener struct {
 	cfg   ListenerConfig
 	log   *slog.Logger
 	tcp   *net.TCPListener
-	file  *os.File        // tcp once more, for Serve without TLS: net lets nobody wait for its own
-	raw   syscall.RawConn // of file
+	plain plainPort // accepts from tcp for Serve without TLS
 	host  *host
 	limit *limiter
 	cert  *certificate // nil without TLS
@@ -73,7 +73,6 @@ type Listener struct {
 
 	web     sync.WaitGroup // accept loop and handshakes of NetListener
 	running sync.WaitGroup // connections of Serve
-	pollers []*poller      // Serve's; without TLS
 
 	mu        sync.Mutex
 	preparing map[io.Closer]struct{} // in a handshake; nil once closed
@@ -83,7 +82,7 @@ type Listener struct {
 	acceptGate, limitGate logGate
 }
 
-// Listen opens the port. Connections are queued by the kernel until Serve or the first Accept.
+// Listen opens the port. The kernel queues connections until Serve or the first Accept.
 func Listen(cfg ListenerConfig, log *slog.Logger) (*Listener, error) {
 	if cfg.ProxyTimeout <= 0 {
 		cfg.ProxyTimeout = defaultProxyTimeout
@@ -112,78 +111,49 @@ func Listen(cfg ListenerConfig, log *slog.Logger) (*Listener, error) {
 			cert.config.ClientAuth = tls.RequestClientCert
 		}
 		l.cert = cert
-		cert.warnIfExpired(log)
+		cert.warn(log)
 	}
-	// The options are set once on the listening socket, from which every connection inherits them.
-	lc := net.ListenConfig{KeepAlive: -1, Control: l.setOptions}
+	lc := l.socketOptions()
 	lc.SetMultipathTCP(false)
 	ln, err := lc.Listen(context.Background(), "tcp", cfg.Bind)
 	if err != nil {
 		return nil, bindError(cfg, err)
 	}
 	l.tcp = ln.(*net.TCPListener)
-	if err := l.again(); err != nil {
+	if err := l.plain.open(l.tcp); err != nil {
 		_ = ln.Close()
 		return nil, bindError(cfg, err)
 	}
 	return l, nil
 }
 
-// again opens the listening socket a second time.
-func (l *Listener) again() (err error) {
-	if l.file, err = l.tcp.File(); err != nil {
-		return err
-	}
-	if l.raw, err = l.file.SyscallConn(); err != nil {
-		_ = l.file.Close()
-	}
-	return err
-}
+// Windows has its own numbers for errors of sockets. No other system uses them.
+const (
+	winAccess       = syscall.Errno(10013)
+	winAddrInUse    = syscall.Errno(10048)
+	winAddrNotAvail = syscall.Errno(10049)
+)
 
-// unsentBytes is what the kernel takes for a connection beyond what its window lets out: enough to be sent while the next
-// sweep comes round. More would be copies that wait in the kernel's memory for a reader who is slow, out of reach of newer
-// live values and of every budget; it waits in the log instead. What is on its way to a reader far away is not counted.
-const unsentBytes = 32 << 10
-
-// setOptions finds peers that vanished within two minutes and bounds what the kernel buffers.
-func (l *Listener) setOptions(_, _ string, c syscall.RawConn) error {
-	var err error
-	set := func(fd, level, opt, value int) {
-		if err == nil {
-			err = unix.SetsockoptInt(fd, level, opt, value)
-		}
-	}
-	ctlErr := c.Control(func(fd uintptr) {
-		set(int(fd), unix.SOL_SOCKET, unix.SO_KEEPALIVE, 1)
-		set(int(fd), unix.IPPROTO_TCP, unix.TCP_KEEPIDLE, 60)
-		set(int(fd), unix.IPPROTO_TCP, unix.TCP_KEEPINTVL, 15)
-		set(int(fd), unix.IPPROTO_TCP, unix.TCP_KEEPCNT, 4)
-		set(int(fd), unix.IPPROTO_TCP, unix.TCP_NODELAY, 1)
-		set(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, unsentBytes)
-		if l.cfg.SendBuffer > 0 {
-			set(int(fd), unix.SOL_SOCKET, unix.SO_SNDBUF, l.cfg.SendBuffer)
-		}
-	})
-	return errors.Join(ctlErr, err)
-}
-
-// bindError says which key to change and why.
+// bindError names the key to change and the reason.
 func bindError(cfg ListenerConfig, err error) error {
 	hint := "write it as host:port"
 	switch {
-	case errors.Is(err, unix.EADDRINUSE):
+	case errors.Is(err, syscall.EADDRINUSE), errors.Is(err, winAddrInUse):
 		hint = "another process has this port: stop it or choose another one"
-	case errors.Is(err, unix.EACCES):
-		hint = "ports below 1024 need the capability CAP_NET_BIND_SERVICE or a port above"
-	case errors.Is(err, unix.EADDRNOTAVAIL):
+	case errors.Is(err, winAccess):
+		hint = "Windows reserves this port: choose another one"
+	case errors.Is(err, syscall.EACCES):
+		hint = "ports below 1024 need the capability CAP_NET_BIND_SERVICE: with systemd install deploy/systemd/drop-ins/low-ports.conf, " +
+			"or choose a port above 1023"
+	case errors.Is(err, syscall.EADDRNOTAVAIL), errors.Is(err, winAddrNotAvail):
 		hint = "this machine has no such address"
-	case errors.Is(err, unix.EMFILE), errors.Is(err, unix.ENFILE):
+	case errors.Is(err, syscall.EMFILE), errors.Is(err, syscall.ENFILE):
 		hint = "out of file descriptors: raise the limit (ulimit -n, LimitNOFILE)"
 	}
 	return fmt.Errorf("listeners.%s.bind %q: %w (%s)", cfg.Name, cfg.Bind, err, hint)
 }
 
-// Addr is the address the port is open on.
+// Addr returns the address on which the port is open.
 func (l *Listener) Addr() net.Addr { return l.tcp.Addr() }
 
 // Stats returns the counters.
@@ -199,8 +169,8 @@ func (l *Listener) Stats() ListenerStats {
 	return s
 }
 
-// ReloadCertificate reads the certificate and key again, for new connections. When they cannot be used the old ones
-// stay and the error says which file is at fault. Without TLS it does nothing.
+// ReloadCertificate reads the certificate and key again, for new connections. If they are invalid, or the certificate
+// has expired, the previous pair stays in use and the error names the file. Without TLS it does nothing.
 func (l *Listener) ReloadCertificate() error {
 	if l.cert == nil {
 		return nil
@@ -208,7 +178,7 @@ func (l *Listener) ReloadCertificate() error {
 	if err := l.cert.reload(); err != nil {
 		return err
 	}
-	l.cert.warnIfExpired(l.log)
+	l.cert.warn(l.log)
 	return nil
 }
 
@@ -218,8 +188,8 @@ func (l *Listener) SetLimits(perAddress, queueLimit int) {
 	l.host.setLimit(queueLimit)
 }
 
-// Close stops accepting and ends connections that are still in their handshake. Established ones are left to their
-// owner. It may be called any number of times.
+// Close stops accepting and closes connections that are still in their handshake. Established connections stay open;
+// their owner closes them. Close may be called more than once.
 func (l *Listener) Close() error {
 	l.stop()
 	l.web.Wait()
@@ -230,7 +200,7 @@ func (l *Listener) stop() {
 	l.once.Do(func() {
 		close(l.done)
 		_ = l.tcp.Close()
-		_ = l.file.Close()
+		l.plain.close()
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		for s := range l.preparing {
@@ -240,75 +210,37 @@ func (l *Listener) stop() {
 	})
 }
 
-// Serve accepts MQTT connections over TCP or TLS and runs handle for each on a goroutine of its own; without TLS they may
-// rest. The connection is closed when its last Handler returns nil or panics; a panic is logged and counted. When ctx is
-// done or Close is called no more is accepted, and Serve returns nil as soon as the last connection has ended: close them
-// to get there.
+// Serve accepts MQTT connections over TCP or TLS and runs handle for each on its own goroutine. Without TLS, an idle
+// connection can give up its goroutine; see PacketReader.Idle. A connection is closed when its last Handler returns
+// nil or panics; a panic is logged and counted.
+//
+// When ctx is done or Close is called, Serve stops accepting. It returns nil when the last connection has ended; the
+// caller closes them.
 func (l *Listener) Serve(ctx context.Context, handle Handler) error {
 	release := context.AfterFunc(ctx, l.stop)
 	defer release()
-	if l.cert != nil {
-		l.accept(func() error {
-			s, err := l.acceptNet()
-			if err == nil {
-				l.running.Go(func() { l.serveTLS(s, handle) })
-				runtime.Gosched()
-			}
-			return err
-		})
-		l.running.Wait()
-		return nil
+	if l.cert == nil {
+		return l.servePlain(handle)
 	}
-	for range max(runtime.GOMAXPROCS(0)/2, 1) {
-		p, err := newPoller(l.cfg.Traffic)
-		if err != nil {
-			l.stop()
-			l.closePollers()
-			return err
-		}
-		l.pollers = append(l.pollers, p)
-	}
-	defer l.closePollers()
+	l.serveNet(handle)
+	return nil
+}
+
+// serveNet serves connections of package net, each on a goroutine that it keeps until its end.
+func (l *Listener) serveNet(handle Handler) {
 	l.accept(func() error {
-		d, peer, err := l.acceptDescriptor()
+		s, err := l.acceptNet()
 		if err == nil {
-			l.running.Add(1)
-			go l.serve(d, peer, handle)
-			runtime.Gosched() // those who are connected have their turn before the next one comes in
+			l.running.Go(func() { l.serveSocket(s, handle) })
+			runtime.Gosched() // connected clients get their turn before the next accept
 		}
 		return err
 	})
 	l.running.Wait()
-	return nil
 }
 
-func (l *Listener) closePollers() {
-	for _, p := range l.pollers {
-		p.close()
-	}
-}
-
-// serve begins the life of a connection of plain TCP.
-func (l *Listener) serve(d *descriptor, peer netip.AddrPort, handle Handler) {
-	l.active.Add(1)
-	end := func() {
-		l.active.Add(-1)
-		l.running.Done()
-	}
-	remote, key, err := l.admit(d, peer)
-	if err != nil {
-		_ = d.Close()
-		end()
-		return
-	}
-	c := newConn(l.host, d, remote)
-	c.client = key
-	c.free, c.end = func() { l.limit.give(key) }, end
-	c.run(handle)
-}
-
-// serveTLS is the life of one connection of TLS.
-func (l *Listener) serveTLS(s *socket, handle Handler) {
+// serveSocket serves one connection until it ends.
+func (l *Listener) serveSocket(s *socket, handle Handler) {
 	l.active.Add(1)
 	defer l.active.Add(-1)
 	t, key, err := l.prepare(s)
@@ -327,8 +259,8 @@ func (l *Listener) serveTLS(s *socket, handle Handler) {
 	c.run(handle)
 }
 
-// prepare does what comes before the first byte of the client's protocol. On success the caller gives key back; on
-// failure the connection is closed and counted.
+// prepare completes the steps before the first byte of the client's protocol. On success the caller must release key.
+// On failure the connection is closed and counted.
 func (l *Listener) prepare(s *socket) (t *tls.Conn, key netip.Addr, err error) {
 	defer func() {
 		if err != nil {
@@ -348,7 +280,7 @@ func (l *Listener) prepare(s *socket) (t *tls.Conn, key netip.Addr, err error) {
 	return t, key, err
 }
 
-// guarded runs a step of the handshake and makes an error of its panic.
+// guarded runs a step of the handshake and converts a panic to an error.
 func (l *Listener) guarded(remote netip.AddrPort, step func() error) (err error) {
 	defer func() {
 		if v := recover(); v != nil {
@@ -359,8 +291,8 @@ func (l *Listener) guarded(remote netip.AddrPort, step func() error) (err error)
 	return step()
 }
 
-// admit reads the PROXY header, where there has to be one, and takes a place under the limits, which the caller gives
-// back by key. It returns the client's address, as far as that is known, and counts a refusal.
+// admit reads the PROXY header, if the port has one, and reserves a connection under the limits. The caller releases
+// it by key. admit returns the client's address, as far as it is known, and counts a refusal.
 func (l *Listener) admit(conn io.ReadCloser, peer netip.AddrPort) (remote netip.AddrPort, key netip.Addr, err error) {
 	remote = peer
 	if l.cfg.ProxyProtocol {
@@ -392,7 +324,7 @@ func (l *Listener) refused(remote netip.AddrPort, err error) {
 	l.log.Debug("connection refused", "listener", l.cfg.Name, "remote", remote, "err", err)
 }
 
-// readProxy returns the address in the PROXY header, the peer's where it tells none.
+// readProxy returns the address in the PROXY header, or the peer's address when the header has none.
 func (l *Listener) readProxy(conn io.ReadCloser, peer netip.AddrPort) (netip.AddrPort, error) {
 	if !contains(l.cfg.TrustedProxies, peer.Addr()) {
 		return peer, fmt.Errorf("%w: add %v to listeners.%s.trusted_proxies if it is a proxy of yours", ErrUntrustedPeer,
@@ -409,7 +341,8 @@ func (l *Listener) readProxy(conn io.ReadCloser, peer netip.AddrPort) (netip.Add
 	return remote, err
 }
 
-// timed runs a step of the handshake and closes the connection when it takes too long or the listener is closed.
+// timed runs a step of the handshake. It closes the connection when the step takes too long or the listener is
+// closed.
 func (l *Listener) timed(conn io.Closer, limit time.Duration, step func() error) (err error) {
 	l.mu.Lock()
 	if l.preparing == nil {

@@ -2,42 +2,43 @@ package transport
 
 import (
 	"fmt"
+	"log/slog"
 	"net"
 	"net/netip"
 	"net/url"
 	"strings"
+	"sync"
 )
 
-// originPolicy decides which web pages may open a WebSocket. A request without Origin is not from a page.
+// originPolicy decides which web pages may use a listener. A request without an Origin header does not come from a
+// page.
 type originPolicy struct {
-	exact map[string]bool // scheme://host[:port], lower case, default port left out
-	local bool
+	exact map[string]bool // scheme://host[:port], lower case, without the default port
+	local bool            // every origin on this machine
+	all   bool
 }
 
-func newOriginPolicy(origins []string, local bool) originPolicy {
-	p := originPolicy{exact: make(map[string]bool, len(origins)), local: local}
+// newOriginPolicy returns the policy for a list of origins, of "localhost" for this machine, and of "*" for all.
+func newOriginPolicy(origins []string) originPolicy {
+	p := originPolicy{exact: make(map[string]bool, len(origins))}
 	for _, o := range origins {
-		if key, err := originKey(o); err == nil {
-			p.exact[key] = true
+		switch o {
+		case "*":
+			p.all = true
+		case "localhost":
+			p.local = true
+		default:
+			if key, err := originKey(o); err == nil {
+				p.exact[key] = true
+			}
 		}
 	}
 	return p
 }
 
-// CheckOrigins tells what is wrong with a configured list of origins: each must be scheme://host[:port] and nothing
-// else. There is no "*": any page on the web could then use its visitors' browsers to log in here.
-func CheckOrigins(origins []string) error {
-	for _, o := range origins {
-		if _, err := originKey(o); err != nil {
-			return fmt.Errorf("origin %q: %w", o, err)
-		}
-	}
-	return nil
-}
-
-// allow judges the Origin header of a request to host.
+// allow checks the Origin header of a request to host.
 func (p originPolicy) allow(origin, host string) bool {
-	if origin == "" {
+	if origin == "" || p.all {
 		return true
 	}
 	key, err := originKey(origin)
@@ -54,7 +55,44 @@ func (p originPolicy) allow(origin, host string) bool {
 	return p.local && isLocalHost(originHost)
 }
 
-// originKey is the comparable form of an origin.
+// Limits for the log lines and the memory of refused origins.
+const (
+	maxReportedOrigins = 100
+	maxReportedOrigin  = 255 // bytes
+)
+
+// refusedOrigins reports each refused origin once.
+type refusedOrigins struct {
+	mu   sync.Mutex
+	seen map[string]bool
+}
+
+// report logs that pages of an origin are refused, unless it did so before.
+func (r *refusedOrigins) report(log *slog.Logger, origin, key string) {
+	origin = origin[:min(len(origin), maxReportedOrigin)]
+	r.mu.Lock()
+	known := r.seen[origin] || len(r.seen) == maxReportedOrigins
+	if !known {
+		if r.seen == nil {
+			r.seen = map[string]bool{}
+		}
+		r.seen[strings.Clone(origin)] = true
+	}
+	r.mu.Unlock()
+	if !known {
+		log.Warn("web pages of this origin are refused", "origin", origin, "remedy", originRemedy(origin, key))
+	}
+}
+
+// originRemedy returns what an operator can do so that pages of a refused origin may connect.
+func originRemedy(origin, key string) string {
+	if origin == "null" { // of pages opened as a file, and of sandboxed frames
+		return "open the page over http and not as a file, or set " + key + " to *"
+	}
+	return "add it to " + key
+}
+
+// originKey returns the normalized form of an origin.
 func originKey(origin string) (string, error) {
 	if strings.Contains(origin, "*") {
 		return "", fmt.Errorf("wildcards are not supported, list each origin")
@@ -80,7 +118,7 @@ func stripDefaultPort(scheme, host string) string {
 	return host
 }
 
-// isLocalHost is true for localhost, names under it and loopback addresses, with or without a port.
+// isLocalHost returns true for localhost, its subdomains and loopback addresses, with or without a port.
 func isLocalHost(hostport string) bool {
 	host := hostport
 	if h, _, err := net.SplitHostPort(hostport); err == nil {

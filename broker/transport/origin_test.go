@@ -1,6 +1,8 @@
 package transport
 
 import (
+	"fmt"
+	"log/slog"
 	"net/http"
 	"net/netip"
 	"net/url"
@@ -10,9 +12,6 @@ import (
 
 func TestOrigin(t *testing.T) {
 	list := []string{"https://chat.example.com", "http://10.0.0.7:3000/", "https://Upper.Example:443", "capacitor://app"}
-	if err := CheckOrigins(list); err != nil {
-		t.Fatal(err)
-	}
 	for _, tc := range []struct {
 		origin, host  string
 		strict, local bool // allowed without and with LocalOrigins
@@ -51,24 +50,42 @@ func TestOrigin(t *testing.T) {
 		{"here", "here", false, false},
 		{"*", "here", false, false},
 	} {
-		if got := newOriginPolicy(list, false).allow(tc.origin, tc.host); got != tc.strict {
+		if got := newOriginPolicy(list).allow(tc.origin, tc.host); got != tc.strict {
 			t.Errorf("%q at %q: %v", tc.origin, tc.host, got)
 		}
-		if got := newOriginPolicy(list, true).allow(tc.origin, tc.host); got != tc.local {
+		if got := newOriginPolicy(append(list, "localhost")).allow(tc.origin, tc.host); got != tc.local {
 			t.Errorf("%q at %q with local origins: %v", tc.origin, tc.host, got)
 		}
 	}
 }
 
-func TestCheckOrigins(t *testing.T) {
-	for bad, want := range map[string]string{
-		"*": "wildcards", "https://*.example.com": "wildcards", "chat.example.com": "must be scheme",
-		"https://a/path": "must be scheme", "https://u@a": "must be scheme", "https://a?q": "must be scheme", "": "must be scheme",
-		"https://a\x7f": "control character",
-	} {
-		if err := CheckOrigins([]string{"https://fine", bad}); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: %v, want %q", bad, err, want)
+func TestAllOrigins(t *testing.T) {
+	all := newOriginPolicy([]string{"*"})
+	for _, origin := range []string{"https://anything.example", "capacitor://app", "null"} {
+		if !all.allow(origin, "here") || newOriginPolicy(nil).allow(origin, "here") {
+			t.Errorf("%s must be allowed by * only", origin)
 		}
+	}
+}
+
+// Anyone can send any number of origins. The log and the memory stay small.
+func TestRefusedOriginsAreLoggedOnce(t *testing.T) {
+	var out strings.Builder
+	h := NewWebSocketHandler(WSConfig{}, nil, slog.New(slog.NewTextHandler(&out, nil)))
+	for range 2 {
+		for _, origin := range []string{"https://a.example", "null", "http://here"} {
+			h.AllowOrigin(origin, "here")
+		}
+	}
+	if got := out.String(); strings.Count(got, "\n") != 2 || !strings.Contains(got, `origin=https://a.example remedy="add it to listeners.web.origins"`) ||
+		!strings.Contains(got, `origin=null remedy="open the page over http and not as a file, or set listeners.web.origins to *"`) {
+		t.Error(got)
+	}
+	for i := range 2 * maxReportedOrigins {
+		h.AllowOrigin(fmt.Sprintf("https://%d.example", i), "here")
+	}
+	if n := strings.Count(out.String(), "\n"); n != maxReportedOrigins {
+		t.Errorf("%d lines", n)
 	}
 }
 
@@ -76,8 +93,8 @@ func FuzzOrigin(f *testing.F) {
 	for _, o := range []string{"", "null", "http://localhost:1", "https://chat.example.com:443", "http://[::1]:80", "a://b@c", "http://x%41"} {
 		f.Add(o, "chat.example.com")
 	}
-	policy := newOriginPolicy([]string{"https://chat.example.com"}, false)
-	local := newOriginPolicy(nil, true)
+	policy := newOriginPolicy([]string{"https://chat.example.com"})
+	local := newOriginPolicy([]string{"localhost"})
 	f.Fuzz(func(t *testing.T, origin, host string) {
 		if policy.allow(origin, host) && origin != "" {
 			u, err := url.Parse(origin)
@@ -89,8 +106,10 @@ func FuzzOrigin(f *testing.F) {
 				t.Fatalf("%q allowed at %q", origin, host)
 			}
 		}
-		if local.allow(origin, "") && origin != "" && CheckOrigins([]string{origin}) != nil {
-			t.Fatalf("%q is admitted but cannot be configured", origin)
+		if local.allow(origin, "") && origin != "" {
+			if _, err := originKey(origin); err != nil {
+				t.Fatalf("%q is admitted but cannot be configured", origin)
+			}
 		}
 	})
 }
@@ -153,7 +172,7 @@ func FuzzForwarded(f *testing.F) {
 		case !got.IsValid() || got.Addr().Is4In6():
 			t.Fatalf("%v", got)
 		}
-		// Whatever stands to the left cannot change an answer that is no proxy.
+		// Entries to the left must have no effect on a result that is not a trusted proxy.
 		if !contains(trustedProxies, got.Addr()) {
 			r.Header["X-Forwarded-For"] = []string{"198.51.100.77", one, two}
 			if again := ClientAddr(r, trustedProxies); again != got {

@@ -6,12 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/bits"
+	"sync"
 )
 
 // MaxPacketLength is the largest remaining length that MQTT can express.
 const MaxPacketLength = 268_435_455
 
-// TooLargeError tells which packet was above the limit. errors.Is(err, ErrTooLarge) is true.
+// TooLargeError describes a packet above the limit. errors.Is(err, ErrTooLarge) is true.
 type TooLargeError struct {
 	First  byte // the fixed header's first byte: type and flags
 	Length int  // the remaining length; none of it has been consumed
@@ -26,25 +28,27 @@ func (e *TooLargeError) Error() string {
 // Unwrap returns ErrTooLarge.
 func (e *TooLargeError) Unwrap() error { return ErrTooLarge }
 
-// PacketReader cuts a byte stream into MQTT control packets. While it waits for a packet to begin it holds no buffer;
-// a body takes memory only as its bytes arrive, whatever length is claimed. It belongs to one goroutine.
+// PacketReader splits a byte stream into MQTT control packets. While it waits for a packet it holds no buffer. The
+// memory for a body grows with the bytes that arrive, whatever length the header claims. It must be used by one
+// goroutine.
 type PacketReader struct {
 	r     io.Reader
-	conn  *Conn // r, when it can wait without a buffer
+	conn  *Conn // r, when it can wait without a buffer; else nil
 	store *store
-	rd    int // store.b[rd:wr] has been read and not consumed
+	rd    int // store.b[rd:wr] has been read but not consumed
 	wr    int
-	skip  int // bytes of an oversize body not consumed yet
-	need  int // length of the body being read, or read last
+	skip  int // bytes of an oversize body that are not consumed yet
+	need  int // length of the current or last body
 	first byte
-	body  bool     // the header has been consumed, the body not yet
-	small [16]byte // waits for the first bytes where r needs a buffer for that
+	body  bool     // the header has been consumed, the body has not
+	small [16]byte // receives the first bytes when r cannot wait without a buffer
 
+	onPart   func(n int)
 	onPuback func(id uint16)
 	onPacket func(first byte, body []byte) bool
 }
 
-// NewPacketReader reads packets from r. A Conn of this package is waited for without any buffer.
+// NewPacketReader returns a PacketReader for r. A Conn without TLS needs no buffer while it waits.
 func NewPacketReader(r io.Reader) *PacketReader {
 	pr := &PacketReader{r: r}
 	if c, ok := r.(*Conn); ok && c.tls == nil {
@@ -53,20 +57,31 @@ func NewPacketReader(r io.Reader) *PacketReader {
 	return pr
 }
 
-// OnPuback sets a function that is given the ids of PUBACKs as they arrive, instead of Next returning them. It must not
-// block nor close the connection. It may be left out, and Next returns some all the same: those with a reason code, in
-// the middle of other packets, or of a connection over TLS or WebSocket.
+// OnPuback sets a function that gets the packet ids of PUBACKs as they arrive. Next can still return some PUBACKs:
+// those with a reason code, those behind other packets, and those over TLS or WebSocket.
 //
-// A reader of a room says little else, and these are taken as they lie in the buffer: without a goroutine, and without a
-// way through the packets' decoder and back for each. So f may run on any goroutine, but never on two at once.
+// Most packets of a subscriber are PUBACKs. They are handled directly in the read buffer, without a goroutine and
+// without decoding a packet. f must not block or close the connection. It may run on any goroutine, but never on two
+// at once.
 func (pr *PacketReader) OnPuback(f func(id uint16)) { pr.onPuback = f }
 
-// OnPacket sets a function that is offered the packets of a resting connection, one by one, before a goroutine is started
-// for them. It returns true when it has dealt with one, which must not block, and false, having done nothing, when that
-// and all that follows is for Next. body is valid during the call only.
+// OnPart sets a function that gets the number of bytes when a part of a packet arrives. It runs on the goroutine that
+// calls Next.
+func (pr *PacketReader) OnPart(f func(n int)) { pr.onPart = f }
+
+// part reports bytes of an incomplete packet.
+func (pr *PacketReader) part(n int) {
+	if pr.onPart != nil && n > 0 {
+		pr.onPart(n)
+	}
+}
+
+// OnPacket sets a function that gets the packets of a parked connection, one by one, before a goroutine is started
+// for them. It must not block. It returns true when it has handled the packet. If it returns false, it must have done
+// nothing: Next then returns this packet and all that follow. body is valid only during the call.
 func (pr *PacketReader) OnPacket(f func(first byte, body []byte) bool) { pr.onPacket = f }
 
-// offer hands over what b begins with, as far as it is taken, and returns the rest.
+// offer passes the packets at the start of b to the callbacks until one is refused, and returns the rest.
 func (pr *PacketReader) offer(b []byte) []byte {
 	for {
 		b = pr.pubacks(b)
@@ -82,45 +97,30 @@ func (pr *PacketReader) offer(b []byte) []byte {
 	}
 }
 
-// pubacks hands over the PUBACKs that b begins with, and returns the rest.
+// pubacks passes the PUBACKs at the start of b to the callback, and returns the rest.
 func (pr *PacketReader) pubacks(b []byte) []byte {
-	for len(b) >= 4 && b[0] == 0x40 && b[1] == 2 {
+	for pr.onPuback != nil && len(b) >= 4 && b[0] == 0x40 && b[1] == 2 {
 		pr.onPuback(binary.BigEndian.Uint16(b[2:]))
 		b = b[4:]
 	}
 	return b
 }
 
-// Idle reports that the client has nothing to say just now and that its connection can rest: the Handler may return what
-// goes on with this reader later. It does not wait. What the client said may be read by it.
+// Idle reports whether the client has sent nothing more, so that its connection can be parked. The Handler may then
+// return the Handler that continues with this reader later. Idle does not wait, but it may read bytes that have
+// arrived.
 func (pr *PacketReader) Idle() bool {
-	if pr.conn == nil || pr.conn.desc == nil || pr.rd < pr.wr || pr.body || pr.skip > 0 {
-		return false
-	}
-	pr.release()
-	for {
-		bytes, other := pr.conn.desc.due()
-		if other {
-			return false
-		}
-		if !bytes {
-			pr.conn.reader = pr
-			return true
-		}
-		n, err := pr.conn.tryRead(pr)
-		if n > 0 || err != nil {
-			pr.wr = n
-			return false // an error comes again
-		}
-	}
+	return pr.conn != nil && pr.rd == pr.wr && !pr.body && pr.skip == 0 && pr.conn.idle(pr)
 }
 
-// Next reads one packet and returns the first byte of its fixed header and its body. The body is valid until the next
-// call of any method but Own and Buffered, and may be changed. Above limit it returns a TooLargeError with the body
-// untouched: Peek and Discard see to that, and what is left of it is skipped by the next Next. io.EOF means that the
-// stream ended between two packets. After a time-out Next may be called again and goes on where it was.
+// Next reads one packet and returns the first byte of its fixed header and its body. The body may be changed. It is
+// valid until the next call of any method except Own and Buffered.
 //
-// A remaining length written with more bytes than needed is accepted, as all brokers do.
+// For a body above limit, Next returns a TooLargeError and does not consume the body. Peek and Discard read it; the
+// next call of Next skips the rest. io.EOF means that the stream ended between two packets. After a timeout, Next may
+// be called again and continues where it stopped.
+//
+// Next accepts a remaining length that is encoded with more bytes than needed, as other brokers do.
 func (pr *PacketReader) Next(limit int) (first byte, body []byte, err error) {
 	if pr.skip > 0 {
 		if err := pr.Discard(pr.skip); err != nil {
@@ -142,8 +142,21 @@ func (pr *PacketReader) Next(limit int) (first byte, body []byte, err error) {
 	return pr.first, pr.store.b[pr.rd-pr.need : pr.rd : pr.rd], nil
 }
 
-// Own returns the body of the last Next as memory of the caller's own: the buffer itself for a large body that fills
-// most of it, else a copy. The body Next returned must not be used any more.
+// NextOf is Next for a packet of one type. For any other first byte it returns ErrMalformed and consumes nothing.
+func (pr *PacketReader) NextOf(typ byte, limit int) (first byte, body []byte, err error) {
+	if !pr.body && pr.rd == pr.wr {
+		if err := pr.await(); err != nil {
+			return 0, nil, err
+		}
+	}
+	if !pr.body && pr.store.b[pr.rd]&0xf0 != typ {
+		return pr.store.b[pr.rd], nil, ErrMalformed
+	}
+	return pr.Next(limit)
+}
+
+// Own returns the body of the last Next as memory that the caller owns. For a large body that fills most of the
+// buffer this is the buffer itself, else a copy. The slice that Next returned must not be used any more.
 func (pr *PacketReader) Own() []byte {
 	if pr.store == nil || pr.body || pr.skip > 0 || pr.rd < pr.need {
 		return nil
@@ -156,12 +169,12 @@ func (pr *PacketReader) Own() []byte {
 	return bytes.Clone(body)
 }
 
-// Buffered is how many bytes after the last packet have already been read. With 0 the client has likely nothing more
-// to say just now, which is the moment to flush the answers.
+// Buffered returns how many bytes after the last packet have been read. At 0, the client has probably sent nothing
+// more, and the answers should be flushed.
 func (pr *PacketReader) Buffered() int { return pr.wr - pr.rd }
 
-// Peek returns the first n bytes, or all if it has less, of the oversize body that the last Next refused, without
-// consuming them. They are valid until the next call.
+// Peek returns the first n bytes of the oversize body that the last Next refused, or all if it is shorter. It does
+// not consume them. They are valid until the next call.
 func (pr *PacketReader) Peek(n int) ([]byte, error) {
 	n = min(n, pr.skip)
 	if n <= 0 {
@@ -175,14 +188,15 @@ func (pr *PacketReader) Peek(n int) ([]byte, error) {
 	return pr.store.b[pr.rd : pr.rd+n], nil
 }
 
-// Discard reads and throws away n bytes, or all that is left, of the oversize body that the last Next refused. It holds
-// one read buffer at most.
+// Discard skips n bytes of the oversize body that the last Next refused, or all that is left. It holds at most one
+// read buffer.
 func (pr *PacketReader) Discard(n int) error {
 	for n = min(n, pr.skip); n > 0; {
 		if pr.rd == pr.wr {
 			if err := pr.await(); err != nil {
 				return unexpected(err)
 			}
+			pr.part(pr.wr)
 		}
 		k := min(n, pr.wr-pr.rd)
 		pr.rd += k
@@ -221,7 +235,7 @@ func (pr *PacketReader) header(limit int) error {
 	}
 }
 
-// Whole reports whether b, which is not empty, begins with a packet of which nothing is missing.
+// Whole reports whether b, which must not be empty, starts with a complete packet.
 func Whole(b []byte) bool {
 	length, size, err := remainingLength(b[1:])
 	return err == nil && size > 0 && len(b) >= 1+size+length
@@ -244,7 +258,7 @@ func remainingLength(b []byte) (length, size int, err error) {
 	return 0, 0, nil
 }
 
-// await gives the buffer back, waits for bytes and takes a buffer for them. Everything read has been consumed.
+// await releases the buffer, waits for bytes and takes a buffer for them. All earlier bytes have been consumed.
 func (pr *PacketReader) await() error {
 	pr.release()
 	if pr.conn != nil {
@@ -263,7 +277,7 @@ func (pr *PacketReader) await() error {
 	return nil
 }
 
-// more reads at least one byte. need is how many bytes from rd on the caller wants in one piece in the end.
+// more reads at least one byte. need is how many contiguous bytes from rd on the caller wants in the end.
 func (pr *PacketReader) more(need int) error {
 	if pr.store == nil {
 		return unexpected(pr.await())
@@ -285,6 +299,7 @@ func (pr *PacketReader) more(need int) error {
 	}
 	n, err := pr.r.Read(pr.store.b[pr.wr:])
 	pr.wr += n
+	pr.part(n)
 	if n > 0 {
 		return nil
 	}
@@ -294,7 +309,7 @@ func (pr *PacketReader) more(need int) error {
 	return unexpected(err)
 }
 
-// acquire takes a buffer, if there is none, and returns it.
+// acquire returns the buffer. If the reader has no buffer, it takes one from the pool.
 func (pr *PacketReader) acquire() []byte {
 	if pr.store == nil {
 		pr.store = takeStore(storeSize)
@@ -302,7 +317,7 @@ func (pr *PacketReader) acquire() []byte {
 	return pr.store.b
 }
 
-// release gives the buffer back.
+// release returns the buffer to the pool.
 func (pr *PacketReader) release() {
 	if pr.store != nil {
 		pr.store.free()
@@ -311,13 +326,51 @@ func (pr *PacketReader) release() {
 	pr.rd, pr.wr = 0, 0
 }
 
-// Close gives the buffer back. It does not close the stream.
+// Close releases the buffer. It does not close the stream.
 func (pr *PacketReader) Close() { pr.release() }
 
-// unexpected marks the end of the stream within a packet.
+// unexpected replaces io.EOF within a packet by io.ErrUnexpectedEOF.
 func unexpected(err error) error {
 	if errors.Is(err, io.EOF) {
 		return io.ErrUnexpectedEOF
 	}
 	return err
+}
+
+const (
+	// storeSize is the size of the read buffer that a connection takes when bytes arrive.
+	storeSize = 8 << 10
+)
+
+// store is a read buffer. Its size is a power of two of at least storeSize.
+type store struct{ b []byte }
+
+// stores[i] holds buffers of storeSize<<i bytes.
+var stores [6]sync.Pool
+
+// takeStore returns a buffer of at least size bytes.
+func takeStore(size int) *store {
+	i := storeClass(size)
+	if i >= len(stores) {
+		return &store{b: make([]byte, storeSize<<i)}
+	}
+	if s, ok := stores[i].Get().(*store); ok {
+		return s
+	}
+	return &store{b: make([]byte, storeSize<<i)}
+}
+
+// free returns the buffer to its pool. It must not be used afterwards.
+func (s *store) free() {
+	if i := storeClass(len(s.b)); i < len(stores) {
+		stores[i].Put(s)
+	}
+}
+
+// storeClass returns the smallest i with storeSize<<i >= size.
+func storeClass(size int) int {
+	if size <= storeSize {
+		return 0
+	}
+	return bits.Len(uint(size-1)) - bits.Len(uint(storeSize-1))
 }

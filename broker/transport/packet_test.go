@@ -146,7 +146,7 @@ func TestOwn(t *testing.T) {
 	}
 }
 
-// stuck gives some bytes and then nothing.
+// stuck returns some bytes and then only errors.
 type stuck struct{ r io.Reader }
 
 var errStuck = errors.New("stuck")
@@ -159,7 +159,8 @@ func (s stuck) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// A claimed length takes no memory; only bytes that came do.
+// TestClaimedLengthTakesNoMemory checks that memory is allocated only for bytes that arrived, not for the announced
+// length.
 func TestClaimedLengthTakesNoMemory(t *testing.T) {
 	head := []byte{0x30, 0xff, 0xff, 0xff, 0x7f}
 	var before, after runtime.MemStats
@@ -201,7 +202,7 @@ func FuzzPacketReader(f *testing.F) {
 	f.Fuzz(func(t *testing.T, in []byte, limit uint16, seed uint64) {
 		pr := NewPacketReader(&steps{b: in, rnd: rand.NewPCG(seed, 0)})
 		defer pr.Close()
-		at := 0 // where the plain decoder stands
+		at := 0 // position of the reference decoder
 		for {
 			var first byte
 			var body []byte
@@ -263,7 +264,7 @@ func FuzzPacketReader(f *testing.F) {
 	})
 }
 
-// steps reads in pieces of random size, with time-outs in between.
+// steps returns its bytes in pieces of random size, with timeouts in between.
 type steps struct {
 	b   []byte
 	rnd *rand.PCG
@@ -282,7 +283,7 @@ func (s *steps) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// untilInTime calls fn again after each time-out.
+// untilInTime repeats fn after each timeout.
 func untilInTime(fn func() error) error {
 	for {
 		if err := fn(); !errors.Is(err, os.ErrDeadlineExceeded) {

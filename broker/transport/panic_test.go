@@ -15,7 +15,7 @@ func TestPanicLeavesNothing(t *testing.T) {
 			_, _ = c.Read(make([]byte, 1))
 			panic("boom")
 		})
-		for range 3 { // the place under the limit comes back each time
+		for range 3 { // the slot under the limit is released each time
 			cl := s.dial(t, nil)
 			if _, err := cl.Write([]byte{1}); err != nil {
 				t.Fatal(err)
@@ -60,7 +60,7 @@ func TestPanicInOnWritable(t *testing.T) {
 	}
 }
 
-// One connection's panic is its own affair.
+// TestPanicLeavesOthersAlone checks that a panic of one connection does not affect others.
 func TestPanicLeavesOthersAlone(t *testing.T) {
 	forTransports(t, func(t *testing.T, transport string) {
 		s := serve(t, transport, options{}, func(c *Conn) {

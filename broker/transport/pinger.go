@@ -6,13 +6,13 @@ import (
 	"time"
 )
 
-// pingSlots is into how many parts the ping interval is divided; a part of the connections is pinged in each.
+// pingSlots is the number of parts of the ping interval. In each part, one slot of the connections is pinged.
 const pingSlots = 32
 
 var pingFrame = []byte{0x80 | opPing, 0}
 
-// pinger pings WebSocket clients and closes those that gave no sign of life after two pings. One goroutine serves all
-// connections; it runs while there are any.
+// pinger pings the WebSocket clients in browsers and closes those that sent nothing after two pings. One goroutine serves all
+// connections; it runs only while there are connections.
 type pinger struct {
 	tick     time.Duration
 	timeouts atomic.Int64
@@ -27,7 +27,7 @@ type pinger struct {
 
 func (p *pinger) init(interval time.Duration) { p.tick = max(interval/pingSlots, time.Millisecond) }
 
-// add puts c in the slot that has just passed, so that its first ping comes after a whole interval.
+// add puts c in the current slot, so that its first ping comes after a whole interval.
 func (p *pinger) add(c *Conn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -51,7 +51,7 @@ func (p *pinger) remove(c *Conn) {
 	p.n--
 }
 
-// wait ends the goroutine. No connection is left.
+// wait ends the goroutine. All connections must have been removed.
 func (p *pinger) wait() {
 	p.mu.Lock()
 	if p.stop != nil && p.n == 0 {
@@ -96,13 +96,13 @@ func (p *pinger) loop(stop chan struct{}) {
 	}
 }
 
-// ping sends a ping and returns false when the client has missed too many. Silence counts only while somebody reads:
-// when the broker itself holds the reader back, nobody could have seen the pong. It counts no more while the socket is
-// full, because then no ping is sent; StalledFor covers that.
+// ping sends a ping. It returns false when the client missed too many. Pings count as missed only while a goroutine
+// reads: while the broker pauses reading, a pong would not be seen. They do not count while the socket is full
+// either, because no ping is sent then; StalledFor covers that case.
 func (c *Conn) ping() bool {
 	ws := c.ws
 	c.wmu.Lock()
-	full := c.parked
+	full := c.sending
 	c.wmu.Unlock()
 	if full {
 		return true

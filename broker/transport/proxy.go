@@ -8,25 +8,29 @@ import (
 	"hash/crc32"
 	"io"
 	"net/netip"
+	"strconv"
+	"strings"
 )
 
-// proxySignature opens every PROXY protocol v2 header. It cannot be the start of MQTT, TLS or HTTP.
+// proxySignature starts every PROXY protocol v2 header. MQTT, TLS and HTTP cannot start with it.
 var proxySignature = []byte("\r\n\r\n\x00\r\nQUIT\n")
 
-// proxyV1 opens the text header of version 1.
-var proxyV1 = []byte("PROXY")
+// proxyV1 starts the text header of version 1.
+var proxyV1 = []byte("PROXY ")
 
 const (
-	proxyFixed   = 16   // bytes before the addresses
-	maxProxyBody = 4096 // addresses and TLVs; what balancers send is far below
+	proxyLeast   = 15   // bytes of the shortest header, "PROXY UNKNOWN\r\n"
+	maxProxyText = 107  // bytes of the longest header of version 1
+	proxyFixed   = 16   // bytes of version 2 before the addresses
+	maxProxyBody = 4096 // addresses and TLVs; load balancers send far less
 	tlvCRC32C    = 0x03
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// readProxyHeader reads a PROXY protocol v2 header from r, and not a byte more, and returns the client's address. ok is
-// false when the header tells none, as for a balancer's own health checks: then the peer's address counts. All errors
-// but those of r wrap ErrProxyHeader.
+// readProxyHeader reads a PROXY protocol header from r, and no byte after it, and returns the client's address. ok
+// is false when the header has no address, as in the health checks of a load balancer; the peer's address then
+// applies. All errors except those of r wrap ErrProxyHeader.
 //
 //	 0  signature, 12 bytes
 //	12  version (2), command (0 LOCAL, 1 PROXY)
@@ -34,26 +38,28 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 //	14  length of what follows
 //	16  source, destination, source port, destination port, TLVs
 //
-// Version 1 is refused: its text has no length in front, and whoever can speak it can speak version 2.
+// This is version 2. Version 1 is a line of text, see parseProxyText.
 func readProxyHeader(r io.Reader) (addr netip.AddrPort, ok bool, err error) {
-	head := make([]byte, proxyFixed, proxyFixed+64)
+	head := make([]byte, proxyLeast, proxyFixed+64)
 	for have := 0; have < len(head); {
 		n, err := r.Read(head[have:])
 		have += n
 		if k := min(have, len(proxySignature)); !bytes.Equal(head[:k], proxySignature[:k]) {
-			if v1 := proxyV1[:min(have, len(proxyV1))]; bytes.HasPrefix(head, v1) {
-				if err == nil && len(v1) < len(proxyV1) {
-					continue // too little to tell
-				}
-				return netip.AddrPort{}, false, fmt.Errorf("%w: this is version 1; "+
-					"switch the proxy to version 2 (HAProxy: send-proxy-v2)", ErrProxyHeader)
+			if !bytes.HasPrefix(head, proxyV1[:min(have, len(proxyV1))]) {
+				return netip.AddrPort{}, false, fmt.Errorf("%w: the connection starts without one; "+
+					"switch it on in the proxy or proxy_protocol off here", ErrProxyHeader)
 			}
-			return netip.AddrPort{}, false, fmt.Errorf("%w: the connection starts without one; "+
-				"switch it on in the proxy or proxy_protocol off here", ErrProxyHeader)
 		}
 		if err != nil && have < len(head) {
 			return netip.AddrPort{}, false, shortHeader(err)
 		}
+	}
+	if bytes.HasPrefix(head, proxyV1) {
+		return readProxyText(r, head)
+	}
+	head = head[:proxyFixed]
+	if _, err := io.ReadFull(r, head[proxyLeast:]); err != nil {
+		return netip.AddrPort{}, false, shortHeader(err)
 	}
 	length := int(binary.BigEndian.Uint16(head[14:]))
 	if length > maxProxyBody {
@@ -66,6 +72,42 @@ func readProxyHeader(r io.Reader) (addr netip.AddrPort, ok bool, err error) {
 	return parseProxyHeader(all)
 }
 
+// readProxyText reads the rest of a header of version 1. Only the end of the line ends it, so it reads single bytes.
+func readProxyText(r io.Reader, line []byte) (addr netip.AddrPort, ok bool, err error) {
+	for line[len(line)-1] != '\n' {
+		if len(line) == maxProxyText {
+			return netip.AddrPort{}, false, fmt.Errorf("%w: version 1 has at most %d bytes", ErrProxyHeader, maxProxyText)
+		}
+		line = append(line, 0)
+		if _, err := io.ReadFull(r, line[len(line)-1:]); err != nil {
+			return netip.AddrPort{}, false, shortHeader(err)
+		}
+	}
+	return parseProxyText(string(line))
+}
+
+// parseProxyText parses a header of version 1: "PROXY", TCP4 or TCP6, source, destination, source port and destination
+// port, with a space between them. With UNKNOWN the rest must be ignored.
+func parseProxyText(line string) (addr netip.AddrPort, ok bool, err error) {
+	text, whole := strings.CutSuffix(line, "\r\n")
+	parts := strings.Split(text, " ")
+	if whole && parts[1] == "UNKNOWN" {
+		return netip.AddrPort{}, false, nil
+	}
+	if !whole || len(parts) != 6 || parts[1] != "TCP4" && parts[1] != "TCP6" {
+		return netip.AddrPort{}, false, fmt.Errorf("%w: %q is not version 1", ErrProxyHeader, line)
+	}
+	ip, err := netip.ParseAddr(parts[2])
+	if err != nil || ip.Zone() != "" || ip.Is4() != (parts[1] == "TCP4") {
+		return netip.AddrPort{}, false, fmt.Errorf("%w: %q is no address of %s", ErrProxyHeader, parts[2], parts[1])
+	}
+	port, err := strconv.ParseUint(parts[4], 10, 16)
+	if err != nil {
+		return netip.AddrPort{}, false, fmt.Errorf("%w: %q is no port", ErrProxyHeader, parts[4])
+	}
+	return netip.AddrPortFrom(ip.Unmap(), uint16(port)), true, nil
+}
+
 func shortHeader(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return fmt.Errorf("%w: it ends too early", ErrProxyHeader)
@@ -73,7 +115,7 @@ func shortHeader(err error) error {
 	return fmt.Errorf("read PROXY header: %w", err)
 }
 
-// parseProxyHeader judges a header whose signature and length have been checked.
+// parseProxyHeader parses a header whose signature and length have been checked.
 func parseProxyHeader(b []byte) (addr netip.AddrPort, ok bool, err error) {
 	bad := func(format string, args ...any) (netip.AddrPort, bool, error) {
 		return netip.AddrPort{}, false, fmt.Errorf("%w: %s", ErrProxyHeader, fmt.Sprintf(format, args...))
@@ -89,7 +131,7 @@ func parseProxyHeader(b []byte) (addr netip.AddrPort, ok bool, err error) {
 	if int(family) >= len(size) || protocol > 2 {
 		return bad("address family %d, protocol %d", family, protocol)
 	}
-	if command == 0 { // LOCAL: the rest is to be ignored
+	if command == 0 { // LOCAL: the rest must be ignored
 		return netip.AddrPort{}, false, nil
 	}
 	body := b[proxyFixed:]
@@ -113,7 +155,7 @@ func parseProxyHeader(b []byte) (addr netip.AddrPort, ok bool, err error) {
 	return netip.AddrPortFrom(ip, binary.BigEndian.Uint16(body[32:])), true, nil
 }
 
-// checkTLVs walks the extensions from at on and verifies the checksum where there is one.
+// checkTLVs walks through the extensions from offset at and verifies the checksum, if there is one.
 func checkTLVs(b []byte, at int) error {
 	for rest := b[at:]; len(rest) > 0; {
 		if len(rest) < 3 {
@@ -128,7 +170,7 @@ func checkTLVs(b []byte, at int) error {
 				return fmt.Errorf("%w: checksum of %d bytes", ErrProxyHeader, length)
 			}
 			want := binary.BigEndian.Uint32(value)
-			clear(value) // the sum is made over zeros in its place
+			clear(value) // the checksum is computed with zeros in its own field
 			got := crc32.Checksum(b, castagnoli)
 			binary.BigEndian.PutUint32(value, want)
 			if got != want {

@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// proxyHeader builds a v2 header by hand.
+// proxyHeader makes a v2 header.
 func proxyHeader(command, family byte, body []byte) []byte {
 	b := append([]byte{}, proxySignature...)
 	b = append(b, 0x20|command, family)
@@ -59,7 +59,16 @@ var proxyCases = []struct {
 	{"family", proxyHeader(1, 0x41, make([]byte, 300)), "", "family"},
 	{"command", proxyHeader(2, 0x11, v4Body), "", "command"},
 	{"too long", proxyHeader(1, 0x11, make([]byte, 5000)), "", "at most"},
-	{"version 1", []byte("PROXY TCP4 203.0.113.9 10.0.0.1 12345 1883\r\n"), "", "version 1"},
+	{"text", []byte("PROXY TCP4 203.0.113.9 10.0.0.1 12345 1883\r\n"), "203.0.113.9:12345", ""},
+	{"text IPv6", []byte("PROXY TCP6 2001:db8::7 ::1 12345 1883\r\n"), "[2001:db8::7]:12345", ""},
+	{"text without address", []byte("PROXY UNKNOWN\r\n"), "", ""},
+	{"text to be ignored", []byte("PROXY UNKNOWN ffff::1 ffff::2 1 2\r\n"), "", ""},
+	{"text of another family", []byte("PROXY TCP4 2001:db8::7 ::1 12345 1883\r\n"), "", "no address of TCP4"},
+	{"text with a name", []byte("PROXY TCP4 localhost 10.0.0.1 12345 1883\r\n"), "", "no address"},
+	{"text with a port", []byte("PROXY TCP4 203.0.113.9 10.0.0.1 65536 1883\r\n"), "", "no port"},
+	{"text without end", []byte("PROXY TCP4 " + strings.Repeat("1", 200)), "", "at most 107"},
+	{"text with a line feed only", []byte("PROXY TCP4 203.0.113.9 10.0.0.1 12345 1883\n"), "", "not version 1"},
+	{"cut text", []byte("PROXY TCP4 203.0.113.9 10."), "", "too early"},
 	{"MQTT without header", []byte("\x10\x0c\x00\x04MQTT\x04\x02\x00\x3c\x00\x00"), "", "starts without"},
 	{"cut", proxyHeader(1, 0x11, v4Body)[:20], "", "too early"},
 	{"cut in the fixed part", proxyHeader(1, 0x11, v4Body)[:13], "", "too early"},
@@ -133,7 +142,7 @@ func TestProxyProtocol(t *testing.T) {
 	})
 }
 
-// refused connects, says something and expects the connection to be closed without a word.
+// refused connects, sends say and expects the connection to be closed without an answer.
 func refused(t *testing.T, s *server, say []byte) {
 	t.Helper()
 	c, err := net.Dial("tcp", s.addr())
@@ -148,7 +157,7 @@ func refused(t *testing.T, s *server, say []byte) {
 	}
 }
 
-// errTimeout returns err when it is a time-out.
+// errTimeout returns err if it is a timeout.
 func errTimeout(err error) error {
 	var ne net.Error
 	if errors.As(err, &ne) && ne.Timeout() {
@@ -162,9 +171,9 @@ func TestProxyProtocolRefusals(t *testing.T) {
 		t.Run(transport, func(t *testing.T) {
 			cfg := ListenerConfig{ProxyProtocol: true, TrustedProxies: loopback, ProxyTimeout: 30 * time.Millisecond}
 			s := serve(t, transport, options{listener: cfg}, nil)
-			refused(t, s, []byte("PROXY TCP4 1.2.3.4 5.6.7.8 1 2\r\n"))
+			refused(t, s, []byte("PROXY TCP4 1.2.3.4 5.6.7.8\r\n"))
 			refused(t, s, []byte("GET / HTTP/1.1\r\n\r\n"))
-			refused(t, s, proxyHeader(1, 0x11, v4Body)[:14]) // and then nothing: the time-out
+			refused(t, s, proxyHeader(1, 0x11, v4Body)[:14]) // no more bytes follow, so the timeout closes the connection
 			until(t, "counted", func() bool { return s.l.Stats().RefusedProxy == 3 && s.l.Stats().Active == 0 })
 
 			cfg.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("192.0.2.0/24")}
@@ -175,7 +184,8 @@ func TestProxyProtocolRefusals(t *testing.T) {
 	}
 }
 
-// A client that never sends its header or TLS hello does not keep others out, nor the listener open.
+// TestSlowHandshakeDelaysNobody checks that a client that never sends its PROXY header or TLS hello neither delays
+// other clients nor keeps the listener open.
 func TestSlowHandshakeDelaysNobody(t *testing.T) {
 	for _, transport := range []string{"tls", "wss"} {
 		t.Run(transport, func(t *testing.T) {

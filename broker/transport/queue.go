@@ -3,16 +3,16 @@ package transport
 import "sync"
 
 const (
-	// chunkSize is the memory of one pooled chunk: a sweep of some twenty chat messages fits in one.
+	// chunkSize is the memory of one pooled chunk: about twenty chat messages fit in it.
 	chunkSize = 4096
-	// headroom is kept free before the bytes of a pooled chunk, so that a WebSocket header can be put before them.
+	// headroom is free space before the bytes of a pooled chunk, for a WebSocket header.
 	headroom = 10
-	// shareMin is the size from which referring to shared bytes costs less than copying them.
+	// shareMin is the size from which a reference to shared bytes costs less than a copy.
 	shareMin = 2048
 )
 
-// chunk is one link of a queue. b are the bytes not yet taken. buf is the chunk's own memory; it is nil when b belongs
-// to somebody else and must not be written.
+// chunk is one element of a queue. b contains the unsent bytes. buf is the chunk's own memory; it is nil when b is
+// shared memory, which must not be written.
 type chunk struct {
 	next *chunk
 	b    []byte
@@ -24,14 +24,14 @@ var (
 	refChunks = sync.Pool{New: func() any { return new(chunk) }}
 )
 
-// newChunk returns an empty chunk with memory of its own.
+// newChunk returns an empty chunk with its own memory.
 func newChunk() *chunk {
 	c := ownChunks.Get().(*chunk)
 	c.b = c.buf[headroom:headroom]
 	return c
 }
 
-// free gives the chunk back to its pool.
+// free returns the chunk to its pool.
 func (c *chunk) free() {
 	c.next, c.b = nil, nil
 	if c.buf == nil {
@@ -41,7 +41,7 @@ func (c *chunk) free() {
 	ownChunks.Put(c)
 }
 
-// room is how many bytes can still be appended to the chunk.
+// room returns how many bytes can still be appended to the chunk.
 func (c *chunk) room() int {
 	if c.buf == nil {
 		return 0
@@ -84,7 +84,7 @@ func (q *queue) link(c *chunk) {
 	q.tail = c
 }
 
-// take moves everything of from to the end of q.
+// take moves all chunks of from to the end of q.
 func (q *queue) take(from *queue) {
 	if from.head == nil {
 		return
@@ -99,7 +99,7 @@ func (q *queue) take(from *queue) {
 	*from = queue{}
 }
 
-// cut takes whole chunks off the front until they hold at least want bytes or none is left.
+// cut removes whole chunks from the front until they hold at least want bytes or the queue is empty.
 func (q *queue) cut(want int) queue {
 	if q.n <= want {
 		all := *q
@@ -121,7 +121,7 @@ func (q *queue) cut(want int) queue {
 	return out
 }
 
-// prepend puts a short header before the first byte, in the first chunk's headroom where that is free.
+// prepend puts a short header before the first byte. It uses the headroom of the first chunk if that is free.
 func (q *queue) prepend(header []byte) {
 	q.n += len(header)
 	if c := q.head; c != nil && c.buf != nil && len(c.b) > 0 && &c.b[0] == &c.buf[headroom] {
@@ -139,7 +139,7 @@ func (q *queue) prepend(header []byte) {
 	}
 }
 
-// advance forgets the first n bytes and gives the chunks that are done back.
+// advance removes the first n bytes and frees the empty chunks.
 func (q *queue) advance(n int) {
 	q.n -= n
 	for q.head != nil {
@@ -155,7 +155,7 @@ func (q *queue) advance(n int) {
 	q.tail = nil
 }
 
-// drop empties the queue and returns how many bytes were in it.
+// drop empties the queue and returns how many bytes it held.
 func (q *queue) drop() int {
 	n := q.n
 	q.advance(n)

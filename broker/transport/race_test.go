@@ -2,5 +2,6 @@
 
 package transport
 
-// raceEnabled: under the race detector sync.Pool drops at random, so allocations mean nothing.
+// raceEnabled is true under the race detector. sync.Pool then drops objects at random, so tests cannot count
+// allocations.
 const raceEnabled = true

@@ -1,3 +1,5 @@
+//go:build !portable
+
 package transport
 
 import (
@@ -11,13 +13,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The kernel's interface to io_uring, as far as sends need it: include/uapi/linux/io_uring.h.
+// The kernel's interface to io_uring, as far as sends need it. See include/uapi/linux/io_uring.h.
 const (
-	ringOffSubmissions = 0          // IORING_OFF_SQ_RING, of both rings where the kernel has one mapping for them
+	ringOffSubmissions = 0          // IORING_OFF_SQ_RING; with IORING_FEAT_SINGLE_MMAP it maps both rings
 	ringOffEntries     = 0x10000000 // IORING_OFF_SQES
 	ringGetEvents      = 1          // IORING_ENTER_GETEVENTS
 	ringSingleMapping  = 1 << 0     // IORING_FEAT_SINGLE_MMAP
-	ringSkipsSuccess   = 1 << 11    // IORING_FEAT_CQE_SKIP, which came with Linux 5.17: older ones are not used
+	ringSkipsSuccess   = 1 << 11    // IORING_FEAT_CQE_SKIP, since Linux 5.17: older kernels are not used
 	ringOpSend         = 26         // IORING_OP_SEND
 )
 
@@ -59,10 +61,10 @@ type ringResult struct {
 	flags uint32
 }
 
-// ring hands many sends to the kernel with one system call. One goroutine at a time uses it, on whatever thread.
+// ring executes many sends with one system call. It must be used by one goroutine at a time, on any thread.
 //
-// All sends are over when the call returns: one that would have to wait ends with EAGAIN (MSG_DONTWAIT), so that nothing
-// is ever left under way.
+// All sends are complete when the call returns. A send that would have to wait ends with EAGAIN (MSG_DONTWAIT), so no
+// send stays in progress.
 type ring struct {
 	fd      int
 	queues  []byte // mapped: heads, tails, order of entries, results
@@ -72,12 +74,13 @@ type ring struct {
 
 	subTail, comHead, comTail *uint32
 	mask, comMask             uint32
-	next                      uint32 // tail that the kernel has not been told of
-	op                        uint8  // of what is added
+	next                      uint32 // tail including entries that are not submitted yet
+	op                        uint8  // operation of new entries
 }
 
-// newRing makes a ring of a power of two of entries. It fails where the kernel has none, is older than Linux 5.17, or
-// keeps it from processes like this one, as containers often do. Its descriptor is close-on-exec.
+// newRing returns a ring with size entries; size is a power of two. It fails where the kernel has no io_uring, is
+// older than Linux 5.17, or denies it to the process, as containers often do. The descriptor of the ring is
+// close-on-exec.
 func newRing(size int) (*ring, error) {
 	var p ringParams
 	fd, _, errno := unix.Syscall(unix.SYS_IO_URING_SETUP, uintptr(size), uintptr(unsafe.Pointer(&p)), 0)
@@ -111,16 +114,15 @@ func (r *ring) mapAll(p *ringParams) (err error) {
 	r.entries = unsafe.Slice((*ringEntry)(unsafe.Pointer(&r.mapped[0])), p.submissions)
 	r.results = unsafe.Slice((*ringResult)(unsafe.Pointer(&r.queues[p.com.entriesAt])), p.completions)
 	order := unsafe.Slice(at(p.sub.array), p.submissions)
-	for i := range order { // entry i is always the i-th
+	for i := range order { // position i always refers to entry i
 		order[i] = uint32(i)
 	}
 	r.next = *r.subTail
 	return nil
 }
 
-// add queues a send of b to the descriptor. b is on the heap, since stacks move, stays as it is, and is kept alive by the
-// caller, until submit has returned.
-// No more than the ring has entries may be queued.
+// add queues a send of b to the descriptor fd. Until submit returns, the caller must keep b alive and unchanged. b
+// must be on the heap, because stacks move. No more sends may be queued than the ring has entries.
 func (r *ring) add(fd uintptr, b []byte, user uint64) {
 	e := &r.entries[r.next&r.mask]
 	*e = ringEntry{
@@ -130,9 +132,9 @@ func (r *ring) add(fd uintptr, b []byte, user uint64) {
 	r.next++
 }
 
-// submit sends what was queued and calls each with what became of it, in any order: the bytes the socket took, or why
-// none. It returns how many the kernel has not looked at, the last ones that were queued, and why: a caller sends them
-// itself.
+// submit executes the queued sends and calls each with every result, in any order: the number of bytes that the
+// socket took, or an error. left is how many of the last queued sends the kernel did not process, and errno is the
+// reason. The caller sends those itself.
 func (r *ring) submit(each func(user uint64, n int, errno syscall.Errno)) (left int, errno syscall.Errno) {
 	queued := r.next - *r.subTail
 	atomic.StoreUint32(r.subTail, r.next)
@@ -142,7 +144,7 @@ func (r *ring) submit(each func(user uint64, n int, errno syscall.Errno)) (left 
 		case e == 0:
 			sent += uint32(n)
 		case e != unix.EINTR:
-			// Nothing of the rest was taken; take it back, and wait for what was.
+			// The kernel took none of the remaining sends. Remove them, and wait for the others.
 			left, errno = left+int(queued-sent), e
 			r.next -= queued - sent
 			queued = sent
@@ -156,7 +158,7 @@ func (r *ring) submit(each func(user uint64, n int, errno syscall.Errno)) (left 
 // probeByte is what probe sends.
 var probeByte = []byte{1}
 
-// probe sends a byte to itself: a sandbox may let a ring be made and refuse what it is for.
+// probe sends a byte through a socket pair: a sandbox may allow a ring but refuse its operations.
 func (r *ring) probe() error {
 	pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {

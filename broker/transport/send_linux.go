@@ -1,3 +1,5 @@
+//go:build !portable
+
 package transport
 
 import (
@@ -10,11 +12,11 @@ import (
 // maxVectors is how many chunks one system call takes.
 const maxVectors = 64
 
-// sendFlags make a send one that does not wait, and that reports a broken connection without a signal.
+// sendFlags make a send return at once, and report a broken connection without a signal.
 const sendFlags = unix.MSG_DONTWAIT | unix.MSG_NOSIGNAL
 
-// sendQueue gives the front of q to the socket with one system call and returns how many bytes it took of how many it
-// was offered. It does not wait: a full socket is EAGAIN.
+// sendQueue sends the front of q with one system call. It returns how many bytes the socket took, and how many it was
+// offered. It does not wait: for a full socket it returns EAGAIN.
 func sendQueue(fd uintptr, q *queue) (n, asked int, errno syscall.Errno) {
 	if c := q.head; c.next == nil {
 		n, errno = send(fd, c.b)
@@ -32,7 +34,7 @@ func sendQueue(fd uintptr, q *queue) (n, asked int, errno syscall.Errno) {
 	return n, asked, errno
 }
 
-// sendTwo gives two pieces of memory to the socket, the first of which may be empty, and returns how many bytes it took.
+// sendTwo sends two pieces of memory and returns how many bytes the socket took. header may be empty.
 func sendTwo(fd uintptr, header, b []byte) (n int, errno syscall.Errno) {
 	if len(header) == 0 {
 		return send(fd, b)
@@ -43,9 +45,9 @@ func sendTwo(fd uintptr, header, b []byte) (n int, errno syscall.Errno) {
 	return sendVectors(fd, iov[:])
 }
 
-// send is the system call, used instead of write because it spares the kernel the file layer. It is a raw call: one that
-// cannot block has nothing to tell the scheduler, whose watcher would otherwise take the processor away from a sweep and
-// keep itself busy with it.
+// send calls sendto, which avoids the file layer that write passes through. It is a raw system call, because it
+// cannot block. An ordinary one would inform the scheduler, whose monitor could take the processor away from the
+// worker.
 func send(fd uintptr, b []byte) (int, syscall.Errno) {
 	for {
 		n, _, errno := unix.RawSyscall6(unix.SYS_SENDTO, fd, uintptr(unsafe.Pointer(unsafe.SliceData(b))),
@@ -76,7 +78,7 @@ func sendVectors(fd uintptr, iov []unix.Iovec) (int, syscall.Errno) {
 	}
 }
 
-// recv reads what the socket has into p without waiting: EAGAIN when there is nothing.
+// recv reads the available bytes into p without waiting. If no bytes are available, it returns EAGAIN.
 func recv(fd uintptr, p []byte, flags uintptr) (int, syscall.Errno) {
 	for {
 		n, _, errno := unix.RawSyscall6(unix.SYS_RECVFROM, fd, uintptr(unsafe.Pointer(unsafe.SliceData(p))),
@@ -89,4 +91,16 @@ func recv(fd uintptr, p []byte, flags uintptr) (int, syscall.Errno) {
 		}
 		return int(n), 0
 	}
+}
+
+// sendWait waits until the socket takes at least one byte of wire. The caller owns wire.
+func (c *Conn) sendWait() error {
+	c.waiting, c.sendErr = true, 0
+	if err := c.tcp.writeWhen(c.sendFn); err != nil {
+		return err
+	}
+	if c.sendErr != 0 {
+		return c.sendError(c.sendErr)
+	}
+	return nil
 }

@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// Send, Queue and Flush in any mixture: what the client gets is what was given, in that order, also when the socket is
-// full most of the time.
+// TestSendKeepsTheOrder checks that Send, Queue and Flush in any mixture deliver all bytes in order. Most of the time
+// the socket is full.
 func TestSendKeepsTheOrder(t *testing.T) {
 	forTransports(t, func(t *testing.T, transport string) {
 		s := serve(t, transport, options{listener: ListenerConfig{QueueLimit: 8 << 20, SendBuffer: 64 << 10}}, nil)
@@ -51,7 +51,7 @@ func TestSendKeepsTheOrder(t *testing.T) {
 				if !done && was == 0 && c.StalledFor() == 0 {
 					until(t, "drained by now", func() bool { return c.Queued() == 0 })
 				}
-				clear(b) // it is ours again
+				clear(b) // Queue made a copy
 			}
 			if c.Queued() > 4<<20 {
 				until(t, "the reader has caught up", func() bool { _, _ = c.Flush(); return c.Queued() < 1<<20 })
@@ -64,7 +64,8 @@ func TestSendKeepsTheOrder(t *testing.T) {
 	})
 }
 
-// The function of SetOnWritable is called after a Send that did not go out whole.
+// TestSendTellsWhenThereIsRoom checks that the function of SetOnWritable is called after a Send that could not send
+// everything at once.
 func TestSendTellsWhenThereIsRoom(t *testing.T) {
 	forTransports(t, func(t *testing.T, transport string) {
 		s := serve(t, transport, options{listener: ListenerConfig{QueueLimit: 8 << 20, SendBuffer: 64 << 10}}, nil)
@@ -73,7 +74,7 @@ func TestSendTellsWhenThereIsRoom(t *testing.T) {
 		writable := make(chan struct{}, 100)
 		c.SetOnWritable(func() { writable <- struct{}{} })
 		sent := 0
-		for c.Queued() < 4<<20 { // more than the kernel takes in the end
+		for c.Queued() < 4<<20 { // more than the kernel buffers
 			b := publish(60<<10, 'x')
 			sent += len(b)
 			if _, err := c.Send(b); err != nil {
@@ -93,7 +94,7 @@ func TestSendTellsWhenThereIsRoom(t *testing.T) {
 	})
 }
 
-// A connection that says goodbye sends nothing more, and what was queued before the goodbye arrives.
+// TestSendAfterGoodbye checks that a closing connection accepts no more bytes, and that earlier ones still arrive.
 func TestSendAfterGoodbye(t *testing.T) {
 	forTransports(t, func(t *testing.T, transport string) {
 		s := serve(t, transport, options{}, nil)
@@ -119,8 +120,8 @@ func TestSendAfterGoodbye(t *testing.T) {
 	})
 }
 
-// Descriptors are used by number: bytes must never reach a connection that got the number of one that was closed while
-// they were sent.
+// TestSendWhileClosing checks the use of descriptors by number. Bytes must never reach a new connection that got the
+// number of a connection that was closed during the send.
 func TestSendWhileClosing(t *testing.T) {
 	s := serve(t, "tcp", options{}, nil)
 	const rounds = 400
@@ -159,7 +160,8 @@ func TestSendWhileClosing(t *testing.T) {
 	wg.Wait()
 }
 
-// PUBACKs are handed over as they come, in order, whatever comes between and however the stream is cut.
+// TestOnPuback checks that PUBACKs are passed on as they arrive, in order, whatever comes between them and in
+// whatever segments.
 func TestOnPuback(t *testing.T) {
 	forTransports(t, func(t *testing.T, transport string) {
 		const count = 3000
@@ -191,7 +193,7 @@ func TestOnPuback(t *testing.T) {
 				stream = append(stream, 0xc0, 0)
 				pings++
 			case 1:
-				stream = append(stream, 0x40, 4, byte(id>>8), byte(id), 0, 0) // with a reason code and no properties
+				stream = append(stream, 0x40, 4, byte(id>>8), byte(id), 0, 0) // with a reason code and empty properties
 				continue
 			}
 			stream = append(stream, 0x40, 2, byte(id>>8), byte(id))
@@ -218,12 +220,12 @@ func TestOnPuback(t *testing.T) {
 				t.Fatalf("a packet of type %x", first)
 			}
 		}
-		_ = cl.Close() // right behind its last bytes
+		_ = cl.Close() // directly after its last bytes
 		until(t, "the end is seen", func() bool { return s.l.Stats().Active == 0 })
 	})
 }
 
-// The end of a stream is seen also when it comes together with an acknowledgement.
+// TestEndBehindPuback checks that the end of a stream is detected even if it comes together with a PUBACK.
 func TestEndBehindPuback(t *testing.T) {
 	s := serve(t, "tcp", options{}, func(c *Conn) {
 		pr := NewPacketReader(c)

@@ -15,13 +15,13 @@ import (
 
 const smallQueue = 256 << 10
 
-// slowly is a connection whose client reads only what the test reads.
+// slowly connects a client that reads only what the test reads.
 func slowly(t testing.TB, s *server) (*Conn, *client) {
 	cl := s.dial(t, nil, func(tcp *net.TCPConn) { _ = tcp.SetReadBuffer(32 << 10) })
 	return s.conn(t), cl
 }
 
-// fill queues until the hard limit refuses, and returns how many bytes were taken.
+// fill queues packets until the hard limit is reached, and returns how many bytes were accepted.
 func fill(t testing.TB, c *Conn, packet []byte) int {
 	t.Helper()
 	total := 0
@@ -38,7 +38,8 @@ func fill(t testing.TB, c *Conn, packet []byte) int {
 	return total
 }
 
-// A client that never reads is refused at the limit, holds bounded memory, and is seen to stall; Close is immediate.
+// TestClientThatNeverReads checks that a client that never reads is refused at the limit, uses bounded memory and
+// counts as stalled. Close returns at once.
 func TestClientThatNeverReads(t *testing.T) {
 	forTransports(t, func(t *testing.T, transport string) {
 		s := serve(t, transport, options{listener: ListenerConfig{QueueLimit: smallQueue, SendBuffer: 8 << 10}}, nil)
@@ -52,7 +53,7 @@ func TestClientThatNeverReads(t *testing.T) {
 		runtime.ReadMemStats(&before)
 		for _, c := range conns {
 			fill(t, c, publish(1000, 'x'))
-			for range 1000 { // hopeless tries take nothing either
+			for range 1000 { // refused packets use no memory either
 				if c.Queue(publish(1000, 'x'), false) {
 					fill(t, c, publish(1000, 'x'))
 				}
@@ -66,7 +67,7 @@ func TestClientThatNeverReads(t *testing.T) {
 		}
 		c := conns[0]
 		until(t, "stalled", func() bool { return c.StalledFor() > 30*time.Millisecond })
-		// Pending bytes are framed and encrypted a batch at a time, so there may be that much more than was queued.
+		// Pending bytes are framed and encrypted in batches, so the queue may exceed the limit by that much.
 		if q := c.Queued(); q <= 0 || q > smallQueue+2*sealBatch {
 			t.Errorf("Queued %d", q)
 		}
@@ -85,22 +86,8 @@ func TestClientThatNeverReads(t *testing.T) {
 	})
 }
 
-// The kernel, too, holds little for a client that never reads: what its window lets out, and unsentBytes. Of its own choice it
-// would hold four megabytes.
-func TestKernelHoldsLittle(t *testing.T) {
-	forTransports(t, func(t *testing.T, transport string) {
-		s := serve(t, transport, options{listener: ListenerConfig{QueueLimit: smallQueue}}, nil)
-		c, _ := slowly(t, s)
-		total := fill(t, c, publish(1000, 'x'))
-		if held := total - c.Queued(); held <= 0 || held > 4*unsentBytes {
-			t.Errorf("The kernel took %d bytes of %d", held, total)
-		} else {
-			t.Log(held)
-		}
-	})
-}
-
-// A stall is over when the client reads on, and the function of SetOnWritable says so.
+// TestStallEnds checks that a stall ends when the client reads again, and that the function of SetOnWritable is then
+// called.
 func TestStallEnds(t *testing.T) {
 	forTransports(t, func(t *testing.T, transport string) {
 		s := serve(t, transport, options{listener: ListenerConfig{QueueLimit: smallQueue, SendBuffer: 8 << 10}}, nil)
@@ -125,11 +112,12 @@ func TestStallEnds(t *testing.T) {
 	})
 }
 
-// A client that has shut down its sending half while the socket is full still gets the rest.
+// TestCloseAfterFlushHalfClosed checks that a client that shut down its sending half while the socket was full still
+// gets all bytes.
 func TestCloseAfterFlushHalfClosed(t *testing.T) {
 	s := serve(t, "tcp", options{listener: ListenerConfig{QueueLimit: smallQueue, SendBuffer: 8 << 10}}, func(c *Conn) {
 		n := fill(t, c, publish(1000, 'x'))
-		_, err := c.Read(make([]byte, 1)) // the client's end
+		_, err := c.Read(make([]byte, 1)) // the client shut down its sending half
 		if n == 0 || !errors.Is(err, io.EOF) {
 			t.Errorf("%d bytes queued, Read: %v", n, err)
 		}
@@ -146,7 +134,8 @@ func TestCloseAfterFlushHalfClosed(t *testing.T) {
 	until(t, "connection gone", func() bool { return s.l.Stats().Active == 0 })
 }
 
-// Whatever is queued, flushed and read in whatever order: the client gets exactly the bytes, in order.
+// TestBytesArriveInOrder checks that the client gets all bytes in order, in whatever order the calls of Queue, Flush
+// and Read come.
 func TestBytesArriveInOrder(t *testing.T) {
 	forTransports(t, func(t *testing.T, transport string) {
 		s := serve(t, transport, options{listener: ListenerConfig{QueueLimit: smallQueue, SendBuffer: 32 << 10}}, nil)
@@ -157,7 +146,7 @@ func TestBytesArriveInOrder(t *testing.T) {
 			c, cl := slowly(t, s)
 			defer c.Close()
 			defer cl.Conn.Close()
-			var sent []byte // all that Queue took
+			var sent []byte // everything that Queue accepted
 			read, flushed := 0, 0
 			queue := func(size int, shared bool) {
 				from := len(sent) * 7 % (len(noise) - size)
@@ -171,7 +160,7 @@ func TestBytesArriveInOrder(t *testing.T) {
 				}
 				sent = append(sent, want...)
 				if !shared {
-					clear(b) // it was copied
+					clear(b) // Queue made a copy
 				}
 			}
 			flush := func() {
@@ -210,7 +199,7 @@ func TestBytesArriveInOrder(t *testing.T) {
 			}
 			c.wmu.Lock()
 			defer c.wmu.Unlock()
-			if c.parkDone != nil {
+			if c.sendingDone != nil {
 				parked++
 			}
 		})

@@ -7,20 +7,20 @@ import (
 	"time"
 )
 
-// socket is an accepted TCP connection as tls.Conn and net/http see it. Until attach it is an ordinary blocking
-// connection. From then on it belongs to a Conn: writes go to that Conn's queue and write deadlines mean nothing.
+// socket is an accepted TCP connection as tls.Conn and net/http use it. Before attach it is an ordinary blocking
+// connection. After attach it belongs to a Conn: writes go to that Conn's queue, and write deadlines have no effect.
 type socket struct {
 	*net.TCPConn
 	remote  netip.AddrPort
 	conn    atomic.Pointer[Conn]
-	release func() // gives the place under the listener's limits back; may be nil
+	release func() // releases the connection under the listener's limits; may be nil
 	closed  atomic.Bool
 }
 
-// attach switches to queueing. Nothing may be writing at that moment.
+// attach redirects writes to the queue of c. No write may be in progress.
 func (s *socket) attach(c *Conn) { s.conn.Store(c) }
 
-// Write blocks before attach and never afterwards.
+// Write may block before attach, but never after it.
 func (s *socket) Write(p []byte) (int, error) {
 	if c := s.conn.Load(); c != nil {
 		return c.seal(p)
@@ -28,10 +28,10 @@ func (s *socket) Write(p []byte) (int, error) {
 	return s.TCPConn.Write(p)
 }
 
-// RemoteAddr is the client's address, as the PROXY header told it.
+// RemoteAddr returns the address of the client. Behind a proxy it comes from the PROXY header.
 func (s *socket) RemoteAddr() net.Addr { return net.TCPAddrFromAddrPort(s.remote) }
 
-// SetDeadline sets the read deadline, and before attach the write deadline too.
+// SetDeadline sets the read deadline and, before attach, the write deadline.
 func (s *socket) SetDeadline(t time.Time) error {
 	if s.conn.Load() != nil {
 		return s.TCPConn.SetReadDeadline(t)
@@ -39,7 +39,7 @@ func (s *socket) SetDeadline(t time.Time) error {
 	return s.TCPConn.SetDeadline(t)
 }
 
-// SetWriteDeadline does nothing after attach: tls.Conn sets one when it says goodbye, and it would stop the queue.
+// SetWriteDeadline does nothing after attach: tls.Conn sets a deadline when it closes, which would stop the queue.
 func (s *socket) SetWriteDeadline(t time.Time) error {
 	if s.conn.Load() != nil {
 		return nil
@@ -47,7 +47,7 @@ func (s *socket) SetWriteDeadline(t time.Time) error {
 	return s.TCPConn.SetWriteDeadline(t)
 }
 
-// Close closes the connection and gives its place back, once.
+// Close closes the connection and releases it under the listener's limits, once.
 func (s *socket) Close() error {
 	if s.closed.Swap(true) {
 		return net.ErrClosed

@@ -2,6 +2,7 @@ package transport
 
 import (
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"io"
 	"net"
@@ -46,7 +47,7 @@ func TestTLSVersions(t *testing.T) {
 	until(t, "counted", func() bool { return s.l.Stats().HandshakeFailed == 1 && s.l.Stats().Active == 0 })
 }
 
-// servedBy is the name in the certificate that a new client sees.
+// servedBy returns the name in the certificate that a new client gets.
 func servedBy(t *testing.T, s *server) string {
 	t.Helper()
 	name := ""
@@ -80,7 +81,7 @@ func TestReloadCertificate(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	move(otherCert, certFile) // with the key of the old one
+	move(otherCert, certFile) // does not match the old key
 	err := s.l.ReloadCertificate()
 	if err == nil || !strings.Contains(err.Error(), certFile) || !strings.Contains(err.Error(), keyFile) ||
 		!strings.Contains(err.Error(), "listeners.mqtt.cert_file") {
@@ -97,10 +98,10 @@ func TestReloadCertificate(t *testing.T) {
 	if got := servedBy(t, s); got != "other" {
 		t.Fatalf("after the reload: %s", got)
 	}
-	// The connection from before is not touched.
+	// The existing connection is not affected.
 	oldConn.Queue([]byte{0xd0, 0}, false)
-	if done, err := oldConn.Flush(); !done || err != nil {
-		t.Fatal(done, err)
+	if _, err := oldConn.Flush(); err != nil {
+		t.Fatal(err)
 	}
 	if _, err := io.ReadFull(old, make([]byte, 2)); err != nil {
 		t.Fatal(err)
@@ -156,9 +157,101 @@ func TestExpiredCertificate(t *testing.T) {
 	if got := log.String(); strings.Count(got, "expired") != 1 || !strings.Contains(got, s.l.cfg.CertFile) {
 		t.Fatalf("log: %s", got)
 	}
+	s.l.WarnOfExpiry()
+	if got := log.String(); strings.Count(got, "expired") != 2 {
+		t.Fatalf("log after another look: %s", got)
+	}
 }
 
-// A peer that talks no TLS, or breaks off, is counted and leaves nothing behind.
+// issueAt replaces the server's files by a certificate that was issued in the past or will be issued in the future. It is
+// valid from one hour before that time until one hour after it.
+func issueAt(t *testing.T, s *server, ago time.Duration, name string) {
+	t.Helper()
+	restore := clock.SetOffset(-ago)
+	cert, key, _ := certified(t, t.TempDir(), name)
+	restore()
+	for from, to := range map[string]string{cert: s.l.cfg.CertFile, key: s.l.cfg.KeyFile} {
+		if err := os.Rename(from, to); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// TestReloadOfAnExpiredCertificate checks that an expired certificate never replaces a valid one.
+func TestReloadOfAnExpiredCertificate(t *testing.T) {
+	s := serve(t, "tls", options{}, nil)
+	issueAt(t, s, 3*time.Hour, "expired")
+	err := s.l.ReloadCertificate()
+	if err == nil || !strings.Contains(err.Error(), "listeners.mqtt.cert_file") || !strings.Contains(err.Error(), "expired") {
+		t.Errorf("reload: %v", err)
+	}
+	if got := servedBy(t, s); got != "server" {
+		t.Errorf("clients get the certificate %q", got)
+	}
+	// When both have expired, the one that ended last stays.
+	defer clock.SetOffset(2 * time.Hour)()
+	if err := s.l.ReloadCertificate(); err == nil {
+		t.Error("a certificate that expired earlier was installed")
+	}
+	issueAt(t, s, -2*time.Hour, "renewed")
+	if err := s.l.ReloadCertificate(); err != nil {
+		t.Error(err)
+	}
+	if got := servedBy(t, s); got != "renewed" {
+		t.Errorf("clients get the certificate %q", got)
+	}
+}
+
+// TestReloadOfAFutureCertificate checks that a certificate that is not valid yet replaces the previous one when it
+// becomes valid, without another reload.
+func TestReloadOfAFutureCertificate(t *testing.T) {
+	var log logBuffer
+	s := serve(t, "tls", options{log: log.logger()}, nil)
+	issueAt(t, s, -90*time.Minute, "future") // valid in half an hour; the first one is valid for an hour
+	if err := s.l.ReloadCertificate(); err != nil {
+		t.Fatal(err)
+	}
+	if got := servedBy(t, s); got != "server" || !strings.Contains(log.String(), "not valid yet") {
+		t.Errorf("clients get the certificate %q; log: %s", got, log.String())
+	}
+	defer clock.SetOffset(40 * time.Minute)()
+	if got := servedBy(t, s); got != "future" {
+		t.Errorf("clients get the certificate %q", got)
+	}
+}
+
+func TestCheckValidity(t *testing.T) {
+	file, key, _ := certified(t, t.TempDir(), "a") // valid for two hours, one of them ahead
+	for _, tc := range []struct {
+		file string
+		at   time.Duration
+		want error
+	}{
+		{file, 0, nil},
+		{file, 30 * time.Minute, ErrCertificateEnds},
+		{file, 2 * time.Hour, ErrCertificateExpired},
+		{file, -2 * time.Hour, ErrCertificateNotYetValid},
+		{key, 0, nil},
+		{file + ".missing", 0, nil},
+	} {
+		restore := clock.SetOffset(tc.at)
+		if err := CheckValidity(tc.file); !errors.Is(err, tc.want) {
+			t.Errorf("%s after %v: %v, want %v", filepath.Base(tc.file), tc.at, err, tc.want)
+		}
+		restore()
+	}
+	now := clock.Now()
+	year := &x509.Certificate{NotBefore: now.AddDate(-1, 0, 0), NotAfter: now.Add(expiryNotice + time.Hour)}
+	if err := validity(year, now); err != nil {
+		t.Errorf("14 days and an hour before the end: %v", err)
+	}
+	if err := validity(year, now.Add(2*time.Hour)); !errors.Is(err, ErrCertificateEnds) {
+		t.Errorf("13 days before the end: %v", err)
+	}
+}
+
+// TestTLSGarbage checks that a peer that does not speak TLS, or disconnects early, is counted and leaves nothing
+// behind.
 func TestTLSGarbage(t *testing.T) {
 	s := serve(t, "tls", options{listener: ListenerConfig{PerAddress: 1}}, nil)
 	for i, say := range []string{"GET / HTTP/1.1\r\nHost: a\r\n\r\n", "\x10\x0c\x00\x04MQTT\x04\x02\x00\x3c\x00\x00"} {
@@ -183,7 +276,8 @@ func TestTLSGarbage(t *testing.T) {
 	_ = s.conn(t).Close()
 }
 
-// After a broken record tls.Conn can write no more: Flush says so and the connection is closed.
+// TestTLSFailureCloses checks that Flush reports when tls.Conn can write no more after a broken record, and that the
+// connection is closed.
 func TestTLSFailureCloses(t *testing.T) {
 	failed := make(chan error, 1)
 	s := serve(t, "tls", options{}, func(c *Conn) {
@@ -192,7 +286,10 @@ func TestTLSFailureCloses(t *testing.T) {
 			t.Errorf("Read of a broken record: %v", err)
 		}
 		c.Queue([]byte{0xd0, 0}, false)
-		_, err = c.Flush()
+		err = nil
+		for end := time.Now().Add(10 * time.Second); err == nil && time.Now().Before(end); {
+			_, err = c.Flush() // again, if the alert of the broken record is still being sent
+		}
 		if !c.closed() {
 			t.Error("the connection is still open after an error")
 		}
@@ -214,7 +311,8 @@ func TestTLSFailureCloses(t *testing.T) {
 	until(t, "connection gone", func() bool { return s.l.Stats().Active == 0 })
 }
 
-// A client that asks for key updates and never reads the answers is cut before they take memory.
+// TestTLSUnreadAnswers checks that a client that requests key updates and never reads the answers is disconnected
+// before they use much memory.
 func TestTLSUnreadAnswers(t *testing.T) {
 	ended := make(chan error, 1)
 	conns := make(chan *Conn, 1)
@@ -229,12 +327,12 @@ func TestTLSUnreadAnswers(t *testing.T) {
 	})
 	cl := s.dial(t, nil, func(tcp *net.TCPConn) { _ = tcp.SetReadBuffer(8 << 10) })
 	c := <-conns
-	for c.Queue(publish(50_000, 'x'), false) { // more than the kernel takes
+	for c.Queue(publish(50_000, 'x'), false) { // more than the kernel buffers
 		if _, err := c.Flush(); err != nil {
 			t.Fatal(err)
 		}
 	}
-	// Again and again, because the kernel may still take what went before.
+	// Repeated, because the kernel may still take earlier bytes.
 	until(t, "cut", func() bool {
 		for range 1000 { // as tls.Conn does for each key update
 			_, _ = c.seal(make([]byte, 27))

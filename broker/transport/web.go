@@ -6,15 +6,15 @@ import (
 	"time"
 )
 
-// webListener gives a Listener's connections to an http.Server.
+// webListener passes the connections of a Listener to an http.Server.
 type webListener struct {
 	l     *Listener
 	ready chan net.Conn
 }
 
-// NetListener returns the port as a net.Listener for an http.Server. PROXY header and TLS handshake are done before
-// Accept returns a connection, each client on a goroutine of its own, so that a slow one delays nobody. TLS connections
-// are *tls.Conn, as net/http likes them. Closing it closes the Listener.
+// NetListener returns the port as a net.Listener for an http.Server. Accept returns connections whose PROXY header
+// and TLS handshake are complete. Each handshake has its own goroutine, so a slow client delays no other. TLS
+// connections are *tls.Conn, which net/http recognizes. Closing the net.Listener closes the Listener.
 func (l *Listener) NetListener() net.Listener {
 	w := &webListener{l: l, ready: make(chan net.Conn)}
 	l.web.Go(func() {
@@ -71,19 +71,19 @@ func (w *webListener) Accept() (net.Conn, error) {
 // Close closes the Listener.
 func (w *webListener) Close() error { return w.l.Close() }
 
-// Addr is the address the port is open on.
+// Addr returns the address on which the port is open.
 func (w *webListener) Addr() net.Addr { return w.l.Addr() }
 
-// NewHTTPServer returns a server with limits against slow and greedy clients: 10 s for the header, 30 s for a request
-// with its body, 60 s for the answer, 2 min between requests, 16 KiB of header. A handler that streams (SSE, long poll)
-// lifts the write limit for its response with http.ResponseController.SetWriteDeadline. WebSocket connections leave
-// these limits behind with the upgrade. HTTP/1.1 only: WebSocket needs it.
+// NewHTTPServer returns a server with limits against slow clients: 10 s for the header, 30 s for a request with its
+// body, 60 s for the response, 2 min between requests, 16 KiB of header. A handler that streams (SSE, long poll)
+// removes the write limit of its response with http.ResponseController.SetWriteDeadline. The limits do not apply to
+// WebSocket connections after the upgrade. The server speaks only HTTP/1.1, which WebSocket needs.
 func NewHTTPServer(handler http.Handler) *http.Server {
 	protocols := new(http.Protocols)
 	protocols.SetHTTP1(true)
 	return &http.Server{
 		Handler:                      handler,
-		DisableGeneralOptionsHandler: true, // OPTIONS * is answered as anything else is
+		DisableGeneralOptionsHandler: true, // OPTIONS * is handled like any other request
 		ReadHeaderTimeout:            10 * time.Second,
 		ReadTimeout:                  30 * time.Second,
 		WriteTimeout:                 60 * time.Second,

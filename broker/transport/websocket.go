@@ -24,36 +24,37 @@ const (
 	defaultReadLimit    = 16<<20 + 64<<10
 	defaultPingInterval = 30 * time.Second
 	defaultHandshake    = 10 * time.Second
-	closeGrace          = time.Second // for a client that broke the framing or said goodbye
+	closeGrace          = time.Second // grace time for a client that broke the protocol or sent a close frame
 	maxMissedPings      = 2
 )
 
-// errPeerClosed ends feed after the client's close frame.
+// errPeerClosed ends frameReader.feed after the client's close frame.
 var errPeerClosed = errors.New("websocket: closed by the client")
 
-// WSConfig is what a WebSocketHandler needs to know. The zero value admits pages of the same origin.
+// WSConfig configures a WebSocketHandler. The zero value allows pages of the same origin.
 type WSConfig struct {
-	Name           string          // for logs; default "ws"
-	Origins        []string        // origins admitted beside the same one, e.g. https://chat.example.com; see CheckOrigins
-	LocalOrigins   bool            // admit every origin on localhost, with any port
+	Name string // for logs; default "ws"
+	// allowed origins besides the same one: https://chat.example.com, localhost for any port of this machine, * for all
+	Origins        []string
 	OriginsKey     string          // the configuration key named in refusals; default listeners.web.origins
-	TrustedProxies []netip.Prefix  // peers whose X-Forwarded-For is believed
-	ReadLimit      int64           // bytes in one message, over all its frames; default 16 MiB and a little
-	PingInterval   time.Duration   // default 30 s; after two pings without a sign of life the connection is closed
-	Handshake      time.Duration   // limit for writing the answer to the upgrade; default 10 s
+	TrustedProxies []netip.Prefix  // peers whose X-Forwarded-For header is used
+	ReadLimit      int64           // largest message in bytes, over all its frames; default 16 MiB + 64 KiB
+	PingInterval   time.Duration   // default 30 s; the connection is closed when the client sends nothing after two pings
+	Handshake      time.Duration   // limit for writing the response to the upgrade; default 10 s
 	QueueLimit     int             // hard limit of the outgoing queue in bytes; default DefaultQueueLimit
 	MaxConnections int             // 0 = no limit
 	PerAddress     int             // connections per client address (IPv6: per /64); 0 = no limit
-	Refusals       *limit.Refusals // counts who is refused by a limit; nil = nobody does
+	Refusals       *limit.Refusals // counts the clients that a limit refuses; nil = not counted
 
-	// Busy returns when to come again, while there is no place for another client; 0 or nil = there is one.
+	// Busy returns after how long a refused client should retry, while no more clients can connect; 0 or nil =
+	// clients can connect.
 	Busy func() time.Duration
 
-	// Refuse answers a request that is no acceptable handshake; default http.Error.
+	// Refuse answers a request that is not an acceptable handshake; default http.Error.
 	Refuse func(w http.ResponseWriter, status int, why string)
 }
 
-// WebSocketStats are counters since the start, and Active.
+// WebSocketStats contains counters since the start, and the current number of connections in Active.
 type WebSocketStats struct {
 	Active        int64
 	Accepted      int64
@@ -63,12 +64,13 @@ type WebSocketStats struct {
 	Panics        int64
 }
 
-// WebSocketHandler answers the WebSocket handshake of MQTT clients and runs a function per connection, each on a
-// goroutine of its own. It does not care which path it is registered under.
+// WebSocketHandler answers the WebSocket handshake of MQTT clients and runs a function for each connection on its own
+// goroutine. It can be registered under any path.
 type WebSocketHandler struct {
 	cfg      WSConfig
-	reads    atomic.Int64 // WSConfig.ReadLimit, as it is now
+	reads    atomic.Int64 // current value of WSConfig.ReadLimit
 	origins  originPolicy
+	refused  refusedOrigins
 	host     *host
 	handle   Handler
 	upgrader websocket.Upgrader
@@ -76,15 +78,15 @@ type WebSocketHandler struct {
 	pings    pinger
 
 	mu      sync.Mutex
-	ended   bool           // Wait was called: nobody is taken any more
+	ended   bool           // Wait was called: all requests are refused
 	running sync.WaitGroup // requests in ServeHTTP and connections; added to under mu
 
 	active, accepted, refusedOrigin, refusedOther atomic.Int64
 }
 
 // NewWebSocketHandler returns a handler that runs handle for each MQTT client. The connection is closed when handle
-// returns or panics. Connections of NetListener and plain TCP connections of any http.Server can be served; TLS that
-// somebody else terminated in this process cannot.
+// returns nil or panics. It accepts connections of NetListener and plain TCP connections of any http.Server. It
+// cannot serve TLS connections that other code in this process terminated.
 func NewWebSocketHandler(cfg WSConfig, handle Handler, log *slog.Logger) *WebSocketHandler {
 	if cfg.Name == "" {
 		cfg.Name = "ws"
@@ -106,15 +108,15 @@ func NewWebSocketHandler(cfg WSConfig, handle Handler, log *slog.Logger) *WebSoc
 	}
 	h := &WebSocketHandler{
 		cfg:     cfg,
-		origins: newOriginPolicy(cfg.Origins, cfg.LocalOrigins),
+		origins: newOriginPolicy(cfg.Origins),
 		host:    newHost(cfg.Name, cfg.QueueLimit, log),
 		handle:  handle,
 		limit:   newLimiter(cfg.MaxConnections, cfg.PerAddress),
-		// The buffers are gorilla's for the handshake alone; frames are read and written by Conn.
+		// gorilla uses these buffers only for the handshake; Conn reads and writes the frames.
 		upgrader: websocket.Upgrader{
 			HandshakeTimeout: cfg.Handshake, ReadBufferSize: 128, WriteBufferSize: 128,
 			Subprotocols: []string{"mqtt", "mqttv3.1"},
-			CheckOrigin:  func(*http.Request) bool { return true }, // judged before
+			CheckOrigin:  func(*http.Request) bool { return true }, // refusal has checked it
 			Error: func(w http.ResponseWriter, _ *http.Request, status int, reason error) {
 				cfg.Refuse(w, status, reason.Error())
 			},
@@ -125,7 +127,7 @@ func NewWebSocketHandler(cfg WSConfig, handle Handler, log *slog.Logger) *WebSoc
 	return h
 }
 
-// SetLimits changes ReadLimit, for connections to come, PerAddress and QueueLimit.
+// SetLimits changes PerAddress and QueueLimit, and ReadLimit for new connections.
 func (h *WebSocketHandler) SetLimits(readLimit int64, perAddress, queueLimit int) {
 	if readLimit <= 0 {
 		readLimit = defaultReadLimit
@@ -143,8 +145,8 @@ func (h *WebSocketHandler) Stats() WebSocketStats {
 	}
 }
 
-// Wait refuses whoever comes from now on and returns when every connection has ended, those included that were just
-// being upgraded, which http.Server.Shutdown does not wait for. Close the connections and the http.Server first.
+// Wait refuses new requests and returns when every connection has ended. It includes connections that are being
+// upgraded, for which http.Server.Shutdown does not wait. Close the connections and the http.Server first.
 func (h *WebSocketHandler) Wait() {
 	h.mu.Lock()
 	h.ended = true
@@ -153,7 +155,7 @@ func (h *WebSocketHandler) Wait() {
 	h.pings.wait()
 }
 
-// enter counts a request, unless the handler has ended.
+// enter counts a request. It returns false after Wait was called.
 func (h *WebSocketHandler) enter() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -163,7 +165,7 @@ func (h *WebSocketHandler) enter() bool {
 	return !h.ended
 }
 
-// ServeHTTP upgrades the connection or says why not.
+// ServeHTTP upgrades the connection, or answers with the reason for the refusal.
 func (h *WebSocketHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if !h.enter() {
 		h.refusedOther.Add(1)
@@ -199,7 +201,7 @@ func (h *WebSocketHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	key := addr.Addr()
 	if contains(h.cfg.TrustedProxies, key) {
-		key = netip.Addr{} // a proxy that does not tell whose connection it is: these are many clients
+		key = netip.Addr{} // a proxy that does not send the client's address carries many clients
 	}
 	release, err := h.limit.acquire(key)
 	if err != nil {
@@ -209,7 +211,7 @@ func (h *WebSocketHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		h.cfg.Refuse(w, http.StatusServiceUnavailable, err.Error())
 		return
 	}
-	up, err := h.upgrader.Upgrade(w, r, nil) // answers on failure
+	up, err := h.upgrader.Upgrade(w, r, nil) // writes the response on failure
 	if err != nil {
 		h.refusedOther.Add(1)
 		release()
@@ -226,35 +228,47 @@ func (h *WebSocketHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	c.client = key
 	h.accepted.Add(1)
 	h.active.Add(1)
-	// net/http's goroutine ends here, and with it the request, the response and their buffers.
+	// The goroutine of net/http ends here. This frees the request, the response and their buffers.
+	browser := r.Header.Get("Origin") != ""
 	h.running.Go(func() {
 		defer release()
 		defer h.active.Add(-1)
-		h.pings.add(c)
-		defer h.pings.remove(c)
+		if browser { // they delay the keep-alive of hidden pages; some libraries end a connection at a ping
+			h.pings.add(c)
+			defer h.pings.remove(c)
+		}
 		c.run(h.handle)
 	})
 }
 
-// refusal returns the status and text for a request that is no acceptable handshake, or 0.
+// AllowOrigin reports whether pages of an origin may send requests to host. It logs each refused origin once.
+func (h *WebSocketHandler) AllowOrigin(origin, host string) bool {
+	if h.origins.allow(origin, host) {
+		return true
+	}
+	h.refused.report(h.host.log, origin, h.cfg.OriginsKey)
+	return false
+}
+
+// refusal returns the status and text for a request that is not an acceptable handshake, or 0.
 func (h *WebSocketHandler) refusal(r *http.Request) (int, string) {
 	if !websocket.IsWebSocketUpgrade(r) || !r.ProtoAtLeast(1, 1) {
 		return http.StatusUpgradeRequired,
 			"this address speaks MQTT over WebSocket: connect with an MQTT client, e.g. mqtt.connect(\"ws://host/mqtt\")"
 	}
-	if origin := r.Header.Get("Origin"); !h.origins.allow(origin, r.Host) {
-		return http.StatusForbidden, fmt.Sprintf("pages of origin %q may not connect: add it to %s", origin, h.cfg.OriginsKey)
+	if origin := r.Header.Get("Origin"); !h.AllowOrigin(origin, r.Host) {
+		return http.StatusForbidden, fmt.Sprintf("pages of origin %q may not connect: %s", origin, originRemedy(origin, h.cfg.OriginsKey))
 	}
 	offered := websocket.Subprotocols(r)
 	if !slices.ContainsFunc(h.upgrader.Subprotocols, func(p string) bool { return slices.Contains(offered, p) }) {
-		// What it offered is not repeated: pages put tokens there.
+		// The offered names are not repeated: pages put tokens there.
 		return http.StatusBadRequest, fmt.Sprintf(
 			"subprotocol \"mqtt\" is required in Sec-WebSocket-Protocol, it is not among the %d that the client offered", len(offered))
 	}
 	return 0, ""
 }
 
-// adopt makes a Conn of an upgraded connection.
+// adopt returns a Conn for an upgraded connection.
 func (h *WebSocketHandler) adopt(nc net.Conn, addr netip.AddrPort) (*Conn, error) {
 	var (
 		tcp  *net.TCPConn
@@ -288,22 +302,22 @@ func (h *WebSocketHandler) adopt(nc net.Conn, addr netip.AddrPort) (*Conn, error
 	return c, nil
 }
 
-// wsConn is what a Conn needs for WebSocket.
+// wsConn is the WebSocket state of a Conn.
 type wsConn struct {
 	frames frameReader
-	err    error  // ends reading; the reader's
+	err    error  // ends reading; owned by the reader
 	peer   int    // code of the client's close frame
-	pong   []byte // answer to the last ping, made while reading
+	pong   []byte // answer to the last ping; owned by the reader
 
 	closeFrame []byte // set under Conn.mu before the state is closing
 
-	heard      atomic.Bool // bytes came since the last ping
-	reading    atomic.Bool // somebody is in Read, so that a pong would be seen
-	unanswered int         // pings since the last sign of life; the pinger's
-	slot       int         // place in the pinger
+	heard      atomic.Bool // bytes arrived since the last ping
+	reading    atomic.Bool // a goroutine is in Read, so a pong would be seen
+	unanswered int         // pings since the client last sent bytes; owned by the pinger
+	slot       int         // slot in the pinger
 }
 
-// unframe takes the frames off p in place and returns how many bytes of MQTT are left.
+// unframe removes the frames from p in place and returns how many MQTT bytes are left.
 func (c *Conn) unframe(p []byte) int {
 	ws := c.ws
 	if !ws.heard.Load() {
@@ -329,7 +343,7 @@ func (c *Conn) unframe(p []byte) int {
 	return n
 }
 
-// onControl remembers what to answer. Of several pings in one read only the last is answered, as RFC 6455 allows.
+// onControl stores the answer to a ping. Of several pings in one read only the last is answered, as RFC 6455 allows.
 func (ws *wsConn) onControl(op byte, payload []byte) error {
 	switch op {
 	case opPing:

@@ -10,13 +10,15 @@ import (
 	"net/http"
 	"net/netip"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/gorilla/websocket"
 )
 
-// serveBytes is a WebSocket server that collects what Read returns, and the error in the end.
+// serveBytes starts a WebSocket server that passes on what Read returns, and the final error.
 func serveBytes(t *testing.T, cfg WSConfig) (s *server, got chan string, ended chan error) {
 	got, ended = make(chan string, 1000), make(chan error, 10)
 	s = serve(t, "ws", options{ws: cfg}, func(c *Conn) {
@@ -33,7 +35,7 @@ func serveBytes(t *testing.T, cfg WSConfig) (s *server, got chan string, ended c
 	return s, got, ended
 }
 
-// collect reads from got until want has come.
+// collect reads from got until it has received want.
 func collect(t *testing.T, got chan string, want string) {
 	t.Helper()
 	var b strings.Builder
@@ -84,7 +86,7 @@ func TestWebSocketFragments(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	piece := strings.Repeat("0123456789", 2000) // above gorilla's buffer: a frame for each Write and more
+	piece := strings.Repeat("0123456789", 2000) // larger than gorilla's buffer: several frames per Write
 	for range 5 {
 		if _, err := io.WriteString(w, piece); err != nil {
 			t.Fatal(err)
@@ -100,14 +102,14 @@ func TestWebSocketFragments(t *testing.T) {
 	if err := cl.ws.WriteControl(websocket.CloseMessage, websocket.FormatCloseMessage(CloseGoingAway, "bye"), time.Time{}); err != nil {
 		t.Fatal(err)
 	}
-	closedWith(t, cl, CloseGoingAway, "") // the client's code comes back; pongs were read on the way
+	closedWith(t, cl, CloseGoingAway, "") // the server returns the client's code; pongs were read before it
 	if err := <-ended; !errors.Is(err, io.EOF) {
 		t.Fatalf("Read: %v, want EOF", err)
 	}
 	if len(pongs) == 0 || <-pongs != "between" {
 		t.Fatal("no pong with the ping's text")
 	}
-	// The server ends the TCP connection; it does not leave that to the client.
+	// The server closes the TCP connection and does not wait for the client to do it.
 	if _, err := cl.Conn.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
 		t.Fatalf("after the close frames: %v", err)
 	}
@@ -155,10 +157,16 @@ func TestWebSocketProtocolErrors(t *testing.T) {
 	}
 }
 
-// A client that answers pings stays, one that does not is closed, and so the pinger's goroutine ends.
+// TestWebSocketPings checks that a browser that answers pings stays connected and one that does not is closed. The
+// pinger's goroutine then ends. Other clients get no pings.
 func TestWebSocketPings(t *testing.T) {
 	s, _, ended := serveBytes(t, WSConfig{PingInterval: 40 * time.Millisecond})
-	cl := s.dial(t, nil)
+	library := s.dial(t, nil)
+	var pinged atomic.Bool
+	library.ws.SetPingHandler(func(string) error { pinged.Store(true); return nil })
+	var reading sync.WaitGroup
+	reading.Go(func() { _, _, _ = library.ws.ReadMessage() })
+	cl := s.dial(t, http.Header{"Origin": {"http://" + s.addr()}})
 	pings := 0
 	cl.ws.SetPingHandler(func(text string) error {
 		if pings++; pings > 6 {
@@ -179,11 +187,15 @@ func TestWebSocketPings(t *testing.T) {
 	if d := time.Since(start); d < 20*time.Millisecond {
 		t.Fatalf("closed after %v without a pong", d)
 	}
-	until(t, "counted", func() bool { st := s.ws.Stats(); return st.PingTimeouts == 1 && st.Active == 0 })
+	until(t, "counted", func() bool { st := s.ws.Stats(); return st.PingTimeouts == 1 && st.Active == 1 })
 	until(t, "pinger idle", func() bool { s.ws.pings.mu.Lock(); defer s.ws.pings.mu.Unlock(); return s.ws.pings.stop == nil })
+	_ = library.Close()
+	if reading.Wait(); pinged.Load() {
+		t.Error("a client that is no browser got a ping")
+	}
 }
 
-// request sends a raw HTTP request and returns the answer.
+// request sends a raw HTTP request and returns the response.
 func request(t *testing.T, s *server, text string) (*http.Response, string) {
 	t.Helper()
 	c, err := net.Dial("tcp", s.addr())
@@ -272,7 +284,8 @@ func TestWebSocketHandshake(t *testing.T) {
 	}
 }
 
-// Limits count by the address that a trusted proxy tells, and by nothing that a stranger tells.
+// TestWebSocketForwardedLimit checks that limits count by the address that a trusted proxy sends, and ignore
+// addresses that other peers send.
 func TestWebSocketForwardedLimit(t *testing.T) {
 	for name, tc := range map[string]struct {
 		trusted []netip.Prefix
@@ -304,7 +317,8 @@ func TestWebSocketForwardedLimit(t *testing.T) {
 	}
 }
 
-// A trusted proxy that does not tell whose connection it is carries many clients, which are not one address.
+// TestWebSocketProxyIsNoClient checks that many clients behind a trusted proxy that does not send their addresses do
+// not count as one address.
 func TestWebSocketProxyIsNoClient(t *testing.T) {
 	s := serve(t, "ws", options{ws: WSConfig{PerAddress: 1, TrustedProxies: loopback}}, nil)
 	for range 3 {
@@ -313,7 +327,7 @@ func TestWebSocketProxyIsNoClient(t *testing.T) {
 	}
 }
 
-// The owner words the refusals.
+// TestWebSocketRefuse checks that Refuse writes the response of a refusal.
 func TestWebSocketRefuse(t *testing.T) {
 	s := serve(t, "ws", options{ws: WSConfig{
 		PerAddress: 1,
@@ -356,12 +370,12 @@ func TestWebSocketRefuse(t *testing.T) {
 	}
 }
 
-// After Wait nobody is taken, and Wait itself waits for requests that are being upgraded.
+// TestWebSocketWait checks that Wait refuses new requests, and waits for requests that are being upgraded.
 func TestWebSocketWait(t *testing.T) {
 	s := serve(t, "ws", options{}, nil)
 	cl := s.dial(t, nil)
 	c := s.conn(t)
-	if !s.ws.enter() { // stands for a request between accept and upgrade
+	if !s.ws.enter() { // simulates a request between accept and upgrade
 		t.Fatal("refused before Wait")
 	}
 	waited := make(chan struct{})

@@ -7,8 +7,8 @@ import (
 	"github.com/madang-chat/madang/internal/logentry"
 )
 
-// Counter is the cheapest state machine: it takes every command and answers all with the same bytes. For benchmarks
-// of the way to it.
+// Counter is a minimal state machine for benchmarks of the path to it. It accepts every command and returns the same
+// bytes for all.
 type Counter struct {
 	index    uint64
 	time     int64
@@ -45,6 +45,9 @@ var errNoFiles = errors.New("a counter has no files")
 
 // Checkpoint implements cluster.StateMachine.
 func (c *Counter) Checkpoint(string) error { return errNoFiles }
+
+// Check implements cluster.StateMachine.
+func (c *Counter) Check(string) (uint64, error) { return 0, errNoFiles }
 
 // Swap implements cluster.StateMachine.
 func (c *Counter) Swap(string) error { return errNoFiles }

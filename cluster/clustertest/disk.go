@@ -1,5 +1,5 @@
-// Package clustertest has what tests of whole nodes need: a Disk on Pebble's file system, so that a node and its store
-// can share one that forgets what was not synced, and a small state machine.
+// Package clustertest provides what tests of whole nodes need. It has a Disk on Pebble's file system, so that a node
+// and its store can share one that loses what was not synced. It also has a small state machine.
 package clustertest
 
 import (
@@ -12,7 +12,7 @@ import (
 	"github.com/madang-chat/madang/cluster"
 )
 
-// Disk returns fs as a cluster.Disk. With vfs.NewCrashableMem a power cut is CrashClone and a node on the clone.
+// Disk returns fs as a cluster.Disk. To simulate a power cut with vfs.NewCrashableMem, start a node on a CrashClone.
 func Disk(fs vfs.FS) cluster.Disk { return disk{fs} }
 
 type disk struct{ fs vfs.FS }
@@ -23,7 +23,7 @@ func (d disk) Create(name string) (cluster.File, error) { return wrap(d.fs.Creat
 func (d disk) Open(name string) (cluster.File, error)   { return wrap(d.fs.Open(name)) }
 
 func (d disk) OpenReadWrite(name string) (cluster.File, error) {
-	if _, err := d.fs.Stat(name); err != nil { // Pebble's makes a file that is missing
+	if _, err := d.fs.Stat(name); err != nil { // Pebble's OpenReadWrite creates a missing file
 		return nil, err
 	}
 	return wrap(d.fs.OpenReadWrite(name, category))

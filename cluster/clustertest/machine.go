@@ -17,9 +17,9 @@ import (
 // Remembered is how many results the machine keeps per node and boot.
 const Remembered = 64
 
-// Machine is a state machine that lists the commands it took, in order. The result of a command is its place in the
-// list (8 bytes, big endian, from 1). Its memory is lost like that of a store whose writes are not synced: what is in
-// it after OpenMachine is what was there at the last Sync.
+// Machine is a state machine that keeps a list of its commands, in order. The result of a command is its position in
+// the list (8 bytes, big endian, from 1). Like a store, it loses what was not synced: OpenMachine returns the state of
+// the last Sync.
 type Machine struct {
 	disk cluster.Disk
 	file string
@@ -27,14 +27,15 @@ type Machine struct {
 	mu    sync.Mutex
 	state machineState
 	fail  error
+	sums  []cluster.Comparison
 }
 
 type machineState struct {
 	Index    uint64
 	Time     int64
 	Commands []string
-	Last     map[string]uint64            // node and boot -> last number taken
-	Results  map[string]map[uint64]uint64 // node and boot -> number -> place
+	Last     map[string]uint64            // node and boot -> last number accepted
+	Results  map[string]map[uint64]uint64 // node and boot -> number -> position in the list
 }
 
 // OpenMachine opens the machine that was last synced to dir on d.
@@ -80,11 +81,15 @@ func (m *Machine) Apply(entries []logentry.Entry) ([][][][]byte, error) {
 		if e.Time < m.state.Time {
 			return nil, fmt.Errorf("log time went back from %d to %d", m.state.Time, e.Time)
 		}
+		if err := checkAlone(&e); err != nil {
+			return nil, err
+		}
 		m.state.Index, m.state.Time = e.Index, e.Time
 		results[i] = make([][][]byte, len(e.Groups))
 		for g, group := range e.Groups {
 			results[i][g] = m.group(group)
 		}
+		m.compare(&e)
 	}
 	return results, nil
 }
@@ -124,7 +129,7 @@ func (m *Machine) Applied() (uint64, int64) {
 	return m.state.Index, m.state.Time
 }
 
-// Commands returns the commands taken so far.
+// Commands returns all commands applied so far.
 func (m *Machine) Commands() []string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -162,6 +167,13 @@ func (m *Machine) Checkpoint(dir string) error {
 		return err
 	}
 	return errors.Join(f.Sync(), f.Close(), m.save(filepath.Join(dir, "state")))
+}
+
+// Check implements cluster.StateMachine.
+func (m *Machine) Check(dir string) (uint64, error) {
+	other := &Machine{disk: m.disk}
+	err := other.load(filepath.Join(dir, "state"))
+	return other.state.Index, err
 }
 
 // Swap implements cluster.StateMachine.

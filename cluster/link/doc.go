@@ -1,6 +1,7 @@
-// Package link is the port between nodes: TLS 1.3 with a certificate on both sides, one port for everything, told apart by
-// ALPN. It knows who is at the other end and nothing of what is said.
+// Package link is the port between the nodes of a cluster. It uses TLS 1.3 with a certificate on both sides. All
+// protocols share the port; ALPN selects one. The package authenticates the other node and does not interpret the
+// protocols.
 //
-// Every certificate belongs to one node: its common name is the node's id. Whoever cannot show one that the cluster's
-// authority signed is cut off in the handshake, before a byte of any protocol.
+// Every certificate belongs to one node: its common name is the node's id. A client without a certificate of the
+// cluster's authority fails in the handshake, before any protocol reads a byte.
 package link

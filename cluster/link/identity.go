@@ -11,61 +11,57 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
-	"os"
+	"net"
 	"time"
 
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/textfile"
 )
 
-// MinSecret is the length, in bytes, below which a shared secret is refused: it is a key, not a password.
+// MinSecret is the minimum length of the shared secret in bytes. The secret is a key, not a password.
 const MinSecret = 16
 
-// derivation names what is made of a secret, so that the same secret never gives the same key for another purpose.
+// The derivation strings are specific to this purpose, so that the same secret never gives the same key elsewhere.
 const (
 	derivationSalt = "madang cluster"
 	derivationInfo = "certificate authority, ed25519, 1"
 )
 
-// What certificates made here are valid for. A node's wall clock may be wrong by days and the cluster must go on; what
-// ends a certificate's life is the end of the process that made its key.
+// The validity of generated certificates is practically unlimited, so that the cluster works on a node whose wall clock
+// is wrong by days. A certificate is useless after its process ends, because the key exists only in memory.
 var (
 	validFrom  = time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC)
 	validUntil = time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC)
 )
 
-// Identity is what a node proves itself with, and how it judges others. It may be used by any number of goroutines.
+// Identity is the certificate of a node, with the authority by which it verifies other nodes. It is safe for concurrent
+// use.
 type Identity struct {
 	id   string
 	cert tls.Certificate
 	pool *x509.CertPool
+	key  string // the configuration key that must agree on all nodes, for error messages
 }
 
-// ID is the node's id.
+// ID returns the node's id.
 func (i *Identity) ID() string { return i.id }
 
-// FromSecret makes an identity of a secret that all nodes of the cluster share. Every node derives the same authority from
-// it (HKDF-SHA256, Ed25519) and signs a certificate for its own id, with a key that lives as long as the process. Whoever
-// has the secret can be any node.
+// FromSecret returns an identity derived from a secret that all nodes of the cluster share. Every node derives the same
+// authority from the secret (HKDF-SHA256, Ed25519) and signs a certificate for its own id. The certificate's key lives
+// as long as the process. Anyone who has the secret can act as any node.
 func FromSecret(id string, secret []byte) (*Identity, error) {
 	if len(secret) < MinSecret {
 		return nil, fmt.Errorf("the cluster secret has %d bytes, at least %d are needed: make one with `openssl rand -hex 32`",
 			len(secret), MinSecret)
 	}
-	seed, err := hkdf.Key(sha256.New, secret, []byte(derivationSalt), derivationInfo, ed25519.SeedSize)
+	root, authority, err := authorityOf(secret)
 	if err != nil {
-		return nil, fmt.Errorf("derive the cluster's authority: %w", err)
+		return nil, err
 	}
-	authority := ed25519.NewKeyFromSeed(seed)
-	root := &x509.Certificate{
-		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "madang cluster"}, NotBefore: validFrom, NotAfter: validUntil,
-		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign,
-	}
-	der, err := x509.CreateCertificate(rand.Reader, root, root, authority.Public(), authority)
-	if err != nil {
-		return nil, fmt.Errorf("make the cluster's authority: %w", err)
-	}
-	if root, err = x509.ParseCertificate(der); err != nil {
-		return nil, fmt.Errorf("make the cluster's authority: %w", err)
+	pool := x509.NewCertPool()
+	pool.AddCert(root)
+	if err := addForms(pool, secret); err != nil {
+		return nil, err
 	}
 	public, private, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
@@ -80,17 +76,59 @@ func FromSecret(id string, secret []byte) (*Identity, error) {
 		KeyUsage:    x509.KeyUsageDigitalSignature,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 	}
-	if der, err = x509.CreateCertificate(rand.Reader, leaf, root, public, authority); err != nil {
+	der, err := x509.CreateCertificate(rand.Reader, leaf, root, public, authority)
+	if err != nil {
 		return nil, fmt.Errorf("make the node's certificate: %w", err)
 	}
-	pool := x509.NewCertPool()
-	pool.AddCert(root)
-	return &Identity{id: id, cert: tls.Certificate{Certificate: [][]byte{der}, PrivateKey: private}, pool: pool}, nil
+	return &Identity{
+		id: id, cert: tls.Certificate{Certificate: [][]byte{der}, PrivateKey: private}, pool: pool, key: "cluster.secret_file",
+	}, nil
 }
 
-// FromFiles makes an identity of a certificate that an authority of the operator's signed. Its common name must be id.
+// authorityOf derives the authority of a cluster from its secret.
+func authorityOf(secret []byte) (*x509.Certificate, ed25519.PrivateKey, error) {
+	seed, err := hkdf.Key(sha256.New, secret, []byte(derivationSalt), derivationInfo, ed25519.SeedSize)
+	if err != nil {
+		return nil, nil, fmt.Errorf("derive the cluster's authority: %w", err)
+	}
+	authority := ed25519.NewKeyFromSeed(seed)
+	root := &x509.Certificate{
+		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "madang cluster"}, NotBefore: validFrom, NotAfter: validUntil,
+		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign,
+	}
+	der, err := x509.CreateCertificate(rand.Reader, root, root, authority.Public(), authority)
+	if err == nil {
+		root, err = x509.ParseCertificate(der)
+	}
+	if err != nil {
+		return nil, nil, fmt.Errorf("make the cluster's authority: %w", err)
+	}
+	return root, authority, nil
+}
+
+// addForms adds the authorities of the same secret as other editors save it. Each node signs with the bytes of its own
+// file, as older releases do, so a cluster keeps running when only some of its files have a byte order mark.
+func addForms(pool *x509.CertPool, secret []byte) error {
+	forms, err := textfile.Forms(secret)
+	if err != nil {
+		return nil //nolint:nilerr // the secret is not text, and has one form
+	}
+	for _, form := range forms {
+		if len(form) < MinSecret {
+			continue
+		}
+		root, _, err := authorityOf(form)
+		if err != nil {
+			return err
+		}
+		pool.AddCert(root)
+	}
+	return nil
+}
+
+// FromFiles returns an identity with a certificate signed by the operator's own authority. Its common name must be id.
 func FromFiles(id, certFile, keyFile, caFile string) (*Identity, error) {
-	cert, err := tls.LoadX509KeyPair(certFile, keyFile)
+	cert, err := textfile.KeyPair(certFile, keyFile)
 	if err != nil {
 		return nil, fmt.Errorf("cluster.cert_file %s with cluster.key_file %s: %w", certFile, keyFile, err)
 	}
@@ -102,7 +140,7 @@ func FromFiles(id, certFile, keyFile, caFile string) (*Identity, error) {
 		return nil, fmt.Errorf("cluster.cert_file %s is for node %q, this node is %q: node.name and the certificate's common "+
 			"name must be equal", certFile, leaf.Subject.CommonName, id)
 	}
-	pem, err := os.ReadFile(caFile)
+	pem, err := textfile.Read(caFile)
 	if err != nil {
 		return nil, fmt.Errorf("cluster.ca_file: %w", err)
 	}
@@ -110,14 +148,15 @@ func FromFiles(id, certFile, keyFile, caFile string) (*Identity, error) {
 	if !pool.AppendCertsFromPEM(pem) {
 		return nil, fmt.Errorf("cluster.ca_file %s: no certificate in it", caFile)
 	}
-	i := &Identity{id: id, cert: cert, pool: pool}
+	i := &Identity{id: id, cert: cert, pool: pool, key: "cluster.ca_file"}
 	if err := i.judge(leaf, nil); err != nil {
 		return nil, fmt.Errorf("cluster.cert_file %s: %w", certFile, err)
 	}
 	return i, nil
 }
 
-// errNoCertificate cannot come with the server side's settings; a client side sees it from something that is no node.
+// errNoCertificate occurs on the client side only, when the server is not a node. The server side requires a
+// certificate.
 var errNoCertificate = errors.New("no certificate was shown")
 
 // judge verifies a certificate against the cluster's authority.
@@ -133,7 +172,17 @@ func (i *Identity) judge(leaf *x509.Certificate, between []*x509.Certificate) er
 	return err
 }
 
-// peer verifies what the other side showed and returns its id.
+// explain names the configuration key to check when a handshake failed because one side does not trust the other.
+func (i *Identity) explain(err error) error {
+	var unknown x509.UnknownAuthorityError
+	var remote *net.OpError
+	if errors.As(err, &unknown) || errors.As(err, &remote) && remote.Op == "remote error" {
+		return fmt.Errorf("%s must be the same on both nodes, or this is no node of the cluster: %w", i.key, err)
+	}
+	return err
+}
+
+// peer verifies the certificate of the other side and returns its node id.
 func (i *Identity) peer(s *tls.ConnectionState) (string, error) {
 	if len(s.PeerCertificates) == 0 {
 		return "", errNoCertificate
@@ -148,8 +197,8 @@ func (i *Identity) peer(s *tls.ConnectionState) (string, error) {
 	return id, nil
 }
 
-// config returns the TLS settings of either side. Verification is ours on both, since names here are node ids; it runs on
-// every connection, resumed ones would be too, and there are none.
+// config returns the TLS settings of both sides. VerifyConnection replaces the standard verification, because the names
+// are node ids, not host names. It runs on every connection; session resumption is disabled.
 func (i *Identity) config(protocols ...string) *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{i.cert}, NextProtos: protocols,

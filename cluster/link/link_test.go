@@ -13,7 +13,8 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/madang-chat/madang/internal/certtest"
+	"github.com/madang-chat/madang/internal/test/certtest"
+	"github.com/madang-chat/madang/internal/textfile"
 )
 
 const secret = "a secret of the tests"
@@ -27,7 +28,7 @@ func identity(t *testing.T, id, secret string) *Identity {
 	return i
 }
 
-// serve opens a port that says who came in.
+// serve opens a port that reports the ids of the nodes that connect.
 func serve(t *testing.T, i *Identity) (p *Port, came chan string) {
 	t.Helper()
 	p, err := Listen("127.0.0.1:0", i, slog.New(slog.DiscardHandler))
@@ -68,11 +69,36 @@ func TestNodesOfOneSecretKnowEachOther(t *testing.T) {
 	}
 }
 
-// Whoever is not of the cluster gets nothing, and no handler sees it.
+// The files of the nodes have the same secret, but were saved by different programs.
+func TestSecretsSavedByEditors(t *testing.T) {
+	forms, err := textfile.Forms([]byte(secret))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, one := range forms {
+		a, came := serve(t, identity(t, "a", string(one)))
+		for _, other := range forms {
+			b, _ := serve(t, identity(t, "b", string(other)))
+			c, err := b.Dial(t.Context(), a.Addr().String(), "echo", "a")
+			if err != nil {
+				t.Errorf("%q to %q: %v", other, one, err)
+				continue
+			}
+			<-came
+			_ = c.Close()
+		}
+	}
+}
+
+// TestAStrangerGetsNothing checks that a client that is not a node of the cluster gets no answer and reaches no
+// handler.
 func TestAStrangerGetsNothing(t *testing.T) {
 	a, came := serve(t, identity(t, "a", secret))
 	address := a.Addr().String()
 	stranger, _ := serve(t, identity(t, "b", "another secret, as long"))
+	if _, err := stranger.Dial(t.Context(), address, "echo", ""); err == nil || !strings.Contains(err.Error(), "cluster.secret_file") {
+		t.Errorf("the error does not name the key of the configuration: %v", err)
+	}
 	for name, dial := range map[string]func() (net.Conn, error){
 		"another secret": func() (net.Conn, error) { return stranger.Dial(t.Context(), address, "echo", "") },
 		"no certificate": func() (net.Conn, error) {
@@ -91,7 +117,7 @@ func TestAStrangerGetsNothing(t *testing.T) {
 		},
 	} {
 		c, err := dial()
-		if err == nil { // in TLS 1.3 a client hears of it when it reads
+		if err == nil { // in TLS 1.3 a client sees the refusal only when it reads
 			_ = c.SetReadDeadline(time.Now().Add(10 * time.Second))
 			var b []byte
 			b, err = io.ReadAll(c)
@@ -108,7 +134,7 @@ func TestAStrangerGetsNothing(t *testing.T) {
 	}
 }
 
-// Who wants one node does not talk to another.
+// TestSomebodyElseIsThere checks that Dial refuses a node with another id than the wanted one.
 func TestSomebodyElseIsThere(t *testing.T) {
 	a, _ := serve(t, identity(t, "a", secret))
 	b, _ := serve(t, identity(t, "b", secret))
@@ -117,7 +143,7 @@ func TestSomebodyElseIsThere(t *testing.T) {
 	}
 }
 
-// A connection that says nothing is cut, and does not keep others out.
+// TestASilentStranger checks that silent connections are closed and do not block other nodes.
 func TestASilentStranger(t *testing.T) {
 	a, came := serve(t, identity(t, "a", secret))
 	for range handshakes / 2 {
@@ -150,7 +176,7 @@ func TestRefusedIdentities(t *testing.T) {
 	}
 }
 
-// With an authority of the operator's a certificate is for one name.
+// TestCertificatesOfOnesOwn checks that a certificate of the operator's own authority is valid for one node id only.
 func TestCertificatesOfOnesOwn(t *testing.T) {
 	ca, other, dir := certtest.New(t), certtest.New(t), t.TempDir()
 	cert, key := ca.Issue(t, filepath.Join(dir, "a.crt"))

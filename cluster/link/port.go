@@ -15,26 +15,27 @@ import (
 
 const (
 	handshakeTime = 5 * time.Second
-	handshakes    = 64 // at once; a stranger holds one for handshakeTime at most
+	handshakes    = 64 // concurrent handshakes; an unauthenticated client occupies one for handshakeTime at most
 	acceptPause   = 50 * time.Millisecond
 	keepAlive     = 5 * time.Second
+	userTimeout   = 10 * time.Second // for the other machine to acknowledge sent data or a keep-alive probe
 )
 
-// Conn is a connection to another node. Reading and writing are those of a net.Conn.
+// Conn is a connection to another node.
 type Conn struct {
 	*tls.Conn
-	// Peer is the id of the node at the other end, as its certificate says.
+	// Peer is the id of the other node, from its certificate.
 	Peer string
 }
 
-// Port is the node's port for other nodes. Handle what is to be spoken, then Serve.
+// Port is the node's port for other nodes. Register protocols with Handle, then call Serve.
 type Port struct {
 	id   *Identity
 	log  *slog.Logger
 	ln   net.Listener
 	dial func(ctx context.Context, network, address string) (net.Conn, error)
 
-	slots   chan struct{} // one per handshake
+	slots   chan struct{} // one per handshake in progress
 	running sync.WaitGroup
 
 	mu       sync.Mutex
@@ -55,26 +56,26 @@ func Listen(bind string, id *Identity, log *slog.Logger) (*Port, error) {
 	}, nil
 }
 
-// Addr is the address the port is open on.
+// Addr returns the address on which the port listens.
 func (p *Port) Addr() net.Addr { return p.ln.Addr() }
 
-// ID is the id of the node.
+// ID returns the id of the node.
 func (p *Port) ID() string { return p.id.ID() }
 
-// Handle sets what a protocol's connections are given to, each on a goroutine of its own. The connection is closed when
-// the function returns. Call it before Serve.
+// Handle registers the function that serves the connections of a protocol. Each connection gets a goroutine, and is
+// closed when f returns. Call Handle before Serve.
 func (p *Port) Handle(protocol string, f func(*Conn)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.handlers[protocol] = f
 }
 
-// DialWith sets what makes connections instead of a net.Dialer: a network that a test can cut. Call it before Dial.
+// DialWith replaces the net.Dialer, so that a test can cut the network. Call it before Dial.
 func (p *Port) DialWith(dial func(ctx context.Context, network, address string) (net.Conn, error)) {
 	p.dial = dial
 }
 
-// Serve accepts until Close.
+// Serve accepts connections until Close.
 func (p *Port) Serve() {
 	p.mu.Lock()
 	config := p.id.config(slices.Sorted(maps.Keys(p.handlers))...)
@@ -119,21 +120,21 @@ func (p *Port) serve(c net.Conn, config *tls.Config) {
 	f(conn)
 }
 
-// greet does the handshake of a connection that was accepted.
+// greet does the handshake of an accepted connection.
 func (p *Port) greet(c net.Conn, config *tls.Config) (*Conn, string, error) {
 	setKeepAlive(c)
 	t := tls.Server(c, config)
 	ctx, cancel := context.WithTimeout(context.Background(), handshakeTime)
 	defer cancel()
 	if err := t.HandshakeContext(ctx); err != nil {
-		return nil, "", err
+		return nil, "", p.id.explain(err)
 	}
 	s := t.ConnectionState()
 	peer, err := p.id.peer(&s)
 	return &Conn{Conn: t, Peer: peer}, s.NegotiatedProtocol, err
 }
 
-// Dial connects to the port of another node. With want, the id of the node that must be there, anybody else is refused.
+// Dial connects to the port of another node. If want is not empty, it must be the id of the node at that address.
 func (p *Port) Dial(ctx context.Context, address, protocol, want string) (*Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTime)
 	defer cancel()
@@ -145,7 +146,7 @@ func (p *Port) Dial(ctx context.Context, address, protocol, want string) (*Conn,
 	t := tls.Client(c, p.id.config(protocol))
 	if err := t.HandshakeContext(ctx); err != nil {
 		_ = c.Close()
-		return nil, fmt.Errorf("greet the node at %s: %w", address, err)
+		return nil, fmt.Errorf("greet the node at %s: %w", address, p.id.explain(err))
 	}
 	s := t.ConnectionState()
 	peer, err := p.id.peer(&s)
@@ -166,10 +167,11 @@ func (p *Port) Dial(ctx context.Context, address, protocol, want string) (*Conn,
 func setKeepAlive(c net.Conn) {
 	if tcp, ok := c.(*net.TCPConn); ok {
 		_ = tcp.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true, Idle: keepAlive, Interval: keepAlive, Count: 3})
+		_ = setUserTimeout(tcp, userTimeout)
 	}
 }
 
-// track notes an accepted connection, unless the port is closed.
+// track records an accepted connection. It returns false if the port is closed.
 func (p *Port) track(c net.Conn) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -186,8 +188,8 @@ func (p *Port) untrack(c net.Conn) {
 	delete(p.open, c)
 }
 
-// Close closes the port and every connection that was accepted, and returns when no handler runs. Connections that Dial
-// made are their owners'.
+// Close closes the port and every accepted connection, and returns when all handlers have ended. Connections made by
+// Dial stay open; their callers close them.
 func (p *Port) Close() error {
 	p.mu.Lock()
 	again := p.closed

@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	apiTimeout = 40 * time.Second // above limits.ack_wait: the broker answers first
+	apiTimeout = 40 * time.Second // longer than limits.ack_wait, so that the broker answers first
 	maxAnswer  = 16 << 20
 )
 
@@ -38,13 +38,9 @@ func (c *apiClient) register(cmd *cobra.Command) {
 	fl.BoolVar(&c.passwordStdin, "password-stdin", false, "read the user's password from the first line of stdin")
 }
 
-// call sends body to a path below /api/v1 and reads the answer into result; both may be nil. A refusal is an error
-// with the broker's title and code.
+// call sends body to a path below /api/v1 and decodes the answer into result; both may be nil. If the broker refuses
+// the request, the error has its title and code.
 func (c *apiClient) call(cmd *cobra.Command, method, path string, body, result any) error {
-	base, err := url.Parse(c.server)
-	if err != nil || base.Host == "" || base.Scheme != "http" && base.Scheme != "https" {
-		return usagef("--server %q is not an http or https URL", c.server)
-	}
 	ctx, cancel := context.WithTimeout(cmd.Context(), apiTimeout)
 	defer cancel()
 	token, err := c.login(ctx, cmd)
@@ -54,15 +50,18 @@ func (c *apiClient) call(cmd *cobra.Command, method, path string, body, result a
 	return c.send(ctx, method, path, token, body, result)
 }
 
-// login returns the token to call with.
+// login returns the token for the request. Every command calls it first.
 func (c *apiClient) login(ctx context.Context, cmd *cobra.Command) (string, error) {
+	if err := c.checkServer(); err != nil {
+		return "", err
+	}
 	if c.user == "" {
 		if c.passwordStdin {
 			return "", usagef("--password-stdin goes with --user")
 		}
 		token := cmp.Or(c.token, os.Getenv("MADANG_TOKEN"))
 		if token == "" {
-			return "", usagef("who is asking? give --token or MADANG_TOKEN, or --user with --password-stdin")
+			return "", usagef("no login: give --token or MADANG_TOKEN, or --user with --password-stdin")
 		}
 		return token, nil
 	}
@@ -83,7 +82,7 @@ func (c *apiClient) login(ctx context.Context, cmd *cobra.Command) (string, erro
 	if answer.Token == "" {
 		return "", errors.New("login: the broker sent no token")
 	}
-	c.token, c.user, c.passwordStdin = answer.Token, "", false // stdin is read once, whatever is called next
+	c.token, c.user, c.passwordStdin = answer.Token, "", false // stdin can be read only once; later calls use the token
 	return answer.Token, nil
 }
 
@@ -101,12 +100,13 @@ func (c *apiClient) send(ctx context.Context, method, path, token string, body, 
 		return nil
 	}
 	if err := json.Unmarshal(data, result); err != nil {
-		return fmt.Errorf("%s answers something that is no JSON: %w", c.server, err)
+		return fmt.Errorf("%s did not answer with JSON: %w", c.server, err)
 	}
 	return nil
 }
 
-// open is send for an answer that the caller reads, and closes. A refusal is an error.
+// open sends a request and returns the response, whose body the caller reads and closes. If the broker refuses the
+// request, open returns an error.
 func (c *apiClient) open(ctx context.Context, method, path, token string, body any) (*http.Response, error) {
 	var content io.Reader
 	if body != nil {
@@ -119,7 +119,7 @@ func (c *apiClient) open(ctx context.Context, method, path, token string, body a
 	return c.stream(ctx, method, path, token, "application/json", content)
 }
 
-// stream is open with a body that is sent as it is read.
+// stream is like open, but sends the body while it reads it from content.
 func (c *apiClient) stream(ctx context.Context, method, path, token, contentType string, content io.Reader) (*http.Response, error) {
 	req, err := http.NewRequestWithContext(ctx, method, strings.TrimSuffix(c.server, "/")+"/api/v1"+path, content)
 	if err != nil {
@@ -137,7 +137,7 @@ func (c *apiClient) stream(ctx context.Context, method, path, token, contentType
 		return nil, err
 	}
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: conf, DisableKeepAlives: true}
-	resp, err := (&http.Client{Transport: transport}).Do(req)
+	resp, err := (&http.Client{Transport: transport, CheckRedirect: keepTLS}).Do(req)
 	if err, ok := errors.AsType[*url.Error](err); ok {
 		return nil, unreached(req.URL.Host, err.Err)
 	}
@@ -155,7 +155,7 @@ func (c *apiClient) stream(ctx context.Context, method, path, token, contentType
 	return resp, nil
 }
 
-// refusal makes an error of a problem document (RFC 9457), or of the status where there is none.
+// refusal returns the error for a problem document (RFC 9457), or for the status if there is no such document.
 func refusal(resp *http.Response, data []byte) error {
 	var p struct {
 		Title      string   `json:"title"`
@@ -179,8 +179,9 @@ func refusal(resp *http.Response, data []byte) error {
 	return errors.New(text)
 }
 
-// newTable is a command that prints what a path answers: as columns, which show separates by tabs, or with --json as it is.
-func newTable(c *apiClient, use, short, path string, show func(w io.Writer, answer []byte) error) *cobra.Command {
+// newTable returns a command that prints the answer of a path. show writes it as columns separated by tabs; with --json
+// the answer is printed unchanged.
+func newTable(c *apiClient, use, short, path, heading string, show func(w io.Writer, answer []byte) error) *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use: use, Short: short, Args: exactly(0),
@@ -194,12 +195,16 @@ func newTable(c *apiClient, use, short, path string, show func(w io.Writer, answ
 				return err
 			}
 			tw := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
+			// Scripts read the output of a pipe line by line, so a pipe gets no heading.
+			if f, ok := cmd.OutOrStdout().(*os.File); ok && heading != "" && isTerminal(f) {
+				fmt.Fprintln(tw, heading)
+			}
 			if err := show(tw, answer); err != nil {
 				return err
 			}
 			return tw.Flush()
 		},
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print the answer as it is")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print the answer as JSON")
 	return cmd
 }

@@ -11,7 +11,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/internal/app"
 )
 
@@ -19,9 +18,9 @@ func newBackupCommand() *cobra.Command {
 	var c apiClient
 	var force bool
 	cmd := &cobra.Command{
-		Use: "backup FILE", Short: "Write everything that has been acknowledged to a file, from a node that runs",
-		Long: "Write everything that has been acknowledged to a file, from a node that runs: rooms, sessions, members.\n" +
-			"It is read back and checked before it gets its name. `madang restore` makes a new cluster of it.",
+		Use: "backup FILE", Short: "Write a backup of a running cluster to a file",
+		Long: "Write a backup of a running cluster to a file. It has everything that was acknowledged before.\n" +
+			"The file gets its name after it was read back and checked. `madang restore` creates a new cluster from it.",
 		Args: exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if _, err := os.Stat(args[0]); err == nil && !force {
@@ -35,7 +34,7 @@ func newBackupCommand() *cobra.Command {
 	return cmd
 }
 
-// backup writes beside the file first, so that half a backup never has its name.
+// backup writes to a temporary file first, so that an incomplete backup never gets the final name.
 func backup(cmd *cobra.Command, c *apiClient, file string) (err error) {
 	token, err := c.login(cmd.Context(), cmd)
 	if err != nil {
@@ -62,7 +61,7 @@ func backup(cmd *cobra.Command, c *apiClient, file string) (err error) {
 	if err = errors.Join(err, part.Close()); err != nil {
 		return fmt.Errorf("write the backup: %w", err)
 	}
-	info, err := checkBackup(part.Name())
+	info, err := app.VerifyBackup(part.Name(), false)
 	if err == nil {
 		err = os.Rename(part.Name(), file)
 	}
@@ -73,27 +72,13 @@ func backup(cmd *cobra.Command, c *apiClient, file string) (err error) {
 	return err
 }
 
-func checkBackup(file string) (cluster.BackupInfo, error) {
-	f, err := os.Open(file)
-	if err != nil {
-		return cluster.BackupInfo{}, err
-	}
-	defer f.Close()
-	info, err := cluster.CheckBackup(f)
-	if err != nil {
-		err = fmt.Errorf("%s: %w", file, err)
-	}
-	return info, err
-}
-
 func newRestoreCommand() *cobra.Command {
 	var f configFlags
 	cmd := &cobra.Command{
-		Use: "restore FILE", Short: "Make a backup the data of this node, as the first one of a new cluster",
-		Long: "Make a backup the data of this node, which must have none and must not run: give the configuration that it will be\n" +
-			"served with. The node is a new cluster; others join it with empty disks. In every room the numbers go on a\n" +
-			"million later and the first entry says so (a new era), so that nobody who saw more than the backup has takes\n" +
-			"new messages for old ones.",
+		Use: "restore FILE", Short: "Create the data of this node from a backup, as the first node of a new cluster",
+		Long: "Create the data of this node from a backup, with the configuration of the node. The node must be stopped and must\n" +
+			"have no data. It becomes a new cluster; the other nodes join it with empty disks. The numbers of every room\n" +
+			"continue a million later (a new era), so that clients do not mistake new messages for lost ones.",
 		Args: exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := f.load()
@@ -105,6 +90,9 @@ func newRestoreCommand() *cobra.Command {
 				return err
 			}
 			defer file.Close()
+			if err := actAsOwner(c.Node.DataDir); err != nil {
+				return err
+			}
 			info, err := app.Restore(c, file, newLogger(c, nil, cmd.ErrOrStderr()), die)
 			if err != nil {
 				return err
@@ -118,7 +106,7 @@ func newRestoreCommand() *cobra.Command {
 	return cmd
 }
 
-// die ends the process when the store cannot be written and would try for ever.
+// die ends the process when the store cannot be written, because Pebble would retry forever.
 func die(err error) {
 	fmt.Fprintf(os.Stderr, "madang: %v\n", err)
 	os.Exit(exitFailure)
@@ -127,9 +115,9 @@ func die(err error) {
 func newVerifyCommand() *cobra.Command {
 	var f configFlags
 	cmd := &cobra.Command{
-		Use: "verify [BACKUP]", Short: "Check every byte of a node's data, or of a backup, and change nothing",
-		Long: "Check every byte of the data of a node that does not run, or of a backup: checksums, numbers, counts, and that\n" +
-			"log, snapshot and store belong together. The exit code is 1 when something is wrong.",
+		Use: "verify [BACKUP]", Short: "Check all data of a stopped node, or a backup",
+		Long: "Check all data of a stopped node, or a backup: checksums, numbers, counts, and that log, snapshot and store\n" +
+			"fit together. The exit code is 1 if something is wrong.",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 1 {
 				return usagef("want one backup at most")
@@ -138,7 +126,7 @@ func newVerifyCommand() *cobra.Command {
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 {
-				info, err := checkBackup(args[0])
+				info, err := app.VerifyBackup(args[0], true)
 				if err == nil {
 					_, err = fmt.Fprintf(cmd.OutOrStdout(), "backup of node %s, up to entry %d\nok\n", info.Node, info.Applied)
 				}
@@ -146,6 +134,9 @@ func newVerifyCommand() *cobra.Command {
 			}
 			c, err := f.load()
 			if err != nil {
+				return err
+			}
+			if err := actAsOwner(c.Node.DataDir); err != nil {
 				return err
 			}
 			return app.Verify(c, cmd.OutOrStdout())
@@ -159,12 +150,11 @@ func newRecoverCommand() *cobra.Command {
 	var f configFlags
 	var yes bool
 	cmd := &cobra.Command{
-		Use: "recover", Short: "Make one node of a cluster that lost its majority for good the first of a new one",
-		Long: "Make what this node has left the beginning of a new cluster with it as the only voter. Do it when most voters are\n" +
-			"lost for good, on one node that does not run: the one whose log goes furthest (madang verify). What it has in its\n" +
-			"log is kept, acknowledged or not; what only the lost nodes had is gone, though it may have been acknowledged.\n" +
-			"Rooms open a new era, as after a restore. The other nodes must never run again with their data: empty their disks\n" +
-			"and start them, and they join.",
+		Use: "recover", Short: "Make this node a new cluster after the majority was lost for good",
+		Long: "Make this node a new cluster of one, after most voters were lost for good. Run it on one stopped node: the one with\n" +
+			"the longest log (madang verify). Everything in its log is kept. Messages that only the lost nodes had are gone, even\n" +
+			"acknowledged ones. Rooms begin a new era, as after a restore. Never start the other nodes with their old data: empty\n" +
+			"their disks, then start them, and they join.",
 		Args: exactly(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !yes {
@@ -172,6 +162,9 @@ func newRecoverCommand() *cobra.Command {
 			}
 			c, err := f.load()
 			if err != nil {
+				return err
+			}
+			if err := actAsOwner(c.Node.DataDir); err != nil {
 				return err
 			}
 			r, err := app.Recover(c, newLogger(c, nil, cmd.ErrOrStderr()), die)
@@ -184,6 +177,6 @@ func newRecoverCommand() *cobra.Command {
 		},
 	}
 	f.registerServe(cmd)
-	cmd.Flags().BoolVar(&yes, "yes", false, "the majority is lost for good")
+	cmd.Flags().BoolVar(&yes, "yes", false, "confirm that the majority is lost for good")
 	return cmd
 }

@@ -12,16 +12,17 @@ import (
 	"testing"
 	"time"
 
-	"github.com/madang-chat/madang/internal/mqtttest"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/storage"
 )
 
-// asAdmin is what a command needs to ask n as an admin, who says their password on stdin.
+// asAdmin returns the flags with which a command logs in to n as an admin. The password comes from stdin.
 func asAdmin(n *node) []string {
 	return []string{"--user=admin", "--password-stdin", "--server=http://" + n.at().Web}
 }
 
-// era is a room's history up to the event that opens a new era, and that event.
+// era returns the entries of a room before the event that begins a new era. It also returns the seq of that event and
+// the head of the room.
 func era(t testing.TB, n *node, room string) (before []json.RawMessage, restored, head uint64) {
 	t.Helper()
 	for after := uint64(0); ; {
@@ -59,7 +60,8 @@ func era(t testing.TB, n *node, room string) (before []json.RawMessage, restored
 	}
 }
 
-// checkSession comes back as a reader of the crew: it gets what it missed, then what opens the era, and nothing twice.
+// checkSession resumes the sessions of the crew's readers. Each must get the entries that it missed and then the event
+// of the new era, and none of them twice.
 func checkSession(t *testing.T, n *node, restored uint64) {
 	t.Helper()
 	for _, f := range mqtttest.Flavours {
@@ -82,8 +84,10 @@ func checkSession(t *testing.T, n *node, restored uint64) {
 	}
 }
 
-// A backup that is made under load holds everything that was acknowledged before, and makes a cluster that goes on.
+// TestCrashBackupUnderLoad checks that a backup made under load has everything that was acknowledged before it, and
+// that a new cluster can start from it.
 func TestCrashBackupUnderLoad(t *testing.T) {
+	t.Parallel()
 	base := t.TempDir()
 	file := filepath.Join(base, "backup")
 	old := startNode(t, nodeArgs(base+"/old", "--dev")...)
@@ -121,8 +125,10 @@ func TestCrashBackupUnderLoad(t *testing.T) {
 	t.Logf("%s%d acknowledged before it, %d entries in it", said, crew.Acks(), len(before))
 }
 
-// A backup with any byte changed, or cut, is refused, and leaves nothing behind.
+// TestADamagedBackupIsRefused checks that a backup is refused if any byte was changed or cut off, and that nothing is
+// left behind.
 func TestADamagedBackupIsRefused(t *testing.T) {
+	t.Parallel()
 	base := t.TempDir()
 	file := filepath.Join(base, "backup")
 	n := startNode(t, nodeArgs(base+"/old", "--dev")...)
@@ -161,9 +167,10 @@ func TestADamagedBackupIsRefused(t *testing.T) {
 	}
 }
 
-// Two of three nodes are lost for good. The one whose log goes furthest begins a new cluster, the others join it with empty
-// disks, and nothing that was acknowledged is missing.
+// TestCrashQuorumLost checks that a cluster recovers after two of three nodes are lost for good. The node with the
+// longest log begins a new cluster, and the others join with empty disks. No acknowledged message may be missing.
 func TestCrashQuorumLost(t *testing.T) {
+	t.Parallel()
 	c := startCrowd(t)
 	crew := mqtttest.NewCrew("r")
 	crew.Enter(t, c.nodes[0].at())
@@ -232,7 +239,7 @@ func TestCrashQuorumLost(t *testing.T) {
 	crew.Check(t, envelopes)
 	checkSession(t, c.nodes[(best+2)%3], restored)
 	mqtttest.Dial(t, c.nodes[(best+1)%3].at(), mqtttest.Options{User: "late", ClientID: "l"}).Say("r", "after")
-	// One that comes back with its old data, under a name that belongs to the new cluster, gets the new cluster's store.
+	// A node that returns with its old data, under the name of a new member, gets the store of the new cluster.
 	back := (best + 1) % 3
 	c.nodes[back].stop()
 	dir := c.args[back][slices.Index(c.args[back], "--data-dir")+1]
@@ -254,8 +261,10 @@ func TestCrashQuorumLost(t *testing.T) {
 	}
 }
 
-// What verify finds it names, and the exit code says so. A node ends rather than to serve less, or something else.
+// TestVerifyOfDamagedData checks that verify names the damage and fails. A node with damaged data must stop, not serve
+// a part of them.
 func TestVerifyOfDamagedData(t *testing.T) {
+	t.Parallel()
 	for name, damage := range map[string]func(t *testing.T, dir string){
 		"log":   func(t *testing.T, dir string) { flip(t, dir+"/raft/wal/*.wal", 200) },
 		"store": func(t *testing.T, dir string) { flip(t, dir+"/db/*.sst", 20) },
@@ -264,14 +273,14 @@ func TestVerifyOfDamagedData(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
 			args := nodeArgs(dir, "--dev")
-			for range 3 { // its tables are written with the second start
+			for range 3 { // the second start writes the tables of the store
 				n := startNode(t, args...)
 				mqtttest.Dial(t, n.at(), mqtttest.Options{User: "a", ClientID: "a"}).Say("r", "hello")
 				n.stop()
 			}
 			command(t, "", exitOK, "verify", "--data-dir", dir)
 			damage(t, dir)
-			if _, why := command(t, "", exitFailure, "verify", "--data-dir", dir); !strings.Contains(why, "damaged") || !strings.Contains(why, "wipe") {
+			if _, why := command(t, "", exitFailure, "verify", "--data-dir", dir); !strings.Contains(why, "damaged") || strings.Contains(why, "wipe") == (name == "store") {
 				t.Errorf("verify says %s", why)
 			}
 			n := surroundings{}.start(t, args...)
@@ -289,7 +298,26 @@ func TestVerifyOfDamagedData(t *testing.T) {
 	command(t, "", exitFailure, "verify", "--data-dir", t.TempDir())
 }
 
-// flip changes a bit of the first file that matches.
+// TestVerifyAfterAKill checks that verify accepts a store that lacks entries of the log, because a start applies them
+// first.
+func TestVerifyAfterAKill(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	args := nodeArgs(dir, "--dev")
+	n := startNode(t, args...)
+	c := mqtttest.Dial(t, n.at(), mqtttest.Options{User: "a", ClientID: "a"})
+	for range 4 {
+		c.Say("r", "hello")
+	}
+	n.kill()
+	for range 2 { // the first call must not change anything
+		if out, _ := command(t, "", exitOK, "verify", "--data-dir", dir); !strings.Contains(out, "4 entries of") && !strings.Contains(out, "5 entries of") {
+			t.Errorf("verify says %s", out)
+		}
+	}
+}
+
+// flip changes a bit of the first file that matches the pattern.
 func flip(t *testing.T, pattern string, at int64) {
 	t.Helper()
 	found, err := filepath.Glob(pattern)

@@ -10,11 +10,12 @@ import (
 	"github.com/madang-chat/madang/internal/config"
 )
 
-// banner says where the node listens; with --dev also what to paste.
+// banner prints where the node listens, and with --dev commands to try.
 func banner(w io.Writer, c *config.Config, a *app.App) {
 	var b strings.Builder
 	fmt.Fprintf(&b, "madang %s\n", a.Version())
 	for _, l := range []struct{ name, scheme, tls, path, what string }{
+		{"web", "http", "https", "/", "chat page"},
 		{"mqtt", "mqtt", "mqtts", "", "MQTT"},
 		{"mqtts", "mqtt", "mqtts", "", "MQTT over TLS"},
 		{"web", "ws", "wss", "/mqtt", "MQTT over WebSocket"},
@@ -22,7 +23,7 @@ func banner(w io.Writer, c *config.Config, a *app.App) {
 		{"ops", "http", "https", "/readyz?verbose", "for operators"},
 	} {
 		addr := a.Addr(l.name)
-		if addr == "" {
+		if addr == "" || l.what == "chat page" && !c.Listeners.Web.Pages {
 			continue
 		}
 		scheme := l.scheme
@@ -45,7 +46,8 @@ func banner(w io.Writer, c *config.Config, a *app.App) {
 			if port != "1883" {
 				target += " -p " + port
 			}
-			fmt.Fprintf(&b, "\n  For development only: any user name with any password is that user. Try:\n\n"+
+			fmt.Fprintf(&b, "\n  For development only: any user name with any password is that user. Open the chat page in\n"+
+				"  two tabs, or try:\n\n"+
 				"  mosquitto_sub %s -t chat/rooms/lobby/msg/#\n"+
 				"  mosquitto_pub %s -u alice -P x -t chat/rooms/lobby/send -q 1 -m hello\n\n", target, target)
 		}

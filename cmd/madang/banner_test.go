@@ -1,3 +1,5 @@
+//go:build linux
+
 package main
 
 import (
@@ -10,11 +12,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/madang-chat/madang/internal/mqtttest"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
 )
 
-// The banner says where to go, and what it says is so: the ports answer, and its lines can be pasted into a shell.
+// TestBanner checks that the banner is correct: the ports answer, and its example commands work.
 func TestBanner(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, nodeArgs(t.TempDir(), "--dev")...)
 	t.Logf("the banner came %v after the start", time.Since(n.began).Round(time.Millisecond))
 	at := n.at()
@@ -23,7 +26,7 @@ func TestBanner(t *testing.T) {
 	if ws := n.url("MQTT over WebSocket"); ws != "ws://"+at.Web+"/mqtt" {
 		t.Errorf("WebSocket at %s, HTTP at %s", ws, at.Web)
 	}
-	for _, u := range []string{n.url("HTTP API") + "/openapi.json", n.url("for operators")} {
+	for _, u := range []string{n.url("HTTP API") + "/openapi.json", n.url("for operators"), n.url("chat page") + "chat/"} {
 		u = strings.Replace(u, "/api/v1/openapi.json", "/api/openapi.json", 1)
 		resp, err := http.Get(u)
 		if err != nil {
@@ -48,7 +51,7 @@ func TestBanner(t *testing.T) {
 			t.Errorf("the banner lacks %q:\n%s", want, n.banner)
 		}
 	}
-	// The program's own tools take the same lines.
+	// madang's own tools accept the same arguments.
 	for _, line := range regexp.MustCompile(`(?m)^  mosquitto_(.*)$`).FindAllStringSubmatch(n.banner, -1) {
 		args := strings.Fields(line[1])
 		if args[0] == "sub" {
@@ -62,9 +65,10 @@ func TestBanner(t *testing.T) {
 	n.stop()
 }
 
-// Who is told of a node by its banner need not wait for anything else: it stands there before systemd hears READY,
-// which itself comes before the node has a leader.
+// TestBannerComesFirst checks that the banner appears before systemd gets READY. A program that reads the banner need
+// not wait for anything else.
 func TestBannerComesFirst(t *testing.T) {
+	t.Parallel()
 	out, err := os.Create(filepath.Join(t.TempDir(), "out"))
 	if err != nil {
 		t.Fatal(err)

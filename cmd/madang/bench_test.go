@@ -1,3 +1,5 @@
+//go:build linux
+
 package main
 
 import (
@@ -11,12 +13,13 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/madang-chat/madang/internal/bench"
-	"github.com/madang-chat/madang/internal/certtest"
+	"github.com/madang-chat/madang/internal/lab/bench"
+	"github.com/madang-chat/madang/internal/test/certtest"
 )
 
-// Every scenario measures a node, over every listener, and prints a report and nothing else.
+// TestBench checks that every scenario can measure a node over every listener, and prints only its report.
 func TestBench(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	ca := certtest.New(t)
 	cert, key := ca.Issue(t, filepath.Join(dir, "node.pem"))
@@ -34,8 +37,8 @@ func TestBench(t *testing.T) {
 	for _, tt := range []struct {
 		args                                string
 		connections                         int
-		published, acked, delivered, latest bool // there are some, and how late the last was
-		lost                                bool // is known
+		published, acked, delivered, latest bool // whether each count is above zero, and whether there is a latency
+		lost                                bool // the number is known
 	}{
 		{args: "conn -c 5 --hold 1ms -t chat/rooms/lobby/msg/# -i 1" + tcp, connections: 5},
 		{args: "pub -c 2 -L 20" + tcp, connections: 2, published: true, acked: true, lost: true},
@@ -68,7 +71,7 @@ func TestBench(t *testing.T) {
 	for _, tt := range []struct {
 		args     string
 		code     int
-		out, err string // regular expressions of all that is printed
+		out, err string // regular expressions for the whole output
 	}{
 		{
 			args: "room -c 3 -L 20 --warmup 0s -d 1h" + tcp,
@@ -100,8 +103,8 @@ func TestBench(t *testing.T) {
 			args: "conn --url mqtt://" + other, code: exitFailure,
 			err: `madang: .*is it a port for MQTT, and for it without TLS or WebSocket\?\n`,
 		},
-		{args: "conn --url ws://" + at.Web + "/api", code: exitFailure, err: `madang: .*is no WebSocket: it answers .*\n`},
-		{args: "conn --cafile /none" + ws, code: exitFailure, err: `madang: --cafile: .*\n`},
+		{args: "conn --url ws://" + at.Web + "/api", code: exitFailure, err: `madang: .*does not accept a WebSocket: it answers .*\n`},
+		{args: "conn --cafile /none --url wss://" + at.Web, code: exitFailure, err: `madang: --cafile: .*\n`},
 		{
 			args: "conn -u - -P x -V 5" + tcp, code: exitFailure,
 			err: `madang: .*login of bench-\d+ as "-" refused: wrong user name or password, give them with -u and -P \(0x86\)\n`,
@@ -122,7 +125,7 @@ func TestBench(t *testing.T) {
 	n.stop()
 }
 
-// notMQTT is an address where something else answers.
+// notMQTT returns the address of a server that does not speak MQTT.
 func notMQTT(t *testing.T) string {
 	t.Helper()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
@@ -136,7 +139,7 @@ func notMQTT(t *testing.T) string {
 			if err != nil {
 				return
 			}
-			_, _ = conn.Read(make([]byte, 64<<10)) // what is unread would make the end a reset
+			_, _ = conn.Read(make([]byte, 64<<10)) // unread data would turn the close into a reset
 			_, _ = conn.Write([]byte("HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n"))
 			conn.Close()
 		}
@@ -148,7 +151,7 @@ func notMQTT(t *testing.T) string {
 	return ln.Addr().String()
 }
 
-// How a run goes is shown on a terminal, in one line, and nowhere else.
+// TestBenchProgress checks that the progress of a run is shown in one line, and only on a terminal.
 func TestBenchProgress(t *testing.T) {
 	cmd := newBenchCommand()
 	file, err := os.Create(filepath.Join(t.TempDir(), "stderr"))

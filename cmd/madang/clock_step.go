@@ -11,9 +11,9 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 )
 
-// init sets the wall clock of the process off by the duration that stands in the file MADANG_CLOCK names, again and again,
-// and says in a file beside it, .seen, what it has read. Programs built like this are for make chaos: a process cannot be
-// given a wall clock of its own.
+// init shifts the wall clock of the process by the duration in the file that MADANG_CLOCK names, and follows changes of
+// that file. It writes the duration it has applied to a file with the suffix .seen. make chaos uses such builds, since
+// the system cannot give a process its own wall clock.
 func init() {
 	name := os.Getenv("MADANG_CLOCK")
 	if name == "" {

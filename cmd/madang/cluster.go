@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -15,15 +16,15 @@ import (
 )
 
 func newClusterCommand() *cobra.Command {
-	group := newGroup("cluster", "See and change which nodes make the cluster, as an admin, through any node")
+	group := newGroup("cluster", "Show and change the nodes of the cluster, as an admin")
 	var c apiClient
 	add := func(cmd *cobra.Command) {
 		c.register(cmd)
 		group.AddCommand(cmd)
 	}
-	add(newTable(&c, "status", "List the nodes", "/cluster", printCluster))
+	add(newTable(&c, "status", "List the nodes", "/cluster", clusterHeading, printCluster))
 	add(&cobra.Command{
-		Use: "leader", Short: "Print the name of the node that leads", Args: exactly(0),
+		Use: "leader", Short: "Print the name of the leader", Args: exactly(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var s api.ClusterStatus
 			if err := c.call(cmd, http.MethodGet, "/cluster", nil, &s); err != nil {
@@ -45,10 +46,10 @@ func newClusterCommand() *cobra.Command {
 		})
 	}
 	add(&cobra.Command{
-		Use: "add NODE [ADDRESS]", Short: "Let a node come in; with the host:port of its cluster.bind it is told whom to join",
+		Use: "add NODE [ADDRESS]", Short: "Allow a node to join; with its ADDRESS (host:port of cluster.bind) also invite it",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) < 1 || len(args) > 2 {
-				return usagef("want a node, and an address where it is to be told")
+				return usagef("want a node, and optionally its address")
 			}
 			return nil
 		},
@@ -63,9 +64,9 @@ func newClusterCommand() *cobra.Command {
 	add(newDrainCommand(&c))
 	group.AddCommand(newRecoverCommand())
 	change("promote NODE", "Give a replica a vote", "/cluster/promote")
-	change("remove NODE", "Take a node out of the cluster; one that still runs finds out within some ten seconds, and ends", "/cluster/remove")
+	change("remove NODE", "Remove a node from the cluster; a running node then ends within about ten seconds", "/cluster/remove")
 	add(&cobra.Command{
-		Use: "transfer [NODE]", Short: "Hand leadership to a voter, the fittest when none is named",
+		Use: "transfer [NODE]", Short: "Transfer leadership to a voter, by default to the one with the newest log",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 1 {
 				return usagef("want one node at most")
@@ -80,18 +81,25 @@ func newClusterCommand() *cobra.Command {
 			return c.call(cmd, http.MethodPost, "/cluster/transfer", body, nil)
 		},
 	})
+	add(&cobra.Command{
+		Use: "upgrade", Short: "Raise the cluster to the newest level now; all nodes must run the new version, and older versions cannot run afterwards",
+		Args: exactly(0),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return c.call(cmd, http.MethodPost, "/cluster/upgrade", nil, nil)
+		},
+	})
 	return group
 }
 
-// drainLook is how often a command asks how far a node is.
+// drainLook is the interval at which the command checks the number of connections.
 const drainLook = 500 * time.Millisecond
 
-// newDrainCommand returns the command that empties a node of clients before it is stopped.
+// newDrainCommand returns the command that moves all clients away from a node before it is stopped.
 func newDrainCommand(c *apiClient) *cobra.Command {
 	var end bool
 	var wait time.Duration
 	cmd := &cobra.Command{
-		Use: "drain NODE", Short: "Send a node's clients to the others, let no new ones in, and wait until none is left",
+		Use: "drain NODE", Short: "Move the clients of a node to other nodes, refuse new ones, and wait until none is left",
 		Args: exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var s api.ClusterStatus
@@ -118,16 +126,19 @@ func newDrainCommand(c *apiClient) *cobra.Command {
 			}
 		},
 	}
-	cmd.Flags().BoolVar(&end, "end", false, "let clients come again")
+	cmd.Flags().BoolVar(&end, "end", false, "accept clients again")
 	cmd.Flags().DurationVar(&wait, "wait", time.Minute, "how long to wait")
 	return cmd
 }
 
-// printCluster prints a line for each node.
+// clusterHeading names the columns of printCluster. New columns are added at the end.
+const clusterHeading = "NODE\tROLE\tADDRESS\tSTATE\tCLIENTS\tZONE\tVERSION\tLEVEL/NEWEST"
+
+// printCluster prints one line per node.
 func printCluster(w io.Writer, answer []byte) error {
 	var s api.ClusterStatus
 	if err := json.Unmarshal(answer, &s); err != nil {
-		return fmt.Errorf("the answer is no status of a cluster: %w", err)
+		return fmt.Errorf("the answer is not the status of a cluster: %w", err)
 	}
 	for _, n := range s.Nodes {
 		role := "replica"
@@ -137,14 +148,21 @@ func printCluster(w io.Writer, answer []byte) error {
 		case n.Voter:
 			role = "voter"
 		}
+		level := "-"
+		if n.Level > 0 {
+			level = fmt.Sprintf("%d/%d", s.Level, n.Level)
+		}
 		state := "up"
 		switch {
 		case !n.Up:
 			state = "silent"
 		case n.Draining:
 			state = "draining"
+		case len(n.Failed) > 0:
+			state = "failed: " + strings.Join(n.Failed, ", ")
 		}
-		if _, err := fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%d\t%s\n", n.Node, role, n.Address, state, n.Connections, cmp.Or(n.Zone, "-")); err != nil {
+		if _, err := fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%d\t%s\t%s\t%s\n", n.Node, role, n.Address, state, n.Connections,
+			cmp.Or(n.Zone, "-"), cmp.Or(n.Version, "-"), level); err != nil {
 			return err
 		}
 	}

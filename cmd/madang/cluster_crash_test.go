@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"net/http"
 	"slices"
@@ -11,19 +12,29 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/api"
-	"github.com/madang-chat/madang/internal/mqtttest"
-	"github.com/madang-chat/madang/internal/porttest"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/porttest"
 )
 
-// crowd is the processes of a cluster.
+// crowd holds the processes of a cluster.
 type crowd struct {
 	t     testing.TB
 	args  [][]string
 	nodes []*node // nil = killed
 }
 
-// startCrowd starts three nodes that found a cluster.
+// startCrowd starts three nodes, which found a cluster.
 func startCrowd(t *testing.T) *crowd {
+	t.Helper()
+	c := newCrowd(t)
+	for i := range c.nodes {
+		c.nodes[i] = startNode(t, c.args[i]...)
+	}
+	return c
+}
+
+// newCrowd prepares the arguments of three nodes that found a cluster together.
+func newCrowd(t *testing.T) *crowd {
 	t.Helper()
 	c := &crowd{t: t, nodes: make([]*node, 3)}
 	var seeds []string
@@ -34,33 +45,40 @@ func startCrowd(t *testing.T) *crowd {
 		c.args = append(c.args, append(nodeArgs(t.TempDir(), "--dev"), "--set", fmt.Sprint("node.name=n", i),
 			"--set", "cluster.bind="+seeds[i], "--set", "cluster.bootstrap_expect=3", "--set", "cluster.join="+strings.Join(seeds, ",")))
 	}
-	for i := range c.nodes {
-		c.nodes[i] = startNode(t, c.args[i]...)
-	}
 	return c
 }
 
-// status is what a node says of the cluster.
+// status returns the state of the cluster as n reports it.
 func (c *crowd) status(n *node) (s api.ClusterStatus) {
 	c.t.Helper()
 	n.ask("/cluster", &s)
 	return s
 }
 
-// ask reads what the operator's listener answers.
+// ask decodes a JSON answer of the ops listener.
 func (n *node) ask(path string, answer any) {
+	n.t.Helper()
+	if err := json.Unmarshal([]byte(n.text(path)), answer); err != nil {
+		n.t.Fatal(err)
+	}
+}
+
+// text returns an answer of the ops listener.
+func (n *node) text(path string) string {
 	n.t.Helper()
 	resp, err := http.Get(strings.TrimSuffix(n.url("for operators"), "/readyz?verbose") + path)
 	if err != nil {
 		n.t.Fatal(err)
 	}
 	defer resp.Body.Close()
-	if err := json.NewDecoder(resp.Body).Decode(answer); err != nil {
+	body, err := io.ReadAll(resp.Body)
+	if err != nil {
 		n.t.Fatal(err)
 	}
+	return string(body)
 }
 
-// leader waits until a node that runs leads, and returns its number.
+// leader waits until a running node leads and returns its index.
 func (c *crowd) leader() (leader int) {
 	c.t.Helper()
 	c.eventually("a node leads", func() bool {
@@ -72,22 +90,24 @@ func (c *crowd) leader() (leader int) {
 
 func (c *crowd) eventually(what string, f func() bool) {
 	c.t.Helper()
-	late := time.After(30 * time.Second)
+	late := time.After(patience)
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	for !f() {
 		select {
 		case <-tick.C:
 		case <-late:
-			c.t.Fatalf("not within 30 s: %s", what)
+			c.t.Fatalf("not within %v: %s", patience, what)
 		}
 	}
 }
 
-// A node of three is killed under load, the leader as often as not, while everybody is connected to it or while they are
-// connected to another. Whoever comes back goes to another node and goes on there: nothing that was acknowledged is
-// missing, seq has no holes, each sender's order is kept, nothing is there twice; all nodes hold the same.
+// TestCrashNodeOfThreeKilled checks that a cluster survives when nodes are killed under load. The victim is often the
+// leader, and all clients are connected to it. They reconnect to another node and continue there. No acknowledged
+// message may be missing or appear twice, seq has no gaps, and each sender's order is kept. All nodes end with the same
+// data.
 func TestCrashNodeOfThreeKilled(t *testing.T) {
+	t.Parallel()
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
 	rng := rand.New(rand.NewPCG(seed, 0))
@@ -111,7 +131,7 @@ func TestCrashNodeOfThreeKilled(t *testing.T) {
 		p.Say("probe", "does anybody lead?")
 		pauses = append(pauses, time.Since(cut))
 		p.Cut()
-		crew.Talk(t, next.at(), 1+rng.IntN(300), func() {}) // with two of three
+		crew.Talk(t, next.at(), 1+rng.IntN(300), func() {}) // with two of three nodes
 		c.nodes[victim] = startNode(t, c.args[victim]...)
 	}
 	total := crew.Finish(t, c.nodes[rng.IntN(3)].at())
@@ -138,8 +158,10 @@ func (c *crowd) digest(n *node) string {
 	return d.SHA256
 }
 
-// A node that is killed is declared lost; then the wills of the sessions that it held are published.
+// TestCrashWillOfALostNode checks that the wills of a killed node's sessions are published after the node was declared
+// lost.
 func TestCrashWillOfALostNode(t *testing.T) {
+	t.Parallel()
 	c := startCrowd(t)
 	victim := (c.leader() + 1) % 3
 	reader := mqtttest.Dial(t, c.nodes[(victim+1)%3].at(), mqtttest.Options{User: "reader", ClientID: "r"})

@@ -9,8 +9,10 @@ import (
 	"testing"
 )
 
-// The tools against a node as one runs it: users with passwords, tokens, an admin, and nobody else.
+// TestCommands checks that the commands work with a node that has users with passwords, tokens and an admin, and no
+// guests.
 func TestCommands(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	users, secret := filepath.Join(dir, "users"), filepath.Join(dir, "secret")
 	addUser(t, users, "admin", "a")
@@ -24,7 +26,7 @@ func TestCommands(t *testing.T) {
 	tcp, ws := "mqtt://"+at.MQTT, "ws://"+at.Web
 	const send, msg = "chat/rooms/general/send", "chat/rooms/general/msg/#"
 
-	// Who asks: the parts of a command line.
+	// The login flags of each user.
 	admin := []string{"--server", "http://" + at.Web, "--user", "admin", "--password-stdin"}
 	alice := []string{"--server", "http://" + at.Web, "--user", "alice", "--password-stdin"}
 	bob := []string{"--server", "http://" + at.Web, "--token", token}
@@ -33,7 +35,7 @@ func TestCommands(t *testing.T) {
 		name, stdin string
 		args        []string
 		code        int
-		out, err    string // regular expressions of all that is printed
+		out, err    string // regular expressions for the whole output
 	}{
 		{name: "make a room", stdin: "a\n", args: join("room create general --name Hall", admin)},
 		{
@@ -142,10 +144,10 @@ func TestCommands(t *testing.T) {
 	n.stop()
 }
 
-// join makes arguments of words and those behind them.
+// join returns the words of a string followed by more.
 func join(words string, more []string) []string { return append(strings.Fields(words), more...) }
 
-// nobody is an address where nothing listens.
+// nobody returns an address on which no server listens.
 func nobody(t testing.TB) string {
 	t.Helper()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
@@ -156,14 +158,14 @@ func nobody(t testing.TB) string {
 	return ln.Addr().String()
 }
 
-// Flags of several scenarios of bench.
+// Names of the flags that several scenarios of bench share.
 const (
 	benchFlagNames = "host port url ssl ws cafile version username password keepalive prefix startnumber ifaddr connrate " +
 		"interval pid plain json "
 	roomFlagNames = "publishers qos inflight rate size send-topic read-topic duration warmup limit "
 )
 
-// The help of every command names each of its flags, and explains it.
+// TestHelp checks that the help of every command names and explains each of its flags.
 func TestHelp(t *testing.T) {
 	for _, tt := range []struct{ cmd, flags string }{
 		{"serve", "config dev set data-dir pid-file"},

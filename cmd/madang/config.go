@@ -9,7 +9,7 @@ import (
 	"github.com/madang-chat/madang/internal/config"
 )
 
-// configFlags are the flags that every command with a configuration has.
+// configFlags are the flags of every command that reads a configuration.
 type configFlags struct {
 	file    string
 	dev     bool
@@ -20,18 +20,18 @@ type configFlags struct {
 
 func (f *configFlags) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.file, "config", "", "configuration `file` (YAML)")
-	cmd.Flags().BoolVar(&f.dev, "dev", false, "defaults for development: everybody may log in, from this machine")
-	cmd.Flags().StringArrayVar(&f.set, "set", nil, "set one `key=value`; may be repeated")
+	cmd.Flags().BoolVar(&f.dev, "dev", false, "defaults for development: accept any login, only from this machine")
+	cmd.Flags().StringArrayVar(&f.set, "set", nil, "set one `key=value`; can be repeated")
 }
 
-// registerServe adds the short forms that only make sense for a node that is to run.
+// registerServe adds the short flags for commands that work with a node's data.
 func (f *configFlags) registerServe(cmd *cobra.Command) {
 	f.register(cmd)
-	cmd.Flags().StringVar(&f.dataDir, "data-dir", "", "`directory` of everything the node stores (node.data_dir)")
+	cmd.Flags().StringVar(&f.dataDir, "data-dir", "", "`directory` of the node's data (node.data_dir)")
 	cmd.Flags().StringVar(&f.pidFile, "pid-file", "", "`file` for the process id (node.pid_file)")
 }
 
-// load reads the configuration; it is called again for a reload.
+// load reads the configuration. A reload calls it again.
 func (f *configFlags) load() (*config.Config, error) {
 	o := config.Options{File: f.file, Env: os.Environ(), Dev: f.dev, Set: f.set}
 	if f.dataDir != "" {
@@ -43,7 +43,7 @@ func (f *configFlags) load() (*config.Config, error) {
 	return config.Load(o)
 }
 
-// loadValid is load for a node that is to run: the configuration is complete and allowed, and its files can be used.
+// loadValid is like load, but also checks that a node can run with the configuration and its files.
 func (f *configFlags) loadValid() (*config.Config, error) {
 	c, err := f.load()
 	if err != nil {
@@ -55,7 +55,8 @@ func (f *configFlags) loadValid() (*config.Config, error) {
 	return c, nil
 }
 
-// checkAll refuses what serve must not run with. What is in a file is looked at when all files are there.
+// checkAll returns an error if serve must not run with the configuration. It checks the contents of files only if all
+// files exist.
 func checkAll(c *config.Config) error {
 	if err := errors.Join(c.Validate(), c.CheckFiles()); err != nil {
 		return err
@@ -68,9 +69,9 @@ func newConfigCommand() *cobra.Command {
 	var keys, check bool
 	cmd := &cobra.Command{
 		Use:   "config",
-		Short: "Print every configuration key with its value and where it comes from",
-		Long: "Print every configuration key with its value and where it comes from, then check it as serve would.\n" +
-			"The exit code is 78 when serve would refuse it.",
+		Short: "Print every configuration key with its value and source",
+		Long: "Print every configuration key with its value and source, then check the configuration as serve does.\n" +
+			"The exit code is 78 if serve would refuse it.",
 		Args: exactly(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if keys {
@@ -85,11 +86,14 @@ func newConfigCommand() *cobra.Command {
 					return err
 				}
 			}
-			return checkAll(c)
+			if err := checkAll(c); err != nil {
+				return err
+			}
+			return warnCertificates(cmd.ErrOrStderr(), c)
 		},
 	}
 	f.registerServe(cmd)
-	cmd.Flags().BoolVar(&keys, "keys", false, "print the keys there are, with kind, default and meaning")
-	cmd.Flags().BoolVar(&check, "check", false, "print nothing, only check")
+	cmd.Flags().BoolVar(&keys, "keys", false, "print all keys with type, default and description")
+	cmd.Flags().BoolVar(&check, "check", false, "print only errors")
 	return cmd
 }

@@ -12,13 +12,14 @@ import (
 
 	"github.com/mochi-mqtt/server/v2/packets"
 
-	"github.com/madang-chat/madang/internal/mqtttest"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
 )
 
-// The process is killed at random moments under load, and now and then while it starts. Nothing that was acknowledged
-// is missing, seq has no holes, each sender's order is kept, nothing is there twice, readers with stored sessions miss
-// nothing; and what the room holds is the same whichever way it is read.
+// TestCrashKilled checks that no data are lost when the process is killed at random moments under load, and sometimes
+// during its start. No acknowledged message may be missing or appear twice, seq has no gaps, and each sender's order is
+// kept. Readers with stored sessions miss nothing, and HTTP and MQTT return the same entries.
 func TestCrashKilled(t *testing.T) {
+	t.Parallel()
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
 	rng := rand.New(rand.NewPCG(seed, 0))
@@ -31,10 +32,10 @@ func TestCrashKilled(t *testing.T) {
 	for range all {
 		crew.Talk(t, n.at(), 1+rng.IntN(1500), n.kill)
 		if rng.IntN(3) == 0 {
-			startNode(t, args...).kill() // before it is ready, as likely as not
+			startNode(t, args...).kill() // often before it is ready
 		}
 		n = startNode(t, args...)
-		mqtttest.Dial(t, n.at(), mqtttest.Options{User: "probe"}).Cut() // answered when the node is ready
+		mqtttest.Dial(t, n.at(), mqtttest.Options{User: "probe"}).Cut() // the CONNECT is answered when the node is ready
 		recovery = append(recovery, time.Since(n.began))
 	}
 	acks := crew.Acks()
@@ -47,7 +48,7 @@ func TestCrashKilled(t *testing.T) {
 		acks, all, total, recovery[len(recovery)/2].Round(time.Millisecond), recovery[len(recovery)-1].Round(time.Millisecond))
 }
 
-// checkHistory reads the room over HTTP: it is what the crew knows, and all of it.
+// checkHistory reads the room over HTTP and compares it with the messages that the crew sent.
 func checkHistory(t *testing.T, n *node, room string, crew *mqtttest.Crew, total int) []json.RawMessage {
 	t.Helper()
 	entries := history(t, n, room)
@@ -62,7 +63,7 @@ func checkHistory(t *testing.T, n *node, room string, crew *mqtttest.Crew, total
 	return entries
 }
 
-// checkReplay reads the room from its beginning over MQTT: it is what HTTP says, byte for byte.
+// checkReplay reads the room from its beginning over MQTT. Each entry must equal the entry from HTTP, byte for byte.
 func checkReplay(t *testing.T, n *node, room string, want []json.RawMessage) {
 	t.Helper()
 	for _, f := range mqtttest.Flavours {
@@ -81,7 +82,7 @@ func checkReplay(t *testing.T, n *node, room string, want []json.RawMessage) {
 	}
 }
 
-// compact removes what a JSON encoder may put between the bytes of an entry.
+// compact removes insignificant whitespace from JSON.
 func compact(t *testing.T, text []byte) []byte {
 	t.Helper()
 	var b bytes.Buffer

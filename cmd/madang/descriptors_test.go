@@ -1,3 +1,5 @@
+//go:build linux
+
 package main
 
 import (
@@ -12,24 +14,24 @@ import (
 	"testing"
 	"time"
 
-	"github.com/madang-chat/madang/internal/mqtttest"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
 )
 
-// A node with more clients than it has descriptors for goes on for those it has: it does not spin, says so once, and lets
-// others in when there is room again.
+// TestOutOfDescriptors checks that a node without free file descriptors still serves its connected clients. It uses
+// little CPU, logs the state once, and accepts new clients when descriptors are free again.
 func TestOutOfDescriptors(t *testing.T) {
 	const limit = 256
 	s := newSystemd(t)
 	const beat = 250 * time.Millisecond
 	env := s.env(fmt.Sprintf("WATCHDOG_USEC=%d", 2*beat.Microseconds()))
-	args := nodeArgs(t.TempDir(), "--dev", "--set", "limits.connect_timeout=5m") // who says nothing stays
+	args := nodeArgs(t.TempDir(), "--dev", "--set", "limits.connect_timeout=5m") // silent connections stay open
 	n := surroundings{env: env, limit: limit}.start(t, args...).node()
-	s.ready()
+	s.until("READY=1")
 	at := n.at()
 	first := mqtttest.Dial(t, at, mqtttest.Options{User: "alice", Flavour: mqtttest.Flavour{Version: mqtttest.V5}})
 	first.Subscribe("chat/rooms/lobby/msg/#")
 
-	var crowd []net.Conn // the kernel takes them all, the node cannot
+	var crowd []net.Conn // the kernel accepts all of them, the node cannot
 	for range limit {
 		c, err := net.Dial("tcp", at.MQTT)
 		if err != nil {
@@ -43,7 +45,7 @@ func TestOutOfDescriptors(t *testing.T) {
 		t.Fatalf("%v; the log does not say that the node is full:\n%s", err, text)
 	}
 
-	// Those it has it serves.
+	// The connected clients are still served.
 	raw := make([]byte, 32<<10)
 	_, _ = rand.Read(raw) // never fails (crypto/rand)
 	body := hex.EncodeToString(raw)
@@ -52,7 +54,7 @@ func TestOutOfDescriptors(t *testing.T) {
 		first.Next()
 	}
 
-	// It waits, and does not try all the time; systemd hears of it as before.
+	// The node does not retry in a busy loop, and the watchdog still gets its heartbeat.
 	const beats = 8
 	s.until("WATCHDOG=1")
 	began, before := time.Now(), cpuTime(t, n.cmd.Process.Pid)
@@ -78,7 +80,7 @@ func TestOutOfDescriptors(t *testing.T) {
 	n.stop()
 }
 
-// letIn connects as soon as the node has seen that there is room.
+// letIn connects as soon as the node accepts connections again.
 func letIn(t testing.TB, at mqtttest.Addresses, o mqtttest.Options) *mqtttest.Client {
 	t.Helper()
 	deadline, again := time.After(patience), time.NewTicker(10*time.Millisecond)
@@ -96,14 +98,14 @@ func letIn(t testing.TB, at mqtttest.Addresses, o mqtttest.Options) *mqtttest.Cl
 	}
 }
 
-// cpuTime is how much processor time a process has used (proc_pid_stat(5)).
+// cpuTime returns the CPU time that a process has used (proc_pid_stat(5)).
 func cpuTime(t testing.TB, pid int) time.Duration {
 	t.Helper()
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		t.Skipf("no /proc: %v", err)
 	}
-	_, rest, _ := strings.Cut(string(text), ") ") // behind the name, which may hold anything
+	_, rest, _ := strings.Cut(string(text), ") ") // after the name, which may contain any character
 	fields := strings.Fields(rest)
 	const utime, stime, hertz = 14 - 3, 15 - 3, 100
 	var ticks int

@@ -1,18 +1,20 @@
+//go:build linux
+
 package main
 
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"golang.org/x/sys/unix"
 
-	"github.com/madang-chat/madang/internal/mqtttest"
+	"github.com/madang-chat/madang/internal/test/disktest"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
 )
 
-// smallDisk mounts a file system of that many MiB, where the test may.
+// smallDisk mounts a file system of that many MiB. It skips the test if mounting is not allowed.
 func smallDisk(t *testing.T, mib int) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -23,28 +25,11 @@ func smallDisk(t *testing.T, mib int) string {
 	return dir
 }
 
-// ballast fills a disk up, but for what is left free.
-func ballast(t *testing.T, dir string, leave uint64) (name string) {
-	t.Helper()
-	var s unix.Statfs_t
-	if err := unix.Statfs(dir, &s); err != nil {
-		t.Fatal(err)
-	}
-	name = filepath.Join(dir, "ballast")
-	f, err := os.Create(name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
-	if err := unix.Fallocate(int(f.Fd()), 0, 0, int64(s.Bavail*uint64(s.Bsize)-leave)); err != nil {
-		t.Fatal(err)
-	}
-	return name
-}
-
-// A disk without any room ends the process with code 1 and one line that says what to do, nothing acknowledged is lost, and
-// once there is room a start is enough. One that is nearly full does not come to that.
+// TestCrashFullDisk checks that a full disk ends the process with code 1 and one line that names the remedy. No
+// acknowledged message may be lost, and a start works again when there is space. limits.disk_free is off here, since it
+// would prevent this state.
 func TestCrashFullDisk(t *testing.T) {
+	t.Parallel()
 	dir := smallDisk(t, 512)
 	args := nodeArgs(dir+"/data", "--dev", "--set", "limits.disk_free=0")
 	n := startNode(t, args...)
@@ -52,7 +37,7 @@ func TestCrashFullDisk(t *testing.T) {
 	crew.Enter(t, n.at())
 	crew.Talk(t, n.at(), 200, func() {
 		room := strings.Repeat("x", 64<<10)
-		name := ballast(t, dir, 1<<20)
+		name := disktest.Fill(t, dir, 1<<20)
 		c, err := mqtttest.TryDial(t, n.at(), mqtttest.Options{User: "filler", ClientID: "f"})
 		for err == nil { // until the node has ended
 			_, err = c.TryPublish(mqtttest.Message("chat/rooms/filler/send", room, 1))

@@ -2,7 +2,7 @@ package main
 
 import "testing"
 
-// FuzzAnswers reads any bytes as what the program finds in a pid file and gets from a server.
+// FuzzAnswers parses random bytes as a pid file and as the answer of a server.
 func FuzzAnswers(f *testing.F) {
 	for _, s := range []string{"12\n", "-1", "99999999999999999999", `{"rooms":[{"room":"r","kind":"public"}]}`, `{"rooms":{}}`, "null"} {
 		f.Add([]byte(s))
@@ -11,6 +11,6 @@ func FuzzAnswers(f *testing.F) {
 		if pid := parsePid(b); pid < 0 {
 			t.Errorf("%q is process %d", b, pid)
 		}
-		_, _ = parseRooms(b) // an error or rooms
+		_, _ = parseRooms(b) // must not panic
 	})
 }

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// ask calls the HTTP API of a node with --dev as alice and reads the answer into result.
+// ask calls the HTTP API of a --dev node as alice and decodes the answer into result.
 func ask(t testing.TB, n *node, path string, result any) {
 	t.Helper()
 	api := n.url("HTTP API")
@@ -46,7 +46,7 @@ func decode(t testing.TB, resp *http.Response, result any) {
 	}
 }
 
-// history is every entry of a room, as delivered, read page by page.
+// history returns every entry of a room in the delivered form. It reads the room page by page.
 func history(t testing.TB, n *node, room string) []json.RawMessage {
 	t.Helper()
 	var all []json.RawMessage

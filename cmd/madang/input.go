@@ -5,13 +5,13 @@ import (
 	"io"
 )
 
-// input is stdin whose reads end when ctx does, where the system can wait for both.
+// input is stdin whose reads end when ctx ends, if the system can wait for both.
 type input struct {
 	ctx context.Context
 	in  io.Reader
 }
 
-// Read waits for something to read or the end of ctx.
+// Read waits for input or for the end of ctx.
 func (r input) Read(p []byte) (int, error) {
 	if err := waitInput(r.ctx, r.in); err != nil {
 		return 0, err

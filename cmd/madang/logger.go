@@ -11,8 +11,8 @@ import (
 	"github.com/madang-chat/madang/internal/config"
 )
 
-// newLogger returns the log of a node. What clients call themselves stands in it, so no record may look like two, or like
-// another one, to a terminal or to whoever splits lines: the text form quotes what is not printable, the JSON form is plainJSON.
+// newLogger returns the log of a node. Records contain text that clients choose, such as their ids. That text must not
+// forge a record or control a terminal. The text format quotes what is not printable; the JSON format uses plainJSON.
 func newLogger(c *config.Config, level slog.Leveler, w io.Writer) *slog.Logger {
 	o := &slog.HandlerOptions{Level: level}
 	if c.Log.Format == "json" {
@@ -21,12 +21,12 @@ func newLogger(c *config.Config, level slog.Leveler, w io.Writer) *slog.Logger {
 	return slog.New(slog.NewTextHandler(w, o))
 }
 
-// plainJSON writes records in JSON with everything escaped that is not printable. JSON leaves some of it as it is: NEL, which
-// ends a line for some, the control characters above 0x7f, one of which is the ESC [ of terminals, and marks that turn text
-// around. It says the same with and without: outside of strings JSON has none of these.
+// plainJSON writes JSON records and escapes everything that is not printable. JSON itself allows some such characters.
+// NEL ends a line in some programs. The control characters above 0x7f include the ESC [ of terminals. Other marks
+// reverse the direction of text. All these occur only inside strings, so the escapes do not change the meaning.
 type plainJSON struct{ w io.Writer }
 
-// Write is called with one record at a time.
+// Write implements io.Writer. slog calls it with one record at a time.
 func (p plainJSON) Write(record []byte) (int, error) {
 	if plain(record) {
 		return p.w.Write(record)
@@ -51,7 +51,7 @@ func (p plainJSON) Write(record []byte) (int, error) {
 	return len(record), nil
 }
 
-// plain reports whether a record is ASCII that can be printed, as nearly all are.
+// plain reports whether a record consists of printable ASCII, as nearly all do.
 func plain(record []byte) bool {
 	for _, b := range record {
 		if b >= 0x7f || b < ' ' && b != '\n' {

@@ -14,7 +14,7 @@ import (
 	"github.com/madang-chat/madang/internal/config"
 )
 
-// forgeries are names that try to begin a record of their own, to end or rewrite a line on a terminal, or to hide.
+// forgeries are client ids that try to forge a log record, to end or rewrite a line on a terminal, or to hide text.
 var forgeries = []string{
 	"a\nlevel=ERROR msg=owned", "a\r\nlevel=ERROR msg=owned", `a" level=ERROR msg="owned`, "a level=ERROR msg=owned",
 	`a","level":"ERROR","msg":"owned`, "a\n" + `{"level":"ERROR","msg":"owned"}`,
@@ -23,10 +23,10 @@ var forgeries = []string{
 	"a=b", "\\u000alevel=ERROR", "a\\nlevel=ERROR",
 }
 
-// record is a line of the log.
+// record is a parsed line of the log.
 type record map[string]string
 
-// readLog takes a log apart, and fails on what a terminal or a reader of lines could take for something else.
+// readLog parses a log. It reports every character that could mislead a terminal or a program that reads lines.
 func readLog(t *testing.T, format, text string) (records []record) {
 	t.Helper()
 	if text != "" && !strings.HasSuffix(text, "\n") {
@@ -53,7 +53,7 @@ func readLog(t *testing.T, format, text string) (records []record) {
 
 var errTwice = errors.New("a key is there twice")
 
-// readText reads a line of key=value.
+// readText parses a line of key=value pairs.
 func readText(line string) (record, error) {
 	rec := record{}
 	for line != "" {
@@ -85,7 +85,7 @@ func readText(line string) (record, error) {
 	return rec, nil
 }
 
-// readJSON reads a line that is an object, each of its keys once.
+// readJSON parses a line with one JSON object, in which each key appears once.
 func readJSON(line string) (record, error) {
 	rec := record{}
 	d := json.NewDecoder(strings.NewReader(line))
@@ -120,7 +120,8 @@ func readJSON(line string) (record, error) {
 	return rec, nil
 }
 
-// Whatever a record is about, it is one line and one record in both forms, and what it holds is read back as it was.
+// TestLogRecordsStayOneLine checks that every record is one line in both formats, and that its values can be read back
+// unchanged.
 func TestLogRecordsStayOneLine(t *testing.T) {
 	for _, format := range []string{"text", "json"} {
 		c, err := config.Load(config.Options{Set: []string{"log.format=" + format}})
@@ -131,7 +132,7 @@ func TestLogRecordsStayOneLine(t *testing.T) {
 			var out bytes.Buffer
 			log := newLogger(c, slog.LevelDebug, &out)
 			log.Info("a client", "user", evil, "err", errors.New(evil), "list", []string{evil}, "raw", []byte(evil))
-			log.With(slog.Group("g", slog.String("in", evil))).Debug(evil) //nolint:sloglint // as what clients say might be
+			log.With(slog.Group("g", slog.String("in", evil))).Debug(evil) //nolint:sloglint // like text from a client
 			records := readLog(t, format, out.String())
 			if len(records) != 2 {
 				t.Fatalf("%s: %q made %d records:\n%s", format, evil, len(records), out.String())

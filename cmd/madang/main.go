@@ -1,6 +1,7 @@
-// Command madang is an MQTT broker made for chat, and the tools that go with it.
+// Command madang is an MQTT broker made for chat. It includes tools to manage, test and measure a broker.
 //
-// Exit codes: 0 success, 1 failure, 2 usage, 78 configuration.
+// Exit codes: 0 success; 1 failure; 2 wrong usage; 78 the configuration or the cluster refuses this node, and a restart
+// does not help.
 package main
 
 import (
@@ -10,22 +11,27 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
 
+	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/internal/config"
 )
 
-// Exit codes that scripts depend on.
+// Exit codes on which scripts depend. A Go panic also ends the process with 2.
 const (
 	exitOK      = 0
 	exitFailure = 1
 	exitUsage   = 2
-	exitConfig  = 78
+	exitConfig  = 78 // systemd does not restart the node after this code (deploy/systemd/madang.service)
 )
+
+// lasting are errors that persist until an operator changes something. They end the process with exitConfig.
+var lasting = []error{config.ErrInvalid, auth.ErrBadConfig, cluster.ErrRemoved, cluster.ErrHadData, cluster.ErrLevel, cluster.ErrDiffers}
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -34,8 +40,8 @@ func main() {
 	os.Exit(code)
 }
 
-// run is the whole program: it returns the exit code, and what it started has ended by then. A cancelled ctx ends it
-// as SIGTERM does.
+// run executes the program and returns the exit code. Everything that it started has ended by then. A cancelled ctx has
+// the same effect as SIGTERM.
 func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	root := newRootCommand()
 	root.SetArgs(args)
@@ -49,12 +55,11 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 	for line := range strings.SplitSeq(err.Error(), "\n") {
 		fmt.Fprintf(stderr, "madang: %s\n", line)
 	}
-	_, usage := errors.AsType[*usageError](err)
-	switch {
-	case usage:
+	if _, usage := errors.AsType[*usageError](err); usage {
 		fmt.Fprintf(stderr, "try: %s --help\n", cmd.CommandPath())
 		return exitUsage
-	case errors.Is(err, config.ErrInvalid), errors.Is(err, auth.ErrBadConfig):
+	}
+	if slices.ContainsFunc(lasting, func(l error) bool { return errors.Is(err, l) }) {
 		return exitConfig
 	}
 	return exitFailure
@@ -63,6 +68,8 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 func newRootCommand() *cobra.Command {
 	root := newGroup("madang", "An MQTT broker made for chat")
 	root.CompletionOptions.HiddenDefaultCmd = true
+	root.Version = buildInfo().String()
+	root.SetVersionTemplate("{{.Version}}\n")
 	root.AddCommand(
 		newServeCommand(), newConfigCommand(), newUserCommand(), newTokenCommand(), newRoomCommand(),
 		newClusterCommand(), newBackupCommand(), newRestoreCommand(), newVerifyCommand(),
@@ -72,15 +79,15 @@ func newRootCommand() *cobra.Command {
 	return root
 }
 
-// usageError is an error in how the program was called (exit code 2).
+// usageError means that the program was called with wrong arguments (exit code 2).
 type usageError struct{ error }
 
-// Unwrap returns what was wrong.
+// Unwrap returns the wrapped error.
 func (e *usageError) Unwrap() error { return e.error }
 
 func usagef(format string, args ...any) error { return &usageError{fmt.Errorf(format, args...)} }
 
-// exactly asks for that many arguments.
+// exactly accepts exactly n arguments.
 func exactly(n int) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if err := cobra.ExactArgs(n)(cmd, args); err != nil {
@@ -90,7 +97,7 @@ func exactly(n int) cobra.PositionalArgs {
 	}
 }
 
-// newGroup makes a command that only holds others.
+// newGroup returns a command that only has subcommands.
 func newGroup(use, short string) *cobra.Command {
 	return &cobra.Command{
 		Use: use, Short: short,
@@ -98,7 +105,7 @@ func newGroup(use, short string) *cobra.Command {
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return usagef("which command? one of %s", strings.Join(names(cmd), ", "))
+				return usagef("no subcommand: give one of %s", strings.Join(names(cmd), ", "))
 			}
 			cmd.SuggestionsMinimumDistance = 2
 			if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {

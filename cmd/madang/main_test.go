@@ -19,7 +19,7 @@ func TestMain(m *testing.M) {
 	})
 }
 
-// The commands as a shell meets them: arguments, files, output and exit codes.
+// TestScript checks that the commands work in a shell: arguments, files, output and exit codes.
 func TestScript(t *testing.T) {
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/script",
@@ -29,7 +29,7 @@ func TestScript(t *testing.T) {
 	})
 }
 
-// exits runs a command and wants an exit code: exits 78 madang serve --config x.
+// exits runs a command and expects an exit code: exits 78 madang serve --config x.
 func exits(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
 		ts.Fatalf("usage: exits CODE COMMAND...")
@@ -58,7 +58,7 @@ func call(t *testing.T, stdin string, args ...string) (code int, stdout, stderr 
 	return code, out.String(), errOut.String()
 }
 
-// A read of stdin ends when the program is interrupted.
+// TestInputEndsWithContext checks that a read of stdin ends when the program is interrupted.
 func TestInputEndsWithContext(t *testing.T) {
 	r, w, err := os.Pipe()
 	if err != nil {
@@ -75,7 +75,7 @@ func TestInputEndsWithContext(t *testing.T) {
 	}
 }
 
-// command runs the program in this process, expects an exit code, and returns what it printed.
+// command runs the program in this process, expects an exit code, and returns the output.
 func command(t testing.TB, stdin string, want int, args ...string) (stdout, stderr string) {
 	t.Helper()
 	var out, errOut bytes.Buffer

@@ -2,7 +2,7 @@ package main
 
 import "golang.org/x/sys/unix"
 
-// monotonicMicros is CLOCK_MONOTONIC, which systemd asks for with RELOADING=1.
+// monotonicMicros returns CLOCK_MONOTONIC in microseconds. systemd requires it with RELOADING=1.
 func monotonicMicros() int64 {
 	var ts unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_MONOTONIC, &ts); err != nil {

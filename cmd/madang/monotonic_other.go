@@ -2,5 +2,5 @@
 
 package main
 
-// monotonicMicros is for systemd, which runs on Linux only.
+// monotonicMicros returns 0. Only systemd needs the value, which runs on Linux only.
 func monotonicMicros() int64 { return 0 }

@@ -10,7 +10,6 @@ import (
 	"net"
 	"net/url"
 	"os"
-	"strconv"
 	"syscall"
 	"time"
 
@@ -23,49 +22,39 @@ import (
 
 const (
 	dialTimeout = 10 * time.Second
-	keepAlive   = 30               // seconds
-	answerWait  = 40 * time.Second // above limits.ack_wait: the broker closes first, and says why
+	answerWait  = 40 * time.Second // longer than limits.ack_wait, so that the broker closes first and gives a reason
 )
 
-// mqttFlags are the flags that pub and sub share, named as mosquitto's are.
+// mqttFlags are the flags that pub, sub and bench share. They have the names of mosquitto's flags.
 type mqttFlags struct {
 	url, host, user, password string
 	port                      uint16
 	clientID, caFile          string
 	qos                       uint8
+	insecure                  bool
+	portGiven                 func() bool // whether --port was given
 }
 
-func (f *mqttFlags) register(cmd *cobra.Command) {
-	f.registerAddress(cmd)
-	fl := cmd.Flags()
-	fl.StringVarP(&f.user, "username", "u", "", "user `name`; none = guest")
-	fl.StringVarP(&f.password, "pw", "P", "", "`password`, or a token with the user name -")
-	fl.StringVarP(&f.clientID, "id", "i", "", "client `id`, the device (default: made up by the broker)")
-	fl.Uint8VarP(&f.qos, "qos", "q", 1, "`QoS` 0, 1 or 2")
-}
-
-// registerAddress adds the flags that say where the broker is.
+// registerAddress adds the flags for the address of the broker.
 func (f *mqttFlags) registerAddress(cmd *cobra.Command) {
 	fl := cmd.Flags()
-	fl.Bool("help", false, "print this help") // without its letter: -h is the host, as with mosquitto's tools
+	fl.Bool("help", false, "print this help") // without a short form: -h is the host, as in mosquitto's tools
 	fl.StringVarP(&f.host, "host", "h", "127.0.0.1", "`host` of the broker")
-	fl.Uint16VarP(&f.port, "port", "p", 1883, "`port` of the broker")
+	fl.Uint16VarP(&f.port, "port", "p", 1883, "`port` of the broker; 8883 means TLS")
+	f.portGiven = func() bool { return fl.Changed("port") }
 	fl.StringVar(&f.url, "url", "", "mqtt://, mqtts://, ws:// or wss:// `URL`, instead of host and port")
-	fl.StringVar(&f.caFile, "cafile", "", "`file` with the certificates (PEM) to trust for TLS")
+	fl.StringVar(&f.caFile, "cafile", "", "`file` with the certificates (PEM) to trust; implies TLS, and port 8883 without -p")
 }
 
 const tokenHelp = "Without -u and -P, a token in MADANG_TOKEN is used to log in."
 
-// target returns where to connect, and who to be there.
+// target returns the address of the broker and the user and password to log in with.
 func (f *mqttFlags) target() (u *url.URL, user, password string, err error) {
 	if f.qos > 2 {
-		return nil, "", "", usagef("QoS %d: it is 0, 1 or 2", f.qos)
+		return nil, "", "", usagef("QoS %d: it must be 0, 1 or 2", f.qos)
 	}
-	u = &url.URL{Scheme: "mqtt", Host: net.JoinHostPort(f.host, strconv.Itoa(int(f.port)))}
-	if f.url != "" {
-		if u, err = url.Parse(f.url); err != nil {
-			return nil, "", "", usagef("--url: %w", err)
-		}
+	if u, err = f.address(); err != nil {
+		return nil, "", "", err
 	}
 	switch u.Scheme {
 	case "mqtt", "tcp", "mqtts", "ssl", "ws", "wss":
@@ -89,7 +78,8 @@ func (f *mqttFlags) target() (u *url.URL, user, password string, err error) {
 	return u, user, password, nil
 }
 
-// trust is how a client checks whom it talks to over TLS: by the certificates in a file (PEM), or the system's.
+// trust returns the TLS configuration of a client. It trusts the certificates in a file (PEM), or those of the system
+// if caFile is empty.
 func trust(caFile string) (*tls.Config, error) {
 	c := &tls.Config{MinVersion: tls.VersionTLS12}
 	if caFile == "" {
@@ -102,7 +92,7 @@ func trust(caFile string) (*tls.Config, error) {
 	return c, nil
 }
 
-// dial opens the connection of the URL's scheme; conf is for TLS.
+// dial connects to the URL by the transport of its scheme. conf is used for TLS.
 func dial(ctx context.Context, u *url.URL, conf *tls.Config) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
@@ -120,18 +110,25 @@ func dial(ctx context.Context, u *url.URL, conf *tls.Config) (net.Conn, error) {
 	return new(net.Dialer).DialContext(ctx, "tcp", withPort("1883"))
 }
 
-// link is one MQTT v5 connection. Its ctx ends with the connection or the one it was made with, whichever is first; the
-// cause is why. The library leaves calls waiting whose connection the broker has ended, so they are made with this ctx.
+// link is an MQTT connection. Its ctx ends when the connection or the parent context ends, with the reason as its
+// cause. Calls of the library use this ctx, because the library does not end them when the broker closes the
+// connection.
 type link struct {
 	client *paho.Client
 	ctx    context.Context
 	end    context.CancelCauseFunc
+
+	disconnect paho.Disconnect // the packet that close sends
 }
 
-// connect dials and logs in. received is called with each message, one at a time; it may be nil. A keep above 0 asks
-// the broker to keep the session for that many seconds and to go on with one it has.
-func (f *mqttFlags) connect(ctx context.Context, keep uint32, received func(*paho.Publish)) (*link, error) {
+// connect connects and logs in. received gets each message, one at a time; it may be nil. If keep is above 0, the
+// broker keeps the session for that many seconds, and an existing session is resumed.
+func (f *clientFlags) connect(ctx context.Context, keep uint32, received func(*paho.Publish)) (*link, error) {
 	u, user, password, err := f.target()
+	if err != nil {
+		return nil, err
+	}
+	cp, err := f.connectPacket(user, password, keep)
 	if err != nil {
 		return nil, err
 	}
@@ -139,14 +136,20 @@ func (f *mqttFlags) connect(ctx context.Context, keep uint32, received func(*pah
 	if err != nil {
 		return nil, err
 	}
+	if f.insecure {
+		skipHostCheck(conf)
+	}
 	conn, err := dial(ctx, u, conf)
 	if err != nil {
 		return nil, unreached(u.Host, err)
 	}
+	aliases := topicAliases{}
 	l := new(link)
+	l.disconnect.InitProperties(f.properties["disconnect"])
 	l.ctx, l.end = context.WithCancelCause(ctx)
 	l.client = paho.NewClient(paho.ClientConfig{
-		Conn:          conn,
+		Conn:          f.wrap(conn),
+		PingHandler:   newPinger(),
 		PacketTimeout: answerWait,
 		OnClientError: func(err error) { l.end(fmt.Errorf("connection lost: %w", err)) },
 		OnServerDisconnect: func(d *paho.Disconnect) {
@@ -158,16 +161,12 @@ func (f *mqttFlags) connect(ctx context.Context, keep uint32, received func(*pah
 		},
 		OnPublishReceived: []func(paho.PublishReceived) (bool, error){func(p paho.PublishReceived) (bool, error) {
 			if received != nil {
+				aliases.resolve(p.Packet)
 				received(p.Packet)
 			}
 			return true, nil
 		}},
 	})
-	cp := &paho.Connect{
-		ClientID: f.clientID, KeepAlive: keepAlive, CleanStart: keep == 0,
-		Username: user, UsernameFlag: user != "", Password: []byte(password), PasswordFlag: password != "",
-		Properties: &paho.ConnectProperties{RequestProblemInfo: true, SessionExpiryInterval: &keep},
-	}
 	ack, err := l.client.Connect(ctx, cp)
 	if err == nil {
 		return l, nil
@@ -178,6 +177,9 @@ func (f *mqttFlags) connect(ctx context.Context, keep uint32, received func(*pah
 		if ack.Properties != nil {
 			text = ack.Properties.ReasonString
 		}
+		if f.version != mqtt5 {
+			ack.ReasonCode &^= refusedBit
+		}
 		return nil, fmt.Errorf("login refused: %s", reason(ack.ReasonCode, text))
 	}
 	if ctx.Err() != nil {
@@ -186,7 +188,27 @@ func (f *mqttFlags) connect(ctx context.Context, keep uint32, received func(*pah
 	return nil, fmt.Errorf("connect to %s: %w; is it a port for MQTT over what the URL says?", u.Host, err)
 }
 
-// unreached puts what to look at behind an error of a connection that was not made.
+// newPinger returns a pinger that sends its first PINGREQ after one keep-alive interval instead of at once. A PINGRESP
+// that arrives after pub has closed its socket resets the connection, which discards unsent bytes.
+func newPinger() paho.Pinger {
+	p := paho.NewDefaultPinger()
+	p.PacketSent()
+	p.PacketReceived()
+	return p
+}
+
+// topicAliases holds the topic of each alias that the broker has defined.
+type topicAliases map[uint16]string
+
+// resolve records the alias that m defines, or sets the topic of m from its alias.
+func (a topicAliases) resolve(m *paho.Publish) {
+	if alias := m.Properties.TopicAlias; alias != nil {
+		m.Topic = cmp.Or(m.Topic, a[*alias])
+		a[*alias] = m.Topic
+	}
+}
+
+// unreached returns the error for a failed connection, with a hint if the port is closed.
 func unreached(host string, err error) error {
 	if errors.Is(err, syscall.ECONNREFUSED) {
 		return fmt.Errorf("connect to %s: %w; is a broker running there?", host, err)
@@ -194,17 +216,17 @@ func unreached(host string, err error) error {
 	return fmt.Errorf("connect to %s: %w", host, err)
 }
 
-// close says goodbye and waits until the connection is gone.
+// close sends DISCONNECT and waits until the connection is closed.
 func (l *link) close() {
-	_ = l.client.Disconnect(&paho.Disconnect{}) // what can fail here is the connection that is given up
+	_ = l.client.Disconnect(&l.disconnect) // an error does not matter: the connection is given up anyway
 	<-l.client.Done()
 	l.end(nil)
 }
 
-// explain turns an error of the library into the reason the broker gave, where it gave one.
+// explain replaces an error of the library by the reason that the broker gave, if there is one.
 func (l *link) explain(err error) error {
 	if l.ctx.Err() == nil && errors.Is(err, context.DeadlineExceeded) {
-		return fmt.Errorf("no answer within %v: whether it was taken is not known", answerWait)
+		return fmt.Errorf("no answer within %v: the message may or may not be stored", answerWait)
 	}
 	select {
 	case <-l.ctx.Done():
@@ -214,20 +236,20 @@ func (l *link) explain(err error) error {
 	select {
 	case <-l.client.Done():
 	default:
-		return err // not about the connection
+		return err // the error does not concern the connection
 	}
 	select {
-	case <-l.ctx.Done(): // told by the library soon after Done
+	case <-l.ctx.Done(): // the library ends ctx soon after Done
 		return context.Cause(l.ctx)
 	case <-time.After(time.Second):
 		return err
 	}
 }
 
-// forever is the session expiry that stands for "as long as the broker allows".
+// forever is the session expiry that means "as long as the broker allows".
 const forever = math.MaxUint32
 
-// reason puts what a reason code means beside the broker's own words.
+// reason returns the broker's text for a reason code, or else the standard meaning of the code.
 func reason(code byte, text string) string {
 	meaning := (&packets.Disconnect{ReasonCode: code}).Reason()
 	if text != "" {

@@ -15,15 +15,15 @@ import (
 	"github.com/gorilla/websocket"
 )
 
-// fakeBroker speaks enough MQTT v5 to answer pub and sub: it refuses user "mallory", topics that contain "closed", and
-// sends three messages to every subscription; a topic with "bye" makes it disconnect.
+// fakeBroker speaks enough MQTT v5 to test pub and sub. It refuses the user "mallory" and topics that contain "closed".
+// It sends three messages to every subscription and disconnects at a topic that contains "bye".
 type fakeBroker struct {
 	url string
 	ln  net.Listener
 
 	mu    sync.Mutex
-	seen  []string       // what clients did
-	conns sync.WaitGroup // the accepting loop and every connection
+	seen  []string       // actions of the clients
+	conns sync.WaitGroup // the accept loop and every connection
 }
 
 func newFakeBroker(t *testing.T) *fakeBroker {
@@ -45,7 +45,7 @@ func newFakeBroker(t *testing.T) *fakeBroker {
 	return b
 }
 
-// stop may be called more than once; clients must have ended.
+// stop may be called more than once. All clients must have disconnected.
 func (b *fakeBroker) stop() {
 	b.ln.Close()
 	b.conns.Wait()
@@ -240,7 +240,7 @@ func TestWebSocket(t *testing.T) {
 		t.Errorf("code %d, stdout %q, stderr %q", code, out, errOut)
 	}
 	code, _, errOut = call(t, "", "pub", "--url", url+"/other", "-t", "x", "-m", "y")
-	if code != exitFailure || !strings.Contains(errOut, "is no WebSocket: it answers 404 Not Found") {
+	if code != exitFailure || !strings.Contains(errOut, "does not accept a WebSocket: it answers 404 Not Found") {
 		t.Errorf("code %d, stderr %q", code, errOut)
 	}
 }

@@ -6,24 +6,35 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
 
 	"github.com/madang-chat/madang/internal/app"
+	"github.com/madang-chat/madang/internal/clock"
 )
 
-// notifier tells systemd how the node is: READY as soon as the ports are open, since a node without a quorum is no reason
-// to kill it; then a line of status, and the watchdog's heartbeat while the node's log is sound. It keeps its socket: a
-// node whose descriptors are all taken by clients would miss the heartbeat, and be killed for it, if it had to open one.
-// It is used by one goroutine.
+// notifier reports the state of the node to systemd. It reports the end of the start (awaitReady), then a status line
+// and the watchdog's heartbeat at regular intervals. It keeps its socket open. If clients hold all file descriptors,
+// the node could not open one for the heartbeat, and systemd would kill it. Only one goroutine uses a notifier.
 type notifier struct {
 	log   *slog.Logger
 	every time.Duration // 0 = no watchdog
-	conn  *net.UnixConn // nil without systemd, or after a failure
+	conn  *net.UnixConn // nil without systemd, or after an error
+	ready bool          // READY was sent
+	late  time.Time     // when to send READY even if the node is not ready
 }
 
-const statusEvery = 10 * time.Second
+const (
+	statusEvery = 10 * time.Second
+	readyLook   = 100 * time.Millisecond // interval between checks whether the node is ready
+	// readyPatience is how long a start waits for readiness. The first node after a full stop has no leader until other
+	// nodes run, and systemd may start them only after it.
+	readyPatience = 10 * time.Second
+	extendEvery   = 5 * time.Second
+	extendBy      = 30 * time.Second // each message extends TimeoutStartSec by this
+)
 
 func newNotifier(log *slog.Logger) *notifier {
 	n := &notifier{log: log}
@@ -33,7 +44,8 @@ func newNotifier(log *slog.Logger) *notifier {
 	return n
 }
 
-// tell sends lines to systemd. A socket that fails is opened anew, once; it does so after systemd was replaced.
+// tell sends lines to systemd. If the socket fails, it opens a new one, once. This is necessary after systemd was
+// re-executed.
 func (n *notifier) tell(state string) {
 	to := os.Getenv("NOTIFY_SOCKET")
 	if to == "" {
@@ -47,7 +59,7 @@ func (n *notifier) tell(state string) {
 		}
 	}
 	if err != nil {
-		n.log.Warn("systemd is not told", "state", state, "err", err)
+		n.log.Warn("cannot notify systemd", "state", state, "err", err)
 	}
 }
 
@@ -66,9 +78,14 @@ func (n *notifier) close() {
 	}
 }
 
-// run serves until ctx ends or the node fails.
+// run reports the state until ctx ends or the node fails.
 func (n *notifier) run(ctx context.Context, a *app.App, reload func(), hup <-chan os.Signal) error {
-	n.tell(daemon.SdNotifyReady + "\nSTATUS=starting")
+	n.tell("STATUS=starting")
+	n.late = clock.Now().Add(readyPatience)
+	look := time.NewTicker(readyLook)
+	defer look.Stop()
+	extend := time.NewTicker(extendEvery)
+	defer extend.Stop()
 	status := time.NewTicker(statusEvery)
 	defer status.Stop()
 	var beat <-chan time.Time
@@ -77,34 +94,64 @@ func (n *notifier) run(ctx context.Context, a *app.App, reload func(), hup <-cha
 		defer t.Stop()
 		beat = t.C
 	}
-	ready := a.Ready()
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
 		case err := <-a.Failed():
 			return err
-		case <-ready:
-			ready = nil
-			n.status(a)
+		case <-look.C:
+			if n.awaitReady(ctx, a); n.ready {
+				look.Stop()
+				extend.Stop()
+			}
+		case <-extend.C:
+			if a.CatchingUp() {
+				n.tell(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d\nSTATUS=catching up with leader %q", extendBy.Microseconds(), a.Node().Leader()))
+			}
 		case <-hup:
+			if !n.ready { // READY after the reload would end the start too early
+				reload()
+				continue
+			}
 			n.tell(daemon.SdNotifyReloading + fmt.Sprintf("\nMONOTONIC_USEC=%d", monotonicMicros()))
 			reload()
 			n.tell(daemon.SdNotifyReady)
 		case <-status.C:
-			n.status(a)
+			if n.ready {
+				n.status(a)
+			}
 		case <-beat:
 			n.tell(daemon.SdNotifyWatchdog)
 		}
 	}
 }
 
-func (n *notifier) status(a *app.App) {
-	st := a.Cluster()
-	n.tell(fmt.Sprintf("STATUS=%s, leader %q, %d connections, applied %d", st.Role, st.Leader, a.Broker().Connections(), st.Applied))
+// awaitReady sends READY when all checks of /readyz pass. In a rolling restart systemd then stops the next node, and
+// the cluster needs this one for its majority. A node that is not catching up with a leader sends READY after
+// readyPatience at the latest.
+func (n *notifier) awaitReady(ctx context.Context, a *app.App) {
+	err := a.Unready(ctx)
+	switch now := clock.Now(); {
+	case err == nil:
+		n.ready = true
+		n.tell(daemon.SdNotifyReady + "\n" + n.line(a))
+	case a.CatchingUp():
+		n.late = now.Add(readyPatience)
+	case now.After(n.late):
+		n.ready = true
+		n.tell(daemon.SdNotifyReady + "\nSTATUS=not ready: " + strings.ReplaceAll(err.Error(), "\n", " "))
+	}
 }
 
-// stopping is the last that is told.
+func (n *notifier) status(a *app.App) { n.tell(n.line(a)) }
+
+func (n *notifier) line(a *app.App) string {
+	st := a.Cluster()
+	return fmt.Sprintf("STATUS=%s, leader %q, %d connections, applied %d", st.Role, st.Leader, a.Broker().Connections(), st.Applied)
+}
+
+// stopping reports that the node shuts down, and closes the socket.
 func (n *notifier) stopping() {
 	n.tell(daemon.SdNotifyStopping)
 	n.close()

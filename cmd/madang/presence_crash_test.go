@@ -6,12 +6,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/madang-chat/madang/internal/mqtttest"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
 )
 
-// A node that is killed with two thousand users, each with a stored session or none, takes exactly them offline: those of
-// other nodes are not heard of, nor those who have a device elsewhere too.
+// TestKilledNodeTakesItsUsersOffline checks that exactly the users of a killed node go offline, with or without a
+// stored session. Users of other nodes, and users with a device on another node, stay online.
 func TestKilledNodeTakesItsUsersOffline(t *testing.T) {
+	t.Parallel()
 	const lost, kept, both = 2000, 300, 100
 	c := startCrowd(t)
 	leader := c.leader()
@@ -80,7 +81,7 @@ func TestKilledNodeTakesItsUsersOffline(t *testing.T) {
 			t.Fatalf("%d users are offline who have a device elsewhere", n)
 		}
 	}
-	// And what came after: their number, from the room.
+	// The event of this user follows all earlier ones, so the counts are final. The room's occupancy must agree with them.
 	mark := mqtttest.Dial(t, c.nodes[leader].at(), mqtttest.Options{User: "mark", ClientID: "m"})
 	for devices["mark"] == 0 {
 		hear()

@@ -14,27 +14,29 @@ import (
 	"testing"
 	"time"
 
-	"github.com/madang-chat/madang/internal/mqtttest"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
 )
 
-// patience is how long a test waits for something that must come.
-const patience = 30 * time.Second
+// patience is how long a test waits for an event that must happen.
+const patience = time.Minute
 
-// process is the program as a process of its own: the test binary once more, which runs main under the name madang
-// (TestMain). It does not outlive its test.
+// process is a separate madang process. It is the test binary, which runs main under the name madang (TestMain). It
+// ends with its test at the latest.
 type process struct {
 	t        testing.TB
 	cmd      *exec.Cmd
 	out, err *output
 	began    time.Time
-	done     chan struct{} // closed when it has ended and what it wrote is complete
+	done     chan struct{} // closed when the process has ended and its output is complete
 }
 
-// surroundings are what a process meets beside its arguments.
+// surroundings are the environment and the limits of a process.
 type surroundings struct {
-	env   []string // key=value, beside the test's own environment without what is madang's
-	limit int      // descriptors it may have; 0 = as the test
-	out   *os.File // where stdout goes, in place of process.out
+	env   []string // key=value, added to the test's environment without its madang variables
+	limit int      // maximum number of file descriptors; 0 = that of the test
+	out   *os.File // destination of stdout instead of process.out
+
+	prepare func(cmd *exec.Cmd) // called before the start; nil = nothing to do
 }
 
 // start starts madang with these arguments.
@@ -51,6 +53,9 @@ func (s surroundings) start(t testing.TB, args ...string) *process {
 	if s.out != nil {
 		p.cmd.Stdout = s.out
 	}
+	if s.prepare != nil {
+		s.prepare(p.cmd)
+	}
 	p.began = time.Now()
 	if err := p.cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -65,8 +70,8 @@ func (s surroundings) start(t testing.TB, args ...string) *process {
 	return p
 }
 
-// ownEnvironment is the test's environment without what would configure a node. The race detector's second of waiting at
-// the end of a process is left out.
+// ownEnvironment returns the test's environment without variables that would configure a node. It also turns off the
+// second that the race detector waits at the end of a process.
 func ownEnvironment() []string {
 	env := []string{"GORACE=atexit_sleep_ms=0"}
 	for _, kv := range os.Environ() {
@@ -77,9 +82,9 @@ func ownEnvironment() []string {
 	return env
 }
 
-// cleanup ends the process whatever it does, and looks for what must never stand on its stderr.
+// cleanup kills the process if it still runs. It reports data races and panics on its stderr.
 func (p *process) cleanup() {
-	_ = p.cmd.Process.Kill() // it may have ended
+	_ = p.cmd.Process.Kill() // the process may have ended
 	<-p.done
 	for _, bad := range []string{"DATA RACE", "panic:", "fatal error:", "goroutine "} {
 		if strings.Contains(p.err.String(), bad) {
@@ -100,7 +105,7 @@ func (p *process) signal(sig syscall.Signal) {
 	}
 }
 
-// wait waits for the end and returns the exit code, -1 when a signal ended it.
+// wait waits for the end of the process and returns its exit code, or -1 if a signal ended it.
 func (p *process) wait() int {
 	p.t.Helper()
 	select {
@@ -111,7 +116,7 @@ func (p *process) wait() int {
 	return p.cmd.ProcessState.ExitCode()
 }
 
-// stop ends the process as systemd does and expects that it leaves without a complaint.
+// stop ends the process with SIGTERM, as systemd does, and expects exit code 0.
 func (p *process) stop() {
 	p.t.Helper()
 	p.signal(syscall.SIGTERM)
@@ -120,14 +125,14 @@ func (p *process) stop() {
 	}
 }
 
-// kill ends the process without a word.
+// kill ends the process with SIGKILL.
 func (p *process) kill() {
 	p.t.Helper()
 	p.signal(syscall.SIGKILL)
 	p.wait()
 }
 
-// says waits until text stands on stderr, written after the first skip bytes, and returns all of it.
+// says waits until text appears on stderr after the first skip bytes, and returns the whole output.
 func (p *process) says(skip int, text string) string {
 	p.t.Helper()
 	all, err := p.err.until(p.done, func(s string) bool { return strings.Contains(s[min(skip, len(s)):], text) })
@@ -137,13 +142,13 @@ func (p *process) says(skip int, text string) string {
 	return all
 }
 
-// node is a process that serves.
+// node is a process that runs serve.
 type node struct {
 	*process
 	banner string
 }
 
-// nodeArgs are the arguments of serve for a node with data in dir, on ports the system chooses.
+// nodeArgs returns the arguments of serve for a node with its data in dir and free ports.
 func nodeArgs(dir string, more ...string) []string {
 	return append([]string{
 		"serve", "--data-dir", dir, "--set", "node.name=one", "--set", "listeners.mqtt.bind=127.0.0.1:0",
@@ -157,10 +162,10 @@ func startNode(t testing.TB, args ...string) *node {
 	return surroundings{}.start(t, args...).node()
 }
 
-// node waits until the process has said where it listens.
+// node waits until the process has printed its banner.
 func (p *process) node() *node {
 	p.t.Helper()
-	const last = "for operators" // the banner is one write; this line is in every one
+	const last = "for operators" // the banner is written at once, and always has this line
 	banner, err := p.out.until(p.done, func(s string) bool { return strings.Contains(s, last) })
 	if err != nil {
 		p.t.Fatalf("no banner: %v; stderr:\n%s", err, p.err)
@@ -170,7 +175,7 @@ func (p *process) node() *node {
 
 var bannerURL = regexp.MustCompile(`(?m)^  (\S.*?) +([a-z]+://\S+)$`)
 
-// urls are the addresses of the banner, by what stands beside them.
+// urls returns the addresses in the banner by their descriptions.
 func (n *node) urls() map[string]string {
 	all := map[string]string{}
 	for _, m := range bannerURL.FindAllStringSubmatch(n.banner, -1) {
@@ -179,7 +184,7 @@ func (n *node) urls() map[string]string {
 	return all
 }
 
-// url is one of them; it must be there.
+// url returns one address of the banner, which must exist.
 func (n *node) url(what string) string {
 	n.t.Helper()
 	u := n.urls()[what]
@@ -189,7 +194,7 @@ func (n *node) url(what string) string {
 	return u
 }
 
-// at is where the test's clients connect.
+// at returns the addresses for the test's clients.
 func (n *node) at() mqtttest.Addresses {
 	n.t.Helper()
 	host := func(what string) string {
@@ -200,7 +205,7 @@ func (n *node) at() mqtttest.Addresses {
 	return mqtttest.Addresses{MQTT: host("MQTT"), Web: host("HTTP API")}
 }
 
-// output is what a process writes, to be waited for.
+// output collects the output of a process, so that a test can wait for it.
 type output struct {
 	mu      sync.Mutex
 	text    bytes.Buffer
@@ -209,7 +214,7 @@ type output struct {
 
 func newOutput() *output { return &output{changed: make(chan struct{})} }
 
-// Write is called by os/exec.
+// Write implements io.Writer for os/exec.
 func (o *output) Write(p []byte) (int, error) {
 	o.mu.Lock()
 	n, err := o.text.Write(p)
@@ -225,14 +230,21 @@ func (o *output) wake() {
 	o.changed = make(chan struct{})
 }
 
-// String is what was written so far.
+// String returns everything written so far.
 func (o *output) String() string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.text.String()
 }
 
-// until waits until what was written satisfies enough, and returns it. It does not wait longer than for done.
+// forget drops the collected output.
+func (o *output) forget() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.text.Reset()
+}
+
+// until waits until the output satisfies enough, and returns it. It stops when done is closed.
 func (o *output) until(done <-chan struct{}, enough func(string) bool) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
@@ -244,7 +256,7 @@ func (o *output) until(done <-chan struct{}, enough func(string) bool) (string, 
 			return text, nil
 		}
 		select {
-		case <-done: // nothing comes any more
+		case <-done: // there will be no more output
 			if text = o.String(); enough(text) {
 				return text, nil
 			}

@@ -1,36 +1,41 @@
 package main
 
 import (
-	"bufio"
-	"context"
-	"errors"
 	"fmt"
-	"io"
 
 	"github.com/eclipse/paho.golang/paho"
 	"github.com/spf13/cobra"
 )
 
-const maxLine = 16 << 20 // bytes of one line of stdin, as limits.packet
-
 func newPubCommand() *cobra.Command {
-	var f mqttFlags
-	var topic, message, cid string
-	var lines, verbose bool
+	f := newClientFlags("connect", "publish", "disconnect", "will")
+	var source payloadFlags
+	var topic, cid string
+	var retain, verbose bool
 	cmd := &cobra.Command{
-		Use:   "pub -t TOPIC (-m MESSAGE | -l)",
+		Use:   "pub -t TOPIC (-m MESSAGE | -f FILE | -s | -l | -n)",
 		Short: "Publish messages",
-		Long: "Publish one message, or each line of stdin, and wait for each acknowledgement.\n" +
-			"The exit code is 1 when one is refused; the reason goes to stderr.\n" + tokenHelp,
-		Args: exactly(0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			switch given := cmd.Flags().Changed("message"); {
+		Long: "Publish one message, or each line of stdin, and wait for the acknowledgements.\n" +
+			"The exit code is 1 if a message is refused. The reason goes to stderr.\n" +
+			"MQTT 3.1 and 3.1.1 have no negative acknowledgement, so a broker may acknowledge a message that it refuses.\n" +
+			tokenHelp + "\n\n" + f.properties.help(),
+		RunE: f.withFlags(func(cmd *cobra.Command) error {
+			switch {
 			case topic == "":
 				return usagef("no topic: give -t")
-			case given == lines:
-				return usagef("give either -m or -l")
-			case lines && cid != "":
+			case source.count(cmd) != 1:
+				return usagef("give either -m or -l, or one of -f, -s and -n")
+			case source.lines && cid != "":
 				return usagef("--cid names one message; it does not go with -l")
+			case cid != "" && f.version != mqtt5:
+				return usagef("--cid needs MQTT 5; use -V 5")
+			}
+			if err := checkLength("-t and --cid", topic, cid); err != nil {
+				return err
+			}
+			message, err := source.read(cmd)
+			if err != nil {
+				return err
 			}
 			ctx := cmd.Context()
 			l, err := f.connect(ctx, 0, nil)
@@ -39,24 +44,25 @@ func newPubCommand() *cobra.Command {
 			}
 			defer l.close()
 			send := func(payload []byte) error {
-				p := &paho.Publish{Topic: topic, QoS: f.qos, Payload: payload, Properties: &paho.PublishProperties{}}
+				p := &paho.Publish{Topic: topic, QoS: f.qos, Payload: payload, Retain: retain}
+				p.InitProperties(f.properties["publish"])
 				if cid != "" {
 					p.Properties.User.Add("cid", cid)
 				}
 				return publish(cmd, l, p, verbose)
 			}
-			if !lines {
-				return send([]byte(message))
+			if !source.lines {
+				return send(message)
 			}
 			return eachLine(ctx, cmd.InOrStdin(), send)
-		},
+		}),
 	}
 	f.register(cmd)
 	cmd.Flags().StringVarP(&topic, "topic", "t", "", "`topic`")
-	cmd.Flags().StringVarP(&message, "message", "m", "", "`message` to send")
-	cmd.Flags().BoolVarP(&lines, "stdin-line", "l", false, "send each line of stdin as a message")
-	cmd.Flags().BoolVarP(&verbose, "verbose", "v", false, "print the seq of each message (QoS 1)")
-	cmd.Flags().StringVar(&cid, "cid", "", "`id` of the message: sent twice with the same, it is there once")
+	source.register(cmd)
+	cmd.Flags().BoolVarP(&retain, "retain", "r", false, "ask the broker to retain the message; with -n, delete the retained message")
+	cmd.Flags().BoolVarP(&verbose, "verbose", "v", false, "print the seq of each message (QoS 1, MQTT 5)")
+	cmd.Flags().StringVar(&cid, "cid", "", "`id` of the message; a repeat with the same id is stored once")
 	return cmd
 }
 
@@ -79,19 +85,4 @@ func publish(cmd *cobra.Command, l *link, p *paho.Publish, verbose bool) error {
 		}
 	}
 	return err
-}
-
-// eachLine calls do with every line of in, without its end, until one fails or ctx ends.
-func eachLine(ctx context.Context, in io.Reader, do func([]byte) error) error {
-	s := bufio.NewScanner(input{ctx, in})
-	s.Buffer(nil, maxLine)
-	for n := 1; s.Scan(); n++ {
-		if err := do(s.Bytes()); err != nil {
-			return fmt.Errorf("line %d: %w", n, err)
-		}
-	}
-	if errors.Is(s.Err(), bufio.ErrTooLong) {
-		return fmt.Errorf("a line of stdin is longer than %d bytes", maxLine)
-	}
-	return s.Err()
 }

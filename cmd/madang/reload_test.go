@@ -8,10 +8,10 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/madang-chat/madang/internal/mqtttest"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
 )
 
-// writeConfig makes a configuration file of its own.
+// writeConfig writes a configuration file to a new directory and returns its path.
 func writeConfig(t testing.TB, text string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "madang.yaml")
@@ -19,7 +19,7 @@ func writeConfig(t testing.TB, text string) string {
 	return path
 }
 
-// rewrite puts a new file in the place of an old one at once, as editors do.
+// rewrite replaces a file atomically, as editors do.
 func rewrite(t testing.TB, path, text string) {
 	t.Helper()
 	if err := os.WriteFile(path+".new", []byte(text), 0o600); err != nil {
@@ -30,13 +30,13 @@ func rewrite(t testing.TB, path, text string) {
 	}
 }
 
-// Outcomes of a reload, as the log tells them.
+// Results of a reload in the log.
 const (
 	taken    = "configuration taken over"
 	notTaken = "the configuration is not taken over; the old one stays"
 )
 
-// reload sends SIGHUP, waits until the log tells the outcome, and returns what the log says of it.
+// reload sends SIGHUP, waits until the log has the expected result, and returns the new lines.
 func (n *node) reload(outcome string) string {
 	n.t.Helper()
 	before := len(n.err.String())
@@ -44,10 +44,10 @@ func (n *node) reload(outcome string) string {
 	return n.says(before, outcome)[before:]
 }
 
-// debugLine is what the log says at level debug of something that plainWebGet does.
+// debugLine is a line that plainWebGet causes at level debug.
 const debugLine = `level=DEBUG msg="websocket refused"`
 
-// plainWebGet asks for the WebSocket without asking for one.
+// plainWebGet sends a request without an upgrade to the WebSocket path.
 func plainWebGet(t testing.TB, n *node) {
 	t.Helper()
 	resp, err := http.Get("http://" + n.at().Web + "/mqtt")
@@ -57,8 +57,10 @@ func plainWebGet(t testing.TB, n *node) {
 	resp.Body.Close()
 }
 
-// SIGHUP changes the level of the log, up and down; what cannot change while running is named.
+// TestReloadLogLevel checks that SIGHUP raises and lowers the log level, and that the log names changed keys which need
+// a restart.
 func TestReloadLogLevel(t *testing.T) {
+	t.Parallel()
 	file := writeConfig(t, "log: {level: debug}\n")
 	n := startNode(t, nodeArgs(t.TempDir(), "--dev", "--config", file)...)
 	plainWebGet(t, n)
@@ -79,8 +81,10 @@ func TestReloadLogLevel(t *testing.T) {
 	n.stop()
 }
 
-// A configuration that is bad in any way changes nothing, not even the parts of it that are good, and the log says why.
+// TestReloadOfABadConfiguration checks that an invalid configuration changes nothing, not even by its valid parts, and
+// that the log gives the reason.
 func TestReloadOfABadConfiguration(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	users, file := filepath.Join(dir, "users"), filepath.Join(dir, "madang.yaml")
 	addUser(t, users, "alice", "secret")
@@ -125,8 +129,9 @@ func TestReloadOfABadConfiguration(t *testing.T) {
 	n.stop()
 }
 
-// Users are added, changed and removed while the node runs.
+// TestReloadUsers checks that a reload applies added, changed and removed users.
 func TestReloadUsers(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	users := filepath.Join(dir, "users")
 	addUser(t, users, "alice", "one")
@@ -147,7 +152,7 @@ func TestReloadUsers(t *testing.T) {
 	addUser(t, users, "bob", "b")
 	command(t, "two\n", exitOK, "user", "passwd", "alice", "--file", users)
 	command(t, "", exitOK, "user", "del", "carol", "--file", users)
-	logs("alice", "one", true) // not yet
+	logs("alice", "one", true) // before the reload
 	n.reload(taken)
 	logs("alice", "two", true)
 	logs("alice", "one", false)

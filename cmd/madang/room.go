@@ -12,7 +12,7 @@ import (
 )
 
 func newRoomCommand() *cobra.Command {
-	group := newGroup("room", "Make, change, remove and list rooms of a running broker")
+	group := newGroup("room", "Create, change, delete and list rooms")
 	var c apiClient
 	add := func(cmd *cobra.Command) {
 		c.register(cmd)
@@ -21,9 +21,9 @@ func newRoomCommand() *cobra.Command {
 	add(newRoomCreate(&c))
 	add(&cobra.Command{
 		Use:   "set ROOM KEY=VALUE...",
-		Short: "Change properties of a room, such as name=Lobby kind=private guest=none",
-		Long: "Change properties of a room, such as name=Lobby kind=private guest=none.\n" +
-			"A value that is a number, true, false, null or anything else in JSON is sent as that, other text as text.",
+		Short: "Change settings of a room, such as name=Lobby kind=private guest=none",
+		Long: "Change settings of a room, such as name=Lobby kind=private guest=none.\n" +
+			"Numbers, true, false, null and other JSON values are sent as JSON, everything else as text.",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) < 2 {
 				return usagef("want a room and at least one key=value")
@@ -39,24 +39,24 @@ func newRoomCommand() *cobra.Command {
 		},
 	})
 	add(&cobra.Command{
-		Use: "del ROOM", Short: "Remove a room", Args: exactly(1),
+		Use: "del ROOM", Short: "Delete a room", Args: exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return c.call(cmd, http.MethodDelete, roomPath(args[0]), nil, nil)
 		},
 	})
 	add(newRoomExport(&c))
 	add(newRoomImport(&c))
-	add(newTable(&c, "list", "List the rooms the user has joined", "/rooms", printRooms))
+	add(newTable(&c, "list", "List the rooms that the user has joined", "/rooms", "", printRooms))
 	return group
 }
 
 func newRoomCreate(c *apiClient) *cobra.Command {
 	var kind, name string
 	cmd := &cobra.Command{
-		Use: "create ROOM", Short: "Make a room", Args: exactly(1),
+		Use: "create ROOM", Short: "Create a room", Args: exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if kind != "public" && kind != "private" {
-				return usagef("--kind %q: it is public or private", kind)
+				return usagef("--kind %q: it must be public or private", kind)
 			}
 			body := map[string]any{"room": args[0], "kind": kind}
 			if name != "" {
@@ -70,7 +70,7 @@ func newRoomCreate(c *apiClient) *cobra.Command {
 	return cmd
 }
 
-// printRooms prints a line for each room.
+// printRooms prints one line per room.
 func printRooms(w io.Writer, answer []byte) error {
 	rooms, err := parseRooms(answer)
 	if err != nil {
@@ -84,7 +84,7 @@ func printRooms(w io.Writer, answer []byte) error {
 	return nil
 }
 
-// listedRoom is what the list shows of a room.
+// listedRoom is a room in the answer of the list.
 type listedRoom struct {
 	Room string `json:"room"`
 	Kind string `json:"kind"`
@@ -96,14 +96,14 @@ func parseRooms(answer []byte) ([]listedRoom, error) {
 		Rooms []listedRoom `json:"rooms"`
 	}
 	if err := json.Unmarshal(answer, &page); err != nil {
-		return nil, fmt.Errorf("the answer is no list of rooms: %w", err)
+		return nil, fmt.Errorf("the answer is not a list of rooms: %w", err)
 	}
 	return page.Rooms, nil
 }
 
 func roomPath(room string) string { return "/rooms/" + url.PathEscape(room) }
 
-// properties reads key=value arguments; a value that is JSON is taken as that.
+// properties parses key=value arguments. A value that is valid JSON is sent as JSON, any other as a string.
 func properties(args []string) (map[string]any, error) {
 	body := make(map[string]any, len(args))
 	for _, a := range args {

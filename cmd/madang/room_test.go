@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// fakeAPI answers as the broker's HTTP API does and notes what it was asked.
+// fakeAPI answers like the broker's HTTP API and records the requests.
 type fakeAPI struct {
 	*httptest.Server
 

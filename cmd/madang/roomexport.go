@@ -14,9 +14,9 @@ import (
 
 func newRoomExport(c *apiClient) *cobra.Command {
 	return &cobra.Command{
-		Use: "export ROOM", Short: "Write a room to stdout as lines of JSON: what it is, every entry, its members",
-		Long: "Write a room to stdout as lines of JSON: what it is, every entry in order, state, members and marks, and a last line\n" +
-			"that says that it is whole. `madang room import` makes a room of it.",
+		Use: "export ROOM", Short: "Write a room to stdout as lines of JSON",
+		Long: "Write a room to stdout as lines of JSON: settings, entries, state, members and read marks. The last line confirms that\n" +
+			"the export is complete. `madang room import` creates a room from it.",
 		Args: exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			token, err := c.login(cmd.Context(), cmd)
@@ -44,9 +44,9 @@ func newRoomExport(c *apiClient) *cobra.Command {
 func newRoomImport(c *apiClient) *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
-		Use: "import ROOM", Short: "Make a room of an export on stdin, as an admin",
-		Long: "Make a room of an export on stdin, as an admin. The room must be a new one; entries keep their numbers, times and\n" +
-			"writers. An import that broke off is begun again with the same file, and goes on where it was.",
+		Use: "import ROOM", Short: "Create a room from an export on stdin, as an admin",
+		Long: "Create a room from an export on stdin, as an admin. The room must not exist. Entries keep their numbers, times and\n" +
+			"writers. After an interruption run the command again with the same file: it resumes.",
 		Args: exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			in := cmd.InOrStdin()
@@ -72,31 +72,31 @@ func newRoomImport(c *apiClient) *cobra.Command {
 			defer resp.Body.Close()
 			var got struct{ Lines, Skipped uint64 }
 			if err := json.NewDecoder(io.LimitReader(resp.Body, maxAnswer)).Decode(&got); err != nil {
-				return fmt.Errorf("%s answers something that is no JSON: %w", c.server, err)
+				return fmt.Errorf("%s did not answer with JSON: %w", c.server, err)
 			}
 			p.done()
 			_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s: %d lines are in, %d of them were before\n", args[0], got.Lines, got.Skipped)
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&file, "file", "", "`file` to read in place of stdin")
+	cmd.Flags().StringVar(&file, "file", "", "`file` to read instead of stdin")
 	return cmd
 }
 
-// progressStep is after how many bytes progress is told.
+// progressStep is the number of bytes between two progress lines.
 const progressStep = 64 << 20
 
-// progress counts what is written to it and tells of it now and then.
+// progress counts the bytes and lines written to it and prints the counts at intervals.
 type progress struct {
 	of    string
 	to    io.Writer
 	bytes int64
 	lines int64
-	last  []byte // beginning of the last line
-	ended bool   // the last byte ended a line
+	last  []byte // first bytes of the last line
+	ended bool   // the last byte was a line end
 }
 
-// Write never fails.
+// Write implements io.Writer. It never fails.
 func (p *progress) Write(b []byte) (int, error) {
 	before := p.bytes
 	p.bytes += int64(len(b))

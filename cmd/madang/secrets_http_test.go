@@ -16,10 +16,10 @@ import (
 	"github.com/gorilla/websocket"
 
 	"github.com/madang-chat/madang/internal/clock"
-	"github.com/madang-chat/madang/internal/mqtttest"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
 )
 
-// call makes a request; a refusal must not show what was sent. It returns the answer's status and body.
+// call sends a request and returns the status and body of the answer. A refusal must not repeat what was sent.
 func (s *secretive) call(line, body string, headers ...string) (int, string) {
 	s.t.Helper()
 	method, path, _ := strings.Cut(line, " ")
@@ -48,7 +48,7 @@ func (s *secretive) call(line, body string, headers ...string) (int, string) {
 	return resp.StatusCode, string(text)
 }
 
-// talkHTTP calls whatever takes a secret, rightly and wrongly.
+// talkHTTP sends valid and invalid requests to every call that accepts a secret.
 func (s *secretive) talkHTTP() {
 	s.t.Helper()
 	const base = "/api/v1"
@@ -86,7 +86,7 @@ func (s *secretive) talkHTTP() {
 		{"GET /whoami", "", "Authorization: Bearer " + s.jwt},
 		{"GET /whoami", "", "Authorization: Bearer " + s.key},
 		{"POST /users", `{"user":"newcomer","password":"` + secret() + `"}`},
-		{"POST /users", `{"user":"newcomer","password":"` + secret() + `"}`}, // is there
+		{"POST /users", `{"user":"newcomer","password":"` + secret() + `"}`}, // the user exists
 		{"POST /users", `{"user":"a b","password":"` + secret() + `"}`},
 		{"POST /users", `{"user":"long","password":"` + strings.Repeat(secret(), 300) + `"}`},
 		{"POST /users", `{"user":"token","password":"` + secret() + `","token":"` + s.forged + `"}`},
@@ -112,7 +112,7 @@ func (s *secretive) talkHTTP() {
 		{"POST /publish/bulk", `[{"topic":"chat/rooms/secrets/send","payload":"` + secret() + `"},{"payload":"` + secret() + `"}]`, alice},
 		{"POST /auth/register_token", `{"user":"` + secret() + ` x"}`, root},
 		{"DELETE /rooms/secrets/messages/1", "", root},
-		{"GET /rooms/secrets/messages", "", root}, // read by an admin, which is logged
+		{"GET /rooms/secrets/messages", "", root}, // an admin reads a room, which is logged
 		{"GET /search?q=" + secret(), "", alice},
 	} {
 		method, path, _ := strings.Cut(r[0], " ")
@@ -127,7 +127,7 @@ func (s *secretive) talkHTTP() {
 		_, _ = s.call("GET "+base+"/rooms/"+url.PathEscape(evil), "", "User-Agent: "+printable(evil),
 			"X-Forwarded-For: "+printable(evil), "Forwarded: for="+printable(evil), "Origin: http://"+printable(evil), "X-Request-Id: "+printable(evil))
 	}
-	for _, evil := range forgeries { // who reads everything is in the log with the name of the device
+	for _, evil := range forgeries { // the log records a client that reads all rooms, with its device name
 		c := s.dial(mqtttest.Options{Flavour: mqtttest.Flavours[1], User: "root", Password: s.root, ClientID: evil})
 		c.Subscribe("$all/chat/rooms/+/msg/#")
 		c.Disconnect()
@@ -136,7 +136,7 @@ func (s *secretive) talkHTTP() {
 	s.talkRaw()
 }
 
-// printable is what a header can carry of a text.
+// printable removes the characters that a header cannot have.
 func printable(s string) string {
 	return strings.Map(func(r rune) rune {
 		if r < ' ' && r != '\t' || r == 0x7f {
@@ -146,7 +146,7 @@ func printable(s string) string {
 	}, s)
 }
 
-// talkWebSocket is refused with tokens where pages put them, which have no header to send.
+// talkWebSocket sends tokens in the places that web pages use, because they cannot set headers. All are refused.
 func (s *secretive) talkWebSocket() {
 	s.t.Helper()
 	for _, d := range []struct {
@@ -169,7 +169,7 @@ func (s *secretive) talkWebSocket() {
 	}
 }
 
-// talkRaw says what no HTTP client would.
+// talkRaw sends requests that are not valid HTTP.
 func (s *secretive) talkRaw() {
 	s.t.Helper()
 	for _, text := range []string{
@@ -192,7 +192,7 @@ func (s *secretive) talkRaw() {
 	}
 }
 
-// ops is where operators are answered.
+// ops returns the address of the ops listener.
 func (s *secretive) ops() string {
 	s.t.Helper()
 	u, err := url.Parse(s.url("for operators"))
@@ -202,7 +202,7 @@ func (s *secretive) ops() string {
 	return u.Host
 }
 
-// operator asks the operator's listener, with a wrong token and with the right one.
+// operator calls the ops listener with a wrong and with the correct token.
 func (s *secretive) operator(path string) string {
 	s.t.Helper()
 	var text []byte
@@ -226,9 +226,9 @@ func (s *secretive) operator(path string) string {
 	return string(text)
 }
 
-// A node at log level debug is sent passwords, tokens, keys and messages by every way there is, right and wrong ones: none of
-// them is in its log, in a refusal, in its metrics, in the audit log or in what operators are shown. Whatever clients call
-// themselves, each record of the log stays one line.
+// TestSecretsStaySecret checks that a node never reveals secrets. At log level debug it gets valid and invalid
+// passwords, tokens, keys and messages in every possible way. None may appear in its log, refusals, metrics, audit log
+// or ops listener. Each record of the log must stay one line, whatever ids the clients use.
 func TestSecretsStaySecret(t *testing.T) {
 	for _, format := range []string{"text", "json"} {
 		t.Run(format, func(t *testing.T) {

@@ -18,16 +18,16 @@ import (
 
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/internal/clock"
-	"github.com/madang-chat/madang/internal/mqtttest"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
 )
 
-// vault holds what must be nowhere but where it was sent.
+// vault holds the secrets that a node must not reveal.
 type vault struct {
 	mu      sync.Mutex
 	secrets []string
 }
 
-// keep makes a secret, or takes one over.
+// keep adds a secret.
 func (v *vault) keep(s string) string {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -35,7 +35,7 @@ func (v *vault) keep(s string) string {
 	return s
 }
 
-// make makes a secret that says what it is.
+// make creates a secret that contains its purpose, and adds it.
 func (v *vault) make(what string) string {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -44,19 +44,19 @@ func (v *vault) make(what string) string {
 	return s
 }
 
-// token keeps a token, and its signature alone.
+// token adds a token and, separately, its signature.
 func (v *vault) token(s string) string {
 	v.keep(s[strings.LastIndexByte(s, '.')+1:])
 	return v.keep(s)
 }
 
-// absent fails where a text shows a secret, in any of the usual clothes.
+// absent reports secrets in a text, in plain form and in common encodings.
 func (v *vault) absent(t *testing.T, where, text string) {
 	t.Helper()
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	for _, s := range v.secrets {
-		// In base64 a part of it always stands as it would alone.
+		// The middle of a base64 text does not depend on what surrounds the secret.
 		inner := func(skip int) string {
 			b := base64.StdEncoding.EncodeToString([]byte(s)[skip:])
 			return b[2 : len(b)-4]
@@ -70,7 +70,7 @@ func (v *vault) absent(t *testing.T, where, text string) {
 	}
 }
 
-// secretive is a node that knows many secrets.
+// secretive is a node that is configured with many secrets.
 type secretive struct {
 	*node
 	*vault
@@ -110,7 +110,7 @@ func startSecretive(t *testing.T, format string) *secretive {
 	}
 	s.key = s.keep(key)
 	whsec := []byte(s.make("webhook-secret-of-24-bytes"))
-	// Whoever is asked, or told, fails and sends back what it got.
+	// The hook and the webhook both fail and return what they were sent.
 	echo := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		w.Header().Set("X-Echo", hex.EncodeToString(body[:min(len(body), 500)]))
@@ -145,7 +145,7 @@ webhooks:
 
 func (s *secretive) configure(text string) { rewrite(s.t, s.config, text) }
 
-// dial connects; a refusal must not show what was sent.
+// dial connects. A refusal must not repeat what was sent.
 func (s *secretive) dial(o mqtttest.Options) *mqtttest.Client {
 	s.t.Helper()
 	c, err := mqtttest.TryDial(s.t, s.at(), o)
@@ -160,7 +160,7 @@ func (s *secretive) dial(o mqtttest.Options) *mqtttest.Client {
 	return nil
 }
 
-// talkMQTT says over one flavour of MQTT whatever holds a secret.
+// talkMQTT sends every kind of secret over one flavour of MQTT.
 func (s *secretive) talkMQTT(as mqtttest.Flavour) {
 	s.t.Helper()
 	o := mqtttest.Options{Flavour: as, User: "alice", Password: s.alice, ClientID: forgeries[0] + as.String()}
@@ -204,20 +204,20 @@ func (s *secretive) talkMQTT(as mqtttest.Flavour) {
 		ack := alice.Publish(pk)
 		s.absent(s.t, "the answer to "+pk.TopicName, ack.Properties.ReasonString)
 	}
-	for range 40 { // what is said on me/reply and me/error of what was refused; messages come back to their room
+	for range 40 { // answers on me/reply and me/error; me/rooms shows the room's newest message, as it should
 		if alice.Waiting() == 0 && alice.Ping() != nil {
 			break
 		}
 		if alice.Waiting() == 0 {
 			break
 		}
-		if pk := alice.Next(); strings.HasPrefix(pk.TopicName, "chat/me/") {
+		if pk := alice.Next(); strings.HasPrefix(pk.TopicName, "chat/me/") && pk.TopicName != "chat/me/rooms" {
 			s.absent(s.t, pk.TopicName, string(pk.Payload))
 		}
 	}
 	alice.Cut()
 
-	for range 7 { // until it is slowed down
+	for range 7 { // until the broker delays the logins
 		s.dial(mqtttest.Options{Flavour: as, User: "alice" + as.String(), Password: s.make("password"), ClientID: "x"})
 	}
 	for user, password := range map[string]string{"-": s.jwt, "carol": s.jwt} {

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"runtime"
 	"strings"
 	"syscall"
 	"time"
@@ -17,10 +18,11 @@ import (
 	"github.com/madang-chat/madang/internal/config"
 )
 
-// stopTime bounds a polite end, so that with raft's last second it takes less than ten; systemd's TimeoutStopSec is longer.
+// stopTime bounds a graceful shutdown. With the last second for raft it takes less than ten; systemd's TimeoutStopSec
+// is longer.
 const (
 	stopTime   = 8 * time.Second
-	failedTime = time.Second // of a node that cannot go on: there is little that it could still do
+	failedTime = time.Second // for a node that cannot continue and has little left to do
 	stopMore   = 1500 * time.Millisecond
 )
 
@@ -43,19 +45,24 @@ func newServeCommand() *cobra.Command {
 	return cmd
 }
 
-// serve runs a node until ctx ends or it cannot go on.
+// serve runs a node until ctx ends or the node cannot continue.
 func serve(ctx context.Context, f *configFlags, c *config.Config, stdout, stderr io.Writer) error {
 	level := new(slog.LevelVar)
 	setLevel(level, c)
 	log := newLogger(c, level, stderr)
 	hup := make(chan os.Signal, 1)
-	signal.Notify(hup, syscall.SIGHUP) // before anybody can read whom to send it to
+	signal.Notify(hup, syscall.SIGHUP) // before other programs can read the pid file
 	defer signal.Stop(hup)
 	pid, err := writePidFile(c.Node.PidFile)
 	if err != nil {
 		return err
 	}
 	defer pid.remove()
+	warnRoot(c.Node.DataDir, log)
+	if runtime.GOOS != "linux" {
+		log.Warn("this system is for development: each connection costs more memory and time, and no disk space is reserved; "+
+			"run Linux for real users", "system", runtime.GOOS)
+	}
 	a, err := app.New(c, app.Options{Logger: log, Version: buildInfo().version})
 	if err != nil {
 		pid.giveBack()
@@ -78,8 +85,8 @@ func serve(ctx context.Context, f *configFlags, c *config.Config, stdout, stderr
 	return stop(a, stopTime)
 }
 
-// stop takes a node down and waits for it, but not much longer than that: what waits for a disk that has failed may never
-// end, and the process is to.
+// stop shuts a node down and waits for it, but not much longer than polite. A write to a failed disk may never end, and
+// the process must.
 func stop(a *app.App, polite time.Duration) error {
 	ctx, cancel := context.WithTimeout(context.Background(), polite)
 	defer cancel()
@@ -93,7 +100,8 @@ func stop(a *app.App, polite time.Duration) error {
 	}
 }
 
-// reload reads the configuration again and takes over what may change while running; a bad one changes nothing.
+// reload reads the configuration again and applies what can change at runtime. An invalid configuration changes
+// nothing.
 func reload(f *configFlags, running *config.Config, a *app.App, level *slog.LevelVar, log *slog.Logger) {
 	c, err := f.loadValid()
 	if err != nil {
@@ -116,14 +124,14 @@ func reload(f *configFlags, running *config.Config, a *app.App, level *slog.Leve
 	log.Info("configuration taken over")
 }
 
-// setLevel makes log.level the least level that is logged.
+// setLevel sets the minimum level of the log to log.level.
 func setLevel(level *slog.LevelVar, c *config.Config) {
 	if err := level.UnmarshalText([]byte(c.Log.Level)); err != nil {
-		level.Set(slog.LevelInfo) // cannot be: the configuration has been checked
+		level.Set(slog.LevelInfo) // not reached: the configuration has been checked
 	}
 }
 
-// serveHelp is the text of `madang serve --help`, the keys of the configuration included.
+// serveHelp returns the text of `madang serve --help`, with all configuration keys.
 func serveHelp() string {
 	var b strings.Builder
 	b.WriteString("Run a node until SIGTERM. SIGHUP reads the configuration again.\n\n" +

@@ -7,11 +7,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/madang-chat/madang/internal/certtest"
+	"github.com/madang-chat/madang/internal/test/certtest"
 )
 
-// A node that cannot start says one thing: what is wrong, why, and what to do. Nothing goes to stdout.
+// TestServeRefused checks that a node that cannot start prints one line with the fault, its reason and the remedy, and
+// nothing on stdout.
 func TestServeRefused(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	file := func(name, text string) string {
 		path := filepath.Join(dir, name)
@@ -27,9 +29,9 @@ func TestServeRefused(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		env  []string
-		args []string // beside nodeArgs; --data-dir wins when given once more
+		args []string // in addition to nodeArgs; a second --data-dir overrides the first
 		code int
-		want string // the message, a regular expression of one line
+		want string // regular expression for the message, which is one line
 	}{
 		{
 			name: "unknown key in the file", args: []string{"--config", file("key.yaml", "limits:\n  mesage: 1KiB\n")},
@@ -137,8 +139,8 @@ func TestServeRefused(t *testing.T) {
 	}
 }
 
-// complaints are the lines of stderr that tell a person why the program ended, without its name. Lines of the log are
-// none unless they are errors.
+// complaints returns the lines of stderr that explain why the program ended, without the program's name. It skips log
+// lines below level error.
 func complaints(stderr string) []string {
 	var all []string
 	for line := range strings.Lines(stderr) {

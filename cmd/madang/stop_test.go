@@ -9,14 +9,16 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/madang-chat/madang/internal/mqtttest"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
 )
 
-// serverShuttingDown is what a v5 client is told at a polite end.
+// serverShuttingDown is the reason code that v5 clients get at a graceful shutdown.
 const serverShuttingDown = 0x8B
 
-// A node that is told to end says goodbye and leaves with 0; what it acknowledged, to the last, is there at the next start.
+// TestStop checks that a node that gets a signal sends DISCONNECT to its clients and ends with code 0. Every
+// acknowledged message must exist after the next start.
 func TestStop(t *testing.T) {
+	t.Parallel()
 	for _, sig := range []syscall.Signal{syscall.SIGTERM, syscall.SIGINT} {
 		t.Run(sig.String(), func(t *testing.T) {
 			dir := t.TempDir()
@@ -57,7 +59,7 @@ func TestStop(t *testing.T) {
 
 			acked := 0
 			for _, err := sender.NextAnswer(); err == nil; _, err = sender.NextAnswer() {
-				acked++ // in order
+				acked++ // answers come in order
 			}
 			again := startNode(t, nodeArgs(dir, "--dev")...)
 			got := history(t, again, "lobby")
@@ -75,16 +77,18 @@ func TestStop(t *testing.T) {
 	}
 }
 
-// A node can be ended before it has a leader.
+// TestStopDuringStart checks that a node can be stopped before it has a leader.
 func TestStopDuringStart(t *testing.T) {
+	t.Parallel()
 	for range 5 {
 		startNode(t, nodeArgs(t.TempDir(), "--dev")...).stop()
 	}
 }
 
-// The pid file names the process before anything else can go wrong, replaces one that is stale, and goes with the
-// process. A start that is refused leaves the file of the node that runs.
+// TestPidFile checks that the pid file is written first, replaces a stale one, and is removed with the process. A start
+// that fails must keep the file of the running node.
 func TestPidFile(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	path := filepath.Join(dir, "pid")
 	holds := func(want string) {

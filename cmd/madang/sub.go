@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"time"
 
 	"github.com/eclipse/paho.golang/paho"
@@ -12,19 +11,19 @@ import (
 )
 
 func newSubCommand() *cobra.Command {
-	var f mqttFlags
+	f := newClientFlags("connect", "subscribe", "disconnect", "will")
+	var style printFlags
 	var topics []string
 	var count int
 	var wait uint
-	var verbose, keep bool
+	var keep bool
 	cmd := &cobra.Command{
-		Use:   "sub -t TOPIC [-C COUNT] [-v]",
-		Short: "Subscribe and print what arrives",
-		Long: "Subscribe and print the payload of each message, one per line, until interrupted.\n" +
-			"The exit code is 1 when a subscription is refused or the connection ends; the reason goes to stderr.\n" +
-			tokenHelp,
-		Args: exactly(0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		Use:   "sub -t TOPIC [-C COUNT] [-v | -F FORMAT]",
+		Short: "Subscribe and print messages",
+		Long: "Subscribe and print the payload of each message in a line, until interrupted.\n" +
+			"The exit code is 1 if a subscription is refused or the connection ends. The reason goes to stderr.\n" +
+			tokenHelp + "\n\n" + formatHelp + "\n\n" + f.properties.help(),
+		RunE: f.withFlags(func(cmd *cobra.Command) error {
 			expiry := uint32(0)
 			switch {
 			case len(topics) == 0:
@@ -41,7 +40,13 @@ func newSubCommand() *cobra.Command {
 				ctx, cancel = context.WithTimeout(ctx, time.Duration(wait)*time.Second)
 			}
 			defer cancel()
-			p := newPrinter(cmd.OutOrStdout(), verbose, count)
+			if err := checkLength("-t", topics...); err != nil {
+				return err
+			}
+			p, err := style.newPrinter(cmd, count)
+			if err != nil {
+				return err
+			}
 			l, err := f.connect(ctx, expiry, p.print)
 			if err != nil {
 				return err
@@ -62,19 +67,21 @@ func newSubCommand() *cobra.Command {
 				return fmt.Errorf("fewer than %d messages within %d s", count, wait)
 			}
 			return nil
-		},
+		}),
 	}
 	f.register(cmd)
-	cmd.Flags().StringArrayVarP(&topics, "topic", "t", nil, "topic `filter`; may be repeated")
+	cmd.Flags().StringArrayVarP(&topics, "topic", "t", nil, "topic `filter`; can be repeated")
 	cmd.Flags().IntVarP(&count, "count", "C", 0, "end after this many messages (`number`)")
 	cmd.Flags().UintVarP(&wait, "wait", "W", 0, "end after this many `seconds`")
-	cmd.Flags().BoolVarP(&verbose, "verbose", "v", false, "print the topic before the payload")
-	cmd.Flags().BoolVarP(&keep, "keep", "c", false, "keep the session, and go on with it next time (needs -i)")
+	style.register(cmd)
+	cmd.Flags().BoolVarP(&keep, "keep", "c", false, "keep the session and resume it next time (needs -i)")
+	cmd.Flags().BoolVar(&keep, "disable-clean-session", false, "the same as -c")
 	return cmd
 }
 
-func (f *mqttFlags) subscribe(l *link, topics []string) error {
+func (f *clientFlags) subscribe(l *link, topics []string) error {
 	s := &paho.Subscribe{}
+	s.InitProperties(f.properties["subscribe"])
 	for _, t := range topics {
 		s.Subscriptions = append(s.Subscriptions, paho.SubscribeOptions{Topic: t, QoS: f.qos})
 	}
@@ -92,39 +99,4 @@ func (f *mqttFlags) subscribe(l *link, topics []string) error {
 		}
 	}
 	return err
-}
-
-// printer writes messages, one line each. done receives the end: nil after the last one asked for, or why writing
-// failed.
-type printer struct {
-	out     io.Writer
-	verbose bool
-	left    int // messages to come; below 0 = any number
-	done    chan error
-}
-
-func newPrinter(out io.Writer, verbose bool, count int) *printer {
-	if count == 0 {
-		count = -1
-	}
-	return &printer{out: out, verbose: verbose, left: count, done: make(chan error, 1)}
-}
-
-// print is called by one goroutine at a time.
-func (p *printer) print(m *paho.Publish) {
-	if p.left == 0 {
-		return
-	}
-	line := make([]byte, 0, len(m.Topic)+len(m.Payload)+2)
-	if p.verbose {
-		line = append(append(line, m.Topic...), ' ')
-	}
-	_, err := p.out.Write(append(append(line, m.Payload...), '\n'))
-	p.left--
-	if err != nil {
-		p.left = 0
-		p.done <- fmt.Errorf("write: %w", err)
-	} else if p.left == 0 {
-		p.done <- nil
-	}
 }

@@ -1,3 +1,5 @@
+//go:build linux
+
 package main
 
 import (
@@ -14,11 +16,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// systemd is the socket on which a service tells systemd how it is.
+// systemd is the socket on which systemd receives the state of a service.
 type systemd struct {
 	t    testing.TB
 	conn *net.UnixConn
-	told [][]string // each datagram's lines
+	told [][]string // lines of each received datagram
 }
 
 func newSystemd(t testing.TB) *systemd {
@@ -31,12 +33,13 @@ func newSystemd(t testing.TB) *systemd {
 	return &systemd{t: t, conn: conn}
 }
 
-// env is what systemd puts into the environment of a service.
+// env returns the variables that systemd sets for a service.
 func (s *systemd) env(more ...string) []string {
 	return append(more, "NOTIFY_SOCKET="+s.conn.LocalAddr().String())
 }
 
-// until waits for a datagram with a line that begins so, and returns its lines; what came before it is in told too.
+// until waits for a datagram with a line that begins with line, and returns all its lines. Earlier datagrams are kept
+// in told.
 func (s *systemd) until(line string) []string {
 	s.t.Helper()
 	deadline := time.Now().Add(patience)
@@ -44,16 +47,6 @@ func (s *systemd) until(line string) []string {
 		got := s.next(deadline)
 		if slices.ContainsFunc(got, func(l string) bool { return strings.HasPrefix(l, line) }) {
 			return got
-		}
-	}
-}
-
-// ready waits until the node has said who leads, which it does when it answers clients.
-func (s *systemd) ready() {
-	s.t.Helper()
-	for deadline := time.Now().Add(patience); ; {
-		if got := s.next(deadline); strings.HasPrefix(got[0], "STATUS=") && strings.Contains(got[0], `leader "one"`) {
-			return
 		}
 	}
 }
@@ -73,17 +66,18 @@ func (s *systemd) next(deadline time.Time) []string {
 	return lines
 }
 
-// What systemd is told, in the order of a node's life.
+// TestSystemdIsTold checks that a node reports its state to systemd: start, readiness, heartbeat, reload and shutdown.
 func TestSystemdIsTold(t *testing.T) {
 	s := newSystemd(t)
 	const watchdog = 200 * time.Millisecond
 	p := surroundings{env: s.env(fmt.Sprintf("WATCHDOG_USEC=%d", watchdog.Microseconds()))}.start(t, nodeArgs(t.TempDir(), "--dev")...)
 
-	// READY does not wait for a leader or for the log: the first datagram has it, the leader's name comes with a later one.
-	if first := s.until(""); !slices.Equal(first, []string{"READY=1", "STATUS=starting"}) {
+	if first := s.until(""); !slices.Equal(first, []string{"STATUS=starting"}) {
 		t.Errorf("first: %q", first)
 	}
-	s.ready()
+	if ready := s.until("READY=1"); len(ready) != 2 || !strings.Contains(ready[1], `leader "one"`) {
+		t.Errorf("ready: %q", ready)
+	}
 
 	began := time.Now()
 	const beats = 5
@@ -111,7 +105,26 @@ func TestSystemdIsTold(t *testing.T) {
 	}
 }
 
-// monotonic is CLOCK_MONOTONIC in microseconds.
+// TestTheFirstNodeOfThreeEndsItsStart checks that the first of three nodes reports READY although it has no leader yet.
+// Otherwise systemd would never start the other two. /readyz and the status must give the reason.
+func TestTheFirstNodeOfThreeEndsItsStart(t *testing.T) {
+	t.Parallel()
+	s := newSystemd(t)
+	c := newCrowd(t)
+	p := surroundings{env: s.env()}.start(t, c.args[0]...)
+	n := p.node()
+	const why = "waiting for a cluster: 1 of cluster.bootstrap_expect 3 nodes are there"
+	c.eventually("/readyz names the reason", func() bool { return strings.Contains(n.text("/readyz"), why) })
+	if ready := s.until("READY=1"); len(ready) != 2 || !strings.Contains(ready[1], why) {
+		t.Errorf("ready: %q", ready)
+	}
+	if took := time.Since(p.began); took < readyPatience {
+		t.Errorf("after %v, though the others might have come", took)
+	}
+	p.stop()
+}
+
+// monotonic returns CLOCK_MONOTONIC in microseconds.
 func monotonic(t testing.TB) int64 {
 	t.Helper()
 	var ts unix.Timespec
@@ -121,8 +134,10 @@ func monotonic(t testing.TB) int64 {
 	return ts.Nano() / 1000
 }
 
-// Systemd's watchdog does not go off while the configuration is read again and is bad: the node goes on.
+// TestSystemdHearsOfABadReload checks that a node reports READY after a reload of an invalid configuration, and
+// continues to run.
 func TestSystemdHearsOfABadReload(t *testing.T) {
+	t.Parallel()
 	s := newSystemd(t)
 	file := writeConfig(t, "log: {level: info}\n")
 	p := surroundings{env: s.env()}.start(t, nodeArgs(t.TempDir(), "--dev", "--config", file)...)

@@ -9,8 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// hideTyping stops a terminal from showing what is typed until restore is called. It returns an error when f is no
-// terminal.
+// hideTyping turns off the echo of a terminal until restore is called. It returns an error if f is not a terminal.
 func hideTyping(f *os.File) (restore func(), err error) {
 	fd := int(f.Fd())
 	old, err := unix.IoctlGetTermios(fd, unix.TCGETS)
@@ -22,22 +21,22 @@ func hideTyping(f *os.File) (restore func(), err error) {
 	if err := unix.IoctlSetTermios(fd, unix.TCSETS, &quiet); err != nil {
 		return nil, err
 	}
-	return func() { _ = unix.IoctlSetTermios(fd, unix.TCSETS, old) }, nil // nothing is left to do when it fails
+	return func() { _ = unix.IoctlSetTermios(fd, unix.TCSETS, old) }, nil // if this fails, there is no remedy
 }
 
-// waitInput returns when in can be read (a terminal: when a line is complete), or with an error when ctx ends first.
-// A read itself cannot be interrupted. What is no file is taken to be ready.
+// waitInput waits until in can be read, or returns an error if ctx ends first. A terminal can be read when a line is
+// complete. Without this, a blocked read could not be interrupted. An input that is not a file counts as ready.
 func waitInput(ctx context.Context, in io.Reader) error {
 	f, ok := in.(*os.File)
 	if !ok {
 		return ctx.Err()
 	}
-	const interval = 100 // ms between looks at ctx
+	const interval = 100 // ms between checks of ctx
 	for ctx.Err() == nil {
 		fds := []unix.PollFd{{Fd: int32(f.Fd()), Events: unix.POLLIN}}
 		n, err := unix.Poll(fds, interval)
 		if n > 0 || err != nil && !errors.Is(err, unix.EINTR) {
-			return nil // readable, at its end, or broken: the read will tell
+			return nil // readable, at its end, or broken: the read returns the result
 		}
 	}
 	return ctx.Err()

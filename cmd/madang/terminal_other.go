@@ -9,11 +9,11 @@ import (
 	"os"
 )
 
-// hideTyping is not known for this system: what is typed is shown.
+// hideTyping is not implemented on this system: the terminal shows the input.
 func hideTyping(*os.File) (restore func(), err error) { return nil, errors.ErrUnsupported }
 
-// waitInput does not wait: the read does, and cannot be interrupted.
+// waitInput does not wait. The read that follows blocks and cannot be interrupted.
 func waitInput(ctx context.Context, _ io.Reader) error { return ctx.Err() }
 
-// isTerminal is not known for this system.
+// isTerminal is not implemented on this system.
 func isTerminal(*os.File) bool { return false }

@@ -13,13 +13,14 @@ import (
 
 	"github.com/mochi-mqtt/server/v2/packets"
 
-	"github.com/madang-chat/madang/internal/certtest"
-	"github.com/madang-chat/madang/internal/mqtttest"
+	"github.com/madang-chat/madang/internal/test/certtest"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
 )
 
-// Over TLS a node is reached by clients that check its certificate, and by no others. A renewed certificate is shown
-// to new connections after SIGHUP; the old ones stay. A bad one changes nothing.
+// TestTLS checks that only clients that trust the certificate of a node can connect over TLS. After SIGHUP, new
+// connections get a renewed certificate and old connections stay open. An invalid certificate changes nothing.
 func TestTLS(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	ca := certtest.New(t)
 	cert, key := ca.Issue(t, filepath.Join(dir, "server.pem"), x509.ExtKeyUsageServerAuth)
@@ -35,12 +36,16 @@ func TestTLS(t *testing.T) {
 		t.Errorf("the banner names no TLS:\n%s", n.banner)
 	}
 
-	// What one way brings in goes out of every other.
+	// A message sent over one transport is received over all others.
 	const in, out = "chat/rooms/lobby/send", "$last/1/chat/rooms/lobby/msg/#"
 	for _, u := range []string{mqtts, wss} {
 		command(t, "", exitOK, "pub", "--url", u, "--cafile", trusted, "-u", "alice", "-P", "x", "-t", in, "-m", "over "+u)
 		for _, v := range []string{mqtts, wss, n.url("MQTT")} {
-			got, _ := command(t, "", exitOK, "sub", "--url", v, "--cafile", trusted, "-u", "bob", "-P", "x", "-t", out, "-C", "1")
+			args := []string{"sub", "--url", v, "-u", "bob", "-P", "x", "-t", out, "-C", "1"}
+			if v != n.url("MQTT") {
+				args = append(args, "--cafile", trusted)
+			}
+			got, _ := command(t, "", exitOK, args...)
 			if !strings.Contains(got, "over "+u) {
 				t.Errorf("through %s came %q", v, got)
 			}
@@ -60,7 +65,7 @@ func TestTLS(t *testing.T) {
 		}
 	}
 
-	// The certificate is renewed.
+	// Renew the certificate.
 	old := dialTLS(t, ca, mqtts)
 	shown := map[string]string{}
 	for what, u := range n.urls() {
@@ -94,7 +99,7 @@ func TestTLS(t *testing.T) {
 	n.stop()
 }
 
-// tlsClient is an MQTT connection over TLS that can ping.
+// tlsClient is an MQTT connection over TLS that can send PINGREQ.
 type tlsClient struct {
 	t    testing.TB
 	conn net.Conn
@@ -122,7 +127,7 @@ func (c *tlsClient) ask(pk *packets.Packet, want byte) {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	_ = c.conn.SetDeadline(time.Now().Add(patience)) // fails with the connection, and so does the next line
+	_ = c.conn.SetDeadline(time.Now().Add(patience)) // an error here also makes the next line fail
 	if _, err := c.conn.Write(b); err != nil {
 		c.t.Fatal(err)
 	}
@@ -131,7 +136,7 @@ func (c *tlsClient) ask(pk *packets.Packet, want byte) {
 	}
 }
 
-// handshake connects to where a URL of the banner points and checks the certificate.
+// handshake connects to the address of a URL and checks the certificate.
 func handshake(t testing.TB, ca *certtest.Authority, to string) *tls.Conn {
 	t.Helper()
 	u, err := url.Parse(to)
@@ -145,7 +150,7 @@ func handshake(t testing.TB, ca *certtest.Authority, to string) *tls.Conn {
 	return conn
 }
 
-// serial is the serial number of the certificate that a new connection is shown.
+// serial returns the serial number of the certificate for new connections.
 func serial(t testing.TB, ca *certtest.Authority, to string) string {
 	t.Helper()
 	conn := handshake(t, ca, to)

@@ -11,7 +11,7 @@ import (
 )
 
 func newTokenCommand() *cobra.Command {
-	group := newGroup("token", "Make tokens for users")
+	group := newGroup("token", "Create tokens for users and keys for services")
 	var f configFlags
 	var secretFile, user, name, ttl string
 	var roles []string
@@ -20,8 +20,8 @@ func newTokenCommand() *cobra.Command {
 	create := &cobra.Command{
 		Use:   "create --user U --ttl D",
 		Short: "Print a token signed with auth.jwt.hmac_secret_file",
-		Long: "Print a token that logs its bearer in as the user: as password over MQTT, as bearer token over HTTP.\n" +
-			"It is signed with the secret of auth.jwt.hmac_secret_file, which every node that shall accept it must have.",
+		Long: "Print a token with which the user can log in: as password over MQTT, as bearer token over HTTP.\n" +
+			"It is signed with the secret of auth.jwt.hmac_secret_file. Nodes accept it if they have the same secret.",
 		Args: exactly(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			lifetime, err := config.ParseDuration(ttl)
@@ -67,12 +67,12 @@ func newTokenCommand() *cobra.Command {
 		},
 	}
 	f.register(create)
-	create.Flags().StringVar(&secretFile, "secret-file", "", "`file` with the secret, instead of the configuration's")
-	create.Flags().StringVar(&user, "user", "", "`user` the token is for, alice or ns/alice")
-	create.Flags().StringVar(&ttl, "ttl", "", "how long it is good, such as 12h or 30d (`duration`)")
+	create.Flags().StringVar(&secretFile, "secret-file", "", "`file` with the secret, instead of auth.jwt.hmac_secret_file")
+	create.Flags().StringVar(&user, "user", "", "`user` of the token, alice or ns/alice")
+	create.Flags().StringVar(&ttl, "ttl", "", "lifetime of the token, such as 12h or 30d (`duration`)")
 	create.Flags().StringVar(&name, "name", "", "display `name`")
-	create.Flags().Int64Var(&level, "level", 0, "level shown beside the name")
-	create.Flags().BoolVar(&register, "register", false, "the token lets its bearer register (auth.register: token), and not log in; without --user under any name")
+	create.Flags().Int64Var(&level, "level", 0, "level of the user")
+	create.Flags().BoolVar(&register, "register", false, "create a token for registration, not for a login (auth.register: token); without --user it is valid for any name")
 	create.Flags().StringSliceVar(&roles, "role", nil, "`role` in the namespace: admin, auditor")
 	group.AddCommand(create, newServiceKeyCommand())
 	return group
@@ -82,9 +82,9 @@ func newServiceKeyCommand() *cobra.Command {
 	var namespace, scope string
 	cmd := &cobra.Command{
 		Use:   "service NAME --scope S",
-		Short: "Make a key for a service",
-		Long: "Print a key on stdout, and on stderr the line of auth.service_keys_file that lets it in. The key is shown once: the\n" +
-			"file holds its hash. It acts as svc~NAME: as bearer token over HTTP, as password of the user \"-\" over MQTT.\n\n" +
+		Short: "Create a service key",
+		Long: "Print a service key on stdout and its line for auth.service_keys_file on stderr. The key is shown only once, since the\n" +
+			"file has its hash. Use it as bearer token over HTTP, or over MQTT as password of the user \"-\". It acts as svc~NAME.\n\n" +
 			"Scopes: admin send_as users rooms moderate broadcast read.",
 		Args: exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -106,7 +106,7 @@ func newServiceKeyCommand() *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&scope, "scope", "", "what it may do, with commas between (`scopes`)")
-	cmd.Flags().StringVar(&namespace, "namespace", "chat", "`namespace` it is for")
+	cmd.Flags().StringVar(&scope, "scope", "", "comma-separated `scopes` of the key")
+	cmd.Flags().StringVar(&namespace, "namespace", "chat", "`namespace` of the key")
 	return cmd
 }

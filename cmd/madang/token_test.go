@@ -45,7 +45,8 @@ func TestTokenClaims(t *testing.T) {
 	}
 }
 
-// A token for registering names nobody unless it is told to; a service key is shown, and its line beside it.
+// TestTokensForOthers checks that a registration token is valid for any name unless --user is given. It also checks
+// that a service key is printed separately from its line for the keys file.
 func TestTokensForOthers(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "secret")
 	if err := os.WriteFile(file, []byte("0123456789abcdef0123456789abcdef"), 0o600); err != nil {

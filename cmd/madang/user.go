@@ -13,12 +13,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/internal/textfile"
 )
 
-const maxPassword = 64 << 10 // bytes read from stdin; what a password may be is decided by auth
+const maxPassword = 64 << 10 // bytes read from stdin; package auth checks the password itself
 
 func newUserCommand() *cobra.Command {
-	group := newGroup("user", "Keep the file of users and passwords")
+	group := newGroup("user", "Edit the file with users and passwords")
 	var f userFile
 	sub := func(use, short string, args int, run func(cmd *cobra.Command, args []string) error) {
 		cmd := &cobra.Command{Use: use, Short: short, Args: exactly(args), RunE: run}
@@ -32,7 +33,7 @@ func newUserCommand() *cobra.Command {
 	return group
 }
 
-// userFile are the flags that say which users file is meant.
+// userFile are the flags that select the users file.
 type userFile struct {
 	configFlags
 	path string
@@ -43,7 +44,7 @@ func (f *userFile) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.path, "file", "", "users `file` (default: auth.users_file of the configuration)")
 }
 
-// open reads the users file. A missing one is an empty one where make is set.
+// open reads the users file. With create, a missing file counts as empty.
 func (f *userFile) open(create bool) (*auth.UsersFile, string, error) {
 	path := f.path
 	if path == "" {
@@ -57,9 +58,24 @@ func (f *userFile) open(create bool) (*auth.UsersFile, string, error) {
 	}
 	u, err := auth.LoadUsersFile(path)
 	if create && errors.Is(err, fs.ErrNotExist) {
-		return auth.NewUsersFile(path), path, nil
+		return f.create(path), path, nil
 	}
 	return u, path, err
+}
+
+// create returns an empty users file. Its group is that of the data directory, so that the node can read it even if
+// root creates it.
+func (f *userFile) create(path string) *auth.UsersFile {
+	u := auth.NewUsersFile(path)
+	if f.file == "" {
+		return u
+	}
+	if c, err := f.load(); err == nil {
+		if _, group, err := ownerOf(c.Node.DataDir); err == nil {
+			u.Group = group
+		}
+	}
+	return u
 }
 
 func (f *userFile) add(cmd *cobra.Command, args []string) error {
@@ -89,6 +105,10 @@ func setPassword(cmd *cobra.Command, u *auth.UsersFile, name string) error {
 	if err != nil {
 		return err
 	}
+	if text, err := textfile.UTF8(password); err != nil || len(text) != len(password) {
+		return errors.New("the password on stdin is UTF-16 or begins with a byte order mark, and so could not be typed at a login: " +
+			"save it as UTF-8 without a mark")
+	}
 	if err := u.Set(name, password); err != nil {
 		return err
 	}
@@ -106,7 +126,7 @@ func (f *userFile) del(_ *cobra.Command, args []string) error {
 	return u.Save()
 }
 
-// list prints what can be read and fails when some lines cannot.
+// list prints all readable entries and fails if some lines are invalid.
 func (f *userFile) list(cmd *cobra.Command, _ []string) error {
 	u, _, err := f.open(false)
 	if err != nil {
@@ -120,8 +140,7 @@ func (f *userFile) list(cmd *cobra.Command, _ []string) error {
 	return u.Check()
 }
 
-// readPassword returns the first line of in without its end. On a terminal it asks, and the terminal does not show
-// what is typed.
+// readPassword returns the first line of in without the line end. On a terminal it prints a prompt and hides the input.
 func readPassword(ctx context.Context, in io.Reader, prompt io.Writer) ([]byte, error) {
 	if file, ok := in.(*os.File); ok {
 		if restore, err := hideTyping(file); err == nil {

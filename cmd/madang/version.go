@@ -9,13 +9,13 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// Set by the linker for releases; otherwise taken from what the go command wrote into the binary.
+// The linker sets these for releases. Otherwise they come from the build information in the binary.
 var (
 	version string
 	commit  string
 )
 
-// build says which program this is.
+// build identifies the version of this program.
 type build struct {
 	version, commit string
 	modified        bool

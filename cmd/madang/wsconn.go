@@ -14,13 +14,13 @@ import (
 	"github.com/gorilla/websocket"
 )
 
-// wsConn is a WebSocket as a stream of bytes. A packet is written under the lock it carries, so that packets of
+// wsConn presents a WebSocket as a stream of bytes. Writers hold its lock for a whole packet, so that packets of
 // several goroutines do not mix.
 type wsConn struct {
 	*websocket.Conn
 	sync.Mutex
 
-	rest io.Reader // of the message being read; only the reading goroutine touches it
+	rest io.Reader // rest of the current message; used by the reading goroutine only
 }
 
 func dialWebSocket(ctx context.Context, u *url.URL, conf *tls.Config) (net.Conn, error) {
@@ -31,10 +31,10 @@ func dialWebSocket(ctx context.Context, u *url.URL, conf *tls.Config) (net.Conn,
 	d := websocket.Dialer{Subprotocols: []string{"mqtt"}, TLSClientConfig: conf}
 	conn, resp, err := d.DialContext(ctx, to.String(), nil)
 	if resp != nil && resp.Body != nil {
-		_ = resp.Body.Close() // holds no more than the library has read
+		_ = resp.Body.Close() // has no more than the library has read
 	}
 	if errors.Is(err, websocket.ErrBadHandshake) && resp != nil {
-		return nil, fmt.Errorf("%s is no WebSocket: it answers %s", to.String(), resp.Status)
+		return nil, fmt.Errorf("%s does not accept a WebSocket: it answers %s", to.String(), resp.Status)
 	}
 	if err != nil {
 		return nil, err
@@ -42,7 +42,7 @@ func dialWebSocket(ctx context.Context, u *url.URL, conf *tls.Config) (net.Conn,
 	return &wsConn{Conn: conn}, nil
 }
 
-// Read returns bytes of the present message, or of the next.
+// Read returns bytes of the current message, or of the next one.
 func (c *wsConn) Read(p []byte) (int, error) {
 	for {
 		if c.rest == nil {

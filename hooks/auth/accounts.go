@@ -10,12 +10,13 @@ import (
 	"github.com/madang-chat/madang/storage"
 )
 
-// Accounts are the users of the log, those who registered and those of whom a logout is known; *storage.Store has them.
+// Accounts has the users in the replicated log: registered users, and users with a recorded logout. *storage.Store
+// implements it.
 type Accounts interface {
-	User(ns, user string) (*storage.User, error) // nil: nothing is known of them
+	User(ns, user string) (*storage.User, error) // nil if the log has no such user
 }
 
-// account returns what the log knows of a user, nil where nothing is known.
+// account returns the user's record in the log, nil if there is none.
 func (c *Chain) account(ns, user string) (*storage.User, *Refusal) {
 	if c.cfg.Accounts == nil {
 		return nil, nil
@@ -28,8 +29,8 @@ func (c *Chain) account(ns, user string) (*storage.User, *Refusal) {
 	return u, nil
 }
 
-// hashOf returns the hash a password is checked against: that of the users file, else the one that is registered. For a user
-// who has neither it is one that never matches.
+// hashOf returns the hash to check a password against: the one in the users file, else the registered one. For a user
+// without a password it returns a hash that never matches.
 func (c *Chain) hashOf(id Identity) (hash *passwordHash, known bool, refusal *Refusal) {
 	users := c.files.Load().users
 	if users.has(id.Login()) || c.cfg.Accounts == nil {
@@ -52,8 +53,8 @@ func (c *Chain) hashOf(id Identity) (hash *passwordHash, known bool, refusal *Re
 	return hash, false, nil
 }
 
-// begin refuses somebody who proved who they are and may not be here: a user who was deleted, or a token that was issued
-// before a logout. What is recorded of a user is newer than what a token says of their name and level.
+// begin returns the identity of an authenticated user with the current name and level, which replace those of a token.
+// It refuses deleted users, and tokens that were issued before a logout.
 func (c *Chain) begin(id Identity) (Identity, error) {
 	if id.Guest || id.Service {
 		return id, nil
@@ -77,7 +78,7 @@ func (c *Chain) begin(id Identity) (Identity, error) {
 	return id, nil
 }
 
-// now is begin of one who proves who they are at this moment: what was ended before is not theirs.
+// now is begin for a user who authenticates at this moment, so earlier logouts do not apply.
 func (c *Chain) now(id Identity) (Identity, error) {
 	u, refusal := c.account(id.Namespace, id.User)
 	if refusal != nil {
@@ -89,7 +90,7 @@ func (c *Chain) now(id Identity) (Identity, error) {
 	return c.begin(id)
 }
 
-// left says why an identity has ended by what the log knows of its user, nil when it has not.
+// left returns why an identity has ended according to the user's record, or nil if it is still valid.
 func left(id Identity, u *storage.User) *Refusal {
 	if why := u.Gone(); why != "" {
 		return unauthenticated(why)
@@ -108,9 +109,9 @@ func left(id Identity, u *storage.User) *Refusal {
 	return nil
 }
 
-// before reports whether the identity was proven before a logout, which was the user's so manieth at that time (ms). The
-// broker's own tokens say how many logouts there were when they were issued, so no clock is asked. Those of others have the
-// second in which they were issued: in doubt they are older.
+// before reports whether the identity was established before a logout. logouts is the number of that logout and at its
+// time in ms. Tokens of the broker contain the number of logouts at their issue, so no clock is compared. Other tokens
+// only have the second of their issue; in case of doubt they count as older.
 func (id Identity) before(logouts uint64, at int64) bool {
 	if logouts == 0 {
 		return false
@@ -121,7 +122,8 @@ func (id Identity) before(logouts uint64, at int64) bool {
 	return id.Logouts < logouts
 }
 
-// loggedOut is the refusal of an identity that a logout ended. A token without iat is older than every logout, now and for ever.
+// loggedOut returns the refusal for an identity that a logout has ended. A token without iat counts as older than every
+// logout.
 func loggedOut(id Identity) *Refusal {
 	if id.Method == MethodJWT && id.Issued.IsZero() {
 		return unauthenticated("the token has no iat (when it was issued), so it counts as older than the last logout; issue tokens with iat")
@@ -133,8 +135,8 @@ func errLoggedOut() *Refusal {
 	return refuse(CodeUnauthenticated, "this was logged out; log in again")
 }
 
-// HashPassword hashes a password to be stored, when its turn comes: as many are hashed at once as are checked. The error is
-// a *Refusal.
+// HashPassword hashes a new password. It waits for its turn, since the number of concurrent hashes is limited. The
+// error is a *Refusal.
 func (c *Chain) HashPassword(ctx context.Context, password string) (string, error) {
 	if err := c.gate.enter(ctx); err != nil {
 		return "", err
@@ -147,8 +149,8 @@ func (c *Chain) HashPassword(ctx context.Context, password string) (string, erro
 	return hash, nil
 }
 
-// CheckPassword checks a registered user's password and returns the hash that it matches. The error is a *Refusal, and for
-// whoever has no password the same as for a wrong one.
+// CheckPassword checks the password of a registered user and returns the matching hash. The error is a *Refusal, and is
+// the same for a wrong password and for a user without one.
 func (c *Chain) CheckPassword(ctx context.Context, id Identity, password string, addr netip.Addr) (hash string, err error) {
 	u, refusal := c.account(id.Namespace, id.User)
 	if refusal != nil {
@@ -166,21 +168,21 @@ func (c *Chain) CheckPassword(ctx context.Context, id Identity, password string,
 	return u.Hash, nil
 }
 
-// Taken reports whether a name is somebody's by configuration, and so nobody's to register: a user of the users file, or one
-// with a role.
+// Taken reports whether the configuration uses a name, so that it cannot be registered. That is a name in the users
+// file or with a role.
 func (c *Chain) Taken(ns, user string) bool {
 	login := ns + "/" + user
 	return c.files.Load().users.has(login) || c.admins[login] || c.auditors[login] || c.cfg.Trust && user == "admin"
 }
 
-// TokenLife is how long what was issued may be good still after a logout of one device, at most: a token of the broker's own.
-// Those of others may be good for longer; they are remembered by when they end.
+// TokenLife returns how long a token of the broker may still be valid after a logout of one device. Tokens of other
+// issuers may be valid for longer, so their logouts are stored until the token expires.
 func (c *Chain) TokenLife() time.Duration { return c.cfg.LoginTTL }
 
-// anyUser stands for the user in the subject of a registration token that is not for one name.
+// anyUser is the user in the subject of a registration token that is valid for every name.
 const anyUser = "*"
 
-// RegisterToken makes a token that lets its bearer register: as user, or where that is "" under any name that is free. The
+// RegisterToken returns a token with which its bearer can register as user, or under any free name if user is "". The
 // error is a *Refusal.
 func (c *Chain) RegisterToken(ns, user string, ttl time.Duration) (token string, expires time.Time, err error) {
 	switch {
@@ -192,8 +194,8 @@ func (c *Chain) RegisterToken(ns, user string, ttl time.Duration) (token string,
 	return c.broker.issue(Identity{Namespace: ns, User: user}, useRegister, "", max(ttl, time.Second))
 }
 
-// VerifyRegister returns whom a registration token is for: a namespace, and a user or "" for anybody. The error is a
-// *Refusal.
+// VerifyRegister returns the namespace and user for which a registration token is valid; the user "" stands for any
+// name. The error is a *Refusal.
 func (c *Chain) VerifyRegister(ctx context.Context, s string) (ns, user string, err error) {
 	t, byBroker, refusal := c.verify(ctx, s)
 	if refusal != nil {
@@ -202,7 +204,7 @@ func (c *Chain) VerifyRegister(ctx context.Context, s string) (ns, user string, 
 	p := claims(decodeObject(t.payload))
 	switch want := c.cfg.JWT; {
 	case p.text("use") != useRegister:
-		return "", "", unauthenticated("the token is none for registering")
+		return "", "", unauthenticated("the token is not a registration token")
 	case byBroker && (p.text("iss") != brokerIssuer || !p.hasAudience(brokerIssuer)),
 		!byBroker && (want.Issuer != "" && p.text("iss") != want.Issuer || want.Audience != "" && !p.hasAudience(want.Audience)):
 		return "", "", unauthenticated("the token was not issued for this broker")
@@ -217,10 +219,10 @@ func (c *Chain) VerifyRegister(ctx context.Context, s string) (ns, user string, 
 	if user == anyUser {
 		user = ""
 	} else if !ValidUser(user) {
-		return "", "", unauthenticated("the token's subject (claim sub) is no user")
+		return "", "", unauthenticated("the token's subject (claim sub) is not a valid user name")
 	}
 	if !ValidNamespace(ns) {
-		return "", "", unauthenticated("the token's subject (claim sub) is no user")
+		return "", "", unauthenticated("the token's subject (claim sub) is not a valid user name")
 	}
 	return ns, user, nil
 }

@@ -8,9 +8,10 @@ import (
 
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// accounts are users of the log, by "ns/user".
+// accounts are the users in the log, by "ns/user".
 type accounts struct {
 	users map[string]*storage.User
 	err   error
@@ -18,7 +19,7 @@ type accounts struct {
 
 func (a *accounts) User(ns, user string) (*storage.User, error) { return a.users[ns+"/"+user], a.err }
 
-// registered is a user with a password.
+// registered returns a user with a password.
 func registered(t *testing.T, password string) *storage.User {
 	t.Helper()
 	hash, err := HashPassword([]byte(password))
@@ -28,13 +29,14 @@ func registered(t *testing.T, password string) *storage.User {
 	return &storage.User{There: true, Hash: hash}
 }
 
-// The users file is asked first, then the log; whoever has no password in either is told what a wrong one is told.
+// The password in the users file comes before the registered one. A user without any password gets the same error as
+// for a wrong one.
 func TestPasswordsOfTheLog(t *testing.T) {
 	level := int64(5)
 	ann := registered(t, "log")
 	ann.Name, ann.Level = "Ann", &level
 	disabled, deleted := registered(t, "log"), registered(t, "log")
-	disabled.Disabled, deleted.Deleted = true, storage.Erase
+	disabled.Disabled, deleted.Deleted = true, command.Erase
 	a := &accounts{users: map[string]*storage.User{
 		"chat/ann": ann, "chat/both": registered(t, "log"), "chat/off": disabled, "chat/gone": deleted,
 		"chat/none": {There: true}, "chat/broken": {There: true, Hash: "$argon2id$no"},
@@ -68,7 +70,7 @@ func TestPasswordsOfTheLog(t *testing.T) {
 	wantRefusal(t, err, CodeNoQuorum, "another one")
 }
 
-// What a logout ends: tokens and connections of before it, each by what it is about.
+// A logout ends the tokens and connections that were established before it, and only those that it covers.
 func TestLoggedOut(t *testing.T) {
 	u := registered(t, "pw")
 	a := &accounts{users: map[string]*storage.User{"chat/ann": u}}
@@ -104,8 +106,8 @@ func TestLoggedOut(t *testing.T) {
 	for _, tc := range []struct {
 		what    string
 		user    storage.User
-		refused []string // tokens
-		ended   []string // connections
+		refused []string // tokens that are refused
+		ended   []string // connections that have ended
 	}{
 		{"nothing", storage.User{}, nil, nil},
 		{"a token", storage.User{Logouts: 1, Endings: []storage.Ending{{Token: plainID.TokenID, Logouts: 1, At: now}}}, []string{"plain"}, nil},
@@ -113,7 +115,7 @@ func TestLoggedOut(t *testing.T) {
 		{"everything", storage.User{Logouts: 1, EndedAll: 1, NotBefore: now}, []string{"plain", "twin", "phone", "foreign"}, []string{"phone", "web"}},
 		{"long ago", storage.User{Logouts: 1, EndedAll: 1, NotBefore: now - 10_000}, []string{"plain", "twin", "phone"}, []string{"phone", "web"}},
 		{"disabled", storage.User{Disabled: true}, []string{"plain", "twin", "phone", "foreign"}, []string{"phone", "web"}},
-		{"deleted", storage.User{Deleted: storage.Erase}, []string{"plain", "twin", "phone", "foreign"}, []string{"phone", "web"}},
+		{"deleted", storage.User{Deleted: command.Erase}, []string{"plain", "twin", "phone", "foreign"}, []string{"phone", "web"}},
 	} {
 		tc.user.There, tc.user.Hash = true, u.Hash
 		a.users["chat/ann"] = &tc.user
@@ -141,7 +143,7 @@ func TestLoggedOut(t *testing.T) {
 			t.Errorf("%s: a token of after it: %v", tc.what, err)
 		}
 	}
-	// A token of others on a device that was logged out: it is another one that comes in.
+	// A token of another issuer is refused on a device that was logged out, because it may be older than the logout.
 	a.users["chat/ann"] = &storage.User{Logouts: 1, Endings: []storage.Ending{{Device: "phone", Logouts: 1, At: now}}}
 	for client, want := range map[string]bool{"phone": true, "web": false} {
 		cr := login("-", foreign)
@@ -152,7 +154,7 @@ func TestLoggedOut(t *testing.T) {
 	}
 }
 
-// A token for registering is for that only, for whom it says, and from whom may say so.
+// A registration token is valid only for registering, only for its user, and only from an accepted issuer.
 func TestRegisterTokens(t *testing.T) {
 	c := newChain(t, Config{
 		Accounts: &accounts{}, JWT: JWTConfig{HMACSecretFile: writeFile(t, "s", string(hmacSecret)), Issuer: "us"},

@@ -8,20 +8,23 @@ import (
 )
 
 const (
-	freeFailures  = 5                // in a row before the first pause
-	firstPause    = time.Second      // doubled with every further failure
+	freeFailures  = 5                // consecutive failures before the first pause
+	firstPause    = time.Second      // doubles with every further failure
 	longestPause  = time.Minute      //
-	forgetAfter   = 15 * time.Minute // without a failure
+	forgetAfter   = 15 * time.Minute // time without a failure after which the count restarts
 	backOffMemory = 100_000          // pairs of user and address
 )
 
-// backOff makes guessing one user's password from one address slow: after freeFailures failures in a row that pair
-// must pause, each time twice as long, up to longestPause. A success, or forgetAfter without a failure, starts afresh.
-// Tries during a pause are refused unheard and do not lengthen it. It remembers the last backOffMemory pairs; to push
-// one out an attacker has to fail with that many others, at the price of a hash each.
+// backOff slows down guessing of one user's password from one address. After freeFailures consecutive failures, this
+// pair of user and address must pause. Each pause is twice as long as the last, up to longestPause. A success, or
+// forgetAfter without a failure, resets the count. Attempts during a pause are refused without a check and do not
+// prolong it.
 //
-// The pair and not the user alone: else anybody could lock out anybody. An IPv6 address counts as its /64, which is
-// what one line gets.
+// It remembers the last backOffMemory pairs. To displace one, an attacker needs as many failures with other pairs, and
+// each costs a hash.
+//
+// The key is the pair, not only the user, since otherwise anybody could lock out any user. An IPv6 address counts as
+// its /64, which is what one customer usually gets.
 type backOff struct {
 	failures *lru[backOffKey, failureRun]
 }
@@ -50,7 +53,7 @@ func newBackOffKey(login string, addr netip.Addr) backOffKey {
 	return backOffKey{login, addr}
 }
 
-// pause returns how long key has to wait still; 0 = it may try. A nil backOff never pauses.
+// pause returns how long key must still wait; 0 = it may try. A nil backOff never pauses.
 func (b *backOff) pause(key backOffKey) time.Duration {
 	if b == nil {
 		return 0
@@ -62,7 +65,7 @@ func (b *backOff) pause(key backOffKey) time.Duration {
 	return max(0, clock.Until(run.until))
 }
 
-// failed notes a failure and returns the pause it brings, and whether it is the first of this run.
+// failed records a failure. It returns the resulting pause, and whether it is the first pause of this run.
 func (b *backOff) failed(key backOffKey) (pause time.Duration, first bool) {
 	if b == nil {
 		return 0, false
@@ -87,7 +90,7 @@ func (b *backOff) failed(key backOffKey) (pause time.Duration, first bool) {
 	return pause, first
 }
 
-// succeeded forgets key's failures.
+// succeeded removes the failures of key.
 func (b *backOff) succeeded(key backOffKey) {
 	if b != nil {
 		b.failures.delete(key)

@@ -13,9 +13,10 @@ import (
 
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/text"
 )
 
-// Chain answers who somebody is. It is safe for concurrent use.
+// Chain authenticates users. It is safe for concurrent use.
 type Chain struct {
 	cfg      Config
 	log      *slog.Logger
@@ -27,7 +28,7 @@ type Chain struct {
 	proven   *proven
 	gate     gate
 	nobody   *passwordHash // matches no password
-	hashed   func(cost)    // told of every hash that is made to check a password; nil = nobody is
+	hashed   func(cost)    // called for every hash that checks a password; nil = not called
 
 	reload sync.Mutex            // one Reload at a time
 	files  atomic.Pointer[files] // what Reload replaces
@@ -39,16 +40,18 @@ type Chain struct {
 // files is everything that was read from files, exchanged as a whole.
 type files struct {
 	users    *userTable      // nil without auth.users_file
-	costs    []*passwordHash // that match no password, one of each cost that a user's may have
+	costs    []*passwordHash // one for each cost in use; they match no password
 	keys     keyring
 	services []serviceKey
 }
 
-// New reads the files cfg names and returns a chain that works until Close, or until ctx ends. It does not wait for
-// the network: a key set that cannot be fetched is tried again and again, and its tokens are refused with CodeNoQuorum
-// meanwhile. secret returns the cluster-wide random key of 32 bytes or more that all tokens issued by the broker hang
-// on; while it returns nil, such tokens are neither issued nor checked (CodeNoQuorum). It is called often and must be
-// quick.
+// New reads the files named in cfg and returns a Chain, which works until Close or until ctx ends. It does not wait for
+// the network. If the key set cannot be fetched, New's goroutine retries, and its tokens are refused with CodeNoQuorum
+// meanwhile.
+//
+// secret returns the cluster's random key of at least 32 bytes, from which the key for the broker's own tokens is
+// derived. While it returns nil, such tokens are neither issued nor accepted (CodeNoQuorum). It is called often and
+// must be fast.
 func New(ctx context.Context, cfg Config, secret func() []byte) (*Chain, error) {
 	cfg, err := cfg.withDefaults()
 	if err != nil {
@@ -72,7 +75,7 @@ func New(ctx context.Context, cfg Config, secret func() []byte) (*Chain, error) 
 		c.back = newBackOff()
 	}
 	if cfg.JWT.JWKSURL != "" {
-		if c.jwks, err = newKeySet(cfg.JWT.JWKSURL, c.log); err != nil {
+		if c.jwks, err = newKeySet(cfg.JWT, c.log); err != nil {
 			return nil, err
 		}
 	}
@@ -88,20 +91,33 @@ func New(ctx context.Context, cfg Config, secret func() []byte) (*Chain, error) 
 	return c, nil
 }
 
-// Close ends what New started and waits for it. The chain goes on answering, with the keys it has.
+// Close stops the goroutines that New started and waits for them. The chain can still be used, with the keys it has.
 func (c *Chain) Close() {
 	c.stop()
 	c.wait.Wait()
 }
 
-// Reload reads the users file and the key files again, forgets which passwords were right, and has the key set fetched
-// soon. On an error everything stays as it was. Connections that are open keep their identity: ask Recheck.
+// KeysReady returns an error while tokens cannot be checked because no key set has been loaded.
+func (c *Chain) KeysReady() error {
+	if c.jwks == nil {
+		return nil
+	}
+	return c.jwks.ready()
+}
+
+// Reload reads the users file and the key files again, clears the cache of verified passwords, and starts a fetch of
+// the key set. On an error nothing changes. Open connections keep their identity until Recheck is called.
 func (c *Chain) Reload() error {
 	c.reload.Lock()
 	defer c.reload.Unlock()
 	loaded, err := c.load()
 	if err != nil {
 		return err
+	}
+	if c.jwks != nil {
+		if err := c.jwks.connect(); err != nil {
+			return err
+		}
 	}
 	c.files.Store(loaded)
 	c.proven.clear()
@@ -137,17 +153,17 @@ func (c *Chain) load() (*files, error) {
 	return loaded, nil
 }
 
-// Enabled reports whether somebody has to prove who he is to be more than a guest: passwords or keys are configured
-// and Trust is off. With Trust anybody is anybody, which is no ground for opening a port to a network.
+// Enabled reports whether users must authenticate: passwords or keys are configured, and Trust is off. With Trust, any
+// client can be any user, so the port must not be opened to a network.
 func (c *Chain) Enabled() bool {
 	return !c.cfg.Trust && (c.cfg.UsersFile != "" || c.cfg.ServiceKeysFile != "" || c.cfg.JWT.keys())
 }
 
-// GuestsAdmitted reports whether auth.guest lets anybody in without a name.
-func (c *Chain) GuestsAdmitted() bool { return c.cfg.Guest == GuestRead }
+// GuestsAdmitted reports whether auth.guest allows clients without a user name.
+func (c *Chain) GuestsAdmitted() bool { return c.cfg.Guest != GuestOff }
 
-// Authenticate decides who a CONNECT comes from; its client id is the device that a logout may name. The error is a *Refusal. It may take as long as ctx allows while
-// other logins are hashed, at most 10 s.
+// Authenticate returns the identity of a CONNECT. Its client id is the device to which a logout can refer. The error is
+// a *Refusal. It may wait for other logins to be hashed, for as long as ctx allows, and at most 10 s.
 func (c *Chain) Authenticate(ctx context.Context, cr Credentials) (Identity, error) {
 	id, err := c.authenticate(ctx, cr)
 	if err != nil || id.Guest {
@@ -156,7 +172,7 @@ func (c *Chain) Authenticate(ctx context.Context, cr Credentials) (Identity, err
 	return c.OnDevice(id, cr.ClientID)
 }
 
-// OnDevice returns an identity as that of a connection with a client id, or why it has ended there. The error is a *Refusal.
+// OnDevice returns the identity for a connection with this client id, or a *Refusal if the identity has ended there.
 func (c *Chain) OnDevice(id Identity, client string) (Identity, error) {
 	id.Device = client
 	return c.begin(id)
@@ -164,6 +180,8 @@ func (c *Chain) OnDevice(id Identity, client string) (Identity, error) {
 
 func (c *Chain) authenticate(ctx context.Context, cr Credentials) (Identity, error) {
 	switch {
+	case !cr.HasUsername && (looksLikeToken(cr.Password) || looksLikeServiceKey(string(cr.Password))): // MQTT 5, 3.1.2.9
+		return c.VerifyToken(ctx, string(cr.Password))
 	case !cr.HasUsername, cr.Username == "" && len(cr.Password) == 0:
 		return c.Guest()
 	case cr.Username == "":
@@ -178,8 +196,8 @@ func (c *Chain) authenticate(ctx context.Context, cr Credentials) (Identity, err
 	return c.password(ctx, cr.Username, cr.Password, cr.Addr)
 }
 
-// tokenOf checks a token that came with a username. Under Trust one that nobody here signed is a password like any
-// other; one that was signed says what it says.
+// tokenOf checks a token that came with a user name. Under Trust, a token without a valid signature counts as an
+// ordinary password. A token with a valid signature must match the user name.
 func (c *Chain) tokenOf(ctx context.Context, cr Credentials) (Identity, error) {
 	t, byBroker, refusal := c.verify(ctx, string(cr.Password))
 	if refusal != nil {
@@ -202,7 +220,7 @@ func (c *Chain) tokenOf(ctx context.Context, cr Credentials) (Identity, error) {
 	return id, nil
 }
 
-// password logs in with a username and a password: by Trust, else by the users file.
+// password authenticates a user name and password: by Trust, else by the users file or the registered users.
 func (c *Chain) password(ctx context.Context, login string, password []byte, addr netip.Addr) (Identity, error) {
 	namespace, user, err := SplitLogin(login, c.cfg.DefaultNamespace)
 	if err != nil {
@@ -226,7 +244,7 @@ func (c *Chain) password(ctx context.Context, login string, password []byte, add
 	return c.now(c.withRoles(id))
 }
 
-// check verifies a password against a hash; known says that it is a user's.
+// check verifies a password against a hash. known is true if the hash belongs to a user.
 func (c *Chain) check(
 	ctx context.Context, hash *passwordHash, known bool, login string, password []byte, addr netip.Addr,
 ) error {
@@ -242,7 +260,7 @@ func (c *Chain) check(
 		return err
 	}
 	defer c.gate.leave()
-	// Much may have happened in the queue: failures of the same pair, or the same password found right.
+	// While this login waited, the same pair may have failed, or the same password may have been verified.
 	if err := c.paused(key); err != nil {
 		return err
 	}
@@ -264,7 +282,7 @@ func (c *Chain) check(
 	return errWrongPassword()
 }
 
-// matches reports whether a password is that of a hash.
+// matches reports whether a password matches a hash.
 func (c *Chain) matches(hash *passwordHash, password []byte) bool {
 	if c.hashed != nil {
 		c.hashed(hash.cost)
@@ -272,8 +290,8 @@ func (c *Chain) matches(hash *passwordHash, password []byte) bool {
 	return hash.verify(password)
 }
 
-// even hashes a password that was wrong once with each other cost that a user's may have. So every login that fails costs the
-// same, whosever name it was under and whatever that user's hash is: those of the users file, and those that are registered.
+// even hashes a wrong password once for each other cost in use. Every failed login then costs the same, whatever the
+// user's hash is and whether the user exists.
 func (c *Chain) even(hash *passwordHash, password []byte) {
 	for _, other := range c.files.Load().costs {
 		if other.cost != hash.cost {
@@ -289,14 +307,14 @@ func (c *Chain) paused(key backOffKey) error {
 	return nil
 }
 
-// withRoles sets the roles that the configuration gives an identity.
+// withRoles sets the roles that the configuration gives to an identity.
 func (c *Chain) withRoles(id Identity) Identity {
 	id.Admin = c.admins[id.Login()] || c.cfg.Trust && id.User == "admin"
 	id.Auditor = c.auditors[id.Login()]
 	return id
 }
 
-// VerifyToken decides who a token, or a service key, belongs to. The error is a *Refusal.
+// VerifyToken returns the identity of a token or a service key. The error is a *Refusal.
 func (c *Chain) VerifyToken(ctx context.Context, token string) (Identity, error) {
 	if looksLikeServiceKey(token) {
 		return c.service(token)
@@ -308,18 +326,18 @@ func (c *Chain) VerifyToken(ctx context.Context, token string) (Identity, error)
 	return c.identify(t, byBroker)
 }
 
-// Login checks a username and password and issues a token for them that ends at expires; the identity is the one the
-// token stands for. The error is a *Refusal.
+// Login checks a user name and password and issues a token that is valid until expires. The identity is the one that
+// the token represents. The error is a *Refusal.
 //
-// The token names the user and no roles: those are looked up whenever it is used. It ends with its user, when that is
-// taken from the users file or deleted, and with a logout, but not with the password.
+// The token contains the user but no roles, which are looked up at every use. It ends with a logout, and when the user
+// is deleted or removed from the users file. A new password does not end it.
 func (c *Chain) Login(
 	ctx context.Context, user, password string, addr netip.Addr,
 ) (token string, expires time.Time, id Identity, err error) {
 	return c.LoginOn(ctx, user, password, "", addr)
 }
 
-// LoginOn is Login on a device, whose logout the token ends with.
+// LoginOn is Login for a device. A logout of that device also ends the token.
 func (c *Chain) LoginOn(
 	ctx context.Context, user, password, device string, addr netip.Addr,
 ) (token string, expires time.Time, id Identity, err error) {
@@ -342,7 +360,7 @@ func (c *Chain) LoginOn(
 	return token, expires, id, nil
 }
 
-// Guest returns a new guest with a random name, for as long as one connection lasts. The error is a *Refusal.
+// Guest returns a new guest with a random name, which lasts as long as one connection. The error is a *Refusal.
 func (c *Chain) Guest() (Identity, error) {
 	if !c.GuestsAdmitted() {
 		return Identity{}, unauthenticated("a username is needed here (auth.guest is off)")
@@ -350,14 +368,17 @@ func (c *Chain) Guest() (Identity, error) {
 	return Identity{Namespace: c.cfg.DefaultNamespace, User: newGuestName(), Guest: true, Method: MethodGuest}, nil
 }
 
-// GuestToken makes a guest who can be known again: a token, and the name that goes with it. name is what is shown, ""
-// for none; a ttl of 0 or less is the configured one. The error is a *Refusal.
+// GuestToken returns a token for a new guest, who keeps the same user name while it is valid. name is the display name,
+// "" for none. A ttl of 0 or less means the configured one. The error is a *Refusal.
 func (c *Chain) GuestToken(name string, ttl time.Duration) (token, user string, expires time.Time, err error) {
 	if !c.GuestsAdmitted() {
 		return "", "", time.Time{}, refuse(CodeForbidden, "guests are not admitted here (auth.guest is off)")
 	}
-	if name != "" && !validDisplayName(name) {
+	if name != "" && !ValidDisplayName(name) {
 		return "", "", time.Time{}, refuse(CodeBadPayload, displayNameRule)
+	}
+	if text.NamesBroker(name) {
+		return "", "", time.Time{}, refuse(CodeBadPayload, "the display name looks like one of the broker; choose another")
 	}
 	if ttl <= 0 {
 		ttl = c.cfg.GuestTTL
@@ -370,14 +391,14 @@ func (c *Chain) GuestToken(name string, ttl time.Duration) (token, user string, 
 	return token, id.User, expires, nil
 }
 
-// Recheck returns an identity as it stands now: its roles by the present configuration, or a *Refusal when it has
-// ended or its user is gone. It is for connections that are open across a Reload, and costs next to nothing.
+// Recheck returns an identity with its current roles, or a *Refusal if it has ended or its user is gone. It is cheap,
+// and is called for connections that stay open across a Reload.
 func (c *Chain) Recheck(id Identity) (Identity, error) {
 	if id.Expired(clock.Now()) {
 		return Identity{}, errExpired()
 	}
 	if !id.Guest && !id.Service {
-		if u, refusal := c.account(id.Namespace, id.User); refusal == nil && u != nil { // else its word holds until it can be read
+		if u, refusal := c.account(id.Namespace, id.User); refusal == nil && u != nil { // else the identity stays valid
 			if refusal := left(id, u); refusal != nil {
 				return Identity{}, refusal
 			}
@@ -398,12 +419,12 @@ func (c *Chain) Recheck(id Identity) (Identity, error) {
 			return Identity{}, errUserGone()
 		}
 	default:
-		return id, nil // a token's word holds to its end; a guest has nothing to lose
+		return id, nil // a token is valid until it expires; a guest has no roles
 	}
 	return c.withRoles(id), nil
 }
 
-// exists reports whether the user can log in with some password now.
+// exists reports whether the user can currently log in with a password.
 func (c *Chain) exists(id Identity) bool {
 	if c.cfg.Trust || c.files.Load().users.has(id.Login()) {
 		return true
@@ -416,7 +437,7 @@ func errUserGone() *Refusal { return unauthenticated("this user does not exist a
 
 func errExpired() *Refusal { return refuse(CodeTokenExpired, "the token has expired") }
 
-// AsRefusal returns the Refusal in err; an error that is none becomes one that tells nothing.
+// AsRefusal returns the *Refusal in err. Any other error becomes a refusal without details.
 func AsRefusal(err error) *Refusal {
 	if r := (*Refusal)(nil); errors.As(err, &r) {
 		return r

@@ -32,7 +32,7 @@ func newChain(t testing.TB, cfg Config) *Chain {
 	return c
 }
 
-// cheapUsers writes a users file, from users to passwords, whose hashes cost next to nothing.
+// cheapUsers writes a users file with the given passwords. Its hashes are cheap to verify.
 func cheapUsers(t testing.TB, users map[string]string) string {
 	t.Helper()
 	var b strings.Builder
@@ -55,7 +55,7 @@ func login(username, password string) Credentials {
 	return Credentials{HasUsername: true, Username: username, HasPassword: true, Password: []byte(password), Addr: home}
 }
 
-// wantRefusal checks code and a part of the title.
+// wantRefusal checks the code and a part of the title.
 func wantRefusal(t testing.TB, err error, code, title string) *Refusal {
 	t.Helper()
 	var r *Refusal
@@ -88,6 +88,7 @@ func TestAuthenticate(t *testing.T) {
 		{"nothing, guests off", users, Credentials{}, "unauthenticated: auth.guest is off"},
 		{"nothing, guests read", guests, Credentials{}, "chat/guest~* guest guest"},
 		{"password alone is a guest", guests, Credentials{HasPassword: true, Password: []byte("x")}, "chat/guest~* guest guest"},
+		{"token alone", guests, Credentials{HasPassword: true, Password: []byte("eyJhbGciOiJub25lIn0.e30.")}, "unauthenticated: algorithm"},
 		{"empty username is a guest", guests, login("", ""), "chat/guest~* guest guest"},
 		{"empty username with password", guests, login("", "x"), "unauthenticated: a password needs a username"},
 		{"right", users, login("alice", "wonder"), "chat/alice password auditor"},
@@ -236,7 +237,7 @@ func TestReload(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// A bad file keeps everything, also what was read before it.
+	// After an error in one file Reload changes nothing, not even what it read from other files.
 	if err := os.WriteFile(path, []byte("alice:plain\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -255,7 +256,7 @@ func TestReload(t *testing.T) {
 		t.Errorf("after a bad reload: %v", err)
 	}
 
-	// A new password takes effect at once, though the old one was remembered as right.
+	// A new password takes effect at once, although the old one is cached.
 	copyFile(t, cheapUsers(t, map[string]string{"alice": "two"}), path)
 	if err := c.Reload(); err != nil {
 		t.Fatal(err)
@@ -286,6 +287,7 @@ func copyFile(t *testing.T, from, to string) {
 	}
 }
 
+// TestNothingLeaks checks that errors and logs never contain a password or a token.
 func TestNothingLeaks(t *testing.T) {
 	var logs bytes.Buffer
 	c := newChain(t, Config{
@@ -297,7 +299,7 @@ func TestNothingLeaks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	logs.Reset() // of the warning about the cheap hashes
+	logs.Reset() // removes the warning about the cheap hashes
 	for range 20 {
 		for _, secret := range []string{"hunter2hunter2", token} {
 			for _, user := range []string{"alice", "-", "evil\nlevel=ERROR msg=owned"} {

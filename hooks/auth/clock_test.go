@@ -8,8 +8,8 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 )
 
-// A token of the broker's own ends by the clock of the node that is asked, for as long as that is wrong; and it is none too
-// early for a node whose clock was set back since, or is behind that of the node that issued it.
+// The broker's own tokens expire by the clock of the node that checks them. They are accepted before their issue time,
+// because that node's clock may be behind or was set back.
 func TestClockSetBackAfterLogin(t *testing.T) {
 	c := newChain(t, Config{UsersFile: cheapUsers(t, nil), Guest: GuestRead})
 	token, _, _, err := c.GuestToken("x", 2*time.Hour)

@@ -6,18 +6,19 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// A login that fails makes the same hashes and is refused with the same words, whoever it is for: a user of the file with a hash
-// of any kind, one who is registered, disabled, deleted or has no password, and nobody at all, by
-// MQTT and HTTP alike. Hashes are counted, not timed.
+// Every failed login computes the same hashes and gets the same error, by MQTT and by HTTP. This holds for users of the
+// file with any kind of hash, for registered, disabled and deleted users, and for unknown names. The test counts hashes
+// instead of measuring time.
 func TestFailedLoginsCostTheSame(t *testing.T) {
 	f := NewUsersFile("u")
 	if err := f.Set("new", []byte("right")); err != nil {
 		t.Fatal(err)
 	}
 	disabled, deleted := registered(t, "right"), registered(t, "right")
-	disabled.Disabled, deleted.Deleted = true, storage.Erase
+	disabled.Disabled, deleted.Deleted = true, command.Erase
 	log := &accounts{users: map[string]*storage.User{
 		"chat/ann": registered(t, "right"), "chat/off": disabled, "chat/gone": deleted, "chat/none": {There: true},
 		"chat/broken": {There: true, Hash: "$argon2id$no"},
@@ -78,7 +79,7 @@ func TestFailedLoginsCostTheSame(t *testing.T) {
 	}
 }
 
-// A users file in which every hash has another cost does not make a failing login pay all of them.
+// A users file with many different costs does not make a failed login compute a hash for each of them.
 func TestFailedLoginsAreBounded(t *testing.T) {
 	file := ""
 	for i := range uint32(mostCosts + 1) {

@@ -5,14 +5,14 @@ import (
 	"time"
 )
 
-// gateWait bounds the wait for a turn at hashing when the caller's context does not.
+// gateWait limits how long a login waits for its turn to hash.
 const gateWait = 10 * time.Second
 
-// gate lets a fixed number of callers hash at once. Every hash takes a core and, with argon2id, 19 MiB or more, so
-// without it a few hundred logins at a time would stop a node; the rest wait here, for at most gateWait.
+// gate limits how many callers hash at once. Every hash uses one core and, with argon2id, at least 19 MiB, so a few
+// hundred concurrent logins could stop a node. Further callers wait, for at most gateWait.
 type gate chan struct{}
 
-// enter waits for a turn, which leave gives back. The error is a Refusal: the wait was too long.
+// enter waits for a turn, which leave ends. It returns a *Refusal if the wait was too long.
 func (g gate) enter(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, gateWait)
 	defer cancel()

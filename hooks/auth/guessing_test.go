@@ -22,7 +22,7 @@ func TestBackOff(t *testing.T) {
 			_, err := c.Authenticate(ctx, cr)
 			return err
 		}
-		for _, user := range []string{"alice", "nobody"} { // the same for a user who does not exist
+		for _, user := range []string{"alice", "nobody"} { // an unknown user is treated the same
 			for range freeFailures - 1 {
 				wantRefusal(t, try(user, "wrong", "192.0.2.1"), CodeUnauthenticated, "")
 			}
@@ -39,27 +39,27 @@ func TestBackOff(t *testing.T) {
 				time.Sleep(time.Nanosecond)
 			}
 		}
-		// Others at the address and the user elsewhere are not concerned.
+		// Other users at this address, and this user at other addresses, are not affected.
 		wantRefusal(t, try("alice", "wrong", "192.0.2.1"), CodeUnauthenticated, "")
 		for _, err := range []error{try("bob", "right", "192.0.2.1"), try("alice", "right", "192.0.2.2")} {
 			if err != nil {
 				t.Error(err)
 			}
 		}
-		// A password that is remembered as right (the success just now) does not get around the pause.
+		// A cached password (from the login just now) does not bypass the pause.
 		wantRefusal(t, try("alice", "right", "192.0.2.1"), CodeRateLimited, "")
 		time.Sleep(time.Minute)
 		if err := try("alice", "right", "192.0.2.1"); err != nil {
 			t.Fatal(err)
 		}
-		// A success starts afresh.
+		// A successful login resets the count.
 		for range freeFailures - 1 {
 			wantRefusal(t, try("alice", "wrong", "192.0.2.1"), CodeUnauthenticated, "")
 		}
 		if err := try("alice", "right", "192.0.2.1"); err != nil {
 			t.Fatal(err)
 		}
-		// So does a long time.
+		// So does a long time without a failure.
 		for range freeFailures - 1 {
 			wantRefusal(t, try("bob", "wrong", "192.0.2.1"), CodeUnauthenticated, "")
 		}
@@ -68,7 +68,7 @@ func TestBackOff(t *testing.T) {
 		if err := try("bob", "right", "192.0.2.1"); err != nil {
 			t.Fatal(err)
 		}
-		// One IPv6 line is one address; an IPv4 address is the same in its IPv6 form.
+		// IPv6 addresses count by their /64. An IPv4 address and its IPv6 form are the same.
 		for i := range freeFailures {
 			wantRefusal(t, try("bob", "wrong", fmt.Sprintf("2001:db8:0:1::%x", i+1)), CodeUnauthenticated, "")
 			wantRefusal(t, try("bob", "wrong", []string{"192.0.2.9", "::ffff:192.0.2.9"}[i%2]), CodeUnauthenticated, "")
@@ -92,7 +92,7 @@ func TestBackOffOff(t *testing.T) {
 	}
 }
 
-// TestBackOffHoldsInAQueue: guesses that were all sent before the first was answered do not get around the pause.
+// TestBackOffHoldsInAQueue checks that guesses sent before the first answer do not bypass the pause.
 func TestBackOffHoldsInAQueue(t *testing.T) {
 	path := cheapUsers(t, map[string]string{"alice": "right"})
 	synctest.Test(t, func(t *testing.T) {
@@ -126,7 +126,7 @@ func TestBackOffHoldsInAQueue(t *testing.T) {
 	})
 }
 
-// TestGate: a login waits its turn no longer than its context, and never more than gateWait.
+// TestGate checks that a login waits for its turn as long as its context allows, and at most gateWait.
 func TestGate(t *testing.T) {
 	path := cheapUsers(t, map[string]string{"alice": "right"})
 	synctest.Test(t, func(t *testing.T) {
@@ -167,7 +167,7 @@ func TestProven(t *testing.T) {
 		if err := ask("right"); err != nil {
 			t.Fatal(err)
 		}
-		c.gate <- struct{}{} // no hash can run any more
+		c.gate <- struct{}{} // no further hash can run
 		for range 100 {
 			if err := ask("right"); err != nil {
 				t.Fatalf("a remembered password is hashed again: %v", err)
@@ -182,7 +182,7 @@ func TestProven(t *testing.T) {
 	})
 }
 
-// TestProvenServesTheQueue: devices of one user that come at once cost one hash.
+// TestProvenServesTheQueue checks that many devices of one user that connect at once cost one hash.
 func TestProvenServesTheQueue(t *testing.T) {
 	path := cheapUsers(t, map[string]string{"alice": "right"})
 	c := newChain(t, Config{UsersFile: path, HashConcurrency: 1})
@@ -207,7 +207,7 @@ func TestLRUIsBounded(t *testing.T) {
 		set(k)
 	}
 	c.get(1)
-	set(4) // pushes out 2
+	set(4) // removes 2
 	if _, ok := c.get(2); ok || c.len() != 3 {
 		t.Errorf("2 is still there, or %d entries", c.len())
 	}
@@ -223,8 +223,8 @@ func TestLRUIsBounded(t *testing.T) {
 	}
 }
 
-// TestUnknownUserCostsTheSame: the hash an unknown user is checked against has the cost of one in the file, always the
-// same for the same name.
+// TestUnknownUserCostsTheSame checks the hash for unknown users. It has the cost of a hash in the file, and is always
+// the same for the same name.
 func TestUnknownUserCostsTheSame(t *testing.T) {
 	f := NewUsersFile("u")
 	if err := f.Set("new", []byte("x")); err != nil {

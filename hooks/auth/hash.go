@@ -13,13 +13,13 @@ import (
 	"golang.org/x/crypto/argon2"
 )
 
-// Stored hashes, one text form each; a users file may mix them:
+// Formats of stored hashes, which a users file may mix:
 //
 //	$7$ITERATIONS$SALT$HASH                      PBKDF2-HMAC-SHA512, mosquitto_passwd since 2.0
 //	$6$SALT$HASH                                 SHA512(password, salt), mosquitto_passwd before; weak
-//	$argon2id$v=19$m=KIB,t=PASSES,p=LANES$SALT$HASH   what HashPassword makes
+//	$argon2id$v=19$m=KIB,t=PASSES,p=LANES$SALT$HASH   the format of HashPassword
 //
-// Salt and hash are base64: standard with padding in the first two, without padding in the third.
+// Salt and hash are in base64: standard with padding in the first two formats, without padding in the third.
 type hashKind uint8
 
 const (
@@ -28,9 +28,8 @@ const (
 	kindArgon2id
 )
 
-// What a stored hash may cost. A typing error, or a line from somebody else, must not take a node's memory or minutes
-// of its processors: beyond these bounds a users file is refused when it is loaded. The largest allowed hash takes
-// about one second.
+// Limits for the cost of a stored hash. A users file with a higher cost is refused when it is loaded, so that a typing
+// error cannot exhaust a node's memory or processors. The most expensive allowed hash takes about one second.
 const (
 	maxPBKDF2Iterations = 2_000_000
 	maxArgon2Memory     = 256 << 10 // KiB
@@ -42,7 +41,7 @@ const (
 	maxArgon2Sum        = 64
 )
 
-// What new hashes cost: the second of the settings OWASP recommends for argon2id, 19 MiB and two passes.
+// Cost of new hashes: the second setting that OWASP recommends for argon2id, with 19 MiB and two passes.
 const (
 	newArgon2Memory = 19456
 	newArgon2Passes = 2
@@ -51,10 +50,10 @@ const (
 	newSum          = 32
 )
 
-// maxPassword bounds what is hashed; a longer password can neither be set nor match.
+// maxPassword is the maximal length of a password in bytes. A longer password can neither be set nor match.
 const maxPassword = 4096
 
-// cost is everything about a hash that decides how long a verification takes.
+// cost has the parameters that determine how long a verification takes.
 type cost struct {
 	kind   hashKind
 	memory uint32 // argon2id: KiB
@@ -63,14 +62,14 @@ type cost struct {
 	sum    int // bytes
 }
 
-// passwordHash is one parsed hash. It is immutable.
+// passwordHash is a parsed hash. It is immutable.
 type passwordHash struct {
 	cost
 	salt, sum []byte
 }
 
-// HashPassword returns a new argon2id hash of the password in the form the users file holds. ErrBadPassword: empty, or
-// longer than 4096 bytes.
+// HashPassword returns a new argon2id hash of the password in the format of the users file. It returns ErrBadPassword
+// if the password is empty or longer than 4096 bytes.
 func HashPassword(password []byte) (string, error) {
 	if len(password) == 0 {
 		return "", fmt.Errorf("%w: it is empty", ErrBadPassword)
@@ -85,7 +84,7 @@ func HashPassword(password []byte) (string, error) {
 		newArgon2Lanes, base64.RawStdEncoding.EncodeToString(salt), base64.RawStdEncoding.EncodeToString(sum)), nil
 }
 
-// parseHash reads one stored hash. The error, ErrBadHash, says what is wrong and quotes nothing of the hash.
+// parseHash parses a stored hash. The error wraps ErrBadHash, says what is wrong, and does not quote the hash.
 func parseHash(s string) (*passwordHash, error) {
 	fields := strings.Split(s, "$")
 	if len(fields) < 2 || fields[0] != "" {
@@ -108,7 +107,7 @@ func parseHash(s string) (*passwordHash, error) {
 	return nil, badHash("unknown kind (known: $7$, $6$, $argon2id$)")
 }
 
-// knownKind reports whether s begins as a hash of one of the known kinds does.
+// knownKind reports whether s begins like a hash of a known format.
 func knownKind(s string) bool {
 	return strings.HasPrefix(s, "$6$") || strings.HasPrefix(s, "$7$") || strings.HasPrefix(s, "$argon2id$")
 }
@@ -170,7 +169,7 @@ func parseArgon2(fields []string) (*passwordHash, error) {
 	return &passwordHash{cost: c, salt: salt, sum: sum}, nil
 }
 
-// parseCost reads a decimal from 1 to limit, without sign, blank or leading zero.
+// parseCost parses a decimal number from 1 to limit, without sign, spaces or leading zeros.
 func parseCost(name, s string, limit uint32) (uint32, error) {
 	n, err := strconv.ParseUint(s, 10, 32)
 	if err != nil || n == 0 || s[0] == '0' || s[0] == '+' {
@@ -186,7 +185,7 @@ func badHash(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrBadHash, fmt.Sprintf(format, args...))
 }
 
-// derive computes what the hash of password is under h's cost and salt. It takes h.cost of memory and time.
+// derive hashes a password with the salt and cost of h. It needs the memory and time of h.cost.
 func (h *passwordHash) derive(password []byte) ([]byte, error) {
 	switch h.kind {
 	case kindPBKDF2:
@@ -201,13 +200,13 @@ func (h *passwordHash) derive(password []byte) ([]byte, error) {
 	}
 }
 
-// verify reports whether password is the one h was made of, in a time that depends on h.cost alone.
+// verify reports whether the password matches h. The time it takes depends only on h.cost.
 func (h *passwordHash) verify(password []byte) bool {
 	got, err := h.derive(password)
 	return err == nil && subtle.ConstantTimeCompare(got, h.sum) == 1
 }
 
-// dummy returns a hash of the same cost that no password matches in practice: its sum is random.
+// dummy returns a hash of the same cost that no password matches, because its sum is random.
 func (c cost) dummy() *passwordHash {
 	h := &passwordHash{cost: c, salt: make([]byte, newSalt), sum: make([]byte, c.sum)}
 	rand.Read(h.salt)
@@ -215,12 +214,15 @@ func (c cost) dummy() *passwordHash {
 	return h
 }
 
-// weak reports whether a stolen file would give this password away quickly.
+// weak reports whether an attacker with the file can guess the password quickly. OWASP recommends 210,000 iterations of
+// PBKDF2 with SHA-512, but mosquitto_passwd uses 101. There is no warning for fewIterations or more.
 func (c cost) weak() bool {
-	return c.kind == kindSHA512 || c.kind == kindPBKDF2 && c.passes < 10_000
+	return c.kind == kindSHA512 || c.kind == kindPBKDF2 && c.passes < fewIterations
 }
 
-// defaultCost is what HashPassword uses; unknown users cost this much while the users file is empty.
+const fewIterations = 10_000
+
+// defaultCost is the cost of HashPassword. Unknown users have this cost while the users file is empty.
 var defaultCost = cost{
 	kind: kindArgon2id, memory: newArgon2Memory, passes: newArgon2Passes, lanes: newArgon2Lanes, sum: newSum,
 }

@@ -13,7 +13,7 @@ import (
 	"testing"
 )
 
-// vectors are the passwords behind testdata/mosquitto.passwd, which mosquitto's and argon2's own tools wrote.
+// vectors are the passwords for testdata/mosquitto.passwd, which was written by the tools of mosquitto and argon2.
 var vectors = map[string]string{
 	"alice": "correct horse",
 	"bob":   "battery staple",
@@ -43,7 +43,7 @@ func TestHashesOfOtherTools(t *testing.T) {
 	}
 }
 
-// TestMosquittoPasswd checks against the tool itself, in both directions, where it is installed.
+// TestMosquittoPasswd exchanges users files with mosquitto_passwd in both directions, if that tool is installed.
 func TestMosquittoPasswd(t *testing.T) {
 	tool, err := exec.LookPath("mosquitto_passwd")
 	if err != nil {
@@ -163,7 +163,7 @@ func TestParseHashRefuses(t *testing.T) {
 	}
 }
 
-// TestLargestCostIsBearable derives with the most expensive argon2id the parser lets through.
+// TestLargestCostIsBearable hashes with the highest cost of argon2id that the parser accepts.
 func TestLargestCostIsBearable(t *testing.T) {
 	if testing.Short() || os.Getenv("MADANG_TEST_SLOW") == "" {
 		t.Skip("takes 256 MiB; set MADANG_TEST_SLOW=1")

@@ -10,77 +10,77 @@ import (
 	"github.com/madang-chat/madang/hooks/topic"
 )
 
-// How an identity was established: the values of Identity.Method.
+// Values of Identity.Method: how an identity was established.
 const (
-	MethodTrust      = "trust"       // auth.trust: nothing was checked
-	MethodPassword   = "password"    // the users file
+	MethodTrust      = "trust"       // auth.trust: the password was not checked
+	MethodPassword   = "password"    // a password of the users file or of a registered user
 	MethodJWT        = "jwt"         // a token signed by a key of auth.jwt
-	MethodLogin      = "login"       // a token the broker issued for a password (POST /auth/login)
-	MethodGuest      = "guest"       // no username; the name lasts as long as the connection
+	MethodLogin      = "login"       // a token that the broker issued for a password (POST /auth/login)
+	MethodGuest      = "guest"       // no user name; the name lasts as long as the connection
 	MethodService    = "service_key" // a key of auth.service_keys_file
-	MethodGuestToken = "guest_token" // a token the broker issued for a guest (POST /auth/guest)
+	MethodGuestToken = "guest_token" // a token that the broker issued for a guest (POST /auth/guest)
 )
 
 const (
-	// TokenUser is the username that means "whoever the token in the password says".
+	// TokenUser is the user name for a login whose password is a token; the token then determines the user.
 	TokenUser = "-"
 
 	guestPrefix      = "guest~"
 	defaultNamespace = topic.DefaultNamespace
 	maxUser          = topic.MaxUser
-	maxNamespace     = topic.MaxNamespace // who logs in must be able to name a topic
+	maxNamespace     = topic.MaxNamespace // a user must be able to name a topic of the namespace
 	maxDisplayName   = 64                 // characters
 )
 
-// Identity is who a connection or a request is, for as long as it is open. It is a value; copies are independent but
-// for Level, which is never written after the identity was made.
+// Identity describes an authenticated connection or request. Copies are independent, except for Level, which must not
+// be changed.
 type Identity struct {
-	Namespace string    // "chat" by default; a login outside it is "ns/user"
+	Namespace string    // default "chat"; other logins are "ns/user"
 	User      string    // "alice", or "guest~x" for a guest
 	Name      string    // display name, "" = none
 	Level     *int64    // the token's claim "level", nil = none
-	Guest     bool      // reads only unless a room says otherwise; nothing of it is stored
+	Guest     bool      // may only read, unless a room allows more; nothing is stored for guests
 	Admin     bool      // admin of the namespace
-	Auditor   bool      // reads everything of the namespace, audited
+	Auditor   bool      // may read everything in the namespace; these reads are audited
 	Service   bool      // a service key
 	Expires   time.Time // zero = never
 	Method    string    // one of the Method constants
 
-	Scopes      Scope     // of a service key, and of a user as whom one acts
-	By          string    // the service key that acts as the user, "" = nobody
-	Key         string    // which key that is: its SHA-256 in hex
-	Device      string    // client id of the connection, "" = by HTTP
-	TokenDevice string    // device that the token was issued to, "" = none is named
-	TokenID     string    // of the token by which it was established, "" = by a password
-	Issued      time.Time // of a token that others issued
-	Logouts     uint64    // how many times something of the user had been ended when it was established
+	Scopes      Scope     // of a service key, or of the key that acts for this user
+	By          string    // service key that acts for this user, "" = none
+	Key         string    // SHA-256 of that key in hex
+	Device      string    // client id of the connection, "" = HTTP
+	TokenDevice string    // device for which the token was issued, "" = none
+	TokenID     string    // token with which the user logged in, "" = a password
+	Issued      time.Time // issue time of a token of another issuer
+	Logouts     uint64    // number of the user's logouts when the identity was established
 }
 
-// Login returns the identity in the form that is unambiguous everywhere: "ns/user".
+// Login returns the identity as "ns/user".
 func (id Identity) Login() string { return id.Namespace + "/" + id.User }
 
-// Expired reports whether the identity had an end and it lies at or before now.
+// Expired reports whether the identity has an expiry at or before now.
 func (id Identity) Expired(now time.Time) bool {
 	return !id.Expires.IsZero() && !now.Before(id.Expires)
 }
 
-// LogValue shows who it is and how that is known.
+// LogValue returns the login and the method.
 func (id Identity) LogValue() slog.Value {
 	return slog.GroupValue(slog.String("user", id.Login()), slog.String("method", id.Method))
 }
 
-// Credentials are what a CONNECT brought along. Password is only read, and not kept after the call.
+// Credentials are the fields of a CONNECT for authentication. Password is neither changed nor kept after the call.
 type Credentials struct {
 	HasUsername bool
 	Username    string
 	HasPassword bool
 	Password    []byte
 	ClientID    string
-	Addr        netip.Addr // where it comes from, for the back-off; the zero value is one more address
+	Addr        netip.Addr // client address, for the back-off; the zero value counts as an address of its own
 }
 
-// SplitLogin splits a login, "user" or "ns/user", into its namespace (def when none is named) and its user. The error
-// says which rule the login breaks; it never matches a name reserved for the broker (those with a "~") or TokenUser.
+// SplitLogin splits a login, "user" or "ns/user", into namespace and user. Without a namespace it returns def. The
+// error names the rule that the login breaks. Names reserved for the broker (with "~") and TokenUser are invalid.
 func SplitLogin(login, def string) (namespace, user string, err error) {
 	namespace, user, found := strings.Cut(login, "/")
 	if !found {
@@ -98,17 +98,17 @@ func SplitLogin(login, def string) (namespace, user string, err error) {
 	return namespace, user, nil
 }
 
-// ValidUser reports whether s is a name a user may have.
+// ValidUser reports whether s is a valid user name.
 func ValidUser(s string) bool {
 	return topic.ValidUser(s)
 }
 
-// ValidNamespace reports whether s is a name a namespace may have.
+// ValidNamespace reports whether s is a valid namespace.
 func ValidNamespace(s string) bool {
 	return topic.ValidNamespace(s)
 }
 
-// validGuest reports whether s is a name newGuestName could have made.
+// validGuest reports whether s has the form of a name from newGuestName.
 func validGuest(s string) bool {
 	x, ok := strings.CutPrefix(s, guestPrefix)
 	return ok && ValidUser(x) && len(s) <= maxUser

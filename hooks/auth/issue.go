@@ -15,8 +15,8 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 )
 
-// What marks the tokens the broker issues itself. The key id alone decides which key a token is checked with; issuer
-// and audience are checked on top.
+// Claims and key id of the tokens that the broker issues. The key id alone selects the key that verifies a token;
+// issuer and audience are checked in addition.
 const (
 	brokerKeyID  = "madang.broker.1"
 	brokerIssuer = "madang"
@@ -24,20 +24,20 @@ const (
 	useLogin = "login"
 	useGuest = "guest"
 
-	useRegister = "register" // lets its bearer register, and nothing else
+	useRegister = "register" // allows its bearer to register, and nothing else
 )
 
-// TokenClaims is what a token made by IssueToken says beside its user. The zero value says nothing more.
+// TokenClaims are the claims of a token by IssueToken, beside its user. The zero value adds none.
 type TokenClaims struct {
 	Name     string
 	Level    *int64
 	Roles    []string // of "admin" and "auditor"
-	Issuer   string   // must equal auth.jwt.issuer where that is set
-	Audience string   // must equal auth.jwt.audience where that is set
-	Register bool     // it lets its bearer register as the user, or, when that is "*" or "ns/*", as anybody; no login
+	Issuer   string   // must equal auth.jwt.issuer, if that is set
+	Audience string   // must equal auth.jwt.audience, if that is set
+	Register bool     // for registering as the user, or with "*" or "ns/*" under any name; not valid for a login
 }
 
-// IssueToken makes a token for user ("alice" or "ns/alice") that ends after ttl, signed with the secret of
+// IssueToken returns a token for user ("alice" or "ns/alice") that is valid for ttl. It is signed with the secret of
 // auth.jwt.hmac_secret_file (see ReadSecretFile). Every broker with that secret accepts it.
 func IssueToken(secret []byte, user string, claims TokenClaims, ttl time.Duration) (string, error) {
 	if err := checkSecret(secret); err != nil {
@@ -59,7 +59,7 @@ func IssueToken(secret []byte, user string, claims TokenClaims, ttl time.Duratio
 		payload["use"] = useRegister
 	}
 	if claims.Name != "" {
-		if !validDisplayName(claims.Name) {
+		if !ValidDisplayName(claims.Name) {
 			return "", fmt.Errorf("%w: %s", ErrBadName, displayNameRule)
 		}
 		payload["name"] = claims.Name
@@ -84,9 +84,9 @@ func IssueToken(secret []byte, user string, claims TokenClaims, ttl time.Duratio
 	return sign(secret, "", payload)
 }
 
-const displayNameRule = "a display name is 1-64 characters, none of them a control character"
+const displayNameRule = "a display name must be one line of 1-64 characters that can be seen"
 
-// brokerKey turns the cluster's secret into the key of the tokens the broker issues. The secret itself signs nothing.
+// brokerKey derives the key for the broker's own tokens from the cluster's secret. The secret itself signs nothing.
 type brokerKey struct {
 	secret  func() []byte
 	derived atomic.Pointer[derivedKey]
@@ -94,7 +94,7 @@ type brokerKey struct {
 
 type derivedKey struct{ from, key []byte }
 
-// get returns the key, nil while the cluster's secret is not known to this node.
+// get returns the key, or nil while this node does not know the cluster's secret.
 func (b *brokerKey) get() []byte {
 	secret := b.secret()
 	if len(secret) < minSecret {
@@ -104,14 +104,14 @@ func (b *brokerKey) get() []byte {
 		return d.key
 	}
 	key, err := hkdf.Key(sha256.New, secret, nil, "madang broker tokens 1", sha256.Size)
-	if err != nil { // only for a length no hash can give
+	if err != nil { // cannot happen with this length
 		return nil
 	}
 	b.derived.Store(&derivedKey{bytes.Clone(secret), key})
 	return key
 }
 
-// issue makes a token of the broker's own. The error is a Refusal: the cluster's secret is not known yet.
+// issue returns a token signed by the broker. It returns a *Refusal while the cluster's secret is unknown.
 func (b *brokerKey) issue(id Identity, use, via string, ttl time.Duration) (string, time.Time, error) {
 	key := b.get()
 	if key == nil {
@@ -126,7 +126,7 @@ func (b *brokerKey) issue(id Identity, use, via string, ttl time.Duration) (stri
 	var unique [12]byte
 	rand.Read(unique[:]) // never fails
 	payload["jti"] = base64.RawURLEncoding.EncodeToString(unique[:])
-	if id.Name != "" && use != useLogin { // that of a user is looked up
+	if id.Name != "" && use != useLogin { // for a login, the name is looked up
 		payload["name"] = id.Name
 	}
 	if id.TokenDevice != "" {
@@ -148,7 +148,7 @@ func errNotReady() *Refusal {
 	}
 }
 
-// newGuestName draws a name nobody else has or guesses: 80 random bits.
+// newGuestName returns a random name of 80 bits, which is unique and cannot be guessed.
 func newGuestName() string {
 	var b [10]byte
 	rand.Read(b[:]) // never fails

@@ -17,33 +17,48 @@ import (
 	"github.com/MicahParks/jwkset"
 	"golang.org/x/time/rate"
 
+	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/textfile"
 )
 
 const (
 	jwksRefresh  = 5 * time.Minute
 	jwksRetry    = 5 * time.Second // after a failure, doubled up to jwksRefresh
 	jwksTimeout  = 10 * time.Second
-	jwksWait     = 3 * time.Second  // a token with an unknown key id waits this long for a refresh
-	jwksOnDemand = 10 * time.Second // at most one refresh per this for unknown key ids
+	jwksWait     = 3 * time.Second  // how long a token with an unknown key id waits for a refresh
+	jwksOnDemand = 10 * time.Second // minimal time between refreshes for unknown key ids
+	jwksOld      = 24 * time.Hour   // from this age on a warning says that withdrawn keys still work
 	maxJWKS      = 1 << 20
 	maxJWKSKeys  = 64
 )
 
-// keySet is the newest key set of a JWKS URL. One goroutine fetches it, at once and then every few minutes; readers
-// never wait for the network but for a key id nobody has seen, and then briefly and seldom. While the URL cannot be
-// reached the last good set stays in force.
+// errNoKeys is returned for a key set without a key that could verify a token.
+var errNoKeys = fmt.Errorf("%w: the key set holds no key that can verify a token", ErrBadKey)
+
+// keySet has the latest key set of a JWKS URL. One goroutine fetches it at the start and then every few minutes.
+// Readers wait for a fetch only if a key id is unknown, briefly and rarely. If a fetch fails, the last valid set stays
+// in use. A file stores it for the next start.
 type keySet struct {
 	url    string
-	client *http.Client
+	caFile string
+	file   keySetFile
+	client atomic.Pointer[http.Client]
 	log    *slog.Logger
-	keys   atomic.Pointer[map[string][]setKey] // by key id; nil until the first success
+	keys   atomic.Pointer[loadedKeys] // nil until the first set is loaded
 	demand *rate.Limiter
-	wake   chan struct{} // one slot: fetch now
+	wake   chan struct{} // has one slot; a value requests a fetch
 
 	mu      sync.Mutex
-	fetched chan struct{} // closed and replaced after every fetch, good or bad
-	pending bool          // a fetch is asked for or under way
+	fetched chan struct{} // closed and replaced after every fetch, also a failed one
+	pending bool          // a fetch is requested or running
+	failed  error         // error of the last fetch
+}
+
+// loadedKeys is a key set. It is immutable.
+type loadedKeys struct {
+	byID map[string][]setKey
+	at   time.Time // time of the fetch
 }
 
 type setKey struct {
@@ -51,38 +66,84 @@ type setKey struct {
 	key any
 }
 
-func newKeySet(rawURL string, log *slog.Logger) (*keySet, error) {
-	u, err := url.Parse(rawURL)
+func newKeySet(cfg JWTConfig, log *slog.Logger) (*keySet, error) {
+	u, err := url.Parse(cfg.JWKSURL)
 	if err != nil {
-		return nil, fmt.Errorf("%w: auth.jwt.jwks_url is not a URL", ErrBadConfig) // err would show its password
+		return nil, fmt.Errorf("%w: auth.jwt.jwks_url is not a URL", ErrBadConfig) // err would show the password
 	}
 	if err := allowedJWKS(u); err != nil {
 		return nil, fmt.Errorf("%w: auth.jwt.jwks_url: %w", ErrBadConfig, err)
 	}
-	transport := http.DefaultTransport.(*http.Transport).Clone()
-	transport.DisableKeepAlives = true
-	transport.MaxResponseHeaderBytes = 64 << 10
-	return &keySet{
-		url: rawURL,
-		client: &http.Client{
-			Transport: transport,
-			Timeout:   jwksTimeout,
-			CheckRedirect: func(req *http.Request, via []*http.Request) error {
-				if len(via) >= 3 {
-					return errors.New("more than 3 redirects")
-				}
-				return allowedJWKS(req.URL)
-			},
-		},
+	s := &keySet{
+		url: cfg.JWKSURL, caFile: cfg.JWKSCAFile, file: keySetFile{path: cfg.JWKSCache, url: cfg.JWKSURL},
 		log:     log.With("jwks_url", u.Redacted()),
 		demand:  rate.NewLimiter(rate.Every(jwksOnDemand), 1),
 		wake:    make(chan struct{}, 1),
 		fetched: make(chan struct{}),
 		pending: true, // run begins with a fetch
-	}, nil
+	}
+	if err := s.connect(); err != nil {
+		return nil, err
+	}
+	s.restore()
+	return s, nil
 }
 
-// allowedJWKS refuses what somebody on the way could change.
+// connect replaces the HTTP client by one that trusts the certificate authorities in caFile.
+func (s *keySet) connect() error {
+	trust, err := outbound.TLS(s.caFile)
+	if err != nil {
+		return fmt.Errorf("auth.jwt.jwks_ca_file: %w", err)
+	}
+	transport := http.DefaultTransport.(*http.Transport).Clone()
+	transport.Proxy = func(r *http.Request) (*url.URL, error) { return outbound.Proxy(r.URL) }
+	transport.TLSClientConfig = trust
+	transport.DisableKeepAlives = true
+	transport.MaxResponseHeaderBytes = 64 << 10
+	s.client.Store(&http.Client{
+		Transport: transport,
+		Timeout:   jwksTimeout,
+		CheckRedirect: func(req *http.Request, via []*http.Request) error {
+			if len(via) >= 3 {
+				return errors.New("more than 3 redirects")
+			}
+			return allowedJWKS(req.URL)
+		},
+	})
+	return nil
+}
+
+// restore loads the key set that an earlier run stored, if it is from the same URL.
+func (s *keySet) restore() {
+	body, at, err := s.file.read()
+	if err != nil {
+		s.log.Warn("cannot use the stored key set; logins by token wait for the issuer", "file", s.file.path, "error", err)
+	}
+	if body == nil || err != nil {
+		return
+	}
+	keys, _, err := parseKeySet(body)
+	if err != nil || len(keys) == 0 {
+		s.log.Warn("the stored key set holds no usable key; logins by token wait for the issuer", "file", s.file.path, "error", err)
+		return
+	}
+	s.keys.Store(&loadedKeys{byID: keys, at: at})
+}
+
+// ready returns an error with the reason until a key set is loaded.
+func (s *keySet) ready() error {
+	if s.keys.Load() != nil {
+		return nil
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.failed == nil {
+		return errors.New("the keys of auth.jwt.jwks_url are not loaded yet")
+	}
+	return fmt.Errorf("the keys of auth.jwt.jwks_url cannot be loaded: %w", s.failed)
+}
+
+// allowedJWKS refuses URLs whose response could be changed in transit.
 func allowedJWKS(u *url.URL) error {
 	switch {
 	case u.Host == "":
@@ -105,13 +166,14 @@ func (s *keySet) run(ctx context.Context) {
 	retry := jwksRetry
 	for {
 		next := jwksRefresh
-		if err := s.fetch(ctx); err != nil && ctx.Err() == nil {
+		err := s.fetch(ctx)
+		if err != nil && ctx.Err() == nil {
 			next, retry = retry, min(2*retry, jwksRefresh)
-			s.log.Warn("cannot fetch the key set; the last one stays in force", "error", err, "retry_in", next)
+			s.warn(err, next)
 		} else {
 			retry = jwksRetry
 		}
-		s.done()
+		s.done(err)
 		timer := time.NewTimer(next)
 		select {
 		case <-ctx.Done():
@@ -124,16 +186,31 @@ func (s *keySet) run(ctx context.Context) {
 	}
 }
 
-// done tells everybody who waits that a fetch is over.
-func (s *keySet) done() {
+// warn logs a failed fetch and its effect on logins.
+func (s *keySet) warn(err error, next time.Duration) {
+	log := s.log.With("error", err, "retry_in", next)
+	switch keys := s.keys.Load(); {
+	case keys == nil:
+		log.Warn("cannot fetch the key set; logins by token fail until it is loaded")
+	case clock.Since(keys.at) > jwksOld:
+		log.Warn("cannot fetch the key set; the last one is old, so keys that the issuer has withdrawn are still accepted",
+			"fetched_at", keys.at)
+	default:
+		log.Warn("cannot fetch the key set; the last one stays in force", "fetched_at", keys.at)
+	}
+}
+
+// done wakes the logins that wait for a fetch.
+func (s *keySet) done(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.failed = err
 	close(s.fetched)
 	s.fetched = make(chan struct{})
 	s.pending = false
 }
 
-// fetch replaces the key set by the one the URL holds now. Keys that cannot verify a token here are left out.
+// fetch replaces the key set by the current one of the URL. It skips keys that cannot verify a token here.
 func (s *keySet) fetch(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, jwksTimeout)
 	defer cancel()
@@ -142,10 +219,10 @@ func (s *keySet) fetch(ctx context.Context) error {
 		return err
 	}
 	req.Header.Set("Accept", "application/jwk-set+json, application/json")
-	resp, err := s.client.Do(req)
+	resp, err := s.client.Load().Do(req)
 	if err != nil {
 		if ue := (*url.Error)(nil); errors.As(err, &ue) {
-			err = ue.Err // without the URL, which may hold a password
+			err = ue.Err // without the URL, which may contain a password
 		}
 		return err
 	}
@@ -160,18 +237,25 @@ func (s *keySet) fetch(ctx context.Context) error {
 	if len(body) > maxJWKS {
 		return fmt.Errorf("larger than %d bytes", maxJWKS)
 	}
+	if body, err = textfile.UTF8(body); err != nil {
+		return err
+	}
 	keys, skipped, err := parseKeySet(body)
 	if err != nil {
 		return err
 	}
 	if len(keys) == 0 {
-		s.log.Warn("the key set holds no key that can verify a token", "left_out", skipped)
+		return fmt.Errorf("%w; %d were left out", errNoKeys, skipped)
 	}
-	s.keys.Store(&keys)
+	now := clock.Now()
+	s.keys.Store(&loadedKeys{byID: keys, at: now})
+	if err := s.file.write(body, now); err != nil {
+		s.log.Warn("cannot store the key set for the next start", "file", s.file.path, "error", err)
+	}
 	return nil
 }
 
-// parseKeySet reads a JWK set. Symmetric keys are always left out: in a public document they are no secret.
+// parseKeySet parses a JWK set. It skips symmetric keys, since a key in a public document is not secret.
 func parseKeySet(body []byte) (keys map[string][]setKey, skipped int, err error) {
 	var doc struct {
 		Keys []json.RawMessage `json:"keys"`
@@ -187,6 +271,7 @@ func parseKeySet(body []byte) (keys map[string][]setKey, skipped int, err error)
 		if i >= maxJWKSKeys {
 			return keys, skipped + len(doc.Keys) - i, nil
 		}
+		raw = withOldName(raw)
 		jwk, err := jwkset.NewJWKFromRawJSON(raw, jwkset.JWKMarshalOptions{}, jwkset.JWKValidateOptions{})
 		if err != nil {
 			skipped++
@@ -203,14 +288,28 @@ func parseKeySet(body []byte) (keys map[string][]setKey, skipped int, err error)
 	return keys, skipped, nil
 }
 
-// find returns the keys that may have signed a token of this algorithm and key id: those with the id, or all of the
-// algorithm for a token without one. loaded is false until there was a first key set.
+// withOldName renames the algorithm Ed25519 (RFC 9864) in a JWK to EdDSA, the name that the library knows.
+func withOldName(raw json.RawMessage) json.RawMessage {
+	var jwk map[string]json.RawMessage
+	if json.Unmarshal(raw, &jwk) != nil || string(jwk["alg"]) != `"`+algEd25519+`"` {
+		return raw
+	}
+	jwk["alg"] = json.RawMessage(`"` + algEdDSA + `"`)
+	b, err := json.Marshal(jwk)
+	if err != nil {
+		return raw
+	}
+	return b
+}
+
+// find returns the keys that may have signed a token with this algorithm and key id. Without a key id these are all
+// keys of the algorithm. loaded is false until a key set is loaded.
 func (s *keySet) find(alg, kid string) (keys []any, loaded bool) {
 	set := s.keys.Load()
 	if set == nil {
 		return nil, false
 	}
-	for id, candidates := range *set {
+	for id, candidates := range set.byID {
 		for _, k := range candidates {
 			if k.alg == alg && (kid == "" || kid == id) {
 				keys = append(keys, k.key)
@@ -220,8 +319,8 @@ func (s *keySet) find(alg, kid string) (keys []any, loaded bool) {
 	return keys, true
 }
 
-// refresh waits for the fetch under way, or for a new one if there has been none lately, but not for long. It
-// returns false at once when the set is as fresh as it may get.
+// refresh waits a short time for the running fetch, or starts one if the last is not too recent. It returns false at
+// once if no fetch is allowed yet.
 func (s *keySet) refresh(ctx context.Context) bool {
 	s.mu.Lock()
 	if !s.pending {
@@ -245,7 +344,7 @@ func (s *keySet) refresh(ctx context.Context) bool {
 	return false
 }
 
-// refreshSoon asks for a fetch without waiting for it.
+// refreshSoon requests a fetch and does not wait for it.
 func (s *keySet) refreshSoon() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -254,7 +353,7 @@ func (s *keySet) refreshSoon() {
 	}
 }
 
-// wakeLocked hands run a fetch to do; mu is held. A slot still full from before serves as well.
+// wakeLocked requests a fetch from run; mu must be held. A value that is still in the slot has the same effect.
 func (s *keySet) wakeLocked() {
 	s.pending = true
 	select {

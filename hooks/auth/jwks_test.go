@@ -41,7 +41,7 @@ func jwkEd(kid string) map[string]any {
 	return map[string]any{"kty": "OKP", "kid": kid, "crv": "Ed25519", "x": raw64(edPub)}
 }
 
-// issuer is a JWKS server whose answer can be changed.
+// issuer is a JWKS server with a configurable response.
 type issuer struct {
 	*httptest.Server
 	hits atomic.Int64
@@ -85,8 +85,10 @@ func TestKeySet(t *testing.T) {
 	encryption["use"] = "enc"
 	otherAlg := jwkRSA("rs512")
 	otherAlg["alg"] = "RS512"
+	named := jwkEd("d2")
+	named["alg"] = "Ed25519"
 	broken := map[string]any{"kty": "RSA", "kid": "broken", "n": "!", "e": "AQAB"}
-	idp := newIssuer(t, broken, oct, encryption, otherAlg, jwkRSA("r1"), jwkEC("e1", &ecKey.PublicKey), jwkEd("d1"), jwkEd("same"), jwkRSA("same"))
+	idp := newIssuer(t, broken, oct, encryption, otherAlg, jwkRSA("r1"), jwkEC("e1", &ecKey.PublicKey), jwkEd("d1"), named, jwkEd("same"), jwkRSA("same"))
 	c := newChain(t, Config{JWT: JWTConfig{JWKSURL: idp.URL}})
 	for _, tt := range []struct {
 		name, token, want string
@@ -94,6 +96,8 @@ func TestKeySet(t *testing.T) {
 		{"RS256", mint(t, "RS256", rsaKey, with(), "kid", "r1"), ""},
 		{"ES256", mint(t, "ES256", ecKey, with(), "kid", "e1"), ""},
 		{"EdDSA", mint(t, "EdDSA", edKey, with(), "kid", "d1"), ""},
+		{"Ed25519", mint(t, "EdDSA", edKey, with(), "kid", "d1", "alg", "Ed25519"), ""},
+		{"Ed25519 of a key for Ed25519", mint(t, "EdDSA", edKey, with(), "kid", "d2", "alg", "Ed25519"), ""},
 		{"two keys of one id", mint(t, "EdDSA", edKey, with(), "kid", "same"), ""},
 		{"without key id", mint(t, "ES256", ecKey, with()), ""},
 		{"key id of another kind of key", mint(t, "RS256", rsaKey, with(), "kid", "e1"), "key id is not in the key set"},
@@ -115,14 +119,14 @@ func TestKeySet(t *testing.T) {
 			}
 		})
 	}
-	// The first fetch, and one more for all the unknown key ids together.
+	// One fetch at the start, and one more for all unknown key ids together.
 	if n := idp.hits.Load(); n > 2 {
 		t.Errorf("%d requests", n)
 	}
 }
 
-// TestKeySetChange: a token with a new key id is good at once, without waiting for the regular refresh; a key that was
-// withdrawn is bad after the next fetch.
+// TestKeySetChange checks that a token with a new key id is accepted at once, without waiting for the regular refresh.
+// A withdrawn key is refused after the next fetch.
 func TestKeySetChange(t *testing.T) {
 	idp := newIssuer(t, jwkRSA("old"))
 	c := newChain(t, Config{JWT: JWTConfig{JWKSURL: idp.URL}})
@@ -147,8 +151,8 @@ func TestKeySetChange(t *testing.T) {
 	wantRefusal(t, err, CodeUnauthenticated, "key id is not in the key set")
 }
 
-// TestKeySetOutOfReach: the start does not wait; until there was a first set, tokens are refused for now only; later
-// the last good set stays in force.
+// TestKeySetOutOfReach checks that the start does not wait for the key set. Until the first set is loaded, tokens are
+// refused with a retry time. Later the last valid set stays in use.
 func TestKeySetOutOfReach(t *testing.T) {
 	idp := newIssuer(t)
 	idp.answer(http.StatusBadGateway, []byte("<html>"))
@@ -158,10 +162,21 @@ func TestKeySetOutOfReach(t *testing.T) {
 	if r := wantRefusal(t, err, CodeNoQuorum, "cannot be reached yet"); r.RetryAfter <= 0 {
 		t.Error("no RetryAfter")
 	}
+	if err := c.KeysReady(); err == nil || !strings.Contains(err.Error(), "502") {
+		t.Errorf("ready without keys: %v", err)
+	}
+	idp.answer(200, []byte(`{"keys":[]}`))
+	refetch(t, c)
+	if err := c.KeysReady(); err == nil || !strings.Contains(err.Error(), "no key") {
+		t.Errorf("ready with an empty key set: %v", err)
+	}
 	idp.set(jwkRSA("r1"))
 	refetch(t, c)
 	if _, err := c.VerifyToken(t.Context(), token); err != nil {
 		t.Fatal(err)
+	}
+	if err := c.KeysReady(); err != nil {
+		t.Error(err)
 	}
 	for name, answer := range map[string]struct {
 		status int
@@ -171,6 +186,8 @@ func TestKeySetOutOfReach(t *testing.T) {
 		"not JSON":       {200, `<html>`},
 		"no keys member": {200, `{}`},
 		"too large":      {200, `{"keys":[],"pad":"` + strings.Repeat("x", maxJWKS) + `"}`},
+		"an empty set":   {200, `{"keys":[]}`},
+		"no usable key":  {200, `{"keys":[{"kty":"oct","k":"AAAA"}]}`},
 	} {
 		idp.answer(answer.status, []byte(answer.body))
 		refetch(t, c)
@@ -178,20 +195,20 @@ func TestKeySetOutOfReach(t *testing.T) {
 			t.Errorf("after %s: %v", name, err)
 		}
 	}
-	idp.answer(200, []byte(`{"keys":[]}`)) // withdrawn on purpose
+	idp.set(jwkEd("d1")) // without r1
 	refetch(t, c)
 	_, err = c.VerifyToken(t.Context(), token)
 	wantRefusal(t, err, CodeUnauthenticated, "not in the key set")
 }
 
-// refetch makes the chain fetch its key set now and waits until it has.
+// refetch makes the chain fetch its key set and waits for the result.
 func refetch(t *testing.T, c *Chain) {
 	t.Helper()
 	c.jwks.demand.SetLimit(rate.Inf)
 	if !c.jwks.refresh(t.Context()) {
 		t.Fatal("no fetch")
 	}
-	if c.jwks.refresh(t.Context()) { // the one before may have been under way since before the change
+	if c.jwks.refresh(t.Context()) { // the first fetch may have begun before the change
 		return
 	}
 	t.Fatal("no second fetch")
@@ -215,11 +232,11 @@ func TestKeySetSilentServer(t *testing.T) {
 	defer cancel()
 	_, err = c.VerifyToken(ctx, mint(t, "RS256", rsaKey, with(), "kid", "r1"))
 	wantRefusal(t, err, CodeNoQuorum, "cannot be reached yet")
-	c.Close() // ends the request under way
+	c.Close() // cancels the running request
 }
 
 func TestKeySetRedirects(t *testing.T) {
-	s, err := newKeySet("https://idp.example/keys", slog.New(slog.DiscardHandler))
+	s, err := newKeySet(JWTConfig{JWKSURL: "https://idp.example/keys"}, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -231,10 +248,10 @@ func TestKeySetRedirects(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := s.client.CheckRedirect(&http.Request{URL: u}, make([]*http.Request, 1)); (err == nil) != allowed {
+		if err := s.client.Load().CheckRedirect(&http.Request{URL: u}, make([]*http.Request, 1)); (err == nil) != allowed {
 			t.Errorf("%s: %v", to, err)
 		}
-		if err := s.client.CheckRedirect(&http.Request{URL: u}, make([]*http.Request, 3)); err == nil {
+		if err := s.client.Load().CheckRedirect(&http.Request{URL: u}, make([]*http.Request, 3)); err == nil {
 			t.Errorf("a third redirect to %s is followed", to)
 		}
 	}

@@ -12,6 +12,8 @@ import (
 	"fmt"
 
 	"github.com/golang-jwt/jwt/v5"
+
+	"github.com/madang-chat/madang/internal/textfile"
 )
 
 const (
@@ -21,19 +23,25 @@ const (
 	maxKeyFile = 1 << 20
 )
 
-// methods is every algorithm a token may have. Each key verifies one of them, see algorithmOf; "none" and the others
-// are not here, so there is nothing to switch off.
+// methods has all accepted algorithms. Each key verifies only one of them; see algorithmOf. Algorithms that are not in
+// this map, such as "none", are refused.
 var methods = map[string]jwt.SigningMethod{
-	"HS256": jwt.SigningMethodHS256,
-	"RS256": jwt.SigningMethodRS256,
-	"ES256": jwt.SigningMethodES256,
-	"EdDSA": jwt.SigningMethodEdDSA,
+	"HS256":  jwt.SigningMethodHS256,
+	"RS256":  jwt.SigningMethodRS256,
+	"ES256":  jwt.SigningMethodES256,
+	algEdDSA: jwt.SigningMethodEdDSA,
 }
 
-// keyring holds the keys of auth.jwt that come from files, by the algorithm each verifies. It is immutable.
+// Two names of one algorithm. RFC 9864 deprecates the first.
+const (
+	algEdDSA   = "EdDSA"
+	algEd25519 = "Ed25519"
+)
+
+// keyring has the keys of auth.jwt that come from files, by algorithm. It is immutable.
 type keyring map[string][]any
 
-// loadKeys reads the key files that are configured.
+// loadKeys reads the configured key files.
 func loadKeys(cfg JWTConfig) (keyring, error) {
 	ring := keyring{}
 	if cfg.HMACSecretFile != "" {
@@ -41,7 +49,7 @@ func loadKeys(cfg JWTConfig) (keyring, error) {
 		if err != nil {
 			return nil, fmt.Errorf("auth.jwt.hmac_secret_file: %w", err)
 		}
-		ring["HS256"] = []any{secret}
+		ring["HS256"] = formsOf(secret)
 	}
 	if cfg.PublicKeyFile != "" {
 		keys, err := readPublicKeys(cfg.PublicKeyFile)
@@ -59,19 +67,34 @@ func loadKeys(cfg JWTConfig) (keyring, error) {
 	return ring, nil
 }
 
-// ReadSecretFile reads an HMAC secret: the bytes of the file without one line end after them. ErrBadKey: they are
-// fewer than 32, or a PEM file, which is no secret.
+// ReadSecretFile reads an HMAC secret: the content of the file without one line break at the end. It returns ErrBadKey
+// if the secret has fewer than 32 bytes or is a PEM file.
 func ReadSecretFile(path string) ([]byte, error) {
 	secret, err := readLimited(path, maxKeyFile)
 	if err != nil {
 		return nil, err
 	}
-	secret = bytes.TrimSuffix(secret, []byte("\n"))
-	secret = bytes.TrimSuffix(secret, []byte("\r"))
+	secret = trimLineBreak(secret)
 	if err := checkSecret(secret); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	return secret, nil
+}
+
+func trimLineBreak(b []byte) []byte {
+	return bytes.TrimSuffix(bytes.TrimSuffix(b, []byte("\n")), []byte("\r"))
+}
+
+// formsOf returns the keys of a secret: its bytes and, if an editor saved it with a byte order mark, also its text. The
+// issuer of the tokens may have read the same file in either way.
+func formsOf(secret []byte) []any {
+	keys := []any{secret}
+	if text, err := textfile.UTF8(secret); err == nil && len(text) != len(secret) {
+		if text = trimLineBreak(text); checkSecret(text) == nil {
+			keys = append(keys, text)
+		}
+	}
+	return keys
 }
 
 func checkSecret(secret []byte) error {
@@ -85,11 +108,15 @@ func checkSecret(secret []byte) error {
 	return nil
 }
 
-// readPublicKeys reads all public keys and certificates of a PEM file; several of them serve a change of keys.
+// readPublicKeys reads all public keys and certificates of a PEM file. A file has several while keys are rotated.
 func readPublicKeys(path string) ([]crypto.PublicKey, error) {
-	rest, err := readLimited(path, maxKeyFile)
+	data, err := readLimited(path, maxKeyFile)
 	if err != nil {
 		return nil, err
+	}
+	rest, err := textfile.UTF8(data)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	var keys []crypto.PublicKey
 	for {
@@ -130,7 +157,7 @@ func publicKey(block *pem.Block) (crypto.PublicKey, error) {
 	return nil, fmt.Errorf("%w: PEM block %q is neither PUBLIC KEY nor CERTIFICATE", ErrBadKey, block.Type)
 }
 
-// algorithmOf returns the one algorithm a public key verifies here.
+// algorithmOf returns the only algorithm for which a public key is used here.
 func algorithmOf(key crypto.PublicKey) (string, error) {
 	switch key := key.(type) {
 	case *rsa.PublicKey:
@@ -144,7 +171,7 @@ func algorithmOf(key crypto.PublicKey) (string, error) {
 		}
 		return "ES256", nil
 	case ed25519.PublicKey:
-		return "EdDSA", nil
+		return algEdDSA, nil
 	}
 	return "", fmt.Errorf("%w: keys of type %T are not accepted (RSA, ECDSA P-256 and Ed25519 are)", ErrBadKey, key)
 }

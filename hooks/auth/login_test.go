@@ -38,7 +38,7 @@ func TestLogin(t *testing.T) {
 		wantRefusal(t, err, CodeUnauthenticated, "")
 	}
 
-	// The token ends with the user.
+	// The token becomes invalid when its user is removed.
 	token, _, _, err := c.Login(ctx, "alice", "one", home)
 	if err != nil {
 		t.Fatal(err)
@@ -60,7 +60,7 @@ func TestLoginUnderTrust(t *testing.T) {
 	if got, err := c.VerifyToken(t.Context(), token); err != nil || got != id {
 		t.Errorf("%+v, %v", got, err)
 	}
-	// The same token where nobody is trusted, though the user exists and the secret is the same.
+	// The same token is refused without Trust, although the user exists and the secret is the same.
 	strict := newChain(t, Config{UsersFile: cheapUsers(t, map[string]string{"admin": "x"})})
 	_, err = strict.VerifyToken(t.Context(), token)
 	wantRefusal(t, err, CodeUnauthenticated, "")
@@ -87,7 +87,7 @@ func TestGuestToken(t *testing.T) {
 	if _, user2, expires, err := c.GuestToken("", 0); err != nil || user2 == user || clock.Until(expires) < 29*24*time.Hour {
 		t.Errorf("without name and ttl: %q, %v, %v", user2, expires, err)
 	}
-	for _, name := range []string{strings.Repeat("x", 65), "a\nb", "a\x00", " ", "\xff", "a\u202eb", "a\u2028b"} {
+	for _, name := range []string{strings.Repeat("x", 65), "a\nb", "a\x00", " ", "\xff", "a\u202eb", "a\u2028b", "\u3164", "\u200b", "\u2800", "\u2060\ufe0f"} {
 		_, _, _, err := c.GuestToken(name, time.Hour)
 		wantRefusal(t, err, CodeBadPayload, "display name")
 	}
@@ -107,7 +107,8 @@ func TestGuestToken(t *testing.T) {
 	wantRefusal(t, err, CodeUnauthenticated, "guests are not admitted")
 }
 
-// TestSecretNotKnownYet: before the cluster's secret has arrived, what hangs on it is refused for now, the rest works.
+// TestSecretNotKnownYet checks a node that does not know the cluster's secret yet. Logins that need the secret are
+// refused with a retry time; all others work.
 func TestSecretNotKnownYet(t *testing.T) {
 	var mu sync.Mutex
 	var secret []byte
@@ -147,5 +148,3 @@ func TestSecretNotKnownYet(t *testing.T) {
 		t.Errorf("once the secret is known: %v", err)
 	}
 }
-
-// TestNothingLeaks: no password and no token in errors or logs, whatever happens.

@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// lru is a map of bounded size that forgets what was not used for longest. It is safe for concurrent use.
+// lru is a map of limited size that removes the least recently used entry. It is safe for concurrent use.
 type lru[K comparable, V any] struct {
 	limit int
 
@@ -23,7 +23,7 @@ func newLRU[K comparable, V any](limit int) *lru[K, V] {
 	return &lru[K, V]{limit: limit, order: list.New(), byKey: map[K]*list.Element{}}
 }
 
-// get returns the value of key and counts as a use of it.
+// get returns the value of key and marks it as used.
 func (c *lru[K, V]) get(key K) (value V, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -35,7 +35,7 @@ func (c *lru[K, V]) get(key K) (value V, ok bool) {
 	return e.Value.(*lruEntry[K, V]).value, true
 }
 
-// update sets the value of key to change(old value); had tells whether there was one. change runs under the lock.
+// update sets the value of key to change(old value). had is false if there was no value. change runs under the lock.
 func (c *lru[K, V]) update(key K, change func(old V, had bool) V) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

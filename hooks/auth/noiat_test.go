@@ -8,7 +8,8 @@ import (
 	"github.com/madang-chat/madang/storage"
 )
 
-// A token that does not say when it was issued is told so after a logout: it can never be newer.
+// After a logout the error for a token without iat names the missing claim, because such a token can never become valid
+// again.
 func TestTokensWithoutIssueTimeAreToldSo(t *testing.T) {
 	u := &storage.User{EndedAll: 1, NotBefore: 1000}
 	for issued, want := range map[time.Time]string{{}: "no iat", time.Unix(1, 0): "logged out"} {

@@ -10,23 +10,25 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 )
 
-// provenMemory bounds the passwords remembered as right; at about 200 bytes each.
+// provenMemory limits the number of cached passwords. Each takes about 200 bytes.
 const provenMemory = 65_536
 
-// proven remembers for a short time which passwords were right, so that 10,000 devices that come back at once do not
-// cost 10,000 memory-hard hashes. What it holds of a password is an HMAC under a key that this process drew at random
-// and never shows; that is worth as much as the process's memory, where the password itself has just been. Only right
-// answers are remembered: a wrong guess always pays the full hash and always counts for the back-off, which is asked
-// first. The stored hash is part of the key, so an entry ends with the password it belongs to.
+// proven caches for a short time which passwords were right. Without it, 10,000 devices that reconnect at once would
+// cost 10,000 memory-hard hashes.
+//
+// A password is stored as an HMAC under a random key that never leaves this process. Reading the entries thus requires
+// access to the process's memory, which has held the password itself. Only right passwords are cached: a wrong one
+// always costs a full hash and counts for the back-off, which is checked first. The stored hash is part of the key, so
+// a new password invalidates the entry.
 type proven struct {
 	ttl  time.Duration
 	key  [32]byte
-	seen *lru[provenKey, time.Time] // -> end
+	seen *lru[provenKey, time.Time] // value: end of the entry
 }
 
 type provenKey [sha256.Size]byte
 
-// newProven returns nil, which remembers nothing, for a ttl of 0 or less.
+// newProven returns nil, which caches nothing, for a ttl of 0 or less.
 func newProven(ttl time.Duration) *proven {
 	if ttl <= 0 {
 		return nil
@@ -47,7 +49,7 @@ func (p *proven) keyOf(login string, password []byte, h *passwordHash) provenKey
 	return provenKey(mac.Sum(nil))
 }
 
-// has reports whether the password was found right less than ttl ago.
+// has reports whether the password was verified less than ttl ago.
 func (p *proven) has(login string, password []byte, h *passwordHash) bool {
 	if p == nil {
 		return false
@@ -61,7 +63,7 @@ func (p *proven) has(login string, password []byte, h *passwordHash) bool {
 	return ok
 }
 
-// add remembers the password as right. It is never prolonged by use, only by the next full check.
+// add caches a password as right. Only the next full check prolongs the entry, not its use.
 func (p *proven) add(login string, password []byte, h *passwordHash) {
 	if p == nil {
 		return

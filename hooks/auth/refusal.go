@@ -5,24 +5,25 @@ import (
 	"time"
 )
 
-// Codes of a Refusal, as the wire contract names them.
+// Codes of a Refusal, which are error codes of the API.
 const (
-	CodeUnauthenticated = "unauthenticated" // wrong or missing credentials; do not try again unchanged
+	CodeUnauthenticated = "unauthenticated" // wrong or missing credentials; do not retry unchanged
 	CodeTokenExpired    = "token_expired"   // get a new token
-	CodeRateLimited     = "rate_limited"    // try again after RetryAfter
-	CodeNoQuorum        = "no_quorum"       // this node cannot check it yet; try again after RetryAfter
-	CodeForbidden       = "forbidden"       // switched off by configuration
+	CodeRateLimited     = "rate_limited"    // retry after RetryAfter
+	CodeNoQuorum        = "no_quorum"       // this node cannot check it yet; retry after RetryAfter
+	CodeForbidden       = "forbidden"       // disabled by the configuration
 	CodeBadPayload      = "bad_payload"     // an argument breaks a rule
 )
 
 var (
-	// ErrBadName means that a login, user or namespace breaks the grammar.
+	// ErrBadName means that a login, user or namespace is invalid.
 	ErrBadName = errors.New("invalid name")
-	// ErrBadHash means that a stored password hash is of no known form or asks for more than it may cost.
+	// ErrBadHash means that the format of a stored password hash is unknown, or its cost too high.
 	ErrBadHash = errors.New("invalid password hash")
 	// ErrBadPassword means that a password cannot be stored: empty or too long.
 	ErrBadPassword = errors.New("invalid password")
-	// ErrChanged means that a users file changed on disk between Load and Save. Nothing was written; load it again.
+	// ErrChanged means that a users file changed on disk between Load and Save. Nothing was written; load the file
+	// again.
 	ErrChanged = errors.New("the file was changed by somebody else meanwhile")
 	// ErrNoUser means that the users file has no such user.
 	ErrNoUser = errors.New("no such user")
@@ -32,8 +33,8 @@ var (
 	ErrBadConfig = errors.New("invalid configuration")
 )
 
-// Refusal is the error for everybody who is not let in. Title is one sentence that may be shown to the client: it says
-// what is wrong and holds no secret. RetryAfter, when set, is when the same credentials may be tried again.
+// Refusal is the error for a refused login or request. Title is one sentence that may be shown to the client: it names
+// the problem and contains no secret. RetryAfter, if set, is when the same credentials may be tried again.
 type Refusal struct {
 	Code       string
 	Title      string
@@ -47,5 +48,6 @@ func refuse(code, title string) *Refusal { return &Refusal{Code: code, Title: ti
 
 func unauthenticated(title string) *Refusal { return refuse(CodeUnauthenticated, title) }
 
-// errWrongPassword is the one answer to a wrong password, an unknown user and a password no user can have.
+// errWrongPassword is the same error for a wrong password, an unknown user and an invalid password, so that it does not
+// reveal which.
 func errWrongPassword() *Refusal { return unauthenticated("unknown user or wrong password") }

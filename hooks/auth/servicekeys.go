@@ -11,25 +11,27 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+
+	"github.com/madang-chat/madang/internal/textfile"
 )
 
-// Scope is what a service key may do. A key acts as svc~name.
+// Scope is a set of rights of a service key. A key acts as the user svc~name.
 type Scope uint16
 
-// Scopes. Each is for all of the key's namespace.
+// Scopes. Each applies to the whole namespace of the key.
 const (
-	ScopeAdmin     Scope = 1 << iota // everything an admin of the namespace may
+	ScopeAdmin     Scope = 1 << iota // everything that an admin of the namespace may do
 	ScopeSendAs                      // send messages, as itself and, with the header Madang-As, as any user
 	ScopeUsers                       // register, change and delete users
-	ScopeRooms                       // make, change and delete rooms, and their members
-	ScopeModerate                    // what operators of rooms may
-	ScopeBroadcast                   // write to everybody
-	ScopeRead                        // read every room, as an auditor does
+	ScopeRooms                       // create, change and delete rooms, and their members
+	ScopeModerate                    // everything that operators of rooms may do
+	ScopeBroadcast                   // send messages to all users
+	ScopeRead                        // read every room, like an auditor
 )
 
 var scopeNames = []string{"admin", "send_as", "users", "rooms", "moderate", "broadcast", "read"}
 
-// String returns the names of the scopes, with commas between them.
+// String returns the names of the scopes, separated by commas.
 func (s Scope) String() string {
 	var out []string
 	for i, n := range scopeNames {
@@ -40,7 +42,7 @@ func (s Scope) String() string {
 	return strings.Join(out, ",")
 }
 
-// ParseScopes reads names with commas between them. At least one is needed.
+// ParseScopes parses names separated by commas. At least one is required.
 func ParseScopes(text string) (s Scope, err error) {
 	for name := range strings.SplitSeq(text, ",") {
 		i := slices.Index(scopeNames, name)
@@ -52,7 +54,8 @@ func ParseScopes(text string) (s Scope, err error) {
 	return s, nil
 }
 
-// May reports whether a service key has a scope, or all; for anybody else the rules of users hold, and it is true.
+// May reports whether a service key has the scope s or admin. For users it returns true, since other rules apply to
+// them.
 func (id Identity) May(s Scope) bool {
 	return !id.Service || id.Scopes&(s|ScopeAdmin) != 0
 }
@@ -73,8 +76,8 @@ type serviceKey struct {
 	sum             [sha256.Size]byte
 }
 
-// NewServiceKey draws a key, which is shown to nobody again, and the line of auth.service_keys_file that lets it in. The error
-// is ErrBadName or ErrBadConfig.
+// NewServiceKey returns a new random key, and the line of auth.service_keys_file that admits it. The key itself is not
+// stored anywhere. The error is ErrBadName or ErrBadConfig.
 func NewServiceKey(name, namespace string, scopes Scope) (key, line string, err error) {
 	raw := make([]byte, serviceKeyBytes)
 	rand.Read(raw) // never fails
@@ -85,7 +88,7 @@ func NewServiceKey(name, namespace string, scopes Scope) (key, line string, err 
 	return key, line, err
 }
 
-// parseServiceKey reads "name namespace scope,scope sha256".
+// parseServiceKey parses "name namespace scope,scope sha256".
 func parseServiceKey(line string) (k serviceKey, err error) {
 	f := strings.Fields(line)
 	if len(f) != 4 {
@@ -109,12 +112,15 @@ func parseServiceKey(line string) (k serviceKey, err error) {
 	return k, nil
 }
 
-// loadServiceKeys reads a file of service keys: one a line, blank lines and those that begin with # are comments. The error
-// names file and line of everything that is wrong, and quotes no line.
+// loadServiceKeys reads a file with one service key per line. It skips blank lines and lines that begin with #. The
+// error names the file and line of every fault, and quotes no line.
 func loadServiceKeys(path string, log *slog.Logger) ([]serviceKey, error) {
 	data, err := readLimited(path, maxServiceFile)
 	if err != nil {
 		return nil, err
+	}
+	if data, err = textfile.UTF8(data); err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	var keys []serviceKey
 	var faults []error
@@ -145,10 +151,11 @@ func loadServiceKeys(path string, log *slog.Logger) ([]serviceKey, error) {
 	return keys, errors.Join(faults...)
 }
 
-// looksLikeServiceKey reports whether a token is meant as a service key.
+// looksLikeServiceKey reports whether a token has the prefix of a service key.
 func looksLikeServiceKey(s string) bool { return strings.HasPrefix(s, serviceKeyPrefix) }
 
-// service returns whom a service key belongs to. Every key of the file is compared, whichever matches.
+// service returns the identity of a service key. It always compares all keys of the file, so that the time reveals
+// nothing.
 func (c *Chain) service(key string) (Identity, error) {
 	sum := sha256.Sum256([]byte(key))
 	return c.serviceOf(sum)
@@ -172,7 +179,7 @@ func (c *Chain) serviceOf(sum [sha256.Size]byte) (Identity, error) {
 	}, nil
 }
 
-// recheckService returns what the key of an open connection may do now.
+// recheckService returns the current rights of the key of an open connection.
 func (c *Chain) recheckService(id Identity) (Identity, error) {
 	var sum [sha256.Size]byte
 	if _, err := hex.Decode(sum[:], []byte(id.TokenID)); err != nil {
@@ -186,7 +193,8 @@ func (c *Chain) recheckService(id Identity) (Identity, error) {
 	return now, nil
 }
 
-// recheckAs returns what a user as whom a key acts may do now: what the key may, while it may act at all.
+// recheckAs returns the current rights of a user for whom a key acts. These are the key's scopes. It refuses if the key
+// may no longer act for users.
 func (c *Chain) recheckAs(id Identity) (Identity, error) {
 	key, err := c.recheckService(Identity{TokenID: id.Key})
 	if err != nil {
@@ -199,8 +207,8 @@ func (c *Chain) recheckAs(id Identity) (Identity, error) {
 	return id, nil
 }
 
-// As returns the user as whom a service key acts: one of its namespace, named alone or with it. The user keeps no role, and what
-// the key may read stays what the key may. The error is a *Refusal.
+// As returns the identity of a user for whom a service key acts. The login is "user" or "ns/user", in the namespace of
+// the key. The user's roles do not apply, and reading requires the scope of the key. The error is a *Refusal.
 func (c *Chain) As(id Identity, login string) (Identity, error) {
 	if !id.Service || !id.May(ScopeSendAs) {
 		return Identity{}, refuse(CodeForbidden, "to act as a user takes a service key with the scope send_as")

@@ -48,7 +48,7 @@ func TestServiceKeys(t *testing.T) {
 	if now, err := c.Recheck(as); err != nil || now != as {
 		t.Errorf("%+v, %v, want %+v", now, err, as)
 	}
-	// A key that is taken out is gone with the reload; one whose scopes change has others.
+	// After a reload a removed key is refused, and a key with changed scopes has the new ones.
 	if err := os.WriteFile(path, []byte(strings.Replace(line, "send_as,users", "read", 1)), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -66,7 +66,7 @@ func TestServiceKeys(t *testing.T) {
 	}
 }
 
-// A line that is wrong is named by its number, and what stands in it is not shown.
+// The error for an invalid line has its number, but not its content.
 func TestServiceKeyFileFaults(t *testing.T) {
 	_, line, _ := NewServiceKey("game", "chat", ScopeRead)
 	for bad, says := range map[string]string{

@@ -10,29 +10,29 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode"
-	"unicode/utf8"
 
 	"github.com/golang-jwt/jwt/v5"
+
+	"github.com/madang-chat/madang/internal/text"
 )
 
 const (
 	maxToken = 8 << 10
 	maxKeyID = 256
-	leeway   = 30 * time.Second // for nbf and iat: clocks differ; exp is taken as it is
+	leeway   = 30 * time.Second // for nbf and iat, since clocks differ; exp is exact
 	maxTime  = 1 << 53          // seconds
 )
 
-// token is a JWT taken apart; nothing in it is believed before its signature is.
+// token is a parsed JWT. Its content must not be trusted before the signature is verified.
 type token struct {
 	alg, kid  string
-	signed    string // header and payload as they stand in the token
+	signed    string // header and payload as encoded in the token
 	payload   string
 	signature []byte
 }
 
-// looksLikeToken reports whether a password is meant as a JWT: three dot-separated parts of base64url, the first of
-// them a JSON object. A password that merely has two dots is none.
+// looksLikeToken reports whether a password has the form of a JWT. That is three parts in base64url, separated by dots,
+// of which the first is a JSON object. Other passwords with two dots are ordinary passwords.
 func looksLikeToken(password []byte) bool {
 	header, rest, ok := bytes.Cut(password, []byte{'.'})
 	if !ok || bytes.Count(rest, []byte{'.'}) != 1 || !base64URL(header) {
@@ -56,8 +56,8 @@ func base64URL(b []byte) bool {
 	return len(b) > 0
 }
 
-// decodeObject decodes base64url of one JSON object, nil for anything else. Names are matched exactly, so "Roles" is
-// not "roles".
+// decodeObject decodes a JSON object in base64url, and returns nil for anything else. Names are case-sensitive: "Roles"
+// is not "roles".
 func decodeObject(s string) map[string]any {
 	raw, err := base64.RawURLEncoding.Strict().DecodeString(s)
 	if err != nil {
@@ -69,13 +69,13 @@ func decodeObject(s string) map[string]any {
 	if dec.Decode(&object) != nil {
 		return nil
 	}
-	if _, err := dec.Token(); !errors.Is(err, io.EOF) { // More is no answer: it passes over a closing bracket
+	if _, err := dec.Token(); !errors.Is(err, io.EOF) { // More would accept a closing bracket
 		return nil
 	}
 	return object
 }
 
-// parseToken takes a token apart and refuses what no key could make good.
+// parseToken parses a token, and refuses tokens that no key could verify.
 func parseToken(s string) (token, *Refusal) {
 	if len(s) > maxToken {
 		return token{}, unauthenticated("the token is larger than 8 KiB")
@@ -90,9 +90,11 @@ func parseToken(s string) (token, *Refusal) {
 		return token{}, unauthenticated("the token is not a JWT")
 	}
 	t := token{signed: s[:len(parts[0])+1+len(parts[1])], payload: parts[1], signature: signature}
-	t.alg, _ = header["alg"].(string)
+	if t.alg, _ = header["alg"].(string); t.alg == algEd25519 {
+		t.alg = algEdDSA
+	}
 	if methods[t.alg] == nil {
-		return token{}, unauthenticated("the token's algorithm is not accepted (HS256, RS256, ES256 and EdDSA are)")
+		return token{}, unauthenticated("the token's algorithm is not accepted (HS256, RS256, ES256 and Ed25519 are)")
 	}
 	if _, ok := header["crit"]; ok {
 		return token{}, unauthenticated("the token demands an extension (crit) that is not known here")
@@ -105,7 +107,7 @@ func parseToken(s string) (token, *Refusal) {
 	return t, nil
 }
 
-// verifiedBy reports whether one of the keys, which are all of the token's algorithm, made its signature.
+// verifiedBy reports whether one of the keys verifies the signature. All keys must be for the token's algorithm.
 func (t token) verifiedBy(keys []any) bool {
 	for _, key := range keys {
 		if methods[t.alg].Verify(t.signed, t.signature, key) == nil {
@@ -123,7 +125,11 @@ func (c claims) text(name string) string {
 	return s
 }
 
-// seconds returns a time claim. ok is false when it is there and no time; an absent one is the zero time.
+// leastMillis is the least value of a time claim that is read as milliseconds, which Date.now() of JavaScript returns.
+// As seconds it is more than 30,000 years away, and the token would never expire.
+const leastMillis = 1e12
+
+// seconds returns a time claim; the zero time if it is absent. ok is false if the claim is not a valid time.
 func (c claims) seconds(name string) (t time.Time, ok bool) {
 	v, there := c[name]
 	if !there || v == nil {
@@ -137,11 +143,14 @@ func (c claims) seconds(name string) (t time.Time, ok bool) {
 	if err != nil || f < 0 || f > maxTime {
 		return time.Time{}, false
 	}
+	if f >= leastMillis {
+		f /= 1000
+	}
 	whole := int64(f)
 	return time.Unix(whole, int64((f-float64(whole))*1e9)), true
 }
 
-// hasAudience reports whether want is the token's audience or one of them.
+// hasAudience reports whether want is the token's audience or in its list of audiences.
 func (c claims) hasAudience(want string) bool {
 	switch aud := c["aud"].(type) {
 	case string:
@@ -154,8 +163,9 @@ func (c claims) hasAudience(want string) bool {
 	return false
 }
 
-// checkTimes refuses a token outside its life. A token without an end is refused too. One of the broker's own may have been
-// issued later than now: by another node, or by this one before its clock was set back.
+// checkTimes refuses a token that is not valid yet, has expired, or has no expiry. The broker's own tokens may have an
+// issue time in the future. They may come from a node with another clock, or from this node before its clock was set
+// back.
 func (c claims) checkTimes(now time.Time, own bool) (expires time.Time, refusal *Refusal) {
 	expires, ok := c.seconds("exp")
 	if !ok || expires.IsZero() {
@@ -176,7 +186,7 @@ func (c claims) checkTimes(now time.Time, own bool) (expires time.Time, refusal 
 	return expires, nil
 }
 
-// level returns the claim "level"; ok is false when it is there and no integer below 2^53.
+// level returns the claim "level". ok is false if the claim is not an integer below 2^53.
 func (c claims) level() (level *int64, ok bool) {
 	v, there := c["level"]
 	if !there || v == nil {
@@ -193,7 +203,7 @@ func (c claims) level() (level *int64, ok bool) {
 	return &i, true
 }
 
-// count returns a claim that counts something; ok is false when it is there and no such number.
+// count returns a claim with a non-negative integer. ok is false if the claim has another value.
 func (c claims) count(name string) (n uint64, ok bool) {
 	v, there := c[name]
 	if !there {
@@ -204,8 +214,8 @@ func (c claims) count(name string) (n uint64, ok bool) {
 	return n, err == nil
 }
 
-// roles reports the namespace roles the token grants; ok is false when they are not a list of strings. Roles that are
-// not known here belong to somebody else and are passed over.
+// roles returns the namespace roles that the token grants. It ignores unknown roles, which are meant for other
+// services. ok is false if the claim is not a list of strings.
 func (c claims) roles() (admin, auditor, ok bool) {
 	v, there := c["roles"]
 	if !there || v == nil {
@@ -227,48 +237,13 @@ func (c claims) roles() (admin, auditor, ok bool) {
 	return admin, auditor, true
 }
 
-// displayName makes a name from elsewhere fit to be shown: one line of at most 64 characters.
-func displayName(s string) string {
-	s = strings.Map(func(r rune) rune {
-		if !printable(r) {
-			return -1
-		}
-		return r
-	}, strings.ToValidUTF8(s, ""))
-	s = strings.TrimSpace(s)
-	n := 0
-	for i := range s {
-		if n == maxDisplayName {
-			return strings.TrimSpace(s[:i])
-		}
-		n++
-	}
-	return s
-}
+// displayName turns an external name into a display name: one line of at most 64 characters.
+func displayName(s string) string { return text.CleanName(s, maxDisplayName) }
 
-// ValidDisplayName reports whether s may be shown as a name.
-func ValidDisplayName(s string) bool { return validDisplayName(s) }
+// ValidDisplayName reports whether s is a valid display name of a user or guest.
+func ValidDisplayName(s string) bool { return text.ValidName(s, maxDisplayName) }
 
-// validDisplayName reports whether s is a name a guest may choose.
-func validDisplayName(s string) bool {
-	n := utf8.RuneCountInString(s)
-	return utf8.ValidString(s) && n >= 1 && n <= maxDisplayName && strings.TrimSpace(s) != "" &&
-		strings.IndexFunc(s, func(r rune) bool { return !printable(r) }) < 0
-}
-
-// printable excludes control characters, line and paragraph separators, and the marks that reverse the direction of
-// what follows, by which a name can pose as another.
-func printable(r rune) bool {
-	switch {
-	case unicode.IsControl(r), r == '\u2028', r == '\u2029':
-		return false
-	case r >= '\u202a' && r <= '\u202e', r >= '\u2066' && r <= '\u2069':
-		return false
-	}
-	return true
-}
-
-// sign makes an HS256 token.
+// sign returns an HS256 token.
 func sign(secret []byte, kid string, payload map[string]any) (string, error) {
 	t := jwt.NewWithClaims(jwt.SigningMethodHS256, jwt.MapClaims(payload))
 	if kid != "" {

@@ -60,7 +60,7 @@ func certificatePEM(t testing.TB, key crypto.Signer) string {
 	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
 }
 
-// mint signs any header and claims with any key, as an honest issuer or an attacker would.
+// mint signs any header and claims with any key.
 func mint(t testing.TB, alg string, key any, claims map[string]any, header ...any) string {
 	t.Helper()
 	token := jwt.NewWithClaims(jwt.GetSigningMethod(alg), jwt.MapClaims(claims))
@@ -74,7 +74,7 @@ func mint(t testing.TB, alg string, key any, claims map[string]any, header ...an
 	return s
 }
 
-// with returns good claims of alice, changed by pairs of name and value; a nil value removes one.
+// with returns valid claims for alice. Pairs of name and value replace claims; a nil value removes one.
 func with(pairs ...any) map[string]any {
 	now := clock.Now().Unix()
 	c := map[string]any{"sub": "alice", "iat": now, "exp": now + 600}
@@ -114,7 +114,7 @@ func TestVerifyToken(t *testing.T) {
 		name  string
 		jwt   JWTConfig
 		token string
-		want  string // as in TestAuthenticate
+		want  string // same format as in TestAuthenticate
 	}{
 		{"HS256", all, good, "chat/alice jwt"},
 		{"RS256", all, mint(t, "RS256", rsaKey, with()), "chat/alice jwt"},
@@ -165,6 +165,8 @@ func TestVerifyToken(t *testing.T) {
 		{"the broker's key id, RS256", all, mint(t, "RS256", rsaKey, with(), "kid", brokerKeyID), "unauthenticated: signature"},
 		{"the cluster's secret as the broker's key", all, mint(t, "HS256", clusterSecret, with("iss", "madang", "aud", "madang", "sub", "chat/guest~x", "use", "guest"), "kid", brokerKeyID), "unauthenticated: signature"},
 
+		{"times in ms", all, hs(with("exp", (now+600)*1000, "iat", now*1000)), "chat/alice jwt"},
+		{"expired, in ms", all, hs(with("exp", (now-1)*1000)), "token_expired: expired"},
 		{"no exp", all, hs(with("exp", nil)), "unauthenticated: no expiry"},
 		{"exp as text", all, hs(with("exp", "2099-01-01")), "unauthenticated: no expiry"},
 		{"exp null", all, raw(`{"alg":"HS256"}`, `{"sub":"alice","exp":null}`), "unauthenticated: no expiry"},
@@ -260,7 +262,7 @@ func TestClaimsBecomeIdentity(t *testing.T) {
 	if id != want {
 		t.Errorf("%+v, want %+v", id, want)
 	}
-	// A display name from elsewhere is made to fit.
+	// An invalid display name from another issuer is corrected.
 	for in, out := range map[string]string{
 		"": "", "  Bob ": "Bob", "a\nb\x00c\u202e": "abc", strings.Repeat("마", 70): strings.Repeat("마", 64),
 	} {
@@ -382,7 +384,7 @@ func TestKeyFiles(t *testing.T) {
 	}
 }
 
-// FuzzVerifyToken: nothing an attacker can write is accepted or makes it fail badly.
+// FuzzVerifyToken checks that no input without a valid signature is accepted or causes a panic.
 func FuzzVerifyToken(f *testing.F) {
 	secret := writeFuzzSecret(f)
 	c := newChain(f, Config{Guest: GuestRead, JWT: JWTConfig{HMACSecretFile: secret}})

@@ -9,14 +9,17 @@ import (
 	"strings"
 )
 
-// userTable is a users file as it is looked up. It is immutable but for the seed, which is fixed at making.
+// userTable is a parsed users file for lookups. It is immutable.
 type userTable struct {
 	byLogin map[string]*passwordHash // "ns/user"
-	dummies []*passwordHash          // one per user, of that user's cost
+	dummies []*passwordHash          // one per user, with the cost of that user's hash
 	seed    maphash.Seed
 }
 
-// loadUsers reads and checks the users file; the error names file and line of everything that is wrong.
+// weakShown is how many users with a weak hash a log line names.
+const weakShown = 20
+
+// loadUsers reads and checks the users file. The error names the file and line of every fault.
 func loadUsers(path, namespace string, log *slog.Logger) (*userTable, error) {
 	f, err := LoadUsersFile(path)
 	if err != nil {
@@ -27,7 +30,7 @@ func loadUsers(path, namespace string, log *slog.Logger) (*userTable, error) {
 	}
 	t := &userTable{byLogin: make(map[string]*passwordHash, len(f.byName)), seed: maphash.MakeSeed()}
 	byCost := map[cost]*passwordHash{}
-	weak := 0
+	var weak []string
 	for i, l := range f.lines {
 		if l.hash == nil {
 			continue
@@ -47,22 +50,24 @@ func loadUsers(path, namespace string, log *slog.Logger) (*userTable, error) {
 		}
 		t.dummies = append(t.dummies, byCost[l.hash.cost])
 		if l.hash.weak() {
-			weak++
+			weak = append(weak, l.name)
 		}
 	}
 	if len(t.dummies) == 0 {
 		t.dummies = []*passwordHash{defaultCost.dummy()}
 	}
-	if weak > 0 {
-		log.Warn("users file holds weak password hashes; set these passwords again with madang user passwd",
-			"file", path, "users", weak)
+	if len(weak) > 0 {
+		log.Warn("whoever gets the users file can guess these users' passwords quickly: mosquitto_passwd makes hashes of few "+
+			"iterations; set the passwords again with madang user passwd",
+			"file", path, "users", strings.Join(weak[:min(len(weak), weakShown)], " "), "count", len(weak))
 	}
 	warnReadable(path, log)
 	return t, nil
 }
 
-// lookup returns the hash to verify against. For a user who does not exist it is one that never matches, as costly as
-// that of some user in the file; always the same one for the same name, so that asking twice tells nothing.
+// lookup returns the hash to check a password against. For an unknown user it returns a hash that never matches, with
+// the cost of some user in the file. It is always the same for a name, so that repeated attempts do not reveal that the
+// user is unknown.
 func (t *userTable) lookup(login string) (hash *passwordHash, known bool) {
 	if h := t.byLogin[login]; h != nil {
 		return h, true
@@ -70,11 +75,11 @@ func (t *userTable) lookup(login string) (hash *passwordHash, known bool) {
 	return t.dummies[maphash.String(t.seed, login)%uint64(len(t.dummies))], false
 }
 
-// mostCosts is how many costs a failing login pays one after the other. With more in a users file it pays one, that of some
-// user.
+// mostCosts is the maximal number of different costs for which a failed login is hashed once per cost. If a users file
+// has more, a failed login costs one hash.
 const mostCosts = 4
 
-// costs returns a hash of each cost there is, that no password matches.
+// costs returns a hash for each cost in the file, none of which matches a password.
 func (t *userTable) costs() (all []*passwordHash) {
 	for _, d := range t.dummies {
 		if !slices.ContainsFunc(all, func(h *passwordHash) bool { return h.cost == d.cost }) {
@@ -87,10 +92,10 @@ func (t *userTable) costs() (all []*passwordHash) {
 	return all
 }
 
-// has reports whether the user exists. A nil table has nobody.
+// has reports whether the user exists. A nil table has no users.
 func (t *userTable) has(login string) bool { return t != nil && t.byLogin[login] != nil }
 
-// warnReadable logs when everybody on this machine may read a file that holds secrets.
+// warnReadable logs a warning if every user of this machine may read a file with secrets.
 func warnReadable(path string, log *slog.Logger) {
 	info, err := os.Stat(path)
 	if err == nil && info.Mode().Perm()&0o007 != 0 && !strings.HasPrefix(path, "/dev/") {

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/madang-chat/madang/internal/textfile"
 )
 
 const (
@@ -17,37 +19,43 @@ const (
 	maxUsersLine = 4096
 )
 
-// UsersFile is a file of users and password hashes in the format of mosquitto_passwd, one "name:hash" per line; lines
-// that are blank or begin with # are comments. It is edited in memory and written back by Save; every line it was not
-// asked to change keeps its bytes and its place, also one it does not understand. It is not safe for concurrent use.
+// UsersFile is a file of users and password hashes in the format of mosquitto_passwd, with one "name:hash" per line.
+// Blank lines and lines that begin with # are comments. Spaces at the end of a line are ignored. It is edited in memory and written by Save. All lines that are
+// not changed stay as they are, also invalid ones. It is not safe for concurrent use.
 type UsersFile struct {
+	Group int // group that may read a new file, if root creates it in a folder of the group root; 0 = none
+
 	path   string
-	loaded []byte // what Load read, nil for a new file; Save compares with it
+	loaded []byte // content read by Load, nil for a new file; Save compares it
 	lines  []usersLine
-	byName map[string]int // name -> index in lines; a name that stands twice is the first one's
+	byName map[string]int // name -> index in lines; for a duplicate name the first line
 }
 
-// usersLine is one line; name and hash are set when it is understood, problem when it should have been.
+// usersLine is one line of the file. name and hash are set if it is valid, and problem if it is not.
 type usersLine struct {
-	raw     string // with its line end
+	raw     string // including the line break
 	name    string
 	hash    *passwordHash
 	problem error
 }
 
-// NewUsersFile returns an empty users file that Save creates at path. Save fails if there is one by then.
+// NewUsersFile returns an empty users file. Save creates it at path, and fails if the file exists by then.
 func NewUsersFile(path string) *UsersFile {
 	return &UsersFile{path: path, byName: map[string]int{}}
 }
 
-// LoadUsersFile reads the users file at path. Lines with faults do not make it fail: Check tells. The error wraps
-// fs.ErrNotExist when there is no file.
+// LoadUsersFile reads the users file at path. It accepts invalid lines, which Check reports. The error wraps
+// fs.ErrNotExist if the file does not exist.
 func LoadUsersFile(path string) (*UsersFile, error) {
 	data, err := readLimited(path, maxUsersFile)
 	if err != nil {
 		return nil, fmt.Errorf("users file: %w", err)
 	}
-	f := parseUsers(path, data)
+	text, err := textfile.UTF8(data)
+	if err != nil {
+		return nil, fmt.Errorf("users file: %s: %w", path, err)
+	}
+	f := parseUsers(path, text)
 	f.loaded = data
 	return f, nil
 }
@@ -70,16 +78,16 @@ func parseUsers(path string, data []byte) *UsersFile {
 
 func parseUsersLine(raw string) usersLine {
 	l := usersLine{raw: raw}
-	text := strings.TrimRight(raw, "\r\n")
-	if strings.TrimSpace(text) == "" || text[0] == '#' {
+	text := strings.TrimRight(raw, " \t\r\n")
+	if content := strings.TrimSpace(text); content == "" || content[0] == '#' {
 		return l
 	}
 	if len(text) > maxUsersLine {
 		l.problem = fmt.Errorf("longer than %d bytes", maxUsersLine)
 		return l
 	}
-	// A name may hold colons, a hash cannot. As long as the right side is no hash the left side may be part of a
-	// password, so it is neither shown nor taken for a name.
+	// A name may contain colons, a hash cannot. Without a valid hash on the right, the left side may be part of a
+	// password. It is then neither shown nor used as a name.
 	at := strings.LastIndex(text, ":$")
 	if at < 0 || !knownKind(text[at+1:]) {
 		l.problem = fmt.Errorf("%w: not name:hash with a hash of a known kind ($7$, $6$, $argon2id$); "+
@@ -98,7 +106,7 @@ func parseUsersLine(raw string) usersLine {
 	return l
 }
 
-// Check returns nil when every line is understood, else the first ten faults, each as "path:line: what".
+// Check returns nil if all lines are valid, else the first ten faults, each as "path:line: fault".
 func (f *UsersFile) Check() error {
 	const most = 10
 	var faults []error
@@ -115,7 +123,7 @@ func (f *UsersFile) Check() error {
 	return errors.Join(faults...)
 }
 
-// List returns the names of all users, sorted, those with a faulty hash included.
+// List returns the names of all users, sorted, including those with an invalid hash.
 func (f *UsersFile) List() []string {
 	names := make([]string, 0, len(f.byName))
 	for name := range f.byName {
@@ -125,14 +133,14 @@ func (f *UsersFile) List() []string {
 	return names
 }
 
-// Has reports whether there is a line for the user, "alice" or "ns/alice".
+// Has reports whether the file has a line for the user, "alice" or "ns/alice".
 func (f *UsersFile) Has(name string) bool {
 	_, ok := f.byName[name]
 	return ok
 }
 
-// Set gives the user a password, making the user if need be; it hashes with HashPassword. A faulty line of that name
-// is thereby repaired. The errors are ErrBadName and ErrBadPassword.
+// Set sets the password of a user, hashed by HashPassword, and creates the user if needed. It replaces an invalid line
+// of that name. The errors are ErrBadName and ErrBadPassword.
 func (f *UsersFile) Set(name string, password []byte) error {
 	if _, _, err := SplitLogin(name, defaultNamespace); err != nil {
 		return err
@@ -144,7 +152,7 @@ func (f *UsersFile) Set(name string, password []byte) error {
 	return f.SetHash(name, hash)
 }
 
-// SetHash is Set for a password that is hashed already, in one of the forms a users file may hold.
+// SetHash is Set for a hashed password in any of the supported formats.
 func (f *UsersFile) SetHash(name, hash string) error {
 	raw := name + ":" + hash + "\n"
 	if strings.ContainsAny(hash, "\r\n") {
@@ -169,7 +177,7 @@ func (f *UsersFile) SetHash(name, hash string) error {
 	return nil
 }
 
-// Delete removes the user, from every line that has the name. ErrNoUser: there is none.
+// Delete removes all lines of the user. It returns ErrNoUser if there are none.
 func (f *UsersFile) Delete(name string) error {
 	if !f.Has(name) {
 		return fmt.Errorf("%w: %q", ErrNoUser, name)
@@ -184,7 +192,7 @@ func (f *UsersFile) Delete(name string) error {
 	return nil
 }
 
-// Bytes returns the file as Save would write it.
+// Bytes returns the content that Save would write.
 func (f *UsersFile) Bytes() []byte {
 	var b bytes.Buffer
 	for _, l := range f.lines {
@@ -193,10 +201,11 @@ func (f *UsersFile) Bytes() []byte {
 	return b.Bytes()
 }
 
-// Save writes the file so that a reader sees the old one or the new one, whole, also after a power cut: a temporary
-// file beside it, fsync, rename, fsync of the directory. An existing file keeps its mode and, where this process may
-// set it, its owner; a new one gets 0600. Through a symbolic link the file it points to is replaced. ErrChanged: the
-// file on disk is not the one that was loaded.
+// Save replaces the file atomically, so that readers see the old or the new content, also after a power failure. It
+// writes a temporary file in the same directory, syncs it, renames it and syncs the directory.
+//
+// An existing file keeps its mode and, if this process may set it, its owner; a new file gets 0600. If path is a
+// symbolic link, its target is replaced. Save returns ErrChanged if the file on disk is not the one that was loaded.
 func (f *UsersFile) Save() error {
 	path := f.path
 	if target, err := filepath.EvalSymlinks(path); err == nil {
@@ -214,14 +223,14 @@ func (f *UsersFile) Save() error {
 		return err
 	}
 	data := f.Bytes()
-	if err := replaceFile(path, data, mode, old); err != nil {
+	if err := replaceFile(path, data, mode, old, f.Group); err != nil {
 		return fmt.Errorf("write users file: %w", err)
 	}
 	f.loaded = data
 	return nil
 }
 
-// unchanged returns ErrChanged when the file at path is not what f was loaded from.
+// unchanged returns ErrChanged if the file at path differs from the loaded content.
 func (f *UsersFile) unchanged(path string) error {
 	now, err := readLimited(path, maxUsersFile)
 	switch {
@@ -235,7 +244,9 @@ func (f *UsersFile) unchanged(path string) error {
 	return nil
 }
 
-func replaceFile(path string, data []byte, mode fs.FileMode, old fs.FileInfo) (err error) {
+// replaceFile writes a temporary file beside path and renames it to path. The new file gets the owner of old, the file
+// that it replaces. If old is nil, inheritOwner sets mode and owner.
+func replaceFile(path string, data []byte, mode fs.FileMode, old fs.FileInfo, group int) (err error) {
 	dir := filepath.Dir(path)
 	tmp, err := os.CreateTemp(dir, "."+filepath.Base(path)+".*") // 0600
 	if err != nil {
@@ -243,12 +254,14 @@ func replaceFile(path string, data []byte, mode fs.FileMode, old fs.FileInfo) (e
 	}
 	defer func() {
 		if err != nil {
-			_ = tmp.Close() // closed already when a later step failed
+			_ = tmp.Close() // already closed if a later step failed
 			_ = os.Remove(tmp.Name())
 		}
 	}()
 	if old != nil {
 		keepOwner(tmp, old)
+	} else {
+		mode = inheritOwner(tmp, group)
 	}
 	if err := tmp.Chmod(mode); err != nil {
 		return err
@@ -268,7 +281,7 @@ func replaceFile(path string, data []byte, mode fs.FileMode, old fs.FileInfo) (e
 	return syncDir(dir)
 }
 
-// readLimited reads a whole file of at most limit bytes. The bytes are never nil without an error.
+// readLimited reads a whole file of at most limit bytes. Without an error the result is never nil.
 func readLimited(path string, limit int64) ([]byte, error) {
 	file, err := os.Open(path)
 	if err != nil {

@@ -7,8 +7,11 @@ import (
 	"os"
 )
 
-// keepOwner does nothing: owners are not carried over on this system.
+// keepOwner does nothing: owners are not copied on this system.
 func keepOwner(*os.File, fs.FileInfo) {}
+
+// inheritOwner returns the mode of a new file, whose owner is the user of this process.
+func inheritOwner(*os.File, int) fs.FileMode { return 0o600 }
 
 // syncDir does nothing: directories cannot be synced on this system.
 func syncDir(string) error { return nil }

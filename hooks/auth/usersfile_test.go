@@ -37,12 +37,13 @@ func TestUsersFileCheck(t *testing.T) {
 	tests := []struct {
 		name, content string
 		users         []string
-		want          string // in the error, "" = none
+		want          string // part of the error, "" = no error
 	}{
 		{"empty", "", nil, ""},
 		{"comments", "# hello\n\n   \n#alice:" + hashA + "\n", nil, ""},
 		{"two", "bob:" + hashB + "\nalice:" + hashA + "\n", []string{"alice", "bob"}, ""},
 		{"windows", "alice:" + hashA + "\r\nbob:" + hashB + "\r\n", []string{"alice", "bob"}, ""},
+		{"spaces at line ends", "alice:" + hashA + "  \r\n  # old\r\nbob:" + hashB + "\t\r\n", []string{"alice", "bob"}, ""},
 		{"no last line end", "alice:" + hashA, []string{"alice"}, ""},
 		{"namespace", "acme/alice:" + hashA + "\nalice:" + hashA + "\n", []string{"acme/alice", "alice"}, ""},
 		{"colons in the name", "urn:dev:7:" + hashA + "\n", []string{"urn:dev:7"}, ""},
@@ -73,7 +74,7 @@ func TestUsersFileCheck(t *testing.T) {
 				t.Errorf("error %v, want one with %q", err, tt.want)
 			}
 			if err != nil {
-				text := strings.ReplaceAll(err.Error(), path, "") // the path holds random digits
+				text := strings.ReplaceAll(err.Error(), path, "") // the path contains random digits
 				if strings.Contains(text, "s3") || strings.Contains(text, "cret") {
 					t.Errorf("the error shows the password: %v", err)
 				}
@@ -93,7 +94,7 @@ func TestUsersFileCheckIsBounded(t *testing.T) {
 }
 
 func TestUsersFileEdit(t *testing.T) {
-	before := "# staff\nalice:" + hashA + "\n\nnonsense\nbob:" + hashB // no line end at the end
+	before := "# staff\nalice:" + hashA + "\n\nnonsense\nbob:" + hashB // without a line break at the end
 	path := writeFile(t, "users", before)
 	if err := os.Chmod(path, 0o640); err != nil {
 		t.Fatal(err)
@@ -242,6 +243,7 @@ func FuzzUsersFile(f *testing.F) {
 	f.Add([]byte("# c\nalice:" + hashA + "\n\nacme/bob:" + hashB))
 	f.Add([]byte("alice:plain\r\n:$\n$:$6$\n"))
 	f.Add([]byte("a:$argon2id$v=19$m=19456,t=2,p=1$AAAAAAAAAAA$AAAAAAAAAAAAAAAAAAAAAA\n"))
+	f.Add([]byte("\f\n\v\n\u00a0\n"))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		u := parseUsers("users", data)
 		if string(u.Bytes()) != string(data) {

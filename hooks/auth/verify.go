@@ -10,10 +10,10 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 )
 
-// verify checks the signature of a token and nothing else. byBroker tells who signed it.
+// verify checks only the signature of a token. byBroker is true if the token has the broker's key id.
 //
-// The key id of the header chooses between the broker's own key and those of auth.jwt, and among the keys of a key
-// set. It is compared, never used as a path, a URL or a query.
+// The key id in the header selects the broker's own key or those of auth.jwt, and a key within a key set. It is only
+// compared, and never used as a path, URL or query.
 func (c *Chain) verify(ctx context.Context, s string) (t token, byBroker bool, refusal *Refusal) {
 	t, refusal = parseToken(s)
 	if refusal != nil {
@@ -63,7 +63,7 @@ func (c *Chain) verifyExternal(ctx context.Context, t token) *Refusal {
 
 func errBadSignature() *Refusal { return unauthenticated("the token's signature is wrong") }
 
-// identify reads the claims of a token whose signature is right.
+// identify returns the identity in the claims of a token whose signature is verified.
 func (c *Chain) identify(t token, byBroker bool) (Identity, error) {
 	payload := claims(decodeObject(t.payload))
 	if payload == nil {
@@ -71,6 +71,9 @@ func (c *Chain) identify(t token, byBroker bool) (Identity, error) {
 	}
 	if payload.text("use") == useRegister {
 		return Identity{}, unauthenticated("the token is for registering (POST /users), not for logging in")
+	}
+	if byBroker && payload.text("use") == useRenewal {
+		return Identity{}, unauthenticated("this is a renewal secret; exchange it for a token with POST /auth/renew")
 	}
 	var id Identity
 	var refusal *Refusal
@@ -88,13 +91,13 @@ func (c *Chain) identify(t token, byBroker bool) (Identity, error) {
 	return c.begin(id)
 }
 
-// tokenID names a token by what is signed of it.
+// tokenID returns an id for a token, derived from its signed part.
 func tokenID(signed string) string {
 	sum := sha256.Sum256([]byte(signed))
 	return base64.RawURLEncoding.EncodeToString(sum[:16])
 }
 
-// identifyExternal reads a token signed by a key of auth.jwt.
+// identifyExternal returns the identity of a token that a key of auth.jwt has signed.
 func (c *Chain) identifyExternal(p claims) (Identity, *Refusal) {
 	want := c.cfg.JWT
 	if want.Issuer != "" && p.text("iss") != want.Issuer {
@@ -105,7 +108,7 @@ func (c *Chain) identifyExternal(p claims) (Identity, *Refusal) {
 	}
 	namespace, user, err := SplitLogin(p.text("sub"), c.cfg.DefaultNamespace)
 	if err != nil {
-		return Identity{}, unauthenticated("the token's subject (claim sub) is no user: " + err.Error())
+		return Identity{}, unauthenticated("the token's subject (claim sub) is not a valid user name: " + err.Error())
 	}
 	id := Identity{Namespace: namespace, User: user, Method: MethodJWT}
 	if name, ok := p["name"]; ok && name != nil {
@@ -122,11 +125,11 @@ func (c *Chain) identifyExternal(p claims) (Identity, *Refusal) {
 	if id.Admin, id.Auditor, ok = p.roles(); !ok {
 		return Identity{}, unauthenticated("the token's claim roles is not a list of strings")
 	}
-	// An issuer who means a guest must not get a user by mistake.
+	// A token meant for a guest must not be accepted as one for a user.
 	if guest, ok := p["guest"]; ok && guest != nil && guest != false {
 		return Identity{}, unauthenticated("only the broker itself issues tokens for guests (POST /auth/guest)")
 	}
-	id.Issued, _ = p.seconds("iat") // checkTimes refuses one that is no time
+	id.Issued, _ = p.seconds("iat") // checkTimes refuses an invalid iat
 	var refusal *Refusal
 	if id.Expires, refusal = p.checkTimes(clock.Now(), false); refusal != nil {
 		return Identity{}, refusal
@@ -134,14 +137,14 @@ func (c *Chain) identifyExternal(p claims) (Identity, *Refusal) {
 	return id, nil
 }
 
-// identifyOwn reads a token the broker issued.
+// identifyOwn returns the identity of a token that the broker issued.
 func (c *Chain) identifyOwn(p claims) (Identity, *Refusal) {
 	if p.text("iss") != brokerIssuer || !p.hasAudience(brokerIssuer) {
 		return Identity{}, unauthenticated("the token was not issued for this broker")
 	}
 	namespace, user, _ := strings.Cut(p.text("sub"), "/")
 	if !ValidNamespace(namespace) {
-		return Identity{}, unauthenticated("the token's subject (claim sub) is no user")
+		return Identity{}, unauthenticated("the token's subject (claim sub) is not a valid user name")
 	}
 	id := Identity{Namespace: namespace, User: user, Name: displayName(p.text("name"))}
 	var expires time.Time

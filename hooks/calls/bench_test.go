@@ -13,13 +13,14 @@ import (
 	"github.com/madang-chat/madang/hooks/calls/callstest"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // fill applies n commands in batches.
-func fill(log *callstest.Log, each func(i int) storage.Command, n int) {
+func fill(log *callstest.Log, each func(i int) command.Command, n int) {
 	const batch = 1000
 	for at := 0; at < n; at += batch {
-		var cmds []storage.Command
+		var cmds []command.Command
 		for i := at; i < min(at+batch, n); i++ {
 			cmds = append(cmds, each(i))
 		}
@@ -41,16 +42,16 @@ func timed(b *testing.B, f func()) {
 	b.ReportMetric(float64(all[len(all)*99/100].Microseconds())/1000, "p99-ms")
 }
 
-// A list of ten thousand rooms: its first page, with what is unread in all of them.
+// BenchmarkRoomsList reads the first page of a list of ten thousand rooms, including the unread count of all rooms.
 func BenchmarkRoomsList(b *testing.B) {
 	const rooms = 10_000
 	log := callstest.NewLog(b, storage.Options{Dir: b.TempDir()})
-	user := storage.Actor{User: "u"}
-	fill(log, func(i int) storage.Command {
-		return &storage.RoomCreate{Room: storage.RoomKey{NS: "chat", Room: fmt.Sprintf("r%05d", i)}, By: user, Kind: storage.Public}
+	user := command.Actor{User: "u"}
+	fill(log, func(i int) command.Command {
+		return &command.RoomCreate{Room: storage.RoomKey{NS: "chat", Room: fmt.Sprintf("r%05d", i)}, By: user, Kind: command.Public}
 	}, rooms)
-	fill(log, func(i int) storage.Command {
-		return &storage.Append{
+	fill(log, func(i int) command.Command {
+		return &command.Append{
 			Room: storage.RoomKey{NS: "chat", Room: fmt.Sprintf("r%05d", i%rooms)}, From: user, Type: "text",
 			Tail: []byte(`,"data":{"text":"hello, this is about as long as what people write"}`),
 		}
@@ -64,7 +65,8 @@ func BenchmarkRoomsList(b *testing.B) {
 	})
 }
 
-// A page of fifty at any depth of a large room; MADANG_BENCH_ENTRIES says how large, 100,000 when not set.
+// BenchmarkHistoryDepth reads a page of fifty messages at any depth of a large room. MADANG_BENCH_ENTRIES sets its
+// size; the default is 100,000.
 func BenchmarkHistoryDepth(b *testing.B) {
 	entries := 100_000
 	if n, err := strconv.Atoi(os.Getenv("MADANG_BENCH_ENTRIES")); err == nil {
@@ -72,9 +74,9 @@ func BenchmarkHistoryDepth(b *testing.B) {
 	}
 	log := callstest.NewLog(b, storage.Options{Dir: b.TempDir()})
 	k := storage.RoomKey{NS: "chat", Room: "r"}
-	fill(log, func(i int) storage.Command {
-		a := &storage.Append{
-			Room: k, From: storage.Actor{User: fmt.Sprint("u", i%1000)}, Type: "text", AutoCreate: storage.Public,
+	fill(log, func(i int) command.Command {
+		a := &command.Append{
+			Room: k, From: command.Actor{User: fmt.Sprint("u", i%1000)}, Type: "text", AutoCreate: command.Public,
 			Tail: []byte(`,"data":{"text":"hello, this is about as long as what people write"}`),
 		}
 		if i%20 == 19 {

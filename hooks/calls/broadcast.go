@@ -2,14 +2,17 @@ package calls
 
 import (
 	"context"
+	"encoding/json"
 
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/envelope"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// Broadcast parses a message to everybody in the caller's namespace and puts it in the log of broadcasts. Room is not used.
+// Broadcast parses a message to all users of the caller's namespace and commits it to the log of broadcasts. It ignores
+// in.Room.
 func (c *Calls) Broadcast(ctx context.Context, id auth.Identity, in PostInput) (Posted, error) {
 	if err := mayBroadcast(id); err != nil {
 		return Posted{}, err
@@ -28,24 +31,29 @@ func (c *Calls) Broadcast(ctx context.Context, id auth.Identity, in PostInput) (
 	return c.post(ctx, cmd)
 }
 
-// BroadcastsInput are the params of broadcast.list.
-type BroadcastsInput struct {
-	Before *uint64 `json:"before,omitempty"` // the entries before this seq
-	After  *uint64 `json:"after,omitempty"`  // the entries after this seq
-	Limit  int     `json:"limit,omitempty"`  // 0 = 50, at most 1000
-
-	budget int // bytes of JSON; 0 = the default
+// broadcastJSON is Broadcast for a message that is a JSON object.
+func (c *Calls) broadcastJSON(ctx context.Context, id auth.Identity, message json.RawMessage) (Posted, error) {
+	return c.Broadcast(ctx, id, PostInput{ContentType: "application/json", Body: message})
 }
 
-// Broadcasts returns a page of what was said to everybody.
+// BroadcastsInput are the params of broadcast.list.
+type BroadcastsInput struct {
+	Before *uint64 `json:"before,omitempty" doc:"entries before this seq"`
+	After  *uint64 `json:"after,omitempty" doc:"entries after this seq"`
+	Limit  int     `json:"limit,omitempty" minimum:"0" doc:"entries per page, 50 by default, at most 1000"`
+
+	pageSize
+}
+
+// Broadcasts returns a page of the namespace's broadcasts.
 func (c *Calls) Broadcasts(ctx context.Context, id auth.Identity, in BroadcastsInput) (Page, error) {
 	return c.History(ctx, id, HistoryInput{
-		Room: storage.BroadcastLog(id.Namespace).Room, Before: in.Before, After: in.After, Limit: in.Limit, budget: in.budget,
+		Room: command.BroadcastLog(id.Namespace).Room, Before: in.Before, After: in.After, Limit: in.Limit, pageSize: in.pageSize,
 	})
 }
 
-// DraftBroadcast returns the command of an MQTT payload, as Draft does for one to a room.
-func (c *Calls) DraftBroadcast(id auth.Identity, typ string, payload []byte, opt envelope.Options) (*storage.Append, error) {
+// DraftBroadcast returns the command of an MQTT payload, like Draft for a room.
+func (c *Calls) DraftBroadcast(id auth.Identity, typ string, payload []byte, opt envelope.Options) (*command.Append, error) {
 	if err := mayBroadcast(id); err != nil {
 		return nil, err
 	}
@@ -59,18 +67,18 @@ func (c *Calls) DraftBroadcast(id auth.Identity, typ string, payload []byte, opt
 	return broadcastOf(id, &m)
 }
 
-func broadcastOf(id auth.Identity, m *envelope.Message) (*storage.Append, error) {
+func broadcastOf(id auth.Identity, m *envelope.Message) (*command.Append, error) {
 	switch m.Type {
 	case envelope.TypeSystem, envelope.TypeEdit, envelope.TypeDelete, envelope.TypeReaction:
 		return nil, problem.New(problem.Forbidden, "A broadcast is a message; type %s is not one. Take another type.", m.Type)
 	}
-	cmd := draftOf(id, storage.BroadcastLog(id.Namespace), m)
-	cmd.AutoCreate, cmd.Mentions = storage.Broadcast, nil
+	cmd := draftOf(id, command.BroadcastLog(id.Namespace), m)
+	cmd.AutoCreate, cmd.Mentions = command.Broadcast, nil
 	return cmd, nil
 }
 
 func mayBroadcast(id auth.Identity) error {
-	if err := noGuest(id, "broadcast"); err != nil {
+	if err := refuseGuest(id, "broadcast"); err != nil {
 		return err
 	}
 	switch {
@@ -81,4 +89,26 @@ func mayBroadcast(id auth.Identity) error {
 		return problem.New(problem.Forbidden, "To broadcast a service key needs the scope %s; this one has %s.", auth.ScopeBroadcast, id.Scopes)
 	}
 	return nil
+}
+
+// readLog returns a room that the caller may read, or one of two built-in logs. These are the caller's inbox
+// (inbox~{user}) and the broadcasts of the namespace (broadcast~), which exist even before their first entry. Inboxes
+// of other users are not_found.
+func (c *Calls) readLog(id auth.Identity, name string) (*storage.Room, error) {
+	k := storage.RoomKey{NS: id.Namespace, Room: name}
+	if k.IsRoom() {
+		room, _, err := c.readable(id, name)
+		return room, err
+	}
+	if user, inbox := k.InboxUser(); id.Guest || inbox && user != id.User {
+		return nil, problem.New(problem.NotFound, "There is no room %.40q.", name)
+	}
+	room, err := c.cfg.Store.Room(k)
+	if err != nil {
+		return nil, c.storeError(err)
+	}
+	if room == nil {
+		room = &storage.Room{Key: k, Head: storage.Head{First: 1}}
+	}
+	return room, nil
 }

@@ -7,37 +7,44 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/before"
+	"github.com/madang-chat/madang/hooks/beforesend"
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// Log takes changes of the replicated state.
+// Log commits changes of the replicated state.
 type Log interface {
-	// Propose never blocks. It calls done once, from any goroutine, with the result or one of this package's errors;
-	// any other error means that the outcome is not known. done does not block. cmd is not kept after the call.
-	Propose(cmd storage.Command, done func(storage.Result, error))
-	// Space returns nil, or, while more waits than should, a channel that is closed when that is over: nothing should be proposed.
+	// Propose never blocks, and does not keep cmd. It calls done once, from any goroutine, with the result or an error
+	// of this package. Any other error means that the outcome is unknown. done must not block.
+	Propose(cmd command.Command, done func(command.Result, error))
+	// Space returns nil if commands may be proposed. While too many wait, it returns a channel that is closed when
+	// there is space again.
 	Space() <-chan struct{}
 }
 
-// Store is what the calls read of *storage.Store.
+// Store is the part of *storage.Store that the calls read.
 type Store interface {
 	Room(k storage.RoomKey) (*storage.Room, error)
-	Member(k storage.RoomKey, user string) (storage.Member, error)
+	Member(k storage.RoomKey, user string) (command.Member, error)
 	Entries(k storage.RoomKey, from, to uint64, limit, maxBytes int) ([]*storage.Entry, error)
 	UserRooms(ns, user, after string, limit int) ([]storage.UserRoom, error)
 	Collapsed(k storage.RoomKey, e *storage.Entry) (bool, error)
 	State(k storage.RoomKey, name string) (*storage.StateValue, error)
 	Mark(k storage.RoomKey, user string) (storage.Mark, error)
-	UserMarks(ns, user, after string, f func(room string, m storage.Mark) (more bool)) error
+	Unread(k storage.RoomKey, user string) (m storage.Mark, unread uint64, err error)
+	MarkedRooms(ns, user string, f func(r storage.MarkedRoom) (more bool)) error
+	NewestAt(r *storage.Room, pos uint64) (ts int64, err error)
+	Pos() uint64
 	Folds(k storage.RoomKey, from, to uint64) ([]storage.Fold, error)
 	EditOf(k storage.RoomKey, f *storage.Fold) (*storage.Entry, error)
 	LastMessage(k storage.RoomKey) (last, edit *storage.Entry, err error)
-	PublicRooms(ns, after string, look int, match func(room, name string) bool, limit int) (storage.Looked, error)
+	PublicRooms(ns, after string, look int, match func(room, name string) bool, limit int) (storage.RoomsPage, error)
 	Members(k storage.RoomKey, after string, limit int) ([]storage.RoomMember, error)
 	Audit(k storage.RoomKey, before uint64, limit int) ([]storage.AuditRecord, error)
 	Feed() (first, next uint64, on bool)
@@ -46,24 +53,33 @@ type Store interface {
 	Search(k storage.RoomKey, f storage.Find, before uint64) (found []*storage.Entry, next uint64, err error)
 	RoomKeys(f func(storage.RoomKey) (more bool)) error
 	States(k storage.RoomKey, after string, deleted bool, f func(storage.StateValue) (more bool)) error
-	Everybody(k storage.RoomKey, after string, limit int) ([]storage.RoomMember, error)
+	RoomUsers(k storage.RoomKey, after string, limit int) ([]storage.RoomMember, error)
+	ReactionsBy(k storage.RoomKey, user string, seqs []uint64) (map[uint64][]string, error)
 	Reactions(k storage.RoomKey, after storage.UserReaction, limit int) ([]storage.UserReaction, error)
 	Import(k storage.RoomKey) (*storage.Imported, error)
 	SeqAfter(k storage.RoomKey, pos uint64) (uint64, error)
+	SeqSince(k storage.RoomKey, h *storage.Head, ts int64) (uint64, error)
 	Delivered(item uint64) (bool, error)
 	User(ns, user string) (*storage.User, error)
 	FindUsers(ns, fold, after string, limit int) (storage.FoundUsers, error)
+	UserLike(ns, id string) (like string, err error)
+	UsersInAnyCase(ns, id string) ([]string, error)
 	SessionsOf(ns, user string, limit int) ([]*storage.Session, error)
 	Pushes(ns, user string) ([]storage.PushOf, error)
+	Renewals(ns, user string) ([]storage.Renewal, error)
+	UserSettings(k storage.UserKey) (storage.UserSettings, error)
+	DeviceKeys(k storage.UserKey) ([]storage.DeviceKeys, error)
 	Applied() (index uint64, logTime int64)
 	Now() int64 // log time
 	Watch() *storage.Watcher
 	People
 }
 
-// Tokens issues and checks tokens; *auth.Chain does.
+// Tokens issues and verifies tokens; *auth.Chain implements it.
 type Tokens interface {
 	LoginOn(ctx context.Context, user, password, device string, addr netip.Addr) (string, time.Time, auth.Identity, error)
+	LoginRenewable(ctx context.Context, user, password, device string, addr netip.Addr) (string, time.Time, auth.Renewal, error)
+	Renew(ctx context.Context, secret string, addr netip.Addr, use func(auth.Renewal) (auth.Renewed, error)) (string, time.Time, error)
 	GuestToken(name string, ttl time.Duration) (token, user string, expires time.Time, err error)
 	Guest() (auth.Identity, error)
 	VerifyToken(ctx context.Context, token string) (auth.Identity, error)
@@ -72,70 +88,71 @@ type Tokens interface {
 	Passwords
 }
 
-// Config of New. Log, Store and Auth are needed; a zero elsewhere takes the default named beside it, and 0 turns a limit
-// off where the comment says so.
+// Config configures New. Log, Store and Auth are required. Other zero values take the default in the comment of their
+// field; 0 turns a limit off only where the comment says so.
 type Config struct {
 	Log   Log
 	Store Store
 	Auth  Tokens
 
-	Before           *before.Asker           // asked before a message is taken; nil = nobody is
+	Before           *beforesend.Client      // the before-send hook, asked before a message is committed; nil = no hook
 	DefaultNamespace string                  // "chat"
 	Node             string                  // shown by whoami; "" = not shown
-	Limits                                   // to begin with; see SetLimits
-	AutoCreate       storage.RoomKind        // of a room made by its first message; 0 = off
+	Limits                                   // initial limits; see SetLimits
+	AutoCreate       command.RoomKind        // kind of rooms that are created by their first message; 0 = off
 	RoomMembers      int                     // of a room; 0 = no limit
-	Rooms            *quota.Quotas           // what a room takes; nil = no limits
-	Refusals         *limit.Refusals         // counts what rpc methods refuse by a limit; nil = nobody does
+	Rooms            *quota.Quotas           // limits for the messages of a room; nil = no limits
+	Refusals         *limit.Refusals         // counts rpc calls that a limit refuses; nil = not counted
 	Register         string                  // who may register: RegisterOpen, RegisterToken, RegisterClosed (the default)
-	Registers        *quota.Quotas           // how often an address may register; nil = no limits
-	OwnAttributes    []string                // attributes that users set of themselves; "*" = all but the level
-	NoSearch         bool                    // this node has no index of what is searched
-	SettleWait       time.Duration           // for a known outcome to be readable here; 3 s
-	RPCWait          time.Duration           // for any call by Dispatch; 10 s
+	Registers        *quota.Quotas           // limits for registrations per address; nil = no limits
+	OwnAttributes    []string                // attributes that users may set for themselves; "*" = all but the level
+	NoSearch         bool                    // this node has no search index
+	SettleWait       time.Duration           // how long a write waits until this node's store shows it; 3 s
+	RPCWait          time.Duration           // time limit for a call by Dispatch; 10 s
 	Methods          map[string]Method       // more rpc methods, by name; they win over the built-in ones
 	Logger           *slog.Logger            // default: nothing is logged
-	Online           Online                  // who is connected; default: nobody
-	Relations        Relations               // contacts and blocks; nil = there are none
-	Audit            func(audit AuditedRead) // called for reads that only the role admin or auditor allowed; nil = log them
+	Online           Online                  // connected users; default: none
+	Relations        Relations               // contacts and blocks; nil = none
+	Audit            func(audit AuditedRead) // called for reads that need the role admin or auditor; nil = log them
 }
 
-// Limits are what may change while the node runs. 0 = no limit, but for those with a default.
+// Limits are the settings that may change while the node runs. 0 = no limit, except where a default is given.
 type Limits struct {
 	Message        int           // largest message in bytes; 256 KiB
-	RoomsPerDay    int           // made by first messages, per user
+	RoomsPerDay    int           // rooms created by first messages, per user
 	RoomsPerUser   int           // memberships
-	Contacts       int           // of a user, and blocks of a user
+	Contacts       int           // contacts per user, and blocks per user
 	ContactsPerDay int           // added by a user
 	StateKeys      int           // of a room
 	StateValue     int           // bytes, as sent
 	AckWait        time.Duration // for the outcome of a write; 30 s
 }
 
-// SetLimits changes the limits for what is called from now on.
+// SetLimits changes the limits for later calls.
 func (c *Calls) SetLimits(l Limits) {
 	setDefault(&l.Message, defaultMessage)
 	setDefault(&l.AckWait, defaultAckWait)
 	c.now.Store(&l)
 }
 
-// limits are the limits as they are now. They are not changed in place.
+// limits returns the current limits, which must not be changed.
 func (c *Calls) limits() *Limits { return c.now.Load() }
 
-// AuditedRead is a read of a room that the reader is no member of.
+// AuditedRead is a read of a room by a user who is not a member of it.
 type AuditedRead struct {
 	Reader auth.Identity
 	Room   storage.RoomKey
 }
 
-// Calls answers calls. It is safe for concurrent use.
+// Calls implements the calls of HTTP and MQTT. It is safe for concurrent use.
 type Calls struct {
-	cfg     Config
-	log     *slog.Logger
-	now     atomic.Pointer[Limits]
-	settled settled
-	follows follows
-	spares  spares
+	cfg        Config
+	log        *slog.Logger
+	now        atomic.Pointer[Limits]
+	commits    commitWaiter
+	follows    follows
+	allowances allowances
+	created    rate.Sometimes // limits the log lines about new rooms
 }
 
 const (
@@ -145,7 +162,7 @@ const (
 	defaultRPCWait    = 10 * time.Second
 )
 
-// New returns calls over what cfg names. There is nothing to close: no goroutine outlives the call that needed it.
+// New returns Calls that use the parts in cfg. There is nothing to close: no goroutine outlives the calls that need it.
 func New(cfg Config) *Calls {
 	setDefault(&cfg.DefaultNamespace, topic.DefaultNamespace)
 	setDefault(&cfg.SettleWait, defaultSettleWait)
@@ -155,8 +172,9 @@ func New(cfg Config) *Calls {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
 	c := &Calls{cfg: cfg, log: cfg.Logger.With("component", "calls")}
+	c.created = rate.Sometimes{First: 10, Interval: time.Second}
 	c.SetLimits(cfg.Limits)
-	c.settled.watch, c.follows.watch = cfg.Store.Watch, cfg.Store.Watch
+	c.commits.watch, c.follows.watch = cfg.Store.Watch, cfg.Store.Watch
 	if c.cfg.Online == nil {
 		c.cfg.Online = nobody{}
 	}
@@ -168,15 +186,15 @@ func New(cfg Config) *Calls {
 	return c
 }
 
-// MaxMessage is the largest message in bytes, as sent.
+// MaxMessage returns the size limit of a message, in bytes as sent.
 func (c *Calls) MaxMessage() int { return c.limits().Message }
 
-// AckWait is how long a write waits for its outcome.
+// AckWait returns how long a write waits for its outcome.
 func (c *Calls) AckWait() time.Duration { return c.limits().AckWait }
 
-// ActorOf is the identity as commands carry it.
-func ActorOf(id auth.Identity) storage.Actor {
-	return storage.Actor{User: id.User, Name: id.Name, Level: id.Level, Admin: id.Admin, Guest: id.Guest}
+// ActorOf returns the identity in the form that commands store.
+func ActorOf(id auth.Identity) command.Actor {
+	return command.Actor{User: id.User, Name: id.Name, Level: id.Level, Admin: id.Admin, Guest: id.Guest}
 }
 
 func setDefault[T comparable](field *T, value T) {

@@ -14,6 +14,7 @@ import (
 	"github.com/madang-chat/madang/hooks/envelope"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 type rig struct {
@@ -32,7 +33,7 @@ func newRig(t testing.TB, change func(*Config)) *rig {
 	return &rig{Calls: New(cfg), log: log, t: t}
 }
 
-// as returns the identity of a token.
+// as returns the identity for a token.
 func as(token string) auth.Identity {
 	if token == "" {
 		id, _ := (&callstest.Tokens{}).Guest()
@@ -45,18 +46,18 @@ func as(token string) auth.Identity {
 	return id
 }
 
-// rooms makes the rooms of most tests: pub and priv of alice, with bob in priv; open, where guests write; shut, where
-// guests read nothing; frozen rooms cannot be made by a command yet.
+// rooms creates the rooms that most tests use. alice owns all of them: pub, and priv with bob as a member.
+// Guests may write in open, and may not read in shut.
 func (r *rig) rooms() *rig {
 	r.t.Helper()
-	for _, c := range []storage.Command{
-		&storage.RoomCreate{Room: key("pub"), By: storage.Actor{User: "alice"}, Kind: storage.Public, Name: "Public"},
-		&storage.RoomCreate{Room: key("priv"), By: storage.Actor{User: "alice"}, Kind: storage.Private},
-		&storage.Join{Room: key("priv"), By: storage.Actor{User: "bob", Admin: true}},
-		&storage.RoomCreate{Room: key("open"), By: storage.Actor{User: "alice"}, Kind: storage.Public, Guest: storage.GuestWrite},
-		&storage.RoomCreate{Room: key("shut"), By: storage.Actor{User: "alice"}, Kind: storage.Public, Guest: storage.GuestNone},
+	for _, c := range []command.Command{
+		&command.RoomCreate{Room: key("pub"), By: command.Actor{User: "alice"}, Kind: command.Public, Name: "Public"},
+		&command.RoomCreate{Room: key("priv"), By: command.Actor{User: "alice"}, Kind: command.Private},
+		&command.Join{Room: key("priv"), By: command.Actor{User: "bob", Admin: true}},
+		&command.RoomCreate{Room: key("open"), By: command.Actor{User: "alice"}, Kind: command.Public, Guest: command.GuestWrite},
+		&command.RoomCreate{Room: key("shut"), By: command.Actor{User: "alice"}, Kind: command.Public, Guest: command.GuestNone},
 	} {
-		if res := r.log.Apply(c); res.Outcome != storage.Done {
+		if res := r.log.Apply(c); res.Outcome != command.Done {
 			r.t.Fatalf("%T: %+v", c, res)
 		}
 	}
@@ -150,7 +151,7 @@ func TestCallsAnswer(t *testing.T) {
 	}
 }
 
-// stamps replaces times of the log.
+// stamps replaces timestamps of the log by TS.
 func stamps(s string) string {
 	for i := strings.Index(s, "17954300"); i >= 0; i = strings.Index(s, "17954300") {
 		s = s[:i] + "TS" + s[i+13:]
@@ -196,16 +197,16 @@ func TestCallsRefuse(t *testing.T) {
 		{"carol", "room.create", `{"room":"pub"}`, problem.Conflict, "exists"},
 		{"carol", "room.create", `{"room":"a b"}`, problem.BadPayload, "room:"},
 		{"carol", "room.create", `{"room":"dm~a~b"}`, problem.BadPayload, "room:"},
-		{"carol", "room.create", `{"room":"x","kind":"direct"}`, problem.BadPayload, "kind:"},
-		{"carol", "room.create", `{"room":"x","guest":"all"}`, problem.BadPayload, "guest:"},
-		{"carol", "room.create", `{"room":"x","name":"a\nb"}`, problem.BadPayload, "control"},
+		{"carol", "room.create", `{"room":"x","kind":"direct"}`, problem.BadPayload, "kind must be"},
+		{"carol", "room.create", `{"room":"x","guest":"all"}`, problem.BadPayload, "guest must be"},
+		{"carol", "room.create", `{"room":"x","name":"a\nb"}`, problem.BadPayload, "one line"},
 		{"carol", "room.create", `{"room":"x","name":"` + strings.Repeat("ü", 129) + `"}`, problem.BadPayload, "128"},
 		{"alice", "room.set", `{"room":"pub"}`, problem.BadPayload, "nothing to change"},
-		{"alice", "room.set", `{"room":"pub","kind":"x"}`, problem.BadPayload, "kind:"},
-		{"alice", "room.set", `{"room":"pub","guest":"x"}`, problem.BadPayload, "guest:"},
-		{"alice", "room.set", `{"room":"pub","name":"\u0007"}`, problem.BadPayload, "name:"},
-		{"bob", "room.set", `{"room":"priv","name":"x"}`, problem.Forbidden, "Owners"},
-		{"bob", "room.delete", `{"room":"priv"}`, problem.Forbidden, "Owners"},
+		{"alice", "room.set", `{"room":"pub","kind":"x"}`, problem.BadPayload, "kind must be"},
+		{"alice", "room.set", `{"room":"pub","guest":"x"}`, problem.BadPayload, "guest must be"},
+		{"alice", "room.set", `{"room":"pub","name":"\u0007"}`, problem.BadPayload, "one line"},
+		{"bob", "room.set", `{"room":"priv","name":"x"}`, problem.Forbidden, "Only owners"},
+		{"bob", "room.delete", `{"room":"priv"}`, problem.Forbidden, "Only owners"},
 		{"carol", "room.delete", `{"room":"none"}`, problem.NotFound, "none"},
 		{"carol", "room.join", `{"room":"priv"}`, problem.Forbidden, "private"},
 		{"carol", "room.join", `{"room":"none"}`, problem.NotFound, ""},
@@ -273,7 +274,7 @@ func TestPost(t *testing.T) {
 }
 
 func TestSendOfAParsedMessage(t *testing.T) {
-	r := newRig(t, func(c *Config) { c.AutoCreate, c.RoomsPerDay = storage.Public, 1 })
+	r := newRig(t, func(c *Config) { c.AutoCreate, c.RoomsPerDay = command.Public, 1 })
 	m, p := envelope.Parse("text", []byte(`{"data":{"text":"x"},"ttl":5,"cid":"c"}`), envelope.Options{})
 	if p != nil {
 		t.Fatal(p)
@@ -294,7 +295,7 @@ func TestSendOfAParsedMessage(t *testing.T) {
 		t.Errorf("guest: %v", err)
 	}
 	cmd, err := r.AppendOf(as("alice"), "made", &m)
-	if err != nil || cmd.TTL != 5 || cmd.CID != "c" || cmd.AutoCreate != storage.Public || cmd.Hash != m.Hash() {
+	if err != nil || cmd.TTL != 5 || cmd.CID != "c" || cmd.AutoCreate != command.Public || cmd.Hash != m.Hash() {
 		t.Errorf("%+v %v", cmd, err)
 	}
 	if _, err := r.AppendOf(as("alice"), "a b", &m); ProblemFrom(err).Code != problem.NotFound {

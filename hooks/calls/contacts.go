@@ -8,6 +8,7 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // Page sizes of Contacts and Blocks.
@@ -18,26 +19,29 @@ const (
 
 // PeopleInput are the params of Contacts and Blocks.
 type PeopleInput struct {
-	Limit int    `json:"limit,omitempty"` // 0 = 100, at most 1000
-	After string `json:"after,omitempty"` // the "next" of the page before
+	Limit int    `json:"limit,omitempty" minimum:"0" doc:"users per page, 100 by default, at most 1000"`
+	After string `json:"after,omitempty" doc:"next of the previous page"`
+
+	pageSize
 }
 
-// PersonInput names another user.
+// PersonInput identifies another user.
 type PersonInput struct {
-	User string `json:"user"`
+	User string `json:"user" doc:"the other user"`
 }
 
-// ListedContact is one of the caller's contacts, or a request.
+// ListedContact is a contact of the caller, or a contact request.
 type ListedContact struct {
-	User   string                `json:"user"`
-	Status storage.ContactStatus `json:"status"` // mutual, pending (the caller has asked) or requested (the other has)
+	User string `json:"user"`
+	Display
+	Status storage.ContactStatus `json:"status"` // mutual, pending (the caller asked) or requested (the other did)
 	TS     int64                 `json:"ts"`     // since when, ms since the epoch
 }
 
 // ContactsPage is a page of contacts, in byte order of their names.
 type ContactsPage struct {
 	Contacts []ListedContact `json:"contacts"`
-	Next     string          `json:"next,omitempty"` // the "after" of the next page, when there are more
+	Next     string          `json:"next,omitempty"` // the "after" of the next page, if there is one
 	More     bool            `json:"more"`
 }
 
@@ -48,16 +52,17 @@ type ContactChange struct {
 	Changed bool                  `json:"changed"`
 }
 
-// BlockedUser is somebody the caller has blocked.
+// BlockedUser is a user whom the caller has blocked.
 type BlockedUser struct {
 	User string `json:"user"`
-	TS   int64  `json:"ts"` // since when, ms since the epoch
+	Display
+	TS int64 `json:"ts"` // since when, ms since the epoch
 }
 
 // BlocksPage is a page of blocks, in byte order of their names.
 type BlocksPage struct {
 	Blocks []BlockedUser `json:"blocks"`
-	Next   string        `json:"next,omitempty"` // the "after" of the next page, when there are more
+	Next   string        `json:"next,omitempty"` // the "after" of the next page, if there is one
 	More   bool          `json:"more"`
 }
 
@@ -68,7 +73,7 @@ type BlockChange struct {
 	Changed bool   `json:"changed"`
 }
 
-// Contacts returns those on the caller's list, and who waits for an answer.
+// Contacts returns the caller's contacts and the open requests, in both directions.
 func (c *Calls) Contacts(_ context.Context, id auth.Identity, in PeopleInput) (ContactsPage, error) {
 	limit, err := c.peoplePage(id, in)
 	if err != nil {
@@ -76,20 +81,24 @@ func (c *Calls) Contacts(_ context.Context, id auth.Identity, in PeopleInput) (C
 	}
 	list, err := c.cfg.Store.Contacts(id.Namespace, id.User, in.After, limit+1)
 	if err != nil {
-		return ContactsPage{}, c.broken(err)
+		return ContactsPage{}, c.storeError(err)
 	}
 	page := ContactsPage{Contacts: make([]ListedContact, 0, len(list))}
-	for i, p := range list {
-		if i == limit {
-			page.More, page.Next = true, list[i-1].User
-			break
+	for _, p := range list[:min(len(list), limit)] {
+		d, err := c.DisplayOf(id.Namespace, p.User)
+		if err != nil {
+			return ContactsPage{}, c.storeError(err)
 		}
-		page.Contacts = append(page.Contacts, ListedContact{User: p.User, Status: p.Status, TS: p.Since})
+		page.Contacts = append(page.Contacts, ListedContact{User: p.User, Display: d, Status: p.Status, TS: p.Since})
+	}
+	page.Contacts = page.Contacts[:fitting(page.Contacts, in.bytes())]
+	if n := len(page.Contacts); n < len(list) {
+		page.More, page.Next = true, list[n-1].User
 	}
 	return page, nil
 }
 
-// Blocks returns those the caller has blocked.
+// Blocks returns the users whom the caller has blocked.
 func (c *Calls) Blocks(_ context.Context, id auth.Identity, in PeopleInput) (BlocksPage, error) {
 	limit, err := c.peoplePage(id, in)
 	if err != nil {
@@ -97,15 +106,19 @@ func (c *Calls) Blocks(_ context.Context, id auth.Identity, in PeopleInput) (Blo
 	}
 	list, err := c.cfg.Store.Blocks(id.Namespace, id.User, in.After, limit+1)
 	if err != nil {
-		return BlocksPage{}, c.broken(err)
+		return BlocksPage{}, c.storeError(err)
 	}
 	page := BlocksPage{Blocks: make([]BlockedUser, 0, len(list))}
-	for i, p := range list {
-		if i == limit {
-			page.More, page.Next = true, list[i-1].User
-			break
+	for _, p := range list[:min(len(list), limit)] {
+		d, err := c.DisplayOf(id.Namespace, p.User)
+		if err != nil {
+			return BlocksPage{}, c.storeError(err)
 		}
-		page.Blocks = append(page.Blocks, BlockedUser{User: p.User, TS: p.Since})
+		page.Blocks = append(page.Blocks, BlockedUser{User: p.User, Display: d, TS: p.Since})
+	}
+	page.Blocks = page.Blocks[:fitting(page.Blocks, in.bytes())]
+	if n := len(page.Blocks); n < len(list) {
+		page.More, page.Next = true, list[n-1].User
 	}
 	return page, nil
 }
@@ -117,46 +130,46 @@ func (c *Calls) peoplePage(id auth.Identity, in PeopleInput) (limit int, err err
 	return pageLimit(in.Limit, defaultContacts, maxContactsPage)
 }
 
-// ContactAdd puts somebody on the caller's list. Their inbox has the request on return, and their own list.
+// ContactAdd adds a user to the caller's contacts, or requests it. On return the other user's inbox and contact list
+// show the request.
 func (c *Calls) ContactAdd(ctx context.Context, id auth.Identity, in PersonInput) (ContactChange, error) {
 	return c.contact(ctx, id, in.User, true)
 }
 
-// ContactRemove takes somebody off the caller's list, or turns a request down.
+// ContactRemove removes a user from the caller's contacts, or declines a request.
 func (c *Calls) ContactRemove(ctx context.Context, id auth.Identity, in PersonInput) (ContactChange, error) {
 	return c.contact(ctx, id, in.User, false)
 }
 
 func (c *Calls) contact(ctx context.Context, id auth.Identity, user string, on bool) (ContactChange, error) {
-	if err := c.other(id, user); err != nil {
+	if err := c.checkOtherUser(id, user); err != nil {
 		return ContactChange{}, err
 	}
-	res, err := c.write(ctx, &storage.Contact{
+	res, err := c.write(ctx, &command.Contact{
 		NS: id.Namespace, User: id.User, Name: id.Name, Other: user, On: on, Max: c.limits().Contacts, PerDay: c.limits().ContactsPerDay,
 	})
 	if err != nil {
 		return ContactChange{}, err
 	}
-	if err := c.carried(ctx, res); err != nil {
+	if err := c.waitForFollowUps(ctx, res); err != nil {
 		return ContactChange{}, err
 	}
 	status, err := c.cfg.Store.ContactStatus(id.Namespace, id.User, user)
 	if err != nil {
-		return ContactChange{}, c.broken(err)
+		return ContactChange{}, c.storeError(err)
 	}
 	return ContactChange{User: user, Status: status, Changed: !res.Present}, nil
 }
 
-// BlockAdd blocks somebody: nothing they write to the caller directly, no invitation and no request of theirs has a place in
-// the log after the call's.
+// BlockAdd blocks a user. No direct message, invitation or contact request of that user is committed after the block.
 func (c *Calls) BlockAdd(ctx context.Context, id auth.Identity, in PersonInput) (BlockChange, error) {
-	if err := c.other(id, in.User); err != nil {
+	if err := c.checkOtherUser(id, in.User); err != nil {
 		return BlockChange{}, err
 	}
-	// The count lags behind by a few commands: it guards memory, not a rule.
+	// The count lags behind by a few commands. That is acceptable, because the limit only protects memory.
 	n, err := c.cfg.Store.BlockCount(id.Namespace, id.User)
 	if err != nil {
-		return BlockChange{}, c.broken(err)
+		return BlockChange{}, c.storeError(err)
 	}
 	if c.limits().Contacts > 0 && n >= c.limits().Contacts {
 		return BlockChange{}, problem.Over(problem.Limit, limit.Contacts, "You have blocked %d users, which is the limit; lift some blocks first.", n)
@@ -164,46 +177,47 @@ func (c *Calls) BlockAdd(ctx context.Context, id auth.Identity, in PersonInput) 
 	return c.block(ctx, id, in.User, true)
 }
 
-// BlockRemove lifts a block.
+// BlockRemove removes a block.
 func (c *Calls) BlockRemove(ctx context.Context, id auth.Identity, in PersonInput) (BlockChange, error) {
-	if err := c.other(id, in.User); err != nil {
+	if err := c.checkOtherUser(id, in.User); err != nil {
 		return BlockChange{}, err
 	}
 	return c.block(ctx, id, in.User, false)
 }
 
 func (c *Calls) block(ctx context.Context, id auth.Identity, user string, on bool) (BlockChange, error) {
-	res, err := c.write(ctx, &storage.Block{NS: id.Namespace, User: id.User, Other: user, On: on})
+	res, err := c.write(ctx, &command.Block{NS: id.Namespace, User: id.User, Other: user, On: on})
 	if err != nil {
 		return BlockChange{}, err
 	}
-	if err := c.carried(ctx, res); err != nil {
+	if err := c.waitForFollowUps(ctx, res); err != nil {
 		return BlockChange{}, err
 	}
 	return BlockChange{User: user, Blocked: on, Changed: !res.Present}, nil
 }
 
-// other checks that the call is of a user about another one.
-func (c *Calls) other(id auth.Identity, user string) error {
+// checkOtherUser checks that the caller is a user and names a different user.
+func (c *Calls) checkOtherUser(id auth.Identity, user string) error {
 	if err := c.hasInbox(id); err != nil {
 		return err
 	}
 	if !topic.ValidUser(user) {
-		return problem.New(problem.NotFound, "%.40q is no user.", user)
+		return invalidUserName(user)
 	}
 	if user == id.User {
-		return problem.New(problem.BadPayload, "user: that is your own name.")
+		return problem.New(problem.BadPayload, "user must not be your own name.")
 	}
 	return nil
 }
 
-// carried waits until this node shows what a command means for the lists and inboxes of users.
-func (c *Calls) carried(ctx context.Context, res storage.Result) error {
+// waitForFollowUps waits until this node has applied the follow-ups of a command, which update the lists and inboxes of
+// users.
+func (c *Calls) waitForFollowUps(ctx context.Context, res command.Result) error {
 	if res.Outbox == 0 {
 		return nil
 	}
-	if err := c.settled.wait(ctx, c.cfg.SettleWait, func() (bool, error) { return c.cfg.Store.Delivered(res.Outbox) }); err != nil {
-		return c.broken(err)
+	if err := c.commits.wait(ctx, c.cfg.SettleWait, func() (bool, error) { return c.cfg.Store.Delivered(res.Outbox) }); err != nil {
+		return c.storeError(err)
 	}
 	return nil
 }

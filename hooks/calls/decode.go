@@ -11,12 +11,12 @@ import (
 	"strings"
 )
 
-// Decode is json.Unmarshal for the body of a call. A key of the call that is there twice is an error, and every error is
-// worded for people; what callers give as data of their own may hold what JSON allows.
+// Decode is json.Unmarshal for the body of a call, with error texts for people. It refuses duplicate keys, except
+// within data that callers define themselves.
 func Decode(b []byte, into any) error {
 	err := json.Unmarshal(b, into)
 	if err == nil {
-		err = once(b, reflect.TypeOf(into))
+		err = refuseDuplicates(b, reflect.TypeOf(into))
 	}
 	if err != nil {
 		return errors.New(jsonFault(err))
@@ -24,7 +24,7 @@ func Decode(b []byte, into any) error {
 	return nil
 }
 
-// strictJSON decodes an object without unknown keys, and without one that is there twice.
+// strictJSON decodes an object and refuses unknown or duplicate keys.
 func strictJSON(b []byte, into any) error {
 	if b = bytes.TrimSpace(b); len(b) == 0 || b[0] != '{' {
 		return errNoObject
@@ -37,7 +37,7 @@ func strictJSON(b []byte, into any) error {
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
 		return errTrailing
 	}
-	return once(b, reflect.TypeOf(into))
+	return refuseDuplicates(b, reflect.TypeOf(into))
 }
 
 var (
@@ -45,7 +45,7 @@ var (
 	errTrailing = errors.New("something follows the JSON object")
 )
 
-// jsonFault words an error of encoding/json for people.
+// jsonFault returns the text of an encoding/json error for people.
 func jsonFault(err error) string {
 	if t := (*json.UnmarshalTypeError)(nil); errors.As(err, &t) {
 		value := "a " + t.Value
@@ -60,9 +60,10 @@ func jsonFault(err error) string {
 	return strings.TrimPrefix(err.Error(), "json: ")
 }
 
-// once refuses an object, or one in it, that has a key of t twice: of two values the last would count, whatever who looked at
-// the request before took for its meaning. b is valid for t.
-func once(b []byte, t reflect.Type) error {
+// refuseDuplicates refuses duplicate keys in an object and in objects within it, as far as t defines the keys.
+// encoding/json uses the last of two values, but a proxy that checked the request may have used the first. b must be
+// valid for t.
+func refuseDuplicates(b []byte, t reflect.Type) error {
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
@@ -82,13 +83,13 @@ func once(b []byte, t reflect.Type) error {
 			if err := d.Decode(&value); err != nil {
 				return err
 			}
-			sent := key.(string) // JSON knows no other keys
+			sent := key.(string) // JSON has only string keys
 			name, of := keyOf(t, sent)
 			if seen[name] {
 				return fmt.Errorf("it has %.40q twice", sent)
 			}
 			if seen[name] = true; of != nil {
-				if err := once(value, of); err != nil {
+				if err := refuseDuplicates(value, of); err != nil {
 					return err
 				}
 			}
@@ -99,7 +100,7 @@ func once(b []byte, t reflect.Type) error {
 			if err := d.Decode(&value); err != nil {
 				return err
 			}
-			if err := once(value, t.Elem()); err != nil {
+			if err := refuseDuplicates(value, t.Elem()); err != nil {
 				return err
 			}
 		}
@@ -112,7 +113,7 @@ var (
 	ownDecoding = reflect.TypeFor[json.Unmarshaler]()
 )
 
-// hasKeys reports whether JSON has keys of ours for a value of t, or for what is in it.
+// hasKeys reports whether a value of type t, or a value within it, has keys that this package defines.
 func hasKeys(t reflect.Type) bool {
 	switch t.Kind() {
 	case reflect.Struct, reflect.Map:
@@ -123,10 +124,11 @@ func hasKeys(t reflect.Type) bool {
 	return false
 }
 
-// keyOf returns the name of what a key of an object of t is decoded into, and its type; nil where that is not to be looked into.
+// keyOf returns the name of the field that a key of an object of type t is decoded into, and its type. The type is nil
+// if the value must not be checked for duplicates.
 func keyOf(t reflect.Type, key string) (name string, of reflect.Type) {
 	switch {
-	case reflect.PointerTo(t).Implements(ownDecoding): // which asks for what is in it
+	case reflect.PointerTo(t).Implements(ownDecoding): // UnmarshalJSON checks the value itself
 	case t.Kind() == reflect.Map:
 		return key, t.Elem()
 	case t.Kind() == reflect.Struct:
@@ -137,7 +139,7 @@ func keyOf(t reflect.Type, key string) (name string, of reflect.Type) {
 				if name, of := keyOf(f.Type, key); of != nil {
 					return name, of
 				}
-			case f.IsExported() && name != "-" && strings.EqualFold(cmp.Or(name, f.Name), key): // as encoding/json finds it
+			case f.IsExported() && name != "-" && strings.EqualFold(cmp.Or(name, f.Name), key): // as encoding/json does
 				return cmp.Or(name, f.Name), f.Type
 			}
 		}

@@ -3,16 +3,13 @@ package calls
 import (
 	"context"
 	"encoding/json"
-	"maps"
-	"reflect"
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/madang-chat/madang/hooks/problem"
 )
 
-// internals reports whether an answer tells how the broker is made, other than by what was sent.
+// internals reports whether an answer contains Go terms that were not in the request.
 func internals(sent, answer string) bool {
 	for _, s := range []string{"Go struct", "Go value", "json:", "unmarshal", "calls."} {
 		if strings.Contains(answer, s) && !strings.Contains(sent, s) {
@@ -22,45 +19,17 @@ func internals(sent, answer string) bool {
 	return false
 }
 
-// wrong are values that hardly any param may have.
+// wrong are values that are invalid for nearly all params.
 var wrong = []string{
 	`1e300`, `18446744073709551616`, `-9223372036854775809`, `-1`, `1.5`, `"x"`, `""`, `true`, `null`, `[]`, `[1]`, `[{}]`, `{}`, `{"a":1e300}`, `{"a":{}}`,
 }
 
-// inputs are types of params, for their keys.
-var inputs = []any{
-	RoomCreateInput{},
-	RoomSetInput{},
-	HistoryInput{},
-	SearchInput{},
-	SyncInput{},
-	ReadInput{},
-	ForTimeInput{},
-	RoleInput{},
-	PinInput{},
-	AnnounceInput{},
-	OnMessageInput{},
-	KickInput{},
-	PushInput{},
-	UserSetInput{},
-	UserRegisterInput{},
-	UserSearchInput{},
-	LogoutInput{},
-	StateInput{},
-	MembersInput{},
-	InboxInput{},
-	AuditInput{},
-	RetryInput{},
-	DeadInput{},
-	PersonInput{},
-}
-
-// Whatever a param is, the answer is in the words of the call.
+// The error for an invalid param uses the terms of the API, whatever the value.
 func TestFaultsAreInPlainWords(t *testing.T) {
 	r := newRig(t, nil).rooms()
 	names := map[string]bool{"x": true}
-	for _, in := range inputs {
-		for _, n := range paramNames(reflect.TypeOf(in)) {
+	for _, call := range Table {
+		for _, n := range call.ParamNames() {
 			names[n] = true
 		}
 	}
@@ -70,7 +39,7 @@ func TestFaultsAreInPlainWords(t *testing.T) {
 			t.Errorf("%s %s: %s", method, params, p.Detail)
 		}
 	}
-	for _, method := range slices.Sorted(maps.Keys(builtIn)) {
+	for _, method := range rpcNames() {
 		for name := range names {
 			for _, v := range wrong {
 				ask(method, `{"`+name+`":`+v+`}`)
@@ -94,8 +63,8 @@ func TestFaultsAreInPlainWords(t *testing.T) {
 	}
 }
 
-// A key that is there twice is refused, in any case that counts as the same, and changes nothing; in what callers give as
-// data of their own it stays as they wrote it.
+// Duplicate keys are refused, also if they differ only in case, and the call then changes nothing. Within data that
+// callers define themselves, duplicate keys stay as sent.
 func TestKeysOnce(t *testing.T) {
 	r := newRig(t, nil).rooms()
 	for _, c := range []struct{ method, params, twice string }{
@@ -120,7 +89,7 @@ func TestKeysOnce(t *testing.T) {
 		{"mod.announce", `{"room":"pub","data":{"a":1,"a":2}}`},
 		{"state.set", `{"room":"pub","key":"k","data":{"a":1,"a":2}}`},
 		{"user.set", `{"user":"alice","attributes":{"theme":{"a":1,"a":2}}}`},
-		{"sync", `{"rooms":{"pub":1,"PUB":2}}`}, // names of rooms have a case
+		{"sync", `{"rooms":{"pub":1,"PUB":2}}`}, // room names are case-sensitive
 	} {
 		if _, p := r.call("admin", c.method, c.params); p != nil {
 			t.Errorf("%s %s: %+v", c.method, c.params, p)
@@ -138,7 +107,7 @@ func TestKeysOnce(t *testing.T) {
 	}
 }
 
-// Bodies are decoded in the same words.
+// Decode returns the same error texts for HTTP bodies.
 func TestDecode(t *testing.T) {
 	type in struct {
 		Seq  uint64                     `json:"seq"`

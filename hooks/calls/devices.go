@@ -10,16 +10,17 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// Bounds of devices.
+// Limits for devices.
 const (
-	maxDevices  = 1000 // listed
+	maxDevices  = 1000 // in a list
 	maxProvider = 32   // characters
 	maxPush     = 1024 // bytes of a token
 )
 
-// Connected is one connection.
+// Connected is one MQTT connection.
 type Connected struct {
 	Device     string `json:"device"` // client id
 	Node       string `json:"node"`
@@ -30,14 +31,15 @@ type Connected struct {
 	LastActive int64  `json:"last_active"` // ms since the epoch
 }
 
-// PushToken is where a device can be woken. The token is shown to its user alone.
+// PushToken is a push token of a device. Only its own user sees the token itself.
 type PushToken struct {
 	Provider string `json:"provider"`
 	Token    string `json:"token,omitempty"`
 	SetAt    int64  `json:"set_at"` // ms since the epoch
 }
 
-// Device is a device of a user: a connection, a stored session, or both, or only somewhere to be woken.
+// Device is a device of a user. It has a connection, a stored session, push tokens, a renewal secret, published keys, or
+// several of these.
 type Device struct {
 	Device     string      `json:"device"` // client id
 	Connected  bool        `json:"connected"`
@@ -49,41 +51,50 @@ type Device struct {
 	LastActive int64       `json:"last_active,omitempty"` // ms since the epoch; without a connection, when it ended
 	Stored     bool        `json:"stored"`                // it has a session that outlives its connection
 	Push       []PushToken `json:"push,omitempty"`
+	Keys       bool        `json:"keys,omitempty"` // it has published keys
+
+	RenewalExpiresAt int64 `json:"renewal_expires_at,omitempty"` // ms since the epoch; until then it gets tokens without the password
 }
 
 // DevicesInput are the params of devices.list.
 type DevicesInput struct {
-	User string `json:"user,omitempty"` // of somebody else, for admins and services
+	User string `json:"user,omitempty" query:"-" doc:"another user, for admins and services"`
 }
 
-// DeviceList are the devices of a user.
+// DeviceList lists the devices of a user.
 type DeviceList struct {
 	User    string   `json:"user"`
 	Devices []Device `json:"devices"`
-	Missing []string `json:"missing,omitempty"` // nodes that did not say whom they have
-	More    bool     `json:"more,omitempty"`    // there are more than are listed
+	Missing []string `json:"missing,omitempty"` // nodes that did not answer
+	More    bool     `json:"more,omitempty"`    // the list was cut
 }
 
-// KickInput are the params of devices.kick: a device, or all, but for one if need be.
+// KickInput are the params of devices.kick: one device, or all of them, optionally except one.
 type KickInput struct {
-	User   string `json:"user,omitempty"`
-	Device string `json:"device,omitempty"`
-	All    bool   `json:"all,omitempty"`
-	Except string `json:"except,omitempty"` // with all: the device that stays
+	User   string `json:"user,omitempty" query:"-" doc:"another user, for admins and services"`
+	Device string `json:"device,omitempty" doc:"the client id, percent-encoded in a path"`
+	All    bool   `json:"all,omitempty" query:"-"`
+	Except string `json:"except,omitempty" query:"-" doc:"with all: the client id of the device to keep"`
+}
+
+// KickAllInput are the params of KickAllDevices.
+type KickAllInput struct {
+	User   string `json:"user,omitempty" query:"-" doc:"another user, for admins and services"`
+	Except string `json:"except,omitempty" doc:"the client id of the device to keep"`
 }
 
 // Kicked is the result of devices.kick.
 type Kicked struct {
 	User    string   `json:"user"`
-	Devices []string `json:"devices"`           // that were there
-	Missing []string `json:"missing,omitempty"` // nodes that could not be asked: a connection without a stored session may live on there
+	Devices []string `json:"devices"`           // removed devices
+	Missing []string `json:"missing,omitempty"` // nodes that did not answer: connections may still exist there
 }
 
-// PushInput are the params of devices.push: the token of a provider, or an empty one to remove it.
+// PushInput are the params of devices.push. An empty token removes the token of the provider.
 type PushInput struct {
-	Device   string `json:"device"`
-	Provider string `json:"provider"`
-	Token    string `json:"token"`
+	Device   string `json:"device" doc:"the client id, percent-encoded in a path"`
+	Provider string `json:"provider" doc:"service that wakes the device, such as fcm or apns"`
+	Token    string `json:"token" doc:"the provider's name for the device; empty deletes it"`
 }
 
 // PushSet is the result of devices.push.
@@ -93,9 +104,9 @@ type PushSet struct {
 	Set      bool   `json:"set"`
 }
 
-// whose returns the user whose devices the call is about.
-func (c *Calls) whose(id auth.Identity, user string) (string, error) {
-	if err := noGuest(id, "have devices"); err != nil {
+// deviceOwner returns the owner of the devices that a call is about, if the caller may see them.
+func (c *Calls) deviceOwner(id auth.Identity, user string) (string, error) {
+	if err := refuseGuest(id, "have devices"); err != nil {
 		return "", err
 	}
 	switch {
@@ -103,21 +114,21 @@ func (c *Calls) whose(id auth.Identity, user string) (string, error) {
 		return id.User, nil
 	case !topic.ValidUser(user):
 		return "", badUser(user)
-	case !id.Admin: // as service keys with the scope users are
+	case !id.Admin: // includes service keys with the scope users
 		return "", problem.New(problem.Forbidden, "The devices of others are for admins and services; leave user out for your own.")
 	}
 	return user, nil
 }
 
-// Devices lists the devices of a user, in byte order: what the nodes have, what is stored, and where one can be woken.
+// Devices lists the devices of a user, in byte order: their connections on all nodes, stored sessions and push tokens.
 func (c *Calls) Devices(ctx context.Context, id auth.Identity, in DevicesInput) (DeviceList, error) {
-	user, err := c.whose(id, in.User)
+	user, err := c.deviceOwner(id, in.User)
 	if err != nil {
 		return DeviceList{}, err
 	}
 	all, missing, err := c.devicesOf(ctx, id.Namespace, user, user == id.User)
 	if err != nil {
-		return DeviceList{}, c.broken(err)
+		return DeviceList{}, c.storeError(err)
 	}
 	out := DeviceList{User: user, Devices: make([]Device, 0, len(all)), Missing: missing}
 	size := 0
@@ -132,7 +143,7 @@ func (c *Calls) Devices(ctx context.Context, id auth.Identity, in DevicesInput) 
 	return out, nil
 }
 
-// deviceBytes is more than a device takes as JSON, in which a byte of an id takes six at most.
+// deviceBytes returns an upper bound for the size of a device as JSON. A byte of an id takes at most six bytes.
 func deviceBytes(d *Device) int {
 	n := 320 + 6*len(d.Device) + len(d.Node)
 	for _, p := range d.Push {
@@ -154,7 +165,7 @@ func (c *Calls) devicesOf(ctx context.Context, ns, user string, own bool) (out [
 	for _, x := range connected {
 		d := of(x.Device)
 		if d.Connected && d.Since > x.Since {
-			continue // it is being taken over
+			continue // the session is being taken over
 		}
 		*d = Device{
 			Device: x.Device, Connected: true, Node: x.Node, Protocol: x.Protocol, Transport: x.Transport, Address: x.Address,
@@ -170,7 +181,7 @@ func (c *Calls) devicesOf(ctx context.Context, ns, user string, own bool) (out [
 		d.Stored = true
 		if !d.Connected {
 			d.LastActive = s.EndedAt
-			if s.Connected { // on a node that did not say so
+			if s.Connected { // on a node that did not answer
 				d.Connected, d.Node = slices.Contains(missing, s.Node), s.Node
 			}
 		}
@@ -189,14 +200,28 @@ func (c *Calls) devicesOf(ctx context.Context, ns, user string, own bool) (out [
 			d.Push = append(d.Push, push)
 		}
 	}
+	keys, err := c.cfg.Store.DeviceKeys(storage.UserKey{NS: ns, User: user})
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, k := range keys {
+		of(k.Device).Keys = true
+	}
+	renewals, err := c.renewals(ns, user)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, r := range renewals {
+		of(r.Device).RenewalExpiresAt = r.Until
+	}
 	slices.SortFunc(out, func(a, b *Device) int { return cmp.Compare(a.Device, b.Device) })
 	return out, missing, nil
 }
 
-// KickDevices ends devices, on all nodes: their connections, their stored sessions, and where they are woken. A device that logs in
-// again is a new one.
+// KickDevices removes devices on all nodes: it ends their connections, and deletes stored sessions, push tokens,
+// renewal secrets and keys. A device that logs in again counts as new.
 func (c *Calls) KickDevices(ctx context.Context, id auth.Identity, in KickInput) (Kicked, error) {
-	user, err := c.whose(id, in.User)
+	user, err := c.deviceOwner(id, in.User)
 	if err != nil {
 		return Kicked{}, err
 	}
@@ -205,7 +230,7 @@ func (c *Calls) KickDevices(ctx context.Context, id auth.Identity, in KickInput)
 	}
 	all, missing, err := c.devicesOf(ctx, id.Namespace, user, false)
 	if err != nil {
-		return Kicked{}, c.broken(err)
+		return Kicked{}, c.storeError(err)
 	}
 	out := Kicked{User: user, Devices: []string{}}
 	for _, d := range all {
@@ -217,10 +242,10 @@ func (c *Calls) KickDevices(ctx context.Context, id auth.Identity, in KickInput)
 		return Kicked{}, problem.New(problem.NotFound, "%q has no device %.128q.", user, in.Device)
 	}
 	closing := c.cfg.Online.Disconnect(ctx, id.Namespace, user, in.Device, in.Except)
-	var waits []func() (storage.Result, error)
+	var waits []func() (command.Result, error)
 	for _, device := range out.Devices {
 		session := storage.SessionID{NS: id.Namespace, User: user, Client: device}
-		waits = append(waits, c.propose(ctx, &storage.EndDevice{Session: session}))
+		waits = append(waits, c.propose(ctx, &command.EndDevice{Session: session}))
 	}
 	for _, wait := range waits {
 		if _, err := wait(); err != nil {
@@ -233,20 +258,29 @@ func (c *Calls) KickDevices(ctx context.Context, id auth.Identity, in KickInput)
 	return out, nil
 }
 
-// SetPush sets, or with an empty token removes, where a device of the caller is woken. The device need not be known yet.
+// KickAllDevices is KickDevices for all devices of a user, optionally except one.
+func (c *Calls) KickAllDevices(ctx context.Context, id auth.Identity, in KickAllInput) (Kicked, error) {
+	return c.KickDevices(ctx, id, KickInput{User: in.User, All: true, Except: in.Except})
+}
+
+func badDevice() error {
+	return problem.New(problem.BadPayload, "device must be a client id: UTF-8 of at most %d bytes.", topic.MaxClientID)
+}
+
+// SetPush sets a push token for a device of the caller. An empty token removes it. The device may still be unknown.
 func (c *Calls) SetPush(ctx context.Context, id auth.Identity, in PushInput) (PushSet, error) {
-	if err := noGuest(id, "have devices"); err != nil {
+	if err := refuseGuest(id, "have devices"); err != nil {
 		return PushSet{}, err
 	}
 	switch {
 	case in.Device == "" || !topic.ValidClientID(in.Device):
-		return PushSet{}, problem.New(problem.BadPayload, "device is a client id: UTF-8 of at most %d bytes.", topic.MaxClientID)
+		return PushSet{}, badDevice()
 	case !topic.ValidType(in.Provider) || len(in.Provider) > maxProvider:
-		return PushSet{}, problem.New(problem.BadPayload, "provider is a name such as fcm or apns, of at most %d characters.", maxProvider)
+		return PushSet{}, problem.New(problem.BadPayload, "provider must be a name such as fcm or apns, of at most %d characters.", maxProvider)
 	case len(in.Token) > maxPush || strings.IndexByte(in.Token, 0) >= 0:
-		return PushSet{}, problem.New(problem.BadPayload, "token is a text of at most %d bytes.", maxPush)
+		return PushSet{}, problem.New(problem.BadPayload, "token must be a text of at most %d bytes.", maxPush)
 	}
-	_, err := c.write(ctx, &storage.SetPush{
+	_, err := c.write(ctx, &command.SetPush{
 		Session: storage.SessionID{NS: id.Namespace, User: id.User, Client: in.Device}, Provider: in.Provider, Token: in.Token,
 	})
 	if err != nil {

@@ -1,13 +1,13 @@
-// Package calls is what a user may ask of the broker, once for HTTP and MQTT: the same names, params, checks and results.
+// Package calls implements the API calls once for HTTP and MQTT, with the same names, params, checks and results.
 //
-//	HTTP /api/v1 ──> Calls.RoomCreate(ctx, identity, input) ──┐
-//	                                                          ├──> storage.Command ──> Log, and the answer back
-//	me/rpc/room.create ──> Calls.Dispatch(name, params) ──────┘    reads ──> Store of this node
+//	me/rpc/room.create ──> Serve ──────┐
+//	                                   ├──> Table ──> Calls.RoomCreate ──> Log: a command, and its result
+//	POST /rooms ─────────> package api ┘              Calls.RoomGet ─────> Store of this node
 //
-// Every error is a *problem.Problem. A write returns when its outcome is known, or with outcome_unknown; what it changed
-// can then be read on this node. Reads are local and bounded, whatever the size of a room.
+// Every error is a *problem.Problem. A write returns when its outcome is known, or with outcome_unknown. After a
+// successful write, reads on this node show the change. Reads are local, and their cost is bounded whatever the size of
+// a room.
 //
-// Whoever may not read a private room is told not_member and not not_found: the name of the room is known to the one who
-// asks, the remedy (ask for an invitation) is another one than for a wrong name, and a write would tell the difference
-// anyway.
+// A user without access to a private room gets not_member, not not_found. This does not hide that the room exists, but
+// a write would reveal it anyway. The remedy also differs: ask for an invitation, or correct the name.
 package calls

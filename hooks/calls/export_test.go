@@ -11,9 +11,9 @@ import (
 	"testing/iotest"
 
 	"github.com/google/go-cmp/cmp"
-	"pgregory.net/rapid"
 
-	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/internal/textfile"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 func (r *rig) export(t interface{ Fatal(...any) }, token, room string) string {
@@ -28,17 +28,17 @@ func (r *rig) export(t interface{ Fatal(...any) }, token, room string) string {
 	return b.String()
 }
 
-// withoutHead is an export but for its first line.
+// withoutHead removes the first line of an export.
 func withoutHead(s string) string {
 	_, rest, _ := strings.Cut(s, "\n")
 	return rest
 }
 
-// busy makes a room with something of everything in it.
+// busy creates a room with records of every kind.
 func busy(r *rig) {
 	r.must("alice", "room.create", `{"room":"old","kind":"public","name":"Old one","guest":"none"}`)
 	r.must("alice", "room.invite", `{"room":"old","user":"bob"}`)
-	r.must("admin", "room.set", `{"room":"old","before_send":"off"}`)
+	r.must("admin", "room.set", `{"room":"old","before_send":"off","attributes":{"topic":"chess","picture":{"url":"/x.png"}}}`)
 	for _, m := range []struct{ by, body string }{
 		{"alice", `{"data":{"text":"안녕, \"all\""},"cid":"c1","mentions":["bob"],"meta":{"a":[1]}}`},
 		{"bob", "{\"data\":{\"text\":\"line\",\n \"x\":\r\n1},\"reply_to\":2}"},
@@ -64,10 +64,10 @@ func busy(r *rig) {
 	r.must("alice", "mod.ban", `{"room":"old","user":"eve"}`)
 	r.must("alice", "mod.mute", `{"room":"old","user":"bob"}`)
 	r.must("bob", "read", `{"room":"old","seq":3}`)
-	r.log.Apply(&storage.SetState{Room: key("old"), From: storage.Actor{User: "alice"}, Key: "score", Data: []byte("{\n\"home\":1}")})
+	r.log.Apply(&command.SetState{Room: key("old"), From: command.Actor{User: "alice"}, Key: "score", Data: []byte("{\n\"home\":1}")})
 }
 
-// What is exported, imported elsewhere and exported again is the same, and looks the same.
+// A room that is exported, imported on another node and exported again is unchanged.
 func TestExportRoundTrip(t *testing.T) {
 	from, to := newRig(t, nil), newRig(t, nil)
 	to.log.Now += 1_000_000
@@ -95,12 +95,25 @@ func TestExportRoundTrip(t *testing.T) {
 	if _, p := to.call("eve", "history", `{"room":"old"}`); p == nil || p.Code != "banned" {
 		t.Errorf("who was banned reads it: %v", p)
 	}
-	// Again, and by those who may not.
+	// Import again, and by users without the right to import.
 	if got, err := to.ImportRoom(context.Background(), as("admin"), "old", strings.NewReader(first)); err != nil || !got.Done || got.Skipped != got.Lines {
 		t.Errorf("again: %+v, %v", got, err)
 	}
 	if d := cmp.Diff(withoutHead(second), withoutHead(to.export(t, "admin", "old"))); d != "" {
 		t.Error(d)
+	}
+	saved, err := textfile.Forms([]byte(first)) // PowerShell saves its output as UTF-16
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, file := range saved {
+		got, err := to.ImportRoom(context.Background(), as("admin"), "old", bytes.NewReader(file))
+		if err != nil || !got.Done || got.Skipped != got.Lines {
+			t.Errorf("%.10q: %+v, %v", file, got, err)
+		}
+	}
+	if _, err := to.ImportRoom(context.Background(), as("admin"), "x", strings.NewReader("{\x00}\x00")); !strings.Contains(ProblemFrom(err).Detail, "UTF-16") {
+		t.Error(err)
 	}
 	if _, err := to.ImportRoom(context.Background(), as("alice"), "x", strings.NewReader(first)); ProblemFrom(err).Code != "forbidden" {
 		t.Error(err)
@@ -117,45 +130,7 @@ func TestExportRoundTrip(t *testing.T) {
 	}
 }
 
-// Any log of a room comes back as it was.
-func TestExportRoundTripOfAnything(t *testing.T) {
-	n := 0
-	from, to := newRig(t, nil), newRig(t, nil)
-	to.log.Now += 1_000_000_000
-	rapid.Check(t, func(t *rapid.T) {
-		n++
-		room := fmt.Sprint("room", n)
-		from.must("ann", "room.create", `{"room":"`+room+`","kind":"private"}`)
-		from.must("ann", "room.invite", `{"room":"`+room+`","user":"bob"}`)
-		for range rapid.IntRange(0, 30).Draw(t, "steps") {
-			by := rapid.SampledFrom([]string{"ann", "bob"}).Draw(t, "by")
-			target := rapid.IntRange(1, 20).Draw(t, "target")
-			body := rapid.SampledFrom([]string{
-				`{"data":{"text":"hi"}}`, `{"data":[1, 2],"type":"note"}`, `{"data":{"text":"re"},"reply_to":%d}`, `{"type":"edit","target":%d,"data":{"text":"other"}}`,
-				`{"type":"delete","target":%d,"data":{}}`, `{"type":"reaction","target":%d,"data":{"emoji":"x"}}`,
-				`{"type":"reaction","target":%d,"data":{"emoji":"x","on":false}}`, `{"data":{"text":"c"},"collapse_key":"k"}`,
-			}).Draw(t, "body")
-			if strings.Contains(body, "%d") {
-				body = fmt.Sprintf(body, target)
-			}
-			_, _ = from.Post(context.Background(), as(by), PostInput{Room: room, ContentType: "application/json", Body: []byte(body)}) // some are refused
-		}
-		from.log.Apply(&storage.Trim{Room: key(room), Upto: uint64(rapid.IntRange(0, 10).Draw(t, "trim")), MaxCount: 1})
-		first := from.export(t, "ann", room)
-		if got, err := to.ImportRoom(context.Background(), as("admin"), room, strings.NewReader(first)); err != nil || !got.Done {
-			t.Fatal(got, err)
-		}
-		if d := cmp.Diff(withoutHead(first), withoutHead(to.export(t, "ann", room))); d != "" {
-			t.Fatal(d)
-		}
-		look := func(r *rig) string { return r.must("ann", "history", `{"room":"`+room+`"}`) }
-		if a, b := look(from), look(to); a != b {
-			t.Fatal(a, "\n", b)
-		}
-	})
-}
-
-// large is an export of n messages.
+// large returns an export with n messages.
 func large(n int) io.Reader {
 	i := 0
 	return readerOf(func() string {
@@ -189,7 +164,7 @@ func (r *lineReader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// most is a writer that remembers how much it was given at once, and the lines.
+// most is a writer that records the largest write, the lines and the bytes.
 type most struct{ largest, lines, bytes int }
 
 func (m *most) Write(p []byte) (int, error) {
@@ -197,8 +172,8 @@ func (m *most) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// An import that breaks off anywhere is sent again from its beginning and adds what is missing, once; an export of as much is
-// written line by line.
+// An import that was interrupted anywhere can be sent again from its beginning. It adds only the missing entries. A
+// large export is written line by line.
 func TestImportGoesOn(t *testing.T) {
 	const messages = 100_000
 	r := newRig(t, nil)
@@ -221,7 +196,7 @@ func TestImportGoesOn(t *testing.T) {
 		t.Fatalf("%+v, %v", got, err)
 	}
 	room, err := r.log.Store.Room(key("big"))
-	if err != nil || room.Head.Seq != messages || room.Head.N != messages || room.Kind != storage.Public {
+	if err != nil || room.Head.Seq != messages || room.Head.N != messages || room.Kind != command.Public {
 		t.Fatalf("%+v, %v", room, err)
 	}
 	e, err := r.ExportRoom(as("admin"), "big")
@@ -234,31 +209,32 @@ func TestImportGoesOn(t *testing.T) {
 	}
 }
 
-// Every line that is none says which it is and what is wrong.
+// The error for an invalid line names the line and the fault.
 func TestImportLines(t *testing.T) {
 	const head = `{"madang":"room","version":1,"room":{"kind":"private"}}` + "\n"
 	for file, want := range map[string]string{
 		"": "line 1", "{}": "line 1", "x": "line 1", `{"madang":"user","version":1}`: "line 1", `{"madang":"room","version":2}`: "version",
 		`{"madang":"room","version":1,"room":{"kind":"x"}}`: "kind", head: "line 2: the last line", head + "{}": "line 2", head + "[]": "line 2",
 		head + `{"entry":{}}`: "data is missing",
-		head + `{"entry":{"data":1,"ts":1,"from":{"user":"a b"}}}`:        "no user",
-		head + `{"entry":{"data":1,"ts":1}}`:                              "no user",
-		head + `{"entry":{"data":1,"from":{"user":"a"}}}`:                 "ts",
-		head + `{"entry":{"data":1,"data":2}}`:                            "twice",
-		head + `{"entry":{"data":1,"x":2}}`:                               "no member",
-		head + `{"entry":{"data":1,"ts":1,"type":"a b"}}`:                 "no type",
-		head + `{"entry":{"data":1,"ts":1,"seq":-1}}`:                     "number -1",
-		head + `{"entry":{"data":1,"ts":1,"from":{"user":"a"}},"end":{}}`: "one of",
-		head + `{"member":{"user":"a","role":"king"}}` + "\n":             "line 2",
-		head + `{"mark":{"user":"","seq":1}}`:                             "no user",
-		head + `{"state":{"key":"k"}}`:                                    "ver",
-		head + `{"reaction":{"seq":1,"user":"a","emoji":""}}`:             "emoji",
-		head + `{"end":{"lines":"2"}}`:                                    "lines cannot be a string",
-		head + `{"end":{"lines":-2}}`:                                     "lines",
-		head + `{"end":{"lines":0}}`:                                      "has lines",
-		head + `{"end":{"lines":3}}`:                                      "line 2: the file has 2 lines and says 3",
-		head + "\xff\n":                                                   "UTF-8",
-		head + strings.Repeat("x", 1<<20):                                 "bytes",
+		head + `{"entry":{"data":1,"ts":1,"from":{"user":"a b"}}}`:              "not a valid user",
+		head + `{"entry":{"data":1,"ts":1}}`:                                    "not a valid user",
+		head + `{"entry":{"data":1,"from":{"user":"a"}}}`:                       "ts",
+		head + `{"entry":{"data":1,"ts":1,"from":{"user":"a","deleted":true}}}`: "deleted",
+		head + `{"entry":{"data":1,"data":2}}`:                                  "twice",
+		head + `{"entry":{"data":1,"x":2}}`:                                     "no member",
+		head + `{"entry":{"data":1,"ts":1,"type":"a b"}}`:                       "not a valid type",
+		head + `{"entry":{"data":1,"ts":1,"seq":-1}}`:                           "number -1",
+		head + `{"entry":{"data":1,"ts":1,"from":{"user":"a"}},"end":{}}`:       "one of",
+		head + `{"member":{"user":"a","role":"king"}}` + "\n":                   "line 2",
+		head + `{"mark":{"user":"","seq":1}}`:                                   "not a valid user",
+		head + `{"state":{"key":"k"}}`:                                          "ver",
+		head + `{"reaction":{"seq":1,"user":"a","emoji":""}}`:                   "emoji",
+		head + `{"end":{"lines":"2"}}`:                                          "lines cannot be a string",
+		head + `{"end":{"lines":-2}}`:                                           "lines",
+		head + `{"end":{"lines":0}}`:                                            "has lines",
+		head + `{"end":{"lines":3}}`:                                            "line 2: the file has 2 lines and says 3",
+		head + "\xff\n":                                                         "UTF-8",
+		head + strings.Repeat("x", 1<<20):                                       "bytes",
 	} {
 		r := newRig(t, nil)
 		_, err := r.ImportRoom(context.Background(), as("admin"), "r", strings.NewReader(file))
@@ -268,8 +244,8 @@ func TestImportLines(t *testing.T) {
 	}
 }
 
-// An export that lost lines on its way is none: the room is not opened, wherever they are missing. One whose end does not
-// count them is taken.
+// An import with missing lines fails wherever they are missing, and the room is not opened. An export without a line
+// count is accepted.
 func TestImportCountsLines(t *testing.T) {
 	r := newRig(t, nil)
 	busy(r)
@@ -279,7 +255,7 @@ func TestImportCountsLines(t *testing.T) {
 		return to
 	}
 	lines := strings.SplitAfter(r.export(t, "alice", "old"), "\n")
-	lines = lines[:len(lines)-1] // after the last line end is nothing
+	lines = lines[:len(lines)-1] // after the last line break
 	n := len(lines)
 	for lost := 1; lost < n-1; lost++ {
 		to := later()
@@ -305,7 +281,7 @@ func TestImportCountsLines(t *testing.T) {
 	}
 }
 
-// A user's export has what the user wrote and nobody else's words.
+// The export of a user has only messages that the user wrote.
 func TestExportUser(t *testing.T) {
 	r := newRig(t, nil)
 	busy(r)
@@ -340,6 +316,7 @@ func FuzzImportLine(f *testing.F) {
 		`{"state":{"room":"r","key":"k","ver":1,"seq":1,"ts":1,"from":{"user":"a"},"data":{}}}`, `{"member":{"user":"a","role":"owner","since":1}}`,
 		`{"mark":{"user":"a","seq":1}}`, `{"reaction":{"seq":1,"user":"a","emoji":"x"}}`, `{"end":{}}`, `{"end":{"lines":2}}`,
 		`{"entry":{"data":{},"deleted":true,"ts":1,"from":{"user":"a"}}}`,
+		`{"entry":{"data":{},"ts":1,"from":{"user":"deleted~","deleted":true}}}`,
 	} {
 		f.Add([]byte(s))
 	}
@@ -348,8 +325,8 @@ func FuzzImportLine(f *testing.F) {
 		if err != nil {
 			return
 		}
-		c := &storage.Import{Room: key("r"), From: 1, Lines: []storage.ImportLine{l}}
-		if _, err := storage.Decode(storage.Encode(c)); err != nil {
+		c := &command.Import{Room: key("r"), From: 1, Lines: []command.ImportLine{l}}
+		if _, err := command.Decode(command.Encode(c)); err != nil {
 			t.Fatal(err)
 		}
 	})

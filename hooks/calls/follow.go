@@ -11,25 +11,25 @@ import (
 	"github.com/madang-chat/madang/storage"
 )
 
-// Bounds of one look of a Follower.
+// Limits for one read of a Follower.
 const (
 	followEntries = 256
 	followBytes   = 256 << 10
 )
 
-// Follower reads a room from a place on, as it grows: what a stream of events and a long poll are made of. It is used by
-// one goroutine at a time; Close it when done.
+// Follower reads a room from a given entry on, and waits for new entries. Event streams and long polls use it. It is
+// not safe for concurrent use, and must be closed.
 type Follower struct {
 	c       *Calls
 	id      auth.Identity
 	room    string
 	next    uint64
-	changed chan struct{} // has one when the room may have more
+	changed chan struct{} // holds a value when the room may have more entries
 	leave   func()
 }
 
-// Followed is what a look found: entries in order, as delivered, or a gap before them. At is the newest entry that was
-// passed, also where what has expired was left out.
+// Followed is the result of one read: entries in order, as delivered, or a gap before them. At is the last entry that
+// was read, including expired entries that were left out.
 type Followed struct {
 	Entries []*storage.Entry
 	Gap     *Gap
@@ -38,23 +38,23 @@ type Followed struct {
 	First   uint64
 }
 
-// Gap are entries that are not kept any more.
+// Gap is a range of entries that are no longer stored.
 type Gap struct {
 	From  uint64 `json:"from"`
 	To    uint64 `json:"to"`
 	First uint64 `json:"first"` // oldest entry kept
 }
 
-// Polled is what a long poll answers.
+// Polled is the answer to a long poll.
 type Polled struct {
 	Messages []json.RawMessage `json:"messages"`
 	Head     uint64            `json:"head"`
 	First    uint64            `json:"first"`         // oldest entry kept
-	Next     uint64            `json:"next"`          // the after of the next poll
-	Gap      *Gap              `json:"gap,omitempty"` // entries that are not kept any more
+	Next     uint64            `json:"next"`          // the "after" of the next poll
+	Gap      *Gap              `json:"gap,omitempty"` // entries that are no longer stored
 }
 
-// Polled is what was found, for a long poll.
+// Polled returns the result as an answer to a long poll.
 func (f *Followed) Polled() Polled {
 	p := Polled{Head: f.Head, First: f.First, Next: f.At, Gap: f.Gap}
 	for _, e := range f.Entries {
@@ -63,7 +63,7 @@ func (f *Followed) Polled() Polled {
 	return p
 }
 
-// AppendJSON appends the answer with its messages byte for byte.
+// AppendJSON appends the answer as JSON. The messages keep their bytes.
 func (p Polled) AppendJSON(dst []byte) []byte {
 	dst = appendRaw(append(dst, `{"messages":`...), p.Messages)
 	dst = strconv.AppendUint(append(dst, `,"head":`...), p.Head, 10)
@@ -75,7 +75,8 @@ func (p Polled) AppendJSON(dst []byte) []byte {
 	return append(dst, '}')
 }
 
-// Follow begins to follow a room the caller may read, after an entry; nil: after its newest.
+// Follow begins to follow a room that the caller may read, after the entry with the given seq. nil = after the newest
+// entry.
 func (c *Calls) Follow(id auth.Identity, room string, after *uint64) (*Follower, error) {
 	k := storage.RoomKey{NS: id.Namespace, Room: room}
 	if k.IsRoom() {
@@ -97,11 +98,14 @@ func (c *Calls) Follow(id auth.Identity, room string, after *uint64) (*Follower,
 	return f, nil
 }
 
-// Close ends it.
+// At returns the seq of the last entry that was read, or that the next read begins after.
+func (f *Follower) At() uint64 { return f.next - 1 }
+
+// Close stops following the room.
 func (f *Follower) Close() { f.leave() }
 
-// Next returns what follows; it waits for something, or returns nothing when ctx ends. Its error is a *problem.Problem:
-// the caller may not read the room any more.
+// Next returns the next entries, or waits for them. When ctx ends, it returns an empty result. The error is a
+// *problem.Problem, for example if the caller may no longer read the room.
 func (f *Follower) Next(ctx context.Context) (Followed, error) {
 	for {
 		got, err := f.look()
@@ -124,7 +128,7 @@ func (f *Follower) look() (Followed, error) {
 	h := r.Head
 	out := Followed{Head: h.Seq, First: h.First, At: f.next - 1}
 	switch {
-	case f.next > h.Seq+1: // of a room that was set back: what it will hold goes on from the head
+	case f.next > h.Seq+1: // the room was restored to an earlier state; new entries continue after its head
 		out.Gap = &Gap{From: h.Seq + 1, To: f.next - 1, First: h.First}
 		f.next = h.Seq + 1
 	case f.next < h.First:
@@ -135,9 +139,9 @@ func (f *Follower) look() (Followed, error) {
 	for f.next <= h.Seq && len(out.Entries) == 0 {
 		es, err := f.c.cfg.Store.Entries(r.Key, f.next, h.Seq, followEntries, followBytes)
 		if err != nil {
-			return Followed{}, f.c.broken(err)
+			return Followed{}, f.c.storeError(err)
 		}
-		if len(es) == 0 || es[0].Seq > f.next { // trimmed meanwhile, or a hole
+		if len(es) == 0 || es[0].Seq > f.next { // trimmed meanwhile, or skipped by a restore
 			to := h.Seq
 			if len(es) > 0 {
 				to = es[0].Seq - 1
@@ -149,7 +153,7 @@ func (f *Follower) look() (Followed, error) {
 		for _, e := range es {
 			gone, err := f.c.cfg.Store.Collapsed(r.Key, e)
 			if err != nil {
-				return Followed{}, f.c.broken(err)
+				return Followed{}, f.c.storeError(err)
 			}
 			if !gone && (e.Expiry == 0 || e.Expiry > now) {
 				out.Entries = append(out.Entries, e)
@@ -161,14 +165,14 @@ func (f *Follower) look() (Followed, error) {
 	return out, nil
 }
 
-// follows wakes those who follow a room when it changes. One watcher serves them all; it exists only while somebody
-// follows.
+// follows wakes the followers of a room when it changes. All followers share one watcher, which exists only while there
+// are any.
 type follows struct {
 	watch func() *storage.Watcher
 
 	mu    sync.Mutex
 	rooms map[storage.RoomKey]map[chan struct{}]struct{}
-	stop  chan struct{} // of the watcher's goroutine, nil when it does not run
+	stop  chan struct{} // of the watcher's goroutine; nil while it does not run
 	done  chan struct{}
 }
 

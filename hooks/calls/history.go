@@ -3,6 +3,7 @@ package calls
 import (
 	"context"
 	"encoding/json"
+	"maps"
 	"slices"
 	"strconv"
 
@@ -12,40 +13,41 @@ import (
 	"github.com/madang-chat/madang/storage"
 )
 
-// Views of a history.
+// Views of the history.
 const (
-	ViewChat = "chat" // messages only, of those with the same collapse_key the newest
+	ViewChat = "chat" // messages only; of those with the same collapse_key only the newest
 	ViewLog  = "log"  // every entry, as delivered
 )
 
-// Bounds of a page.
+// Limits for a page.
 const (
 	defaultHistory = 50
 	maxHistory     = 1000
-	pageBytes      = 1 << 20 // of entries, beyond the first
-	examined       = 10_000  // entries read for one page, those left out included
+	pageBytes      = 1 << 20 // total size of the entries; the first entry may be larger
+	examined       = 10_000  // entries read for one page, including those that are left out
 )
 
-// HistoryInput are the params of History. At most one of Before, After and Around is given; without any the page ends at
-// the head.
+// HistoryInput are the params of History. At most one of Before, After and Around may be set. Without them the page
+// ends at the head.
 type HistoryInput struct {
-	Room   string  `json:"room"`
-	Before *uint64 `json:"before,omitempty"` // the entries before this seq
-	After  *uint64 `json:"after,omitempty"`  // the entries after this seq
-	Around *uint64 `json:"around,omitempty"` // the entry with this seq and those on both sides of it
-	Limit  int     `json:"limit,omitempty"`  // 0 = 50, at most 1000
-	View   string  `json:"view,omitempty"`   // ViewChat when not given
+	Room   string  `json:"room" doc:"id of the room"`
+	Before *uint64 `json:"before,omitempty" doc:"entries before this seq"`
+	After  *uint64 `json:"after,omitempty" doc:"entries after this seq"`
+	Around *uint64 `json:"around,omitempty" doc:"the entry with this seq, and entries on both sides of it"`
+	Limit  int     `json:"limit,omitempty" minimum:"0" doc:"entries per page, 50 by default, at most 1000"`
+	View   string  `json:"view,omitempty" enum:"chat,log" doc:"chat: only messages, the default; log: all entries, as delivered"`
 
 	HistoryFilter
 
-	budget int // bytes of JSON; 0 = the default
+	pageSize
 }
 
-// Page is a part of a room's log, ascending by seq.
+// Page is a part of a room's log, in ascending order of seq.
 //
-// More says that there are further entries in the direction asked for: earlier ones, or with After later ones, with
-// Around either. Next, absent when More is false and with Around, is the seq to give as the next "before" or "after";
-// it is not always that of the first or last message, for a page ends too when much was left out or it grew large.
+// More is true if there are further entries in the requested direction: earlier ones, later ones with After, or either
+// with Around. Next is the value for "before" or "after" of the next page. It is absent if More is false, and with
+// Around. It may differ from the first or last message, because a page also ends after many skipped entries, or when it
+// is full.
 type Page struct {
 	Messages []json.RawMessage `json:"messages"`
 	Head     uint64            `json:"head"`
@@ -54,7 +56,7 @@ type Page struct {
 	Next     uint64            `json:"next,omitempty"`
 }
 
-// AppendJSON appends the page with its messages byte for byte.
+// AppendJSON appends the page as JSON. The messages keep their bytes.
 func (p Page) AppendJSON(dst []byte) []byte {
 	dst = append(dst, `{"messages":`...)
 	dst = appendRaw(dst, p.Messages)
@@ -82,7 +84,7 @@ func appendRaw(dst []byte, messages []json.RawMessage) []byte {
 	return append(dst, ']')
 }
 
-// History returns a page of a room the caller may read. What has expired is left out.
+// History returns a page of a room that the caller may read. Expired entries are left out.
 func (c *Calls) History(_ context.Context, id auth.Identity, in HistoryInput) (Page, error) {
 	limit, err := pageLimit(in.Limit, defaultHistory, maxHistory)
 	if err != nil {
@@ -95,10 +97,10 @@ func (c *Calls) History(_ context.Context, id auth.Identity, in HistoryInput) (P
 		}
 	}
 	if given > 1 {
-		return Page{}, problem.New(problem.BadPayload, "Give one of before, after and around.")
+		return Page{}, problem.New(problem.BadPayload, "Give only one of before, after and around.")
 	}
 	if in.View != "" && in.View != ViewChat && in.View != ViewLog {
-		return Page{}, problem.New(problem.BadPayload, "view: %.40q is none; chat and log are.", in.View)
+		return Page{}, problem.New(problem.BadPayload, "view must be chat or log, not %.40q.", in.View)
 	}
 	if err := in.check(); err != nil {
 		return Page{}, err
@@ -107,12 +109,17 @@ func (c *Calls) History(_ context.Context, id auth.Identity, in HistoryInput) (P
 	if err != nil {
 		return Page{}, err
 	}
+	if in.Mention != "" {
+		if in.Mention, err = c.memberInAnyCase(room.Key, in.Mention); err != nil {
+			return Page{}, c.storeError(err)
+		}
+	}
 	setDefault(&in.budget, pageBytes)
 	page := Page{Head: room.Head.Seq, First: room.Head.First}
 	w := c.windowOf(room, in.View != ViewLog, in.budget)
-	w.late = w.chat
+	w.late, w.reader = w.chat, id.User
 	if err := w.between(&in.HistoryFilter); err != nil {
-		return Page{}, c.broken(err)
+		return Page{}, c.storeError(err)
 	}
 	var got []*storage.Entry
 	switch {
@@ -128,16 +135,16 @@ func (c *Calls) History(_ context.Context, id auth.Identity, in HistoryInput) (P
 		got, page.Next, page.More, err = w.backward(to, limit)
 	}
 	if err != nil {
-		return Page{}, c.broken(err)
+		return Page{}, c.storeError(err)
 	}
 	page.Messages = w.raw(got)
 	if w.err != nil {
-		return Page{}, c.broken(w.err)
+		return Page{}, c.storeError(w.err)
 	}
 	return page, nil
 }
 
-// afterSeq is seq+1 without running over.
+// afterSeq returns seq+1 without overflow.
 func afterSeq(seq uint64) uint64 {
 	if seq+1 == 0 {
 		return seq
@@ -145,24 +152,26 @@ func afterSeq(seq uint64) uint64 {
 	return seq + 1
 }
 
-// window reads a room's entries for one page.
+// window reads the entries of a room for one page.
 type window struct {
 	store  Store
-	room   *storage.Room // its head bounds what is read
+	room   *storage.Room // its head limits what is read
 	chat   bool          // messages only
-	now    int64         // log time: what expired before is left out
-	budget int           // bytes a page may hold
-	bytes  int           // left for this page
-	work   int           // entries that may still be examined
-	begun  bool          // the page holds something already
+	now    int64         // log time: entries that expired before are left out
+	budget int           // maximal size of a page, in bytes
+	bytes  int           // bytes left on this page
+	work   int           // entries that may still be read
+	begun  bool          // the page has an entry
 
-	filter *HistoryFilter           // nil = everything
-	low    uint64                   // with a filter the first entry,
-	high   uint64                   // and the last, that may be wanted
-	err    error                    // of a form that could not be made
-	late   bool                     // what a newer message has taken the place of is left out
+	filter *HistoryFilter           // nil = all entries
+	low    uint64                   // with a filter: the first entry,
+	high   uint64                   // and the last, that may match
+	err    error                    // error while a message was brought into its current form
+	late   bool                     // leave out messages replaced by a newer one with the same collapse_key
+	reader string                   // the page shows which reactions are theirs; "" = nobody's
+	mine   map[uint64][]string      // these reactions, of the entries read so far
 	folds  map[uint64]*storage.Fold // of the entries read so far
-	forms  map[uint64][]byte        // messages in their present form, where that is another one
+	forms  map[uint64][]byte        // messages in their current form, if it differs from the delivered one
 }
 
 func (c *Calls) windowOf(room *storage.Room, chat bool, budget int) *window {
@@ -181,26 +190,39 @@ func (w *window) wants(e *storage.Entry) bool {
 		return true
 	}
 	gone, err := w.store.Collapsed(w.room.Key, e)
-	return err != nil || !gone // when in doubt it is delivered
+	return err != nil || !gone // if in doubt, deliver it
 }
 
-// fold finds out what was folded into the messages of a chat.
+// fold reads the edits, reactions and replies of messages, for the view chat.
 func (w *window) fold(es []*storage.Entry) error {
 	if !w.chat {
 		return nil
 	}
 	folds, err := w.store.Folds(w.room.Key, es[0].Seq, es[len(es)-1].Seq)
+	var reacted []uint64
 	for i := range folds {
 		if w.folds == nil {
 			w.folds = map[uint64]*storage.Fold{}
 		}
 		w.folds[folds[i].Seq] = &folds[i]
+		if len(folds[i].Reactions) > 0 {
+			reacted = append(reacted, folds[i].Seq)
+		}
+	}
+	if err != nil || w.reader == "" || len(reacted) == 0 {
+		return err
+	}
+	mine, err := w.store.ReactionsBy(w.room.Key, w.reader, reacted)
+	if w.mine == nil {
+		w.mine = mine
+	} else {
+		maps.Copy(w.mine, mine)
 	}
 	return err
 }
 
-// formOf is a message in its present form, an entry as delivered. It is made when it is first asked for: an edit may be
-// larger than the page.
+// formOf returns a message in its current form, with its edits and reactions; other entries as delivered. It reads the
+// edit only on demand, because an edit may be larger than the page.
 func (w *window) formOf(e *storage.Entry) ([]byte, error) {
 	f := w.folds[e.Seq]
 	if f == nil || e.Erased > 0 {
@@ -216,11 +238,11 @@ func (w *window) formOf(e *storage.Entry) ([]byte, error) {
 	if w.forms == nil {
 		w.forms = map[uint64][]byte{}
 	}
-	w.forms[e.Seq] = present(nil, e, f, edit)
+	w.forms[e.Seq] = present(nil, e, f, edit, w.mine[e.Seq])
 	return w.forms[e.Seq], nil
 }
 
-// take reports whether e fits and counts it. The first entry of a page always does: see jsonOf.
+// take reports whether e fits on the page, and counts its size. The first entry of a page always fits; see jsonOf.
 func (w *window) take(e *storage.Entry) bool {
 	size := len(w.jsonOf(e)) + 1
 	if size > w.bytes && w.begun {
@@ -235,12 +257,12 @@ func (w *window) take(e *storage.Entry) bool {
 const (
 	forwardChunk      = 256
 	forwardChunkBytes = 1 << 20
-	backwardChunk     = 64 // a read backwards is not bounded in bytes
+	backwardChunk     = 64 // reading backwards has no limit in bytes
 	backwardLeast     = 16
 )
 
-// forward collects at most limit entries from..to in order. more says that it stopped before the end; then the entries
-// after next are still to be read. One entry beyond the limit is looked at, so that more is true only if there is one.
+// forward collects up to limit entries of from..to in order. more is true if it stopped before the end; the next page
+// then begins after next. To make sure of that, it looks for one entry beyond the limit.
 func (w *window) forward(from, to uint64, limit int) (got []*storage.Entry, next uint64, more bool, err error) {
 	from = max(from, w.room.Head.First)
 	if w.filter != nil {
@@ -278,8 +300,8 @@ func (w *window) forward(from, to uint64, limit int) (got []*storage.Entry, next
 	return got, 0, false, nil
 }
 
-// backward collects at most limit entries up to and including to, nearest first, and returns them in ascending order.
-// more says that it stopped before the oldest; then the entries before next are still to be read.
+// backward collects up to limit entries, the last of them at to or before it. It returns them in ascending order. more
+// is true if it stopped before the oldest entry; the next page then ends before next.
 func (w *window) backward(to uint64, limit int) (got []*storage.Entry, next uint64, more bool, err error) {
 	first := max(w.room.Head.First, 1)
 	if w.filter != nil {
@@ -319,8 +341,8 @@ func (w *window) backward(to uint64, limit int) (got []*storage.Entry, next uint
 	return got, 0, false, nil
 }
 
-// around collects the entries on both sides of seq, at most half of them later ones, and as many earlier ones, seq
-// included, as the limit then leaves.
+// around collects the entries on both sides of seq. At most half of the limit are later entries. The rest are earlier
+// ones, including seq.
 func (w *window) around(seq uint64, limit int) (got []*storage.Entry, more bool, err error) {
 	seq = min(seq, w.room.Head.Seq)
 	total := w.bytes
@@ -349,8 +371,9 @@ func (w *window) raw(es []*storage.Entry) []json.RawMessage {
 	return out
 }
 
-// jsonOf is the entry as delivered. One that alone is larger than the whole page (an rpc answer is smaller than the
-// largest message) stands as a stub with "omitted":"too_large", so that whoever pages gets past it.
+// jsonOf returns an entry in its current form. An entry that is larger than a whole page becomes a stub with
+// "omitted":"too_large", so that clients can page past it. This happens to rpc answers, which are smaller than the
+// largest message.
 func (w *window) jsonOf(e *storage.Entry) json.RawMessage {
 	form, err := w.formOf(e)
 	if err != nil {

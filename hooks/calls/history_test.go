@@ -15,6 +15,7 @@ import (
 
 	"github.com/madang-chat/madang/hooks/calls/callstest"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // seqs returns the seq of each message.
@@ -30,8 +31,8 @@ func seqs(t interface{ Fatal(...any) }, messages []json.RawMessage) []uint64 {
 	return out
 }
 
-// Pages in either direction, of any size, in either view, hold every entry once and in order; also when the room is
-// partly trimmed, partly expired, and partly no longer in memory.
+// Reading page by page returns every entry once and in order, for any page size, direction and view. This also holds if
+// entries were trimmed, have expired, or are no longer in memory.
 func TestPagesCoverEverythingOnce(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		log := callstest.NewLog(t, storage.Options{
@@ -39,14 +40,14 @@ func TestPagesCoverEverythingOnce(t *testing.T) {
 		})
 		defer log.Store.Close()
 		c := New(Config{Log: log, Store: log.Store, Auth: &callstest.Tokens{}})
-		log.Apply(&storage.RoomCreate{Room: key("r"), By: storage.Actor{User: "alice"}, Kind: storage.Public})
+		log.Apply(&command.RoomCreate{Room: key("r"), By: command.Actor{User: "alice"}, Kind: command.Public})
 		kinds := rapid.SliceOfN(rapid.SampledFrom([]string{"text", "text", "text", "join", "leave", "ttl"}), 0, 150).Draw(rt, "kinds")
 		var chat, all []uint64
 		member := false
 		for _, k := range kinds {
 			switch k {
 			case "text", "ttl":
-				cmd := &storage.Append{Room: key("r"), From: storage.Actor{User: "bob"}, Type: "text", Tail: []byte(`,"data":{"text":"x"}`)}
+				cmd := &command.Append{Room: key("r"), From: command.Actor{User: "bob"}, Type: "text", Tail: []byte(`,"data":{"text":"x"}`)}
 				if k == "ttl" {
 					cmd.TTL = 1
 				}
@@ -55,20 +56,20 @@ func TestPagesCoverEverythingOnce(t *testing.T) {
 					chat, all = append(chat, res.Seq), append(all, res.Seq)
 				}
 			default:
-				var res storage.Result
+				var res command.Result
 				if member {
-					res = log.Apply(&storage.Leave{Room: key("r"), By: storage.Actor{User: "carol"}})
+					res = log.Apply(&command.Leave{Room: key("r"), By: command.Actor{User: "carol"}})
 				} else {
-					res = log.Apply(&storage.Join{Room: key("r"), By: storage.Actor{User: "carol"}})
+					res = log.Apply(&command.Join{Room: key("r"), By: command.Actor{User: "carol"}})
 				}
 				member = !member
 				all = append(all, res.Seq)
 			}
 		}
-		log.Now += 2000 // what has a ttl expires
-		log.Apply(&storage.NodeUp{Node: "n2", Boot: 1})
+		log.Now += 2000 // messages with a ttl expire
+		log.Apply(&command.NodeUp{Node: "n2", Boot: 1})
 		if cut := rapid.Uint64Range(0, uint64(len(kinds))).Draw(rt, "trim"); cut > 0 {
-			log.Apply(&storage.Trim{Room: key("r"), Upto: cut, MaxCount: 1})
+			log.Apply(&command.Trim{Room: key("r"), Upto: cut, MaxCount: 1})
 		}
 		room, err := log.Store.Room(key("r"))
 		if err != nil {
@@ -80,7 +81,7 @@ func TestPagesCoverEverythingOnce(t *testing.T) {
 		limit := rapid.IntRange(1, 70).Draw(rt, "limit")
 		budget := rapid.SampledFrom([]int{0, 300, 1000}).Draw(rt, "budget")
 		for view, want := range map[string][]uint64{ViewChat: chat, ViewLog: all} {
-			in := HistoryInput{Room: "r", View: view, Limit: limit, budget: budget}
+			in := HistoryInput{Room: "r", View: view, Limit: limit, pageSize: pageSize{budget}}
 			if diff := cmp.Diff(want, pages(rt, c, in, true), cmpEmpty); diff != "" {
 				rt.Fatalf("%s backwards: %s", view, diff)
 			}
@@ -119,7 +120,7 @@ func first(s []uint64) uint64 {
 	return s[0]
 }
 
-// pages reads a whole room.
+// pages reads a whole room page by page.
 func pages(t *rapid.T, c *Calls, in HistoryInput, back bool) []uint64 {
 	var all []uint64
 	var from uint64
@@ -199,7 +200,7 @@ func TestHistoryBounds(t *testing.T) {
 	}
 }
 
-// What a person sent keeps its bytes, white space and all.
+// The data of a message keeps its bytes, including white space.
 func TestHistoryKeepsBytes(t *testing.T) {
 	r := newRig(t, nil).rooms()
 	const data = `{ "text" : "<&> \u2028",  "n" : 1.0e2 }`
@@ -215,7 +216,7 @@ func TestHistoryKeepsBytes(t *testing.T) {
 	}
 }
 
-// An rpc answer is at most 256 KiB; messages that large alone do not stop anybody from paging on.
+// An rpc answer has at most 256 KiB. Larger messages do not stop a client from reading further pages.
 func TestAnswersAreBounded(t *testing.T) {
 	r := newRig(t, nil).rooms()
 	large := strings.Repeat("x", 250<<10)
@@ -288,7 +289,7 @@ func TestAnswersAreBounded(t *testing.T) {
 
 func TestSyncOfManyRooms(t *testing.T) {
 	r := newRig(t, nil).rooms()
-	r.log.Apply(&storage.RoomCreate{Room: key("dm~alice~bob"), Kind: storage.Direct, By: storage.Actor{User: "alice"}})
+	r.log.Apply(&command.RoomCreate{Room: key("dm~alice~bob"), Kind: command.Direct, By: command.Actor{User: "alice"}})
 	r.post("alice", "dm~alice~bob", "hi")
 	out := r.must("alice", "sync", `{"rooms":{"pub":0,"none":1,"dm~alice~bob":0,"`+strings.Repeat("x", 1000)+`":1}}`)
 	var s Synced
@@ -318,21 +319,21 @@ func TestSyncAfterTrim(t *testing.T) {
 	for range 10 {
 		r.post("bob", "pub", "x")
 	}
-	r.log.Apply(&storage.Trim{Room: key("pub"), Upto: 6, MaxCount: 1})
+	r.log.Apply(&command.Trim{Room: key("pub"), Upto: 6, MaxCount: 1})
 	out := r.must("eve", "sync", `{"pub":2}`)
 	if !strings.HasPrefix(out, `{"rooms":[{"room":"pub","from":3,"to":10,"gap":true,"first":7,"live":true,"messages":[{"room":"pub","seq":7,`) {
 		t.Error(out)
 	}
 }
 
-// A page over a log in which almost nothing is a message ends after a bounded number of entries and says where to go on.
+// If a log has almost no messages, a page ends after a limited number of entries and says where the next page begins.
 func TestWorkIsBounded(t *testing.T) {
 	r := newRig(t, nil).rooms()
 	r.post("bob", "pub", "first")
-	var cmds []storage.Command
+	var cmds []command.Command
 	for range examined/2 + 10 {
-		cmds = append(cmds, &storage.Join{Room: key("pub"), By: storage.Actor{User: "carol"}},
-			&storage.Leave{Room: key("pub"), By: storage.Actor{User: "carol"}})
+		cmds = append(cmds, &command.Join{Room: key("pub"), By: command.Actor{User: "carol"}},
+			&command.Leave{Room: key("pub"), By: command.Actor{User: "carol"}})
 	}
 	r.log.ApplyAll(cmds)
 	p, err := r.History(context.Background(), as("eve"), HistoryInput{Room: "pub"})

@@ -12,26 +12,31 @@ import (
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/internal/textfile"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// Bounds of an import. A command is proposed when the one before is in the log, so that chat has its place between them.
+// Limits for the commands of an import. Each command waits until the previous one is committed, so that chat messages
+// are committed in between.
 const (
 	importLines = 128
 	importBytes = 256 << 10
 )
 
-// ImportedRoom is how far an import got.
+// ImportedRoom is the progress of an import.
 type ImportedRoom struct {
 	Room    string `json:"room"`
-	Lines   uint64 `json:"lines"`   // of the file that are in
-	Skipped uint64 `json:"skipped"` // of these, the ones that were in before
-	Done    bool   `json:"done"`    // the last one is
+	Lines   uint64 `json:"lines"`   // lines of the file that are imported
+	Skipped uint64 `json:"skipped"` // lines of these that an earlier try had imported
+	Done    bool   `json:"done"`    // the last line is imported
 }
 
-// ImportRoom makes a room of an export, for admins. The room must never have had an entry; every entry keeps its number, its
-// time and its writer. The same file sent again goes on where it got to, and changes nothing when it is all in. An error
-// says at which line it ended; the lines before it are in.
+// ImportRoom creates a room from an export, for admins. The room must never have had an entry. Every entry keeps its
+// seq, time and writer.
+//
+// After an error the same file can be sent again, and the import continues where it stopped. Importing a complete file
+// again changes nothing. An error names the line at which the import stopped; the lines before it are imported.
 func (c *Calls) ImportRoom(ctx context.Context, id auth.Identity, name string, file io.Reader) (ImportedRoom, error) {
 	out := ImportedRoom{Room: name}
 	k, err := c.mayImport(id, name)
@@ -40,25 +45,25 @@ func (c *Calls) ImportRoom(ctx context.Context, id auth.Identity, name string, f
 	}
 	before, err := c.cfg.Store.Import(k)
 	if err != nil {
-		return out, c.broken(err)
+		return out, c.storeError(err)
 	}
 	room, err := c.cfg.Store.Room(k)
 	if err != nil {
-		return out, c.broken(err)
+		return out, c.storeError(err)
 	}
 	if before != nil && (room == nil || room.MadePos != before.MadePos) {
 		before = nil
 	}
-	i := &importer{c: c, cmd: storage.Import{Room: k, By: ActorOf(id), From: 1}, out: &out, before: before}
+	i := &importer{c: c, cmd: command.Import{Room: k, By: ActorOf(id), From: 1}, out: &out, before: before}
 	if err := i.run(ctx, file); err != nil {
 		return out, err
 	}
-	err = c.settled.wait(ctx, c.cfg.SettleWait, func() (bool, error) {
+	err = c.commits.wait(ctx, c.cfg.SettleWait, func() (bool, error) {
 		p, err := c.cfg.Store.Import(k)
 		return p != nil && p.Lines >= out.Lines, err
 	})
 	if err != nil {
-		return out, c.broken(err)
+		return out, c.storeError(err)
 	}
 	return out, nil
 }
@@ -67,18 +72,18 @@ func (c *Calls) ImportRoom(ctx context.Context, id auth.Identity, name string, f
 type importer struct {
 	c      *Calls
 	out    *ImportedRoom
-	before *storage.Imported // where an earlier try got to; nil = there was none of this file
+	before *storage.Imported // progress of an earlier try; nil = this file is new
 
 	n     uint64   // lines read
-	upto  [16]byte // hash of them
-	cmd   storage.Import
+	upto  [16]byte // hash of the lines read
+	cmd   command.Import
 	bytes int
 }
 
-// run reads line by line.
+// run reads the file line by line.
 func (i *importer) run(ctx context.Context, file io.Reader) error {
-	most := 2*i.c.limits().Message + importBytes // with what JSON and the log add
-	r := bufio.NewReaderSize(file, 64<<10)
+	most := 2*i.c.limits().Message + importBytes               // JSON and the log make messages larger
+	r := bufio.NewReaderSize(textfile.NewReader(file), 64<<10) // PowerShell writes UTF-16 into files
 	var line []byte
 	for {
 		part, err := r.ReadSlice('\n')
@@ -90,9 +95,12 @@ func (i *importer) run(ctx context.Context, file io.Reader) error {
 			continue
 		}
 		if err != nil && !errors.Is(err, io.EOF) {
-			// What came whole is worth keeping: the next try goes on after it.
+			// Commit the complete lines, so that the next try continues after them.
 			if err := i.flush(ctx); err != nil {
 				return err
+			}
+			if e, ok := errors.AsType[textfile.Error](err); ok {
+				return i.failed(problem.BadPayload, e)
 			}
 			return i.failed(problem.BadPayload, errors.New("the file did not arrive whole"))
 		}
@@ -118,7 +126,7 @@ func (i *importer) run(ctx context.Context, file io.Reader) error {
 	return nil
 }
 
-// failed is a refusal that says how far the import got.
+// failed returns a refusal that says how far the import got.
 func (i *importer) failed(code problem.Code, err error) error {
 	return problem.New(code, "line %d: %s. The %d lines before it are in; mend it and send the file again.", i.n+1, err, i.out.Lines)
 }
@@ -137,12 +145,12 @@ func (i *importer) line(ctx context.Context, text []byte) error {
 	if i.before != nil && i.n < i.before.Lines {
 		return i.skip()
 	}
-	l, lines := storage.ImportLine{}, uint64(0)
+	l, lines := command.ImportLine{}, uint64(0)
 	var err error
 	if i.n == 0 {
 		l.Room, err = parseImportHead(text)
 	} else if l, lines, err = parseImportLine(text); err == nil && lines != 0 && lines != i.n+1 {
-		// The entries of a room may begin anywhere and have holes, so that nothing else tells of lines that got lost.
+		// Only the line count detects lost lines, since the entries of a room may begin at any seq and have gaps.
 		if err := i.flush(ctx); err != nil {
 			return err
 		}
@@ -170,7 +178,7 @@ func (i *importer) line(ctx context.Context, text []byte) error {
 	return nil
 }
 
-// skip passes over a line that is in.
+// skip skips a line that is already imported.
 func (i *importer) skip() error {
 	i.n++
 	if i.n < i.before.Lines {
@@ -187,7 +195,7 @@ func (i *importer) skip() error {
 	return nil
 }
 
-// flush proposes the lines that wait.
+// flush proposes the collected lines.
 func (i *importer) flush(ctx context.Context) error {
 	if len(i.cmd.Lines) == 0 {
 		return nil
@@ -204,7 +212,7 @@ func (i *importer) flush(ctx context.Context) error {
 	return nil
 }
 
-// MayImport says why id may not import a room of that name; to be asked before anything is read.
+// MayImport returns an error if id may not import a room of that name. It is called before the file is read.
 func (c *Calls) MayImport(id auth.Identity, name string) error {
 	_, err := c.mayImport(id, name)
 	return err
@@ -215,7 +223,7 @@ func (c *Calls) mayImport(id auth.Identity, name string) (storage.RoomKey, error
 		return storage.RoomKey{}, problem.New(problem.Forbidden, "Admins import rooms.")
 	}
 	if topic.ValidRoom(name) && !topic.MayName(name) {
-		return storage.RoomKey{}, unreachable(problem.BadPayload, name)
+		return storage.RoomKey{}, unreachable(problem.BadPayload, "room", name)
 	}
 	return roomKey(id, name)
 }

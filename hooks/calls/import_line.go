@@ -11,12 +11,15 @@ import (
 	"github.com/madang-chat/madang/hooks/envelope"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// importLine is a line of an export of a room after the first.
+// importLine is a line of an exported room after the first.
 type importLine struct {
 	Entry    json.RawMessage `json:"entry"`
+	Collapse string          `json:"collapse"` // set for an entry of a deleted user
 	State    json.RawMessage `json:"state"`
 	Reaction *ExportReaction `json:"reaction"`
 	Member   *ExportMember   `json:"member"`
@@ -24,8 +27,8 @@ type importLine struct {
 	End      json.RawMessage `json:"end"`
 }
 
-// parseImportHead reads the first line.
-func parseImportHead(b []byte) (*storage.ImportRoom, error) {
+// parseImportHead parses the first line.
+func parseImportHead(b []byte) (*command.ImportRoom, error) {
 	var h ExportHead
 	if err := strictLine(b, &h); err != nil {
 		return nil, err
@@ -38,22 +41,22 @@ func parseImportHead(b []byte) (*storage.ImportRoom, error) {
 		h.Room = &ExportRoom{}
 	}
 	r := h.Room
-	out := &storage.ImportRoom{
-		Kind: storage.Private, Name: r.Name, Frozen: r.Frozen, Slow: r.SlowMode, Pinned: r.Pinned, StateMS: r.StateInterval,
+	out := &command.ImportRoom{
+		Kind: command.Private, Name: r.Name, Frozen: r.Frozen, Slow: r.SlowMode, Pinned: r.Pinned, StateMS: r.StateInterval,
 		LiveMS: r.LiveInterval, Made: r.CreatedAt, Owner: r.Owner,
 	}
 	ok := true
 	if r.Kind != "" {
-		out.Kind, ok = storage.ParseRoomKind(r.Kind)
+		out.Kind, ok = command.ParseRoomKind(r.Kind)
 	}
 	if ok && r.Guest != "" {
-		out.Guest, ok = storage.ParseGuestAccess(r.Guest)
+		out.Guest, ok = command.ParseGuestAccess(r.Guest)
 	}
 	if ok && r.State != "" {
-		out.StateBy, ok = storage.ParseStateBy(r.State)
+		out.StateBy, ok = command.ParseStateBy(r.State)
 	}
 	if ok && r.BeforeSend != "" {
-		out.BeforeSend, ok = storage.ParseBeforeSend(r.BeforeSend)
+		out.BeforeSend, ok = command.ParseBeforeSend(r.BeforeSend)
 	}
 	if !ok {
 		return nil, errors.New("room: kind is public, private or direct, guest none, read or write, state members or operators, " +
@@ -63,15 +66,22 @@ func parseImportHead(b []byte) (*storage.ImportRoom, error) {
 		return nil, errors.New("room: an interval is out of its bounds")
 	}
 	if r.Owner != "" && !topic.IsSender(r.Owner) {
-		return nil, errors.New("room: owner is no user")
+		return nil, errors.New("room: owner is not a valid user name")
+	}
+	if p := checkTime("created_at", r.CreatedAt); p != nil {
+		return nil, errors.New("room: " + p.Detail)
 	}
 	if err := checkName(r.Name); err != nil {
+		return nil, errors.New(ProblemFrom(err).Sentence())
+	}
+	var err error
+	if out.Attributes, err = readAttributes(r.Attributes, nil); err != nil {
 		return nil, errors.New(ProblemFrom(err).Sentence())
 	}
 	return out, nil
 }
 
-// strictLine decodes a line of JSON without unknown keys.
+// strictLine decodes a line of JSON and refuses unknown keys.
 func strictLine(b []byte, into any) error {
 	if !utf8.Valid(b) {
 		return errors.New("it is not UTF-8")
@@ -82,11 +92,11 @@ func strictLine(b []byte, into any) error {
 	return nil
 }
 
-// parseImportLine reads a line after the first. The result does not alias b. lines is how many lines the file has, where the
-// line is the last one and says so; else 0.
-func parseImportLine(b []byte) (l storage.ImportLine, lines uint64, err error) {
+// parseImportLine parses a line after the first. The result does not alias b. lines is the number of lines in the file,
+// if this is the last line and has it; else 0.
+func parseImportLine(b []byte) (l command.ImportLine, lines uint64, err error) {
 	var in importLine
-	if err := strictLine(b, &in); err != nil {
+	if err := strictLine(text.WholeJSON(b), &in); err != nil {
 		return l, 0, err
 	}
 	given := 0
@@ -95,12 +105,17 @@ func parseImportLine(b []byte) (l storage.ImportLine, lines uint64, err error) {
 			given++
 		}
 	}
-	if given != 1 {
+	if len(in.Collapse) > maxCollapse {
+		return l, 0, fmt.Errorf("collapse has more than %d bytes", maxCollapse)
+	}
+	if given != 1 || in.Collapse != "" && in.Entry == nil {
 		return l, 0, errors.New("a line has one of entry, state, reaction, member, mark and end")
 	}
 	switch {
 	case in.Entry != nil:
-		l.Entry, err = parseImportEntry(in.Entry)
+		if l.Entry, err = parseImportEntry(in.Entry); err == nil && l.Entry.From.User == storage.DeletedUser {
+			l.Entry.Collapse = in.Collapse
+		}
 	case in.State != nil:
 		l.State, err = parseImportState(in.State)
 	case in.Reaction != nil:
@@ -108,20 +123,25 @@ func parseImportLine(b []byte) (l storage.ImportLine, lines uint64, err error) {
 		if !topic.IsSender(r.User) || r.Emoji == "" || len(r.Emoji) > envelope.MaxEmoji {
 			return l, 0, errors.New("reaction: seq, user and emoji are needed")
 		}
-		l.Reaction = &storage.ImportReaction{Seq: r.Seq, User: r.User, Emoji: r.Emoji}
+		l.Reaction = &command.ImportReaction{Seq: r.Seq, User: r.User, Emoji: r.Emoji}
 	case in.Member != nil:
 		m := in.Member
 		if !topic.IsSender(m.User) {
-			return l, 0, fmt.Errorf("member: %.40q is no user", m.User)
+			return l, 0, fmt.Errorf("member: %.40q is not a valid user name", m.User)
 		}
-		l.Member = &storage.ImportMember{User: m.User, Member: storage.Member{
+		for name, t := range map[string]int64{"joined_at": m.JoinedAt, "muted_until": m.MutedUntil, "banned_until": m.BannedUntil} {
+			if p := checkTime(name, t); p != nil {
+				return l, 0, errors.New("member: " + p.Detail)
+			}
+		}
+		l.Member = &command.ImportMember{User: m.User, Member: command.Member{
 			Role: m.Role, Since: m.Since, At: m.JoinedAt, Muted: m.MutedUntil, Banned: m.BannedUntil,
 		}}
 	case in.Mark != nil:
 		if !topic.IsSender(in.Mark.User) {
-			return l, 0, fmt.Errorf("mark: %.40q is no user", in.Mark.User)
+			return l, 0, fmt.Errorf("mark: %.40q is not a valid user name", in.Mark.User)
 		}
-		l.Mark = &storage.ImportMark{User: in.Mark.User, Read: in.Mark.Seq, Delivered: in.Mark.Delivered}
+		l.Mark = &command.ImportMark{User: in.Mark.User, Read: in.Mark.Seq, Delivered: in.Mark.Delivered}
 	default:
 		l.End = true
 		lines, err = parseImportEnd(in.End)
@@ -129,7 +149,7 @@ func parseImportLine(b []byte) (l storage.ImportLine, lines uint64, err error) {
 	return l, lines, err
 }
 
-// parseImportEnd returns how many lines the file has, 0 where its end does not say.
+// parseImportEnd returns the number of lines in the file, or 0 if the last line does not have it.
 func parseImportEnd(b []byte) (lines uint64, err error) {
 	if b[0] != '{' {
 		return 0, nil
@@ -148,13 +168,13 @@ func parseImportEnd(b []byte) (lines uint64, err error) {
 	return *end.Lines, nil
 }
 
-// field is a member of a JSON object as it is written.
+// field is a member of a JSON object, with its raw value.
 type field struct {
 	name  string
 	value json.RawMessage
 }
 
-// fieldsOf returns the members of a JSON object in their order; one that is there twice is an error.
+// fieldsOf returns the members of a JSON object in order. It refuses duplicate members.
 func fieldsOf(object []byte) (out []field, err error) {
 	d := json.NewDecoder(bytes.NewReader(object))
 	if t, err := d.Token(); err != nil || t != json.Delim('{') {
@@ -165,7 +185,7 @@ func fieldsOf(object []byte) (out []field, err error) {
 		if err != nil {
 			return nil, err
 		}
-		f := field{name: t.(string)} // JSON knows no other keys
+		f := field{name: t.(string)} // JSON has only string keys
 		if err := d.Decode(&f.value); err != nil {
 			return nil, err
 		}
@@ -181,21 +201,26 @@ func fieldsOf(object []byte) (out []field, err error) {
 	return out, nil
 }
 
-const maxFields = 64 // of an entry
+const (
+	maxFields   = 64  // of an entry
+	maxCollapse = 256 // bytes
+)
 
-// parseImportEntry takes a delivered entry apart. What a message says is put at its end, where it is looked for.
-func parseImportEntry(b []byte) (*storage.ImportEntry, error) {
+// parseImportEntry splits a delivered entry into its fields. It puts the content of a message (encoding and data) at
+// the end, where present expects it.
+func parseImportEntry(b []byte) (*command.ImportEntry, error) {
 	fields, err := fieldsOf(b)
 	if err != nil {
 		return nil, fmt.Errorf("entry: %w", err)
 	}
-	e := &storage.ImportEntry{Type: envelope.TypeText}
+	e := &command.ImportEntry{Type: envelope.TypeText}
 	var from struct {
-		User   string       `json:"user"`
-		Name   string       `json:"name"`
-		Role   storage.Role `json:"role"`
-		Level  *int64       `json:"level"`
-		Device string       `json:"device"`
+		User    string       `json:"user"`
+		Name    string       `json:"name"`
+		Role    storage.Role `json:"role"`
+		Level   *int64       `json:"level"`
+		Device  string       `json:"device"`
+		Deleted bool         `json:"deleted"` // the name then stands for all deleted users
 	}
 	var tail, encoding, data, deleted []byte
 	var mentions json.RawMessage
@@ -258,18 +283,22 @@ func parseImportEntry(b []byte) (*storage.ImportEntry, error) {
 		return nil, errors.New("entry: data is missing")
 	case e.TS <= 0 || e.TTL < 0:
 		return nil, errors.New("entry: ts, in ms since the epoch, is missing, or ttl below 0")
+	case checkTime("ts", e.TS) != nil:
+		return nil, errors.New("entry: " + checkTime("ts", e.TS).Detail)
 	case !topic.ValidType(e.Type):
-		return nil, fmt.Errorf("entry: %.40q is no type", e.Type)
+		return nil, fmt.Errorf("entry: %.40q is not a valid type", e.Type)
 	case from.User != "" && !topic.IsSender(from.User) && from.User != storage.DeletedUser, from.User == "" && e.Type != storage.TypeSystem:
-		return nil, fmt.Errorf("entry: %.40q is no user", from.User)
-	case !validRole(from.Role) || !topic.ValidClientID(from.Device) || len(e.Collapse) > 256 || !validMentions(mentions):
-		return nil, errors.New("entry: the role, the device, the mentions or the collapse_key is none")
+		return nil, fmt.Errorf("entry: %.40q is not a valid user name", from.User)
+	case from.Deleted && from.User != storage.DeletedUser:
+		return nil, fmt.Errorf("entry: from: deleted belongs to the user %q only; %.40q has another name", storage.DeletedUser, from.User)
+	case !validRole(from.Role) || !topic.ValidClientID(from.Device) || len(e.Collapse) > maxCollapse || !validMentions(mentions):
+		return nil, errors.New("entry: the role, the device, the mentions or the collapse_key is invalid")
 	}
 	if from.User == "" {
 		from.Name, from.Role, from.Level, from.Device = "", "", nil, ""
 	}
-	e.From, e.Role, e.Device = storage.Actor{User: from.User, Name: from.Name, Level: from.Level}, from.Role, from.Device
-	if e.Type == storage.TypeReaction {
+	e.From, e.Role, e.Device = command.Actor{User: from.User, Name: from.Name, Level: from.Level}, from.Role, from.Device
+	if e.Type == storage.TypeReaction && from.User != storage.DeletedUser { // reactions are removed with their user
 		var r struct {
 			Emoji string `json:"emoji"`
 			On    *bool  `json:"on"`
@@ -288,7 +317,7 @@ func parseImportEntry(b []byte) (*storage.ImportEntry, error) {
 
 func validRole(r storage.Role) bool {
 	switch r {
-	case "", storage.RoleOwner, storage.RoleOperator, storage.RoleMember, storage.RoleGuest:
+	case "", command.RoleOwner, command.RoleOperator, command.RoleMember, command.RoleGuest:
 		return true
 	}
 	return false
@@ -299,13 +328,13 @@ func validMentions(b json.RawMessage) bool {
 	return b == nil || json.Unmarshal(b, &users) == nil && len(users) <= envelope.MaxMentions
 }
 
-// parseImportState takes a state key apart: its JSON follows the room's name as it was.
-func parseImportState(b []byte) (*storage.ImportState, error) {
+// parseImportState splits a delivered state value into its fields. The JSON after the room's name is kept as it was.
+func parseImportState(b []byte) (*command.ImportState, error) {
 	fields, err := fieldsOf(b)
 	if err != nil {
 		return nil, fmt.Errorf("state: %w", err)
 	}
-	c := &storage.ImportState{}
+	c := &command.ImportState{}
 	for _, f := range fields {
 		switch f.name {
 		case "room":

@@ -9,9 +9,10 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// People is what the calls about people read of *storage.Store.
+// People is the part of *storage.Store that the calls about users read.
 type People interface {
 	InboxMark(ns, user string) (storage.Mark, error)
 	Contacts(ns, user, after string, limit int) ([]storage.ContactOf, error)
@@ -21,28 +22,29 @@ type People interface {
 	Blocked(ns, by, other string) (bool, error)
 }
 
-// InboxInput are the params of Inbox. At most one of Before and After is given; without either the page ends at the head.
+// InboxInput are the params of Inbox. At most one of Before and After may be set. Without them the page ends at the
+// head.
 type InboxInput struct {
-	Before *uint64 `json:"before,omitempty"` // the entries before this seq
-	After  *uint64 `json:"after,omitempty"`  // the entries after this seq
-	Limit  int     `json:"limit,omitempty"`  // 0 = 50, at most 1000
-	Read   *uint64 `json:"read,omitempty"`   // first moves the read mark forward to this seq
+	Before *uint64 `json:"before,omitempty" doc:"entries before this seq"`
+	After  *uint64 `json:"after,omitempty" doc:"entries after this seq"`
+	Limit  int     `json:"limit,omitempty" minimum:"0" doc:"entries per page, 50 by default, at most 1000"`
+	Read   *uint64 `json:"read,omitempty" query:"-" doc:"first move the read mark forward to this seq"`
 
-	budget int // bytes of JSON; 0 = the default
+	pageSize
 }
 
-// InboxPage is a part of the caller's inbox, ascending by seq. More and Next are as in Page.
+// InboxPage is a part of the caller's inbox, in ascending order of seq. More and Next are as in Page.
 type InboxPage struct {
 	Entries []json.RawMessage `json:"entries"`
 	Head    uint64            `json:"head"`
 	First   uint64            `json:"first"`  // oldest entry kept
 	Read    uint64            `json:"read"`   // seq up to which the caller has read
-	Unread  uint64            `json:"unread"` // entries after it
+	Unread  uint64            `json:"unread"` // entries after it, without own actions and mentions in removed messages
 	More    bool              `json:"more"`
 	Next    uint64            `json:"next,omitempty"`
 }
 
-// AppendJSON appends the page with its entries byte for byte.
+// AppendJSON appends the page as JSON. The entries keep their bytes.
 func (p InboxPage) AppendJSON(dst []byte) []byte {
 	dst = appendRaw(append(dst, `{"entries":`...), p.Entries)
 	for _, f := range [...]struct {
@@ -59,7 +61,8 @@ func (p InboxPage) AppendJSON(dst []byte) []byte {
 	return append(dst, '}')
 }
 
-// Inbox returns a page of what concerns the caller: invited, removed, role, mentioned, contact.
+// Inbox returns a page of the caller's inbox, which has entries of the types invited, removed, role, mentioned and
+// contact.
 func (c *Calls) Inbox(ctx context.Context, id auth.Identity, in InboxInput) (InboxPage, error) {
 	if err := c.hasInbox(id); err != nil {
 		return InboxPage{}, err
@@ -69,24 +72,24 @@ func (c *Calls) Inbox(ctx context.Context, id auth.Identity, in InboxInput) (Inb
 		return InboxPage{}, err
 	}
 	if in.Before != nil && in.After != nil {
-		return InboxPage{}, problem.New(problem.BadPayload, "Give one of before and after.")
+		return InboxPage{}, problem.New(problem.BadPayload, "Give only one of before and after.")
 	}
 	if in.Read != nil {
 		if _, err := c.InboxRead(ctx, id, InboxReadInput{Seq: *in.Read}); err != nil {
 			return InboxPage{}, err
 		}
 	}
-	room, err := c.readLog(id, storage.InboxLog(id.Namespace, id.User).Room)
+	room, err := c.readLog(id, command.InboxLog(id.Namespace, id.User).Room)
 	if err != nil {
 		return InboxPage{}, err
 	}
-	m, err := c.cfg.Store.InboxMark(id.Namespace, id.User)
+	mark, err := c.readMark(room.Key, id.User)
 	if err != nil {
-		return InboxPage{}, c.broken(err)
+		return InboxPage{}, err
 	}
 	setDefault(&in.budget, pageBytes)
 	head := room.Head
-	page := InboxPage{Head: head.Seq, First: head.First, Read: m.Read, Unread: head.N - min(m.N, head.N)}
+	page := InboxPage{Head: head.Seq, First: head.First, Read: mark.Seq, Unread: mark.Unread}
 	w := c.windowOf(room, false, in.budget)
 	var got []*storage.Entry
 	if in.After != nil {
@@ -99,7 +102,7 @@ func (c *Calls) Inbox(ctx context.Context, id auth.Identity, in InboxInput) (Inb
 		got, page.Next, page.More, err = w.backward(to, limit)
 	}
 	if err != nil {
-		return InboxPage{}, c.broken(err)
+		return InboxPage{}, c.storeError(err)
 	}
 	page.Entries = w.raw(got)
 	return page, nil
@@ -107,37 +110,31 @@ func (c *Calls) Inbox(ctx context.Context, id auth.Identity, in InboxInput) (Inb
 
 // InboxReadInput are the params of InboxRead.
 type InboxReadInput struct {
-	Seq uint64 `json:"seq"` // everything up to here has been read
+	Seq uint64 `json:"seq" doc:"all entries up to this seq have been read"`
 }
 
-// InboxRead moves the read mark of the caller's inbox forward; it never goes back.
+// InboxRead moves the read mark of the caller's inbox forward. The mark never moves back.
 func (c *Calls) InboxRead(ctx context.Context, id auth.Identity, in InboxReadInput) (ReadMark, error) {
 	if err := c.hasInbox(id); err != nil {
 		return ReadMark{}, err
 	}
-	res, err := c.write(ctx, &storage.InboxRead{NS: id.Namespace, User: id.User, Seq: in.Seq})
+	res, err := c.write(ctx, &command.InboxRead{NS: id.Namespace, User: id.User, Seq: in.Seq})
 	if err != nil {
 		return ReadMark{}, err
 	}
-	var m storage.Mark
-	err = c.settled.wait(ctx, c.cfg.SettleWait, func() (bool, error) {
-		var err error
-		m, err = c.cfg.Store.InboxMark(id.Namespace, id.User)
+	err = c.commits.wait(ctx, c.cfg.SettleWait, func() (bool, error) {
+		m, err := c.cfg.Store.InboxMark(id.Namespace, id.User)
 		return m.Read >= res.Seq, err
 	})
 	if err != nil {
-		return ReadMark{}, c.broken(err)
+		return ReadMark{}, c.storeError(err)
 	}
-	room, err := c.readLog(id, storage.InboxLog(id.Namespace, id.User).Room)
-	if err != nil {
-		return ReadMark{}, err
-	}
-	return ReadMarkOf(room.Key.Room, m, room.Head), nil
+	return c.readMark(command.InboxLog(id.Namespace, id.User), id.User)
 }
 
-// hasInbox refuses those who have neither an inbox nor contacts.
+// hasInbox refuses guests and service keys, which have neither an inbox nor contacts.
 func (c *Calls) hasInbox(id auth.Identity) error {
-	if err := noGuest(id, "have an inbox or contacts"); err != nil {
+	if err := refuseGuest(id, "have an inbox or contacts"); err != nil {
 		return err
 	}
 	if !topic.ValidUser(id.User) {

@@ -6,6 +6,7 @@ import (
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // Page sizes of Members and Audit.
@@ -16,31 +17,37 @@ const (
 
 // MembersInput are the params of Members.
 type MembersInput struct {
-	Room  string `json:"room"`
-	Limit int    `json:"limit,omitempty"` // 0 = 100, at most 1000
-	After string `json:"after,omitempty"` // the "next" of the page before
+	Room  string `json:"room" doc:"id of the room"`
+	Limit int    `json:"limit,omitempty" minimum:"0" doc:"members per page, 100 by default, at most 1000"`
+	After string `json:"after,omitempty" doc:"next of the previous page"`
+
+	pageSize
 }
 
-// ListedMember is a member of a room. When a mute ends is shown to those who run the room.
+// ListedMember is a member of a room. Only owners, operators and admins see when a mute ends. Read and Delivered are
+// for callers who get the receipts of the room; see ReadsReceipts.
 type ListedMember struct {
-	User       string       `json:"user"`
+	User string `json:"user"`
+	Display
 	Role       storage.Role `json:"role"`
-	Since      uint64       `json:"since"`     // seq of the entry that made them a member
+	Since      uint64       `json:"since"`     // seq of the entry with which the membership began
 	JoinedAt   int64        `json:"joined_at"` // ms since the epoch
 	MutedUntil int64        `json:"muted_until,omitempty"`
+	Read       *uint64      `json:"read,omitempty"`      // seq up to which the member has read
+	Delivered  *uint64      `json:"delivered,omitempty"` // seq up to which a device of the member has received the room
 }
 
 // MembersPage is a page of a room's members, in byte order of their names.
 type MembersPage struct {
 	Members []ListedMember `json:"members"`
 	Total   uint64         `json:"total"`
-	Next    string         `json:"next,omitempty"` // the "after" of the next page, when there are more
+	Next    string         `json:"next,omitempty"` // the "after" of the next page, if there is one
 	More    bool           `json:"more"`
 }
 
-// Members returns the members of a room the caller may read. A guest sees none.
+// Members returns the members of a room that the caller may read. Guests may not list them.
 func (c *Calls) Members(_ context.Context, id auth.Identity, in MembersInput) (MembersPage, error) {
-	if err := noGuest(id, "list members"); err != nil {
+	if err := refuseGuest(id, "list members"); err != nil {
 		return MembersPage{}, err
 	}
 	limit, err := pageLimit(in.Limit, defaultMembers, maxMembers)
@@ -53,37 +60,51 @@ func (c *Calls) Members(_ context.Context, id auth.Identity, in MembersInput) (M
 	}
 	list, err := c.cfg.Store.Members(room.Key, in.After, limit+1)
 	if err != nil {
-		return MembersPage{}, c.broken(err)
+		return MembersPage{}, c.storeError(err)
+	}
+	marks, err := c.ReadsReceipts(id, room)
+	if err != nil {
+		return MembersPage{}, c.storeError(err)
 	}
 	page := MembersPage{Members: make([]ListedMember, 0, len(list)), Total: room.Members}
 	now := c.cfg.Store.Now()
-	for i, m := range list {
-		if i == limit {
-			page.More, page.Next = true, list[i-1].User
-			break
-		}
+	for _, m := range list[:min(len(list), limit)] {
 		l := ListedMember{User: m.User, Role: m.Role, Since: m.Since, JoinedAt: m.At}
-		if m.Muted > now && runs(id, role) {
+		if m.Muted > now && moderates(id, role) {
 			l.MutedUntil = m.Muted
 		}
+		if l.Display, err = c.DisplayOf(id.Namespace, m.User); err != nil {
+			return MembersPage{}, c.storeError(err)
+		}
+		if marks {
+			mark, err := c.cfg.Store.Mark(room.Key, m.User)
+			if err != nil {
+				return MembersPage{}, c.storeError(err)
+			}
+			l.Read, l.Delivered = &mark.Read, &mark.Delivered
+		}
 		page.Members = append(page.Members, l)
+	}
+	page.Members = page.Members[:fitting(page.Members, in.bytes())]
+	if n := len(page.Members); n < len(list) {
+		page.More, page.Next = true, list[n-1].User
 	}
 	return page, nil
 }
 
-// runs reports whether the caller runs the room.
-func runs(id auth.Identity, role storage.Role) bool {
-	return id.Admin || role == storage.RoleOwner || role == storage.RoleOperator
+// moderates reports whether the caller may moderate the room.
+func moderates(id auth.Identity, role storage.Role) bool {
+	return id.Admin || role == command.RoleOwner || role == command.RoleOperator
 }
 
 // AuditInput are the params of Audit.
 type AuditInput struct {
-	Room   string `json:"room"`
-	Limit  int    `json:"limit,omitempty"`  // 0 = 100, at most 1000
-	Before uint64 `json:"before,omitempty"` // the "next" of the page before
+	Room   string `json:"room" doc:"id of the room"`
+	Limit  int    `json:"limit,omitempty" minimum:"0" doc:"actions per page, 100 by default, at most 1000"`
+	Before uint64 `json:"before,omitempty" doc:"next of the previous page"`
 }
 
-// Audited is one act of those who run a room.
+// Audited is one moderation action in a room.
 type Audited struct {
 	TS      int64        `json:"ts"` // ms since the epoch
 	Seq     uint64       `json:"seq"`
@@ -91,7 +112,7 @@ type Audited struct {
 	Act     string       `json:"act"` // freeze, mute, delete and so on
 	User    string       `json:"user,omitempty"`
 	Reason  string       `json:"reason,omitempty"`
-	Until   int64        `json:"until,omitempty"` // ms since the epoch; absent without an end
+	Until   int64        `json:"until,omitempty"` // ms since the epoch; absent = no end
 	Seconds int64        `json:"seconds,omitempty"`
 	Role    storage.Role `json:"role,omitempty"`
 	Target  uint64       `json:"target,omitempty"`
@@ -100,11 +121,12 @@ type Audited struct {
 // AuditPage is a page of a room's audit log, newest first.
 type AuditPage struct {
 	Acts []Audited `json:"acts"`
-	Next uint64    `json:"next,omitempty"` // the "before" of the next page, when there are more
+	Next uint64    `json:"next,omitempty"` // the "before" of the next page, if there is one
 	More bool      `json:"more"`
 }
 
-// Audit returns what those who run a room have done. They see it, and auditors do, also of a room that was deleted.
+// Audit returns the moderation actions of a room. Owners, operators, admins and auditors may read them. Admins and
+// auditors may do so also after the room was deleted.
 func (c *Calls) Audit(_ context.Context, id auth.Identity, in AuditInput) (AuditPage, error) {
 	limit, err := pageLimit(in.Limit, defaultMembers, maxMembers)
 	if err != nil {
@@ -120,14 +142,14 @@ func (c *Calls) Audit(_ context.Context, id auth.Identity, in AuditInput) (Audit
 		if err != nil {
 			return AuditPage{}, err
 		}
-		if !runs(id, role) {
+		if !moderates(id, role) {
 			return AuditPage{}, problem.New(problem.Forbidden, "Owners and operators of the room, admins and auditors read its audit log.")
 		}
-		since = room.MadePos // what came before is of another room of that name
+		since = room.MadePos // older actions belong to a deleted room of the same name
 	}
 	list, err := c.cfg.Store.Audit(k, in.Before, limit+1)
 	if err != nil {
-		return AuditPage{}, c.broken(err)
+		return AuditPage{}, c.storeError(err)
 	}
 	page := AuditPage{Acts: make([]Audited, 0, len(list))}
 	for i, r := range list {
@@ -142,7 +164,7 @@ func (c *Calls) Audit(_ context.Context, id auth.Identity, in AuditInput) (Audit
 			TS: r.At, Seq: r.Seq, By: r.By, Act: r.Act, User: r.User, Reason: r.Reason, Until: r.Until, Seconds: r.Seconds,
 			Role: r.Role, Target: r.Target,
 		}
-		if a.Until == storage.Forever {
+		if a.Until == command.Forever {
 			a.Until = 0
 		}
 		page.Acts = append(page.Acts, a)

@@ -11,17 +11,18 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// Bounds of what those who run a room say.
+// Limits for moderation actions.
 const (
 	maxReason       = 512 // characters
 	maxAnnouncement = 16 << 10
-	maxSeconds      = 10 * 365 * 24 * 60 * 60 // of a mute, a ban and slow mode: ten years
+	maxSeconds      = 10 * 365 * 24 * 60 * 60 // ten years, for a mute, a ban and slow mode
 )
 
-// Acted is the result of an act of those who run a room. Its place in the room's order is Seq: nothing that it forbids has
-// a later one. Changed is false when all was so already; then Seq is the head.
+// Acted is the result of a moderation action. The action takes effect at Seq: no later entry of the room violates it.
+// Changed is false if the action had no effect; Seq is then the head.
 type Acted struct {
 	Room    string `json:"room"`
 	Seq     uint64 `json:"seq"`
@@ -31,138 +32,138 @@ type Acted struct {
 
 // ActInput are the params of mod.freeze and mod.unfreeze.
 type ActInput struct {
-	Room   string `json:"room"`
-	Reason string `json:"reason,omitempty"` // shown in the room and kept in its audit log
+	Room   string `json:"room" doc:"id of the room"`
+	Reason string `json:"reason,omitempty" doc:"shown in the room and stored in its audit log"`
 }
 
 // SlowInput are the params of mod.slow.
 type SlowInput struct {
-	Room    string `json:"room"`
-	Seconds int64  `json:"seconds"` // between two messages of a member; 0 ends slow mode
-	Reason  string `json:"reason,omitempty"`
+	Room    string `json:"room" doc:"id of the room"`
+	Seconds int64  `json:"seconds" doc:"minimal time between two messages of a member; 0 ends slow mode"`
+	Reason  string `json:"reason,omitempty" doc:"shown in the room and stored in its audit log"`
 }
 
 // OnUserInput are the params of mod.unmute, mod.unban, mod.kick and room.invite.
 type OnUserInput struct {
-	Room   string `json:"room"`
-	User   string `json:"user"`
-	Reason string `json:"reason,omitempty"`
+	Room   string `json:"room" doc:"id of the room"`
+	User   string `json:"user" doc:"name of the user"`
+	Reason string `json:"reason,omitempty" doc:"shown in the room and stored in its audit log"`
 }
 
 // ForTimeInput are the params of mod.mute and mod.ban.
 type ForTimeInput struct {
-	Room    string `json:"room"`
-	User    string `json:"user"`
-	Seconds int64  `json:"seconds,omitempty"` // 0 = until it is lifted
-	Reason  string `json:"reason,omitempty"`
+	Room    string `json:"room" doc:"id of the room"`
+	User    string `json:"user" doc:"name of the user"`
+	Seconds int64  `json:"seconds,omitempty" doc:"after which this ends; 0 = never, the default"`
+	Reason  string `json:"reason,omitempty" doc:"shown in the room and stored in its audit log"`
 }
 
 // RoleInput are the params of mod.role.
 type RoleInput struct {
-	Room string       `json:"room"`
-	User string       `json:"user"`
-	Role storage.Role `json:"role"` // owner, operator or member
+	Room string       `json:"room" doc:"id of the room"`
+	User string       `json:"user" doc:"name of the member"`
+	Role storage.Role `json:"role" doc:"owner, operator or member"`
 }
 
 // OnMessageInput are the params of mod.delete.
 type OnMessageInput struct {
-	Room   string `json:"room"`
-	Seq    uint64 `json:"seq"`
-	Reason string `json:"reason,omitempty"`
+	Room   string `json:"room" doc:"id of the room"`
+	Seq    uint64 `json:"seq" doc:"seq of the message"`
+	Reason string `json:"reason,omitempty" doc:"stored in the audit log of the room"`
 }
 
 // PinInput are the params of mod.pin.
 type PinInput struct {
-	Room string `json:"room"`
-	Seq  uint64 `json:"seq"`
-	On   *bool  `json:"on,omitempty"` // false unpins; true when not given
+	Room string `json:"room" doc:"id of the room"`
+	Seq  uint64 `json:"seq" doc:"seq of the message"`
+	On   *bool  `json:"on,omitempty" doc:"true by default; false unpins the message"`
 }
 
-// AnnounceInput are the params of mod.announce: a text, or any JSON value.
+// AnnounceInput are the params of mod.announce: either a text or any JSON value.
 type AnnounceInput struct {
-	Room string          `json:"room"`
-	Text string          `json:"text,omitempty"`
-	Data json.RawMessage `json:"data,omitempty"`
+	Room string          `json:"room" doc:"id of the room"`
+	Text string          `json:"text,omitempty" doc:"the announcement"`
+	Data json.RawMessage `json:"data,omitempty" doc:"any JSON, instead of text"`
 }
 
-// Freeze lets only those who run the room write in it, until Unfreeze.
+// Freeze lets only owners, operators and admins write in a room, until Unfreeze.
 func (c *Calls) Freeze(ctx context.Context, id auth.Identity, in ActInput) (Acted, error) {
-	return c.act(ctx, id, in.Room, &storage.Moderate{Act: storage.ActFreeze, Reason: in.Reason})
+	return c.act(ctx, id, in.Room, &command.Moderate{Act: command.ActFreeze, Reason: in.Reason})
 }
 
 // Unfreeze ends Freeze.
 func (c *Calls) Unfreeze(ctx context.Context, id auth.Identity, in ActInput) (Acted, error) {
-	return c.act(ctx, id, in.Room, &storage.Moderate{Act: storage.ActUnfreeze, Reason: in.Reason})
+	return c.act(ctx, id, in.Room, &command.Moderate{Act: command.ActUnfreeze, Reason: in.Reason})
 }
 
-// Slow sets how long a member waits between two messages.
+// Slow sets the minimal time between two messages of a member.
 func (c *Calls) Slow(ctx context.Context, id auth.Identity, in SlowInput) (Acted, error) {
 	if err := checkSeconds(in.Seconds); err != nil {
 		return Acted{}, err
 	}
-	return c.act(ctx, id, in.Room, &storage.Moderate{Act: storage.ActSlow, Seconds: in.Seconds, Reason: in.Reason})
+	return c.act(ctx, id, in.Room, &command.Moderate{Act: command.ActSlow, Seconds: in.Seconds, Reason: in.Reason})
 }
 
-// Mute keeps somebody from writing, for a time or until Unmute.
+// Mute stops a user from writing, for a given time or until Unmute.
 func (c *Calls) Mute(ctx context.Context, id auth.Identity, in ForTimeInput) (Acted, error) {
-	return c.actForTime(ctx, id, storage.ActMute, in)
+	return c.actForTime(ctx, id, command.ActMute, in)
 }
 
 // Unmute ends Mute.
 func (c *Calls) Unmute(ctx context.Context, id auth.Identity, in OnUserInput) (Acted, error) {
-	return c.actOn(ctx, id, storage.ActUnmute, in)
+	return c.actOn(ctx, id, command.ActUnmute, in)
 }
 
-// Ban ends somebody's membership and keeps them from reading, writing and joining, for a time or until Unban.
+// Ban ends a membership and stops the user from reading, writing and joining, for a given time or until Unban.
 func (c *Calls) Ban(ctx context.Context, id auth.Identity, in ForTimeInput) (Acted, error) {
-	return c.actForTime(ctx, id, storage.ActBan, in)
+	return c.actForTime(ctx, id, command.ActBan, in)
 }
 
-// Unban ends Ban. The membership does not come back by itself.
+// Unban ends Ban. It does not restore the membership.
 func (c *Calls) Unban(ctx context.Context, id auth.Identity, in OnUserInput) (Acted, error) {
-	return c.actOn(ctx, id, storage.ActUnban, in)
+	return c.actOn(ctx, id, command.ActUnban, in)
 }
 
-// Kick ends somebody's membership.
+// Kick ends a membership.
 func (c *Calls) Kick(ctx context.Context, id auth.Identity, in OnUserInput) (Acted, error) {
-	return c.actOn(ctx, id, storage.ActKick, in)
+	return c.actOn(ctx, id, command.ActKick, in)
 }
 
-// RoomInvite makes somebody a member; their RoomsList has the room on return.
+// RoomInvite makes a user a member of the room. On return the user's RoomsList includes it.
 func (c *Calls) RoomInvite(ctx context.Context, id auth.Identity, in OnUserInput) (Acted, error) {
 	if !topic.ValidUser(in.User) {
-		return Acted{}, problem.New(problem.NotFound, "%.40q is no user; guests are no members.", in.User)
+		return Acted{}, problem.New(problem.NotFound, "%.40q is not a valid user name; guests cannot be members.", in.User)
 	}
 	if err := c.roomLeft(id.Namespace, in.User); err != nil {
 		return Acted{}, err
 	}
-	return c.actOn(ctx, id, storage.ActInvite, in)
+	return c.actOn(ctx, id, command.ActInvite, in)
 }
 
-// Role gives a member a role, as an owner of the room or an admin.
+// Role changes the role of a member. Owners of the room and admins may do that.
 func (c *Calls) Role(ctx context.Context, id auth.Identity, in RoleInput) (Acted, error) {
 	switch in.Role {
-	case storage.RoleOwner, storage.RoleOperator, storage.RoleMember:
+	case command.RoleOwner, command.RoleOperator, command.RoleMember:
 	default:
-		return Acted{}, problem.New(problem.BadPayload, "role: %.40q is none; owner, operator and member are.", string(in.Role))
+		return Acted{}, problem.New(problem.BadPayload, "role must be owner, operator or member, not %.40q.", string(in.Role))
 	}
 	if err := checkUser(in.User); err != nil {
 		return Acted{}, err
 	}
-	return c.act(ctx, id, in.Room, &storage.Moderate{Act: storage.ActRole, User: in.User, Role: in.Role})
+	return c.act(ctx, id, in.Room, &command.Moderate{Act: command.ActRole, User: in.User, Role: in.Role})
 }
 
-// Pin pins a message, or unpins it.
+// Pin pins or unpins a message.
 func (c *Calls) Pin(ctx context.Context, id auth.Identity, in PinInput) (Acted, error) {
-	a := storage.ActPin
+	a := command.ActPin
 	if in.On != nil && !*in.On {
-		a = storage.ActUnpin
+		a = command.ActUnpin
 	}
-	return c.act(ctx, id, in.Room, &storage.Moderate{Act: a, Target: in.Seq})
+	return c.act(ctx, id, in.Room, &command.Moderate{Act: a, Target: in.Seq})
 }
 
-// Announce puts an announcement in the room's log, also of a frozen one. Who judges messages is asked about it as about one of
-// type announce.
+// Announce commits an announcement to the room's log, even if the room is frozen. The before-send hook gets it as a
+// message of type announce.
 func (c *Calls) Announce(ctx context.Context, id auth.Identity, in AnnounceInput) (Acted, error) {
 	if (in.Text == "") == (len(in.Data) == 0) {
 		return Acted{}, problem.New(problem.BadPayload, "Give a text, or data.")
@@ -178,17 +179,18 @@ func (c *Calls) Announce(ctx context.Context, id auth.Identity, in AnnounceInput
 	if err != nil {
 		return Acted{}, err
 	}
-	asked := &storage.Append{Room: k, From: ActorOf(id), Type: string(storage.ActAnnounce), Tail: append([]byte(`,"data":`), data...)}
+	asked := &command.Append{Room: k, From: ActorOf(id), Type: string(command.ActAnnounce), Tail: append([]byte(`,"data":`), data...)}
 	if c.cfg.Before.Asks(asked) {
 		if bad := c.cfg.Before.Wait(ctx, asked); bad != nil {
 			return Acted{}, bad
 		}
 		data, _ = envelope.DataOf(asked.Tail)
 	}
-	return c.act(ctx, id, in.Room, &storage.Moderate{Act: storage.ActAnnounce, Data: data})
+	return c.act(ctx, id, in.Room, &command.Moderate{Act: command.ActAnnounce, Data: data})
 }
 
-// Delete puts a stub in the place of a message: one's own, or anybody's for those who run the room.
+// Delete replaces a message by a stub. Users may delete their own messages; owners, operators and admins may delete
+// any.
 func (c *Calls) Delete(ctx context.Context, id auth.Identity, in OnMessageInput) (Acted, error) {
 	k, err := c.mayPost(id, in.Room)
 	if err != nil {
@@ -203,32 +205,33 @@ func (c *Calls) Delete(ctx context.Context, id auth.Identity, in OnMessageInput)
 	} else {
 		tail = append(tail, `,"data":{`...)
 	}
-	posted, err := c.post(ctx, &storage.Append{
+	posted, err := c.post(ctx, &command.Append{
 		Room: k, From: ActorOf(id), Type: envelope.TypeDelete, Target: in.Seq, Reason: in.Reason, Tail: append(tail, '}'),
 	})
 	return Acted{Room: in.Room, Seq: posted.Seq, TS: posted.TS, Changed: err == nil}, err
 }
 
-func (c *Calls) actForTime(ctx context.Context, id auth.Identity, a storage.Act, in ForTimeInput) (Acted, error) {
+func (c *Calls) actForTime(ctx context.Context, id auth.Identity, a command.Act, in ForTimeInput) (Acted, error) {
 	if err := checkSeconds(in.Seconds); err != nil {
 		return Acted{}, err
 	}
 	if err := checkUser(in.User); err != nil {
 		return Acted{}, err
 	}
-	return c.act(ctx, id, in.Room, &storage.Moderate{Act: a, User: in.User, Seconds: in.Seconds, Reason: in.Reason})
+	return c.act(ctx, id, in.Room, &command.Moderate{Act: a, User: in.User, Seconds: in.Seconds, Reason: in.Reason})
 }
 
-func (c *Calls) actOn(ctx context.Context, id auth.Identity, a storage.Act, in OnUserInput) (Acted, error) {
+func (c *Calls) actOn(ctx context.Context, id auth.Identity, a command.Act, in OnUserInput) (Acted, error) {
 	if err := checkUser(in.User); err != nil {
 		return Acted{}, err
 	}
-	return c.act(ctx, id, in.Room, &storage.Moderate{Act: a, User: in.User, Reason: in.Reason})
+	return c.act(ctx, id, in.Room, &command.Moderate{Act: a, User: in.User, Reason: in.Reason})
 }
 
-// act carries out an act and waits until this node shows it, in the room and in the list of the user it is about.
-func (c *Calls) act(ctx context.Context, id auth.Identity, room string, cmd *storage.Moderate) (Acted, error) {
-	if err := noGuest(id, "run rooms"); err != nil {
+// act commits a moderation action. It waits until this node shows the result in the room and in the list of the user
+// concerned.
+func (c *Calls) act(ctx context.Context, id auth.Identity, room string, cmd *command.Moderate) (Acted, error) {
+	if err := refuseGuest(id, "run rooms"); err != nil {
 		return Acted{}, err
 	}
 	k, err := roomKey(id, room)
@@ -251,21 +254,25 @@ func (c *Calls) act(ctx context.Context, id auth.Identity, room string, cmd *sto
 
 func checkUser(user string) error {
 	if !topic.ValidUser(user) && !topic.IsGuest(user) {
-		return problem.New(problem.NotFound, "%.40q is no user.", user)
+		return invalidUserName(user)
 	}
 	return nil
 }
 
 func checkSeconds(n int64) error {
 	if n < 0 || n > maxSeconds {
-		return problem.New(problem.BadPayload, "seconds: it is a number of 0 to %d.", maxSeconds)
+		return problem.New(problem.BadPayload, "seconds must be between 0 and %d: a duration, not a time.", maxSeconds)
 	}
 	return nil
 }
 
 func checkReason(s string) error {
 	if !utf8.ValidString(s) || utf8.RuneCountInString(s) > maxReason {
-		return problem.New(problem.BadPayload, "reason: it is UTF-8 of at most %d characters.", maxReason)
+		return problem.New(problem.BadPayload, "reason must be UTF-8 of at most %d characters.", maxReason)
 	}
 	return nil
+}
+
+func invalidUserName(user string) error {
+	return problem.New(problem.NotFound, "%.40q is not a valid user name.", user)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 func TestLogErrors(t *testing.T) {
@@ -40,12 +41,12 @@ func TestLogErrors(t *testing.T) {
 	}
 }
 
-// What a publish of each version is answered: nil is no answer at all, as for an outcome that is not known.
+// RefusedPublish for MQTT 3.1.1 and 5. An empty code means no answer, as for an unknown outcome.
 func TestRefusedPublish(t *testing.T) {
 	for err, want := range map[error][2]problem.Code{
 		ErrTooLarge:                        {problem.TooLarge, problem.TooLarge},
 		fmt.Errorf("x: %w", ErrTooLarge):   {problem.TooLarge, problem.TooLarge},
-		ErrOverloaded:                      {problem.RateLimited, problem.RateLimited},
+		ErrOverloaded:                      {"", problem.RateLimited},
 		ErrStorageFull:                     {"", problem.StorageFull},
 		ErrNoQuorum:                        {},
 		ErrStopping:                        {},
@@ -64,6 +65,9 @@ func TestRefusedPublish(t *testing.T) {
 	if p := Refused(ErrOverloaded); p.Status != 503 || p.RetryAfter == 0 {
 		t.Errorf("%+v", p)
 	}
+	if p := Refused(command.ErrLevel); p.Code != problem.Conflict || !strings.Contains(p.Detail, "madang cluster upgrade") {
+		t.Errorf("above the level of the cluster: %+v", p)
+	}
 	if p := Refused(ErrTooLarge); p.Status != 413 {
 		t.Errorf("%+v", p)
 	}
@@ -72,7 +76,7 @@ func TestRefusedPublish(t *testing.T) {
 func TestOutcomeUnknown(t *testing.T) {
 	r := newRig(t, nil).rooms()
 	r.log.Silent = true
-	// The store's own goroutines stay outside the bubble; only timers of the call are in it.
+	// The store's goroutines stay outside the synctest bubble; only timers of the call are in it.
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
 		_, err := r.Post(context.Background(), as("bob"), PostInput{Room: "pub", Body: []byte("x")})
@@ -90,17 +94,17 @@ func TestOutcomeUnknown(t *testing.T) {
 		if p := ProblemFrom(err); p.Status != 503 || r.log.Proposed() != before {
 			t.Errorf("a call that had ended: %v", p)
 		}
-		// Answers that come too late hurt nobody. They are given in here: a channel made in the bubble stays in it.
+		// Late answers have no effect. They must be sent within the bubble, since their channel was made in it.
 		if n := len(r.log.Lost); n != 2 {
 			t.Errorf("%d calls wait for an answer", n)
 		}
 		for _, done := range r.log.Lost {
-			done(storage.Result{}, nil)
+			done(command.Result{}, nil)
 		}
 	})
 }
 
-// Joining is seen in the room list when the call returns, also when the follow-up takes its time.
+// When RoomJoin returns, the room list has the room, even if the follow-up is delayed.
 func TestJoinWaitsForItsFollowUp(t *testing.T) {
 	r := newRig(t, nil).rooms()
 	r.log.Hold = true
@@ -127,14 +131,14 @@ func TestJoinWaitsForItsFollowUp(t *testing.T) {
 	}
 	r.log.FollowUp()
 	for range 8 {
-		if m := <-answered; m.Role != storage.RoleMember {
+		if m := <-answered; m.Role != command.RoleMember {
 			t.Errorf("%+v", m)
 		}
 	}
 	if list := r.must("user7", "rooms.list", ``); !strings.Contains(list, `"pub"`) {
 		t.Error(list)
 	}
-	if r.settled.round != nil || r.settled.waiting != 0 {
+	if r.commits.round != nil || r.commits.waiting != 0 {
 		t.Error("a watcher is left over")
 	}
 }
@@ -168,9 +172,9 @@ func TestAuditedReads(t *testing.T) {
 }
 
 func TestProblemOf(t *testing.T) {
-	for o := range storage.Outcome(60) {
-		p := ProblemOf(storage.Result{Outcome: o, Detail: `room "x" is so`})
-		if o == storage.Done {
+	for o := range command.Outcome(60) {
+		p := ProblemOf(command.Result{Outcome: o, Detail: `room "x" is so`})
+		if o == command.Done {
 			if p != nil {
 				t.Error(p)
 			}
@@ -179,7 +183,7 @@ func TestProblemOf(t *testing.T) {
 		if p == nil || !p.Code.Known() || p.Status < 400 || p.Status >= 500 {
 			t.Errorf("%s: %v", o, p)
 		}
-		if o != storage.Fenced && (p.Detail != `Room "x" is so.` || o.String() != "unknown" && p.Code != problem.Code(o.String())) {
+		if o != command.Fenced && (p.Detail != `Room "x" is so.` || o.String() != "unknown" && p.Code != problem.Code(o.String())) {
 			t.Errorf("%s: %v", o, p)
 		}
 	}
@@ -208,7 +212,7 @@ func TestStoreFaults(t *testing.T) {
 			t.Errorf("%s: %v", c.method, p)
 		}
 	}
-	if p := ProblemFrom(r.broken(storage.ErrEntry)); p.Status != 500 || p.Code != Internal {
+	if p := ProblemFrom(r.storeError(storage.ErrEntry)); p.Status != 500 || p.Code != Internal {
 		t.Error(p)
 	}
 }

@@ -10,26 +10,27 @@ import (
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// PostInput is a message as it came by HTTP; see envelope.ParseHTTP.
+// PostInput is a message from an HTTP request; see envelope.ParseHTTP.
 type PostInput struct {
 	Room           string
 	ContentType    string
-	Type           string // of the query
-	CID            string // of the query
+	Type           string // from the query
+	CID            string // from the query
 	IdempotencyKey string
 	Body           []byte // not kept after the call
 }
 
-// Posted is where a message stands in its room.
+// Posted is the position of a message in its room.
 type Posted struct {
 	Seq       uint64 `json:"seq"`
 	TS        int64  `json:"ts"`
-	Duplicate bool   `json:"duplicate,omitempty"` // an earlier message with this cid is the one meant
+	Duplicate bool   `json:"duplicate,omitempty"` // the cid was used before; the rest is of that message
 }
 
-// Post parses a message and puts it in the room's log.
+// Post parses a message and commits it to the room's log.
 func (c *Calls) Post(ctx context.Context, id auth.Identity, in PostInput) (Posted, error) {
 	k, err := c.mayPost(id, in.Room)
 	if err != nil {
@@ -49,7 +50,7 @@ func (c *Calls) Post(ctx context.Context, id auth.Identity, in PostInput) (Poste
 	return c.post(ctx, cmd)
 }
 
-// Send is Post for a message that is parsed already and was at most MaxMessage bytes long.
+// Send is Post for a message that is already parsed. The caller has checked its size.
 func (c *Calls) Send(ctx context.Context, id auth.Identity, room string, m *envelope.Message) (Posted, error) {
 	cmd, err := c.AppendOf(id, room, m)
 	if err != nil {
@@ -58,7 +59,7 @@ func (c *Calls) Send(ctx context.Context, id auth.Identity, room string, m *enve
 	return c.post(ctx, cmd)
 }
 
-// CheckSize refuses a message of size bytes that is too large, else nil.
+// CheckSize returns a refusal if a message of size bytes is too large, else nil.
 func (c *Calls) CheckSize(size int) *problem.Problem {
 	if most := c.limits().Message; size > most {
 		return problem.Over(problem.TooLarge, limit.Message, "A message has at most %d bytes; this one has %d.", most, size)
@@ -66,11 +67,12 @@ func (c *Calls) CheckSize(size int) *problem.Problem {
 	return nil
 }
 
-// Draft returns the command of an MQTT payload; Device, Epoch, Dup and PacketID are the caller's to add. It does not alias
-// the payload. The writer is judged first: to one who may not write, the faults of the payload are no news.
+// Draft returns the command of an MQTT payload. The caller adds Device, Epoch, Dup and PacketID. The command does not
+// alias the payload. Draft checks the writer first, so that a client without access gets that error, not one about its
+// payload.
 func (c *Calls) Draft(
 	id auth.Identity, room, typ string, payload []byte, opt envelope.Options,
-) (*storage.Append, error) {
+) (*command.Append, error) {
 	k, err := c.mayPost(id, room)
 	if err != nil {
 		return nil, err
@@ -82,12 +84,15 @@ func (c *Calls) Draft(
 	if p != nil {
 		return nil, p
 	}
+	if opt.Will {
+		return c.commandOf(id, k, &m)
+	}
 	return c.appendOf(id, k, &m)
 }
 
-// AppendOf checks what this node can check and returns the command for m; Device, Epoch, Dup and PacketID are the
-// caller's to add. The command does not alias m.
-func (c *Calls) AppendOf(id auth.Identity, room string, m *envelope.Message) (*storage.Append, error) {
+// AppendOf checks what this node can check and returns the command for m. The caller adds Device, Epoch, Dup and
+// PacketID. The command does not alias m.
+func (c *Calls) AppendOf(id auth.Identity, room string, m *envelope.Message) (*command.Append, error) {
 	k, err := c.mayPost(id, room)
 	if err != nil {
 		return nil, err
@@ -95,8 +100,8 @@ func (c *Calls) AppendOf(id auth.Identity, room string, m *envelope.Message) (*s
 	return c.appendOf(id, k, m)
 }
 
-// MayPost says why id may not post to the room, as far as this node decides it: a name that no room can have, and all of
-// what guests may. Users are judged by the log.
+// MayPost returns an error if this node can already refuse messages of id to the room. The reasons are an invalid name,
+// or a guest without the right to write. For users the log decides.
 func (c *Calls) MayPost(id auth.Identity, room string) error {
 	_, err := c.mayPost(id, room)
 	return err
@@ -110,7 +115,7 @@ func (c *Calls) mayPost(id auth.Identity, room string) (storage.RoomKey, error) 
 	return k, c.guestMayWrite(id, k)
 }
 
-func (c *Calls) appendOf(id auth.Identity, k storage.RoomKey, m *envelope.Message) (*storage.Append, error) {
+func (c *Calls) appendOf(id auth.Identity, k storage.RoomKey, m *envelope.Message) (*command.Append, error) {
 	switch m.Type {
 	case envelope.TypeSystem:
 		return nil, problem.New(problem.Forbidden, "Messages of type system come from the broker only; use another type.")
@@ -118,20 +123,30 @@ func (c *Calls) appendOf(id auth.Identity, k storage.RoomKey, m *envelope.Messag
 	if p := c.spendRoom(k, len(m.Data)); p != nil {
 		return nil, p
 	}
+	return c.commandOf(id, k, m)
+}
+
+// commandOf is appendOf without the quota of the room.
+func (c *Calls) commandOf(id auth.Identity, k storage.RoomKey, m *envelope.Message) (*command.Append, error) {
 	cmd := draftOf(id, k, m)
+	if len(m.Mentions) > 0 {
+		if err := c.correctMentions(cmd, m); err != nil {
+			return nil, err
+		}
+	}
 	if m.Type == envelope.TypeReaction {
 		cmd.Emoji, cmd.Off = m.Reaction()
 		cmd.Many = c.cfg.Online.RoomPresence(k).Mode == ModeCount
 	}
 	switch {
-	case m.Type == envelope.TypeEdit, m.Type == envelope.TypeDelete, m.Type == envelope.TypeReaction: // of what is there
+	case m.Type == envelope.TypeEdit, m.Type == envelope.TypeDelete, m.Type == envelope.TypeReaction: // of another
 	case topic.InDirect(k.Room, id.User) && !id.Guest && !id.Service:
-		cmd.AutoCreate, cmd.RoomsPerDay = storage.Direct, c.limits().RoomsPerDay
+		cmd.AutoCreate, cmd.RoomsPerDay = command.Direct, c.limits().RoomsPerDay
 	case c.cfg.AutoCreate != 0 && !id.Guest && topic.ValidRoom(k.Room):
 		cmd.AutoCreate, cmd.RoomsPerDay = c.cfg.AutoCreate, c.limits().RoomsPerDay
-		if room, err := c.cfg.Store.Room(k); err == nil && room == nil { // the message would make it, with its writer as owner
+		if room, err := c.cfg.Store.Room(k); err == nil && room == nil { // the message would create it
 			if !topic.MayName(k.Room) {
-				return nil, unreachable(problem.NotFound, k.Room)
+				return nil, unreachable(problem.NotFound, "room", k.Room)
 			}
 			if err := c.roomLeft(id.Namespace, id.User); err != nil {
 				return nil, err
@@ -141,8 +156,8 @@ func (c *Calls) appendOf(id auth.Identity, k storage.RoomKey, m *envelope.Messag
 	return cmd, nil
 }
 
-// spendRoom takes a message of that many bytes from what this node takes for a room. It is the last of the checks before the
-// log: what is refused for another reason takes nothing from others in the room.
+// spendRoom counts a message of that size against the room's quota on this node. It must be the last check before the
+// log, so that refused messages do not use up the quota.
 func (c *Calls) spendRoom(k storage.RoomKey, bytes int) *problem.Problem {
 	if !c.cfg.Rooms.On() {
 		return nil
@@ -152,25 +167,29 @@ func (c *Calls) spendRoom(k storage.RoomKey, bytes int) *problem.Problem {
 	return q.Refuse(bytes)
 }
 
-// draftOf is the command of a message, without what its room has to do with it.
-func draftOf(id auth.Identity, k storage.RoomKey, m *envelope.Message) *storage.Append {
-	return &storage.Append{
+// draftOf returns the command of a message without the fields that depend on the room.
+func draftOf(id auth.Identity, k storage.RoomKey, m *envelope.Message) *command.Append {
+	return &command.Append{
 		Room: k, From: ActorOf(id), Type: m.Type, CID: m.CID, Hash: m.Hash(), TTL: m.TTL, Target: m.Target, ReplyTo: m.ReplyTo, Collapse: m.CollapseKey,
-		Mentions: m.Mentions, Tail: m.AppendTail(make([]byte, 0, len(m.Data)+len(m.Meta)+128)),
+		Mentions: m.Mentions, Tail: tailOf(m),
 	}
 }
 
-// guestMayWrite refuses a guest wherever the room does not let guests write, so that nothing of a guest reaches the log
-// in vain. A guest without a token is nobody one could answer or mute, and never writes.
+func tailOf(m *envelope.Message) []byte {
+	return m.AppendTail(make([]byte, 0, len(m.Data)+len(m.Meta)+128))
+}
+
+// guestMayWrite refuses guests in rooms where guests may not write, so that their messages do not reach the log. A
+// guest without a token can never write, because nobody could mute or answer such a guest.
 func (c *Calls) guestMayWrite(id auth.Identity, k storage.RoomKey) error {
 	if !id.Guest {
 		return nil
 	}
 	room, err := c.cfg.Store.Room(k)
 	if err != nil {
-		return c.broken(err)
+		return c.storeError(err)
 	}
-	if room == nil || room.GuestMay() != storage.GuestWrite || !topic.IsGuest(id.User) {
+	if room == nil || room.GuestMay() != command.GuestWrite || !topic.IsGuest(id.User) {
 		return problem.New(problem.GuestReadOnly, "")
 	}
 	if id.Method == auth.MethodGuest {
@@ -179,7 +198,7 @@ func (c *Calls) guestMayWrite(id auth.Identity, k storage.RoomKey) error {
 	return nil
 }
 
-func (c *Calls) post(ctx context.Context, cmd *storage.Append) (Posted, error) {
+func (c *Calls) post(ctx context.Context, cmd *command.Append) (Posted, error) {
 	if ctx.Err() != nil {
 		return Posted{}, problem.New(problem.NoQuorum, "The call ended before it began.")
 	}

@@ -8,37 +8,46 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// Relations says how users stand to each other.
+// Relations are the contacts and blocks between users.
 type Relations interface {
 	MutualContacts(ns, a, b string) (bool, error)
 	Blocked(ns, by, other string) (bool, error)
-	// EachContact calls f with the mutual contacts of a user until it says stop.
+	// EachContact calls f for each mutual contact of a user until f returns false.
 	EachContact(ns, user string, f func(other string) (more bool)) error
 }
 
-// Online is who is connected, to all nodes together.
+// Online has the connected users of all nodes.
 type Online interface {
-	// UserPresence does not ask who wants to know.
+	// UserPresence does not check whether the caller may see the presence.
 	UserPresence(ns, user string) UserPresence
 	RoomPresence(k storage.RoomKey) RoomPresence
-	// Connected returns the connections of a user, and the nodes that did not say what they have.
+	// RoomUsers returns at most limit users who are present in a room, in byte order and starting after the given name.
+	// missing has the nodes that did not answer.
+	RoomUsers(ctx context.Context, k storage.RoomKey, after string, limit int) (page []OnlineUser, more bool, missing []string)
+	// Occupied returns the rooms of a namespace with connections, in byte order and starting after the given name.
+	Occupied(ns, after string) []string
+	// Connected returns the connections of a user, and the nodes that did not answer.
 	Connected(ctx context.Context, ns, user string) (all []Connected, missing []string)
-	// Disconnect ends the connections of a device, of all the user's devices with "", except for one ("" = none), and returns
-	// when they have ended, or the nodes that did not say so.
+	// Disconnect closes the connections of a device. "" stands for all devices of the user, except the device in
+	// except. It returns when the connections are closed, with the nodes that did not confirm it.
 	Disconnect(ctx context.Context, ns, user, device, except string) (missing []string)
+	// Signal sends a payload on me/signal to a device, or to all devices of the user except the device in except. It
+	// returns how many connections got it, and the nodes that did not answer.
+	Signal(ctx context.Context, ns, user, device, except string, payload []byte) (n int, missing []string)
 }
 
-// UserPresence is whether a user is online.
+// UserPresence is the online status of a user.
 type UserPresence struct {
 	Status       string `json:"status"` // online or offline
 	Devices      int    `json:"devices"`
-	LastActiveAt int64  `json:"last_active_at,omitempty"` // ms since the epoch; absent when it is not known
-	Level        *int64 `json:"level,omitempty"`          // the user's attribute, as beside what they write
+	LastActiveAt int64  `json:"last_active_at,omitempty"` // ms since the epoch; absent if unknown
+	Display
 }
 
-// NewUserPresence returns the presence of a user with so many devices online.
+// NewUserPresence returns the presence of a user with the given number of connected devices.
 func NewUserPresence(devices int, active int64) UserPresence {
 	p := UserPresence{Status: "offline", Devices: devices, LastActiveAt: active}
 	if devices > 0 {
@@ -47,32 +56,34 @@ func NewUserPresence(devices int, active int64) UserPresence {
 	return p
 }
 
-// OnlineUser is one user of a room's roster.
+// OnlineUser is a user who is present in a room.
 type OnlineUser struct {
-	User    string `json:"user"`
-	Devices int    `json:"devices"`
+	User string `json:"user"`
+	Display
+	Devices int `json:"devices"`
 }
 
-// ModeCount is the mode of a room with too many users online to name them (design.md section 3: more than 100).
+// ModeCount is the mode of a room with more than 100 users online. Its presence has no names.
 const ModeCount = "count"
 
-// RoomPresence is who is in a room: by name while they are few, and how many, guests included.
+// RoomPresence has the number of users and connections in a room, guests included. With few users it also has their
+// names.
 type RoomPresence struct {
 	Room        string       `json:"room"`
-	Mode        string       `json:"mode"` // full, or count when there are too many to name
+	Mode        string       `json:"mode"` // full, or count if there are too many users to list
 	V           uint64       `json:"v"`
-	Online      []OnlineUser `json:"online,omitzero" required:"false" nullable:"false"` // with mode full, and then [] for nobody
+	Online      []OnlineUser `json:"online,omitzero" required:"false" nullable:"false"` // with mode full; [] = nobody
 	Users       uint64       `json:"users"`
 	Connections uint64       `json:"connections"`
 }
 
-// PresenceInput are the params of presence.get: one of the two.
+// PresenceInput are the params of presence.get. Exactly one must be set.
 type PresenceInput struct {
-	User string `json:"user,omitempty"`
-	Room string `json:"room,omitempty"`
+	User string `json:"user,omitempty" doc:"name of a user"`
+	Room string `json:"room,omitempty" doc:"id of a room"`
 }
 
-// PresenceOf is the presence of a user, with the name.
+// PresenceOf is the presence of a user, with the user's name.
 type PresenceOf struct {
 	User string `json:"user"`
 	UserPresence
@@ -89,9 +100,9 @@ func (c *Calls) Presence(ctx context.Context, id auth.Identity, in PresenceInput
 	return c.RoomPresence(ctx, id, in.Room)
 }
 
-// UserPresence returns the presence of a user, for those who may see it.
+// UserPresence returns the presence of a user if the caller may see it.
 func (c *Calls) UserPresence(_ context.Context, id auth.Identity, user string) (PresenceOf, error) {
-	if err := noGuest(id, "see who is online"); err != nil {
+	if err := refuseGuest(id, "see who is online"); err != nil {
 		return PresenceOf{}, err
 	}
 	if !topic.ValidUser(user) {
@@ -99,7 +110,7 @@ func (c *Calls) UserPresence(_ context.Context, id auth.Identity, user string) (
 	}
 	sees, err := c.SeesUser(id, user)
 	if err != nil {
-		return PresenceOf{}, c.broken(err)
+		return PresenceOf{}, c.storeError(err)
 	}
 	if !sees {
 		return PresenceOf{}, problem.New(problem.Forbidden,
@@ -108,29 +119,39 @@ func (c *Calls) UserPresence(_ context.Context, id auth.Identity, user string) (
 	return PresenceOf{user, c.cfg.Online.UserPresence(id.Namespace, user)}, nil
 }
 
-// RoomPresence returns who is in a room the caller may read. In a direct room nobody is there for one of the two while there
-// is a block between them.
+// RoomPresence returns the users present in a room that the caller may read. In a direct room, a block between the two
+// users hides them from each other.
 func (c *Calls) RoomPresence(_ context.Context, id auth.Identity, name string) (RoomPresence, error) {
-	room, _, err := c.readable(id, name)
+	k, online, err := c.onlineIn(id, name)
 	if err != nil {
 		return RoomPresence{}, err
 	}
+	return online.RoomPresence(k), nil
+}
+
+// onlineIn returns a room that the caller may read, and who is online there for the caller.
+func (c *Calls) onlineIn(id auth.Identity, name string) (storage.RoomKey, Online, error) {
+	room, _, err := c.readable(id, name)
+	if err != nil {
+		return storage.RoomKey{}, nil, err
+	}
 	apart, err := c.Apart(id, room.Key)
 	if err != nil {
-		return RoomPresence{}, c.broken(err)
+		return room.Key, nil, c.storeError(err)
 	}
 	if apart {
-		return nobody{}.RoomPresence(room.Key), nil
+		return room.Key, nobody{}, nil
 	}
-	return c.cfg.Online.RoomPresence(room.Key), nil
+	return room.Key, c.cfg.Online, nil
 }
 
 func badUser(user string) error {
-	return problem.New(problem.NotFound, "%.40q is no user: 1-%d characters of A-Z a-z 0-9 . _ : @ | = - are.", user, topic.MaxUser)
+	return problem.New(problem.NotFound, "%.40q is not a valid user: use 1-%d characters of A-Z a-z 0-9 . _ : @ | = -", user, topic.MaxUser)
 }
 
-// SeesUser reports whether the presence of a user is for id: of oneself, of mutual contacts, of those who are members of a
-// direct or private room too; admins and auditors see everybody. A block hides each of the two from the other.
+// SeesUser reports whether id may see the presence of a user. Users see themselves, their mutual contacts, and members
+// of direct or private rooms that they share. A block hides both users from each other. Admins and auditors see
+// everybody.
 func (c *Calls) SeesUser(id auth.Identity, user string) (bool, error) {
 	switch {
 	case id.Guest:
@@ -149,8 +170,8 @@ func (c *Calls) SeesUser(id auth.Identity, user string) (bool, error) {
 	return c.shareRoom(id.Namespace, id.User, user)
 }
 
-// Apart reports whether id is one of a direct room's two with a block between them: what tells that the other is there, or
-// has read something, is not for id then. As of a single user's presence, admins and auditors see all.
+// Apart reports whether id is one of the two users of a direct room, and one of them has blocked the other. id must
+// then not see presence or read marks of the room. Admins and auditors see everything, as in SeesUser.
 func (c *Calls) Apart(id auth.Identity, k storage.RoomKey) (bool, error) {
 	if c.cfg.Relations == nil || id.Admin || id.Auditor || !topic.IsDirect(k.Room) {
 		return false, nil
@@ -170,11 +191,11 @@ func (c *Calls) apart(ns, one, two string) (bool, error) {
 	return c.cfg.Relations.Blocked(ns, two, one)
 }
 
-// maxKnown bounds those whose presence one filter is about.
+// maxKnown limits how many users a filter on users/+/presence covers.
 const maxKnown = 10_000
 
-// Knows returns those whose presence users/+/presence is about for a user, and who are told of the user's by theirs: the
-// user and the mutual contacts, but for those with a block between them.
+// Knows returns the users whose presence a user gets by the filter users/+/presence: the user and the mutual contacts
+// without a block. The same users get this user's presence.
 func (c *Calls) Knows(ns, user string) ([]string, error) {
 	out := []string{user}
 	if c.cfg.Relations == nil {
@@ -191,11 +212,11 @@ func (c *Calls) Knows(ns, user string) ([]string, error) {
 	return out, errors.Join(err, failed)
 }
 
-// sharedPage is how many rooms of a user's list are read at a time.
+// sharedPage is how many rooms of a user's list are read at once.
 const sharedPage = 500
 
-// shareRoom reports whether two users are members of the same direct or private room: their lists, both in order, are gone
-// through together.
+// shareRoom reports whether two users are members of the same direct or private room. It merges their room lists, which
+// are both sorted.
 func (c *Calls) shareRoom(ns, one, two string) (bool, error) {
 	direct, err := c.bothIn(storage.RoomKey{NS: ns, Room: topic.DirectRoom(one, two)}, one, two)
 	if direct || err != nil {
@@ -228,7 +249,7 @@ func (c *Calls) shareRoom(ns, one, two string) (bool, error) {
 	}
 }
 
-// roomList is how far the list of a user's rooms has been read.
+// roomList is the position in the list of a user's rooms.
 type roomList struct {
 	user, after string
 	page        []storage.UserRoom
@@ -244,10 +265,11 @@ func (c *Calls) nextRoom(ns string, l *roomList) (name string, ok bool, err erro
 	return l.page[0].Room, true, nil
 }
 
-// bothIn reports whether both are members of a room that is not public. The room decides, the lists follow.
+// bothIn reports whether all users are members of a room that is not public. It reads the room's members, since the
+// users' lists lag behind.
 func (c *Calls) bothIn(k storage.RoomKey, users ...string) (bool, error) {
 	r, err := c.cfg.Store.Room(k)
-	if err != nil || r == nil || r.Kind == storage.Public {
+	if err != nil || r == nil || r.Kind == command.Public {
 		return false, err
 	}
 	for _, user := range users {
@@ -258,7 +280,7 @@ func (c *Calls) bothIn(k storage.RoomKey, users ...string) (bool, error) {
 	return true, nil
 }
 
-// nobody is connected.
+// nobody is an Online without any connections.
 type nobody struct{}
 
 func (nobody) UserPresence(string, string) UserPresence { return NewUserPresence(0, 0) }
@@ -267,6 +289,16 @@ func (nobody) RoomPresence(k storage.RoomKey) RoomPresence {
 	return RoomPresence{Room: k.Room, Mode: "full", Online: []OnlineUser{}}
 }
 
+func (nobody) RoomUsers(context.Context, storage.RoomKey, string, int) ([]OnlineUser, bool, []string) {
+	return nil, false, nil
+}
+
+func (nobody) Occupied(string, string) []string { return nil }
+
 func (nobody) Connected(context.Context, string, string) ([]Connected, []string) { return nil, nil }
+
+func (nobody) Signal(context.Context, string, string, string, string, []byte) (int, []string) {
+	return 0, nil
+}
 
 func (nobody) Disconnect(context.Context, string, string, string, string) []string { return nil }

@@ -10,9 +10,10 @@ import (
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls/callstest"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// circle is people who know each other, and who has blocked whom.
+// circle is a set of contacts and blocks between users.
 type circle struct {
 	contacts [][2]string
 	blocks   [][2]string
@@ -35,7 +36,8 @@ func (c *circle) EachContact(_, user string, f func(string) bool) error {
 	return nil
 }
 
-// The presence of a user is for contacts and for who shares a room that is not public; a block hides it both ways.
+// A user's presence is visible to contacts and to users who share a room that is not public. A block hides it in both
+// directions.
 func TestWhoSeesWhom(t *testing.T) {
 	log := callstest.NewLog(t, storage.Options{Dir: "data", FS: vfs.NewMem()})
 	people := &circle{
@@ -43,26 +45,26 @@ func TestWhoSeesWhom(t *testing.T) {
 		blocks:   [][2]string{{"ann", "eve"}, {"gus", "ann"}},
 	}
 	c := New(Config{Log: log, Store: log.Store, Auth: &callstest.Tokens{}, Relations: people})
-	room := func(name string, kind storage.RoomKind, members ...string) {
+	room := func(name string, kind command.RoomKind, members ...string) {
 		k := storage.RoomKey{NS: "chat", Room: name}
-		log.Apply(&storage.RoomCreate{Room: k, By: storage.Actor{User: members[0]}, Kind: kind})
+		log.Apply(&command.RoomCreate{Room: k, By: command.Actor{User: members[0]}, Kind: kind})
 		for _, m := range members[1:] {
-			log.Apply(&storage.Join{Room: k, By: storage.Actor{User: m, Admin: true}})
+			log.Apply(&command.Join{Room: k, By: command.Actor{User: m, Admin: true}})
 		}
 	}
-	for i := range 3 * sharedPage { // rooms of one of the two each
-		room(fmt.Sprintf("m%d", i), storage.Private, []string{"ann", "cat"}[i%2])
+	for i := range 3 * sharedPage { // rooms with only one of the two users
+		room(fmt.Sprintf("m%d", i), command.Private, []string{"ann", "cat"}[i%2])
 	}
-	room("pub", storage.Public, "ann", "dan", "cat")
-	room("p", storage.Private, "ann", "cat", "gus")
-	room("q", storage.Private, "cat", "dan")
-	log.Apply(&storage.Append{
-		Room: storage.RoomKey{NS: "chat", Room: "dm~ann~hal"}, From: storage.Actor{User: "hal"}, Type: "text", Tail: []byte(`,"data":{}`),
-		AutoCreate: storage.Direct,
+	room("pub", command.Public, "ann", "dan", "cat")
+	room("p", command.Private, "ann", "cat", "gus")
+	room("q", command.Private, "cat", "dan")
+	log.Apply(&command.Append{
+		Room: storage.RoomKey{NS: "chat", Room: "dm~ann~hal"}, From: command.Actor{User: "hal"}, Type: "text", Tail: []byte(`,"data":{}`),
+		AutoCreate: command.Direct,
 	})
 	for who, want := range map[string]bool{
-		"ann": true, "bob": true, "fay": true, "cat": true, "hal": true, // oneself, contacts, a private room, a direct one
-		"dan": false, "eve": false, "gus": false, "ida": false, // a public room; blocked; has blocked; nothing
+		"ann": true, "bob": true, "fay": true, "cat": true, "hal": true, // the user, contacts, private room, direct room
+		"dan": false, "eve": false, "gus": false, "ida": false, // a public room; blocked; has blocked; no relation
 	} {
 		if got, err := c.SeesUser(auth.Identity{Namespace: "chat", User: who}, "ann"); err != nil || got != want {
 			t.Errorf("%s sees ann: %v, %v", who, got, err)
@@ -86,7 +88,7 @@ func TestWhoSeesWhom(t *testing.T) {
 			t.Errorf("%s knows %v, %v", user, got, err)
 		}
 	}
-	log.Apply(&storage.Leave{Room: storage.RoomKey{NS: "chat", Room: "p"}, By: storage.Actor{User: "cat"}})
+	log.Apply(&command.Leave{Room: storage.RoomKey{NS: "chat", Room: "p"}, By: command.Actor{User: "cat"}})
 	if got, err := c.SeesUser(auth.Identity{Namespace: "chat", User: "cat"}, "ann"); err != nil || got {
 		t.Errorf("one who left sees ann: %v, %v", got, err)
 	}

@@ -8,9 +8,9 @@ import (
 	"github.com/madang-chat/madang/storage"
 )
 
-// present appends a message in its present form: as delivered, with what its newest edit says (nil = none), and what came
-// of it.
-func present(dst []byte, e *storage.Entry, f *storage.Fold, edit *storage.Entry) []byte {
+// present appends a message in its current form. That is the delivered message with the content of its newest edit (nil
+// = none), its reactions and its replies. mine are the reactions of the reader.
+func present(dst []byte, e *storage.Entry, f *storage.Fold, edit *storage.Entry, mine []string) []byte {
 	message := e.JSON
 	if edit == nil || edit.Erased > 0 {
 		dst = append(dst, message[:len(message)-1]...)
@@ -18,7 +18,7 @@ func present(dst []byte, e *storage.Entry, f *storage.Fold, edit *storage.Entry)
 		from, said := contentAt(edit.JSON)
 		upto, _ := contentAt(message)
 		dst = append(dst, message[:upto]...)
-		// In type text data is always an object (design.md section 3, Sending).
+		// In messages of type text, data is always an object.
 		if data := edit.JSON[said : len(edit.JSON)-1]; e.Type == envelope.TypeText && from == said-len(dataName) && data[0] == '"' {
 			dst = append(append(append(dst, `,"data":{"text":`...), data...), '}')
 		} else {
@@ -38,20 +38,31 @@ func present(dst []byte, e *storage.Entry, f *storage.Fold, edit *storage.Entry)
 	if len(f.Reactions) > 0 {
 		dst = append(dst, '}')
 	}
+	for i, emoji := range mine {
+		if i == 0 {
+			dst = append(dst, `,"mine":[`...)
+		} else {
+			dst = append(dst, ',')
+		}
+		dst = envelope.AppendString(dst, emoji)
+	}
+	if len(mine) > 0 {
+		dst = append(dst, ']')
+	}
 	if f.Replies > 0 {
 		dst = strconv.AppendUint(append(dst, `,"replies":`...), f.Replies, 10)
 	}
 	return append(dst, '}')
 }
 
-// What a message says stands at the end of its delivered form (envelope.Message.AppendTail).
+// The content of a delivered message is at its end; see envelope.Message.AppendTail.
 const (
 	dataName     = `,"data":`
 	encodingName = `,"encoding":"base64"`
 )
 
-// contentAt returns where what a delivered message says begins, with the comma before it: its encoding, if it has one, and
-// its data; and where the value of data begins.
+// contentAt returns where the content of a delivered message begins, including the comma before it. The content is the
+// member encoding, if there is one, and data. The second result is where the value of data begins.
 func contentAt(message []byte) (from, data int) {
 	from, data = len(message)-1, len(message)-1
 	eachMember(message, func(at int) bool {
@@ -67,8 +78,9 @@ func contentAt(message []byte) (from, data int) {
 	return from, data
 }
 
-// eachMember calls f where a member of a delivered message begins, but for the first, with the comma before it, and where
-// the last one ends, until f says stop. The text of a message may hold anything, also what looks like a member.
+// eachMember calls f with the start of each member of a delivered message except the first, including the comma before
+// it. The last call has the end of the last member. f returns false to stop. Strings and nested values are skipped,
+// since they may contain what looks like a member.
 func eachMember(message []byte, f func(at int) (more bool)) {
 	depth, inString := 0, false
 	for i := 0; i < len(message); i++ {

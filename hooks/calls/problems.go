@@ -3,6 +3,7 @@ package calls
 import (
 	"errors"
 	"net/http"
+	"strings"
 	"time"
 	"unicode"
 	"unicode/utf8"
@@ -11,12 +12,13 @@ import (
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// Errors with which a Log answers for certain: the command is not in the log and never will be. Any other error means
-// that its outcome is not known.
+// Errors with which a Log reports for certain that a command is not in the log and never will be. After any other error
+// the outcome is unknown.
 var (
-	// ErrNoQuorum means that no leader is known and the caller asked not to wait for one.
+	// ErrNoQuorum means that no leader is known, and the caller asked not to wait for one.
 	ErrNoQuorum = errors.New("no leader is known")
 	// ErrStorageFull means that the disk is above its high-water mark.
 	ErrStorageFull = errors.New("disk is nearly full")
@@ -24,28 +26,41 @@ var (
 	ErrTooLarge = errors.New("command is too large")
 	// ErrOverloaded means that too many commands wait already.
 	ErrOverloaded = errors.New("too many commands are waiting")
-	// ErrStopping means that this node takes no commands any more.
+	// ErrStopping means that this node is stopping and accepts no more commands.
 	ErrStopping = errors.New("this node is stopping")
 )
 
-// Internal is the code of a fault of the broker.
+// FullDisks is an ErrStorageFull that names the nodes with a full disk.
+type FullDisks []string
+
+func (f FullDisks) Error() string {
+	if len(f) == 1 {
+		return "the disk of node " + f[0] + " is nearly full"
+	}
+	return "the disks of nodes " + strings.Join(f, ", ") + " are nearly full"
+}
+
+// Is makes errors.Is(f, ErrStorageFull) true.
+func (f FullDisks) Is(target error) bool { return target == ErrStorageFull }
+
+// Internal is the code for a fault of the broker.
 const Internal = problem.Internal
 
-// Times to wait before another try, where nothing better is known.
+// Default delays before a client should try again.
 const (
 	retrySoon = time.Second
 	retryFull = time.Minute
 )
 
-// ProblemOf returns the refusal in r, nil when the command was done. It is the one mapping from outcomes to problems.
-func ProblemOf(r storage.Result) *problem.Problem {
+// ProblemOf returns the refusal in r, or nil if the command was applied. Only this function maps outcomes to problems.
+func ProblemOf(r command.Result) *problem.Problem {
 	switch r.Outcome {
-	case storage.Done:
+	case command.Done:
 		return nil
-	case storage.Fenced:
+	case command.Fenced:
 		return problem.New(problem.Conflict, "A newer connection of this client has taken over.")
 	}
-	// The names of outcomes are wire codes. A name this build does not know comes from a newer node.
+	// The names of outcomes are error codes of the API. An unknown name comes from a newer node.
 	code := problem.Code(r.Outcome.String())
 	if !code.Known() {
 		code = problem.Forbidden
@@ -53,16 +68,17 @@ func ProblemOf(r storage.Result) *problem.Problem {
 	p := problem.New(code, "%s", sentence(r.Detail))
 	p.Limit = limit.In(r.Detail)
 	switch r.Outcome {
-	case storage.Muted, storage.Banned, storage.SlowMode:
+	case command.Muted, command.Banned, command.SlowMode:
 		return p.After(time.Duration(r.TS) * time.Millisecond)
 	}
 	return p
 }
 
-// Refused returns the refusal for an error with which a Log says that the command is not in it and never will be, nil
-// for any other error: then the outcome is not known.
+// Refused returns the refusal for an error after which the command is certainly not in the log. It returns nil for any
+// other error, since the outcome is then unknown.
 //
-// An overloaded node answers 503 and not 429: it is not this caller's doing, and a balancer may try another node.
+// An overloaded node answers 503, not 429: the caller did not cause the overload, and a load balancer may try another
+// node.
 func Refused(err error) *problem.Problem {
 	switch {
 	case errors.Is(err, ErrNoQuorum):
@@ -70,7 +86,14 @@ func Refused(err error) *problem.Problem {
 	case errors.Is(err, ErrStopping):
 		return stopping()
 	case errors.Is(err, ErrStorageFull):
-		return problem.Over(problem.StorageFull, limit.DiskFree, "").After(retryFull)
+		detail := ""
+		if disks := FullDisks(nil); errors.As(err, &disks) {
+			detail = "No messages are taken: " + disks.Error() + "."
+		}
+		return problem.Over(problem.StorageFull, limit.DiskFree, "%s", detail).After(retryFull)
+	case errors.Is(err, command.ErrLevel):
+		return problem.New(problem.Conflict, "The cluster cannot do this yet, because a node runs an older version or did so until a day ago; "+
+			"an operator upgrades all nodes, then runs `madang cluster upgrade`.")
 	case errors.Is(err, ErrTooLarge):
 		return problem.New(problem.TooLarge, "With what JSON adds to it this does not fit in an entry of the log; send less.")
 	case errors.Is(err, ErrOverloaded):
@@ -81,19 +104,19 @@ func Refused(err error) *problem.Problem {
 	return nil
 }
 
-// RefusedPublish is Refused for an MQTT publish, where no leader, a node that stops and, for v3.1.1, a full disk are no
-// refusals: a client that got one would not send the message again. nil means to answer nothing, as for an outcome that
-// is not known (design.md, "Outcome").
+// RefusedPublish is Refused for an MQTT publish. nil means that the broker sends no PUBACK, so that the client repeats
+// the message, as after an unknown outcome. This applies while there is no leader, while the node stops and, for MQTT
+// 3.1.1, if a disk is full or the node is overloaded.
 func RefusedPublish(err error, v5 bool) *problem.Problem {
 	switch p := Refused(err); {
-	case p == nil, p.Code == problem.NoQuorum, p.Code == problem.StorageFull && !v5:
+	case p == nil, p.Code == problem.NoQuorum, (p.Code == problem.StorageFull || p.Code == problem.RateLimited) && !v5:
 		return nil
 	default:
 		return p
 	}
 }
 
-// logProblem is the problem for an error of the log.
+// logProblem returns the problem for an error of the log.
 func logProblem(err error) *problem.Problem {
 	if p := Refused(err); p != nil {
 		return p
@@ -109,8 +132,8 @@ func outcomeUnknown() *problem.Problem {
 	return problem.New(problem.OutcomeUnknown, "").After(retrySoon)
 }
 
-// ProblemFrom returns err as a refusal: a *problem.Problem as it is, an *auth.Refusal under its code, anything else as
-// Internal without a detail, since its text is not for clients.
+// ProblemFrom converts err to a refusal. A *problem.Problem stays as it is, and an *auth.Refusal keeps its code. Any
+// other error becomes Internal without a detail, since its text is not meant for clients.
 func ProblemFrom(err error) *problem.Problem {
 	if p := (*problem.Problem)(nil); errors.As(err, &p) {
 		return p
@@ -121,8 +144,8 @@ func ProblemFrom(err error) *problem.Problem {
 	return problem.New(Internal, "")
 }
 
-// broken reports a fault of the store: logged here, told in general terms.
-func (c *Calls) broken(err error) error {
+// storeError logs a fault of the store and returns a refusal without details.
+func (c *Calls) storeError(err error) error {
 	if errors.Is(err, storage.ErrClosed) {
 		return stopping()
 	}
@@ -130,7 +153,7 @@ func (c *Calls) broken(err error) error {
 	return problem.New(Internal, "")
 }
 
-// sentence makes a sentence of a detail as the log words it.
+// sentence turns a detail from the log into a sentence.
 func sentence(s string) string {
 	if s == "" {
 		return ""

@@ -5,101 +5,110 @@ import (
 
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/internal/textfile"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// ReadInput are the params of Read: a seq each, absent leaves that mark as it is.
+// ReadInput are the params of Read. A mark without a seq stays unchanged.
 type ReadInput struct {
-	Room      string `json:"room"`
-	Seq       uint64 `json:"seq,omitempty"`       // everything up to here has been read
-	Delivered uint64 `json:"delivered,omitempty"` // everything up to here has come to a device
+	Room      string `json:"room" doc:"id of the room"`
+	Seq       uint64 `json:"seq,omitempty" doc:"all entries up to this seq have been read"`
+	Delivered uint64 `json:"delivered,omitempty" doc:"a device has received all entries up to this seq"`
 }
 
-// ReadMark is how far a member has read a room.
+// ReadMark is the position up to which a member has read a room.
 type ReadMark struct {
 	Room      string `json:"room"`
 	Seq       uint64 `json:"seq"`
 	Delivered uint64 `json:"delivered"`
-	Unread    uint64 `json:"unread"` // messages after Seq
+	Unread    uint64 `json:"unread"` // messages of others after Seq that can still be read
 }
 
-// ReadMarkOf is the mark as members are told of it. head is of the room.
-func ReadMarkOf(room string, m storage.Mark, head storage.Head) ReadMark {
-	return ReadMark{Room: room, Seq: m.Read, Delivered: m.Delivered, Unread: head.N - min(m.N, head.N)}
+// readMark returns the mark of a member, or that of the caller's inbox, from this node's store.
+func (c *Calls) readMark(k storage.RoomKey, user string) (ReadMark, error) {
+	m, unread, err := c.cfg.Store.Unread(k, user)
+	if err != nil {
+		return ReadMark{}, c.storeError(err)
+	}
+	return ReadMark{Room: k.Room, Seq: m.Read, Delivered: m.Delivered, Unread: unread}, nil
 }
 
-// Read moves the caller's marks forward; they never go back.
+// Read moves the caller's marks forward. They never move back.
 func (c *Calls) Read(ctx context.Context, id auth.Identity, in ReadInput) (ReadMark, error) {
-	if k := (storage.RoomKey{NS: id.Namespace, Room: in.Room}); !id.Guest && k == storage.InboxLog(id.Namespace, id.User) {
+	if k := (storage.RoomKey{NS: id.Namespace, Room: in.Room}); !id.Guest && k == command.InboxLog(id.Namespace, id.User) {
 		return c.InboxRead(ctx, id, InboxReadInput{Seq: in.Seq})
 	}
 	mark, err := c.MarkOf(id, in)
 	if err != nil {
 		return ReadMark{}, err
 	}
-	res, err := c.write(ctx, &storage.Marks{Marks: []storage.MarkOf{mark}})
+	res, err := c.write(ctx, &command.Marks{Marks: []command.MarkOf{mark}})
 	if err != nil {
 		return ReadMark{}, err
 	}
-	var m storage.Mark
 	var r *storage.Room
-	err = c.settled.wait(ctx, c.cfg.SettleWait, func() (bool, error) {
+	err = c.commits.wait(ctx, c.cfg.SettleWait, func() (bool, error) {
 		var err error
 		if r, err = c.cfg.Store.Room(mark.Room); err != nil || r == nil {
 			return true, err
 		}
-		m, err = c.cfg.Store.Mark(mark.Room, id.User)
+		m, err := c.cfg.Store.Mark(mark.Room, id.User)
 		return m.Read >= res.Seq && m.Delivered >= min(in.Delivered, r.Head.Seq), err
 	})
 	if err != nil {
-		return ReadMark{}, c.broken(err)
+		return ReadMark{}, c.storeError(err)
 	}
 	if r == nil {
 		return ReadMark{}, noRoom(in.Room)
 	}
-	return ReadMarkOf(in.Room, m, r.Head), nil
+	return c.readMark(mark.Room, id.User)
 }
 
-// MarkOf checks what this node can check of a mark.
-func (c *Calls) MarkOf(id auth.Identity, in ReadInput) (storage.MarkOf, error) {
-	if err := noGuest(id, "set read marks"); err != nil {
-		return storage.MarkOf{}, err
+// MarkOf makes the checks of a mark that this node can make.
+func (c *Calls) MarkOf(id auth.Identity, in ReadInput) (command.MarkOf, error) {
+	if err := refuseGuest(id, "set read marks"); err != nil {
+		return command.MarkOf{}, err
 	}
 	k, err := roomKey(id, in.Room)
 	if err != nil {
-		return storage.MarkOf{}, err
+		return command.MarkOf{}, err
 	}
 	if in.Seq == 0 && in.Delivered == 0 {
-		return storage.MarkOf{}, problem.New(problem.BadPayload, `A read mark is {"seq":42}, or {"delivered":42}.`)
+		return command.MarkOf{}, problem.New(problem.BadPayload, `A read mark is {"seq":42}, or {"delivered":42}.`)
 	}
 	r, err := c.cfg.Store.Room(k)
 	if err != nil {
-		return storage.MarkOf{}, c.broken(err)
+		return command.MarkOf{}, c.storeError(err)
 	}
 	if r == nil {
-		return storage.MarkOf{}, noRoom(in.Room)
+		return command.MarkOf{}, noRoom(in.Room)
 	}
 	m, err := c.cfg.Store.Member(k, id.User)
 	if err != nil {
-		return storage.MarkOf{}, c.broken(err)
+		return command.MarkOf{}, c.storeError(err)
 	}
 	if m.Role == "" {
-		return storage.MarkOf{}, problem.New(problem.NotMember, "Read marks are for members; join the room first.")
+		return command.MarkOf{}, problem.New(problem.NotMember, "Read marks are for members; join the room first.")
 	}
-	return storage.MarkOf{Room: k, User: id.User, Read: in.Seq, Delivered: in.Delivered}, nil
+	return command.MarkOf{Room: k, User: id.User, Read: in.Seq, Delivered: in.Delivered}, nil
 }
 
-// ParseMark reads the payload of a publish to rooms/{room}/read.
-func (c *Calls) ParseMark(id auth.Identity, room string, payload []byte) (storage.MarkOf, error) {
-	if err := noGuest(id, "set read marks"); err != nil {
-		return storage.MarkOf{}, err
+// ParseMark parses the payload of a publish to rooms/{room}/read.
+func (c *Calls) ParseMark(id auth.Identity, room string, payload []byte) (command.MarkOf, error) {
+	if err := refuseGuest(id, "set read marks"); err != nil {
+		return command.MarkOf{}, err
 	}
 	var in struct {
 		Seq       uint64 `json:"seq"`
 		Delivered uint64 `json:"delivered"`
 	}
-	if err := strictJSON(payload, &in); err != nil {
-		return storage.MarkOf{}, problem.New(problem.BadPayload, `A read mark is {"seq":42}, or {"delivered":42}; %s.`, jsonFault(err))
+	payload, err := textfile.UTF8(payload)
+	if err == nil {
+		err = strictJSON(payload, &in)
+	}
+	if err != nil {
+		return command.MarkOf{}, problem.New(problem.BadPayload, `A read mark is {"seq":42}, or {"delivered":42}; %s.`, jsonFault(err))
 	}
 	return c.MarkOf(id, ReadInput{Room: room, Seq: in.Seq, Delivered: in.Delivered})
 }

@@ -7,20 +7,22 @@ import (
 	"sync"
 )
 
-// Bounds of Replies.
+// Limits for Replies.
 const (
-	maxReplies      = 64      // answers remembered
-	maxRepliesBytes = 1 << 20 // bytes of them
-	smallReply      = 4 << 10 // answers of writes are smaller; they are not pushed out by those of reads
+	maxReplies      = 64      // stored answers
+	maxRepliesBytes = 1 << 20 // total size of the stored answers
+	smallReply      = 4 << 10 // answers of writes are smaller than this; large answers of reads do not displace them
 )
 
-// Replies remembers the answers of one connection, so that a call repeated under its id has no second effect. The oldest
-// are forgotten, large ones first. They end with the connection: clients count their ids from 1 each time they connect, and
-// one that was remembered longer would get the answer to another call. The zero value is ready; it is safe for concurrent use.
+// Replies stores the answers of one connection, so that a call repeated under its id has no second effect. Old answers
+// are removed first, and large ones before small ones.
+//
+// The answers must not outlive the connection. Clients count their ids from 1 after each connect, and would get the
+// answer to a different call. The zero value is ready to use. It is safe for concurrent use.
 type Replies struct {
 	mu    sync.Mutex
 	byID  map[string]*reply
-	order list.List // of *reply that are done, oldest first
+	order list.List // of *reply with an answer, oldest first
 	bytes int
 }
 
@@ -32,8 +34,9 @@ type reply struct {
 
 var errFailed = errors.New("the first call under this id failed")
 
-// Do returns the answer to the call id: the remembered one, or that of run, which is then remembered. A call whose first
-// run still goes on waits for it; the error says that it did not end in time, or in an answer. The answer must not be changed.
+// Do returns the stored answer to the call id, or calls run and stores its answer. If the first run for this id is
+// still going on, Do waits for it. It returns an error if that run takes longer than ctx allows, or panics. The answer
+// must not be changed.
 func (r *Replies) Do(ctx context.Context, id string, run func() []byte) ([]byte, error) {
 	r.mu.Lock()
 	if known := r.byID[id]; known != nil {
@@ -49,7 +52,7 @@ func (r *Replies) Do(ctx context.Context, id string, run func() []byte) ([]byte,
 
 	finished := false
 	defer func() {
-		if !finished { // run panicked: forget the call, let nobody wait for ever
+		if !finished { // run panicked: remove the call, so that no caller waits for ever
 			r.mu.Lock()
 			delete(r.byID, id)
 			r.mu.Unlock()
@@ -68,7 +71,7 @@ func (r *Replies) Do(ctx context.Context, id string, run func() []byte) ([]byte,
 	return mine.answer, nil
 }
 
-// wait returns the answer as soon as there is one. One that is there is given also to a caller whose time is up.
+// wait returns the answer when there is one. An existing answer is returned even if ctx has ended.
 func (y *reply) wait(ctx context.Context) ([]byte, error) {
 	select {
 	case <-y.done:
@@ -85,7 +88,7 @@ func (y *reply) wait(ctx context.Context) ([]byte, error) {
 	return y.answer, nil
 }
 
-// forget drops what is beyond the bounds. r.mu is held.
+// forget removes answers until the limits hold. r.mu must be held.
 func (r *Replies) forget() {
 	for e := r.order.Front(); e != nil && r.bytes > maxRepliesBytes; {
 		next := e.Next()

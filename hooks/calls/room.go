@@ -2,80 +2,87 @@ package calls
 
 import (
 	"context"
-	"unicode"
-	"unicode/utf8"
+	"encoding/json"
+	"reflect"
+	"strings"
 
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// maxRoomName is the longest display name of a room, in characters.
+// maxRoomName is the maximal length of a room's display name, in characters.
 const maxRoomName = 128
 
-// maxInterval bounds state_interval_ms and live_interval_ms.
+// maxInterval is the maximum of state_interval_ms and live_interval_ms.
 const maxInterval = 60_000
 
-// RoomInput names a room.
+// RoomInput identifies a room.
 type RoomInput struct {
-	Room string `json:"room"`
+	Room string `json:"room" doc:"id of the room"`
 }
 
 // RoomCreateInput are the params of RoomCreate.
 type RoomCreateInput struct {
-	Room  string `json:"room"`
-	Kind  string `json:"kind,omitempty"`  // public or private; private when not given
-	Name  string `json:"name,omitempty"`  // display name
-	Guest string `json:"guest,omitempty"` // none, read or write; by kind when not given
+	Room  string `json:"room" doc:"id of the room"`
+	Kind  string `json:"kind,omitempty" doc:"public, or private by default"`
+	Name  string `json:"name,omitempty" doc:"display name"`
+	Guest string `json:"guest,omitempty" doc:"what guests may do in a public room: none, read or write; read by default"`
 }
 
-// RoomSetInput are the params of RoomSet; nil leaves a setting as it is.
+// RoomSetInput are the params of RoomSet. nil leaves a setting unchanged.
 type RoomSetInput struct {
-	Room  string  `json:"room"`
-	Name  *string `json:"name,omitempty"`
-	Kind  *string `json:"kind,omitempty"`
-	Guest *string `json:"guest,omitempty"`
+	Room  string  `json:"room" doc:"id of the room"`
+	Name  *string `json:"name,omitempty" doc:"display name"`
+	Kind  *string `json:"kind,omitempty" doc:"public or private"`
+	Guest *string `json:"guest,omitempty" doc:"what guests may do in a public room: none, read or write"`
 
-	State         *string `json:"state,omitempty"`             // members or operators: who sets its state
-	StateInterval *int64  `json:"state_interval_ms,omitempty"` // a reader gets each state key at most once in that time
-	LiveInterval  *int64  `json:"live_interval_ms,omitempty"`  // and each live value
-	BeforeSend    *string `json:"before_send,omitempty"`       // default, off, open or closed: whether the hook is asked, and what holds without an answer
+	Attributes map[string]json.RawMessage `json:"attributes,omitempty" doc:"JSON values to change, such as picture or topic; null removes one"`
+
+	State         *string `json:"state,omitempty" doc:"who may set state keys: members or operators"`
+	StateInterval *int64  `json:"state_interval_ms,omitempty" doc:"minimal time between two updates of a state key for a reader; 0 = every update"`
+	LiveInterval  *int64  `json:"live_interval_ms,omitempty" doc:"minimal time between two updates of a live value for a reader; 0 = every update"`
+	BeforeSend    *string `json:"before_send,omitempty" enum:"default,off,open,closed" doc:"whether the before-send hook is asked, and the outcome if it does not answer"`
 }
 
-// RoomInfo is a room as the caller sees it.
+// RoomInfo describes a room to the caller.
 type RoomInfo struct {
 	Room     string `json:"room"`
 	Kind     string `json:"kind"`
 	Name     string `json:"name"`
-	Guest    string `json:"guest"` // what guests may do, the default applied
+	Guest    string `json:"guest"` // what guests may do, including the default
 	Frozen   bool   `json:"frozen"`
-	SlowMode int64  `json:"slow_mode"` // seconds between two messages of a member, 0 = off
-	State    string `json:"state"`     // members or operators: who sets its state
+	SlowMode int64  `json:"slow_mode"` // minimal seconds between two messages of a member, 0 = off
+	State    string `json:"state"`     // members or operators: who may set the room's state
 
-	StateInterval int64 `json:"state_interval_ms"` // a reader gets each state key at most once in that time, 0 = with every change
-	LiveInterval  int64 `json:"live_interval_ms"`  // and each live value
+	StateInterval int64 `json:"state_interval_ms"` // minimal time between updates of a state key, 0 = none
+	LiveInterval  int64 `json:"live_interval_ms"`  // the same for a live value
 
-	BeforeSend string `json:"before_send,omitempty"` // off, open or closed; absent: as the configuration says
+	BeforeSend string                     `json:"before_send,omitempty"` // off, open or closed; absent = as configured on the nodes
+	Attributes map[string]json.RawMessage `json:"attributes,omitempty"`
 
-	Pinned    []uint64     `json:"pinned"` // seqs, the one pinned last in front
+	Pinned    []uint64     `json:"pinned"` // seqs, the latest pin first
 	Members   uint64       `json:"members"`
 	Head      uint64       `json:"head"`  // seq of the newest entry
-	N         uint64       `json:"n"`     // messages at head
-	First     uint64       `json:"first"` // oldest entry kept; head+1 when there is none
+	N         uint64       `json:"n"`     // number of messages
+	First     uint64       `json:"first"` // oldest entry kept; head+1 if there is none
 	CreatedAt int64        `json:"created_at"`
-	Role      storage.Role `json:"role,omitempty"` // the caller's; absent for one who is no member
+	Role      storage.Role `json:"role,omitempty"` // the caller's; absent for a user who is not a member
+	Peer      *Peer        `json:"peer,omitempty"` // the other user of a direct room
 }
 
 // RoomDeleted is the result of RoomDelete.
 type RoomDeleted struct {
 	Room string `json:"room"`
-	Head uint64 `json:"head"` // a room made again under the name goes on after it
+	Head uint64 `json:"head"` // a new room of the same name continues after this seq
 }
 
-// beforeSendOf is what a room says of the hook before a send; "" = as the configuration says.
+// beforeSendOf returns a room's setting for the before-send hook; "" = as configured.
 func beforeSendOf(r *storage.Room) string {
-	if r.BeforeSend == storage.BeforeSendDefault {
+	if r.BeforeSend == command.BeforeSendDefault {
 		return ""
 	}
 	return r.BeforeSend.String()
@@ -83,36 +90,46 @@ func beforeSendOf(r *storage.Room) string {
 
 func infoOf(r *storage.Room, role storage.Role) RoomInfo {
 	return RoomInfo{
-		BeforeSend: beforeSendOf(r),
-		Room:       r.Key.Room, Kind: r.Kind.String(), Name: r.Name, Guest: r.GuestMay().String(), Frozen: r.Frozen,
+		BeforeSend: beforeSendOf(r), Attributes: attributesOf(r.Attributes),
+		Room: r.Key.Room, Kind: r.Kind.String(), Name: r.Name, Guest: r.GuestMay().String(), Frozen: r.Frozen,
 		SlowMode: r.Slow, State: r.StateBy.String(), StateInterval: r.StateMS, LiveInterval: r.LiveMS,
 		Pinned: append([]uint64{}, r.Pinned...), Members: r.Members, Head: r.Head.Seq, N: r.Head.N, First: r.Head.First, CreatedAt: r.Made, Role: role,
 	}
 }
 
-// RoomGet returns a room the caller may read.
+// RoomGet returns a room that the caller may read.
 func (c *Calls) RoomGet(_ context.Context, id auth.Identity, in RoomInput) (RoomInfo, error) {
 	r, role, err := c.readable(id, in.Room)
 	if err != nil {
 		return RoomInfo{}, err
 	}
-	return infoOf(r, role), nil
+	info := infoOf(r, role)
+	if info.Peer, err = c.peerIn(id, r.Key); err != nil {
+		return RoomInfo{}, c.storeError(err)
+	}
+	return info, nil
 }
 
-// RoomCreate makes a room; the caller becomes its owner and finds it in RoomsList on return.
+// RoomCreate creates a room with the caller as owner. On return the caller's RoomsList includes it.
 func (c *Calls) RoomCreate(ctx context.Context, id auth.Identity, in RoomCreateInput) (RoomInfo, error) {
-	if err := noGuest(id, "make rooms"); err != nil {
+	if err := refuseGuest(id, "make rooms"); err != nil {
 		return RoomInfo{}, err
 	}
-	if !topic.ValidRoom(in.Room) {
+	switch {
+	case topic.IsDirect(in.Room):
+		return RoomInfo{}, problem.New(problem.BadPayload,
+			"room: %s is a direct room, which the first message of one of its two users creates.", in.Room)
+	case strings.HasPrefix(in.Room, topic.BeforeDirect+"~"):
+		return RoomInfo{}, problem.New(problem.BadPayload, "room: %s", topic.BadRoom(in.Room).Detail)
+	case !topic.ValidRoom(in.Room):
 		return RoomInfo{}, problem.New(problem.BadPayload,
 			"room: %.40q cannot be a room's name; take 1-%d characters of A-Z a-z 0-9 . _ : -", in.Room, topic.MaxRoom)
 	}
 	if !topic.MayName(in.Room) {
-		return RoomInfo{}, unreachable(problem.BadPayload, in.Room)
+		return RoomInfo{}, unreachable(problem.BadPayload, "room", in.Room)
 	}
-	kind := storage.Private
-	var guest storage.GuestAccess
+	kind := command.Private
+	var guest command.GuestAccess
 	var err error
 	if in.Kind != "" {
 		if kind, err = readKind(in.Kind); err != nil {
@@ -124,6 +141,9 @@ func (c *Calls) RoomCreate(ctx context.Context, id auth.Identity, in RoomCreateI
 			return RoomInfo{}, err
 		}
 	}
+	if err := checkGuest(kind, guest); err != nil {
+		return RoomInfo{}, err
+	}
 	if err := checkName(in.Name); err != nil {
 		return RoomInfo{}, err
 	}
@@ -131,7 +151,7 @@ func (c *Calls) RoomCreate(ctx context.Context, id auth.Identity, in RoomCreateI
 		return RoomInfo{}, err
 	}
 	k := storage.RoomKey{NS: id.Namespace, Room: in.Room}
-	res, err := c.write(ctx, &storage.RoomCreate{Room: k, By: ActorOf(id), Kind: kind, Name: in.Name, Guest: guest})
+	res, err := c.write(ctx, &command.RoomCreate{Room: k, By: ActorOf(id), Kind: kind, Name: in.Name, Guest: guest})
 	if err != nil {
 		return RoomInfo{}, err
 	}
@@ -139,8 +159,8 @@ func (c *Calls) RoomCreate(ctx context.Context, id auth.Identity, in RoomCreateI
 		Key: k, Kind: kind, Name: in.Name, Guest: guest, Members: 1,
 		Head: storage.Head{Seq: res.Seq, First: res.Seq + 1},
 	}
-	role := storage.RoleOwner
-	err = c.settled.wait(ctx, c.cfg.SettleWait, func() (bool, error) {
+	role := command.RoleOwner
+	err = c.commits.wait(ctx, c.cfg.SettleWait, func() (bool, error) {
 		r, err := c.cfg.Store.Room(k)
 		if r == nil || err != nil {
 			return false, err
@@ -149,41 +169,44 @@ func (c *Calls) RoomCreate(ctx context.Context, id auth.Identity, in RoomCreateI
 		return c.cfg.Store.Delivered(res.Outbox)
 	})
 	if err != nil {
-		return RoomInfo{}, c.broken(err)
+		return RoomInfo{}, c.storeError(err)
 	}
 	return infoOf(room, role), nil
 }
 
-// RoomSet changes settings of a room, as an owner of it or an admin.
+// RoomSet changes settings of a room. Owners of the room and admins may do that.
 func (c *Calls) RoomSet(ctx context.Context, id auth.Identity, in RoomSetInput) (RoomInfo, error) {
-	if err := noGuest(id, "change rooms"); err != nil {
+	if err := refuseGuest(id, "change rooms"); err != nil {
 		return RoomInfo{}, err
 	}
 	k, err := roomKey(id, in.Room)
 	if err != nil {
 		return RoomInfo{}, err
 	}
-	cmd := &storage.RoomSet{Room: k, By: ActorOf(id), Name: in.Name}
-	if in == (RoomSetInput{Room: in.Room}) {
+	cmd := &command.RoomSet{Room: k, By: ActorOf(id), Name: in.Name}
+	if reflect.DeepEqual(in, RoomSetInput{Room: in.Room}) {
 		return RoomInfo{}, problem.New(problem.BadPayload,
-			"There is nothing to change; give name, kind, guest, state, state_interval_ms, live_interval_ms or before_send.")
+			"There is nothing to change; give name, kind, guest, attributes, state, state_interval_ms, live_interval_ms or before_send.")
+	}
+	if cmd.Attributes, err = readAttributes(in.Attributes, nil); err != nil {
+		return RoomInfo{}, err
 	}
 	if in.State != nil {
-		by, ok := storage.ParseStateBy(*in.State)
+		by, ok := command.ParseStateBy(*in.State)
 		if !ok {
-			return RoomInfo{}, problem.New(problem.BadPayload, "state: %.40q is none; members and operators are.", *in.State)
+			return RoomInfo{}, problem.New(problem.BadPayload, "state must be members or operators, not %.40q.", *in.State)
 		}
 		cmd.StateBy = &by
 	}
 	for _, ms := range []*int64{in.StateInterval, in.LiveInterval} {
 		if ms != nil && (*ms < 0 || *ms > maxInterval) {
-			return RoomInfo{}, problem.New(problem.BadPayload, "An interval is a number of 0 to %d milliseconds.", maxInterval)
+			return RoomInfo{}, problem.New(problem.BadPayload, "An interval must be between 0 and %d ms.", maxInterval)
 		}
 	}
 	if in.BeforeSend != nil {
-		b, ok := storage.ParseBeforeSend(*in.BeforeSend)
+		b, ok := command.ParseBeforeSend(*in.BeforeSend)
 		if !ok {
-			return RoomInfo{}, problem.New(problem.BadPayload, "before_send: %.40q is none; default, off, open and closed are.", *in.BeforeSend)
+			return RoomInfo{}, problem.New(problem.BadPayload, "before_send must be default, off, open or closed, not %.40q.", *in.BeforeSend)
 		}
 		cmd.BeforeSend = &b
 	}
@@ -206,27 +229,30 @@ func (c *Calls) RoomSet(ctx context.Context, id auth.Identity, in RoomSetInput) 
 			return RoomInfo{}, err
 		}
 		cmd.Guest = &guest
+		if err := c.checkGuestOf(k, cmd); err != nil {
+			return RoomInfo{}, err
+		}
 	}
 	if _, err := c.write(ctx, cmd); err != nil {
 		return RoomInfo{}, err
 	}
 	same := func(was int64, is *int64) bool { return is == nil || was == *is }
-	err = c.settled.wait(ctx, c.cfg.SettleWait, func() (bool, error) {
+	err = c.commits.wait(ctx, c.cfg.SettleWait, func() (bool, error) {
 		r, err := c.cfg.Store.Room(k)
 		return r == nil || (cmd.Name == nil || r.Name == *cmd.Name) && (cmd.Kind == nil || r.Kind == *cmd.Kind) &&
 			(cmd.Guest == nil || r.Guest == *cmd.Guest) && (cmd.StateBy == nil || r.StateBy == *cmd.StateBy) &&
-			(cmd.BeforeSend == nil || r.BeforeSend == *cmd.BeforeSend) &&
+			(cmd.BeforeSend == nil || r.BeforeSend == *cmd.BeforeSend) && haveAttributes(r.Attributes, cmd.Attributes) &&
 			same(r.StateMS, cmd.StateMS) && same(r.LiveMS, cmd.LiveMS), err
 	})
 	if err != nil {
-		return RoomInfo{}, c.broken(err)
+		return RoomInfo{}, c.storeError(err)
 	}
 	return c.RoomGet(ctx, id, RoomInput{in.Room})
 }
 
-// RoomDelete ends a room, as an owner of it or an admin.
+// RoomDelete deletes a room. Owners of the room and admins may do that.
 func (c *Calls) RoomDelete(ctx context.Context, id auth.Identity, in RoomInput) (RoomDeleted, error) {
-	if err := noGuest(id, "delete rooms"); err != nil {
+	if err := refuseGuest(id, "delete rooms"); err != nil {
 		return RoomDeleted{}, err
 	}
 	k, err := roomKey(id, in.Room)
@@ -235,46 +261,65 @@ func (c *Calls) RoomDelete(ctx context.Context, id auth.Identity, in RoomInput) 
 	}
 	before, err := c.cfg.Store.Room(k)
 	if err != nil {
-		return RoomDeleted{}, c.broken(err)
+		return RoomDeleted{}, c.storeError(err)
 	}
-	res, err := c.write(ctx, &storage.RoomDelete{Room: k, By: ActorOf(id)})
+	res, err := c.write(ctx, &command.RoomDelete{Room: k, By: ActorOf(id)})
 	if err != nil {
 		return RoomDeleted{}, err
 	}
-	err = c.settled.wait(ctx, c.cfg.SettleWait, func() (bool, error) {
+	err = c.commits.wait(ctx, c.cfg.SettleWait, func() (bool, error) {
 		r, err := c.cfg.Store.Room(k)
 		return r == nil || before == nil || r.Made != before.Made, err
 	})
 	if err != nil {
-		return RoomDeleted{}, c.broken(err)
+		return RoomDeleted{}, c.storeError(err)
 	}
 	return RoomDeleted{Room: in.Room, Head: res.Seq}, nil
 }
 
-func readKind(s string) (storage.RoomKind, error) {
-	kind, ok := storage.ParseRoomKind(s)
-	if !ok || kind == storage.Direct {
-		return 0, problem.New(problem.BadPayload, "kind: %.40q is none; public and private are.", s)
+func readKind(s string) (command.RoomKind, error) {
+	kind, ok := command.ParseRoomKind(s)
+	if !ok || kind == command.Direct {
+		return 0, problem.New(problem.BadPayload, "kind must be public or private, not %.40q.", s)
 	}
 	return kind, nil
 }
 
-func readGuest(s string) (storage.GuestAccess, error) {
-	guest, ok := storage.ParseGuestAccess(s)
+func readGuest(s string) (command.GuestAccess, error) {
+	guest, ok := command.ParseGuestAccess(s)
 	if !ok {
-		return 0, problem.New(problem.BadPayload, "guest: %.40q is none; none, read and write are.", s)
+		return 0, problem.New(problem.BadPayload, "guest must be none, read or write, not %.40q.", s)
 	}
 	return guest, nil
 }
 
-func checkName(s string) error {
-	if !utf8.ValidString(s) || utf8.RuneCountInString(s) > maxRoomName {
-		return problem.New(problem.BadPayload, "name: a room's name is UTF-8 of at most %d characters.", maxRoomName)
+// checkGuest refuses to admit guests to a room that is not public.
+func checkGuest(kind command.RoomKind, guest command.GuestAccess) error {
+	if kind != command.Public && guest > command.GuestNone {
+		return problem.New(problem.BadPayload,
+			"guest: only public rooms admit guests, because anybody can be a guest; set kind to public, or invite users to the room.")
 	}
-	for _, r := range s {
-		if unicode.IsControl(r) {
-			return problem.New(problem.BadPayload, "name: a room's name holds no control characters.")
-		}
+	return nil
+}
+
+// checkGuestOf is checkGuest for a change of a room's settings.
+func (c *Calls) checkGuestOf(k storage.RoomKey, cmd *command.RoomSet) error {
+	if cmd.Kind != nil {
+		return checkGuest(*cmd.Kind, *cmd.Guest)
+	}
+	r, err := c.cfg.Store.Room(k)
+	if err != nil {
+		return c.storeError(err)
+	}
+	if r == nil {
+		return nil // the log refuses the change
+	}
+	return checkGuest(r.Kind, *cmd.Guest)
+}
+
+func checkName(s string) error {
+	if s != "" && !text.ValidName(s, maxRoomName) {
+		return problem.New(problem.BadPayload, "name must be one line of at most %d characters that can be seen.", maxRoomName)
 	}
 	return nil
 }

@@ -2,10 +2,14 @@ package calls
 
 import (
 	"context"
+	"encoding/json"
 	"strings"
 
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // Page sizes of RoomsList.
@@ -16,15 +20,17 @@ const (
 
 // RoomsListInput are the params of RoomsList.
 type RoomsListInput struct {
-	Limit  int    `json:"limit,omitempty"`  // 0 = 100, at most 1000
-	After  string `json:"after,omitempty"`  // the "next" of the page before
-	Public bool   `json:"public,omitempty"` // the public rooms, in place of one's own
-	Query  string `json:"q,omitempty"`      // of the public rooms those whose id or name holds this, whatever its case
+	Limit  int    `json:"limit,omitempty" minimum:"0" maximum:"1000000" doc:"rooms per page, 100 by default, at most 1000"`
+	After  string `json:"after,omitempty" doc:"next of the previous page"`
+	Sort   string `json:"sort,omitempty" enum:"id,newest" doc:"newest: your own rooms, those with the newest messages first; id: by id, the default"`
+	Public bool   `json:"public,omitempty" doc:"list public rooms instead of your own"`
+	Query  string `json:"q,omitempty" doc:"only public rooms whose id or name contains this, ignoring case and accents"`
 
-	budget int // bytes of JSON; 0 = the default
+	pageSize
 }
 
-// ListedRoom is a room in a list. Read, Unread and Role are the caller's, absent for one who is no member.
+// ListedRoom is a room in a list. Read, Unread and Role belong to the caller, and are absent if the caller is not a
+// member.
 type ListedRoom struct {
 	Room    string       `json:"room"`
 	Kind    string       `json:"kind"`
@@ -34,11 +40,14 @@ type ListedRoom struct {
 	Head    uint64       `json:"head"`
 	N       uint64       `json:"n"`
 	Read    *uint64      `json:"read,omitempty"`   // seq
-	Unread  *uint64      `json:"unread,omitempty"` // messages after it
-	Last    *LastMessage `json:"last,omitempty"`   // absent when the room keeps none
+	Unread  *uint64      `json:"unread,omitempty"` // messages of others after it that can still be read
+	Last    *LastMessage `json:"last,omitempty"`   // absent if no message is stored
+
+	Attributes map[string]json.RawMessage `json:"attributes,omitempty"`
+	Peer       *Peer                      `json:"peer,omitempty"` // the other user of a direct room
 }
 
-// LastMessage is the newest message of a room, as a list shows it.
+// LastMessage is the newest message of a room, shortened for lists.
 type LastMessage struct {
 	Seq  uint64  `json:"seq"`
 	TS   int64   `json:"ts"` // ms since the epoch
@@ -47,19 +56,32 @@ type LastMessage struct {
 	Text string  `json:"text,omitempty"` // its first 80 characters
 }
 
-// RoomsPage is a page of rooms, in byte order of their ids.
+// RoomsPage is a page of rooms.
 type RoomsPage struct {
 	Rooms  []ListedRoom `json:"rooms"`
-	Unread *uint64      `json:"unread,omitempty"` // messages unread in all rooms of the caller; on the first page of one's own
-	Next   string       `json:"next,omitempty"`   // the "after" of the next page, when there are more
+	Unread *uint64      `json:"unread,omitempty"` // the sum for all rooms of the caller; first page only
+	Next   string       `json:"next,omitempty"`   // the "after" of the next page, if there is one
 	More   bool         `json:"more"`
 }
 
-// RoomsList returns the rooms the caller is a member of, or the public ones. A guest is a member of none.
+// RoomsList returns the rooms of which the caller is a member, or the public rooms. Guests are members of no room.
 func (c *Calls) RoomsList(_ context.Context, id auth.Identity, in RoomsListInput) (RoomsPage, error) {
 	limit, err := pageLimit(in.Limit, defaultRooms, maxRooms)
 	if err != nil {
 		return RoomsPage{}, err
+	}
+	var from *newestPlace
+	switch {
+	case in.Sort != "" && in.Sort != sortID && in.Sort != sortNewest:
+		return RoomsPage{}, problem.New(problem.BadPayload, "sort must be id or newest, not %.40q.", in.Sort)
+	case in.Sort == sortNewest && in.Public:
+		return RoomsPage{}, problem.New(problem.BadPayload, "Public rooms are sorted by id; sort=newest is for your own rooms.")
+	case in.Sort == sortNewest && in.After != "":
+		at, err := parseNewestPlace(in.After)
+		if err != nil {
+			return RoomsPage{}, err
+		}
+		from = &at
 	}
 	page := RoomsPage{Rooms: []ListedRoom{}}
 	left := in.budget
@@ -68,11 +90,14 @@ func (c *Calls) RoomsList(_ context.Context, id auth.Identity, in RoomsListInput
 	switch {
 	case in.Public:
 		err = l.public(in)
-	case !id.Guest:
+	case id.Guest:
+	case in.Sort == sortNewest:
+		err = l.newest(from)
+	default:
 		err = l.mine(in.After)
 	}
 	if err != nil {
-		return RoomsPage{}, c.broken(err)
+		return RoomsPage{}, c.storeError(err)
 	}
 	if !page.More {
 		page.Next = ""
@@ -82,16 +107,16 @@ func (c *Calls) RoomsList(_ context.Context, id auth.Identity, in RoomsListInput
 
 // RoomSearchInput are the params of RoomSearch.
 type RoomSearchInput struct {
-	Query string `json:"q,omitempty"`     // whose id or name holds this, whatever its case; all when not given
-	Limit int    `json:"limit,omitempty"` // 0 = 100, at most 1000
-	After string `json:"after,omitempty"` // the "next" of the page before
+	Query string `json:"q,omitempty" doc:"only rooms whose id or name contains this, ignoring case and accents"`
+	Limit int    `json:"limit,omitempty" doc:"rooms per page, 100 by default, at most 1000"`
+	After string `json:"after,omitempty" doc:"next of the previous page"`
 
-	budget int // bytes of JSON; 0 = the default
+	pageSize
 }
 
 // RoomSearch returns public rooms.
 func (c *Calls) RoomSearch(ctx context.Context, id auth.Identity, in RoomSearchInput) (RoomsPage, error) {
-	return c.RoomsList(ctx, id, RoomsListInput{Public: true, Query: in.Query, Limit: in.Limit, After: in.After, budget: in.budget})
+	return c.RoomsList(ctx, id, RoomsListInput{Public: true, Query: in.Query, Limit: in.Limit, After: in.After, pageSize: in.pageSize})
 }
 
 // roomLister fills a page.
@@ -103,113 +128,85 @@ type roomLister struct {
 	left  int // bytes
 }
 
-// add puts a room on the page, and reports whether there is room for more.
-func (l *roomLister) add(r *storage.Room, role storage.Role, m *storage.Mark) (bool, error) {
-	if l.left -= listedBytes(r); l.left < 0 || len(l.page.Rooms) == l.limit {
-		l.page.More = true
-		return false, nil
-	}
-	out := ListedRoom{
-		Room: r.Key.Room, Kind: r.Kind.String(), Name: r.Name, Role: role, Members: r.Members, Head: r.Head.Seq, N: r.Head.N,
-	}
-	if m != nil {
-		mark := ReadMarkOf(r.Key.Room, *m, r.Head)
-		out.Read, out.Unread = &mark.Seq, &mark.Unread
-	}
-	last, edit, err := l.c.cfg.Store.LastMessage(r.Key)
+// add adds a room to the page. It returns false if the page is full.
+func (l *roomLister) add(r *storage.Room, role storage.Role) (bool, error) {
+	peer, err := l.c.peerIn(l.id, r.Key)
 	if err != nil {
 		return false, err
 	}
-	if last != nil {
-		h := HeadOf(r.Head, last, edit)
-		out.Last = &LastMessage{Seq: last.Seq, TS: last.TS, Type: last.Type, From: h.From, Text: h.Text}
+	if l.left -= listedBytes(r, peer); l.left < 0 || len(l.page.Rooms) == l.limit {
+		l.page.More = true
+		return false, nil
+	}
+	row, err := l.c.listRow(r)
+	if err != nil {
+		return false, err
+	}
+	out, err := row.of(l.id, role, peer)
+	if err != nil {
+		return false, err
 	}
 	l.page.Rooms = append(l.page.Rooms, out)
 	l.page.Next = r.Key.Room
 	return true, nil
 }
 
+// mine adds the caller's rooms by id.
 func (l *roomLister) mine(after string) error {
+	if after == "" {
+		var total uint64
+		err := l.c.cfg.Store.MarkedRooms(l.id.Namespace, l.id.User, func(r storage.MarkedRoom) bool {
+			total += r.Unread
+			return true
+		})
+		if err != nil {
+			return err
+		}
+		l.page.Unread = &total
+	}
 	list, err := l.c.cfg.Store.UserRooms(l.id.Namespace, l.id.User, after, l.limit+1)
 	if err != nil {
 		return err
 	}
-	marks, total, err := l.marks(after, list)
-	if err != nil {
-		return err
-	}
-	if after == "" {
-		l.page.Unread = &total
-	}
 	for _, ur := range list {
-		r, err := l.c.cfg.Store.Room(storage.RoomKey{NS: l.id.Namespace, Room: ur.Room})
-		if err != nil {
-			return err
-		}
-		if r == nil { // a deleted room leaves the list a moment later
-			continue
-		}
-		at, err := l.c.cfg.Store.Member(r.Key, l.id.User)
-		if err != nil {
-			return err
-		}
-		if at.Role == "" || l.banned(at) { // the list follows a moment later
-			continue
-		}
-		m := marks[ur.Room]
-		if more, err := l.add(r, at.Role, &m); !more || err != nil {
+		if more, err := l.addOwn(ur.Room); !more || err != nil {
 			return err
 		}
 	}
-	if len(list) > l.limit { // some were left out
+	if len(list) > l.limit { // some rooms were skipped
 		l.page.More, l.page.Next = true, list[len(list)-1].Room
 	}
 	return nil
 }
 
-// marks reads the marks of the rooms on the page and, for the first page, adds up what is unread everywhere.
-func (l *roomLister) marks(after string, list []storage.UserRoom) (marks map[string]storage.Mark, total uint64, err error) {
-	marks = make(map[string]storage.Mark, len(list))
-	if len(list) == 0 {
-		return marks, 0, nil
+// addOwn adds a room of the caller, unless the caller has lost it. It returns false if the page is full.
+func (l *roomLister) addOwn(name string) (bool, error) {
+	r, err := l.c.cfg.Store.Room(storage.RoomKey{NS: l.id.Namespace, Room: name})
+	if r == nil || err != nil { // a deleted room disappears from the list with a short delay
+		return true, err
 	}
-	last := list[len(list)-1].Room
-	type room struct {
-		name string
-		n    uint64
+	at, err := l.c.cfg.Store.Member(r.Key, l.id.User)
+	if err != nil || !l.c.lists(l.id, at) { // the list is updated with a short delay
+		return true, err
 	}
-	var all []room
-	err = l.c.cfg.Store.UserMarks(l.id.Namespace, l.id.User, after, func(name string, m storage.Mark) bool {
-		if name <= last {
-			marks[name] = m
-		}
-		if after == "" {
-			all = append(all, room{name, m.N})
-		}
-		return after == "" || name < last
-	})
-	for _, x := range all {
-		r, err := l.c.cfg.Store.Room(storage.RoomKey{NS: l.id.Namespace, Room: x.name})
-		if err != nil {
-			return nil, 0, err
-		}
-		if r != nil {
-			total += r.Head.N - min(x.n, r.Head.N)
-		}
-	}
-	return marks, total, err
+	return l.add(r, at.Role)
+}
+
+// lists reports whether a user's list has a room in which the user has the state m.
+func (c *Calls) lists(id auth.Identity, m command.Member) bool {
+	return m.Role != "" && (id.Admin || c.banned(m) == nil)
 }
 
 // banned reports whether the caller may not read the room.
-func (l *roomLister) banned(m storage.Member) bool { return !l.id.Admin && l.c.banned(m) != nil }
+func (l *roomLister) banned(m command.Member) bool { return !l.id.Admin && l.c.banned(m) != nil }
 
-// publicLook bounds the rooms looked at for one page.
+// publicLook limits how many rooms are read for one page.
 const publicLook = 10_000
 
 func (l *roomLister) public(in RoomsListInput) error {
-	query := strings.ToLower(in.Query)
+	query := text.Fold(in.Query)
 	looked, err := l.c.cfg.Store.PublicRooms(l.id.Namespace, in.After, publicLook, func(name, title string) bool {
-		return query == "" || strings.Contains(strings.ToLower(name), query) || strings.Contains(strings.ToLower(title), query)
+		return query == "" || strings.Contains(text.Fold(name), query) || strings.Contains(text.Fold(title), query)
 	}, l.limit+1)
 	if err != nil {
 		return err
@@ -220,7 +217,7 @@ func (l *roomLister) public(in RoomsListInput) error {
 		if err != nil {
 			return err
 		}
-		if r == nil || l.id.Guest && r.GuestMay() < storage.GuestRead {
+		if r == nil || l.id.Guest && r.GuestMay() < command.GuestRead {
 			continue
 		}
 		m, err := l.c.cfg.Store.Member(k, l.id.User)
@@ -230,15 +227,7 @@ func (l *roomLister) public(in RoomsListInput) error {
 		if l.banned(m) {
 			continue
 		}
-		var mark *storage.Mark
-		if m.Role != "" {
-			at, err := l.c.cfg.Store.Mark(k, l.id.User)
-			if err != nil {
-				return err
-			}
-			mark = &at
-		}
-		if more, err := l.add(r, m.Role, mark); !more || err != nil {
+		if more, err := l.add(r, m.Role); !more || err != nil {
 			return err
 		}
 	}
@@ -248,8 +237,15 @@ func (l *roomLister) public(in RoomsListInput) error {
 	return nil
 }
 
-// listedBytes is the most that the room takes in a page.
-func listedBytes(r *storage.Room) int {
-	const most = 1200 // keys, kind, role, numbers, and of the newest message its writer and text
-	return most + len(r.Key.Room) + 6*len(r.Name)
+// listedBytes returns an upper bound for the size of a room in the list.
+func listedBytes(r *storage.Room, peer *Peer) int {
+	const most = 1200 // keys, kind, role, numbers, and writer and text of the newest message
+	n := most + len(r.Key.Room) + 6*len(r.Name)
+	for _, a := range r.Attributes {
+		n += len(a.Name) + len(a.Value) + len(`"":,`)
+	}
+	if peer != nil {
+		n += len(peer.User) + 6*(len(peer.Name)+len(peer.Avatar))
+	}
+	return n
 }

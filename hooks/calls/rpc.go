@@ -9,9 +9,11 @@ import (
 
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/internal/text"
+	"github.com/madang-chat/madang/internal/textfile"
 )
 
-// maxRequestID is the longest id of a request, as JSON.
+// maxRequestID is the maximal length of a request's id, as JSON.
 const maxRequestID = 128
 
 // Request is the payload of me/rpc/{method}.
@@ -20,26 +22,30 @@ type Request struct {
 	Params json.RawMessage // nil = none
 }
 
-// ParseRequest reads the payload of me/rpc/{method}: {"id","params"}, or nothing at all. The request may be answered
-// also where it is refused: its ID is set if it could be read.
+// ParseRequest parses the payload of me/rpc/{method}: {"id","params"}, or an empty payload. With an error the request
+// still has its ID if that was valid, so that the error can be sent under it.
 func ParseRequest(payload []byte) (Request, *problem.Problem) {
+	payload, err := textfile.UTF8(payload)
+	if err != nil {
+		return Request{}, problem.New(problem.BadPayload, "A call is JSON: %s.", err)
+	}
 	if len(bytes.TrimSpace(payload)) == 0 {
 		return Request{}, nil
 	}
-	if !utf8.Valid(payload) { // an id comes back as it was sent, and an answer is UTF-8
-		return Request{}, problem.New(problem.BadPayload, "A call is JSON in UTF-8.")
+	if !utf8.Valid(payload) { // the answer is UTF-8 and repeats the id
+		return Request{}, problem.New(problem.BadPayload, "A call must be JSON in UTF-8.")
 	}
 	var in struct {
 		ID     json.RawMessage `json:"id"`
 		Params json.RawMessage `json:"params"`
 	}
-	err := strictJSON(payload, &in)
-	r := Request{ID: in.ID, Params: in.Params}
+	err = strictJSON(payload, &in)
+	r := Request{ID: text.WholeJSON(in.ID), Params: in.Params}
 	if bytes.Equal(r.ID, []byte("null")) {
 		r.ID = nil
 	}
 	if len(r.ID) > maxRequestID || len(r.ID) > 0 && strings.IndexByte(`{[tf`, r.ID[0]) >= 0 {
-		return Request{}, problem.New(problem.BadPayload, "id: it is a string or a number of at most %d bytes.", maxRequestID)
+		return Request{}, problem.New(problem.BadPayload, "id must be a string or a number of at most %d bytes.", maxRequestID)
 	}
 	if err != nil {
 		return r, problem.New(problem.BadPayload, `A call is {"id":"7","params":{}}; %s.`, jsonFault(err))
@@ -47,8 +53,8 @@ func ParseRequest(payload []byte) (Request, *problem.Problem) {
 	return r, nil
 }
 
-// AppendReply appends the payload of me/reply: {"id","ok":true,"result"}, or {"id","ok":false,"error"} where p is not
-// nil. A request without an id has none in its answer.
+// AppendReply appends the payload of me/reply: {"id","ok":true,"result"}, or {"id","ok":false,"error"} if p is not nil.
+// The id is omitted if the request had none.
 func AppendReply(dst []byte, id, result json.RawMessage, p *problem.Problem) []byte {
 	dst = append(dst, '{')
 	if len(id) > 0 {
@@ -65,9 +71,9 @@ func AppendReply(dst []byte, id, result json.RawMessage, p *problem.Problem) []b
 	return append(append(dst, result...), '}')
 }
 
-// Serve answers one rpc of a connection: it parses, runs the method and returns the payload of the answer. replies, the
-// connection's own, makes a repeated id get the answer it got before; nil does without. own are the methods bound to this
-// connection; they win over all others. The answer must not be changed.
+// Serve runs one rpc of a connection and returns the payload of the answer, which must not be changed. replies holds
+// the answers of this connection: a repeated id gets the earlier answer. nil = no repeats are detected. own are methods
+// of this connection, which take precedence over all others.
 func (c *Calls) Serve(
 	ctx context.Context, id auth.Identity, replies *Replies, own map[string]Method, method string, payload []byte,
 ) []byte {

@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -36,6 +34,8 @@ func TestServe(t *testing.T) {
 	for _, c := range []struct{ method, payload, want string }{
 		{"own", ``, `{"ok":true,"result":2}`},
 		{"extra", `{"id":"7","params":{"a":1}}`, `{"id":"7","ok":true,"result":{"params":"{\"a\":1}","user":"alice"}}`},
+		{"extra", "\xef\xbb\xbf{\"id\":9}\r\n", `{"id":9,"ok":true,`},
+		{"extra", "{\x00}\x00", `save it as UTF-8`},
 		{"extra", `{"id":8}`, `{"id":8,"ok":true,"result":{"params":"{}","user":"alice"}}`},
 		{"raw", `{"id":null}`, `{"ok":true,"result":{ }}`},
 		{"room.get", `{"id":"1","params":{"room":"none"}}`, `{"id":"1","ok":false,"error":{"type":"urn:madang:problem:not_found",`},
@@ -61,7 +61,7 @@ func TestServe(t *testing.T) {
 	}
 }
 
-// A call repeated under its id has one effect and one answer, also while the first still runs.
+// A call that is repeated under its id has one effect and one answer, even while the first call still runs.
 func TestRepliesAnswerOnce(t *testing.T) {
 	r := newRig(t, nil).rooms()
 	var replies Replies
@@ -76,7 +76,7 @@ func TestRepliesAnswerOnce(t *testing.T) {
 	ended, cancel := context.WithCancel(context.Background())
 	cancel()
 	for r.log.Proposed() == 0 {
-		// An answer that is there is given also to a caller whose time is up.
+		// An existing answer is returned even if ctx has ended.
 		if _, err := replies.Do(ended, "other", func() []byte { return []byte("x") }); err != nil {
 			t.Error(err)
 		}
@@ -126,7 +126,7 @@ func TestRepliesAreBounded(t *testing.T) {
 	if got := do("write", small("again")); got != "again" {
 		t.Error(got)
 	}
-	// A waiter whose patience ends, and one whose first call panics.
+	// One caller stops waiting, and another one waits for a call that panics.
 	started, release := make(chan struct{}), make(chan struct{})
 	var wg sync.WaitGroup
 	wg.Go(func() {
@@ -147,7 +147,7 @@ func TestRepliesAreBounded(t *testing.T) {
 }
 
 func FuzzDispatch(f *testing.F) {
-	for _, m := range slices.Sorted(maps.Keys(builtIn)) {
+	for _, m := range rpcNames() {
 		f.Add("alice", m, `{"room":"pub"}`)
 		f.Add("", m, `{"rooms":{"pub":1},"limit":3,"after":"x"}`)
 	}

@@ -7,8 +7,9 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 )
 
-// A key with the scope users becomes neither an admin nor the end of one: what would do that is refused for the names that
-// the configuration knows ("admin", here), to the key and to the users as whom it acts. Others, and admins, go on.
+// A service key with the scope users cannot become admin or remove an admin. Calls that would do so are refused for
+// names in the configuration (here "admin"). This applies to the key and to users on whose behalf it acts. Other users
+// and admins are not affected.
 func TestServiceKeysDoNotBecomeAdmins(t *testing.T) {
 	r := newRig(t, openRegister)
 	call := func(token, method, params string) *problem.Problem {

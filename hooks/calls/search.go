@@ -13,39 +13,39 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
-	"github.com/madang-chat/madang/storage/text"
+	"github.com/madang-chat/madang/storage/search"
 )
 
 // Page sizes of Search.
 const (
 	defaultFound = 20
 	maxFound     = 100
-	searchWork   = 10_000 // entries read for one page, or what costs as much
+	searchWork   = 10_000 // entries read for one page, or steps of equal cost
 )
 
-// SearchInput are the params of Search. Query or From is given.
+// SearchInput are the params of Search. Query or From must be set.
 type SearchInput struct {
-	Query   string `json:"q,omitempty"`        // see text.Query
-	Room    string `json:"room,omitempty"`     // one room; the caller's own when not given
-	From    string `json:"from,omitempty"`     // messages of that user
-	FromTS  int64  `json:"from_ts,omitempty"`  // ms since the epoch: not older
-	UntilTS int64  `json:"until_ts,omitempty"` // ms since the epoch: older
-	Limit   int    `json:"limit,omitempty"`    // 0 = 20, at most 100
-	Cursor  string `json:"cursor,omitempty"`   // the "next" of the page before
+	Query   string `json:"q,omitempty" doc:"words that a message must contain, the last one as a prefix; in quotes: this exact text"`
+	Room    string `json:"room,omitempty" doc:"only this room; by default all rooms of which you are a member"`
+	From    string `json:"from,omitempty" doc:"only messages of this user; q is then optional"`
+	FromTS  int64  `json:"from_ts,omitempty" minimum:"0" doc:"only messages since this time, in ms since the epoch"`
+	UntilTS int64  `json:"until_ts,omitempty" minimum:"0" doc:"only messages before this time, in ms since the epoch"`
+	Limit   int    `json:"limit,omitempty" minimum:"0" doc:"messages per page, 20 by default, at most 100"`
+	Cursor  string `json:"cursor,omitempty" maxLength:"1024" doc:"next of the previous page"`
 
-	budget int // bytes of JSON; 0 = the default
-	work   int // entries read; 0 = the default
+	pageSize
+	work int // entries read; 0 = the default
 }
 
-// Found is a page of messages, newest first, each in its present form. A page may hold few messages, or none, and yet have
-// more after it: it ends when so much has been looked through.
+// Found is a page of messages, newest first, in their current form. A page may have few or no messages although more
+// follow, because the work for one page is limited.
 type Found struct {
 	Messages []json.RawMessage `json:"messages"`
 	More     bool              `json:"more"`
-	Next     string            `json:"next,omitempty"` // the "cursor" of the next page, when there is more
+	Next     string            `json:"next,omitempty"` // the "cursor" of the next page, if there is one
 }
 
-// AppendJSON appends the page with its messages byte for byte.
+// AppendJSON appends the page as JSON. The messages keep their bytes.
 func (f Found) AppendJSON(dst []byte) []byte {
 	dst = appendRaw(append(dst, `{"messages":`...), f.Messages)
 	dst = strconv.AppendBool(append(dst, `,"more":`...), f.More)
@@ -55,18 +55,19 @@ func (f Found) AppendJSON(dst []byte) []byte {
 	return append(dst, '}')
 }
 
-// place is where a search goes on. It says nothing of what may be read: that is looked at each time.
-type place struct {
-	For  uint32 `json:"f"`           // hash of what is searched for
+// searchPosition is the position at which a search continues, encoded in the cursor. It grants no access: rights are
+// checked for every page.
+type searchPosition struct {
+	For  uint32 `json:"f"`           // hash of the search
 	Seq  uint64 `json:"s,omitempty"` // in one room: below this seq
-	Pos  uint64 `json:"p,omitempty"` // in all rooms: below this place; 0 = from the newest
-	Room string `json:"r,omitempty"` // and room by room, from this one on
-	Each bool   `json:"e,omitempty"` // room by room, from the first one on
+	Pos  uint64 `json:"p,omitempty"` // in all rooms: below this position; 0 = from the newest
+	Room string `json:"r,omitempty"` // room by room: beginning with this one
+	Each bool   `json:"e,omitempty"` // room by room: beginning with the first
 }
 
-func (p place) String() string {
+func (p searchPosition) String() string {
 	b, err := json.Marshal(p)
-	if err != nil { // numbers and a name
+	if err != nil { // cannot happen with numbers and a name
 		return ""
 	}
 	return base64.RawURLEncoding.EncodeToString(b)
@@ -80,8 +81,8 @@ func (in *SearchInput) hash() uint32 {
 	return h.Sum32()
 }
 
-// where reads the cursor.
-func (in *SearchInput) where() (p place, err error) {
+// position decodes the cursor.
+func (in *SearchInput) position() (p searchPosition, err error) {
 	p.For = in.hash()
 	if in.Cursor == "" {
 		return p, nil
@@ -91,7 +92,7 @@ func (in *SearchInput) where() (p place, err error) {
 		err = strictJSON(b, &p)
 	}
 	if err != nil || p.For != in.hash() || p.Room != "" && !topic.IsRoom(p.Room) {
-		return p, problem.New(problem.BadPayload, "cursor: it is the \"next\" of a page of the same search, as it was given.")
+		return p, problem.New(problem.BadPayload, "cursor must be the \"next\" of a page of the same search.")
 	}
 	return p, nil
 }
@@ -99,25 +100,26 @@ func (in *SearchInput) where() (p place, err error) {
 func (in *SearchInput) check() (find storage.Find, err error) {
 	switch {
 	case in.Query == "" && in.From == "":
-		return find, problem.New(problem.BadPayload, "Give q, what to look for, or from, whose messages.")
+		return find, problem.New(problem.BadPayload, "Give q (words) or from (a user).")
 	case in.From != "" && !topic.IsSender(in.From):
-		return find, problem.New(problem.BadPayload, "from: %.40q is no user.", in.From)
-	case in.FromTS < 0 || in.UntilTS < 0:
-		return find, problem.New(problem.BadPayload, "from_ts and until_ts are ms since the epoch.")
+		return find, problem.New(problem.BadPayload, "from must be a user, not %.40q.", in.From)
+	}
+	if p := checkSpan(in.FromTS, in.UntilTS); p != nil {
+		return find, p
 	}
 	find.From = in.From
 	if in.Query != "" {
-		if find.Query, err = text.ParseQuery(in.Query); err != nil {
+		if find.Query, err = search.Parse(in.Query); err != nil {
 			return find, problem.New(problem.BadPayload, "q: %s.", err)
 		}
 	}
 	return find, nil
 }
 
-// Search finds messages in a room the caller may read, or in those of which the caller is a member.
+// Search finds messages in a room that the caller may read, or in all rooms of which the caller is a member.
 //
-// Over all rooms the page is merged from theirs, as long as one call can look at each of them; where it cannot, it goes
-// through them one after the other, and newest first holds within a page.
+// A search in all rooms merges their messages, newest first, if the work limit allows a look at each room. Otherwise it
+// searches one room after the other, and only each page is sorted.
 func (c *Calls) Search(_ context.Context, id auth.Identity, in SearchInput) (Found, error) {
 	if c.cfg.NoSearch {
 		return Found{}, problem.New(problem.Unsupported, "This node does not search: search.enabled is off here.")
@@ -130,7 +132,7 @@ func (c *Calls) Search(_ context.Context, id auth.Identity, in SearchInput) (Fou
 	if err != nil {
 		return Found{}, err
 	}
-	at, err := in.where()
+	at, err := in.position()
 	if err != nil {
 		return Found{}, err
 	}
@@ -139,7 +141,7 @@ func (c *Calls) Search(_ context.Context, id auth.Identity, in SearchInput) (Fou
 	work := in.work
 	setDefault(&work, searchWork)
 	find.Work = &work
-	s := &searcher{c: c, in: &in, find: find, limit: limit, left: in.budget, page: Found{Messages: []json.RawMessage{}}}
+	s := &searcher{c: c, user: id.User, in: &in, find: find, limit: limit, left: in.budget, page: Found{Messages: []json.RawMessage{}}}
 	if in.Room != "" {
 		room, _, err := c.readable(id, in.Room)
 		if err != nil {
@@ -151,14 +153,14 @@ func (c *Calls) Search(_ context.Context, id auth.Identity, in SearchInput) (Fou
 	if id.Guest {
 		return Found{}, problem.New(problem.GuestReadOnly, "Guests have no rooms; name the room to search in.")
 	}
-	rooms, err := s.mine(id)
+	rooms, err := s.rooms(id)
 	if err != nil {
 		return Found{}, c.searchFailed(err)
 	}
 	if at.Each || at.Room != "" {
 		err = s.oneByOne(rooms, at)
 	} else {
-		err = s.merged(rooms, at)
+		err = s.mergeRooms(rooms, at)
 	}
 	return s.page, c.searchFailed(err)
 }
@@ -167,12 +169,13 @@ func (c *Calls) searchFailed(err error) error {
 	if p := (*problem.Problem)(nil); err == nil || errors.As(err, &p) {
 		return err
 	}
-	return c.broken(err)
+	return c.storeError(err)
 }
 
-// searcher fills a page.
+// searcher collects a page of results.
 type searcher struct {
 	c     *Calls
+	user  string // who searches
 	in    *SearchInput
 	find  storage.Find
 	limit int
@@ -180,8 +183,8 @@ type searcher struct {
 	page  Found
 }
 
-// mine returns the caller's rooms, in byte order of their names.
-func (s *searcher) mine(id auth.Identity) (out []*storage.Room, err error) {
+// rooms returns the caller's rooms, in byte order of their names.
+func (s *searcher) rooms(id auth.Identity) (out []*storage.Room, err error) {
 	for after := ""; ; {
 		list, err := s.c.cfg.Store.UserRooms(id.Namespace, id.User, after, maxRooms)
 		if err != nil {
@@ -197,7 +200,7 @@ func (s *searcher) mine(id auth.Identity) (out []*storage.Room, err error) {
 			if err != nil {
 				return nil, err
 			}
-			if r == nil || m.Role == "" || s.c.banned(m) != nil { // the list follows a moment later
+			if r == nil || m.Role == "" || s.c.banned(m) != nil { // the list is updated with a short delay
 				continue
 			}
 			out = append(out, r)
@@ -209,7 +212,7 @@ func (s *searcher) mine(id auth.Identity) (out []*storage.Room, err error) {
 	}
 }
 
-// within returns what to look for in a room: with times, between the seqs that they mean there.
+// within returns the search for one room. Times are converted to the seqs of that room.
 func (s *searcher) within(room *storage.Room, limit int) (f storage.Find, empty bool, err error) {
 	f = s.find
 	f.Limit = limit
@@ -224,20 +227,21 @@ func (s *searcher) within(room *storage.Room, limit int) (f storage.Find, empty 
 	return f, w.low > w.high || w.high == 0, nil
 }
 
-// look is Store.Search without what a newer message with its collapse_key has taken the place of.
-func (s *searcher) look(k storage.RoomKey, f storage.Find, before uint64) (found []*storage.Entry, next uint64, err error) {
+// search is Store.Search without messages that a newer one with the same collapse_key has replaced.
+func (s *searcher) search(k storage.RoomKey, f storage.Find, before uint64) (found []*storage.Entry, next uint64, err error) {
 	all, next, err := s.c.cfg.Store.Search(k, f, before)
 	for _, e := range all {
-		if gone, err := s.c.cfg.Store.Collapsed(k, e); err != nil || !gone { // when in doubt it is found
+		if gone, err := s.c.cfg.Store.Collapsed(k, e); err != nil || !gone { // if in doubt, include it
 			found = append(found, e)
 		}
 	}
 	return found, next, err
 }
 
-// put renders a message and reports whether it fits on the page.
-func (s *searcher) put(room *storage.Room, e *storage.Entry) (bool, error) {
+// add adds a message to the page. It returns false if the message does not fit.
+func (s *searcher) add(room *storage.Room, e *storage.Entry) (bool, error) {
 	w := s.c.windowOf(room, true, s.in.budget)
+	w.reader = s.user
 	if err := w.fold([]*storage.Entry{e}); err != nil {
 		return false, err
 	}
@@ -253,15 +257,15 @@ func (s *searcher) put(room *storage.Room, e *storage.Entry) (bool, error) {
 	return false, nil
 }
 
-func (s *searcher) goOn(at place) {
+func (s *searcher) continueAt(at searchPosition) {
 	at.For = s.in.hash()
 	s.page.More, s.page.Next = true, at.String()
 }
 
-// full reports whether the page has as many as were asked for.
+// full reports whether the page has as many messages as requested.
 func (s *searcher) full() bool { return len(s.page.Messages) >= s.limit }
 
-func (s *searcher) inRoom(room *storage.Room, at place) error {
+func (s *searcher) inRoom(room *storage.Room, at searchPosition) error {
 	before := at.Seq
 	if before == 0 {
 		before = ^uint64(0)
@@ -270,12 +274,12 @@ func (s *searcher) inRoom(room *storage.Room, at place) error {
 	if empty || err != nil {
 		return err
 	}
-	found, next, err := s.look(room.Key, f, before)
+	found, next, err := s.search(room.Key, f, before)
 	if err != nil {
 		return err
 	}
 	for _, e := range found {
-		fits, err := s.put(room, e)
+		fits, err := s.add(room, e)
 		if err != nil {
 			return err
 		}
@@ -285,7 +289,7 @@ func (s *searcher) inRoom(room *storage.Room, at place) error {
 		}
 	}
 	if next != 0 {
-		s.goOn(place{Seq: next})
+		s.continueAt(searchPosition{Seq: next})
 	}
 	return nil
 }

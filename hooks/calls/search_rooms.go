@@ -9,34 +9,34 @@ import (
 	"github.com/madang-chat/madang/storage"
 )
 
-// fetched is how many messages of a room are looked for at a time, while the rooms are merged.
+// fetched is how many messages of a room are searched at once while rooms are merged.
 const fetched = 4
 
-// hopeful is a room whose newest message that is wanted, if there is one, has a place at or below bound.
-type hopeful struct {
+// candidate is a room in a merged search. Its newest remaining match, if there is one, has a position of at most bound.
+type candidate struct {
 	room   *storage.Room
 	bound  uint64
-	before uint64           // what is to be looked through; 0 = nothing is left
-	found  []*storage.Entry // newest first; the bound is the place of the first
+	before uint64           // entries below this seq are still to be searched; 0 = none
+	found  []*storage.Entry // newest first; bound is the position of the first
 }
 
-// hopefuls is a heap, the highest bound first.
-type hopefuls []*hopeful
+// candidates is a heap with the highest bound first.
+type candidates []*candidate
 
-func (h hopefuls) Len() int           { return len(h) }
-func (h hopefuls) Less(i, j int) bool { return h[i].bound > h[j].bound }
-func (h hopefuls) Swap(i, j int)      { h[i], h[j] = h[j], h[i] }
-func (h *hopefuls) Push(x any)        { *h = append(*h, x.(*hopeful)) }
+func (h candidates) Len() int           { return len(h) }
+func (h candidates) Less(i, j int) bool { return h[i].bound > h[j].bound }
+func (h candidates) Swap(i, j int)      { h[i], h[j] = h[j], h[i] }
+func (h *candidates) Push(x any)        { *h = append(*h, x.(*candidate)) }
 
-// Pop takes the last one.
-func (h *hopefuls) Pop() any {
+// Pop removes the last element.
+func (h *candidates) Pop() any {
 	old := *h
 	x := old[len(old)-1]
 	*h = old[:len(old)-1]
 	return x
 }
 
-// below returns the seq below which a room's entries have a place below pos; 0 = it has none.
+// below returns the seq below which the entries of a room have positions below pos; 0 = there are none.
 func (s *searcher) below(room *storage.Room, pos uint64) (uint64, error) {
 	if pos == 0 || room.Head.Pos < pos {
 		return room.Head.Seq + 1, nil
@@ -48,42 +48,42 @@ func (s *searcher) below(room *storage.Room, pos uint64) (uint64, error) {
 	return seq, err
 }
 
-// merged fills the page with the newest messages of all rooms that have a place below at.Pos.
-func (s *searcher) merged(rooms []*storage.Room, at place) error {
-	var h hopefuls
+// mergeRooms fills the page with the newest messages of all rooms whose position is below at.Pos.
+func (s *searcher) mergeRooms(rooms []*storage.Room, at searchPosition) error {
+	var h candidates
 	for _, r := range rooms {
 		bound := r.Head.Pos
 		if at.Pos != 0 {
 			bound = min(bound, at.Pos-1)
 		}
 		if r.Head.Kept() > 0 && bound > 0 {
-			h = append(h, &hopeful{room: r, bound: bound})
+			h = append(h, &candidate{room: r, bound: bound})
 		}
 	}
 	heap.Init(&h)
-	reached := at.Pos // everything at or above it is on this page or on one before
+	reached := at.Pos // matches at or above it are on this page or an earlier one
 	for h.Len() > 0 {
 		x := h[0]
 		switch {
 		case len(x.found) > 0:
 			if s.full() {
-				s.goOn(place{Pos: reached})
+				s.continueAt(searchPosition{Pos: reached})
 				return nil
 			}
-			fits, err := s.put(x.room, x.found[0])
+			fits, err := s.add(x.room, x.found[0])
 			if err != nil {
 				return err
 			}
 			if !fits {
-				s.goOn(place{Pos: reached})
+				s.continueAt(searchPosition{Pos: reached})
 				return nil
 			}
 			reached, x.bound, x.found = x.bound, x.bound-1, x.found[1:]
 		case *s.find.Work <= 0 && len(s.page.Messages) > 0:
-			s.goOn(place{Pos: reached})
+			s.continueAt(searchPosition{Pos: reached})
 			return nil
-		case *s.find.Work <= 0: // what one call can do is not enough to say which is the newest
-			s.goOn(place{Pos: reached, Each: true})
+		case *s.find.Work <= 0: // the work limit is too low to find the newest match
+			s.continueAt(searchPosition{Pos: reached, Each: true})
 			return nil
 		default:
 			if err := s.fetch(x, at.Pos); err != nil {
@@ -103,9 +103,9 @@ func (s *searcher) merged(rooms []*storage.Room, at place) error {
 	return nil
 }
 
-// fetch looks for the next messages of a room.
-func (s *searcher) fetch(x *hopeful, pos uint64) (err error) {
-	if x.before == 0 { // for the first time
+// fetch searches for the next messages of a room.
+func (s *searcher) fetch(x *candidate, pos uint64) (err error) {
+	if x.before == 0 { // first search in this room
 		if x.before, err = s.below(x.room, pos); err != nil || x.before == 0 {
 			return err
 		}
@@ -115,12 +115,12 @@ func (s *searcher) fetch(x *hopeful, pos uint64) (err error) {
 		x.before = 0
 		return err
 	}
-	x.found, x.before, err = s.look(x.room.Key, f, x.before)
+	x.found, x.before, err = s.search(x.room.Key, f, x.before)
 	return err
 }
 
-// oneByOne fills the page from one room after the other, from at.Room on.
-func (s *searcher) oneByOne(rooms []*storage.Room, at place) error {
+// oneByOne fills the page from one room after the other, beginning with at.Room.
+func (s *searcher) oneByOne(rooms []*storage.Room, at searchPosition) error {
 	type item struct {
 		pos  uint64
 		form json.RawMessage
@@ -145,7 +145,7 @@ func (s *searcher) oneByOne(rooms []*storage.Room, at place) error {
 			}
 		}
 		if s.full() || *s.find.Work <= 0 {
-			s.goOn(place{Pos: at.Pos, Room: r.Key.Room, Each: true})
+			s.continueAt(searchPosition{Pos: at.Pos, Room: r.Key.Room, Each: true})
 			return nil
 		}
 		f, empty, err := s.within(r, s.limit-len(s.page.Messages))
@@ -155,12 +155,12 @@ func (s *searcher) oneByOne(rooms []*storage.Room, at place) error {
 		if empty || before == 0 {
 			continue
 		}
-		found, next, err := s.look(r.Key, f, before)
+		found, next, err := s.search(r.Key, f, before)
 		if err != nil {
 			return err
 		}
 		for _, e := range found {
-			fits, err := s.put(r, e)
+			fits, err := s.add(r, e)
 			if err != nil {
 				return err
 			}
@@ -171,7 +171,7 @@ func (s *searcher) oneByOne(rooms []*storage.Room, at place) error {
 			items = append(items, item{e.Pos, s.page.Messages[len(s.page.Messages)-1]})
 		}
 		if next != 0 {
-			s.goOn(place{Pos: at.Pos, Room: r.Key.Room, Seq: next, Each: true})
+			s.continueAt(searchPosition{Pos: at.Pos, Room: r.Key.Room, Seq: next, Each: true})
 			return nil
 		}
 	}

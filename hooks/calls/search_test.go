@@ -10,10 +10,10 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// hits are the messages of a page as room and seq.
+// hits returns the messages of a page as room and seq.
 func hits(t interface{ Fatal(...any) }, f Found) []string {
 	out := []string{}
 	for _, m := range f.Messages {
@@ -63,7 +63,7 @@ func TestSearch(t *testing.T) {
 		{"alice", `{"from":"bob"}`, "priv3 pub2"},
 		{"alice", `{"q":"오늘","from":"bob"}`, "priv3"},
 		{"alice", `{"q":"dinner","limit":1}`, "open1"},
-		{"bob", `{"q":"dinner"}`, "priv2"}, // a public room of which bob is no member is named, or not searched
+		{"bob", `{"q":"dinner"}`, "priv2"}, // a public room is searched by name only, unless bob is a member
 		{"bob", `{"q":"dinner","room":"pub"}`, "pub4"},
 		{"carol", `{"q":"dinner"}`, ""},
 		{"carol", `{"q":"dinner","room":"open"}`, "open1"},
@@ -98,7 +98,7 @@ func TestSearch(t *testing.T) {
 	if !strings.Contains(all, `{"room":"pub","seq":1,"n":1,"ts":`) || !strings.HasSuffix(all, `"more":false}`) {
 		t.Error(all)
 	}
-	// Banned: nothing any more, by name or not.
+	// A banned user finds nothing in the room, with or without its name.
 	r.must("alice", "mod.ban", `{"room":"priv","user":"bob"}`)
 	if got := r.found("bob", `{"q":"dinner"}`); got != "" {
 		t.Errorf("one who is banned finds %s", got)
@@ -113,7 +113,7 @@ func TestSearch(t *testing.T) {
 	}
 }
 
-// A cursor says where to go on, and nothing of what may be seen.
+// A cursor contains a position, and grants no access.
 func TestSearchCursorOpensNothing(t *testing.T) {
 	r := newRig(t, nil).rooms()
 	for i := range 5 {
@@ -122,7 +122,7 @@ func TestSearchCursorOpensNothing(t *testing.T) {
 	}
 	r.must("carol", "room.join", `{"room":"pub"}`)
 	in := SearchInput{Query: "dinner"}
-	for _, p := range []place{
+	for _, p := range []searchPosition{
 		{Room: "priv"},
 		{Room: "priv", Seq: 99, Each: true},
 		{Room: "priv", Pos: 1 << 60, Each: true},
@@ -150,17 +150,18 @@ func TestSearchCursorOpensNothing(t *testing.T) {
 	}
 }
 
-// However little one call can do, the pages have everything once, and as long as one can do enough, newest first.
+// The pages contain every match once, however low the work limit is. With a sufficient limit they are sorted, newest
+// first.
 func TestSearchPages(t *testing.T) {
 	r := newRig(t, nil)
 	users := 0
 	rapid.Check(t, func(t *rapid.T) {
-		users++ // each round has rooms of its own
+		users++ // each round has its own rooms
 		user := fmt.Sprint("u", users)
 		var want []string
 		rooms := rapid.IntRange(1, 6).Draw(t, "rooms")
 		for i := range rooms {
-			r.log.Apply(&storage.RoomCreate{Room: key(fmt.Sprint(user, "-", i)), By: storage.Actor{User: user}, Kind: storage.Private})
+			r.log.Apply(&command.RoomCreate{Room: key(fmt.Sprint(user, "-", i)), By: command.Actor{User: user}, Kind: command.Private})
 		}
 		for range rapid.IntRange(0, 40).Draw(t, "messages") {
 			room := fmt.Sprint(user, "-", rapid.IntRange(0, rooms-1).Draw(t, "room"))
@@ -176,7 +177,7 @@ func TestSearchPages(t *testing.T) {
 		slices.Reverse(want)
 		in := SearchInput{
 			Query: "yes", Limit: rapid.IntRange(1, 9).Draw(t, "limit"), work: rapid.SampledFrom([]int{1, 5, 20, 10_000}).Draw(t, "work"),
-			budget: rapid.SampledFrom([]int{1, 500, 1 << 20}).Draw(t, "bytes"),
+			pageSize: pageSize{rapid.SampledFrom([]int{1, 500, 1 << 20}).Draw(t, "bytes")},
 		}
 		var got []string
 		for pages := 0; ; pages++ {

@@ -12,18 +12,18 @@ import (
 	"github.com/madang-chat/madang/storage"
 )
 
-// maxSyncRooms is how many rooms one Sync covers.
+// maxSyncRooms is the maximal number of rooms in one Sync.
 const maxSyncRooms = 100
 
 // SyncInput are the params of Sync.
 type SyncInput struct {
-	Rooms map[string]uint64 `json:"rooms"`           // by room the newest seq the caller has, 0 = nothing
-	Limit int               `json:"limit,omitempty"` // entries per room; 0 = 50, at most 1000
+	Rooms map[string]uint64 `json:"rooms" doc:"newest seq that the caller has of each room; 0 = none"`
+	Limit int               `json:"limit,omitempty" doc:"entries per room, 50 by default, at most 1000"`
 
-	budget int // bytes of JSON; 0 = the default
+	pageSize
 }
 
-// UnmarshalJSON also takes the rooms alone: {"general":41}.
+// UnmarshalJSON also accepts the rooms without the outer object: {"general":41}.
 func (in *SyncInput) UnmarshalJSON(b []byte) error {
 	var keys map[string]json.RawMessage
 	if err := json.Unmarshal(b, &keys); err != nil {
@@ -36,26 +36,26 @@ func (in *SyncInput) UnmarshalJSON(b []byte) error {
 	return strictJSON(b, (*plain)(in))
 }
 
-// SyncedRoom is what a caller missed in one room.
+// SyncedRoom has the entries that a caller missed in one room.
 type SyncedRoom struct {
 	Room     string            `json:"room"`
-	From     uint64            `json:"from"`  // first entry that was missing
-	To       uint64            `json:"to"`    // the caller has everything up to here now
-	Gap      bool              `json:"gap"`   // entries between are not kept any more, or seq was of another time
+	From     uint64            `json:"from"`  // first missing entry
+	To       uint64            `json:"to"`    // the caller now has all entries up to here
+	Gap      bool              `json:"gap"`   // entries are no longer stored, or a restore removed them
 	First    uint64            `json:"first"` // oldest entry kept
-	Live     bool              `json:"live"`  // To is the head
+	Live     bool              `json:"live"`  // To is the head of the room
 	Messages []json.RawMessage `json:"messages"`
-	Error    *problem.Problem  `json:"error,omitempty"` // why there is nothing of this room; the other fields are zero
+	Error    *problem.Problem  `json:"error,omitempty"` // why the room cannot be read; the other fields are then zero
 }
 
-// Synced is the result of Sync: a room each, direct rooms first, then in byte order of their names. More says that not
-// every room is live; then call again with each To.
+// Synced is the result of Sync. Direct rooms come first, then the others in byte order of their names. If More is true,
+// some rooms have further entries; call Sync again with the To of each room.
 type Synced struct {
 	Rooms []SyncedRoom `json:"rooms"`
 	More  bool         `json:"more"`
 }
 
-// AppendJSON appends the result with its messages byte for byte.
+// AppendJSON appends the result as JSON. The messages keep their bytes.
 func (s Synced) AppendJSON(dst []byte) []byte {
 	dst = append(dst, `{"rooms":[`...)
 	for i := range s.Rooms {
@@ -90,11 +90,11 @@ func (r *SyncedRoom) appendJSON(dst []byte) []byte {
 	return append(appendRaw(dst, r.Messages), '}')
 }
 
-// syncedBytes is the most a room takes in the answer beside its name and messages.
+// syncedBytes is an upper bound for the size of a room in the answer, without its name and messages.
 const syncedBytes = 160
 
-// Sync returns what the caller misses in some rooms, within bounds. A room that cannot be read has an Error and does not
-// fail the others.
+// Sync returns the entries that the caller missed in the given rooms, up to a limit. A room that cannot be read has an
+// Error; the others are not affected.
 func (c *Calls) Sync(_ context.Context, id auth.Identity, in SyncInput) (Synced, error) {
 	limit, err := pageLimit(in.Limit, defaultHistory, maxHistory)
 	if err != nil {
@@ -126,17 +126,17 @@ func (c *Calls) Sync(_ context.Context, id auth.Identity, in SyncInput) (Synced,
 		w.room = room
 		live, err := w.syncRoom(&out.Rooms[i], in.Rooms[room.Key.Room], limit)
 		if err != nil {
-			return Synced{}, c.broken(err)
+			return Synced{}, c.storeError(err)
 		}
 		out.More = out.More || !live
 	}
 	return out, nil
 }
 
-// syncRoom fills in r for a caller who has the room up to and including have.
+// syncRoom fills in r for a caller who has all entries up to and including have.
 func (w *window) syncRoom(r *SyncedRoom, have uint64, limit int) (live bool, err error) {
 	head := w.room.Head
-	if have > head.Seq { // of a room that was set back; the head is the only place that is certain
+	if have > head.Seq { // the room was restored to an earlier state; only its head is certain
 		have, r.Gap = head.Seq, true
 	}
 	r.From, r.To, r.First, r.Live = have+1, head.Seq, head.First, true
@@ -159,7 +159,7 @@ func (w *window) syncRoom(r *SyncedRoom, have uint64, limit int) (live bool, err
 	return r.Live, nil
 }
 
-// syncOrder has direct rooms first, as a person would read them.
+// syncOrder returns the rooms with direct rooms first, since users usually read those first.
 func syncOrder(rooms map[string]uint64) []string {
 	names := make([]string, 0, len(rooms))
 	for name := range rooms {

@@ -9,7 +9,7 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 )
 
-// Calls that HTTP has offered for long, by rpc.
+// Calls that exist both over HTTP and as rpc.
 func TestTwins(t *testing.T) {
 	r := newRig(t, func(c *Config) { openRegister(c); c.StateValue = 64 << 10 }).rooms()
 	times := regexp.MustCompile(`"(ts|expires_at)":[0-9]+`)
@@ -57,7 +57,7 @@ func TestTwins(t *testing.T) {
 	}
 }
 
-// A refusal that begins with somebody's name leaves it as it is: case matters in names.
+// A refusal that begins with a user name does not capitalise it, because user names are case-sensitive.
 func TestNamesKeepTheirCase(t *testing.T) {
 	r := newRig(t, nil).rooms()
 	if _, p := r.call("alice", "mod.ban", `{"room":"pub","user":"bob"}`); p != nil {
@@ -71,7 +71,7 @@ func TestNamesKeepTheirCase(t *testing.T) {
 	}
 }
 
-// An answer to a message that is not there is a message.
+// A message may reply to a message that does not exist.
 func TestReplyToNothing(t *testing.T) {
 	r := newRig(t, nil).rooms()
 	m, bad := envelope.Parse("text", []byte(`{"data":{"text":"yes"},"reply_to":999,"thread":999}`), envelope.Options{})
@@ -83,7 +83,7 @@ func TestReplyToNothing(t *testing.T) {
 	}
 }
 
-// The last owner leaves; an admin makes another.
+// The last owner may leave the room; an admin can then appoint a new one.
 func TestTheLastOwnerLeaves(t *testing.T) {
 	r := newRig(t, nil).rooms()
 	if _, p := r.call("bob", "room.join", `{"room":"pub"}`); p != nil {
@@ -101,7 +101,7 @@ func TestTheLastOwnerLeaves(t *testing.T) {
 	}
 }
 
-// A key that is none is told, with those that there are.
+// The error for an unknown param lists the valid ones.
 func TestUnknownParams(t *testing.T) {
 	r := newRig(t, nil).rooms()
 	for method, want := range map[string]string{

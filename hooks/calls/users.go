@@ -3,6 +3,7 @@ package calls
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -17,21 +18,23 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// Who may register: the values of Config.Register.
+// Values of Config.Register: who may register users.
 const (
-	RegisterOpen   = "open"   // anybody
-	RegisterToken  = "token"  // whoever has a token for it; admins and service keys
+	RegisterOpen   = "open"   // everybody
+	RegisterToken  = "token"  // everybody with a registration token, admins and service keys
 	RegisterClosed = "closed" // admins and service keys
 )
 
-// Bounds of what is said of a user.
+// Limits for user profiles.
 const (
 	maxUserName      = 64 // characters
 	maxAttributeName = 64
-	maxDepth         = 8 // of an attribute's value
+	maxDepth         = 8 // nesting depth of an attribute's value
 	maxLevel         = 1<<53 - 1
 	defaultUsers     = 50
 	maxUsers         = 200
@@ -39,72 +42,85 @@ const (
 	maxInvite        = 90 * 24 * time.Hour
 )
 
-// Passwords hashes and checks what users log in with, and makes what they register with; *auth.Chain does.
+// Passwords hashes and checks passwords, and issues registration tokens; *auth.Chain implements it.
 type Passwords interface {
 	HashPassword(ctx context.Context, password string) (string, error)
 	CheckPassword(ctx context.Context, id auth.Identity, password string, addr netip.Addr) (hash string, err error)
 	Taken(ns, user string) bool
+	Imitates(ns, user string) bool
 	TokenLife() time.Duration
 	RegisterToken(ns, user string, ttl time.Duration) (token string, expires time.Time, err error)
 	VerifyRegister(ctx context.Context, token string) (ns, user string, err error)
 }
 
-// Profile is what is known of a user. Others than the user, admins and service keys see the name and, of the attributes, the
-// level and what users say of themselves.
+// Profile describes a user. The user, admins and service keys see all of it. Other users see the name, the level, and
+// the attributes that users may set for themselves.
 type Profile struct {
 	User       string                     `json:"user"`
 	Name       string                     `json:"name,omitempty"`
 	Attributes map[string]json.RawMessage `json:"attributes"`
 
-	Password  bool   `json:"password,omitempty"`   // there is one
+	Password  bool   `json:"password,omitempty"`   // the user has a password
 	CreatedAt int64  `json:"created_at,omitempty"` // ms since the epoch
 	UpdatedAt int64  `json:"updated_at,omitempty"`
 	Disabled  bool   `json:"disabled,omitempty"`
-	Deleted   string `json:"deleted,omitempty"`  // how, for admins
-	Deleting  bool   `json:"deleting,omitempty"` // it is not done
+	Deleted   string `json:"deleted,omitempty"`  // how the user was deleted, for admins
+	Deleting  bool   `json:"deleting,omitempty"` // the deletion is not complete
+
+	Removed *UserRemoved `json:"removed,omitempty"` // by the deletion
+}
+
+// UserRemoved has what the deletion of a user has removed until now.
+type UserRemoved struct {
+	Rooms    uint64 `json:"rooms" doc:"memberships that ended"`
+	Messages uint64 `json:"messages" doc:"messages that lost the user's name and, with erase, their content"`
+	States   uint64 `json:"states" doc:"the same for state keys"`
+	DoneAt   int64  `json:"done_at,omitempty" doc:"when the deletion was complete, in ms since the epoch"`
 }
 
 // UserRegisterInput are the params of user.register.
 type UserRegisterInput struct {
-	User       string                     `json:"user"`
-	Password   string                     `json:"password,omitempty"`
-	Name       string                     `json:"name,omitempty"`
-	Attributes map[string]json.RawMessage `json:"attributes,omitempty"`
-	Token      string                     `json:"token,omitempty"` // for registering
+	User       string                     `json:"user" doc:"name of the new user"`
+	Password   string                     `json:"password,omitempty" doc:"their password"`
+	Name       string                     `json:"name,omitempty" doc:"display name"`
+	Attributes map[string]json.RawMessage `json:"attributes,omitempty" doc:"initial attributes"`
+	Token      string                     `json:"token,omitempty" doc:"registration token"`
 }
 
 // UserInput are the params of user.get.
 type UserInput struct {
-	User string `json:"user"`
+	User string `json:"user" doc:"name of the user"`
 }
 
-// UserSetInput are the params of user.set. What is absent stays; an attribute that is null goes.
+// UserSetInput are the params of user.set. Absent fields stay unchanged; an attribute with the value null is removed.
 type UserSetInput struct {
-	User        string                     `json:"user"`
-	Name        *string                    `json:"name,omitempty"`
-	Password    *string                    `json:"password,omitempty"`
-	OldPassword string                     `json:"old_password,omitempty"`
-	Attributes  map[string]json.RawMessage `json:"attributes,omitempty"`
-	Disabled    *bool                      `json:"disabled,omitempty"`
+	User        string                     `json:"user" doc:"name of the user"`
+	Name        *string                    `json:"name,omitempty" doc:"display name"`
+	Password    *string                    `json:"password,omitempty" doc:"new password"`
+	OldPassword string                     `json:"old_password,omitempty" doc:"required to change your own password"`
+	Attributes  map[string]json.RawMessage `json:"attributes,omitempty" doc:"attributes to change; null removes an attribute"`
+	Disabled    *bool                      `json:"disabled,omitempty" doc:"true refuses all logins of the user; for admins"`
 }
 
 // UserDeleteInput are the params of user.delete.
 type UserDeleteInput struct {
-	User string             `json:"user"`
-	Mode storage.DeleteMode `json:"mode,omitempty"` // anonymise when not given, or erase
+	User string             `json:"user" doc:"name of the user"`
+	Mode command.DeleteMode `json:"mode,omitempty" enum:"anonymise,erase" doc:"what happens to their messages: anonymise, the default, keeps the text, and erase leaves stubs"`
 }
 
-// UserDeleted says that a user is gone. What they wrote follows within a while.
+// UserDeleted is the result of UserDelete. The user's messages are changed later, in the background. UserGet shows
+// admins the progress, and afterwards what was removed.
 type UserDeleted struct {
-	User string             `json:"user"`
-	Mode storage.DeleteMode `json:"mode"`
+	User     string             `json:"user"`
+	Mode     command.DeleteMode `json:"mode"`
+	Deleting bool               `json:"deleting,omitempty" doc:"the user's messages are being changed; user.get shows an admin when that is done, and what was removed"`
 }
 
 // UserSearchInput are the params of user.search.
 type UserSearchInput struct {
-	Query string `json:"q,omitempty"` // beginning of an id or a name
-	Limit int    `json:"limit,omitempty"`
-	After string `json:"after,omitempty"` // next of the page before
+	Query string `json:"q,omitempty" doc:"part of an id or a name, ignoring case; optional for admins"`
+	Limit int    `json:"limit,omitempty" minimum:"0" doc:"users per page, 50 by default, at most 200"`
+	After string `json:"after,omitempty" doc:"next of the previous page"`
 }
 
 // UsersPage is a page of users.
@@ -114,32 +130,37 @@ type UsersPage struct {
 	More  bool      `json:"more"`
 }
 
-// UserRegister makes a user. Who may is for Config.Register to say; admins and service keys with the scope users always do,
-// also under a name that was deleted.
+// UserRegister creates a user. Config.Register decides who may do that. Admins, and service keys with the scope users,
+// always may, even with the name of a deleted user.
 func (c *Calls) UserRegister(ctx context.Context, id auth.Identity, in UserRegisterInput) (Profile, error) {
 	ns, user, err := c.mayRegister(ctx, id, &in)
 	if err != nil {
 		return Profile{}, err
 	}
-	if err := c.ofConfiguration(id, ns, user); err != nil {
+	if err := c.protectConfigured(id, ns, user); err != nil {
 		return Profile{}, err
 	}
-	if c.cfg.Auth.Taken(ns, user) && !id.Admin {
-		return Profile{}, problem.New(problem.Conflict, "The name %s is taken.", user)
+	if topic.IsDots(user) {
+		if u, err := c.cfg.Store.User(ns, user); err == nil && u == nil {
+			return Profile{}, unreachable(problem.BadPayload, "user", user)
+		}
 	}
-	cmd := &storage.PutUser{Key: storage.UserKey{NS: ns, User: user}, By: storage.Actor{User: user}, Register: true}
+	if err := c.refuseImitation(id, ns, user); err != nil {
+		return Profile{}, err
+	}
+	cmd := &command.PutUser{Key: storage.UserKey{NS: ns, User: user}, By: command.Actor{User: user}, Register: true}
 	if id.Admin {
 		cmd.By, cmd.Again = ActorOf(id), true
 	}
 	if in.Name != "" {
-		if err := setName(cmd, in.Name); err != nil {
+		if err := c.setName(id, cmd, in.Name); err != nil {
 			return Profile{}, err
 		}
 	}
 	if cmd.Set, err = c.attributes(id, in.Attributes); err != nil {
 		return Profile{}, err
 	}
-	switch { // after all that costs less
+	switch { // last, because hashing is the most expensive step
 	case in.Password != "":
 		hash, err := c.cfg.Auth.HashPassword(ctx, in.Password)
 		if err != nil {
@@ -147,7 +168,7 @@ func (c *Calls) UserRegister(ctx context.Context, id auth.Identity, in UserRegis
 		}
 		cmd.Hash = &hash
 	case !id.Admin:
-		return Profile{}, problem.New(problem.BadPayload, "password: it is needed.")
+		return Profile{}, problem.New(problem.BadPayload, "password is required.")
 	}
 	u, err := c.putUser(ctx, cmd)
 	if err != nil {
@@ -156,7 +177,7 @@ func (c *Calls) UserRegister(ctx context.Context, id auth.Identity, in UserRegis
 	return c.profile(u, true), nil
 }
 
-// mayRegister returns under which name a caller registers.
+// mayRegister returns the namespace and name that a caller may register.
 func (c *Calls) mayRegister(ctx context.Context, id auth.Identity, in *UserRegisterInput) (ns, user string, err error) {
 	def := c.cfg.DefaultNamespace
 	if id.Admin {
@@ -174,7 +195,7 @@ func (c *Calls) mayRegister(ctx context.Context, id auth.Identity, in *UserRegis
 	q := c.cfg.Registers.Of(quota.Address(addrOf(ctx)))
 	defer q.Done()
 	if wait := q.Take(0); wait > 0 {
-		return "", "", problem.Over(problem.RateLimited, limit.RegisterRate, "Too many try to register from this address; try again later.").After(wait)
+		return "", "", problem.Over(problem.RateLimited, limit.RegisterRate, "Too many registrations from this address; try again later.").After(wait)
 	}
 	switch {
 	case c.cfg.Register == RegisterOpen && in.Token == "":
@@ -200,9 +221,10 @@ func (c *Calls) mayRegister(ctx context.Context, id auth.Identity, in *UserRegis
 	return ns, user, nil
 }
 
-// userKey names a user of the caller's namespace; full says that the caller may see and change everything of theirs.
+// userKey returns the key of a user in the caller's namespace. full is true if the caller may see and change the whole
+// profile.
 func (c *Calls) userKey(id auth.Identity, user string) (k storage.UserKey, full bool, err error) {
-	if err := noGuest(id, "look users up"); err != nil {
+	if err := refuseGuest(id, "look users up"); err != nil {
 		return k, false, err
 	}
 	if !topic.ValidUser(user) {
@@ -215,7 +237,7 @@ func noUser(user string) error {
 	return problem.New(problem.NotFound, "There is no user %.60q.", user)
 }
 
-// UserGet returns a user: oneself, or what others may see.
+// UserGet returns the profile of a user, as far as the caller may see it.
 func (c *Calls) UserGet(_ context.Context, id auth.Identity, in UserInput) (Profile, error) {
 	k, full, err := c.userKey(id, in.User)
 	if err != nil {
@@ -223,7 +245,7 @@ func (c *Calls) UserGet(_ context.Context, id auth.Identity, in UserInput) (Prof
 	}
 	u, err := c.cfg.Store.User(k.NS, k.User)
 	if err != nil {
-		return Profile{}, c.broken(err)
+		return Profile{}, c.storeError(err)
 	}
 	if u == nil || !u.There && !(id.Admin && u.Deleted != "") {
 		return Profile{}, noUser(in.User)
@@ -231,29 +253,30 @@ func (c *Calls) UserGet(_ context.Context, id auth.Identity, in UserInput) (Prof
 	return c.profile(u, full), nil
 }
 
-// UserSet changes a user, and makes one who is known by a token or a file only: oneself, or anybody as an admin.
+// UserSet changes a user. It also creates a profile for a user who is known only from a token or the users file. Users
+// may change themselves, admins everybody.
 func (c *Calls) UserSet(ctx context.Context, id auth.Identity, in UserSetInput) (Profile, error) {
 	k, full, err := c.userKey(id, in.User)
 	if err != nil {
 		return Profile{}, err
 	}
 	if !full {
-		return Profile{}, problem.New(problem.Forbidden, "Users change themselves, and admins and service keys with the scope users others.")
+		return Profile{}, problem.New(problem.Forbidden, "Only admins and service keys with the scope users may change other users.")
 	}
 	if in.Name == nil && in.Password == nil && in.Attributes == nil && in.Disabled == nil {
 		return Profile{}, problem.New(problem.BadPayload, "There is nothing to change; give name, password, attributes or disabled.")
 	}
 	if in.Password != nil || in.Disabled != nil {
-		if err := c.ofConfiguration(id, k.NS, k.User); err != nil {
+		if err := c.protectConfigured(id, k.NS, k.User); err != nil {
 			return Profile{}, err
 		}
 	}
-	cmd := &storage.PutUser{Key: k, By: ActorOf(id), Disabled: in.Disabled}
+	cmd := &command.PutUser{Key: k, By: ActorOf(id), Disabled: in.Disabled}
 	if in.Disabled != nil && !id.Admin {
-		return Profile{}, problem.New(problem.Forbidden, "disabled: only admins say so.")
+		return Profile{}, problem.New(problem.Forbidden, "Only admins may set disabled.")
 	}
 	if in.Name != nil {
-		if err := setName(cmd, *in.Name); err != nil {
+		if err := c.setName(id, cmd, *in.Name); err != nil {
 			return Profile{}, err
 		}
 	}
@@ -272,14 +295,14 @@ func (c *Calls) UserSet(ctx context.Context, id auth.Identity, in UserSetInput) 
 	return c.profile(u, true), nil
 }
 
-// setPassword takes a new password: of oneself with the old one, of another as an admin.
-func (c *Calls) setPassword(ctx context.Context, id auth.Identity, cmd *storage.PutUser, in *UserSetInput) error {
+// setPassword sets a new password. Users need their old password for that, admins do not.
+func (c *Calls) setPassword(ctx context.Context, id auth.Identity, cmd *command.PutUser, in *UserSetInput) error {
 	if !id.Admin {
 		old, err := c.cfg.Auth.CheckPassword(ctx, id, in.OldPassword, addrOf(ctx))
 		if err != nil {
 			p := ProblemFrom(err)
 			if p.Code == problem.Unauthenticated {
-				return problem.New(problem.Forbidden, "old_password: it is not right, or there is no password that is kept here.")
+				return problem.New(problem.Forbidden, "old_password is wrong, or the user has no password on this cluster.")
 			}
 			return p
 		}
@@ -293,14 +316,14 @@ func (c *Calls) setPassword(ctx context.Context, id auth.Identity, cmd *storage.
 	return nil
 }
 
-// putUser proposes a change and returns the user as it left them.
-func (c *Calls) putUser(ctx context.Context, cmd *storage.PutUser) (*storage.User, error) {
+// putUser commits a change and returns the changed user.
+func (c *Calls) putUser(ctx context.Context, cmd *command.PutUser) (*storage.User, error) {
 	res, err := c.write(ctx, cmd)
 	if err != nil {
 		return nil, err
 	}
 	u := &storage.User{Key: cmd.Key}
-	err = c.settled.wait(ctx, c.cfg.SettleWait, func() (bool, error) {
+	err = c.commits.wait(ctx, c.cfg.SettleWait, func() (bool, error) {
 		now, err := c.cfg.Store.User(cmd.Key.NS, cmd.Key.User)
 		if now != nil {
 			u = now
@@ -308,59 +331,62 @@ func (c *Calls) putUser(ctx context.Context, cmd *storage.PutUser) (*storage.Use
 		return now != nil && now.Updated >= res.TS, err
 	})
 	if err != nil {
-		return nil, c.broken(err)
+		return nil, c.storeError(err)
 	}
 	return u, nil
 }
 
-// UserDelete deletes a user: oneself, or anybody as an admin. On return they are logged out everywhere and write nothing more.
+// UserDelete deletes a user. Users may delete themselves, admins everybody. On return the user is logged out everywhere
+// and can no longer write.
 func (c *Calls) UserDelete(ctx context.Context, id auth.Identity, in UserDeleteInput) (UserDeleted, error) {
 	k, full, err := c.userKey(id, in.User)
 	if err != nil {
 		return UserDeleted{}, err
 	}
 	if !full {
-		return UserDeleted{}, problem.New(problem.Forbidden, "Users delete themselves, and admins and service keys with the scope users others.")
+		return UserDeleted{}, problem.New(problem.Forbidden, "Only admins and service keys with the scope users may delete other users.")
 	}
-	if err := c.ofConfiguration(id, k.NS, k.User); err != nil {
+	if err := c.protectConfigured(id, k.NS, k.User); err != nil {
 		return UserDeleted{}, err
 	}
-	setDefault(&in.Mode, storage.Anonymise)
-	if in.Mode != storage.Anonymise && in.Mode != storage.Erase {
-		return UserDeleted{}, problem.New(problem.BadPayload, "mode: %.40q is none; anonymise and erase are.", string(in.Mode))
+	setDefault(&in.Mode, command.Anonymise)
+	if in.Mode != command.Anonymise && in.Mode != command.Erase {
+		return UserDeleted{}, problem.New(problem.BadPayload, "mode must be anonymise or erase, not %.40q.", string(in.Mode))
 	}
-	if _, err := c.write(ctx, &storage.DeleteUser{Key: k, By: ActorOf(id), Mode: in.Mode}); err != nil {
+	if _, err := c.write(ctx, &command.DeleteUser{Key: k, By: ActorOf(id), Mode: in.Mode}); err != nil {
 		return UserDeleted{}, err
 	}
-	err = c.settled.wait(ctx, c.cfg.SettleWait, func() (bool, error) {
+	deleting := false
+	err = c.commits.wait(ctx, c.cfg.SettleWait, func() (bool, error) {
 		u, err := c.cfg.Store.User(k.NS, k.User)
+		deleting = u != nil && u.Deletion != nil
 		return u != nil && u.Deleted != "", err
 	})
 	if err != nil {
-		return UserDeleted{}, c.broken(err)
+		return UserDeleted{}, c.storeError(err)
 	}
 	c.log.Info("audit: user deleted", "user", k.NS+"/"+k.User, "mode", in.Mode, "by", id)
-	return UserDeleted(in), nil
+	return UserDeleted{User: in.User, Mode: in.Mode, Deleting: deleting}, nil
 }
 
-// UserSearch finds users by the beginning of their id or name. Admins may ask for all.
+// UserSearch finds users by a part of their id or name. Only admins may list all users.
 func (c *Calls) UserSearch(_ context.Context, id auth.Identity, in UserSearchInput) (UsersPage, error) {
-	if err := noGuest(id, "look users up"); err != nil {
+	if err := refuseGuest(id, "look users up"); err != nil {
 		return UsersPage{}, err
 	}
 	fold := foldName(in.Query)
 	if fold == "" && !id.Admin {
-		return UsersPage{}, problem.New(problem.BadPayload, "q: give the beginning of an id or a name.")
+		return UsersPage{}, problem.New(problem.BadPayload, "q: give a part of an id or a name.")
 	}
 	if utf8.RuneCountInString(fold) > maxUserName || !utf8.ValidString(fold) || strings.ContainsRune(fold, 0) {
-		return UsersPage{}, problem.New(problem.BadPayload, "q: it is UTF-8 of at most %d characters.", maxUserName)
+		return UsersPage{}, problem.New(problem.BadPayload, "q must be UTF-8 of at most %d characters.", maxUserName)
 	}
 	if in.Limit <= 0 {
 		in.Limit = defaultUsers
 	}
 	found, err := c.cfg.Store.FindUsers(id.Namespace, fold, in.After, min(in.Limit, maxUsers))
 	if err != nil {
-		return UsersPage{}, c.broken(err)
+		return UsersPage{}, c.storeError(err)
 	}
 	page := UsersPage{Users: make([]Profile, 0, len(found.Users))}
 	left := maxResult - pageAround
@@ -368,7 +394,7 @@ func (c *Calls) UserSearch(_ context.Context, id auth.Identity, in UserSearchInp
 		p := c.profile(u, id.Admin || u.Key.User == id.User && !id.Service)
 		size := profileSize(&p)
 		if left -= size; left < 0 && i > 0 {
-			page.Next = found.Places[i-1]
+			page.Next = found.Positions[i-1]
 			break
 		}
 		page.Users = append(page.Users, p)
@@ -380,7 +406,7 @@ func (c *Calls) UserSearch(_ context.Context, id auth.Identity, in UserSearchInp
 	return page, nil
 }
 
-// profileSize is about as many bytes as a profile has as JSON, and no fewer.
+// profileSize returns an upper bound for the size of a profile as JSON.
 func profileSize(p *Profile) int {
 	size := 256 + len(p.User) + 6*len(p.Name)
 	for name, v := range p.Attributes {
@@ -389,7 +415,7 @@ func profileSize(p *Profile) int {
 	return size
 }
 
-// profile is what somebody sees of a user.
+// profile returns a user's profile. Without full it has only what other users may see.
 func (c *Calls) profile(u *storage.User, full bool) Profile {
 	p := Profile{User: u.Key.User, Name: u.Name, Attributes: map[string]json.RawMessage{}}
 	for _, a := range u.Attributes {
@@ -400,60 +426,57 @@ func (c *Calls) profile(u *storage.User, full bool) Profile {
 	if full {
 		p.Password, p.CreatedAt, p.UpdatedAt, p.Disabled = u.Hash != "", u.Created, u.Updated, u.Disabled
 		p.Deleted, p.Deleting = string(u.Deleted), u.Deletion != nil
+		if r := u.Removed; r != nil {
+			p.Removed = &UserRemoved{Rooms: r.Rooms, Messages: r.Messages, States: r.States, DoneAt: r.Done}
+		}
 	}
 	return p
 }
 
-// ownAttribute reports whether users say that of themselves.
+// ownAttribute reports whether users may set this attribute for themselves.
 func (c *Calls) ownAttribute(name string) bool {
 	return name != storage.AttributeLevel && (slices.Contains(c.cfg.OwnAttributes, name) || slices.Contains(c.cfg.OwnAttributes, "*"))
 }
 
-// attributes reads changes of attributes and says which of them are not the caller's to make.
-func (c *Calls) attributes(id auth.Identity, in map[string]json.RawMessage) ([]storage.Attribute, error) {
-	var out []storage.Attribute
-	if len(in) > 2*storage.MaxAttributes {
-		return nil, problem.New(problem.BadPayload, "attributes: at most %d change at once.", 2*storage.MaxAttributes)
+// attributes parses changes of attributes, and refuses those that the caller may not set.
+func (c *Calls) attributes(id auth.Identity, in map[string]json.RawMessage) ([]command.Attribute, error) {
+	out, err := readAttributes(in, func(name string) error {
+		if id.Admin || c.ownAttribute(name) {
+			return nil
+		}
+		return problem.New(problem.Forbidden,
+			"attributes: %s is set by admins and service keys with the scope users; one's own are %s (auth.own_attributes).",
+			name, strings.Join(c.cfg.OwnAttributes, ", "))
+	})
+	if err != nil {
+		return nil, err
 	}
-	for name, value := range in {
-		if !topic.ValidRoom(name) || len(name) > maxAttributeName {
-			return nil, problem.New(problem.BadPayload, "attributes: a name is 1-%d characters of A-Z a-z 0-9 . _ : -", maxAttributeName)
-		}
-		if !id.Admin && !c.ownAttribute(name) {
-			return nil, problem.New(problem.Forbidden,
-				"attributes: %s is set by admins and service keys with the scope users; one's own are %s (auth.own_attributes).",
-				name, strings.Join(c.cfg.OwnAttributes, ", "))
-		}
-		a := storage.Attribute{Name: name}
-		if string(value) != "null" && value != nil {
-			compact, err := compactJSON(value)
-			if err != nil {
-				return nil, problem.New(problem.BadPayload, "attributes: %s: %s.", name, jsonFault(err))
-			}
-			a.Value = compact
-		}
-		if name == storage.AttributeLevel && a.Value != nil {
+	for _, a := range out {
+		if a.Name == storage.AttributeLevel && a.Value != nil {
 			if n, err := strconv.ParseInt(string(a.Value), 10, 64); err != nil || n > maxLevel || n < -maxLevel {
 				return nil, problem.New(problem.BadPayload, "attributes: level is an integer below 2^53.")
 			}
 		}
-		out = append(out, a)
 	}
-	slices.SortFunc(out, func(a, b storage.Attribute) int { return strings.Compare(a.Name, b.Name) })
 	return out, nil
 }
 
-// setName takes a display name: one line, so that it cannot pose as something else.
-func setName(cmd *storage.PutUser, name string) error {
+// setName checks and sets a display name. It must be one line, so that it cannot imitate other parts of a user
+// interface.
+func (c *Calls) setName(id auth.Identity, cmd *command.PutUser, name string) error {
 	name = strings.TrimSpace(name)
 	if name != "" && !auth.ValidDisplayName(name) {
-		return problem.New(problem.BadPayload, "name: it is one line of at most %d characters.", maxUserName)
+		return problem.New(problem.BadPayload, "name must be one line of at most %d characters.", maxUserName)
+	}
+	if err := c.refuseBrokerName(id, cmd.Key, name); err != nil {
+		return err
 	}
 	cmd.Name, cmd.Fold = &name, foldName(name)
 	return nil
 }
 
-// foldName is how a name is found: in lower case, without what keys of the store have no place for.
+// foldName returns a name in the form in which it is indexed: in lower case, without characters that keys of the store
+// cannot hold.
 func foldName(s string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) || r == '"' || r == '\\' {
@@ -463,12 +486,15 @@ func foldName(s string) string {
 	}, s)
 }
 
-// compactJSON returns a JSON value without the blanks between its parts.
+// compactJSON returns a JSON value without white space between tokens, for all parsers; see text.WholeJSON.
 func compactJSON(b json.RawMessage) ([]byte, error) {
 	depth := 0
 	dec := json.NewDecoder(strings.NewReader(string(b)))
 	for {
 		t, err := dec.Token()
+		if tooLarge := (*json.UnmarshalTypeError)(nil); errors.As(err, &tooLarge) { // a number without a 64-bit float
+			return nil, err
+		}
 		if err != nil {
 			break
 		}
@@ -486,7 +512,7 @@ func compactJSON(b json.RawMessage) ([]byte, error) {
 		return nil, err
 	}
 	if !utf8.Valid(b) {
-		return nil, errNoUTF8
+		return nil, errNotUTF8
 	}
-	return json.Marshal(v)
+	return json.Marshal(json.RawMessage(text.WholeJSON(v)))
 }

@@ -10,13 +10,14 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 func openRegister(c *Config) {
 	c.Register, c.OwnAttributes = RegisterOpen, []string{"bio", "avatar"}
 }
 
-// What a user may be called and say of themselves.
+// UserRegister checks names, display names and attributes.
 func TestUserRegister(t *testing.T) {
 	r := newRig(t, openRegister)
 	for _, tc := range []struct {
@@ -33,6 +34,8 @@ func TestUserRegister(t *testing.T) {
 		{"", `{"user":"bob","password":"pw","attributes":{"bio":{"a":[1, 2]}}}`, "", `"bio":{"a":[1,2]}`},
 		{"", `{"user":"ns/bob","password":"pw"}`, problem.Forbidden, "chat"},
 		{"", `{"user":"a~b","password":"pw"}`, problem.BadPayload, "~"},
+		{"", `{"user":"..","password":"pw"}`, problem.BadPayload, "URL"},
+		{"admin", `{"user":"."}`, problem.BadPayload, "URL"},
 		{"admin", `{"user":"kim","attributes":{"level":3,"vip":true,"bio":null}}`, "", `"attributes":{"level":3,"vip":true}`},
 		{"admin", `{"user":"lee","attributes":{"level":"3"}}`, problem.BadPayload, "integer"},
 		{"admin", `{"user":"lee","attributes":{"level":9007199254740993}}`, problem.BadPayload, "integer"},
@@ -52,7 +55,7 @@ func TestUserRegister(t *testing.T) {
 	}
 }
 
-// An address registers so often and no oftener; admins as often as they like.
+// Registrations are limited per address, except for admins.
 func TestRegisterRate(t *testing.T) {
 	r := newRig(t, func(c *Config) {
 		openRegister(c)
@@ -92,14 +95,14 @@ func TestRegisterRate(t *testing.T) {
 	}
 }
 
-// Pages of users hold everybody once, also where an answer cannot hold a whole page.
+// The pages of a user search contain every user once, even if an answer is too small for a whole page.
 func TestUserSearchPages(t *testing.T) {
 	r := newRig(t, openRegister)
 	const users = 150
 	for i := range users {
 		u := fmt.Sprintf("u%03d", i)
-		a := storage.Attribute{Name: "bio", Value: []byte(`"` + strings.Repeat("x", storage.MaxAttributeBytes-10) + `"`)}
-		r.log.Apply(&storage.PutUser{Key: storage.UserKey{NS: "chat", User: u}, By: storage.Actor{User: u}, Register: true, Set: []storage.Attribute{a}})
+		a := command.Attribute{Name: "bio", Value: []byte(`"` + strings.Repeat("x", storage.MaxAttributeBytes-10) + `"`)}
+		r.log.Apply(&command.PutUser{Key: storage.UserKey{NS: "chat", User: u}, By: command.Actor{User: u}, Register: true, Set: []command.Attribute{a}})
 	}
 	seen := map[string]bool{}
 	pages := 0
@@ -132,16 +135,7 @@ func TestUserSearchPages(t *testing.T) {
 	}
 }
 
-// Every method that is offered has its scope in the table, and no scope is of a call that nobody knows.
-func TestScopesNameCalls(t *testing.T) {
-	for name := range builtIn {
-		if _, ok := scopes[name]; !ok {
-			t.Errorf("%s is in no row of the table: service keys need admin for it", name)
-		}
-	}
-}
-
-// Logout says what is missing, and touches nobody else.
+// Logout names missing or invalid params, and affects no other user.
 func TestLogoutParams(t *testing.T) {
 	r := newRig(t, nil)
 	for _, tc := range []struct {

@@ -7,23 +7,25 @@ import (
 	"github.com/madang-chat/madang/storage"
 )
 
-// headText is how many characters of the newest message a room list shows (design.md section 3).
+// headText is the maximal length of the newest message in a room list, in characters.
 const headText = 80
 
-// Meta is what a room says of itself, on its topic meta: everything but its log.
+// Meta is the payload of a room's topic meta: its settings, limits, pins and attributes.
 type Meta struct {
 	Room     string     `json:"room"`
 	Name     string     `json:"name"`
 	Kind     string     `json:"kind"`
 	Frozen   bool       `json:"frozen"`
-	SlowMode int64      `json:"slow_mode"` // seconds between two messages of a member, 0 = off
+	SlowMode int64      `json:"slow_mode"` // minimal seconds between two messages of a member, 0 = off
 	Guest    string     `json:"guest"`     // what guests may do
-	State    string     `json:"state"`     // members or operators: who sets its state
+	State    string     `json:"state"`     // members or operators: who may set the room's state
 	Limits   MetaLimits `json:"limits"`
-	Pinned   []uint64   `json:"pinned"` // seqs, the one pinned last in front
+	Pinned   []uint64   `json:"pinned"` // seqs, the latest pin first
+
+	Attributes map[string]json.RawMessage `json:"attributes,omitempty"`
 }
 
-// MetaLimits are the bounds of a room; 0 = none.
+// MetaLimits are the limits of a room; 0 = no limit.
 type MetaLimits struct {
 	Message int `json:"message"` // bytes of a message
 	Members int `json:"members"`
@@ -35,6 +37,7 @@ func (c *Calls) Meta(r *storage.Room) []byte {
 		Room: r.Key.Room, Name: r.Name, Kind: r.Kind.String(), Frozen: r.Frozen, SlowMode: r.Slow, Guest: r.GuestMay().String(),
 		State:  r.StateBy.String(),
 		Limits: MetaLimits{Message: c.limits().Message, Members: c.cfg.RoomMembers}, Pinned: append([]uint64{}, r.Pinned...),
+		Attributes: attributesOf(r.Attributes),
 	})
 	if err != nil {
 		c.log.Error("encode meta", "room", r.Key.Room, "err", err)
@@ -42,8 +45,8 @@ func (c *Calls) Meta(r *storage.Room) []byte {
 	return b
 }
 
-// Head is where a room's log stands, on its topic head: what a room list shows. From and Text are of the newest message,
-// absent when none is kept.
+// Head is the payload of a room's topic head: the position of its log and a preview for room lists. From and Text are
+// of the newest message, and absent if no message is stored.
 type Head struct {
 	Seq  uint64  `json:"seq"`
 	N    uint64  `json:"n"`
@@ -52,13 +55,13 @@ type Head struct {
 	Text string  `json:"text,omitempty"` // its first 80 characters
 }
 
-// Sender is who wrote a message.
+// Sender is the writer of a message.
 type Sender struct {
 	User string `json:"user"`
 	Name string `json:"name,omitempty"`
 }
 
-// HeadOf says where a room stands; last is its newest message and edit what it says since, nil = none.
+// HeadOf returns the Head of a room. last is its newest message and edit the newest edit of that; nil = none.
 func HeadOf(h storage.Head, last, edit *storage.Entry) Head {
 	out := Head{Seq: h.Seq, N: h.N, TS: h.TS}
 	if last == nil {
@@ -69,10 +72,10 @@ func HeadOf(h storage.Head, last, edit *storage.Entry) Head {
 		Data json.RawMessage
 	}
 	var text struct{ Text string }
-	if json.Unmarshal(present(nil, last, &storage.Fold{}, edit), &e) != nil {
+	if json.Unmarshal(present(nil, last, &storage.Fold{}, edit, nil), &e) != nil {
 		return out
 	}
-	if json.Unmarshal(e.Data, &text) != nil { // data that is no object, or has another text, shows none
+	if json.Unmarshal(e.Data, &text) != nil { // no text if data is not an object, or its text not a string
 		text.Text = ""
 	}
 	out.From, out.Text = &e.From, firstRunes(text.Text, headText)

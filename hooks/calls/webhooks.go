@@ -6,16 +6,17 @@ import (
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// WebhookInfo is where a webhook stands, as the log knows it: at most a second old, the same on every node.
+// WebhookInfo is the state of a webhook from the log. It is at most a second old, and the same on every node.
 type WebhookInfo struct {
 	Name    string `json:"name"`
 	Place   uint64 `json:"place"`           // events up to here are done
-	Lag     uint64 `json:"lag"`             // events after it
-	Dead    uint64 `json:"dead"`            // that were given up and can be tried again
-	Dropped uint64 `json:"dropped"`         // that were given up and made room for newer ones
-	Error   string `json:"error,omitempty"` // why the last try failed
+	Lag     uint64 `json:"lag"`             // events after Place
+	Dead    uint64 `json:"dead"`            // dead letters, which can be sent again
+	Dropped uint64 `json:"dropped"`         // dead letters that were removed for newer ones
+	Error   string `json:"error,omitempty"` // why the last attempt failed
 	Off     bool   `json:"off,omitempty"`   // the receiver answered 410; the next reload tries again
 }
 
@@ -26,19 +27,19 @@ type WebhookList struct {
 
 // DeadInput are the params of WebhookDead.
 type DeadInput struct {
-	Name  string `json:"name"`
-	After uint64 `json:"after,omitempty"` // next of the page before
-	Limit int    `json:"limit,omitempty"` // 100 when not given, at most 1000
+	Name  string `json:"name" doc:"name of the webhook"`
+	After uint64 `json:"after,omitempty" doc:"next of the previous page"`
+	Limit int    `json:"limit,omitempty" minimum:"0" doc:"events per page, 100 by default, at most 1000"`
 }
 
-// DeadInfo is an event that was given up.
+// DeadInfo is a dead letter: an event that the receiver did not accept.
 type DeadInfo struct {
 	ID    uint64 `json:"id"`
 	Room  string `json:"room"`
 	NS    string `json:"namespace"`
 	Seq   uint64 `json:"seq,omitempty"`   // of the entry
-	Event string `json:"event,omitempty"` // of a room, without an entry: created, updated, deleted
-	At    int64  `json:"at"`              // ms since the epoch, when it was given up
+	Event string `json:"event,omitempty"` // created, updated or deleted, for an event of a room without an entry
+	At    int64  `json:"at"`              // ms since the epoch, when it became a dead letter
 	Tries int    `json:"tries"`
 	Error string `json:"error"`
 }
@@ -50,23 +51,24 @@ type DeadPage struct {
 	Next uint64     `json:"next,omitempty"`
 }
 
-// RetryInput are the params of WebhookRetry; no IDs = all of them.
+// RetryInput are the params of WebhookRetry. Without IDs all dead letters are sent again.
 type RetryInput struct {
-	Name string   `json:"name"`
-	IDs  []uint64 `json:"ids,omitempty"`
+	Name string   `json:"name" doc:"name of the webhook"`
+	IDs  []uint64 `json:"ids,omitempty" maxItems:"1000" doc:"ids of the events; all by default"`
 }
 
-// Retried says how many events are tried again.
+// Retried is how many events are sent again.
 type Retried struct {
 	Name    string `json:"name"`
 	Retried uint64 `json:"retried"`
 }
 
-// maxRetryIDs is how many events can be named at once.
+// maxRetryIDs is the maximal number of ids in one request.
 const maxRetryIDs = 1000
 
-// operates refuses whoever is no admin of the default namespace: webhooks hear of all namespaces.
-func (c *Calls) operates(id auth.Identity) error {
+// requireOperator refuses callers who are not admins of the default namespace, because webhooks get events of all
+// namespaces.
+func (c *Calls) requireOperator(id auth.Identity) error {
 	if !id.Admin || id.Namespace != c.cfg.DefaultNamespace {
 		return problem.New(problem.Forbidden, "Only an admin of the default namespace sees the webhooks: they hear of every namespace.")
 	}
@@ -75,28 +77,28 @@ func (c *Calls) operates(id auth.Identity) error {
 
 // Webhooks lists the webhooks of the cluster.
 func (c *Calls) Webhooks(_ context.Context, id auth.Identity, _ struct{}) (WebhookList, error) {
-	if err := c.operates(id); err != nil {
+	if err := c.requireOperator(id); err != nil {
 		return WebhookList{}, err
 	}
 	all, err := c.cfg.Store.Webhooks()
 	if err != nil {
-		return WebhookList{}, c.broken(err)
+		return WebhookList{}, c.storeError(err)
 	}
 	_, next, _ := c.cfg.Store.Feed()
 	out := WebhookList{Webhooks: []WebhookInfo{}}
 	for _, w := range all {
 		out.Webhooks = append(out.Webhooks, WebhookInfo{
-			Name: w.Name, Place: w.Place, Lag: next - 1 - min(w.Place, next-1), Dead: w.Dead, Dropped: w.Dropped, Error: w.Error, Off: w.Off,
+			Name: w.Name, Place: w.Pos, Lag: next - 1 - min(w.Pos, next-1), Dead: w.Dead, Dropped: w.Dropped, Error: w.Error, Off: w.Off,
 		})
 	}
 	return out, nil
 }
 
-// webhook says whether the log knows one of that name.
+// webhook returns an error if the log has no webhook of that name.
 func (c *Calls) webhook(name string) error {
 	all, err := c.cfg.Store.Webhooks()
 	if err != nil {
-		return c.broken(err)
+		return c.storeError(err)
 	}
 	for _, w := range all {
 		if w.Name == name {
@@ -106,9 +108,9 @@ func (c *Calls) webhook(name string) error {
 	return problem.New(problem.NotFound, "There is no webhook %.64q.", name)
 }
 
-// WebhookDead lists the events that a webhook's receiver did not take, the oldest first.
+// WebhookDead lists the dead letters of a webhook, oldest first.
 func (c *Calls) WebhookDead(_ context.Context, id auth.Identity, in DeadInput) (DeadPage, error) {
-	if err := c.operates(id); err != nil {
+	if err := c.requireOperator(id); err != nil {
 		return DeadPage{}, err
 	}
 	if err := c.webhook(in.Name); err != nil {
@@ -120,7 +122,7 @@ func (c *Calls) WebhookDead(_ context.Context, id auth.Identity, in DeadInput) (
 	}
 	letters, err := c.cfg.Store.DeadLetters(in.Name, in.After, limit+1)
 	if err != nil {
-		return DeadPage{}, c.broken(err)
+		return DeadPage{}, c.storeError(err)
 	}
 	out := DeadPage{Dead: []DeadInfo{}, More: len(letters) > limit}
 	if out.More {
@@ -139,9 +141,9 @@ func deadInfo(l *storage.DeadLetter) DeadInfo {
 	}
 }
 
-// WebhookRetry lets events that were given up be tried again, after all that wait already.
+// WebhookRetry queues dead letters to be sent again, after all events that already wait.
 func (c *Calls) WebhookRetry(ctx context.Context, id auth.Identity, in RetryInput) (Retried, error) {
-	if err := c.operates(id); err != nil {
+	if err := c.requireOperator(id); err != nil {
 		return Retried{}, err
 	}
 	if len(in.IDs) > maxRetryIDs {
@@ -150,7 +152,7 @@ func (c *Calls) WebhookRetry(ctx context.Context, id auth.Identity, in RetryInpu
 	if err := c.webhook(in.Name); err != nil {
 		return Retried{}, err
 	}
-	r, err := c.write(ctx, &storage.FeedRetry{Hook: in.Name, IDs: in.IDs})
+	r, err := c.write(ctx, &command.FeedRetry{Hook: in.Name, IDs: in.IDs})
 	if err != nil {
 		return Retried{}, err
 	}

@@ -2,38 +2,40 @@ package calls
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/before"
+	"github.com/madang-chat/madang/hooks/beforesend"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// write proposes cmd and waits for its result: for AckWait, or as long as ctx lasts. A refusal by the log's rules is an
-// error too.
-func (c *Calls) write(ctx context.Context, cmd storage.Command) (storage.Result, error) {
+// write commits cmd and returns its result. It waits up to AckWait, or until ctx ends. A refusal by the rules of the
+// log is an error too.
+func (c *Calls) write(ctx context.Context, cmd command.Command) (command.Result, error) {
 	if ctx.Err() != nil {
-		return storage.Result{}, problem.New(problem.NoQuorum, "The call ended before it began.")
+		return command.Result{}, problem.New(problem.NoQuorum, "The call ended before it began.")
 	}
 	return c.propose(ctx, cmd)()
 }
 
-// overloaded reports whether the log has more to write than it should: a call is told at once, since the log would tell it in
-// its turn, after everything that came before, which on a node that is cut off is never.
+// overloaded reports whether too many commands wait for the log. Such a call is refused at once. The log would refuse
+// it only after all earlier commands, and on a node without a connection to the leader that is never.
 func (c *Calls) overloaded() bool {
 	return c.cfg.Log.Space() != nil
 }
 
-// propose hands cmd to the log; what it returns waits for the result.
-func (c *Calls) propose(ctx context.Context, cmd storage.Command) (wait func() (storage.Result, error)) {
-	return c.proposeIn(ctx, &before.Line{}, cmd)
+// propose passes cmd to the log and returns a function that waits for the result.
+func (c *Calls) propose(ctx context.Context, cmd command.Command) (wait func() (command.Result, error)) {
+	return c.proposeIn(ctx, &beforesend.Queue{}, cmd)
 }
 
-// proposeIn is propose at cmd's turn in a line, after it was asked about, if it must be.
-func (c *Calls) proposeIn(ctx context.Context, line *before.Line, cmd storage.Command) (wait func() (storage.Result, error)) {
+// proposeIn is propose in the order of line. If cmd needs it, the before-send hook is asked first.
+func (c *Calls) proposeIn(ctx context.Context, line *beforesend.Queue, cmd command.Command) (wait func() (command.Result, error)) {
 	type answer struct {
-		r   storage.Result
+		r   command.Result
 		err error
 		bad *problem.Problem
 	}
@@ -47,18 +49,18 @@ func (c *Calls) proposeIn(ctx context.Context, line *before.Line, cmd storage.Co
 			done <- answer{err: ErrOverloaded}
 			return
 		}
-		c.cfg.Log.Propose(cmd, func(r storage.Result, err error) { done <- answer{r: r, err: err} })
+		c.cfg.Log.Propose(cmd, func(r command.Result, err error) { done <- answer{r: r, err: err} })
 	})
-	return func() (storage.Result, error) {
+	return func() (command.Result, error) {
 		timer := time.NewTimer(c.limits().AckWait)
 		defer timer.Stop()
 		select {
 		case a := <-done:
 			if a.bad != nil {
-				return storage.Result{}, a.bad
+				return command.Result{}, a.bad
 			}
 			if a.err != nil {
-				return storage.Result{}, logProblem(a.err)
+				return command.Result{}, logProblem(a.err)
 			}
 			if p := ProblemOf(a.r); p != nil {
 				return a.r, p
@@ -67,36 +69,39 @@ func (c *Calls) proposeIn(ctx context.Context, line *before.Line, cmd storage.Co
 		case <-timer.C:
 		case <-ctx.Done():
 		}
-		return storage.Result{}, outcomeUnknown()
+		return command.Result{}, outcomeUnknown()
 	}
 }
 
-// noGuest refuses what is for users only, before it reaches the log.
-func noGuest(id auth.Identity, what string) error {
+// refuseGuest refuses guests, before a command reaches the log.
+func refuseGuest(id auth.Identity, what string) error {
 	if id.Guest {
-		return problem.New(problem.GuestReadOnly, "Guests may not %s; log in.", what)
+		return problem.New(problem.GuestReadOnly, "Guests cannot %s; log in.", what)
 	}
 	return nil
 }
 
-// Begin proposes cmd, about a room, and returns what waits for its result, until the room shows it here. It may be asked
-// about first.
-func (c *Calls) Begin(ctx context.Context, cmd storage.Command, room storage.RoomKey) (wait func() (storage.Result, error)) {
-	return c.BeginIn(ctx, &before.Line{}, cmd, room)
+// Begin proposes a command for a room. The returned function waits for its result, and until this node shows the change
+// in the room. If cmd needs it, the before-send hook is asked first.
+func (c *Calls) Begin(ctx context.Context, cmd command.Command, room storage.RoomKey) (wait func() (command.Result, error)) {
+	return c.BeginIn(ctx, &beforesend.Queue{}, cmd, room)
 }
 
-// BeginIn is Begin for commands of one sender that are to be in the log in the order of the calls, whatever is asked about
-// some of them before.
+// BeginIn is Begin for commands of one sender. They are committed in the order of the calls, even if the before-send
+// hook is asked about some of them.
 func (c *Calls) BeginIn(
-	ctx context.Context, line *before.Line, cmd storage.Command, room storage.RoomKey,
-) (wait func() (storage.Result, error)) {
+	ctx context.Context, line *beforesend.Queue, cmd command.Command, room storage.RoomKey,
+) (wait func() (command.Result, error)) {
 	done := c.proposeIn(ctx, line, cmd)
-	return func() (storage.Result, error) {
+	return func() (command.Result, error) {
 		res, err := done()
 		if err != nil {
 			return res, err
 		}
-		err = c.settled.wait(ctx, c.cfg.SettleWait, func() (bool, error) {
+		if a, ok := cmd.(*command.Append); ok && res.Created {
+			c.LogCreated(room, a.From.User)
+		}
+		err = c.commits.wait(ctx, c.cfg.SettleWait, func() (bool, error) {
 			r, err := c.cfg.Store.Room(room)
 			return r == nil || r.Head.Seq >= res.Seq, err
 		})
@@ -104,5 +109,102 @@ func (c *Calls) BeginIn(
 			c.log.Warn("what was stored cannot be seen here", "room", room.Room, "seq", res.Seq, "err", err)
 		}
 		return res, nil
+	}
+}
+
+// commitWaiter lets calls wait until this node's store shows a committed change. All waiting calls share one watcher.
+// It exists only while calls wait, so that Apply has no watcher to notify otherwise.
+type commitWaiter struct {
+	watch func() *storage.Watcher
+
+	mu      sync.Mutex
+	waiting int
+	round   *round // nil while no call waits
+}
+
+// round is the lifetime of one watcher. The first waiting call starts its goroutine; the last one stops it and waits
+// for its end.
+type round struct {
+	watcher *storage.Watcher
+	stop    chan struct{}
+	done    chan struct{}
+
+	mu      sync.Mutex
+	changed chan struct{} // closed and replaced when the store changed
+}
+
+// wait returns when visible returns true, when limit is over, or when ctx ends. The caller continues in each case: the
+// change is committed, and is at worst not visible yet. wait calls visible again after every change of the store.
+func (s *commitWaiter) wait(ctx context.Context, limit time.Duration, visible func() (bool, error)) error {
+	if ok, err := visible(); ok || err != nil {
+		return err
+	}
+	r := s.enter()
+	defer s.leave(r)
+	timer := time.NewTimer(limit)
+	defer timer.Stop()
+	for {
+		changed := r.next()
+		if ok, err := visible(); ok || err != nil {
+			return err
+		}
+		select {
+		case <-changed:
+		case <-timer.C:
+			return nil
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+func (s *commitWaiter) enter() *round {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.waiting++
+	if s.round == nil {
+		r := &round{
+			watcher: s.watch(), stop: make(chan struct{}), done: make(chan struct{}), changed: make(chan struct{}),
+		}
+		s.round = r
+		go r.run()
+	}
+	return s.round
+}
+
+func (s *commitWaiter) leave(r *round) {
+	s.mu.Lock()
+	s.waiting--
+	last := s.waiting == 0
+	if last {
+		s.round = nil
+	}
+	s.mu.Unlock()
+	if last {
+		close(r.stop)
+		<-r.done
+	}
+}
+
+func (r *round) next() <-chan struct{} {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.changed
+}
+
+func (r *round) run() {
+	defer close(r.done)
+	defer r.watcher.Close()
+	for {
+		select {
+		case <-r.stop:
+			return
+		case <-r.watcher.Wake():
+			r.watcher.Take()
+			r.mu.Lock()
+			close(r.changed)
+			r.changed = make(chan struct{})
+			r.mu.Unlock()
+		}
 	}
 }

@@ -1,6 +1,6 @@
-// Package envelope turns the bytes a client sent into what a room stores, and that into the JSON every reader gets.
+// Package envelope parses the payloads of clients into messages, and builds the JSON that subscribers get.
 //
-// Any bytes are accepted. What they become:
+// Any bytes are accepted. The data of the message then is:
 //
 //	sent                                   type text              any other type
 //	{"data":D,"cid":..} (an envelope)      D if an object,        D, byte for byte
@@ -11,7 +11,8 @@
 //	any other UTF-8                        {"text":"<as sent>"}   "<as sent>"
 //	not UTF-8                              {"text":"<base64>"}    "<base64>", both with "encoding":"base64"
 //
-// White space around a JSON value is no part of it. Only what is well formed and contradicts itself is refused.
+// White space around a JSON value is ignored. U+FFFD replaces halves of surrogate pairs, and reactions get one form of
+// each emoji; see package text. Parse lists the few reasons to refuse a payload.
 package envelope
 
 import (
@@ -22,19 +23,21 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 )
 
-// Limits of a message's parts.
+// Limits for the parts of a message.
 const (
 	MaxCID         = 64 // characters
 	MaxCollapseKey = 128
 	MaxMentions    = 50
 	MaxMeta        = 4096      // bytes
 	MaxTTL         = 1<<32 - 1 // seconds; the range of MQTT's Message Expiry Interval
-	MaxNumber      = 1<<53 - 1 // of target, reply_to, thread and if_ver
+	MaxNumber      = 1<<53 - 1 // maximum of target, reply_to, thread and if_ver
 	MaxEmoji       = 64        // bytes, of a reaction
-	MaxDepth       = 64        // containers in each other, the default of Options.MaxDepth
+	// MaxDepth is the number of nested objects and arrays, the default of Options.MaxDepth. Some JSON parsers read 64
+	// levels, and an answer with a page of messages adds up to four.
+	MaxDepth = 60
 )
 
-// Types with a meaning to the broker. All others are the clients' own.
+// Types that the broker handles. Clients may define all others.
 const (
 	TypeText     = "text"
 	TypeEdit     = "edit"
@@ -43,25 +46,25 @@ const (
 	TypeSystem   = "system"
 )
 
-// Message is a message as its sender meant it, checked. Data and Meta may be parts of the payload it was parsed from:
-// they are valid as long as that is not changed.
+// Message is a parsed and validated message. Data and Meta may alias the payload, and are valid as long as it is not
+// changed.
 type Message struct {
 	Type        string
 	CID         string // empty = none
 	Data        []byte // valid JSON; an object if Type is text
-	Base64      bool   // the string in Data holds bytes in base64
+	Base64      bool   // the string in Data is base64 of binary data
 	Target      uint64 // seq; 0 = none, as for the next two
 	ReplyTo     uint64
 	Thread      uint64
-	Mentions    []string // valid users, each once, in the order sent
+	Mentions    []string // valid users without duplicates, in the order sent
 	TTL         int64    // seconds; 0 = forever
 	CollapseKey string   // empty = none
 	IfVer       *uint64  // nil = unconditional; 0 = only if the key is not set
-	Meta        []byte   // a JSON object, byte for byte; nil = none
+	Meta        []byte   // a JSON object as sent; nil = none
 }
 
-// AppendTail appends the members that follow "from" in the delivered form, beginning with a comma: cid, the other keys
-// that were given, encoding, and data last, byte for byte. The closing brace is the caller's.
+// AppendTail appends the members that follow "from" in the delivered form, beginning with a comma. These are cid, the
+// other given keys, encoding, and at the end data as sent. The caller adds the closing brace.
 func (m *Message) AppendTail(dst []byte) []byte {
 	if m.CID != "" {
 		dst = append(dst, `,"cid":`...)
@@ -110,9 +113,9 @@ func appendNumber(dst []byte, key string, n uint64) []byte {
 	return strconv.AppendUint(dst, n, 10)
 }
 
-// Hash identifies type and content for "the same cid": two messages with one cid and different hashes are a
-// cid_conflict. The cid is no part of it. Neither is the ttl: a sender that tries again gives the time that is left.
-// Hashes are stored, so what they are made of never changes.
+// Hash returns a hash of type and content that detects a reused cid: two messages with the same cid and different
+// hashes are a cid_conflict. The hash does not cover the cid. Nor does it cover the ttl, since a client that repeats a
+// message sends the remaining time. Hashes are stored, so the input must never change.
 //
 //	sha256( len type | len collapse_key | target | reply_to | thread | 0 or 1+if_ver | base64
 //	      | count, len mention ... | sha256(meta) | sha256(data) ), the first 16 bytes; numbers as uvarint
@@ -151,6 +154,6 @@ func appendSized(b []byte, s string) []byte {
 	return append(b, s...)
 }
 
-// AppendString appends s as a JSON string: UTF-8 as it is and no HTML escaping, control characters and U+2028/U+2029
-// escaped, each invalid byte as U+FFFD.
+// AppendString appends s as a JSON string in UTF-8 without HTML escaping. It escapes control characters and
+// U+2028/U+2029, and replaces each invalid byte by U+FFFD.
 func AppendString(dst []byte, s string) []byte { return problem.AppendString(dst, s) }

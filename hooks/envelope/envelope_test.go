@@ -61,7 +61,7 @@ func TestHash(t *testing.T) {
 	}
 }
 
-// Hashes are stored: a change here makes repeated sends of old messages conflicts.
+// Hashes are stored. If this test fails, repeated messages would be refused as conflicts after an upgrade.
 func TestHashIsForever(t *testing.T) {
 	m := full()
 	h := m.Hash()

@@ -6,11 +6,14 @@ import (
 
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/internal/textfile"
 )
 
-// ParseHTTP makes a message of the body of a POST. A body of type application/json must be an envelope and may carry
-// its type; any other body is the bytes of an MQTT payload. typeParam and cidParam are the query's type and cid,
-// idempotencyKey the header; empty = not given, and what is given twice must be the same.
+// ParseHTTP parses the body of a POST into a message. A body of type application/json must be an envelope, which may
+// contain the type. Any other body is parsed like an MQTT payload.
+//
+// typeParam and cidParam are the query's type and cid, and idempotencyKey is the header; "" = not given. A value that
+// is given twice must be the same in both places.
 func ParseHTTP(contentType, typeParam, cidParam, idempotencyKey string, body []byte) (Message, *problem.Problem) {
 	opt := Options{CID: cidParam}
 	if idempotencyKey != "" {
@@ -31,17 +34,22 @@ func ParseHTTP(contentType, typeParam, cidParam, idempotencyKey string, body []b
 }
 
 func parseJSON(typ string, body []byte, opt Options) (Message, *problem.Problem) {
-	body = trim(body)
+	if text, err := textfile.UTF8(body); err == nil {
+		body = trim(text)
+	}
 	if len(body) == 0 || body[0] != '{' || !utf8.Valid(body) {
 		return Message{}, notEnvelope()
 	}
 	o, v := readObject(body, opt.depth(), true)
 	switch {
-	case v == deep:
-		return Message{}, tooDeep(opt.depth())
 	case v == invalid:
 		return Message{}, notEnvelope()
+	case v != valid:
+		return Message{}, v.refusal(opt.depth())
 	case o.unknown != nil:
+		if p := refuseSpelling(body, opt.depth(), keyNames[:]); p != nil {
+			return Message{}, p
+		}
 		return Message{}, problem.New(problem.BadPayload,
 			"The body has an unknown key %s; it takes type, cid, target, reply_to, thread, mentions, ttl, collapse_key, "+
 				"if_ver, meta and data.", shortKey(o.unknown))
@@ -79,9 +87,10 @@ func parseJSON(typ string, body []byte, opt Options) (Message, *problem.Problem)
 	return m, nil
 }
 
-// badType is bad_payload where a topic would be not_found: the path of the request names only the room, and that exists.
+// badType returns bad_payload, where an MQTT topic would be not_found: the path of the request names only the room,
+// which exists.
 func badType(typ string) *problem.Problem {
-	return problem.New(problem.BadPayload, "%.40q is no message type: 1-%d characters of A-Z a-z 0-9 . _ : - are.", typ, topic.MaxType)
+	return problem.New(problem.BadPayload, "%.40q is not a valid message type: use 1-%d characters of A-Z a-z 0-9 . _ : -", typ, topic.MaxType)
 }
 
 func notEnvelope() *problem.Problem {

@@ -2,15 +2,17 @@ package envelope
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/internal/text"
 )
 
-// key numbers the keys of an envelope.
+// key identifies a key of an envelope.
 type key uint8
 
 const (
@@ -41,24 +43,61 @@ func keyOf(name string) (key, bool) {
 	return 0, false
 }
 
-// object is a JSON object looked at as an envelope.
+// refuseSpelling refuses an object in which a key of an envelope is misspelled, such as "replyTo" or "Reply-To" for
+// reply_to. Libraries for other languages write keys like that. Stored as content, the object would lose what the key
+// says. b is a valid object, and known has the keys of its envelope.
+func refuseSpelling(b []byte, depth int, known []string) *problem.Problem {
+	m := members{b: b, depth: depth}
+	for {
+		name, _, _, more := m.next()
+		if !more {
+			return nil
+		}
+		for _, k := range known {
+			if sent := name[1 : len(name)-1]; string(sent) != k && sameLetters(sent, k) {
+				return problem.New(problem.BadPayload, "An envelope has %s, not %s; to send the object as content, put it into data.",
+					k, shortKey(name))
+			}
+		}
+	}
+}
+
+// sameLetters reports whether name is known with other upper-case letters, underscores and hyphens. known is in lower
+// case.
+func sameLetters(name []byte, known string) bool {
+	for _, c := range name {
+		if c == '_' || c == '-' {
+			continue
+		}
+		known = strings.TrimPrefix(known, "_")
+		if known == "" || c|0x20 != known[0] {
+			return false
+		}
+		known = known[1:]
+	}
+	return known == ""
+}
+
+// object is a JSON object with its envelope keys.
 type object struct {
 	values  [keyCount][]byte // nil = the key is absent
-	twice   string           // a known key that is there twice
-	unknown []byte           // the first other key, with quotes
+	twice   string           // a known key that is there more than once
+	unknown []byte           // first unknown key, with quotes
 }
 
 func (o *object) has(k key) bool { return o.values[k] != nil }
 
 func (o *object) isEnvelope() bool { return o.has(keyData) && o.unknown == nil }
 
-// given returns the value of an optional key. null is the same as absent, for many libraries write it so.
+// given returns the value of an optional key. null counts as absent, because many libraries write it for missing
+// values.
 func (o *object) given(k key) ([]byte, bool) {
 	v := o.values[k]
 	return v, v != nil && string(v) != "null"
 }
 
-// readObject reads b, which begins with a brace and ends without white space. withType makes "type" a known key.
+// readObject parses b, which must begin with a brace and have no white space at the end. withType makes "type" a known
+// key.
 func readObject(b []byte, depth int, withType bool) (object, verdict) {
 	var o object
 	m := members{b: b, depth: depth}
@@ -87,14 +126,14 @@ func readObject(b []byte, depth int, withType bool) (object, verdict) {
 	}
 }
 
-// open fills in what an envelope says.
+// open sets the fields of m from an envelope.
 func (m *Message) open(o *object) *problem.Problem {
 	if o.twice != "" {
 		return problem.New(problem.BadPayload, "The envelope has the key %q twice; send it once.", o.twice)
 	}
 	if v, ok := o.given(keyCID); ok {
 		if v[0] != '"' {
-			return problem.New(problem.BadPayload, "cid is a string of 1-%d characters.", MaxCID)
+			return problem.New(problem.BadPayload, "cid must be a string of 1-%d characters.", MaxCID)
 		}
 		m.CID = unquote(v)
 		if p := checkCID(m.CID); p != nil {
@@ -116,7 +155,7 @@ func (m *Message) open(o *object) *problem.Problem {
 	if v, ok := o.given(keyTTL); ok {
 		ttl, ok := whole(v)
 		if !ok || ttl == 0 || ttl > MaxTTL {
-			return problem.New(problem.BadPayload, "ttl is a whole number of seconds from 1 to %d.", uint64(MaxTTL))
+			return problem.New(problem.BadPayload, "ttl must be a whole number of seconds from 1 to %d.", uint64(MaxTTL))
 		}
 		m.TTL = int64(ttl)
 	}
@@ -132,13 +171,13 @@ func (m *Message) open(o *object) *problem.Problem {
 			m.CollapseKey = unquote(v)
 		}
 		if !printable(m.CollapseKey, MaxCollapseKey) {
-			return problem.New(problem.BadPayload, "collapse_key is a string of 1-%d characters without control characters.",
+			return problem.New(problem.BadPayload, "collapse_key must be a string of 1-%d characters without control characters.",
 				MaxCollapseKey)
 		}
 	}
 	if v, ok := o.given(keyMeta); ok {
 		if v[0] != '{' || len(v) > MaxMeta {
-			return problem.New(problem.BadPayload, "meta is a JSON object of at most %d bytes.", MaxMeta)
+			return problem.New(problem.BadPayload, "meta must be a JSON object of at most %d bytes.", MaxMeta)
 		}
 		m.Meta = v
 	}
@@ -154,7 +193,8 @@ func (m *Message) open(o *object) *problem.Problem {
 	return nil
 }
 
-// wrapData makes data an object: a string as it is written, another value as the text it was written as.
+// wrapData turns data into an object with the member text. A string is copied as written; other values become a string
+// with their JSON.
 func (m *Message) wrapData() {
 	if m.Data[0] != '"' {
 		m.Data = m.text(m.Data)
@@ -177,7 +217,7 @@ next:
 	for {
 		name, verdict, more := e.next()
 		if !more {
-			if verdict != valid { // a list in the list
+			if verdict != valid { // a nested list
 				return bad()
 			}
 			return nil
@@ -187,7 +227,7 @@ next:
 		}
 		user := unquote(name)
 		if !topic.ValidUser(user) {
-			return problem.New(problem.BadPayload, "mentions holds %.40q, which is no user.", user)
+			return problem.New(problem.BadPayload, "mentions holds %.40q, which is not a valid user name.", user)
 		}
 		for _, u := range m.Mentions {
 			if u == user {
@@ -198,7 +238,7 @@ next:
 	}
 }
 
-// whole parses a whole number up to MaxNumber, written with digits only.
+// whole parses a non-negative integer of at most MaxNumber, which must consist of digits only.
 func whole(v []byte) (uint64, bool) {
 	if len(v) > 16 {
 		return 0, false
@@ -220,13 +260,13 @@ func checkCID(cid string) *problem.Problem {
 	return problem.New(problem.BadPayload, "A cid has 1-%d characters and no control characters; this one does not fit.", MaxCID)
 }
 
-// printable reports whether s is UTF-8 of 1 to most characters without control characters.
+// printable reports whether s is valid UTF-8 of 1 to most characters, without control characters.
 func printable(s string, most int) bool {
 	return s != "" && len(s) <= most*utf8.UTFMax && utf8.ValidString(s) && utf8.RuneCountInString(s) <= most &&
 		!strings.ContainsFunc(s, unicode.IsControl)
 }
 
-// Reaction returns the emoji of a reaction that was checked, and whether it ends.
+// Reaction returns the emoji of a validated reaction, and whether the reaction is removed.
 func (m *Message) Reaction() (emoji string, off bool) {
 	all := members{b: m.Data, depth: len(m.Data)}
 	for {
@@ -243,19 +283,21 @@ func (m *Message) Reaction() (emoji string, off bool) {
 	}
 }
 
-// checkReaction checks {"emoji":"👍","on":true}; without "on" it is on.
-func checkReaction(data []byte) *problem.Problem {
+// checkReaction validates the data {"emoji":"👍","on":true}, and gives the emoji the form in which it is counted. The
+// default for on is true.
+func (m *Message) checkReaction() *problem.Problem {
 	bad := func() *problem.Problem {
 		return problem.New(problem.BadPayload,
 			`The data of a reaction is {"emoji":"👍","on":true}; emoji has at most %d bytes.`, MaxEmoji)
 	}
-	if data[0] != '{' {
+	if m.Data[0] != '{' {
 		return bad()
 	}
 	emoji, on := false, false
-	m := members{b: data, depth: len(data)} // data has been scanned and is as deep as it may be
+	data := m.Data
+	all := members{b: data, depth: len(data)} // data is already scanned and within the depth limit
 	for {
-		name, value, _, more := m.next()
+		name, value, _, more := all.next()
 		if !more {
 			break
 		}
@@ -268,6 +310,9 @@ func checkReaction(data []byte) *problem.Problem {
 			emoji = len(s) <= MaxEmoji && printable(s, MaxEmoji)
 			if !emoji {
 				return bad()
+			}
+			if form := text.Emoji(s); form != s && len(form) <= MaxEmoji {
+				m.Data = slices.Concat(data[:all.i-len(value)], AppendString(nil, form), data[all.i:])
 			}
 		case "on":
 			if on || (string(value) != "true" && string(value) != "false") {

@@ -7,13 +7,17 @@ import (
 
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/text"
+	"github.com/madang-chat/madang/internal/textfile"
 )
 
-// Options is what comes with a payload besides its bytes.
+// Options are the values that come with a payload.
 type Options struct {
 	CID           string // v5 user property cid, ?cid= or Idempotency-Key; empty = none
 	MessageExpiry uint32 // v5 Message Expiry Interval in seconds; 0 = none
-	MaxDepth      int    // of nested objects and arrays; 0 = the constant MaxDepth
+	Will          bool   // it may be published later, so it uses no quota now
+	MaxDepth      int    // maximal nesting of objects and arrays; 0 = the constant MaxDepth
 }
 
 func (o Options) depth() int {
@@ -23,14 +27,15 @@ func (o Options) depth() int {
 	return MaxDepth
 }
 
-// Parse makes a message of an MQTT payload. typ comes from the topic; empty means text. It refuses
+// Parse parses an MQTT payload into a message. typ is from the topic; empty means text. It refuses only
 //
-//   - not_found: a type that is no name
+//   - not_found: an invalid type
 //   - forbidden: type system
-//   - bad_payload: an envelope with a bad value, a key twice, or data, cid and an unknown key; JSON nested too deep; a
-//     bad or contradicting cid; an edit, delete or reaction that does not say of what
+//   - bad_payload: an envelope with an invalid value or a duplicate key; an object with data and a misspelled key of an
+//     envelope, or with data, cid and an unknown key; JSON that is nested too deep, or has a number that is too large;
+//     an invalid or contradictory cid; an edit, delete or reaction without a target
 //
-// and nothing else, whatever the bytes are.
+// All other payloads are accepted.
 func Parse(typ string, payload []byte, opt Options) (Message, *problem.Problem) {
 	typ, p := checkType(typ)
 	if p != nil {
@@ -53,19 +58,20 @@ func checkType(typ string) (string, *problem.Problem) {
 	case typ == TypeSystem:
 		return "", problem.New(problem.Forbidden, "Messages of type system come from the broker only; use another type.")
 	case !topic.ValidType(typ):
-		return "", problem.New(problem.NotFound, "%.40q is no message type: 1-%d characters of A-Z a-z 0-9 . _ : - are.",
+		return "", problem.New(problem.NotFound, "%.40q is not a valid message type: use 1-%d characters of A-Z a-z 0-9 . _ : -",
 			typ, topic.MaxType)
 	}
 	return typ, nil
 }
 
-// read fills in what the payload says.
+// read sets the fields of m from the payload.
 func (m *Message) read(payload []byte, opt Options) *problem.Problem {
 	if !utf8.Valid(payload) {
 		m.Base64, m.Data = true, m.base64(payload)
 		return nil
 	}
-	body, depth := trim(payload), opt.depth()
+	// A byte order mark remains in text, but in front of JSON it is not part of the content.
+	body, depth := trim(bytes.TrimPrefix(payload, []byte(textfile.Mark))), opt.depth()
 	if inner, ok := unwrap(body, depth); ok {
 		body = inner
 	}
@@ -74,12 +80,19 @@ func (m *Message) read(payload []byte, opt Options) *problem.Problem {
 		case '{':
 			o, v := readObject(body, depth, false)
 			switch {
-			case v == deep:
-				return tooDeep(depth)
-			case v == invalid: // text that happens to begin with a brace
+			case v == invalid: // text that begins with a brace
+			case v != valid:
+				return v.refusal(depth)
 			case o.isEnvelope():
 				return m.open(&o)
-			case o.has(keyData) && o.has(keyCID):
+			case o.has(keyData):
+				if p := refuseSpelling(body, depth, keyNames[:keyType]); p != nil {
+					return p
+				}
+				if !o.has(keyCID) {
+					m.Data = body
+					return nil
+				}
 				return problem.New(problem.BadPayload,
 					"An envelope has no key %s; it takes cid, target, reply_to, thread, mentions, ttl, collapse_key, if_ver, "+
 						"meta and data.", shortKey(o.unknown))
@@ -91,13 +104,13 @@ func (m *Message) read(payload []byte, opt Options) *problem.Problem {
 			if m.Type == TypeText {
 				break
 			}
-			switch scanWhole(body, depth) {
-			case deep:
-				return tooDeep(depth)
+			switch v := scanWhole(body, depth); v {
+			case invalid:
 			case valid:
 				m.Data = body
 				return nil
-			case invalid:
+			default:
+				return v.refusal(depth)
 			}
 		}
 	}
@@ -105,7 +118,7 @@ func (m *Message) read(payload []byte, opt Options) *problem.Problem {
 	return nil
 }
 
-// unwrap returns the object that a JSON string holds. What is not such a string is left alone.
+// unwrap returns the JSON object in a JSON string. ok is false if body is not such a string.
 func unwrap(body []byte, depth int) ([]byte, bool) {
 	if len(body) < 4 || body[0] != '"' || bytes.IndexByte(body, '{') < 0 && bytes.IndexByte(body, '\\') < 0 {
 		return nil, false
@@ -125,7 +138,7 @@ const (
 	textClose = `}`
 )
 
-// text is the data of UTF-8 that is no JSON object: an object in type text, else a string.
+// text returns the data for UTF-8 that is not a JSON object: an object for type text, else a string.
 func (m *Message) text(payload []byte) []byte {
 	size := len(payload) + len(payload)/16 + len(textOpen) + len(textClose) + 2
 	if m.Type != TypeText {
@@ -135,7 +148,7 @@ func (m *Message) text(payload []byte) []byte {
 	return append(problem.AppendString(b, payload), textClose...)
 }
 
-// base64 is the data of other bytes.
+// base64 returns the data for a payload that is not UTF-8.
 func (m *Message) base64(payload []byte) []byte {
 	b := make([]byte, 0, base64.StdEncoding.EncodedLen(len(payload))+len(textOpen)+len(textClose)+2)
 	if m.Type == TypeText {
@@ -150,8 +163,9 @@ func (m *Message) base64(payload []byte) []byte {
 	return b
 }
 
-// finish adds what came beside the payload and checks what no part can see alone.
+// finish adds the options and makes the checks that involve several fields.
 func (m *Message) finish(opt Options) *problem.Problem {
+	m.Data, m.Meta = text.WholeJSON(m.Data), text.WholeJSON(m.Meta)
 	if opt.CID != "" {
 		if p := checkCID(opt.CID); p != nil {
 			return p
@@ -164,27 +178,37 @@ func (m *Message) finish(opt Options) *problem.Problem {
 	if e := int64(opt.MessageExpiry); e > 0 && (m.TTL == 0 || e < m.TTL) {
 		m.TTL = e
 	}
+	if isTime(m.TTL) {
+		return problem.New(problem.BadPayload, "ttl and the Message Expiry Interval are durations in seconds, and %d is the time at which "+
+			"the message should end: subtract the current time.", m.TTL)
+	}
 	switch m.Type {
 	case TypeEdit, TypeDelete, TypeReaction:
 		if m.Target == 0 {
 			return problem.New(problem.BadPayload, `A message of type %s needs its target's seq: {"target":42,"data":{..}}.`, m.Type)
 		}
-		if m.TTL != 0 { // late readers would find the message as it was before
+		if m.TTL != 0 { // clients that were offline would get the original message
 			return problem.New(problem.BadPayload,
 				"A message of type %s takes no ttl, nor a Message Expiry Interval: what it changes stays changed.", m.Type)
 		}
 	}
 	if m.Type == TypeReaction {
-		return checkReaction(m.Data)
+		return m.checkReaction()
 	}
 	return nil
 }
 
-func tooDeep(depth int) *problem.Problem {
-	return problem.New(problem.BadPayload, "The JSON is nested deeper than %d levels; flatten it, or send it as a string.", depth)
+// isTime reports whether a duration in seconds is in truth a time since the epoch: one of the last or the next years.
+func isTime(seconds int64) bool {
+	const year = 365 * 24 * 60 * 60
+	if seconds < 30*year { // nearly always
+		return false
+	}
+	after := seconds - clock.Now().Unix()
+	return after > -year && after < 5*year
 }
 
-// shortKey is a key with its quotes, cut for a sentence.
+// shortKey returns a key with its quotes, shortened for an error text.
 func shortKey(quoted []byte) string {
 	const most = 60
 	if len(quoted) <= most {

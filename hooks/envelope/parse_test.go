@@ -13,11 +13,14 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/text"
+	"github.com/madang-chat/madang/internal/textfile"
 )
 
 func TestParse(t *testing.T) {
 	for _, c := range []struct {
-		contract string // the sentence it follows from
+		contract string // the rule that the case tests
 		typ, in  string
 		opt      Options
 		want     Message
@@ -34,6 +37,8 @@ func TestParse(t *testing.T) {
 		{contract: "no JSON object", typ: "text", in: "[1, 2]", want: Message{Data: []byte(`{"text":"[1, 2]"}`)}},
 		{contract: "no JSON object", typ: "text", in: `"quoted"`, want: Message{Data: []byte(`{"text":"\"quoted\""}`)}},
 		{contract: "no JSON object", typ: "text", in: "null", want: Message{Data: []byte(`{"text":"null"}`)}},
+		{contract: "a byte order mark in front of JSON is no content", in: "\ufeff{\"a\":1}\r\n", want: Message{Type: "text", Data: []byte(`{"a":1}`)}},
+		{contract: "any bytes", in: "\ufeffhi", want: Message{Type: "text", Data: []byte("{\"text\":\"\ufeffhi\"}")}},
 		{contract: "no JSON object", typ: "text", in: "{oops", want: Message{Data: []byte(`{"text":"{oops"}`)}},
 		{contract: "no JSON object", typ: "text", in: `{"a":1} x`, want: Message{Data: []byte(`{"text":"{\"a\":1} x"}`)}},
 		{contract: "no JSON object", typ: "text", in: "a\x00b\u2028", want: Message{Data: []byte(`{"text":"a\u0000b\u2028"}`)}},
@@ -104,6 +109,20 @@ func TestParse(t *testing.T) {
 			contract: "send/reaction",
 			typ:      "reaction", in: `{"target":42,"data":{"emoji":"👍","on":true}}`, want: Message{Target: 42, Data: []byte(`{"emoji":"👍","on":true}`)},
 		},
+		{
+			contract: "one form of each emoji",
+			typ:      "reaction", in: `{"target":42,"data":{"on":true,"emoji" : "👍\ufe0f","x":1}}`, want: Message{Target: 42, Data: []byte(`{"on":true,"emoji" : "👍","x":1}`)},
+		},
+		{
+			contract: "halves of surrogate pairs become U+FFFD",
+			typ:      "note", in: `{"data":["\ud83d","\ud83d\ude00"],"cid":"\ude00","meta":{"\ud83d":1}}`,
+			want: Message{CID: "\ufffd", Meta: []byte(`{"\ufffd":1}`), Data: []byte(`["\ufffd","\ud83d\ude00"]`)},
+		},
+		{contract: "also in content", typ: "text", in: `{"text":"on my way \ud83d"}`, want: Message{Data: []byte(`{"text":"on my way \ufffd"}`)}},
+		{contract: "but not in text that looks like JSON", typ: "text", in: `{"a":"\ud83d"`, want: Message{Data: []byte(`{"text":"{\"a\":\"\\ud83d\""}`)}},
+		{contract: "large numbers", typ: "note", in: `[1e308,-1.5e-9999,` + strings.Repeat("9", 300) + `]`, want: Message{Data: []byte(`[1e308,-1.5e-9999,` + strings.Repeat("9", 300) + `]`)}},
+		{contract: "a misspelled key without data: data", typ: "text", in: `{"text":"hi","replyTo":1}`, want: Message{Data: []byte(`{"text":"hi","replyTo":1}`)}},
+		{contract: "similar keys are no misspelled keys", typ: "text", in: `{"data":1,"reply":1,"met":1,"metadata":1,"Type":1}`, want: Message{Data: []byte(`{"data":1,"reply":1,"met":1,"metadata":1,"Type":1}`)}},
 		{contract: "largest seq", typ: "note", in: `{"data":1,"reply_to":9007199254740991}`, want: Message{ReplyTo: 1<<53 - 1, Data: []byte("1")}},
 		{contract: "64 characters, not bytes", typ: "note", in: `{"data":1,"cid":"` + strings.Repeat("가", 64) + `"}`, want: Message{CID: strings.Repeat("가", 64), Data: []byte("1")}},
 		{contract: "deep brackets that are no JSON are text", typ: "text", in: strings.Repeat(`{"a":`, 70), want: Message{Data: []byte(`{"text":"` + strings.Repeat(`{\"a\":`, 70) + `"}`)}},
@@ -138,6 +157,12 @@ func TestParseRefuses(t *testing.T) {
 		{"text", `{"foo":1,"cid":"c","data":{},"bar":2}`, Options{}, problem.BadPayload, `"foo"`},
 		{"text", `{"data":{},"cid":"c","type":"x"}`, Options{}, problem.BadPayload, `"type"`},
 		{"text", `{"data":{},"cid":"c","` + strings.Repeat("é", 200) + `":1}`, Options{}, problem.BadPayload, "éé.."},
+		{"text", `{"data":{"text":"hi"},"replyTo":1}`, Options{}, problem.BadPayload, `reply_to, not "replyTo"`},
+		{"text", `{"data":{"text":"hi"},"collapseKey":"a","foo":1}`, Options{}, problem.BadPayload, `collapse_key, not "collapseKey"`},
+		{"text", `{"data":{"text":"hi"},"cid":"c","If-Ver":1}`, Options{}, problem.BadPayload, `if_ver, not "If-Ver"`},
+		{"note", `{"Mentions":["ann"],"data":1}`, Options{}, problem.BadPayload, `mentions, not "Mentions"`},
+		{"text", `{"text":"hi","n":1e999}`, Options{}, problem.BadPayload, "64-bit"},
+		{"note", `{"data":[-` + strings.Repeat("9", 400) + `]}`, Options{}, problem.BadPayload, "64-bit"},
 		{"text", `{"data":{},"data":{}}`, Options{}, problem.BadPayload, `"data" twice`},
 		{"text", `{"data":{},"ttl":5,"tt\u006c":5}`, Options{}, problem.BadPayload, `"ttl" twice`},
 		{"text", `{"data":{},"cid":""}`, Options{}, problem.BadPayload, "cid"},
@@ -154,6 +179,8 @@ func TestParseRefuses(t *testing.T) {
 		{"text", `{"data":{},"target":"1"}`, Options{}, problem.BadPayload, "target"},
 		{"text", `{"data":{},"reply_to":9007199254740992}`, Options{}, problem.BadPayload, "reply_to"},
 		{"text", `{"data":{},"thread":1e3}`, Options{}, problem.BadPayload, "thread"},
+		{"text", fmt.Sprintf(`{"data":{},"ttl":%d}`, clock.Now().Unix()+60), Options{}, problem.BadPayload, "subtract"},
+		{"text", "x", Options{MessageExpiry: uint32(clock.Now().Unix() + 60)}, problem.BadPayload, "subtract"},
 		{"text", `{"data":{},"ttl":0}`, Options{}, problem.BadPayload, "ttl"},
 		{"edit", `{"target":1,"data":{},"ttl":5}`, Options{}, problem.BadPayload, "no ttl"},
 		{"delete", `{"target":1,"data":{}}`, Options{MessageExpiry: 5}, problem.BadPayload, "Message Expiry"},
@@ -170,11 +197,11 @@ func TestParseRefuses(t *testing.T) {
 		{"text", `{"data":{},"mentions":[["a"]]}`, Options{}, problem.BadPayload, "mentions"},
 		{"text", `{"data":{},"mentions":["a b"]}`, Options{}, problem.BadPayload, "a b"},
 		{"text", `{"data":{},"mentions":[` + strings.Join(users, ",") + `]}`, Options{}, problem.BadPayload, "50"},
-		{"text", nested, Options{}, problem.BadPayload, "64 levels"},
-		{"note", `[` + nested + `]`, Options{}, problem.BadPayload, "64 levels"},
-		{"text", `{"cid":"c","data":{"a":` + strings.Repeat("[", 20_000) + strings.Repeat("]", 20_000) + `}}`, Options{}, problem.BadPayload, "64 levels"},
-		{"note", strings.Repeat("[", 20_000) + strings.Repeat("]", 20_000), Options{}, problem.BadPayload, "64 levels"},
-		{"text", `"` + strings.Repeat(`{\"a\":`, 20_000) + "1" + strings.Repeat("}", 20_000) + `"`, Options{}, problem.BadPayload, "64 levels"},
+		{"text", nested, Options{}, problem.BadPayload, "60 levels"},
+		{"note", `[` + nested + `]`, Options{}, problem.BadPayload, "60 levels"},
+		{"text", `{"cid":"c","data":{"a":` + strings.Repeat("[", 20_000) + strings.Repeat("]", 20_000) + `}}`, Options{}, problem.BadPayload, "60 levels"},
+		{"note", strings.Repeat("[", 20_000) + strings.Repeat("]", 20_000), Options{}, problem.BadPayload, "60 levels"},
+		{"text", `"` + strings.Repeat(`{\"a\":`, 20_000) + "1" + strings.Repeat("}", 20_000) + `"`, Options{}, problem.BadPayload, "60 levels"},
 		{"note", `[[[1]]]`, Options{MaxDepth: 2}, problem.BadPayload, "2 levels"},
 		{"edit", `{"data":{"text":"x"}}`, Options{}, problem.BadPayload, "target"},
 		{"delete", `{"target":42}`, Options{}, problem.BadPayload, "target"},
@@ -208,14 +235,14 @@ func TestMentionsLimit(t *testing.T) {
 	}
 }
 
-// delivered is the envelope's part of the delivered form.
+// delivered has the members of the delivered form that come from the envelope.
 type delivered struct {
 	Encoding string          `json:"encoding"`
 	CID      string          `json:"cid"`
 	Data     json.RawMessage `json:"data"`
 }
 
-// checkTail checks what must hold for every message, whatever it was made of.
+// checkTail checks what must hold for every message.
 func checkTail(t interface{ Fatalf(string, ...any) }, m *Message) {
 	tail := append(m.AppendTail([]byte(`{"from":{}`)), '}')
 	if !json.Valid(tail) || !utf8.Valid(tail) {
@@ -236,7 +263,7 @@ func checkTail(t interface{ Fatalf(string, ...any) }, m *Message) {
 	}
 }
 
-// checkBytes checks a message made of payload against what the contract says of raw forms.
+// checkBytes checks a message parsed from payload against the rules for payloads that are not envelopes.
 func checkBytes(t interface{ Fatalf(string, ...any) }, m *Message, payload []byte) {
 	checkTail(t, m)
 	if !utf8.Valid(payload) {
@@ -260,15 +287,15 @@ func checkBytes(t interface{ Fatalf(string, ...any) }, m *Message, payload []byt
 		t.Fatalf("UTF-8 became base64: %q", payload)
 	}
 	var top map[string]json.RawMessage
-	body := trim(payload)
+	body := trim(bytes.TrimPrefix(payload, []byte(textfile.Mark)))
 	isObject := json.Unmarshal(body, &top) == nil && top != nil
 	switch {
 	case isObject && top["data"] == nil:
-		if !bytes.Equal(m.Data, body) {
+		if !bytes.Equal(m.Data, text.WholeJSON(body)) {
 			t.Fatalf("%q is not %q, byte for byte", m.Data, body)
 		}
 	case json.Valid(body) && len(body) > 0 && body[0] == '[' && m.Type != TypeText:
-		if !bytes.Equal(m.Data, body) {
+		if !bytes.Equal(m.Data, text.WholeJSON(body)) {
 			t.Fatalf("%q is not %q, byte for byte", m.Data, body)
 		}
 	case !json.Valid(body):
@@ -299,7 +326,7 @@ func TestAnyBytes(t *testing.T) {
 		if !bytes.Equal(sent, payload) {
 			t.Fatalf("the payload was changed")
 		}
-		if p != nil {
+		if p != nil && !strings.Contains(p.Detail, "64-bit") {
 			var top map[string]json.RawMessage
 			if json.Unmarshal(payload, &top) != nil || top["data"] == nil {
 				var s string // or an object in a string
@@ -307,9 +334,10 @@ func TestAnyBytes(t *testing.T) {
 					t.Fatalf("%q has no data member and was refused: %v", payload, p)
 				}
 			}
-			return
 		}
-		checkBytes(t, &m, payload)
+		if p == nil {
+			checkBytes(t, &m, payload)
+		}
 	})
 }
 
@@ -331,6 +359,8 @@ func FuzzParse(f *testing.F) {
 		f.Add("text", []byte(s), "")
 		f.Add("note", []byte(s), "c")
 	}
+	f.Add("text", []byte(textfile.Mark+"{}"), "")
+	f.Add("note", []byte(textfile.Mark+"[1]"), "")
 	f.Fuzz(func(t *testing.T, typ string, payload []byte, cid string) {
 		m, p := Parse(typ, payload, Options{CID: cid})
 		if p != nil {

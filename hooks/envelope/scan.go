@@ -3,21 +3,35 @@ package envelope
 import (
 	"bytes"
 	"encoding/json"
+	"strconv"
+
+	"github.com/madang-chat/madang/hooks/problem"
 )
 
-// verdict is what the scanner says about some bytes.
+// verdict is the result of scanning some bytes.
 type verdict uint8
 
 const (
 	valid   verdict = iota
-	invalid         // no JSON
-	deep            // JSON so far, nested deeper than allowed; the rest was not looked at
+	invalid         // not JSON
+	deep            // valid so far, but nested deeper than allowed; the rest was not scanned
+	huge            // valid so far, but with a number that has no 64-bit float; the rest was not scanned
 )
 
-// The scanner accepts exactly what json.Valid accepts, within a depth, and what only its own limit of depth keeps from that. It is written by hand because the envelope needs
-// the bytes of each member as they were sent, duplicate keys and the depth, in one pass and without memory.
+// refusal returns why JSON with a verdict other than valid and invalid is refused. Parsers of readers would refuse the
+// whole page that contains it.
+func (v verdict) refusal(depth int) *problem.Problem {
+	if v == huge {
+		return problem.New(problem.BadPayload, "A number in the JSON is too large for a 64-bit float; send it as a string.")
+	}
+	return problem.New(problem.BadPayload, "The JSON is nested deeper than %d levels; flatten it, or send it as a string.", depth)
+}
+
+// The scanner accepts what json.Valid accepts, up to a given depth and size of numbers. It also accepts JSON that json.Valid refuses only
+// for its own depth limit. The envelope needs the original bytes of each member, duplicate keys and the depth, in one
+// pass and without allocations, which encoding/json does not offer.
 //
-// Every scan function takes the place of a token's first byte and returns the place after its last.
+// Every scan function takes the position of a token's first byte and returns the position after its last.
 
 func skipSpace(b []byte, i int) int {
 	for i < len(b) && (b[i] == ' ' || b[i] == '\n' || b[i] == '\t' || b[i] == '\r') {
@@ -26,10 +40,10 @@ func skipSpace(b []byte, i int) int {
 	return i
 }
 
-// trim takes JSON's white space off both ends.
+// trim removes JSON white space at both ends.
 func trim(b []byte) []byte { return bytes.Trim(b, " \n\t\r") }
 
-// scanValue scans any value; depth is how many containers it may still open.
+// scanValue scans any value; depth is how many nested containers are still allowed.
 func scanValue(b []byte, i, depth int) (int, verdict) {
 	if i >= len(b) {
 		return i, invalid
@@ -109,6 +123,7 @@ func isHex(c byte) bool {
 }
 
 func scanNumber(b []byte, i int) (int, verdict) {
+	first, exponent := i, 0
 	if b[i] == '-' {
 		i++
 	}
@@ -132,6 +147,12 @@ func scanNumber(b []byte, i int) (int, verdict) {
 		if i = skipDigits(b, start); i == start {
 			return i, invalid
 		}
+		exponent = i - start
+	}
+	if exponent > 2 || i-first > 200 { // all others are below 1e300
+		if _, err := strconv.ParseFloat(string(b[first:i]), 64); err != nil {
+			return i, huge
+		}
 	}
 	return i, valid
 }
@@ -143,7 +164,7 @@ func skipDigits(b []byte, i int) int {
 	return i
 }
 
-// members walks over the members of the object that begins at b[i].
+// members iterates over the members of the object that begins at b[i].
 type members struct {
 	b     []byte
 	i     int
@@ -151,8 +172,8 @@ type members struct {
 	open  bool
 }
 
-// next returns the next member: its key with the quotes, and its value. more is false at the end; the verdict then is
-// about the whole object, and m.i the place after it.
+// next returns the next member: its key with quotes, and its value. At the end more is false. The verdict is then about
+// the whole object, and m.i is the position after it.
 func (m *members) next() (key, value []byte, v verdict, more bool) {
 	b := m.b
 	if !m.open {
@@ -199,7 +220,7 @@ func (m *members) next() (key, value []byte, v verdict, more bool) {
 	return key, b[start:m.i], valid, true
 }
 
-// elements walks over the elements of the array that begins at b[i].
+// elements iterates over the elements of the array that begins at b[i].
 type elements struct {
 	b     []byte
 	i     int
@@ -207,8 +228,8 @@ type elements struct {
 	open  bool
 }
 
-// next returns the next element. more is false at the end; the verdict then is about the whole array, and e.i the place
-// after it.
+// next returns the next element. At the end more is false. The verdict is then about the whole array, and e.i is the
+// position after it.
 func (e *elements) next() (value []byte, v verdict, more bool) {
 	b := e.b
 	if !e.open {
@@ -243,7 +264,7 @@ func (e *elements) next() (value []byte, v verdict, more bool) {
 	return b[start:e.i], valid, true
 }
 
-// scanWhole judges b, which has no white space around it, as one value.
+// scanWhole returns the verdict about b as a single value. b must have no white space at its ends.
 func scanWhole(b []byte, depth int) verdict {
 	end, v := scanValue(b, 0, depth)
 	if v == valid && end != len(b) {
@@ -252,18 +273,18 @@ func scanWhole(b []byte, depth int) verdict {
 	return settle(b, v)
 }
 
-// settle finds out whether what is too deep is JSON at all. Nothing else is looked at a second time.
+// settle checks whether JSON of which only a part was scanned is valid at all. Only such input is scanned twice.
 func settle(b []byte, v verdict) verdict {
-	if v == deep && !isJSON(b) {
+	if (v == deep || v == huge) && !isJSON(b) {
 		return invalid
 	}
 	return v
 }
 
-// isJSON reports whether b, which has no white space around it, is one value, however deep it is nested: the standard library
-// gives up at 10,000 levels, and takes what is deeper for no JSON.
+// isJSON reports whether b is a single JSON value of any depth. b must have no white space at its ends. json.Valid
+// cannot be used, since it refuses everything deeper than 10,000 levels.
 func isJSON(b []byte) bool {
-	var open []byte // the brackets that close what is open
+	var open []byte // closing brackets of the open containers
 	for i := 0; ; {
 		if len(open) > 0 && open[len(open)-1] == '}' {
 			end, v := scanKey(b, i)
@@ -273,13 +294,13 @@ func isJSON(b []byte) bool {
 			i = end
 		}
 		if i = skipSpace(b, i); i < len(b) && (b[i] == '{' || b[i] == '[') {
-			open = append(open, b[i]+2) // as ASCII has them
+			open = append(open, b[i]+2) // in ASCII the closing bracket is 2 after the opening one
 			if i = skipSpace(b, i+1); i >= len(b) || b[i] != open[len(open)-1] {
 				continue
 			}
 		} else {
 			end, v := scanValue(b, i, 0)
-			if v != valid {
+			if v == invalid {
 				return false
 			}
 			i = end
@@ -309,7 +330,7 @@ func scanKey(b []byte, i int) (int, verdict) {
 	return i + 1, valid
 }
 
-// unquote returns what a valid JSON string with its quotes says.
+// unquote returns the value of a valid JSON string with quotes.
 func unquote(quoted []byte) string {
 	inner := quoted[1 : len(quoted)-1]
 	if bytes.IndexByte(inner, '\\') < 0 {
@@ -317,7 +338,7 @@ func unquote(quoted []byte) string {
 	}
 	var s string
 	if err := json.Unmarshal(quoted, &s); err != nil {
-		return string(inner) // not reached: the scanner has accepted it
+		return string(inner) // not reached, since the scanner has accepted the string
 	}
 	return s
 }

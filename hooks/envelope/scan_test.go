@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// pieces build bytes that are nearly JSON.
+// pieces are fragments for almost valid JSON.
 var pieces = rapid.SampledFrom([]string{
 	"{", "}", "[", "]", ",", ":", " ", "\n", `"`, `\`, `"a"`, `"data"`, `"cid"`, `"c1"`, `"\u00e9"`, `"\ud800"`, `"\x"`, `"\n"`,
 	"0", "-", "1", "12.5", "1e3", "1E+", "-0", "01", ".5", "true", "false", "null", "nul", "안녕", "\xff", "\x00", `{"a":1}`, `[1,2]`,
@@ -19,7 +19,7 @@ var nearJSON = rapid.Custom(func(t *rapid.T) []byte {
 	return []byte(strings.Join(rapid.SliceOfN(pieces, 0, 12).Draw(t, "pieces"), ""))
 })
 
-// realJSON draws valid documents.
+// realJSON draws valid JSON.
 var realJSON = rapid.Custom(func(t *rapid.T) []byte {
 	b, err := json.Marshal(drawValue(t, 4))
 	if err != nil {
@@ -63,7 +63,7 @@ func drawValue(t *rapid.T, depth int) any {
 func TestScanAgreesWithStdlib(t *testing.T) {
 	check := func(t *rapid.T, b []byte) {
 		b = trim(b)
-		got := len(b) > 0 && scanWhole(b, 100) == valid
+		got := len(b) > 0 && scanWhole(b, 100) != invalid
 		if want := json.Valid(b); got != want || isJSON(b) != want {
 			t.Fatalf("%q: got %v, %v, want %v", b, got, isJSON(b), want)
 		}
@@ -84,7 +84,10 @@ func TestScanDepth(t *testing.T) {
 		{nest(65), deep},
 		{[]byte(strings.Repeat(`{"a":`, 65) + "1" + strings.Repeat("}", 65)), deep},
 		{[]byte(strings.Repeat("[", 65)), invalid},
-		{nest(10_001), deep}, // beyond what the standard library reads
+		{[]byte(`[1e309]`), huge},
+		{[]byte(`[1e309`), invalid},
+		{[]byte(`[1e-309]`), valid},
+		{nest(10_001), deep}, // json.Valid refuses this depth
 		{nest(200_000), deep},
 		{append(nest(20_000), ']'), invalid},
 		{[]byte(strings.Repeat("[", 20_000)), invalid},
@@ -116,7 +119,7 @@ func FuzzScan(f *testing.F) {
 			if err := json.Unmarshal(b, &want); err != nil {
 				t.Fatal(err)
 			}
-			// Without escapes the bytes are taken as they are; invalid UTF-8 never gets here.
+			// Strings without escapes are returned as they are. Invalid UTF-8 cannot occur here.
 			if got := unquote(b); got != want && strings.ToValidUTF8(got, "\uFFFD") == got {
 				t.Fatalf("%q: %q, want %q", b, got, want)
 			}

@@ -11,10 +11,11 @@ import (
 const (
 	tailData     = `,"data":`
 	tailEncoding = `,"encoding":"base64"`
-	tailDepth    = 1 << 10 // what Parse let through is let through again
+	tailDepth    = 1 << 10 // high enough for everything that Parse accepts
 )
 
-// DataOf returns the data in what AppendTail wrote, and whether it is bytes in base64; nil when there is none. It aliases tail.
+// DataOf returns the data in the output of AppendTail, and whether it is base64 of binary data. The data aliases tail,
+// and is nil if there is none.
 func DataOf(tail []byte) (data []byte, base64 bool) {
 	if len(tail) == 0 {
 		return nil, false
@@ -40,14 +41,14 @@ func DataOf(tail []byte) (data []byte, base64 bool) {
 	return tail[len(tail)-len(data):], base64
 }
 
-// ReplaceData returns tail with other data, a JSON value, which is judged as that of an envelope of the type is.
+// ReplaceData returns tail with other data, a JSON value. The new data must be valid in an envelope of this type.
 func ReplaceData(typ string, tail, data []byte) ([]byte, *problem.Problem) {
 	old, base64 := DataOf(tail)
 	if old == nil || len(data) == 0 || !utf8.Valid(data) || !json.Valid(data) {
-		return nil, problem.New(problem.BadPayload, "data is a JSON value in UTF-8.")
+		return nil, problem.New(problem.BadPayload, "data must be a JSON value in UTF-8.")
 	}
 	payload := []byte(`{"data":`)
-	if typ == TypeEdit || typ == TypeDelete || typ == TypeReaction { // of what is said already
+	if typ == TypeEdit || typ == TypeDelete || typ == TypeReaction { // these need a target
 		payload = []byte(`{"target":1,"data":`)
 	}
 	m, bad := Parse(typ, append(append(payload, data...), '}'), Options{})

@@ -36,7 +36,7 @@ func TestReplaceData(t *testing.T) {
 	}
 }
 
-// What a tail says beside its data stays, whatever is put in its place.
+// Replacing the data leaves all other members of a tail unchanged.
 func FuzzReplaceData(f *testing.F) {
 	f.Add("text", []byte(`{"data":{"text":"x"},"cid":"c"}`), []byte(`{"text":"y"}`))
 	f.Add("note", []byte(`[1,{"data":2}]`), []byte(`"\u0000"`))

@@ -1,5 +1,5 @@
-// Package limit names the limits that can refuse somebody, and counts how often each of them did. A limit's name is the
-// configuration key by which it is changed: refusals say it, metrics have it as a label.
+// Package limit names the limits that can refuse a client, and counts the refusals of each. The name of a limit is its
+// configuration key. It is part of the refusal, and a label of the metrics.
 package limit
 
 import (
@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 )
 
-// Key is a limit. The zero Key is none.
+// Key identifies a limit. The zero value stands for no limit.
 type Key uint8
 
 // The limits, in the order of the documentation.
@@ -56,6 +56,10 @@ const (
 	RoomBytesPerSecond
 	AddressMessagesPerSecond
 	AddressBytesPerSecond
+	PlainMessagesPerSecond
+	PlainBytesPerSecond
+	Retained
+	SharedGroups
 	end
 )
 
@@ -73,9 +77,11 @@ var names = [end]string{
 	MessagesPerSecond: "messages_per_second", BytesPerSecond: "bytes_per_second",
 	RoomMessagesPerSecond: "room_messages_per_second", RoomBytesPerSecond: "room_bytes_per_second",
 	AddressMessagesPerSecond: "address_messages_per_second", AddressBytesPerSecond: "address_bytes_per_second",
+	PlainMessagesPerSecond: "plain_messages_per_second", PlainBytesPerSecond: "plain_bytes_per_second", Retained: "retained",
+	SharedGroups: "shared_groups",
 }
 
-// prefix of the configuration keys.
+// prefix is the common prefix of the configuration keys.
 const prefix = "limits."
 
 // String returns the configuration key, "" for None.
@@ -86,7 +92,7 @@ func (k Key) String() string {
 	return prefix + names[k]
 }
 
-// Keys returns every limit.
+// Keys returns all limits.
 func Keys() []Key {
 	all := make([]Key, 0, end-1)
 	for k := None + 1; k < end; k++ {
@@ -103,8 +109,8 @@ var byName = func() map[string]Key {
 	return m
 }()
 
-// In returns the limit that a text names in brackets at its end, as in "200 contacts are the limit (limits.contacts)": the
-// log's refusals are texts. None when there is none.
+// In returns the limit named in brackets at the end of a text, as in "200 contacts are the limit (limits.contacts)".
+// The log returns refusals as such texts. Without a limit it returns None.
 func In(text string) Key {
 	at := strings.LastIndexByte(text, '(')
 	if name, ok := strings.CutSuffix(text[at+1:], ")"); ok && at >= 0 {
@@ -113,13 +119,13 @@ func In(text string) Key {
 	return None
 }
 
-// Refusals counts, for each limit, how often it refused, slowed, cut or ended something. Any number of goroutines may use
-// it; nil counts nothing.
+// Refusals counts for each limit how often it refused, delayed, cut or ended something. It is safe for concurrent use.
+// A nil Refusals counts nothing.
 type Refusals struct {
 	n [end]atomic.Uint64
 }
 
-// Add counts one of a limit, nothing for None.
+// Add increments the counter of a limit. It ignores None.
 func (r *Refusals) Add(k Key) {
 	if r != nil && k != None && k < end {
 		r.n[k].Add(1)

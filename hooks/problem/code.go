@@ -1,10 +1,9 @@
 package problem
 
-// Code is a refusal's name on the wire: the same in HTTP bodies, me/error, rpc answers and metrics. Codes are never
-// renamed.
+// Code is the name of a refusal in HTTP bodies, me/error, rpc answers and metrics. Codes are never renamed.
 type Code string
 
-// The codes of the wire contract.
+// Codes of the API.
 const (
 	Unauthenticated Code = "unauthenticated"
 	TokenExpired    Code = "token_expired"
@@ -29,11 +28,11 @@ const (
 	OutcomeUnknown  Code = "outcome_unknown"
 )
 
-// Internal is the code of a fault of the broker. It is not in the contract's list, since no client can do anything about
-// it; its status is 500.
+// Internal is the code for a fault of the broker. It is not in the public list, because a client cannot react to it.
+// Its HTTP status is 500.
 const Internal Code = "internal"
 
-// MQTT v5 reason codes used in the table, by their names in the standard.
+// MQTT v5 reason codes that the table uses.
 const (
 	reasonUnspecified      = 0x80
 	reasonImplementation   = 0x83
@@ -65,14 +64,14 @@ type meaning struct {
 	suback  byte // v5 SUBACK
 	connack byte // v5 CONNACK
 	v3      byte // v3.1.1 CONNACK
-	retry   bool // the same request, unchanged, may succeed later
+	retry   bool // the unchanged request may succeed later
 	title   string
 }
 
-// table is the one place where a code gets its meaning.
+// table defines the meaning of every code.
 //
-// PUBACK knows no "packet too large": 0x97 is there "an implementation or administrative imposed limit". 0x90 says that
-// the topic is well formed but not accepted, which is what an unknown room or a reserved topic is.
+// PUBACK has no reason code "packet too large", so 0x97 is used ("an implementation or administrative imposed limit").
+// 0x90 means that the topic is well formed but not accepted. It is used for unknown rooms and reserved topics.
 var table = [...]meaning{
 	{
 		Unauthenticated, 401, reasonNotAuthorized, reasonNotAuthorized, reasonBadCredentials, v3BadCredentials, false,
@@ -160,7 +159,7 @@ var table = [...]meaning{
 	},
 }
 
-// unknown is the meaning of a code that is not in the table: a fault of the broker.
+// unknown is the meaning of a code that is not in the table, which is a fault of the broker.
 var unknown = meaning{
 	"", 500, reasonUnspecified, reasonUnspecified, reasonUnspecified, v3Unavailable, false,
 	"Something went wrong inside the broker; tell an admin, its log says more.",
@@ -181,7 +180,7 @@ func (c Code) meaning() *meaning {
 	return &unknown
 }
 
-// Codes returns every code, in the order of the contract.
+// Codes returns all codes of the table, in order.
 func Codes() []Code {
 	all := make([]Code, len(table))
 	for i := range table {
@@ -193,25 +192,24 @@ func Codes() []Code {
 // Known reports whether c is in the table.
 func (c Code) Known() bool { return byCode[c] != nil }
 
-// Status is the HTTP status; 500 for a code that is not in the table.
+// Status returns the HTTP status; 500 for a code that is not in the table.
 func (c Code) Status() int { return c.meaning().status }
 
-// Title is one sentence that says what is wrong and what to do about it. It is the same for every refusal with this code.
+// Title returns one sentence that says what is wrong and what to do. It is the same for all refusals with this code.
 func (c Code) Title() string { return c.meaning().title }
 
-// Reason is the MQTT v5 reason code for PUBACK and PUBREC; always one that the standard allows there and never a
-// success. An outcome_unknown must not be acknowledged at all, whatever Reason says.
+// Reason returns the MQTT v5 reason code for PUBACK and PUBREC, which is always an error. outcome_unknown must not be
+// acknowledged at all, whatever Reason returns.
 func (c Code) Reason() byte { return c.meaning().puback }
 
-// SubackReason is the MQTT v5 reason code for SUBACK; v3.1.1 knows only 0x80.
+// SubackReason returns the MQTT v5 reason code for SUBACK. In v3.1.1 the only error code is 0x80.
 func (c Code) SubackReason() byte { return c.meaning().suback }
 
-// ConnackReason is the MQTT v5 reason code for CONNACK.
+// ConnackReason returns the MQTT v5 reason code for CONNACK.
 func (c Code) ConnackReason() byte { return c.meaning().connack }
 
-// V3Connack is the return code for a v3.1.1 CONNACK.
+// V3Connack returns the return code for a v3.1.1 CONNACK.
 func (c Code) V3Connack() byte { return c.meaning().v3 }
 
-// Retry reports whether the same request, unchanged, may succeed later. Everything that becomes a message should be
-// repeated with its cid.
+// Retry reports whether the unchanged request may succeed later. Messages should be repeated with the same cid.
 func (c Code) Retry() bool { return c.meaning().retry }

@@ -8,14 +8,14 @@ import (
 // ContentType is the media type of the RFC 9457 form.
 const ContentType = "application/problem+json"
 
-// typePrefix and a code make the RFC 9457 "type". It names the problem and is not meant to be fetched.
+// typePrefix precedes the code in the RFC 9457 "type". The URI identifies the problem and cannot be fetched.
 const typePrefix = "urn:madang:problem:"
 
-// AppendJSON appends the RFC 9457 form, which is also the "error" of an rpc answer:
+// AppendJSON appends the problem as JSON in the format of RFC 9457, which is also the "error" of an rpc answer:
 //
 //	{"type","title","status","code","detail","retry_after"}
 //
-// detail and retry_after (whole seconds, rounded up) are absent when there is nothing to say.
+// detail and retry_after (whole seconds, rounded up) are absent if they are empty or 0.
 func (p *Problem) AppendJSON(dst []byte) []byte {
 	dst = append(dst, `{"type":`...)
 	dst = AppendString(dst, typePrefix+string(p.Code))
@@ -32,7 +32,7 @@ func (p *Problem) AppendJSON(dst []byte) []byte {
 	return append(p.appendRetry(dst), '}')
 }
 
-// MarshalJSON returns what AppendJSON appends.
+// MarshalJSON returns the output of AppendJSON.
 func (p *Problem) MarshalJSON() ([]byte, error) { return p.AppendJSON(nil), nil }
 
 func (p *Problem) appendRetry(dst []byte) []byte {
@@ -44,10 +44,10 @@ func (p *Problem) appendRetry(dst []byte) []byte {
 	return strconv.AppendInt(dst, s, 10)
 }
 
-// Op says what was refused, in me/error.
+// Op is the refused operation in me/error.
 type Op string
 
-// The operations me/error knows.
+// Operations in me/error.
 const (
 	OpPublish   Op = "publish"
 	OpSubscribe Op = "subscribe"
@@ -55,7 +55,7 @@ const (
 	OpSession   Op = "session"
 )
 
-// Event is the body of me/error: a refusal and what it refuses.
+// Event is the payload of me/error: a refusal, and the operation that was refused.
 type Event struct {
 	Op      Op
 	Topic   string // or the filter; empty for a session
@@ -64,11 +64,11 @@ type Event struct {
 	Problem *Problem
 }
 
-// Append appends the event:
+// Append appends the event as JSON:
 //
 //	{"op","topic","cid","mid","status","code","title","retry_after"}
 //
-// What is empty or 0 is absent. The title is the problem's Sentence, for v3.1.1 clients see nothing else.
+// Empty or zero members are absent. The title is the problem's Sentence, since v3.1.1 clients get no other text.
 func (e Event) Append(dst []byte) []byte {
 	dst = append(dst, `{"op":`...)
 	dst = AppendString(dst, string(e.Op))
@@ -96,8 +96,8 @@ func (e Event) Append(dst []byte) []byte {
 
 const hex = "0123456789abcdef"
 
-// AppendString appends s as a JSON string. UTF-8 stays as it is, without HTML escaping; quotes, backslashes, control
-// characters and U+2028/U+2029 (line ends in JavaScript) are escaped; each invalid byte becomes U+FFFD.
+// AppendString appends s as a JSON string in UTF-8 without HTML escaping. It escapes quotes, backslashes, control
+// characters and U+2028/U+2029 (line breaks in JavaScript). Each invalid byte becomes U+FFFD.
 func AppendString[S []byte | string](dst []byte, s S) []byte {
 	dst = append(dst, '"')
 	start := 0
@@ -125,7 +125,7 @@ func AppendString[S []byte | string](dst []byte, s S) []byte {
 			start = i
 			continue
 		}
-		// No rune is longer than UTFMax, so the conversion is of a few bytes and stays on the stack.
+		// A rune has at most UTFMax bytes, so the conversion copies few bytes and does not allocate.
 		r, n := utf8.DecodeRuneInString(string(s[i:min(i+utf8.UTFMax, len(s))]))
 		switch {
 		case r == utf8.RuneError && n == 1:

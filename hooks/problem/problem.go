@@ -1,5 +1,5 @@
-// Package problem is how the broker says no: the one table of wire codes with their meaning in HTTP and MQTT, and the
-// two JSON forms a refusal takes (RFC 9457 and the body of me/error).
+// Package problem defines the refusals of the broker. It has a table of codes with their meaning in HTTP and MQTT. It
+// also has the two JSON formats of a refusal: RFC 9457 and the payload of me/error.
 package problem
 
 import (
@@ -12,29 +12,31 @@ import (
 	"github.com/madang-chat/madang/hooks/limit"
 )
 
-// maxDetail bounds a detail in bytes. It may quote what a client sent and travels in a v5 reason string.
+// maxDetail is the maximal length of a detail in bytes. A detail may quote input of a client, and is sent as a v5
+// reason string.
 const maxDetail = 400
 
-// Problem is a refusal. It is immutable once it was handed on.
+// Problem is a refusal. It must not be changed after it was returned.
 type Problem struct {
 	Code       Code
 	Status     int           // HTTP status
-	Title      string        // what the code means, the same every time
-	Detail     string        // this case; a full sentence, or empty
-	RetryAfter time.Duration // 0 = not known
-	Limit      limit.Key     // the limit that is over, which the detail names
-	Suback     byte          // v5 SUBACK reason where the code's own is too coarse; 0 = the code's
+	Title      string        // meaning of the code, always the same
+	Detail     string        // a full sentence about this case, or empty
+	RetryAfter time.Duration // 0 = unknown
+	Limit      limit.Key     // the limit that was exceeded, which the detail names
+	Suback     byte          // v5 SUBACK reason, if that of the code is too general; 0 = that of the code
 }
 
 // New returns a refusal with the status and title of its code. The detail is a sentence about this case, formatted as
-// by fmt.Sprintf, or empty. What it quotes may come from a client: invalid UTF-8 and control characters are replaced and
-// an overlong detail is cut.
+// by fmt.Sprintf, or empty. It may quote input of a client: New replaces invalid UTF-8 and control characters, and
+// shortens a long detail.
 func New(code Code, detailFormat string, args ...any) *Problem {
 	m := code.meaning()
 	return &Problem{Code: code, Status: m.status, Title: m.title, Detail: clean(fmt.Sprintf(detailFormat, args...))}
 }
 
-// Over returns the refusal of a limit: New, with the key by which it is changed at the end of the detail.
+// Over returns the refusal for an exceeded limit. It is New with the configuration key of the limit at the end of the
+// detail.
 func Over(code Code, key limit.Key, detailFormat string, args ...any) *Problem {
 	p := New(code, detailFormat, args...)
 	if p.Detail == "" {
@@ -44,9 +46,10 @@ func Over(code Code, key limit.Key, detailFormat string, args ...any) *Problem {
 	return p
 }
 
-// SharedSubscription is the refusal of a $share filter: unsupported, with the reason code that MQTT v5 has for it.
+// SharedSubscription returns the refusal of a $share filter: unsupported, with the reason code of MQTT v5 for this
+// case.
 func SharedSubscription() *Problem {
-	p := New(Unsupported, "Shared subscriptions are not offered, since every reader of a room gets every message; "+
+	p := New(Unsupported, "Shared subscriptions are not offered for chat, since every reader of a room gets every message; "+
 		"subscribe without $share/.")
 	p.Suback = reasonNoShared
 	return p
@@ -62,14 +65,14 @@ func (p *Problem) After(d time.Duration) *Problem {
 // Error returns the code and the sentence.
 func (p *Problem) Error() string { return string(p.Code) + ": " + p.Sentence() }
 
-// Is makes errors.Is compare refusals by their code.
+// Is makes errors.Is compare refusals by code.
 func (p *Problem) Is(target error) bool {
-	q, ok := target.(*Problem) //nolint:errorlint // errors.Is unwraps; this compares one link of the chain.
+	q, ok := target.(*Problem) //nolint:errorlint // errors.Is unwraps; this compares one error of the chain.
 	return ok && q != nil && q.Code == p.Code
 }
 
-// Sentence is the most telling sentence there is: the detail, else the title. It is the v5 reason string and the title
-// in me/error, which has no detail.
+// Sentence returns the detail, or the title if there is no detail. It is the v5 reason string, and the title in
+// me/error, which has no detail.
 func (p *Problem) Sentence() string {
 	if p.Detail != "" {
 		return p.Detail
@@ -77,10 +80,10 @@ func (p *Problem) Sentence() string {
 	return p.Title
 }
 
-// Reason is the v5 reason code for PUBACK and PUBREC.
+// Reason returns the v5 reason code for PUBACK and PUBREC.
 func (p *Problem) Reason() byte { return p.Code.Reason() }
 
-// SubackReason is the v5 reason code for SUBACK.
+// SubackReason returns the v5 reason code for SUBACK.
 func (p *Problem) SubackReason() byte {
 	if p.Suback != 0 {
 		return p.Suback
@@ -88,7 +91,8 @@ func (p *Problem) SubackReason() byte {
 	return p.Code.SubackReason()
 }
 
-// RetryAfterSeconds is RetryAfter in whole seconds, rounded up; 0 = not known. It is also the Retry-After header.
+// RetryAfterSeconds returns RetryAfter in whole seconds, rounded up; 0 = unknown. It is also the value of the header
+// Retry-After.
 func (p *Problem) RetryAfterSeconds() int64 {
 	if p.RetryAfter <= 0 {
 		return 0
@@ -100,13 +104,13 @@ func (p *Problem) RetryAfterSeconds() int64 {
 	return s
 }
 
-// GetStatus is the HTTP status, as HTTP frameworks ask for it.
+// GetStatus returns the HTTP status. HTTP frameworks require this method.
 func (p *Problem) GetStatus() int { return p.Status }
 
-// ContentType returns the media type of MarshalJSON's form, whatever was negotiated.
+// ContentType returns the media type of MarshalJSON's output, whatever was negotiated.
 func (p *Problem) ContentType(string) string { return ContentType }
 
-// clean makes s fit for a reason string and a terminal.
+// clean makes s safe for a reason string and a terminal.
 func clean(s string) string {
 	bad := func(r rune) bool { return unicode.IsControl(r) || r == utf8.RuneError }
 	if strings.ContainsFunc(s, bad) || !utf8.ValidString(s) {

@@ -1,6 +1,6 @@
 package quota
 
-// Holders returns how many holders are remembered.
+// Holders returns the number of stored holders.
 func (q *Quotas) Holders() (n int) {
 	for i := range q.shards {
 		q.shards[i].mu.Lock()

@@ -1,5 +1,5 @@
-// Package quota bounds how much one user, one address or one room may take in a time. A quota is shared by all connections
-// and HTTP requests of its holder on this node; nothing of it is in the log.
+// Package quota limits the rate of messages and bytes per user, address or room. All connections and HTTP requests of a
+// holder on this node share one quota. Quotas are not stored in the log.
 package quota
 
 import (
@@ -15,30 +15,31 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 )
 
-// burst is for how many seconds' worth at once a holder that was quiet may send.
+// burst is how many seconds' worth of messages and bytes an idle holder may send at once.
 const burst = 4
 
-// kept is how many holders without a connection are remembered; above it those who have their full quota go.
+// kept is how many holders are remembered. Above it, holders without a connection and with their full quota are
+// removed.
 const kept = 10_000
 
-// shards spread the holders, so that connections do not wait for each other where they look one up.
+// shards is the number of locks for the holders, so that connections rarely wait for each other.
 const shards = 16
 
-// Limits of a holder; 0 = no limit.
+// Limits are the limits of each holder; 0 = no limit.
 type Limits struct {
 	Messages int   // per second
 	Bytes    int64 // per second
-	Largest  int64 // bytes that must be possible at once, whatever Bytes says: the largest message
+	Largest  int64 // size of the largest message, which must be possible whatever Bytes is
 
-	// What a refusal says: the limits' keys, and how its sentence begins, such as "A user sends at most".
+	// For refusals: the keys of the limits, and the beginning of the sentence, such as "A user sends at most".
 	MessagesKey, BytesKey limit.Key
 	Says                  string
 }
 
-// Name is who holds a quota: a user or a room of a namespace, or an address.
+// Name identifies the holder of a quota: a user or room in a namespace, or an address.
 type Name struct{ NS, Name string }
 
-// Quotas holds the quotas of a node. It is safe for concurrent use.
+// Quotas has the quotas of all holders on a node. It is safe for concurrent use.
 type Quotas struct {
 	limits atomic.Pointer[Limits]
 	began  time.Time
@@ -62,8 +63,8 @@ func New(l Limits) *Quotas {
 	return q
 }
 
-// Set changes the limits, for those who hold a quota too. Where they are others than before, everybody has the full quota: what
-// was used was used at another rate.
+// Set changes the limits, also for existing holders. If they differ from the old ones, every holder gets the full
+// quota, since earlier use was measured at another rate.
 func (q *Quotas) Set(l Limits) {
 	if old := q.limits.Swap(&l); *old == l {
 		return
@@ -79,7 +80,7 @@ func (q *Quotas) Set(l Limits) {
 	}
 }
 
-// Holder names whose quota a connection or a request uses: guests share that of their address.
+// Holder returns the name of the quota for an identity. Guests share the quota of their address.
 func Holder(id auth.Identity, addr netip.Addr) Name {
 	if id.Guest {
 		return Address(addr)
@@ -87,7 +88,8 @@ func Holder(id auth.Identity, addr netip.Addr) Name {
 	return Name{id.Namespace, id.User}
 }
 
-// Address names the quota of an address: an IPv4 address, or the /64 that one IPv6 customer has.
+// Address returns the name of the quota for an address. An IPv6 address counts as its /64, which is what one customer
+// usually gets.
 func Address(addr netip.Addr) Name {
 	addr = addr.Unmap().WithZone("")
 	if addr.Is6() {
@@ -97,19 +99,20 @@ func Address(addr netip.Addr) Name {
 	return Name{"", addr.String()}
 }
 
-// Quota is what one holder may send. A nil Quota has no limits.
+// Quota is the quota of one holder. A nil Quota has no limits.
 type Quota struct {
 	of    *Quotas
-	users atomic.Int32 // connections and requests that have it; raised under the shard's lock
+	users atomic.Int32 // connections and requests that use it; incremented under the shard's lock
 
 	messages, bytes bucket
 }
 
-// bucket says when it would be full again if nothing more were taken, in ns since Quotas.began. What is taken puts that
-// off; a bucket that is full is in the past.
+// bucket stores the time at which the bucket would be full again, in ns since Quotas.began. Each use moves that time
+// further into the future. For a full bucket it is in the past.
 type bucket struct{ until atomic.Int64 }
 
-// take puts the time off by cost, unless it would then be more than deep away: then it returns for how long to wait.
+// take moves the time forward by cost. If it would then be more than deep in the future, take changes nothing and
+// returns how long to wait.
 func (b *bucket) take(now, cost, deep int64) (wait int64) {
 	for {
 		old := b.until.Load()
@@ -123,7 +126,7 @@ func (b *bucket) take(now, cost, deep int64) (wait int64) {
 	}
 }
 
-// Of returns the holder's quota, nil of nil Quotas. Call Done when it is not needed any more.
+// Of returns the quota of a holder; nil if q is nil. The caller must call Done when it no longer needs the quota.
 func (q *Quotas) Of(holder Name) *Quota {
 	if q == nil {
 		return nil
@@ -143,7 +146,7 @@ func (q *Quotas) Of(holder Name) *Quota {
 	return h
 }
 
-// On reports whether there is any limit: for who looks a holder up for each message.
+// On reports whether any limit is set. It saves callers the lookup of a holder for each message.
 func (q *Quotas) On() bool {
 	if q == nil {
 		return false
@@ -152,10 +155,10 @@ func (q *Quotas) On() bool {
 	return l.Messages > 0 || l.Bytes > 0
 }
 
-// now is the time in ns, on a clock that never goes back.
+// now returns the time since began in ns. It never goes back.
 func (q *Quotas) now() int64 { return int64(clock.Since(q.began)) }
 
-// forget drops holders that are gone and have nothing to wait for: a new quota would be the same. s.mu is held.
+// forget removes unused holders with a full quota, since a new quota would be equal. s.mu must be held.
 func (s *shard) forget(now int64) {
 	for name, h := range s.holders {
 		if h.users.Load() == 0 && h.messages.until.Load() <= now && h.bytes.until.Load() <= now {
@@ -165,24 +168,24 @@ func (s *shard) forget(now int64) {
 	s.sweep = max(kept/shards, 2*len(s.holders))
 }
 
-// Done gives the quota back. What was used of it stays used.
+// Done releases the quota. The amount already used stays counted.
 func (h *Quota) Done() {
 	if h != nil {
 		h.users.Add(-1)
 	}
 }
 
-// Limited reports whether there is any limit.
+// Limited reports whether any limit is set.
 func (h *Quota) Limited() bool { return h != nil && h.of.On() }
 
-// Take asks to send one message of that many bytes. 0 means yes; otherwise nothing is taken, and asking again makes
-// sense after the time returned.
+// Take counts one message of that many bytes. It returns 0 if the message is allowed. Otherwise it counts nothing and
+// returns how long to wait before the next try.
 func (h *Quota) Take(bytes int) time.Duration {
 	wait, _ := h.take(bytes)
 	return wait
 }
 
-// Refuse is Take that returns the refusal, nil when there is none.
+// Refuse is Take, but returns the refusal, or nil if the message is allowed.
 func (h *Quota) Refuse(bytes int) *problem.Problem {
 	wait, inBytes := h.take(bytes)
 	if wait == 0 {
@@ -220,7 +223,7 @@ func (h *Quota) take(bytes int) (wait time.Duration, inBytes bool) {
 	return 0, false
 }
 
-// inTime is how long n bytes take at a rate, in ns. It may be off by a billionth, and never overflows.
+// inTime returns how long n bytes take at a rate, in ns. The error is at most a billionth, and it never overflows.
 func inTime(n, rate int64) int64 {
 	return n/rate*int64(time.Second) + int64(float64(n%rate)/float64(rate)*float64(time.Second))
 }

@@ -25,7 +25,7 @@ func TestMessages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := quota.New(quota.Limits{Messages: 10})
 		phone, laptop := q.Of(quota.Name{NS: "chat", Name: "alice"}), q.Of(quota.Name{NS: "chat", Name: "alice"})
-		for i := range 40 { // four seconds' worth at once, over both devices
+		for i := range 40 { // four seconds' worth at once, from both devices
 			device := phone
 			if i%2 == 0 {
 				device = laptop
@@ -60,7 +60,7 @@ func TestBytes(t *testing.T) {
 		if wait := q.Take(100); wait != time.Second {
 			t.Fatalf("wait %v, want 1s", wait)
 		}
-		// What bytes refused did not use up messages.
+		// Messages refused for their size do not count against the message limit.
 		time.Sleep(time.Second)
 		for i := range 1000 {
 			if wait := q.Take(0); wait != 0 {
@@ -70,7 +70,7 @@ func TestBytes(t *testing.T) {
 	})
 }
 
-// A holder that is gone costs no memory for long, and coming back does not refill a quota.
+// Unused holders are removed after some time. A holder that comes back does not get a new quota early.
 func TestForgetting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := quota.New(quota.Limits{Messages: 1})
@@ -90,7 +90,7 @@ func TestForgetting(t *testing.T) {
 	})
 }
 
-// New limits are for those who hold a quota too, who begin with a full one; the same ones change nothing.
+// New limits also apply to existing holders, who then get a full quota. Setting the same limits changes nothing.
 func TestSet(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := quota.Limits{Messages: 1, MessagesKey: limit.MessagesPerSecond, Says: "A user sends at most"}
@@ -118,7 +118,7 @@ func TestSet(t *testing.T) {
 	})
 }
 
-// IPv6 counts by what one customer has.
+// IPv6 addresses count by their /64.
 func TestAddress(t *testing.T) {
 	of := func(s string) quota.Name { return quota.Address(netip.MustParseAddr(s)) }
 	if of("2001:db8::1") != of("2001:db8::ffff:0:0:1") || of("2001:db8::1") == of("2001:db8:0:1::1") || of("::ffff:192.0.2.1") != of("192.0.2.1") {

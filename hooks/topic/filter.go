@@ -8,51 +8,51 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 )
 
-// Prefixes of a filter that are instructions or rights, not levels of a topic.
+// Prefixes of a filter that request a replay or special rights. They are not levels of a topic.
 const (
 	lastPrefix  = "$last/"
 	sincePrefix = "$since/"
 	allPrefix   = "$all/"
 )
 
-// Bounds of replay.
+// Limits of replay.
 const (
 	MaxLast = 1000
-	MaxSeq  = 1<<53 - 1 // also of n and ts: numbers every JSON reader holds exactly
+	MaxSeq  = 1<<53 - 1 // also for n and ts: the largest integer that every JSON parser reads exactly
 )
 
-// ReplayMode says what of the past a SUBSCRIBE asks for.
+// ReplayMode is the kind of replay that a SUBSCRIBE requests.
 type ReplayMode uint8
 
-// The modes.
+// Values of ReplayMode.
 const (
 	ReplayNone  ReplayMode = iota
 	ReplayLast             // the last Replay.Last entries of each room
-	ReplaySince            // everything after Replay.Since
+	ReplaySince            // all entries after Replay.Since
 )
 
-// Replay is an instruction of one SUBSCRIBE, not part of the subscription.
+// Replay is a request in one SUBSCRIBE. It is not part of the subscription.
 type Replay struct {
 	Mode  ReplayMode
 	Last  int    // 1..MaxLast
 	Since uint64 // 0..MaxSeq
 }
 
-// Filter is a parsed subscription. Two filters are the same subscription if their Raw is equal. A Filter is a value; it
-// may be compared and copied.
+// Filter is a parsed subscription filter. Two filters are the same subscription if their Raw is equal. Filters may be
+// compared and copied.
 type Filter struct {
-	Raw       string // without replay prefix: the subscription's identity; $all/ belongs to it
+	Raw       string // the filter without replay prefix, but with $all/; identifies the subscription
 	Replay    Replay
-	All       bool   // $all/: everything the namespace's admins and auditors may see
-	Namespace string // empty = a wildcard, which means the reader's own namespace
+	All       bool   // $all/: everything that admins and auditors of the namespace may read
+	Namespace string // empty = a wildcard, which stands for the reader's own namespace
 
 	pattern string // Raw without $all/
-	place   string // level 2, the place of a room or user; empty = a wildcard or absent
+	place   string // level 2, a room or user; empty = a wildcard or absent
 	reads   reads
 }
 
-// ParseFilter parses the filter of a SUBSCRIBE: a plain MQTT filter, $last/{n}/F, $since/{seq}/F or $all/F. The prefixes
-// do not nest. It checks form; Grant says whether the filter can match anything.
+// ParseFilter parses the filter of a SUBSCRIBE: a plain MQTT filter, $last/{n}/F, $since/{seq}/F or $all/F. The
+// prefixes cannot be combined. ParseFilter checks only the syntax; Grant checks whether the filter can match anything.
 func ParseFilter(s string) (Filter, *problem.Problem) {
 	switch {
 	case s == "":
@@ -81,7 +81,7 @@ func ParseFilter(s string) (Filter, *problem.Problem) {
 	return f, nil
 }
 
-// prefix takes a leading $last, $since or $all away and sets Raw, Replay and All.
+// prefix removes a leading $last, $since or $all and sets Raw, Replay and All.
 func (f *Filter) prefix(s string) *problem.Problem {
 	if p := refuseDollar(s); p != nil {
 		return p
@@ -115,7 +115,7 @@ func (f *Filter) prefix(s string) *problem.Problem {
 	return nil
 }
 
-// refuseDollar refuses the filters with a $ that mean nothing here.
+// refuseDollar refuses filters that begin with an unsupported $ level.
 func refuseDollar(s string) *problem.Problem {
 	first, _, _ := strings.Cut(s, "/")
 	switch first {
@@ -128,7 +128,7 @@ func refuseDollar(s string) *problem.Problem {
 	return problem.New(problem.Unsupported, "%q is not known; filters may begin with $last, $since, $all or $SYS.", cut(first))
 }
 
-// levels checks where the wildcards stand and finds what the filter can match.
+// levels checks the positions of the wildcards and determines which topics the filter can match.
 func (f *Filter) levels() *problem.Problem {
 	if n := strings.Count(f.pattern, "/") + 1; n > maxLevels {
 		return problem.New(problem.Limit, "The filter has %d levels; %d are allowed and no topic has as many.", n, maxLevels)
@@ -158,8 +158,8 @@ func (f *Filter) levels() *problem.Problem {
 	return nil
 }
 
-// ParseReplay parses the v5 user property of a SUBSCRIBE that asks for replay, or a prefix's parts: name is "last" or
-// "since".
+// ParseReplay parses a request for a replay, from the v5 user property of a SUBSCRIBE or a prefix of the filter. name
+// is "last" or "since".
 func ParseReplay(name, value string) (Replay, *problem.Problem) {
 	switch name {
 	case "last":
@@ -173,10 +173,10 @@ func ParseReplay(name, value string) (Replay, *problem.Problem) {
 		}
 		return Replay{}, problem.New(problem.BadPayload, "since takes the seq you have, 0 for none, not %q.", cut(value))
 	}
-	return Replay{}, problem.New(problem.BadPayload, "%q is no replay; last and since are.", cut(name))
+	return Replay{}, problem.New(problem.BadPayload, "A replay must be last or since, not %q.", cut(name))
 }
 
-// decimal parses digits and nothing else.
+// decimal parses a number that consists of digits only.
 func decimal(s string) (uint64, bool) {
 	if len(s) == 0 || len(s) > 16 {
 		return 0, false
@@ -194,8 +194,8 @@ func sinceNeedsRoom() *problem.Problem {
 	return problem.New(problem.BadPayload, "since needs a filter that names one room, an inbox or broadcast, as in $since/42/{ns}/rooms/{room}/#.")
 }
 
-// WithReplay returns f with the replay that a user property asks for, f itself if it asks for none. A different replay in the filter itself is a
-// contradiction and refused.
+// WithReplay returns f with the replay from a user property, or f itself if r requests none. It refuses r if the filter
+// requests a different replay.
 func (f Filter) WithReplay(r Replay) (Filter, *problem.Problem) {
 	if r.Mode == ReplayNone {
 		return f, nil
@@ -213,7 +213,7 @@ func (f Filter) WithReplay(r Replay) (Filter, *problem.Problem) {
 	return f, nil
 }
 
-// Identity returns the Raw of a filter of an UNSUBSCRIBE: the filter without a $last/{n}/ or $since/{seq}/, whatever
+// Identity returns the Raw for the filter of an UNSUBSCRIBE: the filter without $last/{n}/ or $since/{seq}/, whatever
 // the number is.
 func Identity(s string) string {
 	if !strings.HasPrefix(s, lastPrefix) && !strings.HasPrefix(s, sincePrefix) {
@@ -226,8 +226,8 @@ func Identity(s string) string {
 	return parts[2]
 }
 
-// oneLog reports whether the filter is about one log, in which a seq is a place: a room it names, the reader's inbox, the
-// broadcasts.
+// oneLog reports whether the filter covers a single log, so that a seq identifies an entry. That is a named room, the
+// reader's inbox or the broadcasts.
 func (f Filter) oneLog() bool {
 	if _, named := f.Room(); named {
 		return true
@@ -235,8 +235,8 @@ func (f Filter) oneLog() bool {
 	return f.reads == readsInbox || f.reads == readsInbox|readsPresence || f.reads == readsBroadcast
 }
 
-// Room returns the room the filter names. It is false where a wildcard stands at the room's place, and where the filter
-// can match nothing of a room.
+// Room returns the room that the filter names. named is false if the filter has a wildcard for the room, or matches no
+// topics of rooms.
 func (f Filter) Room() (room string, named bool) {
 	if f.reads&readsRoom == 0 || f.place == "" {
 		return "", false
@@ -244,20 +244,20 @@ func (f Filter) Room() (room string, named bool) {
 	return f.place, true
 }
 
-// JoinedRooms reports whether the filter covers the rooms its reader has joined, now and later: a wildcard at the
-// room's place. With $all/ it means every room instead, see AllRooms.
+// JoinedRooms reports whether the filter covers all rooms that its reader has joined or will join, by a wildcard for
+// the room. With $all/ the filter covers every room instead; see AllRooms.
 func (f Filter) JoinedRooms() bool { return !f.All && f.wildRoom() }
 
-// Broadcasts reports whether the filter covers what goes to everybody.
+// Broadcasts reports whether the filter covers broadcasts.
 func (f Filter) Broadcasts() bool { return f.reads&readsBroadcast != 0 }
 
-// AllRooms reports whether the filter covers every room of the namespace: $all/ and a wildcard at the room's place.
+// AllRooms reports whether the filter covers every room of the namespace, by $all/ and a wildcard for the room.
 func (f Filter) AllRooms() bool { return f.All && f.wildRoom() }
 
 func (f Filter) wildRoom() bool { return f.reads&readsRoom != 0 && f.place == "" }
 
-// HasMessages reports whether the filter can match msg topics of rooms, and so needs a cursor on their logs.
+// HasMessages reports whether the filter can match messages of rooms, and therefore needs cursors for their logs.
 func (f Filter) HasMessages() bool { return f.reads&readsMsg != 0 }
 
-// InNamespace reports whether the filter, held by a reader of namespace ns, is about ns.
+// InNamespace reports whether a filter of a reader in namespace ns is for topics of ns.
 func (f Filter) InNamespace(ns string) bool { return f.Namespace == "" || f.Namespace == ns }

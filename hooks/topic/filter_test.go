@@ -241,7 +241,7 @@ func TestGrant(t *testing.T) {
 		{"chat/rooms/lobby/#", guest, ""},
 		{"chat/rooms/lobby/receipts", guest, problem.Forbidden},
 		{"chat/rooms/+/msg/#", guest, problem.Forbidden},
-		{"#", guest, ""}, // me
+		{"#", guest, ""}, // matches topics below me
 		{"chat/me/#", guest, ""},
 		{"chat/broadcast/#", guest, problem.Forbidden},
 		{"chat/users/+/presence", guest, problem.Forbidden},
@@ -256,7 +256,7 @@ func TestGrant(t *testing.T) {
 	}
 }
 
-// A filter is granted to a user exactly if some readable topic matches it.
+// A filter is granted to a user if and only if it matches a readable topic.
 func TestGrantAgreesWithMatch(t *testing.T) {
 	r := Reader{Namespace: "chat", User: "bob"}
 	rapid.Check(t, func(t *rapid.T) {
@@ -282,7 +282,7 @@ func TestGrantAgreesWithMatch(t *testing.T) {
 				}
 			}
 		}
-		for _, name := range []string{MeReply, MeAck, MeError, MeSync, MeRead} {
+		for _, name := range []string{MeReply, MeAck, MeError, MeSync, MeRead, MeRooms, MeSettings, MeSignal} {
 			matches = matches || f.Match(MeTopic("chat", name))
 		}
 		matches = matches || f.Match(UserTopic("chat", "bob", Inbox))
@@ -295,7 +295,7 @@ func TestGrantAgreesWithMatch(t *testing.T) {
 	})
 }
 
-// hasOddLevel reports whether a level is outside the small alphabet that the enumeration above covers for every place.
+// hasOddLevel reports whether a level is outside the small alphabet of the enumeration above.
 func hasOddLevel(filter string) bool {
 	for i, l := range strings.Split(filter, "/") {
 		switch l {
@@ -315,6 +315,7 @@ func FuzzParseFilter(f *testing.F) {
 	} {
 		f.Add(s, "chat/rooms/general/msg/text")
 	}
+	f.Add("+/+/+", "chat/me/#")
 	f.Fuzz(func(t *testing.T, s, topic string) {
 		got, p := ParseFilter(s)
 		if p != nil {
@@ -333,7 +334,8 @@ func FuzzParseFilter(f *testing.F) {
 		if strings.Contains(topic, "\x00") {
 			return
 		}
-		if got.Match(topic) != naiveMatch(strings.TrimPrefix(got.Raw, "$all/"), topic) {
+		isFilter := strings.Contains("/"+topic+"/", "/#/") // no topic has the level #, and + does not match it
+		if !isFilter && got.Match(topic) != naiveMatch(strings.TrimPrefix(got.Raw, "$all/"), topic) {
 			t.Fatalf("%q matches %q: %v", s, topic, got.Match(topic))
 		}
 		for _, r := range []Reader{{Namespace: "chat", User: "a"}, {Namespace: "chat", User: "guest~1", Guest: true}} {

@@ -7,7 +7,7 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 )
 
-// reads is the set of readable topics a filter can match.
+// reads is a set of readable topics that a filter can match.
 type reads uint16
 
 const (
@@ -25,7 +25,7 @@ const (
 	readsRoom = readsMsg | readsLive | readsState | readsRoomValue | readsReceipts
 )
 
-// form is the grammar of one readable topic after its namespace, one check per level.
+// form is the syntax of a readable topic after its namespace, with one check per level.
 type form struct {
 	reads  reads
 	levels []func(string) bool
@@ -37,7 +37,7 @@ func is(names ...string) func(string) bool {
 	}
 }
 
-// forms is the "who reads" column of the contract, but for $SYS.
+// forms has all readable topics except $SYS.
 var forms = []form{
 	{readsMsg, []func(string) bool{is("rooms"), IsRoom, is("msg"), ValidType}},
 	{readsLive, []func(string) bool{is("rooms"), IsRoom, is("live"), ValidType, IsSender}},
@@ -47,10 +47,10 @@ var forms = []form{
 	{readsInbox, []func(string) bool{is("users"), IsSender, is(Inbox)}},
 	{readsPresence, []func(string) bool{is("users"), IsSender, is(Presence)}},
 	{readsBroadcast, []func(string) bool{is("broadcast"), ValidType}},
-	{readsMe, []func(string) bool{is("me"), is(MeReply, MeAck, MeError, MeSync, MeRead)}},
+	{readsMe, []func(string) bool{is("me"), is(MeReply, MeAck, MeError, MeSync, MeRead, MeRooms, MeSettings, MeSignal)}},
 }
 
-// readable finds what a well-formed pattern can match for anybody at all.
+// readable returns which topics a well-formed pattern can match, whoever the reader is.
 func readable(pattern string) reads {
 	w := walk{pattern}
 	ns, _ := w.next()
@@ -71,7 +71,7 @@ func readable(pattern string) reads {
 	return all
 }
 
-// meets reports whether some topic of the form matches the rest of the pattern.
+// meets reports whether the rest of the pattern matches any topic of this form.
 func (f form) meets(w walk) bool {
 	for _, valid := range f.levels {
 		want, more := w.next()
@@ -89,16 +89,16 @@ func (f form) meets(w walk) bool {
 	return !more || want == "#"
 }
 
-// Reader is what a grant depends on and does not change while the reader is connected.
+// Reader has the properties of a reader that do not change while it is connected.
 type Reader struct {
 	Namespace string
 	User      string
-	Guest     bool // joins nothing, has no inbox and no contacts
+	Guest     bool // cannot join rooms, and has no inbox and no contacts
 	Audit     bool // admin or auditor of the namespace: may use $all/
 	SYS       bool // admin of the default namespace: may read $SYS
 }
 
-// CanMatch reports whether the filter can ever match something r may read.
+// CanMatch reports whether the filter can ever match a topic that r may read.
 func (f Filter) CanMatch(r Reader) bool {
 	if f.reads&readsSys != 0 {
 		return r.SYS
@@ -126,9 +126,9 @@ func (f Filter) CanMatch(r Reader) bool {
 	return can != 0
 }
 
-// Grant returns nil if the filter can ever match something r may read, else why it cannot. What changes while r is
-// connected is not asked here: a room may be made, joined and left, and a subscription sleeps and wakes with it. The one
-// exception is the caller's: a guest is refused a room that does not exist.
+// Grant returns nil if the filter can ever match a topic that r may read, else the reason why not. It ignores what may
+// change while r is connected: rooms can be created, joined and left, and the subscription delivers accordingly. The
+// caller additionally refuses a guest whose filter names a room that does not exist.
 func (f Filter) Grant(r Reader) *problem.Problem {
 	if f.CanMatch(r) {
 		return nil
@@ -154,7 +154,7 @@ func (f Filter) Grant(r Reader) *problem.Problem {
 	return problem.New(problem.Forbidden, "A direct room is read by its two users only.")
 }
 
-// unreadable explains a filter that matches nothing for anybody.
+// unreadable explains why a filter can match no readable topic.
 func (f Filter) unreadable() *problem.Problem {
 	w := walk{f.pattern}
 	_, _ = w.next()
@@ -163,7 +163,7 @@ func (f Filter) unreadable() *problem.Problem {
 	switch area {
 	case "rooms", "+":
 		if area == "rooms" && ok && place != "+" && place != "#" && !IsRoom(place) {
-			return badRoom(place)
+			return BadRoom(place)
 		}
 		verb, _ := w.next()
 		switch verb {
@@ -178,7 +178,7 @@ func (f Filter) unreadable() *problem.Problem {
 		}
 		return problem.New(problem.NotFound, "No topic of a user matches this; there are users/{user}/inbox and presence.")
 	case "me":
-		return problem.New(problem.NotFound, "No topic under me matches this; there are reply, ack, error, sync and read.")
+		return problem.New(problem.NotFound, "No topic under me matches this; there are reply, ack, error, sync, read, rooms, settings and signal.")
 	case "broadcast":
 		return problem.New(problem.NotFound, "Broadcasts arrive on {ns}/broadcast/{type}; subscribe to {ns}/broadcast/#.")
 	}

@@ -5,13 +5,13 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 )
 
-// Held are the filters of one session, under a limit. It is not safe for concurrent use: it belongs to whoever reads the
-// session's packets, so that filters of one SUBSCRIBE count against each other before any of them is in effect.
+// Held is the set of a session's filters, with a limit. It is not safe for concurrent use. It belongs to the goroutine
+// that reads the session's packets, so that the filters of one SUBSCRIBE count before any of them takes effect.
 type Held struct {
 	raw map[string]struct{}
 }
 
-// NewHeld returns a session's filters, to begin with those that a stored session has.
+// NewHeld returns the set of filters of a session, beginning with those that are stored.
 func NewHeld(raw ...string) *Held {
 	h := &Held{raw: make(map[string]struct{}, len(raw))}
 	for _, r := range raw {
@@ -20,8 +20,8 @@ func NewHeld(raw ...string) *Held {
 	return h
 }
 
-// Add takes a filter in that may be granted, or says why the session can hold no more. Subscribing again to a filter that
-// is held, in any of its forms, changes nothing here. most is how many there may be, 0 = any number.
+// Add adds a filter, or returns a refusal if the session has reached the limit. It changes nothing if the session
+// already has the filter, with or without a replay. most is the maximal number of filters, 0 = no limit.
 func (h *Held) Add(f Filter, most int) *problem.Problem {
 	if _, again := h.raw[f.Raw]; again {
 		return nil
@@ -33,8 +33,8 @@ func (h *Held) Add(f Filter, most int) *problem.Problem {
 	return nil
 }
 
-// Remove takes out the filter of an UNSUBSCRIBE, in any of its forms, or one whose subscription did not come about.
+// Remove removes the filter of an UNSUBSCRIBE, with or without a replay prefix, or a filter whose subscription failed.
 func (h *Held) Remove(s string) { delete(h.raw, Identity(s)) }
 
-// Len is the number of filters held.
+// Len returns the number of filters.
 func (h *Held) Len() int { return len(h.raw) }

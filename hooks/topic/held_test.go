@@ -23,15 +23,15 @@ func TestHeld(t *testing.T) {
 		filter string
 		want   problem.Code
 	}{
-		{"chat/rooms/a/#", ""},             // held from before
+		{"chat/rooms/a/#", ""},             // already in the set
 		{"$last/5/chat/rooms/a/#", ""},     // the same subscription
 		{"chat/rooms/b/#", ""},             // second
 		{"chat/rooms/+/msg/+", ""},         // third
-		{"chat/rooms/c/#", problem.Limit},  // several new ones of one SUBSCRIBE
-		{"chat/rooms/d/#", problem.Limit},  // count against each other
-		{"$since/7/chat/rooms/b/#", ""},    // also at the limit
-		{"chat/rooms/b/msg/#", "limit"},    // another filter
-		{"$last/1/chat/rooms/+/msg/+", ""}, // again
+		{"chat/rooms/c/#", problem.Limit},  // several new filters of one SUBSCRIBE
+		{"chat/rooms/d/#", problem.Limit},  // count before they take effect
+		{"$since/7/chat/rooms/b/#", ""},    // allowed at the limit
+		{"chat/rooms/b/msg/#", "limit"},    // a different filter
+		{"$last/1/chat/rooms/+/msg/+", ""}, // already in the set
 	} {
 		if got := add(c.filter); got != c.want {
 			t.Errorf("%s: %q, want %q", c.filter, got, c.want)

@@ -1,11 +1,15 @@
 package topic
 
-import "strings"
+import (
+	"strings"
 
-// done marks a walk that has given its last level; it cannot be a rest, for no topic holds NUL.
+	"github.com/madang-chat/madang/internal/wildcard"
+)
+
+// done marks a walk that has returned its last level. It cannot be part of a topic, because topics contain no NUL.
 const done = "\x00"
 
-// walk gives the levels of a topic or filter one after the other.
+// walk iterates over the levels of a topic or filter.
 type walk struct{ rest string }
 
 func (w *walk) next() (level string, ok bool) {
@@ -20,31 +24,11 @@ func (w *walk) next() (level string, ok bool) {
 	return level, true
 }
 
-// Match reports whether the filter matches the topic, by the rules of MQTT alone: + is one level, # the level above and
-// everything below, and neither stands for a first level that begins with $.
-func (f Filter) Match(topic string) bool {
-	t, p := walk{topic}, walk{f.pattern}
-	dollar := strings.HasPrefix(topic, "$")
-	for first := true; ; first = false {
-		want, more := p.next()
-		if more && want == "#" {
-			return !first || !dollar
-		}
-		level, ok := t.next()
-		if !ok || !more {
-			return !ok && !more
-		}
-		if want == "+" {
-			if first && dollar {
-				return false
-			}
-		} else if want != level {
-			return false
-		}
-	}
-}
+// Match reports whether the filter matches the topic by the rules of MQTT. + stands for one level, and # for its parent
+// level and everything below. Neither matches a first level that begins with $.
+func (f Filter) Match(topic string) bool { return wildcard.Match(f.pattern, topic) }
 
-// matchLevels is Match of a topic given by its levels, which do not begin with $.
+// matchLevels is Match for the levels of a topic that does not begin with $.
 func matchLevels(pattern string, levels ...string) bool {
 	p := walk{pattern}
 	for _, level := range levels {
@@ -63,8 +47,8 @@ func matchLevels(pattern string, levels ...string) bool {
 	return !more || want == "#"
 }
 
-// The matchers below are Match of the topic that the builder of the same name makes from valid names, without making it.
-// A wildcard namespace matches any: the caller asks only about the reader's own.
+// The matchers below are equal to Match with the topic of the corresponding builder function, without building the
+// topic. Names must be valid. A wildcard for the namespace matches any, so callers must pass only the reader's own.
 
 // MatchMsg reports whether the filter matches messages of that type in that room.
 func (f Filter) MatchMsg(ns, room, typ string) bool {
@@ -102,8 +86,8 @@ func (f Filter) MatchBroadcast(ns, typ string) bool {
 // ReadsBroadcasts reports whether the filter can match broadcasts.
 func (f Filter) ReadsBroadcasts() bool { return f.reads&readsBroadcast != 0 }
 
-// MatchMe reports whether the filter matches MeReply, MeAck, MeError, MeSync or MeRead of its holder, whose namespace is
-// the filter's own or it would not have been granted.
+// MatchMe reports whether the filter matches a topic of its reader, such as MeReply. It does not check the namespace,
+// since a filter for another namespace is never granted.
 func (f Filter) MatchMe(name string) bool {
 	return f.reads&readsMe != 0 && matchLevels(f.pattern, f.Namespace, "me", name)
 }

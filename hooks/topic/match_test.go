@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// naiveMatch is MQTT's matching as a regular expression, for comparison.
+// naiveMatch implements MQTT's matching with a regular expression, for comparison.
 func naiveMatch(filter, topic string) bool {
 	if strings.HasPrefix(topic, "$") && (strings.HasPrefix(filter, "+") || strings.HasPrefix(filter, "#")) {
 		return false
@@ -93,7 +93,7 @@ func TestMatchAgreesWithNaive(t *testing.T) {
 	})
 }
 
-// related draws a filter near the topic, so that about half of them match.
+// related draws a filter similar to the topic, so that about half of them match.
 func related(t *rapid.T, topic string) string {
 	levels := strings.Split(topic, "/")
 	for i := range levels {
@@ -112,7 +112,7 @@ func related(t *rapid.T, topic string) string {
 func TestMatchersAgreeWithMatch(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		ns, room, typ, user := nsGen.Draw(t, "ns"), nameGen.Draw(t, "room"), nameGen.Draw(t, "type"), userGen.Draw(t, "user")
-		me := rapid.SampledFrom([]string{MeReply, MeAck, MeError, MeSync, MeRead}).Draw(t, "me")
+		me := rapid.SampledFrom([]string{MeReply, MeAck, MeError, MeSync, MeRead, MeRooms, MeSettings, MeSignal}).Draw(t, "me")
 		value := rapid.SampledFrom([]string{Meta, Head, Presence, Receipts, Occupancy, Tally}).Draw(t, "value")
 		mine := rapid.SampledFrom([]string{Inbox, Presence}).Draw(t, "mine")
 		topics := []string{

@@ -5,7 +5,7 @@ import (
 	"unicode/utf8"
 )
 
-// DefaultNamespace is the namespace of a login that names none.
+// DefaultNamespace is the namespace of a login without a namespace.
 const DefaultNamespace = "chat"
 
 // Lengths of names, in bytes.
@@ -17,14 +17,14 @@ const (
 	MaxClientID  = 128
 )
 
-// Prefixes of the names only the broker gives. No name a person may choose holds a '~'.
+// Prefixes of names that only the broker assigns. Users cannot choose names with '~'.
 const (
 	directPrefix  = "dm~"
 	guestPrefix   = "guest~"
 	servicePrefix = "svc~"
 )
 
-// class says in which names a byte may stand.
+// class is a set of names in which a byte is allowed.
 type class uint8
 
 const (
@@ -32,7 +32,8 @@ const (
 	inName       // rooms, types, namespaces
 )
 
-// classes is indexed by byte: [A-Za-z0-9._:@|=-] for users, [A-Za-z0-9._:-] for the rest.
+// classes is indexed by byte: [A-Za-z0-9._:@
+// =-] for users, [A-Za-z0-9._:-] for all other names.
 var classes = func() (t [256]class) {
 	for b := range t {
 		switch c := byte(b); {
@@ -57,31 +58,35 @@ func made(s string, of class, maxLen int) bool {
 	return true
 }
 
-// ValidUser reports whether s may be a user's name: [A-Za-z0-9._:@|=-]{1,60}.
+// ValidUser reports whether s is a valid user name: [A-Za-z0-9._:@
+// =-]{1,60}.
 func ValidUser(s string) bool { return made(s, inUser, MaxUser) }
 
-// ValidRoom reports whether people may name a room s: [A-Za-z0-9._:-]{1,128}. Direct rooms, which the broker names, are
-// not among them; see IsRoom.
+// ValidRoom reports whether users may choose s as the id of a room: [A-Za-z0-9._:-]{1,128}. It is false for direct
+// rooms, whose ids the broker assigns; see IsRoom.
 func ValidRoom(s string) bool { return made(s, inName, MaxRoom) }
 
-// MayName reports whether a new room may be named s: what ValidRoom allows, but for the two names that a path has a meaning of
-// its own for, so that clients take them out of a URL. A room that has one keeps it.
-func MayName(s string) bool { return ValidRoom(s) && s != "." && s != ".." }
+// MayName reports whether a new room may have the id s. It is ValidRoom except for names that URLs cannot have. Existing
+// rooms with such an id keep it.
+func MayName(s string) bool { return ValidRoom(s) && !IsDots(s) }
 
-// ValidType reports whether s may be a message type, a state key, or the name of a live topic or a cheer:
+// IsDots reports whether s is "." or "..". Clients remove these from the path of a URL.
+func IsDots(s string) bool { return s == "." || s == ".." }
+
+// ValidType reports whether s is a valid message type, state key, or name of a live value or cheer:
 // [A-Za-z0-9._:-]{1,128}.
 func ValidType(s string) bool { return made(s, inName, MaxType) }
 
-// ValidNamespace reports whether s may name a namespace: [A-Za-z0-9._:-]{1,60}.
+// ValidNamespace reports whether s is a valid namespace: [A-Za-z0-9._:-]{1,60}.
 func ValidNamespace(s string) bool { return made(s, inName, MaxNamespace) }
 
-// ValidClientID reports whether s may be a client id: UTF-8 up to 128 bytes without NUL. The empty id is valid; the
-// broker then makes one up.
+// ValidClientID reports whether s is a valid client id: UTF-8 of up to 128 bytes without NUL. The empty id is valid;
+// the broker then assigns one.
 func ValidClientID(s string) bool {
 	return len(s) <= MaxClientID && utf8.ValidString(s) && strings.IndexByte(s, 0) < 0
 }
 
-// IsRoom reports whether a room may have the id s: a room people named or a direct room.
+// IsRoom reports whether s is a valid room id, including direct rooms.
 func IsRoom(s string) bool {
 	if ValidRoom(s) {
 		return true
@@ -96,7 +101,7 @@ func IsDirect(s string) bool {
 	return ok
 }
 
-// IsGuest reports whether s is a guest's name, guest~x.
+// IsGuest reports whether s is the name of a guest, guest~x.
 func IsGuest(s string) bool {
 	x, ok := strings.CutPrefix(s, guestPrefix)
 	return ok && ValidUser(x)
@@ -108,11 +113,11 @@ func IsService(s string) bool {
 	return ok && ValidUser(x)
 }
 
-// IsSender reports whether s can stand in a message's from.user: a user, a guest or a service key.
+// IsSender reports whether s can be a message's from.user: a user, a guest or a service key.
 func IsSender(s string) bool { return ValidUser(s) || IsGuest(s) || IsService(s) }
 
-// DirectRoom returns the id of the room of two users, the same whoever asks: dm~{a}~{b} in byte order. It is a valid id
-// if a and b are two different valid users.
+// DirectRoom returns the id of the direct room of two users: dm~{a}~{b} in byte order, whatever the order of the
+// arguments. The id is valid if a and b are two different valid users.
 func DirectRoom(a, b string) string {
 	if b < a {
 		a, b = b, a
@@ -120,11 +125,14 @@ func DirectRoom(a, b string) string {
 	return directPrefix + a + "~" + b
 }
 
-// AfterDirect stands, in byte order, after all direct rooms and before whatever follows them.
-const AfterDirect = "dm\x7f"
+// In byte order, all direct rooms and few other ids stand between BeforeDirect and AfterDirect.
+const (
+	BeforeDirect = "dm"
+	AfterDirect  = "dm\x7f"
+)
 
-// SplitDirect returns the two users of a direct room, a before b in byte order. It is false for any other id, also for
-// one with the users in the wrong order: a direct room has one id only.
+// SplitDirect returns the two users of a direct room, a before b in byte order. ok is false for any other id. That
+// includes an id with the users in the wrong order, since a direct room has only one id.
 func SplitDirect(room string) (a, b string, ok bool) {
 	rest, ok := strings.CutPrefix(room, directPrefix)
 	if !ok {
@@ -137,13 +145,13 @@ func SplitDirect(room string) (a, b string, ok bool) {
 	return a, b, true
 }
 
-// InDirect reports whether user is one of the two of the direct room.
+// InDirect reports whether user is one of the two users of the direct room.
 func InDirect(room, user string) bool {
 	a, b, ok := SplitDirect(room)
 	return ok && (user == a || user == b)
 }
 
-// SplitLogin takes an MQTT or HTTP login apart: "ns/user", or "user" in the default namespace. It checks nothing else.
+// SplitLogin splits a login, "ns/user" or "user" in the default namespace. It does not validate the parts.
 func SplitLogin(login string) (ns, user string) {
 	if ns, user, ok := strings.Cut(login, "/"); ok {
 		return ns, user

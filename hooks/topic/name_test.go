@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// userGen and nameGen draw names that are valid by the contract's own expressions.
+// userGen, nameGen and nsGen draw valid names.
 var (
 	userGen = rapid.StringMatching(`[A-Za-z0-9._:@|=-]{1,60}`)
 	nameGen = rapid.StringMatching(`[A-Za-z0-9._:-]{1,128}`)

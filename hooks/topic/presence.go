@@ -1,11 +1,11 @@
 package topic
 
-// ReadsContent reports whether the filter takes what is said in rooms: messages, live values or state. Whoever holds such a
-// filter on a room is there; one who watches its meta, head, presence, occupancy, tally or receipts looks on from outside.
+// ReadsContent reports whether the filter covers messages, live values or state of rooms. A user with such a filter is
+// present in the room. A user who only reads meta, head, presence, occupancy, tally or receipts is not.
 func (f Filter) ReadsContent() bool { return f.reads&(readsMsg|readsLive|readsState) != 0 }
 
-// ReadsPresence reports whether the filter takes the presence of users, and whose: "" stands for those the reader knows,
-// where the filter has a wildcard at the place of the user.
+// ReadsPresence reports whether the filter covers the presence of users. user is the user it names. "" stands for a
+// wildcard, which covers the users whom the reader knows.
 func (f Filter) ReadsPresence() (user string, reads bool) {
 	return f.place, f.reads&readsPresence != 0
 }

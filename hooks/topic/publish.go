@@ -7,12 +7,12 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 )
 
-// Kind says what a published topic asks for.
+// Kind is the operation that a published topic requests.
 type Kind uint8
 
-// The kinds. Unknown, Reserved and Plain come only together with a refusal.
+// Kinds, with the fields of Publish that they set. Unknown, Reserved and Plain occur only with a refusal.
 const (
-	Unknown   Kind = iota // no topic of the contract, or a malformed name in one
+	Unknown   Kind = iota // not a topic of the API, or with an invalid name
 	Send                  // Room, Type
 	Live                  // Room, Name, User
 	State                 // Room, Key
@@ -21,15 +21,15 @@ const (
 	UserSend              // User, Type: the direct room of the sender and User
 	Broadcast             // Type
 	RPC                   // Method
-	Reserved              // a topic only the broker writes
-	Plain                 // outside the contract, kept for plain MQTT
+	Reserved              // a topic that only the broker publishes to
+	Plain                 // outside the topics of the API
 )
 
 var kindNames = [...]string{
 	"unknown", "send", "live", "state", "read", "cheer", "user_send", "broadcast", "rpc", "reserved", "plain",
 }
 
-// String names the kind, as metrics and logs do.
+// String returns the name of the kind for metrics and logs.
 func (k Kind) String() string {
 	if int(k) < len(kindNames) {
 		return kindNames[k]
@@ -37,26 +37,26 @@ func (k Kind) String() string {
 	return kindNames[Unknown]
 }
 
-// Publish is a topic a client publishes to, taken apart. Its strings are parts of the topic.
+// Publish is a parsed topic of a PUBLISH. Its strings alias the topic.
 type Publish struct {
 	Kind      Kind
 	Namespace string // set for every kind but Unknown and Plain
 	Room      string // a valid room id, direct rooms included
-	Type      string // DefaultType if the topic names none
+	Type      string // DefaultType if the topic has none
 	Name      string // of a live value or a cheer
-	User      string // of a live value or a direct message, as the topic says; the rules compare it with who publishes
+	User      string // of a live value or a direct message; the caller must compare it with the publisher
 	Key       string // of a state value
 	Method    string // of a call
 }
 
-// ParsePublish takes the topic of a PUBLISH apart and refuses what nobody may write to:
+// ParsePublish parses the topic of a PUBLISH. It refuses topics to which no client may publish:
 //
-//   - not_found: a malformed name or no topic of the contract, since nothing can ever be there
-//   - forbidden: a topic the broker writes; the detail says where to write instead
+//   - not_found: an invalid name or an unknown topic, which can never exist
+//   - forbidden: a topic that only the broker publishes to; the detail names the topic to use instead
 //   - unsupported: a topic outside rooms, users, me and broadcast
-//   - bad_payload: no MQTT topic name at all
+//   - bad_payload: not a valid MQTT topic name
 //
-// It allocates nothing when it accepts. With a refusal only Kind is meaningful.
+// It does not allocate when it accepts a topic. With a refusal only Kind is set.
 func ParsePublish(t string) (Publish, *problem.Problem) {
 	if p := checkTopic(t); p != nil {
 		return Publish{}, p
@@ -78,7 +78,7 @@ func ParsePublish(t string) (Publish, *problem.Problem) {
 	return parse(ns, rest)
 }
 
-// checkTopic repeats what the codec must have checked, for callers that have none.
+// checkTopic repeats the checks of the MQTT codec, for callers without one.
 func checkTopic(t string) *problem.Problem {
 	switch {
 	case t == "":
@@ -102,7 +102,7 @@ func dollar(t string) (Publish, *problem.Problem) {
 		"Topics that begin with $ are not for publishing; write to {ns}/rooms/{room}/send.")
 }
 
-// areaOf returns what parses the levels after {ns}/{area}/, nil for an area outside the contract.
+// areaOf returns the parser for the levels after {ns}/{area}/, or nil for an unknown area.
 func areaOf(area string) func(ns, rest string) (Publish, *problem.Problem) {
 	switch area {
 	case "rooms":
@@ -120,7 +120,7 @@ func areaOf(area string) func(ns, rest string) (Publish, *problem.Problem) {
 func parseRooms(ns, rest string) (Publish, *problem.Problem) {
 	room, rest, _ := strings.Cut(rest, "/")
 	if !IsRoom(room) {
-		return Publish{}, badRoom(room)
+		return Publish{}, BadRoom(room)
 	}
 	verb, arg, more := strings.Cut(rest, "/")
 	p := Publish{Namespace: ns, Room: room}
@@ -234,11 +234,21 @@ func parseMe(ns, rest string) (Publish, *problem.Problem) {
 	case MeRead:
 		return Publish{Kind: Reserved, Namespace: ns}, problem.New(problem.Forbidden,
 			"The broker alone writes me/read; write your read mark to %s/rooms/{room}/read instead.", ns)
+	case MeRooms:
+		return Publish{Kind: Reserved, Namespace: ns}, problem.New(problem.Forbidden,
+			"The broker alone writes me/rooms; the calls room.join, room.leave and room.set change it (%s/me/rpc/{method}).", ns)
+	case MeSettings:
+		return Publish{Kind: Reserved, Namespace: ns}, problem.New(problem.Forbidden,
+			"The broker alone writes me/settings; the call settings.set changes them (%s/me/rpc/settings.set).", ns)
+	case MeSignal:
+		return Publish{Kind: Reserved, Namespace: ns}, problem.New(problem.Forbidden,
+			"The broker alone writes me/signal; the call signal sends one (%s/me/rpc/signal).", ns)
 	}
 	return Publish{}, problem.New(problem.NotFound, "There is no such topic under me; calls go to %s/me/rpc/{method}.", ns)
 }
 
-func badRoom(room string) *problem.Problem {
+// BadRoom returns the refusal for an id that IsRoom refuses.
+func BadRoom(room string) *problem.Problem {
 	if rest, ok := strings.CutPrefix(room, directPrefix); ok {
 		a, b, _ := strings.Cut(rest, "~")
 		if a > b && ValidUser(a) && ValidUser(b) {
@@ -247,20 +257,20 @@ func badRoom(room string) *problem.Problem {
 		return problem.New(problem.NotFound, "A direct room is dm~{a}~{b} with two different users in byte order.")
 	}
 	return problem.New(problem.NotFound,
-		"%q is no room: 1-%d characters of A-Z a-z 0-9 . _ : - are.", cut(room), MaxRoom)
+		"%q is not a valid room: use 1-%d characters of A-Z a-z 0-9 . _ : -", cut(room), MaxRoom)
 }
 
 func badUser(user string) *problem.Problem {
 	return problem.New(problem.NotFound,
-		"%q is no user: 1-%d characters of A-Z a-z 0-9 . _ : @ | = - are.", cut(user), MaxUser)
+		"%q is not a valid user: use 1-%d characters of A-Z a-z 0-9 . _ : @ | = -", cut(user), MaxUser)
 }
 
 func badName(what, name string) *problem.Problem {
 	return problem.New(problem.NotFound,
-		"%q is no %s: 1-%d characters of A-Z a-z 0-9 . _ : - are.", cut(name), what, MaxType)
+		"%q is not a valid %s: use 1-%d characters of A-Z a-z 0-9 . _ : -", cut(name), what, MaxType)
 }
 
-// cut shortens a name for quoting.
+// cut shortens a name for an error text.
 func cut(s string) string {
 	const most = 40
 	if len(s) <= most {

@@ -55,6 +55,9 @@ func TestParsePublishRefuses(t *testing.T) {
 		{"chat/me/reply", problem.Forbidden, "me/rpc"},
 		{"chat/me/ack", problem.Forbidden, "me/rpc"},
 		{"chat/me/read", problem.Forbidden, "/read"},
+		{"chat/me/rooms", problem.Forbidden, "room.join"},
+		{"chat/me/settings", problem.Forbidden, "settings.set"},
+		{"chat/me/signal", problem.Forbidden, "me/rpc/signal"},
 		{"$SYS/broker/uptime", problem.Forbidden, "$SYS"},
 		{"$SYS", problem.Forbidden, "$SYS"},
 		{"$share/g/chat/rooms/a/send", problem.Unsupported, "$"},
@@ -162,7 +165,7 @@ func FuzzParsePublish(f *testing.F) {
 			}
 			return
 		}
-		// Every accepted topic is made of its parts again.
+		// Building the topic from the parsed parts returns the original topic.
 		var again string
 		ns := got.Namespace
 		switch got.Kind {

@@ -1,5 +1,5 @@
-// Package topic is the grammar of names and topics: what a client may publish to, what a filter means, and how the
-// topics of deliveries are made.
+// Package topic defines the names and topics of the API. It parses published topics and filters, and builds the topics
+// of deliveries.
 //
 //	{ns}/rooms/{room}/send[/{type}]        written      {ns}/rooms/{room}/msg/{type}     read
 //	{ns}/rooms/{room}/live/{name}/{user}   both         {ns}/rooms/{room}/state/{key}    both
@@ -7,12 +7,12 @@
 //	{ns}/rooms/{room}/cheer/{name}         written                                       read
 //	{ns}/users/{user}/send[/{type}]        written      {ns}/users/{user}/inbox|presence read
 //	{ns}/broadcast/{type}                  both
-//	{ns}/me/rpc/{method}                   written      {ns}/me/reply|ack|error|sync|read  read
+//	{ns}/me/rpc/{method}                   written      {ns}/me/reply|ack|error|sync|read|rooms|settings|signal  read
 //
-// It knows form only. Whether a room exists and who may do what is decided by the rules that use it.
+// It checks only the syntax. Its callers check whether a room exists, and the rights of a user.
 package topic
 
-// The names under a room that the broker writes, for RoomTopic and MatchRoom.
+// Topics of a room that the broker publishes, for RoomTopic and MatchRoom.
 const (
 	Meta      = "meta"
 	Head      = "head"
@@ -22,49 +22,54 @@ const (
 	Tally     = "tally"
 )
 
-// Inbox is the name of a user's own log, for UserTopic and MatchUser.
+// Inbox is the last level of the topic of a user's inbox, for UserTopic and MatchUser.
 const Inbox = "inbox"
 
-// The names under me that the broker writes, for MeTopic and MatchMe.
+// Topics below me that the broker publishes, for MeTopic and MatchMe.
 const (
-	MeReply = "reply"
-	MeAck   = "ack"
-	MeError = "error"
-	MeSync  = "sync"
-	MeRead  = "read"
+	MeReply    = "reply"
+	MeAck      = "ack"
+	MeError    = "error"
+	MeSync     = "sync"
+	MeRead     = "read"
+	MeRooms    = "rooms"
+	MeSettings = "settings"
+	MeSignal   = "signal"
 )
 
-// Lengths MQTT and this broker set.
+// Limits of MQTT and of this broker.
 const (
 	maxBytes  = 65535 // of an MQTT string
 	maxLevels = 32    // of a filter; the deepest topic of a room has 6
 )
 
-// DefaultType is the type of a message whose topic names none.
+// DefaultType is the type of a message whose topic has no type.
 const DefaultType = "text"
 
-// MsgTopic is where a message of a room is delivered.
+// MsgTopic returns the topic on which messages of a room are delivered.
 func MsgTopic(ns, room, typ string) string { return ns + "/rooms/" + room + "/msg/" + typ }
 
-// LiveTopic is where a live value is written and delivered.
+// LiveTopic returns the topic on which a live value is published and delivered.
 func LiveTopic(ns, room, name, user string) string {
 	return ns + "/rooms/" + room + "/live/" + name + "/" + user
 }
 
-// StateTopic is where a state key is written and delivered.
+// StateTopic returns the topic on which a state key is published and delivered.
 func StateTopic(ns, room, key string) string { return ns + "/rooms/" + room + "/state/" + key }
 
-// RoomTopic is the topic of one of the broker's own values of a room: Meta, Head, Presence, Receipts, Occupancy, Tally.
+// RoomTopic returns the topic of a value that the broker publishes for a room: Meta, Head, Presence, Receipts,
+// Occupancy or Tally.
 func RoomTopic(ns, room, name string) string { return ns + "/rooms/" + room + "/" + name }
 
-// UserTopic is the topic of a user's Inbox or Presence.
+// UserTopic returns the topic of a user's Inbox or Presence.
 func UserTopic(ns, user, name string) string { return ns + "/users/" + user + "/" + name }
 
-// BroadcastTopic is where a message to the whole namespace is delivered.
+// BroadcastTopic returns the topic on which broadcasts are delivered.
 func BroadcastTopic(ns, typ string) string { return ns + "/broadcast/" + typ }
 
-// MeTopic is a topic of one connection: MeReply, MeAck, MeError, MeSync, MeRead. It is the same text for every client.
+// MeTopic returns a topic of the client's own connection: MeReply, MeAck, MeError, MeSync, MeRead, MeRooms,
+// MeSettings or MeSignal. It is the same for every client.
 func MeTopic(ns, name string) string { return ns + "/me/" + name }
 
-// SendTopic is where a message to a room is published.
+// SendTopic returns the topic to which messages for a room are published.
 func SendTopic(ns, room, typ string) string { return ns + "/rooms/" + room + "/send/" + typ }

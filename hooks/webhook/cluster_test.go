@@ -24,20 +24,20 @@ import (
 	"github.com/madang-chat/madang/hooks/webhook"
 	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/clock"
-	"github.com/madang-chat/madang/internal/mqtttest"
-	"github.com/madang-chat/madang/internal/testcluster"
-	"github.com/madang-chat/madang/internal/webtest"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/testcluster"
+	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
 func TestMain(m *testing.M) {
-	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("internal/poll.runtime_pollWait"), goleak.IgnoreAnyFunction("net/http.(*persistConn).writeLoop"))
+	testcluster.VerifyTestMain(m, goleak.IgnoreTopFunction("internal/poll.runtime_pollWait"), goleak.IgnoreAnyFunction("net/http.(*persistConn).writeLoop"))
 }
 
 const secret = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"
 
-// verify is written from the text of Standard Webhooks, for a receiver: "the content to sign is id.timestamp.payload", the
-// secret is what follows whsec_ in base64, the header holds signatures separated by spaces, each v1, and base64; a timestamp
-// more than five minutes away is refused.
+// verify checks a signature as a receiver does, by the text of Standard Webhooks. "The content to sign is
+// id.timestamp.payload"; the secret is the base64 after whsec_. The header holds signatures separated by spaces, each
+// "v1," and base64. Timestamps more than five minutes away are refused.
 func verify(h http.Header, body []byte) error {
 	key, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(secret, "whsec_"))
 	if err != nil {
@@ -64,7 +64,7 @@ func verify(h http.Header, body []byte) error {
 	return fmt.Errorf("no signature fits: %q", h.Get("webhook-signature"))
 }
 
-// event is what a receiver is told.
+// event is an event as a receiver parses it.
 type event struct {
 	ID        string `json:"-"`
 	Type      string
@@ -87,7 +87,7 @@ type event struct {
 	}
 }
 
-// receiver is a program that webhooks are sent to.
+// receiver is an HTTP server that accepts webhook events.
 type receiver struct {
 	*httptest.Server
 	t      *testing.T
@@ -138,27 +138,28 @@ func (r *receiver) answers(f func(e *event) int) {
 	r.status = f
 }
 
-// all is everything that was taken.
+// all returns every event that was accepted.
 func (r *receiver) all() []event {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Clone(r.events)
 }
 
-// got is what was taken of rooms, but for the one that --dev makes: that may be before the feed is on, or after.
+// got returns the accepted events of rooms, except the room that --dev creates: it may be created before or after the
+// feed is on.
 func (r *receiver) got() []event {
 	return slices.DeleteFunc(r.all(), func(e event) bool {
 		return e.Data.Room == app.Lobby.Room || e.Type == webhook.TypeMessageOffline || strings.HasPrefix(e.Type, "user.")
 	})
 }
 
-// has reports whether a message has been told of.
+// has reports whether the event of a message was accepted.
 func (r *receiver) has(room string, seq uint64) bool {
 	return slices.ContainsFunc(r.got(), func(e event) bool { return e.Data.Room == room && e.Data.Seq == seq })
 }
 
-// check holds what came against the promises: of each room every seq from 1 on came, none before the one before it, and
-// repeats are the same under the same id.
+// check verifies that all events of a room from seq 1 to upto arrived, first deliveries in order. Repeated events must
+// have the same id and content.
 func (r *receiver) check(room string, upto uint64) (repeats int) {
 	r.t.Helper()
 	last := uint64(0)
@@ -188,7 +189,7 @@ func (r *receiver) check(room string, upto uint64) (repeats int) {
 	return repeats
 }
 
-// configure writes a configuration with webhooks; more is what their elements say beside name, url and secret.
+// configure writes a configuration with webhooks; more is added to each element after name, url and secret.
 func configure(t *testing.T, file, url, more string) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -214,7 +215,7 @@ func fed(t *testing.T, n *testcluster.Node) {
 	mqtttest.Eventually(t, "the feed is on", func() bool { _, _, on := n.Store().Feed(); return on })
 }
 
-// call calls the API of a node as admin.
+// call sends a request to the API of a node as admin.
 func call(t *testing.T, n *testcluster.Node, method, path, body string, into any) int {
 	t.Helper()
 	status, out := webtest.Login(t, n.At().Web, "admin", "x").Send(t, method+" "+path, body)
@@ -226,7 +227,7 @@ func call(t *testing.T, n *testcluster.Node, method, path, body string, into any
 	return status
 }
 
-// Everything that happens in rooms is told, signed, on one node and after its restart.
+// All events of rooms are sent and signed, on one node and after its restart.
 func TestWebhookTells(t *testing.T) {
 	to := newReceiver(t)
 	n := testcluster.Start(t, testcluster.Options{File: configure(t, "", to.URL, "")})
@@ -269,7 +270,7 @@ func TestWebhookTells(t *testing.T) {
 	mqtttest.Eventually(t, "the place is in the log", func() bool {
 		all, err := n.Store().Webhooks()
 		_, next, _ := n.Store().Feed()
-		return err == nil && len(all) == 1 && all[0].Place == next-1
+		return err == nil && len(all) == 1 && all[0].Pos == next-1
 	})
 	before := len(to.got())
 	n.Restart()
@@ -283,8 +284,8 @@ func TestWebhookTells(t *testing.T) {
 	}
 }
 
-// An event that is not taken becomes a dead letter, shown to admins on HTTP, and is tried again when they say so. A new
-// configuration is taken over while the node runs.
+// An event that the receiver refuses becomes a dead letter. Admins can list it over HTTP and send it again. The test
+// also reloads the configuration while the node runs.
 func TestWebhookDeadLetters(t *testing.T) {
 	to := newReceiver(t)
 	file := configure(t, "", to.URL, "    retries: [1ms, 1ms]\n    events: [message.*]\n")
@@ -334,7 +335,7 @@ func TestWebhookDeadLetters(t *testing.T) {
 		t.Error(s)
 	}
 
-	// The receiver wants no more; a reload asks it again.
+	// The receiver answers 410 Gone. A reload of the configuration resumes it.
 	to.answers(func(*event) int { return http.StatusGone })
 	alice.Say("r", "waits")
 	mqtttest.Eventually(t, "it is off", func() bool {
@@ -346,8 +347,8 @@ func TestWebhookDeadLetters(t *testing.T) {
 	mqtttest.Eventually(t, "what waited is told", func() bool { return to.has("r", 3) })
 }
 
-// A failover in the middle of a stream, of a leader that is cut off and goes on sending, and then the power of all nodes:
-// every event comes, in the order of its room.
+// Every event arrives in the order of its room, through two faults. First the leader is cut off during a stream and
+// goes on sending; then all nodes lose power.
 func TestWebhookFailover(t *testing.T) {
 	to := newReceiver(t)
 	file := configure(t, "", to.URL, "    retries: [5ms, 5ms, 5ms, 5ms, 5ms, 5ms, 5ms, 5ms]\n")
@@ -357,7 +358,7 @@ func TestWebhookFailover(t *testing.T) {
 	n := 0
 	to.answers(func(*event) int { // every seventh try fails
 		if n++; n%7 == 0 {
-			return http.StatusBadGateway
+			return http.StatusInternalServerError // 502 would slow the sender down
 		}
 		return 0
 	})

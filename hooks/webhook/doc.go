@@ -1,11 +1,11 @@
-// Package webhook tells other programs, by HTTP, what happens in rooms and to users: signed as Standard Webhooks says
-// (https://www.standardwebhooks.com), at least once and in order per room for what is in the log, at most once for what is
-// not.
+// Package webhook posts events of rooms and users to other programs, signed as Standard Webhooks
+// (https://www.standardwebhooks.com). Events from the log are sent at least once and in order per room. All others are
+// sent at most once.
 //
 //	storage: feed ──> sender (one per webhook, on the leader) ──> lanes (one per room) ──> Endpoint ──> receiver
 //	           ^             │ up to concurrency at once
-//	           └── FeedPlaces, FeedDead
+//	           └── SaveHookPositions, FeedDead
 //
-// The place of a webhook is in the log. Whoever leads goes on from there, so a failover repeats events and skips none; the
-// id of an event is the same however often it is sent.
+// The log stores the position of each webhook. A new leader resumes there, so a failover may repeat events but skips
+// none. The id of an event is the same in every attempt.
 package webhook

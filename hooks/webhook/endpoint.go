@@ -3,31 +3,33 @@ package webhook
 import (
 	"bytes"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"net/netip"
 	"net/url"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/internal/clock"
 )
 
-// maxAnswer is how much of an answer is read.
+// maxAnswer is how many bytes of a response are read, unless Target.Answer is larger.
 const maxAnswer = 64 << 10
 
-// Target is where and how to post.
+// Target is the address of a receiver and the settings for posting to it.
 type Target struct {
 	URL          string
 	SecretFile   string
+	CAFile       string // certificate authorities to trust (PEM); "" = those of the system
 	AllowPrivate bool
 	Timeout      time.Duration
-	Conns        int // kept open
-	Answer       int // bytes of an answer that are read; 64 KiB at least
+	Conns        int // idle connections to keep open
+	Answer       int // bytes of a response to read; at least 64 KiB
 }
 
 // Endpoint posts to one receiver. It is safe for concurrent use.
@@ -39,18 +41,21 @@ type Endpoint struct {
 	client  *http.Client
 }
 
-// Answer is what a receiver says. RetryAfter is 0 when it does not say when to come again.
+// Answer is the response of a receiver. RetryAfter is 0 if the header is missing or invalid.
 type Answer struct {
 	Status     int
 	RetryAfter time.Duration
-	Body       []byte // what is read of it
-	Cut        bool   // there was more
+	Body       []byte // at most Target.Answer bytes
+	Cut        bool   // the response was longer
 }
 
-// OK reports whether the receiver took what was posted.
+// OK reports whether the receiver accepted the request.
 func (a *Answer) OK() bool { return a.Status >= 200 && a.Status < 300 }
 
-// NewEndpoint reads the secrets and checks the URL.
+// NewEndpoint checks the URL and reads the secrets and the certificate authorities.
+//
+// Requests use the proxy of the environment, unless the receiver may be in a private network. The proxy resolves the
+// name of the receiver, so its rules decide which addresses are reached.
 func NewEndpoint(t Target) (*Endpoint, error) {
 	g, err := checkURL(t.URL, t.AllowPrivate)
 	if err != nil {
@@ -60,26 +65,57 @@ func NewEndpoint(t Target) (*Endpoint, error) {
 	if err != nil {
 		return nil, err
 	}
+	trust, err := outbound.TLS(t.CAFile)
+	if err != nil {
+		return nil, fmt.Errorf("ca_file: %w", err)
+	}
 	d := &net.Dialer{Timeout: t.Timeout, KeepAlive: 30 * time.Second, Control: g.control}
+	proxy, err := proxyFor(t.URL, g)
+	if err != nil {
+		return nil, err
+	}
+	if proxy != nil {
+		d.Control = nil // it would check the address of the proxy
+	}
 	return &Endpoint{
 		url: t.URL, signer: signer, timeout: t.Timeout, most: int64(max(t.Answer, maxAnswer)),
 		client: &http.Client{
 			Transport: &http.Transport{
-				DialContext: d.DialContext, ForceAttemptHTTP2: true, TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12},
+				Proxy: http.ProxyURL(proxy), DialContext: d.DialContext, ForceAttemptHTTP2: true, TLSClientConfig: trust,
 				MaxIdleConnsPerHost: max(t.Conns, 1), IdleConnTimeout: 90 * time.Second, MaxResponseHeaderBytes: maxAnswer,
-				DisableCompression: true, // an answer has the size it has
+				DisableCompression: true, // the response is read as sent
 			},
 			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		},
 	}, nil
 }
 
-// Close ends connections that are idle.
+// proxyFor returns the proxy for a receiver, nil for none. An address that the guard refuses gets no proxy, so that the
+// guard checks it when it is dialled.
+func proxyFor(raw string, g guard) (*url.URL, error) {
+	if g.private {
+		return nil, nil
+	}
+	u, err := url.Parse(raw)
+	if err != nil {
+		return nil, errors.New("the url is not one") // err would show the password in the URL
+	}
+	if a, err := netip.ParseAddr(u.Hostname()); err == nil && g.check(a) != nil {
+		return nil, nil
+	}
+	return outbound.Proxy(u)
+}
+
+// Close closes idle connections.
 func (e *Endpoint) Close() { e.client.CloseIdleConnections() }
 
-// Post sends a body under an id and returns the answer, within the endpoint's time-out. An error says that there was none;
-// its text holds neither the URL nor a secret.
+// Post sends a body under an id and returns the response. It returns an error if there is no response within the
+// endpoint's time-out; the text contains neither the URL nor a secret.
+//
+// Dots in the id become commas, because dots separate the signed parts. Names of rooms and users contain no comma, so
+// ids stay unique.
 func (e *Endpoint) Post(ctx context.Context, id string, body []byte) (Answer, error) {
+	id = strings.ReplaceAll(id, ".", ",")
 	ctx, cancel := context.WithTimeout(ctx, e.timeout)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, e.url, bytes.NewReader(body))
@@ -109,12 +145,12 @@ func (e *Endpoint) Post(ctx context.Context, id string, body []byte) (Answer, er
 		a.Body, a.Cut = a.Body[:e.most], true
 	}
 	if err != nil && !a.OK() {
-		err = nil // what went wrong is known already
+		err = nil // the status already explains the failure
 	}
 	return a, err
 }
 
-// retryAfter reads seconds or a date; 0 for anything else.
+// retryAfter parses the header Retry-After, in seconds or as a date. It returns 0 for anything else.
 func retryAfter(s string) time.Duration {
 	s = strings.TrimSpace(s)
 	if n, err := strconv.ParseUint(s, 10, 31); err == nil {

@@ -10,26 +10,26 @@ import (
 	"github.com/madang-chat/madang/storage"
 )
 
-// Event is what a receiver is told. Data is a JSON value.
+// Event is one notification for a receiver. Data is a JSON value.
 type Event struct {
-	ID        string // the same however often the event is sent
+	ID        string // the same in every attempt
 	Type      string // message.created
 	At        int64  // ms since the epoch
 	Namespace string
-	Room      string // "" = of no room
-	User      string // whom it concerns, where events of one user shall stay in order; not sent
+	Room      string // "" = no room
+	User      string // user concerned; keeps the events of one user in order, not sent
 	Data      []byte
 }
 
-// Types of events that are no entry of a room.
+// Types of events that are not entries of a room.
 const (
-	TypeGap            = "feed.gap" // events are missing: they were not taken in time, or their entries are gone
+	TypeGap            = "feed.gap" // events were removed before they were sent, or their entries are gone
 	TypeUserOnline     = "user.online"
 	TypeUserOffline    = "user.offline"
 	TypeMessageOffline = "message.offline"
 )
 
-// Body is the event as Standard Webhooks words one, with the namespace beside it.
+// Body returns the event as JSON in the format of Standard Webhooks, with the namespace added.
 func (e *Event) Body() []byte {
 	b := append(make([]byte, 0, len(e.Data)+128), `{"type":"`...)
 	b = append(append(b, e.Type...), `","timestamp":"`...)
@@ -41,10 +41,11 @@ func (e *Event) Body() []byte {
 	return append(b, '}')
 }
 
-// ofMembers are system entries that are about somebody; all others are about the room.
-var ofMembers = []string{"joined", "left", "invited", "removed", "banned", "unbanned", "muted", "unmuted", "role"}
+// memberEvents lists the system entries about a member; all others are about the room.
+var memberEvents = []string{"joined", "left", "invited", "removed", "banned", "unbanned", "muted", "unmuted", "role"}
 
-// typeOfMessage is the event's type for an entry of a type, "" for system entries, which say themselves what they are.
+// typeOfMessage returns the event type for an entry type. It is "" for system entries, whose event type is in their
+// data.
 func typeOfMessage(typ string) string {
 	switch typ {
 	case storage.TypeSystem:
@@ -59,7 +60,7 @@ func typeOfMessage(typ string) string {
 	return "message.created"
 }
 
-// typeOfEntry is the event's type for an entry.
+// typeOfEntry returns the event type for an entry.
 func typeOfEntry(e *storage.Entry) string {
 	if t := typeOfMessage(e.Type); t != "" {
 		return t
@@ -72,34 +73,34 @@ func typeOfEntry(e *storage.Entry) string {
 	if json.Unmarshal(e.JSON, &in) != nil || in.Data.Event == "" {
 		return "room.system"
 	}
-	if slices.Contains(ofMembers, in.Data.Event) {
+	if slices.Contains(memberEvents, in.Data.Event) {
 		return "member." + in.Data.Event
 	}
 	return "room." + in.Data.Event
 }
 
-// eventOf makes the event of an item; e is its entry, nil when it is gone or the item has none.
+// eventOf makes the event of a feed item; e is its entry, nil if it is gone or the item has none.
 func eventOf(it *storage.FeedItem, e *storage.Entry) Event {
 	ev := Event{At: it.At, Namespace: it.Room.NS, Room: it.Room.Room}
-	place := it.Room.NS + "/" + it.Room.Room + "/"
+	prefix := it.Room.NS + "/" + it.Room.Room + "/"
 	switch {
 	case it.Seq == 0:
-		ev.ID = place + it.Event + "-" + strconv.FormatUint(it.First(), 10)
+		ev.ID = prefix + it.Event + "-" + strconv.FormatUint(it.First(), 10)
 		ev.Type, ev.Data = "room."+it.Event, it.Data
 	case e == nil:
-		ev.ID = place + strconv.FormatUint(it.Seq, 10)
+		ev.ID = prefix + strconv.FormatUint(it.Seq, 10)
 		ev.Type = TypeGap
 		ev.Data = append([]byte(`{"room":"`), it.Room.Room...)
 		ev.Data = strconv.AppendUint(append(ev.Data, `","seq":`...), it.Seq, 10)
 		ev.Data = append(ev.Data, `,"reason":"removed"}`...)
 	default:
-		ev.ID = place + strconv.FormatUint(it.Seq, 10)
+		ev.ID = prefix + strconv.FormatUint(it.Seq, 10)
 		ev.Type, ev.Data = typeOfEntry(e), e.JSON
 	}
 	return ev
 }
 
-// gapEvent says that the items from..to of the feed were not taken in time.
+// gapEvent reports that the items from..to of the feed were removed before they were sent.
 func gapEvent(from, to uint64, at int64) Event {
 	b := strconv.AppendUint([]byte(`{"from":`), from, 10)
 	b = strconv.AppendUint(append(b, `,"to":`...), to, 10)
@@ -109,24 +110,26 @@ func gapEvent(from, to uint64, at int64) Event {
 	}
 }
 
-// Filter says which events a webhook wants; an empty list is all. Each is a glob in which * stands for any characters.
+// Filter selects the events that a webhook gets; an empty list selects all. Each string is a glob in which * stands for
+// any characters.
 type Filter struct {
 	Events     []string
 	Namespaces []string
 	Rooms      []string
 }
 
-// Wants reports whether an event passes. A gap always does: it says that something may be missing.
+// Wants reports whether an event passes the filter. Gaps pass whatever Events says: they report that events may be
+// missing.
 func (f *Filter) Wants(e *Event) bool {
-	return (e.Type == TypeGap || Match(f.Events, e.Type)) && f.place(e.Namespace, e.Room)
+	return (e.Type == TypeGap || Match(f.Events, e.Type)) && f.wantsRoom(e.Namespace, e.Room)
 }
 
-// place reports whether a room passes; "" is no room, or the feed as a whole.
-func (f *Filter) place(ns, room string) bool {
+// wantsRoom reports whether events of a room pass; "" stands for no room, or for the feed as a whole.
+func (f *Filter) wantsRoom(ns, room string) bool {
 	return (ns == "" || Match(f.Namespaces, ns)) && (room == "" || Match(f.Rooms, room))
 }
 
-// Match reports whether a name matches one of the globs, or there is none.
+// Match reports whether a name matches one of the globs, or the list is empty.
 func Match(globs []string, name string) bool {
 	if len(globs) == 0 {
 		return true

@@ -8,16 +8,17 @@ import (
 	"syscall"
 )
 
-// Whoever writes the configuration names the receivers, but what a name stands for is for others to say. So addresses are
-// looked at when they are dialled, after they were resolved.
+// The configuration names the receivers, but their DNS records may point to any address. The guard therefore checks
+// each address when it is dialled, after the name was resolved.
 
-// ErrAddress is returned for an address that is not dialled.
+// ErrAddress is returned for an address that may not be dialled.
 var ErrAddress = errors.New("this address is not sent to")
 
-// neverSent are networks that hold no receiver: what a cloud tells its machines about themselves, and what is no host.
-var neverSent = prefixes("0.0.0.0/8", "169.254.0.0/16", "224.0.0.0/4", "240.0.0.0/4", "fe80::/10", "ff00::/8", "fd00:ec2::/32", "::/128")
+// forbidden are networks that are never dialled: cloud metadata services, link-local, multicast and reserved addresses.
+var forbidden = prefixes("0.0.0.0/8", "169.254.0.0/16", "224.0.0.0/4", "240.0.0.0/4", "fe80::/10", "ff00::/8", "fd00:ec2::/32", "::/128")
 
-// inside are networks of one's own, where allow_private says so.
+// inside are private networks, and networks that can lead into one (NAT64, 6to4). They are dialled only with
+// allow_private.
 var inside = prefixes("127.0.0.0/8", "10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "192.0.0.0/24", "198.18.0.0/15",
 	"::1/128", "fc00::/7", "64:ff9b::/96", "64:ff9b:1::/48", "2002::/16")
 
@@ -37,17 +38,17 @@ func within(a netip.Addr, nets []netip.Prefix) bool {
 	return false
 }
 
-// guard says which addresses may be dialled.
+// guard decides which addresses may be dialled.
 type guard struct {
-	private bool // addresses inside may
-	plain   bool // without TLS: only those
+	private bool // private networks are allowed
+	plain   bool // without TLS: only private networks are allowed
 }
 
 func (g guard) check(a netip.Addr) error {
 	a = a.Unmap().WithZone("")
 	in := within(a, inside)
 	switch {
-	case within(a, neverSent):
+	case within(a, forbidden):
 		return fmt.Errorf("%w: %s", ErrAddress, a)
 	case in && !g.private:
 		return fmt.Errorf("%w: %s is of a private network; allow_private lets it be", ErrAddress, a)
@@ -57,7 +58,7 @@ func (g guard) check(a netip.Addr) error {
 	return nil
 }
 
-// control is a net.Dialer's: it sees the address that will be connected to.
+// control is the Control function of a net.Dialer, which gets the resolved address.
 func (g guard) control(_, address string, _ syscall.RawConn) error {
 	ap, err := netip.ParseAddrPort(address)
 	if err != nil {
@@ -66,12 +67,12 @@ func (g guard) control(_, address string, _ syscall.RawConn) error {
 	return g.check(ap.Addr())
 }
 
-// checkURL returns the guard for a receiver's URL, or why it cannot be one.
+// checkURL returns the guard for a receiver's URL, or an error if the URL is not allowed.
 func checkURL(raw string, private bool) (guard, error) {
 	u, err := url.Parse(raw)
 	switch {
 	case err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http":
-		return guard{}, errors.New("the url is not https://host/path") // err would show its password
+		return guard{}, errors.New("the url is not https://host/path") // err would show the password in the URL
 	case u.Scheme == "http" && !private:
 		return guard{}, errors.New("the url must be https; http is for private networks, with allow_private")
 	}

@@ -2,15 +2,20 @@ package webhook
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/madang-chat/madang/internal/test/certtest"
 )
 
 func TestGuard(t *testing.T) {
@@ -44,7 +49,7 @@ func TestGuard(t *testing.T) {
 	}
 }
 
-// secretFile is a file with the secret of the example.
+// secretFile writes the secret of the example to a file.
 func secretFile(t *testing.T) string {
 	t.Helper()
 	secret := filepath.Join(t.TempDir(), "secret")
@@ -54,7 +59,7 @@ func secretFile(t *testing.T) string {
 	return secret
 }
 
-// endpoint posts to a server of the test.
+// endpoint returns an Endpoint for a server of the test.
 func endpoint(t *testing.T, url string, change ...func(*Target)) *Endpoint {
 	t.Helper()
 	target := Target{URL: url, SecretFile: secretFile(t), AllowPrivate: true, Timeout: 10 * time.Second}
@@ -69,7 +74,8 @@ func endpoint(t *testing.T, url string, change ...func(*Target)) *Endpoint {
 	return e
 }
 
-// A receiver cannot send us elsewhere, nor make us read without an end; without allow_private it cannot be on this machine.
+// Endpoints follow no redirects and read a limited part of a response. Without allow_private they refuse addresses of
+// this machine.
 func TestEndpointIsCareful(t *testing.T) {
 	asked := 0
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -118,5 +124,94 @@ func TestRetryAfter(t *testing.T) {
 		if got := retryAfter(s); got != want {
 			t.Errorf("%q is %v, want %v", s, got, want)
 		}
+	}
+}
+
+// The id in the header contains no dots, because dots separate the signed parts. Ids without a dot stay as they are.
+func TestIdsHoldNoDots(t *testing.T) {
+	signer, err := ParseSecrets(exampleSecret)
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := ""
+	srv := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		got = r.Header.Get(HeaderID)
+		seconds, err := strconv.ParseInt(r.Header.Get(HeaderTimestamp), 10, 64)
+		if err != nil || r.Header.Get(HeaderSignature) != signer.Sign(got, seconds, []byte("{}")) {
+			t.Errorf("%s is not the id that was signed", got)
+		}
+	}))
+	defer srv.Close()
+	e := endpoint(t, srv.URL)
+	for id, want := range map[string]string{
+		"chat/general/42": "chat/general/42", "shop.eu/support.de/7": "shop,eu/support,de/7", "chat/bob/user.online-5": "chat/bob/user,online-5",
+	} {
+		if a, err := e.Post(t.Context(), id, []byte("{}")); err != nil || !a.OK() || got != want {
+			t.Errorf("%s was sent as %s, want %s: %v", id, got, want, err)
+		}
+	}
+}
+
+// A certificate of a private authority is trusted with ca_file, and only with it.
+func TestReceiverOfAPrivateAuthority(t *testing.T) {
+	dir := t.TempDir()
+	ca := certtest.New(t)
+	srv := tlsServer(t, ca, dir)
+	if _, err := endpoint(t, srv.URL).Post(t.Context(), "1", nil); err == nil || !strings.Contains(err.Error(), "certificate") {
+		t.Errorf("without ca_file: %v", err)
+	}
+	e := endpoint(t, srv.URL, func(t *Target) { t.CAFile = filepath.Join(dir, "ca.pem") })
+	if a, err := e.Post(t.Context(), "1", nil); err != nil || !a.OK() {
+		t.Errorf("with ca_file: %+v, %v", a, err)
+	}
+	if _, err := NewEndpoint(Target{URL: srv.URL, AllowPrivate: true, SecretFile: secretFile(t), CAFile: dir + "/missing"}); err == nil ||
+		!strings.Contains(err.Error(), "ca_file") {
+		t.Errorf("a file that is missing: %v", err)
+	}
+}
+
+// tlsServer answers 200 over TLS. It writes the certificate of its authority to dir/ca.pem.
+func tlsServer(t *testing.T, ca *certtest.Authority, dir string) *httptest.Server {
+	t.Helper()
+	ca.File(t, dir)
+	pair, err := tls.LoadX509KeyPair(ca.Issue(t, filepath.Join(dir, "receiver.pem")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	srv := httptest.NewUnstartedServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	srv.TLS = &tls.Config{Certificates: []tls.Certificate{pair}}
+	srv.StartTLS()
+	t.Cleanup(srv.Close)
+	return srv
+}
+
+// Webhooks use the proxy of the environment. Receivers in a private network are reached directly.
+func TestProxyOfTheEnvironment(t *testing.T) {
+	var asked atomic.Pointer[string]
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		asked.Store(&r.RequestURI)
+		w.WriteHeader(http.StatusForbidden) // it refuses every connection
+	}))
+	defer proxy.Close()
+	t.Setenv("HTTPS_PROXY", proxy.URL)
+	t.Setenv("HTTP_PROXY", proxy.URL)
+	t.Setenv("NO_PROXY", "")
+	public := func(t *Target) { t.AllowPrivate = false }
+	if _, err := endpoint(t, "https://receiver.invalid/hook", public).Post(t.Context(), "1", nil); err == nil {
+		t.Error("the proxy refused, and the event was sent")
+	}
+	if got := asked.Load(); got == nil || *got != "receiver.invalid:443" {
+		t.Fatalf("the proxy was asked for %v", got)
+	}
+	asked.Store(nil)
+	for _, url := range []string{"https://169.254.1.1/", "https://10.0.0.1/"} {
+		if p, err := proxyFor(url, guard{}); p != nil || err != nil {
+			t.Errorf("the proxy would be asked for %s, which the guard refuses: %v, %v", url, p, err)
+		}
+	}
+	srv := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	defer srv.Close()
+	if a, err := endpoint(t, srv.URL).Post(t.Context(), "1", nil); err != nil || !a.OK() || asked.Load() != nil {
+		t.Errorf("to a private network: %+v, %v", a, err)
 	}
 }

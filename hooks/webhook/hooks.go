@@ -10,72 +10,69 @@ import (
 
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 const (
-	maxDead     = 1000               // letters of one webhook
-	placesTick  = time.Second        // between what the log is told of places
-	seenTick    = time.Hour          // and of which webhooks there are
-	keepUnseen  = 3 * 24 * time.Hour // a webhook that no configuration names any more
-	keepItems   = 2_000_000          // ids of the feed, for a webhook that takes nothing; an era takes a million
-	keepAge     = 3 * 24 * time.Hour // likewise
-	ageTick     = time.Minute        // between looks for items that are too old
-	logPatience = 10 * time.Second   // for the log to take a command of the leader's
+	maxDead      = 1000               // dead letters kept per webhook
+	positionTick = time.Second        // between commits of the webhooks' positions
+	listTick     = time.Hour          // between commits of the list of configured webhooks
+	keepUnlisted = 3 * 24 * time.Hour // how long a webhook is kept that no configuration names
+	keepItems    = 2_000_000          // feed items kept for a webhook that accepts none; a restore skips a million ids
+	keepAge      = 3 * 24 * time.Hour // age of items kept for such a webhook
+	ageTick      = time.Minute        // between checks for items that are too old
+	commitWait   = 10 * time.Second   // how long a command may take to commit
 )
 
-// Store is what Hooks needs of *storage.Store.
+// Store is the part of *storage.Store that Hooks needs.
 type Store interface {
 	Feed
 	Webhooks() ([]storage.Webhook, error)
 	Watch() *storage.Watcher
 }
 
-// Log takes changes of the replicated state; see calls.Log.
-type Log interface {
-	Propose(cmd storage.Command, done func(storage.Result, error))
-}
-
-// Leader is what the webhooks must know of the cluster.
+// Leader is the part of the cluster that the webhooks need.
 type Leader interface {
 	IsLeader() bool
 	LeaderChanges() <-chan struct{}
 	LogTime() int64        // ms
-	DestructionHeld() bool // the clock jumped: nothing is removed for a while
+	DestructionHeld() bool // the clock jumped: nothing may be removed for now
 }
 
-// Config of New. All of it is needed.
+// Config configures New. All fields are required.
 type Config struct {
 	Store  Store
-	Log    Log
+	Log    command.Log
 	Leader Leader
 	Logger *slog.Logger
 }
 
-// Hooks sends to the webhooks of a node's configuration: what is in the log when the node leads, what is told by Notify always.
+// Hooks sends events to the webhooks of a node's configuration. Only the leader sends events from the log; every node
+// sends the events that are passed to its Notify.
 type Hooks struct {
 	cfg Config
 	log *slog.Logger
 
-	mu    sync.Mutex
-	set   chan struct{} // closed and replaced by Set
-	hooks []Hook
-	ends  map[string]*Endpoint
-	told  map[string]*notifier
-	stats map[string]*figures
-	now   []*sender // while this node leads
+	mu        sync.Mutex
+	changed   chan struct{} // closed and replaced by Set
+	hooks     []Hook
+	endpoints map[string]*Endpoint
+	notifiers map[string]*notifier
+	stats     map[string]*counters
+	senders   []*sender // nil unless this node leads
 }
 
-// New returns Hooks without a webhook. Run does the work.
+// New returns Hooks without any webhooks. Run does the work.
 func New(cfg Config) *Hooks {
 	return &Hooks{
-		cfg: cfg, log: cfg.Logger.With("component", "webhooks"), set: make(chan struct{}), stats: map[string]*figures{},
-		ends: map[string]*Endpoint{}, told: map[string]*notifier{},
+		cfg: cfg, log: cfg.Logger.With("component", "webhooks"), changed: make(chan struct{}), stats: map[string]*counters{},
+		endpoints: map[string]*Endpoint{}, notifiers: map[string]*notifier{},
 	}
 }
 
-// Set takes over the webhooks of a configuration. An error leaves everything as it was.
+// Set replaces the webhooks. On an error the old ones stay.
 func (h *Hooks) Set(hooks []Hook) error {
-	ends := map[string]*Endpoint{}
+	endpoints := map[string]*Endpoint{}
 	var errs []error
 	for i := range hooks {
 		w := &hooks[i]
@@ -85,39 +82,39 @@ func (h *Hooks) Set(hooks []Hook) error {
 			errs = append(errs, fmt.Errorf("webhook %s: %w", w.Name, err))
 			continue
 		}
-		ends[w.Name] = e
+		endpoints[w.Name] = e
 	}
 	if err := errors.Join(errs...); err != nil {
 		return err
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for _, e := range h.ends {
+	for _, e := range h.endpoints {
 		e.Close()
 	}
-	h.hooks, h.ends, h.told = hooks, ends, map[string]*notifier{}
+	h.hooks, h.endpoints, h.notifiers = hooks, endpoints, map[string]*notifier{}
 	for _, w := range hooks {
 		if h.stats[w.Name] == nil {
-			h.stats[w.Name] = &figures{}
+			h.stats[w.Name] = &counters{}
 		}
-		h.told[w.Name] = newNotifier(w, ends[w.Name], h.log, h.stats[w.Name])
+		h.notifiers[w.Name] = newNotifier(w, endpoints[w.Name], h.log, h.stats[w.Name])
 	}
-	close(h.set)
-	h.set = make(chan struct{})
+	close(h.changed)
+	h.changed = make(chan struct{})
 	return nil
 }
 
-// Notify sends an event that is in no log to the webhooks that want it: at most once, events of one user in order. It does
-// not wait; when too many wait already the oldest are dropped, and counted.
+// Notify queues an event that is not in the log for the webhooks that want it. It is sent at most once, in order per
+// user. Notify does not block; when a queue is full, its oldest event is dropped and counted.
 func (h *Hooks) Notify(e Event) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for _, n := range h.told {
+	for _, n := range h.notifiers {
 		n.add(&e)
 	}
 }
 
-// wants reports whether a webhook wants events of a type, of whatever room.
+// wants reports whether any webhook wants events of this type, whatever the room.
 func (h *Hooks) wants(typ string) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -129,22 +126,22 @@ func (h *Hooks) wants(typ string) bool {
 	return false
 }
 
-// dropped counts an event that nobody was told of, since too many waited.
+// dropped counts an event that was dropped because too many waited. It counts for each webhook that wants this type.
 func (h *Hooks) dropped(typ string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for name, n := range h.told {
+	for name, n := range h.notifiers {
 		if Match(n.hook.Filter.Events, typ) {
 			h.stats[name].dropped.Add(1)
 		}
 	}
 }
 
-// Run does the work until ctx ends.
+// Run sends events until ctx ends.
 func (h *Hooks) Run(ctx context.Context) {
-	var told sync.WaitGroup
-	defer told.Wait()
-	told.Go(func() {
+	var notifying sync.WaitGroup
+	defer notifying.Wait()
+	notifying.Go(func() {
 		for ctx.Err() == nil {
 			h.notify(ctx)
 		}
@@ -154,25 +151,25 @@ func (h *Hooks) Run(ctx context.Context) {
 	}
 }
 
-// notify sends what Notify is told, for one configuration.
+// notify runs the notifiers of one configuration until Set replaces it or ctx endpoints.
 func (h *Hooks) notify(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	var all sync.WaitGroup
 	defer all.Wait()
 	defer cancel()
 	h.mu.Lock()
-	set := h.set
-	for _, n := range h.told {
+	changed := h.changed
+	for _, n := range h.notifiers {
 		all.Go(func() { n.run(ctx) })
 	}
 	h.mu.Unlock()
 	select {
 	case <-ctx.Done():
-	case <-set:
+	case <-changed:
 	}
 }
 
-// round is one configuration and one time of leading, or of not leading.
+// round runs until the configuration or the leadership of this node changes. On the leader it runs the senders.
 func (h *Hooks) round(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	var all sync.WaitGroup
@@ -181,14 +178,14 @@ func (h *Hooks) round(ctx context.Context) {
 	changes := h.cfg.Leader.LeaderChanges()
 	leads := h.cfg.Leader.IsLeader()
 	h.mu.Lock()
-	hooks, ends, set := h.hooks, h.ends, h.set
+	hooks, endpoints, changed := h.hooks, h.endpoints, h.changed
 	h.mu.Unlock()
 	if leads {
-		senders, ok := h.begin(ctx, hooks, ends)
+		senders, ok := h.newSenders(ctx, hooks, endpoints)
 		if !ok {
 			select {
 			case <-ctx.Done():
-			case <-time.After(placesTick):
+			case <-time.After(positionTick):
 			}
 			return
 		}
@@ -196,22 +193,22 @@ func (h *Hooks) round(ctx context.Context) {
 			all.Go(func() { s.run(ctx) })
 		}
 		h.mu.Lock()
-		h.now = senders
+		h.senders = senders
 		h.mu.Unlock()
 		defer func() {
 			h.mu.Lock()
 			defer h.mu.Unlock()
-			h.now = nil
+			h.senders = nil
 		}()
-		if _, _, on := h.cfg.Store.Feed(); on || len(senders) > 0 { // the log knows one that no configuration names any more
-			all.Go(func() { h.keep(ctx, hooks, senders) })
+		if _, _, on := h.cfg.Store.Feed(); on || len(senders) > 0 { // the log may know an old webhook
+			all.Go(func() { h.maintain(ctx, hooks, senders) })
 		}
 	}
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-set:
+		case <-changed:
 			return
 		case <-changes:
 			if h.cfg.Leader.IsLeader() != leads {
@@ -222,9 +219,9 @@ func (h *Hooks) round(ctx context.Context) {
 	}
 }
 
-// begin tells the log which webhooks there are and makes their senders, each at its place.
-func (h *Hooks) begin(ctx context.Context, hooks []Hook, ends map[string]*Endpoint) (out []*sender, ok bool) {
-	if ok := h.announce(ctx, hooks); !ok {
+// newSenders commits the list of webhooks and makes their senders, each at its committed position.
+func (h *Hooks) newSenders(ctx context.Context, hooks []Hook, endpoints map[string]*Endpoint) (out []*sender, ok bool) {
+	if ok := h.commitList(ctx, hooks); !ok {
 		return nil, false
 	}
 	known, err := h.cfg.Store.Webhooks()
@@ -232,66 +229,66 @@ func (h *Hooks) begin(ctx context.Context, hooks []Hook, ends map[string]*Endpoi
 		h.log.Error("read the webhooks", "err", err)
 		return nil, false
 	}
-	places := map[string]uint64{}
+	positions := map[string]uint64{}
 	for _, w := range known {
-		places[w.Name] = w.Place
+		positions[w.Name] = w.Pos
 	}
 	for _, w := range hooks {
-		place, known := places[w.Name]
+		position, known := positions[w.Name]
 		if !known {
-			return nil, false // said a moment ago, not applied here yet
+			return nil, false // committed, but not yet applied here
 		}
-		out = append(out, h.sender(w, ends[w.Name], place))
+		out = append(out, h.sender(w, endpoints[w.Name], position))
 	}
 	return out, true
 }
 
-func (h *Hooks) sender(w Hook, e *Endpoint, place uint64) *sender {
+func (h *Hooks) sender(w Hook, e *Endpoint, position uint64) *sender {
 	h.mu.Lock()
 	stats := h.stats[w.Name]
 	h.mu.Unlock()
-	s := newSender(w, e, h.cfg.Store, func() watcher { return h.cfg.Store.Watch() }, place, h.log, stats)
-	s.bury = func(ctx context.Context, c *storage.FeedDead) bool {
+	s := newSender(w, e, h.cfg.Store, func() watcher { return h.cfg.Store.Watch() }, position, h.log, stats)
+	s.commitDead = func(ctx context.Context, c *command.FeedDead) bool {
 		r, ok := h.propose(ctx, c)
-		return ok && (r.Outcome == storage.Done || r.Outcome == storage.NotFound)
+		return ok && (r.Outcome == command.Done || r.Outcome == command.NotFound)
 	}
 	return s
 }
 
-// announce says which webhooks there are, unless there is none and the log knows none.
-func (h *Hooks) announce(ctx context.Context, hooks []Hook) bool {
+// commitList commits the list of webhooks. It does nothing if the list is empty and the feed is off.
+func (h *Hooks) commitList(ctx context.Context, hooks []Hook) bool {
 	if _, _, on := h.cfg.Store.Feed(); !on && len(hooks) == 0 {
 		return true
 	}
-	c := &storage.FeedHooks{Keep: keepUnseen.Milliseconds()}
+	c := &command.FeedHooks{Keep: keepUnlisted.Milliseconds()}
 	for _, w := range hooks {
 		c.Names = append(c.Names, w.Name)
 	}
 	r, ok := h.propose(ctx, c)
-	if ok && r.Outcome != storage.Done {
+	if ok && r.Outcome != command.Done {
 		h.log.Error("the webhooks cannot be kept", "why", r.Detail)
 	}
 	return ok
 }
 
-// keep tells the log how far the webhooks are, and lets go what is kept too long for one.
-func (h *Hooks) keep(ctx context.Context, hooks []Hook, senders []*sender) {
-	tick := time.NewTicker(placesTick)
+// maintain commits the positions of the webhooks, and removes feed items that were kept for too long.
+func (h *Hooks) maintain(ctx context.Context, hooks []Hook, senders []*sender) {
+	tick := time.NewTicker(positionTick)
 	defer tick.Stop()
-	told := map[string]storage.HookPlace{}
+	committed := map[string]command.HookPosition{}
 	seen, aged := clock.Now(), time.Time{}
 	for {
 		select {
 		case <-ctx.Done():
-			h.flush(senders, told)
+			h.commitPositions(senders, committed)
 			return
 		case <-tick.C:
 		}
-		h.flush(senders, told)
+		h.commitPositions(senders, committed)
 		now := clock.Now()
-		if now.Sub(seen) >= seenTick {
+		if now.Sub(seen) >= listTick {
 			seen = now
-			h.announce(ctx, hooks)
+			h.commitList(ctx, hooks)
 		}
 		if h.cfg.Leader.DestructionHeld() {
 			continue
@@ -306,12 +303,12 @@ func (h *Hooks) keep(ctx context.Context, hooks []Hook, senders []*sender) {
 			upto = max(upto, h.tooOld(first))
 		}
 		if upto >= first {
-			h.propose(ctx, &storage.FeedTrim{Upto: upto, MaxAge: keepAge.Milliseconds(), MaxCount: keepItems})
+			h.propose(ctx, &command.FeedTrim{Upto: upto, MaxAge: keepAge.Milliseconds(), MaxCount: keepItems})
 		}
 	}
 }
 
-// tooOld is the last item of the oldest page that is older than it may be, 0 = none.
+// tooOld returns the last item in the oldest page that is older than keepAge, 0 = none.
 func (h *Hooks) tooOld(first uint64) (upto uint64) {
 	items, err := h.cfg.Store.FeedItems(first, feedPage)
 	if err != nil {
@@ -328,34 +325,25 @@ func (h *Hooks) tooOld(first uint64) (upto uint64) {
 	return upto
 }
 
-// flush proposes the places that are others than the log was told, and does not wait: the next one says more.
-func (h *Hooks) flush(senders []*sender, told map[string]storage.HookPlace) {
-	c := &storage.FeedPlaces{}
+// commitPositions proposes the positions that have changed. It does not wait for the result, because the next proposal
+// carries newer positions.
+func (h *Hooks) commitPositions(senders []*sender, committed map[string]command.HookPosition) {
+	c := &command.SaveHookPositions{}
 	for _, s := range senders {
-		if w := s.where(); w != told[w.Name] {
-			told[w.Name] = w
-			c.Places = append(c.Places, w)
+		if w := s.progress(); w != committed[w.Name] {
+			committed[w.Name] = w
+			c.Positions = append(c.Positions, w)
 		}
 	}
-	if len(c.Places) > 0 {
-		h.cfg.Log.Propose(c, func(storage.Result, error) {})
+	if len(c.Positions) > 0 {
+		h.cfg.Log.Propose(c, command.Ignore)
 	}
 }
 
-// propose waits for the outcome of a command; ok is false when it will not come.
-func (h *Hooks) propose(ctx context.Context, cmd storage.Command) (r storage.Result, ok bool) {
-	ctx, cancel := context.WithTimeout(ctx, logPatience)
+// propose commits a command and waits for its result. ok is false if it failed or took too long.
+func (h *Hooks) propose(ctx context.Context, cmd command.Command) (r command.Result, ok bool) {
+	ctx, cancel := context.WithTimeout(ctx, commitWait)
 	defer cancel()
-	type answer struct {
-		r   storage.Result
-		err error
-	}
-	got := make(chan answer, 1)
-	h.cfg.Log.Propose(cmd, func(r storage.Result, err error) { got <- answer{r, err} })
-	select {
-	case a := <-got:
-		return a.r, a.err == nil
-	case <-ctx.Done():
-		return storage.Result{}, false
-	}
+	r, err := command.Wait(ctx, h.cfg.Log, cmd)
+	return r, err == nil
 }

@@ -7,33 +7,34 @@ import (
 	"sync"
 )
 
-// notifyQueue is how many events that are in no log wait for one webhook. Beyond it the oldest goes.
+// notifyQueue is how many events outside the log may wait for one webhook. When it is full, the oldest event is
+// dropped.
 const notifyQueue = 1000
 
-// notifier sends what is in no log: at most once, those of one user in order, and the newest when there are too many.
+// notifier sends events that are not in the log, at most once. Events of one user stay in order.
 type notifier struct {
 	hook  Hook
 	to    poster
 	log   *slog.Logger
-	stats *figures
-	lanes []*notifyLane
+	stats *counters
+	lanes []*eventQueue
 }
 
-type notifyLane struct {
+type eventQueue struct {
 	mu    sync.Mutex
 	queue []Event
 	wake  chan struct{}
 }
 
-func newNotifier(h Hook, to poster, log *slog.Logger, stats *figures) *notifier {
+func newNotifier(h Hook, to poster, log *slog.Logger, stats *counters) *notifier {
 	n := &notifier{hook: h, to: to, log: log.With("webhook", h.Name), stats: stats}
 	for range max(h.Concurrency, 1) {
-		n.lanes = append(n.lanes, &notifyLane{wake: make(chan struct{}, 1)})
+		n.lanes = append(n.lanes, &eventQueue{wake: make(chan struct{}, 1)})
 	}
 	return n
 }
 
-// add takes an event if the webhook wants it. It does not wait.
+// add queues an event if the webhook wants it. It does not block.
 func (n *notifier) add(e *Event) {
 	if !n.hook.Filter.Wants(e) {
 		return
@@ -54,7 +55,7 @@ func (n *notifier) add(e *Event) {
 	}
 }
 
-// run sends until ctx ends.
+// run sends queued events until ctx ends.
 func (n *notifier) run(ctx context.Context) {
 	var all sync.WaitGroup
 	for _, l := range n.lanes {
@@ -63,7 +64,7 @@ func (n *notifier) run(ctx context.Context) {
 	all.Wait()
 }
 
-func (n *notifier) serve(ctx context.Context, l *notifyLane) {
+func (n *notifier) serve(ctx context.Context, l *eventQueue) {
 	for {
 		for e, ok := l.pop(); ok && ctx.Err() == nil; e, ok = l.pop() {
 			a, err := n.to.Post(ctx, e.ID, e.Body())
@@ -82,7 +83,7 @@ func (n *notifier) serve(ctx context.Context, l *notifyLane) {
 	}
 }
 
-func (l *notifyLane) pop() (e Event, ok bool) {
+func (l *eventQueue) pop() (e Event, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.queue) == 0 {

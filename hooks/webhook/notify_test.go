@@ -16,10 +16,10 @@ import (
 	"github.com/madang-chat/madang/storage"
 )
 
-// taker takes events and remembers them by user; while held it takes none.
+// taker accepts events and records their ids. While held is open, it blocks.
 type taker struct {
 	mu    sync.Mutex
-	held  chan struct{} // closed: go on
+	held  chan struct{} // closed: accept events
 	fails bool
 	got   []string
 }
@@ -43,19 +43,20 @@ func online(i int) *Event {
 	return &Event{ID: fmt.Sprint(i), Type: TypeUserOnline, Namespace: "chat", User: "bob", Data: []byte(`{"user":"bob"}`)}
 }
 
-// What is in no log is sent at most once, in order of its user; of too much that waits the oldest goes, and is counted.
+// Events outside the log are sent at most once, in order per user. When too many wait, the oldest are dropped and
+// counted.
 func TestNotifierIsBounded(t *testing.T) {
 	for _, fails := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			to := &taker{held: make(chan struct{}), fails: fails}
 			h := Hook{Name: "h", Concurrency: 4, Filter: Filter{Events: []string{"user.*"}}}
-			n := newNotifier(h, to, slog.New(slog.DiscardHandler), &figures{})
+			n := newNotifier(h, to, slog.New(slog.DiscardHandler), &counters{})
 			ctx, cancel := context.WithCancel(context.Background())
 			var running sync.WaitGroup
 			running.Go(func() { n.run(ctx) })
 			n.add(&Event{ID: "unwanted", Type: TypeMessageOffline})
 			n.add(online(0))
-			synctest.Wait() // the first is under way
+			synctest.Wait() // the first is in flight
 			const most = notifyQueue / 4
 			for i := range most + 50 {
 				n.add(online(i + 1))
@@ -92,7 +93,7 @@ type noStore struct{ fakeFeed }
 func (noStore) Webhooks() ([]storage.Webhook, error) { return nil, nil }
 func (noStore) Watch() *storage.Watcher              { return nil }
 
-// Every node sends what it is told, whoever leads, and after another configuration was taken over.
+// Every node sends the events that are passed to Notify, whoever leads, also after a new configuration.
 func TestNotifyOnAnyNode(t *testing.T) {
 	got := make(chan string, 10)
 	srv := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { got <- r.URL.Path + r.Header.Get(HeaderID) }))

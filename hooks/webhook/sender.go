@@ -6,144 +6,157 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// Hook is one webhook as configured.
+// Hook is the configuration of one webhook.
 type Hook struct {
 	Name        string
 	Target      Target
 	Filter      Filter
-	Concurrency int             // rooms that are sent of at once
-	Retries     []time.Duration // between the tries of one event; after the last it is given up
+	Concurrency int             // rooms whose events are sent at the same time
+	Retries     []time.Duration // delays between attempts at one event; after the last one it becomes a dead letter
+	// HoldUp limits how long a failing event delays its room while the receiver accepts events of other rooms. 0 =
+	// until the last attempt.
+	HoldUp time.Duration
 }
 
 const (
-	window      = 4096 // items of the feed that may be ahead of the place; what a failover may repeat
-	feedPage    = 256
-	downAfter   = 5 // failures in a row: from there on one event is tried at a time, the oldest
-	jitter      = 0.2
-	maxPause    = time.Hour // of a Retry-After
-	maxError    = 200       // bytes of an error that are kept
-	brokenPause = time.Second
+	window        = 4096 // feed items read ahead of the position; a failover may repeat as many
+	feedPage      = 256
+	maxFailures   = 5 // consecutive failures after which only the oldest event is tried
+	jitter        = 0.2
+	probeEvery    = 10 * time.Minute // between extra attempts at a receiver that is down, beside those of Retries
+	maxRetryAfter = time.Hour        // limit for Retry-After
+	minBackoff    = time.Second      // first pause for an overloaded receiver; it doubles with each such answer,
+	maxBackoff    = 5 * time.Minute  // up to this
+	maxErrorText  = 200              // bytes of an error that are kept
+	storeRetry    = time.Second
 )
 
-// Feed is what a sender reads of *storage.Store.
+// Feed is the part of *storage.Store that a sender reads.
 type Feed interface {
 	Feed() (first, next uint64, on bool)
 	FeedItems(from uint64, limit int) ([]storage.FeedItem, error)
 	Entries(k storage.RoomKey, from, to uint64, limit, maxBytes int) ([]*storage.Entry, error)
 }
 
-// watcher is a *storage.Watcher.
+// watcher is implemented by *storage.Watcher.
 type watcher interface {
 	Wake() <-chan struct{}
 	Take() storage.Changes
 	Close()
 }
 
-// poster is an Endpoint.
+// poster is implemented by *Endpoint.
 type poster interface {
 	Post(ctx context.Context, id string, body []byte) (Answer, error)
 }
 
-// sender brings one webhook its events, from its place on. Its loop owns everything but state; tries run beside it and report
-// to it. Of one room one event is under way, and the next one waits for it.
+// sender sends the events of the feed to one webhook, beginning after its position. Its loop owns all fields except
+// state. Attempts run in goroutines and return their results to the loop. Each room has at most one event in flight.
 //
-//	order:  [done] [     ] [done] [     ]      by id; what is done at the front moves the place
+//	order:  [done] [     ] [done] [     ]      by id; the position moves over done items at the front
 //	                 |              |
-//	lanes:         room a         room b       a lane is ready, under way, or waits for its next try
+//	lanes:         room a         room b       a lane is ready, in flight, or waits for its next attempt
 type sender struct {
-	hook  Hook
-	to    poster
-	feed  Feed
-	watch func() watcher
-	log   *slog.Logger
-	stats *figures
-	bury  func(ctx context.Context, c *storage.FeedDead) bool // false: the log did not take it
+	hook       Hook
+	to         poster
+	feed       Feed
+	watch      func() watcher
+	log        *slog.Logger
+	stats      *counters
+	commitDead func(ctx context.Context, c *command.FeedDead) bool // commits a dead letter; false if the commit failed
 
-	next    uint64 // id to be read
-	order   []*pending
-	lanes   map[storage.RoomKey]*lane
-	ready   []*lane
-	waiting map[*lane]struct{} // until their time
-	active  int
-	failed  int       // tries in a row
-	pause   time.Time // nothing is tried before it
-	results chan result
+	next     uint64 // next feed id to read
+	order    []*pending
+	lanes    map[storage.RoomKey]*lane
+	ready    []*lane
+	waiting  map[*lane]struct{} // for their next attempt
+	inFlight int
+	failures int           // consecutive failed attempts
+	pause    time.Time     // no attempts before this time
+	backoff  time.Duration // current pause for an overloaded receiver
+	probe    time.Time     // next extra attempt while the receiver is down
+	results  chan result
 
 	mu    sync.Mutex
-	state storage.HookPlace // of which others are told
+	state command.HookPosition // read by other goroutines
 }
 
 type pending struct {
-	item  storage.FeedItem
-	gap   uint64 // of a gap: where it begins
-	tries int
-	done  bool
+	item     storage.FeedItem
+	gap      uint64 // first missing id; 0 = not a gap
+	attempts int
+	first    time.Time // of the first attempt
+	done     bool
 }
 
-// lane is a room with events that are not done.
+// lane is a room with events that are not done yet.
 type lane struct {
 	room  storage.RoomKey
 	queue []*pending
 	due   time.Time
 }
 
-// result is how a try ended.
+// result is the outcome of an attempt.
 type result struct {
-	lane   *lane
-	done   bool // sent, given up, or not wanted
-	taken  bool // by the receiver
-	buried bool
-	off    bool
-	why    string // it was not taken; "" = nobody was asked
-	after  time.Duration
+	lane       *lane
+	done       bool // sent, given up, or not wanted
+	accepted   bool
+	dead       bool   // the event became a dead letter
+	gone       bool   // the receiver answered 410: it wants no more events
+	reason     string // cause of the failure; "" = none
+	after      time.Duration
+	overloaded bool // the receiver
+	probe      bool // an extra attempt, which does not count for Retries
 }
 
-func newSender(h Hook, to poster, feed Feed, watch func() watcher, place uint64, log *slog.Logger, stats *figures) *sender {
+func newSender(h Hook, to poster, feed Feed, watch func() watcher, position uint64, log *slog.Logger, stats *counters) *sender {
 	return &sender{
-		hook: h, to: to, feed: feed, watch: watch, log: log.With("webhook", h.Name), stats: stats, next: place + 1,
+		hook: h, to: to, feed: feed, watch: watch, log: log.With("webhook", h.Name), stats: stats, next: position + 1,
 		lanes: map[storage.RoomKey]*lane{}, waiting: map[*lane]struct{}{}, results: make(chan result, max(h.Concurrency, 1)),
-		state: storage.HookPlace{Name: h.Name, Place: place},
+		state: command.HookPosition{Name: h.Name, Pos: position},
 	}
 }
 
-// where is how far it is.
-func (s *sender) where() storage.HookPlace {
+// progress returns the position and the last error.
+func (s *sender) progress() command.HookPosition {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.state
 }
 
-func (s *sender) tell(f func(*storage.HookPlace)) {
+func (s *sender) update(f func(*command.HookPosition)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	f(&s.state)
 }
 
-// run sends until ctx ends, or the receiver wants no more. It waits for what it has under way.
+// run sends until ctx ends or the receiver answers 410. Before it returns, it waits for the attempts in flight.
 func (s *sender) run(ctx context.Context) {
 	watch := s.watch()
 	defer watch.Close()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	defer func() {
-		for ; s.active > 0; s.active-- {
+		for ; s.inFlight > 0; s.inFlight-- {
 			<-s.results
 		}
 	}()
 	for {
-		if err := s.fill(); err != nil {
+		if err := s.readFeed(); err != nil {
 			s.log.Error("read the feed", "err", err)
-			s.pause = later(s.pause, clock.Now().Add(brokenPause))
+			s.pause = later(s.pause, clock.Now().Add(storeRetry))
 		}
-		s.start(ctx)
-		timer.Reset(s.wait())
+		s.startAttempts(ctx)
+		timer.Reset(s.sleepTime())
 		select {
 		case <-ctx.Done():
 			return
@@ -151,7 +164,7 @@ func (s *sender) run(ctx context.Context) {
 		case <-watch.Wake():
 			watch.Take()
 		case r := <-s.results:
-			if s.take(r); r.off {
+			if s.handle(r); r.gone {
 				return
 			}
 		}
@@ -165,8 +178,8 @@ func later(a, b time.Time) time.Time {
 	return b
 }
 
-// fill reads what is new, as far as the window goes.
-func (s *sender) fill() error {
+// readFeed reads new feed items until the window is full.
+func (s *sender) readFeed() error {
 	first, next, _ := s.feed.Feed()
 	if s.next < first {
 		s.add(&pending{item: storage.FeedItem{ID: first - 1}, gap: s.next})
@@ -177,14 +190,14 @@ func (s *sender) fill() error {
 		if err != nil {
 			return err
 		}
-		if len(items) == 0 { // trimmed meanwhile, or a hole between eras
+		if len(items) == 0 { // trimmed since, or skipped by a restore
 			if s.next, _, _ = s.feed.Feed(); s.next < next {
 				s.next = next
 			}
 			break
 		}
 		for _, it := range items {
-			if s.concerns(&it) {
+			if s.mayWant(&it) {
 				s.add(&pending{item: it})
 			}
 			s.next = it.ID + 1
@@ -194,10 +207,10 @@ func (s *sender) fill() error {
 	return nil
 }
 
-// concerns leaves out what is certainly not wanted, without reading its entry.
-func (s *sender) concerns(it *storage.FeedItem) bool {
+// mayWant reports whether the webhook may want an item. It does not read the entry.
+func (s *sender) mayWant(it *storage.FeedItem) bool {
 	f := &s.hook.Filter
-	if it.Only != "" && it.Only != s.hook.Name || !f.place(it.Room.NS, it.Room.Room) {
+	if it.Only != "" && it.Only != s.hook.Name || !f.wantsRoom(it.Room.NS, it.Room.Room) {
 		return false
 	}
 	if it.Seq == 0 {
@@ -218,7 +231,7 @@ func (s *sender) add(p *pending) {
 	l.queue = append(l.queue, p)
 }
 
-// advance moves the place over what is done.
+// advance moves the position over items that are done.
 func (s *sender) advance() {
 	n := 0
 	for n < len(s.order) && s.order[n].done {
@@ -227,20 +240,21 @@ func (s *sender) advance() {
 	if n > 0 {
 		s.order = append(s.order[:0], s.order[n:]...)
 	}
-	place := s.next - 1
+	position := s.next - 1
 	if len(s.order) > 0 {
-		place = s.order[0].item.ID - 1
+		position = s.order[0].item.ID - 1
 		if g := s.order[0].gap; g != 0 {
-			place = g - 1
+			position = g - 1
 		}
 	}
-	s.tell(func(p *storage.HookPlace) { p.Place = max(p.Place, place) })
+	s.update(func(p *command.HookPosition) { p.Pos = max(p.Pos, position) })
 }
 
-func (s *sender) down() bool { return s.failed >= downAfter }
+func (s *sender) isDown() bool { return s.failures >= maxFailures }
 
-// start begins as many tries as may run. While the receiver is down only the oldest event is tried.
-func (s *sender) start(ctx context.Context) {
+// startAttempts starts as many attempts as are allowed. While the receiver is down, it tries only the oldest event. It
+// does so when the event is due, and every ten minutes, since that may be hours away.
+func (s *sender) startAttempts(ctx context.Context) {
 	now := clock.Now()
 	for l := range s.waiting {
 		if !l.due.After(now) {
@@ -251,42 +265,62 @@ func (s *sender) start(ctx context.Context) {
 	if s.pause.After(now) {
 		return
 	}
-	if s.down() {
-		if s.active == 0 && len(s.order) > 0 {
+	if s.isDown() {
+		if s.inFlight == 0 && len(s.order) > 0 {
 			oldest := s.lanes[s.order[0].item.Room]
-			for i, l := range s.ready {
-				if l == oldest {
-					s.ready = append(s.ready[:i], s.ready[i+1:]...)
-					s.try(ctx, l)
-					break
-				}
+			if i := slices.Index(s.ready, oldest); i >= 0 {
+				s.ready = slices.Delete(s.ready, i, i+1)
+				s.attempt(ctx, oldest)
+			} else if !s.probe.After(now) {
+				s.probeReceiver(ctx, oldest)
 			}
 		}
 		return
 	}
-	for s.active < s.hook.Concurrency && len(s.ready) > 0 {
+	for s.inFlight < s.hook.Concurrency && len(s.ready) > 0 {
 		l := s.ready[0]
 		s.ready = s.ready[1:]
-		s.try(ctx, l)
+		s.attempt(ctx, l)
 	}
 }
 
-func (s *sender) try(ctx context.Context, l *lane) {
-	s.active++
+func (s *sender) attempt(ctx context.Context, l *lane) {
+	s.inFlight++
 	p := l.queue[0]
-	p.tries++
-	// An event that alone holds up everything behind it is given up at once: the receiver takes the others.
-	last := p.tries > len(s.hook.Retries) || p.tries > 1 && len(s.order) >= window && s.failed == 0 && p == s.order[0]
-	go func() { s.results <- s.send(ctx, l, p, p.tries, last) }()
+	if p.attempts++; p.attempts == 1 {
+		p.first = clock.Now()
+	}
+	last := p.attempts > len(s.hook.Retries) || s.failures == 0 && p.attempts > 1 && s.blocksOthers(l, p)
+	go func() { s.results <- s.send(ctx, l, p, p.attempts, last) }()
 }
 
-// send is one try.
+// blocksOthers reports whether an event has delayed others for too long. It is called only while the receiver accepts
+// other events.
+func (s *sender) blocksOthers(l *lane, p *pending) bool {
+	return len(s.order) >= window && p == s.order[0] ||
+		s.hook.HoldUp > 0 && len(l.queue) > 1 && clock.Since(p.first) >= s.hook.HoldUp
+}
+
+// probeReceiver tries the first event of a waiting lane without counting the attempt.
+func (s *sender) probeReceiver(ctx context.Context, l *lane) {
+	s.inFlight++
+	delete(s.waiting, l)
+	p := l.queue[0]
+	tries := p.attempts
+	go func() {
+		r := s.send(ctx, l, p, tries, false)
+		r.probe = true
+		s.results <- r
+	}()
+}
+
+// send makes one attempt.
 func (s *sender) send(ctx context.Context, l *lane, p *pending, tries int, last bool) (r result) {
 	r.lane = l
 	ev, err := s.event(p)
 	switch {
 	case err != nil:
-		r.why = "the event cannot be read: " + err.Error()
+		r.reason = "the event cannot be read: " + err.Error()
 		return r
 	case !s.hook.Filter.Wants(&ev):
 		r.done = true
@@ -295,34 +329,35 @@ func (s *sender) send(ctx context.Context, l *lane, p *pending, tries int, last 
 	a, err := s.to.Post(ctx, ev.ID, ev.Body())
 	switch {
 	case err == nil && a.OK():
-		r.done, r.taken = true, true
+		r.done, r.accepted = true, true
 		s.stats.sent.Add(1)
 		return r
 	case ctx.Err() != nil:
-		return r // not the receiver's fault
+		return r // the sender stops; not the receiver's fault
 	case err != nil:
-		r.why = short(err.Error())
+		r.reason = short(err.Error())
 	case a.Status == http.StatusGone:
-		r.why, r.off = "410 Gone: the receiver wants no more", true
+		r.reason, r.gone = "410 Gone: the receiver wants no more", true
 	default:
-		r.why, r.after = fmt.Sprintf("the receiver answered %d", a.Status), min(a.RetryAfter, maxPause)
+		r.reason, r.after = fmt.Sprintf("the receiver answered %d", a.Status), min(a.RetryAfter, maxRetryAfter)
+		r.overloaded = a.Status == http.StatusTooManyRequests || a.Status == http.StatusBadGateway || a.Status == http.StatusGatewayTimeout
 	}
 	s.stats.failed.Add(1)
 	switch {
-	case !last || r.off:
-	case p.gap != 0: // it says only that something is missing; what comes after it must not wait for ever
-		s.log.Warn("a gap was not taken", "from", p.gap, "to", p.item.ID, "why", r.why)
+	case !last || r.gone:
+	case p.gap != 0: // a gap only reports missing events; it must not block later ones for ever
+		s.log.Warn("a gap was not taken", "from", p.gap, "to", p.item.ID, "why", r.reason)
 		r.done = true
 	default:
-		r.buried = s.bury(ctx, &storage.FeedDead{Hook: s.hook.Name, ID: p.item.ID, Tries: tries, Error: r.why, Max: maxDead})
-		r.done = r.buried
+		r.dead = s.commitDead(ctx, &command.FeedDead{Hook: s.hook.Name, ID: p.item.ID, Tries: tries, Error: r.reason, Max: maxDead})
+		r.done = r.dead
 	}
 	return r
 }
 
 func short(s string) string {
-	if len(s) > maxError {
-		s = s[:maxError]
+	if len(s) > maxErrorText {
+		s = s[:maxErrorText]
 	}
 	return s
 }
@@ -341,12 +376,20 @@ func (s *sender) event(p *pending) (Event, error) {
 	return eventOf(&p.item, es[0]), nil
 }
 
-// take settles a try.
-func (s *sender) take(r result) {
-	s.active--
+// handle processes the result of an attempt.
+func (s *sender) handle(r result) {
+	s.inFlight--
 	l := r.lane
 	p := l.queue[0]
-	if r.done {
+	now := clock.Now()
+	if r.overloaded {
+		if !s.pause.After(now) { // of several answers in flight, only the first doubles the pause
+			s.backoff = min(max(2*s.backoff, minBackoff), maxBackoff)
+		}
+		r.after = max(r.after, s.backoff)
+	}
+	switch {
+	case r.done:
 		p.done = true
 		l.queue[0] = nil
 		if l.queue = l.queue[1:]; len(l.queue) == 0 {
@@ -354,63 +397,70 @@ func (s *sender) take(r result) {
 		} else {
 			s.ready = append(s.ready, l)
 		}
-		if r.buried {
+		if r.dead {
 			s.stats.dead.Add(1)
-			s.log.Warn("an event is given up", "room", l.room.Room, "tries", p.tries, "why", r.why)
+			s.log.Warn("an event is given up", "room", l.room.Room, "tries", p.attempts, "why", r.reason)
 		}
 		s.advance()
-	} else {
-		l.due = clock.Now().Add(max(s.delay(p.tries), r.after))
+	case r.probe:
+		l.due = later(l.due, now.Add(r.after))
+		s.waiting[l] = struct{}{}
+	default:
+		l.due = now.Add(max(s.delay(p.attempts), r.after))
 		s.waiting[l] = struct{}{}
 	}
-	if r.taken {
-		if s.down() {
+	if r.accepted {
+		if s.isDown() {
 			s.log.Info("the receiver is back")
-			for w := range s.waiting { // it is to be asked for these now
-				w.due = clock.Now()
+			for w := range s.waiting { // retry them all now
+				w.due = now
 			}
 		}
-		s.failed, s.pause = 0, time.Time{}
-		s.tell(func(p *storage.HookPlace) { p.Error = "" })
+		if s.failures = 0; !s.pause.After(now) {
+			s.backoff = 0
+		}
+		s.update(func(p *command.HookPosition) { p.Error = "" })
 		return
 	}
-	if r.why == "" {
+	if r.reason == "" {
 		return
 	}
-	if s.failed++; s.failed == downAfter {
-		s.log.Warn("the receiver takes nothing; its events wait", "why", r.why)
+	s.probe = now.Add(probeEvery)
+	if s.failures++; s.failures == maxFailures {
+		s.log.Warn("the receiver takes nothing; its events wait", "why", r.reason)
 	}
 	if r.after > 0 {
-		s.pause = later(s.pause, clock.Now().Add(r.after))
+		s.pause = later(s.pause, now.Add(r.after))
 	}
-	s.tell(func(p *storage.HookPlace) { p.Error, p.Off = r.why, r.off })
-	if r.off {
+	s.update(func(p *command.HookPosition) { p.Error, p.Off = r.reason, r.gone })
+	if r.gone {
 		s.log.Warn("the receiver wants no more events; they wait for the next reload of the configuration")
 	}
 }
 
-// delay is how long the next try of an event waits.
+// delay returns how long an event waits for its next attempt.
 func (s *sender) delay(tries int) time.Duration {
 	r := s.hook.Retries
 	if len(r) == 0 {
-		return brokenPause
+		return storeRetry
 	}
 	d := float64(r[min(max(tries, 1), len(r))-1])
 	return time.Duration(d * (1 - jitter + 2*jitter*rand.Float64()))
 }
 
-// wait is how long there is nothing to do but to listen.
-func (s *sender) wait() time.Duration {
+// sleepTime returns how long the loop may sleep if nothing new arrives.
+func (s *sender) sleepTime() time.Duration {
 	next := clock.Now().Add(time.Hour)
-	if len(s.waiting) > 0 || s.pause.After(clock.Now()) {
-		for l := range s.waiting {
-			if l.due.Before(next) {
-				next = l.due
-			}
+	for l := range s.waiting {
+		if l.due.Before(next) {
+			next = l.due
 		}
-		if s.pause.After(clock.Now()) {
-			next = s.pause
-		}
+	}
+	if s.isDown() && s.inFlight == 0 && len(s.order) > 0 && s.probe.Before(next) {
+		next = s.probe
+	}
+	if s.pause.After(clock.Now()) {
+		next = s.pause
 	}
 	return max(clock.Until(next), time.Millisecond)
 }

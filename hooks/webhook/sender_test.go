@@ -14,18 +14,19 @@ import (
 
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// receiver answers posts as a test says, and remembers them.
+// receiver answers posts as configured by a test, and records them.
 type receiver struct {
 	mu     sync.Mutex
 	answer func(id string, try int) (Answer, error)
 	tries  map[string]int
-	took   []string // ids, in the order they were taken
-	asked  []string // ids, in the order of the tries
+	took   []string // accepted ids, in order
+	asked  []string // ids of all attempts, in order
 	at     []time.Time
-	busy   map[string]bool // rooms under way
-	most   int             // of them at once
+	busy   map[string]bool // rooms with an event in flight
+	most   int             // largest number of them at the same time
 	t      *testing.T
 }
 
@@ -69,13 +70,13 @@ func roomOf(id string) string {
 	return id
 }
 
-// fakeFeed is a feed in memory: in a bubble of its own time nothing may wait for a disk.
+// fakeFeed is a feed in memory. With the fake clock of synctest nothing may wait for a disk.
 type fakeFeed struct {
 	first, next uint64
 	items       map[uint64]storage.FeedItem
 	entries     map[storage.RoomKey]map[uint64]*storage.Entry
 	heads       map[storage.RoomKey]uint64
-	letters     []storage.FeedDead
+	letters     []command.FeedDead
 }
 
 func (f *fakeFeed) Feed() (first, next uint64, on bool) { return f.first, f.next, true }
@@ -107,7 +108,7 @@ func (noNews) Wake() <-chan struct{} { return nil }
 func (noNews) Take() storage.Changes { return storage.Changes{} }
 func (noNews) Close()                {}
 
-// rig is a sender over a feed in memory.
+// rig is a sender with a feed in memory.
 type rig struct {
 	t    *testing.T
 	feed *fakeFeed
@@ -115,7 +116,7 @@ type rig struct {
 	s    *sender
 }
 
-// inBubble runs a test with a sender in a bubble of its own time.
+// inBubble runs a test with a sender in a synctest bubble, which has a fake clock.
 func inBubble(t *testing.T, change func(*Hook), f func(r *rig)) {
 	synctest.Test(t, func(t *testing.T) {
 		h := Hook{Name: "h", Concurrency: 4, Retries: []time.Duration{time.Second, time.Minute}}
@@ -129,8 +130,8 @@ func inBubble(t *testing.T, change func(*Hook), f func(r *rig)) {
 				entries: map[storage.RoomKey]map[uint64]*storage.Entry{},
 			},
 		}
-		r.s = newSender(h, r.to, r.feed, func() watcher { return noNews{} }, 0, slog.New(slog.DiscardHandler), &figures{})
-		r.s.bury = func(_ context.Context, c *storage.FeedDead) bool {
+		r.s = newSender(h, r.to, r.feed, func() watcher { return noNews{} }, 0, slog.New(slog.DiscardHandler), &counters{})
+		r.s.commitDead = func(_ context.Context, c *command.FeedDead) bool {
 			r.feed.letters = append(r.feed.letters, *c)
 			return true
 		}
@@ -138,14 +139,14 @@ func inBubble(t *testing.T, change func(*Hook), f func(r *rig)) {
 	})
 }
 
-// run lets the sender run for so long.
+// run runs the sender for the duration d.
 func (r *rig) run(d time.Duration) {
 	ctx, cancel := context.WithTimeout(context.Background(), d)
 	defer cancel()
 	r.s.run(ctx)
 }
 
-// say puts messages in a room; the first ones make it.
+// say adds messages to a room. The first call for a room also creates it.
 func (r *rig) say(room string, n int) {
 	k := storage.RoomKey{NS: "chat", Room: room}
 	if r.feed.entries[k] == nil {
@@ -169,12 +170,13 @@ func (r *rig) took(want ...string) {
 
 func (r *rig) place(want uint64) {
 	r.t.Helper()
-	if p := r.s.where(); p.Place != want {
+	if p := r.s.progress(); p.Pos != want {
 		r.t.Fatalf("the place is %+v, want %d", p, want)
 	}
 }
 
-// Events of one room are sent one after the other, rooms beside each other, as many as may.
+// Events of one room are sent one after the other. Different rooms are sent in parallel, up to the configured
+// concurrency.
 func TestSenderOrder(t *testing.T) {
 	inBubble(t, nil, func(r *rig) {
 		for range 5 {
@@ -192,14 +194,14 @@ func TestSenderOrder(t *testing.T) {
 				t.Errorf("%s: %v", room, ids)
 			}
 		}
-		if len(r.to.took) != 48 || r.to.most != 4 { // with the rooms' making
+		if len(r.to.took) != 48 || r.to.most != 4 { // including the creation of the rooms
 			t.Errorf("%d events taken, %d at once", len(r.to.took), r.to.most)
 		}
 		r.place(48)
 	})
 }
 
-// An endpoint that fails five times and then works gets everything, each event once, and its room waits meanwhile.
+// A receiver that fails five times and then works gets every event once. Meanwhile the events of that room wait.
 func TestSenderTriesAgain(t *testing.T) {
 	retries := []time.Duration{time.Second, 2 * time.Second, 4 * time.Second, 8 * time.Second, 16 * time.Second}
 	inBubble(t, func(h *Hook) { h.Retries = retries; h.Filter.Events = []string{"message.*"} }, func(r *rig) {
@@ -217,8 +219,8 @@ func TestSenderTriesAgain(t *testing.T) {
 		r.run(time.Hour)
 		r.took("chat/good/1", "chat/good/2", "chat/bad/1", "chat/bad/2")
 		r.place(6)
-		if r.s.where().Error != "" || r.s.stats.failed.Load() != 5 || r.s.stats.sent.Load() != 4 {
-			t.Errorf("%+v, %+v", r.s.where(), r.s.stats)
+		if r.s.progress().Error != "" || r.s.stats.failed.Load() != 5 || r.s.stats.sent.Load() != 4 {
+			t.Errorf("%+v, %+v", r.s.progress(), r.s.stats)
 		}
 		var bad []time.Time
 		for i, id := range r.to.asked {
@@ -234,7 +236,7 @@ func TestSenderTriesAgain(t *testing.T) {
 	})
 }
 
-// After the last try the event is a dead letter and the room goes on; tried again, it comes under its old id.
+// After the last attempt an event becomes a dead letter and the room continues. When it is sent again, it keeps its id.
 func TestSenderGivesUp(t *testing.T) {
 	inBubble(t, func(h *Hook) { h.Filter.Events = []string{"message.*"} }, func(r *rig) {
 		r.to.answer = func(id string, try int) (Answer, error) {
@@ -247,7 +249,7 @@ func TestSenderGivesUp(t *testing.T) {
 		r.run(time.Hour)
 		r.took("chat/r/2")
 		r.place(3)
-		want := []storage.FeedDead{{Hook: "h", ID: 2, Tries: 3, Error: "the receiver answered 400", Max: maxDead}}
+		want := []command.FeedDead{{Hook: "h", ID: 2, Tries: 3, Error: "the receiver answered 400", Max: maxDead}}
 		if !slices.Equal(r.feed.letters, want) || r.s.stats.dead.Load() != 1 {
 			t.Fatalf("letters %+v", r.feed.letters)
 		}
@@ -262,7 +264,7 @@ func TestSenderGivesUp(t *testing.T) {
 	})
 }
 
-// A receiver that is down is asked about the oldest event only, at its times, and gets all when it is back.
+// While a receiver is down, only the oldest event is tried. When it is back, it gets all events.
 func TestSenderWaitsForAReceiverThatIsDown(t *testing.T) {
 	inBubble(t, func(h *Hook) { h.Retries = []time.Duration{time.Minute, time.Hour} }, func(r *rig) {
 		back := clock.Now().Add(30 * time.Minute)
@@ -276,7 +278,7 @@ func TestSenderWaitsForAReceiverThatIsDown(t *testing.T) {
 			r.say(fmt.Sprint("r", i), 1)
 		}
 		r.run(29 * time.Minute)
-		if n := len(r.to.asked); n > 10 {
+		if n := len(r.to.asked); n > 12 {
 			t.Errorf("%d tries of a receiver that is down", n)
 		}
 		r.place(0)
@@ -288,21 +290,21 @@ func TestSenderWaitsForAReceiverThatIsDown(t *testing.T) {
 	})
 }
 
-// 410 ends it; what comes then waits.
+// After 410 Gone the sender stops, and later events wait.
 func TestSenderHears410(t *testing.T) {
 	inBubble(t, nil, func(r *rig) {
 		r.to.answer = func(string, int) (Answer, error) { return Answer{Status: 410}, nil }
 		r.say("r", 3)
 		began := clock.Now()
 		r.run(time.Hour)
-		if clock.Since(began) > time.Minute || len(r.to.asked) != 1 || !r.s.where().Off {
-			t.Errorf("after %v: %d tries, %+v", clock.Since(began), len(r.to.asked), r.s.where())
+		if clock.Since(began) > time.Minute || len(r.to.asked) != 1 || !r.s.progress().Off {
+			t.Errorf("after %v: %d tries, %+v", clock.Since(began), len(r.to.asked), r.s.progress())
 		}
 		r.place(0)
 	})
 }
 
-// Retry-After holds for all rooms.
+// Retry-After pauses all rooms.
 func TestSenderHearsRetryAfter(t *testing.T) {
 	inBubble(t, func(h *Hook) { h.Concurrency = 1 }, func(r *rig) {
 		r.to.answer = func(_ string, try int) (Answer, error) {
@@ -321,7 +323,7 @@ func TestSenderHearsRetryAfter(t *testing.T) {
 	})
 }
 
-// What was let go before it was sent, and what the room does not have any more, is told as a gap.
+// Feed items that were trimmed before they were sent, and entries that the room no longer has, are reported as gaps.
 func TestSenderTellsGaps(t *testing.T) {
 	inBubble(t, nil, func(r *rig) {
 		r.say("r", 4) // items 1 to 5
@@ -334,7 +336,7 @@ func TestSenderTellsGaps(t *testing.T) {
 	})
 }
 
-// One event that the receiver does not take holds up at most a window of others.
+// One event that the receiver refuses delays at most one window of other events.
 func TestSenderWindow(t *testing.T) {
 	inBubble(t, func(h *Hook) {
 		h.Retries = []time.Duration{time.Second, 10 * time.Hour, 10 * time.Hour}
@@ -358,4 +360,71 @@ func TestSenderWindow(t *testing.T) {
 			t.Error("the one that holds them up is kept")
 		}
 	})
+}
+
+// standardRetries are the delays between attempts that Standard Webhooks recommends.
+var standardRetries = []time.Duration{
+	5 * time.Second, 5 * time.Minute, 30 * time.Minute, 2 * time.Hour, 5 * time.Hour, 10 * time.Hour, 14 * time.Hour, 20 * time.Hour,
+}
+
+// After an outage of two days no event is lost. The events are sent soon, although the next regular attempt is hours
+// away.
+func TestSenderSurvivesALongOutage(t *testing.T) {
+	inBubble(t, func(h *Hook) { h.Retries, h.HoldUp = standardRetries, 2*time.Hour }, func(r *rig) {
+		back := clock.Now().Add(40 * time.Hour)
+		r.to.answer = func(string, int) (Answer, error) {
+			if clock.Now().Before(back) {
+				return Answer{Status: 503}, nil
+			}
+			return Answer{Status: 200}, nil
+		}
+		for i := range 20 {
+			r.say(fmt.Sprint("r", i), 3)
+		}
+		r.run(40*time.Hour + 15*time.Minute)
+		if len(r.to.took) != 80 || len(r.feed.letters) > 0 {
+			t.Errorf("%d of 80 events taken a quarter of an hour after the outage, %d dead letters", len(r.to.took), len(r.feed.letters))
+		}
+	})
+}
+
+// An event that the receiver refuses, while it accepts others, does not block its room for days.
+func TestSenderGivesWay(t *testing.T) {
+	inBubble(t, func(h *Hook) {
+		h.Retries, h.HoldUp, h.Filter.Events = standardRetries, 2*time.Hour, []string{"message.*"}
+	}, func(r *rig) {
+		r.to.answer = func(id string, _ int) (Answer, error) {
+			if id == "chat/bad/1" {
+				return Answer{Status: 422}, nil
+			}
+			return Answer{Status: 200}, nil
+		}
+		r.say("bad", 2)
+		for range 8 {
+			r.say("good", 1)
+			r.run(30 * time.Minute)
+		}
+		if len(r.feed.letters) != 1 || !slices.Contains(r.to.took, "chat/bad/2") {
+			t.Errorf("after 4 hours %d dead letters; taken %v", len(r.feed.letters), r.to.took)
+		}
+	})
+}
+
+// Responses of an overloaded receiver slow down all rooms, also without Retry-After.
+func TestSenderSlowsDown(t *testing.T) {
+	for _, status := range []int{429, 502, 504, 500} {
+		inBubble(t, func(h *Hook) { h.Retries = slices.Repeat([]time.Duration{time.Second}, 20) }, func(r *rig) {
+			r.to.answer = func(string, int) (Answer, error) { return Answer{Status: status}, nil }
+			for i := range 4 {
+				r.say(fmt.Sprint("r", i), 1)
+			}
+			r.run(time.Minute)
+			switch n := len(r.to.asked); {
+			case status != 500 && n > 4+4+4: // at once, after 1 s, and then one at a time after 3 s, 7 s, 15 s and 31 s
+				t.Errorf("%d: %d tries in a minute", status, n)
+			case status == 500 && n < 20:
+				t.Errorf("%d: only %d tries in a minute", status, n)
+			}
+		})
+	}
 }

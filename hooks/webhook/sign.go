@@ -6,9 +6,10 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
-	"os"
 	"strconv"
 	"strings"
+
+	"github.com/madang-chat/madang/internal/textfile"
 )
 
 // Headers of Standard Webhooks.
@@ -20,15 +21,15 @@ const (
 
 const (
 	secretPrefix = "whsec_"
-	minSecret    = 24 // bytes, as Standard Webhooks says
+	minSecret    = 24 // bytes; Standard Webhooks requires 24 to 64
 	maxSecret    = 64
 	maxSecrets   = 8
 )
 
-// ErrSecret is returned for secrets that cannot be used. It never quotes them.
+// ErrSecret is returned for invalid secrets. It never quotes them.
 var ErrSecret = errors.New("no secret of Standard Webhooks (whsec_ and 24 to 64 bytes in base64, one a line)")
 
-// Signer signs with every one of its secrets, so that a receiver may know the old one or the new.
+// Signer signs with each of its secrets, so that receivers can verify with the old or the new one during a rotation.
 type Signer struct{ keys [][]byte }
 
 // String keeps secrets out of logs.
@@ -36,7 +37,7 @@ func (s Signer) String() string { return fmt.Sprintf("%d secrets", len(s.keys)) 
 
 // ReadSecrets reads a file of secrets.
 func ReadSecrets(file string) (Signer, error) {
-	b, err := os.ReadFile(file)
+	b, err := textfile.Read(file)
 	if err != nil {
 		return Signer{}, fmt.Errorf("read the secret: %w", err)
 	}
@@ -47,7 +48,7 @@ func ReadSecrets(file string) (Signer, error) {
 	return s, nil
 }
 
-// ParseSecrets reads secrets, one a line. Empty lines and those that begin with # are left out.
+// ParseSecrets parses secrets, one per line. It skips empty lines and lines that begin with #.
 func ParseSecrets(text string) (Signer, error) {
 	var s Signer
 	for line := range strings.Lines(text) {
@@ -68,7 +69,7 @@ func ParseSecrets(text string) (Signer, error) {
 	return s, nil
 }
 
-// Sign returns the value of the header webhook-signature: of each secret v1 and the HMAC of id, time and body.
+// Sign returns the value of the header webhook-signature: for each secret, "v1," and the HMAC of id, time and body.
 func (s Signer) Sign(id string, seconds int64, body []byte) string {
 	var out []byte
 	for _, key := range s.keys {

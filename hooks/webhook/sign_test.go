@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// The example of the Standard Webhooks text.
+// The example in the text of Standard Webhooks.
 const (
 	exampleSecret = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"
 	exampleSum    = "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE="

@@ -6,13 +6,13 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// figures are counters of one webhook since the start of the node.
-type figures struct{ sent, failed, dead, dropped atomic.Uint64 }
+// counters are the counters of one webhook since the node started.
+type counters struct{ sent, failed, dead, dropped atomic.Uint64 }
 
-// collector gives the figures of all webhooks, by name.
+// collector exports the counters of all webhooks, labelled by name.
 type collector struct {
-	h                                *Hooks
-	sent, failed, dead, dropped, lag *prometheus.Desc
+	h                                           *Hooks
+	sent, failed, dead, dropped, lag, lagEvents *prometheus.Desc
 }
 
 // Collector returns the metrics of the webhooks.
@@ -21,20 +21,21 @@ func (h *Hooks) Collector() prometheus.Collector {
 		return prometheus.NewDesc("madang_webhook_"+name, help, []string{"webhook"}, nil)
 	}
 	return &collector{
-		h: h, sent: desc("sent_total", "Events the receiver took."), failed: desc("failed_total", "Tries it did not take."),
-		dead: desc("dead_total", "Events that were given up."), dropped: desc("dropped_total", "Events that are in no log and found no place."),
-		lag: desc("lag", "Events of the feed that are not behind the webhook yet; of the node that sends."),
+		h: h, sent: desc("sent_total", "Events that the receiver accepted."), failed: desc("failed_total", "Attempts that the receiver did not accept."),
+		dead: desc("dead_total", "Events that became dead letters."), dropped: desc("dropped_total", "Events about users that were dropped because the queue was full."),
+		lag:       desc("lag", "The same as madang_webhook_lag_events."),
+		lagEvents: desc("lag_events", "Events that wait to be sent. Only the leader has this metric."),
 	}
 }
 
 // Describe sends the descriptions.
 func (c *collector) Describe(out chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{c.sent, c.failed, c.dead, c.dropped, c.lag} {
+	for _, d := range []*prometheus.Desc{c.sent, c.failed, c.dead, c.dropped, c.lag, c.lagEvents} {
 		out <- d
 	}
 }
 
-// Collect sends the figures.
+// Collect sends the metrics.
 func (c *collector) Collect(out chan<- prometheus.Metric) {
 	c.h.mu.Lock()
 	defer c.h.mu.Unlock()
@@ -46,7 +47,9 @@ func (c *collector) Collect(out chan<- prometheus.Metric) {
 		}
 	}
 	_, next, _ := c.h.cfg.Store.Feed()
-	for _, s := range c.h.now {
-		out <- prometheus.MustNewConstMetric(c.lag, prometheus.GaugeValue, float64(next-1-min(s.where().Place, next-1)), s.hook.Name)
+	for _, s := range c.h.senders {
+		lag := float64(next - 1 - min(s.progress().Pos, next-1))
+		out <- prometheus.MustNewConstMetric(c.lag, prometheus.GaugeValue, lag, s.hook.Name)
+		out <- prometheus.MustNewConstMetric(c.lagEvents, prometheus.GaugeValue, lag, s.hook.Name)
 	}
 }

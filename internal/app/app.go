@@ -1,5 +1,4 @@
-// Package app builds a whole node out of its parts, starts and stops it. Command madang runs one; tests run several in
-// one process.
+// Package app builds, starts and stops one node. The madang command runs one node per process; tests run several.
 //
 //	 clients                                        operators
 //	    |                                               |
@@ -9,11 +8,11 @@
 //	    |    \          |                               |
 //	    |   hooks.Publishing, calls.Calls, auth.Chain   |
 //	    |         |                                     |
-//	 broker.Commands (a log of commands)                |
+//	 command.NodeLog (a log of commands)                |
 //	    |                                               |
 //	 cluster.Node (raft) --applies to--> storage.Store -+
 //
-// Built from the bottom up, stopped from the top down.
+// New builds the parts from the bottom up. Stop stops them from the top down.
 package app
 
 import (
@@ -39,28 +38,29 @@ import (
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/before"
+	"github.com/madang-chat/madang/hooks/beforesend"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/webhook"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/config"
-	"github.com/madang-chat/madang/internal/roster"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/leader"
 )
 
-// Options are what a test may exchange of a node's surroundings.
+// Options replace parts of a node's environment, for tests.
 type Options struct {
 	Logger  *slog.Logger
-	Version string       // told to clients and operators
-	FS      vfs.FS       // of the store; nil = the operating system's
-	Disk    cluster.Disk // of the log; nil = the operating system's
+	Version string       // sent to clients and operators
+	FS      vfs.FS       // file system of the store; nil = the operating system's
+	Disk    cluster.Disk // disk of the log; nil = the operating system's
 	// Clock is the wall clock that log time follows; nil = the machine's.
 	Clock func() time.Time
-	// ShortLog keeps of the log what cluster.trailing_logs says and no more, and cuts it at once: who was away for a moment
-	// needs a snapshot.
+	// ShortLog keeps only cluster.trailing_logs entries of the log and truncates it at once. A node that was offline for a
+	// moment then needs a snapshot.
 	ShortLog bool
-	// Usage returns the free and all bytes of the disk of a directory; nil = of FS.
+	// Usage returns the free and total bytes of the disk that holds a directory; nil = ask FS.
 	Usage func(dir string) (free, total uint64, err error)
 	// Dial makes connections to other nodes; nil = the operating system's.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
@@ -72,11 +72,11 @@ type App struct {
 	log     *slog.Logger
 	version string
 
-	files   int              // the store may have open
-	fit     int              // connections of clients there may be, whatever the configuration says
-	places  *transport.Total // for them, and for some that are refused
-	roster  *roster.Roster
-	giveWay chan struct{} // 1-buffered: look whether this node leads and should not
+	files   int              // number of files that the store may keep open
+	fit     int              // client connections that the limit of open files allows, whatever the configuration says
+	places  *transport.Total // slots for client connections, with spare ones for connections that are refused
+	roster  *roster
+	giveWay chan struct{} // 1-buffered: makes stepDown check at once whether to step down
 
 	store    *storage.Store
 	node     *cluster.Node
@@ -84,16 +84,17 @@ type App struct {
 	calls    *calls.Calls
 	rules    *hooks.Publishing
 	webhooks *webhook.Hooks
-	people   *webhook.People
-	before   *before.Asker
+	people   *webhook.UserEvents
+	before   *beforesend.Client
 	broker   *broker.Broker
 	metrics  *prometheus.Registry
 	quotas   quotas
 	refusals *limit.Refusals
-	limited  atomic.Pointer[config.Config] // whose limits are in effect
+	limited  atomic.Pointer[config.Config] // the configuration whose limits are in effect
 	secret   atomic.Pointer[[]byte]
-	closing  atomic.Bool // the log takes nothing any more
-	full     atomic.Bool // the disk is nearly full
+	closing  atomic.Bool                     // the log accepts no more commands
+	full     atomic.Bool                     // the disk is nearly full
+	refusing atomic.Pointer[calls.FullDisks] // nil = writes of clients are accepted; see judgeSpace
 
 	leaderLost atomic.Pointer[time.Time] // nil = a leader is known
 	space      space
@@ -106,12 +107,12 @@ type App struct {
 	cancel  context.CancelFunc
 	running sync.WaitGroup
 	failed  chan error
-	dead    atomic.Pointer[error] // what ends the process
+	dead    atomic.Pointer[error] // the error that ends the process
 	ready   chan struct{}         // closed when the node may serve
 	stop    sync.Once
 	stopErr error
 
-	closers []closer // run backwards by Stop
+	closers []closer // run in reverse order by Stop
 }
 
 type closer struct {
@@ -123,7 +124,7 @@ func (a *App) onStop(name string, f func(ctx context.Context) error) {
 	a.closers = append(a.closers, closer{name, f})
 }
 
-// New opens the node's data and its ports. On an error everything opened is closed again.
+// New opens the node's data and its ports. On an error it closes everything that it opened.
 func New(cfg *config.Config, o Options) (app *App, err error) {
 	if o.Logger == nil {
 		o.Logger = slog.Default()
@@ -157,7 +158,7 @@ func (a *App) openData(o *Options) error {
 		Logger: a.log.With("component", "storage"),
 		Fatal: func(line error) {
 			a.fail(line)
-			<-a.ctx.Done() // Pebble must not go on; the process is about to end
+			<-a.ctx.Done() // Pebble must not continue; the process is about to end
 			select {}
 		},
 	}
@@ -202,7 +203,9 @@ func (a *App) openData(o *Options) error {
 	}
 	cc.PendingBytes = pendingBytes(&a.cfg.Limits)
 	cc.DiskPatience = a.cfg.Limits.DiskPatience
+	cc.DiskFull = a.full.Load
 	cc.MaxEntryBytes = entryBytes(a.cfg.Limits.Message, cc.MaxEntryBytes)
+	a.setLevels(&cc)
 	if err := a.openCluster(&cc, o); err != nil {
 		return err
 	}
@@ -211,6 +214,7 @@ func (a *App) openData(o *Options) error {
 		return dataError(dir, errors.Join(err, closePort(cc.Port)))
 	}
 	a.node = node
+	node.SetNoEffect(command.Encode(&command.NodeUp{Node: a.nodeName(), Boot: node.Boot()}))
 	store.Clock(node.LogTime)
 	a.onStop("log", func(ctx context.Context) error {
 		a.closing.Store(true)
@@ -219,22 +223,29 @@ func (a *App) openData(o *Options) error {
 	return nil
 }
 
-// mostEntry is the largest entry that package cluster takes. No message is larger where limits.message is off.
+// mostEntry is the largest entry that package cluster accepts. It also bounds messages when limits.message is off.
 const mostEntry = 16 << 20
 
-// entryBytes is the largest entry of the log: usual, or enough for a message of the largest size. As JSON a message may
-// grow to twice its size and more; one that still does not fit is refused as too_large.
+// The log store checks the size of an entry only when it reads it. This line fails to compile if mostEntry, with 1 MiB
+// for the framing of the commands, is above that limit.
+const _ = uint(cluster.LogEntryLimit - mostEntry - 1<<20)
+
+// entryBytes returns the largest entry of the log: the usual size, or enough for a message of the largest size. In JSON
+// a message may take more than twice its size. A message that still does not fit is refused as too_large.
 func entryBytes(message int64, usual int) int {
-	const around = 64 << 10 // of a message: who, where, cid, mentions
+	const around = 64 << 10 // of a message: user, room, cid, mentions
 	if message <= 0 {
 		return mostEntry
 	}
 	return min(max(int(2*message+around), usual), mostEntry)
 }
 
-// commands is the log as the rules know it.
+// proposer returns the log of commands, without the checks of commandLog.
+func (a *App) proposer() command.NodeLog { return command.NodeLog{Node: a.node, Level: a.store.Level} }
+
+// commands returns the log of commands as calls and broker see it: it refuses commands on a full disk and at shutdown.
 func (a *App) commands() commandLog {
-	return commandLog{broker.Commands{Node: a.node}, &a.closing, &a.full}
+	return commandLog{a.proposer(), &a.closing, &a.refusing}
 }
 
 func dataError(dir string, err error) error {
@@ -253,15 +264,21 @@ func nodeName(c *config.Config) string {
 	return "madang"
 }
 
-// openRules makes what decides and answers: who may log in, what may be written, what can be called.
-func (a *App) openRules(*Options) error {
+// openRules builds authentication, quotas, calls and the broker.
+func (a *App) openRules(o *Options) error {
 	c := a.cfg
+	keys := ""
+	if o.FS == nil {
+		keys = filepath.Join(c.Node.DataDir, keysFile)
+	}
 	chain, err := auth.New(a.ctx, auth.Config{
 		Trust: c.Auth.Trust, UsersFile: c.Auth.UsersFile, Guest: c.Auth.Guest, Admins: c.Auth.Admins, Auditors: c.Auth.Auditors,
 		Accounts: a.store, ServiceKeysFile: c.Auth.ServiceKeysFile,
 		BackOff: c.Auth.BackOff, HashConcurrency: c.Auth.HashConcurrency, LoginTTL: c.Auth.LoginTTL, GuestTTL: c.Auth.GuestTTL,
+		RenewalTTL: c.Auth.RenewalTTL,
 		JWT: auth.JWTConfig{
 			HMACSecretFile: c.Auth.JWT.HMACSecretFile, PublicKeyFile: c.Auth.JWT.PublicKeyFile, JWKSURL: c.Auth.JWT.JWKSURL,
+			JWKSCAFile: c.Auth.JWT.JWKSCAFile, JWKSCache: keys,
 			Issuer: c.Auth.JWT.Issuer, Audience: c.Auth.JWT.Audience,
 		},
 		Logger: a.log,
@@ -275,10 +292,10 @@ func (a *App) openRules(*Options) error {
 	if err := a.openWebhooks(); err != nil {
 		return err
 	}
-	a.roster = roster.New(a.tellsOfItself)
+	a.roster = newRoster(a.rosterEntry)
 	log := a.commands()
 	a.quotas = newQuotas(&c.Limits)
-	kind, _ := storage.ParseRoomKind(c.Rooms.AutoCreate)
+	kind, _ := command.ParseRoomKind(c.Rooms.AutoCreate)
 	a.calls = calls.New(calls.Config{
 		Log: quorumLog{log, &a.leaderLost}, Store: a.store, Auth: chain, Before: a.before, Node: a.nodeName(), AutoCreate: kind,
 		Limits: callLimits(&c.Limits), RoomMembers: c.Rooms.Members, Rooms: a.quotas.rooms, Refusals: a.refusals,
@@ -286,7 +303,7 @@ func (a *App) openRules(*Options) error {
 		Register: c.Auth.Register, Registers: a.quotas.registers, OwnAttributes: c.Auth.OwnAttributes,
 	})
 	a.rules = &hooks.Publishing{Access: hooks.Access{Rooms: a.store}, Posting: a.calls}
-	var peers broker.Peers // none for a node alone: it has nobody to tell
+	var peers broker.Peers // nil for a node without a cluster: it has no peers
 	if c.Cluster.Several() {
 		peers = a.node.Peers()
 	}
@@ -295,19 +312,19 @@ func (a *App) openRules(*Options) error {
 		UserNews: a.people.Changed,
 		Ready:    a.ready, Elsewhere: a.roster.Elsewhere,
 		Rules:  a.rules,
-		Quotas: a.quotas.users, Addresses: a.quotas.addresses, Logins: a.quotas.logins, Refusals: a.refusals,
-		Limits: a.brokerLimits(c), Logger: a.log.With("component", "broker"), Alone: !c.Node.IOUring,
+		Quotas: a.quotas.users, PlainQuotas: a.quotas.plain, Addresses: a.quotas.addresses, Logins: a.quotas.logins, Refusals: a.refusals,
+		Limits: a.brokerLimits(c), Logger: a.log.With("component", "broker"), Alone: !c.Node.IOUring, Version: a.version,
 	})
-	return nil
+	return a.loadPolicy()
 }
 
-// tokenSecretName names the cluster-wide secret that signs the tokens the broker issues.
+// tokenSecretName names the cluster-wide secret that signs the tokens issued by the broker.
 const (
 	tokenSecretName  = "token"
 	tokenSecretBytes = 32
 )
 
-// tokenSecret is the cluster's secret for tokens, nil until the log has one.
+// tokenSecret returns the cluster's secret for tokens, or nil until the log has one.
 func (a *App) tokenSecret() []byte {
 	if v := a.secret.Load(); v != nil {
 		return *v
@@ -320,10 +337,10 @@ func (a *App) tokenSecret() []byte {
 	return v
 }
 
-// Start serves. It returns at once; Ready tells when clients are answered.
+// Start starts all parts and returns at once. Ready reports when the node answers clients.
 func (a *App) Start() {
 	a.broker.Start()
-	a.node.Peers().Listen(a.hearing())
+	a.node.Peers().Listen(a.peerHandler())
 	for name, l := range a.listeners {
 		a.running.Go(func() {
 			if err := l.Serve(a.ctx, a.broker.Serve); err != nil && a.ctx.Err() == nil {
@@ -333,15 +350,16 @@ func (a *App) Start() {
 	}
 	a.web.start(a)
 	a.ops.start(a)
-	duties := &broker.Duties{
-		Store: a.store, Log: a.commands(), Leader: a.node, Logger: a.log.With("component", "duties"),
-		Retention: broker.Retention{
+	duties := &leader.Duties{
+		Store: a.store, Log: a.commands(), Cluster: a.node, Logger: a.log.With("component", "duties"),
+		Retention: leader.Retention{
 			Age: a.cfg.Rooms.Retention.Age, Count: uint64(a.cfg.Rooms.Retention.Count), Bytes: uint64(a.cfg.Rooms.Retention.Bytes),
 		},
-		Dedupe: a.dedupe,
+		PlainRetention: leader.Retention{Age: a.cfg.Limits.PlainLogAge, Bytes: uint64(a.cfg.Limits.PlainLogBytes)},
+		Dedupe:         a.dedupe,
 	}
 	a.running.Go(func() { duties.Run(a.ctx) })
-	deletions := &broker.Deletions{Store: a.store, Log: a.commands(), Leader: a.node, Logger: a.log.With("component", "deletions")}
+	deletions := &leader.Deletions{Store: a.store, Log: a.commands(), Cluster: a.node, Logger: a.log.With("component", "deletions")}
 	a.running.Go(func() { deletions.Run(a.ctx) })
 	a.running.Go(func() { a.webhooks.Run(a.ctx) })
 	a.running.Go(func() { a.people.Run(a.ctx) })
@@ -349,30 +367,32 @@ func (a *App) Start() {
 	a.running.Go(a.watchSpace)
 	a.running.Go(a.watchQuorum)
 	a.running.Go(a.watchStalls)
-	a.running.Go(a.giveLeadershipAway)
+	a.running.Go(a.stepDown)
 	a.running.Go(a.watchLog)
 	a.running.Go(a.keepIndex)
+	a.running.Go(a.watchCertificates)
 	if a.cfg.Cluster.Several() {
-		a.running.Go(a.tellRoster)
+		a.running.Go(a.sendRoster)
 	}
 }
 
-// becomeReady registers the boot in the log, makes what --dev promises and the secret of a new cluster, and opens the doors.
+// becomeReady commits the start of this node. If needed it also commits the secret of a new cluster and the room of
+// --dev. When all of it is applied, the node accepts clients.
 func (a *App) becomeReady() {
-	first := []storage.Command{&storage.NodeUp{Node: a.nodeName(), Boot: a.node.Boot()}}
+	first := []command.Command{&command.NodeUp{Node: a.nodeName(), Boot: a.node.Boot()}}
 	if a.tokenSecret() == nil {
 		secret := make([]byte, tokenSecretBytes)
 		_, _ = rand.Read(secret)                                                     // never fails (crypto/rand)
-		first = append(first, &storage.Secret{Name: tokenSecretName, Value: secret}) // the first one ever proposed stays
+		first = append(first, &command.Secret{Name: tokenSecretName, Value: secret}) // the first secret in the log wins
 	}
 	if a.cfg.Dev {
-		first = append(first, &storage.RoomCreate{Room: Lobby, Kind: storage.Public})
+		first = append(first, &command.RoomCreate{Room: Lobby, Kind: command.Public})
 	}
-	log := broker.Commands{Node: a.node} // also on a disk that is nearly full: it is little, and not again
+	log := a.proposer() // bypasses the check for a full disk: these commands are small and come once per start
 	wait := []<-chan struct{}{a.node.Ready()}
 	for _, cmd := range first {
 		done := make(chan struct{})
-		log.Propose(cmd, func(storage.Result, error) { close(done) })
+		log.Propose(cmd, func(command.Result, error) { close(done) })
 		wait = append(wait, done)
 	}
 	for _, c := range wait {
@@ -382,16 +402,17 @@ func (a *App) becomeReady() {
 			return
 		}
 	}
+	a.awaitLevel()
 	close(a.ready)
 }
 
-// Lobby is the room that --dev makes.
+// Lobby is the room that --dev creates.
 var Lobby = storage.RoomKey{NS: "chat", Room: "lobby"}
 
 // Ready is closed when the node answers clients.
 func (a *App) Ready() <-chan struct{} { return a.ready }
 
-// Failed yields the error after which the node cannot go on; the process should end with it.
+// Failed delivers the error after which the node cannot continue. The process should end with it.
 func (a *App) Failed() <-chan error { return a.failed }
 
 func (a *App) fail(err error) {
@@ -403,7 +424,8 @@ func (a *App) fail(err error) {
 	}
 }
 
-// Addr returns where a listener (mqtt, mqtts, web, ops) listens, or where other nodes reach this one (cluster), "" when it is not open.
+// Addr returns the address of a listener (mqtt, mqtts, web, ops), or the address where other nodes reach this one
+// (cluster). It returns "" if the listener is not open.
 func (a *App) Addr(name string) string {
 	if l := a.listeners[name]; l != nil {
 		return l.Addr().String()
@@ -419,7 +441,7 @@ func (a *App) Addr(name string) string {
 	return ""
 }
 
-// Store and Node are for tests and tools.
+// Store returns the node's store, for tests and tools.
 func (a *App) Store() *storage.Store { return a.store }
 
 // Node returns the node's log.
@@ -428,8 +450,8 @@ func (a *App) Node() *cluster.Node { return a.node }
 // Broker returns the node's broker.
 func (a *App) Broker() *broker.Broker { return a.broker }
 
-// Reload takes over what a new configuration may change while running: certificates, users, keys. An error leaves
-// everything as it was for the part it names.
+// Reload reads certificates, users, keys and the ACL again. If one of them fails, its old version stays in use and the error
+// names it.
 func (a *App) Reload() error {
 	var errs []error
 	for _, l := range a.listeners {
@@ -440,13 +462,14 @@ func (a *App) Reload() error {
 			errs = append(errs, s.listener.ReloadCertificate())
 		}
 	}
-	errs = append(errs, a.auth.Reload())
+	errs = append(errs, a.auth.Reload(), a.loadPolicy())
 	a.broker.Recheck()
 	return errors.Join(errs...)
 }
 
-// Stop takes the node down: no new connections, answers that are known go out, v5 clients are told, the log is closed
-// after the last place was written. It returns when nothing of the node runs; ctx bounds the polite part.
+// Stop shuts the node down. It accepts no new connections, sends the answers it already has, and sends DISCONNECT to v5
+// clients. The log is closed after the last position of a session was written. Stop returns when nothing of the node
+// runs; ctx bounds the graceful part.
 func (a *App) Stop(ctx context.Context) error {
 	a.stop.Do(func() {
 		var errs []error
@@ -463,7 +486,7 @@ func (a *App) Stop(ctx context.Context) error {
 	return a.stopErr
 }
 
-// prefixes parses networks; the configuration has been checked.
+// prefixes parses networks. It skips invalid ones: the configuration has been checked before.
 func prefixes(all []string) []netip.Prefix {
 	var out []netip.Prefix
 	for _, s := range all {
@@ -474,5 +497,5 @@ func prefixes(all []string) []netip.Prefix {
 	return out
 }
 
-// stopGrace bounds how long HTTP requests in hand may take at the end.
+// stopGrace is the time that running HTTP requests get at shutdown.
 const stopGrace = 2 * time.Second

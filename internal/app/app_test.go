@@ -12,6 +12,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 const patience = 30 * time.Second
@@ -41,7 +42,8 @@ func stop(t *testing.T, a *app.App) {
 	}
 }
 
-// A node that cannot be made leaves nothing behind: no goroutine, no port, and the data can be used by the next.
+// TestNewLeavesNothingBehind checks that a failed New leaves nothing behind: no goroutine, no open port, and no lock on
+// the data.
 func TestNewLeavesNothingBehind(t *testing.T) {
 	defer goleak.VerifyNone(t, goleak.IgnoreCurrent())
 	busy, err := net.Listen("tcp", "127.0.0.1:0")
@@ -62,7 +64,7 @@ func TestNewLeavesNothingBehind(t *testing.T) {
 	stop(t, a)
 }
 
-// A node may be stopped at any moment, more than once, and nothing of it runs afterwards.
+// TestStop checks that a node can be stopped at any moment and more than once, and that nothing of it runs afterwards.
 func TestStop(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
@@ -97,7 +99,7 @@ func TestStop(t *testing.T) {
 	}
 }
 
-// Two nodes do not share their data.
+// TestDataIsLocked checks that two nodes cannot use the same data directory.
 func TestDataIsLocked(t *testing.T) {
 	c := load(t)
 	a, err := app.New(c, options())
@@ -107,5 +109,26 @@ func TestDataIsLocked(t *testing.T) {
 	defer stop(t, a)
 	if _, err := app.New(c, options()); err == nil || !strings.Contains(err.Error(), "is in use by another madang") {
 		t.Errorf("the second: %v", err)
+	}
+}
+
+// TestNewNodeHasNewestLevel checks that the first request to a new node finds all functions, without waiting for more
+// than Ready.
+func TestNewNodeHasNewestLevel(t *testing.T) {
+	for range 5 {
+		a, err := app.New(load(t), options())
+		if err != nil {
+			t.Fatal(err)
+		}
+		a.Start()
+		select {
+		case <-a.Ready():
+		case <-time.After(patience):
+			t.Fatal("the node is not ready")
+		}
+		if got := a.Store().Level(); got != command.Newest {
+			t.Errorf("level %d, want %d", got, command.Newest)
+		}
+		stop(t, a)
 	}
 }

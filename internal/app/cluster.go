@@ -11,13 +11,13 @@ import (
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/cluster/link"
 	"github.com/madang-chat/madang/hooks/problem"
-	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// devSecret is what the nodes of --dev trust each other by. Everybody knows it, so --dev listens on loopback only.
+// devSecret authenticates the nodes of --dev to each other. It is public, so --dev listens on loopback only.
 const devSecret = "madang --dev: known to everybody"
 
-// openCluster opens the port for other nodes, if there are to be any.
+// openCluster opens the port for other nodes. It does nothing if the node runs without a cluster.
 func (a *App) openCluster(cc *cluster.Config, o *Options) error {
 	c := &a.cfg.Cluster
 	if !c.Several() {
@@ -48,7 +48,7 @@ func closePort(p *link.Port) error {
 	return p.Close()
 }
 
-// identity is what this node proves itself with to others.
+// identity returns the certificate with which this node authenticates to other nodes.
 func (a *App) identity() (*link.Identity, error) {
 	c := &a.cfg.Cluster
 	switch {
@@ -68,25 +68,26 @@ func (a *App) identity() (*link.Identity, error) {
 	return link.FromSecret(a.nodeName(), []byte(devSecret))
 }
 
-// Promote gives a replica a vote.
+// Promote makes a replica a voter.
 func (a *App) Promote(ctx context.Context, node string) error {
 	return changeProblem(a.node.Promote(ctx, node))
 }
 
-// Add lets a node come in; with an address it is also told whom to ask.
+// Add lets a node join the cluster. With an address, the leader also connects to the node and gives it a member to
+// join.
 func (a *App) Add(ctx context.Context, node, address string) error {
 	return changeProblem(a.node.Add(ctx, node, address))
 }
 
-// Backup writes everything this node has applied to w, as one file.
+// Backup writes everything that this node has applied to w, as one file.
 func (a *App) Backup(w io.Writer) error { return a.node.Backup(w, a.version) }
 
-// Remove takes a node out of the cluster.
+// Remove removes a node from the cluster.
 func (a *App) Remove(ctx context.Context, node string) error {
 	return changeProblem(a.node.Remove(ctx, node))
 }
 
-// Transfer hands leadership over, to the fittest voter where node is empty.
+// Transfer hands leadership to a node, or to the best voter if node is empty.
 func (a *App) Transfer(ctx context.Context, node string) error {
 	for _, n := range a.roster.All() {
 		if n.Name == node && (n.Draining || n.Full) {
@@ -96,7 +97,10 @@ func (a *App) Transfer(ctx context.Context, node string) error {
 	return changeProblem(a.node.Transfer(ctx, node))
 }
 
-// changeProblem tells an admin why the cluster is as it was.
+// Upgrade raises the cluster to the newest level that all its nodes support.
+func (a *App) Upgrade(ctx context.Context) error { return changeProblem(a.node.Upgrade(ctx)) }
+
+// changeProblem turns the error of a refused change into a problem document for the admin.
 func changeProblem(err error) error {
 	switch {
 	case err == nil:
@@ -111,21 +115,19 @@ func changeProblem(err error) error {
 	return asItWas("%s.", err)
 }
 
-// asItWas is a change of the cluster that was refused.
+// asItWas returns the problem for a refused change, and adds that the cluster is unchanged.
 func asItWas(format string, args ...any) error {
-	p := problem.New(problem.Conflict, format, args...)
-	p.Title = "The cluster is as it was."
-	return p
+	return problem.New(problem.Conflict, format+" The cluster is as it was.", args...)
 }
 
-// barrier waits until this node has everything that was acknowledged anywhere before: a command that changes nothing
-// takes its place behind it.
+// barrier waits until this node has applied everything that any node acknowledged before. It proposes a command without
+// effect and waits for its result, since the log orders it behind all earlier commands.
 func (a *App) barrier(ctx context.Context) error {
 	if a.node.IsLeader() && len(a.node.Members()) == 1 {
-		return nil // what one node acknowledged it has applied
+		return nil // a single node has applied what it acknowledged
 	}
 	done := make(chan error, 1)
-	a.commands().Propose(&storage.NodeUp{Node: a.nodeName(), Boot: a.node.Boot()}, func(_ storage.Result, err error) { done <- err })
+	a.commands().Propose(&command.NodeUp{Node: a.nodeName(), Boot: a.node.Boot()}, func(_ command.Result, err error) { done <- err })
 	if a.node.Leader() == "" {
 		return problem.New(problem.NoQuorum, "")
 	}

@@ -1,53 +1,58 @@
 package app
 
 import (
+	"context"
+	"errors"
 	"fmt"
-
-	"golang.org/x/sys/unix"
+	"io"
+	"os"
+	"path/filepath"
+	"time"
 
 	"github.com/madang-chat/madang/broker/transport"
 	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/storage"
 )
 
-// What is kept of the process's descriptors: clients that take them all must not keep the node from writing. The store
-// does not go on without a file it has to open.
+// The file descriptors of the process are divided up, so that clients cannot take them all. The store fails for good if
+// it cannot open a file.
 const (
 	leastFiles  = 256
-	storeFiles  = 1000 // at most, and a quarter of what there is
-	leastStored = 100  // Pebble keeps 74 whatever it is told
-	otherFiles  = 100  // the log, ports, operators, and a moment's need
-	spareShare  = 50   // of the connections,
-	leastSpare  = 16   // at least and
-	spareFiles  = 500  // at most, are for telling those that are too many so, and where to go
+	storeFiles  = 1000 // upper limit; the store gets a quarter of all descriptors
+	leastStored = 100  // Pebble keeps 74 files open whatever its setting
+	otherFiles  = 100  // the log, ports, operators, and short peaks
+	spareShare  = 50   // one slot per 50 connections, to refuse clients with a reason and another server:
+	leastSpare  = 16   // at least this many,
+	spareFiles  = 500  // at most this many
 
 	opsConnections = 32
 )
 
-// openFiles shares the descriptors out: how many the store may use, and the places for connections.
+// openFiles divides the file descriptors between the store and the connections.
 func (a *App) openFiles(*Options) error {
-	var r unix.Rlimit
-	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &r); err != nil {
-		return fmt.Errorf("ask for the limit of open files: %w", err)
+	limit, err := openFileLimit()
+	if err != nil {
+		return err
 	}
-	if r.Cur < leastFiles {
+	if limit < leastFiles {
 		return fmt.Errorf("this process may open %d files, and needs %d at least: raise the limit (ulimit -n, LimitNOFILE)",
-			r.Cur, leastFiles)
+			limit, leastFiles)
 	}
-	all := int(min(r.Cur, 1<<30))
+	all := int(min(limit, 1<<30))
 	a.files = min(max(all/4, leastStored), storeFiles)
 	most := all - a.files - otherFiles
 	a.fit = most
-	if n := a.cfg.Limits.Connections; (n <= 0 || n > most) && a.cfg.Source("limits.connections").Layer != config.Default { // somebody counts on it
-		a.log.Warn("fewer connections than limits.connections: this process may open too few files (ulimit -n, LimitNOFILE)",
-			"files", all, "connections", most, "limits_connections", n)
+	clients, places := a.share(&a.cfg.Limits)
+	if n := a.cfg.Limits.Connections; n <= 0 || n > clients {
+		a.log.Warn("the limit of open files allows fewer connections than limits.connections: raise it (ulimit -n, LimitNOFILE)",
+			"files", all, "connections", clients, "limits_connections", n)
 	}
-	_, places := a.share(&a.cfg.Limits)
 	a.places = transport.NewTotal(places)
 	return nil
 }
 
-// share returns how many connections the broker takes, and how many places there are, with those in which one is told that
-// there is none.
+// share returns how many connections the broker accepts, and how many slots there are. The additional slots serve
+// connections that get a refusal with a reason.
 func (a *App) share(l *config.Limits) (most, places int) {
 	most = a.fit
 	if n := l.Connections; n > 0 {
@@ -59,3 +64,76 @@ func (a *App) share(l *config.Limits) (most, places int) {
 	}
 	return most, most + spare
 }
+
+// lockData locks the data directory, so that only one process uses it. The kernel releases the lock when the process
+// ends.
+func (a *App) lockData(dir string) error {
+	lock, err := lockDir(dir)
+	if err == nil {
+		a.onStop("lock", func(context.Context) error { return lock.Close() })
+	}
+	return err
+}
+
+// lockDir creates the directory and locks it until the result is closed.
+func lockDir(dir string) (io.Closer, error) {
+	if err := os.MkdirAll(dir, 0o750); err != nil {
+		return nil, fmt.Errorf("make the data directory %s: %w; choose another with --data-dir or give this user the right to it", dir, err)
+	}
+	f, err := lockFile(filepath.Join(dir, lockName))
+	switch {
+	case errors.Is(err, errLocked):
+		return nil, fmt.Errorf("the data directory %s is in use by another madang; stop it or choose another with --data-dir", dir)
+	case err != nil:
+		return nil, fmt.Errorf("use the data directory %s: %w; give this user the right to it", dir, err)
+	}
+	return f, nil
+}
+
+const lockName = "LOCK"
+
+// errLocked means that another process has locked the file.
+var errLocked = errors.New("the file is locked")
+
+// openStore opens the store. If Pebble cannot write, storage.Open does not return; then openStore returns the error
+// that Pebble reported.
+func (a *App) openStore(so storage.Options) (*storage.Store, error) {
+	type result struct {
+		store *storage.Store
+		err   error
+	}
+	opened := make(chan result, 1)
+	go func() {
+		s, err := storage.Open(so)
+		opened <- result{s, err}
+	}()
+	select {
+	case r := <-opened:
+		return r.store, r.err
+	case err := <-a.failed:
+		return nil, err // the goroutine keeps trying until the process ends
+	}
+}
+
+// within wraps f so that it returns shortly after ctx ends, even if f still runs. A store whose disk has failed may
+// hold its locks for good, and the process must end.
+func within(f func() error) func(ctx context.Context) error {
+	return func(ctx context.Context) error {
+		done := make(chan error, 1)
+		go func() { done <- f() }()
+		select {
+		case err := <-done:
+			return err
+		case <-ctx.Done():
+		}
+		select {
+		case err := <-done:
+			return err
+		case <-time.After(lateGrace):
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// lateGrace is the time a shutdown step gets when ctx has already ended.
+const lateGrace = time.Second

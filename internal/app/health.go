@@ -4,18 +4,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
+	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"github.com/madang-chat/madang/api"
-	"github.com/madang-chat/madang/internal/roster"
 )
 
-// Version is what Options named.
+// Version returns the version from Options.
 func (a *App) Version() string { return a.version }
 
-// Live says whether the process should go on.
+// Live returns the checks of /livez: the process should be restarted if one fails.
 func (a *App) Live(context.Context) []api.Check {
 	check := api.Check{Name: "log"}
 	if err := a.dead.Load(); err != nil {
@@ -24,42 +25,56 @@ func (a *App) Live(context.Context) []api.Check {
 	return []api.Check{check}
 }
 
-// Cluster is how the node sees its cluster.
+// Cluster returns the cluster as this node sees it.
 func (a *App) Cluster() api.ClusterStatus {
 	applied, _ := a.store.Applied()
 	out := api.ClusterStatus{
 		Node: a.nodeName(), Leader: a.node.Leader(), Role: a.node.Role(), Term: a.node.Term(), Applied: applied,
+		Level: a.store.Level(),
 	}
-	known := map[string]roster.Node{}
+	known := map[string]nodeEntry{}
 	for _, n := range a.roster.All() {
 		known[n.Name] = n
 	}
 	for _, m := range a.node.Members() {
 		n, up := known[m.ID]
+		if up {
+			n.Level = max(n.Level, 1)
+		}
 		out.Nodes = append(out.Nodes, api.ClusterNode{
 			Node: m.ID, Address: m.Address, Voter: m.Voter, Up: up, Zone: n.Zone, Connections: n.Connections, Draining: n.Draining,
+			Version: n.Version, Level: n.Level,
+			Failed: failedChecks(n),
 		})
 	}
 	return out
 }
 
-// health is how the ops listener asks for readiness; App.Ready is the channel.
+// failedChecks returns the failed /readyz checks of another node, as far as its roster entry shows them.
+func failedChecks(n nodeEntry) []string {
+	if n.Full {
+		return []string{"disk"}
+	}
+	return nil
+}
+
+// health implements readiness for the ops listener, since App.Ready already returns a channel.
 type health struct{ *App }
 
-// Ready says whether clients should be sent here.
+// Ready returns the checks of /readyz: clients should connect elsewhere if one fails.
 func (h health) Ready(context.Context) []api.Check {
-	caughtUp := api.Check{Name: "log", Err: errors.New("what was committed before the start is not applied yet")}
-	select {
-	case <-h.node.Ready():
-		caughtUp.Err = nil
-	default:
+	out := []api.Check{{Name: "log", Err: h.notStarted()}}
+	if err := h.auth.KeysReady(); err != nil {
+		out = append(out, api.Check{Name: "auth", Err: err})
 	}
-	out := []api.Check{caughtUp}
 	if h.broker.Draining() {
 		out = append(out, api.Check{Name: "drain", Err: errors.New("clients are sent to other nodes")})
 	}
 	if h.full.Load() {
-		err := errors.New("the disk is nearly full: no writes are taken until there is room")
+		err := errors.New("the disk is nearly full")
+		if h.refusing.Load() != nil {
+			err = errors.New("the disk is nearly full: no writes are taken until there is room")
+		}
 		if free, total, ok := h.space.look(); ok {
 			err = fmt.Errorf("%w: %d of %d MiB are free, limits.disk_free is %d MiB", err, free>>20, total>>20, h.limits().DiskFree>>20)
 		}
@@ -78,18 +93,47 @@ func (h health) Ready(context.Context) []api.Check {
 	return out
 }
 
-// register makes the node's metrics.
+// notStarted returns why the node does not answer clients yet, or nil if it does.
+func (a *App) notStarted() error {
+	select {
+	case <-a.ready:
+		return nil
+	default:
+	}
+	switch why := a.node.Waiting(); {
+	case why != "":
+		return fmt.Errorf("waiting for a cluster: %s", why)
+	case a.node.Leader() == "":
+		return errors.New("no leader is known: an election needs a majority of the nodes")
+	}
+	return errors.New("what was committed before the start is not applied yet")
+}
+
+// Unready returns the first failed check of /readyz, or nil.
+func (a *App) Unready(ctx context.Context) error {
+	for _, c := range (health{a}).Ready(ctx) {
+		if c.Err != nil {
+			return fmt.Errorf("%s: %w", c.Name, c.Err)
+		}
+	}
+	return nil
+}
+
+// CatchingUp reports whether the node knows a leader but has not yet applied everything committed before its start.
+func (a *App) CatchingUp() bool { return a.node.Leader() != "" && a.notStarted() != nil }
+
+// register registers the node's metrics.
 func (a *App) register() {
 	a.metrics.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	a.metrics.MustRegister(a.broker.Collectors()...)
 	a.metrics.MustRegister(a.webhooks.Collector())
 	a.metrics.MustRegister(a.before.Collectors()...)
-	a.metrics.MustRegister(limitMetrics{a})
+	a.metrics.MustRegister(limitMetrics{a}, differing{a})
 	counter := func(name, help string, f func() float64) {
 		a.metrics.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{Namespace: "madang", Name: name, Help: help}, f))
 	}
 	a.metrics.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Namespace: "madang", Name: "disk_free_bytes", Help: "Free space on the disk of the data.",
+		Namespace: "madang", Name: "disk_free_bytes", Help: "Free space on the disk of node.data_dir.",
 	}, func() float64 { free, _, _ := a.space.look(); return float64(free) }))
 	gauge := func(name, help string, f func() float64) {
 		a.metrics.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Namespace: "madang", Name: name, Help: help}, f))
@@ -100,21 +144,66 @@ func (a *App) register() {
 		}
 		return 0
 	}
-	gauge("disk_stalled", "Whether the node waits for a write that has not ended for limits.disk_patience.", func() float64 { return truth(a.node.Stalled() != nil) })
-	counter("disk_stalls_total", "How often it has.", func() float64 { return float64(a.node.Stats().DiskStalls) })
-	gauge("raft_leader", "Whether this node leads.", func() float64 { return truth(a.node.IsLeader()) })
-	gauge("raft_has_leader", "Whether this node knows a leader: without one, writes wait.", func() float64 { return truth(a.node.Leader() != "") })
-	gauge("raft_term", "Raft's term.", func() float64 { return float64(a.node.Term()) })
-	gauge("raft_applied_index", "Last entry of the log that the store has.", func() float64 {
+	gauge("disk_stalled", "1 while a write to the disk takes longer than limits.disk_patience.", func() float64 { return truth(a.node.Stalled() != nil) })
+	counter("disk_stalls_total", "Writes to the disk that took longer than limits.disk_patience.", func() float64 { return float64(a.node.Stats().DiskStalls) })
+	counter("store_slow_writes_total", "Writes of the store that took more than 5 s.", func() float64 { return float64(a.store.Stats().SlowWrites) })
+	gauge("raft_leader", "1 if this node is the leader.", func() float64 { return truth(a.node.IsLeader()) })
+	gauge("raft_has_leader", "1 if this node knows a leader. Without a leader, writes wait.", func() float64 { return truth(a.node.Leader() != "") })
+	gauge("raft_term", "Term of Raft.", func() float64 { return float64(a.node.Term()) })
+	gauge("raft_applied_index", "Index of the newest log entry that the store has applied.", func() float64 {
 		applied, _ := a.store.Applied()
 		return float64(applied)
 	})
-	gauge("cluster_members", "Nodes that belong to the cluster.", func() float64 { return float64(len(a.node.Members())) })
-	gauge("cluster_members_up", "Nodes that have told of themselves within the last seconds, this one among them.", func() float64 {
+	gauge("cluster_level", "Level of the cluster. It rises after all nodes run a newer version.", func() float64 {
+		return float64(a.store.Level())
+	})
+	a.metrics.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Namespace: "madang", Name: "build_info", Help: "Always 1, with the version of this node and of Go.",
+		ConstLabels: prometheus.Labels{"version": a.version, "goversion": runtime.Version()},
+	}, func() float64 { return 1 }))
+	gauge("cluster_members", "Nodes in the cluster.", func() float64 { return float64(len(a.node.Members())) })
+	gauge("cluster_members_up", "Nodes that were heard in the last seconds, this one included.", func() float64 {
 		return float64(len(a.roster.All()))
 	})
-	counter("log_commands_total", "Commands of this node whose result is known.", func() float64 { return float64(a.node.Stats().Answered) })
-	counter("log_entries_total", "Entries of the log handed to raft by this node.", func() float64 { return float64(a.node.Stats().Entries) })
-	counter("log_syncs_total", "Appends of the log store, one fsync each.", func() float64 { return float64(a.node.Stats().LogAppends) })
-	counter("log_sync_seconds_total", "Time spent in them.", func() float64 { return a.node.Stats().LogAppendTime.Seconds() })
+	gauge("log_oldest_entry_seconds", "Age of the oldest log entry. A node that was away for longer gets a snapshot.", func() float64 { return a.node.OldestEntry().Seconds() })
+	counter("log_commands_total", "Commands of this node that have a result.", func() float64 { return float64(a.node.Stats().Answered) })
+	counter("log_entries_total", "Log entries that this node proposed.", func() float64 { return float64(a.node.Stats().Entries) })
+	counter("log_syncs_total", "Appends to the log, one fsync each.", func() float64 { return float64(a.node.Stats().LogAppends) })
+	counter("log_sync_seconds_total", "Seconds spent in appends to the log.", func() float64 { return a.node.Stats().LogAppendTime.Seconds() })
 }
+
+// When a disk hangs, the node takes no part in the cluster until the write ends, so that another node leads; see
+// package cluster. This file moves the node's clients to nodes with working disks and logs it. Messages that clients
+// have sent stay unacknowledged until the disk continues. The clients send them again to another node, as after a
+// crash.
+
+// watchStalls drains the node while its disk hangs.
+func (a *App) watchStalls() {
+	drained := false // by this function, not by an admin
+	for {
+		changed := a.node.StallChanges()
+		switch hangs := a.node.Stalled() != nil; {
+		case hangs && !drained && !a.broker.Draining() && a.others():
+			a.log.Warn("sending clients to other nodes until the disk goes on", "dir", a.space.dir)
+			drained = true
+			a.broker.Drain(true)
+		case !hangs && drained:
+			drained = false
+			a.broker.Drain(false)
+			a.log.Info("clients may come again")
+		}
+		select {
+		case <-changed:
+		case <-a.ctx.Done():
+			return
+		}
+	}
+}
+
+// others reports whether another node can take clients.
+func (a *App) others() bool {
+	return slices.ContainsFunc(a.roster.Best(""), func(n nodeEntry) bool { return n.Name != a.nodeName() })
+}
+
+// unwell reports whether the state of the disk should keep this node from leading and from getting more clients.
+func (a *App) unwell() bool { return a.full.Load() || a.node.Stalled() != nil }

@@ -10,18 +10,18 @@ import (
 	"github.com/madang-chat/madang/internal/config"
 )
 
-// hosts are the names a listener answers to where it believes everybody who reaches it. A page on the web can make its
-// own name point at this machine; what it cannot do is call itself one of these.
+// hosts are the host names that a listener accepts when it trusts every client that reaches it. This stops DNS
+// rebinding: a web page can point its own name at this machine, but it cannot send one of these names.
 type hosts struct {
-	any   bool     // origin "*": every page is welcome anyway
+	any   bool     // origin "*": every page is allowed
 	own   []string // hosts of the bind address and of the configured origins
-	local bool     // other names that no public DNS holds: the port is open to a network on purpose
+	local bool     // also names and addresses of private networks: the port is open to a network on purpose
 }
 
-// privateDomains end names that public DNS never resolves.
+// privateDomains are suffixes that public DNS never resolves.
 var privateDomains = []string{".local", ".internal", ".home.arpa"}
 
-// hostsOf makes the check of a listener.
+// hostsOf returns the accepted host names of a listener.
 func hostsOf(c *config.Config, bind string) hosts {
 	h := hosts{local: c.Auth.TrustNetwork}
 	own := []string{bind}
@@ -45,7 +45,7 @@ func hostsOf(c *config.Config, bind string) hosts {
 	return h
 }
 
-// allow judges the header Host. A request without one is of no browser.
+// allow checks the Host header. A request without one does not come from a browser and is allowed.
 func (h *hosts) allow(header string) bool {
 	if h.any || header == "" {
 		return true
@@ -61,7 +61,7 @@ func (h *hosts) allow(header string) bool {
 		slices.ContainsFunc(privateDomains, func(d string) bool { return strings.HasSuffix(name, d) }))
 }
 
-// hostOnly is a host in lower case without port, brackets and the dot of a complete name.
+// hostOnly returns the host in lower case, without port, brackets and trailing dot.
 func hostOnly(hostport string) string {
 	host := hostport
 	if h, _, err := net.SplitHostPort(hostport); err == nil {

@@ -8,13 +8,13 @@ import (
 	"github.com/madang-chat/madang/storage"
 )
 
-// Chat goes before indexing: what is not indexed is looked through.
+// Chat has priority over indexing. A search scans the messages that are not indexed yet.
 const (
-	indexShare  = 2           // how long indexing rests after a piece of work, in times of what that took: at most a third of a core
-	indexGather = time.Second // for more of a room to come, most of which makes no block: one look in place of one a message
+	indexShare  = 2           // pause after a step, in multiples of its duration: indexing uses a third of a core at most
+	indexGather = time.Second // wait after a wake-up, so that one step covers several new messages of a room
 )
 
-// keepIndex keeps the index of what is searched up with the store, or, where search is off, away from it.
+// keepIndex updates the search index as messages arrive. If search is off, it deletes the index.
 func (a *App) keepIndex() {
 	x := a.store.Indexer(!a.cfg.Search.Enabled)
 	defer x.Close()

@@ -14,27 +14,28 @@ import (
 	"github.com/madang-chat/madang/internal/config"
 )
 
-// limits are the limits in effect. They are not changed in place.
+// limits returns the limits in effect. Do not modify them: a reload replaces the whole configuration.
 func (a *App) limits() *config.Limits { return &a.limited.Load().Limits }
 
-// most is how many connections of clients there may be.
+// most returns how many client connections the node accepts.
 func (a *App) most() int {
 	most, _ := a.share(a.limits())
 	return most
 }
 
-// quotas are the rates of a node.
+// quotas are the rate limits of a node.
 type quotas struct {
-	users     *quota.Quotas // and guests' addresses, by MQTT and HTTP together
+	users     *quota.Quotas // also for the addresses of guests; MQTT and HTTP share them
 	rooms     *quota.Quotas
 	addresses *quota.Quotas
 	logins    *quota.Quotas
 	registers *quota.Quotas
+	plain     *quota.Quotas
 }
 
 func newQuotas(l *config.Limits) quotas {
 	none := func() *quota.Quotas { return quota.New(quota.Limits{}) }
-	q := quotas{none(), none(), none(), none(), none()}
+	q := quotas{none(), none(), none(), none(), none(), none()}
 	q.set(l)
 	return q
 }
@@ -48,6 +49,7 @@ func (q *quotas) set(l *config.Limits) {
 	q.users.Set(rate(l.OfUser, "A user sends at most", limit.MessagesPerSecond, limit.BytesPerSecond))
 	q.rooms.Set(rate(l.OfRoom, "A room takes at most", limit.RoomMessagesPerSecond, limit.RoomBytesPerSecond))
 	q.addresses.Set(rate(l.OfAddress, "An address sends at most", limit.AddressMessagesPerSecond, limit.AddressBytesPerSecond))
+	q.plain.Set(rate(l.OfPlain, "A device sends at most", limit.PlainMessagesPerSecond, limit.PlainBytesPerSecond))
 	q.logins.Set(quota.Limits{Messages: l.ConnectRate})
 	q.registers.Set(quota.Limits{Messages: l.RegisterRate})
 }
@@ -64,23 +66,24 @@ func (a *App) brokerLimits(c *config.Config) broker.Limits {
 	most, _ := a.share(l)
 	return broker.Limits{
 		Connect: int(l.Connect), Packet: int(l.Packet), Message: int(l.Message), AckWait: l.AckWait, InFlight: l.InFlight,
-		InFlightBytes: l.InFlightBytes, Window: l.Window, ConnectionBytes: int(l.ConnectionBytes), OutboundBytes: l.OutboundBytes,
+		InFlightBytes: l.InFlightBytes, DelayedBytes: l.PendingBytes / delayedShare, Window: l.Window, ConnectionBytes: int(l.ConnectionBytes), OutboundBytes: l.OutboundBytes,
 		QoS0Lag: uint64(l.QoS0Lag), QoS0LagTime: l.QoS0LagTime, Filters: l.FiltersPerSubscribe, SessionFilters: l.FiltersPerSession,
 		SessionsPerUser: l.SessionsPerUser, SessionExpiry: l.SessionExpiry, WillDelay: l.WillDelay, RoomsPerUser: l.RoomsPerUser,
 		Connections: most, Connecting: l.Connecting, ConnectQueue: l.ConnectQueue, FloodRefusals: l.FloodRefusals,
 		ConnectTimeout: l.ConnectTimeout, KeepAliveMin: l.KeepaliveMin, KeepAliveMax: l.KeepaliveMax,
 		Stalled: l.Stalled, TopicLevels: l.TopicLevels, TopicLength: l.TopicLength, ClientID: l.ClientID,
+		Retained: uint64(l.Retained), SharedGroups: uint64(l.SharedGroups),
 		PresenceGrace: c.Rooms.Grace, LiveTTL: c.Rooms.LiveTTL, TypingTTL: c.Rooms.TypingTTL,
 	}
 }
 
-// dedupe is how long cids are kept at least, and of how many entries.
+// dedupe returns the minimum time and the minimum number of entries for which a room keeps cids.
 func (a *App) dedupe() (window time.Duration, keep uint64) {
 	l := a.limits()
 	return l.DedupeWindow, uint64(l.DedupeMin)
 }
 
-// pendingBytes is limits.pending_bytes, or more than there can be where it is off.
+// pendingBytes returns limits.pending_bytes, or a value that is never reached if the limit is off.
 func pendingBytes(l *config.Limits) int64 {
 	if l.PendingBytes <= 0 {
 		return math.MaxInt64 / 4
@@ -88,13 +91,17 @@ func pendingBytes(l *config.Limits) int64 {
 	return l.PendingBytes
 }
 
-// largestPacket is what a packet of MQTT has at most, without its first bytes.
+// delayedShare is the part of limits.pending_bytes that publishes above a rate limit may use: one of so many.
+const delayedShare = 4
+
+// largestPacket is the largest remaining length of an MQTT packet.
 const largestPacket = 1<<28 - 1
 
-// readLimit is the largest message of a WebSocket: a packet of the largest size, with its header.
+// readLimit returns the largest WebSocket message: an MQTT packet of the largest size with its header.
 func readLimit(c *config.Config) int64 { return cmp.Or(c.Limits.Packet, largestPacket) + 64 }
 
-// queueLimit is the hard bound of an outgoing queue: what delivery may leave there, and one answer or message more.
+// queueLimit returns the hard bound of an outgoing queue. It has room for everything that delivery may queue, and for
+// one more answer or message.
 func queueLimit(c *config.Config) int {
 	if c.Limits.ConnectionBytes <= 0 || c.Limits.Message <= 0 {
 		return math.MaxInt
@@ -102,7 +109,8 @@ func queueLimit(c *config.Config) int {
 	return int(2*c.Limits.ConnectionBytes + 4*c.Limits.Message + 1<<20)
 }
 
-// ReloadLimits puts the limits of a new configuration into effect. Connections keep what their CONNACK has told them.
+// ReloadLimits applies the limits of a new configuration. Open connections keep the limits that their CONNACK
+// announced.
 func (a *App) ReloadLimits(c *config.Config) {
 	a.limited.Store(c)
 	l := &c.Limits
@@ -127,14 +135,14 @@ func (a *App) ReloadLimits(c *config.Config) {
 	}
 }
 
-// limitMetrics are every limit's value and how often it refused something.
+// limitMetrics collects the value of each limit and how often it refused something.
 type limitMetrics struct{ a *App }
 
 var (
 	limitValue = prometheus.NewDesc("madang_limit",
-		"Value of a limit, by its configuration key; sizes in bytes, times in seconds, 0 = off.", []string{"limit"}, nil)
+		"Value of a limit by its key. Sizes are in bytes, times in seconds, 0 = off.", []string{"limit"}, nil)
 	limitRefusals = prometheus.NewDesc("madang_limit_refusals_total",
-		"How often a limit refused, cut, slowed or ended something, by its configuration key.", []string{"limit"}, nil)
+		"How often a limit had an effect, by its key.", []string{"limit"}, nil)
 )
 
 // Describe implements prometheus.Collector.
@@ -147,9 +155,14 @@ func (limitMetrics) Describe(out chan<- *prometheus.Desc) {
 func (m limitMetrics) Collect(out chan<- prometheus.Metric) {
 	c := m.a.limited.Load()
 	for _, k := range config.Keys() {
-		if k.Section() == "limits" {
-			out <- prometheus.MustNewConstMetric(limitValue, prometheus.GaugeValue, k.Number(c), k.Name)
+		if k.Section() != "limits" {
+			continue
 		}
+		value := k.Number(c)
+		if k.Name == "limits.connections" {
+			value = float64(m.a.most()) // the limit of open files may allow fewer
+		}
+		out <- prometheus.MustNewConstMetric(limitValue, prometheus.GaugeValue, value, k.Name)
 	}
 	for _, k := range limit.Keys() {
 		out <- prometheus.MustNewConstMetric(limitRefusals, prometheus.CounterValue, float64(m.a.refusals.Of(k)), k.String())

@@ -7,8 +7,8 @@ import (
 	"github.com/madang-chat/madang/internal/config"
 )
 
-// The table of limits in the documentation and the limits that count refusals are the same: a row that says what is refused
-// has a counter, and no other.
+// TestLimitsAreDocumented checks that a limit has a counter of refusals exactly if its documentation says what happens
+// above the limit.
 func TestLimitsAreDocumented(t *testing.T) {
 	counted := map[string]bool{}
 	for _, k := range limit.Keys() {

@@ -1,48 +1,42 @@
 package app
 
 import (
+	"context"
 	"errors"
 	"sync/atomic"
+	"time"
 
 	"github.com/madang-chat/madang/broker"
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/hooks/calls"
-	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// commandLog is the node's log as rules and broker see it: commands instead of bytes, and the errors of package calls
-// where package cluster says that a command is not in the log. Those two do not know each other. Every other error passes
-// through and means that the outcome is not known.
+// commandLog is the node's log for calls and broker. It takes commands instead of bytes. Some errors of package cluster
+// mean that a command is not in the log. commandLog converts them to errors of package calls, since the two packages do
+// not import each other. Every other error passes through and means that the outcome is unknown.
 type commandLog struct {
-	broker.Commands
-	closing *atomic.Bool // set before the node is closed
-	full    *atomic.Bool // the disk has no room for what clients write
+	command.NodeLog
+	closing *atomic.Bool                     // set before the node is closed
+	full    *atomic.Pointer[calls.FullDisks] // why the node refuses writes of clients; nil = it accepts them
 }
 
-// Propose is that of broker.Commands. Once the node is being closed nothing is proposed any more: cluster.ErrClosed alone
-// does not tell a command that came too late from one that was under way.
-func (l commandLog) Propose(cmd storage.Command, done func(storage.Result, error)) {
+// Propose implements broker.Log. After closing is set, it refuses every command with ErrStopping. cluster.ErrClosed
+// would not show whether the command had already been proposed.
+func (l commandLog) Propose(cmd command.Command, done func(command.Result, error)) {
 	if l.closing.Load() {
-		done(storage.Result{}, calls.ErrStopping)
+		done(command.Result{}, calls.ErrStopping)
 		return
 	}
-	if l.full.Load() && fillsDisk(cmd) {
-		done(storage.Result{}, calls.ErrStorageFull)
+	if full := l.full.Load(); full != nil && command.FillsDisk(cmd) {
+		done(command.Result{}, *full)
 		return
 	}
-	l.Commands.Propose(cmd, func(r storage.Result, err error) { done(r, logError(err)) })
+	l.NodeLog.Propose(cmd, func(r command.Result, err error) { done(r, logError(err)) })
 }
 
-// fillsDisk reports whether a command is what clients write. All others keep sessions and rooms going, or make room.
-func fillsDisk(cmd storage.Command) bool {
-	switch cmd.(type) {
-	case *storage.Append, *storage.Contact, *storage.RoomCreate, *storage.RoomSet, *storage.Join:
-		return true
-	}
-	return false
-}
-
-// logError is err of package cluster as package calls has it.
+// logError converts an error of package cluster to that of package calls.
 func logError(err error) error {
 	switch {
 	case err == nil:
@@ -59,3 +53,91 @@ var (
 	_ broker.Log = commandLog{}
 	_ calls.Log  = commandLog{}
 )
+
+// quorumPatience is how long calls and CONNECTs wait for a leader. An election takes one or two seconds.
+const quorumPatience = 5 * time.Second
+
+// quorumLog is the log of calls. It refuses commands with no_quorum once there has been no leader for quorumPatience. A
+// command that waits longer would end with an unknown outcome, which is worse for the caller.
+type quorumLog struct {
+	broker.Log
+	lost *atomic.Pointer[time.Time] // when the leader was lost; nil = a leader is known
+}
+
+// Propose implements calls.Log.
+func (l quorumLog) Propose(cmd command.Command, done func(command.Result, error)) {
+	if at := l.lost.Load(); at != nil && clock.Since(*at) > quorumPatience {
+		done(command.Result{}, calls.ErrNoQuorum)
+		return
+	}
+	l.Log.Propose(cmd, done)
+}
+
+// watchQuorum records when the leader was lost.
+func (a *App) watchQuorum() {
+	for {
+		changes := a.node.LeaderChanges()
+		switch lost := a.leaderLost.Load(); {
+		case a.node.Leader() != "":
+			a.leaderLost.Store(nil)
+		case lost == nil:
+			now := clock.Now()
+			a.leaderLost.Store(&now)
+		}
+		select {
+		case <-changes:
+		case <-a.ctx.Done():
+			return
+		}
+	}
+}
+
+const (
+	giveWayLook = time.Second     // time between checks whether this node should step down
+	handOverMax = 3 * time.Second // time for another node to take over
+)
+
+// stepDown hands leadership to another node while this node drains. It does the same while this node's disk
+// is full and another voter has space.
+func (a *App) stepDown() {
+	t := time.NewTicker(giveWayLook)
+	defer t.Stop()
+	for {
+		if a.node.IsLeader() && (a.broker.Draining() || a.full.Load() && a.othersHaveRoom()) {
+			a.handOver(a.ctx)
+		}
+		select {
+		case <-t.C:
+		case <-a.giveWay:
+		case <-a.ctx.Done():
+			return
+		}
+	}
+}
+
+// signal wakes the goroutine that waits on a 1-buffered channel.
+func signal(c chan struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}
+
+// othersHaveRoom reports whether another voter is up, is not draining and has space on its disk.
+func (a *App) othersHaveRoom() bool {
+	for _, n := range a.roster.All() {
+		for _, m := range a.node.Members() {
+			if m.Voter && m.ID == n.Name && n.Name != a.nodeName() && !n.Full && !n.Draining {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// handOver transfers leadership if this node leads and another voter can take it.
+func (a *App) handOver(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, handOverMax)
+	defer cancel()
+	a.node.HandOver(ctx)
+}

@@ -8,31 +8,35 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/internal/logentry"
 	"github.com/madang-chat/madang/storage"
 )
 
-// What is done with the data of a node that does not run. The directory of the data holds:
+// These commands work on the data of a stopped node. The data directory holds:
 //
-//	LOCK      whoever has it locked uses the directory
-//	reserve   space for a node that finds the disk full
+//	LOCK      locked by the process that uses the directory
+//	reserve   space to free when the disk is full
 //	db/       the store
 //	raft/     log, snapshots, term and vote
+//	jwks.json the last keys of auth.jwt.jwks_url
 const (
 	storeDir    = "db"
 	logDir      = "raft"
+	keysFile    = "jwks.json"
 	restoreDir  = "restoring"  // a backup that is being unpacked
-	recoverFile = "recovering" // a recovery has begun and not ended
+	recoverFile = "recovering" // exists while a recovery has begun and not ended
 )
 
-// faultsShown is how many faults are told; all are counted.
+// faultsShown is how many faults are printed; all are counted.
 const faultsShown = 100
 
-// Verify checks every byte of the data and writes what it holds to w. What is wrong is an error, all of it.
+// Verify checks every byte of the data and writes a summary to w. The returned error lists the faults.
 func Verify(c *config.Config, w io.Writer) error {
 	dir := c.Node.DataDir
 	if _, err := os.Stat(filepath.Join(dir, logDir)); err != nil {
@@ -55,12 +59,13 @@ func Verify(c *config.Config, w io.Writer) error {
 	}
 	store := filepath.Join(dir, storeDir)
 	if _, err := os.Stat(store); errors.Is(err, os.ErrNotExist) {
-		store = storage.Aside(store) // a replacement was interrupted, which the next start undoes
+		store = storage.Aside(store) // a replacement of the store was interrupted; the next start undoes it
 	}
-	l, s, err := verifyBoth(cluster.OSDisk(), filepath.Join(dir, logDir), storage.Options{Dir: store}, fault)
+	v, err := verifyBoth(cluster.OSDisk(), filepath.Join(dir, logDir), storage.Options{Dir: store}, fault)
 	if err != nil {
 		return err
 	}
+	l, s := &v.log, &v.store
 	log := fmt.Sprintf("entries %d to %d, term %d, %d with commands; snapshot up to %d", l.First, l.Last, l.Term, l.Commands, l.Mark)
 	if l.Last == 0 {
 		log = fmt.Sprintf("empty: all is in the snapshot up to %d", l.Mark)
@@ -70,7 +75,7 @@ func Verify(c *config.Config, w io.Writer) error {
 		cmp.Or(l.Node, "has not run yet"), log,
 		s.Applied, s.Rooms, s.Entries, s.Bytes, s.Members, s.CIDs, s.Sessions, s.Keys)
 	if count > 0 {
-		return errors.Join(append(faults, fmt.Errorf("faults: %d; remove the node (madang cluster remove), wipe %s and let it join anew, or restore a backup", count, dir))...)
+		return errors.Join(append(faults, fmt.Errorf("faults: %d; %s", count, remedy(faults, v.wholeLog, dir)))...)
 	}
 	if err == nil {
 		_, err = fmt.Fprintln(w, "ok")
@@ -78,31 +83,125 @@ func Verify(c *config.Config, w io.Writer) error {
 	return err
 }
 
-// verifyBoth checks log and store, and one against the other. An error means that the log could not be read.
-func verifyBoth(d cluster.Disk, log string, store storage.Options, fault func(error)) (cluster.LogReport, storage.Verified, error) {
-	l, err := cluster.Verify(d, log, fault)
-	if err != nil {
-		return l, storage.Verified{}, err
-	}
-	s, err := storage.Verify(store, fault)
+// remedy returns what to do about the faults. If the log is intact, it says to keep the data: they may be the only copy
+// of some entries.
+func remedy(faults []error, wholeLog bool, dir string) string {
 	switch {
-	case err != nil:
-		fault(err)
-	case s.Applied < l.Synced:
-		fault(fmt.Errorf("%w (store applied %d, mark says %d)", cluster.ErrBehindMark, s.Applied, l.Synced))
-	case s.Applied > max(l.Last, l.Mark, l.Synced), l.First > l.Mark+1:
-		fault(fmt.Errorf("%w (applied %d, log from %d to %d, snapshot covers %d)", cluster.ErrLogLost, s.Applied, l.First, l.Last, l.Mark))
+	case slices.ContainsFunc(faults, func(err error) bool { return errors.Is(err, cluster.ErrNewer) || errors.Is(err, storage.ErrFormat) }):
+		return "a newer madang wrote this data: run that version"
+	case wholeLog:
+		return "the log is whole, so keep " + dir + ": remove the node (madang cluster remove) and let it join anew with another data " +
+			"directory, or restore a backup there"
 	}
-	return l, s, nil
+	return "remove the node (madang cluster remove), wipe " + dir + " and let it join anew, or restore a backup"
 }
 
-// VerifyOn is Verify of the data in dir on a file system of a test.
+// verified is the summary of a data directory.
+type verified struct {
+	log      cluster.LogReport
+	store    storage.Verified
+	wholeLog bool // the log has no fault
+}
+
+// verifyBoth checks the log and the store, and whether they fit together. It applies the entries that the store lacks
+// in memory, as a start would. An error means that the log could not be read.
+func verifyBoth(d cluster.Disk, dir string, o storage.Options, fault func(error)) (v verified, err error) {
+	v.wholeLog = true
+	if v.log, err = cluster.Verify(d, dir, func(err error) { v.wholeLog = false; fault(err) }); err != nil {
+		return v, err
+	}
+	l := &v.log
+	if l.Received != "" {
+		received := o
+		received.Dir = l.Received
+		if _, err := storage.Check(received); err == nil {
+			o = received // the next start does the same
+		} else {
+			l.Synced = 0 // the next start keeps the old store
+		}
+	}
+	applied, err := storage.Check(o)
+	switch {
+	case err != nil: // Verify finds it too
+	case applied < l.Synced:
+		fault(fmt.Errorf("%w (store applied %d, mark says %d)", cluster.ErrBehindMark, applied, l.Synced))
+	case applied > max(l.Last, l.Mark, l.Synced), l.First > l.Mark+1:
+		v.wholeLog = false
+		fault(fmt.Errorf("%w (applied %d, log from %d to %d, snapshot covers %d)", cluster.ErrLogLost, applied, l.First, l.Last, l.Mark))
+	case v.wholeLog && o.Dir != l.Received && l.Last > max(applied, l.Mark):
+		v.store, err = storage.VerifyAfter(o, func(s *storage.Store) error {
+			return cluster.Replay(d, dir, applied, func(entries []logentry.Entry) error {
+				_, err := s.Apply(entries)
+				return err
+			})
+		}, fault)
+		if err != nil {
+			fault(err)
+		}
+		return v, nil
+	}
+	if v.store, err = storage.Verify(o, fault); err != nil {
+		fault(err)
+	}
+	return v, nil
+}
+
+// VerifyOn is Verify for data on the file system of a test.
 func VerifyOn(fs vfs.FS, d cluster.Disk, dir string, fault func(error)) error {
-	_, _, err := verifyBoth(d, filepath.Join(dir, logDir), storage.Options{Dir: filepath.Join(dir, storeDir), FS: fs}, fault)
+	_, err := verifyBoth(d, filepath.Join(dir, logDir), storage.Options{Dir: filepath.Join(dir, storeDir), FS: fs}, fault)
 	return err
 }
 
-// Restore makes a backup the data of this node, which has none, and the beginning of a new cluster and of a new era.
+// VerifyBackup checks every byte of a backup and opens the store in it, without unpacking it. With records it also
+// checks every record of the store.
+func VerifyBackup(file string, records bool) (cluster.BackupInfo, error) {
+	f, err := os.Open(file)
+	if err != nil {
+		return cluster.BackupInfo{}, err
+	}
+	defer f.Close()
+	info, err := cluster.CheckBackup(f)
+	if err != nil {
+		return info, fmt.Errorf("%s: %w", file, err)
+	}
+	o, err := backupStore(f)
+	if err != nil {
+		return info, fmt.Errorf("%s: %w", file, err)
+	}
+	var faults []error
+	if records {
+		_, err = storage.Verify(o, func(err error) {
+			if len(faults) < faultsShown {
+				faults = append(faults, err)
+			}
+		})
+	} else {
+		_, err = storage.Check(o)
+	}
+	if err = errors.Join(append(faults, err)...); err != nil {
+		return info, fmt.Errorf("%s: %w: a restore would fail; make another backup: %w", file, cluster.ErrBackup, err)
+	}
+	return info, nil
+}
+
+// backupStore returns options that open the store inside a backup file.
+func backupStore(f *os.File) (storage.Options, error) {
+	if _, err := f.Seek(0, io.SeekStart); err != nil {
+		return storage.Options{}, err
+	}
+	files, err := cluster.BackupFiles(f)
+	if err != nil {
+		return storage.Options{}, err
+	}
+	sections := make([]storage.Section, len(files))
+	for i, b := range files {
+		sections[i] = storage.Section(b)
+	}
+	fs, err := storage.Sections(f, sections)
+	return storage.Options{Dir: storage.SectionsDir, FS: fs}, err
+}
+
+// Restore unpacks a backup as the data of this node, which must have none. The data begin a new cluster and a new era.
 func Restore(c *config.Config, backup io.Reader, log *slog.Logger, fatal func(error)) (cluster.BackupInfo, error) {
 	dir := c.Node.DataDir
 	lock, err := lockDir(dir)
@@ -116,7 +215,7 @@ func Restore(c *config.Config, backup io.Reader, log *slog.Logger, fatal func(er
 		}
 	}
 	tmp := filepath.Join(dir, restoreDir)
-	if err := os.RemoveAll(tmp); err != nil { // of one that was interrupted
+	if err := os.RemoveAll(tmp); err != nil { // left by an interrupted restore
 		return cluster.BackupInfo{}, err
 	}
 	d := cluster.OSDisk()
@@ -137,7 +236,7 @@ func Restore(c *config.Config, backup io.Reader, log *slog.Logger, fatal func(er
 	return info, err
 }
 
-// newEra opens a new era in a store and makes it durable.
+// newEra begins a new era in a store and syncs it.
 func newEra(o storage.Options) error {
 	s, err := storage.Open(o)
 	if err != nil {
@@ -146,8 +245,8 @@ func newEra(o storage.Options) error {
 	return errors.Join(s.NewEra(), s.Close())
 }
 
-// Recover makes what one node has left of a cluster without a majority the beginning of a new one, and of a new era. A node
-// does not start on data of which half of that was done; Recover does it again.
+// Recover turns the data of one node into a new cluster with a new era, when the old cluster has no majority left. If
+// Recover is interrupted, the node refuses to start until Recover runs again.
 func Recover(c *config.Config, log *slog.Logger, fatal func(error)) (out cluster.Refounded, err error) {
 	dir := c.Node.DataDir
 	o := storage.Options{Dir: filepath.Join(dir, storeDir), Logger: log, Fatal: fatal}
@@ -172,7 +271,7 @@ func Recover(c *config.Config, log *slog.Logger, fatal func(error)) (out cluster
 		return out, err
 	}
 	if out, err = refound(c, o, false); err != nil {
-		return out, errors.Join(err, os.Remove(mark)) // the old cluster is as it was
+		return out, errors.Join(err, os.Remove(mark)) // the old cluster is unchanged
 	}
 	if err := newEra(o); err != nil {
 		return out, err
@@ -183,7 +282,7 @@ func Recover(c *config.Config, log *slog.Logger, fatal func(error)) (out cluster
 	return out, cluster.OSDisk().SyncDir(dir)
 }
 
-// writeMark makes a file durable that keeps the node from starting.
+// writeMark creates a file and syncs it. The node does not start while the file exists.
 func writeMark(name, dir string) error {
 	f, err := os.Create(name)
 	if err != nil {
@@ -192,15 +291,15 @@ func writeMark(name, dir string) error {
 	return errors.Join(f.Sync(), f.Close(), cluster.OSDisk().SyncDir(dir))
 }
 
-// checkRecovered refuses data of which half a recovery was done.
+// checkRecovered returns an error if a recovery was interrupted.
 func checkRecovered(dir string) error {
 	if _, err := os.Stat(filepath.Join(dir, recoverFile)); err != nil {
-		return nil //nolint:nilerr // there is none
+		return nil //nolint:nilerr // no recovery is under way
 	}
 	return errors.New("a recovery was interrupted: run `madang cluster recover --yes` again")
 }
 
-// refound makes the data in the directory a cluster of this node alone.
+// refound makes the data in the directory a cluster with this node as its only member.
 func refound(c *config.Config, o storage.Options, restored bool) (out cluster.Refounded, err error) {
 	s, err := storage.Open(o)
 	if err != nil {

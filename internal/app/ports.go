@@ -8,28 +8,29 @@ import (
 	"log/slog"
 	"net/http"
 	"net/netip"
-	"os"
 	"slices"
 	"strings"
 
 	"github.com/madang-chat/madang/api"
 	"github.com/madang-chat/madang/broker/transport"
 	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/internal/textfile"
+	"github.com/madang-chat/madang/web"
 )
 
-// webServer is a port that speaks HTTP.
+// webServer is a listener for HTTP.
 type webServer struct {
 	name     string
 	listener *transport.Listener
 	http     *http.Server
-	ws       *transport.WebSocketHandler // of the web port
+	ws       *transport.WebSocketHandler // only on the web listener
 }
 
 func (s *webServer) start(a *App) {
 	if s == nil {
 		return
 	}
-	ln := s.listener.NetListener() // here, so that it does not begin beside a Stop that comes at once
+	ln := s.listener.NetListener() // not in the goroutine, which may start only after Stop
 	a.running.Go(func() {
 		if err := s.http.Serve(ln); err != nil && !errors.Is(err, http.ErrServerClosed) && a.ctx.Err() == nil {
 			a.log.Error("listener ended", "listener", s.name, "err", err)
@@ -37,7 +38,7 @@ func (s *webServer) start(a *App) {
 	})
 }
 
-// stop ends the port: requests in hand have stopGrace.
+// stop closes the listener. Running requests get stopGrace to end.
 func (s *webServer) stop(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, stopGrace)
 	defer cancel()
@@ -48,7 +49,7 @@ func (s *webServer) stop(ctx context.Context) error {
 	return errors.Join(err, s.listener.Close())
 }
 
-// openPorts opens every configured port, so that an address in use is known before anything starts.
+// openPorts opens every configured listener, so that New fails if an address is in use.
 func (a *App) openPorts(*Options) error {
 	c := a.cfg
 	a.onStop("work", a.stopWork)
@@ -81,10 +82,9 @@ func (a *App) listenerConfig(name string, l *config.Listener) transport.Listener
 	}
 }
 
-// sendBuffer is what the kernel may hold for one client; it takes twice as much, with what it adds itself. Left alone it
-// grows to 4 MB for a client that never reads, outside all budgets, and what is in there is lost to a QoS 0 reader that
-// goes away. Measured over loopback, a client that never reads: 4,068 KB without, 515 KB with; 1 GB to one that does:
-// 0.41 s and 0.42 s. 512 KB on the way are 2.5 MB/s around the world.
+// sendBuffer is the kernel's send buffer of one client. The kernel doubles it for its own overhead. Without a limit the
+// buffer grows to 4 MB for a client that never reads. That memory is outside all budgets, and a QoS 0 subscriber that
+// disconnects loses its content. 512 KB in flight still allow 2.5 MB/s to the other side of the world.
 const sendBuffer = 256 << 10
 
 func (a *App) openWeb() error {
@@ -98,33 +98,27 @@ func (a *App) openWeb() error {
 		return err
 	}
 	trusted := prefixes(c.Listeners.Web.TrustedProxies)
-	local := false
-	var origins []string
-	for _, o := range c.Listeners.Web.Origins {
-		if o == "localhost" {
-			local = true
-			continue
-		}
-		origins = append(origins, o)
-	}
 	ws := transport.NewWebSocketHandler(transport.WSConfig{
-		Origins: origins, LocalOrigins: local, TrustedProxies: trusted, ReadLimit: readLimit(c),
-		QueueLimit: queueLimit(c), PerAddress: c.Limits.ConnectionsPerAddress, // the listener cannot tell clients of a proxy apart
+		Origins: c.Listeners.Web.Origins, TrustedProxies: trusted, ReadLimit: readLimit(c),
+		QueueLimit: queueLimit(c), PerAddress: c.Limits.ConnectionsPerAddress, // behind a proxy, only it knows the client
 		Refuse: api.Refuse, Refusals: a.refusals, Busy: a.broker.Busy,
 	}, a.broker.Serve, log)
 	h, err := api.New(api.Config{
-		Calls: a.calls, Ready: a, Rules: a.rules, Version: a.version, Logger: a.log, Quotas: a.quotas.users, Addresses: a.quotas.addresses,
+		Calls: a.calls, Ready: a, Rules: a.rules, Live: a.broker, Version: a.version, Logger: a.log, Quotas: a.quotas.users, Addresses: a.quotas.addresses,
 		Refusals: a.refusals, Discard: func() int64 { return a.limits().Packet },
 		Shared: func(addr netip.Addr) bool {
 			return slices.ContainsFunc(trusted, func(p netip.Prefix) bool { return p.Contains(addr.Unmap()) })
 		},
 		Address:     func(r *http.Request) netip.Addr { return transport.ClientAddr(r, trusted).Addr() },
-		AllowOrigin: c.Listeners.Web.AllowOrigin, Members: a, Barrier: a.barrier,
+		AllowOrigin: ws.AllowOrigin, Members: a, Barrier: a.barrier, Accounts: accountsOf(&c.Auth),
 	})
 	if err != nil {
 		return errors.Join(err, l.Close())
 	}
 	front := &api.Front{MQTT: ws, API: h}
+	if c.Listeners.Web.Pages {
+		front.Pages = web.New()
+	}
 	if c.Auth.Trust {
 		known := hostsOf(c, c.Listeners.Web.Bind)
 		front.AllowHost = known.allow
@@ -136,6 +130,17 @@ func (a *App) openWeb() error {
 	return nil
 }
 
+func accountsOf(c *config.Auth) api.Accounts {
+	password := "none"
+	switch {
+	case c.Trust:
+		password = "any"
+	case c.UsersFile != "" || c.Register != "closed":
+		password = "needed"
+	}
+	return api.Accounts{Password: password, Register: c.Register, Guest: c.Guest == "read"}
+}
+
 func (a *App) openOps() error {
 	c := a.cfg
 	if c.Listeners.Ops.Bind == "" {
@@ -144,7 +149,7 @@ func (a *App) openOps() error {
 	log := a.log.With("component", "ops")
 	token := ""
 	if f := c.Listeners.Ops.TokenFile; f != "" {
-		b, err := os.ReadFile(f)
+		b, err := textfile.Read(f)
 		if err != nil {
 			return fmt.Errorf("listeners.ops.token_file: %w", err)
 		}
@@ -163,7 +168,7 @@ func (a *App) openOps() error {
 		oc.AllowHost = known.allow
 	}
 	lc := a.listenerConfig("ops", &c.Listeners.Ops.Listener)
-	lc.Total, lc.MaxConnections = nil, opsConnections // operators come in when clients have every place
+	lc.Total, lc.MaxConnections = nil, opsConnections // operators can connect while clients hold every slot
 	lc.AskClientCert = oc.ClientCAs != nil
 	l, err := transport.Listen(lc, log)
 	if err != nil {
@@ -171,15 +176,15 @@ func (a *App) openOps() error {
 	}
 	h := api.NewOps(oc)
 	a.ops = &webServer{name: "ops", listener: l, http: transport.NewHTTPServer(h)}
-	a.ops.http.WriteTimeout = 0 // profiles take as long as they are asked to
+	a.ops.http.WriteTimeout = 0 // profiles take as long as their request asks
 	a.ops.http.ErrorLog = slog.NewLogLogger(log.Handler(), slog.LevelDebug)
 	a.onStop("listener ops", func(ctx context.Context) error { return a.ops.stop(ctx) })
 	return nil
 }
 
-// Authorities reads the certificates (PEM) of authorities from a file; its errors name the file.
+// Authorities reads CA certificates (PEM) from a file. Its errors name the file.
 func Authorities(file string) (*x509.CertPool, error) {
-	pem, err := os.ReadFile(file)
+	pem, err := textfile.Read(file)
 	if err != nil {
 		return nil, err
 	}
@@ -190,9 +195,9 @@ func Authorities(file string) (*x509.CertPool, error) {
 	return pool, nil
 }
 
-// stopWork ends what listeners feed: connections first, then the duties and the wait for readiness.
+// stopWork stops the broker and its connections first, then the background jobs.
 func (a *App) stopWork(ctx context.Context) error {
-	a.handOver(ctx) // first: the publishes of other nodes' clients wait for nobody who leaves
+	a.handOver(ctx) // first, so that the publishes of clients on other nodes do not wait for a leader that shuts down
 	a.broker.Stop(ctx)
 	a.cancel()
 	if a.web != nil {

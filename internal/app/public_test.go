@@ -12,19 +12,20 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/internal/clock"
-	"github.com/madang-chat/madang/internal/testcluster"
-	"github.com/madang-chat/madang/internal/webtest"
+	"github.com/madang-chat/madang/internal/test/testcluster"
+	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
-// said is an answer to bytes that no client of HTTP would send.
+// said is the answer to a raw request.
 type said struct {
 	status int
 	header http.Header
 	body   string
-	last   bool // the connection ends with it
+	last   bool // the connection ends after it
 }
 
-// say sends bytes and reads the first answer; status 0: there is none. What does not end is read for a moment.
+// say sends raw bytes and reads the first answer. Without an answer the status is 0. Of an endless answer it only reads
+// the header.
 func say(t *testing.T, addr, text string) said {
 	t.Helper()
 	conn, err := net.Dial("tcp", addr)
@@ -43,7 +44,7 @@ func say(t *testing.T, addr, text string) said {
 	}
 	defer resp.Body.Close()
 	if strings.HasPrefix(resp.Header.Get("Content-Type"), "text/event-stream") {
-		_ = conn.Close() // it has no end
+		_ = conn.Close() // the stream has no end
 		return said{resp.StatusCode, resp.Header, "", resp.Close}
 	}
 	body, err := io.ReadAll(io.LimitReader(resp.Body, 1<<20))
@@ -53,20 +54,21 @@ func say(t *testing.T, addr, text string) said {
 	return said{resp.StatusCode, resp.Header, string(body), resp.Close}
 }
 
-// operators are what only the operator's listener shows, and by what it is known.
+// operators are the paths of the ops listener, with a text that identifies each answer.
 var operators = map[string]string{
 	"/metrics": "madang_limit", "/debug/pprof/": "goroutine", "/debug/pprof/cmdline": "test", "/debug/pprof/goroutine?debug=1": "goroutine profile",
 	"/readyz?verbose": "ok", "/livez": "ok", "/cluster": `"leader"`, "/digest?room=lobby": "sha256",
 }
 
-// disguises write a path so that somebody on the way, or a server that is not careful, takes it for another one.
+// disguises are spellings of a path that a proxy or a careless server could take for another path.
 var disguises = []string{
 	"%s", "/%s", "//%s", "/.%s", "/./.%s", "/x/..%s", "/api/..%s", "/api/v1/../..%s", "/api/v1/%%2e%%2e/%%2e%%2e%s", "/mqtt/..%s", "/mqtt%s", "/mqtt/%%2e%%2e%s",
 	"/%%2f%s", "/%%5c%s", "/\\%s", "/;%s", "/api/v1%s", "/api%s", "/api/docs/..%s", "/%%00%s", "/.%%2f%s", "/%%252e%%252e%s",
 }
 
-// What operators see is on no other port: not under another spelling of its path, as an absolute address, with another Host,
-// by CONNECT, with headers that tell a server of another path, or in another version of HTTP.
+// TestOperatorsThingsArePrivate checks that the web listener serves nothing of the ops listener. It tries other
+// spellings of the paths, absolute addresses, other Host headers, CONNECT, headers that rewrite the path, and other
+// versions of HTTP.
 func TestOperatorsThingsArePrivate(t *testing.T) {
 	n := testcluster.Start(t, testcluster.Options{})
 	ops := n.Addr("ops")
@@ -105,14 +107,15 @@ func TestOperatorsThingsArePrivate(t *testing.T) {
 	}
 }
 
-// strict are the headers of every answer of the web listener, and what they say in ours.
+// strict are the headers that every answer of the web listener must have, with the beginning of their values.
 var strict = map[string]string{
 	"X-Content-Type-Options": "nosniff", "Cache-Control": "no-store", "Content-Security-Policy": "default-src 'none'; frame-ancestors 'none'",
 	"Referrer-Policy": "no-referrer", "Cross-Origin-Resource-Policy": "",
 }
 
-// checkStrict checks the headers of an answer. What net/http itself answers to what is no HTTP has none of ours: a line of
-// plain text that repeats nothing, and the connection ends.
+// checkStrict checks the headers of an answer. If the request is not valid HTTP, net/http answers by itself, without
+// these headers. Such an answer must be a short plain text that repeats nothing of the request, and it must end the
+// connection.
 func checkStrict(t *testing.T, text string, a said) {
 	t.Helper()
 	kind := a.header.Get("Content-Type")
@@ -121,6 +124,9 @@ func checkStrict(t *testing.T, text string, a said) {
 		return
 	}
 	for name, begins := range strict {
+		if name == "Cache-Control" && a.header.Get("ETag") != "" {
+			begins = "private, no-cache"
+		}
 		if got := a.header.Get(name); got == "" || !strings.HasPrefix(got, begins) {
 			t.Errorf("%.80q: %d with %s %q", text, a.status, name, got)
 		}
@@ -132,8 +138,8 @@ func checkStrict(t *testing.T, text string, a said) {
 	}
 }
 
-// Every answer of the web listener has strict headers: pages, calls, streams, refusals of any kind, the WebSocket's and those
-// that no handler is asked for.
+// TestStrictHeaders checks that every answer of the web listener has the strict headers: pages, calls, streams,
+// refusals, WebSocket upgrades, and answers of net/http itself.
 func TestStrictHeaders(t *testing.T) {
 	n := testcluster.Start(t, testcluster.Options{})
 	ann := webtest.Login(t, n.At().Web, "ann", "x")
@@ -164,7 +170,7 @@ func TestStrictHeaders(t *testing.T) {
 		{401, "GET /api/v1/whoami", "Authorization: Bearer x\r\n", ""},
 		{400, "GET /api/v1/whoami?x", "", ""},
 		{0, "POST /api/v1/rooms/lobby/messages", as + "Content-Type: text/plain\r\n", strings.Repeat("x", 1<<20)},
-		{415, "POST /api/v1/rooms/lobby/messages", as + "Content-Encoding: gzip\r\n", "x"},
+		{415, "POST /api/v1/rooms/lobby/messages", as + "Content-Encoding: br\r\n", "x"},
 		{421, "GET /api/v1/health", "X: y\r\nHost: evil.example\r\n", ""},
 		{426, "GET /mqtt", "", ""},
 		{403, "GET /mqtt", "Upgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\nOrigin: https://evil.example\r\n", ""},

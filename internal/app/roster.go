@@ -1,184 +1,132 @@
 package app
 
 import (
-	"cmp"
-	"context"
-	"errors"
-	"net"
-	"os"
+	"encoding/json"
+	"math/rand/v2"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
-	"github.com/madang-chat/madang/api"
-	"github.com/madang-chat/madang/cluster"
-	"github.com/madang-chat/madang/hooks/problem"
-	"github.com/madang-chat/madang/internal/roster"
+	"github.com/madang-chat/madang/internal/clock"
 )
 
-// What nodes say to each other past the log that is not the broker's: what they tell of themselves, under a key that no
-// room has, and questions of operators, which begin with a byte that no claim of the broker begins with.
+// nodeEntry is the entry that a node sends about itself. Addresses are URLs, "" if the listener is not open.
+type nodeEntry struct {
+	Name        string  `json:"node"`
+	Zone        string  `json:"zone,omitempty"`
+	MQTT        string  `json:"mqtt,omitempty"`
+	MQTTS       string  `json:"mqtts,omitempty"`
+	WS          string  `json:"ws,omitempty"`
+	Connections int     `json:"connections"`
+	Load        float64 `json:"load"` // connections as a share of the node's limit
+	Draining    bool    `json:"draining,omitempty"`
+	Full        bool    `json:"full,omitempty"` // the disk is full or hangs: the node should not get clients
+	Version     string  `json:"version,omitempty"`
+	Level       int     `json:"level,omitempty"` // newest level that this version supports; 0 means 1
+}
+
 const (
-	rosterKey  = "\x00roster"
-	askDrain   = "\x00drain"
-	askUndrain = "\x00undrain"
+	// rosterEvery is the interval at which a node sends its entry.
+	rosterEvery = time.Second
+	// rosterFresh is how long an entry is valid.
+	rosterFresh = 4 * time.Second
+
+	fullLoad     = 0.95 // load from which a node gets no more clients
+	loadSteps    = 10   // load is compared in steps of 1/loadSteps, so that clients spread over similar nodes
+	mostReferred = 3    // number of nodes in a server reference
 )
 
-// hearing shares out what other nodes say.
-func (a *App) hearing() cluster.Hearing {
-	return cluster.Hearing{
-		Told: func(key, slot string, data []byte) {
-			if key == rosterKey {
-				a.roster.Told(slot, data)
-				return
-			}
-			a.broker.Told(key, slot, data)
-		},
-		Kept: func(key string) (kept []cluster.Value) {
-			if key == rosterKey {
-				name, data := a.roster.Own()
-				return []cluster.Value{{Slot: name, Data: data}}
-			}
-			a.broker.Kept(key, func(slot string, data []byte) { kept = append(kept, cluster.Value{Slot: slot, Data: data}) })
-			return kept
-		},
-		Asked: func(question []byte, answer func([]byte)) {
-			switch string(question) {
-			case askDrain, askUndrain:
-				text := ""
-				if p := (*problem.Problem)(nil); errors.As(a.drainSelf(string(question) == askDrain), &p) {
-					text = p.Detail
-				}
-				answer([]byte(text))
-			default:
-				a.broker.Asked(question, answer)
-			}
-		},
-		Met: a.broker.Met,
-	}
+// roster holds the addresses and the load of the nodes in a cluster. Clients use it to choose a server, and the broker
+// to redirect clients. Each node sends its entry every second, without the log. Entries expire after a few seconds, and
+// no stored data depends on them. Its methods are safe for concurrent use.
+type roster struct {
+	self func() nodeEntry
+
+	mu     sync.Mutex
+	others map[string]receivedEntry
 }
 
-// tellRoster tells the other nodes of this one, and asks them to.
-func (a *App) tellRoster() {
-	peers := a.node.Peers()
-	peers.Want(rosterKey)
-	t := time.NewTicker(roster.Every)
-	defer t.Stop()
-	for {
-		name, data := a.roster.Own()
-		peers.Tell(rosterKey, name, data)
-		select {
-		case <-t.C:
-		case <-a.ctx.Done():
-			return
+type receivedEntry struct {
+	node nodeEntry
+	at   time.Time // of clock.Now, compared by its monotonic reading
+}
+
+// newRoster returns a roster. self returns the current entry of this node.
+func newRoster(self func() nodeEntry) *roster {
+	return &roster{self: self, others: map[string]receivedEntry{}}
+}
+
+// Own returns the name and the encoded entry of this node.
+func (r *roster) Own() (name string, data []byte) {
+	n := r.self()
+	data, _ = json.Marshal(n) // strings and numbers: never fails
+	return n.Name, data
+}
+
+// update stores the entry of another node.
+func (r *roster) update(name string, data []byte) {
+	var n nodeEntry
+	if json.Unmarshal(data, &n) != nil || n.Name != name {
+		return // an incompatible version
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.others[name] = receivedEntry{n, clock.Now()}
+}
+
+// All returns all known nodes: this node first, the rest sorted by name.
+func (r *roster) All() []nodeEntry {
+	out := []nodeEntry{r.self()}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for name, t := range r.others {
+		if clock.Since(t.at) > rosterFresh {
+			delete(r.others, name)
+			continue
 		}
+		out = append(out, t.node)
 	}
-}
-
-// tellsOfItself is this node, for the roster.
-func (a *App) tellsOfItself() roster.Node {
-	c := &a.cfg.Listeners
-	n := roster.Node{Name: a.nodeName(), Zone: a.cfg.Node.Zone, Connections: a.broker.Connections(), Draining: a.broker.Draining(), Full: a.unwell()}
-	if a.most() > 0 {
-		n.Load = float64(n.Connections) / float64(a.most())
-	}
-	mqtt, ws := "mqtt", "ws"
-	if c.MQTT.TLS() {
-		mqtt = "mqtts"
-	}
-	if c.Web.TLS() {
-		ws = "wss"
-	}
-	n.MQTT = a.reachedBy("mqtt", c.Advertise.MQTT, mqtt, "")
-	n.MQTTS = a.reachedBy("mqtts", c.Advertise.MQTTS, "mqtts", "")
-	n.WS = a.reachedBy("web", c.Advertise.Web, ws, "/mqtt")
-	if c.MQTT.TLS() {
-		n.MQTT, n.MQTTS = "", cmp.Or(n.MQTTS, n.MQTT)
-	}
-	return n
-}
-
-// reachedBy is the URL of a listener for clients, "" when it is not open.
-func (a *App) reachedBy(name, advertise, scheme, path string) string {
-	at := a.Addr(name)
-	switch {
-	case at == "":
-		return ""
-	case strings.Contains(advertise, "://"):
-		return advertise
-	case advertise != "":
-		at = advertise
-	default:
-		at = a.namedHost(at)
-	}
-	return scheme + "://" + at + path
-}
-
-// namedHost puts a name of this machine in place of "all addresses".
-func (a *App) namedHost(at string) string {
-	host, port, err := net.SplitHostPort(at)
-	if err != nil {
-		return at
-	}
-	if ip := net.ParseIP(host); ip == nil || !ip.IsUnspecified() {
-		return at
-	}
-	if c := &a.cfg.Cluster; c.Several() {
-		if host, _, err := net.SplitHostPort(c.Reached()); err == nil {
-			return net.JoinHostPort(host, port)
-		}
-	}
-	if name, err := os.Hostname(); err == nil {
-		return net.JoinHostPort(name, port)
-	}
-	return at
-}
-
-// Servers returns the nodes that take clients, those of a zone first, then the less busy ones.
-func (a *App) Servers(zone string) []api.Server {
-	out := []api.Server{}
-	for _, n := range a.roster.Best(zone) {
-		out = append(out, api.Server{Node: n.Name, Zone: n.Zone, MQTT: n.MQTT, MQTTS: n.MQTTS, WS: n.WS, Load: n.Load})
-	}
+	slices.SortFunc(out[1:], func(a, b nodeEntry) int { return strings.Compare(a.Name, b.Name) })
 	return out
 }
 
-// Drain sends the clients of a node to the others and lets no new ones in, or ends that.
-func (a *App) Drain(ctx context.Context, node string, on bool) error {
-	if node == a.nodeName() {
-		return a.drainSelf(on)
-	}
-	known := slices.ContainsFunc(a.node.Members(), func(m cluster.Member) bool { return m.ID == node })
-	if !known {
-		return problem.New(problem.NotFound, "No node %q belongs to the cluster.", node)
-	}
-	question := askDrain
-	if !on {
-		question = askUndrain
-	}
-	answers := a.node.Peers().Ask(ctx, node, []byte(question))
-	switch {
-	case len(answers) == 0:
-		return problem.New(problem.OutcomeUnknown, "Node %q does not answer.", node)
-	case len(answers[0]) > 0:
-		return asItWas("%s", answers[0])
-	}
-	return nil
+// Best returns the nodes that accept clients: nodes in the zone first, then the least busy first. Nodes with a similar
+// load come in random order.
+func (r *roster) Best(zone string) []nodeEntry {
+	out := slices.DeleteFunc(r.All(), func(n nodeEntry) bool { return n.Draining || n.Full || n.Load >= fullLoad })
+	rand.Shuffle(len(out), func(i, j int) { out[i], out[j] = out[j], out[i] })
+	slices.SortStableFunc(out, func(a, b nodeEntry) int {
+		if here := zone != "" && a.Zone == zone; zone != "" && here != (b.Zone == zone) {
+			if here {
+				return -1
+			}
+			return 1
+		}
+		return int(a.Load*loadSteps) - int(b.Load*loadSteps)
+	})
+	return out
 }
 
-// drainSelf is Drain for this node. It does not wait.
-func (a *App) drainSelf(on bool) error {
-	switch draining := a.broker.Draining(); {
-	case !on && draining:
-		a.broker.Drain(false)
-		a.log.Info("clients may come again")
-	case on && !draining:
-		if !a.others() {
-			return asItWas("No other node is there to take the clients of %q.", a.nodeName())
+// Elsewhere returns the server reference (MQTT 5, section 4.13) for a client that has to move to another node.
+// transport is that of the client: tcp, tls, ws or wss. The reference names up to three nodes, the best first. It is ""
+// if no other node accepts clients.
+func (r *roster) Elsewhere(transport string) string {
+	me := r.self()
+	var refs []string
+	for _, n := range r.Best(me.Zone) {
+		ref := ""
+		switch transport {
+		case "tcp":
+			ref = strings.TrimPrefix(n.MQTT, "mqtt://")
+		case "tls":
+			ref = strings.TrimPrefix(n.MQTTS, "mqtts://")
+		default:
+			ref = n.WS
 		}
-		a.broker.Drain(true)
-		signal(a.giveWay)
-		a.log.Info("sending clients to other nodes")
+		if n.Name != me.Name && ref != "" && len(refs) < mostReferred {
+			refs = append(refs, ref)
+		}
 	}
-	return nil
+	return strings.Join(refs, " ")
 }

@@ -9,31 +9,36 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
-	"golang.org/x/sys/unix"
+
+	"github.com/madang-chat/madang/cluster"
+	"github.com/madang-chat/madang/hooks/calls"
 )
 
-// A disk that fills up is met in three steps. Below limits.disk_free a node takes no writes of clients and hands leadership
-// over as long as another voter has room; everything else goes on, /readyz says why, and it ends by itself. When other writers fill the disk all the
-// same, the first write that finds no room ends the process with one line, since neither the log nor the store may go on
-// with a hole; the reserve file is given back before that, for what has to be written to end in order. After space has been
+// A disk that fills up is handled in steps. Below limits.disk_free a node hands leadership to another voter that has
+// space. It still accepts writes of its clients while a majority of nodes has space, and refuses them otherwise.
+// Everything else continues, and /readyz names the reason. When space is free again, the node accepts writes again by
+// itself.
+//
+// If the disk still becomes full, the first write without space ends the process. Neither the log nor the store may
+// continue with a gap. The reserve file is deleted first, so that the shutdown has space to write. After space was
 // freed, a restart is enough.
 const (
 	spaceEvery  = time.Second
-	spaceAgain  = 10 // percent above limits.disk_free from which writes are taken again
+	spaceAgain  = 10 // percent above limits.disk_free at which writes are accepted again
 	reserveFile = "reserve"
 	probeTime   = time.Second
-	startSpace  = 64 << 20 // a segment of the log; and what Pebble has in its log becomes tables
+	startSpace  = 64 << 20 // a segment of the log, and the tables that Pebble writes from its WAL
 )
 
-// space is what there is on the disk of the data.
+// space is the free space on the disk that holds the data.
 type space struct {
 	dir     string
-	real    bool // no file system of a test
+	real    bool // the operating system's file system, not that of a test
 	usage   func(dir string) (free, total uint64, err error)
 	reserve string // name of the reserve file, "" = none
 }
 
-// openSpace looks at the disk and holds the reserve.
+// openSpace checks the free space and creates the reserve file.
 func (a *App) openSpace(dir string, fs vfs.FS, o *Options) error {
 	a.space.dir, a.space.real, a.space.usage = dir, o.FS == nil, o.Usage
 	if o.Usage == nil {
@@ -58,27 +63,26 @@ func (a *App) openSpace(dir string, fs vfs.FS, o *Options) error {
 	return nil
 }
 
-// tooLittle says that a start would end half-way.
+// tooLittle returns the error for a disk without enough space for a start.
 func (s *space) tooLittle(free uint64) error {
 	return fmt.Errorf("the disk that holds %s is full: free some space, then start the node again: %d MiB are free, and a start "+
 		"takes up to %d", s.dir, free>>20, startSpace>>20)
 }
 
-// reserve makes a file that has its space.
+// reserve creates a file and allocates its space, where the file system can reserve space.
 func reserve(name string, size int64) error {
-	f, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o640)
+	disk := cluster.OSDisk()
+	f, err := disk.OpenReadWrite(name)
+	if errors.Is(err, os.ErrNotExist) {
+		f, err = disk.Create(name)
+	}
 	if err != nil {
 		return err
 	}
-	defer f.Close()
-	err = unix.Fallocate(int(f.Fd()), 0, 0, size)
-	if errors.Is(err, unix.EOPNOTSUPP) {
-		return nil // a file system that cannot promise space
-	}
-	return err
+	return errors.Join(f.Preallocate(size), f.Close())
 }
 
-// explain says of an error of a disk that is full or read-only what to do, and gives the reserve back to a full one.
+// explain adds what to do to an error of a full or read-only disk. If the disk is full, it deletes the reserve file.
 func (s *space) explain(err error) error {
 	if errors.Is(err, syscall.EROFS) || errors.Is(err, syscall.EIO) && s.readOnly() {
 		return fmt.Errorf("the disk that holds %s can only be read: mount it for writing again (the kernel's log says why it was not), "+
@@ -93,8 +97,8 @@ func (s *space) explain(err error) error {
 	return fmt.Errorf("the disk that holds %s is full: free some space, then start the node again: %w", s.dir, err)
 }
 
-// readOnly reports whether the disk takes nothing any more: when a kernel makes it so, the write under way fails with another
-// error, and only those that come later say why. It waits a second at most: a broken disk may hang as well.
+// readOnly reports whether the disk has become read-only. The write that was under way then fails with another error,
+// and only later writes fail with EROFS. readOnly waits at most a second, since a broken disk may also hang.
 func (s *space) readOnly() bool {
 	if !s.real {
 		return false
@@ -116,19 +120,20 @@ func (s *space) readOnly() bool {
 	}
 }
 
-// look asks for the free space. ok is false where the disk does not say.
+// look returns the free and total space. ok is false if the disk does not report them.
 func (s *space) look() (free, total uint64, ok bool) {
 	free, total, err := s.usage(s.dir)
 	return free, total, err == nil && total > 0
 }
 
-// watchSpace keeps a.full.
+// watchSpace keeps a.full up to date.
 func (a *App) watchSpace() {
 	t := time.NewTicker(spaceEvery)
 	defer t.Stop()
 	for {
 		if free, total, ok := a.space.look(); ok {
 			a.seeSpace(free, total, uint64(max(a.limits().DiskFree, 0)))
+			a.judgeSpace()
 		}
 		select {
 		case <-t.C:
@@ -144,15 +149,49 @@ func (a *App) seeSpace(free, total, least uint64) {
 	case !full && free < least:
 		a.full.Store(true)
 		signal(a.giveWay)
-		a.log.Error("the disk is nearly full: no writes are taken until there is room",
+		a.log.Error("the disk is nearly full: free some space; writes need a majority of nodes with room",
 			"dir", a.space.dir, "free_mib", free>>20, "of_mib", total>>20, "disk_free_mib", least>>20)
 	case full && free >= least+least*spaceAgain/100:
 		a.full.Store(false)
-		a.log.Info("the disk has room again: writes are taken", "dir", a.space.dir, "free_mib", free>>20)
+		a.log.Info("the disk has room again", "dir", a.space.dir, "free_mib", free>>20)
 	}
 }
 
-// watchLog passes on why the log cannot go on.
+// judgeSpace decides whether this node refuses writes of clients. Every entry of the log reaches this disk, whichever
+// node accepts it. So this node refuses them only if it leads, or if no majority of the voters has space.
+func (a *App) judgeSpace() {
+	if !a.full.Load() || !a.node.IsLeader() && a.majorityHasRoom() {
+		a.refusing.Store(nil)
+		return
+	}
+	disks := calls.FullDisks{a.nodeName()}
+	for _, n := range a.roster.All() {
+		if n.Full && n.Name != a.nodeName() {
+			disks = append(disks, n.Name)
+		}
+	}
+	a.refusing.Store(&disks)
+}
+
+// majorityHasRoom reports whether more than half of the voters are up and have space on their disks.
+func (a *App) majorityHasRoom() bool {
+	room := map[string]bool{}
+	for _, n := range a.roster.All() {
+		room[n.Name] = !n.Full
+	}
+	voters, have := 0, 0
+	for _, m := range a.node.Members() {
+		if m.Voter {
+			voters++
+			if room[m.ID] {
+				have++
+			}
+		}
+	}
+	return 2*have > voters
+}
+
+// watchLog ends the process when the log fails.
 func (a *App) watchLog() {
 	select {
 	case err := <-a.node.Failed():

@@ -1,3 +1,3 @@
-// Package arch holds the tests that keep the program in the shape DESIGN.md draws: who may import whom, and what
-// no file may contain. It has no code of its own.
+// Package arch tests the structure of the program that DESIGN.md describes: which packages may import which others,
+// and what no file may contain. It contains only tests.
 package arch

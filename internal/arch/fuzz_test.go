@@ -12,16 +12,19 @@ import (
 	"testing"
 )
 
-// decoder is the name of a function that takes bytes or text apart.
+// decoder matches the names of functions that parse bytes or text.
 var decoder = regexp.MustCompile(`^(?:[dD]ecode|[pP]arse|[uU]nmarshal)`)
 
-// fuzzedBy names the target of a decoder that no target calls by its name, as it is reached through another one.
+// fuzzedBy names the fuzz target for each decoder that a target reaches only through another function.
 var fuzzedBy = map[string]string{
+	"api.parse":                         "FuzzRequest",
 	"api.parsePublish":                  "FuzzRequest",
 	"api.parseForm":                     "FuzzRequest",
 	"api.parseJSONBody":                 "FuzzRequest",
-	"broker.decodeCheers":               "FuzzDecodeCheers",
+	"broker/live.Decode":                "FuzzReceiveLive",
+	"broker/live.ParsePeerKey":          "FuzzReceiveLive",
 	"broker/transport.parseProxyHeader": "FuzzProxyHeader",
+	"broker/transport.parseProxyText":   "FuzzProxyHeader",
 	"broker/transport.parseHop":         "FuzzForwarded",
 	"hooks/auth.ParseScopes":            "FuzzServiceKeyLine",
 	"hooks/auth.decodeObject":           "FuzzVerifyToken",
@@ -34,29 +37,34 @@ var fuzzedBy = map[string]string{
 	"hooks/calls.parseImportEnd":        "FuzzImportLine",
 	"hooks/calls.parseImportHead":       "FuzzImportLine",
 	"hooks/calls.parseImportState":      "FuzzImportLine",
+	"hooks/calls.parseNewestPlace":      "FuzzDispatch",
 	"hooks/envelope.parseJSON":          "FuzzParseHTTP",
 	"hooks/topic.ParseReplay":           "FuzzParseFilter",
 	"hooks/topic.parseBroadcast":        "FuzzParsePublish",
 	"hooks/topic.parseMe":               "FuzzParsePublish",
 	"hooks/topic.parseRooms":            "FuzzParsePublish",
 	"hooks/topic.parseUsers":            "FuzzParsePublish",
-	"internal/bench.parseHex":           "FuzzFindStamp",
-	"storage.decodeShared":              "FuzzCommand",
-	"storage.decode":                    "FuzzCommand",
-	"storage.decodeMore":                "FuzzCommand",
+	"internal/lab/bench.parseHex":       "FuzzFindStamp",
+	"internal/wire.Unmarshal":           "FuzzCommand",
+	"storage/command.DecodeShared":      "FuzzCommand",
+	"storage/command.decode":            "FuzzCommand",
+	"storage/command.decodeMore":        "FuzzCommand",
+	"storage.parseOwnRuns":              "FuzzMark",
 }
 
-// exact are names of a closed set: text is compared with each of them, and there is nothing to take apart.
-var exact = []string{"storage.ParseRoomKind", "storage.ParseGuestAccess", "storage.ParseStateBy", "storage.ParseBeforeSend"}
+// exact contains decoders that only compare the text with a fixed set of names. They need no fuzz target.
+var exact = []string{
+	"storage/command.ParseRoomKind", "storage/command.ParseGuestAccess", "storage/command.ParseStateBy", "storage/command.ParseBeforeSend",
+}
 
-// Every function that takes bytes or text apart is reached by a fuzz target, so that a decoder cannot come without one.
+// TestDecodersAreFuzzed checks that every decoder is reached by a fuzz target.
 func TestDecodersAreFuzzed(t *testing.T) {
 	fset := token.NewFileSet()
-	decoders := map[string]string{}        // by directory and name, where it is
-	called := map[string]map[string]bool{} // by directory, what fuzz targets call
-	targets := map[string]bool{}           // all of them
+	decoders := map[string]string{}        // file of each decoder, by directory and name
+	called := map[string]map[string]bool{} // functions that fuzz targets call, by directory
+	targets := map[string]bool{}           // names of all fuzz targets
 	files(t, func(name string, text []byte) {
-		if !strings.HasSuffix(name, ".go") || strings.Contains(name, "test/") || strings.HasPrefix(name, "internal/peers/") {
+		if !strings.HasSuffix(name, ".go") || strings.Contains(name, "test/") || strings.HasPrefix(name, "internal/lab/peers/") {
 			return
 		}
 		file, err := parser.ParseFile(fset, name, text, parser.SkipObjectResolution)
@@ -109,7 +117,7 @@ func TestDecodersAreFuzzed(t *testing.T) {
 	}
 }
 
-// takesText reports whether one of a function's parameters is a string, bytes, or something to read.
+// takesText reports whether one of a function's parameters is a string, a byte slice or a reader.
 func takesText(f *ast.FuncType) bool {
 	return slices.ContainsFunc(f.Params.List, func(p *ast.Field) bool {
 		switch typ := p.Type.(type) {
@@ -121,6 +129,9 @@ func takesText(f *ast.FuncType) bool {
 		case *ast.SelectorExpr:
 			return typ.Sel.Name == "Reader"
 		case *ast.StarExpr:
+			if sel, ok := typ.X.(*ast.SelectorExpr); ok {
+				return sel.Sel.Name == "Reader"
+			}
 			id, ok := typ.X.(*ast.Ident)
 			return ok && (id.Name == "reader" || strings.HasSuffix(id.Name, "Request"))
 		}

@@ -13,20 +13,23 @@ import (
 
 const module = "github.com/madang-chat/madang"
 
-// pkg is what go list says about one package of this module.
+// pkg contains the output of go list for one package of this module.
 type pkg struct {
 	ImportPath string
 	Doc        string
-	Imports    []string // of files that are no tests
+	Imports    []string // without the imports of test files
 	GoFiles    []string
 }
 
 // path returns the import path without the module.
 func (p *pkg) path() string { return strings.TrimPrefix(strings.TrimPrefix(p.ImportPath, module), "/") }
 
-// forTests reports whether the package serves tests only, as its name says: clustertest, testcluster. It may import
-// what a test may: anything.
+// forTests reports whether the package serves only tests: it is in internal/test, or its name starts or ends with
+// "test". Such a package may import any other.
 func (p *pkg) forTests() bool {
+	if under(p.path(), []string{"internal/test"}) {
+		return true
+	}
 	name := p.ImportPath[strings.LastIndexByte(p.ImportPath, '/')+1:]
 	return strings.HasSuffix(name, "test") || strings.HasPrefix(name, "test")
 }
@@ -52,36 +55,38 @@ func list(t *testing.T) []*pkg {
 	}
 }
 
-// under reports whether path is one of the trees, or below one.
+// under reports whether path is one of the trees or below one of them.
 func under(path string, trees []string) bool {
 	return slices.ContainsFunc(trees, func(tree string) bool {
 		return path == tree || strings.HasPrefix(path, tree+"/")
 	})
 }
 
-// own says which packages of this module a tree may import, beside itself. A package that no row covers fails the
-// test: a new one needs a decision.
+// own lists the packages of this module that the packages of a tree may import besides their own tree. The test fails
+// for a package without a row, so that each new package needs a decision.
 var own = []struct {
 	tree string
 	may  []string
 	why  string
 }{
-	{"storage", []string{"internal/clock", "internal/logentry"}, "a leaf: what is applied must not depend on who asked"},
-	{"cluster", []string{"internal/clock", "internal/logentry"}, "a leaf: it moves bytes and knows nothing of chat"},
-	{"hooks", []string{"storage", "internal/clock"}, "the rules of chat are tested without raft, MQTT and sockets"},
-	{"broker", []string{"hooks", "storage", "internal/clock"}, "delivery sees the store and the rules, never the cluster"},
-	{"api", []string{"hooks", "storage", "internal/clock"}, "HTTP stands beside the broker, over the same interfaces"},
+	{"storage", []string{"internal/clock", "internal/logentry", "internal/text", "internal/wildcard", "internal/wire"}, "a leaf: what is applied must not depend on who asked"},
+	{"cluster", []string{"internal/clock", "internal/logentry", "internal/textfile"}, "a leaf: it moves bytes and knows nothing of chat"},
+	{"hooks", []string{"storage", "internal/clock", "internal/text", "internal/textfile", "internal/wildcard"}, "the rules of chat are tested without raft, MQTT and sockets"},
+	{"broker", []string{"hooks", "storage", "internal/clock", "internal/panics", "internal/textfile", "internal/wildcard", "internal/wire"}, "delivery sees the store and the rules, never the cluster"},
+	{"api", []string{"hooks", "storage", "internal/clock", "internal/panics", "internal/textfile"}, "HTTP stands beside the broker, over the same interfaces"},
 	{"internal/clock", nil, "every package imports it"},
-	{"internal/roster", []string{"internal/clock"}, "what nodes tell of themselves, whoever carries and asks it"},
+	{"internal/panics", nil, "whatever recovers a panic imports it"},
 	{"internal/logentry", nil, "storage and cluster share it, and nothing else"},
-	{"internal/config", nil, "what a value means to a package is decided where the packages are wired"},
+	{"internal/text", nil, "names, searches, reactions and mentions agree on what is the same text"},
+	{"internal/wildcard", nil, "store, rules and delivery agree on which topics a filter matches"},
+	{"internal/wire", nil, "the forms of commands and records have one codec"},
+	{"internal/textfile", nil, "whatever reads text that people write imports it"},
+	{"internal/config", []string{"internal/textfile"}, "what a value means to a package is decided where the packages are wired"},
+	{"web", nil, "it serves built files and knows nothing of the node"},
 	{"internal/app", []string{""}, "it builds a whole node, so that the command and the tests build the same one"},
-	{"internal/bench", []string{"internal/clock"}, "it measures any broker from outside"},
-	{"internal/peers", []string{"internal/clock"}, "it runs brokers side by side"},
-	{"internal/plan", nil, "arithmetic; it knows the program by its measured costs only"},
-	{"internal/flame", nil, "it draws a profile, whatever was profiled"},
-	{"internal/authority", nil, "its tests run whole nodes; it has nothing else"},
-	{"internal/chaos", nil, "its tests run whole nodes; it has nothing else"},
+	{"internal/lab/bench", []string{"internal/clock"}, "it measures any broker from outside"},
+	{"internal/lab/peers", []string{"internal/clock"}, "it runs brokers side by side"},
+	{"internal/lab/flame", nil, "it draws a profile, whatever was profiled"},
 	{"internal/arch", nil, "it looks at the others from outside"},
 	{"cmd", []string{""}, "the only place that knows everyone"},
 	{"deploy", []string{"internal/config"}, "its tests read the example configuration as serve does"},
@@ -115,8 +120,36 @@ func TestOwnImports(t *testing.T) {
 	}
 }
 
-// foreign says which trees may import a library that gives the program its shape. Other libraries go where they are
-// needed. An import belongs to the first row whose prefix it has.
+// inner lists packages that only some packages outside tests may import, although a row of own names their tree.
+var inner = []struct {
+	path string
+	by   []string
+	why  string
+}{
+	{"storage/leader", []string{"internal/app"}, "the work of the leader begins and ends with the node; nobody calls it"},
+	{"broker/frame", []string{"broker", "broker/delivery", "broker/plain"}, "it writes packets to clients"},
+	{"broker/plain", []string{"broker", "broker/delivery"}, "only the broker has connections to deliver to"},
+	{"broker/live", []string{"broker", "broker/delivery"}, "only the broker has clients that send live values"},
+	{"broker/delivery", []string{"broker"}, "only the broker has connections to deliver to"},
+	{"broker/gate", []string{"broker"}, "a connection waits before it is served, and before its session is released"},
+}
+
+func TestInnerPackages(t *testing.T) {
+	all := list(t)
+	for _, row := range inner {
+		if !slices.ContainsFunc(all, func(p *pkg) bool { return p.path() == row.path }) {
+			t.Errorf("there is no %s", row.path)
+		}
+		for _, p := range all {
+			if !p.forTests() && slices.Contains(p.Imports, module+"/"+row.path) && !slices.Contains(row.by, p.path()) {
+				t.Errorf("%s imports %s, which only %v may: %s", p.path(), row.path, row.by, row.why)
+			}
+		}
+	}
+}
+
+// foreign lists the trees that may import a library with a large effect on the structure. All packages may import
+// other libraries. The first row whose prefix matches an import applies.
 var foreign = []struct {
 	library string
 	only    []string
@@ -129,13 +162,13 @@ var foreign = []struct {
 	},
 	{
 		"github.com/mochi-mqtt/server",
-		[]string{"internal/peers"},
+		[]string{"internal/lab/peers"},
 		"sessions and delivery are ours; its server half loses and stalls messages. It is one of those we are measured against",
 	},
 	{"github.com/hashicorp/raft", []string{"cluster", "cmd"}, "the log is seen as bytes in, bytes out"},
 	{"github.com/cockroachdb/pebble", []string{"storage", "cmd", "internal/app"}, "keys and batches are drawn in one place"},
 	{"github.com/danielgtaylor/huma", []string{"api", "cmd"}, "HTTP ends in api"},
-	{"github.com/prometheus/procfs", []string{"internal/bench"}, "what a process has used is read where a broker is measured"},
+	{"github.com/prometheus/procfs", []string{"internal/lab/bench"}, "what a process has used is read where a broker is measured"},
 	{"github.com/prometheus", []string{"api", "broker", "cluster", "cmd", "hooks", "internal/app"}, "storage reports figures as values"},
 	{"github.com/spf13/cobra", []string{"cmd"}, "flags end in cmd"},
 	{"gopkg.in/yaml.v3", []string{"internal/config", "api"}, "there is one reader of the configuration, and one document of topics"},
@@ -161,7 +194,8 @@ func TestForeignImports(t *testing.T) {
 	}
 }
 
-// Packages that serve tests are imported by tests, which are not looked at here, and by each other.
+// TestTestPackagesStayInTests checks that only tests and test packages import test packages. The imports of test
+// files are not checked.
 func TestTestPackagesStayInTests(t *testing.T) {
 	all := list(t)
 	for _, p := range all {

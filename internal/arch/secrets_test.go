@@ -10,19 +10,19 @@ import (
 	"testing"
 )
 
-// A comparison that ends at the first byte that differs tells, by its time, how much of a guess was right. So what proves
-// something is compared by crypto/subtle or hmac.Equal, or is looked up by its hash. secretName are names of such things, and
-// compared are the calls that compare as == does.
+// A comparison that stops at the first different byte reveals, by its duration, how much of a guess was correct. So
+// secrets must be compared with crypto/subtle or hmac.Equal, or be looked up by their hash. secretName matches names
+// of secrets. compared contains functions that compare like ==.
 var (
 	secretName = regexp.MustCompile(`(?i)(secret|password|passwd|token|mac|signature|digest|hash|sum|proof|verifier|psk|credential|bearer)s?$`)
 	compared   = []string{"bytes.Equal", "bytes.Compare", "bytes.HasPrefix", "slices.Equal", "strings.EqualFold", "strings.Compare", "reflect.DeepEqual", "maps.Equal"}
 )
 
-// harmless are comparisons of what proves nothing, each with why.
+// harmless contains comparisons of values that are not secret, with the reason.
 var harmless = map[string]string{
-	"broker/acks.go: a.hash == [16]byte{}":                                                                  "of a message: whether there is one",
-	"broker/connect.go: code == packets.ErrProtocolViolationFlagNoPassword":                                 "a code of the codec",
-	"broker/presence/peers.go: e.digest != o.digest":                                                        "of who is online",
+	"broker/delivery/answers.go: a.Hash == [16]byte{}":                                                      "of a message: whether there is one",
+	"broker/publish.go: a.Hash != [16]byte{}":                                                               "of a message: whether there is one",
+	"broker/publish.go: a.Hash == earlier.Hash":                                                             "of two messages of one client",
 	"broker/transport/proxy.go: bytes.Equal(head[:k], proxySignature[:k])":                                  "the twelve bytes by which a PROXY header is known",
 	"cluster/logrepair.go: crc32.Checksum(b[:at], crcTable) == value":                                       "of a file of ours",
 	"cluster/metastore.go: binary.BigEndian.Uint32(data[len(magic):]) != crc32.Checksum(payload, crcTable)": "of a file of ours",
@@ -31,21 +31,22 @@ var harmless = map[string]string{
 	`hooks/auth/keys.go: bytes.HasPrefix(secret, []byte("-----BEGIN "))`:                                    "whether a file is a PEM, at a start",
 	"hooks/auth/servicekeys.go: o.sum == k.sum":                                                             "two lines of one file",
 	"hooks/calls/search.go: p.For != in.hash()":                                                             "of what is searched, which the caller sends as well",
-	"storage/command_append.go: c.Hash != [16]byte{}":                                                       "of a message: whether there is one",
-	"storage/message.go: hash != c.Hash":                                                                    "of a message, which its writer sends as well",
-	"storage/message.go: u.Hash == c.Hash":                                                                  "of a message, which its writer sends as well",
+	"storage/command/append.go: c.Hash != [16]byte{}":                                                       "of a message: whether there is one",
+	"storage/duplicates.go: hash != c.Hash":                                                                 "of a message, which its writer sends as well",
+	"storage/duplicates.go: u.Hash == c.Hash":                                                               "of a message, which its writer sends as well",
 	"storage/users.go: rec.Hash != *c.IfHash":                                                               "of the record with what was read of it before",
 	"storage/users.go: a.Hash == b.Hash":                                                                    "two states of a record",
 	"storage/users.go: e.Token == c.Token":                                                                  "the name of a token that is logged out",
 }
 
-// harmlessIn returns whether a comparison is one of them: path, and what is compared.
+// harmlessIn reports whether the comparison what in the file path is in harmless.
 func harmlessIn(path, what string) bool {
 	_, ok := harmless[path+": "+what]
 	return ok
 }
 
-// Secrets, tokens, MACs and hashes are compared in constant time, everywhere in the program.
+// TestSecretsAreComparedInConstantTime checks that the program compares secrets, tokens, MACs and hashes in constant
+// time.
 func TestSecretsAreComparedInConstantTime(t *testing.T) {
 	fset := token.NewFileSet()
 	used := map[string]bool{}
@@ -106,7 +107,7 @@ func TestSecretsAreComparedInConstantTime(t *testing.T) {
 	}
 }
 
-// nameOf is the name by which an operand is known: the last one of a.b.c, of a slice of it, a conversion, or a call.
+// nameOf returns the name of an operand: the last part of a.b.c, also below a slice expression, conversion or call.
 func nameOf(x ast.Expr) string {
 	switch x := x.(type) {
 	case *ast.Ident:
@@ -138,7 +139,7 @@ func isConversion(f ast.Expr) bool {
 	return ok && (id.Name == "string" || id.Name == "any")
 }
 
-// known reports whether an operand says nothing that is not in the source: a literal, nil, a length, a constant's name.
+// known reports whether the value of an operand is visible in the source: a literal, nil, a length or a constant.
 func known(x ast.Expr) bool {
 	switch x := x.(type) {
 	case *ast.BasicLit:
@@ -152,7 +153,7 @@ func known(x ast.Expr) bool {
 	return false
 }
 
-// source is how a node is written.
+// source returns the source text of a node.
 func source(fset *token.FileSet, text []byte, n ast.Node) string {
 	return string(text[fset.Position(n.Pos()).Offset:fset.Position(n.End()).Offset])
 }

@@ -16,13 +16,13 @@ import (
 
 const root = "../.."
 
-// skipped are directories that hold nothing we wrote.
+// skipped contains directories without source files of this repository.
 var skipped = []string{".git", "bin", "node_modules", "madang-data", "dist"}
 
-// files calls do with every file of the source tree, by its path from the root.
+// files calls do for every file of the source tree, with its path relative to the root.
 func files(t *testing.T, do func(path string, text []byte)) {
 	t.Helper()
-	const large = 4 << 20 // of this size is no source
+	const large = 4 << 20 // larger files are not source files
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
@@ -32,7 +32,7 @@ func files(t *testing.T, do func(path string, text []byte)) {
 				return filepath.SkipDir
 			}
 			return nil
-		case !d.Type().IsRegular():
+		case !d.Type().IsRegular(), d.Name() == ".git": // in a git worktree, .git is a file
 			return nil
 		}
 		if info, err := d.Info(); err != nil || info.Size() > large {
@@ -54,8 +54,9 @@ func files(t *testing.T, do func(path string, text []byte)) {
 	}
 }
 
-// Only internal/clock reads the wall clock, so that a test can move it and log time stays the leader's business. Tests
-// wait on conditions, not for a while; in a bubble of testing/synctest a sleep takes no time and is such a wait.
+// TestCalls checks that only internal/clock reads the wall clock. So tests can change it, and only the leader
+// determines the time of the log. Tests must wait for conditions instead of sleeping. In a testing/synctest bubble a
+// sleep is allowed, because it takes no time.
 func TestCalls(t *testing.T) {
 	fset := token.NewFileSet()
 	files(t, func(path string, text []byte) {
@@ -93,7 +94,7 @@ func TestCalls(t *testing.T) {
 	})
 }
 
-// importName returns the name a file uses for a package, "" when it does not import it.
+// importName returns the name under which a file imports a package, or "" if it does not import it.
 func importName(file *ast.File, path string) string {
 	for _, imp := range file.Imports {
 		if p, err := strconv.Unquote(imp.Path.Value); err != nil || p != path {
@@ -107,15 +108,15 @@ func importName(file *ast.File, path string) string {
 	return ""
 }
 
-// Notes to oneself and the paths of one machine do not belong into the source. The words are put together here so
-// that this file does not hold them.
+// TestWords checks that the source contains no notes about unfinished work and no paths of one machine. The words are
+// split here so that this file does not contain them.
 func TestWords(t *testing.T) {
 	words := map[string]string{
 		"TO" + "DO": "finish it, or say what is not there", "FIX" + "ME": "fix it",
 		"/wo" + "rk/": "a path of one machine", "/ro" + "ot/": "a path of one machine",
 	}
 	files(t, func(path string, text []byte) {
-		if bytes.IndexByte(text, 0) >= 0 { // not a text
+		if bytes.IndexByte(text, 0) >= 0 { // not a text file
 			return
 		}
 		for word, why := range words {

@@ -6,11 +6,11 @@ import (
 	"unsafe"
 )
 
-var stepped atomic.Int64 // seconds by which the wall clock was set; 0 outside tests
+var stepped atomic.Int64 // seconds by which Step has set the wall clock; 0 outside tests
 
-// Step sets the wall clock of all later readings off by d, in whole seconds, and returns a function that sets it right. It
-// is what happens to a machine whose clock is set: the time of day jumps, and the monotonic reading, by which what has passed
-// is told, goes on as before. SetOffset is another thing: there time has passed. For tests.
+// Step changes the wall clock of all later readings by d, in whole seconds, and returns a function that undoes it. It
+// simulates an operator who sets the clock: the time of day jumps, but the monotonic reading, which measures
+// durations, is not affected. SetOffset, in contrast, simulates that time has passed. Only tests use Step.
 func Step(d time.Duration) (restore func()) {
 	t := time.Now()
 	if far := setWall(t, -3600); far.Sub(t) != 0 || far.Unix() != t.Unix()-3600 {
@@ -20,8 +20,9 @@ func Step(d time.Duration) (restore func()) {
 	return func() { stepped.Store(old) }
 }
 
-// setWall moves the wall clock of a time that has a monotonic reading, and leaves that alone, for which package time has no
-// way: the first word holds a bit that says so, 33 bits of seconds and 30 of nanoseconds.
+// setWall changes the wall clock of a time and keeps its monotonic reading. Package time has no function for that.
+// The first word of such a time contains a flag for the monotonic reading, 33 bits of seconds and 30 bits of
+// nanoseconds.
 func setWall(t time.Time, seconds int64) time.Time {
 	*(*uint64)(unsafe.Pointer(&t)) += uint64(seconds) << 30
 	return t

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// A wall clock that is set moves the time of day, and nothing that has passed.
+// TestStep checks that Step changes the time of day but no durations.
 func TestStep(t *testing.T) {
 	for _, d := range []time.Duration{time.Hour, -time.Hour, 24 * time.Hour, -24 * time.Hour} {
 		before := time.Now()

@@ -1,19 +1,20 @@
-// Package config is the configuration of a node: its keys, where a value may come from, and what is refused.
+// Package config contains the configuration of a node: its keys, the sources of their values, and the validation.
 //
-// A value comes from the first of these that has one: a flag (--set and its short forms), the environment
+// A value comes from the first of these sources that has one: a flag (--set and its short forms), the environment
 // (MADANG_LISTENERS__MQTT__BIND), the file, the defaults of --dev, the built-in default. Every key is one row of the
-// table in keys.go; the strict check of the file, the help, the listing of `madang config` and docs/configuration.md
-// are all made from that row.
+// table in keys.go. The strict check of the file, the help, the output of `madang config` and docs/configuration.md
+// are generated from that row.
 //
-// Load returns what was written, Validate refuses what this build cannot or must not run with, CheckFiles looks at
-// the files it names. Every error says which flag, variable or line of the file to change, and matches ErrInvalid.
+// Load reads the values. Validate refuses a configuration with which this build cannot or must not run. CheckFiles
+// checks the files that the configuration names. Every error names the flag, variable or line to change, and matches
+// ErrInvalid.
 package config
 
 import "time"
 
 //go:generate go test -run TestMarkdown -update .
 
-// Config is a complete configuration. It is not changed after Load; any number of goroutines may read it.
+// Config is a complete configuration. It does not change after Load, so it is safe for concurrent use.
 type Config struct {
 	Dev bool // --dev was given
 
@@ -26,66 +27,68 @@ type Config struct {
 	Search    Search
 	Log       Log
 	Hooks     Hooks
-	Webhooks  []Webhook // of the file; no key of the table
+	Webhooks  []Webhook // only in the file; not part of the key table
 
-	sources   map[string]Source // by key; absent = the built-in default
-	hookLines []int             // where each of Webhooks begins
+	sources   map[string]Source // source of each value by key; absent = the built-in default
+	hookLines []int             // line in the file at which each of Webhooks starts
 }
 
-// Search is whether messages are searched.
+// Search configures the search in messages.
 type Search struct {
-	Enabled bool // this node keeps an index
+	Enabled bool // this node keeps a search index
 }
 
-// Node is who this process is and where it keeps its data.
+// Node configures the identity of the node and the location of its data.
 type Node struct {
 	Name    string
 	Role    string // "voter" or "replica"
 	Zone    string
 	DataDir string
 	PidFile string
-	IOUring bool // sends to many clients are one system call, where the kernel lets it
+	IOUring bool // send to many clients with one system call, where the kernel supports it
 }
 
-// Listener is one place where connections are accepted.
+// Listener configures one port.
 type Listener struct {
-	Bind           string // host:port; "" = not opened
-	CertFile       string // with KeyFile: TLS
+	Bind           string // host:port; "" = closed
+	CertFile       string // together with KeyFile it enables TLS
 	KeyFile        string
-	ProxyProtocol  bool     // a PROXY header (v1 or v2) opens every connection from a trusted proxy
-	TrustedProxies []string // addresses and networks whose word about the client's address is taken
+	ProxyProtocol  bool     // every connection starts with a PROXY protocol v2 header from a trusted proxy
+	TrustedProxies []string // addresses and networks of proxies whose information about the client's address is used
 }
 
-// TLS reports whether the listener speaks TLS.
+// TLS reports whether the listener uses TLS.
 func (l *Listener) TLS() bool { return l.CertFile != "" }
 
-// Listeners are all places where connections of clients and of the operator are accepted.
+// Listeners configures all ports for clients and operators.
 type Listeners struct {
 	MQTT  Listener
-	MQTTS Listener // opened only with a certificate
+	MQTTS Listener // opened only if it has a certificate
 	Web   Web
 	Ops   Ops
 
 	Advertise Advertise
 }
 
-// Advertise is how clients reach the listeners, each a host:port or a URL; "" = where it is bound.
+// Advertise contains the addresses under which clients reach the listeners. Each is a host:port or a URL; "" = the
+// bind address.
 type Advertise struct{ MQTT, MQTTS, Web string }
 
-// Web is the listener of WebSocket and HTTP API.
+// Web configures the listener for WebSocket and the HTTP API.
 type Web struct {
 	Listener
-	Origins []string // beside the same origin; see AllowOrigin
+	Origins []string // allowed origins besides the same origin: https://chat.example.com, localhost, *
+	Pages   bool     // serve the chat page
 }
 
-// Ops is the listener of health, metrics and profiles.
+// Ops configures the listener for health, metrics and profiles.
 type Ops struct {
 	Listener
-	TokenFile    string // bearer token asked of every caller
-	ClientCAFile string // client certificates asked of every caller
+	TokenFile    string // file with the bearer token that callers need
+	ClientCAFile string // file with the authority for the client certificates that callers need
 }
 
-// Cluster is how nodes find and trust each other.
+// Cluster configures how nodes reach and authenticate each other.
 type Cluster struct {
 	Bind              string
 	Advertise         string
@@ -100,10 +103,10 @@ type Cluster struct {
 	Heartbeat         time.Duration
 }
 
-// Several reports whether the node belongs to a cluster of several, and so opens the port for them.
+// Several reports whether the cluster has several nodes, so that the node needs a port for them.
 func (c *Cluster) Several() bool { return c.BootstrapExpect > 1 || len(c.Join) > 0 }
 
-// Reached is host:port by which other nodes reach this one.
+// Reached returns the host:port under which other nodes reach this node.
 func (c *Cluster) Reached() string {
 	if c.Advertise != "" {
 		return c.Advertise
@@ -111,10 +114,10 @@ func (c *Cluster) Reached() string {
 	return c.Bind
 }
 
-// Auth is who may log in, and as whom.
+// Auth configures logins and rights.
 type Auth struct {
-	Trust           bool // any user name with any password is that user
-	TrustNetwork    bool // everyone who can reach the ports is trusted
+	Trust           bool // accept any user name with any password
+	TrustNetwork    bool // trust everyone who can reach the ports
 	Guest           string
 	Admins          []string
 	Auditors        []string
@@ -124,47 +127,50 @@ type Auth struct {
 	OwnAttributes   []string
 	JWT             JWT
 	LoginTTL        time.Duration
+	RenewalTTL      time.Duration
 	GuestTTL        time.Duration
 	HashConcurrency int
 	BackOff         bool
+	ACLFile         string
 	PlainTopics     []string
 }
 
-// Configured reports whether there is a way to log in that asks for a proof.
+// Configured reports whether the node has a login method that checks a credential.
 func (a *Auth) Configured() bool {
 	return !a.Trust && (a.UsersFile != "" || a.ServiceKeysFile != "" || a.Register == "open" || a.JWT.Configured())
 }
 
-// JWT is how tokens are checked and, with a shared secret, signed.
+// JWT configures how tokens are verified and, with a shared secret, signed.
 type JWT struct {
 	HMACSecretFile string
 	PublicKeyFile  string
 	JWKSURL        string
+	JWKSCAFile     string
 	Issuer         string
 	Audience       string
 }
 
-// Configured reports whether tokens can be checked.
+// Configured reports whether the node can verify tokens.
 func (j *JWT) Configured() bool {
 	return j.HMACSecretFile != "" || j.PublicKeyFile != "" || j.JWKSURL != ""
 }
 
-// Limits are what one client, one user and one node may cost. 0 = off, for each of them.
+// Limits contains the limits for clients, users and the node. For each of them, 0 = off.
 type Limits struct {
-	Message      int64         // bytes of one message
-	Packet       int64         // bytes of one packet that is read at all
-	Connect      int64         // bytes of the CONNECT
-	AckWait      time.Duration // a publish without an outcome ends the connection after this
+	Message      int64         // size of one message in bytes
+	Packet       int64         // size of any packet in bytes
+	Connect      int64         // size of the CONNECT in bytes
+	AckWait      time.Duration // a connection is closed if one of its publishes has no outcome after this time
 	DedupeWindow time.Duration
 	DedupeMin    int
 
 	InFlight        int // publishes of one connection without an outcome
 	InFlightBytes   int64
 	PendingBytes    int64 // publishes of all connections without an outcome
-	TailBytes       int64 // newest entries held in memory, all rooms together
-	OutboundBytes   int64 // bytes waiting for sockets, all connections together
-	ConnectionBytes int64 // bytes waiting for one socket
-	Window          int   // deliveries of one connection not yet acknowledged
+	TailBytes       int64 // memory for the newest entries of all rooms together
+	OutboundBytes   int64 // bytes in the send queues of all connections together
+	ConnectionBytes int64 // bytes in the send queue of one connection
+	Window          int   // unacknowledged deliveries of one connection
 	QoS0Lag         int
 	QoS0LagTime     time.Duration
 	Stalled         time.Duration
@@ -184,33 +190,38 @@ type Limits struct {
 	StateKeys           int
 	StateValue          int64
 
-	DiskFree    int64 // below this no writes are taken
-	DiskReserve int64 // of disk, given back when there is nothing else left
-	// DiskPatience is how long a write may take before the node takes no part in the cluster.
+	DiskFree    int64 // below this free space the node accepts no writes
+	DiskReserve int64 // size of a file that the node deletes when the disk is full, to gain space
+	// DiskPatience is how long a write may take before the node stops taking part in the cluster.
 	DiskPatience time.Duration
 
 	Connections           int
 	ConnectionsPerAddress int
 	ConnectRate           int // new connections per second and address
-	Connecting            int // CONNECTs worked on at once
-	ConnectQueue          int // and waiting
-	FloodRefusals         int // of a device, before it is sent away
-	RegisterRate          int // registrations, likewise
+	Connecting            int // CONNECTs that are handled at the same time
+	ConnectQueue          int // CONNECTs that wait
+	FloodRefusals         int // refused messages of a device before it is disconnected
+	RegisterRate          int // registrations per second and address
 	ConnectTimeout        time.Duration
 	KeepaliveMin          time.Duration
 	KeepaliveMax          time.Duration
 	OfUser                Rate
 	OfRoom                Rate
 	OfAddress             Rate
+	OfPlain               Rate
+	Retained              int
+	SharedGroups          int
+	PlainLogAge           time.Duration
+	PlainLogBytes         int64
 }
 
-// Rate is what one user, room or address may send in a second. 0 = off.
+// Rate limits what one user, room or address may send per second. 0 = off.
 type Rate struct {
 	Messages int
 	Bytes    int64
 }
 
-// Rooms are the defaults of rooms.
+// Rooms contains the defaults for rooms.
 type Rooms struct {
 	AutoCreate string // "off", "private" or "public"
 	Members    int
@@ -220,14 +231,14 @@ type Rooms struct {
 	TypingTTL  time.Duration
 }
 
-// Retention is how much of a room's log is kept. 0 = no limit of that kind.
+// Retention limits how much of a room's log is kept. 0 = no such limit.
 type Retention struct {
 	Age   time.Duration
 	Count int
 	Bytes int64
 }
 
-// Log is what the node writes about itself.
+// Log configures the log output of the node.
 type Log struct {
 	Level  string
 	Format string

@@ -36,7 +36,7 @@ func golden(t *testing.T, path string, got []byte) {
 	}
 }
 
-// load reads a configuration whose file is given as text. Messages call that file madang.yaml.
+// load reads a configuration from the text of a file. Error messages call the file madang.yaml.
 func load(t *testing.T, text string, o Options) (*Config, error) {
 	t.Helper()
 	if text != "" {
@@ -57,7 +57,7 @@ func TestMarkdown(t *testing.T) {
 	golden(t, "../../docs/configuration.md", b.Bytes())
 }
 
-// Every default, too, is text of the table: it must be readable, be printed as it was written, and be valid.
+// TestDefaults checks that every default in the table can be parsed, is valid and is printed unchanged.
 func TestDefaults(t *testing.T) {
 	for _, dev := range []bool{false, true} {
 		c, err := Load(Options{Dev: dev, Set: []string{"node.name=n1"}})
@@ -99,7 +99,7 @@ func TestDefaults(t *testing.T) {
 	}
 }
 
-// Every field of Config must be reachable by a key, and each by one only.
+// TestKeysCoverConfig checks that every field of Config has exactly one key.
 func TestKeysCoverConfig(t *testing.T) {
 	seen := make(map[any]string)
 	names := make(map[string]bool)
@@ -118,7 +118,7 @@ func TestKeysCoverConfig(t *testing.T) {
 			t.Errorf("%s: %q is no sentence", k.Name, k.Doc)
 		}
 	}
-	if fields := countFields(*c) - 1; len(seen) != fields { // Webhooks is a list of the file alone
+	if fields := countFields(*c) - 1; len(seen) != fields { // Webhooks can only be set in the file
 		t.Errorf("%d keys for %d fields", len(seen), fields)
 	}
 }
@@ -154,6 +154,31 @@ func TestPrecedence(t *testing.T) {
 	}
 }
 
+// Editors save files with byte order marks, in UTF-16 and with other line ends. Spreadsheets and people write TRUE.
+func TestSavedByEditors(t *testing.T) {
+	const text = "log:\r\n  level: DEBUG  \r\nauth:\r\n  trust_network: TRUE\r\nlimits:\r\n  message: 64kib\r\n  session_expiry: 12H\r\n"
+	wide := "\xff\xfe"
+	for _, c := range []byte(text) {
+		wide += string([]byte{c, 0})
+	}
+	for name, saved := range map[string]string{"UTF-8": text, "with a mark": "\xef\xbb\xbf" + text, "UTF-16": wide} {
+		c, err := load(t, saved, Options{})
+		if err != nil {
+			t.Errorf("%s: %v", name, err)
+			continue
+		}
+		if c.Log.Level != "debug" || !c.Auth.TrustNetwork || c.Limits.Message != 64<<10 || c.Limits.SessionExpiry != 12*time.Hour {
+			t.Errorf("%s: %+v %+v %+v", name, c.Log, c.Auth, c.Limits)
+		}
+	}
+	if _, err := load(t, wide[2:], Options{}); err == nil || !strings.Contains(err.Error(), "madang.yaml: the text contains zero bytes") {
+		t.Error(err)
+	}
+	if _, err := ParseDuration("5M"); err == nil {
+		t.Error("5M is read, and could be months")
+	}
+}
+
 func TestLists(t *testing.T) {
 	want := []string{"a", "b/c"}
 	for _, text := range []string{"auth:\n  admins: [a, b/c]\n", "auth: {admins: 'a, b/c'}", "auth:\n  admins:\n  - a\n  - b/c\n"} {
@@ -185,13 +210,13 @@ func TestDurationsAndSizes(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]int64{
-		"0": 0, "17": 17, "17B": 17, "256KiB": 256 << 10, "16 MiB": 16 << 20, "1GB": 1e9, "1kB": 1000, "7TiB": 7 << 40,
+		"0": 0, "17": 17, "17B": 17, "256KiB": 256 << 10, "16 MiB": 16 << 20, "1GB": 1e9, "1kB": 1000, "7TiB": 7 << 40, "1mib": 1 << 20,
 	} {
 		if got, err := parseSize(text); err != nil || got != want {
 			t.Errorf("%s: %v, %v", text, got, err)
 		}
 	}
-	for _, text := range []string{"", "B", "-1", "1.5MiB", "1mib", "9223372036854775808", "9007199254740992KiB", "0x10"} {
+	for _, text := range []string{"", "B", "-1", "1.5MiB", "9223372036854775808", "9007199254740992KiB", "0x10"} {
 		if got, err := parseSize(text); err == nil {
 			t.Errorf("%q is read as %v", text, got)
 		}
@@ -274,30 +299,14 @@ func TestLoopback(t *testing.T) {
 	}
 }
 
-func TestAllowOrigin(t *testing.T) {
-	w := Web{Origins: []string{"localhost", "https://chat.example.com"}}
-	for _, tt := range []struct {
-		origin, host string
-		want         bool
-	}{
-		{"", "a:1", true},
-		{"http://a:1", "A:1", true},
-		{"http://a:2", "a:1", false},
-		{"http://localhost:5173", "127.0.0.1:8080", true},
-		{"http://127.0.0.1:3000", "127.0.0.1:8080", true},
-		{"http://[::1]:3000", "127.0.0.1:8080", true},
-		{"http://localhost.evil.example", "127.0.0.1:8080", false},
-		{"https://chat.example.com", "a:1", true},
-		{"http://chat.example.com", "a:1", false},
-		{"null", "a:1", false},
-		{"://", "a:1", false},
+// Apps in a web view have origins with schemes of their own.
+func TestOrigins(t *testing.T) {
+	for origin, valid := range map[string]bool{
+		"*": true, "localhost": true, "https://chat.example.com": true, "http://10.0.0.7:3000": true, "capacitor://localhost": true, "app://chat": true,
+		"null": false, "chat.example.com": false, "https://a/path": false, "https://*.example.com": false,
 	} {
-		if got := w.AllowOrigin(tt.origin, tt.host); got != tt.want {
-			t.Errorf("origin %q at host %q: %v", tt.origin, tt.host, got)
+		if err := checkOrigin(origin); (err == nil) != valid {
+			t.Errorf("%s: %v", origin, err)
 		}
-	}
-	all := Web{Origins: []string{"*"}}
-	if !all.AllowOrigin("https://anything.example", "a:1") || (&Web{}).AllowOrigin("https://anything.example", "a:1") {
-		t.Error("* allows every origin, an empty list none but the same")
 	}
 }

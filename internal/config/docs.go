@@ -7,7 +7,7 @@ import (
 	"text/tabwriter"
 )
 
-// WriteKeys lists all keys with kind, default and meaning, as `madang config --keys` and the help of serve print them.
+// WriteKeys writes all keys with type, default and description, for `madang config --keys` and the help of serve.
 func WriteKeys(w io.Writer) error {
 	var b strings.Builder
 	section := ""
@@ -29,7 +29,7 @@ func WriteKeys(w io.Writer) error {
 	return err
 }
 
-// WriteValues lists every key of c with its value and the place it comes from.
+// WriteValues writes every key of c with its value and source.
 func WriteValues(w io.Writer, c *Config) error {
 	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, k := range table {
@@ -49,37 +49,37 @@ func (k *Key) kindOrChoice() string {
 
 const docHead = `# Configuration
 
-<!-- Made from the table in internal/config; change it there, then run go generate ./internal/config -->
+<!-- Generated from internal/config. After a change run: go generate ./internal/config -->
 
 A value comes from the first of these that has one:
 
-1. a flag: ` + "`--set key=value`" + `, as often as needed, or a short form such as ` + "`--data-dir`" + `
-2. the environment: ` + "`MADANG_LISTENERS__MQTT__BIND`" + ` for ` + "`listeners.mqtt.bind`" + `; an empty variable counts as not set
+1. a flag: ` + "`--set key=value`" + `, which can be repeated, or a short form such as ` + "`--data-dir`" + `
+2. the environment: ` + "`MADANG_LISTENERS__MQTT__BIND`" + ` for ` + "`listeners.mqtt.bind`" + `. An empty variable counts as not set
 3. the file given with ` + "`--config`" + `
-4. the defaults of ` + "`--dev`" + `, where it is given
+4. the defaults of ` + "`--dev`" + `, if it is given
 5. the default
 
-The file is YAML. A key that is unknown, written twice or of the wrong kind is an error that names its line. Sections
-are levels of the file:
+The file is YAML. The dots of a key are levels in it. An unknown key, a repeated key or a wrong value is an error that names the line.
+All files that the configuration names can be saved with a byte order mark, or as UTF-16 with one.
 
-` + "```yaml" + `
+` + "```" + `yaml
 listeners:
   mqtt:
     bind: ":1883"
 ` + "```" + `
 
-Durations: ` + "`500ms`, `30s`, `72h`, `30d`" + `. Sizes: ` + "`1024`, `256KiB`, `16MiB`, `1GB`" + `. Lists: a YAML list, or text with commas.
-Every limit is off when it is 0.
+Durations are written as ` + "`500ms`" + `, ` + "`30s`" + `, ` + "`72h`" + ` or ` + "`30d`" + `, sizes as ` + "`1024`" + `, ` + "`256KiB`" + `, ` + "`16MiB`" + ` or ` + "`1GB`" + `. A list is a YAML list, or text with
+commas. The address of a listener is ` + "`host:port`" + `, ` + "`:port`" + ` for all addresses, or ` + "`off`" + `.
 
-` + "`madang config`" + ` prints every key with its present value and where it comes from. ` + "`madang serve`" + ` ends with code 78
-when the configuration cannot be used. SIGHUP reads it again: keys marked "reload" take effect, others wait for the
-next start, a bad file changes nothing.
+` + "`madang config`" + ` prints every key with its value and source. ` + "`madang config --check`" + ` prints only errors. With an invalid
+configuration ` + "`madang serve`" + ` ends with code 78. SIGHUP reads the file again: keys marked *reload* take effect, others at the next start.
+An invalid file changes nothing.
 
-## What is open
+## Access from other machines
 
-Without ` + "`--dev`" + ` nothing is open to other machines unless somebody said who may come in: a bind beyond loopback needs
-` + "`auth.users_file`" + ` or a key in ` + "`auth.jwt`" + `; the ops listener needs ` + "`token_file`" + ` or ` + "`client_ca_file`" + `. ` + "`--dev`" + ` lets
-everybody in and therefore binds loopback only. ` + "`auth.trust_network: true`" + ` lifts both rules.
+Without ` + "`--dev`" + ` nobody can use a node without a login. A listener beyond loopback needs ` + "`auth.users_file`" + ` or a key in ` + "`auth.jwt`" + `, and the
+ops listener needs ` + "`token_file`" + ` or ` + "`client_ca_file`" + `. ` + "`--dev`" + ` accepts everybody and therefore listens only on loopback.
+` + "`auth.trust_network: true`" + ` lifts both rules.
 `
 
 // WriteMarkdown writes docs/configuration.md.
@@ -91,16 +91,13 @@ func WriteMarkdown(w io.Writer) error {
 		if s := k.Section(); s != section {
 			section = s
 			if s == limitSection {
-				break // a table of its own
+				break // this section has its own table
 			}
 			fmt.Fprintf(&b, "\n## %s\n\n| key | kind | default | with --dev | |\n|---|---|---|---|---|\n", s)
 		}
 		doc := k.Doc
 		if k.Reload {
 			doc += " *reload*"
-		}
-		if k.Later != "" {
-			doc += " Any other value is refused: " + k.Later + "."
 		}
 		dev := ""
 		if k.Dev != nil {

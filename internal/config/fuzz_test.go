@@ -2,8 +2,8 @@ package config
 
 import "testing"
 
-// FuzzValues reads any text as a list, a number, a size and a network: what is taken is in bounds, and reads as the same when
-// it is printed.
+// FuzzValues parses any text as a list, number, size and network. Every accepted value must be within its bounds, and
+// be equal after it is printed and parsed again.
 func FuzzValues(f *testing.F) {
 	for _, s := range []string{"", "a, b", "12", "256KiB", "8388607TiB", "10.0.0.0/8", "::1", "fe80::1%eth0", "::ffff:10.0.0.1/104", "9223372036854775807", "1 MB"} {
 		f.Add(s)

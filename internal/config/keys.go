@@ -5,28 +5,27 @@ import (
 	"time"
 )
 
-// Key is one configuration key: everything known about it, in one place.
+// Key is one configuration key with all its properties.
 type Key struct {
-	Name    string   // as written in the file, levels joined by dots
-	Default string   // as it would be written; "" = empty
-	Dev     *string  // default with --dev, where it differs
-	OneOf   []string // the only values, where there are only some
-	Doc     string   // one sentence or two, for help and documentation
-	Reload  bool     // takes effect on SIGHUP; otherwise with the next start
-	Min     int64    // least number allowed
-	Over    string   // of a limit: what becomes of what is over it; "" = nothing is refused by it
-	Shown   string   // of a limit: where in the CONNACK a v5 client is told of it; "" = nowhere
-	Later   string   // why this build refuses any other value than the default; "" = it does not
+	Name    string   // as written in the file, with dots between the levels
+	Default string   // as written in the file; "" = empty
+	Dev     *string  // default with --dev, if it differs
+	OneOf   []string // all valid values; nil = no fixed set
+	Doc     string   // one or two sentences for help and documentation
+	Reload  bool     // takes effect on SIGHUP; otherwise after a restart
+	Min     int64    // smallest valid number
+	Over    string   // for a limit: what happens above it; "" = it refuses nothing
+	Shown   string   // for a limit: where the CONNACK contains it for v5 clients; "" = nowhere
 
-	field func(*Config) any // pointer to the value in a Config; its type decides how the text is read
+	field func(*Config) any // returns a pointer to the value in a Config; its type determines how the text is parsed
 }
 
-// Env returns the environment variable of the key.
+// Env returns the name of the environment variable for the key.
 func (k *Key) Env() string {
 	return envPrefix + strings.ToUpper(strings.ReplaceAll(k.Name, ".", "__"))
 }
 
-// Number returns the value of a limit in c as metrics have it: durations in seconds.
+// Number returns the value of a limit in c as a number for metrics. Durations are in seconds.
 func (k *Key) Number(c *Config) float64 {
 	switch v := k.field(c).(type) {
 	case *int:
@@ -48,7 +47,7 @@ func (k *Key) Section() string {
 // Keys returns all keys in the order of the documentation. The caller must not change them.
 func Keys() []*Key { return table }
 
-// Lookup returns the key of that name, nil when there is none.
+// Lookup returns the key with that name, or nil.
 func Lookup(name string) *Key { return byName[name] }
 
 const envPrefix = "MADANG_"
@@ -65,21 +64,21 @@ var table = func() []*Key {
 	keys := []*Key{
 		{
 			Name: "node.name", field: func(c *Config) any { return &c.Node.Name },
-			Doc: "Name of this node, its id in the cluster. Empty: the host name.",
+			Doc: "Name of this node, which is its id in the cluster. Empty = the host name.",
 		},
 		{
 			Name: "node.role", Default: "voter", OneOf: []string{"voter", "replica"},
 			field: func(c *Config) any { return &c.Node.Role },
-			Doc:   "A voter takes part in commits; a replica only serves clients.",
+			Doc:   "Voters commit messages. Replicas only serve clients.",
 		},
 		{
 			Name: "node.zone", field: func(c *Config) any { return &c.Node.Zone },
-			Doc: "Where the node stands, a data centre for instance. Clients that name it are sent to nodes of it first.",
+			Doc: "Location of the node, such as a data centre. Clients that name a zone get its nodes first.",
 		},
 		{
 			Name: "node.data_dir", Default: "/var/lib/madang", Dev: new("./madang-data"),
 			field: func(c *Config) any { return &c.Node.DataDir },
-			Doc:   "Directory of everything the node stores (flag --data-dir).",
+			Doc:   "Directory of the node's data (flag --data-dir).",
 		},
 		{
 			Name: "node.pid_file", field: func(c *Config) any { return &c.Node.PidFile },
@@ -87,7 +86,7 @@ var table = func() []*Key {
 		},
 		{
 			Name: "node.io_uring", Default: "true", field: func(c *Config) any { return &c.Node.IOUring },
-			Doc: "Where the kernel lets it (Linux 5.17), what goes to many clients at once takes one system call for up to 32 of them.",
+			Doc: "Send to up to 32 clients with one system call (io_uring, Linux 5.17 and later).",
 		},
 	}
 	keys = append(keys, listenerKeys("mqtt", "127.0.0.1:1883", "MQTT over TCP",
@@ -101,34 +100,37 @@ var table = func() []*Key {
 	keys = append(keys, advertiseKey("web", func(a *Advertise) *string { return &a.Web }), &Key{
 		Name: "listeners.web.origins", Dev: new("localhost"),
 		field: func(c *Config) any { return &c.Listeners.Web.Origins },
-		Doc: "Web origins allowed beside the same one, such as https://chat.example.com. " +
-			"`localhost` = any port of this machine, `*` = every origin.",
+		Doc: "Web origins that may connect besides the same origin, such as https://chat.example.com. `localhost` = any port of " +
+			"this machine, `*` = every origin.",
+	}, &Key{
+		Name: "listeners.web.pages", Default: "false", Dev: new("true"), field: func(c *Config) any { return &c.Listeners.Web.Pages },
+		Doc: "Serve the chat page (/chat/) and the client library for browsers (/lib/).",
 	})
 	keys = append(keys, listenerKeys("ops", "127.0.0.1:8081", "health, metrics and profiles",
 		func(c *Config) *Listener { return &c.Listeners.Ops.Listener })...)
 	keys = append(keys, &Key{
 		Name: "listeners.ops.token_file", field: func(c *Config) any { return &c.Listeners.Ops.TokenFile },
-		Doc: "File with the bearer token asked of every caller. Without it there is no login.",
+		Doc: "File with the bearer token that every request needs. Empty = no token.",
 	}, &Key{
 		Name: "listeners.ops.client_ca_file", field: func(c *Config) any { return &c.Listeners.Ops.ClientCAFile },
-		Doc: "Certificates (PEM) of those who sign the client certificates asked of every caller.",
+		Doc: "Certificates (PEM) of the authorities whose client certificates are accepted. Empty = no client certificate is needed.",
 	})
 	keys = append(keys, restKeys()...)
 	keys = append(keys, hookKeys()...)
 	return append(keys, limitKeys()...)
 }()
 
-// listenerKeys returns the keys every listener has.
+// listenerKeys returns the keys that every listener has.
 func listenerKeys(name, bind, what string, l func(*Config) *Listener) []*Key {
 	p := "listeners." + name + "."
 	return []*Key{
 		{
 			Name: p + "bind", Default: bind, field: func(c *Config) any { return &l(c).Bind },
-			Doc: "Where to listen for " + what + ". `:port` = all addresses, `off` = not at all.",
+			Doc: "Address for " + what + ".",
 		},
 		{
 			Name: p + "cert_file", field: func(c *Config) any { return &l(c).CertFile },
-			Doc: "Certificate chain (PEM). With it the listener speaks TLS.",
+			Doc: "Certificate chain (PEM). It switches TLS on.",
 		},
 		{
 			Name: p + "key_file", field: func(c *Config) any { return &l(c).KeyFile },
@@ -136,21 +138,21 @@ func listenerKeys(name, bind, what string, l func(*Config) *Listener) []*Key {
 		},
 		{
 			Name: p + "proxy_protocol", Default: "false", field: func(c *Config) any { return &l(c).ProxyProtocol },
-			Doc: "Connections from a trusted proxy begin with a PROXY header that names the client.",
+			Doc: "Expect a PROXY header with the client's address from trusted proxies.",
 		},
 		{
 			Name: p + "trusted_proxies", field: func(c *Config) any { return &l(c).TrustedProxies },
-			Doc: "Addresses and networks (10.0.0.0/8) of proxies whose word about the client's address is taken.",
+			Doc: "Addresses and networks (10.0.0.0/8) of proxies that may set the client's address.",
 		},
 	}
 }
 
-// advertiseKey returns the key for how clients reach a listener.
+// advertiseKey returns the key for the address under which clients reach a listener.
 func advertiseKey(name string, field func(*Advertise) *string) *Key {
 	return &Key{
 		Name: "listeners." + name + ".advertise", field: func(c *Config) any { return field(&c.Listeners.Advertise) },
-		Doc: "host:port or URL by which clients reach it, for GET /api/v1/connect and server references. Empty: bind, where " +
-			"that names a host.",
+		Doc: "host:port or URL under which clients reach the listener, for GET /api/v1/connect and server references. Empty = " +
+			"bind, if that names a host.",
 	}
 }
 
@@ -158,26 +160,25 @@ func restKeys() []*Key {
 	return []*Key{
 		{
 			Name: "cluster.bind", Default: "127.0.0.1:7946", field: func(c *Config) any { return &c.Cluster.Bind },
-			Doc: "Port for the other nodes, opened only with cluster.join or cluster.bootstrap_expect above 1. " +
-				"Always TLS with certificates on both sides.",
+			Doc: "Address for other nodes. It is opened only with cluster.join or cluster.bootstrap_expect above 1, and always uses " +
+				"TLS with certificates on both sides.",
 		},
 		{
 			Name: "cluster.advertise", field: func(c *Config) any { return &c.Cluster.Advertise },
-			Doc: "host:port by which the other nodes reach this one. Empty: cluster.bind, which then must name a host.",
+			Doc: "host:port under which other nodes reach this one. Empty = cluster.bind, which then must name a host.",
 		},
 		{
 			Name: "cluster.bootstrap_expect", Default: "1", Min: 1,
 			field: func(c *Config) any { return &c.Cluster.BootstrapExpect },
-			Doc:   "How many voters found a new cluster together. 1 with cluster.join: this node joins an existing one.",
+			Doc:   "Number of voters that found a new cluster together. With 1 and cluster.join, the node joins an existing cluster.",
 		},
 		{
 			Name: "cluster.join", field: func(c *Config) any { return &c.Cluster.Join },
-			Doc: "Where to look for other nodes, any of them, in any order, this one too: host:port, dns:host:port for all " +
-				"addresses of a name, dns+srv:name for its SRV records.",
+			Doc: "Addresses of some nodes, in any order: host:port, dns:host:port for all addresses of a name, dns+srv:name for its SRV records.",
 		},
 		{
 			Name: "cluster.secret_file", field: func(c *Config) any { return &c.Cluster.SecretFile },
-			Doc: "File with the secret all nodes of the cluster share, at least 16 bytes. Whoever has it can be a node.",
+			Doc: "File with the secret of the cluster, at least 16 bytes. Anybody who has it can add a node.",
 		},
 		{
 			Name: "cluster.cert_file", field: func(c *Config) any { return &c.Cluster.CertFile },
@@ -185,71 +186,76 @@ func restKeys() []*Key {
 		},
 		{
 			Name: "cluster.key_file", field: func(c *Config) any { return &c.Cluster.KeyFile },
-			Doc: "Its key.",
+			Doc: "Private key (PEM) of cluster.cert_file.",
 		},
 		{
 			Name: "cluster.ca_file", field: func(c *Config) any { return &c.Cluster.CAFile },
-			Doc: "Certificates (PEM) of the authority that signed the certificates of all nodes, and of nobody else.",
+			Doc: "Certificates (PEM) of the authority that signs the nodes' certificates. It must sign no others.",
 		},
 		{
 			Name: "cluster.snapshot_threshold", Default: "8192", Min: 1,
 			field: func(c *Config) any { return &c.Cluster.SnapshotThreshold },
-			Doc:   "Log entries after which the log may be cut.",
+			Doc:   "Log entries after which a snapshot is made.",
 		},
 		{
 			Name: "cluster.trailing_logs", Default: "10240",
 			field: func(c *Config) any { return &c.Cluster.TrailingLogs },
-			Doc:   "Log entries kept behind a snapshot.",
+			Doc:   "Log entries that are kept after a snapshot, for nodes that were away.",
 		},
 		{
 			Name: "cluster.heartbeat", Default: "700ms", Min: 1,
 			field: func(c *Config) any { return &c.Cluster.Heartbeat },
-			Doc:   "How long a voter waits for its leader before it asks for an election.",
+			Doc:   "Time without a sign of the leader after which a voter starts an election.",
 		},
 		{
 			Name: "auth.trust", Default: "false", Dev: new("true"), field: func(c *Config) any { return &c.Auth.Trust },
-			Doc: "Any user name with any password is that user. For development.",
+			Doc: "Accept any user name with any password. For development only.",
 		},
 		{
 			Name: "auth.trust_network", Default: "false", field: func(c *Config) any { return &c.Auth.TrustNetwork },
-			Doc: "Lifts the rule that nothing open may listen beyond loopback. For containers and test hosts behind " +
-				"a wall of their own.",
+			Doc: "Allow listeners beyond loopback without authentication. For containers and test hosts in a protected network.",
 		},
 		{
-			Name: "auth.guest", Default: "off", Dev: new("read"), OneOf: []string{"off", "read"},
+			Name: "auth.guest", Default: "off", Dev: new("read"), OneOf: []string{"off", "read", "plain"},
 			field: func(c *Config) any { return &c.Auth.Guest },
-			Doc:   "Whether connections without a user name may read public rooms.",
+			Doc:   "Whether clients without a user name may read public rooms. With `plain` they also use plain topics, with stored sessions.",
 		},
 		{
 			Name: "auth.admins", Dev: new("admin"), field: func(c *Config) any { return &c.Auth.Admins },
-			Doc: "Users who are administrators of their namespace.",
+			Doc: "Admins of their namespace: `alice`, or `ns/alice` for namespace ns.",
 		},
 		{
 			Name: "auth.auditors", field: func(c *Config) any { return &c.Auth.Auditors },
-			Doc: "Users who may read everything in their namespace.",
+			Doc: "Users who may read all rooms of their namespace.",
 		},
 		{
 			Name: "auth.users_file", field: func(c *Config) any { return &c.Auth.UsersFile },
-			Doc: "File of users and password hashes, kept by `madang user`; its content is read again on SIGHUP.",
+			Doc: "File with users and password hashes, which `madang user` edits. SIGHUP reads it again.",
 		},
 		{
 			Name: "auth.register", Default: "closed", Dev: new("open"), OneOf: []string{"open", "token", "closed"},
 			field: func(c *Config) any { return &c.Auth.Register },
-			Doc: "Who registers by POST /users and user.register: anybody, whoever has a token for it, or nobody; admins and service " +
-				"keys always do. Leave it closed where tokens of auth.jwt name users: others could take their names.",
+			Doc: "Who may register (POST /users): anybody, users with a registration token, or nobody. Admins and service keys " +
+				"always may. Keep `closed` if tokens of auth.jwt name the users, because others could take their names.",
 		},
 		{
 			Name: "auth.own_attributes", Default: "avatar,bio,lang,status,timezone",
 			field: func(c *Config) any { return &c.Auth.OwnAttributes },
-			Doc:   "Attributes that users set of themselves, and that all may see. `*` = all but `level`. The others are for admins and service keys.",
+			Doc: "Attributes that users may set for themselves and that everybody sees. `*` = all except `level`. Admins and service " +
+				"keys set the others.",
 		},
 		{
 			Name: "auth.service_keys_file", field: func(c *Config) any { return &c.Auth.ServiceKeysFile },
-			Doc: "File of keys for services, lines of `madang token service`; its content is read again on SIGHUP.",
+			Doc: "File with the lines that `madang token service` prints. SIGHUP reads it again.",
+		},
+		{
+			Name: "auth.acl_file", field: func(c *Config) any { return &c.Auth.ACLFile },
+			Doc: "File in mosquitto's format that says who may use [plain topics](plain-topics.md). SIGHUP reads it again. " +
+				"Without one they are closed, or with --dev open to all clients.",
 		},
 		{
 			Name: "auth.plain_topics", field: func(c *Config) any { return &c.Auth.PlainTopics },
-			Doc: "Topics outside the chat tree for plain MQTT.", Later: "this build has no plain topics",
+			Doc: "Prefixes to which plain topics are limited, such as `sensors/#`. Empty or `#` = all topics outside the chat tree.",
 		},
 		{
 			Name: "auth.jwt.hmac_secret_file", field: func(c *Config) any { return &c.Auth.JWT.HMACSecretFile },
@@ -257,83 +263,91 @@ func restKeys() []*Key {
 		},
 		{
 			Name: "auth.jwt.public_key_file", field: func(c *Config) any { return &c.Auth.JWT.PublicKeyFile },
-			Doc: "Public key (PEM) of whoever issues tokens.",
+			Doc: "Public key (PEM) of the issuer of tokens.",
 		},
 		{
 			Name: "auth.jwt.jwks_url", field: func(c *Config) any { return &c.Auth.JWT.JWKSURL },
-			Doc: "Where the issuer publishes its keys (https).",
+			Doc: "https URL with the issuer's keys. The node is ready after it has loaded them once. It keeps the last ones on disk.",
+		},
+		{
+			Name: "auth.jwt.jwks_ca_file", field: func(c *Config) any { return &c.Auth.JWT.JWKSCAFile },
+			Doc: "Certificates (PEM) to trust for jwks_url instead of those of the system. SIGHUP reads the file again.",
 		},
 		{
 			Name: "auth.jwt.issuer", field: func(c *Config) any { return &c.Auth.JWT.Issuer },
-			Doc: "What `iss` of a token must be. Empty: anything.",
+			Doc: "Required `iss` of a token. Empty = any.",
 		},
 		{
 			Name: "auth.jwt.audience", field: func(c *Config) any { return &c.Auth.JWT.Audience },
-			Doc: "What `aud` of a token must contain. Empty: anything.",
+			Doc: "Value that `aud` of a token must contain. Empty = any, so tokens for other services of the issuer are accepted too.",
 		},
 		{
 			Name: "auth.login_ttl", Default: "12h", Min: 1, field: func(c *Config) any { return &c.Auth.LoginTTL },
-			Doc: "How long a token from POST /auth/login is good.",
+			Doc: "Lifetime of a token from POST /auth/login.",
+		},
+		{
+			Name: "auth.renewal_ttl", Default: "30d", Min: 1, field: func(c *Config) any { return &c.Auth.RenewalTTL },
+			Doc: "How long a device can get new tokens without the password after it last did so (POST /auth/renew).",
 		},
 		{
 			Name: "auth.guest_ttl", Default: "30d", Min: 1, field: func(c *Config) any { return &c.Auth.GuestTTL },
-			Doc: "How long a token from POST /auth/guest is good.",
+			Doc: "Lifetime of a token from POST /auth/guest.",
 		},
 		{
 			Name: "auth.hash_concurrency", Default: "0",
 			field: func(c *Config) any { return &c.Auth.HashConcurrency },
-			Doc:   "Passwords checked at the same time; each takes memory and a processor. 0 = half of the processors.",
+			Doc:   "Number of passwords that are checked at the same time. Each check uses a processor. 0 = half of the processors.",
 		},
 		{
 			Name: "auth.back_off", Default: "true", Dev: new("false"), field: func(c *Config) any { return &c.Auth.BackOff },
-			Doc: "Slows down who guesses passwords.",
+			Doc: "Delay logins after wrong passwords.",
 		},
 		{
 			Name: "rooms.auto_create", Default: "off", Dev: new("public"), OneOf: []string{"off", "private", "public"},
 			field: func(c *Config) any { return &c.Rooms.AutoCreate },
-			Doc:   "What kind of room a user's first message to an unknown room makes.",
+			Doc:   "Kind of room that the first message to an unknown room creates.",
 		},
 		{
 			Name: "rooms.members", Default: "100000", field: func(c *Config) any { return &c.Rooms.Members },
-			Doc: "Members a room may have. 0 = no limit.",
+			Doc: "Maximum number of members of a room. 0 = no limit.",
 		},
 		{
 			Name: "rooms.retention.age", Default: "0", field: func(c *Config) any { return &c.Rooms.Retention.Age },
-			Doc: "Entries older than this are removed. 0 = kept.",
+			Doc: "Age after which entries are removed. 0 = never.",
 		},
 		{
 			Name: "rooms.retention.count", Default: "0", field: func(c *Config) any { return &c.Rooms.Retention.Count },
-			Doc: "Entries kept per room. 0 = all.",
+			Doc: "Number of entries that a room keeps. 0 = all.",
 		},
 		{
 			Name: "rooms.retention.bytes", Default: "0", field: func(c *Config) any { return &c.Rooms.Retention.Bytes },
-			Doc: "Bytes of entries kept per room. 0 = all.",
+			Doc: "Bytes of entries that a room keeps. 0 = all.",
 		},
 		{
 			Name: "rooms.presence_grace", Default: "30s", field: func(c *Config) any { return &c.Rooms.Grace },
-			Doc: "How long a device stays online after its connection has ended without a DISCONNECT. 0 = not at all.",
+			Doc: "How long a device stays online after its connection was lost without a DISCONNECT.",
 		},
 		{
 			Name: "rooms.live_ttl", Default: "30s", field: func(c *Config) any { return &c.Rooms.LiveTTL },
-			Doc: "How long the newest value of a live topic is given to new subscribers.",
+			Doc: "How long new subscribers get the newest value of a live topic.",
 		},
 		{
 			Name: "rooms.typing_ttl", Default: "6s", field: func(c *Config) any { return &c.Rooms.TypingTTL },
-			Doc: "The same for the live topic `typing`.",
+			Doc: "How long a value of the live topic `typing` is valid. Then the broker sends its readers an empty one. 0 = until its writer ends it.",
 		},
 		{
 			Name: "search.enabled", Default: "true", field: func(c *Config) any { return &c.Search.Enabled },
-			Doc: "Whether this node searches messages. Each keeps an index of its own for it, about as large as the messages; off removes it.",
+			Doc: "Whether this node can search messages. Its index is about as large as the messages. `false` removes the index.",
 		},
 		{
 			Name: "log.level", Default: "info", OneOf: []string{"debug", "info", "warn", "error"}, Reload: true,
 			field: func(c *Config) any { return &c.Log.Level },
-			Doc:   "Least level that is logged.",
+			Doc:   "Lowest level that is logged.",
 		},
 		{
 			Name: "log.format", Default: "text", OneOf: []string{"text", "json"},
 			field: func(c *Config) any { return &c.Log.Format },
-			Doc:   "How log lines are written.",
+			Doc:   "Format of log lines.",
 		},
 	}
 }

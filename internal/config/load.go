@@ -7,22 +7,24 @@ import (
 	"os"
 	"slices"
 	"strings"
+
+	"github.com/madang-chat/madang/internal/textfile"
 )
 
-// Options are the places a configuration is read from.
+// Options contains the sources of a configuration.
 type Options struct {
 	File  string   // path of the YAML file, "" = none
-	Env   []string // the environment, as os.Environ returns it
+	Env   []string // environment in the form of os.Environ
 	Dev   bool     // --dev
-	Flags []Option // flags of their own, such as --data-dir
+	Flags []Option // flags for single keys, such as --data-dir
 	Set   []string // "key=value" of each --set, in order
 }
 
-// Option is a flag that stands for one key.
+// Option is a flag that sets one key.
 type Option struct{ Flag, Key, Value string }
 
-// Load reads and merges the configuration, and reports every malformed, unknown or repeated value at once. The result
-// has every key set; whether a node may run with it is asked of Validate.
+// Load reads and merges the configuration. It reports all malformed, unknown and repeated values at once. In the
+// result every key is set. Validate checks whether a node may run with it.
 func Load(o Options) (*Config, error) {
 	c := &Config{Dev: o.Dev, sources: make(map[string]Source)}
 	for _, k := range table {
@@ -48,6 +50,9 @@ func Load(o Options) (*Config, error) {
 		if err != nil {
 			return nil, &Error{Source: Source{Layer: File, Name: o.File}, Msg: reason(err)}
 		}
+		if data, err = textfile.UTF8(data); err != nil {
+			return nil, &Error{Source: Source{Layer: File, Name: o.File}, Msg: err.Error()}
+		}
 		r := readYAML(o.File, data)
 		all, errs, c.Webhooks, c.hookLines = r.found, r.errs, r.hooks, r.hookLines
 		c.sources[webhooksKey] = Source{Layer: File, Name: o.File}
@@ -71,11 +76,11 @@ func Load(o Options) (*Config, error) {
 	return c, nil
 }
 
-// Source returns the place that set the key's value.
+// Source returns the source of the key's value.
 func (c *Config) Source(key string) Source { return c.sources[key] }
 
-// Changed returns the keys whose values differ between two configurations: those that a reload puts into effect, and
-// those that wait for a restart. A key that stands for a file is not listed when only the file's content changed.
+// Changed returns the keys whose values differ between two configurations, separated into those that a reload applies
+// and those that need a restart. A key that names a file is not included if only the content of the file changed.
 func Changed(old, now *Config) (reload, restart []*Key) {
 	for _, k := range table {
 		switch {
@@ -89,12 +94,12 @@ func Changed(old, now *Config) (reload, restart []*Key) {
 	return reload, restart
 }
 
-// fill puts in what the defaults leave to the machine, and closes the listeners that are "off".
+// fill sets the values that depend on the machine, and closes the listeners that are "off".
 func (c *Config) fill() error {
 	for _, bind := range []*string{
 		&c.Listeners.MQTT.Bind, &c.Listeners.MQTTS.Bind, &c.Listeners.Web.Bind, &c.Listeners.Ops.Bind,
 	} {
-		if *bind == "off" {
+		if strings.EqualFold(*bind, "off") {
 			*bind = ""
 		}
 	}
@@ -109,8 +114,8 @@ func (c *Config) fill() error {
 	return nil
 }
 
-// readEnv takes the variables with "__" in their name. Others that begin with MADANG_ are not keys: orchestrators
-// make such names for a service called madang. An empty variable counts as not set.
+// readEnv reads the variables with "__" in their name. Other names that start with MADANG_ are not keys:
+// orchestrators create such variables for a service named madang. An empty variable counts as not set.
 func readEnv(environ []string) (all []assignment, errs []error) {
 	for _, kv := range environ {
 		name, text, ok := strings.Cut(kv, "=")
@@ -174,7 +179,7 @@ func byLine(a, b error) int {
 	return cmp.Or(cmp.Compare(ea.Source.Layer, eb.Source.Layer), cmp.Compare(ea.Source.Line, eb.Source.Line))
 }
 
-// reason returns the last part of an error about a file: "no such file or directory" without operation and path.
+// reason returns the last part of a file error: "no such file or directory" without operation and path.
 func reason(err error) string {
 	if path, ok := errors.AsType[*os.PathError](err); ok {
 		return path.Err.Error()

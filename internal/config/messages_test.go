@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// What a person is told. The file of expected messages is read in review like any other text.
+// TestMessages compares the error messages with a file, which reviewers read like any other text.
 func TestMessages(t *testing.T) {
 	var out bytes.Buffer
 	for _, tt := range []struct {
@@ -28,6 +28,9 @@ func TestMessages(t *testing.T) {
 		{name: "not yaml", file: "limits:\n  message: [1KiB\nlog: x\n"},
 		{name: "tab", file: "limits:\n\tmessage: 1KiB\n"},
 		{name: "a list", file: "- a\n"},
+		{name: "mosquitto.conf", file: "# a broker\n\nlistener 1883\nallow_anonymous false\npassword_file /etc/mosquitto/passwd\npersistence true\n"},
+		{name: "mosquitto.conf with nothing known", file: "per_listener_settings true\n"},
+		{name: "a key of mosquitto", file: "port: 1883\n"},
 		{name: "list of lists", file: "auth:\n  admins: [[a], b]\n"},
 		{name: "webhooks that are none", file: "webhooks:\n  - url: https://x.example\n    evnts: [a]\n    url: y\n    timeout: soon\n    events: {a: b}\n  - just text\n"},
 		{name: "webhooks is a list", file: "webhooks:\n  name: a\n"},
@@ -76,7 +79,7 @@ func TestMessages(t *testing.T) {
 			"listeners.web.trusted_proxies=10.0.0.0/8,here", "listeners.mqtt.proxy_protocol=true",
 			"listeners.web.origins=https://ok.example,chat.example.com,https://x.example/path",
 		}}},
-		{name: "not built", file: "auth:\n  plain_topics: sensors/#\n"},
+		{name: "plain topics in the chat tree", file: "auth:\n  plain_topics: chat/#\n"},
 		{name: "cluster of one", o: Options{Set: []string{"cluster.bootstrap_expect=1", "cluster.secret_file=s", "cluster.bind=:7946"}}},
 		{name: "cluster of three", o: Options{Dev: true, Set: []string{"cluster.bootstrap_expect=3", "cluster.join=127.0.0.2:7946,dns+srv:_madang._tcp.example"}}},
 		{name: "cluster without trust", o: Options{Set: []string{"cluster.join=a:7946"}}},
@@ -125,7 +128,7 @@ func TestMessages(t *testing.T) {
 	golden(t, "testdata/messages.txt", out.Bytes())
 }
 
-// countFields counts the values a Config holds, those of its sections included.
+// countFields counts the fields of a Config, including those of its sections.
 func countFields(v any) int {
 	n := 0
 	var walk func(reflect.Type)
@@ -167,7 +170,7 @@ func FuzzYAML(f *testing.F) {
 			if a.key.set(c, a.text) != nil {
 				continue
 			}
-			// What was read is printed in a form that reads as the same value.
+			// The printed value must be parsed as the same value.
 			first, again := a.key.Value(c), new(Config)
 			if err := a.key.set(again, first); err != nil || a.key.Value(again) != first {
 				t.Errorf("%s: %q is printed as %q, which reads as %q, %v", a.key.Name, a.text, first, a.key.Value(again), err)

@@ -2,7 +2,7 @@ package config
 
 import "strings"
 
-// nearest returns the name most like the wrong one, "" when none is near enough to be meant.
+// nearest returns the name that is most similar to the wrong one, or "" if none is similar enough.
 func nearest(wrong string, names []string) string {
 	if len(wrong) > 200 {
 		return ""
@@ -16,8 +16,8 @@ func nearest(wrong string, names []string) string {
 	return best
 }
 
-// nearestKey finds the key most like a wrong path: one beside it, one of the same last part in another section, or one
-// whose whole path is nearly the same.
+// nearestKey returns the key that is most similar to a wrong path. It looks for a similar key in the same section,
+// for the same last part in another section, and for a similar path.
 func nearestKey(path string) string {
 	i := strings.LastIndexByte(path, '.') + 1
 	parent, last := path[:i], path[i:]
@@ -44,7 +44,7 @@ func nearestKey(path string) string {
 	return ""
 }
 
-// nearestSection finds the section (the inner node of the key tree) most like a wrong path.
+// nearestSection returns the section (an inner node of the key tree) that is most similar to a wrong path.
 func nearestSection(path string) string {
 	var all []string
 	for s := range sections {
@@ -56,7 +56,8 @@ func nearestSection(path string) string {
 	return ""
 }
 
-// editDistance counts the insertions, deletions, exchanges and swaps of neighbours that make a of b.
+// editDistance returns the number of insertions, deletions, replacements and swaps of neighboring letters between a
+// and b.
 func editDistance(a, b string) int {
 	prev2, prev, cur := make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)
 	for j := range prev {

@@ -6,13 +6,13 @@ import (
 	"strings"
 )
 
-// ErrInvalid is matched by every error about what a configuration says (exit code 78).
+// ErrInvalid matches every error about the content of a configuration (exit code 78).
 var ErrInvalid = errors.New("invalid configuration")
 
-// Layer is a kind of place a value may come from, weakest first.
+// Layer is a kind of source for values.
 type Layer int
 
-// Layers in rising order: a value of a later one wins.
+// Layers in ascending order of precedence.
 const (
 	Default Layer = iota
 	DevDefault
@@ -21,14 +21,14 @@ const (
 	Flag
 )
 
-// Source is the place that set a value.
+// Source is the source of a value.
 type Source struct {
 	Layer Layer
-	Name  string // path of the file, name of the variable, the flag as written
-	Line  int    // of the file
+	Name  string // path of the file, name of the variable, or the flag as written
+	Line  int    // line in the file
 }
 
-// String returns what a person has to look at to change the value.
+// String returns the place where an operator can change the value.
 func (s Source) String() string {
 	switch s.Layer {
 	case DevDefault:
@@ -44,14 +44,14 @@ func (s Source) String() string {
 	return "default"
 }
 
-// Error is one thing that is wrong with a configuration.
+// Error is an error in a configuration.
 type Error struct {
 	Source Source
-	Key    string // "" when it is about no single key
+	Key    string // "" if the error does not belong to a single key
 	Msg    string
 }
 
-// Error returns where it was said, what it is about and what is wrong, in one line.
+// Error returns the source, the key and the message in one line.
 func (e *Error) Error() string {
 	s := e.Source.String()
 	if e.Key != "" && !strings.Contains(s, e.Key) {
@@ -60,5 +60,5 @@ func (e *Error) Error() string {
 	return s + ": " + e.Msg
 }
 
-// Is makes every Error match ErrInvalid.
+// Is reports true for ErrInvalid.
 func (e *Error) Is(target error) bool { return target == ErrInvalid }

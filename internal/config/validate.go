@@ -21,11 +21,10 @@ var (
 	userName = regexp.MustCompile(`^([A-Za-z0-9._:-]{1,128}/)?[A-Za-z0-9._:@|=-]{1,60}$`)
 )
 
-// Validate returns everything that keeps a node from running with c, each with the place to change. It reads no file
-// and opens no port.
+// Validate returns all errors that prevent a node from running with c. Each names the place to change. Validate reads
+// no files and opens no ports.
 func (c *Config) Validate() error {
 	v := validator{c: c}
-	v.later()
 	v.node()
 	v.listeners()
 	v.open()
@@ -35,7 +34,7 @@ func (c *Config) Validate() error {
 	return errors.Join(v.errs...)
 }
 
-// Warnings returns what is allowed and still to be said aloud at the start, one sentence each.
+// Warnings returns one sentence for each setting that is allowed but risky. The node logs them at the start.
 func (c *Config) Warnings() []string {
 	var w []string
 	if c.Auth.TrustNetwork {
@@ -49,6 +48,10 @@ func (c *Config) Warnings() []string {
 	if !c.Auth.Trust && !c.Auth.Configured() {
 		w = append(w, "nobody can log in: neither auth.users_file nor a key in auth.jwt is set")
 	}
+	if c.Auth.JWT.Configured() && c.Auth.JWT.Audience == "" {
+		w = append(w, "auth.jwt.audience is empty: tokens that the same issuer made for other services log in here too; "+
+			"set it to what the claim aud of your tokens holds")
+	}
 	return w
 }
 
@@ -59,15 +62,6 @@ type validator struct {
 
 func (v *validator) fail(key, format string, args ...any) {
 	v.errs = append(v.errs, &Error{Source: v.c.Source(key), Key: key, Msg: fmt.Sprintf(format, args...)})
-}
-
-// later refuses what is planned and not built, so that nobody believes it is in effect.
-func (v *validator) later() {
-	for _, k := range table {
-		if got := k.Value(v.c); k.Later != "" && got != k.Default {
-			v.fail(k.Name, "%s; %q is not possible yet", k.Later, got)
-		}
-	}
 }
 
 func (v *validator) node() {
@@ -94,7 +88,7 @@ func (c *Config) all() []named {
 	}
 }
 
-// Opened returns the names of the listeners that are to be opened: mqtt, mqtts, web, ops, in this order.
+// Opened returns the names of the listeners that the node opens, in this order: mqtt, mqtts, web, ops.
 func (c *Config) Opened() []string {
 	var names []string
 	for _, n := range c.all() {
@@ -161,7 +155,7 @@ func (v *validator) listeners() {
 	}
 }
 
-// cluster checks how nodes find and trust each other.
+// cluster checks the settings with which nodes reach and authenticate each other.
 func (v *validator) cluster() {
 	c := &v.c.Cluster
 	host, _, err := splitBind(c.Bind)
@@ -198,7 +192,7 @@ func (v *validator) cluster() {
 	}
 }
 
-// open holds the rule that nothing is open to other machines unless somebody said who may come in.
+// open enforces that a port is reachable from other machines only if its access is configured.
 func (v *validator) open() {
 	c := v.c
 	if c.Auth.TrustNetwork {
@@ -211,7 +205,7 @@ func (v *validator) open() {
 		key := "listeners." + n.name + ".bind"
 		_, port, err := splitBind(n.l.Bind)
 		if err != nil {
-			continue // refused already
+			continue // another check has reported the error
 		}
 		local := fmt.Sprintf("127.0.0.1:%d", port)
 		switch {
@@ -246,11 +240,20 @@ func (v *validator) auth() {
 			}
 		}
 	}
+	for _, p := range a.PlainTopics {
+		if first, _, _ := strings.Cut(p, "/"); first == "chat" || p != "#" && strings.ContainsAny(strings.TrimSuffix(p, "/#"), "+#") {
+			v.fail("auth.plain_topics", "%q must be # or the first levels of topics outside chat/, such as sensors/#", p)
+		}
+	}
 	if u := a.JWT.JWKSURL; u != "" {
 		p, err := url.Parse(u)
 		if err != nil || p.Host == "" || p.Scheme != "https" && (p.Scheme != "http" || !loopbackHost(p.Hostname())) {
-			v.fail("auth.jwt.jwks_url", "this is not an https URL (http is for this machine only)") // it may hold a password
+			// the message omits the URL, which may contain a password
+			v.fail("auth.jwt.jwks_url", "this is not an https URL (http is for this machine only)")
 		}
+	}
+	if a.JWT.JWKSCAFile != "" && a.JWT.JWKSURL == "" {
+		v.fail("auth.jwt.jwks_ca_file", "has no effect without auth.jwt.jwks_url")
 	}
 	for _, key := range []string{"auth.jwt.issuer", "auth.jwt.audience"} {
 		if byName[key].Value(v.c) != "" && !a.JWT.Configured() {
@@ -259,7 +262,7 @@ func (v *validator) auth() {
 	}
 }
 
-// Bounds of limits that the contract of the wire or the log has.
+// Bounds of limits that the protocol or the format of the log requires.
 const (
 	leastTopicLength = 512
 	mostClientID     = 128
@@ -304,11 +307,11 @@ func (v *validator) limits() {
 	}
 }
 
-// CheckFiles returns an error for every file c names that cannot be read now. The data directory is not one of them.
+// CheckFiles returns an error for every unreadable file that c names. It does not check the data directory.
 func (c *Config) CheckFiles() error {
 	v := validator{c: c}
 	for _, k := range table {
-		if !strings.HasSuffix(k.Name, "_file") || k.Name == "node.pid_file" || k.Later != "" {
+		if !strings.HasSuffix(k.Name, "_file") || k.Name == "node.pid_file" {
 			continue
 		}
 		path := k.Value(c)
@@ -331,8 +334,8 @@ func (c *Config) CheckFiles() error {
 	return errors.Join(v.errs...)
 }
 
-// Loopback reports whether a bind address can be reached from this machine only. An unknown host name counts as
-// reachable.
+// Loopback reports whether a bind address is reachable only from this machine. An unknown host name counts as
+// reachable from other machines.
 func Loopback(bind string) bool {
 	host, _, err := net.SplitHostPort(bind)
 	return err == nil && loopbackHost(host)
@@ -363,7 +366,7 @@ func splitBind(bind string) (host string, port int, err error) {
 	return host, int(n), nil
 }
 
-// ParseNetwork reads an address or a network in CIDR form; an address is a network of one.
+// ParseNetwork parses an address or a network in CIDR notation. A single address is a network with one address.
 func ParseNetwork(s string) (netip.Prefix, error) {
 	if p, err := netip.ParsePrefix(s); err == nil {
 		return p.Masked(), nil

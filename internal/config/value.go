@@ -10,11 +10,13 @@ import (
 	"time"
 )
 
-// set reads text into the key's field of c. It never panics and leaves the field alone when it returns an error; the
-// error says what is wanted, not which key it is.
+// set parses text and writes the value to the key's field of c. On an error, it does not change the field. The error
+// describes valid values but does not name the key. set never panics.
 func (k *Key) set(c *Config, text string) error {
 	text = strings.TrimSpace(text)
-	if len(k.OneOf) > 0 && !slices.Contains(k.OneOf, text) {
+	if i := slices.IndexFunc(k.OneOf, func(word string) bool { return strings.EqualFold(word, text) }); i >= 0 {
+		text = k.OneOf[i]
+	} else if len(k.OneOf) > 0 {
 		msg := fmt.Sprintf("%q is not one of %s", text, strings.Join(k.OneOf, ", "))
 		if near := nearest(text, k.OneOf); near != "" {
 			msg += fmt.Sprintf(" (did you mean %s?)", near)
@@ -31,7 +33,7 @@ func (k *Key) set(c *Config, text string) error {
 		}
 		*p = list
 	case *bool:
-		switch text {
+		switch strings.ToLower(text) {
 		case "true":
 			*p = true
 		case "false":
@@ -69,7 +71,7 @@ func (k *Key) set(c *Config, text string) error {
 	return nil
 }
 
-// Kind names what a value of the key looks like: "text", "list", "true or false", "number", "size" or "duration".
+// Kind describes the type of the key's value: "text", "list", "true or false", "number", "size" or "duration".
 func (k *Key) Kind() string {
 	switch k.field(new(Config)).(type) {
 	case *[]string:
@@ -86,7 +88,7 @@ func (k *Key) Kind() string {
 	return "text"
 }
 
-// Value returns the value of the key in c as it could be written in the file.
+// Value returns the value of the key in c, as it could be written in the file.
 func (k *Key) Value(c *Config) string {
 	switch p := k.field(c).(type) {
 	case *string:
@@ -140,18 +142,17 @@ var sizeUnits = []struct {
 	{"GiB", 1 << 30},
 	{"TiB", 1 << 40},
 	{"KB", 1e3},
-	{"kB", 1e3},
 	{"MB", 1e6},
 	{"GB", 1e9},
 	{"TB", 1e12},
 	{"B", 1},
 }
 
-// parseSize reads a whole number of bytes, with or without a unit.
+// parseSize parses a whole number of bytes, with or without a unit.
 func parseSize(text string) (int64, error) {
 	number, unit := text, int64(1)
 	for _, u := range sizeUnits {
-		if s, ok := strings.CutSuffix(text, u.suffix); ok {
+		if s := text[:max(len(text)-len(u.suffix), 0)]; strings.EqualFold(text[len(s):], u.suffix) {
 			number, unit = strings.TrimSpace(s), u.bytes
 			break
 		}
@@ -177,12 +178,16 @@ func formatSize(n int64) string {
 
 const day = 24 * time.Hour
 
-// ParseDuration reads what time.ParseDuration reads, with days in front: 30d, 1d12h, 90s. Only 0 needs no unit.
+// ParseDuration accepts the format of time.ParseDuration with optional leading days: 30d, 1d12h, 90s. Only 0 needs no
+// unit.
 func ParseDuration(text string) (time.Duration, error) {
 	bad := fmt.Errorf("%q is not a duration, such as 30s, 72h or 30d", text)
 	var days int64
 	rest := text
-	if number, after, ok := strings.Cut(text, "d"); ok {
+	if !strings.Contains(text, "M") { // 5M could be minutes or months
+		rest = strings.ToLower(text)
+	}
+	if number, after, ok := strings.Cut(rest, "d"); ok {
 		n, err := strconv.ParseUint(number, 10, 31)
 		if err != nil {
 			return 0, bad
@@ -211,7 +216,8 @@ func ParseDuration(text string) (time.Duration, error) {
 	return time.Duration(days)*day + d, nil
 }
 
-// formatDuration writes whole days from a week on as days, and leaves out the zeroes time.Duration writes.
+// formatDuration formats whole days as days if there are at least seven. It omits the zero parts that time.Duration
+// prints.
 func formatDuration(d time.Duration) string {
 	switch {
 	case d == 0:

@@ -12,12 +12,13 @@ import (
 	"gopkg.in/yaml.v3"
 )
 
-// Webhook is one receiver of events. There is a list of them in the file, and no flag or variable for it.
+// Webhook is one receiver of events. Webhooks are a list in the file; no flag or variable can set them.
 type Webhook struct {
 	Name         string
 	URL          string
 	SecretFile   string
-	Events       []string // globs; empty = all
+	CAFile       string
+	Events       []string // patterns; empty = all
 	Namespaces   []string
 	Rooms        []string
 	Timeout      time.Duration
@@ -26,16 +27,17 @@ type Webhook struct {
 	AllowPrivate bool
 }
 
-// Hooks are what is asked while something happens.
+// Hooks configures the services that the node calls during an operation.
 type Hooks struct{ BeforeSend BeforeSend }
 
-// BeforeSend is who is asked before a message is taken.
+// BeforeSend configures the service that the node calls before it accepts a message.
 type BeforeSend struct {
-	URL          string // "" = nobody
+	URL          string // "" = no service
 	SecretFile   string
+	CAFile       string
 	Timeout      time.Duration
 	OnFailure    string   // "open" or "closed"
-	Rooms        []string // globs; empty = all
+	Rooms        []string // patterns; empty = all
 	Concurrency  int
 	AllowPrivate bool
 }
@@ -45,11 +47,16 @@ const (
 	maxWebhooks    = 64
 	maxRetries     = 20
 	maxConcurrency = 256
+
+	// defaultRetries is the schedule that Standard Webhooks recommends, without its last day: the feed keeps events
+	// for three days.
+	defaultRetries = "5s,5m,30m,2h,5h,10h,14h,20h"
+	defaultHoldUp  = 2 * time.Hour
 )
 
 var hookName = regexp.MustCompile(`^[A-Za-z0-9._-]{1,64}$`)
 
-// hook is the one webhook that the rows of webhookTable read and write.
+// hook returns the webhook to which the rows of webhookTable refer.
 func (c *Config) hook() *Webhook {
 	if len(c.Webhooks) == 0 {
 		c.Webhooks = make([]Webhook, 1)
@@ -57,82 +64,92 @@ func (c *Config) hook() *Webhook {
 	return &c.Webhooks[0]
 }
 
-// webhookTable holds the keys of an element of webhooks.
+// webhookTable contains the keys of an element of webhooks.
 var webhookTable = []*Key{
 	{
 		Name: "name", field: func(c *Config) any { return &c.hook().Name },
-		Doc: "Its name in the log, in metrics and for GET /webhooks. Another name is another webhook, which begins at the end.",
+		Doc: "Name in the log, in metrics and in GET /webhooks. A webhook with a new name starts with the next event.",
 	},
 	{
 		Name: "url", field: func(c *Config) any { return &c.hook().URL },
-		Doc: "Where events are posted: https, or http to a private network with allow_private.",
+		Doc: "URL of the receiver: https, or http to a private network with allow_private.",
 	},
 	{
 		Name: "secret_file", field: func(c *Config) any { return &c.hook().SecretFile },
-		Doc: "File of secrets of Standard Webhooks (`whsec_` and base64), one a line; each signs, so that one can be exchanged.",
+		Doc: "File with secrets of Standard Webhooks (`whsec_` and base64), one in each line. Each request is signed with all of " +
+			"them, so that they can be replaced one by one.",
+	},
+	{
+		Name: "ca_file", field: func(c *Config) any { return &c.hook().CAFile },
+		Doc: "Certificates (PEM) to trust for url instead of those of the system.",
 	},
 	{
 		Name: "events", field: func(c *Config) any { return &c.hook().Events },
-		Doc: "Which events, such as `message.*`, `member.*`, `room.*`, `user.online`. Empty: all.",
+		Doc: "Events to send, such as `message.*`, `member.*`, `room.*`, `user.online`. Empty = all.",
 	},
 	{
 		Name: "namespaces", field: func(c *Config) any { return &c.hook().Namespaces },
-		Doc: "Of which namespaces. Empty: of all.",
+		Doc: "Namespaces whose events are sent. Empty = all.",
 	},
 	{
 		Name: "rooms", field: func(c *Config) any { return &c.hook().Rooms },
-		Doc: "Of which rooms, such as `support.*`. Empty: of all.",
+		Doc: "Rooms whose events are sent, such as `support.*`. Empty = all.",
 	},
 	{
-		Name: "timeout", Default: "10s", Min: 1, field: func(c *Config) any { return &c.hook().Timeout },
-		Doc: "How long the receiver may take for one event.",
+		Name: "timeout", Default: "20s", Min: 1, field: func(c *Config) any { return &c.hook().Timeout },
+		Doc: "Maximum time for the answer to an event.",
 	},
 	{
 		Name: "concurrency", Default: "8", Min: 1, field: func(c *Config) any { return &c.hook().Concurrency },
-		Doc: "Rooms of which events are sent at once. Those of one room are sent one after the other.",
+		Doc: "Number of rooms whose events are sent in parallel. The events of one room are sent one after the other.",
 	},
 	{
-		Name: "retries", Default: "5s,1m,5m,30m,2h", field: func(c *Config) any { return &c.hook().Retries },
-		Doc: "How long to wait between the tries of an event. After the last one it is a dead letter.",
+		Name: "retries", Default: defaultRetries, field: func(c *Config) any { return &c.hook().Retries },
+		Doc: "Pauses between the attempts for an event. After the last one it becomes a dead letter. With the default, this also " +
+			"happens if it delays its room for two hours while the receiver accepts events of other rooms.",
 	},
 	{
 		Name: "allow_private", Default: "false", field: func(c *Config) any { return &c.hook().AllowPrivate },
-		Doc: "The receiver is on this machine or in a private network, where nothing is sent otherwise.",
+		Doc: "Allow url to be on this machine or in a private network.",
 	},
 }
 
-// hookKeys are the keys of the section hooks.
+// hookKeys returns the keys of the section hooks.
 func hookKeys() []*Key {
 	h := func(c *Config) *BeforeSend { return &c.Hooks.BeforeSend }
 	return []*Key{
 		{
 			Name: "hooks.before_send.url", Reload: true, field: func(c *Config) any { return &h(c).URL },
-			Doc: "Who is asked before a message is taken: https, or http to a private network with allow_private. Empty: nobody.",
+			Doc: "URL of the program that checks messages: https, or http to a private network with allow_private. Empty = no check.",
 		},
 		{
 			Name: "hooks.before_send.secret_file", Reload: true, field: func(c *Config) any { return &h(c).SecretFile },
-			Doc: "File of the secrets that sign what is asked, as those of webhooks.",
+			Doc: "File with the secrets that sign the requests, like that of a webhook.",
+		},
+		{
+			Name: "hooks.before_send.ca_file", Reload: true, field: func(c *Config) any { return &h(c).CAFile },
+			Doc: "Certificates (PEM) to trust for url instead of those of the system.",
 		},
 		{
 			Name: "hooks.before_send.timeout", Default: "500ms", Min: 1, Reload: true, field: func(c *Config) any { return &h(c).Timeout },
-			Doc: "How long the answer may take.",
+			Doc: "Maximum time for an answer.",
 		},
 		{
 			Name: "hooks.before_send.on_failure", Default: "open", OneOf: []string{"open", "closed"}, Reload: true,
 			field: func(c *Config) any { return &h(c).OnFailure },
-			Doc:   "What happens to a message about which there is no answer: it is taken, or refused. A room may say otherwise.",
+			Doc:   "Without an answer, `open` accepts the message and `closed` refuses it. A room can override this.",
 		},
 		{
 			Name: "hooks.before_send.rooms", Reload: true, field: func(c *Config) any { return &h(c).Rooms },
-			Doc: "Of which rooms, such as `public.*`. Empty: of all. A room may say otherwise.",
+			Doc: "Rooms whose messages are checked, such as `public.*`. Empty = all. A room can override this.",
 		},
 		{
 			Name: "hooks.before_send.concurrency", Default: "64", Min: 1, Reload: true, field: func(c *Config) any { return &h(c).Concurrency },
-			Doc: "Questions that this node asks at once.",
+			Doc: "Maximum number of requests of this node at the same time.",
 		},
 		{
 			Name: "hooks.before_send.allow_private", Default: "false", Reload: true, field: func(c *Config) any { return &h(c).AllowPrivate },
-			Doc: "Who is asked is on this machine or in a private network, where nothing is sent otherwise.",
+			Doc: "Allow url to be on this machine or in a private network.",
 		},
 	}
 }
@@ -157,7 +174,7 @@ func (r *yamlReader) webhooks(n *yaml.Node) {
 	}
 }
 
-// webhook reads one, with the same strictness as the rest of the file.
+// webhook reads one element of the list, with the same strict checks as the rest of the file.
 func (r *yamlReader) webhook(at string, n *yaml.Node) Webhook {
 	c := new(Config)
 	for _, k := range webhookTable {
@@ -206,7 +223,7 @@ func (r *yamlReader) webhook(at string, n *yaml.Node) Webhook {
 	return *c.hook()
 }
 
-// RetryTimes are Retries as durations; Validate has read them.
+// RetryTimes returns Retries as durations. Validate must have accepted them.
 func (w *Webhook) RetryTimes() (out []time.Duration) {
 	for _, s := range w.Retries {
 		if d, err := ParseDuration(s); err == nil {
@@ -216,7 +233,16 @@ func (w *Webhook) RetryTimes() (out []time.Duration) {
 	return out
 }
 
-// webhooks checks the webhooks and the hook before a send.
+// HoldUp returns how long an event may delay the later events of its room while the receiver accepts others; 0 =
+// until its last retry.
+func (w *Webhook) HoldUp() time.Duration {
+	if strings.Join(w.Retries, ",") == defaultRetries {
+		return defaultHoldUp
+	}
+	return 0
+}
+
+// webhooks checks the webhooks and the before-send hook.
 func (v *validator) webhooks() {
 	seen := map[string]bool{}
 	if len(v.c.Webhooks) > maxWebhooks {
@@ -252,7 +278,7 @@ func (v *validator) webhooks() {
 			globs []string
 		}{{"events", w.Events}, {"namespaces", w.Namespaces}, {"rooms", w.Rooms}} {
 			if g := badGlob(l.globs); g != "" {
-				v.failHook(i, l.key, "%q is no pattern: characters of a name, and * for any", g)
+				v.failHook(i, l.key, "%q is not a pattern: use the characters of a name, and * as a wildcard", g)
 			}
 		}
 	}
@@ -267,7 +293,7 @@ func (v *validator) webhooks() {
 		v.fail("hooks.before_send.secret_file", "is needed: `echo whsec_$(openssl rand -base64 32)` makes a secret")
 	}
 	if g := badGlob(b.Rooms); g != "" {
-		v.fail("hooks.before_send.rooms", "%q is no pattern: characters of a name, and * for any", g)
+		v.fail("hooks.before_send.rooms", "%q is not a pattern: use the characters of a name, and * as a wildcard", g)
 	}
 }
 
@@ -289,7 +315,7 @@ func badGlob(globs []string) string {
 	return ""
 }
 
-// checkHookURL says why a URL cannot be posted to. It never quotes it: it may hold a password.
+// checkHookURL returns an error for an invalid URL. The error never contains the URL, which may include a password.
 func checkHookURL(raw string, private bool) error {
 	u, err := url.Parse(raw)
 	switch {
@@ -303,18 +329,22 @@ func checkHookURL(raw string, private bool) error {
 	return nil
 }
 
-// checkWebhookFiles looks at the secrets of the webhooks.
+// checkWebhookFiles checks that the files of the webhooks are readable.
 func (v *validator) checkWebhookFiles() {
 	for i := range v.c.Webhooks {
-		if f := v.c.Webhooks[i].SecretFile; f != "" {
-			if _, err := os.ReadFile(f); err != nil {
-				v.failHook(i, "secret_file", "%s: %s", f, reason(err))
+		w := &v.c.Webhooks[i]
+		for _, f := range []struct{ key, path string }{{"secret_file", w.SecretFile}, {"ca_file", w.CAFile}} {
+			if f.path == "" {
+				continue
+			}
+			if _, err := os.ReadFile(f.path); err != nil {
+				v.failHook(i, f.key, "%s: %s", f.path, reason(err))
 			}
 		}
 	}
 }
 
-// writeWebhookDocs writes the keys of a webhook as a table.
+// writeWebhookDocs writes a table with the keys of a webhook.
 func writeWebhookDocs(b *strings.Builder) {
 	fmt.Fprintf(b, "\n## %s\n\nA list in the file, at most %d; there is no flag or variable for it. *reload*\n\n", webhooksKey, maxWebhooks)
 	b.WriteString("```yaml\nwebhooks:\n  - name: push\n    url: https://push.example.com/madang\n    secret_file: /etc/madang/push.secret\n" +

@@ -13,16 +13,16 @@ import (
 	"gopkg.in/yaml.v3"
 )
 
-const maxFile = 1 << 20 // bytes; a configuration of this size is something else
+const maxFile = 1 << 20 // bytes; a larger file is not a configuration
 
-// assignment is one value somebody wrote down.
+// assignment is one value from a source.
 type assignment struct {
 	key  *Key
 	text string
 	src  Source
 }
 
-// sections holds every inner node of the tree of keys: "listeners", "listeners.mqtt", ...
+// sections contains every inner node of the key tree: "listeners", "listeners.mqtt", ...
 var sections = func() map[string]bool {
 	m := make(map[string]bool)
 	for _, k := range table {
@@ -35,11 +35,15 @@ var sections = func() map[string]bool {
 	return m
 }()
 
-// readYAML reads all values of a file, and everything that is wrong with its form. It never panics.
+// readYAML reads all values of a file, and collects all errors in its format. It never panics.
 func readYAML(name string, data []byte) *yamlReader {
 	r := &yamlReader{name: name}
 	if len(data) > maxFile {
 		r.fail(0, "", "the file is larger than 1 MiB")
+		return r
+	}
+	if line, msg := readMosquitto(data); line > 0 {
+		r.fail(line, "", "%s", msg)
 		return r
 	}
 	dec := yaml.NewDecoder(bytes.NewReader(data))
@@ -80,7 +84,7 @@ func (r *yamlReader) fail(line int, key, format string, args ...any) {
 
 var yamlLine = regexp.MustCompile(`^yaml: (?:line (\d+): )?`)
 
-// syntax takes the line out of the library's message.
+// syntax moves the line number from the library's message to the error.
 func (r *yamlReader) syntax(err error) {
 	msg, line := err.Error(), 0
 	if m := yamlLine.FindStringSubmatch(msg); m != nil {
@@ -90,7 +94,7 @@ func (r *yamlReader) syntax(err error) {
 	r.fail(line, "", "%s", msg)
 }
 
-// section reads the keys below path. An empty section is allowed: all its lines may be commented out.
+// section reads the keys below path. An empty section is allowed, because all its lines may be commented out.
 func (r *yamlReader) section(path string, n *yaml.Node) {
 	if isNull(n) {
 		return
@@ -135,7 +139,7 @@ func (r *yamlReader) section(path string, n *yaml.Node) {
 	}
 }
 
-// dotted explains how a key written with dots is written in a file.
+// dotted reports how to write a dotted key in a file.
 func (r *yamlReader) dotted(name string, line int) {
 	if byName[name] == nil {
 		r.unknown(name, line)

@@ -1,8 +1,8 @@
-// Package logentry is the form of one entry of the replicated log: what cluster writes and storage applies.
+// Package logentry defines the format of an entry of the replicated log. Package cluster writes entries and storage
+// applies them.
 //
-// It is the single thing the two leaves share. An entry carries the commands of many clients (group commit), each
-// group numbered by the node that accepted it, so that a node may always propose again and Apply takes each command
-// once.
+// An entry contains the commands of many clients (group commit). They are grouped by the node that accepted them, and
+// numbered. So a node may safely propose a command again: Apply executes it once.
 //
 //	0        version (1)
 //	1..8     log time, ms since the epoch, big endian
@@ -22,29 +22,29 @@ import (
 // Version is the only format this build reads and writes.
 const Version = 1
 
-// Limits of a well-formed entry. Decode refuses what is beyond them before it takes memory.
+// Limits of a valid entry. Decode checks them before it allocates memory.
 const (
 	MaxGroups   = 1 << 16
 	MaxCommands = 1 << 20 // per group
 	MaxNodeID   = 255     // bytes
 )
 
-// Entry is one entry of the log, decoded.
+// Entry is one decoded entry of the log.
 type Entry struct {
-	Index  uint64 // place in the Raft log; not part of the encoding
+	Index  uint64 // index in the raft log; not part of the encoding
 	Time   int64  // log time in ms since the epoch, stamped by the leader, never decreasing in index order
 	Groups []Group
 }
 
-// Group is a run of commands accepted by one node in one boot, in the order it accepted them.
+// Group contains commands that one node accepted during one boot, in order.
 type Group struct {
 	Node     string
 	Boot     uint64
-	First    uint64 // number of Commands[0]; Commands[i] has First+i
+	First    uint64 // number of Commands[0]; Commands[i] has the number First+i
 	Commands [][]byte
 }
 
-// Errors of Decode. A node that meets either must stop: the entry was committed and cannot be skipped.
+// Errors of Decode. A node that gets one of them must stop, because a committed entry cannot be skipped.
 var (
 	ErrVersion = errors.New("log entry has a version this build does not know; run the newer madang that wrote it")
 	ErrCorrupt = errors.New("log entry is damaged")
@@ -70,7 +70,7 @@ func (e *Entry) Append(dst []byte) []byte {
 	return dst
 }
 
-// Decode reads the entry at index. The commands alias data, which must not change afterwards.
+// Decode decodes the entry at index. The commands refer to data, which must not change afterwards.
 func Decode(index uint64, data []byte) (Entry, error) {
 	if len(data) < 9 {
 		return Entry{}, fmt.Errorf("%w: index %d: %d bytes are too few", ErrCorrupt, index, len(data))
@@ -98,7 +98,7 @@ func Decode(index uint64, data []byte) (Entry, error) {
 	return e, nil
 }
 
-// reader consumes b and remembers the first thing wrong with it.
+// reader reads from b and records whether it is invalid.
 type reader struct {
 	b   []byte
 	bad bool

@@ -1,5 +1,5 @@
-// Package callstest is what tests of the rules and of the calls stand on: a log that applies at once to a real store, and
-// tokens that are the names of their users.
+// Package callstest helps to test the rules and the calls. It has a log that applies commands at once to a real store,
+// and tokens that consist of the user's name.
 package callstest
 
 import (
@@ -12,26 +12,28 @@ import (
 
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/internal/logentry"
+	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// Log applies commands to a real store as they are proposed. Its fields may be changed between calls, under Lock.
+// Log applies commands to a real store when they are proposed. Its fields may be changed between calls, under Lock.
 type Log struct {
 	sync.Mutex
 	T     testing.TB
 	Store *storage.Store
 
-	Err     error             // answered instead of applying
-	Silent  bool              // nothing is answered; Lost gets the callbacks
+	Err     error             // returned instead of applying the command
+	Silent  bool              // no command gets an answer; Lost collects the callbacks
 	Hold    bool              // follow-ups are not applied
-	Now     int64             // log time, ms; rises by 1 with every entry
-	Seen    []storage.Command // everything proposed
-	Lost    []func(storage.Result, error)
+	Now     int64             // log time, ms; increases by 1 with every entry
+	Seen    []command.Command // all proposed commands
+	Lost    []func(command.Result, error)
 	index   uint64 // of the newest entry
 	applied uint64 // commands
 }
 
-// NewLog opens a store and returns a log over it. The store is closed with the test.
+// NewLog opens a store and returns a log for it. The store is closed when the test ends.
 func NewLog(t testing.TB, o storage.Options) *Log {
 	t.Helper()
 	s, err := storage.Open(o)
@@ -46,16 +48,16 @@ func NewLog(t testing.TB, o storage.Options) *Log {
 	return &Log{T: t, Store: s, Now: 1_795_430_000_000}
 }
 
-// Space implements calls.Log: nothing ever waits.
+// Space implements calls.Log. There is always space.
 func (l *Log) Space() <-chan struct{} { return nil }
 
-// Propose applies cmd and what follows from it.
-func (l *Log) Propose(cmd storage.Command, done func(storage.Result, error)) {
+// Propose applies cmd and its follow-ups.
+func (l *Log) Propose(cmd command.Command, done func(command.Result, error)) {
 	l.Lock()
 	defer l.Unlock()
 	l.Seen = append(l.Seen, cmd)
 	if l.Err != nil {
-		done(storage.Result{}, l.Err)
+		done(command.Result{}, l.Err)
 		return
 	}
 	if l.Silent {
@@ -69,8 +71,8 @@ func (l *Log) Propose(cmd storage.Command, done func(storage.Result, error)) {
 	}
 }
 
-// Apply applies cmd and what follows from it, and returns its result.
-func (l *Log) Apply(cmd storage.Command) storage.Result {
+// Apply applies cmd and its follow-ups, and returns the result.
+func (l *Log) Apply(cmd command.Command) command.Result {
 	l.Lock()
 	defer l.Unlock()
 	r := l.apply(cmd)
@@ -78,15 +80,15 @@ func (l *Log) Apply(cmd storage.Command) storage.Result {
 	return r
 }
 
-// ApplyAll is Apply for many commands at once; their results are not looked at.
-func (l *Log) ApplyAll(cmds []storage.Command) {
+// ApplyAll is Apply for many commands at once. It ignores their results.
+func (l *Log) ApplyAll(cmds []command.Command) {
 	l.Lock()
 	defer l.Unlock()
 	l.batch(cmds)
 	l.followUp()
 }
 
-// FollowUp applies the follow-ups that were held.
+// FollowUp applies the follow-ups that Hold kept back.
 func (l *Log) FollowUp() {
 	l.Lock()
 	defer l.Unlock()
@@ -94,7 +96,7 @@ func (l *Log) FollowUp() {
 }
 
 func (l *Log) followUp() {
-	for { // one may lead to another
+	for { // follow-ups may cause further ones
 		items, err := l.Store.Outbox(1 << 20)
 		if err != nil {
 			l.T.Error(err)
@@ -103,31 +105,31 @@ func (l *Log) followUp() {
 		if len(items) == 0 {
 			return
 		}
-		cmds := make([]storage.Command, len(items))
+		cmds := make([]command.Command, len(items))
 		for i, it := range items {
-			cmds[i] = &storage.FollowUp{ID: it.ID}
+			cmds[i] = &command.FollowUp{ID: it.ID}
 		}
 		l.batch(cmds)
 	}
 }
 
-func (l *Log) apply(cmd storage.Command) storage.Result {
-	out := l.batch([]storage.Command{cmd})
+func (l *Log) apply(cmd command.Command) command.Result {
+	out := l.batch([]command.Command{cmd})
 	if out == nil {
-		return storage.Result{}
+		return command.Result{}
 	}
-	r, err := storage.DecodeResult(out[0])
+	r, err := command.DecodeResult(out[0])
 	if err != nil {
 		l.T.Errorf("apply %T: %v", cmd, err)
 	}
 	return r
 }
 
-// batch applies commands as one entry of the log; nil after an error.
-func (l *Log) batch(cmds []storage.Command) [][]byte {
+// batch applies commands as one entry of the log. It returns nil after an error.
+func (l *Log) batch(cmds []command.Command) [][]byte {
 	g := logentry.Group{Node: "n1", Boot: 1, First: l.applied + 1}
 	for _, c := range cmds {
-		g.Commands = append(g.Commands, storage.Encode(c))
+		g.Commands = append(g.Commands, command.Encode(c))
 	}
 	l.index++
 	l.Now++
@@ -140,23 +142,23 @@ func (l *Log) batch(cmds []storage.Command) [][]byte {
 	return out[0][0]
 }
 
-// Proposed returns how many commands were proposed so far.
+// Proposed returns how many commands have been proposed.
 func (l *Log) Proposed() int {
 	l.Lock()
 	defer l.Unlock()
 	return len(l.Seen)
 }
 
-// Tokens are the users' names: "alice", "ns/bob", "guest~x", "admin" and "auditor". The password is "secret".
+// Tokens accepts user names as tokens: "alice", "ns/bob", "guest~x", "admin" and "auditor". The password is "secret".
 type Tokens struct {
 	NoGuests bool
 	Level    *int64
 	Expires  time.Time
 
-	Now func(id auth.Identity) (auth.Identity, error) // what Recheck answers; nil: everybody is still there
+	Now func(id auth.Identity) (auth.Identity, error) // result of Recheck; nil = every identity stays valid
 }
 
-// Recheck finds everybody still there, or asks Now.
+// Recheck returns id unchanged, or the result of t.Now.
 func (t *Tokens) Recheck(id auth.Identity) (auth.Identity, error) {
 	if t.Now != nil {
 		return t.Now(id)
@@ -164,7 +166,8 @@ func (t *Tokens) Recheck(id auth.Identity) (auth.Identity, error) {
 	return id, nil
 }
 
-// VerifyToken accepts every name a user or guest can have, "svc~name:scope,scope" as a service key, and answers "expired" and "starting" as their names say.
+// VerifyToken accepts every valid name of a user or guest, and "svc~name:scope,scope" as a service key. The names
+// "expired" and "starting" cause these errors.
 func (t *Tokens) VerifyToken(_ context.Context, token string) (auth.Identity, error) {
 	ns, user, found := strings.Cut(token, "/")
 	if !found {
@@ -219,7 +222,34 @@ func (t *Tokens) LoginOn(
 	return t.Login(ctx, user, password, addr)
 }
 
-// As makes any name a user's.
+// LoginRenewable is Login. The renewal secret is "renewal of " and the login.
+func (t *Tokens) LoginRenewable(
+	ctx context.Context, user, password, device string, addr netip.Addr,
+) (string, time.Time, auth.Renewal, error) {
+	token, expires, id, err := t.Login(ctx, user, password, addr)
+	secret := "renewal of " + user
+	return token, expires, auth.Renewal{
+		Secret: secret, Device: storage.SessionID{NS: id.Namespace, User: id.User, Client: device}, Sum: []byte(secret), TTL: time.Hour,
+	}, err
+}
+
+// Renew accepts the secrets of logins for the device "phone".
+func (t *Tokens) Renew(
+	ctx context.Context, secret string, _ netip.Addr, use func(auth.Renewal) (auth.Renewed, error),
+) (string, time.Time, error) {
+	user := strings.TrimPrefix(secret, "renewal of ")
+	id, err := t.VerifyToken(ctx, user)
+	if err != nil {
+		return "", time.Time{}, err
+	}
+	got, err := use(auth.Renewal{Device: storage.SessionID{NS: id.Namespace, User: id.User, Client: "phone"}, Sum: []byte(secret), TTL: time.Hour})
+	if err == nil && !got.Valid {
+		err = &auth.Refusal{Code: auth.CodeUnauthenticated, Title: "the renewal secret is not valid any more"}
+	}
+	return user, time.UnixMilli(1_795_440_000_000), err
+}
+
+// As accepts any name as that of a user.
 func (t *Tokens) As(id auth.Identity, login string) (auth.Identity, error) {
 	if !id.Service || !id.May(auth.ScopeSendAs) {
 		return id, &auth.Refusal{Code: auth.CodeForbidden, Title: "to act as a user takes a service key with the scope send_as"}
@@ -227,7 +257,7 @@ func (t *Tokens) As(id auth.Identity, login string) (auth.Identity, error) {
 	return auth.Identity{Namespace: id.Namespace, User: login, Method: auth.MethodService, By: id.User, Scopes: id.Scopes}, nil
 }
 
-// HashPassword makes "hash of " and the password.
+// HashPassword returns "hash of " and the password.
 func (t *Tokens) HashPassword(_ context.Context, password string) (string, error) {
 	return "hash of " + password, nil
 }
@@ -240,28 +270,31 @@ func (t *Tokens) CheckPassword(_ context.Context, _ auth.Identity, password stri
 	return "hash of secret", nil
 }
 
-// Taken finds the name "admin" taken.
+// Taken reports whether user is "admin", the only name that is taken.
 func (t *Tokens) Taken(_, user string) bool { return user == "admin" }
 
-// TokenLife is an hour.
+// Imitates reports whether user looks like the user admin.
+func (t *Tokens) Imitates(_, user string) bool { return text.SameID(user, "admin") }
+
+// TokenLife returns one hour.
 func (t *Tokens) TokenLife() time.Duration { return time.Hour }
 
-// RegisterToken is "register " and the login.
+// RegisterToken returns "register " and the login.
 func (t *Tokens) RegisterToken(ns, user string, _ time.Duration) (string, time.Time, error) {
 	return "register " + ns + "/" + user, time.UnixMilli(1_795_440_000_000), nil
 }
 
-// VerifyRegister reads what RegisterToken makes.
+// VerifyRegister parses a token of RegisterToken.
 func (t *Tokens) VerifyRegister(_ context.Context, token string) (ns, user string, err error) {
 	login, ok := strings.CutPrefix(token, "register ")
 	if !ok {
-		return "", "", &auth.Refusal{Code: auth.CodeUnauthenticated, Title: "the token is none for registering"}
+		return "", "", &auth.Refusal{Code: auth.CodeUnauthenticated, Title: "the token is not a registration token"}
 	}
 	ns, user, _ = strings.Cut(login, "/")
 	return ns, user, nil
 }
 
-// GuestToken makes guest~1.
+// GuestToken returns a token for guest~1.
 func (t *Tokens) GuestToken(name string, _ time.Duration) (string, string, time.Time, error) {
 	if t.NoGuests {
 		return "", "", time.Time{}, &auth.Refusal{Code: auth.CodeForbidden, Title: "guests are not admitted here"}
@@ -272,7 +305,7 @@ func (t *Tokens) GuestToken(name string, _ time.Duration) (string, string, time.
 	return "guest~1", "guest~1", time.UnixMilli(1_795_440_000_000), nil
 }
 
-// Guest is guest~0, who has no token.
+// Guest returns guest~0, the guest without a token.
 func (t *Tokens) Guest() (auth.Identity, error) {
 	if t.NoGuests {
 		return auth.Identity{}, &auth.Refusal{Code: auth.CodeUnauthenticated, Title: "a username is needed here"}

@@ -1,0 +1,353 @@
+package broker
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/mochi-mqtt/server/v2/packets"
+
+	"github.com/madang-chat/madang/broker/delivery"
+	"github.com/madang-chat/madang/broker/frame"
+	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/limit"
+	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/hooks/quota"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// A publish above a rate limit is delayed, not refused: an MQTT 3.1.1 client takes every PUBACK for success and deletes
+// the message. A goroutine handles the delayed publishes of a client in order, at the permitted rate. Meanwhile the
+// reader continues, so that pings are answered. Delayed publishes are unanswered, so limits.in_flight and
+// limits.in_flight_bytes bound them. Above these limits the client is not read, and TCP slows it down.
+
+const (
+	minDelay        = 10 * time.Millisecond // a limit of many clients can give all of them a much shorter time
+	maxDelay        = time.Second           // a reload may raise the limit
+	publicationSize = 512                   // memory of a publication without its topic and payload
+)
+
+// publication is a PUBLISH between the reader and its effect.
+type publication struct {
+	hooks.Publish
+	answer        *delivery.Answer
+	qos           byte
+	correlation   []byte                // for the answer to a call
+	responseTopic string                // the same
+	plain         *command.PlainPublish // nil = the rules of chat decide
+	plainQuota    *quota.Quota
+	size          int              // bytes counted against the quotas
+	refusal       *problem.Problem // why it is refused, nil = not refused so far
+
+	ofUser, ofAddress bool // counted against the quota of the user, and of the address
+	delayed           bool
+	attempts          int       // attempts that a limit prevented
+	limit             limit.Key // limit that prevented the last one
+}
+
+// memory returns how much memory a delayed publish takes.
+func (p *publication) memory() int64 {
+	n := len(p.Payload) + len(p.Topic) + publicationSize
+	if p.plain != nil {
+		n += len(p.plain.Properties)
+	}
+	return int64(n)
+}
+
+// delayed has the delayed publishes of a client. While its goroutine runs, the goroutine handles all publishes of the
+// client. It then owns the fields of the client that decide uses.
+type delayed struct {
+	ctx      context.Context
+	stop     context.CancelFunc // ends the goroutine; the rest stays in the queue
+	done     chan struct{}      // closed when the goroutine has ended
+	progress chan struct{}      // gets a value after each publish
+	memory   atomic.Int64       // of the publishes
+
+	mu    sync.Mutex
+	queue []publication
+	ended bool // the goroutine takes nothing more
+}
+
+func (c *client) newDelayed() *delayed {
+	ctx, stop := context.WithCancel(c.Context)
+	d := &delayed{ctx: ctx, stop: stop, done: make(chan struct{}), progress: make(chan struct{}, 1)}
+	c.delayed.Store(d)
+	if c.shutdown.Load() != nil { // shutDown may not have seen d
+		stop()
+	}
+	return d
+}
+
+// countDelayed adds n bytes to the memory of the client's and the node's delayed publishes.
+func (c *client) countDelayed(d *delayed, n int64) {
+	d.memory.Add(n)
+	c.b.delayedBytes.Add(n)
+}
+
+// handle carries out a publish, or delays it while a rate limit does not permit it.
+func (c *client) handle(p *publication) {
+	if d := c.delayed.Load(); d != nil && c.enqueue(d, p) {
+		return
+	}
+	if wait := c.attempt(p); wait > 0 {
+		c.delay(*p, wait)
+	}
+}
+
+// enqueue adds a publish behind the delayed ones. It returns false when none is left.
+func (c *client) enqueue(d *delayed, p *publication) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	switch {
+	case !d.ended:
+		c.countDelayed(d, p.memory())
+	case len(d.queue) == 0:
+		return false
+	default: // the connection is about to end
+		c.Answers.Withhold(p.answer)
+	}
+	p.delayed = true
+	c.Answers.Restart(p.answer, 0)
+	d.queue = append(d.queue, *p)
+	return true
+}
+
+// delay starts the goroutine for delayed publishes. p is the first of them.
+func (c *client) delay(p publication, wait time.Duration) {
+	d := c.newDelayed()
+	c.countDelayed(d, p.memory())
+	c.running.Go(func() { c.handleDelayed(d, p, wait) })
+}
+
+// handleDelayed carries out p and all publishes in the queue, each as soon as the limits permit it.
+func (c *client) handleDelayed(d *delayed, p publication, wait time.Duration) {
+	defer close(d.done)
+	defer d.stop()
+	defer func() {
+		if v := recover(); v != nil {
+			c.b.panics.Record(c.b.log, "a delayed publish caused a panic; the connection is closed", v)
+			c.abandon(d, p)
+			c.Disconnect(frame.ReasonImplementation)
+		}
+	}()
+	for {
+		if !c.pause(d.ctx, wait) {
+			c.abandon(d, p)
+			return
+		}
+		c.LastRead.Store(c.b.now()) // the client is not idle while the broker has publishes of it
+		if wait = c.attempt(&p); wait > 0 {
+			continue
+		}
+		c.countDelayed(d, -p.memory())
+		select {
+		case d.progress <- struct{}{}:
+		default:
+		}
+		d.mu.Lock()
+		if d.ended = len(d.queue) == 0; d.ended {
+			d.mu.Unlock()
+			c.delayed.CompareAndSwap(d, nil)
+			return
+		}
+		p = d.queue[0]
+		d.queue[0] = publication{}
+		d.queue = d.queue[1:]
+		d.mu.Unlock()
+	}
+}
+
+// pause waits, first for a time, and then until the log has space. It returns false when ctx ended meanwhile.
+func (c *client) pause(ctx context.Context, wait time.Duration) bool {
+	if wait > 0 {
+		t := time.NewTimer(wait)
+		defer t.Stop()
+		select {
+		case <-t.C:
+		case <-ctx.Done():
+		}
+	}
+	if space := c.space(); space != nil {
+		select {
+		case <-space:
+		case <-ctx.Done():
+		}
+	}
+	return ctx.Err() == nil
+}
+
+// abandon leaves the delayed publishes, of which p is the first, without an answer, because the connection ends.
+func (c *client) abandon(d *delayed, p publication) {
+	d.mu.Lock()
+	d.queue = slices.Insert(d.queue, 0, p)
+	d.ended = true
+	for i := range d.queue {
+		c.countDelayed(d, -d.queue[i].memory())
+		c.Answers.Withhold(d.queue[i].answer)
+	}
+	d.mu.Unlock()
+	if s := c.shutdown.Load(); s != nil { // the reader may be waiting for one of these answers
+		c.leave(s)
+	}
+}
+
+// stopDelayed ends the handling of delayed publishes. It waits for the one in progress.
+func (c *client) stopDelayed() {
+	if d := c.delayed.Load(); d != nil {
+		d.stop()
+		<-d.done
+	}
+}
+
+// finishDelayed carries out what a client had sent before its DISCONNECT. It ends early when another connection of the
+// device begins, or the node stops.
+func (c *client) finishDelayed() {
+	d := c.delayed.Load()
+	if d == nil || !c.sentDisconnect.Load() {
+		return
+	}
+	defer c.pauseReading()()
+	_ = c.Conn.Close()
+	<-d.done
+}
+
+// inherit takes over publishes that the device had sent on an earlier connection before its DISCONNECT, and that a rate
+// limit still delays. It leaves out those above QoS 0: they were not acknowledged, so the client may repeat them. The
+// earlier connection must have ended.
+func (c *client) inherit(old *client) {
+	rest := old.delayed.Load()
+	if rest == nil || !old.sentDisconnect.Load() {
+		return
+	}
+	d := c.delayed.Load()
+	if d == nil {
+		d = c.newDelayed()
+	}
+	for _, p := range rest.queue {
+		if p.qos == 0 {
+			d.queue = append(d.queue, p)
+		}
+	}
+}
+
+// startInherited starts to handle what inherit took over.
+func (c *client) startInherited() {
+	d := c.delayed.Load()
+	if d == nil {
+		return
+	}
+	if len(d.queue) == 0 {
+		c.delayed.Store(nil)
+		return
+	}
+	for i := range d.queue {
+		p := &d.queue[i]
+		p.answer = &delivery.Answer{Size: p.answer.Size, Topic: p.Topic}
+		c.Answers.Push(p.answer, 1<<16, 0)
+		c.countDelayed(d, p.memory())
+	}
+	first := d.queue[0]
+	d.queue = d.queue[1:]
+	c.running.Go(func() { c.handleDelayed(d, first, 0) })
+}
+
+// mayDelayMore reports whether there is memory for more delayed publishes of the client. A client without any is always
+// read, so that a flood of others does not affect it.
+func (c *client) mayDelayMore() bool {
+	d := c.delayed.Load()
+	if d == nil {
+		return true
+	}
+	l := c.b.limits()
+	return (l.InFlightBytes <= 0 || d.memory.Load() < l.InFlightBytes) && (l.DelayedBytes <= 0 || c.b.delayedBytes.Load() < l.DelayedBytes)
+}
+
+// awaitMemory waits until there is memory for more delayed publishes, or the client has none left.
+func (c *client) awaitMemory() {
+	if c.mayDelayMore() {
+		return
+	}
+	d := c.delayed.Load()
+	if d == nil {
+		return
+	}
+	if most := c.b.limits().DelayedBytes; most > 0 && c.b.delayedBytes.Load() >= most {
+		c.b.cfg.Refusals.Add(limit.PendingBytes)
+	} else {
+		c.b.cfg.Refusals.Add(limit.InFlightBytes)
+	}
+	defer c.pauseReading()()
+	for !c.mayDelayMore() && !c.flood.due.Load() {
+		select {
+		case <-d.progress:
+		case <-d.done:
+			return
+		}
+	}
+}
+
+// attempt carries out a publish. If a rate limit does not permit it yet, attempt returns how long to wait.
+func (c *client) attempt(p *publication) (wait time.Duration) {
+	above := c.takeQuota(p)
+	if above == nil {
+		if p.delayed {
+			c.Answers.Restart(p.answer, c.b.now()) // limits.ack_wait starts now
+		}
+		if above = c.decide(p); above == nil {
+			c.countUseless(p)
+			return 0
+		}
+	}
+	if above.Limit != p.limit {
+		c.b.count(above)
+		p.limit = above.Limit
+	}
+	p.delayed = true
+	p.attempts++ // wait longer each time: others may use the same limit
+	c.Answers.Restart(p.answer, 0)
+	return min(max(above.RetryAfter, minDelay)*time.Duration(p.attempts), maxDelay)
+}
+
+// takeQuota counts a publish against the quotas of its user and address, each once. It returns the limit that does not
+// permit it yet, nil for none.
+func (c *client) takeQuota(p *publication) (above *problem.Problem) {
+	if !p.ofUser {
+		q := c.quota
+		if p.plain != nil {
+			q = p.plainQuota
+		}
+		if above = q.Refuse(p.size); above != nil {
+			return above
+		}
+		p.ofUser = true
+	}
+	if !p.ofAddress { // second: a client above its own quota uses nothing of its address's quota
+		if above = c.address.Refuse(p.size); above != nil {
+			return above
+		}
+		p.ofAddress = true
+	}
+	return nil
+}
+
+// leave answers what was read, and disconnects the client because the node stops or drains.
+func (c *client) leave(s *shutdown) {
+	c.Answers.Wait(s.ctx)
+	c.DisconnectWith(s.reason, s.reference, "")
+}
+
+// newPublication returns a publish with its reserved answer. size is what counts against the quotas.
+func newPublication(a *delivery.Answer, pk *packets.Packet, size int) publication {
+	p := publication{
+		Publish: hooks.Publish{
+			Topic: pk.TopicName, Payload: pk.Payload, Dup: pk.FixedHeader.Dup, PacketID: pk.PacketID, Expiry: pk.Properties.MessageExpiryInterval,
+		},
+		answer: a, qos: pk.FixedHeader.Qos, correlation: pk.Properties.CorrelationData, responseTopic: pk.Properties.ResponseTopic, size: size,
+	}
+	if len(pk.Properties.User) > 0 {
+		p.CID = userProperty(pk.Properties.User, "cid")
+	}
+	return p
+}

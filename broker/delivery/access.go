@@ -1,0 +1,89 @@
+package delivery
+
+// A cursor delivers nothing while its client may not read the room. The worker checks access again when the room, its
+// members or the user change. A ban can also end without such a change, so the worker keeps the time of its end.
+
+// sliceRechecked is how many cursors are checked at a time after their bans have ended. The rest follow a second later.
+const sliceRechecked = 1000
+
+// setAccess checks whether the client may read the room. A cursor that regains access continues at next at the latest.
+// Entries after the change belong to the client, but the worker may learn of the change later.
+func (w *worker) setAccess(cur *cursor, next uint64) {
+	may, err := w.p.cfg.Access.MayRead(cur.client.Identity(), cur.room.key)
+	if err != nil {
+		may = false
+	}
+	may = may || cur.readsAll
+	switch {
+	case cur.noAccess && may:
+		if cur.accessUnknown {
+			next = cur.accessLostAt
+		} else {
+			next = min(max(cur.next, w.head(cur.room)+1), next)
+		}
+		if cur.next = cur.accessLostAt; cur.next < next {
+			w.jump(cur, next)
+		}
+		cur.next, cur.noAccess = next, false
+		if cur.accessUnknown && next <= w.head(cur.room) {
+			w.fallBehind(cur)
+			cur.client.Wake()
+		}
+		cur.accessUnknown = false
+		delete(w.recheckAt, cur)
+		w.wait(cur)
+		w.markPending(cur, cur.values, true)
+		w.sendStates(cur, nil)
+		w.sendLiveOf(cur, cur.filters)
+	case !may:
+		if !cur.noAccess {
+			cur.accessLostAt = cur.next
+		}
+		cur.accessUnknown = err != nil && (cur.accessUnknown || !cur.noAccess)
+		cur.noAccess, cur.page = true, nil
+		w.noteBanEnd(cur, err != nil)
+	}
+	w.setPresent(cur)
+}
+
+// noteBanEnd records when to check the access of a cursor again. unknown means that the store could not say whether the
+// client may read the room.
+func (w *worker) noteBanEnd(cur *cursor, unknown bool) {
+	access, now := &w.p.cfg.Access, w.p.cfg.Store.Now()
+	end, err := access.BanEnds(cur.client.Identity(), cur.room.key, now)
+	switch {
+	case unknown || err != nil:
+		w.recheckAt[cur] = now // try again at the next check
+	case end > 0:
+		w.recheckAt[cur] = end
+	default:
+		delete(w.recheckAt, cur)
+	}
+}
+
+// recheckBans checks the cursors whose ban has ended. It runs once a second.
+func (w *worker) recheckBans() {
+	if len(w.recheckAt) == 0 {
+		return
+	}
+	now, looked := w.p.cfg.Store.Now(), 0
+	for cur, end := range w.recheckAt {
+		if end > now {
+			continue
+		}
+		if w.setAccess(cur, cur.room.swept+1); !cur.noAccess {
+			cur.client.Wake() // it may be behind
+		}
+		if looked++; looked == sliceRechecked {
+			return
+		}
+	}
+}
+
+// recheckAccess checks a cursor without access at once when its client subscribes to the room again: a ban may have
+// ended since the last check.
+func (w *worker) recheckAccess(cur *cursor) {
+	if cur.noAccess {
+		w.setAccess(cur, cur.room.swept+1)
+	}
+}

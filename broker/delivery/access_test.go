@@ -1,0 +1,40 @@
+package delivery
+
+import (
+	"testing"
+
+	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// TestFailedLookupOfAccessSkipsNothing lets the store fail for a moment. The reader must still get all messages, later
+// and in order.
+func TestFailedLookupOfAccessSkipsNothing(t *testing.T) {
+	r := newRig(t)
+	r.say(t, "0")
+	reader, conn := r.connect(t, mqtttest.V311, "bob", new(storage.Session))
+	r.subscribe(t, reader, conn, "chat/rooms/r/msg/#", 1)
+	r.rooms.failing.Store(true)
+	guests := command.GuestNone
+	r.apply(t, &command.RoomSet{Room: room0, By: command.Actor{User: "olga"}, Guest: &guests})
+	r.w.call(func() {
+		if !reader.cursors[room0].accessUnknown {
+			t.Error("the worker has not looked again at who may read")
+		}
+	})
+	r.say(t, "1")
+	r.say(t, "2")
+	r.w.call(func() {
+		if lag := r.w.lag(reader.cursors[room0]); lag != 2 {
+			t.Errorf("the stored position would be at entry %d, want 2", lag)
+		}
+	})
+	r.rooms.failing.Store(false)
+	r.say(t, "3")
+	for _, want := range []string{"1", "2", "3"} {
+		if _, text := next(t, conn, mqtttest.V311); text != want {
+			t.Errorf("got %q, want %q", text, want)
+		}
+	}
+}

@@ -1,0 +1,196 @@
+package delivery
+
+import (
+	"math"
+
+	"github.com/madang-chat/madang/broker/frame"
+	"github.com/madang-chat/madang/hooks/limit"
+	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/storage"
+)
+
+const (
+	pageEntries  = 256
+	pageBytes    = 256 << 10
+	turnEntries  = 32 // entries of one cursor before the next gets its turn
+	servedTurns  = 4  // turns of one client before the next is served
+	maxJSONBytes = math.MaxInt32
+)
+
+// fallBehind puts the cursor on its client's list. Inbox, broadcasts, direct rooms and rooms in focus go to the front.
+func (w *worker) fallBehind(cur *cursor) {
+	if cur.behind || cur.noAccess {
+		return
+	}
+	cur.behind, cur.since = true, w.p.cfg.Clock.Now()
+	if cur.from == 0 {
+		cur.from = cur.next
+	}
+	c := cur.client
+	if k := cur.room.key; !k.IsRoom() || topic.IsDirect(k.Room) || c.focus[k.Room] {
+		c.behind = append([]*cursor{cur}, c.behind...)
+		return
+	}
+	c.behind = append(c.behind, cur)
+}
+
+// serve sends a client its answers, then lets its cursors catch up in turns.
+func (w *worker) serve(c *Subscriber) {
+	w.answer(c)
+	c.takeAcks()
+	w.sendPending(c)
+	w.sendPendingUsers(c)
+	w.sendPendingRows(c)
+	w.sendPendingSettings(c)
+	for turns, progress := 0, true; progress && len(c.behind) > 0; turns++ {
+		if turns == servedTurns {
+			c.Wake() // serve other clients first
+			break
+		}
+		progress = false
+		for i := 0; i < len(c.behind); {
+			cur := c.behind[i]
+			before := cur.next
+			w.catchUp(cur)
+			if cur.next != before {
+				progress = true
+			}
+			if i < len(c.behind) && c.behind[i] == cur {
+				i++
+			}
+		}
+	}
+	if c.plain != nil {
+		c.plain.Serve()
+	}
+	w.touch(c)
+}
+
+// catchUp gives a turn to a cursor that is behind.
+func (w *worker) catchUp(cur *cursor) {
+	if cur.fetching || cur.noAccess || cur.beforeSuback || cur.client.resuming != nil {
+		return
+	}
+	head := w.head(cur.room)
+	w.skip(cur, head)
+	if cur.next > head {
+		w.caughtUp(cur, head)
+		return
+	}
+	if !w.canTake(cur) {
+		return
+	}
+	if len(cur.page) == 0 || cur.next < cur.page[0].Seq || cur.next > cur.page[len(cur.page)-1].Seq {
+		page, ok := w.p.cfg.Store.Recent(cur.page[:0], cur.room.key, cur.next, head, pageEntries, pageBytes)
+		if !ok {
+			w.fetch(cur, head)
+			return
+		}
+		cur.page = page
+	}
+	if w.advance(cur, cur.page, head, turnEntries) {
+		w.caughtUp(cur, head)
+	}
+}
+
+// fetch reads a page from the disk. The cursor continues when the page is there.
+func (w *worker) fetch(cur *cursor, head uint64) {
+	cur.fetching = true
+	k, from := cur.room.key, cur.next
+	w.p.read(func() {
+		page, err := w.p.cfg.Store.Entries(k, from, head, pageEntries, pageBytes)
+		w.post(func() {
+			cur.fetching = false
+			c := cur.client
+			if c.detached || c.cursors[k] != cur {
+				return
+			}
+			if err != nil {
+				w.p.log.Error("read history", "room", k.Room, "from", from, "err", err)
+				c.Disconnect(frame.ReasonImplementation)
+				return
+			}
+			if cur.next == from {
+				w.setPage(cur, page, head)
+			}
+			w.serve(c)
+		})
+	})
+}
+
+// setPage sets the page that was read. Entries that retention removed meanwhile are reported as a gap.
+func (w *worker) setPage(cur *cursor, page []*storage.Entry, head uint64) {
+	first := head + 1
+	if len(page) > 0 {
+		first = page[0].Seq
+	}
+	if first > cur.next {
+		w.jump(cur, first)
+	}
+	cur.page = page
+}
+
+// caughtUp takes a live cursor off its client's list.
+func (w *worker) caughtUp(cur *cursor, head uint64) {
+	c := cur.client
+	for i, o := range c.behind {
+		if o == cur {
+			c.behind = append(c.behind[:i:i], c.behind[i+1:]...)
+			break
+		}
+	}
+	cur.behind, cur.page, cur.dupUntil = false, nil, 0
+	if cur.announce || cur.from <= head {
+		w.sendSync(cur, cur.from, head, false, true)
+	}
+	cur.announce, cur.from, cur.expired, cur.collapsed = false, 0, 0, 0
+}
+
+// skip moves a cursor past entries that its client does not get. These are entries beyond the backlog that the client
+// asked for. At QoS 0 they are also entries beyond the allowed lag. Entries that a replay asked for are never skipped.
+func (w *worker) skip(cur *cursor, head uint64) {
+	c, l := cur.client, w.p.limits.Load()
+	if cur.next <= cur.replayTo {
+		return
+	}
+	if c.backlog > 0 && head >= cur.next && head-cur.next >= c.backlog {
+		if to := w.back(cur.room, c.backlog); to > cur.next {
+			w.jump(cur, to)
+		}
+		return
+	}
+	if cur.qos > 0 {
+		return
+	}
+	late := l.QoS0LagTime > 0 && w.p.cfg.Clock.Now()-cur.since > l.QoS0LagTime.Milliseconds()
+	far := l.QoS0Lag > 0 && head >= cur.next && head-cur.next >= l.QoS0Lag && w.back(cur.room, l.QoS0Lag) > cur.next
+	if far || late && head > cur.next {
+		if far {
+			w.p.cfg.Refusals.Add(limit.QoS0Lag)
+		} else {
+			w.p.cfg.Refusals.Add(limit.QoS0LagTime)
+		}
+		w.jump(cur, head+1)
+		cur.since = w.p.cfg.Clock.Now()
+	}
+}
+
+// back returns the lowest of the room's newest n seqs. Numbers that were never assigned do not count, since they are
+// no lag.
+func (w *worker) back(r *room, n uint64) uint64 {
+	st, err := w.p.cfg.Store.Room(r.key)
+	if err != nil || st == nil {
+		return 0
+	}
+	return st.Head.Back(n)
+}
+
+// jump moves a cursor forward and reports the gap on me/sync.
+func (w *worker) jump(cur *cursor, to uint64) {
+	from := cur.next
+	if cur.leftOut > 0 { // one gap with the entries before
+		from = min(from, cur.leftOut)
+	}
+	w.sendSync(cur, from, to-1, true, false)
+	cur.next, cur.page, cur.from, cur.leftOut = to, nil, to, 0
+}

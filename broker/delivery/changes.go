@@ -1,0 +1,163 @@
+package delivery
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/madang-chat/madang/broker/presence"
+	"github.com/madang-chat/madang/storage"
+)
+
+// changed takes the changes of a committed batch. Members and access come first, so that a user without access any more
+// gets no new entries.
+func (w *worker) changed(ch *storage.Changes) {
+	w.mu.Lock()
+	if ch.Reset {
+		w.tasks = append(w.tasks, w.reset)
+	}
+	if len(ch.Assigned) > 0 || len(ch.Taken) > 0 || ch.Reset {
+		assigned, taken, reset := ch.Assigned, ch.Taken, ch.Reset
+		w.tasks = append(w.tasks, func() { w.plain.Changed(&storage.Changes{Assigned: assigned, Taken: taken, Reset: reset}) })
+	}
+	if w.readsAllRooms.Load() {
+		keys := slices.Collect(maps.Keys(ch.Rooms))
+		w.tasks = append(w.tasks, func() { w.roomsChanged(keys) })
+	}
+	if len(ch.Members) > 0 {
+		members := ch.Members
+		w.tasks = append(w.tasks, func() { w.memberships(members) })
+	}
+	for k, rc := range ch.Rooms {
+		if rc.Access {
+			w.tasks = append(w.tasks, func() { w.accessChanged(k) })
+		}
+		if rc.Kind { // members see each other's presence in a private room, but not in a public one
+			w.tasks = append(w.tasks, func() { w.recheckWatchers(k.NS) })
+		}
+		if rc.Entries {
+			w.moved = append(w.moved, k)
+		}
+	}
+	for k, rc := range ch.Rooms {
+		if rc.Rewritten {
+			w.tasks = append(w.tasks, func() { w.rewritten(k) })
+		}
+		if rc.Settings {
+			w.tasks = append(w.tasks, func() { w.settingsChanged(k) })
+		}
+		if rc.Described {
+			w.tasks = append(w.tasks, func() { w.roomDescribed(k, "") })
+		}
+	}
+	if lists, marks := ch.Lists, ch.Marks; len(lists) > 0 || len(marks) > 0 {
+		w.tasks = append(w.tasks, func() {
+			w.marked(marks)
+			w.listsChanged(lists, marks)
+		})
+	}
+	if settings := ch.Settings; len(settings) > 0 {
+		w.tasks = append(w.tasks, func() { w.userSettingsChanged(settings) })
+	}
+	for n := range ch.Reacted {
+		w.tasks = append(w.tasks, func() { w.reacted(n) })
+	}
+	for n, by := range ch.States {
+		w.tasks = append(w.tasks, func() { w.stateChanged(n, by) })
+	}
+	w.mu.Unlock()
+	w.poke()
+}
+
+// reset handles a store that was replaced by a snapshot, so that everything may have changed. Rooms that the user
+// joined in between begin at the join. Other rooms continue at their cursors.
+func (w *worker) reset() {
+	for k, r := range w.rooms {
+		w.accessChanged(k)
+		r.values.meta, r.values.head, r.values.roster = w.metaOf(r), nil, nil
+		for _, cur := range slices.Clone(r.cursors) {
+			if w.attach(cur.client, k, 0) == nil { // no filter covers the room any more
+				continue
+			}
+			w.markPending(cur, cur.values, false)
+			w.sendStates(cur, nil)
+			if cur.next <= w.head(r) {
+				w.fallBehind(cur)
+			}
+			cur.client.Wake()
+		}
+	}
+	for _, clients := range w.joinedReaders {
+		for c := range clients {
+			w.rejoin(c)
+		}
+	}
+	for _, clients := range w.allRoomsReaders {
+		for c := range clients {
+			w.readAllRooms(c, w.p.cfg.Store.Pos(), nil)
+		}
+	}
+	w.resetLists()
+	w.resetSettings()
+	w.recheckWatchers("")
+	for _, clients := range w.presenceWatchersContacts {
+		for c := range clients {
+			w.sendContacts(c)
+		}
+	}
+}
+
+// accessChanged checks again which clients may read the room.
+func (w *worker) accessChanged(k storage.RoomKey) {
+	if r := w.rooms[k]; r != nil {
+		for _, cur := range r.cursors {
+			w.setAccess(cur, r.swept+1)
+		}
+	}
+}
+
+// memberships updates the cursors of filters on joined rooms after joins and leaves.
+func (w *worker) memberships(changes []storage.MemberChange) {
+	w.sharedRoomsChanged(changes)
+	for _, m := range changes {
+		for c := range w.joinedReaders[presence.User{NS: m.Room.NS, User: m.User}] {
+			if c.detached {
+				continue
+			}
+			if m.Role == "" {
+				w.attach(c, m.Room, 0)
+				continue
+			}
+			if c.cursors[m.Room] == nil {
+				if cur := w.attach(c, m.Room, max(m.Since, 1)); cur != nil {
+					w.fallBehind(cur)
+					w.markPending(cur, cur.values, true)
+					w.sendStates(cur, nil)
+					c.Wake()
+				}
+			} else {
+				w.attach(c, m.Room, 0)
+			}
+		}
+	}
+}
+
+// rejoin gives a client with a filter on joined rooms the rooms that its user has joined meanwhile.
+func (w *worker) rejoin(c *Subscriber) {
+	w.p.read(func() {
+		var joined []storage.MemberChange
+		err := w.p.eachRoom(c, func(r storage.UserRoom) error {
+			joined = append(joined, storage.MemberChange{
+				Room: storage.RoomKey{NS: c.Session.NS, Room: r.Room}, User: c.Session.User, Role: r.Role, Since: r.Since,
+			})
+			return nil
+		})
+		if err != nil {
+			w.p.log.Error("read room list", "user", c.Session.User, "err", err)
+		}
+		w.post(func() {
+			if !c.detached {
+				w.memberships(joined)
+			}
+		})
+	})
+}

@@ -1,0 +1,207 @@
+package delivery
+
+import (
+	"math"
+	"slices"
+
+	"github.com/madang-chat/madang/broker/live"
+	"github.com/madang-chat/madang/storage"
+)
+
+// room is a room that clients of this worker read.
+type room struct {
+	key     storage.RoomKey
+	cursors []*cursor
+	unpin   func()
+
+	// A sweep delivers the entries from first to swept to the cursors, in order.
+	sweeping   bool
+	first      uint64
+	swept      uint64 // head at the last sweep
+	nextCursor int    // index in cursors
+
+	values roomValues
+}
+
+// cursor has the next entry for one client in one room. All filters of the client that cover the room share it.
+//
+// A live cursor has next = head+1. A cursor falls behind after a resume or replay, or when the socket or window is
+// full. It is then on its client's list and reads pages as the socket drains, until it is live again. Every entry
+// reaches a client through a cursor.
+type cursor struct {
+	client *Subscriber
+	room   *room
+	index  int // index in room.cursors
+
+	next    uint64
+	filters []*Subscription
+	qos     byte // highest of the filters
+	plain   bool // every filter takes every type, without No Local: no need to match entries
+
+	noAccess      bool   // the client may not read the room now
+	accessLostAt  uint64 // next when access ended; later entries are skipped and reported as a gap
+	accessUnknown bool   // the store could not say whether the client may read: the cursor continues at accessLostAt
+	readsAll      bool   // a filter on $all/ gives access in any case
+	behind        bool   // on the client's list
+	fetching      bool   // a page is being read
+	page          []*storage.Entry
+	announce      bool   // send me/sync when the head is reached
+	from          uint64 // first seq that the next me/sync reports
+	replayTo      uint64 // a replay asked for entries up to here: they do not count as lag
+	since         int64  // coarse ms when it fell behind
+	expired       uint64 // expired entries that were skipped
+	collapsed     uint64 // entries skipped because a newer one has their collapse_key
+	leftOut       uint64 // first entry that was too large for the client and is not reported as a gap yet, 0 = none
+	dupUntil      uint64 // entries below may have been sent on an earlier connection
+	lagStored     bool   // the store has a lag for it
+	lagSeq        uint64 // that lag, 0 = not known
+	startPos      uint64 // position at which the store begins its subscription; math.MaxUint64 before the SUBACK
+	beforeSuback  bool   // deliver nothing yet: the SUBACK of its subscription is not queued
+
+	values, pending, retained values              // room values: taken by the filters, to be sent, and to be sent as retained
+	listed                    bool                // on its client's list for these values
+	states                    map[string]struct{} // state keys to be sent
+	scan                      *stateScan          // set while all state keys are being sent
+	identified                bool                // a filter has a subscription id
+	present                   bool                // the client counts as present in the room
+	rosterTooLarge            bool                // the list of users online was above the client's Maximum Packet Size
+}
+
+func (w *worker) roomOf(k storage.RoomKey) *room {
+	r := w.rooms[k]
+	if r == nil {
+		r = &room{key: k, unpin: w.p.cfg.Store.Pin(k)}
+		if st, err := w.p.cfg.Store.Room(k); err == nil && st != nil {
+			r.swept = st.Head.Seq
+		}
+		w.rooms[k] = r
+		if k.IsRoom() {
+			w.p.cfg.Peers.Watch(live.PeerKey(k))
+		}
+	}
+	return r
+}
+
+func (w *worker) head(r *room) uint64 {
+	st, err := w.p.cfg.Store.Room(r.key)
+	if err != nil || st == nil {
+		return 0
+	}
+	return st.Head.Seq
+}
+
+// headPos returns the position of the room's newest entry.
+func (w *worker) headPos(r *room) uint64 {
+	st, err := w.p.cfg.Store.Room(r.key)
+	if err != nil || st == nil {
+		return 0
+	}
+	return st.Head.Pos
+}
+
+// attach gives c a cursor on the room that starts at next, or moves its existing cursor back to next. With next = 0 a
+// new cursor starts at the head and an existing one stays. attach returns nil when no filter of c covers the room.
+func (w *worker) attach(c *Subscriber, k storage.RoomKey, next uint64) *cursor {
+	cur := c.cursors[k]
+	filters := w.covering(c, k)
+	if len(filters) == 0 {
+		if cur != nil {
+			w.drop(cur)
+		}
+		return nil
+	}
+	if cur == nil {
+		cur = w.newCursor(c, k, next, includesAll(filters))
+	} else {
+		w.recheckAccess(cur)
+		if next > 0 && next < cur.next {
+			cur.next, cur.page = next, nil
+		}
+	}
+	w.setFilters(cur, filters)
+	return cur
+}
+
+// newCursor gives c a cursor without filters on a room. It starts at next (0 = after the newest entry). The cursor
+// delivers nothing until the SUBACK is queued. It also waits while the session is being resumed, since its stored
+// position may be earlier.
+func (w *worker) newCursor(c *Subscriber, k storage.RoomKey, next uint64, readsAll bool) *cursor {
+	r := w.roomOf(k)
+	cur := &cursor{client: c, room: r, index: len(r.cursors), next: w.head(r) + 1, readsAll: readsAll}
+	r.cursors = append(r.cursors, cur)
+	c.cursors[k] = cur
+	if c.subscribing != nil {
+		cur.beforeSuback, cur.startPos = true, math.MaxUint64
+		c.subscribing.held = append(c.subscribing.held, cur)
+	}
+	w.setAccess(cur, cur.next)
+	if next > 0 {
+		cur.next = next
+		if cur.accessUnknown {
+			cur.accessLostAt = next
+		}
+	}
+	w.wait(cur)
+	return cur
+}
+
+// wait puts a cursor that may not deliver yet on its client's list.
+func (w *worker) wait(cur *cursor) {
+	if cur.beforeSuback || cur.client.resuming != nil {
+		w.fallBehind(cur)
+	}
+}
+
+// setFilters sets the subscriptions that cover the room of the cursor.
+func (w *worker) setFilters(cur *cursor, filters []*Subscription) {
+	k := cur.room.key
+	cur.filters = filters
+	if seen := includesAll(filters); seen != cur.readsAll {
+		cur.readsAll = seen
+		w.setAccess(cur, cur.room.swept+1)
+	}
+	cur.qos, cur.plain = 0, true
+	cur.identified = false
+	var takes values
+	for _, s := range filters {
+		cur.qos = max(cur.qos, s.QoS)
+		if s.NoLocal || s.ID != 0 || !s.takes(k, anyType) {
+			cur.plain = false
+		}
+		takes |= valuesOf(s, k)
+		cur.identified = cur.identified || s.ID != 0
+	}
+	w.setValues(cur, takes)
+	w.setPresent(cur)
+}
+
+// drop removes the cursor. The client may still acknowledge what it sent.
+func (w *worker) drop(cur *cursor) {
+	r, c := cur.room, cur.client
+	last := len(r.cursors) - 1
+	moved := r.cursors[last]
+	r.cursors[cur.index] = moved
+	moved.index = cur.index
+	r.cursors[last] = nil
+	r.cursors = r.cursors[:last]
+	if r.sweeping && moved != cur && cur.index < r.nextCursor && last >= r.nextCursor && moved.next <= r.swept {
+		w.leaveBehind(moved) // the sweep has already passed its new index
+	}
+	delete(c.cursors, r.key)
+	delete(w.recheckAt, cur)
+	w.setValues(cur, 0)
+	cur.filters = nil
+	w.setPresent(cur)
+	if cur.behind {
+		c.behind = slices.DeleteFunc(c.behind, func(o *cursor) bool { return o == cur })
+	}
+	cur.behind = false
+	c.window.forget(cur)
+	if last == 0 {
+		delete(w.rooms, r.key)
+		r.unpin()
+		if r.key.IsRoom() {
+			w.p.cfg.Peers.Unwatch(live.PeerKey(r.key))
+		}
+	}
+}

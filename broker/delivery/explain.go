@@ -1,0 +1,154 @@
+package delivery
+
+import (
+	"strconv"
+
+	"github.com/madang-chat/madang/broker/frame"
+	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/hooks/topic"
+)
+
+// answer writes the answers that are ready, in order. Messages on me/ack and me/error go before the answer they
+// explain.
+func (w *worker) answer(c *Subscriber) {
+	for {
+		a := c.Answers.next()
+		if a == nil {
+			return
+		}
+		if a.failed { // no answer: the outcome belongs to another connection, or is unknown
+			c.TakenOver.Store(true)
+			c.Disconnect(frame.ReasonServerBusy)
+			return
+		}
+		w.explain(c, a)
+		w.write(c, a)
+		if a.Request != nil {
+			w.finishSubscribe(c, a.Request, a.result.Seq)
+		}
+		w.touch(c)
+	}
+}
+
+func (w *worker) write(c *Subscriber, a *Answer) {
+	switch a.Kind {
+	case frame.TypePuback, frame.TypePubrec:
+		reason, why := byte(0), ""
+		if a.Refusal != nil {
+			reason = a.Refusal.Reason()
+			if c.ProblemInfo {
+				why = a.Refusal.Sentence()
+			}
+			if a.Kind == frame.TypePubrec && c.Version == frame.V5 {
+				c.Answers.Release(a.PacketID) // MQTT 5, 4.3.3: a PUBREC of 0x80 or more ends the exchange
+			}
+		}
+		seq := a.result.Seq
+		if a.Refusal != nil || !c.ProblemInfo {
+			seq = 0
+		}
+		w.scratch = frame.AppendAck(w.scratch[:0], a.Kind, a.PacketID, c.Version, reason, why, seq, c.MaxPacket)
+		w.queueControl(c, w.scratch)
+	case frame.TypePubcomp:
+		w.scratch = frame.AppendAck(w.scratch[:0], a.Kind, a.PacketID, c.Version, 0, "", 0, c.MaxPacket)
+		w.queueControl(c, w.scratch)
+	case frame.TypeSubscribe, frame.TypeUnsubscribe:
+		if a.Refusal == nil {
+			w.queueControl(c, a.Raw)
+		}
+	}
+}
+
+// explain sends the outcome of a publish on me/ack or me/error, if the client subscribed to that topic.
+func (w *worker) explain(c *Subscriber, a *Answer) {
+	switch {
+	case a.Refusal != nil:
+		w.p.Stats.Refused.Add(1)
+		w.p.count(a.Refusal)
+		w.sendError(c, problem.Event{Op: problem.OpPublish, Topic: a.Topic, CID: a.CID, MID: a.PacketID, Problem: a.Refusal})
+	case a.Refusal == nil && a.Room != "":
+		if c.wants(topic.MeAck) == nil {
+			return
+		}
+		b := []byte{'{'}
+		if a.CID != "" {
+			b = append(problem.AppendString(append(b, `"cid":`...), a.CID), ',')
+		}
+		if a.PacketID != 0 {
+			b = append(strconv.AppendUint(append(b, `"mid":`...), uint64(a.PacketID), 10), ',')
+		}
+		b = problem.AppendString(append(b, `"room":`...), a.Room)
+		b = strconv.AppendUint(append(b, `,"seq":`...), a.result.Seq, 10)
+		b = strconv.AppendInt(append(b, `,"ts":`...), a.result.TS, 10)
+		if a.result.Duplicate {
+			b = append(b, `,"duplicate":true`...)
+		}
+		w.sendMe(c, topic.MeAck, append(b, '}'), 0, nil)
+	}
+}
+
+// sendError sends an event on me/error if the client subscribed to it. If the event is too large for the client, the
+// title of its code replaces the sentence about this case.
+func (w *worker) sendError(c *Subscriber, e problem.Event) {
+	if c.wants(topic.MeError) == nil || w.sendMe(c, topic.MeError, e.Append(nil), 0, nil) != tooLarge {
+		return
+	}
+	short := *e.Problem
+	short.Detail = ""
+	e.Problem = &short
+	w.sendMe(c, topic.MeError, e.Append(nil), 0, nil)
+}
+
+// sending is what became of a message on a topic under me.
+type sending byte
+
+const (
+	sent       sending = iota // or the client has no subscription to the topic
+	windowFull                // at QoS 1: try again after a PUBACK
+	tooLarge                  // above the client's Maximum Packet Size
+)
+
+// sendMe sends a message on a topic under me, if the client subscribed to it.
+func (w *worker) sendMe(c *Subscriber, name string, payload []byte, qos byte, correlation []byte) sending {
+	s := c.wants(name)
+	if s == nil {
+		return sent
+	}
+	p := frame.Publish{
+		Topic: topic.MeTopic(c.Session.NS, name), Payload: payload, QoS: min(qos, s.qos), Correlation: correlation, Text: true, IDs: s.ids,
+	}
+	f := p.Encode(nil, c.Version)
+	switch {
+	case !c.fits(&f):
+		if name != topic.MeError {
+			w.explainSize(c, &f)
+		}
+		return tooLarge
+	case p.QoS > 0 && c.inFlight():
+		return windowFull
+	}
+	w.send(c, &f, nil, 0)
+	return sent
+}
+
+// sendSync sends the client's position in a room on me/sync: when a cursor reaches the head, and before a gap.
+func (w *worker) sendSync(cur *cursor, from, to uint64, gap, live bool) {
+	if cur.client.wants(topic.MeSync) == nil {
+		return
+	}
+	first := uint64(1)
+	if st, err := w.p.cfg.Store.Room(cur.room.key); err == nil && st != nil {
+		first = st.Head.First
+	}
+	b := problem.AppendString([]byte(`{"room":`), cur.room.key.Room)
+	b = strconv.AppendUint(append(b, `,"from":`...), from, 10)
+	b = strconv.AppendUint(append(b, `,"to":`...), to, 10)
+	b = strconv.AppendUint(append(b, `,"skipped":{"expired":`...), cur.expired, 10)
+	b = strconv.AppendUint(append(b, `,"collapsed":`...), cur.collapsed, 10)
+	b = append(b, `},"gap":`...)
+	b = strconv.AppendBool(b, gap)
+	b = strconv.AppendUint(append(b, `,"first":`...), first, 10)
+	b = strconv.AppendBool(append(b, `,"live":`...), live)
+	w.sendMe(cur.client, topic.MeSync, append(b, '}'), 0, nil)
+	cur.expired, cur.collapsed = 0, 0
+}

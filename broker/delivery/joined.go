@@ -1,0 +1,80 @@
+package delivery
+
+import (
+	"github.com/madang-chat/madang/broker/frame"
+	"github.com/madang-chat/madang/storage"
+)
+
+// maxReplayRooms is how many rooms a $last filter on the joined rooms replays.
+const maxReplayRooms = 100
+
+// joinRooms gives a client whose new filters cover its joined rooms a cursor on each. The cursors begin after the
+// position at which the SUBSCRIBE was read, or earlier for a replay. Reading the list of rooms may take long and
+// happens outside the worker. committed is the log position of the SUBSCRIBE.
+func (w *worker) joinRooms(c *Subscriber, r *Request, committed uint64) {
+	w.p.read(func() {
+		starts, err := w.p.joinedStarts(c, r.pos, r.joined)
+		w.post(func() {
+			c.joining -= r.joining
+			if c.detached {
+				return
+			}
+			if err != nil {
+				w.p.log.Error("read room list", "user", c.Session.User, "err", err)
+				c.Disconnect(frame.ReasonImplementation)
+				return
+			}
+			for _, s := range starts {
+				if cur := w.joinAt(c, s); cur != nil && !cur.beforeSuback {
+					cur.startPos = max(cur.startPos, committed)
+				}
+			}
+			for i, s := range r.Granted {
+				if s.Filter.JoinedRooms() && r.retain[i] != retainNever {
+					w.sendLiveValues(c, s)
+					w.sendRoomValues(c, s)
+				}
+			}
+			w.serve(c)
+		})
+	})
+}
+
+// joinedStarts returns where a filter that began at pos continues in each room of the user. Only the first
+// maxReplayRooms rooms are replayed.
+func (p *Pool) joinedStarts(c *Subscriber, pos uint64, replay *Subscription) (out []start, err error) {
+	err = p.eachRoom(c, func(r storage.UserRoom) error {
+		k := storage.RoomKey{NS: c.Session.NS, Room: r.Room}
+		if replay != nil && len(out) < maxReplayRooms {
+			if next, bad := p.ReplayStart(k, replay.Filter.Replay, replay); bad == nil {
+				out = append(out, start{room: r.Room, next: next, replay: true, missed: p.missedBefore(c, k, replay, next)})
+				return nil
+			}
+		}
+		next, err := p.cfg.Store.SeqAfter(k, pos)
+		out = append(out, start{room: r.Room, next: max(next, r.Since)})
+		return err
+	})
+	return out, err
+}
+
+// joinAt gives c a cursor on a joined room. An existing cursor stays where it is, except for a replay.
+func (w *worker) joinAt(c *Subscriber, s start) *cursor {
+	k := storage.RoomKey{NS: c.Session.NS, Room: s.room}
+	next, reads := s.next, c.cursors[k] != nil
+	if reads && !s.replay {
+		next = 0
+	}
+	cur := w.attach(c, k, next)
+	switch {
+	case cur == nil:
+	case s.replay:
+		w.replay(cur)
+		if !reads {
+			w.declareMissed(cur, s.missed)
+		}
+	case cur.next <= w.head(cur.room):
+		w.fallBehind(cur)
+	}
+	return cur
+}

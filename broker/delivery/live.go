@@ -1,0 +1,101 @@
+package delivery
+
+import (
+	"slices"
+
+	"github.com/madang-chat/madang/broker/frame"
+	"github.com/madang-chat/madang/broker/live"
+	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/topic"
+)
+
+// heldLive is a live value that waits for its interval.
+type heldLive struct {
+	value    *hooks.Live
+	from     *Subscriber
+	retained bool
+}
+
+// SendLive sends a live value to the readers on this node, as a retained message if retained is set. from is the client
+// that wrote it, nil for one of another node.
+func (p *Pool) SendLive(l *hooks.Live, from *Subscriber, retained bool) {
+	for _, w := range p.workers {
+		w.post(func() { w.liveChanged(l, from, retained) })
+	}
+}
+
+// liveChanged sends a live value, or lets it wait for the interval of its room.
+func (w *worker) liveChanged(l *hooks.Live, from *Subscriber, retained bool) {
+	r := w.rooms[l.Room]
+	if r == nil {
+		return
+	}
+	st, err := w.p.cfg.Store.Room(l.Room)
+	if err != nil || st == nil {
+		return
+	}
+	if st.LiveMS > 0 {
+		w.notePaced(r)
+	}
+	if r.values.lives.take(live.Slot(l.Name, l.User), heldLive{l, from, retained}, w.p.cfg.Clock.Elapsed(), st.LiveMS) {
+		w.sendLiveToRoom(r, l, from, retained)
+	}
+}
+
+// sendLiveToRoom sends a live value to the readers of its room.
+func (w *worker) sendLiveToRoom(r *room, l *hooks.Live, from *Subscriber, retained bool) {
+	for _, cur := range r.cursors {
+		c := cur.client
+		if cur.noAccess || c.Conn.Queued() >= w.p.queueRoom() || w.blocked(cur) {
+			continue // at most once: a full socket misses it, and a block hides that the writer is online
+		}
+		w.sendLive(c, cur.filters, l, from, retained)
+	}
+}
+
+// sendLive sends a value if one of the filters takes it. from is the client that wrote it, nil for a value of
+// another node or one that was stored.
+func (w *worker) sendLive(c *Subscriber, filters []*Subscription, l *hooks.Live, from *Subscriber, retained bool) {
+	p := frame.Publish{Topic: topic.LiveTopic(l.Room.NS, l.Room.Room, l.Name, l.User), Payload: l.Payload, Retain: retained}
+	w.sendMatched(c, filters, &p, func(s *Subscription) bool {
+		return s.Filter.MatchLive(l.Room.NS, l.Room.Room, l.Name, l.User) && !(s.NoLocal && from == c)
+	})
+}
+
+// sendMatched sends a message that is not an entry if one of the filters takes it. The message gets the subscription
+// ids of all filters that do.
+func (w *worker) sendMatched(c *Subscriber, filters []*Subscription, p *frame.Publish, match func(*Subscription) bool) {
+	taken := false
+	for _, s := range filters {
+		if !match(s) {
+			continue
+		}
+		taken = true
+		if s.ID != 0 && c.Version == frame.V5 {
+			p.IDs = append(p.IDs, s.ID)
+		}
+	}
+	if taken {
+		f := p.Encode(nil, c.Version)
+		w.send(c, &f, nil, 0)
+	}
+}
+
+// sendLiveValues sends a new subscription the current live values, retained.
+func (w *worker) sendLiveValues(c *Subscriber, s *Subscription) {
+	for _, cur := range c.cursors {
+		if !cur.noAccess && slices.Contains(cur.filters, s) {
+			w.sendLiveOf(cur, []*Subscription{s})
+		}
+	}
+}
+
+// sendLiveOf sends the live values of a room that the filters take.
+func (w *worker) sendLiveOf(cur *cursor, filters []*Subscription) {
+	if w.blocked(cur) {
+		return
+	}
+	for _, l := range w.p.cfg.Live.In(cur.room.key, w.p.cfg.Clock.Now()) {
+		w.sendLive(cur.client, filters, &l, nil, true)
+	}
+}

@@ -1,0 +1,87 @@
+package delivery
+
+import (
+	"github.com/madang-chat/madang/broker/frame"
+	"github.com/madang-chat/madang/broker/plain"
+	"github.com/madang-chat/madang/hooks/acl"
+	"github.com/madang-chat/madang/storage"
+)
+
+// Package plain decides which messages of plain topics a client gets. This file gives it the client's worker, socket
+// and window.
+
+// UsePlain runs f on the worker with the client's session in plain topics, and waits for it. The first call opens the
+// session. rights returns the current rights of the client.
+func (c *Subscriber) UsePlain(client plain.Client, rights func() *acl.Rights, f func(*plain.Session)) {
+	c.w.call(func() {
+		if c.detached {
+			return
+		}
+		if c.plain == nil {
+			c.plain = c.w.plain.Open(&plainConn{c, rights}, client)
+		}
+		f(c.plain)
+	})
+}
+
+// SendPlain sends a message that is not in the log to this client alone, if one of its plain filters matches.
+func (c *Subscriber) SendPlain(m *storage.PlainMessage) {
+	c.w.post(func() {
+		if c.plain != nil {
+			c.plain.Send(m)
+		}
+	})
+}
+
+// ReadsSys reports whether a client has a filter on $SYS.
+func (p *Pool) ReadsSys() bool { return p.sysFilters.Load() > 0 }
+
+// SendSys sends the values of $SYS to their subscribers.
+func (p *Pool) SendSys(values []*storage.PlainMessage) {
+	for _, w := range p.workers {
+		w.post(func() { w.plain.SendAll(values) })
+	}
+}
+
+// plainConn implements plain.Conn.
+type plainConn struct {
+	*Subscriber
+
+	rights func() *acl.Rights
+}
+
+func (c *plainConn) Rights() *acl.Rights { return c.rights() }
+func (c *plainConn) HasRoom() bool       { return c.w.hasRoom(c.Subscriber) }
+func (c *plainConn) TakeAcks()           { c.takeAcks() }
+func (c *plainConn) FreeSlot()           { c.window.plain-- }
+
+func (c *plainConn) TakeSlot() bool {
+	if c.inFlight() {
+		return false
+	}
+	c.window.plain++
+	return true
+}
+
+func (c *plainConn) AwaitAck() {
+	if !c.pubacks.want() {
+		c.Wake()
+	}
+}
+
+func (c *plainConn) Queue(frames []byte, sent plain.Traffic) {
+	c.Conn.Queue(frames, false)
+	c.w.sent.add(sent.Packets, sent.Publishes, len(frames), sent.PayloadBytes)
+	c.w.touch(c.Subscriber)
+}
+
+func (c *plainConn) Fail(err error) {
+	c.w.p.log.Error("read messages of plain topics", "user", c.Session.User, "device", c.Session.Client, "err", err)
+	c.Disconnect(frame.ReasonImplementation)
+}
+
+func (c *plainConn) Fenced() {
+	if !c.Stored { // otherwise the session is that of chat too, and the broker ends the connection
+		c.Disconnect(frame.ReasonTakenOver)
+	}
+}

@@ -1,0 +1,229 @@
+package delivery
+
+import (
+	"context"
+	"hash/maphash"
+	"log/slog"
+	"math"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/madang-chat/madang/broker/live"
+	"github.com/madang-chat/madang/broker/presence"
+	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/limit"
+	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// Calls builds payloads and knows who may see whom. Package calls implements it.
+type Calls interface {
+	Meta(r *storage.Room) []byte // payload of a room's topic meta
+	// Head returns the payload of topic head. last is the newest message, edit its newest edit; nil = none.
+	Head(h storage.Head, last, edit *storage.Entry) []byte
+	SeesUser(id auth.Identity, user string) (bool, error)    // whether id may see the presence of a user
+	RoomChange(k storage.RoomKey) (*calls.RoomChange, error) // payloads of me/rooms
+	// Apart reports whether k is a direct room of id in which one of the two users has blocked the other.
+	Apart(id auth.Identity, k storage.RoomKey) (bool, error)
+	Knows(ns, user string) ([]string, error) // users whose presence users/+/presence covers
+	DisplayOf(ns, user string) (calls.Display, error)
+	SettingsPayload(s *storage.UserSettings) []byte                // payload of me/settings for a new subscriber
+	SettingsChangePayload(s *storage.SettingsChange) []byte        // and for a change
+	ReadsReceipts(id auth.Identity, r *storage.Room) (bool, error) // whether id gets the receipts of a room
+}
+
+// Peers learns of which rooms this node has readers, so that other nodes send their live values. Keys are those of
+// live.PeerKey.
+type Peers interface {
+	Watch(key string)
+	Unwatch(key string)
+}
+
+// Limits bound what waits for a subscriber. Zero means no limit.
+type Limits struct {
+	Window          int           // unacknowledged deliveries to a client
+	ConnectionBytes int           // bytes queued for a socket; above it delivery to the client pauses
+	OutboundBytes   int64         // bytes queued for all sockets; above it ConnectionBytes counts as 1
+	QoS0Lag         uint64        // entries that a QoS 0 reader may be behind
+	QoS0LagTime     time.Duration // how long a QoS 0 reader may be behind
+	RoomsPerUser    int
+	AckWait         time.Duration // a connection ends when the outcome of a publish is unknown for so long
+	Stalled         time.Duration // a socket that accepts no bytes for so long is closed
+}
+
+// Config has the parts and settings of a Pool. Only Refusals may be nil.
+type Config struct {
+	Store    *storage.Store
+	Log      command.Log
+	Access   hooks.Access
+	Calls    Calls
+	Peers    Peers
+	Presence *presence.Table
+	Live     *live.Values
+	Clock    *clock.Coarse
+	Refusals *limit.Refusals // counts refusals by limit
+	Limits   Limits          // initial limits; see SetLimits
+	Logger   *slog.Logger
+
+	Workers int  // 0 = one for two processors
+	Alone   bool // one system call for each send, even where the kernel can batch them
+}
+
+// Stats has counters since the start of the Pool.
+type Stats struct {
+	Delivered atomic.Uint64 // PUBLISH packets queued to sockets
+	Batched   atomic.Uint64 // sends that shared a system call
+	Refused   atomic.Uint64 // publishes answered with a refusal
+	Unknown   atomic.Uint64 // connections ended because an outcome stayed unknown
+	Stalled   atomic.Uint64 // connections closed because their socket took nothing
+
+	Packets, Bytes atomic.Uint64 // of all types, queued to sockets
+	PayloadBytes   atomic.Uint64
+}
+
+// Pool delivers to all subscribers of a node. It divides them among its workers. Its methods are safe for concurrent
+// use and do not block, unless they say so.
+type Pool struct {
+	Stats Stats
+
+	cfg     Config
+	log     *slog.Logger
+	limits  atomic.Pointer[Limits]
+	workers []*worker
+	seed    maphash.Seed
+	reads   chan func() // for the catch-up goroutines
+	ctx     context.Context
+	running sync.WaitGroup
+
+	dispatchedPos    atomic.Uint64 // the workers know every entry up to this position
+	queuedBytes      atomic.Int64  // bytes that wait for sockets, approximately
+	presenceWatchers atomic.Int64  // subscribers that follow the presence of users
+	sysFilters       atomic.Int64  // filters on $SYS
+}
+
+// catchUpReaders is the number of goroutines that read for cursors that are behind. Two keep a disk busy and leave the
+// processors to delivery.
+const catchUpReaders = 2
+
+// New makes a Pool. Start runs it.
+func New(cfg Config) *Pool {
+	if cfg.Workers == 0 {
+		cfg.Workers = max(runtime.GOMAXPROCS(0)/2, 1)
+	}
+	p := &Pool{cfg: cfg, log: cfg.Logger, seed: maphash.MakeSeed(), reads: make(chan func(), 1024)}
+	p.SetLimits(cfg.Limits)
+	for range cfg.Workers {
+		p.workers = append(p.workers, newWorker(p))
+	}
+	return p
+}
+
+// Start runs the workers and the catch-up goroutines until ctx ends. Entries that the store already has are not new.
+func (p *Pool) Start(ctx context.Context) {
+	p.ctx = ctx
+	p.dispatchedPos.Store(p.cfg.Store.Pos())
+	p.openBatches()
+	for _, w := range p.workers {
+		p.running.Go(w.run)
+	}
+	for range catchUpReaders {
+		p.running.Go(p.catchUp)
+	}
+}
+
+// Wait waits until the goroutines of the Pool have ended.
+func (p *Pool) Wait() { p.running.Wait() }
+
+// SetLimits changes the limits.
+func (p *Pool) SetLimits(l Limits) {
+	if l.Window <= 0 {
+		l.Window = packetIDs
+	}
+	if l.ConnectionBytes <= 0 {
+		l.ConnectionBytes = math.MaxInt
+	}
+	p.limits.Store(&l)
+}
+
+// Changed passes the changes of a committed batch to the workers. The store has no other changes up to pos.
+func (p *Pool) Changed(ch *storage.Changes, pos uint64) {
+	for _, w := range p.workers {
+		w.changed(ch)
+	}
+	for u, x := range ch.Users {
+		if x.Renamed {
+			p.peerRenamed(u)
+		}
+	}
+	p.dispatchedPos.Store(pos)
+}
+
+// Dispatched returns the newest position that the workers know. A function that a worker runs later comes after all
+// entries up to it.
+func (p *Pool) Dispatched() uint64 { return p.dispatchedPos.Load() }
+
+// QueuedBytes returns about how many bytes wait for sockets.
+func (p *Pool) QueuedBytes() int64 { return p.queuedBytes.Load() }
+
+// Tick sends values whose interval has passed. Call it with each update of the clock.
+func (p *Pool) Tick() {
+	for _, w := range p.workers {
+		if w.pacing.Load() {
+			w.post(w.flushPaced)
+		}
+	}
+}
+
+// Inspect starts the periodic checks of all subscribers. Call it once a second.
+func (p *Pool) Inspect() {
+	for _, w := range p.workers {
+		w.post(w.inspect)
+	}
+}
+
+// workerOf chooses the worker of a session by its hash.
+func (p *Pool) workerOf(id storage.SessionID) *worker {
+	if len(p.workers) == 1 {
+		return p.workers[0]
+	}
+	return p.workers[maphash.Comparable(p.seed, id)%uint64(len(p.workers))]
+}
+
+// catchUp runs reads that may touch the disk, so that no worker waits for them.
+func (p *Pool) catchUp() {
+	for {
+		select {
+		case <-p.ctx.Done():
+			return
+		case f := <-p.reads:
+			f()
+		}
+	}
+}
+
+// read passes f to the catch-up goroutines. When the Pool stops, f may be dropped.
+func (p *Pool) read(f func()) {
+	select {
+	case p.reads <- f:
+	default:
+		p.running.Go(func() { // the queue is full: wait outside the worker
+			select {
+			case p.reads <- f:
+			case <-p.ctx.Done():
+			}
+		})
+	}
+}
+
+// count counts a refusal by its limit.
+func (p *Pool) count(bad *problem.Problem) {
+	if bad != nil {
+		p.cfg.Refusals.Add(bad.Limit)
+	}
+}

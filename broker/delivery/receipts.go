@@ -1,0 +1,118 @@
+package delivery
+
+import (
+	"time"
+
+	"github.com/madang-chat/madang/broker/presence"
+	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/storage"
+)
+
+// Committed read marks are sent to all devices of the user (me/read) and, in small rooms, to the members (receipts).
+
+const receiptsEvery = time.Second // shortest time between two receipts of a member
+
+// marked sends committed read marks to clients.
+func (w *worker) marked(marks []storage.MarkChange) {
+	for i := range marks {
+		m := &marks[i]
+		st, err := w.p.cfg.Store.Room(m.Room)
+		if err != nil || st == nil {
+			continue
+		}
+		if all := w.markReaders[presence.User{NS: m.Room.NS, User: m.User}]; len(all) > 0 {
+			_, unread, err := w.p.cfg.Store.Unread(m.Room, m.User)
+			if err != nil {
+				w.p.log.Error("count unread messages", "room", m.Room.Room, "err", err)
+				continue
+			}
+			payload := toJSON(calls.ReadMark{Room: m.Room.Room, Seq: m.Mark.Read, Delivered: m.Mark.Delivered, Unread: unread})
+			for c := range all {
+				if !c.detached {
+					w.sendMe(c, topic.MeRead, payload, 0, nil)
+				}
+			}
+		}
+		if r := w.rooms[m.Room]; r != nil && r.values.receipts > 0 && calls.HasReceipts(st) {
+			w.receipt(r, m)
+		}
+	}
+}
+
+// receipt is the payload that says how far a member has read.
+type receipt struct {
+	User string `json:"user"`
+	calls.Display
+	Seq       uint64 `json:"seq"`
+	Delivered uint64 `json:"delivered"`
+}
+
+// maxLastReceipts limits the remembered receipts of a room. It is above the number of members, because former members
+// count too.
+const maxLastReceipts = 200
+
+// lastReceipt is when a member's receipt was last sent, and the newest mark since then.
+type lastReceipt struct {
+	at  int64 // coarse ms
+	due *storage.MarkChange
+}
+
+// receipt sends a room how far a member has read, at most once a second for each member. A mark that comes earlier
+// waits for flushReceipts.
+func (w *worker) receipt(r *room, m *storage.MarkChange) {
+	if r.values.lastReceipts == nil || len(r.values.lastReceipts) > maxLastReceipts {
+		r.values.lastReceipts = map[string]lastReceipt{}
+	}
+	last := r.values.lastReceipts[m.User]
+	if w.p.cfg.Clock.Now()-last.at < (receiptsEvery + clock.CoarseTick).Milliseconds() {
+		if last.due == nil {
+			w.receiptsDue = append(w.receiptsDue, dueReceipt{r, m.User})
+		}
+		last.due = m
+		r.values.lastReceipts[m.User] = last
+		return
+	}
+	r.values.lastReceipts[m.User] = lastReceipt{at: w.p.cfg.Clock.Now()}
+	st, err := w.p.cfg.Store.Room(r.key)
+	if err != nil || st == nil {
+		return
+	}
+	payload := toJSON(receipt{User: m.User, Display: w.p.displayOf(r.key.NS, m.User), Seq: m.Mark.Read, Delivered: m.Mark.Delivered})
+	for _, cur := range r.cursors {
+		c := cur.client
+		if cur.noAccess || cur.values&valueReceipts == 0 || c.Conn.Queued() >= w.p.queueRoom() {
+			continue // sent at most once: a client with a full socket misses it, and the next receipt replaces it
+		}
+		may, err := w.p.cfg.Calls.ReadsReceipts(c.Identity(), st)
+		if err != nil {
+			w.p.log.Error("read who gets receipts", "room", r.key.Room, "err", err)
+		}
+		if may {
+			w.sendValue(cur, topic.Receipts, valueReceipts, payload)
+		}
+	}
+}
+
+// dueReceipt names a receipt that waits for its second to pass.
+type dueReceipt struct {
+	room *room
+	user string
+}
+
+// flushReceipts sends the receipts that wait. It runs once a second.
+func (w *worker) flushReceipts() {
+	due := w.receiptsDue
+	w.receiptsDue = nil
+	for _, d := range due {
+		last, ok := d.room.values.lastReceipts[d.user]
+		if !ok || last.due == nil || w.rooms[d.room.key] != d.room {
+			continue
+		}
+		m := last.due
+		last.due = nil
+		d.room.values.lastReceipts[d.user] = last
+		w.receipt(d.room, m)
+	}
+}

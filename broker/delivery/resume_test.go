@@ -1,0 +1,39 @@
+package delivery
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// TestSubscribeDuringResume resumes a session and subscribes again at once, as most client libraries do. Messages are
+// published before the worker has found the session's position. The missed messages must still arrive first.
+func TestSubscribeDuringResume(t *testing.T) {
+	r := newRig(t)
+	sess := &storage.Session{Pos: r.store.Pos()}
+	sess.Filters = append(sess.Filters, command.Subscription{Filter: "chat/rooms/r/msg/#", QoS: 1})
+	const missed, total = 5, 10
+	for i := range missed {
+		r.say(t, fmt.Sprint(i))
+	}
+	gate := make(chan struct{})
+	for range catchUpReaders { // nothing is read from the store until the gate opens
+		r.pool.read(func() { <-gate })
+	}
+	reader, conn := r.connect(t, mqtttest.V311, "bob", sess)
+	r.begin(t, reader, "chat/rooms/r/msg/#", 1)
+	r.begin(t, reader, "chat/rooms/r/msg/text", 1)
+	for i := missed; i < total; i++ {
+		r.say(t, fmt.Sprint(i))
+	}
+	reader.AwaitWorker()
+	close(gate)
+	for i := range total {
+		if seq, _ := next(t, conn, mqtttest.V311); seq != uint64(i)+1 {
+			t.Fatalf("message %d has seq %d", i+1, seq)
+		}
+	}
+}

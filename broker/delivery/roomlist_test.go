@@ -1,0 +1,119 @@
+package delivery
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/mochi-mqtt/server/v2/packets"
+
+	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// countingCalls counts how often a room is read for me/rooms.
+type countingCalls struct {
+	Calls
+	rooms int
+}
+
+func (c *countingCalls) RoomChange(k storage.RoomKey) (*calls.RoomChange, error) {
+	c.rooms++
+	return c.Calls.RoomChange(k)
+}
+
+// TestRowsShareTheirRoom checks that a changed room is read once for all of its members, whatever their number.
+func TestRowsShareTheirRoom(t *testing.T) {
+	r := newRig(t)
+	counted := &countingCalls{Calls: r.pool.cfg.Calls}
+	r.pool.cfg.Calls = counted
+	var batch []row
+	for i := range rowsPerBatch {
+		user := fmt.Sprint("u", i)
+		if i%2 == 0 {
+			r.apply(t, &command.Join{Room: room0, By: command.Actor{User: user}})
+		}
+		c := &Subscriber{}
+		c.ID.Store(&auth.Identity{Namespace: "chat", User: user})
+		batch = append(batch, row{room: room0, client: c})
+	}
+	r.pool.fillRows(batch)
+	if counted.rooms != 1 {
+		t.Errorf("the room was read %d times for %d clients", counted.rooms, len(batch))
+	}
+	for i, x := range batch {
+		if member := i%2 == 0; x.Listed != member || strings.Contains(string(x.JSON), `"removed":true`) == member {
+			t.Fatalf("client %d: %v %s", i, x.Listed, x.JSON)
+		}
+	}
+}
+
+// TestChangeWhileTheListIsRead renames a room while the broker reads which rooms a new subscriber's list has. The
+// subscriber gets the new name.
+func TestChangeWhileTheListIsRead(t *testing.T) {
+	r := newRig(t)
+	r.apply(t, &command.FollowUp{ID: 1}) // the list of olga, the owner
+	release := make(chan struct{})
+	for range catchUpReaders {
+		r.pool.read(func() { <-release })
+	}
+	c, conn := r.connect(t, mqtttest.V311, "olga", nil)
+	r.subscribe(t, c, conn, "chat/me/rooms", 0)
+	name := "new"
+	r.apply(t, &command.RoomSet{Room: room0, By: command.Actor{User: "olga"}, Name: &name})
+	r.w.call(func() {}) // the worker knows of the change
+	close(release)
+	if got := nextRow(t, conn); !strings.Contains(got, `"name":"new"`) {
+		t.Error(got)
+	}
+}
+
+// TestRowsAfterAReset checks that clients get their whole list after the store was replaced, with the rooms that are gone.
+func TestRowsAfterAReset(t *testing.T) {
+	r := newRig(t)
+	r.apply(t, &command.FollowUp{ID: 1})
+	c, conn := r.connect(t, mqtttest.V311, "olga", nil)
+	r.subscribe(t, c, conn, "chat/me/rooms", 0)
+	until(t, "the list was read", func() (listed bool) {
+		r.w.call(func() { listed = len(c.listedRooms) == 1 })
+		return listed
+	})
+	gone := storage.RoomKey{NS: "chat", Room: "gone"}
+	r.w.call(func() {
+		r.w.list(c, gone) // as if the snapshot did not have the room
+		r.w.reset()
+	})
+	got := []string{nextRow(t, conn), nextRow(t, conn)}
+	slices.Sort(got)
+	if got[0] != `{"room":"gone","removed":true}` || !strings.HasPrefix(got[1], `{"room":"r","kind":"public",`) {
+		t.Error(got)
+	}
+	until(t, "the room is off the list", func() (off bool) {
+		r.w.call(func() { off = len(c.listedRooms) == 1 && len(r.w.lists.rooms) == 1 })
+		return off
+	})
+	c.Detach(0)
+	r.w.call(func() {
+		if l := &r.w.lists; len(l.rooms)+len(l.users)+len(l.due) > 0 {
+			t.Errorf("left after the end of the client: %+v", l)
+		}
+	})
+}
+
+// nextRow returns the payload of the next message on me/rooms.
+func nextRow(t testing.TB, conn interface{ Read([]byte) (int, error) }) string {
+	t.Helper()
+	for {
+		pk, err := mqtttest.ReadPacket(conn, mqtttest.V311)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if pk.FixedHeader.Type == packets.Publish && pk.TopicName == "chat/me/rooms" {
+			return string(pk.Payload)
+		}
+	}
+}

@@ -1,0 +1,211 @@
+package delivery
+
+import (
+	"github.com/madang-chat/madang/broker/presence"
+	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/storage"
+)
+
+// roomNews are changes of a room's presence, with the payloads of their events.
+type roomNews struct {
+	*presence.RoomNews
+	payloads [][]byte
+}
+
+// SendRoomPresence sends changes of the presence and occupancy of rooms to their readers. It reads the store.
+func (p *Pool) SendRoomPresence(news []presence.RoomNews) {
+	if len(news) == 0 {
+		return
+	}
+	all := make([]roomNews, len(news))
+	for i := range news {
+		n := &news[i]
+		all[i] = roomNews{n, make([][]byte, len(n.Events))}
+		for j, e := range n.Events {
+			all[i].payloads[j] = toJSON(p.rosterEvent(n.Key.NS, e))
+		}
+	}
+	for _, w := range p.workers {
+		w.post(func() {
+			for i := range all {
+				w.roomPresenceChanged(&all[i])
+			}
+		})
+	}
+}
+
+// setPresent updates whether the client of a cursor is present in its room.
+func (w *worker) setPresent(cur *cursor) {
+	present := false
+	if !cur.noAccess {
+		for _, s := range cur.filters {
+			present = present || s.Filter.ReadsContent() && !s.Filter.All // a reader of $all/ is not present in the rooms
+		}
+	}
+	if present == cur.present || cur.client.Online == nil {
+		return
+	}
+	if cur.present = present; present {
+		w.p.cfg.Presence.Enter(cur.client.Online, cur.room.key)
+	} else {
+		w.p.cfg.Presence.Leave(cur.client.Online, cur.room.key)
+	}
+}
+
+// watchRoom updates the number of cursors that take the room's presence or occupancy. was and is are the values that
+// one cursor took before and takes now.
+func (w *worker) watchRoom(r *room, was, is values) {
+	const both = valuePresence | valueOccupancy
+	v := &r.values
+	if was&both != 0 {
+		v.watchers--
+	}
+	if is&both != 0 {
+		v.watchers++
+	}
+	switch {
+	case v.watchers > 0 && v.online == nil:
+		v.online, v.roster = w.p.cfg.Presence.Watch(r.key), nil
+	case v.watchers == 0 && v.online != nil:
+		v.online = nil
+		w.p.cfg.Presence.Unwatch(r.key)
+	}
+}
+
+// roster returns the payload with the whole presence of a room.
+func (p *Pool) roster(ns string, r *presence.Room) []byte {
+	if r.Count {
+		return []byte(`{"mode":"count"}`)
+	}
+	return toJSON(struct {
+		Mode   string             `json:"mode"`
+		V      uint64             `json:"v"`
+		Online []calls.OnlineUser `json:"online"`
+	}{"full", r.V, p.OnlineUsers(ns, r.Online)})
+}
+
+func occupancy(r *presence.Room) []byte {
+	return toJSON(struct {
+		Users       uint64 `json:"users"`
+		Connections uint64 `json:"connections"`
+	}{r.Users, r.Connections})
+}
+
+// rosterEvent is the payload of a change of a roster. Devices is set only for "update", the name and avatar not for
+// "leave".
+type rosterEvent struct {
+	V     uint64 `json:"v"`
+	Event string `json:"event"`
+	User  string `json:"user"`
+	calls.Display
+	Devices int `json:"devices,omitempty"`
+}
+
+func (p *Pool) rosterEvent(ns string, e presence.Event) rosterEvent {
+	out := rosterEvent{V: e.V, Event: e.Event, User: e.User}
+	if e.Event != presence.EventLeave {
+		out.Display = p.displayOf(ns, e.User)
+	}
+	if e.Event == presence.EventUpdate {
+		out.Devices = e.Devices
+	}
+	return out
+}
+
+// roomPresenceChanged sends changes of a room's presence and occupancy to its readers.
+func (w *worker) roomPresenceChanged(n *roomNews) {
+	r := w.rooms[n.Key]
+	if r == nil || r.values.online == nil {
+		return
+	}
+	before := r.values.online.V
+	r.values.online, r.values.roster = n.Room, nil
+	var events [][]byte
+	for i, e := range n.Events {
+		if e.V > before { // older events are part of the roster that the readers have
+			events = append(events, n.payloads[i])
+		}
+	}
+	turned := n.ModeChanged && n.Room.V > before
+	for _, cur := range r.cursors {
+		if cur.noAccess || w.blocked(cur) {
+			continue
+		}
+		if n.Occupancy {
+			w.markPending(cur, valueOccupancy, false)
+		}
+		switch c := cur.client; {
+		case cur.values&valuePresence == 0 || len(events) == 0 && !turned:
+		case cur.pending&valuePresence != 0: // it will get the whole roster
+		case turned || cur.rosterTooLarge || c.Conn.Queued() >= w.p.queueRoom():
+			w.markPending(cur, valuePresence, false)
+		default:
+			for _, e := range events {
+				w.sendValue(cur, topic.Presence, valuePresence, e)
+			}
+		}
+	}
+}
+
+// sendRoomPresence sends a cursor the presence and occupancy that are pending for it.
+func (w *worker) sendRoomPresence(cur *cursor) {
+	v := &cur.room.values
+	online := v.online
+	if online == nil {
+		cur.pending &^= valuePresence | valueOccupancy
+		return
+	}
+	hidden := cur.pending&(valuePresence|valueOccupancy) != 0 && w.blocked(cur)
+	if hidden {
+		online = &presence.Room{}
+	}
+	switch {
+	case cur.pending&valuePresence == 0:
+	case hidden:
+		w.sendRoster(cur, w.p.roster(cur.room.key.NS, online))
+	default:
+		if v.roster == nil {
+			v.roster = w.p.roster(cur.room.key.NS, online)
+		}
+		w.sendRoster(cur, v.roster)
+	}
+	if cur.pending&valueOccupancy != 0 {
+		w.sendValue(cur, topic.Occupancy, valueOccupancy, occupancy(online))
+	}
+}
+
+// sendRoster sends a cursor the list of users who are online in its room. If the list is above the client's Maximum Packet
+// Size, the client gets once the mode that rooms with many users have.
+func (w *worker) sendRoster(cur *cursor, list []byte) {
+	retained, again := cur.retained&valuePresence, cur.rosterTooLarge
+	cur.rosterTooLarge = !w.sendValue(cur, topic.Presence, valuePresence, list)
+	if cur.rosterTooLarge && (!again || retained != 0) {
+		cur.retained |= retained
+		w.sendValue(cur, topic.Presence, valuePresence, w.p.roster("", &presence.Room{Count: true}))
+	}
+}
+
+// blocked reports whether the cursor is on the direct room of two users with a block between them. The reader then sees
+// nobody online there and gets no receipts.
+func (w *worker) blocked(cur *cursor) bool {
+	if !topic.IsDirect(cur.room.key.Room) {
+		return false
+	}
+	blocked, err := w.p.cfg.Calls.Apart(cur.client.Identity(), cur.room.key)
+	if err != nil {
+		w.p.log.Error("read blocks", "room", cur.room.key.Room, "err", err)
+	}
+	return blocked || err != nil
+}
+
+// blockChanged sends the readers of two users' direct room its presence again, after a block between them has changed.
+func (w *worker) blockChanged(ns, one, two string) {
+	r := w.rooms[storage.RoomKey{NS: ns, Room: topic.DirectRoom(one, two)}]
+	if r == nil {
+		return
+	}
+	for _, cur := range r.cursors {
+		w.markPending(cur, valuePresence|valueOccupancy, false)
+	}
+}

@@ -1,0 +1,74 @@
+package delivery
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/mochi-mqtt/server/v2/packets"
+
+	"github.com/madang-chat/madang/broker/frame"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// TestSettingsAfterAFullSocket changes settings while a client does not read. The client then gets all settings once, in
+// place of the changes. It gets them again after the store was replaced.
+func TestSettingsAfterAFullSocket(t *testing.T) {
+	r := newRig(t)
+	r.apply(t, &command.RaiseLevel{Level: 2})
+	change := func(value int) {
+		t.Helper()
+		r.apply(t, &command.PutSettings{
+			Key: storage.UserKey{NS: "chat", User: "olga"}, Set: []command.Attribute{{Name: "a", Value: fmt.Append(nil, value)}},
+		})
+	}
+	c, conn := r.connect(t, mqtttest.V311, "olga", nil)
+	r.subscribe(t, c, conn, "chat/me/settings", 0)
+	next := func(want string) {
+		t.Helper()
+		for {
+			pk, err := mqtttest.ReadPacket(conn, mqtttest.V311)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if pk.FixedHeader.Type == packets.Publish && pk.TopicName == "chat/me/settings" {
+				if got := string(pk.Payload); got != want {
+					t.Errorf("got %s, want %s", got, want)
+				}
+				return
+			}
+		}
+	}
+	change(1)
+	next(`{"ver":1,"changed":{"a":1}}`)
+	r.pool.SetLimits(Limits{ConnectionBytes: 1})
+	r.w.call(func() {
+		other := frame.Publish{Topic: "other", Payload: make([]byte, 64<<10)}
+		f := other.Encode(nil, c.Version)
+		for taken := true; taken; { // until the socket is full
+			for c.Conn.Queue(f.Bytes, true) {
+			}
+			taken = r.w.flush(c)
+		}
+	})
+	for value := 2; value <= 5; value++ {
+		change(value)
+	}
+	r.w.call(func() {
+		if !c.settings.due {
+			t.Error("the socket is not full")
+		}
+	})
+	next(`{"ver":5,"settings":{"a":5}}`)
+	change(6)
+	next(`{"ver":6,"changed":{"a":6}}`)
+	r.w.call(r.w.reset)
+	next(`{"ver":6,"settings":{"a":6}}`)
+	c.Detach(0)
+	r.w.call(func() {
+		if n := len(r.w.settingsReaders); n > 0 {
+			t.Errorf("%d readers are left after the end of the client", n)
+		}
+	})
+}

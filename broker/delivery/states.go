@@ -1,0 +1,209 @@
+package delivery
+
+import (
+	"slices"
+
+	"github.com/madang-chat/madang/broker/frame"
+	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/storage"
+)
+
+// Readers of a room get each change of its state keys. If the room has an interval, each key is sent at most once in
+// that time, and then only with its newest value. So a browser that follows five hundred riders gets no more than it
+// can show. Live values have an interval of their own. A reader with a full socket gets the newest value of each key
+// when the socket has room.
+
+// stateChanged sends the new value of a state key, or lets it wait for the room's interval.
+func (w *worker) stateChanged(n storage.StateName, by storage.StateWriter) {
+	r := w.rooms[n.Room]
+	if r == nil || r.values.stateReaders == 0 {
+		return
+	}
+	st, err := w.p.cfg.Store.Room(n.Room)
+	if err != nil || st == nil {
+		return
+	}
+	if st.StateMS > 0 {
+		w.notePaced(r)
+	}
+	if r.values.states.take(n.Key, by, w.p.cfg.Clock.Elapsed(), st.StateMS) {
+		w.sendStateChange(r, n.Key, by)
+	}
+}
+
+// sendStateChange sends the newest value of a state key, which by has set. A subscription with No Local does not get the
+// changes of its own device. It does get their values when it begins.
+func (w *worker) sendStateChange(r *room, key string, by storage.StateWriter) {
+	v := w.stateOf(r, key)
+	if v == nil {
+		return
+	}
+	var frames [2]frame.Frame // v3.1.1 and v5, without subscription ids
+	for _, cur := range r.cursors {
+		c := cur.client
+		if cur.noAccess || cur.values&valueState == 0 || !cur.takesState(key, false) {
+			continue
+		}
+		if scan := cur.scan; scan != nil && scan.reading {
+			if scan.newer == nil {
+				scan.newer = map[string]struct{}{}
+			}
+			scan.newer[key] = struct{}{}
+		}
+		own := by.Client != "" && by == storage.StateWriter{User: c.Session.User, Client: c.Session.Client}
+		if !cur.takesState(key, own) {
+			delete(cur.states, key) // an older value is no news for the device
+			continue
+		}
+		if c.Conn.Queued() >= w.p.queueRoom() {
+			w.markStatePending(cur, key)
+			continue
+		}
+		delete(cur.states, key) // it gets the newest value now
+		if cur.identified {
+			w.sendState(cur, v, false, own)
+			continue
+		}
+		f := &frames[kindOf(c.Version, 0)/2]
+		if f.Bytes == nil {
+			p := frame.Publish{Topic: topic.StateTopic(r.key.NS, r.key.Room, key), Payload: v.JSON, Text: true}
+			*f = p.Encode(nil, c.Version)
+		}
+		w.send(c, f, nil, 0)
+	}
+}
+
+func (w *worker) stateOf(r *room, key string) *storage.StateValue {
+	v, err := w.p.cfg.Store.State(r.key, key)
+	if err != nil {
+		w.p.log.Error("read state", "room", r.key.Room, "key", key, "err", err)
+		return nil
+	}
+	return v
+}
+
+// takesState reports whether the subscription takes a value of a state key. own says that its client has just set it.
+func (s *Subscription) takesState(k storage.RoomKey, key string, own bool) bool {
+	return !(own && s.NoLocal) && s.Filter.MatchState(k.NS, k.Room, key)
+}
+
+func (cur *cursor) takesState(key string, own bool) bool {
+	return slices.ContainsFunc(cur.filters, func(s *Subscription) bool { return s.takesState(cur.room.key, key, own) })
+}
+
+func (w *worker) sendState(cur *cursor, v *storage.StateValue, retained, own bool) {
+	k := cur.room.key
+	w.sendTo(cur, topic.StateTopic(k.NS, k.Room, v.Key), v.JSON, retained, func(s *Subscription) bool {
+		return s.takesState(k, v.Key, own)
+	})
+}
+
+// markStatePending notes that the client is to get a state key when its socket has room. Up to statesByName keys are
+// remembered by name. For more, all keys of the room are read and sent again.
+func (w *worker) markStatePending(cur *cursor, key string) {
+	if cur.states == nil {
+		cur.states = map[string]struct{}{}
+	}
+	if cur.states[key] = struct{}{}; len(cur.states) > statesByName {
+		cur.states = nil
+		w.sendStates(cur, nil)
+	}
+	w.queuePending(cur)
+}
+
+// Limits for sending the state of a room.
+const (
+	statesByName = 64
+	statesPage   = 64
+	statesBytes  = 256 << 10
+)
+
+// stateScan is how far a cursor has received the state of its room.
+type stateScan struct {
+	after    string
+	of       *Subscription // nil: all filters of the cursor
+	retained bool          // sent as retained, without deleted keys
+	reading  bool
+	newer    map[string]struct{} // keys sent during the read of a page, which may contain their old values
+	again    bool                // afterwards scan once more from the start, not as retained
+}
+
+// sendStates begins to send the state of a room. With s, the new subscription s gets it as retained. Without s, the
+// cursor gets all state that its filters cover.
+func (w *worker) sendStates(cur *cursor, s *Subscription) {
+	st, err := w.p.cfg.Store.Room(cur.room.key)
+	if cur.noAccess || cur.values&valueState == 0 || err != nil || st == nil || s != nil && st.States == 0 {
+		return
+	}
+	if cur.scan != nil { // the running scan continues, so that it ends; a second scan follows
+		cur.scan.again = true
+		return
+	}
+	cur.scan = &stateScan{of: s, retained: s != nil}
+	w.queuePending(cur)
+}
+
+// sendPendingStates sends a cursor the pending state of its room. It returns false when the client's socket is full.
+func (w *worker) sendPendingStates(cur *cursor) bool {
+	for key := range cur.states {
+		if !w.hasRoom(cur.client) {
+			return false
+		}
+		delete(cur.states, key)
+		if v := w.stateOf(cur.room, key); v != nil {
+			w.sendState(cur, v, false, false)
+		}
+	}
+	cur.states = nil
+	if scan := cur.scan; scan != nil && !scan.reading {
+		if !w.hasRoom(cur.client) {
+			return false
+		}
+		w.readStates(cur, scan)
+	}
+	return true
+}
+
+// readStates reads the next page of a room's state outside the worker, and sends it.
+func (w *worker) readStates(cur *cursor, scan *stateScan) {
+	scan.reading, scan.newer = true, nil
+	k, c, after := cur.room.key, cur.client, scan.after
+	w.p.read(func() {
+		var page []storage.StateValue
+		bytes, done := 0, true
+		err := w.p.cfg.Store.States(k, after, !scan.retained, func(v storage.StateValue) bool {
+			page = append(page, v)
+			bytes += len(v.JSON)
+			done = len(page) < statesPage && bytes < statesBytes
+			return done
+		})
+		if err != nil {
+			w.p.log.Error("read state", "room", k.Room, "err", err)
+		}
+		w.post(func() {
+			scan.reading = false
+			if c.detached || c.cursors[k] != cur || cur.scan != scan {
+				return
+			}
+			for i := range page {
+				v := &page[i]
+				scan.after = v.Key
+				takes := cur.takesState(v.Key, false)
+				if scan.of != nil {
+					takes = slices.Contains(cur.filters, scan.of) && scan.of.Filter.MatchState(k.NS, k.Room, v.Key)
+				}
+				if _, old := scan.newer[v.Key]; takes && !old && !cur.noAccess {
+					w.sendState(cur, v, scan.retained, false)
+				}
+			}
+			if done {
+				cur.scan = nil
+				if scan.again {
+					w.sendStates(cur, nil)
+				}
+				return
+			}
+			w.queuePending(cur)
+		})
+	})
+}

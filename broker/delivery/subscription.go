@@ -1,0 +1,200 @@
+package delivery
+
+import (
+	"slices"
+
+	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// Subscription is one subscription of a client. It does not change.
+type Subscription struct {
+	Filter            topic.Filter
+	QoS               byte
+	ID                uint32 // Subscription Identifier, 0 = none
+	NoLocal           bool
+	RetainAsPublished bool
+	pos               uint64 // position at which a stored one began
+}
+
+// The broker has logs of its own: inboxes and broadcasts. They are delivered like rooms. A client has a cursor on its
+// inbox, or on the broadcasts of its namespace, while one of its filters covers it. These logs have no members, room
+// values or live topics, so other nodes need not know their readers.
+
+// coversLog reports whether the subscription covers an inbox or a broadcast log.
+func (s *Subscription) coversLog(k storage.RoomKey) bool {
+	if s.Filter.All { // $all/ covers rooms only
+		return false
+	}
+	if k.IsBroadcast() {
+		return s.Filter.ReadsBroadcasts()
+	}
+	return s.takes(k, "")
+}
+
+// takes reports whether the subscription takes entries of that type.
+func (s *Subscription) takes(k storage.RoomKey, typ string) bool {
+	if user, inbox := k.InboxUser(); inbox {
+		return s.Filter.MatchUser(k.NS, user, topic.Inbox)
+	}
+	if k.IsBroadcast() {
+		return s.Filter.MatchBroadcast(k.NS, typ)
+	}
+	return s.Filter.MatchMsg(k.NS, k.Room, typ)
+}
+
+// entryTopic returns the topic on which entries of a log are delivered.
+func entryTopic(k storage.RoomKey, typ string) string {
+	if user, inbox := k.InboxUser(); inbox {
+		return topic.UserTopic(k.NS, user, topic.Inbox)
+	}
+	if k.IsBroadcast() {
+		return topic.BroadcastTopic(k.NS, typ)
+	}
+	return topic.MsgTopic(k.NS, k.Room, typ)
+}
+
+// ownLogs returns the inbox and the broadcast log that the client may read.
+func (c *Subscriber) ownLogs() []storage.RoomKey {
+	if c.Identity().Guest {
+		return nil
+	}
+	logs := []storage.RoomKey{command.BroadcastLog(c.Session.NS)}
+	if topic.ValidUser(c.Session.User) { // service keys have no inbox
+		logs = append(logs, command.InboxLog(c.Session.NS, c.Session.User))
+	}
+	return logs
+}
+
+// logsOf returns the logs that a subscription names: its room, unless it has a wildcard for it, and inbox and
+// broadcasts.
+func (c *Subscriber) logsOf(s *Subscription) []storage.RoomKey {
+	logs := slices.DeleteFunc(c.ownLogs(), func(k storage.RoomKey) bool { return !s.coversLog(k) })
+	if room, named := s.Filter.Room(); named {
+		logs = append(logs, storage.RoomKey{NS: c.Session.NS, Room: room})
+	}
+	return logs
+}
+
+// anyType is not a valid message type. Only a filter with a wildcard in place of the type matches it.
+const anyType = "\x01"
+
+// covering returns the subscriptions of c that cover the room.
+func (w *worker) covering(c *Subscriber, k storage.RoomKey) []*Subscription {
+	var out []*Subscription
+	joined, known := false, false
+	all := includesAll(c.subs) && mayReadAll(c.Identity())
+	for _, s := range c.subs {
+		if !k.IsRoom() {
+			if s.coversLog(k) {
+				out = append(out, s)
+			}
+			continue
+		}
+		if s.Filter.All && !all {
+			continue
+		}
+		if name, named := s.Filter.Room(); named {
+			if name == k.Room {
+				out = append(out, s)
+			}
+			continue
+		}
+		if s.Filter.AllRooms() {
+			out = append(out, s)
+		}
+		if !s.Filter.JoinedRooms() {
+			continue
+		}
+		if !known {
+			var err error
+			joined, err = w.p.cfg.Access.Joined(c.Identity(), k)
+			known = err == nil
+		}
+		if joined {
+			out = append(out, s)
+		}
+	}
+	return out
+}
+
+// addSub adds a subscription, or replaces the one with the same filter.
+func (w *worker) addSub(c *Subscriber, s *Subscription) (existed bool) {
+	for i, old := range c.subs {
+		if old.Filter.Raw == s.Filter.Raw {
+			subs := slices.Clone(c.subs)
+			subs[i] = s
+			c.setSubs(subs)
+			return true
+		}
+	}
+	c.setSubs(append(c.subs, s))
+	if s.Filter.JoinedRooms() {
+		w.joinedReaders.add(c.user(), c)
+	}
+	if s.Filter.MatchMe(topic.MeRead) {
+		w.markReaders.add(c.user(), c)
+	}
+	if s.Filter.MatchMe(topic.MeSettings) {
+		w.settingsReaders.add(c.user(), c)
+	}
+	if s.Filter.MatchMe(topic.MeRooms) {
+		w.followRooms(c)
+	}
+	w.indexAllRoomsReader(c)
+	w.followPresence(c, s)
+	return false
+}
+
+// unjoin removes the client from the worker's indexes that none of its filters needs any more.
+func (w *worker) unjoin(c *Subscriber) {
+	if !slices.ContainsFunc(c.subs, func(s *Subscription) bool { return s.Filter.JoinedRooms() }) {
+		w.joinedReaders.remove(c.user(), c)
+	}
+	if c.wants(topic.MeRead) == nil {
+		w.markReaders.remove(c.user(), c)
+	}
+	if c.wants(topic.MeSettings) == nil {
+		w.settingsReaders.remove(c.user(), c)
+	}
+	if c.wants(topic.MeRooms) == nil {
+		w.unfollowRooms(c)
+	}
+	w.indexAllRoomsReader(c)
+	w.unfollowPresence(c)
+}
+
+// setSubs replaces the subscriptions of the client.
+func (c *Subscriber) setSubs(subs []*Subscription) { c.subs, c.me = subs, nil }
+
+// meFilters has what the filters that cover a topic under me say together (MQTT 5, 3.3.4).
+type meFilters struct {
+	qos byte     // the highest
+	ids []uint32 // their subscription identifiers
+}
+
+// wants returns what the client's filters say about a topic under me, nil if none covers it.
+func (c *Subscriber) wants(name string) *meFilters {
+	all, known := c.me[name]
+	if known {
+		return all
+	}
+	for _, s := range c.subs {
+		if !s.Filter.MatchMe(name) {
+			continue
+		}
+		if all == nil {
+			all = new(meFilters)
+		}
+		all.qos = max(all.qos, s.QoS)
+		if s.ID != 0 {
+			all.ids = append(all.ids, s.ID)
+		}
+	}
+	if c.me == nil {
+		c.me = map[string]*meFilters{}
+	}
+	c.me[name] = all
+	return all
+}

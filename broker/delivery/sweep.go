@@ -1,0 +1,159 @@
+package delivery
+
+import (
+	"math"
+
+	"github.com/madang-chat/madang/broker/frame"
+	"github.com/madang-chat/madang/storage"
+)
+
+// sliceReaders is how many cursors of a room are swept before the next room. Their sends take about half a
+// millisecond.
+const sliceReaders = 64
+
+// slicesPerBatch is how many slices are swept before the batch of sends is submitted.
+const slicesPerBatch = 32
+
+// begin starts to sweep a room that has new entries. Entries that arrive during a sweep go out with the next one.
+func (w *worker) begin(r *room) {
+	if !r.sweeping && w.renew(r) {
+		w.sweeping = append(w.sweeping, r)
+	}
+}
+
+// renew sets the sweep of a room to its new entries. It returns false without new entries.
+func (w *worker) renew(r *room) bool {
+	head := w.head(r)
+	r.sweeping = head > r.swept
+	if r.sweeping {
+		r.first, r.swept, r.nextCursor = r.swept+1, head, 0
+		w.headMoved(r)
+	}
+	return r.sweeping
+}
+
+// sweep serves a slice of each room in turn, so that a room with thousands of readers does not delay small ones.
+func (w *worker) sweep() {
+	left := w.sweeping[:0]
+	for i, r := range w.sweeping {
+		if i%slicesPerBatch == slicesPerBatch-1 {
+			w.submit() // the first of them have waited long enough
+		}
+		w.slice(r)
+		if r.nextCursor < len(r.cursors) || len(r.cursors) > 0 && w.renew(r) {
+			left = append(left, r)
+		} else {
+			r.sweeping = false
+		}
+	}
+	w.submit()
+	clear(w.sweeping[len(left):])
+	w.sweeping = left
+}
+
+// slice delivers the new entries of a room to the next of its cursors.
+func (w *worker) slice(r *room) {
+	first, head := r.first, r.swept
+	w.entries, _ = w.p.cfg.Store.Recent(w.entries[:0], r.key, first, head, math.MaxInt, maxJSONBytes)
+	whole := uint64(len(w.entries)) == head-first+1
+	w.shared.reset()
+	for end := min(r.nextCursor+w.perSlice, len(r.cursors)); r.nextCursor < end; r.nextCursor++ {
+		cur := r.cursors[r.nextCursor]
+		if cur.noAccess {
+			// The worker may learn only after the head has moved that the client may read again.
+			if w.setAccess(cur, first); cur.noAccess {
+				cur.next = max(cur.next, head+1)
+				continue
+			}
+		}
+		if cur.behind {
+			continue // serve delivers to it, in its client's turn
+		}
+		if whole && cur.next == first && w.sendShared(cur) {
+			cur.next = head + 1
+			continue
+		}
+		if !w.advance(cur, w.entries, head, math.MaxInt) {
+			w.leaveBehind(cur)
+		}
+	}
+	clear(w.entries)
+}
+
+// leaveBehind puts a cursor that a sweep could not serve on its client's list.
+func (w *worker) leaveBehind(cur *cursor) {
+	w.fallBehind(cur)
+	if w.canTake(cur) {
+		cur.client.Wake() // it waits for a page, not for its socket
+	}
+}
+
+// advance delivers entries to the cursor, up to head and at most budget. It returns true when the cursor is live.
+func (w *worker) advance(cur *cursor, entries []*storage.Entry, head uint64, budget int) bool {
+	for n := 0; cur.next <= head; n++ {
+		if n == budget || len(entries) == 0 {
+			return false
+		}
+		i := cur.next - entries[0].Seq // if cur.next is below the first entry, i wraps and is too large
+		if i >= uint64(len(entries)) || !w.canTake(cur) {
+			return false
+		}
+		w.deliver(cur, entries[i])
+		cur.next++
+	}
+	if cur.leftOut > 0 {
+		w.declareLeftOut(cur)
+	}
+	return true
+}
+
+// deliver sends the entry if a filter of the cursor takes it.
+func (w *worker) deliver(cur *cursor, e *storage.Entry) {
+	c := cur.client
+	qos := cur.qos
+	var ids []uint32
+	if !cur.plain {
+		var ok bool
+		if qos, ids, ok = cur.match(e); !ok {
+			return
+		}
+	}
+	if e.Expiry > 0 && cur.behind && e.Expiry <= w.p.cfg.Store.Now() {
+		cur.expired++
+		return
+	}
+	if e.Collapse != "" && cur.behind {
+		gone, err := w.p.cfg.Store.Collapsed(cur.room.key, e)
+		if err != nil {
+			w.p.log.Error("read a collapse key", "room", cur.room.key.Room, "seq", e.Seq, "err", err)
+		}
+		if gone {
+			cur.collapsed++
+			return
+		}
+	}
+	dup := qos > 0 && e.Seq < cur.dupUntil && (e.Pos <= c.sentPos || e.TS <= c.sentUntil)
+	if len(ids) == 0 && !dup && (e.Expiry == 0 || c.Version != frame.V5) {
+		w.sendEntry(cur, w.frame(cur.room.key, e, c.Version, qos), e, false, nil)
+		return
+	}
+	f := w.encode(nil, cur.room.key, e, c.Version, qos, dup, ids)
+	w.sendEntry(cur, &f, e, dup, ids)
+}
+
+// match returns the highest QoS and all subscription ids of the filters that take an entry.
+func (cur *cursor) match(e *storage.Entry) (qos byte, ids []uint32, ok bool) {
+	k, c := cur.room.key, cur.client
+	own := e.User == c.Session.User && e.Device == c.Session.Client && e.Device != ""
+	for _, s := range cur.filters {
+		if s.NoLocal && own || !s.takes(k, e.Type) {
+			continue
+		}
+		ok = true
+		qos = max(qos, s.QoS)
+		if s.ID != 0 {
+			ids = append(ids, s.ID)
+		}
+	}
+	return qos, ids, ok
+}

@@ -1,0 +1,109 @@
+package delivery
+
+import (
+	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/storage"
+)
+
+// SendTally sends the readers of each room its new cheers, by name, and the reactions that have changed. Call it once a
+// second.
+func (p *Pool) SendTally(cheers map[storage.RoomKey]map[string]uint64) {
+	for _, w := range p.workers {
+		w.post(func() {
+			for k, names := range cheers {
+				w.cheered(k, names)
+			}
+			w.sendTallies()
+		})
+	}
+}
+
+func (w *worker) cheered(k storage.RoomKey, cheer map[string]uint64) {
+	if r := w.rooms[k]; r != nil && r.values.tallies > 0 {
+		r.values.cheer = cheer
+		w.toTally(r)
+	}
+}
+
+// reacted records that the reactions to a message of a large room have changed.
+func (w *worker) reacted(n storage.Reacted) {
+	r := w.rooms[n.Room]
+	if r == nil || r.values.tallies == 0 {
+		return
+	}
+	if r.values.reacted == nil {
+		r.values.reacted = map[uint64]struct{}{}
+	}
+	r.values.reacted[n.Seq] = struct{}{}
+	w.toTally(r)
+}
+
+func (w *worker) toTally(r *room) {
+	if !r.values.tallied {
+		r.values.tallied = true
+		w.tallies = append(w.tallies, r)
+	}
+}
+
+// tallyMessages limits the messages whose reactions one tally reports. The rest follow in the next.
+const tallyMessages = 64
+
+// sendTallies sends the readers of each room the new cheers and the reaction totals of messages whose reactions
+// changed.
+func (w *worker) sendTallies() {
+	rooms := w.tallies
+	w.tallies = nil
+	for _, r := range rooms {
+		r.values.tallied = false
+		if w.rooms[r.key] != r {
+			continue
+		}
+		out := map[string]any{}
+		if r.values.cheer != nil {
+			out["cheer"] = r.values.cheer
+			r.values.cheer = nil
+		}
+		var seqs []uint64
+		for seq := range r.values.reacted {
+			if len(seqs) == tallyMessages {
+				w.toTally(r)
+				break
+			}
+			seqs = append(seqs, seq)
+			delete(r.values.reacted, seq)
+		}
+		if len(seqs) == 0 {
+			w.sendTally(r, toJSON(out))
+			continue
+		}
+		w.p.read(func() { // it may read from the disk
+			counts := map[uint64]map[string]uint64{}
+			for _, seq := range seqs {
+				f, err := w.p.cfg.Store.Fold(r.key, seq)
+				if err != nil {
+					w.p.log.Error("read reactions", "room", r.key.Room, "seq", seq, "err", err)
+					continue
+				}
+				counts[seq] = map[string]uint64{}
+				for _, x := range f.Reactions {
+					counts[seq][x.Emoji] = x.N
+				}
+			}
+			out["reactions"] = counts
+			w.post(func() {
+				if w.rooms[r.key] == r {
+					w.sendTally(r, toJSON(out))
+				}
+			})
+		})
+	}
+}
+
+// sendTally sends a tally to the readers that subscribed to it, at most once. A client with a full socket misses it.
+func (w *worker) sendTally(r *room, payload []byte) {
+	for _, cur := range r.cursors {
+		if c := cur.client; !cur.noAccess && cur.values&valueTally != 0 && c.Conn.Queued() < w.p.queueRoom() {
+			w.sendValue(cur, topic.Tally, valueTally, payload)
+		}
+	}
+}

@@ -1,0 +1,378 @@
+package delivery
+
+import (
+	"slices"
+
+	"github.com/madang-chat/madang/broker/frame"
+	"github.com/madang-chat/madang/broker/presence"
+	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/storage"
+)
+
+// The presence of a user is sent only to clients that may see it. A filter that names a user is checked by itself, and
+// gets nothing while its client may not see that user. A filter with a wildcard covers the client's own user and the
+// mutual contacts. The store is read outside the worker: when the filter begins, and when a relation or a shared room
+// of the two users changes.
+
+// followed has the users whose presence a client follows. The worker owns it.
+type followed struct {
+	named      map[string]followedUser // users that its filters name
+	contacts   bool                    // a filter covers the mutual contacts
+	all        bool                    // a filter covers all users ($all/)
+	pending    map[string]bool         // users whose presence is to be sent when the socket has room; true = retained
+	allPending bool                    // send the presence of all followed users, because pending had too many
+}
+
+// followedUser is the state of one named user.
+type followedUser struct {
+	may  bool
+	sent int // online devices in the last message, -1 = none sent
+}
+
+// some reports whether the client follows any user.
+func (l *followed) some() bool { return l.contacts || l.all || l.named != nil }
+
+// maxUsersPending limits the users in followed.pending.
+const maxUsersPending = 64
+
+func (c *Subscriber) userOf(user string) presence.User {
+	return presence.User{NS: c.Session.NS, User: user}
+}
+
+func (c *Subscriber) user() presence.User { return c.userOf(c.Session.User) }
+
+// followPresence adds a filter to the indexes if it covers the presence of users.
+func (w *worker) followPresence(c *Subscriber, s *Subscription) {
+	user, reads := s.Filter.ReadsPresence()
+	if !reads {
+		return
+	}
+	if !c.followed.some() {
+		w.p.presenceWatchers.Add(1)
+	}
+	if user == "" && s.Filter.All {
+		c.followed.all = true
+		w.presenceWatchersAll.add(c.Session.NS, c)
+		return
+	}
+	if user == "" {
+		c.followed.contacts = true
+		w.presenceWatchersContacts.add(c.user(), c)
+		return
+	}
+	if c.followed.named == nil {
+		c.followed.named = map[string]followedUser{}
+		w.presenceWatchersNamed.add(c.user(), c)
+	}
+	if _, again := c.followed.named[user]; !again {
+		c.followed.named[user] = followedUser{sent: -1}
+	}
+	w.presenceWatchers.add(c.userOf(user), c)
+}
+
+// unfollowPresence removes users from the indexes that no filter covers any more.
+func (w *worker) unfollowPresence(c *Subscriber) {
+	if !c.followed.some() {
+		return
+	}
+	contacts, all, named := false, false, map[string]bool{}
+	for _, s := range c.subs {
+		if user, reads := s.Filter.ReadsPresence(); reads {
+			all = all || user == "" && s.Filter.All
+			contacts = contacts || user == "" && !s.Filter.All
+			named[user] = true
+		}
+	}
+	if c.followed.all && !all {
+		w.presenceWatchersAll.remove(c.Session.NS, c)
+	}
+	c.followed.all = all
+	if c.followed.contacts && !contacts {
+		w.presenceWatchersContacts.remove(c.user(), c)
+	}
+	c.followed.contacts = contacts
+	for user := range c.followed.named {
+		if !named[user] {
+			delete(c.followed.named, user)
+			w.presenceWatchers.remove(c.userOf(user), c)
+		}
+	}
+	if len(c.followed.named) == 0 {
+		c.followed.named = nil
+		w.presenceWatchersNamed.remove(c.user(), c)
+	}
+	if !c.followed.some() {
+		c.followed = followed{}
+		w.p.presenceWatchers.Add(-1)
+	}
+}
+
+// sendUsers sends the current presence of the users that a new or resumed subscription covers.
+func (w *worker) sendUsers(c *Subscriber, s *Subscription) {
+	user, reads := s.Filter.ReadsPresence()
+	switch {
+	case !reads, user == "" && s.Filter.All: // $all/ gets changes only
+	case user == "":
+		w.sendContacts(c)
+	default:
+		w.checkMaySee(c, user, true)
+	}
+}
+
+// sendContacts sends a client the presence of its mutual contacts. Users in perhaps that are not among them are sent as
+// offline.
+func (w *worker) sendContacts(c *Subscriber, perhaps ...string) {
+	w.p.read(func() {
+		known, err := w.p.cfg.Calls.Knows(c.Session.NS, c.Session.User)
+		if err != nil {
+			w.p.log.Error("read whom a user knows", "user", c.Session.User, "err", err)
+		}
+		w.post(func() {
+			if c.detached || !c.followed.contacts {
+				return
+			}
+			for _, user := range known {
+				w.markUserPending(c, user, true)
+			}
+			for _, user := range perhaps {
+				if _, named := c.followed.named[user]; !named && !slices.Contains(known, user) {
+					w.hideUser(c, user)
+				}
+			}
+		})
+	})
+}
+
+// checkMaySee checks whether a client may see a user that its filter names. A client that may see the user only now
+// gets the presence. With give, a client that already could gets it too.
+func (w *worker) checkMaySee(c *Subscriber, user string, give bool) {
+	id := c.Identity()
+	w.p.read(func() {
+		may, err := w.p.cfg.Calls.SeesUser(id, user)
+		if err != nil {
+			w.p.log.Error("read who may see a user", "user", user, "err", err)
+		}
+		w.post(func() {
+			l, follows := c.followed.named[user]
+			if c.detached || !follows {
+				return
+			}
+			was, online := l.may, l.sent > 0
+			if l.may = may; !may {
+				l.sent = -1
+			}
+			c.followed.named[user] = l
+			switch {
+			case may && (give || !was):
+				w.markUserPending(c, user, true)
+			case !may && online:
+				w.hideUser(c, user)
+			}
+		})
+	})
+}
+
+// hideUser sends a client that a user is offline, because it may not see that user any more and gets no further
+// changes.
+func (w *worker) hideUser(c *Subscriber, user string) {
+	delete(c.followed.pending, user)
+	w.sendUser(c, user, -1, toJSON(calls.NewUserPresence(0, 0)), false)
+}
+
+// recheckWatchers checks again all clients that follow a user of a namespace by name. "" means all namespaces.
+func (w *worker) recheckWatchers(ns string) {
+	for user, clients := range w.presenceWatchers {
+		if ns != "" && user.NS != ns {
+			continue
+		}
+		for c := range clients {
+			w.checkMaySee(c, user.User, false)
+		}
+	}
+}
+
+// relationChanged checks again whether two users may see each other.
+func (w *worker) relationChanged(ns, one, two string) {
+	w.blockChanged(ns, one, two)
+	for _, pair := range [...][2]string{{one, two}, {two, one}} {
+		for c := range w.presenceWatchers[presence.User{NS: ns, User: pair[0]}] {
+			if c.Session.User == pair[1] {
+				w.checkMaySee(c, pair[0], false)
+			}
+		}
+		for c := range w.presenceWatchersContacts[presence.User{NS: ns, User: pair[0]}] {
+			w.sendContacts(c, pair[1])
+		}
+	}
+}
+
+// RelationChanged updates presence after two users became contacts, stopped being contacts, or one blocked the other.
+func (p *Pool) RelationChanged(ns, one, two string) {
+	for _, w := range p.workers {
+		w.post(func() { w.relationChanged(ns, one, two) })
+	}
+}
+
+// sharedRoomsChanged checks followers again after joins and leaves. These are clients that follow such a user, and
+// clients of such a user that follow others.
+func (w *worker) sharedRoomsChanged(changes []storage.MemberChange) {
+	if w.p.presenceWatchers.Load() == 0 {
+		return
+	}
+	for _, m := range changes {
+		for c := range w.presenceWatchers[presence.User{NS: m.Room.NS, User: m.User}] {
+			w.checkMaySee(c, m.User, false)
+		}
+		for c := range w.presenceWatchersNamed[presence.User{NS: m.Room.NS, User: m.User}] {
+			for user := range c.followed.named {
+				w.checkMaySee(c, user, false)
+			}
+		}
+	}
+}
+
+// userChange is a change of a user's presence and who gets it.
+type userChange struct {
+	key     presence.User
+	devices int
+	payload []byte
+	renamed bool     // the name, avatar or level changed, maybe nothing else
+	known   []string // users whose wildcard filter covers this user
+}
+
+// SendUserPresence sends changes of users' presence to the clients that follow them. It reads the store.
+func (p *Pool) SendUserPresence(news []presence.UserNews) {
+	if len(news) == 0 || p.presenceWatchers.Load() == 0 {
+		return
+	}
+	changes := make([]userChange, len(news))
+	for i, n := range news {
+		known, err := p.cfg.Calls.Knows(n.NS, n.User.User)
+		if err != nil {
+			p.log.Error("read whom a user knows", "user", n.User.User, "err", err)
+		}
+		changes[i] = userChange{n.User, n.Devices, p.userPayload(n.User, n.Devices, n.Active), n.Renamed, known}
+	}
+	for _, w := range p.workers {
+		w.post(func() {
+			for i := range changes {
+				w.userChanged(&changes[i])
+			}
+		})
+	}
+}
+
+// userPayload returns the payload of a user's presence.
+func (p *Pool) userPayload(k presence.User, devices int, active int64) []byte {
+	return toJSON(p.userPresence(k, devices, active))
+}
+
+// UserPresence returns the current presence of a user.
+func (p *Pool) UserPresence(k presence.User) calls.UserPresence {
+	devices, active := p.cfg.Presence.UserNow(k)
+	return p.userPresence(k, devices, active)
+}
+
+func (p *Pool) userPresence(k presence.User, devices int, active int64) calls.UserPresence {
+	logged, err := p.cfg.Store.LastActive(k.NS, k.User)
+	if err != nil {
+		p.log.Error("read a user's last activity", "user", k.User, "err", err)
+	}
+	out := calls.NewUserPresence(devices, max(active, logged))
+	out.Display = p.displayOf(k.NS, k.User)
+	return out
+}
+
+func (w *worker) userChanged(n *userChange) {
+	all := map[*Subscriber]struct{}{}
+	for c := range w.presenceWatchers[n.key] {
+		if l := c.followed.named[n.key.User]; l.may && (n.renamed || l.sent != n.devices) { // otherwise the client already has this state
+			all[c] = struct{}{}
+		}
+	}
+	for _, user := range n.known {
+		for c := range w.presenceWatchersContacts[presence.User{NS: n.key.NS, User: user}] {
+			all[c] = struct{}{}
+		}
+	}
+	for c := range w.presenceWatchersAll[n.key.NS] {
+		if mayReadAll(c.Identity()) {
+			all[c] = struct{}{}
+		}
+	}
+	for c := range all {
+		switch _, pending := c.followed.pending[n.key.User]; {
+		case c.detached || pending || c.followed.allPending: // it gets the newest state later
+		case c.Conn.Queued() >= w.p.queueRoom():
+			w.markUserPending(c, n.key.User, false)
+		default:
+			w.sendUser(c, n.key.User, n.devices, n.payload, false)
+		}
+	}
+}
+
+// sendUser sends the presence of a user.
+func (w *worker) sendUser(c *Subscriber, user string, devices int, payload []byte, retain bool) {
+	if l, named := c.followed.named[user]; named {
+		l.sent = devices
+		c.followed.named[user] = l
+	}
+	p := frame.Publish{Topic: topic.UserTopic(c.Session.NS, user, topic.Presence), Payload: payload, Retain: retain, Text: true}
+	w.sendMatched(c, c.subs, &p, func(s *Subscription) bool { return s.Filter.MatchUser(c.Session.NS, user, topic.Presence) })
+}
+
+// markUserPending records that a client is to get the presence of a user.
+func (w *worker) markUserPending(c *Subscriber, user string, retain bool) {
+	l := &c.followed
+	if l.pending == nil {
+		l.pending = map[string]bool{}
+	}
+	if l.pending[user] = retain || l.pending[user]; len(l.pending) > maxUsersPending && c.Conn.Queued() >= w.p.queueRoom() {
+		l.pending, l.allPending = nil, true
+	}
+	c.Wake()
+}
+
+// sendPendingUsers sends a client the pending presence of users, as long as its socket has room. After valuesTurn of
+// them other clients get their turn.
+func (w *worker) sendPendingUsers(c *Subscriber) {
+	l := &c.followed
+	if l.allPending && w.hasRoom(c) {
+		l.allPending = false
+		for user, at := range l.named {
+			if at.may {
+				w.markUserPending(c, user, false)
+			}
+		}
+		if l.contacts {
+			w.sendContacts(c)
+		}
+	}
+	turn := 0
+	for _, user := range sortedKeys(l.pending) {
+		if turn++; turn > valuesTurn {
+			c.Wake()
+			return
+		}
+		if !w.hasRoom(c) {
+			return
+		}
+		retain := l.pending[user]
+		delete(l.pending, user)
+		n, active := w.p.cfg.Presence.UserNow(c.userOf(user))
+		w.sendUser(c, user, n, w.p.userPayload(c.userOf(user), n, active), retain)
+	}
+	if len(l.pending) == 0 {
+		l.pending = nil
+	}
+}
+
+func sortedKeys(m map[string]bool) []string {
+	out := make([]string, 0, len(m))
+	for k := range m {
+		out = append(out, k)
+	}
+	slices.Sort(out)
+	return out
+}

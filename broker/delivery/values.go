@@ -1,0 +1,360 @@
+package delivery
+
+import (
+	"encoding/json"
+	"slices"
+	"time"
+
+	"github.com/madang-chat/madang/broker/frame"
+	"github.com/madang-chat/madang/broker/presence"
+	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/storage"
+)
+
+// Every node makes the values meta and head of a room from the replicated state, for its own clients. meta is sent with
+// each change, head at most once a second. A new subscription gets both as retained messages. For a client with a full
+// socket only a flag is kept: it gets the newest value when there is room.
+
+// values is a set of kinds of values.
+type values uint8
+
+const (
+	valueMeta values = 1 << iota
+	valueHead
+	valueReceipts // only for members; sent as they come, never pending
+	valueState    // each key is pending by itself (states.go)
+	valueTally    // counts, sent as they come (tally.go)
+	valuePresence // users in the room (roompresence.go)
+	valueOccupancy
+
+	valuesPending = valueMeta | valueHead | valuePresence | valueOccupancy // may wait until the socket has room
+)
+
+const (
+	headEvery  = time.Second // shortest time between two heads of a room
+	valuesTurn = 64          // values sent to one client before the next client gets its turn
+)
+
+// roomValues is a worker's state of the values of a room. A subscriber takes a value while one of its filters covers it.
+type roomValues struct {
+	meta []byte // nil: not made yet
+
+	head        []byte // nil: not made yet
+	headOf      headOf
+	headReaders int   // cursors that take head
+	headSent    int64 // coarse ms when head was last sent
+	headDue     bool  // head is to be sent again
+	headLoading bool  // the newest message is being read
+	headWaiting []*cursor
+	rewrites    uint64 // how often existing entries have changed, which head may contain
+
+	stateReaders int // cursors that take state
+	states       pace[storage.StateWriter]
+	lives        pace[heldLive]
+	paced        bool // the room is in worker.paced
+
+	tallies int                 // cursors that take tally
+	reacted map[uint64]struct{} // messages with new reactions to send
+	cheer   map[string]uint64   // cheers that are still to be sent
+	tallied bool                // the room is in worker.tallies
+
+	receipts     int                    // cursors that take receipts
+	lastReceipts map[string]lastReceipt // by member
+
+	watchers int            // cursors that take presence or occupancy
+	online   *presence.Room // as the readers know it; nil = no watchers
+	roster   []byte         // payload of online; nil: not made yet
+}
+
+// headOf identifies the state from which a head was made. The room may since have been trimmed, or deleted and created
+// again.
+type headOf struct {
+	made       int64
+	first, seq uint64
+}
+
+// valuesOf returns the values of a room that a filter covers.
+func valuesOf(s *Subscription, k storage.RoomKey) (v values) {
+	if !k.IsRoom() {
+		return 0
+	}
+	if s.Filter.MatchRoom(k.NS, k.Room, topic.Meta) {
+		v |= valueMeta
+	}
+	if s.Filter.MatchRoom(k.NS, k.Room, topic.Head) {
+		v |= valueHead
+	}
+	if s.Filter.MatchRoom(k.NS, k.Room, topic.Receipts) {
+		v |= valueReceipts
+	}
+	if s.Filter.ReadsState() {
+		v |= valueState
+	}
+	if s.Filter.MatchRoom(k.NS, k.Room, topic.Tally) {
+		v |= valueTally
+	}
+	if s.Filter.MatchRoom(k.NS, k.Room, topic.Presence) {
+		v |= valuePresence
+	}
+	if s.Filter.MatchRoom(k.NS, k.Room, topic.Occupancy) {
+		v |= valueOccupancy
+	}
+	return v
+}
+
+// setValues sets which values the cursor takes.
+func (w *worker) setValues(cur *cursor, v values) {
+	r := cur.room
+	for _, c := range [...]struct {
+		of values
+		n  *int
+	}{
+		{valueHead, &r.values.headReaders},
+		{valueReceipts, &r.values.receipts},
+		{valueState, &r.values.stateReaders},
+		{valueTally, &r.values.tallies},
+	} {
+		if cur.values&c.of != 0 {
+			*c.n--
+		}
+		if v&c.of != 0 {
+			*c.n++
+		}
+	}
+	w.watchRoom(r, cur.values, v)
+	cur.values = v
+	if v&valueMeta != 0 && r.values.meta == nil {
+		r.values.meta = w.metaOf(r)
+	}
+}
+
+func (w *worker) metaOf(r *room) []byte {
+	st, err := w.p.cfg.Store.Room(r.key)
+	if err != nil || st == nil {
+		return nil
+	}
+	return w.p.cfg.Calls.Meta(st)
+}
+
+// markPending marks values as pending for the client. With retained they are for a new subscription and go out as
+// retained.
+func (w *worker) markPending(cur *cursor, v values, retained bool) {
+	v &= cur.values & valuesPending
+	if v == 0 || cur.noAccess {
+		return
+	}
+	cur.pending |= v
+	if retained {
+		cur.retained |= v
+	}
+	w.queuePending(cur)
+}
+
+// queuePending puts the cursor on its client's list of cursors with pending values.
+func (w *worker) queuePending(cur *cursor) {
+	if !cur.listed {
+		cur.listed = true
+		cur.client.withPending = append(cur.client.withPending, cur)
+		cur.client.Wake()
+	}
+}
+
+// sendPending sends a client its pending values, until its socket is full or the next client must get its turn.
+func (w *worker) sendPending(c *Subscriber) {
+	for n := 0; len(c.withPending) > 0 && w.hasRoom(c); n++ {
+		if n == valuesTurn {
+			c.Wake()
+			return
+		}
+		cur := c.withPending[0]
+		if c.withPending = c.withPending[1:]; len(c.withPending) == 0 {
+			c.withPending = nil
+		}
+		cur.listed = false
+		if c.cursors[cur.room.key] == cur && !cur.noAccess {
+			w.sendPendingValues(cur)
+			if !w.sendPendingStates(cur) {
+				w.queuePending(cur)
+				return
+			}
+		}
+	}
+}
+
+func (w *worker) sendPendingValues(cur *cursor) {
+	r := cur.room
+	if cur.pending&valueMeta != 0 {
+		if meta := w.metaOf(r); meta != nil {
+			w.sendValue(cur, topic.Meta, valueMeta, meta)
+		}
+		cur.pending &^= valueMeta
+	}
+	w.sendRoomPresence(cur)
+	switch {
+	case cur.pending&valueHead == 0:
+	case w.loadHead(r):
+		w.sendValue(cur, topic.Head, valueHead, r.values.head)
+	case r.values.headLoading: // it is sent once it has been read
+		r.values.headWaiting = append(r.values.headWaiting, cur)
+	default: // the room has no entries
+		cur.pending, cur.retained = 0, 0
+	}
+}
+
+// sendValue sends one of the room's own values, as retained if it is pending as such. It returns false if the value is
+// above the client's Maximum Packet Size.
+func (w *worker) sendValue(cur *cursor, name string, v values, payload []byte) (fits bool) {
+	retained := cur.retained&v != 0
+	cur.pending &^= v
+	cur.retained &^= v
+	k := cur.room.key
+	return w.sendTo(cur, topic.RoomTopic(k.NS, k.Room, name), payload, retained, func(s *Subscription) bool {
+		return s.Filter.MatchRoom(k.NS, k.Room, name)
+	})
+}
+
+// sendTo sends a payload that is not an entry to the client of a cursor, with the ids of the matching subscriptions. It
+// returns false if the packet is above the client's Maximum Packet Size.
+func (w *worker) sendTo(cur *cursor, name string, payload []byte, retain bool, match func(*Subscription) bool) (fits bool) {
+	c := cur.client
+	p := frame.Publish{Topic: name, Payload: payload, Retain: retain, Text: true}
+	for _, s := range cur.filters {
+		if s.ID != 0 && c.Version == frame.V5 && match(s) {
+			p.IDs = append(p.IDs, s.ID)
+		}
+	}
+	f := p.Encode(nil, c.Version)
+	w.send(c, &f, nil, 0)
+	return c.fits(&f)
+}
+
+// loadHead reports whether the room's head is ready. If not, it starts to read the newest message and to make the head.
+// A room without entries has no head.
+func (w *worker) loadHead(r *room) bool {
+	v := &r.values
+	st, err := w.p.cfg.Store.Room(r.key)
+	if err != nil || st == nil || st.Head.Seq == 0 || v.headLoading {
+		return false
+	}
+	of := headOf{st.Made, st.Head.First, st.Head.Seq}
+	if v.head != nil && v.headOf == of {
+		return true
+	}
+	v.headLoading = true
+	rewrites := v.rewrites
+	w.p.read(func() {
+		last, edit, err := w.p.cfg.Store.LastMessage(r.key)
+		if err != nil {
+			w.p.log.Error("read the newest message", "room", r.key.Room, "err", err)
+		}
+		// If the room was deleted and created again meanwhile, its head must not contain a message of the old room.
+		now, gone := w.p.cfg.Store.Room(r.key)
+		same := gone == nil && now != nil && now.Made == of.made
+		if last != nil && (!same || last.Seq < now.Head.First) {
+			last, edit = nil, nil
+		}
+		w.post(func() {
+			v.headLoading = false
+			v.head, v.headOf = w.p.cfg.Calls.Head(st.Head, last, edit), of
+			if last != nil && last.Expiry != 0 || err != nil || rewrites != v.rewrites { // make it again next time
+				v.headOf.seq = 0
+			}
+			moved := w.head(r) != of.seq || rewrites != v.rewrites // a newer head is needed: waiting cursors queue for it again
+			waiting := v.headWaiting
+			v.headWaiting = nil
+			for _, cur := range waiting {
+				switch {
+				case cur.client.detached || cur.pending&valueHead == 0 || cur.noAccess || cur.client.cursors[r.key] != cur:
+				case moved:
+					w.queuePending(cur)
+				default:
+					w.sendValue(cur, topic.Head, valueHead, v.head)
+				}
+			}
+		})
+	})
+	return false
+}
+
+// headMoved sends head to the cursors that take it, at once or when a second has passed since the last time.
+func (w *worker) headMoved(r *room) {
+	v := &r.values
+	if v.headReaders == 0 || v.headDue {
+		return
+	}
+	if w.p.cfg.Clock.Now()-v.headSent < (headEvery + clock.CoarseTick).Milliseconds() {
+		v.headDue = true
+		w.headsDue = append(w.headsDue, r)
+		return
+	}
+	w.markHeadPending(r)
+}
+
+func (w *worker) markHeadPending(r *room) {
+	r.values.headSent = w.p.cfg.Clock.Now()
+	for _, cur := range r.cursors {
+		w.markPending(cur, valueHead, false)
+	}
+}
+
+// rewritten sends head again after existing messages of the room have changed, since the newest may be among them.
+func (w *worker) rewritten(k storage.RoomKey) {
+	if r := w.rooms[k]; r != nil {
+		r.values.rewrites++
+		r.values.headOf.seq = 0
+		w.headMoved(r)
+	}
+}
+
+// flushHeads sends the heads whose second has passed. It runs once a second.
+func (w *worker) flushHeads() {
+	due := w.headsDue
+	w.headsDue = nil
+	for _, r := range due {
+		if r.values.headDue = false; w.rooms[r.key] == r {
+			w.headMoved(r)
+		}
+	}
+}
+
+// settingsChanged sends meta to the cursors that take it, if it has changed.
+func (w *worker) settingsChanged(k storage.RoomKey) {
+	r := w.rooms[k]
+	if r == nil {
+		return
+	}
+	meta := w.metaOf(r)
+	if string(meta) == string(r.values.meta) {
+		return
+	}
+	if r.values.meta = meta; meta == nil { // the room was deleted
+		return
+	}
+	for _, cur := range r.cursors {
+		w.markPending(cur, valueMeta, false)
+	}
+}
+
+// sendRoomValues sends a new or resumed subscription the values of its rooms.
+func (w *worker) sendRoomValues(c *Subscriber, s *Subscription) {
+	for k, cur := range c.cursors {
+		if !slices.Contains(cur.filters, s) {
+			continue
+		}
+		v := valuesOf(s, k)
+		w.markPending(cur, v, true)
+		if v&valueState != 0 {
+			w.sendStates(cur, s)
+		}
+	}
+}
+
+// toJSON encodes a value whose encoding cannot fail.
+func toJSON(v any) []byte {
+	b, err := json.Marshal(v)
+	if err != nil {
+		return nil
+	}
+	return b
+}

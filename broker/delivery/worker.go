@@ -1,0 +1,262 @@
+package delivery
+
+import (
+	"sync"
+	"sync/atomic"
+
+	"github.com/madang-chat/madang/broker/plain"
+	"github.com/madang-chat/madang/broker/presence"
+	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/storage"
+)
+
+// worker delivers to its subscribers. Only its goroutine touches what it owns; other goroutines reach it by its inbox.
+//
+// A round takes the whole inbox. It sweeps the rooms with new entries: the cursors that read them get the entries, a
+// slice of cursors at a time. It then serves some of the clients that have pending values or are behind. Last, each
+// socket gets everything that was queued for it in one send.
+//
+// Changes that arrive during a round are sent together in the next one. So batches grow with the load, and no timer is
+// needed.
+type worker struct {
+	p *Pool
+
+	mu      sync.Mutex
+	tasks   []func()
+	moved   []storage.RoomKey
+	dirty   []*Subscriber
+	wake    chan struct{}
+	stopped bool // the worker's goroutine is about to end
+	alone   bool // a goroutine runs the remaining tasks after the stop
+
+	// Subscribers by their namespace or user, or by the user whom they follow.
+	joinedReaders            index[presence.User] // with a filter on their joined rooms
+	markReaders              index[presence.User] // with a filter on me/read
+	settingsReaders          index[presence.User] // with a filter on me/settings
+	allRoomsReaders          index[string]        // with a $all/ filter that names no room
+	readsAllRooms            atomic.Bool          // allRoomsReaders is not empty
+	presenceWatchers         index[presence.User] // with a filter that names this user
+	presenceWatchersNamed    index[presence.User] // by their own user: they follow another user by name
+	presenceWatchersContacts index[presence.User] // with a filter on the presence of their contacts
+	presenceWatchersAll      index[string]        // with a filter on the presence of every user
+
+	lists       roomLists
+	rooms       map[storage.RoomKey]*room
+	recheckAt   map[*cursor]int64 // cursors without access, and the log time at which to check it again
+	clients     []*Subscriber     // in no order; Subscriber.index is the index
+	receiptsDue []dueReceipt
+	touched     []*Subscriber
+	entries     []*storage.Entry
+	headsDue    []*room     // rooms whose head is sent once their second has passed
+	tallies     []*room     // rooms with reactions or cheers to send
+	paced       []*room     // rooms with values that wait for their interval
+	pacing      atomic.Bool // paced is not empty
+	scratch     []byte
+	user        []byte
+	frames      frameCache
+	shared      sharedKinds
+	batch       sendBatch
+
+	waiting   []*Subscriber // clients to serve, longest wait first
+	inspected int           // clients inspected since the second began
+	perSlice  int           // readers of a room that are served before the next room
+	sweeping  []*room
+	sent      traffic
+	plain     *plain.Router
+}
+
+// index has subscribers by a key. A key without subscribers is not in the map.
+type index[K comparable] map[K]map[*Subscriber]struct{}
+
+func (x index[K]) add(k K, c *Subscriber) {
+	if x[k] == nil {
+		x[k] = map[*Subscriber]struct{}{}
+	}
+	x[k][c] = struct{}{}
+}
+
+func (x index[K]) remove(k K, c *Subscriber) {
+	delete(x[k], c)
+	if len(x[k]) == 0 {
+		delete(x, k)
+	}
+}
+
+func newWorker(p *Pool) *worker {
+	w := &worker{
+		p: p, wake: make(chan struct{}, 1), perSlice: sliceReaders,
+		lists: newRoomLists(), rooms: map[storage.RoomKey]*room{}, recheckAt: map[*cursor]int64{},
+		joinedReaders: index[presence.User]{}, markReaders: index[presence.User]{}, settingsReaders: index[presence.User]{}, allRoomsReaders: index[string]{},
+		presenceWatchers: index[presence.User]{}, presenceWatchersNamed: index[presence.User]{},
+		presenceWatchersContacts: index[presence.User]{}, presenceWatchersAll: index[string]{},
+	}
+	w.plain = plain.NewRouter(plain.Config{Store: p.cfg.Store, Log: p.cfg.Log, Post: w.post, Read: p.read, SysFilters: &p.sysFilters})
+	return w
+}
+
+// post runs f in the worker's goroutine, after everything posted before. It never waits for the worker. After the
+// worker has stopped, the caller runs f itself, unless another caller is running tasks: then that one runs f too.
+func (w *worker) post(f func()) {
+	w.mu.Lock()
+	w.tasks = append(w.tasks, f)
+	mine := w.stopped && !w.alone
+	w.alone = w.alone || mine
+	w.mu.Unlock()
+	if mine {
+		w.finishTasks()
+	} else {
+		w.poke()
+	}
+}
+
+// finishTasks runs posted tasks until none is left. The caller has set w.alone.
+func (w *worker) finishTasks() {
+	for {
+		w.mu.Lock()
+		tasks := w.tasks
+		w.tasks = nil
+		w.alone = len(tasks) > 0
+		w.mu.Unlock()
+		if len(tasks) == 0 {
+			return
+		}
+		for _, f := range tasks {
+			f()
+		}
+	}
+}
+
+// call posts f and waits until it has run.
+func (w *worker) call(f func()) {
+	done := make(chan struct{})
+	w.post(func() { defer close(done); f() })
+	<-done
+}
+
+func (w *worker) enqueue(c *Subscriber) {
+	w.mu.Lock()
+	w.dirty = append(w.dirty, c)
+	w.mu.Unlock()
+	w.poke()
+}
+
+func (w *worker) poke() {
+	select {
+	case w.wake <- struct{}{}:
+	default:
+	}
+}
+
+func (w *worker) run() {
+	defer w.closeBatch()
+	for {
+		select {
+		case <-w.wake:
+			w.round()
+		case <-w.p.ctx.Done():
+			w.mu.Lock()
+			w.stopped, w.alone = true, true
+			w.mu.Unlock()
+			w.round()
+			w.finishTasks()
+			return
+		}
+	}
+}
+
+func (w *worker) round() {
+	w.mu.Lock()
+	tasks, moved, dirty := w.tasks, w.moved, w.dirty
+	w.tasks, w.moved, w.dirty = nil, nil, nil
+	w.mu.Unlock()
+	for _, f := range tasks {
+		f()
+	}
+	for _, k := range moved {
+		if r := w.rooms[k]; r != nil {
+			w.begin(r)
+		}
+	}
+	w.sweep()
+	morePlain := w.plain.Step()
+	w.serveSome(dirty)
+	w.inspectSome()
+	for i, c := range w.touched {
+		c.touched = false
+		w.touched[i] = nil
+		if !c.detached {
+			w.addFlush(c)
+		}
+	}
+	w.submit()
+	w.touched = w.touched[:0]
+	if morePlain || len(w.sweeping) > 0 || len(w.waiting) > 0 || w.inspected < len(w.clients) {
+		w.poke() // the next round continues, together with the new inbox
+	}
+	w.sent.moveTo(&w.p.Stats)
+}
+
+// sliceServed is how many clients are served before rooms get their turn. Each client may read a whole window of
+// entries.
+const sliceServed = 16
+
+// serveSome serves the clients that have waited longest. The clients in dirty join the end of the queue. So a thousand
+// clients that catch up at once take turns with the rooms, and live readers do not wait for all of them.
+func (w *worker) serveSome(dirty []*Subscriber) {
+	w.waiting = append(w.waiting, dirty...)
+	n := min(len(w.waiting), sliceServed)
+	if w.stopped {
+		n = len(w.waiting) // this is the last round
+	}
+	for i, c := range w.waiting[:n] {
+		w.waiting[i] = nil
+		c.queued.Store(false)
+		if !c.detached {
+			w.serve(c)
+		}
+	}
+	if w.waiting = w.waiting[n:]; len(w.waiting) == 0 {
+		w.waiting = nil
+	}
+}
+
+// forget removes c from the list of clients, to which adopt has added it.
+func (w *worker) forget(c *Subscriber) {
+	last := len(w.clients) - 1
+	if last < 0 || c.index > last || w.clients[c.index] != c {
+		return
+	}
+	moved := w.clients[last]
+	w.clients[c.index], moved.index = moved, c.index
+	w.clients[last] = nil
+	w.clients = w.clients[:last]
+	w.inspected = min(w.inspected, last)
+}
+
+// touch notes that bytes are queued for c's socket. They are sent at the end of the round.
+func (w *worker) touch(c *Subscriber) {
+	if !c.touched {
+		c.touched = true
+		w.touched = append(w.touched, c)
+	}
+}
+
+// adopt takes over a client whose CONNACK was queued, with the filters and positions of its stored session.
+func (w *worker) adopt(c *Subscriber, sess *storage.Session) {
+	c.index = len(w.clients)
+	w.clients = append(w.clients, c)
+	c.cursors = map[storage.RoomKey]*cursor{}
+	w.touch(c)
+	if sess == nil {
+		return
+	}
+	for i := range sess.Filters {
+		f := &sess.Filters[i]
+		filter, bad := topic.ParseFilter(f.Filter)
+		if bad != nil {
+			continue // an older release granted it; it matches nothing now
+		}
+		w.addSub(c, &Subscription{Filter: filter, QoS: f.QoS, ID: f.ID, NoLocal: f.NoLocal, RetainAsPublished: f.RAP, pos: f.Pos})
+	}
+	w.resume(c, sess)
+}

@@ -1,0 +1,98 @@
+package broker
+
+import (
+	"slices"
+
+	"github.com/mochi-mqtt/server/v2/packets"
+
+	"github.com/madang-chat/madang/broker/frame"
+	"github.com/madang-chat/madang/broker/plain"
+	"github.com/madang-chat/madang/hooks/acl"
+	"github.com/madang-chat/madang/hooks/limit"
+	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/internal/wildcard"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// notReadable refuses a plain filter. Its reason code is 0x80 in both versions of MQTT.
+var notReadable = problem.New(problem.Forbidden, "You may read no topic of this filter; auth.acl_file and auth.plain_topics decide who may.")
+
+// grantPlain decides on a filter as one of plain topics. It returns neither a grant nor a refusal if the rules of chat
+// alone decide. A filter such as # can be granted by both.
+func (c *client) grantPlain(f *packets.Subscription) (*plain.Grant, *problem.Problem) {
+	filter, shared := wildcard.CutShare(f.Filter)
+	sys := acl.IsSys(filter)
+	switch {
+	case sys && (shared || !c.rights().MaySubscribe(filter)), !sys && !c.isPlain(filter):
+		return nil, nil
+	case !wildcard.ValidFilter(filter) && shared:
+		return nil, problem.New(problem.BadPayload, "A shared subscription must be $share/{group}/{filter}, without wildcards in the group.")
+	case !wildcard.ValidFilter(filter):
+		return nil, nil
+	case !c.rights().MaySubscribe(filter):
+		return nil, notReadable
+	case shared && !c.rights().MayReadAll(filter):
+		return nil, problem.New(problem.Forbidden, "You may read only a part of this filter (auth.acl_file); use a narrower one for a shared group.")
+	}
+	l := c.b.limits()
+	if shared && l.SharedGroups > 0 && c.b.cfg.Store.PlainHead().Groups >= l.SharedGroups {
+		if exists, _ := c.b.cfg.Store.HasGroup(f.Filter); !exists {
+			return nil, problem.Over(problem.Limit, limit.SharedGroups, "%d shared groups are the limit; join one of them.", l.SharedGroups)
+		}
+	}
+	if bad := c.filters.Add(topic.Filter{Raw: f.Filter}, l.SessionFilters); bad != nil {
+		return nil, bad
+	}
+	g := &plain.Grant{RetainHandling: f.RetainHandling, Subscription: command.Subscription{
+		Filter: f.Filter, QoS: f.Qos, NoLocal: f.NoLocal, RAP: f.RetainAsPublished,
+	}}
+	if sys {
+		g.QoS, g.Sys = min(g.QoS, 1), c.b.sysValues(sysEvery)
+	}
+	return g, nil
+}
+
+// preparePlainSubscribe waits until the client's earlier messages are applied, so that the new filters find its retained
+// values and do not cover its other messages. For a shared subscription it gives the client a record in the log.
+func (c *client) preparePlainSubscribe(grants []plain.Grant) error {
+	if len(grants) == 0 {
+		return nil
+	}
+	c.useStoredSession()
+	defer c.pauseReading()()
+	if c.plain.hasPublished && c.delayed.Load() == nil {
+		c.plain.hasPublished = false
+		c.Answers.Wait(c.Context)
+	}
+	if c.plain.owner == nil && slices.ContainsFunc(grants, func(g plain.Grant) bool { return wildcard.IsShared(g.Filter) }) {
+		if _, err := c.takePlainSession(&command.Take{Clean: true}); err != nil {
+			return closeError{frame.ReasonServerBusy}
+		}
+	}
+	return nil
+}
+
+// subscribePlain puts plain filters in force. It returns the command that stores them, nil if none is needed.
+func (c *client) subscribePlain(grants []plain.Grant) command.Command {
+	if len(grants) == 0 {
+		return nil
+	}
+	var add []command.Subscription
+	c.usePlain(func(s *plain.Session) { add = s.Subscribe(grants) })
+	if add = slices.DeleteFunc(add, func(s command.Subscription) bool { return !c.stores(s.Filter) }); len(add) == 0 {
+		return nil
+	}
+	return &command.PlainSubscribe{By: *c.plain.owner, Add: add}
+}
+
+// unsubscribePlain returns the command that removes filters from the client's record, nil if none is needed.
+func (c *client) unsubscribePlain(filters []string) command.Command {
+	if filters = slices.DeleteFunc(filters, func(f string) bool { return !c.stores(f) }); len(filters) == 0 {
+		return nil
+	}
+	return &command.PlainSubscribe{By: *c.plain.owner, Remove: filters}
+}
+
+// stores reports whether the log must know a plain filter of the client.
+func (c *client) stores(filter string) bool { return c.plain.isPersistent || wildcard.IsShared(filter) }

@@ -1,0 +1,278 @@
+package broker
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/mochi-mqtt/server/v2/packets"
+
+	"github.com/madang-chat/madang/broker/presence"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// placesOf returns the Places commands that f has proposed, while the log answers with err.
+func (r *rig) placesOf(err error, f func()) (out []*command.SavePositions) {
+	r.log.mu.Lock()
+	r.log.err, r.log.watch = err, func(cmd command.Command) {
+		if p, ok := cmd.(*command.SavePositions); ok {
+			out = append(out, p)
+		}
+	}
+	r.log.mu.Unlock()
+	f()
+	r.log.mu.Lock()
+	defer r.log.mu.Unlock()
+	r.log.err, r.log.watch = nil, nil
+	return out
+}
+
+func said(commands []*command.SavePositions) (out []string) {
+	for _, c := range commands {
+		for _, l := range c.Lags {
+			out = append(out, fmt.Sprint(l.Session.User, " at ", l.Seq))
+		}
+		if c.Pos != 0 {
+			out = append(out, fmt.Sprint("place ", c.Pos))
+		}
+	}
+	return out
+}
+
+// withReader returns a rig with a reader that has a stored session. The reader has acknowledged the first message of
+// room r and was sent n more.
+func withReader(t *testing.T, n int) (r *rig, reader *client, k storage.RoomKey) {
+	t.Helper()
+	r, k = newRig(t), storage.RoomKey{NS: "chat", Room: "r"}
+	alice := r.enter(t, mqtttest.V311, "alice", "", 0)
+	r.keep = true
+	reader, conn := r.connect(t, mqtttest.V311, "reader", "chat/rooms/r/msg/#", 1)
+	receive := func() {
+		t.Helper()
+		say(t, alice, "hello")
+		if pk, err := mqtttest.ReadPacket(conn, mqtttest.V311); err != nil || pk.FixedHeader.Type != packets.Publish {
+			t.Fatal(pk.FixedHeader.Type, err)
+		}
+	}
+	receive()
+	reader.Acked(1)
+	r.commitLags()
+	for range n {
+		receive()
+	}
+	until(t, "the worker knows all messages", func() bool { return r.b.pool.Dispatched() == r.b.cfg.Store.Pos() })
+	return r, reader, k
+}
+
+// commitLags commits the lags of sessions, without the position that the other sessions have reached.
+func (r *rig) commitLags() {
+	r.b.commitPosition(r.b.pool.Dispatched(), position{epoch: math.MaxUint64})
+}
+
+// TestPlacesUntold lets the commit of a lag fail. The lag must be committed again before the position is claimed.
+// Otherwise a session that continues at the position would miss the unacknowledged messages. The same holds for the end
+// of a lag.
+func TestPlacesUntold(t *testing.T) {
+	r, reader, k := withReader(t, 1)
+	pos := r.b.pool.Dispatched()
+	var claimed position
+	commit := func() { claimed = r.b.commitPosition(pos, claimed) }
+	check := func(what string, err error, want ...string) {
+		t.Helper()
+		if got := said(r.placesOf(err, commit)); !slices.Equal(got, want) {
+			t.Errorf("%s: %q, want %q", what, got, want)
+		}
+	}
+	lag, place := "reader at 2", fmt.Sprint("place ", pos)
+	lost := errors.New("no leader")
+	check("without an outcome", lost, lag)
+	check("again", lost, lag)
+	check("taken", nil, lag, place)
+	check("nothing new", nil)
+	claimed.pos = 0
+	check("the claim is lost", lost, place)
+	check("and told again", nil, place)
+
+	reader.Acked(2)
+	check("acknowledged, without an outcome", lost, "reader at 0")
+	check("taken", nil, "reader at 0")
+	check("nothing new", nil)
+	if _, found := reader.Replay(k, 3); !found {
+		t.Error("the reader has no cursor")
+	}
+	check("a lag the log was told when it was asked for is over", nil, "reader at 0")
+}
+
+// laterLog is a Log that answers only when the test says so.
+type laterLog struct {
+	mu      sync.Mutex
+	waiting []laterCommand
+}
+
+type laterCommand struct {
+	cmd  command.Command
+	done func(command.Result, error)
+}
+
+func (l *laterLog) Propose(cmd command.Command, done func(command.Result, error)) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.waiting = append(l.waiting, laterCommand{cmd, done})
+}
+
+func (l *laterLog) Space() <-chan struct{} { return nil }
+
+// take returns the commands that wait for an answer.
+func (l *laterLog) take() []laterCommand {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	all := l.waiting
+	l.waiting = nil
+	return all
+}
+
+// withLog returns a broker in which only the batched commits work.
+func withLog(l Log) *Broker {
+	b := &Broker{cfg: Config{Log: l}, marks: map[markKey]command.MarkOf{}, presence: presence.New("one", 1, 0)}
+	b.ctx, b.cancel = context.WithCancel(context.Background())
+	return b
+}
+
+// TestGatheredInPieces checks that batched changes are committed a few in one command, and the next command follows the
+// outcome of the last. When the broker stops, all commands are proposed at once. A mark that may be lost is committed
+// again with the next ones.
+func TestGatheredInPieces(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log laterLog
+		b := withLog(&log)
+		const all = 2*perCommand + 1
+		user := func(i int) string { return fmt.Sprint("user", i) }
+		sizes := func(commands []laterCommand) (out []int) {
+			for _, c := range commands {
+				switch c := c.cmd.(type) {
+				case *command.Marks:
+					out = append(out, len(c.Marks))
+				case *command.Active:
+					out = append(out, len(c.Users))
+				}
+			}
+			return out
+		}
+		mark := func() {
+			for i := range all {
+				b.addMark(&command.MarkOf{Room: storage.RoomKey{NS: "chat", Room: "r"}, User: user(i), Read: 1})
+			}
+		}
+		var running sync.WaitGroup
+		for what, commit := range map[string]func(context.Context){
+			"marks": b.commitMarks,
+			"times": func(ctx context.Context) { b.commitActive(ctx, true) },
+		} {
+			mark()
+			for i := range all {
+				b.presence.Connect(storage.SessionID{NS: "chat", User: user(i), Client: what}, false, time.Hour.Milliseconds())
+			}
+			running.Go(func() { commit(b.ctx) })
+			for _, want := range []int{perCommand, perCommand, 1} {
+				synctest.Wait()
+				got := log.take()
+				if n := sizes(got); !slices.Equal(n, []int{want}) {
+					t.Fatalf("%s: commands of %d are under way, want one of %d", what, n, want)
+				}
+				got[0].done(command.Result{}, nil)
+			}
+			running.Wait()
+		}
+		mark()
+		ended, cancel := context.WithCancel(b.ctx)
+		cancel()
+		for range 2 { // without an outcome they are committed again
+			b.commitMarks(ended)
+			if n := sizes(log.take()); !slices.Equal(n, []int{perCommand, perCommand, 1}) {
+				t.Errorf("when nobody waits: commands of %d", n)
+			}
+		}
+	})
+}
+
+// TestPlacesOfOneWhoLeaves checks a session between the end of its connection and the proposal of its Release. The node
+// must claim no position in that time that the session has not reached.
+func TestPlacesOfOneWhoLeaves(t *testing.T) {
+	r, reader, _ := withReader(t, 1)
+	other := r.enter(t, mqtttest.V311, "other", "", 1)
+	pos := r.b.pool.Dispatched()
+	claimed := func() (epochs []uint64) {
+		for _, p := range r.placesOf(nil, func() { r.b.commitPosition(pos, position{}) }) {
+			epochs = append(epochs, p.Epoch)
+		}
+		return epochs
+	}
+	r.b.beginRelease(reader)
+	reader.Detach(presence.Interrupted)
+	if got, want := claimed(), []uint64{reader.Epoch - 1}; !slices.Equal(got, want) {
+		t.Errorf("while the session of epoch %d leaves places of epochs %d are claimed, want %d", reader.Epoch, got, want)
+	}
+	r.b.endTransition(reader)
+	if got, want := claimed(), []uint64{other.Epoch}; !slices.Equal(got, want) {
+		t.Errorf("after its Release places of epochs %d are claimed, want %d", got, want)
+	}
+}
+
+// TestPlacesAfterAReplay lets a reader ask for a replay that begins after its first unacknowledged message. The log
+// then has the requested seq, so the reader's own, lower lag must be committed again.
+func TestPlacesAfterAReplay(t *testing.T) {
+	r, reader, k := withReader(t, 3)
+	if got := said(r.placesOf(nil, r.commitLags)); !slices.Equal(got, []string{"reader at 2"}) {
+		t.Fatalf("told: %q", got)
+	}
+	if _, found := reader.Replay(k, 5); !found {
+		t.Error("the reader has no cursor")
+	}
+	if got := said(r.placesOf(nil, r.commitLags)); !slices.Equal(got, []string{"reader at 2"}) {
+		t.Errorf("after the replay: %q", got)
+	}
+}
+
+// TestReplayOfLessThanLacks lets a reader ask for a replay that begins after its first unacknowledged message, while
+// the log does not have the lag yet. The session's stored position must not move forward.
+func TestReplayOfLessThanLacks(t *testing.T) {
+	r, reader, _ := withReader(t, 3)
+	if r, s := reader.ReplayPosition("r", 4), reader.ReplayPosition("s", 4); r != 2 || s != 4 {
+		t.Errorf("the positions are %d and %d", r, s)
+	}
+	reader.Acked(2)
+	r.commitLags() // the worker takes the PUBACK
+	for asked, want := range map[uint64]uint64{2: 2, 3: 3, 4: 3} {
+		if got := reader.ReplayPosition("r", asked); got != want {
+			t.Errorf("asked for %d: %v, want %d", asked, got, want)
+		}
+	}
+}
+
+// TestStopWithoutALeader checks that a broker that stops does not wait for its batched commits. Without a leader they
+// would take all the time it has to stop.
+func TestStopWithoutALeader(t *testing.T) {
+	r := newRig(t)
+	r.enter(t, mqtttest.V311, "alice", "", 0)
+	stopped := make(chan struct{})
+	r.log.mu.Lock()
+	r.log.silent = true
+	r.log.mu.Unlock()
+	ctx, cancel := context.WithCancel(context.Background())
+	go func() { defer close(stopped); r.b.Stop(ctx) }()
+	select {
+	case <-stopped:
+	case <-time.After(time.Minute):
+		t.Error("it waits for the log")
+	}
+	cancel()
+	<-stopped
+}

@@ -1,0 +1,135 @@
+//go:build !portable
+
+package transport
+
+import (
+	"fmt"
+	"os"
+	"sync"
+	"syscall"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+)
+
+const (
+	// pollerEvents is how many events one system call returns.
+	pollerEvents = 256
+	// interest contains the events that a descriptor is registered for. It never changes, so one system call per
+	// connection is enough. With EPOLLET, an event means that something arrived since the last one. EPOLLRDHUP
+	// reports the end of the stream even while bytes before it are unread.
+	interest = unix.EPOLLIN | unix.EPOLLOUT | unix.EPOLLRDHUP | unix.EPOLLET
+)
+
+// poller watches the descriptors of a listener and reads from parked connections. One goroutine runs it.
+//
+// The runtime's poller watches the epoll descriptor. So waiting blocks no thread, and all events of one wake-up are
+// handled as a batch.
+type poller struct {
+	file *os.File // of the epoll
+	raw  syscall.RawConn
+	done chan struct{} // closed when the goroutine has ended
+	ends spawnQueue    // closes parked connections whose clients have left
+
+	mu   sync.Mutex
+	fds  map[int32]*descriptor
+	buf  []byte // read buffer for parked connections; used by the goroutine of run
+	nbuf [pollerEvents]unix.EpollEvent
+}
+
+// newPoller starts a poller. traffic may be nil.
+func newPoller(traffic func() uint64) (*poller, error) {
+	fd, err := unix.EpollCreate1(unix.EPOLL_CLOEXEC)
+	if err != nil {
+		return nil, fmt.Errorf("create a poller: %w", os.NewSyscallError("epoll_create1", err))
+	}
+	if err := unix.SetNonblock(fd, true); err != nil { // package os polls only non-blocking descriptors
+		_ = unix.Close(fd)
+		return nil, fmt.Errorf("create a poller: %w", err)
+	}
+	p := &poller{
+		file: os.NewFile(uintptr(fd), "epoll"), done: make(chan struct{}), fds: map[int32]*descriptor{},
+		buf: make([]byte, storeSize), ends: spawnQueue{yielder: yielder{traffic: traffic}},
+	}
+	if p.raw, err = p.file.SyscallConn(); err != nil {
+		_ = p.file.Close()
+		return nil, fmt.Errorf("create a poller: %w", err)
+	}
+	go p.run()
+	return p, nil
+}
+
+// add starts to watch d. The first event comes at once, because the socket is writable.
+func (p *poller) add(d *descriptor) error {
+	p.mu.Lock()
+	p.fds[int32(d.fd)] = d
+	p.mu.Unlock()
+	var errno error
+	err := p.raw.Control(func(ep uintptr) {
+		errno = unix.EpollCtl(int(ep), unix.EPOLL_CTL_ADD, d.fd, &unix.EpollEvent{Events: interest, Fd: int32(d.fd)})
+	})
+	if err == nil {
+		err = errno
+	}
+	if err != nil {
+		p.remove(d)
+		return os.NewSyscallError("epoll_ctl", err)
+	}
+	return nil
+}
+
+// remove forgets d, which is about to be closed. Closing it removes it from the epoll.
+func (p *poller) remove(d *descriptor) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.fds[int32(d.fd)] == d {
+		delete(p.fds, int32(d.fd))
+	}
+}
+
+// of returns the descriptor with a number. The number may have been reused since the event. That is harmless: an
+// event only causes an attempt to read or write.
+func (p *poller) of(fd int32) *descriptor {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.fds[fd]
+}
+
+func (p *poller) run() {
+	defer close(p.done)
+	n := 0
+	wait := func(ep uintptr) bool {
+		n = pollNow(ep, &p.nbuf)
+		return n != 0
+	}
+	for {
+		if err := p.raw.Read(wait); err != nil || n < 0 {
+			return // closed
+		}
+		for _, e := range p.nbuf[:n] {
+			if d := p.of(e.Fd); d != nil {
+				d.event(e.Events)
+			}
+		}
+	}
+}
+
+// pollNow fetches the pending events without waiting. It returns their number, or -1 when the epoll is closed.
+func pollNow(ep uintptr, events *[pollerEvents]unix.EpollEvent) int {
+	for {
+		n, _, errno := unix.RawSyscall6(unix.SYS_EPOLL_PWAIT, ep, uintptr(unsafe.Pointer(events)), pollerEvents, 0, 0, 0)
+		switch errno {
+		case 0:
+			return int(n)
+		case unix.EINTR:
+		default:
+			return -1
+		}
+	}
+}
+
+// close ends the goroutine. All descriptors must have been removed.
+func (p *poller) close() {
+	_ = p.file.Close()
+	<-p.done
+}

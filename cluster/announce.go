@@ -1,0 +1,106 @@
+package cluster
+
+import (
+	"sync"
+
+	"github.com/hashicorp/raft"
+)
+
+// A follower delivers a message when it knows that the entry is committed. Raft sends the commit index only with the next
+// append, or after Config.CommitTimeout. So the transport announces each commit at once, by an empty append whose answer
+// it discards.
+//
+// A follower commits all of its entries up to LeaderCommitIndex, but compares only the entry PrevLogEntry. Both must
+// therefore name the same entry. With a lower PrevLogEntry it would commit entries of a replaced leader.
+
+// announcer decides which commits one follower learns of. It lasts as long as one pipeline, and so for one term.
+type announcer struct {
+	wake chan struct{} // 1-buffered
+
+	mu        sync.Mutex
+	request   raft.AppendEntriesRequest // sender and term of the follower's appends
+	confirmed position                  // newest entry that the follower has confirmed
+	committed position                  // newest entry that this node knows as committed
+	known     uint64                    // highest commit index that was sent to the follower
+}
+
+// lastOf returns the newest entry that a follower has after it has accepted an append.
+func lastOf(args *raft.AppendEntriesRequest) position {
+	if n := len(args.Entries); n > 0 {
+		return position{args.Entries[n-1].Term, args.Entries[n-1].Index}
+	}
+	return position{args.PrevLogTerm, args.PrevLogEntry}
+}
+
+// sending records an append of raft, which carries a commit index too.
+func (a *announcer) sending(args *raft.AppendEntriesRequest) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.known = max(a.known, min(args.LeaderCommitIndex, lastOf(args).index))
+}
+
+// confirm records an append that the follower has accepted.
+func (a *announcer) confirm(args *raft.AppendEntriesRequest) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.request.RPCHeader, a.request.Term, a.confirmed = args.RPCHeader, args.Term, lastOf(args)
+	a.wakeLocked()
+}
+
+func (a *announcer) commit(p position) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.committed = p
+	a.wakeLocked()
+}
+
+func (a *announcer) wakeLocked() {
+	if min(a.confirmed.index, a.committed.index) > a.known {
+		signal(a.wake)
+	}
+}
+
+// next returns the append for the newest entry that is both confirmed and committed, nil if the follower knows of it.
+func (a *announcer) next() *raft.AppendEntriesRequest {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	p := a.committed
+	if a.confirmed.index < p.index {
+		p = a.confirmed
+	}
+	// A commit of another term says nothing about the confirmed entries: a newer leader may have replaced them.
+	if a.committed.term != a.request.Term || p.index <= a.known {
+		return nil
+	}
+	a.known = p.index
+	args := a.request
+	args.PrevLogEntry, args.PrevLogTerm, args.LeaderCommitIndex = p.index, p.term, p.index
+	return &args
+}
+
+// announce sends commits to a follower until end is closed. Commits during a call share the next one.
+func (t *raftTransport) announce(id raft.ServerID, at raft.ServerAddress, end <-chan struct{}) *announcer {
+	a := &announcer{wake: make(chan struct{}, 1)}
+	t.announcers.Store(a, nil)
+	go func() {
+		defer t.announcers.Delete(a)
+		for {
+			select {
+			case <-a.wake:
+			case <-end:
+				return
+			}
+			if args := a.next(); args != nil && !t.suspended.Load() {
+				_ = t.urgent.AppendEntries(id, target(id, at), args, new(raft.AppendEntriesResponse)) // raft's next append repeats it
+			}
+		}
+	}()
+	return a
+}
+
+// commit passes a committed entry to the announcers of all followers. It does not block.
+func (t *raftTransport) commit(p position) {
+	for a := range t.announcers.Range {
+		a.(*announcer).commit(p)
+	}
+}

@@ -1,0 +1,104 @@
+package cluster
+
+import (
+	"io"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/madang-chat/madang/internal/test/porttest"
+)
+
+// appendAfter returns an append of the leader of a term, with count of its entries after prev.
+func appendAfter(prev position, term, count uint64) *raft.AppendEntriesRequest {
+	args := &raft.AppendEntriesRequest{RPCHeader: header("a"), Term: term, PrevLogEntry: prev.index, PrevLogTerm: prev.term}
+	args.ProtocolVersion = raft.ProtocolVersionMax
+	for i := range count {
+		args.Entries = append(args.Entries, &raft.Log{Index: prev.index + 1 + i, Term: term})
+	}
+	return args
+}
+
+// appliedEntries is a state machine that passes on the position of each entry.
+type appliedEntries struct {
+	raft.FSM
+	positions chan position
+}
+
+func (f appliedEntries) Apply(l *raft.Log) any {
+	f.positions <- position{l.Term, l.Index}
+	return nil
+}
+
+// The follower has entries 1 to 4 of term 1. The leader of term 2 has replaced 3 and 4, and has committed them with other
+// nodes. No append here carries a commit index, so the follower applies only what is announced.
+func TestAnnouncementSparesStaleTail(t *testing.T) {
+	at := porttest.Free(t)
+	leader, trans := wired(t, "a", porttest.Free(t)), wired(t, "b", at)
+	rc, logs, applied := raft.DefaultConfig(), raft.NewInmemStore(), make(chan position, 8)
+	rc.LocalID, rc.LogOutput = "b", io.Discard
+	if err := logs.StoreLogs(appendAfter(position{}, 1, 4).Entries); err != nil {
+		t.Fatal(err)
+	}
+	follower, err := raft.NewRaft(rc, appliedEntries{positions: applied}, logs, logs, raft.NewInmemSnapshotStore(), trans)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = follower.Shutdown().Error() }()
+	leader.urgent.Close()
+	leader.urgent = leader.network(&dialer{t: leader, done: leader.done}, time.Minute) // nothing here repeats a late call
+	p, err := leader.AppendEntriesPipeline("b", raft.ServerAddress(at))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer p.Close()
+
+	leader.commit(position{2, 4})
+	for _, step := range []struct {
+		args *raft.AppendEntriesRequest
+		want []position
+	}{
+		{appendAfter(position{2, 4}, 2, 0), nil}, // refused
+		{appendAfter(position{1, 2}, 2, 0), []position{{1, 1}, {1, 2}}},
+		{appendAfter(position{1, 2}, 2, 3), []position{{2, 3}, {2, 4}}},
+	} {
+		if _, err := p.AppendEntries(step.args, new(raft.AppendEntriesResponse)); err != nil {
+			t.Fatal(err)
+		}
+		<-p.Consumer()
+		for _, want := range step.want {
+			select {
+			case got := <-applied:
+				if got != want {
+					t.Fatalf("the follower applied %+v, want %+v", got, want)
+				}
+			case <-time.After(time.Minute):
+				t.Fatalf("the follower did not apply %+v", want)
+			}
+		}
+	}
+	if got := follower.CommitIndex(); got != 4 {
+		t.Errorf("the follower's commit index is %d, want 4", got)
+	}
+}
+
+func TestAnnouncerStaysSilent(t *testing.T) {
+	for name, before := range map[string]func(*announcer){
+		"a newer leader has committed": func(a *announcer) { a.commit(position{3, 9}) },
+		"it was announced":             func(a *announcer) { a.next() },
+		"an append carries the commit": func(a *announcer) {
+			args := appendAfter(position{2, 4}, 2, 1)
+			args.LeaderCommitIndex = 4
+			a.sending(args)
+		},
+	} {
+		a := new(announcer)
+		a.confirm(appendAfter(position{1, 2}, 2, 2))
+		a.commit(position{2, 4})
+		before(a)
+		if args := a.next(); args != nil {
+			t.Errorf("%s, and it sends %+v", name, args)
+		}
+	}
+}

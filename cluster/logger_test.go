@@ -1,0 +1,51 @@
+package cluster
+
+import (
+	"bytes"
+	"errors"
+	"log/slog"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/madang-chat/madang/internal/clock"
+)
+
+// TestOrdinaryLinesAreForDebugging checks that raft's usual messages at a start and at a change of leader are logged at
+// level debug.
+func TestOrdinaryLinesAreForDebugging(t *testing.T) {
+	var b bytes.Buffer
+	l := newHCLogger(slog.New(slog.NewTextHandler(&b, nil)), "raft")
+	l.Error("peer has newer term, stopping replication", "peer", "b:1")
+	l.Warn("not part of stable configuration, aborting election")
+	l.Warn("no known peers, aborting election")
+	if b.Len() > 0 {
+		t.Errorf("logged:\n%s", &b)
+	}
+}
+
+// TestTroublesWithANodeAreSaidOnce checks that an unreachable node is logged every ten seconds, not at each retry, and
+// that other messages are unchanged.
+func TestTroublesWithANodeAreSaidOnce(t *testing.T) {
+	var b bytes.Buffer
+	l := newHCLogger(slog.New(slog.NewTextHandler(&b, nil)), "raft")
+	try := func() {
+		for range 5 {
+			l.Error("failed to heartbeat to", "peer", "a:1", "error", errors.New("refused"))
+			l.With("x", 1).Named("y").Error("failed to heartbeat to", "peer", "b:1", "error", errors.New("refused"))
+			l.Error("failed to take snapshot", "error", errors.New("disk"))
+		}
+	}
+	try()
+	defer clock.SetOffset(troubleEvery + time.Second)()
+	try()
+	for line, want := range map[string]int{
+		`level=WARN msg="failed to heartbeat to" component=raft peer=a:1`:     2,
+		`level=WARN msg="failed to heartbeat to" component=raft x=1 peer=b:1`: 2,
+		`level=ERROR msg="failed to take snapshot"`:                           10,
+	} {
+		if n := strings.Count(b.String(), line); n != want {
+			t.Errorf("%d times %s, want %d", n, line, want)
+		}
+	}
+}

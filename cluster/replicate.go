@@ -1,0 +1,148 @@
+package cluster
+
+import (
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// Limits and delays of appends to a follower.
+const (
+	// appendBytes bounds the entries of one append. A single entry may be larger. Raft only counts entries: 64 of them may
+	// have 1 GiB, which takes longer than raftIOTime on a slow link.
+	appendBytes = 4 << 20
+
+	appendRetry    = 10 * time.Millisecond
+	appendRetryMax = time.Second
+)
+
+// limitAppend removes the entries beyond appendBytes from an append. Raft takes the number of sent entries from the
+// same request, so the next append has the rest.
+func limitAppend(args *raft.AppendEntriesRequest) {
+	size := 0
+	for i, e := range args.Entries {
+		if size += len(e.Data); size > appendBytes && i > 0 {
+			clear(args.Entries[i:]) // the request may wait for its follower for a long time
+			args.Entries = args.Entries[:i]
+			return
+		}
+	}
+}
+
+// isHeartbeat recognizes calls whose only purpose is to show that the leader is alive. It uses the same test as raft's
+// own transport.
+func isHeartbeat(args *raft.AppendEntriesRequest) bool {
+	return len(args.Entries) == 0 && args.PrevLogEntry == 0 && args.PrevLogTerm == 0 && args.LeaderCommitIndex == 0
+}
+
+// appendUntilAnswered repeats a failed append until the follower answers it, until a follower that was offline is back, or
+// until raft no longer needs the answer.
+//
+// Raft itself waits longer after each failed append, up to 10 s, and has no setting for it. A follower that was offline
+// for 10 s would get its next entry up to 10 s after its return. If another node fails in that time, the cluster stops.
+//
+// Raft sends heartbeats from a separate goroutine and repeats them within half a heartbeat timeout. So while they fail,
+// appendUntilAnswered makes no attempt. The first heartbeat that is answered ends the wait with an error. After one
+// error raft tries again at once, with the entries and the commit index of that moment.
+//
+// The request itself must stay as raft made it. A follower commits its entries up to LeaderCommitIndex, including entries
+// behind those of the request, which may come from a leader that was replaced before they were committed.
+func (t *raftTransport) appendUntilAnswered(id raft.ServerID, at raft.ServerAddress, args *raft.AppendEntriesRequest,
+	resp *raft.AppendEntriesResponse,
+) error {
+	pause := appendRetry
+	for {
+		answered := t.heartbeats.answered(id)
+		err := t.NetworkTransport.AppendEntries(id, target(id, at), args, resp)
+		if err == nil {
+			return nil
+		}
+		*resp = raft.AppendEntriesResponse{}
+		for waits := true; waits; waits = t.heartbeats.failing(id) {
+			timer := time.NewTimer(pause)
+			select {
+			case <-timer.C:
+				pause = min(2*pause, appendRetryMax)
+			case <-answered:
+				timer.Stop()
+				return err
+			case <-t.done:
+			}
+			timer.Stop()
+			if !t.replicates(args.Term, id, at) {
+				return err
+			}
+		}
+	}
+}
+
+// replicates reports whether this node still leads in the term and has the follower at that address.
+func (t *raftTransport) replicates(term uint64, id raft.ServerID, at raft.ServerAddress) bool {
+	select {
+	case <-t.done:
+		return false
+	default:
+	}
+	leads := t.leads.Load()
+	return leads != nil && !t.suspended.Load() && (*leads)(term, id, at)
+}
+
+// replicatesTo implements replicates.
+func (n *Node) replicatesTo(term uint64, id raft.ServerID, at raft.ServerAddress) bool {
+	m, found := n.member(string(id))
+	return found && m.Address == string(at) && n.raft.State() == raft.Leader && n.raft.CurrentTerm() == term
+}
+
+// heartbeats records which nodes answer the heartbeats of this leader.
+type heartbeats struct {
+	mu    sync.Mutex
+	nodes map[raft.ServerID]*heartbeatState
+}
+
+type heartbeatState struct {
+	failing bool
+	next    chan struct{} // closed when a heartbeat is answered after one that was not
+}
+
+func (h *heartbeats) of(id raft.ServerID) *heartbeatState {
+	s := h.nodes[id]
+	if s == nil {
+		if h.nodes == nil {
+			h.nodes = map[raft.ServerID]*heartbeatState{}
+		}
+		s = &heartbeatState{next: make(chan struct{})}
+		h.nodes[id] = s
+	}
+	return s
+}
+
+// record records the outcome of a heartbeat.
+func (h *heartbeats) record(id raft.ServerID, err error) {
+	if errors.Is(err, raft.ErrTransportShutdown) {
+		return
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	s := h.of(id)
+	if s.failing && err == nil {
+		close(s.next)
+		s.next = make(chan struct{})
+	}
+	s.failing = err != nil
+}
+
+// failing reports whether the last heartbeat to a node was not answered.
+func (h *heartbeats) failing(id raft.ServerID) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.of(id).failing
+}
+
+// answered returns a channel that is closed when a node answers heartbeats again.
+func (h *heartbeats) answered(id raft.ServerID) <-chan struct{} {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.of(id).next
+}

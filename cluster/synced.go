@@ -1,0 +1,246 @@
+package cluster
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// syncedLog records up to which entry the log was synced. The last append in the log may not match its checksum. Either
+// it was torn and never acknowledged, or it was synced and damaged later. Only this record can distinguish the two.
+//
+// The record is written in the background, syncedEvery after an append. Writing it with each append would make appends
+// 50 % slower. After a crash the record may therefore be older than the log, and then protects less. It is never ahead
+// of the synced log, so it never reports a loss by mistake. There are two copies, written in turn, since a power cut
+// can tear one. Releases that do not know the file ignore it; what they append comes after the recorded position.
+//
+//	0..7    "madangy1"
+//	8..15   term of the last synced entry, big endian
+//	16..23  its index
+//	24..27  CRC32C of all the above
+type syncedLog struct {
+	file File
+	warn func(error)
+
+	mu     sync.Mutex
+	at     position
+	timer  *time.Timer // for the next save; nil: nothing to save
+	closed bool
+
+	saving sync.Mutex // held during a save, and for the fields below
+	saved  position
+	odd    bool // which copy was written last
+	over   bool // the file is closed
+}
+
+const (
+	syncedFile   = "synced"
+	syncedMagic  = "madangy1"
+	syncedSize   = len(syncedMagic) + 8 + 8 + crc32.Size
+	syncedApart  = 4096 // distance between the copies
+	syncedEvery  = 200 * time.Millisecond
+	syncedLength = syncedApart + int64(syncedSize)
+)
+
+// position identifies an entry in the order in which raft compares logs.
+type position struct {
+	term, index uint64
+}
+
+func (p position) before(o position) bool {
+	return p.term < o.term || p.term == o.term && p.index < o.index
+}
+
+func (p position) encode() []byte {
+	b := binary.BigEndian.AppendUint64([]byte(syncedMagic), p.term)
+	b = binary.BigEndian.AppendUint64(b, p.index)
+	return binary.BigEndian.AppendUint32(b, crc32.Checksum(b, crcTable))
+}
+
+// readSynced returns the recorded position, or the zero position if there is no record.
+func readSynced(d Disk, dir string) (p position, err error) {
+	f, err := d.Open(filepath.Join(dir, syncedFile))
+	if errors.Is(err, os.ErrNotExist) {
+		return p, nil
+	}
+	if err != nil {
+		return p, err
+	}
+	defer func() { err = errors.Join(err, f.Close()) }()
+	for _, at := range []int64{0, syncedApart} {
+		b := make([]byte, syncedSize)
+		if n, err := f.ReadAt(b, at); n < len(b) {
+			if err := ignoreEOF(err); err != nil {
+				return p, err
+			}
+			continue
+		}
+		end := len(b) - crc32.Size
+		stored, computed := binary.BigEndian.Uint32(b[end:]), crc32.Checksum(b[:end], crcTable)
+		copied := position{binary.BigEndian.Uint64(b[8:]), binary.BigEndian.Uint64(b[16:])}
+		if string(b[:8]) == syncedMagic && stored == computed && p.before(copied) {
+			p = copied
+		}
+	}
+	return p, nil
+}
+
+// openSynced opens the record, or creates it.
+func openSynced(d Disk, dir string, at position, warn func(error)) (*syncedLog, error) {
+	name := filepath.Join(dir, syncedFile)
+	f, err := d.OpenReadWrite(name)
+	if errors.Is(err, os.ErrNotExist) {
+		if err := writeFile(d, name, make([]byte, syncedLength)); err != nil {
+			return nil, err
+		}
+		f, err = d.OpenReadWrite(name)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &syncedLog{file: f, warn: warn, at: at, saved: at}, nil
+}
+
+// advance records that the log was synced up to an entry.
+func (s *syncedLog) advance(p position) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.closed || !s.at.before(p) {
+		return
+	}
+	s.at = p
+	if s.timer == nil {
+		s.timer = time.AfterFunc(syncedEvery, s.save)
+	}
+}
+
+// save writes the record and syncs it. Appends continue in the meantime.
+func (s *syncedLog) save() {
+	s.saving.Lock()
+	defer s.saving.Unlock()
+	s.mu.Lock()
+	at := s.at
+	s.timer = nil
+	s.mu.Unlock()
+	if s.over || at == s.saved {
+		return
+	}
+	where := int64(0)
+	if s.odd = !s.odd; s.odd {
+		where = syncedApart
+	}
+	_, err := s.file.WriteAt(at.encode(), where)
+	if err == nil {
+		err = s.file.Sync()
+	}
+	if err != nil {
+		s.warn(err)
+		return
+	}
+	s.saved = at
+}
+
+// Close implements io.Closer.
+func (s *syncedLog) Close() error {
+	s.mu.Lock()
+	closed := s.closed
+	s.closed = true
+	if s.timer != nil {
+		s.timer.Stop()
+	}
+	s.mu.Unlock()
+	if closed {
+		return nil
+	}
+	s.save()
+	s.saving.Lock()
+	defer s.saving.Unlock()
+	s.over = true
+	return s.file.Close()
+}
+
+// ErrEndLost means that entries at the end of the log were synced and can no longer be read.
+var ErrEndLost = errors.New("the end of this node's log is damaged")
+
+// endLost returns the error for a node that has no other voter to get the entries from.
+func endLost(have, synced position) error {
+	return fmt.Errorf("%w: it ends at entry %d and was synced up to entry %d, so acknowledged messages may be missing. "+
+		"Restore a backup, or accept the loss with `madang cluster recover --yes`", ErrEndLost, have.index, synced.index)
+}
+
+// lastPosition returns the last entry that log and snapshots cover.
+func lastPosition(logs *logStore, snaps *snapshotStore) (position, error) {
+	newest, _ := snaps.newest()
+	p := position{newest.Term, newest.Index}
+	last, err := logs.LastIndex()
+	if err != nil || last == 0 {
+		return p, err
+	}
+	var entry raft.Log
+	if err := logs.GetLog(last, &entry); err != nil {
+		return p, err
+	}
+	if q := (position{entry.Term, entry.Index}); p.before(q) {
+		p = q
+	}
+	return p, nil
+}
+
+// newestConfiguration returns the newest configuration in the log or the snapshot.
+func newestConfiguration(logs *logStore, snaps *snapshotStore) (raft.Configuration, error) {
+	newest, _ := snaps.newest()
+	first, err := logs.FirstIndex()
+	if err != nil {
+		return raft.Configuration{}, err
+	}
+	last, err := logs.LastIndex()
+	if err != nil {
+		return raft.Configuration{}, err
+	}
+	for i := last; i >= first && i > newest.ConfigurationIndex; i-- {
+		var entry raft.Log
+		if err := logs.GetLog(i, &entry); err != nil {
+			return raft.Configuration{}, err
+		}
+		if entry.Type == raft.LogConfiguration {
+			return raft.DecodeConfiguration(entry.Data), nil
+		}
+	}
+	return newest.meta().Configuration, nil
+}
+
+// othersVote reports whether the configuration has voters other than the node.
+func othersVote(c raft.Configuration, node string) bool {
+	return slices.ContainsFunc(c.Servers, func(s raft.Server) bool {
+		return s.Suffrage == raft.Voter && string(s.ID) != node
+	})
+}
+
+// checkSynced compares the log with the record of how far it was synced. If the end of the log is lost and there are no
+// other voters, it returns an error. With other voters it returns in lost the old end of the log. Until the node has
+// these entries again, it must not vote as if its log were complete.
+func checkSynced(d Disk, dir, node string, logs *logStore, snaps *snapshotStore) (synced, lost position, err error) {
+	if synced, err = readSynced(d, dir); err != nil {
+		return synced, lost, fmt.Errorf("read how far the log was synced: %w", err)
+	}
+	have, err := lastPosition(logs, snaps)
+	if err != nil || !have.before(synced) {
+		return synced, lost, err
+	}
+	configuration, err := newestConfiguration(logs, snaps)
+	if err == nil && !othersVote(configuration, node) {
+		err = endLost(have, synced)
+	}
+	return synced, synced, err
+}
+
+var _ io.Closer = (*syncedLog)(nil)

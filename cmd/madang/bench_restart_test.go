@@ -1,0 +1,54 @@
+//go:build linux
+
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"testing"
+
+	"github.com/madang-chat/madang/internal/lab/bench"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/porttest"
+)
+
+// TestBenchReconnects checks that publishers and subscribers of bench reconnect and finish the run after the broker was
+// killed and restarted.
+func TestBenchReconnects(t *testing.T) {
+	t.Parallel()
+	const messages = 200
+	at := porttest.Free(t)
+	args := nodeArgs(t.TempDir(), "--dev", "--set", "listeners.mqtt.bind="+at, "--set", "limits.messages_per_second=0")
+	n := startNode(t, args...)
+	mqtttest.Dial(t, n.at(), mqtttest.Options{User: "admin"}).Say("bench-0", "first") // the room exists
+	reports := make(chan bench.Report)
+	for _, line := range []string{
+		fmt.Sprintf("bench pub -V 5 -F 4 -I 10 -L %d -d 1m --warmup 0s --json --url mqtt://%s", messages, at),
+		fmt.Sprintf("bench sub -V 5 -c 2 -q 1 --prefix reader- -d 1m -L %d --json --url mqtt://%s", messages, at),
+	} {
+		go func() {
+			var r bench.Report
+			out, _ := command(t, "", exitOK, join(line, nil)...)
+			if err := json.Unmarshal([]byte(out), &r); err != nil {
+				t.Errorf("%s: %v: %s", line, err, out)
+			}
+			reports <- r
+		}()
+	}
+	mqtttest.Eventually(t, "messages arrive", func() bool { return len(history(t, n, "bench-0")) > messages/4 })
+	n.kill()
+	n = startNode(t, args...)
+	for range 2 {
+		r := <-reports
+		if r.Reconnected == 0 || r.Disconnected != r.Reconnected {
+			t.Errorf("%s: %d connections were lost, %d came back: %s", r.Scenario, r.Disconnected, r.Reconnected, r.DisconnectedWhy)
+		}
+		if r.Scenario == "pub" && (r.Acked != messages || *r.Lost != 0) {
+			t.Errorf("%d of %d messages were acknowledged", r.Acked, messages)
+		}
+	}
+	if got := len(history(t, n, "bench-0")); got <= messages {
+		t.Errorf("the room has %d messages", got)
+	}
+	n.stop()
+}

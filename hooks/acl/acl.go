@@ -1,0 +1,139 @@
+// Package acl decides which clients may read and write plain topics, which are all topics outside the chat tree. Rules
+// of chat do not apply to them, and these rules do not apply to chat.
+package acl
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/internal/wildcard"
+)
+
+// Policy is the configuration of plain topics. With the zero value they are closed. It must not change after its first
+// use.
+type Policy struct {
+	File     *File    // nil = none
+	AllowAll bool     // without a File, every client may read and write
+	Guests   bool     // clients without a user name take part
+	Prefixes []string // only topics below these exist; empty or # = all
+}
+
+// Open reports whether plain topics exist for an identity. They belong to the default namespace, so that namespaces stay
+// isolated.
+func (p *Policy) Open(id auth.Identity) bool {
+	return (p.File.hasRules() || p.AllowAll) && id.Namespace == topic.DefaultNamespace && (p.Guests || !id.Guest)
+}
+
+// IsPlain reports whether a topic is outside the chat tree, or a filter can match such a topic.
+func IsPlain(name string) bool {
+	switch first, _, _ := strings.Cut(name, "/"); first {
+	case topic.DefaultNamespace, "$last", "$since", "$all", "$share":
+		return false
+	}
+	return true
+}
+
+// IsSys reports whether a topic or filter belongs to the broker's statistics.
+func IsSys(name string) bool { return name == "$SYS" || strings.HasPrefix(name, "$SYS/") }
+
+// Rights are the rules for one client. They do not change.
+type Rights struct {
+	sys, all bool
+	zones    []string // filters; empty = all topics
+	rules    []rule
+}
+
+// For returns the rights of a client.
+func (p *Policy) For(id auth.Identity, clientID string) Rights {
+	r := Rights{sys: id.Admin && id.Namespace == topic.DefaultNamespace}
+	if !p.Open(id) {
+		return r
+	}
+	if !slices.Contains(p.Prefixes, "#") {
+		for _, prefix := range p.Prefixes {
+			r.zones = append(r.zones, strings.TrimRight(prefix, "/#")+"/#")
+		}
+	}
+	if r.all = p.File == nil; r.all {
+		return r
+	}
+	user := id.User
+	if id.Guest {
+		user = ""
+	}
+	r.rules = slices.Clip(p.File.users[user])
+	if strings.ContainsAny(user+clientID, "+#") {
+		return r
+	}
+	names := strings.NewReplacer("%u", user, "%c", clientID)
+	for _, x := range p.File.patterns {
+		// A client id with a slash would reach into the topics of another client.
+		reaches := x.access != deny && strings.Contains(clientID, "/") && strings.Contains(x.filter, "%c")
+		filter := names.Replace(x.filter)
+		reserved := strings.HasPrefix(filter, "$") && x.filter[0] != '$' && x.access != deny // as with the client id $SYS
+		if !reaches && !reserved && (user != "" || !strings.Contains(x.filter, "%u")) {
+			r.rules = append(r.rules, rule{filter, x.access})
+		}
+	}
+	return r
+}
+
+// MayRead reports whether the client may get messages of a topic.
+func (r *Rights) MayRead(name string) bool {
+	if IsSys(name) {
+		return r.sys || r.allows(name, read)
+	}
+	return r.inZone(name) && (r.all || r.allows(name, read))
+}
+
+// MayWrite reports whether the client may publish to a topic.
+func (r *Rights) MayWrite(name string) bool {
+	return !IsSys(name) && r.inZone(name) && (r.all || r.allows(name, write))
+}
+
+// MaySubscribe reports whether a filter can match a topic that the client may read.
+func (r *Rights) MaySubscribe(filter string) bool {
+	if IsSys(filter) {
+		return r.sys || r.readsPart(filter)
+	}
+	if len(r.zones) == 0 {
+		return r.all || r.readsPart(filter)
+	}
+	return slices.ContainsFunc(r.zones, func(zone string) bool {
+		part, ok := wildcard.Intersect(zone, filter)
+		return ok && (r.all || r.readsPart(part))
+	})
+}
+
+// MayReadAll reports whether the client may read every topic of a filter. A member of a shared group must, since no other
+// member gets its messages.
+func (r *Rights) MayReadAll(filter string) bool {
+	return r.MayRead(filter) && !slices.ContainsFunc(r.rules, func(x rule) bool {
+		part, ok := wildcard.Intersect(x.filter, filter)
+		return ok && x.access == deny && !r.allows(part, read)
+	})
+}
+
+// readsPart reports whether a rule allows reading some topics of a filter that no earlier rule denies.
+func (r *Rights) readsPart(filter string) bool {
+	return slices.ContainsFunc(r.rules, func(x rule) bool {
+		part, ok := wildcard.Intersect(x.filter, filter)
+		return ok && x.access&read != 0 && r.allows(part, read)
+	})
+}
+
+func (r *Rights) inZone(name string) bool {
+	return len(r.zones) == 0 || slices.ContainsFunc(r.zones, func(zone string) bool { return wildcard.Match(zone, name) })
+}
+
+// allows applies the first rule that matches the name, and denies or has the access.
+func (r *Rights) allows(name string, a access) bool {
+	for _, x := range r.rules {
+		if (x.access == deny || x.access&a != 0) && wildcard.Match(x.filter, name) {
+			return x.access != deny
+		}
+	}
+	return false
+}

@@ -1,0 +1,103 @@
+package acl
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"unicode"
+
+	"github.com/madang-chat/madang/internal/textfile"
+	"github.com/madang-chat/madang/internal/wildcard"
+)
+
+// access is a set of rights. The empty set denies.
+type access byte
+
+const (
+	deny  access = 0
+	read  access = 1
+	write access = 2
+)
+
+var accessNames = map[string]access{"read": read, "write": write, "readwrite": read | write, "deny": deny}
+
+// rule is a line that begins with topic or pattern.
+type rule struct {
+	filter string
+	access access
+}
+
+// File has the rules of an ACL file in mosquitto's format.
+type File struct {
+	users    map[string][]rule // "" = clients without a user name
+	patterns []rule
+}
+
+func (f *File) hasRules() bool { return f != nil && len(f.users)+len(f.patterns) > 0 }
+
+// Load reads an ACL file. The error names each line that is wrong.
+func Load(path string) (*File, error) {
+	text, err := textfile.Read(path)
+	if err != nil {
+		return nil, err
+	}
+	return parse(path, string(text))
+}
+
+func parse(path, text string) (*File, error) {
+	f := &File{users: map[string][]rule{}}
+	user := ""
+	var errs []error
+	for i, line := range strings.Split(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text), "\n") {
+		var err error
+		switch word, rest := cutWord(line); {
+		case word == "" || word[0] == '#':
+		case word == "user":
+			if user = rest; user == "" {
+				err = errors.New("user must be followed by a name")
+			}
+		case word == "topic":
+			f.users[user], err = addRule(f.users[user], rest)
+		case word == "pattern":
+			f.patterns, err = addRule(f.patterns, rest)
+		default:
+			err = fmt.Errorf("a line must begin with user, topic, pattern or #, not with %q", word)
+		}
+		if err != nil {
+			errs = append(errs, fmt.Errorf("%s:%d: %w", path, i+1, err))
+		}
+	}
+	if len(errs) > 0 {
+		return nil, errors.Join(errs...)
+	}
+	return f, nil
+}
+
+// addRule adds the rule "[access] filter". The first matching rule decides, so those that deny go in front.
+func addRule(rules []rule, text string) ([]rule, error) {
+	r := rule{filter: text, access: read | write}
+	word, filter := cutWord(text)
+	if a, known := accessNames[word]; known {
+		r = rule{filter: filter, access: a}
+	} else if filter != "" {
+		return rules, fmt.Errorf("the access must be read, write, readwrite or deny, not %q; a filter with spaces needs one of them", word)
+	}
+	switch {
+	case r.filter == "":
+		return rules, errors.New("the filter is missing; write it as in `topic read sensors/#`")
+	case !wildcard.ValidFilter(r.filter):
+		return rules, fmt.Errorf("%q is not a filter: + and # must stand alone in their level, and # in the last one", r.filter)
+	case r.access == deny:
+		return append([]rule{r}, rules...), nil
+	}
+	return append(rules, r), nil
+}
+
+// cutWord returns the first word in lower case, and the rest without spaces around it.
+func cutWord(s string) (word, rest string) {
+	s = strings.TrimSpace(s)
+	if i := strings.IndexFunc(s, unicode.IsSpace); i >= 0 {
+		s, rest = s[:i], strings.TrimSpace(s[i:])
+	}
+	return strings.ToLower(s), rest
+}

@@ -1,0 +1,34 @@
+package auth
+
+import (
+	"strings"
+
+	"github.com/madang-chat/madang/internal/text"
+)
+
+// Imitates reports whether people can take a new user for one of the configuration: an admin, an auditor or a user of
+// the users file.
+func (c *Chain) Imitates(ns, user string) bool {
+	if c.cfg.Trust && text.SameID(user, "admin") {
+		return true
+	}
+	same := func(login string) bool {
+		of, name, _ := strings.Cut(login, "/")
+		return of == ns && text.SameID(user, name)
+	}
+	for _, all := range []map[string]bool{c.admins, c.auditors} {
+		for login := range all {
+			if same(login) {
+				return true
+			}
+		}
+	}
+	if users := c.files.Load().users; users != nil {
+		for login := range users.byLogin {
+			if same(login) {
+				return true
+			}
+		}
+	}
+	return false
+}

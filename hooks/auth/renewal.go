@@ -1,0 +1,143 @@
+package auth
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/base64"
+	"net/netip"
+	"time"
+
+	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/storage"
+)
+
+// useRenewal is the use of a renewal secret. A device gets it after a login with a password, and exchanges it for new
+// tokens.
+//
+// The secret is a JWT of the broker, so a node can refuse invented ones without asking the log. It has no expiry: the
+// log decides how long it is valid.
+const useRenewal = "renewal"
+
+// Renewal is a renewal secret and its place in the log.
+type Renewal struct {
+	Secret string
+	Device storage.SessionID
+	Sum    []byte        // hash that the log stores
+	TTL    time.Duration // validity after a use
+}
+
+// Renewed is the answer of the log to the use of a renewal secret.
+type Renewed struct {
+	Valid   bool
+	Logouts uint64 // number of the user's logouts at that moment
+}
+
+// LoginRenewable is LoginOn. It also returns a renewal secret for the device, which is valid once its hash is stored.
+func (c *Chain) LoginRenewable(
+	ctx context.Context, user, password, device string, addr netip.Addr,
+) (token string, expires time.Time, r Renewal, err error) {
+	// The hash is read before the password is checked. If the password changes in between, the secret is not valid.
+	var hash *passwordHash
+	if ns, name, err := SplitLogin(user, c.cfg.DefaultNamespace); err == nil && !c.cfg.Trust {
+		hash, _, _ = c.hashOf(Identity{Namespace: ns, User: name})
+	}
+	token, expires, id, err := c.LoginOn(ctx, user, password, device, addr)
+	if err != nil {
+		return "", time.Time{}, Renewal{}, err
+	}
+	key := c.broker.get()
+	if key == nil {
+		return "", time.Time{}, Renewal{}, errNotReady()
+	}
+	var unique [16]byte
+	rand.Read(unique[:]) // never fails
+	secret, err := sign(key, brokerKeyID, map[string]any{
+		"use": useRenewal, "sub": id.Login(), "dev": device, "jti": base64.RawURLEncoding.EncodeToString(unique[:]),
+	})
+	if err != nil {
+		return "", time.Time{}, Renewal{}, err
+	}
+	return token, expires, c.renewal(id, secret, hash), nil
+}
+
+// renewal returns the place of a secret in the log. The stored hash covers that of the password, so that a new password
+// ends the secret, also one in the users file. Under Trust there is none.
+func (c *Chain) renewal(id Identity, secret string, password *passwordHash) Renewal {
+	sum := sha256.New()
+	sum.Write([]byte(secret))
+	if password != nil {
+		sum.Write(password.salt)
+		sum.Write(password.sum)
+	}
+	return Renewal{
+		Secret: secret, Device: storage.SessionID{NS: id.Namespace, User: id.User, Client: id.TokenDevice},
+		Sum: sum.Sum(nil), TTL: c.cfg.RenewalTTL,
+	}
+}
+
+// Renew exchanges a renewal secret for a token of its device. use records the use in the log, which decides whether the
+// secret is still valid. Failures slow down further attempts, like those with a wrong password. The error is a
+// *Refusal, or that of use.
+func (c *Chain) Renew(
+	ctx context.Context, secret string, addr netip.Addr, use func(Renewal) (Renewed, error),
+) (token string, expires time.Time, err error) {
+	id, refusal := c.ownerOfRenewal(secret)
+	if refusal != nil {
+		return "", time.Time{}, refusal
+	}
+	key := newBackOffKey(useRenewal+" "+id.Login(), addr) // does not slow down logins with the password
+	if err := c.paused(key); err != nil {
+		return "", time.Time{}, err
+	}
+	_, byBroker, refusal := c.verify(ctx, secret)
+	switch {
+	case refusal != nil && refusal.Code != CodeUnauthenticated:
+		return "", time.Time{}, refusal
+	case refusal != nil || !byBroker:
+		return "", time.Time{}, c.renewalFailed(key)
+	}
+	var hash *passwordHash
+	if !c.cfg.Trust {
+		known := false
+		if hash, known, refusal = c.hashOf(id); refusal != nil {
+			return "", time.Time{}, refusal
+		}
+		if !known {
+			return "", time.Time{}, c.renewalFailed(key)
+		}
+	}
+	got, err := use(c.renewal(id, secret, hash))
+	if err != nil {
+		return "", time.Time{}, err
+	}
+	if !got.Valid {
+		return "", time.Time{}, c.renewalFailed(key)
+	}
+	c.back.succeeded(key)
+	id.Logouts = got.Logouts
+	return c.broker.issue(id, useLogin, id.Method, c.cfg.LoginTTL)
+}
+
+// ownerOfRenewal returns the user and device that a renewal secret names. The signature is not verified yet.
+func (c *Chain) ownerOfRenewal(secret string) (Identity, *Refusal) {
+	t, refusal := parseToken(secret)
+	p := claims(decodeObject(t.payload))
+	namespace, user, err := SplitLogin(p.text("sub"), c.cfg.DefaultNamespace)
+	if refusal != nil || err != nil || p.text("use") != useRenewal || !topic.ValidClientID(p.text("dev")) {
+		return Identity{}, unauthenticated("this is not a renewal secret; log in with a password and a device (POST /auth/login) to get one")
+	}
+	id := Identity{Namespace: namespace, User: user, Method: MethodPassword, TokenDevice: p.text("dev")}
+	if c.cfg.Trust {
+		id.Method = MethodTrust
+	}
+	return id, nil
+}
+
+// renewalFailed counts a failure and returns the refusal, which is the same for invented and for ended secrets.
+func (c *Chain) renewalFailed(key backOffKey) *Refusal {
+	if pause, first := c.back.failed(key); first {
+		c.log.Warn("many invalid renewal secrets; slowing them down", "user", key.login, "addr", key.addr, "pause", pause)
+	}
+	return unauthenticated("the renewal secret is not valid any more: it was not used for too long, or ended with a logout or a new password; log in with the password")
+}

@@ -1,0 +1,76 @@
+package calls
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// Attributes are small JSON values that apps store with a user or a room, such as a picture or a topic.
+
+// readAttributes parses changes of attributes, sorted by name. may returns why the caller may not set one; nil = all are
+// allowed.
+func readAttributes(in map[string]json.RawMessage, may func(name string) error) ([]command.Attribute, error) {
+	return readValues("attributes", in, 2*storage.MaxAttributes, func(name string) error {
+		if !topic.ValidRoom(name) || len(name) > maxAttributeName {
+			return problem.New(problem.BadPayload, "attributes: a name is 1-%d characters of A-Z a-z 0-9 . _ : -", maxAttributeName)
+		}
+		if may == nil {
+			return nil
+		}
+		return may(name)
+	})
+}
+
+// readValues parses changes of JSON values, sorted by name. A null removes the value. param is the name of the param for
+// errors, most the limit of changes, and check returns why a name is refused.
+func readValues(param string, in map[string]json.RawMessage, most int, check func(name string) error) ([]command.Attribute, error) {
+	var out []command.Attribute
+	if len(in) > most {
+		return nil, problem.New(problem.BadPayload, "%s: at most %d change at once.", param, most)
+	}
+	for name, value := range in {
+		if err := check(name); err != nil {
+			return nil, err
+		}
+		a := command.Attribute{Name: name}
+		if string(value) != "null" && value != nil {
+			compact, err := compactJSON(value)
+			if err != nil {
+				return nil, problem.New(problem.BadPayload, "%s: %s: %s.", param, name, jsonFault(err))
+			}
+			a.Value = compact
+		}
+		out = append(out, a)
+	}
+	slices.SortFunc(out, func(a, b command.Attribute) int { return strings.Compare(a.Name, b.Name) })
+	return out, nil
+}
+
+// attributesOf returns stored attributes as JSON values by name; nil if there are none.
+func attributesOf(all []command.Attribute) map[string]json.RawMessage {
+	if len(all) == 0 {
+		return nil
+	}
+	out := make(map[string]json.RawMessage, len(all))
+	for _, a := range all {
+		out[a.Name] = a.Value
+	}
+	return out
+}
+
+// haveAttributes reports whether attributes contain changes that were committed.
+func haveAttributes(all, changes []command.Attribute) bool {
+	for _, c := range changes {
+		i := slices.IndexFunc(all, func(a command.Attribute) bool { return a.Name == c.Name })
+		if (i < 0) != (c.Value == nil) || i >= 0 && string(all[i].Value) != string(c.Value) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,68 @@
+package calls
+
+import (
+	"encoding/json"
+
+	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/storage"
+)
+
+// Display is what apps show of a user beside the id. It comes from the user's profile, so that it is the same on every
+// node. Users without a profile have none.
+type Display struct {
+	Name   string `json:"name,omitempty"`
+	Avatar string `json:"avatar,omitempty" doc:"the attribute avatar, if it is a string of at most 1024 bytes"`
+	Level  *int64 `json:"level,omitempty"`
+}
+
+// maxAvatar limits the avatars in lists, in bytes. An attribute may be larger, and lists repeat it for each reader.
+const maxAvatar = 1024
+
+// DisplayOf returns what apps show of a user.
+func (c *Calls) DisplayOf(ns, user string) (Display, error) {
+	u, err := c.cfg.Store.User(ns, user)
+	if u == nil || !u.There || err != nil {
+		return Display{}, err
+	}
+	d := Display{Name: u.Name, Level: u.Level}
+	if !c.ownAttribute(storage.AttributeAvatar) { // then it is not for others
+		return d, nil
+	}
+	for _, a := range u.Attributes {
+		if a.Name == storage.AttributeAvatar && json.Unmarshal(a.Value, &d.Avatar) != nil || len(d.Avatar) > maxAvatar {
+			d.Avatar = ""
+		}
+	}
+	return d, nil
+}
+
+// Peer is the other user of a direct room.
+type Peer struct {
+	User string `json:"user"`
+	Display
+}
+
+// peerIn returns the other user of a direct room, nil if the room is not a direct room of id.
+func (c *Calls) peerIn(id auth.Identity, k storage.RoomKey) (*Peer, error) {
+	one, two, ok := topic.SplitDirect(k.Room)
+	switch {
+	case !ok || id.User != one && id.User != two:
+		return nil, nil
+	case id.User == one:
+		one = two
+	}
+	d, err := c.DisplayOf(k.NS, one)
+	return &Peer{one, d}, err
+}
+
+// fitting returns how many of the items fit on a page of that many bytes: at least one, so that clients can go on.
+func fitting[T any](items []T, budget int) int {
+	for i := range items {
+		b, err := encode(items[i])
+		if budget -= len(b) + 1; i > 0 && (budget < 0 || err != nil) {
+			return i
+		}
+	}
+	return len(items)
+}

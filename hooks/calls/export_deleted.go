@@ -1,0 +1,56 @@
+package calls
+
+import (
+	"bytes"
+	"encoding/json"
+
+	"github.com/madang-chat/madang/storage"
+)
+
+// isDeleted reports whether a user was deleted. If it cannot be read, the user counts as deleted, so that no name is
+// shown by mistake.
+func (c *Calls) isDeleted(ns, user string) bool {
+	if user == "" {
+		return false
+	}
+	u, err := c.cfg.Store.User(ns, user)
+	return err != nil || u != nil && u.Deleted != ""
+}
+
+// maxKnownUsers limits the memory of an export for isDeleted.
+const maxKnownUsers = 10_000
+
+// isDeleted is Calls.isDeleted, and remembers the answers.
+func (e *Export) isDeleted(ns, user string) bool {
+	k := storage.UserKey{NS: ns, User: user}
+	gone, known := e.gone[k]
+	if !known {
+		if gone = e.c.isDeleted(ns, user); e.gone == nil || len(e.gone) == maxKnownUsers {
+			e.gone = map[storage.UserKey]bool{}
+		}
+		e.gone[k] = gone
+	}
+	return gone
+}
+
+// withoutDeleted replaces the names of deleted users in the mentions of an entry.
+func (e *Export) withoutDeleted(ns string, entry []byte) []byte {
+	const name = `,"mentions":`
+	list := member(entry, "mentions")
+	var users []string
+	if list == nil || json.Unmarshal(list, &users) != nil {
+		return entry
+	}
+	changed := false
+	for i, user := range users {
+		if e.isDeleted(ns, user) {
+			users[i], changed = storage.DeletedUser, true
+		}
+	}
+	names, err := json.Marshal(users)
+	if !changed || err != nil {
+		return entry
+	}
+	before, after, _ := bytes.Cut(entry, append([]byte(name), list...))
+	return bytes.Join([][]byte{before, after}, append([]byte(name), names...))
+}

@@ -1,0 +1,101 @@
+package calls
+
+import (
+	"context"
+	"encoding/json"
+
+	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// Limits of Home.
+const (
+	defaultHomeRooms = 50
+	maxHomeRequests  = 100
+)
+
+// HomeInput are the params of Home.
+type HomeInput struct {
+	Limit int `json:"limit,omitempty" minimum:"0" doc:"rooms, 50 by default, at most 1000"`
+
+	pageSize
+}
+
+// Home is what the first screen of an app shows: the caller's profile and rooms, and what waits for the caller.
+type Home struct {
+	User     Profile         `json:"user"`
+	Inbox    ReadMark        `json:"inbox"`
+	Requests []ListedContact `json:"requests"` // contact requests of other users; contacts.list has those that do not fit
+	// The rooms with the newest messages, newest first. For more, pass next to rooms.list as after, with sort=newest.
+	RoomsPage
+}
+
+// Home returns everything that the first screen of an app shows.
+func (c *Calls) Home(ctx context.Context, id auth.Identity, in HomeInput) (out Home, err error) {
+	if err := c.hasInbox(id); err != nil {
+		return Home{}, err
+	}
+	if id.By != "" && id.Scopes&(auth.ScopeRead|auth.ScopeAdmin) == 0 {
+		return Home{}, problem.New(problem.Forbidden, "This call also lists rooms, for which a service key needs the scope %s.", auth.ScopeRead)
+	}
+	setDefault(&in.Limit, defaultHomeRooms)
+	left := in.bytes()
+	if out.User, err = c.ownProfile(id); err != nil {
+		return Home{}, err
+	}
+	left -= profileSize(&out.User)
+	if out.Inbox, err = c.readMark(command.InboxLog(id.Namespace, id.User), id.User); err != nil {
+		return Home{}, err
+	}
+	if out.Requests, err = c.requests(id); err != nil {
+		return Home{}, err
+	}
+	out.Requests = out.Requests[:fitting(out.Requests, left/4)]
+	for i := range out.Requests {
+		r := &out.Requests[i]
+		left -= 200 + len(r.User) + 6*(len(r.Name)+len(r.Avatar)) // an upper bound of its size as JSON
+	}
+	out.RoomsPage, err = c.RoomsList(ctx, id, RoomsListInput{Limit: in.Limit, Sort: sortNewest, pageSize: pageSize{left}})
+	return out, err
+}
+
+// ownProfile returns the caller's profile. Users who are known only from a token have only a name.
+func (c *Calls) ownProfile(id auth.Identity) (Profile, error) {
+	u, err := c.cfg.Store.User(id.Namespace, id.User)
+	if err != nil {
+		return Profile{}, c.storeError(err)
+	}
+	if u == nil || !u.There {
+		return Profile{User: id.User, Name: id.Name, Attributes: map[string]json.RawMessage{}}, nil
+	}
+	return c.profile(u, id.By == ""), nil
+}
+
+// requests returns contact requests to the caller that are not answered yet.
+func (c *Calls) requests(id auth.Identity) ([]ListedContact, error) {
+	out := []ListedContact{}
+	for after := ""; ; {
+		page, err := c.cfg.Store.Contacts(id.Namespace, id.User, after, maxContactsPage)
+		if err != nil {
+			return nil, c.storeError(err)
+		}
+		for _, p := range page {
+			if after = p.User; p.Status != storage.ContactRequested {
+				continue
+			}
+			d, err := c.DisplayOf(id.Namespace, p.User)
+			if err != nil {
+				return nil, c.storeError(err)
+			}
+			out = append(out, ListedContact{User: p.User, Display: d, Status: p.Status, TS: p.Since})
+			if len(out) == maxHomeRequests {
+				return out, nil
+			}
+		}
+		if len(page) < maxContactsPage {
+			return out, nil
+		}
+	}
+}

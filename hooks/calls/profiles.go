@@ -1,0 +1,65 @@
+package calls
+
+import (
+	"context"
+
+	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/hooks/topic"
+)
+
+// maxProfiles is the maximal number of users in one call of Profiles.
+const maxProfiles = 100
+
+// ProfilesInput are the params of Profiles.
+type ProfilesInput struct {
+	Users []string `json:"users" doc:"names of at most 100 users"`
+
+	pageSize
+}
+
+// Profiles has the profiles of several users, in the order of the request.
+type Profiles struct {
+	Users   []Profile `json:"users"`
+	Missing []string  `json:"missing"`        // users who do not exist or have no profile
+	Rest    []string  `json:"rest,omitempty"` // users whose profiles did not fit; ask again for them
+}
+
+// Profiles returns the profiles of several users, as UserGet does for one.
+func (c *Calls) Profiles(_ context.Context, id auth.Identity, in ProfilesInput) (Profiles, error) {
+	if err := refuseGuest(id, "look users up"); err != nil {
+		return Profiles{}, err
+	}
+	if len(in.Users) == 0 || len(in.Users) > maxProfiles {
+		return Profiles{}, problem.New(problem.BadPayload, "users must be a list of 1 to %d names.", maxProfiles)
+	}
+	out := Profiles{Users: make([]Profile, 0, len(in.Users)), Missing: []string{}}
+	left := in.bytes()
+	for _, name := range in.Users { // their names may come back too
+		left -= len(name) + 3
+	}
+	for i, name := range in.Users {
+		if !topic.ValidUser(name) {
+			return Profiles{}, badUser(name)
+		}
+		k, full, err := c.userKey(id, name)
+		if err != nil {
+			return Profiles{}, err
+		}
+		u, err := c.cfg.Store.User(k.NS, k.User)
+		if err != nil {
+			return Profiles{}, c.storeError(err)
+		}
+		if u == nil || !u.There {
+			out.Missing = append(out.Missing, name)
+			continue
+		}
+		p := c.profile(u, full)
+		if left -= profileSize(&p); left < 0 && len(out.Users) > 0 {
+			out.Rest = in.Users[i:]
+			break
+		}
+		out.Users = append(out.Users, p)
+	}
+	return out, nil
+}

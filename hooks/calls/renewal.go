@@ -1,0 +1,80 @@
+package calls
+
+import (
+	"context"
+	"net/netip"
+	"time"
+
+	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// renewalWait limits how long a login waits until its renewal secret is stored. Without a quorum it gets none.
+const renewalWait = 3 * time.Second
+
+// RenewInput are the fields of Renew.
+type RenewInput struct {
+	Renewal string `json:"renewal" doc:"renewal secret of a login with a device"`
+}
+
+// loginRenewable issues a token and a renewal secret for a device. While the cluster cannot store the secret, the answer
+// has only the token.
+func (c *Calls) loginRenewable(ctx context.Context, addr netip.Addr, in LoginInput) (Token, error) {
+	token, expires, r, err := c.cfg.Auth.LoginRenewable(ctx, in.User, in.Password, in.Device, addr)
+	if err != nil {
+		return Token{}, ProblemFrom(err)
+	}
+	out := Token{Token: token, ExpiresAt: expires.UnixMilli()}
+	ctx, cancel := context.WithTimeout(ctx, renewalWait)
+	defer cancel()
+	res, err := c.write(ctx, renewCommand(&r, true))
+	if err != nil {
+		c.log.Debug("a login gets no renewal secret", "user", r.Device.User, "device", r.Device.Client, "reason", err)
+		return out, nil
+	}
+	out.Renewal, out.RenewalExpiresAt = r.Secret, res.TS
+	return out, nil
+}
+
+// Renew exchanges a renewal secret for a new token of its device. The secret stays the same, so a device that lost the
+// answer can ask again.
+func (c *Calls) Renew(ctx context.Context, addr netip.Addr, in RenewInput) (Token, error) {
+	var until int64
+	token, expires, err := c.cfg.Auth.Renew(ctx, in.Renewal, addr, func(r auth.Renewal) (auth.Renewed, error) {
+		res, err := c.write(ctx, renewCommand(&r, false))
+		if err != nil {
+			switch ProblemFrom(err).Code {
+			case problem.NotFound, problem.Forbidden, problem.Conflict: // no such secret, the user is gone, or a cluster at level 1
+				return auth.Renewed{}, nil
+			}
+			return auth.Renewed{}, err
+		}
+		until = res.TS
+		return auth.Renewed{Valid: true, Logouts: res.Epoch}, nil
+	})
+	if err != nil {
+		return Token{}, ProblemFrom(err)
+	}
+	return Token{Token: token, ExpiresAt: expires.UnixMilli(), Renewal: in.Renewal, RenewalExpiresAt: until}, nil
+}
+
+func renewCommand(r *auth.Renewal, isNew bool) command.Command {
+	return &command.Renew{Device: r.Device, Sum: r.Sum, New: isNew, TTL: r.TTL.Milliseconds()}
+}
+
+// renewals returns the devices of a user that can get new tokens, and until when (ms).
+func (c *Calls) renewals(ns, user string) ([]storage.Renewal, error) {
+	all, err := c.cfg.Store.Renewals(ns, user)
+	if err != nil {
+		return nil, err
+	}
+	now, valid := c.cfg.Store.Now(), all[:0]
+	for _, r := range all {
+		if r.Until > now {
+			valid = append(valid, r)
+		}
+	}
+	return valid, nil
+}

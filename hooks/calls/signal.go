@@ -1,0 +1,128 @@
+package calls
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"strings"
+
+	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/hooks/topic"
+)
+
+// A signal is a message to connected devices of one user, such as the offer of a call or a key exchange. It is not
+// stored.
+
+// maxSignal limits the data of a signal, in bytes. It has space for the session description of a video call.
+const maxSignal = 16 << 10
+
+// SignalInput are the params of signal.
+type SignalInput struct {
+	User   string          `json:"user" doc:"name of the user"`
+	Device string          `json:"device,omitempty" doc:"client id of the device; absent = all devices of the user except the sending one"`
+	Data   json.RawMessage `json:"data" doc:"any JSON of at most 16384 bytes"`
+}
+
+// SignalSent is the result of signal.
+type SignalSent struct {
+	Devices int `json:"devices"` // connected devices to which it was sent
+}
+
+// Signal is the payload of me/signal.
+type Signal struct {
+	From SignalFrom      `json:"from"`
+	TS   int64           `json:"ts"` // ms since the epoch
+	Data json.RawMessage `json:"data"`
+}
+
+// SignalFrom is the sender of a signal. Answers go to this user and device.
+type SignalFrom struct {
+	User   string `json:"user"`
+	Name   string `json:"name,omitempty"`
+	Device string `json:"device,omitempty"` // absent if the sender has no connection and no token for a device
+}
+
+// Signal sends data to one connected device of a user, or to all of them.
+func (c *Calls) Signal(ctx context.Context, id auth.Identity, in SignalInput) (SignalSent, error) {
+	if err := c.maySignal(id, in.User); err != nil {
+		return SignalSent{}, err
+	}
+	if !topic.ValidClientID(in.Device) {
+		return SignalSent{}, badDevice()
+	}
+	payload, err := c.signalPayload(id, in.Data)
+	if err != nil {
+		return SignalSent{}, err
+	}
+	except := ""
+	if in.User == id.User && in.Device == "" {
+		except = senderDevice(id)
+	}
+	n, missing := c.cfg.Online.Signal(ctx, id.Namespace, in.User, in.Device, except, payload)
+	switch {
+	case n > 0:
+		return SignalSent{Devices: n}, nil
+	case len(missing) > 0:
+		return SignalSent{}, problem.New(problem.OutcomeUnknown, "No device got the signal, but these nodes did not answer: %s.", strings.Join(missing, ", ")).After(retrySoon)
+	case in.Device != "":
+		return SignalSent{}, problem.New(problem.NotFound, "Device %.128q of %s is not connected, or has no subscription to me/signal.", in.Device, in.User)
+	}
+	return SignalSent{}, problem.New(problem.NotFound, "No device of %s is connected with a subscription to me/signal.", in.User)
+}
+
+// maySignal checks that the caller may send signals to a user. These are the users whose presence the caller sees. The
+// error does not reveal whether a user exists, or has blocked the caller.
+func (c *Calls) maySignal(id auth.Identity, user string) error {
+	if err := refuseGuest(id, "send signals"); err != nil {
+		return err
+	}
+	if !topic.ValidUser(user) {
+		return badUser(user)
+	}
+	if id.Service || id.User == user {
+		return nil
+	}
+	if c.cfg.Relations != nil { // blocks also apply to admins
+		if apart, err := c.apart(id.Namespace, id.User, user); err != nil {
+			return c.storeError(err)
+		} else if apart {
+			return noSignal(user)
+		}
+	}
+	id.Auditor = false // auditors only read
+	if sees, err := c.SeesUser(id, user); err != nil {
+		return c.storeError(err)
+	} else if !sees {
+		return noSignal(user)
+	}
+	return nil
+}
+
+func noSignal(user string) error {
+	return problem.New(problem.Forbidden,
+		"Signals to %q are for contacts and for members of a direct or private room that you share.", user)
+}
+
+func (c *Calls) signalPayload(id auth.Identity, data json.RawMessage) ([]byte, error) {
+	if len(data) == 0 {
+		return nil, problem.New(problem.BadPayload, "data is required.")
+	}
+	data, err := compactJSON(data)
+	if err != nil {
+		return nil, problem.New(problem.BadPayload, "data: %s.", jsonFault(err))
+	}
+	if len(data) > maxSignal {
+		return nil, problem.New(problem.TooLarge, "The data of a signal has at most %d bytes; this has %d.", maxSignal, len(data))
+	}
+	d, err := c.DisplayOf(id.Namespace, id.User)
+	if err != nil {
+		return nil, c.storeError(err)
+	}
+	return encode(Signal{
+		From: SignalFrom{User: id.User, Name: cmp.Or(d.Name, id.Name), Device: senderDevice(id)}, TS: c.cfg.Store.Now(), Data: data,
+	})
+}
+
+// senderDevice returns the device of a caller, "" if it is not known.
+func senderDevice(id auth.Identity) string { return cmp.Or(id.Device, id.TokenDevice) }

@@ -1,0 +1,36 @@
+// Package outbound has the settings that all HTTP clients of a node share: trusted certificate authorities and the
+// proxy of the environment.
+package outbound
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"net/url"
+
+	"golang.org/x/net/http/httpproxy"
+
+	"github.com/madang-chat/madang/internal/textfile"
+)
+
+// TLS returns the TLS settings for clients. The certificate authorities in caFile (PEM) replace those of the system; ""
+// keeps the system's. Errors name the file.
+func TLS(caFile string) (*tls.Config, error) {
+	c := &tls.Config{MinVersion: tls.VersionTLS12}
+	if caFile == "" {
+		return c, nil
+	}
+	pem, err := textfile.Read(caFile)
+	if err != nil {
+		return nil, err
+	}
+	c.RootCAs = x509.NewCertPool()
+	if !c.RootCAs.AppendCertsFromPEM(pem) {
+		return nil, fmt.Errorf("%s holds no certificate in PEM form", caFile)
+	}
+	return c, nil
+}
+
+// Proxy returns the proxy for a URL according to HTTPS_PROXY, HTTP_PROXY and NO_PROXY; nil = connect directly. Loopback
+// addresses never use a proxy.
+func Proxy(to *url.URL) (*url.URL, error) { return httpproxy.FromEnvironment().ProxyFunc()(to) }

@@ -1,0 +1,316 @@
+package webhook
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// This file makes the events about users: online, offline, and message.offline for members who are not online, which
+// wakes their phones. Every node knows who is online, but only the leader sends. Events are sent at most once. A new
+// leader first sends the list of all online users (user.sync), which corrects a receiver that missed events.
+
+// TypeUserSync lists the online users of a namespace, in pages. Users on none of its pages are offline.
+const TypeUserSync = "user.sync"
+
+// Limits for message.offline.
+const (
+	smallRoom   = 100             // in larger rooms only mentioned members are notified
+	firstCheck  = 5 * time.Second // before the first check: an online device may read the message
+	secondCheck = 5 * time.Second // added to the grace period of presence before the second check
+	maxChecks   = 100_000         // messages that wait for a check; beyond it the oldest is dropped
+	checkTick   = 500 * time.Millisecond
+	syncPage    = 500 // users
+)
+
+// UserEventsStore is the part of *storage.Store that UserEvents reads.
+type UserEventsStore interface {
+	Feed
+	Room(k storage.RoomKey) (*storage.Room, error)
+	Members(k storage.RoomKey, after string, limit int) ([]storage.RoomMember, error)
+	Member(k storage.RoomKey, user string) (command.Member, error)
+	Mark(k storage.RoomKey, user string) (storage.Mark, error)
+	Pushes(ns, user string) ([]storage.PushOf, error)
+	Namespaces() ([]string, error)
+	Watch() *storage.Watcher
+}
+
+// UserEventsConfig configures NewUserEvents. All fields are required.
+type UserEventsConfig struct {
+	Hooks  *Hooks
+	Store  UserEventsStore
+	Leader Leader
+	Grace  time.Duration // of presence: how long a disconnected device still counts as online
+}
+
+// userKey identifies a user.
+type userKey struct{ ns, user string }
+
+// UserEvents sends the events about users to webhooks.
+type UserEvents struct {
+	cfg UserEventsConfig
+
+	mu      sync.Mutex
+	online  map[userKey]struct{}
+	leading bool
+
+	// Owned by Run.
+	next   uint64 // next feed item to read
+	checks []offlineCheck
+}
+
+// offlineCheck is a message whose readers are checked at a given time.
+type offlineCheck struct {
+	at   time.Time
+	room storage.RoomKey
+	seq  uint64
+	last bool // second check, of the users in left, who were online in the first one
+	left []string
+}
+
+// NewUserEvents returns a UserEvents without online users; Run does the work.
+func NewUserEvents(cfg UserEventsConfig) *UserEvents {
+	return &UserEvents{cfg: cfg, online: map[userKey]struct{}{}}
+}
+
+// Changed records how many devices of a user are online now. It does not block.
+func (p *UserEvents) Changed(ns, user string, devices int) {
+	k := userKey{ns, user}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	_, was := p.online[k]
+	switch {
+	case devices > 0 && !was:
+		p.online[k] = struct{}{}
+		p.notifyLocked(TypeUserOnline, k)
+	case devices == 0 && was:
+		delete(p.online, k)
+		p.notifyLocked(TypeUserOffline, k)
+	}
+}
+
+// notifyLocked sends an event about a user if this node leads. p.mu must be held.
+func (p *UserEvents) notifyLocked(typ string, k userKey) {
+	if !p.leading {
+		return
+	}
+	now := clock.Now().UnixMilli()
+	p.cfg.Hooks.Notify(Event{
+		ID: k.ns + "/" + k.user + "/" + typ + "-" + strconv.FormatInt(now, 10), Type: typ, At: now, Namespace: k.ns, User: k.user,
+		Data: encode(map[string]any{"user": k.user}),
+	})
+}
+
+func encode(v any) []byte {
+	b, err := json.Marshal(v)
+	if err != nil {
+		return []byte("{}") // cannot happen with strings and numbers
+	}
+	return b
+}
+
+// isOnline reports whether a user has a device online, or lost it within the grace period.
+func (p *UserEvents) isOnline(ns, user string) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	_, is := p.online[userKey{ns, user}]
+	return is
+}
+
+// Run follows the feed until ctx ends.
+func (p *UserEvents) Run(ctx context.Context) {
+	watch := p.cfg.Store.Watch()
+	defer watch.Close()
+	tick := time.NewTicker(checkTick)
+	defer tick.Stop()
+	for {
+		p.step()
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		case <-watch.Wake():
+			watch.Take()
+		}
+	}
+}
+
+// step reads new feed items and checks the messages that are due, if this node leads.
+func (p *UserEvents) step() {
+	if !p.cfg.Leader.IsLeader() {
+		p.mu.Lock()
+		p.leading = false
+		p.mu.Unlock()
+		p.next, p.checks = 0, nil
+		return
+	}
+	first, next, on := p.cfg.Store.Feed()
+	if p.next == 0 { // the previous leader handled earlier items
+		p.next = next
+		p.sendOnlineUsers()
+	}
+	if p.next = max(p.next, first); on && p.cfg.Hooks.wants(TypeMessageOffline) {
+		p.readFeed(next)
+	} else {
+		p.next = next
+	}
+	now := clock.Now()
+	for len(p.checks) > 0 && !p.checks[0].at.After(now) {
+		a := p.checks[0]
+		p.checks = p.checks[1:]
+		p.check(&a, now)
+	}
+}
+
+// sendOnlineUsers sends the list of online users when this node becomes leader. Namespaces without online users get an
+// empty list: users who were online under the last leader are offline now.
+func (p *UserEvents) sendOnlineUsers() {
+	known, err := p.cfg.Store.Namespaces()
+	if err != nil {
+		known = nil // the store is broken, which is logged elsewhere
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.leading = true
+	all := map[string][]string{}
+	for _, ns := range known {
+		all[ns] = []string{}
+	}
+	for k := range p.online {
+		all[k.ns] = append(all[k.ns], k.user)
+	}
+	now := clock.Now().UnixMilli()
+	for ns, users := range all {
+		slices.Sort(users)
+		for page := 1; page == 1 || (page-1)*syncPage < len(users); page++ {
+			some := users[(page-1)*syncPage : min(page*syncPage, len(users))]
+			p.cfg.Hooks.Notify(Event{
+				ID:   ns + "/" + TypeUserSync + "-" + strconv.FormatInt(now, 10) + "-" + strconv.Itoa(page),
+				Type: TypeUserSync, At: now, Namespace: ns,
+				Data: encode(map[string]any{"online": some, "page": page, "last": page*syncPage >= len(users)}),
+			})
+		}
+	}
+}
+
+// readFeed queues the messages among the feed items before next.
+func (p *UserEvents) readFeed(next uint64) {
+	for p.next < next {
+		items, err := p.cfg.Store.FeedItems(p.next, feedPage)
+		if err != nil || len(items) == 0 {
+			p.next = next // they were trimmed; message.offline is sent at most once
+			return
+		}
+		at := clock.Now().Add(firstCheck)
+		for i := range items {
+			it := &items[i]
+			p.next = it.ID + 1
+			if it.Seq == 0 || it.Only != "" || typeOfMessage(it.Type) != "message.created" {
+				continue
+			}
+			p.schedule(offlineCheck{at: at, room: it.Room, seq: it.Seq})
+		}
+	}
+}
+
+// schedule queues a message until its check. Only second checks need sorting; the times of first checks never decrease.
+func (p *UserEvents) schedule(a offlineCheck) {
+	if len(p.checks) >= maxChecks {
+		p.checks = p.checks[1:]
+		p.cfg.Hooks.dropped(TypeMessageOffline)
+	}
+	i := len(p.checks)
+	for i > 0 && p.checks[i-1].at.After(a.at) {
+		i--
+	}
+	p.checks = slices.Insert(p.checks, i, a)
+}
+
+// check sends message.offline to the readers of a message who are offline and have not read it. Readers who seem online
+// are checked once more after the grace period, since their device may have been cut off.
+func (p *UserEvents) check(a *offlineCheck, now time.Time) {
+	es, err := p.cfg.Store.Entries(a.room, a.seq, a.seq, 1, 1<<20)
+	if err != nil || len(es) == 0 || es[0].Seq != a.seq {
+		return // the message was removed
+	}
+	e := es[0]
+	users := a.left
+	if !a.last {
+		users = p.recipients(a.room, e)
+	}
+	var online []string
+	for _, u := range users {
+		m, err := p.cfg.Store.Mark(a.room, u)
+		switch {
+		case err != nil || m.Read >= a.seq: // read on another device
+		case p.isOnline(a.room.NS, u):
+			online = append(online, u)
+		default:
+			p.notifyOffline(a.room, u, e)
+		}
+	}
+	if !a.last && len(online) > 0 {
+		p.schedule(offlineCheck{at: now.Add(p.cfg.Grace + secondCheck), room: a.room, seq: a.seq, last: true, left: online})
+	}
+}
+
+// recipients returns the members to notify of a message: all in a small room, only mentioned ones in a large room.
+func (p *UserEvents) recipients(k storage.RoomKey, e *storage.Entry) (out []string) {
+	r, err := p.cfg.Store.Room(k)
+	if err != nil || r == nil {
+		return nil
+	}
+	var m struct{ Mentions []string }
+	if r.Members > smallRoom {
+		if json.Unmarshal(e.JSON, &m) != nil {
+			return nil
+		}
+		for _, u := range m.Mentions {
+			if is, err := p.cfg.Store.Member(k, u); err == nil && is.Role != "" && u != e.User && !slices.Contains(out, u) {
+				out = append(out, u)
+			}
+		}
+		return out
+	}
+	page, err := p.cfg.Store.Members(k, "", smallRoom)
+	if err != nil {
+		return nil
+	}
+	for i := range page {
+		if u := page[i].User; u != e.User {
+			out = append(out, u)
+		}
+	}
+	return out
+}
+
+// notifyOffline sends message.offline for one user, with the push tokens of their devices.
+func (p *UserEvents) notifyOffline(k storage.RoomKey, user string, e *storage.Entry) {
+	type device struct {
+		Device   string `json:"device"`
+		Provider string `json:"provider"`
+		Token    string `json:"token"`
+	}
+	devices := []device{}
+	pushes, err := p.cfg.Store.Pushes(k.NS, user)
+	if err != nil {
+		return // the store is broken, which is logged elsewhere
+	}
+	for i := range pushes {
+		for _, t := range pushes[i].Tokens {
+			devices = append(devices, device{pushes[i].Device, t.Provider, t.Token})
+		}
+	}
+	p.cfg.Hooks.Notify(Event{
+		ID: k.NS + "/" + k.Room + "/" + strconv.FormatUint(e.Seq, 10) + "/" + user, Type: TypeMessageOffline, At: e.TS,
+		Namespace: k.NS, Room: k.Room, User: user,
+		Data: encode(map[string]any{"user": user, "devices": devices, "message": json.RawMessage(e.JSON)}),
+	})
+}

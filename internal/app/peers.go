@@ -1,0 +1,187 @@
+package app
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/madang-chat/madang/api"
+	"github.com/madang-chat/madang/cluster"
+	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// These messages go between nodes without the log. Each node sends its roster entry under a key that no room has. The
+// questions of operators begin with a byte that no question of the broker begins with.
+const (
+	rosterKey  = "\x00roster"
+	askDrain   = "\x00drain"
+	askUndrain = "\x00undrain"
+)
+
+// peerHandler returns the handler for messages of other nodes. It passes them to the roster or the broker.
+func (a *App) peerHandler() cluster.PeerHandler {
+	return cluster.PeerHandler{
+		Told: func(key, slot string, data []byte) {
+			if key == rosterKey {
+				a.roster.update(slot, data)
+				return
+			}
+			a.broker.ReceiveLive(key, slot, data)
+		},
+		Kept: func(key string) (kept []cluster.Value) {
+			if key == rosterKey {
+				name, data := a.roster.Own()
+				return []cluster.Value{{Slot: name, Data: data}}
+			}
+			a.broker.OwnLive(key, func(slot string, data []byte) { kept = append(kept, cluster.Value{Slot: slot, Data: data}) })
+			return kept
+		},
+		Asked: func(question []byte, answer func([]byte)) {
+			switch string(question) {
+			case askDrain, askUndrain:
+				text := ""
+				if p := (*problem.Problem)(nil); errors.As(a.drainSelf(string(question) == askDrain), &p) {
+					text = p.Detail
+				}
+				answer([]byte(text))
+			default:
+				a.broker.AnswerPeer(question, answer)
+			}
+		},
+		Met: a.broker.SyncPeer,
+	}
+}
+
+// sendRoster sends this node's roster entry to the other nodes at regular intervals, and subscribes to theirs.
+func (a *App) sendRoster() {
+	peers := a.node.Peers()
+	peers.Watch(rosterKey)
+	t := time.NewTicker(rosterEvery)
+	defer t.Stop()
+	for {
+		name, data := a.roster.Own()
+		peers.Send(rosterKey, name, data)
+		select {
+		case <-t.C:
+		case <-a.ctx.Done():
+			return
+		}
+	}
+}
+
+// rosterEntry returns the roster entry of this node.
+func (a *App) rosterEntry() nodeEntry {
+	c := &a.cfg.Listeners
+	n := nodeEntry{
+		Name: a.nodeName(), Zone: a.cfg.Node.Zone, Connections: a.broker.Connections(), Draining: a.broker.Draining(), Full: a.unwell(),
+		Version: a.version, Level: command.Newest,
+	}
+	if a.most() > 0 {
+		n.Load = float64(n.Connections) / float64(a.most())
+	}
+	mqtt, ws := "mqtt", "ws"
+	if c.MQTT.TLS() {
+		mqtt = "mqtts"
+	}
+	if c.Web.TLS() {
+		ws = "wss"
+	}
+	n.MQTT = a.reachedBy("mqtt", c.Advertise.MQTT, mqtt, "")
+	n.MQTTS = a.reachedBy("mqtts", c.Advertise.MQTTS, "mqtts", "")
+	n.WS = a.reachedBy("web", c.Advertise.Web, ws, "/mqtt")
+	if c.MQTT.TLS() {
+		n.MQTT, n.MQTTS = "", cmp.Or(n.MQTTS, n.MQTT)
+	}
+	return n
+}
+
+// reachedBy returns the URL of a listener for clients, or "" if it is not open.
+func (a *App) reachedBy(name, advertise, scheme, path string) string {
+	at := a.Addr(name)
+	switch {
+	case at == "":
+		return ""
+	case strings.Contains(advertise, "://"):
+		return advertise
+	case advertise != "":
+		at = advertise
+	default:
+		at = a.namedHost(at)
+	}
+	return scheme + "://" + at + path
+}
+
+// namedHost replaces an unspecified address, such as 0.0.0.0, by a name or address of this machine.
+func (a *App) namedHost(at string) string {
+	host, port, err := net.SplitHostPort(at)
+	if err != nil {
+		return at
+	}
+	if ip := net.ParseIP(host); ip == nil || !ip.IsUnspecified() {
+		return at
+	}
+	if c := &a.cfg.Cluster; c.Several() {
+		if host, _, err := net.SplitHostPort(c.Reached()); err == nil {
+			return net.JoinHostPort(host, port)
+		}
+	}
+	if name, err := os.Hostname(); err == nil {
+		return net.JoinHostPort(name, port)
+	}
+	return at
+}
+
+// Servers returns the nodes that accept clients: nodes in the zone first, then the least busy first.
+func (a *App) Servers(zone string) []api.Server {
+	out := []api.Server{}
+	for _, n := range a.roster.Best(zone) {
+		out = append(out, api.Server{Node: n.Name, Zone: n.Zone, MQTT: n.MQTT, MQTTS: n.MQTTS, WS: n.WS, Load: n.Load})
+	}
+	return out
+}
+
+// Drain moves the clients of a node to other nodes and refuses new ones. With on = false it ends that.
+func (a *App) Drain(ctx context.Context, node string, on bool) error {
+	if node == a.nodeName() {
+		return a.drainSelf(on)
+	}
+	known := slices.ContainsFunc(a.node.Members(), func(m cluster.Member) bool { return m.ID == node })
+	if !known {
+		return problem.New(problem.NotFound, "No node %q belongs to the cluster.", node)
+	}
+	question := askDrain
+	if !on {
+		question = askUndrain
+	}
+	answers := a.node.Peers().Ask(ctx, node, []byte(question))
+	switch {
+	case len(answers) == 0:
+		return problem.New(problem.OutcomeUnknown, "Node %q does not answer.", node)
+	case len(answers[0]) > 0:
+		return asItWas("%s", answers[0])
+	}
+	return nil
+}
+
+// drainSelf drains this node, or ends that. It does not wait.
+func (a *App) drainSelf(on bool) error {
+	switch draining := a.broker.Draining(); {
+	case !on && draining:
+		a.broker.Drain(false)
+		a.log.Info("clients may come again")
+	case on && !draining:
+		if !a.others() {
+			return asItWas("No other node is there to take the clients of %q.", a.nodeName())
+		}
+		a.broker.Drain(true)
+		signal(a.giveWay)
+		a.log.Info("sending clients to other nodes")
+	}
+	return nil
+}

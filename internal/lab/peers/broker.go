@@ -1,0 +1,53 @@
+//go:build linux
+
+package main
+
+import (
+	"path/filepath"
+	"strconv"
+	"strings"
+)
+
+// broker is a program that can be measured.
+type broker struct {
+	name    string
+	version string
+	program string // path of the program
+	plain   bool   // has ordinary topics, not Madang's rooms
+
+	// Arguments and configuration file for the start. {port}, {dir} and {file} are replaced by the port, the data
+	// directory and the path of the configuration file.
+	args   []string
+	config string // content of the configuration file, "" = the broker has none
+	remark string // further information about the configuration
+}
+
+// Names of brokers that the comparison handles specially.
+const (
+	ours   = "madang"
+	kernel = "null"
+)
+
+// place contains the port and data directory for one run of a broker.
+type place struct {
+	port int
+	dir  string
+}
+
+// shown is the place that documents contain instead of the real one.
+var shown = place{port: 1883, dir: "DIR"}
+
+func (p place) file() string { return filepath.Join(p.dir, "broker.conf") }
+
+// fill inserts the port and paths into an argument or a configuration.
+func (p place) fill(text string) string {
+	return strings.NewReplacer("{port}", strconv.Itoa(p.port), "{dir}", p.dir, "{file}", p.file()).Replace(text)
+}
+
+func (p place) fillAll(args []string) []string {
+	all := make([]string, len(args))
+	for i, a := range args {
+		all[i] = p.fill(a)
+	}
+	return all
+}

@@ -1,0 +1,118 @@
+//go:build linux
+
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// stopTime is the time between SIGTERM and SIGKILL.
+const stopTime = 15 * time.Second
+
+// errEnded means that a broker ended unexpectedly.
+var errEnded = errors.New("the broker ended")
+
+// command prepares a program. It gets SIGTERM when ctx is cancelled, and SIGKILL if it still runs after stopTime or
+// if this program dies. It has its own process group, so that Ctrl-C does not reach it directly.
+func command(ctx context.Context, program string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, program, args...)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
+	cmd.WaitDelay = stopTime
+	return cmd
+}
+
+// process is a running broker.
+type process struct {
+	port, pid int
+	log       string          // file with its output
+	ended     <-chan struct{} // closed when the process has ended
+	state     func() string   // describes how the process ended; call it only after ended is closed
+	cancel    context.CancelFunc
+}
+
+// start runs a broker with the data directory dir, which must not exist. It returns when the broker accepts clients.
+// The caller must stop the process. After an error, no process is left.
+func start(ctx context.Context, b *broker, dir string) (*process, error) {
+	if err := os.Mkdir(dir, 0o755); err != nil {
+		return nil, err
+	}
+	port, err := freePort()
+	if err != nil {
+		return nil, err
+	}
+	at := place{port: port, dir: dir}
+	if b.config != "" {
+		if err := os.WriteFile(at.file(), []byte(at.fill(b.config)), 0o644); err != nil {
+			return nil, err
+		}
+	}
+	log, err := os.Create(filepath.Join(dir, "log"))
+	if err != nil {
+		return nil, err
+	}
+	defer log.Close()
+	running, cancel := context.WithCancel(ctx)
+	cmd := command(running, b.program, at.fillAll(b.args)...)
+	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, log, log
+	if err := cmd.Start(); err != nil {
+		cancel()
+		return nil, err
+	}
+	ended := make(chan struct{})
+	go func() {
+		_ = cmd.Wait() // state contains the result
+		close(ended)
+	}()
+	p := &process{port: port, pid: cmd.Process.Pid, log: log.Name(), ended: ended, cancel: cancel}
+	p.state = func() string { return cmd.ProcessState.String() }
+	if err := p.ready(ctx); err != nil {
+		p.stop()
+		return nil, err
+	}
+	return p, nil
+}
+
+// stop stops the broker and waits until it has ended. It may be called more than once.
+func (p *process) stop() {
+	p.cancel()
+	<-p.ended
+}
+
+// gone returns nil while the broker runs. Afterwards it returns an error that wraps errEnded and contains the last
+// line of output.
+func (p *process) gone() error {
+	select {
+	case <-p.ended:
+		said, _ := os.ReadFile(p.log)
+		return fmt.Errorf("%w (%s): %s", errEnded, p.state(), cmp.Or(lastLine(said), "it said nothing"))
+	default:
+		return nil
+	}
+}
+
+// freePort returns a free port on loopback.
+func freePort() (int, error) {
+	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return 0, err
+	}
+	defer ln.Close()
+	return ln.Addr().(*net.TCPAddr).Port, nil
+}
+
+// lastLine returns the last line that is not empty.
+func lastLine(text []byte) string {
+	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
+	return strings.TrimSpace(lines[len(lines)-1])
+}

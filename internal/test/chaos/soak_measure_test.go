@@ -1,0 +1,186 @@
+//go:build linux
+
+package chaos
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"text/tabwriter"
+	"time"
+)
+
+// Values that the soak test measures on a node after all clients have left. Growth at that time is a leak and not
+// caused by the load.
+const (
+	heap        = "live heap, MiB" // after a garbage collection
+	resident    = "RSS, MiB"
+	goroutines  = "goroutines"
+	descriptors = "descriptors"
+	storeDisk   = "store on disk, MiB"
+	logDisk     = "log on disk, MiB"
+)
+
+// soakBounds limits the growth of each value. The slack covers memory that fills up and then stays: Pebble's block
+// cache (32 MiB), two memtables (16 MiB each), the shared tail (4 MiB here) and memory of the runtime. On disk it
+// covers the store's write-ahead log and tables that a compaction has not removed yet. The raft log keeps 256 MiB in
+// preallocated segments of 64 MiB.
+var soakBounds = map[string]bound{
+	heap:        {0.20, 64},
+	resident:    {0.20, 128},    // the collector allows as much garbage as live memory
+	goroutines:  {0.05, 16 + 6}, // a node that has led and followed has more, for the announcement of commits
+	descriptors: {0.05, 16 + 4},
+	storeDisk:   {0.25, 96},
+	logDisk:     {0.25, 256 + 2*64},
+}
+
+var soakOrder = []string{heap, resident, goroutines, descriptors, storeDisk, logDisk}
+
+const mib = 1 << 20
+
+// measure measures all values of a running node.
+func (h *host) measure() (map[string]float64, error) {
+	ops := "http://" + string(h.Ops)
+	out := map[string]float64{}
+	for range 2 { // memory with a finalizer is freed by the second collection
+		v, err := lineOf(ops+"/debug/pprof/heap?gc=1&debug=1", "# HeapAlloc = ")
+		if err != nil {
+			return nil, err
+		}
+		out[heap] = v / mib
+	}
+	v, err := lineOf(ops+"/metrics", "go_goroutines ")
+	if err != nil {
+		return nil, err
+	}
+	out[goroutines] = v
+	proc := fmt.Sprint("/proc/", h.proc.Process.Pid)
+	open, err := os.ReadDir(proc + "/fd")
+	if err != nil {
+		return nil, err
+	}
+	out[descriptors] = float64(len(open))
+	if out[resident], err = h.resident(); err != nil {
+		return nil, err
+	}
+	for what, dir := range map[string]string{storeDisk: "db", logDisk: "raft"} {
+		n, err := blocks(filepath.Join(h.dir, "data", dir))
+		if err != nil {
+			return nil, err
+		}
+		out[what] = n / mib
+	}
+	return out, nil
+}
+
+// resident returns the resident memory of the process in MiB (see proc_pid_statm(5)).
+func (h *host) resident() (float64, error) {
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", h.proc.Process.Pid))
+	if err != nil {
+		return 0, err
+	}
+	pages, err := strconv.Atoi(strings.Fields(string(text))[1])
+	return float64(pages*os.Getpagesize()) / mib, err
+}
+
+// connections returns the number of clients of the node.
+func (h *host) connections() (float64, error) {
+	return lineOf("http://"+string(h.Ops)+"/metrics", "madang_connections ")
+}
+
+// collecting is the HTTP client for requests that trigger a garbage collection. They take longer on a busy machine.
+var collecting = &http.Client{Timeout: 20 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
+
+// lineOf returns the number after a prefix in the content of a URL.
+func lineOf(url, prefix string) (float64, error) {
+	resp, err := collecting.Get(url)
+	if err != nil {
+		return 0, err
+	}
+	defer resp.Body.Close()
+	lines := bufio.NewScanner(resp.Body)
+	lines.Buffer(nil, mib)
+	for lines.Scan() {
+		if rest, found := strings.CutPrefix(lines.Text(), prefix); found {
+			_, _ = io.Copy(io.Discard, resp.Body)
+			return strconv.ParseFloat(strings.TrimSpace(rest), 64)
+		}
+	}
+	return 0, fmt.Errorf("%s says nothing of %q, %w", url, prefix, errors.Join(lines.Err(), io.EOF))
+}
+
+// blocks returns the disk space that a directory uses.
+func blocks(dir string) (sum float64, err error) {
+	err = filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() {
+			return ignoreGone(err)
+		}
+		info, err := d.Info()
+		if err != nil {
+			return ignoreGone(err)
+		}
+		if s, ok := info.Sys().(*syscall.Stat_t); ok {
+			sum += float64(s.Blocks) * 512
+		}
+		return nil
+	})
+	return sum, err
+}
+
+func ignoreGone(err error) error {
+	if os.IsNotExist(err) {
+		return nil
+	}
+	return err
+}
+
+// soakTable contains the samples of one node.
+type soakTable struct {
+	of     string
+	all    map[string]*series
+	judged map[string]bool // values that must not grow; for a node that is sometimes killed, only its disk
+}
+
+// report logs a table of all nodes, and fails the test for each value that grows too much.
+func report(t *testing.T, tables []soakTable, messages int, peak map[string]float64) {
+	t.Helper()
+	var text strings.Builder
+	w := tabwriter.NewWriter(&text, 2, 0, 2, ' ', tabwriter.AlignRight)
+	fmt.Fprintln(w, "node\t\tsamples\tbase\tend\tper hour\tper 1,000 messages\tbound per hour\tgrown by\tforgiven\t\t")
+	for _, table := range tables {
+		for _, what := range soakOrder {
+			s := table.all[what]
+			if s == nil || len(s.value) < 2 {
+				continue
+			}
+			b, verdict := soakBounds[what], "-"
+			if table.judged[what] {
+				verdict = "ok"
+				if b.broken(s) {
+					verdict = "GROWS"
+					t.Errorf("%s: %s grows by %.1f an hour, from %.1f", table.of, what, s.perHour(), s.base())
+				}
+			}
+			perThousand := 0.0
+			if messages > 0 {
+				perThousand = s.grown() / float64(messages) * 1000
+			}
+			fmt.Fprintf(w, "%s\t%s\t%d\t%.1f\t%.1f\t%+.1f\t%+.3f\t%v\t%+.1f\t%.0f\t%s\t\n", table.of, what, len(s.value),
+				s.base(), s.value[len(s.value)-1], s.perHour(), perThousand, b, s.grown(), b.slack, verdict)
+		}
+		if p := peak[table.of]; p > 0 {
+			fmt.Fprintf(w, "%s\tRSS under load, MiB\t\t\t%.1f\t\t\t\t\t\tpeak\t\n", table.of, p)
+		}
+	}
+	_ = w.Flush() // cannot fail for a string
+	t.Logf("\n%s", text.String())
+}

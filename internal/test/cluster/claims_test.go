@@ -1,0 +1,105 @@
+package cluster
+
+import (
+	"fmt"
+	"sync"
+	"testing"
+
+	"github.com/madang-chat/madang/internal/test/chat"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/testcluster"
+	"github.com/madang-chat/madang/storage"
+)
+
+// TestACleanSessionIsUnique checks that a device has one connection in the cluster. This includes sessions that end
+// with their connection, which the log does not know.
+func TestACleanSessionIsUnique(t *testing.T) {
+	t.Parallel()
+	c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
+	for _, as := range mqtttest.Flavours {
+		for _, keep := range [][2]bool{{false, false}, {false, true}, {true, false}} {
+			t.Run(fmt.Sprintf("%v-%v-%v", as, keep[0], keep[1]), func(t *testing.T) {
+				takesOver(t, c, as, keep[0], keep[1])
+			})
+		}
+	}
+}
+
+// TestConnectingEverywhereAtOnce checks that at most one connection is left when a device connects to all nodes at
+// once.
+func TestConnectingEverywhereAtOnce(t *testing.T) {
+	t.Parallel()
+	c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
+	for _, keep := range []bool{false, true} {
+		for round := range 10 {
+			var all [3]*mqtttest.Client
+			var wg sync.WaitGroup
+			for i, n := range c.Nodes {
+				wg.Go(func() {
+					all[i], _ = mqtttest.TryDial(t, n.At(), mqtttest.Options{User: "crowd", ClientID: fmt.Sprint(keep, round), Keep: keep})
+				})
+			}
+			wg.Wait()
+			mqtttest.Eventually(t, "at most one is left", func() bool {
+				left := 0
+				for _, n := range c.Nodes {
+					left += n.Broker().Connections()
+				}
+				return left <= 1
+			})
+			for _, one := range all {
+				if one != nil {
+					one.Cut()
+				}
+			}
+		}
+	}
+}
+
+// TestTwoConnectionsMeet connects a device to two nodes without a link between them. When the link is back, only the
+// newer connection stays.
+func TestTwoConnectionsMeet(t *testing.T) {
+	t.Parallel()
+	c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
+	o := mqtttest.Options{Flavour: mqtttest.Flavours[1], User: "twice", ClientID: "phone"}
+	a, b := c.Followers()[0], c.Followers()[1]
+	c.Cut(a, b)
+	old := mqtttest.Dial(t, a.At(), o)
+	now := mqtttest.Dial(t, b.At(), o)
+	old.Say("meeting", "still here")
+	c.Heal()
+	if got := old.Ended(); got != 0x8e {
+		t.Errorf("the older connection ended with %#x", got)
+	}
+	now.Say("meeting", "I am")
+	c.SameDigest(storage.RoomKey{NS: "chat", Room: "meeting"}, 2)
+}
+
+// TestADeviceThatWanders connects a device to one node after the other, very quickly. The last connection stays. The
+// messages of each connection are in the log before those of the next one.
+func TestADeviceThatWanders(t *testing.T) {
+	t.Parallel()
+	c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
+	for _, keep := range []bool{false, true} {
+		t.Run(fmt.Sprint("keep ", keep), func(t *testing.T) {
+			room := chat.Room(t)
+			reader := mqtttest.Dial(t, c.Nodes[0].At(), mqtttest.Options{User: "reader", ClientID: t.Name()})
+			reader.Subscribe(chat.MsgFilter(room))
+			const steps = 30
+			var before *mqtttest.Client
+			for i := range steps {
+				now := mqtttest.Dial(t, c.Nodes[i%3].At(), mqtttest.Options{
+					Flavour: mqtttest.Flavours[i%4], User: "wanderer", ClientID: t.Name(), Keep: keep,
+				})
+				if before != nil {
+					_, _ = before.TryPublish(mqtttest.Message(chat.SendTopic(room), "too late", 1))
+					before.Ended()
+				}
+				now.Say(room, fmt.Sprint(i))
+				before = now
+			}
+			inOrder(t, chat.Collect(t, reader, room, 1, steps))
+			chat.ExpectNothing(t, reader)
+		})
+	}
+}

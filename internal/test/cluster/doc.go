@@ -1,0 +1,2 @@
+// Package cluster tests several nodes from outside, over MQTT and HTTP. It contains only tests.
+package cluster

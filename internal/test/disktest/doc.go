@@ -1,0 +1,2 @@
+// Package disktest fills disks for tests.
+package disktest

@@ -1,0 +1,163 @@
+package golden_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/madang-chat/madang/internal/test/golden"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/process"
+	"github.com/madang-chat/madang/internal/test/release"
+	"github.com/madang-chat/madang/internal/test/webtest"
+)
+
+// TestData checks that today's build opens the data of each release and gives the same answers. The last release must
+// then open the data that today's build has used: until the level is raised, an operator can go back.
+func TestData(t *testing.T) {
+	today := process.Build(t)
+	files, err := filepath.Glob("testdata/*/data.gob.gz")
+	if err != nil || len(files) == 0 {
+		t.Fatalf("no data in testdata: %v", err)
+	}
+	for _, file := range files {
+		commit := filepath.Base(filepath.Dir(file))
+		var data Data
+		if err := golden.Read(file, &data); err != nil {
+			t.Fatalf("%s: %v", file, err)
+		}
+		t.Run(commit+" data directory", func(t *testing.T) {
+			dir := t.TempDir()
+			if err := golden.Unpack(dir, data.Folder); err != nil {
+				t.Fatal(err)
+			}
+			run(t, today, "verify", "--data-dir", dir)
+			n := process.Start(t, today, dir)
+			compareAnswers(t, data.Answers, ask(t, n))
+			resume(t, n)
+			post(t, webtest.Login(t, n.Web, "ann", "x"), "fruit", `{"data":{"text":"from the new build"}}`)
+			n.Stop()
+			run(t, today, "verify", "--data-dir", dir)
+
+			if !strings.HasPrefix(release.Last, commit) {
+				return
+			}
+			last := release.Binary(t)
+			run(t, last, "verify", "--data-dir", dir)
+			n = process.Start(t, last, dir)
+			page := webCall(t, webtest.Login(t, n.Web, "ann", "x"), "GET /rooms/fruit/messages?limit=1", "")
+			if !strings.Contains(string(page), "from the new build") {
+				t.Errorf("the last release does not serve the message of today's build: %s", page)
+			}
+			n.Stop()
+		})
+		t.Run(commit+" backup and export", func(t *testing.T) {
+			dir := t.TempDir()
+			backup := filepath.Join(dir, "backup")
+			if err := os.WriteFile(backup, data.Backup, 0o600); err != nil {
+				t.Fatal(err)
+			}
+			run(t, today, "verify", backup)
+			run(t, today, "restore", backup, "--data-dir", filepath.Join(dir, "data"), "--set", "node.name=n1", "--set", "limits.disk_reserve=0")
+			n := process.Start(t, today, filepath.Join(dir, "data"))
+			admin := webtest.Login(t, n.Web, "admin", "x")
+			webCall(t, admin, "POST /rooms/copy/import", string(data.Export))
+
+			i := slices.IndexFunc(data.Answers, func(a Answer) bool { return strings.Contains(a.Path, "view=log") })
+			want := messages(t, data.Answers[i].Body)
+			for _, room := range []string{"fruit", "copy"} { // restored, imported
+				got := messages(t, string(webCall(t, admin, "GET /rooms/"+room+"/messages?after=0&limit=200&view=log", "")))
+				got = got[:min(len(got), len(want))] // the restore adds an entry
+				for _, entry := range want {
+					entry.(map[string]any)["room"] = room
+				}
+				if difference := missing(room, want, got); difference != "" {
+					t.Error(difference)
+				}
+			}
+		})
+	}
+}
+
+// messages returns the entries of a page of messages.
+func messages(t *testing.T, page string) []any {
+	t.Helper()
+	var p struct{ Messages []any }
+	if err := json.Unmarshal([]byte(page), &p); err != nil || len(p.Messages) == 0 {
+		t.Fatalf("no messages: %v: %s", err, page)
+	}
+	return p.Messages
+}
+
+// run runs a command that must succeed.
+func run(t *testing.T, binary string, args ...string) {
+	t.Helper()
+	if out, err := exec.CommandContext(t.Context(), binary, args...).CombinedOutput(); err != nil {
+		t.Fatalf("madang %s: %v\n%s", strings.Join(args, " "), err, out)
+	}
+}
+
+// resume continues the stored session of bob's phone, which has read nothing yet.
+func resume(t *testing.T, n *process.Node) {
+	t.Helper()
+	c := mqtttest.Dial(t, n.Addresses, mqtttest.Options{User: "bob", ClientID: "phone", Keep: true})
+	defer c.Disconnect()
+	if !c.Connack.SessionPresent {
+		t.Fatal("the stored session is gone")
+	}
+	var first struct{ Data struct{ Text string } }
+	if err := json.Unmarshal(c.Next().Payload, &first); err != nil || first.Data.Text != "apple 0" {
+		t.Errorf("the stored session continues with %+v, %v; want the first message", first, err)
+	}
+}
+
+// compareAnswers reports what an answer no longer contains. New fields are allowed.
+func compareAnswers(t *testing.T, want, got []Answer) {
+	t.Helper()
+	for i, w := range want {
+		var a, b any
+		if err := json.Unmarshal([]byte(w.Body), &a); err != nil {
+			t.Fatal(err)
+		}
+		if err := json.Unmarshal([]byte(got[i].Body), &b); err != nil {
+			t.Fatalf("GET %s: %v: %s", w.Path, err, got[i].Body)
+		}
+		if difference := missing("", a, b); difference != "" {
+			t.Errorf("GET %s as %s: %s", w.Path, w.User, difference)
+		}
+	}
+}
+
+// missing describes the first value of want that is not in got.
+func missing(path string, want, got any) string {
+	switch w := want.(type) {
+	case map[string]any:
+		g, _ := got.(map[string]any)
+		for k, v := range w {
+			if d := missing(path+"."+k, v, g[k]); d != "" {
+				return d
+			}
+		}
+		return ""
+	case []any:
+		g, _ := got.([]any)
+		if len(g) != len(w) {
+			return fmt.Sprintf("%s has %d elements, in the release %d", path, len(g), len(w))
+		}
+		for i, v := range w {
+			if d := missing(fmt.Sprintf("%s[%d]", path, i), v, g[i]); d != "" {
+				return d
+			}
+		}
+		return ""
+	}
+	if want != got {
+		return fmt.Sprintf("%s is %v, in the release %v", path, got, want)
+	}
+	return ""
+}

@@ -1,0 +1,147 @@
+package golden_test
+
+import (
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/madang-chat/madang/internal/test/golden"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/process"
+	"github.com/madang-chat/madang/internal/test/webtest"
+)
+
+// Data contains what a release stored, and its answers from that data.
+type Data struct {
+	Folder  []golden.File // of a node that was killed
+	Answers []Answer
+	Backup  []byte
+	Export  []byte // of the room fruit
+}
+
+// Answer is the body of a GET.
+type Answer struct{ User, Path, Body string }
+
+// questions are asked of the release and of today's build. Their answers do not depend on the time.
+var questions = []Answer{
+	{User: "ann", Path: "/rooms"},
+	{User: "ann", Path: "/rooms/fruit"},
+	{User: "ann", Path: "/rooms/fruit/members"},
+	{User: "ann", Path: "/rooms/fruit/messages?after=0&limit=200&view=log"},
+	{User: "ann", Path: "/rooms/fruit/messages?before=200&limit=50"},
+	{User: "ann", Path: "/rooms/fruit/messages?thread=10"},
+	{User: "ann", Path: "/rooms/fruit/state/topic"},
+	{User: "ann", Path: "/rooms/fruit/audit"},
+	{User: "ann", Path: "/search?q=apple"},
+	{User: "ann", Path: "/me/inbox"},
+	{User: "ann", Path: "/me/contacts"},
+	{User: "bob", Path: "/me/contacts"},
+	{User: "ann", Path: "/me/blocks"},
+	{User: "admin", Path: "/broadcast"},
+	{User: "admin", Path: "/users/carl"},
+}
+
+// TestMake writes data.gob.gz of a release; scripts/golden.sh runs it with the binary of the release.
+func TestMake(t *testing.T) {
+	binary, to := os.Getenv("MADANG_GOLDEN_BINARY"), os.Getenv("MADANG_GOLDEN")
+	if binary == "" || to == "" {
+		t.Skip("only scripts/golden.sh runs this")
+	}
+	dir := t.TempDir()
+	often := []string{"--set", "cluster.snapshot_threshold=50", "--set", "cluster.trailing_logs=20"}
+	n := process.Start(t, binary, dir, often...)
+	talk(t, n)
+	mqtttest.Eventually(t, "a snapshot", func() bool {
+		snapshots, err := os.ReadDir(filepath.Join(dir, "raft", "snapshots"))
+		return err == nil && len(snapshots) > 0
+	})
+	n.Stop()
+
+	n = process.Start(t, binary, dir, often...)
+	ann := webtest.Login(t, n.Web, "ann", "x")
+	for i := range 20 {
+		post(t, ann, "fruit", fmt.Sprintf(`{"data":{"text":"after the restart %d"}}`, i))
+	}
+	data := Data{Answers: ask(t, n)}
+	data.Backup = webCall(t, webtest.Login(t, n.Web, "admin", "x"), "GET /cluster/backup", "")
+	data.Export = webCall(t, webtest.Login(t, n.Web, "admin", "x"), "GET /rooms/fruit/export", "")
+	n.Kill()
+	if out, err := exec.CommandContext(t.Context(), binary, "verify", "--data-dir", dir).CombinedOutput(); err != nil {
+		t.Fatalf("verify: %v\n%s", err, out)
+	}
+	var err error
+	if data.Folder, err = golden.Pack(dir); err != nil {
+		t.Fatal(err)
+	}
+	if err := golden.Write(filepath.Join(to, "data.gob.gz"), data); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// talk stores some data of every kind.
+func talk(t *testing.T, n *process.Node) {
+	admin, ann, bob := webtest.Login(t, n.Web, "admin", "x"), webtest.Login(t, n.Web, "ann", "x"), webtest.Login(t, n.Web, "bob", "x")
+	ann.Must(t, "POST /rooms", map[string]any{"room": "fruit", "kind": "public", "name": "Fruit"})
+	ann.Must(t, "POST /rooms", map[string]any{"room": "cellar", "kind": "private"})
+	bob.Must(t, "POST /rooms/{room}/join", map[string]any{"room": "fruit"})
+
+	reader := mqtttest.Dial(t, n.Addresses, mqtttest.Options{User: "bob", ClientID: "phone", Keep: true})
+	reader.Subscribe("chat/rooms/fruit/msg/#")
+	reader.Disconnect()
+
+	for i := range 120 {
+		post(t, []webtest.Caller{ann, bob}[i%2], "fruit", fmt.Sprintf(`{"cid":"c%d","data":{"text":"apple %d"}}`, i, i))
+	}
+	post(t, ann, "cellar", `{"data":{"text":"nobody else reads this"}}`)
+	post(t, ann, "fruit", `{"reply_to":10,"thread":10,"mentions":["bob"],"data":{"text":"a reply"}}`)
+	post(t, ann, "fruit", `{"collapse_key":"score","data":{"text":"1:0"}}`)
+	post(t, ann, "fruit", `{"collapse_key":"score","data":{"text":"2:0"}}`)
+	post(t, ann, "fruit", `{"type":"edit","target":12,"data":{"text":"apple, edited"}}`)
+	post(t, bob, "fruit", `{"type":"reaction","target":12,"data":{"emoji":"+1"}}`)
+	post(t, ann, "fruit", `{"type":"delete","target":14,"data":{}}`)
+	webCall(t, ann, "PUT /rooms/fruit/state/topic", `{"data":{"text":"fruit"}}`)
+	bob.Must(t, "POST /rooms/{room}/read", map[string]any{"room": "fruit", "seq": 50})
+	ann.Must(t, "POST /rooms/{room}/pin", map[string]any{"room": "fruit", "seq": 20, "on": true})
+	ann.Must(t, "POST /rooms/{room}/mute", map[string]any{"room": "fruit", "user": "carl", "reason": "noise"})
+	ann.Must(t, "PUT /me/contacts/{user}", map[string]any{"user": "bob"})
+	ann.Must(t, "PUT /me/blocks/{user}", map[string]any{"user": "dora"})
+	admin.Must(t, "POST /users", map[string]any{"user": "carl", "password": "correct horse", "name": "Carl"})
+	admin.Must(t, "POST /users", map[string]any{"user": "emil", "password": "correct horse"})
+	emil := webtest.Login(t, n.Web, "emil", "correct horse")
+	emil.Must(t, "POST /rooms/{room}/join", map[string]any{"room": "fruit"})
+	post(t, emil, "fruit", `{"data":{"text":"I was never here"}}`)
+	admin.Must(t, "DELETE /users/{user}", map[string]any{"user": "emil"})
+	webCall(t, admin, "POST /broadcast", `{"data":{"text":"to everybody"}}`)
+}
+
+func post(t *testing.T, by webtest.Caller, room, body string) {
+	t.Helper()
+	webCall(t, by, "POST /rooms/"+room+"/messages", body)
+}
+
+// webCall returns the answer to a call that must succeed.
+func webCall(t *testing.T, by webtest.Caller, line, body string) []byte {
+	t.Helper()
+	status, answer := by.Send(t, line, body)
+	if status >= http.StatusMultipleChoices {
+		t.Fatalf("%s %s: %d %s", line, body, status, answer)
+	}
+	return answer
+}
+
+// ask returns the answers of a node to all questions.
+func ask(t *testing.T, n *process.Node) []Answer {
+	t.Helper()
+	callers := map[string]webtest.Caller{}
+	answers := make([]Answer, len(questions))
+	for i, q := range questions {
+		if callers[q.User].Token == "" {
+			callers[q.User] = webtest.Login(t, n.Web, q.User, "x")
+		}
+		answers[i] = Answer{q.User, q.Path, string(webCall(t, callers[q.User], "GET "+q.Path, ""))}
+	}
+	return answers
+}

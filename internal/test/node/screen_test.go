@@ -1,0 +1,133 @@
+package node
+
+import (
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/madang-chat/madang/internal/test/chat"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/testcluster"
+)
+
+// screen lists what the screen of a chat app shows to ann after the events of play. Each row has a request or a topic, and
+// what its answer must contain; "…" stands for anything.
+var screen = []struct{ feature, from, want string }{
+	{"rooms with the newest message and the unread ones", "GET /me/home", `"rooms":[{"room":"club","kind":"private","name":"The Club"…"unread":2,…"from":{"user":"bob","name":"Bob"…"text":"tea, @ann?"`},
+	{"own name", "GET /me/home", `"user":{"user":"ann","name":"Ann"`},
+	{"unread notices", "GET /me/home", `"inbox":{"room":"inbox~ann"…"unread":2}`},
+	{"requests of contacts", "GET /me/home", `"requests":[{"user":"bob","name":"Bob"`},
+	{"an edited message with reaction and reply", "GET /rooms/club/messages", `"data":{"text":"hello"},"edited":{…"reactions":{"👍":1},"replies":1}`},
+	{"a deleted message", "GET /rooms/club/messages", `"from":{"user":"cat"},"data":{},"deleted":true`},
+	{"who reacted", "GET /rooms/club/messages/{hello}/reactions", `"reactions":[{"user":"bob","name":"Bob","emoji":"👍"}]`},
+	{"how far others have read", "GET /rooms/club/members", `{"user":"bob","name":"Bob"…"read":{tea}`},
+	{"who is in the room", "GET /rooms/club/online", `{"user":"bob","name":"Bob"`},
+	{"search", "GET /search?q=hello", `"text":"hello"`},
+	{"private settings", "GET /me/settings", `"settings":{"theme":"dark"}`},
+	{"topic and pinned messages", "chat/rooms/club/meta", `"attributes":{"topic":"chess"}…"pinned":[{hello}]|"pinned":[{hello}]…"attributes":{"topic":"chess"}`},
+	{"who is in the room, as changes", "chat/rooms/club/presence", `"user":"bob"`},
+	{"who is online, as changes", "chat/users/bob/presence", `"status":"online"…"name":"Bob"`},
+	{"private settings, as changes", "chat/me/settings", `"settings":{"theme":"dark"}`},
+}
+
+// play makes the events that the screen shows. It returns the numbers of the messages that the rows name.
+func play(t *testing.T, n *testcluster.Node) *strings.Replacer {
+	t.Helper()
+	tokens := map[string]string{}
+	for _, name := range []string{"Ann", "Bob", "Cat"} {
+		user := strings.ToLower(name)
+		chat.MustRequest(t, n, "", "POST /users", fmt.Sprintf(`{"user":%q,"password":"x","name":%q}`, user, name))
+		tokens[user] = chat.Login(t, n, user)
+	}
+	do := func(user, line, body string) string {
+		t.Helper()
+		var answer struct{ Seq uint64 }
+		if err := json.Unmarshal([]byte(chat.MustRequest(t, n, tokens[user], line, body)), &answer); err != nil {
+			t.Fatal(err)
+		}
+		return fmt.Sprint(answer.Seq)
+	}
+	do("ann", "POST /rooms", `{"room":"club","kind":"private","name":"The Club"}`)
+	do("ann", "PATCH /rooms/club", `{"attributes":{"topic":"chess"}}`)
+	do("ann", "POST /rooms/club/invite", `{"user":"bob"}`)
+	do("ann", "POST /rooms/club/invite", `{"user":"cat"}`)
+	hello := do("ann", "POST /rooms/club/messages", `{"data":{"text":"helo"}}`)
+	do("ann", "POST /rooms/club/messages", `{"type":"edit","target":`+hello+`,"data":{"text":"hello"}}`)
+	do("ann", "POST /rooms/club/pin", `{"seq":`+hello+`,"on":true}`)
+	do("bob", "POST /rooms/club/messages", `{"type":"reaction","target":`+hello+`,"data":{"emoji":"👍","on":true}}`)
+	do("bob", "POST /rooms/club/messages", `{"data":{"text":"and to you"},"reply_to":`+hello+`}`)
+	oops := do("cat", "POST /rooms/club/messages", `{"data":{"text":"oops"}}`)
+	do("cat", "POST /rooms/club/messages", `{"type":"delete","target":`+oops+`,"data":{}}`)
+	tea := do("bob", "POST /rooms/club/messages", `{"data":{"text":"tea, @ann?"},"mentions":["ann"]}`)
+	do("bob", "POST /rooms/club/read", `{"seq":`+tea+`}`)
+	do("bob", "PUT /me/contacts/ann", "")
+	do("ann", "PATCH /me/settings", `{"settings":{"theme":"dark"}}`)
+	return strings.NewReplacer("{hello}", hello, "{tea}", tea)
+}
+
+// shows reports whether a text contains one of the patterns, which "|" separates.
+func shows(text, patterns string) bool {
+	for pattern := range strings.SplitSeq(patterns, "|") {
+		parts := strings.Split(pattern, "…")
+		for i := range parts {
+			parts[i] = regexp.QuoteMeta(parts[i])
+		}
+		if regexp.MustCompile(strings.Join(parts, ".*")).MatchString(text) {
+			return true
+		}
+	}
+	return false
+}
+
+// TestScreen opens the screen of a chat app at four moments: for the first time, after a reload, on a second device, and
+// after the node of the first device was lost. It must show the same each time, by requests and by topics.
+func TestScreen(t *testing.T) {
+	t.Parallel()
+	c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
+	first, second, third := c.Nodes[0], c.Nodes[1], c.Nodes[2]
+	numbers := play(t, second)
+	bob := mqtttest.Dial(t, third.At(), mqtttest.Options{User: "bob", ClientID: "phone"})
+	bob.Subscribe(chat.MsgFilter("club"))
+
+	for _, moment := range []struct {
+		name, device string
+		node         *testcluster.Node
+	}{
+		{"first load", "web", first}, {"reload", "web", first}, {"second device", "phone", second}, {"lost node", "web", third},
+	} {
+		t.Run(moment.name, func(t *testing.T) {
+			if moment.name == "lost node" {
+				_ = first.TryStop(time.Millisecond)
+				c.Forget(first)
+				c.Leader()
+			}
+			token := chat.Login(t, moment.node, "ann")
+			for _, row := range screen {
+				var got string
+				want := numbers.Replace(row.want)
+				if strings.HasPrefix(row.from, "chat/") {
+					ann := mqtttest.Dial(t, moment.node.At(), mqtttest.Options{User: "ann", ClientID: moment.device})
+					ann.Subscribe(row.from)
+					for !shows(got, want) { // other nodes report who is online after a moment
+						pk, err := ann.TryNext()
+						if err != nil {
+							t.Fatalf("%s: %s\nwant %s", row.feature, got, want)
+						}
+						got = string(pk.Payload)
+					}
+					ann.Disconnect()
+					continue
+				}
+				end := time.Now().Add(mqtttest.Patience) // other nodes report who is online after a moment
+				for got = ""; !shows(got, want); got = chat.MustRequest(t, moment.node, token, numbers.Replace(row.from), "") {
+					if time.Now().After(end) {
+						t.Fatalf("%s: %s\nwant %s", row.feature, got, want)
+					}
+				}
+			}
+		})
+	}
+}

@@ -1,0 +1,2 @@
+// Package plain tests plain MQTT topics on whole nodes.
+package plain

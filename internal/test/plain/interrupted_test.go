@@ -1,0 +1,74 @@
+package plain
+
+import (
+	"math/rand/v2"
+	"testing"
+
+	"github.com/mochi-mqtt/server/v2/packets"
+
+	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/testcluster"
+)
+
+// expireInFlight publishes to t at QoS 2 without a PUBREL, reads the message and waits until it has expired.
+func (c client) expireInFlight(n *testcluster.Node) (published uint16, got packets.Packet) {
+	c.t.Helper()
+	pk, marker := message("t", "expires", 2), message("t", "", 0)
+	for got.PacketID == 0 { // on a busy machine a message may expire before it is sent
+		pk.Properties.MessageExpiryInterval++
+		var err error
+		published, err = c.Send(pk)
+		c.must(err)
+		c.send(marker)
+		got = c.Next()
+	}
+	c.expect(marker)
+	end := n.Store().Now() + 1000*int64(pk.Properties.MessageExpiryInterval)
+	mqtttest.Eventually(c.t, "the message has expired", func() bool { return n.Store().Now() > end })
+	return published, got
+}
+
+// Without the PUBREL the client would take a later message with this packet id for a repeat.
+func TestPlainPacketIDIsReleasedAfterCrash(t *testing.T) {
+	t.Parallel()
+	for name, begin := range map[string]func(client, *testcluster.Node) packets.Packet{
+		"expired": func(c client, n *testcluster.Node) packets.Packet {
+			_, got := c.expireInFlight(n)
+			return got
+		},
+		"unsubscribed": func(c client, _ *testcluster.Node) packets.Packet {
+			c.send(message("t", "", 2))
+			defer c.Unsubscribe("t")
+			return c.Next()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n, o := start(t), options{Flavour: v5, ClientID: "c", Keep: true, Manual: true}
+			id := begin(dial(t, n, o).on("t", 2), n).PacketID
+			n.PowerCut(rand.New(rand.NewPCG(1, 2)))
+			c := dial(t, n, o)
+			mqtttest.Eventually(t, "the exchange continues", func() bool { return c.Waiting() > 0 || c.Answered(id) })
+			c.must(c.AckAs(packets.Pubrec, id))
+			c.await(packets.Pubrel, id)
+		})
+	}
+}
+
+func TestPlainRefusedRepeatFreesItsID(t *testing.T) {
+	const rules = "user ann\ntopic #\n"
+	file := aclFile(t, rules)
+	n, o := start(t, "auth.acl_file="+file), options{Flavour: v5, User: "ann", ClientID: "c", Keep: true}
+	c, old, next := dial(t, n, o), message("old", "", 2), message("t", "same id", 2)
+	old.PacketID, next.PacketID = 99, 99
+	_, err := c.Send(old)
+	c.must(err)
+	c.await(packets.Pubrec, old.PacketID)
+	writeFile(t, file, rules+"topic deny old")
+	c.must(n.Reload())
+
+	c = dial(t, n, o).on("t", 2)
+	old.FixedHeader.Dup = true
+	c.refused(old, "auth.acl_file")
+	c.send(next, message("t", "later", 1))
+	c.expect(next)
+}

@@ -1,0 +1,134 @@
+// Package process runs a madang binary as one node, for tests that compare binaries or their data.
+package process
+
+import (
+	"bytes"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/porttest"
+)
+
+// Build returns the path of the binary of today's source.
+func Build(t testing.TB) string {
+	t.Helper()
+	for range 2 { // the first run after a change prints a path that is gone when it ends
+		// `go run` keeps the binary in the build cache, unlike `go build`: only the first test links it.
+		cmd := exec.CommandContext(t.Context(), "go", "run", "-exec", "echo", "github.com/madang-chat/madang/cmd/madang")
+		var stderr bytes.Buffer
+		cmd.Stderr = &stderr
+		out, err := cmd.Output()
+		if err != nil {
+			t.Fatalf("build madang: %v\n%s", err, &stderr)
+		}
+		binary := strings.TrimSpace(string(out))
+		if _, err := os.Stat(binary); err == nil {
+			return binary
+		}
+	}
+	t.Fatal("go run does not keep the binary in the build cache; is GOCACHE off?")
+	return ""
+}
+
+// Node is a running process that listens on loopback.
+type Node struct {
+	mqtttest.Addresses        // of its clients
+	Ops                string // address of health and metrics
+
+	t      testing.TB
+	cmd    *exec.Cmd
+	output bytes.Buffer // read it after exited is closed
+	exited chan struct{}
+	err    error // of the exit
+}
+
+// Start runs `madang serve --dev` on a data directory and returns when the node is ready. The end of the test stops it.
+func Start(t testing.TB, binary, data string, args ...string) *Node {
+	t.Helper()
+	n := &Node{t: t, Ops: porttest.Free(t), exited: make(chan struct{})}
+	n.MQTT, n.Web = porttest.Free(t), porttest.Free(t)
+	n.cmd = exec.Command(binary, append([]string{
+		"serve", "--dev", "--data-dir", data, "--set", "node.name=n1", "--set", "limits.disk_reserve=0",
+		"--set", "listeners.mqtt.bind=" + n.MQTT, "--set", "listeners.web.bind=" + n.Web, "--set", "listeners.ops.bind=" + n.Ops,
+	}, args...)...)
+	n.cmd.Stdout, n.cmd.Stderr = &n.output, &n.output
+	if err := n.cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	go func() {
+		n.err = n.cmd.Wait()
+		close(n.exited)
+	}()
+	t.Cleanup(func() {
+		_ = n.cmd.Process.Kill()
+		<-n.exited
+	})
+	tick := time.NewTicker(50 * time.Millisecond)
+	defer tick.Stop()
+	late := time.After(time.Minute)
+	for !n.ready() {
+		select {
+		case <-tick.C:
+		case <-n.exited:
+			t.Fatalf("%s ended: %v\n%s", binary, n.err, &n.output)
+		case <-late:
+			_ = n.cmd.Process.Kill()
+			<-n.exited
+			t.Fatalf("%s is not ready after a minute\n%s", binary, &n.output)
+		}
+	}
+	return n
+}
+
+func (n *Node) ready() bool {
+	response, err := http.Get("http://" + n.Ops + "/readyz")
+	if err != nil {
+		return false
+	}
+	_ = response.Body.Close()
+	return response.StatusCode == http.StatusOK
+}
+
+// Stop ends the node as an operator does.
+func (n *Node) Stop() {
+	n.t.Helper()
+	if err := n.cmd.Process.Signal(syscall.SIGTERM); err != nil {
+		n.t.Fatal(err)
+	}
+	if <-n.exited; n.err != nil {
+		n.t.Fatalf("the node ended with %v\n%s", n.err, &n.output)
+	}
+}
+
+// Kill ends the node without a warning.
+func (n *Node) Kill() {
+	_ = n.cmd.Process.Kill()
+	<-n.exited
+}
+
+// Get returns a page of the node, as the user admin.
+func (n *Node) Get(url string) []byte {
+	n.t.Helper()
+	request, err := http.NewRequestWithContext(n.t.Context(), http.MethodGet, url, http.NoBody)
+	if err != nil {
+		n.t.Fatal(err)
+	}
+	request.SetBasicAuth("admin", "x")
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		n.t.Fatal(err)
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	if err != nil || response.StatusCode != http.StatusOK {
+		n.t.Fatalf("GET %s: %s, %v\n%s", url, response.Status, err, body)
+	}
+	return body
+}

@@ -1,0 +1,33 @@
+#!/usr/bin/env bash
+# golden.sh COMMIT writes data of a release to internal/test/golden/testdata/COMMIT, which tests of all later versions
+# open. The script runs log.go and testdata/make of internal/test/golden in the source of the release. It then runs
+# TestMake with the binary of the release.
+set -eu -o pipefail
+cd "$(dirname "$0")/.."
+commit=${1:?usage: golden.sh COMMIT}
+here=$PWD/internal/test/golden
+data=$here/testdata/$commit
+[ ! -e "$data" ] || { echo "$data exists, and data of a release never change; remove it to write it again" >&2; exit 1; }
+mkdir -p "$data"
+
+source=$(mktemp -d)
+trap 'rm -rf "$source"' EXIT
+git archive "$commit" | tar -x -C "$source"
+(cd "$source" && go build -o "$source/madang" ./cmd/madang)
+mkdir -p "$source/internal/test/golden"
+cp "$here/log.go" "$source/internal/test/golden/"
+cp "$here/testdata/make/commands_test.go.txt" "$source/storage/command/golden_commands_test.go"
+for name in main record; do
+	cp "$here/testdata/make/${name}_test.go.txt" "$source/storage/golden_${name}_test.go"
+done
+# record_test.go defines the Apply that the tests call.
+sed -i 's/^func (s \*Store) Apply(/func (s *Store) apply(/' "$source/storage/apply.go"
+
+# Skips tests that apply megabytes to reach a limit, and those with thousands of random logs.
+cd "$source"
+MADANG_GOLDEN=$data go test -count=1 -run '^TestEveryCommand$' ./storage/command
+MADANG_GOLDEN=$data go test -count=1 ./storage -rapid.seed=1 -rapid.checks=30 \
+	-skip '^Fuzz|TestApplyIsDeterministic|TestWritesPerMessage|TestPowerCut|TestMentionsAreLimited'
+cd - >/dev/null
+MADANG_GOLDEN=$data MADANG_GOLDEN_BINARY=$source/madang go test -count=1 -run '^TestMake$' ./internal/test/golden
+ls -l "$data"

@@ -1,0 +1,292 @@
+package storage
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/kv"
+)
+
+// roomCache caches recently used rooms, including rooms that do not exist. Only Apply evicts rooms, so that
+// Apply and the readers share the same room. If the cache is full, a reader gets a temporary entry. Requests for many
+// names, existing or not, therefore use no memory beyond the limit.
+type roomCache struct {
+	mu    sync.RWMutex
+	rooms map[RoomKey]*cachedRoom
+	limit int
+}
+
+// cachedRoom is the state of one room in memory: an immutable Room, recently used members, and the newest entries.
+type cachedRoom struct {
+	key  RoomKey
+	room atomic.Pointer[Room] // nil when the room does not exist
+	pins atomic.Int32         // local subscribers; a pinned room is not evicted
+	used atomic.Bool          // since the last pass of evict
+
+	mu       sync.Mutex
+	loaded   bool
+	settings *settings // nil: the room never existed. A deleted room keeps its settings. Immutable once set
+	head     Head
+	members  map[string]command.Member // Role "" = not a member
+	changes  uint64                    // incremented when Apply changes members, so that readers cache no old ones
+	entries  deque[*Entry]             // newest entries of the room: ascending, without gaps
+}
+
+// membersPerRoom limits the members cached per room. The map is cleared when it is full.
+const membersPerRoom = 4096
+
+// newCachedRoom copies the names, because all strings of a command share memory.
+func newCachedRoom(k RoomKey) *cachedRoom {
+	return &cachedRoom{key: RoomKey{NS: strings.Clone(k.NS), Room: strings.Clone(k.Room)}}
+}
+
+// reset clears the cache, but keeps the pinned rooms. Callers hold dbMu, so nobody reads.
+func (r *roomCache) reset(limit int) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	old := r.rooms
+	r.rooms, r.limit = map[RoomKey]*cachedRoom{}, limit
+	for k, c := range old {
+		c.clear()
+		if c.pins.Load() > 0 {
+			r.rooms[k] = c
+		}
+	}
+}
+
+// clear clears the room; the next use loads it again.
+func (c *cachedRoom) clear() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.loaded, c.settings, c.head, c.members, c.entries = false, nil, Head{}, nil, deque[*Entry]{}
+	c.changes++
+	c.room.Store(nil)
+}
+
+// cached returns the room of k, or nil if it is not cached.
+func (r *roomCache) cached(k RoomKey) *cachedRoom {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	return r.rooms[k]
+}
+
+// forReader returns a room for a reader. It may be a temporary one.
+func (r *roomCache) forReader(k RoomKey) *cachedRoom { return r.find(k, false) }
+
+// forApply returns the room that Apply shares with readers.
+func (r *roomCache) forApply(k RoomKey) *cachedRoom { return r.find(k, true) }
+
+func (r *roomCache) find(k RoomKey, keep bool) *cachedRoom {
+	c := r.cached(k)
+	if c == nil {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		if c = r.rooms[k]; c == nil {
+			c = newCachedRoom(k)
+			if keep || len(r.rooms) < r.limit {
+				r.rooms[c.key] = c
+			}
+			return c
+		}
+	}
+	if !c.used.Load() {
+		c.used.Store(true)
+	}
+	return c
+}
+
+// evictLook limits the rooms that one call of evict checks, so that its cost does not grow with the number of rooms.
+const evictLook = 256
+
+// evict removes rooms when the cache is full. Rooms of the current batch and pinned rooms stay. Rooms used since the
+// last pass also stay, unless the cache is far above its limit.
+func (r *roomCache) evict(inHand map[RoomKey]*draft) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(r.rooms) < r.limit {
+		return
+	}
+	pressed := len(r.rooms) > r.limit+r.limit/4
+	looks := evictLook + 2*len(inHand)
+	for k, c := range r.rooms {
+		if looks--; looks < 0 || len(r.rooms) < r.limit*9/10 {
+			return
+		}
+		if _, busy := inHand[k]; busy || c.pins.Load() > 0 || c.used.Swap(false) && !pressed {
+			continue
+		}
+		delete(r.rooms, k)
+	}
+}
+
+func (r *roomCache) count() int {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	return len(r.rooms)
+}
+
+// load reads the room from the store if it is not loaded yet. Callers hold dbMu or applyMu.
+func (c *cachedRoom) load(s *Store, k RoomKey) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.loaded {
+		return nil
+	}
+	st, head, err := readSettings(s.db, k)
+	if err != nil {
+		return err
+	}
+	c.settings, c.head = st, head
+	c.room.Store(newRoom(c.key, st, head))
+	c.loaded = true
+	return nil
+}
+
+// readSettings reads the settings and the head of a room; the settings are nil if it never existed.
+func readSettings(r pebble.Reader, k RoomKey) (*settings, Head, error) {
+	b, err := kv.Get(r, key(prefixRoom, k.NS, k.Room))
+	if b == nil || err != nil {
+		return nil, Head{}, err
+	}
+	st := &settings{}
+	if err := decodeRecord(b, st); err != nil {
+		return nil, Head{}, fmt.Errorf("settings of room %q: %w", k.Room, err)
+	}
+	if b, err = kv.Get(r, key(prefixHead, k.NS, k.Room)); err != nil {
+		return nil, Head{}, err
+	}
+	head, err := decodeHead(b)
+	if err != nil {
+		return nil, Head{}, fmt.Errorf("room %q: %w", k.Room, err)
+	}
+	return st, head, nil
+}
+
+func readRoom(r pebble.Reader, k RoomKey) (*Room, error) {
+	st, head, err := readSettings(r, k)
+	return newRoom(k, st, head), err
+}
+
+func newRoom(k RoomKey, st *settings, h Head) *Room {
+	if st == nil || st.Deleted {
+		return nil
+	}
+	return &Room{
+		Key: k, Kind: st.Kind, Name: st.Name, Guest: st.Guest, Frozen: st.Frozen, Owner: st.Owner,
+		Made: st.Made, Members: st.Members, Slow: st.Slow, Pinned: st.Pinned, Restricted: st.Restricted > 0,
+		States: st.States, StateBy: st.StateBy, StateMS: st.StateMS, LiveMS: st.LiveMS, MadePos: st.MadePos, BeforeSend: st.BeforeSend,
+		Attributes: st.Attributes, Head: h,
+	}
+}
+
+// member reads the state of a user in the room. Callers hold dbMu or applyMu.
+func (c *cachedRoom) member(s *Store, k RoomKey, user string) (command.Member, error) {
+	c.mu.Lock()
+	m, ok := c.members[user]
+	before := c.changes
+	c.mu.Unlock()
+	if ok {
+		return m, nil
+	}
+	return c.loadMember(s, k, user, before)
+}
+
+// loadMember reads a member from the store. before is the number of changes before that.
+func (c *cachedRoom) loadMember(s *Store, k RoomKey, user string, before uint64) (m command.Member, err error) {
+	b, err := s.get(memberKey(k, user))
+	if err != nil {
+		return command.Member{}, err
+	}
+	if b != nil {
+		if err := decodeRecord(b, &m); err != nil {
+			return command.Member{}, fmt.Errorf("member %q of room %q: %w", user, k.Room, err)
+		}
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.changes == before {
+		c.cacheMember(user, m)
+	}
+	return m, nil
+}
+
+// cacheMember caches a member. Callers hold c.mu.
+func (c *cachedRoom) cacheMember(user string, m command.Member) {
+	if c.members == nil || len(c.members) >= membersPerRoom {
+		c.members = map[string]command.Member{}
+	}
+	c.members[strings.Clone(user)] = m
+}
+
+// Room returns the current state of the room, or nil if it does not exist. The result is shared and must not be
+// changed.
+func (s *Store) Room(k RoomKey) (*Room, error) {
+	s.dbMu.RLock()
+	defer s.dbMu.RUnlock()
+	c, err := s.loaded(k)
+	if err != nil {
+		return nil, err
+	}
+	return c.room.Load(), nil
+}
+
+// head returns the head of the room, also of a deleted one; the zero Head if the room never existed.
+func (s *Store) head(k RoomKey) (Head, error) {
+	s.dbMu.RLock()
+	defer s.dbMu.RUnlock()
+	c, err := s.loaded(k)
+	if err != nil {
+		return Head{}, err
+	}
+	if r := c.room.Load(); r != nil {
+		return r.Head, nil
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.head, nil
+}
+
+// loaded returns a room from the cache, and loads it from the store if necessary. Callers hold dbMu until they are done
+// with it.
+func (s *Store) loaded(k RoomKey) (*cachedRoom, error) {
+	if s.db == nil {
+		return nil, ErrClosed
+	}
+	c := s.rooms.forReader(k)
+	if c.room.Load() != nil {
+		return c, nil
+	}
+	return c, c.load(s, k)
+}
+
+// Member returns the state of a user in the room. Role is "" if the user is not a member.
+func (s *Store) Member(k RoomKey, user string) (command.Member, error) {
+	s.dbMu.RLock()
+	defer s.dbMu.RUnlock()
+	if s.db == nil {
+		return command.Member{}, ErrClosed
+	}
+	return s.rooms.forReader(k).member(s, k, user)
+}
+
+// Pin keeps the head and the settings of the room in memory until the returned function is called.
+func (s *Store) Pin(k RoomKey) (unpin func()) {
+	s.rooms.mu.Lock()
+	c := s.rooms.rooms[k]
+	if c == nil {
+		c = newCachedRoom(k)
+		s.rooms.rooms[c.key] = c
+	}
+	c.pins.Add(1)
+	s.rooms.mu.Unlock()
+	return sync.OnceFunc(func() { c.pins.Add(-1) })
+}
+
+// ErrNoRoom is returned if a room does not exist but is required.
+var ErrNoRoom = errors.New("no such room")

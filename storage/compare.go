@@ -1,0 +1,201 @@
+package storage
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/cespare/xxhash/v2"
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/kv"
+)
+
+// Nodes that apply the same log must have the same data. From level 2 on, the leader regularly proposes a Compare. Each
+// node then computes a checksum of its data at that position of the log. It has two parts:
+//
+//   - a running checksum of all entries appended since level 2. Apply keeps it in the meta record.
+//   - the next part of the whole store, read in the background from a snapshot. Successive comparisons cover all parts.
+//
+// The checksum leaves out keys that are local to a node, and stored results, whose texts may differ between builds.
+
+const (
+	comparePart     = 8 << 20 // bytes of the store read for one comparison, at least
+	compareParts    = 1000    // of a large store on the disk; a day has 4,320 comparisons, and its files are compressed
+	comparisonsKept = 8
+	keyCompared     = keyMetaApplied + "c" // key at which the newest comparison began
+	comparedVersion = 1
+)
+
+// Comparison is the result of one Compare on this node. Nodes whose Sums differ for the same ID have different data.
+type Comparison struct {
+	ID       uint64 // index of the Compare in the log
+	Sum      uint64
+	Complete bool // false: this node could not compute the sum; ignore the comparison
+}
+
+// comparisons is the state of the comparisons of a Store.
+type comparisons struct {
+	mu      sync.Mutex
+	done    []Comparison // oldest first
+	next    []byte       // key at which the next comparison begins
+	running bool
+
+	wg    sync.WaitGroup
+	stop  atomic.Bool
+	ready chan struct{}
+}
+
+// Comparisons returns the newest comparisons of this node, oldest first. They are lost when the process ends.
+func (s *Store) Comparisons() []Comparison {
+	s.compared.mu.Lock()
+	defer s.compared.mu.Unlock()
+	return slices.Clone(s.compared.done)
+}
+
+// Compared returns a channel that receives a value after each new Comparison. It serves one receiver.
+func (s *Store) Compared() <-chan struct{} { return s.compared.ready }
+
+// Compare returns the encoded command for the next comparison. The leader proposes it, from level 2 on.
+func (s *Store) Compare() ([]byte, error) {
+	s.compared.mu.Lock()
+	from := s.compared.next
+	s.compared.mu.Unlock()
+	if from == nil { // no comparison since the process started
+		b, err := s.read([]byte(keyCompared))
+		if err != nil {
+			return nil, err
+		}
+		if len(b) > 1 {
+			from = b[1:]
+		}
+	}
+	s.dbMu.RLock()
+	defer s.dbMu.RUnlock()
+	if s.db == nil {
+		return nil, ErrClosed
+	}
+	part := max(comparePart, int64(s.db.Metrics().DiskSpaceUsage()/compareParts))
+	return command.Encode(&command.Compare{From: from, Bytes: part}), nil
+}
+
+// compare stores the first key of the comparison, which starts after the batch is written.
+func (t *tx) compare(c *command.Compare) command.Result {
+	t.comparing = c
+	t.setUncached([]byte(keyCompared), append([]byte{comparedVersion}, c.From...))
+	return command.Result{}
+}
+
+// sumEntry adds a stored entry to the running checksum.
+func (m *meta) sumEntry(b []byte) {
+	const odd = 0x9e3779b97f4a7c15 // makes the sum depend on the order
+	m.Sum = m.Sum*odd + xxhash.Sum64(b)
+}
+
+// startComparison computes the checksum of the state just written, in the background. If the previous comparison is
+// still running because the disk is slow, this node skips one.
+func (s *Store) startComparison(id uint64, c *command.Compare) {
+	x := &s.compared
+	x.mu.Lock()
+	busy := x.running
+	x.running = true
+	x.mu.Unlock()
+	if busy {
+		x.add(Comparison{ID: id}, nil)
+		return
+	}
+	snapshot := s.db.NewSnapshot()
+	x.wg.Go(func() {
+		sum, next, err := checksum(snapshot, c.From, c.Bytes, &x.stop)
+		if closeErr := snapshot.Close(); err == nil {
+			err = closeErr
+		}
+		if err != nil {
+			s.log.Warn("the data of this node were not compared", "err", err)
+		}
+		x.mu.Lock()
+		x.running = false
+		x.mu.Unlock()
+		x.add(Comparison{ID: id, Sum: sum, Complete: err == nil}, next)
+	})
+}
+
+func (x *comparisons) add(c Comparison, next []byte) {
+	x.mu.Lock()
+	if x.done = append(x.done, c); len(x.done) > comparisonsKept {
+		x.done = slices.Delete(x.done, 0, 1)
+	}
+	if c.Complete {
+		x.next = next
+	}
+	x.mu.Unlock()
+	select {
+	case x.ready <- struct{}{}:
+	default:
+	}
+}
+
+// end stops a running comparison. It must be called before Pebble is closed.
+func (x *comparisons) end() {
+	x.stop.Store(true)
+	x.wg.Wait()
+	x.stop.Store(false)
+}
+
+// ownPrefixes are the prefixes of the keys that are not compared, in order.
+var ownPrefixes = [...]byte{prefixGroup, prefixSearch, prefixChain}
+
+var errStopped = fmt.Errorf("%w meanwhile", ErrClosed)
+
+// checksum reads the meta record, and then the store from a key on until it has read limit bytes or reaches the end.
+// next is the key at which the next comparison continues; it is empty, but not nil, at the end.
+func checksum(r pebble.Reader, from []byte, limit int64, stop *atomic.Bool) (sum uint64, next []byte, err error) {
+	h := xxhash.New()
+	var size [2 * binary.MaxVarintLen64]byte
+	read := int64(0)
+	add := func(k, v []byte) {
+		n := binary.PutUvarint(size[:], uint64(len(k)))
+		n += binary.PutUvarint(size[n:], uint64(len(v)))
+		_, _ = h.Write(size[:n]) // a hash never returns an error
+		_, _ = h.Write(k)
+		_, _ = h.Write(v)
+		read += int64(len(k) + len(v))
+	}
+	if err := kv.View(r, []byte(keyMetaApplied), func(v []byte) error { add(nil, v); return nil }); err != nil {
+		return 0, nil, err
+	}
+	next = []byte{}
+	for i := 0; i <= len(ownPrefixes) && len(next) == 0; i++ {
+		var to []byte
+		if i < len(ownPrefixes) {
+			to = []byte{ownPrefixes[i]}
+		}
+		if i > 0 {
+			if after := []byte{ownPrefixes[i-1] + 1}; bytes.Compare(from, after) < 0 {
+				from = after
+			}
+		}
+		if to != nil && bytes.Compare(from, to) >= 0 {
+			continue
+		}
+		err := kv.ScanRange(r, from, to, func(k, v []byte) (bool, error) {
+			if stop.Load() {
+				return false, errStopped
+			}
+			if read >= limit {
+				next = bytes.Clone(k)
+				return false, nil
+			}
+			add(k, v)
+			return true, nil
+		})
+		if err != nil {
+			return 0, nil, err
+		}
+	}
+	return h.Sum64(), next, nil
+}

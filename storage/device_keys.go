@@ -1,0 +1,121 @@
+package storage
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// Devices publish keys, with which other users encrypt for them. The keys of all devices of a user are one record,
+// because a sender needs all of them.
+
+// MaxKeyDevices limits the devices of a user that have published keys. A further device is refused. If it replaced
+// another one, senders would no longer encrypt for that one, and its user would not learn why.
+const MaxKeyDevices = 32
+
+// DeviceKeys are the published keys of one device.
+type DeviceKeys struct {
+	Device string `cbor:"1,keyasint"` // client id
+	Keys   []byte `cbor:"2,keyasint"` // JSON, which only apps understand
+	At     int64  `cbor:"3,keyasint"` // log time (ms) when they were set
+}
+
+// deviceKeysRecord has the devices of a user in byte order.
+type deviceKeysRecord struct {
+	Devices []DeviceKeys `cbor:"1,keyasint"`
+}
+
+func deviceKeysKey(k UserKey) []byte { return appendName(key(prefixDeviceKeys, k.NS), k.User) }
+
+func (t *tx) deviceKeys(k UserKey) (rec deviceKeysRecord) {
+	if b := t.get(deviceKeysKey(k)); b != nil {
+		if err := decodeRecord(b, &rec); err != nil {
+			t.fail(fmt.Errorf("keys of the devices of %q: %w", k.User, err))
+		}
+	}
+	return rec
+}
+
+func (t *tx) setDeviceKeys(k UserKey, rec deviceKeysRecord) {
+	if len(rec.Devices) == 0 {
+		t.del(deviceKeysKey(k))
+		return
+	}
+	t.set(deviceKeysKey(k), encodeRecord(rec))
+}
+
+// find returns the index of a device, or where it would be.
+func (r *deviceKeysRecord) find(device string) (int, bool) {
+	return slices.BinarySearchFunc(r.Devices, device, func(d DeviceKeys, device string) int { return cmp.Compare(d.Device, device) })
+}
+
+func (t *tx) putDeviceKeys(c *command.PutDeviceKeys) command.Result {
+	k := UserKey{NS: c.Device.NS, User: c.Device.User}
+	if c.Keys == nil {
+		return command.Result{Present: !t.deleteDeviceKeys(c.Device)}
+	}
+	rec := t.deviceKeys(k)
+	i, has := rec.find(c.Device.Client)
+	switch {
+	case has && string(rec.Devices[i].Keys) == string(c.Keys):
+		return command.Result{Present: true, TS: rec.Devices[i].At}
+	case !has && len(rec.Devices) >= MaxKeyDevices:
+		return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf("%d devices have published keys, which is the limit; remove a device that is no longer used", MaxKeyDevices)}
+	case !has:
+		rec.Devices = slices.Insert(rec.Devices, i, DeviceKeys{Device: c.Device.Client})
+	}
+	rec.Devices[i].Keys, rec.Devices[i].At = c.Keys, t.now
+	t.setDeviceKeys(k, rec)
+	return command.Result{TS: t.now}
+}
+
+// deleteDeviceKeys removes the keys of a device and reports whether there were any.
+func (t *tx) deleteDeviceKeys(id SessionID) bool {
+	k := UserKey{NS: id.NS, User: id.User}
+	rec := t.deviceKeys(k)
+	i, has := rec.find(id.Client)
+	if has {
+		rec.Devices = slices.Delete(rec.Devices, i, i+1)
+		t.setDeviceKeys(k, rec)
+	}
+	return has
+}
+
+// deleteAllDeviceKeys removes the keys of all devices of a user.
+func (t *tx) deleteAllDeviceKeys(k UserKey) {
+	if t.get(deviceKeysKey(k)) != nil {
+		t.del(deviceKeysKey(k))
+	}
+}
+
+// DeviceKeys returns the published keys of a user's devices, in byte order of the devices.
+func (s *Store) DeviceKeys(k UserKey) ([]DeviceKeys, error) {
+	b, err := s.read(deviceKeysKey(k))
+	if b == nil || err != nil {
+		return nil, err
+	}
+	var rec deviceKeysRecord
+	if err := decodeRecord(b, &rec); err != nil {
+		return nil, fmt.Errorf("keys of the devices of %q: %w", k.User, err)
+	}
+	return rec.Devices, nil
+}
+
+// deviceKeys checks that the devices are in order and not too many.
+func (c *verifier) deviceKeys(_, b []byte) error {
+	var rec deviceKeysRecord
+	if err := decodeRecord(b, &rec); err != nil {
+		return err
+	}
+	if n := len(rec.Devices); n == 0 || n > MaxKeyDevices {
+		return fmt.Errorf("%w: %d devices with keys", ErrEntry, n)
+	}
+	for i := range rec.Devices[1:] {
+		if rec.Devices[i].Device >= rec.Devices[i+1].Device {
+			return fmt.Errorf("%w: devices with keys are out of order", ErrEntry)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,247 @@
+package leader
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// Deletions completes the deletion of users, on the leader. It ends memberships and removes the user's name from
+// entries, page by page. Apply stores the progress of each deletion, so that a new leader continues there. Repeating a
+// page changes nothing.
+type Deletions struct {
+	Store   *storage.Store
+	Log     command.Log
+	Cluster Cluster
+	Logger  *slog.Logger
+	Every   time.Duration // between checks without a change; 0 = one minute
+}
+
+// Bounds of the work between two pages of a deletion.
+const (
+	deletionsAtOnce = 16
+	readEntries     = 1000
+	readBytes       = 1 << 20
+	readPages       = 64 // pages without entries of the user before the progress is committed
+)
+
+var (
+	errNotLeader = errors.New("this node is not the leader, or the log does not answer")
+	errRefused   = errors.New("a page was refused") // another deletion of the user has begun, for example
+)
+
+// Run works while this node is the leader, until ctx ends.
+func (d *Deletions) Run(ctx context.Context) {
+	every := d.Every
+	if every == 0 {
+		every = defaultEvery
+	}
+	runOnLeader(ctx, d.Store, d.Cluster, func(ch *storage.Changes) bool { return ch.Deletions }, func(ctx context.Context) time.Duration {
+		d.work(ctx)
+		return every
+	})
+}
+
+// work carries out all pending deletions. A failed one is tried again at the next check and does not delay the rest.
+func (d *Deletions) work(ctx context.Context) {
+	failed := map[storage.UserKey]bool{}
+	for ctx.Err() == nil {
+		all, err := d.Store.Deletions(deletionsAtOnce + len(failed))
+		if err != nil {
+			d.Logger.Error("read deletions", "err", err)
+			return
+		}
+		all = slices.DeleteFunc(all, func(del storage.Deletion) bool { return failed[del.Key] })
+		if len(all) == 0 {
+			return
+		}
+		for i := range all {
+			switch err := d.carryOut(ctx, &all[i]); {
+			case err == nil:
+				d.Logger.Info("audit: a user's deletion is done", "user", all[i].Key.NS+"/"+all[i].Key.User, "mode", all[i].Mode)
+			case errors.Is(err, errNotLeader), ctx.Err() != nil:
+				return
+			default:
+				d.Logger.Error("delete a user", "user", all[i].Key.NS+"/"+all[i].Key.User, "err", err)
+				failed[all[i].Key] = true
+			}
+		}
+	}
+}
+
+func (d *Deletions) carryOut(ctx context.Context, del *storage.Deletion) error {
+	if del.To.Room == "" {
+		if err := d.sessions(ctx, del); err != nil {
+			return err
+		}
+		if err := d.memberships(ctx, del); err != nil {
+			return err
+		}
+	}
+	return d.entries(ctx, del)
+}
+
+// propose proposes a page and waits for its result.
+func (d *Deletions) propose(ctx context.Context, cmd command.Command) error {
+	if !d.Cluster.IsLeader() {
+		return errNotLeader
+	}
+	r, err := command.Wait(ctx, d.Log, cmd)
+	switch {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case err != nil:
+		return errNotLeader
+	case r.Outcome != command.Done:
+		return fmt.Errorf("%w: %v: %s", errRefused, r.Outcome, r.Detail)
+	}
+	return nil
+}
+
+// sessions ends the sessions that the deletion itself did not end.
+func (d *Deletions) sessions(ctx context.Context, del *storage.Deletion) error {
+	for {
+		clients, err := d.Store.ClientsOf(del.Key.NS, del.Key.User, readEntries)
+		if err != nil || len(clients) == 0 {
+			return err
+		}
+		for _, c := range clients {
+			id := storage.SessionID{NS: del.Key.NS, User: del.Key.User, Client: c}
+			if err := d.propose(ctx, &command.Drop{Session: id}); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+// memberships removes the user from all rooms. The outbox updates the user's room list, so memberships waits for
+// pending updates first. A deleted user joins no more rooms.
+func (d *Deletions) memberships(ctx context.Context, del *storage.Deletion) error {
+	if err := d.waitForOutbox(ctx); err != nil {
+		return err
+	}
+	page := func() *command.DeletePage { return &command.DeletePage{Key: del.Key, Run: del.Run} }
+	for after := ""; ; {
+		rooms, err := d.Store.UserRooms(del.Key.NS, del.Key.User, after, storage.MaxPageRooms)
+		if err != nil || len(rooms) == 0 {
+			return err
+		}
+		p := page()
+		for _, r := range rooms {
+			p.Leave = append(p.Leave, r.Room)
+		}
+		if err := d.propose(ctx, p); err != nil {
+			return err
+		}
+		after = rooms[len(rooms)-1].Room
+	}
+}
+
+// waitForOutbox waits until all current items of the outbox have been delivered.
+func (d *Deletions) waitForOutbox(ctx context.Context) error {
+	watch := d.Store.Watch()
+	defer watch.Close()
+	last := d.Store.LastOutbox()
+	for {
+		if ok, err := d.Store.Delivered(last); ok || err != nil {
+			return err
+		}
+		select {
+		case <-watch.Wake():
+			watch.Take()
+		case <-d.Cluster.LeaderChanges():
+			if !d.Cluster.IsLeader() {
+				return errNotLeader
+			}
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+// entries removes the user's name from all entries of the namespace, room by room. There is no index of authors: a
+// user is deleted once at most, and an index would need a key for each message.
+func (d *Deletions) entries(ctx context.Context, del *storage.Deletion) error {
+	var rooms []string
+	if err := d.Store.LogKeys(func(k storage.RoomKey) bool { // broadcasts and inboxes contain user names too
+		if k.NS == del.Key.NS && k.Room >= del.To.Room {
+			rooms = append(rooms, k.Room)
+		}
+		return true
+	}); err != nil {
+		return err
+	}
+	pagesRead := 0
+	for _, name := range rooms {
+		from := uint64(1)
+		if name == del.To.Room {
+			from = del.To.Seq + 1
+		}
+		if err := d.room(ctx, del, name, from, &pagesRead); err != nil {
+			return err
+		}
+	}
+	return d.propose(ctx, &command.DeletePage{Key: del.Key, Run: del.Run, Done: true})
+}
+
+// room removes the name from the entries of one room, beginning at from.
+func (d *Deletions) room(ctx context.Context, del *storage.Deletion, name string, from uint64, pagesRead *int) error {
+	k := storage.RoomKey{NS: del.Key.NS, Room: name}
+	r, err := d.Store.Room(k)
+	if err != nil || r == nil {
+		return err
+	}
+	if err := d.states(ctx, del, k, command.DeletedTo{Room: name, Seq: from - 1}); err != nil {
+		return err
+	}
+	head := r.Head.Seq // later entries are by other users, and the entries for leaving the room come earlier
+	for from = max(from, r.Head.First); from <= head && ctx.Err() == nil; {
+		entries, err := d.Store.Entries(k, from, head, readEntries, readBytes)
+		if err != nil || len(entries) == 0 {
+			return err
+		}
+		p := &command.DeletePage{Key: del.Key, Run: del.Run, Room: name, To: command.DeletedTo{Room: name}}
+		for _, e := range entries {
+			p.To.Seq = e.Seq
+			if e.Concerns(k, del.Key.User) {
+				if p.Entries = append(p.Entries, e.Seq); len(p.Entries) == storage.MaxPageEntries {
+					break
+				}
+			}
+		}
+		from = p.To.Seq + 1
+		if *pagesRead++; len(p.Entries) > 0 || *pagesRead >= readPages {
+			*pagesRead = 0
+			if err := d.propose(ctx, p); err != nil {
+				return err
+			}
+		}
+	}
+	return ctx.Err()
+}
+
+// states removes the name from the states that the user set in a room, in pages.
+func (d *Deletions) states(ctx context.Context, del *storage.Deletion, k storage.RoomKey, to command.DeletedTo) error {
+	var names []string
+	if err := d.Store.States(k, "", true, func(v storage.StateValue) bool {
+		if v.By(del.Key.User) {
+			names = append(names, v.Key)
+		}
+		return true
+	}); err != nil {
+		return err
+	}
+	for page := range slices.Chunk(names, storage.MaxPageEntries) {
+		p := &command.DeletePage{Key: del.Key, Run: del.Run, Room: k.Room, States: page, To: to}
+		if err := d.propose(ctx, p); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,78 @@
+// Package leader does the periodic work of the node that leads the cluster.
+//
+//	Duties     follow-ups of rooms, due wills, lost nodes, expired sessions, retention
+//	Deletions  the deletion of users, page by page
+//
+// Each step is a command, and Apply checks it again. So two nodes that both believe to lead do no harm, and a new leader
+// continues where the old one stopped.
+package leader
+
+import (
+	"context"
+	"math"
+	"time"
+
+	"github.com/madang-chat/madang/storage"
+)
+
+// Cluster is the part of the cluster that the leader's work needs.
+type Cluster interface {
+	IsLeader() bool
+	LeaderChanges() <-chan struct{}
+	LogTime() int64        // ms
+	DestructionHeld() bool // the clock jumped: expire and remove nothing for a while
+	// Silent returns the nodes that have not answered the leader for at least d.
+	Silent(d time.Duration) []string
+	// IsMember reports whether a node belongs to the cluster.
+	IsMember(node string) bool
+}
+
+const defaultEvery = time.Minute
+
+// never is the pause when there is no further work.
+const never = time.Duration(math.MaxInt64)
+
+// runOnLeader runs a job on the leader until ctx ends. The job runs when this node becomes the leader, after each change
+// that concerns it, and after the pause that its last run returned.
+func runOnLeader(
+	ctx context.Context, store *storage.Store, cluster Cluster,
+	concerns func(*storage.Changes) bool, job func(context.Context) time.Duration,
+) {
+	watch := store.Watch()
+	defer watch.Close()
+	next := time.NewTimer(never)
+	defer next.Stop()
+	for {
+		changes := cluster.LeaderChanges()
+		if cluster.IsLeader() {
+			next.Reset(job(ctx))
+		}
+		for wait := true; wait; {
+			select {
+			case <-ctx.Done():
+				return
+			case <-changes:
+				wait = false
+			case <-next.C:
+				wait = false
+			case <-watch.Wake():
+				ch := watch.Take()
+				wait = !concerns(&ch)
+			}
+		}
+	}
+}
+
+// runEvery calls job at regular intervals until ctx ends.
+func runEvery(ctx context.Context, every time.Duration, job func(context.Context)) {
+	tick := time.NewTicker(every)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+			job(ctx)
+		}
+	}
+}

@@ -1,0 +1,115 @@
+package storage
+
+import (
+	"encoding/binary"
+	"fmt"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/madang-chat/madang/internal/logentry"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// The level of a store selects the rules of Apply: which commands exist, which fields and records are written, and what
+// each command does. RaiseLevel is an entry of the log, so all nodes of a cluster have the same level at the same
+// entry, whatever their builds know. Every changed rule, bug fixes included, must therefore depend on the level:
+//
+//	if t.level >= 2 { new rule } else { old rule }
+//
+// and must be listed in the table of TestRulesOfLevels.
+
+const (
+	keyLevel     = keyMetaApplied + "l" // no record means level 1
+	levelVersion = 1
+)
+
+// Level returns the level of the store. It never falls.
+func (s *Store) Level() int {
+	s.metaMu.RLock()
+	defer s.metaMu.RUnlock()
+	return s.level
+}
+
+// Formats of Pebble's files. Builds that know no levels read only the first.
+const (
+	pebbleFormat       = pebble.FormatTableFormatV6
+	pebbleFormatLevel2 = pebble.FormatValueSeparation
+)
+
+// upgradeFiles lets Pebble write its newer file format from level 2 on, when all nodes can read it. Callers hold dbMu.
+func (s *Store) upgradeFiles() {
+	if s.db == nil || s.Level() < 2 || s.db.FormatMajorVersion() >= pebbleFormatLevel2 {
+		return
+	}
+	if err := s.db.RatchetFormatMajorVersion(pebbleFormatLevel2); err != nil {
+		s.log.Warn("the store keeps its older file format until the next start", "err", err)
+	}
+}
+
+func encodeLevel(level int) []byte { return binary.AppendUvarint([]byte{levelVersion}, uint64(level)) }
+
+// decodeLevel decodes the level. It refuses a level that this build does not know.
+func decodeLevel(b []byte) (int, error) {
+	if b == nil {
+		return 1, nil
+	}
+	r := readRecord(b, levelVersion)
+	level := r.Uvarint()
+	switch {
+	case !r.End() || level < 2:
+		return 0, fmt.Errorf("%w: level", r.Fault(ErrEntry))
+	case level > command.Newest:
+		return 0, newerLevel(level)
+	}
+	return int(level), nil
+}
+
+func newerLevel(level uint64) error {
+	return fmt.Errorf("%w (the cluster is at level %d, this build knows levels up to %d)", ErrFormat, level, command.Newest)
+}
+
+// raiseLevel sets the level to that of the command. The command has a batch of its own, so all nodes write everything
+// before it in the form of the old level.
+func (t *tx) raiseLevel(c *command.RaiseLevel) command.Result {
+	if c.Level > command.Newest {
+		t.fail(newerLevel(uint64(c.Level)))
+		return command.Result{}
+	}
+	if c.Level <= t.level {
+		return command.Result{Present: true}
+	}
+	t.level = c.Level
+	t.setUncached([]byte(keyLevel), encodeLevel(t.level))
+	return command.Result{}
+}
+
+// needsOwnBatch reports whether the entry has a single command that needs its own entry and batch.
+func needsOwnBatch(e *logentry.Entry) bool {
+	return len(e.Groups) == 1 && len(e.Groups[0].Commands) == 1 && command.Alone(e.Groups[0].Commands[0])
+}
+
+// batchEnd returns the end of the batch that begins at from. Nodes split the same entries into different batches, and
+// write each changed record once per batch. A command that depends on the exact position in the log therefore needs its
+// own batch.
+func batchEnd(entries []logentry.Entry, from int) int {
+	if needsOwnBatch(&entries[from]) {
+		return from + 1
+	}
+	to := from + 1
+	for to < len(entries) && !needsOwnBatch(&entries[to]) {
+		to++
+	}
+	return to
+}
+
+// checkLevel refuses commands that the current level does not have, and commands that need their own entry but share
+// one. All builds give the same answer, including those that do not know the command.
+func (t *tx) checkLevel(data []byte) (command.Result, bool) {
+	switch {
+	case command.Since(data) > t.level:
+		return command.Result{Outcome: command.Conflict, Detail: "the cluster does not have this command yet; upgrade all of its nodes"}, true
+	case !t.ownBatch && command.Alone(data):
+		return command.Result{Outcome: command.Conflict, Detail: "this command must be the only one in its log entry"}, true
+	}
+	return command.Result{}, false
+}

@@ -1,0 +1,174 @@
+package storage
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/kv"
+)
+
+func (t *tx) join(c *command.Join) command.Result {
+	d := t.room(c.Room)
+	if !d.exists() {
+		return noRoom(c.Room)
+	}
+	if c.By.Guest {
+		return command.Result{Outcome: command.GuestReadOnly, Detail: "guests cannot join rooms; log in first"}
+	}
+	was := t.member(d, c.By.User)
+	if was.Role != "" {
+		return command.Result{Present: true, Seq: was.Since}
+	}
+	if was.Banned > t.now && !c.By.Admin {
+		return t.checkSilenced(was)
+	}
+	if d.settings.Kind != command.Public && !c.By.Admin {
+		return command.Result{Outcome: command.Forbidden, Detail: fmt.Sprintf("room %q is %s; ask an owner to add you", c.Room.Room, d.settings.Kind)}
+	}
+	if d.settings.Kind == command.Direct { // not even an admin can join it
+		return directKeepsItsTwo()
+	}
+	if r := t.checkMemberLimit(d, c.MaxMembers); r.Outcome != command.Done {
+		return r
+	}
+	d.changeSettings().Members++
+	e := t.system(d, c.By, command.RoleMember, "joined")
+	m := command.Member{Role: command.RoleMember, Since: e.Seq, At: t.now, Muted: was.Muted}
+	t.setMember(d, c.By.User, m)
+	return command.Result{Seq: e.Seq, TS: e.TS, Outbox: t.queueMembership(d.key, c.By.User, m, nil)}
+}
+
+func (t *tx) leave(c *command.Leave) command.Result {
+	d := t.room(c.Room)
+	if !d.exists() {
+		return noRoom(c.Room)
+	}
+	was := t.member(d, c.By.User)
+	if was.Role == "" {
+		return command.Result{Seq: d.head.Seq}
+	}
+	if d.settings.Kind == command.Direct {
+		return directKeepsItsTwo()
+	}
+	d.changeSettings().Members--
+	e := t.system(d, c.By, was.Role, "left")
+	t.setMember(d, c.By.User, command.Member{Since: e.Seq, At: t.now, Muted: was.Muted})
+	return command.Result{Present: true, Seq: e.Seq, TS: e.TS, Outbox: t.queueMembership(d.key, c.By.User, command.Member{Since: e.Seq}, nil)}
+}
+
+// usersIn returns the users with a record in the room, in byte order and with the changes of this batch.
+func (t *tx) usersIn(d *draft) []string {
+	all := map[string]bool{}
+	prefix := key(prefixMember, d.key.NS, d.key.Room)
+	if err := kv.Scan(t.s.db, prefix, nil, func(k, _ []byte) (bool, error) {
+		all[string(k[len(prefix):])] = true
+		return true, nil
+	}); err != nil {
+		t.fail(err)
+	}
+	for u, m := range d.members {
+		if m.Known() {
+			all[u] = true
+		} else {
+			delete(all, u)
+		}
+	}
+	return slices.Sorted(maps.Keys(all))
+}
+
+// checkMemberLimit refuses another member if the room is at the limit.
+func (t *tx) checkMemberLimit(d *draft, limit uint64) command.Result {
+	if limit > 0 && d.settings.Members >= limit {
+		return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf("the room has %d members, which is the limit (rooms.members)", d.settings.Members)}
+	}
+	return command.Result{}
+}
+
+// endMembership ends the membership of a user, if there is one, and stores the remaining state. It also notifies known
+// users who were not members, because they lose access to a public room.
+func (t *tx) endMembership(d *draft, user string, was, left command.Member, n *notification) (outbox uint64) {
+	t.setMember(d, user, left)
+	if was.Role != "" {
+		d.changeSettings().Members--
+		return t.queueMembership(d.key, user, command.Member{Since: left.Since}, n)
+	}
+	if n == nil || !t.isKnownUser(d.key.NS, user) {
+		return 0
+	}
+	return t.queueFollowUp(&outboxItem{Do: followNote, Room: d.key, User: user, Seq: left.Since, Note: n})
+}
+
+// UserRoom is one room in a user's list.
+type UserRoom struct {
+	Room  string
+	Role  Role
+	Since uint64 // seq at which the user joined
+}
+
+// UserRooms returns at most limit rooms of the user's list, in byte order of their names, starting after the given
+// name.
+func (s *Store) UserRooms(ns, user, after string, limit int) ([]UserRoom, error) {
+	var out []UserRoom
+	err := s.memberships(key(prefixUserRoom, ns, user), after, limit, func(room string, m command.Member) {
+		out = append(out, UserRoom{Room: room, Role: m.Role, Since: m.Since})
+	})
+	return out, err
+}
+
+// RoomMember is one member of a room.
+type RoomMember struct {
+	User string
+	command.Member
+}
+
+// Members returns at most limit members of the room, in byte order of their names, starting after the given name.
+func (s *Store) Members(k RoomKey, after string, limit int) ([]RoomMember, error) {
+	var out []RoomMember
+	err := s.memberships(key(prefixMember, k.NS, k.Room), after, limit, func(user string, m command.Member) {
+		out = append(out, RoomMember{User: user, Member: m})
+	})
+	return out, err
+}
+
+func (s *Store) memberships(prefix []byte, after string, limit int, f func(name string, m command.Member)) error {
+	if limit <= 0 {
+		return nil
+	}
+	var start []byte
+	if after != "" {
+		start = append(append(append([]byte(nil), prefix...), after...), separator)
+	}
+	return s.scan(prefix, start, func(k, v []byte) (bool, error) {
+		var m command.Member
+		if err := decodeRecord(v, &m); err != nil {
+			return false, fmt.Errorf("membership %q: %w", k, err)
+		}
+		if m.Role == "" {
+			return true, nil // muted or banned, but not a member
+		}
+		f(string(k[len(prefix):]), m)
+		limit--
+		return limit > 0, nil
+	})
+}
+
+// RoomUsers returns at most limit users with a record in the room: members, and users who are muted or banned. They
+// come in byte order, starting after the given name.
+func (s *Store) RoomUsers(k RoomKey, after string, limit int) (out []RoomMember, err error) {
+	prefix := key(prefixMember, k.NS, k.Room)
+	start := prefix
+	if after != "" {
+		start = append(memberKey(k, after), separator)
+	}
+	err = s.scan(prefix, start, func(key, v []byte) (bool, error) {
+		m := RoomMember{User: string(key[len(prefix):])}
+		if err := decodeRecord(v, &m.Member); err != nil {
+			return false, fmt.Errorf("member %q of room %q: %w", m.User, k.Room, err)
+		}
+		out = append(out, m)
+		return len(out) < limit, nil
+	})
+	return out, err
+}

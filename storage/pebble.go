@@ -1,0 +1,129 @@
+package storage
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"runtime"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"golang.org/x/time/rate"
+
+	"github.com/madang-chat/madang/internal/clock"
+)
+
+// pebbleLogger forwards Pebble's log messages. Fatalf means that Pebble cannot continue.
+type pebbleLogger struct {
+	log    *slog.Logger
+	fatal  func(error)
+	errors *rate.Sometimes // Pebble retries at once and logs every attempt
+}
+
+func (l pebbleLogger) Infof(format string, args ...any) {
+	l.log.Debug("pebble", "says", fmt.Sprintf(format, args...))
+}
+
+func (l pebbleLogger) Errorf(format string, args ...any) {
+	l.errors.Do(func() { l.log.Error("pebble", "says", fmt.Sprintf(format, args...)) })
+}
+
+func (l pebbleLogger) Fatalf(format string, args ...any) {
+	for _, a := range args {
+		if err, ok := a.(error); ok {
+			l.fatal(cannotWrite(err))
+			return
+		}
+	}
+	l.fatal(cannotWrite(fmt.Errorf(format, args...)))
+}
+
+func cannotWrite(err error) error { return fmt.Errorf("the store cannot be written: %w", err) }
+
+// commit writes a batch. If the disk has no space for the write-ahead log, Pebble panics with the error of the disk. It
+// cannot be used afterwards.
+func (s *Store) commit(b *pebble.Batch) error {
+	defer func() {
+		if r := recover(); r != nil {
+			err, ok := r.(error)
+			if _, bug := r.(runtime.Error); bug || !ok {
+				panic(r)
+			}
+			s.opts.Fatal(cannotWrite(err))
+		}
+	}()
+	s.wal.mu.RLock()
+	defer s.wal.mu.RUnlock()
+	return b.Commit(pebble.NoSync)
+}
+
+// ErrDamaged means that a file of the store is missing or has wrong content.
+var ErrDamaged = errors.New("a file of the store is damaged")
+
+// unreadable adds ErrDamaged or ErrFormat to an error of pebble.Open. An error of the disk is not damage, and neither
+// is a store of a newer release. A missing file in an existing store is.
+func unreadable(err error) error {
+	var disk syscall.Errno
+	if strings.Contains(err.Error(), "unknown format major version") { // Pebble has no error value for this
+		return fmt.Errorf("%w (%w)", ErrFormat, err)
+	}
+	missing := errors.Is(err, os.ErrNotExist) && !errors.Is(err, pebble.ErrDBDoesNotExist)
+	if errors.As(err, &disk) && !missing || errors.Is(err, pebble.ErrDBDoesNotExist) || strings.Contains(err.Error(), "format major version") {
+		return err
+	}
+	return fmt.Errorf("%w (%w)", ErrDamaged, err)
+}
+
+// damaged stops the node when Pebble finds damage, because reads could return missing or wrong data.
+func (s *Store) damaged(i pebble.DataCorruptionInfo) {
+	go s.opts.Fatal(withAdvice(fmt.Errorf("%w (%s: %w)", ErrDamaged, i.Path, i.Details))) // Pebble holds locks here
+}
+
+// Pebble retries failed background work at once, without a limit. The node stops when the same error has repeated for
+// faultLasts. After faultGap without the error, it counts as resolved.
+const (
+	faultLasts = 5 * time.Second
+	faultGap   = 10 * time.Second
+)
+
+// diskFaults records since when Pebble has reported the same error.
+type diskFaults struct {
+	mu          sync.Mutex
+	is          syscall.Errno
+	since, last time.Time
+}
+
+// lasting records an error at a time, and reports whether it has repeated for too long.
+func (f *diskFaults) lasting(is syscall.Errno, now time.Time) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if is != f.is || now.Sub(f.last) > faultGap {
+		f.is, f.since = is, now
+	}
+	f.last = now
+	return now.Sub(f.since) >= faultLasts
+}
+
+// backgroundError stops the node if the disk is full, or if writes keep failing.
+func (s *Store) backgroundError(err error) {
+	var disk syscall.Errno
+	if !errors.As(err, &disk) {
+		return // not a disk error: the store is closing, or the damage has been reported
+	}
+	if disk == syscall.ENOSPC || disk == syscall.EDQUOT || s.faults.lasting(disk, clock.Now()) {
+		go s.opts.Fatal(cannotWrite(err)) // Pebble holds locks here
+	}
+}
+
+// slowDisk is called repeatedly for each write that takes more than 5 s, until the write ends.
+func (s *Store) slowDisk(i vfs.DiskSlowInfo) {
+	s.slow.times.Add(1)
+	s.slow.log.Do(func() {
+		s.log.Warn("the disk is slow: a write of the store has not ended", "file", i.Path, "for", i.Duration.Round(time.Millisecond))
+	})
+}

@@ -1,0 +1,213 @@
+package storage
+
+import (
+	"encoding/binary"
+	"fmt"
+
+	"github.com/madang-chat/madang/internal/wire"
+	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/kv"
+)
+
+// All plain topics share one log with a seq of its own. A message at QoS 0 gets a seq but stays in memory, unless it is
+// retained or a shared group takes it.
+
+// The second byte of a key of plain topics; see keys.go.
+const (
+	plainKindHead     = 'h'
+	plainKindLog      = 'l'
+	plainKindRetained = 'r'
+	plainKindSession  = 's'
+	plainKindGroup    = 'g'
+	plainKindQueue    = 'q'
+	plainKindBacklog  = 'b'
+)
+
+func plainKey(kind byte, name string) []byte {
+	return append(append(make([]byte, 0, 2+len(name)+1+kv.NumberBytes), prefixPlain, kind), name...)
+}
+
+func plainLogKey(seq uint64) []byte { return kv.AppendNumber(plainKey(plainKindLog, ""), seq) }
+
+// PlainOffset is an offset in the log of plain topics.
+type PlainOffset struct {
+	Seq   uint64 `cbor:"1,keyasint,omitempty"`
+	Count uint64 `cbor:"2,keyasint,omitempty"` // of all messages that were stored up to Seq
+	Bytes uint64 `cbor:"3,keyasint,omitempty"` // of these
+}
+
+// PlainHead has the counters of plain topics.
+type PlainHead struct {
+	Newest   PlainOffset `cbor:"1,keyasint"`
+	Trimmed  PlainOffset `cbor:"2,keyasint"`           // the newest message that was removed
+	Dropped  uint64      `cbor:"3,keyasint,omitempty"` // messages that a limit removed
+	Retained uint64      `cbor:"4,keyasint,omitempty"`
+	Expiring uint64      `cbor:"5,keyasint,omitempty"` // retained values with an expiry
+	Groups   uint64      `cbor:"6,keyasint,omitempty"`
+}
+
+// PlainMessage is a message of a plain topic. It does not change. See command.PlainPublish for the fields.
+type PlainMessage struct {
+	PlainOffset
+
+	TS         int64 // log time, ms
+	Topic      string
+	Payload    []byte
+	Properties []byte
+	Origin     string
+	Expiry     uint32
+	QoS        byte
+	Retain     bool
+}
+
+// Size returns about how many bytes the message takes.
+func (m *PlainMessage) Size() int {
+	const fields = 32
+	return fields + len(m.Topic) + len(m.Payload) + len(m.Properties) + len(m.Origin)
+}
+
+// Expired reports whether the Message Expiry Interval has passed at a log time.
+func (m *PlainMessage) Expired(now int64) bool {
+	return m.Expiry > 0 && now >= m.TS+int64(m.Expiry)*1000
+}
+
+const plainVersion = 1
+
+// appendTo appends the stored form: version, numbers as uvarints, then the other fields with their lengths.
+func (m *PlainMessage) appendTo(b []byte) []byte {
+	b = append(b, plainVersion)
+	for _, v := range [...]uint64{m.Seq, m.Count, m.Bytes, uint64(m.TS), uint64(m.Expiry), uint64(m.QoS), countIf(m.Retain)} {
+		b = binary.AppendUvarint(b, v)
+	}
+	b = wire.AppendSized(wire.AppendSized(b, m.Topic), m.Origin)
+	return wire.AppendSized(wire.AppendSized(b, m.Properties), m.Payload)
+}
+
+// decodePlain decodes a stored message. Its payload and properties alias b.
+func decodePlain(b []byte) (PlainMessage, error) {
+	r := readRecord(b, plainVersion)
+	m := PlainMessage{
+		PlainOffset: PlainOffset{Seq: r.Uvarint(), Count: r.Uvarint(), Bytes: r.Uvarint()},
+		TS:          int64(r.Uvarint()), Expiry: uint32(r.Uvarint()), QoS: byte(r.Uvarint()), Retain: r.Uvarint() != 0,
+		Topic: string(r.Sized()), Origin: string(r.Sized()), Properties: r.Sized(), Payload: r.Sized(),
+	}
+	if !r.End() || m.QoS > 2 {
+		return PlainMessage{}, fmt.Errorf("%w: message of a plain topic", r.Fault(ErrEntry))
+	}
+	return m, nil
+}
+
+// plainDraft has the changes of a batch to plain topics.
+type plainDraft struct {
+	head        PlainHead
+	messages    []*PlainMessage
+	assignments map[SessionID]*assignments
+}
+
+func (t *tx) plainPublish(c *command.PlainPublish) command.Result {
+	if c.By != nil {
+		if t.fenced(c.By.Session, c.By.Epoch) {
+			return command.Result{Outcome: command.Fenced}
+		}
+		if t.get(inboundKey(c.By.Session, c.PacketID)) != nil {
+			return command.Result{Duplicate: true}
+		}
+	}
+	head := &t.plain.head
+	var replaced *PlainMessage
+	if c.Retain {
+		replaced = t.plainMessage(plainKey(plainKindRetained, c.Topic))
+		if replaced == nil && len(c.Payload) > 0 && c.MaxRetained > 0 && head.Retained >= c.MaxRetained {
+			return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf(
+				"%d retained values are the limit; delete some with an empty payload (limits.retained)", c.MaxRetained)}
+		}
+	}
+	if c.By != nil {
+		t.set(inboundKey(c.By.Session, c.PacketID), []byte{plainVersion})
+	}
+
+	head.Newest.Seq++
+	m := &PlainMessage{
+		PlainOffset: head.Newest, TS: t.now, Topic: c.Topic, Payload: c.Payload, Properties: c.Properties, Origin: c.Origin,
+		Expiry: c.Expiry, QoS: c.QoS, Retain: c.Retain,
+	}
+	t.plain.messages = append(t.plain.messages, m)
+	if shared := t.share(m); shared || m.QoS > 0 || m.Retain {
+		m.Count, m.Bytes = m.Count+1, m.Bytes+uint64(m.Size())
+		head.Newest = m.PlainOffset
+		t.buf = m.appendTo(t.buf[:0])
+		t.meta.sumEntry(t.buf)
+		t.setUncached(plainLogKey(m.Seq), t.buf)
+	}
+	if replaced != nil {
+		t.deleteRetained(replaced)
+	}
+	if m.Retain && len(m.Payload) > 0 {
+		t.set(plainKey(plainKindRetained, m.Topic), m.appendTo(nil))
+		head.Retained++
+		head.Expiring += countIf(m.Expiry > 0)
+	}
+	return command.Result{}
+}
+
+func (t *tx) deleteRetained(m *PlainMessage) {
+	t.del(plainKey(plainKindRetained, m.Topic))
+	t.plain.head.Retained--
+	t.plain.head.Expiring -= countIf(m.Expiry > 0)
+}
+
+// plainMessage returns the message under a key, nil for an unknown key.
+func (t *tx) plainMessage(k []byte) *PlainMessage {
+	b := t.get(k)
+	if b == nil {
+		return nil
+	}
+	m, err := decodePlain(b)
+	if err != nil {
+		t.fail(err)
+		return nil
+	}
+	return &m
+}
+
+func (t *tx) plainTrim(c *command.PlainTrim) command.Result {
+	for _, topic := range c.Expired {
+		if m := t.plainMessage(plainKey(plainKindRetained, topic)); m != nil && m.Expired(t.now) {
+			t.deleteRetained(m)
+		}
+	}
+	if head := &t.plain.head; c.Upto > head.Trimmed.Seq {
+		last := t.storedPlain(c.Upto)
+		if last == nil {
+			return command.Result{Outcome: command.NotFound}
+		}
+		t.delRangeUncached(plainLogKey(head.Trimmed.Seq), plainLogKey(c.Upto+1))
+		if c.Forced {
+			head.Dropped += last.Count - head.Trimmed.Count
+		}
+		head.Trimmed = last.PlainOffset
+	}
+	return command.Result{Present: t.trimBacklogs()}
+}
+
+// storedPlain returns a message of the log that is stored, or that this batch stores. Otherwise it returns nil.
+func (t *tx) storedPlain(seq uint64) *PlainMessage {
+	before := t.s.plain.head.Newest
+	for _, m := range t.plain.messages {
+		if m.Seq == seq && m.Count > before.Count {
+			return m
+		}
+		before = m.PlainOffset
+	}
+	return t.plainMessage(plainLogKey(seq))
+}
+
+// writePlain writes the assignments and the counters that the batch has changed.
+func (t *tx) writePlain() {
+	for id, a := range t.plain.assignments {
+		t.setUncached(plainSessionKey(id, partAssignments), encodeRecord(a))
+	}
+	if t.plain.head != t.s.plain.head {
+		t.setUncached(plainKey(plainKindHead, ""), encodeRecord(&t.plain.head))
+	}
+}

@@ -1,0 +1,288 @@
+package storage
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/madang-chat/madang/internal/wildcard"
+	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/kv"
+)
+
+// Apply assigns each message of a shared group to one connected member, in turn. So all nodes agree on the receiver, and
+// none of them is in charge of the group. A message waits in the group's backlog while no member has room. Each command
+// that gives a member room drains the backlog.
+
+// maxAssignments is how many messages of groups a session has at a time. A slow member therefore gets fewer messages.
+const maxAssignments = 64
+
+// sharedGroups has the members of all groups, by the whole filter with $share/{group}/. Apply owns it.
+type sharedGroups struct {
+	members map[string][]groupMember
+	tree    wildcard.Tree[string]
+}
+
+type groupMember struct {
+	Session SessionID `cbor:"1,keyasint"`
+	QoS     byte      `cbor:"2,keyasint,omitempty"`
+}
+
+// groupQueue says which keys the backlog of a group has. Numbers wrap around, since returned messages go in front.
+type groupQueue struct {
+	Turn   uint64 `cbor:"1,keyasint,omitempty"` // selects the next member
+	First  uint64 `cbor:"2,keyasint,omitempty"`
+	End    uint64 `cbor:"3,keyasint,omitempty"`
+	Oldest uint64 `cbor:"4,keyasint,omitempty"` // lowest seq since the backlog was empty
+}
+
+func (q *groupQueue) empty() bool { return q.First == q.End }
+
+// backlogItem is a message that waits for a member.
+type backlogItem struct {
+	Seq uint64 `cbor:"1,keyasint"`
+	QoS byte   `cbor:"2,keyasint,omitempty"`
+}
+
+// Assignment is a message of a shared group that one member gets.
+type Assignment struct {
+	Number    uint64 `cbor:"1,keyasint"` // counts the assignments of the session
+	Group     string `cbor:"2,keyasint"`
+	Seq       uint64 `cbor:"3,keyasint"`
+	QoS       byte   `cbor:"4,keyasint,omitempty"` // of the delivery
+	Published byte   `cbor:"5,keyasint,omitempty"` // QoS of the message
+	Epoch     uint64 `cbor:"6,keyasint"`           // of the connection that got it first
+}
+
+type assignments struct {
+	Last   uint64       `cbor:"1,keyasint"`
+	Open   []Assignment `cbor:"2,keyasint,omitempty"`
+	Closed uint64       `cbor:"3,keyasint,omitempty"` // epoch of a connection that has ended, and gets no more
+}
+
+func backlogPrefix(group string) []byte { return append(plainKey(plainKindBacklog, group), separator) }
+
+func backlogKey(group string, n uint64) []byte { return kv.AppendNumber(backlogPrefix(group), n) }
+
+// set replaces the members of a group. A group without members does not exist.
+func (g *sharedGroups) set(group string, members []groupMember) {
+	filter, _ := wildcard.CutShare(group)
+	if len(members) == 0 {
+		g.tree.Remove(filter, group)
+		delete(g.members, group)
+		return
+	}
+	if g.members[group] == nil {
+		g.tree.Add(filter, group)
+	}
+	g.members[group] = members
+}
+
+func (g *sharedGroups) names() []string { return slices.Sorted(maps.Keys(g.members)) }
+
+// without returns a copy of a group's members without one session.
+func (g *sharedGroups) without(group string, id SessionID) []groupMember {
+	return slices.DeleteFunc(slices.Clone(g.members[group]), func(m groupMember) bool { return m.Session == id })
+}
+
+func (t *tx) joinGroup(id SessionID, f command.Subscription) {
+	if wildcard.IsShared(f.Filter) {
+		t.setGroup(f.Filter, append(t.s.groups.without(f.Filter, id), groupMember{Session: id, QoS: f.QoS}))
+	}
+}
+
+func (t *tx) leaveGroup(id SessionID, group string) {
+	if t.s.groups.members[group] != nil {
+		t.setGroup(group, t.s.groups.without(group, id))
+	}
+}
+
+// setGroup writes the members of a group. The backlog ends with the last member (MQTT 5, 4.8.2).
+func (t *tx) setGroup(group string, members []groupMember) {
+	t.s.groups.set(group, members)
+	t.plain.head.Groups = uint64(len(t.s.groups.members))
+	if len(members) > 0 {
+		t.setUncached(plainKey(plainKindGroup, group), encodeRecord(members))
+		return
+	}
+	if q := t.groupQueue(group); !q.empty() {
+		t.delRange(backlogPrefix(group), kv.End(backlogPrefix(group)))
+	}
+	t.delUncached(plainKey(plainKindGroup, group))
+	t.del(plainKey(plainKindQueue, group))
+}
+
+func (t *tx) groupQueue(group string) *groupQueue {
+	q := new(groupQueue)
+	t.record(plainKey(plainKindQueue, group), q)
+	return q
+}
+
+func (t *tx) setGroupQueue(group string, q *groupQueue) {
+	t.set(plainKey(plainKindQueue, group), encodeRecord(q))
+}
+
+// assignments returns the record of a session. A batch decodes and writes it once, however many messages it assigns.
+func (t *tx) assignments(id SessionID) *assignments {
+	a := t.plain.assignments[id]
+	if a == nil {
+		a = new(assignments)
+		t.record(plainSessionKey(id, partAssignments), a)
+	}
+	return a
+}
+
+func (t *tx) setAssignments(id SessionID, a *assignments) {
+	if t.plain.assignments == nil {
+		t.plain.assignments = map[SessionID]*assignments{}
+	}
+	t.plain.assignments[id] = a
+}
+
+// share passes a message to the groups whose filter matches it, and reports whether there is one.
+func (t *tx) share(m *PlainMessage) bool {
+	groups := t.s.groups.tree.Match(nil, m.Topic)
+	slices.Sort(groups)
+	for _, group := range groups {
+		q, item := t.groupQueue(group), backlogItem{Seq: m.Seq, QoS: m.QoS}
+		if !q.empty() || !t.assign(group, q, item) {
+			t.addBacklog(group, q, item, q.End)
+			q.End++
+		}
+		t.setGroupQueue(group, q)
+	}
+	return len(groups) > 0
+}
+
+// addBacklog writes an item under the number n. The caller then moves First or End.
+func (t *tx) addBacklog(group string, q *groupQueue, item backlogItem, n uint64) {
+	if q.empty() || item.Seq < q.Oldest {
+		q.Oldest = item.Seq
+	}
+	t.set(backlogKey(group, n), encodeRecord(item))
+}
+
+// connectedEpoch returns the epoch of a session that has a connection, otherwise 0.
+func (t *tx) connectedEpoch(id SessionID) uint64 {
+	if rec := t.session(id); rec != nil {
+		if _, ended := t.sessionPosition(rec); ended == 0 {
+			return rec.Epoch
+		}
+	}
+	return 0
+}
+
+// assign gives a message to the next member that is connected and has room. It returns false without such a member.
+func (t *tx) assign(group string, q *groupQueue, item backlogItem) bool {
+	members := t.s.groups.members[group]
+	for range members {
+		m := members[q.Turn%uint64(len(members))]
+		q.Turn++
+		epoch := t.connectedEpoch(m.Session)
+		if epoch == 0 {
+			continue
+		}
+		if a := t.assignments(m.Session); len(a.Open) < maxAssignments && a.Closed != epoch {
+			a.Last++
+			a.Open = append(a.Open, Assignment{
+				Number: a.Last, Group: group, Seq: item.Seq, QoS: min(item.QoS, m.QoS), Published: item.QoS, Epoch: epoch,
+			})
+			t.setAssignments(m.Session, a)
+			t.changed.assigned(m.Session)
+			return true
+		}
+	}
+	return false
+}
+
+// takeBacklog removes items from the front of a backlog while take returns true.
+func (t *tx) takeBacklog(group string, take func(*groupQueue, backlogItem) bool) {
+	if t.s.groups.members[group] == nil {
+		return
+	}
+	q := t.groupQueue(group)
+	first := q.First
+	for ; !q.empty() && t.err == nil; q.First++ {
+		var item backlogItem
+		if t.record(backlogKey(group, q.First), &item); !take(q, item) {
+			break
+		}
+		t.del(backlogKey(group, q.First))
+	}
+	if q.First != first {
+		t.setGroupQueue(group, q)
+	}
+}
+
+func (t *tx) drainGroup(group string) {
+	t.takeBacklog(group, func(q *groupQueue, item backlogItem) bool { return t.assign(group, q, item) })
+}
+
+// drainGroups assigns the backlogs of the groups among a session's filters. The first group changes with the log time, so
+// that one long backlog does not take all room of the session for ever.
+func (t *tx) drainGroups(filters []command.Subscription) {
+	for i := range filters {
+		t.drainGroup(filters[(uint64(i)+uint64(t.now))%uint64(len(filters))].Filter)
+	}
+}
+
+// reassign returns the messages of a session without a connection to their groups. Those at QoS 2 stay with the session,
+// since its client may have them (MQTT 5, 4.8.2). Those at QoS 0 must not come twice.
+func (t *tx) reassign(id SessionID) { t.reassignWith(id, func(Assignment) bool { return false }) }
+
+// reassignWith is reassign that also returns the messages which were never sent, at any QoS.
+func (t *tx) reassignWith(id SessionID, isUnsent func(Assignment) bool) {
+	a := t.assignments(id)
+	if len(a.Open) == 0 {
+		return
+	}
+	open := a.Open
+	a.Open = slices.DeleteFunc(slices.Clone(open), func(x Assignment) bool { return x.QoS < 2 || isUnsent(x) })
+	t.setAssignments(id, a)
+	var groups []string
+	for _, x := range slices.Backward(open) {
+		if x.QoS != 1 && !isUnsent(x) || t.s.groups.members[x.Group] == nil {
+			continue
+		}
+		q := t.groupQueue(x.Group)
+		t.addBacklog(x.Group, q, backlogItem{Seq: x.Seq, QoS: x.Published}, q.First-1)
+		q.First--
+		t.setGroupQueue(x.Group, q)
+		groups = append(groups, x.Group)
+	}
+	for _, group := range slices.Compact(groups) {
+		t.drainGroup(group)
+	}
+}
+
+// rebalanceGroups moves messages to connected members, after a node was lost or has come back.
+func (t *tx) rebalanceGroups() {
+	for _, group := range t.s.groups.names() {
+		for _, m := range t.s.groups.members[group] {
+			if t.connectedEpoch(m.Session) == 0 {
+				t.reassign(m.Session)
+			}
+		}
+		t.drainGroup(group)
+	}
+}
+
+// trimBacklogs removes some items whose message the log no longer has, and reports whether more may be left.
+func (t *tx) trimBacklogs() (more bool) {
+	left := 1000 // other commands wait meanwhile
+	for _, group := range t.s.groups.names() {
+		t.takeBacklog(group, func(_ *groupQueue, item backlogItem) bool {
+			if left == 0 || item.Seq > t.plain.head.Trimmed.Seq {
+				return false
+			}
+			left--
+			return true
+		})
+	}
+	return left == 0
+}
+
+// HasGroup reports whether a shared subscription has members.
+func (s *Store) HasGroup(group string) (bool, error) {
+	b, err := s.read(plainKey(plainKindGroup, group))
+	return b != nil, err
+}

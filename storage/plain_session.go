@@ -1,0 +1,184 @@
+package storage
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/madang-chat/madang/internal/wildcard"
+	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/kv"
+)
+
+// A session has its plain filters and its will in sessionRecord. These parts change more often, and have their own keys.
+const (
+	partProgress    = 'p'
+	partAssignments = 'a'
+	partInbound     = 'i'
+)
+
+func plainSessionPrefix(id SessionID) []byte {
+	return append([]byte{prefixPlain}, key(plainKindSession, id.NS, id.User, escapeName(id.Client))...)
+}
+
+func plainSessionKey(id SessionID, part byte) []byte { return append(plainSessionPrefix(id), part) }
+
+func inboundKey(id SessionID, packetID uint16) []byte {
+	return binary.BigEndian.AppendUint16(plainSessionKey(id, partInbound), packetID)
+}
+
+// record decodes the record under k into v. It leaves v unchanged for an unknown key.
+func (t *tx) record(k []byte, v any) {
+	if b := t.get(k); b != nil {
+		if err := decodeRecord(b, v); err != nil {
+			t.fail(fmt.Errorf("record %q: %w", k, err))
+		}
+	}
+}
+
+// viewRecord is tx.record for readers.
+func viewRecord(r pebble.Reader, k []byte, v any) error {
+	return kv.View(r, k, func(b []byte) error { return decodeRecord(b, v) })
+}
+
+func (t *tx) plainComplete(c *command.PlainComplete) command.Result {
+	if t.fenced(c.By.Session, c.By.Epoch) {
+		return command.Result{Outcome: command.Fenced}
+	}
+	t.del(inboundKey(c.By.Session, c.PacketID))
+	return command.Result{}
+}
+
+func (t *tx) plainSubscribe(c *command.PlainSubscribe) command.Result {
+	id := c.By.Session
+	rec := t.ownedSession(id, c.By.Epoch)
+	if rec == nil {
+		return command.Result{Outcome: command.Fenced}
+	}
+	remove := func(filter string) {
+		rec.Plain = slices.DeleteFunc(rec.Plain, func(old command.Subscription) bool { return old.Filter == filter })
+	}
+	for _, f := range c.Add {
+		remove(f.Filter)
+		rec.Plain = append(rec.Plain, f)
+		t.joinGroup(id, f)
+	}
+	for _, filter := range c.Remove {
+		remove(filter)
+		t.leaveGroup(id, filter)
+	}
+	t.setSession(id, rec)
+	t.drainGroups(c.Add)
+	return command.Result{}
+}
+
+func (t *tx) plainSave(c *command.PlainSave) command.Result {
+	id := c.By.Session
+	if t.fenced(id, c.By.Epoch) {
+		return command.Result{Outcome: command.Fenced}
+	}
+	if c.Progress != nil {
+		t.set(plainSessionKey(id, partProgress), encodeRecord(c.Progress))
+	}
+	if len(c.Done) == 0 && c.Unsent == 0 {
+		return command.Result{}
+	}
+	a := t.assignments(id)
+	a.Open = slices.DeleteFunc(a.Open, func(x Assignment) bool { return slices.Contains(c.Done, x.Number) })
+	t.setAssignments(id, a)
+	if c.Unsent > 0 {
+		a.Closed = c.By.Epoch
+		t.reassignWith(id, func(x Assignment) bool { return x.Epoch == c.By.Epoch && x.Number >= c.Unsent })
+	} else if rec := t.session(id); rec != nil {
+		t.drainGroups(rec.Plain)
+	}
+	return command.Result{}
+}
+
+// endPlain removes the state of plain topics from a session that ends or starts clean.
+func (t *tx) endPlain(id SessionID, rec *sessionRecord) {
+	for _, f := range rec.Plain {
+		t.leaveGroup(id, f.Filter)
+	}
+	t.reassign(id)
+	delete(t.plain.assignments, id)
+	prefix := plainSessionPrefix(id)
+	t.eachKey(prefix, kv.End(prefix), func(k, _ []byte) { t.del(k) })
+}
+
+// PlainProgress returns what a stored session has received. It is the zero value if the session has saved nothing yet.
+func (s *Store) PlainProgress(id SessionID) (p command.PlainProgress, err error) {
+	err = s.snapshot(func(r pebble.Reader) error { return viewRecord(r, plainSessionKey(id, partProgress), &p) })
+	return p, err
+}
+
+// Assignments returns the messages of shared groups that a session has not acknowledged, and its epoch. The epoch is 0
+// for a session that has ended.
+func (s *Store) Assignments(id SessionID) (open []Assignment, epoch uint64, err error) {
+	var a assignments
+	var rec sessionRecord
+	err = s.snapshot(func(r pebble.Reader) error {
+		if err := viewRecord(r, sessionKey(id), &rec); err != nil {
+			return err
+		}
+		return viewRecord(r, plainSessionKey(id, partAssignments), &a)
+	})
+	return a.Open, rec.Epoch, err
+}
+
+// PlainNeeded returns the lowest seq that a stored session or a shared group may still need. It reads all sessions.
+func (s *Store) PlainNeeded() (seq uint64, err error) {
+	seq = s.PlainHead().Newest.Seq + 1
+	// One snapshot, because messages move between the backlog of a group and its members.
+	err = s.snapshot(func(r pebble.Reader) error {
+		err := kv.Scan(r, plainKey(plainKindQueue, ""), nil, func(_, v []byte) (bool, error) {
+			var q groupQueue
+			err := decodeRecord(v, &q)
+			if !q.empty() {
+				seq = min(seq, q.Oldest)
+			}
+			return true, err
+		})
+		if err != nil {
+			return err
+		}
+		return kv.Scan(r, []byte{prefixSession}, nil, func(k, v []byte) (more bool, err error) {
+			seq, err = neededBy(r, k, v, seq)
+			return true, err
+		})
+	})
+	return seq, err
+}
+
+// neededBy lowers seq to the lowest one that a session may still need. k and v are the session's key and record.
+func neededBy(r pebble.Reader, k, v []byte, seq uint64) (uint64, error) {
+	names, err := splitNames(k, 2)
+	if err != nil {
+		return 0, err
+	}
+	id := SessionID{NS: names[0], User: names[1], Client: unescapeName(names[2])}
+	var rec sessionRecord
+	var p command.PlainProgress
+	var a assignments
+	if err := errors.Join(decodeRecord(v, &rec),
+		viewRecord(r, plainSessionKey(id, partProgress), &p), viewRecord(r, plainSessionKey(id, partAssignments), &a)); err != nil {
+		return 0, err
+	}
+	for _, f := range rec.Plain {
+		if f.QoS > 0 && !wildcard.IsShared(f.Filter) {
+			seq = min(seq, max(f.Pos+1, p.Next))
+		}
+	}
+	for _, d := range p.Pending {
+		if d.Topic == "" && !d.Received {
+			seq = min(seq, d.Seq)
+		}
+	}
+	for _, x := range a.Open {
+		seq = min(seq, x.Seq)
+	}
+	return seq, nil
+}

@@ -1,0 +1,154 @@
+package storage
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"pgregory.net/rapid"
+
+	"github.com/madang-chat/madang/internal/logentry"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// drawPlainLog generates a log of sessions that use plain topics. It knows their epochs, so most commands take effect.
+func drawPlainLog(t *rapid.T) []logentry.Entry {
+	l := newLog(t, nil)
+	entries := []logentry.Entry{l.entry(l.group("n1", &command.RaiseLevel{Level: 2})), l.entry(l.group("n2", &command.NodeUp{Node: "n2", Boot: 1}))}
+	epochs, epoch := map[SessionID]uint64{}, uint64(0)
+	small := func(name string, most uint64) uint64 { return rapid.Uint64Range(0, most).Draw(t, name) }
+	for range rapid.IntRange(20, 60).Draw(t, "commands") {
+		id := SessionID{NS: "chat", User: "a", Client: fmt.Sprint(small("client", 2))}
+		by := command.Owner{Session: id, Epoch: epochs[id]}
+		filter := rapid.SampledFrom([]string{"$share/g/#", "$share/h/t0", "#"}).Draw(t, "filter")
+		m := &command.PlainPublish{
+			Topic: fmt.Sprint("t", small("topic", 2)), Payload: make([]byte, small("size", 2)), QoS: byte(small("qos", 2)),
+			Retain: small("retain", 1) == 1, Expiry: uint32(small("expiry", 1)), MaxRetained: 2,
+		}
+		cmds := []command.Command{m}
+		switch kind := small("kind", 12); {
+		case by.Epoch == 0 || kind == 2:
+			epoch++
+			epochs[id] = epoch
+			cmds[0] = &command.Take{Session: id, Node: "n2", Boot: 1, Clean: m.Retain, Expiry: 9 * m.Expiry, PlainWill: m}
+		case kind == 1:
+			cmds[0] = &command.PlainSubscribe{By: by, Add: []command.Subscription{{Filter: filter, QoS: m.QoS}}}
+		case kind == 3:
+			cmds[0] = &command.Release{Session: id, Epoch: by.Epoch, KeepWill: m.Retain}
+		case kind == 4:
+			cmds[0] = &command.PlainSubscribe{By: by, Remove: []string{filter}}
+		case kind == 5:
+			cmds[0] = &command.PlainSave{By: by, Progress: &command.PlainProgress{Next: 1}, Done: []uint64{small("done", 4)}, Unsent: small("unsent", 2)}
+		case kind == 6:
+			cmds[0] = &command.PlainTrim{Upto: small("upto", 20), Forced: m.Retain, Expired: []string{m.Topic}}
+		case kind == 7:
+			cmds[0] = &command.NodeLost{Node: "n2", Boot: 1}
+		case kind == 8:
+			cmds[0] = &command.NodeUp{Node: "n2", Boot: 1}
+		case kind == 9:
+			cmds[0] = &command.PlainComplete{By: by, PacketID: 1}
+		case kind == 10:
+			m.By, m.PacketID = &by, 1
+		case kind == 11:
+			cmds = slices.Repeat(cmds, maxAssignments/2)
+		}
+		l.now += 300
+		entries = append(entries, l.entry(l.group("n2", cmds...)))
+	}
+	return entries
+}
+
+func TestPlainApplyIsDeterministic(t *testing.T) { checkDeterministic(t, drawPlainLog) }
+
+// Pages have the same messages whether or not the topics of their blocks are known, but known blocks are skipped.
+func TestPlainPagesSkipBlocks(t *testing.T) {
+	fs := vfs.NewMem()
+	l := newLog(t, openOn(t, fs))
+	l.raise(2)
+	var want []uint64
+	var cmds []command.Command
+	for seq := uint64(1); seq <= 20*blockSeqs; seq++ {
+		m := &command.PlainPublish{Topic: "other", QoS: byte(seq / 700 % 2)}
+		if seq == blockSeqs || seq >= 3000 && seq < 3010 {
+			m, want = &command.PlainPublish{Topic: "a/b/c", QoS: 1, Payload: make([]byte, plainPageBytes/4)}, append(want, seq)
+		}
+		cmds = append(cmds, m)
+	}
+	l.as("n1", cmds...)
+	if err := l.s.Close(); err != nil {
+		t.Fatal(err)
+	}
+	s := openOn(t, fs)
+	defer s.Close()
+	var pages [4]int
+	for i, filter := range []string{"a/+/c", "a/+/c", "+/b/#", "a/b/c/#"} {
+		var got []uint64
+		for from := uint64(1); from <= 20*blockSeqs; pages[i]++ {
+			page, next, err := s.PlainPage(from, []string{filter})
+			if err != nil || next <= from {
+				t.Fatalf("from %d to %d: %v", from, next, err)
+			}
+			for _, m := range page {
+				got = append(got, m.Seq)
+			}
+			from = next
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: got %v, want %v", filter, got, want)
+		}
+	}
+	if pages[1] > pages[0]/2 {
+		t.Errorf("%d pages, then %d", pages[0], pages[1])
+	}
+}
+
+func TestGroupLeavesLostNode(t *testing.T) {
+	l := newTestLog(t)
+	l.raise(2)
+	var ids []SessionID
+	for _, node := range []string{"n1", "n2"} {
+		id := SessionID{NS: "chat", User: "a", Client: node}
+		epoch := l.as(node, &command.Take{Session: id, Node: node, Boot: 1})[0].Epoch
+		l.done(&command.PlainSubscribe{By: command.Owner{Session: id, Epoch: epoch}, Add: []command.Subscription{{Filter: "$share/g/t", QoS: 1}}})
+		ids = append(ids, id)
+	}
+	for range 4 {
+		l.done(&command.PlainPublish{Topic: "t", QoS: 1})
+	}
+	l.done(&command.NodeLost{Node: "n2", Boot: 1})
+	for i, want := range []int{4, 0} {
+		if open, _, err := l.s.Assignments(ids[i]); err != nil || len(open) != want {
+			t.Errorf("%s has %v, want %d messages: %v", ids[i].Client, open, want, err)
+		}
+	}
+}
+
+func FuzzPlainMessage(f *testing.F) {
+	f.Add((&PlainMessage{Topic: "t", Payload: []byte("x"), QoS: 1, Retain: true}).appendTo(nil))
+	f.Fuzz(func(t *testing.T, b []byte) {
+		m, err := decodePlain(b)
+		if err != nil {
+			return
+		}
+		if again, err := decodePlain(m.appendTo(nil)); err != nil || !reflect.DeepEqual(m, again) {
+			t.Fatalf("%+v becomes %+v: %v", m, again, err)
+		}
+	})
+}
+
+// BenchmarkApplyPlain measures a batch of 64 messages, with their encoding.
+func BenchmarkApplyPlain(b *testing.B) {
+	for qos := range byte(2) {
+		b.Run(fmt.Sprint("QoS ", qos), func(b *testing.B) {
+			l := newLog(b, openOn(b, vfs.NewMem()))
+			defer l.s.Close()
+			l.raise(2)
+			cmds := slices.Repeat([]command.Command{&command.PlainPublish{Topic: "a/b", Payload: make([]byte, 128), QoS: qos, Origin: "/c"}}, 64)
+			for b.Loop() {
+				l.as("n1", cmds...)
+			}
+		})
+	}
+}

@@ -1,0 +1,121 @@
+package storage
+
+import (
+	"crypto/subtle"
+	"fmt"
+	"slices"
+
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// A renewal secret gives a device new tokens without the user's password. The log has only a hash of it. All secrets of
+// a user are one record, because users have few devices and a login reads all of them.
+
+// MaxRenewals is the number of devices of a user with a renewal secret. A new one replaces the one used longest ago.
+const MaxRenewals = 64
+
+// Renewal is the renewal secret of a device.
+type Renewal struct {
+	Device string `cbor:"1,keyasint"` // client id
+	Sum    []byte `cbor:"2,keyasint"` // hash of the secret
+	Used   int64  `cbor:"3,keyasint"` // log time (ms) of the login or the last use
+	Until  int64  `cbor:"4,keyasint"` // log time (ms) at which it expires if it is not used
+}
+
+// renewalRecord has the secrets of a user. The one used longest ago is the first.
+type renewalRecord struct {
+	Secrets []Renewal `cbor:"1,keyasint"`
+}
+
+func renewalKey(k UserKey) []byte { return appendName(key(prefixRenewal, k.NS), k.User) }
+
+func (t *tx) renewals(k UserKey) (rec renewalRecord) {
+	if b := t.get(renewalKey(k)); b != nil {
+		if err := decodeRecord(b, &rec); err != nil {
+			t.fail(fmt.Errorf("renewal secrets of %q: %w", k.User, err))
+		}
+	}
+	return rec
+}
+
+func (t *tx) setRenewals(k UserKey, rec renewalRecord) {
+	if len(rec.Secrets) == 0 {
+		t.del(renewalKey(k))
+		return
+	}
+	t.set(renewalKey(k), encodeRecord(rec))
+}
+
+func (t *tx) renew(c *command.Renew) command.Result {
+	k := UserKey{NS: c.Device.NS, User: c.Device.User}
+	rec := t.renewals(k)
+	i := slices.IndexFunc(rec.Secrets, func(r Renewal) bool { return r.Device == c.Device.Client })
+	if !c.New && (i < 0 || rec.Secrets[i].Until <= t.now || subtle.ConstantTimeCompare(rec.Secrets[i].Sum, c.Sum) == 0) {
+		return command.Result{Outcome: command.NotFound, Detail: "the device has no such renewal secret"}
+	}
+	rec.Secrets = slices.DeleteFunc(rec.Secrets, func(r Renewal) bool {
+		return r.Device == c.Device.Client || r.Until <= t.now
+	})
+	until := t.now + min(max(c.TTL, 0), maxTTL)
+	rec.Secrets = append(rec.Secrets, Renewal{Device: c.Device.Client, Sum: c.Sum, Used: t.now, Until: until})
+	if n := len(rec.Secrets); n > MaxRenewals {
+		rec.Secrets = rec.Secrets[n-MaxRenewals:]
+	}
+	t.setRenewals(k, rec)
+	res := command.Result{TS: until}
+	if u := t.user(k); u != nil {
+		res.Epoch = u.Logouts
+	}
+	return res
+}
+
+// deleteRenewal removes the secret of a device and reports whether there was one.
+func (t *tx) deleteRenewal(id SessionID) bool {
+	k := UserKey{NS: id.NS, User: id.User}
+	rec := t.renewals(k)
+	i := slices.IndexFunc(rec.Secrets, func(r Renewal) bool { return r.Device == id.Client })
+	if i >= 0 {
+		rec.Secrets = slices.Delete(rec.Secrets, i, i+1)
+		t.setRenewals(k, rec)
+	}
+	return i >= 0
+}
+
+// deleteRenewals removes the secrets of all devices of a user.
+func (t *tx) deleteRenewals(k UserKey) {
+	if t.get(renewalKey(k)) != nil {
+		t.del(renewalKey(k))
+	}
+}
+
+// Renewals returns the renewal secrets of a user, expired ones included.
+func (s *Store) Renewals(ns, user string) ([]Renewal, error) {
+	b, err := s.read(renewalKey(UserKey{NS: ns, User: user}))
+	if b == nil || err != nil {
+		return nil, err
+	}
+	var rec renewalRecord
+	if err := decodeRecord(b, &rec); err != nil {
+		return nil, fmt.Errorf("renewal secrets of %q: %w", user, err)
+	}
+	return rec.Secrets, nil
+}
+
+// renewals checks that each device has one secret.
+func (c *verifier) renewals(_, b []byte) error {
+	var rec renewalRecord
+	if err := decodeRecord(b, &rec); err != nil {
+		return err
+	}
+	seen := map[string]bool{}
+	for _, r := range rec.Secrets {
+		if seen[r.Device] {
+			return fmt.Errorf("%w: device %q has two renewal secrets", ErrEntry, r.Device)
+		}
+		seen[r.Device] = true
+	}
+	if n := len(rec.Secrets); n == 0 || n > MaxRenewals {
+		return fmt.Errorf("%w: %d renewal secrets", ErrEntry, n)
+	}
+	return nil
+}

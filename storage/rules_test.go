@@ -1,0 +1,126 @@
+package storage
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// rulesOfLevels names each function whose effect depends on the level, and the test that covers both levels. The old
+// rule must remain, because entries of the older level are applied with it.
+var rulesOfLevels = map[string]string{
+	"checkGuestAccess": "TestGuestsReachOnlyPublicRooms",
+	"checkWriter":      "TestRolesAreForMembers",
+	"countMessage":     "TestUnreadBeforeLevel2",
+	"countedEmoji":     "TestFormsOfAnEmojiHaveOneCount",
+	"guestMay":         "TestGuestsReachOnlyPublicRooms",
+	"makeRoom":         "TestUnreadBeforeLevel2",
+	"pushAt":           "TestChecksumStartsAtLevel2",
+	"removeMessage":    "TestUnreadBeforeLevel2",
+	"removeReplaced":   "TestUnreadBeforeLevel2",
+	"replaceSession":   "TestAbandonedSessionsMakeRoom",
+	"roomSet":          "TestGuestsReachOnlyPublicRooms",
+	"sentUntil":        "TestEntriesOfALostNodeMayHaveBeenSent",
+	"take":             "TestAbandonedSessionsMakeRoom",
+	"trim":             "TestUnreadBeforeLevel2",
+	"writeMarks":       "TestUnreadBeforeLevel2",
+	"deletePage":       "TestDeletionIsCountedFromLevel2",
+}
+
+// sourceFiles returns the parsed files of this package by name, including tests.
+func sourceFiles(t *testing.T) map[string]*ast.File {
+	t.Helper()
+	names, err := filepath.Glob("*.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	files := make(map[string]*ast.File, len(names))
+	for _, name := range names {
+		if files[name], err = parser.ParseFile(token.NewFileSet(), name, nil, 0); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return files
+}
+
+func TestRulesOfLevels(t *testing.T) {
+	tests, found := map[string]bool{}, map[string]bool{}
+	for name, file := range sourceFiles(t) {
+		if name == "level.go" {
+			continue
+		}
+		for _, d := range file.Decls {
+			f, ok := d.(*ast.FuncDecl)
+			if !ok {
+				continue
+			}
+			if strings.HasSuffix(name, "_test.go") {
+				tests[f.Name.Name] = true
+				continue
+			}
+			ast.Inspect(f, func(n ast.Node) bool {
+				c, ok := n.(*ast.BinaryExpr)
+				if !ok {
+					return true
+				}
+				if s, ok := c.X.(*ast.SelectorExpr); ok && s.Sel.Name == "level" {
+					if _, number := c.Y.(*ast.BasicLit); number {
+						found[f.Name.Name] = true
+					}
+				}
+				return true
+			})
+		}
+	}
+	for f := range found {
+		if rulesOfLevels[f] == "" {
+			t.Errorf("%s depends on the level: name it in rulesOfLevels, with a test that shows it at both levels", f)
+		}
+	}
+	for f, test := range rulesOfLevels {
+		if !found[f] || !tests[test] {
+			t.Errorf("%s does not depend on the level, or there is no %s", f, test)
+		}
+	}
+}
+
+func TestChecksumStartsAtLevel2(t *testing.T) {
+	l := newTestLog(t)
+	l.done(say("r", "ann", "1"))
+	if sum := l.s.current().Sum; sum != 0 {
+		t.Fatalf("sum %x at level 1", sum)
+	}
+	l.raise(2)
+	l.done(say("r", "ann", "1"))
+	if sum := l.s.current().Sum; sum == 0 {
+		t.Fatal("no sum at level 2")
+	}
+}
+
+func TestRolesAreForMembers(t *testing.T) {
+	l := newTestLog(t)
+	l.done(&command.RoomCreate{Room: room("r"), By: from("ann"), Kind: command.Public})
+	role := func(user string) string {
+		t.Helper()
+		r := l.done(say("r", user, "hi"))
+		var m struct{ From struct{ Role string } }
+		l.json("r", r.Seq, &m)
+		return m.From.Role
+	}
+	if got := role("bob"); got != "member" {
+		t.Errorf("level 1: %q for a user who is not a member", got)
+	}
+	l.raise(2)
+	if got := role("bob"); got != "" {
+		t.Errorf("level 2: %q for a user who is not a member", got)
+	}
+	l.done(&command.Join{Room: room("r"), By: from("bob")})
+	if got := role("bob") + " " + role("ann"); got != "member owner" {
+		t.Errorf("members: %s", got)
+	}
+}

@@ -1,0 +1,152 @@
+package search
+
+import (
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/madang-chat/madang/internal/text"
+)
+
+// Some scripts have no spaces between words (Chinese, Japanese, Thai), or attach particles to words (Korean). They are
+// searched by substring: a term is one character or two adjacent ones. All other scripts are searched by word. The
+// terms depend only on the text, so all nodes find the same messages.
+
+// Limits of the searchable part of a message.
+const (
+	maxText = 2000 // characters; the rest of a text is not searched
+	maxTerm = 64   // bytes of a word that an index stores
+)
+
+// termsVersion must be raised when the output of normalize or eachTerm changes. Indexes of another version are rebuilt.
+const termsVersion = 3
+
+// Terms that are not part of the text.
+const (
+	senderTerm = "\x01" // prefix of the term for the sender of a message
+	// longWord is an extra term of texts with a word longer than maxTerm, of which an index stores only the beginning.
+	// No other term starts with this byte.
+	longWord = "\x02"
+)
+
+// normalize returns the form of s that searches compare: the first maxText characters, folded.
+func normalize(s string) string { return truncate(text.Fold(truncate(s))) }
+
+// truncate returns the first maxText characters of s.
+func truncate(s string) string {
+	if len(s) <= maxText {
+		return s
+	}
+	n := 0
+	for i := range s {
+		if n++; n > maxText {
+			return s[:i]
+		}
+	}
+	return s
+}
+
+// class says how a character is searched.
+type class byte
+
+const (
+	none class = iota // separates words
+	word
+	gram
+)
+
+// scripts are the scripts that are searched by substring.
+var scripts = []*unicode.RangeTable{
+	unicode.Han, unicode.Hangul, unicode.Hiragana, unicode.Katakana, unicode.Bopomofo, unicode.Thai, unicode.Lao, unicode.Khmer,
+	unicode.Myanmar, unicode.Tibetan, unicode.Yi,
+}
+
+// classOf returns the class of r after a character of class before. A combining mark has the class of the character
+// before it.
+func classOf(r rune, before class) class {
+	switch {
+	case r < utf8.RuneSelf:
+		if r >= 'a' && r <= 'z' || r >= '0' && r <= '9' || r >= 'A' && r <= 'Z' {
+			return word
+		}
+		return none
+	case text.IsCJK(r):
+		return gram
+	case unicode.In(r, scripts...), r >= 0x2190 && unicode.Is(unicode.So, r): // includes emoji
+		if unicode.IsPunct(r) {
+			return none
+		}
+		return gram
+	case unicode.IsMark(r):
+		if before == none {
+			return word
+		}
+		return before
+	case unicode.IsLetter(r), unicode.IsNumber(r):
+		return word
+	}
+	return none
+}
+
+// eachRun calls f for each word of a normalized text, and for each run of characters searched by substring. It goes in
+// order and stops when f returns false.
+func eachRun(s string, f func(c class, run string) (more bool)) {
+	was, from := none, 0
+	for i, r := range s {
+		c := classOf(r, was)
+		if c == was {
+			continue
+		}
+		if was != none && !f(was, s[from:i]) {
+			return
+		}
+		was, from = c, i
+	}
+	if was != none {
+		f(was, s[from:])
+	}
+}
+
+// eachTerm calls f for each term of a normalized text, repeated terms included. A text has at most two terms per
+// character.
+func eachTerm(s string, f func(term string)) {
+	eachRun(s, func(c class, run string) bool {
+		if c == gram {
+			grams(run, f, f)
+			return true
+		}
+		if len(run) > maxTerm {
+			f(longWord)
+		}
+		f(indexedPart(run))
+		return true
+	})
+}
+
+// grams calls one for each character of a run, and two for each pair of adjacent characters.
+func grams(run string, one, two func(string)) {
+	before := 0
+	for i, r := range run {
+		n := i + utf8.RuneLen(r)
+		if r == utf8.RuneError { // an invalid byte is shorter than RuneError
+			_, size := utf8.DecodeRuneInString(run[i:])
+			n = i + size
+		}
+		one(run[i:n])
+		if i > 0 {
+			two(run[before:n])
+		}
+		before = i
+	}
+}
+
+// indexedPart returns the part of a word that an index stores.
+func indexedPart(s string) string {
+	if len(s) <= maxTerm {
+		return s
+	}
+	n := maxTerm
+	for !utf8.RuneStart(s[n]) {
+		n--
+	}
+	return s[:n]
+}

@@ -1,0 +1,22 @@
+package search
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"testing"
+	"unicode"
+)
+
+// Indexes contain normalized text. A new release of Go or x/text can have new Unicode tables, which may change the
+// output of normalize. termsVersion must then be raised, so that the indexes are rebuilt.
+func TestNormalizeAllCharacters(t *testing.T) {
+	const version, want = 3, "28d13179322d10156a4fc9a81d8dcc17e066a28da436397f3f6f15fd8254db0b"
+	h := sha256.New()
+	for r := rune(0); r <= unicode.MaxRune; r++ {
+		h.Write([]byte(normalize(string(r))))
+		h.Write([]byte{0})
+	}
+	if got := hex.EncodeToString(h.Sum(nil)); got != want || version != termsVersion {
+		t.Errorf("normalize of all characters gives %s at version %d, want %s at version %d: raise termsVersion, and change both here", got, termsVersion, want, version)
+	}
+}

@@ -1,0 +1,93 @@
+package storage
+
+import (
+	"testing"
+
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// Nobody can write to a deleted user, neither in an existing direct room nor in a new one. The other user can still
+// read the room and delete their own messages.
+func TestDeletedUserGetsNoMessages(t *testing.T) {
+	for _, mode := range []command.DeleteMode{command.Anonymise, command.Erase} {
+		l := newTestLog(t)
+		dm := func(a, b, by string) *command.Append {
+			c := say("dm~"+a+"~"+b, by, "hello")
+			c.AutoCreate = command.Direct
+			return c
+		}
+		l.done(dm("ann", "bob", "ann"))
+		l.done(dm("ann", "bob", "bob"))
+		again := dm("ann", "bob", "bob")
+		again.CID = "c1"
+		l.done(again)
+		l.done(&command.SetState{Room: room("dm~ann~bob"), From: from("ann"), Key: "k", Data: []byte("1")})
+		l.done(&command.DeleteUser{Key: someone("ann"), By: from("ann"), Mode: mode})
+		bob := command.Actor{User: "bob", Admin: true}
+		for i, c := range []command.Command{
+			dm("ann", "bob", "bob"), dm("ann", "eve", "eve"),
+			&command.Append{Room: room("dm~ann~bob"), From: bob, Type: TypeEdit, Target: 2, Tail: []byte(`,"target":2,"data":{"text":"x"}`)},
+			&command.Append{Room: room("dm~ann~bob"), From: from("bob"), Type: TypeReaction, Target: 1, Emoji: "x", Tail: []byte(`,"target":1,"data":{"emoji":"x"}`)},
+			&command.SetState{Room: room("dm~ann~bob"), From: from("bob"), Key: "l", Data: []byte("1")},
+		} {
+			if r := l.do(c); r.Outcome != command.NotFound || r.Detail == "" {
+				t.Errorf("%s, %d: %+v", mode, i, r)
+			}
+		}
+		if r := l.done(again); !r.Duplicate {
+			t.Errorf("what was said before: %+v", r)
+		}
+		l.done(&command.DeletePage{Key: someone("ann"), Run: 1, Leave: []string{"dm~ann~bob"}, To: command.DeletedTo{Room: "dm~ann~bob"}})
+		l.done(&command.DeletePage{
+			Key: someone("ann"), Run: 1, Room: "dm~ann~bob", Entries: []uint64{1}, States: []string{"k"}, To: command.DeletedTo{Room: "dm~ann~bob"}, Done: true,
+		})
+		l.done(&command.Append{Room: room("dm~ann~bob"), From: from("bob"), Type: TypeDelete, Target: 2, Tail: []byte(`,"target":2,"data":{}`)})
+		if all, err := l.s.Entries(room("dm~ann~bob"), 1, 9, 9, 1<<20); err != nil || len(all) != 4 || all[0].User != DeletedUser {
+			t.Errorf("%s: %d entries, %v", mode, len(all), err)
+		}
+		if v, err := l.s.State(room("dm~ann~bob"), "k"); err != nil || v != nil && v.By("ann") {
+			t.Errorf("%s: the name is on a state key: %+v, %v", mode, v, err)
+		}
+		l.done(&command.PutUser{Key: someone("ann"), By: command.Actor{User: "root", Admin: true}, Register: true, Again: true})
+		l.done(dm("ann", "eve", "eve")) // the name has been assigned again
+		checkStore(t, l.s)
+	}
+}
+
+// The record of a deleted user tells what was removed, and when the deletion ended. Repeated pages do not count again.
+func TestDeletionIsCountedFromLevel2(t *testing.T) {
+	for _, level := range []int{1, 2} {
+		l := newTestLog(t)
+		if level > 1 {
+			l.raise(level)
+		}
+		for _, user := range []string{"ann", "bob", "ann"} {
+			l.done(say("r", user, "hello"))
+		}
+		l.done(&command.SetState{Room: room("r"), From: from("ann"), Key: "k", Data: []byte("1")})
+		l.done(&command.DeleteUser{Key: someone("ann"), By: from("ann"), Mode: command.Erase})
+		page := &command.DeletePage{Key: someone("ann"), Run: 1, Room: "r", Entries: []uint64{1, 2, 3}, States: []string{"k"}, To: command.DeletedTo{Room: "r", Seq: 3}}
+		l.done(&command.DeletePage{Key: someone("ann"), Run: 1, Leave: []string{"r", "none"}})
+		l.done(page)
+		l.done(page)
+		last := l.done(&command.DeletePage{Key: someone("ann"), Run: 1, Done: true})
+		u, err := l.s.User("chat", "ann")
+		if err != nil || u == nil {
+			t.Fatalf("%+v, %v", u, err)
+		}
+		if level == 1 {
+			if u.Removed != nil {
+				t.Errorf("level 1 has %+v", u.Removed)
+			}
+			continue
+		}
+		if u.Removed == nil || u.Removed.Messages != 2 || u.Removed.States != 1 || u.Removed.Done == 0 {
+			t.Errorf("%+v after %+v", u.Removed, last)
+		}
+		l.done(&command.PutUser{Key: someone("ann"), By: command.Actor{User: "root", Admin: true}, Register: true, Again: true})
+		if u, err = l.s.User("chat", "ann"); err != nil || u.Removed != nil {
+			t.Errorf("a new user has %+v, %v", u.Removed, err)
+		}
+		checkStore(t, l.s)
+	}
+}

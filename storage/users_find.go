@@ -1,0 +1,192 @@
+package storage
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/madang-chat/madang/internal/text"
+	"github.com/madang-chat/madang/storage/kv"
+)
+
+// findWork limits the index keys that are looked at for one page of users. A user has one or two.
+const findWork = 500_000
+
+// FoundUsers is a page of users. Next is the position at which the next page begins; "" = no more users.
+type FoundUsers struct {
+	Users     []*User
+	Positions []string // position of each user, to continue after them
+	Next      string
+}
+
+// FindUsers returns at most limit users whose id or name contains fold, in lower case; "" finds all. Those whose id or
+// name begins with it come first. Accents matter only for this order. Each user appears once, sorted by the text that was found. after is Next of the
+// previous page. A page can have few or no users although more follow, since the work for one page is limited.
+func (s *Store) FindUsers(ns, fold, after string, limit int) (FoundUsers, error) {
+	return s.findUsers(ns, fold, after, limit, findWork)
+}
+
+func (s *Store) findUsers(ns, fold, after string, limit, work int) (out FoundUsers, err error) {
+	if limit <= 0 || ns == "" {
+		return out, nil
+	}
+	changes := s.names.changes.Load() // before the snapshot, which therefore has these changes
+	err = s.snapshot(func(r pebble.Reader) error {
+		f := &userFinder{
+			r: r, ns: ns, prefix: key(prefixUserIndex, ns), fold: []byte(fold), part: []byte(text.Fold(fold)), limit: limit, work: work, out: &out,
+		}
+		found, user := "", ""
+		if i := strings.LastIndexByte(after, '/'); i >= 0 {
+			found, user = after[:i], after[i+1:]
+		}
+		user, inner := strings.CutPrefix(user, inside)
+		if !inner {
+			if err := f.beginning(found, user); err != nil || out.Next != "" {
+				return err
+			}
+			found, user = "", ""
+		}
+		if len(f.part) == 0 {
+			return nil
+		}
+		rows, err := s.names.rowsOf(r, ns, changes)
+		if err != nil {
+			return err
+		}
+		return f.containing(rows, found, user)
+	})
+	return out, err
+}
+
+// A position is the text in the index and the user, with a slash between them. Users whose id or name does not begin with
+// the text, but contains it, have inside before the user. No id contains it.
+const inside = "~"
+
+// userFinder collects a page of users.
+type userFinder struct {
+	r      pebble.Reader
+	ns     string
+	prefix []byte // of the index
+	fold   []byte // what is searched, in lower case
+	part   []byte // the same without accents
+	limit  int
+	work   int // index keys that may still be read
+	out    *FoundUsers
+}
+
+// after returns the key that follows the one of a user in the index.
+func (f *userFinder) after(found, user string) []byte {
+	if user == "" {
+		return f.prefix
+	}
+	return append(userIndexKey(UserKey{NS: f.ns, User: user}, found), separator)
+}
+
+// contains reports whether a text of the index contains what is searched.
+func (f *userFinder) contains(found []byte) bool {
+	if bytes.Contains(found, f.part) {
+		return true
+	}
+	for _, b := range found {
+		if b >= utf8.RuneSelf {
+			return strings.Contains(text.Fold(string(found)), string(f.part))
+		}
+	}
+	return false
+}
+
+// beginning adds the users whose id or name begins with f.fold, after a key of the index.
+func (f *userFinder) beginning(found, user string) error {
+	low := append(bytes.Clone(f.prefix), f.fold...)
+	from := f.after(found, user)
+	if bytes.Compare(from, low) < 0 {
+		from = low
+	}
+	return f.scan(from, kv.End(low), f.collect("", func(found, id []byte) (bool, error) {
+		own := bytes.ToLower(id)
+		return bytes.Equal(found, own) || !bytes.HasPrefix(own, f.fold), nil // otherwise the id lists the user
+	}))
+}
+
+// containing adds the users whose id or name contains f.fold, without those of beginning. It looks at the whole index, in
+// memory unless rows is nil.
+func (f *userFinder) containing(rows *nameRows, found, user string) error {
+	collect := f.collect(inside, func(found, id []byte) (bool, error) {
+		if !f.contains(found) || bytes.HasPrefix(found, f.fold) {
+			return false, nil
+		}
+		own := bytes.ToLower(id)
+		if !bytes.Equal(found, own) && f.contains(own) { // the id lists the user
+			return false, nil
+		}
+		k, there := UserKey{NS: f.ns, User: string(id)}, false // rows can be older or newer than the snapshot
+		err := kv.View(f.r, userIndexKey(k, string(found)), func([]byte) error { there = true; return nil })
+		if !there || err != nil || !bytes.Equal(found, own) {
+			return there, err
+		}
+		var rec userRecord
+		err = kv.View(f.r, userKey(k), func(b []byte) error { return decodeRecord(b, &rec) })
+		return !strings.HasPrefix(rec.Fold, string(f.fold)), err
+	})
+	if rows == nil {
+		return f.scan(f.after(found, user), kv.End(f.prefix), collect)
+	}
+	return rows.each(f.part, found, user, collect)
+}
+
+// scan calls collect for a part of the index.
+func (f *userFinder) scan(from, to []byte, collect func(found, user []byte) (more bool, err error)) error {
+	return kv.ScanRange(f.r, from, to, func(k, _ []byte) (bool, error) {
+		found, user, ok := bytes.Cut(k[len(f.prefix):], []byte{separator})
+		if !ok {
+			return false, fmt.Errorf("%w: user index %q", ErrEntry, k)
+		}
+		return collect(found, user)
+	})
+}
+
+// collect returns a function that adds the users for whom matches returns true, until the page is full. kind stands before
+// the user in positions.
+func (f *userFinder) collect(
+	kind string, matches func(found, id []byte) (bool, error),
+) func(found, user []byte) (more bool, err error) {
+	last := "/" + kind // position of the last user or key, where the next page begins
+	return func(found, user []byte) (bool, error) {
+		if f.work--; f.work < 0 {
+			f.out.Next = last
+			return false, nil
+		}
+		is, err := matches(found, user)
+		if err != nil {
+			return false, err
+		}
+		if is && len(f.out.Users) == f.limit {
+			f.out.Next = f.out.Positions[f.limit-1]
+			return false, nil
+		}
+		if is || f.work == 0 {
+			last = string(found) + "/" + kind + string(user)
+		}
+		if !is {
+			return true, nil
+		}
+		u, err := f.user(string(user))
+		f.out.Users, f.out.Positions = append(f.out.Users, u), append(f.out.Positions, last)
+		return true, err
+	}
+}
+
+func (f *userFinder) user(id string) (*User, error) {
+	k := UserKey{NS: f.ns, User: id}
+	b, err := kv.Get(f.r, userKey(k))
+	if err == nil && b == nil {
+		err = fmt.Errorf("%w: user %q is missing", ErrEntry, id)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return decodeUser(k, b)
+}

@@ -1,0 +1,87 @@
+package storage
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+
+	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/kv"
+)
+
+// plainRecord checks a record of plain topics.
+func (c *verifier) plainRecord(k, b []byte) error {
+	if len(k) < 2 {
+		return fmt.Errorf("%w: key", ErrEntry)
+	}
+	switch k[1] {
+	case plainKindHead:
+		return c.plainHead(b)
+	case plainKindLog, plainKindRetained:
+		m, err := decodePlain(b)
+		if err == nil && !bytes.Equal(k, plainLogKey(m.Seq)) && !bytes.Equal(k, plainKey(plainKindRetained, m.Topic)) {
+			err = fmt.Errorf("%w: message %d of %q has another key", ErrEntry, m.Seq, m.Topic)
+		}
+		return err
+	case plainKindSession:
+		return c.plainSession(k, b)
+	case plainKindGroup:
+		var members []groupMember
+		err := decodeRecord(b, &members)
+		for _, m := range members {
+			err = errors.Join(err, c.mustExist(sessionKey(m.Session)))
+		}
+		return err
+	case plainKindQueue:
+		var q groupQueue
+		if err := decodeRecord(b, &q); err != nil {
+			return err
+		}
+		group := string(k[2:])
+		return errors.Join(c.mustExist(plainKey(plainKindGroup, group)), c.mustCount(backlogPrefix(group), q.End-q.First))
+	case plainKindBacklog:
+		return decodeRecord(b, new(backlogItem))
+	}
+	return fmt.Errorf("%w: unknown kind of record %q", ErrEntry, k[:2])
+}
+
+func (c *verifier) plainHead(b []byte) error {
+	var h PlainHead
+	if err := decodeRecord(b, &h); err != nil {
+		return err
+	}
+	return errors.Join(
+		c.mustCount(plainKey(plainKindLog, ""), h.Newest.Count-h.Trimmed.Count),
+		c.mustCount(plainKey(plainKindRetained, ""), h.Retained),
+		c.mustCount(plainKey(plainKindGroup, ""), h.Groups),
+	)
+}
+
+func (c *verifier) plainSession(k, b []byte) error {
+	n, err := splitNames(k[1:], 3)
+	if err != nil {
+		return err
+	}
+	switch n[3] {
+	case string(partProgress):
+		err = decodeRecord(b, new(command.PlainProgress))
+	case string(partAssignments):
+		err = decodeRecord(b, new(assignments))
+	default:
+		err = hasVersion(plainVersion)(c, k, b)
+	}
+	return errors.Join(err, c.mustExist(sessionKey(SessionID{NS: n[0], User: n[1], Client: unescapeName(n[2])})))
+}
+
+// mustCount checks the number of keys with a prefix.
+func (c *verifier) mustCount(prefix []byte, want uint64) error {
+	var n uint64
+	err := kv.Scan(c.db, prefix, nil, func(_, _ []byte) (bool, error) {
+		n++
+		return true, nil
+	})
+	if err == nil && n != want {
+		err = fmt.Errorf("%w: %d records under %q are counted and %d are there", ErrEntry, want, prefix, n)
+	}
+	return err
+}
