@@ -78,7 +78,8 @@ func newRig(tb testing.TB) *rig {
 		Presence: presence.New("one", 1, 0), Live: live.NewValues(), Clock: clock.NewCoarse(), Logger: quiet, Workers: 1,
 		Limits: Limits{Window: 1000, ConnectionBytes: 1 << 20},
 	})
-	l, err := transport.Listen(transport.ListenerConfig{Name: "mqtt", Bind: "127.0.0.1:0"}, quiet)
+	// A full queue is larger than the buffers of the kernel, so it stays until the client reads.
+	l, err := transport.Listen(transport.ListenerConfig{Name: "mqtt", Bind: "127.0.0.1:0", QueueLimit: 64 << 20}, quiet)
 	if err != nil {
 		tb.Fatal(err)
 	}

@@ -46,11 +46,9 @@ func TestSettingsAfterAFullSocket(t *testing.T) {
 	r.w.call(func() {
 		other := frame.Publish{Topic: "other", Payload: make([]byte, 64<<10)}
 		f := other.Encode(nil, c.Version)
-		for taken := true; taken; { // until the socket is full
-			for c.Conn.Queue(f.Bytes, true) {
-			}
-			taken = r.w.flush(c)
+		for c.Conn.Queue(f.Bytes, true) {
 		}
+		r.w.flush(c)
 	})
 	for value := 2; value <= 5; value++ {
 		change(value)
