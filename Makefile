@@ -101,6 +101,10 @@ conformance: build ## the Eclipse Paho suites, from a checkout of eclipse/paho.m
 bench: ## Go benchmarks: make bench BENCH=Apply
 	$(GO) test -run '^$$' -bench '$(BENCH)' -benchmem ./...
 
+.PHONY: trace
+trace: ## when a single message passes each step, on one node and on three
+	$(GO) test -tags trace -count=1 -v ./internal/test/latency
+
 .PHONY: bench-peers
 bench-peers: ## compare with other brokers, into docs/performance.md: make bench-peers ARGS='-rows room -runs 1'
 	scripts/deps.sh peers

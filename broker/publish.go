@@ -15,12 +15,14 @@ import (
 	"github.com/madang-chat/madang/hooks/beforesend"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/internal/trace"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
 
 // publish handles PUBLISH. Every answer goes through the ordered queue.
 func (c *client) publish(first byte, body []byte) error {
+	trace.Mark(trace.Decode)
 	pk := packets.Packet{ProtocolVersion: c.Version, FixedHeader: packets.FixedHeader{Type: packets.Publish, Remaining: len(body)}}
 	if err := pk.FixedHeader.Decode(first); err != nil {
 		return closeError{frame.ReasonMalformed}

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/madang-chat/madang/internal/logentry"
+	"github.com/madang-chat/madang/internal/trace"
 )
 
 // StateMachine is the store to which the log is applied. The node calls Apply, Applied and Swap from one goroutine at a
@@ -64,6 +65,7 @@ type fsm struct {
 
 // ApplyBatch implements raft.BatchingFSM. Raft sends configuration entries too.
 func (f *fsm) ApplyBatch(logs []*raft.Log) []any {
+	trace.Mark(trace.Commit)
 	if last := logs[len(logs)-1]; f.announce != nil {
 		f.announce(position{last.Term, last.Index})
 	}
@@ -116,6 +118,7 @@ func (f *fsm) applyBatch(logs []*raft.Log) error {
 	}
 	f.stalls.begin(stallApply)
 	results, err := f.sm.Apply(f.entries)
+	trace.Mark(trace.Apply)
 	f.stalls.end(stallApply)
 	if err != nil {
 		return fmt.Errorf("this node cannot go on: apply entries %d to %d: %w",

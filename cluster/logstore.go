@@ -16,6 +16,8 @@ import (
 	wal "github.com/hashicorp/raft-wal"
 	"github.com/hashicorp/raft-wal/segment"
 	"github.com/hashicorp/raft-wal/types"
+
+	"github.com/madang-chat/madang/internal/trace"
 )
 
 // logCacheEntries is how many of the newest entries stay in memory for followers. An entry has up to
@@ -102,7 +104,9 @@ func (s *logStore) StoreLogs(logs []*raft.Log) error {
 	}
 	start := s.clock()
 	s.stalls.begin(stallAppend)
+	trace.Mark(trace.Append)
 	err := s.wal.StoreLogs(logs)
+	trace.Mark(trace.Sync)
 	if last := len(logs) - 1; err == nil && s.synced != nil && last >= 0 {
 		s.synced.advance(position{logs[last].Term, logs[last].Index})
 	}

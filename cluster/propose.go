@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/madang-chat/madang/internal/trace"
 )
 
 // applier is the part of raft that the proposer needs. Apply must return answers in the order of the calls, or errors.
@@ -150,6 +152,7 @@ func (p *proposer) start() {
 
 // propose queues a command. See Node.Propose.
 func (p *proposer) propose(data []byte, done func([]byte, error)) {
+	trace.Mark(trace.Propose)
 	p.mu.Lock()
 	size := commandSize(data)
 	var err error

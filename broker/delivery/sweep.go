@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/madang-chat/madang/broker/frame"
+	"github.com/madang-chat/madang/internal/trace"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -45,6 +46,9 @@ func (w *worker) sweep() {
 		} else {
 			r.sweeping = false
 		}
+	}
+	if len(w.sweeping) > 0 {
+		trace.Mark(trace.Send)
 	}
 	w.submit()
 	clear(w.sweeping[len(left):])

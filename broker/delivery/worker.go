@@ -7,6 +7,7 @@ import (
 	"github.com/madang-chat/madang/broker/plain"
 	"github.com/madang-chat/madang/broker/presence"
 	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/internal/trace"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -174,6 +175,7 @@ func (w *worker) round() {
 	}
 	for _, k := range moved {
 		if r := w.rooms[k]; r != nil {
+			trace.Mark(trace.Wake)
 			w.begin(r)
 		}
 	}

@@ -70,11 +70,12 @@ var own = []struct {
 	why  string
 }{
 	{"storage", []string{"internal/clock", "internal/logentry", "internal/text", "internal/wildcard", "internal/wire"}, "a leaf: what is applied must not depend on who asked"},
-	{"cluster", []string{"internal/clock", "internal/logentry", "internal/textfile"}, "a leaf: it moves bytes and knows nothing of chat"},
+	{"cluster", []string{"internal/clock", "internal/logentry", "internal/textfile", "internal/trace"}, "a leaf: it moves bytes and knows nothing of chat"},
 	{"hooks", []string{"storage", "internal/clock", "internal/text", "internal/textfile", "internal/wildcard"}, "the rules of chat are tested without raft, MQTT and sockets"},
-	{"broker", []string{"hooks", "storage", "internal/clock", "internal/panics", "internal/textfile", "internal/wildcard", "internal/wire"}, "delivery sees the store and the rules, never the cluster"},
+	{"broker", []string{"hooks", "storage", "internal/clock", "internal/panics", "internal/textfile", "internal/trace", "internal/wildcard", "internal/wire"}, "delivery sees the store and the rules, never the cluster"},
 	{"api", []string{"hooks", "storage", "internal/clock", "internal/panics", "internal/textfile"}, "HTTP stands beside the broker, over the same interfaces"},
 	{"internal/clock", nil, "every package imports it"},
+	{"internal/trace", []string{"internal/clock"}, "each package on the way of a message imports it"},
 	{"internal/panics", nil, "whatever recovers a panic imports it"},
 	{"internal/logentry", nil, "storage and cluster share it, and nothing else"},
 	{"internal/text", nil, "names, searches, reactions and mentions agree on what is the same text"},

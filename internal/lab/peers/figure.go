@@ -29,6 +29,10 @@ var (
 		name: "delivered of what was offered", text: percent,
 		of: func(w *row, r *report) (float64, bool) { return w.share(r), true },
 	}
+	p50 = figure{
+		name: "p50, ms", text: precise, less: true,
+		of: func(_ *row, r *report) (float64, bool) { return r.Latency.p50() },
+	}
 	p99 = figure{
 		name: "p99, ms", text: precise, less: true,
 		of: func(_ *row, r *report) (float64, bool) { return r.Latency.p99() },
@@ -65,6 +69,13 @@ var (
 		of: func(_ *row, r *report) (float64, bool) { return float64(r.RSS) / 1e6, r.RSS > 0 },
 	}
 )
+
+func (l *latency) p50() (float64, bool) {
+	if l == nil {
+		return 0, false
+	}
+	return l.P50, true
+}
 
 func (l *latency) p99() (float64, bool) {
 	if l == nil {

@@ -44,9 +44,9 @@ func TestCount(t *testing.T) {
 
 func TestCell(t *testing.T) {
 	w := &row{figures: []figure{perCPU, p99}, stuck: 5}
-	good := &report{PerCPU: 1.25e6, Latency: &latency{3}}
-	cut := &report{PerCPU: 1.25e6, Latency: &latency{3}, Disconnected: 5}
-	bad := &report{PerCPU: 1.25e6, Latency: &latency{3}, Lost: 1200, OutOfOrder: 1, Disconnected: 7, DisconnectedWhy: "reset"}
+	good := &report{PerCPU: 1.25e6, Latency: &latency{P99: 3}}
+	cut := &report{PerCPU: 1.25e6, Latency: &latency{P99: 3}, Disconnected: 5}
+	bad := &report{PerCPU: 1.25e6, Latency: &latency{P99: 3}, Lost: 1200, OutOfOrder: 1, Disconnected: 7, DisconnectedWhy: "reset"}
 	died := fmt.Errorf("%w (exit status 3): out of memory\nmore", errEnded)
 	for _, tt := range []struct {
 		name   string
@@ -80,7 +80,7 @@ func TestCell(t *testing.T) {
 func TestRatio(t *testing.T) {
 	w := new(row)
 	of := func(v float64) *outcome {
-		return &outcome{reports: []*report{{PerCPU: v, Latency: &latency{v}}}}
+		return &outcome{reports: []*report{{PerCPU: v, Latency: &latency{P99: v}}}}
 	}
 	theirs := map[string]*outcome{"slow": of(2), "fast": of(8), "failed": {errs: []error{errors.New("refused")}}, "mute": of(0)}
 	for _, tt := range []struct {

@@ -47,6 +47,7 @@ type report struct {
 
 // latency contains percentiles in milliseconds.
 type latency struct {
+	P50 float64 `json:"p50"`
 	P99 float64 `json:"p99"`
 }
 

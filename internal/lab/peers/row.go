@@ -49,6 +49,11 @@ func rowGroups() []group {
 			oneRoom("offered", []figure{perCPU, p99}, func(readers int) float64 { return 20000 / float64(readers) }),
 		},
 		{
+			"Latency in a small room",
+			"The time from publish to delivery, at a fixed rate.",
+			[]row{smallRoom(1, 20, 1), smallRoom(10, 200, 1), smallRoom(10, 2000, 0)},
+		},
+		{
 			"1,000 rooms with 10 readers each",
 			"QoS 0. One publisher sends to each room in turn.",
 			[]row{
@@ -135,6 +140,16 @@ func oneRoom(name string, figures []figure, rate func(readers int) float64) (row
 		}
 	}
 	return rows
+}
+
+// smallRoom returns the row of a room with few readers. rate is in messages a second.
+func smallRoom(readers, rate, qos int) row {
+	return row{
+		name:  fmt.Sprintf("latency-%d", rate),
+		title: fmt.Sprintf("QoS %d, %s, %s messages/s", qos, plural(readers, "reader", "readers"), grouped(rate)),
+		args:  []string{"room", fmt.Sprintf("-c=%d", readers), fmt.Sprintf("-q=%d", qos), fmt.Sprintf("--rate=%d", rate)},
+		timed: true, rate: float64(rate), readers: readers, figures: []figure{p50, p99},
+	}
 }
 
 // plainTopics returns the rows of one topic with many subscribers, and of many topics with one each.

@@ -43,7 +43,7 @@ func canned() *comparison {
 func cannedRow(w *row) map[string]*outcome {
 	run := func(factor float64) *report {
 		return &report{
-			Seconds: 2, Delivered: int64(2 * w.rate * float64(w.readers)), PerCPU: 120e3 * factor, Latency: &latency{1.5 * factor},
+			Seconds: 2, Delivered: int64(2 * w.rate * float64(w.readers)), PerCPU: 120e3 * factor, Latency: &latency{P99: 1.5 * factor},
 			AcksPerSecond: 50e3 * factor, DrainSeconds: 0.2 * factor, SessionsPresent: w.sessions,
 		}
 	}

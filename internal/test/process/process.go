@@ -52,6 +52,14 @@ type Node struct {
 // Start runs `madang serve --dev` on a data directory and returns when the node is ready. The end of the test stops it.
 func Start(t testing.TB, binary, data string, args ...string) *Node {
 	t.Helper()
+	n := Launch(t, binary, data, args...)
+	n.AwaitReady()
+	return n
+}
+
+// Launch is Start without the wait, for nodes that become ready together.
+func Launch(t testing.TB, binary, data string, args ...string) *Node {
+	t.Helper()
 	n := &Node{t: t, Ops: porttest.Free(t), exited: make(chan struct{})}
 	n.MQTT, n.Web = porttest.Free(t), porttest.Free(t)
 	n.cmd = exec.Command(binary, append([]string{
@@ -70,6 +78,13 @@ func Start(t testing.TB, binary, data string, args ...string) *Node {
 		_ = n.cmd.Process.Kill()
 		<-n.exited
 	})
+	return n
+}
+
+// AwaitReady returns when the node accepts clients.
+func (n *Node) AwaitReady() {
+	t, binary := n.t, n.cmd.Path
+	t.Helper()
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
 	late := time.After(time.Minute)
@@ -84,7 +99,6 @@ func Start(t testing.TB, binary, data string, args ...string) *Node {
 			t.Fatalf("%s is not ready after a minute\n%s", binary, &n.output)
 		}
 	}
-	return n
 }
 
 func (n *Node) ready() bool {
