@@ -290,7 +290,7 @@ func (t *tx) publish() {
 	s.meta, s.feed, s.level = t.meta, t.feed, t.level
 	s.stats.add(&t.stats)
 	s.metaMu.Unlock()
-	s.watchers.wakeAll()
+	s.watchers.wake(&t.changed)
 }
 
 // scratchKept limits the size of buffers that are reused for the next batch.

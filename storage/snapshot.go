@@ -37,12 +37,13 @@ func (s *Store) Swap(dir string) error {
 	err := s.db.Close()
 	s.db = nil
 	// Pos may change from here on. A reader that loads the new Pos and then calls Take must get the Reset.
-	s.watchers.add(&Changes{Reset: true})
+	reset := &Changes{Reset: true}
+	s.watchers.add(reset)
 	if err == nil {
 		err = s.replace(dir)
 	}
 	s.names.changes.Add(1)
-	s.watchers.wakeAll()
+	s.watchers.wake(reset)
 	if err != nil {
 		s.rooms.reset(s.opts.Rooms)
 		s.tail.reset(s.tailBytes.Load())

@@ -209,6 +209,7 @@ type Watcher struct {
 	mu      sync.Mutex
 	pending Changes
 	wake    chan struct{}
+	only    func(*Changes) bool // see WatchFor; nil for Watch
 	close   func()
 }
 
@@ -218,8 +219,12 @@ type watchers struct {
 }
 
 // Watch returns a watcher for all changes from now on. The caller must close it.
-func (s *Store) Watch() *Watcher {
-	w := &Watcher{wake: make(chan struct{}, 1)}
+func (s *Store) Watch() *Watcher { return s.WatchFor(nil) }
+
+// WatchFor returns a watcher that collects nothing, and wakes only after a batch for which only returns true. Other
+// batches then cost no switch of goroutines. Apply calls only, so it must not block. The caller must close the watcher.
+func (s *Store) WatchFor(only func(*Changes) bool) *Watcher {
+	w := &Watcher{wake: make(chan struct{}, 1), only: only}
 	s.watchers.mu.Lock()
 	defer s.watchers.mu.Unlock()
 	s.watchers.all = append(s.watchers.all, w)
@@ -256,17 +261,22 @@ func (ws *watchers) add(c *Changes) {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 	for _, w := range ws.all {
-		w.mu.Lock()
-		w.pending.add(c)
-		w.mu.Unlock()
+		if w.only == nil {
+			w.mu.Lock()
+			w.pending.add(c)
+			w.mu.Unlock()
+		}
 	}
 }
 
-// wakeAll wakes every watcher.
-func (ws *watchers) wakeAll() {
+// wake wakes the watchers that c concerns.
+func (ws *watchers) wake(c *Changes) {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 	for _, w := range ws.all {
+		if w.only != nil && !w.only(c) {
+			continue
+		}
 		select {
 		case w.wake <- struct{}{}:
 		default:

@@ -150,3 +150,22 @@ func TestTakeAfterPosIsComplete(t *testing.T) {
 		}
 	}
 }
+
+func TestWatchForWakesOnlyForItsChanges(t *testing.T) {
+	l := newTestLog(t)
+	l.boot("a")
+	l.done(say("r", "olga", "x"))
+	w := l.s.WatchFor(func(c *Changes) bool { return len(c.Members) > 0 })
+	defer w.Close()
+	l.done(say("r", "olga", "y"))
+	if len(w.Wake()) != 0 {
+		t.Error("a message woke the watcher")
+	}
+	l.done(&command.Join{Room: room("r"), By: from("ann")})
+	if len(w.Wake()) != 1 {
+		t.Error("a join did not wake the watcher")
+	}
+	if d := cmp.Diff(Changes{}, w.Take()); d != "" {
+		t.Errorf("the watcher collects changes:\n%s", d)
+	}
+}

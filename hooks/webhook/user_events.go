@@ -39,7 +39,7 @@ type UserEventsStore interface {
 	Mark(k storage.RoomKey, user string) (storage.Mark, error)
 	Pushes(ns, user string) ([]storage.PushOf, error)
 	Namespaces() ([]string, error)
-	Watch() *storage.Watcher
+	WatchFor(func(*storage.Changes) bool) *storage.Watcher
 }
 
 // UserEventsConfig configures NewUserEvents. All fields are required.
@@ -126,7 +126,10 @@ func (p *UserEvents) isOnline(ns, user string) bool {
 
 // Run follows the feed until ctx ends.
 func (p *UserEvents) Run(ctx context.Context) {
-	watch := p.cfg.Store.Watch()
+	watch := p.cfg.Store.WatchFor(func(*storage.Changes) bool {
+		_, _, on := p.cfg.Store.Feed()
+		return on
+	})
 	defer watch.Close()
 	tick := time.NewTicker(checkTick)
 	defer tick.Stop()
@@ -137,7 +140,6 @@ func (p *UserEvents) Run(ctx context.Context) {
 			return
 		case <-tick.C:
 		case <-watch.Wake():
-			watch.Take()
 		}
 	}
 }

@@ -38,7 +38,7 @@ func runOnLeader(
 	ctx context.Context, store *storage.Store, cluster Cluster,
 	concerns func(*storage.Changes) bool, job func(context.Context) time.Duration,
 ) {
-	watch := store.Watch()
+	watch := store.WatchFor(concerns)
 	defer watch.Close()
 	next := time.NewTimer(never)
 	defer next.Stop()
@@ -47,18 +47,12 @@ func runOnLeader(
 		if cluster.IsLeader() {
 			next.Reset(job(ctx))
 		}
-		for wait := true; wait; {
-			select {
-			case <-ctx.Done():
-				return
-			case <-changes:
-				wait = false
-			case <-next.C:
-				wait = false
-			case <-watch.Wake():
-				ch := watch.Take()
-				wait = !concerns(&ch)
-			}
+		select {
+		case <-ctx.Done():
+			return
+		case <-changes:
+		case <-next.C:
+		case <-watch.Wake():
 		}
 	}
 }
