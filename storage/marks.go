@@ -71,7 +71,9 @@ func (t *tx) mark(d *draft, user string) *draftMark {
 		return m
 	}
 	m := &draftMark{key: markKey(d.key.NS, user, d.key.Room)}
-	if err := kv.View(t.s.db, m.key, func(b []byte) (err error) {
+	if cached := t.s.marks[string(m.key)]; cached != nil {
+		m.Mark, m.exists = cached.Mark, cached.exists
+	} else if err := kv.View(t.s.db, m.key, func(b []byte) (err error) {
 		m.exists = true
 		m.Mark, err = decodeMark(b)
 		return err
@@ -84,9 +86,17 @@ func (t *tx) mark(d *draft, user string) *draftMark {
 
 func (m *draftMark) set(to Mark) { m.Mark, m.exists, m.changed = to, true, true }
 
-// writeMarks writes the changed marks, each once per batch.
+// marksKept limits the cached marks to about 5 MB. The map is cleared when it is full.
+const marksKept = 1 << 14
+
+// writeMarks writes the changed marks, each once per batch. It caches them, because the next message of a member needs
+// the mark again. So nothing else may write or delete a mark.
 func (t *tx) writeMarks() {
+	if len(t.s.marks) >= marksKept {
+		clear(t.s.marks)
+	}
 	for _, m := range t.draftMarks {
+		t.s.marks[string(m.key)] = m
 		switch {
 		case !m.changed:
 		case !m.exists:

@@ -70,6 +70,7 @@ type Store struct {
 	nodes    map[string]nodeState         // numbering of commands; owned by Apply
 	clock    atomic.Pointer[func() int64] // see Clock
 	epochs   map[SessionID]uint64         // epochs of sessions that published recently; owned by Apply
+	marks    map[string]*draftMark        // recently used marks by their key; owned by Apply
 	accounts map[UserKey]*account         // recently active users, nil = the user does not exist; owned by Apply
 	feed     feed                         // guarded like meta
 	level    int                          // guarded like meta; see level.go
@@ -219,6 +220,7 @@ func (s *Store) open(mustExist bool) error {
 	wal.db.Store(db)
 	s.nodes = map[string]nodeState{}
 	s.epochs = map[SessionID]uint64{}
+	s.marks = map[string]*draftMark{}
 	s.accounts = map[UserKey]*account{}
 	s.rooms.reset(s.opts.Rooms)
 	s.tail.reset(s.tailBytes.Load())
