@@ -119,6 +119,8 @@ func (f osFile) Size() (int64, error) {
 	return info.Size(), nil
 }
 
+func (f osFile) Sync() error { return syncData(f.File) }
+
 func (f osFile) Preallocate(size int64) error { return preallocate(f.File, size) }
 
 // readFile returns the whole content of a file. A file of more than limit bytes is an error.

@@ -20,3 +20,23 @@ func preallocate(f *os.File, size int64) error {
 		return err
 	}
 }
+
+// syncData makes the content and the length of f durable. Unlike f.Sync it skips the time of the last change, which
+// would cost another write to the disk.
+func syncData(f *os.File) error {
+	raw, err := f.SyscallConn()
+	if err != nil {
+		return err
+	}
+	if closed := raw.Control(func(fd uintptr) {
+		for err = syscall.EINTR; errors.Is(err, syscall.EINTR); {
+			err = syscall.Fdatasync(int(fd))
+		}
+	}); closed != nil {
+		err = closed
+	}
+	if err != nil {
+		return &os.PathError{Op: "sync", Path: f.Name(), Err: err}
+	}
+	return nil
+}
