@@ -115,7 +115,7 @@ func DefaultConfig(dir, nodeID string) Config {
 		MaxEntryBytes:    1 << 20,
 		MaxEntryCommands: 4096,
 		// One entry is being synced while the next ones fill. More would only make the entries smaller.
-		InFlight:     4,
+		InFlight:     2,
 		PendingBytes: 256 << 20,
 		// While a write hangs, nothing is acknowledged. An election is no worse than waiting longer.
 		DiskPatience: 3 * time.Second,

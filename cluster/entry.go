@@ -92,7 +92,7 @@ func (p *proposer) offer(f forwardedGroup) bool {
 	if ok {
 		p.forwarded = append(p.forwarded, f)
 		p.forwardedN += len(f.group.Commands)
-		wake = p.arrived()
+		wake = p.maySend()
 	}
 	p.mu.Unlock()
 	if wake {

@@ -86,13 +86,10 @@ type proposer struct {
 	via        carrier          // set while another node leads and can be reached
 	forwarded  []forwardedGroup // groups of other nodes that wait for an entry
 	forwardedN int              // number of commands in them
-	pace       pace
-	holding    bool          // run waits for more commands before it sends
-	newest     time.Duration // when the newest command arrived, while holding
-	closing    bool          // Propose refuses
-	ended      bool          // no more results will come
-	bytes      int64         // of commands whose done was not called
-	noEffect   []byte        // a command that changes nothing, see giveUp
+	closing    bool             // Propose refuses
+	ended      bool             // no more results will come
+	bytes      int64            // of commands whose done was not called
+	noEffect   []byte           // a command that changes nothing, see giveUp
 	refused    map[uint64][]answer
 	out        []answer // for the answering goroutine, in order
 	stats      proposeStats
@@ -185,7 +182,7 @@ func (p *proposer) propose(data []byte, done func([]byte, error)) {
 		full := make(chan struct{})
 		p.full.Store(&full)
 	}
-	wake := p.arrived()
+	wake := p.maySend()
 	p.mu.Unlock()
 	if wake {
 		signal(p.kick)
@@ -206,14 +203,9 @@ func (p *proposer) setPending(bytes int64) {
 	}
 }
 
-// arrived reports whether run must be woken for a new command. p.mu is held.
-func (p *proposer) arrived() bool {
-	wake := (p.leading || p.via != nil) && p.inFlight < p.limits.inFlight
-	if p.holding {
-		p.newest = sinceBegan()
-		wake = wake && p.ready() >= paceGoal
-	}
-	return wake
+// maySend reports whether another entry or batch may be sent now. p.mu is held.
+func (p *proposer) maySend() bool {
+	return (p.leading || p.via != nil) && p.inFlight < p.limits.inFlight
 }
 
 // ready returns the number of commands that wait to be sent. p.mu is held.
@@ -310,9 +302,6 @@ func (p *proposer) run() {
 	pause := time.NewTimer(time.Hour)
 	pause.Stop()
 	defer pause.Stop()
-	hold := time.NewTimer(time.Hour)
-	hold.Stop()
-	defer hold.Stop()
 	pausing := false
 	for {
 		p.mu.Lock()
@@ -326,28 +315,19 @@ func (p *proposer) run() {
 				pausing = true
 			}
 		}
-		send := (p.leading || p.via != nil) && !p.broken && !pausing && p.inFlight < p.limits.inFlight && p.ready() > 0
+		send := p.maySend() && !p.broken && !pausing && p.ready() > 0
 		var first uint64
 		var via carrier
 		var forwarded []forwardedGroup
-		p.holding = false
 		switch {
 		case !send:
-		case !p.leading: // the leader waits for more commands, so this node does not
+		case !p.leading:
 			via = p.via
 			first = p.take(min(p.limits.entryBytes/2, forwardGather))
 			p.inFlight++
 		default:
-			now := sinceBegan()
-			ready := p.ready()
-			if wait := p.pace.hold(now, ready); wait > 0 && !p.closing {
-				send, p.holding = false, true
-				hold.Reset(wait)
-				break
-			}
 			first, forwarded = p.takeEntry()
 			p.inFlight++
-			p.pace.take(now, p.newest, ready-p.ready())
 		}
 		p.mu.Unlock()
 
@@ -368,7 +348,6 @@ func (p *proposer) run() {
 		}
 		select {
 		case <-p.kick:
-		case <-hold.C:
 		case <-pause.C:
 			pausing = false
 		case <-p.stopped:
@@ -405,7 +384,7 @@ func (p *proposer) wait() {
 					p.stats.unknown++
 				}
 			}
-			more := p.broken || p.ready() > 0 && !p.holding
+			more := p.broken || p.ready() > 0
 			ending := p.closing
 			p.mu.Unlock()
 			for _, g := range f.forwarded {
