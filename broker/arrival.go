@@ -50,6 +50,7 @@ func wholeConnect(b []byte) bool {
 
 // serve is a transport.Handler.
 func (a *arrival) serve(*transport.Conn) transport.Handler {
+	growStack(0)
 	if a.answered { // the wait in the queue does not count
 		_ = a.conn.SetReadDeadline(clock.Now().Add(a.b.limits().ConnectTimeout))
 	}
@@ -58,6 +59,15 @@ func (a *arrival) serve(*transport.Conn) transport.Handler {
 		return nil
 	}
 	return a.b.serveFirst(c, a.pr)
+}
+
+// growStack grows the stack of a new goroutine to the size that a CONNECT needs, while it has few frames to copy. Growing
+// step by step takes a tenth of the time of a CONNECT. The index keeps the compiler from removing the array.
+//
+//go:noinline
+func growStack(i int) byte {
+	var space [12 << 10]byte
+	return space[i]
 }
 
 // accept makes a client of the connection, and ends its turn.

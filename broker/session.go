@@ -24,19 +24,14 @@ const takePatience = time.Second
 // claimLocal makes c the only live connection of its device on this node. An older connection gets a DISCONNECT with
 // 0x8E and must end first, so that its last messages are in the log before c's first ones.
 func (b *Broker) claimLocal(c *client) error {
+	old := b.tryClaimLocal(c)
+	if old == nil {
+		return nil
+	}
 	limit, patience := time.NewTimer(takeWait), time.NewTimer(takePatience)
 	defer limit.Stop()
 	defer patience.Stop()
-	for {
-		b.mu.Lock()
-		old := b.sessions[c.device()]
-		if old == nil {
-			b.sessions[c.device()] = c
-			c.claimNumber = b.nextClaim()
-			b.mu.Unlock()
-			return nil
-		}
-		b.mu.Unlock()
+	for ; old != nil; old = b.tryClaimLocal(c) {
 		old.TakenOver.Store(true)
 		old.Disconnect(frame.ReasonTakenOver)
 		select {
@@ -50,6 +45,18 @@ func (b *Broker) claimLocal(c *client) error {
 			return &refusal{v5: frame.ReasonUnavailable, v3: frame.V3Unavailable, why: "the node is shutting down"}
 		}
 	}
+	return nil
+}
+
+// tryClaimLocal returns the other connection of c's device. If there is none, it gives the device to c.
+func (b *Broker) tryClaimLocal(c *client) (old *client) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if old = b.sessions[c.device()]; old == nil {
+		b.sessions[c.device()] = c
+		c.claimNumber = b.nextClaim()
+	}
+	return old
 }
 
 // setEpoch records that c has a stored session, and the session's epoch (0 = not known yet).
@@ -297,8 +304,8 @@ func userProperty(user []packets.UserProperty, name string) string {
 // takeSession makes c the owner of its stored session in the log, or deletes the session. It runs before the CONNACK.
 func (b *Broker) takeSession(c *client, pk *packets.Packet, expiry uint32) (present bool, sess *storage.Session, err error) {
 	if !c.Stored {
-		old, err := b.cfg.Store.Session(c.Session)
-		if err != nil || old == nil {
+		exists, err := b.cfg.Store.HasSession(c.Session)
+		if err != nil || !exists {
 			return false, nil, err
 		}
 		if pk.Connect.Clean {
