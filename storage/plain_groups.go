@@ -25,6 +25,7 @@ type sharedGroups struct {
 type groupMember struct {
 	Session SessionID `cbor:"1,keyasint"`
 	QoS     byte      `cbor:"2,keyasint,omitempty"`
+	Paused  uint64    `cbor:"3,keyasint,omitempty"` // epoch of a connection that may not read the group's messages
 }
 
 // groupQueue says which keys the backlog of a group has. Numbers wrap around, since returned messages go in front.
@@ -93,6 +94,15 @@ func (t *tx) joinGroup(id SessionID, f command.Subscription) {
 func (t *tx) leaveGroup(id SessionID, group string) {
 	if t.s.groups.members[group] != nil {
 		t.setGroup(group, t.s.groups.without(group, id))
+	}
+}
+
+// setPaused sets groupMember.Paused, if the session is a member of the group.
+func (t *tx) setPaused(id SessionID, group string, epoch uint64) {
+	members := t.s.groups.members[group]
+	if i := slices.IndexFunc(members, func(m groupMember) bool { return m.Session == id }); i >= 0 && members[i].Paused != epoch {
+		members[i].Paused = epoch
+		t.setGroup(group, members)
 	}
 }
 
@@ -178,7 +188,7 @@ func (t *tx) assign(group string, q *groupQueue, item backlogItem) bool {
 		m := members[q.Turn%uint64(len(members))]
 		q.Turn++
 		epoch := t.connectedEpoch(m.Session)
-		if epoch == 0 {
+		if epoch == 0 || epoch == m.Paused {
 			continue
 		}
 		if a := t.assignments(m.Session); len(a.Open) < maxAssignments && a.Closed != epoch {
@@ -235,12 +245,18 @@ func (t *tx) reassignWith(id SessionID, isUnsent func(Assignment) bool) {
 	if len(a.Open) == 0 {
 		return
 	}
+	a.Open = slices.DeleteFunc(a.Open, func(x Assignment) bool { return x.QoS == 0 && !isUnsent(x) })
+	t.returnToGroups(id, a, func(x Assignment) bool { return x.QoS == 1 || isUnsent(x) })
+}
+
+// returnToGroups moves some of a session's assignments to the front of their backlogs, and assigns them again.
+func (t *tx) returnToGroups(id SessionID, a *assignments, returns func(Assignment) bool) {
 	open := a.Open
-	a.Open = slices.DeleteFunc(slices.Clone(open), func(x Assignment) bool { return x.QoS < 2 || isUnsent(x) })
+	a.Open = slices.DeleteFunc(slices.Clone(open), returns)
 	t.setAssignments(id, a)
 	var groups []string
 	for _, x := range slices.Backward(open) {
-		if x.QoS != 1 && !isUnsent(x) || t.s.groups.members[x.Group] == nil {
+		if !returns(x) || t.s.groups.members[x.Group] == nil {
 			continue
 		}
 		q := t.groupQueue(x.Group)

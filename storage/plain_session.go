@@ -83,12 +83,18 @@ func (t *tx) plainSave(c *command.PlainSave) command.Result {
 	if c.Progress != nil {
 		t.set(plainSessionKey(id, partProgress), encodeRecord(c.Progress))
 	}
-	if len(c.Done) == 0 && c.Unsent == 0 {
+	if len(c.Done)+len(c.Denied)+len(c.Allowed) == 0 && c.Unsent == 0 {
 		return command.Result{}
 	}
 	a := t.assignments(id)
 	a.Open = slices.DeleteFunc(a.Open, func(x Assignment) bool { return slices.Contains(c.Done, x.Number) })
 	t.setAssignments(id, a)
+	for _, group := range c.Allowed {
+		t.setPaused(id, group, 0)
+	}
+	if len(c.Denied) > 0 {
+		t.returnDenied(c, a)
+	}
 	if c.Unsent > 0 {
 		a.Closed = c.By.Epoch
 		t.reassignWith(id, func(x Assignment) bool { return x.Epoch == c.By.Epoch && x.Number >= c.Unsent })
@@ -96,6 +102,17 @@ func (t *tx) plainSave(c *command.PlainSave) command.Result {
 		t.drainGroups(rec.Plain)
 	}
 	return command.Result{}
+}
+
+// returnDenied returns the messages that a member may not read to their groups, and pauses the member in these.
+func (t *tx) returnDenied(c *command.PlainSave, a *assignments) {
+	isDenied := func(x Assignment) bool { return slices.Contains(c.Denied, x.Number) }
+	for _, x := range a.Open {
+		if isDenied(x) {
+			t.setPaused(c.By.Session, x.Group, c.By.Epoch)
+		}
+	}
+	t.returnToGroups(c.By.Session, a, isDenied)
 }
 
 // endPlain removes the state of plain topics from a session that ends or starts clean.

@@ -40,7 +40,10 @@ func drawPlainLog(t *rapid.T) []logentry.Entry {
 		case kind == 4:
 			cmds[0] = &command.PlainSubscribe{By: by, Remove: []string{filter}}
 		case kind == 5:
-			cmds[0] = &command.PlainSave{By: by, Progress: &command.PlainProgress{Next: 1}, Done: []uint64{small("done", 4)}, Unsent: small("unsent", 2)}
+			cmds[0] = &command.PlainSave{
+				By: by, Progress: &command.PlainProgress{Next: 1}, Done: []uint64{small("done", 4)}, Unsent: small("unsent", 2),
+				Denied: []uint64{small("denied", 4)}, Allowed: []string{filter},
+			}
 		case kind == 6:
 			cmds[0] = &command.PlainTrim{Upto: small("upto", 20), Forced: m.Retain, Expired: []string{m.Topic}}
 		case kind == 7:

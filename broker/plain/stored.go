@@ -3,6 +3,7 @@ package plain
 import (
 	"slices"
 
+	"github.com/madang-chat/madang/internal/wildcard"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -26,6 +27,8 @@ type storedState struct {
 	savedPosition  uint64
 	ticks          int
 	done           []uint64 // assignments that the store must still remove
+	denied         []uint64 // assignments that the store must still return to their groups
+	paused         []string // groups that assign nothing to this connection, because it may not read their messages
 	lastAssignment uint64
 	resumedAt      uint64 // newest seq when the connection began
 	sentUntil      int64  // see storage.Session
@@ -36,6 +39,7 @@ type dueMessage struct {
 	flight
 
 	message  *storage.PlainMessage // nil = not loaded yet, or removed from the log
+	group    string                // of an assignment
 	isLoaded bool
 	dup      bool
 }
@@ -99,7 +103,7 @@ func (s *Session) loadAssignments() {
 					d.IDs = []uint32{f.ID}
 				}
 			}
-			s.due = append(s.due, dueMessage{flight: flight{PlainDelivery: d, assignment: a.Number}, dup: a.Epoch != epoch})
+			s.due = append(s.due, dueMessage{flight: flight{PlainDelivery: d, assignment: a.Number}, group: a.Group, dup: a.Epoch != epoch})
 		}
 	})
 }
@@ -110,6 +114,25 @@ func (s *Session) endAssignment(f *flight) {
 		s.done, s.saveDue = append(s.done, f.assignment), true
 		f.assignment = 0
 	}
+}
+
+// deny returns a message that the member may not read to its group.
+func (s *Session) deny(d *dueMessage) {
+	s.denied, s.saveDue = append(s.denied, d.assignment), true
+	if !slices.Contains(s.paused, d.group) {
+		s.paused = append(s.paused, d.group)
+	}
+}
+
+// allowedGroups returns the paused groups that the client may read again. It returns none while denials wait for their
+// commit, since these pause a group.
+func (s *Session) allowedGroups() (groups []string) {
+	for _, group := range s.paused {
+		if filter, _ := wildcard.CutShare(group); len(s.denied) == 0 && s.conn.Rights().MayReadAll(filter) {
+			groups = append(groups, group)
+		}
+	}
+	return groups
 }
 
 // firstUnsent returns the number from which on this connection has sent no assignment.
@@ -132,6 +155,8 @@ func (s *Session) sendDue() bool {
 			return false
 		case m == nil, d.dup && d.QoS == 0, !d.dup && s.expired(m):
 			s.leaveOut(&d.flight, d.dup)
+		case d.assignment > 0 && (d.QoS < 2 || !d.dup) && !s.conn.Rights().MayRead(m.Topic): // a repeat at QoS 2 must not move
+			s.deny(d)
 		default:
 			if d.Retain = d.Retain && m.Retain; !s.transmit(m, &d.flight, d.dup) {
 				return false
@@ -163,12 +188,13 @@ func (s *Session) Tick() {
 	if s.owner == nil {
 		return
 	}
-	if s.ticks++; s.ticks%saveEvery != 0 {
+	s.saveDue = s.saveDue || len(s.allowedGroups()) > 0
+	if s.ticks++; s.ticks%saveEvery != 0 && !s.saveDue {
 		return
 	}
 	s.conn.TakeAcks()
 	moved := s.ticks%idleSaveEvery == 0 && s.position() != s.savedPosition
-	s.saveDue = s.saveDue || len(s.done) > 0 || s.isPersistent && (s.hasChanged || moved)
+	s.saveDue = s.saveDue || len(s.done)+len(s.denied) > 0 || s.isPersistent && (s.hasChanged || moved)
 	s.save()
 }
 
@@ -195,14 +221,17 @@ func (s *Session) save() {
 				s.hasChanged = true // Tick tries again
 				return
 			}
-			s.saved, s.done = s.saves, s.done[len(cmd.Done):]
+			s.saved, s.done, s.denied = s.saves, s.done[len(cmd.Done):], s.denied[len(cmd.Denied):]
+			if len(s.denied) == 0 { // otherwise the next save may pause a group again
+				s.paused = slices.DeleteFunc(s.paused, func(group string) bool { return slices.Contains(cmd.Allowed, group) })
+			}
 			s.conn.Wake()
 		})
 	})
 }
 
 func (s *Session) saveCommand() *command.PlainSave {
-	cmd := &command.PlainSave{By: *s.owner, Done: s.done}
+	cmd := &command.PlainSave{By: *s.owner, Done: s.done, Denied: s.denied, Allowed: s.allowedGroups()}
 	if !s.isPersistent {
 		return cmd
 	}

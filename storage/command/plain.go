@@ -92,6 +92,11 @@ type PlainSave struct {
 
 	// Unsent is set when a member of a group ends its connection: it was sent no assignment from this number on.
 	Unsent uint64 `cbor:"4,keyasint,omitempty"`
+
+	// Denied has the assignments that the client may not read. They return to their groups, which assign nothing more to this
+	// connection until Allowed names them.
+	Denied  []uint64 `cbor:"5,keyasint,omitempty"`
+	Allowed []string `cbor:"6,keyasint,omitempty"`
 }
 
 func (c *PlainSave) valid() bool { return c.By.known() }

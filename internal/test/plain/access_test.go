@@ -124,3 +124,25 @@ func TestSys(t *testing.T) {
 		}
 	}
 }
+
+func TestSharedMemberLosesItsRights(t *testing.T) {
+	const rules = "user ann\ntopic #\nuser bob\ntopic #\n"
+	file := aclFile(t, rules)
+	n := start(t, "auth.acl_file="+file)
+	ann, bob := dial(t, n, options{User: "ann"}).on(jobs, 2), dial(t, n, options{User: "bob"}).on(jobs, 2).on("$share/g/other", 1)
+	writeFile(t, file, rules+"topic deny jobs/#")
+	bob.must(n.Reload())
+	for i := range byte(6) {
+		pk := message("jobs/a", "moves", 2-i/2)
+		ann.send(pk)
+		ann.expect(pk)
+	}
+
+	ann.Unsubscribe(jobs)
+	waits, other := message("jobs/a", "waits", 1), message("other", "", 1)
+	ann.send(waits, other)
+	bob.expect(other)
+	writeFile(t, file, rules)
+	bob.must(n.Reload())
+	bob.expect(waits)
+}
