@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -51,13 +52,23 @@ type Assignment struct {
 	Seq       uint64 `cbor:"3,keyasint"`
 	QoS       byte   `cbor:"4,keyasint,omitempty"` // of the delivery
 	Published byte   `cbor:"5,keyasint,omitempty"` // QoS of the message
-	Epoch     uint64 `cbor:"6,keyasint"`           // of the connection that got it first
+	Epoch     uint64 `cbor:"6,keyasint"`           // of the connection that got it first; at QoS 2 it is 0 until PlainSave.Bind
 }
 
 type assignments struct {
 	Last   uint64       `cbor:"1,keyasint"`
 	Open   []Assignment `cbor:"2,keyasint,omitempty"`
 	Closed uint64       `cbor:"3,keyasint,omitempty"` // epoch of a connection that has ended, and gets no more
+}
+
+// bind keeps the assignments up to a number with the session. It reports whether the session still has that number.
+func (a *assignments) bind(upto, epoch uint64) (isOpen bool) {
+	for i := range a.Open {
+		if x := &a.Open[i]; x.Number <= upto {
+			x.Epoch, isOpen = cmp.Or(x.Epoch, epoch), x.Number == upto
+		}
+	}
+	return isOpen
 }
 
 func backlogPrefix(group string) []byte { return append(plainKey(plainKindBacklog, group), separator) }
@@ -192,6 +203,9 @@ func (t *tx) assign(group string, q *groupQueue, item backlogItem) bool {
 			continue
 		}
 		if a := t.assignments(m.Session); len(a.Open) < maxAssignments && a.Closed != epoch {
+			if min(item.QoS, m.QoS) == 2 {
+				epoch = 0
+			}
 			a.Last++
 			a.Open = append(a.Open, Assignment{
 				Number: a.Last, Group: group, Seq: item.Seq, QoS: min(item.QoS, m.QoS), Published: item.QoS, Epoch: epoch,
@@ -235,7 +249,7 @@ func (t *tx) drainGroups(filters []command.Subscription) {
 	}
 }
 
-// reassign returns the messages of a session without a connection to their groups. Those at QoS 2 stay with the session,
+// reassign returns the messages of a session without a connection to their groups. Bound ones at QoS 2 stay with the session,
 // since its client may have them (MQTT 5, 4.8.2). Those at QoS 0 must not come twice.
 func (t *tx) reassign(id SessionID) { t.reassignWith(id, func(Assignment) bool { return false }) }
 
@@ -246,7 +260,7 @@ func (t *tx) reassignWith(id SessionID, isUnsent func(Assignment) bool) {
 		return
 	}
 	a.Open = slices.DeleteFunc(a.Open, func(x Assignment) bool { return x.QoS == 0 && !isUnsent(x) })
-	t.returnToGroups(id, a, func(x Assignment) bool { return x.QoS == 1 || isUnsent(x) })
+	t.returnToGroups(id, a, func(x Assignment) bool { return x.QoS == 1 || x.Epoch == 0 || isUnsent(x) })
 }
 
 // returnToGroups moves some of a session's assignments to the front of their backlogs, and assigns them again.

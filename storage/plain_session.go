@@ -83,10 +83,11 @@ func (t *tx) plainSave(c *command.PlainSave) command.Result {
 	if c.Progress != nil {
 		t.set(plainSessionKey(id, partProgress), encodeRecord(c.Progress))
 	}
-	if len(c.Done)+len(c.Denied)+len(c.Allowed) == 0 && c.Unsent == 0 {
+	if len(c.Done)+len(c.Denied)+len(c.Allowed) == 0 && c.Unsent == 0 && c.Bind == 0 {
 		return command.Result{}
 	}
 	a := t.assignments(id)
+	isBound := a.bind(c.Bind, c.By.Epoch)
 	a.Open = slices.DeleteFunc(a.Open, func(x Assignment) bool { return slices.Contains(c.Done, x.Number) })
 	t.setAssignments(id, a)
 	for _, group := range c.Allowed {
@@ -101,7 +102,7 @@ func (t *tx) plainSave(c *command.PlainSave) command.Result {
 	} else if rec := t.session(id); rec != nil {
 		t.drainGroups(rec.Plain)
 	}
-	return command.Result{}
+	return command.Result{Present: isBound}
 }
 
 // returnDenied returns the messages that a member may not read to their groups, and pauses the member in these.

@@ -42,7 +42,7 @@ func drawPlainLog(t *rapid.T) []logentry.Entry {
 		case kind == 5:
 			cmds[0] = &command.PlainSave{
 				By: by, Progress: &command.PlainProgress{Next: 1}, Done: []uint64{small("done", 4)}, Unsent: small("unsent", 2),
-				Denied: []uint64{small("denied", 4)}, Allowed: []string{filter},
+				Denied: []uint64{small("denied", 4)}, Allowed: []string{filter}, Bind: small("bind", 4),
 			}
 		case kind == 6:
 			cmds[0] = &command.PlainTrim{Upto: small("upto", 20), Forced: m.Retain, Expired: []string{m.Topic}}

@@ -140,7 +140,7 @@ func (s *Session) reserve(f *flight) bool {
 		s.conn.AwaitAck()
 		return false
 	}
-	f.hasSlot = s.conn.TakeSlot()
+	f.hasSlot = f.hasSlot || s.conn.TakeSlot()
 	return f.hasSlot
 }
 

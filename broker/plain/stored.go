@@ -29,6 +29,8 @@ type storedState struct {
 	done           []uint64 // assignments that the store must still remove
 	denied         []uint64 // assignments that the store must still return to their groups
 	paused         []string // groups that assign nothing to this connection, because it may not read their messages
+	binding        uint64   // PlainSave.Bind that is not committed yet, 0 = none
+	bound, revoked uint64   // the last PlainSave.Bind that succeeded, and the last that came too late
 	lastAssignment uint64
 	resumedAt      uint64 // newest seq when the connection began
 	sentUntil      int64  // see storage.Session
@@ -43,6 +45,9 @@ type dueMessage struct {
 	isLoaded bool
 	dup      bool
 }
+
+// needsBind reports whether the message may be sent only after a PlainSave.Bind.
+func (d *dueMessage) needsBind() bool { return d.assignment > 0 && d.QoS == 2 && !d.dup }
 
 // Own binds the session to its record in the store.
 func (s *Session) Own(owner *command.Owner, persistent bool) {
@@ -103,7 +108,7 @@ func (s *Session) loadAssignments() {
 					d.IDs = []uint32{f.ID}
 				}
 			}
-			s.due = append(s.due, dueMessage{flight: flight{PlainDelivery: d, assignment: a.Number}, group: a.Group, dup: a.Epoch != epoch})
+			s.due = append(s.due, dueMessage{flight: flight{PlainDelivery: d, assignment: a.Number}, group: a.Group, dup: a.Epoch != epoch && a.Epoch != 0})
 		}
 	})
 }
@@ -116,8 +121,26 @@ func (s *Session) endAssignment(f *flight) {
 	}
 }
 
+// bindDue reserves slots for the next messages that are due, and has those at QoS 2 bound to the session. Bound messages
+// end with the session, so it binds no more than the window takes.
+func (s *Session) bindDue() {
+	if s.binding > 0 || !s.conn.HasRoom() {
+		return
+	}
+	for i := range s.due {
+		d := &s.due[i]
+		if d.QoS > 0 && !s.reserve(&d.flight) {
+			return
+		}
+		if d.needsBind() {
+			s.binding, s.saveDue = d.assignment, true
+		}
+	}
+}
+
 // deny returns a message that the member may not read to its group.
 func (s *Session) deny(d *dueMessage) {
+	s.freeSlot(&d.flight)
 	s.denied, s.saveDue = append(s.denied, d.assignment), true
 	if !slices.Contains(s.paused, d.group) {
 		s.paused = append(s.paused, d.group)
@@ -153,10 +176,13 @@ func (s *Session) sendDue() bool {
 		case !d.isLoaded:
 			s.loadDue()
 			return false
-		case m == nil, d.dup && d.QoS == 0, !d.dup && s.expired(m):
+		case m == nil, d.dup && d.QoS == 0, !d.dup && s.expired(m), d.needsBind() && d.assignment <= s.revoked:
 			s.leaveOut(&d.flight, d.dup)
 		case d.assignment > 0 && (d.QoS < 2 || !d.dup) && !s.conn.Rights().MayRead(m.Topic): // a repeat at QoS 2 must not move
 			s.deny(d)
+		case d.needsBind() && d.assignment > s.bound:
+			s.bindDue()
+			return false
 		default:
 			if d.Retain = d.Retain && m.Retain; !s.transmit(m, &d.flight, d.dup) {
 				return false
@@ -194,7 +220,7 @@ func (s *Session) Tick() {
 	}
 	s.conn.TakeAcks()
 	moved := s.ticks%idleSaveEvery == 0 && s.position() != s.savedPosition
-	s.saveDue = s.saveDue || len(s.done)+len(s.denied) > 0 || s.isPersistent && (s.hasChanged || moved)
+	s.saveDue = s.saveDue || len(s.done)+len(s.denied) > 0 || s.binding > 0 || s.isPersistent && (s.hasChanged || moved)
 	s.save()
 }
 
@@ -221,17 +247,29 @@ func (s *Session) save() {
 				s.hasChanged = true // Tick tries again
 				return
 			}
-			s.saved, s.done, s.denied = s.saves, s.done[len(cmd.Done):], s.denied[len(cmd.Denied):]
-			if len(s.denied) == 0 { // otherwise the next save may pause a group again
-				s.paused = slices.DeleteFunc(s.paused, func(group string) bool { return slices.Contains(cmd.Allowed, group) })
-			}
+			s.finishSave(cmd, res)
 			s.conn.Wake()
 		})
 	})
 }
 
+// finishSave records that a save is committed.
+func (s *Session) finishSave(cmd *command.PlainSave, res command.Result) {
+	s.saved, s.done, s.denied = s.saves, s.done[len(cmd.Done):], s.denied[len(cmd.Denied):]
+	if len(s.denied) == 0 { // otherwise the next save may pause a group again
+		s.paused = slices.DeleteFunc(s.paused, func(group string) bool { return slices.Contains(cmd.Allowed, group) })
+	}
+	switch {
+	case cmd.Bind == 0:
+	case res.Present:
+		s.bound, s.binding = cmd.Bind, 0
+	default: // the node counted as lost meanwhile
+		s.revoked, s.binding = cmd.Bind, 0
+	}
+}
+
 func (s *Session) saveCommand() *command.PlainSave {
-	cmd := &command.PlainSave{By: *s.owner, Done: s.done, Denied: s.denied, Allowed: s.allowedGroups()}
+	cmd := &command.PlainSave{By: *s.owner, Done: s.done, Denied: s.denied, Allowed: s.allowedGroups(), Bind: s.binding}
 	if !s.isPersistent {
 		return cmd
 	}

@@ -97,6 +97,10 @@ type PlainSave struct {
 	// connection until Allowed names them.
 	Denied  []uint64 `cbor:"5,keyasint,omitempty"`
 	Allowed []string `cbor:"6,keyasint,omitempty"`
+
+	// Bind is the number of an assignment at QoS 2. The connection is about to send those up to it, so no other member may get
+	// them. Without Result.Present they have returned to their groups before, and must not be sent.
+	Bind uint64 `cbor:"7,keyasint,omitempty"`
 }
 
 func (c *PlainSave) valid() bool { return c.By.known() }

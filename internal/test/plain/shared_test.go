@@ -2,6 +2,7 @@ package plain
 
 import (
 	"errors"
+	"math/rand/v2"
 	"strings"
 	"testing"
 
@@ -84,6 +85,22 @@ func TestSharedUnsentMessagesMove(t *testing.T) {
 	b := dial(t, n, options{}).on(jobs, 2)
 	a.Disconnect()
 	for _, pk := range all[1:] {
+		b.expect(pk)
+	}
+}
+
+func TestSharedUnsentMessagesOutliveANode(t *testing.T) {
+	n, o := start(t), options{ClientID: "b", Keep: true}
+	dial(t, n, o).on(jobs, 2)
+	n.Restart()
+	a := dial(t, n, options{Flavour: v5, ReceiveMaximum: 1, Manual: true}).on(jobs, 2)
+	all := numbered("jobs/a", 2, 4)
+	a.send(all...)
+	a.expect(all[0])
+	n.PowerCut(rand.New(rand.NewPCG(1, 2)))
+	b, last := dial(t, n, o), message("jobs/a", "last", 2)
+	b.send(last)
+	for _, pk := range append(all[1:], last) {
 		b.expect(pk)
 	}
 }
