@@ -75,6 +75,7 @@ type Limits struct {
 	RoomsPerUser    int
 	Retained        uint64 // values of plain topics
 	SharedGroups    uint64
+	GuestSessions   int
 	Connections     int           // of the node
 	Connecting      int           // CONNECTs handled at once
 	ConnectQueue    int           // CONNECTs that wait for their turn

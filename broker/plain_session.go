@@ -18,9 +18,6 @@ import (
 // need a record in the log: a guest that keeps its session, and a clean session with a will or a shared subscription.
 // Chat does not see plain sessions, since no user can have their names.
 
-// plainUser stands before the user's name in the id of a plain session. All guests share the empty name.
-const plainUser = "plain~"
-
 // plainState is the part of a client that concerns plain topics.
 type plainState struct {
 	// Fixed at CONNECT.
@@ -74,11 +71,11 @@ func (c *client) initPlain(pk *packets.Packet, isBridge bool) {
 	if p.clientID == "" {
 		p.clientID = c.Session.Client
 	}
-	p.origin = c.plainSessionID().User[len(plainUser):] + "/" + p.clientID
+	p.origin = c.plainSessionID().User[len(command.PlainUser):] + "/" + p.clientID
 }
 
 func (c *client) plainSessionID() storage.SessionID {
-	id := storage.SessionID{NS: c.Session.NS, User: plainUser, Client: c.plain.clientID}
+	id := storage.SessionID{NS: c.Session.NS, User: command.PlainUser, Client: c.plain.clientID}
 	if !c.Identity().Guest {
 		id.User += c.Session.User
 	}
@@ -149,6 +146,7 @@ func (b *Broker) openPlainSession(c *client, pk *packets.Packet, expiry uint32) 
 	switch {
 	case c.plain.isNamedGuest && (expiry > 0 || exists && !pk.Connect.Clean):
 		take.Clean, take.Expiry, c.plain.isPersistent = pk.Connect.Clean, expiry, true
+		take.MaxSessions = b.limits().GuestSessions
 	case take.PlainWill != nil:
 	case exists:
 		_, err := proposeWait(c.Context, b.cfg.Log, &command.Drop{Session: id})

@@ -15,6 +15,10 @@ func (t *tx) replaceSession(c *command.Take) command.Result {
 		return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf("%d stored sessions are the limit; end one first (limits.sessions_per_user)", c.MaxSessions)}
 	}
 	ns, user := c.Session.NS, c.Session.User
+	if user == command.PlainUser { // a new guest must not end the session of another
+		return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf(
+			"%d stored sessions of guests are the limit; use a clean session, or log in (limits.guest_sessions)", c.MaxSessions)}
+	}
 	prefix := key(prefixSession, ns, user)
 	var clients []string
 	t.eachKey(prefix, kv.End(prefix), func(k, _ []byte) { clients = append(clients, unescapeName(string(k[len(prefix):]))) })

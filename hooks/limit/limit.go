@@ -60,6 +60,7 @@ const (
 	PlainBytesPerSecond
 	Retained
 	SharedGroups
+	GuestSessions
 	end
 )
 
@@ -78,7 +79,7 @@ var names = [end]string{
 	RoomMessagesPerSecond: "room_messages_per_second", RoomBytesPerSecond: "room_bytes_per_second",
 	AddressMessagesPerSecond: "address_messages_per_second", AddressBytesPerSecond: "address_bytes_per_second",
 	PlainMessagesPerSecond: "plain_messages_per_second", PlainBytesPerSecond: "plain_bytes_per_second", Retained: "retained",
-	SharedGroups: "shared_groups",
+	SharedGroups: "shared_groups", GuestSessions: "guest_sessions",
 }
 
 // prefix is the common prefix of the configuration keys.

@@ -211,6 +211,7 @@ type Limits struct {
 	OfPlain               Rate
 	Retained              int
 	SharedGroups          int
+	GuestSessions         int
 	PlainLogAge           time.Duration
 	PlainLogBytes         int64
 }

@@ -151,6 +151,8 @@ func limitKeys() []*Key {
 			func(l *Limits) any { return &l.Retained }),
 		l("shared_groups", "1000", nil, refused, nowhere, "Groups of shared subscriptions from which no SUBSCRIBE creates more.",
 			func(l *Limits) any { return &l.SharedGroups }),
+		l("guest_sessions", "100000", nil, "CONNACK "+refused, nowhere, "Stored sessions of all guests on plain topics.",
+			func(l *Limits) any { return &l.GuestSessions }),
 		start(l("plain_log_age", "30d", nil, nowhere, nowhere, "How long messages of plain topics wait for a session that is away.",
 			func(l *Limits) any { return &l.PlainLogAge })),
 		start(l("plain_log_bytes", "4GiB", nil, nowhere, nowhere, "Bytes of the log of plain topics. Above it the oldest messages are removed.",

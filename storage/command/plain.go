@@ -6,6 +6,10 @@ import (
 	"github.com/madang-chat/madang/internal/wildcard"
 )
 
+// PlainUser stands before the user's name in the id of a session that only plain topics use. All guests share the empty
+// name.
+const PlainUser = "plain~"
+
 // Owner identifies the connection that owns a stored session.
 type Owner struct {
 	Session SessionID `cbor:"1,keyasint"`

@@ -3,6 +3,7 @@ package plain
 import (
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/mochi-mqtt/server/v2/packets"
@@ -93,6 +94,25 @@ func TestPlainSessionExpiry(t *testing.T) {
 	if dial(t, n, o).Connack.SessionPresent {
 		t.Error("the session is present")
 	}
+}
+
+func TestGuestSessionsAreLimited(t *testing.T) {
+	n, first := start(t, "limits.guest_sessions=1"), options{ClientID: "first", Keep: true}
+	dial(t, n, first).Disconnect()
+	second := options{Flavour: v5, ClientID: "second", Keep: true}
+	c, err := mqtttest.TryDial(t, n.At(), second)
+	if c == nil {
+		t.Fatal(err)
+	}
+	if c.Connack.ReasonCode != 0x97 || !strings.Contains(c.Why(), "limits.guest_sessions") {
+		t.Errorf("the CONNACK has %#x %q", c.Connack.ReasonCode, c.Why())
+	}
+	if !dial(t, n, first).Connack.SessionPresent {
+		t.Error("the first session has ended")
+	}
+	dial(t, n, options{ClientID: first.ClientID})
+	dial(t, n, second)
+	dial(t, n, options{Will: new(message("state", "a clean session is not refused", 0))})
 }
 
 func TestPlainWill(t *testing.T) {
