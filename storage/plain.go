@@ -150,6 +150,15 @@ func (t *tx) plainPublish(c *command.PlainPublish) command.Result {
 	return command.Result{}
 }
 
+// publishPlainWill publishes a will. Above the limit of retained values it drops RETAIN, since no client can get a refusal.
+func (t *tx) publishPlainWill(will command.PlainPublish) command.Result {
+	if r := t.plainPublish(&will); r.Outcome != command.Limit {
+		return r
+	}
+	will.Retain = false
+	return t.plainPublish(&will)
+}
+
 func (t *tx) deleteRetained(m *PlainMessage) {
 	t.del(plainKey(plainKindRetained, m.Topic))
 	t.plain.head.Retained--

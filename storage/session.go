@@ -383,7 +383,7 @@ func (t *tx) publishWill(id SessionID, rec *sessionRecord) command.Result {
 		return command.Result{Outcome: command.Forbidden, Detail: "the user was deleted"} // also if the name has been assigned again since
 	}
 	if rec.PlainWill != nil {
-		return t.plainPublish(rec.PlainWill)
+		return t.publishPlainWill(*rec.PlainWill)
 	}
 	w := *rec.Will
 	w.Room.NS, w.From.User, w.Device = id.NS, id.User, id.Client

@@ -96,3 +96,14 @@ func TestPlainMessageExpiry(t *testing.T) {
 		}
 	}
 }
+
+func TestWillAboveRetainedLimit(t *testing.T) {
+	n, will := start(t, "limits.retained=1"), retained("state", "offline", 1)
+	reader := dial(t, n, options{}).on("state", 1)
+	reader.send(retained("other", "x", 1))
+	dial(t, n, options{Will: &will}).Cut()
+	reader.expect(message("state", "offline", 1))
+	if got := n.Store().PlainHead().Retained; got != 1 {
+		t.Errorf("%d retained values", got)
+	}
+}
