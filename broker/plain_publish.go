@@ -94,12 +94,14 @@ func (c *client) preparePlain(p *publication, pk *packets.Packet) {
 	}
 }
 
-// releaseRefused frees the packet id of a refused repeat at QoS 2, which the log may have from the first attempt. An
-// MQTT 5 client sends no PUBREL after a refusal, and uses the id for a new message (MQTT 5, 4.3.3).
-func (c *client) releaseRefused(p *publication) {
-	if p.plain != nil && p.plain.By != nil && p.Dup && c.Version == frame.V5 {
-		c.b.cfg.Log.Propose(&command.PlainComplete{By: *p.plain.By, PacketID: p.plain.PacketID}, command.Ignore)
+// completionOf returns the command that frees the packet id of a refused publish at QoS 2, nil if none is needed. The log
+// may have the id of a repeat from its first attempt. An MQTT 5 client sends no PUBREL after a refusal, and uses the id for
+// a new message (MQTT 5, 4.3.3).
+func (c *client) completionOf(pk *packets.Packet) *command.PlainComplete {
+	if !pk.FixedHeader.Dup || c.Version != frame.V5 || !c.plain.isPersistent || !acl.IsPlain(pk.TopicName) {
+		return nil
 	}
+	return &command.PlainComplete{By: *c.plain.owner, PacketID: pk.PacketID}
 }
 
 // explainClosed adds to the refusal of a plain topic or filter why such topics are closed for the client.

@@ -81,7 +81,7 @@ func (c *client) beginPublish(pk *packets.Packet, size int64) (a *delivery.Answe
 	case 1:
 		a.Kind = frame.TypePuback
 	case 2:
-		a.Kind = frame.TypePubrec
+		a.Kind, a.OnRefusal = frame.TypePubrec, c.completionOf(pk)
 		if done, err := c.checkRepeat(a); done || err != nil {
 			return nil, true, err
 		}
@@ -174,8 +174,7 @@ func (c *client) decide(p *publication) (above *problem.Problem) {
 		}
 	}
 	if p.refusal != nil {
-		c.releaseRefused(p)
-		c.Settle(a, command.Result{}, p.refusal)
+		c.refusePublish(a, p.refusal)
 		return nil
 	}
 	p.From, p.Device, p.Epoch = c.Identity(), c.Session.Client, c.sessionEpoch()
@@ -185,7 +184,7 @@ func (c *client) decide(p *publication) (above *problem.Problem) {
 		return bad
 	case bad != nil:
 		p.refusal = c.explainClosed(p.Topic, bad)
-		c.Settle(a, command.Result{}, p.refusal)
+		c.refusePublish(a, p.refusal)
 	case action.Append != nil:
 		a.Room, a.CID, a.Hash = action.Append.Room.Room, action.Append.CID, action.Append.Hash
 		if c.hookQueue.Empty() && !c.b.cfg.Before.Asks(action.Append) {
@@ -217,6 +216,21 @@ func (c *client) decide(p *publication) (above *problem.Problem) {
 	return nil
 }
 
+// refusePublish answers a publish with a refusal. If its packet id cannot be freed, the connection ends instead.
+func (c *client) refusePublish(a *delivery.Answer, bad *problem.Problem) {
+	if a.OnRefusal == nil {
+		c.Settle(a, command.Result{}, bad)
+		return
+	}
+	c.b.cfg.Log.Propose(a.OnRefusal, func(r command.Result, err error) {
+		if err != nil || r.Outcome != command.Done {
+			c.Fail(a)
+			return
+		}
+		c.Settle(a, command.Result{}, bad)
+	})
+}
+
 // propose proposes a message or a state to the log.
 func (c *client) propose(a *delivery.Answer, cmd command.Command) {
 	if c.withheld.Load() { // messages must not overtake the unanswered one in the log
@@ -224,7 +238,7 @@ func (c *client) propose(a *delivery.Answer, cmd command.Command) {
 		return
 	}
 	if bad := c.extendedRefusal(a); bad != nil {
-		c.Settle(a, command.Result{}, bad)
+		c.refusePublish(a, bad)
 		return
 	}
 	c.b.cfg.Log.Propose(cmd, func(r command.Result, err error) { c.committed(a, r, err) })
@@ -238,7 +252,7 @@ func (c *client) askHook(a *delivery.Answer, cmd command.Command) {
 	}
 	c.hookQueue.Do(c.b.cfg.Before, cmd, func(bad *problem.Problem) {
 		if bad != nil {
-			c.Settle(a, command.Result{}, bad)
+			c.refusePublish(a, bad)
 			return
 		}
 		c.propose(a, cmd)
@@ -265,7 +279,7 @@ func (c *client) committed(a *delivery.Answer, r command.Result, err error) {
 		bad := calls.RefusedPublish(err, c.Version == frame.V5)
 		if bad != nil {
 			c.extendRefusal(a, bad)
-			c.Settle(a, command.Result{}, bad)
+			c.refusePublish(a, bad)
 			return
 		}
 		if errors.Is(err, calls.ErrStorageFull) || errors.Is(err, calls.ErrOverloaded) {
@@ -306,7 +320,7 @@ func (c *client) answerAfter(a *delivery.Answer, cmds ...command.Command) {
 // subscribed to me/error gets the refusal there.
 func (c *client) withholdAnswer(a *delivery.Answer, bad *problem.Problem) {
 	if a.Kind == 0 { // a QoS 0 client waits for no answer
-		c.Settle(a, command.Result{}, bad)
+		c.refusePublish(a, bad)
 		return
 	}
 	c.Notify(problem.Event{Op: problem.OpPublish, Topic: a.Topic, CID: a.CID, MID: a.PacketID, Problem: bad})

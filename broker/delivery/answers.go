@@ -23,6 +23,8 @@ type Answer struct {
 	Room  string
 	Hash  [16]byte
 
+	OnRefusal *command.PlainComplete // to commit before a refusal is sent, nil = nothing
+
 	Refusal  *problem.Problem
 	result   command.Result
 	failed   bool // see Fail

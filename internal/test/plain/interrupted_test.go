@@ -2,10 +2,12 @@ package plain
 
 import (
 	"math/rand/v2"
+	"strings"
 	"testing"
 
 	"github.com/mochi-mqtt/server/v2/packets"
 
+	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
@@ -71,4 +73,44 @@ func TestPlainRefusedRepeatFreesItsID(t *testing.T) {
 	c.refused(old, "auth.acl_file")
 	c.send(next, message("t", "later", 1))
 	c.expect(next)
+}
+
+// The log refuses the first repeat, the broker extends that refusal to the second, and the third is too large to be read.
+func TestPlainRepeatsOnAFullDiskFreeTheirIDs(t *testing.T) {
+	t.Parallel()
+	disk := new(chat.Disk)
+	disk.Free.Store(10 << 30)
+	n := testcluster.Start(t, testcluster.Options{Memory: true, Usage: disk.Usage, Set: []string{"limits.message=1KiB"}})
+	setFree := func(free uint64) {
+		disk.Free.Store(free)
+		mqtttest.Eventually(t, "the node has seen its disk", func() bool {
+			probe := dial(t, n, options{Flavour: v5})
+			defer probe.Disconnect()
+			return (probe.Publish(message("probe", "", 1)).ReasonCode == 0) == (free > 0)
+		})
+	}
+	o, all := options{Flavour: v5, ClientID: "c", Keep: true}, numbered("t", 2, 3)
+	c := dial(t, n, o)
+	for i := range all {
+		all[i].PacketID = uint16(100 + i)
+		id, err := c.Send(all[i])
+		c.must(err)
+		c.await(packets.Pubrec, id)
+	}
+
+	setFree(0)
+	c = dial(t, n, o)
+	for i, why := range []string{"disk", "disk", "limits.message"} {
+		pk := all[i]
+		if pk.FixedHeader.Dup = true; why != "disk" {
+			pk.Payload = []byte(strings.Repeat("x", 200<<10))
+		}
+		c.refused(pk, why)
+	}
+	setFree(10 << 30)
+	c = dial(t, n, o).on("t", 2)
+	c.send(append(all, message("t", "later", 1))...)
+	for _, pk := range all {
+		c.expect(pk)
+	}
 }
