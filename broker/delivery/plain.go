@@ -51,7 +51,7 @@ type plainConn struct {
 }
 
 func (c *plainConn) Rights() *acl.Rights { return c.rights() }
-func (c *plainConn) HasRoom() bool       { return c.w.hasRoom(c.Subscriber) }
+func (c *plainConn) HasRoom() bool       { return c.reason.Load() == 0 && c.w.hasRoom(c.Subscriber) }
 func (c *plainConn) TakeAcks()           { c.takeAcks() }
 func (c *plainConn) FreeSlot()           { c.window.plain-- }
 

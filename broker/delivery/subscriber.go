@@ -219,7 +219,7 @@ func (c *Subscriber) DisconnectWith(reason byte, reference, why string) {
 				pk = frame.Disconnect(reason, shorter, "")
 			}
 		}
-		c.Conn.Queue(pk, false)
+		c.Conn.QueueLast(pk)
 	}
 	c.Conn.CloseAfterFlush(DisconnectGrace)
 	c.Cancel()

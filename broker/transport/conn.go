@@ -101,7 +101,7 @@ type Conn struct {
 	queued     atomic.Int64 // bytes of pending, sealed and wire
 	stalled    atomic.Int64 // when the socket stopped taking bytes, in ns after base; 0 = not stalled
 	onWritable atomic.Pointer[func()]
-	open       atomic.Bool // state is stateOpen; written under mu
+	open       atomic.Bool // state is stateOpen, and QueueLast was not called
 
 	// wmu is held while bytes move from pending to the socket. The holder owns wire, sendErr and waiting; while
 	// sending is set, the background goroutine owns them.

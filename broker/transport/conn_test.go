@@ -310,6 +310,24 @@ func TestCloseAfterFlush(t *testing.T) {
 	})
 }
 
+// A worker may deliver between the DISCONNECT and the close, which come from another goroutine.
+func TestNothingFollowsTheLastPacket(t *testing.T) {
+	forTransports(t, func(t *testing.T, transport string) {
+		s := serve(t, transport, options{}, func(c *Conn) {
+			c.QueueLast([]byte{0xe0, 0})
+			c.Queue(publish(10, 'x'), false)
+			_, _ = c.Flush()
+			_, _ = c.Send(publish(10, 'x'))
+			c.CloseAfterFlush(time.Minute)
+		})
+		cl := s.dial(t, nil)
+		defer cl.Close()
+		if got, err := io.ReadAll(cl); string(got) != "\xe0\x00" {
+			t.Errorf("got %x: %v", got, err)
+		}
+	})
+}
+
 // TestCloseAfterFlushGrace checks that a client that never reads delays a closing connection no longer than the grace
 // time.
 func TestCloseAfterFlushGrace(t *testing.T) {

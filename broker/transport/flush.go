@@ -16,15 +16,23 @@ const sealBatch = 64 << 10
 // shared, b must not change any more, and Queue may keep a reference instead of a copy: this serves one payload for
 // many subscribers. Queue returns false and queues nothing when the connection is closed or closing, or when b
 // exceeds the hard limit of the queue. The caller then closes the connection.
-func (c *Conn) Queue(b []byte, shared bool) bool {
+func (c *Conn) Queue(b []byte, shared bool) bool { return c.enqueue(b, shared, false) }
+
+// QueueLast is Queue for a packet that no other may follow, such as a DISCONNECT. Call CloseAfterFlush next.
+func (c *Conn) QueueLast(b []byte) { c.enqueue(b, false, true) }
+
+func (c *Conn) enqueue(b []byte, shared, isLast bool) bool {
 	n := int64(len(b))
 	c.mu.Lock()
-	if c.state != stateOpen || c.queued.Load()+n > c.host.limit.Load() {
+	if !c.open.Load() || c.queued.Load()+n > c.host.limit.Load() {
 		c.mu.Unlock()
 		return false
 	}
 	c.queued.Add(n)
 	c.pending.add(b, shared)
+	if isLast {
+		c.open.Store(false)
+	}
 	c.mu.Unlock()
 	return true
 }
