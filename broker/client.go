@@ -57,6 +57,7 @@ type client struct {
 	expiry         atomic.Int64                     // session expiry (s) of a v5 DISCONNECT, -1 = unchanged
 	calling        atomic.Int32                     // running calls
 	delayed        atomic.Pointer[delayed]          // publishes that a rate limit delays; nil = none
+	willOwner      atomic.Pointer[command.Owner]    // of the session that has its will in the log; see lost.go
 	flood          flood
 	replies        *calls.Replies
 	closing        closeAfterCall

@@ -346,6 +346,7 @@ func (b *Broker) open(c *client, pk *packets.Packet) error {
 	c.Attach(sess, backlog, notices)
 	c.resumePlain(resumed)
 	c.startInherited()
+	c.trackWill()
 	return nil
 }
 

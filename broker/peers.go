@@ -233,7 +233,7 @@ func (b *Broker) updatePresenceRegularly() {
 	})
 }
 
-// loadNodes passes the state of all nodes in the log to the presence table.
+// loadNodes passes the state of all nodes in the log to the presence table, and that of this node to rejoin.
 func (b *Broker) loadNodes() {
 	nodes, err := b.cfg.Store.Nodes()
 	if err != nil {
@@ -241,6 +241,9 @@ func (b *Broker) loadNodes() {
 	}
 	for _, n := range nodes {
 		b.presence.NodeChanged(presence.NodeState{Node: n.Name, Boot: n.Boot, Up: n.Up})
+		if n.Name == b.cfg.Node && n.Boot == b.cfg.Boot && b.hasPlainLog() {
+			b.rejoin(!n.Up)
+		}
 	}
 }
 

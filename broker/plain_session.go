@@ -82,12 +82,15 @@ func (c *client) plainSessionID() storage.SessionID {
 	return id
 }
 
-// hasDevice reports whether a new connection with the same client id ends this one.
-func (c *client) hasDevice() bool { return c.plain.isNamedGuest || !c.Identity().Guest }
+// hasDevice reports whether a new connection with the same client id ends this one. A guest with a plain will
+// has a device also under an assigned id, so that checkWill finds it.
+func (c *client) hasDevice() bool {
+	return c.plain.isNamedGuest || !c.Identity().Guest || c.will != nil && c.will.plain != nil
+}
 
 // device returns the id under which the client claims its device.
 func (c *client) device() storage.SessionID {
-	if c.plain.isNamedGuest {
+	if c.Identity().Guest {
 		return c.plainSessionID()
 	}
 	return c.Session

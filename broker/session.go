@@ -86,6 +86,9 @@ func (b *Broker) fence(t storage.Taken) {
 	older := c != nil && c.Stored && c.Epoch != 0 && (t.Epoch == 0 || c.Epoch < t.Epoch)
 	b.mu.Unlock()
 	if !older {
+		if t.Node == "" { // the session has ended, or its will was published
+			b.checkWill(t.Session)
+		}
 		return
 	}
 	c.TakenOver.Store(true)

@@ -406,5 +406,8 @@ func (t *tx) fireWill(c *command.FireWill) command.Result {
 	r := t.publishWill(c.Session, rec)
 	rec.Will, rec.PlainWill = nil, nil
 	t.setSession(c.Session, rec)
+	if rec.EndedAt == 0 { // its node counts as lost, but may still have the connection
+		t.changed.Taken = append(t.changed.Taken, Taken{Session: c.Session, Epoch: rec.Epoch})
+	}
 	return r
 }
