@@ -12,7 +12,11 @@ import (
 
 // FuzzApply applies commands from arbitrary bytes to a store with a room, members and a session. Bytes that are not a
 // command are skipped, because they stop a node. Each valid command must have a result and leave a consistent store.
+// The store is at level 1, or at the newest level with a shared group and its messages.
 func FuzzApply(f *testing.F) {
+	by, group := command.Owner{Session: phone, Epoch: 1}, "$share/g/#"
+	plain := &command.PlainPublish{Topic: "t", Payload: []byte("x"), QoS: 2, Retain: true, Expiry: 1, MaxRetained: 1}
+	join := &command.PlainSubscribe{By: by, Add: []command.Subscription{{Filter: group, QoS: 2}, {Filter: "t", QoS: 1}}}
 	for _, c := range []command.Command{
 		sayAs("r", "ann", "hi", "c1"), sends(phone, 3, 7, "hi", true), &command.RoomCreate{Room: room("r"), Kind: command.Public},
 		&command.RoomDelete{Room: room("r"), By: command.Actor{User: "admin", Admin: true}},
@@ -24,10 +28,18 @@ func FuzzApply(f *testing.F) {
 		&command.Contact{NS: "chat", User: "ann", Name: "A", Other: "bob", On: true, Max: 5}, &command.Block{NS: "chat", User: "ann", Other: "bob", On: true},
 		&command.InboxRead{NS: "chat", User: "ann", Seq: 3}, &command.FeedHooks{Names: []string{"h"}},
 		&command.Active{Users: []command.ActiveAt{{NS: "chat", User: "ann", At: 3}}},
+		plain, join, &command.PlainSubscribe{By: by, Remove: []string{group}}, &command.PlainPublish{Topic: "t", QoS: 2, By: &by, PacketID: 1},
+		&command.PlainComplete{By: by, PacketID: 1}, &command.PlainTrim{Upto: 1, Forced: true, Expired: []string{"t"}},
+		&command.PlainSave{By: by, Progress: &command.PlainProgress{Next: 1}, Done: []uint64{1}, Unsent: 2, Denied: []uint64{2}, Allowed: []string{group}, Bind: 1},
+		&command.Take{Session: phone, Node: "a", Boot: 1, Expiry: 9, PlainWill: plain}, &command.PutDeviceKeys{Device: phone, Keys: []byte(`{}`)},
 	} {
-		f.Add(command.Encode(c), command.Encode(say("r", "ann", "more")))
+		more := command.Encode(say("r", "ann", "more"))
+		f.Add(command.Encode(c), more, false)
+		for _, next := range [][]byte{more, command.Encode(plain), command.Encode(&command.Drop{Session: phone})} {
+			f.Add(command.Encode(c), next, true)
+		}
 	}
-	f.Fuzz(func(t *testing.T, one, two []byte) {
+	f.Fuzz(func(t *testing.T, one, two []byte, isUpgraded bool) {
 		fs := vfs.NewMem()
 		s := openOn(t, fs)
 		closed := false
@@ -42,6 +54,12 @@ func FuzzApply(f *testing.F) {
 		l.done(&command.Join{Room: room("r"), By: command.Actor{User: "bob"}})
 		l.done(sayAs("r", "ann", "hi", "c1"))
 		l.done(&command.Take{Session: phone, Node: "a", Boot: 1})
+		if isUpgraded {
+			l.raise(command.Newest)
+			l.done(join)
+			l.done(plain)
+			l.done(plain)
+		}
 		for _, b := range [][]byte{one, two} {
 			c, err := command.Decode(b)
 			if err != nil || !proposed(c) {
