@@ -53,7 +53,7 @@ import (
 //	t 'h'                          counters of plain topics (plain.go)
 //	t 'l' seq                      message of a plain topic
 //	t 'r' topic                    retained value
-//	t 's' ns 00 user 00 client 00 part  progress, assignments and QoS 2 packet ids of a session (plain_session.go)
+//	t 's' ns 00 user 00 client 00 part  marker, progress, assignments and QoS 2 packet ids of a session (plain_session.go)
 //	t 'g' group                    members of a shared group (plain_groups.go)
 //	t 'q' group                    next member of the group, and the numbers in its backlog
 //	t 'b' group 00 number          message that waits for a member

@@ -123,6 +123,7 @@ func (t *tx) plainPublish(c *command.PlainPublish) command.Result {
 		}
 	}
 	if c.By != nil {
+		t.markPlain(c.By.Session)
 		t.set(inboundKey(c.By.Session, c.PacketID), []byte{plainVersion})
 	}
 

@@ -15,6 +15,7 @@ import (
 
 // A session has its plain filters and its will in sessionRecord. These parts change more often, and have their own keys.
 const (
+	partMarker      = 'm' // exists if the session has any state in plain topics
 	partProgress    = 'p'
 	partAssignments = 'a'
 	partInbound     = 'i'
@@ -28,6 +29,13 @@ func plainSessionKey(id SessionID, part byte) []byte { return append(plainSessio
 
 func inboundKey(id SessionID, packetID uint16) []byte {
 	return binary.BigEndian.AppendUint16(plainSessionKey(id, partInbound), packetID)
+}
+
+// markPlain records that a session has state in plain topics, which endPlain must remove.
+func (t *tx) markPlain(id SessionID) {
+	if k := plainSessionKey(id, partMarker); t.get(k) == nil {
+		t.set(k, []byte{plainVersion})
+	}
 }
 
 // record decodes the record under k into v. It leaves v unchanged for an unknown key.
@@ -58,6 +66,7 @@ func (t *tx) plainSubscribe(c *command.PlainSubscribe) command.Result {
 	if rec == nil {
 		return command.Result{Outcome: command.Fenced}
 	}
+	t.markPlain(id)
 	remove := func(filter string) {
 		rec.Plain = slices.DeleteFunc(rec.Plain, func(old command.Subscription) bool { return old.Filter == filter })
 	}
@@ -80,6 +89,7 @@ func (t *tx) plainSave(c *command.PlainSave) command.Result {
 	if t.fenced(id, c.By.Epoch) {
 		return command.Result{Outcome: command.Fenced}
 	}
+	t.markPlain(id)
 	if c.Progress != nil {
 		t.set(plainSessionKey(id, partProgress), encodeRecord(c.Progress))
 	}
@@ -118,6 +128,9 @@ func (t *tx) returnDenied(c *command.PlainSave, a *assignments) {
 
 // endPlain removes the state of plain topics from a session that ends or starts clean.
 func (t *tx) endPlain(id SessionID, rec *sessionRecord) {
+	if t.get(plainSessionKey(id, partMarker)) == nil {
+		return
+	}
 	for _, f := range rec.Plain {
 		t.leaveGroup(id, f.Filter)
 	}

@@ -70,7 +70,8 @@ func (c *verifier) plainSession(k, b []byte) error {
 	default:
 		err = hasVersion(plainVersion)(c, k, b)
 	}
-	return errors.Join(err, c.mustExist(sessionKey(SessionID{NS: n[0], User: n[1], Client: unescapeName(n[2])})))
+	id := SessionID{NS: n[0], User: n[1], Client: unescapeName(n[2])}
+	return errors.Join(err, c.mustExist(sessionKey(id)), c.mustExist(plainSessionKey(id, partMarker)))
 }
 
 // mustCount checks the number of keys with a prefix.
