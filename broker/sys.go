@@ -34,6 +34,35 @@ type sysState struct {
 	valuesMu sync.Mutex // held while other nodes are asked
 	values   []*storage.PlainMessage
 	valuesAt int64 // ms of Broker.now
+	sessions sessionCounts
+}
+
+// sessionCounts has the figures that need a scan of all stored sessions.
+type sessionCounts struct {
+	away, awayFilters, shared float64
+	validUntil                int64 // ms of Broker.now
+}
+
+// update counts again when the figures are older than a millisecond for each session. So the average cost of the scans
+// does not grow with the number of sessions.
+func (n *sessionCounts) update(now int64, scan func(func(*storage.Session) bool) error) error {
+	if now < n.validUntil {
+		return nil
+	}
+	*n = sessionCounts{validUntil: now}
+	return scan(func(s *storage.Session) bool {
+		n.validUntil++
+		if !s.Connected {
+			n.away++
+			n.awayFilters += float64(heldFilters(s).Len())
+		}
+		for _, sub := range s.Plain {
+			if wildcard.IsShared(sub.Filter) {
+				n.shared++
+			}
+		}
+		return true
+	})
 }
 
 // sysCounters returns the counters of this node, by the name of their load.
@@ -109,8 +138,8 @@ func (b *Broker) ownFigures() sysFigures {
 	return f
 }
 
-// clusterFigures returns the sums over the nodes that answer, and the figures of the store.
-func (b *Broker) clusterFigures() sysFigures {
+// clusterFiguresLocked returns the sums over the nodes that answer, and the figures of the store. It needs valuesMu.
+func (b *Broker) clusterFiguresLocked() sysFigures {
 	f := b.ownFigures()
 	if b.hasPlainLog() { // nodes of the first release do not know the question
 		for _, a := range b.cfg.Peers.Ask(b.ctx, "", []byte(askSys)) {
@@ -123,26 +152,16 @@ func (b *Broker) clusterFigures() sysFigures {
 			}
 		}
 	}
-	var away, shared float64
-	if err := b.cfg.Store.Sessions(func(s *storage.Session) bool {
-		if !s.Connected {
-			away++
-			f["subscriptions/count"] += float64(heldFilters(s).Len())
-		}
-		for _, sub := range s.Plain {
-			if wildcard.IsShared(sub.Filter) {
-				shared++
-			}
-		}
-		return true
-	}); err != nil {
+	n := &b.sys.sessions
+	if err := n.update(b.now(), b.cfg.Store.Sessions); err != nil {
 		b.log.Error("count the sessions for $SYS", "err", err)
 	}
+	f["subscriptions/count"] += n.awayFilters
 	h := b.cfg.Store.PlainHead()
 	stored := float64(h.Newest.Count - h.Trimmed.Count)
 	maps.Copy(f, sysFigures{
-		"clients/active": f["clients/connected"], "clients/disconnected": away, "clients/inactive": away,
-		"clients/total": f["clients/connected"] + away, "shared_subscriptions/count": shared,
+		"clients/active": f["clients/connected"], "clients/disconnected": n.away, "clients/inactive": n.away,
+		"clients/total": f["clients/connected"] + n.away, "shared_subscriptions/count": n.shared,
 		"messages/stored": stored, "store/messages/count": stored, "store/messages/bytes": float64(h.Newest.Bytes - h.Trimmed.Bytes),
 		"retained messages/count": float64(h.Retained), "publish/messages/dropped": float64(h.Dropped),
 	})
@@ -160,7 +179,7 @@ func (b *Broker) sysValues(maxAge time.Duration) []*storage.PlainMessage {
 	texts := map[string]string{
 		"version": "madang version " + b.cfg.Version, "uptime": strconv.FormatInt((b.now()-b.startedAt)/1000, 10) + " seconds",
 	}
-	for topic, n := range b.clusterFigures() {
+	for topic, n := range b.clusterFiguresLocked() {
 		decimals := 0
 		if strings.HasPrefix(topic, "load/") {
 			decimals = 2
