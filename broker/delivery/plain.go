@@ -69,9 +69,12 @@ func (c *plainConn) AwaitAck() {
 	}
 }
 
-func (c *plainConn) Queue(frames []byte, sent plain.Traffic) {
+func (c *plainConn) CountPublish(payloadBytes int) { c.w.sent.add(1, 1, 0, payloadBytes) }
+func (c *plainConn) CountControl()                 { c.w.sent.add(1, 0, 0, 0) }
+
+func (c *plainConn) Queue(frames []byte) {
 	c.Conn.Queue(frames, false)
-	c.w.sent.add(sent.Packets, sent.Publishes, len(frames), sent.PayloadBytes)
+	c.w.sent.add(0, 0, len(frames), 0)
 	c.w.touch(c.Subscriber)
 }
 

@@ -87,9 +87,7 @@ func (s *Session) transmit(m *storage.PlainMessage, f *flight, dup bool) bool {
 		return true
 	}
 	r.frames = out.Bytes
-	s.sent.Packets++
-	s.sent.Publishes++
-	s.sent.PayloadBytes += len(m.Payload)
+	s.conn.CountPublish(len(m.Payload))
 	if f.QoS == 0 {
 		s.endAssignment(f)
 		return true
@@ -207,7 +205,7 @@ func (s *Session) advanceFlights() {
 		case f.phase == received:
 			f.phase = released
 			s.r.frames = frame.AppendAck(s.r.frames, frame.TypePubrel|frame.FlagsPubrel, f.PacketID, s.client.Version, 0, "", 0, 0)
-			s.sent.Packets++
+			s.conn.CountControl()
 		case f.phase == completed:
 			f.phase = finished
 		}
@@ -219,7 +217,7 @@ func (s *Session) advanceFlights() {
 // flush passes Router.frames to the socket.
 func (s *Session) flush() {
 	if r := s.r; len(r.frames) > 0 {
-		s.conn.Queue(r.frames, s.sent)
-		r.frames, s.sent = r.frames[:0], Traffic{}
+		s.conn.Queue(r.frames)
+		r.frames = r.frames[:0]
 	}
 }

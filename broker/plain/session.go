@@ -12,7 +12,9 @@ import (
 // Conn is the connection of a Session. If HasRoom or TakeSlot returns false, the worker calls Serve when that changes.
 type Conn interface {
 	HasRoom() bool // the socket takes more
-	Queue(frames []byte, sent Traffic)
+	Queue(frames []byte)
+	CountPublish(payloadBytes int)
+	CountControl()  // counts a packet that is not a PUBLISH
 	TakeSlot() bool // reserves a slot in the window, which deliveries of chat use too
 	FreeSlot()
 	TakeAcks() // calls Session.Acked for the acknowledgements that have come
@@ -22,9 +24,6 @@ type Conn interface {
 	Fail(err error) // ends the connection, because the store cannot be read
 	Fenced()        // the stored session has ended or has another owner
 }
-
-// Traffic counts what was sent.
-type Traffic struct{ Packets, Publishes, PayloadBytes int }
 
 // Client has the properties of a connection that do not change.
 type Client struct {
@@ -41,7 +40,6 @@ type Session struct {
 	client  Client
 	filters []*filter
 	aliases map[string]uint16
-	sent    Traffic // in Router.frames
 
 	// Serve sends due first, then the retained values of scans, then queue.
 	due        []dueMessage
