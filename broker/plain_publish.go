@@ -56,12 +56,17 @@ func isDisallowed(r rune) bool {
 	return unicode.IsControl(r) || r > unicode.MaxLatin1 && unicode.Is(unicode.Noncharacter_Code_Point, r)
 }
 
-// checkPassedProperties refuses properties that would make the PUBLISH to a subscriber invalid.
-func checkPassedProperties(p *packets.Properties) *problem.Problem {
-	switch {
-	case p.PayloadFormat > 1:
+// checkPayloadFormat refuses an indicator that would make the PUBLISH to a subscriber invalid.
+func checkPayloadFormat(p *packets.Properties) *problem.Problem {
+	if p.PayloadFormat > 1 {
 		return problem.New(problem.BadPayload, "The Payload Format Indicator must be 0 or 1.")
-	case strings.ContainsAny(p.ResponseTopic, "+#"):
+	}
+	return nil
+}
+
+// checkResponseTopic refuses wildcards in the Response Topic of a PUBLISH or a will (MQTT 5, 3.3.2.3.5).
+func checkResponseTopic(p *packets.Properties) *problem.Problem {
+	if strings.ContainsAny(p.ResponseTopic, "+#") {
 		return problem.New(problem.BadPayload, "The Response Topic must not contain + or #.")
 	}
 	return nil
@@ -87,7 +92,7 @@ func (c *client) preparePlain(p *publication, pk *packets.Packet) {
 	c.useStoredSession()
 	c.plain.hasPublished = true
 	p.plain = c.draftPlain(pk.TopicName, pk.Payload, p.qos, pk.FixedHeader.Retain, &pk.Properties)
-	p.refusal = cmp.Or(p.refusal, checkPassedProperties(&pk.Properties))
+	p.refusal = cmp.Or(p.refusal, checkPayloadFormat(&pk.Properties))
 	p.plainQuota, p.size = c.plain.quota, p.size+len(p.plain.Properties)
 	if p.qos == 2 && c.plain.isPersistent {
 		p.plain.By, p.plain.PacketID = c.plain.owner, pk.PacketID

@@ -15,9 +15,6 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// notReadable refuses a plain filter. Its reason code is 0x80 in both versions of MQTT.
-var notReadable = problem.New(problem.Forbidden, "You may read no topic of this filter; auth.acl_file and auth.plain_topics decide who may.")
-
 // grantPlain decides on a filter as one of plain topics. It returns neither a grant nor a refusal if the rules of chat
 // alone decide. A filter such as # can be granted by both.
 func (c *client) grantPlain(f *packets.Subscription) (*plain.Grant, *problem.Problem) {
@@ -31,7 +28,9 @@ func (c *client) grantPlain(f *packets.Subscription) (*plain.Grant, *problem.Pro
 	case !wildcard.ValidFilter(filter):
 		return nil, nil
 	case !c.rights().MaySubscribe(filter):
-		return nil, notReadable
+		bad := problem.New(problem.Forbidden, "You may read no topic of this filter; auth.acl_file and auth.plain_topics decide who may.")
+		bad.Suback = subscribeRefused // in both versions of MQTT
+		return nil, bad
 	case shared && !c.rights().MayReadAll(filter):
 		return nil, problem.New(problem.Forbidden, "You may read only a part of this filter (auth.acl_file); use a narrower one for a shared group.")
 	}

@@ -38,6 +38,9 @@ func (c *client) publish(first byte, body []byte) error {
 	}
 	isPlain := c.isPlain(pk.TopicName)
 	if isPlain {
+		if checkResponseTopic(&pk.Properties) != nil {
+			return closeError{frame.ReasonProtocol}
+		}
 		if err := c.checkReceiveMaximum(&pk); err != nil {
 			return err
 		}
@@ -63,9 +66,6 @@ func validatePublish(pk *packets.Packet, body []byte) error {
 			return closeError{reason}
 		}
 		checkExpiry(&pk.Properties, set)
-		if strings.ContainsAny(pk.Properties.ResponseTopic, "+#") && acl.IsPlain(pk.TopicName) { // MQTT 5, 3.3.2.3.5
-			return closeError{frame.ReasonProtocol}
-		}
 	}
 	if code := pk.PublishValidate(topicAliasMaximum); code != packets.CodeSuccess {
 		return closeError{code.Code}

@@ -270,7 +270,7 @@ func (b *Broker) prepareWill(c *client, pk *packets.Packet) *problem.Problem {
 	wp := &pk.Connect.WillProperties
 	if cp := &pk.Connect; c.isPlain(cp.WillTopic) {
 		cmd := c.draftPlain(cp.WillTopic, cp.WillPayload, cp.WillQos, cp.WillRetain, wp)
-		bad := cmp.Or(c.checkPlain(cmd), checkPassedProperties(wp))
+		bad := cmp.Or(c.checkPlain(cmd), checkPayloadFormat(wp), checkResponseTopic(wp))
 		if bad == nil {
 			c.will = &will{plain: cmd, delay: b.willDelay(wp.WillDelayInterval)}
 		}
