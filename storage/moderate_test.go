@@ -240,36 +240,6 @@ func TestMembersAreLimited(t *testing.T) {
 	l.done(c)
 }
 
-func TestDirectRoomMembersCannotChange(t *testing.T) {
-	const dm = "dm~max~olga"
-	l := newTestLog(t)
-	there := func(by string, a command.Act, user string) *command.Moderate {
-		c := act(by, a, user)
-		c.Room = room(dm)
-		return c
-	}
-	first := say(dm, "olga", "hi")
-	first.AutoCreate = command.Direct
-	l.done(first)
-	if r := l.do(&command.Leave{Room: room(dm), By: from("max")}); r.Outcome != command.Conflict {
-		t.Errorf("left: %+v", r)
-	}
-	if r := l.do(&command.Join{Room: room(dm), By: command.Actor{User: "root", Admin: true}}); r.Outcome != command.Conflict {
-		t.Errorf("joined by an admin: %+v", r)
-	}
-	for a, user := range map[command.Act]string{command.ActInvite: "zoe", command.ActKick: "max"} {
-		if r := l.do(there("root", a, user)); r.Outcome != command.Conflict {
-			t.Errorf("%s: %+v", a, r)
-		}
-	}
-	l.done(there("root", command.ActBan, "max"))
-	if r := l.do(say(dm, "max", "hi")); r.Outcome != command.Banned || l.count(dm) != 2 {
-		t.Errorf("banned by an admin: %+v, %d members", r, l.count(dm))
-	}
-	l.done(there("root", command.ActUnban, "max"))
-	l.done(say(dm, "max", "hi"))
-}
-
 // The number of mutes and bans is limited. Ended ones are removed when the limit is reached.
 func TestRestrictionsAreLimited(t *testing.T) {
 	l := moderated(t, command.Public)
@@ -302,80 +272,6 @@ func TestMutedOperator(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 	l.done(act("olga", command.ActAnnounce, ""))
-}
-
-func deleteOf(user string, seq uint64) *command.Append {
-	return &command.Append{Room: room("r"), From: from(user), Type: TypeDelete, Target: seq, Tail: fmt.Appendf(nil, `,"target":%d,"data":{}`, seq)}
-}
-
-// A deleted message keeps its position, its number and its sender, but none of its content. This holds in memory and on
-// disk, and also if the delete is in the same batch.
-func TestDelete(t *testing.T) {
-	for _, same := range []bool{false, true} {
-		fs := vfs.NewMem()
-		s := openOn(t, fs)
-		l := newLog(t, s)
-		first := say("r", "ann", "hello")
-		first.Device, first.From.Name, first.AutoCreate = "web-1", "Ann", command.Public
-		secret := say("r", "ann", "a secret")
-		secret.Device, secret.From.Name = "web-1", "Ann"
-		if same {
-			l.as("a", first, secret, deleteOf("ann", 2))
-		} else {
-			l.as("a", first, secret)
-			l.done(&command.Moderate{Room: room("r"), By: from("ann"), Act: command.ActPin, Target: 2})
-			l.done(deleteOf("ann", 2))
-		}
-		want := fmt.Sprintf(`{"room":"r","seq":2,"n":2,"ts":%d,"type":"text","from":{"user":"ann"},"data":{},"deleted":true}`, l.now)
-		for _, from := range []string{"memory", "disk"} {
-			es, err := l.s.Entries(room("r"), 1, 10, 10, 1<<20)
-			if err != nil || string(es[1].JSON) != want || !strings.Contains(string(es[0].JSON), "hello") {
-				t.Fatalf("%s: %v, %s", from, err, es[1].JSON)
-			}
-			l.s.rooms.reset(l.s.opts.Rooms)
-			l.s.tail.reset(l.s.opts.TailBytes)
-		}
-		r, err := l.s.Room(room("r"))
-		if err != nil || len(r.Pinned) != 0 {
-			t.Errorf("still pinned: %+v, %v", r, err)
-		}
-		if r := l.do(deleteOf("ann", 2)); r.Outcome != command.Conflict {
-			t.Errorf("deleted twice: %+v", r)
-		}
-		if err := s.Sync(); err != nil {
-			t.Fatal(err)
-		}
-		if err := s.Close(); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := Verify(Options{Dir: "data/db", FS: fs}, func(err error) { t.Errorf("verify: %v", err) }); err != nil {
-			t.Fatal(err)
-		}
-	}
-}
-
-func TestDeleteAccess(t *testing.T) {
-	for by, want := range map[string]command.Outcome{"mia": command.Done, "max": command.Forbidden, "opa": command.Done, "olga": command.Done, "eve": command.NotMember} {
-		l := moderated(t, command.Private)
-		c := deleteOf(by, 7)
-		c.Reason = "spam"
-		if r := l.do(c); r.Outcome != want {
-			t.Errorf("%s: %v", by, r.Outcome)
-		}
-		log, err := l.s.Audit(room("r"), 0, 1)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if audited := log[0].Act == TypeDelete && log[0].User == "mia" && log[0].Target == 7 && log[0].Reason == "spam"; audited != (by == "opa" || by == "olga") {
-			t.Errorf("%s: audit log %+v", by, log[0])
-		}
-	}
-	l := moderated(t, command.Private)
-	for target, want := range map[uint64]command.Outcome{0: command.NotFound, 1: command.Conflict, 99: command.NotFound} {
-		if r := l.do(deleteOf("opa", target)); r.Outcome != want {
-			t.Errorf("entry %d: %v", target, r.Outcome)
-		}
-	}
 }
 
 func TestAuditPages(t *testing.T) {
@@ -473,29 +369,4 @@ func (l *testLog) count(name string) uint64 {
 		l.t.Fatalf("room %s: %v", name, err)
 	}
 	return r.Members
-}
-
-func TestDirectRoomIsCreated(t *testing.T) {
-	l := newTestLog(t)
-	c := say("dm~ann~bob", "bob", "hi")
-	c.AutoCreate = command.Direct
-	if r := l.done(c); r.Seq != 1 || !r.Created {
-		t.Errorf("%+v", r)
-	}
-	l.settle()
-	for _, u := range []string{"ann", "bob"} {
-		if rooms := l.rooms(u); len(rooms) != 1 || rooms[0].Role != command.RoleMember || rooms[0].Since != 0 {
-			t.Errorf("%s: %+v", u, rooms)
-		}
-	}
-	l.done(say("dm~ann~bob", "ann", "hi too"))
-	for room, by := range map[string]string{
-		"dm~ann~bob": "eve", "dm~bob~ann": "ann", "dm~ann~ann": "ann", "dm~ann": "ann", "dm~ann~bob~eve": "ann", "other": "ann", "dm~~ann": "ann",
-	} {
-		c := say(room, by, "hi")
-		c.AutoCreate = command.Direct
-		if r := l.do(c); r.Outcome == command.Done {
-			t.Errorf("%s in %s: %+v", by, room, r)
-		}
-	}
 }

@@ -24,7 +24,6 @@ import (
 	"net"
 	"net/netip"
 	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -42,7 +41,6 @@ import (
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/webhook"
-	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -150,108 +148,6 @@ func New(cfg *config.Config, o Options) (app *App, err error) {
 	return a, nil
 }
 
-// openData opens the store and the log over it.
-func (a *App) openData(o *Options) error {
-	dir := a.cfg.Node.DataDir
-	so := storage.Options{
-		Dir: filepath.Join(dir, storeDir), FS: o.FS, TailBytes: a.cfg.Limits.TailBytes, Files: a.files,
-		Logger: a.log.With("component", "storage"),
-		Fatal: func(line error) {
-			a.fail(line)
-			<-a.ctx.Done() // Pebble must not continue; the process is about to end
-			select {}
-		},
-	}
-	if o.FS == nil {
-		so.FS = vfs.Default
-		if err := a.lockData(dir); err != nil {
-			return err
-		}
-	}
-	if err := so.FS.MkdirAll(dir, 0o750); err != nil {
-		return dataError(dir, err)
-	}
-	if o.FS == nil {
-		if err := checkRecovered(dir); err != nil {
-			return dataError(dir, err)
-		}
-	}
-	if err := a.openSpace(dir, so.FS, o); err != nil {
-		return err
-	}
-	store, err := a.openStore(so)
-	if err != nil {
-		return dataError(dir, err)
-	}
-	a.store = store
-	a.onStop("store", within(store.Close))
-
-	cc := cluster.DefaultConfig(filepath.Join(dir, logDir), a.nodeName())
-	cc.Logger, cc.Disk = a.log, o.Disk
-	if o.ShortLog {
-		cc.SnapshotInterval, cc.KeepLogBytes, cc.SegmentBytes = 50*time.Millisecond, 0, 16<<10
-	}
-	if o.Clock != nil {
-		began := clock.Now()
-		cc.Clock, cc.Monotonic = o.Clock, func() time.Duration { return clock.Since(began) }
-	}
-	if n := a.cfg.Cluster.SnapshotThreshold; n > 0 {
-		cc.SnapshotThreshold = uint64(n)
-	}
-	if n := a.cfg.Cluster.TrailingLogs; n > 0 {
-		cc.TrailingLogs = uint64(n)
-	}
-	cc.PendingBytes = pendingBytes(&a.cfg.Limits)
-	cc.DiskPatience = a.cfg.Limits.DiskPatience
-	cc.DiskFull = a.full.Load
-	cc.MaxEntryBytes = entryBytes(a.cfg.Limits.Message, cc.MaxEntryBytes)
-	a.setLevels(&cc)
-	if err := a.openCluster(&cc, o); err != nil {
-		return err
-	}
-	node, err := cluster.Open(cc, store)
-	if err != nil {
-		return dataError(dir, errors.Join(err, closePort(cc.Port)))
-	}
-	a.node = node
-	node.SetNoEffect(command.Encode(&command.NodeUp{Node: a.nodeName(), Boot: node.Boot()}))
-	store.Clock(node.LogTime)
-	a.onStop("log", func(ctx context.Context) error {
-		a.closing.Store(true)
-		return node.Close(ctx)
-	})
-	return nil
-}
-
-// mostEntry is the largest entry that package cluster accepts. It also bounds messages when limits.message is off.
-const mostEntry = 16 << 20
-
-// The log store checks the size of an entry only when it reads it. This line fails to compile if mostEntry, with 1 MiB
-// for the framing of the commands, is above that limit.
-const _ = uint(cluster.LogEntryLimit - mostEntry - 1<<20)
-
-// entryBytes returns the largest entry of the log: the usual size, or enough for a message of the largest size. In JSON
-// a message may take more than twice its size. A message that still does not fit is refused as too_large.
-func entryBytes(message int64, usual int) int {
-	const around = 64 << 10 // of a message: user, room, cid, mentions
-	if message <= 0 {
-		return mostEntry
-	}
-	return min(max(int(2*message+around), usual), mostEntry)
-}
-
-// proposer returns the log of commands, without the checks of commandLog.
-func (a *App) proposer() command.NodeLog { return command.NodeLog{Node: a.node, Level: a.store.Level} }
-
-// commands returns the log of commands as calls and broker see it: it refuses commands on a full disk and at shutdown.
-func (a *App) commands() commandLog {
-	return commandLog{a.proposer(), &a.closing, &a.refusing}
-}
-
-func dataError(dir string, err error) error {
-	return fmt.Errorf("open the data in %s: %w", dir, err)
-}
-
 func (a *App) nodeName() string { return nodeName(a.cfg) }
 
 func nodeName(c *config.Config) string {
@@ -262,79 +158,6 @@ func nodeName(c *config.Config) string {
 		return h
 	}
 	return "madang"
-}
-
-// openRules builds authentication, quotas, calls and the broker.
-func (a *App) openRules(o *Options) error {
-	c := a.cfg
-	keys := ""
-	if o.FS == nil {
-		keys = filepath.Join(c.Node.DataDir, keysFile)
-	}
-	chain, err := auth.New(a.ctx, auth.Config{
-		Trust: c.Auth.Trust, UsersFile: c.Auth.UsersFile, Guest: c.Auth.Guest, Admins: c.Auth.Admins, Auditors: c.Auth.Auditors,
-		Accounts: a.store, ServiceKeysFile: c.Auth.ServiceKeysFile,
-		BackOff: c.Auth.BackOff, HashConcurrency: c.Auth.HashConcurrency, LoginTTL: c.Auth.LoginTTL, GuestTTL: c.Auth.GuestTTL,
-		RenewalTTL: c.Auth.RenewalTTL,
-		JWT: auth.JWTConfig{
-			HMACSecretFile: c.Auth.JWT.HMACSecretFile, PublicKeyFile: c.Auth.JWT.PublicKeyFile, JWKSURL: c.Auth.JWT.JWKSURL,
-			JWKSCAFile: c.Auth.JWT.JWKSCAFile, JWKSCache: keys,
-			Issuer: c.Auth.JWT.Issuer, Audience: c.Auth.JWT.Audience,
-		},
-		Logger: a.log,
-	}, a.tokenSecret)
-	if err != nil {
-		return err
-	}
-	a.auth = chain
-	a.onStop("auth", func(context.Context) error { chain.Close(); return nil })
-
-	if err := a.openWebhooks(); err != nil {
-		return err
-	}
-	a.roster = newRoster(a.rosterEntry)
-	log := a.commands()
-	a.quotas = newQuotas(&c.Limits)
-	kind, _ := command.ParseRoomKind(c.Rooms.AutoCreate)
-	a.calls = calls.New(calls.Config{
-		Log: quorumLog{log, &a.leaderLost}, Store: a.store, Auth: chain, Before: a.before, Node: a.nodeName(), AutoCreate: kind,
-		Limits: callLimits(&c.Limits), RoomMembers: c.Rooms.Members, Rooms: a.quotas.rooms, Refusals: a.refusals,
-		NoSearch: !c.Search.Enabled, Logger: a.log, Online: online{a}, Relations: a.store,
-		Register: c.Auth.Register, Registers: a.quotas.registers, OwnAttributes: c.Auth.OwnAttributes,
-	})
-	a.rules = &hooks.Publishing{Access: hooks.Access{Rooms: a.store}, Posting: a.calls}
-	var peers broker.Peers // nil for a node without a cluster: it has no peers
-	if c.Cluster.Several() {
-		peers = a.node.Peers()
-	}
-	a.broker = broker.New(broker.Config{
-		Node: a.nodeName(), Boot: a.node.Boot(), Store: a.store, Log: log, Peers: peers, Auth: chain, Calls: a.calls, Before: a.before,
-		UserNews: a.people.Changed,
-		Ready:    a.ready, Elsewhere: a.roster.Elsewhere,
-		Rules:  a.rules,
-		Quotas: a.quotas.users, PlainQuotas: a.quotas.plain, Addresses: a.quotas.addresses, Logins: a.quotas.logins, Refusals: a.refusals,
-		Limits: a.brokerLimits(c), Logger: a.log.With("component", "broker"), Alone: !c.Node.IOUring, Version: a.version,
-	})
-	return a.loadPolicy()
-}
-
-// tokenSecretName names the cluster-wide secret that signs the tokens issued by the broker.
-const (
-	tokenSecretName  = "token"
-	tokenSecretBytes = 32
-)
-
-// tokenSecret returns the cluster's secret for tokens, or nil until the log has one.
-func (a *App) tokenSecret() []byte {
-	if v := a.secret.Load(); v != nil {
-		return *v
-	}
-	v, err := a.store.Secret(tokenSecretName)
-	if err != nil || v == nil {
-		return nil
-	}
-	a.secret.Store(&v)
-	return v
 }
 
 // Start starts all parts and returns at once. Ready reports when the node answers clients.

@@ -1,0 +1,64 @@
+package calls
+
+import (
+	"context"
+
+	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// UserRemoved has what the deletion of a user has removed until now.
+type UserRemoved struct {
+	Rooms    uint64 `json:"rooms" doc:"memberships that ended"`
+	Messages uint64 `json:"messages" doc:"messages that lost the user's name and, with erase, their content"`
+	States   uint64 `json:"states" doc:"the same for state keys"`
+	DoneAt   int64  `json:"done_at,omitempty" doc:"when the deletion was complete, in ms since the epoch"`
+}
+
+// UserDeleteInput are the params of user.delete.
+type UserDeleteInput struct {
+	User string             `json:"user" doc:"name of the user"`
+	Mode command.DeleteMode `json:"mode,omitempty" enum:"anonymise,erase" doc:"what happens to their messages: anonymise, the default, keeps the text, and erase leaves stubs"`
+}
+
+// UserDeleted is the result of UserDelete. The user's messages are changed later, in the background. UserGet shows
+// admins the progress, and afterwards what was removed.
+type UserDeleted struct {
+	User     string             `json:"user"`
+	Mode     command.DeleteMode `json:"mode"`
+	Deleting bool               `json:"deleting,omitempty" doc:"the user's messages are being changed; user.get shows an admin when that is done, and what was removed"`
+}
+
+// UserDelete deletes a user. Users may delete themselves, admins everybody. On return the user is logged out everywhere
+// and can no longer write.
+func (c *Calls) UserDelete(ctx context.Context, id auth.Identity, in UserDeleteInput) (UserDeleted, error) {
+	k, full, err := c.userKey(id, in.User)
+	if err != nil {
+		return UserDeleted{}, err
+	}
+	if !full {
+		return UserDeleted{}, problem.New(problem.Forbidden, "Only admins and service keys with the scope users may delete other users.")
+	}
+	if err := c.protectConfigured(id, k.NS, k.User); err != nil {
+		return UserDeleted{}, err
+	}
+	setDefault(&in.Mode, command.Anonymise)
+	if in.Mode != command.Anonymise && in.Mode != command.Erase {
+		return UserDeleted{}, problem.New(problem.BadPayload, "mode must be anonymise or erase, not %.40q.", string(in.Mode))
+	}
+	if _, err := c.write(ctx, &command.DeleteUser{Key: k, By: ActorOf(id), Mode: in.Mode}); err != nil {
+		return UserDeleted{}, err
+	}
+	deleting := false
+	err = c.commits.wait(ctx, c.cfg.SettleWait, func() (bool, error) {
+		u, err := c.cfg.Store.User(k.NS, k.User)
+		deleting = u != nil && u.Deletion != nil
+		return u != nil && u.Deleted != "", err
+	})
+	if err != nil {
+		return UserDeleted{}, c.storeError(err)
+	}
+	c.log.Info("audit: user deleted", "user", k.NS+"/"+k.User, "mode", in.Mode, "by", id)
+	return UserDeleted{User: in.User, Mode: in.Mode, Deleting: deleting}, nil
+}

@@ -1,0 +1,122 @@
+package calls
+
+import (
+	"context"
+	"encoding/json"
+	"strings"
+
+	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/limit"
+	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/hooks/quota"
+	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// Values of Config.Register: who may register users.
+const (
+	RegisterOpen   = "open"   // everybody
+	RegisterToken  = "token"  // everybody with a registration token, admins and service keys
+	RegisterClosed = "closed" // admins and service keys
+)
+
+// UserRegisterInput are the params of user.register.
+type UserRegisterInput struct {
+	User       string                     `json:"user" doc:"name of the new user"`
+	Password   string                     `json:"password,omitempty" doc:"their password"`
+	Name       string                     `json:"name,omitempty" doc:"display name"`
+	Attributes map[string]json.RawMessage `json:"attributes,omitempty" doc:"initial attributes"`
+	Token      string                     `json:"token,omitempty" doc:"registration token"`
+}
+
+// UserRegister creates a user. Config.Register decides who may do that. Admins, and service keys with the scope users,
+// always may, even with the name of a deleted user.
+func (c *Calls) UserRegister(ctx context.Context, id auth.Identity, in UserRegisterInput) (Profile, error) {
+	ns, user, err := c.mayRegister(ctx, id, &in)
+	if err != nil {
+		return Profile{}, err
+	}
+	if err := c.protectConfigured(id, ns, user); err != nil {
+		return Profile{}, err
+	}
+	if topic.IsDots(user) {
+		if u, err := c.cfg.Store.User(ns, user); err == nil && u == nil {
+			return Profile{}, unreachable(problem.BadPayload, "user", user)
+		}
+	}
+	if err := c.refuseImitation(id, ns, user); err != nil {
+		return Profile{}, err
+	}
+	cmd := &command.PutUser{Key: storage.UserKey{NS: ns, User: user}, By: command.Actor{User: user}, Register: true}
+	if id.Admin {
+		cmd.By, cmd.Again = ActorOf(id), true
+	}
+	if in.Name != "" {
+		if err := c.setName(id, cmd, in.Name); err != nil {
+			return Profile{}, err
+		}
+	}
+	if cmd.Set, err = c.attributes(id, in.Attributes); err != nil {
+		return Profile{}, err
+	}
+	switch { // last, because hashing is the most expensive step
+	case in.Password != "":
+		hash, err := c.cfg.Auth.HashPassword(ctx, in.Password)
+		if err != nil {
+			return Profile{}, ProblemFrom(err)
+		}
+		cmd.Hash = &hash
+	case !id.Admin:
+		return Profile{}, problem.New(problem.BadPayload, "password is required.")
+	}
+	u, err := c.putUser(ctx, cmd)
+	if err != nil {
+		return Profile{}, err
+	}
+	return c.profile(u, true), nil
+}
+
+// mayRegister returns the namespace and name that a caller may register.
+func (c *Calls) mayRegister(ctx context.Context, id auth.Identity, in *UserRegisterInput) (ns, user string, err error) {
+	def := c.cfg.DefaultNamespace
+	if id.Admin {
+		def = id.Namespace
+	}
+	if ns, user, err = auth.SplitLogin(in.User, def); err != nil {
+		return "", "", problem.New(problem.BadPayload, "user: %s.", strings.TrimPrefix(err.Error(), auth.ErrBadName.Error()+": "))
+	}
+	if id.Admin {
+		if ns != id.Namespace {
+			return "", "", problem.New(problem.Forbidden, "You run the namespace %s and no other.", id.Namespace)
+		}
+		return ns, user, nil
+	}
+	q := c.cfg.Registers.Of(quota.Address(addrOf(ctx)))
+	defer q.Done()
+	if wait := q.Take(0); wait > 0 {
+		return "", "", problem.Over(problem.RateLimited, limit.RegisterRate, "Too many registrations from this address; try again later.").After(wait)
+	}
+	switch {
+	case c.cfg.Register == RegisterOpen && in.Token == "":
+		if ns != c.cfg.DefaultNamespace {
+			return "", "", problem.New(problem.Forbidden, "Without a token one registers in the namespace %s only.", c.cfg.DefaultNamespace)
+		}
+		return ns, user, nil
+	case c.cfg.Register == RegisterClosed:
+		return "", "", problem.New(problem.Forbidden, "Nobody registers here by themselves (auth.register is closed); ask an admin.")
+	case in.Token == "":
+		return "", "", problem.New(problem.Forbidden, "To register here takes a token (auth.register is token); ask an admin for one.")
+	}
+	forNS, forUser, err := c.cfg.Auth.VerifyRegister(ctx, in.Token)
+	switch {
+	case err != nil:
+		return "", "", ProblemFrom(err)
+	case !strings.Contains(in.User, "/"):
+		ns = forNS
+	}
+	if ns != forNS || forUser != "" && user != forUser {
+		return "", "", problem.New(problem.Forbidden, "The token is for another name.")
+	}
+	return ns, user, nil
+}

@@ -1,0 +1,70 @@
+package calls
+
+import (
+	"context"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/problem"
+)
+
+// UserSearchInput are the params of user.search.
+type UserSearchInput struct {
+	Query string `json:"q,omitempty" doc:"part of an id or a name, ignoring case; optional for admins"`
+	Limit int    `json:"limit,omitempty" minimum:"0" doc:"users per page, 50 by default, at most 200"`
+	After string `json:"after,omitempty" doc:"next of the previous page"`
+}
+
+// UsersPage is a page of users.
+type UsersPage struct {
+	Users []Profile `json:"users"`
+	Next  string    `json:"next,omitempty"`
+	More  bool      `json:"more"`
+}
+
+// UserSearch finds users by a part of their id or name. Only admins may list all users.
+func (c *Calls) UserSearch(_ context.Context, id auth.Identity, in UserSearchInput) (UsersPage, error) {
+	if err := refuseGuest(id, "look users up"); err != nil {
+		return UsersPage{}, err
+	}
+	fold := foldName(in.Query)
+	if fold == "" && !id.Admin {
+		return UsersPage{}, problem.New(problem.BadPayload, "q: give a part of an id or a name.")
+	}
+	if utf8.RuneCountInString(fold) > maxUserName || !utf8.ValidString(fold) || strings.ContainsRune(fold, 0) {
+		return UsersPage{}, problem.New(problem.BadPayload, "q must be UTF-8 of at most %d characters.", maxUserName)
+	}
+	if in.Limit <= 0 {
+		in.Limit = defaultUsers
+	}
+	found, err := c.cfg.Store.FindUsers(id.Namespace, fold, in.After, min(in.Limit, maxUsers))
+	if err != nil {
+		return UsersPage{}, c.storeError(err)
+	}
+	page := UsersPage{Users: make([]Profile, 0, len(found.Users))}
+	left := maxResult - pageAround
+	for i, u := range found.Users {
+		p := c.profile(u, id.Admin || u.Key.User == id.User && !id.Service)
+		size := profileSize(&p)
+		if left -= size; left < 0 && i > 0 {
+			page.Next = found.Positions[i-1]
+			break
+		}
+		page.Users = append(page.Users, p)
+	}
+	if page.Next == "" {
+		page.Next = found.Next
+	}
+	page.More = page.Next != ""
+	return page, nil
+}
+
+// profileSize returns an upper bound for the size of a profile as JSON.
+func profileSize(p *Profile) int {
+	size := 256 + len(p.User) + 6*len(p.Name)
+	for name, v := range p.Attributes {
+		size += 6*len(name) + len(v) + 4
+	}
+	return size
+}

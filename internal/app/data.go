@@ -1,0 +1,118 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/madang-chat/madang/cluster"
+	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// openData opens the store and the log over it.
+func (a *App) openData(o *Options) error {
+	dir := a.cfg.Node.DataDir
+	so := storage.Options{
+		Dir: filepath.Join(dir, storeDir), FS: o.FS, TailBytes: a.cfg.Limits.TailBytes, Files: a.files,
+		Logger: a.log.With("component", "storage"),
+		Fatal: func(line error) {
+			a.fail(line)
+			<-a.ctx.Done() // Pebble must not continue; the process is about to end
+			select {}
+		},
+	}
+	if o.FS == nil {
+		so.FS = vfs.Default
+		if err := a.lockData(dir); err != nil {
+			return err
+		}
+	}
+	if err := so.FS.MkdirAll(dir, 0o750); err != nil {
+		return dataError(dir, err)
+	}
+	if o.FS == nil {
+		if err := checkRecovered(dir); err != nil {
+			return dataError(dir, err)
+		}
+	}
+	if err := a.openSpace(dir, so.FS, o); err != nil {
+		return err
+	}
+	store, err := a.openStore(so)
+	if err != nil {
+		return dataError(dir, err)
+	}
+	a.store = store
+	a.onStop("store", within(store.Close))
+
+	cc := cluster.DefaultConfig(filepath.Join(dir, logDir), a.nodeName())
+	cc.Logger, cc.Disk = a.log, o.Disk
+	if o.ShortLog {
+		cc.SnapshotInterval, cc.KeepLogBytes, cc.SegmentBytes = 50*time.Millisecond, 0, 16<<10
+	}
+	if o.Clock != nil {
+		began := clock.Now()
+		cc.Clock, cc.Monotonic = o.Clock, func() time.Duration { return clock.Since(began) }
+	}
+	if n := a.cfg.Cluster.SnapshotThreshold; n > 0 {
+		cc.SnapshotThreshold = uint64(n)
+	}
+	if n := a.cfg.Cluster.TrailingLogs; n > 0 {
+		cc.TrailingLogs = uint64(n)
+	}
+	cc.PendingBytes = pendingBytes(&a.cfg.Limits)
+	cc.DiskPatience = a.cfg.Limits.DiskPatience
+	cc.DiskFull = a.full.Load
+	cc.MaxEntryBytes = entryBytes(a.cfg.Limits.Message, cc.MaxEntryBytes)
+	a.setLevels(&cc)
+	if err := a.openCluster(&cc, o); err != nil {
+		return err
+	}
+	node, err := cluster.Open(cc, store)
+	if err != nil {
+		return dataError(dir, errors.Join(err, closePort(cc.Port)))
+	}
+	a.node = node
+	node.SetNoEffect(command.Encode(&command.NodeUp{Node: a.nodeName(), Boot: node.Boot()}))
+	store.Clock(node.LogTime)
+	a.onStop("log", func(ctx context.Context) error {
+		a.closing.Store(true)
+		return node.Close(ctx)
+	})
+	return nil
+}
+
+// mostEntry is the largest entry that package cluster accepts. It also bounds messages when limits.message is off.
+const mostEntry = 16 << 20
+
+// The log store checks the size of an entry only when it reads it. This line fails to compile if mostEntry, with 1 MiB
+// for the framing of the commands, is above that limit.
+const _ = uint(cluster.LogEntryLimit - mostEntry - 1<<20)
+
+// entryBytes returns the largest entry of the log: the usual size, or enough for a message of the largest size. In JSON
+// a message may take more than twice its size. A message that still does not fit is refused as too_large.
+func entryBytes(message int64, usual int) int {
+	const around = 64 << 10 // of a message: user, room, cid, mentions
+	if message <= 0 {
+		return mostEntry
+	}
+	return min(max(int(2*message+around), usual), mostEntry)
+}
+
+// proposer returns the log of commands, without the checks of commandLog.
+func (a *App) proposer() command.NodeLog { return command.NodeLog{Node: a.node, Level: a.store.Level} }
+
+// commands returns the log of commands as calls and broker see it: it refuses commands on a full disk and at shutdown.
+func (a *App) commands() commandLog {
+	return commandLog{a.proposer(), &a.closing, &a.refusing}
+}
+
+func dataError(dir string, err error) error {
+	return fmt.Errorf("open the data in %s: %w", dir, err)
+}

@@ -1,0 +1,85 @@
+package app
+
+import (
+	"context"
+	"path/filepath"
+
+	"github.com/madang-chat/madang/broker"
+	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// openRules builds authentication, quotas, calls and the broker.
+func (a *App) openRules(o *Options) error {
+	c := a.cfg
+	keys := ""
+	if o.FS == nil {
+		keys = filepath.Join(c.Node.DataDir, keysFile)
+	}
+	chain, err := auth.New(a.ctx, auth.Config{
+		Trust: c.Auth.Trust, UsersFile: c.Auth.UsersFile, Guest: c.Auth.Guest, Admins: c.Auth.Admins, Auditors: c.Auth.Auditors,
+		Accounts: a.store, ServiceKeysFile: c.Auth.ServiceKeysFile,
+		BackOff: c.Auth.BackOff, HashConcurrency: c.Auth.HashConcurrency, LoginTTL: c.Auth.LoginTTL, GuestTTL: c.Auth.GuestTTL,
+		RenewalTTL: c.Auth.RenewalTTL,
+		JWT: auth.JWTConfig{
+			HMACSecretFile: c.Auth.JWT.HMACSecretFile, PublicKeyFile: c.Auth.JWT.PublicKeyFile, JWKSURL: c.Auth.JWT.JWKSURL,
+			JWKSCAFile: c.Auth.JWT.JWKSCAFile, JWKSCache: keys,
+			Issuer: c.Auth.JWT.Issuer, Audience: c.Auth.JWT.Audience,
+		},
+		Logger: a.log,
+	}, a.tokenSecret)
+	if err != nil {
+		return err
+	}
+	a.auth = chain
+	a.onStop("auth", func(context.Context) error { chain.Close(); return nil })
+
+	if err := a.openWebhooks(); err != nil {
+		return err
+	}
+	a.roster = newRoster(a.rosterEntry)
+	log := a.commands()
+	a.quotas = newQuotas(&c.Limits)
+	kind, _ := command.ParseRoomKind(c.Rooms.AutoCreate)
+	a.calls = calls.New(calls.Config{
+		Log: quorumLog{log, &a.leaderLost}, Store: a.store, Auth: chain, Before: a.before, Node: a.nodeName(), AutoCreate: kind,
+		Limits: callLimits(&c.Limits), RoomMembers: c.Rooms.Members, Rooms: a.quotas.rooms, Refusals: a.refusals,
+		NoSearch: !c.Search.Enabled, Logger: a.log, Online: online{a}, Relations: a.store,
+		Register: c.Auth.Register, Registers: a.quotas.registers, OwnAttributes: c.Auth.OwnAttributes,
+	})
+	a.rules = &hooks.Publishing{Access: hooks.Access{Rooms: a.store}, Posting: a.calls}
+	var peers broker.Peers // nil for a node without a cluster: it has no peers
+	if c.Cluster.Several() {
+		peers = a.node.Peers()
+	}
+	a.broker = broker.New(broker.Config{
+		Node: a.nodeName(), Boot: a.node.Boot(), Store: a.store, Log: log, Peers: peers, Auth: chain, Calls: a.calls, Before: a.before,
+		UserNews: a.people.Changed,
+		Ready:    a.ready, Elsewhere: a.roster.Elsewhere,
+		Rules:  a.rules,
+		Quotas: a.quotas.users, PlainQuotas: a.quotas.plain, Addresses: a.quotas.addresses, Logins: a.quotas.logins, Refusals: a.refusals,
+		Limits: a.brokerLimits(c), Logger: a.log.With("component", "broker"), Alone: !c.Node.IOUring, Version: a.version,
+	})
+	return a.loadPolicy()
+}
+
+// tokenSecretName names the cluster-wide secret that signs the tokens issued by the broker.
+const (
+	tokenSecretName  = "token"
+	tokenSecretBytes = 32
+)
+
+// tokenSecret returns the cluster's secret for tokens, or nil until the log has one.
+func (a *App) tokenSecret() []byte {
+	if v := a.secret.Load(); v != nil {
+		return *v
+	}
+	v, err := a.store.Secret(tokenSecretName)
+	if err != nil || v == nil {
+		return nil
+	}
+	a.secret.Store(&v)
+	return v
+}
