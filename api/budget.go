@@ -121,7 +121,7 @@ func (t *transfers) send(w http.ResponseWriter, b []byte) (int, error) {
 }
 
 // errBodies is the error for a body that was cut because the memory limit was exceeded.
-var errBodies = errors.New("too much of other requests waits in memory")
+var errBodies = errors.New("request bodies use all of their memory budget")
 
 // errLong is the error for a body that is longer than any message may be.
 var errLong = errors.New("the body is too long")

@@ -60,7 +60,7 @@ type Server struct {
 
 type servers struct {
 	Servers  []Server `json:"servers" doc:"the best one first"`
-	Accounts Accounts `json:"accounts" doc:"how people can come in"`
+	Accounts Accounts `json:"accounts" doc:"available ways to log in"`
 }
 
 // Accounts says how people can come in, so that an app shows the right form.
@@ -189,7 +189,7 @@ func (p *patient) Write(b []byte) (int, error) {
 // operator refuses callers who are not admins of the default namespace, since nodes belong to no namespace.
 func (a *API) operator(ctx context.Context) error {
 	if id := identityOf(ctx); !id.Admin || id.Namespace != a.cfg.DefaultNamespace {
-		return fail(problem.New(problem.Forbidden, "Only an admin of the default namespace sees and changes the cluster."))
+		return fail(problem.New(problem.Forbidden, "Only admins of the default namespace may view and change the cluster."))
 	}
 	return nil
 }

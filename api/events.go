@@ -31,8 +31,8 @@ const (
 
 type eventsRequest struct {
 	Room        string           `path:"room" doc:"the room's id"`
-	After       optional[uint64] `query:"after" doc:"entries after this seq; those to come when not given"`
-	LastEventID optional[uint64] `header:"Last-Event-ID" doc:"after, as browsers say it when they come back"`
+	After       optional[uint64] `query:"after" doc:"entries after this seq; by default only new entries"`
+	LastEventID optional[uint64] `header:"Last-Event-ID" doc:"the same as after; browsers send it when they reconnect"`
 	LastQuery   optional[uint64] `query:"lastEventId" doc:"the same, for libraries that cannot set the header"`
 	Wait        optional[uint64] `query:"wait" doc:"seconds, at most 25: a long poll in place of a stream"`
 	Accept      string           `header:"Accept" hidden:"true"`

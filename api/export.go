@@ -71,7 +71,7 @@ func (a *API) registerExport(h huma.API) {
 			return nil, fail(err)
 		}
 		if !a.importing.CompareAndSwap(false, true) {
-			return nil, fail(problem.New(problem.Conflict, "This node imports a room already; wait for it, or ask another node.").After(retryStart))
+			return nil, fail(problem.New(problem.Conflict, "This node is already importing a room; wait for that, or use another node.").After(retryStart))
 		}
 		return &huma.StreamResponse{Body: func(hc huma.Context) {
 			r, w := humago.Unwrap(hc)

@@ -44,7 +44,7 @@ var jsonFormat = huma.Format{
 			return err
 		}
 		if !utf8.Valid(b) { // encoding/json would replace invalid bytes
-			return errors.New("JSON is UTF-8")
+			return errors.New("JSON must be UTF-8")
 		}
 		if err := calls.Decode(b, v); err != nil {
 			return err

@@ -51,9 +51,9 @@ func asksForMQTT(r *http.Request) bool {
 
 // otherHost returns the refusal for a request whose Host is not a name of this node.
 func otherHost(host string) *problem.Problem {
-	return withStatus(problem.New(problem.Forbidden, "This node believes everybody who reaches it, and so does not answer to "+
-		"the name %.100q, which any page on the web could have given it: use localhost or the address, or add the name to "+
-		"listeners.web.origins, or let users prove who they are (auth.users_file, auth.jwt).", host), http.StatusMisdirectedRequest)
+	return withStatus(problem.New(problem.Forbidden, "This node trusts every client, so it refuses "+
+		"the host name %.100q, which a foreign web page could point at it: use localhost or the address, or add the name to "+
+		"listeners.web.origins, or require a login (auth.users_file, auth.jwt).", host), http.StatusMisdirectedRequest)
 }
 
 // Refuse answers a request outside the API, such as a WebSocket handshake, with a status and a reason.

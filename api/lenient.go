@@ -73,7 +73,7 @@ func readDeleteBody(ctx huma.Context, params any) error {
 		err = json.Unmarshal(body, params)
 	}
 	if err != nil {
-		return fail(problem.New(problem.BadPayload, "A DELETE takes its parameters in the query, or as a body of JSON: this one is neither."))
+		return fail(problem.New(problem.BadPayload, "The parameters of a DELETE must be in the query or in a JSON body."))
 	}
 	return nil
 }

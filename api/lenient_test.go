@@ -57,7 +57,7 @@ func TestRequestsOfLibraries(t *testing.T) {
 		{"the same without a type", "POST /rooms/pub/messages", "\xef\xbb\xbf{\"data\":{\"text\":\"hi\"}}\r\n", form, 201, `"seq":3`},
 		{"a publish from Notepad", "POST /publish", "\xef\xbb\xbf{\"topic\":\"chat/rooms/pub/send\",\"payload\":\"hi\"}", asJSON, 200, `"pub:4"`},
 		{"a slash at the end", "POST /rooms/pub/join/", "", "", 200, `"pub"`},
-		{"a missing id", "GET /rooms/", "", "", 404, "id is missing"},
+		{"a missing id", "GET /rooms/", "", "", 404, "missing id"},
 		{"an old proxy", "POST /rooms/pub", `{"name":"P"}`, "X-HTTP-Method-Override: patch", 200, `"name":"P"`},
 		{"an unknown method", "POST /rooms/pub", "", "X-HTTP-Method-Override: GET", 400, "PUT, PATCH or DELETE"},
 		{"axios: DELETE with data", "DELETE /users/bob", `{"mode":"x","id":5}`, asJSON, 400, "anonymise or erase"},
@@ -116,7 +116,7 @@ func TestCompressedBodies(t *testing.T) {
 		{"deflate", pack(hello, raw), 201, `"seq":4`}, // aiohttp
 		{"gzip", hello, 400, "not valid gzip"},
 		{"deflate", "\xff\xff\xff\xff", 400, "not valid deflate"},
-		{"gzip", pack(hello, zip)[:20], 400, "whole"},
+		{"gzip", pack(hello, zip)[:20], 400, "incomplete"},
 		{"br", hello, 415, "gzip, deflate"},
 		{"gzip", pack(strings.Repeat(" ", 50<<20), zip), 413, "too large"}, // 50 KB
 	} {

@@ -38,7 +38,7 @@ type ClusterStatus struct {
 	Role    string        `json:"role"` // leader, follower, candidate, replica
 	Term    uint64        `json:"term"`
 	Applied uint64        `json:"applied"`
-	Level   int           `json:"level" doc:"of the formats and rules in force; madang cluster upgrade raises it"`
+	Level   int           `json:"level" doc:"level of the formats and rules in use; madang cluster upgrade raises it"`
 	Nodes   []ClusterNode `json:"nodes"`
 }
 
@@ -47,14 +47,14 @@ type ClusterNode struct {
 	Node    string `json:"node"`
 	Address string `json:"address"`
 	Voter   bool   `json:"voter"`
-	Up      bool   `json:"up" doc:"the asked node has heard from it within the last seconds"`
+	Up      bool   `json:"up" doc:"the answering node had contact with it in the last seconds"`
 
 	Zone        string `json:"zone,omitempty"`
 	Connections int    `json:"connections"`
 	Draining    bool   `json:"draining,omitempty"`
 
 	Version string   `json:"version,omitempty" doc:"absent for a node that is not up, and for the first release, which does not report it"`
-	Level   int      `json:"level,omitempty" doc:"the newest one that its version knows; absent for a node that is not up"`
+	Level   int      `json:"level,omitempty" doc:"highest level that the node supports; absent for a node that is not up"`
 	Failed  []string `json:"failed,omitempty" doc:"checks of /readyz that fail there: disk"`
 }
 
@@ -130,11 +130,11 @@ func (o *ops) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		handler.ServeHTTP(answer, r)
 		if allow := answer.header.Get("Allow"); allow != "" {
 			h.Set("Allow", allow)
-			writeProblem(w, withStatus(problem.New(problem.Unsupported, "Only %s is offered here.", allow), answer.status))
+			writeProblem(w, withStatus(problem.New(problem.Unsupported, "Only %s is allowed here.", allow), answer.status))
 			return
 		}
 		writeProblem(w, problem.New(problem.NotFound,
-			"There is /livez, /readyz?verbose, /metrics, /cluster, /digest?room=R and /debug/pprof/."))
+			"Unknown path; use one of /livez, /readyz?verbose, /metrics, /cluster, /digest?room=R and /debug/pprof/."))
 		return
 	}
 	o.mux.ServeHTTP(w, r)
@@ -145,8 +145,8 @@ func (o *ops) admit(r *http.Request) *problem.Problem {
 	if o.cfg.ClientCAs != nil {
 		if err := verify(r.TLS, o.cfg.ClientCAs); err != nil {
 			o.cfg.Logger.Debug("client certificate refused", "remote", r.RemoteAddr, "err", err)
-			return problem.New(problem.Unauthenticated, "A client certificate is needed that one of the authorities in "+
-				"listeners.ops.client_ca_file has signed for clients.")
+			return problem.New(problem.Unauthenticated, "A client certificate is required; an authority in "+
+				"listeners.ops.client_ca_file must have signed it for client authentication.")
 		}
 	}
 	if o.cfg.Token == "" {
@@ -163,7 +163,7 @@ func (o *ops) admit(r *http.Request) *problem.Problem {
 // verify checks the certificate of a client.
 func verify(state *tls.ConnectionState, authorities *x509.CertPool) error {
 	if state == nil || len(state.PeerCertificates) == 0 {
-		return errors.New("none was shown")
+		return errors.New("the client presented no certificate")
 	}
 	between := x509.NewCertPool()
 	for _, c := range state.PeerCertificates[1:] {
@@ -219,7 +219,7 @@ func (o *ops) digest(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if !topic.ValidNamespace(k.NS) || k.Room == "" {
-		writeProblem(w, problem.New(problem.BadPayload, "Name a room: /digest?room=general, and with ns= a namespace."))
+		writeProblem(w, problem.New(problem.BadPayload, "room is required, as in /digest?room=general; ns selects the namespace."))
 		return
 	}
 	d, err := o.cfg.Digester.Digest(k)

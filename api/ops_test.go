@@ -144,10 +144,10 @@ func TestOpsRefuses(t *testing.T) {
 		{"POST /livez", 405, problem.Unsupported, "GET"},
 		{"DELETE /digest?room=pub", 405, problem.Unsupported, "GET"},
 		{"POST /debug/pprof/profile", 405, problem.Unsupported, "GET"},
-		{"GET /digest", 400, problem.BadPayload, "Name a room"},
+		{"GET /digest", 400, problem.BadPayload, "room is required"},
 		{"GET /digest?room=a%20b", 400, problem.BadPayload, "is not a valid room"},
 		{"GET /digest?room=dm~bob~ann", 400, problem.BadPayload, "dm~ann~bob"},
-		{"GET /digest?room=pub&ns=a/b", 400, problem.BadPayload, "Name a room"},
+		{"GET /digest?room=pub&ns=a/b", 400, problem.BadPayload, "room is required"},
 		{"GET /digest?room=none", 404, problem.NotFound, "none"},
 		{"GET /digest?room=pub&ns=other", 404, problem.NotFound, "other"},
 	} {

@@ -52,7 +52,7 @@ func problemSchema() *huma.Schema {
 			"title":       text("what the code means"),
 			"status":      {Type: huma.TypeInteger, Description: "the HTTP status"},
 			"code":        {Type: huma.TypeString, Enum: codes},
-			"detail":      text("this case"),
+			"detail":      text("explanation of this occurrence"),
 			"retry_after": {Type: huma.TypeInteger, Description: "seconds after which the same request may succeed"},
 		},
 		Required:             []string{"type", "title", "status", "code"},
@@ -129,7 +129,7 @@ func ofHuma(status int, msg string, errs []error) *problem.Problem {
 			}
 		}
 		if strings.HasPrefix(msg, "cannot read request body") { // the client disconnected; not a fault of the broker
-			return problem.New(problem.BadPayload, "The body did not arrive whole.")
+			return problem.New(problem.BadPayload, "The body is incomplete; send the request again.")
 		}
 	}
 	return problem.New(calls.Internal, "")

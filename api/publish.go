@@ -36,7 +36,7 @@ const (
 // published is a PUBLISH with EMQX's field names. retain and qos are accepted and have no effect: the topic determines
 // what is stored, and the answer always corresponds to QoS 1.
 type published struct {
-	Topic           string             `json:"topic" doc:"as by MQTT: chat/rooms/{room}/send, .../state/{key}, .../read"`
+	Topic           string             `json:"topic" doc:"an MQTT topic: chat/rooms/{room}/send, .../state/{key}, .../read"`
 	Payload         string             `json:"payload,omitempty"`
 	PayloadEncoding string             `json:"payload_encoding,omitempty" enum:"plain,base64" doc:"plain when not given"`
 	QoS             int                `json:"qos,omitempty" minimum:"0" maximum:"2"`
@@ -49,10 +49,10 @@ type published struct {
 // have only data and a type.
 type publishProperties struct {
 	MessageExpiry   uint32            `json:"message_expiry_interval,omitempty" doc:"seconds"`
-	UserProperties  map[string]string `json:"user_properties,omitempty" doc:"cid: the same message sent again under it is stored once"`
+	UserProperties  map[string]string `json:"user_properties,omitempty" doc:"cid: a message that is sent again with the same id is stored once"`
 	PayloadFormat   int               `json:"payload_format_indicator,omitempty" minimum:"0" maximum:"1" doc:"accepted and ignored: the broker detects text itself"`
 	ContentType     string            `json:"content_type,omitempty" doc:"accepted and ignored: put it into data or meta"`
-	ResponseTopic   string            `json:"response_topic,omitempty" doc:"accepted and ignored: an answer has reply_to"`
+	ResponseTopic   string            `json:"response_topic,omitempty" doc:"accepted and ignored: use reply_to for replies"`
 	CorrelationData string            `json:"correlation_data,omitempty" doc:"accepted and ignored: put it into meta"`
 }
 
@@ -79,19 +79,19 @@ func (p *published) expiry() uint32 {
 
 // publishAnswer is the result of one publish.
 type publishAnswer struct {
-	ID    string          `json:"id" doc:"room and seq of what was stored; empty if nothing is, as for live values"`
+	ID    string          `json:"id" doc:"room and seq of the stored entry; empty if nothing is stored, as for live values"`
 	Seq   uint64          `json:"seq,omitempty"`
 	TS    int64           `json:"ts,omitempty" doc:"ms since the epoch"`
-	Reply json.RawMessage `json:"reply,omitempty" doc:"of a call (me/rpc/{method}): what an MQTT client gets on me/reply"`
+	Reply json.RawMessage `json:"reply,omitempty" doc:"result of a call (me/rpc/{method}), as an MQTT client gets it on me/reply"`
 }
 
 // bulkAnswer is a publishAnswer, or the reason for a refusal.
 type bulkAnswer struct {
-	ID         string       `json:"id,omitempty" doc:"room and seq of what was stored"`
+	ID         string       `json:"id,omitempty" doc:"room and seq of the stored entry"`
 	Seq        uint64       `json:"seq,omitempty"`
 	TS         int64        `json:"ts,omitempty" doc:"ms since the epoch"`
-	ReasonCode int          `json:"reason_code,omitempty" doc:"of MQTT 5; absent when it was stored"`
-	Message    string       `json:"message,omitempty" doc:"why not"`
+	ReasonCode int          `json:"reason_code,omitempty" doc:"MQTT 5 reason code; absent if the message was stored"`
+	Message    string       `json:"message,omitempty" doc:"reason for the refusal"`
 	Code       problem.Code `json:"code,omitempty"`
 	RetryAfter int64        `json:"retry_after,omitempty" doc:"seconds"`
 }
@@ -139,7 +139,7 @@ func (a *API) registerPublish(h huma.API) {
 	bulk.MaxBodyBytes = maxBulkBytes
 	huma.Register(h, bulk, func(ctx context.Context, in *bulkRequest) (*bulkReply, error) {
 		if len(in.Body) > maxBulk {
-			return nil, fail(problem.New(problem.TooLarge, "At most %d at a time; these are %d.", maxBulk, len(in.Body)))
+			return nil, fail(problem.New(problem.TooLarge, "A request may have at most %d messages; this one has %d.", maxBulk, len(in.Body)))
 		}
 		return a.publishAll(ctx, in.Body), nil
 	})
@@ -227,7 +227,7 @@ func (a *API) publish(ctx context.Context, line *beforesend.Queue, p *published,
 	case action.Call != nil && alone:
 		return func() (publishAnswer, error) { return a.call(ctx, action.Call) }, nil
 	case action.Call != nil:
-		return nil, problem.New(problem.Unsupported, "A call cannot be one of many publishes; use POST /publish, or the route of the call.")
+		return nil, problem.New(problem.Unsupported, "A bulk publish cannot contain a call; use POST /publish, or the route of the call.")
 	default:
 		return func() (publishAnswer, error) { return publishAnswer{}, nil }, a.publishLive(action)
 	}
@@ -262,7 +262,7 @@ func parsePublish(in *publishRequest) (p published, bad *problem.Problem) {
 	}
 	if k := in.IdempotencyKey; k != "" {
 		if cid := p.cid(); cid != "" && cid != k {
-			return p, problem.New(problem.BadPayload, "Idempotency-Key and the user property cid differ; give one, or the same.")
+			return p, problem.New(problem.BadPayload, "Idempotency-Key and the user property cid differ; give only one, or make them equal.")
 		}
 		p.setCID(k)
 	}
@@ -277,7 +277,7 @@ var formFields = []struct {
 }{
 	{
 		"topic",
-		huma.Schema{Type: huma.TypeString, Description: "as by MQTT: chat/rooms/{room}/send, .../state/{key}, .../read"},
+		huma.Schema{Type: huma.TypeString, Description: "an MQTT topic: chat/rooms/{room}/send, .../state/{key}, .../read"},
 		func(p *published, v string) bool { p.Topic = v; return true },
 	},
 	{"payload", huma.Schema{Type: huma.TypeString}, func(p *published, v string) bool { p.Payload = v; return true }},
@@ -293,7 +293,7 @@ var formFields = []struct {
 	},
 	{
 		"cid",
-		huma.Schema{Type: huma.TypeString, Description: "the same message sent again under it is stored once"},
+		huma.Schema{Type: huma.TypeString, Description: "a message that is sent again with the same id is stored once"},
 		func(p *published, v string) bool { p.setCID(v); return true },
 	},
 	{"qos", huma.Schema{Type: huma.TypeInteger, Enum: []any{0, 1, 2}}, func(p *published, v string) (ok bool) {

@@ -19,7 +19,7 @@ type Live interface {
 func (a *API) publishLive(action hooks.Action) error {
 	switch {
 	case a.cfg.Live == nil:
-		return problem.New(problem.Unsupported, "This node takes no live values over HTTP.")
+		return problem.New(problem.Unsupported, "This node does not accept live values over HTTP.")
 	case action.Live != nil:
 		a.cfg.Live.PublishLive(action.Live)
 	case action.Cheer != nil:

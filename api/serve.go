@@ -99,7 +99,7 @@ func checkBody(h http.Header) *problem.Problem {
 	_, params, err := mime.ParseMediaType(h.Get("Content-Type"))
 	c := params["charset"]
 	if err == nil && c != "" && !slices.Contains([]string{"utf-8", "utf8", "us-ascii"}, strings.ToLower(c)) {
-		return withStatus(problem.New(problem.Unsupported, "Text is UTF-8 here, not %.40s; convert it, and send charset=utf-8.", c), http.StatusUnsupportedMediaType)
+		return withStatus(problem.New(problem.Unsupported, "The charset must be UTF-8, not %.40s; convert it, and send charset=utf-8.", c), http.StatusUnsupportedMediaType)
 	}
 	return nil
 }
@@ -122,7 +122,7 @@ func checkQuery(raw string) *problem.Problem {
 	for name, values := range all {
 		for _, v := range values[1:] {
 			if v != values[0] {
-				return problem.New(problem.BadPayload, "query.%.40s is there twice; give it once.", name)
+				return problem.New(problem.BadPayload, "query.%.40s occurs twice; give it once.", name)
 			}
 		}
 	}
@@ -212,13 +212,13 @@ func (a *API) noRoute(w http.ResponseWriter, r *http.Request, handler http.Handl
 	}
 	if allow := answer.header.Get("Allow"); answer.status == http.StatusMethodNotAllowed {
 		w.Header().Set("Allow", allow)
-		return withStatus(problem.New(problem.Unsupported, "%s is not offered here; %s is.", r.Method, allow), answer.status)
+		return withStatus(problem.New(problem.Unsupported, "Method %s is not allowed here; use %s.", r.Method, allow), answer.status)
 	}
 	hint := ""
 	if p, found := strings.CutSuffix(r.URL.Path, "/"); found && a.hasRoute(p, anyMethod...) {
-		hint = " An id is missing at its end, or the slash is one too many."
+		hint = " The path ends with a slash: add the missing id, or remove the slash."
 	}
-	return problem.New(problem.NotFound, "There is nothing at %s; %s lists what there is.%s", r.URL.Path, OpenAPIPath, hint)
+	return problem.New(problem.NotFound, "There is nothing at %s; %s lists all routes.%s", r.URL.Path, OpenAPIPath, hint)
 }
 
 // recover logs the panic of a handler and answers with an error without details.

@@ -97,7 +97,7 @@ func (a *API) registerTokens(h huma.API) {
 	})
 	huma.Register(h, huma.Operation{
 		OperationID: "guest", Method: http.MethodPost, Path: "/auth/guest", Tags: []string{"auth"},
-		Summary:       "Get a token for a guest who can be known again",
+		Summary:       "Get a token that gives a guest a stable identity",
 		DefaultStatus: http.StatusCreated, MaxBodyBytes: maxSmallBody, Errors: bodyErrors(http.StatusForbidden),
 	}, func(ctx context.Context, in *guestRequest) (*answer[calls.GuestToken], error) {
 		if in.Body == nil {

@@ -101,7 +101,7 @@ func (a *arrival) awaitTurn() error {
 	case errors.Is(a.err, gate.ErrLate), errors.Is(a.err, gate.ErrFull):
 		return &refusal{
 			v5: frame.ReasonServerBusy, v3: frame.V3Unavailable, delayed: true, limit: limit.ConnectQueue,
-			why: "too many connect at once; try again in " + b.connects.RetryAfter().Round(time.Second).String(),
+			why: "too many clients are connecting; try again in " + b.connects.RetryAfter().Round(time.Second).String(),
 		}
 	}
 	return a.err

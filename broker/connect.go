@@ -219,7 +219,7 @@ func (b *Broker) checkConnect(pk *packets.Packet) *refusal {
 		return &refusal{v5: code.Code, why: code.Reason}
 	}
 	if pk.ProtocolVersion < frame.V5 && pk.Connect.PasswordFlag && !pk.Connect.UsernameFlag {
-		return &refusal{why: "a password without a user name; only MQTT 5 has that, for a token"} // MQTT 3.1.1, 3.1.2.9
+		return &refusal{why: "a password without a user name needs MQTT 5; add a user name"} // MQTT 3.1.1, 3.1.2.9
 	}
 	if r := b.checkClientID(pk.Connect.ClientIdentifier); r != nil {
 		return r

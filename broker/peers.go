@@ -171,7 +171,7 @@ func (b *Broker) endLeft() {
 // Cheer counts a cheer.
 func (b *Broker) Cheer(room storage.RoomKey, name string) *problem.Problem {
 	if !b.cheers.Add(room, name) {
-		return problem.New(problem.RateLimited, "Too many rooms are cheered in at the moment.").After(time.Second)
+		return problem.New(problem.RateLimited, "Too many rooms are receiving cheers; try again later.").After(time.Second)
 	}
 	return nil
 }

@@ -120,7 +120,7 @@ func checkConnectProperties(pk *packets.Packet, body []byte) *refusal {
 	p := &pk.Properties
 	switch {
 	case reason != 0:
-		return &refusal{v5: reason, why: "a property of the CONNECT stands twice, or is malformed"}
+		return &refusal{v5: reason, why: "a property of the CONNECT is repeated or malformed"}
 	case set.has(packets.PropReceiveMaximum) && p.ReceiveMaximum == 0:
 		return &refusal{v5: frame.ReasonProtocol, why: "Receive Maximum must be at least 1"}
 	case set.has(packets.PropMaximumPacketSize) && p.MaximumPacketSize == 0:
@@ -135,7 +135,7 @@ func checkConnectProperties(pk *packets.Packet, body []byte) *refusal {
 	}
 	at += size + 2 + len(pk.Connect.ClientIdentifier)
 	if set, _, reason = scanProperties(body[min(at, len(body)):]); reason != 0 {
-		return &refusal{v5: reason, why: "a property of the will stands twice, or is malformed"}
+		return &refusal{v5: reason, why: "a property of the will is repeated or malformed"}
 	}
 	checkExpiry(&pk.Connect.WillProperties, set)
 	return nil

@@ -282,7 +282,7 @@ func (b *Broker) prepareWill(c *client, pk *packets.Packet) *problem.Problem {
 	}
 	a, bad := b.cfg.Rules.Decide(&p)
 	if bad == nil && a.Append == nil && a.Live == nil {
-		bad = problem.New(problem.Unsupported, "A will is a message or a live value; nothing else.")
+		bad = problem.New(problem.Unsupported, "A will must be a message or a live value.")
 	}
 	if bad == nil && a.Append != nil && b.cfg.Before.Asks(a.Append) {
 		bad = b.cfg.Before.Wait(c.Context, a.Append) // ask the hook now: the log publishes the will without asking
@@ -401,7 +401,7 @@ func proposeWait(ctx context.Context, log command.Log, cmd command.Command) (com
 	if bad := calls.Refused(err); bad != nil {
 		return command.Result{}, bad
 	}
-	return command.Result{}, &refusal{v5: frame.ReasonUnavailable, v3: frame.V3Unavailable, why: "the log does not answer; try again in a few seconds"}
+	return command.Result{}, &refusal{v5: frame.ReasonUnavailable, v3: frame.V3Unavailable, why: "the cluster did not confirm the session; try again in a few seconds"}
 }
 
 // will is the will message of a connection.

@@ -151,7 +151,7 @@ func (c *client) silent(f *topic.Filter) *problem.Problem {
 	if may || err != nil {
 		return nil
 	}
-	return problem.New(problem.NotFound, "There is no room %q that you may read. The subscription is kept, and delivers as soon as you may.", room)
+	return problem.New(problem.NotFound, "There is no room %q that you may read. The subscription is kept, and delivers once you have access.", room)
 }
 
 // grant decides on one filter by the rules of chat. It also returns the seq at which a replay of the filter's room

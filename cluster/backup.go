@@ -33,7 +33,7 @@ type BackupInfo struct {
 }
 
 // ErrBackup means that a file is not a backup, or is damaged.
-var ErrBackup = errors.New("no backup, or a damaged one")
+var ErrBackup = errors.New("the file is not a backup, or is damaged")
 
 // Backup writes the store to w, with everything that this node had applied at the time of the call. The node continues
 // to apply entries. The disk keeps the replaced files of the store until Backup returns.
@@ -99,15 +99,15 @@ func readBackupInfo(r io.Reader) (info BackupInfo, err error) {
 	if err := checkMagic(backupMagic, head[:]); errors.Is(err, ErrNewer) {
 		return info, err
 	} else if err != nil {
-		return info, fmt.Errorf("%w: it does not begin as one", ErrBackup)
+		return info, fmt.Errorf("%w: it does not start with a backup header", ErrBackup)
 	}
 	n := binary.BigEndian.Uint32(head[len(backupMagic):])
 	if n > backupInfoLimit {
-		return info, fmt.Errorf("%w: a head of %d bytes", ErrBackup, n)
+		return info, fmt.Errorf("%w: invalid header size of %d bytes", ErrBackup, n)
 	}
 	b := make([]byte, n)
 	if _, err := io.ReadFull(r, b); err != nil {
-		return info, fmt.Errorf("%w: its head is cut", ErrBackup)
+		return info, fmt.Errorf("%w: its header is truncated", ErrBackup)
 	}
 	payload, err := unseal(backupInfoMagic, b)
 	if err == nil {

@@ -94,7 +94,7 @@ func (n *Node) compareMembers() {
 			continue
 		}
 		if !slices.Contains(known, id) {
-			n.log.Error("a node holds other data than the majority, and ends", "node", id)
+			n.log.Error("a node's data differ from the majority's; that node must stop", "node", id)
 		}
 		if id == n.cfg.NodeID {
 			_ = n.endIfDiffering(n.ctx)

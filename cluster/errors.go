@@ -37,10 +37,10 @@ var (
 	ErrBehindMark = errors.New("this node's store is behind its own snapshot mark")
 
 	// ErrLogLost means that the store has applied entries that are neither in the log nor covered by a snapshot.
-	ErrLogLost = errors.New("this node's log ends before what its store has applied")
+	ErrLogLost = errors.New("this node's log ends before the last entry that its store has applied")
 
 	// ErrRemoved means that the node is no longer a member of the cluster.
-	ErrRemoved = errors.New("this node was removed from the cluster: empty its data directory to let it join anew")
+	ErrRemoved = errors.New("this node was removed from the cluster: empty its data directory to let it join again")
 
 	// ErrDamaged means that a file does not have the content that the node wrote.
 	ErrDamaged = errors.New("file is damaged")
@@ -55,9 +55,9 @@ func advise(err error) error {
 	if !lost || errors.Is(err, ErrNewer) {
 		return err
 	}
-	err = fmt.Errorf("%w. If other nodes have the data, remove this node (madang cluster remove), wipe its data and let it join anew", err)
+	err = fmt.Errorf("%w. If other nodes have the data, remove this node (madang cluster remove), wipe its data and let it join again", err)
 	if errors.Is(err, ErrLogLost) {
-		err = fmt.Errorf("%w. A node without others continues with what its store has after `madang cluster recover --yes`", err)
+		err = fmt.Errorf("%w. A single node can continue with the data in its store after `madang cluster recover --yes`", err)
 	}
 	return err
 }
@@ -85,7 +85,7 @@ func checkMagic(magic string, data []byte) error {
 }
 
 // ErrLevel means that a node cannot run the level of the cluster, because its madang is too old or too new.
-var ErrLevel = errors.New("this madang does not fit the level of the cluster")
+var ErrLevel = errors.New("this version of madang does not support the level of the cluster")
 
 // ErrDiffers means that this node has other data than the majority of its cluster.
 var ErrDiffers = errors.New("this node's data differ from the majority's")

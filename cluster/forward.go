@@ -49,7 +49,7 @@ const (
 )
 
 var (
-	errNotLeading = errors.New("the node does not lead")
+	errNotLeading = errors.New("the node is not the leader")
 	errLinkClosed = errors.New("the leader has changed")
 )
 
@@ -162,7 +162,7 @@ func (l *forwardLink) read() {
 				return
 			}
 			if !l.answered() {
-				l.end(errors.New("the leader answered what was not sent"))
+				l.end(errors.New("the leader acknowledged a batch that was not sent"))
 				return
 			}
 		}
@@ -235,7 +235,7 @@ func (n *Node) forward() {
 				n.prop.follow(nil)
 				l.end(errLinkClosed)
 				if refused.again(string(leader), n.raft.CurrentTerm(), l.closedAt()) {
-					n.log.Warn("the leader does not take a large command: limits.message must be the same on all nodes", "leader", leader)
+					n.log.Warn("the leader refused a command as too large: limits.message must be the same on all nodes", "leader", leader)
 					n.prop.giveUp(refused.command)
 				}
 				continue

@@ -34,7 +34,7 @@ func (n *Node) permit(ctx context.Context, q question, member bool) error {
 	}
 	n.admitMu.Unlock()
 	if full {
-		return fmt.Errorf("%d nodes have been named and have not come yet", permitMost)
+		return fmt.Errorf("%d added nodes have not joined yet; start them before you add more", permitMost)
 	}
 	if q.Address == "" {
 		return nil
@@ -52,7 +52,7 @@ func (n *Node) accept(q question) error {
 	case !n.fresh.Load():
 		return errors.New("the node has data: it belongs to a cluster already")
 	case n.cfg.Invited: // the authority may have signed the certificate for another purpose
-		return errors.New("with certificates of your own a node joins only the nodes in its configuration: set cluster.join")
+		return errors.New("with cluster.cert_file a node joins only the nodes in its configuration: set cluster.join")
 	}
 	n.inviteMu.Lock()
 	defer n.inviteMu.Unlock()

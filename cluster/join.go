@@ -131,7 +131,7 @@ func (n *Node) tryJoin(ctx context.Context) (why string, err error) {
 			err = n.makePromise(foundingPromise{Taken: true})
 		}
 		if err != nil {
-			return fmt.Sprintf("leader %s did not take this node in: %v", leader, err), nil
+			return fmt.Sprintf("leader %s did not admit this node: %v", leader, err), nil
 		}
 		return "the first entries of the log", nil
 	}
@@ -160,7 +160,7 @@ func (n *Node) tryFound(ctx context.Context, seen []*reply, unreachable string) 
 		voters = append(voters, Member{ID: r.ID, Address: r.Address, Voter: true})
 	}
 	if len(voters) < n.cfg.Expect {
-		return fmt.Sprintf("%d of cluster.bootstrap_expect %d nodes are there%s", len(voters), n.cfg.Expect, unreachable), nil
+		return fmt.Sprintf("%d of cluster.bootstrap_expect %d nodes are reachable%s", len(voters), n.cfg.Expect, unreachable), nil
 	}
 	slices.SortFunc(voters, func(a, b Member) int { return strings.Compare(a.ID, b.ID) })
 	voters = voters[:n.cfg.Expect]
@@ -176,7 +176,7 @@ func (n *Node) tryFound(ctx context.Context, seen []*reply, unreachable string) 
 			err = r.err()
 		}
 		if err != nil {
-			return fmt.Sprintf("node %s does not take part: %v", v.ID, err), nil
+			return fmt.Sprintf("node %s did not agree to found the cluster: %v", v.ID, err), nil
 		}
 	}
 	var c raft.Configuration
@@ -216,7 +216,7 @@ func (n *Node) promise(from string, q question) error {
 		w.Voters = append(w.Voters, v.ID)
 	}
 	if from != q.Founder || !slices.Contains(w.Voters, n.cfg.NodeID) || len(w.Voters) != n.cfg.Expect {
-		return errors.New("this node has no part in that cluster")
+		return errors.New("the founder or voters of the proposed cluster do not match this node's configuration")
 	}
 	if !n.fresh.Load() {
 		return errors.New("this node belongs to a cluster already")
@@ -241,7 +241,7 @@ func (n *Node) makePromise(w foundingPromise) error {
 			n.founded()
 		}
 	case old.Taken != w.Taken || old.Founder != w.Founder || !slices.Equal(old.Voters, w.Voters):
-		return fmt.Errorf("it has promised to join node %s, for a cluster of %s; if that one will never come, remove %s", old.Founder,
+		return fmt.Errorf("it has promised to join node %s, for a cluster of %s; if that node is lost, remove %s", old.Founder,
 			strings.Join(old.Voters, ", "), n.promisePath())
 	}
 	n.openTransport()

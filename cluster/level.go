@@ -237,7 +237,7 @@ func (n *Node) raiseLevel(ctx context.Context) error {
 		return fmt.Errorf("raise the level to %d: %w", level, err)
 	}
 	if now := n.cfg.Level(); now < level {
-		return errors.New("the log took the command that raises the level, and the level did not change")
+		return errors.New("the command that raises the level was committed, but the level did not change")
 	}
 	n.log.Info("the level of the cluster was raised: older versions cannot run here any more", "from", from, "to", level)
 	return nil

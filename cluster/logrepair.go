@@ -120,7 +120,7 @@ func laterAppend(f File, from, size int64) error {
 	}
 	for at := 8; at+frameHeader <= len(b); at += 8 {
 		if b[at] == segment.FrameEntry && wholeAppend(b[at:]) {
-			return fmt.Errorf("%w: the append before byte %d cannot be read, and the one behind it is whole", ErrDamaged, from+int64(at))
+			return fmt.Errorf("%w: the append before byte %d cannot be read, but a later one is intact", ErrDamaged, from+int64(at))
 		}
 	}
 	return nil

@@ -164,7 +164,7 @@ func (n *Node) logTimeEvent(e timeEvent) {
 	case timeQuiet:
 		return
 	case timeAhead:
-		n.log.Warn("wall clock stepped forward, log time follows when that has lasted", "after", stepPatience)
+		n.log.Warn("wall clock stepped forward, log time follows if the change persists", "after", stepPatience)
 	case timeBehind:
 		n.log.Warn("wall clock stepped back, log time runs slower until it is caught up")
 	case timeJumped:

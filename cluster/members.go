@@ -62,7 +62,7 @@ func (n *Node) Members() []Member {
 // Errors of changes to the members.
 var (
 	// ErrNoLeader means that there is no leader to make the change. It was not made.
-	ErrNoLeader = errors.New("no leader is known: wait for an election, or look at the nodes that are missing")
+	ErrNoLeader = errors.New("no leader is known: wait for an election, or check the unreachable nodes")
 
 	// ErrNotMember means that no member has that name.
 	ErrNotMember = errors.New("no node of that name belongs to the cluster")
@@ -71,8 +71,8 @@ var (
 	ErrMember = errors.New("a node of that name belongs to the cluster already")
 
 	// ErrNotInvited means that a node wants to join that was not named with Add.
-	ErrNotInvited = errors.New("the nodes prove themselves by certificates of an authority that may sign others too, so a new " +
-		"one is named first (madang cluster add NAME)")
+	ErrNotInvited = errors.New("with cluster.ca_file a certificate alone does not admit a node: " +
+		"add the node first (madang cluster add NAME)")
 
 	// ErrHadData means that a node with an empty disk has the name of a member that had data. That member may have voted,
 	// and the record of its vote is lost.
@@ -185,7 +185,7 @@ func readJSON(r io.Reader, v any) error {
 	}
 	n := binary.BigEndian.Uint32(length[:])
 	if n > askLimit {
-		return fmt.Errorf("message of %d bytes, at most %d are taken", n, askLimit)
+		return fmt.Errorf("the message has %d bytes; the limit is %d", n, askLimit)
 	}
 	b := make([]byte, n)
 	if _, err := io.ReadFull(r, b); err != nil {
@@ -199,7 +199,7 @@ func (n *Node) answerMember(c *link.Conn) {
 	_ = c.SetDeadline(clock.Deadline(askTime))
 	var q question
 	if err := readJSON(c, &q); err != nil {
-		n.log.Debug("question of a node not understood", "node", c.Peer, "err", err)
+		n.log.Debug("cannot decode the request of another node", "node", c.Peer, "err", err)
 		return
 	}
 	ctx, cancel := context.WithTimeout(n.ctx, askTime)
@@ -249,7 +249,7 @@ func (n *Node) do(ctx context.Context, from string, q question) error {
 		}
 		return n.carryOut(ctx, q)
 	}
-	return fmt.Errorf("unknown question %q: the nodes are of different versions", q.Ask)
+	return fmt.Errorf("unknown request %q: the nodes run different versions", q.Ask)
 }
 
 // Promote gives a replica a vote. Any member may be asked; the change is made when Promote returns nil.
@@ -355,7 +355,7 @@ func (n *Node) admit(q question) error {
 		return ErrNoLeader
 	}
 	if q.Address == "" {
-		return errors.New("the node does not say where it can be reached")
+		return errors.New("the joining node sent no address; set its cluster.advertise")
 	}
 	n.admitMu.Lock()
 	defer n.admitMu.Unlock()
@@ -371,7 +371,7 @@ func (n *Node) admit(q question) error {
 	case !found && n.cfg.Invited && n.cfg.Monotonic() >= n.permits[q.ID]:
 		return fmt.Errorf("%w: %q", ErrNotInvited, q.ID)
 	case !found && !q.Fresh:
-		return fmt.Errorf("node %q was removed from this cluster: empty its data directory to let it join anew", q.ID)
+		return fmt.Errorf("node %q was removed from this cluster: empty its data directory to let it join again", q.ID)
 	}
 	if q.Fresh {
 		n.admitted[q.ID] = q.Boot // recorded first: a change that fails here may still be made, and the node then asks again
@@ -387,7 +387,7 @@ func (n *Node) admit(q question) error {
 		return err
 	}
 	delete(n.permits, q.ID)
-	n.log.Info("node taken in", "node", q.ID, "address", q.Address)
+	n.log.Info("node admitted", "node", q.ID, "address", q.Address)
 	return nil
 }
 
@@ -435,10 +435,10 @@ func (n *Node) tendOne(m Member) (replica bool) {
 		return false
 	}
 	if err := n.carryOut(ctx, question{Ask: askPromote, ID: m.ID}); err != nil {
-		n.log.Warn("a node that has caught up was not given its vote", "node", m.ID, "err", err)
+		n.log.Warn("cannot promote a node that has caught up to voter", "node", m.ID, "err", err)
 		return false
 	}
-	n.log.Info("node given a vote", "node", m.ID)
+	n.log.Info("node promoted to voter", "node", m.ID)
 	return false
 }
 

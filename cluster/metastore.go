@@ -130,7 +130,7 @@ func unseal(magic string, data []byte) ([]byte, error) {
 		return nil, err
 	}
 	if len(data) < len(magic)+4 {
-		return nil, errors.New("it is cut off")
+		return nil, errors.New("it is truncated")
 	}
 	payload := data[len(magic)+4:]
 	if binary.BigEndian.Uint32(data[len(magic):]) != crc32.Checksum(payload, crcTable) {

@@ -26,7 +26,7 @@ func appendNumbered(dst []byte, kind byte, number uint64, data []byte) []byte {
 	return dst
 }
 
-var errPeerFrame = errors.New("malformed frame of a node")
+var errPeerFrame = errors.New("malformed frame from another node")
 
 // saying is a decoded frame. data aliases the frame.
 type saying struct {

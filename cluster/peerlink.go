@@ -42,7 +42,7 @@ func (n *Node) hearPeer(c *link.Conn) {
 	for {
 		if err := p.hear(r, c); err != nil {
 			if !errors.Is(err, io.EOF) && !errors.Is(err, net.ErrClosed) {
-				n.log.Debug("stream of a node ended", "node", c.Peer, "err", err)
+				n.log.Debug("stream from another node ended", "node", c.Peer, "err", err)
 			}
 			return
 		}
@@ -143,7 +143,7 @@ func (n *Node) speak(ctx context.Context, m Member) {
 			n.peers.disconnected(m.ID)
 		}
 		if ctx.Err() == nil {
-			n.log.Debug("no stream to a node", "node", m.ID, "err", err)
+			n.log.Debug("cannot open or keep the stream to another node", "node", m.ID, "err", err)
 			sleep(ctx, pause)
 			pause = min(2*pause, peerBackOff)
 		}

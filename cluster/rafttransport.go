@@ -178,7 +178,7 @@ func (t *raftTransport) suspend(on bool) {
 }
 
 // errNotTakenIn refuses calls to a node that no cluster has admitted.
-var errNotTakenIn = errors.New("this node's disk is empty and it has not been taken in")
+var errNotTakenIn = errors.New("this node's disk is empty and no cluster has admitted it yet")
 
 // errNotYourself refuses a call whose sender is not the node of the certificate.
 var errNotYourself = errors.New("the certificate is another node's")
@@ -198,7 +198,7 @@ func (t *raftTransport) genuine(peer string, rpc raft.RPC) bool {
 	if ok && string(h.GetRPCHeader().ID) == peer {
 		return true
 	}
-	t.log.Warn("a node called in the name of another; its call was refused", "node", peer)
+	t.log.Warn("refused a raft call whose sender does not match its certificate", "node", peer)
 	rpc.Respond(nil, errNotYourself)
 	return false
 }

@@ -33,7 +33,7 @@ func (s *snapshotStore) restoreReceived(logs *logStore) error {
 		db := filepath.Join(s.dir, m.id, storeDir)
 		if _, err := s.disk.IsDir(db); err == nil {
 			if err := s.check(db, m.StoreApplied); err != nil {
-				s.log.Warn("a received snapshot is not usable and is removed; this node goes on with its own store and asks the leader again",
+				s.log.Warn("a received snapshot is not usable and is removed; this node keeps its own store and asks the leader again",
 					"snapshot", m.id, "error", err)
 				if err := s.drop(m, logs); err != nil {
 					return err

@@ -42,7 +42,7 @@ func Refound(cfg Config, sm StateMachine, restored bool) (out Refounded, err err
 	case err != nil:
 		return fail(err)
 	case restored:
-		return fail(fmt.Errorf("node %q has run there", owner))
+		return fail(fmt.Errorf("the directory already has data of node %q", owner))
 	case owner != cfg.NodeID:
 		return fail(fmt.Errorf("%w: it is node %q, not %q (node.name)", ErrOtherNode, owner, cfg.NodeID))
 	}

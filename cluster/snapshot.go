@@ -153,7 +153,7 @@ func openSnapshots(d Disk, dir string, sm StateMachine) (*snapshotStore, error) 
 		m.id = name
 		if _, nr, ok := cutLast(name, "-"); ok {
 			if m.nr, err = strconv.ParseUint(nr, 10, 64); err != nil {
-				return nil, fmt.Errorf("%w: %s is no name of a snapshot", ErrDamaged, filepath.Join(dir, name))
+				return nil, fmt.Errorf("%w: %s is not a snapshot name", ErrDamaged, filepath.Join(dir, name))
 			}
 		}
 		s.seq = max(s.seq, m.nr)

@@ -65,7 +65,7 @@ func newStreamWriter(d Disk, dir string, applied uint64) (*streamWriter, error) 
 	head = binary.BigEndian.AppendUint32(head, uint32(len(paths)))
 	for _, p := range paths {
 		if len(p) > streamMaxPath {
-			return nil, fmt.Errorf("path of %d bytes in the store", len(p))
+			return nil, fmt.Errorf("a path in the store is too long (%d bytes)", len(p))
 		}
 		size, err := fileSize(d, filepath.Join(dir, filepath.FromSlash(p)))
 		if err != nil {

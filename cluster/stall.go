@@ -147,12 +147,12 @@ func (n *Node) watchStalls() {
 		}
 		if err := n.stalls.err(); err != nil {
 			began = time.Duration(n.stalls.since.Load())
-			n.log.Error("the node takes no part in the cluster until its disk goes on", "err", err, "led", n.leading.Load())
+			n.log.Error("the node takes no part in the cluster until its disk responds again", "err", err, "led", n.leading.Load())
 			if n.suspendTransport != nil {
 				n.suspendTransport(true)
 			}
 		} else {
-			n.log.Warn("the disk goes on", "hung", (n.cfg.Monotonic() - began).Round(time.Millisecond))
+			n.log.Warn("the disk responds again", "hung", (n.cfg.Monotonic() - began).Round(time.Millisecond))
 			if n.suspendTransport != nil {
 				n.suspendTransport(false)
 			}

@@ -224,7 +224,7 @@ func (r *LogReport) verifySegment(f File, info *types.SegmentInfo, tail bool) (e
 			return len(scan.offsets), fmt.Errorf("entry %d: %w", index, err)
 		}
 		if entry.Index != index {
-			return len(scan.offsets), fmt.Errorf("entry %d is at the place of %d", entry.Index, index)
+			return len(scan.offsets), fmt.Errorf("found entry %d where entry %d was expected", entry.Index, index)
 		}
 		if r.First == 0 {
 			r.First = index

@@ -125,7 +125,7 @@ func (a Access) apart(id auth.Identity, k storage.RoomKey) *problem.Problem {
 		if blocked, err := a.Rooms.Blocked(k.NS, p[0], p[1]); err != nil {
 			return refusal(err)
 		} else if blocked {
-			return problem.New(problem.Forbidden, "Nothing reaches the other side of this room.")
+			return problem.New(problem.Forbidden, "You cannot send to the other user of this room.")
 		}
 	}
 	return nil

@@ -94,7 +94,7 @@ func (r *Publishing) Decide(p *Publish) (Action, *problem.Problem) {
 		return Action{}, bad
 	}
 	if t.Namespace != p.From.Namespace {
-		return Action{}, problem.New(problem.Forbidden, "You are in namespace %s and write only there.", p.From.Namespace)
+		return Action{}, problem.New(problem.Forbidden, "You are in namespace %s and may write only there.", p.From.Namespace)
 	}
 	if t.Kind == topic.RPC {
 		return Action{Call: &Call{Method: t.Method, Payload: p.Payload}}, nil
@@ -111,7 +111,7 @@ func (r *Publishing) Decide(p *Publish) (Action, *problem.Problem) {
 			return Action{}, problem.New(problem.GuestReadOnly, "")
 		}
 		if t.User == p.From.User {
-			return Action{}, problem.New(problem.BadPayload, "A direct room has two users; this is your own name.")
+			return Action{}, problem.New(problem.BadPayload, "You cannot send a direct message to yourself.")
 		}
 		k.Room = topic.DirectRoom(p.From.User, t.User)
 		return r.send(p, k, t.Type)
@@ -175,7 +175,7 @@ func (r *Publishing) live(p *Publish, k storage.RoomKey, t topic.Publish) (Actio
 		return Action{}, bad
 	}
 	if t.User != p.From.User {
-		return Action{}, problem.New(problem.Forbidden, "A live value ends in its writer's name; yours is %s.", p.From.User)
+		return Action{}, problem.New(problem.Forbidden, "The topic of a live value must end with the sender's name; yours is %s.", p.From.User)
 	}
 	if len(p.Payload) > MaxLive {
 		return Action{}, problem.New(problem.TooLarge, "A live value has at most %d bytes, this one has %d.", MaxLive, len(p.Payload))

@@ -378,7 +378,7 @@ func withAdvice(err error) error {
 	if !errors.Is(err, ErrDamaged) && !errors.Is(err, ErrEntry) && !pebble.IsCorruptionError(err) {
 		return err
 	}
-	return fmt.Errorf("%w: `madang verify` tells more; wipe the data and let the node join anew, or restore a backup", err)
+	return fmt.Errorf("%w: run `madang verify` for details; wipe the data and let the node join again, or restore a backup", err)
 }
 
 // Clock sets the function that returns the current log time in ms. The store calls f from any goroutine, without

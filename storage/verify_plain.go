@@ -82,7 +82,7 @@ func (c *verifier) mustCount(prefix []byte, want uint64) error {
 		return true, nil
 	})
 	if err == nil && n != want {
-		err = fmt.Errorf("%w: %d records under %q are counted and %d are there", ErrEntry, want, prefix, n)
+		err = fmt.Errorf("%w: %d records under %q are counted, but %d are stored", ErrEntry, want, prefix, n)
 	}
 	return err
 }

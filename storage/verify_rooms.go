@@ -45,13 +45,13 @@ func (c *verifier) settings(k, b []byte) error {
 		return err
 	}
 	if set != st.States || tombs != st.Tombs {
-		return fmt.Errorf("%w: %d and %d state keys are counted and %d and %d are there", ErrEntry, st.States, st.Tombs, set, tombs)
+		return fmt.Errorf("%w: %d and %d state keys are counted, but %d and %d are stored", ErrEntry, st.States, st.Tombs, set, tombs)
 	}
 	if restricted != st.Restricted {
-		return fmt.Errorf("%w: %d restricted users are counted and %d are there", ErrEntry, st.Restricted, restricted)
+		return fmt.Errorf("%w: %d restricted users are counted, but %d are stored", ErrEntry, st.Restricted, restricted)
 	}
 	if members != st.Members {
-		return fmt.Errorf("%w: %d members are counted and %d are there", ErrEntry, st.Members, members)
+		return fmt.Errorf("%w: %d members are counted, but %d are stored", ErrEntry, st.Members, members)
 	}
 	return nil
 }
@@ -184,11 +184,11 @@ func (c *verifier) fold(k, b []byte) error {
 	}
 	for _, r := range f.Reactions {
 		if counts[r.Emoji] != r.N {
-			return fmt.Errorf("%w: %d reactions %q are counted and %d are there", ErrEntry, r.N, r.Emoji, counts[r.Emoji])
+			return fmt.Errorf("%w: %d reactions %q are counted, but %d are stored", ErrEntry, r.N, r.Emoji, counts[r.Emoji])
 		}
 	}
 	if len(counts) != len(f.Reactions) {
-		return fmt.Errorf("%w: %d different reactions are counted and %d are there", ErrEntry, len(f.Reactions), len(counts))
+		return fmt.Errorf("%w: %d different reactions are counted, but %d are stored", ErrEntry, len(f.Reactions), len(counts))
 	}
 	return c.mustExist(entryKey(room, seq))
 }

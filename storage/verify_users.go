@@ -22,7 +22,7 @@ func (c *verifier) user(k, b []byte) error {
 	id := UserKey{NS: n[0], User: n[1]}
 	switch {
 	case rec.Deleted != "" && rec.Created != 0, rec.Deleted == "" && rec.Page != nil:
-		return fmt.Errorf("%w: deleted and there", ErrEntry)
+		return fmt.Errorf("%w: the deletion state of the user is inconsistent", ErrEntry)
 	case rec.Page != nil:
 		return c.mustExist(deletingKey(id))
 	case rec.Created == 0:
@@ -65,9 +65,9 @@ func (c *verifier) userIndex(k, b []byte) error {
 	case err != nil:
 		return err
 	case n[0] == "" && rec.Page == nil:
-		return fmt.Errorf("%w: that deletion is done", ErrEntry)
+		return fmt.Errorf("%w: a finished deletion is listed as pending", ErrEntry)
 	case n[0] != "" && (rec.Created == 0 || n[1] != rec.Fold && n[1] != foldID(id.User)):
-		return fmt.Errorf("%w: the user is not found by that", ErrEntry)
+		return fmt.Errorf("%w: the name index does not match the user", ErrEntry)
 	}
 	return nil
 }
@@ -96,7 +96,7 @@ func (c *verifier) pair(k, b []byte) error {
 	}
 	first, second, ok := directPair(n[1])
 	if !ok || p == (blockPair{}) {
-		return fmt.Errorf("%w: blocks of no pair", ErrEntry)
+		return fmt.Errorf("%w: a block record is empty or does not name two users", ErrEntry)
 	}
 	if c.m.Outbox > c.m.FollowedUp {
 		return nil // the lists are complete only after all FollowUps
@@ -130,7 +130,7 @@ func (c *verifier) userSummary(k, b []byte) error {
 		return err
 	}
 	if is.Contacts != p.Contacts || is.Asked != p.Asked || is.Blocks != p.Blocks {
-		return fmt.Errorf("%w: %d contacts, %d requests and %d blocks are counted and %d, %d and %d are there",
+		return fmt.Errorf("%w: %d contacts, %d requests and %d blocks are counted, but %d, %d and %d are stored",
 			ErrEntry, p.Contacts, p.Asked, p.Blocks, is.Contacts, is.Asked, is.Blocks)
 	}
 	return nil
@@ -167,7 +167,7 @@ func (c *verifier) counts(k, b []byte) error {
 		return err
 	}
 	if sessions != n.Sessions {
-		return fmt.Errorf("%w: %d sessions are counted and %d are there", ErrEntry, n.Sessions, sessions)
+		return fmt.Errorf("%w: %d sessions are counted, but %d are stored", ErrEntry, n.Sessions, sessions)
 	}
 	return nil
 }

@@ -141,7 +141,7 @@ func (p *Pool) openBatches() {
 	}
 	for _, w := range p.workers {
 		if err := w.openBatch(); err != nil {
-			p.log.Info("each send is a system call of its own", "why", err)
+			p.log.Info("io_uring is not used; each send takes one system call", "why", err)
 			for _, w := range p.workers {
 				w.closeBatch()
 			}

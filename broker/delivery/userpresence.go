@@ -126,7 +126,7 @@ func (w *worker) sendContacts(c *Subscriber, perhaps ...string) {
 	w.p.read(func() {
 		known, err := w.p.cfg.Calls.Knows(c.Session.NS, c.Session.User)
 		if err != nil {
-			w.p.log.Error("read whom a user knows", "user", c.Session.User, "err", err)
+			w.p.log.Error("read a user's contacts for presence", "user", c.Session.User, "err", err)
 		}
 		w.post(func() {
 			if c.detached || !c.followed.contacts {
@@ -250,7 +250,7 @@ func (p *Pool) SendUserPresence(news []presence.UserNews) {
 	for i, n := range news {
 		known, err := p.cfg.Calls.Knows(n.NS, n.User.User)
 		if err != nil {
-			p.log.Error("read whom a user knows", "user", n.User.User, "err", err)
+			p.log.Error("read a user's contacts for presence", "user", n.User.User, "err", err)
 		}
 		changes[i] = userChange{n.User, n.Devices, p.userPayload(n.User, n.Devices, n.Active), n.Renamed, known}
 	}

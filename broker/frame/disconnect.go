@@ -43,7 +43,7 @@ func Why(reason byte) string {
 	case ReasonTakenOver:
 		return "another connection of this user has the same client id; give each device and each browser tab its own (sessionStorage)"
 	case ReasonKeepAlive:
-		return "nothing came for one and a half times the keep alive"
+		return "no packet arrived for one and a half times the keep alive"
 	case ReasonNotAuthorized:
 		return "the login is no longer valid; log in again"
 	case ReasonTokenExpired:

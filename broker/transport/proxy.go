@@ -46,8 +46,8 @@ func readProxyHeader(r io.Reader) (addr netip.AddrPort, ok bool, err error) {
 		have += n
 		if k := min(have, len(proxySignature)); !bytes.Equal(head[:k], proxySignature[:k]) {
 			if !bytes.HasPrefix(head, proxyV1[:min(have, len(proxyV1))]) {
-				return netip.AddrPort{}, false, fmt.Errorf("%w: the connection starts without one; "+
-					"switch it on in the proxy or proxy_protocol off here", ErrProxyHeader)
+				return netip.AddrPort{}, false, fmt.Errorf("%w: the connection starts without a header; "+
+					"enable the PROXY protocol in the proxy, or set proxy_protocol to false for this listener", ErrProxyHeader)
 			}
 		}
 		if err != nil && have < len(head) {
@@ -63,7 +63,7 @@ func readProxyHeader(r io.Reader) (addr netip.AddrPort, ok bool, err error) {
 	}
 	length := int(binary.BigEndian.Uint16(head[14:]))
 	if length > maxProxyBody {
-		return netip.AddrPort{}, false, fmt.Errorf("%w: %d bytes, at most %d are taken", ErrProxyHeader, length, maxProxyBody)
+		return netip.AddrPort{}, false, fmt.Errorf("%w: it has %d bytes; the limit is %d", ErrProxyHeader, length, maxProxyBody)
 	}
 	all := append(head, make([]byte, length)...)
 	if _, err := io.ReadFull(r, all[proxyFixed:]); err != nil {
@@ -76,7 +76,7 @@ func readProxyHeader(r io.Reader) (addr netip.AddrPort, ok bool, err error) {
 func readProxyText(r io.Reader, line []byte) (addr netip.AddrPort, ok bool, err error) {
 	for line[len(line)-1] != '\n' {
 		if len(line) == maxProxyText {
-			return netip.AddrPort{}, false, fmt.Errorf("%w: version 1 has at most %d bytes", ErrProxyHeader, maxProxyText)
+			return netip.AddrPort{}, false, fmt.Errorf("%w: a version 1 header must have at most %d bytes", ErrProxyHeader, maxProxyText)
 		}
 		line = append(line, 0)
 		if _, err := io.ReadFull(r, line[len(line)-1:]); err != nil {
@@ -95,22 +95,22 @@ func parseProxyText(line string) (addr netip.AddrPort, ok bool, err error) {
 		return netip.AddrPort{}, false, nil
 	}
 	if !whole || len(parts) != 6 || parts[1] != "TCP4" && parts[1] != "TCP6" {
-		return netip.AddrPort{}, false, fmt.Errorf("%w: %q is not version 1", ErrProxyHeader, line)
+		return netip.AddrPort{}, false, fmt.Errorf("%w: %q is not a valid version 1 header", ErrProxyHeader, line)
 	}
 	ip, err := netip.ParseAddr(parts[2])
 	if err != nil || ip.Zone() != "" || ip.Is4() != (parts[1] == "TCP4") {
-		return netip.AddrPort{}, false, fmt.Errorf("%w: %q is no address of %s", ErrProxyHeader, parts[2], parts[1])
+		return netip.AddrPort{}, false, fmt.Errorf("%w: %q is not a %s address", ErrProxyHeader, parts[2], parts[1])
 	}
 	port, err := strconv.ParseUint(parts[4], 10, 16)
 	if err != nil {
-		return netip.AddrPort{}, false, fmt.Errorf("%w: %q is no port", ErrProxyHeader, parts[4])
+		return netip.AddrPort{}, false, fmt.Errorf("%w: %q is not a port", ErrProxyHeader, parts[4])
 	}
 	return netip.AddrPortFrom(ip.Unmap(), uint16(port)), true, nil
 }
 
 func shortHeader(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return fmt.Errorf("%w: it ends too early", ErrProxyHeader)
+		return fmt.Errorf("%w: it is truncated", ErrProxyHeader)
 	}
 	return fmt.Errorf("read PROXY header: %w", err)
 }
@@ -121,15 +121,15 @@ func parseProxyHeader(b []byte) (addr netip.AddrPort, ok bool, err error) {
 		return netip.AddrPort{}, false, fmt.Errorf("%w: %s", ErrProxyHeader, fmt.Sprintf(format, args...))
 	}
 	if v := b[12] >> 4; v != 2 {
-		return bad("version %d", v)
+		return bad("unsupported version %d", v)
 	}
 	command, family, protocol := b[12]&0x0f, b[13]>>4, b[13]&0x0f
 	if command > 1 {
-		return bad("command %d", command)
+		return bad("unknown command %d", command)
 	}
 	size := [...]int{0, 12, 36, 216}
 	if int(family) >= len(size) || protocol > 2 {
-		return bad("address family %d, protocol %d", family, protocol)
+		return bad("unknown address family %d or protocol %d", family, protocol)
 	}
 	if command == 0 { // LOCAL: the rest must be ignored
 		return netip.AddrPort{}, false, nil
@@ -145,7 +145,7 @@ func parseProxyHeader(b []byte) (addr netip.AddrPort, ok bool, err error) {
 		return netip.AddrPort{}, false, nil
 	}
 	if protocol == 2 {
-		return bad("datagrams on a stream listener")
+		return bad("it describes a datagram connection; only streams are supported")
 	}
 	if family == 1 {
 		ip := netip.AddrFrom4([4]byte(body[:4]))
@@ -159,15 +159,15 @@ func parseProxyHeader(b []byte) (addr netip.AddrPort, ok bool, err error) {
 func checkTLVs(b []byte, at int) error {
 	for rest := b[at:]; len(rest) > 0; {
 		if len(rest) < 3 {
-			return fmt.Errorf("%w: extension ends too early", ErrProxyHeader)
+			return fmt.Errorf("%w: an extension is truncated", ErrProxyHeader)
 		}
 		kind, length := rest[0], int(binary.BigEndian.Uint16(rest[1:]))
 		if len(rest) < 3+length {
-			return fmt.Errorf("%w: extension %#x ends too early", ErrProxyHeader, kind)
+			return fmt.Errorf("%w: extension %#x is truncated", ErrProxyHeader, kind)
 		}
 		if value := rest[3 : 3+length]; kind == tlvCRC32C {
 			if length != 4 {
-				return fmt.Errorf("%w: checksum of %d bytes", ErrProxyHeader, length)
+				return fmt.Errorf("%w: the checksum must have 4 bytes, not %d", ErrProxyHeader, length)
 			}
 			want := binary.BigEndian.Uint32(value)
 			clear(value) // the checksum is computed with zeros in its own field

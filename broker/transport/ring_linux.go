@@ -90,7 +90,7 @@ func newRing(size int) (*ring, error) {
 	r := &ring{fd: int(fd), op: ringOpSend}
 	if need := uint32(ringSingleMapping | ringSkipsSuccess); p.features&need != need {
 		_ = unix.Close(r.fd)
-		return nil, errors.New("io_uring of a Linux before 5.17")
+		return nil, errors.New("io_uring needs Linux 5.17 or later")
 	}
 	if err := r.mapAll(&p); err != nil {
 		_ = r.close()
@@ -165,7 +165,7 @@ func (r *ring) probe() error {
 		return os.NewSyscallError("socketpair", err)
 	}
 	defer func() { _, _ = unix.Close(pair[0]), unix.Close(pair[1]) }()
-	err = errors.New("io_uring did nothing")
+	err = errors.New("io_uring made no progress")
 	r.add(uintptr(pair[0]), probeByte, 0)
 	if _, errno := r.submit(func(_ uint64, n int, errno syscall.Errno) {
 		if err = nil; n != 1 {

@@ -195,7 +195,7 @@ func (h *WebSocketHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			h.cfg.Refusals.Add(limit.ConnectQueue)
 			w.Header().Set("Retry-After", strconv.FormatInt(int64((wait+time.Second-1)/time.Second), 10))
 			w.Header().Set("Connection", "close")
-			h.cfg.Refuse(w, http.StatusServiceUnavailable, fmt.Sprintf("too many connect at once, try again later (%v)", limit.ConnectQueue))
+			h.cfg.Refuse(w, http.StatusServiceUnavailable, fmt.Sprintf("too many clients are connecting, try again later (%v)", limit.ConnectQueue))
 			return
 		}
 	}

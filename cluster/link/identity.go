@@ -157,7 +157,7 @@ func FromFiles(id, certFile, keyFile, caFile string) (*Identity, error) {
 
 // errNoCertificate occurs on the client side only, when the server is not a node. The server side requires a
 // certificate.
-var errNoCertificate = errors.New("no certificate was shown")
+var errNoCertificate = errors.New("the peer presented no certificate")
 
 // judge verifies a certificate against the cluster's authority.
 func (i *Identity) judge(leaf *x509.Certificate, between []*x509.Certificate) error {
@@ -177,7 +177,7 @@ func (i *Identity) explain(err error) error {
 	var unknown x509.UnknownAuthorityError
 	var remote *net.OpError
 	if errors.As(err, &unknown) || errors.As(err, &remote) && remote.Op == "remote error" {
-		return fmt.Errorf("%s must be the same on both nodes, or this is no node of the cluster: %w", i.key, err)
+		return fmt.Errorf("%s must be the same on both nodes, or the peer is not a node of this cluster: %w", i.key, err)
 	}
 	return err
 }

@@ -114,7 +114,7 @@ func (p *Port) serve(c net.Conn, config *tls.Config) {
 	f := p.handlers[protocol]
 	p.mu.Unlock()
 	if f == nil {
-		p.log.Warn("a node spoke none of the protocols of this port", "node", conn.Peer, "protocol", protocol)
+		p.log.Warn("a node offered no protocol that the cluster port supports", "node", conn.Peer, "protocol", protocol)
 		return
 	}
 	f(conn)
@@ -146,7 +146,7 @@ func (p *Port) Dial(ctx context.Context, address, protocol, want string) (*Conn,
 	t := tls.Client(c, p.id.config(protocol))
 	if err := t.HandshakeContext(ctx); err != nil {
 		_ = c.Close()
-		return nil, fmt.Errorf("greet the node at %s: %w", address, p.id.explain(err))
+		return nil, fmt.Errorf("handshake with the node at %s: %w", address, p.id.explain(err))
 	}
 	s := t.ConnectionState()
 	peer, err := p.id.peer(&s)

@@ -57,7 +57,7 @@ func (c *apiClient) login(ctx context.Context, cmd *cobra.Command) (string, erro
 	}
 	if c.user == "" {
 		if c.passwordStdin {
-			return "", usagef("--password-stdin goes with --user")
+			return "", usagef("--password-stdin needs --user")
 		}
 		token := cmp.Or(c.token, os.Getenv("MADANG_TOKEN"))
 		if token == "" {
@@ -66,7 +66,7 @@ func (c *apiClient) login(ctx context.Context, cmd *cobra.Command) (string, erro
 		return token, nil
 	}
 	if c.token != "" || !c.passwordStdin {
-		return "", usagef("--user goes with --password-stdin, and without --token")
+		return "", usagef("--user needs --password-stdin and cannot be combined with --token")
 	}
 	password, err := readPassword(ctx, cmd.InOrStdin(), cmd.ErrOrStderr())
 	if err != nil {

@@ -97,7 +97,7 @@ func newRestoreCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			_, err = fmt.Fprintf(cmd.OutOrStdout(), "restored what node %s had on %s, up to entry %d; start the node, then the others with empty disks\n",
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), "restored the backup of node %s from %s, up to entry %d; start the node, then the others with empty disks\n",
 				info.Node, time.UnixMilli(info.Made).UTC().Format(time.RFC3339), info.Applied)
 			return err
 		},

@@ -198,7 +198,7 @@ func TestCrashQuorumLost(t *testing.T) {
 		t.Errorf("without --yes: %s", why)
 	}
 	said, _ := command(t, "", exitOK, append(again, "--yes")...)
-	if _, why := command(t, "", exitFailure, append(again, "--yes")...); !strings.Contains(why, "has been done") {
+	if _, why := command(t, "", exitFailure, append(again, "--yes")...); !strings.Contains(why, "already complete") {
 		t.Errorf("a second time: %s", why)
 	}
 	began := time.Now()

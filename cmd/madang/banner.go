@@ -37,7 +37,7 @@ func banner(w io.Writer, c *config.Config, a *app.App) {
 		fmt.Fprintf(&b, "  %-20s %s\n", "for other nodes", addr)
 	}
 	if c.Auth.TrustNetwork {
-		b.WriteString("\n\x1b[31m  auth.trust_network is on: whoever reaches these ports is trusted\x1b[0m\n")
+		b.WriteString("\n\x1b[31m  auth.trust_network is on: every client that reaches these ports is trusted\x1b[0m\n")
 	}
 	if addr := a.Addr("mqtt"); c.Dev && addr != "" {
 		host, port, err := net.SplitHostPort(addr)

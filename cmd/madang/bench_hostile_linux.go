@@ -19,12 +19,12 @@ func newBenchStormCommand() *cobra.Command {
 	var f hostileFlags
 	o := bench.Hostile{}
 	cmd := &cobra.Command{
-		Use: "storm", Short: "Sessions that all come back at one moment, beside readers", Args: exactly(0),
-		Long: "Stored sessions lose their connections at one moment and come back at once and without back-off, while others read.",
+		Use: "storm", Short: "Measure how a reconnect storm affects readers", Args: exactly(0),
+		Long: "Stored sessions lose their connections together and reconnect without back-off, while other clients read.",
 		RunE: func(cmd *cobra.Command, _ []string) error { return f.hostile(cmd, &o) },
 	}
 	registerHostile(cmd, &f, &o)
-	cmd.Flags().IntVar(&o.Sessions, "sessions", 10000, "`sessions` that come back")
+	cmd.Flags().IntVar(&o.Sessions, "sessions", 10000, "`sessions` that reconnect")
 	cmd.Flags().IntVar(&o.Turns, "turns", 1, "how `often`")
 	return cmd
 }
@@ -33,14 +33,14 @@ func newBenchFloodCommand() *cobra.Command {
 	var f hostileFlags
 	o := bench.Hostile{}
 	cmd := &cobra.Command{
-		Use: "flood", Short: "Clients that send the same message for ever, beside readers", Args: exactly(0),
-		Long: "Clients send one message over and over as fast as their sockets take it, and come back at once, while others read.",
+		Use: "flood", Short: "Measure how flooding clients affect readers", Args: exactly(0),
+		Long: "Clients repeat one message at full speed and reconnect without back-off, while other clients read.",
 		RunE: func(cmd *cobra.Command, _ []string) error { return f.hostile(cmd, &o) },
 	}
 	registerHostile(cmd, &f, &o)
 	cmd.Flags().IntVar(&o.Floods, "floods", 1, "`clients` that flood")
-	cmd.Flags().IntVar(&o.Turns, "turns", 5, "how `often`, alone and beside the flood in turn")
-	cmd.Flags().StringVarP(&o.FloodTopic, "topic", "t", "", "`topic` of the flood (default of room bench-1)")
+	cmd.Flags().IntVar(&o.Turns, "turns", 5, "how `often` to measure, each time without and with the flood")
+	cmd.Flags().StringVarP(&o.FloodTopic, "topic", "t", "", "`topic` of the flood (default: that of room bench-1)")
 	cmd.Flags().StringVarP(&o.FloodMessage, "message", "m", `{"cid":"again","data":{"text":"again"}}`, "`message` of the flood")
 	return cmd
 }
@@ -52,8 +52,8 @@ func registerHostile(cmd *cobra.Command, f *hostileFlags, o *bench.Hostile) {
 	fl.IntVar(&o.Publishers, "publishers", 10, "`publishers`")
 	fl.Float64Var(&o.Rate, "rate", 200, "`messages` a second over all publishers")
 	fl.IntVarP(&o.Size, "size", "s", 128, "`bytes` of a message")
-	fl.DurationVarP(&o.Each, "duration", "d", 2*time.Second, "how `long` each time")
-	fl.StringVar(&f.at, "at", "", "`host:port` of another broker, for the hostile clients: what others have then is the machine's doing")
+	fl.DurationVarP(&o.Each, "duration", "d", 2*time.Second, "how `long` each measurement lasts")
+	fl.StringVar(&f.at, "at", "", "`host:port` of another broker for the hostile clients, to measure only their load on the machine")
 }
 
 func (f *hostileFlags) hostile(cmd *cobra.Command, o *bench.Hostile) (err error) {
@@ -61,7 +61,7 @@ func (f *hostileFlags) hostile(cmd *cobra.Command, o *bench.Hostile) (err error)
 		f.user, f.password = "bench-%i", "bench" // one user per client, since limits apply per user
 	}
 	if f.url != "" || f.tls || f.ws {
-		return usagef("%s measures over plain TCP: -h and -p say where", cmd.Name())
+		return usagef("%s measures over plain TCP: give the address with -h and -p", cmd.Name())
 	}
 	if flag := f.tlsFlag(); flag != "" {
 		return usagef("%s asks for TLS, but %s measures over plain TCP", flag, cmd.Name())

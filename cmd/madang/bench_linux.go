@@ -20,7 +20,7 @@ import (
 
 const benchHelp = `Load a broker and measure it: Madang, or with --plain any other MQTT broker.
 
-Short flags are those of emqtt_bench. Only measure what is yours, with --pid on the machine of the broker. An interrupt
+Short flags are those of emqtt_bench. Measure only your own brokers. --pid works on the broker's machine. An interrupt
 ends a run; conn and sub report what was measured by then.`
 
 func newBenchCommand() *cobra.Command {
@@ -61,9 +61,9 @@ func (f *benchFlags) register(cmd *cobra.Command) {
 	fl.StringVarP(&f.user, "username", "u", "", "user `name`; %i is the number of the client (default "+f.defaultUser()+", with --plain none)")
 	fl.StringVarP(&f.password, "password", "P", "", "`password`; %i as above")
 	fl.Uint16VarP(&f.keepAlive, "keepalive", "k", 300, "keep alive in `seconds`")
-	fl.StringVar(&f.prefix, "prefix", "bench-", "what client `id`s begin with; their number follows")
+	fl.StringVar(&f.prefix, "prefix", "bench-", "prefix of the client `id`s; the number of the client follows")
 	fl.IntVarP(&f.first, "startnumber", "n", 0, "`number` of the first client")
-	fl.StringSliceVar(&f.from, "ifaddr", nil, "local `address`es to connect from, in turn; one has some 28,000 ports")
+	fl.StringSliceVar(&f.from, "ifaddr", nil, "local `address`es to connect from, in turn; each has about 28,000 ports")
 	fl.Float64VarP(&f.connRate, "connrate", "R", 0, "connections a `second`; 0 = as fast as they are answered")
 	fl.IntVarP(&f.interval, "interval", "i", 0, "`ms` between connections, instead of -R")
 	fl.IntSliceVar(&f.pids, "pid", nil, "process `id`s of the broker, for its CPU time and memory")
@@ -83,7 +83,7 @@ func (f *benchFlags) defaultUser() string {
 func (f *benchFlags) broker() (t bench.Target, err error) {
 	if f.tls || f.ws {
 		if f.url != "" {
-			return t, usagef("--url says how to connect: leave -S and --ws out")
+			return t, usagef("--url cannot be combined with -S or --ws")
 		}
 		secure := f.tls || f.tlsFlag() != ""
 		scheme := map[[2]bool]string{{true, false}: "mqtts", {false, true}: "ws", {true, true}: "wss"}[[2]bool{secure, f.ws}]
@@ -193,7 +193,7 @@ func (f *benchFlags) run(cmd *cobra.Command, progress *func(string), s scenario)
 type topicFlags struct{ send, read string }
 
 func (t *topicFlags) register(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&t.send, "send-topic", "", "`topic` to publish to, %r is the number of the room (default as --plain says)")
+	cmd.Flags().StringVar(&t.send, "send-topic", "", "`topic` to publish to, %r is the number of the room (the default depends on --plain)")
 	cmd.Flags().StringVar(&t.read, "read-topic", "", "`filter` to subscribe to")
 }
 
@@ -213,7 +213,7 @@ func newBenchConnCommand() *cobra.Command {
 	var f benchFlags
 	o := bench.Idle{}
 	cmd := &cobra.Command{
-		Use: "conn", Short: "Connections that do nothing: how fast, and what one costs", Args: exactly(0),
+		Use: "conn", Short: "Measure the connect rate and memory of idle connections", Args: exactly(0),
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			if o.Target, err = f.broker(); err != nil {
 				return err
@@ -225,9 +225,9 @@ func newBenchConnCommand() *cobra.Command {
 	f.register(cmd)
 	fl := cmd.Flags()
 	fl.IntVarP(&o.Connections, "count", "c", 200, "`connections`")
-	fl.StringVarP(&o.Filter, "topic", "t", "", "`filter` each subscribes to; %i is the number of the client (default none)")
+	fl.StringVarP(&o.Filter, "topic", "t", "", "`filter` that each client subscribes to; %i is the number of the client (default none)")
 	fl.Uint8VarP(&f.qos, "qos", "q", 0, "`QoS` of the subscription")
-	fl.BoolVarP(&o.Clean, "clean", "C", true, "without a session; one stays on the broker, with -V 5 for an hour")
+	fl.BoolVarP(&o.Clean, "clean", "C", true, "use clean sessions; if false, the broker keeps them (with -V 5 for an hour)")
 	fl.DurationVar(&o.Hold, "hold", 2*time.Second, "`time` before the memory is measured")
 	return cmd
 }
@@ -237,7 +237,7 @@ func newBenchPubCommand() *cobra.Command {
 	o := bench.Publish{}
 	var interval int
 	cmd := &cobra.Command{
-		Use: "pub", Short: "Publishers: how many acknowledgements, and how late", Args: exactly(0),
+		Use: "pub", Short: "Measure the rate and latency of acknowledgements", Args: exactly(0),
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			if o.Target, err = f.broker(); err != nil {
 				return err
@@ -251,7 +251,7 @@ func newBenchPubCommand() *cobra.Command {
 	f.register(cmd)
 	fl := cmd.Flags()
 	fl.IntVarP(&o.Publishers, "count", "c", 1, "`publishers`")
-	fl.StringVarP(&o.Topic, "topic", "t", "", "`topic`; %i is the number of the client, %c its id (default of room bench-0)")
+	fl.StringVarP(&o.Topic, "topic", "t", "", "`topic`; %i is the number of the client, %c its id (default: that of room bench-0)")
 	fl.Uint8VarP(&f.qos, "qos", "q", 1, "`QoS` 0, 1 or 2")
 	fl.IntVarP(&o.InFlight, "inflight", "F", 32, "`messages` in flight of each publisher")
 	fl.IntVarP(&interval, "interval_of_msg", "I", 0, "`ms` between the messages of a publisher; 0 = as fast as they are acknowledged")
@@ -266,7 +266,7 @@ func newBenchSubCommand() *cobra.Command {
 	var f benchFlags
 	o := bench.Listen{}
 	cmd := &cobra.Command{
-		Use: "sub", Short: "Subscribers: what comes to them from others", Args: exactly(0),
+		Use: "sub", Short: "Count the messages that subscribers receive", Args: exactly(0),
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			if o.Target, err = f.broker(); err != nil {
 				return err
@@ -280,27 +280,27 @@ func newBenchSubCommand() *cobra.Command {
 	f.register(cmd)
 	fl := cmd.Flags()
 	fl.IntVarP(&o.Subscribers, "count", "c", 200, "`subscribers`")
-	fl.StringVarP(&o.Filter, "topic", "t", "", "`filter`; %i is the number of the client, %c its id (default of room bench-0)")
+	fl.StringVarP(&o.Filter, "topic", "t", "", "`filter`; %i is the number of the client, %c its id (default: that of room bench-0)")
 	fl.Uint8VarP(&f.qos, "qos", "q", 0, "`QoS` 0, 1 or 2")
-	fl.BoolVarP(&o.Clean, "clean", "C", true, "without a session; one stays on the broker, with -V 5 for an hour")
+	fl.BoolVarP(&o.Clean, "clean", "C", true, "use clean sessions; if false, the broker keeps them (with -V 5 for an hour)")
 	fl.DurationVarP(&o.Duration, "duration", "d", 10*time.Second, "how `long`")
-	fl.Uint64VarP(&o.Limit, "limit", "L", 0, "stop after so many `messages`; 0 = never")
+	fl.Uint64VarP(&o.Limit, "limit", "L", 0, "stop after this many `messages`; 0 = never")
 	return cmd
 }
 
 func registerTimes(cmd *cobra.Command, warmup, duration *time.Duration, limit *uint64) {
 	fl := cmd.Flags()
 	fl.DurationVarP(duration, "duration", "d", 10*time.Second, "how `long` to measure")
-	fl.DurationVar(warmup, "warmup", time.Second, "`time` before that")
-	fl.Uint64VarP(limit, "limit", "L", 0, "stop after so many `messages`; 0 = never")
+	fl.DurationVar(warmup, "warmup", time.Second, "warm-up `time` before the measurement")
+	fl.Uint64VarP(limit, "limit", "L", 0, "stop after this many `messages`; 0 = never")
 }
 
 // registerRooms adds the flags that room and rooms share.
 func registerRooms(cmd *cobra.Command, f *benchFlags, o *bench.Rooms, t *topicFlags) {
 	fl := cmd.Flags()
-	fl.IntVar(&o.Publishers, "publishers", 1, "`publishers`, who go round the rooms")
+	fl.IntVar(&o.Publishers, "publishers", 1, "`publishers`; each sends to all rooms in turn")
 	fl.Uint8VarP(&f.qos, "qos", "q", 0, "`QoS` of publishing and subscribing")
-	fl.IntVarP(&o.InFlight, "inflight", "F", 16, "`messages` in flight of each publisher: the next follows when one has come to all readers")
+	fl.IntVarP(&o.InFlight, "inflight", "F", 16, "`messages` in flight of each publisher: the next follows when one has reached all readers")
 	fl.Float64Var(&o.Rate, "rate", 0, "`messages` a second over all publishers, instead of -F")
 	fl.IntVarP(&o.Size, "size", "s", 128, "`bytes` of a message")
 	t.register(cmd)
@@ -321,13 +321,13 @@ func newBenchRoomCommand() *cobra.Command {
 	var t topicFlags
 	o := bench.Rooms{Rooms: 1}
 	cmd := &cobra.Command{
-		Use: "room", Short: "One room with many readers", Args: exactly(0),
+		Use: "room", Short: "Measure one room with many readers", Args: exactly(0),
 		RunE: func(cmd *cobra.Command, _ []string) error { return f.rooms(cmd, &o, &t) },
 	}
 	f.register(cmd)
 	cmd.Flags().IntVarP(&o.Readers, "count", "c", 500, "`readers`")
-	cmd.Flags().IntVar(&o.Stuck, "stuck", 0, "more `readers`, who never read")
-	cmd.Flags().IntVar(&o.Slow, "slow", 0, "more `readers`: of three one never reads, one reads a byte a second, one never acknowledges")
+	cmd.Flags().IntVar(&o.Stuck, "stuck", 0, "additional `readers` that never read")
+	cmd.Flags().IntVar(&o.Slow, "slow", 0, "additional `readers`: a third never read, a third read 1 byte/s, a third never acknowledge")
 	registerRooms(cmd, &f, &o, &t)
 	return cmd
 }
@@ -337,7 +337,7 @@ func newBenchRoomsCommand() *cobra.Command {
 	var t topicFlags
 	o := bench.Rooms{}
 	cmd := &cobra.Command{
-		Use: "rooms", Short: "Many rooms with a few readers each", Args: exactly(0),
+		Use: "rooms", Short: "Measure many rooms with a few readers each", Args: exactly(0),
 		RunE: func(cmd *cobra.Command, _ []string) error { return f.rooms(cmd, &o, &t) },
 	}
 	f.register(cmd)
@@ -352,8 +352,8 @@ func newBenchOfflineCommand() *cobra.Command {
 	var t topicFlags
 	o := bench.Offline{}
 	cmd := &cobra.Command{
-		Use: "offline", Short: "Sessions that miss messages and come back at once", Args: exactly(0),
-		Long: "Sessions subscribe with QoS 1 and go, messages are published meanwhile, all sessions come back at once.",
+		Use: "offline", Short: "Measure how fast offline sessions catch up", Args: exactly(0),
+		Long: "Sessions subscribe with QoS 1 and disconnect. Messages are published, then all sessions reconnect at once.",
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			if o.Target, err = f.broker(); err != nil {
 				return err
@@ -367,12 +367,12 @@ func newBenchOfflineCommand() *cobra.Command {
 	f.register(cmd)
 	fl := cmd.Flags()
 	fl.IntVarP(&o.Sessions, "count", "c", 100, "`sessions`")
-	fl.IntVarP(&o.Messages, "limit", "L", 1000, "`messages` they miss")
+	fl.IntVarP(&o.Messages, "limit", "L", 1000, "`messages` that the sessions miss")
 	fl.IntVarP(&o.InFlight, "inflight", "F", 32, "`messages` in flight of the publisher")
 	fl.IntVarP(&o.Size, "size", "s", 128, "`bytes` of a message")
-	fl.IntVar(&o.Live, "live", 0, "`readers` who stay, and get messages all the while")
-	fl.Float64Var(&o.LiveRate, "rate", 100, "`messages` a second for those")
-	fl.DurationVar(&o.LiveTime, "live-time", 3*time.Second, "`time` to look at them before the others come back")
+	fl.IntVar(&o.Live, "live", 0, "`readers` that stay connected and receive messages")
+	fl.Float64Var(&o.LiveRate, "rate", 100, "`messages` a second for the --live readers")
+	fl.DurationVar(&o.LiveTime, "live-time", 3*time.Second, "`time` to measure the --live readers before the sessions reconnect")
 	t.register(cmd)
 	return cmd
 }

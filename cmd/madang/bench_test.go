@@ -101,7 +101,7 @@ func TestBench(t *testing.T) {
 		},
 		{
 			args: "conn --url mqtt://" + other, code: exitFailure,
-			err: `madang: .*is it a port for MQTT, and for it without TLS or WebSocket\?\n`,
+			err: `madang: .*does this port serve MQTT without TLS or WebSocket\?\n`,
 		},
 		{args: "conn --url ws://" + at.Web + "/api", code: exitFailure, err: `madang: .*does not accept a WebSocket: it answers .*\n`},
 		{args: "conn --cafile /none --url wss://" + at.Web, code: exitFailure, err: `madang: --cafile: .*\n`},

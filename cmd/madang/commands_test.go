@@ -136,7 +136,7 @@ func TestCommands(t *testing.T) {
 		`{"entry":{"ts":1000,"from":{"user":"alice"},"data":{"text":"old"}}}` + "\n" + `{"end":{}}` + "\n"
 	old := filepath.Join(dir, "old")
 	rewrite(t, old, lines)
-	for _, want := range []string{"copy: 3 lines are in, 0 of them were before\n", "copy: 3 lines are in, 3 of them were before\n"} {
+	for _, want := range []string{"copy: 3 lines imported, 0 of them by an earlier attempt\n", "copy: 3 lines imported, 3 of them by an earlier attempt\n"} {
 		if out, _ := command(t, "a\n", exitOK, join("room import copy --file "+old, admin)...); out != want {
 			t.Errorf("import: %q, want %q", out, want)
 		}

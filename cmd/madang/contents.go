@@ -72,7 +72,7 @@ func warnCertificates(w io.Writer, c *config.Config) error {
 func checkCertificate(cert, key string) error {
 	if _, err := textfile.KeyPair(cert, key); err != nil {
 		return fmt.Errorf("%s with the key %s cannot be used: %s; "+
-			"both must be in PEM form, and the key the certificate's own", cert, key, strings.TrimPrefix(err.Error(), "tls: "))
+			"both must be in PEM form, and the key must match the certificate", cert, key, strings.TrimPrefix(err.Error(), "tls: "))
 	}
 	return nil
 }

@@ -185,7 +185,7 @@ func (f *clientFlags) connect(ctx context.Context, keep uint32, received func(*p
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
-	return nil, fmt.Errorf("connect to %s: %w; is it a port for MQTT over what the URL says?", u.Host, err)
+	return nil, fmt.Errorf("connect to %s: %w; does this port serve MQTT with the scheme of the URL?", u.Host, err)
 }
 
 // newPinger returns a pinger that sends its first PINGREQ after one keep-alive interval instead of at once. A PINGRESP

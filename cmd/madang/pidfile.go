@@ -24,7 +24,7 @@ func writePidFile(path string) (*pidFile, error) {
 	before, _ := os.ReadFile(path)                                   // usually there is no such file
 	err := os.WriteFile(path, fmt.Appendln(nil, os.Getpid()), 0o644) //nolint:gosec // scripts of other users read it
 	if err != nil {
-		return nil, fmt.Errorf("write the pid file: %w; choose another place with --pid-file", err)
+		return nil, fmt.Errorf("write the pid file: %w; choose another path with --pid-file", err)
 	}
 	return &pidFile{path, before}, nil
 }

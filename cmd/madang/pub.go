@@ -26,7 +26,7 @@ func newPubCommand() *cobra.Command {
 			case source.count(cmd) != 1:
 				return usagef("give either -m or -l, or one of -f, -s and -n")
 			case source.lines && cid != "":
-				return usagef("--cid names one message; it does not go with -l")
+				return usagef("--cid names one message; it cannot be combined with -l")
 			case cid != "" && f.version != mqtt5:
 				return usagef("--cid needs MQTT 5; use -V 5")
 			}

@@ -32,8 +32,8 @@ func rewrite(t testing.TB, path, text string) {
 
 // Results of a reload in the log.
 const (
-	taken    = "configuration taken over"
-	notTaken = "the configuration is not taken over; the old one stays"
+	taken    = "configuration reloaded"
+	notTaken = "cannot reload the configuration; the old one stays in use"
 )
 
 // reload sends SIGHUP, waits until the log has the expected result, and returns the new lines.

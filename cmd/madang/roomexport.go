@@ -30,10 +30,10 @@ func newRoomExport(c *apiClient) *cobra.Command {
 			defer resp.Body.Close()
 			p := &progress{of: "exported", to: cmd.ErrOrStderr()}
 			if _, err := io.Copy(io.MultiWriter(cmd.OutOrStdout(), p), resp.Body); err != nil {
-				return fmt.Errorf("the export broke off, what was written is not whole: %w", err)
+				return fmt.Errorf("the export broke off, so the output is incomplete: %w", err)
 			}
 			if !bytes.HasPrefix(p.last, []byte(`{"end":`)) {
-				return errors.New("the export broke off: what was written is not whole")
+				return errors.New("the export broke off, so the output is incomplete")
 			}
 			p.done()
 			return nil
@@ -58,7 +58,7 @@ func newRoomImport(c *apiClient) *cobra.Command {
 				defer f.Close()
 				in = f
 			} else if c.passwordStdin {
-				return usagef("stdin is either the password or the export: give --file, or a token")
+				return usagef("stdin cannot carry both the password and the export: give --file, or a token")
 			}
 			token, err := c.login(cmd.Context(), cmd)
 			if err != nil {
@@ -75,7 +75,7 @@ func newRoomImport(c *apiClient) *cobra.Command {
 				return fmt.Errorf("%s did not answer with JSON: %w", c.server, err)
 			}
 			p.done()
-			_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s: %d lines are in, %d of them were before\n", args[0], got.Lines, got.Skipped)
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s: %d lines imported, %d of them by an earlier attempt\n", args[0], got.Lines, got.Skipped)
 			return err
 		},
 	}

@@ -245,7 +245,7 @@ func TestSecretsStaySecret(t *testing.T) {
 				s.operator(path)
 			}
 			mqtttest.Eventually(t, "the webhook has failed", func() bool {
-				return strings.Contains(s.err.String(), "the receiver takes nothing") || strings.Contains(s.err.String(), "an event is given up")
+				return strings.Contains(s.err.String(), "the receiver accepts no events") || strings.Contains(s.err.String(), "becomes a dead letter")
 			})
 			for _, bad := range []string{
 				"auth: {jwt: {jwks_url: \"https://u:" + s.make("url") + "@ho st/\"}}\n",

@@ -70,7 +70,7 @@ func serve(ctx context.Context, f *configFlags, c *config.Config, stdout, stderr
 	}
 	a.Start()
 	for _, w := range c.Warnings() {
-		log.Warn("about the configuration", "warning", w)
+		log.Warn("configuration warning", "warning", w)
 	}
 	banner(stdout, c, a)
 	n := newNotifier(log)
@@ -78,7 +78,7 @@ func serve(ctx context.Context, f *configFlags, c *config.Config, stdout, stderr
 	n.stopping()
 	if err != nil {
 		if late := stop(a, failedTime); late != nil {
-			log.Warn("not everything ended in order", "err", late)
+			log.Warn("the node did not shut down cleanly", "err", late)
 		}
 		return err
 	}
@@ -105,7 +105,7 @@ func stop(a *app.App, polite time.Duration) error {
 func reload(f *configFlags, running *config.Config, a *app.App, level *slog.LevelVar, log *slog.Logger) {
 	c, err := f.loadValid()
 	if err != nil {
-		log.Error("the configuration is not taken over; the old one stays", "err", err)
+		log.Error("cannot reload the configuration; the old one stays in use", "err", err)
 		return
 	}
 	if _, restart := config.Changed(running, c); len(restart) > 0 {
@@ -118,10 +118,10 @@ func reload(f *configFlags, running *config.Config, a *app.App, level *slog.Leve
 	setLevel(level, c)
 	a.ReloadLimits(c)
 	if err := errors.Join(a.Reload(), a.ReloadHooks(c)); err != nil {
-		log.Error("not everything was taken over; what failed stays as it was", "err", err)
+		log.Error("the reload was incomplete; the parts that failed keep their old settings", "err", err)
 		return
 	}
-	log.Info("configuration taken over")
+	log.Info("configuration reloaded")
 }
 
 // setLevel sets the minimum level of the log to log.level.

@@ -117,7 +117,7 @@ func TestServeRefused(t *testing.T) {
 		},
 		{
 			name: "no place for the pid file", args: []string{"--pid-file", dir + "/nowhere/pid"}, code: exitFailure,
-			want: `^write the pid file: open \S+/nowhere/pid: no such file or directory; choose another place with --pid-file$`,
+			want: `^write the pid file: open \S+/nowhere/pid: no such file or directory; choose another path with --pid-file$`,
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -29,7 +29,7 @@ func newSubCommand() *cobra.Command {
 			case len(topics) == 0:
 				return usagef("no topic: give -t")
 			case count < 0:
-				return usagef("-C %d: the number of messages to wait for", count)
+				return usagef("-C %d: the number of messages must not be negative", count)
 			case keep && f.clientID == "":
 				return usagef("-c needs -i: a session is kept under its client id")
 			case keep:

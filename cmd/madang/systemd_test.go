@@ -113,7 +113,7 @@ func TestTheFirstNodeOfThreeEndsItsStart(t *testing.T) {
 	c := newCrowd(t)
 	p := surroundings{env: s.env()}.start(t, c.args[0]...)
 	n := p.node()
-	const why = "waiting for a cluster: 1 of cluster.bootstrap_expect 3 nodes are there"
+	const why = "waiting for a cluster: 1 of cluster.bootstrap_expect 3 nodes are reachable"
 	c.eventually("/readyz names the reason", func() bool { return strings.Contains(n.text("/readyz"), why) })
 	if ready := s.until("READY=1"); len(ready) != 2 || !strings.Contains(ready[1], why) {
 		t.Errorf("ready: %q", ready)
@@ -146,6 +146,6 @@ func TestSystemdHearsOfABadReload(t *testing.T) {
 	p.signal(syscall.SIGHUP)
 	s.until("RELOADING=1")
 	s.until("READY=1")
-	p.says(0, "is not taken over")
+	p.says(0, "cannot reload the configuration")
 	p.stop()
 }

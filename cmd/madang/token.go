@@ -35,7 +35,7 @@ func newTokenCommand() *cobra.Command {
 			case err != nil:
 				return usagef("--ttl: %w", err)
 			case lifetime < time.Second:
-				return usagef("--ttl: a token must live for a second at least")
+				return usagef("--ttl: a token must be valid for at least one second")
 			}
 			c, err := f.load()
 			if err != nil {

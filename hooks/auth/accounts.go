@@ -132,7 +132,7 @@ func loggedOut(id Identity) *Refusal {
 }
 
 func errLoggedOut() *Refusal {
-	return refuse(CodeUnauthenticated, "this was logged out; log in again")
+	return refuse(CodeUnauthenticated, "you were logged out; log in again")
 }
 
 // HashPassword hashes a new password. It waits for its turn, since the number of concurrent hashes is limited. The
@@ -189,7 +189,7 @@ func (c *Chain) RegisterToken(ns, user string, ttl time.Duration) (token string,
 	case user == "":
 		user = anyUser
 	case !ValidUser(user) || user == TokenUser:
-		return "", time.Time{}, refuse(CodeBadPayload, "a user is 1-60 of A-Z a-z 0-9 . _ : @ | = -")
+		return "", time.Time{}, refuse(CodeBadPayload, "a user name must be 1-60 of A-Z a-z 0-9 . _ : @ | = -")
 	}
 	return c.broker.issue(Identity{Namespace: ns, User: user}, useRegister, "", max(ttl, time.Second))
 }

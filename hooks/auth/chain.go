@@ -342,7 +342,7 @@ func (c *Chain) LoginOn(
 	ctx context.Context, user, password, device string, addr netip.Addr,
 ) (token string, expires time.Time, id Identity, err error) {
 	if !topic.ValidClientID(device) {
-		return "", time.Time{}, Identity{}, refuse(CodeBadPayload, "a device is UTF-8 of at most 128 bytes")
+		return "", time.Time{}, Identity{}, refuse(CodeBadPayload, "device must be UTF-8 of at most 128 bytes")
 	}
 	if c.broker.get() == nil {
 		return "", time.Time{}, Identity{}, errNotReady()
@@ -378,7 +378,7 @@ func (c *Chain) GuestToken(name string, ttl time.Duration) (token, user string, 
 		return "", "", time.Time{}, refuse(CodeBadPayload, displayNameRule)
 	}
 	if text.NamesBroker(name) {
-		return "", "", time.Time{}, refuse(CodeBadPayload, "the display name looks like one of the broker; choose another")
+		return "", "", time.Time{}, refuse(CodeBadPayload, "the display name looks like a reserved name; choose another")
 	}
 	if ttl <= 0 {
 		ttl = c.cfg.GuestTTL

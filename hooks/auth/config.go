@@ -70,9 +70,9 @@ func (c Config) withDefaults() (Config, error) {
 		return c, fmt.Errorf("%w: the default namespace %q is not 1-%d of A-Z a-z 0-9 . _ : -",
 			ErrBadConfig, c.DefaultNamespace, maxNamespace)
 	case c.HashConcurrency < 1:
-		return c, fmt.Errorf("%w: the number of password hashes at once is below 1", ErrBadConfig)
+		return c, fmt.Errorf("%w: the number of concurrent password hashes must be at least 1", ErrBadConfig)
 	case c.LoginTTL < time.Second || c.RenewalTTL < time.Second || c.GuestTTL < time.Second:
-		return c, fmt.Errorf("%w: tokens must live for a second at least", ErrBadConfig)
+		return c, fmt.Errorf("%w: tokens must be valid for at least one second", ErrBadConfig)
 	case !c.JWT.keys() && (c.JWT.Issuer != "" || c.JWT.Audience != ""):
 		return c, fmt.Errorf("%w: auth.jwt.issuer and audience have no effect without a key; set one of "+
 			"auth.jwt.hmac_secret_file, public_key_file and jwks_url", ErrBadConfig)

@@ -88,11 +88,11 @@ func SplitLogin(login, def string) (namespace, user string, err error) {
 	}
 	switch {
 	case !ValidNamespace(namespace):
-		return "", "", fmt.Errorf("%w: a namespace is 1-%d of A-Z a-z 0-9 . _ : -", ErrBadName, maxNamespace)
+		return "", "", fmt.Errorf("%w: a namespace must be 1-%d of A-Z a-z 0-9 . _ : -", ErrBadName, maxNamespace)
 	case strings.Contains(user, "~"):
 		return "", "", fmt.Errorf("%w: names with ~ belong to the broker", ErrBadName)
 	case !ValidUser(user) || user == TokenUser:
-		return "", "", fmt.Errorf("%w: a user is 1-%d of A-Z a-z 0-9 . _ : @ | = -, and not %q alone",
+		return "", "", fmt.Errorf("%w: a user name must be 1-%d of A-Z a-z 0-9 . _ : @ | = -, and not %q alone",
 			ErrBadName, maxUser, TokenUser)
 	}
 	return namespace, user, nil

@@ -51,7 +51,7 @@ func IssueToken(secret []byte, user string, claims TokenClaims, ttl time.Duratio
 		return "", err
 	}
 	if ttl < time.Second {
-		return "", fmt.Errorf("%w: a token must live for a second at least", ErrBadConfig)
+		return "", fmt.Errorf("%w: a token must be valid for at least one second", ErrBadConfig)
 	}
 	now := clock.Now()
 	payload := map[string]any{"sub": user, "iat": now.Unix(), "exp": now.Add(ttl).Unix()}
@@ -84,7 +84,7 @@ func IssueToken(secret []byte, user string, claims TokenClaims, ttl time.Duratio
 	return sign(secret, "", payload)
 }
 
-const displayNameRule = "a display name must be one line of 1-64 characters that can be seen"
+const displayNameRule = "a display name must be one line of 1-64 visible characters"
 
 // brokerKey derives the key for the broker's own tokens from the cluster's secret. The secret itself signs nothing.
 type brokerKey struct {

@@ -159,7 +159,7 @@ func TestKeySetOutOfReach(t *testing.T) {
 	token := mint(t, "RS256", rsaKey, with(), "kid", "r1")
 	c := newChain(t, Config{JWT: JWTConfig{JWKSURL: idp.URL}})
 	_, err := c.VerifyToken(t.Context(), token)
-	if r := wantRefusal(t, err, CodeNoQuorum, "cannot be reached yet"); r.RetryAfter <= 0 {
+	if r := wantRefusal(t, err, CodeNoQuorum, "not available yet"); r.RetryAfter <= 0 {
 		t.Error("no RetryAfter")
 	}
 	if err := c.KeysReady(); err == nil || !strings.Contains(err.Error(), "502") {
@@ -231,7 +231,7 @@ func TestKeySetSilentServer(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
 	_, err = c.VerifyToken(ctx, mint(t, "RS256", rsaKey, with(), "kid", "r1"))
-	wantRefusal(t, err, CodeNoQuorum, "cannot be reached yet")
+	wantRefusal(t, err, CodeNoQuorum, "not available yet")
 	c.Close() // cancels the running request
 }
 

@@ -92,14 +92,14 @@ func NewServiceKey(name, namespace string, scopes Scope) (key, line string, err 
 func parseServiceKey(line string) (k serviceKey, err error) {
 	f := strings.Fields(line)
 	if len(f) != 4 {
-		return k, fmt.Errorf("%w: a line is: name namespace scope,scope sha256", ErrBadConfig)
+		return k, fmt.Errorf("%w: a line must have the form: name namespace scope,scope sha256", ErrBadConfig)
 	}
 	k.name, k.namespace = f[0], f[1]
 	if !ValidUser(k.name) || len(k.name) > maxServiceName || k.name == TokenUser {
-		return k, fmt.Errorf("%w: a service is 1-%d of A-Z a-z 0-9 . _ : @ | = -", ErrBadName, maxServiceName)
+		return k, fmt.Errorf("%w: a service name must be 1-%d of A-Z a-z 0-9 . _ : @ | = -", ErrBadName, maxServiceName)
 	}
 	if !ValidNamespace(k.namespace) {
-		return k, fmt.Errorf("%w: a namespace is 1-%d of A-Z a-z 0-9 . _ : -", ErrBadName, maxNamespace)
+		return k, fmt.Errorf("%w: a namespace must be 1-%d of A-Z a-z 0-9 . _ : -", ErrBadName, maxNamespace)
 	}
 	if k.scopes, err = ParseScopes(f[2]); err != nil {
 		return k, err
@@ -211,14 +211,14 @@ func (c *Chain) recheckAs(id Identity) (Identity, error) {
 // the key. The user's roles do not apply, and reading requires the scope of the key. The error is a *Refusal.
 func (c *Chain) As(id Identity, login string) (Identity, error) {
 	if !id.Service || !id.May(ScopeSendAs) {
-		return Identity{}, refuse(CodeForbidden, "to act as a user takes a service key with the scope send_as")
+		return Identity{}, refuse(CodeForbidden, "a service key needs the scope send_as to act as a user")
 	}
 	ns, user, err := SplitLogin(login, id.Namespace)
 	switch {
 	case err != nil:
-		return Identity{}, refuse(CodeBadPayload, "as whom: "+err.Error())
+		return Identity{}, refuse(CodeBadPayload, "the user to act as: "+err.Error())
 	case ns != id.Namespace:
-		return Identity{}, refuse(CodeForbidden, "the service key is of another namespace")
+		return Identity{}, refuse(CodeForbidden, "the service key belongs to another namespace")
 	}
 	return c.now(Identity{Namespace: ns, User: user, Scopes: id.Scopes, By: id.User, Key: id.TokenID, Method: MethodService})
 }

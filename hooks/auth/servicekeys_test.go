@@ -70,11 +70,11 @@ func TestServiceKeys(t *testing.T) {
 func TestServiceKeyFileFaults(t *testing.T) {
 	_, line, _ := NewServiceKey("game", "chat", ScopeRead)
 	for bad, says := range map[string]string{
-		"secret":                                ":2: invalid configuration: a line is",
+		"secret":                                ":2: invalid configuration: a line must have the form",
 		"game chat read secret":                 "SHA-256",
 		strings.Replace(line, "read", "x", 1):   "there is no scope",
-		strings.Replace(line, "game", "a~b", 1): "a service is",
-		strings.Replace(line, "chat", "a/b", 1): "a namespace is",
+		strings.Replace(line, "game", "a~b", 1): "a service name must be",
+		strings.Replace(line, "chat", "a/b", 1): "a namespace must be",
 		line + "\n" + line:                      ":3: invalid key: the key is on an earlier line",
 	} {
 		_, err := loadServiceKeys(writeFile(t, "k", "# x\n"+bad), slog.New(slog.DiscardHandler))

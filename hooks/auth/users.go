@@ -57,7 +57,7 @@ func loadUsers(path, namespace string, log *slog.Logger) (*userTable, error) {
 		t.dummies = []*passwordHash{defaultCost.dummy()}
 	}
 	if len(weak) > 0 {
-		log.Warn("whoever gets the users file can guess these users' passwords quickly: mosquitto_passwd makes hashes of few "+
+		log.Warn("an attacker with the users file can guess these users' passwords quickly: mosquitto_passwd makes hashes of few "+
 			"iterations; set the passwords again with madang user passwd",
 			"file", path, "users", strings.Join(weak[:min(len(weak), weakShown)], " "), "count", len(weak))
 	}

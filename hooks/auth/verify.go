@@ -52,7 +52,7 @@ func (c *Chain) verifyExternal(ctx context.Context, t token) *Refusal {
 		return nil
 	case !loaded:
 		return &Refusal{
-			Code: CodeNoQuorum, Title: "the keys that tokens are checked with cannot be reached yet, try again",
+			Code: CodeNoQuorum, Title: "the keys for verifying tokens are not available yet, try again",
 			RetryAfter: jwksRetry,
 		}
 	case len(keys) == 0:

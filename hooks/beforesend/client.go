@@ -313,7 +313,7 @@ func (g *activeHook) ask(c *command.Append) (Answer, error) {
 		return ans, err
 	}
 	if len(ans.Data) > g.hook.Message {
-		return Answer{}, fmt.Errorf("its data has %d bytes, at most %d may be", len(ans.Data), g.hook.Message)
+		return Answer{}, fmt.Errorf("its data has %d bytes; the limit is %d", len(ans.Data), g.hook.Message)
 	}
 	tail, bad := envelope.ReplaceData(c.Type, c.Tail, ans.Data)
 	if bad != nil {
@@ -398,14 +398,14 @@ func (g *activeHook) fallback(q *question) *problem.Problem {
 // noAnswer returns the refusal for a message about which the hook did not answer. It has status 503, like that of an
 // overloaded node, since the client did not cause it and may try again.
 func noAnswer() *problem.Problem {
-	p := problem.New(problem.RateLimited, "Messages of this room are checked before they are taken, and the check does not answer; try again.")
+	p := problem.New(problem.RateLimited, "The service that checks the messages of this room does not answer; try again.")
 	p.Status = http.StatusServiceUnavailable
 	return p.After(retryAfter)
 }
 
 func denied(reason string) *problem.Problem {
 	if reason == "" {
-		reason = "This message is not taken here."
+		reason = "The before-send check refused this message."
 	}
 	return problem.New(problem.Forbidden, "%s", reason)
 }

@@ -119,8 +119,8 @@ func TestClientAnswers(t *testing.T) {
 		{`{"action":"allow"}`, "", "", `,"cid":"c1","data":{"text":"hi"}`},
 		{`{"action":"deny","reason":"No links, 100% sure"}`, "forbidden", "No links, 100% sure", ""},
 		{`{"action":"replace","data":{"text":"**"}}`, "", "", `,"cid":"c1","data":{"text":"**"}`},
-		{`{"action":"replace","data":{"text":"` + strings.Repeat("x", 2000) + `"}}`, "rate_limited", "check does not answer", ""},
-		{`no json`, "rate_limited", "check does not answer", ""},
+		{`{"action":"replace","data":{"text":"` + strings.Repeat("x", 2000) + `"}}`, "rate_limited", "room does not answer", ""},
+		{`no json`, "rate_limited", "room does not answer", ""},
 	} {
 		answer = tt.answer
 		m := message("r", "hi")

@@ -18,7 +18,7 @@ func roomKey(id auth.Identity, room string) (storage.RoomKey, error) {
 
 // unreachable refuses to create a room or user (what) whose name cannot stand in the path of a URL.
 func unreachable(code problem.Code, what, name string) error {
-	return problem.New(code, "%s: there can be no %[1]s %q: in the path of a URL it means another place; take a longer name.", what, name)
+	return problem.New(code, "%s: a %[1]s cannot be named %q, which has a special meaning in URL paths; choose another name.", what, name)
 }
 
 func noRoom(room string) error {

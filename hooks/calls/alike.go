@@ -50,7 +50,7 @@ func (c *Calls) refuseBrokerName(id auth.Identity, k storage.UserKey, name strin
 	if u != nil && u.Name == name {
 		return nil
 	}
-	return problem.New(problem.BadPayload, "name: %s looks like a name of the broker; choose another.", name)
+	return problem.New(problem.BadPayload, "name: %s looks like a reserved name; choose another.", name)
 }
 
 // correctMentions replaces mentions such as "Ann" by the id of the member, "ann". The hash of the message stays, so that

@@ -18,7 +18,7 @@ import (
 func readAttributes(in map[string]json.RawMessage, may func(name string) error) ([]command.Attribute, error) {
 	return readValues("attributes", in, 2*storage.MaxAttributes, func(name string) error {
 		if !topic.ValidRoom(name) || len(name) > maxAttributeName {
-			return problem.New(problem.BadPayload, "attributes: a name is 1-%d characters of A-Z a-z 0-9 . _ : -", maxAttributeName)
+			return problem.New(problem.BadPayload, "attributes: a name must be 1-%d characters of A-Z a-z 0-9 . _ : -", maxAttributeName)
 		}
 		if may == nil {
 			return nil
@@ -32,7 +32,7 @@ func readAttributes(in map[string]json.RawMessage, may func(name string) error) 
 func readValues(param string, in map[string]json.RawMessage, most int, check func(name string) error) ([]command.Attribute, error) {
 	var out []command.Attribute
 	if len(in) > most {
-		return nil, problem.New(problem.BadPayload, "%s: at most %d change at once.", param, most)
+		return nil, problem.New(problem.BadPayload, "%s: one call may change at most %d.", param, most)
 	}
 	for name, value := range in {
 		if err := check(name); err != nil {

@@ -70,7 +70,7 @@ func (c *Calls) DraftBroadcast(id auth.Identity, typ string, payload []byte, opt
 func broadcastOf(id auth.Identity, m *envelope.Message) (*command.Append, error) {
 	switch m.Type {
 	case envelope.TypeSystem, envelope.TypeEdit, envelope.TypeDelete, envelope.TypeReaction:
-		return nil, problem.New(problem.Forbidden, "A broadcast is a message; type %s is not one. Take another type.", m.Type)
+		return nil, problem.New(problem.Forbidden, "Type %s cannot be broadcast; use a message type.", m.Type)
 	}
 	cmd := draftOf(id, command.BroadcastLog(id.Namespace), m)
 	cmd.AutoCreate, cmd.Mentions = command.Broadcast, nil
@@ -84,7 +84,7 @@ func mayBroadcast(id auth.Identity) error {
 	switch {
 	case id.Admin:
 	case !id.Service:
-		return problem.New(problem.Forbidden, "Admins and service keys of the namespace broadcast; write to a room.")
+		return problem.New(problem.Forbidden, "Only admins and service keys of the namespace may broadcast; write to a room.")
 	case !id.May(auth.ScopeBroadcast):
 		return problem.New(problem.Forbidden, "To broadcast a service key needs the scope %s; this one has %s.", auth.ScopeBroadcast, id.Scopes)
 	}

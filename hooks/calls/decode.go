@@ -41,7 +41,7 @@ func strictJSON(b []byte, into any) error {
 }
 
 var (
-	errNoObject = errors.New("they are a JSON object")
+	errNoObject = errors.New("a JSON object is required")
 	errTrailing = errors.New("something follows the JSON object")
 )
 
@@ -53,7 +53,7 @@ func jsonFault(err error) string {
 			value = "an " + t.Value
 		}
 		if t.Field == "" {
-			return value + " is not what belongs here"
+			return value + " is not allowed here"
 		}
 		return t.Field + " cannot be " + value
 	}

@@ -118,7 +118,7 @@ func TestDecode(t *testing.T) {
 		`{"seq":1,"list":[{"User":"a"},{"User":"b"}],"of":{"a":{"b":1,"b":2}}}`: "",
 		`{"seq":18446744073709551616}`:                                          "seq cannot be a number 18446744073709551616",
 		`{"seq":"a"}`:                                                           "seq cannot be a string",
-		`[]`:                                                                    "an array is not what belongs here",
+		`[]`:                                                                    "an array is not allowed here",
 		`{"seq":1,"SEQ":2}`:                                                     `it has "SEQ" twice`,
 		`{"list":[{"User":"a","user":1}]}`:                                      "list.User cannot be a number",
 		`{"list":[{"User":"a","user":"b"}]}`:                                    `it has "user" twice`,

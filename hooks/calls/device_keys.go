@@ -58,7 +58,7 @@ func (c *Calls) Keys(_ context.Context, id auth.Identity, in KeysInput) (KeysOfU
 	}
 	if !sees {
 		return KeysOfUser{}, problem.New(problem.Forbidden,
-			"The keys of %q are for contacts and for members of a direct or private room that you share.", in.User)
+			"To read the keys of %q you must be their contact, or share a direct or private room.", in.User)
 	}
 	all, err := c.cfg.Store.DeviceKeys(storage.UserKey{NS: id.Namespace, User: in.User})
 	if err != nil {

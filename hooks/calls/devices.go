@@ -115,7 +115,7 @@ func (c *Calls) deviceOwner(id auth.Identity, user string) (string, error) {
 	case !topic.ValidUser(user):
 		return "", badUser(user)
 	case !id.Admin: // includes service keys with the scope users
-		return "", problem.New(problem.Forbidden, "The devices of others are for admins and services; leave user out for your own.")
+		return "", problem.New(problem.Forbidden, "Only admins and services may manage other users' devices; omit user for your own.")
 	}
 	return user, nil
 }

@@ -181,7 +181,7 @@ func (c *Calls) ExportRoom(id auth.Identity, name string) (*Export, error) {
 	case id.Admin || id.Auditor || id.Service:
 		c.cfg.Audit(AuditedRead{Reader: id, Room: k})
 	default:
-		return nil, problem.New(problem.Forbidden, "Owners of the room, admins, auditors and service keys export it.")
+		return nil, problem.New(problem.Forbidden, "Only owners of the room, admins, auditors and service keys may export it.")
 	}
 	owner := room.Owner
 	if c.isDeleted(k.NS, owner) {
@@ -218,7 +218,7 @@ func (e *Export) room(ctx context.Context, room *storage.Room) error {
 			return err
 		}
 		if now == nil || now.MadePos != room.MadePos || now.Head.First > from || len(es) == 0 {
-			return fmt.Errorf("entry %d of room %q went while it was exported", from, k.Room)
+			return fmt.Errorf("entry %d of room %q was removed during the export", from, k.Room)
 		}
 		for _, x := range es {
 			if err := e.raw("entry", e.withoutDeleted(k.NS, x.JSON), collapseOf(x)...); err != nil {

@@ -102,7 +102,7 @@ func (i *importer) run(ctx context.Context, file io.Reader) error {
 			if e, ok := errors.AsType[textfile.Error](err); ok {
 				return i.failed(problem.BadPayload, e)
 			}
-			return i.failed(problem.BadPayload, errors.New("the file did not arrive whole"))
+			return i.failed(problem.BadPayload, errors.New("the upload is incomplete"))
 		}
 		if text := bytes.TrimSpace(line); len(text) > 0 {
 			if err := i.line(ctx, text); err != nil {
@@ -121,14 +121,14 @@ func (i *importer) run(ctx context.Context, file io.Reader) error {
 		return err
 	}
 	if !i.out.Done {
-		return i.failed(problem.BadPayload, errors.New("the last line, which says that the export is whole, is missing"))
+		return i.failed(problem.BadPayload, errors.New("the last line, which marks the export as complete, is missing"))
 	}
 	return nil
 }
 
 // failed returns a refusal that says how far the import got.
 func (i *importer) failed(code problem.Code, err error) error {
-	return problem.New(code, "line %d: %s. The %d lines before it are in; mend it and send the file again.", i.n+1, err, i.out.Lines)
+	return problem.New(code, "line %d: %s. The %d lines before it were imported; correct it and send the file again.", i.n+1, err, i.out.Lines)
 }
 
 func (i *importer) line(ctx context.Context, text []byte) error {
@@ -155,7 +155,7 @@ func (i *importer) line(ctx context.Context, text []byte) error {
 			return err
 		}
 		return problem.New(problem.BadPayload, "line %d: the file has %d lines and says %d; export the room again, and import that "+
-			"under another name. The %d lines before it are in, and the room is not opened.", i.n+1, i.n+1, lines, i.out.Lines)
+			"under another name. The %d lines before it were imported, and the room is not opened.", i.n+1, i.n+1, lines, i.out.Lines)
 	}
 	if err != nil {
 		if err := i.flush(ctx); err != nil {
@@ -187,7 +187,7 @@ func (i *importer) skip() error {
 	if i.upto != i.before.Upto {
 		i.out.Lines, i.n = i.before.Lines, 0
 		return problem.New(problem.Conflict,
-			"The first line is that of a file of which %d lines are in, and these are others. Send that file again, or give the room another name.",
+			"%d lines of a different file with the same first line were imported. Send that file again, or give the room another name.",
 			i.before.Lines)
 	}
 	i.out.Lines, i.out.Skipped = i.n, i.n
@@ -220,7 +220,7 @@ func (c *Calls) MayImport(id auth.Identity, name string) error {
 
 func (c *Calls) mayImport(id auth.Identity, name string) (storage.RoomKey, error) {
 	if !id.Admin {
-		return storage.RoomKey{}, problem.New(problem.Forbidden, "Admins import rooms.")
+		return storage.RoomKey{}, problem.New(problem.Forbidden, "Only admins may import rooms.")
 	}
 	if topic.ValidRoom(name) && !topic.MayName(name) {
 		return storage.RoomKey{}, unreachable(problem.BadPayload, "room", name)

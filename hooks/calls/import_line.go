@@ -59,11 +59,11 @@ func parseImportHead(b []byte) (*command.ImportRoom, error) {
 		out.BeforeSend, ok = command.ParseBeforeSend(r.BeforeSend)
 	}
 	if !ok {
-		return nil, errors.New("room: kind is public, private or direct, guest none, read or write, state members or operators, " +
+		return nil, errors.New("room: kind must be public, private or direct, guest none, read or write, state members or operators, " +
 			"before_send off, open or closed")
 	}
 	if r.StateInterval < 0 || r.StateInterval > maxInterval || r.LiveInterval < 0 || r.LiveInterval > maxInterval || r.SlowMode < 0 || r.SlowMode > maxSeconds {
-		return nil, errors.New("room: an interval is out of its bounds")
+		return nil, errors.New("room: an interval is out of range")
 	}
 	if r.Owner != "" && !topic.IsSender(r.Owner) {
 		return nil, errors.New("room: owner is not a valid user name")
@@ -109,7 +109,7 @@ func parseImportLine(b []byte) (l command.ImportLine, lines uint64, err error) {
 		return l, 0, fmt.Errorf("collapse has more than %d bytes", maxCollapse)
 	}
 	if given != 1 || in.Collapse != "" && in.Entry == nil {
-		return l, 0, errors.New("a line has one of entry, state, reaction, member, mark and end")
+		return l, 0, errors.New("a line must have exactly one of entry, state, reaction, member, mark and end")
 	}
 	switch {
 	case in.Entry != nil:
@@ -163,7 +163,7 @@ func parseImportEnd(b []byte) (lines uint64, err error) {
 	case end.Lines == nil:
 		return 0, nil
 	case *end.Lines == 0:
-		return 0, errors.New("end: a file has lines")
+		return 0, errors.New("end: lines must be at least 1")
 	}
 	return *end.Lines, nil
 }
@@ -191,11 +191,11 @@ func fieldsOf(object []byte) (out []field, err error) {
 		}
 		for _, o := range out {
 			if o.name == f.name {
-				return nil, fmt.Errorf("%.40q is there twice", f.name)
+				return nil, fmt.Errorf("%.40q occurs twice", f.name)
 			}
 		}
 		if out = append(out, f); len(out) > maxFields {
-			return nil, fmt.Errorf("it has more than %d members", maxFields)
+			return nil, fmt.Errorf("it has more than %d fields", maxFields)
 		}
 	}
 	return out, nil
@@ -268,7 +268,7 @@ func parseImportEntry(b []byte) (*command.ImportEntry, error) {
 			continue
 		case "cid", "thread", "if_ver", "meta":
 		default:
-			return nil, fmt.Errorf("entry: there is no member %.40q", f.name)
+			return nil, fmt.Errorf("entry: unknown field %.40q", f.name)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("entry: %s: %s", f.name, jsonFault(err))
@@ -310,7 +310,7 @@ func parseImportEntry(b []byte) (*command.ImportEntry, error) {
 	}
 	e.Tail = append(append(append(tail, encoding...), data...), deleted...)
 	if !e.Erased && deleted != nil {
-		return nil, errors.New("entry: deleted is true, or absent")
+		return nil, errors.New("entry: deleted must be true or absent")
 	}
 	return e, nil
 }
@@ -345,7 +345,7 @@ func parseImportState(b []byte) (*command.ImportState, error) {
 			err = json.Unmarshal(f.value, &c.Ver)
 		case "seq", "ts", "from", "encoding", "data":
 		default:
-			err = fmt.Errorf("there is no member %.40q", f.name)
+			err = fmt.Errorf("unknown field %.40q", f.name)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("state: %s", strings.TrimPrefix(err.Error(), "json: "))

@@ -143,7 +143,7 @@ func (c *Calls) Audit(_ context.Context, id auth.Identity, in AuditInput) (Audit
 			return AuditPage{}, err
 		}
 		if !moderates(id, role) {
-			return AuditPage{}, problem.New(problem.Forbidden, "Owners and operators of the room, admins and auditors read its audit log.")
+			return AuditPage{}, problem.New(problem.Forbidden, "Only owners and operators of the room, admins and auditors may read its audit log.")
 		}
 		since = room.MadePos // older actions belong to a deleted room of the same name
 	}

@@ -54,7 +54,7 @@ type OnUserInput struct {
 type ForTimeInput struct {
 	Room    string `json:"room" doc:"id of the room"`
 	User    string `json:"user" doc:"name of the user"`
-	Seconds int64  `json:"seconds,omitempty" doc:"after which this ends; 0 = never, the default"`
+	Seconds int64  `json:"seconds,omitempty" doc:"duration in seconds; 0 = no end, the default"`
 	Reason  string `json:"reason,omitempty" doc:"shown in the room and stored in its audit log"`
 }
 
@@ -231,7 +231,7 @@ func (c *Calls) actOn(ctx context.Context, id auth.Identity, a command.Act, in O
 // act commits a moderation action. It waits until this node shows the result in the room and in the list of the user
 // concerned.
 func (c *Calls) act(ctx context.Context, id auth.Identity, room string, cmd *command.Moderate) (Acted, error) {
-	if err := refuseGuest(id, "run rooms"); err != nil {
+	if err := refuseGuest(id, "moderate rooms"); err != nil {
 		return Acted{}, err
 	}
 	k, err := roomKey(id, room)

@@ -193,14 +193,14 @@ func (c *Calls) guestMayWrite(id auth.Identity, k storage.RoomKey) error {
 		return problem.New(problem.GuestReadOnly, "")
 	}
 	if id.Method == auth.MethodGuest {
-		return problem.New(problem.GuestReadOnly, "Guests write here with a token only; get one with POST /auth/guest.")
+		return problem.New(problem.GuestReadOnly, "Guests need a token to write here; get one with POST /auth/guest.")
 	}
 	return nil
 }
 
 func (c *Calls) post(ctx context.Context, cmd *command.Append) (Posted, error) {
 	if ctx.Err() != nil {
-		return Posted{}, problem.New(problem.NoQuorum, "The call ended before it began.")
+		return Posted{}, problem.New(problem.NoQuorum, "The call was cancelled before it changed anything; try again.")
 	}
 	res, err := c.Begin(ctx, cmd, cmd.Room)()
 	if err != nil {

@@ -114,7 +114,7 @@ func (c *Calls) UserPresence(_ context.Context, id auth.Identity, user string) (
 	}
 	if !sees {
 		return PresenceOf{}, problem.New(problem.Forbidden,
-			"The presence of %q is for contacts and for members of a direct or private room that you share.", user)
+			"To see the presence of %q you must be their contact, or share a direct or private room.", user)
 	}
 	return PresenceOf{user, c.cfg.Online.UserPresence(id.Namespace, user)}, nil
 }

@@ -88,14 +88,14 @@ func Refused(err error) *problem.Problem {
 	case errors.Is(err, ErrStorageFull):
 		detail := ""
 		if disks := FullDisks(nil); errors.As(err, &disks) {
-			detail = "No messages are taken: " + disks.Error() + "."
+			detail = "Messages are refused: " + disks.Error() + "."
 		}
 		return problem.Over(problem.StorageFull, limit.DiskFree, "%s", detail).After(retryFull)
 	case errors.Is(err, command.ErrLevel):
 		return problem.New(problem.Conflict, "The cluster cannot do this yet, because a node runs an older version or did so until a day ago; "+
 			"an operator upgrades all nodes, then runs `madang cluster upgrade`.")
 	case errors.Is(err, ErrTooLarge):
-		return problem.New(problem.TooLarge, "With what JSON adds to it this does not fit in an entry of the log; send less.")
+		return problem.New(problem.TooLarge, "After JSON encoding this is too large for a log entry; send less.")
 	case errors.Is(err, ErrOverloaded):
 		p := problem.Over(problem.RateLimited, limit.PendingBytes, "This node has too much to write at the moment; try again.").After(retrySoon)
 		p.Status = http.StatusServiceUnavailable

@@ -75,7 +75,7 @@ func (c *Calls) MarkOf(id auth.Identity, in ReadInput) (command.MarkOf, error) {
 		return command.MarkOf{}, err
 	}
 	if in.Seq == 0 && in.Delivered == 0 {
-		return command.MarkOf{}, problem.New(problem.BadPayload, `A read mark is {"seq":42}, or {"delivered":42}.`)
+		return command.MarkOf{}, problem.New(problem.BadPayload, `A read mark must be {"seq":42}, or {"delivered":42}.`)
 	}
 	r, err := c.cfg.Store.Room(k)
 	if err != nil {
@@ -108,7 +108,7 @@ func (c *Calls) ParseMark(id auth.Identity, room string, payload []byte) (comman
 		err = strictJSON(payload, &in)
 	}
 	if err != nil {
-		return command.MarkOf{}, problem.New(problem.BadPayload, `A read mark is {"seq":42}, or {"delivered":42}; %s.`, jsonFault(err))
+		return command.MarkOf{}, problem.New(problem.BadPayload, `A read mark must be {"seq":42}, or {"delivered":42}; %s.`, jsonFault(err))
 	}
 	return c.MarkOf(id, ReadInput{Room: room, Seq: in.Seq, Delivered: in.Delivered})
 }

@@ -112,7 +112,7 @@ func (c *Calls) RoomGet(_ context.Context, id auth.Identity, in RoomInput) (Room
 
 // RoomCreate creates a room with the caller as owner. On return the caller's RoomsList includes it.
 func (c *Calls) RoomCreate(ctx context.Context, id auth.Identity, in RoomCreateInput) (RoomInfo, error) {
-	if err := refuseGuest(id, "make rooms"); err != nil {
+	if err := refuseGuest(id, "create rooms"); err != nil {
 		return RoomInfo{}, err
 	}
 	switch {
@@ -123,7 +123,7 @@ func (c *Calls) RoomCreate(ctx context.Context, id auth.Identity, in RoomCreateI
 		return RoomInfo{}, problem.New(problem.BadPayload, "room: %s", topic.BadRoom(in.Room).Detail)
 	case !topic.ValidRoom(in.Room):
 		return RoomInfo{}, problem.New(problem.BadPayload,
-			"room: %.40q cannot be a room's name; take 1-%d characters of A-Z a-z 0-9 . _ : -", in.Room, topic.MaxRoom)
+			"room: %.40q is not a valid room name; use 1-%d characters of A-Z a-z 0-9 . _ : -", in.Room, topic.MaxRoom)
 	}
 	if !topic.MayName(in.Room) {
 		return RoomInfo{}, unreachable(problem.BadPayload, "room", in.Room)
@@ -319,7 +319,7 @@ func (c *Calls) checkGuestOf(k storage.RoomKey, cmd *command.RoomSet) error {
 
 func checkName(s string) error {
 	if s != "" && !text.ValidName(s, maxRoomName) {
-		return problem.New(problem.BadPayload, "name must be one line of at most %d characters that can be seen.", maxRoomName)
+		return problem.New(problem.BadPayload, "name must be one line of at most %d visible characters.", maxRoomName)
 	}
 	return nil
 }

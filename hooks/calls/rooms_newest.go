@@ -36,7 +36,7 @@ func parseNewestPlace(s string) (p newestPlace, err error) {
 		}
 	}
 	if len(part) != 3 || err != nil {
-		return p, problem.New(problem.BadPayload, "after must be the next of the page before, not %.40q.", s)
+		return p, problem.New(problem.BadPayload, "after must be the value of next from the previous page, not %.40q.", s)
 	}
 	return p, nil
 }

@@ -65,7 +65,7 @@ func TestRoomsByNewestMessageRefuses(t *testing.T) {
 	r := newRig(t, nil)
 	for params, want := range map[string]string{
 		`{"sort":"name"}`: "id or newest", `{"sort":"newest","public":true}`: "your own rooms",
-		`{"sort":"newest","after":"r1"}`: "next of the page before", `{"sort":"newest","after":"1.x.r1"}`: "next of the page before",
+		`{"sort":"newest","after":"r1"}`: "next from the previous page", `{"sort":"newest","after":"1.x.r1"}`: "next from the previous page",
 	} {
 		if _, p := r.call("ann", "rooms.list", params); p == nil || p.Code != problem.BadPayload || !strings.Contains(p.Error(), want) {
 			t.Errorf("%s: %v", params, p)

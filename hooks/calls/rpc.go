@@ -27,7 +27,7 @@ type Request struct {
 func ParseRequest(payload []byte) (Request, *problem.Problem) {
 	payload, err := textfile.UTF8(payload)
 	if err != nil {
-		return Request{}, problem.New(problem.BadPayload, "A call is JSON: %s.", err)
+		return Request{}, problem.New(problem.BadPayload, "A call must be valid JSON: %s.", err)
 	}
 	if len(bytes.TrimSpace(payload)) == 0 {
 		return Request{}, nil

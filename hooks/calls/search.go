@@ -122,7 +122,7 @@ func (in *SearchInput) check() (find storage.Find, err error) {
 // searches one room after the other, and only each page is sorted.
 func (c *Calls) Search(_ context.Context, id auth.Identity, in SearchInput) (Found, error) {
 	if c.cfg.NoSearch {
-		return Found{}, problem.New(problem.Unsupported, "This node does not search: search.enabled is off here.")
+		return Found{}, problem.New(problem.Unsupported, "Search is disabled on this node (search.enabled).")
 	}
 	limit, err := pageLimit(in.Limit, defaultFound, maxFound)
 	if err != nil {

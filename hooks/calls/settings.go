@@ -66,7 +66,7 @@ func (c *Calls) SetSettings(ctx context.Context, id auth.Identity, in SettingsSe
 	}
 	set, err := readValues("settings", in.Settings, 2*storage.MaxSettings, func(name string) error {
 		if name == "" || len(name) > maxSettingName || !command.ValidName(name) {
-			return problem.New(problem.BadPayload, `settings: a name is a text of 1-%d bytes without ", \ and control characters.`, maxSettingName)
+			return problem.New(problem.BadPayload, `settings: a name must have 1-%d bytes without ", \ and control characters.`, maxSettingName)
 		}
 		return nil
 	})

@@ -42,8 +42,8 @@ func TestSettingsAndKeys(t *testing.T) {
 		{"bob", "keys.set", `{"device":"web","keys":"b"}`, "", `"set":true`},
 		{"bob", "keys.set", `{"device":"web","keys":null}`, "", `"set":false`},
 		{"alice", "keys.get", `{"user":"bob"}`, "", `{"user":"bob","devices":[{"device":"phone","keys":{"a":[1]},"set_at":`}, // both are in priv
-		{"carol", "keys.get", `{"user":"bob"}`, problem.Forbidden, "contacts"},
-		{"carol", "keys.get", `{"user":"nobody"}`, problem.Forbidden, "contacts"},
+		{"carol", "keys.get", `{"user":"bob"}`, problem.Forbidden, "must be their contact"},
+		{"carol", "keys.get", `{"user":"nobody"}`, problem.Forbidden, "must be their contact"},
 		{"", "keys.get", `{"user":"bob"}`, problem.GuestReadOnly, "log in"},
 		{"bob", "keys.set", `{"device":"","keys":1}`, problem.BadPayload, "client id"},
 		{"bob", "keys.set", `{"device":"web","keys":"` + strings.Repeat("x", maxDeviceKeys) + `"}`, problem.TooLarge, "4096 bytes"},

@@ -101,7 +101,7 @@ func (c *Calls) maySignal(id auth.Identity, user string) error {
 
 func noSignal(user string) error {
 	return problem.New(problem.Forbidden,
-		"Signals to %q are for contacts and for members of a direct or private room that you share.", user)
+		"To send signals to %q you must be their contact, or share a direct or private room.", user)
 }
 
 func (c *Calls) signalPayload(id auth.Identity, data json.RawMessage) ([]byte, error) {

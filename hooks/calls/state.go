@@ -136,7 +136,7 @@ func (c *Calls) stateOf(
 		return nil, p
 	}
 	if m.TTL != 0 {
-		return nil, problem.New(problem.BadPayload, "A state value takes no ttl, nor a Message Expiry Interval: it stays until it is set again or deleted.")
+		return nil, problem.New(problem.BadPayload, "A state value cannot have a ttl or Message Expiry Interval: it stays until it is set again or deleted.")
 	}
 	cmd.Data, cmd.Base64, cmd.IfVer = append([]byte(nil), m.Data...), m.Base64, m.IfVer
 	if string(cmd.Data) == "null" { // {"data":null} is a deletion that may have a condition

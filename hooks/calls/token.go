@@ -133,7 +133,7 @@ func (c *Calls) StillThere(id auth.Identity) error {
 	case err != nil:
 		return ProblemFrom(err)
 	case id.Admin && !now.Admin, id.Auditor && !now.Auditor, id.Scopes&^now.Scopes != 0:
-		return problem.New(problem.Forbidden, "A role or a scope was taken back; ask again with what is left.")
+		return problem.New(problem.Forbidden, "A role or scope was revoked; repeat the request to use your remaining rights.")
 	}
 	return nil
 }
@@ -163,7 +163,7 @@ func (c *Calls) Logout(ctx context.Context, id auth.Identity, in LogoutInput) (L
 	setDefault(&in.User, id.User)
 	switch {
 	case in.User == id.User && id.Service:
-		return LoggedOut{}, problem.New(problem.Unsupported, "A service key ends when it is taken out of auth.service_keys_file; name a user.")
+		return LoggedOut{}, problem.New(problem.Unsupported, "A service key cannot log out; remove it from auth.service_keys_file, or name a user.")
 	case in.User != id.User && !id.Admin:
 		return LoggedOut{}, problem.New(problem.Forbidden, "Only admins may log out other users.")
 	case !topic.ValidUser(in.User):
@@ -184,7 +184,7 @@ func (c *Calls) Logout(ctx context.Context, id auth.Identity, in LogoutInput) (L
 	case id.TokenDevice != "":
 		cmd.Device, cmd.Keep = id.TokenDevice, c.cfg.Auth.TokenLife().Milliseconds()
 	case id.TokenID == "":
-		return LoggedOut{}, problem.New(problem.BadPayload, "This was not established by a token; give a device, or all.")
+		return LoggedOut{}, problem.New(problem.BadPayload, "This login has no token to revoke; give a device, or all.")
 	default:
 		cmd.Token, cmd.Keep = id.TokenID, (clock.Until(id.Expires) + time.Minute).Milliseconds()
 	}
@@ -204,7 +204,7 @@ type RegisterTokenInput struct {
 // works for any name, and more than once, until it expires.
 func (c *Calls) RegisterToken(_ context.Context, id auth.Identity, in RegisterTokenInput) (Token, error) {
 	if !id.Admin {
-		return Token{}, problem.New(problem.Forbidden, "Admins, and service keys with the scope users, make tokens for registering.")
+		return Token{}, problem.New(problem.Forbidden, "Only admins and service keys with the scope users may create registration tokens.")
 	}
 	if err := c.protectConfigured(id, id.Namespace, in.User); err != nil {
 		return Token{}, err

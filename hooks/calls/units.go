@@ -24,7 +24,7 @@ func checkTime(name string, t int64) *problem.Problem {
 // checkSpan checks the times between which a history or a search looks.
 func checkSpan(from, until int64) *problem.Problem {
 	if from < 0 || until < 0 {
-		return problem.New(problem.BadPayload, "from_ts and until_ts are in milliseconds since the epoch, and not below 0.")
+		return problem.New(problem.BadPayload, "from_ts and until_ts must be milliseconds since the epoch, and not negative.")
 	}
 	if p := checkTime("from_ts", from); p != nil {
 		return p

@@ -221,7 +221,7 @@ func (c *Calls) attributes(id auth.Identity, in map[string]json.RawMessage) ([]c
 			return nil
 		}
 		return problem.New(problem.Forbidden,
-			"attributes: %s is set by admins and service keys with the scope users; one's own are %s (auth.own_attributes).",
+			"attributes: %s can be set only by admins and service keys with the scope users; you may set %s (auth.own_attributes).",
 			name, strings.Join(c.cfg.OwnAttributes, ", "))
 	})
 	if err != nil {
@@ -230,7 +230,7 @@ func (c *Calls) attributes(id auth.Identity, in map[string]json.RawMessage) ([]c
 	for _, a := range out {
 		if a.Name == storage.AttributeLevel && a.Value != nil {
 			if n, err := strconv.ParseInt(string(a.Value), 10, 64); err != nil || n > maxLevel || n < -maxLevel {
-				return nil, problem.New(problem.BadPayload, "attributes: level is an integer below 2^53.")
+				return nil, problem.New(problem.BadPayload, "attributes: level must be an integer below 2^53.")
 			}
 		}
 	}

@@ -88,7 +88,7 @@ func (c *Calls) mayRegister(ctx context.Context, id auth.Identity, in *UserRegis
 	}
 	if id.Admin {
 		if ns != id.Namespace {
-			return "", "", problem.New(problem.Forbidden, "You run the namespace %s and no other.", id.Namespace)
+			return "", "", problem.New(problem.Forbidden, "You may register users only in the namespace %s.", id.Namespace)
 		}
 		return ns, user, nil
 	}
@@ -100,13 +100,13 @@ func (c *Calls) mayRegister(ctx context.Context, id auth.Identity, in *UserRegis
 	switch {
 	case c.cfg.Register == RegisterOpen && in.Token == "":
 		if ns != c.cfg.DefaultNamespace {
-			return "", "", problem.New(problem.Forbidden, "Without a token one registers in the namespace %s only.", c.cfg.DefaultNamespace)
+			return "", "", problem.New(problem.Forbidden, "Without a token you can register only in the namespace %s.", c.cfg.DefaultNamespace)
 		}
 		return ns, user, nil
 	case c.cfg.Register == RegisterClosed:
-		return "", "", problem.New(problem.Forbidden, "Nobody registers here by themselves (auth.register is closed); ask an admin.")
+		return "", "", problem.New(problem.Forbidden, "Self-registration is disabled (auth.register is closed); ask an admin.")
 	case in.Token == "":
-		return "", "", problem.New(problem.Forbidden, "To register here takes a token (auth.register is token); ask an admin for one.")
+		return "", "", problem.New(problem.Forbidden, "Registration needs a token (auth.register is token); ask an admin for one.")
 	}
 	forNS, forUser, err := c.cfg.Auth.VerifyRegister(ctx, in.Token)
 	switch {

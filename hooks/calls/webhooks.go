@@ -70,7 +70,7 @@ const maxRetryIDs = 1000
 // namespaces.
 func (c *Calls) requireOperator(id auth.Identity) error {
 	if !id.Admin || id.Namespace != c.cfg.DefaultNamespace {
-		return problem.New(problem.Forbidden, "Only an admin of the default namespace sees the webhooks: they hear of every namespace.")
+		return problem.New(problem.Forbidden, "Only admins of the default namespace may manage webhooks, which cover all namespaces.")
 	}
 	return nil
 }
@@ -147,7 +147,7 @@ func (c *Calls) WebhookRetry(ctx context.Context, id auth.Identity, in RetryInpu
 		return Retried{}, err
 	}
 	if len(in.IDs) > maxRetryIDs {
-		return Retried{}, problem.New(problem.BadPayload, "ids: at most %d can be named; none stands for all.", maxRetryIDs)
+		return Retried{}, problem.New(problem.BadPayload, "ids: give at most %d, or omit ids for all events.", maxRetryIDs)
 	}
 	if err := c.webhook(in.Name); err != nil {
 		return Retried{}, err

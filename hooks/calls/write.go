@@ -16,7 +16,7 @@ import (
 // log is an error too.
 func (c *Calls) write(ctx context.Context, cmd command.Command) (command.Result, error) {
 	if ctx.Err() != nil {
-		return command.Result{}, problem.New(problem.NoQuorum, "The call ended before it began.")
+		return command.Result{}, problem.New(problem.NoQuorum, "The call was cancelled before it changed anything; try again.")
 	}
 	return c.propose(ctx, cmd)()
 }
@@ -106,7 +106,7 @@ func (c *Calls) BeginIn(
 			return r == nil || r.Head.Seq >= res.Seq, err
 		})
 		if err != nil {
-			c.log.Warn("what was stored cannot be seen here", "room", room.Room, "seq", res.Seq, "err", err)
+			c.log.Warn("a committed entry is not readable on this node yet", "room", room.Room, "seq", res.Seq, "err", err)
 		}
 		return res, nil
 	}

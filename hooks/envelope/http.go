@@ -19,7 +19,7 @@ func ParseHTTP(contentType, typeParam, cidParam, idempotencyKey string, body []b
 	if idempotencyKey != "" {
 		if cidParam != "" && cidParam != idempotencyKey {
 			return Message{}, problem.New(problem.BadPayload,
-				"Idempotency-Key and the cid in the query differ; give one, or the same.")
+				"Idempotency-Key and the cid in the query differ; give only one, or make them equal.")
 		}
 		opt.CID = idempotencyKey
 	}
@@ -66,7 +66,7 @@ func parseJSON(typ string, body []byte, opt Options) (Message, *problem.Problem)
 		}
 		if typ != "" && typ != said {
 			return Message{}, problem.New(problem.BadPayload,
-				"The type in the query and the type in the body differ; give one, or the same.")
+				"The type in the query and the type in the body differ; give only one, or make them equal.")
 		}
 		if !topic.ValidType(said) {
 			return Message{}, badType(said)

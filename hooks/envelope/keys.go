@@ -147,7 +147,7 @@ func (m *Message) open(o *object) *problem.Problem {
 		if v, ok := o.given(n.key); ok {
 			seq, ok := whole(v)
 			if !ok || seq == 0 {
-				return problem.New(problem.BadPayload, "%s is the seq of an entry: a whole number from 1.", keyNames[n.key])
+				return problem.New(problem.BadPayload, "%s must be the seq of an entry: a whole number from 1.", keyNames[n.key])
 			}
 			*n.to = seq
 		}
@@ -162,7 +162,7 @@ func (m *Message) open(o *object) *problem.Problem {
 	if v, ok := o.given(keyIfVer); ok {
 		ver, ok := whole(v)
 		if !ok {
-			return problem.New(problem.BadPayload, "if_ver is the ver you have read: a whole number, 0 if there was none.")
+			return problem.New(problem.BadPayload, "if_ver must be the ver you have read: a whole number, 0 if there was none.")
 		}
 		m.IfVer = &ver
 	}
@@ -206,7 +206,7 @@ func (m *Message) wrapData() {
 
 func (m *Message) readMentions(v []byte) *problem.Problem {
 	bad := func() *problem.Problem {
-		return problem.New(problem.BadPayload, `mentions is a list of at most %d users, as in ["alice","bob"].`, MaxMentions)
+		return problem.New(problem.BadPayload, `mentions must be a list of at most %d users, as in ["alice","bob"].`, MaxMentions)
 	}
 	if v[0] != '[' {
 		return bad()
@@ -257,7 +257,7 @@ func checkCID(cid string) *problem.Problem {
 	if printable(cid, MaxCID) {
 		return nil
 	}
-	return problem.New(problem.BadPayload, "A cid has 1-%d characters and no control characters; this one does not fit.", MaxCID)
+	return problem.New(problem.BadPayload, "A cid must have 1-%d characters and no control characters.", MaxCID)
 }
 
 // printable reports whether s is valid UTF-8 of 1 to most characters, without control characters.

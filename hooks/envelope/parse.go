@@ -171,7 +171,7 @@ func (m *Message) finish(opt Options) *problem.Problem {
 			return p
 		}
 		if m.CID != "" && m.CID != opt.CID {
-			return problem.New(problem.BadPayload, "The cid beside the message and the cid in it differ; give one, or the same.")
+			return problem.New(problem.BadPayload, "The cid of the request and the cid in the payload differ; give only one, or make them equal.")
 		}
 		m.CID = opt.CID
 	}
@@ -189,7 +189,7 @@ func (m *Message) finish(opt Options) *problem.Problem {
 		}
 		if m.TTL != 0 { // clients that were offline would get the original message
 			return problem.New(problem.BadPayload,
-				"A message of type %s takes no ttl, nor a Message Expiry Interval: what it changes stays changed.", m.Type)
+				"A message of type %s cannot have a ttl or Message Expiry Interval: its effect is permanent.", m.Type)
 		}
 	}
 	if m.Type == TypeReaction {

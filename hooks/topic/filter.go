@@ -106,7 +106,7 @@ func (f *Filter) prefix(s string) *problem.Problem {
 	}
 	switch {
 	case rest == "":
-		return problem.New(problem.BadPayload, "After $all/ comes a filter, as in $all/#.")
+		return problem.New(problem.BadPayload, "$all/ must be followed by a filter, as in $all/#.")
 	case strings.HasPrefix(rest, lastPrefix), strings.HasPrefix(rest, sincePrefix), strings.HasPrefix(rest, allPrefix):
 		return problem.New(problem.Unsupported, "$last, $since and $all do not combine; use one of them.")
 	case rest[0] == '$':
@@ -131,7 +131,7 @@ func refuseDollar(s string) *problem.Problem {
 // levels checks the positions of the wildcards and determines which topics the filter can match.
 func (f *Filter) levels() *problem.Problem {
 	if n := strings.Count(f.pattern, "/") + 1; n > maxLevels {
-		return problem.New(problem.Limit, "The filter has %d levels; %d are allowed and no topic has as many.", n, maxLevels)
+		return problem.New(problem.Limit, "The filter has %d levels; the limit is %d.", n, maxLevels)
 	}
 	w := walk{f.pattern}
 	for i := 0; ; i++ {
@@ -140,10 +140,10 @@ func (f *Filter) levels() *problem.Problem {
 			break
 		}
 		if len(level) > 1 && strings.ContainsAny(level, "+#") {
-			return problem.New(problem.BadPayload, "A wildcard stands alone in its level: %q is neither + nor #.", cut(level))
+			return problem.New(problem.BadPayload, "A wildcard must fill a whole level: %q is neither + nor #.", cut(level))
 		}
 		if level == "#" && w.rest != done {
-			return problem.New(problem.BadPayload, "# stands at the end of a filter only; use + in between.")
+			return problem.New(problem.BadPayload, "# must be the last level of a filter; use + for other levels.")
 		}
 		if wild := level == "+" || level == "#"; !wild {
 			switch i {

@@ -141,17 +141,17 @@ func (f Filter) Grant(r Reader) *problem.Problem {
 	case f.reads == 0:
 		return f.unreadable()
 	case !f.InNamespace(r.Namespace):
-		return problem.New(problem.Forbidden, "You are in namespace %s and read only there; subscribe to %s/rooms/{room}/#.",
+		return problem.New(problem.Forbidden, "You are in namespace %s and may read only there; subscribe to %s/rooms/{room}/#.",
 			r.Namespace, r.Namespace)
 	case r.Guest && f.wildRoom():
-		return problem.New(problem.Forbidden, "Guests join no rooms, so name one: %s/rooms/{room}/#.", r.Namespace)
+		return problem.New(problem.Forbidden, "Guests have no joined rooms, so the filter must name a room: %s/rooms/{room}/#.", r.Namespace)
 	case r.Guest:
 		return problem.New(problem.Forbidden, "Guests may not read this; log in first.")
 	case f.reads&readsInbox != 0:
-		return problem.New(problem.Forbidden, "An inbox is read by its user only; yours is %s/users/%s/inbox.",
+		return problem.New(problem.Forbidden, "You may read only your own inbox; yours is %s/users/%s/inbox.",
 			r.Namespace, r.User)
 	}
-	return problem.New(problem.Forbidden, "A direct room is read by its two users only.")
+	return problem.New(problem.Forbidden, "Only its two users may read a direct room.")
 }
 
 // unreadable explains why a filter can match no readable topic.
@@ -168,13 +168,13 @@ func (f Filter) unreadable() *problem.Problem {
 		verb, _ := w.next()
 		switch verb {
 		case "send", "read", "cheer":
-			return problem.New(problem.Forbidden, "Nobody reads %s; messages arrive on {ns}/rooms/{room}/msg/{type}.", verb)
+			return problem.New(problem.Forbidden, "You cannot subscribe to %s; messages arrive on {ns}/rooms/{room}/msg/{type}.", verb)
 		}
 		return problem.New(problem.NotFound, "No topic of a room matches this; subscribe to {ns}/rooms/{room}/#.")
 	case "users":
 		verb, _ := w.next()
 		if strings.HasPrefix(verb, "send") {
-			return problem.New(problem.Forbidden, "Nobody reads send; messages arrive on {ns}/rooms/{room}/msg/{type}.")
+			return problem.New(problem.Forbidden, "You cannot subscribe to send; messages arrive on {ns}/rooms/{room}/msg/{type}.")
 		}
 		return problem.New(problem.NotFound, "No topic of a user matches this; there are users/{user}/inbox and presence.")
 	case "me":

@@ -73,7 +73,7 @@ func ParsePublish(t string) (Publish, *problem.Problem) {
 	}
 	if !ValidNamespace(ns) {
 		return Publish{}, problem.New(problem.NotFound,
-			"%q is no namespace: 1-%d characters of A-Z a-z 0-9 . _ : - are.", cut(ns), MaxNamespace)
+			"%q is not a valid namespace: use 1-%d characters of A-Z a-z 0-9 . _ : -", cut(ns), MaxNamespace)
 	}
 	return parse(ns, rest)
 }
@@ -86,7 +86,7 @@ func checkTopic(t string) *problem.Problem {
 	case len(t) > maxBytes:
 		return problem.New(problem.BadPayload, "The topic is longer than %d bytes.", maxBytes)
 	case strings.ContainsAny(t, "+#\x00"):
-		return problem.New(problem.BadPayload, "A topic to write to may not hold +, # or NUL; name one room.")
+		return problem.New(problem.BadPayload, "The topic of a PUBLISH must not contain +, # or NUL; name one room.")
 	case !utf8.ValidString(t):
 		return problem.New(problem.BadPayload, "The topic is not valid UTF-8.")
 	}
@@ -96,7 +96,7 @@ func checkTopic(t string) *problem.Problem {
 func dollar(t string) (Publish, *problem.Problem) {
 	if t == "$SYS" || strings.HasPrefix(t, "$SYS/") {
 		return Publish{Kind: Reserved}, problem.New(problem.Forbidden,
-			"The broker alone writes $SYS; write to {ns}/rooms/{room}/send.")
+			"Only the broker writes $SYS; write to {ns}/rooms/{room}/send.")
 	}
 	return Publish{Kind: Plain}, problem.New(problem.Unsupported,
 		"Topics that begin with $ are not for publishing; write to {ns}/rooms/{room}/send.")
@@ -163,22 +163,22 @@ func parseRooms(ns, rest string) (Publish, *problem.Problem) {
 		}
 	case "msg":
 		return Publish{Kind: Reserved, Namespace: ns}, problem.New(problem.Forbidden,
-			"The broker alone writes msg; write to %s/rooms/%s/send/{type} instead.", ns, room)
+			"Only the broker writes msg; write to %s/rooms/%s/send/{type} instead.", ns, room)
 	case Tally:
 		return Publish{Kind: Reserved, Namespace: ns}, problem.New(problem.Forbidden,
-			"The broker alone writes tally; write to %s/rooms/%s/cheer/{name} instead.", ns, room)
+			"Only the broker writes tally; write to %s/rooms/%s/cheer/{name} instead.", ns, room)
 	case Receipts:
 		return Publish{Kind: Reserved, Namespace: ns}, problem.New(problem.Forbidden,
-			"The broker alone writes receipts; write your read mark to %s/rooms/%s/read instead.", ns, room)
+			"Only the broker writes receipts; write your read mark to %s/rooms/%s/read instead.", ns, room)
 	case Meta:
 		return Publish{Kind: Reserved, Namespace: ns}, problem.New(problem.Forbidden,
-			"The broker alone writes meta; call %s/me/rpc/room.set instead.", ns)
+			"Only the broker writes meta; call %s/me/rpc/room.set instead.", ns)
 	case Presence:
 		return Publish{Kind: Reserved, Namespace: ns}, problem.New(problem.Forbidden,
-			"Presence comes from connections; what you show of yourself goes to %s/rooms/%s/live/{name}/{user}.", ns, room)
+			"Presence comes from connections; publish your own status to %s/rooms/%s/live/{name}/{user}.", ns, room)
 	case Head, Occupancy:
 		return Publish{Kind: Reserved, Namespace: ns}, problem.New(problem.Forbidden,
-			"The broker alone writes %s; messages go to %s/rooms/%s/send.", verb, ns, room)
+			"Only the broker writes %s; messages go to %s/rooms/%s/send.", verb, ns, room)
 	}
 	return Publish{}, problem.New(problem.NotFound,
 		"A room has no such topic; it takes send, read, live/{name}/{user}, state/{key} and cheer/{name}.")
@@ -193,7 +193,7 @@ func parseUsers(ns, rest string) (Publish, *problem.Problem) {
 	switch verb {
 	case "send":
 		if !ValidUser(user) {
-			return Publish{}, problem.New(problem.NotFound, "%s is a guest or a key; only users have direct rooms.", user)
+			return Publish{}, problem.New(problem.NotFound, "%s is a guest or a service key; only users have direct rooms.", user)
 		}
 		typ := arg
 		if !more {
@@ -205,7 +205,7 @@ func parseUsers(ns, rest string) (Publish, *problem.Problem) {
 		return Publish{Kind: UserSend, Namespace: ns, User: user, Type: typ}, nil
 	case Inbox:
 		return Publish{Kind: Reserved, Namespace: ns}, problem.New(problem.Forbidden,
-			"The broker alone writes inboxes; write to %s/users/%s/send instead.", ns, user)
+			"Only the broker writes inboxes; write to %s/users/%s/send instead.", ns, user)
 	case Presence:
 		return Publish{Kind: Reserved, Namespace: ns}, problem.New(problem.Forbidden,
 			"Presence comes from connections and is not written; messages go to %s/users/%s/send.", ns, user)
@@ -230,19 +230,19 @@ func parseMe(ns, rest string) (Publish, *problem.Problem) {
 		return Publish{Kind: RPC, Namespace: ns, Method: arg}, nil
 	case MeReply, MeAck, MeError, MeSync:
 		return Publish{Kind: Reserved, Namespace: ns}, problem.New(problem.Forbidden,
-			"The broker alone writes me/%s; calls go to %s/me/rpc/{method}.", verb, ns)
+			"Only the broker writes me/%s; calls go to %s/me/rpc/{method}.", verb, ns)
 	case MeRead:
 		return Publish{Kind: Reserved, Namespace: ns}, problem.New(problem.Forbidden,
-			"The broker alone writes me/read; write your read mark to %s/rooms/{room}/read instead.", ns)
+			"Only the broker writes me/read; write your read mark to %s/rooms/{room}/read instead.", ns)
 	case MeRooms:
 		return Publish{Kind: Reserved, Namespace: ns}, problem.New(problem.Forbidden,
-			"The broker alone writes me/rooms; the calls room.join, room.leave and room.set change it (%s/me/rpc/{method}).", ns)
+			"Only the broker writes me/rooms; the calls room.join, room.leave and room.set change it (%s/me/rpc/{method}).", ns)
 	case MeSettings:
 		return Publish{Kind: Reserved, Namespace: ns}, problem.New(problem.Forbidden,
-			"The broker alone writes me/settings; the call settings.set changes them (%s/me/rpc/settings.set).", ns)
+			"Only the broker writes me/settings; the call settings.set changes them (%s/me/rpc/settings.set).", ns)
 	case MeSignal:
 		return Publish{Kind: Reserved, Namespace: ns}, problem.New(problem.Forbidden,
-			"The broker alone writes me/signal; the call signal sends one (%s/me/rpc/signal).", ns)
+			"Only the broker writes me/signal; the call signal sends one (%s/me/rpc/signal).", ns)
 	}
 	return Publish{}, problem.New(problem.NotFound, "There is no such topic under me; calls go to %s/me/rpc/{method}.", ns)
 }

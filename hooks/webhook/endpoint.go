@@ -98,7 +98,7 @@ func proxyFor(raw string, g guard) (*url.URL, error) {
 	}
 	u, err := url.Parse(raw)
 	if err != nil {
-		return nil, errors.New("the url is not one") // err would show the password in the URL
+		return nil, errors.New("the url is invalid") // err would show the password in the URL
 	}
 	if a, err := netip.ParseAddr(u.Hostname()); err == nil && g.check(a) != nil {
 		return nil, nil
@@ -120,7 +120,7 @@ func (e *Endpoint) Post(ctx context.Context, id string, body []byte) (Answer, er
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, e.url, bytes.NewReader(body))
 	if err != nil {
-		return Answer{}, errors.New("the url is not one")
+		return Answer{}, errors.New("the url is invalid")
 	}
 	now := clock.Now().Unix()
 	req.Header.Set("Content-Type", "application/json")

@@ -12,7 +12,7 @@ import (
 // each address when it is dialled, after the name was resolved.
 
 // ErrAddress is returned for an address that may not be dialled.
-var ErrAddress = errors.New("this address is not sent to")
+var ErrAddress = errors.New("requests to this address are not allowed")
 
 // forbidden are networks that are never dialled: cloud metadata services, link-local, multicast and reserved addresses.
 var forbidden = prefixes("0.0.0.0/8", "169.254.0.0/16", "224.0.0.0/4", "240.0.0.0/4", "fe80::/10", "ff00::/8", "fd00:ec2::/32", "::/128")
@@ -51,9 +51,9 @@ func (g guard) check(a netip.Addr) error {
 	case within(a, forbidden):
 		return fmt.Errorf("%w: %s", ErrAddress, a)
 	case in && !g.private:
-		return fmt.Errorf("%w: %s is of a private network; allow_private lets it be", ErrAddress, a)
+		return fmt.Errorf("%w: %s is in a private network; set allow_private to allow it", ErrAddress, a)
 	case !in && g.plain:
-		return fmt.Errorf("%w: %s is not of a private network, and http is for those only", ErrAddress, a)
+		return fmt.Errorf("%w: %s is not in a private network, so the url must use https", ErrAddress, a)
 	}
 	return nil
 }

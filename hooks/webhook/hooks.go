@@ -266,7 +266,7 @@ func (h *Hooks) commitList(ctx context.Context, hooks []Hook) bool {
 	}
 	r, ok := h.propose(ctx, c)
 	if ok && r.Outcome != command.Done {
-		h.log.Error("the webhooks cannot be kept", "why", r.Detail)
+		h.log.Error("cannot store the list of webhooks", "why", r.Detail)
 	}
 	return ok
 }

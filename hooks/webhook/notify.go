@@ -73,7 +73,7 @@ func (n *notifier) serve(ctx context.Context, l *eventQueue) {
 				continue
 			}
 			n.stats.failed.Add(1)
-			n.log.Debug("an event was not taken", "type", e.Type, "status", a.Status, "err", err)
+			n.log.Debug("the receiver did not accept an event", "type", e.Type, "status", a.Status, "err", err)
 		}
 		select {
 		case <-ctx.Done():

@@ -346,7 +346,7 @@ func (s *sender) send(ctx context.Context, l *lane, p *pending, tries int, last 
 	switch {
 	case !last || r.gone:
 	case p.gap != 0: // a gap only reports missing events; it must not block later ones for ever
-		s.log.Warn("a gap was not taken", "from", p.gap, "to", p.item.ID, "why", r.reason)
+		s.log.Warn("the receiver did not accept a gap notice", "from", p.gap, "to", p.item.ID, "why", r.reason)
 		r.done = true
 	default:
 		r.dead = s.commitDead(ctx, &command.FeedDead{Hook: s.hook.Name, ID: p.item.ID, Tries: tries, Error: r.reason, Max: maxDead})
@@ -399,7 +399,7 @@ func (s *sender) handle(r result) {
 		}
 		if r.dead {
 			s.stats.dead.Add(1)
-			s.log.Warn("an event is given up", "room", l.room.Room, "tries", p.attempts, "why", r.reason)
+			s.log.Warn("an event becomes a dead letter after its last attempt", "room", l.room.Room, "tries", p.attempts, "why", r.reason)
 		}
 		s.advance()
 	case r.probe:
@@ -411,7 +411,7 @@ func (s *sender) handle(r result) {
 	}
 	if r.accepted {
 		if s.isDown() {
-			s.log.Info("the receiver is back")
+			s.log.Info("the receiver accepts events again")
 			for w := range s.waiting { // retry them all now
 				w.due = now
 			}
@@ -427,7 +427,7 @@ func (s *sender) handle(r result) {
 	}
 	s.probe = now.Add(probeEvery)
 	if s.failures++; s.failures == maxFailures {
-		s.log.Warn("the receiver takes nothing; its events wait", "why", r.reason)
+		s.log.Warn("the receiver accepts no events; they stay queued", "why", r.reason)
 	}
 	if r.after > 0 {
 		s.pause = later(s.pause, now.Add(r.after))

@@ -27,7 +27,7 @@ const (
 )
 
 // ErrSecret is returned for invalid secrets. It never quotes them.
-var ErrSecret = errors.New("no secret of Standard Webhooks (whsec_ and 24 to 64 bytes in base64, one a line)")
+var ErrSecret = errors.New("not a Standard Webhooks secret (whsec_ and 24 to 64 bytes in base64, one a line)")
 
 // Signer signs with each of its secrets, so that receivers can verify with the old or the new one during a rotation.
 type Signer struct{ keys [][]byte }

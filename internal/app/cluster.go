@@ -91,7 +91,7 @@ func (a *App) Remove(ctx context.Context, node string) error {
 func (a *App) Transfer(ctx context.Context, node string) error {
 	for _, n := range a.roster.All() {
 		if n.Name == node && (n.Draining || n.Full) {
-			return asItWas("Node %q is draining or has no room on its disk, and would not keep leadership.", node)
+			return asItWas("Node %q is draining or has a full disk, and would not keep leadership.", node)
 		}
 	}
 	return changeProblem(a.node.Transfer(ctx, node))
@@ -117,7 +117,7 @@ func changeProblem(err error) error {
 
 // asItWas returns the problem for a refused change, and adds that the cluster is unchanged.
 func asItWas(format string, args ...any) error {
-	return problem.New(problem.Conflict, format+" The cluster is as it was.", args...)
+	return problem.New(problem.Conflict, format+" The cluster was not changed.", args...)
 }
 
 // barrier waits until this node has applied everything that any node acknowledged before. It proposes a command without

@@ -78,14 +78,14 @@ func (a *App) lockData(dir string) error {
 // lockDir creates the directory and locks it until the result is closed.
 func lockDir(dir string) (io.Closer, error) {
 	if err := os.MkdirAll(dir, 0o750); err != nil {
-		return nil, fmt.Errorf("make the data directory %s: %w; choose another with --data-dir or give this user the right to it", dir, err)
+		return nil, fmt.Errorf("make the data directory %s: %w; choose another with --data-dir or give this user write access to it", dir, err)
 	}
 	f, err := lockFile(filepath.Join(dir, lockName))
 	switch {
 	case errors.Is(err, errLocked):
 		return nil, fmt.Errorf("the data directory %s is in use by another madang; stop it or choose another with --data-dir", dir)
 	case err != nil:
-		return nil, fmt.Errorf("use the data directory %s: %w; give this user the right to it", dir, err)
+		return nil, fmt.Errorf("use the data directory %s: %w; give this user write access to it", dir, err)
 	}
 	return f, nil
 }

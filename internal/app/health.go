@@ -73,7 +73,7 @@ func (h health) Ready(context.Context) []api.Check {
 	if h.full.Load() {
 		err := errors.New("the disk is nearly full")
 		if h.refusing.Load() != nil {
-			err = errors.New("the disk is nearly full: no writes are taken until there is room")
+			err = errors.New("the disk is nearly full: writes are refused until space is freed")
 		}
 		if free, total, ok := h.space.look(); ok {
 			err = fmt.Errorf("%w: %d of %d MiB are free, limits.disk_free is %d MiB", err, free>>20, total>>20, h.limits().DiskFree>>20)
@@ -106,7 +106,7 @@ func (a *App) notStarted() error {
 	case a.node.Leader() == "":
 		return errors.New("no leader is known: an election needs a majority of the nodes")
 	}
-	return errors.New("what was committed before the start is not applied yet")
+	return errors.New("the entries committed before the start are not applied yet")
 }
 
 // Unready returns the first failed check of /readyz, or nil.
@@ -184,13 +184,13 @@ func (a *App) watchStalls() {
 		changed := a.node.StallChanges()
 		switch hangs := a.node.Stalled() != nil; {
 		case hangs && !drained && !a.broker.Draining() && a.others():
-			a.log.Warn("sending clients to other nodes until the disk goes on", "dir", a.space.dir)
+			a.log.Warn("sending clients to other nodes until the disk responds again", "dir", a.space.dir)
 			drained = true
 			a.broker.Drain(true)
 		case !hangs && drained:
 			drained = false
 			a.broker.Drain(false)
-			a.log.Info("clients may come again")
+			a.log.Info("accepting clients again")
 		}
 		select {
 		case <-changed:

@@ -26,7 +26,7 @@ func (a *App) keepIndex() {
 		}
 		rest := indexShare * clock.Since(began)
 		if err != nil {
-			a.log.Error("the index of what is searched cannot be kept up", "err", err)
+			a.log.Error("cannot update the search index", "err", err)
 			rest = time.Minute
 		}
 		if !more && err == nil {

@@ -90,10 +90,10 @@ func remedy(faults []error, wholeLog bool, dir string) string {
 	case slices.ContainsFunc(faults, func(err error) bool { return errors.Is(err, cluster.ErrNewer) || errors.Is(err, storage.ErrFormat) }):
 		return "a newer madang wrote this data: run that version"
 	case wholeLog:
-		return "the log is whole, so keep " + dir + ": remove the node (madang cluster remove) and let it join anew with another data " +
+		return "the log is intact, so keep " + dir + ": remove the node (madang cluster remove) and let it join again with another data " +
 			"directory, or restore a backup there"
 	}
-	return "remove the node (madang cluster remove), wipe " + dir + " and let it join anew, or restore a backup"
+	return "remove the node (madang cluster remove), wipe " + dir + " and let it join again, or restore a backup"
 }
 
 // verified is the summary of a data directory.
@@ -264,7 +264,7 @@ func Recover(c *config.Config, log *slog.Logger, fatal func(error)) (out cluster
 	mark := filepath.Join(dir, recoverFile)
 	if checkRecovered(dir) == nil {
 		if l, err := cluster.Verify(cluster.OSDisk(), filepath.Join(dir, logDir), func(error) {}); err == nil && l.Last == 0 && l.Alone {
-			return out, errors.New("that has been done: it is a cluster of its own; start the node")
+			return out, errors.New("the recovery is already complete; start the node")
 		}
 	}
 	if err := writeMark(mark, dir); err != nil {

@@ -174,10 +174,10 @@ func (a *App) drainSelf(on bool) error {
 	switch draining := a.broker.Draining(); {
 	case !on && draining:
 		a.broker.Drain(false)
-		a.log.Info("clients may come again")
+		a.log.Info("accepting clients again")
 	case on && !draining:
 		if !a.others() {
-			return asItWas("No other node is there to take the clients of %q.", a.nodeName())
+			return asItWas("No other node can take the clients of %q.", a.nodeName())
 		}
 		a.broker.Drain(true)
 		signal(a.giveWay)

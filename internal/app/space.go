@@ -85,7 +85,7 @@ func reserve(name string, size int64) error {
 // explain adds what to do to an error of a full or read-only disk. If the disk is full, it deletes the reserve file.
 func (s *space) explain(err error) error {
 	if errors.Is(err, syscall.EROFS) || errors.Is(err, syscall.EIO) && s.readOnly() {
-		return fmt.Errorf("the disk that holds %s can only be read: mount it for writing again (the kernel's log says why it was not), "+
+		return fmt.Errorf("the disk that holds %s is read-only: check the kernel log for the cause, mount it for writing again, "+
 			"then start the node again: %w", s.dir, err)
 	}
 	if !errors.Is(err, syscall.ENOSPC) && !errors.Is(err, syscall.EDQUOT) {
@@ -149,11 +149,11 @@ func (a *App) seeSpace(free, total, least uint64) {
 	case !full && free < least:
 		a.full.Store(true)
 		signal(a.giveWay)
-		a.log.Error("the disk is nearly full: free some space; writes need a majority of nodes with room",
+		a.log.Error("the disk is nearly full: free some space; writes need a majority of nodes with free space",
 			"dir", a.space.dir, "free_mib", free>>20, "of_mib", total>>20, "disk_free_mib", least>>20)
 	case full && free >= least+least*spaceAgain/100:
 		a.full.Store(false)
-		a.log.Info("the disk has room again", "dir", a.space.dir, "free_mib", free>>20)
+		a.log.Info("the disk has free space again", "dir", a.space.dir, "free_mib", free>>20)
 	}
 }
 

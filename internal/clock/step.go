@@ -14,7 +14,7 @@ var stepped atomic.Int64 // seconds by which Step has set the wall clock; 0 outs
 func Step(d time.Duration) (restore func()) {
 	t := time.Now()
 	if far := setWall(t, -3600); far.Sub(t) != 0 || far.Unix() != t.Unix()-3600 {
-		panic("time.Time is laid out in another way than Step knows")
+		panic("Step does not support this memory layout of time.Time")
 	}
 	old := stepped.Swap(int64(d / time.Second))
 	return func() { stepped.Store(old) }

@@ -38,7 +38,7 @@ func (c *Config) Validate() error {
 func (c *Config) Warnings() []string {
 	var w []string
 	if c.Auth.TrustNetwork {
-		w = append(w, fmt.Sprintf("auth.trust_network is on (%s): whoever reaches the ports of this node is trusted",
+		w = append(w, fmt.Sprintf("auth.trust_network is on (%s): every client that reaches the ports of this node is trusted",
 			c.Source("auth.trust_network")))
 	}
 	if c.Auth.Trust && !c.Dev {
@@ -119,7 +119,7 @@ func (v *validator) listeners() {
 			v.fail(key+have, "needs %s%s beside it", key, want)
 		}
 		if n.l.ProxyProtocol && len(n.l.TrustedProxies) == 0 {
-			v.fail(key+"proxy_protocol", "needs %strusted_proxies: who may send the header", key)
+			v.fail(key+"proxy_protocol", "needs %strusted_proxies: the proxies that may send the header", key)
 		}
 		for _, p := range n.l.TrustedProxies {
 			if _, err := ParseNetwork(p); err != nil {
@@ -139,13 +139,13 @@ func (v *validator) listeners() {
 		}
 		for _, t := range taken {
 			if port != 0 && t.port == port && (t.host == host || anyHost(t.host) || anyHost(host)) {
-				v.fail(key+"bind", "%s is already the place of %s", n.l.Bind, t.key)
+				v.fail(key+"bind", "%s is already used by %s", n.l.Bind, t.key)
 			}
 		}
 		taken = append(taken, place{key + "bind", host, port})
 	}
 	if v.c.Listeners.Ops.ClientCAFile != "" && !v.c.Listeners.Ops.TLS() {
-		v.fail("listeners.ops.client_ca_file", "needs listeners.ops.cert_file: client certificates come with TLS")
+		v.fail("listeners.ops.client_ca_file", "needs listeners.ops.cert_file: client certificates need TLS")
 	}
 	v.cluster()
 	for _, o := range v.c.Listeners.Web.Origins {
@@ -180,9 +180,9 @@ func (v *validator) cluster() {
 	files := c.CertFile != "" || c.KeyFile != "" || c.CAFile != ""
 	switch {
 	case files && (c.CertFile == "" || c.KeyFile == "" || c.CAFile == ""):
-		v.fail("cluster.cert_file", "cluster.cert_file, cluster.key_file and cluster.ca_file are set together or not at all")
+		v.fail("cluster.cert_file", "cluster.cert_file, cluster.key_file and cluster.ca_file must be set together")
 	case files && c.SecretFile != "":
-		v.fail("cluster.secret_file", "nodes trust each other by a secret or by certificates of your own, not by both")
+		v.fail("cluster.secret_file", "set either cluster.secret_file or cluster.cert_file, not both")
 	case !files && c.SecretFile == "" && !v.c.Dev:
 		v.fail("cluster.secret_file", "the nodes of a cluster need a secret they share: `openssl rand -hex 32` makes one "+
 			"(or set cluster.cert_file, cluster.key_file and cluster.ca_file)")
@@ -211,7 +211,7 @@ func (v *validator) open() {
 		switch {
 		case n.name == "ops":
 			if c.Listeners.Ops.TokenFile == "" && c.Listeners.Ops.ClientCAFile == "" {
-				v.fail(key, "%s can be reached from other machines, and the ops listener asks nobody who they are: "+
+				v.fail(key, "%s can be reached from other machines, and the ops listener has no authentication: "+
 					"bind %s, or set listeners.ops.token_file or listeners.ops.client_ca_file "+
 					"(or auth.trust_network: true, when only trusted machines can reach it)", n.l.Bind, local)
 			}
@@ -257,7 +257,7 @@ func (v *validator) auth() {
 	}
 	for _, key := range []string{"auth.jwt.issuer", "auth.jwt.audience"} {
 		if byName[key].Value(v.c) != "" && !a.JWT.Configured() {
-			v.fail(key, "has no effect without a key in auth.jwt that tokens are checked with")
+			v.fail(key, "has no effect without a key in auth.jwt that verifies tokens")
 		}
 	}
 }
@@ -273,7 +273,7 @@ func (v *validator) limits() {
 	l := &v.c.Limits
 	const maxPacket = 1<<28 - 1
 	if l.Packet > maxPacket {
-		v.fail("limits.packet", "more than 256MiB cannot be written in MQTT")
+		v.fail("limits.packet", "must be at most 256MiB, the limit of MQTT")
 	}
 	if l.Packet > 0 && (l.Message > l.Packet || l.Message == 0) {
 		v.fail("limits.message", "must not be more than limits.packet (%s)", formatSize(l.Packet))
@@ -282,25 +282,25 @@ func (v *validator) limits() {
 		v.fail("limits.connection_bytes", "must hold one message, limits.message (%s)", formatSize(l.Message))
 	}
 	if l.Window > math.MaxUint16 {
-		v.fail("limits.window", "more than %d packets have no id in MQTT", math.MaxUint16)
+		v.fail("limits.window", "must be at most %d, the number of MQTT packet ids", math.MaxUint16)
 	}
 	if l.KeepaliveMax > math.MaxUint16*time.Second {
-		v.fail("limits.keepalive_max", "more than %d s cannot be written in MQTT", math.MaxUint16)
+		v.fail("limits.keepalive_max", "must be at most %d s, the limit of MQTT", math.MaxUint16)
 	}
 	if l.KeepaliveMin > math.MaxUint16*time.Second {
-		v.fail("limits.keepalive_min", "more than %d s cannot be written in MQTT", math.MaxUint16)
+		v.fail("limits.keepalive_min", "must be at most %d s, the limit of MQTT", math.MaxUint16)
 	}
 	if l.SessionExpiry > math.MaxUint32*time.Second {
-		v.fail("limits.session_expiry", "more than %d s cannot be written in MQTT", uint32(math.MaxUint32))
+		v.fail("limits.session_expiry", "must be at most %d s, the limit of MQTT", uint32(math.MaxUint32))
 	}
 	if l.TopicLevels > 0 && l.TopicLevels < 6 {
-		v.fail("limits.topic_levels", "the topics of a room have up to 6 levels")
+		v.fail("limits.topic_levels", "must be at least 6, or the topics of rooms do not fit")
 	}
 	if l.TopicLength > 0 && l.TopicLength < leastTopicLength {
-		v.fail("limits.topic_length", "the topics of a room have up to %d bytes", leastTopicLength)
+		v.fail("limits.topic_length", "must be at least %d, or the topics of rooms do not fit", leastTopicLength)
 	}
 	if l.ClientID > mostClientID {
-		v.fail("limits.client_id", "a client id has never more than %d bytes", mostClientID)
+		v.fail("limits.client_id", "must be at most %d bytes", mostClientID)
 	}
 	if l.StateValue > mostStateValue {
 		v.fail("limits.state_value", "must not be more than %s", formatSize(mostStateValue))

@@ -160,13 +160,13 @@ func (r *yamlReader) webhooks(n *yaml.Node) {
 		return
 	}
 	if n.Kind != yaml.SequenceNode {
-		r.fail(n.Line, webhooksKey, "is a list; each element begins with `- name:`")
+		r.fail(n.Line, webhooksKey, "must be a list; each element begins with `- name:`")
 		return
 	}
 	for i, el := range n.Content {
 		at := fmt.Sprintf("%s[%d]", webhooksKey, i)
 		if el.Kind != yaml.MappingNode || el.Anchor != "" {
-			r.fail(el.Line, at, "is a webhook with keys of its own: name, url, secret_file")
+			r.fail(el.Line, at, "must be a mapping with the keys of a webhook: name, url, secret_file")
 			continue
 		}
 		r.hooks = append(r.hooks, r.webhook(at, el))
@@ -320,7 +320,7 @@ func checkHookURL(raw string, private bool) error {
 	u, err := url.Parse(raw)
 	switch {
 	case raw == "":
-		return fmt.Errorf("is needed: where to post")
+		return fmt.Errorf("is needed: the URL of the receiver")
 	case err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http":
 		return fmt.Errorf("is not https://host/path")
 	case u.Scheme == "http" && !private:

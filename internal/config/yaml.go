@@ -58,7 +58,7 @@ func readYAML(name string, data []byte) *yamlReader {
 	var more yaml.Node
 	switch err := dec.Decode(&more); {
 	case err == nil:
-		r.fail(more.Line, "", "a second document; one file is one configuration")
+		r.fail(more.Line, "", "a second document; the file must have only one YAML document")
 	case !errors.Is(err, io.EOF):
 		r.syntax(err)
 	}

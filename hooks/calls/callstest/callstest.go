@@ -252,7 +252,7 @@ func (t *Tokens) Renew(
 // As accepts any name as that of a user.
 func (t *Tokens) As(id auth.Identity, login string) (auth.Identity, error) {
 	if !id.Service || !id.May(auth.ScopeSendAs) {
-		return id, &auth.Refusal{Code: auth.CodeForbidden, Title: "to act as a user takes a service key with the scope send_as"}
+		return id, &auth.Refusal{Code: auth.CodeForbidden, Title: "a service key needs the scope send_as to act as a user"}
 	}
 	return auth.Identity{Namespace: id.Namespace, User: login, Method: auth.MethodService, By: id.User, Scopes: id.Scopes}, nil
 }

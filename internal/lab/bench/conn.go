@@ -231,7 +231,7 @@ func (c *conn) packet(acks []byte, first byte, body []byte) ([]byte, error) {
 	kind := first >> 4
 	if c.state == greeting && kind != typeConnack && kind != typeDisconnect {
 		c.mayLast = false
-		return acks, errors.New("the broker's first packet is no CONNACK: is it a port for MQTT, and for it without TLS or WebSocket?")
+		return acks, errors.New("the broker's first packet is not a CONNACK: does this port serve MQTT without TLS or WebSocket?")
 	}
 	switch kind {
 	case typePublish:
@@ -305,7 +305,7 @@ func (c *conn) suback(body []byte) error {
 	case err != nil:
 		return err
 	case c.state != subscribing:
-		return errors.New("the broker sent a SUBACK that nobody waits for")
+		return errors.New("the broker sent an unexpected SUBACK")
 	case code > 2: // not a QoS
 		return fmt.Errorf("subscription of %s to %s refused: %s", c.login.who(), c.sub.topic, reason(code))
 	}

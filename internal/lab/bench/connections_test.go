@@ -25,7 +25,7 @@ func TestConnectionsEnd(t *testing.T) {
 		{"packet of a client", delivery{raw: []byte{typePingreq << 4, 0}}, errMalformed.Error()},
 		{"broken PUBLISH", delivery{raw: []byte{0x36, 3, 0, 1, 'a'}}, errMalformed.Error()},
 		{"second CONNACK", delivery{raw: []byte{typeConnack << 4, 2, 0, 0}}, "the broker sent a second CONNACK"},
-		{"second SUBACK", delivery{raw: []byte{typeSuback << 4, 3, 0, 1, 0}}, "the broker sent a SUBACK that nobody waits for"},
+		{"second SUBACK", delivery{raw: []byte{typeSuback << 4, 3, 0, 1, 0}}, "the broker sent an unexpected SUBACK"},
 		{
 			"DISCONNECT",
 			delivery{raw: []byte{typeDisconnect << 4, 2, 0x8e, 0}},
@@ -49,7 +49,7 @@ func TestConnectionsEnd(t *testing.T) {
 			}
 		})
 	}
-	t.Run("of all who listen", func(t *testing.T) {
+	t.Run("of all subscribers", func(t *testing.T) {
 		t.Parallel()
 		f := new(fake)
 		f.suback = func(id uint16) []byte {
@@ -61,7 +61,7 @@ func TestConnectionsEnd(t *testing.T) {
 			t.Errorf("%s, %q", faults(r), r.DisconnectedWhy)
 		}
 	})
-	t.Run("of all who publish", func(t *testing.T) {
+	t.Run("of all publishers", func(t *testing.T) {
 		t.Parallel()
 		f := &fake{ack: func(int, uint16) [][]byte { return [][]byte{{typeDisconnect << 4, 1, 0x93}} }}
 		f.start(t)
@@ -123,7 +123,7 @@ func TestCannotConnect(t *testing.T) {
 		{"closes at once", func(t *testing.T) Target { return stub(t, "") }, "with 0 of 1 connected: the broker closed the connection: "},
 		{
 			"HTTP", func(t *testing.T) Target { return stub(t, "HTTP/1.1 400 Bad Request\r\n"+strings.Repeat("x", 100)) },
-			"with 0 of 1 connected: the broker's first packet is no CONNACK: is it a port for MQTT, and for it without TLS or WebSocket?",
+			"with 0 of 1 connected: the broker's first packet is not a CONNACK: does this port serve MQTT without TLS or WebSocket?",
 		},
 		{"half a CONNACK", func(t *testing.T) Target { return stub(t, "\x20\x01\x00") }, "with 0 of 1 connected: " + errMalformed.Error()},
 		{

@@ -40,7 +40,7 @@ type crowd struct {
 
 func newCrowd(ctx context.Context, t *Target, progress func(string)) (*crowd, error) {
 	if t.Version < 3 || t.Version > version5 {
-		return nil, optionf("-V %d: it is 3, 4 (3.1.1) or 5", t.Version)
+		return nil, optionf("-V %d: must be 3, 4 (3.1.1) or 5", t.Version)
 	}
 	if progress == nil {
 		progress = func(string) {}

@@ -214,7 +214,7 @@ func TestAcknowledgements(t *testing.T) {
 				return [][]byte{{typePubrec << 4, 4, byte(id >> 8), byte(id), 0x87, 0}}
 			},
 			acked: 10, want: "lost 0, late 0, repeated 0, refused 10, disconnected 0",
-			why: "not authorized, log in as one who is with -u and -P (0x87)",
+			why: "not authorized, log in as an authorized user with -u and -P (0x87)",
 		},
 	} {
 		for _, scenario := range []string{"room", "rate", "pub"} {

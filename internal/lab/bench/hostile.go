@@ -51,13 +51,13 @@ const stormPatience = 2 * time.Minute // time for all sessions to reconnect
 
 func (o *Hostile) validate() error {
 	if o.Sessions == 0 && o.Floods == 0 {
-		return optionf("nobody is hostile: sessions of a storm, or floods (--floods)")
+		return optionf("no hostile clients: --sessions or --floods must be at least 1")
 	}
 	return checkAll(
 		checkCount("readers", "-c", o.Readers, 1, math.MaxInt32), checkCount("publishers", "--publishers", o.Publishers, 1, maxPublishers),
 		checkCount("sessions", "--sessions", o.Sessions, 0, math.MaxInt32), checkCount("floods", "--floods", o.Floods, 0, math.MaxInt32),
 		checkCount("turns", "--turns", o.Turns, 1, 1000), checkRate("--rate", o.Rate), period{0, o.Each}.check(),
-		checkCount("bytes, of which the generator needs some,", "-s", o.Size, stampLen, maxSize),
+		checkCount("bytes per message", "-s", o.Size, stampLen, maxSize),
 	)
 }
 
@@ -258,7 +258,7 @@ func (r *hostile) acked(c *conn, id uint16, code byte) {
 	}
 	r.acks++
 	if code >= 0x80 {
-		c.fail(errors.New("a message of others was refused: " + reason(code)))
+		c.fail(errors.New("a message of a measured publisher was refused: " + reason(code)))
 	}
 }
 

@@ -32,7 +32,7 @@ type period struct {
 
 func (p period) check() error {
 	if p.warmup < 0 || p.duration <= 0 {
-		return optionf("-d %v, --warmup %v: a run needs some time", p.duration, p.warmup)
+		return optionf("-d %v, --warmup %v: the duration must be positive and the warm-up must not be negative", p.duration, p.warmup)
 	}
 	return nil
 }

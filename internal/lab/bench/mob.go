@@ -200,7 +200,7 @@ func (m *mob) down(c *conn, err error) {
 func (m *mob) String() string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return fmt.Sprintf("%d of %d are back; %s", m.back.Load(), len(m.sessions), m.why)
+	return fmt.Sprintf("%d of %d reconnected; %s", m.back.Load(), len(m.sessions), m.why)
 }
 
 // report adds the results of the hostile clients to rep.

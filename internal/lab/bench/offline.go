@@ -38,7 +38,7 @@ const offlineQoS = 1 // QoS of messages that a broker stores for offline clients
 func (o *Offline) validate() error {
 	switch {
 	case o.InFlight < 1 || o.InFlight > maxInFlight:
-		return optionf("%d in flight (-F): it is 1 to %d", o.InFlight, maxInFlight)
+		return optionf("%d in flight (-F): must be 1 to %d", o.InFlight, maxInFlight)
 	case o.Live > 0 && o.LiveRate == 0:
 		return optionf("live readers (--live) need messages (--rate)")
 	case o.LiveTime < 0:
@@ -49,7 +49,7 @@ func (o *Offline) validate() error {
 	return checkAll(
 		checkCount("sessions", "-c", o.Sessions, 1, math.MaxInt32), checkCount("messages", "-L", o.Messages, 1, math.MaxInt32),
 		checkCount("live readers", "--live", o.Live, 0, math.MaxInt32),
-		checkCount("bytes, of which the generator needs some,", "-s", o.Size, stampLen, maxSize),
+		checkCount("bytes per message", "-s", o.Size, stampLen, maxSize),
 		checkRate("--rate", o.LiveRate), checkRate("-R", o.ConnRate),
 	)
 }
@@ -120,7 +120,7 @@ func (r *offline) sessions(n int, clean bool) []*conn {
 
 // subscribe creates the sessions and disconnects them. It then connects the live readers and the publisher.
 func (r *offline) subscribe(ctx context.Context, _ *Report) error {
-	r.say("sessions subscribe and go")
+	r.say("sessions subscribe and disconnect")
 	sub := subscription{r.o.ReadTopic, offlineQoS}
 	sessions := r.sessions(r.o.Sessions, false)
 	for _, c := range sessions {
@@ -162,7 +162,7 @@ func (r *offline) publish(ctx context.Context, rep *Report) error {
 	err = r.until(ctx, func() bool { return r.acks >= r.quota || r.endedWhy != nil || stalled() })
 	r.locked(func() {
 		if err == nil && r.acks < r.quota {
-			err = cmp.Or(r.endedWhy, errors.New("nothing comes any more"))
+			err = cmp.Or(r.endedWhy, errors.New("the broker stopped sending acknowledgements"))
 		}
 		if err != nil {
 			err = fmt.Errorf("%d of %d messages are acknowledged: %w", r.acks, r.quota, err)
@@ -234,7 +234,7 @@ func (r *offline) postDue() time.Duration {
 
 // comeBack connects all sessions and waits until they have received the missed messages, or until no more arrive.
 func (r *offline) comeBack(ctx context.Context, rep *Report) error {
-	r.say("all sessions come back")
+	r.say("all sessions reconnect")
 	before, err := measure(r.o.PIDs)
 	if err != nil {
 		return err
@@ -249,7 +249,7 @@ func (r *offline) comeBack(ctx context.Context, rep *Report) error {
 			err = r.stepLive(ctx, min(wait, r.o.giveUp))
 		}
 		if err != nil {
-			return fmt.Errorf("sessions come back: %w", err)
+			return fmt.Errorf("reconnect the sessions: %w", err)
 		}
 		r.locked(func() {
 			all = r.back == len(sessions)
@@ -312,7 +312,7 @@ func (r *offline) removeSessions(ctx context.Context) error {
 	r.leave()
 	r.locked(func() { r.endedWhy = nil })
 	if err := r.connect(ctx, r.sessions(r.made, true), 0); err != nil {
-		return fmt.Errorf("remove the sessions %s to %s: %w; those that were made stay on the broker",
+		return fmt.Errorf("remove the sessions %s to %s: %w; the created sessions stay on the broker",
 			r.target.expand("%c", 0), r.target.expand("%c", r.made-1), err)
 	}
 	return nil

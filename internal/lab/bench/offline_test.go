@@ -38,7 +38,7 @@ func TestFaultsOfOffline(t *testing.T) {
 			want:    "lost 30, late 0, repeated 0, refused 0, disconnected 0",
 		},
 		{
-			name: "one message for those who stay is lost", lossy: true,
+			name: "one message for the live readers is lost", lossy: true,
 			deliver: func(to string, n int) []delivery { return unless(!session(to) && n == 4, delivery{n: n}) },
 			want:    "lost 2, late 0, repeated 0, refused 0, disconnected 0",
 		},
@@ -104,7 +104,7 @@ func TestOfflineFails(t *testing.T) {
 			"0 of 10 messages are acknowledged: the broker sent DISCONNECT: administrative action (0x98)",
 		},
 		{
-			"one who stays is sent away",
+			"a live reader is disconnected",
 			&fake{deliver: func(to string, n int) []delivery {
 				if to == "c-3" && n == 15 {
 					return []delivery{{raw: []byte{typeDisconnect << 4, 1, 0x98}}}
@@ -114,14 +114,14 @@ func TestOfflineFails(t *testing.T) {
 			"the broker sent DISCONNECT: administrative action (0x98)",
 		},
 		{
-			"one who comes back is sent away",
+			"a resumed session is disconnected",
 			&fake{deliver: func(to string, n int) []delivery {
 				if to == "c-1" && n == 5 {
 					return []delivery{{raw: []byte{typeDisconnect << 4, 1, 0x98}}}
 				}
 				return []delivery{{n: n}}
 			}},
-			"sessions come back: ",
+			"reconnect the sessions: ",
 		},
 		{
 			"SUBSCRIBE is refused",

@@ -30,17 +30,17 @@ func checkAll(errs ...error) error {
 
 func checkCount(what, flag string, n, least, most int) error {
 	if n < least || n > most {
-		return optionf("%d %s (%s): it is %d to %d", n, what, flag, least, most)
+		return optionf("%d %s (%s): must be %d to %d", n, what, flag, least, most)
 	}
 	return nil
 }
 
-func checkQoS(qos byte) error { return checkCount("is no QoS", "-q", int(qos), 0, 2) }
+func checkQoS(qos byte) error { return checkCount("as QoS", "-q", int(qos), 0, 2) }
 
 // checkRate accepts 0, which means no rate, and refuses NaN.
 func checkRate(flag string, perSecond float64) error {
 	if !(perSecond >= 0 && perSecond <= maxRate) {
-		return optionf("%s %v: it is 0 to %d a second", flag, perSecond, maxRate)
+		return optionf("%s %v: must be 0 to %d a second", flag, perSecond, maxRate)
 	}
 	return nil
 }

@@ -30,7 +30,7 @@ const version5 = 5
 const flagDup = 0x08
 
 // errMalformed means that the broker sent invalid MQTT.
-var errMalformed = errors.New("the broker sent what is no MQTT packet")
+var errMalformed = errors.New("the broker sent a malformed MQTT packet")
 
 // cut splits the first packet from b. size 0 means that the packet is incomplete.
 func cut(b []byte) (first byte, body []byte, size int, err error) {

@@ -32,9 +32,9 @@ func (o *Publish) validate() error {
 	case o.Topic == "":
 		return optionf("no topic to publish to (-t)")
 	case o.QoS > 0 && (o.InFlight < 1 || o.InFlight > maxInFlight):
-		return optionf("%d in flight (-F): it is 1 to %d", o.InFlight, maxInFlight)
+		return optionf("%d in flight (-F): must be 1 to %d", o.InFlight, maxInFlight)
 	case o.Interval < 0:
-		return optionf("-I %d: no message is sent before the one before it", o.Interval.Milliseconds())
+		return optionf("-I %d: the interval must not be negative", o.Interval.Milliseconds())
 	}
 	return checkAll(
 		checkCount("publishers", "-c", o.Publishers, 1, math.MaxInt32), checkCount("bytes", "-s", o.Size, 0, maxSize),

@@ -106,7 +106,7 @@ func (r *Report) Text(w io.Writer) error {
 		row("connected", "%s/s", count(r.ConnectsPerSecond))
 	}
 	if r.SessionsPresent > 0 {
-		row("sessions", "%d were still there", r.SessionsPresent)
+		row("sessions", "%d resumed", r.SessionsPresent)
 	}
 	if r.Published > 0 {
 		row("published", "%d, %s/s", r.Published, count(r.PublishedPerSecond))
@@ -164,7 +164,7 @@ func (r *Report) Text(w io.Writer) error {
 		row("live meanwhile", "%s", r.LiveDuring)
 	}
 	if r.AlonePerSecond > 0 {
-		row("others", "%s deliveries/s alone, %s/s beside; %.3f and %.3f s of the broker's CPU a second", count(r.AlonePerSecond),
+		row("others", "%s deliveries/s alone, %s/s under attack; %.3f and %.3f s of the broker's CPU a second", count(r.AlonePerSecond),
 			count(r.BesidePerSecond), r.AloneCPU, r.BesideCPU)
 		row("hostile", "%d connections refused or ended, %d messages acknowledged", r.Attempts, r.FloodAcked)
 		if r.AttemptsWhy != "" {

@@ -49,13 +49,13 @@ func (o *Rooms) validate() error {
 		checkCount("readers who never read", "--stuck", o.Stuck, 0, math.MaxInt32),
 		checkCount("slow readers", "--slow", o.Slow, 0, math.MaxInt32),
 		checkCount("publishers", "--publishers", o.Publishers, 1, maxPublishers),
-		checkCount("bytes, of which the generator needs some,", "-s", o.Size, stampLen, maxSize),
+		checkCount("bytes per message", "-s", o.Size, stampLen, maxSize),
 		checkQoS(o.QoS), checkRate("--rate", o.Rate), checkRate("-R", o.ConnRate), period{o.Warmup, o.Duration}.check(),
 	); err != nil {
 		return err
 	}
 	if most := min(ringSize/2/o.Publishers, maxInFlight); o.Rate == 0 && (o.InFlight < 1 || o.InFlight > most) {
-		return optionf("%d in flight (-F): with %d publishers it is at most %d each", o.InFlight, o.Publishers, most)
+		return optionf("%d in flight (-F): with %d publishers it must be at most %d each", o.InFlight, o.Publishers, most)
 	}
 	if o.SendTopic == "" || o.ReadTopic == "" {
 		return optionf("no topic to publish or to subscribe to (--send-topic, --read-topic)")

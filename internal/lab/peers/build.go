@@ -57,7 +57,7 @@ func versionOf(ctx context.Context, program, arg string) (string, error) {
 	text, err := command(ctx, program, arg).CombinedOutput()
 	version := regexp.MustCompile(`\d+\.\d+[-.\w]*`).FindString(string(text))
 	if version == "" {
-		return "", fmt.Errorf("it tells no version when called with %s: %w", arg, errors.Join(err, errors.New(lastLine(text))))
+		return "", fmt.Errorf("it prints no version when called with %s: %w", arg, errors.Join(err, errors.New(lastLine(text))))
 	}
 	return version, nil
 }

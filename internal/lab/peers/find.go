@@ -103,7 +103,7 @@ func findNATS(ctx context.Context, bin string) (*broker, error) {
 	program, err := lookUp("nats-server")
 	if err != nil {
 		if program, err = install(ctx, bin, natsServer, "nats-server"); err != nil {
-			return nil, fmt.Errorf("not on the PATH, and %s cannot be had: %w", natsServer, err)
+			return nil, fmt.Errorf("not on the PATH, and %s cannot be installed: %w", natsServer, err)
 		}
 	}
 	version, err := versionOf(ctx, program, "--version")

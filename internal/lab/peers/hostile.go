@@ -8,7 +8,7 @@ import "fmt"
 // run.
 var (
 	besideP99 = figure{
-		name: "p99 of others, beside to alone", text: precise, less: true,
+		name: "p99 of other clients, under attack / alone", text: precise, less: true,
 		of: func(_ *row, r *report) (float64, bool) {
 			alone, _ := r.LiveBefore.p99()
 			beside, ok := r.LiveDuring.p99()
@@ -16,19 +16,19 @@ var (
 		},
 	}
 	besideThroughput = figure{
-		name: "deliveries/s to others, beside to alone", text: precise,
+		name: "deliveries/s to other clients, under attack / alone", text: precise,
 		of: func(_ *row, r *report) (float64, bool) { return r.Beside / max(r.Alone, 1e-9), r.Alone > 0 },
 	}
 	besideCPU = figure{
-		name: "CPU of the broker, beside to alone", text: precise, less: true,
+		name: "CPU of the broker, under attack / alone", text: precise, less: true,
 		of: func(_ *row, r *report) (float64, bool) { return r.BesideCPU / max(r.AloneCPU, 1e-9), r.AloneCPU > 0 },
 	}
 	taken = figure{
-		name: "messages of the flood taken", text: count, less: true,
+		name: "flood messages accepted", text: count, less: true,
 		of: func(_ *row, r *report) (float64, bool) { return r.FloodAcked, true },
 	}
 	back = figure{
-		name: "until all are back, s", text: precise, less: true,
+		name: "time until all reconnected, s", text: precise, less: true,
 		of: func(_ *row, r *report) (float64, bool) { return r.DrainSeconds, r.DrainSeconds > 0 },
 	}
 	refusedConnects = figure{

@@ -58,11 +58,11 @@ func parse(args []string, stderr io.Writer) (*options, error) {
 	fl := flag.NewFlagSet("peers", flag.ContinueOnError)
 	fl.SetOutput(stderr)
 	rows := fl.String("rows", "", "measure only rows whose name matches this `regexp`")
-	peers := fl.String("peers", strings.Join(peerNames(), ","), "`list` of brokers beside madang")
-	fl.BoolVar(&o.hostile, "hostile", false, "measure what hostile clients cost others instead")
+	peers := fl.String("peers", strings.Join(peerNames(), ","), "`list` of brokers to compare with madang")
+	fl.BoolVar(&o.hostile, "hostile", false, "measure the effect of hostile clients on other clients")
 	fl.IntVar(&o.runs, "runs", 3, "`number` of runs, of which the median counts")
 	fl.DurationVar(&o.duration, "duration", 10*time.Second, "`time` that is measured in a run")
-	fl.DurationVar(&o.timeout, "timeout", 3*time.Minute, "longest `time` of a run, with all before and after")
+	fl.DurationVar(&o.timeout, "timeout", 3*time.Minute, "longest `time` of a run, including setup and cleanup")
 	fl.StringVar(&o.out, "out", "docs/performance.md", "`file` to write the tables into; - = standard output")
 	fl.StringVar(&o.json, "json", "", "`file` for the report of every run, one line of JSON each")
 	if err := fl.Parse(args); err != nil {
@@ -80,9 +80,9 @@ func parse(args []string, stderr io.Writer) (*options, error) {
 	}
 	switch {
 	case fl.NArg() > 0:
-		return nil, fmt.Errorf("%q is no flag; see -help", fl.Arg(0))
+		return nil, fmt.Errorf("%q is not a flag; see -help", fl.Arg(0))
 	case o.runs < 1:
-		return nil, errors.New("-runs: at least 1")
+		return nil, errors.New("-runs must be at least 1")
 	case o.duration <= 0 || o.timeout <= o.duration:
 		return nil, errors.New("-duration must be above 0 and below -timeout")
 	}
@@ -126,7 +126,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 		defer f.Close()
 		c.journal = f
 	}
-	c.say("builds and looks for the brokers")
+	c.say("building and finding the brokers")
 	if c.brokers, c.missing, err = find(ctx, dir, o.peers); err != nil {
 		return err
 	}
@@ -135,7 +135,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	}
 	c.meter = meter{madang: c.brokers[0].program, dir: dir, duration: o.duration, timeout: o.timeout}
 	if err := c.compare(ctx); err != nil {
-		return fmt.Errorf("the comparison did not come to its end, no table is written: %w", err)
+		return fmt.Errorf("the comparison did not finish, so no table is written: %w", err)
 	}
 	page := c.page(clock.Now().UTC(), thisMachine(dir))
 	if o.out == "-" {

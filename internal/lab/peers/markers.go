@@ -28,12 +28,12 @@ func replace(document, text string) (string, error) {
 		switch strings.TrimSpace(l) {
 		case begin:
 			if from >= 0 {
-				return "", fmt.Errorf("two lines are %s", begin)
+				return "", fmt.Errorf("the marker %s occurs twice", begin)
 			}
 			from = i
 		case end:
 			if to >= 0 {
-				return "", fmt.Errorf("two lines are %s", end)
+				return "", fmt.Errorf("the marker %s occurs twice", end)
 			}
 			to = i
 		}

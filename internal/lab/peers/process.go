@@ -95,7 +95,7 @@ func (p *process) gone() error {
 	select {
 	case <-p.ended:
 		said, _ := os.ReadFile(p.log)
-		return fmt.Errorf("%w (%s): %s", errEnded, p.state(), cmp.Or(lastLine(said), "it said nothing"))
+		return fmt.Errorf("%w (%s): %s", errEnded, p.state(), cmp.Or(lastLine(said), "it printed nothing"))
 	default:
 		return nil
 	}

@@ -15,7 +15,7 @@ func TestStart(t *testing.T) {
 		name, script, want string
 	}{
 		{"speaks", "echo first >&2; echo port {port} is in use; exit 3", "the broker ended (exit status 3): port "},
-		{"is silent", "exit 1", "the broker ended (exit status 1): it said nothing"},
+		{"is silent", "exit 1", "the broker ended (exit status 1): it printed nothing"},
 	} {
 		b := &broker{name: "none", program: "/bin/sh", args: []string{"-c", tt.script}}
 		_, err := start(t.Context(), b, filepath.Join(t.TempDir(), "run"))

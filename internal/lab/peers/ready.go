@@ -31,7 +31,7 @@ func (p *process) ready(ctx context.Context) error {
 			return p.gone()
 		case <-ctx.Done():
 			if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-				return fmt.Errorf("the broker took no client within %v of its start: %w", startTime, err)
+				return fmt.Errorf("the broker accepted no client within %v of its start: %w", startTime, err)
 			}
 			return ctx.Err()
 		}

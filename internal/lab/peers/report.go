@@ -58,7 +58,7 @@ func parseReport(text []byte) (*report, error) {
 		return nil, fmt.Errorf("madang bench printed no report: %w", err)
 	}
 	if r.Scenario == "" {
-		return nil, errors.New("madang bench printed something that is no report: it names no scenario")
+		return nil, errors.New("madang bench printed an invalid report: it names no scenario")
 	}
 	r.raw = json.RawMessage(text)
 	return r, nil

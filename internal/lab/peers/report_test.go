@@ -52,7 +52,7 @@ func TestParseReport(t *testing.T) {
 
 func TestParseReportRefuses(t *testing.T) {
 	for _, text := range []string{"", "connected", `{"scenario":`, `{"scenario":"room"} {}`, `{"delivered":7}`, `[]`} {
-		if _, err := parseReport([]byte(text)); err == nil || !strings.Contains(err.Error(), "no report") {
+		if _, err := parseReport([]byte(text)); err == nil || !strings.Contains(err.Error(), "madang bench printed") {
 			t.Errorf("%q: %v", text, err)
 		}
 	}

@@ -23,7 +23,7 @@ func TestChaosReadOnlyDisk(t *testing.T) {
 	w := founded(t)
 	w.needsApart()
 	l := w.load(t, mqtttest.LoadOptions{Senders: 4, Readers: 3})
-	const says = "can only be read: mount it for writing again"
+	const says = "is read-only: check the kernel log for the cause, mount it for writing again"
 	ends := func(h *host, when string) {
 		t.Helper()
 		if code := h.ended(); code != 1 || strings.Count(h.out.String(), says) != 1 {

@@ -38,7 +38,7 @@ func TestFullDisk(t *testing.T) {
 			mqtttest.Eventually(t, "the node is not ready", func() bool {
 				code, text := readyz(t, n)
 				return code == http.StatusServiceUnavailable && strings.Contains(text, "limits.disk_free is 1024 MiB") &&
-					strings.Contains(text, "no writes are taken")
+					strings.Contains(text, "writes are refused")
 			})
 			answer, err := w.TryPublish(mqtttest.Message(chat.SendTopic(room), "1", 1))
 			if as.Version == mqtttest.V5 {

@@ -86,7 +86,7 @@ func (c *Crowd) Report(t testing.TB) {
 	var did []string
 	for _, name := range slices.Sorted(maps.Keys(acts)) {
 		if c.did[name] == 0 {
-			t.Errorf("%q was never done, the last time for: %s", name, c.last[name])
+			t.Errorf("%q never succeeded; last error: %s", name, c.last[name])
 		}
 		did = append(did, fmt.Sprintf("%s %d (in vain %d)", name, c.did[name], c.not[name]))
 	}

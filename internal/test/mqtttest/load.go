@@ -186,7 +186,7 @@ func (l *Load) Await(t testing.TB, more int) {
 		select {
 		case <-tick.C:
 		case <-late:
-			t.Fatalf("%d acknowledgements, %d were to come", l.Acks(), goal)
+			t.Fatalf("%d acknowledgements, want %d", l.Acks(), goal)
 		}
 	}
 }
