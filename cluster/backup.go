@@ -123,7 +123,7 @@ func readBackupInfo(r io.Reader) (info BackupInfo, err error) {
 }
 
 // CheckBackup reads a whole backup and checks every byte.
-func CheckBackup(r io.Reader) (BackupInfo, error) { return ReadBackup(r, nowhere{}, "") }
+func CheckBackup(r io.Reader) (BackupInfo, error) { return ReadBackup(r, discardDisk{}, "") }
 
 // BackupFile is the location of a file of the store inside a backup.
 type BackupFile struct {
@@ -161,15 +161,15 @@ func (c *countingReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// nowhere is a Disk that discards everything.
-type nowhere struct{ Disk }
+// discardDisk is a Disk that discards everything.
+type discardDisk struct{ Disk }
 
-func (nowhere) MkdirAll(string) error       { return nil }
-func (nowhere) SyncDir(string) error        { return nil }
-func (nowhere) Create(string) (File, error) { return nowhereFile{}, nil }
+func (discardDisk) MkdirAll(string) error       { return nil }
+func (discardDisk) SyncDir(string) error        { return nil }
+func (discardDisk) Create(string) (File, error) { return discardFile{}, nil }
 
-type nowhereFile struct{ File }
+type discardFile struct{ File }
 
-func (nowhereFile) Write(p []byte) (int, error) { return len(p), nil }
-func (nowhereFile) Sync() error                 { return nil }
-func (nowhereFile) Close() error                { return nil }
+func (discardFile) Write(p []byte) (int, error) { return len(p), nil }
+func (discardFile) Sync() error                 { return nil }
+func (discardFile) Close() error                { return nil }

@@ -144,11 +144,11 @@ func (n *Node) findDiffering(ctx context.Context) map[string]bool {
 			sums[id] = a.Comparisons
 		}
 	}
-	return judge(n.Members(), sums)
+	return compareChecksums(n.Members(), sums)
 }
 
-// judge compares the checksums of all members with that of a majority of the voters.
-func judge(members []Member, sums map[string][]Comparison) map[string]bool {
+// compareChecksums compares the checksums of all members with that of a majority of the voters.
+func compareChecksums(members []Member, sums map[string][]Comparison) map[string]bool {
 	type vote struct{ id, sum uint64 }
 	votes := map[vote]int{}
 	voters := 0

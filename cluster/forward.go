@@ -231,7 +231,7 @@ func (n *Node) forward() {
 			if err == nil {
 				pause = 0
 				n.prop.follow(l)
-				n.stay(l, string(leader))
+				n.awaitStreamEnd(l, string(leader))
 				n.prop.follow(nil)
 				l.end(errLinkClosed)
 				if refused.again(string(leader), n.raft.CurrentTerm(), l.closedAt()) {
@@ -269,8 +269,8 @@ func (r *refusal) again(leader string, term, command uint64) bool {
 	return command != 0 && r.times == forwardRefusals
 }
 
-// stay returns when the stream has ended or the leader has changed.
-func (n *Node) stay(l *forwardLink, leader string) {
+// awaitStreamEnd returns when the stream has ended or the leader has changed.
+func (n *Node) awaitStreamEnd(l *forwardLink, leader string) {
 	for {
 		changed := n.LeaderChanges()
 		if n.Leader() != leader {

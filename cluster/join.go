@@ -36,17 +36,17 @@ import (
 const (
 	joinFirst    = 50 * time.Millisecond
 	joinMost     = time.Second
-	joinTellEach = 10 * time.Second // how often the log says why the node waits
+	joinLogEvery = 10 * time.Second // how often the log says why the node waits
 	promiseFile  = "promise"
 	promiseLimit = 64 << 10
 )
 
 // join brings the node into a cluster. It returns when the node is a member, or with an error that a retry cannot fix.
 func (n *Node) join(ctx context.Context) error {
-	pause, told := joinFirst, time.Duration(0)
+	pause, loggedAt := joinFirst, time.Duration(0)
 	for {
 		if !n.fresh.Load() {
-			if err := n.tellAddress(ctx); err != nil {
+			if err := n.updateAddress(ctx); err != nil {
 				return err
 			}
 			n.waits.Store(nil)
@@ -62,9 +62,9 @@ func (n *Node) join(ctx context.Context) error {
 			return err
 		}
 		n.waits.Store(&why)
-		if now := n.cfg.Monotonic(); why != "" && (told == 0 || now-told > joinTellEach) {
+		if now := n.cfg.Monotonic(); why != "" && (loggedAt == 0 || now-loggedAt > joinLogEvery) {
 			n.log.Info("waiting for a cluster", "why", why)
-			told = now
+			loggedAt = now
 		}
 		if !sleep(ctx, pause) {
 			return nil
@@ -95,7 +95,7 @@ func sleep(ctx context.Context, d time.Duration) bool {
 
 // tryJoin makes one attempt to join. why says what is missing.
 func (n *Node) tryJoin(ctx context.Context) (why string, err error) {
-	seen, unreachable := n.look(ctx)
+	seen, unreachable := n.querySeeds(ctx)
 	leader, address := "", ""
 	var members []Member
 	for _, r := range seen {
@@ -297,8 +297,8 @@ func (n *Node) readPromise() (*foundingPromise, error) {
 	return &w, nil
 }
 
-// tellAddress sends this node's address to the leader if the cluster has an old one.
-func (n *Node) tellAddress(ctx context.Context) error {
+// updateAddress sends this node's address to the leader if the cluster has an old one.
+func (n *Node) updateAddress(ctx context.Context) error {
 	for pause := joinFirst; ; pause = min(2*pause, joinMost) {
 		if m, found := n.member(n.cfg.NodeID); !found || m.Address == n.cfg.Address {
 			return nil
@@ -308,7 +308,7 @@ func (n *Node) tellAddress(ctx context.Context) error {
 				return nil
 			}
 		}
-		seen, _ := n.look(ctx)
+		seen, _ := n.querySeeds(ctx)
 		for _, r := range seen {
 			if r.Leader == "" || r.Leader == n.cfg.NodeID {
 				continue
@@ -329,8 +329,8 @@ func (n *Node) tellAddress(ctx context.Context) error {
 	}
 }
 
-// look asks every seed for its state. unreachable names the seeds that did not answer.
-func (n *Node) look(ctx context.Context) (seen []*reply, unreachable string) {
+// querySeeds asks every seed for its state. unreachable names the seeds that did not answer.
+func (n *Node) querySeeds(ctx context.Context) (seen []*reply, unreachable string) {
 	addresses, missing := n.resolve(ctx)
 	type answer struct {
 		address string

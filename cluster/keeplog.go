@@ -85,7 +85,7 @@ func (n *Node) membersLack() (absent, behind bool) {
 	commit := n.raft.CommitIndex()
 	for _, a := range n.askMembers(n.ctx, question{Ask: askHello}) {
 		absent = absent || a.err != nil
-		behind = behind || a.err == nil && a.Applied+tendLag < commit
+		behind = behind || a.err == nil && a.Applied+maxPromoteLag < commit
 	}
 	return absent, behind
 }

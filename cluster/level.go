@@ -102,7 +102,7 @@ func (n *Node) keepLevel() {
 		}
 		pause := min(levelLook, n.cfg.RaiseAfter/4+time.Millisecond)
 		if n.New() {
-			pause = min(pause, tendEvery)
+			pause = min(pause, memberCheckEvery)
 		}
 		t.Reset(pause)
 		select {

@@ -205,14 +205,14 @@ func (n *Node) answerMember(c *link.Conn) {
 	ctx, cancel := context.WithTimeout(n.ctx, askTime)
 	defer cancel()
 	err := n.do(ctx, c.Peer, q)
-	r := n.whoAmI()
+	r := n.describeSelf()
 	if err != nil {
 		r.fail(err)
 	}
 	_ = writeJSON(c, r)
 }
 
-func (n *Node) whoAmI() *reply {
+func (n *Node) describeSelf() *reply {
 	address, leader := n.raft.LeaderWithID()
 	return &reply{
 		ID: n.cfg.NodeID, Address: n.cfg.Address, Replica: n.cfg.Replica, Fresh: n.fresh.Load(), Expect: n.cfg.Expect,
@@ -247,7 +247,7 @@ func (n *Node) do(ctx context.Context, from string, q question) error {
 		if !n.IsLeader() {
 			return ErrNoLeader
 		}
-		return n.carryOut(ctx, q)
+		return n.changeMembers(ctx, q)
 	}
 	return fmt.Errorf("unknown request %q: the nodes run different versions", q.Ask)
 }
@@ -270,7 +270,7 @@ func (n *Node) Transfer(ctx context.Context, id string) error {
 // command carries out a change at the leader.
 func (n *Node) command(ctx context.Context, q question) error {
 	if n.IsLeader() {
-		return n.carryOut(ctx, q)
+		return n.changeMembers(ctx, q)
 	}
 	address, leader := n.raft.LeaderWithID()
 	if leader == "" || n.cfg.Port == nil {
@@ -286,8 +286,8 @@ func (n *Node) command(ctx context.Context, q question) error {
 	return r.err()
 }
 
-// carryOut makes a change of the members. Only the leader calls it.
-func (n *Node) carryOut(ctx context.Context, q question) error {
+// changeMembers makes a change of the members. Only the leader calls it.
+func (n *Node) changeMembers(ctx context.Context, q question) error {
 	m, found := n.member(q.ID)
 	switch q.Ask {
 	case askPermit:
@@ -393,7 +393,7 @@ func (n *Node) admit(q question) error {
 
 // maintainMembers gives new nodes a vote when they have caught up, while this node leads.
 func (n *Node) maintainMembers() {
-	t := time.NewTicker(tendEvery)
+	t := time.NewTicker(memberCheckEvery)
 	defer t.Stop()
 	later := map[string]time.Duration{} // when to ask nodes with role replica again
 	for {
@@ -407,21 +407,21 @@ func (n *Node) maintainMembers() {
 		}
 		now := n.cfg.Monotonic()
 		for _, m := range n.Members() {
-			if !m.Voter && now >= later[m.ID] && n.tendOne(m) {
-				later[m.ID] = now + tendReplica
+			if !m.Voter && now >= later[m.ID] && n.promoteIfCaughtUp(m) {
+				later[m.ID] = now + replicaCheckEvery
 			}
 		}
 	}
 }
 
 const (
-	tendEvery   = 500 * time.Millisecond
-	tendReplica = 5 * time.Second // between questions to a replica: each costs a handshake, and it may stay one forever
-	tendLag     = 256             // entries that a node may lag to get a vote: it catches up within a moment
+	memberCheckEvery  = 500 * time.Millisecond
+	replicaCheckEvery = 5 * time.Second // between questions to a replica: each costs a handshake, and it may stay one forever
+	maxPromoteLag     = 256             // entries that a node may lag to get a vote: it catches up within a moment
 )
 
-// tendOne gives a node a vote if it has caught up. It reports whether the node is to remain a replica.
-func (n *Node) tendOne(m Member) (replica bool) {
+// promoteIfCaughtUp gives a node a vote if it has caught up. It reports whether the node is to remain a replica.
+func (n *Node) promoteIfCaughtUp(m Member) (replica bool) {
 	ctx, cancel := context.WithTimeout(n.ctx, time.Second)
 	defer cancel()
 	commit := n.raft.CommitIndex()
@@ -431,10 +431,10 @@ func (n *Node) tendOne(m Member) (replica bool) {
 		return false
 	case r.Replica:
 		return true
-	case r.Applied+tendLag < commit || r.Leader != n.cfg.NodeID:
+	case r.Applied+maxPromoteLag < commit || r.Leader != n.cfg.NodeID:
 		return false
 	}
-	if err := n.carryOut(ctx, question{Ask: askPromote, ID: m.ID}); err != nil {
+	if err := n.changeMembers(ctx, question{Ask: askPromote, ID: m.ID}); err != nil {
 		n.log.Warn("cannot promote a node that has caught up to voter", "node", m.ID, "err", err)
 		return false
 	}
@@ -443,14 +443,14 @@ func (n *Node) tendOne(m Member) (replica bool) {
 }
 
 const (
-	removedLook  = 5 * time.Second // interval between checks while this node knows no leader
-	removedTwice = 2               // consecutive checks that must agree: a member that lags may not know of this node yet
+	removalCheckEvery = 5 * time.Second // interval between checks while this node knows no leader
+	removalChecks     = 2               // consecutive checks that must agree: a member that lags may not know of this node yet
 )
 
 // noticeRemoval stops a node that was removed from the cluster. The leader does not notify a removed node; it only ends
 // the contact. So a node without a leader asks the other members for their view of the cluster.
 func (n *Node) noticeRemoval() {
-	t := time.NewTicker(removedLook)
+	t := time.NewTicker(removalCheckEvery)
 	defer t.Stop()
 	found := 0
 	for {
@@ -463,7 +463,7 @@ func (n *Node) noticeRemoval() {
 			found = 0
 			continue
 		}
-		if found++; found == removedTwice {
+		if found++; found == removalChecks {
 			_ = n.fail.report(ErrRemoved)
 			return
 		}

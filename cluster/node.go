@@ -137,7 +137,7 @@ func (n *Node) run(r *raft.Raft) {
 	if port := n.cfg.Port; port != nil {
 		port.Handle(protoForward, n.takeForwarded)
 		port.Handle(protoMembers, n.answerMember)
-		port.Handle(protoPeers, n.hearPeer)
+		port.Handle(protoPeers, n.readPeerStream)
 		n.wg.Go(port.Serve)
 		n.wg.Go(n.keepPeers)
 		n.wg.Go(n.forward)

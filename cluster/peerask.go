@@ -26,7 +26,7 @@ func (p *Peers) Ask(ctx context.Context, node string, question []byte) [][]byte 
 	a := &asking{waits: map[string]struct{}{}, done: make(chan struct{})}
 	frame := appendNumbered(nil, kindAsk, number, question)
 	for id, n := range p.nodes {
-		if node != "" && id != node || !n.say(frame) {
+		if node != "" && id != node || !n.queueFrameLocked(frame) {
 			continue
 		}
 		if node != "" || !n.late && n.from != nil {
@@ -60,13 +60,13 @@ func (p *Peers) Ask(ctx context.Context, node string, question []byte) [][]byte 
 	return a.answers
 }
 
-// say queues a question or an answer for a node. It returns false if the node cannot be reached or has too much queued.
+// queueFrameLocked queues a question or an answer for a node. It returns false if the node cannot be reached or has too much queued.
 // p.mu is held.
-func (n *peer) say(frame []byte) bool {
-	if !n.up || len(n.said)+len(frame) > peerSaid {
+func (n *peer) queueFrameLocked(frame []byte) bool {
+	if !n.up || len(n.queued)+len(frame) > peerQueuedBytes {
 		return false
 	}
-	n.said = append(n.said, frame...)
+	n.queued = append(n.queued, frame...)
 	signal(n.wake)
 	return true
 }
@@ -78,8 +78,8 @@ func (p *Peers) answer(id string, number uint64, answer []byte) {
 	defer p.mu.Unlock()
 	n := p.node(id)
 	frame := appendNumbered(nil, kindAnswer, number, answer)
-	if !n.say(frame) && !n.up && n.from != nil && len(n.held)+len(frame) <= peerSaid {
-		n.held = append(n.held, frame...)
+	if !n.queueFrameLocked(frame) && !n.up && n.from != nil && len(n.earlyAnswers)+len(frame) <= peerQueuedBytes {
+		n.earlyAnswers = append(n.earlyAnswers, frame...)
 	}
 }
 
@@ -92,19 +92,19 @@ func (p *Peers) answered(id string, number uint64, answer []byte) {
 	}
 	if _, waited := a.waits[id]; waited {
 		a.answers = append(a.answers, answer)
-		a.settle(id)
+		a.stopWaitingFor(id)
 	}
 }
 
 // forget stops waiting for the answers of a node that can no longer be reached. p.mu is held.
 func (p *Peers) forget(id string) {
 	for _, a := range p.asking {
-		a.settle(id)
+		a.stopWaitingFor(id)
 	}
 }
 
-// settle removes a node from those that Ask waits for.
-func (a *asking) settle(id string) {
+// stopWaitingFor removes a node from those that Ask waits for.
+func (a *asking) stopWaitingFor(id string) {
 	if _, waited := a.waits[id]; !waited {
 		return
 	}

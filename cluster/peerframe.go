@@ -28,15 +28,15 @@ func appendNumbered(dst []byte, kind byte, number uint64, data []byte) []byte {
 
 var errPeerFrame = errors.New("malformed frame from another node")
 
-// saying is a decoded frame. data aliases the frame.
-type saying struct {
+// peerMessage is a decoded frame. data aliases the frame.
+type peerMessage struct {
 	kind      byte
 	key, slot string
 	number    uint64
 	data      []byte
 }
 
-func decodePeerFrame(b []byte) (s saying, err error) {
+func decodePeerFrame(b []byte) (s peerMessage, err error) {
 	if len(b) == 0 {
 		return s, errPeerFrame
 	}

@@ -16,8 +16,8 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 )
 
-// hearPeer reads the stream of another node.
-func (n *Node) hearPeer(c *link.Conn) {
+// readPeerStream reads the stream of another node.
+func (n *Node) readPeerStream(c *link.Conn) {
 	p := n.peers
 	select {
 	case <-p.listens:
@@ -29,18 +29,18 @@ func (n *Node) hearPeer(c *link.Conn) {
 	}
 	p.mu.Lock()
 	from := p.node(c.Peer)
-	from.from, from.wants, from.held = c, map[string]struct{}{}, nil
+	from.from, from.wants, from.earlyAnswers = c, map[string]struct{}{}, nil
 	p.mu.Unlock()
 	defer func() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		if from.from == c { // else a newer stream has replaced this one
-			from.from, from.wants, from.held = nil, map[string]struct{}{}, nil
+			from.from, from.wants, from.earlyAnswers = nil, map[string]struct{}{}, nil
 		}
 	}()
 	r := bufio.NewReaderSize(c, 16<<10)
 	for {
-		if err := p.hear(r, c); err != nil {
+		if err := p.handleFrame(r, c); err != nil {
 			if !errors.Is(err, io.EOF) && !errors.Is(err, net.ErrClosed) {
 				n.log.Debug("stream from another node ended", "node", c.Peer, "err", err)
 			}
@@ -49,8 +49,8 @@ func (n *Node) hearPeer(c *link.Conn) {
 	}
 }
 
-// hear reads and handles one frame.
-func (p *Peers) hear(r io.Reader, c *link.Conn) error {
+// handleFrame reads and handles one frame.
+func (p *Peers) handleFrame(r io.Reader, c *link.Conn) error {
 	var length [4]byte
 	if _, err := io.ReadFull(r, length[:]); err != nil {
 		return err
@@ -63,7 +63,7 @@ func (p *Peers) hear(r io.Reader, c *link.Conn) error {
 	if _, err := io.ReadFull(r, b); err != nil {
 		return err
 	}
-	said, err := decodePeerFrame(b)
+	msg, err := decodePeerFrame(b)
 	if err != nil {
 		return err
 	}
@@ -73,21 +73,21 @@ func (p *Peers) hear(r io.Reader, c *link.Conn) error {
 	current := from.from == c
 	switch {
 	case !current:
-	case said.kind == kindWant:
-		from.wants[said.key] = struct{}{}
-	case said.kind == kindUnwant:
-		delete(from.wants, said.key)
-	case said.kind == kindAnswer:
-		p.answered(c.Peer, said.number, said.data)
+	case msg.kind == kindWant:
+		from.wants[msg.key] = struct{}{}
+	case msg.kind == kindUnwant:
+		delete(from.wants, msg.key)
+	case msg.kind == kindAnswer:
+		p.answered(c.Peer, msg.number, msg.data)
 	}
 	p.mu.Unlock()
 	switch {
-	case said.kind == kindValue && h.Told != nil:
-		h.Told(said.key, said.slot, said.data)
-	case said.kind == kindWant && current:
-		p.giveAll(c.Peer, said.key)
-	case said.kind == kindAsk && h.Asked != nil:
-		h.Asked(said.data, func(answer []byte) { p.answer(c.Peer, said.number, answer) })
+	case msg.kind == kindValue && h.OnValue != nil:
+		h.OnValue(msg.key, msg.slot, msg.data)
+	case msg.kind == kindWant && current:
+		p.queueValues(c.Peer, msg.key)
+	case msg.kind == kindAsk && h.OnQuestion != nil:
+		h.OnQuestion(msg.data, func(answer []byte) { p.answer(c.Peer, msg.number, answer) })
 	}
 	return nil
 }
@@ -111,7 +111,7 @@ func (n *Node) keepPeers() {
 			if streams[m] == nil && m.ID != n.cfg.NodeID {
 				ctx, cancel := context.WithCancel(n.ctx)
 				streams[m] = cancel
-				running.Go(func() { n.speak(ctx, m) })
+				running.Go(func() { n.keepPeerStream(ctx, m) })
 			}
 		}
 		for m, cancel := range streams {
@@ -132,14 +132,14 @@ func (n *Node) keepPeers() {
 	}
 }
 
-// speak keeps a stream open to one member until ctx ends.
-func (n *Node) speak(ctx context.Context, m Member) {
+// keepPeerStream keeps a stream open to one member until ctx ends.
+func (n *Node) keepPeerStream(ctx context.Context, m Member) {
 	pause := peerPause
 	for ctx.Err() == nil {
 		c, err := n.cfg.Port.Dial(ctx, m.Address, protoPeers, m.ID)
 		if err == nil {
 			pause = peerPause
-			err = n.speakOn(ctx, c, n.peers.connected(m.ID))
+			err = n.writePeerStream(ctx, c, n.peers.connected(m.ID))
 			n.peers.disconnected(m.ID)
 		}
 		if ctx.Err() == nil {
@@ -150,7 +150,7 @@ func (n *Node) speak(ctx context.Context, m Member) {
 	}
 }
 
-func (n *Node) speakOn(ctx context.Context, c *link.Conn, p *peer) error {
+func (n *Node) writePeerStream(ctx context.Context, c *link.Conn, p *peer) error {
 	stop := context.AfterFunc(ctx, func() { _ = c.Close() })
 	defer stop()
 	defer c.Close()

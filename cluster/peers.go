@@ -19,13 +19,13 @@ import (
 const protoPeers = "madang-peers/1"
 
 const (
-	peerFrame   = 64 << 10        // largest frame
-	peerQueue   = 1 << 20         // bytes of values queued for one node; the oldest are dropped first
-	peerSaid    = 4 << 20         // bytes of questions and answers queued for one node; more are refused
-	peerWrite   = 2 * time.Second // for one write of the queue
-	peerTend    = 500 * time.Millisecond
-	peerPause   = 100 * time.Millisecond // before the first retry to reach a node; then doubled up to peerBackOff
-	peerBackOff = 2 * time.Second
+	peerFrame       = 64 << 10        // largest frame
+	peerQueue       = 1 << 20         // bytes of values queued for one node; the oldest are dropped first
+	peerQueuedBytes = 4 << 20         // bytes of questions and answers queued for one node; more are refused
+	peerWrite       = 2 * time.Second // for one write of the queue
+	peerTend        = 500 * time.Millisecond
+	peerPause       = 100 * time.Millisecond // before the first retry to reach a node; then doubled up to peerBackOff
+	peerBackOff     = 2 * time.Second
 )
 
 const (
@@ -44,14 +44,14 @@ type Value struct {
 
 // PeerHandler handles the messages of other nodes. Its functions must not block; nil functions are skipped.
 type PeerHandler struct {
-	// Told handles a value of another node.
-	Told func(key, slot string, data []byte)
-	// Kept returns the current values of a key for a node that has just subscribed to it.
-	Kept func(key string) []Value
-	// Asked handles a question. It must call answer once, immediately or later.
-	Asked func(question []byte, answer func([]byte))
-	// Met is called when a node becomes reachable, for the first time or again.
-	Met func(node string)
+	// OnValue handles a value of another node.
+	OnValue func(key, slot string, data []byte)
+	// CurrentValues returns the current values of a key for a node that has just subscribed to it.
+	CurrentValues func(key string) []Value
+	// OnQuestion handles a question. It must call answer once, immediately or later.
+	OnQuestion func(question []byte, answer func([]byte))
+	// OnReachable is called when a node becomes reachable, for the first time or again.
+	OnReachable func(node string)
 }
 
 // Peers exchanges values and questions with other nodes without the log. Its methods are safe for concurrent use; only
@@ -72,15 +72,15 @@ type peer struct {
 	wants map[string]struct{} // keys that it subscribed to, on its stream to this node
 	from  *link.Conn          // that stream; nil = none
 
-	up     bool            // this node's stream to it is open
-	delta  map[string]bool // changes of this node's subscriptions that were not sent yet
-	values map[valueKey][]byte
-	order  []valueKey // keys of values, oldest first
-	bytes  int
-	said   []byte        // frames of questions and answers
-	held   []byte        // answers to a node whose stream is open, while this node's stream to it is not
-	late   bool          // it left a question unanswered, and has not answered any since
-	wake   chan struct{} // 1-buffered
+	up           bool            // this node's stream to it is open
+	delta        map[string]bool // changes of this node's subscriptions that were not sent yet
+	values       map[valueKey][]byte
+	order        []valueKey // keys of values, oldest first
+	bytes        int
+	queued       []byte        // frames of questions and answers
+	earlyAnswers []byte        // answers to a node whose stream is open, while this node's stream to it is not
+	late         bool          // it left a question unanswered, and has not answered any since
+	wake         chan struct{} // 1-buffered
 }
 
 type valueKey struct{ key, slot string }
@@ -128,7 +128,7 @@ func (p *Peers) node(id string) *peer {
 }
 
 func (n *peer) clear() {
-	n.delta, n.values, n.order, n.bytes, n.said = map[string]bool{}, map[valueKey][]byte{}, nil, 0, nil
+	n.delta, n.values, n.order, n.bytes, n.queued = map[string]bool{}, map[valueKey][]byte{}, nil, 0, nil
 }
 
 // Watch subscribes to the values that other nodes send under a key. Each Watch needs an Unwatch to end the subscription.
@@ -189,9 +189,9 @@ func (n *peer) put(k valueKey, data []byte) {
 	signal(n.wake)
 }
 
-// giveAll queues all current values of a key for a node. p.mu is not held, because Kept takes other locks.
-func (p *Peers) giveAll(id, key string) {
-	kept := p.handlers().Kept
+// queueValues queues all current values of a key for a node. p.mu is not held, because CurrentValues takes other locks.
+func (p *Peers) queueValues(id, key string) {
+	kept := p.handlers().CurrentValues
 	if kept == nil {
 		return
 	}
@@ -210,7 +210,7 @@ func (p *Peers) connected(id string) *peer {
 	n := p.node(id)
 	n.clear()
 	n.up = true
-	n.said, n.held = n.held, nil
+	n.queued, n.earlyAnswers = n.earlyAnswers, nil
 	for key := range p.wants {
 		n.delta[key] = true
 	}
@@ -220,10 +220,10 @@ func (p *Peers) connected(id string) *peer {
 	}
 	p.mu.Unlock()
 	for _, key := range keys {
-		p.giveAll(id, key)
+		p.queueValues(id, key)
 	}
 	signal(n.wake)
-	if met := p.handlers().Met; met != nil {
+	if met := p.handlers().OnReachable; met != nil {
 		met(id)
 	}
 	return n
@@ -242,7 +242,7 @@ func (p *Peers) disconnected(id string) {
 func (p *Peers) take(n *peer) []byte {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	out := n.said // first, because a caller waits for them
+	out := n.queued // first, because a caller waits for them
 	for key, on := range n.delta {
 		kind := byte(kindUnwant)
 		if on {

@@ -93,7 +93,7 @@ func TestPeerWishes(t *testing.T) {
 }
 
 // again encodes a decoded frame.
-func (s *saying) again() []byte {
+func (s *peerMessage) again() []byte {
 	if s.kind == kindAsk || s.kind == kindAnswer {
 		return appendNumbered(nil, s.kind, s.number, s.data)
 	}
@@ -107,7 +107,7 @@ func TestPeerAnswersWait(t *testing.T) {
 	p.answer("new", 1, []byte("lost: it is not heard"))
 	n.from = new(link.Conn)
 	p.answer("new", 2, []byte("here"))
-	p.answer("new", 3, bytes.Repeat([]byte("x"), peerSaid)) // more than the queue accepts
+	p.answer("new", 3, bytes.Repeat([]byte("x"), peerQueuedBytes)) // more than the queue accepts
 	p.connected("new")
 	s, err := decodePeerFrame(p.take(n)[4:])
 	if err != nil || s.kind != kindAnswer || s.number != 2 || string(s.data) != "here" {
@@ -126,7 +126,7 @@ func TestUnknownPeerFramesAreSkipped(t *testing.T) {
 	from.from, from.wants = c, map[string]struct{}{}
 	r := bytes.NewReader(append(appendNumbered(nil, 'z', 7, []byte("of a later release")), appendPeerFrame(nil, kindWant, "key", "", nil)...))
 	for range 2 {
-		if err := p.hear(r, c); err != nil {
+		if err := p.handleFrame(r, c); err != nil {
 			t.Fatal(err)
 		}
 	}

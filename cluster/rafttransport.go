@@ -127,7 +127,7 @@ func (t *raftTransport) relay(peer string, from *raft.NetworkTransport) {
 	for {
 		select {
 		case rpc := <-from.Consumer():
-			if !t.genuine(peer, rpc) {
+			if !t.acceptsCall(peer, rpc) {
 				continue
 			}
 			if call, ok := rpc.Command.(*raft.AppendEntriesRequest); ok {
@@ -149,7 +149,7 @@ func (t *raftTransport) beat(peer string, rpc raft.RPC) {
 	f := t.heartbeat
 	t.mu.Unlock()
 	switch {
-	case !t.genuine(peer, rpc):
+	case !t.acceptsCall(peer, rpc):
 	case f != nil:
 		f(rpc)
 	default:
@@ -177,17 +177,17 @@ func (t *raftTransport) suspend(on bool) {
 	}
 }
 
-// errNotTakenIn refuses calls to a node that no cluster has admitted.
-var errNotTakenIn = errors.New("this node's disk is empty and no cluster has admitted it yet")
+// errNotAdmitted refuses calls to a node that no cluster has admitted.
+var errNotAdmitted = errors.New("this node's disk is empty and no cluster has admitted it yet")
 
 // errNotYourself refuses a call whose sender is not the node of the certificate.
 var errNotYourself = errors.New("the certificate is another node's")
 
-// genuine reports whether a call may be processed: it names the node it came from, and the transport is open and not
+// acceptsCall reports whether a call may be processed: it names the node it came from, and the transport is open and not
 // suspended. It refuses all other calls.
-func (t *raftTransport) genuine(peer string, rpc raft.RPC) bool {
+func (t *raftTransport) acceptsCall(peer string, rpc raft.RPC) bool {
 	if !t.gate.Load() {
-		rpc.Respond(nil, errNotTakenIn)
+		rpc.Respond(nil, errNotAdmitted)
 		return false
 	}
 	if t.suspended.Load() {

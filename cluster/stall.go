@@ -63,8 +63,8 @@ func (s *stalls) end(k stallKind) {
 	}
 }
 
-// look checks the writes in progress. It reports whether the disk has begun or ceased to hang.
-func (s *stalls) look() (changed bool) {
+// checkWrites checks the writes in progress. It reports whether the disk has begun or ceased to hang.
+func (s *stalls) checkWrites() (changed bool) {
 	now := int64(s.monotonic())
 	oldest, kind := int64(0), stallKind(0)
 	for k := range s.under {
@@ -108,10 +108,10 @@ func (s *stalls) err() error {
 		return nil
 	}
 	lasts := s.monotonic() - time.Duration(since)
-	return fmt.Errorf("%w: %s has been under way for %v", ErrStalled, aStall(stallKind(s.kind.Load())), lasts.Round(100*time.Millisecond))
+	return fmt.Errorf("%w: %s has been under way for %v", ErrStalled, describeStall(stallKind(s.kind.Load())), lasts.Round(100*time.Millisecond))
 }
 
-func aStall(k stallKind) string {
+func describeStall(k stallKind) string {
 	if k == stallAppend {
 		return "an " + k.String()
 	}
@@ -125,15 +125,15 @@ func (n *Node) Stalled() error { return n.stalls.err() }
 // StallChanges returns a channel that is closed when the result of Stalled changes. Call it again after that.
 func (n *Node) StallChanges() <-chan struct{} { return n.stalls.changes() }
 
-// stallLooks is the number of checks per DiskPatience.
-const stallLooks = 8
+// stallChecks is the number of checks per DiskPatience.
+const stallChecks = 8
 
 // watchStalls suspends raft's transport while the disk hangs.
 func (n *Node) watchStalls() {
 	if n.cfg.DiskPatience <= 0 {
 		return
 	}
-	t := time.NewTicker(max(n.cfg.DiskPatience/stallLooks, time.Millisecond))
+	t := time.NewTicker(max(n.cfg.DiskPatience/stallChecks, time.Millisecond))
 	defer t.Stop()
 	var began time.Duration
 	for {
@@ -142,7 +142,7 @@ func (n *Node) watchStalls() {
 		case <-n.ctx.Done():
 			return
 		}
-		if !n.stalls.look() {
+		if !n.stalls.checkWrites() {
 			continue
 		}
 		if err := n.stalls.err(); err != nil {

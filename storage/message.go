@@ -33,7 +33,7 @@ func (t *tx) appendMessage(c *command.Append) command.Result {
 	d := t.room(c.Room)
 	create := !d.exists()
 	if !create {
-		if r, again := t.findDuplicate(c); again {
+		if r, repeated := t.findDuplicate(c); repeated {
 			return r
 		}
 	}
@@ -52,8 +52,8 @@ func (t *tx) appendMessage(c *command.Append) command.Result {
 	if refusal.Outcome != command.Done {
 		return refusal
 	}
-	do, again, refusal := t.checkReference(d, c, role)
-	if refusal.Outcome != command.Done || again {
+	do, repeated, refusal := t.checkReference(d, c, role)
+	if refusal.Outcome != command.Done || repeated {
 		return refusal
 	}
 	if refusal = t.checkSlowMode(d, c, role); refusal.Outcome != command.Done {

@@ -149,7 +149,7 @@ func FromFiles(id, certFile, keyFile, caFile string) (*Identity, error) {
 		return nil, fmt.Errorf("cluster.ca_file %s: no certificate in it", caFile)
 	}
 	i := &Identity{id: id, cert: cert, pool: pool, key: "cluster.ca_file"}
-	if err := i.judge(leaf, nil); err != nil {
+	if err := i.verifyChain(leaf, nil); err != nil {
 		return nil, fmt.Errorf("cluster.cert_file %s: %w", certFile, err)
 	}
 	return i, nil
@@ -159,8 +159,8 @@ func FromFiles(id, certFile, keyFile, caFile string) (*Identity, error) {
 // certificate.
 var errNoCertificate = errors.New("the peer presented no certificate")
 
-// judge verifies a certificate against the cluster's authority.
-func (i *Identity) judge(leaf *x509.Certificate, between []*x509.Certificate) error {
+// verifyChain verifies a certificate against the cluster's authority.
+func (i *Identity) verifyChain(leaf *x509.Certificate, between []*x509.Certificate) error {
 	o := x509.VerifyOptions{
 		Roots: i.pool, Intermediates: x509.NewCertPool(), CurrentTime: clock.Now(),
 		KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny},
@@ -187,7 +187,7 @@ func (i *Identity) peer(s *tls.ConnectionState) (string, error) {
 	if len(s.PeerCertificates) == 0 {
 		return "", errNoCertificate
 	}
-	if err := i.judge(s.PeerCertificates[0], s.PeerCertificates[1:]); err != nil {
+	if err := i.verifyChain(s.PeerCertificates[0], s.PeerCertificates[1:]); err != nil {
 		return "", err
 	}
 	id := s.PeerCertificates[0].Subject.CommonName

@@ -27,14 +27,14 @@ const (
 // peerHandler returns the handler for messages of other nodes. It passes them to the roster or the broker.
 func (a *App) peerHandler() cluster.PeerHandler {
 	return cluster.PeerHandler{
-		Told: func(key, slot string, data []byte) {
+		OnValue: func(key, slot string, data []byte) {
 			if key == rosterKey {
 				a.roster.update(slot, data)
 				return
 			}
 			a.broker.ReceiveLive(key, slot, data)
 		},
-		Kept: func(key string) (kept []cluster.Value) {
+		CurrentValues: func(key string) (kept []cluster.Value) {
 			if key == rosterKey {
 				name, data := a.roster.Own()
 				return []cluster.Value{{Slot: name, Data: data}}
@@ -42,7 +42,7 @@ func (a *App) peerHandler() cluster.PeerHandler {
 			a.broker.OwnLive(key, func(slot string, data []byte) { kept = append(kept, cluster.Value{Slot: slot, Data: data}) })
 			return kept
 		},
-		Asked: func(question []byte, answer func([]byte)) {
+		OnQuestion: func(question []byte, answer func([]byte)) {
 			switch string(question) {
 			case askDrain, askUndrain:
 				text := ""
@@ -54,7 +54,7 @@ func (a *App) peerHandler() cluster.PeerHandler {
 				a.broker.AnswerPeer(question, answer)
 			}
 		},
-		Met: a.broker.SyncPeer,
+		OnReachable: a.broker.SyncPeer,
 	}
 }
 

@@ -32,22 +32,22 @@ const (
 
 // conn is one MQTT connection of the load generator. The loop owns it.
 type conn struct {
-	loop    *loop
-	ev      events
-	login   login
-	sub     subscription
-	number  int // number that the scenario uses for the connection
-	state   connState
-	mayLast bool    // the CONNECT was sent and not refused, so the broker may have a stored session
-	again   bool    // replaces a lost connection and is not logged in yet
-	present bool    // the CONNACK reported an existing session
-	fd      int     // -1 when stream is set
-	stream  *stream // for TLS and WebSocket; else nil
-	polled  uint32  // events for which the socket is registered in epoll
-	rest    []byte  // start of an incomplete packet
-	out     []byte  // bytes that the socket has not taken yet
-	deaf    bool    // does not read
-	mute    bool    // does not send acknowledgements
+	loop           *loop
+	ev             events
+	login          login
+	sub            subscription
+	number         int // number that the scenario uses for the connection
+	state          connState
+	mayHaveSession bool    // the CONNECT was sent and not refused, so the broker may have a stored session
+	again          bool    // replaces a lost connection and is not logged in yet
+	present        bool    // the CONNACK reported an existing session
+	fd             int     // -1 when stream is set
+	stream         *stream // for TLS and WebSocket; else nil
+	polled         uint32  // events for which the socket is registered in epoll
+	rest           []byte  // start of an incomplete packet
+	out            []byte  // bytes that the socket has not taken yet
+	neverReads     bool    // does not read
+	neverAcks      bool    // does not send acknowledgements
 }
 
 // subscription is the subscription that a connection makes after its login. With an empty topic it makes no
@@ -99,7 +99,7 @@ func (c *conn) dial(t *Target) error {
 }
 
 func (c *conn) greet() {
-	c.state, c.mayLast = greeting, true
+	c.state, c.mayHaveSession = greeting, true
 	c.send(c.login.append(nil))
 }
 
@@ -122,7 +122,7 @@ func (c *conn) ready(what uint32) {
 	}
 	switch {
 	case c.state == ended || what&(unix.EPOLLIN|broken) == 0:
-	case !c.deaf:
+	case !c.neverReads:
 		c.read()
 	case what&broken != 0: // epoll always reports these events, and would repeat them forever
 		c.fail(closedBy(cmp.Or(c.socketError(), io.EOF)))
@@ -144,7 +144,7 @@ func (c *conn) wait() {
 		return
 	}
 	var want uint32
-	if !c.deaf {
+	if !c.neverReads {
 		want = unix.EPOLLIN
 	}
 	if len(c.out) > 0 {
@@ -159,14 +159,14 @@ func (c *conn) wait() {
 
 // stopReading makes the connection a client that never reads.
 func (c *conn) stopReading() {
-	c.deaf = true
+	c.neverReads = true
 	c.wait()
 	if c.fd >= 0 {
 		_ = unix.SetsockoptInt(c.fd, unix.SOL_SOCKET, unix.SO_RCVBUF, 4096) // otherwise the kernel buffers many bytes
 	}
 }
 
-// readByte reads one received byte of a deaf connection over plain TCP.
+// readByte reads one received byte of a plain TCP connection that otherwise never reads.
 func (c *conn) readByte() {
 	if c.state != ended && c.fd >= 0 {
 		_, _ = unix.Read(c.fd, c.loop.buf[:1])
@@ -230,7 +230,7 @@ func (c *conn) feed(b []byte) {
 func (c *conn) packet(acks []byte, first byte, body []byte) ([]byte, error) {
 	kind := first >> 4
 	if c.state == greeting && kind != typeConnack && kind != typeDisconnect {
-		c.mayLast = false
+		c.mayHaveSession = false
 		return acks, errors.New("the broker's first packet is not a CONNACK: does this port serve MQTT without TLS or WebSocket?")
 	}
 	switch kind {
@@ -240,7 +240,7 @@ func (c *conn) packet(acks []byte, first byte, body []byte) ([]byte, error) {
 			return acks, err
 		}
 		switch {
-		case c.mute:
+		case c.neverAcks:
 		case p.qos == 1:
 			acks = appendAck(acks, typePuback, p.id)
 		case p.qos == 2:
@@ -285,8 +285,8 @@ func (c *conn) connack(body []byte) error {
 	case c.state != greeting:
 		return errors.New("the broker sent a second CONNACK")
 	case code != 0:
-		c.mayLast = false
-		return &reasonError{fmt.Sprintf("login of %s refused", c.login.who()), code}
+		c.mayHaveSession = false
+		return &reasonError{fmt.Sprintf("login of %s refused", c.login.describe()), code}
 	}
 	c.present = present
 	if c.sub.topic == "" {
@@ -307,7 +307,7 @@ func (c *conn) suback(body []byte) error {
 	case c.state != subscribing:
 		return errors.New("the broker sent an unexpected SUBACK")
 	case code > 2: // not a QoS
-		return fmt.Errorf("subscription of %s to %s refused: %s", c.login.who(), c.sub.topic, reason(code))
+		return fmt.Errorf("subscription of %s to %s refused: %s", c.login.describe(), c.sub.topic, reason(code))
 	}
 	c.state = running
 	c.ev.up(c)

@@ -144,18 +144,18 @@ func (c *crowd) connect(ctx context.Context, conns []*conn, perSecond float64) e
 // opening is the state of connections that are being opened.
 type opening struct {
 	*crowd
-	toOpen  []*conn
-	rate    float64
-	begin   int64
-	before  int   // value of crowd.ready at the start
-	started int   // connections of toOpen that were started
-	done    int   // connections of toOpen that are ready
-	moved   int64 // when a connection was last started or became ready
+	toOpen       []*conn
+	rate         float64
+	begin        int64
+	before       int   // value of crowd.ready at the start
+	started      int   // connections of toOpen that were started
+	done         int   // connections of toOpen that are ready
+	lastProgress int64 // when a connection was last started or became ready
 }
 
 func (c *crowd) opening(conns []*conn, perSecond float64) *opening {
 	o := &opening{crowd: c, toOpen: conns, rate: perSecond, begin: c.clock()}
-	o.moved = o.begin
+	o.lastProgress = o.begin
 	c.locked(func() { o.before = c.ready })
 	return o
 }
@@ -173,8 +173,8 @@ func (o *opening) step(ctx context.Context) (time.Duration, error) {
 	case why != nil && ready < len(o.toOpen): // after that, the scenario counts lost connections
 		return 0, fmt.Errorf("with %d of %d connected: %w", ready, len(o.toOpen), why)
 	case ready != o.done:
-		o.done, o.moved = ready, now
-	case o.started > o.done && now-o.moved > int64(connectPatience):
+		o.done, o.lastProgress = ready, now
+	case o.started > o.done && now-o.lastProgress > int64(connectPatience):
 		return 0, fmt.Errorf("the broker has answered %d of %d connections, and then none for %v", o.done, len(o.toOpen), connectPatience)
 	}
 	for ; o.started < len(o.toOpen) && o.started-o.done < handshakes; o.started++ {
@@ -189,7 +189,7 @@ func (o *opening) step(ctx context.Context) (time.Duration, error) {
 			}
 			return 0, fmt.Errorf("connection %d of %d: %w", o.started+1, len(o.toOpen), err)
 		}
-		o.moved = now
+		o.lastProgress = now
 		if o.target.Dial != nil { // Dial has blocked, so other work comes before the next connection
 			o.started++
 			return 0, nil
@@ -233,7 +233,7 @@ func (c *crowd) down(n *conn, err error) {
 	if n.again {
 		c.interrupted-- // the loss of the previous connection has been counted
 	}
-	if c.reconnect && mayReturn(err) {
+	if c.reconnect && shouldReconnect(err) {
 		c.interrupted++
 		c.away = append(c.away, n)
 	} else {

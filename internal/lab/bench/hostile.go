@@ -61,16 +61,16 @@ func (o *Hostile) validate() error {
 	)
 }
 
-// half contains the results of the measured clients, either without or with hostile clients.
-type half struct {
+// phase contains the results of the measured clients, either without or with hostile clients.
+type phase struct {
 	live        histogram
 	delivered   int64
 	nanoseconds int64
 	cpu         float64
 }
 
-func (h *half) perSecond() float64    { return per(float64(h.delivered), h.nanoseconds) }
-func (h *half) cpuPerSecond() float64 { return per(h.cpu, h.nanoseconds) }
+func (h *phase) perSecond() float64    { return per(float64(h.delivered), h.nanoseconds) }
+func (h *phase) cpuPerSecond() float64 { return per(h.cpu, h.nanoseconds) }
 
 // hostile is a run of Hostile with its measured clients. Readers have the numbers from 0 upwards, publishers those
 // from noPublisher-1 downwards.
@@ -81,19 +81,19 @@ type hostile struct {
 	stamps     *stamper
 	publishers []publisher
 	orders     []order
-	alone      half
-	beside     half
-	measured   *half // alone or beside
+	alone      phase
+	beside     phase
+	measured   *phase // alone or beside
 
-	begin   int64
-	moved   int64 // when the last message arrived
-	sent    int64
-	arrived int64
-	late    uint64
-	repeats uint64
-	acks    uint64
-	payload []byte
-	packet  []byte
+	begin        int64
+	lastProgress int64 // when the last message arrived
+	sent         int64
+	arrived      int64
+	late         uint64
+	repeats      uint64
+	acks         uint64
+	payload      []byte
+	packet       []byte
 }
 
 // Run runs the scenario and returns its results.
@@ -122,22 +122,22 @@ func (o *Hostile) Run(ctx context.Context) (*Report, error) {
 	var stormed time.Duration
 	for range o.Turns {
 		end := r.clock() + int64(o.Each)
-		if err := r.half(ctx, &r.alone, func() bool { return r.now >= end }); err != nil {
+		if err := r.phase(ctx, &r.alone, func() bool { return r.now >= end }); err != nil {
 			return nil, err
 		}
-		r.mob.rage()
+		r.mob.beginAttack()
 		end = r.clock() + int64(o.Each)
-		err := r.half(ctx, &r.beside, func() bool { return r.mob.allBack() && (o.Floods == 0 || r.now >= end) })
+		err := r.phase(ctx, &r.beside, func() bool { return r.mob.allBack() && (o.Floods == 0 || r.now >= end) })
 		if err != nil {
 			return nil, err
 		}
-		stormed += r.mob.rest()
+		stormed += r.mob.endAttack()
 	}
 	after, err := measure(o.PIDs)
 	if err != nil {
 		return nil, err
 	}
-	if err := r.until(ctx, func() bool { return r.arrived >= r.sent*int64(o.Readers) || r.now-r.moved > int64(r.o.giveUp) }); err != nil {
+	if err := r.until(ctx, func() bool { return r.arrived >= r.sent*int64(o.Readers) || r.now-r.lastProgress > int64(r.o.giveUp) }); err != nil {
 		return nil, err
 	}
 	r.locked(func() {
@@ -173,8 +173,8 @@ func (r *hostile) build(ctx context.Context) error {
 	return r.connect(ctx, conns, 0)
 }
 
-// half publishes until over returns true, and adds the results to h. over is called under mu.
-func (r *hostile) half(ctx context.Context, h *half, over func() bool) error {
+// phase publishes until over returns true, and adds the results to h. over is called under mu.
+func (r *hostile) phase(ctx context.Context, h *phase, over func() bool) error {
 	from := r.clock()
 	before, err := measure(r.o.PIDs)
 	if err != nil {
@@ -244,7 +244,7 @@ func (r *hostile) message(c *conn, p *publication) {
 		r.late++
 	}
 	r.arrived++
-	r.moved = r.now
+	r.lastProgress = r.now
 	r.measured.delivered++
 	r.measured.live.add(r.now - st.due)
 }

@@ -78,7 +78,7 @@ func (r *listen) step(int64) error {
 
 func (r *listen) totals() totals { return totals{delivered: r.delivered} }
 
-func (r *listen) forget() {}
+func (r *listen) resetHistograms() {}
 
 func (r *listen) over() bool {
 	return r.o.Limit > 0 && r.delivered >= int64(r.o.Limit) || r.ended == len(r.conns)

@@ -21,7 +21,7 @@ type totals struct {
 type load interface {
 	step(start int64) error // sends the messages that are due, waits for a while and handles events
 	totals() totals
-	forget() // clears the histograms
+	resetHistograms() // clears the histograms
 	over() bool
 }
 
@@ -37,8 +37,8 @@ func (p period) check() error {
 	return nil
 }
 
-// taken contains the results of the measured part.
-type taken struct {
+// measurement contains the results of the measured part.
+type measurement struct {
 	totals
 	nanoseconds int64
 	cpu         float64 // seconds
@@ -47,7 +47,7 @@ type taken struct {
 
 // run calls step of the load during the period. The warm-up is not measured, unless the load ends within it. If ctx
 // ends first, run returns the results up to then together with the cause.
-func (c *crowd) run(ctx context.Context, p period, load load) (t taken, err error) {
+func (c *crowd) run(ctx context.Context, p period, load load) (t measurement, err error) {
 	begin, err := measure(c.target.PIDs)
 	if err != nil {
 		return t, err
@@ -63,7 +63,7 @@ func (c *crowd) run(ctx context.Context, p period, load load) (t taken, err erro
 			if begin, err = measure(c.target.PIDs); err != nil {
 				return t, err
 			}
-			c.locked(func() { first = load.totals(); load.forget() })
+			c.locked(func() { first = load.totals(); load.resetHistograms() })
 			from = c.clock()
 			to = from + int64(p.duration)
 		}
@@ -125,7 +125,7 @@ func progressLine(since, span int64, now, before totals) string {
 }
 
 // fill adds the results to the report.
-func (t *taken) fill(r *Report) {
+func (t *measurement) fill(r *Report) {
 	r.Seconds = float64(t.nanoseconds) / 1e9
 	r.Published, r.Acked, r.Refused, r.Delivered = t.sent, t.acked, t.refused, uint64(t.delivered)
 	r.PublishedPerSecond = per(float64(r.Published), t.nanoseconds)

@@ -98,15 +98,15 @@ func (m *mob) run(ctx context.Context) error {
 	return nil
 }
 
-// rage starts a storm or flood: it closes all sessions and connects the floods.
-func (m *mob) rage() {
+// beginAttack starts a storm or flood: it closes all sessions and connects the floods.
+func (m *mob) beginAttack() {
 	m.locked(func() {
 		m.raging, m.present, m.began = true, 0, m.tick()
 		m.ended = m.began
 		m.back.Store(0)
 		m.cut = slices.Clone(m.sessions)
 		for i, c := range m.floods {
-			m.floods[i] = m.anew(c)
+			m.floods[i] = m.queueReconnect(c)
 		}
 	})
 	m.wake()
@@ -115,8 +115,8 @@ func (m *mob) rage() {
 // allBack reports whether all sessions are connected again. It takes no lock.
 func (m *mob) allBack() bool { return m.back.Load() == int64(len(m.sessions)) }
 
-// rest ends the floods, and returns how long the sessions needed to reconnect.
-func (m *mob) rest() (took time.Duration) {
+// endAttack ends the floods, and returns how long the sessions needed to reconnect.
+func (m *mob) endAttack() (took time.Duration) {
 	m.locked(func() {
 		m.raging, m.cut, m.again = false, nil, nil
 		for _, c := range m.floods {
@@ -127,8 +127,8 @@ func (m *mob) rest() (took time.Duration) {
 	return took
 }
 
-// anew queues a new connection for the client of c.
-func (m *mob) anew(c *conn) *conn {
+// queueReconnect queues a new connection for the client of c.
+func (m *mob) queueReconnect(c *conn) *conn {
 	n := &conn{ev: m, login: c.login, sub: c.sub, number: c.number}
 	m.again = append(m.again, n)
 	return n
@@ -145,7 +145,7 @@ func (m *mob) step() error {
 	n := min(len(m.cut), stormStep)
 	for _, c := range m.cut[:n] {
 		c.close()
-		m.sessions[c.number] = m.anew(c)
+		m.sessions[c.number] = m.queueReconnect(c)
 	}
 	if m.cut = m.cut[n:]; len(m.cut) > 0 {
 		return nil
@@ -193,7 +193,7 @@ func (m *mob) down(c *conn, err error) {
 	if m.why == "" {
 		m.why = err.Error()
 	}
-	m.anew(c)
+	m.queueReconnect(c)
 }
 
 // String returns the progress of a storm.

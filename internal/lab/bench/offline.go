@@ -72,16 +72,16 @@ type offline struct {
 	liveFrom int64 // when the first message of the fixed rate was due
 	liveSent int64
 
-	back      int   // sessions that have received all missed messages
-	drained   int64 // missed messages that all sessions together have received
-	moved     int64 // when a message was last sent, delivered or acknowledged
-	delivered int64 // messages delivered to sessions
-	arrived   int64 // messages delivered to all readers
-	late      uint64
-	repeats   uint64
-	live      histogram
-	payload   []byte
-	packet    []byte
+	back         int   // sessions that have received all missed messages
+	drained      int64 // missed messages that all sessions together have received
+	lastProgress int64 // when a message was last sent, delivered or acknowledged
+	delivered    int64 // messages delivered to sessions
+	arrived      int64 // messages delivered to all readers
+	late         uint64
+	repeats      uint64
+	live         histogram
+	payload      []byte
+	packet       []byte
 }
 
 // Run runs the scenario and returns its results, even if messages are missing. If sessions could not be removed from
@@ -100,7 +100,7 @@ func (o *Offline) Run(ctx context.Context) (*Report, error) {
 		r.orders = append(r.orders, newOrder(1))
 	}
 	rep := &Report{Scenario: "offline", QoS: offlineQoS}
-	for _, phase := range []func(context.Context, *Report) error{r.subscribe, r.publish, r.watchLive, r.comeBack, r.awaitRest} {
+	for _, phase := range []func(context.Context, *Report) error{r.subscribe, r.publish, r.watchLive, r.resumeSessions, r.awaitRest} {
 		if err = phase(ctx, rep); err != nil {
 			rep = nil
 			break
@@ -129,7 +129,7 @@ func (r *offline) subscribe(ctx context.Context, _ *Report) error {
 	err := r.connect(ctx, sessions, 0)
 	r.locked(func() {
 		for i, c := range sessions {
-			if c.mayLast {
+			if c.mayHaveSession {
 				r.made = i + 1
 			}
 		}
@@ -158,7 +158,7 @@ func (r *offline) publish(ctx context.Context, rep *Report) error {
 		r.quota = int64(r.o.Messages)
 		r.fillUp()
 	})
-	stalled := func() bool { return r.now-r.moved > int64(connectPatience) }
+	stalled := func() bool { return r.now-r.lastProgress > int64(connectPatience) }
 	err = r.until(ctx, func() bool { return r.acks >= r.quota || r.endedWhy != nil || stalled() })
 	r.locked(func() {
 		if err == nil && r.acks < r.quota {
@@ -232,8 +232,8 @@ func (r *offline) postDue() time.Duration {
 	return 0
 }
 
-// comeBack connects all sessions and waits until they have received the missed messages, or until no more arrive.
-func (r *offline) comeBack(ctx context.Context, rep *Report) error {
+// resumeSessions connects all sessions and waits until they have received the missed messages, or until no more arrive.
+func (r *offline) resumeSessions(ctx context.Context, rep *Report) error {
 	r.say("all sessions reconnect")
 	before, err := measure(r.o.PIDs)
 	if err != nil {
@@ -242,7 +242,7 @@ func (r *offline) comeBack(ctx context.Context, rep *Report) error {
 	sessions := r.sessions(r.o.Sessions, false)
 	o := r.opening(sessions, r.o.ConnRate)
 	r.locked(func() { r.missed = r.sent })
-	moved, drained := o.begin, int64(0)
+	lastProgress, drained := o.begin, int64(0)
 	for all := false; !all; {
 		wait, err := o.step(ctx)
 		if err == nil {
@@ -254,10 +254,10 @@ func (r *offline) comeBack(ctx context.Context, rep *Report) error {
 		r.locked(func() {
 			all = r.back == len(sessions)
 			if r.drained != drained || o.done < len(sessions) {
-				drained, moved = r.drained, r.now
+				drained, lastProgress = r.drained, r.now
 			}
 		})
-		if r.clock()-moved > int64(r.o.giveUp) {
+		if r.clock()-lastProgress > int64(r.o.giveUp) {
 			break // the other messages are lost, and the report says so
 		}
 	}
@@ -274,9 +274,9 @@ func (r *offline) comeBack(ctx context.Context, rep *Report) error {
 		}
 		rep.Delivered, rep.LiveDuring = uint64(r.delivered), r.live.latency()
 	})
-	rep.Seconds = float64(moved-o.begin) / 1e9
+	rep.Seconds = float64(lastProgress-o.begin) / 1e9
 	rep.DrainSeconds = rep.Seconds
-	rep.DeliveriesPerSecond = per(float64(rep.Delivered), moved-o.begin)
+	rep.DeliveriesPerSecond = per(float64(rep.Delivered), lastProgress-o.begin)
 	rep.CPUSeconds, rep.RSS = after.cpu-before.cpu, after.rss
 	if rep.CPUSeconds > 0 {
 		rep.DeliveriesPerCPU = float64(rep.Delivered) / rep.CPUSeconds
@@ -290,7 +290,7 @@ func (r *offline) comeBack(ctx context.Context, rep *Report) error {
 func (r *offline) awaitRest(ctx context.Context, rep *Report) error {
 	var all int64
 	r.locked(func() { all = r.sent * int64(len(r.orders)) })
-	if err := r.until(ctx, func() bool { return r.arrived >= all || r.now-r.moved > int64(r.o.giveUp) }); err != nil {
+	if err := r.until(ctx, func() bool { return r.arrived >= all || r.now-r.lastProgress > int64(r.o.giveUp) }); err != nil {
 		return err
 	}
 	r.locked(func() { rep.Lost, rep.OutOfOrder, rep.Repeated = new(all-r.arrived), new(r.late), new(r.repeats) })
@@ -327,7 +327,7 @@ func (r *offline) fillUp() {
 
 func (r *offline) post(due int64) {
 	r.sent++
-	r.moved = r.now
+	r.lastProgress = r.now
 	r.payload = r.stamps.append(r.payload[:0], stamp{due, 0, 0, uint32(r.sent), uint64(r.sent)}, r.o.Size)
 	id := r.flight.add(r.sent)
 	r.packet = appendPublish(r.packet[:0], r.target.Version, r.o.SendTopic, r.payload, offlineQoS, id, false)
@@ -347,7 +347,7 @@ func (r *offline) message(c *conn, p *publication) {
 		r.late++
 	}
 	r.arrived++
-	r.moved = r.now
+	r.lastProgress = r.now
 	if c.number >= r.o.Sessions {
 		r.live.add(r.now - st.due)
 		return
@@ -374,7 +374,7 @@ func (r *offline) acked(c *conn, id uint16, code byte) {
 		return
 	}
 	r.acks++
-	r.moved = r.now
+	r.lastProgress = r.now
 	r.fillUp()
 }
 

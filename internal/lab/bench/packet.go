@@ -109,8 +109,8 @@ type login struct {
 	expiry         uint32 // seconds; version 5 only
 }
 
-// who describes the client in errors.
-func (l *login) who() string {
+// describe describes the client in errors.
+func (l *login) describe() string {
 	if l.user == "" {
 		return l.id + " without a user name"
 	}

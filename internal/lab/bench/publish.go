@@ -50,13 +50,13 @@ type publish struct {
 	payload []byte
 	packet  []byte
 
-	posting  bool
-	sent     uint64
-	acks     uint64
-	refusals uint64
-	moved    int64 // when a message was last sent or acknowledged
-	latency  histogram
-	redial   func()
+	posting      bool
+	sent         uint64
+	acks         uint64
+	refusals     uint64
+	lastProgress int64 // when a message was last sent or acknowledged
+	latency      histogram
+	redial       func()
 }
 
 type sender struct {
@@ -127,13 +127,13 @@ func (r *publish) step(int64) error {
 
 func (r *publish) totals() totals { return totals{sent: r.sent, acked: r.acks, refused: r.refusals} }
 
-func (r *publish) forget() { r.latency = histogram{} }
+func (r *publish) resetHistograms() { r.latency = histogram{} }
 
 func (r *publish) over() bool { return !r.posting && r.done() || r.ended == len(r.pubs) }
 
 // done reports whether no more acknowledgements are expected. After some time without any, the others count as lost.
 func (r *publish) done() bool {
-	return r.settled() || r.now-r.moved > int64(r.o.giveUp) || r.ended == len(r.pubs)
+	return r.settled() || r.now-r.lastProgress > int64(r.o.giveUp) || r.ended == len(r.pubs)
 }
 
 // settled reports whether all messages have been sent and acknowledged.
@@ -188,7 +188,7 @@ func (r *publish) post(p *sender, due int64) {
 		id = p.times.add(max(due, 1))
 	}
 	r.sent++
-	r.moved = r.now
+	r.lastProgress = r.now
 	if r.o.Limit > 0 && r.sent >= r.o.Limit {
 		r.posting = false
 	}
@@ -219,7 +219,7 @@ func (r *publish) acked(c *conn, id uint16, code byte) {
 		return // no message waits for this acknowledgement
 	}
 	r.acks++
-	r.moved = r.now
+	r.lastProgress = r.now
 	if code >= 0x80 {
 		r.refusals++
 		r.refused(code)

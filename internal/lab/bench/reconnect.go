@@ -25,8 +25,8 @@ type reasonError struct {
 // Error returns the event and the meaning of the code.
 func (e *reasonError) Error() string { return fmt.Sprintf("%s: %s", e.event, reason(e.code)) }
 
-// mayReturn reports whether a client should reconnect after err: the broker has stopped, or is not ready yet.
-func mayReturn(err error) bool {
+// shouldReconnect reports whether a client should reconnect after err: the broker has stopped, or is not ready yet.
+func shouldReconnect(err error) bool {
 	if e, ok := errors.AsType[*reasonError](err); ok {
 		return slices.Contains([]byte{0x03, 0x88, 0x89, 0x8B, 0x9C, 0x9D, 0x9F}, e.code)
 	}

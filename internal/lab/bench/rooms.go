@@ -73,27 +73,27 @@ type rooms struct {
 	stamps *stamper
 	topics []string
 
-	readers    []reader    // by connection number
-	publishers []publisher // by noPublisher - 1 - connection number
-	crawling   []*conn     // connections that read one byte a second
-	nextByte   int64
-	ring       []underway // message n is at index n & (len-1)
-	payload    []byte
-	packet     []byte
+	readers     []reader    // by connection number
+	publishers  []publisher // by noPublisher - 1 - connection number
+	slowReaders []*conn     // connections that read one byte a second
+	nextByte    int64
+	ring        []underway // message n is at index n & (len-1)
+	payload     []byte
+	packet      []byte
 
-	posting    bool
-	turn       int    // publisher of the next message, if there is a rate
-	gone       int    // publishers whose connection has ended
-	sent       uint64 // messages in the whole run
-	expected   int64  // expected deliveries in the whole run
-	delivered  int64
-	late       uint64 // out of order
-	repeats    uint64
-	acks       uint64
-	refusals   uint64
-	moved      int64 // when a message was last sent, delivered or acknowledged
-	latency    histogram
-	ackLatency histogram
+	posting      bool
+	turn         int    // publisher of the next message, if there is a rate
+	gone         int    // publishers whose connection has ended
+	sent         uint64 // messages in the whole run
+	expected     int64  // expected deliveries in the whole run
+	delivered    int64
+	late         uint64 // out of order
+	repeats      uint64
+	acks         uint64
+	refusals     uint64
+	lastProgress int64 // when a message was last sent, delivered or acknowledged
+	latency      histogram
+	ackLatency   histogram
 }
 
 // noPublisher is the number of a connection that does not publish, and whose received messages are not counted.
@@ -183,9 +183,9 @@ func (r *rooms) build(ctx context.Context) error {
 			case i < o.Stuck || i%3 == 0:
 				stuck = append(stuck, n)
 			case i%3 == 1:
-				r.crawling = append(r.crawling, n)
+				r.slowReaders = append(r.slowReaders, n)
 			default:
-				n.mute = true
+				n.neverAcks = true
 			}
 		}
 	}
@@ -196,7 +196,7 @@ func (r *rooms) build(ctx context.Context) error {
 		for _, n := range stuck {
 			n.stopReading()
 		}
-		for _, n := range r.crawling {
+		for _, n := range r.slowReaders {
 			n.stopReading()
 		}
 	})
@@ -207,7 +207,7 @@ func (r *rooms) totals() totals {
 	return totals{sent: r.sent, acked: r.acks, refused: r.refusals, delivered: r.delivered}
 }
 
-func (r *rooms) forget() { r.latency, r.ackLatency = histogram{}, histogram{} }
+func (r *rooms) resetHistograms() { r.latency, r.ackLatency = histogram{}, histogram{} }
 
 func (r *rooms) over() bool { return !r.posting && r.done() || r.ended == len(r.conns) }
 
@@ -215,7 +215,7 @@ func (r *rooms) over() bool { return !r.posting && r.done() || r.ended == len(r.
 func (r *rooms) done() bool { return r.settled() || r.stalled() || r.ended == len(r.conns) }
 
 // stalled reports whether the incomplete messages count as lost.
-func (r *rooms) stalled() bool { return r.now-r.moved > int64(r.o.giveUp) }
+func (r *rooms) stalled() bool { return r.now-r.lastProgress > int64(r.o.giveUp) }
 
 // settled reports whether all messages are complete.
 func (r *rooms) settled() bool {
@@ -228,7 +228,7 @@ func (r *rooms) step(start int64) error {
 	r.locked(func() {
 		if now := r.tick(); now >= r.nextByte {
 			r.nextByte = now + int64(time.Second)
-			for _, n := range r.crawling {
+			for _, n := range r.slowReaders {
 				n.readByte()
 			}
 		}
@@ -282,7 +282,7 @@ func (r *rooms) post(i int, due int64) {
 	p.next = (p.next + 1) % o.Rooms
 	p.n[room]++
 	r.sent++
-	r.moved = r.now
+	r.lastProgress = r.now
 	r.expected += int64(o.Readers)
 	left := int32(o.Readers)
 	var id uint16
@@ -318,7 +318,7 @@ func (r *rooms) message(c *conn, p *publication) {
 		r.late++
 	}
 	r.delivered++
-	r.moved = r.now
+	r.lastProgress = r.now
 	r.latency.add(r.now - st.due)
 	r.settle(st.message)
 }
@@ -364,7 +364,7 @@ func (r *rooms) acked(c *conn, id uint16, code byte) {
 	}
 	message := uint64(v)
 	r.acks++
-	r.moved = r.now
+	r.lastProgress = r.now
 	u := r.underway(message)
 	if u != nil {
 		r.ackLatency.add(r.now - u.due)

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// farewell limits the time for sending the last bytes of a stream.
-const farewell = 2 * time.Second
+// closeTimeout limits the time for sending the last bytes of a stream.
+const closeTimeout = 2 * time.Second
 
 // stream is the byte stream of a connection over TLS or WebSocket. One goroutine reads and one writes, so send never
 // blocks. Its lock is taken after the loop's lock, never before it.
@@ -40,13 +40,13 @@ func (s *stream) read(c *conn) {
 		n, err := s.conn.Read(b)
 		l.locked(func() {
 			l.tick()
-			if n > 0 && !c.deaf {
+			if n > 0 && !c.neverReads {
 				c.feed(b[:n])
 			}
 			if err != nil {
 				c.fail(closedBy(err))
 			}
-			over = c.state == ended || c.deaf
+			over = c.state == ended || c.neverReads
 		})
 		l.wake()
 	}
@@ -70,7 +70,7 @@ func (s *stream) write(c *conn) {
 		if _, err := s.conn.Write(b); err != nil {
 			_ = s.conn.Close() // the reader reports the end, and may know the reason
 			c.loop.locked(func() {
-				if c.deaf { // no goroutine reads
+				if c.neverReads { // no goroutine reads
 					c.fail(closedBy(err))
 				}
 			})
@@ -97,7 +97,7 @@ func (s *stream) backlog() int {
 func (s *stream) close() {
 	s.mu.Lock()
 	s.closed = true
-	s.cutter = time.AfterFunc(farewell, func() { _ = s.conn.Close() })
+	s.cutter = time.AfterFunc(closeTimeout, func() { _ = s.conn.Close() })
 	s.mu.Unlock()
 	s.more.Signal()
 }

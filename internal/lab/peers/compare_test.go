@@ -81,7 +81,7 @@ func TestCompare(t *testing.T) {
 		for _, b := range c.brokers {
 			o := c.outcomes[w.name][b.name]
 			if v, ok := o.median(w, perSecond); !ok || v <= 0 || !o.flawless(w) || len(o.reports) != c.runs {
-				t.Errorf("%s: %d runs, %v deliveries/s, %s", b.name, len(o.reports), v, o.troubles(w))
+				t.Errorf("%s: %d runs, %v deliveries/s, %s", b.name, len(o.reports), v, o.describeFaults(w))
 			}
 		}
 		lines := 0

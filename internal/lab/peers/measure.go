@@ -59,13 +59,13 @@ func (m *meter) run(ctx context.Context, b *broker, w *row) (*report, error) {
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	if err := cmd.Run(); err != nil {
-		return nil, cmp.Or(p.gone(), errors.New(cmp.Or(complaint(stderr.String()), err.Error())))
+		return nil, cmp.Or(p.exitError(), errors.New(cmp.Or(errorLine(stderr.String()), err.Error())))
 	}
 	return parseReport(stdout.Bytes())
 }
 
-// complaint returns the error message of madang: the first line with its name. Other lines may surround it.
-func complaint(stderr string) string {
+// errorLine returns the error message of madang: the first line with its name. Other lines may surround it.
+func errorLine(stderr string) string {
 	for line := range strings.Lines(stderr) {
 		if what, ok := strings.CutPrefix(line, "madang: "); ok {
 			return strings.TrimSpace(what)

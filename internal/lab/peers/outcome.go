@@ -44,8 +44,8 @@ func (o *outcome) flawless(w *row) bool {
 	return len(o.errs) == 0 && len(o.reports) > 0 && f.runs == 0
 }
 
-// troubles describes what went wrong in the runs, "" if nothing did.
-func (o *outcome) troubles(w *row) string {
+// describeFaults describes what went wrong in the runs, "" if nothing did.
+func (o *outcome) describeFaults(w *row) string {
 	f := faultsOf(w, o.reports)
 	said := f.words(w, o.runs())
 	if len(o.errs) == 0 {
@@ -67,7 +67,7 @@ func (o *outcome) cell(w *row, figure int) string {
 	}
 	trouble := ""
 	if figure == 0 {
-		trouble = o.troubles(w)
+		trouble = o.describeFaults(w)
 	}
 	switch {
 	case trouble == "":

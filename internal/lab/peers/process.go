@@ -89,9 +89,9 @@ func (p *process) stop() {
 	<-p.ended
 }
 
-// gone returns nil while the broker runs. Afterwards it returns an error that wraps errEnded and contains the last
+// exitError returns nil while the broker runs. Afterwards it returns an error that wraps errEnded and contains the last
 // line of output.
-func (p *process) gone() error {
+func (p *process) exitError() error {
 	select {
 	case <-p.ended:
 		said, _ := os.ReadFile(p.log)

@@ -28,7 +28,7 @@ func (p *process) ready(ctx context.Context) error {
 		select {
 		case <-again.C:
 		case <-p.ended:
-			return p.gone()
+			return p.exitError()
 		case <-ctx.Done():
 			if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 				return fmt.Errorf("the broker accepted no client within %v of its start: %w", startTime, err)
