@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
-	"sync"
 	"testing"
 )
 
@@ -16,27 +15,21 @@ const (
 	highest = 32000
 )
 
-var given = struct {
-	sync.Mutex
-	ports map[int]bool
-}{ports: map[int]bool{}}
-
-// Free returns a free loopback address that no other test of this process has received.
+// Free returns a free loopback address. No other test gets it until this one ends, in this process or another.
 func Free(t testing.TB) string {
 	t.Helper()
-	given.Lock()
-	defer given.Unlock()
 	for range 1000 {
-		port := lowest + rand.IntN(highest-lowest)
-		at := fmt.Sprintf("127.0.0.1:%d", port)
-		if given.ports[port] {
+		at := fmt.Sprintf("127.0.0.1:%d", lowest+rand.IntN(highest-lowest))
+		reserved, err := net.ListenPacket("udp", at) // the UDP port is the lock of the TCP port
+		if err != nil {
 			continue
 		}
 		if l, err := net.Listen("tcp", at); err == nil {
-			given.ports[port] = true
 			_ = l.Close()
+			t.Cleanup(func() { _ = reserved.Close() })
 			return at
 		}
+		_ = reserved.Close()
 	}
 	t.Fatal("no port is free")
 	return ""
