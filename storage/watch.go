@@ -92,7 +92,7 @@ type MemberChange struct {
 }
 
 // Taken reports the current owner of a session. Connections with a lower epoch must close. Epoch 0 means that the
-// session was removed.
+// session was removed. An epoch without Node means that the will of its connection was published.
 type Taken struct {
 	Session SessionID
 	Epoch   uint64
