@@ -4,8 +4,9 @@ FUZZTIME ?= 30s
 ROUNDS   ?= 30
 BENCH    ?= .
 RACE     ?= ./...
-# Tests of one package that run at the same time. They mostly wait.
-PARALLEL ?= 8
+# Packages, and tests of one package, that run at the same time. They mostly wait.
+PACKAGES ?= 4
+PARALLEL ?= 16
 ARGS     ?=
 
 # Tests are compiled like the binary. So no package is compiled twice, and none needs the slower external linker.
@@ -15,6 +16,8 @@ export GOFLAGS := $(GOFLAGS) -trimpath
 GOLANGCI = $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
 comma    = ,
 CORE     = ./storage/... ./cluster/... ./hooks/... ./broker/...
+# These start first, so that the other packages run while they wait.
+SLOWEST  = ./internal/test/chaos ./internal/test/node ./internal/test/load ./cluster ./cmd/madang ./storage
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo devel)
 
 # Fails if no test name contains the word. Otherwise a target that runs no tests would succeed.
@@ -47,18 +50,18 @@ node: build ## one of three nodes on this machine: make node N=1, N=2 and N=3, e
 .PHONY: test
 test: deps ## all tests except those that need a browser
 	$(GO) vet ./...
-	MADANG_TEST_TOOLS=required $(GO) test -parallel $(PARALLEL) -timeout 30m ./...
+	MADANG_TEST_TOOLS=required $(GO) test -p $(PACKAGES) -parallel $(PARALLEL) -timeout 30m $(SLOWEST) ./...
 
 .PHONY: race
 race: deps ## all tests with the race detector; fewer with SHORT=-short or RACE=./broker/...
 	scripts/deps.sh race
-	CGO_ENABLED=1 $(GO) test -race $(SHORT) -timeout 30m $(RACE)
+	CGO_ENABLED=1 $(GO) test -race $(SHORT) -parallel 4 -timeout 30m $(RACE)
 
 .PHONY: systems
 systems: ## vet for macOS and Windows, and run the broker on this system as it runs there
 	GOOS=darwin $(GO) vet ./...
 	GOOS=windows $(GO) vet ./...
-	$(GO) test -tags portable -timeout 10m ./broker/... ./internal/test/node
+	$(GO) test -tags portable -parallel $(PARALLEL) -timeout 10m ./broker/... ./internal/test/node
 
 .PHONY: lint
 lint: ## golangci-lint with .golangci.yml, gofumpt included

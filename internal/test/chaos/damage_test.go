@@ -43,6 +43,7 @@ var kindsOfFiles = []struct {
 // all acknowledged messages, or end with an error. The error must name the file or the missing data, and the remedy.
 // If the node does not start, verify must report the damage too. The node must never silently serve less.
 func TestCrashDamagedFiles(t *testing.T) {
+	t.Parallel()
 	places := 4 // damaged places per file
 	if rounds := mqtttest.Rounds(t); rounds > 3 {
 		places = 40

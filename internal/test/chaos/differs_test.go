@@ -20,6 +20,7 @@ import (
 // TestChangedRecordIsFound changes one record of a stopped follower, with a correct checksum, as a faulty disk could
 // do it. The node must be detected within a minute and end permanently, while the other two continue.
 func TestChangedRecordIsFound(t *testing.T) {
+	t.Parallel()
 	c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
 	odd := c.Followers()[0]
 	writer := mqtttest.Dial(t, c.Leader().At(), mqtttest.Options{User: "ann", ClientID: "a"})
