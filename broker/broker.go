@@ -339,7 +339,7 @@ func (b *Broker) Stop(ctx context.Context) {
 	b.pool.Wait()
 	b.running.Wait()
 	if late > 0 {
-		b.log.Warn("connections were cut off before everything that they had sent had its outcome; their clients send it again",
+		b.log.Warn("connections were closed with unanswered publishes; their clients send them again",
 			"connections", late)
 	}
 }

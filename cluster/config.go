@@ -154,7 +154,7 @@ func (c *Config) check() error {
 	case c.Port != nil && c.Address == "":
 		return errors.New("a node with a port needs the address by which others reach it")
 	case c.Port == nil && (c.Expect > 1 || c.Replica || len(c.Seeds) > 0):
-		return errors.New("a node that others belong to needs a port")
+		return errors.New("a node of a cluster needs a Port")
 	case c.SegmentBytes < 4096:
 		return fmt.Errorf("SegmentBytes must be at least 4096, is %d", c.SegmentBytes)
 	}

@@ -98,7 +98,7 @@ func (f *fsm) applyBatch(logs []*raft.Log) error {
 		}
 		e, err := logentry.Decode(l.Index, l.Data)
 		if err != nil {
-			return fmt.Errorf("this node cannot go on: %w", err)
+			return fmt.Errorf("this node cannot continue: %w", err)
 		}
 		if e.Index <= applied {
 			missed = missed || f.own(&e)
@@ -121,7 +121,7 @@ func (f *fsm) applyBatch(logs []*raft.Log) error {
 	trace.Mark(trace.Apply)
 	f.stalls.end(stallApply)
 	if err != nil {
-		return fmt.Errorf("this node cannot go on: apply entries %d to %d: %w",
+		return fmt.Errorf("this node cannot continue: apply entries %d to %d: %w",
 			f.entries[0].Index, f.entries[len(f.entries)-1].Index, err)
 	}
 	f.applied(last)
@@ -227,7 +227,7 @@ type markSnapshot struct {
 func (m *markSnapshot) Persist(sink raft.SnapshotSink) error {
 	s, ok := sink.(*snapshotSink)
 	if !ok {
-		return errors.New("snapshot goes to a store of another kind")
+		return errors.New("raft passed a snapshot sink of an unknown type")
 	}
 	if err := m.f.sm.Sync(); err != nil {
 		return m.f.fail.report(fmt.Errorf("sync the store for a snapshot: %w", err))

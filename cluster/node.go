@@ -202,7 +202,7 @@ func (n *Node) watch() {
 			}
 		case <-failed:
 			failed = nil
-			n.log.Error("node cannot go on", "err", n.fail.get())
+			n.log.Error("node cannot continue", "err", n.fail.get())
 			n.endLeading()
 			n.broadcast()
 		case <-n.ctx.Done():

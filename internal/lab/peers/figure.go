@@ -26,7 +26,7 @@ var (
 		of: func(_ *row, r *report) (float64, bool) { return r.PerSecond, true },
 	}
 	share = figure{
-		name: "delivered of what was offered", text: percent,
+		name: "offered messages delivered", text: percent,
 		of: func(w *row, r *report) (float64, bool) { return w.share(r), true },
 	}
 	p50 = figure{
@@ -46,11 +46,11 @@ var (
 		of: func(_ *row, r *report) (float64, bool) { return r.AckLatency.p99() },
 	}
 	drain = figure{
-		name: "until all have everything, s", text: precise, less: true,
+		name: "time to catch up, s", text: precise, less: true,
 		of: func(_ *row, r *report) (float64, bool) { return r.DrainSeconds, r.DrainSeconds > 0 },
 	}
 	complete = figure{
-		name: "of what was missed, delivered", text: percent,
+		name: "missed messages delivered", text: percent,
 		of: func(_ *row, r *report) (float64, bool) {
 			all := r.Delivered + r.Lost
 			return float64(r.Delivered) / float64(all), all > 0

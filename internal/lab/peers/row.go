@@ -73,7 +73,7 @@ func rowGroups() []group {
 			[]row{publishers(1), publishers(8)},
 		},
 		{
-			"Sessions that are away",
+			"Offline sessions",
 			"QoS 1. The rate of a publisher with 32 messages in flight, without and with 100 stored sessions that are offline. " +
 				"Then 100 sessions that missed 1,000 messages reconnect at once.",
 			[]row{
@@ -82,7 +82,7 @@ func rowGroups() []group {
 					args: []string{"pub", "-q=1", "-c=1", "-F=32", "-L=5000", "--warmup=0s", "-d=2m"},
 				},
 				{
-					name: "absent-100", title: "5,000 messages, 100 sessions away", figures: []figure{acks}, sessions: 100,
+					name: "absent-100", title: "5,000 messages, 100 sessions offline", figures: []figure{acks}, sessions: 100,
 					args: []string{"offline", "-c=100", "-L=5000", "-F=32"},
 				},
 				{
@@ -100,13 +100,13 @@ func rowGroups() []group {
 			}},
 		},
 		{
-			"Readers who never read",
+			"Stalled readers",
 			"50 readers and 200 messages/s, alone and beside 5 more that never read from their sockets. The messages have 4,096 " +
 				"bytes, so that they do not fit into the buffers of the kernel.",
 			slices.Concat(besideStuck(0), besideStuck(1)),
 		},
 		{
-			"More than there is",
+			"Overload",
 			"10,000 readers and 100 messages/s, which are a million deliveries a second.",
 			[]row{{
 				name: "flood", title: "QoS 0", timed: true, null: true, rate: 100, readers: 10000, overload: true,
@@ -181,7 +181,7 @@ func besideStuck(qos int) []row {
 		rate: 200, readers: 50, figures: []figure{share, p99, resident},
 	}
 	beside := alone
-	beside.name, beside.title = fmt.Sprintf("stuck-q%d", qos), fmt.Sprintf("QoS %d, beside 5 who never read", qos)
+	beside.name, beside.title = fmt.Sprintf("stuck-q%d", qos), fmt.Sprintf("QoS %d, beside 5 stalled readers", qos)
 	beside.args, beside.stuck = append(slices.Clone(alone.args), "--stuck=5"), 5
 	return []row{alone, beside}
 }
