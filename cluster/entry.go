@@ -91,7 +91,6 @@ func (p *proposer) offer(f forwardedGroup) bool {
 	wake := false
 	if ok {
 		p.forwarded = append(p.forwarded, f)
-		p.forwardedN += len(f.group.Commands)
 		wake = p.maySend()
 	}
 	p.mu.Unlock()
@@ -107,7 +106,6 @@ func (p *proposer) takeForwarded(limit int) (out []forwardedGroup, size int) {
 	n := 0
 	for n < len(p.forwarded) && n < logentry.MaxGroups-1 && (n == 0 || size+p.forwarded[n].size <= limit) {
 		size += p.forwarded[n].size
-		p.forwardedN -= len(p.forwarded[n].group.Commands)
 		n++
 		if p.standsAlone(&p.forwarded[n-1]) || n < len(p.forwarded) && p.standsAlone(&p.forwarded[n]) {
 			break

@@ -73,26 +73,25 @@ type proposer struct {
 	scratch [][]byte                      // used by run only
 	full    atomic.Pointer[chan struct{}] // not nil while pendingBytes are reached; closed when there is space again
 
-	mu         sync.Mutex
-	ring       []command        // command n is at n & (len-1)
-	head       uint64           // oldest number whose done was not called
-	sent       uint64           // next number to send
-	tail       uint64           // next number to assign
-	accepted   uint64           // highest number that the state machine ever answered
-	inFlight   int              // entries without an answered future
-	broken     bool             // propose again when inFlight is 0
-	failures   int              // consecutive broken rounds, for the delay
-	leading    bool             // this node may create entries
-	via        carrier          // set while another node leads and can be reached
-	forwarded  []forwardedGroup // groups of other nodes that wait for an entry
-	forwardedN int              // number of commands in them
-	closing    bool             // Propose refuses
-	ended      bool             // no more results will come
-	bytes      int64            // of commands whose done was not called
-	noEffect   []byte           // a command that changes nothing, see giveUp
-	refused    map[uint64][]answer
-	out        []answer // for the answering goroutine, in order
-	stats      proposeStats
+	mu        sync.Mutex
+	ring      []command        // command n is at n & (len-1)
+	head      uint64           // oldest number whose done was not called
+	sent      uint64           // next number to send
+	tail      uint64           // next number to assign
+	accepted  uint64           // highest number that the state machine ever answered
+	inFlight  int              // entries without an answered future
+	broken    bool             // propose again when inFlight is 0
+	failures  int              // consecutive broken rounds, for the delay
+	leading   bool             // this node may create entries
+	via       carrier          // set while another node leads and can be reached
+	forwarded []forwardedGroup // groups of other nodes that wait for an entry
+	closing   bool             // Propose refuses
+	ended     bool             // no more results will come
+	bytes     int64            // of commands whose done was not called
+	noEffect  []byte           // a command that changes nothing, see giveUp
+	refused   map[uint64][]answer
+	out       []answer // for the answering goroutine, in order
+	stats     proposeStats
 }
 
 type proposeLimits struct {
@@ -208,14 +207,8 @@ func (p *proposer) maySend() bool {
 	return (p.leading || p.via != nil) && p.inFlight < p.limits.inFlight
 }
 
-// ready returns the number of commands that wait to be sent. p.mu is held.
-func (p *proposer) ready() int {
-	n := int(p.tail - p.sent)
-	if p.leading {
-		n += p.forwardedN
-	}
-	return n
-}
+// hasUnsent reports whether commands wait to be sent. Only a leader has forwarded ones. p.mu is held.
+func (p *proposer) hasUnsent() bool { return p.sent < p.tail || len(p.forwarded) > 0 }
 
 // refuse answers a after every command that was accepted before it. p.mu is held.
 func (p *proposer) refuse(a answer) {
@@ -251,7 +244,7 @@ func (p *proposer) lead(leading bool) {
 	if leading {
 		p.failures = 0
 	} else {
-		refused, p.forwarded, p.forwardedN = p.forwarded, nil, 0
+		refused, p.forwarded = p.forwarded, nil
 	}
 	p.mu.Unlock()
 	for _, f := range refused {
@@ -315,7 +308,7 @@ func (p *proposer) run() {
 				pausing = true
 			}
 		}
-		send := p.maySend() && !p.broken && !pausing && p.ready() > 0
+		send := p.maySend() && !p.broken && !pausing && p.hasUnsent()
 		var first uint64
 		var via carrier
 		var forwarded []forwardedGroup
@@ -384,7 +377,7 @@ func (p *proposer) wait() {
 					p.stats.unknown++
 				}
 			}
-			more := p.broken || p.ready() > 0
+			more := p.broken || p.hasUnsent()
 			ending := p.closing
 			p.mu.Unlock()
 			for _, g := range f.forwarded {
