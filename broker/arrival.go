@@ -95,9 +95,9 @@ func (a *arrival) awaitTurn() error {
 	case a.err == nil:
 		return nil
 	case b.ctx.Err() != nil:
-		return &refusal{v5: frame.ReasonUnavailable, v3: frame.V3Unavailable, why: "the node is shutting down"}
+		return unavailable("the node is shutting down")
 	case errors.Is(a.err, gate.ErrLate) && !b.connects.IsOpen():
-		return &refusal{v5: frame.ReasonUnavailable, v3: frame.V3Unavailable, why: "the node is not ready; try again in a few seconds"}
+		return unavailable("the node is not ready; try again in a few seconds")
 	case errors.Is(a.err, gate.ErrLate), errors.Is(a.err, gate.ErrFull):
 		return &refusal{
 			v5: frame.ReasonServerBusy, v3: frame.V3Unavailable, delayed: true, limit: limit.ConnectQueue,

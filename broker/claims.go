@@ -66,7 +66,7 @@ func (b *Broker) claim(c *client) error {
 		c.TakenOver.Store(true)
 	}
 	if c.TakenOver.Load() {
-		return &refusal{v5: frame.ReasonUnavailable, v3: frame.V3Unavailable, why: "the device was taken over meanwhile"}
+		return unavailable("the device was taken over meanwhile")
 	}
 	return nil
 }

@@ -48,6 +48,11 @@ type refusal struct {
 
 func (r *refusal) Error() string { return r.why }
 
+// unavailable returns the refusal "Server unavailable".
+func unavailable(why string) *refusal {
+	return &refusal{v5: frame.ReasonUnavailable, v3: frame.V3Unavailable, why: why}
+}
+
 // connect reads the CONNECT and makes a client of it. When it refuses the CONNECT, it sends the reason and returns
 // nil.
 func (b *Broker) connect(a *arrival) *client {

@@ -40,9 +40,9 @@ func (b *Broker) claimLocal(c *client) error {
 		case <-patience.C:
 			b.releases.Hurry(&old.release)
 		case <-limit.C:
-			return &refusal{v5: frame.ReasonUnavailable, v3: frame.V3Unavailable, why: "the device's other connection has not ended; try again in a few seconds"}
+			return unavailable("the device's other connection has not ended; try again in a few seconds")
 		case <-b.ctx.Done():
-			return &refusal{v5: frame.ReasonUnavailable, v3: frame.V3Unavailable, why: "the node is shutting down"}
+			return unavailable("the node is shutting down")
 		}
 	}
 	return nil
@@ -331,7 +331,7 @@ func (b *Broker) takeSession(c *client, pk *packets.Packet, expiry uint32) (pres
 	b.setEpoch(c, r.Epoch)
 	sess, err = b.cfg.Store.Session(c.Session)
 	if err != nil || sess == nil || sess.Epoch != r.Epoch {
-		return false, nil, errors.Join(err, &refusal{v5: frame.ReasonUnavailable, v3: frame.V3Unavailable, why: "the session was taken over meanwhile"})
+		return false, nil, errors.Join(err, unavailable("the session was taken over meanwhile"))
 	}
 	for _, u := range sess.Previous {
 		if c.previous == nil {
@@ -401,7 +401,7 @@ func proposeWait(ctx context.Context, log command.Log, cmd command.Command) (com
 	if bad := calls.Refused(err); bad != nil {
 		return command.Result{}, bad
 	}
-	return command.Result{}, &refusal{v5: frame.ReasonUnavailable, v3: frame.V3Unavailable, why: "the cluster did not confirm the session; try again in a few seconds"}
+	return command.Result{}, unavailable("the cluster did not confirm the session; try again in a few seconds")
 }
 
 // will is the will message of a connection.
