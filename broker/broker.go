@@ -164,20 +164,6 @@ func (b *Broker) tick() {
 	}
 }
 
-// each calls do at regular intervals until ctx ends.
-func each(ctx context.Context, every time.Duration, do func(context.Context)) {
-	tick := time.NewTicker(every)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-			do(ctx)
-		}
-	}
-}
-
 // dispatch passes the changes of Apply to sessions and to delivery. Changes of users and access go first, so that a
 // client that lost access gets no new entries.
 func (b *Broker) dispatch(watch *storage.Watcher) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -50,7 +51,7 @@ func (b *Broker) commitMarks(ctx context.Context) {
 }
 
 // commitMarksRegularly runs until the broker stops.
-func (b *Broker) commitMarksRegularly() { each(b.ctx, markEvery, b.commitMarks) }
+func (b *Broker) commitMarksRegularly() { clock.Every(b.ctx, markEvery, b.commitMarks) }
 
 // Read marks, lags of sessions and the last activity of users are collected for seconds. One command then commits them
 // for many clients.
@@ -65,7 +66,7 @@ const activityEvery = 5 * time.Second
 
 // commitActiveRegularly runs until the broker stops.
 func (b *Broker) commitActiveRegularly() {
-	each(b.ctx, activityEvery, func(ctx context.Context) { b.commitActive(ctx, false) })
+	clock.Every(b.ctx, activityEvery, func(ctx context.Context) { b.commitActive(ctx, false) })
 }
 
 // commitActive commits when users were last active. all includes users that were committed less than a minute ago,

@@ -11,6 +11,7 @@ import (
 	"github.com/madang-chat/madang/broker/presence"
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -221,7 +222,7 @@ const (
 
 // updatePresenceRegularly passes changes of presence to their readers and to Config.UserNews, every presenceTick.
 func (b *Broker) updatePresenceRegularly() {
-	each(b.ctx, presenceTick, func(context.Context) {
+	clock.Every(b.ctx, presenceTick, func(context.Context) {
 		rooms, users := b.presence.Turn(b.clock.Elapsed())
 		b.pool.SendRoomPresence(rooms)
 		if b.cfg.UserNews != nil {

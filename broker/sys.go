@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/wildcard"
 	"github.com/madang-chat/madang/storage"
 )
@@ -84,7 +85,7 @@ func (b *Broker) sysCounters() sysFigures {
 
 // sendSysRegularly updates the loads and sends subscribers all values, until the broker stops.
 func (b *Broker) sendSysRegularly() {
-	each(b.ctx, sysEvery, func(context.Context) {
+	clock.Every(b.ctx, sysEvery, func(context.Context) {
 		if b.updateLoads(); b.pool.ReadsSys() {
 			b.pool.SendSys(b.sysValues(0))
 		}

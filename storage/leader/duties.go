@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -55,8 +56,8 @@ func (d *Duties) Run(ctx context.Context) {
 	running.Go(func() {
 		runOnLeader(ctx, d.Store, d.Cluster, func(ch *storage.Changes) bool { return ch.Wills }, d.publishWills)
 	})
-	running.Go(func() { runEvery(ctx, time.Second, d.markLost) })
-	running.Go(func() { runEvery(ctx, every, d.clean) })
+	running.Go(func() { clock.Every(ctx, time.Second, d.markLost) })
+	running.Go(func() { clock.Every(ctx, every, d.clean) })
 	running.Wait()
 }
 

@@ -56,17 +56,3 @@ func runOnLeader(
 		}
 	}
 }
-
-// runEvery calls job at regular intervals until ctx ends.
-func runEvery(ctx context.Context, every time.Duration, job func(context.Context)) {
-	tick := time.NewTicker(every)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-			job(ctx)
-		}
-	}
-}
