@@ -12,7 +12,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 )
 
-// operation returns the operation in the OpenAPI document for a request, or nil if there is none.
+// operation returns the operation in the OpenAPI document for a request, or nil for an unknown route.
 func (r *rig) operation(req *http.Request) *huma.Operation {
 	if !cleanPath(req.URL.EscapedPath()) {
 		return nil

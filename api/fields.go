@@ -76,7 +76,7 @@ var fieldDocs = map[string]fieldDoc{
 	"n":                  {doc: "number of messages", example: `40`},
 	"name":               {doc: "display name", example: `"Ann"`},
 	"namespace":          {doc: "the namespace of users and rooms", example: `"chat"`},
-	"next":               {doc: "pass this on to get the next page; absent if there is none"},
+	"next":               {doc: "pass this on to get the next page; absent on the last page"},
 	"node":               {doc: "name of the node", example: `"n1"`},
 	"nodes":              {doc: "all nodes"},
 	"off":                {doc: "the receiver answered 410; the next reload of the configuration tries again"},

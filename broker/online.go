@@ -65,7 +65,7 @@ func (b *Broker) RoomUsers(ctx context.Context, k storage.RoomKey, after string,
 // mergeRosters returns the first users of several nodes. A user can have devices on more than one node.
 func mergeRosters(parts []roomReply, limit int) (out []presence.Online, more bool) {
 	devices := map[string]int{}
-	end := "" // what follows this name is not complete
+	end := "" // the list is complete only up to this name
 	for _, p := range parts {
 		for _, u := range p.Users {
 			devices[u.User] += u.Devices

@@ -8,7 +8,7 @@ import (
 	"github.com/madang-chat/madang/broker/frame"
 )
 
-// The codec does not tell whether a property is absent or 0, and it accepts a property twice, the last of which counts.
+// The codec decodes an absent property as 0. It also accepts a repeated property and keeps the last value.
 // So the broker reads the identifiers itself.
 
 // propertySet is a set of property identifiers of MQTT 5, which are all below 64.
@@ -59,7 +59,7 @@ func scanProperties(b []byte) (set propertySet, size int, reason byte) {
 	return set, size, 0
 }
 
-// valueSize returns the size of the property value at the start of b, 0 if there is none. It may exceed b.
+// valueSize returns the size of the property value at the start of b, 0 if it cannot be read. It may exceed b.
 func valueSize(id byte, b []byte) int {
 	if int(id) >= len(propertySizes) {
 		return 0

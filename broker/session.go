@@ -48,7 +48,7 @@ func (b *Broker) claimLocal(c *client) error {
 	return nil
 }
 
-// tryClaimLocal returns the other connection of c's device. If there is none, it gives the device to c.
+// tryClaimLocal makes c the connection of its device. If the device is connected, it returns that connection instead.
 func (b *Broker) tryClaimLocal(c *client) (old *client) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

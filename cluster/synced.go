@@ -21,7 +21,7 @@ import (
 // The record is written in the background, syncedEvery after an append. Writing it with each append would make appends
 // 50 % slower. After a crash the record may therefore be older than the log, and then protects less. It is never ahead
 // of the synced log, so it never reports a loss by mistake. There are two copies, written in turn, since a power cut
-// can tear one. Releases that do not know the file ignore it; what they append comes after the recorded position.
+// can tear one. Releases that do not know the file ignore it. Their appends come after the recorded position.
 //
 //	0..7    "madangy1"
 //	8..15   term of the last synced entry, big endian

@@ -91,7 +91,7 @@ func (t *tx) deleteCollapseKeys(k RoomKey, from, to uint64) {
 	})
 }
 
-// Newest returns the seq of the user's newest message with that collapse_key in the room, 0 if there is none.
+// Newest returns the seq of the user's newest message with that collapse_key in the room, 0 for an unused key.
 func (s *Store) Newest(k RoomKey, user, name string) (uint64, error) {
 	b, err := s.read(collapseKey(k, user, name))
 	if err != nil {

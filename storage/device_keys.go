@@ -12,7 +12,7 @@ import (
 // because a sender needs all of them.
 
 // MaxKeyDevices limits the devices of a user that have published keys. A further device is refused. If it replaced
-// another one, senders would no longer encrypt for that one, and its user would not learn why.
+// an older device, senders would no longer encrypt for that device, and its user would not learn why.
 const MaxKeyDevices = 32
 
 // DeviceKeys are the published keys of one device.

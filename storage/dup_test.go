@@ -192,7 +192,7 @@ func (w *lossyLink) publish(epoch uint64, m written) command.Unacknowledged {
 }
 
 // Whatever the network and the client lose, each answered message is in the log. No message is taken for a duplicate of
-// another one.
+// a different message.
 func TestDifferentMessagesAreNotDuplicates(t *testing.T) {
 	recognised := 0
 	rapid.Check(t, func(t *rapid.T) {

@@ -169,7 +169,7 @@ func (t *tx) appendFeedChange(d *draft, event, by string) {
 	t.appendFeed(FeedItem{Room: d.key, At: t.now, Event: event, Data: append(b, '}')})
 }
 
-// appendAttributes appends the member "attributes", or nothing if there are none.
+// appendAttributes appends the member "attributes" unless it would be empty.
 func appendAttributes(b []byte, all []command.Attribute) []byte {
 	for i, a := range all {
 		if i == 0 {

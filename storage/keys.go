@@ -37,7 +37,7 @@ import (
 //	p ns 00 fold 00 user           finds a user by the beginning of their id or name, in lower case
 //	p 00 ns 00 user                a user whose deletion is not finished
 //	O id                           outbox
-//	c ns 00 user 00 other          relation of a user to another one: contact, request, block (contacts.go)
+//	c ns 00 user 00 other          relation between two users: contact, request, block (contacts.go)
 //	b ns 00 dm~a~b                 blocks between two users (blocks.go)
 //	i ns 00 user                   read position of the inbox; counts of contacts and blocks (inbox.go)
 //	K name                         cluster-wide secret

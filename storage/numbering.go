@@ -54,7 +54,7 @@ type group struct {
 	state   *nodeState
 }
 
-// applyGroup applies the new commands of g and returns one answer per command; nil if there is none.
+// applyGroup applies the new commands of g and returns one answer per command; nil for an ignored command.
 func (t *tx) applyGroup(g *logentry.Group) [][]byte {
 	results := make([][]byte, len(g.Commands))
 	if !command.ValidName(g.Node) {

@@ -13,7 +13,7 @@ func (r keyRange) holds(k []byte) bool {
 	return bytes.Compare(k, r.from) >= 0 && bytes.Compare(k, r.to) < 0
 }
 
-// get returns the value of k with the changes of this batch, or nil if there is none.
+// get returns the value of k with the changes of this batch, or nil for a missing key.
 func (t *tx) get(k []byte) []byte {
 	if v, ok := t.written[string(k)]; ok {
 		return v

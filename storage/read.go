@@ -139,7 +139,7 @@ func (s *Store) entry(k RoomKey, seq uint64) (*Entry, error) {
 }
 
 // SeqAfter returns the first seq of the room whose entry came after pos. This is the next entry for a session at that
-// position. If there is none it returns head+1, also for a deleted or missing room, because new entries will begin
+// position. Without such an entry it returns head+1, also for a deleted or missing room, because new entries will begin
 // there. It costs a search in memory, or a number of reads that grows with the logarithm of the room's length.
 func (s *Store) SeqAfter(k RoomKey, pos uint64) (uint64, error) {
 	h, err := s.head(k)

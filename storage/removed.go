@@ -172,7 +172,7 @@ func (t *tx) addExpiring(d *draft, e *Entry) {
 func (t *tx) trimRemoved(d *draft, n uint64) {
 	first := (n + 1) / removedBlock // of the blocks that stay
 	if d.head.Removed == 0 || d.head.Removed/removedBlock < (d.head.GoneN+1)/removedBlock || first == 0 {
-		return // there are none
+		return // no block needs to be deleted
 	}
 	for block := range d.removed {
 		if block < first {

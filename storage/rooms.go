@@ -121,7 +121,7 @@ func (t *tx) roomSet(c *command.RoomSet) command.Result {
 			return r
 		}
 	} else if t.level >= 2 && kind != d.settings.Kind && guest != command.GuestNone {
-		guest = command.GuestDefault // what the owner allowed was meant for the old kind
+		guest = command.GuestDefault // the owner chose these rights for the old kind
 	}
 	attributes, r := mergeAttributes("room", d.settings.Attributes, c.Attributes)
 	if r.Outcome != command.Done {

@@ -17,7 +17,7 @@ import (
 	"github.com/madang-chat/madang/storage/search"
 )
 
-// indexed runs the indexer until it has nothing more to do.
+// indexed runs the indexer until the index is complete.
 func indexed(t fataler, x *Indexer) {
 	t.Helper()
 	for more := true; more; {

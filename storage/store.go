@@ -348,7 +348,7 @@ func (s *Store) Close() error {
 	return err
 }
 
-// get returns a copy of the value of k, or nil if there is none. Callers hold dbMu or applyMu.
+// get returns a copy of the value of k, or nil for a missing key. Callers hold dbMu or applyMu.
 func (s *Store) get(k []byte) ([]byte, error) {
 	if s.db == nil {
 		return nil, ErrClosed

@@ -122,7 +122,7 @@ func (t *tx) cacheAccount(k UserKey, rec *userRecord) *account {
 	return p
 }
 
-// account returns the account of a user, or nil if there is none. Guests and service keys have none.
+// account returns the account of a user, or nil for an unknown user, a guest or a service key.
 func (t *tx) account(k UserKey) *account {
 	if k.User == "" || strings.IndexByte(k.User, '~') >= 0 {
 		return nil

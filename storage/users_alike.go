@@ -33,7 +33,7 @@ func usersWithFold(r pebble.Reader, ns, fold string) (ids []string, err error) {
 	return ids, err
 }
 
-// UserLike returns a user whose id people can take for id, or "" if there is none. The user with this id does not count.
+// UserLike returns a user whose id people can take for id, or "" if no id is similar. The user with this id does not count.
 func (s *Store) UserLike(ns, id string) (like string, err error) {
 	err = s.snapshot(func(r pebble.Reader) error {
 		folds := []string{""} // beginnings of ids that look like the beginning of id

@@ -54,7 +54,7 @@ func TestDeletedUserGetsNoMessages(t *testing.T) {
 	}
 }
 
-// The record of a deleted user tells what was removed, and when the deletion ended. Repeated pages do not count again.
+// The record of a deleted user lists the removed data, and when the deletion ended. Repeated pages do not count again.
 func TestDeletionIsCountedFromLevel2(t *testing.T) {
 	for _, level := range []int{1, 2} {
 		l := newTestLog(t)

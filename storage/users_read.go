@@ -49,7 +49,7 @@ func (u *User) Gone() string {
 	return ""
 }
 
-// User returns the data of a user, or nil if there is none.
+// User returns the data of a user, or nil for an unknown user.
 func (s *Store) User(ns, user string) (*User, error) {
 	k := UserKey{NS: ns, User: user}
 	b, err := s.read(userKey(k))

@@ -213,8 +213,8 @@ func (w *worker) takeDueRows() (batch []row) {
 	return batch
 }
 
-// fillRows makes the payloads of a batch. What the members of a room share is read once, and so is what the devices of a
-// user share.
+// fillRows makes the payloads of a batch. It reads a room once for all its members, and a user's data once for all
+// their devices.
 func (p *Pool) fillRows(batch []row) {
 	type reader struct {
 		user  string

@@ -98,7 +98,7 @@ func (v *Values) deleteLocked(k Key) bool {
 	return true
 }
 
-// Get returns a value. It has no payload if there is none.
+// Get returns a value. For an unknown key the value has no payload.
 func (v *Values) Get(k Key) Value {
 	v.mu.Lock()
 	defer v.mu.Unlock()

@@ -103,7 +103,7 @@ func cpuTime(t testing.TB, pid int) time.Duration {
 	t.Helper()
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
-		t.Skipf("no /proc: %v", err)
+		t.Skipf("SKIPPED: needs /proc: %v", err)
 	}
 	_, rest, _ := strings.Cut(string(text), ") ") // after the name, which may contain any character
 	fields := strings.Fields(rest)

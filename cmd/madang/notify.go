@@ -44,9 +44,9 @@ func newNotifier(log *slog.Logger) *notifier {
 	return n
 }
 
-// tell sends lines to systemd. If the socket fails, it opens a new one, once. This is necessary after systemd was
+// send sends lines to systemd. If the socket fails, it opens a new one, once. This is necessary after systemd was
 // re-executed.
-func (n *notifier) tell(state string) {
+func (n *notifier) send(state string) {
 	to := os.Getenv("NOTIFY_SOCKET")
 	if to == "" {
 		return
@@ -80,7 +80,7 @@ func (n *notifier) close() {
 
 // run reports the state until ctx ends or the node fails.
 func (n *notifier) run(ctx context.Context, a *app.App, reload func(), hup <-chan os.Signal) error {
-	n.tell("STATUS=starting")
+	n.send("STATUS=starting")
 	n.late = clock.Now().Add(readyPatience)
 	look := time.NewTicker(readyLook)
 	defer look.Stop()
@@ -107,22 +107,22 @@ func (n *notifier) run(ctx context.Context, a *app.App, reload func(), hup <-cha
 			}
 		case <-extend.C:
 			if a.CatchingUp() {
-				n.tell(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d\nSTATUS=catching up with leader %q", extendBy.Microseconds(), a.Node().Leader()))
+				n.send(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d\nSTATUS=catching up with leader %q", extendBy.Microseconds(), a.Node().Leader()))
 			}
 		case <-hup:
 			if !n.ready { // READY after the reload would end the start too early
 				reload()
 				continue
 			}
-			n.tell(daemon.SdNotifyReloading + fmt.Sprintf("\nMONOTONIC_USEC=%d", monotonicMicros()))
+			n.send(daemon.SdNotifyReloading + fmt.Sprintf("\nMONOTONIC_USEC=%d", monotonicMicros()))
 			reload()
-			n.tell(daemon.SdNotifyReady)
+			n.send(daemon.SdNotifyReady)
 		case <-status.C:
 			if n.ready {
 				n.status(a)
 			}
 		case <-beat:
-			n.tell(daemon.SdNotifyWatchdog)
+			n.send(daemon.SdNotifyWatchdog)
 		}
 	}
 }
@@ -135,16 +135,16 @@ func (n *notifier) awaitReady(ctx context.Context, a *app.App) {
 	switch now := clock.Now(); {
 	case err == nil:
 		n.ready = true
-		n.tell(daemon.SdNotifyReady + "\n" + n.line(a))
+		n.send(daemon.SdNotifyReady + "\n" + n.line(a))
 	case a.CatchingUp():
 		n.late = now.Add(readyPatience)
 	case now.After(n.late):
 		n.ready = true
-		n.tell(daemon.SdNotifyReady + "\nSTATUS=not ready: " + strings.ReplaceAll(err.Error(), "\n", " "))
+		n.send(daemon.SdNotifyReady + "\nSTATUS=not ready: " + strings.ReplaceAll(err.Error(), "\n", " "))
 	}
 }
 
-func (n *notifier) status(a *app.App) { n.tell(n.line(a)) }
+func (n *notifier) status(a *app.App) { n.send(n.line(a)) }
 
 func (n *notifier) line(a *app.App) string {
 	st := a.Cluster()
@@ -153,6 +153,6 @@ func (n *notifier) line(a *app.App) string {
 
 // stopping reports that the node shuts down, and closes the socket.
 func (n *notifier) stopping() {
-	n.tell(daemon.SdNotifyStopping)
+	n.send(daemon.SdNotifyStopping)
 	n.close()
 }

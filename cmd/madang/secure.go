@@ -12,7 +12,7 @@ import (
 // portTLS is the registered port for MQTT over TLS.
 const portTLS = 8883
 
-// tlsFlag returns the flag that selects TLS, or "" if there is none.
+// tlsFlag returns the flag that selects TLS, or "" if no such flag is set.
 func (f *mqttFlags) tlsFlag() string {
 	switch {
 	case f.caFile != "":

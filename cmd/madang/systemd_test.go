@@ -18,9 +18,9 @@ import (
 
 // systemd is the socket on which systemd receives the state of a service.
 type systemd struct {
-	t    testing.TB
-	conn *net.UnixConn
-	told [][]string // lines of each received datagram
+	t        testing.TB
+	conn     *net.UnixConn
+	received [][]string // lines of each received datagram
 }
 
 func newSystemd(t testing.TB) *systemd {
@@ -39,7 +39,7 @@ func (s *systemd) env(more ...string) []string {
 }
 
 // until waits for a datagram with a line that begins with line, and returns all its lines. Earlier datagrams are kept
-// in told.
+// in received.
 func (s *systemd) until(line string) []string {
 	s.t.Helper()
 	deadline := time.Now().Add(patience)
@@ -59,10 +59,10 @@ func (s *systemd) next(deadline time.Time) []string {
 	}
 	n, err := s.conn.Read(b)
 	if err != nil {
-		s.t.Fatalf("systemd waits: %v; it was told %q", err, s.told)
+		s.t.Fatalf("systemd waits: %v; it received %q", err, s.received)
 	}
 	lines := strings.Split(string(b[:n]), "\n")
-	s.told = append(s.told, lines)
+	s.received = append(s.received, lines)
 	return lines
 }
 

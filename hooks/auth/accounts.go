@@ -16,7 +16,7 @@ type Accounts interface {
 	User(ns, user string) (*storage.User, error) // nil if the log has no such user
 }
 
-// account returns the user's record in the log, nil if there is none.
+// account returns the user's record in the log, nil for an unknown user.
 func (c *Chain) account(ns, user string) (*storage.User, *Refusal) {
 	if c.cfg.Accounts == nil {
 		return nil, nil

@@ -62,7 +62,7 @@ func (c *Chain) LoginRenewable(
 }
 
 // renewal returns the place of a secret in the log. The stored hash covers that of the password, so that a new password
-// ends the secret, also one in the users file. Under Trust there is none.
+// ends the secret, also one in the users file. Under Trust, users have no password.
 func (c *Chain) renewal(id Identity, secret string, password *passwordHash) Renewal {
 	sum := sha256.New()
 	sum.Write([]byte(secret))

@@ -177,7 +177,7 @@ func (f *UsersFile) SetHash(name, hash string) error {
 	return nil
 }
 
-// Delete removes all lines of the user. It returns ErrNoUser if there are none.
+// Delete removes all lines of the user. It returns ErrNoUser if the file does not list the user.
 func (f *UsersFile) Delete(name string) error {
 	if !f.Has(name) {
 		return fmt.Errorf("%w: %q", ErrNoUser, name)

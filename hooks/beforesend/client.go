@@ -241,7 +241,7 @@ func (g *activeHook) work(q *question) {
 	}
 }
 
-// next returns the next question of the queue. It returns nil if there is none, and then the worker ends.
+// next returns the next question of the queue. For an empty queue it returns nil, which ends the worker.
 func (g *activeHook) next() (q *question) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -52,7 +52,7 @@ func readValues(param string, in map[string]json.RawMessage, most int, check fun
 	return out, nil
 }
 
-// attributesOf returns stored attributes as JSON values by name; nil if there are none.
+// attributesOf returns stored attributes as JSON values by name; nil without attributes.
 func attributesOf(all []command.Attribute) map[string]json.RawMessage {
 	if len(all) == 0 {
 		return nil

@@ -115,7 +115,7 @@ func (i *importer) run(ctx context.Context, file io.Reader) error {
 		}
 	}
 	if i.n == 0 {
-		return i.failed(problem.BadPayload, errors.New("there is none"))
+		return i.failed(problem.BadPayload, errors.New("the file is empty"))
 	}
 	if err := i.flush(ctx); err != nil {
 		return err

@@ -83,7 +83,7 @@ func (c *Calls) Reactions(_ context.Context, id auth.Identity, in ReactionsInput
 func afterReaction(r storage.UserReaction) string { return r.User + "/" + r.Emoji }
 
 // reactionsTo returns at most limit reactions to the message of after, beginning behind after. "" = any emoji. next is
-// where the next page begins, "" if there is none.
+// where the next page begins, "" on the last page.
 func (c *Calls) reactionsTo(
 	k storage.RoomKey, after storage.UserReaction, emoji string, limit int,
 ) (found []storage.UserReaction, next string, err error) {

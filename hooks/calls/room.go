@@ -53,7 +53,7 @@ type RoomInfo struct {
 	Room     string `json:"room"`
 	Kind     string `json:"kind"`
 	Name     string `json:"name"`
-	Guest    string `json:"guest"` // what guests may do, including the default
+	Guest    string `json:"guest"` // rights of guests, with the default applied
 	Frozen   bool   `json:"frozen"`
 	SlowMode int64  `json:"slow_mode"` // minimal seconds between two messages of a member, 0 = off
 	State    string `json:"state"`     // members or operators: who may set the room's state
@@ -68,7 +68,7 @@ type RoomInfo struct {
 	Members   uint64       `json:"members"`
 	Head      uint64       `json:"head"`  // seq of the newest entry
 	N         uint64       `json:"n"`     // number of messages
-	First     uint64       `json:"first"` // oldest entry kept; head+1 if there is none
+	First     uint64       `json:"first"` // oldest entry kept; head+1 in an empty room
 	CreatedAt int64        `json:"created_at"`
 	Role      storage.Role `json:"role,omitempty"` // the caller's; absent for a user who is not a member
 	Peer      *Peer        `json:"peer,omitempty"` // the other user of a direct room

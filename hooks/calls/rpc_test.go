@@ -126,7 +126,7 @@ func TestRepliesAreBounded(t *testing.T) {
 	if got := do("write", small("again")); got != "again" {
 		t.Error(got)
 	}
-	// One caller stops waiting, and another one waits for a call that panics.
+	// The first caller stops waiting. The second caller waits for a call that panics.
 	started, release := make(chan struct{}), make(chan struct{})
 	var wg sync.WaitGroup
 	wg.Go(func() {

@@ -36,7 +36,7 @@ func (h *candidates) Pop() any {
 	return x
 }
 
-// below returns the seq below which the entries of a room have positions below pos; 0 = there are none.
+// below returns the seq below which the entries of a room have positions below pos; 0 = no entry is that old.
 func (s *searcher) below(room *storage.Room, pos uint64) (uint64, error) {
 	if pos == 0 || room.Head.Pos < pos {
 		return room.Head.Seq + 1, nil

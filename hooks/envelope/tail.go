@@ -15,7 +15,7 @@ const (
 )
 
 // DataOf returns the data in the output of AppendTail, and whether it is base64 of binary data. The data aliases tail,
-// and is nil if there is none.
+// and is nil for a message without data.
 func DataOf(tail []byte) (data []byte, base64 bool) {
 	if len(tail) == 0 {
 		return nil, false

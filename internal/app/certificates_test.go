@@ -15,7 +15,7 @@ import (
 	"github.com/madang-chat/madang/internal/test/certtest"
 )
 
-// lockedLog is a log that one goroutine writes while another one reads it.
+// lockedLog is a log that one goroutine writes while a second goroutine reads it.
 type lockedLog struct {
 	mu   sync.Mutex
 	text bytes.Buffer

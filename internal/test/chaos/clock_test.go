@@ -139,7 +139,7 @@ func (c *clockTest) check(t *testing.T, hosts []*host) {
 	}
 }
 
-// checkRoom verifies what a node tells about the room, and that its connections are open.
+// checkRoom verifies the state of the room on a node, and that its connections are open.
 func (c *clockTest) checkRoom(t *testing.T, h *host) {
 	t.Helper()
 	c.tries++

@@ -12,7 +12,7 @@ import (
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
-// TestBlock checks that a blocked user cannot write to the other one directly: not from a stored session, by a will,
+// TestBlock checks that a blocked user cannot write to the blocking user directly: not from a stored session, by a will,
 // or by a live value. The blocked user gets an error that does not mention the block, and stays connected. The devices
 // of the user who blocked get an inbox entry.
 func TestBlock(t *testing.T) {
