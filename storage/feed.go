@@ -393,10 +393,16 @@ func (s *Store) Feed() (first, next uint64, on bool) {
 	return s.feed.First, s.feed.Next, s.feed.On
 }
 
-// FeedItems returns at most limit items in order, starting with the id from.
+// FeedItems returns at most limit items in order, starting with the id from. It leaves out the items of a batch that
+// Apply has not finished, since their entries cannot be read yet.
 func (s *Store) FeedItems(from uint64, limit int) (out []FeedItem, err error) {
+	_, next, _ := s.Feed()
 	err = s.scan([]byte{prefixFeed, feedItems}, feedItemKey(from), func(k, v []byte) (bool, error) {
-		it, err := decodeItem(kv.LastNumber(k), v)
+		id := kv.LastNumber(k)
+		if id >= next {
+			return false, nil
+		}
+		it, err := decodeItem(id, v)
 		out = append(out, it)
 		return len(out) < limit, err
 	})

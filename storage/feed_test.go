@@ -218,3 +218,28 @@ func verifyIsClean(t *testing.T, l *testLog) {
 		t.Fatal(err)
 	}
 }
+
+// Pebble has a batch a moment before the rooms in memory do. A webhook that got an item in that moment would not find its
+// entry, and would send the event without content.
+func TestFeedItemsWaitForTheirEntries(t *testing.T) {
+	l := newTestLog(t)
+	l.done(&command.FeedHooks{Names: []string{"h"}})
+	l.done(say("r", "ann", "one"))
+	_, next, _ := l.s.Feed()
+
+	tx := l.s.begin()
+	defer tx.close()
+	tx.applyCommand(command.Encode(say("r", "ann", "two")))
+	tx.writeDraft(tx.order[0])
+	if err := l.s.commit(tx.batch); err != nil {
+		t.Fatal(err)
+	}
+	if got := l.told(next); got != nil {
+		entries, _ := l.s.Entries(room("r"), 2, 2, 1, 1)
+		t.Errorf("the feed has %q while %d new entries can be read", got, len(entries))
+	}
+	tx.publish()
+	if d := cmp.Diff([]string{"r/2:text"}, l.told(next)); d != "" {
+		t.Errorf("(-want +got):\n%s", d)
+	}
+}
