@@ -9,6 +9,7 @@ linters:
     - depguard
     - errcheck
     - errorlint
+    - forbidigo
     - godot
     - govet
     - ineffassign
@@ -19,7 +20,7 @@ linters:
     - unused
   settings:
     depguard:
-      # Who may import whom inside the module is internal/arch's business; here are packages that nobody needs.
+      # internal/arch checks the imports inside the module. These rules forbid outside packages.
       rules:
         everywhere:
           deny:
@@ -51,6 +52,10 @@ linters:
         - fmt.Fprint
         - fmt.Fprintf
         - fmt.Fprintln
+    forbidigo:
+      forbid:
+        - pattern: ^http\.(Get|Head|Post|PostForm|DefaultClient)$
+          msg: the whole process shares its connections; tests use webtest.Client
     godot:
       scope: declarations
     revive:
@@ -87,7 +92,7 @@ linters:
   exclusions:
     presets: [std-error-handling]
     rules:
-      # Test helpers and packages for tests import testing; so does their name say.
+      # Helper packages for tests may import testing.
       - path: (test|testcluster)/
         linters: [depguard]
         text: for tests

@@ -23,6 +23,7 @@ import (
 	"github.com/madang-chat/madang/internal/test/certtest"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/testcluster"
+	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
 // reply is a complete answer of a node.
@@ -43,6 +44,7 @@ func (r reply) code() string {
 
 var client = &http.Client{
 	Timeout:       mqtttest.Patience,
+	Transport:     webtest.Client.Transport,
 	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 }
 

@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -21,6 +20,7 @@ import (
 	"github.com/madang-chat/madang/api"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/tool"
+	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
 const patience = 2 * time.Minute // the first command builds everything
@@ -260,7 +260,7 @@ func isStable(t *testing.T, network string, nodes int) bool {
 	t.Helper()
 	leaders := map[string]bool{}
 	for i := range nodes {
-		resp, err := http.Get(fmt.Sprintf("http://%s%d:8081/cluster", network, i+1))
+		resp, err := webtest.Client.Get(fmt.Sprintf("http://%s%d:8081/cluster", network, i+1))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -22,6 +22,7 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/testcluster"
+	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
 var update = flag.Bool("update", false, "write docs/reference.md")
@@ -129,7 +130,7 @@ func withWebhook(t *testing.T) string {
 
 func get(t *testing.T, url string) []byte {
 	t.Helper()
-	resp, err := http.Get(url)
+	resp, err := webtest.Client.Get(url)
 	if err != nil {
 		t.Fatal(err)
 	}

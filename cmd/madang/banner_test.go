@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
 // TestBanner checks that the banner is correct: the ports answer, and its example commands work.
@@ -28,7 +29,7 @@ func TestBanner(t *testing.T) {
 	}
 	for _, u := range []string{n.url("HTTP API") + "/openapi.json", n.url("for operators"), n.url("chat page") + "chat/"} {
 		u = strings.Replace(u, "/api/v1/openapi.json", "/api/openapi.json", 1)
-		resp, err := http.Get(u)
+		resp, err := webtest.Client.Get(u)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
-	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -14,6 +13,7 @@ import (
 	"github.com/madang-chat/madang/api"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/porttest"
+	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
 // crowd holds the processes of a cluster.
@@ -66,7 +66,7 @@ func (n *node) ask(path string, answer any) {
 // text returns an answer of the ops listener.
 func (n *node) text(path string) string {
 	n.t.Helper()
-	resp, err := http.Get(strings.TrimSuffix(n.url("for operators"), "/readyz?verbose") + path)
+	resp, err := webtest.Client.Get(strings.TrimSuffix(n.url("for operators"), "/readyz?verbose") + path)
 	if err != nil {
 		n.t.Fatal(err)
 	}

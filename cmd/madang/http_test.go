@@ -7,13 +7,15 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
 // ask calls the HTTP API of a --dev node as alice and decodes the answer into result.
 func ask(t testing.TB, n *node, path string, result any) {
 	t.Helper()
 	api := n.url("HTTP API")
-	resp, err := http.Post(api+"/auth/login", "application/json", strings.NewReader(`{"user":"alice","password":"x"}`))
+	resp, err := webtest.Client.Post(api+"/auth/login", "application/json", strings.NewReader(`{"user":"alice","password":"x"}`))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -24,7 +26,7 @@ func ask(t testing.TB, n *node, path string, result any) {
 		t.Fatal(err)
 	}
 	req.Header.Set("Authorization", "Bearer "+login.Token)
-	resp, err = http.DefaultClient.Do(req)
+	resp, err = webtest.Client.Do(req)
 	if err != nil {
 		t.Fatal(err)
 	}

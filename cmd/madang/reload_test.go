@@ -1,7 +1,6 @@
 package main
 
 import (
-	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -9,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
 // writeConfig writes a configuration file to a new directory and returns its path.
@@ -50,7 +50,7 @@ const debugLine = `level=DEBUG msg="websocket refused"`
 // plainWebGet sends a request without an upgrade to the WebSocket path.
 func plainWebGet(t testing.TB, n *node) {
 	t.Helper()
-	resp, err := http.Get("http://" + n.at().Web + "/mqtt")
+	resp, err := webtest.Client.Get("http://" + n.at().Web + "/mqtt")
 	if err != nil {
 		t.Fatal(err)
 	}

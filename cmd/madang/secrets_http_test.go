@@ -17,6 +17,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
 // call sends a request and returns the status and body of the answer. A refusal must not repeat what was sent.
@@ -32,7 +33,7 @@ func (s *secretive) call(line, body string, headers ...string) (int, string) {
 		name, value, _ := strings.Cut(h, ": ")
 		req.Header.Set(name, value)
 	}
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := webtest.Client.Do(req)
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -212,7 +213,7 @@ func (s *secretive) operator(path string) string {
 			s.t.Fatal(err)
 		}
 		req.Header.Set("Authorization", "Bearer "+token)
-		resp, err := http.DefaultClient.Do(req)
+		resp, err := webtest.Client.Do(req)
 		if err != nil {
 			s.t.Fatal(err)
 		}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -21,6 +20,7 @@ import (
 	"github.com/madang-chat/madang/internal/test/certtest"
 	"github.com/madang-chat/madang/internal/test/disktest"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
 const systemdDir = "../../deploy/systemd/"
@@ -387,7 +387,7 @@ func TestCheckWarnsOfCertificates(t *testing.T) {
 // limit returns the value of a limit in the node's metrics.
 func (n *node) limit(key string) float64 {
 	n.t.Helper()
-	resp, err := http.Get(strings.TrimSuffix(n.url("for operators"), "/readyz?verbose") + "/metrics")
+	resp, err := webtest.Client.Get(strings.TrimSuffix(n.url("for operators"), "/readyz?verbose") + "/metrics")
 	if err != nil {
 		n.t.Fatal(err)
 	}

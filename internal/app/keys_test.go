@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/internal/app"
+	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
 // TestReadyWithTheKeysOfTheIssuer checks that a node is not ready while it cannot check tokens, which needs the
@@ -59,7 +60,7 @@ func waitReady(t *testing.T, a *app.App, status int, text string) {
 	t.Helper()
 	got := ""
 	for end := time.Now().Add(patience); time.Now().Before(end); {
-		resp, err := http.Get("http://" + a.Addr("ops") + "/readyz")
+		resp, err := webtest.Client.Get("http://" + a.Addr("ops") + "/readyz")
 		if err != nil {
 			t.Fatal(err)
 		}

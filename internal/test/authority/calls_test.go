@@ -4,12 +4,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
 // one is a call with its rpc name and its HTTP route. A call may have only one of them.
@@ -299,7 +299,7 @@ func (s *stage) every(r role, ask func(row one, params map[string]any) (name, co
 // offered returns all calls of the node: the routes of the OpenAPI document and the rpc methods.
 func offered(t testing.TB, s *stage) (all []string) {
 	t.Helper()
-	resp, err := http.Get("http://" + s.Addr("web") + "/api/openapi.json")
+	resp, err := webtest.Client.Get("http://" + s.Addr("web") + "/api/openapi.json")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/testcluster"
+	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
 // stuck makes disks hang: a write or sync does not return until the disk continues.
@@ -68,7 +69,7 @@ func (s *stuck) goOn() {
 // readiness returns the response of /readyz.
 func readiness(t *testing.T, n *testcluster.Node) (code int, text string) {
 	t.Helper()
-	resp, err := http.Get("http://" + n.Addr("ops") + "/readyz")
+	resp, err := webtest.Client.Get("http://" + n.Addr("ops") + "/readyz")
 	if err != nil {
 		t.Fatal(err)
 	}

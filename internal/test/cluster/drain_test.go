@@ -4,13 +4,13 @@ import (
 	"bytes"
 	"fmt"
 	"io"
-	"net/http"
 	"strings"
 	"testing"
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/testcluster"
+	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
 // TestDrain checks that a drained node disconnects its clients after answering them, names another server, and gives
@@ -110,7 +110,7 @@ func TestFull(t *testing.T) {
 
 func readyz(t *testing.T, n *testcluster.Node) (code int, text string) {
 	t.Helper()
-	resp, err := http.Get("http://" + n.Addr("ops") + "/readyz")
+	resp, err := webtest.Client.Get("http://" + n.Addr("ops") + "/readyz")
 	if err != nil {
 		t.Fatal(err)
 	}

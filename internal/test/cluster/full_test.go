@@ -16,6 +16,7 @@ import (
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/testcluster"
+	"github.com/madang-chat/madang/internal/test/webtest"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -136,7 +137,7 @@ func TestFullDiskOfAFollower(t *testing.T) {
 func postText(t *testing.T, n *testcluster.Node, room string) int {
 	t.Helper()
 	base := "http://" + n.At().Web + "/api/v1"
-	resp, err := http.Post(base+"/auth/login", "application/json", strings.NewReader(`{"user":"poster","password":"x"}`))
+	resp, err := webtest.Client.Post(base+"/auth/login", "application/json", strings.NewReader(`{"user":"poster","password":"x"}`))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -152,7 +153,7 @@ func postText(t *testing.T, n *testcluster.Node, room string) int {
 	}
 	req.Header.Set("Authorization", "Bearer "+string(token[1]))
 	req.Header.Set("Content-Type", "text/plain")
-	resp, err = http.DefaultClient.Do(req)
+	resp, err = webtest.Client.Do(req)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -330,9 +330,8 @@ var acts = map[string]func(p *person){
 		p.must(err)
 		req.Header.Set("Authorization", "Bearer "+c.Token)
 		req.Header.Set("Accept", "text/event-stream")
-		resp, err := http.DefaultClient.Do(req)
+		resp, err := webtest.Client.Do(req)
 		p.must(err)
-		defer http.DefaultClient.CloseIdleConnections()
 		defer resp.Body.Close()
 		if resp.StatusCode != http.StatusOK {
 			if resp.StatusCode == http.StatusNotFound || resp.StatusCode == http.StatusForbidden {

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"net/http"
 	"regexp"
 	"slices"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/testcluster"
+	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
 // asyncAPI is the AsyncAPI document of a running node.
@@ -50,7 +50,7 @@ const asyncDocument = "asyncapi.json"
 
 func fetchAsyncAPI(t testing.TB, n *testcluster.Node) *asyncAPI {
 	t.Helper()
-	resp, err := http.Get("http://" + n.Addr("web") + "/api/asyncapi.json")
+	resp, err := webtest.Client.Get("http://" + n.Addr("web") + "/api/asyncapi.json")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,7 +15,7 @@ import (
 // connections stay when the limit is lowered.
 func TestConnectionsPerAddressAreReloaded(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{})
+	n := testcluster.Start(t, testcluster.Options{Set: []string{opsUnlimited}})
 	l := &limited{Node: n, t: t, key: limit.ConnectionsPerAddress.String(), file: filepath.Join(t.TempDir(), "madang.yaml")}
 	stay := []*mqtttest.Client{l.open(mqtttest.Options{}), l.open(mqtttest.Options{})}
 	refused := func(want float64) {

@@ -17,7 +17,11 @@ import (
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/testcluster"
+	"github.com/madang-chat/madang/internal/test/webtest"
 )
+
+// opsUnlimited is a setting that exempts a test's requests for metrics from limits.connections_per_address.
+const opsUnlimited = "listeners.ops.trusted_proxies=127.0.0.1"
 
 // limited is a node whose limits a test sets while it runs.
 type limited struct {
@@ -271,7 +275,7 @@ func TestKeepAliveFloor(t *testing.T) {
 // those without a CONNECT.
 func TestLimitsBeforeTheConnect(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.connections_per_address=2", "limits.connect_timeout=1s"}})
+	n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.connections_per_address=2", "limits.connect_timeout=1s", opsUnlimited}})
 	l := &limited{Node: n, t: t, key: limit.ConnectTimeout.String()}
 	silent, err := net.Dial("tcp", n.At().MQTT)
 	if err != nil {
@@ -307,7 +311,7 @@ func TestLimitsOverHTTP(t *testing.T) {
 	l.set("1KiB")
 	post := func(size int) (int, string) {
 		t.Helper()
-		resp, err := http.Post("http://"+n.At().Web+"/api/v1/auth/login", "application/json", strings.NewReader(`{"user":"poster","password":"x"}`))
+		resp, err := webtest.Client.Post("http://"+n.At().Web+"/api/v1/auth/login", "application/json", strings.NewReader(`{"user":"poster","password":"x"}`))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -324,7 +328,7 @@ func TestLimitsOverHTTP(t *testing.T) {
 		}
 		req.Header.Set("Authorization", "Bearer "+token)
 		req.Header.Set("Content-Type", "text/plain")
-		resp, err = http.DefaultClient.Do(req)
+		resp, err = webtest.Client.Do(req)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"net/http"
 	"time"
+
+	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
 // Ops is the address of a node's listener for operators. The node may be down.
@@ -23,7 +25,7 @@ type Status struct {
 	}
 }
 
-var patient = &http.Client{Timeout: 2 * time.Second}
+var patient = &http.Client{Timeout: 2 * time.Second, Transport: webtest.Client.Transport}
 
 // Ask reads a JSON answer, or only its status if answer is nil.
 func (o Ops) Ask(path string, answer any) error {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/porttest"
+	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
 // Build returns the path of the binary of today's source.
@@ -102,7 +103,7 @@ func (n *Node) AwaitReady() {
 }
 
 func (n *Node) ready() bool {
-	response, err := http.Get("http://" + n.Ops + "/readyz")
+	response, err := webtest.Client.Get("http://" + n.Ops + "/readyz")
 	if err != nil {
 		return false
 	}
@@ -135,7 +136,7 @@ func (n *Node) Get(url string) []byte {
 		n.t.Fatal(err)
 	}
 	request.SetBasicAuth("admin", "x")
-	response, err := http.DefaultClient.Do(request)
+	response, err := webtest.Client.Do(request)
 	if err != nil {
 		n.t.Fatal(err)
 	}

@@ -8,7 +8,6 @@ import (
 	"io"
 	"log/slog"
 	"math/rand/v2"
-	"net/http"
 	"os"
 	"strings"
 	"sync/atomic"
@@ -21,6 +20,7 @@ import (
 	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
 // ChatOnly is a setting that closes plain topics, as they are without --dev.
@@ -228,7 +228,7 @@ func (n *Node) At() mqtttest.Addresses { return *n.at.Load() }
 // Metric returns the value of a counter or gauge without labels.
 func (n *Node) Metric(name string) float64 {
 	n.t.Helper()
-	resp, err := http.Get("http://" + n.Addr("ops") + "/metrics")
+	resp, err := webtest.Client.Get("http://" + n.Addr("ops") + "/metrics")
 	if err != nil {
 		n.t.Fatal(err)
 	}

@@ -81,11 +81,10 @@ func (c Caller) Send(t testing.TB, line, body string, headers ...string) (status
 	if body != "" && req.Header.Get("Content-Type") == "" {
 		req.Header.Set("Content-Type", "application/json")
 	}
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := Client.Do(req)
 	if err != nil {
 		t.Fatalf("%s: %v", line, err)
 	}
-	defer http.DefaultClient.CloseIdleConnections() // tests check for remaining goroutines
 	defer resp.Body.Close()
 	answer, err = io.ReadAll(resp.Body)
 	if err != nil {
