@@ -4,9 +4,9 @@ FUZZTIME ?= 30s
 ROUNDS   ?= 30
 BENCH    ?= .
 RACE     ?= ./...
-# Packages, and tests of one package, that run at the same time. They mostly wait.
+# Packages, and tests of one package, that run at the same time. These keep two cores busy; more only delay each other.
 PACKAGES ?= 4
-PARALLEL ?= 16
+PARALLEL ?= 6
 ARGS     ?=
 
 # Tests are compiled like the binary. So no package is compiled twice, and none needs the slower external linker.
@@ -50,7 +50,7 @@ node: build ## one of three nodes on this machine: make node N=1, N=2 and N=3, e
 .PHONY: test
 test: deps ## all tests except those that need a browser
 	$(GO) vet ./...
-	MADANG_TEST_TOOLS=required $(GO) test -p $(PACKAGES) -parallel $(PARALLEL) -timeout 30m $(SLOWEST) ./...
+	MADANG_TEST_TOOLS=required $(GO) test -vet=off -p $(PACKAGES) -parallel $(PARALLEL) -timeout 30m $(SLOWEST) ./...
 
 .PHONY: race
 race: deps ## all tests with the race detector; fewer with SHORT=-short or RACE=./broker/...
@@ -79,7 +79,8 @@ crash: ## kill and power-cut tests, ROUNDS (30) of each
 .PHONY: chaos
 chaos: ## process, network, power and disk failures in clusters, ROUNDS (30) of each; more tests as root
 	scripts/deps.sh chaos
-	MADANG_CHAOS_ROUNDS=$(ROUNDS) $(GO) test -count=1 -timeout 120m -v -run 'Chaos|Wandering|ClockSteps|FullDisks' ./internal/test/chaos ./cmd/madang
+	MADANG_CHAOS_ROUNDS=$(ROUNDS) $(GO) test -count=1 -timeout 120m -v -run 'Chaos|Wandering|Flapping|SilenceBegins|HangingNode|ClockSteps|FullDisks' \
+		./internal/test/chaos ./cmd/madang
 
 .PHONY: upgrade
 upgrade: ## rolling upgrade from the last release and back under load, ROUNDS (30) times

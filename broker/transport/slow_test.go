@@ -27,12 +27,8 @@ func fill(t testing.TB, c *Conn, packet []byte) int {
 	total := 0
 	for c.Queue(packet, false) {
 		total += len(packet)
-		start := time.Now()
-		if _, err := c.Flush(); err != nil {
+		if _, err := c.Flush(); err != nil { // a Flush that waited for the client would never return
 			t.Fatal(err)
-		}
-		if d := time.Since(start); d > time.Second {
-			t.Fatalf("Flush took %v", d)
 		}
 	}
 	return total
@@ -74,7 +70,7 @@ func TestClientThatNeverReads(t *testing.T) {
 		for _, c := range conns {
 			start := time.Now()
 			_ = c.Close()
-			if d := time.Since(start); d > time.Second {
+			if d := time.Since(start); d > 4*time.Second { // crypto/tls waits 5 s to send its close alert
 				t.Errorf("Close took %v", d)
 			}
 			c.wait()

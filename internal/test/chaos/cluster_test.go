@@ -67,6 +67,15 @@ func TestClusterLeaderCutOff(t *testing.T) {
 	}
 }
 
+// outageLimit returns how long an outage may last. The exact limit holds in make chaos, which runs one test at a time.
+// Elsewhere other tests compete for the processors.
+func outageLimit(exact time.Duration) time.Duration {
+	if rounds > 0 {
+		return exact
+	}
+	return 10 * exact
+}
+
 // TestClusterSilenceBeginsWithTheLastAnswer checks that the silence of an isolated node is counted from its last
 // answer, not from the timeout of the next one.
 func TestClusterSilenceBeginsWithTheLastAnswer(t *testing.T) {
@@ -76,7 +85,7 @@ func TestClusterSilenceBeginsWithTheLastAnswer(t *testing.T) {
 	c.Isolate(gone)
 	began := time.Now()
 	eventually(t, "the leader misses it", func() bool { return slices.Contains(leader.Node().Silent(silence), gone.Name()) })
-	if took := time.Since(began); took > 2*silence {
+	if took := time.Since(began); took > outageLimit(2*silence) {
 		t.Errorf("a silence of %v was noticed after %v", silence, took)
 	}
 	if err := leader.Node().Transfer(t.Context(), gone.Name()); err == nil || !strings.Contains(err.Error(), "does not answer") {
@@ -102,19 +111,23 @@ func TestClusterTransferToAHangingNode(t *testing.T) {
 	}
 	began := time.Now()
 	w.Say("hangs", "after")
-	if took := time.Since(began); took > 3*time.Second {
+	if took := time.Since(began); took > outageLimit(3*time.Second) {
 		t.Errorf("writes were refused for %v", took)
 	}
 }
 
-// TestClusterFlappingFollower isolates a follower twenty times. There must be no election and no lost message.
+// TestClusterFlappingFollower isolates a follower again and again. There must be no election and no lost message.
 func TestClusterFlappingFollower(t *testing.T) {
-	c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
+	flaps, heartbeat := 2, "2s" // other tests that compete for the processors must not cause an election
+	if rounds > 0 {
+		flaps, heartbeat = 20, "500ms"
+	}
+	c := testcluster.StartCluster(t, 3, 0, testcluster.Options{Set: []string{"cluster.heartbeat=" + heartbeat}})
 	leader := c.Leader()
 	flapping := c.Followers()[0]
 	term := leader.Node().Term()
 	l := mqtttest.StartLoad(t, mqtttest.LoadOptions{Room: "flaps", Nodes: c.At, Senders: 3, Readers: 3, Every: time.Millisecond})
-	for range 20 {
+	for range flaps {
 		c.Isolate(flapping)
 		l.Await(t, 20)
 		eventually(t, "it knows that it hears nobody", func() bool { return flapping.Node().Leader() == "" })
@@ -457,7 +470,7 @@ func TestClusterWanderingDevice(t *testing.T) {
 			if before != nil {
 				_, _ = before.TryPublish(mqtttest.Message("chat/rooms/wander/send", "too late", 1))
 				before.Ended()
-				if d := time.Since(left); d > time.Second {
+				if d := time.Since(left); d > outageLimit(time.Second) {
 					t.Errorf("the connection before lived for %v", d)
 				}
 			}

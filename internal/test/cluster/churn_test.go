@@ -147,7 +147,7 @@ func churn(t *testing.T, c *testcluster.Cluster, rounds int, then, quiet func())
 				if x.c != nil && !again {
 					continue // a guest has no device id to take over
 				}
-				now := mqtttest.Dial(t, c.Nodes[rng.IntN(3)].At(), x.o)
+				now := mqtttest.DialSoon(t, c.Nodes[rng.IntN(3)].At(), x.o)
 				if again {
 					x.c.Ended()
 				}

@@ -23,8 +23,7 @@ import (
 // TestFullDisk checks a node whose disk is nearly full. It refuses writes of clients. A v3.1.1 client gets no answer
 // instead, since it would take one for success. Reads and sessions still work, and writes work again when there is
 // space.
-func TestFullDisk(t *testing.T) {
-	t.Parallel()
+func TestFullDisk(t *testing.T) { // not parallel: a pause of a second would end its connections
 	d := new(chat.Disk)
 	d.Free.Store(10 << 30)
 	n := testcluster.Start(t, testcluster.Options{Usage: d.Usage, Set: []string{"limits.disk_free=1GiB", "limits.ack_wait=1s"}})

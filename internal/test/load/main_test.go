@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"testing"
-	"time"
 
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
@@ -25,6 +24,5 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
-	testcluster.Heartbeat = time.Second // a busy machine must not cause elections
 	testcluster.VerifyTestMain(m)
 }

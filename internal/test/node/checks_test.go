@@ -166,8 +166,7 @@ func TestWillDelayOfLiveValues(t *testing.T) {
 
 // TestSlowLink sends a message that takes longer than the keep-alive permits. The connection stays while bytes arrive,
 // and ends when hardly any do.
-func TestSlowLink(t *testing.T) {
-	t.Parallel()
+func TestSlowLink(t *testing.T) { // not parallel: a pause of a second would end its connections
 	n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.keepalive_min=0"}})
 	for _, as := range mqtttest.Flavours {
 		t.Run(as.String(), func(t *testing.T) {

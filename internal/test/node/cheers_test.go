@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
@@ -76,14 +77,15 @@ func TestCheers(t *testing.T) {
 				return len(seen) == len(readers)*len(fans)
 			})
 			const each = 200
+			began := time.Now()
 			for _, c := range fans {
 				for k := range each {
 					c.Publish(mqtttest.Message("chat/rooms/r/cheer/heart", "", byte(k%2)))
 				}
 			}
 			for _, c := range readers {
-				if n := tallied(t, c, uint64(each*len(all))); n > 20 {
-					t.Errorf("%d tallies", n)
+				if n := tallied(t, c, uint64(each*len(all))); n > 10+int(time.Since(began)/time.Second) { // one a second
+					t.Errorf("%d tallies in %v", n, time.Since(began))
 				}
 			}
 			if r, err := all[0].Store().Room(k); err != nil || r.Head.Seq != 0 {

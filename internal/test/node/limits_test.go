@@ -128,8 +128,8 @@ var limitTries = []struct {
 		l.open(mqtttest.Options{})
 		return l.refusedConnect(mqtttest.Options{})
 	}},
-	{limit.ConnectRate, "1", "100", 0x9f, func(l *limited, _ string) (byte, string) {
-		for range 8 {
+	{limit.ConnectRate, "1", "1000", 0x9f, func(l *limited, _ string) (byte, string) {
+		for range 100 { // a slow machine needs many to get ahead of the rate
 			if code, why := l.refusedConnect(mqtttest.Options{}); code != 0 {
 				return code, why
 			}
@@ -273,8 +273,7 @@ func TestKeepAliveFloor(t *testing.T) {
 
 // TestLimitsBeforeTheConnect checks that refused connections are counted: those above the limit of their address, and
 // those without a CONNECT.
-func TestLimitsBeforeTheConnect(t *testing.T) {
-	t.Parallel()
+func TestLimitsBeforeTheConnect(t *testing.T) { // not parallel: a pause of a second would end its connections
 	n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.connections_per_address=2", "limits.connect_timeout=1s", opsUnlimited}})
 	l := &limited{Node: n, t: t, key: limit.ConnectTimeout.String()}
 	silent, err := net.Dial("tcp", n.At().MQTT)

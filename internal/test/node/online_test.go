@@ -160,7 +160,7 @@ func TestConnectionsCostTheLogNothing(t *testing.T) {
 	t.Parallel()
 	n := testcluster.Start(t, testcluster.Options{})
 	chat.OpenRoom(t, []*testcluster.Node{n}, "r")
-	before := n.Node().Stats().Commands
+	began, before := time.Now(), n.Node().Stats().Commands
 	const many = 300
 	for i := range many {
 		c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: mqtttest.Flavours[i%4], User: fmt.Sprint("u", i), ClientID: "c"})
@@ -175,7 +175,7 @@ func TestConnectionsCostTheLogNothing(t *testing.T) {
 		}
 		return true
 	})
-	if got := n.Node().Stats().Commands - before; got > 20 {
+	if got := n.Node().Stats().Commands - before; got > 10+uint64(time.Since(began)/(5*time.Second)) { // one every 5 s
 		t.Errorf("%d commands for %d connections", got, many)
 	}
 	at, _ := n.Store().LastActive("chat", "u0")

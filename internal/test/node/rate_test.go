@@ -47,8 +47,7 @@ func expectNumbers(t *testing.T, n *testcluster.Node, as mqtttest.Flavour, room 
 
 // TestRateLimitDelays sends far more at once than the limits permit. The broker stores every message, in order and at
 // the permitted rate. Meanwhile it answers pings, and neither limits.ack_wait nor the keep-alive ends the connection.
-func TestRateLimitDelays(t *testing.T) {
-	t.Parallel()
+func TestRateLimitDelays(t *testing.T) { // not parallel: a pause of a second would end its connections
 	n := testcluster.Start(t, testcluster.Options{Set: []string{
 		"limits.messages_per_second=20", "limits.ack_wait=1s", "limits.keepalive_min=0",
 	}})
@@ -83,8 +82,7 @@ func TestRateLimitDelays(t *testing.T) {
 
 // TestUnreadClientStays checks that the keep-alive does not end a connection from which the broker does not read,
 // because limits.in_flight publishes of the client are delayed.
-func TestUnreadClientStays(t *testing.T) {
-	t.Parallel()
+func TestUnreadClientStays(t *testing.T) { // not parallel: a pause of a second would end its connections
 	n := testcluster.Start(t, testcluster.Options{Set: []string{
 		"limits.messages_per_second=5", "limits.in_flight=10", "limits.keepalive_min=0",
 	}})

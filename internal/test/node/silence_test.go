@@ -16,6 +16,7 @@ func TestKeepAlive(t *testing.T) {
 	n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.keepalive_min=0"}})
 	for _, as := range mqtttest.Flavours {
 		t.Run(as.String(), func(t *testing.T) {
+			t.Parallel()
 			c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "bob", ClientID: as.String(), KeepAlive: 1})
 			if got := c.Ended(); got != chat.V5Reason(as, 0x8d) {
 				t.Errorf("ended with %#x", got)
@@ -26,8 +27,7 @@ func TestKeepAlive(t *testing.T) {
 
 // TestStalledConnectionIsCutAndComesBack checks that a socket that takes nothing for limits.stalled is closed. The
 // session continues where it stopped.
-func TestStalledConnectionIsCutAndComesBack(t *testing.T) {
-	t.Parallel()
+func TestStalledConnectionIsCutAndComesBack(t *testing.T) { // not parallel: a pause of a second would end its connections
 	n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.stalled=1s", "limits.message=64KiB", "limits.connection_bytes=64KiB"}})
 	for _, as := range mqtttest.Flavours {
 		t.Run(as.String(), func(t *testing.T) {

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"testing"
-	"time"
 
 	"github.com/mochi-mqtt/server/v2/packets"
 
@@ -16,7 +15,6 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	testcluster.Heartbeat = time.Second // a busy machine must not cause elections
 	testcluster.VerifyTestMain(m)
 }
 

@@ -31,8 +31,8 @@ type Cluster struct {
 
 var names = []string{"one", "two", "three", "four", "five", "six", "seven"}
 
-// Heartbeat is cluster.heartbeat. It is short, so that tests of faults wait less. Only TestMain may change it.
-var Heartbeat = 300 * time.Millisecond
+// Heartbeat is cluster.heartbeat. It is long enough that a busy machine causes no elections. Only TestMain may change it.
+var Heartbeat = time.Second
 
 // StartCluster starts voters that found a cluster together, and replicas that join it. They run until the test ends.
 func StartCluster(t testing.TB, voters, replicas int, o Options) *Cluster {
