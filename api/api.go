@@ -110,7 +110,7 @@ func New(cfg Config) (*API, error) {
 	}
 	a := &API{cfg: cfg, log: cfg.Logger.With("component", "api"), mux: http.NewServeMux(), budgets: newBudgets(), streams: newStreams(), exports: make(chan struct{}, maxExports)}
 	hc := humaConfig(cfg.Version)
-	hc.Transformers = append(hc.Transformers, a.counted)
+	hc.Transformers = append(hc.Transformers, a.countRefusals)
 	h := humago.NewWithPrefix(a.mux, Base, hc)
 	h.UseMiddleware(a.identify)
 	registerHealth(h)

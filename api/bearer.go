@@ -66,7 +66,7 @@ func (a *API) spend(ctx context.Context, bytes int) error {
 		return q.Refuse(bytes)
 	}
 	// The user's quota comes first, so that a flooding user does not use up the quota of others at the address.
-	if bad := refused(a.cfg.Quotas.Of(quota.Holder(w.Identity, w.addr))); bad != nil {
+	if bad := refused(a.cfg.Quotas.Acquire(quota.Holder(w.Identity, w.addr))); bad != nil {
 		return bad
 	}
 	if bad := refused(a.ofAddress(w.addr)); bad != nil {
@@ -80,7 +80,7 @@ func (a *API) ofAddress(addr netip.Addr) *quota.Quota {
 	if !addr.IsValid() || a.cfg.Shared(addr) {
 		return nil
 	}
-	return a.cfg.Addresses.Of(quota.Address(addr))
+	return a.cfg.Addresses.Acquire(quota.Address(addr))
 }
 
 // spendOne counts a write as one message, like the same call over MQTT.

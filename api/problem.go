@@ -142,8 +142,8 @@ func withStatus(p *problem.Problem, status int) *problem.Problem {
 	return &q
 }
 
-// counted counts the refusals that huma returns, by limit. It returns v unchanged.
-func (a *API) counted(_ huma.Context, _ string, v any) (any, error) {
+// countRefusals counts the refusals that huma returns, by limit. It returns v unchanged.
+func (a *API) countRefusals(_ huma.Context, _ string, v any) (any, error) {
 	if p, ok := v.(*problemDetails); ok {
 		a.cfg.Refusals.Add(p.Limit)
 	}

@@ -17,7 +17,7 @@ func TestQuota(t *testing.T) {
 		q := quota.New(quota.Limits{Messages: 1})
 		r := newRig(t, func(_ *calls.Config, c *Config) { c.Quotas = q }).rooms()
 		const post = "POST /rooms/pub/messages"
-		mqtt := q.Of(quota.Holder(auth.Identity{Namespace: "chat", User: "alice"}, remoteAddr(request("", "GET /", ""))))
+		mqtt := q.Acquire(quota.Holder(auth.Identity{Namespace: "chat", User: "alice"}, remoteAddr(request("", "GET /", ""))))
 		defer mqtt.Done()
 		for i := range 4 { // four seconds' worth, half of it by MQTT
 			if i%2 == 0 {

@@ -45,7 +45,7 @@ func (a *arrival) onFirstBytes(head []byte, start func()) {
 
 // wholeConnect reports whether b begins with a complete CONNECT.
 func wholeConnect(b []byte) bool {
-	return b[0]&frame.TypeMask == frame.TypeConnect && transport.Whole(b)
+	return b[0]&frame.TypeMask == frame.TypeConnect && transport.HasWholePacket(b)
 }
 
 // serve is a transport.Handler.

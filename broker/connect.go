@@ -196,7 +196,7 @@ func (b *Broker) checkConnectRate(addr netip.Addr) error {
 	if !addr.IsValid() {
 		return nil
 	}
-	q := b.cfg.Logins.Of(quota.Address(addr))
+	q := b.cfg.Logins.Acquire(quota.Address(addr))
 	defer q.Done()
 	if wait := q.Take(0); wait > 0 {
 		return problem.Over(problem.RateLimited, limit.ConnectRate, "Too many connections from this address; try again later.").After(wait)
@@ -264,9 +264,9 @@ func (b *Broker) newClient(conn *transport.Conn, pk *packets.Packet, id auth.Ide
 		c.MaxPacket = pk.Properties.MaximumPacketSize
 		c.ProblemInfo = !pk.Properties.RequestProblemInfoFlag || pk.Properties.RequestProblemInfo == 1
 	}
-	c.quota = b.cfg.Quotas.Of(quota.Holder(id, conn.RemoteAddr().Addr()))
+	c.quota = b.cfg.Quotas.Acquire(quota.Holder(id, conn.RemoteAddr().Addr()))
 	if addr := conn.Client(); addr.IsValid() {
-		c.address = b.cfg.Addresses.Of(quota.Address(addr))
+		c.address = b.cfg.Addresses.Acquire(quota.Address(addr))
 	}
 	l := b.limits()
 	c.announced = announced{packet: l.Packet, inFlight: l.InFlight}
@@ -339,7 +339,7 @@ func (b *Broker) open(c *client, pk *packets.Packet) error {
 	}
 	c.filters = heldFilters(continued)
 	c.countFilters(c.filters.Len())
-	b.recall(c)
+	b.loadLastSeen(c)
 	c.Conn.SetOnWritable(c.Wake)
 	c.Online = b.presence.Connect(c.Session, id.Guest, b.now())
 	c.admitted = b.addClient(c) // before the CONNACK: limits.connections counts a client that has one

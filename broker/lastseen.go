@@ -85,8 +85,8 @@ func (b *Broker) remember(c *client) {
 	b.lastSeen.put(c.Session, max(at, 1))
 }
 
-// recall sets until when the device of c was connected before. claim has set what other nodes know.
-func (b *Broker) recall(c *client) {
+// loadLastSeen sets until when the device of c was connected before. claim has set what other nodes know.
+func (b *Broker) loadLastSeen(c *client) {
 	if c.Stored || c.unnamed {
 		return
 	}

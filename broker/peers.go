@@ -111,7 +111,7 @@ func (b *Broker) OwnLive(key string, f func(slot string, data []byte)) {
 		f(live.CountSlot(b.cfg.Node), n.Encode())
 	}
 	now := b.now()
-	b.live.Own(room, now, func(k live.Key, val live.Value) {
+	b.live.EachLocal(room, now, func(k live.Key, val live.Value) {
 		left := time.Duration(val.Until-now) * time.Millisecond
 		f(live.Slot(k.Name, k.User), live.AppendValue(left, true, val.Payload))
 	})
@@ -162,7 +162,7 @@ func (b *Broker) expireLive() {
 
 // endLeft ends the values of users who have gone offline. It runs once a second.
 func (b *Broker) endLeft() {
-	for _, l := range b.live.Left(b.now()) {
+	for _, l := range b.live.TakeDueLeaves(b.now()) {
 		if devices, _ := b.presence.UserNow(presence.User(l.User)); devices == 0 {
 			b.endValues(l.Keys, nil)
 		}
@@ -223,7 +223,7 @@ const (
 // updatePresenceRegularly passes changes of presence to their readers and to Config.UserNews, every presenceTick.
 func (b *Broker) updatePresenceRegularly() {
 	clock.Every(b.ctx, presenceTick, func(context.Context) {
-		rooms, users := b.presence.Turn(b.clock.Elapsed())
+		rooms, users := b.presence.Advance(b.clock.Elapsed())
 		b.pool.SendRoomPresence(rooms)
 		if b.cfg.UserNews != nil {
 			for i := range users {

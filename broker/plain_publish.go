@@ -87,7 +87,7 @@ func (c *client) checkReceiveMaximum(pk *packets.Packet) error {
 // preparePlain makes a publication one of a plain topic. The reader calls it.
 func (c *client) preparePlain(p *publication, pk *packets.Packet) {
 	if c.plain.quota == nil {
-		c.plain.quota = c.b.cfg.PlainQuotas.Of(quota.Name{Name: c.plain.origin})
+		c.plain.quota = c.b.cfg.PlainQuotas.Acquire(quota.Name{Name: c.plain.origin})
 	}
 	c.useStoredSession()
 	c.plain.hasPublished = true

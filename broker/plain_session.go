@@ -186,7 +186,7 @@ func (c *client) usePlain(f func(*plain.Session)) {
 	client := plain.Client{Origin: p.origin, MaxPacket: c.MaxPacket, Aliases: p.aliases, Version: c.Version}
 	c.UsePlain(client, c.rights, func(s *plain.Session) {
 		if p.owner != nil {
-			s.Own(p.owner, p.isPersistent)
+			s.SetOwner(p.owner, p.isPersistent)
 		}
 		f(s)
 	})

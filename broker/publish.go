@@ -187,7 +187,7 @@ func (c *client) decide(p *publication) (above *problem.Problem) {
 		c.refusePublish(a, p.refusal)
 	case action.Append != nil:
 		a.Room, a.CID, a.Hash = action.Append.Room.Room, action.Append.CID, action.Append.Hash
-		if c.hookQueue.Empty() && !c.b.cfg.Before.Asks(action.Append) {
+		if c.hookQueue.Empty() && !c.b.cfg.Before.AppliesTo(action.Append) {
 			c.propose(a, action.Append)
 		} else {
 			c.askHook(a, action.Append)
@@ -201,17 +201,17 @@ func (c *client) decide(p *publication) (above *problem.Problem) {
 		}
 	case action.Live != nil:
 		c.b.publishLive(c, action.Live, true)
-		c.Settle(a, command.Result{}, nil)
+		c.SetAnswer(a, command.Result{}, nil)
 	case action.Cheer != nil:
-		c.Settle(a, command.Result{}, c.b.Cheer(action.Cheer.Room, action.Cheer.Name))
+		c.SetAnswer(a, command.Result{}, c.b.Cheer(action.Cheer.Room, action.Cheer.Name))
 	case action.Mark != nil:
 		c.b.addMark(action.Mark)
-		c.Settle(a, command.Result{}, nil)
+		c.SetAnswer(a, command.Result{}, nil)
 	case action.Call != nil:
 		if above = c.call(action.Call, p.qos, p.correlation, p.responseTopic); above != nil {
 			return above
 		}
-		c.Settle(a, command.Result{}, nil)
+		c.SetAnswer(a, command.Result{}, nil)
 	}
 	return nil
 }
@@ -219,7 +219,7 @@ func (c *client) decide(p *publication) (above *problem.Problem) {
 // refusePublish answers a publish with a refusal. If its packet id cannot be freed, the connection ends instead.
 func (c *client) refusePublish(a *delivery.Answer, bad *problem.Problem) {
 	if a.OnRefusal == nil {
-		c.Settle(a, command.Result{}, bad)
+		c.SetAnswer(a, command.Result{}, bad)
 		return
 	}
 	c.b.cfg.Log.Propose(a.OnRefusal, func(r command.Result, err error) {
@@ -227,7 +227,7 @@ func (c *client) refusePublish(a *delivery.Answer, bad *problem.Problem) {
 			c.Fail(a)
 			return
 		}
-		c.Settle(a, command.Result{}, bad)
+		c.SetAnswer(a, command.Result{}, bad)
 	})
 }
 
@@ -294,7 +294,7 @@ func (c *client) committed(a *delivery.Answer, r command.Result, err error) {
 	if r.Created {
 		c.b.cfg.Calls.LogCreated(storage.RoomKey{NS: c.Session.NS, Room: a.Room}, c.Session.User)
 	}
-	c.Settle(a, r, calls.ProblemOf(r))
+	c.SetAnswer(a, r, calls.ProblemOf(r))
 }
 
 // answerAfter sends the answer to a packet when the commands that change its session are committed. It skips those that
@@ -302,14 +302,14 @@ func (c *client) committed(a *delivery.Answer, r command.Result, err error) {
 func (c *client) answerAfter(a *delivery.Answer, cmds ...command.Command) {
 	cmds = slices.DeleteFunc(cmds, func(cmd command.Command) bool { return cmd == nil })
 	if len(cmds) == 0 {
-		c.Settle(a, command.Result{}, nil)
+		c.SetAnswer(a, command.Result{}, nil)
 	}
 	for i, cmd := range cmds {
 		c.b.cfg.Log.Propose(cmd, func(r command.Result, err error) {
 			if err != nil || r.Outcome != command.Done {
 				c.Fail(a)
 			} else if i == len(cmds)-1 {
-				c.Settle(a, r, nil)
+				c.SetAnswer(a, r, nil)
 			}
 		})
 	}

@@ -38,7 +38,7 @@ func (b *Broker) claimLocal(c *client) error {
 		case <-old.finished:
 			c.inherit(old)
 		case <-patience.C:
-			b.releases.Hurry(&old.release)
+			b.releases.SkipQueue(&old.release)
 		case <-limit.C:
 			return unavailable("the device's other connection has not ended; try again in a few seconds")
 		case <-b.ctx.Done():
@@ -175,7 +175,7 @@ func (b *Broker) publishWillLater(c *client) {
 // publishWill publishes the will of a connection. The will of a stored session is in the log and is published from there,
 // unless it is a live value.
 func (b *Broker) publishWill(c *client) {
-	if u, err := b.cfg.Store.User(c.Session.NS, c.Session.User); err == nil && u != nil && u.Gone() != "" {
+	if u, err := b.cfg.Store.User(c.Session.NS, c.Session.User); err == nil && u != nil && u.InactiveReason() != "" {
 		return // a deleted user publishes nothing more; for messages the log checks it too
 	}
 	switch a := c.will.action; {
@@ -284,7 +284,7 @@ func (b *Broker) prepareWill(c *client, pk *packets.Packet) *problem.Problem {
 	if bad == nil && a.Append == nil && a.Live == nil {
 		bad = problem.New(problem.Unsupported, "A will must be a message or a live value.")
 	}
-	if bad == nil && a.Append != nil && b.cfg.Before.Asks(a.Append) {
+	if bad == nil && a.Append != nil && b.cfg.Before.AppliesTo(a.Append) {
 		bad = b.cfg.Before.Wait(c.Context, a.Append) // ask the hook now: the log publishes the will without asking
 	}
 	if bad != nil {

@@ -93,7 +93,7 @@ func DefaultConfig(dir, nodeID string) Config {
 		Dir:    dir,
 
 		// A single voter has no other node to wait for and should lead as soon as it is up. Raft waits one to two heartbeat
-		// timeouts before the first election. With several voters: see Several.
+		// timeouts before the first election. With several voters: see SetHeartbeat.
 		HeartbeatTimeout:   100 * time.Millisecond,
 		ElectionTimeout:    100 * time.Millisecond,
 		LeaderLeaseTimeout: 50 * time.Millisecond,
@@ -126,9 +126,9 @@ func DefaultConfig(dir, nodeID string) Config {
 	}
 }
 
-// Several sets the timeouts for a cluster of several voters. heartbeat is the time without contact to the leader after
+// SetHeartbeat sets the timeouts for a cluster of several voters. heartbeat is the time without contact to the leader after
 // which a follower starts an election. An isolated leader steps down after half of that. The default is 700 ms.
-func (c *Config) Several(heartbeat time.Duration) {
+func (c *Config) SetHeartbeat(heartbeat time.Duration) {
 	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = heartbeat, heartbeat, heartbeat/2
 }
 

@@ -49,8 +49,8 @@ func (c *contact) clear() {
 	c.since = nil
 }
 
-// heard processes raft's observations of its heartbeats.
-func (n *Node) heard(o raft.Observation) {
+// observeHeartbeat processes raft's observations of its heartbeats.
+func (n *Node) observeHeartbeat(o raft.Observation) {
 	switch o := o.Data.(type) {
 	case raft.FailedHeartbeatObservation: // comes some time after the last answer
 		since := n.cfg.Monotonic()

@@ -29,7 +29,7 @@ func RestoreOn(cfg Config, sm StateMachine, id string) error {
 	if err != nil {
 		return err
 	}
-	f := &fsm{sm: sm, fail: fail, snaps: snaps, logs: logs, applied: func(int64) {}, again: func() {}}
+	f := &fsm{sm: sm, fail: fail, snaps: snaps, logs: logs, applied: func(int64) {}, repeatUnanswered: func() {}}
 	return f.Restore(io.NopCloser(strings.NewReader(makeToken(id))))
 }
 

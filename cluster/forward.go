@@ -234,7 +234,7 @@ func (n *Node) forward() {
 				n.awaitStreamEnd(l, string(leader))
 				n.prop.follow(nil)
 				l.end(errLinkClosed)
-				if refused.again(string(leader), n.raft.CurrentTerm(), l.closedAt()) {
+				if refused.countRepeat(string(leader), n.raft.CurrentTerm(), l.closedAt()) {
 					n.log.Warn("the leader refused a command as too large: limits.message must be the same on all nodes", "leader", leader)
 					n.prop.giveUp(refused.command)
 				}
@@ -260,8 +260,8 @@ type refusal struct {
 	times   int
 }
 
-// again counts a refusal and reports whether the command should be given up. Command 0 means that there was no refusal.
-func (r *refusal) again(leader string, term, command uint64) bool {
+// countRepeat counts a refusal and reports whether the command should be given up. Command 0 means that there was no refusal.
+func (r *refusal) countRepeat(leader string, term, command uint64) bool {
 	if leader != r.leader || term != r.term || command != r.command {
 		*r = refusal{leader, term, command, 0}
 	}

@@ -48,11 +48,11 @@ type fsm struct {
 	snaps *snapshotStore
 	logs  *logStore
 
-	resolve  func(first uint64, commands, results [][]byte)
-	again    func()                // some results were missed: propose every command without a result again
-	applied  func(entryTime int64) // an entry with this log time was applied
-	announce func(position)        // an entry is committed; nil = there are no followers
-	seen     func(index uint64)    // everything up to this raft index is applied
+	resolve          func(first uint64, commands, results [][]byte)
+	repeatUnanswered func()                // some results were missed: propose every command without a result again
+	applied          func(entryTime int64) // an entry with this log time was applied
+	announce         func(position)        // an entry is committed; nil = there are no followers
+	seen             func(index uint64)    // everything up to this raft index is applied
 
 	entries []logentry.Entry // scratch
 
@@ -101,7 +101,7 @@ func (f *fsm) applyBatch(logs []*raft.Log) error {
 			return fmt.Errorf("this node cannot continue: %w", err)
 		}
 		if e.Index <= applied {
-			missed = missed || f.own(&e)
+			missed = missed || f.hasLocalCommands(&e)
 			continue
 		}
 		// A leader stamps an entry after it has applied everything before, so this normally changes nothing. An entry that
@@ -111,7 +111,7 @@ func (f *fsm) applyBatch(logs []*raft.Log) error {
 		f.entries = append(f.entries, e)
 	}
 	if missed {
-		f.again()
+		f.repeatUnanswered()
 	}
 	if len(f.entries) == 0 {
 		return nil
@@ -144,8 +144,8 @@ func (f *fsm) applyBatch(logs []*raft.Log) error {
 	return nil
 }
 
-// own reports whether e has commands of this boot of the node.
-func (f *fsm) own(e *logentry.Entry) bool {
+// hasLocalCommands reports whether e has commands of this boot of the node.
+func (f *fsm) hasLocalCommands(e *logentry.Entry) bool {
 	for i := range e.Groups {
 		if e.Groups[i].Node == f.node && e.Groups[i].Boot == f.boot {
 			return true
@@ -185,7 +185,7 @@ func (f *fsm) Restore(r io.ReadCloser) error {
 	f.restored.Add(1)
 	_, last := f.sm.Applied()
 	f.applied(last)
-	f.again()
+	f.repeatUnanswered()
 	return nil
 }
 

@@ -30,7 +30,7 @@ const (
 // keepLog keeps the log from now on until every member has caught up. The caller calls sent when the transfer has
 // ended.
 func (n *Node) keepLog() (sent func()) {
-	h := &logHold{release: n.logs.hold()}
+	h := &logHold{release: n.logs.blockCompaction()}
 	n.holds.mu.Lock()
 	defer n.holds.mu.Unlock()
 	n.holds.holds = append(n.holds.holds, h)

@@ -72,7 +72,7 @@ func TestLevelRisesWhenAllNodesKnowIt(t *testing.T) {
 
 	old := testConfig(t, t.TempDir()+"/d")
 	old.NodeID, old.NewestLevel, old.Seeds = "d", 1, configs[0].Seeds
-	old.Several(200 * time.Millisecond)
+	old.SetHeartbeat(200 * time.Millisecond)
 	withPort(t, &old)
 	select {
 	case err := <-open(t, old).Failed():

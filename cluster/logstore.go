@@ -63,7 +63,7 @@ func openLog(c *Config, dir string, fail *failure) (*logStore, error) {
 		return nil, err
 	}
 	fs := &walFS{disk: c.Disk}
-	meta := &metaStore{disk: c.Disk, failed: fs.note}
+	meta := &metaStore{disk: c.Disk, failed: fs.markBroken}
 	if err := repairLog(c.Disk, dir, meta, c.SegmentBytes, c.Clock()); err != nil {
 		return nil, err
 	}
@@ -210,8 +210,8 @@ func (s *logStore) deletable() (uint64, error) {
 	return 0, nil
 }
 
-// hold blocks compaction until release is called.
-func (s *logStore) hold() (release func()) {
+// blockCompaction blocks compaction until release is called.
+func (s *logStore) blockCompaction() (release func()) {
 	s.holdMu.Lock()
 	s.holds++
 	s.holdMu.Unlock()
@@ -287,7 +287,7 @@ type walFS struct {
 	broken atomic.Pointer[error] // the last failed change of segments
 }
 
-func (w *walFS) note(err error) { w.broken.Store(&err) }
+func (w *walFS) markBroken(err error) { w.broken.Store(&err) }
 
 // ListDir implements types.VFS.
 func (w *walFS) ListDir(dir string) ([]string, error) {
@@ -301,7 +301,7 @@ func (w *walFS) Create(dir, name string, size uint64) (types.WritableFile, error
 	f, err := w.create(filepath.Join(dir, name), int64(size))
 	if err != nil {
 		err = fmt.Errorf("start a log segment of %d bytes: %w", size, err)
-		w.note(err)
+		w.markBroken(err)
 		return nil, err
 	}
 	return &walFile{File: f, fs: w, newIn: dir}, nil

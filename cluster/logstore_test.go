@@ -65,7 +65,7 @@ func checkEntries(t *testing.T, s *logStore, first, last uint64) {
 func TestCompactionKeepsWholeSegmentsAndWaitsForStreams(t *testing.T) {
 	s := testLog(t, t.TempDir())
 	appendEntries(t, s, 1, 100)
-	release := s.hold()
+	release := s.blockCompaction()
 	if err := s.DeleteRange(1, 90); err != nil {
 		t.Fatal(err)
 	}

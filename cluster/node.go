@@ -104,7 +104,7 @@ func newNode(cfg Config, boot uint64, sm StateMachine, fail *failure, logs *logS
 	n.fsm = &fsm{
 		node: cfg.NodeID, boot: boot, sm: sm, fail: fail, snaps: snaps, logs: logs, clock: cfg.Clock,
 		stalls:  n.stalls,
-		resolve: n.prop.resolve, again: n.prop.again, applied: n.observe, seen: n.seenFSM.Store,
+		resolve: n.prop.resolve, repeatUnanswered: n.prop.repeatUnanswered, applied: n.observe, seen: n.seenFSM.Store,
 	}
 	return n
 }
@@ -191,7 +191,7 @@ func (n *Node) watch() {
 			if _, ok := o.Data.(raft.LeaderObservation); ok {
 				n.broadcast()
 			}
-			n.heard(o)
+			n.observeHeartbeat(o)
 		case <-tick.C:
 			if n.leading.Load() {
 				n.stamp() // detects a step of the wall clock on an idle node too

@@ -267,8 +267,8 @@ func (p *proposer) follow(via carrier) {
 	signal(p.idle)
 }
 
-// again proposes everything without a result again. It is for entries whose results this node will never see.
-func (p *proposer) again() {
+// repeatUnanswered proposes everything without a result again. It is for entries whose results this node will never see.
+func (p *proposer) repeatUnanswered() {
 	p.mu.Lock()
 	p.broken = true
 	p.mu.Unlock()

@@ -105,7 +105,7 @@ func (r *flakyRaft) serve() {
 			err = errors.New("disk says maybe")
 		case missed:
 			r.commit(e.data, false)
-			r.p.again()
+			r.p.repeatUnanswered()
 		}
 		e.future.done <- err
 	}

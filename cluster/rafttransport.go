@@ -115,7 +115,7 @@ func (t *raftTransport) inboundOf(peer string) *inbound {
 	if in == nil {
 		in = &inbound{streams: make(chan net.Conn)}
 		in.trans = t.network(&acceptor{t: t, streams: in.streams, done: t.done}, raftIOTime)
-		in.trans.SetHeartbeatHandler(func(rpc raft.RPC) { t.beat(peer, rpc) })
+		in.trans.SetHeartbeatHandler(func(rpc raft.RPC) { t.handleHeartbeat(peer, rpc) })
 		t.in[peer] = in
 		t.running.Go(func() { t.relay(peer, in.trans) })
 	}
@@ -144,7 +144,7 @@ func (t *raftTransport) relay(peer string, from *raft.NetworkTransport) {
 	}
 }
 
-func (t *raftTransport) beat(peer string, rpc raft.RPC) {
+func (t *raftTransport) handleHeartbeat(peer string, rpc raft.RPC) {
 	t.mu.Lock()
 	f := t.heartbeat
 	t.mu.Unlock()

@@ -69,7 +69,7 @@ func Refound(cfg Config, sm StateMachine, restored bool) (out Refounded, err err
 		}
 	}
 	f := &fsm{
-		sm: sm, fail: failure, snaps: snaps, clock: cfg.Clock, resolve: func(uint64, [][]byte, [][]byte) {}, again: func() {},
+		sm: sm, fail: failure, snaps: snaps, clock: cfg.Clock, resolve: func(uint64, [][]byte, [][]byte) {}, repeatUnanswered: func() {},
 		applied: func(int64) {}, seen: func(uint64) {},
 	}
 	term, err := out.replay(f, logs, snaps)

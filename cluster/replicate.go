@@ -106,7 +106,7 @@ type heartbeatState struct {
 	next    chan struct{} // closed when a heartbeat is answered after one that was not
 }
 
-func (h *heartbeats) of(id raft.ServerID) *heartbeatState {
+func (h *heartbeats) stateOf(id raft.ServerID) *heartbeatState {
 	s := h.nodes[id]
 	if s == nil {
 		if h.nodes == nil {
@@ -125,7 +125,7 @@ func (h *heartbeats) record(id raft.ServerID, err error) {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	s := h.of(id)
+	s := h.stateOf(id)
 	if s.failing && err == nil {
 		close(s.next)
 		s.next = make(chan struct{})
@@ -137,12 +137,12 @@ func (h *heartbeats) record(id raft.ServerID, err error) {
 func (h *heartbeats) failing(id raft.ServerID) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.of(id).failing
+	return h.stateOf(id).failing
 }
 
 // answered returns a channel that is closed when a node answers heartbeats again.
 func (h *heartbeats) answered(id raft.ServerID) <-chan struct{} {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.of(id).next
+	return h.stateOf(id).next
 }

@@ -58,7 +58,7 @@ func several(t testing.TB, n int) []cluster.Config {
 	for i := range configs {
 		cfg := testConfig(t, filepath.Join(base, string(rune('a'+i))))
 		cfg.NodeID, cfg.Expect, cfg.Logger = string(rune('a'+i)), n, testLogger()
-		cfg.Several(200 * time.Millisecond)
+		cfg.SetHeartbeat(200 * time.Millisecond)
 		withPort(t, &cfg)
 		seeds = append(seeds, cfg.Address)
 		configs[i] = cfg

@@ -92,7 +92,7 @@ func (a Access) mayWriteLive(id auth.Identity, k storage.RoomKey) *problem.Probl
 		return problem.New(problem.NotFound, "There is no room %q.", k.Room)
 	}
 	if r.Kind == command.Direct {
-		if bad := a.apart(id, k); bad != nil {
+		if bad := a.checkBlock(id, k); bad != nil {
 			return bad
 		}
 	}
@@ -115,8 +115,8 @@ func (a Access) mayWriteLive(id auth.Identity, k storage.RoomKey) *problem.Probl
 	return nil
 }
 
-// apart refuses a member of a direct room while either of its two members has blocked the other.
-func (a Access) apart(id auth.Identity, k storage.RoomKey) *problem.Problem {
+// checkBlock refuses a member of a direct room while either of its two members has blocked the other.
+func (a Access) checkBlock(id auth.Identity, k storage.RoomKey) *problem.Problem {
 	one, other, ok := topic.SplitDirect(k.Room)
 	if !ok || id.User != one && id.User != other {
 		return nil

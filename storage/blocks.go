@@ -14,8 +14,8 @@ type blockPair struct {
 	Second int64 `cbor:"2,keyasint,omitempty"`
 }
 
-// by returns the block set by the user whose name comes first, or the one set by the other user.
-func (p *blockPair) by(lower bool) *int64 {
+// setBy returns the block set by the user whose name comes first, or the one set by the other user.
+func (p *blockPair) setBy(lower bool) *int64 {
 	if lower {
 		return &p.First
 	}
@@ -47,7 +47,7 @@ func (t *tx) block(c *command.Block) command.Result {
 		return command.Result{Outcome: command.Conflict, Detail: "that is your own name"}
 	}
 	p := t.blockPair(c.NS, c.User, c.Other)
-	since := p.by(c.User < c.Other)
+	since := p.setBy(c.User < c.Other)
 	if (*since != 0) == c.On {
 		return command.Result{Present: true}
 	}
@@ -69,7 +69,7 @@ func (t *tx) block(c *command.Block) command.Result {
 // blocked reports whether user by has blocked user other.
 func (t *tx) blocked(ns, by, other string) bool {
 	p := t.blockPair(ns, by, other)
-	return *p.by(by < other) != 0
+	return *p.setBy(by < other) != 0
 }
 
 // checkBlocks refuses entries in a direct room while one of its users blocks the other, or after the other user was
@@ -87,9 +87,9 @@ func (t *tx) checkBlocks(k RoomKey, from command.Actor) command.Result {
 	switch {
 	case t.deleted(k.NS, other):
 		return command.Result{Outcome: command.NotFound, Detail: fmt.Sprintf("%q was deleted and cannot receive messages", other)}
-	case *p.by(from.User == a) != 0:
+	case *p.setBy(from.User == a) != 0:
 		return command.Result{Outcome: command.Forbidden, Detail: fmt.Sprintf("you have blocked %s; lift the block to write to them", other)}
-	case *p.by(from.User != a) != 0:
+	case *p.setBy(from.User != a) != 0:
 		return command.Result{Outcome: command.Forbidden, Detail: fmt.Sprintf("you cannot send messages to %q", other)}
 	}
 	return command.Result{}
@@ -106,7 +106,7 @@ func (s *Store) Blocked(ns, by, other string) (bool, error) {
 	if err := decodeRecord(v, &p); err != nil {
 		return false, fmt.Errorf("blocks of %q and %q: %w", by, other, err)
 	}
-	return *p.by(by < other) != 0, nil
+	return *p.setBy(by < other) != 0, nil
 }
 
 // BlockOf is a user whom another user has blocked.

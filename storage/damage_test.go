@@ -72,7 +72,7 @@ func records() map[string]record {
 		"user, for a search":   {userKey(someone("zoe")), func(l *testLog) error { _, err := l.s.FindUsers("chat", "z", "", 9); return err }},
 		"deletion":             {userKey(someone("yan")), func(l *testLog) error { _, err := l.s.Deletions(9); return err }},
 		"last activity":        {activeKey("chat", "ann"), func(l *testLog) error { _, err := l.s.LastActive("chat", "ann"); return err }},
-		"push tokens":          {pushKey("chat", "ann"), func(l *testLog) error { _, err := l.s.Pushes("chat", "ann"); return err }},
+		"push tokens":          {pushKey("chat", "ann"), func(l *testLog) error { _, err := l.s.PushDevices("chat", "ann"); return err }},
 		"secret":               {appendName(key(prefixSecret), "k"), func(l *testLog) error { _, err := l.s.Secret("k"); return err }},
 		"results of a group": {resultKey("a", 1), func(l *testLog) error {
 			g := logentry.Group{Node: "a", Boot: 1, First: 2, Commands: [][]byte{nil}}

@@ -39,7 +39,7 @@ type pushRecord struct {
 
 func pushKey(ns, user string) []byte { return appendName(key(prefixPush, ns), user) }
 
-func (t *tx) pushes(ns, user string) (rec pushRecord) {
+func (t *tx) readPushRecord(ns, user string) (rec pushRecord) {
 	if b := t.get(pushKey(ns, user)); b != nil {
 		if err := decodeRecord(b, &rec); err != nil {
 			t.fail(fmt.Errorf("devices of %q: %w", user, err))
@@ -57,7 +57,7 @@ func (t *tx) setPushes(ns, user string, rec pushRecord) {
 }
 
 func (t *tx) setPush(c *command.SetPush) command.Result {
-	rec := t.pushes(c.Session.NS, c.Session.User)
+	rec := t.readPushRecord(c.Session.NS, c.Session.User)
 	of := PushOf{Device: c.Session.Client}
 	if i := indexPush(rec, c.Session.Client); i >= 0 {
 		of = rec.Devices[i]
@@ -90,7 +90,7 @@ func indexPush(rec pushRecord, device string) int {
 
 // deletePushTokens removes the tokens of a device and reports whether there were any.
 func (t *tx) deletePushTokens(id SessionID) bool {
-	rec := t.pushes(id.NS, id.User)
+	rec := t.readPushRecord(id.NS, id.User)
 	i := indexPush(rec, id.Client)
 	if i >= 0 {
 		rec.Devices = slices.Delete(rec.Devices, i, i+1)
@@ -110,8 +110,8 @@ func (t *tx) endDevice(c *command.EndDevice) command.Result {
 	return command.Result{Present: had || rec != nil}
 }
 
-// Pushes returns the devices of a user that have push tokens, with their tokens.
-func (s *Store) Pushes(ns, user string) ([]PushOf, error) {
+// PushDevices returns the devices of a user that have push tokens, with their tokens.
+func (s *Store) PushDevices(ns, user string) ([]PushOf, error) {
 	b, err := s.read(pushKey(ns, user))
 	if b == nil || err != nil {
 		return nil, err

@@ -45,7 +45,7 @@ func TestPush(t *testing.T) {
 	}
 	has := func() map[string]string {
 		t.Helper()
-		all, err := l.s.Pushes("chat", "ann")
+		all, err := l.s.PushDevices("chat", "ann")
 		if err != nil {
 			t.Fatal(err)
 		}

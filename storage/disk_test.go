@@ -64,7 +64,7 @@ func TestTemporaryDiskErrorIsIgnored(t *testing.T) {
 		{time.Second, syscall.EROFS, true},
 	} {
 		at = at.Add(tc.after)
-		if got := f.lasting(tc.is, at); got != tc.want {
+		if got := f.recordError(tc.is, at); got != tc.want {
 			t.Errorf("error %d: %v", i, got)
 		}
 	}

@@ -31,7 +31,7 @@ func (s *Store) OldestCID(k RoomKey) (seq uint64, ts int64, ok bool, err error) 
 // forgetCIDs deletes cids that are older than the deduplication window. It checks the limits for each entry.
 func (t *tx) forgetCIDs(c *command.ForgetCIDs) command.Result {
 	d := t.room(c.Room)
-	if d.settings == nil || c.Upto >= d.head.Back(c.Keep) {
+	if d.settings == nil || c.Upto >= d.head.StartOfNewest(c.Keep) {
 		return command.Result{Outcome: command.Conflict, Detail: "these cids are among the newest, which are always kept"}
 	}
 	var upto uint64

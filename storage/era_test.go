@@ -59,7 +59,7 @@ func TestHeadWithHoles(t *testing.T) {
 			}
 		}
 		for n := 1; n <= len(kept); n++ {
-			if got := h.Back(uint64(n)); got != kept[len(kept)-n] {
+			if got := h.StartOfNewest(uint64(n)); got != kept[len(kept)-n] {
 				t.Fatalf("%+v: %d back is %d, want %v", h, n, got, kept)
 			}
 		}

@@ -168,7 +168,7 @@ func (t *tx) react(d *draft, c *command.Append) (do func(e *Entry), repeated boo
 		return apply, false, command.Result{}
 	}
 	apply(nil)
-	t.changed.reacted(Reacted{Room: d.key, Seq: c.Target})
+	t.changed.addReacted(Reacted{Room: d.key, Seq: c.Target})
 	return nil, true, command.Result{Seq: d.head.Seq, TS: d.head.TS}
 }
 

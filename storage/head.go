@@ -61,9 +61,9 @@ func (h *Head) At(i uint64) uint64 {
 	return min(seq, h.Seq+1)
 }
 
-// Back returns the lowest of the newest n assigned numbers, whether their entries are still stored or not. Holes below
+// StartOfNewest returns the lowest of the newest n assigned numbers, whether their entries are still stored or not. Holes below
 // First are no longer known and therefore count as assigned.
-func (h *Head) Back(n uint64) uint64 {
+func (h *Head) StartOfNewest(n uint64) uint64 {
 	above := h.Seq + 1
 	for _, hole := range slices.Backward(h.Holes) {
 		if run := above - 1 - hole.To; n > run {

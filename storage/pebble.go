@@ -98,8 +98,8 @@ type diskFaults struct {
 	since, last time.Time
 }
 
-// lasting records an error at a time, and reports whether it has repeated for too long.
-func (f *diskFaults) lasting(is syscall.Errno, now time.Time) bool {
+// recordError records an error at a time, and reports whether it has repeated for too long.
+func (f *diskFaults) recordError(is syscall.Errno, now time.Time) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if is != f.is || now.Sub(f.last) > faultGap {
@@ -115,7 +115,7 @@ func (s *Store) backgroundError(err error) {
 	if !errors.As(err, &disk) {
 		return // not a disk error: the store is closing, or the damage has been reported
 	}
-	if disk == syscall.ENOSPC || disk == syscall.EDQUOT || s.faults.lasting(disk, clock.Now()) {
+	if disk == syscall.ENOSPC || disk == syscall.EDQUOT || s.faults.recordError(disk, clock.Now()) {
 		go s.opts.Fatal(cannotWrite(err)) // Pebble holds locks here
 	}
 }

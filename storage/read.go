@@ -75,7 +75,7 @@ func (s *Store) EntriesBefore(k RoomKey, before uint64, limit, maxBytes int) ([]
 	var out []*Entry
 	ok := false
 	if c := s.rooms.cached(k); c != nil {
-		out, ok = c.before(nil, from, to, maxBytes)
+		out, ok = c.appendBackward(nil, from, to, maxBytes)
 	}
 	if !ok {
 		out, err = s.entriesDown(k, from, to, maxBytes)

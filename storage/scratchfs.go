@@ -17,12 +17,12 @@ type scratchFS struct {
 	vfs.FS // in memory
 	base   vfs.FS
 
-	mu   sync.Mutex
-	gone map[string]bool // files of base that were removed or replaced
+	mu     sync.Mutex
+	hidden map[string]bool // files of base that were removed or replaced
 }
 
 func newScratch(base vfs.FS, dir string) (*scratchFS, error) {
-	s := &scratchFS{FS: vfs.NewMem(), base: base, gone: map[string]bool{}}
+	s := &scratchFS{FS: vfs.NewMem(), base: base, hidden: map[string]bool{}}
 	return s, s.FS.MkdirAll(dir, 0o700)
 }
 
@@ -30,13 +30,13 @@ func newScratch(base vfs.FS, dir string) (*scratchFS, error) {
 func (s *scratchFS) inBase(name string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return !s.gone[path.Clean(name)]
+	return !s.hidden[path.Clean(name)]
 }
 
 func (s *scratchFS) hide(name string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.gone[path.Clean(name)] = true
+	s.hidden[path.Clean(name)] = true
 }
 
 // Create implements vfs.FS.

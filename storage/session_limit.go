@@ -22,7 +22,7 @@ func (t *tx) replaceSession(c *command.Take) command.Result {
 	prefix := key(prefixSession, ns, user)
 	var clients []string
 	t.eachKey(prefix, kv.End(prefix), func(k, _ []byte) { clients = append(clients, unescapeName(string(k[len(prefix):]))) })
-	pushes := t.pushes(ns, user)
+	pushes := t.readPushRecord(ns, user)
 	var oldest *sessionRecord
 	var id SessionID
 	var since int64

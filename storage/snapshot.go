@@ -11,8 +11,8 @@ import (
 // asideSuffix marks the old store while Swap replaces it.
 const asideSuffix = ".replaced"
 
-// Aside returns the path of the old store while Swap replaces the store in dir.
-func Aside(dir string) string { return dir + asideSuffix }
+// OldStorePath returns the path of the old store while Swap replaces the store in dir.
+func OldStorePath(dir string) string { return dir + asideSuffix }
 
 // Swap replaces this store by the store in dir, whose files must be durable. Readers wait meanwhile. Watchers get
 // Changes with Reset: all cursors must be looked up again. After an error the store is closed. If the files in dir

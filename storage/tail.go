@@ -121,9 +121,9 @@ func (c *cachedRoom) recent(dst []*Entry, from, to uint64, limit, maxBytes int) 
 	return dst, true
 }
 
-// before appends the entries from..to to dst, newest first, up to maxBytes. It reports whether the tail has all of
+// appendBackward appends the entries from..to to dst, newest first, up to maxBytes. It reports whether the tail has all of
 // from..to.
-func (c *cachedRoom) before(dst []*Entry, from, to uint64, maxBytes int) ([]*Entry, bool) {
+func (c *cachedRoom) appendBackward(dst []*Entry, from, to uint64, maxBytes int) ([]*Entry, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	n := c.entries.len()

@@ -91,11 +91,11 @@ func (t *tx) setUser(k UserKey, rec *userRecord, change UserChange) {
 
 // account is the part of a user's record that Apply needs for each message.
 type account struct {
-	name    string
-	level   *int64
-	gone    string // reason why the user may do nothing, "" = active
-	deleted bool
-	epoch   uint64 // userRecord.GoneEpoch
+	name           string
+	level          *int64
+	inactiveReason string // reason why the user may do nothing, "" = active
+	deleted        bool
+	epoch          uint64 // userRecord.GoneEpoch
 }
 
 // accountsKept limits the cached accounts. The map is cleared when it is full.
@@ -107,9 +107,9 @@ func (t *tx) cacheAccount(k UserKey, rec *userRecord) *account {
 		p = &account{name: rec.Name, level: levelOf(rec.Attributes), epoch: rec.GoneEpoch}
 		switch {
 		case rec.Deleted != "":
-			p.gone, p.deleted = "the user was deleted", true
+			p.inactiveReason, p.deleted = "the user was deleted", true
 		case rec.Disabled:
-			p.gone = "the user is disabled"
+			p.inactiveReason = "the user is disabled"
 		}
 	}
 	if _, ok := t.s.accounts[k]; !ok {
@@ -151,8 +151,8 @@ func (t *tx) currentSender(ns string, from command.Actor) command.Actor {
 
 // checkAccount refuses actions of deleted and disabled users.
 func (t *tx) checkAccount(ns, user string) command.Result {
-	if p := t.account(UserKey{NS: ns, User: user}); p != nil && p.gone != "" {
-		return command.Result{Outcome: command.Forbidden, Detail: p.gone}
+	if p := t.account(UserKey{NS: ns, User: user}); p != nil && p.inactiveReason != "" {
+		return command.Result{Outcome: command.Forbidden, Detail: p.inactiveReason}
 	}
 	return command.Result{}
 }
@@ -169,8 +169,8 @@ func (t *tx) checkActor(c command.Command) command.Result {
 		return r
 	}
 	if m, ok := c.(*command.Moderate); ok && m.Act == command.ActInvite {
-		if p := t.account(UserKey{NS: by.NS, User: m.User}); p != nil && p.gone != "" {
-			return command.Result{Outcome: command.NotFound, Detail: p.gone}
+		if p := t.account(UserKey{NS: by.NS, User: m.User}); p != nil && p.inactiveReason != "" {
+			return command.Result{Outcome: command.NotFound, Detail: p.inactiveReason}
 		}
 	}
 	return command.Result{}

@@ -37,7 +37,7 @@ func usersWithFold(r pebble.Reader, ns, fold string) (ids []string, err error) {
 func (s *Store) UserLike(ns, id string) (like string, err error) {
 	err = s.snapshot(func(r pebble.Reader) error {
 		folds := []string{""} // beginnings of ids that look like the beginning of id
-		look := text.Look(id)
+		look := text.Skeleton(id)
 		for i := range len(look) {
 			all := text.LowerLooks(look[i])
 			var longer []string

@@ -233,8 +233,8 @@ func splitFrom(b []byte) (from, tail []byte, ok bool) {
 	return nil, nil, false
 }
 
-// By reports whether a user set or deleted the state key.
-func (v *StateValue) By(user string) bool {
+// ChangedBy reports whether a user set or deleted the state key.
+func (v *StateValue) ChangedBy(user string) bool {
 	_, _, after := v.split()
 	return bytes.HasPrefix(after, fmt.Appendf(nil, `%s"user":"%s"`, fromMember, user))
 }
@@ -258,7 +258,7 @@ func (t *tx) removeNameFromState(d *draft, name, user string, mode command.Delet
 		t.fail(fmt.Errorf("room %q, %w %q", d.key.Room, err, name))
 		return false
 	}
-	if !d.exists() || !v.By(user) {
+	if !d.exists() || !v.ChangedBy(user) {
 		return false
 	}
 	if mode == command.Erase && v.set() {
@@ -380,7 +380,7 @@ func removeNameFromNotification(tail []byte, user string) (next []byte, ok bool)
 // unblock removes the block that one user set from the record of the pair.
 func (t *tx) unblock(ns, by, other string) {
 	p := t.blockPair(ns, by, other)
-	if *p.by(by < other) = 0; p == (blockPair{}) {
+	if *p.setBy(by < other) = 0; p == (blockPair{}) {
 		t.del(blockPairKey(ns, by, other))
 		return
 	}

@@ -45,7 +45,7 @@ func TestDeletedUserGetsNoMessages(t *testing.T) {
 		if all, err := l.s.Entries(room("dm~ann~bob"), 1, 9, 9, 1<<20); err != nil || len(all) != 4 || all[0].User != DeletedUser {
 			t.Errorf("%s: %d entries, %v", mode, len(all), err)
 		}
-		if v, err := l.s.State(room("dm~ann~bob"), "k"); err != nil || v != nil && v.By("ann") {
+		if v, err := l.s.State(room("dm~ann~bob"), "k"); err != nil || v != nil && v.ChangedBy("ann") {
 			t.Errorf("%s: the name is on a state key: %+v, %v", mode, v, err)
 		}
 		l.done(&command.PutUser{Key: someone("ann"), By: command.Actor{User: "root", Admin: true}, Register: true, Again: true})

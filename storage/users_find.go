@@ -44,7 +44,7 @@ func (s *Store) findUsers(ns, fold, after string, limit, work int) (out FoundUse
 		}
 		user, inner := strings.CutPrefix(user, inside)
 		if !inner {
-			if err := f.beginning(found, user); err != nil || out.Next != "" {
+			if err := f.addByPrefix(found, user); err != nil || out.Next != "" {
 				return err
 			}
 			found, user = "", ""
@@ -56,7 +56,7 @@ func (s *Store) findUsers(ns, fold, after string, limit, work int) (out FoundUse
 		if err != nil {
 			return err
 		}
-		return f.containing(rows, found, user)
+		return f.addBySubstring(rows, found, user)
 	})
 	return out, err
 }
@@ -98,8 +98,8 @@ func (f *userFinder) contains(found []byte) bool {
 	return false
 }
 
-// beginning adds the users whose id or name begins with f.fold, after a key of the index.
-func (f *userFinder) beginning(found, user string) error {
+// addByPrefix adds the users whose id or name begins with f.fold, after a key of the index.
+func (f *userFinder) addByPrefix(found, user string) error {
 	low := append(bytes.Clone(f.prefix), f.fold...)
 	from := f.after(found, user)
 	if bytes.Compare(from, low) < 0 {
@@ -111,9 +111,9 @@ func (f *userFinder) beginning(found, user string) error {
 	}))
 }
 
-// containing adds the users whose id or name contains f.fold, without those of beginning. It looks at the whole index, in
+// addBySubstring adds the users whose id or name contains f.fold, without those of addByPrefix. It looks at the whole index, in
 // memory unless rows is nil.
-func (f *userFinder) containing(rows *nameRows, found, user string) error {
+func (f *userFinder) addBySubstring(rows *nameRows, found, user string) error {
 	collect := f.collect(inside, func(found, id []byte) (bool, error) {
 		if !f.contains(found) || bytes.HasPrefix(found, f.fold) {
 			return false, nil

@@ -38,8 +38,8 @@ type Deletion struct {
 	To   command.DeletedTo
 }
 
-// Gone returns why the user may neither log in nor do anything, or "" if they may.
-func (u *User) Gone() string {
+// InactiveReason returns why the user may neither log in nor do anything, or "" if they may.
+func (u *User) InactiveReason() string {
 	switch {
 	case u.Deleted != "":
 		return "the user was deleted"

@@ -182,7 +182,7 @@ var recordChecks = map[byte]recordCheck{
 	prefixUserSummary:   {check: (*verifier).userSummary},
 	prefixOutbox:        {true, (*verifier).outbox},
 	prefixActive:        {check: decodesWith(decodeActive)},
-	prefixPush:          {check: (*verifier).pushes},
+	prefixPush:          {check: (*verifier).checkPushRecord},
 	prefixRenewal:       {check: (*verifier).renewals},
 	prefixDeviceKeys:    {check: (*verifier).deviceKeys},
 	prefixUserSettings:  {check: (*verifier).userSettings},

@@ -172,7 +172,7 @@ func (c *verifier) counts(k, b []byte) error {
 	return nil
 }
 
-func (c *verifier) pushes(_, b []byte) error {
+func (c *verifier) checkPushRecord(_, b []byte) error {
 	var rec pushRecord
 	if err := decodeRecord(b, &rec); err != nil {
 		return err

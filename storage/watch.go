@@ -147,7 +147,7 @@ func (c *Changes) user(k UserKey, u UserChange) {
 	c.Users[k] = UserChange{Ended: old.Ended || u.Ended, Renamed: old.Renamed || u.Renamed}
 }
 
-func (c *Changes) reacted(k Reacted) {
+func (c *Changes) addReacted(k Reacted) {
 	if c.Reacted == nil {
 		c.Reacted = map[Reacted]struct{}{}
 	}
@@ -181,7 +181,7 @@ func (c *Changes) add(n *Changes) {
 		c.state(k, by)
 	}
 	for k := range n.Reacted {
-		c.reacted(k)
+		c.addReacted(k)
 	}
 	for k := range n.Relations {
 		c.related(k.NS, k.One, k.Two)

@@ -22,7 +22,7 @@ func (w *worker) setAccess(cur *cursor, next uint64) {
 			next = min(max(cur.next, w.head(cur.room)+1), next)
 		}
 		if cur.next = cur.accessLostAt; cur.next < next {
-			w.jump(cur, next)
+			w.skipTo(cur, next)
 		}
 		cur.next, cur.noAccess = next, false
 		if cur.accessUnknown && next <= w.head(cur.room) {

@@ -13,7 +13,7 @@ import (
 type Answer struct {
 	Kind     byte // first byte of the packet to write; 0 = a QoS 0 publish, which has no answer
 	PacketID uint16
-	Ready    bool  // set it only before Push; see Settle
+	Ready    bool  // set it only before Push; see Subscriber.SetAnswer
 	Since    int64 // coarse ms from which limits.ack_wait counts, 0 = not yet; after Push see Restart
 
 	// Fields of a publish.
@@ -79,8 +79,8 @@ func (q *Answers) Full(size int64, maxCount int, maxBytes int64) bool {
 	return len(q.queue) > 0 && (len(q.queue) >= maxCount || maxBytes > 0 && q.bytes+size > maxBytes)
 }
 
-// settle makes an answer ready. f sets its fields under the lock.
-func (q *Answers) settle(a *Answer, f func(*Answer)) {
+// makeReady makes an answer ready. f sets its fields under the lock.
+func (q *Answers) makeReady(a *Answer, f func(*Answer)) {
 	q.mu.Lock()
 	f(a)
 	a.Ready = true

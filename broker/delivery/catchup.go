@@ -125,7 +125,7 @@ func (w *worker) setPage(cur *cursor, page []*storage.Entry, head uint64) {
 		first = page[0].Seq
 	}
 	if first > cur.next {
-		w.jump(cur, first)
+		w.skipTo(cur, first)
 	}
 	cur.page = page
 }
@@ -154,8 +154,8 @@ func (w *worker) skip(cur *cursor, head uint64) {
 		return
 	}
 	if c.backlog > 0 && head >= cur.next && head-cur.next >= c.backlog {
-		if to := w.back(cur.room, c.backlog); to > cur.next {
-			w.jump(cur, to)
+		if to := w.startOfNewest(cur.room, c.backlog); to > cur.next {
+			w.skipTo(cur, to)
 		}
 		return
 	}
@@ -163,30 +163,30 @@ func (w *worker) skip(cur *cursor, head uint64) {
 		return
 	}
 	late := l.QoS0LagTime > 0 && w.p.cfg.Clock.Now()-cur.since > l.QoS0LagTime.Milliseconds()
-	far := l.QoS0Lag > 0 && head >= cur.next && head-cur.next >= l.QoS0Lag && w.back(cur.room, l.QoS0Lag) > cur.next
+	far := l.QoS0Lag > 0 && head >= cur.next && head-cur.next >= l.QoS0Lag && w.startOfNewest(cur.room, l.QoS0Lag) > cur.next
 	if far || late && head > cur.next {
 		if far {
 			w.p.cfg.Refusals.Add(limit.QoS0Lag)
 		} else {
 			w.p.cfg.Refusals.Add(limit.QoS0LagTime)
 		}
-		w.jump(cur, head+1)
+		w.skipTo(cur, head+1)
 		cur.since = w.p.cfg.Clock.Now()
 	}
 }
 
-// back returns the lowest of the room's newest n seqs. Numbers that were never assigned do not count, since they are
+// startOfNewest returns the lowest of the room's newest n seqs. Numbers that were never assigned do not count, since they are
 // no lag.
-func (w *worker) back(r *room, n uint64) uint64 {
+func (w *worker) startOfNewest(r *room, n uint64) uint64 {
 	st, err := w.p.cfg.Store.Room(r.key)
 	if err != nil || st == nil {
 		return 0
 	}
-	return st.Head.Back(n)
+	return st.Head.StartOfNewest(n)
 }
 
-// jump moves a cursor forward and reports the gap on me/sync.
-func (w *worker) jump(cur *cursor, to uint64) {
+// skipTo moves a cursor forward and reports the gap on me/sync.
+func (w *worker) skipTo(cur *cursor, to uint64) {
 	from := cur.next
 	if cur.leftOut > 0 { // one gap with the entries before
 		from = min(from, cur.leftOut)

@@ -59,13 +59,13 @@ func (w *worker) changed(ch *storage.Changes) {
 		w.tasks = append(w.tasks, func() { w.userSettingsChanged(settings) })
 	}
 	for n := range ch.Reacted {
-		w.tasks = append(w.tasks, func() { w.reacted(n) })
+		w.tasks = append(w.tasks, func() { w.markReactions(n) })
 	}
 	for n, by := range ch.States {
 		w.tasks = append(w.tasks, func() { w.stateChanged(n, by) })
 	}
 	w.mu.Unlock()
-	w.poke()
+	w.signal()
 }
 
 // reset handles a store that was replaced by a snapshot, so that everything may have changed. Rooms that the user

@@ -103,7 +103,7 @@ func (w *worker) headPos(r *room) uint64 {
 // new cursor starts at the head and an existing one stays. attach returns nil when no filter of c covers the room.
 func (w *worker) attach(c *Subscriber, k storage.RoomKey, next uint64) *cursor {
 	cur := c.cursors[k]
-	filters := w.covering(c, k)
+	filters := w.subscriptionsFor(c, k)
 	if len(filters) == 0 {
 		if cur != nil {
 			w.drop(cur)
@@ -165,7 +165,7 @@ func (w *worker) setFilters(cur *cursor, filters []*Subscription) {
 	var takes values
 	for _, s := range filters {
 		cur.qos = max(cur.qos, s.QoS)
-		if s.NoLocal || s.ID != 0 || !s.takes(k, anyType) {
+		if s.NoLocal || s.ID != 0 || !s.acceptsType(k, anyType) {
 			cur.plain = false
 		}
 		takes |= valuesOf(s, k)

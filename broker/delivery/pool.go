@@ -29,8 +29,8 @@ type Calls interface {
 	Head(h storage.Head, last, edit *storage.Entry) []byte
 	SeesUser(id auth.Identity, user string) (bool, error)    // whether id may see the presence of a user
 	RoomChange(k storage.RoomKey) (*calls.RoomChange, error) // payloads of me/rooms
-	// Apart reports whether k is a direct room of id in which one of the two users has blocked the other.
-	Apart(id auth.Identity, k storage.RoomKey) (bool, error)
+	// IsBlockedRoom reports whether k is a direct room of id in which one of the two users has blocked the other.
+	IsBlockedRoom(id auth.Identity, k storage.RoomKey) (bool, error)
 	Knows(ns, user string) ([]string, error) // users whose presence users/+/presence covers
 	DisplayOf(ns, user string) (calls.Display, error)
 	SettingsPayload(s *storage.UserSettings) []byte                // payload of me/settings for a new subscriber

@@ -32,7 +32,7 @@ func (p *Pool) ReplayStart(k storage.RoomKey, r topic.Replay, s *Subscription) (
 	start, err := p.lastDelivered(k, &h, r.Last, s)
 	if err != nil {
 		p.log.Error("find the start of a replay", "room", k.Room, "err", err)
-		return h.Back(uint64(r.Last)), nil
+		return h.StartOfNewest(uint64(r.Last)), nil
 	}
 	return start, nil
 }
@@ -51,7 +51,7 @@ func (p *Pool) lastDelivered(k storage.RoomKey, h *storage.Head, n int, s *Subsc
 			return 0, err
 		}
 		for _, e := range slices.Backward(page) {
-			if s != nil && !s.takes(k, e.Type) || e.Expiry > 0 && e.Expiry <= now {
+			if s != nil && !s.acceptsType(k, e.Type) || e.Expiry > 0 && e.Expiry <= now {
 				continue
 			}
 			replaced := false
@@ -67,7 +67,7 @@ func (p *Pool) lastDelivered(k storage.RoomKey, h *storage.Head, n int, s *Subsc
 		start, looked = from, looked+int(last-from)+1
 	}
 	if n > 0 { // entries that retention removed count as a gap, which the replay reports
-		start = min(start, h.Back(uint64(wanted)))
+		start = min(start, h.StartOfNewest(uint64(wanted)))
 	}
 	return start, nil
 }

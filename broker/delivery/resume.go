@@ -27,7 +27,7 @@ func (w *worker) resume(c *Subscriber, sess *storage.Session) {
 	c.resuming, c.sentPos, c.sentUntil = sess, sess.Pos, sess.SentUntil
 	subs := c.subs
 	w.p.read(func() {
-		starts, err := w.p.starts(c, sess, subs)
+		starts, err := w.p.resumePoints(c, sess, subs)
 		w.post(func() {
 			if c.detached {
 				return
@@ -85,8 +85,8 @@ func (w *worker) resumeAt(c *Subscriber, s start) {
 	cur.announce = true
 }
 
-// starts returns where the session continues in every room that its filters cover.
-func (p *Pool) starts(c *Subscriber, sess *storage.Session, subs []*Subscription) ([]start, error) {
+// resumePoints returns where the session continues in every room that its filters cover.
+func (p *Pool) resumePoints(c *Subscriber, sess *storage.Session, subs []*Subscription) ([]start, error) {
 	lags := map[string]uint64{}
 	for _, l := range sess.Lag {
 		lags[l.Room] = l.Seq

@@ -196,7 +196,7 @@ func (r *rig) begin(tb testing.TB, c *Subscriber, filter string, qos byte) {
 		tb.Fatal("the connection has ended")
 	}
 	c.Subscribe(req)
-	c.Settle(a, command.Result{}, nil)
+	c.SetAnswer(a, command.Result{}, nil)
 }
 
 // reader attaches a subscriber that reads room0 and acknowledges nothing.

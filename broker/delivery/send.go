@@ -172,7 +172,7 @@ func (w *worker) closeBatch() {
 // having done nothing, when p must be sent alone.
 func (w *worker) addShared(c *Subscriber, p *sharedFrames, own bool) bool {
 	g := &w.batch
-	if g.Batch == nil || len(p.bytes) > maxBatchedBytes || !g.Takes(c.Conn) {
+	if g.Batch == nil || len(p.bytes) > maxBatchedBytes || !g.Accepts(c.Conn) {
 		return false
 	}
 	held := p.held
@@ -192,7 +192,7 @@ func (w *worker) addShared(c *Subscriber, p *sharedFrames, own bool) bool {
 
 // addFlush sends the bytes queued for c at the end of a round, in the batch if possible.
 func (w *worker) addFlush(c *Subscriber) {
-	if g := &w.batch; g.Batch == nil || !g.Takes(c.Conn) {
+	if g := &w.batch; g.Batch == nil || !g.Accepts(c.Conn) {
 		w.flush(c)
 		return
 	}

@@ -116,7 +116,7 @@ func (w *worker) startSubscriptions(c *Subscriber, r *Request) map[string]uint64
 		rooms := c.logsOf(s)
 		covered := make([]bool, len(rooms))
 		for n, k := range rooms {
-			covered[n] = len(w.covering(c, k)) > 0
+			covered[n] = len(w.subscriptionsFor(c, k)) > 0
 		}
 		if existed := w.addSub(c, s); existed && r.retain[i] == retainNew {
 			r.retain[i] = retainNever
@@ -177,7 +177,7 @@ func (w *worker) startCursor(c *Subscriber, k storage.RoomKey, covered bool) *cu
 			w.p.log.Error("find the position of a subscription", "room", k.Room, "err", err)
 		}
 	}
-	return w.newCursor(c, k, next, includesAll(w.covering(c, k)))
+	return w.newCursor(c, k, next, includesAll(w.subscriptionsFor(c, k)))
 }
 
 // finishSubscribe begins delivery for a SUBSCRIBE whose SUBACK has just been queued. pos is the log position of its
@@ -264,7 +264,7 @@ func (w *worker) unsubscribe(c *Subscriber, names []string) (codes []byte, forge
 		}
 		c.setSubs(slices.Delete(slices.Clone(c.subs), at, at+1))
 	}
-	w.unjoin(c)
+	w.leaveUnusedIndexes(c)
 	for k, cur := range c.cursors {
 		if w.attach(c, k, 0) == nil && cur.lagStored {
 			forget = append(forget, command.RoomSeq{Room: k.Room})

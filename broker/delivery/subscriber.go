@@ -122,7 +122,7 @@ func (c *Subscriber) Detach(how presence.Ending) (left Position) {
 		c.cursors, c.behind, c.withPending = nil, nil, nil
 		c.setSubs(nil)
 		w.forget(c)
-		w.unjoin(c)
+		w.leaveUnusedIndexes(c)
 	})
 	return left
 }
@@ -158,16 +158,16 @@ func (c *Subscriber) Acknowledged(a plain.Ack) {
 	}
 }
 
-// Settle makes an answer ready, with the log's result or a refusal. It does not block.
-func (c *Subscriber) Settle(a *Answer, r command.Result, bad *problem.Problem) {
-	c.Answers.settle(a, func(a *Answer) { a.result, a.Refusal = r, bad })
+// SetAnswer makes an answer ready, with the log's result or a refusal. It does not block.
+func (c *Subscriber) SetAnswer(a *Answer, r command.Result, bad *problem.Problem) {
+	c.Answers.makeReady(a, func(a *Answer) { a.result, a.Refusal = r, bad })
 	c.Wake()
 }
 
 // Fail ends the connection instead of an answer: a newer connection owns the session, or the outcome is unknown. The
 // answers before this one are still sent. It does not block.
 func (c *Subscriber) Fail(a *Answer) {
-	c.Answers.settle(a, func(a *Answer) { a.failed = true })
+	c.Answers.makeReady(a, func(a *Answer) { a.failed = true })
 	c.Wake()
 }
 
@@ -204,7 +204,7 @@ func (c *Subscriber) inFlight() bool {
 
 // Disconnect ends the connection. A v5 client gets a DISCONNECT with the reason, unless it has no CONNACK yet (MQTT 5,
 // 3.14). It does not block and is safe for concurrent use.
-func (c *Subscriber) Disconnect(reason byte) { c.DisconnectWith(reason, "", frame.Why(reason)) }
+func (c *Subscriber) Disconnect(reason byte) { c.DisconnectWith(reason, "", frame.ReasonText(reason)) }
 
 // DisconnectWith is Disconnect with a server reference, where the client may connect instead, and a reason string. If
 // the packet is too large for the client, the reason string is left out, then the reference.

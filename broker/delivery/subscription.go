@@ -30,11 +30,11 @@ func (s *Subscription) coversLog(k storage.RoomKey) bool {
 	if k.IsBroadcast() {
 		return s.Filter.ReadsBroadcasts()
 	}
-	return s.takes(k, "")
+	return s.acceptsType(k, "")
 }
 
-// takes reports whether the subscription takes entries of that type.
-func (s *Subscription) takes(k storage.RoomKey, typ string) bool {
+// acceptsType reports whether the subscription takes entries of that type.
+func (s *Subscription) acceptsType(k storage.RoomKey, typ string) bool {
 	if user, inbox := k.InboxUser(); inbox {
 		return s.Filter.MatchUser(k.NS, user, topic.Inbox)
 	}
@@ -80,8 +80,8 @@ func (c *Subscriber) logsOf(s *Subscription) []storage.RoomKey {
 // anyType is not a valid message type. Only a filter with a wildcard in place of the type matches it.
 const anyType = "\x01"
 
-// covering returns the subscriptions of c that cover the room.
-func (w *worker) covering(c *Subscriber, k storage.RoomKey) []*Subscription {
+// subscriptionsFor returns the subscriptions of c that cover the room.
+func (w *worker) subscriptionsFor(c *Subscriber, k storage.RoomKey) []*Subscription {
 	var out []*Subscription
 	joined, known := false, false
 	all := includesAll(c.subs) && mayReadAll(c.Identity())
@@ -147,8 +147,8 @@ func (w *worker) addSub(c *Subscriber, s *Subscription) (existed bool) {
 	return false
 }
 
-// unjoin removes the client from the worker's indexes that none of its filters needs any more.
-func (w *worker) unjoin(c *Subscriber) {
+// leaveUnusedIndexes removes the client from the worker's indexes that none of its filters needs any more.
+func (w *worker) leaveUnusedIndexes(c *Subscriber) {
 	if !slices.ContainsFunc(c.subs, func(s *Subscription) bool { return s.Filter.JoinedRooms() }) {
 		w.joinedReaders.remove(c.user(), c)
 	}

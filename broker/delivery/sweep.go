@@ -127,11 +127,11 @@ func (w *worker) deliver(cur *cursor, e *storage.Entry) {
 		return
 	}
 	if e.Collapse != "" && cur.behind {
-		gone, err := w.p.cfg.Store.Collapsed(cur.room.key, e)
+		collapsed, err := w.p.cfg.Store.Collapsed(cur.room.key, e)
 		if err != nil {
 			w.p.log.Error("read a collapse key", "room", cur.room.key.Room, "seq", e.Seq, "err", err)
 		}
-		if gone {
+		if collapsed {
 			cur.collapsed++
 			return
 		}
@@ -150,7 +150,7 @@ func (cur *cursor) match(e *storage.Entry) (qos byte, ids []uint32, ok bool) {
 	k, c := cur.room.key, cur.client
 	own := e.User == c.Session.User && e.Device == c.Session.Client && e.Device != ""
 	for _, s := range cur.filters {
-		if s.NoLocal && own || !s.takes(k, e.Type) {
+		if s.NoLocal && own || !s.acceptsType(k, e.Type) {
 			continue
 		}
 		ok = true

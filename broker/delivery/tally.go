@@ -11,22 +11,22 @@ func (p *Pool) SendTally(cheers map[storage.RoomKey]map[string]uint64) {
 	for _, w := range p.workers {
 		w.post(func() {
 			for k, names := range cheers {
-				w.cheered(k, names)
+				w.addCheers(k, names)
 			}
 			w.sendTallies()
 		})
 	}
 }
 
-func (w *worker) cheered(k storage.RoomKey, cheer map[string]uint64) {
+func (w *worker) addCheers(k storage.RoomKey, cheer map[string]uint64) {
 	if r := w.rooms[k]; r != nil && r.values.tallies > 0 {
 		r.values.cheer = cheer
 		w.toTally(r)
 	}
 }
 
-// reacted records that the reactions to a message of a large room have changed.
-func (w *worker) reacted(n storage.Reacted) {
+// markReactions records that the reactions to a message of a large room have changed.
+func (w *worker) markReactions(n storage.Reacted) {
 	r := w.rooms[n.Room]
 	if r == nil || r.values.tallies == 0 {
 		return

@@ -30,8 +30,8 @@ type followedUser struct {
 	sent int // online devices in the last message, -1 = none sent
 }
 
-// some reports whether the client follows any user.
-func (l *followed) some() bool { return l.contacts || l.all || l.named != nil }
+// hasUsers reports whether the client follows any user.
+func (l *followed) hasUsers() bool { return l.contacts || l.all || l.named != nil }
 
 // maxUsersPending limits the users in followed.pending.
 const maxUsersPending = 64
@@ -48,7 +48,7 @@ func (w *worker) followPresence(c *Subscriber, s *Subscription) {
 	if !reads {
 		return
 	}
-	if !c.followed.some() {
+	if !c.followed.hasUsers() {
 		w.p.presenceWatchers.Add(1)
 	}
 	if user == "" && s.Filter.All {
@@ -73,7 +73,7 @@ func (w *worker) followPresence(c *Subscriber, s *Subscription) {
 
 // unfollowPresence removes users from the indexes that no filter covers any more.
 func (w *worker) unfollowPresence(c *Subscriber) {
-	if !c.followed.some() {
+	if !c.followed.hasUsers() {
 		return
 	}
 	contacts, all, named := false, false, map[string]bool{}
@@ -102,7 +102,7 @@ func (w *worker) unfollowPresence(c *Subscriber) {
 		c.followed.named = nil
 		w.presenceWatchersNamed.remove(c.user(), c)
 	}
-	if !c.followed.some() {
+	if !c.followed.hasUsers() {
 		c.followed = followed{}
 		w.p.presenceWatchers.Add(-1)
 	}

@@ -249,8 +249,8 @@ func (w *worker) loadHead(r *room) bool {
 			w.p.log.Error("read the newest message", "room", r.key.Room, "err", err)
 		}
 		// If the room was deleted and created again meanwhile, its head must not contain a message of the old room.
-		now, gone := w.p.cfg.Store.Room(r.key)
-		same := gone == nil && now != nil && now.Made == of.made
+		now, readErr := w.p.cfg.Store.Room(r.key)
+		same := readErr == nil && now != nil && now.Made == of.made
 		if last != nil && (!same || last.Seq < now.Head.First) {
 			last, edit = nil, nil
 		}

@@ -106,7 +106,7 @@ func (w *worker) post(f func()) {
 	if mine {
 		w.finishTasks()
 	} else {
-		w.poke()
+		w.signal()
 	}
 }
 
@@ -138,10 +138,10 @@ func (w *worker) enqueue(c *Subscriber) {
 	w.mu.Lock()
 	w.dirty = append(w.dirty, c)
 	w.mu.Unlock()
-	w.poke()
+	w.signal()
 }
 
-func (w *worker) poke() {
+func (w *worker) signal() {
 	select {
 	case w.wake <- struct{}{}:
 	default:
@@ -193,7 +193,7 @@ func (w *worker) round() {
 	w.submit()
 	w.touched = w.touched[:0]
 	if morePlain || len(w.sweeping) > 0 || len(w.waiting) > 0 || w.inspected < len(w.clients) {
-		w.poke() // the next round continues, together with the new inbox
+		w.signal() // the next round continues, together with the new inbox
 	}
 	w.sent.moveTo(&w.p.Stats)
 }

@@ -37,8 +37,8 @@ const (
 	V3Unavailable = 3
 )
 
-// Why returns the reason string of a DISCONNECT whose cause needs no more detail than its reason code, or "".
-func Why(reason byte) string {
+// ReasonText returns the reason string of a DISCONNECT whose cause needs no more detail than its reason code, or "".
+func ReasonText(reason byte) string {
 	switch reason {
 	case ReasonTakenOver:
 		return "another connection of this user has the same client id; give each device and each browser tab its own (sessionStorage)"

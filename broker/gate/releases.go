@@ -65,8 +65,8 @@ func (q *Releases) leave() {
 	}
 }
 
-// Hurry ends the wait of a connection, because a CONNECT waits for its session.
-func (q *Releases) Hurry(r *Release) {
+// SkipQueue ends the wait of a connection, because a CONNECT waits for its session.
+func (q *Releases) SkipQueue(r *Release) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	r.hurried = true

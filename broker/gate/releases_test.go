@@ -41,7 +41,7 @@ func TestReleasesWait(t *testing.T) {
 		dones[0]()
 		dones[0]() // the second call does nothing
 		check("one is done", releasesAtOnce+1)
-		q.Hurry(&clients[all-1])
+		q.SkipQueue(&clients[all-1])
 		check("the last is waited for", releasesAtOnce+2)
 		if turns[releasesAtOnce] != releasesAtOnce || turns[releasesAtOnce+1] != all-1 {
 			t.Errorf("the order is %v", turns)
@@ -64,7 +64,7 @@ func TestReleaseIsHurriedBefore(t *testing.T) {
 	var q Releases
 	q.running = releasesAtOnce
 	var r Release
-	q.Hurry(&r)
+	q.SkipQueue(&r)
 	if q.add(&r) != nil || q.running != releasesAtOnce+1 {
 		t.Errorf("it waits; %d are processed", q.running)
 	}

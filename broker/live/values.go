@@ -157,8 +157,8 @@ func (v *Values) In(room storage.RoomKey, now int64) []hooks.Live {
 	return out
 }
 
-// Own calls f with each value of a room that a client of this node wrote. f must not block.
-func (v *Values) Own(room storage.RoomKey, now int64, f func(Key, Value)) {
+// EachLocal calls f with each value of a room that a client of this node wrote. f must not block.
+func (v *Values) EachLocal(room storage.RoomKey, now int64, f func(Key, Value)) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	for k, val := range v.rooms[room] {
@@ -192,8 +192,8 @@ func (v *Values) Leave(l Leaving, now int64, grace time.Duration) bool {
 	return true
 }
 
-// Left removes and returns the entries of Leave that are due.
-func (v *Values) Left(now int64) []Leaving {
+// TakeDueLeaves removes and returns the entries of Leave that are due.
+func (v *Values) TakeDueLeaves(now int64) []Leaving {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	n := 0

@@ -17,7 +17,7 @@ func TestValues(t *testing.T) {
 	if in := v.In(room, 50); len(in) != 2 || in[0].User != "ann" || string(in[1].Payload) != "3" {
 		t.Errorf("%+v", in)
 	}
-	v.Own(room, 50, func(k Key, _ Value) {
+	v.EachLocal(room, 50, func(k Key, _ Value) {
 		if k.User != "bob" {
 			t.Errorf("%s is a user of another node", k.User)
 		}
@@ -63,7 +63,7 @@ func TestLeave(t *testing.T) {
 		t.Fatal("the values are not taken")
 	}
 	due := (time.Second + leavingSlack).Milliseconds()
-	if early, left := v.Left(due-1), v.Left(due); len(early) != 0 || len(left) != 1 || len(v.Left(due)) != 0 {
+	if early, left := v.TakeDueLeaves(due-1), v.TakeDueLeaves(due); len(early) != 0 || len(left) != 1 || len(v.TakeDueLeaves(due)) != 0 {
 		t.Errorf("%+v, then %+v", early, left)
 	}
 }

@@ -22,7 +22,7 @@ var (
 	sharedIDs   = idRange{FirstID + 16384 + 8192, 8192}
 )
 
-func (r idRange) of(n uint64) uint16 { return uint16(r.first + n%r.count) }
+func (r idRange) idFor(n uint64) uint16 { return uint16(r.first + n%r.count) }
 
 const (
 	maxFlights = 512 // bounds the saved progress, whatever limits.window is

@@ -111,7 +111,7 @@ func (s *Session) sendQueue() bool {
 		m := q.message
 		d, ok := s.deliveryOf(q)
 		if ok && (d.QoS > 0 || m.Seq > s.resumedAt) {
-			d.PacketID = logIDs.of(m.Seq)
+			d.PacketID = logIDs.idFor(m.Seq)
 			f, dup := flight{PlainDelivery: d}, m.Seq <= s.resumedAt && m.TS <= s.sentUntil
 			if s.expired(m) {
 				s.leaveOut(&f, dup)

@@ -44,7 +44,7 @@ func (s *Session) sendRetained() bool {
 			if m.Seq > x.upto || s.expired(m) || !x.filter.addOptions(&f.PlainDelivery, m) {
 				continue
 			}
-			f.PacketID, f.Retain, f.Topic = retainedIDs.of(m.Seq), true, m.Topic
+			f.PacketID, f.Retain, f.Topic = retainedIDs.idFor(m.Seq), true, m.Topic
 			if !s.transmit(m, &f, false) {
 				return false
 			}

@@ -49,14 +49,14 @@ type dueMessage struct {
 // needsBind reports whether the message may be sent only after a PlainSave.Bind.
 func (d *dueMessage) needsBind() bool { return d.assignment > 0 && d.QoS == 2 && !d.dup }
 
-// Own binds the session to its record in the store.
-func (s *Session) Own(owner *command.Owner, persistent bool) {
+// SetOwner binds the session to its record in the store.
+func (s *Session) SetOwner(owner *command.Owner, persistent bool) {
 	s.owner, s.isPersistent = owner, persistent
 	s.r.stored[owner.Session] = s
 }
 
 // Resume continues where the last connection of a stored session stopped. head is the newest seq before the CONNACK.
-// Call Own first.
+// Call SetOwner first.
 func (s *Session) Resume(stored *storage.Session, p command.PlainProgress, head uint64) {
 	s.resumedAt, s.sentUntil, s.assignmentsDue = head, stored.SentUntil, true
 	from := s.resumedAt + 1
@@ -102,7 +102,7 @@ func (s *Session) loadAssignments() {
 				continue
 			}
 			s.lastAssignment = a.Number
-			d := command.PlainDelivery{PacketID: sharedIDs.of(a.Number), Seq: a.Seq, QoS: a.QoS}
+			d := command.PlainDelivery{PacketID: sharedIDs.idFor(a.Number), Seq: a.Seq, QoS: a.QoS}
 			if f := s.filter(a.Group); f != nil {
 				if d.Retain = f.RAP; f.ID != 0 {
 					d.IDs = []uint32{f.ID}

@@ -4,7 +4,7 @@
 //	table.go     this node's devices, users and rooms
 //	activity.go  when users were last active, for the log
 //	union.go     the union of the tables
-//	view.go      the changes since the last Turn, for clients
+//	view.go      the changes since the last Advance, for clients
 //	sync.go      tables sent to and received from other nodes; page.go has their encoding
 //
 // A user is online while one of their devices is. A device is a client id of a user. It is online while it has a

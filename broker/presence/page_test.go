@@ -54,7 +54,7 @@ func FuzzReceive(f *testing.F) {
 		tb.NodeChanged(NodeState{"n0", 1, true})
 		tb.Receive(page)
 		tb.Watch(roomKey("r"))
-		tb.Turn(1000)
+		tb.Advance(1000)
 		r := pageReader{wire.Reader{Rest: page}}
 		if _, err := r.header(); err != nil {
 			return

@@ -6,7 +6,7 @@ import "slices"
 // at all rooms with readers, because no index has the rooms of a user.
 const renamedEvery = 1000
 
-// Renamed records that the name, avatar or level of a user changed. A later Turn returns the user, and an update in each
+// Renamed records that the name, avatar or level of a user changed. A later Advance returns the user, and an update in each
 // room that lists them.
 func (t *Table) Renamed(k User) {
 	t.mu.Lock()

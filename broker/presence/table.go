@@ -26,7 +26,7 @@ type Table struct {
 	pageSize int // approximate size of a page in bytes
 
 	mu      sync.Mutex
-	now     int64 // ms, monotonic: the time of the last Turn
+	now     int64 // ms, monotonic: the time of the last Advance
 	devices map[storage.SessionID]*Device
 	users   map[User]*localUser
 	rooms   map[storage.RoomKey]*localRoom
@@ -36,14 +36,14 @@ type Table struct {
 
 	graceEnds, rejoinEnds queue[*Device] // devices, by the time at which they leave their kept rooms
 
-	changedRooms  map[storage.RoomKey]struct{} // may have changed since the last Turn
+	changedRooms  map[storage.RoomKey]struct{} // may have changed since the last Advance
 	changedUsers  map[User]struct{}
-	reported      map[User]int      // number of devices of each online user, as Turn last returned it
+	reported      map[User]int      // number of devices of each online user, as Advance last returned it
 	recheck       map[User]struct{} // users for whom UserNow returned another number since then
 	offline       map[User]offlineUser
 	offlineEnds   queue[User]       // the keys of offline, by time
 	renamed       map[User]struct{} // users with another name, avatar or level
-	renamedSent   int64             // when Turn last returned them
+	renamedSent   int64             // when Advance last returned them
 	watched       map[storage.RoomKey]*watchedRoom
 	lateOccupancy map[storage.RoomKey]struct{} // rooms whose new occupancy waits until occupancyEvery has passed
 

@@ -67,7 +67,7 @@ type watchedRoom struct {
 	sentConnections uint64
 }
 
-// Watch adds a watcher of a room's presence or occupancy, and returns the room's state. Turn returns the changes that
+// Watch adds a watcher of a room's presence or occupancy, and returns the room's state. Advance returns the changes that
 // follow.
 func (t *Table) Watch(k storage.RoomKey) *Room {
 	t.mu.Lock()
@@ -111,7 +111,7 @@ func (t *Table) RoomNow(k storage.RoomKey) *Room {
 }
 
 // UserNow returns how many devices of a user are online, and when the user was last active as far as this node knows.
-// If the number differs from the one that Turn last returned, the next Turn returns the user in any case.
+// If the number differs from the one that Advance last returned, the next Advance returns the user in any case.
 func (t *Table) UserNow(k User) (devices int, active int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -136,8 +136,8 @@ func (t *Table) build(k storage.RoomKey) *Room {
 	return r
 }
 
-// Turn advances the clock to now (ms, monotonic), expires overdue devices and returns the changes since the last call.
-func (t *Table) Turn(now int64) (rooms []RoomNews, users []UserNews) {
+// Advance moves the clock to now (ms, monotonic), expires overdue devices and returns the changes since the last call.
+func (t *Table) Advance(now int64) (rooms []RoomNews, users []UserNews) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.now = now

@@ -120,7 +120,7 @@ func TestTunnel(t *testing.T) {
 					}
 				}
 				for _, n := range w.nodes {
-					if rooms, users := n.table.Turn(w.now); len(rooms)+len(users) > 0 {
+					if rooms, users := n.table.Advance(w.now); len(rooms)+len(users) > 0 {
 						t.Fatalf("%s: %+v %+v", n.name, rooms, users)
 					}
 				}
@@ -187,7 +187,7 @@ func TestLostNode(t *testing.T) {
 	}
 	for _, up := range []bool{false, true} {
 		w.nodes[0].table.NodeChanged(NodeState{"n1", 1, up})
-		rooms, users := w.nodes[0].table.Turn(w.now)
+		rooms, users := w.nodes[0].table.Advance(w.now)
 		for i := range rooms {
 			w.hear(w.nodes[0], &rooms[i])
 		}

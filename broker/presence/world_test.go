@@ -87,7 +87,7 @@ func (w *world) start(i int) {
 		}
 	}
 	n.table.pageSize = w.page
-	n.table.Turn(w.now)
+	n.table.Advance(w.now)
 }
 
 func (w *world) meet(from, to int) {
@@ -136,7 +136,7 @@ func (w *world) settle() {
 func (w *world) turn(ms int64) {
 	w.now += ms
 	for _, n := range w.nodes {
-		rooms, _ := n.table.Turn(w.now)
+		rooms, _ := n.table.Advance(w.now)
 		for i := range rooms {
 			w.hear(n, &rooms[i])
 		}

@@ -52,7 +52,7 @@ func NewBatch() (*Batch, error) {
 		return nil, errors.Join(err, r.close())
 	}
 	b := &Batch{ring: r, sends: make([]batched, 0, batchSends), bytes: make([]byte, 0, batchBytes), era: 1}
-	b.each = func(user uint64, n int, errno syscall.Errno) { b.sends[user].came(n, errno) }
+	b.each = func(user uint64, n int, errno syscall.Errno) { b.sends[user].handleResult(n, errno) }
 	return b, nil
 }
 
@@ -76,12 +76,12 @@ func (b *Batch) Hold(p []byte) (h Held, ok bool) {
 func (b *Batch) Holds(h Held) bool { return h.era == b.era }
 
 // Add adds a send of h to c. The batch must not be full. It has the effect of Conn.Send, except that a connection
-// whose queue is full is closed. Add saves time only where Takes returns true.
+// whose queue is full is closed. Add saves time only where Accepts returns true.
 func (b *Batch) Add(c *Conn, h Held) { b.sends = append(b.sends, batched{c: c, h: h}) }
 
-// Takes reports whether sends to c can share a system call. With TLS each connection has its own bytes, so they
+// Accepts reports whether sends to c can share a system call. With TLS each connection has its own bytes, so they
 // cannot.
-func (b *Batch) Takes(c *Conn) bool { return c.tls == nil }
+func (b *Batch) Accepts(c *Conn) bool { return c.tls == nil }
 
 // AddFlush adds a send with the effect of Conn.Flush.
 func (b *Batch) AddFlush(c *Conn) { b.sends = append(b.sends, batched{c: c}) }
@@ -97,16 +97,16 @@ func (b *Batch) Send() (together int) {
 		}
 	}
 	if direct > batchFew {
-		together = direct - b.together()
+		together = direct - b.sendDirect()
 	}
 	for i := range b.sends {
 		if s := &b.sends[i]; s.out != nil {
-			s.alone()
+			s.sendAlone()
 		}
 	}
 	for i := range b.sends { // these may take longer; no lock is held any more
 		if s := &b.sends[i]; s.own {
-			s.usual()
+			s.sendByConn()
 		}
 	}
 	clear(b.sends)
@@ -115,8 +115,8 @@ func (b *Batch) Send() (together int) {
 	return together
 }
 
-// together executes the direct sends with one call. It returns how many the kernel did not process.
-func (b *Batch) together() (left int) {
+// sendDirect executes the direct sends with one call. It returns how many the kernel did not process.
+func (b *Batch) sendDirect() (left int) {
 	for i := range b.sends {
 		if s := &b.sends[i]; s.out != nil {
 			b.ring.add(s.c.fd, s.out, uint64(i))
@@ -148,18 +148,18 @@ func (s *batched) begin() bool {
 	return !s.own
 }
 
-// came handles the result of one send of the shared call. An error may concern the shared call itself, so the send is
+// handleResult handles the result of one send of the shared call. An error may concern the shared call itself, so the send is
 // repeated with its own system call.
-func (s *batched) came(n int, errno syscall.Errno) {
+func (s *batched) handleResult(n int, errno syscall.Errno) {
 	if errno != 0 && errno != syscall.EAGAIN {
-		s.alone()
+		s.sendAlone()
 		return
 	}
 	s.end(n, errno)
 }
 
-// alone sends out with its own system call.
-func (s *batched) alone() {
+// sendAlone sends out with its own system call.
+func (s *batched) sendAlone() {
 	n, errno := send(s.c.fd, s.out)
 	s.end(n, errno)
 }
@@ -170,7 +170,7 @@ func (s *batched) end(n int, errno syscall.Errno) {
 	s.out = nil
 	switch {
 	case s.h.framed == nil:
-		_, _ = s.c.took(n, errno)
+		_, _ = s.c.finishSingle(n, errno)
 	case s.c.ws != nil:
 		_, _ = s.c.sentDirect(s.h.framed[:s.h.header], s.h.Bytes(), n, errno)
 	default:
@@ -178,8 +178,8 @@ func (s *batched) end(n int, errno syscall.Errno) {
 	}
 }
 
-// usual sends with Conn.Flush or Conn.Send.
-func (s *batched) usual() {
+// sendByConn sends with Conn.Flush or Conn.Send.
+func (s *batched) sendByConn() {
 	if s.h.framed == nil {
 		_, _ = s.c.Flush()
 		return

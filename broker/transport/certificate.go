@@ -88,7 +88,7 @@ func (c *certificate) reload() error {
 		switch until := old.Leaf.NotAfter; {
 		case now.After(pair.Leaf.NotAfter) && until.After(pair.Leaf.NotAfter):
 			return fmt.Errorf("%s: the certificate in %s expired on %s; the previous one, which ends on %s, stays in use: "+
-				"install a valid certificate and reload", key("cert_file"), c.certFile, day(pair.Leaf.NotAfter), day(until))
+				"install a valid certificate and reload", key("cert_file"), c.certFile, formatTime(pair.Leaf.NotAfter), formatTime(until))
 		case now.Before(pair.Leaf.NotBefore) && until.After(now):
 			pairs = &keyPairs{current: old, next: &pair}
 		}
@@ -157,13 +157,13 @@ func validity(cert *x509.Certificate, now time.Time) error {
 	notice := min(expiryNotice, cert.NotAfter.Sub(cert.NotBefore)/3)
 	switch {
 	case now.After(cert.NotAfter):
-		return fmt.Errorf("%w on %s; clients refuse it", ErrCertificateExpired, day(cert.NotAfter))
+		return fmt.Errorf("%w on %s; clients refuse it", ErrCertificateExpired, formatTime(cert.NotAfter))
 	case now.Before(cert.NotBefore):
-		return fmt.Errorf("%w; clients refuse it until %s", ErrCertificateNotYetValid, day(cert.NotBefore))
+		return fmt.Errorf("%w; clients refuse it until %s", ErrCertificateNotYetValid, formatTime(cert.NotBefore))
 	case now.Add(notice).After(cert.NotAfter):
-		return fmt.Errorf("%w, on %s", ErrCertificateEnds, day(cert.NotAfter))
+		return fmt.Errorf("%w, on %s", ErrCertificateEnds, formatTime(cert.NotAfter))
 	}
 	return nil
 }
 
-func day(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 MST") }
+func formatTime(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 MST") }

@@ -88,7 +88,7 @@ type Conn struct {
 	parking
 	host   *host
 	tcp    stream
-	fd     uintptr   // descriptor of tcp; valid while wmu is held and gone is false
+	fd     uintptr   // descriptor of tcp; valid while wmu is held and fdClosed is false
 	sock   *socket   // the connection below tls.Conn or net/http; nil for plain MQTT over TCP
 	tls    *tls.Conn // nil without TLS
 	ws     *wsConn   // nil without WebSocket
@@ -106,7 +106,7 @@ type Conn struct {
 	// wmu is held while bytes move from pending to the socket. The holder owns wire, sendErr and waiting; while
 	// sending is set, the background goroutine owns them.
 	wmu         sync.Mutex
-	gone        bool           // the descriptor is closed or is being closed
+	fdClosed    bool           // the descriptor is closed or is being closed
 	header      [headroom]byte // of the frame that sendDirect sends
 	wire        queue          // bytes in their final form: framed and encrypted
 	sendErr     syscall.Errno
@@ -245,7 +245,7 @@ func (c *Conn) Close() error {
 		return nil
 	}
 	c.wmu.Lock() // a sender uses the descriptor by number: the number must not be reused for another connection
-	c.gone = true
+	c.fdClosed = true
 	c.wmu.Unlock()
 	return c.closeSocket()
 }

@@ -175,8 +175,8 @@ func (d *descriptor) due() (bytes, other bool) {
 	return d.ready, d.closed || d.expired
 }
 
-// ends reports whether the kernel has announced the end of the stream or an error.
-func (d *descriptor) ends() bool {
+// isEnding reports whether the kernel has announced the end of the stream or an error.
+func (d *descriptor) isEnding() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.hup

@@ -107,7 +107,7 @@ func (c *Conn) sentDirect(header, b []byte, n int, errno syscall.Errno) (bool, e
 	}
 	c.wire.add(b[n-len(header):], false)
 	c.queued.Add(int64(c.wire.n))
-	c.note(true)
+	c.updateStall(true)
 	c.startSending(true)
 	return false, nil
 }
@@ -146,7 +146,7 @@ func (c *Conn) flush(want bool) (bool, error) {
 // single moves queued bytes to wire, as flush does, and returns them if they are one piece of memory. It returns nil
 // otherwise; the caller then uses flush. The caller holds wmu.
 func (c *Conn) single() []byte {
-	if c.sending || c.gone {
+	if c.sending || c.fdClosed {
 		return nil
 	}
 	if c.wire.head == nil {
@@ -160,8 +160,8 @@ func (c *Conn) single() []byte {
 	return c.wire.head.b
 }
 
-// took completes the send of the bytes from single: the socket took n bytes, or errno says why none.
-func (c *Conn) took(n int, errno syscall.Errno) (bool, error) {
+// finishSingle completes the send of the bytes from single: the socket took n bytes, or errno says why none.
+func (c *Conn) finishSingle(n int, errno syscall.Errno) (bool, error) {
 	if errno != 0 && errno != syscall.EAGAIN {
 		c.abandon()
 		return false, c.sendError(errno)
@@ -169,7 +169,7 @@ func (c *Conn) took(n int, errno syscall.Errno) (bool, error) {
 	whole := n == len(c.wire.head.b)
 	c.wire.advance(n)
 	c.queued.Add(-int64(n))
-	c.note(n > 0)
+	c.updateStall(n > 0)
 	if whole {
 		return c.flush(true)
 	}
@@ -353,7 +353,7 @@ func (c *Conn) seal(p []byte) (int, error) {
 // sendNow sends as much of wire as the socket takes now. The caller holds wmu, which keeps the descriptor open. So
 // the call needs neither the runtime's reference to the descriptor nor its poller.
 func (c *Conn) sendNow() error {
-	if c.gone {
+	if c.fdClosed {
 		return net.ErrClosed
 	}
 	c.waiting, c.sendErr = false, 0
@@ -391,12 +391,12 @@ func (c *Conn) sendOnce(fd uintptr) bool {
 			break // the socket is full; another attempt would return EAGAIN
 		}
 	}
-	c.note(progress)
+	c.updateStall(progress)
 	return progress || !c.waiting || c.wire.head == nil
 }
 
-// note updates the time since which the socket takes no bytes. progress means that the last send took some.
-func (c *Conn) note(progress bool) {
+// updateStall updates the time since which the socket takes no bytes. progress means that the last send took some.
+func (c *Conn) updateStall(progress bool) {
 	switch {
 	case c.wire.head == nil:
 		c.stalled.Store(0)
@@ -410,7 +410,7 @@ func (c *Conn) note(progress bool) {
 func (c *Conn) abandon() {
 	c.queued.Add(-int64(c.wire.drop()))
 	if c.markClosed() {
-		c.gone = true
+		c.fdClosed = true
 		_ = c.closeSocket()
 	}
 	c.stalled.Store(0) // the last send may have set it after markClosed

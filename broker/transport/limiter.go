@@ -68,7 +68,7 @@ func (t *Total) take() error {
 	return nil
 }
 
-func (t *Total) give() {
+func (t *Total) release() {
 	if t != nil {
 		t.n.Add(-1)
 	}
@@ -92,7 +92,7 @@ func (l *limiter) acquire(addr netip.Addr) (release func(), err error) {
 	if err := l.take(key); err != nil {
 		return nil, err
 	}
-	return func() { l.give(key) }, nil
+	return func() { l.release(key) }, nil
 }
 
 func (l *limiter) take(key netip.Addr) error {
@@ -116,11 +116,11 @@ func (l *limiter) take(key netip.Addr) error {
 	return nil
 }
 
-func (l *limiter) give(key netip.Addr) {
+func (l *limiter) release(key netip.Addr) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.n--
-	l.total.give()
+	l.total.release()
 	if key.IsValid() {
 		if l.addrs[key]--; l.addrs[key] == 0 {
 			delete(l.addrs, key)

@@ -247,7 +247,7 @@ func (l *Listener) serveSocket(s *socket, handle Handler) {
 	if err != nil {
 		return
 	}
-	s.release = func() { l.limit.give(key) }
+	s.release = func() { l.limit.release(key) }
 	tcp, err := newNetStream(s.TCPConn)
 	if err != nil {
 		_ = s.Close()
@@ -272,16 +272,16 @@ func (l *Listener) prepare(s *socket) (t *tls.Conn, key netip.Addr, err error) {
 		return nil, key, err
 	}
 	t = tls.Server(s, l.cert.config)
-	if err = l.guarded(s.remote, func() error { return l.timed(s.TCPConn, l.cfg.HandshakeTimeout, t.Handshake) }); err != nil {
+	if err = l.runRecovered(s.remote, func() error { return l.runWithTimeout(s.TCPConn, l.cfg.HandshakeTimeout, t.Handshake) }); err != nil {
 		l.handshakeFailed.Add(1)
-		l.limit.give(key)
+		l.limit.release(key)
 		l.refused(s.remote, err)
 	}
 	return t, key, err
 }
 
-// guarded runs a step of the handshake and converts a panic to an error.
-func (l *Listener) guarded(remote netip.AddrPort, step func() error) (err error) {
+// runRecovered runs a step of the handshake and converts a panic to an error.
+func (l *Listener) runRecovered(remote netip.AddrPort, step func() error) (err error) {
 	defer func() {
 		if v := recover(); v != nil {
 			l.host.panicked(&Conn{remote: remote}, v)
@@ -296,7 +296,7 @@ func (l *Listener) guarded(remote netip.AddrPort, step func() error) (err error)
 func (l *Listener) admit(conn io.ReadCloser, peer netip.AddrPort) (remote netip.AddrPort, key netip.Addr, err error) {
 	remote = peer
 	if l.cfg.ProxyProtocol {
-		err = l.guarded(peer, func() (err error) {
+		err = l.runRecovered(peer, func() (err error) {
 			remote, err = l.readProxy(conn, peer)
 			return err
 		})
@@ -331,7 +331,7 @@ func (l *Listener) readProxy(conn io.ReadCloser, peer netip.AddrPort) (netip.Add
 			peer.Addr(), l.cfg.Name)
 	}
 	remote := peer
-	err := l.timed(conn, l.cfg.ProxyTimeout, func() error {
+	err := l.runWithTimeout(conn, l.cfg.ProxyTimeout, func() error {
 		addr, ok, err := readProxyHeader(conn)
 		if ok {
 			remote = addr
@@ -341,9 +341,9 @@ func (l *Listener) readProxy(conn io.ReadCloser, peer netip.AddrPort) (netip.Add
 	return remote, err
 }
 
-// timed runs a step of the handshake. It closes the connection when the step takes too long or the listener is
+// runWithTimeout runs a step of the handshake. It closes the connection when the step takes too long or the listener is
 // closed.
-func (l *Listener) timed(conn io.Closer, limit time.Duration, step func() error) (err error) {
+func (l *Listener) runWithTimeout(conn io.Closer, limit time.Duration, step func() error) (err error) {
 	l.mu.Lock()
 	if l.preparing == nil {
 		l.mu.Unlock()

@@ -151,6 +151,6 @@ func (l *Listener) serve(d *descriptor, peer netip.AddrPort, handle Handler) {
 	}
 	c := newConn(l.host, d, remote)
 	c.desc, d.owner, c.client = d, c, key
-	c.free, c.end = func() { l.limit.give(key) }, end
+	c.free, c.end = func() { l.limit.release(key) }, end
 	c.run(handle)
 }

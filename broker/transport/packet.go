@@ -114,7 +114,7 @@ func (pr *PacketReader) Idle() bool {
 }
 
 // Next reads one packet and returns the first byte of its fixed header and its body. The body may be changed. It is
-// valid until the next call of any method except Own and Buffered.
+// valid until the next call of any method except KeepBody and Buffered.
 //
 // For a body above limit, Next returns a TooLargeError and does not consume the body. Peek and Discard read it; the
 // next call of Next skips the rest. io.EOF means that the stream ended between two packets. After a timeout, Next may
@@ -133,7 +133,7 @@ func (pr *PacketReader) Next(limit int) (first byte, body []byte, err error) {
 		}
 	}
 	for pr.wr-pr.rd < pr.need {
-		if err := pr.more(pr.need); err != nil {
+		if err := pr.readMore(pr.need); err != nil {
 			return pr.first, nil, err
 		}
 	}
@@ -155,9 +155,9 @@ func (pr *PacketReader) NextOf(typ byte, limit int) (first byte, body []byte, er
 	return pr.Next(limit)
 }
 
-// Own returns the body of the last Next as memory that the caller owns. For a large body that fills most of the
+// KeepBody returns the body of the last Next as memory that the caller owns. For a large body that fills most of the
 // buffer this is the buffer itself, else a copy. The slice that Next returned must not be used any more.
-func (pr *PacketReader) Own() []byte {
+func (pr *PacketReader) KeepBody() []byte {
 	if pr.store == nil || pr.body || pr.skip > 0 || pr.rd < pr.need {
 		return nil
 	}
@@ -181,7 +181,7 @@ func (pr *PacketReader) Peek(n int) ([]byte, error) {
 		return nil, nil
 	}
 	for pr.wr-pr.rd < n {
-		if err := pr.more(n); err != nil {
+		if err := pr.readMore(n); err != nil {
 			return nil, err
 		}
 	}
@@ -229,14 +229,14 @@ func (pr *PacketReader) header(limit int) error {
 			pr.need, pr.body = length, true
 			return nil
 		}
-		if err := pr.more(5); err != nil {
+		if err := pr.readMore(5); err != nil {
 			return err
 		}
 	}
 }
 
-// Whole reports whether b, which must not be empty, starts with a complete packet.
-func Whole(b []byte) bool {
+// HasWholePacket reports whether b, which must not be empty, starts with a complete packet.
+func HasWholePacket(b []byte) bool {
 	length, size, err := remainingLength(b[1:])
 	return err == nil && size > 0 && len(b) >= 1+size+length
 }
@@ -277,8 +277,8 @@ func (pr *PacketReader) await() error {
 	return nil
 }
 
-// more reads at least one byte. need is how many contiguous bytes from rd on the caller wants in the end.
-func (pr *PacketReader) more(need int) error {
+// readMore reads at least one byte. need is how many contiguous bytes from rd on the caller wants in the end.
+func (pr *PacketReader) readMore(need int) error {
 	if pr.store == nil {
 		return unexpected(pr.await())
 	}

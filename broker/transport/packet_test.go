@@ -132,7 +132,7 @@ func TestOwn(t *testing.T) {
 				if _, _, err := pr.Next(1 << 20); err != nil {
 					t.Fatal(err)
 				}
-				kept = append(kept, pr.Own())
+				kept = append(kept, pr.KeepBody())
 			}
 			if _, _, err := pr.Next(1 << 20); !errors.Is(err, io.EOF) {
 				t.Fatal(err)

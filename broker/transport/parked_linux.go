@@ -101,7 +101,7 @@ func (c *Conn) readable(buf []byte) {
 	if c.desc.park() {
 		return
 	}
-	if c.desc.ends() {
+	if c.desc.isEnding() {
 		c.desc.poll.ends.add(func() { c.run(c.next) })
 		return
 	}
@@ -247,7 +247,7 @@ func recvError(errno syscall.Errno) error {
 func (c *Conn) Left() bool {
 	c.wmu.Lock()
 	defer c.wmu.Unlock()
-	if c.gone {
+	if c.fdClosed {
 		return true
 	}
 	var one [1]byte

@@ -107,7 +107,7 @@ func (c *Conn) ping() bool {
 	if full {
 		return true
 	}
-	if ws.heard.Swap(false) || !ws.reading.Load() {
+	if ws.hasRead.Swap(false) || !ws.reading.Load() {
 		ws.unanswered = 0
 	}
 	if ws.unanswered == maxMissedPings {

@@ -87,9 +87,9 @@ func (p *poller) remove(d *descriptor) {
 	}
 }
 
-// of returns the descriptor with a number. The number may have been reused since the event. That is harmless: an
+// lookup returns the descriptor with a number. The number may have been reused since the event. That is harmless: an
 // event only causes an attempt to read or write.
-func (p *poller) of(fd int32) *descriptor {
+func (p *poller) lookup(fd int32) *descriptor {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.fds[fd]
@@ -107,7 +107,7 @@ func (p *poller) run() {
 			return // closed
 		}
 		for _, e := range p.nbuf[:n] {
-			if d := p.of(e.Fd); d != nil {
+			if d := p.lookup(e.Fd); d != nil {
 				d.event(e.Events)
 			}
 		}

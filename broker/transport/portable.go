@@ -57,7 +57,7 @@ func (*Conn) AwaitFirst(func(head []byte, start func())) bool { return false }
 func (c *Conn) Left() bool {
 	c.wmu.Lock()
 	defer c.wmu.Unlock()
-	return c.gone
+	return c.fdClosed
 }
 
 // readLazily waits for bytes, then takes a buffer for r. So a waiting connection holds no buffer.

@@ -21,11 +21,11 @@ const (
 
 // yielder decides when to pause. It must be used by one goroutine at a time.
 type yielder struct {
-	traffic func() uint64 // see ListenerConfig.Traffic; nil = never pause
-	n       int           // calls since the counter was last read
-	seen    uint64
-	looked  time.Time // time of that read
-	heard   time.Time // when the counter last rose
+	traffic  func() uint64 // see ListenerConfig.Traffic; nil = never pause
+	n        int           // calls since the counter was last read
+	seen     uint64
+	looked   time.Time // time of that read
+	lastRise time.Time // when the counter last rose
 }
 
 // pause is called before each connect or disconnect. more is the number of those still waiting, if known. It returns
@@ -37,10 +37,10 @@ func (c *yielder) pause(more int) time.Duration {
 	c.n = 1
 	now, traffic := clock.Now(), c.traffic()
 	if traffic != c.seen && now.Sub(c.looked) <= yieldMemory { // after a longer gap, the rise may be old
-		c.heard = now
+		c.lastRise = now
 	}
 	c.seen, c.looked = traffic, now
-	if now.Sub(c.heard) > yieldMemory {
+	if now.Sub(c.lastRise) > yieldMemory {
 		return 0
 	}
 	return yieldPause

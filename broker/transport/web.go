@@ -44,7 +44,7 @@ func (w *webListener) admit(s *socket) {
 		return
 	}
 	s.release = func() {
-		l.limit.give(key)
+		l.limit.release(key)
 		l.active.Add(-1)
 	}
 	var conn net.Conn = s

@@ -311,7 +311,7 @@ type wsConn struct {
 
 	closeFrame []byte // set under Conn.mu before the state is closing
 
-	heard      atomic.Bool // bytes arrived since the last ping
+	hasRead    atomic.Bool // bytes arrived since the last ping
 	reading    atomic.Bool // a goroutine is in Read, so a pong would be seen
 	unanswered int         // pings since the client last sent bytes; owned by the pinger
 	slot       int         // slot in the pinger
@@ -320,8 +320,8 @@ type wsConn struct {
 // unframe removes the frames from p in place and returns how many MQTT bytes are left.
 func (c *Conn) unframe(p []byte) int {
 	ws := c.ws
-	if !ws.heard.Load() {
-		ws.heard.Store(true)
+	if !ws.hasRead.Load() {
+		ws.hasRead.Store(true)
 	}
 	n, err := ws.frames.feed(p, ws)
 	if ws.pong != nil {

@@ -139,7 +139,7 @@ func (c *apiClient) stream(ctx context.Context, method, path, token, contentType
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: conf, DisableKeepAlives: true}
 	resp, err := (&http.Client{Transport: transport, CheckRedirect: keepTLS}).Do(req)
 	if err, ok := errors.AsType[*url.Error](err); ok {
-		return nil, unreached(req.URL.Host, err.Err)
+		return nil, connectError(req.URL.Host, err.Err)
 	}
 	if err != nil {
 		return nil, err
@@ -184,7 +184,7 @@ func refusal(resp *http.Response, data []byte) error {
 func newTable(c *apiClient, use, short, path, heading string, show func(w io.Writer, answer []byte) error) *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
-		Use: use, Short: short, Args: exactly(0),
+		Use: use, Short: short, Args: exactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var answer json.RawMessage
 			if err := c.call(cmd, http.MethodGet, path, nil, &answer); err != nil {

@@ -21,7 +21,7 @@ func newBackupCommand() *cobra.Command {
 		Use: "backup FILE", Short: "Write a backup of a running cluster to a file",
 		Long: "Write a backup of a running cluster to a file. It has everything that was acknowledged before.\n" +
 			"The file gets its name after it was read back and checked. `madang restore` creates a new cluster from it.",
-		Args: exactly(1),
+		Args: exactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if _, err := os.Stat(args[0]); err == nil && !force {
 				return usagef("%s exists: choose another name, or replace it with --force", args[0])
@@ -79,7 +79,7 @@ func newRestoreCommand() *cobra.Command {
 		Long: "Create the data of this node from a backup, with the configuration of the node. The node must be stopped and must\n" +
 			"have no data. It becomes a new cluster; the other nodes join it with empty disks. The numbers of every room\n" +
 			"continue a million later (a new era), so that clients do not mistake new messages for lost ones.",
-		Args: exactly(1),
+		Args: exactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := f.load()
 			if err != nil {
@@ -93,7 +93,7 @@ func newRestoreCommand() *cobra.Command {
 			if err := actAsOwner(c.Node.DataDir); err != nil {
 				return err
 			}
-			info, err := app.Restore(c, file, newLogger(c, nil, cmd.ErrOrStderr()), die)
+			info, err := app.Restore(c, file, newLogger(c, nil, cmd.ErrOrStderr()), exitOnDiskFault)
 			if err != nil {
 				return err
 			}
@@ -106,8 +106,8 @@ func newRestoreCommand() *cobra.Command {
 	return cmd
 }
 
-// die ends the process when the store cannot be written, because Pebble would retry forever.
-func die(err error) {
+// exitOnDiskFault ends the process when the store cannot be written, because Pebble would retry forever.
+func exitOnDiskFault(err error) {
 	fmt.Fprintf(os.Stderr, "madang: %v\n", err)
 	os.Exit(exitFailure)
 }
@@ -155,7 +155,7 @@ func newRecoverCommand() *cobra.Command {
 			"the longest log (madang verify). Everything in its log is kept. Messages that only the lost nodes had are gone, even\n" +
 			"acknowledged ones. Rooms begin a new era, as after a restore. Never start the other nodes with their old data: empty\n" +
 			"their disks, then start them, and they join.",
-		Args: exactly(0),
+		Args: exactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !yes {
 				return usagef("messages may be lost, and the old cluster cannot come back: read --help, then give --yes")
@@ -167,7 +167,7 @@ func newRecoverCommand() *cobra.Command {
 			if err := actAsOwner(c.Node.DataDir); err != nil {
 				return err
 			}
-			r, err := app.Recover(c, newLogger(c, nil, cmd.ErrOrStderr()), die)
+			r, err := app.Recover(c, newLogger(c, nil, cmd.ErrOrStderr()), exitOnDiskFault)
 			if err != nil {
 				return err
 			}

@@ -19,7 +19,7 @@ func newBenchStormCommand() *cobra.Command {
 	var f hostileFlags
 	o := bench.Hostile{}
 	cmd := &cobra.Command{
-		Use: "storm", Short: "Measure how a reconnect storm affects readers", Args: exactly(0),
+		Use: "storm", Short: "Measure how a reconnect storm affects readers", Args: exactArgs(0),
 		Long: "Stored sessions lose their connections together and reconnect without back-off, while other clients read.",
 		RunE: func(cmd *cobra.Command, _ []string) error { return f.hostile(cmd, &o) },
 	}
@@ -33,7 +33,7 @@ func newBenchFloodCommand() *cobra.Command {
 	var f hostileFlags
 	o := bench.Hostile{}
 	cmd := &cobra.Command{
-		Use: "flood", Short: "Measure how flooding clients affect readers", Args: exactly(0),
+		Use: "flood", Short: "Measure how flooding clients affect readers", Args: exactArgs(0),
 		Long: "Clients repeat one message at full speed and reconnect without back-off, while other clients read.",
 		RunE: func(cmd *cobra.Command, _ []string) error { return f.hostile(cmd, &o) },
 	}

@@ -213,7 +213,7 @@ func newBenchConnCommand() *cobra.Command {
 	var f benchFlags
 	o := bench.Idle{}
 	cmd := &cobra.Command{
-		Use: "conn", Short: "Measure the connect rate and memory of idle connections", Args: exactly(0),
+		Use: "conn", Short: "Measure the connect rate and memory of idle connections", Args: exactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			if o.Target, err = f.broker(); err != nil {
 				return err
@@ -237,7 +237,7 @@ func newBenchPubCommand() *cobra.Command {
 	o := bench.Publish{}
 	var interval int
 	cmd := &cobra.Command{
-		Use: "pub", Short: "Measure the rate and latency of acknowledgements", Args: exactly(0),
+		Use: "pub", Short: "Measure the rate and latency of acknowledgements", Args: exactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			if o.Target, err = f.broker(); err != nil {
 				return err
@@ -266,7 +266,7 @@ func newBenchSubCommand() *cobra.Command {
 	var f benchFlags
 	o := bench.Listen{}
 	cmd := &cobra.Command{
-		Use: "sub", Short: "Count the messages that subscribers receive", Args: exactly(0),
+		Use: "sub", Short: "Count the messages that subscribers receive", Args: exactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			if o.Target, err = f.broker(); err != nil {
 				return err
@@ -321,7 +321,7 @@ func newBenchRoomCommand() *cobra.Command {
 	var t topicFlags
 	o := bench.Rooms{Rooms: 1}
 	cmd := &cobra.Command{
-		Use: "room", Short: "Measure one room with many readers", Args: exactly(0),
+		Use: "room", Short: "Measure one room with many readers", Args: exactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error { return f.rooms(cmd, &o, &t) },
 	}
 	f.register(cmd)
@@ -337,7 +337,7 @@ func newBenchRoomsCommand() *cobra.Command {
 	var t topicFlags
 	o := bench.Rooms{}
 	cmd := &cobra.Command{
-		Use: "rooms", Short: "Measure many rooms with a few readers each", Args: exactly(0),
+		Use: "rooms", Short: "Measure many rooms with a few readers each", Args: exactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error { return f.rooms(cmd, &o, &t) },
 	}
 	f.register(cmd)
@@ -352,7 +352,7 @@ func newBenchOfflineCommand() *cobra.Command {
 	var t topicFlags
 	o := bench.Offline{}
 	cmd := &cobra.Command{
-		Use: "offline", Short: "Measure how fast offline sessions catch up", Args: exactly(0),
+		Use: "offline", Short: "Measure how fast offline sessions catch up", Args: exactArgs(0),
 		Long: "Sessions subscribe with QoS 1 and disconnect. Messages are published, then all sessions reconnect at once.",
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			if o.Target, err = f.broker(); err != nil {

@@ -24,7 +24,7 @@ func newClusterCommand() *cobra.Command {
 	}
 	add(newTable(&c, "status", "List the nodes", "/cluster", clusterHeading, printCluster))
 	add(&cobra.Command{
-		Use: "leader", Short: "Print the name of the leader", Args: exactly(0),
+		Use: "leader", Short: "Print the name of the leader", Args: exactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var s api.ClusterStatus
 			if err := c.call(cmd, http.MethodGet, "/cluster", nil, &s); err != nil {
@@ -39,7 +39,7 @@ func newClusterCommand() *cobra.Command {
 	})
 	change := func(use, short, path string) {
 		add(&cobra.Command{
-			Use: use, Short: short, Args: exactly(1),
+			Use: use, Short: short, Args: exactArgs(1),
 			RunE: func(cmd *cobra.Command, args []string) error {
 				return c.call(cmd, http.MethodPost, path, map[string]string{"node": args[0]}, nil)
 			},
@@ -83,7 +83,7 @@ func newClusterCommand() *cobra.Command {
 	})
 	add(&cobra.Command{
 		Use: "upgrade", Short: "Raise the cluster to the newest level now; all nodes must run the new version, and older versions cannot run afterwards",
-		Args: exactly(0),
+		Args: exactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return c.call(cmd, http.MethodPost, "/cluster/upgrade", nil, nil)
 		},
@@ -100,7 +100,7 @@ func newDrainCommand(c *apiClient) *cobra.Command {
 	var wait time.Duration
 	cmd := &cobra.Command{
 		Use: "drain NODE", Short: "Move the clients of a node to other nodes, refuse new ones, and wait until none is left",
-		Args: exactly(1),
+		Args: exactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var s api.ClusterStatus
 			if err := c.call(cmd, http.MethodPost, "/cluster/drain", map[string]any{"node": args[0], "end": end}, &s); err != nil || end {

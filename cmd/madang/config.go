@@ -72,7 +72,7 @@ func newConfigCommand() *cobra.Command {
 		Short: "Print every configuration key with its value and source",
 		Long: "Print every configuration key with its value and source, then check the configuration as serve does.\n" +
 			"The exit code is 78 if serve would refuse it.",
-		Args: exactly(0),
+		Args: exactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if keys {
 				return config.WriteKeys(cmd.OutOrStdout())

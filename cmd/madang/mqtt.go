@@ -141,7 +141,7 @@ func (f *clientFlags) connect(ctx context.Context, keep uint32, received func(*p
 	}
 	conn, err := dial(ctx, u, conf)
 	if err != nil {
-		return nil, unreached(u.Host, err)
+		return nil, connectError(u.Host, err)
 	}
 	aliases := topicAliases{}
 	l := new(link)
@@ -208,8 +208,8 @@ func (a topicAliases) resolve(m *paho.Publish) {
 	}
 }
 
-// unreached returns the error for a failed connection, with a hint if the port is closed.
-func unreached(host string, err error) error {
+// connectError returns the error for a failed connection, with a hint if the port is closed.
+func connectError(host string, err error) error {
 	if errors.Is(err, syscall.ECONNREFUSED) {
 		return fmt.Errorf("connect to %s: %w; is a broker running there?", host, err)
 	}

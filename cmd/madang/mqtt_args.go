@@ -18,7 +18,7 @@ func (f *clientFlags) withFlags(do func(*cobra.Command) error) func(*cobra.Comma
 		if cmd.Flags().Changed("help") {
 			return cmd.Help()
 		}
-		if err := exactly(0)(cmd, stray); err != nil {
+		if err := exactArgs(0)(cmd, stray); err != nil {
 			return err
 		}
 		if err := f.check(); err != nil {

@@ -39,7 +39,7 @@ func newRoomCommand() *cobra.Command {
 		},
 	})
 	add(&cobra.Command{
-		Use: "del ROOM", Short: "Delete a room", Args: exactly(1),
+		Use: "del ROOM", Short: "Delete a room", Args: exactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return c.call(cmd, http.MethodDelete, roomPath(args[0]), nil, nil)
 		},
@@ -53,7 +53,7 @@ func newRoomCommand() *cobra.Command {
 func newRoomCreate(c *apiClient) *cobra.Command {
 	var kind, name string
 	cmd := &cobra.Command{
-		Use: "create ROOM", Short: "Create a room", Args: exactly(1),
+		Use: "create ROOM", Short: "Create a room", Args: exactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if kind != "public" && kind != "private" {
 				return usagef("--kind %q: it must be public or private", kind)

@@ -17,7 +17,7 @@ func newRoomExport(c *apiClient) *cobra.Command {
 		Use: "export ROOM", Short: "Write a room to stdout as lines of JSON",
 		Long: "Write a room to stdout as lines of JSON: settings, entries, state, members and read marks. The last line confirms that\n" +
 			"the export is complete. `madang room import` creates a room from it.",
-		Args: exactly(1),
+		Args: exactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			token, err := c.login(cmd.Context(), cmd)
 			if err != nil {
@@ -47,7 +47,7 @@ func newRoomImport(c *apiClient) *cobra.Command {
 		Use: "import ROOM", Short: "Create a room from an export on stdin, as an admin",
 		Long: "Create a room from an export on stdin, as an admin. The room must not exist. Entries keep their numbers, times and\n" +
 			"writers. After an interruption run the command again with the same file: it resumes.",
-		Args: exactly(1),
+		Args: exactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			in := cmd.InOrStdin()
 			if file != "" {

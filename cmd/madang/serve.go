@@ -32,7 +32,7 @@ func newServeCommand() *cobra.Command {
 		Use:   "serve",
 		Short: "Run a node",
 		Long:  serveHelp(),
-		Args:  exactly(0),
+		Args:  exactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := f.loadValid()
 			if err != nil {

@@ -22,7 +22,7 @@ func newTokenCommand() *cobra.Command {
 		Short: "Print a token signed with auth.jwt.hmac_secret_file",
 		Long: "Print a token with which the user can log in: as password over MQTT, as bearer token over HTTP.\n" +
 			"It is signed with the secret of auth.jwt.hmac_secret_file. Nodes accept it if they have the same secret.",
-		Args: exactly(0),
+		Args: exactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			lifetime, err := config.ParseDuration(ttl)
 			switch {
@@ -86,7 +86,7 @@ func newServiceKeyCommand() *cobra.Command {
 		Long: "Print a service key on stdout and its line for auth.service_keys_file on stderr. The key is shown only once, since the\n" +
 			"file has its hash. Use it as bearer token over HTTP, or over MQTT as password of the user \"-\". It acts as svc~NAME.\n\n" +
 			"Scopes: admin send_as users rooms moderate broadcast read.",
-		Args: exactly(1),
+		Args: exactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if scope == "" {
 				return usagef("--scope is missing, such as send_as,users")

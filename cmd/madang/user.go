@@ -22,7 +22,7 @@ func newUserCommand() *cobra.Command {
 	group := newGroup("user", "Edit the file with users and passwords")
 	var f userFile
 	sub := func(use, short string, args int, run func(cmd *cobra.Command, args []string) error) {
-		cmd := &cobra.Command{Use: use, Short: short, Args: exactly(args), RunE: run}
+		cmd := &cobra.Command{Use: use, Short: short, Args: exactArgs(args), RunE: run}
 		f.register(cmd)
 		group.AddCommand(cmd)
 	}

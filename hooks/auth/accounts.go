@@ -41,7 +41,7 @@ func (c *Chain) hashOf(id Identity) (hash *passwordHash, known bool, refusal *Re
 	if refusal != nil {
 		return nil, false, refusal
 	}
-	if u != nil && u.Hash != "" && u.Gone() == "" {
+	if u != nil && u.Hash != "" && u.InactiveReason() == "" {
 		if hash, err := parseHash(u.Hash); err == nil {
 			return hash, true, nil
 		}
@@ -66,7 +66,7 @@ func (c *Chain) begin(id Identity) (Identity, error) {
 	if u == nil {
 		return id, nil
 	}
-	if refusal := left(id, u); refusal != nil {
+	if refusal := checkEnded(id, u); refusal != nil {
 		return Identity{}, refusal
 	}
 	if u.Name != "" {
@@ -90,29 +90,29 @@ func (c *Chain) now(id Identity) (Identity, error) {
 	return c.begin(id)
 }
 
-// left returns why an identity has ended according to the user's record, or nil if it is still valid.
-func left(id Identity, u *storage.User) *Refusal {
-	if why := u.Gone(); why != "" {
+// checkEnded returns why an identity has ended according to the user's record, or nil if it is still valid.
+func checkEnded(id Identity, u *storage.User) *Refusal {
+	if why := u.InactiveReason(); why != "" {
 		return unauthenticated(why)
 	}
-	if id.before(u.EndedAll, u.NotBefore) {
+	if id.predatesLogout(u.EndedAll, u.NotBefore) {
 		return loggedOut(id)
 	}
 	for i := range u.Endings {
 		switch e := &u.Endings[i]; {
 		case e.Token != "" && e.Token == id.TokenID:
 			return errLoggedOut()
-		case e.Device != "" && (e.Device == id.Device || e.Device == id.TokenDevice) && id.before(e.Logouts, e.At):
+		case e.Device != "" && (e.Device == id.Device || e.Device == id.TokenDevice) && id.predatesLogout(e.Logouts, e.At):
 			return loggedOut(id)
 		}
 	}
 	return nil
 }
 
-// before reports whether the identity was established before a logout. logouts is the number of that logout and at its
+// predatesLogout reports whether the identity was established before a logout. logouts is the number of that logout and at its
 // time in ms. Tokens of the broker contain the number of logouts at their issue, so no clock is compared. Other tokens
 // only have the second of their issue; in case of doubt they count as older.
-func (id Identity) before(logouts uint64, at int64) bool {
+func (id Identity) predatesLogout(logouts uint64, at int64) bool {
 	if logouts == 0 {
 		return false
 	}

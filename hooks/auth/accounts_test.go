@@ -131,7 +131,7 @@ func TestLoggedOut(t *testing.T) {
 				t.Errorf("%s: connection of %s: %v", tc.what, name, err)
 			}
 		}
-		if tc.user.Gone() != "" {
+		if tc.user.InactiveReason() != "" {
 			continue
 		}
 		if id := connect("phone"); id.Logouts != tc.user.Logouts {

@@ -63,7 +63,7 @@ func New(ctx context.Context, cfg Config, secret func() []byte) (*Chain, error) 
 		broker: brokerKey{secret: secret},
 		proven: newProven(cfg.CacheTTL),
 		gate:   make(gate, cfg.HashConcurrency),
-		nobody: defaultCost.dummy(),
+		nobody: defaultCost.dummyHash(),
 	}
 	if c.admins, err = loginSet("auth.admins", cfg.Admins, cfg.DefaultNamespace); err != nil {
 		return nil, err
@@ -143,7 +143,7 @@ func (c *Chain) load() (*files, error) {
 		if c.cfg.Accounts != nil {
 			loaded.users.dummies = append(loaded.users.dummies, c.nobody)
 		}
-		loaded.costs = loaded.users.costs()
+		loaded.costs = loaded.users.dummyHashes()
 	}
 	if c.cfg.ServiceKeysFile != "" {
 		if loaded.services, err = loadServiceKeys(c.cfg.ServiceKeysFile, c.log); err != nil {
@@ -274,7 +274,7 @@ func (c *Chain) check(
 			c.back.succeeded(key)
 			return nil
 		}
-		c.even(hash, password)
+		c.equalizeCost(hash, password)
 	}
 	if pause, first := c.back.failed(key); first {
 		c.log.Warn("many failed logins; slowing them down", "user", login, "addr", addr, "pause", pause)
@@ -290,9 +290,9 @@ func (c *Chain) matches(hash *passwordHash, password []byte) bool {
 	return hash.verify(password)
 }
 
-// even hashes a wrong password once for each other cost in use. Every failed login then costs the same, whatever the
+// equalizeCost hashes a wrong password once for each other cost in use. Every failed login then costs the same, whatever the
 // user's hash is and whether the user exists.
-func (c *Chain) even(hash *passwordHash, password []byte) {
+func (c *Chain) equalizeCost(hash *passwordHash, password []byte) {
 	for _, other := range c.files.Load().costs {
 		if other.cost != hash.cost {
 			c.matches(other, password)
@@ -399,7 +399,7 @@ func (c *Chain) Recheck(id Identity) (Identity, error) {
 	}
 	if !id.Guest && !id.Service {
 		if u, refusal := c.account(id.Namespace, id.User); refusal == nil && u != nil { // else the identity stays valid
-			if refusal := left(id, u); refusal != nil {
+			if refusal := checkEnded(id, u); refusal != nil {
 				return Identity{}, refusal
 			}
 		}
@@ -430,7 +430,7 @@ func (c *Chain) exists(id Identity) bool {
 		return true
 	}
 	u, refusal := c.account(id.Namespace, id.User)
-	return refusal != nil || u != nil && u.Hash != "" && u.Gone() == ""
+	return refusal != nil || u != nil && u.Hash != "" && u.InactiveReason() == ""
 }
 
 func errUserGone() *Refusal { return unauthenticated("this user does not exist any more") }

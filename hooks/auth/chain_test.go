@@ -37,7 +37,7 @@ func cheapUsers(t testing.TB, users map[string]string) string {
 	t.Helper()
 	var b strings.Builder
 	for name, password := range users {
-		h := cost{kind: kindPBKDF2, passes: 1, sum: 64}.dummy()
+		h := cost{kind: kindPBKDF2, passes: 1, sum: 64}.dummyHash()
 		sum, err := h.derive([]byte(password))
 		if err != nil {
 			t.Fatal(err)

@@ -23,7 +23,7 @@ func TestFailedLoginsCostTheSame(t *testing.T) {
 		"chat/ann": registered(t, "right"), "chat/off": disabled, "chat/gone": deleted, "chat/none": {There: true},
 		"chat/broken": {There: true, Hash: "$argon2id$no"},
 	}}
-	plain := cost{kind: kindSHA512, sum: 64}.dummy()
+	plain := cost{kind: kindSHA512, sum: 64}.dummyHash()
 	mixed := string(f.Bytes()) + "old:" + hashA + "\nweak:$6$" + b64(plain.salt) + "$" + b64(plain.sum) + "\n"
 	for name, tt := range map[string]struct {
 		file     string
@@ -83,7 +83,7 @@ func TestFailedLoginsCostTheSame(t *testing.T) {
 func TestFailedLoginsAreBounded(t *testing.T) {
 	file := ""
 	for i := range uint32(mostCosts + 1) {
-		h := cost{kind: kindPBKDF2, passes: i + 1, sum: 64}.dummy()
+		h := cost{kind: kindPBKDF2, passes: i + 1, sum: 64}.dummyHash()
 		file += string(rune('a'+i)) + ":$7$" + string(rune('1'+i)) + "$" + b64(h.salt) + "$" + b64(h.sum) + "\n"
 	}
 	c := newChain(t, Config{UsersFile: writeFile(t, "u", file)})

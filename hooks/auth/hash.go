@@ -206,17 +206,17 @@ func (h *passwordHash) verify(password []byte) bool {
 	return err == nil && subtle.ConstantTimeCompare(got, h.sum) == 1
 }
 
-// dummy returns a hash of the same cost that no password matches, because its sum is random.
-func (c cost) dummy() *passwordHash {
+// dummyHash returns a hash of the same cost that no password matches, because its sum is random.
+func (c cost) dummyHash() *passwordHash {
 	h := &passwordHash{cost: c, salt: make([]byte, newSalt), sum: make([]byte, c.sum)}
 	rand.Read(h.salt)
 	rand.Read(h.sum)
 	return h
 }
 
-// weak reports whether an attacker with the file can guess the password quickly. OWASP recommends 210,000 iterations of
+// isWeak reports whether an attacker with the file can guess the password quickly. OWASP recommends 210,000 iterations of
 // PBKDF2 with SHA-512, but mosquitto_passwd uses 101. There is no warning for fewIterations or more.
-func (c cost) weak() bool {
+func (c cost) isWeak() bool {
 	return c.kind == kindSHA512 || c.kind == kindPBKDF2 && c.passes < fewIterations
 }
 

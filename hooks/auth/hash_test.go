@@ -169,9 +169,9 @@ func TestLargestCostIsBearable(t *testing.T) {
 		t.Skip("takes 256 MiB; set MADANG_TEST_SLOW=1")
 	}
 	c := cost{kind: kindArgon2id, memory: maxArgon2Memory, passes: maxArgon2Work / maxArgon2Memory, lanes: 1, sum: 32}
-	c.dummy().verify([]byte("x"))
+	c.dummyHash().verify([]byte("x"))
 	c = cost{kind: kindPBKDF2, passes: maxPBKDF2Iterations, sum: 64}
-	c.dummy().verify([]byte("x"))
+	c.dummyHash().verify([]byte("x"))
 }
 
 func FuzzParseHash(f *testing.F) {

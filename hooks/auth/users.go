@@ -46,15 +46,15 @@ func loadUsers(path, namespace string, log *slog.Logger) (*userTable, error) {
 		}
 		t.byLogin[login] = l.hash
 		if byCost[l.hash.cost] == nil {
-			byCost[l.hash.cost] = l.hash.dummy()
+			byCost[l.hash.cost] = l.hash.dummyHash()
 		}
 		t.dummies = append(t.dummies, byCost[l.hash.cost])
-		if l.hash.weak() {
+		if l.hash.isWeak() {
 			weak = append(weak, l.name)
 		}
 	}
 	if len(t.dummies) == 0 {
-		t.dummies = []*passwordHash{defaultCost.dummy()}
+		t.dummies = []*passwordHash{defaultCost.dummyHash()}
 	}
 	if len(weak) > 0 {
 		log.Warn("an attacker with the users file can guess these users' passwords quickly: mosquitto_passwd makes hashes of few "+
@@ -79,8 +79,8 @@ func (t *userTable) lookup(login string) (hash *passwordHash, known bool) {
 // has more, a failed login costs one hash.
 const mostCosts = 4
 
-// costs returns a hash for each cost in the file, none of which matches a password.
-func (t *userTable) costs() (all []*passwordHash) {
+// dummyHashes returns a hash for each cost in the file, none of which matches a password.
+func (t *userTable) dummyHashes() (all []*passwordHash) {
 	for _, d := range t.dummies {
 		if !slices.ContainsFunc(all, func(h *passwordHash) bool { return h.cost == d.cost }) {
 			all = append(all, d)

@@ -122,8 +122,8 @@ func (a *Client) Close() {
 	a.replace(nil)
 }
 
-// Asks reports whether the hook must be asked about a message.
-func (a *Client) Asks(cmd *command.Append) bool {
+// AppliesTo reports whether the hook must be asked about a message.
+func (a *Client) AppliesTo(cmd *command.Append) bool {
 	if a == nil {
 		return false
 	}
@@ -380,8 +380,8 @@ func (g *activeHook) record(err error) {
 	}
 }
 
-// broken reports whether the hook is currently not asked because of repeated failures.
-func (g *activeHook) broken() bool {
+// isSuspended reports whether the hook is currently not asked because of repeated failures.
+func (g *activeHook) isSuspended() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.failures >= maxFailures

@@ -99,12 +99,12 @@ func TestPolicy(t *testing.T) {
 	} {
 		m := message(tt.room, "x")
 		m.Type = tt.typ
-		if asks, closed := a.now.Load().policy(m); asks != tt.asks || closed != tt.closed || a.Asks(m) != tt.asks {
+		if asks, closed := a.now.Load().policy(m); asks != tt.asks || closed != tt.closed || a.AppliesTo(m) != tt.asks {
 			t.Errorf("%+v: asks %v, closed %v", tt, asks, closed)
 		}
 	}
 	var nobody *Client
-	if nobody.Asks(message("pub.x", "x")) || nobody.Space() != nil || New(rooms, slog.Default()).Asks(message("pub.x", "x")) {
+	if nobody.AppliesTo(message("pub.x", "x")) || nobody.Space() != nil || New(rooms, slog.Default()).AppliesTo(message("pub.x", "x")) {
 		t.Error("asks though nobody is named")
 	}
 }

@@ -32,7 +32,7 @@ func (q *Queue) Empty() bool { return q == nil || q.waiting.Load() == 0 }
 // must not use cmd until then.
 func (q *Queue) Do(client *Client, cmd command.Command, do func(bad *problem.Problem)) {
 	m, asks := cmd.(*command.Append)
-	asks = asks && client.Asks(m)
+	asks = asks && client.AppliesTo(m)
 	if !asks && q.Empty() {
 		do(nil)
 		return

@@ -41,8 +41,8 @@ func (s *allowances) take(ns, user string, most int) bool {
 	return true
 }
 
-// counted records that a user has n memberships, of at most most, and is about to get one more.
-func (s *allowances) counted(ns, user string, n, most int) {
+// recordCount records that a user has n memberships, of at most most, and is about to get one more.
+func (s *allowances) recordCount(ns, user string, n, most int) {
 	left := (most - n - 1) / allowanceParts
 	if left <= 0 {
 		return

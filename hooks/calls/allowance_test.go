@@ -22,7 +22,7 @@ func TestAllowancesStayBelowTheLimit(t *testing.T) {
 					continue
 				}
 				counts++
-				s.counted("chat", "ann", has, most)
+				s.recordCount("chat", "ann", has, most)
 			}
 			has++
 		}
@@ -42,7 +42,7 @@ func TestAllowancesStayBelowTheLimit(t *testing.T) {
 // A changed limit, another user and another namespace cause a new count. The number of remembered users is limited.
 func TestAllowancesAreOfOneUser(t *testing.T) {
 	var s allowances
-	s.counted("chat", "ann", 0, 1000)
+	s.recordCount("chat", "ann", 0, 1000)
 	if s.take("chat", "bob", 1000) || s.take("other", "ann", 1000) || !s.take("chat", "ann", 1000) {
 		t.Error("somebody else's")
 	}
@@ -50,7 +50,7 @@ func TestAllowancesAreOfOneUser(t *testing.T) {
 		t.Error("of another limit")
 	}
 	for i := range 3 * maxAllowances {
-		s.counted("chat", fmt.Sprint(i), 0, 1000)
+		s.recordCount("chat", fmt.Sprint(i), 0, 1000)
 	}
 	if len(s.of) > maxAllowances {
 		t.Errorf("%d users are remembered", len(s.of))

@@ -65,7 +65,7 @@ type Store interface {
 	UserLike(ns, id string) (like string, err error)
 	UsersInAnyCase(ns, id string) ([]string, error)
 	SessionsOf(ns, user string, limit int) ([]*storage.Session, error)
-	Pushes(ns, user string) ([]storage.PushOf, error)
+	PushDevices(ns, user string) ([]storage.PushOf, error)
 	Renewals(ns, user string) ([]storage.Renewal, error)
 	UserSettings(k storage.UserKey) (storage.UserSettings, error)
 	DeviceKeys(k storage.UserKey) ([]storage.DeviceKeys, error)

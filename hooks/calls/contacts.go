@@ -91,7 +91,7 @@ func (c *Calls) Contacts(_ context.Context, id auth.Identity, in PeopleInput) (C
 		}
 		page.Contacts = append(page.Contacts, ListedContact{User: p.User, Display: d, Status: p.Status, TS: p.Since})
 	}
-	page.Contacts = page.Contacts[:fitting(page.Contacts, in.bytes())]
+	page.Contacts = page.Contacts[:countFitting(page.Contacts, in.bytes())]
 	if n := len(page.Contacts); n < len(list) {
 		page.More, page.Next = true, list[n-1].User
 	}
@@ -116,7 +116,7 @@ func (c *Calls) Blocks(_ context.Context, id auth.Identity, in PeopleInput) (Blo
 		}
 		page.Blocks = append(page.Blocks, BlockedUser{User: p.User, Display: d, TS: p.Since})
 	}
-	page.Blocks = page.Blocks[:fitting(page.Blocks, in.bytes())]
+	page.Blocks = page.Blocks[:countFitting(page.Blocks, in.bytes())]
 	if n := len(page.Blocks); n < len(list) {
 		page.More, page.Next = true, list[n-1].User
 	}

@@ -186,7 +186,7 @@ func (c *Calls) devicesOf(ctx context.Context, ns, user string, own bool) (out [
 			}
 		}
 	}
-	pushes, err := c.cfg.Store.Pushes(ns, user)
+	pushes, err := c.cfg.Store.PushDevices(ns, user)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -93,12 +93,12 @@ type ExportReaction struct {
 
 // Export is an export that is ready to be written. Entries that a room gets while it is written are not included.
 type Export struct {
-	c     *Calls
-	w     io.Writer
-	lines int
-	head  ExportHead
-	run   func(ctx context.Context) error
-	gone  map[storage.UserKey]bool // see isDeleted
+	c            *Calls
+	w            io.Writer
+	lines        int
+	head         ExportHead
+	run          func(ctx context.Context) error
+	deletedUsers map[storage.UserKey]bool // see isDeleted
 }
 
 // WriteTo writes the export. After an error the last line is missing.

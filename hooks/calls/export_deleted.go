@@ -23,14 +23,14 @@ const maxKnownUsers = 10_000
 // isDeleted is Calls.isDeleted, and remembers the answers.
 func (e *Export) isDeleted(ns, user string) bool {
 	k := storage.UserKey{NS: ns, User: user}
-	gone, known := e.gone[k]
+	deleted, known := e.deletedUsers[k]
 	if !known {
-		if gone = e.c.isDeleted(ns, user); e.gone == nil || len(e.gone) == maxKnownUsers {
-			e.gone = map[storage.UserKey]bool{}
+		if deleted = e.c.isDeleted(ns, user); e.deletedUsers == nil || len(e.deletedUsers) == maxKnownUsers {
+			e.deletedUsers = map[storage.UserKey]bool{}
 		}
-		e.gone[k] = gone
+		e.deletedUsers[k] = deleted
 	}
-	return gone
+	return deleted
 }
 
 // withoutDeleted replaces the names of deleted users in the mentions of an entry.

@@ -108,7 +108,7 @@ func (f *Follower) Close() { f.leave() }
 // *problem.Problem, for example if the caller may no longer read the room.
 func (f *Follower) Next(ctx context.Context) (Followed, error) {
 	for {
-		got, err := f.look()
+		got, err := f.readNew()
 		if err != nil || got.Gap != nil || len(got.Entries) > 0 {
 			return got, err
 		}
@@ -120,7 +120,7 @@ func (f *Follower) Next(ctx context.Context) (Followed, error) {
 	}
 }
 
-func (f *Follower) look() (Followed, error) {
+func (f *Follower) readNew() (Followed, error) {
 	r, err := f.c.readLog(f.id, f.room)
 	if err != nil {
 		return Followed{}, err
@@ -151,11 +151,11 @@ func (f *Follower) look() (Followed, error) {
 			break
 		}
 		for _, e := range es {
-			gone, err := f.c.cfg.Store.Collapsed(r.Key, e)
+			collapsed, err := f.c.cfg.Store.Collapsed(r.Key, e)
 			if err != nil {
 				return Followed{}, f.c.storeError(err)
 			}
-			if !gone && (e.Expiry == 0 || e.Expiry > now) {
+			if !collapsed && (e.Expiry == 0 || e.Expiry > now) {
 				out.Entries = append(out.Entries, e)
 			}
 		}

@@ -118,7 +118,7 @@ func (c *Calls) History(_ context.Context, id auth.Identity, in HistoryInput) (P
 	page := Page{Head: room.Head.Seq, First: room.Head.First}
 	w := c.windowOf(room, in.View != ViewLog, in.budget)
 	w.late, w.reader = w.chat, id.User
-	if err := w.between(&in.HistoryFilter); err != nil {
+	if err := w.limitToTimes(&in.HistoryFilter); err != nil {
 		return Page{}, c.storeError(err)
 	}
 	var got []*storage.Entry
@@ -126,7 +126,7 @@ func (c *Calls) History(_ context.Context, id auth.Identity, in HistoryInput) (P
 	case in.After != nil:
 		got, page.Next, page.More, err = w.forward(afterSeq(*in.After), room.Head.Seq, limit)
 	case in.Around != nil:
-		got, page.More, err = w.around(*in.Around, limit)
+		got, page.More, err = w.collectAround(*in.Around, limit)
 	default:
 		to := room.Head.Seq
 		if in.Before != nil {
@@ -183,14 +183,14 @@ func (w *window) wants(e *storage.Entry) bool {
 	if w.chat && !e.Message() || e.Expiry != 0 && e.Expiry <= w.now {
 		return false
 	}
-	if w.filter != nil && !w.filter.takes(e) {
+	if w.filter != nil && !w.filter.matches(e) {
 		return false
 	}
 	if !w.late {
 		return true
 	}
-	gone, err := w.store.Collapsed(w.room.Key, e)
-	return err != nil || !gone // if in doubt, deliver it
+	collapsed, err := w.store.Collapsed(w.room.Key, e)
+	return err != nil || !collapsed // if in doubt, deliver it
 }
 
 // fold reads the edits, reactions and replies of messages, for the view chat.
@@ -341,9 +341,9 @@ func (w *window) backward(to uint64, limit int) (got []*storage.Entry, next uint
 	return got, 0, false, nil
 }
 
-// around collects the entries on both sides of seq. At most half of the limit are later entries. The rest are earlier
+// collectAround collects the entries on both sides of seq. At most half of the limit are later entries. The rest are earlier
 // ones, including seq.
-func (w *window) around(seq uint64, limit int) (got []*storage.Entry, more bool, err error) {
+func (w *window) collectAround(seq uint64, limit int) (got []*storage.Entry, more bool, err error) {
 	seq = min(seq, w.room.Head.Seq)
 	total := w.bytes
 	w.bytes = total / 2

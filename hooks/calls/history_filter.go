@@ -32,8 +32,8 @@ func (f *HistoryFilter) check() error {
 	return nil
 }
 
-// takes reports whether an entry matches the filter, except for the times, which between checks.
-func (f *HistoryFilter) takes(e *storage.Entry) bool {
+// matches reports whether an entry matches the filter, except for the times, which limitToTimes checks.
+func (f *HistoryFilter) matches(e *storage.Entry) bool {
 	if f.Type != "" && e.Type != f.Type {
 		return false
 	}
@@ -64,8 +64,8 @@ func member(message []byte, name string) (value []byte) {
 	return value
 }
 
-// between limits the window to the times of the filter.
-func (w *window) between(f *HistoryFilter) (err error) {
+// limitToTimes limits the window to the times of the filter.
+func (w *window) limitToTimes(f *HistoryFilter) (err error) {
 	w.filter, w.low, w.high = f, 0, w.room.Head.Seq
 	if f.FromTS != 0 {
 		if w.low, err = w.store.SeqSince(w.room.Key, &w.room.Head, f.FromTS); err != nil {

@@ -52,7 +52,7 @@ func (c *Calls) Home(ctx context.Context, id auth.Identity, in HomeInput) (out H
 	if out.Requests, err = c.requests(id); err != nil {
 		return Home{}, err
 	}
-	out.Requests = out.Requests[:fitting(out.Requests, left/4)]
+	out.Requests = out.Requests[:countFitting(out.Requests, left/4)]
 	for i := range out.Requests {
 		r := &out.Requests[i]
 		left -= 200 + len(r.User) + 6*(len(r.Name)+len(r.Avatar)) // an upper bound of its size as JSON

@@ -29,8 +29,8 @@ func (c *Calls) listRow(r *storage.Room) (*listRow, error) {
 	return row, nil
 }
 
-// of returns the row for a user. role is "" if the user is not a member. peer is the other user of a direct room.
-func (row *listRow) of(id auth.Identity, role storage.Role, peer *Peer) (ListedRoom, error) {
+// forUser returns the row for a user. role is "" if the user is not a member. peer is the other user of a direct room.
+func (row *listRow) forUser(id auth.Identity, role storage.Role, peer *Peer) (ListedRoom, error) {
 	out := row.ListedRoom
 	out.Role, out.Peer = role, peer
 	if role == "" {
@@ -89,7 +89,7 @@ func (x *RoomChange) For(id auth.Identity) (out UserRow, err error) {
 	if err != nil {
 		return out, err
 	}
-	room, err := x.row.of(id, m.Role, peer)
+	room, err := x.row.forUser(id, m.Role, peer)
 	if err != nil {
 		return out, err
 	}

@@ -85,7 +85,7 @@ func (c *Calls) Members(_ context.Context, id auth.Identity, in MembersInput) (M
 		}
 		page.Members = append(page.Members, l)
 	}
-	page.Members = page.Members[:fitting(page.Members, in.bytes())]
+	page.Members = page.Members[:countFitting(page.Members, in.bytes())]
 	if n := len(page.Members); n < len(list) {
 		page.More, page.Next = true, list[n-1].User
 	}

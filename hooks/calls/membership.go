@@ -122,7 +122,7 @@ func (c *Calls) roomLeft(ns, user string) error {
 			return problem.Over(problem.Limit, limit.RoomsPerUser, "%s is in %d rooms, which is the limit; leave one first.", user, n)
 		}
 		if len(rooms) < most {
-			c.allowances.counted(ns, user, n, most)
+			c.allowances.recordCount(ns, user, n, most)
 			return nil
 		}
 		after = max(topic.AfterDirect, rooms[len(rooms)-1].Room)

@@ -88,12 +88,12 @@ type AnnounceInput struct {
 
 // Freeze lets only owners, operators and admins write in a room, until Unfreeze.
 func (c *Calls) Freeze(ctx context.Context, id auth.Identity, in ActInput) (Acted, error) {
-	return c.act(ctx, id, in.Room, &command.Moderate{Act: command.ActFreeze, Reason: in.Reason})
+	return c.commitAction(ctx, id, in.Room, &command.Moderate{Act: command.ActFreeze, Reason: in.Reason})
 }
 
 // Unfreeze ends Freeze.
 func (c *Calls) Unfreeze(ctx context.Context, id auth.Identity, in ActInput) (Acted, error) {
-	return c.act(ctx, id, in.Room, &command.Moderate{Act: command.ActUnfreeze, Reason: in.Reason})
+	return c.commitAction(ctx, id, in.Room, &command.Moderate{Act: command.ActUnfreeze, Reason: in.Reason})
 }
 
 // Slow sets the minimal time between two messages of a member.
@@ -101,7 +101,7 @@ func (c *Calls) Slow(ctx context.Context, id auth.Identity, in SlowInput) (Acted
 	if err := checkSeconds(in.Seconds); err != nil {
 		return Acted{}, err
 	}
-	return c.act(ctx, id, in.Room, &command.Moderate{Act: command.ActSlow, Seconds: in.Seconds, Reason: in.Reason})
+	return c.commitAction(ctx, id, in.Room, &command.Moderate{Act: command.ActSlow, Seconds: in.Seconds, Reason: in.Reason})
 }
 
 // Mute stops a user from writing, for a given time or until Unmute.
@@ -150,7 +150,7 @@ func (c *Calls) Role(ctx context.Context, id auth.Identity, in RoleInput) (Acted
 	if err := checkUser(in.User); err != nil {
 		return Acted{}, err
 	}
-	return c.act(ctx, id, in.Room, &command.Moderate{Act: command.ActRole, User: in.User, Role: in.Role})
+	return c.commitAction(ctx, id, in.Room, &command.Moderate{Act: command.ActRole, User: in.User, Role: in.Role})
 }
 
 // Pin pins or unpins a message.
@@ -159,7 +159,7 @@ func (c *Calls) Pin(ctx context.Context, id auth.Identity, in PinInput) (Acted, 
 	if in.On != nil && !*in.On {
 		a = command.ActUnpin
 	}
-	return c.act(ctx, id, in.Room, &command.Moderate{Act: a, Target: in.Seq})
+	return c.commitAction(ctx, id, in.Room, &command.Moderate{Act: a, Target: in.Seq})
 }
 
 // Announce commits an announcement to the room's log, even if the room is frozen. The before-send hook gets it as a
@@ -180,13 +180,13 @@ func (c *Calls) Announce(ctx context.Context, id auth.Identity, in AnnounceInput
 		return Acted{}, err
 	}
 	asked := &command.Append{Room: k, From: ActorOf(id), Type: string(command.ActAnnounce), Tail: append([]byte(`,"data":`), data...)}
-	if c.cfg.Before.Asks(asked) {
+	if c.cfg.Before.AppliesTo(asked) {
 		if bad := c.cfg.Before.Wait(ctx, asked); bad != nil {
 			return Acted{}, bad
 		}
 		data, _ = envelope.DataOf(asked.Tail)
 	}
-	return c.act(ctx, id, in.Room, &command.Moderate{Act: command.ActAnnounce, Data: data})
+	return c.commitAction(ctx, id, in.Room, &command.Moderate{Act: command.ActAnnounce, Data: data})
 }
 
 // Delete replaces a message by a stub. Users may delete their own messages; owners, operators and admins may delete
@@ -218,19 +218,19 @@ func (c *Calls) actForTime(ctx context.Context, id auth.Identity, a command.Act,
 	if err := checkUser(in.User); err != nil {
 		return Acted{}, err
 	}
-	return c.act(ctx, id, in.Room, &command.Moderate{Act: a, User: in.User, Seconds: in.Seconds, Reason: in.Reason})
+	return c.commitAction(ctx, id, in.Room, &command.Moderate{Act: a, User: in.User, Seconds: in.Seconds, Reason: in.Reason})
 }
 
 func (c *Calls) actOn(ctx context.Context, id auth.Identity, a command.Act, in OnUserInput) (Acted, error) {
 	if err := checkUser(in.User); err != nil {
 		return Acted{}, err
 	}
-	return c.act(ctx, id, in.Room, &command.Moderate{Act: a, User: in.User, Reason: in.Reason})
+	return c.commitAction(ctx, id, in.Room, &command.Moderate{Act: a, User: in.User, Reason: in.Reason})
 }
 
-// act commits a moderation action. It waits until this node shows the result in the room and in the list of the user
+// commitAction commits a moderation action. It waits until this node shows the result in the room and in the list of the user
 // concerned.
-func (c *Calls) act(ctx context.Context, id auth.Identity, room string, cmd *command.Moderate) (Acted, error) {
+func (c *Calls) commitAction(ctx context.Context, id auth.Identity, room string, cmd *command.Moderate) (Acted, error) {
 	if err := refuseGuest(id, "moderate rooms"); err != nil {
 		return Acted{}, err
 	}

@@ -47,7 +47,7 @@ func (c *Calls) PresentUsers(ctx context.Context, id auth.Identity, in PresentUs
 	}
 	page := PresentUsersPage{Online: []OnlineUser{}}
 	users, more, missing := online.RoomUsers(ctx, k, in.After, limit)
-	n := fitting(users, in.bytes())
+	n := countFitting(users, in.bytes())
 	page.Online, page.Missing = append(page.Online, users[:n]...), missing
 	if page.More = more || n < len(users); page.More {
 		page.Next = users[n-1].User
@@ -106,7 +106,7 @@ func (c *Calls) OccupiedRooms(_ context.Context, id auth.Identity, in OccupiedRo
 		p := c.cfg.Online.RoomPresence(k)
 		page.Rooms = append(page.Rooms, OccupiedRoom{Room: name, Kind: r.Kind.String(), Name: r.Name, Users: p.Users, Connections: p.Connections})
 	}
-	if n := fitting(page.Rooms, in.bytes()); n < len(page.Rooms) {
+	if n := countFitting(page.Rooms, in.bytes()); n < len(page.Rooms) {
 		page.Rooms, page.More = page.Rooms[:n], true
 	}
 	if page.More {

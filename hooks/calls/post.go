@@ -159,10 +159,10 @@ func (c *Calls) commandOf(id auth.Identity, k storage.RoomKey, m *envelope.Messa
 // spendRoom counts a message of that size against the room's quota on this node. It must be the last check before the
 // log, so that refused messages do not use up the quota.
 func (c *Calls) spendRoom(k storage.RoomKey, bytes int) *problem.Problem {
-	if !c.cfg.Rooms.On() {
+	if !c.cfg.Rooms.Enabled() {
 		return nil
 	}
-	q := c.cfg.Rooms.Of(quota.Name{NS: k.NS, Name: k.Room})
+	q := c.cfg.Rooms.Acquire(quota.Name{NS: k.NS, Name: k.Room})
 	defer q.Done()
 	return q.Refuse(bytes)
 }

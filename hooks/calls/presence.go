@@ -135,11 +135,11 @@ func (c *Calls) onlineIn(id auth.Identity, name string) (storage.RoomKey, Online
 	if err != nil {
 		return storage.RoomKey{}, nil, err
 	}
-	apart, err := c.Apart(id, room.Key)
+	blocked, err := c.IsBlockedRoom(id, room.Key)
 	if err != nil {
 		return room.Key, nil, c.storeError(err)
 	}
-	if apart {
+	if blocked {
 		return room.Key, nobody{}, nil
 	}
 	return room.Key, c.cfg.Online, nil
@@ -160,7 +160,7 @@ func (c *Calls) SeesUser(id auth.Identity, user string) (bool, error) {
 		return true, nil
 	}
 	if p := c.cfg.Relations; p != nil {
-		if apart, err := c.apart(id.Namespace, id.User, user); apart || err != nil {
+		if blocked, err := c.eitherBlocks(id.Namespace, id.User, user); blocked || err != nil {
 			return false, err
 		}
 		if mutual, err := p.MutualContacts(id.Namespace, id.User, user); mutual || err != nil {
@@ -170,9 +170,9 @@ func (c *Calls) SeesUser(id auth.Identity, user string) (bool, error) {
 	return c.shareRoom(id.Namespace, id.User, user)
 }
 
-// Apart reports whether id is one of the two users of a direct room, and one of them has blocked the other. id must
+// IsBlockedRoom reports whether id is one of the two users of a direct room, and one of them has blocked the other. id must
 // then not see presence or read marks of the room. Admins and auditors see everything, as in SeesUser.
-func (c *Calls) Apart(id auth.Identity, k storage.RoomKey) (bool, error) {
+func (c *Calls) IsBlockedRoom(id auth.Identity, k storage.RoomKey) (bool, error) {
 	if c.cfg.Relations == nil || id.Admin || id.Auditor || !topic.IsDirect(k.Room) {
 		return false, nil
 	}
@@ -180,11 +180,11 @@ func (c *Calls) Apart(id auth.Identity, k storage.RoomKey) (bool, error) {
 	if !ok || id.User != one && id.User != two {
 		return false, nil
 	}
-	return c.apart(k.NS, one, two)
+	return c.eitherBlocks(k.NS, one, two)
 }
 
-// apart reports whether one of two users has blocked the other.
-func (c *Calls) apart(ns, one, two string) (bool, error) {
+// eitherBlocks reports whether one of two users has blocked the other.
+func (c *Calls) eitherBlocks(ns, one, two string) (bool, error) {
 	if blocked, err := c.cfg.Relations.Blocked(ns, one, two); blocked || err != nil {
 		return blocked, err
 	}
@@ -203,8 +203,8 @@ func (c *Calls) Knows(ns, user string) ([]string, error) {
 	}
 	var failed error
 	err := c.cfg.Relations.EachContact(ns, user, func(other string) bool {
-		var apart bool
-		if apart, failed = c.apart(ns, user, other); !apart && failed == nil {
+		var blocked bool
+		if blocked, failed = c.eitherBlocks(ns, user, other); !blocked && failed == nil {
 			out = append(out, other)
 		}
 		return failed == nil && len(out) < maxKnown

@@ -73,7 +73,7 @@ func (c *Calls) Reactions(_ context.Context, id auth.Identity, in ReactionsInput
 		}
 		page.Reactions[i] = ListedReaction{User: r.User, Display: d, Emoji: r.Emoji}
 	}
-	if n := fitting(page.Reactions, in.bytes()); n < len(found) {
+	if n := countFitting(page.Reactions, in.bytes()); n < len(found) {
 		page.Reactions, page.Next = page.Reactions[:n], afterReaction(found[n-1])
 	}
 	page.More = page.Next != ""

@@ -21,6 +21,6 @@ func (c *Calls) ReadsReceipts(id auth.Identity, r *storage.Room) (bool, error) {
 	if m.Role == "" || err != nil {
 		return false, err
 	}
-	apart, err := c.Apart(id, r.Key)
-	return !apart && err == nil, err
+	blocked, err := c.IsBlockedRoom(id, r.Key)
+	return !blocked && err == nil, err
 }

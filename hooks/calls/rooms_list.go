@@ -94,7 +94,7 @@ func (c *Calls) RoomsList(_ context.Context, id auth.Identity, in RoomsListInput
 	case in.Sort == sortNewest:
 		err = l.newest(from)
 	default:
-		err = l.mine(in.After)
+		err = l.addOwnRooms(in.After)
 	}
 	if err != nil {
 		return RoomsPage{}, c.storeError(err)
@@ -142,7 +142,7 @@ func (l *roomLister) add(r *storage.Room, role storage.Role) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	out, err := row.of(l.id, role, peer)
+	out, err := row.forUser(l.id, role, peer)
 	if err != nil {
 		return false, err
 	}
@@ -151,8 +151,8 @@ func (l *roomLister) add(r *storage.Room, role storage.Role) (bool, error) {
 	return true, nil
 }
 
-// mine adds the caller's rooms by id.
-func (l *roomLister) mine(after string) error {
+// addOwnRooms adds the caller's rooms by id.
+func (l *roomLister) addOwnRooms(after string) error {
 	if after == "" {
 		var total uint64
 		err := l.c.cfg.Store.MarkedRooms(l.id.Namespace, l.id.User, func(r storage.MarkedRoom) bool {

@@ -220,7 +220,7 @@ func (s *searcher) within(room *storage.Room, limit int) (f storage.Find, empty 
 		return f, false, nil
 	}
 	w := s.c.windowOf(room, true, 0)
-	if err := w.between(&HistoryFilter{FromTS: s.in.FromTS, UntilTS: s.in.UntilTS}); err != nil {
+	if err := w.limitToTimes(&HistoryFilter{FromTS: s.in.FromTS, UntilTS: s.in.UntilTS}); err != nil {
 		return f, false, err
 	}
 	f.Low, f.High = w.low, w.high
@@ -231,7 +231,7 @@ func (s *searcher) within(room *storage.Room, limit int) (f storage.Find, empty 
 func (s *searcher) search(k storage.RoomKey, f storage.Find, before uint64) (found []*storage.Entry, next uint64, err error) {
 	all, next, err := s.c.cfg.Store.Search(k, f, before)
 	for _, e := range all {
-		if gone, err := s.c.cfg.Store.Collapsed(k, e); err != nil || !gone { // if in doubt, include it
+		if collapsed, err := s.c.cfg.Store.Collapsed(k, e); err != nil || !collapsed { // if in doubt, include it
 			found = append(found, e)
 		}
 	}

@@ -36,8 +36,8 @@ func (h *candidates) Pop() any {
 	return x
 }
 
-// below returns the seq below which the entries of a room have positions below pos; 0 = no entry is that old.
-func (s *searcher) below(room *storage.Room, pos uint64) (uint64, error) {
+// seqLimit returns the seq below which the entries of a room have positions below pos; 0 = no entry is that old.
+func (s *searcher) seqLimit(room *storage.Room, pos uint64) (uint64, error) {
 	if pos == 0 || room.Head.Pos < pos {
 		return room.Head.Seq + 1, nil
 	}
@@ -106,7 +106,7 @@ func (s *searcher) mergeRooms(rooms []*storage.Room, at searchPosition) error {
 // fetch searches for the next messages of a room.
 func (s *searcher) fetch(x *candidate, pos uint64) (err error) {
 	if x.before == 0 { // first search in this room
-		if x.before, err = s.below(x.room, pos); err != nil || x.before == 0 {
+		if x.before, err = s.seqLimit(x.room, pos); err != nil || x.before == 0 {
 			return err
 		}
 	}
@@ -140,7 +140,7 @@ func (s *searcher) oneByOne(rooms []*storage.Room, at searchPosition) error {
 		before := at.Seq
 		if r.Key.Room != at.Room || before == 0 {
 			var err error
-			if before, err = s.below(r, at.Pos); err != nil {
+			if before, err = s.seqLimit(r, at.Pos); err != nil {
 				return err
 			}
 		}

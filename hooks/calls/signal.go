@@ -84,9 +84,9 @@ func (c *Calls) maySignal(id auth.Identity, user string) error {
 		return nil
 	}
 	if c.cfg.Relations != nil { // blocks also apply to admins
-		if apart, err := c.apart(id.Namespace, id.User, user); err != nil {
+		if blocked, err := c.eitherBlocks(id.Namespace, id.User, user); err != nil {
 			return c.storeError(err)
-		} else if apart {
+		} else if blocked {
 			return noSignal(user)
 		}
 	}

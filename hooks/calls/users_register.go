@@ -92,7 +92,7 @@ func (c *Calls) mayRegister(ctx context.Context, id auth.Identity, in *UserRegis
 		}
 		return ns, user, nil
 	}
-	q := c.cfg.Registers.Of(quota.Address(addrOf(ctx)))
+	q := c.cfg.Registers.Acquire(quota.Address(addrOf(ctx)))
 	defer q.Done()
 	if wait := q.Take(0); wait > 0 {
 		return "", "", problem.Over(problem.RateLimited, limit.RegisterRate, "Too many registrations from this address; try again later.").After(wait)

@@ -56,7 +56,7 @@ func parseJSON(typ string, body []byte, opt Options) (Message, *problem.Problem)
 	case !o.has(keyData):
 		return Message{}, problem.New(problem.BadPayload, `The body has no data; send {"data":{"text":"hello"}}.`)
 	}
-	if v, ok := o.given(keyType); ok {
+	if v, ok := o.optional(keyType); ok {
 		said := ""
 		if v[0] == '"' {
 			said = unquote(v)

@@ -89,9 +89,9 @@ func (o *object) has(k key) bool { return o.values[k] != nil }
 
 func (o *object) isEnvelope() bool { return o.has(keyData) && o.unknown == nil }
 
-// given returns the value of an optional key. null counts as absent, because many libraries write it for missing
+// optional returns the value of an optional key. null counts as absent, because many libraries write it for missing
 // values.
-func (o *object) given(k key) ([]byte, bool) {
+func (o *object) optional(k key) ([]byte, bool) {
 	v := o.values[k]
 	return v, v != nil && string(v) != "null"
 }
@@ -107,7 +107,7 @@ func readObject(b []byte, depth int, withType bool) (object, verdict) {
 			if v == valid && m.i != len(b) {
 				v = invalid
 			}
-			return o, settle(b, v)
+			return o, checkSyntax(b, v)
 		}
 		k, known := keyOf(string(name[1 : len(name)-1]))
 		if !known && bytes.IndexByte(name, '\\') >= 0 {
@@ -131,7 +131,7 @@ func (m *Message) open(o *object) *problem.Problem {
 	if o.twice != "" {
 		return problem.New(problem.BadPayload, "The envelope has the key %q twice; send it once.", o.twice)
 	}
-	if v, ok := o.given(keyCID); ok {
+	if v, ok := o.optional(keyCID); ok {
 		if v[0] != '"' {
 			return problem.New(problem.BadPayload, "cid must be a string of 1-%d characters.", MaxCID)
 		}
@@ -144,29 +144,29 @@ func (m *Message) open(o *object) *problem.Problem {
 		key key
 		to  *uint64
 	}{{keyTarget, &m.Target}, {keyReplyTo, &m.ReplyTo}, {keyThread, &m.Thread}} {
-		if v, ok := o.given(n.key); ok {
-			seq, ok := whole(v)
+		if v, ok := o.optional(n.key); ok {
+			seq, ok := parseUint(v)
 			if !ok || seq == 0 {
 				return problem.New(problem.BadPayload, "%s must be the seq of an entry: a whole number from 1.", keyNames[n.key])
 			}
 			*n.to = seq
 		}
 	}
-	if v, ok := o.given(keyTTL); ok {
-		ttl, ok := whole(v)
+	if v, ok := o.optional(keyTTL); ok {
+		ttl, ok := parseUint(v)
 		if !ok || ttl == 0 || ttl > MaxTTL {
 			return problem.New(problem.BadPayload, "ttl must be a whole number of seconds from 1 to %d.", uint64(MaxTTL))
 		}
 		m.TTL = int64(ttl)
 	}
-	if v, ok := o.given(keyIfVer); ok {
-		ver, ok := whole(v)
+	if v, ok := o.optional(keyIfVer); ok {
+		ver, ok := parseUint(v)
 		if !ok {
 			return problem.New(problem.BadPayload, "if_ver must be the ver you have read: a whole number, 0 if there was none.")
 		}
 		m.IfVer = &ver
 	}
-	if v, ok := o.given(keyCollapseKey); ok {
+	if v, ok := o.optional(keyCollapseKey); ok {
 		if v[0] == '"' {
 			m.CollapseKey = unquote(v)
 		}
@@ -175,13 +175,13 @@ func (m *Message) open(o *object) *problem.Problem {
 				MaxCollapseKey)
 		}
 	}
-	if v, ok := o.given(keyMeta); ok {
+	if v, ok := o.optional(keyMeta); ok {
 		if v[0] != '{' || len(v) > MaxMeta {
 			return problem.New(problem.BadPayload, "meta must be a JSON object of at most %d bytes.", MaxMeta)
 		}
 		m.Meta = v
 	}
-	if v, ok := o.given(keyMentions); ok {
+	if v, ok := o.optional(keyMentions); ok {
 		if p := m.readMentions(v); p != nil {
 			return p
 		}
@@ -238,8 +238,8 @@ next:
 	}
 }
 
-// whole parses a non-negative integer of at most MaxNumber, which must consist of digits only.
-func whole(v []byte) (uint64, bool) {
+// parseUint parses a non-negative integer of at most MaxNumber, which must consist of digits only.
+func parseUint(v []byte) (uint64, bool) {
 	if len(v) > 16 {
 		return 0, false
 	}

@@ -270,11 +270,11 @@ func scanWhole(b []byte, depth int) verdict {
 	if v == valid && end != len(b) {
 		return invalid
 	}
-	return settle(b, v)
+	return checkSyntax(b, v)
 }
 
-// settle checks whether JSON of which only a part was scanned is valid at all. Only such input is scanned twice.
-func settle(b []byte, v verdict) verdict {
+// checkSyntax checks whether JSON of which only a part was scanned is valid at all. Only such input is scanned twice.
+func checkSyntax(b []byte, v verdict) verdict {
 	if (v == deep || v == huge) && !isJSON(b) {
 		return invalid
 	}

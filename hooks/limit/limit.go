@@ -133,8 +133,8 @@ func (r *Refusals) Add(k Key) {
 	}
 }
 
-// Of returns the count of a limit.
-func (r *Refusals) Of(k Key) uint64 {
+// Count returns the count of a limit.
+func (r *Refusals) Count(k Key) uint64 {
 	if r == nil || k >= end {
 		return 0
 	}

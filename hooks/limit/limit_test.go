@@ -31,7 +31,7 @@ func TestKeys(t *testing.T) {
 func TestRefusals(t *testing.T) {
 	var none *limit.Refusals
 	none.Add(limit.Packet)
-	if none.Of(limit.Packet) != 0 {
+	if none.Count(limit.Packet) != 0 {
 		t.Error("nil counts")
 	}
 	r := new(limit.Refusals)
@@ -39,7 +39,7 @@ func TestRefusals(t *testing.T) {
 	r.Add(limit.Packet)
 	r.Add(limit.None)
 	r.Add(limit.Key(255))
-	if r.Of(limit.Packet) != 2 || r.Of(limit.None) != 0 || r.Of(limit.Message) != 0 || r.Of(limit.Key(255)) != 0 {
+	if r.Count(limit.Packet) != 2 || r.Count(limit.None) != 0 || r.Count(limit.Message) != 0 || r.Count(limit.Key(255)) != 0 {
 		t.Error("it counts wrongly")
 	}
 }

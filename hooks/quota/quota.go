@@ -126,8 +126,8 @@ func (b *bucket) take(now, cost, deep int64) (wait int64) {
 	}
 }
 
-// Of returns the quota of a holder; nil if q is nil. The caller must call Done when it no longer needs the quota.
-func (q *Quotas) Of(holder Name) *Quota {
+// Acquire returns the quota of a holder; nil if q is nil. The caller must call Done when it no longer needs the quota.
+func (q *Quotas) Acquire(holder Name) *Quota {
 	if q == nil {
 		return nil
 	}
@@ -146,8 +146,8 @@ func (q *Quotas) Of(holder Name) *Quota {
 	return h
 }
 
-// On reports whether any limit is set. It saves callers the lookup of a holder for each message.
-func (q *Quotas) On() bool {
+// Enabled reports whether any limit is set. It saves callers the lookup of a holder for each message.
+func (q *Quotas) Enabled() bool {
 	if q == nil {
 		return false
 	}
@@ -176,7 +176,7 @@ func (h *Quota) Done() {
 }
 
 // Limited reports whether any limit is set.
-func (h *Quota) Limited() bool { return h != nil && h.of.On() }
+func (h *Quota) Limited() bool { return h != nil && h.of.Enabled() }
 
 // Take counts one message of that many bytes. It returns 0 if the message is allowed. Otherwise it counts nothing and
 // returns how long to wait before the next try.

@@ -12,7 +12,7 @@ import (
 )
 
 func TestNoLimits(t *testing.T) {
-	q := quota.New(quota.Limits{}).Of(quota.Name{NS: "chat", Name: "alice"})
+	q := quota.New(quota.Limits{}).Acquire(quota.Name{NS: "chat", Name: "alice"})
 	for range 10_000 {
 		if wait := q.Take(1 << 20); wait != 0 {
 			t.Fatalf("wait %v without a limit", wait)
@@ -24,7 +24,7 @@ func TestNoLimits(t *testing.T) {
 func TestMessages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := quota.New(quota.Limits{Messages: 10})
-		phone, laptop := q.Of(quota.Name{NS: "chat", Name: "alice"}), q.Of(quota.Name{NS: "chat", Name: "alice"})
+		phone, laptop := q.Acquire(quota.Name{NS: "chat", Name: "alice"}), q.Acquire(quota.Name{NS: "chat", Name: "alice"})
 		for i := range 40 { // four seconds' worth at once, from both devices
 			device := phone
 			if i%2 == 0 {
@@ -38,7 +38,7 @@ func TestMessages(t *testing.T) {
 		if wait <= 0 || wait > 100*time.Millisecond {
 			t.Fatalf("after the burst: wait %v, want up to 100ms", wait)
 		}
-		if other := q.Of(quota.Name{NS: "chat", Name: "bob"}); other.Take(1) != 0 {
+		if other := q.Acquire(quota.Name{NS: "chat", Name: "bob"}); other.Take(1) != 0 {
 			t.Error("another user waits")
 		}
 		time.Sleep(wait)
@@ -53,7 +53,7 @@ func TestMessages(t *testing.T) {
 
 func TestBytes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		q := quota.New(quota.Limits{Messages: 1000, Bytes: 100, Largest: 1000}).Of(quota.Name{Name: "a"})
+		q := quota.New(quota.Limits{Messages: 1000, Bytes: 100, Largest: 1000}).Acquire(quota.Name{Name: "a"})
 		if wait := q.Take(1000); wait != 0 {
 			t.Fatalf("the largest message waits %v", wait)
 		}
@@ -74,17 +74,17 @@ func TestBytes(t *testing.T) {
 func TestForgetting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := quota.New(quota.Limits{Messages: 1})
-		busy := q.Of(quota.Name{Name: "busy"})
+		busy := q.Acquire(quota.Name{Name: "busy"})
 		for busy.Take(1) == 0 {
 		}
 		busy.Done()
 		for i := range 30_000 {
-			q.Of(quota.Name{Name: fmt.Sprint(i)}).Done()
+			q.Acquire(quota.Name{Name: fmt.Sprint(i)}).Done()
 		}
 		if n := q.Holders(); n > 20_000 {
 			t.Errorf("%d holders are remembered", n)
 		}
-		if back := q.Of(quota.Name{Name: "busy"}); back.Take(1) == 0 {
+		if back := q.Acquire(quota.Name{Name: "busy"}); back.Take(1) == 0 {
 			t.Error("the quota was full again after a moment away")
 		}
 	})
@@ -95,7 +95,7 @@ func TestSet(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := quota.Limits{Messages: 1, MessagesKey: limit.MessagesPerSecond, Says: "A user sends at most"}
 		all := quota.New(l)
-		q := all.Of(quota.Name{Name: "a"})
+		q := all.Acquire(quota.Name{Name: "a"})
 		for q.Take(1) == 0 {
 		}
 		all.Set(l)
@@ -112,7 +112,7 @@ func TestSet(t *testing.T) {
 			}
 		}
 		all.Set(quota.Limits{})
-		if all.On() || q.Take(1) != 0 {
+		if all.Enabled() || q.Take(1) != 0 {
 			t.Error("there is a limit")
 		}
 	})

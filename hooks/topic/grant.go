@@ -64,15 +64,15 @@ func readable(pattern string) reads {
 	}
 	var all reads
 	for _, f := range forms {
-		if f.meets(w) {
+		if f.overlaps(w) {
 			all |= f.reads
 		}
 	}
 	return all
 }
 
-// meets reports whether the rest of the pattern matches any topic of this form.
-func (f form) meets(w walk) bool {
+// overlaps reports whether the rest of the pattern matches any topic of this form.
+func (f form) overlaps(w walk) bool {
 	for _, valid := range f.levels {
 		want, more := w.next()
 		if !more {

@@ -46,7 +46,7 @@ var classes = func() (t [256]class) {
 	return t
 }()
 
-func made(s string, of class, maxLen int) bool {
+func consistsOf(s string, of class, maxLen int) bool {
 	if len(s) == 0 || len(s) > maxLen {
 		return false
 	}
@@ -60,11 +60,11 @@ func made(s string, of class, maxLen int) bool {
 
 // ValidUser reports whether s is a valid user name: [A-Za-z0-9._:@
 // =-]{1,60}.
-func ValidUser(s string) bool { return made(s, inUser, MaxUser) }
+func ValidUser(s string) bool { return consistsOf(s, inUser, MaxUser) }
 
 // ValidRoom reports whether users may choose s as the id of a room: [A-Za-z0-9._:-]{1,128}. It is false for direct
 // rooms, whose ids the broker assigns; see IsRoom.
-func ValidRoom(s string) bool { return made(s, inName, MaxRoom) }
+func ValidRoom(s string) bool { return consistsOf(s, inName, MaxRoom) }
 
 // MayName reports whether a new room may have the id s. It is ValidRoom except for names that URLs cannot have. Existing
 // rooms with such an id keep it.
@@ -75,10 +75,10 @@ func IsDots(s string) bool { return s == "." || s == ".." }
 
 // ValidType reports whether s is a valid message type, state key, or name of a live value or cheer:
 // [A-Za-z0-9._:-]{1,128}.
-func ValidType(s string) bool { return made(s, inName, MaxType) }
+func ValidType(s string) bool { return consistsOf(s, inName, MaxType) }
 
 // ValidNamespace reports whether s is a valid namespace: [A-Za-z0-9._:-]{1,60}.
-func ValidNamespace(s string) bool { return made(s, inName, MaxNamespace) }
+func ValidNamespace(s string) bool { return consistsOf(s, inName, MaxNamespace) }
 
 // ValidClientID reports whether s is a valid client id: UTF-8 of up to 128 bytes without NUL. The empty id is valid;
 // the broker then assigns one.

@@ -62,7 +62,7 @@ func ParsePublish(t string) (Publish, *problem.Problem) {
 		return Publish{}, p
 	}
 	if t[0] == '$' {
-		return dollar(t)
+		return parseDollarTopic(t)
 	}
 	ns, rest, _ := strings.Cut(t, "/")
 	area, rest, _ := strings.Cut(rest, "/")
@@ -93,7 +93,7 @@ func checkTopic(t string) *problem.Problem {
 	return nil
 }
 
-func dollar(t string) (Publish, *problem.Problem) {
+func parseDollarTopic(t string) (Publish, *problem.Problem) {
 	if t == "$SYS" || strings.HasPrefix(t, "$SYS/") {
 		return Publish{Kind: Reserved}, problem.New(problem.Forbidden,
 			"Only the broker writes $SYS; write to {ns}/rooms/{room}/send.")

@@ -335,7 +335,7 @@ func (s *sender) send(ctx context.Context, l *lane, p *pending, tries int, last 
 	case ctx.Err() != nil:
 		return r // the sender stops; not the receiver's fault
 	case err != nil:
-		r.reason = short(err.Error())
+		r.reason = shorten(err.Error())
 	case a.Status == http.StatusGone:
 		r.reason, r.gone = "410 Gone: the receiver wants no more", true
 	default:
@@ -355,7 +355,7 @@ func (s *sender) send(ctx context.Context, l *lane, p *pending, tries int, last 
 	return r
 }
 
-func short(s string) string {
+func shorten(s string) string {
 	if len(s) > maxErrorText {
 		s = s[:maxErrorText]
 	}

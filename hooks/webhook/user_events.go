@@ -37,7 +37,7 @@ type UserEventsStore interface {
 	Members(k storage.RoomKey, after string, limit int) ([]storage.RoomMember, error)
 	Member(k storage.RoomKey, user string) (command.Member, error)
 	Mark(k storage.RoomKey, user string) (storage.Mark, error)
-	Pushes(ns, user string) ([]storage.PushOf, error)
+	PushDevices(ns, user string) ([]storage.PushOf, error)
 	Namespaces() ([]string, error)
 	WatchFor(func(*storage.Changes) bool) *storage.Watcher
 }
@@ -301,7 +301,7 @@ func (p *UserEvents) notifyOffline(k storage.RoomKey, user string, e *storage.En
 		Token    string `json:"token"`
 	}
 	devices := []device{}
-	pushes, err := p.cfg.Store.Pushes(k.NS, user)
+	pushes, err := p.cfg.Store.PushDevices(k.NS, user)
 	if err != nil {
 		return // the store is broken, which is logged elsewhere
 	}

@@ -194,7 +194,7 @@ func (a *App) Start() {
 	a.running.Go(a.watchLog)
 	a.running.Go(a.keepIndex)
 	a.running.Go(a.watchCertificates)
-	if a.cfg.Cluster.Several() {
+	if a.cfg.Cluster.HasPeers() {
 		a.running.Go(a.sendRoster)
 	}
 }
@@ -258,7 +258,7 @@ func (a *App) Addr(name string) string {
 			return s.listener.Addr().String()
 		}
 	}
-	if name == "cluster" && a.cfg.Cluster.Several() {
+	if name == "cluster" && a.cfg.Cluster.HasPeers() {
 		return a.cfg.Cluster.Reached()
 	}
 	return ""

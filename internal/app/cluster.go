@@ -20,7 +20,7 @@ const devSecret = "madang --dev: known to everybody"
 // openCluster opens the port for other nodes. It does nothing if the node runs without a cluster.
 func (a *App) openCluster(cc *cluster.Config, o *Options) error {
 	c := &a.cfg.Cluster
-	if !c.Several() {
+	if !c.HasPeers() {
 		return nil
 	}
 	id, err := a.identity()
@@ -37,7 +37,7 @@ func (a *App) openCluster(cc *cluster.Config, o *Options) error {
 	cc.Port, cc.Address, cc.Seeds = port, c.Reached(), c.Join
 	cc.Invited = c.CertFile != ""
 	cc.Expect, cc.Replica = c.BootstrapExpect, a.cfg.Node.Role == "replica"
-	cc.Several(c.Heartbeat)
+	cc.SetHeartbeat(c.Heartbeat)
 	return nil
 }
 

@@ -75,7 +75,7 @@ func (h health) Ready(context.Context) []api.Check {
 		if h.refusing.Load() != nil {
 			err = errors.New("the disk is nearly full: writes are refused until space is freed")
 		}
-		if free, total, ok := h.space.look(); ok {
+		if free, total, ok := h.space.measure(); ok {
 			err = fmt.Errorf("%w: %d of %d MiB are free, limits.disk_free is %d MiB", err, free>>20, total>>20, h.limits().DiskFree>>20)
 		}
 		out = append(out, api.Check{Name: "disk", Err: err})
@@ -134,7 +134,7 @@ func (a *App) register() {
 	}
 	a.metrics.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Namespace: "madang", Name: "disk_free_bytes", Help: "Free space on the disk of node.data_dir.",
-	}, func() float64 { free, _, _ := a.space.look(); return float64(free) }))
+	}, func() float64 { free, _, _ := a.space.measure(); return float64(free) }))
 	gauge := func(name, help string, f func() float64) {
 		a.metrics.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Namespace: "madang", Name: name, Help: help}, f))
 	}
@@ -183,7 +183,7 @@ func (a *App) watchStalls() {
 	for {
 		changed := a.node.StallChanges()
 		switch hangs := a.node.Stalled() != nil; {
-		case hangs && !drained && !a.broker.Draining() && a.others():
+		case hangs && !drained && !a.broker.Draining() && a.hasOtherNode():
 			a.log.Warn("sending clients to other nodes until the disk responds again", "dir", a.space.dir)
 			drained = true
 			a.broker.Drain(true)
@@ -200,10 +200,10 @@ func (a *App) watchStalls() {
 	}
 }
 
-// others reports whether another node can take clients.
-func (a *App) others() bool {
+// hasOtherNode reports whether another node can take clients.
+func (a *App) hasOtherNode() bool {
 	return slices.ContainsFunc(a.roster.Best(""), func(n nodeEntry) bool { return n.Name != a.nodeName() })
 }
 
-// unwell reports whether the state of the disk should keep this node from leading and from getting more clients.
-func (a *App) unwell() bool { return a.full.Load() || a.node.Stalled() != nil }
+// hasDiskTrouble reports whether the state of the disk should keep this node from leading and from getting more clients.
+func (a *App) hasDiskTrouble() bool { return a.full.Load() || a.node.Stalled() != nil }

@@ -29,7 +29,7 @@ const levelPatience = 2 * time.Second
 // awaitLevel lets the first clients of a new node find all functions. A script that starts a node and logs in at once
 // would get no renewal secret otherwise.
 func (a *App) awaitLevel() {
-	if a.cfg.Cluster.Several() || !a.node.New() {
+	if a.cfg.Cluster.HasPeers() || !a.node.New() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(a.ctx, levelPatience)

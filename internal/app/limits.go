@@ -17,8 +17,8 @@ import (
 // limits returns the limits in effect. Do not modify them: a reload replaces the whole configuration.
 func (a *App) limits() *config.Limits { return &a.limited.Load().Limits }
 
-// most returns how many client connections the node accepts.
-func (a *App) most() int {
+// maxConnections returns how many client connections the node accepts.
+func (a *App) maxConnections() int {
 	most, _ := a.share(a.limits())
 	return most
 }
@@ -160,11 +160,11 @@ func (m limitMetrics) Collect(out chan<- prometheus.Metric) {
 		}
 		value := k.Number(c)
 		if k.Name == "limits.connections" {
-			value = float64(m.a.most()) // the limit of open files may allow fewer
+			value = float64(m.a.maxConnections()) // the limit of open files may allow fewer
 		}
 		out <- prometheus.MustNewConstMetric(limitValue, prometheus.GaugeValue, value, k.Name)
 	}
 	for _, k := range limit.Keys() {
-		out <- prometheus.MustNewConstMetric(limitRefusals, prometheus.CounterValue, float64(m.a.refusals.Of(k)), k.String())
+		out <- prometheus.MustNewConstMetric(limitRefusals, prometheus.CounterValue, float64(m.a.refusals.Count(k)), k.String())
 	}
 }

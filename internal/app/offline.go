@@ -59,7 +59,7 @@ func Verify(c *config.Config, w io.Writer) error {
 	}
 	store := filepath.Join(dir, storeDir)
 	if _, err := os.Stat(store); errors.Is(err, os.ErrNotExist) {
-		store = storage.Aside(store) // a replacement of the store was interrupted; the next start undoes it
+		store = storage.OldStorePath(store) // a replacement of the store was interrupted; the next start undoes it
 	}
 	v, err := verifyBoth(cluster.OSDisk(), filepath.Join(dir, logDir), storage.Options{Dir: store}, fault)
 	if err != nil {
@@ -308,7 +308,7 @@ func refound(c *config.Config, o storage.Options, restored bool) (out cluster.Re
 	defer func() { err = errors.Join(err, s.Close()) }()
 	cc := cluster.DefaultConfig(filepath.Join(c.Node.DataDir, logDir), nodeName(c))
 	cc.Logger = o.Logger
-	if c.Cluster.Several() {
+	if c.Cluster.HasPeers() {
 		cc.Address = c.Cluster.Reached()
 	}
 	return cluster.Refound(cc, s, restored)

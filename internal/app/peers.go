@@ -79,11 +79,11 @@ func (a *App) sendRoster() {
 func (a *App) rosterEntry() nodeEntry {
 	c := &a.cfg.Listeners
 	n := nodeEntry{
-		Name: a.nodeName(), Zone: a.cfg.Node.Zone, Connections: a.broker.Connections(), Draining: a.broker.Draining(), Full: a.unwell(),
+		Name: a.nodeName(), Zone: a.cfg.Node.Zone, Connections: a.broker.Connections(), Draining: a.broker.Draining(), Full: a.hasDiskTrouble(),
 		Version: a.version, Level: command.Newest,
 	}
-	if a.most() > 0 {
-		n.Load = float64(n.Connections) / float64(a.most())
+	if a.maxConnections() > 0 {
+		n.Load = float64(n.Connections) / float64(a.maxConnections())
 	}
 	mqtt, ws := "mqtt", "ws"
 	if c.MQTT.TLS() {
@@ -126,7 +126,7 @@ func (a *App) namedHost(at string) string {
 	if ip := net.ParseIP(host); ip == nil || !ip.IsUnspecified() {
 		return at
 	}
-	if c := &a.cfg.Cluster; c.Several() {
+	if c := &a.cfg.Cluster; c.HasPeers() {
 		if host, _, err := net.SplitHostPort(c.Reached()); err == nil {
 			return net.JoinHostPort(host, port)
 		}
@@ -176,7 +176,7 @@ func (a *App) drainSelf(on bool) error {
 		a.broker.Drain(false)
 		a.log.Info("accepting clients again")
 	case on && !draining:
-		if !a.others() {
+		if !a.hasOtherNode() {
 			return asItWas("No other node can take the clients of %q.", a.nodeName())
 		}
 		a.broker.Drain(true)

@@ -51,7 +51,7 @@ func (a *App) openRules(o *Options) error {
 	})
 	a.rules = &hooks.Publishing{Access: hooks.Access{Rooms: a.store}, Posting: a.calls}
 	var peers broker.Peers // nil for a node without a cluster: it has no peers
-	if c.Cluster.Several() {
+	if c.Cluster.HasPeers() {
 		peers = a.node.Peers()
 	}
 	a.broker = broker.New(broker.Config{

@@ -57,7 +57,7 @@ func (a *App) openSpace(dir string, fs vfs.FS, o *Options) error {
 		return fmt.Errorf("make %s (limits.disk_reserve, %d MiB): %w", name, size>>20, err)
 	}
 	a.space.reserve = name
-	if free, _, ok := a.space.look(); ok && free < startSpace {
+	if free, _, ok := a.space.measure(); ok && free < startSpace {
 		return a.space.tooLittle(free)
 	}
 	return nil
@@ -120,8 +120,8 @@ func (s *space) readOnly() bool {
 	}
 }
 
-// look returns the free and total space. ok is false if the disk does not report them.
-func (s *space) look() (free, total uint64, ok bool) {
+// measure returns the free and total space. ok is false if the disk does not report them.
+func (s *space) measure() (free, total uint64, ok bool) {
 	free, total, err := s.usage(s.dir)
 	return free, total, err == nil && total > 0
 }
@@ -131,7 +131,7 @@ func (a *App) watchSpace() {
 	t := time.NewTicker(spaceEvery)
 	defer t.Stop()
 	for {
-		if free, total, ok := a.space.look(); ok {
+		if free, total, ok := a.space.measure(); ok {
 			a.seeSpace(free, total, uint64(max(a.limits().DiskFree, 0)))
 			a.judgeSpace()
 		}

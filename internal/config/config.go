@@ -103,8 +103,8 @@ type Cluster struct {
 	Heartbeat         time.Duration
 }
 
-// Several reports whether the cluster has several nodes, so that the node needs a port for them.
-func (c *Cluster) Several() bool { return c.BootstrapExpect > 1 || len(c.Join) > 0 }
+// HasPeers reports whether the cluster has several nodes, so that the node needs a port for them.
+func (c *Cluster) HasPeers() bool { return c.BootstrapExpect > 1 || len(c.Join) > 0 }
 
 // Reached returns the host:port under which other nodes reach this node.
 func (c *Cluster) Reached() string {

@@ -166,7 +166,7 @@ func (v *validator) cluster() {
 	if v.c.Node.Role == "replica" && len(c.Join) == 0 {
 		v.fail("node.role", "a replica needs cluster.join: it follows a cluster and never founds one")
 	}
-	if !c.Several() {
+	if !c.HasPeers() {
 		return
 	}
 	if c.Advertise == "" && anyHost(host) {

@@ -126,7 +126,7 @@ func (r *yamlReader) section(path string, n *yaml.Node) {
 		lines[name] = key.Line
 		switch k := byName[name]; {
 		case path == "" && strings.Contains(name, "."):
-			r.dotted(name, key.Line)
+			r.explainDottedKey(name, key.Line)
 		case k != nil:
 			r.value(k, val)
 		case name == webhooksKey:
@@ -139,8 +139,8 @@ func (r *yamlReader) section(path string, n *yaml.Node) {
 	}
 }
 
-// dotted reports how to write a dotted key in a file.
-func (r *yamlReader) dotted(name string, line int) {
+// explainDottedKey reports how to write a dotted key in a file.
+func (r *yamlReader) explainDottedKey(name string, line int) {
 	if byName[name] == nil {
 		r.unknown(name, line)
 		return

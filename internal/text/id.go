@@ -4,14 +4,14 @@ import "strings"
 
 // SameID reports whether people can take one user id for the other, because they differ only in case or in letters that
 // look the same in many fonts.
-func SameID(a, b string) bool { return strings.EqualFold(a, b) || Look(a) == Look(b) }
+func SameID(a, b string) bool { return strings.EqualFold(a, b) || Skeleton(a) == Skeleton(b) }
 
-// Look returns an id with one letter for all that look the same.
-func Look(id string) string { return looks.Replace(id) }
+// Skeleton returns an id with one letter for all that look the same.
+func Skeleton(id string) string { return looks.Replace(id) }
 
 var looks = strings.NewReplacer("I", "l", "1", "l", "|", "l", "0", "O", "rn", "m")
 
-// LowerLooks returns what c of the result of Look can stand for, in lower case.
+// LowerLooks returns what c of the result of Skeleton can stand for, in lower case.
 func LowerLooks(c byte) []string {
 	switch c {
 	case 'l':

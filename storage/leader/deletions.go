@@ -230,7 +230,7 @@ func (d *Deletions) room(ctx context.Context, del *storage.Deletion, name string
 func (d *Deletions) states(ctx context.Context, del *storage.Deletion, k storage.RoomKey, to command.DeletedTo) error {
 	var names []string
 	if err := d.Store.States(k, "", true, func(v storage.StateValue) bool {
-		if v.By(del.Key.User) {
+		if v.ChangedBy(del.Key.User) {
 			names = append(names, v.Key)
 		}
 		return true

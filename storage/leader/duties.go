@@ -153,19 +153,19 @@ func (d *Duties) publishWills(ctx context.Context) time.Duration {
 }
 
 func (d *Duties) expire(ctx context.Context) {
-	var gone []*storage.Session
+	var expired []*storage.Session
 	now := d.Cluster.LogTime()
 	err := d.Store.Sessions(func(s *storage.Session) bool {
 		if !s.Connected && s.Expiry != storage.NeverExpires && s.EndedAt+int64(s.Expiry)*1000 <= now {
-			gone = append(gone, s)
+			expired = append(expired, s)
 		}
-		return len(gone) < outboxBatch
+		return len(expired) < outboxBatch
 	})
 	if err != nil {
 		d.Logger.Error("read sessions", "err", err)
 		return
 	}
-	for _, s := range gone {
+	for _, s := range expired {
 		if _, ok := d.propose(ctx, &command.Expire{Session: s.ID, Epoch: s.Epoch}); !ok {
 			return
 		}
@@ -208,7 +208,7 @@ func (d *Duties) trimRoom(ctx context.Context, k storage.RoomKey) error {
 		return nil
 	}
 	window, newest := d.Dedupe()
-	keep := r.Head.Back(newest) // keep the cids from this seq on
+	keep := r.Head.StartOfNewest(newest) // keep the cids from this seq on
 	if window <= 0 || keep <= 1 {
 		return nil
 	}

@@ -137,7 +137,7 @@ func (q *Query) words(s string, closed bool) {
 		case whole:
 			q.patterns = append(q.patterns, pattern{indexedPart(n.text), equals})
 		case begins:
-			q.beginning(n.text)
+			q.addPrefix(n.text)
 		}
 	}
 }
@@ -171,7 +171,7 @@ func (q *Query) phrase(s string) {
 				q.patterns = append(q.patterns, pattern{longWord, equals})
 			}
 		case at == len(s):
-			q.beginning(run)
+			q.addPrefix(run)
 		default:
 			q.patterns = append(q.patterns, pattern{indexedPart(run), equals})
 		}
@@ -182,7 +182,7 @@ func (q *Query) phrase(s string) {
 	}
 }
 
-func (q *Query) beginning(s string) {
+func (q *Query) addPrefix(s string) {
 	if len(s) > maxTerm {
 		q.patterns = append(q.patterns, pattern{indexedPart(s), equals}, pattern{longWord, equals})
 		return

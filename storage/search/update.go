@@ -98,8 +98,8 @@ func (u *update) oldest() (first uint64, record []byte, err error) {
 	return first, record, errors.Join(it.Error(), it.Close())
 }
 
-// holding returns the newest block that begins at or before an entry, or nil if all begin later.
-func (u *update) holding(seq uint64) (first uint64, record []byte, err error) {
+// blockFor returns the newest block that begins at or before an entry, or nil if all begin later.
+func (u *update) blockFor(seq uint64) (first uint64, record []byte, err error) {
 	err = kv.Scan(u.r, keyPrefix(kindBlock, u.info.Key), blockKey(u.info.Key, seq), func(key, v []byte) (bool, error) {
 		first, record = ^kv.LastNumber(key), append([]byte{}, v...)
 		return false, nil
@@ -119,7 +119,7 @@ func (u *update) updateChanged() (did bool, err error) {
 		}
 		seq := kv.LastNumber(key[:len(key)-kv.NumberBytes])
 		if len(done) == 0 && seq < u.progress.Next {
-			at, record, err := u.holding(seq)
+			at, record, err := u.blockFor(seq)
 			if err != nil {
 				return false, err
 			}

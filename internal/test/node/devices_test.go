@@ -80,7 +80,7 @@ func TestDevices(t *testing.T) {
 		if status, body := httpCall(t, nodes[0], "ann", "PUT", "/me/devices/"+url.PathEscape(odd)+"/push", `{"provider":"fcm","token":"secret"}`); status != 200 {
 			t.Fatalf("push: %d %s", status, body)
 		}
-		mqtttest.Eventually(t, "the token is everywhere", func() bool { p, err := last.Store().Pushes("chat", "ann"); return err == nil && len(p) == 1 })
+		mqtttest.Eventually(t, "the token is everywhere", func() bool { p, err := last.Store().PushDevices("chat", "ann"); return err == nil && len(p) == 1 })
 		if b, _ := json.Marshal(list(last, "ann", "/me/devices")); !strings.Contains(string(b), `"provider":"fcm","token":"secret"`) {
 			t.Errorf("its user sees %s", b)
 		}
@@ -101,7 +101,7 @@ func TestDevices(t *testing.T) {
 		if s, _ := last.Store().Session(chat.SessionID("ann", odd)); s != nil {
 			t.Error("its session is there")
 		}
-		if p, _ := last.Store().Pushes("chat", "ann"); len(p) > 0 {
+		if p, _ := last.Store().PushDevices("chat", "ann"); len(p) > 0 {
 			t.Errorf("its tokens are there: %v", p)
 		}
 		admin := chat.Caller(t, last, mqtttest.Flavours[1], "admin")
