@@ -184,7 +184,7 @@ func TestLongPoll(t *testing.T) {
 	go func() {
 		close(began)
 		p := poll("?after=3&wait=20")
-		if len(p.Messages) != 1 {
+		if len(p.Messages) == 0 || p.Messages[0].Seq != 4 { // more may come before the poll is answered
 			t.Errorf("%+v", p)
 		}
 		got <- p.Next
