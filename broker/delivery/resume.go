@@ -25,6 +25,7 @@ func (w *worker) resume(c *Subscriber, sess *storage.Session) {
 		return
 	}
 	c.resuming, c.sentPos, c.sentUntil = sess, sess.Pos, sess.SentUntil
+	c.allRoomsFrom = w.p.cfg.Store.Pos() // roomsChanged may need it before the positions are found
 	subs := c.subs
 	w.p.read(func() {
 		starts, err := w.p.resumePoints(c, sess, subs)
@@ -48,7 +49,7 @@ func (w *worker) resume(c *Subscriber, sess *storage.Session) {
 			}
 			c.resuming = nil
 			if includesAllRooms(c.subs) {
-				w.readAllRooms(c, w.p.cfg.Store.Pos(), nil)
+				w.readAllRooms(c, c.allRoomsFrom, nil)
 			}
 			w.serve(c)
 		})

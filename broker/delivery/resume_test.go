@@ -37,3 +37,24 @@ func TestSubscribeDuringResume(t *testing.T) {
 		}
 	}
 }
+
+// TestAllRoomsDuringResume publishes to a room while a session with a $all/ filter resumes. The client must get that
+// message, and none from before its return.
+func TestAllRoomsDuringResume(t *testing.T) {
+	r := newRig(t)
+	r.say(t, "old")
+	gate := make(chan struct{})
+	defer close(gate)
+	for range catchUpReaders {
+		r.pool.read(func() { <-gate })
+	}
+	sess := &storage.Session{Pos: r.store.Pos(), Filters: []command.Subscription{{Filter: "$all/chat/rooms/+/msg/#"}}}
+	reader, conn := r.connect(t, mqtttest.V311, "auditor", sess)
+	reader.AwaitWorker()
+	r.say(t, "new")
+	reader.AwaitWorker()
+	gate <- struct{}{} // one goroutine does the reads, in their order
+	if seq, text := next(t, conn, mqtttest.V311); text != "new" {
+		t.Errorf("the first message is %d, %q", seq, text)
+	}
+}

@@ -161,7 +161,7 @@ func (r *rig) connect(tb testing.TB, version byte, user string, sess *storage.Se
 		Session: storage.SessionID{NS: "chat", User: user, Client: user},
 	}
 	c.Context, c.Cancel = context.WithCancel(tb.Context())
-	c.ID.Store(&auth.Identity{Namespace: "chat", User: user})
+	c.ID.Store(&auth.Identity{Namespace: "chat", User: user, Auditor: user == "auditor"})
 	c.Online = r.pool.cfg.Presence.Connect(c.Session, false, r.pool.cfg.Clock.Now())
 	r.pool.Init(c)
 	c.Conn.SetOnWritable(c.Wake)
