@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
@@ -82,6 +83,7 @@ func TestHeadOncePerSecond(t *testing.T) {
 	reader.Subscribe("chat/rooms/flood/head")
 	reader.Next()
 	const last = 2000
+	began := time.Now()
 	for i := 1; i < last; i++ {
 		owner.Publish(mqtttest.Message("chat/rooms/flood/send", fmt.Sprint(i), 0))
 	}
@@ -93,8 +95,8 @@ func TestHeadOncePerSecond(t *testing.T) {
 		}
 		seq = h.Seq
 	}
-	if heads > 10 {
-		t.Errorf("%d heads for %d messages at once", heads, last)
+	if took := time.Since(began); heads > 5+int(took/time.Second) {
+		t.Errorf("%d heads for %d messages in %v", heads, last, took)
 	}
 }
 
