@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"golang.org/x/net/dns/dnsmessage"
 
@@ -102,6 +103,7 @@ func TestNodesFindEachOtherByName(t *testing.T) {
 				cfg := testConfig(t, filepath.Join(base, fmt.Sprint(i)))
 				cfg.NodeID, cfg.Expect, cfg.Seeds, cfg.DNS = fmt.Sprint("n", i), 3, seeds, resolver
 				cfg.Address = fmt.Sprintf("127.0.0.%d:%s", i+1, port)
+				cfg.SetHeartbeat(500 * time.Millisecond)
 				withPort(t, &cfg)
 				cfg.Port.DialWith((&net.Dialer{Resolver: resolver}).DialContext) // targets of SRV records are names
 				configs = append(configs, cfg)

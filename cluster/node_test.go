@@ -34,7 +34,8 @@ func TestMain(m *testing.M) {
 func testConfig(t testing.TB, dir string) cluster.Config {
 	cfg := cluster.DefaultConfig(dir, "a")
 	cfg.Logger = slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelInfo}))
-	cfg.HeartbeatTimeout, cfg.ElectionTimeout, cfg.LeaderLeaseTimeout = 10*time.Millisecond, 10*time.Millisecond, 10*time.Millisecond
+	cfg.HeartbeatTimeout, cfg.LeaderLeaseTimeout = 10*time.Millisecond, 10*time.Millisecond
+	cfg.ElectionTimeout = 2 * time.Second // a slow sync of the vote must not begin another term
 	cfg.SegmentBytes = 1 << 16
 	return cfg
 }

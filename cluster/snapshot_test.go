@@ -35,7 +35,7 @@ func pair(t *testing.T) (a running, b cluster.Config) {
 	for i, id := range []string{"a", "b"} {
 		cfg := testConfig(t, filepath.Join(base, id))
 		cfg.NodeID, cfg.Replica = id, i == 1
-		cfg.HeartbeatTimeout, cfg.ElectionTimeout, cfg.LeaderLeaseTimeout = 50*time.Millisecond, 50*time.Millisecond, 50*time.Millisecond
+		cfg.HeartbeatTimeout, cfg.LeaderLeaseTimeout = 50*time.Millisecond, 50*time.Millisecond
 		cfg.SegmentBytes, cfg.KeepLogBytes, cfg.TrailingLogs = 1<<14, 1, 4
 		withPort(t, &cfg)
 		configs[i] = cfg

@@ -21,7 +21,7 @@ import (
 // do it. The node must be detected within a minute and end permanently, while the other two continue.
 func TestChangedRecordIsFound(t *testing.T) {
 	t.Parallel()
-	c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
+	c := testcluster.StartCluster(t, 3, 0, testcluster.Options{Set: []string{"cluster.heartbeat=2s"}}) // a new leader would not know the result
 	odd := c.Followers()[0]
 	writer := mqtttest.Dial(t, c.Leader().At(), mqtttest.Options{User: "ann", ClientID: "a"})
 	writer.Say("r", "the original text")

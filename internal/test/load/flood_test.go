@@ -78,8 +78,7 @@ func (l *logged) Write(b []byte) (int, error) {
 // read more and more slowly, and is disconnected with a reason. It is refused when it reconnects at once, but other
 // devices of its user are accepted. A message that can be recognized as a repetition is stored once at most, and the
 // node logs only a few lines.
-func TestFloodWithoutEnd(t *testing.T) {
-	t.Parallel()
+func TestFloodWithoutEnd(t *testing.T) { // not parallel: the clients must be faster than their quotas
 	var log logged
 	n := testcluster.Start(t, testcluster.Options{Log: &log, Set: []string{
 		"limits.messages_per_second=50", fmt.Sprint("limits.flood_refusals=", floodRefusals), "limits.filters_per_session=20",

@@ -66,7 +66,7 @@ func TestRoster(t *testing.T) {
 // TestNobodyHearsOfATunnel cuts a phone's connection for 20 s. It comes back on the same node or on a different node,
 // and no reader gets an event. (Not parallel: it moves the clock.)
 func TestNobodyHearsOfATunnel(t *testing.T) {
-	chat.OneAndThree(t, testcluster.Options{}, func(t *testing.T, nodes []*testcluster.Node) {
+	chat.OneAndThree(t, movingClock, func(t *testing.T, nodes []*testcluster.Node) {
 		owner := chat.OpenRoom(t, nodes, "r")
 		chat.Call(t, owner, "room.create", `{"room":"p","kind":"private"}`)
 		for _, user := range []string{"ann", "friend"} {

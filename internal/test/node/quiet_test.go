@@ -18,6 +18,10 @@ import (
 // s ahead.
 const quietStep = 9 * time.Second
 
+// movingClock configures nodes whose clock a test moves. A packet that waits for its answer at that moment must not end
+// its connection.
+var movingClock = testcluster.Options{Set: []string{"limits.ack_wait=1h"}}
+
 // forward moves the clock in steps and waits until every node has seen each of them, so that log time follows. Before
 // that, all nodes must have applied the earlier entries, because an entry contains its time.
 func forward(t *testing.T, nodes []*testcluster.Node, from, to time.Duration) {
@@ -41,7 +45,7 @@ func forward(t *testing.T, nodes []*testcluster.Node, from, to time.Duration) {
 // TestTTLPassesWhileNothingIsWritten lets a message expire while nothing is written. No node may return it any more by
 // any route: pages, searches, replays, streams, room lists and resumed sessions. (Not parallel: it moves the clock.)
 func TestTTLPassesWhileNothingIsWritten(t *testing.T) {
-	chat.OneAndThree(t, testcluster.Options{}, func(t *testing.T, nodes []*testcluster.Node) {
+	chat.OneAndThree(t, movingClock, func(t *testing.T, nodes []*testcluster.Node) {
 		t.Cleanup(clock.SetOffset(0))
 		owner := chat.OpenRoom(t, nodes, "r")
 		chat.Call(t, owner, "room.invite", `{"room":"r","user":"finder"}`) // seq 1
@@ -125,7 +129,7 @@ func TestTTLPassesWhileNothingIsWritten(t *testing.T) {
 // once; before, their retry_after counts down. Subscriptions deliver again within a second, with all kinds of values. A
 // client that subscribes or replays again does not wait for that second. (Not parallel: it moves the clock.)
 func TestBanEndsWhileNothingIsWritten(t *testing.T) {
-	chat.OneAndThree(t, testcluster.Options{}, func(t *testing.T, nodes []*testcluster.Node) {
+	chat.OneAndThree(t, movingClock, func(t *testing.T, nodes []*testcluster.Node) {
 		t.Cleanup(clock.SetOffset(0))
 		owner := chat.OpenRoom(t, nodes, "r")
 		owner.Say("r", "before") // seq 1

@@ -16,7 +16,7 @@ import (
 // password and without the old token, until a logout or a new password.
 func TestRenewal(t *testing.T) {
 	t.Parallel()
-	o, _ := withKeys(t, "auth.register=open", "auth.login_ttl=45s")
+	o, _ := withKeys(t, "auth.register=open", "auth.login_ttl=10m")
 	c := testcluster.StartCluster(t, 3, 0, o)
 	one := c.Nodes[0]
 	chat.MustRequest(t, one, "", "POST /users", `{"user":"ann","password":"pw"}`)

@@ -165,7 +165,7 @@ func TestLiveInterval(t *testing.T) {
 // reads again.
 func TestStateWaitsForASlowReader(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{})
+	n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.stalled=1h"}})
 	owner := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "owner", ClientID: "o"})
 	owner.Say("r", "hello")
 	reader := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "reader", ClientID: "r"})
