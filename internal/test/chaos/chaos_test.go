@@ -236,7 +236,7 @@ func TestChaosStopWithoutAMajority(t *testing.T) {
 	if c.Answered(id) {
 		t.Error("a message without a majority was acknowledged")
 	}
-	if code != 0 || !strings.Contains(last.out.String(), "cut off") {
+	if code != 0 || !strings.Contains(last.out.String(), "closed with unanswered publishes") {
 		t.Errorf("exit code %d:\n%s", code, last.out)
 	}
 }
