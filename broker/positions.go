@@ -30,6 +30,16 @@ func (b *Broker) beginTransition(c *client) {
 	b.inTransition[c] = b.cfg.Store.Epoch()
 }
 
+// extendTransition keeps claims at or below an epoch until end is called. It is for a Take that may still be committed
+// after its connection has ended.
+func (b *Broker) extendTransition(epoch uint64) (end func()) {
+	placeholder := new(client)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.inTransition[placeholder] = epoch
+	return func() { b.endTransition(placeholder) }
+}
+
 // beginRelease records that c is about to leave its worker. endTransition ends this state once the Release is proposed,
 // or will never be. A claim that is proposed later follows the Release in the log.
 func (b *Broker) beginRelease(c *client) {

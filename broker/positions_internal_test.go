@@ -19,8 +19,8 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// placesOf returns the Places commands that f has proposed, while the log answers with err.
-func (r *rig) placesOf(err error, f func()) (out []*command.SavePositions) {
+// savesOf returns the SavePositions commands that f has proposed, while the log answers with err.
+func (r *rig) savesOf(err error, f func()) (out []*command.SavePositions) {
 	r.log.mu.Lock()
 	r.log.err, r.log.watch = err, func(cmd command.Command) {
 		if p, ok := cmd.(*command.SavePositions); ok {
@@ -77,17 +77,17 @@ func (r *rig) commitLags() {
 	r.b.commitPosition(r.b.pool.Dispatched(), position{epoch: math.MaxUint64})
 }
 
-// TestPlacesUntold lets the commit of a lag fail. The lag must be committed again before the position is claimed.
+// TestFailedLagIsCommittedAgain lets the commit of a lag fail. The lag must be committed again before the position is claimed.
 // Otherwise a session that continues at the position would miss the unacknowledged messages. The same holds for the end
 // of a lag.
-func TestPlacesUntold(t *testing.T) {
+func TestFailedLagIsCommittedAgain(t *testing.T) {
 	r, reader, k := withReader(t, 1)
 	pos := r.b.pool.Dispatched()
 	var claimed position
 	commit := func() { claimed = r.b.commitPosition(pos, claimed) }
 	check := func(what string, err error, want ...string) {
 		t.Helper()
-		if got := said(r.placesOf(err, commit)); !slices.Equal(got, want) {
+		if got := said(r.savesOf(err, commit)); !slices.Equal(got, want) {
 			t.Errorf("%s: %q, want %q", what, got, want)
 		}
 	}
@@ -210,7 +210,7 @@ func TestPlacesOfOneWhoLeaves(t *testing.T) {
 	other := r.enter(t, mqtttest.V311, "other", "", 1)
 	pos := r.b.pool.Dispatched()
 	claimed := func() (epochs []uint64) {
-		for _, p := range r.placesOf(nil, func() { r.b.commitPosition(pos, position{}) }) {
+		for _, p := range r.savesOf(nil, func() { r.b.commitPosition(pos, position{}) }) {
 			epochs = append(epochs, p.Epoch)
 		}
 		return epochs
@@ -230,13 +230,13 @@ func TestPlacesOfOneWhoLeaves(t *testing.T) {
 // then has the requested seq, so the reader's own, lower lag must be committed again.
 func TestPlacesAfterAReplay(t *testing.T) {
 	r, reader, k := withReader(t, 3)
-	if got := said(r.placesOf(nil, r.commitLags)); !slices.Equal(got, []string{"reader at 2"}) {
+	if got := said(r.savesOf(nil, r.commitLags)); !slices.Equal(got, []string{"reader at 2"}) {
 		t.Fatalf("told: %q", got)
 	}
 	if _, found := reader.Replay(k, 5); !found {
 		t.Error("the reader has no cursor")
 	}
-	if got := said(r.placesOf(nil, r.commitLags)); !slices.Equal(got, []string{"reader at 2"}) {
+	if got := said(r.savesOf(nil, r.commitLags)); !slices.Equal(got, []string{"reader at 2"}) {
 		t.Errorf("after the replay: %q", got)
 	}
 }
@@ -275,4 +275,50 @@ func TestStopWithoutALeader(t *testing.T) {
 	}
 	cancel()
 	<-stopped
+}
+
+// TestLagBeforeTheSessionsPositionStays resumes a session with a lag, and commits a position of the node from before
+// that lag. The session has a later position of its own. Without its lag it would skip messages after a crash.
+func TestLagBeforeTheSessionsPositionStays(t *testing.T) {
+	r, reader, _ := withReader(t, 3)
+	_ = reader.Conn.Close()
+	<-reader.released
+	again := mqtttest.Dial(t, mqtttest.Addresses{MQTT: r.addr}, mqtttest.Options{
+		User: "reader", ClientID: reader.Session.Client, Keep: true, Manual: true,
+	})
+	again.Next()
+	r.b.commitPosition(r.b.pool.Dispatched()-3, position{})
+	sess, err := r.b.cfg.Store.Session(reader.Session)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if want := []command.RoomSeq{{Room: "r", Seq: 2}}; !slices.Equal(sess.Lag, want) {
+		t.Errorf("the session is at position %d with the lags %v, want %v", sess.Pos, sess.Lag, want)
+	}
+}
+
+// TestLateTakeIsNotClaimed lets the log apply a Take after its connection gave up. The session has no cursors, so the
+// node's position must not cover it before its Release is proposed.
+func TestLateTakeIsNotClaimed(t *testing.T) {
+	r := newRig(t)
+	r.log.hold(true)
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	take := &command.Take{Session: storage.SessionID{NS: "chat", User: "ann", Client: "a"}, Node: "one", Boot: 1, Expiry: 60}
+	if _, err := r.b.take(ended, take); err == nil {
+		t.Fatal("the Take has a result")
+	}
+	covered := make(chan bool, 1)
+	r.log.mu.Lock()
+	r.log.watch = func(cmd command.Command) {
+		if release, ok := cmd.(*command.Release); ok {
+			covered <- r.b.settledEpoch() >= release.Epoch
+		}
+	}
+	r.log.mu.Unlock()
+	r.log.hold(false)
+	if <-covered {
+		t.Error("the position of the node covers the session")
+	}
+	until(t, "positions cover all sessions again", func() bool { return r.b.settledEpoch() == r.b.cfg.Store.Epoch() })
 }

@@ -331,6 +331,7 @@ func (b *Broker) takeSession(c *client, pk *packets.Packet, expiry uint32) (pres
 	b.setEpoch(c, r.Epoch)
 	sess, err = b.cfg.Store.Session(c.Session)
 	if err != nil || sess == nil || sess.Epoch != r.Epoch {
+		b.cfg.Log.Propose(&command.Release{Session: c.Session, Epoch: r.Epoch}, command.Ignore) // no effect after a takeover
 		return false, nil, errors.Join(err, unavailable("the session was taken over meanwhile"))
 	}
 	for _, u := range sess.Previous {
@@ -345,12 +346,14 @@ func (b *Broker) takeSession(c *client, pk *packets.Packet, expiry uint32) (pres
 // take commits a Take. If the connection does not wait for the result, the session is released again. It would otherwise
 // count as connected: it would not expire, and shared groups would assign messages to it.
 func (b *Broker) take(ctx context.Context, cmd *command.Take) (command.Result, error) {
-	late := make(chan command.Result, 1)
+	late, before := make(chan command.Result, 1), b.cfg.Store.Epoch()
 	r, err := proposeWait(ctx, resultCopier{b.cfg.Log, late}, cmd)
 	if err != nil {
+		end := b.extendTransition(before)
 		b.goIfRunning(func() {
 			select {
 			case r := <-late:
+				defer end()
 				if r.Epoch > 0 {
 					b.cfg.Log.Propose(&command.Release{Session: cmd.Session, Epoch: r.Epoch}, command.Ignore)
 				}

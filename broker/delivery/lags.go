@@ -68,8 +68,9 @@ func (w *worker) lagBehind(cur *cursor, pos uint64) (seq uint64, changed bool) {
 		return cur.lagSeq, false // without the stored lag the session would continue at startPos
 	}
 	if seq > 0 {
-		if e, ok := w.p.cfg.Store.Recent(nil, cur.room.key, seq, seq, 1, 1); ok && len(e) == 1 && e[0].Pos > max(pos, cur.startPos) {
-			seq = 0 // newer than the claimed position
+		withoutLag := max(pos, cur.startPos, cur.client.resumedPos)
+		if e, ok := w.p.cfg.Store.Recent(nil, cur.room.key, seq, seq, 1, 1); ok && len(e) == 1 && e[0].Pos > withoutLag {
+			seq = 0 // the session would get this entry in any case
 		}
 	}
 	if seq == 0 && !cur.lagStored || seq > 0 && seq == cur.lagSeq && cur.lagStored {

@@ -25,6 +25,10 @@ func (w *worker) resume(c *Subscriber, sess *storage.Session) {
 		return
 	}
 	c.resuming, c.sentPos, c.sentUntil = sess, sess.Pos, sess.SentUntil
+	c.resumedPos = sess.Pos
+	for _, s := range c.subs {
+		c.resumedPos = max(c.resumedPos, s.pos)
+	}
 	c.allRoomsFrom = w.p.cfg.Store.Pos() // roomsChanged may need it before the positions are found
 	subs := c.subs
 	w.p.read(func() {

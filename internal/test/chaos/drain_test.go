@@ -70,7 +70,11 @@ func (d *drain) take(room string, payload []byte) error {
 	if err != nil {
 		return err
 	}
-	first, err := d.order.Add(room+" "+e.From.User, n)
+	sender := room + " " + e.From.User
+	if n > 0 && !d.order.Has(sender, n-1) {
+		return fmt.Errorf("%s: message %d came without message %d", sender, n, n-1)
+	}
+	first, err := d.order.Add(sender, n)
 	if first {
 		d.heard.Add(1)
 	}
