@@ -107,3 +107,30 @@ func TestSlowDiskIsCounted(t *testing.T) {
 		t.Fatal(err)
 	}
 }
+
+// TestFaultAtANewLogIsFatal fails each kind of write with which Pebble ends a write-ahead log and begins the next. The
+// store must call Fatal before Pebble gets the error.
+func TestFaultAtANewLogIsFatal(t *testing.T) {
+	for _, kind := range []errorfs.OpKind{errorfs.OpFileWrite, errorfs.OpFileSyncData, errorfs.OpCreate} {
+		var broken atomic.Bool
+		fs := errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
+			if broken.Load() && op.Kind == kind && strings.HasSuffix(op.Path, ".log") {
+				return syscall.EIO
+			}
+			return nil
+		}))
+		fatal := make(chan error)
+		s := openOn(t, fs, func(o *Options) {
+			o.Fatal = func(err error) {
+				fatal <- err
+				select {}
+			}
+		})
+		newLog(t, s).done(say("r", "ann", "x"))
+		broken.Store(true)
+		go func() { fatal <- s.db.Flush() }()
+		if err := <-fatal; !errors.Is(err, syscall.EIO) || !strings.HasPrefix(err.Error(), "the store cannot be written") {
+			t.Errorf("operation %v: %v", kind, err)
+		}
+	}
+}

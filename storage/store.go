@@ -192,7 +192,8 @@ func Open(o Options) (*Store, error) {
 // open opens Pebble and loads the state that Apply keeps in memory. With mustExist it does not create a new store.
 // Callers hold applyMu and dbMu, or nothing else uses the store yet.
 func (s *Store) open(mustExist bool) error {
-	wal := &walReader{FS: s.opts.FS}
+	guard := &walGuard{FS: s.opts.FS, dir: s.opts.Dir, fatal: s.opts.Fatal}
+	wal := &walReader{FS: guard}
 	po := &pebble.Options{
 		FS:                 wal,
 		Cache:              s.cache,
@@ -229,6 +230,7 @@ func (s *Store) open(mustExist bool) error {
 		return errors.Join(fmt.Errorf("open the store in %s: %w", s.opts.Dir, err), db.Close())
 	}
 	s.upgradeFiles()
+	guard.isOpen.Store(true)
 	return nil
 }
 
