@@ -61,7 +61,7 @@ func floods(room string) []attack {
 		{name: "must be refused", packet: id(mqtttest.Message("chat/broadcast/text", "buy", 1), false), answer: packets.Puback},
 		{name: "DUP", packet: id(mqtttest.Message(chat.SendTopic(room), "again", 1), true), answer: packets.Puback, stored: -1},
 		{name: "QoS 2 without PUBREL", packet: twice, answer: packets.Pubrec, stored: 1},
-		{name: "too large", packet: id(mqtttest.Message(chat.SendTopic(room), strings.Repeat("x", 400<<10), 1), false), answer: packets.Puback},
+		{name: "too large", packet: id(mqtttest.Message(chat.SendTopic(room), strings.Repeat("x", 140<<10), 1), false), answer: packets.Puback},
 		{name: "SUBSCRIBE", packet: sub, answer: packets.Suback},
 	}
 }
@@ -81,7 +81,8 @@ func (l *logged) Write(b []byte) (int, error) {
 func TestFloodWithoutEnd(t *testing.T) { // not parallel: the clients must be faster than their quotas
 	var log logged
 	n := testcluster.Start(t, testcluster.Options{Log: &log, Set: []string{
-		"limits.messages_per_second=50", fmt.Sprint("limits.flood_refusals=", floodRefusals), "limits.filters_per_session=20",
+		"limits.messages_per_second=10", "limits.message=1KiB", // a slow machine must exceed the rate with oversize packets too
+		fmt.Sprint("limits.flood_refusals=", floodRefusals), "limits.filters_per_session=20",
 		"limits.in_flight=65535", // on a busy node a client would pass its Receive Maximum first
 	}})
 	before := log.lines.Load()
