@@ -84,7 +84,7 @@ func (c *Conn) sendWait() error {
 	n, err := c.tcp.(*netStream).Write(b[:min(len(b), maxWrite)])
 	c.wire.advance(n)
 	c.queued.Add(-int64(n))
-	c.note(n > 0)
+	c.updateStall(n > 0)
 	return err
 }
 
