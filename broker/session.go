@@ -353,7 +353,7 @@ func (b *Broker) take(ctx context.Context, cmd *command.Take) (command.Result, e
 		b.goIfRunning(func() {
 			select {
 			case r := <-late:
-				defer end()
+				defer end() // not when the broker stops: the Take may still be committed
 				if r.Epoch > 0 {
 					b.cfg.Log.Propose(&command.Release{Session: cmd.Session, Epoch: r.Epoch}, command.Ignore)
 				}

@@ -69,7 +69,7 @@ type Subscriber struct {
 	joinPos      uint64           // position at which the oldest of these filters began
 	subscribing  *Request         // the newest SUBSCRIBE whose SUBACK is not queued yet
 	allRoomsFrom uint64           // position at which the last $all/ filter on every room began
-	resumedPos   uint64           // highest position at which the store would continue the session in a room without a lag
+	resumedPos   uint64           // highest stored position of the session and its filters; older entries need a lag
 	sentPos      uint64           // an earlier connection was sent entries up to this position at most,
 	sentUntil    int64            // or up to this log time, if its node was lost
 	backlog      uint64

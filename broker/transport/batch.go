@@ -75,8 +75,8 @@ func (b *Batch) Hold(p []byte) (h Held, ok bool) {
 // Holds reports whether h is still valid. Send invalidates it.
 func (b *Batch) Holds(h Held) bool { return h.era == b.era }
 
-// Add adds a send of h to c. The batch must not be full. It has the effect of Conn.Send, except that a connection
-// whose queue is full is closed. Add saves time only where Accepts returns true.
+// Add adds a send of h to c. The batch must not be full. Add works like Conn.Send, but a full queue closes the
+// connection. Add saves time only where Accepts returns true.
 func (b *Batch) Add(c *Conn, h Held) { b.sends = append(b.sends, batched{c: c, h: h}) }
 
 // Accepts reports whether sends to c can share a system call. With TLS each connection has its own bytes, so they
