@@ -4,9 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"path/filepath"
 	"slices"
-	"sort"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -15,7 +13,6 @@ import (
 	"github.com/hashicorp/raft"
 	wal "github.com/hashicorp/raft-wal"
 	"github.com/hashicorp/raft-wal/segment"
-	"github.com/hashicorp/raft-wal/types"
 
 	"github.com/madang-chat/madang/internal/trace"
 )
@@ -280,93 +277,8 @@ func (s *logStore) Close() error {
 	return errors.Join(s.wal.Close(), s.synced.Close())
 }
 
-// walFS stores raft-wal's segments on a Disk.
-type walFS struct {
-	disk   Disk
-	syncs  atomic.Uint64
-	broken atomic.Pointer[error] // the last failed change of segments
-}
-
-func (w *walFS) markBroken(err error) { w.broken.Store(&err) }
-
-// ListDir implements types.VFS.
-func (w *walFS) ListDir(dir string) ([]string, error) {
-	names, err := w.disk.List(dir)
-	sort.Strings(names)
-	return names, err
-}
-
-// Create implements types.VFS.
-func (w *walFS) Create(dir, name string, size uint64) (types.WritableFile, error) {
-	f, err := w.create(filepath.Join(dir, name), int64(size))
-	if err != nil {
-		err = fmt.Errorf("start a log segment of %d bytes: %w", size, err)
-		w.markBroken(err)
-		return nil, err
-	}
-	return &walFile{File: f, fs: w, newIn: dir}, nil
-}
-
-func (w *walFS) create(name string, size int64) (File, error) {
-	f, err := w.disk.Create(name)
-	if err != nil || size == 0 {
-		return f, err
-	}
-	if err := f.Preallocate(size); err != nil {
-		return nil, errors.Join(err, f.Close(), w.disk.Remove(name))
-	}
-	return f, nil
-}
-
-// Delete implements types.VFS.
-func (w *walFS) Delete(dir, name string) error {
-	if err := w.disk.Remove(filepath.Join(dir, name)); err != nil {
-		return err
-	}
-	return w.disk.SyncDir(dir)
-}
-
-// OpenReader implements types.VFS.
-func (w *walFS) OpenReader(dir, name string) (types.ReadableFile, error) {
-	return w.disk.Open(filepath.Join(dir, name))
-}
-
-// OpenWriter implements types.VFS. The file may have been created just before a crash, before its name was durable.
-func (w *walFS) OpenWriter(dir, name string) (types.WritableFile, error) {
-	f, err := w.disk.OpenReadWrite(filepath.Join(dir, name))
-	if err != nil {
-		return nil, err
-	}
-	return &walFile{File: f, fs: w, newIn: dir}, nil
-}
-
-// walFile is a segment. Its first Sync also makes its name durable.
-type walFile struct {
-	File
-	fs    *walFS
-	newIn string // directory to sync; "" after that. Only the writer uses it.
-}
-
-// Sync implements types.WritableFile.
-func (f *walFile) Sync() error {
-	f.fs.syncs.Add(1)
-	if err := f.File.Sync(); err != nil {
-		return err
-	}
-	if f.newIn == "" {
-		return nil
-	}
-	f.fs.syncs.Add(1)
-	if err := f.fs.disk.SyncDir(f.newIn); err != nil {
-		return err
-	}
-	f.newIn = ""
-	return nil
-}
-
 var (
 	_ raft.LogStore          = (*logStore)(nil)
 	_ raft.MonotonicLogStore = (*logStore)(nil)
 	_ raft.StableStore       = (*logStore)(nil)
-	_ types.VFS              = (*walFS)(nil)
 )
