@@ -8,7 +8,6 @@ import (
 	"github.com/madang-chat/madang/broker/gate"
 	"github.com/madang-chat/madang/broker/transport"
 	"github.com/madang-chat/madang/hooks/limit"
-	"github.com/madang-chat/madang/internal/clock"
 )
 
 // errClientLeft is not a refusal: the client closed the connection while it waited.
@@ -51,8 +50,8 @@ func wholeConnect(b []byte) bool {
 // serve is a transport.Handler.
 func (a *arrival) serve(*transport.Conn) transport.Handler {
 	growStack(0)
-	if a.answered { // the wait in the queue does not count
-		_ = a.conn.SetReadDeadline(clock.Now().Add(a.b.limits().ConnectTimeout))
+	if a.answered { // the whole CONNECT has arrived, and the wait in the queue does not count
+		_ = a.conn.SetReadDeadline(time.Time{})
 	}
 	c := a.accept()
 	if c == nil {

@@ -308,10 +308,10 @@ func (b *Broker) Stop(ctx context.Context) {
 	late := 0
 	for _, c := range all {
 		select {
-		case <-c.released:
+		case <-c.released.done():
 		case <-ctx.Done(): // time is up: only count the clients that are not finished
 			select {
-			case <-c.released:
+			case <-c.released.done():
 			default:
 				late++
 			}

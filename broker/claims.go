@@ -134,7 +134,7 @@ func (b *Broker) AnswerPeer(question []byte, answer func([]byte)) {
 	ended := func() {
 		for _, c := range ending {
 			select {
-			case <-c.released:
+			case <-c.released.done():
 			case <-b.ctx.Done():
 			}
 		}

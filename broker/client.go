@@ -24,6 +24,8 @@ import (
 
 // client is one MQTT connection after its CONNECT was accepted. It has the fields of the connection's reader. The
 // worker that delivers to it knows only the Subscriber.
+//
+// Small fields stand together, so that a client fits into an allocation of 1 KiB.
 type client struct {
 	delivery.Subscriber
 	b     *Broker
@@ -32,47 +34,47 @@ type client struct {
 
 	// Fixed at CONNECT.
 	unnamed     bool      // the broker assigned the client id
-	claimNumber uint64    // see claims.go; guarded by Broker.mu
+	admitted    bool      // false: the broker stops
 	askedExpiry uint32    // session expiry (s) that a v5 CONNECT asked for
+	claimNumber uint64    // see claims.go; guarded by Broker.mu
 	announced   announced // limits in its CONNACK
 	will        *will
 	quota       *quota.Quota // shared with the user's other connections; nil = no limits
 	address     *quota.Quota // shared by all clients of its address; nil = no limits
 	since       int64        // time of its CONNECT, in ms of Broker.now
-	admitted    bool         // false: the broker stops
 
-	finished  chan struct{} // closed when the connection has been cleaned up
-	released  chan struct{} // closed when the log has answered the Release, or none is needed
-	running   sync.WaitGroup
-	release   gate.Release
-	releasing bool // a Release was proposed; set before finished is closed
+	finished event // the connection has been cleaned up
+	released event // the log has answered the Release, or none is needed
+	running  sync.WaitGroup
+	release  gate.Release
 
 	// Safe for concurrent use.
 	fenced         atomic.Bool                      // the log has given the session to a newer connection
-	refusalNow     atomic.Pointer[temporaryRefusal] // refuses further messages for a moment (extendRefusal)
 	withheld       atomic.Bool                      // a message got no answer, so later ones get none either
 	noWill         atomic.Bool                      // a DISCONNECT came that does not ask for the will
 	sentDisconnect atomic.Bool                      // a DISCONNECT came, possibly one that asks for the will
+	calling        atomic.Int32                     // running calls
+	refusalNow     atomic.Pointer[temporaryRefusal] // refuses further messages for a moment (extendRefusal)
 	shutdown       atomic.Pointer[shutdown]         // the node disconnects the client after answering what it read
 	expiry         atomic.Int64                     // session expiry (s) of a v5 DISCONNECT, -1 = unchanged
-	calling        atomic.Int32                     // running calls
 	delayed        atomic.Pointer[delayed]          // publishes that a rate limit delays; nil = none
 	willOwner      atomic.Pointer[command.Owner]    // of the session that has its will in the log; see lost.go
 	flood          flood
-	replies        *calls.Replies
 	closing        closeAfterCall
 
-	// Owned by the reader. While publishes are delayed, their goroutine owns hookQueue and live.
+	// Owned by the reader. While publishes are delayed, their goroutine owns hookQueue, replies and live.
 	filters        *topic.Held // granted, counted against limits.filters_per_session
 	aliases        map[uint16]string
 	hookQueue      *beforesend.Queue                 // messages that wait for the before-send hook; nil = none so far
+	replies        *calls.Replies                    // answers to calls that it may repeat; nil = no call so far
 	previous       map[uint16]command.Unacknowledged // publishes of the previous connection that the client may repeat
 	live           map[live.Key]struct{}             // its live values, which end with it
-	countedFilters int                               // in stats.filters
-	partBytes      int                               // of incomplete packets since they last counted as a packet
-	pings          uint64                            // PINGREQs so far
+	countedFilters int32                             // in stats.filters
+	partBytes      int32                             // of incomplete packets since they last counted as a packet
 	controlRate    *rate.Limiter                     // for packets that are not messages
 	replays        bool                              // it asked for the last entries of a room ($last/)
+	pings          uint8                             // PINGREQs since the reader last waited for the worker
+	releasing      bool                              // a Release was proposed; set before finished fires
 }
 
 // shutdown says how the node disconnects a client.
@@ -115,7 +117,7 @@ func (c *client) sessionEpoch() uint64 {
 // then ends after the answer, or after answerWait. Without such a running call it ends at once.
 type closeAfterCall struct {
 	mu      sync.Mutex
-	running int         // running calls that may end the connection
+	running int32       // running calls that may end the connection
 	reason  byte        // end the connection with it after the first answer, 0 = do not
 	timeout *time.Timer // ends the connection without the answer
 }

@@ -18,7 +18,6 @@ import (
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/broker/transport"
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/quota"
@@ -244,7 +243,7 @@ func (b *Broker) checkConnect(pk *packets.Packet) *refusal {
 // newClient returns a client with the properties of its CONNECT and the current limits.
 func (b *Broker) newClient(conn *transport.Conn, pk *packets.Packet, id auth.Identity) *client {
 	c := &client{
-		b: b, finished: make(chan struct{}), released: make(chan struct{}), replies: new(calls.Replies),
+		b: b,
 		Subscriber: delivery.Subscriber{
 			Conn: conn, Version: pk.ProtocolVersion, ProblemInfo: true, ReceiveMaximum: math.MaxUint16,
 			Session: storage.SessionID{NS: id.Namespace, User: id.User, Client: pk.Connect.ClientIdentifier},
@@ -260,7 +259,7 @@ func (b *Broker) newClient(conn *transport.Conn, pk *packets.Packet, id auth.Ide
 	}
 	if c.Version == frame.V5 {
 		c.askedExpiry = pk.Properties.SessionExpiryInterval
-		c.ReceiveMaximum = int(pk.Properties.ReceiveMaximum)
+		c.ReceiveMaximum = pk.Properties.ReceiveMaximum
 		c.MaxPacket = pk.Properties.MaximumPacketSize
 		c.ProblemInfo = !pk.Properties.RequestProblemInfoFlag || pk.Properties.RequestProblemInfo == 1
 	}
@@ -328,10 +327,10 @@ func (b *Broker) open(c *client, pk *packets.Packet) error {
 	if resumed != nil {
 		present, continued = true, resumed.session
 	}
-	var notices []problem.Event
+	var notice *problem.Event
 	if refusedWill != nil {
 		b.count(refusedWill)
-		notices = append(notices, problem.Event{Op: problem.OpWill, Topic: pk.Connect.WillTopic, Problem: refusedWill})
+		notice = &problem.Event{Op: problem.OpWill, Topic: pk.Connect.WillTopic, Problem: refusedWill}
 	}
 	backlog := askedBacklog(pk)
 	if sess != nil {
@@ -348,7 +347,7 @@ func (b *Broker) open(c *client, pk *packets.Packet) error {
 	b.pool.Stats.Packets.Add(1)
 	b.pool.Stats.Bytes.Add(uint64(len(connack)))
 	b.stats.connected.Add(1)
-	c.Attach(sess, backlog, notices)
+	c.Attach(sess, backlog, notice)
 	c.resumePlain(resumed)
 	c.startInherited()
 	c.trackWill()

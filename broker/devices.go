@@ -130,7 +130,7 @@ func (b *Broker) closeConnections(ctx context.Context, q *deviceQuestion) {
 			continue
 		}
 		select {
-		case <-c.released:
+		case <-c.released.done():
 		case <-limit.C:
 			return
 		case <-ctx.Done():

@@ -21,14 +21,12 @@ func (b *Broker) checkCapacity(conn *transport.Conn) *refusal {
 	b.mu.Lock()
 	draining, n := b.draining != nil, len(b.clients)
 	b.mu.Unlock()
-	r := &refusal{v5: frame.ReasonServerBusy, v3: frame.V3Unavailable, delayed: true}
-	switch most := b.limits().Connections; {
-	case draining:
-		r.why = "the node is shutting down for maintenance"
-	case most > 0 && n >= most:
-		r.why, r.limit = "the node has reached its limit of connections", limit.Connections
-	default:
+	if most := b.limits().Connections; !draining && (most <= 0 || n < most) {
 		return nil
+	}
+	r := &refusal{v5: frame.ReasonServerBusy, v3: frame.V3Unavailable, delayed: true, why: "the node is shutting down for maintenance"}
+	if !draining {
+		r.why, r.limit = "the node has reached its limit of connections", limit.Connections
 	}
 	if r.reference = b.cfg.Elsewhere(conn.Transport()); r.reference != "" {
 		r.v5 = frame.ReasonUseAnother

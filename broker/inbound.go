@@ -73,8 +73,8 @@ const slowestLink = 64
 // receivedPart keeps a client connected while a packet arrives that takes longer than the keep-alive permits, as on a
 // slow link. Such a client cannot send a PINGREQ before the packet is complete.
 func (c *client) receivedPart(n int) {
-	c.partBytes += n
-	if enough := slowestLink * int(c.KeepAlive*3/2/time.Second); c.partBytes >= enough {
+	c.partBytes += int32(n)
+	if enough := slowestLink * int32(c.KeepAlive*3/2/time.Second); c.partBytes >= enough {
 		c.partBytes = 0
 		c.LastRead.Store(c.b.now())
 	}
@@ -244,8 +244,9 @@ const maxPings = 64
 // two-byte packets would fill the worker's inbox. The connection's queue limits the answers.
 func (c *client) ping() {
 	c.Pong()
-	if c.pings++; c.pings%maxPings != 0 {
+	if c.pings++; c.pings < maxPings {
 		return
 	}
+	c.pings = 0
 	c.AwaitWorker()
 }

@@ -282,7 +282,7 @@ func TestStopWithoutALeader(t *testing.T) {
 func TestLagBeforeTheSessionsPositionStays(t *testing.T) {
 	r, reader, _ := withReader(t, 3)
 	_ = reader.Conn.Close()
-	<-reader.released
+	<-reader.released.done()
 	again := mqtttest.Dial(t, mqtttest.Addresses{MQTT: r.addr}, mqtttest.Options{
 		User: "reader", ClientID: reader.Session.Client, Keep: true, Manual: true,
 	})

@@ -30,6 +30,9 @@ func (c *client) call(in *hooks.Call, qos byte, correlation []byte, responseTopi
 		c.calling.Add(-1)
 		return problem.New(problem.RateLimited, "At most %d calls may run at once.", callsAtOnce).After(callRetry)
 	}
+	if c.replies == nil {
+		c.replies = new(calls.Replies)
+	}
 	c.running.Go(func() {
 		defer c.calling.Add(-1)
 		ctx, cancel := context.WithTimeout(c.Context, callTime)

@@ -35,7 +35,7 @@ func (b *Broker) claimLocal(c *client) error {
 		old.TakenOver.Store(true)
 		old.Disconnect(frame.ReasonTakenOver)
 		select {
-		case <-old.finished:
+		case <-old.finished.done():
 			c.inherit(old)
 		case <-patience.C:
 			b.releases.SkipQueue(&old.release)
@@ -73,9 +73,9 @@ func (b *Broker) releaseLocal(c *client) {
 	if b.sessions[c.device()] == c {
 		delete(b.sessions, c.device())
 	}
-	close(c.finished)
+	c.finished.fire()
 	if !c.releasing {
-		close(c.released)
+		c.released.fire()
 	}
 }
 
@@ -101,7 +101,7 @@ func (b *Broker) fence(t storage.Taken) {
 }
 
 // finish ends everything that belongs to a connection: cursors, calls, its claim on the session, and its will. Then it
-// closes c.finished.
+// fires c.finished.
 func (b *Broker) finish(c *client) {
 	c.finishDelayed()
 	c.Cancel()
@@ -132,7 +132,7 @@ func (b *Broker) finish(c *client) {
 			cmd.Expiry = &v
 		}
 		c.releasing = true
-		b.cfg.Log.Propose(cmd, func(command.Result, error) { close(c.released); done() })
+		b.cfg.Log.Propose(cmd, func(command.Result, error) { c.released.fire(); done() })
 	} else {
 		done()
 	}

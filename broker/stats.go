@@ -31,8 +31,8 @@ func (s *stats) countPacket(body []byte) {
 
 // countFilters records how many filters the client has now.
 func (c *client) countFilters(n int) {
-	c.b.stats.filters.Add(int64(n - c.countedFilters))
-	c.countedFilters = n
+	c.b.stats.filters.Add(int64(n) - int64(c.countedFilters))
+	c.countedFilters = int32(n)
 }
 
 // Traffic returns a number that rises with every PUBLISH received or sent.

@@ -40,7 +40,7 @@ type Answer struct {
 // The reader pushes answers, the log's callback makes them ready, and the worker takes ready ones from the front.
 type Answers struct {
 	mu     sync.Mutex
-	room   sync.Cond // signalled when the queue shrinks or the connection ends
+	room   *sync.Cond // signalled when the queue shrinks or the connection ends; nil until a goroutine waits
 	queue  []*Answer
 	bytes  int64
 	closed bool
@@ -54,7 +54,18 @@ type received struct {
 	answer   *Answer
 }
 
-func (q *Answers) init() { q.room.L = &q.mu }
+func (q *Answers) waitLocked() {
+	if q.room == nil {
+		q.room = sync.NewCond(&q.mu)
+	}
+	q.room.Wait()
+}
+
+func (q *Answers) wakeLocked() {
+	if q.room != nil {
+		q.room.Broadcast()
+	}
+}
 
 // Push appends an answer. It waits while the client has more publishes in flight than the limits allow. It returns
 // false when the connection ended meanwhile.
@@ -62,7 +73,7 @@ func (q *Answers) Push(a *Answer, maxCount int, maxBytes int64) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for !q.closed && len(q.queue) > 0 && (len(q.queue) >= maxCount || maxBytes > 0 && q.bytes+a.Size > maxBytes) {
-		q.room.Wait()
+		q.waitLocked()
 	}
 	if q.closed {
 		return false
@@ -85,7 +96,7 @@ func (q *Answers) makeReady(a *Answer, f func(*Answer)) {
 	f(a)
 	a.Ready = true
 	if q.closed {
-		q.room.Broadcast()
+		q.wakeLocked()
 	}
 	q.mu.Unlock()
 }
@@ -103,7 +114,7 @@ func (q *Answers) Withhold(a *Answer) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	a.withheld = true
-	q.room.Broadcast()
+	q.wakeLocked()
 }
 
 // next takes the front answer if it is ready. A QoS 2 publish stays in the table until its PUBREL.
@@ -125,7 +136,7 @@ func (q *Answers) next() *Answer {
 			r.answered = true
 		}
 	}
-	q.room.Broadcast()
+	q.wakeLocked()
 	return a
 }
 
@@ -144,7 +155,7 @@ func (q *Answers) oldest() int64 {
 func (q *Answers) wake() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.room.Broadcast()
+	q.wakeLocked()
 }
 
 // Wait waits until every answer has been passed to the socket, ctx ends, or the connection ends. It does not wait
@@ -155,7 +166,7 @@ func (q *Answers) Wait(ctx context.Context) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for !q.closed && len(q.queue) > 0 && !q.queue[0].withheld && ctx.Err() == nil {
-		q.room.Wait()
+		q.waitLocked()
 	}
 }
 
@@ -164,7 +175,7 @@ func (q *Answers) Close() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.closed = true
-	q.room.Broadcast()
+	q.wakeLocked()
 }
 
 // Drain waits, after Close, until the outcome of every answer is known. It returns the publishes that the client may
@@ -178,7 +189,7 @@ func (q *Answers) Drain(ctx context.Context) []command.Unacknowledged {
 	var out []command.Unacknowledged
 	for _, a := range q.queue {
 		for !a.Ready && !a.withheld && ctx.Err() == nil {
-			q.room.Wait()
+			q.waitLocked()
 		}
 		if a.Kind == frame.TypePuback {
 			out = appendUnfinished(out, a)

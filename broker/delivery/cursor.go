@@ -129,6 +129,9 @@ func (w *worker) newCursor(c *Subscriber, k storage.RoomKey, next uint64, readsA
 	r := w.roomOf(k)
 	cur := &cursor{client: c, room: r, index: len(r.cursors), next: w.head(r) + 1, readsAll: readsAll}
 	r.cursors = append(r.cursors, cur)
+	if c.cursors == nil {
+		c.cursors = map[storage.RoomKey]*cursor{}
+	}
 	c.cursors[k] = cur
 	if c.subscribing != nil {
 		cur.beforeSuback, cur.startPos = true, math.MaxUint64

@@ -15,7 +15,7 @@ func (w *worker) joinRooms(c *Subscriber, r *Request, committed uint64) {
 	w.p.read(func() {
 		starts, err := w.p.joinedStarts(c, r.pos, r.joined)
 		w.post(func() {
-			c.joining -= r.joining
+			c.joining -= int32(r.joining)
 			if c.detached {
 				return
 			}

@@ -226,11 +226,9 @@ func (w *worker) finishSubscribe(c *Subscriber, r *Request, pos uint64) {
 			w.sendUsers(c, s)
 			w.settingsDue(c, s)
 		}
-		if s.Filter.MatchMe(topic.MeError) {
-			for _, e := range c.notices {
-				w.sendError(c, e)
-			}
-			c.notices = nil
+		if c.notice != nil && s.Filter.MatchMe(topic.MeError) {
+			w.sendError(c, *c.notice)
+			c.notice = nil
 		}
 	}
 	if r.joining > 0 {

@@ -29,26 +29,26 @@ type Subscriber struct {
 	Session        storage.SessionID // its Client is the client id, from the client or assigned
 	Version        byte              // 3 (MQIsdp), 4 or 5
 	ProblemInfo    bool              // the client accepts reason strings and user properties in answers
-	Stored         bool              // the session outlives the connection
+	ReceiveMaximum uint16            // of the client; limits.window may be lower
+	MaxPacket      uint32            // the client's Maximum Packet Size, 0 = none
 	LastSeen       int64             // log time until which an earlier connection without a stored session lasted, 0 = none is known
 	Epoch          uint64            // of the stored session
-	MaxPacket      uint32            // the client's Maximum Packet Size, 0 = none
-	ReceiveMaximum int               // of the client; limits.window may be lower
 	KeepAlive      time.Duration
 	Online         *presence.Device
 	Context        context.Context // ends with the connection
 	Cancel         context.CancelFunc
+	Stored         bool // the session outlives the connection
 
 	// Safe for concurrent use.
-	ID         atomic.Pointer[auth.Identity] // a new token or new rights replace it
-	LastRead   atomic.Int64                  // when the last packet came, in coarse ms
 	ReadPaused atomic.Bool                   // the broker paused reading; the client is not idle
 	TakenOver  atomic.Bool                   // a newer connection owns the session
+	reason     atomic.Uint32                 // first reason code for closing, plus 1; 0 = none
+	queued     atomic.Bool                   // in the inbox of the worker
+	greeted    atomic.Bool                   // has its CONNACK
+	ID         atomic.Pointer[auth.Identity] // a new token or new rights replace it
+	LastRead   atomic.Int64                  // when the last packet came, in coarse ms
 	Answers    Answers
-	reason     atomic.Uint32 // first reason code for closing, plus 1; 0 = none
 	pubacks    pubacks
-	queued     atomic.Bool // in the inbox of the worker
-	greeted    atomic.Bool // has its CONNACK
 	w          *worker
 
 	// Owned by the worker.
@@ -57,6 +57,7 @@ type Subscriber struct {
 	touched      bool  // has bytes queued in this round
 	expiring     bool  // token_expiring was sent
 	sizeNoted    bool  // me/error has named the client's Maximum Packet Size
+	joining      int32 // filters whose joined rooms are being looked up
 	counted      int64 // bytes of its queue in Pool.queuedBytes
 	subs         []*Subscription
 	me           map[string]*meFilters
@@ -65,8 +66,7 @@ type Subscriber struct {
 	withPending  []*cursor // cursors with values to send
 	window       window
 	resuming     *storage.Session // set until every room of a stored session has its cursor
-	joining      int              // filters whose joined rooms are being looked up
-	joinPos      uint64           // position at which the oldest of these filters began
+	joinPos      uint64           // position at which the oldest of the joining filters began
 	subscribing  *Request         // the newest SUBSCRIBE whose SUBACK is not queued yet
 	allRoomsFrom uint64           // position at which the last $all/ filter on every room began
 	resumedPos   uint64           // highest stored position of the session and its filters; older entries need a lag
@@ -74,7 +74,7 @@ type Subscriber struct {
 	sentUntil    int64            // or up to this log time, if its node was lost
 	backlog      uint64
 	focus        map[string]bool
-	notices      []problem.Event // refusals before the client could subscribe to me/error
+	notice       *problem.Event // a refusal before the client could subscribe to me/error
 	followed     followed
 	listedRooms  []storage.RoomKey            // the rooms of its user's list, while it follows that
 	rowsPending  map[storage.RoomKey]struct{} // rooms of the list to be sent when the socket has room
@@ -85,17 +85,16 @@ type Subscriber struct {
 // Init gives a subscriber its worker. Its methods may be used from then on.
 func (p *Pool) Init(c *Subscriber) {
 	c.w = p.workerOf(c.Session)
-	c.Answers.room.L = &c.Answers.mu
-	c.window = newWindow(min(c.ReceiveMaximum, p.limits.Load().Window))
+	c.window = newWindow(min(int(c.ReceiveMaximum), p.limits.Load().Window))
 }
 
 // Attach begins delivery, with the filters and positions of the stored session sess (nil = none). backlog is how many
-// entries of a room the client gets at most when it is behind, 0 for all. notices are sent when the client subscribes
+// entries of a room the client gets at most when it is behind, 0 for all. notice (nil = none) is sent when the client subscribes
 // to me/error.
-func (c *Subscriber) Attach(sess *storage.Session, backlog uint64, notices []problem.Event) {
+func (c *Subscriber) Attach(sess *storage.Session, backlog uint64, notice *problem.Event) {
 	c.greeted.Store(true)
 	c.w.post(func() {
-		c.backlog, c.notices = backlog, notices
+		c.backlog, c.notice = backlog, notice
 		c.w.adopt(c, sess)
 	})
 }
@@ -186,7 +185,7 @@ func (c *Subscriber) takeAcks() {
 
 // fitWindow applies the current limits.window. The worker calls it.
 func (c *Subscriber) fitWindow() {
-	c.window.setLimit(min(c.ReceiveMaximum, c.w.p.limits.Load().Window))
+	c.window.setLimit(min(int(c.ReceiveMaximum), c.w.p.limits.Load().Window))
 }
 
 // inFlight reports whether the window of unacknowledged deliveries is full. If so, the next PUBACK makes the worker

@@ -18,9 +18,9 @@ import (
 // followed has the users whose presence a client follows. The worker owns it.
 type followed struct {
 	named      map[string]followedUser // users that its filters name
+	pending    map[string]bool         // users whose presence is to be sent when the socket has room; true = retained
 	contacts   bool                    // a filter covers the mutual contacts
 	all        bool                    // a filter covers all users ($all/)
-	pending    map[string]bool         // users whose presence is to be sent when the socket has room; true = retained
 	allPending bool                    // send the presence of all followed users, because pending had too many
 }
 

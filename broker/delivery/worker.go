@@ -247,7 +247,6 @@ func (w *worker) touch(c *Subscriber) {
 func (w *worker) adopt(c *Subscriber, sess *storage.Session) {
 	c.index = len(w.clients)
 	w.clients = append(w.clients, c)
-	c.cursors = map[storage.RoomKey]*cursor{}
 	w.touch(c)
 	if sess == nil {
 		return

@@ -3,7 +3,6 @@
 package transport
 
 import (
-	"errors"
 	"io"
 	"net"
 	"os"
@@ -251,6 +250,6 @@ func (c *Conn) Left() bool {
 		return true
 	}
 	var one [1]byte
-	n, _, err := unix.Recvfrom(int(c.fd), one[:], unix.MSG_PEEK|unix.MSG_DONTWAIT)
-	return err == nil && n == 0 || err != nil && !errors.Is(err, unix.EAGAIN) && !errors.Is(err, unix.EINTR)
+	n, errno := recv(c.fd, one[:], unix.MSG_PEEK)
+	return errno == 0 && n == 0 || errno != 0 && errno != unix.EAGAIN
 }

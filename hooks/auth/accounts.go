@@ -63,6 +63,11 @@ func (c *Chain) begin(id Identity) (Identity, error) {
 	if refusal != nil {
 		return Identity{}, refusal
 	}
+	return withAccount(id, u)
+}
+
+// withAccount is begin with the user's record, nil = none.
+func withAccount(id Identity, u *storage.User) (Identity, error) {
 	if u == nil {
 		return id, nil
 	}
@@ -87,7 +92,7 @@ func (c *Chain) now(id Identity) (Identity, error) {
 	if u != nil {
 		id.Logouts = u.Logouts
 	}
-	return c.begin(id)
+	return withAccount(id, u)
 }
 
 // checkEnded returns why an identity has ended according to the user's record, or nil if it is still valid.

@@ -13,11 +13,18 @@ type Held struct {
 
 // NewHeld returns the set of filters of a session, beginning with those that are stored.
 func NewHeld(raw ...string) *Held {
-	h := &Held{raw: make(map[string]struct{}, len(raw))}
+	h := new(Held)
 	for _, r := range raw {
-		h.raw[r] = struct{}{}
+		h.add(r)
 	}
 	return h
+}
+
+func (h *Held) add(raw string) {
+	if h.raw == nil {
+		h.raw = map[string]struct{}{}
+	}
+	h.raw[raw] = struct{}{}
 }
 
 // Add adds a filter, or returns a refusal if the session has reached the limit. It changes nothing if the session
@@ -29,7 +36,7 @@ func (h *Held) Add(f Filter, most int) *problem.Problem {
 	if most > 0 && len(h.raw) >= most {
 		return problem.Over(problem.Limit, limit.FiltersPerSession, "A session has at most %d filters; unsubscribe some.", most)
 	}
-	h.raw[f.Raw] = struct{}{}
+	h.add(f.Raw)
 	return nil
 }
 
