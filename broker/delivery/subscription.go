@@ -174,6 +174,9 @@ type meFilters struct {
 	ids []uint32 // their subscription identifiers
 }
 
+// fewFilters is how many filters wants compares again each time. A cache of their misses would take 250 bytes a client.
+const fewFilters = 4
+
 // wants returns what the client's filters say about a topic under me, nil if none covers it.
 func (c *Subscriber) wants(name string) *meFilters {
 	all, known := c.me[name]
@@ -191,6 +194,9 @@ func (c *Subscriber) wants(name string) *meFilters {
 		if s.ID != 0 {
 			all.ids = append(all.ids, s.ID)
 		}
+	}
+	if all == nil && len(c.subs) <= fewFilters {
+		return nil
 	}
 	if c.me == nil {
 		c.me = map[string]*meFilters{}
