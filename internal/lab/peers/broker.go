@@ -4,6 +4,7 @@ package main
 
 import (
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -20,6 +21,13 @@ type broker struct {
 	args   []string
 	config string // content of the configuration file, "" = the broker has none
 	remark string // further information about the configuration
+}
+
+// with returns the broker with further arguments.
+func (b *broker) with(args ...string) *broker {
+	more := *b
+	more.args = slices.Concat(b.args, args)
+	return &more
 }
 
 // Names of brokers that the comparison handles specially.

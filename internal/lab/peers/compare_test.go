@@ -72,7 +72,8 @@ func TestCompare(t *testing.T) {
 	c, journal := built(t)
 
 	t.Run("measures", func(t *testing.T) {
-		c.groups = tiny()
+		c.groups = tiny("-q=1")
+		c.groups[0].rows[0].synced = true
 		if err := c.compare(t.Context()); err != nil {
 			t.Fatal(err)
 		}

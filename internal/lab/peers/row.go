@@ -20,6 +20,7 @@ type row struct {
 	madang   []string // additional arguments for Madang
 	timed    bool     // has a configurable duration
 	null     bool     // the null broker supports the scenario
+	synced   bool     // the null broker syncs each message to the disk
 	rate     float64  // messages a second, 0 = as fast as possible
 	readers  int      // readers of each message; set if there is a rate
 	overload bool     // the load is higher than a broker must handle
@@ -50,7 +51,7 @@ func rowGroups() []group {
 		},
 		{
 			"Latency in a small room",
-			"The time from publish to delivery, at a fixed rate.",
+			"The time from publish to delivery, at a fixed rate. The null broker syncs each message here, so it shows what the disk permits.",
 			[]row{smallRoom(1, 20, 1), smallRoom(10, 200, 1), smallRoom(10, 2000, 0)},
 		},
 		{
@@ -148,7 +149,7 @@ func smallRoom(readers, rate, qos int) row {
 		name:  fmt.Sprintf("latency-%d", rate),
 		title: fmt.Sprintf("QoS %d, %s, %s messages/s", qos, plural(readers, "reader", "readers"), grouped(rate)),
 		args:  []string{"room", fmt.Sprintf("-c=%d", readers), fmt.Sprintf("-q=%d", qos), fmt.Sprintf("--rate=%d", rate)},
-		timed: true, rate: float64(rate), readers: readers, figures: []figure{p50, p99},
+		timed: true, null: true, synced: true, rate: float64(rate), readers: readers, figures: []figure{p50, p99},
 	}
 }
 

@@ -1,13 +1,17 @@
 //go:build linux
 
 // Command null is not a real broker. It sends every received PUBLISH to all clients that have subscribed to any
-// topic. All packets from one read are sent with one system call. It has no topics, sessions or acknowledgements, and
-// drops packets for a full socket. So it shows the cost of the kernel alone.
+// topic. All packets from one read are sent with one system call. It has no topics or sessions, and drops packets for
+// a full socket. So it shows the cost of the kernel alone.
 //
-// usage: null HOST:PORT
+// With FILE it writes the packets there and syncs them before it sends them. No broker that keeps messages on this disk
+// can be faster.
+//
+// usage: null HOST:PORT [FILE]
 package main
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"net"
@@ -26,8 +30,8 @@ func main() {
 }
 
 func run() error {
-	if len(os.Args) != 2 {
-		return errors.New("usage: null HOST:PORT")
+	if len(os.Args) != 2 && len(os.Args) != 3 {
+		return errors.New("usage: null HOST:PORT [FILE]")
 	}
 	addr, err := netip.ParseAddrPort(os.Args[1])
 	if err != nil {
@@ -40,6 +44,11 @@ func run() error {
 	b := &broker{rest: map[int32][]byte{}, buf: make([]byte, 1<<20)}
 	if b.epfd, err = unix.EpollCreate1(0); err != nil {
 		return err
+	}
+	if len(os.Args) == 3 {
+		if b.disk, err = newDisk(os.Args[2]); err != nil {
+			return err
+		}
 	}
 	fmt.Println("null listens on", ln.Addr())
 	go func() {
@@ -72,6 +81,8 @@ type broker struct {
 	rest map[int32][]byte
 	buf  []byte
 	out  []byte
+	acks []byte
+	disk *disk // nil = nothing is stored
 }
 
 func (b *broker) serve() error {
@@ -82,25 +93,27 @@ func (b *broker) serve() error {
 			return err
 		}
 		for _, e := range events[:max(n, 0)] {
-			b.read(e.Fd)
+			if err := b.read(e.Fd); err != nil {
+				return err
+			}
 		}
 	}
 }
 
-func (b *broker) read(fd int32) {
+func (b *broker) read(fd int32) error {
 	n, err := unix.Read(int(fd), b.buf)
 	if errors.Is(err, unix.EAGAIN) {
-		return
+		return nil
 	}
 	if err != nil || n == 0 {
 		b.drop(fd)
-		return
+		return nil //nolint:nilerr // only this connection has failed
 	}
 	data := b.buf[:n]
 	if rest := b.rest[fd]; len(rest) > 0 {
 		data = append(rest, data...)
 	}
-	b.out = b.out[:0]
+	b.out, b.acks = b.out[:0], b.acks[:0]
 	for {
 		size := packetSize(data)
 		if size == 0 {
@@ -111,11 +124,20 @@ func (b *broker) read(fd int32) {
 	}
 	b.rest[fd] = slices.Clone(data)
 	if len(b.out) == 0 {
-		return
+		return nil
+	}
+	if b.disk != nil {
+		if err := b.disk.store(b.out); err != nil {
+			return err
+		}
 	}
 	for _, to := range b.subs {
 		_, _ = unix.SendmsgN(int(to), b.out, nil, nil, unix.MSG_NOSIGNAL|unix.MSG_DONTWAIT)
 	}
+	if len(b.acks) > 0 {
+		_, _ = unix.Write(int(fd), b.acks)
+	}
+	return nil
 }
 
 func (b *broker) packet(fd int32, p []byte) {
@@ -124,9 +146,12 @@ func (b *broker) packet(fd int32, p []byte) {
 		_, _ = unix.Write(int(fd), []byte{0x20, 2, 0, 0})
 	case 3:
 		b.out = append(b.out, p...)
+		if p[0]&6 != 0 { // QoS 1: subscribers get the publisher's packet id
+			b.acks = append(append(b.acks, 0x40, 2), packetID(p)...)
+		}
 	case 8:
 		b.subs = append(b.subs, fd)
-		_, _ = unix.Write(int(fd), []byte{0x90, 3, p[2], p[3], 0})
+		_, _ = unix.Write(int(fd), []byte{0x90, 3, p[2], p[3], p[len(p)-1]})
 	case 12:
 		_, _ = unix.Write(int(fd), []byte{0xd0, 0})
 	}
@@ -136,6 +161,13 @@ func (b *broker) drop(fd int32) {
 	delete(b.rest, fd)
 	b.subs = slices.DeleteFunc(b.subs, func(s int32) bool { return s == fd })
 	_ = unix.Close(int(fd))
+}
+
+// packetID returns the two bytes after the topic of a PUBLISH.
+func packetID(p []byte) []byte {
+	_, n := binary.Uvarint(p[1:])
+	body := p[1+n:]
+	return body[2+binary.BigEndian.Uint16(body):][:2]
 }
 
 // packetSize returns the size of the first packet in b, or 0 if it is incomplete.
