@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/danielgtaylor/huma/v2"
 	"gopkg.in/yaml.v3"
@@ -34,25 +35,38 @@ var sharedNames = map[string]string{"Message": "Message", "from": "Sender", "tol
 // sharedSchemas returns the schemas in sharedNames for the OpenAPI document. References to other schemas, which are single
 // values such as user, are replaced by their content.
 func sharedSchemas() (map[string]*huma.Schema, error) {
+	nodes, err := sharedNodes()
+	if err != nil {
+		return nil, err
+	}
+	out := map[string]*huma.Schema{}
+	for name, node := range nodes {
+		s := &huma.Schema{}
+		if err := node.Decode(s); err != nil {
+			return nil, fmt.Errorf("schema %s of the AsyncAPI document: %w", name, err)
+		}
+		s.PrecomputeMessages()
+		out[sharedNames[name]] = s
+	}
+	return out, nil
+}
+
+// sharedNodes parses the document once for all nodes of a process, and returns the schemas in sharedNames.
+var sharedNodes = sync.OnceValues(func() (map[string]*yaml.Node, error) {
 	var doc struct {
 		Components struct{ Schemas map[string]yaml.Node }
 	}
 	if err := yaml.Unmarshal(asyncAPI, &doc); err != nil {
 		return nil, fmt.Errorf("read the schemas of the AsyncAPI document: %w", err)
 	}
-	out := map[string]*huma.Schema{}
-	for name, shared := range sharedNames {
+	out := map[string]*yaml.Node{}
+	for name := range sharedNames {
 		node := doc.Components.Schemas[name]
 		replaceRefs(&node, doc.Components.Schemas)
-		s := &huma.Schema{}
-		if err := node.Decode(s); err != nil {
-			return nil, fmt.Errorf("schema %s of the AsyncAPI document: %w", name, err)
-		}
-		s.PrecomputeMessages()
-		out[shared] = s
+		out[name] = &node
 	}
 	return out, nil
-}
+})
 
 // replaceRefs changes the references below a node as sharedSchemas says. It also replaces the schema true, which means any
 // value, since package huma has no such schema.

@@ -128,13 +128,14 @@ func laterAppend(f File, from, size int64) error {
 
 // lastWritten returns the offset where the zeros at the end of the file begin, at least from.
 func lastWritten(f File, from, size int64) (int64, error) {
-	buf, end := make([]byte, 1<<16), from
+	buf, zeros, end := make([]byte, 1<<16), make([]byte, 1<<16), from
 	for at := from; at < size; {
 		n, err := f.ReadAt(buf[:min(int64(len(buf)), size-at)], at)
 		if n == 0 {
 			return end, noEOF(err)
 		}
-		if k := len(bytes.TrimRight(buf[:n], "\x00")); k > 0 {
+		if !bytes.Equal(buf[:n], zeros[:n]) { // much faster than TrimRight, and most of a new segment is zeros
+			k := len(bytes.TrimRight(buf[:n], "\x00"))
 			end = min(at+(int64(k)+7)&^7, size)
 		}
 		at += int64(n)
