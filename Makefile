@@ -52,6 +52,10 @@ test: deps ## all tests except those that need a browser
 	$(GO) vet ./...
 	MADANG_TEST_TOOLS=required $(GO) test -vet=off -p $(PACKAGES) -parallel $(PARALLEL) -timeout 30m $(SLOWEST) ./...
 
+.PHONY: test-full
+test-full: ## the same tests with more clients, rounds and combinations
+	MADANG_LOAD=full $(MAKE) test
+
 .PHONY: race
 race: deps ## all tests with the race detector; fewer with SHORT=-short or RACE=./broker/...
 	scripts/deps.sh race

@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -23,7 +24,7 @@ import (
 	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
-const patience = 2 * time.Minute // the first command builds everything
+const patience = 2 * time.Minute
 
 // command is one line behind a "$ " in a console block, and the output shown below it; "…" stands for anything. It can
 // also be a JavaScript program, whose comments behind console.log show the output.
@@ -135,22 +136,34 @@ func matches(want, got string) bool {
 	return regexp.MustCompile("^" + strings.Join(parts, ".*") + "$").MatchString(got)
 }
 
-// node starts the node that the README's make run starts, on free ports and with data of its own, and returns the root
-// of the tree and what the banner says of an address.
-func node(t *testing.T) (root string, address func(what string) string) {
+// isBuilt keeps make from building again.
+const isBuilt = "--old-file=build"
+
+var build = sync.OnceValues(func() ([]byte, error) { return exec.Command("make", "-C", "..", "build").CombinedOutput() })
+
+// built returns the root of the tree, after make build has run there.
+func built(t *testing.T) string {
 	t.Helper()
+	if out, err := build(); err != nil {
+		t.Fatalf("make build: %v\n%s", err, out)
+	}
 	root, err := filepath.Abs("..")
 	if err != nil {
 		t.Fatal(err)
 	}
+	return root
+}
+
+// node starts the node that the README's make run starts, on free ports and with data of its own, and returns the root
+// of the tree and what the banner says of an address.
+func node(t *testing.T) (root string, address func(what string) string) {
+	t.Helper()
+	root = built(t)
 	args := "--data-dir " + t.TempDir()
 	for _, l := range []string{"mqtt", "web", "ops"} {
 		args += " --set listeners." + l + ".bind=127.0.0.1:0"
 	}
-	if out, err := exec.CommandContext(t.Context(), "make", "-C", root, "build").CombinedOutput(); err != nil { // takes minutes on a busy machine
-		t.Fatalf("make build: %v\n%s", err, out)
-	}
-	_, banner := start(t, root, "make", "run", "ARGS="+args)
+	_, banner := start(t, root, "make", isBuilt, "run", "ARGS="+args)
 	return root, func(what string) string {
 		l := next(t, banner, what, func(l string) bool { return strings.HasPrefix(strings.TrimSpace(l), what+"  ") })
 		return regexp.MustCompile(`127\.0\.0\.1:\d+`).FindString(l)
@@ -176,6 +189,7 @@ func TestPages(t *testing.T) {
 			continue
 		}
 		t.Run(filepath.Base(file), func(t *testing.T) {
+			t.Parallel()
 			for _, program := range []string{"bash", "make", "curl", "mosquitto_sub"} {
 				tool.Find(t, program)
 			}
@@ -218,15 +232,9 @@ func measure(t *testing.T, file string) {
 // followCluster runs the commands of a page on three nodes, which have a loopback network of their own. With grows a
 // replica joins them after the first block.
 func followCluster(t *testing.T, file, network string, grows bool) {
-	root, err := filepath.Abs("..")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if out, err := exec.CommandContext(t.Context(), "make", "-C", root, "build").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out) // once, and not by three at a time
-	}
+	root := built(t)
 	run := func(n, args string) <-chan string {
-		_, out := start(t, root, "make", "node", "N="+n, "NET="+network, "ARGS=--data-dir "+t.TempDir()+args)
+		_, out := start(t, root, "make", isBuilt, "node", "N="+n, "NET="+network, "ARGS=--data-dir "+t.TempDir()+args)
 		return out
 	}
 	banners := []<-chan string{run("3", ""), run("1", ""), run("2", "")}

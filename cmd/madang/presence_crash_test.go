@@ -7,13 +7,14 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/scale"
 )
 
 // TestKilledNodeTakesItsUsersOffline checks that exactly the users of a killed node go offline, with or without a
 // stored session. Users of other nodes, and users with a device on another node, stay online.
 func TestKilledNodeTakesItsUsersOffline(t *testing.T) {
 	t.Parallel()
-	const lost, kept, both = 2000, 300, 100
+	lost, kept, both := scale.Of(400, 2000), scale.Of(60, 300), scale.Of(20, 100)
 	c := startCrowd(t)
 	leader := c.leader()
 	victim := (leader + 1) % 3

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/scale"
 	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
@@ -245,8 +246,8 @@ var elsewhere = map[string]string{
 func TestEveryCall(t *testing.T) {
 	t.Parallel()
 	s := newStage(t)
-	for _, r := range cast {
-		for _, as := range mqtttest.Flavours[:2] {
+	for i, r := range cast {
+		for _, as := range scale.InTurn(mqtttest.Flavours[:2], i) {
 			c := s.dial(r, as)
 			c.Subscribe(r.namespace() + "/me/reply")
 			s.every(r, func(row one, params map[string]any) (string, string) {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/scale"
 )
 
 // deed is an operation that a client triggers by publishing.
@@ -100,9 +101,9 @@ func routes(as mqtttest.Flavour) (all []route) {
 func TestEveryPublish(t *testing.T) {
 	t.Parallel()
 	s := newStage(t)
-	for _, h := range halls {
-		for _, r := range cast {
-			for _, as := range mqtttest.Flavours {
+	for i, h := range halls {
+		for j, r := range cast {
+			for _, as := range scale.InTurn(mqtttest.Flavours, i+j) {
 				c := s.dial(r, as)
 				ns := r.namespace()
 				c.Subscribe(ns+"/me/error", ns+"/me/reply")

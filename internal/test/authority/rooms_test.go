@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/scale"
 )
 
 // TestJoinAndLeave checks that users can join public rooms, and invited users the others. A user who left is no
@@ -47,8 +48,9 @@ func TestJoinAndLeave(t *testing.T) {
 // TestDeleteRoom checks that owners and admins can delete a room, and no other role can.
 func TestDeleteRoom(t *testing.T) {
 	t.Parallel()
-	for i, way := range []string{"v3.1.1", "v5", "http"} {
-		for _, h := range halls {
+	ways := []string{"v3.1.1", "v5", "http"}
+	for n, h := range halls {
+		for _, way := range scale.InTurn(ways, n) {
 			s := newStage(t)
 			for _, r := range append(slices.Clone(cast[1:]), owner) { // the owner is last
 				if r == admin && h != direct {
@@ -58,7 +60,7 @@ func TestDeleteRoom(t *testing.T) {
 				if way == "http" {
 					code = verdict(s.ask(r, "DELETE /rooms/{room}", map[string]any{"room": string(h)}))
 				} else {
-					c := s.dial(r, mqtttest.Flavours[i])
+					c := s.dial(r, mqtttest.Flavours[slices.Index(ways, way)])
 					c.Subscribe(r.namespace() + "/me/reply")
 					code = rpc(t, c, r, "room.delete", map[string]any{"room": string(h)})
 				}

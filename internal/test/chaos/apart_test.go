@@ -38,9 +38,6 @@ func TestMain(m *testing.M) {
 	default:
 		code = m.Run()
 	}
-	if built != "" {
-		_ = os.RemoveAll(built)
-	}
 	os.Exit(code)
 }
 

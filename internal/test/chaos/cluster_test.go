@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/scale"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/storage"
 )
@@ -149,7 +150,7 @@ func TestClusterPowerCutOfAll(t *testing.T) {
 	rng := rand.New(rand.NewPCG(seed, 0))
 	c := testcluster.StartCluster(t, 3, 0, testcluster.Options{Memory: true})
 	l := mqtttest.StartLoad(t, mqtttest.LoadOptions{Room: "power", Nodes: c.At, Senders: 4, Readers: 3})
-	for range 5 {
+	for range scale.Of(2, 5) {
 		l.Await(t, 1+rng.IntN(500))
 		l.Freeze(true)
 		c.PowerCut(rng, func() { l.Freeze(false) }, c.Nodes...)
@@ -451,13 +452,13 @@ func TestClusterSnapshotOverAConflictingTail(t *testing.T) {
 // be in the log before those on the next. The broker must accept nothing from an earlier connection, and no message
 // may be lost.
 func TestClusterWanderingDevice(t *testing.T) {
-	steps := 15
+	steps, every := 12, 10*time.Millisecond
 	if rounds > 0 {
-		steps = 100 // 20 s
+		steps, every = 100, time.Millisecond // 20 s
 	}
 	for _, keep := range []bool{false, true} {
 		c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
-		l := mqtttest.StartLoad(t, mqtttest.LoadOptions{Room: "load", Nodes: c.At, Senders: 4, Readers: 3, Every: time.Millisecond})
+		l := mqtttest.StartLoad(t, mqtttest.LoadOptions{Room: "load", Nodes: c.At, Senders: 4, Readers: 3, Every: every})
 		tick := time.NewTicker(200 * time.Millisecond)
 		defer tick.Stop()
 		var before *mqtttest.Client

@@ -4,6 +4,7 @@ package chaos
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"net"
 	"os"
@@ -34,25 +35,12 @@ type host struct {
 	done chan struct{}
 }
 
-var built string // directory with the binary from build, "" if build has not run
-
 // build builds the binary of the node once.
 var build = sync.OnceValues(func() (string, error) {
 	if file := os.Getenv(inside); file != "" {
 		return file, nil
 	}
-	dir, err := os.MkdirTemp("", "madang-chaos")
-	if err != nil {
-		return "", err
-	}
-	built = dir
-	file := filepath.Join(dir, "madang")
-	cmd := exec.Command("go", "build", "-tags", "stepclock", "-o", file, "github.com/madang-chat/madang/cmd/madang")
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("build: %w: %s", err, out)
-	}
-	return file, nil
+	return process.Binary(context.Background(), "-tags", "stepclock")
 })
 
 // clients returns the host's address in the network for clients, peers the one in the network for nodes.

@@ -295,11 +295,13 @@ func TestALostNodesUsersGoOffline(t *testing.T) {
 	}
 	mqtttest.Eventually(t, "all are online", func() bool { return online(stay) == [2]int{each, each} && online(gone) == [2]int{each, each} })
 	c.Isolate(gone)
-	for !lost() {
-		if of := online(stay); of != [2]int{each, each} && !lost() {
+	mqtttest.Eventually(t, "the log says that the node is lost", func() bool {
+		of, isLost := online(stay), lost()
+		if of != [2]int{each, each} && !isLost {
 			t.Fatalf("before the log says that the node is lost, %v are online", of)
 		}
-	}
+		return isLost
+	})
 	mqtttest.Eventually(t, "its users are offline, and no others", func() bool { return online(stay) == [2]int{0, each} })
 	mqtttest.Eventually(t, "the room knows it", func() bool {
 		return stay.Broker().RoomPresence(chat.RoomKey("r")).Connections == each

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/scale"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/internal/test/tool"
 	"github.com/madang-chat/madang/internal/test/webtest"
@@ -25,12 +26,16 @@ func TestPhoneLosesItsNetwork(t *testing.T) {
 	t.Parallel()
 	const rooms, queued = 300, 2000
 	js := installed(t, "mqttjs", "deps") + "/phone.mjs"
-	for name, command := range map[string][]string{
-		"MQTT.js":     {tool.Find(t, "node"), js},
-		"Paho Python": {pahoPython(t), testdata + "/python/phone.py"},
+	for l, library := range []struct {
+		name    string
+		command []string
+	}{
+		{"MQTT.js", []string{tool.Find(t, "node"), js}},
+		{"Paho Python", []string{pahoPython(t), testdata + "/python/phone.py"}},
 	} {
-		for _, transport := range []string{"mqtt", "ws"} {
-			for _, version := range []string{"4", "5"} {
+		name, command := library.name, library.command
+		for i, transport := range []string{"mqtt", "ws"} {
+			for _, version := range scale.InTurn([]string{"4", "5"}, l+i) {
 				t.Run(fmt.Sprintf("%s version %s over %s", name, version, transport), func(t *testing.T) {
 					t.Parallel()
 					n := testcluster.Start(t, testcluster.Options{})

@@ -4,7 +4,6 @@ package latency
 
 import (
 	"fmt"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -45,11 +44,7 @@ func (n node) points(role string, first, last trace.Step) (all []point) {
 }
 
 func TestTrace(t *testing.T) {
-	binary := filepath.Join(t.TempDir(), "madang")
-	build := exec.CommandContext(t.Context(), "go", "build", "-tags", "trace", "-o", binary, "github.com/madang-chat/madang/cmd/madang")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	binary := process.Build(t, "-tags", "trace")
 	t.Run("one node", func(t *testing.T) {
 		n := start(t, binary)
 		n.AwaitReady()

@@ -5,16 +5,12 @@ import (
 	"os"
 	"testing"
 
+	"github.com/madang-chat/madang/internal/test/scale"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
-// size returns n if MADANG_LOAD is full, as make load sets it, and otherwise a tenth of n.
-func size(n int) int {
-	if os.Getenv("MADANG_LOAD") == "full" {
-		return n
-	}
-	return n / 10
-}
+// size returns n in the full form of the tests, and otherwise a tenth of n.
+func size(n int) int { return scale.Of(n/10, n) }
 
 func TestMain(m *testing.M) {
 	if order := os.Getenv(readersEnv); order != "" {

@@ -50,54 +50,53 @@ var replays = []struct {
 // the live messages, with any kind of replay.
 func TestReplaySeam(t *testing.T) {
 	t.Parallel()
-	chat.EachFlavour(t, func(t *testing.T, n *testcluster.Node, as mqtttest.Flavour) {
-		t.Parallel()
-		room := chat.Room(t)
-		talker := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "alice", ClientID: as.String()})
-		chat.Fill(t, talker, room, 0, 300)
-		stop := make(chan struct{})
-		var talking sync.WaitGroup
-		talking.Go(func() {
-			for i := 0; ; i++ {
-				if _, err := talker.TryPublish(mqtttest.Message(chat.SendTopic(room), "live", 1)); err != nil {
-					t.Error(err)
-					return
-				}
-				select {
-				case <-stop:
-					return
-				default:
-				}
+	n := testcluster.Start(t, testcluster.Options{})
+	room := chat.Room(t)
+	talker := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "alice", ClientID: "talker"})
+	chat.Fill(t, talker, room, 0, 300)
+	stop := make(chan struct{})
+	var talking sync.WaitGroup
+	talking.Go(func() {
+		for i := 0; ; i++ {
+			if _, err := talker.TryPublish(mqtttest.Message(chat.SendTopic(room), "live", 1)); err != nil {
+				t.Error(err)
+				return
 			}
+			select {
+			case <-stop:
+				return
+			default:
+			}
+		}
+	})
+	defer talking.Wait()
+	defer close(stop)
+	round := 0
+	rapid.Check(t, func(rt *rapid.T) {
+		round++
+		as := rapid.SampledFrom(mqtttest.Flavours).Draw(rt, "flavour")
+		how := rapid.SampledFrom(replays).Draw(rt, "how")
+		kept := rapid.Bool().Draw(rt, "kept session")
+		c := mqtttest.Dial(t, n.At(), mqtttest.Options{
+			Flavour: as, User: "bob", ClientID: fmt.Sprint(as, round), Keep: kept,
 		})
-		defer talking.Wait()
-		defer close(stop)
-		round := 0
-		rapid.Check(t, func(rt *rapid.T) {
-			round++
-			how := rapid.SampledFrom(replays).Draw(rt, "how")
-			kept := rapid.Bool().Draw(rt, "kept session")
-			c := mqtttest.Dial(t, n.At(), mqtttest.Options{
-				Flavour: as, User: "bob", ClientID: fmt.Sprint(as, round), Keep: kept,
-			})
-			defer c.Disconnect()
-			var from uint64
-			if how.last {
-				how.ask(t, c, as.Version, room, rapid.Uint64Range(1, 250).Draw(rt, "n"))
-			} else {
-				from = rapid.Uint64Range(1, 299).Draw(rt, "seq")
-				how.ask(t, c, as.Version, room, from)
-				from++
-			}
-			first := chat.Parse(t, c.Next())
-			for how.name == "rpc" && first.Seq != from { // entries of the subscription that came before the replay
-				first = chat.Parse(t, c.Next())
-			}
-			if from != 0 && first.Seq != from {
-				rt.Fatalf("begins with %d, want %d", first.Seq, from)
-			}
-			chat.Collect(t, c, room, first.Seq+1, 400)
-		})
+		defer c.Disconnect()
+		var from uint64
+		if how.last {
+			how.ask(t, c, as.Version, room, rapid.Uint64Range(1, 250).Draw(rt, "n"))
+		} else {
+			from = rapid.Uint64Range(1, 299).Draw(rt, "seq")
+			how.ask(t, c, as.Version, room, from)
+			from++
+		}
+		first := chat.Parse(t, c.Next())
+		for how.name == "rpc" && first.Seq != from { // entries of the subscription that came before the replay
+			first = chat.Parse(t, c.Next())
+		}
+		if from != 0 && first.Seq != from {
+			rt.Fatalf("begins with %d, want %d", first.Seq, from)
+		}
+		chat.Collect(t, c, room, first.Seq+1, 400)
 	})
 }
 

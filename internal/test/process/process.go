@@ -3,10 +3,14 @@ package process
 
 import (
 	"bytes"
+	"context"
+	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -17,25 +21,34 @@ import (
 	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
-// Build returns the path of the binary of today's source.
-func Build(t testing.TB) string {
+// Build returns the path of the binary of today's source. flags are those of go build.
+func Build(t testing.TB, flags ...string) string {
 	t.Helper()
+	binary, err := Binary(t.Context(), flags...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return binary
+}
+
+// Binary is Build for callers outside a test.
+func Binary(ctx context.Context, flags ...string) (string, error) {
+	// `go run` keeps the binary in the build cache, unlike `go build`: only the first test links it.
+	args := slices.Concat([]string{"run", "-exec", "echo"}, flags, []string{"github.com/madang-chat/madang/cmd/madang"})
 	for range 2 { // the first run after a change prints a path that is gone when it ends
-		// `go run` keeps the binary in the build cache, unlike `go build`: only the first test links it.
-		cmd := exec.CommandContext(t.Context(), "go", "run", "-exec", "echo", "github.com/madang-chat/madang/cmd/madang")
+		cmd := exec.CommandContext(ctx, "go", args...)
 		var stderr bytes.Buffer
-		cmd.Stderr = &stderr
+		cmd.Stderr, cmd.Env = &stderr, append(os.Environ(), "CGO_ENABLED=0")
 		out, err := cmd.Output()
 		if err != nil {
-			t.Fatalf("build madang: %v\n%s", err, &stderr)
+			return "", fmt.Errorf("build madang: %w\n%s", err, &stderr)
 		}
 		binary := strings.TrimSpace(string(out))
 		if _, err := os.Stat(binary); err == nil {
-			return binary
+			return binary, nil
 		}
 	}
-	t.Fatal("go run does not keep the binary in the build cache; is GOCACHE off?")
-	return ""
+	return "", errors.New("go run does not keep the binary in the build cache; is GOCACHE off?")
 }
 
 // Node is a running process that listens on loopback.

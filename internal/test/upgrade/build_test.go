@@ -110,7 +110,7 @@ func newVersion(t testing.TB) string {
 	}
 	binary := filepath.Join(dir, "madang")
 	cmd := exec.CommandContext(t.Context(), "go", "build", "-trimpath", "-buildvcs=false", "-overlay", filepath.Join(dir, "overlay.json"),
-		"-ldflags", "-X main.version=next", "-o", binary, "./cmd/madang")
+		"-ldflags", "-s -w -X main.version=next", "-o", binary, "./cmd/madang")
 	cmd.Dir, cmd.Env = root, append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("build: %v\n%s", err, out)
