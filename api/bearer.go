@@ -63,7 +63,7 @@ func (a *API) spend(ctx context.Context, bytes int) error {
 	}
 	refused := func(q *quota.Quota) *problem.Problem {
 		defer q.Done()
-		return q.Refuse(bytes)
+		return q.Spend(bytes)
 	}
 	// The user's quota comes first, so that a flooding user does not use up the quota of others at the address.
 	if bad := refused(a.cfg.Quotas.Acquire(quota.Holder(w.Identity, w.addr))); bad != nil {

@@ -236,14 +236,14 @@ func (b *Broker) serveFirst(c *client, pr *transport.PacketReader) transport.Han
 // serve reads from a client until it is idle or its connection ends. For an idle client it returns the handler that
 // continues.
 func (b *Broker) serve(c *client, pr *transport.PacketReader) transport.Handler {
-	silent := false
+	isIdle := false
 	defer func() {
-		if !silent { // also after a panic, so that the client is always removed
+		if !isIdle { // also after a panic, so that the client is always removed
 			defer b.removeClient(c)
 			b.finish(c)
 		}
 	}()
-	if silent = c.read(pr); silent {
+	if isIdle = c.read(pr); isIdle {
 		return c.next
 	}
 	return nil

@@ -109,7 +109,7 @@ func (c *client) enqueue(d *delayed, p *publication) bool {
 		c.Answers.Withhold(p.answer)
 	}
 	p.delayed = true
-	c.Answers.Restart(p.answer, 0)
+	c.Answers.PauseTimeout(p.answer)
 	d.queue = append(d.queue, *p)
 	return true
 }
@@ -290,42 +290,42 @@ func (c *client) awaitMemory() {
 
 // attempt carries out a publish. If a rate limit does not permit it yet, attempt returns how long to wait.
 func (c *client) attempt(p *publication) (wait time.Duration) {
-	above := c.takeQuota(p)
-	if above == nil {
+	exceeded := c.takeQuota(p)
+	if exceeded == nil {
 		if p.delayed {
-			c.Answers.Restart(p.answer, c.b.now()) // limits.ack_wait starts now
+			c.Answers.StartTimeout(p.answer, c.b.now())
 		}
-		if above = c.decide(p); above == nil {
+		if exceeded = c.decide(p); exceeded == nil {
 			c.countUseless(p)
 			return 0
 		}
 	}
-	if above.Limit != p.limit {
-		c.b.count(above)
-		p.limit = above.Limit
+	if exceeded.Limit != p.limit {
+		c.b.count(exceeded)
+		p.limit = exceeded.Limit
 	}
 	p.delayed = true
 	p.attempts++ // wait longer each time: others may use the same limit
-	c.Answers.Restart(p.answer, 0)
-	return min(max(above.RetryAfter, minDelay)*time.Duration(p.attempts), maxDelay)
+	c.Answers.PauseTimeout(p.answer)
+	return min(max(exceeded.RetryAfter, minDelay)*time.Duration(p.attempts), maxDelay)
 }
 
 // takeQuota counts a publish against the quotas of its user and address, each once. It returns the limit that does not
 // permit it yet, nil for none.
-func (c *client) takeQuota(p *publication) (above *problem.Problem) {
+func (c *client) takeQuota(p *publication) (exceeded *problem.Problem) {
 	if !p.ofUser {
 		q := c.quota
 		if p.plain != nil {
 			q = p.plainQuota
 		}
-		if above = q.Refuse(p.size); above != nil {
-			return above
+		if exceeded = q.Spend(p.size); exceeded != nil {
+			return exceeded
 		}
 		p.ofUser = true
 	}
 	if !p.ofAddress { // second: a client above its own quota uses nothing of its address's quota
-		if above = c.address.Refuse(p.size); above != nil {
-			return above
+		if exceeded = c.address.Spend(p.size); exceeded != nil {
+			return exceeded
 		}
 		p.ofAddress = true
 	}

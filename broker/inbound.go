@@ -23,7 +23,7 @@ func (e closeError) Error() string { return "connection ends" }
 
 // read handles packets until the client is idle or the connection ends. It returns true when the client is idle and
 // its connection can be parked, that is, needs no reading goroutine.
-func (c *client) read(pr *transport.PacketReader) (silent bool) {
+func (c *client) read(pr *transport.PacketReader) (isIdle bool) {
 	for {
 		c.awaitMemory()
 		err := c.throttle()

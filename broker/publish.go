@@ -163,9 +163,9 @@ func (c *client) reserveAnswer(a *delivery.Answer) error {
 	return nil
 }
 
-// decide checks a publish against the rules and starts the action that they return. It does nothing if a limit does not
-// permit the publish yet, and returns that limit.
-func (c *client) decide(p *publication) (above *problem.Problem) {
+// decide checks a publish against the rules and starts the action that they return. If a rate limit is exceeded, it
+// starts nothing and returns that refusal. The caller tries again later.
+func (c *client) decide(p *publication) (exceeded *problem.Problem) {
 	a := p.answer
 	if p.plain != nil && p.refusal == nil {
 		if p.refusal = c.checkPlain(p.plain); p.refusal == nil {
@@ -208,8 +208,8 @@ func (c *client) decide(p *publication) (above *problem.Problem) {
 		c.b.addMark(action.Mark)
 		c.SetAnswer(a, command.Result{}, nil)
 	case action.Call != nil:
-		if above = c.call(action.Call, p.qos, p.correlation, p.responseTopic); above != nil {
-			return above
+		if exceeded = c.call(action.Call, p.qos, p.correlation, p.responseTopic); exceeded != nil {
+			return exceeded
 		}
 		c.SetAnswer(a, command.Result{}, nil)
 	}

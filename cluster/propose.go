@@ -43,16 +43,16 @@ type flight struct {
 // Invariants, with head <= sent <= tail:
 //
 //	1 ... head-1     answered, done handed to the answering goroutine
-//	head ... sent-1  in an entry of this round, some may be answered already
+//	head ... sent-1  in an entry of this attempt, some may be answered already
 //	sent ... tail-1  waiting
 //
 // A command's number is its position in the order of Propose calls, assigned when it arrives. An entry takes the next
 // waiting numbers, without gaps. To propose everything without a result again, the proposer sets sent = head. It does
 // so when a future reports an error, or when an entry was applied without a result for one of its commands. It first
-// waits until all entries in flight are answered, so that the errors of one round do not start two more. Until then it
-// sends nothing.
+// waits until all entries in flight are answered, so that the errors of one attempt do not start two more. Until then it
+// sends nothing. An attempt lasts from one such restart to the next.
 //
-// Results come from the fsm (resolve), never from a future. A future's error only says that this round is broken.
+// Results come from the fsm (resolve), never from a future. A future's error only says that this attempt is broken.
 type proposer struct {
 	node    string
 	boot    uint64
@@ -81,7 +81,7 @@ type proposer struct {
 	accepted  uint64           // highest number that the state machine ever answered
 	inFlight  int              // entries without an answered future
 	broken    bool             // propose again when inFlight is 0
-	failures  int              // consecutive broken rounds, for the delay
+	failures  int              // consecutive broken attempts, for the delay
 	leading   bool             // this node may create entries
 	via       carrier          // set while another node leads and can be reached
 	forwarded []forwardedGroup // groups of other nodes that wait for an entry
@@ -104,7 +104,7 @@ type proposeLimits struct {
 type proposeStats struct {
 	commands, entries, bytes uint64 // handed to raft, repetitions included
 	errors, unknown          uint64 // entries that raft refused; entries whose outcome is unknown
-	repeats                  uint64 // rounds that were repeated
+	repeats                  uint64 // attempts that were repeated
 	answered, refusals       uint64 // commands answered by the state machine; refused by Propose
 }
 
@@ -349,7 +349,7 @@ func (p *proposer) run() {
 	}
 }
 
-// pauseLength returns the delay after consecutive broken rounds. p.mu is held.
+// pauseLength returns the delay after consecutive broken attempts. p.mu is held.
 func (p *proposer) pauseLength() time.Duration {
 	return min(p.retries.first<<min(p.failures-1, 20), p.retries.most)
 }

@@ -84,7 +84,8 @@ type Publishing struct {
 	Posting Posting
 }
 
-// Decide returns the effect of p, or why it is refused. It changes nothing and does not block.
+// Decide returns the effect of p, or why it is refused. It counts a message against the quota of its room, changes
+// nothing else, and does not block.
 func (r *Publishing) Decide(p *Publish) (Action, *problem.Problem) {
 	t, bad := topic.ParsePublish(p.Topic)
 	if bad != nil {

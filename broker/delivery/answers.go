@@ -14,7 +14,7 @@ type Answer struct {
 	Kind     byte // first byte of the packet to write; 0 = a QoS 0 publish, which has no answer
 	PacketID uint16
 	Ready    bool  // set it only before Push; see Subscriber.SetAnswer
-	Since    int64 // coarse ms from which limits.ack_wait counts, 0 = not yet; after Push see Restart
+	Since    int64 // coarse ms from which limits.ack_wait counts, 0 = not yet; after Push see StartTimeout
 
 	// Fields of a publish.
 	Size  int64 // bytes counted against the client's limit
@@ -101,8 +101,11 @@ func (q *Answers) makeReady(a *Answer, f func(*Answer)) {
 	q.mu.Unlock()
 }
 
-// Restart sets the time from which limits.ack_wait counts for an answer. 0 stands for a publish that the broker delays.
-func (q *Answers) Restart(a *Answer, since int64) {
+// PauseTimeout stops limits.ack_wait for the answer to a publish that the broker delays.
+func (q *Answers) PauseTimeout(a *Answer) { q.StartTimeout(a, 0) }
+
+// StartTimeout sets the time from which limits.ack_wait counts for an answer.
+func (q *Answers) StartTimeout(a *Answer, since int64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	a.Since = since
@@ -245,4 +248,55 @@ func (q *Answers) Release(pid uint16) (topic string, known bool) {
 	}
 	delete(q.qos2, pid)
 	return r.answer.Topic, true
+}
+
+// answer writes the answers that are ready, in order. Messages on me/ack and me/error go before the answer they
+// explain.
+func (w *worker) answer(c *Subscriber) {
+	for {
+		a := c.Answers.next()
+		if a == nil {
+			return
+		}
+		if a.failed { // no answer: the outcome belongs to another connection, or is unknown
+			c.TakenOver.Store(true)
+			c.Disconnect(frame.ReasonServerBusy)
+			return
+		}
+		w.explain(c, a)
+		w.write(c, a)
+		if a.Request != nil {
+			w.finishSubscribe(c, a.Request, a.result.Seq)
+		}
+		w.touch(c)
+	}
+}
+
+func (w *worker) write(c *Subscriber, a *Answer) {
+	switch a.Kind {
+	case frame.TypePuback, frame.TypePubrec:
+		reason, why := byte(0), ""
+		if a.Refusal != nil {
+			reason = a.Refusal.Reason()
+			if c.ProblemInfo {
+				why = a.Refusal.Sentence()
+			}
+			if a.Kind == frame.TypePubrec && c.Version == frame.V5 {
+				c.Answers.Release(a.PacketID) // MQTT 5, 4.3.3: a PUBREC of 0x80 or more ends the exchange
+			}
+		}
+		seq := a.result.Seq
+		if a.Refusal != nil || !c.ProblemInfo {
+			seq = 0
+		}
+		w.scratch = frame.AppendAck(w.scratch[:0], a.Kind, a.PacketID, c.Version, reason, why, seq, c.MaxPacket)
+		w.queueControl(c, w.scratch)
+	case frame.TypePubcomp:
+		w.scratch = frame.AppendAck(w.scratch[:0], a.Kind, a.PacketID, c.Version, 0, "", 0, c.MaxPacket)
+		w.queueControl(c, w.scratch)
+	case frame.TypeSubscribe, frame.TypeUnsubscribe:
+		if a.Refusal == nil {
+			w.queueControl(c, a.Raw)
+		}
+	}
 }

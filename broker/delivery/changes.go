@@ -35,7 +35,7 @@ func (w *worker) changed(ch *storage.Changes) {
 			w.tasks = append(w.tasks, func() { w.recheckWatchers(k.NS) })
 		}
 		if rc.Entries {
-			w.moved = append(w.moved, k)
+			w.grown = append(w.grown, k)
 		}
 	}
 	for k, rc := range ch.Rooms {

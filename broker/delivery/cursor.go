@@ -33,10 +33,10 @@ type cursor struct {
 	room   *room
 	index  int // index in room.cursors
 
-	next    uint64
-	filters []*Subscription
-	qos     byte // highest of the filters
-	plain   bool // every filter takes every type, without No Local: no need to match entries
+	next       uint64
+	filters    []*Subscription
+	qos        byte // highest of the filters
+	matchesAll bool // every filter takes every type, without No Local: no need to match entries
 
 	noAccess      bool   // the client may not read the room now
 	accessLostAt  uint64 // next when access ended; later entries are skipped and reported as a gap
@@ -163,13 +163,13 @@ func (w *worker) setFilters(cur *cursor, filters []*Subscription) {
 		cur.readsAll = seen
 		w.setAccess(cur, cur.room.swept+1)
 	}
-	cur.qos, cur.plain = 0, true
+	cur.qos, cur.matchesAll = 0, true
 	cur.identified = false
 	var takes values
 	for _, s := range filters {
 		cur.qos = max(cur.qos, s.QoS)
 		if s.NoLocal || s.ID != 0 || !s.acceptsType(k, anyType) {
-			cur.plain = false
+			cur.matchesAll = false
 		}
 		takes |= valuesOf(s, k)
 		cur.identified = cur.identified || s.ID != 0

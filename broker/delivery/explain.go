@@ -8,57 +8,6 @@ import (
 	"github.com/madang-chat/madang/hooks/topic"
 )
 
-// answer writes the answers that are ready, in order. Messages on me/ack and me/error go before the answer they
-// explain.
-func (w *worker) answer(c *Subscriber) {
-	for {
-		a := c.Answers.next()
-		if a == nil {
-			return
-		}
-		if a.failed { // no answer: the outcome belongs to another connection, or is unknown
-			c.TakenOver.Store(true)
-			c.Disconnect(frame.ReasonServerBusy)
-			return
-		}
-		w.explain(c, a)
-		w.write(c, a)
-		if a.Request != nil {
-			w.finishSubscribe(c, a.Request, a.result.Seq)
-		}
-		w.touch(c)
-	}
-}
-
-func (w *worker) write(c *Subscriber, a *Answer) {
-	switch a.Kind {
-	case frame.TypePuback, frame.TypePubrec:
-		reason, why := byte(0), ""
-		if a.Refusal != nil {
-			reason = a.Refusal.Reason()
-			if c.ProblemInfo {
-				why = a.Refusal.Sentence()
-			}
-			if a.Kind == frame.TypePubrec && c.Version == frame.V5 {
-				c.Answers.Release(a.PacketID) // MQTT 5, 4.3.3: a PUBREC of 0x80 or more ends the exchange
-			}
-		}
-		seq := a.result.Seq
-		if a.Refusal != nil || !c.ProblemInfo {
-			seq = 0
-		}
-		w.scratch = frame.AppendAck(w.scratch[:0], a.Kind, a.PacketID, c.Version, reason, why, seq, c.MaxPacket)
-		w.queueControl(c, w.scratch)
-	case frame.TypePubcomp:
-		w.scratch = frame.AppendAck(w.scratch[:0], a.Kind, a.PacketID, c.Version, 0, "", 0, c.MaxPacket)
-		w.queueControl(c, w.scratch)
-	case frame.TypeSubscribe, frame.TypeUnsubscribe:
-		if a.Refusal == nil {
-			w.queueControl(c, a.Raw)
-		}
-	}
-}
-
 // explain sends the outcome of a publish on me/ack or me/error, if the client subscribed to that topic.
 func (w *worker) explain(c *Subscriber, a *Answer) {
 	switch {
@@ -124,7 +73,7 @@ func (w *worker) sendMe(c *Subscriber, name string, payload []byte, qos byte, co
 			w.explainSize(c, &f)
 		}
 		return tooLarge
-	case p.QoS > 0 && c.inFlight():
+	case p.QoS > 0 && c.isWindowFull():
 		return windowFull
 	}
 	w.send(c, &f, nil, 0)

@@ -56,7 +56,7 @@ func (c *plainConn) TakeAcks()           { c.takeAcks() }
 func (c *plainConn) FreeSlot()           { c.window.plain-- }
 
 func (c *plainConn) TakeSlot() bool {
-	if c.inFlight() {
+	if c.isWindowFull() {
 		return false
 	}
 	c.window.plain++

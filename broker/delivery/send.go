@@ -12,7 +12,7 @@ import (
 // canTake reports whether the client can take an entry of the cursor now.
 func (w *worker) canTake(cur *cursor) bool {
 	c := cur.client
-	if cur.qos > 0 && c.inFlight() {
+	if cur.qos > 0 && c.isWindowFull() {
 		return false
 	}
 	return w.hasRoom(c)

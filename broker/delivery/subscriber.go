@@ -41,7 +41,7 @@ type Subscriber struct {
 
 	// Safe for concurrent use.
 	ReadPaused atomic.Bool                   // the broker paused reading; the client is not idle
-	TakenOver  atomic.Bool                   // a newer connection owns the session
+	TakenOver  atomic.Bool                   // a newer connection owns the session, or the outcome of a command is unknown
 	reason     atomic.Uint32                 // first reason code for closing, plus 1; 0 = none
 	queued     atomic.Bool                   // in the inbox of the worker
 	greeted    atomic.Bool                   // has its CONNACK
@@ -188,9 +188,9 @@ func (c *Subscriber) fitWindow() {
 	c.window.setLimit(min(int(c.ReceiveMaximum), c.w.p.limits.Load().Window))
 }
 
-// inFlight reports whether the window of unacknowledged deliveries is full. If so, the next PUBACK makes the worker
+// isWindowFull reports whether the window of unacknowledged deliveries is full. If so, the next PUBACK makes the worker
 // serve the client again. The worker calls it.
-func (c *Subscriber) inFlight() bool {
+func (c *Subscriber) isWindowFull() bool {
 	c.fitWindow()
 	for c.window.full() {
 		c.takeAcks()

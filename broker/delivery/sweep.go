@@ -15,15 +15,15 @@ const sliceReaders = 64
 // slicesPerBatch is how many slices are swept before the batch of sends is submitted.
 const slicesPerBatch = 32
 
-// begin starts to sweep a room that has new entries. Entries that arrive during a sweep go out with the next one.
-func (w *worker) begin(r *room) {
-	if !r.sweeping && w.renew(r) {
+// beginSweep starts to sweep a room that has new entries. Entries that arrive during a sweep go out with the next one.
+func (w *worker) beginSweep(r *room) {
+	if !r.sweeping && w.extendSweep(r) {
 		w.sweeping = append(w.sweeping, r)
 	}
 }
 
-// renew sets the sweep of a room to its new entries. It returns false without new entries.
-func (w *worker) renew(r *room) bool {
+// extendSweep sets the sweep of a room to its new entries. It returns false without new entries.
+func (w *worker) extendSweep(r *room) bool {
 	head := w.head(r)
 	r.sweeping = head > r.swept
 	if r.sweeping {
@@ -40,8 +40,8 @@ func (w *worker) sweep() {
 		if i%slicesPerBatch == slicesPerBatch-1 {
 			w.submit() // the first of them have waited long enough
 		}
-		w.slice(r)
-		if r.nextCursor < len(r.cursors) || len(r.cursors) > 0 && w.renew(r) {
+		w.deliverSlice(r)
+		if r.nextCursor < len(r.cursors) || len(r.cursors) > 0 && w.extendSweep(r) {
 			left = append(left, r)
 		} else {
 			r.sweeping = false
@@ -55,8 +55,8 @@ func (w *worker) sweep() {
 	w.sweeping = left
 }
 
-// slice delivers the new entries of a room to the next of its cursors.
-func (w *worker) slice(r *room) {
+// deliverSlice delivers the new entries of a room to the next of its cursors.
+func (w *worker) deliverSlice(r *room) {
 	first, head := r.first, r.swept
 	w.entries, _ = w.p.cfg.Store.Recent(w.entries[:0], r.key, first, head, math.MaxInt, maxJSONBytes)
 	whole := uint64(len(w.entries)) == head-first+1
@@ -116,7 +116,7 @@ func (w *worker) deliver(cur *cursor, e *storage.Entry) {
 	c := cur.client
 	qos := cur.qos
 	var ids []uint32
-	if !cur.plain {
+	if !cur.matchesAll {
 		var ok bool
 		if qos, ids, ok = cur.match(e); !ok {
 			return

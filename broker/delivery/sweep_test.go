@@ -73,7 +73,7 @@ func TestReaderMovedDuringASweep(t *testing.T) {
 		r.w.perSlice = 3
 		r.commit(t, message("hello"))
 		room := r.w.rooms[room0]
-		r.w.begin(room)
+		r.w.beginSweep(room)
 		r.w.sweep() // readers 0 to 2
 		if room.nextCursor != 3 || !room.sweeping {
 			t.Errorf("the sweep is at %d, want 3", room.nextCursor)

@@ -24,7 +24,7 @@ type worker struct {
 
 	mu      sync.Mutex
 	tasks   []func()
-	moved   []storage.RoomKey
+	grown   []storage.RoomKey // rooms with new entries
 	dirty   []*Subscriber
 	wake    chan struct{}
 	stopped bool // the worker's goroutine is about to end
@@ -167,16 +167,16 @@ func (w *worker) run() {
 
 func (w *worker) round() {
 	w.mu.Lock()
-	tasks, moved, dirty := w.tasks, w.moved, w.dirty
-	w.tasks, w.moved, w.dirty = nil, nil, nil
+	tasks, grown, dirty := w.tasks, w.grown, w.dirty
+	w.tasks, w.grown, w.dirty = nil, nil, nil
 	w.mu.Unlock()
 	for _, f := range tasks {
 		f()
 	}
-	for _, k := range moved {
+	for _, k := range grown {
 		if r := w.rooms[k]; r != nil {
 			trace.Mark(trace.Wake)
-			w.begin(r)
+			w.beginSweep(r)
 		}
 	}
 	w.sweep()

@@ -41,7 +41,7 @@ func (c *Calls) RoomJoin(ctx context.Context, id auth.Identity, in RoomInput) (M
 	if err != nil {
 		return Membership{}, err
 	}
-	if m, err = c.membership(ctx, k, id.User, res, true); err != nil {
+	if m, err = c.awaitMembership(ctx, k, id.User, res, true); err != nil {
 		return Membership{}, err
 	}
 	return Membership{Room: in.Room, Role: m.Role, Seq: res.Seq}, nil
@@ -61,14 +61,14 @@ func (c *Calls) RoomLeave(ctx context.Context, id auth.Identity, in RoomInput) (
 	if err != nil {
 		return Membership{}, err
 	}
-	if _, err := c.membership(ctx, k, id.User, res, false); err != nil {
+	if _, err := c.awaitMembership(ctx, k, id.User, res, false); err != nil {
 		return Membership{}, err
 	}
 	return Membership{Room: in.Room, Seq: res.Seq}, nil
 }
 
-// membership waits until this node shows the change in res, both in the room and in the user's list.
-func (c *Calls) membership(
+// awaitMembership waits until this node shows the change in res, both in the room and in the user's list.
+func (c *Calls) awaitMembership(
 	ctx context.Context, k storage.RoomKey, user string, res command.Result, joined bool,
 ) (command.Member, error) {
 	var m command.Member

@@ -246,7 +246,7 @@ func (c *Calls) commitAction(ctx context.Context, id auth.Identity, room string,
 	if err != nil {
 		return Acted{}, err
 	}
-	if _, err := c.membership(ctx, k, cmd.User, res, false); err != nil {
+	if _, err := c.awaitMembership(ctx, k, cmd.User, res, false); err != nil {
 		return Acted{}, err
 	}
 	return Acted{Room: room, Seq: res.Seq, TS: res.TS, Changed: !res.Present}, nil

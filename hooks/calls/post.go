@@ -164,7 +164,7 @@ func (c *Calls) spendRoom(k storage.RoomKey, bytes int) *problem.Problem {
 	}
 	q := c.cfg.Rooms.Acquire(quota.Name{NS: k.NS, Name: k.Room})
 	defer q.Done()
-	return q.Refuse(bytes)
+	return q.Spend(bytes)
 }
 
 // draftOf returns the command of a message without the fields that depend on the room.

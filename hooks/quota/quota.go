@@ -185,8 +185,8 @@ func (h *Quota) Take(bytes int) time.Duration {
 	return wait
 }
 
-// Refuse is Take, but returns the refusal, or nil if the message is allowed.
-func (h *Quota) Refuse(bytes int) *problem.Problem {
+// Spend counts a message against the quota, like Take. It returns a refusal if the quota is used up.
+func (h *Quota) Spend(bytes int) *problem.Problem {
 	wait, inBytes := h.take(bytes)
 	if wait == 0 {
 		return nil

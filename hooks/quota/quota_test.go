@@ -99,7 +99,7 @@ func TestSet(t *testing.T) {
 		for q.Take(1) == 0 {
 		}
 		all.Set(l)
-		bad := q.Refuse(1)
+		bad := q.Spend(1)
 		if bad == nil || bad.Limit != limit.MessagesPerSecond ||
 			bad.Sentence() != "A user sends at most 1 messages a second; slow down (limits.messages_per_second)." {
 			t.Fatalf("%v", bad)
@@ -107,7 +107,7 @@ func TestSet(t *testing.T) {
 		l.Messages = 1000
 		all.Set(l)
 		for i := range 4000 {
-			if bad := q.Refuse(1); bad != nil {
+			if bad := q.Spend(1); bad != nil {
 				t.Fatalf("message %d: %v", i, bad)
 			}
 		}

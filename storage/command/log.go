@@ -49,7 +49,7 @@ type NodeLog struct {
 var ErrLevel = errors.New("the cluster does not have this command yet; upgrade all of its nodes, then run `madang cluster upgrade`")
 
 // Propose encodes cmd for the log and decodes the result of Apply. It refuses a command that is above the level of this
-// node's store, because older nodes would stop at it.
+// node's store, because nodes of an older release do not know the command or its new fields.
 func (l NodeLog) Propose(cmd Command, done func(Result, error)) {
 	data, level := Encode(cmd), 1
 	if l.Level != nil {
