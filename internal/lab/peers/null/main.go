@@ -23,12 +23,11 @@ import (
 )
 
 func main() {
-	if err := run(); err != nil {
-		fmt.Fprintln(os.Stderr, "null:", err)
-		os.Exit(1)
-	}
+	fmt.Fprintln(os.Stderr, "null:", run())
+	os.Exit(1)
 }
 
+// run serves until an error occurs.
 func run() error {
 	if len(os.Args) != 2 && len(os.Args) != 3 {
 		return errors.New("usage: null HOST:PORT [FILE]")
