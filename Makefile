@@ -16,8 +16,12 @@ export GOFLAGS := $(GOFLAGS) -trimpath
 GOLANGCI = $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
 comma    = ,
 CORE     = ./storage/... ./cluster/... ./hooks/... ./broker/...
+# Tests of whole nodes under faults, under load and during an upgrade.
+FAULTS   = ./internal/test/chaos ./internal/test/load ./internal/test/upgrade
 # These start first, so that the other packages run while they wait.
-SLOWEST  = ./internal/test/chaos ./internal/test/node ./internal/test/load ./cluster ./cmd/madang ./storage
+SLOWEST  = ./internal/test/node ./cmd/madang ./cluster ./internal/test/cluster ./storage ./internal/test/interop
+OTHERS   = $(filter-out $(FAULTS),$(patsubst $(shell $(GO) list -m)/%,./%,$(shell $(GO) list ./...)))
+TEST     = MADANG_TEST_TOOLS=required $(GO) test -vet=off -p $(PACKAGES) -parallel $(PARALLEL) -timeout 30m
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo devel)
 
 # Fails if no test name contains the word. Otherwise a target that runs no tests would succeed.
@@ -48,24 +52,34 @@ node: build ## one of three nodes on this machine: make node N=1, N=2 and N=3, e
 		--set cluster.join=$(NET)1:7946,$(NET)2:7946,$(NET)3:7946 $(ARGS)
 
 .PHONY: test
-test: deps ## all tests except those that need a browser
+test: deps ## all tests except those of test-faults and test-browser
 	$(GO) vet ./...
-	MADANG_TEST_TOOLS=required $(GO) test -vet=off -p $(PACKAGES) -parallel $(PARALLEL) -timeout 30m $(SLOWEST) ./...
+	$(TEST) $(SLOWEST) $(OTHERS)
+
+.PHONY: test-faults
+test-faults: deps ## whole nodes under faults, under load and during an upgrade
+	$(TEST) $(FAULTS)
 
 .PHONY: test-full
-test-full: ## the same tests with more clients, rounds and combinations
-	MADANG_LOAD=full $(MAKE) test
+test-full: ## test and test-faults with more clients, rounds and combinations
+	MADANG_LOAD=full $(MAKE) test test-faults
 
 .PHONY: race
-race: deps ## all tests with the race detector; fewer with SHORT=-short or RACE=./broker/...
+race: deps ## all tests with the race detector; fewer with ARGS=-short or RACE=./broker/...
 	scripts/deps.sh race
-	CGO_ENABLED=1 $(GO) test -race $(SHORT) -parallel 4 -timeout 30m $(RACE)
+	CGO_ENABLED=1 $(GO) test -race -vet=off $(ARGS) -parallel 4 -timeout 30m $(RACE)
 
+# Code that never runs needs no optimisation, which saves a third of the time.
+UNOPTIMISED = -gcflags='all=-N -l -dwarf=false'
 .PHONY: systems
-systems: ## vet for macOS and Windows, and run the broker on this system as it runs there
-	GOOS=darwin $(GO) vet ./...
-	GOOS=windows $(GO) vet ./...
-	$(GO) test -tags portable -parallel $(PARALLEL) -timeout 10m ./broker/... ./internal/test/node
+systems: ## build and vet for macOS and Windows
+	for os in darwin windows; do \
+		GOOS=$$os $(GO) build $(UNOPTIMISED) -o /dev/null ./cmd/madang && GOOS=$$os $(GO) vet $(UNOPTIMISED) ./... || exit; \
+	done
+
+.PHONY: test-portable
+test-portable: ## the tests of the broker, with the sockets that it uses on macOS and Windows
+	$(GO) test -vet=off -tags portable -parallel $(PARALLEL) -timeout 10m ./broker/... ./internal/test/node
 
 .PHONY: lint
 lint: ## golangci-lint with .golangci.yml, gofumpt included
@@ -124,7 +138,7 @@ bench-hostile: ## effect of hostile clients on others, compared with mosquitto, 
 	$(GO) run ./internal/lab/peers -hostile -peers mosquitto -out docs/hostile.md $(ARGS)
 
 .PHONY: load
-load: ## tests under load with ten times as many clients and packets as in make test
+load: ## tests under load with ten times as many clients and packets as in make test-faults
 	MADANG_LOAD=full $(GO) test -count=1 -timeout 30m -v ./internal/test/load
 
 CLIENTS ?= 8000

@@ -1,7 +1,8 @@
 #!/bin/sh
 # Runs all fuzz targets of the module in turn, and stops at the first failure.
 # usage: [SINCE=COMMIT] scripts/fuzz.sh [DURATION] [PACKAGE PATTERN...]
-# With SINCE, the targets of packages without a change since that commit run for one second each.
+# With SINCE it is a quick check: it leaves out packages without a change since that commit, and only the code of this
+# module guides the fuzzer. The libraries then need no second compilation. go test runs the corpora of all packages.
 set -eu
 
 duration=${1:-30s}
@@ -11,19 +12,20 @@ duration=${1:-30s}
 dirs=$(go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.Dir}}{{end}}' "$@")
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
+instrument=-fuzz=.
+[ -z "${SINCE:-}" ] || instrument="-gcflags=$(go list -m)/...=-d=libfuzzer"
 count=0
 for dir in $dirs; do
 	targets=$(grep -hoE '^func Fuzz[A-Za-z0-9_]+\([a-z]+ \*testing\.F\)' "$dir"/*_test.go |
 		sed 's/^func //; s/(.*//' | sort)
 	[ -n "$targets" ] || continue
-	time=$duration
 	if [ -n "${SINCE:-}" ] && git diff --quiet "$SINCE" -- "$dir"; then
-		time=1s
+		continue
 	fi
-	go test -c -fuzz . -o "$work/fuzz.test" "$dir" # once, and not for each target
+	go test -c -vet=off "$instrument" -o "$work/fuzz.test" "$dir" # once, and not for each target
 	for target in $targets; do
-		echo "== $target in ${dir#"$PWD"/} for $time"
-		if ! (cd "$dir" && "$work/fuzz.test" -test.run '^$' -test.fuzz "^$target\$" -test.fuzztime "$time" \
+		echo "== $target in ${dir#"$PWD"/} for $duration"
+		if ! (cd "$dir" && "$work/fuzz.test" -test.run '^$' -test.fuzz "^$target\$" -test.fuzztime "$duration" \
 			-test.fuzzcachedir "$(go env GOCACHE)/fuzz/$(go list .)" -test.timeout 0) >"$work/out" 2>&1; then
 			cat "$work/out"
 			# Go reports a failure if a worker is still busy at the end, even if it found no error.
@@ -33,7 +35,7 @@ for dir in $dirs; do
 		count=$((count + 1))
 	done
 done
-if [ "$count" -eq 0 ]; then
+if [ "$count" -eq 0 ] && [ -z "${SINCE:-}" ]; then
 	echo "fuzz.sh: no fuzz target found" >&2
 	exit 1
 fi

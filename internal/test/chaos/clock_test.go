@@ -45,6 +45,9 @@ func TestChaosClockSteps(t *testing.T) {
 	}
 	for _, step := range steps {
 		for on, hosts := range map[string][]*host{"the leader": {c.leader}, "a follower": {follower}, "all": w.hosts} {
+			if rounds == 1 && on != "the leader" && (on == "all") != (step > 0) {
+				continue // a single round sets all clocks only forward, and a follower's only back
+			}
 			t.Run(fmt.Sprint(step, " on ", on), func(t *testing.T) {
 				for _, off := range []time.Duration{step, 0} {
 					for _, h := range hosts {

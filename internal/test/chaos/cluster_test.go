@@ -453,7 +453,7 @@ func TestClusterSnapshotOverAConflictingTail(t *testing.T) {
 // may be lost.
 func TestClusterWanderingDevice(t *testing.T) {
 	steps, every := 12, 10*time.Millisecond
-	if rounds > 0 {
+	if rounds > 1 {
 		steps, every = 100, time.Millisecond // 20 s
 	}
 	for _, keep := range []bool{false, true} {
