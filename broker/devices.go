@@ -109,10 +109,10 @@ func (c *client) describe() calls.Connected {
 	case 3:
 		protocol = "mqtt 3.1"
 	}
+	offset := c.b.clock.WallOffset()
 	return calls.Connected{
 		Device: c.Session.Client, Node: c.b.cfg.Node, Protocol: protocol, Transport: c.Conn.Transport(),
-		Address: c.Conn.RemoteAddr().Addr().String(), Since: c.b.clock.Wall(c.since),
-		LastActive: c.b.clock.Wall(c.LastRead.Load()),
+		Address: c.Conn.RemoteAddr().Addr().String(), Since: c.since + offset, LastActive: c.LastRead.Load() + offset,
 	}
 }
 

@@ -31,8 +31,9 @@ func (c *Coarse) Now() int64 { return c.now.Load() }
 // Elapsed returns the exact ms since the start of the clock.
 func (c *Coarse) Elapsed() int64 { return Since(c.began).Milliseconds() }
 
-// Wall converts a time of Now to the current wall clock.
-func (c *Coarse) Wall(at int64) int64 { return UnixMilli() - (c.Exact() - at) }
+// WallOffset returns what to add to a time of Now to get the current wall clock. Two calls may differ by a millisecond,
+// so use one result for times that are compared.
+func (c *Coarse) WallOffset() int64 { return UnixMilli() - c.Exact() }
 
 // Exact is Now without its delay.
 func (c *Coarse) Exact() int64 { return c.began.UnixMilli() + c.Elapsed() }
