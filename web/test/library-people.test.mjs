@@ -154,7 +154,24 @@ test('joining a room again keeps its read mark', async (t) => {
   const same = bob.room('twice')
   await same.join()
   for (const text of ['one', 'two']) room.send(text)
-  await until(() => same.unread === 2, same)
+  await until(() => same.unread === 2 && same.readUntil > 0, same)
+  await same.join()
+  assert.equal(same.unread, 2)
+  assert.ok(same.readUntil > 0)
+})
+
+test('a late answer to join does not undo the changes that came before it', async (t) => {
+  const [ann, bob] = await Promise.all([user(t, 'ann'), user(t, 'bob')])
+  const room = await ann.create('late', { kind: 'public' })
+  const same = bob.room('late')
+  const call = bob.calls.call.bind(bob.calls)
+  t.mock.method(bob.calls, 'call', async (method, params) => {
+    const answer = await call(method, params)
+    if (method !== 'room.get') return answer
+    for (const text of ['one', 'two']) room.send(text)
+    await until(() => same.unread === 2 && same.readUntil > 0, same)
+    return answer
+  })
   await same.join()
   assert.equal(same.unread, 2)
   assert.ok(same.readUntil > 0)

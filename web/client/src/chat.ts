@@ -55,7 +55,7 @@ export class MadangChat extends List implements Chat, Hub {
   newRoom(id: string): ChatRoom { return new ChatRoom(id, this) }
   direct(user: string): Room { return this.room(`dm~${[this.me.id, user].sort().join('~')}`) }
   async create(id: string, settings: { kind: 'public' | 'private'; name?: string }): Promise<Room> {
-    this.put(await this.calls.call('room.create', { room: id, ...settings }), true) // its event comes within a second
+    this.add(await this.calls.call('room.create', { room: id, ...settings })) // its event comes within a second
     return this.room(id)
   }
   find(q: string): AsyncIterable<{ id: string; name: string; members: number }> {

@@ -46,6 +46,9 @@ export abstract class List extends Emitter<{ change: void; notice: Notice; probl
     this.listChanged()
   }
 
+  /** add lists a room from the answer to a call. A listed room keeps its state, since the answer may be older and has no read mark. */
+  add(answered: Listed): void { this.put({ ...answered, ...this.room(answered.room).listed }, true) }
+
   /** put takes over a change of the list. */
   put(listed: Listed | Removed, isNew = false): void {
     this.#found.add(listed.room)

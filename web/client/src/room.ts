@@ -19,6 +19,7 @@ export interface Hub {
   readonly client: Client | undefined       // while connected
   listChanged(): void
   put(listed: Listed | Removed, isNew?: boolean): void           // changes the list of the user's rooms
+  add(answered: Listed): void
 }
 
 const smallRoom = 100     // members; larger rooms have no receipts
@@ -122,7 +123,7 @@ export class ChatRoom extends Timeline implements Room {
   }
   async join(): Promise<void> {
     await this.#call('room.join')
-    this.hub.put({ ...this.listed, ...await this.#call<Listed>('room.get') }, true) // it has no read mark
+    this.hub.add(await this.#call<Listed>('room.get'))
   }
   async leave(): Promise<void> {
     await this.#call('room.leave')
