@@ -1,7 +1,7 @@
 // What users see of each other through the client library: marks, presence, typing, values, notices.
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
-import { register } from '@madang/chat'
+import { connect, logIn, register } from '@madang/chat'
 import { openChat } from './chats.mjs'
 import { start } from './madang.mjs'
 import { until } from './until.mjs'
@@ -158,6 +158,24 @@ test('joining a room again keeps its read mark', async (t) => {
   await same.join()
   assert.equal(same.unread, 2)
   assert.ok(same.readUntil > 0)
+})
+
+test('a late list of rooms does not undo the changes that came before it', async (t) => {
+  const first = await user(t, 'eve')
+  for (const id of ['kept', 'left']) await first.create(id, { kind: 'private' })
+  await until(() => first.rooms.every(({ listed }) => 'unread' in listed), first) // the events of the list have been sent
+  const eve = connect({ url: node.url, login: () => logIn(node.url, 'eve', 'x') })
+  t.after(() => eve.close())
+  const call = eve.calls.call.bind(eve.calls)
+  t.mock.method(eve.calls, 'call', async (method, params) => {
+    const answer = await call(method, params)
+    if (method !== 'home') return answer
+    await eve.room('left').leave()
+    await eve.create('new', { kind: 'private' })
+    return answer
+  })
+  await until(() => eve.room('kept').role, eve)
+  assert.deepEqual(ids(eve.rooms), ['kept', 'new'])
 })
 
 test('a late answer to join does not undo the changes that came before it', async (t) => {

@@ -25,7 +25,7 @@ export class Calls {
 
   closed(): void {
     this.#client = undefined
-    for (const id of [...this.#pending.keys()]) this.#take(id)?.reject(sendError({}))
+    for (const id of this.#pending.keys()) this.#take(id)?.reject(sendError({}))
   }
 
   /** end refuses all calls from now on. */

@@ -141,6 +141,7 @@ export class MadangChat extends List implements Chat, Hub {
       this.status = 'online'
       this.listChanged()
     }
+    this.found.clear()
     const home = await this.calls.call<Home>('home').catch((error: unknown) => {
       if (asError(error).code === 'guest_read_only') return null
       throw error

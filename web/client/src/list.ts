@@ -11,7 +11,8 @@ export abstract class List extends Emitter<{ change: void; notice: Notice; probl
   readonly known = new Map<string, ChatRoom>() // by id
   #sorted: readonly ChatRoom[] | undefined
   #total: number | undefined      // unread messages, until all rooms are loaded
-  #found = new Set<string>()
+  // Ids of the rooms that were put since the list was asked for. The broker answers calls in any order, so a page may be older.
+  protected readonly found = new Set<string>()
 
   abstract newRoom(id: string): ChatRoom
 
@@ -34,15 +35,16 @@ export abstract class List extends Emitter<{ change: void; notice: Notice; probl
 
   /** loadRooms takes over the first page of the list and loads the others. */
   protected async loadRooms(home: Home, calls: Calls): Promise<void> {
-    this.#found = new Set()
     this.#total = home.unread
     for (let page: Pick<Home, 'rooms' | 'more' | 'next'> = home; ;) {
-      for (const listed of page.rooms) this.put(listed)
+      for (const listed of page.rooms) {
+        if (!this.found.has(listed.room) || this.room(listed.room).listed) this.put(listed) // not a room that the user has just left
+      }
       if (!page.more) break
       page = await calls.call('rooms.list', { sort: 'newest', after: page.next, limit: mostRooms })
     }
     this.#total = undefined
-    for (const room of this.rooms) if (!this.#found.has(room.id)) room.list(undefined)
+    for (const room of this.rooms) if (!this.found.has(room.id)) room.list(undefined)
     this.listChanged()
   }
 
@@ -51,7 +53,7 @@ export abstract class List extends Emitter<{ change: void; notice: Notice; probl
 
   /** put takes over a change of the list. */
   put(listed: Listed | Removed, isNew = false): void {
-    this.#found.add(listed.room)
+    this.found.add(listed.room)
     this.room(listed.room).list('removed' in listed ? undefined : listed, isNew)
     this.listChanged()
   }

@@ -67,7 +67,7 @@ export class Outbox {
 
   closed(): void {
     this.#client = undefined
-    for (const room of [...this.#lanes.keys()]) this.#free(room)
+    for (const room of this.#lanes.keys()) this.#free(room)
   }
 
   /** add stores an item before it is sent. */

@@ -18,8 +18,8 @@ export interface Hub {
   readonly namespace: string
   readonly client: Client | undefined       // while connected
   listChanged(): void
-  put(listed: Listed | Removed, isNew?: boolean): void           // changes the list of the user's rooms
-  add(answered: Listed): void
+  add(answered: Listed): void                                    // lists a room that the user has joined
+  put(left: Removed): void                                       // takes a room from the list
 }
 
 const smallRoom = 100     // members; larger rooms have no receipts
@@ -68,8 +68,7 @@ export class ChatRoom extends Timeline implements Room {
 
   override close(): void {
     super.close()
-    this.#values.lost()
-    this.#presence.lost()
+    this.lost()
   }
 
   send(message: string | Draft): Message {

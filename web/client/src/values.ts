@@ -35,8 +35,7 @@ export class Values {
 
   /** confirm asks for the keys that a new subscription did not get. */
   async confirm(room: string, calls: Calls): Promise<void> {
-    for (const key of [...this.#unconfirmed]) {
-      if (!this.#unconfirmed.has(key)) continue // its value came in the meantime
+    for (const key of this.#unconfirmed) { // skips the keys whose values come in the meantime
       try {
         this.stateChanged(await calls.call<StateValue>('state.get', { room, key }))
       } catch (error) {
