@@ -1,14 +1,9 @@
 package storage
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
-	"strings"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -16,12 +11,13 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/madang-chat/madang/storage/kv"
+	"github.com/madang-chat/madang/storage/pebblefs"
 )
 
 // Checkpoint writes a consistent copy of the store into dir, which must not exist. Tables are hard links if the file
 // system supports them. On return the copy is complete, durable and was opened once as a test. It has at least the
 // entries up to Applied before the call. Writers wait only while the write-ahead log is read into memory: see
-// walReader.
+// pebblefs.WALReader.
 func (s *Store) Checkpoint(dir string) error {
 	s.dbMu.RLock()
 	defer s.dbMu.RUnlock()
@@ -83,7 +79,7 @@ func openReadOnly(o *Options, fault func(error)) (*pebble.DB, error) {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
 	po := &pebble.Options{
-		FS: unlockedFS{o.FS}, ReadOnly: true, ErrorIfNotExists: true, FormatMajorVersion: pebble.FormatTableFormatV6,
+		FS: pebblefs.Unlocked{FS: o.FS}, ReadOnly: true, ErrorIfNotExists: true, FormatMajorVersion: pebble.FormatTableFormatV6,
 		Logger: pebbleLogger{log: o.Logger, fatal: func(err error) { panic(err) }, errors: &rate.Sometimes{First: 10, Interval: time.Second}},
 		// Without a listener, Pebble ends the process. The read that found the damage returns an error as well.
 		EventListener: &pebble.EventListener{DataCorruption: func(i pebble.DataCorruptionInfo) {
@@ -99,53 +95,3 @@ func openReadOnly(o *Options, fault func(error)) (*pebble.DB, error) {
 	}
 	return db, nil
 }
-
-// unlockedFS keeps Pebble from leaving its lock file in a directory that it only reads. The data directory of a node
-// has its own lock.
-type unlockedFS struct{ vfs.FS }
-
-func (unlockedFS) Lock(string) (io.Closer, error) { return io.NopCloser(nil), nil }
-
-// walReader is the file system of an open store. For a checkpoint, Pebble copies its write-ahead log while batches are
-// written to it. The copy can then mix old and new blocks, which an open reports as corruption (cockroachdb/pebble
-// issue 5142). walReader therefore blocks writers, syncs the log and reads it into memory. This takes one fsync and the
-// reading of at most one memtable's worth of log.
-type walReader struct {
-	vfs.FS
-	mu sync.RWMutex // held shared by writers of the log
-	db atomic.Pointer[pebble.DB]
-}
-
-// Open implements vfs.FS. Before the store is open, Pebble reads its logs to replay them, and nothing writes to them.
-func (w *walReader) Open(name string, opts ...vfs.OpenOption) (vfs.File, error) {
-	db := w.db.Load()
-	if db == nil || !strings.HasSuffix(name, ".log") {
-		return w.FS.Open(name, opts...)
-	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if err := db.LogData(nil, pebble.Sync); err != nil {
-		return nil, err
-	}
-	f, err := w.FS.Open(name, opts...)
-	if err != nil {
-		return nil, err
-	}
-	content, err := io.ReadAll(f)
-	if err != nil {
-		return nil, errors.Join(err, f.Close())
-	}
-	return &readFile{File: f, Reader: bytes.NewReader(content)}, nil
-}
-
-// Unwrap implements vfs.FS.
-func (w *walReader) Unwrap() vfs.FS { return w.FS }
-
-// readFile is a file whose content is in memory.
-type readFile struct {
-	vfs.File
-	*bytes.Reader
-}
-
-func (f *readFile) Read(p []byte) (int, error)              { return f.Reader.Read(p) }
-func (f *readFile) ReadAt(p []byte, off int64) (int, error) { return f.Reader.ReadAt(p, off) }

@@ -67,8 +67,8 @@ func TestCheckpointWhileTheLogIsWritten(t *testing.T) {
 	wrote, read := 0, 0
 	fs.call = func() {
 		read++
-		if s.wal.mu.TryRLock() {
-			s.wal.mu.RUnlock()
+		if s.wal.Writers.TryRLock() {
+			s.wal.Writers.RUnlock()
 			wrote++
 			write()
 		}

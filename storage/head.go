@@ -23,7 +23,7 @@ type Head struct {
 	Said    uint64 // position of the newest message, deleted ones included, or at which the room was created; 0 = unknown
 	SaidTS  int64  // its time
 	GoneN   uint64 // number of messages up to the newest trimmed entry
-	Removed uint64 // newest message that was removed or can expire, by its N (removed.go)
+	Removed uint64 // newest message that was removed or can expire, by its N (unread_removed.go)
 
 	Holes []Hole // ascending, between First and Seq; made by new eras (era.go) and imports
 }

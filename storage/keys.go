@@ -25,7 +25,7 @@ import (
 //	T ns 00 room 00 key            value of a state key (state.go)
 //	Y ns 00 room 00 user 00 collapse key  seq of the newest message with it (collapse.go)
 //	Z ns 00 room 00 seq            sender and collapse key of that message
-//	r ns 00 room 00 number         removed and expiring messages, 256 by their N (removed.go)
+//	r ns 00 room 00 number         removed and expiring messages, 256 by their N (unread_removed.go)
 //	W ns 00 user 00 room           read position of a member (marks.go)
 //	U ns 00 user 00 room           membership in the user's list of rooms (written by FollowUp)
 //	D ns 00 room 00 user 00 cid    cid -> seq, hash

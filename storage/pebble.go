@@ -57,8 +57,8 @@ func (s *Store) commit(b *pebble.Batch) error {
 			s.opts.Fatal(cannotWrite(err))
 		}
 	}()
-	s.wal.mu.RLock()
-	defer s.wal.mu.RUnlock()
+	s.wal.Writers.RLock()
+	defer s.wal.Writers.RUnlock()
 	return b.Commit(pebble.NoSync)
 }
 

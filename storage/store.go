@@ -17,6 +17,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/wire"
 	"github.com/madang-chat/madang/storage/kv"
+	"github.com/madang-chat/madang/storage/pebblefs"
 )
 
 // Options of Open. The zero value of an optional field selects the default in its comment.
@@ -61,7 +62,7 @@ type Store struct {
 	// dbMu protects db against Swap and Close. Readers and Apply hold it shared for the length of one call.
 	dbMu  sync.RWMutex
 	db    *pebble.DB
-	wal   *walReader // the file system of db
+	wal   *pebblefs.WALReader // the file system of db
 	cache *pebble.Cache
 
 	// applyMu serialises Apply, Swap and Close. Lock order: applyMu, dbMu, rooms.mu, cachedRoom.mu.
@@ -192,8 +193,8 @@ func Open(o Options) (*Store, error) {
 // open opens Pebble and loads the state that Apply keeps in memory. With mustExist it does not create a new store.
 // Callers hold applyMu and dbMu, or nothing else uses the store yet.
 func (s *Store) open(mustExist bool) error {
-	guard := &walGuard{FS: s.opts.FS, dir: s.opts.Dir, fatal: s.opts.Fatal}
-	wal := &walReader{FS: guard}
+	guard := &pebblefs.WALGuard{FS: s.opts.FS, Dir: s.opts.Dir, Fatal: func(err error) { s.opts.Fatal(cannotWrite(err)) }}
+	wal := &pebblefs.WALReader{FS: guard}
 	po := &pebble.Options{
 		FS:                 wal,
 		Cache:              s.cache,
@@ -218,7 +219,7 @@ func (s *Store) open(mustExist bool) error {
 		return fmt.Errorf("open the store in %s: %w", s.opts.Dir, unreadable(err))
 	}
 	s.db, s.wal, s.chain = db, wal, links
-	wal.db.Store(db)
+	wal.SetDB(db)
 	s.nodes = map[string]nodeState{}
 	s.epochs = map[SessionID]uint64{}
 	s.marks = map[string]*draftMark{}
@@ -230,7 +231,7 @@ func (s *Store) open(mustExist bool) error {
 		return errors.Join(fmt.Errorf("open the store in %s: %w", s.opts.Dir, err), db.Close())
 	}
 	s.upgradeFiles()
-	guard.isOpen.Store(true)
+	guard.Enable()
 	return nil
 }
 
@@ -327,8 +328,8 @@ func (s *Store) Sync() error {
 	if s.db == nil {
 		return ErrClosed
 	}
-	s.wal.mu.RLock()
-	defer s.wal.mu.RUnlock()
+	s.wal.Writers.RLock()
+	defer s.wal.Writers.RUnlock()
 	return s.db.LogData(nil, pebble.Sync)
 }
 

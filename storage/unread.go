@@ -8,9 +8,10 @@ import (
 // A message is unread for a member if it comes after their mark, another user wrote it, and it can still be read. All
 // lists, answers and events use this count. It needs no search in the log:
 //
-//	messages of the room - messages up to the mark - own messages after it (own.go) - removed ones after it (removed.go)
+//	messages of the room - messages up to the mark - own messages after it - removed ones after it
 //
-// Messages, deletions and marks from before level 2 count as they did then, until the next mark.
+// The last two are in unread_own.go and unread_removed.go. Messages, deletions and marks from before level 2 count as
+// they did then, until the next mark.
 
 // countMessage records what the count of unread messages and the order of room lists need to know about a new message.
 func (t *tx) countMessage(d *draft, e *Entry) {

@@ -11,6 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/madang-chat/madang/storage/kv"
+	"github.com/madang-chat/madang/storage/pebblefs"
 	"github.com/madang-chat/madang/storage/search"
 )
 
@@ -68,7 +69,7 @@ func VerifyAfter(o Options, replay func(*Store) error, fault func(what error)) (
 	if o.FS == nil {
 		o.FS = vfs.Default
 	}
-	scratch, err := newScratch(o.FS, o.Dir)
+	scratch, err := pebblefs.Scratch(o.FS, o.Dir)
 	if err != nil {
 		return v, err
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/logentry"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/pebblefs"
 )
 
 // These commands work on the data of a stopped node. The data directory holds:
@@ -193,12 +194,12 @@ func backupStore(f *os.File) (storage.Options, error) {
 	if err != nil {
 		return storage.Options{}, err
 	}
-	sections := make([]storage.Section, len(files))
+	sections := make([]pebblefs.Section, len(files))
 	for i, b := range files {
-		sections[i] = storage.Section(b)
+		sections[i] = pebblefs.Section(b)
 	}
-	fs, err := storage.Sections(f, sections)
-	return storage.Options{Dir: storage.SectionsDir, FS: fs}, err
+	fs, err := pebblefs.Sections(f, sections)
+	return storage.Options{Dir: pebblefs.SectionsDir, FS: fs}, err
 }
 
 // Restore unpacks a backup as the data of this node, which must have none. The data begin a new cluster and a new era.

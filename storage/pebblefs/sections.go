@@ -1,4 +1,4 @@
-package storage
+package pebblefs
 
 import (
 	"io"
@@ -17,7 +17,7 @@ type Section struct {
 // SectionsDir is the directory of the store in the file system that Sections returns.
 const SectionsDir = "store"
 
-// Sections returns a file system with the files of a store. Check and Verify can read it without unpacking the backup.
+// Sections returns a file system with the files of a store. It lets a backup be checked without unpacking it.
 func Sections(r io.ReaderAt, files []Section) (vfs.FS, error) {
 	s := &sections{FS: vfs.NewMem(), at: r, files: map[string]Section{}}
 	if err := s.MkdirAll(SectionsDir, 0o700); err != nil {

@@ -1,4 +1,4 @@
-package storage
+package pebblefs
 
 import (
 	"errors"
@@ -11,8 +11,6 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// scratchFS keeps all changes in memory and never changes the files of base. A store can be opened on it and written
-// to, as when a node starts.
 type scratchFS struct {
 	vfs.FS // in memory
 	base   vfs.FS
@@ -21,7 +19,9 @@ type scratchFS struct {
 	hidden map[string]bool // files of base that were removed or replaced
 }
 
-func newScratch(base vfs.FS, dir string) (*scratchFS, error) {
+// Scratch returns a file system that keeps all changes in memory and never changes the files of base. The store in dir
+// can be opened on it and written to, as when a node starts.
+func Scratch(base vfs.FS, dir string) (vfs.FS, error) {
 	s := &scratchFS{FS: vfs.NewMem(), base: base, hidden: map[string]bool{}}
 	return s, s.FS.MkdirAll(dir, 0o700)
 }

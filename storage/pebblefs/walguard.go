@@ -1,4 +1,4 @@
-package storage
+package pebblefs
 
 import (
 	"strings"
@@ -7,33 +7,36 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// walGuard is a file system that stops the node when Pebble's write-ahead log cannot be written. If Pebble got such an
+// WALGuard is a file system that stops the node when Pebble's write-ahead log cannot be written. If Pebble got such an
 // error while it begins a new log, it would crash the process in a way that recover cannot catch.
-type walGuard struct {
+type WALGuard struct {
 	vfs.FS
-	dir    string // of the store; errors in copies of a log, as for a checkpoint, are not fatal
-	fatal  func(error)
-	isOpen atomic.Bool // until the store is open, Open returns the errors
+	Dir     string // of the store; errors in copies of a log, as for a checkpoint, are not fatal
+	Fatal   func(error)
+	enabled atomic.Bool
 }
 
+// Enable makes errors fatal. Until the store is open, they are only returned.
+func (g *WALGuard) Enable() { g.enabled.Store(true) }
+
 // Create implements vfs.FS.
-func (g *walGuard) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
+func (g *WALGuard) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
 	f, err := g.FS.Create(name, category)
 	return g.wrap(name, f, err)
 }
 
 // ReuseForWrite implements vfs.FS.
-func (g *walGuard) ReuseForWrite(old, name string, category vfs.DiskWriteCategory) (vfs.File, error) {
+func (g *WALGuard) ReuseForWrite(old, name string, category vfs.DiskWriteCategory) (vfs.File, error) {
 	f, err := g.FS.ReuseForWrite(old, name, category)
 	return g.wrap(name, f, err)
 }
 
 // Unwrap implements vfs.FS.
-func (g *walGuard) Unwrap() vfs.FS { return g.FS }
+func (g *WALGuard) Unwrap() vfs.FS { return g.FS }
 
 // wrap guards a newly opened file if it is a log of the store.
-func (g *walGuard) wrap(name string, f vfs.File, err error) (vfs.File, error) {
-	if !strings.HasSuffix(name, ".log") || name != g.PathJoin(g.dir, g.PathBase(name)) {
+func (g *WALGuard) wrap(name string, f vfs.File, err error) (vfs.File, error) {
+	if !strings.HasSuffix(name, ".log") || name != g.PathJoin(g.Dir, g.PathBase(name)) {
 		return f, err
 	}
 	if err != nil {
@@ -42,9 +45,9 @@ func (g *walGuard) wrap(name string, f vfs.File, err error) (vfs.File, error) {
 	return &walFile{File: f, guard: g}, nil
 }
 
-func (g *walGuard) check(err error) error {
-	if err != nil && g.isOpen.Load() {
-		g.fatal(cannotWrite(err))
+func (g *WALGuard) check(err error) error {
+	if err != nil && g.enabled.Load() {
+		g.Fatal(err)
 	}
 	return err
 }
@@ -52,7 +55,7 @@ func (g *walGuard) check(err error) error {
 // walFile passes the errors of writes and syncs to its guard.
 type walFile struct {
 	vfs.File
-	guard *walGuard
+	guard *WALGuard
 }
 
 func (f *walFile) Write(p []byte) (int, error) {
