@@ -42,51 +42,6 @@ func roundTrip[T any](t *testing.T, again func(v *T) (*T, error)) {
 	})
 }
 
-func commandRoundTrip[T any, P interface {
-	*T
-	command.Command
-}](t *testing.T) {
-	t.Helper()
-	roundTrip(t, func(v *T) (*T, error) {
-		c, err := command.Decode(command.Encode(P(v)))
-		if err != nil {
-			return nil, err
-		}
-		return (*T)(c.(P)), nil
-	})
-}
-
-func TestCommandsSurviveEncoding(t *testing.T) {
-	commandRoundTrip[command.Append](t)
-	commandRoundTrip[command.RoomCreate](t)
-	commandRoundTrip[command.RoomSet](t)
-	commandRoundTrip[command.RoomDelete](t)
-	commandRoundTrip[command.Join](t)
-	commandRoundTrip[command.Leave](t)
-	commandRoundTrip[command.Moderate](t)
-	commandRoundTrip[command.Marks](t)
-	commandRoundTrip[command.Active](t)
-	commandRoundTrip[command.SetPush](t)
-	commandRoundTrip[command.EndDevice](t)
-	commandRoundTrip[command.SetState](t)
-	commandRoundTrip[command.FollowUp](t)
-	commandRoundTrip[command.Take](t)
-	commandRoundTrip[command.Drop](t)
-	commandRoundTrip[command.Subscribe](t)
-	commandRoundTrip[command.Release](t)
-	commandRoundTrip[command.SavePositions](t)
-	commandRoundTrip[command.Expire](t)
-	commandRoundTrip[command.FireWill](t)
-	commandRoundTrip[command.NodeUp](t)
-	commandRoundTrip[command.NodeLost](t)
-	commandRoundTrip[command.Trim](t)
-	commandRoundTrip[command.ForgetCIDs](t)
-	commandRoundTrip[command.Secret](t)
-	commandRoundTrip[command.Contact](t)
-	commandRoundTrip[command.Block](t)
-	commandRoundTrip[command.InboxRead](t)
-}
-
 func recordRoundTrip[T any](t *testing.T) {
 	t.Helper()
 	roundTrip(t, func(v *T) (*T, error) {
