@@ -57,6 +57,9 @@ func (t *tx) setPushes(ns, user string, rec pushRecord) {
 }
 
 func (t *tx) setPush(c *command.SetPush) command.Result {
+	if t.level >= 2 && t.deleted(c.Session.NS, c.Session.User) {
+		return t.checkAccount(c.Session.NS, c.Session.User)
+	}
 	rec := t.readPushRecord(c.Session.NS, c.Session.User)
 	of := PushOf{Device: c.Session.Client}
 	if i := indexPush(rec, c.Session.Client); i >= 0 {

@@ -29,7 +29,11 @@ var rulesOfLevels = map[string]string{
 	"take":             "TestAbandonedSessionsMakeRoom",
 	"trim":             "TestUnreadBeforeLevel2",
 	"writeMarks":       "TestUnreadBeforeLevel2",
-	"deletePage":       "TestDeletionIsCountedFromLevel2",
+
+	"active":                "TestDeletedUserLeavesNoLateRecordsFromLevel2",
+	"deletePersonalRecords": "TestDeletedUserLeavesNoLateRecordsFromLevel2",
+	"setPush":               "TestDeletedUserLeavesNoLateRecordsFromLevel2",
+	"deletePage":            "TestDeletionIsCountedFromLevel2",
 }
 
 // sourceFiles returns the parsed files of this package by name, including tests.

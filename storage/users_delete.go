@@ -291,8 +291,9 @@ func removeNameFromEvent(tail []byte, user string) []byte {
 }
 
 // deletePersonalRecords deletes the records of a deleted user: contacts, requests and blocks, the inbox and its read
-// position, the last activity, the push tokens and the private settings. Through the outbox, other users are notified as if the user had
-// removed them as contacts. The limits of contacts, requests and blocks also limit the work.
+// position, the last activity, the push tokens, the private settings and the counters. Through the outbox, other users
+// are notified as if the user had removed them as contacts. The limits of contacts, requests and blocks also limit the
+// work.
 func (t *tx) deletePersonalRecords(k UserKey) {
 	prefix := key(prefixRelation, k.NS, k.User)
 	var others []string
@@ -311,6 +312,9 @@ func (t *tx) deletePersonalRecords(k UserKey) {
 	t.del(activeKey(k.NS, k.User))
 	t.del(pushKey(k.NS, k.User))
 	t.del(userSettingsKey(k))
+	if t.level >= 2 { // the count of sessions stays until the last one has ended
+		t.setCounts(k.NS, k.User, userCounts{Sessions: t.counts(k.NS, k.User).Sessions})
+	}
 	t.roomDelete(&command.RoomDelete{Room: command.InboxLog(k.NS, k.User), By: command.Actor{Admin: true}})
 }
 

@@ -1,7 +1,11 @@
 package storage
 
 import (
+	"strings"
 	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"pgregory.net/rapid"
 
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -89,5 +93,65 @@ func TestDeletionIsCountedFromLevel2(t *testing.T) {
 			t.Errorf("a new user has %+v, %v", u.Removed, err)
 		}
 		checkStore(t, l.s)
+	}
+}
+
+// After any commands, a deletion leaves no key that begins with the namespace and the user, except the record that blocks
+// the name.
+func TestDeletionLeavesNoKeysOfTheUser(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		l := newLog(t, openOn(t, vfs.NewMem()))
+		defer func() { _ = l.s.Close() }()
+		l.raise(command.Newest)
+		for range 150 {
+			c := drawCommand(t)
+			if _, isPage := c.(*command.DeletePage); !isPage { // a random page could end a deletion before its rooms are left
+				l.do(c)
+			}
+		}
+		l.carry()
+		for _, user := range testUsers {
+			l.do(&command.DeleteUser{Key: someone(user), By: command.Actor{User: "root", Admin: true}, Mode: command.Anonymise})
+		}
+		deletions, err := l.s.Deletions(len(testUsers))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, d := range deletions {
+			l.done(&command.DeletePage{Key: d.Key, Run: d.Run, Leave: testRooms, Done: true})
+		}
+		l.carry()
+		for k := range dump(t, l.s) {
+			for _, user := range testUsers {
+				if k[0] != prefixUser && strings.HasPrefix(k[1:]+"\x00", "chat\x00"+user+"\x00") {
+					t.Errorf("the key %q is left; delete it in deletePersonalRecords", k)
+				}
+			}
+		}
+	})
+}
+
+// A node can commit a user's activity or push token after the deletion.
+func TestDeletedUserLeavesNoLateRecordsFromLevel2(t *testing.T) {
+	for _, level := range []int{1, 2} {
+		l := newTestLog(t)
+		if level > 1 {
+			l.raise(level)
+		}
+		first := say("r", "ann", "hello")
+		first.RoomsPerDay = 5
+		l.done(first)
+		l.done(&command.DeleteUser{Key: someone("ann"), By: from("ann"), Mode: command.Erase})
+		l.done(&command.Active{Users: []command.ActiveAt{{NS: "chat", User: "ann", At: 1}}})
+		push := l.do(&command.SetPush{Session: SessionID{NS: "chat", User: "ann", Client: "phone"}, Provider: "fcm", Token: "t"})
+		if refused := push.Outcome == command.Forbidden; refused != (level > 1) {
+			t.Errorf("level %d answers a push token with %v", level, push.Outcome)
+		}
+		keys := dump(t, l.s)
+		for _, k := range [][]byte{activeKey("chat", "ann"), pushKey("chat", "ann"), appendName(key(prefixUserCounts, "chat"), "ann")} {
+			if _, stored := keys[string(k)]; stored != (level == 1) {
+				t.Errorf("level %d: the key %q is stored: %v", level, k, stored)
+			}
+		}
 	}
 }
