@@ -100,6 +100,27 @@ test('a message whose answer was lost is sent again with the same bytes', async 
   assert.equal((await log(ann, 'bytes')).length, 1)
 })
 
+test('a state key that was deleted during an outage is removed, also if the next connection is lost too', async (t) => {
+  const room = await (await user(t, 'ann')).create('scores', { kind: 'public' })
+  await room.setState('score', 1)
+  const client = mqtt.connect(`${node.url.replace('http', 'ws')}/mqtt`, { username: 'bob', password: 'x', protocolVersion: 5, reconnectPeriod: 0 })
+  t.after(() => client.endAsync())
+  const same = (await user(t, 'bob', { login: undefined, mqtt: client })).room('scores')
+  await same.open()
+  await until(() => same.state.has('score'), same)
+  await client.endAsync()
+  await room.setState('score', undefined)
+  const publish = client.publish.bind(client)
+  let asked = 0
+  t.mock.method(client, 'publish', (topic, ...rest) => {
+    if (topic.endsWith('/state.get') && ++asked === 1) client.end(true, {}, () => { client.reconnect() })
+    else publish(topic, ...rest)
+  })
+  client.reconnect()
+  await until(() => same.state.size === 0, same)
+  assert.equal(asked, 2)
+})
+
 test('after a gap the newest page is loaded', async (t) => {
   const ann = await user(t, 'ann')
   const client = mqtt.connect(`${node.url.replace('http', 'ws')}/mqtt`, { username: 'bob', password: 'x', protocolVersion: 5 })

@@ -41,7 +41,6 @@ export class Values {
       } catch (error) {
         if (error instanceof ChatError && error.code === 'not_found') this.state.delete(key)
       }
-      this.#unconfirmed.delete(key)
     }
   }
 }
