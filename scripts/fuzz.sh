@@ -27,9 +27,12 @@ for dir in $dirs; do
 		echo "== $target in ${dir#"$PWD"/} for $duration"
 		if ! (cd "$dir" && "$work/fuzz.test" -test.run '^$' -test.fuzz "^$target\$" -test.fuzztime "$duration" \
 			-test.fuzzcachedir "$(go env GOCACHE)/fuzz/$(go list .)" -test.timeout 0) >"$work/out" 2>&1; then
-			cat "$work/out"
 			# Go reports a failure if a worker is still busy at the end, even if it found no error.
-			grep -qx ' *context deadline exceeded' "$work/out" && ! grep -q 'Failing input\|panic\|terminated' "$work/out" || exit 1
+			if ! grep -qx ' *context deadline exceeded' "$work/out" || grep -q 'Failing input\|panic\|terminated' "$work/out"; then
+				cat "$work/out"
+				exit 1
+			fi
+			echo "PASS (a worker was still busy at the end)" >"$work/out"
 		fi
 		tail -n 1 "$work/out"
 		count=$((count + 1))
