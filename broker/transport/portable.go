@@ -81,6 +81,7 @@ func sendQueue(uintptr, *queue) (n, asked int, errno syscall.Errno) {
 // sendWait sends the front of wire and waits until the socket has taken it. The caller owns wire.
 func (c *Conn) sendWait() error {
 	b := c.wire.head.b
+	c.updateStall(false) // the socket may be full already
 	n, err := c.tcp.(*netStream).Write(b[:min(len(b), maxWrite)])
 	c.wire.advance(n)
 	c.queued.Add(-int64(n))
