@@ -57,6 +57,16 @@ func TestMarkdown(t *testing.T) {
 	golden(t, "../../docs/configuration.md", b.Bytes())
 }
 
+func TestEachLimitHasItsOwnDescription(t *testing.T) {
+	names := map[string]string{}
+	for _, k := range limitKeys() {
+		if other, taken := names[k.Doc]; taken {
+			t.Errorf("%s has the description of %s", k.Name, other)
+		}
+		names[k.Doc] = k.Name
+	}
+}
+
 // TestDefaults checks that every default in the table can be parsed, is valid and is printed unchanged.
 func TestDefaults(t *testing.T) {
 	for _, dev := range []bool{false, true} {
