@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/mochi-mqtt/server/v2/packets"
 	"pgregory.net/rapid"
@@ -55,6 +56,7 @@ type pipelining struct {
 	want       []string // committed while the client was subscribed
 	got        []string // first arrivals
 	again      bool     // the session was resumed: unacknowledged messages come twice
+	suback     bool     // a SUBACK waits for its commit
 }
 
 func (p *pipelining) at() mqtttest.Addresses { return mqtttest.Addresses{MQTT: p.rig.addr} }
@@ -68,8 +70,11 @@ func (p *pipelining) do(step string) {
 	case "subscribe":
 		pk.FixedHeader.Type = packets.Subscribe
 		p.send(&pk)
-		p.subscribed = true
+		p.subscribed, p.suback = true, true
 	case "unsubscribe":
+		if p.again && p.suback { // a SUBSCRIBE during the resume holds back the missed messages until its SUBACK
+			p.commit()
+		}
 		p.deliver() // the broker may drop what it has not sent before the UNSUBSCRIBE
 		pk.FixedHeader.Type = packets.Unsubscribe
 		p.send(&pk)
@@ -84,6 +89,7 @@ func (p *pipelining) do(step string) {
 		p.commit()
 		p.rig.log.hold(false)
 		p.reader.Cut()
+		p.reader.Ended() // a message that was acknowledged is now waiting too
 		p.take()
 		p.connect()
 		if p.again = true; !p.options.Keep {
@@ -135,7 +141,7 @@ func (p *pipelining) commit() {
 	if p.subscribed {
 		p.want = append(p.want, p.pending...)
 	}
-	p.pending = nil
+	p.pending, p.suback = nil, false
 }
 
 // take takes the messages that have arrived.
@@ -155,7 +161,7 @@ func (p *pipelining) take() {
 func (p *pipelining) deliver() {
 	p.t.Helper()
 	until(p.t, "the broker knows all messages", func() bool { return p.rig.b.pool.Dispatched() == p.rig.b.cfg.Store.Pos() })
-	for tries := 0; len(p.got) < len(p.want) && tries < 2000; tries++ {
+	for end := time.Now().Add(10 * time.Second); len(p.got) < len(p.want) && time.Now().Before(end); {
 		p.ping(p.reader)
 		p.take()
 	}

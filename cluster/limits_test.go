@@ -27,6 +27,7 @@ func TestTheFollowersLimitIsHigher(t *testing.T) {
 			configs := several(t, 3)
 			for i := range configs {
 				configs[i].MaxEntryBytes = 16 << 20
+				configs[i].SetHeartbeat(time.Second) // the leader must stay, also on a busy machine
 			}
 			nodes := founded(t, configs)
 			leader := leaderOf(t, nodes)
