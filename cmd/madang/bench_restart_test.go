@@ -20,22 +20,25 @@ func TestBenchReconnects(t *testing.T) {
 	at := porttest.Free(t)
 	args := nodeArgs(t.TempDir(), "--dev", "--set", "listeners.mqtt.bind="+at, "--set", "limits.messages_per_second=0")
 	n := startNode(t, args...)
-	mqtttest.Dial(t, n.at(), mqtttest.Options{User: "admin"}).Say("bench-0", "first") // the room exists
+	watcher := mqtttest.Dial(t, n.at(), mqtttest.Options{User: "admin"})
+	watcher.Say("bench-0", "first") // the room exists
 	reports := make(chan bench.Report)
-	for _, line := range []string{
-		fmt.Sprintf("bench pub -V 5 -F 4 -I 10 -L %d -d 1m --warmup 0s --json --url mqtt://%s", messages, at),
-		fmt.Sprintf("bench sub -V 5 -c 2 -q 1 --prefix reader- -d 1m -L %d --json --url mqtt://%s", messages, at),
-	} {
-		go func() {
-			var r bench.Report
-			out, _ := command(t, "", exitOK, join(line, nil)...)
-			if err := json.Unmarshal([]byte(out), &r); err != nil {
-				t.Errorf("%s: %v: %s", line, err, out)
-			}
-			reports <- r
-		}()
+	run := func(line string) {
+		var r bench.Report
+		out, _ := command(t, "", exitOK, join(line, nil)...)
+		if err := json.Unmarshal([]byte(out), &r); err != nil {
+			t.Errorf("%s: %v: %s", line, err, out)
+		}
+		reports <- r
 	}
-	mqtttest.Eventually(t, "messages arrive", func() bool { return len(history(t, n, "bench-0")) > messages/4 })
+	// The two readers end after half of the messages, which takes two seconds. The node must be killed before that.
+	go run(fmt.Sprintf("bench sub -V 5 -c 2 -q 1 --prefix reader- -d 1m -L %d --json --url mqtt://%s", messages, at))
+	mqtttest.Eventually(t, "the readers are connected", func() bool { return n.metric("madang_connections_opened_total") >= 3 })
+	watcher.Subscribe("chat/rooms/bench-0/msg/#")
+	go run(fmt.Sprintf("bench pub -V 5 -F 4 -I 20 -L %d -d 1m --warmup 0s --json --url mqtt://%s", messages, at))
+	for range 10 {
+		watcher.Next()
+	}
 	n.kill()
 	n = startNode(t, args...)
 	for range 2 {

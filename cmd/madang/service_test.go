@@ -387,6 +387,12 @@ func TestCheckWarnsOfCertificates(t *testing.T) {
 // limit returns the value of a limit in the node's metrics.
 func (n *node) limit(key string) float64 {
 	n.t.Helper()
+	return n.metric(`madang_limit{limit="` + key + `"}`)
+}
+
+// metric returns the value of a metric, given by its name and labels.
+func (n *node) metric(name string) float64 {
+	n.t.Helper()
 	resp, err := webtest.Client.Get(strings.TrimSuffix(n.url("for operators"), "/readyz?verbose") + "/metrics")
 	if err != nil {
 		n.t.Fatal(err)
@@ -396,9 +402,9 @@ func (n *node) limit(key string) float64 {
 	if err != nil {
 		n.t.Fatal(err)
 	}
-	m := regexp.MustCompile(`(?m)^madang_limit\{limit="` + regexp.QuoteMeta(key) + `"\} (\S+)$`).FindSubmatch(text)
+	m := regexp.MustCompile(`(?m)^` + regexp.QuoteMeta(name) + ` (\S+)$`).FindSubmatch(text)
 	if m == nil {
-		n.t.Fatalf("the metrics have no limit %s", key)
+		n.t.Fatalf("there is no metric %s", name)
 	}
 	v, err := strconv.ParseFloat(string(m[1]), 64)
 	if err != nil {

@@ -22,9 +22,15 @@ func TestMetaAndHead(t *testing.T) {
 		chat.Call(t, owner, "room.create", `{"room":"`+room+`","kind":"public","name":"A \"room\""}`)
 		reader := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "reader", ClientID: as.String()})
 		reader.Subscribe("chat/rooms/"+room+"/meta", "chat/rooms/"+room+"/head")
+		var head []byte
 		want := func(name, payload string, retain bool) {
 			t.Helper()
 			pk := reader.Next()
+			for ; strings.HasSuffix(pk.TopicName, "/head"); pk = reader.Next() { // each second can bring one
+				if head = pk.Payload; name == "head" {
+					break
+				}
+			}
 			if pk.TopicName != "chat/rooms/"+room+"/"+name || pk.FixedHeader.Retain != retain {
 				t.Fatalf("%s (retain %v) %s, want %s", pk.TopicName, pk.FixedHeader.Retain, pk.Payload, name)
 			}
@@ -49,7 +55,9 @@ func TestMetaAndHead(t *testing.T) {
 		want("meta", meta(`"frozen":false "frozen":true`), false)
 		chat.Call(t, owner, "mod.unfreeze", `{"room":"`+room+`"}`)
 		want("meta", meta(""), false)
-		want("head", "", false) // a second later, for everything that came meanwhile
+		for !strings.HasPrefix(string(head), `{"seq":3,`) { // a second later, for everything that came meanwhile
+			want("head", "", false)
+		}
 
 		late := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "late", ClientID: as.String()})
 		long := strings.Repeat("안", 100)
