@@ -2,7 +2,6 @@ package pebblefs
 
 import (
 	"errors"
-	"io"
 	"os"
 	"path"
 	"slices"
@@ -22,7 +21,7 @@ type scratchFS struct {
 // Scratch returns a file system that keeps all changes in memory and never changes the files of base. The store in dir
 // can be opened on it and written to, as when a node starts.
 func Scratch(base vfs.FS, dir string) (vfs.FS, error) {
-	s := &scratchFS{FS: vfs.NewMem(), base: base, hidden: map[string]bool{}}
+	s := &scratchFS{FS: Unlocked{vfs.NewMem()}, base: base, hidden: map[string]bool{}}
 	return s, s.FS.MkdirAll(dir, 0o700)
 }
 
@@ -69,9 +68,6 @@ func (s *scratchFS) Rename(from, to string) error {
 	s.hide(to)
 	return s.FS.Rename(from, to)
 }
-
-// Lock implements vfs.FS.
-func (s *scratchFS) Lock(string) (io.Closer, error) { return io.NopCloser(nil), nil }
 
 // List implements vfs.FS.
 func (s *scratchFS) List(dir string) ([]string, error) {
