@@ -4,12 +4,10 @@ package main
 
 import (
 	"fmt"
-	"io"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -393,22 +391,5 @@ func (n *node) limit(key string) float64 {
 // metric returns the value of a metric, given by its name and labels.
 func (n *node) metric(name string) float64 {
 	n.t.Helper()
-	resp, err := webtest.Client.Get(strings.TrimSuffix(n.url("for operators"), "/readyz?verbose") + "/metrics")
-	if err != nil {
-		n.t.Fatal(err)
-	}
-	defer resp.Body.Close()
-	text, err := io.ReadAll(resp.Body)
-	if err != nil {
-		n.t.Fatal(err)
-	}
-	m := regexp.MustCompile(`(?m)^` + regexp.QuoteMeta(name) + ` (\S+)$`).FindSubmatch(text)
-	if m == nil {
-		n.t.Fatalf("there is no metric %s", name)
-	}
-	v, err := strconv.ParseFloat(string(m[1]), 64)
-	if err != nil {
-		n.t.Fatal(err)
-	}
-	return v
+	return webtest.Metric(n.t, strings.TrimSuffix(n.url("for operators"), "/readyz?verbose"), name)
 }

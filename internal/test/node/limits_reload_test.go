@@ -78,7 +78,8 @@ func TestFloodRefusalsAreReloaded(t *testing.T) {
 	t.Parallel()
 	n := testcluster.Start(t, testcluster.Options{})
 	l := &limited{Node: n, t: t, key: limit.FloodRefusals.String(), file: filepath.Join(t.TempDir(), "madang.yaml")}
-	const atOnce = 4 // within four seconds' worth nothing counts as a flood; a busy machine does not exceed a higher rate
+	// The rate is low, so that the client exceeds it on a busy machine too.
+	const atOnce = 4 // messages that the quota allows in a burst
 	flood := func(c *mqtttest.Client, most int) (refused int) {
 		for ; refused < most; refused++ {
 			pk := mqtttest.Message("chat/broadcast/text", "only admins may send this", 1)

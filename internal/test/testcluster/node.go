@@ -4,12 +4,10 @@ package testcluster
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"log/slog"
 	"math/rand/v2"
 	"os"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -225,33 +223,10 @@ func (n *Node) cutPower(rng *rand.Rand) *vfs.MemFS {
 // concurrent use.
 func (n *Node) At() mqtttest.Addresses { return *n.at.Load() }
 
-// Metric returns the value of a counter or gauge without labels.
+// Metric returns the value of a metric, given by its name and labels.
 func (n *Node) Metric(name string) float64 {
 	n.t.Helper()
-	resp, err := webtest.Client.Get("http://" + n.Addr("ops") + "/metrics")
-	if err != nil {
-		n.t.Fatal(err)
-	}
-	defer resp.Body.Close()
-	text, err := io.ReadAll(resp.Body)
-	if err != nil {
-		n.t.Fatal(err)
-	}
-	v, err := metric(string(text), name)
-	if err != nil {
-		n.t.Fatal(err)
-	}
-	return v
-}
-
-func metric(text, name string) (float64, error) {
-	var v float64
-	for line := range strings.SplitSeq(text, "\n") {
-		if _, err := fmt.Sscanf(line, name+" %g", &v); err == nil {
-			return v, nil
-		}
-	}
-	return 0, fmt.Errorf("there is no metric %s", name)
+	return webtest.Metric(n.t, "http://"+n.Addr("ops"), name)
 }
 
 // ReloadWith applies the reloadable keys of a configuration file, as SIGHUP does.
