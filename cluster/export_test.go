@@ -38,3 +38,6 @@ func (n *Node) LimitForwarded(bytes int64) { n.forwardMost.Store(bytes) }
 
 // KeepLog keeps the log as while a snapshot is sent.
 func (n *Node) KeepLog() (sent func()) { return n.keepLog() }
+
+// Barrier starts to wait for the earlier entries, as a new leader does.
+func (n *Node) Barrier() { n.barrier() }

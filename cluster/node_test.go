@@ -18,17 +18,7 @@ import (
 	"github.com/madang-chat/madang/cluster/clustertest"
 )
 
-// Raft does not answer the entries that it holds when its main loop ends. So a goroutine that waits for them can
-// remain. This happens on a node that has failed, and on one that loses its leadership during shutdown. The other tests
-// check for leaked goroutines themselves.
-func TestMain(m *testing.M) {
-	goleak.VerifyTestMain(m,
-		goleak.IgnoreAnyFunction("github.com/madang-chat/madang/cluster.(*proposer).wait"),
-		goleak.IgnoreAnyFunction("github.com/madang-chat/madang/cluster.(*Node).watch.func1"), // a barrier, for the same reason
-		// Raft's own: it offered leadership to a stopped node, and waits until the call times out.
-		goleak.IgnoreAnyFunction("github.com/hashicorp/raft.(*InmemTransport).makeRPC"),
-		goleak.IgnoreAnyFunction("github.com/hashicorp/raft.(*Raft).leaderLoop.func2"))
-}
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m, clustertest.RaftLeftovers()...) }
 
 // testConfig returns the configuration of a node that becomes leader quickly.
 func testConfig(t testing.TB, dir string) cluster.Config {
@@ -99,6 +89,21 @@ func (r running) put(t testing.TB, cmd string) uint64 {
 		t.Fatalf("propose %q: %v", cmd, err)
 	}
 	return binary.BigEndian.Uint64(res)
+}
+
+// TestLeakCheckPermitsWhatRaftNeverAnswers leaves goroutines that a shutdown leaves only rarely. So a leak check that
+// does not permit them fails in every run, in TestMain.
+func TestLeakCheckPermitsWhatRaftNeverAnswers(t *testing.T) {
+	before := goleak.IgnoreCurrent()
+	n := open(t, testConfig(t, filepath.Join(t.TempDir(), "raft")))
+	wait(t, n.Ready(), "ready")
+	n.close(t)
+	for range 40 { // a stopped raft refuses an entry or queues it, at random
+		n.Barrier()
+	}
+	if goleak.Find(before) == nil {
+		t.Error("raft now answers every entry: remove that exception from clustertest.RaftLeftovers")
+	}
 }
 
 func TestNodeLeadsAppliesAndStartsAgain(t *testing.T) {

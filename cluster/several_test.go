@@ -17,6 +17,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/madang-chat/madang/cluster"
+	"github.com/madang-chat/madang/cluster/clustertest"
 	"github.com/madang-chat/madang/cluster/link"
 	"github.com/madang-chat/madang/internal/test/porttest"
 )
@@ -95,7 +96,7 @@ func leaderOf(t testing.TB, nodes []running) (leader running) {
 }
 
 func TestThreeNodesFoundACluster(t *testing.T) {
-	defer goleak.VerifyNone(t, goleak.IgnoreCurrent())
+	defer goleak.VerifyNone(t, clustertest.RaftLeftovers(goleak.IgnoreCurrent())...)
 	nodes := founded(t, several(t, 3))
 	for i, n := range nodes {
 		n.put(t, fmt.Sprint("from ", i))

@@ -10,6 +10,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/madang-chat/madang/cluster/clustertest"
 	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/storage/command"
@@ -45,7 +46,7 @@ func stop(t *testing.T, a *app.App) {
 // TestNewLeavesNothingBehind checks that a failed New leaves nothing behind: no goroutine, no open port, and no lock on
 // the data.
 func TestNewLeavesNothingBehind(t *testing.T) {
-	defer goleak.VerifyNone(t, goleak.IgnoreCurrent())
+	defer goleak.VerifyNone(t, clustertest.RaftLeftovers(goleak.IgnoreCurrent())...)
 	busy, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -82,7 +83,7 @@ func TestStop(t *testing.T) {
 		}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			defer goleak.VerifyNone(t, goleak.IgnoreCurrent())
+			defer goleak.VerifyNone(t, clustertest.RaftLeftovers(goleak.IgnoreCurrent())...)
 			a, err := app.New(load(t), options())
 			if err != nil {
 				t.Fatal(err)

@@ -4,13 +4,11 @@ import (
 	"testing"
 
 	"go.uber.org/goleak"
+
+	"github.com/madang-chat/madang/cluster/clustertest"
 )
 
-// VerifyTestMain runs the tests of a package, and fails if goroutines are left. It permits those that wait for an answer
-// of raft: raft never answers an entry that it got in the moment of its shutdown, as at a simulated power failure.
+// VerifyTestMain runs the tests of a package, and fails if goroutines are left. It permits those that raft can leave.
 func VerifyTestMain(m *testing.M, more ...goleak.Option) {
-	goleak.VerifyTestMain(m, append(more,
-		goleak.IgnoreTopFunction("github.com/hashicorp/raft.(*deferError).Error"),
-		goleak.IgnoreAnyFunction("github.com/hashicorp/raft.(*Raft).leaderLoop.func2"), // a transfer of leadership
-	)...)
+	goleak.VerifyTestMain(m, clustertest.RaftLeftovers(more...)...)
 }
