@@ -306,9 +306,10 @@ func (e *Export) people(k storage.RoomKey) error {
 	return nil
 }
 
-// ExportUser returns the data that is stored about a user: profile, private settings, devices with a stored session, a
-// renewal secret or keys, memberships, marks and messages. It has the messages that the user wrote and did not delete, in all rooms, in their
-// current form. The user, admins and service keys may export it.
+// ExportUser exports a user's profile, private settings, devices, memberships, marks and messages. A device is listed if
+// it has a stored session, a renewal secret or keys. The messages are those that the user wrote and did not delete, in
+// all rooms, in their current form. docs/auth.md names what is not exported. The user, admins and service keys may
+// call it.
 func (c *Calls) ExportUser(id auth.Identity, user string) (*Export, error) {
 	if err := refuseGuest(id, "export users"); err != nil {
 		return nil, err
