@@ -26,12 +26,12 @@ const ChatOnly = "auth.acl_file=" + os.DevNull
 
 // Options configures a node.
 type Options struct {
-	Set      []string // configuration, key=value
-	File     string   // path of a configuration file; "" = none
-	Dir      string   // data; "" = a directory of the test
-	Memory   bool     // keep the data on a file system in memory, for PowerCut
-	Prod     bool     // without --dev
-	Log      io.Writer
+	Set      []string                                         // configuration, key=value
+	File     string                                           // path of a configuration file; "" = none
+	Dir      string                                           // data; "" = a directory of the test
+	Memory   bool                                             // keep the data on a file system in memory, for PowerCut
+	Prod     bool                                             // without --dev
+	Log      io.Writer                                        // nil = a failed test prints the last warnings
 	Clock    func(node string) time.Time                      // wall clock of each node; nil = the real time
 	ShortLog bool                                             // see app.Options
 	Usage    func(dir string) (free, total uint64, err error) // disk usage that the node sees; nil = the real one
@@ -95,6 +95,8 @@ func (n *Node) tryStart() error {
 	set := []string{
 		"node.name=" + n.o.name, "node.data_dir=" + n.o.Dir, "listeners.mqtt.bind=127.0.0.1:0", "listeners.web.bind=127.0.0.1:0",
 		"listeners.ops.bind=127.0.0.1:0", "limits.disk_reserve=0",
+		// A busy machine, or a step of clock.SetOffset during a write, must not look like a disk that hangs.
+		"limits.disk_patience=18h",
 	}
 	c, err := config.Load(config.Options{Dev: !n.o.Prod, File: n.o.File, Set: append(set, n.o.Set...)})
 	if err == nil {
@@ -103,14 +105,14 @@ func (n *Node) tryStart() error {
 	if err != nil {
 		n.t.Fatalf("configuration: %v", err)
 	}
-	w := n.o.Log
-	if w == nil {
-		w = io.Discard
-		if os.Getenv("MADANG_TEST_LOG") != "" {
-			w = os.Stderr
-		}
+	switch {
+	case n.o.Log != nil:
+	case os.Getenv("MADANG_TEST_LOG") != "":
+		n.o.Log = os.Stderr
+	default:
+		n.o.Log = newWarnings(n.t, n.o.name)
 	}
-	o := app.Options{Logger: slog.New(slog.NewTextHandler(w, nil)), Version: "test", Usage: n.o.Usage, ShortLog: n.o.ShortLog}
+	o := app.Options{Logger: slog.New(slog.NewTextHandler(n.o.Log, nil)), Version: "test", Usage: n.o.Usage, ShortLog: n.o.ShortLog}
 	if n.mem != nil {
 		var fs vfs.FS = n.mem
 		if n.o.Faults != nil {
