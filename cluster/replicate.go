@@ -75,6 +75,11 @@ func (t *raftTransport) appendUntilAnswered(id raft.ServerID, at raft.ServerAddr
 				return err
 			}
 		}
+		select {
+		case <-answered: // the follower came back as the pause ended; it must not get the old commit index
+			return err
+		default:
+		}
 	}
 }
 

@@ -102,6 +102,25 @@ func TestAppendWaitsForItsFollower(t *testing.T) {
 	}
 }
 
+// TestOldAppendIsNotRepeatedToAFollowerThatIsBack lets the follower return just after a pause of the append has ended.
+// The follower would take the old commit index for the current one, and be ready before it has caught up.
+func TestOldAppendIsNotRepeatedToAFollowerThatIsBack(t *testing.T) {
+	leader, at := wired(t, "a", porttest.Free(t)), porttest.Free(t)
+	leader.heartbeats.record("b", errTest)
+	var follower *raftTransport
+	leads := func(uint64, raft.ServerID, raft.ServerAddress) bool { // called after each pause
+		follower = wired(t, "b", at)
+		go follower.answer()
+		leader.heartbeats.record("b", nil)
+		return true
+	}
+	leader.leads.Store(&leads)
+	old := &raft.AppendEntriesRequest{RPCHeader: header("a"), Term: 1, PrevLogEntry: 3, PrevLogTerm: 1, LeaderCommitIndex: 3}
+	if err := leader.AppendEntries("b", raft.ServerAddress(at), old, &raft.AppendEntriesResponse{}); err == nil {
+		t.Errorf("the old request was answered; the follower is ready at index %d", follower.committed.Load())
+	}
+}
+
 // TestAppendEndsWithItsLeadership checks that a waiting append ends when raft no longer needs its answer.
 func TestAppendEndsWithItsLeadership(t *testing.T) {
 	for name, end := range map[string]func(*raftTransport, *atomic.Bool){
