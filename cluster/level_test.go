@@ -57,7 +57,7 @@ func TestLevelRisesWhenAllNodesKnowIt(t *testing.T) {
 	if err := leaderOf(t, nodes[:2]).Upgrade(t.Context()); err == nil || !strings.Contains(err.Error(), "c (does not answer") {
 		t.Fatalf("upgrade without c: %v", err)
 	}
-	configs[2].NewestLevel = 2
+	configs[2].NewestLevel, configs[2].Version = 2, "v2"
 	withPort(t, &configs[2])
 	nodes[2] = open(t, configs[2])
 	wait(t, nodes[2].Ready(), "c is ready")
@@ -91,7 +91,7 @@ func TestLevelRisesByItselfAfterAWhile(t *testing.T) {
 	}
 	nodes := founded(t, configs)
 	nodes[1].close(t)
-	configs[1].NewestLevel = 2
+	configs[1].NewestLevel, configs[1].Version = 2, "v2"
 	withPort(t, &configs[1])
 	nodes[1] = open(t, configs[1])
 	atLevel(t, 2, nodes...)

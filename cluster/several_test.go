@@ -59,7 +59,9 @@ func several(t testing.TB, n int) []cluster.Config {
 	for i := range configs {
 		cfg := testConfig(t, filepath.Join(base, string(rune('a'+i))))
 		cfg.NodeID, cfg.Expect, cfg.Logger = string(rune('a'+i)), n, testLogger()
-		cfg.SetHeartbeat(200 * time.Millisecond)
+		// With a shorter lease, a busy machine causes elections that the tests do not expect.
+		cfg.SetHeartbeat(500 * time.Millisecond)
+		cfg.LeaderLeaseTimeout = cfg.HeartbeatTimeout
 		withPort(t, &cfg)
 		seeds = append(seeds, cfg.Address)
 		configs[i] = cfg

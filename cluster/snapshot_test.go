@@ -35,7 +35,7 @@ func pair(t *testing.T) (a running, b cluster.Config) {
 	for i, id := range []string{"a", "b"} {
 		cfg := testConfig(t, filepath.Join(base, id))
 		cfg.NodeID, cfg.Replica = id, i == 1
-		cfg.HeartbeatTimeout, cfg.LeaderLeaseTimeout = 50*time.Millisecond, 50*time.Millisecond
+		cfg.HeartbeatTimeout, cfg.LeaderLeaseTimeout = 500*time.Millisecond, 500*time.Millisecond
 		cfg.SegmentBytes, cfg.KeepLogBytes, cfg.TrailingLogs = 1<<14, 1, 4
 		withPort(t, &cfg)
 		configs[i] = cfg
@@ -99,8 +99,11 @@ func TestLeadershipIsHandedOverAndLogTimeGoesOn(t *testing.T) {
 	stamped := a.LogTime()
 	changed := b.LeaderChanges()
 	// Transfer leadership instead of closing a, since one of two voters cannot lead alone. Raft allows one election
-	// timeout for it, which may be too short on a busy machine.
-	eventually(t, "a hands over", func() bool { return a.Raft().LeadershipTransfer().Error() == nil || b.IsLeader() })
+	// timeout for it, which may be too short on a busy machine. It also reports success if a merely steps down.
+	eventually(t, "a hands over", func() bool {
+		_ = a.Raft().LeadershipTransfer().Error()
+		return b.Leader() == "b"
+	})
 	wait(t, changed, "b hears of it")
 	eventually(t, "b leads", b.IsLeader)
 	b.put(t, "from b")
