@@ -130,16 +130,11 @@ func withWebhook(t *testing.T) string {
 
 func get(t *testing.T, url string) []byte {
 	t.Helper()
-	resp, err := webtest.Client.Get(url)
-	if err != nil {
-		t.Fatal(err)
+	status, body := webtest.Get(t, url)
+	if status != http.StatusOK {
+		t.Fatalf("%s: status %d", url, status)
 	}
-	defer resp.Body.Close()
-	b, err := io.ReadAll(resp.Body)
-	if err != nil || resp.StatusCode != http.StatusOK {
-		t.Fatalf("%s: %s, %v", url, resp.Status, err)
-	}
-	return b
+	return []byte(body)
 }
 
 func code(s string) string {

@@ -3,7 +3,6 @@ package main
 import (
 	"encoding/json"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -66,16 +65,8 @@ func (n *node) ask(path string, answer any) {
 // text returns an answer of the ops listener.
 func (n *node) text(path string) string {
 	n.t.Helper()
-	resp, err := webtest.Client.Get(strings.TrimSuffix(n.url("for operators"), "/readyz?verbose") + path)
-	if err != nil {
-		n.t.Fatal(err)
-	}
-	defer resp.Body.Close()
-	body, err := io.ReadAll(resp.Body)
-	if err != nil {
-		n.t.Fatal(err)
-	}
-	return string(body)
+	_, body := webtest.Get(n.t, strings.TrimSuffix(n.url("for operators"), "/readyz?verbose")+path)
+	return body
 }
 
 // leader waits until a running node leads and returns its index.

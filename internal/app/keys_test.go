@@ -60,16 +60,8 @@ func waitReady(t *testing.T, a *app.App, status int, text string) {
 	t.Helper()
 	got := ""
 	for end := time.Now().Add(patience); time.Now().Before(end); {
-		resp, err := webtest.Client.Get("http://" + a.Addr("ops") + "/readyz")
-		if err != nil {
-			t.Fatal(err)
-		}
-		body, err := io.ReadAll(resp.Body)
-		resp.Body.Close()
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got = string(body); resp.StatusCode == status && strings.Contains(got, text) {
+		code, body := webtest.Get(t, "http://"+a.Addr("ops")+"/readyz")
+		if got = body; code == status && strings.Contains(got, text) {
 			return
 		}
 	}

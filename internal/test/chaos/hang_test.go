@@ -4,7 +4,6 @@ package chaos
 
 import (
 	"fmt"
-	"io"
 	"net/http"
 	"slices"
 	"strings"
@@ -69,16 +68,7 @@ func (s *stuck) goOn() {
 // readiness returns the response of /readyz.
 func readiness(t *testing.T, n *testcluster.Node) (code int, text string) {
 	t.Helper()
-	resp, err := webtest.Client.Get("http://" + n.Addr("ops") + "/readyz")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer resp.Body.Close()
-	b, err := io.ReadAll(resp.Body)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return resp.StatusCode, string(b)
+	return webtest.Get(t, "http://"+n.Addr("ops")+"/readyz")
 }
 
 func saysThatItHangs(t *testing.T, n *testcluster.Node) {
