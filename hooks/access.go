@@ -3,7 +3,7 @@ package hooks
 import (
 	"time"
 
-	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/identity"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
@@ -23,8 +23,8 @@ type Access struct{ Rooms Rooms }
 
 // MayRead reports whether id may read the room now. Nobody may read a room that does not exist. An inbox may be read by
 // its user, and broadcasts by all users, even before their first entry. A service key needs the scope read.
-func (a Access) MayRead(id auth.Identity, k storage.RoomKey) (bool, error) {
-	if !id.May(auth.ScopeRead) {
+func (a Access) MayRead(id identity.Identity, k storage.RoomKey) (bool, error) {
+	if !id.May(identity.ScopeRead) {
 		return false, nil
 	}
 	if user, inbox := k.InboxUser(); inbox {
@@ -57,7 +57,7 @@ func (a Access) MayRead(id auth.Identity, k storage.RoomKey) (bool, error) {
 
 // BanEnds returns the log time, after now, at which a ban that keeps id from reading the room ends. 0 = there is no
 // ban, or it does not end by itself. The broker checks access again at that time.
-func (a Access) BanEnds(id auth.Identity, k storage.RoomKey, now int64) (int64, error) {
+func (a Access) BanEnds(id identity.Identity, k storage.RoomKey, now int64) (int64, error) {
 	if !k.IsRoom() {
 		return 0, nil
 	}
@@ -73,7 +73,7 @@ func (a Access) BanEnds(id auth.Identity, k storage.RoomKey, now int64) (int64, 
 }
 
 // Joined reports whether id is a member of the room.
-func (a Access) Joined(id auth.Identity, k storage.RoomKey) (bool, error) {
+func (a Access) Joined(id identity.Identity, k storage.RoomKey) (bool, error) {
 	if id.Guest {
 		return false, nil
 	}
@@ -83,7 +83,7 @@ func (a Access) Joined(id auth.Identity, k storage.RoomKey) (bool, error) {
 
 // mayWriteLive returns why id may not send live values to the room, nil if it may. Live values are not in the log, so
 // the checks that the log makes for messages are made here. The caller has checked that a guest may write.
-func (a Access) mayWriteLive(id auth.Identity, k storage.RoomKey) *problem.Problem {
+func (a Access) mayWriteLive(id identity.Identity, k storage.RoomKey) *problem.Problem {
 	r, err := a.Rooms.Room(k)
 	if err != nil {
 		return refusal(err)
@@ -116,7 +116,7 @@ func (a Access) mayWriteLive(id auth.Identity, k storage.RoomKey) *problem.Probl
 }
 
 // checkBlock refuses a member of a direct room while either of its two members has blocked the other.
-func (a Access) checkBlock(id auth.Identity, k storage.RoomKey) *problem.Problem {
+func (a Access) checkBlock(id identity.Identity, k storage.RoomKey) *problem.Problem {
 	one, other, ok := topic.SplitDirect(k.Room)
 	if !ok || id.User != one && id.User != other {
 		return nil
@@ -134,9 +134,9 @@ func (a Access) checkBlock(id auth.Identity, k storage.RoomKey) *problem.Problem
 // Grant decides on one filter of a SUBSCRIBE. A user gets any filter that may ever match a topic they may read, also
 // for a room that does not exist yet. A guest gets only filters for rooms that guests may read now, since guests cannot
 // join a room.
-func (a Access) Grant(id auth.Identity, f topic.Filter) *problem.Problem {
-	if _, named := f.Room(); !id.May(auth.ScopeRead) && (named || f.JoinedRooms() || f.AllRooms() || f.Broadcasts()) {
-		return problem.New(problem.Forbidden, "To read rooms and broadcasts a service key needs the scope %s; this one has %s.", auth.ScopeRead, id.Scopes)
+func (a Access) Grant(id identity.Identity, f topic.Filter) *problem.Problem {
+	if _, named := f.Room(); !id.May(identity.ScopeRead) && (named || f.JoinedRooms() || f.AllRooms() || f.Broadcasts()) {
+		return problem.New(problem.Forbidden, "To read rooms and broadcasts a service key needs the scope %s; this one has %s.", identity.ScopeRead, id.Scopes)
 	}
 	p := f.Grant(topic.Reader{
 		Namespace: id.Namespace, User: id.User, Guest: id.Guest,

@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 
-	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/envelope"
+	"github.com/madang-chat/madang/hooks/identity"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/text"
@@ -20,7 +20,7 @@ const MaxLive = 4096
 // Publish is a PUBLISH packet, or a will, as input for the rules. The rules may keep references to its strings and
 // payload.
 type Publish struct {
-	From     auth.Identity
+	From     identity.Identity
 	Device   string // client id
 	Topic    string // alias resolved
 	Payload  []byte
@@ -65,16 +65,16 @@ type Call struct {
 // Posting holds the rules for messages, which HTTP and MQTT share. Its errors are of type *problem.Problem.
 type Posting interface {
 	// MayPost returns why id may not post to the room, whatever the message; nil if it may.
-	MayPost(id auth.Identity, room string) error
+	MayPost(id identity.Identity, room string) error
 	// DraftState returns the command that sets a state value. An empty payload deletes the key. Of opt it uses only the
 	// expiry, which it refuses, because state values do not expire.
-	DraftState(id auth.Identity, room, key string, payload []byte, opt envelope.Options) (*command.SetState, error)
+	DraftState(id identity.Identity, room, key string, payload []byte, opt envelope.Options) (*command.SetState, error)
 	// ParseMark parses a read mark.
-	ParseMark(id auth.Identity, room string, payload []byte) (command.MarkOf, error)
+	ParseMark(id identity.Identity, room string, payload []byte) (command.MarkOf, error)
 	// DraftBroadcast returns the command of a broadcast.
-	DraftBroadcast(id auth.Identity, typ string, payload []byte, opt envelope.Options) (*command.Append, error)
+	DraftBroadcast(id identity.Identity, typ string, payload []byte, opt envelope.Options) (*command.Append, error)
 	// Draft returns the command of a message. The command does not alias the payload.
-	Draft(id auth.Identity, room, typ string, payload []byte, opt envelope.Options) (*command.Append, error)
+	Draft(id identity.Identity, room, typ string, payload []byte, opt envelope.Options) (*command.Append, error)
 }
 
 // Publishing holds the rules for writing. Its fields must not change after the first use; Decide is safe for concurrent
@@ -100,8 +100,8 @@ func (r *Publishing) Decide(p *Publish) (Action, *problem.Problem) {
 	if t.Kind == topic.RPC {
 		return Action{Call: &Call{Method: t.Method, Payload: p.Payload}}, nil
 	}
-	if t.Kind != topic.Broadcast && !p.From.May(auth.ScopeSendAs) {
-		return Action{}, problem.New(problem.Forbidden, "To write a service key needs the scope %s; this one has %s.", auth.ScopeSendAs, p.From.Scopes)
+	if t.Kind != topic.Broadcast && !p.From.May(identity.ScopeSendAs) {
+		return Action{}, problem.New(problem.Forbidden, "To write a service key needs the scope %s; this one has %s.", identity.ScopeSendAs, p.From.Scopes)
 	}
 	k := storage.RoomKey{NS: t.Namespace, Room: t.Room}
 	switch t.Kind {

@@ -100,14 +100,14 @@ func checkEnded(id Identity, u *storage.User) *Refusal {
 	if why := u.InactiveReason(); why != "" {
 		return unauthenticated(why)
 	}
-	if id.predatesLogout(u.EndedAll, u.NotBefore) {
+	if predatesLogout(id, u.EndedAll, u.NotBefore) {
 		return loggedOut(id)
 	}
 	for i := range u.Endings {
 		switch e := &u.Endings[i]; {
 		case e.Token != "" && e.Token == id.TokenID:
 			return errLoggedOut()
-		case e.Device != "" && (e.Device == id.Device || e.Device == id.TokenDevice) && id.predatesLogout(e.Logouts, e.At):
+		case e.Device != "" && (e.Device == id.Device || e.Device == id.TokenDevice) && predatesLogout(id, e.Logouts, e.At):
 			return loggedOut(id)
 		}
 	}
@@ -117,7 +117,7 @@ func checkEnded(id Identity, u *storage.User) *Refusal {
 // predatesLogout reports whether the identity was established before a logout. logouts is the number of that logout and at its
 // time in ms. Tokens of the broker contain the number of logouts at their issue, so no clock is compared. Other tokens
 // only have the second of their issue; in case of doubt they count as older.
-func (id Identity) predatesLogout(logouts uint64, at int64) bool {
+func predatesLogout(id Identity, logouts uint64, at int64) bool {
 	if logouts == 0 {
 		return false
 	}

@@ -12,52 +12,34 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/madang-chat/madang/hooks/identity"
 	"github.com/madang-chat/madang/internal/textfile"
 )
 
-// Scope is a set of rights of a service key. A key acts as the user svc~name.
-type Scope uint16
+// Scope is a set of rights of a service key.
+type Scope = identity.Scope
 
-// Scopes. Each applies to the whole namespace of the key.
+// The scopes, which package identity explains.
 const (
-	ScopeAdmin     Scope = 1 << iota // everything that an admin of the namespace may do
-	ScopeSendAs                      // send messages, as itself and, with the header Madang-As, as any user
-	ScopeUsers                       // register, change and delete users
-	ScopeRooms                       // create, change and delete rooms, and their members
-	ScopeModerate                    // everything that operators of rooms may do
-	ScopeBroadcast                   // send messages to all users
-	ScopeRead                        // read every room, like an auditor
+	ScopeAdmin     = identity.ScopeAdmin
+	ScopeSendAs    = identity.ScopeSendAs
+	ScopeUsers     = identity.ScopeUsers
+	ScopeRooms     = identity.ScopeRooms
+	ScopeModerate  = identity.ScopeModerate
+	ScopeBroadcast = identity.ScopeBroadcast
+	ScopeRead      = identity.ScopeRead
 )
-
-var scopeNames = []string{"admin", "send_as", "users", "rooms", "moderate", "broadcast", "read"}
-
-// String returns the names of the scopes, separated by commas.
-func (s Scope) String() string {
-	var out []string
-	for i, n := range scopeNames {
-		if s&(1<<i) != 0 {
-			out = append(out, n)
-		}
-	}
-	return strings.Join(out, ",")
-}
 
 // ParseScopes parses names separated by commas. At least one is required.
 func ParseScopes(text string) (s Scope, err error) {
 	for name := range strings.SplitSeq(text, ",") {
-		i := slices.Index(scopeNames, name)
+		i := slices.Index(identity.ScopeNames, name)
 		if i < 0 {
-			return 0, fmt.Errorf("%w: there is no scope %.40q; there are %s", ErrBadConfig, name, strings.Join(scopeNames, " "))
+			return 0, fmt.Errorf("%w: there is no scope %.40q; there are %s", ErrBadConfig, name, strings.Join(identity.ScopeNames, " "))
 		}
 		s |= 1 << i
 	}
 	return s, nil
-}
-
-// May reports whether a service key has the scope s or admin. For users it returns true, since other rules apply to
-// them.
-func (id Identity) May(s Scope) bool {
-	return !id.Service || id.Scopes&(s|ScopeAdmin) != 0
 }
 
 const (

@@ -149,6 +149,22 @@ func TestInnerPackages(t *testing.T) {
 	}
 }
 
+// TestHooksIsBelowItsUsers checks that the packages which apply the rules or implement a hook can import package hooks.
+func TestHooksIsBelowItsUsers(t *testing.T) {
+	below := []string{"hooks/identity", "hooks/limit", "hooks/problem", "hooks/topic", "hooks/envelope"}
+	for _, p := range list(t) {
+		if p.forTests() || p.path() != "hooks" && !slices.Contains(below, p.path()) {
+			continue
+		}
+		for _, imp := range p.Imports {
+			to := strings.TrimPrefix(imp, module+"/")
+			if under(to, []string{"hooks"}) && !slices.Contains(below, to) {
+				t.Errorf("%s imports %s; of the tree hooks it may import %v only", p.path(), to, below)
+			}
+		}
+	}
+}
+
 // foreign lists the trees that may import a library with a large effect on the structure. All packages may import
 // other libraries. The first row whose prefix matches an import applies.
 var foreign = []struct {

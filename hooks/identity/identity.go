@@ -1,0 +1,45 @@
+// Package identity describes the sender of a packet or request. Package auth establishes an identity, and package
+// hooks decides what it may do. Both import this package, so that auth can import hooks.
+package identity
+
+import (
+	"log/slog"
+	"time"
+)
+
+// Identity describes an authenticated connection or request. Copies are independent, except for Level, which must not
+// be changed.
+type Identity struct {
+	Namespace string    // default "chat"; other logins are "ns/user"
+	User      string    // "alice", or "guest~x" for a guest
+	Name      string    // display name, "" = none
+	Level     *int64    // the token's claim "level", nil = none
+	Guest     bool      // may only read, unless a room allows more; nothing is stored for guests
+	Admin     bool      // admin of the namespace
+	Auditor   bool      // may read everything in the namespace; these reads are audited
+	Service   bool      // a service key
+	Expires   time.Time // zero = never
+	Method    string    // one of the Method constants of package auth
+
+	Scopes      Scope     // of a service key, or of the key that acts for this user
+	By          string    // service key that acts for this user, "" = none
+	Key         string    // SHA-256 of that key in hex
+	Device      string    // client id of the connection, "" = HTTP
+	TokenDevice string    // device for which the token was issued, "" = none
+	TokenID     string    // token with which the user logged in, "" = a password
+	Issued      time.Time // issue time of a token of another issuer
+	Logouts     uint64    // number of the user's logouts when the identity was established
+}
+
+// Login returns the identity as "ns/user".
+func (id Identity) Login() string { return id.Namespace + "/" + id.User }
+
+// Expired reports whether the identity has an expiry at or before now.
+func (id Identity) Expired(now time.Time) bool {
+	return !id.Expires.IsZero() && !now.Before(id.Expires)
+}
+
+// LogValue returns the login and the method.
+func (id Identity) LogValue() slog.Value {
+	return slog.GroupValue(slog.String("user", id.Login()), slog.String("method", id.Method))
+}
