@@ -13,9 +13,9 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/limit"
+	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/panics"
@@ -41,7 +41,7 @@ type Config struct {
 	Calls       *calls.Calls
 	Ready       Readiness
 	Address     func(*http.Request) netip.Addr // client address, for the login back-off; default: RemoteAddr
-	Rules       *hooks.Publishing              // rules for publishes; nil = no POST /publish
+	Rules       *publish.Rules                 // rules for publishes; nil = no POST /publish
 	Live        Live                           // takes live values and cheers; nil = no publish of them
 	Quotas      *quota.Quotas                  // limits per user or guest address, shared with MQTT; default: no limits
 	Addresses   *quota.Quotas                  // limits per address, shared with MQTT; default: no limits

@@ -14,10 +14,10 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/beforesend"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/textfile"
 	"github.com/madang-chat/madang/storage"
@@ -116,8 +116,8 @@ func (a *API) registerPublish(h huma.API) {
 	if a.cfg.Rules == nil {
 		return
 	}
-	publish := a.messageOperation("publish")
-	huma.Register(h, publish, func(ctx context.Context, in *publishRequest) (*answer[publishAnswer], error) {
+	op := a.messageOperation("publish")
+	huma.Register(h, op, func(ctx context.Context, in *publishRequest) (*answer[publishAnswer], error) {
 		p, bad := parsePublish(in)
 		if bad != nil {
 			return nil, fail(bad)
@@ -128,7 +128,7 @@ func (a *API) registerPublish(h huma.API) {
 		}
 		return answered(wait())
 	})
-	body := h.OpenAPI().Paths[publish.Path].Post.RequestBody
+	body := h.OpenAPI().Paths[op.Path].Post.RequestBody
 	schema := h.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[published](), true, "Publish")
 	body.Required = true
 	body.Content = map[string]*huma.MediaType{
@@ -209,7 +209,7 @@ func (a *API) publish(ctx context.Context, line *beforesend.Queue, p *published,
 	if err := a.spend(ctx, len(payload)); err != nil {
 		return nil, err
 	}
-	action, bad := a.cfg.Rules.Decide(&hooks.Publish{
+	action, bad := a.cfg.Rules.Decide(&publish.Packet{
 		From: identityOf(ctx), Device: p.ClientID, Topic: p.Topic, Payload: payload, CID: p.cid(),
 		Expiry: p.expiry(),
 	})

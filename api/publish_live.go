@@ -3,20 +3,20 @@ package api
 import (
 	"context"
 
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/storage"
 )
 
 // Live takes what clients send each other without storing it; *broker.Broker implements it.
 type Live interface {
-	PublishLive(l *hooks.Live)
+	PublishLive(l *publish.Live)
 	Cheer(room storage.RoomKey, name string) *problem.Problem
 }
 
 // publishLive publishes a live value or a cheer.
-func (a *API) publishLive(action hooks.Action) error {
+func (a *API) publishLive(action publish.Action) error {
 	switch {
 	case a.cfg.Live == nil:
 		return problem.New(problem.Unsupported, "This node does not accept live values over HTTP.")
@@ -31,7 +31,7 @@ func (a *API) publishLive(action hooks.Action) error {
 }
 
 // call makes a call whose topic and payload are those of an MQTT client.
-func (a *API) call(ctx context.Context, c *hooks.Call) (publishAnswer, error) {
+func (a *API) call(ctx context.Context, c *publish.Call) (publishAnswer, error) {
 	request, bad := calls.ParseRequest(c.Payload)
 	if bad != nil {
 		return publishAnswer{}, bad

@@ -10,9 +10,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -91,7 +91,7 @@ func TestPublish(t *testing.T) {
 // lives records live values and cheers.
 type lives struct{ got []string }
 
-func (l *lives) PublishLive(v *hooks.Live) {
+func (l *lives) PublishLive(v *publish.Live) {
 	l.got = append(l.got, fmt.Sprintf("%s %s %s %s", v.Room.Room, v.Name, v.User, v.Payload))
 }
 

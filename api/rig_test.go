@@ -16,6 +16,7 @@ import (
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/calls/callstest"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -47,7 +48,7 @@ func newRig(t testing.TB, changes ...change) *rig {
 		f(&cc, &c)
 	}
 	c.Calls = calls.New(cc)
-	c.Rules = &hooks.Publishing{Access: hooks.Access{Rooms: log.Store}, Posting: c.Calls}
+	c.Rules = &publish.Rules{Access: hooks.Access{Rooms: log.Store}, Posting: c.Calls}
 	a, err := New(c)
 	if err != nil {
 		t.Fatal(err)

@@ -20,6 +20,7 @@ import (
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/internal/logentry"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/storage"
@@ -138,7 +139,7 @@ func newRigWith(tb testing.TB, relations calls.Relations) *rig {
 	close(ready)
 	b := New(Config{
 		Node: "one", Boot: 1, Store: store, Log: log, Auth: everybody{}, Calls: posting, Ready: ready, Logger: quiet, Workers: 1,
-		Rules: &hooks.Publishing{Access: hooks.Access{Rooms: store}, Posting: posting},
+		Rules: &publish.Rules{Access: hooks.Access{Rooms: store}, Posting: posting},
 		Limits: Limits{
 			Packet: 16 << 20, Message: 256 << 10, InFlight: 1000, InFlightBytes: 1 << 20, Window: 1000, ConnectionBytes: 1 << 20,
 			Filters: 10, SessionFilters: 100, SessionExpiry: time.Hour, ConnectTimeout: time.Minute, TopicLevels: 8,

@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/broker/delivery"
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/beforesend"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/limit"
+	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -102,7 +102,7 @@ type Config struct {
 	Log     Log
 	Peers   Peers // nil = a single node
 	Auth    Authenticator
-	Rules   *hooks.Publishing
+	Rules   *publish.Rules
 	Calls   Calls
 	Before  *beforesend.Client // the before-send hook; nil = none
 	Quotas  *quota.Quotas      // what a user, or a guest's address, may send; nil = no limits

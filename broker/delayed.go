@@ -11,9 +11,9 @@ import (
 
 	"github.com/madang-chat/madang/broker/delivery"
 	"github.com/madang-chat/madang/broker/frame"
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -31,7 +31,7 @@ const (
 
 // publication is a PUBLISH between the reader and its effect.
 type publication struct {
-	hooks.Publish
+	publish.Packet
 	answer        *delivery.Answer
 	qos           byte
 	correlation   []byte                // for the answer to a call
@@ -341,7 +341,7 @@ func (c *client) leave(s *shutdown) {
 // newPublication returns a publish with its reserved answer. size is what counts against the quotas.
 func newPublication(a *delivery.Answer, pk *packets.Packet, size int) publication {
 	p := publication{
-		Publish: hooks.Publish{
+		Packet: publish.Packet{
 			Topic: pk.TopicName, Payload: pk.Payload, Dup: pk.FixedHeader.Dup, PacketID: pk.PacketID, Expiry: pk.Properties.MessageExpiryInterval,
 		},
 		answer: a, qos: pk.FixedHeader.Qos, correlation: pk.Properties.CorrelationData, responseTopic: pk.Properties.ResponseTopic, size: size,

@@ -9,8 +9,8 @@ import (
 	"github.com/madang-chat/madang/broker/delivery"
 	"github.com/madang-chat/madang/broker/live"
 	"github.com/madang-chat/madang/broker/presence"
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
 )
@@ -28,7 +28,7 @@ func (singleNode) Send(string, string, []byte) {}
 func (singleNode) Ask(context.Context, string, []byte) [][]byte { return nil }
 
 // publishLive sends a live value of a client to the readers of its room, on this node and others, at most once.
-func (b *Broker) publishLive(c *client, l *hooks.Live, keep bool) {
+func (b *Broker) publishLive(c *client, l *publish.Live, keep bool) {
 	if keep {
 		c.keepLive(live.Key{Room: l.Room, Name: l.Name, User: l.User}, len(l.Payload) > 0)
 	}
@@ -37,9 +37,9 @@ func (b *Broker) publishLive(c *client, l *hooks.Live, keep bool) {
 
 // PublishLive sends a live value of a user without a connection, such as over HTTP. It lasts as long as one of a client
 // that stays connected.
-func (b *Broker) PublishLive(l *hooks.Live) { b.sendLive(l, nil, true) }
+func (b *Broker) PublishLive(l *publish.Live) { b.sendLive(l, nil, true) }
 
-func (b *Broker) sendLive(l *hooks.Live, from *delivery.Subscriber, keep bool) {
+func (b *Broker) sendLive(l *publish.Live, from *delivery.Subscriber, keep bool) {
 	ttl := b.limits().LiveTTL
 	if l.Name == live.Typing {
 		ttl = b.limits().TypingTTL
@@ -73,7 +73,7 @@ func (c *client) keepLive(k live.Key, set bool) {
 }
 
 // sendLiveToPeers sends a value of one of this node's clients to the other nodes that have readers of its room.
-func (b *Broker) sendLiveToPeers(l *hooks.Live, ttl time.Duration) {
+func (b *Broker) sendLiveToPeers(l *publish.Live, ttl time.Duration) {
 	b.cfg.Peers.Send(live.PeerKey(l.Room), live.Slot(l.Name, l.User), live.AppendValue(ttl, false, l.Payload))
 }
 
@@ -136,7 +136,7 @@ func (b *Broker) endLive(c *client, how presence.Ending) {
 func (b *Broker) endValues(keys []live.Key, from *delivery.Subscriber) {
 	for _, k := range keys {
 		if b.live.Delete(k) || k.Name != live.Typing || b.limits().TypingTTL <= 0 { // otherwise expireLive has ended it
-			ended := &hooks.Live{Room: k.Room, Name: k.Name, User: k.User}
+			ended := &publish.Live{Room: k.Room, Name: k.Name, User: k.User}
 			b.sendLiveToPeers(ended, 0)
 			b.pool.SendLive(ended, from, false)
 		}
@@ -147,13 +147,13 @@ func (b *Broker) endValues(keys []live.Key, from *delivery.Subscriber) {
 // runs once a second.
 func (b *Broker) expireLive() {
 	for _, e := range b.live.Expire(b.now()) {
-		l := &hooks.Live{Room: e.Room, Name: e.Name, User: e.User}
+		l := &publish.Live{Room: e.Room, Name: e.Name, User: e.User}
 		if e.Own {
 			b.sendLiveToPeers(l, 0)
 		}
 		b.pool.SendLive(l, nil, false)
 		if again := b.live.Get(e.Key); again.Own { // renewed meanwhile: the end must not be the last that readers get
-			l = &hooks.Live{Room: e.Room, Name: e.Name, User: e.User, Payload: again.Payload}
+			l = &publish.Live{Room: e.Room, Name: e.Name, User: e.User, Payload: again.Payload}
 			b.sendLiveToPeers(l, time.Duration(again.Until-b.now())*time.Millisecond)
 			b.pool.SendLive(l, nil, false)
 		}

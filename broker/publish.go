@@ -178,7 +178,7 @@ func (c *client) decide(p *publication) (exceeded *problem.Problem) {
 		return nil
 	}
 	p.From, p.Device, p.Epoch = c.Identity(), c.Session.Client, c.sessionEpoch()
-	action, bad := c.b.cfg.Rules.Decide(&p.Publish)
+	action, bad := c.b.cfg.Rules.Decide(&p.Packet)
 	switch {
 	case bad != nil && bad.Code == problem.RateLimited: // the quota of the room
 		return bad

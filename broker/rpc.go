@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -25,7 +25,7 @@ const (
 
 // call runs an rpc and sends its answer on me/reply. Answers are sent in the order in which the calls end. While too many
 // calls run, it does nothing and returns that limit.
-func (c *client) call(in *hooks.Call, qos byte, correlation []byte, responseTopic string) *problem.Problem {
+func (c *client) call(in *publish.Call, qos byte, correlation []byte, responseTopic string) *problem.Problem {
 	if c.calling.Add(1) > callsAtOnce {
 		c.calling.Add(-1)
 		return problem.New(problem.RateLimited, "At most %d calls may run at once.", callsAtOnce).After(callRetry)
@@ -52,7 +52,7 @@ func (c *client) call(in *hooks.Call, qos byte, correlation []byte, responseTopi
 
 // replyTooLarge answers a call whose answer is above the client's Maximum Packet Size. If the detail does not fit
 // either, the code and its title must do.
-func (c *client) replyTooLarge(size int, in *hooks.Call, qos byte, correlation []byte) {
+func (c *client) replyTooLarge(size int, in *publish.Call, qos byte, correlation []byte) {
 	req, _ := calls.ParseRequest(in.Payload)
 	bad := problem.New(problem.TooLarge, "The answer has %d bytes, but this client takes packets of at most %d (Maximum Packet Size). "+
 		"Ask for less with limit, or call over HTTP.", size, c.MaxPacket)

@@ -10,9 +10,9 @@ import (
 	"github.com/mochi-mqtt/server/v2/packets"
 
 	"github.com/madang-chat/madang/broker/frame"
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -276,7 +276,7 @@ func (b *Broker) prepareWill(c *client, pk *packets.Packet) *problem.Problem {
 		}
 		return bad
 	}
-	p := hooks.Publish{
+	p := publish.Packet{
 		From: c.Identity(), Device: c.Session.Client, Topic: pk.Connect.WillTopic, Payload: pk.Connect.WillPayload,
 		CID: userProperty(wp.User, "cid"), Expiry: wp.MessageExpiryInterval, Will: true,
 	}
@@ -410,7 +410,7 @@ func proposeWait(ctx context.Context, log command.Log, cmd command.Command) (com
 // will is the will message of a connection.
 type will struct {
 	plain   *command.PlainPublish // for a plain topic, instead of action
-	action  hooks.Action
-	publish hooks.Publish // the publish that action was made from
-	delay   uint32        // seconds
+	action  publish.Action
+	publish publish.Packet // the publish that action was made from
+	delay   uint32         // seconds
 }

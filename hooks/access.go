@@ -81,12 +81,12 @@ func (a Access) Joined(id identity.Identity, k storage.RoomKey) (bool, error) {
 	return m.Role != "", err
 }
 
-// mayWriteLive returns why id may not send live values to the room, nil if it may. Live values are not in the log, so
+// MayWriteLive returns why id may not send live values to the room, nil if it may. Live values are not in the log, so
 // the checks that the log makes for messages are made here. The caller has checked that a guest may write.
-func (a Access) mayWriteLive(id identity.Identity, k storage.RoomKey) *problem.Problem {
+func (a Access) MayWriteLive(id identity.Identity, k storage.RoomKey) *problem.Problem {
 	r, err := a.Rooms.Room(k)
 	if err != nil {
-		return refusal(err)
+		return problem.From(err)
 	}
 	if r == nil {
 		return problem.New(problem.NotFound, "There is no room %q.", k.Room)
@@ -101,7 +101,7 @@ func (a Access) mayWriteLive(id identity.Identity, k storage.RoomKey) *problem.P
 	}
 	m, err := a.Rooms.Member(k, id.User)
 	if err != nil {
-		return refusal(err)
+		return problem.From(err)
 	}
 	if is, ms := m.Silenced(a.Rooms.Now()); is != command.Done {
 		return problem.New(problem.Code(is.String()), "").After(time.Duration(ms) * time.Millisecond)
@@ -123,7 +123,7 @@ func (a Access) checkBlock(id identity.Identity, k storage.RoomKey) *problem.Pro
 	}
 	for _, p := range [...][2]string{{one, other}, {other, one}} {
 		if blocked, err := a.Rooms.Blocked(k.NS, p[0], p[1]); err != nil {
-			return refusal(err)
+			return problem.From(err)
 		} else if blocked {
 			return problem.New(problem.Forbidden, "You cannot send to the other user of this room.")
 		}
@@ -151,7 +151,7 @@ func (a Access) Grant(id identity.Identity, f topic.Filter) *problem.Problem {
 	}
 	may, err := a.MayRead(id, storage.RoomKey{NS: id.Namespace, Room: room})
 	if err != nil {
-		return refusal(err)
+		return problem.From(err)
 	}
 	if !may {
 		return problem.New(problem.Forbidden, "Guests may not read room %q; log in first.", room)

@@ -8,12 +8,13 @@ import (
 
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/hookstest"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
 )
 
 func TestMayRead(t *testing.T) {
-	rules, store := newRules(t)
+	rules, store := hookstest.NewRules(t)
 	for _, c := range []struct {
 		room   string
 		may    string // users of the list below who may read it
@@ -31,12 +32,12 @@ func TestMayRead(t *testing.T) {
 		{"broadcast~", "alice bob carol admin auditor", ""},
 	} {
 		for _, who := range []string{"alice", "bob", "carol", "admin", "auditor", "guest~0", "guest~1"} {
-			id := as(strings.TrimSuffix(who, "guest~0"))
-			may, err := rules.Access.MayRead(id, key(c.room))
+			id := hookstest.As(strings.TrimSuffix(who, "guest~0"))
+			may, err := rules.Access.MayRead(id, hookstest.Key(c.room))
 			if want := slices.Contains(strings.Fields(c.may), who); err != nil || may != want {
 				t.Errorf("%s reads %s: %v %v, want %v", who, c.room, may, err, want)
 			}
-			joined, err := rules.Access.Joined(id, key(c.room))
+			joined, err := rules.Access.Joined(id, hookstest.Key(c.room))
 			if want := slices.Contains(strings.Fields(c.joined), who); err != nil || joined != want {
 				t.Errorf("%s is in %s: %v %v, want %v", who, c.room, joined, err, want)
 			}
@@ -45,7 +46,7 @@ func TestMayRead(t *testing.T) {
 	for scopes, want := range map[auth.Scope]bool{auth.ScopeSendAs | auth.ScopeRooms: false, auth.ScopeRead: true, auth.ScopeAdmin: true} {
 		key1 := auth.Identity{Namespace: "chat", User: "svc~x", Service: true, Scopes: scopes}
 		for _, room := range []string{"pub", "broadcast~"} {
-			if may, err := rules.Access.MayRead(key1, key(room)); err != nil || may != want {
+			if may, err := rules.Access.MayRead(key1, hookstest.Key(room)); err != nil || may != want {
 				t.Errorf("a key with %v reads %s: %v %v, want %v", scopes, room, may, err, want)
 			}
 		}
@@ -57,17 +58,17 @@ func TestMayRead(t *testing.T) {
 			t.Errorf("a key with %v is granted broadcasts: %v, want %v", scopes, p, want)
 		}
 	}
-	store.err = errors.New("disk on fire")
-	if may, err := rules.Access.MayRead(as("alice"), key("pub")); may || err == nil {
+	store.Err = errors.New("disk on fire")
+	if may, err := rules.Access.MayRead(hookstest.As("alice"), hookstest.Key("pub")); may || err == nil {
 		t.Errorf("without a store: %v %v", may, err)
 	}
-	if may, err := (hooks.Access{Rooms: memberFails{store}}).Joined(as("alice"), key("pub")); may || err == nil {
+	if may, err := (hooks.Access{Rooms: hookstest.MemberFails{Rooms: store}}).Joined(hookstest.As("alice"), hookstest.Key("pub")); may || err == nil {
 		t.Errorf("without members: %v %v", may, err)
 	}
 }
 
 func TestGrant(t *testing.T) {
-	rules, store := newRules(t)
+	rules, store := hookstest.NewRules(t)
 	for _, c := range []struct {
 		token, filter string
 		code          problem.Code // "" = granted
@@ -123,22 +124,22 @@ func TestGrant(t *testing.T) {
 			t.Fatalf("%s: %v", c.filter, bad)
 		}
 		got := problem.Code("")
-		if p := rules.Access.Grant(as(c.token), f); p != nil {
+		if p := rules.Access.Grant(hookstest.As(c.token), f); p != nil {
 			got = p.Code
 		}
 		if got != c.code {
 			t.Errorf("%q subscribes to %s: %q, want %q", c.token, c.filter, got, c.code)
 		}
 	}
-	store.err = errors.New("disk on fire")
+	store.Err = errors.New("disk on fire")
 	f, bad := topic.ParseFilter("chat/rooms/pub/#")
 	if bad != nil {
 		t.Fatal(bad)
 	}
-	if p := rules.Access.Grant(as(""), f); p == nil || p.Code != problem.Internal {
+	if p := rules.Access.Grant(hookstest.As(""), f); p == nil || p.Code != problem.Internal {
 		t.Errorf("without a store: %v", p)
 	}
-	if p := rules.Access.Grant(as("alice"), f); p != nil {
+	if p := rules.Access.Grant(hookstest.As("alice"), f); p != nil {
 		t.Errorf("a user's grant needs no store: %v", p)
 	}
 }

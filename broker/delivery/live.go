@@ -5,27 +5,27 @@ import (
 
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/broker/live"
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/hooks/topic"
 )
 
 // heldLive is a live value that waits for its interval.
 type heldLive struct {
-	value    *hooks.Live
+	value    *publish.Live
 	from     *Subscriber
 	retained bool
 }
 
 // SendLive sends a live value to the readers on this node, as a retained message if retained is set. from is the client
 // that wrote it, nil for one of another node.
-func (p *Pool) SendLive(l *hooks.Live, from *Subscriber, retained bool) {
+func (p *Pool) SendLive(l *publish.Live, from *Subscriber, retained bool) {
 	for _, w := range p.workers {
 		w.post(func() { w.liveChanged(l, from, retained) })
 	}
 }
 
 // liveChanged sends a live value, or lets it wait for the interval of its room.
-func (w *worker) liveChanged(l *hooks.Live, from *Subscriber, retained bool) {
+func (w *worker) liveChanged(l *publish.Live, from *Subscriber, retained bool) {
 	r := w.rooms[l.Room]
 	if r == nil {
 		return
@@ -43,7 +43,7 @@ func (w *worker) liveChanged(l *hooks.Live, from *Subscriber, retained bool) {
 }
 
 // sendLiveToRoom sends a live value to the readers of its room.
-func (w *worker) sendLiveToRoom(r *room, l *hooks.Live, from *Subscriber, retained bool) {
+func (w *worker) sendLiveToRoom(r *room, l *publish.Live, from *Subscriber, retained bool) {
 	for _, cur := range r.cursors {
 		c := cur.client
 		if cur.noAccess || c.Conn.Queued() >= w.p.queueRoom() || w.blocked(cur) {
@@ -55,7 +55,7 @@ func (w *worker) sendLiveToRoom(r *room, l *hooks.Live, from *Subscriber, retain
 
 // sendLive sends a value if one of the filters takes it. from is the client that wrote it, nil for a value of
 // another node or one that was stored.
-func (w *worker) sendLive(c *Subscriber, filters []*Subscription, l *hooks.Live, from *Subscriber, retained bool) {
+func (w *worker) sendLive(c *Subscriber, filters []*Subscription, l *publish.Live, from *Subscriber, retained bool) {
 	p := frame.Publish{Topic: topic.LiveTopic(l.Room.NS, l.Room.Room, l.Name, l.User), Payload: l.Payload, Retain: retained}
 	w.sendMatched(c, filters, &p, func(s *Subscription) bool {
 		return s.Filter.MatchLive(l.Room.NS, l.Room.Room, l.Name, l.User) && !(s.NoLocal && from == c)

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/wire"
 	"github.com/madang-chat/madang/storage"
@@ -59,7 +59,7 @@ func (n *Count) Encode() []byte {
 
 // Message is a message of another node.
 type Message struct {
-	Value   hooks.Live
+	Value   publish.Live
 	Left    uint64 // remaining lifetime of Value in ms, 0 = it has ended
 	Initial bool   // Value was there before this node had readers
 
@@ -77,13 +77,13 @@ func Decode(key, slot string, data []byte) (m Message, ok bool) {
 	}
 	if name == "" {
 		n, ok := decodeCount(data)
-		return Message{Value: hooks.Live{Room: room}, Count: &n, Node: user}, ok
+		return Message{Value: publish.Live{Room: room}, Count: &n, Node: user}, ok
 	}
 	number, size := binary.Uvarint(data)
 	if size <= 0 || !topic.ValidType(name) || !topic.IsSender(user) {
 		return m, false // from a node with a newer version
 	}
-	value := hooks.Live{Room: room, Name: name, User: user, Payload: data[size:]}
+	value := publish.Live{Room: room, Name: name, User: user, Payload: data[size:]}
 	return Message{Value: value, Left: number / 2, Initial: number%2 == 1}, true
 }
 

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -142,16 +142,16 @@ func (v *Values) Expire(now int64) (ended []Ended) {
 }
 
 // In returns the values of a room, sorted by name and user.
-func (v *Values) In(room storage.RoomKey, now int64) []hooks.Live {
+func (v *Values) In(room storage.RoomKey, now int64) []publish.Live {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	var out []hooks.Live
+	var out []publish.Live
 	for k, val := range v.rooms[room] {
 		if val.Until > now {
-			out = append(out, hooks.Live{Room: room, Name: k.Name, User: k.User, Payload: val.Payload})
+			out = append(out, publish.Live{Room: room, Name: k.Name, User: k.User, Payload: val.Payload})
 		}
 	}
-	slices.SortFunc(out, func(a, b hooks.Live) int {
+	slices.SortFunc(out, func(a, b publish.Live) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.User, b.User))
 	})
 	return out

@@ -3,6 +3,7 @@
 package problem
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -53,6 +54,14 @@ func SharedSubscription() *Problem {
 		"subscribe without $share/.")
 	p.Suback = reasonNoShared
 	return p
+}
+
+// From returns the refusal in err. Any other error is a fault of the broker, and becomes Internal.
+func From(err error) *Problem {
+	if p := (*Problem)(nil); errors.As(err, &p) {
+		return p
+	}
+	return New(Internal, "")
 }
 
 // After returns a copy of p that asks the client to wait for d.

@@ -6,7 +6,7 @@
 //	    |            \                                  |
 //	 broker.Broker   api.Handler                   api.Ops
 //	    |    \          |                               |
-//	    |   hooks.Publishing, calls.Calls, auth.Chain   |
+//	    |   publish.Rules, calls.Calls, auth.Chain      |
 //	    |         |                                     |
 //	 command.NodeLog (a log of commands)                |
 //	    |                                               |
@@ -35,11 +35,11 @@ import (
 	"github.com/madang-chat/madang/broker"
 	"github.com/madang-chat/madang/broker/transport"
 	"github.com/madang-chat/madang/cluster"
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/beforesend"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/limit"
+	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/hooks/webhook"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/storage"
@@ -80,7 +80,7 @@ type App struct {
 	node     *cluster.Node
 	auth     *auth.Chain
 	calls    *calls.Calls
-	rules    *hooks.Publishing
+	rules    *publish.Rules
 	webhooks *webhook.Hooks
 	people   *webhook.UserEvents
 	before   *beforesend.Client

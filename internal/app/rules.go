@@ -8,6 +8,7 @@ import (
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -49,7 +50,7 @@ func (a *App) openRules(o *Options) error {
 		NoSearch: !c.Search.Enabled, Logger: a.log, Online: online{a}, Relations: a.store,
 		Register: c.Auth.Register, Registers: a.quotas.registers, OwnAttributes: c.Auth.OwnAttributes,
 	})
-	a.rules = &hooks.Publishing{Access: hooks.Access{Rooms: a.store}, Posting: a.calls}
+	a.rules = &publish.Rules{Access: hooks.Access{Rooms: a.store}, Posting: a.calls}
 	var peers broker.Peers // nil for a node without a cluster: it has no peers
 	if c.Cluster.HasPeers() {
 		peers = a.node.Peers()

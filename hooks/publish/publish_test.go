@@ -1,4 +1,4 @@
-package hooks_test
+package publish_test
 
 import (
 	"errors"
@@ -8,12 +8,14 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/hookstest"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/storage/command"
 )
 
 // decided returns the kind of an action (append, live, call), or the code of its refusal.
-func decided(t testing.TB, a hooks.Action, bad *problem.Problem) string {
+func decided(t testing.TB, a publish.Action, bad *problem.Problem) string {
 	t.Helper()
 	var is []string
 	if a.Append != nil {
@@ -99,7 +101,7 @@ chat/rooms/+/send                    bad_payload  bad_payload  bad_payload  bad_
 `
 
 func TestDecide(t *testing.T) {
-	rules, _ := newRules(t)
+	rules, _ := hookstest.NewRules(t)
 	rows := strings.Split(strings.TrimSpace(decisions), "\n")
 	who := strings.Fields(rows[0])[1:]
 	for _, row := range rows[1:] {
@@ -112,7 +114,7 @@ func TestDecide(t *testing.T) {
 			if name == "guest~0" {
 				token = ""
 			}
-			id := as(token)
+			id := hookstest.As(token)
 			topic := strings.Replace(cells[0], "ME", id.User, 1)
 			payload := `{"data":{"text":"x"},"target":1}`
 			if strings.Contains(topic, "/state/") {
@@ -121,7 +123,7 @@ func TestDecide(t *testing.T) {
 			if strings.HasSuffix(topic, "/read") {
 				payload = `{"seq":1}`
 			}
-			a, bad := rules.Decide(&hooks.Publish{From: id, Topic: topic, Payload: []byte(payload)})
+			a, bad := rules.Decide(&publish.Packet{From: id, Topic: topic, Payload: []byte(payload)})
 			if got := decided(t, a, bad); got != cells[i+1] {
 				t.Errorf("%s to %s: %s, want %s (%v)", name, topic, got, cells[i+1], bad)
 			}
@@ -130,11 +132,11 @@ func TestDecide(t *testing.T) {
 }
 
 func TestDecideMakesTheCommand(t *testing.T) {
-	rules, _ := newRules(t)
+	rules, _ := hookstest.NewRules(t)
 	level := int64(3)
-	id := as("alice")
+	id := hookstest.As("alice")
 	id.Name, id.Level = "Alice", &level
-	a, bad := rules.Decide(&hooks.Publish{
+	a, bad := rules.Decide(&publish.Packet{
 		From: id, Device: "web-1", Topic: "chat/rooms/pub/send/note", Payload: []byte(`{"data":[1],"ttl":90,"reply_to":4}`),
 		CID: "c-1", Expiry: 60, Dup: true, PacketID: 7, Epoch: 9,
 	})
@@ -147,37 +149,37 @@ func TestDecideMakesTheCommand(t *testing.T) {
 	}
 	got.Hash = [16]byte{}
 	want := command.Append{
-		Room: key("pub"), From: command.Actor{User: "alice", Name: "Alice", Level: &level}, Device: "web-1", Type: "note",
+		Room: hookstest.Key("pub"), From: command.Actor{User: "alice", Name: "Alice", Level: &level}, Device: "web-1", Type: "note",
 		CID: "c-1", ReplyTo: 4, TTL: 60, Dup: true, PacketID: 7, Epoch: 9, Tail: []byte(`,"cid":"c-1","reply_to":4,"ttl":60,"data":[1]`),
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
 	}
-	a, bad = rules.Decide(&hooks.Publish{From: id, Topic: "chat/rooms/pub/live/typing/alice", Payload: []byte("\xff")})
+	a, bad = rules.Decide(&publish.Packet{From: id, Topic: "chat/rooms/pub/live/typing/alice", Payload: []byte("\xff")})
 	if bad != nil {
 		t.Fatal(bad)
 	}
-	if diff := cmp.Diff(hooks.Live{Room: key("pub"), Name: "typing", User: "alice", Payload: []byte("\xff")}, *a.Live); diff != "" {
+	if diff := cmp.Diff(publish.Live{Room: hookstest.Key("pub"), Name: "typing", User: "alice", Payload: []byte("\xff")}, *a.Live); diff != "" {
 		t.Error(diff)
 	}
 	for sent, want := range map[string]string{`{"a":"\ud83d"}`: `{"a":"\ufffd"}`, `C:\ud83d`: `C:\ud83d`} {
-		a, bad = rules.Decide(&hooks.Publish{From: id, Topic: "chat/rooms/pub/live/typing/alice", Payload: []byte(sent)})
+		a, bad = rules.Decide(&publish.Packet{From: id, Topic: "chat/rooms/pub/live/typing/alice", Payload: []byte(sent)})
 		if bad != nil || string(a.Live.Payload) != want {
 			t.Errorf("the live value %s became %s, %v", sent, a.Live.Payload, bad)
 		}
 	}
-	a, bad = rules.Decide(&hooks.Publish{From: id, Topic: "chat/me/rpc/room.get", Payload: []byte(`{}`)})
+	a, bad = rules.Decide(&publish.Packet{From: id, Topic: "chat/me/rpc/room.get", Payload: []byte(`{}`)})
 	if bad != nil {
 		t.Fatal(bad)
 	}
-	if diff := cmp.Diff(hooks.Call{Method: "room.get", Payload: []byte(`{}`)}, *a.Call); diff != "" {
+	if diff := cmp.Diff(publish.Call{Method: "room.get", Payload: []byte(`{}`)}, *a.Call); diff != "" {
 		t.Error(diff)
 	}
 }
 
 // Rules about the writer are checked before the payload.
 func TestDecideRefusesPayloads(t *testing.T) {
-	rules, _ := newRules(t)
+	rules, _ := hookstest.NewRules(t)
 	large := strings.Repeat("x", 256<<10+1)
 	for _, c := range []struct {
 		token, topic, payload, cid string
@@ -199,7 +201,7 @@ func TestDecideRefusesPayloads(t *testing.T) {
 		{"alice", "chat/rooms/pub/live/typing/alice", strings.Repeat("x", 4097), "", "too_large"},
 		{"carol", "chat/rooms/priv/live/typing/carol", strings.Repeat("x", 4097), "", "not_member"},
 	} {
-		a, bad := rules.Decide(&hooks.Publish{From: as(c.token), Topic: c.topic, Payload: []byte(c.payload), CID: c.cid})
+		a, bad := rules.Decide(&publish.Packet{From: hookstest.As(c.token), Topic: c.topic, Payload: []byte(c.payload), CID: c.cid})
 		if got := decided(t, a, bad); got != c.want {
 			t.Errorf("%s to %s %.40q: %s, want %s (%v)", c.token, c.topic, c.payload, got, c.want, bad)
 		}
@@ -208,22 +210,22 @@ func TestDecideRefusesPayloads(t *testing.T) {
 
 // If the store cannot be read, the error is internal and never no_leader, which is not valid as an answer to a publish.
 func TestDecideWithoutAStore(t *testing.T) {
-	rules, store := newRules(t)
-	members := &hooks.Publishing{Access: hooks.Access{Rooms: memberFails{store}}, Posting: rules.Posting}
-	if _, bad := members.Decide(&hooks.Publish{From: as("bob"), Topic: "chat/rooms/priv/live/x/bob"}); bad == nil || bad.Code != problem.Internal {
+	rules, store := hookstest.NewRules(t)
+	members := &publish.Rules{Access: hooks.Access{Rooms: hookstest.MemberFails{Rooms: store}}, Posting: rules.Posting}
+	if _, bad := members.Decide(&publish.Packet{From: hookstest.As("bob"), Topic: "chat/rooms/priv/live/x/bob"}); bad == nil || bad.Code != problem.Internal {
 		t.Errorf("members cannot be read: %v", bad)
 	}
-	store.err = errors.New("disk on fire")
+	store.Err = errors.New("disk on fire")
 	for _, c := range []struct{ token, topic string }{
 		{"bob", "chat/rooms/pub/live/x/bob"}, {"guest~1", "chat/rooms/open/live/x/guest~1"}, {"guest~1", "chat/rooms/open/send"},
 	} {
-		a, bad := rules.Decide(&hooks.Publish{From: as(c.token), Topic: c.topic})
+		a, bad := rules.Decide(&publish.Packet{From: hookstest.As(c.token), Topic: c.topic})
 		if got := decided(t, a, bad); got != "internal" || strings.Contains(bad.Sentence(), "fire") {
 			t.Errorf("%s to %s: %v", c.token, c.topic, bad)
 		}
 	}
 	// Messages of users do not need the store here: the log checks them.
-	if a, bad := rules.Decide(&hooks.Publish{From: as("bob"), Topic: "chat/rooms/pub/send"}); decided(t, a, bad) != "append" {
+	if a, bad := rules.Decide(&publish.Packet{From: hookstest.As("bob"), Topic: "chat/rooms/pub/send"}); decided(t, a, bad) != "append" {
 		t.Error(bad)
 	}
 }

@@ -1,11 +1,12 @@
-package hooks_test
+package publish_test
 
 import (
 	"encoding/json"
 	"testing"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/hookstest"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -21,11 +22,11 @@ func FuzzDecide(f *testing.F) {
 		f.Add(t, []byte("\xff"), "c", uint32(7), uint8(5))
 		f.Add(t, []byte(`"{\"data\":1}"`), "c\n", uint32(7), uint8(6))
 	}
-	rules, store := newRules(f)
+	rules, store := hookstest.NewRules(f)
 	who := []string{"alice", "bob", "carol", "admin", "other/alice", "", "guest~1", "oscar"}
 	f.Fuzz(func(t *testing.T, topic string, payload []byte, cid string, expiry uint32, n uint8) {
-		id := as(who[int(n)%len(who)])
-		a, bad := rules.Decide(&hooks.Publish{From: id, Topic: topic, Payload: payload, CID: cid, Expiry: expiry})
+		id := hookstest.As(who[int(n)%len(who)])
+		a, bad := rules.Decide(&publish.Packet{From: id, Topic: topic, Payload: payload, CID: cid, Expiry: expiry})
 		switch decided(t, a, bad) {
 		case "append":
 			c := a.Append
@@ -37,7 +38,7 @@ func FuzzDecide(f *testing.F) {
 			}
 			guestMayWrite(t, store, id.Guest, c.Room)
 		case "live":
-			if l := a.Live; l.Room.NS != id.Namespace || l.User != id.User || len(l.Payload) > hooks.MaxLive {
+			if l := a.Live; l.Room.NS != id.Namespace || l.User != id.User || len(l.Payload) > publish.MaxLive {
 				t.Fatalf("%+v", l)
 			}
 			guestMayWrite(t, store, id.Guest, a.Live.Room)
@@ -53,7 +54,7 @@ func FuzzDecide(f *testing.F) {
 	})
 }
 
-func guestMayWrite(t *testing.T, store *rooms, guest bool, k storage.RoomKey) {
+func guestMayWrite(t *testing.T, store *hookstest.Rooms, guest bool, k storage.RoomKey) {
 	t.Helper()
 	if !guest {
 		return

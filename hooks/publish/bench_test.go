@@ -1,15 +1,16 @@
-package hooks_test
+package publish_test
 
 import (
 	"testing"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/hookstest"
+	"github.com/madang-chat/madang/hooks/publish"
 )
 
 func benchmarkDecide(b *testing.B, token, topic, payload string) {
-	rules, _ := newRules(b)
-	p := hooks.Publish{
-		From: as(token), Device: "web-1", Topic: topic, Payload: []byte(payload), PacketID: 1, Epoch: 1,
+	rules, _ := hookstest.NewRules(b)
+	p := publish.Packet{
+		From: hookstest.As(token), Device: "web-1", Topic: topic, Payload: []byte(payload), PacketID: 1, Epoch: 1,
 	}
 	b.ReportAllocs()
 	for b.Loop() {

@@ -1,10 +1,12 @@
-package hooks
+// Package publish decides what a PUBLISH means: a message, a live value, a call, a read mark, a state value or a cheer.
+// The broker and POST /publish ask it about every packet.
+package publish
 
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/envelope"
 	"github.com/madang-chat/madang/hooks/identity"
 	"github.com/madang-chat/madang/hooks/problem"
@@ -17,9 +19,9 @@ import (
 // MaxLive is the largest payload of a live value, in bytes.
 const MaxLive = 4096
 
-// Publish is a PUBLISH packet, or a will, as input for the rules. The rules may keep references to its strings and
+// Packet is a PUBLISH packet, or a will, as input for the rules. The rules may keep references to its strings and
 // payload.
-type Publish struct {
+type Packet struct {
 	From     identity.Identity
 	Device   string // client id
 	Topic    string // alias resolved
@@ -77,16 +79,16 @@ type Posting interface {
 	Draft(id identity.Identity, room, typ string, payload []byte, opt envelope.Options) (*command.Append, error)
 }
 
-// Publishing holds the rules for writing. Its fields must not change after the first use; Decide is safe for concurrent
+// Rules holds the rules for writing. Its fields must not change after the first use; Decide is safe for concurrent
 // use.
-type Publishing struct {
-	Access  Access
+type Rules struct {
+	Access  hooks.Access
 	Posting Posting
 }
 
 // Decide returns the effect of p, or why it is refused. It counts a message against the quota of its room, changes
 // nothing else, and does not block.
-func (r *Publishing) Decide(p *Publish) (Action, *problem.Problem) {
+func (r *Rules) Decide(p *Packet) (Action, *problem.Problem) {
 	t, bad := topic.ParsePublish(p.Topic)
 	if bad != nil {
 		if p.From.Guest {
@@ -124,24 +126,24 @@ func (r *Publishing) Decide(p *Publish) (Action, *problem.Problem) {
 	case topic.Cheer:
 		if p.From.Guest {
 			if err := r.Posting.MayPost(p.From, k.Room); err != nil {
-				return Action{}, refusal(err)
+				return Action{}, problem.From(err)
 			}
 		}
-		if bad := r.Access.mayWriteLive(p.From, k); bad != nil {
+		if bad := r.Access.MayWriteLive(p.From, k); bad != nil {
 			return Action{}, bad
 		}
 		return Action{Cheer: &Cheer{Room: k, Name: t.Name}}, nil
 	case topic.State:
 		s, err := r.Posting.DraftState(p.From, k.Room, t.Key, p.Payload, envelope.Options{MessageExpiry: p.Expiry})
 		if err != nil {
-			return Action{}, refusal(err)
+			return Action{}, problem.From(err)
 		}
 		s.Session, s.Epoch = p.Device, p.Epoch
 		return Action{State: s}, nil
 	case topic.Read:
 		m, err := r.Posting.ParseMark(p.From, k.Room, p.Payload)
 		if err != nil {
-			return Action{}, refusal(err)
+			return Action{}, problem.From(err)
 		}
 		return Action{Mark: &m}, nil
 	default:
@@ -152,27 +154,27 @@ func (r *Publishing) Decide(p *Publish) (Action, *problem.Problem) {
 	}
 }
 
-func (r *Publishing) send(p *Publish, k storage.RoomKey, typ string) (Action, *problem.Problem) {
+func (r *Rules) send(p *Packet, k storage.RoomKey, typ string) (Action, *problem.Problem) {
 	a, err := r.Posting.Draft(p.From, k.Room, typ, p.Payload, envelope.Options{CID: p.CID, MessageExpiry: p.Expiry, Will: p.Will})
 	return p.from(a, err)
 }
 
 // from makes the action of a drafted message. It adds the fields of the PUBLISH by which a duplicate is detected.
-func (p *Publish) from(a *command.Append, err error) (Action, *problem.Problem) {
+func (p *Packet) from(a *command.Append, err error) (Action, *problem.Problem) {
 	if err != nil {
-		return Action{}, refusal(err)
+		return Action{}, problem.From(err)
 	}
 	a.Device, a.Epoch, a.Dup, a.PacketID = p.Device, p.Epoch, p.Dup, p.PacketID
 	return Action{Append: a}, nil
 }
 
-func (r *Publishing) live(p *Publish, k storage.RoomKey, t topic.Publish) (Action, *problem.Problem) {
+func (r *Rules) live(p *Packet, k storage.RoomKey, t topic.Publish) (Action, *problem.Problem) {
 	if p.From.Guest {
 		if err := r.Posting.MayPost(p.From, k.Room); err != nil {
-			return Action{}, refusal(err)
+			return Action{}, problem.From(err)
 		}
 	}
-	if bad := r.Access.mayWriteLive(p.From, k); bad != nil {
+	if bad := r.Access.MayWriteLive(p.From, k); bad != nil {
 		return Action{}, bad
 	}
 	if t.User != p.From.User {
@@ -190,12 +192,4 @@ func wholePayload(b []byte) []byte {
 		return whole
 	}
 	return b
-}
-
-// refusal returns the *problem.Problem in err. Any other error is a fault of the broker, and becomes Internal.
-func refusal(err error) *problem.Problem {
-	if p := (*problem.Problem)(nil); errors.As(err, &p) {
-		return p
-	}
-	return problem.New(problem.Internal, "")
 }
