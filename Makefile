@@ -19,7 +19,7 @@ CORE     = ./storage/... ./cluster/... ./hooks/... ./broker/...
 # Tests of whole nodes under faults, under load and during an upgrade.
 FAULTS   = ./internal/test/chaos ./internal/test/load ./internal/test/upgrade
 # These start first, so that the other packages run while they wait.
-SLOWEST  = ./internal/test/node ./cmd/madang ./cluster ./internal/test/cluster ./storage ./internal/test/interop
+SLOWEST  = ./internal/test/node ./internal/cli ./cluster ./internal/test/cluster ./storage ./internal/test/interop
 OTHERS   = $(filter-out $(FAULTS),$(patsubst $(shell $(GO) list -m)/%,./%,$(shell $(GO) list ./...)))
 TEST     = MADANG_TEST_TOOLS=required $(GO) test -vet=off -p $(PACKAGES) -parallel $(PARALLEL) -timeout 30m
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo devel)
@@ -98,7 +98,7 @@ crash: ## kill and power-cut tests, ROUNDS (30) of each
 chaos: ## process, network, power and disk failures in clusters, ROUNDS (30) of each; more tests as root
 	scripts/deps.sh chaos
 	MADANG_CHAOS_ROUNDS=$(ROUNDS) $(GO) test -count=1 -timeout 120m -v -run 'Chaos|Wandering|Flapping|SilenceBegins|HangingNode|ClockSteps|FullDisks' \
-		./internal/test/chaos ./cmd/madang
+		./internal/test/chaos ./internal/cli
 
 .PHONY: upgrade
 upgrade: ## rolling upgrade from the last release and back under load, ROUNDS (30) times

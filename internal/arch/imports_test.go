@@ -89,7 +89,8 @@ var own = []struct {
 	{"internal/lab/peers", []string{"internal/clock"}, "it runs brokers side by side"},
 	{"internal/lab/flame", nil, "it draws a profile, whatever was profiled"},
 	{"internal/arch", nil, "it looks at the others from outside"},
-	{"cmd", []string{""}, "the only place that knows everyone"},
+	{"internal/cli", []string{""}, "the commands use every part"},
+	{"cmd", []string{"internal/cli"}, "it has only main"},
 	{"deploy", []string{"internal/config"}, "its tests read the example configuration as serve does"},
 }
 
@@ -182,14 +183,14 @@ var foreign = []struct {
 		[]string{"internal/lab/peers"},
 		"sessions and delivery are ours; its server half loses and stalls messages. It is one of those we are measured against",
 	},
-	{"github.com/hashicorp/raft", []string{"cluster", "cmd"}, "the log is seen as bytes in, bytes out"},
-	{"github.com/cockroachdb/pebble", []string{"storage", "cmd", "internal/app"}, "keys and batches are drawn in one place"},
-	{"github.com/danielgtaylor/huma", []string{"api", "cmd"}, "HTTP ends in api"},
+	{"github.com/hashicorp/raft", []string{"cluster", "internal/cli"}, "the log is seen as bytes in, bytes out"},
+	{"github.com/cockroachdb/pebble", []string{"storage", "internal/cli", "internal/app"}, "keys and batches are drawn in one place"},
+	{"github.com/danielgtaylor/huma", []string{"api", "internal/cli"}, "HTTP ends in api"},
 	{"github.com/prometheus/procfs", []string{"internal/lab/bench"}, "what a process has used is read where a broker is measured"},
-	{"github.com/prometheus", []string{"api", "broker", "cluster", "cmd", "hooks", "internal/app"}, "storage reports figures as values"},
-	{"github.com/spf13/cobra", []string{"cmd"}, "flags end in cmd"},
+	{"github.com/prometheus", []string{"api", "broker", "cluster", "internal/cli", "hooks", "internal/app"}, "storage reports figures as values"},
+	{"github.com/spf13/cobra", []string{"internal/cli"}, "flags end in the commands"},
 	{"gopkg.in/yaml.v3", []string{"internal/config", "api"}, "there is one reader of the configuration, and one document of topics"},
-	{"github.com/eclipse/paho", []string{"cmd"}, "client libraries are for tests and for pub and sub"},
+	{"github.com/eclipse/paho", []string{"internal/cli/pubsub"}, "client libraries are for tests and for pub and sub"},
 }
 
 func TestForeignImports(t *testing.T) {

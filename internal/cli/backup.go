@@ -1,0 +1,183 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/madang-chat/madang/internal/app"
+	"github.com/madang-chat/madang/internal/cli/shell"
+)
+
+func newBackupCommand() *cobra.Command {
+	var c apiClient
+	var force bool
+	cmd := &cobra.Command{
+		Use: "backup FILE", Short: "Write a backup of a running cluster to a file",
+		Long: "Write a backup of a running cluster to a file. It has everything that was acknowledged before.\n" +
+			"The file gets its name after it was read back and checked. `madang restore` creates a new cluster from it.",
+		Args: shell.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if _, err := os.Stat(args[0]); err == nil && !force {
+				return shell.Usagef("%s exists: choose another name, or replace it with --force", args[0])
+			}
+			return backup(cmd, &c, args[0])
+		},
+	}
+	c.register(cmd)
+	cmd.Flags().BoolVar(&force, "force", false, "replace the file if it exists")
+	return cmd
+}
+
+// backup writes to a temporary file first, so that an incomplete backup never gets the final name.
+func backup(cmd *cobra.Command, c *apiClient, file string) (err error) {
+	token, err := c.login(cmd.Context(), cmd)
+	if err != nil {
+		return err
+	}
+	resp, err := c.open(cmd.Context(), http.MethodGet, "/cluster/backup", token, nil)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	part, err := os.CreateTemp(filepath.Dir(file), filepath.Base(file)+".*.part")
+	if err != nil {
+		return err
+	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, os.Remove(part.Name()))
+		}
+	}()
+	size, err := io.Copy(part, resp.Body)
+	if err == nil {
+		err = part.Sync()
+	}
+	if err = errors.Join(err, part.Close()); err != nil {
+		return fmt.Errorf("write the backup: %w", err)
+	}
+	info, err := app.VerifyBackup(part.Name(), false)
+	if err == nil {
+		err = os.Rename(part.Name(), file)
+	}
+	if err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s: %d bytes, of node %s, up to entry %d\n", file, size, info.Node, info.Applied)
+	return err
+}
+
+func newRestoreCommand() *cobra.Command {
+	var f configFlags
+	cmd := &cobra.Command{
+		Use: "restore FILE", Short: "Create the data of this node from a backup, as the first node of a new cluster",
+		Long: "Create the data of this node from a backup, with the configuration of the node. The node must be stopped and must\n" +
+			"have no data. It becomes a new cluster; the other nodes join it with empty disks. The numbers of every room\n" +
+			"continue a million later (a new era), so that clients do not mistake new messages for lost ones.",
+		Args: shell.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, err := f.load()
+			if err != nil {
+				return err
+			}
+			file, err := os.Open(args[0])
+			if err != nil {
+				return err
+			}
+			defer file.Close()
+			if err := actAsOwner(c.Node.DataDir); err != nil {
+				return err
+			}
+			info, err := app.Restore(c, file, newLogger(c, nil, cmd.ErrOrStderr()), exitOnDiskFault)
+			if err != nil {
+				return err
+			}
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), "restored the backup of node %s from %s, up to entry %d; start the node, then the others with empty disks\n",
+				info.Node, time.UnixMilli(info.Made).UTC().Format(time.RFC3339), info.Applied)
+			return err
+		},
+	}
+	f.registerServe(cmd)
+	return cmd
+}
+
+// exitOnDiskFault ends the process when the store cannot be written, because Pebble would retry forever.
+func exitOnDiskFault(err error) {
+	fmt.Fprintf(os.Stderr, "madang: %v\n", err)
+	os.Exit(shell.ExitFailure)
+}
+
+func newVerifyCommand() *cobra.Command {
+	var f configFlags
+	cmd := &cobra.Command{
+		Use: "verify [BACKUP]", Short: "Check all data of a stopped node, or a backup",
+		Long: "Check all data of a stopped node, or a backup: checksums, numbers, counts, and that log, snapshot and store\n" +
+			"fit together. The exit code is 1 if something is wrong.",
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) > 1 {
+				return shell.Usagef("want one backup at most")
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 1 {
+				info, err := app.VerifyBackup(args[0], true)
+				if err == nil {
+					_, err = fmt.Fprintf(cmd.OutOrStdout(), "backup of node %s, up to entry %d\nok\n", info.Node, info.Applied)
+				}
+				return err
+			}
+			c, err := f.load()
+			if err != nil {
+				return err
+			}
+			if err := actAsOwner(c.Node.DataDir); err != nil {
+				return err
+			}
+			return app.Verify(c, cmd.OutOrStdout())
+		},
+	}
+	f.registerServe(cmd)
+	return cmd
+}
+
+func newRecoverCommand() *cobra.Command {
+	var f configFlags
+	var yes bool
+	cmd := &cobra.Command{
+		Use: "recover", Short: "Make this node a new cluster after the majority was lost for good",
+		Long: "Make this node a new cluster of one, after most voters were lost for good. Run it on one stopped node: the one with\n" +
+			"the longest log (madang verify). Everything in its log is kept. Messages that only the lost nodes had are gone, even\n" +
+			"acknowledged ones. Rooms begin a new era, as after a restore. Never start the other nodes with their old data: empty\n" +
+			"their disks, then start them, and they join.",
+		Args: shell.ExactArgs(0),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if !yes {
+				return shell.Usagef("messages may be lost, and the old cluster cannot come back: read --help, then give --yes")
+			}
+			c, err := f.load()
+			if err != nil {
+				return err
+			}
+			if err := actAsOwner(c.Node.DataDir); err != nil {
+				return err
+			}
+			r, err := app.Recover(c, newLogger(c, nil, cmd.ErrOrStderr()), exitOnDiskFault)
+			if err != nil {
+				return err
+			}
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), "a new cluster begins at entry %d, with %d entries that only the log had; "+
+				"start the node, then the others with empty disks\n", r.Index, r.Replayed)
+			return err
+		},
+	}
+	f.registerServe(cmd)
+	cmd.Flags().BoolVar(&yes, "yes", false, "confirm that the majority is lost for good")
+	return cmd
+}

@@ -1,0 +1,53 @@
+// Package cli has the commands of madang: serve, and the tools to manage, test and measure a broker.
+package cli
+
+import (
+	"context"
+	"io"
+	"os"
+	"os/signal"
+	"syscall"
+
+	"github.com/spf13/cobra"
+
+	"github.com/madang-chat/madang/cluster"
+	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/internal/cli/pubsub"
+	"github.com/madang-chat/madang/internal/cli/shell"
+	"github.com/madang-chat/madang/internal/config"
+)
+
+// lasting are errors that persist until an operator changes something. They end the process with shell.ExitConfig.
+var lasting = []error{config.ErrInvalid, auth.ErrBadConfig, cluster.ErrRemoved, cluster.ErrHadData, cluster.ErrLevel, cluster.ErrDiffers}
+
+// Program is the command line of one binary.
+type Program struct {
+	Version, Commit string // set by the linker; if empty, they come from the build information in the binary
+}
+
+// Main executes the arguments of the process, and ends the process with the exit code.
+func (p Program) Main() {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	code := p.run(ctx, os.Args[1:], os.Stdin, os.Stdout, os.Stderr)
+	stop()
+	os.Exit(code)
+}
+
+// run executes the program and returns the exit code. Everything that it started has ended by then. A cancelled ctx has
+// the same effect as SIGTERM.
+func (p Program) run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
+	return shell.Run(ctx, p.newRootCommand(), args, stdin, stdout, stderr, lasting...)
+}
+
+func (p Program) newRootCommand() *cobra.Command {
+	root := shell.NewGroup("madang", "An MQTT broker made for chat")
+	root.CompletionOptions.HiddenDefaultCmd = true
+	root.Version = p.build().String()
+	root.SetVersionTemplate("{{.Version}}\n")
+	root.AddCommand(
+		p.newServeCommand(), newConfigCommand(), newUserCommand(), newTokenCommand(), newRoomCommand(),
+		newClusterCommand(), newBackupCommand(), newRestoreCommand(), newVerifyCommand(),
+		pubsub.NewPubCommand(), pubsub.NewSubCommand(), newBenchCommand(), p.newVersionCommand(),
+	)
+	return root
+}

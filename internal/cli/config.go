@@ -1,0 +1,100 @@
+package cli
+
+import (
+	"errors"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/madang-chat/madang/internal/cli/shell"
+	"github.com/madang-chat/madang/internal/config"
+)
+
+// configFlags are the flags of every command that reads a configuration.
+type configFlags struct {
+	file    string
+	dev     bool
+	set     []string
+	dataDir string
+	pidFile string
+}
+
+func (f *configFlags) register(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&f.file, "config", "", "configuration `file` (YAML)")
+	cmd.Flags().BoolVar(&f.dev, "dev", false, "defaults for development: accept any login, only from this machine")
+	cmd.Flags().StringArrayVar(&f.set, "set", nil, "set one `key=value`; can be repeated")
+}
+
+// registerServe adds the short flags for commands that work with a node's data.
+func (f *configFlags) registerServe(cmd *cobra.Command) {
+	f.register(cmd)
+	cmd.Flags().StringVar(&f.dataDir, "data-dir", "", "`directory` of the node's data (node.data_dir)")
+	cmd.Flags().StringVar(&f.pidFile, "pid-file", "", "`file` for the process id (node.pid_file)")
+}
+
+// load reads the configuration. A reload calls it again.
+func (f *configFlags) load() (*config.Config, error) {
+	o := config.Options{File: f.file, Env: os.Environ(), Dev: f.dev, Set: f.set}
+	if f.dataDir != "" {
+		o.Flags = append(o.Flags, config.Option{Flag: "--data-dir", Key: "node.data_dir", Value: f.dataDir})
+	}
+	if f.pidFile != "" {
+		o.Flags = append(o.Flags, config.Option{Flag: "--pid-file", Key: "node.pid_file", Value: f.pidFile})
+	}
+	return config.Load(o)
+}
+
+// loadValid is like load, but also checks that a node can run with the configuration and its files.
+func (f *configFlags) loadValid() (*config.Config, error) {
+	c, err := f.load()
+	if err != nil {
+		return nil, err
+	}
+	if err := checkAll(c); err != nil {
+		return nil, err
+	}
+	return c, nil
+}
+
+// checkAll returns an error if serve must not run with the configuration. It checks the contents of files only if all
+// files exist.
+func checkAll(c *config.Config) error {
+	if err := errors.Join(c.Validate(), c.CheckFiles()); err != nil {
+		return err
+	}
+	return checkContents(c)
+}
+
+func newConfigCommand() *cobra.Command {
+	var f configFlags
+	var keys, check bool
+	cmd := &cobra.Command{
+		Use:   "config",
+		Short: "Print every configuration key with its value and source",
+		Long: "Print every configuration key with its value and source, then check the configuration as serve does.\n" +
+			"The exit code is 78 if serve would refuse it.",
+		Args: shell.ExactArgs(0),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if keys {
+				return config.WriteKeys(cmd.OutOrStdout())
+			}
+			c, err := f.load()
+			if err != nil {
+				return err
+			}
+			if !check {
+				if err := config.WriteValues(cmd.OutOrStdout(), c); err != nil {
+					return err
+				}
+			}
+			if err := checkAll(c); err != nil {
+				return err
+			}
+			return warnCertificates(cmd.ErrOrStderr(), c)
+		},
+	}
+	f.registerServe(cmd)
+	cmd.Flags().BoolVar(&keys, "keys", false, "print all keys with type, default and description")
+	cmd.Flags().BoolVar(&check, "check", false, "print only errors")
+	return cmd
+}

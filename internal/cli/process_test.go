@@ -1,0 +1,270 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"regexp"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/madang-chat/madang/internal/cli/shell"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
+)
+
+// patience is how long a test waits for an event that must happen.
+const patience = time.Minute
+
+// process is a separate madang process. It is the test binary, which runs main under the name madang (TestMain). It
+// ends with its test at the latest.
+type process struct {
+	t        testing.TB
+	cmd      *exec.Cmd
+	out, err *output
+	began    time.Time
+	done     chan struct{} // closed when the process has ended and its output is complete
+}
+
+// surroundings are the environment and the limits of a process.
+type surroundings struct {
+	env   []string // key=value, added to the test's environment without its madang variables
+	limit int      // maximum number of file descriptors; 0 = that of the test
+	out   *os.File // destination of stdout instead of process.out
+
+	prepare func(cmd *exec.Cmd) // called before the start; nil = nothing to do
+}
+
+// start starts madang with these arguments.
+func (s surroundings) start(t testing.TB, args ...string) *process {
+	t.Helper()
+	p := &process{t: t, out: newOutput(), err: newOutput(), done: make(chan struct{})}
+	p.cmd = exec.Command("madang", args...)
+	if s.limit > 0 {
+		script := fmt.Sprintf(`ulimit -n %d && exec madang "$@"`, s.limit)
+		p.cmd = exec.Command("sh", append([]string{"-c", script, "sh"}, args...)...)
+	}
+	p.cmd.Env = append(ownEnvironment(), s.env...)
+	p.cmd.Stdout, p.cmd.Stderr = p.out, p.err
+	if s.out != nil {
+		p.cmd.Stdout = s.out
+	}
+	if s.prepare != nil {
+		s.prepare(p.cmd)
+	}
+	p.began = time.Now()
+	if err := p.cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	go func() {
+		_ = p.cmd.Wait() // the exit code is in ProcessState
+		close(p.done)
+		p.out.wake()
+		p.err.wake()
+	}()
+	t.Cleanup(p.cleanup)
+	return p
+}
+
+// ownEnvironment returns the test's environment without variables that would configure a node. It also turns off the
+// second that the race detector waits at the end of a process.
+func ownEnvironment() []string {
+	env := []string{"GORACE=atexit_sleep_ms=0"}
+	for _, kv := range os.Environ() {
+		if !strings.HasPrefix(kv, "MADANG_") && !strings.HasPrefix(kv, "NOTIFY_") && !strings.HasPrefix(kv, "WATCHDOG_") {
+			env = append(env, kv)
+		}
+	}
+	return env
+}
+
+// cleanup kills the process if it still runs. It reports data races and panics on its stderr.
+func (p *process) cleanup() {
+	_ = p.cmd.Process.Kill() // the process may have ended
+	<-p.done
+	for _, bad := range []string{"DATA RACE", "panic:", "fatal error:", "goroutine "} {
+		if strings.Contains(p.err.String(), bad) {
+			p.t.Errorf("madang wrote %q", bad)
+		}
+	}
+	if p.t.Failed() {
+		text := p.err.String()
+		const most = 16 << 10
+		p.t.Logf("stderr of madang %d, %d bytes:\n%s", p.cmd.Process.Pid, len(text), text[:min(most, len(text))])
+	}
+}
+
+func (p *process) signal(sig syscall.Signal) {
+	p.t.Helper()
+	if err := p.cmd.Process.Signal(sig); err != nil {
+		p.t.Fatalf("signal %v: %v", sig, err)
+	}
+}
+
+// wait waits for the end of the process and returns its exit code, or -1 if a signal ended it.
+func (p *process) wait() int {
+	p.t.Helper()
+	select {
+	case <-p.done:
+	case <-time.After(patience):
+		p.t.Fatalf("madang has not ended; stderr:\n%s", p.err)
+	}
+	return p.cmd.ProcessState.ExitCode()
+}
+
+// stop ends the process with SIGTERM, as systemd does, and expects exit code 0.
+func (p *process) stop() {
+	p.t.Helper()
+	p.signal(syscall.SIGTERM)
+	if code := p.wait(); code != shell.ExitOK {
+		p.t.Errorf("exit code %d after SIGTERM; stderr:\n%s", code, p.err)
+	}
+}
+
+// kill ends the process with SIGKILL.
+func (p *process) kill() {
+	p.t.Helper()
+	p.signal(syscall.SIGKILL)
+	p.wait()
+}
+
+// says waits until text appears on stderr after the first skip bytes, and returns the whole output.
+func (p *process) says(skip int, text string) string {
+	p.t.Helper()
+	all, err := p.err.until(p.done, func(s string) bool { return strings.Contains(s[min(skip, len(s)):], text) })
+	if err != nil {
+		p.t.Fatalf("waiting for %q on stderr: %v; it holds:\n%s", text, err, all)
+	}
+	return all
+}
+
+// node is a process that runs serve.
+type node struct {
+	*process
+	banner string
+}
+
+// nodeArgs returns the arguments of serve for a node with its data in dir and free ports.
+func nodeArgs(dir string, more ...string) []string {
+	return append([]string{
+		"serve", "--data-dir", dir, "--set", "node.name=one", "--set", "listeners.mqtt.bind=127.0.0.1:0",
+		"--set", "listeners.web.bind=127.0.0.1:0", "--set", "listeners.ops.bind=127.0.0.1:0",
+	}, more...)
+}
+
+// startNode starts a node and waits for its banner.
+func startNode(t testing.TB, args ...string) *node {
+	t.Helper()
+	return surroundings{}.start(t, args...).node()
+}
+
+// node waits until the process has printed its banner.
+func (p *process) node() *node {
+	p.t.Helper()
+	const last = "for operators" // the banner is written at once, and always has this line
+	banner, err := p.out.until(p.done, func(s string) bool { return strings.Contains(s, last) })
+	if err != nil {
+		p.t.Fatalf("no banner: %v; stderr:\n%s", err, p.err)
+	}
+	return &node{p, banner}
+}
+
+var bannerURL = regexp.MustCompile(`(?m)^  (\S.*?) +([a-z]+://\S+)$`)
+
+// urls returns the addresses in the banner by their descriptions.
+func (n *node) urls() map[string]string {
+	all := map[string]string{}
+	for _, m := range bannerURL.FindAllStringSubmatch(n.banner, -1) {
+		all[m[1]] = m[2]
+	}
+	return all
+}
+
+// url returns one address of the banner, which must exist.
+func (n *node) url(what string) string {
+	n.t.Helper()
+	u := n.urls()[what]
+	if u == "" {
+		n.t.Fatalf("the banner names no %s:\n%s", what, n.banner)
+	}
+	return u
+}
+
+// at returns the addresses for the test's clients.
+func (n *node) at() mqtttest.Addresses {
+	n.t.Helper()
+	host := func(what string) string {
+		_, rest, _ := strings.Cut(n.url(what), "://")
+		host, _, _ := strings.Cut(rest, "/")
+		return host
+	}
+	return mqtttest.Addresses{MQTT: host("MQTT"), Web: host("HTTP API")}
+}
+
+// output collects the output of a process, so that a test can wait for it.
+type output struct {
+	mu      sync.Mutex
+	text    bytes.Buffer
+	changed chan struct{} // closed at every change
+}
+
+func newOutput() *output { return &output{changed: make(chan struct{})} }
+
+// Write implements io.Writer for os/exec.
+func (o *output) Write(p []byte) (int, error) {
+	o.mu.Lock()
+	n, err := o.text.Write(p)
+	o.mu.Unlock()
+	o.wake()
+	return n, err
+}
+
+func (o *output) wake() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	close(o.changed)
+	o.changed = make(chan struct{})
+}
+
+// String returns everything written so far.
+func (o *output) String() string {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.text.String()
+}
+
+// forget drops the collected output.
+func (o *output) forget() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.text.Reset()
+}
+
+// until waits until the output satisfies enough, and returns it. It stops when done is closed.
+func (o *output) until(done <-chan struct{}, enough func(string) bool) (string, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	defer cancel()
+	for {
+		o.mu.Lock()
+		text, changed := o.text.String(), o.changed
+		o.mu.Unlock()
+		if enough(text) {
+			return text, nil
+		}
+		select {
+		case <-done: // there will be no more output
+			if text = o.String(); enough(text) {
+				return text, nil
+			}
+			return text, errors.New("the process has ended")
+		case <-changed:
+		case <-ctx.Done():
+			return text, ctx.Err()
+		}
+	}
+}

@@ -1,0 +1,145 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"io"
+	"log/slog"
+	"os"
+	"os/signal"
+	"runtime"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/madang-chat/madang/internal/app"
+	"github.com/madang-chat/madang/internal/cli/shell"
+	"github.com/madang-chat/madang/internal/config"
+)
+
+// stopTime bounds a graceful shutdown. With the last second for raft it takes less than ten; systemd's TimeoutStopSec
+// is longer.
+const (
+	stopTime   = 8 * time.Second
+	failedTime = time.Second // for a node that cannot continue and has little left to do
+	stopMore   = 1500 * time.Millisecond
+)
+
+func (p Program) newServeCommand() *cobra.Command {
+	var f configFlags
+	cmd := &cobra.Command{
+		Use:   "serve",
+		Short: "Run a node",
+		Long:  serveHelp(),
+		Args:  shell.ExactArgs(0),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			c, err := f.loadValid()
+			if err != nil {
+				return err
+			}
+			return p.serve(cmd.Context(), &f, c, cmd.OutOrStdout(), cmd.ErrOrStderr())
+		},
+	}
+	f.registerServe(cmd)
+	return cmd
+}
+
+// serve runs a node until ctx ends or the node cannot continue.
+func (p Program) serve(ctx context.Context, f *configFlags, c *config.Config, stdout, stderr io.Writer) error {
+	level := new(slog.LevelVar)
+	setLevel(level, c)
+	log := newLogger(c, level, stderr)
+	hup := make(chan os.Signal, 1)
+	signal.Notify(hup, syscall.SIGHUP) // before other programs can read the pid file
+	defer signal.Stop(hup)
+	pid, err := writePidFile(c.Node.PidFile)
+	if err != nil {
+		return err
+	}
+	defer pid.remove()
+	warnRoot(c.Node.DataDir, log)
+	if runtime.GOOS != "linux" {
+		log.Warn("this system is for development: each connection costs more memory and time, and no disk space is reserved; "+
+			"run Linux for real users", "system", runtime.GOOS)
+	}
+	a, err := app.New(c, app.Options{Logger: log, Version: p.build().version})
+	if err != nil {
+		pid.giveBack()
+		return err
+	}
+	a.Start()
+	for _, w := range c.Warnings() {
+		log.Warn("configuration warning", "warning", w)
+	}
+	banner(stdout, c, a)
+	n := newNotifier(log)
+	err = n.run(ctx, a, func() { reload(f, c, a, level, log) }, hup)
+	n.stopping()
+	if err != nil {
+		if late := stop(a, failedTime); late != nil {
+			log.Warn("the node did not shut down cleanly", "err", late)
+		}
+		return err
+	}
+	return stop(a, stopTime)
+}
+
+// stop shuts a node down and waits for it, but not much longer than polite. A write to a failed disk may never end, and
+// the process must.
+func stop(a *app.App, polite time.Duration) error {
+	ctx, cancel := context.WithTimeout(context.Background(), polite)
+	defer cancel()
+	done := make(chan error, 1)
+	go func() { done <- a.Stop(ctx) }()
+	select {
+	case err := <-done:
+		return err
+	case <-time.After(polite + stopMore):
+		return errors.New("the node did not stop in time")
+	}
+}
+
+// reload reads the configuration again and applies what can change at runtime. An invalid configuration changes
+// nothing.
+func reload(f *configFlags, running *config.Config, a *app.App, level *slog.LevelVar, log *slog.Logger) {
+	c, err := f.loadValid()
+	if err != nil {
+		log.Error("cannot reload the configuration; the old one stays in use", "err", err)
+		return
+	}
+	if _, restart := config.Changed(running, c); len(restart) > 0 {
+		names := make([]string, len(restart))
+		for i, k := range restart {
+			names[i] = k.Name
+		}
+		log.Warn("changed keys that take effect with the next start", "keys", strings.Join(names, " "))
+	}
+	setLevel(level, c)
+	a.ReloadLimits(c)
+	if err := errors.Join(a.Reload(), a.ReloadHooks(c)); err != nil {
+		log.Error("the reload was incomplete; the parts that failed keep their old settings", "err", err)
+		return
+	}
+	log.Info("configuration reloaded")
+}
+
+// setLevel sets the minimum level of the log to log.level.
+func setLevel(level *slog.LevelVar, c *config.Config) {
+	if err := level.UnmarshalText([]byte(c.Log.Level)); err != nil {
+		level.Set(slog.LevelInfo) // not reached: the configuration has been checked
+	}
+}
+
+// serveHelp returns the text of `madang serve --help`, with all configuration keys.
+func serveHelp() string {
+	var b strings.Builder
+	b.WriteString("Run a node until SIGTERM. SIGHUP reads the configuration again.\n\n" +
+		"A value comes from --set, else the environment (MADANG_LISTENERS__MQTT__BIND), else the file,\n" +
+		"else the defaults of --dev, else the default.\n")
+	if err := config.WriteKeys(&b); err != nil {
+		return err.Error()
+	}
+	return b.String()
+}

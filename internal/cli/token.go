@@ -1,0 +1,113 @@
+package cli
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/internal/cli/shell"
+	"github.com/madang-chat/madang/internal/config"
+)
+
+func newTokenCommand() *cobra.Command {
+	group := shell.NewGroup("token", "Create tokens for users and keys for services")
+	var f configFlags
+	var secretFile, user, name, ttl string
+	var roles []string
+	var level int64
+	var register bool
+	create := &cobra.Command{
+		Use:   "create --user U --ttl D",
+		Short: "Print a token signed with auth.jwt.hmac_secret_file",
+		Long: "Print a token with which the user can log in: as password over MQTT, as bearer token over HTTP.\n" +
+			"It is signed with the secret of auth.jwt.hmac_secret_file. Nodes accept it if they have the same secret.",
+		Args: shell.ExactArgs(0),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			lifetime, err := config.ParseDuration(ttl)
+			switch {
+			case user == "" && register:
+				user = "*"
+			case user == "":
+				return shell.Usagef("--user is missing")
+			case ttl == "":
+				return shell.Usagef("--ttl is missing, such as 12h or 30d")
+			case err != nil:
+				return shell.Usagef("--ttl: %w", err)
+			case lifetime < time.Second:
+				return shell.Usagef("--ttl: a token must be valid for at least one second")
+			}
+			c, err := f.load()
+			if err != nil {
+				return err
+			}
+			path := secretFile
+			if path == "" {
+				path = c.Auth.JWT.HMACSecretFile
+			}
+			if path == "" {
+				return shell.Usagef("no secret to sign with: give --config with auth.jwt.hmac_secret_file, or --secret-file")
+			}
+			secret, err := auth.ReadSecretFile(path)
+			if err != nil {
+				return fmt.Errorf("read secret: %w", err)
+			}
+			claims := auth.TokenClaims{
+				Register: register, Name: name, Roles: roles, Issuer: c.Auth.JWT.Issuer, Audience: c.Auth.JWT.Audience,
+			}
+			if cmd.Flags().Changed("level") {
+				claims.Level = &level
+			}
+			token, err := auth.IssueToken(secret, user, claims, lifetime)
+			if err != nil {
+				return shell.Usagef("%w", err)
+			}
+			_, err = fmt.Fprintln(cmd.OutOrStdout(), token)
+			return err
+		},
+	}
+	f.register(create)
+	create.Flags().StringVar(&secretFile, "secret-file", "", "`file` with the secret, instead of auth.jwt.hmac_secret_file")
+	create.Flags().StringVar(&user, "user", "", "`user` of the token, alice or ns/alice")
+	create.Flags().StringVar(&ttl, "ttl", "", "lifetime of the token, such as 12h or 30d (`duration`)")
+	create.Flags().StringVar(&name, "name", "", "display `name`")
+	create.Flags().Int64Var(&level, "level", 0, "level of the user")
+	create.Flags().BoolVar(&register, "register", false, "create a token for registration, not for a login (auth.register: token); without --user it is valid for any name")
+	create.Flags().StringSliceVar(&roles, "role", nil, "`role` in the namespace: admin, auditor")
+	group.AddCommand(create, newServiceKeyCommand())
+	return group
+}
+
+func newServiceKeyCommand() *cobra.Command {
+	var namespace, scope string
+	cmd := &cobra.Command{
+		Use:   "service NAME --scope S",
+		Short: "Create a service key",
+		Long: "Print a service key on stdout and its line for auth.service_keys_file on stderr. The key is shown only once, since the\n" +
+			"file has its hash. Use it as bearer token over HTTP, or over MQTT as password of the user \"-\". It acts as svc~NAME.\n\n" +
+			"Scopes: admin send_as users rooms moderate broadcast read.",
+		Args: shell.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if scope == "" {
+				return shell.Usagef("--scope is missing, such as send_as,users")
+			}
+			scopes, err := auth.ParseScopes(scope)
+			if err != nil {
+				return shell.Usagef("%w", err)
+			}
+			key, line, err := auth.NewServiceKey(args[0], namespace, scopes)
+			if err != nil {
+				return shell.Usagef("%w", err)
+			}
+			if _, err := fmt.Fprintf(cmd.ErrOrStderr(), "add this line to auth.service_keys_file, and send the nodes a SIGHUP:\n%s\n", line); err != nil {
+				return err
+			}
+			_, err = fmt.Fprintln(cmd.OutOrStdout(), key)
+			return err
+		},
+	}
+	cmd.Flags().StringVar(&scope, "scope", "", "comma-separated `scopes` of the key")
+	cmd.Flags().StringVar(&namespace, "namespace", "chat", "`namespace` of the key")
+	return cmd
+}
