@@ -126,7 +126,7 @@ type rig struct {
 func newRig(tb testing.TB) *rig { return newRigWith(tb, nil) }
 
 // newRigWith returns a rig whose users have contacts and blocks.
-func newRigWith(tb testing.TB, relations calls.Relations) *rig {
+func newRigWith(tb testing.TB, relations hooks.Relations) *rig {
 	tb.Helper()
 	quiet := slog.New(slog.DiscardHandler)
 	store, err := storage.Open(storage.Options{Dir: "db", FS: vfs.NewMem(), Logger: quiet, TailBytes: 64 << 20})
@@ -139,7 +139,7 @@ func newRigWith(tb testing.TB, relations calls.Relations) *rig {
 	close(ready)
 	b := New(Config{
 		Node: "one", Boot: 1, Store: store, Log: log, Auth: everybody{}, Calls: posting, Ready: ready, Logger: quiet, Workers: 1,
-		Rules: &publish.Rules{Access: hooks.Access{Rooms: store}, Posting: posting},
+		Rules: &publish.Rules{Access: hooks.Access{Rooms: store}, Posting: posting}, Visibility: hooks.Visibility{Rooms: store, Relations: relations},
 		Limits: Limits{
 			Packet: 16 << 20, Message: 256 << 10, InFlight: 1000, InFlightBytes: 1 << 20, Window: 1000, ConnectionBytes: 1 << 20,
 			Filters: 10, SessionFilters: 100, SessionExpiry: time.Hour, ConnectTimeout: time.Minute, TopicLevels: 8,

@@ -107,7 +107,8 @@ func New(cfg Config) *Broker {
 	b.live = live.NewValues()
 	b.connects = gate.NewConnects(takeWait, cfg.Limits.Connecting, cfg.Limits.ConnectQueue)
 	b.pool = delivery.New(delivery.Config{
-		Store: cfg.Store, Log: cfg.Log, Access: cfg.Rules.Access, Calls: cfg.Calls, Peers: cfg.Peers, Presence: b.presence,
+		Store: cfg.Store, Log: cfg.Log, Access: cfg.Rules.Access, Visibility: cfg.Visibility,
+		Calls: cfg.Calls, Peers: cfg.Peers, Presence: b.presence,
 		Live: b.live, Clock: b.clock, Refusals: cfg.Refusals, Limits: limits.delivery(), Logger: cfg.Logger, Workers: cfg.Workers, Alone: cfg.Alone,
 	})
 	return b

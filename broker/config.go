@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/broker/delivery"
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/beforesend"
 	"github.com/madang-chat/madang/hooks/calls"
@@ -107,6 +108,8 @@ type Config struct {
 	Before  *beforesend.Client // the before-send hook; nil = none
 	Quotas  *quota.Quotas      // what a user, or a guest's address, may send; nil = no limits
 	Logins  *quota.Quotas      // how often an address may connect; nil = no limits
+	// Visibility decides who gets the presence and the receipts of other users.
+	Visibility hooks.Visibility
 	// PlainQuotas limits what a device may send to plain topics; nil = no limits.
 	PlainQuotas *quota.Quotas
 	// Addresses limits what all clients of an address may send together; nil = no limits.

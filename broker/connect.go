@@ -17,6 +17,7 @@ import (
 	"github.com/madang-chat/madang/broker/delivery"
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/broker/transport"
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/problem"
@@ -254,7 +255,7 @@ func (b *Broker) newClient(conn *transport.Conn, pk *packets.Packet, id auth.Ide
 	c.ID.Store(&id)
 	c.since = b.now()
 	c.LastRead.Store(c.since)
-	if c.unnamed = c.Session.Client == "" || id.Guest; c.unnamed {
+	if c.unnamed = c.Session.Client == "" || !hooks.HasSessions(id); c.unnamed {
 		c.Session.Client = "auto-" + strconv.FormatUint(b.assignedIDs.Add(1), 36) + "-" + b.assignedSuffix
 	}
 	if c.Version == frame.V5 {
@@ -288,7 +289,7 @@ func askedBacklog(pk *packets.Packet) (n uint64) {
 func (b *Broker) open(c *client, pk *packets.Packet) error {
 	id := c.Identity()
 	expiry := b.sessionExpiry(pk)
-	c.Stored = !id.Guest && pk.Connect.ClientIdentifier != "" && expiry > 0
+	c.Stored = hooks.HasSessions(id) && pk.Connect.ClientIdentifier != "" && expiry > 0
 	refusedWill := b.prepareWill(c, pk)
 	if c.hasDevice() {
 		if err := b.claimLocal(c); err != nil {
@@ -303,7 +304,7 @@ func (b *Broker) open(c *client, pk *packets.Packet) error {
 	}
 	var present bool
 	var sess *storage.Session
-	if !id.Guest {
+	if hooks.HasSessions(id) {
 		b.beginTransition(c)
 		defer b.endTransition(c)
 		var err error

@@ -15,44 +15,94 @@ type Rooms interface {
 	Room(k storage.RoomKey) (*storage.Room, error)
 	Member(k storage.RoomKey, user string) (command.Member, error)
 	Now() int64 // log time, ms; it advances also while nothing is written
-	Blocked(ns, by, other string) (bool, error)
+	Blocks
 }
 
 // Access decides who may read and write. The broker asks it at every subscription, and again whenever a room changes.
 type Access struct{ Rooms Rooms }
 
-// MayRead reports whether id may read the room now. Nobody may read a room that does not exist. An inbox may be read by
-// its user, and broadcasts by all users, even before their first entry. A service key needs the scope read.
+// Verdict says whether an identity may read a room, or why not.
+type Verdict uint8
+
+// Verdicts. Only Allowed lets a subscription deliver; calls also accept Audited.
+const (
+	NoRoom         Verdict = iota // the room does not exist, or is a built-in log that the reader does not have
+	Banned                        // the reader is banned from the room
+	ClosedToGuests                // the reader is a guest, and the room admits none
+	NotMember                     // the room is not public, and the reader is not a member
+	Audited                       // as NotMember, but the reader is an admin or auditor; a call must log the read
+	Allowed                       // the reader may read
+)
+
+// Reading is the decision whether an identity may read a room.
+type Reading struct {
+	Verdict Verdict
+	Room    *storage.Room // nil for NoRoom, and for inboxes and broadcasts
+	Role    storage.Role  // of an allowed reader; "" = not a member
+	BanLeft int64         // with Banned, the ms until the ban ends; 0 = it does not end
+}
+
+// Read decides whether id may read the room now. Nobody may read a room that does not exist. An inbox may be read by its
+// user, and broadcasts by all users, even before their first entry. Read ignores the scopes of a service key, because
+// each call names the scope that it needs.
+func (a Access) Read(id identity.Identity, k storage.RoomKey) (Reading, error) {
+	return a.read(&id, k, true)
+}
+
+// MayRead reports whether a subscription of id delivers the room now. The verdict of Read must be Allowed, and a service
+// key needs the scope read.
 func (a Access) MayRead(id identity.Identity, k storage.RoomKey) (bool, error) {
 	if !id.May(identity.ScopeRead) {
 		return false, nil
 	}
-	if user, inbox := k.InboxUser(); inbox {
-		return !id.Guest && user == id.User, nil
-	}
-	if k.IsBroadcast() {
-		return !id.Guest, nil
-	}
-	r, err := a.Rooms.Room(k)
-	if err != nil || r == nil {
-		return false, err
-	}
-	if r.Restricted {
-		m, err := a.Rooms.Member(k, id.User)
-		if err != nil {
-			return false, err
+	r, err := a.read(&id, k, false)
+	return r.Verdict == Allowed, err
+}
+
+// read is the only decision about who reads a room. Without needRole it reads the member only if the verdict depends on
+// it. So delivery in a public room without bans reads no members.
+func (a Access) read(id *identity.Identity, k storage.RoomKey, needRole bool) (Reading, error) {
+	if !k.IsRoom() {
+		if user, inbox := k.InboxUser(); !HasOwnLogs(*id) || inbox && user != id.User {
+			return Reading{Verdict: NoRoom}, nil
 		}
-		if is, _ := m.Silenced(a.Rooms.Now()); is == command.Banned && !id.Admin {
-			return false, nil
+		return Reading{Verdict: Allowed}, nil
+	}
+	room, err := a.Rooms.Room(k)
+	if err != nil || room == nil {
+		return Reading{Verdict: NoRoom}, err
+	}
+	var m command.Member
+	if room.Restricted || !id.Guest && (needRole || room.Kind != command.Public) {
+		if m, err = a.Rooms.Member(k, id.User); err != nil {
+			return Reading{}, err
 		}
 	}
-	if id.Guest {
-		return r.GuestMay() >= command.GuestRead, nil
+	if room.Restricted {
+		if left, banned := a.BanLeft(*id, m); banned {
+			return Reading{Verdict: Banned, Room: room, BanLeft: left}, nil
+		}
 	}
-	if r.Kind == command.Public {
-		return true, nil
+	switch {
+	case id.Guest && GuestMayRead(room):
+		return Reading{Verdict: Allowed, Room: room, Role: command.RoleGuest}, nil
+	case id.Guest:
+		return Reading{Verdict: ClosedToGuests, Room: room}, nil
+	case m.Role != "" || room.Kind == command.Public:
+		return Reading{Verdict: Allowed, Room: room, Role: m.Role}, nil
+	case id.Admin || id.Auditor:
+		return Reading{Verdict: Audited, Room: room}, nil
 	}
-	return a.Joined(id, k)
+	return Reading{Verdict: NotMember, Room: room}, nil
+}
+
+// BanLeft reports whether a ban in m, the state of id in a room, keeps id from reading it now. It also returns the ms
+// until the ban ends, 0 if it does not end. Admins read in spite of a ban.
+func (a Access) BanLeft(id identity.Identity, m command.Member) (ms int64, banned bool) {
+	if is, ms := m.Silenced(a.Rooms.Now()); is == command.Banned && !id.Admin {
+		return ms, true
+	}
+	return 0, false
 }
 
 // BanEnds returns the log time, after now, at which a ban that keeps id from reading the room ends. 0 = there is no
@@ -74,7 +124,7 @@ func (a Access) BanEnds(id identity.Identity, k storage.RoomKey, now int64) (int
 
 // Joined reports whether id is a member of the room.
 func (a Access) Joined(id identity.Identity, k storage.RoomKey) (bool, error) {
-	if id.Guest {
+	if !HasRooms(id) {
 		return false, nil
 	}
 	m, err := a.Rooms.Member(k, id.User)
@@ -121,40 +171,39 @@ func (a Access) checkBlock(id identity.Identity, k storage.RoomKey) *problem.Pro
 	if !ok || id.User != one && id.User != other {
 		return nil
 	}
-	for _, p := range [...][2]string{{one, other}, {other, one}} {
-		if blocked, err := a.Rooms.Blocked(k.NS, p[0], p[1]); err != nil {
-			return problem.From(err)
-		} else if blocked {
-			return problem.New(problem.Forbidden, "You cannot send to the other user of this room.")
-		}
+	if blocked, err := eitherBlocks(a.Rooms, k.NS, one, other); err != nil {
+		return problem.From(err)
+	} else if blocked {
+		return problem.New(problem.Forbidden, "You cannot send to the other user of this room.")
 	}
 	return nil
 }
 
+// Blocks has the blocks between users.
+type Blocks interface {
+	Blocked(ns, by, other string) (bool, error)
+}
+
+// eitherBlocks reports whether one of two users has blocked the other.
+func eitherBlocks(b Blocks, ns, one, two string) (bool, error) {
+	if blocked, err := b.Blocked(ns, one, two); blocked || err != nil {
+		return blocked, err
+	}
+	return b.Blocked(ns, two, one)
+}
+
 // Grant decides on one filter of a SUBSCRIBE. A user gets any filter that may ever match a topic they may read, also
-// for a room that does not exist yet. A guest gets only filters for rooms that guests may read now, since guests cannot
-// join a room.
+// for a room that does not exist yet. For guests see grantGuest.
 func (a Access) Grant(id identity.Identity, f topic.Filter) *problem.Problem {
 	if _, named := f.Room(); !id.May(identity.ScopeRead) && (named || f.JoinedRooms() || f.AllRooms() || f.Broadcasts()) {
 		return problem.New(problem.Forbidden, "To read rooms and broadcasts a service key needs the scope %s; this one has %s.", identity.ScopeRead, id.Scopes)
 	}
-	p := f.Grant(topic.Reader{
-		Namespace: id.Namespace, User: id.User, Guest: id.Guest,
+	r := topic.Reader{
+		Namespace: id.Namespace, User: id.User,
 		Audit: id.Admin || id.Auditor, SYS: id.Admin && id.Namespace == topic.DefaultNamespace,
-	})
-	if p != nil || !id.Guest {
-		return p
 	}
-	room, named := f.Room()
-	if !named {
-		return nil
+	if id.Guest {
+		return a.grantGuest(id, f, r)
 	}
-	may, err := a.MayRead(id, storage.RoomKey{NS: id.Namespace, Room: room})
-	if err != nil {
-		return problem.From(err)
-	}
-	if !may {
-		return problem.New(problem.Forbidden, "Guests may not read room %q; log in first.", room)
-	}
-	return nil
+	return f.Grant(r)
 }

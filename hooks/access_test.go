@@ -11,6 +11,8 @@ import (
 	"github.com/madang-chat/madang/hooks/hookstest"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 func TestMayRead(t *testing.T) {
@@ -141,5 +143,61 @@ func TestGrant(t *testing.T) {
 	}
 	if p := rules.Access.Grant(hookstest.As("alice"), f); p != nil {
 		t.Errorf("a user's grant needs no store: %v", p)
+	}
+}
+
+// Calls and subscriptions get the same verdict. A subscription delivers only with Allowed.
+func TestReadGivesTheReason(t *testing.T) {
+	rules, store := hookstest.NewRules(t)
+	for _, user := range []string{"dave", "admin"} {
+		ban := &command.Moderate{Room: hookstest.Key("open"), By: command.Actor{User: "alice"}, Act: command.ActBan, User: user}
+		if r := store.Log.Apply(ban); r.Outcome != command.Done {
+			t.Fatalf("%+v", r)
+		}
+	}
+	for _, c := range []struct {
+		who, room string
+		verdict   hooks.Verdict
+		role      storage.Role
+	}{
+		{"alice", "pub", hooks.Allowed, command.RoleOwner},
+		{"carol", "pub", hooks.Allowed, ""},
+		{"guest~1", "pub", hooks.Allowed, command.RoleGuest},
+		{"guest~1", "shut", hooks.ClosedToGuests, ""},
+		{"guest~1", "priv", hooks.ClosedToGuests, ""},
+		{"bob", "priv", hooks.Allowed, command.RoleMember},
+		{"carol", "priv", hooks.NotMember, ""},
+		{"admin", "priv", hooks.Audited, ""},
+		{"auditor", "dm~alice~bob", hooks.Audited, ""},
+		{"dave", "open", hooks.Banned, ""},
+		{"admin", "open", hooks.Allowed, ""},
+		{"admin", "none", hooks.NoRoom, ""},
+		{"alice", "inbox~alice", hooks.Allowed, ""},
+		{"admin", "inbox~alice", hooks.NoRoom, ""},
+		{"guest~1", "broadcast~", hooks.NoRoom, ""},
+	} {
+		id, k := hookstest.As(c.who), hookstest.Key(c.room)
+		if r, err := rules.Access.Read(id, k); err != nil || r.Verdict != c.verdict || r.Role != c.role {
+			t.Errorf("%s reads %s: %+v, %v; want verdict %d and role %q", c.who, c.room, r, err, c.verdict, c.role)
+		}
+		if may, err := rules.Access.MayRead(id, k); err != nil || may != (c.verdict == hooks.Allowed) {
+			t.Errorf("%s subscribes to %s: %v, %v", c.who, c.room, may, err)
+		}
+	}
+}
+
+// MayRead is on the path of delivery. It allocates nothing, and in a public room without bans it reads no member.
+func TestMayReadIsCheap(t *testing.T) {
+	_, store := hookstest.NewRules(t)
+	for room, access := range map[string]hooks.Access{"pub": {Rooms: hookstest.MemberFails{Rooms: store}}, "priv": {Rooms: store}} {
+		id, k := hookstest.As("bob"), hookstest.Key(room)
+		allocs := testing.AllocsPerRun(100, func() {
+			if may, err := access.MayRead(id, k); !may || err != nil {
+				t.Fatalf("bob reads %s: %v, %v", room, may, err)
+			}
+		})
+		if allocs != 0 {
+			t.Errorf("MayRead allocates %v times in %s", allocs, room)
+		}
 	}
 }

@@ -1,6 +1,9 @@
-// Package hooks holds the rules of chat: what a publish to a topic means, who may use a room, and which filters are
-// granted. The rules are plain functions, and the broker calls them for every PUBLISH and SUBSCRIBE.
+// Package hooks holds the rules that delivery, publishes and calls share:
 //
-// They decide what this node can decide at once: topic, payload, guests, limits. Membership, frozen rooms and
-// duplicates are checked when storage.Apply applies the command, and that result is final.
+//   - access.go: who reads a room, and which filters are granted
+//   - guest.go: what guests may do
+//   - presence.go: who sees the presence and the read marks of whom
+//
+// The rules decide what this node can decide at once. For writes, membership, frozen rooms and duplicates are checked
+// when storage.Apply applies the command, and that result is final.
 package hooks

@@ -13,7 +13,6 @@ import (
 	"github.com/madang-chat/madang/broker/live"
 	"github.com/madang-chat/madang/broker/presence"
 	"github.com/madang-chat/madang/hooks"
-	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/problem"
@@ -22,20 +21,15 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// Calls builds payloads and knows who may see whom. Package calls implements it.
+// Calls builds payloads. Package calls implements it.
 type Calls interface {
 	Meta(r *storage.Room) []byte // payload of a room's topic meta
 	// Head returns the payload of topic head. last is the newest message, edit its newest edit; nil = none.
 	Head(h storage.Head, last, edit *storage.Entry) []byte
-	SeesUser(id auth.Identity, user string) (bool, error)    // whether id may see the presence of a user
 	RoomChange(k storage.RoomKey) (*calls.RoomChange, error) // payloads of me/rooms
-	// IsBlockedRoom reports whether k is a direct room of id in which one of the two users has blocked the other.
-	IsBlockedRoom(id auth.Identity, k storage.RoomKey) (bool, error)
-	Knows(ns, user string) ([]string, error) // users whose presence users/+/presence covers
 	DisplayOf(ns, user string) (calls.Display, error)
-	SettingsPayload(s *storage.UserSettings) []byte                // payload of me/settings for a new subscriber
-	SettingsChangePayload(s *storage.SettingsChange) []byte        // and for a change
-	ReadsReceipts(id auth.Identity, r *storage.Room) (bool, error) // whether id gets the receipts of a room
+	SettingsPayload(s *storage.UserSettings) []byte         // payload of me/settings for a new subscriber
+	SettingsChangePayload(s *storage.SettingsChange) []byte // and for a change
 }
 
 // Peers learns of which rooms this node has readers, so that other nodes send their live values. Keys are those of
@@ -59,17 +53,18 @@ type Limits struct {
 
 // Config has the parts and settings of a Pool. Only Refusals may be nil.
 type Config struct {
-	Store    *storage.Store
-	Log      command.Log
-	Access   hooks.Access
-	Calls    Calls
-	Peers    Peers
-	Presence *presence.Table
-	Live     *live.Values
-	Clock    *clock.Coarse
-	Refusals *limit.Refusals // counts refusals by limit
-	Limits   Limits          // initial limits; see SetLimits
-	Logger   *slog.Logger
+	Store      *storage.Store
+	Log        command.Log
+	Access     hooks.Access
+	Visibility hooks.Visibility
+	Calls      Calls
+	Peers      Peers
+	Presence   *presence.Table
+	Live       *live.Values
+	Clock      *clock.Coarse
+	Refusals   *limit.Refusals // counts refusals by limit
+	Limits     Limits          // initial limits; see SetLimits
+	Logger     *slog.Logger
 
 	Workers int  // 0 = one for two processors
 	Alone   bool // one system call for each send, even where the kernel can batch them

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/broker/presence"
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/clock"
@@ -35,7 +36,7 @@ func (w *worker) marked(marks []storage.MarkChange) {
 				}
 			}
 		}
-		if r := w.rooms[m.Room]; r != nil && r.values.receipts > 0 && calls.HasReceipts(st) {
+		if r := w.rooms[m.Room]; r != nil && r.values.receipts > 0 && hooks.HasReceipts(st) {
 			w.receipt(r, m)
 		}
 	}
@@ -85,7 +86,7 @@ func (w *worker) receipt(r *room, m *storage.MarkChange) {
 		if cur.noAccess || cur.values&valueReceipts == 0 || c.Conn.Queued() >= w.p.queueRoom() {
 			continue // sent at most once: a client with a full socket misses it, and the next receipt replaces it
 		}
-		may, err := w.p.cfg.Calls.ReadsReceipts(c.Identity(), st)
+		may, err := w.p.cfg.Visibility.ReadsReceipts(c.Identity(), st)
 		if err != nil {
 			w.p.log.Error("read who gets receipts", "room", r.key.Room, "err", err)
 		}

@@ -74,7 +74,8 @@ func newRig(tb testing.TB) *rig {
 	}
 	rooms := &unreadableRooms{Store: store}
 	pool := New(Config{
-		Store: store, Access: hooks.Access{Rooms: rooms}, Calls: calls.New(calls.Config{Store: store}), Peers: noPeers{},
+		Store: store, Access: hooks.Access{Rooms: rooms}, Visibility: hooks.Visibility{Rooms: store},
+		Calls: calls.New(calls.Config{Store: store}), Peers: noPeers{},
 		Presence: presence.New("one", 1, 0), Live: live.NewValues(), Clock: clock.NewCoarse(), Logger: quiet, Workers: 1,
 		Limits: Limits{Window: 1000, ConnectionBytes: 1 << 20},
 	})

@@ -5,6 +5,7 @@ import (
 
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/broker/presence"
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
@@ -38,7 +39,7 @@ const rowsPerBatch = 512
 
 // followRooms begins to send a client the changes of its user's list of rooms.
 func (w *worker) followRooms(c *Subscriber) {
-	if _, follows := w.lists.users[c.user()][c]; follows || c.Identity().Guest {
+	if _, follows := w.lists.users[c.user()][c]; follows || !hooks.HasRooms(c.Identity()) {
 		return
 	}
 	w.lists.users.add(c.user(), c)

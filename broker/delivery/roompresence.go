@@ -192,7 +192,7 @@ func (w *worker) blocked(cur *cursor) bool {
 	if !topic.IsDirect(cur.room.key.Room) {
 		return false
 	}
-	blocked, err := w.p.cfg.Calls.IsBlockedRoom(cur.client.Identity(), cur.room.key)
+	blocked, err := w.p.cfg.Visibility.IsBlockedRoom(cur.client.Identity(), cur.room.key)
 	if err != nil {
 		w.p.log.Error("read blocks", "room", cur.room.key.Room, "err", err)
 	}

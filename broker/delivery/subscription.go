@@ -3,6 +3,7 @@ package delivery
 import (
 	"slices"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -57,7 +58,7 @@ func entryTopic(k storage.RoomKey, typ string) string {
 
 // ownLogs returns the inbox and the broadcast log that the client may read.
 func (c *Subscriber) ownLogs() []storage.RoomKey {
-	if c.Identity().Guest {
+	if !hooks.HasOwnLogs(c.Identity()) {
 		return nil
 	}
 	logs := []storage.RoomKey{command.BroadcastLog(c.Session.NS)}

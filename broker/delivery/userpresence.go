@@ -124,7 +124,7 @@ func (w *worker) sendUsers(c *Subscriber, s *Subscription) {
 // offline.
 func (w *worker) sendContacts(c *Subscriber, perhaps ...string) {
 	w.p.read(func() {
-		known, err := w.p.cfg.Calls.Knows(c.Session.NS, c.Session.User)
+		known, err := w.p.cfg.Visibility.Knows(c.Session.NS, c.Session.User)
 		if err != nil {
 			w.p.log.Error("read a user's contacts for presence", "user", c.Session.User, "err", err)
 		}
@@ -149,7 +149,7 @@ func (w *worker) sendContacts(c *Subscriber, perhaps ...string) {
 func (w *worker) checkMaySee(c *Subscriber, user string, give bool) {
 	id := c.Identity()
 	w.p.read(func() {
-		may, err := w.p.cfg.Calls.SeesUser(id, user)
+		may, err := w.p.cfg.Visibility.SeesUser(id, user)
 		if err != nil {
 			w.p.log.Error("read who may see a user", "user", user, "err", err)
 		}
@@ -248,7 +248,7 @@ func (p *Pool) SendUserPresence(news []presence.UserNews) {
 	}
 	changes := make([]userChange, len(news))
 	for i, n := range news {
-		known, err := p.cfg.Calls.Knows(n.NS, n.User.User)
+		known, err := p.cfg.Visibility.Knows(n.NS, n.User.User)
 		if err != nil {
 			p.log.Error("read a user's contacts for presence", "user", n.User.User, "err", err)
 		}

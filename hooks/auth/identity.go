@@ -11,13 +11,13 @@ import (
 
 // Values of Identity.Method: how an identity was established.
 const (
-	MethodTrust      = "trust"       // auth.trust: the password was not checked
-	MethodPassword   = "password"    // a password of the users file or of a registered user
-	MethodJWT        = "jwt"         // a token signed by a key of auth.jwt
-	MethodLogin      = "login"       // a token that the broker issued for a password (POST /auth/login)
-	MethodGuest      = "guest"       // no user name; the name lasts as long as the connection
-	MethodService    = "service_key" // a key of auth.service_keys_file
-	MethodGuestToken = "guest_token" // a token that the broker issued for a guest (POST /auth/guest)
+	MethodTrust      = "trust"              // auth.trust: the password was not checked
+	MethodPassword   = "password"           // a password of the users file or of a registered user
+	MethodJWT        = "jwt"                // a token signed by a key of auth.jwt
+	MethodLogin      = "login"              // a token that the broker issued for a password (POST /auth/login)
+	MethodGuest      = identity.MethodGuest // no user name; the name lasts as long as the connection
+	MethodService    = "service_key"        // a key of auth.service_keys_file
+	MethodGuestToken = "guest_token"        // a token that the broker issued for a guest (POST /auth/guest)
 )
 
 const (

@@ -1,6 +1,7 @@
 package calls
 
 import (
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
@@ -25,54 +26,41 @@ func noRoom(room string) error {
 	return problem.New(problem.NotFound, "There is no room %q.", room)
 }
 
-// readable returns a room that the caller may read, and the caller's role in it; "" = not a member.
+func (c *Calls) access() hooks.Access { return hooks.Access{Rooms: c.cfg.Store} }
+
+func (c *Calls) visibility() hooks.Visibility {
+	return hooks.Visibility{Rooms: c.cfg.Store, Relations: c.cfg.Relations}
+}
+
+// readable returns a room that the caller may read, and the caller's role in it; "" = not a member. It turns the other
+// verdicts of hooks.Access.Read into refusals, and logs the reads that need the role admin or auditor.
 func (c *Calls) readable(id auth.Identity, name string) (*storage.Room, storage.Role, error) {
 	k, err := roomKey(id, name)
 	if err != nil {
 		return nil, "", err
 	}
-	room, err := c.cfg.Store.Room(k)
+	r, err := c.access().Read(id, k)
 	if err != nil {
 		return nil, "", c.storeError(err)
 	}
-	if room == nil {
-		return nil, "", noRoom(name)
-	}
-	if room.Restricted && !id.Admin {
-		m, err := c.cfg.Store.Member(k, id.User)
-		if err != nil {
-			return nil, "", c.storeError(err)
-		}
-		if p := c.banned(m); p != nil {
-			return nil, "", p
-		}
-	}
-	if id.Guest {
-		if g := room.GuestMay(); g == command.GuestRead || g == command.GuestWrite {
-			return room, command.RoleGuest, nil
-		}
-		return nil, "", problem.New(problem.NotMember, "Room %q is not open to guests; log in.", name)
-	}
-	m, err := c.cfg.Store.Member(k, id.User)
-	if err != nil {
-		return nil, "", c.storeError(err)
-	}
-	switch {
-	case m.Role != "" || room.Kind == command.Public:
-	case id.Admin || id.Auditor:
+	switch r.Verdict {
+	case hooks.Allowed:
+	case hooks.Audited:
 		c.cfg.Audit(AuditedRead{Reader: id, Room: k})
+	case hooks.NoRoom:
+		return nil, "", noRoom(name)
+	case hooks.Banned:
+		return nil, "", ProblemOf(command.Result{Outcome: command.Banned, TS: r.BanLeft})
+	case hooks.ClosedToGuests:
+		return nil, "", problem.New(problem.NotMember, "Room %q is not open to guests; log in.", name)
 	default:
 		return nil, "", problem.New(problem.NotMember, "")
 	}
-	return room, m.Role, nil
+	return r.Room, r.Role, nil
 }
 
-// banned returns the refusal for a member who is banned now, else nil.
-func (c *Calls) banned(m command.Member) *problem.Problem {
-	now := c.cfg.Store.Now()
-	is, ms := m.Silenced(now)
-	if is != command.Banned {
-		return nil
-	}
-	return ProblemOf(command.Result{Outcome: is, TS: ms})
+// isBanned reports whether a ban in m, the caller's state in a room, keeps the caller from reading it.
+func (c *Calls) isBanned(id auth.Identity, m command.Member) bool {
+	_, banned := c.access().BanLeft(id, m)
+	return banned
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/envelope"
 	"github.com/madang-chat/madang/hooks/problem"
@@ -78,7 +79,7 @@ func broadcastOf(id auth.Identity, m *envelope.Message) (*command.Append, error)
 }
 
 func mayBroadcast(id auth.Identity) error {
-	if err := refuseGuest(id, "broadcast"); err != nil {
+	if err := hooks.RefuseGuest(id, "broadcast"); err != nil {
 		return err
 	}
 	switch {
@@ -100,7 +101,9 @@ func (c *Calls) readLog(id auth.Identity, name string) (*storage.Room, error) {
 		room, _, err := c.readable(id, name)
 		return room, err
 	}
-	if user, inbox := k.InboxUser(); id.Guest || inbox && user != id.User {
+	if r, err := c.access().Read(id, k); err != nil {
+		return nil, c.storeError(err)
+	} else if r.Verdict != hooks.Allowed {
 		return nil, problem.New(problem.NotFound, "There is no room %.40q.", name)
 	}
 	room, err := c.cfg.Store.Room(k)

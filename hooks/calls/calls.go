@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/beforesend"
 	"github.com/madang-chat/madang/hooks/limit"
@@ -112,7 +113,7 @@ type Config struct {
 	Methods          map[string]Method       // more rpc methods, by name; they win over the built-in ones
 	Logger           *slog.Logger            // default: nothing is logged
 	Online           Online                  // connected users; default: none
-	Relations        Relations               // contacts and blocks; nil = none
+	Relations        hooks.Relations         // contacts and blocks; nil = none
 	Audit            func(audit AuditedRead) // called for reads that need the role admin or auditor; nil = log them
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
@@ -46,13 +47,13 @@ type KeysSet struct {
 
 // Keys returns the published keys of a user's devices to callers who may see the user's presence.
 func (c *Calls) Keys(_ context.Context, id auth.Identity, in KeysInput) (KeysOfUser, error) {
-	if err := refuseGuest(id, "read the keys of devices"); err != nil {
+	if err := hooks.RefuseGuest(id, "read the keys of devices"); err != nil {
 		return KeysOfUser{}, err
 	}
 	if !topic.ValidUser(in.User) {
 		return KeysOfUser{}, badUser(in.User)
 	}
-	sees, err := c.SeesUser(id, in.User)
+	sees, err := c.visibility().SeesUser(id, in.User)
 	if err != nil {
 		return KeysOfUser{}, c.storeError(err)
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
@@ -106,7 +107,7 @@ type PushSet struct {
 
 // deviceOwner returns the owner of the devices that a call is about, if the caller may see them.
 func (c *Calls) deviceOwner(id auth.Identity, user string) (string, error) {
-	if err := refuseGuest(id, "have devices"); err != nil {
+	if err := hooks.RefuseGuest(id, "have devices"); err != nil {
 		return "", err
 	}
 	switch {
@@ -269,7 +270,7 @@ func badDevice() error {
 
 // SetPush sets a push token for a device of the caller. An empty token removes it. The device may still be unknown.
 func (c *Calls) SetPush(ctx context.Context, id auth.Identity, in PushInput) (PushSet, error) {
-	if err := refuseGuest(id, "have devices"); err != nil {
+	if err := hooks.RefuseGuest(id, "have devices"); err != nil {
 		return PushSet{}, err
 	}
 	switch {

@@ -10,6 +10,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
@@ -158,7 +159,7 @@ func (e *Export) raw(name string, form []byte, more ...byte) error {
 
 // ExportRoom returns the export of a room. Owners of the room, admins, auditors and service keys may export it.
 func (c *Calls) ExportRoom(id auth.Identity, name string) (*Export, error) {
-	if err := refuseGuest(id, "export rooms"); err != nil {
+	if err := hooks.RefuseGuest(id, "export rooms"); err != nil {
 		return nil, err
 	}
 	k, err := roomKey(id, name)
@@ -311,7 +312,7 @@ func (e *Export) people(k storage.RoomKey) error {
 // all rooms, in their current form. docs/auth.md names what is not exported. The user, admins and service keys may
 // call it.
 func (c *Calls) ExportUser(id auth.Identity, user string) (*Export, error) {
-	if err := refuseGuest(id, "export users"); err != nil {
+	if err := hooks.RefuseGuest(id, "export users"); err != nil {
 		return nil, err
 	}
 	if !topic.IsSender(user) {

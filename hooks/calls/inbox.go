@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"strconv"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
@@ -134,7 +135,7 @@ func (c *Calls) InboxRead(ctx context.Context, id auth.Identity, in InboxReadInp
 
 // hasInbox refuses guests and service keys, which have neither an inbox nor contacts.
 func (c *Calls) hasInbox(id auth.Identity) error {
-	if err := refuseGuest(id, "have an inbox or contacts"); err != nil {
+	if err := hooks.RefuseGuest(id, "have an inbox or contacts"); err != nil {
 		return err
 	}
 	if !topic.ValidUser(id.User) {

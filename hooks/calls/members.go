@@ -3,6 +3,7 @@ package calls
 import (
 	"context"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/storage"
@@ -47,7 +48,7 @@ type MembersPage struct {
 
 // Members returns the members of a room that the caller may read. Guests may not list them.
 func (c *Calls) Members(_ context.Context, id auth.Identity, in MembersInput) (MembersPage, error) {
-	if err := refuseGuest(id, "list members"); err != nil {
+	if err := hooks.RefuseGuest(id, "list members"); err != nil {
 		return MembersPage{}, err
 	}
 	limit, err := pageLimit(in.Limit, defaultMembers, maxMembers)
@@ -62,7 +63,7 @@ func (c *Calls) Members(_ context.Context, id auth.Identity, in MembersInput) (M
 	if err != nil {
 		return MembersPage{}, c.storeError(err)
 	}
-	marks, err := c.ReadsReceipts(id, room)
+	marks, err := c.visibility().ReadsReceipts(id, room)
 	if err != nil {
 		return MembersPage{}, c.storeError(err)
 	}

@@ -3,6 +3,7 @@ package calls
 import (
 	"context"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/problem"
@@ -21,7 +22,7 @@ type Membership struct {
 // RoomJoin makes the caller a member of a public room. It changes nothing if the caller is a member already. On return
 // RoomsList includes the room.
 func (c *Calls) RoomJoin(ctx context.Context, id auth.Identity, in RoomInput) (Membership, error) {
-	if err := refuseGuest(id, "join rooms"); err != nil {
+	if err := hooks.RefuseGuest(id, "join rooms"); err != nil {
 		return Membership{}, err
 	}
 	k, err := roomKey(id, in.Room)
@@ -50,7 +51,7 @@ func (c *Calls) RoomJoin(ctx context.Context, id auth.Identity, in RoomInput) (M
 // RoomLeave ends the caller's membership. It changes nothing if the caller is not a member. On return RoomsList no
 // longer includes the room.
 func (c *Calls) RoomLeave(ctx context.Context, id auth.Identity, in RoomInput) (Membership, error) {
-	if err := refuseGuest(id, "leave rooms"); err != nil {
+	if err := hooks.RefuseGuest(id, "leave rooms"); err != nil {
 		return Membership{}, err
 	}
 	k, err := roomKey(id, in.Room)

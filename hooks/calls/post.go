@@ -3,6 +3,7 @@ package calls
 import (
 	"context"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/envelope"
 	"github.com/madang-chat/madang/hooks/limit"
@@ -140,9 +141,9 @@ func (c *Calls) commandOf(id auth.Identity, k storage.RoomKey, m *envelope.Messa
 	}
 	switch {
 	case m.Type == envelope.TypeEdit, m.Type == envelope.TypeDelete, m.Type == envelope.TypeReaction: // of another
-	case topic.InDirect(k.Room, id.User) && !id.Guest && !id.Service:
+	case topic.InDirect(k.Room, id.User) && hooks.HasRooms(id) && !id.Service:
 		cmd.AutoCreate, cmd.RoomsPerDay = command.Direct, c.limits().RoomsPerDay
-	case c.cfg.AutoCreate != 0 && !id.Guest && topic.ValidRoom(k.Room):
+	case c.cfg.AutoCreate != 0 && hooks.HasRooms(id) && topic.ValidRoom(k.Room):
 		cmd.AutoCreate, cmd.RoomsPerDay = c.cfg.AutoCreate, c.limits().RoomsPerDay
 		if room, err := c.cfg.Store.Room(k); err == nil && room == nil { // the message would create it
 			if !topic.MayName(k.Room) {
@@ -179,8 +180,7 @@ func tailOf(m *envelope.Message) []byte {
 	return m.AppendTail(make([]byte, 0, len(m.Data)+len(m.Meta)+128))
 }
 
-// guestMayWrite refuses guests in rooms where guests may not write, so that their messages do not reach the log. A
-// guest without a token can never write, because nobody could mute or answer such a guest.
+// guestMayWrite refuses guests in rooms where guests may not write, so that their messages do not reach the log.
 func (c *Calls) guestMayWrite(id auth.Identity, k storage.RoomKey) error {
 	if !id.Guest {
 		return nil
@@ -189,13 +189,7 @@ func (c *Calls) guestMayWrite(id auth.Identity, k storage.RoomKey) error {
 	if err != nil {
 		return c.storeError(err)
 	}
-	if room == nil || room.GuestMay() != command.GuestWrite || !topic.IsGuest(id.User) {
-		return problem.New(problem.GuestReadOnly, "")
-	}
-	if id.Method == auth.MethodGuest {
-		return problem.New(problem.GuestReadOnly, "Guests need a token to write here; get one with POST /auth/guest.")
-	}
-	return nil
+	return hooks.CheckGuestWrite(id, room)
 }
 
 func (c *Calls) post(ctx context.Context, cmd *command.Append) (Posted, error) {

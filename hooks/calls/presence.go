@@ -2,22 +2,13 @@ package calls
 
 import (
 	"context"
-	"errors"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
-	"github.com/madang-chat/madang/storage/command"
 )
-
-// Relations are the contacts and blocks between users.
-type Relations interface {
-	MutualContacts(ns, a, b string) (bool, error)
-	Blocked(ns, by, other string) (bool, error)
-	// EachContact calls f for each mutual contact of a user until f returns false.
-	EachContact(ns, user string, f func(other string) (more bool)) error
-}
 
 // Online has the connected users of all nodes.
 type Online interface {
@@ -102,13 +93,13 @@ func (c *Calls) Presence(ctx context.Context, id auth.Identity, in PresenceInput
 
 // UserPresence returns the presence of a user if the caller may see it.
 func (c *Calls) UserPresence(_ context.Context, id auth.Identity, user string) (PresenceOf, error) {
-	if err := refuseGuest(id, "see who is online"); err != nil {
+	if err := hooks.RefuseGuest(id, "see who is online"); err != nil {
 		return PresenceOf{}, err
 	}
 	if !topic.ValidUser(user) {
 		return PresenceOf{}, badUser(user)
 	}
-	sees, err := c.SeesUser(id, user)
+	sees, err := c.visibility().SeesUser(id, user)
 	if err != nil {
 		return PresenceOf{}, c.storeError(err)
 	}
@@ -135,7 +126,7 @@ func (c *Calls) onlineIn(id auth.Identity, name string) (storage.RoomKey, Online
 	if err != nil {
 		return storage.RoomKey{}, nil, err
 	}
-	blocked, err := c.IsBlockedRoom(id, room.Key)
+	blocked, err := c.visibility().IsBlockedRoom(id, room.Key)
 	if err != nil {
 		return room.Key, nil, c.storeError(err)
 	}
@@ -147,137 +138,6 @@ func (c *Calls) onlineIn(id auth.Identity, name string) (storage.RoomKey, Online
 
 func badUser(user string) error {
 	return problem.New(problem.NotFound, "%.40q is not a valid user: use 1-%d characters of A-Z a-z 0-9 . _ : @ | = -", user, topic.MaxUser)
-}
-
-// SeesUser reports whether id may see the presence of a user. Users see themselves, their mutual contacts, and members
-// of direct or private rooms that they share. A block hides both users from each other. Admins and auditors see
-// everybody.
-func (c *Calls) SeesUser(id auth.Identity, user string) (bool, error) {
-	switch {
-	case id.Guest:
-		return false, nil
-	case id.User == user, id.Admin, id.Auditor:
-		return true, nil
-	}
-	if p := c.cfg.Relations; p != nil {
-		if blocked, err := c.eitherBlocks(id.Namespace, id.User, user); blocked || err != nil {
-			return false, err
-		}
-		if mutual, err := p.MutualContacts(id.Namespace, id.User, user); mutual || err != nil {
-			return mutual, err
-		}
-	}
-	return c.shareRoom(id.Namespace, id.User, user)
-}
-
-// IsBlockedRoom reports whether id is one of the two users of a direct room, and one of them has blocked the other. id must
-// then not see presence or read marks of the room. Admins and auditors see everything, as in SeesUser.
-func (c *Calls) IsBlockedRoom(id auth.Identity, k storage.RoomKey) (bool, error) {
-	if c.cfg.Relations == nil || id.Admin || id.Auditor || !topic.IsDirect(k.Room) {
-		return false, nil
-	}
-	one, two, ok := topic.SplitDirect(k.Room)
-	if !ok || id.User != one && id.User != two {
-		return false, nil
-	}
-	return c.eitherBlocks(k.NS, one, two)
-}
-
-// eitherBlocks reports whether one of two users has blocked the other.
-func (c *Calls) eitherBlocks(ns, one, two string) (bool, error) {
-	if blocked, err := c.cfg.Relations.Blocked(ns, one, two); blocked || err != nil {
-		return blocked, err
-	}
-	return c.cfg.Relations.Blocked(ns, two, one)
-}
-
-// maxKnown limits how many users a filter on users/+/presence covers.
-const maxKnown = 10_000
-
-// Knows returns the users whose presence a user gets by the filter users/+/presence: the user and the mutual contacts
-// without a block. The same users get this user's presence.
-func (c *Calls) Knows(ns, user string) ([]string, error) {
-	out := []string{user}
-	if c.cfg.Relations == nil {
-		return out, nil
-	}
-	var failed error
-	err := c.cfg.Relations.EachContact(ns, user, func(other string) bool {
-		var blocked bool
-		if blocked, failed = c.eitherBlocks(ns, user, other); !blocked && failed == nil {
-			out = append(out, other)
-		}
-		return failed == nil && len(out) < maxKnown
-	})
-	return out, errors.Join(err, failed)
-}
-
-// sharedPage is how many rooms of a user's list are read at once.
-const sharedPage = 500
-
-// shareRoom reports whether two users are members of the same direct or private room. It merges their room lists, which
-// are both sorted.
-func (c *Calls) shareRoom(ns, one, two string) (bool, error) {
-	direct, err := c.bothIn(storage.RoomKey{NS: ns, Room: topic.DirectRoom(one, two)}, one, two)
-	if direct || err != nil {
-		return direct, err
-	}
-	lists := [2]roomList{{user: one}, {user: two}}
-	for {
-		var names [2]string
-		for i := range lists {
-			name, ok, err := c.nextRoom(ns, &lists[i])
-			if !ok || err != nil {
-				return false, err
-			}
-			names[i] = name
-		}
-		switch {
-		case names[0] < names[1]:
-			lists[0].page = lists[0].page[1:]
-		case names[0] > names[1]:
-			lists[1].page = lists[1].page[1:]
-		default:
-			both, err := c.bothIn(storage.RoomKey{NS: ns, Room: names[0]}, one, two)
-			if both || err != nil {
-				return both, err
-			}
-			for i := range lists {
-				lists[i].page = lists[i].page[1:]
-			}
-		}
-	}
-}
-
-// roomList is the position in the list of a user's rooms.
-type roomList struct {
-	user, after string
-	page        []storage.UserRoom
-}
-
-func (c *Calls) nextRoom(ns string, l *roomList) (name string, ok bool, err error) {
-	if len(l.page) == 0 {
-		if l.page, err = c.cfg.Store.UserRooms(ns, l.user, l.after, sharedPage); err != nil || len(l.page) == 0 {
-			return "", false, err
-		}
-		l.after = l.page[len(l.page)-1].Room
-	}
-	return l.page[0].Room, true, nil
-}
-
-// bothIn reports whether all users are members of a room that is not public. It reads the room's members, since the
-// users' lists lag behind.
-func (c *Calls) bothIn(k storage.RoomKey, users ...string) (bool, error) {
-	r, err := c.cfg.Store.Room(k)
-	if err != nil || r == nil || r.Kind == command.Public {
-		return false, err
-	}
-	for _, user := range users {
-		if m, err := c.cfg.Store.Member(k, user); err != nil || m.Role == "" {
-			return false, err
-		}
-	}
-	return true, nil
 }
 
 // nobody is an Online without any connections.

@@ -3,6 +3,7 @@ package calls
 import (
 	"context"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
@@ -27,7 +28,7 @@ type Profiles struct {
 
 // Profiles returns the profiles of several users, as UserGet does for one.
 func (c *Calls) Profiles(_ context.Context, id auth.Identity, in ProfilesInput) (Profiles, error) {
-	if err := refuseGuest(id, "look users up"); err != nil {
+	if err := hooks.RefuseGuest(id, "look users up"); err != nil {
 		return Profiles{}, err
 	}
 	if len(in.Users) == 0 || len(in.Users) > maxProfiles {

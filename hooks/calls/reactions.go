@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/text"
@@ -45,7 +46,7 @@ type ReactionsPage struct {
 
 // Reactions returns the users who reacted to a message. Guests may not list them.
 func (c *Calls) Reactions(_ context.Context, id auth.Identity, in ReactionsInput) (ReactionsPage, error) {
-	if err := refuseGuest(id, "list reactions"); err != nil {
+	if err := hooks.RefuseGuest(id, "list reactions"); err != nil {
 		return ReactionsPage{}, err
 	}
 	limit, err := pageLimit(in.Limit, defaultReactions, maxReactions)

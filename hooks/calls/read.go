@@ -3,6 +3,7 @@ package calls
 import (
 	"context"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/textfile"
@@ -36,7 +37,7 @@ func (c *Calls) readMark(k storage.RoomKey, user string) (ReadMark, error) {
 
 // Read moves the caller's marks forward. They never move back.
 func (c *Calls) Read(ctx context.Context, id auth.Identity, in ReadInput) (ReadMark, error) {
-	if k := (storage.RoomKey{NS: id.Namespace, Room: in.Room}); !id.Guest && k == command.InboxLog(id.Namespace, id.User) {
+	if k := (storage.RoomKey{NS: id.Namespace, Room: in.Room}); hooks.HasOwnLogs(id) && k == command.InboxLog(id.Namespace, id.User) {
 		return c.InboxRead(ctx, id, InboxReadInput{Seq: in.Seq})
 	}
 	mark, err := c.MarkOf(id, in)
@@ -67,7 +68,7 @@ func (c *Calls) Read(ctx context.Context, id auth.Identity, in ReadInput) (ReadM
 
 // MarkOf makes the checks of a mark that this node can make.
 func (c *Calls) MarkOf(id auth.Identity, in ReadInput) (command.MarkOf, error) {
-	if err := refuseGuest(id, "set read marks"); err != nil {
+	if err := hooks.RefuseGuest(id, "set read marks"); err != nil {
 		return command.MarkOf{}, err
 	}
 	k, err := roomKey(id, in.Room)
@@ -96,7 +97,7 @@ func (c *Calls) MarkOf(id auth.Identity, in ReadInput) (command.MarkOf, error) {
 
 // ParseMark parses the payload of a publish to rooms/{room}/read.
 func (c *Calls) ParseMark(id auth.Identity, room string, payload []byte) (command.MarkOf, error) {
-	if err := refuseGuest(id, "set read marks"); err != nil {
+	if err := hooks.RefuseGuest(id, "set read marks"); err != nil {
 		return command.MarkOf{}, err
 	}
 	var in struct {

@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"strings"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
@@ -112,7 +113,7 @@ func (c *Calls) RoomGet(_ context.Context, id auth.Identity, in RoomInput) (Room
 
 // RoomCreate creates a room with the caller as owner. On return the caller's RoomsList includes it.
 func (c *Calls) RoomCreate(ctx context.Context, id auth.Identity, in RoomCreateInput) (RoomInfo, error) {
-	if err := refuseGuest(id, "create rooms"); err != nil {
+	if err := hooks.RefuseGuest(id, "create rooms"); err != nil {
 		return RoomInfo{}, err
 	}
 	switch {
@@ -141,7 +142,7 @@ func (c *Calls) RoomCreate(ctx context.Context, id auth.Identity, in RoomCreateI
 			return RoomInfo{}, err
 		}
 	}
-	if err := checkGuest(kind, guest); err != nil {
+	if err := hooks.CheckGuestAccess(kind, guest); err != nil {
 		return RoomInfo{}, err
 	}
 	if err := checkName(in.Name); err != nil {
@@ -176,7 +177,7 @@ func (c *Calls) RoomCreate(ctx context.Context, id auth.Identity, in RoomCreateI
 
 // RoomSet changes settings of a room. Owners of the room and admins may do that.
 func (c *Calls) RoomSet(ctx context.Context, id auth.Identity, in RoomSetInput) (RoomInfo, error) {
-	if err := refuseGuest(id, "change rooms"); err != nil {
+	if err := hooks.RefuseGuest(id, "change rooms"); err != nil {
 		return RoomInfo{}, err
 	}
 	k, err := roomKey(id, in.Room)
@@ -252,7 +253,7 @@ func (c *Calls) RoomSet(ctx context.Context, id auth.Identity, in RoomSetInput) 
 
 // RoomDelete deletes a room. Owners of the room and admins may do that.
 func (c *Calls) RoomDelete(ctx context.Context, id auth.Identity, in RoomInput) (RoomDeleted, error) {
-	if err := refuseGuest(id, "delete rooms"); err != nil {
+	if err := hooks.RefuseGuest(id, "delete rooms"); err != nil {
 		return RoomDeleted{}, err
 	}
 	k, err := roomKey(id, in.Room)
@@ -293,19 +294,10 @@ func readGuest(s string) (command.GuestAccess, error) {
 	return guest, nil
 }
 
-// checkGuest refuses to admit guests to a room that is not public.
-func checkGuest(kind command.RoomKind, guest command.GuestAccess) error {
-	if kind != command.Public && guest > command.GuestNone {
-		return problem.New(problem.BadPayload,
-			"guest: only public rooms admit guests, because anybody can be a guest; set kind to public, or invite users to the room.")
-	}
-	return nil
-}
-
-// checkGuestOf is checkGuest for a change of a room's settings.
+// checkGuestOf is hooks.CheckGuestAccess for a change of a room's settings.
 func (c *Calls) checkGuestOf(k storage.RoomKey, cmd *command.RoomSet) error {
 	if cmd.Kind != nil {
-		return checkGuest(*cmd.Kind, *cmd.Guest)
+		return hooks.CheckGuestAccess(*cmd.Kind, *cmd.Guest)
 	}
 	r, err := c.cfg.Store.Room(k)
 	if err != nil {
@@ -314,7 +306,7 @@ func (c *Calls) checkGuestOf(k storage.RoomKey, cmd *command.RoomSet) error {
 	if r == nil {
 		return nil // the log refuses the change
 	}
-	return checkGuest(r.Kind, *cmd.Guest)
+	return hooks.CheckGuestAccess(r.Kind, *cmd.Guest)
 }
 
 func checkName(s string) error {

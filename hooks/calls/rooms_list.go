@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"strings"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/text"
@@ -90,7 +91,7 @@ func (c *Calls) RoomsList(_ context.Context, id auth.Identity, in RoomsListInput
 	switch {
 	case in.Public:
 		err = l.public(in)
-	case id.Guest:
+	case !hooks.HasRooms(id):
 	case in.Sort == sortNewest:
 		err = l.newest(from)
 	default:
@@ -194,11 +195,8 @@ func (l *roomLister) addOwn(name string) (bool, error) {
 
 // lists reports whether a user's list has a room in which the user has the state m.
 func (c *Calls) lists(id auth.Identity, m command.Member) bool {
-	return m.Role != "" && (id.Admin || c.banned(m) == nil)
+	return m.Role != "" && !c.isBanned(id, m)
 }
-
-// banned reports whether the caller may not read the room.
-func (l *roomLister) banned(m command.Member) bool { return !l.id.Admin && l.c.banned(m) != nil }
 
 // publicLook limits how many rooms are read for one page.
 const publicLook = 10_000
@@ -217,14 +215,14 @@ func (l *roomLister) public(in RoomsListInput) error {
 		if err != nil {
 			return err
 		}
-		if r == nil || l.id.Guest && r.GuestMay() < command.GuestRead {
+		if r == nil || l.id.Guest && !hooks.GuestMayRead(r) {
 			continue
 		}
 		m, err := l.c.cfg.Store.Member(k, l.id.User)
 		if err != nil {
 			return err
 		}
-		if l.banned(m) {
+		if l.c.isBanned(l.id, m) {
 			continue
 		}
 		if more, err := l.add(r, m.Role); !more || err != nil {

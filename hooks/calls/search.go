@@ -9,6 +9,7 @@ import (
 	"io"
 	"strconv"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
@@ -150,7 +151,7 @@ func (c *Calls) Search(_ context.Context, id auth.Identity, in SearchInput) (Fou
 		err = s.inRoom(room, at)
 		return s.page, c.searchFailed(err)
 	}
-	if id.Guest {
+	if !hooks.HasRooms(id) {
 		return Found{}, problem.New(problem.GuestReadOnly, "Guests have no rooms; name the room to search in.")
 	}
 	rooms, err := s.rooms(id)
@@ -200,7 +201,7 @@ func (s *searcher) rooms(id auth.Identity) (out []*storage.Room, err error) {
 			if err != nil {
 				return nil, err
 			}
-			if r == nil || m.Role == "" || s.c.banned(m) != nil { // the list is updated with a short delay
+			if r == nil || m.Role == "" || m.Banned > s.c.cfg.Store.Now() { // the list is updated with a short delay
 				continue
 			}
 			out = append(out, r)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
@@ -90,7 +91,7 @@ func (c *Calls) SetSettings(ctx context.Context, id auth.Identity, in SettingsSe
 
 // onlyUsers refuses guests and service keys, for which nothing is stored.
 func onlyUsers(id auth.Identity, what string) error {
-	if err := refuseGuest(id, "have "+what); err != nil {
+	if err := hooks.RefuseGuest(id, "have "+what); err != nil {
 		return err
 	}
 	if !topic.ValidUser(id.User) {

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"strings"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
@@ -74,7 +75,7 @@ func (c *Calls) Signal(ctx context.Context, id auth.Identity, in SignalInput) (S
 // maySignal checks that the caller may send signals to a user. These are the users whose presence the caller sees. The
 // error does not reveal whether a user exists, or has blocked the caller.
 func (c *Calls) maySignal(id auth.Identity, user string) error {
-	if err := refuseGuest(id, "send signals"); err != nil {
+	if err := hooks.RefuseGuest(id, "send signals"); err != nil {
 		return err
 	}
 	if !topic.ValidUser(user) {
@@ -83,15 +84,13 @@ func (c *Calls) maySignal(id auth.Identity, user string) error {
 	if id.Service || id.User == user {
 		return nil
 	}
-	if c.cfg.Relations != nil { // blocks also apply to admins
-		if blocked, err := c.eitherBlocks(id.Namespace, id.User, user); err != nil {
-			return c.storeError(err)
-		} else if blocked {
-			return noSignal(user)
-		}
+	if blocked, err := c.visibility().EitherBlocks(id.Namespace, id.User, user); err != nil { // blocks also apply to admins
+		return c.storeError(err)
+	} else if blocked {
+		return noSignal(user)
 	}
 	id.Auditor = false // auditors only read
-	if sees, err := c.SeesUser(id, user); err != nil {
+	if sees, err := c.visibility().SeesUser(id, user); err != nil {
 		return c.storeError(err)
 	} else if !sees {
 		return noSignal(user)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/envelope"
 	"github.com/madang-chat/madang/hooks/limit"
@@ -110,7 +111,7 @@ func (c *Calls) DraftState(id auth.Identity, room, key string, payload []byte, o
 func (c *Calls) stateOf(
 	id auth.Identity, room, key string, size int, parse func() (envelope.Message, *problem.Problem),
 ) (*command.SetState, error) {
-	if err := refuseGuest(id, "set state"); err != nil {
+	if err := hooks.RefuseGuest(id, "set state"); err != nil {
 		return nil, err
 	}
 	k, err := roomKey(id, room)

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
@@ -157,8 +158,8 @@ type LoggedOut struct {
 
 // Logout ends what was issued to a user before. Every node refuses the tokens, and connections and stored sessions end.
 func (c *Calls) Logout(ctx context.Context, id auth.Identity, in LogoutInput) (LoggedOut, error) {
-	if id.Guest {
-		return LoggedOut{}, problem.New(problem.GuestReadOnly, "Guests cannot log out; close the connection instead.")
+	if err := hooks.RefuseGuestLogout(id); err != nil {
+		return LoggedOut{}, err
 	}
 	setDefault(&in.User, id.User)
 	switch {

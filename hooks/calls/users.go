@@ -13,6 +13,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
@@ -79,7 +80,7 @@ type UserSetInput struct {
 // userKey returns the key of a user in the caller's namespace. full is true if the caller may see and change the whole
 // profile.
 func (c *Calls) userKey(id auth.Identity, user string) (k storage.UserKey, full bool, err error) {
-	if err := refuseGuest(id, "look users up"); err != nil {
+	if err := hooks.RefuseGuest(id, "look users up"); err != nil {
 		return k, false, err
 	}
 	if !topic.ValidUser(user) {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
 )
@@ -25,7 +26,7 @@ type UsersPage struct {
 
 // UserSearch finds users by a part of their id or name. Only admins may list all users.
 func (c *Calls) UserSearch(_ context.Context, id auth.Identity, in UserSearchInput) (UsersPage, error) {
-	if err := refuseGuest(id, "look users up"); err != nil {
+	if err := hooks.RefuseGuest(id, "look users up"); err != nil {
 		return UsersPage{}, err
 	}
 	fold := foldName(in.Query)

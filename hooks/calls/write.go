@@ -5,7 +5,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/beforesend"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/storage"
@@ -71,14 +70,6 @@ func (c *Calls) proposeIn(ctx context.Context, line *beforesend.Queue, cmd comma
 		}
 		return command.Result{}, outcomeUnknown()
 	}
-}
-
-// refuseGuest refuses guests, before a command reaches the log.
-func refuseGuest(id auth.Identity, what string) error {
-	if id.Guest {
-		return problem.New(problem.GuestReadOnly, "Guests cannot %s; log in.", what)
-	}
-	return nil
 }
 
 // Begin proposes a command for a room. The returned function waits for its result, and until this node shows the change

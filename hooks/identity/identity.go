@@ -7,6 +7,9 @@ import (
 	"time"
 )
 
+// MethodGuest is the Method of a guest without a token. Its name lasts as long as the connection.
+const MethodGuest = "guest"
+
 // Identity describes an authenticated connection or request. Copies are independent, except for Level, which must not
 // be changed.
 type Identity struct {

@@ -4,6 +4,7 @@ package publish
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 
 	"github.com/madang-chat/madang/hooks"
@@ -91,10 +92,7 @@ type Rules struct {
 func (r *Rules) Decide(p *Packet) (Action, *problem.Problem) {
 	t, bad := topic.ParsePublish(p.Topic)
 	if bad != nil {
-		if p.From.Guest {
-			return Action{}, problem.New(problem.GuestReadOnly, "")
-		}
-		return Action{}, bad
+		return Action{}, cmp.Or(hooks.RefuseGuestTopic(p.From), bad)
 	}
 	if t.Namespace != p.From.Namespace {
 		return Action{}, problem.New(problem.Forbidden, "You are in namespace %s and may write only there.", p.From.Namespace)
@@ -110,8 +108,8 @@ func (r *Rules) Decide(p *Packet) (Action, *problem.Problem) {
 	case topic.Send:
 		return r.send(p, k, t.Type)
 	case topic.UserSend:
-		if p.From.Guest {
-			return Action{}, problem.New(problem.GuestReadOnly, "")
+		if bad := hooks.RefuseGuestTopic(p.From); bad != nil {
+			return Action{}, bad
 		}
 		if t.User == p.From.User {
 			return Action{}, problem.New(problem.BadPayload, "You cannot send a direct message to yourself.")
@@ -124,12 +122,7 @@ func (r *Rules) Decide(p *Packet) (Action, *problem.Problem) {
 	case topic.Live:
 		return r.live(p, k, t)
 	case topic.Cheer:
-		if p.From.Guest {
-			if err := r.Posting.MayPost(p.From, k.Room); err != nil {
-				return Action{}, problem.From(err)
-			}
-		}
-		if bad := r.Access.MayWriteLive(p.From, k); bad != nil {
+		if bad := r.mayWriteLive(p.From, k); bad != nil {
 			return Action{}, bad
 		}
 		return Action{Cheer: &Cheer{Room: k, Name: t.Name}}, nil
@@ -147,8 +140,8 @@ func (r *Rules) Decide(p *Packet) (Action, *problem.Problem) {
 		}
 		return Action{Mark: &m}, nil
 	default:
-		if p.From.Guest {
-			return Action{}, problem.New(problem.GuestReadOnly, "")
+		if bad := hooks.RefuseGuestTopic(p.From); bad != nil {
+			return Action{}, bad
 		}
 		return Action{}, problem.New(problem.Unsupported, "%s topics are not offered yet.", t.Kind)
 	}
@@ -169,12 +162,7 @@ func (p *Packet) from(a *command.Append, err error) (Action, *problem.Problem) {
 }
 
 func (r *Rules) live(p *Packet, k storage.RoomKey, t topic.Publish) (Action, *problem.Problem) {
-	if p.From.Guest {
-		if err := r.Posting.MayPost(p.From, k.Room); err != nil {
-			return Action{}, problem.From(err)
-		}
-	}
-	if bad := r.Access.MayWriteLive(p.From, k); bad != nil {
+	if bad := r.mayWriteLive(p.From, k); bad != nil {
 		return Action{}, bad
 	}
 	if t.User != p.From.User {
@@ -184,6 +172,17 @@ func (r *Rules) live(p *Packet, k storage.RoomKey, t topic.Publish) (Action, *pr
 		return Action{}, problem.New(problem.TooLarge, "A live value has at most %d bytes, this one has %d.", MaxLive, len(p.Payload))
 	}
 	return Action{Live: &Live{Room: k, Name: t.Name, User: t.User, Payload: wholePayload(p.Payload)}}, nil
+}
+
+// mayWriteLive returns why id may not send live values and cheers to the room, nil if it may. A guest needs the right to
+// post there.
+func (r *Rules) mayWriteLive(id identity.Identity, k storage.RoomKey) *problem.Problem {
+	if id.Guest {
+		if err := r.Posting.MayPost(id, k.Room); err != nil {
+			return problem.From(err)
+		}
+	}
+	return r.Access.MayWriteLive(id, k)
 }
 
 // wholePayload returns a live value that every JSON parser accepts, if it is JSON at all; see text.WholeJSON.

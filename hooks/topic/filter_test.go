@@ -184,7 +184,7 @@ func TestWithReplay(t *testing.T) {
 
 func TestGrant(t *testing.T) {
 	alice := Reader{Namespace: "chat", User: "alice"}
-	guest := Reader{Namespace: "chat", User: "guest~1", Guest: true}
+	guest := Reader{Namespace: "chat", User: "guest~1", Barred: AreaJoinedRooms | AreaReceipts | AreaInbox | AreaPresence | AreaBroadcast}
 	admin := Reader{Namespace: "chat", User: "admin", Audit: true, SYS: true}
 	auditor := Reader{Namespace: "chat", User: "eve", Audit: true}
 	acme := Reader{Namespace: "acme", User: "alice"}
@@ -338,7 +338,7 @@ func FuzzParseFilter(f *testing.F) {
 		if !isFilter && got.Match(topic) != naiveMatch(strings.TrimPrefix(got.Raw, "$all/"), topic) {
 			t.Fatalf("%q matches %q: %v", s, topic, got.Match(topic))
 		}
-		for _, r := range []Reader{{Namespace: "chat", User: "a"}, {Namespace: "chat", User: "guest~1", Guest: true}} {
+		for _, r := range []Reader{{Namespace: "chat", User: "a"}, {Namespace: "chat", User: "guest~1", Barred: AreaJoinedRooms | AreaReceipts | AreaInbox | AreaPresence | AreaBroadcast}} {
 			if got.CanMatch(r) != (got.Grant(r) == nil) {
 				t.Fatalf("%q: CanMatch and Grant differ", s)
 			}

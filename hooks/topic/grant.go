@@ -89,13 +89,28 @@ func (f form) overlaps(w walk) bool {
 	return !more || want == "#"
 }
 
+// Areas is a set of topics that can be barred for a reader.
+type Areas uint16
+
+// Areas of topics.
+const (
+	AreaReceipts    = Areas(readsReceipts)
+	AreaInbox       = Areas(readsInbox)
+	AreaPresence    = Areas(readsPresence) // of users
+	AreaBroadcast   = Areas(readsBroadcast)
+	AreaJoinedRooms = Areas(readsSys << 1) // all rooms, for a filter that names none
+)
+
+// Barred is the refusal of Grant for a reader with barred areas. The caller knows the reason, and adds it.
+var Barred = problem.New(problem.Forbidden, "")
+
 // Reader has the properties of a reader that do not change while it is connected.
 type Reader struct {
 	Namespace string
 	User      string
-	Guest     bool // cannot join rooms, and has no inbox and no contacts
-	Audit     bool // admin or auditor of the namespace: may use $all/
-	SYS       bool // admin of the default namespace: may read $SYS
+	Barred    Areas // topics that the reader may never read
+	Audit     bool  // admin or auditor of the namespace: may use $all/
+	SYS       bool  // admin of the default namespace: may read $SYS
 }
 
 // CanMatch reports whether the filter can ever match a topic that r may read.
@@ -109,10 +124,7 @@ func (f Filter) CanMatch(r Reader) bool {
 	if f.All {
 		return r.Audit && f.reads != 0
 	}
-	can := f.reads
-	if r.Guest {
-		can &^= readsInbox | readsPresence | readsBroadcast | readsReceipts
-	}
+	can := f.reads &^ reads(r.Barred)
 	if f.place != "" {
 		if f.place != r.User {
 			can &^= readsInbox
@@ -120,15 +132,14 @@ func (f Filter) CanMatch(r Reader) bool {
 		if IsDirect(f.place) && !InDirect(f.place, r.User) {
 			can &^= readsRoom
 		}
-	} else if r.Guest {
+	} else if r.Barred&AreaJoinedRooms != 0 {
 		can &^= readsRoom
 	}
 	return can != 0
 }
 
 // Grant returns nil if the filter can ever match a topic that r may read, else the reason why not. It ignores what may
-// change while r is connected: rooms can be created, joined and left, and the subscription delivers accordingly. The
-// caller additionally refuses a guest whose filter names a room that does not exist.
+// change while r is connected: rooms can be created, joined and left, and the subscription delivers accordingly.
 func (f Filter) Grant(r Reader) *problem.Problem {
 	if f.CanMatch(r) {
 		return nil
@@ -143,10 +154,8 @@ func (f Filter) Grant(r Reader) *problem.Problem {
 	case !f.InNamespace(r.Namespace):
 		return problem.New(problem.Forbidden, "You are in namespace %s and may read only there; subscribe to %s/rooms/{room}/#.",
 			r.Namespace, r.Namespace)
-	case r.Guest && f.wildRoom():
-		return problem.New(problem.Forbidden, "Guests have no joined rooms, so the filter must name a room: %s/rooms/{room}/#.", r.Namespace)
-	case r.Guest:
-		return problem.New(problem.Forbidden, "Guests may not read this; log in first.")
+	case r.Barred != 0:
+		return Barred
 	case f.reads&readsInbox != 0:
 		return problem.New(problem.Forbidden, "You may read only your own inbox; yours is %s/users/%s/inbox.",
 			r.Namespace, r.User)

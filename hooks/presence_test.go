@@ -1,4 +1,4 @@
-package calls
+package hooks_test
 
 import (
 	"fmt"
@@ -7,6 +7,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls/callstest"
 	"github.com/madang-chat/madang/storage"
@@ -44,7 +45,7 @@ func TestWhoSeesWhom(t *testing.T) {
 		contacts: [][2]string{{"ann", "bob"}, {"ann", "eve"}, {"fay", "ann"}},
 		blocks:   [][2]string{{"ann", "eve"}, {"gus", "ann"}},
 	}
-	c := New(Config{Log: log, Store: log.Store, Auth: &callstest.Tokens{}, Relations: people})
+	c := hooks.Visibility{Rooms: log.Store, Relations: people}
 	room := func(name string, kind command.RoomKind, members ...string) {
 		k := storage.RoomKey{NS: "chat", Room: name}
 		log.Apply(&command.RoomCreate{Room: k, By: command.Actor{User: members[0]}, Kind: kind})
@@ -52,7 +53,7 @@ func TestWhoSeesWhom(t *testing.T) {
 			log.Apply(&command.Join{Room: k, By: command.Actor{User: m, Admin: true}})
 		}
 	}
-	for i := range 3 * sharedPage { // rooms with only one of the two users
+	for i := range 3 * hooks.SharedPage { // rooms with only one of the two users
 		room(fmt.Sprintf("m%d", i), command.Private, []string{"ann", "cat"}[i%2])
 	}
 	room("pub", command.Public, "ann", "dan", "cat")

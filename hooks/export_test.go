@@ -1,0 +1,4 @@
+package hooks
+
+// SharedPage lets a test fill more than one page of a list of rooms.
+const SharedPage = sharedPage

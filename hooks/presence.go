@@ -1,0 +1,182 @@
+package hooks
+
+import (
+	"errors"
+
+	"github.com/madang-chat/madang/hooks/identity"
+	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// Relations are the contacts and blocks between users.
+type Relations interface {
+	Blocks
+	MutualContacts(ns, a, b string) (bool, error)
+	// EachContact calls f for each mutual contact of a user until f returns false.
+	EachContact(ns, user string, f func(other string) (more bool)) error
+}
+
+// Memberships is the part of the replicated state that says which rooms users share.
+type Memberships interface {
+	Room(k storage.RoomKey) (*storage.Room, error)
+	Member(k storage.RoomKey, user string) (command.Member, error)
+	UserRooms(ns, user, after string, limit int) ([]storage.UserRoom, error)
+}
+
+// Visibility decides who sees the presence and the read marks of other users.
+type Visibility struct {
+	Rooms     Memberships
+	Relations Relations // nil = no contacts and no blocks
+}
+
+// SeesUser reports whether id may see the presence of a user. Users see themselves, their mutual contacts, and members
+// of direct or private rooms that they share. A block hides both users from each other. Admins and auditors see
+// everybody.
+func (v Visibility) SeesUser(id identity.Identity, user string) (bool, error) {
+	switch {
+	case !SeesPeople(id):
+		return false, nil
+	case id.User == user, id.Admin, id.Auditor:
+		return true, nil
+	}
+	if p := v.Relations; p != nil {
+		if blocked, err := v.EitherBlocks(id.Namespace, id.User, user); blocked || err != nil {
+			return false, err
+		}
+		if mutual, err := p.MutualContacts(id.Namespace, id.User, user); mutual || err != nil {
+			return mutual, err
+		}
+	}
+	return v.shareRoom(id.Namespace, id.User, user)
+}
+
+// IsBlockedRoom reports whether id is one of the two users of a direct room, and one of them has blocked the other. id must
+// then not see presence or read marks of the room. Admins and auditors see everything, as in SeesUser.
+func (v Visibility) IsBlockedRoom(id identity.Identity, k storage.RoomKey) (bool, error) {
+	if id.Admin || id.Auditor || !topic.IsDirect(k.Room) {
+		return false, nil
+	}
+	one, two, ok := topic.SplitDirect(k.Room)
+	if !ok || id.User != one && id.User != two {
+		return false, nil
+	}
+	return v.EitherBlocks(k.NS, one, two)
+}
+
+// EitherBlocks reports whether one of two users has blocked the other.
+func (v Visibility) EitherBlocks(ns, one, two string) (bool, error) {
+	if v.Relations == nil {
+		return false, nil
+	}
+	return eitherBlocks(v.Relations, ns, one, two)
+}
+
+// MaxReceiptsMembers is the largest number of members of a room with receipts.
+const MaxReceiptsMembers = 100
+
+// HasReceipts reports whether the members of a room see how far the others have read.
+func HasReceipts(r *storage.Room) bool { return r.Members <= MaxReceiptsMembers }
+
+// ReadsReceipts reports whether id sees how far the members of a room have read. That is for members of small rooms. A
+// block between the two users of a direct room hides it from both.
+func (v Visibility) ReadsReceipts(id identity.Identity, r *storage.Room) (bool, error) {
+	if !SeesPeople(id) || !HasReceipts(r) {
+		return false, nil
+	}
+	m, err := v.Rooms.Member(r.Key, id.User)
+	if m.Role == "" || err != nil {
+		return false, err
+	}
+	blocked, err := v.IsBlockedRoom(id, r.Key)
+	return !blocked && err == nil, err
+}
+
+// maxKnown limits how many users a filter on users/+/presence covers.
+const maxKnown = 10_000
+
+// Knows returns the users whose presence a user gets by the filter users/+/presence: the user and the mutual contacts
+// without a block. The same users get this user's presence.
+func (v Visibility) Knows(ns, user string) ([]string, error) {
+	out := []string{user}
+	if v.Relations == nil {
+		return out, nil
+	}
+	var failed error
+	err := v.Relations.EachContact(ns, user, func(other string) bool {
+		var blocked bool
+		if blocked, failed = v.EitherBlocks(ns, user, other); !blocked && failed == nil {
+			out = append(out, other)
+		}
+		return failed == nil && len(out) < maxKnown
+	})
+	return out, errors.Join(err, failed)
+}
+
+// sharedPage is how many rooms of a user's list are read at once.
+const sharedPage = 500
+
+// shareRoom reports whether two users are members of the same direct or private room. It merges their room lists, which
+// are both sorted.
+func (v Visibility) shareRoom(ns, one, two string) (bool, error) {
+	direct, err := v.bothIn(storage.RoomKey{NS: ns, Room: topic.DirectRoom(one, two)}, one, two)
+	if direct || err != nil {
+		return direct, err
+	}
+	lists := [2]roomList{{user: one}, {user: two}}
+	for {
+		var names [2]string
+		for i := range lists {
+			name, ok, err := v.nextRoom(ns, &lists[i])
+			if !ok || err != nil {
+				return false, err
+			}
+			names[i] = name
+		}
+		switch {
+		case names[0] < names[1]:
+			lists[0].page = lists[0].page[1:]
+		case names[0] > names[1]:
+			lists[1].page = lists[1].page[1:]
+		default:
+			both, err := v.bothIn(storage.RoomKey{NS: ns, Room: names[0]}, one, two)
+			if both || err != nil {
+				return both, err
+			}
+			for i := range lists {
+				lists[i].page = lists[i].page[1:]
+			}
+		}
+	}
+}
+
+// roomList is the position in the list of a user's rooms.
+type roomList struct {
+	user, after string
+	page        []storage.UserRoom
+}
+
+func (v Visibility) nextRoom(ns string, l *roomList) (name string, ok bool, err error) {
+	if len(l.page) == 0 {
+		if l.page, err = v.Rooms.UserRooms(ns, l.user, l.after, sharedPage); err != nil || len(l.page) == 0 {
+			return "", false, err
+		}
+		l.after = l.page[len(l.page)-1].Room
+	}
+	return l.page[0].Room, true, nil
+}
+
+// bothIn reports whether all users are members of a room that is not public. It reads the room's members, since the
+// users' lists lag behind.
+func (v Visibility) bothIn(k storage.RoomKey, users ...string) (bool, error) {
+	r, err := v.Rooms.Room(k)
+	if err != nil || r == nil || r.Kind == command.Public {
+		return false, err
+	}
+	for _, user := range users {
+		if m, err := v.Rooms.Member(k, user); err != nil || m.Role == "" {
+			return false, err
+		}
+	}
+	return true, nil
+}
