@@ -55,12 +55,13 @@ func (l *Listener) sleep(d time.Duration) {
 
 // acceptNet accepts a connection that uses net and the poller of the Go runtime.
 func (l *Listener) acceptNet() (*socket, error) {
-	tcp, err := l.acceptTCP()
+	tcp, err := l.tcp.Accept()
 	if err != nil {
 		return nil, err
 	}
+	l.tune(tcp)
 	l.accepted.Add(1)
-	s := &socket{TCPConn: tcp}
+	s := &socket{Conn: tcp}
 	if a, ok := tcp.RemoteAddr().(*net.TCPAddr); ok {
 		s.remote = unmapped(a.AddrPort())
 	}
@@ -71,16 +72,15 @@ func unmapped(a netip.AddrPort) netip.AddrPort { return netip.AddrPortFrom(a.Add
 
 // logGate allows one log line every ten seconds.
 type logGate struct {
-	next atomic.Int64 // ns after base
+	last atomic.Pointer[time.Time] // of the last line; nil before the first
 	held atomic.Int64
 }
 
 // pass reports whether to log now, and returns the number of events since the last line.
 func (g *logGate) pass() (events int64, ok bool) {
 	g.held.Add(1)
-	now := int64(clock.Since(base)) + 1
-	next := g.next.Load()
-	if now < next || !g.next.CompareAndSwap(next, now+int64(logEvery)) {
+	last := g.last.Load()
+	if last != nil && clock.Since(*last) < logEvery || !g.last.CompareAndSwap(last, new(clock.Now())) {
 		return 0, false
 	}
 	return g.held.Swap(0), true

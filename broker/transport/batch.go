@@ -81,7 +81,9 @@ func (b *Batch) Add(c *Conn, h Held) { b.sends = append(b.sends, batched{c: c, h
 
 // Accepts reports whether sends to c can share a system call. With TLS each connection has its own bytes, so they
 // cannot.
-func (b *Batch) Accepts(c *Conn) bool { return c.tls == nil }
+func (b *Batch) Accepts(c *Conn) bool { return c.canBatch() }
+
+func (c *Conn) canBatch() bool { return c.tls == nil && c.fd != noDescriptor }
 
 // AddFlush adds a send with the effect of Conn.Flush.
 func (b *Batch) AddFlush(c *Conn) { b.sends = append(b.sends, batched{c: c}) }
@@ -130,7 +132,7 @@ func (b *Batch) sendDirect() (left int) {
 // the holder may take long, and the batch holds locks of other connections.
 func (s *batched) begin() bool {
 	c := s.c
-	if c.tls == nil && c.wmu.TryLock() {
+	if c.canBatch() && c.wmu.TryLock() {
 		switch {
 		case s.h.framed == nil:
 			s.out = c.single()

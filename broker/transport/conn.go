@@ -56,12 +56,10 @@ const (
 	stateClosed
 )
 
-// base is the start of the clock for stall times.
-var base = clock.Now()
-
 // host holds what the connections of one listener or handler share.
 type host struct {
 	name      string
+	began     time.Time // start of the clock for stall times
 	log       *slog.Logger
 	panics    atomic.Int64
 	recovered panics.Log
@@ -69,7 +67,7 @@ type host struct {
 }
 
 func newHost(name string, queueLimit int, log *slog.Logger) *host {
-	h := &host{name: name, log: log}
+	h := &host{name: name, began: clock.Now(), log: log}
 	h.setLimit(queueLimit)
 	return h
 }
@@ -88,7 +86,7 @@ type Conn struct {
 	parking
 	host   *host
 	tcp    stream
-	fd     uintptr   // descriptor of tcp; valid while wmu is held and fdClosed is false
+	fd     uintptr   // descriptor of tcp, or noDescriptor; valid while wmu is held and fdClosed is false
 	sock   *socket   // the connection below tls.Conn or net/http; nil for plain MQTT over TCP
 	tls    *tls.Conn // nil without TLS
 	ws     *wsConn   // nil without WebSocket
@@ -99,7 +97,7 @@ type Conn struct {
 	client netip.Addr // see Client
 
 	queued     atomic.Int64 // bytes of pending, sealed and wire
-	stalled    atomic.Int64 // when the socket stopped taking bytes, in ns after base; 0 = not stalled
+	stalled    atomic.Int64 // when the socket stopped taking bytes, in ns after host.began; 0 = not stalled
 	onWritable atomic.Pointer[func()]
 	open       atomic.Bool // state is stateOpen, and QueueLast was not called
 

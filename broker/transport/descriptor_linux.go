@@ -288,4 +288,4 @@ func (d *descriptor) Close() error {
 	return os.NewSyscallError("close", unix.Close(d.fd))
 }
 
-var _ stream = (*descriptor)(nil)
+var _ pollable = (*descriptor)(nil)

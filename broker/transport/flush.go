@@ -47,7 +47,7 @@ func (c *Conn) StalledFor() time.Duration {
 	if since == 0 {
 		return 0
 	}
-	return max(clock.Since(base)-time.Duration(since), 1)
+	return max(clock.Since(c.host.began)-time.Duration(since), 1)
 }
 
 // Flush sends the queue, with one system call if possible, and never blocks. done=false without an error means that
@@ -87,7 +87,7 @@ func (c *Conn) sendDirect(b []byte) (bool, error) {
 	if c.ws != nil {
 		header = appendFrameHeader(c.header[:0], opBinary, len(b))
 	}
-	n, errno := sendTwo(c.fd, header, b)
+	n, errno := c.sendTwo(header, b)
 	return c.sentDirect(header, b, n, errno)
 }
 
@@ -376,7 +376,7 @@ func (c *Conn) sendError(errno syscall.Errno) error {
 func (c *Conn) sendOnce(fd uintptr) bool {
 	progress := false
 	for c.wire.head != nil {
-		n, asked, errno := sendQueue(fd, &c.wire)
+		n, asked, errno := c.sendWire(fd)
 		if errno == syscall.EAGAIN {
 			break
 		}
@@ -401,7 +401,7 @@ func (c *Conn) updateStall(progress bool) {
 	case c.wire.head == nil:
 		c.stalled.Store(0)
 	case progress || c.stalled.Load() == 0:
-		c.stalled.Store(max(int64(clock.Since(base)), 1))
+		c.stalled.Store(max(int64(clock.Since(c.host.began)), 1))
 	}
 }
 

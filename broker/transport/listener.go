@@ -41,6 +41,9 @@ type ListenerConfig struct {
 	SendBuffer       int             // SO_SNDBUF of the connections; 0 = the kernel's choice
 	Refusals         *limit.Refusals // counts the clients that a limit refuses; nil = not counted
 
+	// Listen opens the port on another network than the operating system's, such as one in memory; nil = TCP.
+	Listen func(bind string) (net.Listener, error)
+
 	// Traffic returns a counter that rises with everything that connected clients send and receive. While it rises,
 	// new and ending connections are delayed in favor of that traffic; nil = never. Several goroutines call it at
 	// once after Serve or NetListener.
@@ -63,8 +66,8 @@ type ListenerStats struct {
 type Listener struct {
 	cfg   ListenerConfig
 	log   *slog.Logger
-	tcp   *net.TCPListener
-	plain plainPort // accepts from tcp for Serve without TLS
+	tcp   net.Listener
+	plain plainPort // accepts from tcp for Serve without TLS; unused with ListenerConfig.Listen
 	host  *host
 	limit *limiter
 	cert  *certificate // nil without TLS
@@ -113,18 +116,29 @@ func Listen(cfg ListenerConfig, log *slog.Logger) (*Listener, error) {
 		l.cert = cert
 		cert.warn(log)
 	}
-	lc := l.socketOptions()
-	lc.SetMultipathTCP(false)
-	ln, err := lc.Listen(context.Background(), "tcp", cfg.Bind)
-	if err != nil {
-		return nil, bindError(cfg, err)
+	listen := cfg.Listen
+	if listen == nil {
+		listen = l.listenTCP
 	}
-	l.tcp = ln.(*net.TCPListener)
-	if err := l.plain.open(l.tcp); err != nil {
-		_ = ln.Close()
+	var err error
+	if l.tcp, err = listen(cfg.Bind); err != nil {
 		return nil, bindError(cfg, err)
 	}
 	return l, nil
+}
+
+func (l *Listener) listenTCP(bind string) (net.Listener, error) {
+	lc := l.socketOptions()
+	lc.SetMultipathTCP(false)
+	ln, err := lc.Listen(context.Background(), "tcp", bind)
+	if err != nil {
+		return nil, err
+	}
+	if err := l.plain.open(ln.(*net.TCPListener)); err != nil {
+		_ = ln.Close()
+		return nil, err
+	}
+	return ln, nil
 }
 
 // Windows has its own numbers for errors of sockets. No other system uses them.
@@ -219,7 +233,7 @@ func (l *Listener) stop() {
 func (l *Listener) Serve(ctx context.Context, handle Handler) error {
 	release := context.AfterFunc(ctx, l.stop)
 	defer release()
-	if l.cert == nil {
+	if l.cert == nil && l.cfg.Listen == nil {
 		return l.servePlain(handle)
 	}
 	l.serveNet(handle)
@@ -248,7 +262,7 @@ func (l *Listener) serveSocket(s *socket, handle Handler) {
 		return
 	}
 	s.release = func() { l.limit.release(key) }
-	tcp, err := newNetStream(s.TCPConn)
+	tcp, err := newStream(s.Conn)
 	if err != nil {
 		_ = s.Close()
 		return
@@ -264,15 +278,15 @@ func (l *Listener) serveSocket(s *socket, handle Handler) {
 func (l *Listener) prepare(s *socket) (t *tls.Conn, key netip.Addr, err error) {
 	defer func() {
 		if err != nil {
-			_ = s.TCPConn.Close()
+			_ = s.Conn.Close()
 		}
 	}()
-	s.remote, key, err = l.admit(s.TCPConn, s.remote)
+	s.remote, key, err = l.admit(s.Conn, s.remote)
 	if err != nil || l.cert == nil {
 		return nil, key, err
 	}
 	t = tls.Server(s, l.cert.config)
-	if err = l.runRecovered(s.remote, func() error { return l.runWithTimeout(s.TCPConn, l.cfg.HandshakeTimeout, t.Handshake) }); err != nil {
+	if err = l.runRecovered(s.remote, func() error { return l.runWithTimeout(s.Conn, l.cfg.HandshakeTimeout, t.Handshake) }); err != nil {
 		l.handshakeFailed.Add(1)
 		l.limit.release(key)
 		l.refused(s.remote, err)

@@ -31,7 +31,7 @@ func (p *plainPort) open(l *net.TCPListener) (err error) {
 	return err
 }
 
-func (p *plainPort) close() { _ = p.file.Close() }
+func (p *plainPort) close() { _ = p.file.Close() } // a nil file only returns an error
 
 func (p *plainPort) closePollers() {
 	for _, p := range p.pollers {
@@ -112,7 +112,8 @@ func (l *Listener) socketOptions() net.ListenConfig {
 	return net.ListenConfig{KeepAlive: -1, Control: l.setOptions}
 }
 
-func (l *Listener) acceptTCP() (*net.TCPConn, error) { return l.tcp.AcceptTCP() }
+// tune does nothing: an accepted connection has the options of the listening socket.
+func (*Listener) tune(net.Conn) {}
 
 // setOptions enables keep-alives, which detect a vanished peer within two minutes, and limits the kernel's buffers.
 func (l *Listener) setOptions(_, _ string, c syscall.RawConn) error {

@@ -162,6 +162,9 @@ func (c *Conn) readLazily(r *PacketReader) (int, error) {
 	if c.desc != nil {
 		return c.readDescriptor(r)
 	}
+	if c.fd == noDescriptor {
+		return c.readAny(r)
+	}
 	c.ws.reading.Store(true)
 	defer c.ws.reading.Store(false)
 	for {
@@ -248,6 +251,9 @@ func (c *Conn) Left() bool {
 	defer c.wmu.Unlock()
 	if c.fdClosed {
 		return true
+	}
+	if c.fd == noDescriptor {
+		return c.tcp.(anyStream).isClosedByPeer()
 	}
 	var one [1]byte
 	n, errno := recv(c.fd, one[:], unix.MSG_PEEK)

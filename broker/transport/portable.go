@@ -9,12 +9,8 @@ import (
 	"time"
 )
 
-// This file replaces the files for Linux on other systems. It serves each connection with goroutines and package net,
-// which is enough for development: an idle connection keeps a goroutine, and each send starts one. Linux runs it with
-// the build tag "portable", for tests.
-
-// maxWrite limits one blocking write, so that StalledFor notices a slow client that still reads.
-const maxWrite = 16 << 10
+// This file replaces the files for Linux on other systems. It serves each connection as an anyStream, which is enough
+// for development. Linux runs it with the build tag "portable", for tests.
 
 // plainPort has nothing to add to the listening socket.
 type plainPort struct{}
@@ -29,13 +25,11 @@ func (l *Listener) socketOptions() net.ListenConfig {
 	}}
 }
 
-// acceptTCP also limits the send buffer, which not every system copies from the listening socket.
-func (l *Listener) acceptTCP() (*net.TCPConn, error) {
-	tcp, err := l.tcp.AcceptTCP()
-	if err == nil && l.cfg.SendBuffer > 0 {
+// tune limits the send buffer, which not every system copies from the listening socket.
+func (l *Listener) tune(conn net.Conn) {
+	if tcp, ok := conn.(*net.TCPConn); ok && l.cfg.SendBuffer > 0 {
 		_ = tcp.SetWriteBuffer(l.cfg.SendBuffer) // fails only if the client has left
 	}
-	return tcp, err
 }
 
 // servePlain is Serve without TLS.
@@ -53,41 +47,28 @@ func (*Conn) idle(*PacketReader) bool { return false }
 // AwaitFirst returns false, since connections cannot be parked.
 func (*Conn) AwaitFirst(func(head []byte, start func())) bool { return false }
 
-// Left reports whether the connection is closed here. Only a read notices that the client has closed it.
+// Left reports whether the connection is closed here. On TCP, only a read notices that the client has closed it.
 func (c *Conn) Left() bool {
 	c.wmu.Lock()
 	defer c.wmu.Unlock()
-	return c.fdClosed
+	return c.fdClosed || c.tcp.(anyStream).isClosedByPeer()
 }
 
-// readLazily waits for bytes, then takes a buffer for r. So a waiting connection holds no buffer.
-func (c *Conn) readLazily(r *PacketReader) (int, error) {
-	n, err := c.Read(r.small[:])
-	if n == 0 {
-		return 0, err
-	}
-	return copy(r.acquire(), r.small[:n]), nil
+func newStream(conn net.Conn) (stream, error) { return anyStream{conn}, nil }
+
+func (c *Conn) readLazily(r *PacketReader) (int, error) { return c.readAny(r) }
+func (c *Conn) sendWait() error                         { return c.writeAny() }
+
+func (c *Conn) sendTwo(header, b []byte) (int, syscall.Errno) {
+	return c.tcp.(anyStream).sendTwo(header, b)
 }
 
-// Package net has no write that returns when the socket is full. So the functions that must not wait report a full
-// socket, and the background goroutine of the Conn sends the bytes.
-
-func send(uintptr, []byte) (int, syscall.Errno)            { return 0, syscall.EAGAIN }
-func sendTwo(uintptr, []byte, []byte) (int, syscall.Errno) { return 0, syscall.EAGAIN }
-func sendQueue(uintptr, *queue) (n, asked int, errno syscall.Errno) {
-	return 0, 0, syscall.EAGAIN
+func (c *Conn) sendWire(uintptr) (n, asked int, errno syscall.Errno) {
+	return c.tcp.(anyStream).sendQueue(&c.wire)
 }
 
-// sendWait sends the front of wire and waits until the socket has taken it. The caller owns wire.
-func (c *Conn) sendWait() error {
-	b := c.wire.head.b
-	c.updateStall(false) // the socket may be full already
-	n, err := c.tcp.(*netStream).Write(b[:min(len(b), maxWrite)])
-	c.wire.advance(n)
-	c.queued.Add(-int64(n))
-	c.updateStall(n > 0)
-	return err
-}
+// send is never called: only a Batch uses it.
+func send(uintptr, []byte) (int, syscall.Errno) { return 0, syscall.ENOSYS }
 
 // ring is never created: only Linux has a system call for many sends.
 type ring struct{}

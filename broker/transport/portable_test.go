@@ -11,7 +11,7 @@ import (
 func TestFirstWriteThatWaitsIsAStall(t *testing.T) {
 	s := serve(t, "tcp", options{listener: ListenerConfig{SendBuffer: 8 << 10}}, nil)
 	c, _ := slowly(t, s)
-	socket := c.tcp.(*netStream)
+	socket := c.tcp.(anyStream)
 	for n := 1; n > 0; { // fills the socket
 		_ = socket.SetWriteDeadline(time.Now().Add(100 * time.Millisecond))
 		n, _ = socket.Write(make([]byte, 1<<20))

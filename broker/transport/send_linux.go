@@ -15,6 +15,22 @@ const maxVectors = 64
 // sendFlags make a send return at once, and report a broken connection without a signal.
 const sendFlags = unix.MSG_DONTWAIT | unix.MSG_NOSIGNAL
 
+// sendTwo sends header and b without waiting, and returns how many bytes the socket took.
+func (c *Conn) sendTwo(header, b []byte) (int, syscall.Errno) {
+	if c.fd == noDescriptor {
+		return c.tcp.(anyStream).sendTwo(header, b)
+	}
+	return sendTwo(c.fd, header, b)
+}
+
+// sendWire is sendQueue for wire.
+func (c *Conn) sendWire(fd uintptr) (n, asked int, errno syscall.Errno) {
+	if fd == noDescriptor {
+		return c.tcp.(anyStream).sendQueue(&c.wire)
+	}
+	return sendQueue(fd, &c.wire)
+}
+
 // sendQueue sends the front of q with one system call. It returns how many bytes the socket took, and how many it was
 // offered. It does not wait: for a full socket it returns EAGAIN.
 func sendQueue(fd uintptr, q *queue) (n, asked int, errno syscall.Errno) {
@@ -95,8 +111,11 @@ func recv(fd uintptr, p []byte, flags uintptr) (int, syscall.Errno) {
 
 // sendWait waits until the socket takes at least one byte of wire. The caller owns wire.
 func (c *Conn) sendWait() error {
+	if c.fd == noDescriptor {
+		return c.writeAny()
+	}
 	c.waiting, c.sendErr = true, 0
-	if err := c.tcp.writeWhen(c.sendFn); err != nil {
+	if err := c.tcp.(pollable).writeWhen(c.sendFn); err != nil {
 		return err
 	}
 	if c.sendErr != 0 {

@@ -10,7 +10,7 @@ import (
 // socket is an accepted TCP connection as tls.Conn and net/http use it. Before attach it is an ordinary blocking
 // connection. After attach it belongs to a Conn: writes go to that Conn's queue, and write deadlines have no effect.
 type socket struct {
-	*net.TCPConn
+	net.Conn
 	remote  netip.AddrPort
 	conn    atomic.Pointer[Conn]
 	release func() // releases the connection under the listener's limits; may be nil
@@ -25,8 +25,11 @@ func (s *socket) Write(p []byte) (int, error) {
 	if c := s.conn.Load(); c != nil {
 		return c.seal(p)
 	}
-	return s.TCPConn.Write(p)
+	return s.Conn.Write(p)
 }
+
+// CloseWrite ends the sending half. net/http calls it so that its last answer arrives before a reset.
+func (s *socket) CloseWrite() error { return anyStream{s.Conn}.CloseWrite() }
 
 // RemoteAddr returns the address of the client. Behind a proxy it comes from the PROXY header.
 func (s *socket) RemoteAddr() net.Addr { return net.TCPAddrFromAddrPort(s.remote) }
@@ -34,9 +37,9 @@ func (s *socket) RemoteAddr() net.Addr { return net.TCPAddrFromAddrPort(s.remote
 // SetDeadline sets the read deadline and, before attach, the write deadline.
 func (s *socket) SetDeadline(t time.Time) error {
 	if s.conn.Load() != nil {
-		return s.TCPConn.SetReadDeadline(t)
+		return s.Conn.SetReadDeadline(t)
 	}
-	return s.TCPConn.SetDeadline(t)
+	return s.Conn.SetDeadline(t)
 }
 
 // SetWriteDeadline does nothing after attach: tls.Conn sets a deadline when it closes, which would stop the queue.
@@ -44,7 +47,7 @@ func (s *socket) SetWriteDeadline(t time.Time) error {
 	if s.conn.Load() != nil {
 		return nil
 	}
-	return s.TCPConn.SetWriteDeadline(t)
+	return s.Conn.SetWriteDeadline(t)
 }
 
 // Close closes the connection and releases it under the listener's limits, once.
@@ -52,7 +55,7 @@ func (s *socket) Close() error {
 	if s.closed.Swap(true) {
 		return net.ErrClosed
 	}
-	err := s.TCPConn.Close()
+	err := s.Conn.Close()
 	if s.release != nil {
 		s.release()
 	}

@@ -271,7 +271,7 @@ func (h *WebSocketHandler) refusal(r *http.Request) (int, string) {
 // adopt returns a Conn for an upgraded connection.
 func (h *WebSocketHandler) adopt(nc net.Conn, addr netip.AddrPort) (*Conn, error) {
 	var (
-		tcp  *net.TCPConn
+		tcp  net.Conn
 		sock *socket
 		sec  *tls.Conn
 	)
@@ -279,17 +279,17 @@ func (h *WebSocketHandler) adopt(nc net.Conn, addr netip.AddrPort) (*Conn, error
 	case *net.TCPConn:
 		tcp = t
 	case *socket:
-		sock, tcp = t, t.TCPConn
+		sock, tcp = t, t.Conn
 	case *tls.Conn:
 		s, ok := t.NetConn().(*socket)
 		if !ok {
 			return nil, fmt.Errorf("TLS over %T: use the listener of this package", t.NetConn())
 		}
-		sec, sock, tcp = t, s, s.TCPConn
+		sec, sock, tcp = t, s, s.Conn
 	default:
 		return nil, fmt.Errorf("connection is a %T: use the listener of this package", nc)
 	}
-	stream, err := newNetStream(tcp)
+	stream, err := newStream(tcp)
 	if err != nil {
 		return nil, err
 	}

@@ -44,16 +44,12 @@ type Port struct {
 	closed   bool
 }
 
-// Listen opens the port. Connections wait in the kernel's queue until Serve.
-func Listen(bind string, id *Identity, log *slog.Logger) (*Port, error) {
-	ln, err := net.Listen("tcp", bind)
-	if err != nil {
-		return nil, fmt.Errorf("cluster.bind %q: %w", bind, err)
-	}
+// NewPort returns a port that accepts the connections of ln from Serve on. Close closes ln.
+func NewPort(ln net.Listener, id *Identity, log *slog.Logger) *Port {
 	return &Port{
 		id: id, log: log, ln: ln, dial: new(net.Dialer).DialContext, slots: make(chan struct{}, handshakes), handlers: map[string]func(*Conn){},
 		open: map[net.Conn]struct{}{},
-	}, nil
+	}
 }
 
 // Addr returns the address on which the port listens.

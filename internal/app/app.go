@@ -60,6 +60,8 @@ type Options struct {
 	ShortLog bool
 	// Usage returns the free and total bytes of the disk that holds a directory; nil = ask FS.
 	Usage func(dir string) (free, total uint64, err error)
+	// Listen opens all ports of the node; nil = TCP of the operating system.
+	Listen func(bind string) (net.Listener, error)
 	// Dial makes connections to other nodes; nil = the operating system's.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
@@ -69,6 +71,7 @@ type App struct {
 	cfg     *config.Config
 	log     *slog.Logger
 	version string
+	listen  func(bind string) (net.Listener, error) // see Options.Listen
 
 	files   int              // number of files that the store may keep open
 	fit     int              // client connections that the limit of open files allows, whatever the configuration says
@@ -128,7 +131,7 @@ func New(cfg *config.Config, o Options) (app *App, err error) {
 		o.Logger = slog.Default()
 	}
 	a := &App{
-		cfg: cfg, log: o.Logger, version: o.Version, failed: make(chan error, 1), ready: make(chan struct{}),
+		cfg: cfg, log: o.Logger, version: o.Version, listen: o.Listen, failed: make(chan error, 1), ready: make(chan struct{}),
 		giveWay:   make(chan struct{}, 1),
 		listeners: map[string]*transport.Listener{}, metrics: prometheus.NewRegistry(), refusals: new(limit.Refusals),
 	}

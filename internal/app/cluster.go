@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"os"
 
 	"github.com/madang-chat/madang/cluster"
@@ -27,10 +28,15 @@ func (a *App) openCluster(cc *cluster.Config, o *Options) error {
 	if err != nil {
 		return err
 	}
-	port, err := link.Listen(c.Bind, id, a.log.With("component", "cluster"))
-	if err != nil {
-		return err
+	listen := a.listen
+	if listen == nil {
+		listen = func(bind string) (net.Listener, error) { return net.Listen("tcp", bind) }
 	}
+	ln, err := listen(c.Bind)
+	if err != nil {
+		return fmt.Errorf("cluster.bind %q: %w", c.Bind, err)
+	}
+	port := link.NewPort(ln, id, a.log.With("component", "cluster"))
 	if o.Dial != nil {
 		port.DialWith(o.Dial)
 	}
