@@ -16,6 +16,7 @@ import (
 	"github.com/gorilla/websocket"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -27,7 +28,7 @@ func raw(t testing.TB, n *testcluster.Node) *net.TCPConn {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = c.Close() })
-	_ = c.SetDeadline(time.Now().Add(mqtttest.Patience))
+	_ = c.SetDeadline(time.Now().Add(sim.Patience))
 	return c.(*net.TCPConn)
 }
 
@@ -218,7 +219,7 @@ func TestHostileWebSockets(t *testing.T) {
 	n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.connect_timeout=2s"}})
 	dial := func() net.Conn {
 		t.Helper()
-		d := websocket.Dialer{Subprotocols: []string{"mqtt"}, HandshakeTimeout: mqtttest.Patience}
+		d := websocket.Dialer{Subprotocols: []string{"mqtt"}, HandshakeTimeout: sim.Patience}
 		ws, resp, err := d.Dial("ws://"+n.Addr("web")+"/mqtt", nil)
 		if err != nil {
 			t.Fatal(err)
@@ -226,7 +227,7 @@ func TestHostileWebSockets(t *testing.T) {
 		_ = resp.Body.Close()
 		conn := ws.NetConn()
 		t.Cleanup(func() { _ = conn.Close() })
-		_ = conn.SetDeadline(time.Now().Add(mqtttest.Patience))
+		_ = conn.SetDeadline(time.Now().Add(sim.Patience))
 		return conn
 	}
 	masked := func(first byte, payload string) []byte { // with a mask of zeros

@@ -22,6 +22,7 @@ import (
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/internal/test/certtest"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/internal/test/webtest"
 )
@@ -43,7 +44,7 @@ func (r reply) code() string {
 }
 
 var client = &http.Client{
-	Timeout:       mqtttest.Patience,
+	Timeout:       sim.Patience,
 	Transport:     webtest.Client.Transport,
 	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 }
@@ -97,7 +98,7 @@ func handshake(t testing.TB, addr string, conn net.Conn, headers ...string) int 
 		name, value, _ := strings.Cut(line, ": ")
 		h.Add(name, value)
 	}
-	d := websocket.Dialer{Subprotocols: []string{"mqtt"}, HandshakeTimeout: mqtttest.Patience}
+	d := websocket.Dialer{Subprotocols: []string{"mqtt"}, HandshakeTimeout: sim.Patience}
 	if conn != nil {
 		d.NetDial = func(string, string) (net.Conn, error) { return conn, nil }
 	}
@@ -266,12 +267,12 @@ func TestNodeLimitsAddressesBehindProxies(t *testing.T) {
 	n = testcluster.Start(t, testcluster.Options{Set: append(set, "listeners.web.proxy_protocol=true", "listeners.mqtt.proxy_protocol=true",
 		"listeners.mqtt.trusted_proxies=127.0.0.1")})
 	open := func(listener, client string) net.Conn {
-		conn, err := net.DialTimeout("tcp", n.Addr(listener), mqtttest.Patience)
+		conn, err := net.DialTimeout("tcp", n.Addr(listener), sim.Patience)
 		if err != nil {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { _ = conn.Close() })
-		_ = conn.SetDeadline(time.Now().Add(mqtttest.Patience))
+		_ = conn.SetDeadline(time.Now().Add(sim.Patience))
 		if _, err := conn.Write(proxyHeader(client)); err != nil {
 			t.Fatal(err)
 		}
@@ -334,7 +335,7 @@ func TestNodeAsksOperatorsForACertificate(t *testing.T) {
 		}
 		tr := &http.Transport{TLSClientConfig: cfg}
 		for _, path := range []string{"/livez", "/metrics", "/cluster"} {
-			resp, err := (&http.Client{Transport: tr, Timeout: mqtttest.Patience}).Get("https://" + n.Addr("ops") + path)
+			resp, err := (&http.Client{Transport: tr, Timeout: sim.Patience}).Get("https://" + n.Addr("ops") + path)
 			if err != nil {
 				t.Fatalf("%s: %v", c.who, err)
 			}

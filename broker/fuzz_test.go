@@ -12,6 +12,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -113,7 +114,7 @@ func FuzzConnection(f *testing.F) {
 			t.Fatal(err)
 		}
 		defer conn.Close()
-		_ = conn.SetDeadline(time.Now().Add(mqtttest.Patience))
+		_ = conn.SetDeadline(time.Now().Add(sim.Patience))
 		version := byte(mqtttest.V311)
 		if v5 {
 			version = mqtttest.V5
@@ -131,6 +132,6 @@ func FuzzConnection(f *testing.F) {
 		if err := witness.Ping(); err != nil {
 			t.Fatalf("%q: another connection: %v", b, err)
 		}
-		mqtttest.Eventually(t, "nobody is left", func() bool { return n.Broker().Connections() == 1 })
+		sim.Eventually(t, "nobody is left", func() bool { return n.Broker().Connections() == 1 })
 	})
 }

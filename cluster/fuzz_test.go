@@ -17,6 +17,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/madang-chat/madang/cluster/link"
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // FuzzFiles reads random bytes as the small files of a node: boot number, promise, and raft's term and vote. A damaged
@@ -149,10 +150,7 @@ func FuzzRaftPort(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
-	port, err := link.Listen("127.0.0.1:0", id, log)
-	if err != nil {
-		f.Fatal(err)
-	}
+	port := link.NewPort(sim.MustListen(f, "127.0.0.1:0"), id, log)
 	f.Cleanup(func() { _ = port.Close() })
 	tr := newRaftTransport(port, "us:1", time.Second, log)
 	tr.open()

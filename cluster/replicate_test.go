@@ -12,6 +12,7 @@ import (
 
 	"github.com/madang-chat/madang/cluster/link"
 	"github.com/madang-chat/madang/internal/test/porttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // wired returns the raft transport of a node that listens on an address.
@@ -22,10 +23,7 @@ func wired(t *testing.T, id, at string) *raftTransport {
 		t.Fatal(err)
 	}
 	log := slog.New(slog.DiscardHandler)
-	port, err := link.Listen(at, identity, log)
-	if err != nil {
-		t.Fatal(err)
-	}
+	port := link.NewPort(sim.MustListen(t, at), identity, log)
 	trans := newRaftTransport(port, at, time.Second, log)
 	trans.open()
 	go port.Serve()

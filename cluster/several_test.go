@@ -20,6 +20,7 @@ import (
 	"github.com/madang-chat/madang/cluster/clustertest"
 	"github.com/madang-chat/madang/cluster/link"
 	"github.com/madang-chat/madang/internal/test/porttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 const testSecret = "a secret of the tests"
@@ -35,9 +36,7 @@ func withPort(t testing.TB, cfg *cluster.Config) {
 	if at == "" {
 		at = porttest.Free(t)
 	}
-	if cfg.Port, err = link.Listen(at, id, testLogger()); err != nil {
-		t.Fatal(err)
-	}
+	cfg.Port = link.NewPort(sim.MustListen(t, at), id, testLogger())
 	cfg.Address = cfg.Port.Addr().String()
 	port := cfg.Port
 	t.Cleanup(func() { _ = port.Close() }) // for nodes that are never opened

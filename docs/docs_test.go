@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/api"
-	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/tool"
 	"github.com/madang-chat/madang/internal/test/webtest"
 )
@@ -253,7 +253,7 @@ func followCluster(t *testing.T, file, network string, grows bool) {
 		banners = nil
 		for _, c := range block {
 			// A person types more slowly than the nodes elect a leader and exchange their status.
-			mqtttest.Eventually(t, "the cluster is stable before "+c.text, func() bool { return isStable(t, network, nodes) })
+			sim.Eventually(t, "the cluster is stable before "+c.text, func() bool { return isStable(t, network, nodes) })
 			for i := range c.want {
 				c.want[i] = local.Replace(c.want[i])
 			}

@@ -14,6 +14,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/madang-chat/madang/internal/test/certtest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/textfile"
 )
 
@@ -31,10 +32,7 @@ func identity(t *testing.T, id, secret string) *Identity {
 // serve opens a port that reports the ids of the nodes that connect.
 func serve(t *testing.T, i *Identity) (p *Port, came chan string) {
 	t.Helper()
-	p, err := Listen("127.0.0.1:0", i, slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
+	p = NewPort(sim.MustListen(t, "127.0.0.1:0"), i, slog.New(slog.DiscardHandler))
 	came = make(chan string, 16)
 	p.Handle("echo", func(c *Conn) {
 		came <- c.Peer

@@ -19,6 +19,7 @@ import (
 	"github.com/mochi-mqtt/server/v2/packets"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/internal/test/webtest"
 	"github.com/madang-chat/madang/storage"
@@ -214,7 +215,7 @@ func TestOrderOfOneClient(t *testing.T) {
 				}
 				watch := n.Store().Watch() // with QoS 0 there is no acknowledgement to wait for
 				defer watch.Close()
-				late := time.After(mqtttest.Patience)
+				late := time.After(sim.Patience)
 				for waits := true; waits && len(texts(t, n, room)) < len(want); {
 					select {
 					case <-watch.Wake():

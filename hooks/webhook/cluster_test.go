@@ -25,6 +25,7 @@ import (
 	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/internal/test/webtest"
 )
@@ -212,7 +213,7 @@ func configure(t *testing.T, file, url, more string) string {
 // fed waits until a node writes the feed.
 func fed(t *testing.T, n *testcluster.Node) {
 	t.Helper()
-	mqtttest.Eventually(t, "the feed is on", func() bool { _, _, on := n.Store().Feed(); return on })
+	sim.Eventually(t, "the feed is on", func() bool { _, _, on := n.Store().Feed(); return on })
 }
 
 // call sends a request to the API of a node as admin.
@@ -252,11 +253,11 @@ func TestWebhookTells(t *testing.T) {
 		"room.created alice", "message.created one", "member.invited bob", "member.role bob", "member.muted carol", "room.frozen ",
 		"member.removed bob", "room.updated admin", "room.deleted admin",
 	}
-	mqtttest.Eventually(t, "all but the end is told", func() bool { return len(to.got()) == len(want)-1 })
+	sim.Eventually(t, "all but the end is told", func() bool { return len(to.got()) == len(want)-1 })
 	if status := call(t, n, http.MethodDelete, "/rooms/r", "", nil); status != http.StatusOK {
 		t.Fatal(status)
 	}
-	mqtttest.Eventually(t, "all is told", func() bool { return len(to.got()) == len(want) })
+	sim.Eventually(t, "all is told", func() bool { return len(to.got()) == len(want) })
 	var got []string
 	for _, e := range to.got() {
 		if e.Namespace != "chat" || clock.Since(e.Timestamp).Abs() > time.Minute {
@@ -267,7 +268,7 @@ func TestWebhookTells(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("told %q, want %q", got, want)
 	}
-	mqtttest.Eventually(t, "the place is in the log", func() bool {
+	sim.Eventually(t, "the place is in the log", func() bool {
 		all, err := n.Store().Webhooks()
 		_, next, _ := n.Store().Feed()
 		return err == nil && len(all) == 1 && all[0].Pos == next-1
@@ -276,7 +277,7 @@ func TestWebhookTells(t *testing.T) {
 	n.Restart()
 	bob := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "bob", ClientID: "phone"})
 	bob.Say("s", "after the restart")
-	mqtttest.Eventually(t, "what comes after is told", func() bool { return to.has("s", 1) })
+	sim.Eventually(t, "what comes after is told", func() bool { return to.has("s", 1) })
 	for _, e := range to.got()[before:] {
 		if e.Data.Room != "s" {
 			t.Errorf("told again: %+v", e)
@@ -300,7 +301,7 @@ func TestWebhookDeadLetters(t *testing.T) {
 	alice := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "alice", ClientID: "phone"})
 	alice.Say("r", "bad")
 	alice.Say("r", "good")
-	mqtttest.Eventually(t, "the good one is told", func() bool { return to.has("r", 2) })
+	sim.Eventually(t, "the good one is told", func() bool { return to.has("r", 2) })
 	var dead struct {
 		Dead []struct {
 			Room, Error string
@@ -321,7 +322,7 @@ func TestWebhookDeadLetters(t *testing.T) {
 			Place uint64
 		}
 	}
-	mqtttest.Eventually(t, "the list says so", func() bool {
+	sim.Eventually(t, "the list says so", func() bool {
 		call(t, n, http.MethodGet, "/webhooks", "", &list)
 		return len(list.Webhooks) == 1 && list.Webhooks[0].Name == "push" && list.Webhooks[0].Dead == 1 && list.Webhooks[0].Place >= 3
 	})
@@ -330,7 +331,7 @@ func TestWebhookDeadLetters(t *testing.T) {
 	if s := call(t, n, http.MethodPost, "/webhooks/push/dead/retry", "", &retried); s != http.StatusOK || retried.Retried != 1 {
 		t.Fatal(s, retried)
 	}
-	mqtttest.Eventually(t, "it is told after all", func() bool { return to.has("r", 1) })
+	sim.Eventually(t, "it is told after all", func() bool { return to.has("r", 1) })
 	if s := call(t, n, http.MethodGet, "/webhooks/none/dead", "", nil); s != http.StatusNotFound {
 		t.Error(s)
 	}
@@ -338,13 +339,13 @@ func TestWebhookDeadLetters(t *testing.T) {
 	// The receiver answers 410 Gone. A reload of the configuration resumes it.
 	to.answers(func(*event) int { return http.StatusGone })
 	alice.Say("r", "waits")
-	mqtttest.Eventually(t, "it is off", func() bool {
+	sim.Eventually(t, "it is off", func() bool {
 		all, err := n.Store().Webhooks()
 		return err == nil && all[0].Off && strings.Contains(all[0].Error, "410")
 	})
 	to.answers(nil)
 	n.ReloadWith(file)
-	mqtttest.Eventually(t, "what waited is told", func() bool { return to.has("r", 3) })
+	sim.Eventually(t, "what waited is told", func() bool { return to.has("r", 3) })
 }
 
 // Every event arrives in the order of its room, through two faults. First the leader is cut off during a stream and
@@ -389,7 +390,7 @@ func TestWebhookFailover(t *testing.T) {
 		for i := range rooms {
 			room := fmt.Sprint("r", i)
 			v, _ := seqs.Load(room)
-			mqtttest.Eventually(t, "all of "+room+" is told", func() bool { return to.has(room, v.(uint64)) })
+			sim.Eventually(t, "all of "+room+" is told", func() bool { return to.has(room, v.(uint64)) })
 			to.check(room, v.(uint64))
 		}
 	}

@@ -60,7 +60,7 @@ func files(t *testing.T, do func(path string, text []byte)) {
 func TestCalls(t *testing.T) {
 	fset := token.NewFileSet()
 	files(t, func(path string, text []byte) {
-		if !strings.HasSuffix(path, ".go") || under(path, []string{"internal/clock"}) {
+		if !strings.HasSuffix(path, ".go") || under(path, []string{"internal/clock", "internal/test/sim"}) {
 			return
 		}
 		file, err := parser.ParseFile(fset, path, text, parser.SkipObjectResolution)

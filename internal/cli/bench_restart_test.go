@@ -11,6 +11,7 @@ import (
 	"github.com/madang-chat/madang/internal/lab/bench"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/porttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // TestBenchReconnects checks that publishers and subscribers of bench reconnect and finish the run after the broker was
@@ -34,7 +35,7 @@ func TestBenchReconnects(t *testing.T) {
 	}
 	// The two readers end after half of the messages, which takes two seconds. The node must be killed before that.
 	go run(fmt.Sprintf("bench sub -V 5 -c 2 -q 1 --prefix reader- -d 1m -L %d --json --url mqtt://%s", messages, at))
-	mqtttest.Eventually(t, "the readers are connected", func() bool { return n.metric("madang_connections_opened_total") >= 3 })
+	sim.Eventually(t, "the readers are connected", func() bool { return n.metric("madang_connections_opened_total") >= 3 })
 	watcher.Subscribe("chat/rooms/bench-0/msg/#")
 	go run(fmt.Sprintf("bench pub -V 5 -F 4 -I 20 -L %d -d 1m --warmup 0s --json --url mqtt://%s", messages, at))
 	for range 10 {

@@ -17,6 +17,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
@@ -245,7 +246,7 @@ func TestSecretsStaySecret(t *testing.T) {
 			for _, path := range []string{"/readyz?verbose", "/cluster", "/debug/pprof/cmdline", "/debug/pprof/goroutine?debug=2"} {
 				s.operator(path)
 			}
-			mqtttest.Eventually(t, "the webhook has failed", func() bool {
+			sim.Eventually(t, "the webhook has failed", func() bool {
 				return strings.Contains(s.err.String(), "the receiver accepts no events") || strings.Contains(s.err.String(), "becomes a dead letter")
 			})
 			for _, bad := range []string{

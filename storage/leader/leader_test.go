@@ -12,7 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/madang-chat/madang/internal/logentry"
-	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/leader"
@@ -126,8 +126,8 @@ func TestFollowUpsHoldNothingUp(t *testing.T) {
 	n.publish("general")
 	n.publish("general")
 	n.duties(10 * time.Millisecond)
-	mqtttest.Eventually(t, "lost nodes are looked for", func() bool { return n.silent.Load() > 0 })
-	mqtttest.Eventually(t, "retention is applied", func() bool { return n.proposed("*command.Trim") })
+	sim.Eventually(t, "lost nodes are looked for", func() bool { return n.silent.Load() > 0 })
+	sim.Eventually(t, "retention is applied", func() bool { return n.proposed("*command.Trim") })
 	if !n.proposed("*command.FollowUp") {
 		t.Error("nothing is carried")
 	}
@@ -138,10 +138,10 @@ func TestFollowUpsLookForNoWills(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
 	n.duties(time.Hour)
-	mqtttest.Eventually(t, "wills were looked for", func() bool { return n.times.Load() > 0 })
+	sim.Eventually(t, "wills were looked for", func() bool { return n.times.Load() > 0 })
 	for i := range 20 {
 		n.publish(fmt.Sprint("room", i))
-		mqtttest.Eventually(t, "the outbox is carried", func() bool {
+		sim.Eventually(t, "the outbox is carried", func() bool {
 			items, err := n.s.Outbox(1)
 			return err == nil && len(items) == 0
 		})
@@ -150,7 +150,7 @@ func TestFollowUpsLookForNoWills(t *testing.T) {
 		t.Errorf("wills were looked for %d times", n)
 	}
 	n.apply(&command.NodeLost{Node: "a", Boot: 1})
-	mqtttest.Eventually(t, "a lost node's wills are looked for", func() bool { return n.times.Load() == 2 })
+	sim.Eventually(t, "a lost node's wills are looked for", func() bool { return n.times.Load() == 2 })
 }
 
 // TestDeletionsGoPastOneThatFails checks that a failed deletion does not delay the deletion of another user.
@@ -166,7 +166,7 @@ func TestDeletionsGoPastOneThatFails(t *testing.T) {
 	}
 	d := &leader.Deletions{Store: n.s, Log: n, Cluster: n, Logger: slog.New(slog.DiscardHandler)}
 	n.run(d.Run)
-	mqtttest.Eventually(t, "bob's deletion is done, ann's is not", func() bool {
+	sim.Eventually(t, "bob's deletion is done, ann's is not", func() bool {
 		left, err := n.s.Deletions(9)
 		return err == nil && len(left) == 1 && left[0].Key.User == "ann"
 	})

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/leader"
@@ -44,7 +44,7 @@ func TestPlainLogIsTrimmed(t *testing.T) {
 			}
 			d := &leader.Duties{Store: n.s, Log: n, Cluster: later{n}, PlainRetention: c.limits, Every: time.Millisecond, Logger: slog.New(slog.DiscardHandler)}
 			n.run(d.Run)
-			mqtttest.Eventually(t, "several passes", func() bool { return n.times.Load() > 10 })
+			sim.Eventually(t, "several passes", func() bool { return n.times.Load() > 10 })
 			if h := n.s.PlainHead(); h.Trimmed.Seq != c.trimmed || h.Dropped != c.dropped {
 				t.Errorf("trimmed up to %d with %d dropped, want %d and %d", h.Trimmed.Seq, h.Dropped, c.trimmed, c.dropped)
 			}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/scale"
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // deed is an operation that a client triggers by publishing.
@@ -270,13 +271,13 @@ func (s *stage) dieAll(as mqtttest.Flavour, keep bool) {
 	for _, c := range dying {
 		c.Cut()
 	}
-	mqtttest.Eventually(s.t, "all wills have been looked at", func() bool { return s.Metric("madang_connections") == 0 })
+	sim.Eventually(s.t, "all wills have been looked at", func() bool { return s.Metric("madang_connections") == 0 })
 	for _, h := range halls {
 		n := uint64(0)
 		for _, count := range wants[h] {
 			n += uint64(count)
 		}
-		mqtttest.Eventually(s.t, fmt.Sprintf("%d wills come to %s", n, h), func() bool { return s.head(h) >= before[h]+n })
+		sim.Eventually(s.t, fmt.Sprintf("%d wills come to %s", n, h), func() bool { return s.head(h) >= before[h]+n })
 		if h == nowhere {
 			continue
 		}

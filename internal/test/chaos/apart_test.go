@@ -10,11 +10,8 @@ import (
 	"runtime"
 	"syscall"
 	"testing"
-	"time"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
 // inside is the environment variable that contains the path of the node's binary. apart sets it for the process it
@@ -24,7 +21,6 @@ const inside = "MADANG_CHAOS_INSIDE"
 // TestMain runs the tests in their own namespaces if they need network namespaces and may create them. The nodes,
 // bridges, mounts and routes of a killed test then disappear with the namespaces.
 func TestMain(m *testing.M) {
-	testcluster.Heartbeat = 300 * time.Millisecond // most tests here wait for elections
 	code := 0
 	switch {
 	case os.Getenv(inside) != "":

@@ -20,6 +20,7 @@ import (
 	"github.com/madang-chat/madang/cluster/clustertest"
 	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -61,7 +62,7 @@ func TestCrashDamagedFiles(t *testing.T) {
 		c.Cut()
 		n.Restart()
 	}
-	mqtttest.Eventually(t, "a snapshot is there", func() bool { return n.Node().Stats().SnapshotAt > 0 })
+	sim.Eventually(t, "a snapshot is there", func() bool { return n.Node().Stats().SnapshotAt > 0 })
 	n.Stop()
 	disk, dir := n.Disk()
 	files := filesIn(t, disk, dir)
@@ -113,11 +114,11 @@ func whatIsLeft(t *testing.T, o testcluster.Options, disk *vfs.MemFS, dir, what 
 			if pebble.IsCorruptionError(err) { // the first read of the damaged block ends the node
 				select {
 				case err = <-n.Failed():
-				case <-time.After(mqtttest.Patience):
+				case <-time.After(sim.Patience):
 				}
 			}
 		case err = <-n.Failed():
-		case <-time.After(mqtttest.Patience):
+		case <-time.After(sim.Patience):
 			t.Fatalf("%s: the node neither starts nor says why not", what)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/storage"
 )
@@ -135,7 +136,7 @@ func faultAt(t *testing.T, f *fault, n int64) (hit bool) {
 		select {
 		case err := <-node.Failed():
 			ended(err)
-		case <-time.After(mqtttest.Patience):
+		case <-time.After(sim.Patience):
 			t.Fatalf("write %d: the node neither stops nor says why", n)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/internal/test/webtest"
 )
@@ -63,7 +64,7 @@ func OpenRoom(t testing.TB, nodes []*testcluster.Node, room string) *mqtttest.Cl
 	owner := Caller(t, nodes[0], mqtttest.Flavours[1], "owner")
 	Call(t, owner, "room.create", `{"room":"`+room+`","kind":"public"}`)
 	for _, n := range nodes {
-		mqtttest.Eventually(t, "the room is there", func() bool { r, err := n.Store().Room(RoomKey(room)); return err == nil && r != nil })
+		sim.Eventually(t, "the room is there", func() bool { r, err := n.Store().Room(RoomKey(room)); return err == nil && r != nil })
 	}
 	return owner
 }

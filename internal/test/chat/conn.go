@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -24,7 +25,7 @@ func OpenConn(t testing.TB, n *testcluster.Node, as mqtttest.Flavour) net.Conn {
 // AwaitClosed waits until the broker has closed the connection.
 func AwaitClosed(t testing.TB, conn net.Conn) {
 	t.Helper()
-	timer := time.AfterFunc(mqtttest.Patience, func() { _ = conn.Close() })
+	timer := time.AfterFunc(sim.Patience, func() { _ = conn.Close() })
 	_, _ = io.Copy(io.Discard, conn)
 	if !timer.Stop() {
 		t.Fatal("the connection was not closed")

@@ -8,24 +8,24 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/storage"
 )
 
-// EachFlavour runs f on one node for each MQTT version over TCP and WebSocket.
+// EachFlavour runs f in simulated time for each MQTT version over TCP and WebSocket, each time with a new node.
 func EachFlavour(t *testing.T, f func(t *testing.T, n *testcluster.Node, as mqtttest.Flavour), set ...string) {
 	t.Helper()
-	n := testcluster.Start(t, testcluster.Options{Set: set})
 	for _, as := range mqtttest.Flavours {
-		t.Run(as.String(), func(t *testing.T) { f(t, n, as) })
+		sim.Run(t, as.String(), func(t *testing.T) { f(t, testcluster.Start(t, testcluster.Options{Set: set}), as) })
 	}
 }
 
-// OneAndThree runs f on one node and on three nodes, with the options o.
+// OneAndThree runs f in simulated time on one node and on three nodes, with the options o.
 func OneAndThree(t *testing.T, o testcluster.Options, f func(t *testing.T, nodes []*testcluster.Node)) {
 	t.Helper()
-	t.Run("1", func(t *testing.T) { f(t, []*testcluster.Node{testcluster.Start(t, o)}) })
-	t.Run("3", func(t *testing.T) { f(t, testcluster.StartCluster(t, 3, 0, o).Nodes) })
+	sim.Run(t, "1", func(t *testing.T) { f(t, []*testcluster.Node{testcluster.Start(t, o)}) })
+	sim.Run(t, "3", func(t *testing.T) { f(t, testcluster.StartCluster(t, 3, 0, o).Nodes) })
 }
 
 // Room returns a room name that only this test uses.

@@ -8,6 +8,7 @@ import (
 	"github.com/mochi-mqtt/server/v2/packets"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // Entry is a delivered message.
@@ -101,9 +102,10 @@ func ExpectNext(t testing.TB, c *mqtttest.Client, topic, payload string, retain 
 	}
 }
 
-// ExpectNothing checks that no message is left after a PINGREQ was answered.
+// ExpectNothing checks that no message is left after sim.Settle, and after a PINGREQ was answered.
 func ExpectNothing(t testing.TB, c *mqtttest.Client) {
 	t.Helper()
+	sim.Settle()
 	if err := c.Ping(); err != nil {
 		t.Fatal(err)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -253,7 +254,7 @@ func agree(t testing.TB, nodes []*testcluster.Node, followers []*follower, all [
 				t.Log(why)
 			}
 		})
-		mqtttest.Eventually(t, "all say what there is in "+room, same)
+		sim.Eventually(t, "all say what there is in "+room, same)
 	}
 }
 
@@ -293,22 +294,22 @@ func TestALostNodesUsersGoOffline(t *testing.T) {
 		}
 		return false
 	}
-	mqtttest.Eventually(t, "all are online", func() bool { return online(stay) == [2]int{each, each} && online(gone) == [2]int{each, each} })
+	sim.Eventually(t, "all are online", func() bool { return online(stay) == [2]int{each, each} && online(gone) == [2]int{each, each} })
 	c.Isolate(gone)
-	mqtttest.Eventually(t, "the log says that the node is lost", func() bool {
+	sim.Eventually(t, "the log says that the node is lost", func() bool {
 		of, isLost := online(stay), lost()
 		if of != [2]int{each, each} && !isLost {
 			t.Fatalf("before the log says that the node is lost, %v are online", of)
 		}
 		return isLost
 	})
-	mqtttest.Eventually(t, "its users are offline, and no others", func() bool { return online(stay) == [2]int{0, each} })
-	mqtttest.Eventually(t, "the room knows it", func() bool {
+	sim.Eventually(t, "its users are offline, and no others", func() bool { return online(stay) == [2]int{0, each} })
+	sim.Eventually(t, "the room knows it", func() bool {
 		return stay.Broker().RoomPresence(chat.RoomKey("r")).Connections == each
 	})
 	if of := online(gone); of != [2]int{each, each} {
 		t.Errorf("the node that is cut off says %v", of)
 	}
 	c.Heal()
-	mqtttest.Eventually(t, "its users are back", func() bool { return online(stay) == [2]int{each, each} && online(gone) == [2]int{each, each} })
+	sim.Eventually(t, "its users are back", func() bool { return online(stay) == [2]int{each, each} && online(gone) == [2]int{each, each} })
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/storage"
 )
@@ -40,7 +41,7 @@ func TestConnectingEverywhereAtOnce(t *testing.T) {
 				})
 			}
 			wg.Wait()
-			mqtttest.Eventually(t, "at most one is left", func() bool {
+			sim.Eventually(t, "at most one is left", func() bool {
 				left := 0
 				for _, n := range c.Nodes {
 					left += n.Broker().Connections()

@@ -15,6 +15,7 @@ import (
 	"github.com/madang-chat/madang/api"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/internal/test/webtest"
 	"github.com/madang-chat/madang/storage"
@@ -35,7 +36,7 @@ func TestFullDisk(t *testing.T) { // not parallel: a pause of a second would end
 			w.Subscribe("chat/me/error")
 			w.Say(room, "0")
 			d.Free.Store(1<<30 - 1)
-			mqtttest.Eventually(t, "the node is not ready", func() bool {
+			sim.Eventually(t, "the node is not ready", func() bool {
 				code, text := readyz(t, n)
 				return code == http.StatusServiceUnavailable && strings.Contains(text, "limits.disk_free is 1024 MiB") &&
 					strings.Contains(text, "writes are refused")
@@ -58,7 +59,7 @@ func TestFullDisk(t *testing.T) { // not parallel: a pause of a second would end
 			r.Subscribe("$last/5/" + chat.MsgFilter(room))
 			inOrder(t, chat.Collect(t, r, room, 1, 1))
 			d.Free.Store(2 << 30)
-			mqtttest.Eventually(t, "the node is ready", func() bool { code, _ := readyz(t, n); return code == http.StatusOK })
+			sim.Eventually(t, "the node is ready", func() bool { code, _ := readyz(t, n); return code == http.StatusOK })
 			if as.Version != mqtttest.V5 {
 				w.Ended()
 				w = mqtttest.Dial(t, n.At(), o)
@@ -89,7 +90,7 @@ func TestFullDiskOfTheLeader(t *testing.T) {
 	}})
 	leader := c.Leader()
 	of(leader.Dir()).Free.Store(1)
-	mqtttest.Eventually(t, "another node leads", func() bool { return !leader.App.Node().IsLeader() })
+	sim.Eventually(t, "another node leads", func() bool { return !leader.App.Node().IsLeader() })
 	room := chat.Room(t)
 	w := mqtttest.Dial(t, c.Leader().At(), mqtttest.Options{User: "w", ClientID: "w"})
 	for i := range 20 {
@@ -97,7 +98,7 @@ func TestFullDiskOfTheLeader(t *testing.T) {
 	}
 	c.SameDigest(storage.RoomKey{NS: "chat", Room: room}, 20)
 	of(leader.Dir()).Free.Store(2 << 30)
-	mqtttest.Eventually(t, "it is ready", func() bool { code, _ := readyz(t, leader); return code == http.StatusOK })
+	sim.Eventually(t, "it is ready", func() bool { code, _ := readyz(t, leader); return code == http.StatusOK })
 	mqtttest.Dial(t, leader.At(), mqtttest.Options{User: "x", ClientID: "x"}).Say(room, "0")
 }
 
@@ -116,7 +117,7 @@ func TestFullDiskOfAFollower(t *testing.T) {
 	room := chat.Room(t)
 	w := mqtttest.Dial(t, follower.At(), mqtttest.Options{Flavour: mqtttest.Flavours[1], User: "w", ClientID: "w"})
 	full.Store(follower.Dir(), true)
-	mqtttest.Eventually(t, "the leader's status names the failed check", func() bool {
+	sim.Eventually(t, "the leader's status names the failed check", func() bool {
 		return slices.ContainsFunc(c.Leader().Cluster().Nodes, func(n api.ClusterNode) bool {
 			return n.Node == follower.Name() && slices.Equal(n.Failed, []string{"disk"})
 		})
@@ -125,7 +126,7 @@ func TestFullDiskOfAFollower(t *testing.T) {
 		w.Say(room, fmt.Sprint(i))
 	}
 	full.Store(other.Dir(), true)
-	mqtttest.Eventually(t, "a majority lacks room, and the refusal names both nodes", func() bool {
+	sim.Eventually(t, "a majority lacks room, and the refusal names both nodes", func() bool {
 		pk := w.Publish(mqtttest.Message(chat.SendTopic(room), "no", 1))
 		why := pk.Properties.ReasonString
 		return pk.ReasonCode == 0x97 && strings.Contains(why, follower.Name()) && strings.Contains(why, other.Name())

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/internal/test/chat"
-	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -21,11 +21,11 @@ func TestCallsWithoutAQuorum(t *testing.T) {
 		o.Stop()
 	}
 	refused := 0
-	mqtttest.Eventually(t, "calls are refused", func() bool {
+	sim.Eventually(t, "calls are refused", func() bool {
 		got := chat.Request(t, n, bearer, "GET /rooms/r/messages?consistency=strong", "")
 		return got.Status == 503
 	})
-	mqtttest.Eventually(t, "writes are refused", func() bool {
+	sim.Eventually(t, "writes are refused", func() bool {
 		r := chat.TryCall(t, owner, "mod.pin", `{"room":"r","seq":1}`)
 		if !r.OK && r.Error.Code == "no_quorum" {
 			refused++
@@ -42,7 +42,7 @@ func TestCallsWithoutAQuorum(t *testing.T) {
 	for _, o := range c.Nodes[1:] {
 		o.Restart()
 	}
-	mqtttest.Eventually(t, "calls go on", func() bool {
+	sim.Eventually(t, "calls go on", func() bool {
 		return chat.Request(t, n, bearer, "POST /rooms/r/messages", `{"data":{"text":"after"}}`).Status == 201
 	})
 	if got := chat.Request(t, n, bearer, "GET /rooms/r/messages", ""); strings.Contains(got.Body, "never") {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/storage"
 )
@@ -201,7 +202,7 @@ func TestLiveOnSeveralNodes(t *testing.T) {
 				readers = append(readers, r)
 			}
 			// The second node asks for the room's values over its own link. The first value may come before that.
-			mqtttest.Eventually(t, "a value reaches the other node", func() bool {
+			sim.Eventually(t, "a value reaches the other node", func() bool {
 				alice.Publish(mqtttest.Message(topic, "first", 1))
 				return readers[1].Waiting() > 0
 			})

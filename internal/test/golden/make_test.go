@@ -11,6 +11,7 @@ import (
 	"github.com/madang-chat/madang/internal/test/golden"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/process"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
@@ -54,7 +55,7 @@ func TestMake(t *testing.T) {
 	often := []string{"--set", "cluster.snapshot_threshold=50", "--set", "cluster.trailing_logs=20"}
 	n := process.Start(t, binary, dir, often...)
 	talk(t, n)
-	mqtttest.Eventually(t, "a snapshot", func() bool {
+	sim.Eventually(t, "a snapshot", func() bool {
 		snapshots, err := os.ReadDir(filepath.Join(dir, "raft", "snapshots"))
 		return err == nil && len(snapshots) > 0
 	})

@@ -21,11 +21,12 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/porttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/internal/test/tool"
 )
 
-const patience = mqtttest.Patience
+const patience = sim.Patience
 
 func send(room string) string { return "chat/rooms/" + room + "/send" }
 

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/internal/test/webtest"
 	"github.com/madang-chat/madang/storage"
@@ -32,7 +33,7 @@ func (d *day) catchUp(i int) {
 	d.Helper()
 	for _, n := range d.nodes {
 		want := n.Cluster().Applied
-		mqtttest.Eventually(d, "the node has caught up", func() bool { return d.node(i).Cluster().Applied >= want })
+		sim.Eventually(d, "the node has caught up", func() bool { return d.node(i).Cluster().Applied >= want })
 	}
 }
 
@@ -232,7 +233,7 @@ func (d *day) live() {
 		}
 		return string(b)
 	}
-	mqtttest.Eventually(d, "the mention is in cem's inbox", func() bool { return all(inbox(cem), []string{`"type":"mentioned"`, `"room":"club"`}) })
+	sim.Eventually(d, "the mention is in cem's inbox", func() bool { return all(inbox(cem), []string{`"type":"mentioned"`, `"room":"club"`}) })
 	if s := inbox(d.web(1, "eve")); strings.Contains(s, "club") {
 		d.Errorf("eve hears of a room that she is not in: %s", s)
 	}
@@ -251,12 +252,12 @@ func (d *day) live() {
 	// The room is frozen while members send many messages. The log must have no member's message after the freeze.
 	flood := d.flood("club", "bob", "cem", "dee")
 	begun := d.head("club")
-	mqtttest.Eventually(d, "the flood has begun", func() bool { return d.head("club") > begun+50 })
+	sim.Eventually(d, "the flood has begun", func() bool { return d.head("club") > begun+50 })
 	ann := d.web(1, "ann")
 	frozen := uint64(ann.Must(d, "POST /rooms/{room}/freeze", map[string]any{"room": "club"})["seq"].(float64))
 	phone.Say("club", "order, please")
 	thaw := uint64(ann.Must(d, "POST /rooms/{room}/unfreeze", map[string]any{"room": "club"})["seq"].(float64))
-	mqtttest.Eventually(d, "the flood goes on", func() bool { return d.head("club") > thaw+50 })
+	sim.Eventually(d, "the flood goes on", func() bool { return d.head("club") > thaw+50 })
 	flood()
 	for _, e := range d.log(ann, "club") {
 		if e.Seq > frozen && e.Seq < thaw && e.From.User != "ann" {

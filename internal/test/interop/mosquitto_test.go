@@ -12,7 +12,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/test/chat"
-	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -118,7 +118,7 @@ func TestMosquittoSession(t *testing.T) {
 			t.Fatalf("mosquitto_sub exits with %d: %s", code, out)
 		}
 		for from := uint64(1); from < 30; from += 10 {
-			mqtttest.Eventually(t, "the broker has read the last connection to its end", func() bool {
+			sim.Eventually(t, "the broker has read the last connection to its end", func() bool {
 				s, err := n.Store().Session(chat.SessionID("bob", "web"))
 				return err == nil && s != nil && !s.Connected
 			})

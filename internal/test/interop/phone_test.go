@@ -13,6 +13,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/scale"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/internal/test/tool"
 	"github.com/madang-chat/madang/internal/test/webtest"
@@ -78,7 +79,7 @@ func TestPhoneLosesItsNetwork(t *testing.T) {
 						r, err := n.Store().Room(storage.RoomKey{NS: "chat", Room: "wills"})
 						return err == nil && r != nil && r.Head.N == 2
 					}
-					mqtttest.Eventually(t, "two connections that were cut have left their wills", wills)
+					sim.Eventually(t, "two connections that were cut have left their wills", wills)
 					if got := texts(t, n, "wills", 2); got[0] != "bob" || got[1] != "eve" {
 						t.Errorf("wills of %v", got)
 					}

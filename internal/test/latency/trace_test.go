@@ -14,6 +14,7 @@ import (
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/porttest"
 	"github.com/madang-chat/madang/internal/test/process"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/trace"
 )
 
@@ -61,7 +62,7 @@ func TestTrace(t *testing.T) {
 			n.AwaitReady()
 		}
 		var at int
-		mqtttest.Eventually(t, "a leader", func() bool {
+		sim.Eventually(t, "a leader", func() bool {
 			at = slices.IndexFunc(nodes, func(n node) bool { return process.Ops(n.Ops).Status().Role == "leader" })
 			return at >= 0
 		})

@@ -16,6 +16,7 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -23,7 +24,7 @@ import (
 func raw(t testing.TB, n *testcluster.Node, o mqtttest.Options) (net.Conn, packets.Packet) {
 	t.Helper()
 	conn := chat.OpenConn(t, n, o.Flavour)
-	_ = conn.SetDeadline(clock.Now().Add(mqtttest.Patience)) // fails only on a closed connection
+	_ = conn.SetDeadline(clock.Now().Add(sim.Patience)) // fails only on a closed connection
 	b, err := mqtttest.Encode(mqtttest.ConnectPacket(o))
 	if err == nil {
 		_, err = conn.Write(b)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -37,5 +38,5 @@ func TestGuestsAddNothingToTheLog(t *testing.T) {
 	if added := n.Node().Stats().Commands - before; added != 0 {
 		t.Errorf("%d guests added %d commands to the log", total, added)
 	}
-	mqtttest.Eventually(t, "all have gone", func() bool { return n.Broker().Connections() == 0 })
+	sim.Eventually(t, "all have gone", func() bool { return n.Broker().Connections() == 0 })
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -48,7 +49,7 @@ func TestTruncatedSubscribe(t *testing.T) {
 			t.Errorf("ended with %#x", got)
 		}
 		chat.ExpectService(t, n, as)
-		mqtttest.Eventually(t, "no ghost is left", func() bool { return n.Broker().Connections() == 0 })
+		sim.Eventually(t, "no ghost is left", func() bool { return n.Broker().Connections() == 0 })
 	})
 }
 
@@ -248,7 +249,7 @@ func TestMutatedPackets(t *testing.T) {
 	for _, as := range mqtttest.Flavours {
 		chat.ExpectService(t, n, as)
 	}
-	mqtttest.Eventually(t, "no ghosts are left", func() bool { return n.Broker().Connections() == 0 })
+	sim.Eventually(t, "no ghosts are left", func() bool { return n.Broker().Connections() == 0 })
 	if after := heap(); after > before+64<<20 {
 		t.Errorf("the heap grew from %d to %d MiB", before>>20, after>>20)
 	}

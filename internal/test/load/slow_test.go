@@ -9,6 +9,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -110,7 +111,7 @@ func TestStalledReaderWaitsInTheLog(t *testing.T) {
 			deaf.Subscribe(chat.MsgFilter(room))
 			deaf.Pause()
 			text, said := strings.Repeat("x", 32<<10), 1
-			mqtttest.Eventually(t, "nothing more is queued", func() bool {
+			sim.Eventually(t, "nothing more is queued", func() bool {
 				before := n.Metric("madang_outbound_bytes")
 				for range 5 {
 					alice.Say(room, text)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -205,7 +206,7 @@ func TestBusyWebSocket(t *testing.T) {
 		})
 	}
 	d := websocket.Dialer{Subprotocols: []string{"mqtt"}}
-	mqtttest.Eventually(t, "a WebSocket is refused with 503", func() bool {
+	sim.Eventually(t, "a WebSocket is refused with 503", func() bool {
 		ws, resp, err := d.Dial("ws://"+n.At().Web+"/mqtt", http.Header{})
 		if err == nil {
 			_ = ws.Close()

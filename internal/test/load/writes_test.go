@@ -6,6 +6,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -30,7 +31,7 @@ func TestWritesPerMessage(t *testing.T) {
 			r := startReaders(t, readersOrder{At: n.At().MQTT, Room: room, Count: tc.live, Messages: messages})
 			r.expect("ready")
 			alice := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "alice", ClientID: "a"})
-			mqtttest.Eventually(t, "the log knows when all were active", func() bool { // a cost of connections, not of messages
+			sim.Eventually(t, "the log knows when all were active", func() bool { // a cost of connections, not of messages
 				for i := range tc.absent {
 					if at, err := n.Store().LastActive("chat", fmt.Sprint("away", i)); err != nil || at == 0 {
 						return false
@@ -53,7 +54,7 @@ func TestWritesPerMessage(t *testing.T) {
 			for range messages {
 				alice.Say(room, "hello") // one at a time: messages in one batch would hide the cost of each
 				sent += float64(tc.live)
-				mqtttest.Eventually(t, "everybody has it", func() bool { // a session that lags for seconds would cost writes
+				sim.Eventually(t, "everybody has it", func() bool { // a session that lags for seconds would cost writes
 					return n.Metric("madang_publishes_sent_total") >= sent
 				})
 			}
@@ -80,7 +81,7 @@ func stayAway(t testing.TB, n *testcluster.Node, room string, count int) {
 		c := mqtttest.Dial(t, n.At(), mqtttest.Options{User: fmt.Sprint("away", i), ClientID: "phone", Keep: true})
 		c.Subscribe(chat.MsgFilter(room))
 		c.Disconnect()
-		mqtttest.Eventually(t, "the session waits", func() bool {
+		sim.Eventually(t, "the session waits", func() bool {
 			s, err := n.Store().Session(chat.SessionID(fmt.Sprint("away", i), "phone"))
 			return err == nil && s != nil && !s.Connected && len(s.Filters) == 1
 		})

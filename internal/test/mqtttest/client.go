@@ -5,6 +5,7 @@ package mqtttest
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -16,6 +17,8 @@ import (
 
 	"github.com/gorilla/websocket"
 	"github.com/mochi-mqtt/server/v2/packets"
+
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // Versions of the protocol.
@@ -23,10 +26,6 @@ const (
 	V311 = 4
 	V5   = 5
 )
-
-// Patience is how long a client waits for an expected packet. It is long, so that only a missing packet fails a test, and
-// not a busy machine.
-const Patience = time.Minute
 
 // Flavour is a combination of protocol version and transport. The broker must behave the same for all of them.
 type Flavour struct {
@@ -61,7 +60,7 @@ type Options struct {
 	Expiry         uint32        // v5: session expiry in seconds; replaces the hour of Keep
 	Resume         bool          // v5: Clean Start 0, regardless of Keep
 	KeepAlive      uint16        // seconds; 0 = none
-	Hears          time.Duration // how long to wait for an expected packet; 0 = Patience
+	Hears          time.Duration // how long to wait for an expected packet; 0 = sim.Patience
 	Will           *packets.Packet
 	ReceiveMaximum uint16
 	Properties     func(*packets.Properties) // v5: changes the properties of the CONNECT
@@ -78,7 +77,7 @@ type Client struct {
 	conn    net.Conn
 	Connack packets.Packet
 
-	writing sync.Mutex
+	writing chan struct{} // holds a value during a write; a wait for a mutex would stop simulated time
 
 	mu       sync.Mutex
 	changed  chan struct{} // closed at every change, and replaced
@@ -101,13 +100,13 @@ func Dial(t testing.TB, at Addresses, o Options) *Client {
 	return c
 }
 
-// DialSoon is Dial for a node that may still be joining its cluster. It retries for Patience, and waits that long for
+// DialSoon is Dial for a node that may still be joining its cluster. It retries for sim.Patience, and waits that long for
 // each answer.
 func DialSoon(t testing.TB, at Addresses, o Options) *Client {
 	t.Helper()
-	o.Hears = Patience
+	o.Hears = sim.Patience
 	var c *Client
-	Eventually(t, fmt.Sprintf("%q %q is connected", o.User, o.ClientID), func() (ok bool) {
+	sim.Eventually(t, fmt.Sprintf("%q %q is connected", o.User, o.ClientID), func() (ok bool) {
 		var err error
 		c, err = TryDial(t, at, o)
 		return err == nil
@@ -120,15 +119,15 @@ func DialSoon(t testing.TB, at Addresses, o Options) *Client {
 func TryDial(t testing.TB, at Addresses, o Options) (*Client, error) {
 	t.Helper()
 	o.Version = cmp.Or(o.Version, V311)
-	o.Hears = cmp.Or(o.Hears, Patience)
+	o.Hears = cmp.Or(o.Hears, sim.Patience)
 	conn, err := open(at, o.Flavour, o.Hears)
 	if err != nil {
 		return nil, err
 	}
-	if tcp, ok := conn.(*net.TCPConn); ok && o.ReadBuffer > 0 {
+	if tcp, ok := conn.(interface{ SetReadBuffer(int) error }); ok && o.ReadBuffer > 0 {
 		_ = tcp.SetReadBuffer(o.ReadBuffer)
 	}
-	c := &Client{t: t, o: o, conn: conn, changed: make(chan struct{}), done: make(chan struct{})}
+	c := &Client{t: t, o: o, conn: conn, writing: make(chan struct{}, 1), changed: make(chan struct{}), done: make(chan struct{})}
 	t.Cleanup(c.Cut)
 	if err := c.write(ConnectPacket(o)); err != nil {
 		return nil, err
@@ -152,13 +151,15 @@ func TryDial(t testing.TB, at Addresses, o Options) (*Client, error) {
 }
 
 // Open opens a connection without sending a packet.
-func Open(at Addresses, f Flavour) (net.Conn, error) { return open(at, f, Patience) }
+func Open(at Addresses, f Flavour) (net.Conn, error) { return open(at, f, sim.Patience) }
 
 func open(at Addresses, f Flavour, within time.Duration) (net.Conn, error) {
 	if !f.Web {
-		return net.DialTimeout("tcp", at.MQTT, within)
+		ctx, cancel := context.WithTimeout(context.Background(), within)
+		defer cancel()
+		return sim.Dial(ctx, "tcp", at.MQTT)
 	}
-	d := websocket.Dialer{Subprotocols: []string{"mqtt"}, HandshakeTimeout: within}
+	d := websocket.Dialer{NetDialContext: sim.Dial, Subprotocols: []string{"mqtt"}, HandshakeTimeout: within}
 	ws, resp, err := d.Dial("ws://"+at.Web+"/mqtt", http.Header{})
 	if err != nil {
 		return nil, err

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // Load is a set of clients that send messages to one room without a pause, and readers with stored sessions.
@@ -54,6 +55,7 @@ const (
 	loadWindow  = 4
 	loadHears   = 2 * time.Second
 	loadComes   = 50 * time.Millisecond // wait before a client tries the next node
+	loadTick    = 10 * time.Millisecond // least pause of a sender in simulated time, which passes only while all wait
 	loadStill   = time.Second
 	loadSettles = 60 * time.Second // limit for acknowledging and reading everything at the end
 )
@@ -179,16 +181,7 @@ func (l *Load) Pause() time.Duration {
 func (l *Load) Await(t testing.TB, more int) {
 	t.Helper()
 	goal := l.Acks() + more
-	late := time.After(loadSettles)
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for l.Acks() < goal {
-		select {
-		case <-tick.C:
-		case <-late:
-			t.Fatalf("%d acknowledgements, want %d", l.Acks(), goal)
-		}
-	}
+	sim.Eventually(t, fmt.Sprint(goal, " acknowledgements"), func() bool { return l.Acks() >= goal })
 }
 
 // Finish waits until all messages are acknowledged and read, and returns the entries of the room. It fails the test

@@ -13,6 +13,7 @@ import (
 	"github.com/mochi-mqtt/server/v2/packets"
 
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 func (s *sender) run(t testing.TB) {
@@ -80,6 +81,8 @@ func (s *sender) talk(c *Client) error {
 		}
 		if s.l.o.Every > 0 {
 			s.l.wait(s.l.stop, s.l.o.Every)
+		} else if sim.IsActive() {
+			s.l.wait(s.l.stop, loadTick)
 		}
 	}
 }

@@ -20,8 +20,8 @@ func (c *Client) write(pk *packets.Packet) error {
 
 // Raw sends b without changes.
 func (c *Client) Raw(b []byte) error {
-	c.writing.Lock()
-	defer c.writing.Unlock()
+	c.writing <- struct{}{}
+	defer func() { <-c.writing }()
 	_, err := c.conn.Write(b)
 	return err
 }

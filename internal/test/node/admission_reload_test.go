@@ -14,6 +14,7 @@ import (
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/porttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -34,7 +35,7 @@ func TestConnectQueueIsReloaded(t *testing.T) {
 	l.set("1")
 	inLine := func(want float64) {
 		t.Helper()
-		mqtttest.Eventually(t, "they stand in line", func() bool { return n.Metric("madang_connections_waiting") == want })
+		sim.Eventually(t, "they stand in line", func() bool { return n.Metric("madang_connections_waiting") == want })
 	}
 	wait := func() (ended chan error) {
 		ended = make(chan error, 1)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -32,10 +33,10 @@ func hidesWhoIsThere(t *testing.T, n, other *testcluster.Node, as mqtttest.Flavo
 	}
 	lou, admin, asks := chat.Caller(t, other, as, b), chat.Caller(t, n, as, "admin"), chat.Caller(t, n, as, a)
 	lou.Publish(mqtttest.Message("chat/users/"+a+"/send", "hi", 1))
-	mqtttest.Eventually(t, "the room is there", func() bool { r, err := n.Store().Room(chat.RoomKey(room)); return err == nil && r != nil })
+	sim.Eventually(t, "the room is there", func() bool { r, err := n.Store().Room(chat.RoomKey(room)); return err == nil && r != nil })
 	here := func(devices string) {
 		t.Helper()
-		mqtttest.Eventually(t, "all nodes know who is there", func() bool {
+		sim.Eventually(t, "all nodes know who is there", func() bool {
 			r := chat.TryCall(t, admin, "presence.get", `{"room":"`+room+`"}`)
 			return r.OK && strings.Contains(string(r.Result), devices)
 		})
@@ -67,7 +68,7 @@ func hidesWhoIsThere(t *testing.T, n, other *testcluster.Node, as mqtttest.Flavo
 	phone.Subscribe(at+"/msg/#", at+"/live/#")
 	sees(t, watch, `"event":"join","user":"`+b+`"`)
 	chat.Call(t, lou, "read", `{"room":"`+room+`","seq":1}`)
-	mqtttest.Eventually(t, "the mark is in the log", func() bool {
+	sim.Eventually(t, "the mark is in the log", func() bool {
 		m, err := n.Store().Mark(chat.RoomKey(room), b)
 		return err == nil && m.Read == 1
 	})

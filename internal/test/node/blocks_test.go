@@ -9,6 +9,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -133,13 +134,13 @@ func nothingAfterABlock(t *testing.T, nodes []*testcluster.Node) {
 		t.Helper()
 		for i := range tried {
 			was := tried[i].Load()
-			mqtttest.Eventually(t, "the flood goes on", func() bool { return tried[i].Load() >= was+n })
+			sim.Eventually(t, "the flood goes on", func() bool { return tried[i].Load() >= was+n })
 		}
 	}
 	for round := range 6 {
 		by, at := callers[round%len(callers)], nodes[round%len(nodes)]
 		before := chat.HeadSeq(t, at, "dm~ann~bob")
-		mqtttest.Eventually(t, "messages are taken", func() bool { return chat.HeadSeq(t, at, "dm~ann~bob") > before+10 })
+		sim.Eventually(t, "messages are taken", func() bool { return chat.HeadSeq(t, at, "dm~ann~bob") > before+10 })
 		chat.Call(t, by, "blocks.add", `{"user":"bob"}`)
 		from := chat.HeadSeq(t, at, "dm~ann~bob")
 		more(10)

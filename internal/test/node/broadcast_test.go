@@ -8,6 +8,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -91,7 +92,7 @@ func TestBroadcast(t *testing.T) {
 					}
 				}
 			}
-			mqtttest.Eventually(t, "the node of one who comes late has all of it", func() bool { return chat.HeadSeq(t, c.Nodes[1], "broadcast~") == sent+4 })
+			sim.Eventually(t, "the node of one who comes late has all of it", func() bool { return chat.HeadSeq(t, c.Nodes[1], "broadcast~") == sent+4 })
 			late := dial(1, "late", "x", false)
 			late.Subscribe("chat/broadcast/#")
 			noMore(t, late)

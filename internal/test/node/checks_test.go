@@ -13,6 +13,7 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -53,7 +54,7 @@ func TestConnectsOfBrokenClients(t *testing.T) {
 		if _, err := conn.Write([]byte(tc.packet)); err != nil {
 			t.Fatal(err)
 		}
-		_ = conn.SetReadDeadline(clock.Now().Add(mqtttest.Patience)) // fails only on a closed connection
+		_ = conn.SetReadDeadline(clock.Now().Add(sim.Patience)) // fails only on a closed connection
 		got := -1
 		if pk, err := mqtttest.ReadPacket(conn, tc.packet[8]); err == nil {
 			got = int(pk.ReasonCode)
@@ -85,7 +86,7 @@ func TestExpiryAtOnce(t *testing.T) {
 		t.Errorf("got %q", e.Text())
 	}
 	token := chat.Login(t, n, "cat")
-	mqtttest.Eventually(t, "the message has expired", func() bool {
+	sim.Eventually(t, "the message has expired", func() bool {
 		return !strings.Contains(chat.MustRequest(t, n, token, "GET /rooms/"+room+"/messages", ""), "now")
 	})
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/storage"
 )
@@ -46,7 +47,7 @@ func TestCheers(t *testing.T) {
 			k := storage.RoomKey{NS: "chat", Room: "r"}
 			var readers []*mqtttest.Client
 			for i, n := range all {
-				mqtttest.Eventually(t, "the room is there", func() bool { r, err := n.Store().Room(k); return err == nil && r != nil })
+				sim.Eventually(t, "the room is there", func() bool { r, err := n.Store().Room(k); return err == nil && r != nil })
 				as := mqtttest.Flavours[i%len(mqtttest.Flavours)]
 				c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: fmt.Sprint("reader", i), ClientID: "r"})
 				c.Subscribe("chat/rooms/r/tally")
@@ -59,7 +60,7 @@ func TestCheers(t *testing.T) {
 			}
 			// Other nodes learn a moment later that a node has readers. They do not report earlier cheers to it.
 			seen := map[string]bool{}
-			mqtttest.Eventually(t, "every reader hears every node", func() bool {
+			sim.Eventually(t, "every reader hears every node", func() bool {
 				for i, c := range fans {
 					c.Publish(mqtttest.Message(fmt.Sprint("chat/rooms/r/cheer/ready", i), "", 0))
 				}
@@ -117,7 +118,7 @@ func reactInALargeRoom(t *testing.T, nodes []*testcluster.Node, large string) {
 	owner.Say("r", "react to this")
 	at := chat.HeadSeq(t, nodes[0], "r")
 	for _, n := range nodes {
-		mqtttest.Eventually(t, "every node has it", func() bool { return chat.HeadSeq(t, n, "r") == at })
+		sim.Eventually(t, "every node has it", func() bool { return chat.HeadSeq(t, n, "r") == at })
 	}
 	last := nodes[len(nodes)-1]
 	reader := mqtttest.Dial(t, last.At(), mqtttest.Options{Flavour: mqtttest.Flavours[1], User: "reader", ClientID: "r"})
@@ -132,7 +133,7 @@ func reactInALargeRoom(t *testing.T, nodes []*testcluster.Node, large string) {
 	}
 	if large == "online" {
 		for _, n := range nodes {
-			mqtttest.Eventually(t, "every node knows that many are online", func() bool {
+			sim.Eventually(t, "every node knows that many are online", func() bool {
 				return strings.Contains(chat.Request(t, n, chat.Login(t, n, "owner"), "GET /rooms/r/presence", "").Body, `"mode":"count"`)
 			})
 		}
@@ -154,7 +155,7 @@ func reactInALargeRoom(t *testing.T, nodes []*testcluster.Node, large string) {
 	if got := chat.HeadSeq(t, last, "r"); got != at {
 		t.Errorf("%d reactions are entries", got-at)
 	}
-	mqtttest.Eventually(t, "the owner's node has all reactions", func() bool {
+	sim.Eventually(t, "the owner's node has all reactions", func() bool {
 		f, err := nodes[0].Store().Fold(chat.RoomKey("r"), at)
 		return err == nil && len(f.Reactions) == 1 && f.Reactions[0].N == reacting
 	})

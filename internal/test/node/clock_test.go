@@ -8,6 +8,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -33,7 +34,7 @@ func TestClockIsSet(t *testing.T) {
 				t.Fatalf("refused: %#x", ack.ReasonCode)
 			}
 			ghost.Cut()
-			mqtttest.Eventually(t, "the node sees the end of a connection", func() bool { return n.Broker().Connections() == 2 })
+			sim.Eventually(t, "the node sees the end of a connection", func() bool { return n.Broker().Connections() == 2 })
 
 			defer clock.Step(step)()
 			for range 2 { // after two such timeouts, every client was checked at least once

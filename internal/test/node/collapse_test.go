@@ -8,6 +8,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -55,7 +56,7 @@ func TestCollapseKey(t *testing.T) {
 			`search {"room":"` + room + `","from":"rider"}`: 3,
 		} {
 			method, params, _ := strings.Cut(what, " ")
-			mqtttest.Eventually(t, what, func() bool { // the search index is updated a moment later
+			sim.Eventually(t, what, func() bool { // the search index is updated a moment later
 				var page struct{ Messages []struct{ Seq uint64 } }
 				return json.Unmarshal(chat.Call(t, asks, method, params), &page) == nil && len(page.Messages) == want
 			})

@@ -11,6 +11,7 @@ import (
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/internal/test/webtest"
 )
@@ -53,7 +54,7 @@ func TestDevices(t *testing.T) {
 			return out
 		}
 		for _, n := range nodes {
-			mqtttest.Eventually(t, "the session is stored everywhere", func() bool {
+			sim.Eventually(t, "the session is stored everywhere", func() bool {
 				s, err := n.Store().Session(chat.SessionID("ann", odd))
 				return err == nil && s != nil && !s.Connected
 			})
@@ -80,7 +81,7 @@ func TestDevices(t *testing.T) {
 		if status, body := httpCall(t, nodes[0], "ann", "PUT", "/me/devices/"+url.PathEscape(odd)+"/push", `{"provider":"fcm","token":"secret"}`); status != 200 {
 			t.Fatalf("push: %d %s", status, body)
 		}
-		mqtttest.Eventually(t, "the token is everywhere", func() bool { p, err := last.Store().PushDevices("chat", "ann"); return err == nil && len(p) == 1 })
+		sim.Eventually(t, "the token is everywhere", func() bool { p, err := last.Store().PushDevices("chat", "ann"); return err == nil && len(p) == 1 })
 		if b, _ := json.Marshal(list(last, "ann", "/me/devices")); !strings.Contains(string(b), `"provider":"fcm","token":"secret"`) {
 			t.Errorf("its user sees %s", b)
 		}
@@ -124,16 +125,16 @@ func TestDevices(t *testing.T) {
 		if !conns[1].Alive() || conns[1].Ping() != nil {
 			t.Error("the one that was to stay is gone")
 		}
-		mqtttest.Eventually(t, "one is left", func() bool { return fmt.Sprint(names(list(last, "ann", "/me/devices"))) == "["+keep+"]" })
+		sim.Eventually(t, "one is left", func() bool { return fmt.Sprint(names(list(last, "ann", "/me/devices"))) == "["+keep+"]" })
 		if status, body := httpCall(t, last, "admin", "DELETE", "/users/ann/devices", ""); status != 200 {
 			t.Errorf("kick of all: %d %s", status, body)
 		}
 		if got := conns[1].Ended(); got != 0x98 {
 			t.Errorf("the last ended with %#x", got)
 		}
-		mqtttest.Eventually(t, "nothing is left", func() bool { return len(list(nodes[0], "ann", "/me/devices").Devices) == 0 })
+		sim.Eventually(t, "nothing is left", func() bool { return len(list(nodes[0], "ann", "/me/devices").Devices) == 0 })
 		for _, n := range nodes { // after a kick there is no grace
-			mqtttest.Eventually(t, "ann is offline", func() bool { return n.Broker().UserPresence("chat", "ann").Devices == 0 })
+			sim.Eventually(t, "ann is offline", func() bool { return n.Broker().UserPresence("chat", "ann").Devices == 0 })
 		}
 		for params, code := range map[string]string{
 			`{}`: "bad_payload", `{"device":"x","all":true}`: "bad_payload", `{"device":"x","except":"y"}`: "bad_payload",
@@ -161,7 +162,7 @@ func TestDevicesOfANodeThatIsCutOff(t *testing.T) {
 	all := c.Followers()
 	clean := mqtttest.Dial(t, all[0].At(), mqtttest.Options{Flavour: mqtttest.Flavours[1], User: "ann", ClientID: "clean"})
 	kept := mqtttest.Dial(t, all[0].At(), mqtttest.Options{Flavour: mqtttest.Flavours[1], User: "ann", ClientID: "kept", Keep: true})
-	mqtttest.Eventually(t, "the other node knows", func() bool {
+	sim.Eventually(t, "the other node knows", func() bool {
 		s, err := all[1].Store().Session(chat.SessionID("ann", "kept"))
 		return err == nil && s != nil && len(connected(t, []*testcluster.Node{all[1]}, "ann")) == 2
 	})
@@ -176,7 +177,7 @@ func TestDevicesOfANodeThatIsCutOff(t *testing.T) {
 		t.Error("nobody could tell the node of this connection")
 	}
 	c.Heal()
-	mqtttest.Eventually(t, "the node answers", func() bool {
+	sim.Eventually(t, "the node answers", func() bool {
 		var out calls.Kicked
 		return json.Unmarshal(chat.Call(t, admin, "devices.kick", `{"user":"ann","all":true}`), &out) == nil && len(out.Missing) == 0
 	})

@@ -6,6 +6,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -36,7 +37,7 @@ func TestCallThatEndsItsConnectionIsAnswered(t *testing.T) {
 					if pk := phone.Next(); !strings.Contains(string(pk.Payload), `"ok":true`) {
 						t.Errorf("%s: %s", user, pk.Payload)
 					}
-					mqtttest.Eventually(t, user+" is sent away", func() bool { return !phone.Alive() })
+					sim.Eventually(t, user+" is sent away", func() bool { return !phone.Alive() })
 				}
 			}
 		}

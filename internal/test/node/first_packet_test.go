@@ -9,6 +9,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/panics"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -25,7 +26,7 @@ func TestFirstPacketIsNoConnect(t *testing.T) {
 		for _, web := range []bool{false, true} {
 			conn, err := mqtttest.Open(n.At(), mqtttest.Flavour{Version: mqtttest.V311, Web: web})
 			if err == nil {
-				err = conn.SetReadDeadline(time.Now().Add(mqtttest.Patience))
+				err = conn.SetReadDeadline(time.Now().Add(sim.Patience))
 			}
 			if err == nil {
 				_, err = conn.Write(packet)

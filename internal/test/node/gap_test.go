@@ -14,6 +14,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/leader"
@@ -164,7 +165,7 @@ func TestRetentionLeavesADeclaredGap(t *testing.T) {
 		o, alice := away(t, n, as, room)
 		chat.Fill(t, alice, room, 0, 100)
 		duties(t, n, leader.Retention{Count: 10})
-		mqtttest.Eventually(t, "the oldest entries are gone", func() bool {
+		sim.Eventually(t, "the oldest entries are gone", func() bool {
 			r, err := n.Store().Room(chat.RoomKey(room))
 			return err == nil && r.Head.First == 91
 		})
@@ -186,7 +187,7 @@ func TestSessionExpires(t *testing.T) {
 		}
 		o := mqtttest.Options{Flavour: as, User: "bob", ClientID: as.String(), Expiry: 1, Resume: true}
 		mqtttest.Dial(t, n.At(), o).Disconnect()
-		mqtttest.Eventually(t, "the session is gone", func() bool {
+		sim.Eventually(t, "the session is gone", func() bool {
 			s, err := n.Store().Session(chat.SessionID("bob", as.String()))
 			return err == nil && s == nil
 		})
@@ -207,7 +208,7 @@ func TestMessageExpiry(t *testing.T) {
 			alice.Say(room, fmt.Sprintf(`{"ttl":%d,"data":{"text":"for a while"}}`, ttl))
 		}
 		_, sent := n.Store().Applied()
-		mqtttest.Eventually(t, "the first has expired", func() bool { return n.Store().Now() > sent+1000 })
+		sim.Eventually(t, "the first has expired", func() bool { return n.Store().Now() > sent+1000 })
 		c := mqtttest.Dial(t, n.At(), o)
 		pk := c.Next()
 		if e := chat.Parse(t, pk); e.Seq != 2 {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -100,7 +101,7 @@ func TestInboxOfOneWhoIsAway(t *testing.T) {
 				t.Errorf("me/sync says %s", s)
 			}
 			phone.Disconnect()
-			mqtttest.Eventually(t, "the session is released with its position", func() bool {
+			sim.Eventually(t, "the session is released with its position", func() bool {
 				s, err := c.Nodes[2].Store().Session(chat.SessionID(user, "phone"))
 				return err == nil && s != nil && !s.Connected
 			})

@@ -11,6 +11,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -97,7 +98,7 @@ func TestPacketsOfLibraries(t *testing.T) {
 
 				a = openApp(t, n, lib, web, name)
 				_ = a.conn.Close()
-				mqtttest.Eventually(t, "the will is published", func() bool { return chat.HeadSeq(t, n, name+"-wills") > 0 })
+				sim.Eventually(t, "the will is published", func() bool { return chat.HeadSeq(t, n, name+"-wills") > 0 })
 				if got := chat.HeadSeq(t, n, name+"-wills"); got != 1 {
 					t.Errorf("%d wills, of one connection that was cut", got)
 				}

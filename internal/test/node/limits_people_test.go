@@ -10,6 +10,7 @@ import (
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/internal/test/webtest"
 )
@@ -63,7 +64,7 @@ func TestLimitsOfPeople(t *testing.T) {
 				before := l.refusals()
 				var code, text string
 				status := 0
-				mqtttest.Eventually(t, "it is refused", func() bool {
+				sim.Eventually(t, "it is refused", func() bool {
 					// On a busy machine hashing takes longer than the rate permits. Requests without a password use the quota too.
 					for i := 0; i < 8 && tt.key == limit.RegisterRate; i++ {
 						web.Ask(t, tt.op, params{"user": user})
@@ -83,7 +84,7 @@ func TestLimitsOfPeople(t *testing.T) {
 					t.Errorf("%s: not counted", as)
 				}
 				l.set(tt.high)
-				mqtttest.Eventually(t, "it is taken after a reload", func() bool {
+				sim.Eventually(t, "it is taken after a reload", func() bool {
 					for range 8 {
 						tries++
 						if _, code, _ := ask(tries); code != "" {

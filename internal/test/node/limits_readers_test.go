@@ -8,6 +8,7 @@ import (
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -83,8 +84,8 @@ func TestLimitsOfReaders(t *testing.T) {
 			t.Error("counted already")
 		}
 		l.set("1s")
-		mqtttest.Eventually(t, "it is counted", func() bool { return l.refusals() == 1 })
-		mqtttest.Eventually(t, "it is closed", func() bool { return n.Metric("madang_connections") == 0 })
+		sim.Eventually(t, "it is counted", func() bool { return l.refusals() == 1 })
+		sim.Eventually(t, "it is closed", func() bool { return n.Metric("madang_connections") == 0 })
 	})
 	t.Run("window", func(t *testing.T) {
 		l.t, l.key = t, limit.Window.String()

@@ -16,6 +16,7 @@ import (
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/internal/test/webtest"
 )
@@ -184,14 +185,14 @@ func TestEveryLimit(t *testing.T) {
 		t.Run(strings.TrimPrefix(tt.key.String(), "limits."), func(t *testing.T) {
 			l.t, l.key = t, tt.key.String()
 			room := chat.Room(t)
-			mqtttest.Eventually(t, "nobody of the former try is there", func() bool { return l.Metric("madang_connections") == 0 })
+			sim.Eventually(t, "nobody of the former try is there", func() bool { return l.Metric("madang_connections") == 0 })
 			l.set(tt.low)
 			before := l.refusals()
 			code, why := tt.try(l, room+".low")
 			if code != tt.want || !strings.Contains(why, "("+l.key+")") {
 				t.Errorf("refused with %#x %q, want %#x and the key", code, why, tt.want)
 			}
-			mqtttest.Eventually(t, "the refusal is counted", func() bool { return l.refusals() > before })
+			sim.Eventually(t, "the refusal is counted", func() bool { return l.refusals() > before })
 			l.set(tt.high)
 			c, err := config.Load(config.Options{Set: []string{l.key + "=" + tt.high}})
 			if err != nil {
@@ -287,7 +288,7 @@ func TestLimitsBeforeTheConnect(t *testing.T) { // not parallel: a pause of a se
 	if _, err := io.ReadAll(silent); err != nil {
 		t.Log(err)
 	}
-	mqtttest.Eventually(t, "the silent one is counted", func() bool { return l.refusals() > 0 })
+	sim.Eventually(t, "the silent one is counted", func() bool { return l.refusals() > 0 })
 	l.key = limit.ConnectionsPerAddress.String()
 	for range 2 { // the silent connection counts for its address until shortly after its socket is closed
 		mqtttest.DialSoon(t, n.At(), mqtttest.Options{Flavour: mqtttest.Flavours[1], User: "ann"})

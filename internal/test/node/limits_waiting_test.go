@@ -10,6 +10,7 @@ import (
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/internal/test/webtest"
 )
@@ -53,7 +54,7 @@ func TestLimitsOfWhatWaits(t *testing.T) {
 	}
 	counted := func() {
 		t.Helper()
-		mqtttest.Eventually(t, l.key+" is counted", func() bool { return l.refusals() > 0 })
+		sim.Eventually(t, l.key+" is counted", func() bool { return l.refusals() > 0 })
 	}
 
 	l.key = limit.InFlightBytes.String()
@@ -95,7 +96,7 @@ func TestLimitsOfWhatWaits(t *testing.T) {
 	c.Isolate(n)
 	l.set("2KiB")
 	send(ann)
-	mqtttest.Eventually(t, "there is too much to write", func() bool { return n.App.Node().Space() != nil })
+	sim.Eventually(t, "there is too much to write", func() bool { return n.App.Node().Space() != nil })
 	if status, text := post(); status != http.StatusServiceUnavailable || !strings.Contains(text, `"rate_limited"`) || !strings.Contains(text, "("+l.key+")") {
 		t.Errorf("HTTP: %d %s", status, text)
 	}
@@ -104,7 +105,7 @@ func TestLimitsOfWhatWaits(t *testing.T) {
 		t.Error("the refusal by HTTP is not counted")
 	}
 	send(ann)
-	mqtttest.Eventually(t, "a client that waits is counted", func() bool { return l.refusals() > before })
+	sim.Eventually(t, "a client that waits is counted", func() bool { return l.refusals() > before })
 	l.set("1MiB")
 	if err := ann.Ping(); err != nil {
 		t.Errorf("with more it is not read: %v", err)

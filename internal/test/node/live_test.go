@@ -7,6 +7,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -21,7 +22,7 @@ func TestLive(t *testing.T) {
 		topic := "chat/rooms/" + room + "/live/cursor/" + user
 		reader := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "bob", ClientID: as.String()})
 		reader.Subscribe("chat/rooms/" + room + "/live/#")
-		mqtttest.Eventually(t, "what the new room means for its owner is in the log", func() bool {
+		sim.Eventually(t, "what the new room means for its owner is in the log", func() bool {
 			waiting, err := n.Store().Outbox(1)
 			return err == nil && len(waiting) == 0
 		})
@@ -85,7 +86,7 @@ func TestLiveOfOneWhoIsCutOff(t *testing.T) {
 					user := fmt.Sprint("rider", i)
 					topic := "chat/rooms/r/live/pos/" + user
 					rider := mqtttest.Dial(t, nodes[0].At(), mqtttest.Options{Flavour: as, User: user, ClientID: "phone"})
-					mqtttest.Eventually(t, "the reader's node wants it", func() bool {
+					sim.Eventually(t, "the reader's node wants it", func() bool {
 						rider.Publish(mqtttest.Message(topic, "here", 1))
 						return reader.Waiting() > 0
 					})
@@ -96,7 +97,7 @@ func TestLiveOfOneWhoIsCutOff(t *testing.T) {
 						}
 						continue
 					}
-					mqtttest.Eventually(t, "the node has noticed", func() bool {
+					sim.Eventually(t, "the node has noticed", func() bool {
 						return nodes[0].Metric("madang_connections_closed_total") >= float64(i+1)
 					})
 					if err := reader.Ping(); err != nil {
@@ -124,7 +125,7 @@ func TestTypingEnds(t *testing.T) {
 		reader.Subscribe("chat/rooms/r/live/#")
 		writer := mqtttest.Dial(t, nodes[0].At(), mqtttest.Options{User: "ann", ClientID: "a"})
 		const typing, seat = "chat/rooms/r/live/typing/ann", "chat/rooms/r/live/seat/ann"
-		mqtttest.Eventually(t, "the reader's node wants it", func() bool {
+		sim.Eventually(t, "the reader's node wants it", func() bool {
 			writer.Publish(mqtttest.Message(seat, "7", 1))
 			return reader.Waiting() > 0
 		})

@@ -8,6 +8,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -21,7 +22,7 @@ func TestLogout(t *testing.T) {
 	chat.MustRequest(t, one, "", "POST /users", `{"user":"ann","password":"pw"}`)
 	on := func(n *testcluster.Node, device string) (tok string) {
 		var answer struct{ Token string }
-		mqtttest.Eventually(t, "the node knows the user", func() bool { return loginAs(t, n, "ann", "pw") != "" })
+		sim.Eventually(t, "the node knows the user", func() bool { return loginAs(t, n, "ann", "pw") != "" })
 		if err := json.Unmarshal([]byte(chat.MustRequest(t, n, "", "POST /auth/login", `{"user":"ann","password":"pw","device":"`+device+`"}`)), &answer); err != nil {
 			t.Fatal(err)
 		}
@@ -30,7 +31,7 @@ func TestLogout(t *testing.T) {
 	ended := func(what, tok string, want bool) {
 		t.Helper()
 		for _, n := range c.Nodes {
-			mqtttest.Eventually(t, what, func() bool {
+			sim.Eventually(t, what, func() bool {
 				return (chat.Request(t, n, tok, "GET /whoami", "").Status == http.StatusUnauthorized) == want
 			})
 			if r := chat.Request(t, n, tok, "GET /whoami", ""); want && !strings.Contains(r.Body, "logged out") {
@@ -49,7 +50,7 @@ func TestLogout(t *testing.T) {
 		}
 		phone = on(one, "phone")
 		applied, _ := one.Store().Applied()
-		mqtttest.Eventually(t, "the third node has the user and the earlier logouts", func() bool {
+		sim.Eventually(t, "the third node has the user and the earlier logouts", func() bool {
 			index, _ := c.Nodes[2].Store().Applied()
 			return index >= applied
 		})
@@ -105,7 +106,7 @@ func TestLogout(t *testing.T) {
 	// A disabled user is disconnected, and may connect again once enabled.
 	last := on(one, "")
 	chat.MustRequest(t, one, keys["users"], "PATCH /users/ann", `{"disabled":true}`)
-	mqtttest.Eventually(t, "the disabled user is out", func() bool { return chat.Request(t, two, last, "GET /whoami", "").Status == 401 })
+	sim.Eventually(t, "the disabled user is out", func() bool { return chat.Request(t, two, last, "GET /whoami", "").Status == 401 })
 	if loginAs(t, one, "ann", "pw") != "" {
 		t.Error("a disabled user logs in")
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/storage"
 )
@@ -102,7 +103,7 @@ func TestMarksTravelTogether(t *testing.T) {
 		}
 	}
 	k := storage.RoomKey{NS: "chat", Room: "r"}
-	mqtttest.Eventually(t, "all marks are in the log", func() bool {
+	sim.Eventually(t, "all marks are in the log", func() bool {
 		for i := range members {
 			if m, err := n.Store().Mark(k, fmt.Sprint("u", i)); err != nil || m.Read < each {
 				return false

@@ -5,6 +5,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -29,7 +30,7 @@ func missed(t *testing.T, nodes []*testcluster.Node, filter string, cut bool) {
 	chat.Fill(t, alice, "r", 0, 10)
 	head := chat.HeadSeq(t, nodes[0], "r")
 	begin := func(n *testcluster.Node, device string) (c *mqtttest.Client, gaps []position) {
-		mqtttest.Eventually(t, "the node has the messages", func() bool { return chat.HeadSeq(t, n, "r") == head })
+		sim.Eventually(t, "the node has the messages", func() bool { return chat.HeadSeq(t, n, "r") == head })
 		c = mqtttest.Dial(t, n.At(), mqtttest.Options{User: "alice", ClientID: device})
 		c.Subscribe("chat/me/sync", filter)
 		for {

@@ -11,6 +11,7 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -81,7 +82,7 @@ func (f *steady) end(t testing.TB) {
 	if rate < 0.9*floodRate || rate > 1.1*floodRate {
 		t.Errorf("%d publishes in %v: %.0f a second", sent, f.took, rate)
 	}
-	mqtttest.Eventually(t, "every publish has an answer", func() bool { return f.answered.Load() >= sent })
+	sim.Eventually(t, "every publish has an answer", func() bool { return f.answered.Load() >= sent })
 	for _, c := range f.clients {
 		c.Cut()
 	}
@@ -152,14 +153,14 @@ func nothingAfter(t *testing.T, nodes []*testcluster.Node) {
 			goesOn := func(more uint64) {
 				t.Helper()
 				at := chat.HeadSeq(t, last, act.room)
-				mqtttest.Eventually(t, "the flood goes on", func() bool { return chat.HeadSeq(t, last, act.room) > at+more })
+				sim.Eventually(t, "the flood goes on", func() bool { return chat.HeadSeq(t, last, act.room) > at+more })
 			}
 			goesOn(10)
 			met := f.sent.Load() + floodMet
 			this := forbidden{room: act.room, act: act.do, user: act.user, from: seqOf(t, chat.Call(t, by, act.do, params))}
-			mqtttest.Eventually(t, "the flood meets the act", func() bool { return f.sent.Load() >= met })
+			sim.Eventually(t, "the flood meets the act", func() bool { return f.sent.Load() >= met })
 			if act.user != "" {
-				mqtttest.Eventually(t, "others go on", func() bool { return chat.HeadSeq(t, last, act.room) > this.from+20 })
+				sim.Eventually(t, "others go on", func() bool { return chat.HeadSeq(t, last, act.room) > this.from+20 })
 			}
 			if c := hears[act.do]; c != nil {
 				if err := c.Ping(); err != nil {
@@ -177,7 +178,7 @@ func nothingAfter(t *testing.T, nodes []*testcluster.Node) {
 	}
 	f.end(t)
 	for _, act := range all {
-		mqtttest.Eventually(t, "the node has the reversal", func() bool { return chat.HeadSeq(t, last, act.room) >= act.to })
+		sim.Eventually(t, "the node has the reversal", func() bool { return chat.HeadSeq(t, last, act.room) >= act.to })
 	}
 	entries := map[string][]chat.Entry{"flood": entriesOf(t, last, "flood", 1), "private": entriesOf(t, last, "private", 1)}
 	for _, f := range all {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -27,7 +28,7 @@ func TestListOfManyUsers(t *testing.T) {
 		second.Subscribe(chat.MsgFilter("r"))
 		for _, n := range nodes {
 			users, admin := chat.Login(t, n, "reader"), chat.Login(t, n, "admin")
-			mqtttest.Eventually(t, "the node knows that many are online", func() bool {
+			sim.Eventually(t, "the node knows that many are online", func() bool {
 				return strings.Contains(chat.MustRequest(t, n, users, "GET /rooms/r/presence", ""), `"mode":"count"`)
 			})
 			seen := 0
@@ -58,7 +59,7 @@ func TestListOfManyUsers(t *testing.T) {
 			if seen != many {
 				t.Errorf("%d users of %d", seen, many)
 			}
-			mqtttest.Eventually(t, "the node knows all connections", func() bool {
+			sim.Eventually(t, "the node knows all connections", func() bool {
 				got := chat.MustRequest(t, n, admin, "GET /occupancy", "")
 				return strings.HasPrefix(got, `{"rooms":[{"room":"r","kind":"public","name":"","users":`) && strings.Contains(got, fmt.Sprintf(`"connections":%d}],"more":false}`, many+1))
 			})

@@ -9,6 +9,7 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -77,7 +78,7 @@ func TestNobodyHearsOfATunnel(t *testing.T) {
 		var watchers []*mqtttest.Client
 		for _, i := range []int{0, last} {
 			as := mqtttest.Flavours[i%4]
-			mqtttest.Eventually(t, "the friend shares the room", func() bool {
+			sim.Eventually(t, "the friend shares the room", func() bool {
 				m, err := nodes[i].Store().Member(chat.RoomKey("p"), "friend")
 				return err == nil && m.Role != ""
 			})
@@ -107,7 +108,7 @@ func TestNobodyHearsOfATunnel(t *testing.T) {
 					}
 				}
 				phone.Cut()
-				mqtttest.Eventually(t, "the node sees the end", func() bool { return len(connected(t, nodes, "ann")) == 0 })
+				sim.Eventually(t, "the node sees the end", func() bool { return len(connected(t, nodes, "ann")) == 0 })
 				restore := clock.SetOffset(20 * time.Second)
 				other := mqtttest.Dial(t, nodes[0].At(), mqtttest.Options{Flavour: as, User: "other", ClientID: "o"})
 				other.Subscribe("chat/rooms/r/live/#")
@@ -167,7 +168,7 @@ func TestConnectionsCostTheLogNothing(t *testing.T) {
 		c.Subscribe("chat/rooms/r/#")
 		c.Disconnect()
 	}
-	mqtttest.Eventually(t, "the log knows all", func() bool {
+	sim.Eventually(t, "the log knows all", func() bool {
 		for i := range many {
 			if at, err := n.Store().LastActive("chat", fmt.Sprint("u", i)); err != nil || at == 0 {
 				return false
@@ -206,7 +207,7 @@ func TestWhoSeesAUser(t *testing.T) {
 			chat.Call(t, owner, "room.invite", `{"room":"priv","user":"`+user+`"}`)
 		}
 		last := nodes[len(nodes)-1]
-		mqtttest.Eventually(t, "the friend shares the room", func() bool {
+		sim.Eventually(t, "the friend shares the room", func() bool {
 			m, err := last.Store().Member(chat.RoomKey("priv"), "friend")
 			return err == nil && m.Role != ""
 		})
@@ -241,7 +242,7 @@ func TestWhoSeesAUser(t *testing.T) {
 			status(c, "ann", "online", 2, false)
 		}
 		chat.Call(t, owner, "mod.kick", `{"room":"priv","user":"friend"}`)
-		mqtttest.Eventually(t, "the friend is out", func() bool {
+		sim.Eventually(t, "the friend is out", func() bool {
 			return tryCallHTTP(t, last, "friend", "ann") == 403
 		})
 		if pk := friend.Next(); pk.TopicName != topic || string(pk.Payload) != `{"status":"offline","devices":0}` {

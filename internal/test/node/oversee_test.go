@@ -9,6 +9,7 @@ import (
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -80,7 +81,7 @@ func TestEveryRoomAfterReturn(t *testing.T) {
 			ann = chat.Caller(t, n, as, "ann")
 			admin := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "admin", ClientID: "eye", Keep: true})
 			said := 0
-			mqtttest.Eventually(t, "the rooms are read", func() bool { // the rooms are looked up after the CONNACK
+			sim.Eventually(t, "the rooms are read", func() bool { // the rooms are looked up after the CONNACK
 				ann.Say("old", "now")
 				said++
 				return admin.Waiting() > 0

@@ -11,6 +11,7 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -26,7 +27,7 @@ var movingClock = testcluster.Options{Set: []string{"limits.ack_wait=1h"}}
 // that, all nodes must have applied the earlier entries, because an entry contains its time.
 func forward(t *testing.T, nodes []*testcluster.Node, from, to time.Duration) {
 	t.Helper()
-	mqtttest.Eventually(t, "all nodes have applied the same", func() bool {
+	sim.Eventually(t, "all nodes have applied the same", func() bool {
 		first, _ := nodes[0].Store().Applied()
 		return !slices.ContainsFunc(nodes, func(n *testcluster.Node) bool { i, _ := n.Store().Applied(); return i != first })
 	})
@@ -34,7 +35,7 @@ func forward(t *testing.T, nodes []*testcluster.Node, from, to time.Duration) {
 		clock.SetOffset(min(at, to))
 		for _, n := range nodes {
 			wall := clock.UnixMilli()
-			mqtttest.Eventually(t, "log time follows", func() bool { return n.Store().Now() >= wall })
+			sim.Eventually(t, "log time follows", func() bool { return n.Store().Now() >= wall })
 		}
 		if at >= to {
 			return
@@ -71,7 +72,7 @@ func TestTTLPassesWhileNothingIsWritten(t *testing.T) {
 		owner.Say("r", "this stays")
 		owner.Say("r", `{"data":{"text":"this goes"},"ttl":5}`)
 		for _, n := range nodes {
-			mqtttest.Eventually(t, "it is there", func() bool { return chat.HeadSeq(t, n, "r") == 3 })
+			sim.Eventually(t, "it is there", func() bool { return chat.HeadSeq(t, n, "r") == 3 })
 		}
 		given := func(r reader) map[string]string {
 			got := map[string]string{}
@@ -181,7 +182,7 @@ func TestBanEndsWhileNothingIsWritten(t *testing.T) {
 			}
 		}
 		for _, r := range readers {
-			mqtttest.Eventually(t, "the ban is known", func() bool { return chat.HeadSeq(t, r.node, "r") == last })
+			sim.Eventually(t, "the ban is known", func() bool { return chat.HeadSeq(t, r.node, "r") == last })
 			if status, s := retry(r); status != 403 || s < 10 {
 				t.Errorf("%v: banned: %d, retry after %d", r.as, status, s)
 			}

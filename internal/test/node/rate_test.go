@@ -13,6 +13,7 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -32,7 +33,7 @@ func sendNumbers(t *testing.T, c *mqtttest.Client, room string, qos byte, first,
 // expectNumbers checks that a room has the texts 1 to n, in order and each once.
 func expectNumbers(t *testing.T, n *testcluster.Node, as mqtttest.Flavour, room string, most int) {
 	t.Helper()
-	mqtttest.Eventually(t, "all messages are stored", func() bool { return chat.HeadSeq(t, n, room) >= uint64(most) })
+	sim.Eventually(t, "all messages are stored", func() bool { return chat.HeadSeq(t, n, room) >= uint64(most) })
 	reader := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "reader"})
 	reader.Subscribe("$since/0/" + chat.MsgFilter(room))
 	for i := 1; i <= most; i++ {
@@ -178,7 +179,7 @@ func TestDelayedPublishesAreBounded(t *testing.T) {
 		}
 		senders = append(senders, s)
 	}
-	mqtttest.Eventually(t, "a client is not read", func() bool { return l.refusals() > 0 })
+	sim.Eventually(t, "a client is not read", func() bool { return l.refusals() > 0 })
 	chat.ExpectService(t, n, mqtttest.Flavours[0])
 	for _, s := range senders {
 		for _, id := range s.ids {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -25,7 +26,7 @@ func TestRenewal(t *testing.T) {
 		RenewalExpiresAt int64 `json:"renewal_expires_at"`
 	}
 	on := func(n *testcluster.Node, device string) (l login) {
-		mqtttest.Eventually(t, "the node knows the user", func() bool { return loginAs(t, n, "ann", "pw") != "" })
+		sim.Eventually(t, "the node knows the user", func() bool { return loginAs(t, n, "ann", "pw") != "" })
 		if err := json.Unmarshal([]byte(chat.MustRequest(t, n, "", "POST /auth/login", fmt.Sprintf(`{"user":"ann","password":"pw","device":%q}`, device))), &l); err != nil || l.Renewal == "" || l.RenewalExpiresAt == 0 {
 			t.Fatalf("%+v, %v", l, err)
 		}
@@ -62,7 +63,7 @@ func TestRenewal(t *testing.T) {
 	if r := chat.Request(t, one, phone.Renewal, "GET /whoami", ""); r.Status != http.StatusUnauthorized || !strings.Contains(r.Body, "POST /auth/renew") {
 		t.Errorf("the secret in place of a token: %v", r)
 	}
-	mqtttest.Eventually(t, "the phone is listed as disconnected, with its renewal", func() bool {
+	sim.Eventually(t, "the phone is listed as disconnected, with its renewal", func() bool {
 		devices := chat.MustRequest(t, one, web.Token, "GET /me/devices", "")
 		return strings.Contains(devices, `"device":"phone","connected":false,"stored":false,"renewal_expires_at":`)
 	})

@@ -13,6 +13,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -210,7 +211,7 @@ func TestReplayLastLeavesOutWhatIsGone(t *testing.T) {
 		}
 		alice.Publish(mqtttest.Message(chat.SendTopic(room)+"/photo", "of another type", 1))
 		c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "bob", ClientID: "b"})
-		mqtttest.Eventually(t, "the message has expired", func() bool {
+		sim.Eventually(t, "the message has expired", func() bool {
 			e, err := n.Store().Entries(chat.RoomKey(room), 9, 9, 1, 1<<20)
 			return err == nil && len(e) == 1 && e[0].Expiry <= n.Store().Now()
 		})

@@ -8,6 +8,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -84,7 +85,7 @@ func TestUnacknowledgedComesAgain(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.Cut()
-		mqtttest.Eventually(t, "the broker sees the end", func() bool {
+		sim.Eventually(t, "the broker sees the end", func() bool {
 			s, err := n.Store().Session(chat.SessionID("bob", as.String()))
 			return err == nil && s != nil && !s.Connected
 		})
@@ -220,7 +221,7 @@ func TestJoinedRooms(t *testing.T) {
 func TestRepeatedAfterACrash(t *testing.T) {
 	t.Parallel()
 	n := testcluster.Start(t, testcluster.Options{Memory: true})
-	mqtttest.Eventually(t, "the store has the newest rules", func() bool { return n.Store().Level() >= 2 })
+	sim.Eventually(t, "the store has the newest rules", func() bool { return n.Store().Level() >= 2 })
 	o := mqtttest.Options{User: "bob", ClientID: "b", Keep: true}
 	c := mqtttest.Dial(t, n.At(), o)
 	c.Subscribe(chat.MsgFilter("r"))
@@ -228,7 +229,7 @@ func TestRepeatedAfterACrash(t *testing.T) {
 	chat.Collect(t, c, "r", 1, 10)
 	n.Crash()
 	_, restarted := n.Store().Applied() // a message from the same millisecond may have DUP
-	mqtttest.Eventually(t, "log time has passed the restart", func() bool { return n.Store().Now() > restarted })
+	sim.Eventually(t, "log time has passed the restart", func() bool { return n.Store().Now() > restarted })
 	mqtttest.Dial(t, n.At(), mqtttest.Options{User: "alice", ClientID: "a"}).Say("r", "new")
 	c = mqtttest.Dial(t, n.At(), o)
 	for seq := uint64(0); seq < 11; {

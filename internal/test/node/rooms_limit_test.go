@@ -7,6 +7,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -27,7 +28,7 @@ func TestDirectRoomsTakeNoPlace(t *testing.T) {
 	}
 	chat.Call(t, owner, "room.create", `{"room":"more","kind":"public"}`)
 	ann.Say("made", "1")
-	mqtttest.Eventually(t, "ann's list has all of them", func() bool {
+	sim.Eventually(t, "ann's list has all of them", func() bool {
 		rooms, err := n.Store().UserRooms("chat", "ann", "", 99)
 		return err == nil && len(rooms) == 10
 	})

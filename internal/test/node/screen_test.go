@@ -10,6 +10,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -121,7 +122,7 @@ func TestScreen(t *testing.T) {
 					ann.Disconnect()
 					continue
 				}
-				end := time.Now().Add(mqtttest.Patience) // other nodes report who is online after a moment
+				end := time.Now().Add(sim.Patience) // other nodes report who is online after a moment
 				for got = ""; !shows(got, want); got = chat.MustRequest(t, moment.node, token, numbers.Replace(row.from), "") {
 					if time.Now().After(end) {
 						t.Fatalf("%s: %s\nwant %s", row.feature, got, want)

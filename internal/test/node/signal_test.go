@@ -9,6 +9,7 @@ import (
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -60,7 +61,7 @@ func TestSignal(t *testing.T) {
 					}
 				}
 				for _, n := range nodes {
-					mqtttest.Eventually(t, "the contact is everywhere", func() bool {
+					sim.Eventually(t, "the contact is everywhere", func() bool {
 						mutual, err := n.Store().MutualContacts("chat", ann, bob)
 						return err == nil && mutual
 					})
@@ -77,7 +78,7 @@ func TestSignal(t *testing.T) {
 				send(to(bob, `,"device":"phone"`), "bad_payload")
 				send(to(bob, `,"data":"`+strings.Repeat("x", 16<<10)+`"`), "too_large")
 				phone.Disconnect()
-				mqtttest.Eventually(t, "the phone is gone", func() bool {
+				sim.Eventually(t, "the phone is gone", func() bool {
 					return chat.TryCall(t, caller, "signal", to(bob, `,"device":"phone","data":0`)).Error.Code == "not_found"
 				})
 
@@ -85,7 +86,7 @@ func TestSignal(t *testing.T) {
 					t.Fatalf("%d %s", status, body)
 				}
 				for _, n := range nodes {
-					mqtttest.Eventually(t, "the block is everywhere", func() bool {
+					sim.Eventually(t, "the block is everywhere", func() bool {
 						blocked, err := n.Store().Blocked("chat", bob, ann)
 						return err == nil && blocked
 					})

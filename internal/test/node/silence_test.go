@@ -6,6 +6,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -43,7 +44,7 @@ func TestStalledConnectionIsCutAndComesBack(t *testing.T) { // not parallel: a p
 			for range total {
 				alice.Say(room, text)
 			}
-			mqtttest.Eventually(t, "the connection is closed", func() bool { return n.Metric("madang_stalled_closed_total") > before })
+			sim.Eventually(t, "the connection is closed", func() bool { return n.Metric("madang_stalled_closed_total") > before })
 			slow.Cut()
 			o.Manual = false
 			chat.Collect(t, mqtttest.Dial(t, n.At(), o), room, 1, total)

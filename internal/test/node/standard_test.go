@@ -8,6 +8,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -41,7 +42,7 @@ func TestReasonsOfClients(t *testing.T) {
 		want := fmt.Sprint("will ", i)
 		if !tc.will { // the next message is the watcher's own
 			want = fmt.Sprint("no will ", i)
-			mqtttest.Eventually(t, "the connection is cleaned up", func() bool { return n.Metric("madang_connections_closed_total") > float64(i) })
+			sim.Eventually(t, "the connection is cleaned up", func() bool { return n.Metric("madang_connections_closed_total") > float64(i) })
 			watcher.Say("r", want)
 		}
 		if got := chat.Parse(t, watcher.Next()); got.Text() != want {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -180,7 +181,7 @@ func TestStateWaitsForASlowReader(t *testing.T) {
 	}
 	reader.Unpause()
 	newest := map[string]int{}
-	mqtttest.Eventually(t, "the newest of each key is there", func() bool {
+	sim.Eventually(t, "the newest of each key is there", func() bool {
 		for reader.Waiting() > 0 {
 			var v stateOf
 			var d struct{ Round int }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -84,7 +85,7 @@ func TestReconnecting200Times(t *testing.T) {
 			t.Fatalf("entry %d of %d reached no connection", seq, top)
 		}
 	}
-	mqtttest.Eventually(t, "one connection is left", func() bool { return n.Broker().Connections() == 2 })
+	sim.Eventually(t, "one connection is left", func() bool { return n.Broker().Connections() == 2 })
 }
 
 // TestClientIDsAreScopedToUsers checks that two users with the same client id have separate sessions.

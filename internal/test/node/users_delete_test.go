@@ -8,6 +8,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -26,7 +27,7 @@ func TestDeletedUsers(t *testing.T) {
 			}
 			var clients []*mqtttest.Client
 			for i, n := range c.Nodes {
-				mqtttest.Eventually(t, "the node knows the users", func() bool { return loginAs(t, n, "ann", "pw") != "" && loginAs(t, n, "bob", "pw") != "" })
+				sim.Eventually(t, "the node knows the users", func() bool { return loginAs(t, n, "ann", "pw") != "" && loginAs(t, n, "bob", "pw") != "" })
 				clients = append(clients, mqtttest.Dial(t, n.At(), mqtttest.Options{User: "ann", Password: "pw", ClientID: fmt.Sprint(i), Keep: i != 0}))
 			}
 			ann, bob := loginAs(t, c.Nodes[0], "ann", "pw"), loginAs(t, c.Nodes[0], "bob", "pw")
@@ -49,7 +50,7 @@ func TestDeletedUsers(t *testing.T) {
 			}
 			chat.MustRequest(t, c.Nodes[0], bob, "POST /rooms/r1/messages", `{"data":{"text":"bob was here"}}`)
 			chat.MustRequest(t, c.Nodes[0], ann, "DELETE /users/ann?mode="+string(mode), "")
-			mqtttest.Eventually(t, "the room's head is told without the name", func() bool { return !strings.Contains(string(reader.Next().Payload), `"ann"`) })
+			sim.Eventually(t, "the room's head is told without the name", func() bool { return !strings.Contains(string(reader.Next().Payload), `"ann"`) })
 			reader.Disconnect()
 			c.Leader().Restart() // another node may take over the leadership and must continue
 			for _, cl := range clients {
@@ -57,7 +58,7 @@ func TestDeletedUsers(t *testing.T) {
 			}
 			c.Meet()
 			for _, n := range c.Nodes {
-				mqtttest.Eventually(t, "the deletion is done", func() bool {
+				sim.Eventually(t, "the deletion is done", func() bool {
 					u, err := n.Store().User("chat", "ann")
 					return err == nil && u != nil && u.Deleted == mode && u.Deletion == nil
 				})

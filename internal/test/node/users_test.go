@@ -9,6 +9,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -37,7 +38,7 @@ func TestRegisteredUsersLogInEverywhere(t *testing.T) {
 	}
 	for i, n := range c.Nodes {
 		var tok string
-		mqtttest.Eventually(t, "the node knows the user", func() bool { tok = loginAs(t, n, "ann", "correct horse"); return tok != "" })
+		sim.Eventually(t, "the node knows the user", func() bool { tok = loginAs(t, n, "ann", "correct horse"); return tok != "" })
 		if got := chat.MustRequest(t, n, tok, "GET /whoami", ""); !strings.Contains(got, `"user":"ann","namespace":"chat","name":"Ann 안"`) {
 			t.Error(got)
 		}
@@ -150,7 +151,7 @@ func TestLevelAtRunTime(t *testing.T) {
 	reader.Subscribe(chat.MsgFilter("r"))
 	var writers []*mqtttest.Client
 	for i, n := range c.Nodes {
-		mqtttest.Eventually(t, "the node knows the user", func() bool { return loginAs(t, n, "ann", "pw") != "" })
+		sim.Eventually(t, "the node knows the user", func() bool { return loginAs(t, n, "ann", "pw") != "" })
 		writers = append(writers, mqtttest.Dial(t, n.At(), mqtttest.Options{
 			Flavour: mqtttest.Flavours[i%len(mqtttest.Flavours)], User: "ann", Password: "pw", ClientID: fmt.Sprint(i),
 		}))
@@ -176,7 +177,7 @@ func TestLevelAtRunTime(t *testing.T) {
 		}
 	}
 	for _, n := range c.Nodes { // the presence of the user has it too
-		mqtttest.Eventually(t, "the presence has the level", func() bool {
+		sim.Eventually(t, "the presence has the level", func() bool {
 			return strings.Contains(chat.MustRequest(t, n, tok, "GET /users/ann/presence", ""), `"status":"online","devices":3,`) &&
 				strings.Contains(chat.MustRequest(t, n, tok, "GET /users/ann/presence", ""), `"level":22`)
 		})

@@ -9,6 +9,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -127,7 +128,7 @@ func TestValuesWaitForASlowReader(t *testing.T) {
 	}
 	reader.Unpause()
 	names := map[string]string{}
-	mqtttest.Eventually(t, "every room has its new name", func() bool {
+	sim.Eventually(t, "every room has its new name", func() bool {
 		for reader.Waiting() > 0 {
 			var m struct{ Room, Name string }
 			if err := json.Unmarshal(reader.Next().Payload, &m); err != nil {
@@ -189,7 +190,7 @@ func TestHeadShowsThePresentForm(t *testing.T) {
 	ann.Say("r", "helo")
 	shows := func(text string) {
 		t.Helper()
-		mqtttest.Eventually(t, "head shows "+text, func() bool {
+		sim.Eventually(t, "head shows "+text, func() bool {
 			c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "reader", ClientID: "r"})
 			defer c.Disconnect()
 			c.Subscribe("chat/rooms/r/head")
@@ -201,7 +202,7 @@ func TestHeadShowsThePresentForm(t *testing.T) {
 	shows("hello")
 	ann.Publish(mqtttest.Message("chat/rooms/r/send", `{"data":{"text":"gone soon"},"ttl":4}`, 1))
 	shows("gone soon")
-	mqtttest.Eventually(t, "the message expires", func() bool {
+	sim.Eventually(t, "the message expires", func() bool {
 		c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "reader", ClientID: "r"})
 		defer c.Disconnect()
 		c.Subscribe("chat/rooms/r/head")

@@ -7,6 +7,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -143,7 +144,7 @@ func TestSessionExpiryAtDisconnect(t *testing.T) {
 	o.Resume = true
 	o.ClientID = "short"
 	mqtttest.Dial(t, n.At(), o).Disconnect()
-	mqtttest.Eventually(t, "the session has expired", func() bool {
+	sim.Eventually(t, "the session has expired", func() bool {
 		c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: v5, User: "probe", ClientID: "p"})
 		defer c.Disconnect()
 		c.Say("clock", "tick") // advances log time

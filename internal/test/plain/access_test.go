@@ -8,7 +8,7 @@ import (
 
 	"github.com/mochi-mqtt/server/v2/packets"
 
-	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -87,7 +87,7 @@ func TestPlainRateLimits(t *testing.T) {
 			n := start(t, key+"="+value, "limits.message=1KiB")
 			c := dial(t, n, options{}).on("t", 1)
 			all := slices.Repeat([]packets.Packet{message("t", strings.Repeat("x", 1024), 1)}, 20)
-			mqtttest.Eventually(t, "the limit delays a message", func() bool {
+			sim.Eventually(t, "the limit delays a message", func() bool {
 				c.send(all...)
 				for _, pk := range all {
 					c.expect(pk)

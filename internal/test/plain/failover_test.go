@@ -14,6 +14,7 @@ import (
 	"github.com/mochi-mqtt/server/v2/packets"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -42,13 +43,13 @@ func TestCrashPlainTopics(t *testing.T) {
 
 	for round := range mqtttest.Rounds(t) {
 		before := len(received(once[0]))
-		mqtttest.Eventually(t, "messages flow", func() bool { return len(received(once[0])) > before+100 })
+		sim.Eventually(t, "messages flow", func() bool { return len(received(once[0])) > before+100 })
 		cl.PowerCut(rand.New(rand.NewPCG(uint64(round), 1)), func() {}, cl.Nodes[round%3])
 	}
 	total := writer.finish()
 	// all waits until the devices together have each message.
 	all := func(devices ...*device) (got []int) {
-		mqtttest.Eventually(t, devices[0].o.ClientID+" has all messages", func() bool {
+		sim.Eventually(t, devices[0].o.ClientID+" has all messages", func() bool {
 			got = received(devices...)
 			return len(slices.Compact(slices.Sorted(slices.Values(got)))) == total
 		})

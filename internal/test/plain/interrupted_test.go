@@ -8,7 +8,7 @@ import (
 	"github.com/mochi-mqtt/server/v2/packets"
 
 	"github.com/madang-chat/madang/internal/test/chat"
-	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -26,7 +26,7 @@ func (c client) expireInFlight(n *testcluster.Node) (published uint16, got packe
 	}
 	c.expect(marker)
 	end := n.Store().Now() + 1000*int64(pk.Properties.MessageExpiryInterval)
-	mqtttest.Eventually(c.t, "the message has expired", func() bool { return n.Store().Now() > end })
+	sim.Eventually(c.t, "the message has expired", func() bool { return n.Store().Now() > end })
 	return published, got
 }
 
@@ -49,7 +49,7 @@ func TestPlainPacketIDIsReleasedAfterCrash(t *testing.T) {
 			id := begin(dial(t, n, o).on("t", 2), n).PacketID
 			n.PowerCut(rand.New(rand.NewPCG(1, 2)))
 			c := dial(t, n, o)
-			mqtttest.Eventually(t, "the exchange continues", func() bool { return c.Waiting() > 0 || c.Answered(id) })
+			sim.Eventually(t, "the exchange continues", func() bool { return c.Waiting() > 0 || c.Answered(id) })
 			c.must(c.AckAs(packets.Pubrec, id))
 			c.await(packets.Pubrel, id)
 		})
@@ -83,7 +83,7 @@ func TestPlainRepeatsOnAFullDiskFreeTheirIDs(t *testing.T) {
 	n := testcluster.Start(t, testcluster.Options{Memory: true, Usage: disk.Usage, Set: []string{"limits.message=1KiB"}})
 	setFree := func(free uint64) {
 		disk.Free.Store(free)
-		mqtttest.Eventually(t, "the node has seen its disk", func() bool {
+		sim.Eventually(t, "the node has seen its disk", func() bool {
 			probe := dial(t, n, options{Flavour: v5})
 			defer probe.Disconnect()
 			return (probe.Publish(message("probe", "", 1)).ReasonCode == 0) == (free > 0)

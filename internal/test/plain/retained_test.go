@@ -9,6 +9,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -79,7 +80,7 @@ func TestPlainMessageExpiry(t *testing.T) {
 	n := start(t)
 	o := options{Flavour: v5, ClientID: "c", Keep: true}
 	dial(t, n, o).on("+", 1).Disconnect()
-	mqtttest.Eventually(t, "the session is released", func() bool { // a delivery that begins earlier does not expire
+	sim.Eventually(t, "the session is released", func() bool { // a delivery that begins earlier does not expire
 		s, err := n.Store().Session(chat.SessionID("plain~", "c"))
 		return err == nil && s != nil && !s.Connected
 	})
@@ -88,7 +89,7 @@ func TestPlainMessageExpiry(t *testing.T) {
 	writer := dial(t, n, options{Flavour: v5})
 	writer.send(short, long)
 	sent := n.Store().Now()
-	mqtttest.Eventually(t, "a second has passed", func() bool { return n.Store().Now() > sent+1000 })
+	sim.Eventually(t, "a second has passed", func() bool { return n.Store().Now() > sent+1000 })
 
 	for _, pk := range []packets.Packet{dial(t, n, o).expect(message("b", "long", 1)), writer.on("+", 1).expect(long)} {
 		if left := pk.Properties.MessageExpiryInterval; left >= 1000 || left < 800 {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -87,7 +88,7 @@ func TestPlainSessionExpiry(t *testing.T) {
 	n := start(t)
 	o := options{Flavour: v5, ClientID: "c", Keep: true}
 	dial(t, n, o).on("t", 1).DisconnectAs(0, func(p *packets.Properties) { p.SessionExpiryIntervalFlag, p.SessionExpiryInterval = true, 1 })
-	mqtttest.Eventually(t, "the session has expired", func() bool {
+	sim.Eventually(t, "the session has expired", func() bool {
 		s, err := n.Store().Session(chat.SessionID("plain~", "c"))
 		return err == nil && (s == nil || !s.Connected && n.Store().Now() > s.EndedAt+1000)
 	})

@@ -14,6 +14,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -121,7 +122,7 @@ func TestStandardRefusedConnects(t *testing.T) {
 		for name, tc := range cases {
 			conn := chat.OpenConn(t, n, as)
 			_, err := io.WriteString(conn, tc.packet+rawPacket(0x30, rawString("t")+none+name))
-			reader.must(errors.Join(err, conn.SetReadDeadline(time.Now().Add(mqtttest.Patience))))
+			reader.must(errors.Join(err, conn.SetReadDeadline(time.Now().Add(sim.Patience))))
 			got, err := io.ReadAll(conn)
 			if errors.Is(err, os.ErrDeadlineExceeded) {
 				t.Fatalf("%s, %s: the connection stays open", as, name)
@@ -144,7 +145,7 @@ func TestStandardBytes(t *testing.T) {
 	eachFlavour(t, func(t *testing.T, n *testcluster.Node, as mqtttest.Flavour) {
 		conn := chat.OpenConn(t, n, as)
 		c := client{t: t}
-		c.must(conn.SetReadDeadline(time.Now().Add(mqtttest.Patience)))
+		c.must(conn.SetReadDeadline(time.Now().Add(sim.Patience)))
 		const ping, pong = "\xc0\x00", "\xd0\x00"
 		_, err := io.WriteString(conn, rawConnect(as, 2, rawString("0123456789abcxyzABCWXYZ"))+ping+ping[:1])
 		c.must(err)

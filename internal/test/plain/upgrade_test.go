@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/internal/test/golden"
-	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -22,7 +22,7 @@ func TestPlainSessionAcrossUpgrade(t *testing.T) {
 	o, pk := options{Flavour: v5, User: "meter", ClientID: "c", Keep: true}, message("t", "kept", 1)
 	c := dial(t, n, o)
 	c.refused(pk, "madang cluster upgrade")
-	mqtttest.Eventually(t, "the level has risen", func() bool { return n.Upgrade(t.Context()) == nil && n.Store().Level() > 1 })
+	sim.Eventually(t, "the level has risen", func() bool { return n.Upgrade(t.Context()) == nil && n.Store().Level() > 1 })
 	c.on("t", 1).Disconnect()
 	dial(t, n, options{}).send(pk)
 	dial(t, n, o).expect(pk)

@@ -14,7 +14,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
-	"github.com/madang-chat/madang/internal/test/porttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -31,21 +31,18 @@ type Cluster struct {
 
 var names = []string{"one", "two", "three", "four", "five", "six", "seven"}
 
-// Heartbeat is cluster.heartbeat. It is long enough that a busy machine causes no elections. Only TestMain may change it.
-var Heartbeat = time.Second
-
 // StartCluster starts voters that found a cluster together, and replicas that join it. They run until the test ends.
 func StartCluster(t testing.TB, voters, replicas int, o Options) *Cluster {
 	t.Helper()
 	c := &Cluster{t: t, net: newNetwork()}
 	var seeds []string
 	for i := range voters + replicas {
-		at := porttest.Free(t)
+		at := sim.Address(t)
 		seeds = append(seeds, at)
 		c.net.at[at] = names[i]
 	}
 	o.Set = append([]string{
-		"cluster.join=" + strings.Join(seeds[:voters], ","), fmt.Sprintf("cluster.bootstrap_expect=%d", voters), "cluster.heartbeat=" + Heartbeat.String(),
+		"cluster.join=" + strings.Join(seeds[:voters], ","), fmt.Sprintf("cluster.bootstrap_expect=%d", voters),
 	}, o.Set...)
 	c.o = o
 	for i := range voters + replicas {
@@ -53,7 +50,7 @@ func StartCluster(t testing.TB, voters, replicas int, o Options) *Cluster {
 	}
 	for _, n := range c.Nodes {
 		n.awaitReady()
-		mqtttest.Eventually(t, "the node has the newest level", func() bool { return n.Store().Level() == command.Newest })
+		sim.Eventually(t, "the node has the newest level", func() bool { return n.Store().Level() == command.Newest })
 	}
 	c.Meet()
 	return c
@@ -62,7 +59,7 @@ func StartCluster(t testing.TB, voters, replicas int, o Options) *Cluster {
 // Meet waits until all running nodes are also connected by the peer link, which does not use the raft log.
 func (c *Cluster) Meet() {
 	c.t.Helper()
-	c.eventually("the nodes reach each other", func() bool {
+	sim.Eventually(c.t, "the nodes reach each other", func() bool {
 		running := 0
 		for _, n := range c.Nodes {
 			if n.App != nil {
@@ -117,7 +114,7 @@ func (c *Cluster) stop() {
 // Add starts one more node, with its own name and an empty disk, and waits until it is ready.
 func (c *Cluster) Add(replica bool) *Node {
 	c.t.Helper()
-	at := porttest.Free(c.t)
+	at := sim.Address(c.t)
 	c.net.name(at, names[len(c.all)])
 	n := c.start(at, replica)
 	n.awaitReady()
@@ -192,7 +189,7 @@ func (c *Cluster) Heal() { c.net.heal() }
 func (c *Cluster) Leader() *Node {
 	c.t.Helper()
 	var leader *Node
-	c.eventually("one node leads", func() bool {
+	sim.Eventually(c.t, "one node leads", func() bool {
 		for _, n := range c.Nodes {
 			if n.App != nil && n.App.Node().IsLeader() {
 				leader = n
@@ -207,7 +204,7 @@ func (c *Cluster) Leader() *Node {
 func (c *Cluster) LeaderOf(without *Node) *Node {
 	c.t.Helper()
 	var leader *Node
-	c.eventually("one of the others leads", func() bool {
+	sim.Eventually(c.t, "one of the others leads", func() bool {
 		for _, n := range c.Nodes {
 			if n != without && n.App.Node().IsLeader() {
 				leader = n
@@ -241,7 +238,7 @@ func (c *Cluster) Followers() []*Node {
 // SameDigest waits until every node has the same entries of a room, and the room has head entries.
 func (c *Cluster) SameDigest(k storage.RoomKey, head uint64) {
 	c.t.Helper()
-	c.eventually("all nodes hold the same", func() bool {
+	sim.Eventually(c.t, "all nodes hold the same", func() bool {
 		var first storage.Digest
 		for i, n := range c.Nodes {
 			d, err := n.Store().Digest(k)
@@ -263,17 +260,3 @@ func (n *Node) Name() string { return n.o.name }
 
 // Dir returns the data directory of the node.
 func (n *Node) Dir() string { return n.o.Dir }
-
-func (c *Cluster) eventually(what string, ok func() bool) {
-	c.t.Helper()
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	late := time.After(startTime)
-	for !ok() {
-		select {
-		case <-tick.C:
-		case <-late:
-			c.t.Fatalf("%s: not after %v", what, startTime)
-		}
-	}
-}

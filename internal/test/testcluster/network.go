@@ -7,6 +7,8 @@ import (
 	"os"
 	"sync"
 	"time"
+
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // network connects the nodes of a cluster by connections that a test can cut. Like a pulled cable, a cut link drops
@@ -85,7 +87,7 @@ func (p *plug) dial(ctx context.Context, kind, address string) (net.Conn, error)
 				continue
 			}
 		}
-		conn, err := new(net.Dialer).DialContext(ctx, kind, address)
+		conn, err := sim.Dial(ctx, kind, address)
 		if err != nil {
 			return nil, err
 		}

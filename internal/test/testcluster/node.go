@@ -1,5 +1,5 @@
-// Package testcluster runs whole nodes inside a test, with real listeners, log and store. Their data is in a
-// directory, or on a file system in memory that can lose unsynced writes.
+// Package testcluster runs whole nodes inside a test, with real raft and Pebble. Their data is in a directory, or on a
+// file system in memory that can lose unsynced writes. In simulated time (package sim) their network is in memory too.
 package testcluster
 
 import (
@@ -18,6 +18,7 @@ import (
 	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
@@ -28,7 +29,7 @@ const ChatOnly = "auth.acl_file=" + os.DevNull
 type Options struct {
 	Set      []string                                         // configuration, key=value
 	File     string                                           // path of a configuration file; "" = none
-	Dir      string                                           // data; "" = a directory of the test
+	Dir      string                                           // data; "" = memory in simulated time, else a directory of the test
 	Memory   bool                                             // keep the data on a file system in memory, for PowerCut
 	Prod     bool                                             // without --dev
 	Log      io.Writer                                        // nil = a failed test prints the last warnings
@@ -76,7 +77,7 @@ func (n *Node) prepare() {
 	if n.o.name == "" {
 		n.o.name = "one"
 	}
-	if n.o.Memory {
+	if n.o.Memory || n.o.Dir == "" && sim.IsActive() {
 		n.mem, n.o.Dir = vfs.NewCrashableMem(), memoryDir
 	} else if n.o.Dir == "" {
 		n.o.Dir = n.t.TempDir()
@@ -95,8 +96,6 @@ func (n *Node) tryStart() error {
 	set := []string{
 		"node.name=" + n.o.name, "node.data_dir=" + n.o.Dir, "listeners.mqtt.bind=127.0.0.1:0", "listeners.web.bind=127.0.0.1:0",
 		"listeners.ops.bind=127.0.0.1:0", "limits.disk_reserve=0",
-		// A busy machine, or a step of clock.SetOffset during a write, must not look like a disk that hangs.
-		"limits.disk_patience=18h",
 	}
 	c, err := config.Load(config.Options{Dev: !n.o.Prod, File: n.o.File, Set: append(set, n.o.Set...)})
 	if err == nil {
@@ -113,6 +112,9 @@ func (n *Node) tryStart() error {
 		n.o.Log = newWarnings(n.t, n.o.name)
 	}
 	o := app.Options{Logger: slog.New(slog.NewTextHandler(n.o.Log, nil)), Version: "test", Usage: n.o.Usage, ShortLog: n.o.ShortLog}
+	if sim.IsActive() {
+		o.Listen = sim.Listen
+	}
 	if n.mem != nil {
 		var fs vfs.FS = n.mem
 		if n.o.Faults != nil {
