@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"net/netip"
@@ -35,10 +36,11 @@ type Readiness interface {
 	Ready() <-chan struct{}
 }
 
-// Config configures New. Calls and Ready are required. Other zero values take the default at the end of the field's
+// Config configures New. Calls, Table and Ready are required. Other zero values take the default at the end of the field's
 // comment.
 type Config struct {
 	Calls       *calls.Calls
+	Table       *calls.Table // the routes, and the scopes that they need
 	Ready       Readiness
 	Address     func(*http.Request) netip.Addr // client address, for the login back-off; default: RemoteAddr
 	Rules       *publish.Rules                 // rules for publishes; nil = no POST /publish
@@ -113,6 +115,31 @@ func New(cfg Config) (*API, error) {
 	hc.Transformers = append(hc.Transformers, a.countRefusals)
 	h := humago.NewWithPrefix(a.mux, Base, hc)
 	h.UseMiddleware(a.identify)
+	if err := a.register(h); err != nil {
+		return nil, err
+	}
+	var err error
+	if a.doc, err = clientDocument(finish(h.OpenAPI())); err != nil {
+		return nil, err
+	}
+	a.bodies, a.cached = jsonBodies(a.doc), cachedRoutes(a.doc)
+	a.openAPI = sync.OnceValues(func() ([]byte, error) { return json.Marshal(a.doc) })
+	a.page = sync.OnceValues(func() ([]byte, error) { return describe(a.doc, cfg.Table) })
+	a.async = sync.OnceValues(asyncDocument)
+	a.mux.HandleFunc("GET "+OpenAPIPath, a.serveOpenAPI)
+	a.mux.HandleFunc("GET "+AsyncAPIPath, a.serveAsyncAPI)
+	a.mux.HandleFunc("GET "+DocsPath, a.serveDocs)
+	return a, nil
+}
+
+// register adds all routes. It fails if a row of the table has the name or the route of another operation, such as one
+// of the cluster. Packages huma and http report that by a panic, as they do for two types of the same name.
+func (a *API) register(h huma.API) (err error) {
+	defer func() {
+		if r := recover(); r != nil {
+			err = fmt.Errorf("cannot make HTTP routes from the table of calls: %v", r)
+		}
+	}()
 	registerHealth(h)
 	a.registerTokens(h)
 	a.registerCalls(h)
@@ -122,18 +149,15 @@ func New(cfg Config) (*API, error) {
 	a.registerEvents(h)
 	a.registerPublish(h)
 	a.registerCluster(h)
-	var err error
-	if a.doc, err = clientDocument(finish(h.OpenAPI())); err != nil {
-		return nil, err
+	for _, item := range h.OpenAPI().Paths {
+		for _, op := range operations(item) {
+			// The route would otherwise need the scope of that row.
+			if row := a.cfg.Table.Find(op.OperationID); row != nil && (row.Method != op.Method || row.Path != op.Path) {
+				return fmt.Errorf("the call %s has the name of the route %s %s; rename the call", row.Name, op.Method, op.Path)
+			}
+		}
 	}
-	a.bodies, a.cached = jsonBodies(a.doc), cachedRoutes(a.doc)
-	a.openAPI = sync.OnceValues(func() ([]byte, error) { return json.Marshal(a.doc) })
-	a.page = sync.OnceValues(func() ([]byte, error) { return describe(a.doc) })
-	a.async = sync.OnceValues(asyncDocument)
-	a.mux.HandleFunc("GET "+OpenAPIPath, a.serveOpenAPI)
-	a.mux.HandleFunc("GET "+AsyncAPIPath, a.serveAsyncAPI)
-	a.mux.HandleFunc("GET "+DocsPath, a.serveDocs)
-	return a, nil
+	return nil
 }
 
 func humaConfig(version string) huma.Config {

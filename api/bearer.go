@@ -38,7 +38,7 @@ func (a *API) identify(ctx huma.Context, next func(huma.Context)) {
 	r, w := humago.Unwrap(ctx)
 	id, err := a.caller(r, ctx.Operation().Metadata["nobody"] != nil)
 	if err == nil {
-		id, err = a.cfg.Calls.Allow(id, ctx.Operation().OperationID)
+		id, err = a.cfg.Table.Allow(id, ctx.Operation().OperationID)
 	}
 	if err != nil {
 		a.writeProblem(w, calls.ProblemFrom(err))

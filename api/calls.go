@@ -102,10 +102,10 @@ type callWithBody struct {
 	RawBody []byte
 }
 
-// registerCalls adds the routes of the calls in calls.Table.
+// registerCalls adds the routes of the calls in the table.
 func (a *API) registerCalls(h huma.API) {
 	h.OpenAPI().Components.Schemas.RegisterTypeAlias(reflect.TypeFor[calls.Synced](), reflect.TypeFor[synced]())
-	for _, c := range calls.Table {
+	for _, c := range a.cfg.Table.Rows() {
 		if c.Params != nil && c.Path != "" && !c.Has(calls.OwnRoute) {
 			a.registerCall(h, c)
 		}
@@ -147,9 +147,9 @@ func (a *API) registerCall(h huma.API, c *calls.Call) {
 	op.RequestBody.Required = c.Has(calls.NeedsBody) || len(schemas.SchemaFromRef(r.body.Ref).Required) > 0
 }
 
-// operation returns the description of a route in calls.Table.
+// operation returns the description of a route in the table.
 func (a *API) operation(name string) huma.Operation {
-	c := calls.Find(name)
+	c := a.cfg.Table.Find(name)
 	summary, more, _ := strings.Cut(c.Summary, "\n")
 	op := huma.Operation{
 		OperationID: name, Method: c.Method, Path: c.Path, Tags: []string{c.Topic}, Summary: summary, Description: more,
@@ -187,7 +187,7 @@ func (a *API) do(ctx context.Context, r *route, hc huma.Context, body []byte) (*
 		}
 		defer done()
 	}
-	return answered(a.cfg.Calls.Do(ctx, identityOf(ctx), r.Call, params))
+	return answered(r.Do(ctx, identityOf(ctx), params))
 }
 
 // await waits, for reads with consistency=strong, until this node has everything that any node has acknowledged.

@@ -96,11 +96,11 @@ type docsCode struct {
 }
 
 // describe turns the OpenAPI document into a page for people. The page has no scripts and loads nothing.
-func describe(doc *huma.OpenAPI) ([]byte, error) {
+func describe(doc *huma.OpenAPI, table *calls.Table) ([]byte, error) {
 	schemas, _ := doc.Components.Schemas.(*documented)
 	page := docsPage{
 		Style: template.CSS(docsStyle), Title: doc.Info.Title, About: doc.Info.Description, Version: doc.Info.Version, //nolint:gosec // our own file
-		Base: Base, OpenAPI: OpenAPIPath, AsyncAPI: AsyncAPIPath, Topics: topics(doc, schemas), Objects: objects(schemas),
+		Base: Base, OpenAPI: OpenAPIPath, AsyncAPI: AsyncAPIPath, Topics: topics(doc, schemas, table), Objects: objects(schemas),
 	}
 	for _, c := range append(problem.Codes(), problem.Internal) {
 		page.Codes = append(page.Codes, docsCode{c, c.Status(), c.Title()})
@@ -120,22 +120,22 @@ func operations(item *huma.PathItem) []*huma.Operation {
 	return slices.DeleteFunc(all, func(op *huma.Operation) bool { return op == nil })
 }
 
-// topics groups the calls as calls.Table does. Topics that are not in it follow.
-func topics(doc *huma.OpenAPI, schemas *documented) []docsTopic {
+// topics groups the calls as the table does. Topics that are not in it follow.
+func topics(doc *huma.OpenAPI, schemas *documented, table *calls.Table) []docsTopic {
 	byName := map[string][]docsCall{}
 	for _, item := range doc.Paths {
 		for _, op := range operations(item) {
-			byName[op.Tags[0]] = append(byName[op.Tags[0]], callOf(op, schemas))
+			byName[op.Tags[0]] = append(byName[op.Tags[0]], callOf(op, schemas, table))
 		}
 	}
 	var names []string
-	for _, c := range calls.Table {
+	for _, c := range table.Rows() {
 		names = append(names, c.Topic)
 	}
 	for name := range byName {
 		names = append(names, name)
 	}
-	slices.Sort(names[len(calls.Table):])
+	slices.Sort(names[len(table.Rows()):])
 	var out []docsTopic
 	for _, name := range names {
 		if all := byName[name]; all != nil {
@@ -147,12 +147,12 @@ func topics(doc *huma.OpenAPI, schemas *documented) []docsTopic {
 	return out
 }
 
-func callOf(op *huma.Operation, schemas *documented) docsCall {
+func callOf(op *huma.Operation, schemas *documented, table *calls.Table) docsCall {
 	c := docsCall{
 		Method: op.Method, Path: op.Path, ID: op.OperationID, Summary: op.Summary, Description: op.Description,
 		Open: len(op.Security) == 0, Example: exampleRequest(op),
 	}
-	if row := calls.Find(op.OperationID); row != nil {
+	if row := table.Find(op.OperationID); row != nil {
 		c.Scope, c.RPC = row.Scope.String(), row.Params != nil && !row.Has(calls.NoRPC)
 	}
 	for _, p := range op.Parameters {

@@ -153,7 +153,7 @@ func (r *rig) call(token, method, params string) string {
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	out, err := r.cfg.Calls.Dispatch(r.t.Context(), id, method, json.RawMessage(params))
+	out, err := r.cfg.Table.Dispatch(r.t.Context(), id, method, json.RawMessage(params))
 	if err != nil {
 		return string(calls.ProblemFrom(err).Code)
 	}

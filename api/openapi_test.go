@@ -58,7 +58,7 @@ func documentOf(t *testing.T, r *rig) (document, []byte) {
 	return d, w.Body.Bytes()
 }
 
-// The document describes exactly the routes that are served, which are those of calls.Table and four without a login.
+// The document describes exactly the routes that are served, which are those of the table and four without a login.
 func TestOpenAPIRoutes(t *testing.T) {
 	r := newRig(t).rooms()
 	d, _ := documentOf(t, r)
@@ -72,7 +72,7 @@ func TestOpenAPIRoutes(t *testing.T) {
 		}
 	}
 	want := []string{"GET /health", "POST /auth/guest", "POST /auth/login", "POST /auth/renew"}
-	for _, c := range calls.Table {
+	for _, c := range r.cfg.Table.Rows() {
 		if c.Path != "" {
 			want = append(want, c.Method+" "+c.Path)
 		}

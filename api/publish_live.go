@@ -41,7 +41,7 @@ func (a *API) call(ctx context.Context, c *publish.Call) (publishAnswer, error) 
 		return publishAnswer{}, err
 	}
 	defer done()
-	result, err := a.cfg.Calls.Dispatch(ctx, identityOf(ctx), c.Method, request.Params)
+	result, err := a.cfg.Table.Dispatch(ctx, identityOf(ctx), c.Method, request.Params)
 	if err != nil {
 		return publishAnswer{}, err
 	}

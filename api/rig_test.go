@@ -48,6 +48,11 @@ func newRig(t testing.TB, changes ...change) *rig {
 		f(&cc, &c)
 	}
 	c.Calls = calls.New(cc)
+	table, err := calls.NewTable(c.Calls)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.Table = table
 	c.Rules = &publish.Rules{Access: hooks.Access{Rooms: log.Store}, Posting: c.Calls}
 	a, err := New(c)
 	if err != nil {

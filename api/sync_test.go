@@ -36,7 +36,7 @@ func TestSync(t *testing.T) {
 		if diff := cmp.Diff(`{"rooms":[`+want+`],"more":false}`, stamps(answerOf(w))); w.Code != 200 || diff != "" {
 			t.Errorf("%s: %d %s", body, w.Code, diff)
 		}
-		rpc, err := r.cfg.Calls.Dispatch(t.Context(), id, "sync", []byte(body))
+		rpc, err := r.cfg.Table.Dispatch(t.Context(), id, "sync", []byte(body))
 		if err != nil || string(rpc) != answerOf(w) {
 			t.Errorf("%s by rpc: %s %v", body, rpc, err)
 		}

@@ -46,11 +46,8 @@ type Authenticator interface {
 	Recheck(id auth.Identity) (auth.Identity, error)
 }
 
-// Calls answers rpc methods. own has the methods of the connection itself. The result is the payload of the answer.
+// Calls is the part of *calls.Calls that the broker uses outside of rpc methods.
 type Calls interface {
-	Serve(
-		ctx context.Context, id auth.Identity, replies *calls.Replies, own map[string]calls.Method, method string, payload []byte,
-	) []byte
 	LogCreated(k storage.RoomKey, user string) // logs a room that a message created
 	delivery.Calls
 }
@@ -105,6 +102,7 @@ type Config struct {
 	Auth    Authenticator
 	Rules   *publish.Rules
 	Calls   Calls
+	Table   *calls.Table       // the rpc methods
 	Before  *beforesend.Client // the before-send hook; nil = none
 	Quotas  *quota.Quotas      // what a user, or a guest's address, may send; nil = no limits
 	Logins  *quota.Quotas      // how often an address may connect; nil = no limits

@@ -41,7 +41,7 @@ func (c *client) call(in *publish.Call, qos byte, correlation []byte, responseTo
 		if mayEndCaller(in.Method) {
 			defer c.trackEndingCall()()
 		}
-		answer := c.b.cfg.Calls.Serve(ctx, c.Identity(), c.replies, c.methods(), in.Method, in.Payload)
+		answer := c.b.cfg.Table.Serve(ctx, c.Identity(), c.replies, c.methods(), in.Method, in.Payload)
 		c.replyTo(responseTopic, answer, correlation)
 		if !c.Reply(answer, qos, correlation) {
 			c.replyTooLarge(len(answer), in, qos, correlation)

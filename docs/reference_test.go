@@ -182,7 +182,7 @@ func allCalls(t *testing.T, n *testcluster.Node) (all []apiCall) {
 		for method, op := range item {
 			c := apiCall{name: op.OperationID, route: strings.ToUpper(method) + " " + path, topic: op.Tags[0], summary: op.Summary}
 			if op.Security != nil {
-				c.scope = scope(c.name)
+				c.scope = scope(n.Calls().Find(c.name))
 			}
 			for _, p := range op.Parameters {
 				if p.In != "header" && p.Name != "consistency" { // these are described above the table
@@ -212,8 +212,8 @@ func allCalls(t *testing.T, n *testcluster.Node) (all []apiCall) {
 		if slices.ContainsFunc(all, func(c apiCall) bool { return c.name == name }) {
 			continue
 		}
-		row := calls.Find(name)
-		all = append(all, apiCall{name: name, rpc: name, topic: row.Topic, scope: scope(name), summary: row.Summary, params: params})
+		row := n.Calls().Find(name)
+		all = append(all, apiCall{name: name, rpc: name, topic: row.Topic, scope: scope(row), summary: row.Summary, params: params})
 	}
 	slices.SortFunc(all, func(a, b apiCall) int { return cmp.Or(cmp.Compare(a.topic, b.topic), cmp.Compare(a.name, b.name)) })
 	return all
@@ -251,8 +251,8 @@ func rpcParams(t *testing.T, n *testcluster.Node) map[string][]string {
 }
 
 // scope returns the scope that a service key needs for a call. Calls that are not in the table need admin.
-func scope(call string) string {
-	switch row := calls.Find(call); {
+func scope(row *calls.Call) string {
+	switch {
 	case row == nil:
 		return auth.ScopeAdmin.String()
 	case row.Scope == 0:

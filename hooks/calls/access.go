@@ -32,16 +32,16 @@ func (c *Calls) visibility() hooks.Visibility {
 	return hooks.Visibility{Rooms: c.cfg.Store, Relations: c.cfg.Relations}
 }
 
-// readable returns a room that the caller may read, and the caller's role in it; "" = not a member. It turns the other
+// Readable returns a room that the caller may read, and the caller's role in it; "" = not a member. It turns the other
 // verdicts of hooks.Access.Read into refusals, and logs the reads that need the role admin or auditor.
-func (c *Calls) readable(id auth.Identity, name string) (*storage.Room, storage.Role, error) {
+func (c *Calls) Readable(id auth.Identity, name string) (*storage.Room, storage.Role, error) {
 	k, err := roomKey(id, name)
 	if err != nil {
 		return nil, "", err
 	}
 	r, err := c.access().Read(id, k)
 	if err != nil {
-		return nil, "", c.storeError(err)
+		return nil, "", c.StoreError(err)
 	}
 	switch r.Verdict {
 	case hooks.Allowed:

@@ -22,14 +22,14 @@ func (c *Calls) refuseImitation(id auth.Identity, ns, user string) error {
 	}
 	same, err := c.cfg.Store.User(ns, user)
 	if err != nil {
-		return c.storeError(err)
+		return c.StoreError(err)
 	}
 	if same != nil {
 		return nil // the log refuses it
 	}
 	like, err := c.cfg.Store.UserLike(ns, user)
 	if err != nil {
-		return c.storeError(err)
+		return c.StoreError(err)
 	}
 	if like != "" {
 		return problem.New(problem.Conflict, "The name %s looks like %s, which is taken; choose another.", user, like)
@@ -45,7 +45,7 @@ func (c *Calls) refuseBrokerName(id auth.Identity, k storage.UserKey, name strin
 	}
 	u, err := c.cfg.Store.User(k.NS, k.User)
 	if err != nil {
-		return c.storeError(err)
+		return c.StoreError(err)
 	}
 	if u != nil && u.Name == name {
 		return nil
@@ -60,7 +60,7 @@ func (c *Calls) correctMentions(cmd *command.Append, m *envelope.Message) error 
 	for _, user := range m.Mentions {
 		id, err := c.memberInAnyCase(cmd.Room, user)
 		if err != nil {
-			return c.storeError(err)
+			return c.StoreError(err)
 		}
 		if !slices.Contains(members, id) {
 			members = append(members, id)

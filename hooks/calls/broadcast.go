@@ -43,13 +43,13 @@ type BroadcastsInput struct {
 	After  *uint64 `json:"after,omitempty" doc:"entries after this seq"`
 	Limit  int     `json:"limit,omitempty" minimum:"0" doc:"entries per page, 50 by default, at most 1000"`
 
-	pageSize
+	PageSize
 }
 
 // Broadcasts returns a page of the namespace's broadcasts.
 func (c *Calls) Broadcasts(ctx context.Context, id auth.Identity, in BroadcastsInput) (Page, error) {
 	return c.History(ctx, id, HistoryInput{
-		Room: command.BroadcastLog(id.Namespace).Room, Before: in.Before, After: in.After, Limit: in.Limit, pageSize: in.pageSize,
+		Room: command.BroadcastLog(id.Namespace).Room, Before: in.Before, After: in.After, Limit: in.Limit, PageSize: in.PageSize,
 	})
 }
 
@@ -98,17 +98,17 @@ func mayBroadcast(id auth.Identity) error {
 func (c *Calls) readLog(id auth.Identity, name string) (*storage.Room, error) {
 	k := storage.RoomKey{NS: id.Namespace, Room: name}
 	if k.IsRoom() {
-		room, _, err := c.readable(id, name)
+		room, _, err := c.Readable(id, name)
 		return room, err
 	}
 	if r, err := c.access().Read(id, k); err != nil {
-		return nil, c.storeError(err)
+		return nil, c.StoreError(err)
 	} else if r.Verdict != hooks.Allowed {
 		return nil, problem.New(problem.NotFound, "There is no room %.40q.", name)
 	}
 	room, err := c.cfg.Store.Room(k)
 	if err != nil {
-		return nil, c.storeError(err)
+		return nil, c.StoreError(err)
 	}
 	if room == nil {
 		room = &storage.Room{Key: k, Head: storage.Head{First: 1}}

@@ -110,7 +110,6 @@ type Config struct {
 	NoSearch         bool                    // this node has no search index
 	SettleWait       time.Duration           // how long a write waits until this node's store shows it; 3 s
 	RPCWait          time.Duration           // time limit for a call by Dispatch; 10 s
-	Methods          map[string]Method       // more rpc methods, by name; they win over the built-in ones
 	Logger           *slog.Logger            // default: nothing is logged
 	Online           Online                  // connected users; default: none
 	Relations        hooks.Relations         // contacts and blocks; nil = none

@@ -19,18 +19,24 @@ import (
 
 type rig struct {
 	*Calls
+	*Table
 	log *callstest.Log
 	t   testing.TB
 }
 
-func newRig(t testing.TB, change func(*Config)) *rig {
+func newRig(t testing.TB, change func(*Config), more ...*Call) *rig {
 	t.Helper()
 	log := callstest.NewLog(t, storage.Options{Dir: "data", FS: vfs.NewMem()})
 	cfg := Config{Log: log, Store: log.Store, Auth: &callstest.Tokens{}, Node: "n1"}
 	if change != nil {
 		change(&cfg)
 	}
-	return &rig{Calls: New(cfg), log: log, t: t}
+	c := New(cfg)
+	table, err := NewTable(c, more...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &rig{Calls: c, Table: table, log: log, t: t}
 }
 
 // as returns the identity for a token.

@@ -22,7 +22,7 @@ type PeopleInput struct {
 	Limit int    `json:"limit,omitempty" minimum:"0" doc:"users per page, 100 by default, at most 1000"`
 	After string `json:"after,omitempty" doc:"next of the previous page"`
 
-	pageSize
+	PageSize
 }
 
 // PersonInput identifies another user.
@@ -81,17 +81,17 @@ func (c *Calls) Contacts(_ context.Context, id auth.Identity, in PeopleInput) (C
 	}
 	list, err := c.cfg.Store.Contacts(id.Namespace, id.User, in.After, limit+1)
 	if err != nil {
-		return ContactsPage{}, c.storeError(err)
+		return ContactsPage{}, c.StoreError(err)
 	}
 	page := ContactsPage{Contacts: make([]ListedContact, 0, len(list))}
 	for _, p := range list[:min(len(list), limit)] {
 		d, err := c.DisplayOf(id.Namespace, p.User)
 		if err != nil {
-			return ContactsPage{}, c.storeError(err)
+			return ContactsPage{}, c.StoreError(err)
 		}
 		page.Contacts = append(page.Contacts, ListedContact{User: p.User, Display: d, Status: p.Status, TS: p.Since})
 	}
-	page.Contacts = page.Contacts[:countFitting(page.Contacts, in.bytes())]
+	page.Contacts = page.Contacts[:CountFitting(page.Contacts, in.Bytes())]
 	if n := len(page.Contacts); n < len(list) {
 		page.More, page.Next = true, list[n-1].User
 	}
@@ -106,17 +106,17 @@ func (c *Calls) Blocks(_ context.Context, id auth.Identity, in PeopleInput) (Blo
 	}
 	list, err := c.cfg.Store.Blocks(id.Namespace, id.User, in.After, limit+1)
 	if err != nil {
-		return BlocksPage{}, c.storeError(err)
+		return BlocksPage{}, c.StoreError(err)
 	}
 	page := BlocksPage{Blocks: make([]BlockedUser, 0, len(list))}
 	for _, p := range list[:min(len(list), limit)] {
 		d, err := c.DisplayOf(id.Namespace, p.User)
 		if err != nil {
-			return BlocksPage{}, c.storeError(err)
+			return BlocksPage{}, c.StoreError(err)
 		}
 		page.Blocks = append(page.Blocks, BlockedUser{User: p.User, Display: d, TS: p.Since})
 	}
-	page.Blocks = page.Blocks[:countFitting(page.Blocks, in.bytes())]
+	page.Blocks = page.Blocks[:CountFitting(page.Blocks, in.Bytes())]
 	if n := len(page.Blocks); n < len(list) {
 		page.More, page.Next = true, list[n-1].User
 	}
@@ -127,7 +127,7 @@ func (c *Calls) peoplePage(id auth.Identity, in PeopleInput) (limit int, err err
 	if err := c.hasInbox(id); err != nil {
 		return 0, err
 	}
-	return pageLimit(in.Limit, defaultContacts, maxContactsPage)
+	return PageLimit(in.Limit, defaultContacts, maxContactsPage)
 }
 
 // ContactAdd adds a user to the caller's contacts, or requests it. On return the other user's inbox and contact list
@@ -145,7 +145,7 @@ func (c *Calls) contact(ctx context.Context, id auth.Identity, user string, on b
 	if err := c.checkOtherUser(id, user); err != nil {
 		return ContactChange{}, err
 	}
-	res, err := c.write(ctx, &command.Contact{
+	res, err := c.Write(ctx, &command.Contact{
 		NS: id.Namespace, User: id.User, Name: id.Name, Other: user, On: on, Max: c.limits().Contacts, PerDay: c.limits().ContactsPerDay,
 	})
 	if err != nil {
@@ -156,7 +156,7 @@ func (c *Calls) contact(ctx context.Context, id auth.Identity, user string, on b
 	}
 	status, err := c.cfg.Store.ContactStatus(id.Namespace, id.User, user)
 	if err != nil {
-		return ContactChange{}, c.storeError(err)
+		return ContactChange{}, c.StoreError(err)
 	}
 	return ContactChange{User: user, Status: status, Changed: !res.Present}, nil
 }
@@ -169,7 +169,7 @@ func (c *Calls) BlockAdd(ctx context.Context, id auth.Identity, in PersonInput) 
 	// The count lags behind by a few commands. That is acceptable, because the limit only protects memory.
 	n, err := c.cfg.Store.BlockCount(id.Namespace, id.User)
 	if err != nil {
-		return BlockChange{}, c.storeError(err)
+		return BlockChange{}, c.StoreError(err)
 	}
 	if c.limits().Contacts > 0 && n >= c.limits().Contacts {
 		return BlockChange{}, problem.Over(problem.Limit, limit.Contacts, "You have blocked %d users, which is the limit; lift some blocks first.", n)
@@ -186,7 +186,7 @@ func (c *Calls) BlockRemove(ctx context.Context, id auth.Identity, in PersonInpu
 }
 
 func (c *Calls) block(ctx context.Context, id auth.Identity, user string, on bool) (BlockChange, error) {
-	res, err := c.write(ctx, &command.Block{NS: id.Namespace, User: id.User, Other: user, On: on})
+	res, err := c.Write(ctx, &command.Block{NS: id.Namespace, User: id.User, Other: user, On: on})
 	if err != nil {
 		return BlockChange{}, err
 	}
@@ -216,8 +216,8 @@ func (c *Calls) waitForFollowUps(ctx context.Context, res command.Result) error 
 	if res.Outbox == 0 {
 		return nil
 	}
-	if err := c.commits.wait(ctx, c.cfg.SettleWait, func() (bool, error) { return c.cfg.Store.Delivered(res.Outbox) }); err != nil {
-		return c.storeError(err)
+	if err := c.Settle(ctx, func() (bool, error) { return c.cfg.Store.Delivered(res.Outbox) }); err != nil {
+		return c.StoreError(err)
 	}
 	return nil
 }

@@ -28,7 +28,7 @@ var wrong = []string{
 func TestFaultsAreInPlainWords(t *testing.T) {
 	r := newRig(t, nil).rooms()
 	names := map[string]bool{"x": true}
-	for _, call := range Table {
+	for _, call := range r.Rows() {
 		for _, n := range call.ParamNames() {
 			names[n] = true
 		}
@@ -39,7 +39,7 @@ func TestFaultsAreInPlainWords(t *testing.T) {
 			t.Errorf("%s %s: %s", method, params, p.Detail)
 		}
 	}
-	for _, method := range rpcNames() {
+	for _, method := range r.rpcNames() {
 		for name := range names {
 			for _, v := range wrong {
 				ask(method, `{"`+name+`":`+v+`}`)

@@ -55,7 +55,7 @@ func (c *Calls) Keys(_ context.Context, id auth.Identity, in KeysInput) (KeysOfU
 	}
 	sees, err := c.visibility().SeesUser(id, in.User)
 	if err != nil {
-		return KeysOfUser{}, c.storeError(err)
+		return KeysOfUser{}, c.StoreError(err)
 	}
 	if !sees {
 		return KeysOfUser{}, problem.New(problem.Forbidden,
@@ -63,7 +63,7 @@ func (c *Calls) Keys(_ context.Context, id auth.Identity, in KeysInput) (KeysOfU
 	}
 	all, err := c.cfg.Store.DeviceKeys(storage.UserKey{NS: id.Namespace, User: in.User})
 	if err != nil {
-		return KeysOfUser{}, c.storeError(err)
+		return KeysOfUser{}, c.StoreError(err)
 	}
 	out := KeysOfUser{User: in.User, Devices: make([]DeviceKeys, 0, len(all))}
 	for _, d := range all {
@@ -91,15 +91,15 @@ func (c *Calls) SetKeys(ctx context.Context, id auth.Identity, in KeysSetInput) 
 		}
 		cmd.Keys = keys
 	}
-	if _, err := c.write(ctx, cmd); err != nil {
+	if _, err := c.Write(ctx, cmd); err != nil {
 		return KeysSet{}, err
 	}
-	err := c.commits.wait(ctx, c.cfg.SettleWait, func() (bool, error) {
+	err := c.Settle(ctx, func() (bool, error) {
 		all, err := c.cfg.Store.DeviceKeys(storage.UserKey{NS: id.Namespace, User: id.User})
 		return keysIn(all, in.Device) == string(cmd.Keys), err
 	})
 	if err != nil {
-		return KeysSet{}, c.storeError(err)
+		return KeysSet{}, c.StoreError(err)
 	}
 	return KeysSet{Device: in.Device, Set: cmd.Keys != nil}, nil
 }

@@ -129,7 +129,7 @@ func (c *Calls) Devices(ctx context.Context, id auth.Identity, in DevicesInput) 
 	}
 	all, missing, err := c.devicesOf(ctx, id.Namespace, user, user == id.User)
 	if err != nil {
-		return DeviceList{}, c.storeError(err)
+		return DeviceList{}, c.StoreError(err)
 	}
 	out := DeviceList{User: user, Devices: make([]Device, 0, len(all)), Missing: missing}
 	size := 0
@@ -231,7 +231,7 @@ func (c *Calls) KickDevices(ctx context.Context, id auth.Identity, in KickInput)
 	}
 	all, missing, err := c.devicesOf(ctx, id.Namespace, user, false)
 	if err != nil {
-		return Kicked{}, c.storeError(err)
+		return Kicked{}, c.StoreError(err)
 	}
 	out := Kicked{User: user, Devices: []string{}}
 	for _, d := range all {
@@ -281,7 +281,7 @@ func (c *Calls) SetPush(ctx context.Context, id auth.Identity, in PushInput) (Pu
 	case len(in.Token) > maxPush || strings.IndexByte(in.Token, 0) >= 0:
 		return PushSet{}, problem.New(problem.BadPayload, "token must be a text of at most %d bytes.", maxPush)
 	}
-	_, err := c.write(ctx, &command.SetPush{
+	_, err := c.Write(ctx, &command.SetPush{
 		Session: storage.SessionID{NS: id.Namespace, User: id.User, Client: in.Device}, Provider: in.Provider, Token: in.Token,
 	})
 	if err != nil {

@@ -30,45 +30,41 @@ type Method func(ctx context.Context, id auth.Identity, params json.RawMessage) 
 
 // Dispatch runs the rpc method of that name, within RPCWait. The whole payload of me/reply has at most 256 KiB. The
 // error is a *problem.Problem; an unknown method is unsupported.
-func (c *Calls) Dispatch(
+func (t *Table) Dispatch(
 	ctx context.Context, id auth.Identity, method string, params json.RawMessage,
 ) (json.RawMessage, error) {
-	return c.dispatch(ctx, id, method, params, nil)
+	return t.dispatch(ctx, id, method, params, nil)
 }
 
-// dispatch looks up the method first among those of the connection, then in the configuration, then among the built-in
-// ones.
-func (c *Calls) dispatch(
+// dispatch looks up the method first among those of the connection, then in the table.
+func (t *Table) dispatch(
 	ctx context.Context, id auth.Identity, method string, params json.RawMessage, own map[string]Method,
 ) (json.RawMessage, error) {
 	run := own[method]
 	if run == nil {
-		run = c.cfg.Methods[method]
-	}
-	if run == nil {
-		run = c.builtIn(method)
+		run = t.method(method)
 	}
 	if run == nil {
 		p := problem.New(problem.Unsupported, "")
-		p.Detail = fmt.Sprintf("There is no method %.40q; there are %s.", method, c.names(own)) // New would cut it
+		p.Detail = fmt.Sprintf("There is no method %.40q; there are %s.", method, t.names(own)) // New would cut it
 		return nil, p
 	}
-	id, err := c.Allow(id, method)
+	id, err := t.Allow(id, method)
 	if err != nil {
-		return nil, c.asProblem(method, err)
+		return nil, t.asProblem(method, err)
 	}
 	if len(bytes.TrimSpace(params)) == 0 || bytes.Equal(params, []byte("null")) {
 		params = json.RawMessage("{}")
 	}
-	ctx, cancel := context.WithTimeout(ctx, c.cfg.RPCWait)
+	ctx, cancel := context.WithTimeout(ctx, t.calls.cfg.RPCWait)
 	defer cancel()
 	result, err := run(ctx, id, params)
 	if err != nil {
-		return nil, c.asProblem(method, err)
+		return nil, t.asProblem(method, err)
 	}
 	out, err := encode(result)
 	if err != nil {
-		return nil, c.asProblem(method, err)
+		return nil, t.asProblem(method, err)
 	}
 	if len(out) > maxResult {
 		return nil, problem.New(problem.TooLarge, "The answer would be larger than %d bytes; ask for less.", maxAnswer)
@@ -76,18 +72,18 @@ func (c *Calls) dispatch(
 	return out, nil
 }
 
-func (c *Calls) asProblem(method string, err error) *problem.Problem {
+func (t *Table) asProblem(method string, err error) *problem.Problem {
 	p := ProblemFrom(err)
-	c.cfg.Refusals.Add(p.Limit)
+	t.calls.cfg.Refusals.Add(p.Limit)
 	if p.Code == Internal && !errors.Is(err, p) {
-		c.log.Error("an rpc method failed", "method", method, "err", err)
+		t.calls.log.Error("an rpc method failed", "method", method, "err", err)
 	}
 	return p
 }
 
-// builtIn returns the rpc method of a row in Table, or nil.
-func (c *Calls) builtIn(name string) Method {
-	call := Find(name)
+// method returns the rpc method of a row, or nil.
+func (t *Table) method(name string) Method {
+	call := t.Find(name)
 	if call == nil || !call.isRPC() {
 		return nil
 	}
@@ -99,32 +95,20 @@ func (c *Calls) builtIn(name string) Method {
 		if p, ok := in.(interface{ limitPage(bytes int) }); ok {
 			p.limitPage(maxResult - pageAround)
 		}
-		return c.Do(ctx, id, call, in)
+		return call.Do(ctx, id, in)
 	}
 }
-
-// pageSize is the maximal size of a page as JSON. Params of calls that return pages embed it.
-type pageSize struct {
-	budget int // bytes; 0 = the default
-}
-
-func (p *pageSize) limitPage(bytes int) { p.budget = bytes }
-
-func (p *pageSize) bytes() int { return cmp.Or(p.budget, pageBytes) }
 
 // names lists all methods, for the error about an unknown one.
-func (c *Calls) names(own map[string]Method) string {
-	all := rpcNames()
-	for _, more := range []map[string]Method{c.cfg.Methods, own} {
-		all = slices.AppendSeq(all, maps.Keys(more))
-	}
+func (t *Table) names(own map[string]Method) string {
+	all := slices.AppendSeq(t.rpcNames(), maps.Keys(own))
 	slices.Sort(all)
 	return strings.Join(slices.Compact(all), " ")
 }
 
-// rpcNames returns the names of the methods that this package implements.
-func rpcNames() (names []string) {
-	for _, call := range Table {
+// rpcNames returns the names of the methods that the rows implement.
+func (t *Table) rpcNames() (names []string) {
+	for _, call := range t.rows {
 		if call.isRPC() {
 			names = append(names, call.Name)
 		}

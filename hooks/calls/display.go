@@ -55,14 +55,3 @@ func (c *Calls) peerIn(id auth.Identity, k storage.RoomKey) (*Peer, error) {
 	d, err := c.DisplayOf(k.NS, one)
 	return &Peer{one, d}, err
 }
-
-// countFitting returns how many of the items fit on a page of that many bytes: at least one, so that clients can go on.
-func countFitting[T any](items []T, budget int) int {
-	for i := range items {
-		b, err := encode(items[i])
-		if budget -= len(b) + 1; i > 0 && (budget < 0 || err != nil) {
-			return i
-		}
-	}
-	return len(items)
-}

@@ -168,14 +168,14 @@ func (c *Calls) ExportRoom(id auth.Identity, name string) (*Export, error) {
 	}
 	room, err := c.cfg.Store.Room(k)
 	if err != nil {
-		return nil, c.storeError(err)
+		return nil, c.StoreError(err)
 	}
 	if room == nil {
 		return nil, noRoom(name)
 	}
 	m, err := c.cfg.Store.Member(k, id.User)
 	if err != nil {
-		return nil, c.storeError(err)
+		return nil, c.StoreError(err)
 	}
 	switch {
 	case m.Role == command.RoleOwner:

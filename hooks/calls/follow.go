@@ -139,7 +139,7 @@ func (f *Follower) readNew() (Followed, error) {
 	for f.next <= h.Seq && len(out.Entries) == 0 {
 		es, err := f.c.cfg.Store.Entries(r.Key, f.next, h.Seq, followEntries, followBytes)
 		if err != nil {
-			return Followed{}, f.c.storeError(err)
+			return Followed{}, f.c.StoreError(err)
 		}
 		if len(es) == 0 || es[0].Seq > f.next { // trimmed meanwhile, or skipped by a restore
 			to := h.Seq
@@ -153,7 +153,7 @@ func (f *Follower) readNew() (Followed, error) {
 		for _, e := range es {
 			collapsed, err := f.c.cfg.Store.Collapsed(r.Key, e)
 			if err != nil {
-				return Followed{}, f.c.storeError(err)
+				return Followed{}, f.c.StoreError(err)
 			}
 			if !collapsed && (e.Expiry == 0 || e.Expiry > now) {
 				out.Entries = append(out.Entries, e)

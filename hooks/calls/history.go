@@ -39,7 +39,7 @@ type HistoryInput struct {
 
 	HistoryFilter
 
-	pageSize
+	PageSize
 }
 
 // Page is a part of a room's log, in ascending order of seq.
@@ -86,7 +86,7 @@ func appendRaw(dst []byte, messages []json.RawMessage) []byte {
 
 // History returns a page of a room that the caller may read. Expired entries are left out.
 func (c *Calls) History(_ context.Context, id auth.Identity, in HistoryInput) (Page, error) {
-	limit, err := pageLimit(in.Limit, defaultHistory, maxHistory)
+	limit, err := PageLimit(in.Limit, defaultHistory, maxHistory)
 	if err != nil {
 		return Page{}, err
 	}
@@ -111,7 +111,7 @@ func (c *Calls) History(_ context.Context, id auth.Identity, in HistoryInput) (P
 	}
 	if in.Mention != "" {
 		if in.Mention, err = c.memberInAnyCase(room.Key, in.Mention); err != nil {
-			return Page{}, c.storeError(err)
+			return Page{}, c.StoreError(err)
 		}
 	}
 	setDefault(&in.budget, pageBytes)
@@ -119,7 +119,7 @@ func (c *Calls) History(_ context.Context, id auth.Identity, in HistoryInput) (P
 	w := c.windowOf(room, in.View != ViewLog, in.budget)
 	w.late, w.reader = w.chat, id.User
 	if err := w.limitToTimes(&in.HistoryFilter); err != nil {
-		return Page{}, c.storeError(err)
+		return Page{}, c.StoreError(err)
 	}
 	var got []*storage.Entry
 	switch {
@@ -135,11 +135,11 @@ func (c *Calls) History(_ context.Context, id auth.Identity, in HistoryInput) (P
 		got, page.Next, page.More, err = w.backward(to, limit)
 	}
 	if err != nil {
-		return Page{}, c.storeError(err)
+		return Page{}, c.StoreError(err)
 	}
 	page.Messages = w.raw(got)
 	if w.err != nil {
-		return Page{}, c.storeError(w.err)
+		return Page{}, c.StoreError(w.err)
 	}
 	return page, nil
 }

@@ -20,7 +20,7 @@ const (
 type HomeInput struct {
 	Limit int `json:"limit,omitempty" minimum:"0" doc:"rooms, 50 by default, at most 1000"`
 
-	pageSize
+	PageSize
 }
 
 // Home is what the first screen of an app shows: the caller's profile and rooms, and what waits for the caller.
@@ -41,7 +41,7 @@ func (c *Calls) Home(ctx context.Context, id auth.Identity, in HomeInput) (out H
 		return Home{}, problem.New(problem.Forbidden, "This call also lists rooms, for which a service key needs the scope %s.", auth.ScopeRead)
 	}
 	setDefault(&in.Limit, defaultHomeRooms)
-	left := in.bytes()
+	left := in.Bytes()
 	if out.User, err = c.ownProfile(id); err != nil {
 		return Home{}, err
 	}
@@ -52,12 +52,12 @@ func (c *Calls) Home(ctx context.Context, id auth.Identity, in HomeInput) (out H
 	if out.Requests, err = c.requests(id); err != nil {
 		return Home{}, err
 	}
-	out.Requests = out.Requests[:countFitting(out.Requests, left/4)]
+	out.Requests = out.Requests[:CountFitting(out.Requests, left/4)]
 	for i := range out.Requests {
 		r := &out.Requests[i]
 		left -= 200 + len(r.User) + 6*(len(r.Name)+len(r.Avatar)) // an upper bound of its size as JSON
 	}
-	out.RoomsPage, err = c.RoomsList(ctx, id, RoomsListInput{Limit: in.Limit, Sort: sortNewest, pageSize: pageSize{left}})
+	out.RoomsPage, err = c.RoomsList(ctx, id, RoomsListInput{Limit: in.Limit, Sort: sortNewest, PageSize: PageSize{left}})
 	return out, err
 }
 
@@ -65,7 +65,7 @@ func (c *Calls) Home(ctx context.Context, id auth.Identity, in HomeInput) (out H
 func (c *Calls) ownProfile(id auth.Identity) (Profile, error) {
 	u, err := c.cfg.Store.User(id.Namespace, id.User)
 	if err != nil {
-		return Profile{}, c.storeError(err)
+		return Profile{}, c.StoreError(err)
 	}
 	if u == nil || !u.There {
 		return Profile{User: id.User, Name: id.Name, Attributes: map[string]json.RawMessage{}}, nil
@@ -79,7 +79,7 @@ func (c *Calls) requests(id auth.Identity) ([]ListedContact, error) {
 	for after := ""; ; {
 		page, err := c.cfg.Store.Contacts(id.Namespace, id.User, after, maxContactsPage)
 		if err != nil {
-			return nil, c.storeError(err)
+			return nil, c.StoreError(err)
 		}
 		for _, p := range page {
 			if after = p.User; p.Status != storage.ContactRequested {
@@ -87,7 +87,7 @@ func (c *Calls) requests(id auth.Identity) ([]ListedContact, error) {
 			}
 			d, err := c.DisplayOf(id.Namespace, p.User)
 			if err != nil {
-				return nil, c.storeError(err)
+				return nil, c.StoreError(err)
 			}
 			out = append(out, ListedContact{User: p.User, Display: d, Status: p.Status, TS: p.Since})
 			if len(out) == maxHomeRequests {

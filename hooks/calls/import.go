@@ -45,11 +45,11 @@ func (c *Calls) ImportRoom(ctx context.Context, id auth.Identity, name string, f
 	}
 	before, err := c.cfg.Store.Import(k)
 	if err != nil {
-		return out, c.storeError(err)
+		return out, c.StoreError(err)
 	}
 	room, err := c.cfg.Store.Room(k)
 	if err != nil {
-		return out, c.storeError(err)
+		return out, c.StoreError(err)
 	}
 	if before != nil && (room == nil || room.MadePos != before.MadePos) {
 		before = nil
@@ -58,12 +58,12 @@ func (c *Calls) ImportRoom(ctx context.Context, id auth.Identity, name string, f
 	if err := i.run(ctx, file); err != nil {
 		return out, err
 	}
-	err = c.commits.wait(ctx, c.cfg.SettleWait, func() (bool, error) {
+	err = c.Settle(ctx, func() (bool, error) {
 		p, err := c.cfg.Store.Import(k)
 		return p != nil && p.Lines >= out.Lines, err
 	})
 	if err != nil {
-		return out, c.storeError(err)
+		return out, c.StoreError(err)
 	}
 	return out, nil
 }
@@ -200,7 +200,7 @@ func (i *importer) flush(ctx context.Context) error {
 	if len(i.cmd.Lines) == 0 {
 		return nil
 	}
-	res, err := i.c.write(ctx, &i.cmd)
+	res, err := i.c.Write(ctx, &i.cmd)
 	if res.Seq > 0 {
 		i.out.Lines = res.Seq
 	}

@@ -31,7 +31,7 @@ type InboxInput struct {
 	Limit  int     `json:"limit,omitempty" minimum:"0" doc:"entries per page, 50 by default, at most 1000"`
 	Read   *uint64 `json:"read,omitempty" query:"-" doc:"first move the read mark forward to this seq"`
 
-	pageSize
+	PageSize
 }
 
 // InboxPage is a part of the caller's inbox, in ascending order of seq. More and Next are as in Page.
@@ -68,7 +68,7 @@ func (c *Calls) Inbox(ctx context.Context, id auth.Identity, in InboxInput) (Inb
 	if err := c.hasInbox(id); err != nil {
 		return InboxPage{}, err
 	}
-	limit, err := pageLimit(in.Limit, defaultHistory, maxHistory)
+	limit, err := PageLimit(in.Limit, defaultHistory, maxHistory)
 	if err != nil {
 		return InboxPage{}, err
 	}
@@ -103,7 +103,7 @@ func (c *Calls) Inbox(ctx context.Context, id auth.Identity, in InboxInput) (Inb
 		got, page.Next, page.More, err = w.backward(to, limit)
 	}
 	if err != nil {
-		return InboxPage{}, c.storeError(err)
+		return InboxPage{}, c.StoreError(err)
 	}
 	page.Entries = w.raw(got)
 	return page, nil
@@ -119,16 +119,16 @@ func (c *Calls) InboxRead(ctx context.Context, id auth.Identity, in InboxReadInp
 	if err := c.hasInbox(id); err != nil {
 		return ReadMark{}, err
 	}
-	res, err := c.write(ctx, &command.InboxRead{NS: id.Namespace, User: id.User, Seq: in.Seq})
+	res, err := c.Write(ctx, &command.InboxRead{NS: id.Namespace, User: id.User, Seq: in.Seq})
 	if err != nil {
 		return ReadMark{}, err
 	}
-	err = c.commits.wait(ctx, c.cfg.SettleWait, func() (bool, error) {
+	err = c.Settle(ctx, func() (bool, error) {
 		m, err := c.cfg.Store.InboxMark(id.Namespace, id.User)
 		return m.Read >= res.Seq, err
 	})
 	if err != nil {
-		return ReadMark{}, c.storeError(err)
+		return ReadMark{}, c.StoreError(err)
 	}
 	return c.readMark(command.InboxLog(id.Namespace, id.User), id.User)
 }

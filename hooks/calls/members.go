@@ -22,7 +22,7 @@ type MembersInput struct {
 	Limit int    `json:"limit,omitempty" minimum:"0" doc:"members per page, 100 by default, at most 1000"`
 	After string `json:"after,omitempty" doc:"next of the previous page"`
 
-	pageSize
+	PageSize
 }
 
 // ListedMember is a member of a room. Only owners, operators and admins see when a mute ends. Read and Delivered are
@@ -51,21 +51,21 @@ func (c *Calls) Members(_ context.Context, id auth.Identity, in MembersInput) (M
 	if err := hooks.RefuseGuest(id, "list members"); err != nil {
 		return MembersPage{}, err
 	}
-	limit, err := pageLimit(in.Limit, defaultMembers, maxMembers)
+	limit, err := PageLimit(in.Limit, defaultMembers, maxMembers)
 	if err != nil {
 		return MembersPage{}, err
 	}
-	room, role, err := c.readable(id, in.Room)
+	room, role, err := c.Readable(id, in.Room)
 	if err != nil {
 		return MembersPage{}, err
 	}
 	list, err := c.cfg.Store.Members(room.Key, in.After, limit+1)
 	if err != nil {
-		return MembersPage{}, c.storeError(err)
+		return MembersPage{}, c.StoreError(err)
 	}
 	marks, err := c.visibility().ReadsReceipts(id, room)
 	if err != nil {
-		return MembersPage{}, c.storeError(err)
+		return MembersPage{}, c.StoreError(err)
 	}
 	page := MembersPage{Members: make([]ListedMember, 0, len(list)), Total: room.Members}
 	now := c.cfg.Store.Now()
@@ -75,18 +75,18 @@ func (c *Calls) Members(_ context.Context, id auth.Identity, in MembersInput) (M
 			l.MutedUntil = m.Muted
 		}
 		if l.Display, err = c.DisplayOf(id.Namespace, m.User); err != nil {
-			return MembersPage{}, c.storeError(err)
+			return MembersPage{}, c.StoreError(err)
 		}
 		if marks {
 			mark, err := c.cfg.Store.Mark(room.Key, m.User)
 			if err != nil {
-				return MembersPage{}, c.storeError(err)
+				return MembersPage{}, c.StoreError(err)
 			}
 			l.Read, l.Delivered = &mark.Read, &mark.Delivered
 		}
 		page.Members = append(page.Members, l)
 	}
-	page.Members = page.Members[:countFitting(page.Members, in.bytes())]
+	page.Members = page.Members[:CountFitting(page.Members, in.Bytes())]
 	if n := len(page.Members); n < len(list) {
 		page.More, page.Next = true, list[n-1].User
 	}
@@ -129,7 +129,7 @@ type AuditPage struct {
 // Audit returns the moderation actions of a room. Owners, operators, admins and auditors may read them. Admins and
 // auditors may do so also after the room was deleted.
 func (c *Calls) Audit(_ context.Context, id auth.Identity, in AuditInput) (AuditPage, error) {
-	limit, err := pageLimit(in.Limit, defaultMembers, maxMembers)
+	limit, err := PageLimit(in.Limit, defaultMembers, maxMembers)
 	if err != nil {
 		return AuditPage{}, err
 	}
@@ -139,7 +139,7 @@ func (c *Calls) Audit(_ context.Context, id auth.Identity, in AuditInput) (Audit
 	}
 	since := uint64(0)
 	if !id.Admin && !id.Auditor {
-		room, role, err := c.readable(id, in.Room)
+		room, role, err := c.Readable(id, in.Room)
 		if err != nil {
 			return AuditPage{}, err
 		}
@@ -150,7 +150,7 @@ func (c *Calls) Audit(_ context.Context, id auth.Identity, in AuditInput) (Audit
 	}
 	list, err := c.cfg.Store.Audit(k, in.Before, limit+1)
 	if err != nil {
-		return AuditPage{}, c.storeError(err)
+		return AuditPage{}, c.StoreError(err)
 	}
 	page := AuditPage{Acts: make([]Audited, 0, len(list))}
 	for i, r := range list {

@@ -31,14 +31,14 @@ func (c *Calls) RoomJoin(ctx context.Context, id auth.Identity, in RoomInput) (M
 	}
 	m, err := c.cfg.Store.Member(k, id.User)
 	if err != nil {
-		return Membership{}, c.storeError(err)
+		return Membership{}, c.StoreError(err)
 	}
 	if m.Role == "" {
 		if err := c.roomLeft(id.Namespace, id.User); err != nil {
 			return Membership{}, err
 		}
 	}
-	res, err := c.write(ctx, &command.Join{Room: k, By: ActorOf(id), MaxMembers: uint64(c.cfg.RoomMembers)})
+	res, err := c.Write(ctx, &command.Join{Room: k, By: ActorOf(id), MaxMembers: uint64(c.cfg.RoomMembers)})
 	if err != nil {
 		return Membership{}, err
 	}
@@ -58,7 +58,7 @@ func (c *Calls) RoomLeave(ctx context.Context, id auth.Identity, in RoomInput) (
 	if err != nil {
 		return Membership{}, err
 	}
-	res, err := c.write(ctx, &command.Leave{Room: k, By: ActorOf(id)})
+	res, err := c.Write(ctx, &command.Leave{Room: k, By: ActorOf(id)})
 	if err != nil {
 		return Membership{}, err
 	}
@@ -73,7 +73,7 @@ func (c *Calls) awaitMembership(
 	ctx context.Context, k storage.RoomKey, user string, res command.Result, joined bool,
 ) (command.Member, error) {
 	var m command.Member
-	err := c.commits.wait(ctx, c.cfg.SettleWait, func() (bool, error) {
+	err := c.Settle(ctx, func() (bool, error) {
 		r, err := c.cfg.Store.Room(k)
 		if err != nil || r == nil {
 			return r == nil, err
@@ -90,7 +90,7 @@ func (c *Calls) awaitMembership(
 		return c.cfg.Store.Delivered(res.Outbox)
 	})
 	if err != nil {
-		return m, c.storeError(err)
+		return m, c.StoreError(err)
 	}
 	if joined && m.Role == "" {
 		m.Role = command.RoleMember // left or removed meanwhile, or not visible yet: the answer describes the join
@@ -112,7 +112,7 @@ func (c *Calls) roomLeft(ns, user string) error {
 	for after := ""; ; {
 		rooms, err := c.cfg.Store.UserRooms(ns, user, after, most)
 		if err != nil {
-			return c.storeError(err)
+			return c.StoreError(err)
 		}
 		for _, r := range rooms {
 			if !topic.IsDirect(r.Room) {
@@ -128,14 +128,4 @@ func (c *Calls) roomLeft(ns, user string) error {
 		}
 		after = max(topic.AfterDirect, rooms[len(rooms)-1].Room)
 	}
-}
-
-func pageLimit(limit, def, most int) (int, error) {
-	switch {
-	case limit < 0:
-		return 0, problem.New(problem.BadPayload, "limit must be between 1 and %d.", most)
-	case limit == 0:
-		return def, nil
-	}
-	return min(limit, most), nil
 }

@@ -243,7 +243,7 @@ func (c *Calls) commitAction(ctx context.Context, id auth.Identity, room string,
 		return Acted{}, err
 	}
 	cmd.Room, cmd.By, cmd.MaxMembers = k, ActorOf(id), uint64(c.cfg.RoomMembers)
-	res, err := c.write(ctx, cmd)
+	res, err := c.Write(ctx, cmd)
 	if err != nil {
 		return Acted{}, err
 	}

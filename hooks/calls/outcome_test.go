@@ -212,7 +212,7 @@ func TestStoreFaults(t *testing.T) {
 			t.Errorf("%s: %v", c.method, p)
 		}
 	}
-	if p := ProblemFrom(r.storeError(storage.ErrEntry)); p.Status != 500 || p.Code != Internal {
+	if p := ProblemFrom(r.StoreError(storage.ErrEntry)); p.Status != 500 || p.Code != Internal {
 		t.Error(p)
 	}
 }

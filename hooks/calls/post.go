@@ -187,7 +187,7 @@ func (c *Calls) guestMayWrite(id auth.Identity, k storage.RoomKey) error {
 	}
 	room, err := c.cfg.Store.Room(k)
 	if err != nil {
-		return c.storeError(err)
+		return c.StoreError(err)
 	}
 	return hooks.CheckGuestWrite(id, room)
 }

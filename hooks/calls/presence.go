@@ -101,7 +101,7 @@ func (c *Calls) UserPresence(_ context.Context, id auth.Identity, user string) (
 	}
 	sees, err := c.visibility().SeesUser(id, user)
 	if err != nil {
-		return PresenceOf{}, c.storeError(err)
+		return PresenceOf{}, c.StoreError(err)
 	}
 	if !sees {
 		return PresenceOf{}, problem.New(problem.Forbidden,
@@ -122,13 +122,13 @@ func (c *Calls) RoomPresence(_ context.Context, id auth.Identity, name string) (
 
 // onlineIn returns a room that the caller may read, and who is online there for the caller.
 func (c *Calls) onlineIn(id auth.Identity, name string) (storage.RoomKey, Online, error) {
-	room, _, err := c.readable(id, name)
+	room, _, err := c.Readable(id, name)
 	if err != nil {
 		return storage.RoomKey{}, nil, err
 	}
 	blocked, err := c.visibility().IsBlockedRoom(id, room.Key)
 	if err != nil {
-		return room.Key, nil, c.storeError(err)
+		return room.Key, nil, c.StoreError(err)
 	}
 	if blocked {
 		return room.Key, nobody{}, nil

@@ -144,8 +144,8 @@ func ProblemFrom(err error) *problem.Problem {
 	return problem.New(Internal, "")
 }
 
-// storeError logs a fault of the store and returns a refusal without details.
-func (c *Calls) storeError(err error) error {
+// StoreError logs a fault of the store and returns a refusal without details.
+func (c *Calls) StoreError(err error) error {
 	if errors.Is(err, storage.ErrClosed) {
 		return stopping()
 	}

@@ -16,7 +16,7 @@ const maxProfiles = 100
 type ProfilesInput struct {
 	Users []string `json:"users" doc:"names of at most 100 users"`
 
-	pageSize
+	PageSize
 }
 
 // Profiles has the profiles of several users, in the order of the request.
@@ -35,7 +35,7 @@ func (c *Calls) Profiles(_ context.Context, id auth.Identity, in ProfilesInput) 
 		return Profiles{}, problem.New(problem.BadPayload, "users must be a list of 1 to %d names.", maxProfiles)
 	}
 	out := Profiles{Users: make([]Profile, 0, len(in.Users)), Missing: []string{}}
-	left := in.bytes()
+	left := in.Bytes()
 	for _, name := range in.Users { // their names may come back too
 		left -= len(name) + 3
 	}
@@ -49,7 +49,7 @@ func (c *Calls) Profiles(_ context.Context, id auth.Identity, in ProfilesInput) 
 		}
 		u, err := c.cfg.Store.User(k.NS, k.User)
 		if err != nil {
-			return Profiles{}, c.storeError(err)
+			return Profiles{}, c.StoreError(err)
 		}
 		if u == nil || !u.There {
 			out.Missing = append(out.Missing, name)

@@ -26,7 +26,7 @@ type ReactionsInput struct {
 	Limit int    `json:"limit,omitempty" minimum:"0" doc:"reactions per page, 100 by default, at most 1000"`
 	After string `json:"after,omitempty" doc:"next of the previous page"`
 
-	pageSize
+	PageSize
 }
 
 // ListedReaction is a reaction of one user.
@@ -49,11 +49,11 @@ func (c *Calls) Reactions(_ context.Context, id auth.Identity, in ReactionsInput
 	if err := hooks.RefuseGuest(id, "list reactions"); err != nil {
 		return ReactionsPage{}, err
 	}
-	limit, err := pageLimit(in.Limit, defaultReactions, maxReactions)
+	limit, err := PageLimit(in.Limit, defaultReactions, maxReactions)
 	if err != nil {
 		return ReactionsPage{}, err
 	}
-	room, _, err := c.readable(id, in.Room)
+	room, _, err := c.Readable(id, in.Room)
 	if err != nil {
 		return ReactionsPage{}, err
 	}
@@ -64,17 +64,17 @@ func (c *Calls) Reactions(_ context.Context, id auth.Identity, in ReactionsInput
 	at.User, at.Emoji, _ = strings.Cut(in.After, "/")
 	found, next, err := c.reactionsTo(room.Key, at, in.Emoji, limit)
 	if err != nil {
-		return ReactionsPage{}, c.storeError(err)
+		return ReactionsPage{}, c.StoreError(err)
 	}
 	page := ReactionsPage{Reactions: make([]ListedReaction, len(found)), Next: next}
 	for i, r := range found {
 		d, err := c.DisplayOf(id.Namespace, r.User)
 		if err != nil {
-			return ReactionsPage{}, c.storeError(err)
+			return ReactionsPage{}, c.StoreError(err)
 		}
 		page.Reactions[i] = ListedReaction{User: r.User, Display: d, Emoji: r.Emoji}
 	}
-	if n := countFitting(page.Reactions, in.bytes()); n < len(found) {
+	if n := CountFitting(page.Reactions, in.Bytes()); n < len(found) {
 		page.Reactions, page.Next = page.Reactions[:n], afterReaction(found[n-1])
 	}
 	page.More = page.Next != ""

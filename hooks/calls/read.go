@@ -30,7 +30,7 @@ type ReadMark struct {
 func (c *Calls) readMark(k storage.RoomKey, user string) (ReadMark, error) {
 	m, unread, err := c.cfg.Store.Unread(k, user)
 	if err != nil {
-		return ReadMark{}, c.storeError(err)
+		return ReadMark{}, c.StoreError(err)
 	}
 	return ReadMark{Room: k.Room, Seq: m.Read, Delivered: m.Delivered, Unread: unread}, nil
 }
@@ -44,12 +44,12 @@ func (c *Calls) Read(ctx context.Context, id auth.Identity, in ReadInput) (ReadM
 	if err != nil {
 		return ReadMark{}, err
 	}
-	res, err := c.write(ctx, &command.Marks{Marks: []command.MarkOf{mark}})
+	res, err := c.Write(ctx, &command.Marks{Marks: []command.MarkOf{mark}})
 	if err != nil {
 		return ReadMark{}, err
 	}
 	var r *storage.Room
-	err = c.commits.wait(ctx, c.cfg.SettleWait, func() (bool, error) {
+	err = c.Settle(ctx, func() (bool, error) {
 		var err error
 		if r, err = c.cfg.Store.Room(mark.Room); err != nil || r == nil {
 			return true, err
@@ -58,7 +58,7 @@ func (c *Calls) Read(ctx context.Context, id auth.Identity, in ReadInput) (ReadM
 		return m.Read >= res.Seq && m.Delivered >= min(in.Delivered, r.Head.Seq), err
 	})
 	if err != nil {
-		return ReadMark{}, c.storeError(err)
+		return ReadMark{}, c.StoreError(err)
 	}
 	if r == nil {
 		return ReadMark{}, noRoom(in.Room)
@@ -80,14 +80,14 @@ func (c *Calls) MarkOf(id auth.Identity, in ReadInput) (command.MarkOf, error) {
 	}
 	r, err := c.cfg.Store.Room(k)
 	if err != nil {
-		return command.MarkOf{}, c.storeError(err)
+		return command.MarkOf{}, c.StoreError(err)
 	}
 	if r == nil {
 		return command.MarkOf{}, noRoom(in.Room)
 	}
 	m, err := c.cfg.Store.Member(k, id.User)
 	if err != nil {
-		return command.MarkOf{}, c.storeError(err)
+		return command.MarkOf{}, c.StoreError(err)
 	}
 	if m.Role == "" {
 		return command.MarkOf{}, problem.New(problem.NotMember, "Read marks are for members; join the room first.")

@@ -29,7 +29,7 @@ func (c *Calls) loginRenewable(ctx context.Context, addr netip.Addr, in LoginInp
 	out := Token{Token: token, ExpiresAt: expires.UnixMilli()}
 	ctx, cancel := context.WithTimeout(ctx, renewalWait)
 	defer cancel()
-	res, err := c.write(ctx, renewCommand(&r, true))
+	res, err := c.Write(ctx, renewCommand(&r, true))
 	if err != nil {
 		c.log.Debug("a login gets no renewal secret", "user", r.Device.User, "device", r.Device.Client, "reason", err)
 		return out, nil
@@ -43,7 +43,7 @@ func (c *Calls) loginRenewable(ctx context.Context, addr netip.Addr, in LoginInp
 func (c *Calls) Renew(ctx context.Context, addr netip.Addr, in RenewInput) (Token, error) {
 	var until int64
 	token, expires, err := c.cfg.Auth.Renew(ctx, in.Renewal, addr, func(r auth.Renewal) (auth.Renewed, error) {
-		res, err := c.write(ctx, renewCommand(&r, false))
+		res, err := c.Write(ctx, renewCommand(&r, false))
 		if err != nil {
 			switch ProblemFrom(err).Code {
 			case problem.NotFound, problem.Forbidden, problem.Conflict: // no such secret, the user is gone, or a cluster at level 1

@@ -100,13 +100,13 @@ func infoOf(r *storage.Room, role storage.Role) RoomInfo {
 
 // RoomGet returns a room that the caller may read.
 func (c *Calls) RoomGet(_ context.Context, id auth.Identity, in RoomInput) (RoomInfo, error) {
-	r, role, err := c.readable(id, in.Room)
+	r, role, err := c.Readable(id, in.Room)
 	if err != nil {
 		return RoomInfo{}, err
 	}
 	info := infoOf(r, role)
 	if info.Peer, err = c.peerIn(id, r.Key); err != nil {
-		return RoomInfo{}, c.storeError(err)
+		return RoomInfo{}, c.StoreError(err)
 	}
 	return info, nil
 }
@@ -152,7 +152,7 @@ func (c *Calls) RoomCreate(ctx context.Context, id auth.Identity, in RoomCreateI
 		return RoomInfo{}, err
 	}
 	k := storage.RoomKey{NS: id.Namespace, Room: in.Room}
-	res, err := c.write(ctx, &command.RoomCreate{Room: k, By: ActorOf(id), Kind: kind, Name: in.Name, Guest: guest})
+	res, err := c.Write(ctx, &command.RoomCreate{Room: k, By: ActorOf(id), Kind: kind, Name: in.Name, Guest: guest})
 	if err != nil {
 		return RoomInfo{}, err
 	}
@@ -161,7 +161,7 @@ func (c *Calls) RoomCreate(ctx context.Context, id auth.Identity, in RoomCreateI
 		Head: storage.Head{Seq: res.Seq, First: res.Seq + 1},
 	}
 	role := command.RoleOwner
-	err = c.commits.wait(ctx, c.cfg.SettleWait, func() (bool, error) {
+	err = c.Settle(ctx, func() (bool, error) {
 		r, err := c.cfg.Store.Room(k)
 		if r == nil || err != nil {
 			return false, err
@@ -170,7 +170,7 @@ func (c *Calls) RoomCreate(ctx context.Context, id auth.Identity, in RoomCreateI
 		return c.cfg.Store.Delivered(res.Outbox)
 	})
 	if err != nil {
-		return RoomInfo{}, c.storeError(err)
+		return RoomInfo{}, c.StoreError(err)
 	}
 	return infoOf(room, role), nil
 }
@@ -234,11 +234,11 @@ func (c *Calls) RoomSet(ctx context.Context, id auth.Identity, in RoomSetInput) 
 			return RoomInfo{}, err
 		}
 	}
-	if _, err := c.write(ctx, cmd); err != nil {
+	if _, err := c.Write(ctx, cmd); err != nil {
 		return RoomInfo{}, err
 	}
 	same := func(was int64, is *int64) bool { return is == nil || was == *is }
-	err = c.commits.wait(ctx, c.cfg.SettleWait, func() (bool, error) {
+	err = c.Settle(ctx, func() (bool, error) {
 		r, err := c.cfg.Store.Room(k)
 		return r == nil || (cmd.Name == nil || r.Name == *cmd.Name) && (cmd.Kind == nil || r.Kind == *cmd.Kind) &&
 			(cmd.Guest == nil || r.Guest == *cmd.Guest) && (cmd.StateBy == nil || r.StateBy == *cmd.StateBy) &&
@@ -246,7 +246,7 @@ func (c *Calls) RoomSet(ctx context.Context, id auth.Identity, in RoomSetInput) 
 			same(r.StateMS, cmd.StateMS) && same(r.LiveMS, cmd.LiveMS), err
 	})
 	if err != nil {
-		return RoomInfo{}, c.storeError(err)
+		return RoomInfo{}, c.StoreError(err)
 	}
 	return c.RoomGet(ctx, id, RoomInput{in.Room})
 }
@@ -262,18 +262,18 @@ func (c *Calls) RoomDelete(ctx context.Context, id auth.Identity, in RoomInput) 
 	}
 	before, err := c.cfg.Store.Room(k)
 	if err != nil {
-		return RoomDeleted{}, c.storeError(err)
+		return RoomDeleted{}, c.StoreError(err)
 	}
-	res, err := c.write(ctx, &command.RoomDelete{Room: k, By: ActorOf(id)})
+	res, err := c.Write(ctx, &command.RoomDelete{Room: k, By: ActorOf(id)})
 	if err != nil {
 		return RoomDeleted{}, err
 	}
-	err = c.commits.wait(ctx, c.cfg.SettleWait, func() (bool, error) {
+	err = c.Settle(ctx, func() (bool, error) {
 		r, err := c.cfg.Store.Room(k)
 		return r == nil || before == nil || r.Made != before.Made, err
 	})
 	if err != nil {
-		return RoomDeleted{}, c.storeError(err)
+		return RoomDeleted{}, c.StoreError(err)
 	}
 	return RoomDeleted{Room: in.Room, Head: res.Seq}, nil
 }
@@ -301,7 +301,7 @@ func (c *Calls) checkGuestOf(k storage.RoomKey, cmd *command.RoomSet) error {
 	}
 	r, err := c.cfg.Store.Room(k)
 	if err != nil {
-		return c.storeError(err)
+		return c.StoreError(err)
 	}
 	if r == nil {
 		return nil // the log refuses the change

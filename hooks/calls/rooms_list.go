@@ -27,7 +27,7 @@ type RoomsListInput struct {
 	Public bool   `json:"public,omitempty" doc:"list public rooms instead of your own"`
 	Query  string `json:"q,omitempty" doc:"only public rooms whose id or name contains this, ignoring case and accents"`
 
-	pageSize
+	PageSize
 }
 
 // ListedRoom is a room in a list. Read, Unread and Role belong to the caller, and are absent if the caller is not a
@@ -67,7 +67,7 @@ type RoomsPage struct {
 
 // RoomsList returns the rooms of which the caller is a member, or the public rooms. Guests are members of no room.
 func (c *Calls) RoomsList(_ context.Context, id auth.Identity, in RoomsListInput) (RoomsPage, error) {
-	limit, err := pageLimit(in.Limit, defaultRooms, maxRooms)
+	limit, err := PageLimit(in.Limit, defaultRooms, maxRooms)
 	if err != nil {
 		return RoomsPage{}, err
 	}
@@ -98,7 +98,7 @@ func (c *Calls) RoomsList(_ context.Context, id auth.Identity, in RoomsListInput
 		err = l.addOwnRooms(in.After)
 	}
 	if err != nil {
-		return RoomsPage{}, c.storeError(err)
+		return RoomsPage{}, c.StoreError(err)
 	}
 	if !page.More {
 		page.Next = ""
@@ -112,12 +112,12 @@ type RoomSearchInput struct {
 	Limit int    `json:"limit,omitempty" doc:"rooms per page, 100 by default, at most 1000"`
 	After string `json:"after,omitempty" doc:"next of the previous page"`
 
-	pageSize
+	PageSize
 }
 
 // RoomSearch returns public rooms.
 func (c *Calls) RoomSearch(ctx context.Context, id auth.Identity, in RoomSearchInput) (RoomsPage, error) {
-	return c.RoomsList(ctx, id, RoomsListInput{Public: true, Query: in.Query, Limit: in.Limit, After: in.After, pageSize: in.pageSize})
+	return c.RoomsList(ctx, id, RoomsListInput{Public: true, Query: in.Query, Limit: in.Limit, After: in.After, PageSize: in.PageSize})
 }
 
 // roomLister fills a page.

@@ -74,7 +74,7 @@ func AppendReply(dst []byte, id, result json.RawMessage, p *problem.Problem) []b
 // Serve runs one rpc of a connection and returns the payload of the answer, which must not be changed. replies holds
 // the answers of this connection: a repeated id gets the earlier answer. nil = no repeats are detected. own are methods
 // of this connection, which take precedence over all others.
-func (c *Calls) Serve(
+func (t *Table) Serve(
 	ctx context.Context, id auth.Identity, replies *Replies, own map[string]Method, method string, payload []byte,
 ) []byte {
 	req, p := ParseRequest(payload)
@@ -82,7 +82,7 @@ func (c *Calls) Serve(
 		return AppendReply(nil, req.ID, nil, p)
 	}
 	run := func() []byte {
-		result, err := c.dispatch(ctx, id, method, req.Params, own)
+		result, err := t.dispatch(ctx, id, method, req.Params, own)
 		if err != nil {
 			return AppendReply(nil, req.ID, nil, ProblemFrom(err))
 		}

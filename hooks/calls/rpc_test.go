@@ -15,21 +15,19 @@ import (
 )
 
 func TestServe(t *testing.T) {
-	r := newRig(t, func(c *Config) {
-		c.Methods = map[string]Method{
-			"extra": func(_ context.Context, id auth.Identity, p json.RawMessage) (any, error) {
-				return map[string]string{"user": id.User, "params": string(p)}, nil
-			},
-			"fails": func(context.Context, auth.Identity, json.RawMessage) (any, error) { return nil, errors.New("secret") },
-			"huge": func(context.Context, auth.Identity, json.RawMessage) (any, error) {
-				return strings.Repeat("x", 256<<10), nil
-			},
-			"bad":    func(context.Context, auth.Identity, json.RawMessage) (any, error) { return make(chan int), nil },
-			"raw":    func(context.Context, auth.Identity, json.RawMessage) (any, error) { return json.RawMessage(`{ }`), nil },
-			"own":    func(context.Context, auth.Identity, json.RawMessage) (any, error) { return 1, nil },
-			"whoami": nil,
-		}
-	}).rooms()
+	returns := func(name string, result any, err error) *Call {
+		return Define(name, "", 0, name, func(context.Context, auth.Identity, struct{}) (any, error) { return result, err })
+	}
+	r := newRig(t, nil, About("test",
+		Define("extra", "", 0, "extra", func(_ context.Context, id auth.Identity, p json.RawMessage) (any, error) {
+			return map[string]string{"user": id.User, "params": string(p)}, nil
+		}),
+		returns("fails", nil, errors.New("secret")),
+		returns("huge", strings.Repeat("x", 256<<10), nil),
+		returns("bad", make(chan int), nil),
+		returns("raw", json.RawMessage(`{ }`), nil),
+		returns("own", 1, nil),
+	)...).rooms()
 	own := map[string]Method{"own": func(context.Context, auth.Identity, json.RawMessage) (any, error) { return 2, nil }}
 	for _, c := range []struct{ method, payload, want string }{
 		{"own", ``, `{"ok":true,"result":2}`},
@@ -147,13 +145,13 @@ func TestRepliesAreBounded(t *testing.T) {
 }
 
 func FuzzDispatch(f *testing.F) {
-	for _, m := range rpcNames() {
+	r := newRig(f, nil).rooms()
+	for _, m := range r.rpcNames() {
 		f.Add("alice", m, `{"room":"pub"}`)
 		f.Add("", m, `{"rooms":{"pub":1},"limit":3,"after":"x"}`)
 	}
 	f.Add("carol", "history", `{"room":"pub","around":18446744073709551615,"limit":9223372036854775807}`)
 	f.Add("carol", "sync", `{"pub":18446744073709551615}`)
-	r := newRig(f, nil).rooms()
 	r.post("bob", "pub", "x")
 	f.Fuzz(func(t *testing.T, token, method, params string) {
 		id, err := r.cfg.Auth.VerifyToken(context.Background(), token)

@@ -11,12 +11,12 @@ import (
 // Allow returns the identity to use for a call. Users keep theirs. A service key with the required scope may act on all
 // rooms and users of its namespace. A user on whose behalf a key acts keeps their own rights, but the key needs the
 // scope too.
-func (c *Calls) Allow(id auth.Identity, call string) (auth.Identity, error) {
+func (t *Table) Allow(id auth.Identity, call string) (auth.Identity, error) {
 	if !id.Service && id.By == "" {
 		return id, nil
 	}
 	need := auth.ScopeAdmin
-	if row := Find(call); row != nil {
+	if row := t.Find(call); row != nil {
 		need = row.Scope
 	}
 	if need != 0 && id.Scopes&(need|auth.ScopeAdmin) == 0 {

@@ -34,7 +34,7 @@ type SearchInput struct {
 	Limit   int    `json:"limit,omitempty" minimum:"0" doc:"messages per page, 20 by default, at most 100"`
 	Cursor  string `json:"cursor,omitempty" maxLength:"1024" doc:"next of the previous page"`
 
-	pageSize
+	PageSize
 	work int // entries read; 0 = the default
 }
 
@@ -125,7 +125,7 @@ func (c *Calls) Search(_ context.Context, id auth.Identity, in SearchInput) (Fou
 	if c.cfg.NoSearch {
 		return Found{}, problem.New(problem.Unsupported, "Search is disabled on this node (search.enabled).")
 	}
-	limit, err := pageLimit(in.Limit, defaultFound, maxFound)
+	limit, err := PageLimit(in.Limit, defaultFound, maxFound)
 	if err != nil {
 		return Found{}, err
 	}
@@ -144,7 +144,7 @@ func (c *Calls) Search(_ context.Context, id auth.Identity, in SearchInput) (Fou
 	find.Work = &work
 	s := &searcher{c: c, user: id.User, in: &in, find: find, limit: limit, left: in.budget, page: Found{Messages: []json.RawMessage{}}}
 	if in.Room != "" {
-		room, _, err := c.readable(id, in.Room)
+		room, _, err := c.Readable(id, in.Room)
 		if err != nil {
 			return Found{}, err
 		}
@@ -170,7 +170,7 @@ func (c *Calls) searchFailed(err error) error {
 	if p := (*problem.Problem)(nil); err == nil || errors.As(err, &p) {
 		return err
 	}
-	return c.storeError(err)
+	return c.StoreError(err)
 }
 
 // searcher collects a page of results.

@@ -177,7 +177,7 @@ func TestSearchPages(t *testing.T) {
 		slices.Reverse(want)
 		in := SearchInput{
 			Query: "yes", Limit: rapid.IntRange(1, 9).Draw(t, "limit"), work: rapid.SampledFrom([]int{1, 5, 20, 10_000}).Draw(t, "work"),
-			pageSize: pageSize{rapid.SampledFrom([]int{1, 500, 1 << 20}).Draw(t, "bytes")},
+			PageSize: PageSize{rapid.SampledFrom([]int{1, 500, 1 << 20}).Draw(t, "bytes")},
 		}
 		var got []string
 		for pages := 0; ; pages++ {

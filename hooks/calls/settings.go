@@ -52,7 +52,7 @@ func (c *Calls) Settings(_ context.Context, id auth.Identity, _ SettingsInput) (
 	}
 	s, err := c.cfg.Store.UserSettings(storage.UserKey{NS: id.Namespace, User: id.User})
 	if err != nil {
-		return Settings{}, c.storeError(err)
+		return Settings{}, c.StoreError(err)
 	}
 	return settingsOf(&s), nil
 }
@@ -75,16 +75,16 @@ func (c *Calls) SetSettings(ctx context.Context, id auth.Identity, in SettingsSe
 		return SettingsSet{}, err
 	}
 	cmd := &command.PutSettings{Key: storage.UserKey{NS: id.Namespace, User: id.User}, Set: set, IfVer: in.IfVer}
-	res, err := c.write(ctx, cmd)
+	res, err := c.Write(ctx, cmd)
 	if err != nil {
 		return SettingsSet{}, err
 	}
-	err = c.commits.wait(ctx, c.cfg.SettleWait, func() (bool, error) {
+	err = c.Settle(ctx, func() (bool, error) {
 		s, err := c.cfg.Store.UserSettings(cmd.Key)
 		return s.Ver >= res.Epoch, err
 	})
 	if err != nil {
-		return SettingsSet{}, c.storeError(err)
+		return SettingsSet{}, c.StoreError(err)
 	}
 	return SettingsSet{Ver: res.Epoch, Changed: !res.Present}, nil
 }

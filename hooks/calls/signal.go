@@ -85,13 +85,13 @@ func (c *Calls) maySignal(id auth.Identity, user string) error {
 		return nil
 	}
 	if blocked, err := c.visibility().EitherBlocks(id.Namespace, id.User, user); err != nil { // blocks also apply to admins
-		return c.storeError(err)
+		return c.StoreError(err)
 	} else if blocked {
 		return noSignal(user)
 	}
 	id.Auditor = false // auditors only read
 	if sees, err := c.visibility().SeesUser(id, user); err != nil {
-		return c.storeError(err)
+		return c.StoreError(err)
 	} else if !sees {
 		return noSignal(user)
 	}
@@ -116,7 +116,7 @@ func (c *Calls) signalPayload(id auth.Identity, data json.RawMessage) ([]byte, e
 	}
 	d, err := c.DisplayOf(id.Namespace, id.User)
 	if err != nil {
-		return nil, c.storeError(err)
+		return nil, c.StoreError(err)
 	}
 	return encode(Signal{
 		From: SignalFrom{User: id.User, Name: cmp.Or(d.Name, id.Name), Device: senderDevice(id)}, TS: c.cfg.Store.Now(), Data: data,

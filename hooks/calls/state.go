@@ -30,7 +30,7 @@ type StateSet struct {
 
 // State returns the value of a state key, as it is delivered, if the caller may read the room.
 func (c *Calls) State(_ context.Context, id auth.Identity, in StateInput) (json.RawMessage, error) {
-	room, _, err := c.readable(id, in.Room)
+	room, _, err := c.Readable(id, in.Room)
 	if err != nil {
 		return nil, err
 	}
@@ -39,7 +39,7 @@ func (c *Calls) State(_ context.Context, id auth.Identity, in StateInput) (json.
 	}
 	v, err := c.cfg.Store.State(room.Key, in.Key)
 	if err != nil {
-		return nil, c.storeError(err)
+		return nil, c.StoreError(err)
 	}
 	if v == nil || v.Deleted {
 		return nil, noStateKey(in.Key)
@@ -59,16 +59,16 @@ func (c *Calls) SetState(ctx context.Context, id auth.Identity, in StateInput, c
 	if err != nil {
 		return StateSet{}, err
 	}
-	res, err := c.write(ctx, cmd)
+	res, err := c.Write(ctx, cmd)
 	if err != nil {
 		return StateSet{}, err
 	}
-	err = c.commits.wait(ctx, c.cfg.SettleWait, func() (bool, error) {
+	err = c.Settle(ctx, func() (bool, error) {
 		v, err := c.cfg.Store.State(cmd.Room, in.Key)
 		return v != nil && v.Ver >= res.Epoch || v == nil && cmd.Data == nil, err
 	})
 	if err != nil {
-		return StateSet{}, c.storeError(err)
+		return StateSet{}, c.StoreError(err)
 	}
 	return StateSet{Room: in.Room, Key: in.Key, Ver: res.Epoch, Seq: res.Seq, TS: res.TS}, nil
 }

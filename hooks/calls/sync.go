@@ -20,7 +20,7 @@ type SyncInput struct {
 	Rooms map[string]uint64 `json:"rooms" doc:"newest seq that the caller has of each room; 0 = none"`
 	Limit int               `json:"limit,omitempty" doc:"entries per room, 50 by default, at most 1000"`
 
-	pageSize
+	PageSize
 }
 
 // UnmarshalJSON also accepts the rooms without the outer object: {"general":41}.
@@ -96,7 +96,7 @@ const syncedBytes = 160
 // Sync returns the entries that the caller missed in the given rooms, up to a limit. A room that cannot be read has an
 // Error; the others are not affected.
 func (c *Calls) Sync(_ context.Context, id auth.Identity, in SyncInput) (Synced, error) {
-	limit, err := pageLimit(in.Limit, defaultHistory, maxHistory)
+	limit, err := PageLimit(in.Limit, defaultHistory, maxHistory)
 	if err != nil {
 		return Synced{}, err
 	}
@@ -126,7 +126,7 @@ func (c *Calls) Sync(_ context.Context, id auth.Identity, in SyncInput) (Synced,
 		w.room = room
 		live, err := w.syncRoom(&out.Rooms[i], in.Rooms[room.Key.Room], limit)
 		if err != nil {
-			return Synced{}, c.storeError(err)
+			return Synced{}, c.StoreError(err)
 		}
 		out.More = out.More || !live
 	}

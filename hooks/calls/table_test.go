@@ -1,27 +1,33 @@
 package calls
 
 import (
+	"context"
 	"strings"
 	"testing"
+
+	"github.com/madang-chat/madang/hooks/auth"
 )
 
-// Names and routes in the table are unique, and each path names existing params.
-func TestTable(t *testing.T) {
-	seen := map[string]bool{}
-	for _, c := range Table {
-		route := c.Method + " " + c.Path
-		if seen[c.Name] || c.Path != "" && seen[route] {
-			t.Errorf("%s %s is in the table twice", c.Name, route)
+// NewTable refuses a row that would hide another call, or that no request could reach.
+func TestNewTableRefusesWrongRows(t *testing.T) {
+	c := newRig(t, nil).Calls
+	row := func(name, route string) *Call {
+		return Define(name, route, 0, "A call", func(context.Context, auth.Identity, PersonInput) (int, error) { return 0, nil })
+	}
+	for want, rows := range map[string][]*Call{
+		"two calls are named whoami":                     About("test", row("whoami", "")),
+		"two calls are named session.set":                About("test", row("session.set", "")),
+		"two calls are named new":                        About("test", row("new", "GET /a"), row("new", "GET /b")),
+		"the calls whoami and new have the same route":   About("test", row("new", "GET /whoami")),
+		"the calls room.get and new have the same route": About("test", row("new", "GET /rooms/{user}")),
+		"names {room}, which is not a param":             About("test", row("new", "GET /new/{room}")),
+		"must have a name and a topic":                   {row("new", "")},
+	} {
+		if _, err := NewTable(c, rows...); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v, want %q", err, want)
 		}
-		seen[c.Name], seen[route] = true, true
-		if c.run == nil || c.Has(OwnRoute) {
-			continue
-		}
-		names := strings.Join(c.ParamNames(), " ")
-		for part := range strings.SplitSeq(c.Path, "/") {
-			if name := strings.Trim(part, "{}"); name != part && !strings.Contains(" "+names+" ", " "+name+" ") {
-				t.Errorf("%s: %s is not a param; there are: %s", c.Name, part, names)
-			}
-		}
+	}
+	if _, err := NewTable(c, About("test", row("a", ""), row("b", ""), row("c", "PUT /whoami"), row("d", "GET /new/{user}"))...); err != nil {
+		t.Error(err)
 	}
 }

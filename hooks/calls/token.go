@@ -33,7 +33,7 @@ func (c *Calls) Whoami(_ context.Context, id auth.Identity, _ struct{}) (Self, e
 	if !id.Guest && !id.Service { // the connection may be older than the last change of its user
 		u, err := c.cfg.Store.User(id.Namespace, id.User)
 		if err != nil {
-			return Self{}, c.storeError(err)
+			return Self{}, c.StoreError(err)
 		}
 		if u != nil && u.Name != "" {
 			id.Name = u.Name
@@ -189,7 +189,7 @@ func (c *Calls) Logout(ctx context.Context, id auth.Identity, in LogoutInput) (L
 	default:
 		cmd.Token, cmd.Keep = id.TokenID, (clock.Until(id.Expires) + time.Minute).Milliseconds()
 	}
-	if _, err := c.write(ctx, cmd); err != nil {
+	if _, err := c.Write(ctx, cmd); err != nil {
 		return LoggedOut{}, err
 	}
 	return LoggedOut{User: in.User, Device: cmd.Device, All: in.All}, nil

@@ -101,7 +101,7 @@ func (c *Calls) UserGet(_ context.Context, id auth.Identity, in UserInput) (Prof
 	}
 	u, err := c.cfg.Store.User(k.NS, k.User)
 	if err != nil {
-		return Profile{}, c.storeError(err)
+		return Profile{}, c.StoreError(err)
 	}
 	if u == nil || !u.There && !(id.Admin && u.Deleted != "") {
 		return Profile{}, noUser(in.User)
@@ -174,12 +174,12 @@ func (c *Calls) setPassword(ctx context.Context, id auth.Identity, cmd *command.
 
 // putUser commits a change and returns the changed user.
 func (c *Calls) putUser(ctx context.Context, cmd *command.PutUser) (*storage.User, error) {
-	res, err := c.write(ctx, cmd)
+	res, err := c.Write(ctx, cmd)
 	if err != nil {
 		return nil, err
 	}
 	u := &storage.User{Key: cmd.Key}
-	err = c.commits.wait(ctx, c.cfg.SettleWait, func() (bool, error) {
+	err = c.Settle(ctx, func() (bool, error) {
 		now, err := c.cfg.Store.User(cmd.Key.NS, cmd.Key.User)
 		if now != nil {
 			u = now
@@ -187,7 +187,7 @@ func (c *Calls) putUser(ctx context.Context, cmd *command.PutUser) (*storage.Use
 		return now != nil && now.Updated >= res.TS, err
 	})
 	if err != nil {
-		return nil, c.storeError(err)
+		return nil, c.StoreError(err)
 	}
 	return u, nil
 }

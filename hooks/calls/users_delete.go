@@ -47,17 +47,17 @@ func (c *Calls) UserDelete(ctx context.Context, id auth.Identity, in UserDeleteI
 	if in.Mode != command.Anonymise && in.Mode != command.Erase {
 		return UserDeleted{}, problem.New(problem.BadPayload, "mode must be anonymise or erase, not %.40q.", string(in.Mode))
 	}
-	if _, err := c.write(ctx, &command.DeleteUser{Key: k, By: ActorOf(id), Mode: in.Mode}); err != nil {
+	if _, err := c.Write(ctx, &command.DeleteUser{Key: k, By: ActorOf(id), Mode: in.Mode}); err != nil {
 		return UserDeleted{}, err
 	}
 	deleting := false
-	err = c.commits.wait(ctx, c.cfg.SettleWait, func() (bool, error) {
+	err = c.Settle(ctx, func() (bool, error) {
 		u, err := c.cfg.Store.User(k.NS, k.User)
 		deleting = u != nil && u.Deletion != nil
 		return u != nil && u.Deleted != "", err
 	})
 	if err != nil {
-		return UserDeleted{}, c.storeError(err)
+		return UserDeleted{}, c.StoreError(err)
 	}
 	c.log.Info("audit: user deleted", "user", k.NS+"/"+k.User, "mode", in.Mode, "by", id)
 	return UserDeleted{User: in.User, Mode: in.Mode, Deleting: deleting}, nil

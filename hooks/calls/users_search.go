@@ -41,7 +41,7 @@ func (c *Calls) UserSearch(_ context.Context, id auth.Identity, in UserSearchInp
 	}
 	found, err := c.cfg.Store.FindUsers(id.Namespace, fold, in.After, min(in.Limit, maxUsers))
 	if err != nil {
-		return UsersPage{}, c.storeError(err)
+		return UsersPage{}, c.StoreError(err)
 	}
 	page := UsersPage{Users: make([]Profile, 0, len(found.Users))}
 	left := maxResult - pageAround

@@ -82,7 +82,7 @@ func (c *Calls) Webhooks(_ context.Context, id auth.Identity, _ struct{}) (Webho
 	}
 	all, err := c.cfg.Store.Webhooks()
 	if err != nil {
-		return WebhookList{}, c.storeError(err)
+		return WebhookList{}, c.StoreError(err)
 	}
 	_, next, _ := c.cfg.Store.Feed()
 	out := WebhookList{Webhooks: []WebhookInfo{}}
@@ -98,7 +98,7 @@ func (c *Calls) Webhooks(_ context.Context, id auth.Identity, _ struct{}) (Webho
 func (c *Calls) webhook(name string) error {
 	all, err := c.cfg.Store.Webhooks()
 	if err != nil {
-		return c.storeError(err)
+		return c.StoreError(err)
 	}
 	for _, w := range all {
 		if w.Name == name {
@@ -116,13 +116,13 @@ func (c *Calls) WebhookDead(_ context.Context, id auth.Identity, in DeadInput) (
 	if err := c.webhook(in.Name); err != nil {
 		return DeadPage{}, err
 	}
-	limit, err := pageLimit(in.Limit, defaultMembers, maxMembers)
+	limit, err := PageLimit(in.Limit, defaultMembers, maxMembers)
 	if err != nil {
 		return DeadPage{}, err
 	}
 	letters, err := c.cfg.Store.DeadLetters(in.Name, in.After, limit+1)
 	if err != nil {
-		return DeadPage{}, c.storeError(err)
+		return DeadPage{}, c.StoreError(err)
 	}
 	out := DeadPage{Dead: []DeadInfo{}, More: len(letters) > limit}
 	if out.More {
@@ -152,7 +152,7 @@ func (c *Calls) WebhookRetry(ctx context.Context, id auth.Identity, in RetryInpu
 	if err := c.webhook(in.Name); err != nil {
 		return Retried{}, err
 	}
-	r, err := c.write(ctx, &command.FeedRetry{Hook: in.Name, IDs: in.IDs})
+	r, err := c.Write(ctx, &command.FeedRetry{Hook: in.Name, IDs: in.IDs})
 	if err != nil {
 		return Retried{}, err
 	}

@@ -11,13 +11,19 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// write commits cmd and returns its result. It waits up to AckWait, or until ctx ends. A refusal by the rules of the
+// Write commits cmd and returns its result. It waits up to AckWait, or until ctx ends. A refusal by the rules of the
 // log is an error too.
-func (c *Calls) write(ctx context.Context, cmd command.Command) (command.Result, error) {
+func (c *Calls) Write(ctx context.Context, cmd command.Command) (command.Result, error) {
 	if ctx.Err() != nil {
 		return command.Result{}, problem.New(problem.NoQuorum, "The call was cancelled before it changed anything; try again.")
 	}
 	return c.propose(ctx, cmd)()
+}
+
+// Settle waits after a Write until visible finds the change in this node's store, so that the caller's next read shows
+// it. After SettleWait, or when ctx ends, it returns nil all the same. Its only errors are those of visible.
+func (c *Calls) Settle(ctx context.Context, visible func() (bool, error)) error {
+	return c.commits.wait(ctx, c.cfg.SettleWait, visible)
 }
 
 // overloaded reports whether too many commands wait for the log. Such a call is refused at once. The log would refuse
@@ -92,7 +98,7 @@ func (c *Calls) BeginIn(
 		if a, ok := cmd.(*command.Append); ok && res.Created {
 			c.LogCreated(room, a.From.User)
 		}
-		err = c.commits.wait(ctx, c.cfg.SettleWait, func() (bool, error) {
+		err = c.Settle(ctx, func() (bool, error) {
 			r, err := c.cfg.Store.Room(room)
 			return r == nil || r.Head.Seq >= res.Seq, err
 		})

@@ -62,6 +62,8 @@ type Options struct {
 	Usage func(dir string) (free, total uint64, err error)
 	// Listen opens all ports of the node; nil = TCP of the operating system.
 	Listen func(bind string) (net.Listener, error)
+	// Calls returns more rows for the table of calls, for tests; nil = none.
+	Calls func(*calls.Calls, *storage.Store) []*calls.Call
 	// Dial makes connections to other nodes; nil = the operating system's.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
@@ -83,6 +85,7 @@ type App struct {
 	node     *cluster.Node
 	auth     *auth.Chain
 	calls    *calls.Calls
+	table    *calls.Table
 	rules    *publish.Rules
 	webhooks *webhook.Hooks
 	people   *webhook.UserEvents

@@ -50,13 +50,16 @@ func (a *App) openRules(o *Options) error {
 		NoSearch: !c.Search.Enabled, Logger: a.log, Online: online{a}, Relations: a.store,
 		Register: c.Auth.Register, Registers: a.quotas.registers, OwnAttributes: c.Auth.OwnAttributes,
 	})
+	if err := a.joinCalls(o); err != nil {
+		return err
+	}
 	a.rules = &publish.Rules{Access: hooks.Access{Rooms: a.store}, Posting: a.calls}
 	var peers broker.Peers // nil for a node without a cluster: it has no peers
 	if c.Cluster.HasPeers() {
 		peers = a.node.Peers()
 	}
 	a.broker = broker.New(broker.Config{
-		Node: a.nodeName(), Boot: a.node.Boot(), Store: a.store, Log: log, Peers: peers, Auth: chain, Calls: a.calls, Before: a.before,
+		Node: a.nodeName(), Boot: a.node.Boot(), Store: a.store, Log: log, Peers: peers, Auth: chain, Calls: a.calls, Table: a.table, Before: a.before,
 		UserNews: a.people.Changed,
 		Ready:    a.ready, Elsewhere: a.roster.Elsewhere,
 		Rules: a.rules, Visibility: hooks.Visibility{Rooms: a.store, Relations: a.store},

@@ -15,12 +15,12 @@ import (
 )
 
 // needed returns the scope that a service key needs for a call; "" = none.
-func needed(name string) string {
+func needed(table *calls.Table, name string) string {
 	switch name {
 	case "GET /health", "GET /connect", "POST /auth/login", "POST /auth/renew", "POST /auth/guest":
 		return ""
 	}
-	for _, c := range calls.Table {
+	for _, c := range table.Rows() {
 		if name == c.Name || name == c.Method+" "+c.Path {
 			return c.Scope.String()
 		}
@@ -66,7 +66,7 @@ func TestEveryScope(t *testing.T) {
 		c := s.dial(key, mqtttest.Flavours[i%2], func(o *mqtttest.Options) { o.User, o.Password = "-", s.tokens[key] })
 		c.Subscribe("chat/me/reply")
 		for _, op := range offers {
-			need := needed(op)
+			need := needed(s.Calls(), op)
 			has := need == "" || need == string(key) || key == "admin"
 			if has && (key == "admin" && strings.Contains(op, "/cluster") || op == "GET /rooms/{room}/export") {
 				continue // the call would stop the node, or its answer is not JSON

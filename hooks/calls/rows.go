@@ -1,0 +1,158 @@
+package calls
+
+import (
+	"slices"
+
+	"github.com/madang-chat/madang/hooks/auth"
+)
+
+// rows returns the calls of this package.
+func (c *Calls) rows() []*Call {
+	return slices.Concat(
+		About("auth",
+			Define("whoami", "GET /whoami", 0, "Get the identity of the caller", c.Whoami),
+			Define("logout", "POST /auth/logout", auth.ScopeUsers, "End a token, a device, or all logins of a user\n"+
+				"All nodes refuse the tokens. Connections and stored sessions end.", c.Logout, NotFound),
+			Define("register_token", "POST /auth/register_token", auth.ScopeUsers, "Get a token with which a user can register, as an admin",
+				c.RegisterToken, Creates, NoQuota),
+			Declare("auth.renew", "", 0, "Continue a connection with a new token"),
+			Declare("session.set", "", 0, "Change the settings of a connection"),
+		),
+		About("users",
+			Define("user.register", "POST /users", auth.ScopeUsers, "Register a user\n"+
+				"auth.register sets who may register. Admins, and service keys with the scope users, always may.",
+				c.UserRegister, Creates, Conflict, NoQuota, NoLogin),
+			Define("user.search", "GET /users", auth.ScopeUsers, "Find users by a part of their id or name\n"+
+				"Those whose id or name begins with it come first.", c.UserSearch, Strong, Heavy),
+			Define("user.get", "GET /users/{user}", auth.ScopeUsers, "Get a user", c.UserGet, Strong),
+			Define("profiles", "POST /profiles", auth.ScopeUsers, "Get up to 100 users at once", c.Profiles, Strong, NoQuota),
+			Define("user.set", "PATCH /users/{user}", auth.ScopeUsers, "Change a user", c.UserSet, Conflict, NeedsBody),
+			Define("user.delete", "DELETE /users/{user}", auth.ScopeUsers, "Delete a user", c.UserDelete, Conflict),
+		),
+		About("people",
+			Define("contacts.list", "GET /me/contacts", auth.ScopeUsers, "List your contacts and the open requests", c.Contacts, Strong),
+			Define("contacts.add", "PUT /me/contacts/{user}", auth.ScopeUsers, "Request a contact, or accept a request", c.ContactAdd, Conflict),
+			Define("contacts.remove", "DELETE /me/contacts/{user}", auth.ScopeUsers, "Remove a contact, or decline a request", c.ContactRemove, Conflict),
+			Define("blocks.list", "GET /me/blocks", auth.ScopeUsers, "List the users you have blocked", c.Blocks, Strong),
+			Define("blocks.add", "PUT /me/blocks/{user}", auth.ScopeUsers, "Block a user", c.BlockAdd, Conflict),
+			Define("blocks.remove", "DELETE /me/blocks/{user}", auth.ScopeUsers, "Unblock a user", c.BlockRemove, Conflict),
+			Define("inbox", "GET /me/inbox", auth.ScopeUsers, "Get a page of your inbox: invitations, removals, roles, mentions, contacts",
+				c.Inbox, Strong, Heavy),
+			Define("settings.get", "GET /me/settings", auth.ScopeUsers, "Get your private settings", c.Settings, Strong),
+			Define("settings.set", "PATCH /me/settings", auth.ScopeUsers, "Change some of your private settings\n"+
+				"All devices of the user get the change on me/settings.", c.SetSettings, Conflict),
+			Define("inbox.read", "POST /me/inbox/read", auth.ScopeUsers, "Move the read mark of your inbox forward", c.InboxRead, NoRPC),
+		),
+		About("devices",
+			Define("devices.list", "GET /me/devices", auth.ScopeUsers, "List your devices", c.Devices, NotFound),
+			Define("devices.listOf", "GET /users/{user}/devices", auth.ScopeUsers, "List the devices of a user, as an admin or a service",
+				c.Devices, NoRPC),
+			Define("devices.kick", "DELETE /me/devices/{device}", auth.ScopeUsers, "Remove one of your devices"+afterKick, c.KickDevices),
+			Define("devices.kickAll", "DELETE /me/devices", auth.ScopeUsers, "Remove your devices"+afterKick, c.KickAllDevices, NoRPC, NotFound),
+			Define("devices.kickOf", "DELETE /users/{user}/devices/{device}", auth.ScopeUsers,
+				"Remove a device of a user, as an admin or a service"+afterKick, c.KickDevices, NoRPC),
+			Define("devices.kickAllOf", "DELETE /users/{user}/devices", auth.ScopeUsers,
+				"Remove the devices of a user, as an admin or a service"+afterKick, c.KickAllDevices, NoRPC),
+			Define("devices.push", "PUT /me/devices/{device}/push", auth.ScopeUsers, "Set the push token of one of your devices", c.SetPush),
+			Define("signal", "POST /users/{user}/signal", auth.ScopeSendAs, "Send data to one connected device of a user, or to all of them\n"+
+				"It is not stored. The device gets it on me/signal.", c.Signal),
+			Define("keys.set", "PUT /me/devices/{device}/keys", auth.ScopeUsers, "Publish the public keys of one of your devices", c.SetKeys, Conflict),
+			Define("keys.get", "GET /users/{user}/keys", auth.ScopeUsers, "Get the public keys of a user's devices", c.Keys, Strong),
+		),
+		About("presence",
+			Define("presence.get", "GET /users/{user}/presence", auth.ScopeRead, "Get whether a user is online", c.Presence, OwnRoute),
+			Declare("presence.room", "GET /rooms/{room}/presence", auth.ScopeRead, "Get the users who are present in a room"),
+			Define("presence.list", "GET /rooms/{room}/online", auth.ScopeRead, "List the users who are present in a room, however many\n"+
+				"missing names the nodes that did not answer: their users can be absent.", c.PresentUsers),
+			Define("occupancy", "GET /occupancy", auth.ScopeRead, "List the rooms in which somebody is present, as an admin or auditor",
+				c.OccupiedRooms),
+		),
+		About("rooms",
+			Define("home", "GET /me/home", auth.ScopeUsers, "Get all that the first screen of an app shows\n"+
+				"Your profile, the rooms with the newest messages, unread counts, and contact requests to you.", c.Home, Strong),
+			Define("rooms.list", "GET /rooms", auth.ScopeRead, "List your rooms, or the public rooms", c.RoomsList, Strong),
+			Define("room.search", "", auth.ScopeRead, "Find public rooms", c.RoomSearch),
+			Define("room.create", "POST /rooms", auth.ScopeRooms, "Create a room and become its owner", c.RoomCreate, Creates, Conflict),
+			Define("room.get", "GET /rooms/{room}", auth.ScopeRead, "Get a room", c.RoomGet, Strong),
+			Define("room.set", "PATCH /rooms/{room}", auth.ScopeRooms, "Change the settings of a room, as an owner",
+				c.RoomSet, Conflict, NeedsBody),
+			Define("room.delete", "DELETE /rooms/{room}", auth.ScopeRooms, "Delete a room, as an owner", c.RoomDelete),
+			Define("room.join", "POST /rooms/{room}/join", auth.ScopeRooms, "Join a public room", c.RoomJoin),
+			Define("room.leave", "POST /rooms/{room}/leave", auth.ScopeRooms, "Leave a room", c.RoomLeave),
+			Define("members", "GET /rooms/{room}/members", auth.ScopeRead, "List the members of a room", c.Members, Strong),
+		),
+		About("messages",
+			Declare("message.post", "POST /rooms/{room}/messages", auth.ScopeSendAs, "Send a message\n"+
+				"A body of type application/json is an envelope. Any other body is the message itself, as an MQTT client publishes it. "+
+				"After a 201 a majority of the voters has the message on disk.", Creates, Conflict),
+			Define("history", "GET /rooms/{room}/messages", auth.ScopeRead, "Get a page of the log of a room", c.History, Strong, Heavy),
+			Define("search", "GET /search", auth.ScopeRead, "Search messages, newest first\n"+
+				"A page can have few or no messages although more follow, because the work for one page is limited.",
+				c.Search, Strong, Heavy, NotFound),
+			Define("sync", "POST /sync", auth.ScopeRead, "Get the missing entries of up to 100 rooms\n"+
+				"Send the newest seq that you have of each room. A room that you may not read has an error instead of entries. "+
+				"While more is true, call again with the to of each room.", c.Sync, Strong, Heavy, NoQuota),
+			Declare("events", "GET /rooms/{room}/events", auth.ScopeRead, "Follow a room by server-sent events or, with wait, by long poll\n"+
+				"Each event is an entry of the room's log, as MQTT delivers it. Its id is its seq, so that a browser that reconnects "+
+				"continues there. An event gap names entries that are no longer stored. An event problem, followed by an event error with "+
+				"the same data, tells why the stream ends. A browser's EventSource does not reconnect after a status other than 200; open a new one then."),
+			Declare("replay", "", auth.ScopeRead, "Deliver earlier entries to a subscription again"),
+			Define("reactions", "GET /rooms/{room}/messages/{seq}/reactions", auth.ScopeRead, "List who reacted to a message\n"+
+				"With emoji, a page can have few or no users although more follow, because the work for one page is limited.",
+				c.Reactions, Strong),
+			Define("read", "POST /rooms/{room}/read", auth.ScopeSendAs, "Move your read mark forward", c.Read, NeedsBody),
+			Define("mod.delete", "DELETE /rooms/{room}/messages/{seq}", auth.ScopeModerate, "Replace a message by a stub", c.Delete, Conflict),
+		),
+		About("publish",
+			Declare("publish", "POST /publish", auth.ScopeSendAs, "Publish to a topic\nThe body is JSON or a form.", Conflict, NotFound),
+			Declare("publish.bulk", "POST /publish/bulk", auth.ScopeSendAs, "Publish many messages, in order\n"+
+				"Each has its own result, in the same order; a refusal does not stop the others. The status is 200 if all were stored, "+
+				"202 if some were refused, 400 if all were refused, and 503 if at least one may succeed later.", Conflict, NotFound),
+		),
+		About("state",
+			Define("state.get", "GET /rooms/{room}/state/{key}", auth.ScopeRead, "Get the value of a state key", c.State, Strong),
+			Define("state.set", "PUT /rooms/{room}/state/{key}", auth.ScopeSendAs, "Set or delete a state key\n"+
+				"A body of type application/json has the value as data and, for a conditional write, if_ver. Any other body is the value "+
+				"itself. No body, or data that is null, deletes the key.", c.PutState, OwnRoute, Conflict),
+		),
+		About("moderation",
+			Define("mod.freeze", "POST /rooms/{room}/freeze", auth.ScopeModerate, "Let only owners and operators write", c.Freeze, Conflict),
+			Define("mod.unfreeze", "POST /rooms/{room}/unfreeze", auth.ScopeModerate, "Let all members write again", c.Unfreeze, Conflict),
+			Define("mod.slow", "POST /rooms/{room}/slow", auth.ScopeModerate, "Set the time between two messages of a member", c.Slow, Conflict),
+			Define("mod.mute", "POST /rooms/{room}/mute", auth.ScopeModerate, "Forbid a user to write", c.Mute, Conflict),
+			Define("mod.unmute", "POST /rooms/{room}/unmute", auth.ScopeModerate, "Let a muted user write again", c.Unmute, Conflict),
+			Define("mod.ban", "POST /rooms/{room}/ban", auth.ScopeModerate, "Remove a user and forbid them to return", c.Ban, Conflict),
+			Define("mod.unban", "POST /rooms/{room}/unban", auth.ScopeModerate, "Let a banned user return", c.Unban, Conflict),
+			Define("mod.kick", "POST /rooms/{room}/kick", auth.ScopeModerate, "Remove a member", c.Kick, Conflict),
+			Define("room.invite", "POST /rooms/{room}/invite", auth.ScopeRooms, "Make a user a member", c.RoomInvite, Conflict),
+			Define("mod.role", "POST /rooms/{room}/role", auth.ScopeRooms, "Set the role of a member, as an owner", c.Role, Conflict),
+			Define("mod.pin", "POST /rooms/{room}/pin", auth.ScopeModerate, "Pin or unpin a message", c.Pin, Conflict),
+			Define("mod.announce", "POST /rooms/{room}/announce", auth.ScopeModerate, "Send an announcement to a room", c.Announce, Conflict, NeedsBody),
+			Define("mod.audit", "GET /rooms/{room}/audit", auth.ScopeModerate, "List the moderation actions in a room", c.Audit, Strong),
+		),
+		About("broadcast",
+			Define("broadcast.post", "POST /broadcast", auth.ScopeBroadcast, "Send a message to all users of the namespace, as an admin or a service\n"+
+				"The body is like that of a message to a room.", c.broadcastJSON, OwnRoute, Creates, Conflict),
+			Define("broadcast.list", "GET /broadcast", auth.ScopeRead, "Get a page of the broadcasts", c.Broadcasts, Strong, Heavy, NotFound),
+		),
+		About("export",
+			Declare("room.export", "GET /rooms/{room}/export", auth.ScopeRead, "Export a room as lines of JSON, "+
+				"as an owner, an admin, an auditor or a service\n"+
+				"The lines are the room, its entries in order, state, reactions, members and marks. The last line confirms that the export "+
+				"is complete. It does not contain later entries."),
+			Declare("room.import", "POST /rooms/{room}/import", auth.ScopeAdmin, "Create a room from an export, as an admin\n"+
+				"The room must be new. Entries keep their numbers, times and senders. To continue an interrupted import, send it again "+
+				"from the beginning.", Conflict),
+			Declare("user.export", "GET /users/{user}/export", auth.ScopeUsers, "Export the data of a user as lines of JSON, "+
+				"as that user, an admin or a service"),
+		),
+		About("webhooks",
+			Define("webhooks", "GET /webhooks", auth.ScopeAdmin, "List the webhooks and their progress, as an admin", c.Webhooks),
+			Define("webhooks.dead", "GET /webhooks/{name}/dead", auth.ScopeAdmin, "List the events that a receiver did not accept", c.WebhookDead),
+			Define("webhooks.retry", "POST /webhooks/{name}/dead/retry", auth.ScopeAdmin, "Send these events again, after all that wait",
+				c.WebhookRetry, NoQuota),
+		),
+	)
+}
+
+const afterKick = "\nIts connection, stored session and renewal secret end, and its push tokens and keys are deleted. missing names the nodes that did not answer."

@@ -1,0 +1,16 @@
+package app
+
+import "github.com/madang-chat/madang/hooks/calls"
+
+// joinCalls builds the node's table of calls. Each package that has calls adds its rows here.
+func (a *App) joinCalls(o *Options) (err error) {
+	var rows []*calls.Call
+	if o.Calls != nil {
+		rows = append(rows, o.Calls(a.calls, a.store)...)
+	}
+	a.table, err = calls.NewTable(a.calls, rows...)
+	return err
+}
+
+// Calls returns the table of the calls that the node serves by HTTP and MQTT.
+func (a *App) Calls() *calls.Table { return a.table }
