@@ -12,7 +12,7 @@ import (
 // Ops is the address of a node's listener for operators. The node may be down.
 type Ops string
 
-// Status is the cluster status that a node reports. The first release reports neither Version nor Level.
+// Status is the cluster status that a node reports.
 type Status struct {
 	Leader, Role  string
 	Term, Applied uint64

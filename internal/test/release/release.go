@@ -18,11 +18,12 @@ import (
 	"github.com/rogpeppe/go-internal/lockedfile"
 )
 
-// First is the commit of the first release. Later versions open what it stored.
-const First = "5798eb32c6b24024dc5fe1d66eab42e42e08b8d9"
-
 // Last is the commit of the last release. Today's build shares a cluster with it. Each release moves this constant.
-const Last = First
+const Last = "10e6f18c9af5f2200a7fda3a7120d4d69c64c145"
+
+// Level is the newest level of the last release. It is closed, like those below it: new commands, fields and rules begin
+// above it. Each release moves this constant too.
+const Level = 2
 
 // Binary returns the path of the madang binary of the last release. The first call on a machine builds it, which can
 // take a minute; later calls find it in the user's cache folder. The test is skipped when this is no git repository.

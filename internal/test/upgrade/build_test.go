@@ -2,19 +2,24 @@ package upgrade_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/madang-chat/madang/internal/test/release"
+	"github.com/madang-chat/madang/storage/command"
 )
 
-// The new version in these tests is today's tree with two changes that a later version could make at level 2: one command
-// kind more, which each node proposes all the time, and another rule for an old kind. In a mixed cluster neither may have
-// an effect.
+// The new version in these tests is today's tree with two changes that a later version could make at the next level. It has
+// one command kind more, which each node proposes all the time, and another rule for an old kind. In a mixed cluster
+// neither may have an effect.
 const (
-	probeRoom = "probe"       // the new command makes this room
-	newRule   = " at level 2" // the new rule appends this to the name of a new room
+	nextLevel = release.Level + 1
+	probeRoom = "probe"              // the new command makes this room
+	newRule   = " at the next level" // the new rule appends this to the name of a new room
 )
 
 // added are the files of the new version that today's tree does not have.
@@ -29,7 +34,7 @@ type Probe struct {
 func (c *Probe) valid() bool { return isRoom(c.Room) }
 
 func init() {
-	r := kind[Probe](250, 2)
+	r := kind[Probe](250, Newest)
 	rows[r.kind], kinds[r.typ] = &r, r.kind
 }
 `,
@@ -61,10 +66,11 @@ func (a *App) probe() {
 
 // changed are the lines of today's tree that the new version has in another form.
 var changed = map[string][2]string{
+	"storage/command/table.go": {fmt.Sprintln("const Newest =", command.Newest), fmt.Sprintln("const Newest =", nextLevel)},
 	"storage/apply.go": {
 		"	case *command.RoomCreate:\n",
 		"	case *command.Probe:\n		return t.roomCreate(&command.RoomCreate{Room: c.Room, Kind: command.Public})\n" +
-			"	case *command.RoomCreate:\n		if t.level >= 2 {\n			c.Name += \"" + newRule + "\"\n		}\n",
+			"	case *command.RoomCreate:\n		if t.level >= command.Newest {\n			c.Name += \"" + newRule + "\"\n		}\n",
 	},
 	"internal/app/app.go": {
 		"	a.running.Go(a.becomeReady)\n",

@@ -41,8 +41,8 @@ type cluster struct {
 const room = "load"
 
 // TestRollingUpgrade changes the binary of one node at a time under load: from the last release to today's, back, and
-// forward again. Then it raises the level. The new version has a command and a rule that only level 2 knows; see
-// build_test.go.
+// forward again. Then it raises the level. The new version has a command and a rule that only the next level
+// knows; see build_test.go.
 func TestRollingUpgrade(t *testing.T) {
 	old, latest := release.Binary(t), newVersion(t)
 	seed := uint64(time.Now().UnixNano())
@@ -56,6 +56,7 @@ func TestRollingUpgrade(t *testing.T) {
 	for _, n := range c.nodes {
 		c.awaitReady(n)
 	}
+	c.awaitLevel(release.Level)
 	c.load = mqtttest.StartLoad(t, mqtttest.LoadOptions{Room: room, Nodes: c.clients, Senders: 4, Readers: 4, Every: 5 * time.Millisecond})
 	people := crowd.New(t, c.clients, func() (peers []string) {
 		for _, n := range c.nodes {
@@ -83,19 +84,17 @@ func TestRollingUpgrade(t *testing.T) {
 		}
 	}
 	for _, n := range c.nodes {
-		if s := n.Status(); s.Level != 1 {
+		if s := n.Status(); s.Level != release.Level {
 			t.Fatalf("%s is at level %d before anybody has raised it", n.name, s.Level)
 		}
 	}
 	c.createRooms("upgraded", "")
 	if status, _ := c.admin(0).Ask(t, "GET /rooms/{room}", map[string]any{"room": probeRoom}); status != http.StatusNotFound {
-		t.Errorf("the new command was in the log at level 1: status %d", status)
+		t.Errorf("the new command was in the log before the level rose: status %d", status)
 	}
 	c.load.Await(t, 100)
 	c.admin(3).Must(t, "POST /cluster/upgrade", nil)
-	eventually(t, c.nodes, "all nodes are at the newest level", func() bool {
-		return !slices.ContainsFunc(c.nodes, func(n *node) bool { s := n.Status(); return s.Level < 2 })
-	})
+	c.awaitLevel(nextLevel)
 	c.createRooms("raised", newRule)
 	eventually(t, c.nodes, "the new command is in the log", func() bool {
 		status, _ := c.admin(0).Ask(t, "GET /rooms/{room}", map[string]any{"room": probeRoom})
@@ -108,6 +107,14 @@ func TestRollingUpgrade(t *testing.T) {
 	entries := c.load.Finish(t)
 	t.Logf("%d messages, %d of them twice without cid", len(entries), c.load.Twice())
 	c.agree()
+}
+
+// awaitLevel waits until all nodes are at the level.
+func (c *cluster) awaitLevel(level int) {
+	c.t.Helper()
+	eventually(c.t, c.nodes, fmt.Sprint("all nodes are at level ", level), func() bool {
+		return !slices.ContainsFunc(c.nodes, func(n *node) bool { return n.Status().Level != level })
+	})
 }
 
 func (c *cluster) admin(node int) webtest.Caller {
