@@ -5,6 +5,7 @@ import (
 	"flag"
 	"maps"
 	"os"
+	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
@@ -16,17 +17,21 @@ import (
 
 var update = flag.Bool("update", false, "add the rows of the last release to testdata")
 
+// root is the folder of today's source.
+const root = "../../.."
+
 // reason separates a row that no longer holds from the explanation.
 const reason = " ## "
 
 // TestFrozen checks that each row in testdata is true for today's build, because users depend on it. Additions are
 // allowed. The release that contains them adds their rows with `go test ./internal/test/frozen -update`.
 func TestFrozen(t *testing.T) {
-	binary := process.Build(t)
+	binary, source := process.Build(t), root
 	if *update {
-		binary = release.Binary(t)
+		binary, source = release.Binary(t), release.Source(t)
+		updateTypes(t, source)
 	}
-	all := gather(t, binary)
+	all := gather(t, binary, source)
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		rows := all[name]
 		t.Run(name, func(t *testing.T) {
@@ -42,6 +47,15 @@ func TestFrozen(t *testing.T) {
 			}
 			compare(t, path, frozen, rows)
 		})
+	}
+}
+
+// updateTypes adds the types of the client library in source to testdata/types.txt. They need the TypeScript compiler,
+// so make web checks them.
+func updateTypes(t *testing.T, source string) {
+	out, err := exec.CommandContext(t.Context(), "node", root+"/web/test/frozen-types.mjs", "--update", source+"/web").CombinedOutput()
+	if err != nil {
+		t.Fatalf("cannot list the types of the client library; run make web first: %v\n%s", err, out)
 	}
 }
 

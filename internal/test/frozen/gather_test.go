@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"maps"
 	"net"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -15,10 +17,12 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/process"
+	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
-// gather asks a binary for everything that users depend on. Each row has the form "name = value".
-func gather(t *testing.T, binary string) map[string][]string {
+// gather asks a binary, built from source, for everything that users depend on.
+// Each row has the form "name = value".
+func gather(t *testing.T, binary, source string) map[string][]string {
 	t.Helper()
 	n := process.Start(t, binary, t.TempDir(), "--config", "testdata/webhooks.yaml")
 	return map[string][]string{
@@ -29,7 +33,36 @@ func gather(t *testing.T, binary string) map[string][]string {
 		"http":     document(t, n.Get("http://"+n.Web+"/api/openapi.json")),
 		"mqtt":     document(t, n.Get("http://"+n.Web+"/api/asyncapi.json")),
 		"rpc":      calls(t, n),
+		"lib":      library(t, n, source),
 	}
+}
+
+// exportedName finds the names in the export statement of a module. The bundler's own names have one or two letters.
+var exportedName = regexp.MustCompile(`([\w$]{3,})[,}]`)
+
+// library lists the files that a node serves under /lib/, with their media types and the names that they export.
+func library(t *testing.T, n *process.Node, source string) (rows []string) {
+	files, err := os.ReadDir(filepath.Join(source, "web", "dist", "lib"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, f := range files {
+		path := "/lib/" + f.Name()
+		response, err := webtest.Client.Head("http://" + n.Web + path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_ = response.Body.Close()
+		kind, _, _ := strings.Cut(response.Header.Get("Content-Type"), ";")
+		rows = append(rows, path+" = "+kind)
+		text := string(n.Get("http://" + n.Web + path))
+		if i := strings.LastIndex(text, "export{"); i >= 0 {
+			for _, name := range exportedName.FindAllStringSubmatch(text[i:], -1) {
+				rows = append(rows, path+" exports = "+name[1])
+			}
+		}
+	}
+	return rows
 }
 
 var (
@@ -152,6 +185,9 @@ func metrics(page []byte) (rows []string) {
 			continue
 		}
 		for _, l := range label.FindAllStringSubmatch(labels, -1) {
+			if name == "madang_build_info" {
+				l[2] = "any value" // it differs between builds
+			}
 			rows = append(rows, fmt.Sprintf("%s label %s = %s", name, l[1], l[2]))
 		}
 	}
