@@ -16,18 +16,21 @@ git archive "$commit" | tar -x -C "$source"
 (cd "$source" && go build -o "$source/madang" ./cmd/madang)
 mkdir -p "$source/internal/test/golden"
 cp "$here/log.go" "$source/internal/test/golden/"
+cat "$source/storage/command/testdata/forms.txt" "$source/storage/testdata/forms.txt" >"$data/forms.txt"
 cp "$here/testdata/make/commands_test.go.txt" "$source/storage/command/golden_commands_test.go"
 for name in main record; do
 	cp "$here/testdata/make/${name}_test.go.txt" "$source/storage/golden_${name}_test.go"
 done
 # record_test.go defines the Apply that the tests call.
+results=$(sed -n 's/^func (s \*Store) Apply(.*) (\(.*\), error) {$/\1/p' "$source/storage/apply.go")
+sed -i "s/RESULTS/$results/" "$source/storage/golden_record_test.go"
 sed -i 's/^func (s \*Store) Apply(/func (s *Store) apply(/' "$source/storage/apply.go"
 
 # Skips tests that apply megabytes to reach a limit, and those with thousands of random logs.
 cd "$source"
 MADANG_GOLDEN=$data go test -count=1 -run '^TestEveryCommand$' ./storage/command
 MADANG_GOLDEN=$data go test -count=1 ./storage -rapid.seed=1 -rapid.checks=30 \
-	-skip '^Fuzz|TestApplyIsDeterministic|TestWritesPerMessage|TestPowerCut|TestMentionsAreLimited'
+	-skip '^Fuzz|ApplyIsDeterministic|TestWritesPerMessage|TestPowerCut|TestMentionsAreLimited'
 cd - >/dev/null
 MADANG_GOLDEN=$data MADANG_GOLDEN_BINARY=$source/madang go test -count=1 -run '^TestMake$' ./internal/test/golden
 ls -l "$data"

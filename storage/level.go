@@ -14,7 +14,7 @@ import (
 // each command does. RaiseLevel is an entry of the log, so all nodes of a cluster have the same level at the same
 // entry, whatever their builds know. Every changed rule, bug fixes included, must therefore depend on the level:
 //
-//	if t.level >= 2 { new rule } else { old rule }
+//	if t.level >= 3 { new rule } else { old rule }
 //
 // and must be listed in the table of TestRulesOfLevels.
 

@@ -5,9 +5,11 @@ import (
 	"go/parser"
 	"go/token"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
+	"github.com/madang-chat/madang/internal/test/release"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -36,6 +38,10 @@ var rulesOfLevels = map[string]string{
 	"deletePage":            "TestDeletionIsCountedFromLevel2",
 }
 
+// releasedRules counts the comparisons with each level that a release has. These levels are closed, so a count never
+// rises.
+var releasedRules = map[int]int{2: 20}
+
 // sourceFiles returns the parsed files of this package by name, including tests.
 func sourceFiles(t *testing.T) map[string]*ast.File {
 	t.Helper()
@@ -54,6 +60,7 @@ func sourceFiles(t *testing.T) map[string]*ast.File {
 
 func TestRulesOfLevels(t *testing.T) {
 	tests, found := map[string]bool{}, map[string]bool{}
+	rules := map[int]int{}
 	for name, file := range sourceFiles(t) {
 		if name == "level.go" {
 			continue
@@ -73,12 +80,22 @@ func TestRulesOfLevels(t *testing.T) {
 					return true
 				}
 				if s, ok := c.X.(*ast.SelectorExpr); ok && s.Sel.Name == "level" {
-					if _, number := c.Y.(*ast.BasicLit); number {
+					if number, ok := c.Y.(*ast.BasicLit); ok {
+						level, _ := strconv.Atoi(number.Value)
 						found[f.Name.Name] = true
+						rules[level]++
 					}
 				}
 				return true
 			})
+		}
+	}
+	for level, n := range rules {
+		if level > command.Newest {
+			t.Errorf("a rule begins at level %d: raise command.Newest", level)
+		} else if level <= release.Level && n != releasedRules[level] {
+			t.Errorf("%d rules depend on level %d, in the release %d. The level is closed: write a new rule as t.level >= %d.",
+				n, level, releasedRules[level], release.Level+1)
 		}
 	}
 	for f := range found {

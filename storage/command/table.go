@@ -4,6 +4,9 @@ import "reflect"
 
 // Newest is the newest level that this build knows. Level 1 is the first release. Every node follows the rules of the
 // level in its store. RaiseLevel raises it once all members know the next level.
+//
+// The levels of a release are closed. Newest rises with the first command, field or rule after a release, and not
+// before: a cluster that enters a level cannot return to the previous release.
 const Newest = 2
 
 // row describes one kind of command.

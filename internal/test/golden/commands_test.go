@@ -9,20 +9,19 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/madang-chat/madang/internal/test/release"
 	"github.com/madang-chat/madang/storage/command"
 )
 
 // newFields are fields that a release does not know, as "Command.Field", with the level that writes them first.
 var newFields = map[string]int{"RoomSet.Attributes": 2, "Import.Lines.Room.Attributes": 2, "Take.PlainWill": 2}
 
-// TestCommandBytes checks that today's build encodes and decodes each command of a release in the same way. No
-// command may have a field that the release would ignore.
+// TestCommandBytes checks that today's build encodes and decodes each command of a release in the same way. The levels
+// of the release must have no other command, and no command may have a field that the release would ignore.
 func TestCommandBytes(t *testing.T) {
-	files, err := filepath.Glob("testdata/*/commands.txt")
-	if err != nil || len(files) == 0 {
-		t.Fatalf("no commands in testdata: %v", err)
-	}
-	for _, file := range files {
+	for commit, level := range levels {
+		file := filepath.Join("testdata", commit, "commands.txt")
+		released := map[byte]bool{command.KindOf(new(command.RaiseLevel)): true} // it leads away from the first release
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
@@ -41,26 +40,33 @@ func TestCommandBytes(t *testing.T) {
 			if again := command.Encode(c); !bytes.Equal(again, data) {
 				t.Errorf("%s: %s is written as\n%x, in the release\n%x", file, name, again, data)
 			}
-			checkFields(t, name, reflect.ValueOf(c).Elem())
+			released[command.KindOf(c)] = true
+			checkFields(t, level, name, reflect.ValueOf(c).Elem())
+		}
+		for kind := range 256 {
+			if since := command.Since([]byte{1, byte(kind)}); (since <= level) != released[byte(kind)] {
+				t.Errorf("command %d begins at level %d, unlike in %s. Level %d is closed: new commands begin above it, "+
+					"and the others keep their level.", kind, since, commit, level)
+			}
 		}
 	}
 }
 
-// checkFields looks for fields without a value: the release gave one to each field that it had.
-func checkFields(t *testing.T, name string, v reflect.Value) {
+// checkFields looks for fields without a value: the release, which knows the level, gave one to each field that it had.
+func checkFields(t *testing.T, level int, name string, v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Pointer:
-		checkFields(t, name, v.Elem())
+		checkFields(t, level, name, v.Elem())
 	case reflect.Slice:
-		checkFields(t, name, v.Index(0))
+		checkFields(t, level, name, v.Index(0))
 	case reflect.Struct:
 		for i := range v.NumField() {
 			field := name + "." + v.Type().Field(i).Name
 			if !v.Field(i).IsZero() {
-				checkFields(t, field, v.Field(i))
-			} else if newFields[field] < 2 {
-				t.Errorf("%s is new. Nodes of the release ignore it and would store other data: write it from the next level "+
-					"on only, and record that level in newFields.", field)
+				checkFields(t, level, field, v.Field(i))
+			} else if newFields[field] <= level {
+				t.Errorf("%s is new. Nodes of the release ignore it and would store other data: write it from level %d "+
+					"on only, and record that level in newFields.", field, release.Level+1)
 			}
 		}
 	}

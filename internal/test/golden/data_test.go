@@ -9,24 +9,25 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/madang-chat/madang/internal/test/golden"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/process"
 	"github.com/madang-chat/madang/internal/test/release"
 	"github.com/madang-chat/madang/internal/test/webtest"
+	"github.com/madang-chat/madang/storage/command"
 )
+
+// firstSessionEnds is the last day of the stored session in the data of the first release, which has the default expiry.
+var firstSessionEnds = time.Date(2027, time.January, 23, 0, 0, 0, 0, time.UTC)
 
 // TestData checks that today's build opens the data of each release and gives the same answers. The last release must
 // then open the data that today's build has used: until the level is raised, an operator can go back.
 func TestData(t *testing.T) {
 	today := process.Build(t)
-	files, err := filepath.Glob("testdata/*/data.gob.gz")
-	if err != nil || len(files) == 0 {
-		t.Fatalf("no data in testdata: %v", err)
-	}
-	for _, file := range files {
-		commit := filepath.Base(filepath.Dir(file))
+	for commit, level := range levels {
+		file := filepath.Join("testdata", commit, "data.gob.gz")
 		var data Data
 		if err := golden.Read(file, &data); err != nil {
 			t.Fatalf("%s: %v", file, err)
@@ -38,15 +39,18 @@ func TestData(t *testing.T) {
 			}
 			run(t, today, "verify", "--data-dir", dir)
 			n := process.Start(t, today, dir)
-			compareAnswers(t, data.Answers, ask(t, n))
-			resume(t, n)
+			compareAnswers(t, data.Answers, ask(t, n, data.Answers))
+			if level > 1 || time.Now().Before(firstSessionEnds) {
+				resume(t, n)
+			}
+			if level >= 2 {
+				resumePlain(t, n)
+				checkRecordsOfLevel2(t, n, &data)
+			}
 			post(t, webtest.Login(t, n.Web, "ann", "x"), "fruit", `{"data":{"text":"from the new build"}}`)
 			n.Stop()
 			run(t, today, "verify", "--data-dir", dir)
 
-			if !strings.HasPrefix(release.Last, commit) {
-				return
-			}
 			last := release.Binary(t)
 			run(t, last, "verify", "--data-dir", dir)
 			n = process.Start(t, last, dir)
@@ -56,6 +60,9 @@ func TestData(t *testing.T) {
 			}
 			n.Stop()
 		})
+		if level < command.Newest {
+			t.Run(commit+" at the newest level", func(t *testing.T) { raise(t, today, &data) })
+		}
 		t.Run(commit+" backup and export", func(t *testing.T) {
 			dir := t.TempDir()
 			backup := filepath.Join(dir, "backup")
@@ -67,6 +74,9 @@ func TestData(t *testing.T) {
 			n := process.Start(t, today, filepath.Join(dir, "data"))
 			admin := webtest.Login(t, n.Web, "admin", "x")
 			webCall(t, admin, "POST /rooms/copy/import", string(data.Export))
+			if level >= 2 {
+				checkRecordsOfLevel2(t, n, &data)
+			}
 
 			i := slices.IndexFunc(data.Answers, func(a Answer) bool { return strings.Contains(a.Path, "view=log") })
 			want := messages(t, data.Answers[i].Body)
@@ -81,6 +91,53 @@ func TestData(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// raise raises the level on the data of an older release. The answers stay the same, and the new commands work.
+func raise(t *testing.T, binary string, data *Data) {
+	dir := t.TempDir()
+	if err := golden.Unpack(dir, data.Folder); err != nil {
+		t.Fatal(err)
+	}
+	n := process.Start(t, binary, dir)
+	webCall(t, webtest.Login(t, n.Web, "admin", "x"), "POST /cluster/upgrade", "")
+	if level := process.Ops(n.Ops).Status().Level; level != command.Newest {
+		t.Fatalf("level %d after the upgrade, want %d", level, command.Newest)
+	}
+	compareAnswers(t, data.Answers, ask(t, n, data.Answers))
+	talkAtLevel2(t, n)
+	n.Stop()
+	run(t, binary, "verify", "--data-dir", dir)
+}
+
+// resumePlain continues the stored sessions on plain topics.
+func resumePlain(t *testing.T, n *process.Node) {
+	t.Helper()
+	for filter, o := range plainSessions {
+		c := mqtttest.Dial(t, n.Addresses, o)
+		if pk := c.Next(); pk.TopicName != "meters/gas" || string(pk.Payload) != "42" {
+			t.Errorf("the stored session with %s continues with %q on %s", filter, pk.Payload, pk.TopicName)
+		}
+		c.Disconnect()
+	}
+}
+
+// checkRecordsOfLevel2 looks for the values that talkAtLevel2 stored.
+func checkRecordsOfLevel2(t *testing.T, n *process.Node, data *Data) {
+	t.Helper()
+	ann := webtest.Login(t, n.Web, "ann", "x")
+	for path, want := range map[string]string{"/rooms/fruit": "autumn", "/me/settings": "dark", "/users/ann/keys": "3p7b"} {
+		if got := string(webCall(t, ann, "GET "+path, "")); !strings.Contains(got, want) {
+			t.Errorf("GET %s lacks %q: %s", path, want, got)
+		}
+	}
+	ann.Must(t, "POST /auth/renew", map[string]any{"renewal": data.Renewal})
+	c := mqtttest.Dial(t, n.Addresses, mqtttest.Options{User: "ann"})
+	defer c.Disconnect()
+	c.Subscribe("meters/gas")
+	if pk := c.Next(); !pk.FixedHeader.Retain || string(pk.Payload) != "42" {
+		t.Errorf("the retained value is %q", pk.Payload)
 	}
 }
 

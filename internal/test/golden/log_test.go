@@ -13,11 +13,8 @@ import (
 // TestLogs checks that a log of a release gives the same answers and the same store with today's build, key by key.
 // Otherwise nodes of two versions in one cluster would have different data.
 func TestLogs(t *testing.T) {
-	files, err := filepath.Glob("testdata/*/logs.gob.gz")
-	if err != nil || len(files) == 0 {
-		t.Fatalf("no logs in testdata: %v", err)
-	}
-	for _, file := range files {
+	for commit := range levels {
+		file := filepath.Join("testdata", commit, "logs.gob.gz")
 		var logs []*golden.Log
 		if err := golden.Read(file, &logs); err != nil {
 			t.Fatalf("%s: %v", file, err)

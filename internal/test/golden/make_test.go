@@ -21,12 +21,13 @@ type Data struct {
 	Answers []Answer
 	Backup  []byte
 	Export  []byte // of the room fruit
+	Renewal string // secret of carl's tablet; from level 2 on
 }
 
 // Answer is the body of a GET.
 type Answer struct{ User, Path, Body string }
 
-// questions are asked of the release and of today's build. Their answers do not depend on the time.
+// questions are asked of a new release, and stored with its answers. The answers do not depend on the time.
 var questions = []Answer{
 	{User: "ann", Path: "/rooms"},
 	{User: "ann", Path: "/rooms/fruit"},
@@ -43,7 +44,12 @@ var questions = []Answer{
 	{User: "ann", Path: "/me/blocks"},
 	{User: "admin", Path: "/broadcast"},
 	{User: "admin", Path: "/users/carl"},
+	{User: "ann", Path: "/me/settings"},
+	{User: "ann", Path: "/users/ann/keys"},
 }
+
+// lasting are the settings that keep sessions and renewal secrets valid for as long as tests open them.
+var lasting = []string{"--set", "limits.session_expiry=36500d", "--set", "auth.renewal_ttl=36500d"}
 
 // TestMake writes data.gob.gz of a release; scripts/golden.sh runs it with the binary of the release.
 func TestMake(t *testing.T) {
@@ -52,21 +58,23 @@ func TestMake(t *testing.T) {
 		t.Skip("only scripts/golden.sh runs this")
 	}
 	dir := t.TempDir()
-	often := []string{"--set", "cluster.snapshot_threshold=50", "--set", "cluster.trailing_logs=20"}
-	n := process.Start(t, binary, dir, often...)
+	settings := append([]string{"--set", "cluster.snapshot_threshold=50", "--set", "cluster.trailing_logs=20"}, lasting...)
+	n := process.Start(t, binary, dir, settings...)
+	webCall(t, webtest.Login(t, n.Web, "admin", "x"), "POST /cluster/upgrade", "")
 	talk(t, n)
+	data := Data{Renewal: talkAtLevel2(t, n)}
 	sim.Eventually(t, "a snapshot", func() bool {
 		snapshots, err := os.ReadDir(filepath.Join(dir, "raft", "snapshots"))
 		return err == nil && len(snapshots) > 0
 	})
 	n.Stop()
 
-	n = process.Start(t, binary, dir, often...)
+	n = process.Start(t, binary, dir, settings...)
 	ann := webtest.Login(t, n.Web, "ann", "x")
 	for i := range 20 {
 		post(t, ann, "fruit", fmt.Sprintf(`{"data":{"text":"after the restart %d"}}`, i))
 	}
-	data := Data{Answers: ask(t, n)}
+	data.Answers = ask(t, n, questions)
 	data.Backup = webCall(t, webtest.Login(t, n.Web, "admin", "x"), "GET /cluster/backup", "")
 	data.Export = webCall(t, webtest.Login(t, n.Web, "admin", "x"), "GET /rooms/fruit/export", "")
 	n.Kill()
@@ -82,7 +90,7 @@ func TestMake(t *testing.T) {
 	}
 }
 
-// talk stores some data of every kind.
+// talk stores some data of every kind that level 1 has.
 func talk(t *testing.T, n *process.Node) {
 	admin, ann, bob := webtest.Login(t, n.Web, "admin", "x"), webtest.Login(t, n.Web, "ann", "x"), webtest.Login(t, n.Web, "bob", "x")
 	ann.Must(t, "POST /rooms", map[string]any{"room": "fruit", "kind": "public", "name": "Fruit"})
@@ -118,6 +126,39 @@ func talk(t *testing.T, n *process.Node) {
 	webCall(t, admin, "POST /broadcast", `{"data":{"text":"to everybody"}}`)
 }
 
+// plainSessions are stored sessions on plain topics, by their filter. Each has one message waiting.
+var plainSessions = map[string]mqtttest.Options{
+	"meters/+":                {User: "ann", ClientID: "display", Keep: true},
+	"$share/billing/meters/+": {User: "ann", ClientID: "worker", Keep: true},
+}
+
+// talkAtLevel2 stores some data of every kind that level 2 adds. It returns a renewal secret.
+func talkAtLevel2(t *testing.T, n *process.Node) string {
+	ann := webtest.Login(t, n.Web, "ann", "x")
+	webCall(t, ann, "PATCH /rooms/fruit", `{"attributes":{"season":"autumn"}}`)
+	webCall(t, ann, "PATCH /me/settings", `{"settings":{"theme":"dark","muted":["cellar"]}}`)
+	webCall(t, ann, "PATCH /me/settings", `{"settings":{"muted":null}}`)
+	webCall(t, ann, "PUT /me/devices/tablet/keys", `{"keys":{"x25519":"3p7b"}}`)
+
+	for filter, o := range plainSessions {
+		c := mqtttest.Dial(t, n.Addresses, o)
+		c.Subscribe(filter)
+		c.Disconnect()
+	}
+	meter := mqtttest.Dial(t, n.Addresses, mqtttest.Options{User: "bob"})
+	defer meter.Disconnect()
+	reading := mqtttest.Message("meters/gas", "42", 1)
+	reading.FixedHeader.Retain = true
+	meter.Publish(reading)
+
+	login := ann.Must(t, "POST /auth/login", map[string]any{"user": "carl", "password": "correct horse", "device": "tablet"})
+	renewal, _ := login["renewal"].(string)
+	if renewal == "" {
+		t.Fatalf("no renewal secret: %v", login)
+	}
+	return renewal
+}
+
 func post(t *testing.T, by webtest.Caller, room, body string) {
 	t.Helper()
 	webCall(t, by, "POST /rooms/"+room+"/messages", body)
@@ -133,8 +174,8 @@ func webCall(t *testing.T, by webtest.Caller, line, body string) []byte {
 	return answer
 }
 
-// ask returns the answers of a node to all questions.
-func ask(t *testing.T, n *process.Node) []Answer {
+// ask returns the answers of a node to the questions.
+func ask(t *testing.T, n *process.Node, questions []Answer) []Answer {
 	t.Helper()
 	callers := map[string]webtest.Caller{}
 	answers := make([]Answer, len(questions))

@@ -6,6 +6,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/madang-chat/madang/internal/test/release"
 )
 
 // Form is the encoding of one type, with all fields set.
@@ -53,7 +55,7 @@ func CheckForms(t *testing.T, forms []Form, read func(name string, b []byte) err
 	for _, f := range forms {
 		if data := hex.EncodeToString(f.Bytes); newest[f.Name].data != data {
 			t.Errorf("%s has a new form. Write it from a new level on only, and add this line to testdata/forms.txt:\n%s %d %s",
-				f.Name, f.Name, max(f.Since, newest[f.Name].level+1), data)
+				f.Name, f.Name, max(f.Since, newest[f.Name].level+1, release.Level+1), data)
 		}
 	}
 }
