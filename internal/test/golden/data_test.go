@@ -38,7 +38,7 @@ func TestData(t *testing.T) {
 				t.Fatal(err)
 			}
 			run(t, today, "verify", "--data-dir", dir)
-			n := process.Start(t, today, dir)
+			n := process.Start(t, today, dir, lasting...)
 			compareAnswers(t, data.Answers, ask(t, n, data.Answers))
 			if level > 1 || time.Now().Before(firstSessionEnds) {
 				resume(t, n)

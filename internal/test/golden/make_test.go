@@ -48,8 +48,10 @@ var questions = []Answer{
 	{User: "ann", Path: "/users/ann/keys"},
 }
 
-// lasting are the settings that keep sessions and renewal secrets valid for as long as tests open them.
-var lasting = []string{"--set", "limits.session_expiry=36500d", "--set", "auth.renewal_ttl=36500d"}
+// lasting are the settings that keep sessions, renewal secrets and plain messages for as long as tests open them.
+var lasting = []string{
+	"--set", "limits.session_expiry=36500d", "--set", "auth.renewal_ttl=36500d", "--set", "limits.plain_log_age=36500d",
+}
 
 // TestMake writes data.gob.gz of a release; scripts/golden.sh runs it with the binary of the release.
 func TestMake(t *testing.T) {
