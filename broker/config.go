@@ -17,16 +17,6 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// Log is the replicated log.
-type Log interface {
-	// Propose passes a command to the log. done is called once with the result, in the order of the calls, and must not
-	// block. After an error the command may still be in the log, unless calls.Refused returns a refusal for it.
-	Propose(cmd command.Command, done func(command.Result, error))
-	// Space returns nil when the log accepts commands. When too many commands wait for their outcome, it returns a
-	// channel that is closed when there is space again.
-	Space() <-chan struct{}
-}
-
 // Peers sends to other nodes what does not go through the log, at most once. Only Ask blocks.
 type Peers interface {
 	Watch(key string)   // this node has readers for messages under a key
@@ -97,7 +87,7 @@ type Config struct {
 	Boot    uint64
 	Version string // for $SYS
 	Store   *storage.Store
-	Log     Log
+	Log     command.Log
 	Peers   Peers // nil = a single node
 	Auth    Authenticator
 	Rules   *publish.Rules

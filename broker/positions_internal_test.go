@@ -140,7 +140,7 @@ func (l *laterLog) take() []laterCommand {
 }
 
 // withLog returns a broker in which only the batched commits work.
-func withLog(l Log) *Broker {
+func withLog(l command.Log) *Broker {
 	b := &Broker{cfg: Config{Log: l}, marks: map[markKey]command.MarkOf{}, presence: presence.New("one", 1, 0)}
 	b.ctx, b.cancel = context.WithCancel(context.Background())
 	return b

@@ -370,12 +370,12 @@ func (b *Broker) take(ctx context.Context, cmd *command.Take) (command.Result, e
 
 // resultCopier is a log that also sends the result of its one command to a channel.
 type resultCopier struct {
-	log    Log
+	command.Log
 	result chan<- command.Result
 }
 
 func (l resultCopier) Propose(cmd command.Command, done func(command.Result, error)) {
-	l.log.Propose(cmd, func(r command.Result, err error) {
+	l.Log.Propose(cmd, func(r command.Result, err error) {
 		l.result <- r
 		done(r, err)
 	})

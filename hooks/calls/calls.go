@@ -19,16 +19,6 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// Log commits changes of the replicated state.
-type Log interface {
-	// Propose never blocks, and does not keep cmd. It calls done once, from any goroutine, with the result or an error
-	// of this package. Any other error means that the outcome is unknown. done must not block.
-	Propose(cmd command.Command, done func(command.Result, error))
-	// Space returns nil if commands may be proposed. While too many wait, it returns a channel that is closed when
-	// there is space again.
-	Space() <-chan struct{}
-}
-
 // Store is the part of *storage.Store that the calls read.
 type Store interface {
 	Room(k storage.RoomKey) (*storage.Room, error)
@@ -92,7 +82,7 @@ type Tokens interface {
 // Config configures New. Log, Store and Auth are required. Other zero values take the default in the comment of their
 // field; 0 turns a limit off only where the comment says so.
 type Config struct {
-	Log   Log
+	Log   command.Log
 	Store Store
 	Auth  Tokens
 

@@ -15,7 +15,7 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// Errors with which a Log reports for certain that a command is not in the log and never will be. After any other error
+// Errors with which a command.Log reports for certain that a command is not in the log and never will be. After any other error
 // the outcome is unknown.
 var (
 	// ErrNoQuorum means that no leader is known, and the caller asked not to wait for one.

@@ -6,7 +6,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/madang-chat/madang/broker"
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/internal/clock"
@@ -22,7 +21,7 @@ type commandLog struct {
 	full    *atomic.Pointer[calls.FullDisks] // why the node refuses writes of clients; nil = it accepts them
 }
 
-// Propose implements broker.Log. After closing is set, it refuses every command with ErrStopping. cluster.ErrClosed
+// Propose implements command.Log. After closing is set, it refuses every command with ErrStopping. cluster.ErrClosed
 // would not show whether the command had already been proposed.
 func (l commandLog) Propose(cmd command.Command, done func(command.Result, error)) {
 	if l.closing.Load() {
@@ -49,22 +48,17 @@ func logError(err error) error {
 	return err
 }
 
-var (
-	_ broker.Log = commandLog{}
-	_ calls.Log  = commandLog{}
-)
-
 // quorumPatience is how long calls and CONNECTs wait for a leader. An election takes one or two seconds.
 const quorumPatience = 5 * time.Second
 
 // quorumLog is the log of calls. It refuses commands with no_quorum once there has been no leader for quorumPatience. A
 // command that waits longer would end with an unknown outcome, which is worse for the caller.
 type quorumLog struct {
-	broker.Log
+	command.Log
 	lost *atomic.Pointer[time.Time] // when the leader was lost; nil = a leader is known
 }
 
-// Propose implements calls.Log.
+// Propose implements command.Log.
 func (l quorumLog) Propose(cmd command.Command, done func(command.Result, error)) {
 	if at := l.lost.Load(); at != nil && clock.Since(*at) > quorumPatience {
 		done(command.Result{}, calls.ErrNoQuorum)

@@ -8,8 +8,13 @@ import (
 
 // Log is the replicated log. All nodes apply its commands in the same order.
 type Log interface {
-	// Propose passes a command to the log. done is called once, with the result or an error, and must not block.
+	// Propose passes a command to the log. It never blocks, and does not keep cmd. It calls done once, from any
+	// goroutine, with the result or an error; done must not block. Results come in the order of the calls. After an error
+	// the command may still be in the log, unless calls.Refused returns a refusal for it.
 	Propose(cmd Command, done func(Result, error))
+	// Space returns nil when the log accepts commands. When too many commands wait for their outcome, it returns a
+	// channel that is closed when there is space again.
+	Space() <-chan struct{}
 }
 
 // Wait proposes a command and waits for its result. The error comes from the log or from ctx.

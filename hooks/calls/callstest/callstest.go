@@ -48,7 +48,7 @@ func NewLog(t testing.TB, o storage.Options) *Log {
 	return &Log{T: t, Store: s, Now: 1_795_430_000_000}
 }
 
-// Space implements calls.Log. There is always space.
+// Space implements command.Log. There is always space.
 func (l *Log) Space() <-chan struct{} { return nil }
 
 // Propose applies cmd and its follow-ups.
