@@ -150,11 +150,3 @@ func InDirect(room, user string) bool {
 	a, b, ok := SplitDirect(room)
 	return ok && (user == a || user == b)
 }
-
-// SplitLogin splits a login, "ns/user" or "user" in the default namespace. It does not validate the parts.
-func SplitLogin(login string) (ns, user string) {
-	if ns, user, ok := strings.Cut(login, "/"); ok {
-		return ns, user
-	}
-	return DefaultNamespace, login
-}

@@ -110,16 +110,6 @@ func TestGenerators(t *testing.T) {
 	})
 }
 
-func TestSplitLogin(t *testing.T) {
-	for in, want := range map[string][2]string{
-		"alice": {"chat", "alice"}, "acme/alice": {"acme", "alice"}, "-": {"chat", "-"}, "acme/-": {"acme", "-"}, "": {"chat", ""},
-	} {
-		if ns, user := SplitLogin(in); ns != want[0] || user != want[1] {
-			t.Errorf("%q: %q %q", in, ns, user)
-		}
-	}
-}
-
 func TestMayName(t *testing.T) {
 	for name, want := range map[string]bool{".": false, "..": false, "": false, "a b": false, "...": true, ".a": true, "a": true, "dm~a~b": false} {
 		if got := MayName(name); got != want {
