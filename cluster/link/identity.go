@@ -140,13 +140,9 @@ func FromFiles(id, certFile, keyFile, caFile string) (*Identity, error) {
 		return nil, fmt.Errorf("cluster.cert_file %s is for node %q, this node is %q: node.name and the certificate's common "+
 			"name must be equal", certFile, leaf.Subject.CommonName, id)
 	}
-	pem, err := textfile.Read(caFile)
+	pool, err := textfile.Authorities(caFile)
 	if err != nil {
 		return nil, fmt.Errorf("cluster.ca_file: %w", err)
-	}
-	pool := x509.NewCertPool()
-	if !pool.AppendCertsFromPEM(pem) {
-		return nil, fmt.Errorf("cluster.ca_file %s: no certificate in it", caFile)
 	}
 	i := &Identity{id: id, cert: cert, pool: pool, key: "cluster.ca_file"}
 	if err := i.verifyChain(leaf, nil); err != nil {

@@ -4,8 +4,6 @@ package outbound
 
 import (
 	"crypto/tls"
-	"crypto/x509"
-	"fmt"
 	"net/url"
 
 	"golang.org/x/net/http/httpproxy"
@@ -20,13 +18,9 @@ func TLS(caFile string) (*tls.Config, error) {
 	if caFile == "" {
 		return c, nil
 	}
-	pem, err := textfile.Read(caFile)
-	if err != nil {
+	var err error
+	if c.RootCAs, err = textfile.Authorities(caFile); err != nil {
 		return nil, err
-	}
-	c.RootCAs = x509.NewCertPool()
-	if !c.RootCAs.AppendCertsFromPEM(pem) {
-		return nil, fmt.Errorf("%s holds no certificate in PEM form", caFile)
 	}
 	return c, nil
 }

@@ -2,7 +2,6 @@ package app
 
 import (
 	"context"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -157,7 +156,7 @@ func (a *App) openOps() error {
 	}
 	oc := api.OpsConfig{Node: health{a}, Digester: a.store, Metrics: a.metrics, Token: token, Logger: log}
 	if f := c.Listeners.Ops.ClientCAFile; f != "" {
-		pool, err := Authorities(f)
+		pool, err := textfile.Authorities(f)
 		if err != nil {
 			return fmt.Errorf("listeners.ops.client_ca_file: %w", err)
 		}
@@ -180,19 +179,6 @@ func (a *App) openOps() error {
 	a.ops.http.ErrorLog = slog.NewLogLogger(log.Handler(), slog.LevelDebug)
 	a.onStop("listener ops", func(ctx context.Context) error { return a.ops.stop(ctx) })
 	return nil
-}
-
-// Authorities reads CA certificates (PEM) from a file. Its errors name the file.
-func Authorities(file string) (*x509.CertPool, error) {
-	pem, err := textfile.Read(file)
-	if err != nil {
-		return nil, err
-	}
-	pool := x509.NewCertPool()
-	if !pool.AppendCertsFromPEM(pem) {
-		return nil, fmt.Errorf("%s holds no certificate in PEM form", file)
-	}
-	return pool, nil
 }
 
 // stopWork stops the broker and its connections first, then the background jobs.

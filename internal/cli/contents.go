@@ -12,7 +12,6 @@ import (
 	"github.com/madang-chat/madang/broker/transport"
 	"github.com/madang-chat/madang/hooks/acl"
 	"github.com/madang-chat/madang/hooks/auth"
-	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/textfile"
 )
@@ -93,7 +92,7 @@ func checkAuthorities(path string) error {
 	if path == "" {
 		return nil
 	}
-	_, err := app.Authorities(path)
+	_, err := textfile.Authorities(path)
 	return err
 }
 

@@ -5,6 +5,7 @@ package textfile
 import (
 	"bytes"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -39,6 +40,19 @@ func Read(path string) ([]byte, error) {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	return b, nil
+}
+
+// Authorities reads CA certificates (PEM) from a file. Its errors name the file.
+func Authorities(file string) (*x509.CertPool, error) {
+	pem, err := Read(file)
+	if err != nil {
+		return nil, err
+	}
+	pool := x509.NewCertPool()
+	if !pool.AppendCertsFromPEM(pem) {
+		return nil, fmt.Errorf("%s holds no certificate in PEM form", file)
+	}
+	return pool, nil
 }
 
 // KeyPair returns the certificate and private key of two PEM files. The errors name the file that cannot be read.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/eclipse/paho.golang/packets"
 
-	"github.com/madang-chat/madang/internal/app"
+	"github.com/madang-chat/madang/internal/textfile"
 )
 
 const dialTimeout = 10 * time.Second
@@ -26,7 +26,7 @@ func Trust(caFile string) (*tls.Config, error) {
 		return c, nil
 	}
 	var err error
-	if c.RootCAs, err = app.Authorities(caFile); err != nil {
+	if c.RootCAs, err = textfile.Authorities(caFile); err != nil {
 		return nil, fmt.Errorf("--cafile: %w", err)
 	}
 	return c, nil
