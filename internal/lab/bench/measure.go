@@ -57,7 +57,7 @@ func (c *crowd) run(ctx context.Context, p period, load load) (t measurement, er
 	from, said := start+int64(p.warmup), start
 	to := from + int64(p.duration)
 	began := false
-	for now := start; now < to && ctx.Err() == nil; now = c.clock() {
+	for now := start; (!began || now < to) && ctx.Err() == nil; now = c.clock() {
 		if !began && now >= from {
 			began = true
 			if begin, err = measure(c.target.PIDs); err != nil {

@@ -85,6 +85,7 @@ type rooms struct {
 	turn         int    // publisher of the next message, if there is a rate
 	gone         int    // publishers whose connection has ended
 	sent         uint64 // messages in the whole run
+	primed       uint64 // messages that prime has sent
 	expected     int64  // expected deliveries in the whole run
 	delivered    int64
 	late         uint64 // out of order
@@ -133,7 +134,12 @@ func (o *Rooms) Run(ctx context.Context) (*Report, error) {
 	if err := r.build(ctx); err != nil {
 		return nil, err
 	}
-	r.locked(func() { r.posting = true })
+	if o.Rooms > 1 && o.Warmup > 0 && o.Limit == 0 { // a run with a limit sends no further messages
+		if err := r.prime(ctx); err != nil {
+			return nil, err
+		}
+	}
+	r.locked(func() { r.posting = r.gone < len(r.publishers) })
 	t, err := r.run(ctx, period{o.Warmup, o.Duration}, r)
 	if err != nil {
 		return nil, err
@@ -203,6 +209,25 @@ func (r *rooms) build(ctx context.Context) error {
 	return nil
 }
 
+// prime sends one message to each room, in batches, and waits until they are complete. The first message can create a
+// room. At a fixed rate, many of these leave a backlog that outlasts a short warm-up.
+func (r *rooms) prime(ctx context.Context) error {
+	for left, settled := r.o.Rooms, true; left > 0 && settled; left -= batch {
+		r.locked(func() {
+			r.posting = true
+			for range min(left, batch) {
+				r.post(0, r.tick())
+			}
+			r.posting, r.primed = false, r.sent
+		})
+		if err := r.until(ctx, r.done); err != nil {
+			return err
+		}
+		r.locked(func() { settled = r.settled() })
+	}
+	return nil
+}
+
 func (r *rooms) totals() totals {
 	return totals{sent: r.sent, acked: r.acks, refused: r.refusals, delivered: r.delivered}
 }
@@ -235,7 +260,7 @@ func (r *rooms) step(start int64) error {
 		switch {
 		case r.o.Rate > 0:
 			wait = r.postDue(start)
-		case r.posting && (r.sent == 0 || r.stalled()):
+		case r.posting && (r.sent == r.primed || r.stalled()):
 			clear(r.ring) // these messages are lost, and the report says so
 			r.refill()
 		}
@@ -255,7 +280,7 @@ func (r *rooms) refill() {
 // postDue sends the messages that are due, up to a batch, and returns the time until the next is due.
 func (r *rooms) postDue(start int64) time.Duration {
 	for range batch {
-		due := start + int64(float64(r.sent)/r.o.Rate*1e9)
+		due := start + int64(float64(r.sent-r.primed)/r.o.Rate*1e9)
 		now := r.tick()
 		p := &r.publishers[r.turn]
 		switch {
