@@ -67,6 +67,23 @@ func tiny(args ...string) []group {
 	}}}}
 }
 
+// TestNATSHasNoLimitOfSubscriptions checks that the configuration of nats-server permits more subscriptions at QoS 1
+// than its default.
+func TestNATSHasNoLimitOfSubscriptions(t *testing.T) {
+	if _, err := lookUp("nats-server"); err != nil {
+		t.Skip("SKIPPED: nats-server is not installed: go install " + natsServer)
+	}
+	c, _ := built(t)
+	nats, err := findNATS(t.Context(), c.dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := c.measure(t.Context(), nats, &row{args: []string{"room", "-c=1001", "-q=1", "-L=1", "--warmup=0s"}})
+	if err != nil || r.Delivered != 1001 {
+		t.Errorf("%+v, %v", r, err)
+	}
+}
+
 // TestCompare checks that real brokers are built, started, measured and stopped, even if the run fails.
 func TestCompare(t *testing.T) {
 	c, journal := built(t)

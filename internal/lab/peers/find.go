@@ -99,6 +99,7 @@ log_type warning
 	}, err
 }
 
+// findNATS lifts the limit of 1,000 consumers for a stream, since each subscription at QoS 1 is a consumer.
 func findNATS(ctx context.Context, bin string) (*broker, error) {
 	program, err := lookUp("nats-server")
 	if err != nil {
@@ -113,7 +114,7 @@ func findNATS(ctx context.Context, bin string) (*broker, error) {
 host: 127.0.0.1
 port: -1
 max_connections: 100000
-jetstream { store_dir: "{dir}/store" }
+jetstream { store_dir: "{dir}/store", limits { default_max_consumers: -1 } }
 mqtt { host: 127.0.0.1, port: {port} }
 `,
 		remark: "Acknowledged messages are in the page cache; they are synced every two minutes.",
