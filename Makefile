@@ -128,7 +128,7 @@ trace: ## when a single message passes each step, on one node and on three
 	$(GO) test -tags trace -count=1 -v ./internal/test/latency
 
 .PHONY: bench-peers
-bench-peers: ## compare with other brokers, into docs/performance.md: make bench-peers ARGS='-rows room -runs 1'
+bench-peers: ## compare with other brokers, into docs/performance.md: make bench-peers ARGS='-rows room -runs 1 -out -'
 	scripts/deps.sh peers
 	$(GO) run ./internal/lab/peers $(ARGS)
 

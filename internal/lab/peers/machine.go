@@ -21,6 +21,11 @@ type machine struct {
 	files  string // type of the file system for the data
 }
 
+// String returns the description for a document.
+func (m machine) String() string {
+	return fmt.Sprintf("%s, %d cores, Linux %s; the data is on %s", m.cpu, m.cores, m.kernel, m.files)
+}
+
 // thisMachine describes the machine, and the file system of dir.
 func thisMachine(dir string) machine {
 	m := machine{cpu: "unknown processor", cores: runtime.NumCPU(), kernel: "unknown", files: "unknown"}

@@ -7,6 +7,8 @@
 //	     -> compare   every row, every run, every broker: measure -> *outcome
 //	            measure   start, madang bench, stop
 //	     -> page      tables, between the markers of the document
+//	        merge     with -rows: replaces only these rows in the tables
+//	     -> summarise ten lines of the tables, at the top of the document
 //
 // The program stops all processes that it started, also after Ctrl-C. Only ratios within one comparison are
 // meaningful, and only if the machine has no other load.
@@ -57,7 +59,7 @@ func parse(args []string, stderr io.Writer) (*options, error) {
 	o := new(options)
 	fl := flag.NewFlagSet("peers", flag.ContinueOnError)
 	fl.SetOutput(stderr)
-	rows := fl.String("rows", "", "measure only rows whose name matches this `regexp`")
+	rows := fl.String("rows", "", "measure only rows whose name matches this `regexp`; the document keeps its other rows")
 	peers := fl.String("peers", strings.Join(peerNames(), ","), "`list` of brokers to compare with madang")
 	fl.BoolVar(&o.hostile, "hostile", false, "measure the effect of hostile clients on other clients")
 	fl.IntVar(&o.runs, "runs", 3, "`number` of runs, of which the median counts")
@@ -103,11 +105,6 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	if err != nil {
 		return err
 	}
-	if o.out != "-" { // detect an unusable file before the measurement
-		if err := check(o.out); err != nil {
-			return err
-		}
-	}
 	if err := liftFileLimit(); err != nil {
 		return fmt.Errorf("raise the limit of open files: %w", err)
 	}
@@ -134,13 +131,33 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 		c.say("not measured: %v", err)
 	}
 	c.meter = meter{madang: c.brokers[0].program, dir: dir, duration: o.duration, timeout: o.timeout}
+	if _, err := c.document(o); err != nil { // detect an unusable file before the measurement
+		return err
+	}
 	if err := c.compare(ctx); err != nil {
 		return fmt.Errorf("the comparison did not finish, so no table is written: %w", err)
 	}
-	page := c.page(clock.Now().UTC(), thisMachine(dir))
-	if o.out == "-" {
-		_, err := io.WriteString(stdout, page)
+	document, err := c.document(o)
+	if err != nil {
 		return err
 	}
-	return writeInto(o.out, page)
+	if o.out == "-" {
+		_, err := io.WriteString(stdout, document)
+		return err
+	}
+	return os.WriteFile(o.out, []byte(document), 0o644)
+}
+
+// document returns the text for the file that -out names. With -rows, the other rows of its tables stay.
+func (c *comparison) document(o *options) (string, error) {
+	day, m := clock.Now().UTC(), thisMachine(c.dir)
+	if o.out == "-" {
+		return c.page(day, m), nil
+	}
+	return revised(o.out, func(page string) (string, error) {
+		if o.rows.String() == "" || strings.TrimSpace(page) == "" {
+			return c.page(day, m), nil
+		}
+		return c.merge(page, day, m)
+	})
 }

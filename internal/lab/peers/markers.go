@@ -10,70 +10,81 @@ import (
 	"strings"
 )
 
-// Lines that enclose the generated part of a document.
-const (
-	begin = "<!-- bench-peers: begin -->"
-	end   = "<!-- bench-peers: end -->"
+// markers contains the lines that enclose a generated part of a document.
+type markers struct{ begin, end string }
+
+// The generated parts of a document. The summary is optional.
+var (
+	tables  = markers{"<!-- bench-peers: begin -->", "<!-- bench-peers: end -->"}
+	summary = markers{"<!-- bench-peers summary: begin -->", "<!-- bench-peers summary: end -->"}
 )
 
 // blank is the content of a new document.
-const blank = "# Performance\n\n" + begin + "\n" + end + "\n"
+var blank = "# Performance\n\n" + tables.begin + "\n" + tables.end + "\n"
 
-// replace returns the document with a new text between the markers, which must be on their own lines. It does not
-// change the rest.
-func replace(document, text string) (string, error) {
+// cut splits a document at the markers, which must be on their own lines. They are part of before and after.
+func (m markers) cut(document string) (before, between, after string, err error) {
 	lines := strings.SplitAfter(document, "\n")
 	from, to := -1, -1
 	for i, l := range lines {
 		switch strings.TrimSpace(l) {
-		case begin:
+		case m.begin:
 			if from >= 0 {
-				return "", fmt.Errorf("the marker %s occurs twice", begin)
+				return "", "", "", fmt.Errorf("the marker %s occurs twice", m.begin)
 			}
 			from = i
-		case end:
+		case m.end:
 			if to >= 0 {
-				return "", fmt.Errorf("the marker %s occurs twice", end)
+				return "", "", "", fmt.Errorf("the marker %s occurs twice", m.end)
 			}
 			to = i
 		}
 	}
 	if from < 0 || to < from {
-		return "", fmt.Errorf("it needs a line %s and after it a line %s", begin, end)
+		return "", "", "", fmt.Errorf("it needs a line %s and after it a line %s", m.begin, m.end)
 	}
-	return strings.Join(lines[:from+1], "") + "\n" + strings.Trim(text, "\n") + "\n\n" + strings.Join(lines[to:], ""), nil
+	return strings.Join(lines[:from+1], ""), strings.Join(lines[from+1:to], ""), strings.Join(lines[to:], ""), nil
 }
 
-// readDocument returns the content of a document, or a blank one if the file does not exist.
-func readDocument(file string) (string, error) {
+// replace returns the document with a new text between the markers. It does not change the rest.
+func (m markers) replace(document, text string) (string, error) {
+	before, _, after, err := m.cut(document)
+	if err != nil {
+		return "", err
+	}
+	return before + "\n" + strings.Trim(text, "\n") + "\n\n" + after, nil
+}
+
+// revised returns the content of a document with new tables, and with their summary if it has one. revise gets the
+// present tables and returns the new ones. A file that does not exist counts as blank.
+func revised(file string, revise func(page string) (string, error)) (string, error) {
 	text, err := os.ReadFile(file)
+	document := string(text)
 	if errors.Is(err, fs.ErrNotExist) {
-		return blank, nil
+		document = blank
+	} else if err != nil {
+		return "", err
 	}
-	return string(text), err
+	if document, err = revisedText(document, revise); err != nil {
+		return "", fmt.Errorf("%s: %w", file, err)
+	}
+	return document, nil
 }
 
-// check returns an error if writeInto would fail.
-func check(file string) error {
-	old, err := readDocument(file)
-	if err == nil {
-		_, err = replace(old, "")
-	}
+func revisedText(document string, revise func(page string) (string, error)) (string, error) {
+	_, page, _, err := tables.cut(document)
 	if err != nil {
-		return fmt.Errorf("%s: %w", file, err)
+		return "", err
 	}
-	return nil
-}
-
-// writeInto replaces the text between the markers of a document.
-func writeInto(file, text string) error {
-	old, err := readDocument(file)
+	if page, err = revise(page); err != nil {
+		return "", err
+	}
+	if document, err = tables.replace(document, page); err != nil || !strings.Contains(document, summary.begin) {
+		return document, err
+	}
+	table, err := summarise(page)
 	if err != nil {
-		return err
+		return "", err
 	}
-	all, err := replace(old, text)
-	if err != nil {
-		return fmt.Errorf("%s: %w", file, err)
-	}
-	return os.WriteFile(file, []byte(all), 0o644)
+	return summary.replace(document, table)
 }

@@ -17,8 +17,11 @@ type outcome struct {
 
 func (o *outcome) runs() int { return len(o.reports) + len(o.errs) }
 
-// median returns the median of a figure over the runs that have it.
+// median returns the median of a figure over the runs that have it. A row that is not measured yet has a nil outcome.
 func (o *outcome) median(w *row, f figure) (v float64, ok bool) {
+	if o == nil {
+		return 0, false
+	}
 	var values []float64
 	for _, r := range o.reports {
 		if v, ok := f.of(w, r); ok {

@@ -11,10 +11,16 @@ import (
 	"time"
 )
 
+// Lines that begin the last parts of a page.
+const (
+	configurations = "<details><summary>Configurations</summary>"
+	scenarios      = "<details><summary>Scenarios</summary>"
+)
+
 // page returns the results as Markdown: the machine, the brokers, a table for each group, and the commands.
 func (c *comparison) page(day time.Time, m machine) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "Measured on %s: %s, %d cores, Linux %s; the data is on %s.\n", day.Format(time.DateOnly), m.cpu, m.cores, m.kernel, m.files)
+	fmt.Fprintf(&b, "Measured on %s: %s.\n", day.Format(time.DateOnly), m)
 	fmt.Fprintf(&b, "Medians of %s of %v. ", plural(c.runs, "run", "runs"), c.duration)
 	b.WriteString("Broker and load generator share the machine. MQTT 3.1.1 over loopback without TLS, with messages of\n128 bytes unless " +
 		"a table says otherwise. CPU-seconds are those of the broker. For times, KB and MB less is better. Errors stand\n" +
@@ -44,33 +50,54 @@ func (c *comparison) writeGroup(b *strings.Builder, g *group) {
 	fmt.Fprintf(b, "\n### %s\n\n%s\n\n", g.title, g.about)
 	withNull := slices.ContainsFunc(g.rows, func(w row) bool { return w.null }) &&
 		slices.ContainsFunc(c.brokers, func(p *broker) bool { return p.name == kernel })
-	columns := slices.DeleteFunc(slices.Clone(c.brokers), func(p *broker) bool { return p.name == kernel && !withNull })
-	head := []string{"", ""}
-	for _, p := range columns {
-		head = append(head, p.name)
-	}
-	if withNull {
-		head = append(head, "to null")
-	}
-	table := [][]string{append(head, "to the best peer")}
+	table := [][]string{c.header(withNull)}
 	for i := range g.rows {
-		w := &g.rows[i]
-		for f := range w.figures {
-			line := []string{w.title, w.figures[f].name}
-			if f > 0 {
-				line[0] = ""
-			}
-			for _, p := range columns {
-				text := ""
-				if o := c.outcomes[w.name][p.name]; o != nil {
-					text = o.cell(w, f)
-				}
-				line = append(line, text)
-			}
-			table = append(table, append(line, c.ratios(w, w.figures[f], withNull)...))
-		}
+		table = append(table, c.lines(&g.rows[i], withNull)...)
 	}
 	writeTable(b, table)
+}
+
+// columns returns the names of the brokers in a table.
+func (c *comparison) columns(withNull bool) (names []string) {
+	for _, p := range c.brokers {
+		if p.name != kernel || withNull {
+			names = append(names, p.name)
+		}
+	}
+	return names
+}
+
+// Headers of the columns with ratios.
+const (
+	toNull = "to null"
+	toBest = "to the best peer"
+)
+
+func (c *comparison) header(withNull bool) []string {
+	head := append([]string{"", ""}, c.columns(withNull)...)
+	if withNull {
+		head = append(head, toNull)
+	}
+	return append(head, toBest)
+}
+
+// lines returns the cells of a row, with one line for each figure.
+func (c *comparison) lines(w *row, withNull bool) (lines [][]string) {
+	for f := range w.figures {
+		line := []string{w.title, w.figures[f].name}
+		if f > 0 {
+			line[0] = ""
+		}
+		for _, name := range c.columns(withNull) {
+			text := ""
+			if o := c.outcomes[w.name][name]; o != nil {
+				text = o.cell(w, f)
+			}
+			line = append(line, text)
+		}
+		lines = append(lines, append(line, c.ratios(w, w.figures[f], withNull)...))
+	}
+	return lines
 }
 
 // ratios returns the last cells of a line.
@@ -95,7 +122,7 @@ func (c *comparison) ratios(w *row, f figure, withNull bool) (cells []string) {
 }
 
 func (c *comparison) writeConfigurations(b *strings.Builder) {
-	b.WriteString("\n<details><summary>Configurations</summary>\n")
+	b.WriteString("\n" + configurations + "\n")
 	for _, p := range c.brokers {
 		line := strings.Join(append([]string{filepath.Base(p.program)}, shown.fillAll(p.args)...), " ")
 		fmt.Fprintf(b, "\n%s:\n\n```\n%s\n```\n", p.name, line)
@@ -107,27 +134,47 @@ func (c *comparison) writeConfigurations(b *strings.Builder) {
 }
 
 func (c *comparison) writeScenarios(b *strings.Builder) {
-	b.WriteString("\n<details><summary>Scenarios</summary>\n\n")
+	b.WriteString("\n" + scenarios + "\n\n")
 	b.WriteString("All brokers but Madang also get `--plain`.\n\n```\n")
 	for _, g := range c.groups {
 		for i := range g.rows {
-			fmt.Fprintf(b, "%-15s madang bench %s\n", g.rows[i].name, strings.Join(c.scenario(&g.rows[i]), " "))
+			b.WriteString(c.commandOf(&g.rows[i]) + "\n")
 		}
 	}
 	b.WriteString("```\n\n</details>\n")
 }
 
+// commandOf returns the line of a row in the list of scenarios.
+func (c *comparison) commandOf(w *row) string {
+	return fmt.Sprintf("%-15s madang bench %s", w.name, strings.Join(c.scenario(w), " "))
+}
+
 // writeTable writes a table. Its first line is the header.
 func writeTable(b *strings.Builder, table [][]string) {
 	for i, line := range table {
-		for _, cell := range line {
-			b.WriteString("| " + strings.ReplaceAll(cell, "|", `\|`) + " ")
-		}
-		b.WriteString("|\n")
+		b.WriteString(joinCells(line) + "\n")
 		if i == 0 {
 			b.WriteString(strings.Repeat("|---", len(line)) + "|\n")
 		}
 	}
+}
+
+// joinCells returns a line of a table.
+func joinCells(cells []string) string {
+	var b strings.Builder
+	for _, cell := range cells {
+		b.WriteString("| " + strings.ReplaceAll(cell, "|", `\|`) + " ")
+	}
+	return b.String() + "|"
+}
+
+// splitCells returns the cells of a line of a table.
+func splitCells(line string) []string {
+	cells := strings.Split(strings.TrimSuffix(strings.TrimPrefix(line, "| "), " |"), " | ")
+	for i := range cells {
+		cells[i] = strings.ReplaceAll(cells[i], `\|`, "|")
+	}
+	return cells
 }
 
 func plural(n int, one, many string) string {

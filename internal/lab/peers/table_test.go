@@ -71,8 +71,7 @@ func cannedRow(w *row) map[string]*outcome {
 }
 
 func TestPage(t *testing.T) {
-	m := machine{cpu: "Some CPU", cores: 2, kernel: "6.1.0", files: "ext4"}
-	got := canned().page(time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), m)
+	got := canned().page(someDay, someMachine)
 	const golden = "testdata/page.golden.md"
 	if *update {
 		if err := os.WriteFile(golden, []byte(got), 0o644); err != nil {

@@ -1,0 +1,63 @@
+//go:build linux
+
+package main
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// highlights are the lines of the summary: a row, the index of its figure, and a label that needs no table around it.
+// They include the loads under which Madang is slower than its peers.
+var highlights = []struct {
+	row    string
+	figure int
+	label  string
+}{
+	{"room-q0-10000", 0, "one room, 10,000 readers, QoS 0, full load"},
+	{"room-q1-10000", 0, "the same at QoS 1"},
+	{"offered-q1-500", 0, "one room, 500 readers, QoS 1, 40 messages/s"},
+	{"rooms-offered", 0, "1,000 rooms of 10, QoS 0, 2,000 messages/s"},
+	{"latency-200", 0, "one room, 10 readers, QoS 1, 200 messages/s"},
+	{"latency-2000", 1, "one room, 10 readers, QoS 0, 2,000 messages/s"},
+	{"pub-1", 0, "one publisher, 32 messages in flight"},
+	{"return-100", 0, "100 sessions resume after 1,000 messages"},
+	{"conn", 1, "10,000 idle connections"},
+	{"plain-q1-500", 0, "one plain topic, 500 subscribers, QoS 1, full load"},
+}
+
+// summarise returns a table with the highlights of a page. It copies the cells, without the null broker.
+func summarise(page string) (string, error) {
+	s := sheet(strings.Split(page, "\n"))
+	var table [][]string
+	for _, h := range highlights {
+		groups, err := selected(rowGroups(), regexp.MustCompile("^"+h.row+"$"))
+		if err != nil {
+			return "", err
+		}
+		header, lines, err := s.row(&groups[0], &groups[0].rows[0])
+		if err != nil {
+			return "", err
+		}
+		cells := splitCells(lines[h.figure])
+		if len(cells) != len(header) {
+			return "", fmt.Errorf("the row %s has %d cells and its table %d columns; measure it again", h.row, len(cells), len(header))
+		}
+		for _, name := range []string{kernel, toNull} {
+			if i := slices.Index(header, name); i >= 0 {
+				header, cells = slices.Delete(header, i, i+1), slices.Delete(cells, i, i+1)
+			}
+		}
+		if table == nil {
+			header[0], header[1] = "load", "figure"
+			table = append(table, header)
+		}
+		cells[0] = h.label
+		table = append(table, cells)
+	}
+	var b strings.Builder
+	writeTable(&b, table)
+	return b.String(), nil
+}
