@@ -65,6 +65,7 @@ func start(ctx context.Context, b *broker, dir string) (*process, error) {
 	running, cancel := context.WithCancel(ctx)
 	cmd := command(running, b.program, at.fillAll(b.args)...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, log, log
+	cmd.Cancel = func() error { return cmd.Process.Kill() } // its data is deleted, and a clean stop can take longer than the run
 	if err := cmd.Start(); err != nil {
 		cancel()
 		return nil, err

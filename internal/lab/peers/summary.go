@@ -17,7 +17,7 @@ var highlights = []struct {
 	label  string
 }{
 	{"room-q0-10000", 0, "one room, 10,000 readers, QoS 0, full load"},
-	{"room-q1-10000", 0, "the same at QoS 1"},
+	{"room-q1-500", 0, "one room, 500 readers, QoS 1, full load"},
 	{"offered-q1-500", 0, "one room, 500 readers, QoS 1, 40 messages/s"},
 	{"rooms-offered", 0, "1,000 rooms of 10, QoS 0, 2,000 messages/s"},
 	{"latency-200", 0, "one room, 10 readers, QoS 1, 200 messages/s"},
