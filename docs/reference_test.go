@@ -25,7 +25,7 @@ import (
 	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
-var update = flag.Bool("update", false, "write docs/reference.md")
+var update = flag.Bool("update", false, "write docs/reference.md and docs/commands.md")
 
 const referenceHead = `# Reference
 
@@ -101,14 +101,20 @@ func TestReference(t *testing.T) {
 	page.WriteString(metricsHead)
 	writeMetrics(&page, string(get(t, "http://"+n.Addr("ops")+"/metrics")))
 	page.WriteString(exitsHead)
+	checkGenerated(t, "reference.md", page.Bytes())
+}
+
+// checkGenerated compares a page with the text that the test has generated. With -update it writes the page instead.
+func checkGenerated(t *testing.T, file string, text []byte) {
+	t.Helper()
 	if *update {
-		if err := os.WriteFile("reference.md", page.Bytes(), 0o644); err != nil {
+		if err := os.WriteFile(file, text, 0o644); err != nil {
 			t.Fatal(err)
 		}
 		return
 	}
-	if want := read(t, "reference.md"); want != page.String() {
-		t.Errorf("docs/reference.md is not up to date; run: go test ./docs -run TestReference -update")
+	if read(t, file) != string(text) {
+		t.Errorf("docs/%s is not up to date; run: go test ./docs -run %s -update", file, t.Name())
 	}
 }
 
