@@ -159,15 +159,18 @@ func built(t *testing.T) string {
 func node(t *testing.T) (root string, address func(what string) string) {
 	t.Helper()
 	root = built(t)
-	args := "--data-dir " + t.TempDir()
-	for _, l := range []string{"mqtt", "web", "ops"} {
-		args += " --set listeners." + l + ".bind=127.0.0.1:0"
-	}
-	_, banner := start(t, root, "make", isBuilt, "run", "ARGS="+args)
-	return root, func(what string) string {
-		l := next(t, banner, what, func(l string) bool { return strings.HasPrefix(strings.TrimSpace(l), what+"  ") })
-		return regexp.MustCompile(`127\.0\.0\.1:\d+`).FindString(l)
-	}
+	_, banner := start(t, root, "make", isBuilt, "run", "ARGS=--data-dir "+t.TempDir()+freePorts)
+	return root, func(what string) string { return addressIn(t, banner, what) }
+}
+
+// freePorts are the arguments with which a node chooses its ports.
+const freePorts = " --set listeners.mqtt.bind=127.0.0.1:0 --set listeners.web.bind=127.0.0.1:0 --set listeners.ops.bind=127.0.0.1:0"
+
+// addressIn reads the banner of a node up to the line about a listener, and returns its address.
+func addressIn(t *testing.T, banner <-chan string, what string) string {
+	t.Helper()
+	l := next(t, banner, what, func(l string) bool { return strings.HasPrefix(strings.TrimSpace(l), what+"  ") })
+	return regexp.MustCompile(`127\.0\.0\.1:\d+`).FindString(l)
 }
 
 // pages that one node is not enough for, or whose commands take long. All others are followed to the letter.
@@ -175,6 +178,7 @@ var special = map[string]func(t *testing.T, file string){
 	"operations.md":  func(t *testing.T, file string) { followCluster(t, file, "127.88.77.", true) },
 	"upgrading.md":   func(t *testing.T, file string) { followCluster(t, file, "127.88.78.", false) },
 	"performance.md": measure,
+	"install.md":     followInstallation,
 }
 
 // TestPages runs the commands of the README and the pages, and compares their output. Ports and the directory of
@@ -334,6 +338,8 @@ func follow(t *testing.T, file string) {
 		"bin/madang bench room", "bin/madang bench room -p "+port)
 
 	shell, out := start(t, root, "bash")
+	api := commands(t, "guide.md")[0][0] // the shell function that the pages share
+	ask(t, shell, out, nil, "guide.md", api, local.Replace(api.text))
 	for _, block := range commands(t, file) {
 		var reader <-chan string // the output of a subscriber that stays
 		for _, c := range block {

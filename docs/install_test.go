@@ -1,0 +1,100 @@
+//go:build unix
+
+package docs_test
+
+import (
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/tool"
+	"github.com/madang-chat/madang/internal/test/webtest"
+)
+
+// found returns the text of the first group of a pattern in a file.
+func found(t *testing.T, file, pattern string) string {
+	t.Helper()
+	m := regexp.MustCompile(pattern).FindStringSubmatch(read(t, file))
+	if m == nil {
+		t.Fatalf("%s has nothing like %s", file, pattern)
+	}
+	return m[1]
+}
+
+// followInstallation runs the commands for an empty server. A directory replaces the server's root, an address on
+// loopback its name, and the test's user the user madang. The test starts the command of the unit in place of systemd.
+func followInstallation(t *testing.T, file string) {
+	tool.Find(t, "openssl")
+	tool.Find(t, "systemd-sysusers")
+	const host = "127.88.79.1"
+	root, server := built(t), t.TempDir()
+	local := strings.NewReplacer(
+		"/etc/", server+"/etc/", "/usr/", server+"/usr/", "/var/", server+"/var/",
+		"DNS:", "IP:", "chat.example.com", host, "127.0.0.1", host, `":8`, `"`+host+":8",
+		"-o madang", fmt.Sprint("-o ", os.Getuid()), "-g madang", fmt.Sprint("-g ", os.Getgid()),
+		"chgrp madang", fmt.Sprint("chgrp ", os.Getgid()), "systemd-sysusers", "systemd-sysusers --dry-run --root="+server,
+	)
+	for _, dir := range []string{"/usr/bin", "/etc/madang"} {
+		if err := os.MkdirAll(server+dir, 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	yaml := local.Replace(found(t, file, "(?s)```yaml\n(.*?)```"))
+	if err := os.WriteFile(server+"/etc/madang/madang.yaml", []byte(yaml), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	env := []string{"PATH=" + server + "/usr/bin:" + os.Getenv("PATH"), "MADANG_NODE__DATA_DIR=" + server + "/var/lib/madang", "no_proxy=" + host}
+	shell, out := start(t, root, "env", append(env, "bash")...)
+	for _, block := range commands(t, file) {
+		for _, c := range block {
+			if c.text != "systemctl enable --now madang" {
+				ask(t, shell, out, nil, file, c, local.Replace(c.text))
+				continue
+			}
+			serve := local.Replace(found(t, server+"/etc/systemd/system/madang.service", `(?m)^ExecStart=(.*)$`))
+			_, banner := start(t, server, "env", append(env, strings.Fields(serve)...)...)
+			next(t, banner, "banner", func(l string) bool { return strings.Contains(l, "/readyz") })
+			mqtttest.Eventually(t, "the node is ready, for which systemctl waits", func() bool {
+				status, _ := webtest.Get(t, "http://"+host+":8081/readyz")
+				return status == http.StatusOK
+			})
+		}
+	}
+}
+
+// TestGoInstall runs the README's go install, and gets the chat page from the installed program. Git reads a repository
+// with the files of this tree in place of the public one. The other modules come from the module cache.
+func TestGoInstall(t *testing.T) {
+	t.Parallel()
+	tool.Find(t, "git")
+	root, dir := built(t), t.TempDir()
+	install := found(t, "../README.md", `(?m)^(go install \S+)`)
+	serve := found(t, "../README.md", `(?m)^(madang serve --dev)`)
+	// The fixed tag and -trimpath let the build cache reuse packages, although the module cache is new.
+	cmd := exec.CommandContext(t.Context(), "bash", "-ec", `
+		git init -q --bare repository
+		git() { command git --git-dir=repository --work-tree="$TREE" -c user.name=test -c user.email=test@example.com "$@"; }
+		git add -A && git commit -q -m tree && git tag v0.0.1
+		export GOPROXY="file://$(cd "$TREE" && go env GOMODCACHE)/cache/download" PATH="$(cd "$TREE" && go env GOROOT)/bin:$PATH"
+		export GOMODCACHE="$PWD/modules" GOBIN="$PWD/bin" GOTOOLCHAIN=local
+		`+install)
+	cmd.Dir = dir
+	cmd.Env = append(os.Environ(),
+		"TREE="+root, "CGO_ENABLED=0", "GOFLAGS=-trimpath -modcacherw", "GONOPROXY=github.com/madang-chat", "GOSUMDB=off",
+		"GIT_CONFIG_GLOBAL="+os.DevNull, "GIT_ALLOW_PROTOCOL=file", "GIT_CONFIG_COUNT=1",
+		"GIT_CONFIG_KEY_0=url.file://"+dir+"/repository.insteadOf", "GIT_CONFIG_VALUE_0=https://github.com/madang-chat/madang")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v\n%s", install, err, out)
+	}
+	_, banner := start(t, dir, "bash", "-c", "exec "+filepath.Join(dir, "bin", serve)+freePorts)
+	next(t, banner, "the version", func(l string) bool { return strings.HasPrefix(l, "madang v0.0.1") })
+	if page := get(t, "http://"+addressIn(t, banner, "chat page")+"/chat/"); !strings.Contains(string(page), "chat.js") {
+		t.Errorf("the chat page has no script:\n%s", page)
+	}
+}
