@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/tool"
 	"github.com/madang-chat/madang/internal/test/webtest"
 )
@@ -60,7 +60,7 @@ func followInstallation(t *testing.T, file string) {
 			serve := local.Replace(found(t, server+"/etc/systemd/system/madang.service", `(?m)^ExecStart=(.*)$`))
 			_, banner := start(t, server, "env", append(env, strings.Fields(serve)...)...)
 			next(t, banner, "banner", func(l string) bool { return strings.Contains(l, "/readyz") })
-			mqtttest.Eventually(t, "the node is ready, for which systemctl waits", func() bool {
+			sim.Eventually(t, "the node is ready, for which systemctl waits", func() bool {
 				status, _ := webtest.Get(t, "http://"+host+":8081/readyz")
 				return status == http.StatusOK
 			})
