@@ -40,4 +40,11 @@ func (n *Node) LimitForwarded(bytes int64) { n.forwardMost.Store(bytes) }
 func (n *Node) KeepLog() (sent func()) { return n.keepLog() }
 
 // Barrier starts to wait for the earlier entries, as a new leader does.
-func (n *Node) Barrier() { n.barrier() }
+func (n *Node) Barrier() <-chan error { return n.barrier() }
+
+// ApplyEntry hands raft an entry and starts to wait for the answer, as the proposer does.
+func (n *Node) ApplyEntry() <-chan error {
+	done := make(chan error, 1)
+	go func() { done <- n.prop.raft.Apply(nil, 0).Error() }()
+	return done
+}

@@ -313,7 +313,7 @@ func (n *Node) changeMembers(ctx context.Context, q question) error {
 	case askTransfer:
 		switch {
 		case q.ID == "":
-			f = n.raft.LeadershipTransfer()
+			f = n.endAtClose(n.raft.LeadershipTransfer())
 		case !m.Voter:
 			return fmt.Errorf("node %q is a replica, which never leads", m.ID)
 		case m.ID == n.cfg.NodeID:
@@ -321,7 +321,7 @@ func (n *Node) changeMembers(ctx context.Context, q question) error {
 		case !n.contact.answers(m.ID):
 			return fmt.Errorf("node %q does not answer this leader: wait until it does, or choose another node", m.ID)
 		default:
-			f = n.raft.LeadershipTransferToServer(raft.ServerID(m.ID), raft.ServerAddress(m.Address))
+			f = n.endAtClose(n.raft.LeadershipTransferToServer(raft.ServerID(m.ID), raft.ServerAddress(m.Address)))
 		}
 	}
 	return wait(ctx, f)

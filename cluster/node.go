@@ -33,7 +33,7 @@ type Node struct {
 	openTransport    func()                   // opens raft's transport to other nodes
 	suspendTransport func(on bool)            // suspends and resumes raft's transport; nil for a node without a cluster
 	committed        func() uint64            // the leader's commit index at the first contact; nil without a cluster
-	admitMu          sync.Mutex               // one admission or promise at a time; guards admitted and permits
+	admitMu          slowMutex                // one admission or promise at a time; guards admitted and permits
 	admitted         map[string]uint64        // boots of fresh nodes that this leader has admitted
 	permits          map[string]time.Duration // nodes that were named with Add, and until when they may join
 	inviteMu         sync.Mutex
@@ -81,6 +81,7 @@ func newNode(cfg Config, boot uint64, sm StateMachine, fail *failure, logs *logS
 	n := &Node{
 		cfg: cfg, log: cfg.Logger.With("component", "cluster"), boot: boot, sm: sm, fail: fail, logs: logs, snaps: snaps,
 		trans: trans, admitted: map[string]uint64{}, permits: map[string]time.Duration{}, peers: newPeers(),
+		admitMu: newSlowMutex(),
 		ready:   make(chan struct{}),
 		grown:   make(chan struct{}, 1),
 		seen:    make(chan raft.Observation, seenBuffer),
@@ -113,7 +114,7 @@ func newNode(cfg Config, boot uint64, sm StateMachine, fail *failure, logs *logS
 func (n *Node) run(r *raft.Raft) {
 	n.raft = r
 	n.logs.started.Store(true)
-	n.prop.raft = r
+	n.prop.raft = entryLog{n}
 	n.prop.start()
 	n.observer = raft.NewObserver(n.seen, false, func(o *raft.Observation) bool {
 		switch o.Data.(type) {
@@ -231,7 +232,7 @@ func (n *Node) watch() {
 // barrier returns a channel that answers when everything before this leadership is applied.
 func (n *Node) barrier() chan error {
 	done := make(chan error, 1)
-	go func() { done <- n.raft.Barrier(0).Error() }()
+	go func() { done <- n.endAtClose(n.raft.Barrier(0)).Error() }()
 	return done
 }
 
@@ -486,7 +487,7 @@ func (n *Node) HandOver(ctx context.Context) {
 		return
 	}
 	done := make(chan error, 1)
-	go func() { done <- n.raft.LeadershipTransfer().Error() }()
+	go func() { done <- n.endAtClose(n.raft.LeadershipTransfer()).Error() }()
 	select {
 	case err := <-done:
 		if err != nil {

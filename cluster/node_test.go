@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/raft"
 	"go.uber.org/goleak"
 
 	"github.com/madang-chat/madang/cluster"
@@ -91,18 +92,23 @@ func (r running) put(t testing.TB, cmd string) uint64 {
 	return binary.BigEndian.Uint64(res)
 }
 
-// TestLeakCheckPermitsWhatRaftNeverAnswers leaves goroutines that a shutdown leaves only rarely. So a leak check that
-// does not permit them fails in every run, in TestMain.
-func TestLeakCheckPermitsWhatRaftNeverAnswers(t *testing.T) {
-	before := goleak.IgnoreCurrent()
+// TestNoWaitOutlastsTheNode makes requests that a stopped raft queues and never answers, as it does with those that it
+// holds at its shutdown.
+func TestNoWaitOutlastsTheNode(t *testing.T) {
 	n := open(t, testConfig(t, filepath.Join(t.TempDir(), "raft")))
 	wait(t, n.Ready(), "ready")
 	n.close(t)
-	for range 40 { // a stopped raft refuses an entry or queues it, at random
-		n.Barrier()
-	}
-	if goleak.Find(before) == nil {
-		t.Error("raft now answers every entry: remove that exception from clustertest.RaftLeftovers")
+	for range 40 { // a stopped raft refuses a request or queues it, at random
+		for _, answer := range []<-chan error{n.Barrier(), n.ApplyEntry()} {
+			select {
+			case err := <-answer:
+				if !errors.Is(err, raft.ErrRaftShutdown) {
+					t.Fatalf("the answer is %v", err)
+				}
+			case <-time.After(patience):
+				t.Fatal("a goroutine still waits for raft")
+			}
+		}
 	}
 }
 

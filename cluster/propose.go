@@ -417,8 +417,8 @@ func (p *proposer) drain(giveUp <-chan struct{}) {
 }
 
 // stop answers all remaining commands with ErrClosed and waits for the goroutines. Apply must not block any more. Raft
-// never answers some entries if it is shut down at the wrong moment. The goroutine that waits for such an entry does
-// not end; giveUp or stuckAfter ends the wait for it.
+// never answers some entries if it is shut down at the wrong moment. The goroutine that waits for such an entry ends
+// only after Close; giveUp or stuckAfter ends the wait for it.
 func (p *proposer) stop(giveUp <-chan struct{}) {
 	p.once.Do(func() {
 		p.mu.Lock()

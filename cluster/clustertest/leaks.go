@@ -6,8 +6,6 @@ import "go.uber.org/goleak"
 // it stops. They name only functions of raft, so a rename in Madang cannot outdate them.
 func RaftLeftovers(options ...goleak.Option) []goleak.Option {
 	return append(options,
-		// Raft never answers an entry that it still holds at its shutdown, and the wait for it cannot be cancelled.
-		goleak.IgnoreTopFunction("github.com/hashicorp/raft.(*deferError).Error"),
 		// Raft has offered leadership to a stopped node, and waits until the call times out.
 		goleak.IgnoreAnyFunction("github.com/hashicorp/raft.(*Raft).leaderLoop.func2"),
 		goleak.IgnoreAnyFunction("github.com/hashicorp/raft.(*InmemTransport).makeRPC"),
