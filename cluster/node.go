@@ -32,7 +32,7 @@ type Node struct {
 	waits            atomic.Pointer[string]   // see Waiting
 	openTransport    func()                   // opens raft's transport to other nodes
 	suspendTransport func(on bool)            // suspends and resumes raft's transport; nil for a node without a cluster
-	committed        func() uint64            // the leader's commit index at the first contact; nil without a cluster
+	committed        func() uint64            // see raftTransport.committed; nil without a cluster
 	admitMu          slowMutex                // one admission or promise at a time; guards admitted and permits
 	admitted         map[string]uint64        // boots of fresh nodes that this leader has admitted
 	permits          map[string]time.Duration // nodes that were named with Add, and until when they may join
@@ -278,7 +278,7 @@ func (n *Node) caughtUp() bool {
 		return false
 	}
 	commit := n.raft.CommitIndex()
-	if commit == 0 || n.committed != nil && commit < n.committed() {
+	if commit == 0 || n.committed != nil && (n.committed() == 0 || commit < n.committed()) {
 		return false
 	}
 	// The fsm gets commands and configurations only. Find the last of them.

@@ -40,9 +40,10 @@ type raftTransport struct {
 
 	heartbeats heartbeats
 	announcers sync.Map // its keys are the *announcer of each pipeline
-	// committed is the leader's commit index in the first append that arrived. Raft itself only reports how much of it
-	// this node has.
+	// committed is the leader's commit index in the second append that arrived, and 0 before that. The leader may have
+	// made the first one before this node's start. Raft itself only reports how much of the index this node has.
 	committed atomic.Uint64
+	appends   atomic.Uint64 // received appends with a commit index
 	// leads is called by replicates; nil until raft has started.
 	leads atomic.Pointer[func(term uint64, id raft.ServerID, at raft.ServerAddress) bool]
 
@@ -130,8 +131,8 @@ func (t *raftTransport) relay(peer string, from *raft.NetworkTransport) {
 			if !t.acceptsCall(peer, rpc) {
 				continue
 			}
-			if call, ok := rpc.Command.(*raft.AppendEntriesRequest); ok {
-				t.committed.CompareAndSwap(0, call.LeaderCommitIndex)
+			if call, ok := rpc.Command.(*raft.AppendEntriesRequest); ok && call.LeaderCommitIndex > 0 && t.appends.Add(1) == 2 {
+				t.committed.Store(call.LeaderCommitIndex)
 			}
 			select {
 			case t.rpcs <- rpc:
