@@ -7,7 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/madang-chat/madang/internal/test/porttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // appendAfter returns an append of the leader of a term, with count of its entries after prev.
@@ -34,53 +34,54 @@ func (f appliedEntries) Apply(l *raft.Log) any {
 // The follower has entries 1 to 4 of term 1. The leader of term 2 has replaced 3 and 4, and has committed them with other
 // nodes. No append here carries a commit index, so the follower applies only what is announced.
 func TestAnnouncementSparesStaleTail(t *testing.T) {
-	at := porttest.Free(t)
-	leader, trans := wired(t, "a", porttest.Free(t)), wired(t, "b", at)
-	rc, logs, applied := raft.DefaultConfig(), raft.NewInmemStore(), make(chan position, 8)
-	rc.LocalID, rc.LogOutput = "b", io.Discard
-	if err := logs.StoreLogs(appendAfter(position{}, 1, 4).Entries); err != nil {
-		t.Fatal(err)
-	}
-	follower, err := raft.NewRaft(rc, appliedEntries{positions: applied}, logs, logs, raft.NewInmemSnapshotStore(), trans)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = follower.Shutdown().Error() }()
-	leader.urgent.Close()
-	leader.urgent = leader.network(&dialer{t: leader, done: leader.done}, time.Minute) // nothing here repeats a late call
-	p, err := leader.AppendEntriesPipeline("b", raft.ServerAddress(at))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer p.Close()
-
-	leader.commit(position{2, 4})
-	for _, step := range []struct {
-		args *raft.AppendEntriesRequest
-		want []position
-	}{
-		{appendAfter(position{2, 4}, 2, 0), nil}, // refused
-		{appendAfter(position{1, 2}, 2, 0), []position{{1, 1}, {1, 2}}},
-		{appendAfter(position{1, 2}, 2, 3), []position{{2, 3}, {2, 4}}},
-	} {
-		if _, err := p.AppendEntries(step.args, new(raft.AppendEntriesResponse)); err != nil {
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		at := sim.Address(t)
+		leader, trans := wired(t, "a", sim.Address(t)), wired(t, "b", at)
+		rc, logs, applied := raft.DefaultConfig(), raft.NewInmemStore(), make(chan position, 8)
+		rc.LocalID, rc.LogOutput = "b", io.Discard
+		if err := logs.StoreLogs(appendAfter(position{}, 1, 4).Entries); err != nil {
 			t.Fatal(err)
 		}
-		<-p.Consumer()
-		for _, want := range step.want {
-			select {
-			case got := <-applied:
-				if got != want {
-					t.Fatalf("the follower applied %+v, want %+v", got, want)
+		follower, err := raft.NewRaft(rc, appliedEntries{positions: applied}, logs, logs, raft.NewInmemSnapshotStore(), trans)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer func() { _ = follower.Shutdown().Error() }()
+		p, err := leader.AppendEntriesPipeline("b", raft.ServerAddress(at))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer p.Close()
+
+		leader.commit(position{2, 4})
+		for _, step := range []struct {
+			args *raft.AppendEntriesRequest
+			want []position
+		}{
+			{appendAfter(position{2, 4}, 2, 0), nil}, // refused
+			{appendAfter(position{1, 2}, 2, 0), []position{{1, 1}, {1, 2}}},
+			{appendAfter(position{1, 2}, 2, 3), []position{{2, 3}, {2, 4}}},
+		} {
+			if _, err := p.AppendEntries(step.args, new(raft.AppendEntriesResponse)); err != nil {
+				t.Fatal(err)
+			}
+			<-p.Consumer()
+			for _, want := range step.want {
+				select {
+				case got := <-applied:
+					if got != want {
+						t.Fatalf("the follower applied %+v, want %+v", got, want)
+					}
+				case <-time.After(sim.Patience):
+					t.Fatalf("the follower did not apply %+v", want)
 				}
-			case <-time.After(time.Minute):
-				t.Fatalf("the follower did not apply %+v", want)
 			}
 		}
-	}
-	if got := follower.CommitIndex(); got != 4 {
-		t.Errorf("the follower's commit index is %d, want 4", got)
-	}
+		if got := follower.CommitIndex(); got != 4 {
+			t.Errorf("the follower's commit index is %d, want 4", got)
+		}
+	})
 }
 
 func TestAnnouncerStaysSilent(t *testing.T) {

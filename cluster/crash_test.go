@@ -14,74 +14,78 @@ import (
 
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/cluster/clustertest"
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // TestPowerCutLosesNothingAcknowledged cuts the power repeatedly under load, at random moments. Each cut keeps a random
 // part of the unsynced data, and the next node starts on what is left.
 func TestPowerCutLosesNothingAcknowledged(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
-	rng := rand.New(rand.NewPCG(seed, 1))
-	fs := vfs.NewCrashableMem()
-	var acked []string
-	sent := map[string]bool{}
-	for round := range 12 {
-		cfg := testConfig(t, "/data/raft")
-		cfg.Disk = clustertest.Disk(fs)
-		cfg.SegmentBytes = 8 << 10 // segments change often
-		cfg.SnapshotBytes, cfg.KeepLogBytes, cfg.TrailingLogs = 16<<10, 8<<10, 8
-		cfg.MaxEntryCommands = 4
-		n, err := tryOpen(cfg)
-		if err != nil {
-			t.Fatalf("round %d: %v", round, err)
-		}
-		wait(t, n.Ready(), "ready")
-		checkAll(t, round, n.sm.Commands(), acked, sent)
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		seed := rand.Uint64()
+		t.Logf("seed %d", seed)
+		rng := rand.New(rand.NewPCG(seed, 1))
+		fs := vfs.NewCrashableMem()
+		var acked []string
+		sent := map[string]bool{}
+		for round := range 12 {
+			cfg := testConfig(t, "a")
+			cfg.Disk, cfg.Dir = clustertest.Disk(fs), "/data/raft"
+			cfg.SegmentBytes = 8 << 10 // segments change often
+			cfg.SnapshotBytes, cfg.KeepLogBytes, cfg.TrailingLogs = 16<<10, 8<<10, 8
+			cfg.MaxEntryCommands = 4
+			n, err := tryOpen(cfg)
+			if err != nil {
+				t.Fatalf("round %d: %v", round, err)
+			}
+			wait(t, n.Ready(), "ready")
+			checkAll(t, round, n.sm.Commands(), acked, sent)
 
-		// The first rounds are short, so that some cuts hit the very beginning.
-		target := rng.IntN(1 + 40*round)
-		var mu sync.Mutex
-		var fresh []string
-		enough := make(chan struct{})
-		if target == 0 {
-			close(enough)
+			// The first rounds are short, so that some cuts hit the very beginning.
+			target := rng.IntN(1 + 40*round)
+			var mu sync.Mutex
+			var fresh []string
+			enough := make(chan struct{})
+			if target == 0 {
+				close(enough)
+			}
+			stop := make(chan struct{})
+			var callers sync.WaitGroup
+			for c := range 8 {
+				callers.Go(func() {
+					for i := 0; ; i++ {
+						cmd := fmt.Sprintf("%d/%d/%d/%0100d", round, c, i, 0)
+						mu.Lock()
+						sent[cmd] = true
+						mu.Unlock()
+						if _, err := n.ProposeWait(context.Background(), []byte(cmd)); err != nil {
+							return
+						}
+						mu.Lock()
+						fresh = append(fresh, cmd)
+						if len(fresh) == target {
+							close(enough)
+						}
+						mu.Unlock()
+						select {
+						case <-stop:
+							return
+						default:
+						}
+					}
+				})
+			}
+			wait(t, enough, "commands")
+			mu.Lock()
+			acked = append(acked, fresh...) // acknowledged before the cut
+			mu.Unlock()
+			next := fs.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: rng.IntN(101), RNG: rng})
+			close(stop)
+			callers.Wait()
+			n.close(t) // the old node uses a disk that is no longer needed
+			fs = next
 		}
-		stop := make(chan struct{})
-		var callers sync.WaitGroup
-		for c := range 8 {
-			callers.Go(func() {
-				for i := 0; ; i++ {
-					cmd := fmt.Sprintf("%d/%d/%d/%0100d", round, c, i, 0)
-					mu.Lock()
-					sent[cmd] = true
-					mu.Unlock()
-					if _, err := n.ProposeWait(context.Background(), []byte(cmd)); err != nil {
-						return
-					}
-					mu.Lock()
-					fresh = append(fresh, cmd)
-					if len(fresh) == target {
-						close(enough)
-					}
-					mu.Unlock()
-					select {
-					case <-stop:
-						return
-					default:
-					}
-				}
-			})
-		}
-		wait(t, enough, "commands")
-		mu.Lock()
-		acked = append(acked, fresh...) // acknowledged before the cut
-		mu.Unlock()
-		next := fs.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: rng.IntN(101), RNG: rng})
-		close(stop)
-		callers.Wait()
-		n.close(t) // the old node uses a disk that is no longer needed
-		fs = next
-	}
+	})
 }
 
 // checkAll checks that got has every acknowledged command, each once, and no command that was never sent.
@@ -176,69 +180,71 @@ func (f faultyFile) Sync() error {
 
 // TestFullDiskEndsInOneClearErrorAndARestartIsEnough lets the disk fail at each operation in turn.
 func TestFullDiskEndsInOneClearErrorAndARestartIsEnough(t *testing.T) {
-	step := 1
-	if testing.Short() {
-		step = 11
-	}
-	for at, survived := 0, false; !survived; at += step {
-		fs := vfs.NewCrashableMem()
-		d := &faultyDisk{Disk: clustertest.Disk(fs), left: -1}
-		cfg := testConfig(t, "/data/raft")
-		cfg.Logger = nil
-		cfg.SegmentBytes = 4096
-		cfg.MaxEntryCommands = 5
-		cfg.Disk = d
-		d.set(at)
-		var acked []string
-		n, err := tryOpen(cfg)
-		switch {
-		case err != nil && !errors.Is(err, errFault):
-			t.Fatalf("operation %d: open: %v", at, err)
-		case err == nil:
-			const count = 300
-			answered := make(chan string, count)
-			all := make(chan struct{})
-			for i := range count {
-				cmd := fmt.Sprintf("%d %0200d", i, 0)
-				n.Propose([]byte(cmd), func(_ []byte, err error) {
-					if err == nil {
-						answered <- cmd
-						if len(answered) == count {
-							close(all)
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		step := 1
+		if testing.Short() {
+			step = 11
+		}
+		for at, survived := 0, false; !survived; at += step {
+			fs := vfs.NewCrashableMem()
+			d := &faultyDisk{Disk: clustertest.Disk(fs), left: -1}
+			cfg := testConfig(t, "a")
+			cfg.SegmentBytes = 4096
+			cfg.MaxEntryCommands = 5
+			cfg.Disk, cfg.Dir = d, "/data/raft"
+			d.set(at)
+			var acked []string
+			n, err := tryOpen(cfg)
+			switch {
+			case err != nil && !errors.Is(err, errFault):
+				t.Fatalf("operation %d: open: %v", at, err)
+			case err == nil:
+				const count = 300
+				answered := make(chan string, count)
+				all := make(chan struct{})
+				for i := range count {
+					cmd := fmt.Sprintf("%d %0200d", i, 0)
+					n.Propose([]byte(cmd), func(_ []byte, err error) {
+						if err == nil {
+							answered <- cmd
+							if len(answered) == count {
+								close(all)
+							}
 						}
-					}
-				})
-			}
-			select {
-			case err := <-n.Failed():
-				if !errors.Is(err, errFault) {
-					t.Fatalf("operation %d: failed with %v", at, err)
+					})
 				}
-			case <-all:
-				survived = true // the node needed fewer operations
-			case <-time.After(patience):
-				t.Fatalf("operation %d: the node does not say that its disk is full", at)
+				select {
+				case err := <-n.Failed():
+					if !errors.Is(err, errFault) {
+						t.Fatalf("operation %d: failed with %v", at, err)
+					}
+				case <-all:
+					survived = true // the node needed fewer operations
+				case <-time.After(sim.Patience):
+					t.Fatalf("operation %d: the node does not say that its disk is full", at)
+				}
+				n.close(t)
+				for len(answered) > 0 {
+					acked = append(acked, <-answered)
+				}
 			}
+			// The store loses its unsynced writes, and the disk has space again.
+			d.Disk = clustertest.Disk(fs.CrashClone(vfs.CrashCloneCfg{}))
+			d.set(-1)
+			n, err = tryOpen(cfg)
+			if err != nil {
+				t.Fatalf("operation %d: open again: %v", at, err)
+			}
+			wait(t, n.Ready(), "ready")
+			if got := n.sm.Commands(); len(got) < len(acked) || !slices.Equal(got[:len(acked)], acked) {
+				t.Fatalf("operation %d: %d commands were acknowledged, %d are there", at, len(acked), len(got))
+			}
+			n.put(t, "more")
 			n.close(t)
-			for len(answered) > 0 {
-				acked = append(acked, <-answered)
+			if survived && at < 60 {
+				t.Fatalf("only %d operations were tried", at)
 			}
 		}
-		// The store loses its unsynced writes, and the disk has space again.
-		d.Disk = clustertest.Disk(fs.CrashClone(vfs.CrashCloneCfg{}))
-		d.set(-1)
-		n, err = tryOpen(cfg)
-		if err != nil {
-			t.Fatalf("operation %d: open again: %v", at, err)
-		}
-		wait(t, n.Ready(), "ready")
-		if got := n.sm.Commands(); len(got) < len(acked) || !slices.Equal(got[:len(acked)], acked) {
-			t.Fatalf("operation %d: %d commands were acknowledged, %d are there", at, len(acked), len(got))
-		}
-		n.put(t, "more")
-		n.close(t)
-		if survived && at < 60 {
-			t.Fatalf("only %d operations were tried", at)
-		}
-	}
+	})
 }

@@ -4,14 +4,13 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"golang.org/x/net/dns/dnsmessage"
 
 	"github.com/madang-chat/madang/cluster"
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // zone is a name server on loopback. It knows the names in its maps and answers that all other names do not exist.
@@ -79,9 +78,10 @@ func (z *zone) answer(query []byte) ([]byte, error) {
 }
 
 // TestNodesFindEachOtherByName checks that nodes find each other by a name with several addresses and by SRV records,
-// even if another name does not exist.
+// even if another name does not exist. The resolver needs real sockets.
 func TestNodesFindEachOtherByName(t *testing.T) {
-	_, port, err := net.SplitHostPort(freeAddress(t))
+	t.Parallel()
+	_, port, err := net.SplitHostPort(sim.Address(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -97,13 +97,11 @@ func TestNodesFindEachOtherByName(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			resolver := z.serve(t)
-			base := t.TempDir()
 			var configs []cluster.Config
 			for i := range 3 {
-				cfg := testConfig(t, filepath.Join(base, fmt.Sprint(i)))
-				cfg.NodeID, cfg.Expect, cfg.Seeds, cfg.DNS = fmt.Sprint("n", i), 3, seeds, resolver
+				cfg := testConfig(t, fmt.Sprint("n", i))
+				cfg.Expect, cfg.Seeds, cfg.DNS = 3, seeds, resolver
 				cfg.Address = fmt.Sprintf("127.0.0.%d:%s", i+1, port)
-				cfg.SetHeartbeat(500 * time.Millisecond)
 				withPort(t, &cfg)
 				cfg.Port.DialWith((&net.Dialer{Resolver: resolver}).DialContext) // targets of SRV records are names
 				configs = append(configs, cfg)
@@ -115,14 +113,4 @@ func TestNodesFindEachOtherByName(t *testing.T) {
 			}
 		})
 	}
-}
-
-func freeAddress(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
 }

@@ -6,15 +6,16 @@ import (
 	"errors"
 	"fmt"
 	"testing"
-	"time"
 
 	"github.com/madang-chat/madang/cluster"
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // TestTheFollowersLimitIsHigher checks that a follower can write if its limit is higher than the leader's, since each
 // node reads its own limits.message. The leader accepts every command that fits into an entry. A leader of the first
 // release refuses only the commands above its limit.
 func TestTheFollowersLimitIsHigher(t *testing.T) {
+	t.Parallel()
 	const old = 1 << 20 // the limit of a leader of the first release
 	for name, tc := range map[string]struct {
 		leader int64 // 0 = of this build
@@ -23,11 +24,10 @@ func TestTheFollowersLimitIsHigher(t *testing.T) {
 		"a leader of this build":        {0, nil},
 		"a leader of the first release": {old, cluster.ErrTooLarge},
 	} {
-		t.Run(name, func(t *testing.T) {
+		sim.Run(t, name, func(t *testing.T) {
 			configs := several(t, 3)
 			for i := range configs {
 				configs[i].MaxEntryBytes = 16 << 20
-				configs[i].SetHeartbeat(time.Second) // the leader must stay, also on a busy machine
 			}
 			nodes := founded(t, configs)
 			leader := leaderOf(t, nodes)
@@ -39,7 +39,7 @@ func TestTheFollowersLimitIsHigher(t *testing.T) {
 				follower = nodes[1]
 			}
 			follower.SetNoEffect([]byte("nothing"))
-			ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+			ctx, cancel := context.WithTimeout(t.Context(), sim.Patience)
 			defer cancel()
 			const crowd = 32
 			errs := make(chan error, crowd)

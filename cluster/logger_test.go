@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // TestOrdinaryLinesAreForDebugging checks that raft's usual messages at a start and at a change of leader are logged at
@@ -27,25 +27,30 @@ func TestOrdinaryLinesAreForDebugging(t *testing.T) {
 // TestTroublesWithANodeAreSaidOnce checks that an unreachable node is logged every ten seconds, not at each retry, and
 // that other messages are unchanged.
 func TestTroublesWithANodeAreSaidOnce(t *testing.T) {
-	var b bytes.Buffer
-	l := newHCLogger(slog.New(slog.NewTextHandler(&b, nil)), "raft")
-	try := func() {
-		for range 5 {
-			l.Error("failed to heartbeat to", "peer", "a:1", "error", errors.New("refused"))
-			l.With("x", 1).Named("y").Error("failed to heartbeat to", "peer", "b:1", "error", errors.New("refused"))
-			l.Error("failed to take snapshot", "error", errors.New("disk"))
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		var b bytes.Buffer
+		l := newHCLogger(slog.New(slog.NewTextHandler(&b, nil)), "raft")
+		try := func() {
+			for range 5 {
+				l.Error("failed to heartbeat to", "peer", "a:1", "error", errors.New("refused"))
+				l.With("x", 1).Named("y").Error("failed to heartbeat to", "peer", "b:1", "error", errors.New("refused"))
+				l.Error("failed to take snapshot", "error", errors.New("disk"))
+			}
 		}
-	}
-	try()
-	defer clock.SetOffset(troubleEvery + time.Second)()
-	try()
-	for line, want := range map[string]int{
-		`level=WARN msg="failed to heartbeat to" component=raft peer=a:1`:     2,
-		`level=WARN msg="failed to heartbeat to" component=raft x=1 peer=b:1`: 2,
-		`level=ERROR msg="failed to take snapshot"`:                           10,
-	} {
-		if n := strings.Count(b.String(), line); n != want {
-			t.Errorf("%d times %s, want %d", n, line, want)
+		try()
+		sim.Sleep(t, 10*time.Second-time.Millisecond)
+		try()
+		sim.Sleep(t, time.Millisecond)
+		try()
+		for line, want := range map[string]int{
+			`level=WARN msg="failed to heartbeat to" component=raft peer=a:1`:     2,
+			`level=WARN msg="failed to heartbeat to" component=raft x=1 peer=b:1`: 2,
+			`level=ERROR msg="failed to take snapshot"`:                           15,
+		} {
+			if n := strings.Count(b.String(), line); n != want {
+				t.Errorf("%d times %s, want %d", n, line, want)
+			}
 		}
-	}
+	})
 }

@@ -149,6 +149,7 @@ func TestSegmentSealedWithoutIndexOpens(t *testing.T) {
 // TestTornAppend cuts the newest append at every offset, including the append that seals a segment, and damages older
 // ones.
 func TestTornAppend(t *testing.T) {
+	t.Parallel()
 	for _, count := range []uint64{5, 11, 12} { // the 11th or 12th seals the first segment
 		base := t.TempDir()
 		s := testLog(t, filepath.Join(base, "log"))

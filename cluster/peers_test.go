@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/madang-chat/madang/cluster/link"
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // TestPeerQueueKeepsTheNewest checks that the queue for a node is bounded. If it is full the newest values remain, and
@@ -153,55 +154,58 @@ func FuzzPeerFrame(f *testing.F) {
 
 // TestPeersAreAsked checks that Ask waits for nodes that answer, and only once for a node that does not.
 func TestPeersAreAsked(t *testing.T) {
-	p := newPeers()
-	for _, id := range []string{"quick", "hangs", "away"} {
-		n := p.connected(id)
-		n.from = new(link.Conn)
-	}
-	p.disconnected("away")
-	quick := p.node("quick")
-	p.node("hangs").late = true // it left a question unanswered
-	ask := func() chan [][]byte {
-		got := make(chan [][]byte, 1)
-		go func() { got <- p.Ask(t.Context(), "", []byte("who?")) }()
-		<-quick.wake
-		return got
-	}
-	last := func() uint64 {
-		s, err := decodePeerFrame(p.take(quick)[4:])
-		if err != nil || s.kind != kindAsk || string(s.data) != "who?" {
-			t.Fatalf("asked %+v, %v", s, err)
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		p := newPeers()
+		for _, id := range []string{"quick", "hangs", "away"} {
+			n := p.connected(id)
+			n.from = new(link.Conn)
 		}
-		return s.number
-	}
-	p.take(quick)
-	select { // from the connection
-	case <-quick.wake:
-	default:
-	}
-	got := ask()
-	p.mu.Lock()
-	p.answered("hangs", 12345, nil) // an answer to an old question: the node is no longer late
-	p.mu.Unlock()
-	number := last()
-	p.mu.Lock()
-	p.answered("quick", number, []byte("I"))
-	p.answered("quick", number, []byte("twice"))
-	p.mu.Unlock()
-	if a := <-got; len(a) != 1 || string(a[0]) != "I" {
-		t.Fatalf("answers %q", a)
-	}
-	got = ask()
-	number = last()
-	p.mu.Lock()
-	p.answered("quick", number, []byte("I"))
-	p.mu.Unlock()
-	p.disconnected("hangs") // the node is waited for again, but not after it has disconnected
-	if a := <-got; len(a) != 1 {
-		t.Fatalf("answers %q", a)
-	}
-	p.disconnected("quick")
-	if a := p.Ask(t.Context(), "", []byte("anybody?")); a != nil || len(p.asking) > 0 {
-		t.Fatalf("answers %q, %d questions are kept", a, len(p.asking))
-	}
+		p.disconnected("away")
+		quick := p.node("quick")
+		p.node("hangs").late = true // it left a question unanswered
+		ask := func() chan [][]byte {
+			got := make(chan [][]byte, 1)
+			go func() { got <- p.Ask(t.Context(), "", []byte("who?")) }()
+			<-quick.wake
+			return got
+		}
+		last := func() uint64 {
+			s, err := decodePeerFrame(p.take(quick)[4:])
+			if err != nil || s.kind != kindAsk || string(s.data) != "who?" {
+				t.Fatalf("asked %+v, %v", s, err)
+			}
+			return s.number
+		}
+		p.take(quick)
+		select { // from the connection
+		case <-quick.wake:
+		default:
+		}
+		got := ask()
+		p.mu.Lock()
+		p.answered("hangs", 12345, nil) // an answer to an old question: the node is no longer late
+		p.mu.Unlock()
+		number := last()
+		p.mu.Lock()
+		p.answered("quick", number, []byte("I"))
+		p.answered("quick", number, []byte("twice"))
+		p.mu.Unlock()
+		if a := <-got; len(a) != 1 || string(a[0]) != "I" {
+			t.Fatalf("answers %q", a)
+		}
+		got = ask()
+		number = last()
+		p.mu.Lock()
+		p.answered("quick", number, []byte("I"))
+		p.mu.Unlock()
+		p.disconnected("hangs") // the node is waited for again, but not after it has disconnected
+		if a := <-got; len(a) != 1 {
+			t.Fatalf("answers %q", a)
+		}
+		p.disconnected("quick")
+		if a := p.Ask(t.Context(), "", []byte("anybody?")); a != nil || len(p.asking) > 0 {
+			t.Fatalf("answers %q, %d questions are kept", a, len(p.asking))
+		}
+	})
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/madang-chat/madang/cluster/link"
-	"github.com/madang-chat/madang/internal/test/porttest"
 	"github.com/madang-chat/madang/internal/test/sim"
 )
 
@@ -24,6 +23,7 @@ func wired(t *testing.T, id, at string) *raftTransport {
 	}
 	log := slog.New(slog.DiscardHandler)
 	port := link.NewPort(sim.MustListen(t, at), identity, log)
+	port.DialWith(sim.Dial)
 	trans := newRaftTransport(port, at, time.Second, log)
 	trans.open()
 	go port.Serve()
@@ -50,84 +50,87 @@ func header(id string) raft.RPCHeader {
 	return raft.RPCHeader{ID: []byte(id), Addr: []byte("leader:1")}
 }
 
-// TestAppendWaitsForItsFollower checks that an append to an unreachable follower waits, and ends soon after the
+// TestAppendWaitsForItsFollower checks that an append to an unreachable follower waits, and ends as soon as the
 // follower returns. If it failed before, raft would back off. The old request must not reach the follower with a newer
 // commit index: raft would commit what the follower has behind it.
 func TestAppendWaitsForItsFollower(t *testing.T) {
-	leader, at := wired(t, "a", porttest.Free(t)), porttest.Free(t)
-	leads := func(term uint64, id raft.ServerID, addr raft.ServerAddress) bool {
-		return term == 1 && id == "b" && string(addr) == at
-	}
-	leader.leads.Store(&leads)
-	beat := func() error {
-		return leader.AppendEntries("b", raft.ServerAddress(at),
-			&raft.AppendEntriesRequest{RPCHeader: header("a"), Term: 1}, &raft.AppendEntriesResponse{})
-	}
-	if beat() == nil {
-		t.Fatal("nobody listens, and the heartbeat was answered")
-	}
-	done := make(chan error, 1)
-	request := func() *raft.AppendEntriesRequest {
-		return &raft.AppendEntriesRequest{RPCHeader: header("a"), Term: 1, PrevLogEntry: 3, PrevLogTerm: 1, LeaderCommitIndex: 3}
-	}
-	held := request()
-	go func() { done <- leader.AppendEntries("b", raft.ServerAddress(at), held, &raft.AppendEntriesResponse{}) }()
-	select {
-	case err := <-done:
-		t.Fatalf("the append did not wait: %v", err)
-	case <-time.After(3 * appendRetryMax): // raft itself would now wait for seconds
-	}
-	follower := wired(t, "b", at)
-	follower.SetHeartbeatHandler(func(rpc raft.RPC) { rpc.Respond(&raft.AppendEntriesResponse{Success: true}, nil) })
-	go follower.answer()
-	if err := beat(); err != nil {
-		t.Fatalf("heartbeat: %v", err)
-	}
-	select {
-	case err := <-done:
-		if err == nil {
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		leader, at := wired(t, "a", sim.Address(t)), sim.Address(t)
+		leads := func(term uint64, id raft.ServerID, addr raft.ServerAddress) bool {
+			return term == 1 && id == "b" && string(addr) == at
+		}
+		leader.leads.Store(&leads)
+		beat := func() error {
+			return leader.AppendEntries("b", raft.ServerAddress(at),
+				&raft.AppendEntriesRequest{RPCHeader: header("a"), Term: 1}, &raft.AppendEntriesResponse{})
+		}
+		if beat() == nil {
+			t.Fatal("nobody listens, and the heartbeat was answered")
+		}
+		done := make(chan error, 1)
+		request := func() *raft.AppendEntriesRequest {
+			return &raft.AppendEntriesRequest{RPCHeader: header("a"), Term: 1, PrevLogEntry: 3, PrevLogTerm: 1, LeaderCommitIndex: 3}
+		}
+		held := request()
+		go func() { done <- leader.AppendEntries("b", raft.ServerAddress(at), held, &raft.AppendEntriesResponse{}) }()
+		sim.Sleep(t, 10*appendRetryMax) // raft itself would now wait for seconds
+		if len(done) > 0 {
+			t.Fatalf("the append did not wait: %v", <-done)
+		}
+		follower := wired(t, "b", at)
+		follower.SetHeartbeatHandler(func(rpc raft.RPC) { rpc.Respond(&raft.AppendEntriesResponse{Success: true}, nil) })
+		go follower.answer()
+		if err := beat(); err != nil {
+			t.Fatalf("heartbeat: %v", err)
+		}
+		sim.Sleep(t, 0)
+		if len(done) == 0 {
+			t.Fatal("the append did not notice that the follower is back")
+		}
+		if <-done == nil {
 			t.Error("the old request was answered; raft has to make a new one")
 		}
 		if want := request(); !reflect.DeepEqual(held, want) {
 			t.Errorf("the request became %+v, it was %+v", held, want)
 		}
-	case <-time.After(appendRetryMax):
-		t.Fatal("the append did not notice that the follower is back")
-	}
-	var resp raft.AppendEntriesResponse
-	if err := leader.AppendEntries("b", raft.ServerAddress(at), request(), &resp); err != nil || !resp.Success {
-		t.Errorf("the next append returned %v, %+v", err, resp)
-	}
+		var resp raft.AppendEntriesResponse
+		if err := leader.AppendEntries("b", raft.ServerAddress(at), request(), &resp); err != nil || !resp.Success {
+			t.Errorf("the next append returned %v, %+v", err, resp)
+		}
+	})
 }
 
 // TestOldAppendIsNotRepeatedToAFollowerThatIsBack lets the follower return just after a pause of the append has ended.
-// The follower would take the old commit index for the current one, and be ready before it has caught up.
+// Raft must make a new request, with the current entries and commit index.
 func TestOldAppendIsNotRepeatedToAFollowerThatIsBack(t *testing.T) {
-	leader, at := wired(t, "a", porttest.Free(t)), porttest.Free(t)
-	leader.heartbeats.record("b", errTest)
-	var follower *raftTransport
-	leads := func(uint64, raft.ServerID, raft.ServerAddress) bool { // called after each pause
-		follower = wired(t, "b", at)
-		go follower.answer()
-		leader.heartbeats.record("b", nil)
-		return true
-	}
-	leader.leads.Store(&leads)
-	old := &raft.AppendEntriesRequest{RPCHeader: header("a"), Term: 1, PrevLogEntry: 3, PrevLogTerm: 1, LeaderCommitIndex: 3}
-	if err := leader.AppendEntries("b", raft.ServerAddress(at), old, &raft.AppendEntriesResponse{}); err == nil {
-		t.Errorf("the old request was answered; the follower is ready at index %d", follower.committed.Load())
-	}
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		leader, at := wired(t, "a", sim.Address(t)), sim.Address(t)
+		leader.heartbeats.record("b", errTest)
+		leads := func(uint64, raft.ServerID, raft.ServerAddress) bool { // called after each pause
+			go wired(t, "b", at).answer()
+			leader.heartbeats.record("b", nil)
+			return true
+		}
+		leader.leads.Store(&leads)
+		old := &raft.AppendEntriesRequest{RPCHeader: header("a"), Term: 1, PrevLogEntry: 3, PrevLogTerm: 1, LeaderCommitIndex: 3}
+		if err := leader.AppendEntries("b", raft.ServerAddress(at), old, &raft.AppendEntriesResponse{}); err == nil {
+			t.Error("the old request was answered")
+		}
+	})
 }
 
 // TestAppendEndsWithItsLeadership checks that a waiting append ends when raft no longer needs its answer.
 func TestAppendEndsWithItsLeadership(t *testing.T) {
+	t.Parallel()
 	for name, end := range map[string]func(*raftTransport, *atomic.Bool){
 		"another leader": func(_ *raftTransport, leading *atomic.Bool) { leading.Store(false) },
 		"a disk hangs":   func(tr *raftTransport, _ *atomic.Bool) { tr.suspend(true) },
 		"a stop":         func(tr *raftTransport, _ *atomic.Bool) { _ = tr.Close() },
 	} {
-		t.Run(name, func(t *testing.T) {
-			leader, at := wired(t, "a", porttest.Free(t)), porttest.Free(t)
+		sim.Run(t, name, func(t *testing.T) {
+			leader, at := wired(t, "a", sim.Address(t)), sim.Address(t)
 			var leading atomic.Bool
 			leading.Store(true)
 			leads := func(uint64, raft.ServerID, raft.ServerAddress) bool { return leading.Load() }
@@ -137,19 +140,16 @@ func TestAppendEndsWithItsLeadership(t *testing.T) {
 				done <- leader.AppendEntries("b", raft.ServerAddress(at),
 					&raft.AppendEntriesRequest{RPCHeader: header("a"), Term: 1, PrevLogEntry: 1}, &raft.AppendEntriesResponse{})
 			}()
-			select {
-			case err := <-done:
-				t.Fatalf("the append did not wait: %v", err)
-			case <-time.After(10 * appendRetry):
+			sim.Sleep(t, 10*appendRetryMax)
+			if len(done) > 0 {
+				t.Fatalf("the append did not wait: %v", <-done)
 			}
 			end(leader, &leading)
-			select {
-			case err := <-done:
-				if err == nil {
-					t.Error("nobody listens, and the append was answered")
-				}
-			case <-time.After(5 * appendRetryMax):
+			sim.Sleep(t, appendRetryMax)
+			if len(done) == 0 {
 				t.Error("the append goes on")
+			} else if <-done == nil {
+				t.Error("nobody listens, and the append was answered")
 			}
 		})
 	}

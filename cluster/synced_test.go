@@ -3,115 +3,106 @@ package cluster_test
 import (
 	"bytes"
 	"errors"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/madang-chat/madang/cluster"
-	"github.com/madang-chat/madang/cluster/clustertest"
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // damageEnd changes a byte of the newest append in a log.
 func damageEnd(t *testing.T, cfg cluster.Config) {
 	t.Helper()
-	files, err := filepath.Glob(filepath.Join(cfg.Dir, "wal", "*.wal"))
-	if err != nil || len(files) == 0 {
-		t.Fatalf("%v, %v", files, err)
-	}
-	slices.Sort(files)
-	for _, name := range slices.Backward(files) {
-		b, err := os.ReadFile(name)
-		if err != nil {
-			t.Fatal(err)
-		}
+	for _, name := range slices.Backward(glob(t, cfg, "wal", "*.wal")) {
+		b := readFile(t, cfg, name)
 		end := len(bytes.TrimRight(b, "\x00"))
 		if end < 100 {
 			continue // nothing was appended to this file
 		}
 		b[end-40] ^= 4
-		if err := os.WriteFile(name, b, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		writeFile(t, cfg, name, b)
 		return
 	}
 	t.Fatal("the log is empty")
 }
 
 func TestDamagedEndOfTheOnlyLogIsNotLostSilently(t *testing.T) {
-	cfg := testConfig(t, filepath.Join(t.TempDir(), "raft"))
-	n := open(t, cfg)
-	fill(t, n, 20)
-	n.close(t)
-	damageEnd(t, cfg)
-	for range 2 { // the first start must not change anything that the second needs
-		_, err := tryOpen(cfg)
-		if !errors.Is(err, cluster.ErrEndLost) || !strings.Contains(err.Error(), "cluster recover --yes") {
-			t.Fatalf("open: %v", err)
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		cfg := testConfig(t, "a")
+		n := open(t, cfg)
+		fill(t, n, 20)
+		n.close(t)
+		damageEnd(t, cfg)
+		for range 2 { // the first start must not change anything that the second needs
+			_, err := tryOpen(cfg)
+			if !errors.Is(err, cluster.ErrEndLost) || !strings.Contains(err.Error(), "cluster recover --yes") {
+				t.Fatalf("open: %v", err)
+			}
+			var faults []error
+			if _, err := cluster.Verify(cfg.Disk, cfg.Dir, func(err error) { faults = append(faults, err) }); err != nil || !errors.Is(errors.Join(faults...), cluster.ErrEndLost) {
+				t.Fatalf("verify: %v, %v", faults, err)
+			}
 		}
-		var faults []error
-		if _, err := cluster.Verify(cluster.OSDisk(), cfg.Dir, func(err error) { faults = append(faults, err) }); err != nil || !errors.Is(errors.Join(faults...), cluster.ErrEndLost) {
-			t.Fatalf("verify: %v, %v", faults, err)
+		// This machine lacks the data that were not synced.
+		if _, err := cluster.Refound(cfg, machineOf(t, cfg), false); err != nil {
+			t.Fatal(err)
 		}
-	}
-	// This machine lacks the data that were not synced.
-	store, err := clustertest.OpenMachine(cluster.OSDisk(), filepath.Join(filepath.Dir(cfg.Dir), "a-store"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := cluster.Refound(cfg, store, false); err != nil {
-		t.Fatal(err)
-	}
-	n = open(t, cfg)
-	wait(t, n.Ready(), "ready")
-	n.put(t, "goes on")
+		n = open(t, cfg)
+		wait(t, n.Ready(), "ready")
+		n.put(t, "goes on")
+	})
 }
 
 // TestStoreAheadOfADamagedLogIsRecovered checks that recovery works in the usual case after such a damage: the store
 // has applied the entries that the log has lost.
 func TestStoreAheadOfADamagedLogIsRecovered(t *testing.T) {
-	cfg := testConfig(t, filepath.Join(t.TempDir(), "raft"))
-	n := open(t, cfg)
-	fill(t, n, 20)
-	if err := n.sm.Sync(); err != nil {
-		t.Fatal(err)
-	}
-	n.close(t)
-	damageEnd(t, cfg)
-	if _, err := tryOpen(cfg); !errors.Is(err, cluster.ErrLogLost) || !strings.Contains(err.Error(), "cluster recover --yes") {
-		t.Fatalf("open: %v", err)
-	}
-	if err := os.WriteFile(filepath.Join(cfg.Dir, "differs"), nil, 0o600); err != nil { // a mark of the old cluster
-		t.Fatal(err)
-	}
-	cfg.Disk = cluster.OSDisk()
-	if _, err := cluster.Refound(cfg, machineOf(t, cfg), false); err != nil {
-		t.Fatal(err)
-	}
-	n = open(t, cfg)
-	wait(t, n.Ready(), "ready")
-	if got := len(n.sm.Commands()); got != 20 {
-		t.Errorf("%d of 20 commands are left", got)
-	}
-	n.put(t, "goes on")
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		cfg := testConfig(t, "a")
+		n := open(t, cfg)
+		fill(t, n, 20)
+		if err := n.sm.Sync(); err != nil {
+			t.Fatal(err)
+		}
+		n.close(t)
+		damageEnd(t, cfg)
+		if _, err := tryOpen(cfg); !errors.Is(err, cluster.ErrLogLost) || !strings.Contains(err.Error(), "cluster recover --yes") {
+			t.Fatalf("open: %v", err)
+		}
+		writeFile(t, cfg, filepath.Join(cfg.Dir, "differs"), nil) // a mark of the old cluster
+		if _, err := cluster.Refound(cfg, machineOf(t, cfg), false); err != nil {
+			t.Fatal(err)
+		}
+		n = open(t, cfg)
+		wait(t, n.Ready(), "ready")
+		if got := len(n.sm.Commands()); got != 20 {
+			t.Errorf("%d of 20 commands are left", got)
+		}
+		n.put(t, "goes on")
+	})
 }
 
 func TestDamagedEndOfALogComesFromOthers(t *testing.T) {
-	a, config := pair(t)
-	b := open(t, config)
-	wait(t, b.Ready(), "b is ready")
-	if err := b.Promote(t.Context(), "b"); err != nil {
-		t.Fatal(err)
-	}
-	fill(t, a, 20)
-	same := func() bool { return slices.Equal(a.sm.Commands(), b.sm.Commands()) }
-	eventually(t, "b follows", same)
-	b.close(t)
-	damageEnd(t, config)
-	withPort(t, &config)
-	b = open(t, config)
-	eventually(t, "b has what a has", func() bool { return len(a.sm.Commands()) == 20 && same() })
-	a.put(t, "more")
-	eventually(t, "b follows again", same)
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		a, config := pair(t)
+		b := open(t, config)
+		wait(t, b.Ready(), "b is ready")
+		if err := b.Promote(t.Context(), "b"); err != nil {
+			t.Fatal(err)
+		}
+		fill(t, a, 20)
+		same := func() bool { return slices.Equal(a.sm.Commands(), b.sm.Commands()) }
+		sim.Eventually(t, "b follows", same)
+		b.close(t)
+		damageEnd(t, config)
+		withPort(t, &config)
+		b = open(t, config)
+		sim.Eventually(t, "b has what a has", func() bool { return len(a.sm.Commands()) == 20 && same() })
+		a.put(t, "more")
+		sim.Eventually(t, "b follows again", same)
+	})
 }
