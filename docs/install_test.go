@@ -76,7 +76,8 @@ func TestGoInstall(t *testing.T) {
 	root, dir := built(t), t.TempDir()
 	install := found(t, "../README.md", `(?m)^(go install \S+)`)
 	serve := found(t, "../README.md", `(?m)^(madang serve --dev)`)
-	// The fixed tag and -trimpath let the build cache reuse packages, although the module cache is new.
+	// The fixed tag and -trimpath let the build cache reuse packages, although the module cache is new. The module's
+	// own packages are compiled a second time, so they are not optimised.
 	cmd := exec.CommandContext(t.Context(), "bash", "-ec", `
 		git init -q --bare repository
 		git() { command git --git-dir=repository --work-tree="$TREE" -c user.name=test -c user.email=test@example.com "$@"; }
@@ -86,7 +87,8 @@ func TestGoInstall(t *testing.T) {
 		`+install)
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(),
-		"TREE="+root, "CGO_ENABLED=0", "GOFLAGS=-trimpath -modcacherw", "GONOPROXY=github.com/madang-chat", "GOSUMDB=off",
+		"GOFLAGS=-trimpath -modcacherw -ldflags=-w '-gcflags=github.com/madang-chat/...=-N -l -dwarf=false'",
+		"TREE="+root, "CGO_ENABLED=0", "GONOPROXY=github.com/madang-chat", "GOSUMDB=off",
 		"GIT_CONFIG_GLOBAL="+os.DevNull, "GIT_ALLOW_PROTOCOL=file", "GIT_CONFIG_COUNT=1",
 		"GIT_CONFIG_KEY_0=url.file://"+dir+"/repository.insteadOf", "GIT_CONFIG_VALUE_0=https://github.com/madang-chat/madang")
 	if out, err := cmd.CombinedOutput(); err != nil {
