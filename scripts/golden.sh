@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # golden.sh COMMIT writes data of a release to internal/test/golden/testdata/COMMIT, which tests of all later versions
-# open. The script runs log.go and testdata/make of internal/test/golden in the source of the release. It then runs
+# open. The script runs testdata/make of internal/test/golden in the source of the release. It then runs
 # TestMake with the binary of the release.
 set -eu -o pipefail
 cd "$(dirname "$0")/.."
@@ -14,8 +14,6 @@ source=$(mktemp -d)
 trap 'rm -rf "$source"' EXIT
 git archive "$commit" | tar -x -C "$source"
 (cd "$source" && go build -o "$source/madang" ./cmd/madang)
-mkdir -p "$source/internal/test/golden"
-cp "$here/log.go" "$source/internal/test/golden/"
 cat "$source/storage/command/testdata/forms.txt" "$source/storage/testdata/forms.txt" >"$data/forms.txt"
 cp "$here/testdata/make/commands_test.go.txt" "$source/storage/command/golden_commands_test.go"
 for name in main record; do

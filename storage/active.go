@@ -66,7 +66,11 @@ func (s *Store) LastActive(ns, user string) (int64, error) {
 func (s *Store) Namespaces() (out []string, err error) {
 	found := map[string]struct{}{}
 	err = s.snapshot(func(r pebble.Reader) error {
-		for _, prefix := range []byte{prefixActive, prefixRoom, prefixSession, prefixUser} {
+		for i := range recordKinds {
+			if !recordKinds[i].showsNamespace {
+				continue
+			}
+			prefix := recordKinds[i].prefix[0]
 			from, to := []byte{prefix}, []byte{prefix + 1}
 			for more := true; more; { // reads one key per namespace
 				more = false

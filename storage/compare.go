@@ -146,9 +146,6 @@ func (x *comparisons) end() {
 	x.stop.Store(false)
 }
 
-// ownPrefixes are the prefixes of the keys that are not compared, in order.
-var ownPrefixes = [...]byte{prefixGroup, prefixSearch, prefixChain}
-
 var errStopped = fmt.Errorf("%w meanwhile", ErrClosed)
 
 // checksum reads the meta record, and then the store from a key on until it has read limit bytes or reaches the end.
@@ -169,13 +166,13 @@ func checksum(r pebble.Reader, from []byte, limit int64, stop *atomic.Bool) (sum
 		return 0, nil, err
 	}
 	next = []byte{}
-	for i := 0; i <= len(ownPrefixes) && len(next) == 0; i++ {
+	for i := 0; i <= len(uncompared) && len(next) == 0; i++ {
 		var to []byte
-		if i < len(ownPrefixes) {
-			to = []byte{ownPrefixes[i]}
+		if i < len(uncompared) {
+			to = []byte{uncompared[i]}
 		}
 		if i > 0 {
-			if after := []byte{ownPrefixes[i-1] + 1}; bytes.Compare(from, after) < 0 {
+			if after := []byte{uncompared[i-1] + 1}; bytes.Compare(from, after) < 0 {
 				from = after
 			}
 		}

@@ -74,7 +74,7 @@ func TestComparisonsFindADifference(t *testing.T) {
 	if _, n := differ(t, set(memberKey(room("r"), "bob"), encodeRecord(command.Member{Role: command.RoleMember}))); n != 1 {
 		t.Errorf("%d parts differ, of which one has another key", n)
 	}
-	for _, own := range ownPrefixes {
+	for _, own := range uncompared {
 		if _, n := differ(t, set([]byte{own, 'x'}, []byte{1})); n != 0 {
 			t.Errorf("%d parts differ for a key %q of the node's own", n, own)
 		}

@@ -11,7 +11,7 @@
 //	tx.commit         writes the batch, then informs the watchers       apply.go, watch.go
 //
 // A method reads rooms through drafts (draft.go) and other keys through the changes of the batch (overlay.go). The
-// layout of the keys is in keys.go, that of entries in entry.go.
+// layout of the keys is in records.go, that of entries in entry.go.
 //
 // Apply is deterministic. It uses no clock, no random numbers and no configuration of the node: the time is the log
 // time of the entry, and the commands contain all limits. Batches are not synced, because the Raft log is durable. Sync

@@ -7,21 +7,19 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/internal/wire/wiretest"
-	"github.com/madang-chat/madang/storage/command"
 )
 
-// cborRecords are the types that are stored as CBOR. TestFormsAreFixed covers the other forms.
-var cborRecords = []any{
-	&AuditRecord{}, &blockPair{}, &relation{}, &pushRecord{}, &FeedItem{}, &Webhook{}, &DeadLetter{}, &Fold{}, &Imported{}, &userSummary{},
-	&Mark{}, &command.Member{}, &outboxItem{}, &userCounts{}, &sessionRecord{}, &settings{}, &userRecord{}, &renewalRecord{},
-	&UserSettings{}, &deviceKeysRecord{}, &PlainHead{}, &groupMember{}, &groupQueue{}, &backlogItem{}, &assignments{}, &command.PlainProgress{},
-}
-
+// TestFormsOfRecordsAreFixed covers the records that are stored as CBOR, and TestFormsAreFixed the others.
 func TestFormsOfRecordsAreFixed(t *testing.T) {
 	var forms []wiretest.Form
 	types, found := map[string]reflect.Type{}, map[string]bool{}
-	for _, rec := range cborRecords {
-		typ := reflect.TypeOf(rec).Elem()
+	var values []any
+	for _, r := range recordKinds {
+		values = append(values, r.cbor...)
+	}
+	for _, v := range values {
+		typ := reflect.TypeOf(v)
+		rec := reflect.New(typ).Interface()
 		types[typ.Name()] = typ
 		collect(typ, found)
 		wiretest.Fill(rec)
@@ -32,7 +30,7 @@ func TestFormsOfRecordsAreFixed(t *testing.T) {
 	})
 	for name := range taggedTypes(t) {
 		if !found[name] {
-			t.Errorf("%s has fields for CBOR and is in no record of the list", name)
+			t.Errorf("%s has fields for CBOR and is in no row of records.go", name)
 		}
 	}
 }

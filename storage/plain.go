@@ -12,7 +12,7 @@ import (
 // All plain topics share one log with a seq of its own. A message at QoS 0 gets a seq but stays in memory, unless it is
 // retained or a shared group takes it.
 
-// The second byte of a key of plain topics; see keys.go.
+// The second byte of a key of plain topics; see records.go.
 const (
 	plainKindHead     = 'h'
 	plainKindLog      = 'l'

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/storage/command"
-	"github.com/madang-chat/madang/storage/kv"
 )
 
 // makeRoom creates the room. If a room of that name existed before, the numbers continue after the old head.
@@ -152,47 +151,6 @@ func (t *tx) roomSet(c *command.RoomSet) command.Result {
 		st.BeforeSend = *c.BeforeSend
 	}
 	t.appendFeedChange(d, FeedUpdated, c.By.User)
-	return command.Result{Seq: d.head.Seq}
-}
-
-func (t *tx) roomDelete(c *command.RoomDelete) command.Result {
-	d := t.room(c.Room)
-	if !d.exists() {
-		return noRoom(c.Room)
-	}
-	if !t.mayChangeRoom(d, c.By) {
-		return command.Result{Outcome: command.Forbidden, Detail: "only owners of the room and admins can delete it"}
-	}
-	for _, u := range t.usersIn(d) {
-		was, m := t.member(d, u), command.Member{Since: d.head.Seq, At: t.now}
-		t.setMember(d, u, m)
-		if was.Role != "" {
-			t.queueMembership(d.key, u, m, newNotification(InboxRemoved, d.key, c.By, u, d.head.Seq, []byte(`,"event":"deleted"`)))
-		}
-	}
-	t.deleteLastMessageTimes(d.key)
-	t.deleteStates(d.key)
-	from := key(prefixEntry, c.Room.NS, c.Room.Room)
-	t.delRangeUncached(from, kv.End(from))
-	for _, p := range []byte{prefixCID, prefixCIDBySeq} {
-		from := key(p, c.Room.NS, c.Room.Room)
-		t.delRange(from, kv.End(from))
-	}
-	d.cids = nil
-	t.deleteFolds(c.Room, 0, ^uint64(0))
-	for _, p := range []byte{prefixCollapse, prefixCollapseBySeq, prefixRemoved} {
-		from := key(p, c.Room.NS, c.Room.Room)
-		t.delRange(from, kv.End(from))
-	}
-	d.removed, d.head.Removed = nil, 0
-	st := d.changeSettings()
-	st.Deleted, st.Members, st.States, st.Tombs = true, 0, 0, 0
-	st.Attributes = nil
-	d.head.First, d.head.Gone, d.head.GonePos = d.head.Seq+1, d.head.Total, d.head.Pos
-	d.head.Holes = nil
-	d.headChanged, d.accessChanged = true, true
-	t.appendFeedChange(d, FeedDeleted, c.By.User)
-	t.changed.indexed(d.key)
 	return command.Result{Seq: d.head.Seq}
 }
 

@@ -32,10 +32,10 @@ var rulesOfLevels = map[string]string{
 	"trim":             "TestUnreadBeforeLevel2",
 	"writeMarks":       "TestUnreadBeforeLevel2",
 
-	"active":                "TestDeletedUserLeavesNoLateRecordsFromLevel2",
-	"deletePersonalRecords": "TestDeletedUserLeavesNoLateRecordsFromLevel2",
-	"setPush":               "TestDeletedUserLeavesNoLateRecordsFromLevel2",
-	"deletePage":            "TestDeletionIsCountedFromLevel2",
+	"active":       "TestDeletedUserLeavesNoLateRecordsFromLevel2",
+	"deleteCounts": "TestDeletedUserLeavesNoLateRecordsFromLevel2",
+	"setPush":      "TestDeletedUserLeavesNoLateRecordsFromLevel2",
+	"deletePage":   "TestDeletionIsCountedFromLevel2",
 }
 
 // releasedRules counts the comparisons with each level that a release has. These levels are closed, so a count never

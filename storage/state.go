@@ -164,12 +164,6 @@ func stateJSON(t *tx, d *draft, c *command.SetState, ver uint64, ts int64, role 
 	return bytes.Clone(b)
 }
 
-// deleteStates deletes all state keys of a room.
-func (t *tx) deleteStates(k RoomKey) {
-	p := key(prefixState, k.NS, k.Room)
-	t.delRange(p, kv.End(p))
-}
-
 // StateValue is the last value of a state key, in its delivered form. Deleted keys have one until their tombstone is
 // removed.
 type StateValue struct {

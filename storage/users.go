@@ -359,12 +359,22 @@ func (t *tx) logout(c *command.Logout) command.Result {
 	return command.Result{TS: t.now}
 }
 
-// endEverything ends all sessions, tokens and renewal secrets of a user, and removes the keys of their devices. It
-// removes at most sessionsPerEnd sessions at once. The others expire, and are discarded if their device reconnects.
+// endEverything ends all sessions, tokens and renewal secrets of a user, and removes the keys of their devices.
 func (t *tx) endEverything(k UserKey, rec *userRecord) {
-	rec.EndedAll, rec.NotBefore, rec.Endings, rec.EndedEpoch = rec.Logouts, t.now, nil, t.meta.Epoch
+	t.endTokens(rec)
 	t.deleteRenewals(k)
 	t.deleteAllDeviceKeys(k)
+	t.endSessions(k)
+}
+
+// endTokens records that all tokens and sessions of the user up to now are invalid.
+func (t *tx) endTokens(rec *userRecord) {
+	rec.EndedAll, rec.NotBefore, rec.Endings, rec.EndedEpoch = rec.Logouts, t.now, nil, t.meta.Epoch
+}
+
+// endSessions ends at most sessionsPerEnd sessions of a user. The others expire, and are discarded if their device
+// reconnects.
+func (t *tx) endSessions(k UserKey) {
 	prefix := key(prefixSession, k.NS, k.User)
 	var clients []string
 	t.eachKey(prefix, kv.End(prefix), func(k, _ []byte) { clients = append(clients, string(k[len(prefix):])) })

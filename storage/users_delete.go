@@ -48,12 +48,9 @@ func (t *tx) deleteUser(c *command.DeleteUser) command.Result {
 	next := &userRecord{
 		Deleted: c.Mode, Updated: max(t.now, 1), Logouts: rec.Logouts + 1, Page: &command.DeletedTo{}, GoneEpoch: t.meta.Epoch,
 	}
-	t.cacheAccount(c.Key, next) // before endEverything, so that the sessions publish no wills
-	t.endEverything(c.Key, next)
-	t.updateUserIndex(c.Key, rec, nil)
-	t.setUncached(deletingKey(c.Key), []byte{recordVersion})
-	t.setUser(c.Key, next, UserChange{Ended: true, Renamed: renamed(rec, next)})
-	t.deletePersonalRecords(c.Key)
+	t.cacheAccount(c.Key, next) // before the sessions end, so that they publish no wills
+	t.endTokens(next)
+	t.deleteRecords(&deleteTarget{user: c.Key, was: rec, next: next})
 	t.changed.Deletions = true
 	return command.Result{TS: t.now}
 }
@@ -290,11 +287,24 @@ func removeNameFromEvent(tail []byte, user string) []byte {
 	return slices.Concat([]byte(begin), event, []byte(`","user":"`+DeletedUser+`"`), rest[len(event)+len(about):])
 }
 
-// deletePersonalRecords deletes the records of a deleted user: contacts, requests and blocks, the inbox and its read
-// position, the last activity, the push tokens, the private settings and the counters. Through the outbox, other users
-// are notified as if the user had removed them as contacts. The limits of contacts, requests and blocks also limit the
-// work.
-func (t *tx) deletePersonalRecords(k UserKey) {
+// deleteOfUser deletes the one key that the user has in a row.
+func (t *tx) deleteOfUser(x *deleteTarget) { t.del(appendName(key(x.prefix, x.user.NS), x.user.User)) }
+
+// listAsDeleting removes the user from the index of names, and lists the deletion for the leader.
+func (t *tx) listAsDeleting(x *deleteTarget) {
+	t.updateUserIndex(x.user, x.was, nil)
+	t.setUncached(deletingKey(x.user), []byte{recordVersion})
+}
+
+// replaceUser stores the record that blocks the name.
+func (t *tx) replaceUser(x *deleteTarget) {
+	t.setUser(x.user, x.next, UserChange{Ended: true, Renamed: renamed(x.was, x.next)})
+}
+
+// deleteRelations deletes the user's contacts, requests and blocks. Through the outbox, other users are notified as if
+// the user had removed them as contacts. The limits of contacts, requests and blocks also limit the work.
+func (t *tx) deleteRelations(x *deleteTarget) {
+	k := x.user
 	prefix := key(prefixRelation, k.NS, k.User)
 	var others []string
 	t.eachKey(prefix, kv.End(prefix), func(name, _ []byte) { others = append(others, string(bytes.TrimPrefix(name, prefix))) })
@@ -308,14 +318,17 @@ func (t *tx) deletePersonalRecords(k UserKey) {
 		t.changed.related(k.NS, k.User, other)
 		t.del(relationKey(k.NS, k.User, other))
 	}
-	t.del(userSummaryKey(k.NS, k.User))
-	t.del(activeKey(k.NS, k.User))
-	t.del(pushKey(k.NS, k.User))
-	t.del(userSettingsKey(k))
-	if t.level >= 2 { // the count of sessions stays until the last one has ended
+}
+
+// deleteCounts deletes the user's counters. The count of sessions stays until the last one has ended.
+func (t *tx) deleteCounts(x *deleteTarget) {
+	if k := x.user; t.level >= 2 {
 		t.setCounts(k.NS, k.User, userCounts{Sessions: t.counts(k.NS, k.User).Sessions})
 	}
-	t.roomDelete(&command.RoomDelete{Room: command.InboxLog(k.NS, k.User), By: command.Actor{Admin: true}})
+}
+
+func (t *tx) deleteInbox(x *deleteTarget) {
+	t.roomDelete(&command.RoomDelete{Room: command.InboxLog(x.user.NS, x.user.User), By: command.Actor{Admin: true}})
 }
 
 // removeDeletedContact removes a deleted user from the contacts and requests of another user. The notification has the

@@ -124,7 +124,7 @@ func TestDeletionLeavesNoKeysOfTheUser(t *testing.T) {
 		for k := range dump(t, l.s) {
 			for _, user := range testUsers {
 				if k[0] != prefixUser && strings.HasPrefix(k[1:]+"\x00", "chat\x00"+user+"\x00") {
-					t.Errorf("the key %q is left; delete it in deletePersonalRecords", k)
+					t.Errorf("the key %q is left; give its row in records.go a deletion", k)
 				}
 			}
 		}

@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -144,66 +143,13 @@ func (c *verifier) meta() error {
 	return nil
 }
 
-// recordCheck checks the records with one prefix.
-type recordCheck struct {
-	numbered bool // the key ends with a number
-	check    func(c *verifier, k, b []byte) error
-}
-
-// recordChecks has the check for each first byte of a key.
-var recordChecks = map[byte]recordCheck{
-	prefixMeta:          {check: checkedElsewhere}, // by meta
-	prefixChain:         {check: checkedElsewhere}, // by meta
-	prefixReaction:      {check: checkedElsewhere}, // with the fold
-	prefixNode:          {check: decodesWith(decodeNode)},
-	prefixGroup:         {check: hasVersion(resultVersion)},
-	prefixBootPosition:  {check: (*verifier).bootPosition},
-	prefixRoom:          {check: (*verifier).settings},
-	prefixHead:          {check: (*verifier).checkHead},
-	prefixEntry:         {true, (*verifier).entry},
-	prefixMember:        {check: (*verifier).member},
-	prefixLastMessage:   {check: (*verifier).lastMessage},
-	prefixAudit:         {true, isRecord[AuditRecord]},
-	prefixFold:          {true, (*verifier).fold},
-	prefixState:         {check: decodesWith(decodeState)},
-	prefixCollapse:      {check: (*verifier).collapse},
-	prefixCollapseBySeq: {true, (*verifier).collapseBySeq},
-	prefixCID:           {check: (*verifier).cid},
-	prefixCIDBySeq:      {true, (*verifier).cidBySeq},
-	prefixMark:          {check: (*verifier).mark},
-	prefixRemoved:       {true, (*verifier).removed},
-	prefixUserRoom:      {check: (*verifier).userRoom},
-	prefixUser:          {check: (*verifier).user},
-	prefixUserIndex:     {check: (*verifier).userIndex},
-	prefixUserCounts:    {check: (*verifier).counts},
-	prefixSession:       {check: (*verifier).session},
-	prefixLag:           {check: (*verifier).lag},
-	prefixRelation:      {check: (*verifier).relation},
-	prefixBlockPair:     {check: (*verifier).pair},
-	prefixUserSummary:   {check: (*verifier).userSummary},
-	prefixOutbox:        {true, (*verifier).outbox},
-	prefixActive:        {check: decodesWith(decodeActive)},
-	prefixPush:          {check: (*verifier).checkPushRecord},
-	prefixRenewal:       {check: (*verifier).renewals},
-	prefixDeviceKeys:    {check: (*verifier).deviceKeys},
-	prefixUserSettings:  {check: (*verifier).userSettings},
-	prefixWebhook:       {check: (*verifier).webhookRecord},
-	prefixFeed:          {check: (*verifier).feedRecord},
-	prefixPlain:         {check: (*verifier).plainRecord},
-	prefixSearch:        {check: (*verifier).searchIndex},
-	prefixSecret:        {check: hasVersion(secretVersion)},
-}
-
 // record checks one record.
 func (c *verifier) record(k, b []byte) error {
-	if len(k) == 0 {
-		return fmt.Errorf("%w: key", ErrEntry)
-	}
-	r, known := recordChecks[k[0]]
+	r := kindOf(k)
 	switch {
-	case !known:
-		return fmt.Errorf("%w: unknown kind of record %q", ErrEntry, k[:1])
-	case r.numbered && len(k) < 1+kv.NumberBytes:
+	case r == nil:
+		return fmt.Errorf("%w: unknown kind of record", ErrEntry)
+	case r.isNumbered && len(k) < 1+kv.NumberBytes:
 		return fmt.Errorf("%w: key", ErrEntry)
 	}
 	return r.check(c, k, b)
@@ -230,13 +176,6 @@ func hasVersion(version byte) func(*verifier, []byte, []byte) error {
 		}
 		return nil
 	}
-}
-
-func (c *verifier) searchIndex(k, b []byte) error {
-	if bytes.HasPrefix(k[1:], []byte(importKind)) {
-		return decodeRecord(b, new(Imported))
-	}
-	return c.index.Check(k, b)
 }
 
 func (c *verifier) outbox(k, b []byte) error {

@@ -7,35 +7,36 @@ import (
 	"github.com/madang-chat/madang/storage/kv"
 )
 
-// feedRecord checks a record of the feed.
-func (c *verifier) feedRecord(k, b []byte) (err error) {
-	bad := fmt.Errorf("%w: key", ErrEntry)
-	switch {
-	case len(k) == 1:
-		c.feed, err = decodeFeed(b)
-		return err
-	case len(k) < 2+kv.NumberBytes:
-		return bad
+// feedHead reads the ids of the feed. It also gets the keys of the feed that are neither items nor dead letters.
+func (c *verifier) feedHead(k, b []byte) (err error) {
+	if len(k) != 1 {
+		return fmt.Errorf("%w: key", ErrEntry)
+	}
+	c.feed, err = decodeFeed(b)
+	return err
+}
+
+func (c *verifier) feedItem(k, b []byte) error {
+	if len(k) != 2+kv.NumberBytes {
+		return fmt.Errorf("%w: key", ErrEntry)
 	}
 	id := kv.LastNumber(k)
-	switch k[1] {
-	case feedItems:
-		if id < c.feed.First || id >= c.feed.Next || len(k) != 2+kv.NumberBytes {
-			return fmt.Errorf("%w: item %d of a feed from %d to %d", ErrEntry, id, c.feed.First, c.feed.Next)
-		}
-		_, err = decodeItem(id, b)
-		return err
-	case feedLetters:
-		var l DeadLetter
-		if err := decodeRecord(b, &l); err != nil {
-			return err
-		}
-		if len(k) < 3+kv.NumberBytes || k[len(k)-kv.NumberBytes-1] != separator {
-			return bad
-		}
-		return c.mustExist(webhookKey(string(k[2 : len(k)-kv.NumberBytes-1])))
+	if id < c.feed.First || id >= c.feed.Next {
+		return fmt.Errorf("%w: item %d of a feed from %d to %d", ErrEntry, id, c.feed.First, c.feed.Next)
 	}
-	return bad
+	_, err := decodeItem(id, b)
+	return err
+}
+
+func (c *verifier) deadLetter(k, b []byte) error {
+	end := len(k) - kv.NumberBytes - 1 // of the webhook's name
+	if end < 2 || k[end] != separator {
+		return fmt.Errorf("%w: key", ErrEntry)
+	}
+	if err := decodeRecord(b, new(DeadLetter)); err != nil {
+		return err
+	}
+	return c.mustExist(webhookKey(string(k[2:end])))
 }
 
 // webhookRecord checks a webhook and its number of dead letters.

@@ -9,43 +9,34 @@ import (
 	"github.com/madang-chat/madang/storage/kv"
 )
 
-// plainRecord checks a record of plain topics.
-func (c *verifier) plainRecord(k, b []byte) error {
-	if len(k) < 2 {
-		return fmt.Errorf("%w: key", ErrEntry)
+// plainMessage checks a message of the log, or a retained value.
+func (c *verifier) plainMessage(k, b []byte) error {
+	m, err := decodePlain(b)
+	if err == nil && !bytes.Equal(k, plainLogKey(m.Seq)) && !bytes.Equal(k, plainKey(plainKindRetained, m.Topic)) {
+		err = fmt.Errorf("%w: message %d of %q has another key", ErrEntry, m.Seq, m.Topic)
 	}
-	switch k[1] {
-	case plainKindHead:
-		return c.plainHead(b)
-	case plainKindLog, plainKindRetained:
-		m, err := decodePlain(b)
-		if err == nil && !bytes.Equal(k, plainLogKey(m.Seq)) && !bytes.Equal(k, plainKey(plainKindRetained, m.Topic)) {
-			err = fmt.Errorf("%w: message %d of %q has another key", ErrEntry, m.Seq, m.Topic)
-		}
-		return err
-	case plainKindSession:
-		return c.plainSession(k, b)
-	case plainKindGroup:
-		var members []groupMember
-		err := decodeRecord(b, &members)
-		for _, m := range members {
-			err = errors.Join(err, c.mustExist(sessionKey(m.Session)))
-		}
-		return err
-	case plainKindQueue:
-		var q groupQueue
-		if err := decodeRecord(b, &q); err != nil {
-			return err
-		}
-		group := string(k[2:])
-		return errors.Join(c.mustExist(plainKey(plainKindGroup, group)), c.mustCount(backlogPrefix(group), q.End-q.First))
-	case plainKindBacklog:
-		return decodeRecord(b, new(backlogItem))
-	}
-	return fmt.Errorf("%w: unknown kind of record %q", ErrEntry, k[:2])
+	return err
 }
 
-func (c *verifier) plainHead(b []byte) error {
+func (c *verifier) groupMembers(_, b []byte) error {
+	var members []groupMember
+	err := decodeRecord(b, &members)
+	for _, m := range members {
+		err = errors.Join(err, c.mustExist(sessionKey(m.Session)))
+	}
+	return err
+}
+
+func (c *verifier) groupQueue(k, b []byte) error {
+	var q groupQueue
+	if err := decodeRecord(b, &q); err != nil {
+		return err
+	}
+	group := string(k[2:])
+	return errors.Join(c.mustExist(plainKey(plainKindGroup, group)), c.mustCount(backlogPrefix(group), q.End-q.First))
+}
+
+func (c *verifier) plainHead(_, b []byte) error {
 	var h PlainHead
 	if err := decodeRecord(b, &h); err != nil {
 		return err

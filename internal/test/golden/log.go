@@ -1,7 +1,7 @@
 // Package golden keeps data of each release, so that tests show that today's build still opens, applies and returns them.
 //
 // Each folder in testdata is named after the commit of a release and never changes. `make golden` writes the folder of a
-// new release: it copies this file and testdata/make into the source of that release and runs them there.
+// new release: it copies testdata/make into the source of that release, and runs it there with that version of this package.
 package golden
 
 import (
@@ -13,7 +13,6 @@ import (
 	"io"
 	"log/slog"
 	"os"
-	"strings"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -39,10 +38,6 @@ type Entry struct {
 
 // KeyValue is a key of the store with its value.
 type KeyValue struct{ Key, Value []byte }
-
-// ownKeys are the first bytes of keys that differ between the nodes of a cluster: the chain of batches, the search index
-// and the stored results, which contain texts for people.
-const ownKeys = "mgG"
 
 // Replay applies the entries to an empty store, some in each batch. It returns them with their answers and the store.
 func Replay(name string, entries []Entry, batch int) (*Log, error) {
@@ -108,7 +103,7 @@ func contents(fs vfs.FS) (all []KeyValue, err error) {
 	}
 	defer func() { err = errors.Join(err, it.Close()) }()
 	for ok := it.First(); ok; ok = it.Next() {
-		if strings.IndexByte(ownKeys, it.Key()[0]) < 0 {
+		if storage.IsCompared(it.Key()) {
 			all = append(all, KeyValue{bytes.Clone(it.Key()), bytes.Clone(it.Value())})
 		}
 	}

@@ -1,0 +1,344 @@
+package storage
+
+import (
+	"slices"
+
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// owner says whose data a kind of record is.
+type owner byte
+
+const (
+	ofUser owner = iota + 1
+	ofRoom
+	ofNode
+	ofCluster
+)
+
+// recordKind is a row of the table of records. It describes the keys with one prefix.
+//
+// A row has the duties towards its owner. It also has those towards a user whom its records name, and towards a room
+// that its keys name. Two things outlive every deletion: the id of a direct room, and texts that other users wrote.
+type recordKind struct {
+	prefix string // one byte, or two for a part of the keys with that first byte
+	owner  owner
+	cbor   []any // the types that the values hold as CBOR; their forms are fixed
+
+	check      func(c *verifier, k, b []byte) error
+	isNumbered bool // the key ends with a number
+
+	isUncompared   bool // nodes may differ in all keys with this first byte, so comparisons leave them out
+	showsNamespace bool // Namespaces lists the first names of the keys
+
+	deleteUser, exportUser duty
+	deleteRoom, exportRoom duty
+}
+
+// duty says how the records of a kind are deleted or exported. If all of them or a part are not, it says why.
+type duty struct {
+	run  func(*tx, *deleteTarget) // deletes them in the command that deletes the user or room
+	by   string                   // the method of tx that deletes them with other records, or in a later command
+	line string                   // the name of their lines in the export, which hooks/calls writes
+
+	reason string // why they stay, or are not exported, by design
+	gap    string // what is missing: a fault, whose correction removes this text
+}
+
+// Duties that several rows share.
+var (
+	isDerived      = duty{reason: "it only counts or indexes other records"}
+	isDelivery     = duty{reason: "it is the progress of a delivery, and has no content"}
+	isAudit        = duty{reason: "the audit log must outlive what it describes, and only moderators read it"}
+	notExported    = duty{gap: "the export lacks it"}
+	wholeRoom      = duty{run: (*tx).deleteOfRoom}
+	singleKey      = duty{run: (*tx).deleteOfUser}
+	withSession    = duty{by: "endSession"}
+	withMessages   = duty{by: "removeName"}
+	untilForgotten = duty{gap: "it names the user until the room forgets the cid"}
+	isWebhookCopy  = duty{reason: "it is an event for the operator's webhooks"}
+)
+
+// userRecords are the rows of users. The comment of a row has the layout of its keys, in the notation of keys.go.
+func userRecords() []recordKind {
+	return []recordKind{
+		{ // k ns 00 user: renewal secrets of the user's devices (renewals.go)
+			prefix: string(prefixRenewal), owner: ofUser, cbor: []any{renewalRecord{}}, check: (*verifier).renewals,
+			deleteUser: duty{run: func(t *tx, x *deleteTarget) { t.deleteRenewals(x.user) }}, exportUser: duty{line: "renewal"},
+		},
+		{ // e ns 00 user: published keys of the user's devices (device_keys.go)
+			prefix: string(prefixDeviceKeys), owner: ofUser, cbor: []any{deviceKeysRecord{}}, check: (*verifier).deviceKeys,
+			deleteUser: duty{run: func(t *tx, x *deleteTarget) { t.deleteAllDeviceKeys(x.user) }}, exportUser: duty{line: "keys"},
+		},
+		{ // S ns 00 user 00 client: session (session.go)
+			prefix: string(prefixSession), owner: ofUser, cbor: []any{sessionRecord{}}, check: (*verifier).session, showsNamespace: true,
+			deleteUser: duty{run: func(t *tx, x *deleteTarget) { t.endSessions(x.user) }, by: "drop"}, exportUser: duty{line: "device"},
+		},
+		{ // X ns 00 user 00 client 00 room: lag of a session in a room, as the next entry to deliver
+			prefix: string(prefixLag), owner: ofUser, check: (*verifier).lag,
+			deleteUser: withSession, exportUser: isDelivery,
+			deleteRoom: duty{reason: "it is only a seq, and ends with its session"}, exportRoom: isDelivery,
+		},
+		{ // t 's' ns 00 user 00 client 00 part: marker, progress, assignments and QoS 2 packet ids of a session (plain_session.go)
+			prefix: string(prefixPlain) + string(plainKindSession), owner: ofUser, cbor: []any{command.PlainProgress{}, assignments{}},
+			check: (*verifier).plainSession, deleteUser: withSession, exportUser: isDelivery,
+		},
+		{ // p ns 00 fold 00 user: finds a user by the beginning of their id or name, in lower case (users_find.go)
+			// p 00 ns 00 user: a user whose deletion is not finished
+			prefix: string(prefixUserIndex), owner: ofUser, check: (*verifier).userIndex,
+			deleteUser: duty{run: (*tx).listAsDeleting, by: "deletePage"}, exportUser: isDerived,
+		},
+		{ // P ns 00 user: name, password, attributes and logouts (users.go)
+			prefix: string(prefixUser), owner: ofUser, cbor: []any{userRecord{}}, check: (*verifier).user, showsNamespace: true,
+			deleteUser: duty{run: (*tx).replaceUser, reason: "a record without the profile blocks the name"}, exportUser: duty{line: "profile"},
+		},
+		{ // c ns 00 user 00 other: contact, request and block between two users (contacts.go)
+			prefix: string(prefixRelation), owner: ofUser, cbor: []any{relation{}}, check: (*verifier).relation,
+			deleteUser: duty{run: (*tx).deleteRelations, reason: "a block that another user has set is theirs"}, exportUser: notExported,
+		},
+		{ // b ns 00 dm~a~b: blocks between two users (blocks.go)
+			prefix: string(prefixBlockPair), owner: ofUser, cbor: []any{blockPair{}}, check: (*verifier).pair,
+			deleteUser: duty{by: "unblock", reason: "a block that another user has set is theirs"}, exportUser: isDerived,
+		},
+		{ // i ns 00 user: read position of the inbox, and counts of contacts and blocks (inbox.go)
+			prefix: string(prefixUserSummary), owner: ofUser, cbor: []any{userSummary{}}, check: (*verifier).userSummary,
+			deleteUser: singleKey, exportUser: notExported,
+		},
+		{ // a ns 00 user: last activity (active.go)
+			prefix: string(prefixActive), owner: ofUser, check: decodesWith(decodeActive), showsNamespace: true,
+			deleteUser: singleKey, exportUser: notExported,
+		},
+		{ // d ns 00 user: push tokens of the user's devices (devices.go)
+			prefix: string(prefixPush), owner: ofUser, cbor: []any{pushRecord{}}, check: (*verifier).checkPushRecord,
+			deleteUser: singleKey, exportUser: notExported,
+		},
+		{ // s ns 00 user: private settings (user_settings.go)
+			prefix: string(prefixUserSettings), owner: ofUser, cbor: []any{UserSettings{}}, check: (*verifier).userSettings,
+			deleteUser: singleKey, exportUser: duty{line: "settings"},
+		},
+		{ // Q ns 00 user: counts of sessions, and of rooms made today
+			prefix: string(prefixUserCounts), owner: ofUser, cbor: []any{userCounts{}}, check: (*verifier).counts,
+			deleteUser: duty{run: (*tx).deleteCounts}, exportUser: isDerived,
+		},
+		{ // U ns 00 user 00 room: membership in the user's list of rooms (outbox.go)
+			prefix: string(prefixUserRoom), owner: ofUser, check: (*verifier).userRoom,
+			deleteUser: duty{by: "followUp"}, exportUser: duty{line: "membership"},
+			deleteRoom: duty{by: "followUp"}, exportRoom: isDerived,
+		},
+		{ // W ns 00 user 00 room: read mark of a member (marks.go)
+			prefix: string(prefixMark), owner: ofUser, cbor: []any{Mark{}}, check: (*verifier).mark,
+			deleteUser: duty{by: "setMember"}, exportUser: duty{line: "mark"},
+			deleteRoom: duty{by: "setMember"}, exportRoom: duty{line: "mark"},
+		},
+	}
+}
+
+// roomRecords are the rows of rooms. Inboxes and broadcasts have the same records.
+func roomRecords() []recordKind {
+	return []recordKind{
+		{ // J ns 00 room 00 user: membership, mute and ban (members.go)
+			prefix: string(prefixMember), owner: ofRoom, cbor: []any{command.Member{}}, check: (*verifier).member,
+			deleteRoom: duty{run: (*tx).deleteMembers}, exportRoom: duty{line: "member"},
+			deleteUser: duty{by: "endMembershipOfDeleted", reason: "a mute or ban also holds if the name is registered again"},
+			exportUser: duty{reason: "the user's list of rooms has the memberships, and mutes and bans are the room's"},
+		},
+		{ // L ns 00 room 00 user: log time of the user's last message, while the room is in slow mode (moderate.go)
+			prefix: string(prefixLastMessage), owner: ofRoom, check: (*verifier).lastMessage,
+			deleteRoom: wholeRoom, exportRoom: isDerived,
+			deleteUser: duty{gap: "it names the user until slow mode ends"}, exportUser: isDerived,
+		},
+		{ // T ns 00 room 00 key: value of a state key (state.go)
+			prefix: string(prefixState), owner: ofRoom, check: decodesWith(decodeState),
+			deleteRoom: wholeRoom, exportRoom: duty{line: "state"},
+			deleteUser: duty{by: "removeNameFromState"}, exportUser: notExported,
+		},
+		{ // E ns 00 room 00 seq: entry (entry.go)
+			prefix: string(prefixEntry), owner: ofRoom, check: (*verifier).entry, isNumbered: true,
+			deleteRoom: duty{run: (*tx).deleteEntries}, exportRoom: duty{line: "entry"},
+			deleteUser: duty{
+				run: (*tx).deleteInbox, by: "removeName",
+				reason: "a former contact's notice has the id, so that clients find the contact to remove",
+				gap:    "erase leaves the user's announcements and the texts of their reactions",
+			},
+			exportUser: duty{line: "entry", gap: "the export lacks the inbox"},
+		},
+		{ // D ns 00 room 00 user 00 cid: seq and hash of the message with a cid (duplicates.go)
+			prefix: string(prefixCID), owner: ofRoom, check: (*verifier).cid,
+			deleteRoom: duty{run: func(t *tx, x *deleteTarget) { t.deleteOfRoom(x); x.room.cids = nil }}, exportRoom: isDerived,
+			deleteUser: untilForgotten, exportUser: isDerived,
+		},
+		{ // C ns 00 room 00 seq: user and cid of a message, to forget cids by age
+			prefix: string(prefixCIDBySeq), owner: ofRoom, check: (*verifier).cidBySeq, isNumbered: true,
+			deleteRoom: wholeRoom, exportRoom: isDerived, deleteUser: untilForgotten, exportUser: isDerived,
+		},
+		{ // F ns 00 room 00 seq: edits, reactions and replies of a message (fold.go)
+			prefix: string(prefixFold), owner: ofRoom, cbor: []any{Fold{}}, check: (*verifier).fold, isNumbered: true,
+			deleteRoom: duty{run: func(t *tx, x *deleteTarget) { t.deleteFolds(x.room.key, 0, ^uint64(0)) }}, exportRoom: isDerived,
+		},
+		{ // V ns 00 room 00 seq user 00 emoji: a user's reaction to a message; the check of the fold reads it
+			prefix: string(prefixReaction), owner: ofRoom, check: checkedElsewhere,
+			deleteRoom: duty{by: "deleteFolds"}, exportRoom: duty{line: "reaction"},
+			deleteUser: duty{by: "removeName", gap: "a reaction without an entry, as in a large room, stays"}, exportUser: notExported,
+		},
+		{ // Y ns 00 room 00 user 00 collapse key: seq of the newest message with that key (collapse.go)
+			prefix: string(prefixCollapse), owner: ofRoom, check: (*verifier).collapse,
+			deleteRoom: wholeRoom, exportRoom: isDerived, deleteUser: withMessages, exportUser: isDerived,
+		},
+		{ // Z ns 00 room 00 seq: sender and collapse key of that message
+			prefix: string(prefixCollapseBySeq), owner: ofRoom, check: (*verifier).collapseBySeq, isNumbered: true,
+			deleteRoom: wholeRoom, exportRoom: isDerived, deleteUser: withMessages, exportUser: isDerived,
+		},
+		{ // r ns 00 room 00 number: removed and expiring messages, 256 by their N (unread_removed.go)
+			prefix: string(prefixRemoved), owner: ofRoom, check: (*verifier).removed, isNumbered: true,
+			deleteRoom: duty{run: func(t *tx, x *deleteTarget) { t.deleteOfRoom(x); x.room.removed, x.room.head.Removed = nil, 0 }},
+			exportRoom: isDerived,
+		},
+		{ // R ns 00 room 00: settings (rooms.go)
+			prefix: string(prefixRoom), owner: ofRoom, cbor: []any{settings{}}, check: (*verifier).settings, showsNamespace: true,
+			deleteRoom: duty{run: (*tx).markRoomDeleted, reason: "the record says that the room is deleted"}, exportRoom: duty{line: "madang"},
+			deleteUser: duty{
+				by: "deleteInbox", reason: "the record of the inbox says that it is deleted",
+				gap: "it names the creator of a room; only the export of the room hides the name",
+			},
+			exportUser: duty{reason: "the settings are the room's"},
+		},
+		{ // H ns 00 room 00: head, with seq, n, ts, first, pos and bytes (head.go)
+			prefix: string(prefixHead), owner: ofRoom, check: (*verifier).checkHead,
+			deleteRoom: duty{run: (*tx).emptyHead, reason: "a new room of that name continues the numbers"}, exportRoom: duty{line: "madang"},
+			deleteUser: duty{by: "deleteInbox", reason: "the inbox of a new user of that name continues the numbers"}, exportUser: isDerived,
+		},
+		{ // A ns 00 room 00 pos: audit record (moderate.go)
+			prefix: string(prefixAudit), owner: ofRoom, cbor: []any{AuditRecord{}}, check: isRecord[AuditRecord], isNumbered: true,
+			deleteRoom: isAudit, exportRoom: isAudit, deleteUser: isAudit, exportUser: isAudit,
+		},
+		{ // g 'I' ns 00 room 00: progress of an import into the room (import.go)
+			prefix: string(prefixSearch) + importKind, owner: ofRoom, cbor: []any{Imported{}}, check: isRecord[Imported],
+			deleteRoom: duty{gap: "it stays, after an unfinished import with the settings from the file"}, exportRoom: isDerived,
+		},
+	}
+}
+
+// otherRecords are the rows of nodes and of the cluster.
+func otherRecords() []recordKind {
+	return []recordKind{
+		{ // N node 00: boot, last number, groups, log time of the boot, and whether the node is lost (numbering.go)
+			prefix: string(prefixNode), owner: ofNode, check: decodesWith(decodeNode),
+		},
+		{ // G node 00 slot: results of one group, in a ring of slotsPerNode; their texts differ between builds
+			prefix: string(prefixGroup), owner: ofNode, check: hasVersion(resultVersion), isUncompared: true,
+		},
+		{ // B node 00 boot: common position of the live sessions of the boot
+			prefix: string(prefixBootPosition), owner: ofNode, check: (*verifier).bootPosition,
+		},
+		{ // m, m index: chain of this node's batches (chain.go); verifier.meta checks it
+			prefix: string(prefixChain), owner: ofNode, check: checkedElsewhere, isUncompared: true,
+		},
+		{ // g ...: search index, which each node builds from the entries (package search)
+			prefix: string(prefixSearch), owner: ofNode, isUncompared: true,
+			check: func(c *verifier, k, b []byte) error { return c.index.Check(k, b) },
+		},
+		{ // M, M 'l', M 'c': meta record (store.go), level and newest comparison; verifier.meta checks the first
+			prefix: string(prefixMeta), owner: ofCluster, check: checkedElsewhere,
+		},
+		{ // K name: secret of the cluster (secret.go)
+			prefix: string(prefixSecret), owner: ofCluster, check: hasVersion(secretVersion),
+		},
+		{ // O id: item of the outbox, until the leader has proposed its follow-up (outbox.go)
+			prefix: string(prefixOutbox), owner: ofCluster, cbor: []any{outboxItem{}}, check: (*verifier).outbox, isNumbered: true,
+			deleteUser: duty{by: "followUp"}, exportUser: isDelivery,
+		},
+		{ // w name: webhook, with its position in the feed (feed.go)
+			prefix: string(prefixWebhook), owner: ofCluster, cbor: []any{Webhook{}}, check: (*verifier).webhookRecord,
+		},
+		{ // x: oldest and next id of the feed
+			prefix: string(prefixFeed), owner: ofCluster, check: (*verifier).feedHead,
+		},
+		{ // x 'f' id: item of the feed
+			prefix: string(prefixFeed) + string(feedItems), owner: ofCluster, cbor: []any{FeedItem{}}, check: (*verifier).feedItem,
+			deleteUser: duty{reason: "webhooks must get the event, and it is removed within three days"}, exportUser: isWebhookCopy,
+		},
+		{ // x 'd' name 00 id: dead letter of a webhook
+			prefix: string(prefixFeed) + string(feedLetters), owner: ofCluster, cbor: []any{DeadLetter{}}, check: (*verifier).deadLetter,
+			deleteUser: duty{gap: "the event of a room names the user until it is retried or replaced"}, exportUser: isWebhookCopy,
+		},
+		{ // t 'h': counters of plain topics (plain.go)
+			prefix: string(prefixPlain) + string(plainKindHead), owner: ofCluster, cbor: []any{PlainHead{}}, check: (*verifier).plainHead,
+		},
+		{ // t 'l' seq: message of a plain topic
+			prefix: string(prefixPlain) + string(plainKindLog), owner: ofCluster, check: (*verifier).plainMessage,
+			deleteUser: duty{gap: "the user's messages stay until the log is trimmed"}, exportUser: notExported,
+		},
+		{ // t 'r' topic: retained value
+			prefix: string(prefixPlain) + string(plainKindRetained), owner: ofCluster, check: (*verifier).plainMessage,
+			deleteUser: duty{gap: "the user's retained values stay"}, exportUser: notExported,
+		},
+		{ // t 'g' group: members of a shared group (plain_groups.go)
+			prefix: string(prefixPlain) + string(plainKindGroup), owner: ofCluster, cbor: []any{groupMember{}}, check: (*verifier).groupMembers,
+			deleteUser: withSession, exportUser: isDelivery,
+		},
+		{ // t 'q' group: next member of the group, and the numbers in its backlog
+			prefix: string(prefixPlain) + string(plainKindQueue), owner: ofCluster, cbor: []any{groupQueue{}}, check: (*verifier).groupQueue,
+		},
+		{ // t 'b' group 00 number: message that waits for a member
+			prefix: string(prefixPlain) + string(plainKindBacklog), owner: ofCluster, cbor: []any{backlogItem{}}, check: isRecord[backlogItem],
+		},
+	}
+}
+
+var (
+	// recordKinds is the table of records. Deletions run in its order, which decides the numbers of outbox items and
+	// entries. So a changed order is a changed rule, and needs a level.
+	recordKinds []recordKind
+
+	kindByPrefix = map[string]*recordKind{}
+	uncompared   []byte // first bytes of the keys that are not compared, in order
+)
+
+// init builds the table. An initializer cannot, because the deletion of a user's inbox reads the table again.
+func init() {
+	recordKinds = slices.Concat(userRecords(), roomRecords(), otherRecords())
+	for i, r := range recordKinds {
+		kindByPrefix[r.prefix] = &recordKinds[i]
+		if r.isUncompared {
+			uncompared = append(uncompared, r.prefix[0])
+		}
+	}
+	slices.Sort(uncompared)
+}
+
+// kindOf returns the row with the longest prefix of a key, or nil.
+func kindOf(k []byte) *recordKind {
+	if r := kindByPrefix[string(k[:min(2, len(k))])]; r != nil {
+		return r
+	}
+	return kindByPrefix[string(k[:min(1, len(k))])]
+}
+
+// IsCompared reports whether a key must have the same value on all nodes.
+func IsCompared(k []byte) bool { return !slices.Contains(uncompared, k[0]) }
+
+// deleteTarget is the user or room whose records are deleted.
+type deleteTarget struct {
+	prefix byte // of the row that runs
+
+	user      UserKey
+	was, next *userRecord // before and after the deletion
+
+	room *draft
+	by   command.Actor // deletes the room
+}
+
+// deleteRecords runs the deletion of each row for the user or the room.
+func (t *tx) deleteRecords(x *deleteTarget) {
+	for i := range recordKinds {
+		r := &recordKinds[i]
+		run := r.deleteUser.run
+		if x.room != nil {
+			run = r.deleteRoom.run
+		}
+		if run != nil {
+			x.prefix = r.prefix[0]
+			run(t, x)
+		}
+	}
+}

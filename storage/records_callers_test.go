@@ -1,0 +1,61 @@
+package storage_test
+
+import (
+	"bytes"
+	"context"
+	"log/slog"
+	"testing"
+
+	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/leader"
+)
+
+// These tests compare the table of records with the packages that import storage. records_test.go has their checks.
+
+func TestExportsAreAsTheTableSays(t *testing.T) {
+	storage.CheckExports(t, func(s *storage.Store, subject string) []byte {
+		c, admin := calls.New(calls.Config{Store: s}), auth.Identity{Namespace: "chat", User: "root", Admin: true}
+		e, err := c.ExportUser(admin, storage.SampleUser)
+		if subject == "room" {
+			e, err = c.ExportRoom(admin, storage.SampleRoom)
+		}
+		var b bytes.Buffer
+		if err == nil {
+			_ = e.WriteTo(t.Context(), &b) // after an error the last line is missing
+		}
+		return b.Bytes()
+	})
+}
+
+// soleNode is a cluster whose only node leads, and applies each command at once.
+type soleNode struct {
+	leader.Cluster
+	apply func(command.Command) command.Result
+	stop  context.CancelFunc // is called when a deletion is complete
+}
+
+func (soleNode) IsLeader() bool { return true }
+
+func (soleNode) LeaderChanges() <-chan struct{} { return nil }
+
+func (soleNode) Space() <-chan struct{} { return nil }
+
+func (n soleNode) Propose(c command.Command, done func(command.Result, error)) {
+	done(n.apply(c), nil)
+	if page, ok := c.(*command.DeletePage); ok && page.Done {
+		n.stop()
+	}
+}
+
+func TestUserIsDeletedAsTheTableSays(t *testing.T) {
+	storage.CheckDeletionOfUser(t, func(s *storage.Store, apply func(command.Command) command.Result) {
+		ctx, stop := context.WithTimeout(t.Context(), sim.Patience)
+		defer stop()
+		n := soleNode{apply: apply, stop: stop}
+		(&leader.Deletions{Store: s, Log: n, Cluster: n, Logger: slog.New(slog.DiscardHandler)}).Run(ctx)
+	})
+}

@@ -1,0 +1,268 @@
+package storage
+
+import (
+	"bytes"
+	"go/ast"
+	"go/token"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// The sample store has these two in every kind of record that can name them. The user's texts contain their name.
+const (
+	SampleUser = "zelda"
+	SampleRoom = "orchard"
+)
+
+// subject is the user or the room of the sample, with the duties towards it.
+type subject struct {
+	name   string
+	owner  owner
+	duties func(r *recordKind) (deletion, export duty)
+	isIn   func(k string, v []byte) bool
+}
+
+var subjects = []subject{
+	{
+		"user", ofUser, func(r *recordKind) (duty, duty) { return r.deleteUser, r.exportUser },
+		func(k string, v []byte) bool { return strings.Contains(k+string(v), SampleUser) },
+	},
+	{
+		"room", ofRoom, func(r *recordKind) (duty, duty) { return r.deleteRoom, r.exportRoom },
+		func(k string, _ []byte) bool { return strings.Contains(k, SampleRoom) },
+	},
+}
+
+// keys returns the keys of the subject's records in a store, by their row.
+func (s subject) keys(t *testing.T, store *Store) map[*recordKind][]string {
+	t.Helper()
+	found := map[*recordKind][]string{}
+	for k, v := range dump(t, store) {
+		if s.isIn(k, v) {
+			found[kindOf([]byte(k))] = append(found[kindOf([]byte(k))], k)
+		}
+	}
+	return found
+}
+
+func (d duty) isExcused() bool { return d.reason != "" || d.gap != "" }
+
+func (d duty) isStated() bool { return d.run != nil || d.by != "" || d.line != "" || d.isExcused() }
+
+// sample returns the log of a store with a record of every kind. The outbox has items.
+func sample(t *testing.T, fs vfs.FS) *testLog {
+	t.Helper()
+	l := newLog(t, openOn(t, fs))
+	t.Cleanup(func() { _ = l.s.Close() }) // the test may have closed it
+	l.boot("a")
+	l.raise(command.Newest)
+	r, user, admin := room(SampleRoom), from(SampleUser), command.Actor{User: "root", Admin: true}
+	device := SessionID{NS: "chat", User: SampleUser, Client: "phone"}
+	owner := command.Owner{Session: device, Epoch: 1}
+	message := sayAs(SampleRoom, SampleUser, "by "+SampleUser, "c1")
+	message.Collapse, message.TTL = "k", 1000
+	react := func(emoji string, isMany bool) *command.Append {
+		tail := `,"target":1,"data":{"emoji":"` + emoji + `"}`
+		return &command.Append{Room: r, From: user, Type: TypeReaction, Target: 1, Emoji: emoji, Many: isMany, Tail: []byte(tail)}
+	}
+	plain := &command.PlainPublish{Topic: "t", Payload: []byte(SampleUser), QoS: 1, Retain: true, Origin: SampleUser + "/phone"}
+	for _, c := range []command.Command{
+		&command.FeedHooks{Names: []string{"h"}}, &command.Secret{Name: "k", Value: []byte("v")},
+		&command.PutUser{Key: someone(SampleUser), By: user, Register: true, Hash: new("h")},
+		&command.RoomCreate{Room: r, By: user, Kind: command.Public}, &command.FeedDead{Hook: "h", ID: 1, Max: 9},
+		say(SampleRoom, "bob", "hello"), &command.Join{Room: r, By: from("bob")},
+		&command.Moderate{Room: r, By: admin, Act: command.ActRole, User: SampleUser, Role: command.RoleMember},
+		react("+1", false), react("-1", true), &command.Moderate{Room: r, By: admin, Act: command.ActSlow, Seconds: 1}, message,
+		&command.SetState{Room: r, From: user, Key: "k", Data: []byte(`"` + SampleUser + `"`)},
+		&command.Marks{Marks: []command.MarkOf{{Room: r, User: SampleUser, Read: 2}}},
+		&command.Moderate{Room: r, By: admin, Act: command.ActMute, User: SampleUser},
+		&command.Import{Room: room(SampleRoom + "2"), By: admin, From: 1, Lines: []command.ImportLine{{Room: &command.ImportRoom{Kind: command.Public}}}},
+		taking(device, 60), &command.Subscribe{Session: device, Epoch: 1, Positions: []command.RoomSeq{{Room: SampleRoom, Seq: 1}}},
+		&command.SavePositions{Node: "a", Boot: 1, Pos: 1, Epoch: 1},
+		&command.PlainSubscribe{By: owner, Add: []command.Subscription{{Filter: "$share/g/t", QoS: 1}}},
+		&command.SetPush{Session: device, Provider: "fcm", Token: "t"}, &command.PutDeviceKeys{Device: device, Keys: []byte(`{}`)},
+		&command.Renew{Device: device, Sum: []byte("s"), New: true, TTL: 1 << 50},
+		&command.PutSettings{Key: someone(SampleUser), Set: []command.Attribute{{Name: "a", Value: []byte("1")}}},
+		&command.Active{Users: []command.ActiveAt{{NS: "chat", User: SampleUser, At: 1}}},
+		&command.Contact{NS: "chat", User: "bob", Other: SampleUser, On: true}, &command.Contact{NS: "chat", User: SampleUser, Other: "bob", On: true},
+		&command.Block{NS: "chat", User: "eve", Other: SampleUser, On: true}, &command.Release{Session: device, Epoch: 1}, plain,
+	} {
+		l.done(c)
+		l.carry()
+	}
+	l.done(&command.RoomCreate{Room: room("cellar"), By: user, Kind: command.Private})
+	return l
+}
+
+// constants returns the values of the package's character constants whose names begin with a prefix.
+func constants(t *testing.T, prefix string) map[string]string {
+	t.Helper()
+	found := map[string]string{}
+	for _, file := range sourceFiles(t) {
+		ast.Inspect(file, func(n ast.Node) bool {
+			if v, ok := n.(*ast.ValueSpec); ok && len(v.Values) == 1 && strings.HasPrefix(v.Names[0].Name, prefix) {
+				if c, ok := v.Values[0].(*ast.BasicLit); ok && c.Kind == token.CHAR {
+					found[v.Names[0].Name], _ = strconv.Unquote(c.Value)
+				}
+			}
+			return true
+		})
+	}
+	if len(found) == 0 {
+		t.Fatalf("no constant begins with %s", prefix)
+	}
+	return found
+}
+
+func TestEveryPrefixHasARow(t *testing.T) {
+	for names, first := range map[string]string{"prefix": "", "plainKind": string(prefixPlain), "feed": string(prefixFeed)} {
+		for name, value := range constants(t, names) {
+			if !slices.ContainsFunc(recordKinds, func(r recordKind) bool { return strings.HasPrefix(r.prefix, first+value) }) {
+				t.Errorf("%s has no row in records.go", name)
+			}
+		}
+	}
+	if len(kindByPrefix) != len(recordKinds) {
+		t.Error("two rows have the same prefix")
+	}
+}
+
+func TestRowsAreComplete(t *testing.T) {
+	functions := map[string]bool{"": true}
+	for _, file := range sourceFiles(t) {
+		for _, d := range file.Decls {
+			if f, ok := d.(*ast.FuncDecl); ok {
+				functions[f.Name.Name] = true
+			}
+		}
+	}
+	l := sample(t, vfs.NewMem())
+	for _, s := range subjects {
+		stored := s.keys(t, l.s)
+		for i := range recordKinds {
+			r := &recordKinds[i]
+			deletion, export := s.duties(r)
+			if r.owner == 0 || r.check == nil || !functions[deletion.by] {
+				t.Errorf("row %q lacks its owner or its check, or the method that it names", r.prefix)
+			}
+			if r.owner != s.owner && stored[r] == nil && !deletion.isStated() && !export.isStated() {
+				continue
+			}
+			if deletion.run == nil && deletion.by == "" && !deletion.isExcused() {
+				t.Errorf("row %q lacks the deletion of the %s: write it, or name a reason or a gap", r.prefix, s.name)
+			}
+			if export.line == "" && !export.isExcused() {
+				t.Errorf("row %q lacks the export of the %s: write it, or name a reason or a gap", r.prefix, s.name)
+			}
+			if stored[r] == nil {
+				t.Errorf("row %q has no record of the %s in the sample: add a command that writes one", r.prefix, s.name)
+			}
+		}
+	}
+}
+
+// checkDeleted checks that exactly the rows with a reason or a gap still have records of a deleted subject.
+func checkDeleted(t *testing.T, l *testLog, s subject) {
+	t.Helper()
+	l.carry()
+	left := s.keys(t, l.s)
+	for i := range recordKinds {
+		r := &recordKinds[i]
+		switch deletion, _ := s.duties(r); {
+		case left[r] != nil && !deletion.isExcused():
+			t.Errorf("row %q: the deletion of the %s leaves %q", r.prefix, s.name, left[r])
+		case left[r] == nil && deletion.isExcused():
+			t.Errorf("row %q: the deletion of the %s leaves nothing; remove the reason or gap", r.prefix, s.name)
+		}
+	}
+	if err := l.s.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if _, found := faults(t, l.s.opts.FS); found != nil {
+		t.Errorf("verify: %v", found)
+	}
+}
+
+func TestRoomIsDeletedAsTheTableSays(t *testing.T) {
+	l := sample(t, vfs.NewMem())
+	for _, name := range []string{SampleRoom, SampleRoom + "2"} {
+		l.done(&command.RoomDelete{Room: room(name), By: command.Actor{User: "root", Admin: true}})
+	}
+	checkDeleted(t, l, subjects[1])
+}
+
+// CheckDeletionOfUser erases the user of the sample. finish does the leader's part with commands that it gives to apply.
+func CheckDeletionOfUser(t *testing.T, finish func(s *Store, apply func(command.Command) command.Result)) {
+	l := sample(t, vfs.NewMem())
+	l.done(&command.DeleteUser{Key: someone(SampleUser), By: from(SampleUser), Mode: command.Erase})
+	l.carry()
+	finish(l.s, func(c command.Command) command.Result {
+		defer l.carry()
+		return l.done(c)
+	})
+	checkDeleted(t, l, subjects[0])
+}
+
+// CheckExports compares the table with the exports of the sample, which export returns for "user" and "room". A row must
+// name each line. The lines that a row names must change when its records are taken from the store.
+func CheckExports(t *testing.T, export func(s *Store, subject string) []byte) {
+	fs := vfs.NewCrashableMem()
+	l := sample(t, fs)
+	l.carry()
+	if err := l.s.Sync(); err != nil {
+		t.Fatal(err)
+	}
+	for _, s := range subjects {
+		whole, stored := linesByName(export(l.s, s.name)), s.keys(t, l.s)
+		named := map[string]bool{"madang": true, "end": true} // the first and the last line
+		for i := range recordKinds {
+			r := &recordKinds[i]
+			_, d := s.duties(r)
+			if d.line == "" {
+				continue
+			}
+			named[d.line] = true
+			store := openWithout(t, fs, stored[r])
+			if whole[d.line] == linesByName(export(store, s.name))[d.line] {
+				t.Errorf("row %q: the lines %q in the export of the %s do not come from its records", r.prefix, d.line, s.name)
+			}
+		}
+		for name := range whole {
+			if !named[name] {
+				t.Errorf("the export of the %s has lines %q, which no row names", s.name, name)
+			}
+		}
+		if whole["end"] == "" {
+			t.Errorf("the export of the %s is incomplete", s.name)
+		}
+	}
+}
+
+// linesByName joins the lines of an export by their first key.
+func linesByName(export []byte) map[string]string {
+	lines := map[string]string{}
+	for line := range bytes.Lines(export) {
+		lines[strings.Split(string(line), `"`)[1]] += string(line)
+	}
+	return lines
+}
+
+// openWithout opens a copy of a store that lacks the keys.
+func openWithout(t *testing.T, fs *vfs.MemFS, keys []string) *Store {
+	t.Helper()
+	s := openOn(t, fs.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 100, RNG: rand.New(rand.NewPCG(1, 1))}))
+	t.Cleanup(func() { _ = s.Close() })
+	for _, k := range keys {
+		if err := s.db.Delete([]byte(k), nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return s
+}
