@@ -20,7 +20,7 @@ type StateMachine interface {
 	// nil means that the command was ignored, because its number was not the next one or is older than what is remembered.
 	// Apply must be deterministic and skip entries at or below Applied. It must not modify the entries, nor keep
 	// references to them. An error means that the node must stop.
-	Apply(entries []logentry.Entry) (results [][][][]byte, err error)
+	Apply(entries []logentry.Entry) (results []logentry.Results, err error)
 
 	// Applied returns the index and the log time (ms) of the last applied entry, as of the last call of Apply or Swap.
 	Applied() (index uint64, logTime int64)

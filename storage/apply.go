@@ -16,7 +16,7 @@ import (
 //
 // When Apply returns, readers see all entries; they are durable after Sync. Apply keeps no reference to entries. After
 // an error the store must not be used: the node stops.
-func (s *Store) Apply(entries []logentry.Entry) ([][][][]byte, error) {
+func (s *Store) Apply(entries []logentry.Entry) ([]logentry.Results, error) {
 	s.applyMu.Lock()
 	defer s.applyMu.Unlock()
 	s.dbMu.RLock()
@@ -24,7 +24,7 @@ func (s *Store) Apply(entries []logentry.Entry) ([][][][]byte, error) {
 	if s.db == nil {
 		return nil, ErrClosed
 	}
-	results := make([][][][]byte, len(entries))
+	results := make([]logentry.Results, len(entries))
 	for from := 0; from < len(entries); {
 		to := batchEnd(entries, from)
 		if err := s.applyBatch(entries[from:to], results[from:to]); err != nil {
@@ -36,7 +36,7 @@ func (s *Store) Apply(entries []logentry.Entry) ([][][][]byte, error) {
 }
 
 // applyBatch applies entries in one batch and sets their results.
-func (s *Store) applyBatch(entries []logentry.Entry, results [][][][]byte) error {
+func (s *Store) applyBatch(entries []logentry.Entry, results []logentry.Results) error {
 	t := s.begin()
 	defer t.close()
 	t.ownBatch = needsOwnBatch(&entries[0])
@@ -47,7 +47,7 @@ func (s *Store) applyBatch(entries []logentry.Entry, results [][][][]byte) error
 			continue
 		}
 		t.now = max(e.Time, t.meta.Time)
-		results[i] = make([][][]byte, len(e.Groups))
+		results[i] = make(logentry.Results, len(e.Groups))
 		for g := range e.Groups {
 			results[i][g] = t.applyGroup(&e.Groups[g])
 			if t.err != nil {

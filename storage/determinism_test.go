@@ -272,7 +272,7 @@ func checkDeterministic(t *testing.T, draw func(*rapid.T) []logentry.Entry) {
 		entries := draw(t)
 		one := openOn(t, vfs.NewMem())
 		defer func() { _ = one.Close() }()
-		var want [][][][]byte
+		var want []logentry.Results
 		for i := range entries {
 			r, err := one.Apply(entries[i : i+1])
 			if err != nil {
@@ -348,7 +348,7 @@ func checkDeterministic(t *testing.T, draw func(*rapid.T) []logentry.Entry) {
 	})
 }
 
-func sameAnswers(a, b [][][]byte) bool {
+func sameAnswers(a, b logentry.Results) bool {
 	if len(a) != len(b) {
 		return false
 	}

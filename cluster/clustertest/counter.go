@@ -18,10 +18,10 @@ type Counter struct {
 var ok = []byte("ok")
 
 // Apply implements cluster.StateMachine.
-func (c *Counter) Apply(entries []logentry.Entry) ([][][][]byte, error) {
-	results := make([][][][]byte, len(entries))
+func (c *Counter) Apply(entries []logentry.Entry) ([]logentry.Results, error) {
+	results := make([]logentry.Results, len(entries))
 	for i := range entries {
-		results[i] = make([][][]byte, len(entries[i].Groups))
+		results[i] = make(logentry.Results, len(entries[i].Groups))
 		for g := range entries[i].Groups {
 			answers := make([][]byte, len(entries[i].Groups[g].Commands))
 			for k := range answers {

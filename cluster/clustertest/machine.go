@@ -67,13 +67,13 @@ func (m *Machine) load(name string) error {
 }
 
 // Apply implements cluster.StateMachine.
-func (m *Machine) Apply(entries []logentry.Entry) ([][][][]byte, error) {
+func (m *Machine) Apply(entries []logentry.Entry) ([]logentry.Results, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.fail != nil {
 		return nil, m.fail
 	}
-	results := make([][][][]byte, len(entries))
+	results := make([]logentry.Results, len(entries))
 	for i, e := range entries {
 		if e.Index <= m.state.Index {
 			continue
@@ -85,7 +85,7 @@ func (m *Machine) Apply(entries []logentry.Entry) ([][][][]byte, error) {
 			return nil, err
 		}
 		m.state.Index, m.state.Time = e.Index, e.Time
-		results[i] = make([][][]byte, len(e.Groups))
+		results[i] = make(logentry.Results, len(e.Groups))
 		for g, group := range e.Groups {
 			results[i][g] = m.group(group)
 		}

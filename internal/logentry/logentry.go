@@ -44,6 +44,10 @@ type Group struct {
 	Commands [][]byte
 }
 
+// Results has the encoded results of one entry: Results[g][c] belongs to Groups[g].Commands[c]. The result of a command
+// that was ignored is nil.
+type Results [][][]byte
+
 // Errors of Decode. A node that gets one of them must stop, because a committed entry cannot be skipped.
 var (
 	ErrVersion = errors.New("log entry has a version this build does not know; run the newer madang that wrote it")
