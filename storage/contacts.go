@@ -102,13 +102,19 @@ func (t *tx) contact(c *command.Contact) command.Result {
 	}
 	p := t.userSummary(c.NS, c.User)
 	if c.Max > 0 && p.Contacts >= c.Max {
-		return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf("you have %d contacts, which is the limit; remove some (limits.contacts)", p.Contacts)}
+		return command.Result{
+			Outcome: command.Limit, Limit: "limits.contacts",
+			Detail: fmt.Sprintf("you have %d contacts, which is the limit; remove some", p.Contacts),
+		}
 	}
 	if day := t.now / msPerDay; p.Day != day {
 		p.Day, p.Added = day, 0
 	}
 	if c.PerDay > 0 && p.Added >= c.PerDay {
-		return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf("%d contacts added today are the limit; try again tomorrow (limits.contacts_per_day)", c.PerDay)}
+		return command.Result{
+			Outcome: command.Limit, Limit: "limits.contacts_per_day",
+			Detail: fmt.Sprintf("%d contacts added today are the limit; try again tomorrow", c.PerDay),
+		}
 	}
 	p.Added++
 	t.setUserSummary(c.NS, c.User, p)

@@ -81,7 +81,10 @@ func (t *tx) usersIn(d *draft) []string {
 // checkMemberLimit refuses another member if the room is at the limit.
 func (t *tx) checkMemberLimit(d *draft, limit uint64) command.Result {
 	if limit > 0 && d.settings.Members >= limit {
-		return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf("the room has %d members, which is the limit (rooms.members)", d.settings.Members)}
+		return command.Result{
+			Outcome: command.Limit, Limit: "rooms.members",
+			Detail: fmt.Sprintf("the room has %d members, which is the limit", d.settings.Members),
+		}
 	}
 	return command.Result{}
 }

@@ -198,7 +198,10 @@ func (t *tx) autoCreate(d *draft, c *command.Append) command.Result {
 		}
 	}
 	if c.RoomsPerDay > 0 && !t.countRoomMade(c.Room.NS, c.From.User, c.RoomsPerDay) {
-		return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf("%d rooms made today are the limit; try again tomorrow (limits.rooms_per_day)", c.RoomsPerDay)}
+		return command.Result{
+			Outcome: command.Limit, Limit: "limits.rooms_per_day",
+			Detail: fmt.Sprintf("%d rooms made today are the limit; try again tomorrow", c.RoomsPerDay),
+		}
 	}
 	if c.AutoCreate == command.Direct {
 		return t.makeDirect(d, c.From.User)

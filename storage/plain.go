@@ -118,8 +118,10 @@ func (t *tx) plainPublish(c *command.PlainPublish) command.Result {
 	if c.Retain {
 		replaced = t.plainMessage(plainKey(plainKindRetained, c.Topic))
 		if replaced == nil && len(c.Payload) > 0 && c.MaxRetained > 0 && head.Retained >= c.MaxRetained {
-			return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf(
-				"%d retained values are the limit; delete some with an empty payload (limits.retained)", c.MaxRetained)}
+			return command.Result{
+				Outcome: command.Limit, Limit: "limits.retained",
+				Detail: fmt.Sprintf("%d retained values are the limit; delete some with an empty payload", c.MaxRetained),
+			}
 		}
 	}
 	if c.By != nil {

@@ -12,12 +12,17 @@ import (
 // disconnected first ends. Devices with push tokens are spared: they may be offline until a push wakes them.
 func (t *tx) replaceSession(c *command.Take) command.Result {
 	if t.level < 2 {
-		return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf("%d stored sessions are the limit; end one first (limits.sessions_per_user)", c.MaxSessions)}
+		return command.Result{
+			Outcome: command.Limit, Limit: "limits.sessions_per_user",
+			Detail: fmt.Sprintf("%d stored sessions are the limit; end one first", c.MaxSessions),
+		}
 	}
 	ns, user := c.Session.NS, c.Session.User
 	if user == command.PlainUser { // a new guest must not end the session of another
-		return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf(
-			"%d stored sessions of guests are the limit; use a clean session, or log in (limits.guest_sessions)", c.MaxSessions)}
+		return command.Result{
+			Outcome: command.Limit, Limit: "limits.guest_sessions",
+			Detail: fmt.Sprintf("%d stored sessions of guests are the limit; use a clean session, or log in", c.MaxSessions),
+		}
 	}
 	prefix := key(prefixSession, ns, user)
 	var clients []string
@@ -38,8 +43,10 @@ func (t *tx) replaceSession(c *command.Take) command.Result {
 		}
 	}
 	if oldest == nil {
-		return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf(
-			"%d stored sessions are the limit, and each is connected or was resumed; connect with the same client id again, or delete a device (limits.sessions_per_user)", c.MaxSessions)}
+		return command.Result{
+			Outcome: command.Limit, Limit: "limits.sessions_per_user",
+			Detail: fmt.Sprintf("%d stored sessions are the limit, and each is connected or was resumed; connect with the same client id again, or delete a device", c.MaxSessions),
+		}
 	}
 	t.endSession(id, oldest)
 	return command.Result{}

@@ -35,7 +35,8 @@ func TestAbandonedSessionsMakeRoom(t *testing.T) {
 		visit("tab1")
 		r := take("tab3")
 		if level == 1 {
-			if r.Outcome != command.Limit || r.Detail != "5 stored sessions are the limit; end one first (limits.sessions_per_user)" {
+			if r.Outcome != command.Limit || r.Limit != "limits.sessions_per_user" ||
+				r.Text() != "5 stored sessions are the limit; end one first (limits.sessions_per_user)" {
 				t.Errorf("at level 1: %+v", r)
 			}
 			continue

@@ -89,7 +89,10 @@ func (t *tx) setState(c *command.SetState) command.Result {
 		return command.Result{Present: true, Seq: d.head.Seq, TS: d.head.TS, Epoch: ver}
 	}
 	if !was.set() && c.Data != nil && c.MaxKeys > 0 && d.settings.States >= c.MaxKeys {
-		return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf("the room has %d state keys, which is the limit; delete one first (limits.state_keys)", d.settings.States)}
+		return command.Result{
+			Outcome: command.Limit, Limit: "limits.state_keys",
+			Detail: fmt.Sprintf("the room has %d state keys, which is the limit; delete one first", d.settings.States),
+		}
 	}
 	t.countState(d, old != nil, was.set(), c.Data != nil)
 	ver++

@@ -65,8 +65,8 @@ func ProblemOf(r command.Result) *problem.Problem {
 	if !code.Known() {
 		code = problem.Forbidden
 	}
-	p := problem.New(code, "%s", sentence(r.Detail))
-	p.Limit = limit.In(r.Detail)
+	p := problem.New(code, "%s", sentence(r.Text()))
+	p.Limit = limit.Named(r.Limit)
 	switch r.Outcome {
 	case command.Muted, command.Banned, command.SlowMode:
 		return p.After(time.Duration(r.TS) * time.Millisecond)

@@ -2,10 +2,7 @@
 // configuration key. It is part of the refusal, and a label of the metrics.
 package limit
 
-import (
-	"strings"
-	"sync/atomic"
-)
+import "sync/atomic"
 
 // Key identifies a limit. The zero value stands for no limit.
 type Key uint8
@@ -110,15 +107,8 @@ var byName = func() map[string]Key {
 	return m
 }()
 
-// In returns the limit named in brackets at the end of a text, as in "200 contacts are the limit (limits.contacts)".
-// The log returns refusals as such texts. Without a limit it returns None.
-func In(text string) Key {
-	at := strings.LastIndexByte(text, '(')
-	if name, ok := strings.CutSuffix(text[at+1:], ")"); ok && at >= 0 {
-		return byName[name]
-	}
-	return None
-}
+// Named returns the limit with a configuration key, or None.
+func Named(key string) Key { return byName[key] }
 
 // Refusals counts for each limit how often it refused, delayed, cut or ended something. It is safe for concurrent use.
 // A nil Refusals counts nothing.

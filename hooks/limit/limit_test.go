@@ -14,16 +14,16 @@ func TestKeys(t *testing.T) {
 			t.Errorf("limit %d is called %q", k, name)
 		}
 		seen[name] = true
-		if got := limit.In("too much of it (" + name + ")"); got != k {
-			t.Errorf("in a text %s is %q", name, got)
+		if got := limit.Named(name); got != k {
+			t.Errorf("%s names %q", name, got)
 		}
 	}
 	if limit.None.String() != "" || limit.Key(255).String() != "" {
 		t.Error("no limit has a name")
 	}
-	for _, text := range []string{"", "(", ")", "(limits.contacts", "limits.contacts)", "(limits.nothing)", "(limits.contacts).", "x (y) z"} {
-		if got := limit.In(text); got != limit.None {
-			t.Errorf("in %q: %v", text, got)
+	for _, text := range []string{"", "contacts", "limits.nothing", "rooms.members"} {
+		if got := limit.Named(text); got != limit.None {
+			t.Errorf("%q names %v", text, got)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"regexp"
 
 	"github.com/madang-chat/madang/internal/wire"
 )
@@ -54,9 +55,20 @@ type Result struct {
 	Epoch uint64 // Take; Renew: number of the user's logouts; SetState, PutSettings: version
 	// Outbox is the number of the outbox item whose FollowUp updates the lists of the user, 0 = none.
 	Outbox uint64
-	// Detail explains a refusal to users. For a limit it ends with the configuration key in parentheses.
-	Detail string
+	Detail string // explains a refusal to users
+	Limit  string // with the outcome Limit: its configuration key, "" if the limit is fixed
 }
+
+// Text returns the detail for users, with the key of the limit in parentheses.
+func (r *Result) Text() string {
+	if r.Limit == "" {
+		return r.Detail
+	}
+	return r.Detail + " (" + r.Limit + ")"
+}
+
+// limitInText finds the detail and the limit in the output of Text.
+var limitInText = regexp.MustCompile(`(?s)^(.*) \((\w+\.\w+)\)$`)
 
 const (
 	resultVersion  = 1
@@ -66,7 +78,8 @@ const (
 	resultMinBytes = 7
 )
 
-// Encode returns the stored form: version, outcome, flags, uvarints seq ts epoch outbox, then detail.
+// Encode returns the stored form: version, outcome, flags, uvarints seq ts epoch outbox, then Text. The limit has no
+// bytes of its own, because the releases store and send it in the text.
 func (r *Result) Encode() []byte {
 	b := make([]byte, 3, resultMinBytes+16+len(r.Detail))
 	b[0], b[1] = resultVersion, byte(r.Outcome)
@@ -83,7 +96,7 @@ func (r *Result) Encode() []byte {
 	b = binary.AppendUvarint(b, uint64(r.TS))
 	b = binary.AppendUvarint(b, r.Epoch)
 	b = binary.AppendUvarint(b, r.Outbox)
-	return append(b, r.Detail...)
+	return append(b, r.Text()...)
 }
 
 // ErrResult is returned for bytes that are not a result.
@@ -117,5 +130,10 @@ func DecodeResult(b []byte) (Result, error) {
 		b = b[n:]
 	}
 	r.Detail = string(b)
+	if r.Outcome == Limit {
+		if m := limitInText.FindStringSubmatch(r.Detail); m != nil {
+			r.Detail, r.Limit = m[1], m[2]
+		}
+	}
 	return r, nil
 }

@@ -143,7 +143,7 @@ func (d *Duties) publishWills(ctx context.Context) time.Duration {
 	}
 	for _, s := range due {
 		if r, ok := d.propose(ctx, &command.FireWill{Session: s.ID, Epoch: s.Epoch}); ok && r.Outcome != command.Done && r.Outcome != command.Fenced {
-			d.Logger.Info("will refused", "user", s.ID.User, "device", s.ID.Client, "why", r.Outcome.String(), "detail", r.Detail)
+			d.Logger.Info("will refused", "user", s.ID.User, "device", s.ID.Client, "why", r.Outcome.String(), "detail", r.Text())
 		}
 	}
 	if next == math.MaxInt64 {

@@ -80,7 +80,7 @@ func (l *Log) apply(s *storage.Store, entries []Entry) error {
 					if err != nil {
 						return err
 					}
-					result = result[:len(result)-len(r.Detail)]
+					result = result[:len(result)-len(r.Text())]
 				}
 				answered.Answers = append(answered.Answers, result)
 			}
