@@ -6,4 +6,7 @@
 //
 // The rules decide what this node can decide at once. For writes, membership, frozen rooms and duplicates are checked
 // when storage.Apply applies the command, and that result is final.
+//
+// hooks.go has the three interfaces by which a program extends a node: LoginHook, MessageHook and EventHook. The
+// built-in passwords (package auth), the before-send hook and webhooks implement them too. No hook runs in Apply.
 package hooks

@@ -11,6 +11,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/time/rate"
+
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/text"
@@ -27,8 +30,11 @@ type Chain struct {
 	back     *backOff
 	proven   *proven
 	gate     gate
+	checks   []loginCheck
 	nobody   *passwordHash // matches no password
 	hashed   func(cost)    // called for every hash that checks a password; nil = not called
+
+	hookFailures rate.Sometimes // limits their warnings
 
 	reload sync.Mutex            // one Reload at a time
 	files  atomic.Pointer[files] // what Reload replaces
@@ -65,6 +71,7 @@ func New(ctx context.Context, cfg Config, secret func() []byte) (*Chain, error) 
 		gate:   make(gate, cfg.HashConcurrency),
 		nobody: defaultCost.dummyHash(),
 	}
+	c.checks, c.hookFailures.Interval = c.loginChecks(), time.Minute
 	if c.admins, err = loginSet("auth.admins", cfg.Admins, cfg.DefaultNamespace); err != nil {
 		return nil, err
 	}
@@ -153,10 +160,10 @@ func (c *Chain) load() (*files, error) {
 	return loaded, nil
 }
 
-// Enabled reports whether users must authenticate: passwords or keys are configured, and Trust is off. With Trust, any
+// Enabled reports whether users must authenticate: passwords, keys or a hook are set, and Trust is off. With Trust, any
 // client can be any user, so the port must not be opened to a network.
 func (c *Chain) Enabled() bool {
-	return !c.cfg.Trust && (c.cfg.UsersFile != "" || c.cfg.ServiceKeysFile != "" || c.cfg.JWT.keys())
+	return !c.cfg.Trust && (c.cfg.UsersFile != "" || c.cfg.ServiceKeysFile != "" || c.cfg.JWT.keys() || c.cfg.Hook != nil)
 }
 
 // GuestsAdmitted reports whether auth.guest allows clients without a user name.
@@ -193,16 +200,20 @@ func (c *Chain) authenticate(ctx context.Context, cr Credentials) (Identity, err
 	case looksLikeToken(cr.Password):
 		return c.tokenOf(ctx, cr)
 	}
-	return c.password(ctx, cr.Username, cr.Password, cr.Addr)
+	return c.password(ctx, cr.login())
 }
 
-// tokenOf checks a token that came with a user name. Under Trust, a token without a valid signature counts as an
-// ordinary password. A token with a valid signature must match the user name.
+// tokenOf checks a token that came with a user name. For Trust and the hook, a token without a valid signature counts
+// as an ordinary password. A token with a valid signature must match the user name.
 func (c *Chain) tokenOf(ctx context.Context, cr Credentials) (Identity, error) {
 	t, byBroker, refusal := c.verify(ctx, string(cr.Password))
 	if refusal != nil {
-		if c.cfg.Trust && refusal.Code == CodeUnauthenticated {
-			return c.password(ctx, cr.Username, cr.Password, cr.Addr)
+		switch {
+		case refusal.Code != CodeUnauthenticated:
+		case c.cfg.Trust:
+			return c.password(ctx, cr.login())
+		case c.cfg.Hook != nil:
+			return c.firstDecision(ctx, []loginCheck{{limitedHook{c}, MethodHook}}, cr.login(), refusal)
 		}
 		return Identity{}, refusal
 	}
@@ -218,30 +229,6 @@ func (c *Chain) tokenOf(ctx context.Context, cr Credentials) (Identity, error) {
 		return Identity{}, unauthenticated(`the token is another user's; the username must be its subject, or "-"`)
 	}
 	return id, nil
-}
-
-// password authenticates a user name and password: by Trust, else by the users file or the registered users.
-func (c *Chain) password(ctx context.Context, login string, password []byte, addr netip.Addr) (Identity, error) {
-	namespace, user, err := SplitLogin(login, c.cfg.DefaultNamespace)
-	if err != nil {
-		return Identity{}, unauthenticated(err.Error())
-	}
-	id := Identity{Namespace: namespace, User: user, Method: MethodPassword}
-	if c.cfg.Trust {
-		id.Method = MethodTrust
-		return c.now(c.withRoles(id))
-	}
-	if c.files.Load().users == nil && c.cfg.Accounts == nil {
-		return Identity{}, unauthenticated("there is no login with a password here; use a token as the password")
-	}
-	hash, known, refusal := c.hashOf(id)
-	if refusal != nil {
-		return Identity{}, refusal
-	}
-	if err := c.check(ctx, hash, known, id.Login(), password, addr); err != nil {
-		return Identity{}, err
-	}
-	return c.now(c.withRoles(id))
 }
 
 // check verifies a password against a hash. known is true if the hash belongs to a user.
@@ -276,10 +263,15 @@ func (c *Chain) check(
 		}
 		c.equalizeCost(hash, password)
 	}
-	if pause, first := c.back.failed(key); first {
-		c.log.Warn("many failed logins; slowing them down", "user", login, "addr", addr, "pause", pause)
-	}
+	c.countFailure(key, addr)
 	return errWrongPassword()
+}
+
+// countFailure records a failed login for the back-off.
+func (c *Chain) countFailure(key backOffKey, addr netip.Addr) {
+	if pause, first := c.back.failed(key); first {
+		c.log.Warn("many failed logins; slowing them down", "user", key.login, "addr", addr, "pause", pause)
+	}
 }
 
 // matches reports whether a password matches a hash.
@@ -309,7 +301,7 @@ func (c *Chain) paused(key backOffKey) error {
 
 // withRoles sets the roles that the configuration gives to an identity.
 func (c *Chain) withRoles(id Identity) Identity {
-	id.Admin = c.admins[id.Login()] || c.cfg.Trust && id.User == "admin"
+	id.Admin = id.AdminByHook || c.admins[id.Login()] || c.cfg.Trust && id.User == "admin"
 	id.Auditor = c.auditors[id.Login()]
 	return id
 }
@@ -330,7 +322,8 @@ func (c *Chain) VerifyToken(ctx context.Context, token string) (Identity, error)
 // the token represents. The error is a *Refusal.
 //
 // The token contains the user but no roles, which are looked up at every use. It ends with a logout, and when the user
-// is deleted or removed from the users file. A new password does not end it.
+// is deleted or removed from the users file. A new password does not end it. The token of a login by the hook also
+// contains the display name and the role that the hook gave.
 func (c *Chain) Login(
 	ctx context.Context, user, password string, addr netip.Addr,
 ) (token string, expires time.Time, id Identity, err error) {
@@ -347,16 +340,23 @@ func (c *Chain) LoginOn(
 	if c.broker.get() == nil {
 		return "", time.Time{}, Identity{}, errNotReady()
 	}
-	id, err = c.password(ctx, user, []byte(password), addr)
+	id, err = c.password(ctx, hooks.Login{User: user, Password: password, ClientID: device, Addr: addr})
 	if err != nil {
 		return "", time.Time{}, Identity{}, err
 	}
 	id.Device, id.TokenDevice = "", device
-	token, expires, err = c.broker.issue(id, useLogin, id.Method, c.cfg.LoginTTL)
+	ttl := c.cfg.LoginTTL
+	if !id.Expires.IsZero() {
+		ttl = min(ttl, clock.Until(id.Expires))
+	}
+	token, expires, err = c.broker.issue(id, useLogin, id.Method, ttl)
 	if err != nil {
 		return "", time.Time{}, Identity{}, err
 	}
-	id.Method, id.Expires, id.TokenID = MethodLogin, expires, tokenID(token[:strings.LastIndexByte(token, '.')])
+	if id.Method != MethodHook {
+		id.Method = MethodLogin
+	}
+	id.Expires, id.TokenID = expires, tokenID(token[:strings.LastIndexByte(token, '.')])
 	return token, expires, id, nil
 }
 
@@ -414,6 +414,7 @@ func (c *Chain) Recheck(id Identity) (Identity, error) {
 		if !c.cfg.Trust {
 			return Identity{}, errUserGone()
 		}
+	case MethodHook: // the hook is asked only at the login
 	case MethodPassword, MethodLogin:
 		if !c.exists(id) {
 			return Identity{}, errUserGone()

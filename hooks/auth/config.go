@@ -5,6 +5,8 @@ import (
 	"log/slog"
 	"runtime"
 	"time"
+
+	"github.com/madang-chat/madang/hooks"
 )
 
 // Values of Config.Guest.
@@ -41,6 +43,8 @@ type Config struct {
 	Admins           []string // logins that are admin of their namespace, except by a JWT of another issuer
 	Auditors         []string // logins that are auditor of their namespace, likewise
 	BackOff          bool     // slow down password guessing; off in --dev
+
+	Hook hooks.LoginHook // asked before Trust and the stored passwords; nil = none
 
 	HashConcurrency int           // concurrent password hashes; default half of the processors, at least 1
 	CacheTTL        time.Duration // how long a verified password is cached; default 5 min, negative = not at all

@@ -7,7 +7,7 @@
 //	none            any               a guest with a random name (auth.guest: read), else refused
 //	-               token             the subject of the token
 //	alice, ns/alice token             the token, if its subject is that user
-//	alice, ns/alice anything          auth.trust: that user; else the password in the users file
+//	alice, ns/alice anything          the login hook, if it decides; else auth.trust; else a stored password
 //
 // A token is a JWT. Tokens that the broker issued itself (POST /auth/login, POST /auth/guest) have the broker's key id.
 // They are checked only with a key that is derived from the cluster's secret. All other tokens are checked with the

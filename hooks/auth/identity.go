@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"strings"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/identity"
 	"github.com/madang-chat/madang/hooks/topic"
 )
@@ -13,6 +14,7 @@ import (
 const (
 	MethodTrust      = "trust"              // auth.trust: the password was not checked
 	MethodPassword   = "password"           // a password of the users file or of a registered user
+	MethodHook       = "hook"               // Config.Hook accepted the password, now or when the token was issued
 	MethodJWT        = "jwt"                // a token signed by a key of auth.jwt
 	MethodLogin      = "login"              // a token that the broker issued for a password (POST /auth/login)
 	MethodGuest      = identity.MethodGuest // no user name; the name lasts as long as the connection
@@ -42,6 +44,10 @@ type Credentials struct {
 	Password    []byte
 	ClientID    string
 	Addr        netip.Addr // client address, for the back-off; the zero value counts as an address of its own
+}
+
+func (cr *Credentials) login() hooks.Login {
+	return hooks.Login{User: cr.Username, Password: string(cr.Password), ClientID: cr.ClientID, Addr: cr.Addr}
 }
 
 // SplitLogin splits a login, "user" or "ns/user", into namespace and user. Without a namespace it returns def. The

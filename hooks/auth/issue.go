@@ -126,8 +126,11 @@ func (b *brokerKey) issue(id Identity, use, via string, ttl time.Duration) (stri
 	var unique [12]byte
 	rand.Read(unique[:]) // never fails
 	payload["jti"] = base64.RawURLEncoding.EncodeToString(unique[:])
-	if id.Name != "" && use != useLogin { // for a login, the name is looked up
+	if id.Name != "" && (use != useLogin || via == MethodHook) { // for other logins, the name is looked up
 		payload["name"] = id.Name
+	}
+	if id.AdminByHook {
+		payload["adm"] = true
 	}
 	if id.TokenDevice != "" {
 		payload["dev"] = id.TokenDevice

@@ -34,6 +34,7 @@ type Renewed struct {
 }
 
 // LoginRenewable is LoginOn. It also returns a renewal secret for the device, which is valid once its hash is stored.
+// A login by the hook gets no secret, since that would outlive the account.
 func (c *Chain) LoginRenewable(
 	ctx context.Context, user, password, device string, addr netip.Addr,
 ) (token string, expires time.Time, r Renewal, err error) {
@@ -45,6 +46,9 @@ func (c *Chain) LoginRenewable(
 	token, expires, id, err := c.LoginOn(ctx, user, password, device, addr)
 	if err != nil {
 		return "", time.Time{}, Renewal{}, err
+	}
+	if id.Method == MethodHook {
+		return token, expires, Renewal{}, nil
 	}
 	key := c.broker.get()
 	if key == nil {

@@ -161,10 +161,13 @@ func (c *Chain) identifyOwn(p claims) (Identity, *Refusal) {
 		id.Guest, id.Method = true, MethodGuestToken
 		return id, nil
 	case use == useLogin && ValidUser(user):
-		if via := p.text("via"); via == MethodTrust && !c.cfg.Trust || !c.exists(id) {
+		id.Method, id.TokenDevice = MethodLogin, p.text("dev")
+		switch via := p.text("via"); {
+		case via == MethodHook && c.cfg.Hook != nil:
+			id.Method, id.AdminByHook = MethodHook, p["adm"] == true
+		case via == MethodHook, via == MethodTrust && !c.cfg.Trust, !c.exists(id):
 			return Identity{}, errUserGone()
 		}
-		id.Method, id.TokenDevice = MethodLogin, p.text("dev")
 		id.Logouts, _ = p.count("lo")
 		return c.withRoles(id), nil
 	}

@@ -5,10 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"strings"
-	"unicode"
 	"unicode/utf8"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/internal/textfile"
 )
 
@@ -25,11 +24,9 @@ const (
 // Answer is the parsed response of a receiver.
 type Answer struct {
 	Action Action
-	Reason string // why a message is denied, for people: at most maxReason characters, without control characters
+	Reason string // why a message is denied, for people: see hooks.CleanReason
 	Data   []byte // new data of the message: a JSON value
 }
-
-const maxReason = 200
 
 // ErrAnswer is returned for an invalid answer.
 var ErrAnswer = errors.New(`no answer: {"action":"allow"}, {"action":"deny","reason":".."} and {"action":"replace","data":..} are`)
@@ -60,7 +57,7 @@ func ParseAnswer(body []byte) (Answer, error) {
 	case Allow:
 		return Answer{Action: a}, nil
 	case Deny:
-		return Answer{Action: a, Reason: oneLine(in.Reason)}, nil
+		return Answer{Action: a, Reason: hooks.CleanReason(in.Reason)}, nil
 	case Replace:
 		if len(in.Data) == 0 {
 			return Answer{}, ErrAnswer
@@ -68,18 +65,4 @@ func ParseAnswer(body []byte) (Answer, error) {
 		return Answer{Action: a, Data: in.Data}, nil
 	}
 	return Answer{}, ErrAnswer
-}
-
-// oneLine turns a reason into one line of limited length.
-func oneLine(s string) string {
-	s = strings.Map(func(r rune) rune {
-		if unicode.IsControl(r) {
-			return ' '
-		}
-		return r
-	}, s)
-	if r := []rune(s); len(r) > maxReason {
-		s = string(r[:maxReason])
-	}
-	return strings.TrimSpace(s)
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/madang-chat/madang/hooks"
 )
 
 func TestParseAnswer(t *testing.T) {
@@ -18,7 +20,7 @@ func TestParseAnswer(t *testing.T) {
 		`{"action":"deny","reason":" no\nlinks "}`:                      {Action: Deny, Reason: "no links"},
 		`{"action":"replace","data":{"text":"***"}}`:                    {Action: Replace, Data: []byte(`{"text":"***"}`)},
 		`{"action":"replace","data":null}`:                              {Action: Replace, Data: []byte(`null`)},
-		`{"action":"deny","reason":"` + strings.Repeat("한", 300) + `"}`: {Action: Deny, Reason: strings.Repeat("한", maxReason)},
+		`{"action":"deny","reason":"` + strings.Repeat("한", 300) + `"}`: {Action: Deny, Reason: strings.Repeat("한", hooks.MaxReason)},
 	} {
 		got, err := ParseAnswer([]byte(body))
 		if err != nil || got.Action != want.Action || got.Reason != want.Reason || string(got.Data) != string(want.Data) {
@@ -47,7 +49,7 @@ func FuzzParseAnswer(f *testing.F) {
 		if a.Action != Allow && a.Action != Deny && a.Action != Replace || (a.Data != nil) != (a.Action == Replace) {
 			t.Fatalf("%+v", a)
 		}
-		if strings.ContainsFunc(a.Reason, unicode.IsControl) || utf8.RuneCountInString(a.Reason) > maxReason || !utf8.ValidString(a.Reason) {
+		if strings.ContainsFunc(a.Reason, unicode.IsControl) || utf8.RuneCountInString(a.Reason) > hooks.MaxReason || !utf8.ValidString(a.Reason) {
 			t.Fatalf("reason %q", a.Reason)
 		}
 		if a.Data != nil && !json.Valid(a.Data) {

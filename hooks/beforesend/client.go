@@ -1,16 +1,20 @@
 package beforesend
 
 import (
+	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"net/http"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/time/rate"
+
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/envelope"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/webhook"
@@ -49,7 +53,10 @@ type Client struct {
 	log   *slog.Logger
 	stats counters
 
-	now     atomic.Pointer[activeHook] // nil = no hook is set
+	program         *activeHook    // the hook of a Go program, asked first; nil = none
+	programFailures rate.Sometimes // limits their warnings
+
+	now     atomic.Pointer[activeHook] // the hook of the configuration; nil = none
 	ctx     context.Context            // ends with Close
 	cancel  context.CancelFunc
 	mu      sync.Mutex // held by Set and Close
@@ -58,9 +65,11 @@ type Client struct {
 
 // activeHook is one configuration of the hook, with its open questions.
 type activeHook struct {
-	a    *Client
-	hook Hook
-	to   poster
+	a          *Client
+	hook       Hook
+	to         hooks.MessageHook
+	disconnect func()     // closes idle connections; nil for the hook of a program
+	limit      func() int // returns the maximal size of a message's data in bytes
 
 	mu          sync.Mutex
 	queue       []*question
@@ -71,12 +80,6 @@ type activeHook struct {
 	failures    int           // consecutive failures
 	pausedUntil time.Time     // the hook is not asked before this time, if failures is at least maxFailures
 	probing     bool          // one question tests whether the hook answers again
-}
-
-// poster is implemented by *webhook.Endpoint.
-type poster interface {
-	Post(ctx context.Context, id string, body []byte) (webhook.Answer, error)
-	Close()
 }
 
 type question struct {
@@ -93,7 +96,17 @@ func New(rooms Rooms, log *slog.Logger) *Client {
 	return a
 }
 
-// Set replaces the hook; nil removes it. On an error nothing changes.
+// SetProgram sets the hook of a Go program, before the first use of the Client. limit returns the maximal size of a
+// message's data.
+//
+// This hook checks every room, and a message is refused if the hook fails. It has no circuit breaker and no queue for
+// workers, so messages that make it fail or hang do not affect other clients.
+func (a *Client) SetProgram(hook hooks.MessageHook, limit func() int) {
+	a.program = &activeHook{a: a, hook: Hook{Concurrency: math.MaxInt}, to: hook, limit: limit}
+	a.programFailures.Interval = time.Minute
+}
+
+// Set replaces the hook of the configuration; nil removes it. On an error nothing changes.
 func (a *Client) Set(h *Hook) error {
 	if h == nil {
 		a.replace(nil)
@@ -104,13 +117,17 @@ func (a *Client) Set(h *Hook) error {
 	if err != nil {
 		return fmt.Errorf("hooks.before_send: %w", err)
 	}
-	a.replace(&activeHook{a: a, hook: *h, to: e})
+	a.replace(a.activate(*h, e))
 	return nil
+}
+
+func (a *Client) activate(h Hook, to poster) *activeHook {
+	return &activeHook{a: a, hook: h, to: httpHook{to}, limit: func() int { return h.Message }, disconnect: to.Close}
 }
 
 func (a *Client) replace(g *activeHook) {
 	if old := a.now.Swap(g); old != nil {
-		old.to.Close()
+		old.disconnect()
 	}
 }
 
@@ -127,9 +144,11 @@ func (a *Client) AppliesTo(cmd *command.Append) bool {
 	if a == nil {
 		return false
 	}
-	g := a.now.Load()
+	g := a.program // it applies to all messages to which the other hook applies
 	if g == nil {
-		return false
+		if g = a.now.Load(); g == nil {
+			return false
+		}
 	}
 	asks, _ := g.policy(cmd)
 	return asks
@@ -140,6 +159,9 @@ func (a *Client) AppliesTo(cmd *command.Append) bool {
 func (g *activeHook) policy(cmd *command.Append) (asks, closed bool) {
 	if cmd.Type == envelope.TypeDelete || cmd.Type == envelope.TypeReaction {
 		return false, false
+	}
+	if g == g.a.program {
+		return true, true
 	}
 	// If the room cannot be read, the configuration decides. The log checks the room again later.
 	if room, err := g.a.rooms.Room(cmd.Room); err == nil && room != nil {
@@ -162,7 +184,11 @@ func (a *Client) Space() <-chan struct{} {
 	if a == nil {
 		return nil
 	}
-	g := a.now.Load()
+	return cmp.Or(a.program.waitForSpace(), a.now.Load().waitForSpace())
+}
+
+// waitForSpace is Space for one hook, which may be nil.
+func (g *activeHook) waitForSpace() <-chan struct{} {
 	if g == nil {
 		return nil
 	}
@@ -175,13 +201,27 @@ func (a *Client) Space() <-chan struct{} {
 // may be proposed, and cmd then has the data that the hook may have replaced. Otherwise bad is the refusal. The caller
 // must not use cmd until then.
 func (a *Client) Ask(cmd *command.Append, done func(bad *problem.Problem)) {
-	g := a.now.Load()
+	if a.program == nil {
+		a.now.Load().ask(cmd, done)
+		return
+	}
+	a.program.ask(cmd, func(bad *problem.Problem) {
+		if bad != nil {
+			done(bad)
+			return
+		}
+		a.now.Load().ask(cmd, done)
+	})
+}
+
+// ask is Ask for one hook, which may be nil.
+func (g *activeHook) ask(cmd *command.Append, done func(bad *problem.Problem)) {
 	if g == nil {
 		done(nil)
 		return
 	}
 	asks, closed := g.policy(cmd)
-	if !asks { // the settings have changed meanwhile
+	if !asks { // the settings have changed meanwhile, or only the other hook applies
 		done(nil)
 		return
 	}
@@ -200,7 +240,7 @@ func (a *Client) Ask(cmd *command.Append, done func(bad *problem.Problem)) {
 	}
 	g.mu.Unlock()
 	if run {
-		a.start(func() { g.work(q) }, func() { g.work(q) })
+		g.a.start(func() { g.work(q) }, func() { g.work(q) })
 	}
 }
 
@@ -275,71 +315,26 @@ func (g *activeHook) answer(q *question) {
 		return
 	}
 	s.asked.Add(1)
-	ans, err := g.ask(c)
-	g.record(err)
-	if err != nil {
-		s.failed.Add(1)
-		q.done(g.fallback(q))
+	tail, err := check(g.a.ctx, g.to, c, g.limit())
+	if refusal, ok := errors.AsType[*hooks.Refusal](err); ok {
+		g.record(nil)
+		s.denied.Add(1)
+		q.done(denied(refusal.Reason))
 		return
 	}
-	switch ans.Action {
-	case Deny:
-		s.denied.Add(1)
-		q.done(denied(ans.Reason))
-	case Replace:
+	g.record(err)
+	switch {
+	case err != nil:
+		s.failed.Add(1)
+		q.done(g.fallback(q))
+	case tail != nil:
 		s.replaced.Add(1)
-		c.Tail = ans.Data
+		c.Tail = tail
 		q.done(nil)
-	case Allow:
+	default:
 		s.allowed.Add(1)
 		q.done(nil)
 	}
-}
-
-// ask sends a question to the hook. For a replacement, Data of the answer is the complete new tail of the message.
-func (g *activeHook) ask(c *command.Append) (Answer, error) {
-	resp, err := g.to.Post(g.a.ctx, "msg_"+rand.Text(), g.body(c))
-	switch {
-	case err != nil:
-		return Answer{}, err
-	case resp.Cut:
-		return Answer{}, errors.New("its answer is too long")
-	case resp.Status != http.StatusOK:
-		return Answer{}, fmt.Errorf("it answered %d", resp.Status)
-	}
-	// The data of an answer may be as large as a message.
-	ans, err := ParseAnswer(resp.Body)
-	if err != nil || ans.Action != Replace {
-		return ans, err
-	}
-	if len(ans.Data) > g.hook.Message {
-		return Answer{}, fmt.Errorf("its data has %d bytes; the limit is %d", len(ans.Data), g.hook.Message)
-	}
-	tail, bad := envelope.ReplaceData(c.Type, c.Tail, ans.Data)
-	if bad != nil {
-		return Answer{}, fmt.Errorf("its data cannot be used: %s", bad.Sentence())
-	}
-	ans.Data = tail
-	return ans, nil
-}
-
-// body returns the question as JSON: the complete message as it would be delivered.
-func (g *activeHook) body(c *command.Append) []byte {
-	e := webhook.Event{Type: "message.before_send", At: clock.UnixMilli(), Namespace: c.Room.NS}
-	b := envelope.AppendString([]byte(`{"room":`), c.Room.Room)
-	b = envelope.AppendString(append(b, `,"from":{"user":`...), c.From.User)
-	if c.From.Name != "" {
-		b = envelope.AppendString(append(b, `,"name":`...), c.From.Name)
-	}
-	if c.From.Guest {
-		b = append(b, `,"guest":true`...)
-	}
-	if c.Device != "" {
-		b = envelope.AppendString(append(b, `,"device":`...), c.Device)
-	}
-	b = envelope.AppendString(append(b, `},"type":`...), c.Type)
-	e.Data = append(append(b, c.Tail...), '}')
-	return e.Body()
 }
 
 // mayAsk reports whether the hook may be asked now. After repeated failures, only one question at a time tests whether
@@ -362,6 +357,12 @@ func (g *activeHook) mayAsk() bool {
 
 // record records whether a question was answered.
 func (g *activeHook) record(err error) {
+	if a := g.a; g == a.program {
+		if err != nil && a.ctx.Err() == nil {
+			a.programFailures.Do(func() { a.log.Warn("the message hook failed; the message is refused", "err", err) })
+		}
+		return
+	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.probing = false

@@ -66,7 +66,7 @@ func says(body string) (webhook.Answer, error) {
 func newClient(h Hook, rooms *fakeRooms, to *fakePost) *Client {
 	a := New(rooms, slog.New(slog.DiscardHandler))
 	h.Concurrency, h.Message = max(h.Concurrency, 1), 1000
-	a.now.Store(&activeHook{a: a, hook: h, to: to})
+	a.now.Store(a.activate(h, to))
 	return a
 }
 

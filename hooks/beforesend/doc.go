@@ -12,6 +12,8 @@
 // It answers {"action":"allow"}, {"action":"deny","reason":".."} or {"action":"replace","data":..}. If the answer is
 // late or invalid, the setting of the room decides whether the message is accepted, else the configuration.
 //
+// The receiver is a hooks.MessageHook (httpHook). A Go program can add another, which is asked first (SetProgram).
+//
 // The hook is asked about all messages and edits of users, whether they come by MQTT or HTTP. It is not asked about
 // reactions and deletions, which contain no text. It is asked about a will when the client connects, because the log
 // later publishes the will without asking.

@@ -18,10 +18,13 @@ func (a *Client) Collectors() []prometheus.Collector {
 	gauge := func(name, help string, f func(g *activeHook) float64) prometheus.Collector {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Namespace: "madang", Subsystem: "before_send", Name: name, Help: help},
 			func() float64 {
-				if g := a.now.Load(); g != nil {
-					return f(g)
+				sum := 0.0
+				for _, g := range []*activeHook{a.program, a.now.Load()} {
+					if g != nil {
+						sum += f(g)
+					}
 				}
-				return 0
+				return sum
 			})
 	}
 	s := &a.stats

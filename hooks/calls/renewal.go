@@ -27,6 +27,9 @@ func (c *Calls) loginRenewable(ctx context.Context, addr netip.Addr, in LoginInp
 		return Token{}, ProblemFrom(err)
 	}
 	out := Token{Token: token, ExpiresAt: expires.UnixMilli()}
+	if r.Secret == "" {
+		return out, nil
+	}
 	ctx, cancel := context.WithTimeout(ctx, renewalWait)
 	defer cancel()
 	res, err := c.Write(ctx, renewCommand(&r, true))

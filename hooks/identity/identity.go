@@ -13,16 +13,17 @@ const MethodGuest = "guest"
 // Identity describes an authenticated connection or request. Copies are independent, except for Level, which must not
 // be changed.
 type Identity struct {
-	Namespace string    // default "chat"; other logins are "ns/user"
-	User      string    // "alice", or "guest~x" for a guest
-	Name      string    // display name, "" = none
-	Level     *int64    // the token's claim "level", nil = none
-	Guest     bool      // may only read, unless a room allows more; nothing is stored for guests
-	Admin     bool      // admin of the namespace
-	Auditor   bool      // may read everything in the namespace; these reads are audited
-	Service   bool      // a service key
-	Expires   time.Time // zero = never
-	Method    string    // one of the Method constants of package auth
+	Namespace   string    // default "chat"; other logins are "ns/user"
+	User        string    // "alice", or "guest~x" for a guest
+	Name        string    // display name, "" = none
+	Level       *int64    // the token's claim "level", nil = none
+	Guest       bool      // may only read, unless a room allows more; nothing is stored for guests
+	Admin       bool      // admin of the namespace
+	Auditor     bool      // may read everything in the namespace; these reads are audited
+	Service     bool      // a service key
+	AdminByHook bool      // a login hook made the user an admin, whatever auth.admins says
+	Expires     time.Time // zero = never
+	Method      string    // one of the Method constants of package auth
 
 	Scopes      Scope     // of a service key, or of the key that acts for this user
 	By          string    // service key that acts for this user, "" = none

@@ -7,19 +7,12 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/storage"
 )
 
-// Event is one notification for a receiver. Data is a JSON value.
-type Event struct {
-	ID        string // the same in every attempt
-	Type      string // message.created
-	At        int64  // ms since the epoch
-	Namespace string
-	Room      string // "" = no room
-	User      string // user concerned; keeps the events of one user in order, not sent
-	Data      []byte
-}
+// Event is one notification for a receiver.
+type Event = hooks.Event
 
 // Types of events that are not entries of a room.
 const (
@@ -29,11 +22,11 @@ const (
 	TypeMessageOffline = "message.offline"
 )
 
-// Body returns the event as JSON in the format of Standard Webhooks, with the namespace added.
-func (e *Event) Body() []byte {
+// Body returns an event as JSON in the format of Standard Webhooks, with the namespace added.
+func Body(e *Event) []byte {
 	b := append(make([]byte, 0, len(e.Data)+128), `{"type":"`...)
 	b = append(append(b, e.Type...), `","timestamp":"`...)
-	b = time.UnixMilli(e.At).UTC().AppendFormat(b, "2006-01-02T15:04:05.000Z")
+	b = e.Time.UTC().AppendFormat(b, "2006-01-02T15:04:05.000Z")
 	if e.Namespace != "" {
 		b = append(append(b, `","namespace":"`...), e.Namespace...)
 	}
@@ -81,7 +74,7 @@ func typeOfEntry(e *storage.Entry) string {
 
 // eventOf makes the event of a feed item; e is its entry, nil if it is gone or the item has none.
 func eventOf(it *storage.FeedItem, e *storage.Entry) Event {
-	ev := Event{At: it.At, Namespace: it.Room.NS, Room: it.Room.Room}
+	ev := Event{Time: time.UnixMilli(it.At), Namespace: it.Room.NS, Room: it.Room.Room}
 	prefix := it.Room.NS + "/" + it.Room.Room + "/"
 	switch {
 	case it.Seq == 0:
@@ -101,11 +94,11 @@ func eventOf(it *storage.FeedItem, e *storage.Entry) Event {
 }
 
 // gapEvent reports that the items from..to of the feed were removed before they were sent.
-func gapEvent(from, to uint64, at int64) Event {
+func gapEvent(from, to uint64, at time.Time) Event {
 	b := strconv.AppendUint([]byte(`{"from":`), from, 10)
 	b = strconv.AppendUint(append(b, `,"to":`...), to, 10)
 	return Event{
-		ID: "gap-" + strconv.FormatUint(from, 10) + "-" + strconv.FormatUint(to, 10), Type: TypeGap, At: at,
+		ID: "gap-" + strconv.FormatUint(from, 10) + "-" + strconv.FormatUint(to, 10), Type: TypeGap, Time: at,
 		Data: append(b, `,"reason":"retention"}`...),
 	}
 }

@@ -3,6 +3,7 @@ package webhook
 import (
 	"encoding/json"
 	"testing"
+	"time"
 
 	"github.com/madang-chat/madang/storage"
 )
@@ -38,13 +39,13 @@ func TestEvents(t *testing.T) {
 		if ev.Type != tt.typ || ev.ID != tt.id || tt.data != "" && string(ev.Data) != tt.data {
 			t.Errorf("%+v is %s %s %s", tt, ev.Type, ev.ID, ev.Data)
 		}
-		if !json.Valid(ev.Body()) {
-			t.Errorf("%s is no JSON", ev.Body())
+		if !json.Valid(Body(&ev)) {
+			t.Errorf("%s is no JSON", Body(&ev))
 		}
 	}
-	ev := Event{Type: "message.created", At: 1_795_430_000_123, Namespace: "chat", Data: []byte(`{"seq":1}`)}
+	ev := Event{Type: "message.created", Time: time.UnixMilli(1_795_430_000_123), Namespace: "chat", Data: []byte(`{"seq":1}`)}
 	want := `{"type":"message.created","timestamp":"2026-11-23T10:33:20.123Z","namespace":"chat","data":{"seq":1}}`
-	if got := string(ev.Body()); got != want {
+	if got := string(Body(&ev)); got != want {
 		t.Errorf("body %s\nwant %s", got, want)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -39,12 +40,13 @@ type Leader interface {
 	DestructionHeld() bool // the clock jumped: nothing may be removed for now
 }
 
-// Config configures New. All fields are required.
+// Config configures New. All fields but Program are required.
 type Config struct {
-	Store  Store
-	Log    command.Log
-	Leader Leader
-	Logger *slog.Logger
+	Store   Store
+	Log     command.Log
+	Leader  Leader
+	Logger  *slog.Logger
+	Program hooks.EventHook // of a Go program; it gets the events of the feed in their order. nil = none
 }
 
 // Hooks sends events to the webhooks of a node's configuration. Only the leader sends events from the log; every node
@@ -56,7 +58,7 @@ type Hooks struct {
 	mu        sync.Mutex
 	changed   chan struct{} // closed and replaced by Set
 	hooks     []Hook
-	endpoints map[string]*Endpoint
+	endpoints []*Endpoint
 	notifiers map[string]*notifier
 	stats     map[string]*counters
 	senders   []*sender // nil unless this node leads
@@ -66,23 +68,28 @@ type Hooks struct {
 func New(cfg Config) *Hooks {
 	return &Hooks{
 		cfg: cfg, log: cfg.Logger.With("component", "webhooks"), changed: make(chan struct{}), stats: map[string]*counters{},
-		endpoints: map[string]*Endpoint{}, notifiers: map[string]*notifier{},
+		notifiers: map[string]*notifier{},
 	}
 }
 
 // Set replaces the webhooks. On an error the old ones stay.
-func (h *Hooks) Set(hooks []Hook) error {
-	endpoints := map[string]*Endpoint{}
+func (h *Hooks) Set(list []Hook) error {
+	var endpoints []*Endpoint
 	var errs []error
-	for i := range hooks {
-		w := &hooks[i]
+	for i := range list {
+		w := &list[i]
 		w.Target.Conns = w.Concurrency
 		e, err := NewEndpoint(w.Target)
 		if err != nil {
 			errs = append(errs, fmt.Errorf("webhook %s: %w", w.Name, err))
 			continue
 		}
-		endpoints[w.Name] = e
+		w.to, endpoints = httpHook{e}, append(endpoints, e)
+	}
+	if h.cfg.Program != nil {
+		if list = append(list, programHook(h.cfg.Program)); len(list) > storage.MaxWebhooks {
+			errs = append(errs, fmt.Errorf("a program with an event hook may have at most %d webhooks", storage.MaxWebhooks-1))
+		}
 	}
 	if err := errors.Join(errs...); err != nil {
 		return err
@@ -92,12 +99,14 @@ func (h *Hooks) Set(hooks []Hook) error {
 	for _, e := range h.endpoints {
 		e.Close()
 	}
-	h.hooks, h.endpoints, h.notifiers = hooks, endpoints, map[string]*notifier{}
-	for _, w := range hooks {
+	h.hooks, h.endpoints, h.notifiers = list, endpoints, map[string]*notifier{}
+	for _, w := range list {
 		if h.stats[w.Name] == nil {
 			h.stats[w.Name] = &counters{}
 		}
-		h.notifiers[w.Name] = newNotifier(w, endpoints[w.Name], h.log, h.stats[w.Name])
+		if !w.isStrict { // events outside the log have no order and can be lost
+			h.notifiers[w.Name] = newNotifier(w, h.log, h.stats[w.Name])
+		}
 	}
 	close(h.changed)
 	h.changed = make(chan struct{})
@@ -106,11 +115,11 @@ func (h *Hooks) Set(hooks []Hook) error {
 
 // Notify queues an event that is not in the log for the webhooks that want it. It is sent at most once, in order per
 // user. Notify does not block; when a queue is full, its oldest event is dropped and counted.
-func (h *Hooks) Notify(e Event) {
+func (h *Hooks) Notify(user string, e Event) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, n := range h.notifiers {
-		n.add(&e)
+		n.add(user, &e)
 	}
 }
 
@@ -118,8 +127,8 @@ func (h *Hooks) Notify(e Event) {
 func (h *Hooks) wants(typ string) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for _, w := range h.hooks {
-		if Match(w.Filter.Events, typ) {
+	for _, n := range h.notifiers {
+		if Match(n.hook.Filter.Events, typ) {
 			return true
 		}
 	}
@@ -151,7 +160,7 @@ func (h *Hooks) Run(ctx context.Context) {
 	}
 }
 
-// notify runs the notifiers of one configuration until Set replaces it or ctx endpoints.
+// notify runs the notifiers of one configuration until Set replaces it or ctx ends.
 func (h *Hooks) notify(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	var all sync.WaitGroup
@@ -178,10 +187,10 @@ func (h *Hooks) round(ctx context.Context) {
 	changes := h.cfg.Leader.LeaderChanges()
 	leads := h.cfg.Leader.IsLeader()
 	h.mu.Lock()
-	hooks, endpoints, changed := h.hooks, h.endpoints, h.changed
+	list, changed := h.hooks, h.changed
 	h.mu.Unlock()
 	if leads {
-		senders, ok := h.newSenders(ctx, hooks, endpoints)
+		senders, ok := h.newSenders(ctx, list)
 		if !ok {
 			select {
 			case <-ctx.Done():
@@ -201,7 +210,7 @@ func (h *Hooks) round(ctx context.Context) {
 			h.senders = nil
 		}()
 		if _, _, on := h.cfg.Store.Feed(); on || len(senders) > 0 { // the log may know an old webhook
-			all.Go(func() { h.maintain(ctx, hooks, senders) })
+			all.Go(func() { h.maintain(ctx, list, senders) })
 		}
 	}
 	for {
@@ -220,8 +229,8 @@ func (h *Hooks) round(ctx context.Context) {
 }
 
 // newSenders commits the list of webhooks and makes their senders, each at its committed position.
-func (h *Hooks) newSenders(ctx context.Context, hooks []Hook, endpoints map[string]*Endpoint) (out []*sender, ok bool) {
-	if ok := h.commitList(ctx, hooks); !ok {
+func (h *Hooks) newSenders(ctx context.Context, list []Hook) (out []*sender, ok bool) {
+	if ok := h.commitList(ctx, list); !ok {
 		return nil, false
 	}
 	known, err := h.cfg.Store.Webhooks()
@@ -233,21 +242,21 @@ func (h *Hooks) newSenders(ctx context.Context, hooks []Hook, endpoints map[stri
 	for _, w := range known {
 		positions[w.Name] = w.Pos
 	}
-	for _, w := range hooks {
+	for _, w := range list {
 		position, known := positions[w.Name]
 		if !known {
 			return nil, false // committed, but not yet applied here
 		}
-		out = append(out, h.sender(w, endpoints[w.Name], position))
+		out = append(out, h.sender(w, position))
 	}
 	return out, true
 }
 
-func (h *Hooks) sender(w Hook, e *Endpoint, position uint64) *sender {
+func (h *Hooks) sender(w Hook, position uint64) *sender {
 	h.mu.Lock()
 	stats := h.stats[w.Name]
 	h.mu.Unlock()
-	s := newSender(w, e, h.cfg.Store, func() watcher { return h.cfg.Store.Watch() }, position, h.log, stats)
+	s := newSender(w, h.cfg.Store, func() watcher { return h.cfg.Store.Watch() }, position, h.log, stats)
 	s.commitDead = func(ctx context.Context, c *command.FeedDead) bool {
 		r, ok := h.propose(ctx, c)
 		return ok && (r.Outcome == command.Done || r.Outcome == command.NotFound)
@@ -256,12 +265,12 @@ func (h *Hooks) sender(w Hook, e *Endpoint, position uint64) *sender {
 }
 
 // commitList commits the list of webhooks. It does nothing if the list is empty and the feed is off.
-func (h *Hooks) commitList(ctx context.Context, hooks []Hook) bool {
-	if _, _, on := h.cfg.Store.Feed(); !on && len(hooks) == 0 {
+func (h *Hooks) commitList(ctx context.Context, list []Hook) bool {
+	if _, _, on := h.cfg.Store.Feed(); !on && len(list) == 0 {
 		return true
 	}
 	c := &command.FeedHooks{Keep: keepUnlisted.Milliseconds()}
-	for _, w := range hooks {
+	for _, w := range list {
 		c.Names = append(c.Names, w.Name)
 	}
 	r, ok := h.propose(ctx, c)
@@ -272,7 +281,7 @@ func (h *Hooks) commitList(ctx context.Context, hooks []Hook) bool {
 }
 
 // maintain commits the positions of the webhooks, and removes feed items that were kept for too long.
-func (h *Hooks) maintain(ctx context.Context, hooks []Hook, senders []*sender) {
+func (h *Hooks) maintain(ctx context.Context, list []Hook, senders []*sender) {
 	tick := time.NewTicker(positionTick)
 	defer tick.Stop()
 	committed := map[string]command.HookPosition{}
@@ -288,7 +297,7 @@ func (h *Hooks) maintain(ctx context.Context, hooks []Hook, senders []*sender) {
 		now := clock.Now()
 		if now.Sub(seen) >= listTick {
 			seen = now
-			h.commitList(ctx, hooks)
+			h.commitList(ctx, list)
 		}
 		if h.cfg.Leader.DestructionHeld() {
 			continue

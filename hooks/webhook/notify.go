@@ -14,7 +14,6 @@ const notifyQueue = 1000
 // notifier sends events that are not in the log, at most once. Events of one user stay in order.
 type notifier struct {
 	hook  Hook
-	to    poster
 	log   *slog.Logger
 	stats *counters
 	lanes []*eventQueue
@@ -26,21 +25,21 @@ type eventQueue struct {
 	wake  chan struct{}
 }
 
-func newNotifier(h Hook, to poster, log *slog.Logger, stats *counters) *notifier {
-	n := &notifier{hook: h, to: to, log: log.With("webhook", h.Name), stats: stats}
+func newNotifier(h Hook, log *slog.Logger, stats *counters) *notifier {
+	n := &notifier{hook: h, log: log.With("webhook", h.Name), stats: stats}
 	for range max(h.Concurrency, 1) {
 		n.lanes = append(n.lanes, &eventQueue{wake: make(chan struct{}, 1)})
 	}
 	return n
 }
 
-// add queues an event if the webhook wants it. It does not block.
-func (n *notifier) add(e *Event) {
+// add queues an event about a user if the webhook wants it. It does not block.
+func (n *notifier) add(user string, e *Event) {
 	if !n.hook.Filter.Wants(e) {
 		return
 	}
 	h := fnv.New32a()
-	_, _ = h.Write([]byte(e.Namespace + "/" + e.User)) // never fails
+	_, _ = h.Write([]byte(e.Namespace + "/" + user)) // never fails
 	l := n.lanes[h.Sum32()%uint32(len(n.lanes))]
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -67,13 +66,13 @@ func (n *notifier) run(ctx context.Context) {
 func (n *notifier) serve(ctx context.Context, l *eventQueue) {
 	for {
 		for e, ok := l.pop(); ok && ctx.Err() == nil; e, ok = l.pop() {
-			a, err := n.to.Post(ctx, e.ID, e.Body())
-			if err == nil && a.OK() {
+			err := n.hook.to.HandleEvent(ctx, e)
+			if err == nil {
 				n.stats.sent.Add(1)
 				continue
 			}
 			n.stats.failed.Add(1)
-			n.log.Debug("the receiver did not accept an event", "type", e.Type, "status", a.Status, "err", err)
+			n.log.Debug("the receiver did not accept an event", "type", e.Type, "err", err)
 		}
 		select {
 		case <-ctx.Done():

@@ -40,7 +40,7 @@ func (p *taker) Post(ctx context.Context, id string, _ []byte) (Answer, error) {
 }
 
 func online(i int) *Event {
-	return &Event{ID: fmt.Sprint(i), Type: TypeUserOnline, Namespace: "chat", User: "bob", Data: []byte(`{"user":"bob"}`)}
+	return &Event{ID: fmt.Sprint(i), Type: TypeUserOnline, Namespace: "chat", Data: []byte(`{"user":"bob"}`)}
 }
 
 // Events outside the log are sent at most once, in order per user. When too many wait, the oldest are dropped and
@@ -50,16 +50,17 @@ func TestNotifierIsBounded(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			to := &taker{held: make(chan struct{}), fails: fails}
 			h := Hook{Name: "h", Concurrency: 4, Filter: Filter{Events: []string{"user.*"}}}
-			n := newNotifier(h, to, slog.New(slog.DiscardHandler), &counters{})
+			h.to = httpHook{to}
+			n := newNotifier(h, slog.New(slog.DiscardHandler), &counters{})
 			ctx, cancel := context.WithCancel(context.Background())
 			var running sync.WaitGroup
 			running.Go(func() { n.run(ctx) })
-			n.add(&Event{ID: "unwanted", Type: TypeMessageOffline})
-			n.add(online(0))
+			n.add("bob", &Event{ID: "unwanted", Type: TypeMessageOffline})
+			n.add("bob", online(0))
 			synctest.Wait() // the first is in flight
 			const most = notifyQueue / 4
 			for i := range most + 50 {
-				n.add(online(i + 1))
+				n.add("bob", online(i+1))
 			}
 			close(to.held)
 			synctest.Wait()
@@ -107,7 +108,7 @@ func TestNotifyOnAnyNode(t *testing.T) {
 		if err := h.Set([]Hook{hook}); err != nil {
 			t.Fatal(err)
 		}
-		h.Notify(*online(1))
+		h.Notify("bob", *online(1))
 		if id := <-got; id != path+"1" {
 			t.Errorf("sent %s", id)
 		}
@@ -116,7 +117,7 @@ func TestNotifyOnAnyNode(t *testing.T) {
 	if err := h.Set(bad); err == nil {
 		t.Error("a configuration that cannot be used was taken over")
 	}
-	h.Notify(*online(2))
+	h.Notify("bob", *online(2))
 	if id := <-got; id != "/b/2" {
 		t.Errorf("sent %s after a configuration that was refused", id)
 	}

@@ -1,15 +1,18 @@
 package webhook
 
 import (
+	"cmp"
 	"context"
-	"fmt"
+	"errors"
 	"log/slog"
 	"math/rand/v2"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -25,6 +28,9 @@ type Hook struct {
 	// HoldUp limits how long a failing event delays its room while the receiver accepts events of other rooms. 0 =
 	// until the last attempt.
 	HoldUp time.Duration
+
+	to       hooks.EventHook // gets the events
+	isStrict bool            // all rooms share one lane, and no event becomes a dead letter; the last of Retries repeats
 }
 
 const (
@@ -54,11 +60,6 @@ type watcher interface {
 	Close()
 }
 
-// poster is implemented by *Endpoint.
-type poster interface {
-	Post(ctx context.Context, id string, body []byte) (Answer, error)
-}
-
 // sender sends the events of the feed to one webhook, beginning after its position. Its loop owns all fields except
 // state. Attempts run in goroutines and return their results to the loop. Each room has at most one event in flight.
 //
@@ -67,7 +68,6 @@ type poster interface {
 //	lanes:         room a         room b       a lane is ready, in flight, or waits for its next attempt
 type sender struct {
 	hook       Hook
-	to         poster
 	feed       Feed
 	watch      func() watcher
 	log        *slog.Logger
@@ -118,9 +118,9 @@ type result struct {
 	probe      bool // an extra attempt, which does not count for Retries
 }
 
-func newSender(h Hook, to poster, feed Feed, watch func() watcher, position uint64, log *slog.Logger, stats *counters) *sender {
+func newSender(h Hook, feed Feed, watch func() watcher, position uint64, log *slog.Logger, stats *counters) *sender {
 	return &sender{
-		hook: h, to: to, feed: feed, watch: watch, log: log.With("webhook", h.Name), stats: stats, next: position + 1,
+		hook: h, feed: feed, watch: watch, log: log.With("webhook", h.Name), stats: stats, next: position + 1,
 		lanes: map[storage.RoomKey]*lane{}, waiting: map[*lane]struct{}{}, results: make(chan result, max(h.Concurrency, 1)),
 		state: command.HookPosition{Name: h.Name, Pos: position},
 	}
@@ -220,11 +220,19 @@ func (s *sender) mayWant(it *storage.FeedItem) bool {
 	return t == "" || Match(f.Events, t)
 }
 
+// laneKey returns the key of an event's lane.
+func (s *sender) laneKey(p *pending) storage.RoomKey {
+	if s.hook.isStrict {
+		return storage.RoomKey{}
+	}
+	return p.item.Room
+}
+
 func (s *sender) add(p *pending) {
 	s.order = append(s.order, p)
-	l := s.lanes[p.item.Room]
+	l := s.lanes[s.laneKey(p)]
 	if l == nil {
-		l = &lane{room: p.item.Room}
+		l = &lane{room: s.laneKey(p)}
 		s.lanes[l.room] = l
 		s.ready = append(s.ready, l)
 	}
@@ -267,7 +275,7 @@ func (s *sender) startAttempts(ctx context.Context) {
 	}
 	if s.isDown() {
 		if s.inFlight == 0 && len(s.order) > 0 {
-			oldest := s.lanes[s.order[0].item.Room]
+			oldest := s.lanes[s.laneKey(s.order[0])]
 			if i := slices.Index(s.ready, oldest); i >= 0 {
 				s.ready = slices.Delete(s.ready, i, i+1)
 				s.attempt(ctx, oldest)
@@ -291,7 +299,7 @@ func (s *sender) attempt(ctx context.Context, l *lane) {
 		p.first = clock.Now()
 	}
 	last := p.attempts > len(s.hook.Retries) || s.failures == 0 && p.attempts > 1 && s.blocksOthers(l, p)
-	go func() { s.results <- s.send(ctx, l, p, p.attempts, last) }()
+	go func() { s.results <- s.send(ctx, l, p, p.attempts, last && !s.hook.isStrict) }()
 }
 
 // blocksOthers reports whether an event has delayed others for too long. It is called only while the receiver accepts
@@ -326,21 +334,20 @@ func (s *sender) send(ctx context.Context, l *lane, p *pending, tries int, last 
 		r.done = true
 		return r
 	}
-	a, err := s.to.Post(ctx, ev.ID, ev.Body())
+	err = s.hook.to.HandleEvent(ctx, ev)
 	switch {
-	case err == nil && a.OK():
+	case err == nil:
 		r.done, r.accepted = true, true
 		s.stats.sent.Add(1)
 		return r
 	case ctx.Err() != nil:
 		return r // the sender stops; not the receiver's fault
-	case err != nil:
-		r.reason = shorten(err.Error())
-	case a.Status == http.StatusGone:
-		r.reason, r.gone = "410 Gone: the receiver wants no more", true
-	default:
-		r.reason, r.after = fmt.Sprintf("the receiver answered %d", a.Status), min(a.RetryAfter, maxRetryAfter)
-		r.overloaded = a.Status == http.StatusTooManyRequests || a.Status == http.StatusBadGateway || a.Status == http.StatusGatewayTimeout
+	}
+	r.reason = cmp.Or(shorten(err.Error()), "an error without a text")
+	if answer, ok := errors.AsType[*statusError](err); ok {
+		if r.gone = answer.status == http.StatusGone; !r.gone {
+			r.after, r.overloaded = min(answer.retryAfter, maxRetryAfter), answer.isOverload()
+		}
 	}
 	s.stats.failed.Add(1)
 	switch {
@@ -355,16 +362,12 @@ func (s *sender) send(ctx context.Context, l *lane, p *pending, tries int, last 
 	return r
 }
 
-func shorten(s string) string {
-	if len(s) > maxErrorText {
-		s = s[:maxErrorText]
-	}
-	return s
-}
+// shorten returns the start of an error's text as valid UTF-8, which the log requires.
+func shorten(s string) string { return strings.ToValidUTF8(s[:min(len(s), maxErrorText)], "") }
 
 func (s *sender) event(p *pending) (Event, error) {
 	if p.gap != 0 {
-		return gapEvent(p.gap, p.item.ID, clock.UnixMilli()), nil
+		return gapEvent(p.gap, p.item.ID, clock.Now()), nil
 	}
 	if p.item.Seq == 0 {
 		return eventOf(&p.item, nil), nil

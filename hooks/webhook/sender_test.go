@@ -130,7 +130,8 @@ func inBubble(t *testing.T, change func(*Hook), f func(r *rig)) {
 				entries: map[storage.RoomKey]map[uint64]*storage.Entry{},
 			},
 		}
-		r.s = newSender(h, r.to, r.feed, func() watcher { return noNews{} }, 0, slog.New(slog.DiscardHandler), &counters{})
+		h.to = httpHook{r.to}
+		r.s = newSender(h, r.feed, func() watcher { return noNews{} }, 0, slog.New(slog.DiscardHandler), &counters{})
 		r.s.commitDead = func(_ context.Context, c *command.FeedDead) bool {
 			r.feed.letters = append(r.feed.letters, *c)
 			return true

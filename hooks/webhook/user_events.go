@@ -102,8 +102,8 @@ func (p *UserEvents) notifyLocked(typ string, k userKey) {
 		return
 	}
 	now := clock.Now().UnixMilli()
-	p.cfg.Hooks.Notify(Event{
-		ID: k.ns + "/" + k.user + "/" + typ + "-" + strconv.FormatInt(now, 10), Type: typ, At: now, Namespace: k.ns, User: k.user,
+	p.cfg.Hooks.Notify(k.user, Event{
+		ID: k.ns + "/" + k.user + "/" + typ + "-" + strconv.FormatInt(now, 10), Type: typ, Time: time.UnixMilli(now), Namespace: k.ns,
 		Data: encode(map[string]any{"user": k.user}),
 	})
 }
@@ -193,9 +193,9 @@ func (p *UserEvents) sendOnlineUsers() {
 		slices.Sort(users)
 		for page := 1; page == 1 || (page-1)*syncPage < len(users); page++ {
 			some := users[(page-1)*syncPage : min(page*syncPage, len(users))]
-			p.cfg.Hooks.Notify(Event{
+			p.cfg.Hooks.Notify("", Event{
 				ID:   ns + "/" + TypeUserSync + "-" + strconv.FormatInt(now, 10) + "-" + strconv.Itoa(page),
-				Type: TypeUserSync, At: now, Namespace: ns,
+				Type: TypeUserSync, Time: time.UnixMilli(now), Namespace: ns,
 				Data: encode(map[string]any{"online": some, "page": page, "last": page*syncPage >= len(users)}),
 			})
 		}
@@ -310,9 +310,9 @@ func (p *UserEvents) notifyOffline(k storage.RoomKey, user string, e *storage.En
 			devices = append(devices, device{pushes[i].Device, t.Provider, t.Token})
 		}
 	}
-	p.cfg.Hooks.Notify(Event{
-		ID: k.NS + "/" + k.Room + "/" + strconv.FormatUint(e.Seq, 10) + "/" + user, Type: TypeMessageOffline, At: e.TS,
-		Namespace: k.NS, Room: k.Room, User: user,
+	p.cfg.Hooks.Notify(user, Event{
+		ID: k.NS + "/" + k.Room + "/" + strconv.FormatUint(e.Seq, 10) + "/" + user, Type: TypeMessageOffline, Time: time.UnixMilli(e.TS),
+		Namespace: k.NS, Room: k.Room,
 		Data: encode(map[string]any{"user": user, "devices": devices, "message": json.RawMessage(e.JSON)}),
 	})
 }

@@ -38,6 +38,7 @@ import (
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/beforesend"
 	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/custom"
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/hooks/webhook"
@@ -47,10 +48,11 @@ import (
 	"github.com/madang-chat/madang/storage/leader"
 )
 
-// Options replace parts of a node's environment, for tests.
+// Options has the parts of a node that are not in its configuration. Most replace its environment, for tests.
 type Options struct {
 	Logger  *slog.Logger
 	Version string       // sent to clients and operators
+	Hooks   []any        // of a Go program; see package custom
 	FS      vfs.FS       // file system of the store; nil = the operating system's
 	Disk    cluster.Disk // disk of the log; nil = the operating system's
 	// Clock is the wall clock that log time follows; nil = the machine's.
@@ -87,6 +89,7 @@ type App struct {
 	calls    *calls.Calls
 	table    *calls.Table
 	rules    *publish.Rules
+	custom   custom.Hooks
 	webhooks *webhook.Hooks
 	people   *webhook.UserEvents
 	before   *beforesend.Client
@@ -137,6 +140,9 @@ func New(cfg *config.Config, o Options) (app *App, err error) {
 		cfg: cfg, log: o.Logger, version: o.Version, listen: o.Listen, failed: make(chan error, 1), ready: make(chan struct{}),
 		giveWay:   make(chan struct{}, 1),
 		listeners: map[string]*transport.Listener{}, metrics: prometheus.NewRegistry(), refusals: new(limit.Refusals),
+	}
+	if a.custom, err = custom.New(o.Hooks, a.log); err != nil {
+		return nil, err
 	}
 	a.limited.Store(cfg)
 	a.ctx, a.cancel = context.WithCancel(context.Background())
@@ -214,6 +220,7 @@ func (a *App) becomeReady() {
 		_, _ = rand.Read(secret)                                                     // never fails (crypto/rand)
 		first = append(first, &command.Secret{Name: tokenSecretName, Value: secret}) // the first secret in the log wins
 	}
+	first = append(first, a.webhooks.StartCommands()...)
 	if a.cfg.Dev {
 		first = append(first, &command.RoomCreate{Room: Lobby, Kind: command.Public})
 	}

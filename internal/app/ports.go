@@ -134,7 +134,7 @@ func accountsOf(c *config.Auth) api.Accounts {
 	switch {
 	case c.Trust:
 		password = "any"
-	case c.UsersFile != "" || c.Register != "closed":
+	case c.UsersFile != "" || c.Register != "closed" || c.HasHook():
 		password = "needed"
 	}
 	return api.Accounts{Password: password, Register: c.Register, Guest: c.Guest == "read"}

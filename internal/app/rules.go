@@ -23,7 +23,7 @@ func (a *App) openRules(o *Options) error {
 		Trust: c.Auth.Trust, UsersFile: c.Auth.UsersFile, Guest: c.Auth.Guest, Admins: c.Auth.Admins, Auditors: c.Auth.Auditors,
 		Accounts: a.store, ServiceKeysFile: c.Auth.ServiceKeysFile,
 		BackOff: c.Auth.BackOff, HashConcurrency: c.Auth.HashConcurrency, LoginTTL: c.Auth.LoginTTL, GuestTTL: c.Auth.GuestTTL,
-		RenewalTTL: c.Auth.RenewalTTL,
+		RenewalTTL: c.Auth.RenewalTTL, Hook: a.custom.Login,
 		JWT: auth.JWTConfig{
 			HMACSecretFile: c.Auth.JWT.HMACSecretFile, PublicKeyFile: c.Auth.JWT.PublicKeyFile, JWKSURL: c.Auth.JWT.JWKSURL,
 			JWKSCAFile: c.Auth.JWT.JWKSCAFile, JWKSCache: keys,

@@ -9,11 +9,14 @@ import (
 	"github.com/madang-chat/madang/internal/config"
 )
 
-// openWebhooks starts the webhooks and the before-send hook of the configuration.
+// openWebhooks starts the webhooks and the before-send hook of the configuration, and the hooks of the program.
 func (a *App) openWebhooks() error {
-	a.webhooks = webhook.New(webhook.Config{Store: a.store, Log: a.commands(), Leader: a.node, Logger: a.log})
+	a.webhooks = webhook.New(webhook.Config{Store: a.store, Log: a.commands(), Leader: a.node, Logger: a.log, Program: a.custom.Event})
 	a.people = webhook.NewUserEvents(webhook.UserEventsConfig{Hooks: a.webhooks, Store: a.store, Leader: a.node, Grace: a.cfg.Rooms.Grace})
 	a.before = beforesend.New(a.store, a.log)
+	if a.custom.Message != nil {
+		a.before.SetProgram(a.custom.Message, func() int { return int(a.limits().Message) })
+	}
 	a.onStop("before_send", func(context.Context) error { a.before.Close(); return nil })
 	return errors.Join(a.webhooks.Set(webhooksOf(a.cfg)), a.before.Set(beforeSendOf(a.cfg)))
 }

@@ -133,11 +133,16 @@ type Auth struct {
 	BackOff         bool
 	ACLFile         string
 	PlainTopics     []string
+
+	hasHook bool
 }
+
+// HasHook reports whether the program that embeds the node has a login hook.
+func (a *Auth) HasHook() bool { return a.hasHook }
 
 // Configured reports whether the node has a login method that checks a credential.
 func (a *Auth) Configured() bool {
-	return !a.Trust && (a.UsersFile != "" || a.ServiceKeysFile != "" || a.Register == "open" || a.JWT.Configured())
+	return !a.Trust && (a.UsersFile != "" || a.ServiceKeysFile != "" || a.Register == "open" || a.JWT.Configured() || a.hasHook)
 }
 
 // JWT configures how tokens are verified and, with a shared secret, signed.

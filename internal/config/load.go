@@ -18,6 +18,8 @@ type Options struct {
 	Dev   bool     // --dev
 	Flags []Option // flags for single keys, such as --data-dir
 	Set   []string // "key=value" of each --set, in order
+
+	HasLoginHook bool // the program that embeds the node checks logins
 }
 
 // Option is a flag that sets one key.
@@ -26,7 +28,7 @@ type Option struct{ Flag, Key, Value string }
 // Load reads and merges the configuration. It reports all malformed, unknown and repeated values at once. In the
 // result every key is set. Validate checks whether a node may run with it.
 func Load(o Options) (*Config, error) {
-	c := &Config{Dev: o.Dev, sources: make(map[string]Source)}
+	c := &Config{Dev: o.Dev, Auth: Auth{hasHook: o.HasLoginHook}, sources: make(map[string]Source)}
 	for _, k := range table {
 		if err := k.set(c, k.Default); err != nil {
 			return nil, fmt.Errorf("built-in default of %s: %w", k.Name, err)

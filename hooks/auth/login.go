@@ -1,0 +1,142 @@
+package auth
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/text"
+)
+
+// maxHookUser limits the user names that a hook gets, in bytes. The back-off keeps them in memory.
+const maxHookUser = 320
+
+// loginCheck is one way to check a user name and password. Its errors are of type *Refusal.
+type loginCheck struct {
+	hooks.LoginHook
+	method string // of the identities that it accepts
+}
+
+// loginChecks returns the checks in their order. The built-in check is the last, and leaves no login undecided.
+func (c *Chain) loginChecks() (all []loginCheck) {
+	if c.cfg.Hook != nil {
+		all = append(all, loginCheck{limitedHook{c}, MethodHook})
+	}
+	if c.cfg.Trust {
+		return append(all, loginCheck{trustAll{}, MethodTrust})
+	}
+	return append(all, loginCheck{storedPasswords{c}, MethodPassword})
+}
+
+// password authenticates a user name and password by the first check that decides.
+func (c *Chain) password(ctx context.Context, l hooks.Login) (Identity, error) {
+	return c.firstDecision(ctx, c.checks, l, errWrongPassword())
+}
+
+// firstDecision returns the answer of the first check that accepts or refuses, else undecided.
+func (c *Chain) firstDecision(ctx context.Context, checks []loginCheck, l hooks.Login, undecided *Refusal) (Identity, error) {
+	if user, ok := strings.CutPrefix(l.User, c.cfg.DefaultNamespace+"/"); ok && !strings.Contains(user, "/") {
+		l.User = user // a hook sees one spelling of each user
+	}
+	for _, check := range checks {
+		account, err := check.CheckLogin(ctx, l)
+		if err != nil {
+			return Identity{}, err
+		}
+		if account != nil {
+			return c.admit(cmp.Or(account.User, l.User), account, check.method)
+		}
+	}
+	return Identity{}, undecided
+}
+
+// admit returns the identity of an accepted login. It refuses invalid and reserved names, and users who are disabled
+// or deleted.
+func (c *Chain) admit(login string, a *hooks.Account, method string) (Identity, error) {
+	namespace, user, err := SplitLogin(login, c.cfg.DefaultNamespace)
+	if err != nil {
+		return Identity{}, unauthenticated(err.Error())
+	}
+	id := Identity{Namespace: namespace, User: user, Method: method, AdminByHook: a.Admin, Expires: a.Expires}
+	if id.Expired(clock.Now()) {
+		return Identity{}, unauthenticated("the account has expired")
+	}
+	if name := displayName(a.Name); !text.NamesBroker(name) {
+		id.Name = name
+	}
+	return c.now(c.withRoles(id))
+}
+
+// trustAll accepts every login (auth.trust).
+type trustAll struct{}
+
+// CheckLogin implements hooks.LoginHook.
+func (trustAll) CheckLogin(context.Context, hooks.Login) (*hooks.Account, error) {
+	return &hooks.Account{}, nil
+}
+
+// storedPasswords checks logins against the users file and the registered users.
+type storedPasswords struct{ c *Chain }
+
+// CheckLogin implements hooks.LoginHook.
+func (s storedPasswords) CheckLogin(ctx context.Context, l hooks.Login) (*hooks.Account, error) {
+	c := s.c
+	namespace, user, err := SplitLogin(l.User, c.cfg.DefaultNamespace)
+	if err != nil {
+		return nil, unauthenticated(err.Error())
+	}
+	if c.files.Load().users == nil && c.cfg.Accounts == nil {
+		return nil, unauthenticated("there is no login with a password here; use a token as the password")
+	}
+	id := Identity{Namespace: namespace, User: user}
+	hash, known, refusal := c.hashOf(id)
+	if refusal != nil {
+		return nil, refusal
+	}
+	if err := c.check(ctx, hash, known, id.Login(), []byte(l.Password), l.Addr); err != nil {
+		return nil, err
+	}
+	return &hooks.Account{}, nil
+}
+
+// limitedHook is Config.Hook behind the back-off, which it shares with the stored passwords.
+type limitedHook struct{ c *Chain }
+
+// CheckLogin implements hooks.LoginHook.
+func (h limitedHook) CheckLogin(ctx context.Context, l hooks.Login) (*hooks.Account, error) {
+	c := h.c
+	if len(l.User) > maxHookUser {
+		return nil, errWrongPassword()
+	}
+	login := l.User
+	namespace, user, invalid := SplitLogin(login, c.cfg.DefaultNamespace)
+	if invalid == nil {
+		login = namespace + "/" + user
+	}
+	key := newBackOffKey(login, l.Addr)
+	if err := c.paused(key); err != nil {
+		return nil, err
+	}
+	account, err := c.cfg.Hook.CheckLogin(ctx, l)
+	if err := c.paused(key); err != nil { // parallel guesses have failed meanwhile: hide the answer to this one
+		return nil, err
+	}
+	if refusal, ok := errors.AsType[*hooks.Refusal](err); ok {
+		c.countFailure(key, l.Addr)
+		return nil, unauthenticated(cmp.Or(refusal.Reason, errWrongPassword().Title))
+	}
+	switch {
+	case err != nil:
+		c.hookFailures.Do(func() { c.log.Warn("the login hook failed; clients are asked to try again", "err", err) })
+		return nil, &Refusal{Code: CodeNoQuorum, Title: "this node cannot check the login now, try again", RetryAfter: time.Second}
+	case account != nil:
+		c.back.succeeded(key)
+	case invalid != nil: // the stored passwords count only the failures of valid names
+		c.countFailure(key, l.Addr)
+	}
+	return account, nil
+}

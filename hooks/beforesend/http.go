@@ -1,0 +1,65 @@
+package beforesend
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/envelope"
+	"github.com/madang-chat/madang/hooks/webhook"
+	"github.com/madang-chat/madang/internal/clock"
+)
+
+// poster is implemented by *webhook.Endpoint.
+type poster interface {
+	Post(ctx context.Context, id string, body []byte) (webhook.Answer, error)
+	Close()
+}
+
+// httpHook is the hooks.MessageHook that asks a receiver by a signed POST.
+type httpHook struct{ poster }
+
+// CheckMessage implements hooks.MessageHook.
+func (h httpHook) CheckMessage(ctx context.Context, m *hooks.Message) error {
+	resp, err := h.Post(ctx, "msg_"+rand.Text(), body(m))
+	switch {
+	case err != nil:
+		return err
+	case resp.Cut:
+		return errors.New("its answer is too long")
+	case resp.Status != http.StatusOK:
+		return fmt.Errorf("it answered %d", resp.Status)
+	}
+	ans, err := ParseAnswer(resp.Body)
+	if ans.Action == Deny {
+		return hooks.Refuse(ans.Reason)
+	}
+	if ans.Action == Replace {
+		m.Data = ans.Data
+	}
+	return err
+}
+
+// body returns the question as JSON: the complete message as it would be delivered.
+func body(m *hooks.Message) []byte {
+	b := envelope.AppendString([]byte(`{"room":`), m.Room)
+	b = envelope.AppendString(append(b, `,"from":{"user":`...), m.User)
+	if m.Name != "" {
+		b = envelope.AppendString(append(b, `,"name":`...), m.Name)
+	}
+	if m.Guest {
+		b = append(b, `,"guest":true`...)
+	}
+	if m.Device != "" {
+		b = envelope.AppendString(append(b, `,"device":`...), m.Device)
+	}
+	b = envelope.AppendString(append(b, `},"type":`...), m.Type)
+	if fields := m.Fields[1 : len(m.Fields)-1]; len(fields) > 0 {
+		b = append(append(b, ','), fields...)
+	}
+	b = append(append(append(b, `,"data":`...), m.Data...), '}')
+	return webhook.Body(&hooks.Event{Type: "message.before_send", Time: clock.Now(), Namespace: m.Namespace, Data: b})
+}

@@ -1,0 +1,46 @@
+package beforesend
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+
+	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/envelope"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// check asks a hook about a message. If the hook replaced the data, check returns the new tail of the message. limit is
+// the maximal size of new data in bytes.
+func check(ctx context.Context, hook hooks.MessageHook, c *command.Append, limit int) (tail []byte, err error) {
+	m := messageOf(c)
+	sent := m.Data
+	if err := hook.CheckMessage(ctx, m); err != nil {
+		return nil, err
+	}
+	if len(m.Data) == len(sent) && (len(sent) == 0 || &m.Data[0] == &sent[0]) {
+		return nil, nil
+	}
+	if len(m.Data) > limit {
+		return nil, fmt.Errorf("its data has %d bytes; the limit is %d", len(m.Data), limit)
+	}
+	tail, bad := envelope.ReplaceData(c.Type, c.Tail, m.Data)
+	if bad != nil {
+		return nil, fmt.Errorf("its data cannot be used: %s", bad.Sentence())
+	}
+	return tail, nil
+}
+
+// messageOf returns a command as hooks see it. Data aliases the command, so a hook must replace it and not change it.
+func messageOf(c *command.Append) *hooks.Message {
+	key := []byte(`,"data":`)
+	data, _ := envelope.DataOf(c.Tail)
+	if data == nil { // an announcement is not parsed as an envelope, and has only data
+		data = bytes.TrimPrefix(c.Tail, key)
+	}
+	fields := bytes.TrimPrefix(bytes.TrimSuffix(c.Tail[:len(c.Tail)-len(data)], key), []byte(","))
+	return &hooks.Message{
+		Namespace: c.Room.NS, Room: c.Room.Room, User: c.From.User, Name: c.From.Name, Guest: c.From.Guest, Device: c.Device,
+		Type: c.Type, Fields: append(append([]byte("{"), fields...), '}'), Data: data,
+	}
+}
