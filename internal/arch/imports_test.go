@@ -71,7 +71,7 @@ var own = []struct {
 }{
 	{"storage", []string{"internal/clock", "internal/logentry", "internal/text", "internal/wildcard", "internal/wire"}, "a leaf: what is applied must not depend on who asked"},
 	{"cluster", []string{"internal/clock", "internal/logentry", "internal/textfile", "internal/trace"}, "a leaf: it moves bytes and knows nothing of chat"},
-	{"hooks", []string{"storage", "internal/clock", "internal/text", "internal/textfile", "internal/wildcard"}, "the rules of chat are tested without raft, MQTT and sockets"},
+	{"hooks", []string{"storage", "internal/clock", "internal/panics", "internal/text", "internal/textfile", "internal/wildcard"}, "the rules of chat are tested without raft, MQTT and sockets"},
 	{"broker", []string{"hooks", "storage", "internal/clock", "internal/panics", "internal/textfile", "internal/trace", "internal/wildcard", "internal/wire"}, "delivery sees the store and the rules, never the cluster"},
 	{"api", []string{"hooks", "storage", "internal/clock", "internal/panics", "internal/textfile"}, "HTTP stands beside the broker, over the same interfaces"},
 	{"internal/clock", nil, "every package imports it"},
@@ -90,6 +90,7 @@ var own = []struct {
 	{"internal/lab/flame", nil, "it draws a profile, whatever was profiled"},
 	{"internal/arch", nil, "it looks at the others from outside"},
 	{"internal/cli", []string{""}, "the commands use every part"},
+	{"", []string{"hooks", "internal/cli", "internal/config"}, "it names the few things that other modules may use"},
 	{"cmd", []string{"internal/cli"}, "it has only main"},
 	{"deploy", []string{"internal/config"}, "its tests read the example configuration as serve does"},
 }

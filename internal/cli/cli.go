@@ -12,17 +12,21 @@ import (
 
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/custom"
 	"github.com/madang-chat/madang/internal/cli/pubsub"
 	"github.com/madang-chat/madang/internal/cli/shell"
 	"github.com/madang-chat/madang/internal/config"
 )
 
 // lasting are errors that persist until an operator changes something. They end the process with shell.ExitConfig.
-var lasting = []error{config.ErrInvalid, auth.ErrBadConfig, cluster.ErrRemoved, cluster.ErrHadData, cluster.ErrLevel, cluster.ErrDiffers}
+var lasting = []error{
+	config.ErrInvalid, auth.ErrBadConfig, custom.ErrInvalid, cluster.ErrRemoved, cluster.ErrHadData, cluster.ErrLevel, cluster.ErrDiffers,
+}
 
 // Program is the command line of one binary.
 type Program struct {
 	Version, Commit string // set by the linker; if empty, they come from the build information in the binary
+	Hooks           []any  // of the node; see package custom
 }
 
 // Main executes the arguments of the process, and ends the process with the exit code.
@@ -45,7 +49,7 @@ func (p Program) newRootCommand() *cobra.Command {
 	root.Version = p.build().String()
 	root.SetVersionTemplate("{{.Version}}\n")
 	root.AddCommand(
-		p.newServeCommand(), newConfigCommand(), newUserCommand(), newTokenCommand(), newRoomCommand(),
+		p.newServeCommand(), p.newConfigCommand(), newUserCommand(), newTokenCommand(), newRoomCommand(),
 		newClusterCommand(), newBackupCommand(), newRestoreCommand(), newVerifyCommand(),
 		pubsub.NewPubCommand(), pubsub.NewSubCommand(), newBenchCommand(), p.newVersionCommand(),
 	)

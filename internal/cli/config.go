@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/madang-chat/madang/hooks/custom"
 	"github.com/madang-chat/madang/internal/cli/shell"
 	"github.com/madang-chat/madang/internal/config"
 )
@@ -17,6 +18,8 @@ type configFlags struct {
 	set     []string
 	dataDir string
 	pidFile string
+
+	hooks []any // of the program; a login hook counts as authentication
 }
 
 func (f *configFlags) register(cmd *cobra.Command) {
@@ -41,6 +44,16 @@ func (f *configFlags) load() (*config.Config, error) {
 	if f.pidFile != "" {
 		o.Flags = append(o.Flags, config.Option{Flag: "--pid-file", Key: "node.pid_file", Value: f.pidFile})
 	}
+	return loadWithHooks(o, f.hooks)
+}
+
+// loadWithHooks checks the hooks of the program, and reads the configuration for a node that has them.
+func loadWithHooks(o config.Options, hooks []any) (*config.Config, error) {
+	h, err := custom.New(hooks, nil)
+	if err != nil {
+		return nil, err
+	}
+	o.HasLoginHook = h.Login != nil
 	return config.Load(o)
 }
 
@@ -65,8 +78,8 @@ func checkAll(c *config.Config) error {
 	return checkContents(c)
 }
 
-func newConfigCommand() *cobra.Command {
-	var f configFlags
+func (p Program) newConfigCommand() *cobra.Command {
+	f := configFlags{hooks: p.Hooks}
 	var keys, check bool
 	cmd := &cobra.Command{
 		Use:   "config",

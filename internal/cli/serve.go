@@ -28,7 +28,7 @@ const (
 )
 
 func (p Program) newServeCommand() *cobra.Command {
-	var f configFlags
+	f := configFlags{hooks: p.Hooks}
 	cmd := &cobra.Command{
 		Use:   "serve",
 		Short: "Run a node",
@@ -64,24 +64,38 @@ func (p Program) serve(ctx context.Context, f *configFlags, c *config.Config, st
 		log.Warn("this system is for development: each connection costs more memory and time, and no disk space is reserved; "+
 			"run Linux for real users", "system", runtime.GOOS)
 	}
-	a, err := app.New(c, app.Options{Logger: log, Version: p.build().version})
+	a, err := p.startNode(c, log)
 	if err != nil {
 		pid.giveBack()
 		return err
-	}
-	a.Start()
-	for _, w := range c.Warnings() {
-		log.Warn("configuration warning", "warning", w)
 	}
 	banner(stdout, c, a)
 	n := newNotifier(log)
 	err = n.run(ctx, a, func() { reload(f, c, a, level, log) }, hup)
 	n.stopping()
+	return shutDown(a, err, log)
+}
+
+// startNode opens and starts a node. It does not wait until the node is ready.
+func (p Program) startNode(c *config.Config, log *slog.Logger) (*app.App, error) {
+	a, err := app.New(c, app.Options{Logger: log, Version: p.build().version, Hooks: p.Hooks})
 	if err != nil {
+		return nil, err
+	}
+	a.Start()
+	for _, w := range c.Warnings() {
+		log.Warn("configuration warning", "warning", w)
+	}
+	return a, nil
+}
+
+// shutDown stops a node. It returns failure, the reason why the node cannot continue, or else the error of the stop.
+func shutDown(a *app.App, failure error, log *slog.Logger) error {
+	if failure != nil {
 		if late := stop(a, failedTime); late != nil {
 			log.Warn("the node did not shut down cleanly", "err", late)
 		}
-		return err
+		return failure
 	}
 	return stop(a, stopTime)
 }

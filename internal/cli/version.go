@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"runtime"
 	"runtime/debug"
 
@@ -11,19 +12,32 @@ import (
 	"github.com/madang-chat/madang/internal/cli/shell"
 )
 
-// build identifies the version of this program.
+// build identifies the version of Madang in this program.
 type build struct {
 	version, commit string
 	modified        bool
 }
 
+// module is the path of Madang's Go module.
+const module = "github.com/madang-chat/madang"
+
+// pseudoVersion matches the version that Go gives to a commit without a tag.
+var pseudoVersion = regexp.MustCompile(`\d{14}-([0-9a-f]{12})$`)
+
 func (p Program) build() build {
-	b := build{version: p.Version, commit: p.Commit}
 	info, ok := debug.ReadBuildInfo()
-	if ok {
-		if v := info.Main.Version; v != "" && v != "(devel)" {
-			b.version = cmp.Or(b.version, v)
-		}
+	if !ok {
+		info = &debug.BuildInfo{}
+	}
+	return p.buildOf(info)
+}
+
+// buildOf returns Madang's version. In a program that embeds Madang, the main module and its commit are the program's.
+func (p Program) buildOf(info *debug.BuildInfo) build {
+	b := build{version: p.Version, commit: p.Commit}
+	own := &debug.Module{}
+	if info.Main.Path == module {
+		own = &info.Main
 		for _, s := range info.Settings {
 			switch s.Key {
 			case "vcs.revision":
@@ -32,6 +46,17 @@ func (p Program) build() build {
 				b.modified = s.Value == "true"
 			}
 		}
+	}
+	for _, dep := range info.Deps {
+		if dep.Path == module {
+			own = cmp.Or(dep.Replace, dep)
+		}
+	}
+	if own.Version != "(devel)" {
+		b.version = cmp.Or(b.version, own.Version)
+	}
+	if m := pseudoVersion.FindStringSubmatch(own.Version); m != nil { // go install records no vcs settings
+		b.commit = cmp.Or(b.commit, m[1])
 	}
 	b.version = cmp.Or(b.version, "devel")
 	b.commit = cmp.Or(b.commit, "unknown")

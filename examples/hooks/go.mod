@@ -1,0 +1,7 @@
+module example.com/hooks
+
+go 1.26.8
+
+require github.com/madang-chat/madang v0.0.0
+
+replace github.com/madang-chat/madang => ../..

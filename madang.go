@@ -1,0 +1,75 @@
+// Package madang runs Madang, an MQTT broker made for chat, inside a Go program with its own hooks.
+//
+// A hook is a value that implements at least one of [LoginHook], [MessageHook] and [EventHook]. Hooks of one kind are
+// called in the order of the arguments. Their methods must be safe for concurrent use, and should return when their
+// context ends. docs/go.md has an example and the guarantees.
+//
+// The names of this package stay compatible; structs may get more fields. The other packages of the module can change
+// at any time.
+package madang
+
+import (
+	"context"
+	"log/slog"
+
+	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/internal/cli"
+	"github.com/madang-chat/madang/internal/config"
+)
+
+type (
+	// LoginHook checks the user name and password of an MQTT CONNECT or an HTTP login.
+	LoginHook = hooks.LoginHook
+	// Login is an attempt to log in.
+	Login = hooks.Login
+	// Account is the user whom a LoginHook accepts.
+	Account = hooks.Account
+
+	// MessageHook checks a message before it is stored.
+	MessageHook = hooks.MessageHook
+	// Message is a message or an edit that is not stored yet.
+	Message = hooks.Message
+
+	// EventHook receives the events of all rooms, in the order of the log and at least once.
+	EventHook = hooks.EventHook
+	// Event is a change in a room.
+	Event = hooks.Event
+)
+
+// Refuse returns the error with which a hook refuses a login or a message. The client sees the first 200 characters of
+// the reason.
+func Refuse(reason string) error { return hooks.Refuse(reason) }
+
+// Main runs the command line of madang, and ends the process. The node of the command serve uses the hooks.
+func Main(hooks ...any) { cli.Program{Hooks: hooks}.Main() }
+
+// Config has the sources of a node's configuration. Start does not read the MADANG_ variables of the environment.
+type Config struct {
+	File   string       // like --config; "" = none
+	Set    []string     // like --set: "key=value"
+	Dev    bool         // like --dev
+	Logger *slog.Logger // nil = stderr, as the keys under log say
+}
+
+// Node is a running node. It is safe for concurrent use.
+type Node struct{ node *cli.Node }
+
+// Start starts a node and returns when it accepts clients. A node of a cluster needs a quorum for that. If ctx ends
+// first, Start stops the node; afterwards ctx has no effect. Start handles no signals and writes no pid file.
+func Start(ctx context.Context, c Config, hooks ...any) (*Node, error) {
+	n, err := cli.Program{Hooks: hooks}.Start(ctx, config.Options{File: c.File, Set: c.Set, Dev: c.Dev}, c.Logger)
+	if err != nil {
+		return nil, err
+	}
+	return &Node{n}, nil
+}
+
+// Addr returns host and port of the listener "mqtt", "mqtts", "web" or "ops", or "" if it is not open.
+func (n *Node) Addr(listener string) string { return n.node.Addr(listener) }
+
+// Stop shuts the node down like SIGTERM, within ten seconds. It returns the same as Wait.
+func (n *Node) Stop() error { return n.node.Stop() }
+
+// Wait returns when the node has stopped. A node stops by itself if it cannot continue, for example after a disk
+// failure; the error then says why.
+func (n *Node) Wait() error { return n.node.Wait() }
