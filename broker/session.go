@@ -285,7 +285,8 @@ func (b *Broker) prepareWill(c *client, pk *packets.Packet) *problem.Problem {
 		bad = problem.New(problem.Unsupported, "A will must be a message or a live value.")
 	}
 	if bad == nil && a.Append != nil && b.cfg.Before.AppliesTo(a.Append) {
-		bad = b.cfg.Before.Wait(c.Context, a.Append) // ask the hook now: the log publishes the will without asking
+		// Ask the hook now: the log publishes the will without asking.
+		b.connects.Lend(func() { bad = b.cfg.Before.Wait(c.Context, a.Append) })
 	}
 	if bad != nil {
 		return c.explainClosed(p.Topic, bad)

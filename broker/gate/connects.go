@@ -146,6 +146,21 @@ func (c *Connects) Leave() {
 	answer(next, nil)
 }
 
+// lendTime is how long Lend keeps a turn.
+const lendTime = 100 * time.Millisecond
+
+// Lend calls f, which waits for a hook, during a turn. If f is slow, the next CONNECT gets the turn, so that a hook that
+// hangs does not block the queue. The caller then continues above the limit, and still calls Leave.
+func (c *Connects) Lend(f func()) {
+	timer := time.AfterFunc(lendTime, c.Leave)
+	f()
+	if !timer.Stop() {
+		c.mu.Lock()
+		c.handled++
+		c.mu.Unlock()
+	}
+}
+
 // Open begins to give turns: the node may serve.
 func (c *Connects) Open() {
 	c.mu.Lock()

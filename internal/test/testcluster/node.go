@@ -29,6 +29,7 @@ const ChatOnly = "auth.acl_file=" + os.DevNull
 type Options struct {
 	Set      []string                                         // configuration, key=value
 	File     string                                           // path of a configuration file; "" = none
+	Hooks    []any                                            // of a Go program; the nodes of a cluster share them
 	Dir      string                                           // data; "" = memory in simulated time, else a directory of the test
 	Memory   bool                                             // keep the data on a file system in memory, for PowerCut
 	Prod     bool                                             // without --dev
@@ -112,6 +113,7 @@ func (n *Node) tryStart() error {
 		n.o.Log = newWarnings(n.t, n.o.name)
 	}
 	o := app.Options{Logger: slog.New(slog.NewTextHandler(n.o.Log, nil)), Version: "test", Usage: n.o.Usage, ShortLog: n.o.ShortLog}
+	o.Hooks = n.o.Hooks
 	if sim.IsActive() {
 		o.Listen = sim.Listen
 	}
