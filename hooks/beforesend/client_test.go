@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/webhook"
 	"github.com/madang-chat/madang/internal/clock"
@@ -286,5 +287,35 @@ func TestQueueKeepsOrder(t *testing.T) {
 				t.Errorf("done %q\nwant %q", got, want)
 			}
 		})
+	}
+}
+
+// censor is a program's hook that refuses "no" and replaces every other text.
+type censor struct{}
+
+func (censor) CheckMessage(_ context.Context, m *hooks.Message) error {
+	if m.Text() == "no" {
+		return hooks.Refuse("")
+	}
+	m.SetText("censored")
+	return nil
+}
+
+func TestProgramIsAskedBeforeReceiver(t *testing.T) {
+	to := &fakePost{answer: func(context.Context, string) (webhook.Answer, error) { return says(`{"action":"deny"}`) }}
+	a := newClient(Hook{Rooms: []string{"both"}}, &fakeRooms{}, to)
+	a.SetProgram(censor{}, func() int { return 100 })
+	defer a.Close()
+	for _, tt := range []struct {
+		room, text string
+		refused    bool
+		posts      int
+	}{{"both", "no", true, 0}, {"other", "hi", false, 0}, {"both", "hi", true, 1}} {
+		if bad := a.Wait(t.Context(), message(tt.room, tt.text)); (bad != nil) != tt.refused || to.count() != tt.posts {
+			t.Fatalf("%+v: %v after %d posts", tt, bad, to.count())
+		}
+	}
+	if !strings.HasSuffix(to.asked[0], `"data":{"text":"censored"}}}`) {
+		t.Errorf("the receiver got %s", to.asked[0])
 	}
 }

@@ -1,0 +1,111 @@
+//go:build unix
+
+package madang_test
+
+import (
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/process"
+	"github.com/madang-chat/madang/internal/test/webtest"
+)
+
+const exampleDir = "examples/hooks"
+
+// buildExample builds the example module in a workspace with this one. So it needs no copy of the requirements, and
+// the build cache already has all other packages.
+func buildExample(t *testing.T) string {
+	t.Helper()
+	root, err := os.Getwd()
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	binary := filepath.Join(dir, "hooks")
+	for _, args := range [][]string{
+		{"work", "init", root, filepath.Join(root, exampleDir)},
+		{"build", "-ldflags=-s", "-o", binary, "example.com/hooks"},
+	} {
+		cmd := exec.CommandContext(t.Context(), "go", args...)
+		cmd.Dir, cmd.Env = dir, append(os.Environ(), "CGO_ENABLED=0", "GOWORK="+filepath.Join(dir, "go.work"))
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Fatalf("go %s: %v\n%s", args[0], err, out)
+		}
+	}
+	return binary
+}
+
+func TestExample(t *testing.T) {
+	t.Setenv("PASSWORD_ANN", "first")
+	t.Setenv("PASSWORD_BOB", "second")
+	binary := buildExample(t)
+	check := exec.CommandContext(t.Context(), binary, "config", "--check", "--set", "listeners.mqtt.bind=0.0.0.0:1883")
+	if out, err := check.CombinedOutput(); err != nil {
+		t.Errorf("the login hook does not count as authentication: %v\n%s", err, out)
+	}
+	n := process.Start(t, binary, t.TempDir(), "--dev=false")
+	defer n.Stop()
+
+	ann := webtest.Login(t, n.Web, "ann", "first")
+	ann.Must(t, "POST /rooms", map[string]any{"room": "club", "kind": "public"})
+	o := mqtttest.Options{Flavour: mqtttest.Flavour{Version: mqtttest.V5}, User: "bob", Password: "first"}
+	if c, _ := mqtttest.TryDial(t, n.Addresses, o); c == nil || c.Connack.ReasonCode != 0x86 {
+		t.Error("a wrong password is not refused")
+	}
+	o.Password = "second"
+	bob := mqtttest.Dial(t, n.Addresses, o)
+	bob.Subscribe("chat/rooms/club/msg/#")
+	expect := func(parts ...string) {
+		t.Helper()
+		got := string(bob.Next().Payload)
+		for _, part := range parts {
+			if !strings.Contains(got, part) {
+				t.Errorf("%s lacks %s", got, part)
+			}
+		}
+	}
+
+	refusal, _ := bob.TryPublish(mqtttest.Message("chat/rooms/club/send", "see https://example.com", 1))
+	if got := refusal.Properties.ReasonString; got != "No links, please." {
+		t.Errorf("PUBACK has the reason %q", got)
+	}
+	bob.Say("club", "what the Heck")
+	expect(`"name":"Bob Kim"`, `"text":"what the ***"`)
+	status, answer := ann.Send(t, "POST /rooms/club/messages", `{"data":{"text":"https:\/\/example.com"}}`)
+	if status != http.StatusForbidden || !strings.Contains(string(answer), "No links, please.") {
+		t.Errorf("a link by HTTP: %d %s", status, answer)
+	}
+	ann.Send(t, "POST /rooms/club/messages", `{"data":{"text":"darn it"}}`)
+	expect(`"name":"Ann Lee"`, `"text":"*** it"`)
+}
+
+func readFile(t *testing.T, path string) string {
+	t.Helper()
+	b, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(b)
+}
+
+func TestManualShowsTheExample(t *testing.T) {
+	source := readFile(t, exampleDir+"/main.go")
+	if lines := strings.Count(source, "\n"); lines >= 60 {
+		t.Errorf("the example has %d lines; keep it below 60", lines)
+	}
+	if !strings.Contains(readFile(t, "docs/go.md"), "```go\n"+source+"```\n") {
+		t.Errorf("docs/go.md must show %s/main.go as it is", exampleDir)
+	}
+}
+
+// go install refuses a module with a replace directive.
+func TestModuleHasNoReplace(t *testing.T) {
+	if strings.Contains(readFile(t, "go.mod"), "=>") {
+		t.Error("go.mod must not replace a module")
+	}
+}
