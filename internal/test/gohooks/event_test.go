@@ -118,7 +118,7 @@ func TestHangingEventHookIsCalledAgain(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {
 		r := &recorder{fail: func(text string) error {
-			time.Sleep(time.Minute)
+			sim.Stall(time.Minute)
 			return failAlways(text)
 		}}
 		n := testcluster.Start(t, testcluster.Options{Hooks: []any{r}})

@@ -212,7 +212,7 @@ func TestFailingLoginHookDelaysNobodyElse(t *testing.T) {
 			case "error":
 				return &madang.Account{}, errors.New("no database")
 			case "hang":
-				time.Sleep(time.Minute)
+				sim.Stall(time.Minute)
 			}
 			return &madang.Account{}, nil
 		}))

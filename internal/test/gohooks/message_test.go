@@ -140,7 +140,7 @@ func TestSlowMessageHookKeepsOrder(t *testing.T) {
 	sim.Always(t, func(t *testing.T) {
 		n := testcluster.Start(t, testcluster.Options{Hooks: []any{messageFunc(func(m *madang.Message) error {
 			d, err := time.ParseDuration(m.Text())
-			time.Sleep(d)
+			sim.Stall(d)
 			return err
 		})}})
 		c := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "ann"})
@@ -167,7 +167,7 @@ func TestFailingMessageHookDelaysNobodyElse(t *testing.T) {
 			case "large":
 				m.SetText(strings.Repeat("x", 1<<20))
 			case "hang":
-				time.Sleep(time.Minute)
+				sim.Stall(time.Minute)
 				m.SetText("late")
 			}
 			return nil

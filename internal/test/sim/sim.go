@@ -75,6 +75,14 @@ func Sleep(t testing.TB, d time.Duration) {
 	synctest.Wait()
 }
 
+// Stall blocks a goroutine other than the test's for d, like a slow service. It needs simulated time.
+func Stall(d time.Duration) {
+	if !IsActive() {
+		panic("sim.Stall on the wall clock; start the test with sim.Always")
+	}
+	time.Sleep(d)
+}
+
 // SettleTime is enough for a committed command to reach every node, and for one tick of each node's coarse clock.
 const SettleTime = 300 * time.Millisecond
 
