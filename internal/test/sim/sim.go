@@ -3,7 +3,7 @@
 //
 // Three rules apply inside Test:
 //
-//   - Call neither t.Run nor t.Parallel. Start each subtest with Run.
+//   - Call neither t.Run nor t.Parallel. Start each subtest with Run, or use Step.
 //   - Never hold a mutex across a wait. A goroutine that waits for a mutex stops the clock.
 //   - A loop that never waits for a timer stops the clock too. Let a load pause between its messages.
 //
@@ -51,6 +51,17 @@ func Run(t *testing.T, name string, f func(t *testing.T)) {
 		t.Parallel()
 		Test(t, f)
 	})
+}
+
+// Step runs f inside a running test, for cases that must share its nodes. If f fails the test, Step logs its name.
+func Step(t *testing.T, name string, f func(t *testing.T)) {
+	t.Helper()
+	defer func(hadFailed bool) {
+		if t.Failed() && !hadFailed {
+			t.Logf("the failed step is %q", name)
+		}
+	}(t.Failed())
+	f(t)
 }
 
 // IsActive reports whether the calling goroutine runs in simulated time. Only real times have a monotonic reading.

@@ -31,7 +31,7 @@ type Options struct {
 	File     string                                           // path of a configuration file; "" = none
 	Hooks    []any                                            // of a Go program; the nodes of a cluster share them
 	Dir      string                                           // data; "" = memory in simulated time, else a directory of the test
-	Memory   bool                                             // keep the data on a file system in memory, for PowerCut
+	Memory   bool                                             // keep the data on a file system in memory, for PowerCut, Crash and Disk
 	Prod     bool                                             // without --dev
 	Log      io.Writer                                        // nil = a failed test prints the last warnings
 	Clock    func(node string) time.Time                      // wall clock of each node; nil = the real time
@@ -59,7 +59,7 @@ const (
 	startTime   = time.Minute
 	stopTime    = 30 * time.Second
 	partingTime = 3 * time.Second // for all nodes of a cluster at the end of a test
-	memoryDir   = "/data"         // data directory on a file system in memory
+	memoryDir   = "/data"         // with the name of the node: its data directory on a file system in memory
 )
 
 // Start runs a node until the test ends.
@@ -78,9 +78,13 @@ func (n *Node) prepare() {
 	if n.o.name == "" {
 		n.o.name = "one"
 	}
-	if n.o.Memory || n.o.Dir == "" && sim.IsActive() {
-		n.mem, n.o.Dir = vfs.NewCrashableMem(), memoryDir
-	} else if n.o.Dir == "" {
+	switch inMemory := memoryDir + "-" + n.o.name; {
+	case n.o.Memory:
+		n.mem, n.o.Dir = vfs.NewCrashableMem(), inMemory
+	case n.o.Dir != "":
+	case sim.IsActive():
+		n.mem, n.o.Dir = vfs.NewMem(), inMemory // faster: the other kind copies a whole file at each sync
+	default:
 		n.o.Dir = n.t.TempDir()
 	}
 }
@@ -149,7 +153,7 @@ func (n *Node) tryStart() error {
 func TryStart(t testing.TB, o Options, disk *vfs.MemFS) (*Node, error) {
 	t.Helper()
 	n := &Node{t: t, o: o, mem: disk}
-	n.o.name, n.o.Dir = "one", memoryDir
+	n.o.name, n.o.Dir = "one", memoryDir+"-one"
 	return n, n.tryStart()
 }
 
