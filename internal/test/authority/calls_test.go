@@ -10,6 +10,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/scale"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
@@ -245,26 +246,28 @@ var elsewhere = map[string]string{
 // the allowed calls must succeed.
 func TestEveryCall(t *testing.T) {
 	t.Parallel()
-	s := newStage(t)
-	for i, r := range cast {
-		for _, as := range scale.InTurn(mqtttest.Flavours[:2], i) {
-			c := s.dial(r, as)
-			c.Subscribe(r.namespace() + "/me/reply")
+	sim.Test(t, func(t *testing.T) {
+		s := newStage(t)
+		for i, r := range cast {
+			for _, as := range scale.InTurn(mqtttest.Flavours[:2], i) {
+				c := s.dial(r, as)
+				c.Subscribe(r.namespace() + "/me/reply")
+				s.every(r, func(row one, params map[string]any) (string, string) {
+					if row.rpc == "" {
+						return "", ""
+					}
+					return row.rpc + " by " + as.String(), rpc(s.t, c, r, row.rpc, params)
+				})
+				c.Disconnect()
+			}
 			s.every(r, func(row one, params map[string]any) (string, string) {
-				if row.rpc == "" {
+				if row.http == "" {
 					return "", ""
 				}
-				return row.rpc + " by " + as.String(), rpc(s.t, c, r, row.rpc, params)
+				return row.http, verdict(s.ask(r, row.http, params))
 			})
-			c.Disconnect()
 		}
-		s.every(r, func(row one, params map[string]any) (string, string) {
-			if row.http == "" {
-				return "", ""
-			}
-			return row.http, verdict(s.ask(r, row.http, params))
-		})
-	}
+	})
 }
 
 // every makes the calls of the table and compares each result with the rules.
@@ -335,19 +338,22 @@ func offered(t testing.TB, s *stage) (all []string) {
 
 // TestTableIsComplete checks that the table contains every call that the node offers.
 func TestTableIsComplete(t *testing.T) {
-	known := map[string]bool{}
-	for _, row := range table {
-		known[row.rpc], known[row.http] = true, true
-	}
-	offered := offered(t, newStage(t))
-	for _, name := range offered {
-		if known[name] == (elsewhere[name] != "") {
-			t.Errorf("%s is offered, and the table does not say to whom, or says it twice", name)
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		known := map[string]bool{}
+		for _, row := range table {
+			known[row.rpc], known[row.http] = true, true
 		}
-	}
-	for _, name := range append(slices.Collect(maps.Keys(known)), slices.Collect(maps.Keys(elsewhere))...) {
-		if name != "" && !slices.Contains(offered, name) {
-			t.Errorf("the table knows %s, which is not offered", name)
+		offered := offered(t, newStage(t))
+		for _, name := range offered {
+			if known[name] == (elsewhere[name] != "") {
+				t.Errorf("%s is offered, and the table does not say to whom, or says it twice", name)
+			}
 		}
-	}
+		for _, name := range append(slices.Collect(maps.Keys(known)), slices.Collect(maps.Keys(elsewhere))...) {
+			if name != "" && !slices.Contains(offered, name) {
+				t.Errorf("the table knows %s, which is not offered", name)
+			}
+		}
+	})
 }

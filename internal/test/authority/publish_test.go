@@ -101,29 +101,31 @@ func routes(as mqtttest.Flavour) (all []route) {
 // have an effect, and each refusal must be reported to the client.
 func TestEveryPublish(t *testing.T) {
 	t.Parallel()
-	s := newStage(t)
-	for i, h := range halls {
-		for j, r := range cast {
-			for _, as := range scale.InTurn(mqtttest.Flavours, i+j) {
-				c := s.dial(r, as)
-				ns := r.namespace()
-				c.Subscribe(ns+"/me/error", ns+"/me/reply")
-				for _, d := range deeds {
-					s.tryAll(c, r, h, as, d)
+	sim.Test(t, func(t *testing.T) {
+		s := newStage(t)
+		for i, h := range halls {
+			for j, r := range cast {
+				for _, as := range scale.InTurn(mqtttest.Flavours, i+j) {
+					c := s.dial(r, as)
+					ns := r.namespace()
+					c.Subscribe(ns+"/me/error", ns+"/me/reply")
+					for _, d := range deeds {
+						s.tryAll(c, r, h, as, d)
+					}
+					c.Disconnect()
 				}
-				c.Disconnect()
-			}
-			for _, d := range deeds {
-				s.tryByHTTP(r, h, d)
+				for _, d := range deeds {
+					s.tryByHTTP(r, h, d)
+				}
 			}
 		}
-	}
-	for _, h := range halls {
-		if h == nowhere && s.head(h) != 0 {
-			t.Error("a room came into being")
+		for _, h := range halls {
+			if h == nowhere && s.head(h) != 0 {
+				t.Error("a room came into being")
+			}
+			s.nothingForged(h)
 		}
-		s.nothingForged(h)
-	}
+	})
 }
 
 // tryAll publishes a deed over every route and checks the number of new entries and refusals.
@@ -232,12 +234,14 @@ func (s *stage) nothingForged(h hall) {
 // TestEveryWill checks that a will follows the same rules as any other publish.
 func TestEveryWill(t *testing.T) {
 	t.Parallel()
-	s := newStage(t)
-	for _, as := range mqtttest.Flavours {
-		for _, keep := range []bool{false, true} {
-			s.dieAll(as, keep)
+	sim.Test(t, func(t *testing.T) {
+		s := newStage(t)
+		for _, as := range mqtttest.Flavours {
+			for _, keep := range []bool{false, true} {
+				s.dieAll(as, keep)
+			}
 		}
-	}
+	})
 }
 
 // dieAll cuts the connections of all roles, each with a will for every room, and checks which wills are published.

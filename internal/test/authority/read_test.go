@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // look is a way to read over MQTT: its filters, and the rooms that they show to each role.
@@ -51,46 +52,48 @@ var looks = []look{
 // read.
 func TestEverySubscription(t *testing.T) {
 	t.Parallel()
-	s := newStage(t)
-	type reader struct {
-		*mqtttest.Client
-		r role
-		l look
-	}
-	for _, as := range mqtttest.Flavours {
-		var readers []reader
-		for _, r := range cast {
-			for _, l := range looks {
-				c := s.dial(r, as, func(o *mqtttest.Options) { o.ClientID += l.name })
-				c.Subscribe(r.namespace() + "/me/reply")
-				var all []mqtttest.Filter
-				for _, f := range l.filters(r) {
-					all = append(all, mqtttest.Filter{Filter: f, Qos: 1})
+	sim.Test(t, func(t *testing.T) {
+		s := newStage(t)
+		type reader struct {
+			*mqtttest.Client
+			r role
+			l look
+		}
+		for _, as := range mqtttest.Flavours {
+			var readers []reader
+			for _, r := range cast {
+				for _, l := range looks {
+					c := s.dial(r, as, func(o *mqtttest.Options) { o.ClientID += l.name })
+					c.Subscribe(r.namespace() + "/me/reply")
+					var all []mqtttest.Filter
+					for _, f := range l.filters(r) {
+						all = append(all, mqtttest.Filter{Filter: f, Qos: 1})
+					}
+					c.SubscribeAs(nil, all...)
+					readers = append(readers, reader{c, r, l})
 				}
-				c.SubscribeAs(nil, all...)
-				readers = append(readers, reader{c, r, l})
 			}
-		}
-		for _, h := range halls {
-			if h != nowhere {
-				s.post(owner, h, "to "+as.String())
-			}
-		}
-		for _, c := range readers {
-			var want []string
 			for _, h := range halls {
-				if c.l.shows(c.r, h) {
-					want = append(want, string(h))
+				if h != nowhere {
+					s.post(owner, h, "to "+as.String())
 				}
 			}
-			slices.Sort(want)
-			got := rooms(t, c.Client, len(want), "to "+as.String())
-			if !slices.Equal(got, want) {
-				t.Errorf("%v: %s by %s: got %v, want %v", as, c.r, c.l.name, got, want)
+			for _, c := range readers {
+				var want []string
+				for _, h := range halls {
+					if c.l.shows(c.r, h) {
+						want = append(want, string(h))
+					}
+				}
+				slices.Sort(want)
+				got := rooms(t, c.Client, len(want), "to "+as.String())
+				if !slices.Equal(got, want) {
+					t.Errorf("%v: %s by %s: got %v, want %v", as, c.r, c.l.name, got, want)
+				}
+				c.Disconnect()
 			}
-			c.Disconnect()
 		}
-	}
+	})
 }
 
 // rooms returns the rooms that sent a message with the text. It reads until n rooms were seen and a later call is

@@ -12,6 +12,7 @@ import (
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // needed returns the scope that a service key needs for a call; "" = none.
@@ -57,39 +58,41 @@ var lacks = regexp.MustCompile(`^For \S+ a service key needs the scope (\S+); th
 // needed scope, the error must name it. With the scope, the call must not be refused for that reason.
 func TestEveryScope(t *testing.T) {
 	t.Parallel()
-	s, keys := keyed(t)
-	offers := offered(t, s)
-	params := map[string]any{
-		"room": string(nowhere), "user": outcast, "key": "k", "seq": 1, "device": "d", "name": "n",
-	}
-	for i, key := range keys {
-		c := s.dial(key, mqtttest.Flavours[i%2], func(o *mqtttest.Options) { o.User, o.Password = "-", s.tokens[key] })
-		c.Subscribe("chat/me/reply")
-		for _, op := range offers {
-			need := needed(s.Calls(), op)
-			has := need == "" || need == string(key) || key == "admin"
-			if has && (key == "admin" && strings.Contains(op, "/cluster") || op == "GET /rooms/{room}/export") {
-				continue // the call would stop the node, or its answer is not JSON
-			}
-			var code, detail string
-			if strings.Contains(op, " ") {
-				status, answer := s.ask(key, op, params)
-				if status >= 300 {
-					code, _ = answer["code"].(string)
-					detail, _ = answer["detail"].(string)
-				}
-			} else {
-				e := answerOf(t, c, key, op, params).Error
-				code, detail = e.Code, e.Detail
-			}
-			m := lacks.FindStringSubmatch(detail)
-			switch {
-			case has && m != nil:
-				t.Errorf("%s, %s: %s", key, op, detail)
-			case !has && (code != "forbidden" || m == nil || m[1] != need || m[2] != string(key)):
-				t.Errorf("%s, %s: %q %q", key, op, code, detail)
-			}
+	sim.Test(t, func(t *testing.T) {
+		s, keys := keyed(t)
+		offers := offered(t, s)
+		params := map[string]any{
+			"room": string(nowhere), "user": outcast, "key": "k", "seq": 1, "device": "d", "name": "n",
 		}
-		c.Disconnect()
-	}
+		for i, key := range keys {
+			c := s.dial(key, mqtttest.Flavours[i%2], func(o *mqtttest.Options) { o.User, o.Password = "-", s.tokens[key] })
+			c.Subscribe("chat/me/reply")
+			for _, op := range offers {
+				need := needed(s.Calls(), op)
+				has := need == "" || need == string(key) || key == "admin"
+				if has && (key == "admin" && strings.Contains(op, "/cluster") || op == "GET /rooms/{room}/export") {
+					continue // the call would stop the node, or its answer is not JSON
+				}
+				var code, detail string
+				if strings.Contains(op, " ") {
+					status, answer := s.ask(key, op, params)
+					if status >= 300 {
+						code, _ = answer["code"].(string)
+						detail, _ = answer["detail"].(string)
+					}
+				} else {
+					e := answerOf(t, c, key, op, params).Error
+					code, detail = e.Code, e.Detail
+				}
+				m := lacks.FindStringSubmatch(detail)
+				switch {
+				case has && m != nil:
+					t.Errorf("%s, %s: %s", key, op, detail)
+				case !has && (code != "forbidden" || m == nil || m[1] != need || m[2] != string(key)):
+					t.Errorf("%s, %s: %q %q", key, op, code, detail)
+				}
+			}
+			c.Disconnect()
+		}
+	})
 }

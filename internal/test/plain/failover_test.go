@@ -21,58 +21,60 @@ import (
 // TestCrashPlainTopics cuts the power of one node after the other while a client publishes retained messages at QoS 2.
 func TestCrashPlainTopics(t *testing.T) {
 	t.Parallel()
-	cl := testcluster.StartCluster(t, 3, 0, testcluster.Options{Memory: true})
-	ctx, stop := context.WithCancel(t.Context())
-	var running sync.WaitGroup
-	defer running.Wait()
-	defer stop()
-	readers := func(name string, qos byte) (out []*device) {
-		for i, n := range cl.Nodes {
-			d := &device{o: options{Flavour: mqtttest.Flavours[i], User: []string{"", "ann"}[i%2], ClientID: fmt.Sprint(name, qos, i), Keep: true}}
-			dial(t, n, d.o).on(name, qos).Disconnect()
-			running.Go(func() { d.run(ctx, cl, i) })
-			out = append(out, d)
-		}
-		return out
-	}
-	once, atLeastOnce := readers("t", 2), readers("t", 1)
-	groupOnce, groupAtLeastOnce := readers("$share/two/t", 2), readers("$share/one/t", 1)
-	writer := &device{o: options{Flavour: v5, ClientID: "writer", Keep: true}, publishes: true}
-	dial(t, cl.Nodes[0], writer.o).Disconnect()
-	running.Go(func() { writer.run(ctx, cl, 0) })
-
-	for round := range mqtttest.Rounds(t) {
-		before := len(received(once[0]))
-		sim.Eventually(t, "messages flow", func() bool { return len(received(once[0])) > before+100 })
-		cl.PowerCut(rand.New(rand.NewPCG(uint64(round), 1)), func() {}, cl.Nodes[round%3])
-	}
-	total := writer.finish()
-	// all waits until the devices together have each message.
-	all := func(devices ...*device) (got []int) {
-		sim.Eventually(t, devices[0].o.ClientID+" has all messages", func() bool {
-			got = received(devices...)
-			return len(slices.Compact(slices.Sorted(slices.Values(got)))) == total
-		})
-		return got
-	}
-	for i, n := range cl.Nodes {
-		if got := all(once[i]); len(got) != total || !slices.IsSorted(got) {
-			t.Errorf("at QoS 2 reader %d got %d of %d messages, in order: %v", i, len(got), total, slices.IsSorted(got))
-		}
-		var order mqtttest.Order
-		for _, number := range all(atLeastOnce[i]) {
-			if _, err := order.Add("writer", number); err != nil {
-				t.Fatal(err)
+	sim.Test(t, func(t *testing.T) {
+		cl := testcluster.StartCluster(t, 3, 0, testcluster.Options{Memory: true})
+		ctx, stop := context.WithCancel(t.Context())
+		var running sync.WaitGroup
+		defer running.Wait()
+		defer stop()
+		readers := func(name string, qos byte) (out []*device) {
+			for i, n := range cl.Nodes {
+				d := &device{o: options{Flavour: mqtttest.Flavours[i], User: []string{"", "ann"}[i%2], ClientID: fmt.Sprint(name, qos, i), Keep: true}}
+				dial(t, n, d.o).on(name, qos).Disconnect()
+				running.Go(func() { d.run(ctx, cl, i) })
+				out = append(out, d)
 			}
+			return out
 		}
-		c := dial(t, n, options{})
-		c.expectNoMore() // the node has applied all messages
-		c.on("+", 2).expect(retained("t", strconv.Itoa(total), 2))
-	}
-	if got := all(groupOnce...); len(got) != total {
-		t.Errorf("at QoS 2 the group got %d of %d messages", len(got), total)
-	}
-	t.Logf("%d messages; the group at QoS 1 got %d", total, len(all(groupAtLeastOnce...)))
+		once, atLeastOnce := readers("t", 2), readers("t", 1)
+		groupOnce, groupAtLeastOnce := readers("$share/two/t", 2), readers("$share/one/t", 1)
+		writer := &device{o: options{Flavour: v5, ClientID: "writer", Keep: true}, publishes: true}
+		dial(t, cl.Nodes[0], writer.o).Disconnect()
+		running.Go(func() { writer.run(ctx, cl, 0) })
+
+		for round := range mqtttest.Rounds(t) {
+			before := len(received(once[0]))
+			sim.Eventually(t, "messages flow", func() bool { return len(received(once[0])) > before+100 })
+			cl.PowerCut(rand.New(rand.NewPCG(uint64(round), 1)), func() {}, cl.Nodes[round%3])
+		}
+		total := writer.finish()
+		// all waits until the devices together have each message.
+		all := func(devices ...*device) (got []int) {
+			sim.Eventually(t, devices[0].o.ClientID+" has all messages", func() bool {
+				got = received(devices...)
+				return len(slices.Compact(slices.Sorted(slices.Values(got)))) == total
+			})
+			return got
+		}
+		for i, n := range cl.Nodes {
+			if got := all(once[i]); len(got) != total || !slices.IsSorted(got) {
+				t.Errorf("at QoS 2 reader %d got %d of %d messages, in order: %v", i, len(got), total, slices.IsSorted(got))
+			}
+			var order mqtttest.Order
+			for _, number := range all(atLeastOnce[i]) {
+				if _, err := order.Add("writer", number); err != nil {
+					t.Fatal(err)
+				}
+			}
+			c := dial(t, n, options{})
+			c.expectNoMore() // the node has applied all messages
+			c.on("+", 2).expect(retained("t", strconv.Itoa(total), 2))
+		}
+		if got := all(groupOnce...); len(got) != total {
+			t.Errorf("at QoS 2 the group got %d of %d messages", len(got), total)
+		}
+		t.Logf("%d messages; the group at QoS 1 got %d", total, len(all(groupAtLeastOnce...)))
+	})
 }
 
 // device keeps its session state over connections, as MQTT demands of a client.
@@ -131,7 +133,9 @@ func (d *device) talk(conn net.Conn) {
 		if err != nil || pk.ReasonCode != 0 || pk.FixedHeader.Type == packets.Connack && !pk.SessionPresent {
 			return
 		}
-		out = d.answer(&pk)
+		if out = d.answer(&pk); pk.FixedHeader.Type == packets.Pubcomp {
+			<-time.After(10 * time.Millisecond) // simulated time passes only while the writer waits
+		}
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/mochi-mqtt/server/v2/packets"
 
@@ -15,18 +16,13 @@ import (
 // expireInFlight publishes to t at QoS 2 without a PUBREL, reads the message and waits until it has expired.
 func (c client) expireInFlight(n *testcluster.Node) (published uint16, got packets.Packet) {
 	c.t.Helper()
-	pk, marker := message("t", "expires", 2), message("t", "", 0)
-	for got.PacketID == 0 { // on a busy machine a message may expire before it is sent
-		pk.Properties.MessageExpiryInterval++
-		var err error
-		published, err = c.Send(pk)
-		c.must(err)
-		c.send(marker)
-		got = c.Next()
-	}
-	c.expect(marker)
-	end := n.Store().Now() + 1000*int64(pk.Properties.MessageExpiryInterval)
-	sim.Eventually(c.t, "the message has expired", func() bool { return n.Store().Now() > end })
+	sim.Only(c.t)
+	pk := message("t", "expires", 2)
+	pk.Properties.MessageExpiryInterval = 1
+	published, err := c.Send(pk)
+	c.must(err)
+	got = c.expect(pk)
+	sim.Sleep(c.t, time.Second+time.Millisecond)
 	return published, got
 }
 
@@ -44,7 +40,7 @@ func TestPlainPacketIDIsReleasedAfterCrash(t *testing.T) {
 			return c.Next()
 		},
 	} {
-		t.Run(name, func(t *testing.T) {
+		sim.Run(t, name, func(t *testing.T) {
 			n, o := start(t), options{Flavour: v5, ClientID: "c", Keep: true, Manual: true}
 			id := begin(dial(t, n, o).on("t", 2), n).PacketID
 			n.PowerCut(rand.New(rand.NewPCG(1, 2)))
@@ -57,60 +53,65 @@ func TestPlainPacketIDIsReleasedAfterCrash(t *testing.T) {
 }
 
 func TestPlainRefusedRepeatFreesItsID(t *testing.T) {
-	const rules = "user ann\ntopic #\n"
-	file := aclFile(t, rules)
-	n, o := start(t, "auth.acl_file="+file), options{Flavour: v5, User: "ann", ClientID: "c", Keep: true}
-	c, old, next := dial(t, n, o), message("old", "", 2), message("t", "same id", 2)
-	old.PacketID, next.PacketID = 99, 99
-	_, err := c.Send(old)
-	c.must(err)
-	c.await(packets.Pubrec, old.PacketID)
-	writeFile(t, file, rules+"topic deny old")
-	c.must(n.Reload())
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		const rules = "user ann\ntopic #\n"
+		file := aclFile(t, rules)
+		n, o := start(t, "auth.acl_file="+file), options{Flavour: v5, User: "ann", ClientID: "c", Keep: true}
+		c, old, next := dial(t, n, o), message("old", "", 2), message("t", "same id", 2)
+		old.PacketID, next.PacketID = 99, 99
+		_, err := c.Send(old)
+		c.must(err)
+		c.await(packets.Pubrec, old.PacketID)
+		writeFile(t, file, rules+"topic deny old")
+		c.must(n.Reload())
 
-	c = dial(t, n, o).on("t", 2)
-	old.FixedHeader.Dup = true
-	c.refused(old, "auth.acl_file")
-	c.send(next, message("t", "later", 1))
-	c.expect(next)
+		c = dial(t, n, o).on("t", 2)
+		old.FixedHeader.Dup = true
+		c.refused(old, "auth.acl_file")
+		c.send(next, message("t", "later", 1))
+		c.expect(next)
+	})
 }
 
 // The log refuses the first repeat, the broker extends that refusal to the second, and the third is too large to be read.
 func TestPlainRepeatsOnAFullDiskFreeTheirIDs(t *testing.T) {
 	t.Parallel()
-	disk := new(chat.Disk)
-	disk.Free.Store(10 << 30)
-	n := testcluster.Start(t, testcluster.Options{Memory: true, Usage: disk.Usage, Set: []string{"limits.message=1KiB"}})
-	setFree := func(free uint64) {
-		disk.Free.Store(free)
-		sim.Eventually(t, "the node has seen its disk", func() bool {
-			probe := dial(t, n, options{Flavour: v5})
-			defer probe.Disconnect()
-			return (probe.Publish(message("probe", "", 1)).ReasonCode == 0) == (free > 0)
-		})
-	}
-	o, all := options{Flavour: v5, ClientID: "c", Keep: true}, numbered("t", 2, 3)
-	c := dial(t, n, o)
-	for i := range all {
-		all[i].PacketID = uint16(100 + i)
-		id, err := c.Send(all[i])
-		c.must(err)
-		c.await(packets.Pubrec, id)
-	}
-
-	setFree(0)
-	c = dial(t, n, o)
-	for i, why := range []string{"disk", "disk", "limits.message"} {
-		pk := all[i]
-		if pk.FixedHeader.Dup = true; why != "disk" {
-			pk.Payload = []byte(strings.Repeat("x", 200<<10))
+	sim.Test(t, func(t *testing.T) {
+		disk := new(chat.Disk)
+		disk.Free.Store(10 << 30)
+		n := testcluster.Start(t, testcluster.Options{Memory: true, Usage: disk.Usage, Set: []string{"limits.message=1KiB"}})
+		setFree := func(free uint64) {
+			disk.Free.Store(free)
+			sim.Eventually(t, "the node has seen its disk", func() bool {
+				probe := dial(t, n, options{Flavour: v5})
+				defer probe.Disconnect()
+				return (probe.Publish(message("probe", "", 1)).ReasonCode == 0) == (free > 0)
+			})
 		}
-		c.refused(pk, why)
-	}
-	setFree(10 << 30)
-	c = dial(t, n, o).on("t", 2)
-	c.send(append(all, message("t", "later", 1))...)
-	for _, pk := range all {
-		c.expect(pk)
-	}
+		o, all := options{Flavour: v5, ClientID: "c", Keep: true}, numbered("t", 2, 3)
+		c := dial(t, n, o)
+		for i := range all {
+			all[i].PacketID = uint16(100 + i)
+			id, err := c.Send(all[i])
+			c.must(err)
+			c.await(packets.Pubrec, id)
+		}
+
+		setFree(0)
+		c = dial(t, n, o)
+		for i, why := range []string{"disk", "disk", "limits.message"} {
+			pk := all[i]
+			if pk.FixedHeader.Dup = true; why != "disk" {
+				pk.Payload = []byte(strings.Repeat("x", 200<<10))
+			}
+			c.refused(pk, why)
+		}
+		setFree(10 << 30)
+		c = dial(t, n, o).on("t", 2)
+		c.send(append(all, message("t", "later", 1))...)
+		for _, pk := range all {
+			c.expect(pk)
+		}
+	})
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/mochi-mqtt/server/v2/packets"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -28,7 +29,6 @@ var v5 = mqtttest.Flavour{Version: mqtttest.V5}
 // start runs a node for one test, beside the other tests.
 func start(t *testing.T, set ...string) *testcluster.Node {
 	t.Helper()
-	t.Parallel()
 	return testcluster.Start(t, testcluster.Options{Memory: true, Set: set})
 }
 
@@ -36,7 +36,7 @@ func start(t *testing.T, set ...string) *testcluster.Node {
 func eachFlavour(t *testing.T, f func(t *testing.T, n *testcluster.Node, as mqtttest.Flavour)) {
 	t.Parallel()
 	for _, as := range mqtttest.Flavours {
-		t.Run(as.String(), func(t *testing.T) { f(t, start(t), as) })
+		sim.Run(t, as.String(), func(t *testing.T) { f(t, start(t), as) })
 	}
 }
 

@@ -85,35 +85,41 @@ func TestPlainQoS2IsStoredOnce(t *testing.T) {
 }
 
 func TestPlainSessionExpiry(t *testing.T) {
-	n := start(t)
-	o := options{Flavour: v5, ClientID: "c", Keep: true}
-	dial(t, n, o).on("t", 1).DisconnectAs(0, func(p *packets.Properties) { p.SessionExpiryIntervalFlag, p.SessionExpiryInterval = true, 1 })
-	sim.Eventually(t, "the session has expired", func() bool {
-		s, err := n.Store().Session(chat.SessionID("plain~", "c"))
-		return err == nil && (s == nil || !s.Connected && n.Store().Now() > s.EndedAt+1000)
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		n := start(t)
+		o := options{Flavour: v5, ClientID: "c", Keep: true}
+		dial(t, n, o).on("t", 1).DisconnectAs(0, func(p *packets.Properties) { p.SessionExpiryIntervalFlag, p.SessionExpiryInterval = true, 1 })
+		sim.Eventually(t, "the session has expired", func() bool {
+			s, err := n.Store().Session(chat.SessionID("plain~", "c"))
+			return err == nil && (s == nil || !s.Connected && n.Store().Now() > s.EndedAt+1000)
+		})
+		if dial(t, n, o).Connack.SessionPresent {
+			t.Error("the session is present")
+		}
 	})
-	if dial(t, n, o).Connack.SessionPresent {
-		t.Error("the session is present")
-	}
 }
 
 func TestGuestSessionsAreLimited(t *testing.T) {
-	n, first := start(t, "limits.guest_sessions=1"), options{ClientID: "first", Keep: true}
-	dial(t, n, first).Disconnect()
-	second := options{Flavour: v5, ClientID: "second", Keep: true}
-	c, err := mqtttest.TryDial(t, n.At(), second)
-	if c == nil {
-		t.Fatal(err)
-	}
-	if c.Connack.ReasonCode != 0x97 || !strings.Contains(c.Why(), "limits.guest_sessions") {
-		t.Errorf("the CONNACK has %#x %q", c.Connack.ReasonCode, c.Why())
-	}
-	if !dial(t, n, first).Connack.SessionPresent {
-		t.Error("the first session has ended")
-	}
-	dial(t, n, options{ClientID: first.ClientID})
-	dial(t, n, second)
-	dial(t, n, options{Will: new(message("state", "a clean session is not refused", 0))})
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		n, first := start(t, "limits.guest_sessions=1"), options{ClientID: "first", Keep: true}
+		dial(t, n, first).Disconnect()
+		second := options{Flavour: v5, ClientID: "second", Keep: true}
+		c, err := mqtttest.TryDial(t, n.At(), second)
+		if c == nil {
+			t.Fatal(err)
+		}
+		if c.Connack.ReasonCode != 0x97 || !strings.Contains(c.Why(), "limits.guest_sessions") {
+			t.Errorf("the CONNACK has %#x %q", c.Connack.ReasonCode, c.Why())
+		}
+		if !dial(t, n, first).Connack.SessionPresent {
+			t.Error("the first session has ended")
+		}
+		dial(t, n, options{ClientID: first.ClientID})
+		dial(t, n, second)
+		dial(t, n, options{Will: new(message("state", "a clean session is not refused", 0))})
+	})
 }
 
 func TestPlainWill(t *testing.T) {
@@ -140,28 +146,34 @@ func TestPlainWill(t *testing.T) {
 }
 
 func TestPlainWillDelay(t *testing.T) {
-	n := start(t)
-	reader := dial(t, n, options{}).on("state", 1)
-	cut := func(text string, delay, expiry uint32) {
-		will := message("state", text, 1)
-		will.Properties.WillDelayInterval = delay
-		dial(t, n, options{Flavour: v5, ClientID: "c", Resume: true, Expiry: expiry, Will: &will}).Cut()
-	}
-	cut("came back in time", 300, 600)
-	began := n.Store().Now()
-	cut("delayed", 1, 600)
-	reader.expect(message("state", "delayed", 1))
-	if waited := n.Store().Now() - began; waited < 1000 {
-		t.Errorf("the will came after %d ms", waited)
-	}
-	cut("the session ends", 300, 1)
-	reader.expect(message("state", "the session ends", 1))
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		n := start(t)
+		reader := dial(t, n, options{}).on("state", 1)
+		cut := func(text string, delay, expiry uint32) {
+			will := message("state", text, 1)
+			will.Properties.WillDelayInterval = delay
+			dial(t, n, options{Flavour: v5, ClientID: "c", Resume: true, Expiry: expiry, Will: &will}).Cut()
+		}
+		cut("came back in time", 300, 600)
+		began := n.Store().Now()
+		cut("delayed", 1, 600)
+		reader.expect(message("state", "delayed", 1))
+		if waited := n.Store().Now() - began; waited < 1000 {
+			t.Errorf("the will came after %d ms", waited)
+		}
+		cut("the session ends", 300, 1)
+		reader.expect(message("state", "the session ends", 1))
+	})
 }
 
 func TestPlainWillOutlivesItsNode(t *testing.T) {
-	n := start(t)
-	will := retained("state", "offline", 1)
-	dial(t, n, options{Will: &will})
-	n.PowerCut(rand.New(rand.NewPCG(1, 2)))
-	dial(t, n, options{Flavour: v5}).subscribe(filter{Filter: "state", Qos: 1, RetainAsPublished: true}).expect(will)
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		n := start(t)
+		will := retained("state", "offline", 1)
+		dial(t, n, options{Will: &will})
+		n.PowerCut(rand.New(rand.NewPCG(1, 2)))
+		dial(t, n, options{Flavour: v5}).subscribe(filter{Filter: "state", Qos: 1, RetainAsPublished: true}).expect(will)
+	})
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/mochi-mqtt/server/v2/packets"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -42,88 +43,103 @@ func TestSharedMembersTakeTurns(t *testing.T) {
 }
 
 func TestSharedMessagesWaitForAMember(t *testing.T) {
-	n := start(t)
-	for _, id := range []string{"a", "b"} {
-		dial(t, n, options{ClientID: id, Keep: true}).on(jobs, 1)
-	}
-	n.Restart()
-	all := numbered("jobs/a", 1, 300)
-	dial(t, n, options{}).send(all...)
-	n.Restart()
-	c := dial(t, n, options{ClientID: "b", Keep: true})
-	for _, pk := range all {
-		c.expect(pk)
-	}
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		n := start(t)
+		for _, id := range []string{"a", "b"} {
+			dial(t, n, options{ClientID: id, Keep: true}).on(jobs, 1)
+		}
+		n.Restart()
+		all := numbered("jobs/a", 1, 300)
+		dial(t, n, options{}).send(all...)
+		n.Restart()
+		c := dial(t, n, options{ClientID: "b", Keep: true})
+		for _, pk := range all {
+			c.expect(pk)
+		}
+	})
 }
 
 func TestSharedMemberLeaves(t *testing.T) {
-	n := start(t)
-	o := options{ClientID: "a", Keep: true, Manual: true}
-	a := dial(t, n, o).on(jobs, 2)
-	stays, moves := message("jobs/a", "stays", 2), message("jobs/a", "moves", 1)
-	a.send(stays, moves)
-	first := a.expect(stays)
-	a.expect(moves)
-	b := dial(t, n, options{Manual: true}).on(jobs, 2)
-	a.Cut()
-	b.expect(moves)
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		n := start(t)
+		o := options{ClientID: "a", Keep: true, Manual: true}
+		a := dial(t, n, o).on(jobs, 2)
+		stays, moves := message("jobs/a", "stays", 2), message("jobs/a", "moves", 1)
+		a.send(stays, moves)
+		first := a.expect(stays)
+		a.expect(moves)
+		b := dial(t, n, options{Manual: true}).on(jobs, 2)
+		a.Cut()
+		b.expect(moves)
 
-	a = dial(t, n, o)
-	if again := a.expect(stays); again.PacketID != first.PacketID || !again.FixedHeader.Dup {
-		t.Errorf("packet id %d, then %d with DUP %v", first.PacketID, again.PacketID, again.FixedHeader.Dup)
-	}
-	b.Cut() // its session ends
-	a.expect(moves)
+		a = dial(t, n, o)
+		if again := a.expect(stays); again.PacketID != first.PacketID || !again.FixedHeader.Dup {
+			t.Errorf("packet id %d, then %d with DUP %v", first.PacketID, again.PacketID, again.FixedHeader.Dup)
+		}
+		b.Cut() // its session ends
+		a.expect(moves)
+	})
 }
 
 func TestSharedUnsentMessagesMove(t *testing.T) {
-	n := start(t)
-	a := dial(t, n, options{Flavour: v5, ReceiveMaximum: 1, Manual: true}).on(jobs, 2)
-	all := numbered("jobs/a", 2, 4)
-	a.send(all...)
-	a.expect(all[0])
-	b := dial(t, n, options{}).on(jobs, 2)
-	a.Disconnect()
-	for _, pk := range all[1:] {
-		b.expect(pk)
-	}
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		n := start(t)
+		a := dial(t, n, options{Flavour: v5, ReceiveMaximum: 1, Manual: true}).on(jobs, 2)
+		all := numbered("jobs/a", 2, 4)
+		a.send(all...)
+		a.expect(all[0])
+		b := dial(t, n, options{}).on(jobs, 2)
+		a.Disconnect()
+		for _, pk := range all[1:] {
+			b.expect(pk)
+		}
+	})
 }
 
 func TestSharedUnsentMessagesOutliveANode(t *testing.T) {
-	n, o := start(t), options{ClientID: "b", Keep: true}
-	dial(t, n, o).on(jobs, 2)
-	n.Restart()
-	a := dial(t, n, options{Flavour: v5, ReceiveMaximum: 1, Manual: true}).on(jobs, 2)
-	all := numbered("jobs/a", 2, 4)
-	a.send(all...)
-	a.expect(all[0])
-	n.PowerCut(rand.New(rand.NewPCG(1, 2)))
-	b, last := dial(t, n, o), message("jobs/a", "last", 2)
-	b.send(last)
-	for _, pk := range append(all[1:], last) {
-		b.expect(pk)
-	}
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		n, o := start(t), options{ClientID: "b", Keep: true}
+		dial(t, n, o).on(jobs, 2)
+		n.Restart()
+		a := dial(t, n, options{Flavour: v5, ReceiveMaximum: 1, Manual: true}).on(jobs, 2)
+		all := numbered("jobs/a", 2, 4)
+		a.send(all...)
+		a.expect(all[0])
+		n.PowerCut(rand.New(rand.NewPCG(1, 2)))
+		b, last := dial(t, n, o), message("jobs/a", "last", 2)
+		b.send(last)
+		for _, pk := range append(all[1:], last) {
+			b.expect(pk)
+		}
+	})
 }
 
 func TestSharedRefusals(t *testing.T) {
-	c := dial(t, start(t, "limits.shared_groups=1"), options{Flavour: v5}).on(jobs, 1).on(jobs, 0)
-	if p := c.Connack.Properties; p.SharedSubAvailable != 1 {
-		t.Error("the CONNACK offers no shared subscriptions")
-	}
-	for name, why := range map[string]string{
-		"$share/g": "{group}", "$share//t": "{group}", "$share/+/t": "{group}", "$share/g/": "{group}",
-		"$share/g/chat/rooms/lobby/msg/#": "chat", "$share/g/t": "limits.shared_groups",
-	} {
-		if ack := c.SubscribeAs(nil, filter{Filter: name}); ack.ReasonCodes[0] < 0x80 || !strings.Contains(ack.Properties.ReasonString, why) {
-			t.Errorf("%s: %#x %s", name, ack.ReasonCodes, ack.Properties.ReasonString)
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		c := dial(t, start(t, "limits.shared_groups=1"), options{Flavour: v5}).on(jobs, 1).on(jobs, 0)
+		if p := c.Connack.Properties; p.SharedSubAvailable != 1 {
+			t.Error("the CONNACK offers no shared subscriptions")
 		}
-	}
-	b, err := mqtttest.Encode(&packets.Packet{
-		ProtocolVersion: mqtttest.V5, FixedHeader: packets.FixedHeader{Type: packets.Subscribe}, PacketID: 99,
-		Filters: []filter{{Filter: jobs, NoLocal: true}},
+		for name, why := range map[string]string{
+			"$share/g": "{group}", "$share//t": "{group}", "$share/+/t": "{group}", "$share/g/": "{group}",
+			"$share/g/chat/rooms/lobby/msg/#": "chat", "$share/g/t": "limits.shared_groups",
+		} {
+			if ack := c.SubscribeAs(nil, filter{Filter: name}); ack.ReasonCodes[0] < 0x80 || !strings.Contains(ack.Properties.ReasonString, why) {
+				t.Errorf("%s: %#x %s", name, ack.ReasonCodes, ack.Properties.ReasonString)
+			}
+		}
+		b, err := mqtttest.Encode(&packets.Packet{
+			ProtocolVersion: mqtttest.V5, FixedHeader: packets.FixedHeader{Type: packets.Subscribe}, PacketID: 99,
+			Filters: []filter{{Filter: jobs, NoLocal: true}},
+		})
+		c.must(errors.Join(err, c.Raw(b)))
+		if reason := c.Ended(); reason != 0x82 {
+			t.Errorf("No Local ends the connection with %#x", reason)
+		}
 	})
-	c.must(errors.Join(err, c.Raw(b)))
-	if reason := c.Ended(); reason != 0x82 {
-		t.Errorf("No Local ends the connection with %#x", reason)
-	}
 }

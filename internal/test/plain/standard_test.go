@@ -98,46 +98,49 @@ func TestStandardViolations(t *testing.T) {
 
 // A refused CONNECT gets at most a CONNACK without Session Present. The PUBLISH behind it has no effect.
 func TestStandardRefusedConnects(t *testing.T) {
-	n := start(t, "limits.client_id=23")
-	reader := dial(t, n, options{}).on("#", 0)
-	v3, id := mqtttest.Flavour{Version: mqtttest.V311}, rawString("c")
-	for _, as := range []mqtttest.Flavour{v3, v5} {
-		none := onlyV5(as, "\x00")
-		cases := map[string]struct {
-			packet string
-			v3, v5 byte // codes of the CONNACK, 0 = none is sent
-		}{
-			"flags in the first byte":  {packet: "\x11" + rawConnect(as, 2, id)[1:]},
-			"no client id":             {packet: rawConnect(as, 2, "")},
-			"client id without UTF-8":  {packet: rawConnect(as, 2, rawString("\xff"))},
-			"will topic without UTF-8": {packet: rawConnect(as, 6, id+none+rawString("\xff")+id)},
-			"flag without will":        {packet: rawConnect(as, 6, id)},
-			"flag without user name":   {packet: rawConnect(as, 0x82, id)},
-			"flag without password":    {packet: rawConnect(as, 0xc2, id+id)},
-			"user name without UTF-8":  {rawConnect(as, 0xc2, id+rawString("\xff")+id), 4, 0x86},
-			"reserved flag":            {rawConnect(as, 3, id), 0, 0x82},
-			"long client id":           {rawConnect(as, 0, rawString(strings.Repeat("c", 24))), 2, 0x85},
-			"3.1.1 session without id": {rawConnect(v3, 0, rawString("")), 2, 2},
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		n := start(t, "limits.client_id=23")
+		reader := dial(t, n, options{}).on("#", 0)
+		v3, id := mqtttest.Flavour{Version: mqtttest.V311}, rawString("c")
+		for _, as := range []mqtttest.Flavour{v3, v5} {
+			none := onlyV5(as, "\x00")
+			cases := map[string]struct {
+				packet string
+				v3, v5 byte // codes of the CONNACK, 0 = none is sent
+			}{
+				"flags in the first byte":  {packet: "\x11" + rawConnect(as, 2, id)[1:]},
+				"no client id":             {packet: rawConnect(as, 2, "")},
+				"client id without UTF-8":  {packet: rawConnect(as, 2, rawString("\xff"))},
+				"will topic without UTF-8": {packet: rawConnect(as, 6, id+none+rawString("\xff")+id)},
+				"flag without will":        {packet: rawConnect(as, 6, id)},
+				"flag without user name":   {packet: rawConnect(as, 0x82, id)},
+				"flag without password":    {packet: rawConnect(as, 0xc2, id+id)},
+				"user name without UTF-8":  {rawConnect(as, 0xc2, id+rawString("\xff")+id), 4, 0x86},
+				"reserved flag":            {rawConnect(as, 3, id), 0, 0x82},
+				"long client id":           {rawConnect(as, 0, rawString(strings.Repeat("c", 24))), 2, 0x85},
+				"3.1.1 session without id": {rawConnect(v3, 0, rawString("")), 2, 2},
+			}
+			for name, tc := range cases {
+				conn := chat.OpenConn(t, n, as)
+				_, err := io.WriteString(conn, tc.packet+rawPacket(0x30, rawString("t")+none+name))
+				reader.must(errors.Join(err, conn.SetReadDeadline(time.Now().Add(sim.Patience))))
+				got, err := io.ReadAll(conn)
+				if errors.Is(err, os.ErrDeadlineExceeded) {
+					t.Fatalf("%s, %s: the connection stays open", as, name)
+				}
+				want, rest := tc.v3, bytes.NewReader(got)
+				if as == v5 {
+					want = tc.v5
+				}
+				pk, err := mqtttest.ReadPacket(rest, tc.packet[8])
+				if (err == nil) != (want != 0) || pk.ReasonCode != want || pk.SessionPresent || rest.Len() > 0 {
+					t.Errorf("%s, %s: answered with %q, want code %#x", as, name, got, want)
+				}
+			}
 		}
-		for name, tc := range cases {
-			conn := chat.OpenConn(t, n, as)
-			_, err := io.WriteString(conn, tc.packet+rawPacket(0x30, rawString("t")+none+name))
-			reader.must(errors.Join(err, conn.SetReadDeadline(time.Now().Add(sim.Patience))))
-			got, err := io.ReadAll(conn)
-			if errors.Is(err, os.ErrDeadlineExceeded) {
-				t.Fatalf("%s, %s: the connection stays open", as, name)
-			}
-			want, rest := tc.v3, bytes.NewReader(got)
-			if as == v5 {
-				want = tc.v5
-			}
-			pk, err := mqtttest.ReadPacket(rest, tc.packet[8])
-			if (err == nil) != (want != 0) || pk.ReasonCode != want || pk.SessionPresent || rest.Len() > 0 {
-				t.Errorf("%s, %s: answered with %q, want code %#x", as, name, got, want)
-			}
-		}
-	}
-	reader.expectNoMore()
+		reader.expectNoMore()
+	})
 }
 
 // The answers are compared byte by byte, so that reserved bits, lengths and absent properties count too.
@@ -201,7 +204,7 @@ func TestStandardFlows(t *testing.T) {
 	} {
 		for _, as := range []mqtttest.Flavour{{Version: mqtttest.V311}, v5} {
 			if as == v5 || !tc.isOfV5 {
-				t.Run(name+"/"+as.String(), func(t *testing.T) { tc.check(t, start(t), options{Flavour: as, ClientID: "c", Keep: true}) })
+				sim.Run(t, name+"/"+as.String(), func(t *testing.T) { tc.check(t, start(t), options{Flavour: as, ClientID: "c", Keep: true}) })
 			}
 		}
 	}
