@@ -14,6 +14,7 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/scale"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
@@ -77,31 +78,29 @@ func (f *follower) take(t testing.TB, pk packets.Packet) {
 // follower must agree with the open sockets.
 func TestPresenceIsWhatTheSocketsSay(t *testing.T) {
 	t.Parallel()
-	c := testcluster.StartCluster(t, 3, 0, testcluster.Options{Set: []string{"rooms.presence_grace=50ms"}})
-	churn(t, c, 5, func() {}, func() {})
+	sim.Test(t, func(t *testing.T) {
+		c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
+		churn(t, c, 5, func() {})
+	})
 }
 
-// TestPresenceAfterAnHourOfChurn does the same over an hour of the clock with the default grace. Most interrupted
-// devices return within the grace, some after it. The test moves the clock, so it does not run in parallel.
+// TestPresenceAfterAnHourOfChurn does the same with pauses between the changes: for two minutes, and in the full form
+// for more than an hour. Some interrupted devices return within the grace, some after it.
 func TestPresenceAfterAnHourOfChurn(t *testing.T) {
-	c := testcluster.StartCluster(t, 3, 0, testcluster.Options{Set: []string{
-		"limits.keepalive_max=18h", "limits.ack_wait=18h", "limits.stalled=18h", // no connection ends by these: the clock moves
-	}})
-	t.Cleanup(clock.SetOffset(0))
-	rng := rand.New(rand.NewPCG(3, 4))
-	var passed time.Duration
-	pass := func(d time.Duration) {
-		passed += d
-		clock.SetOffset(passed)
-	}
-	churn(t, c, 8, func() { pass(time.Duration(rng.IntN(17_000)) * time.Millisecond) }, func() { pass(time.Minute) })
-	if passed < time.Hour {
-		t.Errorf("it took only %v", passed)
-	}
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
+		rng := rand.New(rand.NewPCG(3, 4))
+		began := clock.Now()
+		churn(t, c, scale.Of(2, 8), func() { sim.Sleep(t, time.Duration(rng.IntN(scale.Of(2_000, 17_000)))*time.Millisecond) })
+		if passed := clock.Since(began); passed < scale.Of(2*time.Minute, time.Hour) {
+			t.Errorf("it took only %v", passed)
+		}
+	})
 }
 
-// churn runs the given number of rounds. It calls then before each change, and quiet before the final check.
-func churn(t *testing.T, c *testcluster.Cluster, rounds int, then, quiet func()) {
+// churn runs the given number of rounds. It calls pause before each change.
+func churn(t *testing.T, c *testcluster.Cluster, rounds int, pause func()) {
 	t.Helper()
 	rooms := []string{"r", "s"}
 	for _, room := range rooms {
@@ -140,7 +139,7 @@ func churn(t *testing.T, c *testcluster.Cluster, rounds int, then, quiet func())
 	}
 	for range rounds {
 		for range 60 {
-			then()
+			pause()
 			x := all[rng.IntN(len(all))]
 			switch k := rng.IntN(10); {
 			case x.c == nil, k < 2: // it may be connected: then the older connection ends
@@ -148,7 +147,7 @@ func churn(t *testing.T, c *testcluster.Cluster, rounds int, then, quiet func())
 				if x.c != nil && !again {
 					continue // a guest has no device id to take over
 				}
-				now := mqtttest.DialSoon(t, c.Nodes[rng.IntN(3)].At(), x.o)
+				now := mqtttest.Dial(t, c.Nodes[rng.IntN(3)].At(), x.o)
 				if again {
 					x.c.Ended()
 				}
@@ -178,7 +177,6 @@ func churn(t *testing.T, c *testcluster.Cluster, rounds int, then, quiet func())
 		c.Heal()
 		c.Meet()
 	}
-	quiet()
 	agree(t, c.Nodes, followers, all)
 	for _, x := range all {
 		if x.c != nil {
@@ -262,54 +260,58 @@ func agree(t testing.TB, nodes []*testcluster.Node, followers []*follower, all [
 // lost. They are online again when the node is back.
 func TestALostNodesUsersGoOffline(t *testing.T) {
 	t.Parallel()
-	c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
-	chat.OpenRoom(t, c.Nodes, "r")
-	gone, stay := c.Followers()[0], c.Leader()
-	const each = 150
-	for i := range 2 * each {
-		n := gone
-		if i%2 == 1 {
-			n = stay
-		}
-		d := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: mqtttest.Flavours[i/2%4], User: fmt.Sprint("u", i), ClientID: "d", Keep: i%6 < 2})
-		d.Subscribe("chat/rooms/r/#")
-	}
-	online := func(n *testcluster.Node) (of [2]int) {
+	sim.Test(t, func(t *testing.T) {
+		c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
+		chat.OpenRoom(t, c.Nodes, "r")
+		gone, stay := c.Followers()[0], c.Leader()
+		const each = 150
 		for i := range 2 * each {
-			if n.Broker().UserPresence("chat", fmt.Sprint("u", i)).Devices > 0 {
-				of[i%2]++
+			n := gone
+			if i%2 == 1 {
+				n = stay
 			}
+			d := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: mqtttest.Flavours[i/2%4], User: fmt.Sprint("u", i), ClientID: "d", Keep: i%6 < 2})
+			d.Subscribe("chat/rooms/r/#")
 		}
-		return of
-	}
-	lost := func() bool {
-		nodes, err := stay.Store().Nodes()
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, n := range nodes {
-			if n.Name == gone.Name() {
-				return !n.Up
+		online := func(n *testcluster.Node) (of [2]int) {
+			for i := range 2 * each {
+				if n.Broker().UserPresence("chat", fmt.Sprint("u", i)).Devices > 0 {
+					of[i%2]++
+				}
 			}
+			return of
 		}
-		return false
-	}
-	sim.Eventually(t, "all are online", func() bool { return online(stay) == [2]int{each, each} && online(gone) == [2]int{each, each} })
-	c.Isolate(gone)
-	sim.Eventually(t, "the log says that the node is lost", func() bool {
-		of, isLost := online(stay), lost()
-		if of != [2]int{each, each} && !isLost {
-			t.Fatalf("before the log says that the node is lost, %v are online", of)
+		lost := func() bool {
+			nodes, err := stay.Store().Nodes()
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, n := range nodes {
+				if n.Name == gone.Name() {
+					return !n.Up
+				}
+			}
+			return false
 		}
-		return isLost
+		sim.Eventually(t, "all are online", func() bool { return online(stay) == [2]int{each, each} && online(gone) == [2]int{each, each} })
+		c.Isolate(gone)
+		began := clock.Now()
+		sim.Eventually(t, "the log says that the node is lost", func() bool {
+			of, isLost := online(stay), lost()
+			if of != [2]int{each, each} && !isLost {
+				t.Fatalf("before the log says that the node is lost, %v are online", of)
+			}
+			return isLost
+		})
+		sim.ExpectTime(t, "the node is lost", began, 10*time.Second-700*time.Millisecond, 11*time.Second) // 10 s after its last answer
+		sim.Eventually(t, "its users are offline, and no others", func() bool { return online(stay) == [2]int{0, each} })
+		sim.Eventually(t, "the room knows it", func() bool {
+			return stay.Broker().RoomPresence(chat.RoomKey("r")).Connections == each
+		})
+		if of := online(gone); of != [2]int{each, each} {
+			t.Errorf("the node that is cut off says %v", of)
+		}
+		c.Heal()
+		sim.Eventually(t, "its users are back", func() bool { return online(stay) == [2]int{each, each} && online(gone) == [2]int{each, each} })
 	})
-	sim.Eventually(t, "its users are offline, and no others", func() bool { return online(stay) == [2]int{0, each} })
-	sim.Eventually(t, "the room knows it", func() bool {
-		return stay.Broker().RoomPresence(chat.RoomKey("r")).Connections == each
-	})
-	if of := online(gone); of != [2]int{each, each} {
-		t.Errorf("the node that is cut off says %v", of)
-	}
-	c.Heal()
-	sim.Eventually(t, "its users are back", func() bool { return online(stay) == [2]int{each, each} && online(gone) == [2]int{each, each} })
 }

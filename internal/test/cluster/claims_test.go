@@ -16,10 +16,10 @@ import (
 // with their connection, which the log does not know.
 func TestACleanSessionIsUnique(t *testing.T) {
 	t.Parallel()
-	c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
 	for _, as := range mqtttest.Flavours {
 		for _, keep := range [][2]bool{{false, false}, {false, true}, {true, false}} {
-			t.Run(fmt.Sprintf("%v-%v-%v", as, keep[0], keep[1]), func(t *testing.T) {
+			sim.Run(t, fmt.Sprintf("%v-%v-%v", as, keep[0], keep[1]), func(t *testing.T) {
+				c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
 				takesOver(t, c, as, keep[0], keep[1])
 			})
 		}
@@ -30,59 +30,63 @@ func TestACleanSessionIsUnique(t *testing.T) {
 // once.
 func TestConnectingEverywhereAtOnce(t *testing.T) {
 	t.Parallel()
-	c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
-	for _, keep := range []bool{false, true} {
-		for round := range 10 {
-			var all [3]*mqtttest.Client
-			var wg sync.WaitGroup
-			for i, n := range c.Nodes {
-				wg.Go(func() {
-					all[i], _ = mqtttest.TryDial(t, n.At(), mqtttest.Options{User: "crowd", ClientID: fmt.Sprint(keep, round), Keep: keep})
-				})
-			}
-			wg.Wait()
-			sim.Eventually(t, "at most one is left", func() bool {
-				left := 0
-				for _, n := range c.Nodes {
-					left += n.Broker().Connections()
+	sim.Test(t, func(t *testing.T) {
+		c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
+		for _, keep := range []bool{false, true} {
+			for round := range 10 {
+				var all [3]*mqtttest.Client
+				var wg sync.WaitGroup
+				for i, n := range c.Nodes {
+					wg.Go(func() {
+						all[i], _ = mqtttest.TryDial(t, n.At(), mqtttest.Options{User: "crowd", ClientID: fmt.Sprint(keep, round), Keep: keep})
+					})
 				}
-				return left <= 1
-			})
-			for _, one := range all {
-				if one != nil {
-					one.Cut()
+				wg.Wait()
+				sim.Eventually(t, "at most one is left", func() bool {
+					left := 0
+					for _, n := range c.Nodes {
+						left += n.Broker().Connections()
+					}
+					return left <= 1
+				})
+				for _, one := range all {
+					if one != nil {
+						one.Cut()
+					}
 				}
 			}
 		}
-	}
+	})
 }
 
 // TestTwoConnectionsMeet connects a device to two nodes without a link between them. When the link is back, only the
 // newer connection stays.
 func TestTwoConnectionsMeet(t *testing.T) {
 	t.Parallel()
-	c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
-	o := mqtttest.Options{Flavour: mqtttest.Flavours[1], User: "twice", ClientID: "phone"}
-	a, b := c.Followers()[0], c.Followers()[1]
-	c.Cut(a, b)
-	old := mqtttest.Dial(t, a.At(), o)
-	now := mqtttest.Dial(t, b.At(), o)
-	old.Say("meeting", "still here")
-	c.Heal()
-	if got := old.Ended(); got != 0x8e {
-		t.Errorf("the older connection ended with %#x", got)
-	}
-	now.Say("meeting", "I am")
-	c.SameDigest(storage.RoomKey{NS: "chat", Room: "meeting"}, 2)
+	sim.Test(t, func(t *testing.T) {
+		c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
+		o := mqtttest.Options{Flavour: mqtttest.Flavours[1], User: "twice", ClientID: "phone"}
+		a, b := c.Followers()[0], c.Followers()[1]
+		c.Cut(a, b)
+		old := mqtttest.Dial(t, a.At(), o)
+		now := mqtttest.Dial(t, b.At(), o)
+		old.Say("meeting", "still here")
+		c.Heal()
+		if got := old.Ended(); got != 0x8e {
+			t.Errorf("the older connection ended with %#x", got)
+		}
+		now.Say("meeting", "I am")
+		c.SameDigest(storage.RoomKey{NS: "chat", Room: "meeting"}, 2)
+	})
 }
 
 // TestADeviceThatWanders connects a device to one node after the other, very quickly. The last connection stays. The
 // messages of each connection are in the log before those of the next one.
 func TestADeviceThatWanders(t *testing.T) {
 	t.Parallel()
-	c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
 	for _, keep := range []bool{false, true} {
-		t.Run(fmt.Sprint("keep ", keep), func(t *testing.T) {
+		sim.Run(t, fmt.Sprint("keep ", keep), func(t *testing.T) {
+			c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
 			room := chat.Room(t)
 			reader := mqtttest.Dial(t, c.Nodes[0].At(), mqtttest.Options{User: "reader", ClientID: t.Name()})
 			reader.Subscribe(chat.MsgFilter(room))

@@ -18,95 +18,101 @@ import (
 // up leadership.
 func TestDrain(t *testing.T) {
 	t.Parallel()
-	c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
-	leader, asked := c.Leader(), c.Followers()[0]
-	room := chat.Room(t)
-	var clients []*mqtttest.Client
-	for i, as := range mqtttest.Flavours {
-		clients = append(clients, mqtttest.Dial(t, leader.At(), mqtttest.Options{Flavour: as, User: fmt.Sprint("u", i), ClientID: "c", Keep: true}))
-		clients[i].Say(room, "hello")
-	}
-	sim.Eventually(t, "the nodes know of each other", func() bool { return len(leader.Servers("")) == 3 && len(asked.Servers("")) == 3 })
-	if err := asked.Drain(t.Context(), leader.Name(), true); err != nil {
-		t.Fatal(err)
-	}
-	elsewhere := func(as mqtttest.Flavour, ref string) bool {
-		for _, n := range c.Followers() {
-			if as.Web && strings.Contains(ref, "ws://"+n.At().Web+"/mqtt") || !as.Web && strings.Contains(ref, n.At().MQTT) {
-				return true
+	sim.Test(t, func(t *testing.T) {
+		c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
+		leader, asked := c.Leader(), c.Followers()[0]
+		room := chat.Room(t)
+		var clients []*mqtttest.Client
+		for i, as := range mqtttest.Flavours {
+			clients = append(clients, mqtttest.Dial(t, leader.At(), mqtttest.Options{Flavour: as, User: fmt.Sprint("u", i), ClientID: "c", Keep: true}))
+			clients[i].Say(room, "hello")
+		}
+		sim.Eventually(t, "the nodes know of each other", func() bool { return len(leader.Servers("")) == 3 && len(asked.Servers("")) == 3 })
+		if err := asked.Drain(t.Context(), leader.Name(), true); err != nil {
+			t.Fatal(err)
+		}
+		elsewhere := func(as mqtttest.Flavour, ref string) bool {
+			for _, n := range c.Followers() {
+				if as.Web && strings.Contains(ref, "ws://"+n.At().Web+"/mqtt") || !as.Web && strings.Contains(ref, n.At().MQTT) {
+					return true
+				}
+			}
+			return false
+		}
+		for i, as := range mqtttest.Flavours {
+			if got := clients[i].Ended(); got != chat.V5Reason(as, 0x9c) {
+				t.Errorf("%v ended with %#x", as, got)
+			}
+			if as.Version == mqtttest.V5 && !elsewhere(as, clients[i].Reference()) {
+				t.Errorf("%v was sent to %q", as, clients[i].Reference())
+			}
+			refused, err := mqtttest.TryDial(t, leader.At(), mqtttest.Options{Flavour: as, User: "new", ClientID: as.String()})
+			switch {
+			case err == nil || refused == nil:
+				t.Errorf("%v: %v instead of a refusal", as, err)
+			case as.Version == mqtttest.V5 && (refused.Connack.ReasonCode != 0x9c || !elsewhere(as, refused.Reference())):
+				t.Errorf("%v: %v, sent to %q", as, err, refused.Reference())
+			case as.Version != mqtttest.V5 && refused.Connack.ReasonCode != 3:
+				t.Errorf("%v: %v", as, err)
 			}
 		}
-		return false
-	}
-	for i, as := range mqtttest.Flavours {
-		if got := clients[i].Ended(); got != chat.V5Reason(as, 0x9c) {
-			t.Errorf("%v ended with %#x", as, got)
+		sim.Eventually(t, "another node leads", func() bool { return !leader.App.Node().IsLeader() })
+		if code, text := readyz(t, leader); code != 503 || !strings.Contains(text, "drain") {
+			t.Errorf("/readyz: %d %s", code, text)
 		}
-		if as.Version == mqtttest.V5 && !elsewhere(as, clients[i].Reference()) {
-			t.Errorf("%v was sent to %q", as, clients[i].Reference())
+		if got := asked.Servers(""); len(got) > 2 {
+			sim.Eventually(t, "nobody is sent there", func() bool { return len(asked.Servers("")) == 2 })
 		}
-		refused, err := mqtttest.TryDial(t, leader.At(), mqtttest.Options{Flavour: as, User: "new", ClientID: as.String()})
-		switch {
-		case err == nil || refused == nil:
-			t.Errorf("%v: %v instead of a refusal", as, err)
-		case as.Version == mqtttest.V5 && (refused.Connack.ReasonCode != 0x9c || !elsewhere(as, refused.Reference())):
-			t.Errorf("%v: %v, sent to %q", as, err, refused.Reference())
-		case as.Version != mqtttest.V5 && refused.Connack.ReasonCode != 3:
-			t.Errorf("%v: %v", as, err)
+		if err := asked.Drain(t.Context(), leader.Name(), false); err != nil {
+			t.Fatal(err)
 		}
-	}
-	sim.Eventually(t, "another node leads", func() bool { return !leader.App.Node().IsLeader() })
-	if code, text := readyz(t, leader); code != 503 || !strings.Contains(text, "drain") {
-		t.Errorf("/readyz: %d %s", code, text)
-	}
-	if got := asked.Servers(""); len(got) > 2 {
-		sim.Eventually(t, "nobody is sent there", func() bool { return len(asked.Servers("")) == 2 })
-	}
-	if err := asked.Drain(t.Context(), leader.Name(), false); err != nil {
-		t.Fatal(err)
-	}
-	mqtttest.Dial(t, leader.At(), mqtttest.Options{User: "new", ClientID: "again"}).Say(room, "back")
-	if err := asked.Drain(t.Context(), "nobody", true); err == nil || !strings.Contains(err.Error(), "nobody") {
-		t.Errorf("a node that is not there was drained: %v", err)
-	}
+		mqtttest.Dial(t, leader.At(), mqtttest.Options{User: "new", ClientID: "again"}).Say(room, "back")
+		if err := asked.Drain(t.Context(), "nobody", true); err == nil || !strings.Contains(err.Error(), "nobody") {
+			t.Errorf("a node that is not there was drained: %v", err)
+		}
+	})
 }
 
 // TestDrainAlone checks that a single node refuses to drain, since its clients have no other node.
 func TestDrainAlone(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{})
-	if err := n.Drain(t.Context(), n.Name(), true); err == nil || !strings.Contains(err.Error(), "no other node") &&
-		!strings.Contains(err.Error(), "No other node") {
-		t.Errorf("drained: %v", err)
-	}
-	mqtttest.Dial(t, n.At(), mqtttest.Options{User: "a", ClientID: "a"}).Say("room", "hello")
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		if err := n.Drain(t.Context(), n.Name(), true); err == nil || !strings.Contains(err.Error(), "no other node") &&
+			!strings.Contains(err.Error(), "No other node") {
+			t.Errorf("drained: %v", err)
+		}
+		mqtttest.Dial(t, n.At(), mqtttest.Options{User: "a", ClientID: "a"}).Say("room", "hello")
+	})
 }
 
 // TestFull checks that a node at its limit of connections refuses further clients, and names another node if there is
 // one.
 func TestFull(t *testing.T) {
 	t.Parallel()
-	alone := testcluster.Start(t, testcluster.Options{Set: []string{"limits.connections=1"}})
-	c := testcluster.StartCluster(t, 3, 0, testcluster.Options{Set: []string{"limits.connections=1"}})
-	sim.Eventually(t, "the nodes know of each other", func() bool { return len(c.Nodes[0].Servers("")) == 3 })
-	for _, tc := range []struct {
-		n    *testcluster.Node
-		code byte
-	}{{alone, 0x89}, {c.Nodes[0], 0x9c}} {
-		first := mqtttest.Dial(t, tc.n.At(), mqtttest.Options{User: "a", ClientID: "a"})
-		for _, as := range mqtttest.Flavours {
-			refused, err := mqtttest.TryDial(t, tc.n.At(), mqtttest.Options{Flavour: as, User: "b", ClientID: "b"})
-			want := tc.code
-			if as.Version != mqtttest.V5 {
-				want = 3
+	sim.Test(t, func(t *testing.T) {
+		alone := testcluster.Start(t, testcluster.Options{Set: []string{"limits.connections=1"}})
+		c := testcluster.StartCluster(t, 3, 0, testcluster.Options{Set: []string{"limits.connections=1"}})
+		sim.Eventually(t, "the nodes know of each other", func() bool { return len(c.Nodes[0].Servers("")) == 3 })
+		for _, tc := range []struct {
+			n    *testcluster.Node
+			code byte
+		}{{alone, 0x89}, {c.Nodes[0], 0x9c}} {
+			first := mqtttest.Dial(t, tc.n.At(), mqtttest.Options{User: "a", ClientID: "a"})
+			for _, as := range mqtttest.Flavours {
+				refused, err := mqtttest.TryDial(t, tc.n.At(), mqtttest.Options{Flavour: as, User: "b", ClientID: "b"})
+				want := tc.code
+				if as.Version != mqtttest.V5 {
+					want = 3
+				}
+				if err == nil || refused == nil || refused.Connack.ReasonCode != want || (want == 0x9c) != (refused.Reference() != "") {
+					t.Errorf("%v: %v", as, err)
+				}
 			}
-			if err == nil || refused == nil || refused.Connack.ReasonCode != want || (want == 0x9c) != (refused.Reference() != "") {
-				t.Errorf("%v: %v", as, err)
-			}
+			first.Say("room", "still here")
+			first.Disconnect()
 		}
-		first.Say("room", "still here")
-		first.Disconnect()
-	}
+	})
 }
 
 func readyz(t *testing.T, n *testcluster.Node) (code int, text string) {

@@ -10,6 +10,7 @@ import (
 	"github.com/mochi-mqtt/server/v2/packets"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -18,8 +19,6 @@ import (
 func TestSubscribeAndPublishInOneWrite(t *testing.T) {
 	t.Parallel()
 	rounds, _ := strconv.Atoi(os.Getenv("MADANG_PIPELINED_ROUNDS"))
-	c := testcluster.StartCluster(t, 2, 0, testcluster.Options{})
-	nodes := map[string]*testcluster.Node{"leader": c.Leader(), "follower": c.Followers()[0]}
 	for _, way := range []struct {
 		name, filter, topic string
 		old                 bool // the room exists before the PUBLISH
@@ -32,7 +31,9 @@ func TestSubscribeAndPublishInOneWrite(t *testing.T) {
 		{"state", "chat/rooms/%s/state/#", "state/k", true},
 		{"live", "chat/rooms/%s/live/#", "live/k/bob", true},
 	} {
-		t.Run(way.name, func(t *testing.T) {
+		sim.Run(t, way.name, func(t *testing.T) {
+			c := testcluster.StartCluster(t, 2, 0, testcluster.Options{})
+			nodes := map[string]*testcluster.Node{"leader": c.Leader(), "follower": c.Followers()[0]}
 			for where, node := range nodes {
 				for i := range 8 * max(rounds, 1) {
 					as, keep, exists := mqtttest.Flavours[i%2], i&2 == 0, i&4 == 0 || way.old

@@ -31,9 +31,9 @@ func inOrder(t testing.TB, all []chat.Entry) {
 // TestSeveralNodesOneRoom checks that readers on any node get the same messages, whichever node they were published on.
 func TestSeveralNodesOneRoom(t *testing.T) {
 	t.Parallel()
-	c := testcluster.StartCluster(t, 3, 1, testcluster.Options{})
 	for _, as := range mqtttest.Flavours {
-		t.Run(as.String(), func(t *testing.T) {
+		sim.Run(t, as.String(), func(t *testing.T) {
+			c := testcluster.StartCluster(t, 3, 1, testcluster.Options{})
 			room := chat.Room(t)
 			const each = 25
 			var readers []*mqtttest.Client
@@ -71,9 +71,9 @@ func TestSeveralNodesOneRoom(t *testing.T) {
 // log. The device goes offline on one node, is cut off half-way on the next nodes, and gets the rest on the last.
 func TestASessionGoesFromNodeToNode(t *testing.T) {
 	t.Parallel()
-	c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
 	for _, as := range mqtttest.Flavours {
-		t.Run(as.String(), func(t *testing.T) {
+		sim.Run(t, as.String(), func(t *testing.T) {
+			c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
 			room := chat.Room(t)
 			const total = 120
 			o := mqtttest.Options{Flavour: as, User: "walker", ClientID: as.String(), Keep: true}
@@ -119,9 +119,9 @@ func TestASessionGoesFromNodeToNode(t *testing.T) {
 // CONNACK no message of the older connection is appended.
 func TestTakeOverFromAnotherNode(t *testing.T) {
 	t.Parallel()
-	c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
 	for _, as := range mqtttest.Flavours {
-		t.Run(as.String(), func(t *testing.T) {
+		sim.Run(t, as.String(), func(t *testing.T) {
+			c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
 			takesOver(t, c, as, true, true)
 		})
 	}
@@ -153,44 +153,46 @@ func takesOver(t *testing.T, c *testcluster.Cluster, as mqtttest.Flavour, kept, 
 // must be kept. Clients of the other nodes only see a short pause.
 func TestTheLeaderStopsUnderLoad(t *testing.T) {
 	t.Parallel()
-	c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
-	room := chat.Room(t)
-	leader, others := c.Leader(), c.Followers()
-	reader := mqtttest.Dial(t, others[0].At(), mqtttest.Options{User: "reader", ClientID: "r"})
-	reader.Subscribe(chat.MsgFilter(room))
-	const each = 150
-	var half, done sync.WaitGroup
-	for i := range 4 {
-		p := mqtttest.Dial(t, others[i%2].At(), mqtttest.Options{Flavour: mqtttest.Flavours[i], User: fmt.Sprint("w", i), ClientID: "w"})
-		half.Add(1)
-		done.Go(func() {
-			for k := range each {
-				if k == each/2 {
-					half.Done()
+	sim.Test(t, func(t *testing.T) {
+		c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
+		room := chat.Room(t)
+		leader, others := c.Leader(), c.Followers()
+		reader := mqtttest.Dial(t, others[0].At(), mqtttest.Options{User: "reader", ClientID: "r"})
+		reader.Subscribe(chat.MsgFilter(room))
+		const each = 150
+		var half, done sync.WaitGroup
+		for i := range 4 {
+			p := mqtttest.Dial(t, others[i%2].At(), mqtttest.Options{Flavour: mqtttest.Flavours[i], User: fmt.Sprint("w", i), ClientID: "w"})
+			half.Add(1)
+			done.Go(func() {
+				for k := range each {
+					if k == each/2 {
+						half.Done()
+					}
+					p.Say(room, fmt.Sprint(k))
 				}
-				p.Say(room, fmt.Sprint(k))
-			}
-		})
-	}
-	half.Wait()
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-	defer cancel()
-	if err := leader.App.Stop(ctx); err != nil {
-		t.Error(err)
-	}
-	done.Wait()
-	inOrder(t, chat.Collect(t, reader, room, 1, 4*each))
-	c.Nodes = others
-	c.SameDigest(storage.RoomKey{NS: "chat", Room: room}, 4*each)
+			})
+		}
+		half.Wait()
+		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+		defer cancel()
+		if err := leader.App.Stop(ctx); err != nil {
+			t.Error(err)
+		}
+		done.Wait()
+		inOrder(t, chat.Collect(t, reader, room, 1, 4*each))
+		c.Nodes = others
+		c.SameDigest(storage.RoomKey{NS: "chat", Room: room}, 4*each)
+	})
 }
 
 // TestLiveOnSeveralNodes checks that live values reach the readers on all nodes. A later subscriber on any node gets
 // the newest value as a retained message.
 func TestLiveOnSeveralNodes(t *testing.T) {
 	t.Parallel()
-	c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
 	for _, as := range mqtttest.Flavours {
-		t.Run(as.String(), func(t *testing.T) {
+		sim.Run(t, as.String(), func(t *testing.T) {
+			c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
 			room, user := chat.Room(t), "alice."+as.String()
 			topic := "chat/rooms/" + room + "/live/cursor/" + user
 			alice := mqtttest.Dial(t, c.Nodes[0].At(), mqtttest.Options{Flavour: as, User: user, ClientID: "a"})
