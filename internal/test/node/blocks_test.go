@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 
 	"github.com/madang-chat/madang/internal/test/chat"
@@ -90,15 +89,7 @@ func TestBlock(t *testing.T) {
 // call has returned, no message gets a seq until the block ends.
 func TestNothingAfterABlock(t *testing.T) {
 	t.Parallel()
-	for _, nodes := range []int{1, 3} {
-		t.Run(fmt.Sprint(nodes), func(t *testing.T) {
-			if nodes == 1 {
-				nothingAfterABlock(t, []*testcluster.Node{testcluster.Start(t, testcluster.Options{})})
-				return
-			}
-			nothingAfterABlock(t, testcluster.StartCluster(t, nodes, 0, testcluster.Options{}).Nodes)
-		})
-	}
+	chat.OneAndThree(t, testcluster.Options{}, nothingAfterABlock)
 }
 
 func nothingAfterABlock(t *testing.T, nodes []*testcluster.Node) {
@@ -108,42 +99,37 @@ func nothingAfterABlock(t *testing.T, nodes []*testcluster.Node) {
 		c.Subscribe("chat/me/reply")
 		callers = append(callers, c)
 	}
-	stop := make(chan struct{})
+	var senders []*mqtttest.Client
+	for i := range 2 * len(nodes) {
+		as := mqtttest.Flavours[i%len(mqtttest.Flavours)]
+		senders = append(senders, mqtttest.Dial(t, nodes[i%len(nodes)].At(), mqtttest.Options{Flavour: as, User: "bob", ClientID: fmt.Sprint(i), Keep: i%2 == 0}))
+	}
 	var floods sync.WaitGroup
 	defer floods.Wait()
-	defer close(stop)
-	tried := make([]atomic.Uint64, 2*len(nodes))
-	for i := range tried {
-		as := mqtttest.Flavours[i%len(mqtttest.Flavours)]
-		c := mqtttest.Dial(t, nodes[i%len(nodes)].At(), mqtttest.Options{Flavour: as, User: "bob", ClientID: fmt.Sprint(i), Keep: i%2 == 0})
-		floods.Go(func() {
-			for {
-				select {
-				case <-stop:
-					return
-				default:
+	flood := func(n int) { // each sender starts to send n messages
+		for i, c := range senders {
+			floods.Go(func() {
+				for range n {
+					if _, err := c.TryPublish(mqtttest.Message([]string{"chat/users/ann/send", chat.SendTopic("dm~ann~bob")}[i%2], "x", 1)); err != nil {
+						t.Error(err)
+						return
+					}
 				}
-				if _, err := c.TryPublish(mqtttest.Message([]string{"chat/users/ann/send", chat.SendTopic("dm~ann~bob")}[i%2], "x", 1)); err != nil {
-					return
-				}
-				tried[i].Add(1)
-			}
-		})
-	}
-	more := func(n uint64) { // waits until each sender has sent n more
-		t.Helper()
-		for i := range tried {
-			was := tried[i].Load()
-			sim.Eventually(t, "the flood goes on", func() bool { return tried[i].Load() >= was+n })
+			})
 		}
 	}
 	for round := range 6 {
 		by, at := callers[round%len(callers)], nodes[round%len(nodes)]
 		before := chat.HeadSeq(t, at, "dm~ann~bob")
+		flood(6)
 		sim.Eventually(t, "messages are taken", func() bool { return chat.HeadSeq(t, at, "dm~ann~bob") > before+10 })
+		floods.Wait()
+		flood(10) // these race with the call
 		chat.Call(t, by, "blocks.add", `{"user":"bob"}`)
 		from := chat.HeadSeq(t, at, "dm~ann~bob")
-		more(10)
+		floods.Wait()
+		flood(10)
+		floods.Wait()
 		chat.Call(t, by, "inbox", `{"read":1}`) // its result comes after this node has applied all earlier commands
 		if got := chat.HeadSeq(t, at, "dm~ann~bob"); got != from {
 			t.Errorf("round %d: %d entries have a place after the block", round, got-from)

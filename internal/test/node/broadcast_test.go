@@ -36,10 +36,10 @@ func nextBroadcast(t testing.TB, c *mqtttest.Client, typ string, seq uint64) str
 // send one.
 func TestBroadcast(t *testing.T) {
 	t.Parallel()
-	c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
-	sent := uint64(0)
 	for _, as := range mqtttest.Flavours {
-		t.Run(as.String(), func(t *testing.T) {
+		sim.Run(t, as.String(), func(t *testing.T) {
+			c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
+			sent := uint64(0)
 			v5 := as.Version == mqtttest.V5
 			dial := func(node int, user, device string, keep bool) *mqtttest.Client {
 				return mqtttest.Dial(t, c.Nodes[node].At(), mqtttest.Options{Flavour: as, User: user, ClientID: device + as.String(), Keep: keep})
@@ -113,28 +113,30 @@ func TestBroadcast(t *testing.T) {
 // stopped.
 func TestBroadcastsOverARestart(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{})
-	o := mqtttest.Options{User: "bob", ClientID: "phone", Keep: true}
-	phone := mqtttest.Dial(t, n.At(), o)
-	phone.Subscribe("chat/#")
-	tell := func(text string) {
-		t.Helper()
-		mqtttest.Dial(t, n.At(), mqtttest.Options{User: "admin", ClientID: "a"}).Publish(mqtttest.Message("chat/broadcast/text", text, 1))
-	}
-	tell("one")
-	if got := nextBroadcast(t, phone, "text", 1); got != "one" {
-		t.Error(got)
-	}
-	noMore(t, phone) // the client sends its PUBACK before it reads the PINGRESP, and so before the DISCONNECT
-	phone.Disconnect()
-	tell("two")
-	n.Restart()
-	tell("three")
-	phone = mqtttest.Dial(t, n.At(), o)
-	for i, want := range []string{"two", "three"} {
-		if got := nextBroadcast(t, phone, "text", uint64(i)+2); got != want {
-			t.Errorf("%q, want %q", got, want)
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		o := mqtttest.Options{User: "bob", ClientID: "phone", Keep: true}
+		phone := mqtttest.Dial(t, n.At(), o)
+		phone.Subscribe("chat/#")
+		tell := func(text string) {
+			t.Helper()
+			mqtttest.Dial(t, n.At(), mqtttest.Options{User: "admin", ClientID: "a"}).Publish(mqtttest.Message("chat/broadcast/text", text, 1))
 		}
-	}
-	noMore(t, phone)
+		tell("one")
+		if got := nextBroadcast(t, phone, "text", 1); got != "one" {
+			t.Error(got)
+		}
+		noMore(t, phone) // the client sends its PUBACK before it reads the PINGRESP, and so before the DISCONNECT
+		phone.Disconnect()
+		tell("two")
+		n.Restart()
+		tell("three")
+		phone = mqtttest.Dial(t, n.At(), o)
+		for i, want := range []string{"two", "three"} {
+			if got := nextBroadcast(t, phone, "text", uint64(i)+2); got != want {
+				t.Errorf("%q, want %q", got, want)
+			}
+		}
+		noMore(t, phone)
+	})
 }

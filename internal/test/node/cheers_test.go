@@ -7,11 +7,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
-	"github.com/madang-chat/madang/storage"
 )
 
 // tallied reads tallies until they add up to hearts, and returns the number of tallies.
@@ -34,66 +34,57 @@ func tallied(t *testing.T, c *mqtttest.Client, hearts uint64) (tallies int) {
 // the log.
 func TestCheers(t *testing.T) {
 	t.Parallel()
-	for _, nodes := range []int{1, 3} {
-		t.Run(fmt.Sprint(nodes), func(t *testing.T) {
-			all := []*testcluster.Node{}
-			if nodes == 1 {
-				all = append(all, testcluster.Start(t, testcluster.Options{}))
-			} else {
-				all = testcluster.StartCluster(t, nodes, 0, testcluster.Options{}).Nodes
+	chat.OneAndThree(t, testcluster.Options{}, func(t *testing.T, all []*testcluster.Node) {
+		chat.OpenRoom(t, all, "r")
+		var readers []*mqtttest.Client
+		for i, n := range all {
+			as := mqtttest.Flavours[i%len(mqtttest.Flavours)]
+			c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: fmt.Sprint("reader", i), ClientID: "r"})
+			c.Subscribe("chat/rooms/r/tally")
+			readers = append(readers, c)
+		}
+		var fans []*mqtttest.Client
+		for i, n := range all {
+			as := mqtttest.Flavours[(i+1)%len(mqtttest.Flavours)]
+			fans = append(fans, mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: fmt.Sprint("fan", i), ClientID: "f"}))
+		}
+		// Other nodes learn a moment later that a node has readers. They do not report earlier cheers to it.
+		seen := map[string]bool{}
+		sim.Eventually(t, "every reader hears every node", func() bool {
+			for i, c := range fans {
+				c.Publish(mqtttest.Message(fmt.Sprint("chat/rooms/r/cheer/ready", i), "", 0))
 			}
-			owner := chat.Caller(t, all[0], mqtttest.Flavours[1], "owner")
-			chat.Call(t, owner, "room.create", `{"room":"r","kind":"public"}`)
-			k := storage.RoomKey{NS: "chat", Room: "r"}
-			var readers []*mqtttest.Client
-			for i, n := range all {
-				sim.Eventually(t, "the room is there", func() bool { r, err := n.Store().Room(k); return err == nil && r != nil })
-				as := mqtttest.Flavours[i%len(mqtttest.Flavours)]
-				c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: fmt.Sprint("reader", i), ClientID: "r"})
-				c.Subscribe("chat/rooms/r/tally")
-				readers = append(readers, c)
-			}
-			var fans []*mqtttest.Client
-			for i, n := range all {
-				as := mqtttest.Flavours[(i+1)%len(mqtttest.Flavours)]
-				fans = append(fans, mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: fmt.Sprint("fan", i), ClientID: "f"}))
-			}
-			// Other nodes learn a moment later that a node has readers. They do not report earlier cheers to it.
-			seen := map[string]bool{}
-			sim.Eventually(t, "every reader hears every node", func() bool {
-				for i, c := range fans {
-					c.Publish(mqtttest.Message(fmt.Sprint("chat/rooms/r/cheer/ready", i), "", 0))
-				}
-				for i, c := range readers {
-					for c.Waiting() > 0 {
-						var x struct{ Cheer map[string]uint64 }
-						if err := json.Unmarshal(c.Next().Payload, &x); err != nil {
-							t.Fatal(err)
-						}
-						for name := range x.Cheer {
-							seen[fmt.Sprint(i, name)] = true
-						}
+			for i, c := range readers {
+				for c.Waiting() > 0 {
+					var x struct{ Cheer map[string]uint64 }
+					if err := json.Unmarshal(c.Next().Payload, &x); err != nil {
+						t.Fatal(err)
+					}
+					for name := range x.Cheer {
+						seen[fmt.Sprint(i, name)] = true
 					}
 				}
-				return len(seen) == len(readers)*len(fans)
-			})
-			const each = 200
-			began := time.Now()
-			for _, c := range fans {
-				for k := range each {
-					c.Publish(mqtttest.Message("chat/rooms/r/cheer/heart", "", byte(k%2)))
-				}
 			}
-			for _, c := range readers {
-				if n := tallied(t, c, uint64(each*len(all))); n > 10+int(time.Since(began)/time.Second) { // one a second
-					t.Errorf("%d tallies in %v", n, time.Since(began))
-				}
-			}
-			if r, err := all[0].Store().Room(k); err != nil || r.Head.Seq != 0 {
-				t.Errorf("head %+v, %v", r.Head, err)
-			}
+			return len(seen) == len(readers)*len(fans)
 		})
-	}
+		const each = 200
+		began := clock.Now()
+		for _, c := range fans {
+			for k := range each {
+				c.Publish(mqtttest.Message("chat/rooms/r/cheer/heart", "", byte(k%2)))
+			}
+		}
+		for _, c := range readers {
+			// The cheers of another node can miss the first tally.
+			if n := tallied(t, c, uint64(each*len(all))); n > min(len(all), 2) && sim.IsActive() {
+				t.Errorf("%d tallies", n)
+			}
+		}
+		sim.ExpectTime(t, "all cheers are tallied", began, 0, time.Duration(min(len(all), 2))*time.Second)
+		if got := chat.HeadSeq(t, all[0], "r"); got != 0 {
+			t.Errorf("the log has %d entries", got)
+		}
+	})
 }
 
 // TestReactionsOfALargeRoom checks that reactions are not entries in a room with more than a hundred members or users
@@ -102,6 +93,7 @@ func TestReactionsOfALargeRoom(t *testing.T) {
 	t.Parallel()
 	for _, large := range []string{"members", "online"} {
 		t.Run(large, func(t *testing.T) {
+			t.Parallel()
 			chat.OneAndThree(t, testcluster.Options{}, func(t *testing.T, nodes []*testcluster.Node) { reactInALargeRoom(t, nodes, large) })
 		})
 	}

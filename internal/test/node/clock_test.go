@@ -13,7 +13,8 @@ import (
 )
 
 // TestClockIsSet changes the clock by an hour or a day, forward and back. Connections, live values and presence must
-// stay. Silent clients are still disconnected in time, and the head of a room is still published.
+// stay. Silent clients are still disconnected in time, and the head of a room is still published. A simulated
+// clock has no monotonic reading, so this test runs on the wall clock. It runs alone, since it sets that of the process.
 func TestClockIsSet(t *testing.T) {
 	n := testcluster.Start(t, testcluster.Options{Set: []string{
 		"limits.keepalive_min=0", "limits.ack_wait=5m", "rooms.live_ttl=5m", "rooms.presence_grace=5m",

@@ -11,6 +11,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/storage"
 )
@@ -104,110 +105,112 @@ func TestSameCIDIsOneMessage(t *testing.T) {
 // in doubt the message is stored twice.
 func TestLossesNeverLoseTheAcknowledged(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{})
-	run := 0
-	rapid.Check(t, func(rt *rapid.T) {
-		run++
-		as := rapid.SampledFrom(mqtttest.Flavours).Draw(rt, "flavour")
-		qos := rapid.ByteRange(1, 2).Draw(rt, "qos")
-		room := fmt.Sprint("loss", run)
-		o := mqtttest.Options{Flavour: as, User: "alice", ClientID: fmt.Sprint("c", run), Keep: true}
-		type message struct {
-			pk       packets.Packet
-			sent     bool
-			received bool // PUBREC came: PUBREL is next
-		}
-		var unacked []message
-		acked := map[string]bool{}
-		next, seen := 0, true
-		for range rapid.IntRange(1, 4).Draw(rt, "connections") {
-			c := mqtttest.Dial(t, n.At(), o)
-			for range rapid.IntRange(0, 6).Draw(rt, "new messages") {
-				next++
-				pk := mqtttest.Message(chat.SendTopic(room), fmt.Sprint("m", next), qos)
-				pk.PacketID = uint16(next)
-				unacked = append(unacked, message{pk: pk})
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		run := 0
+		rapid.Check(noDeadline{t}, func(rt *rapid.T) {
+			run++
+			as := rapid.SampledFrom(mqtttest.Flavours).Draw(rt, "flavour")
+			qos := rapid.ByteRange(1, 2).Draw(rt, "qos")
+			room := fmt.Sprint("loss", run)
+			o := mqtttest.Options{Flavour: as, User: "alice", ClientID: fmt.Sprint("c", run), Keep: true}
+			type message struct {
+				pk       packets.Packet
+				sent     bool
+				received bool // PUBREC came: PUBREL is next
 			}
-			lost := rapid.IntRange(0, len(unacked)).Draw(rt, "answers that arrive")
-			for i := range unacked {
-				m := &unacked[i]
+			var unacked []message
+			acked := map[string]bool{}
+			next, seen := 0, true
+			for range rapid.IntRange(1, 4).Draw(rt, "connections") {
+				c := mqtttest.Dial(t, n.At(), o)
+				for range rapid.IntRange(0, 6).Draw(rt, "new messages") {
+					next++
+					pk := mqtttest.Message(chat.SendTopic(room), fmt.Sprint("m", next), qos)
+					pk.PacketID = uint16(next)
+					unacked = append(unacked, message{pk: pk})
+				}
+				lost := rapid.IntRange(0, len(unacked)).Draw(rt, "answers that arrive")
+				for i := range unacked {
+					m := &unacked[i]
+					if m.received {
+						continue
+					}
+					m.pk.FixedHeader.Dup = m.sent
+					m.sent = true
+					if _, err := c.Send(m.pk); err != nil {
+						rt.Fatal(err)
+					}
+				}
+				for range lost {
+					m := unacked[0]
+					if qos == 1 || !m.received {
+						typ := byte(packets.Puback)
+						if qos == 2 {
+							typ = packets.Pubrec
+						}
+						if _, err := c.Answer(typ, m.pk.PacketID); err != nil {
+							rt.Fatal(err)
+						}
+						acked[string(m.pk.Payload)] = true
+					}
+					if qos == 2 {
+						if rapid.Bool().Draw(rt, "cut before PUBREL") {
+							unacked[0].received = true
+							break
+						}
+						// 0x92 is no error after a lost connection (MQTT 5, 3.7.2.1).
+						if ack := c.Release(m.pk.PacketID); ack.ReasonCode != 0 && ack.ReasonCode != 0x92 {
+							rt.Fatalf("PUBCOMP %#x", ack.ReasonCode)
+						}
+					}
+					unacked = unacked[1:]
+				}
+				if rapid.Bool().Draw(rt, "all of it arrived") {
+					if err := c.Ping(); err != nil {
+						rt.Fatal(err)
+					}
+				} else {
+					seen = false
+				}
+				c.Cut()
+			}
+			// The last connection sends everything that is left.
+			c := mqtttest.Dial(t, n.At(), o)
+			for _, m := range unacked {
 				if m.received {
+					c.Release(m.pk.PacketID)
 					continue
 				}
 				m.pk.FixedHeader.Dup = m.sent
-				m.sent = true
-				if _, err := c.Send(m.pk); err != nil {
+				if _, err := c.TryPublish(m.pk); err != nil {
 					rt.Fatal(err)
 				}
 			}
-			for range lost {
-				m := unacked[0]
-				if qos == 1 || !m.received {
-					typ := byte(packets.Puback)
-					if qos == 2 {
-						typ = packets.Pubrec
-					}
-					if _, err := c.Answer(typ, m.pk.PacketID); err != nil {
-						rt.Fatal(err)
-					}
-					acked[string(m.pk.Payload)] = true
-				}
-				if qos == 2 {
-					if rapid.Bool().Draw(rt, "cut before PUBREL") {
-						unacked[0].received = true
-						break
-					}
-					// 0x92 is no error after a lost connection (MQTT 5, 3.7.2.1).
-					if ack := c.Release(m.pk.PacketID); ack.ReasonCode != 0 && ack.ReasonCode != 0x92 {
-						rt.Fatalf("PUBCOMP %#x", ack.ReasonCode)
-					}
-				}
-				unacked = unacked[1:]
+			c.Disconnect()
+			times := map[string]int{}
+			entries, err := n.Store().Entries(storage.RoomKey{NS: "chat", Room: room}, 1, 1<<50, 1000, 1<<20)
+			if err != nil {
+				rt.Fatal(err)
 			}
-			if rapid.Bool().Draw(rt, "all of it arrived") {
-				if err := c.Ping(); err != nil {
+			for _, e := range entries {
+				var m chat.Entry
+				if err := json.Unmarshal(e.JSON, &m); err != nil {
 					rt.Fatal(err)
 				}
-			} else {
-				seen = false
+				times[m.Text()]++
 			}
-			c.Cut()
-		}
-		// The last connection sends everything that is left.
-		c := mqtttest.Dial(t, n.At(), o)
-		for _, m := range unacked {
-			if m.received {
-				c.Release(m.pk.PacketID)
-				continue
+			for i := 1; i <= next; i++ {
+				text := fmt.Sprint("m", i)
+				switch {
+				case times[text] == 0 && acked[text]:
+					rt.Fatalf("%s was acknowledged and is missing", text)
+				case times[text] == 0:
+					rt.Fatalf("%s was sent until it was acknowledged and is missing", text)
+				case times[text] > 1 && qos == 2 && seen:
+					rt.Fatalf("%s is there %d times, though the broker saw every repetition and no PUBREL", text, times[text])
+				}
 			}
-			m.pk.FixedHeader.Dup = m.sent
-			if _, err := c.TryPublish(m.pk); err != nil {
-				rt.Fatal(err)
-			}
-		}
-		c.Disconnect()
-		times := map[string]int{}
-		entries, err := n.Store().Entries(storage.RoomKey{NS: "chat", Room: room}, 1, 1<<50, 1000, 1<<20)
-		if err != nil {
-			rt.Fatal(err)
-		}
-		for _, e := range entries {
-			var m chat.Entry
-			if err := json.Unmarshal(e.JSON, &m); err != nil {
-				rt.Fatal(err)
-			}
-			times[m.Text()]++
-		}
-		for i := 1; i <= next; i++ {
-			text := fmt.Sprint("m", i)
-			switch {
-			case times[text] == 0 && acked[text]:
-				rt.Fatalf("%s was acknowledged and is missing", text)
-			case times[text] == 0:
-				rt.Fatalf("%s was sent until it was acknowledged and is missing", text)
-			case times[text] > 1 && qos == 2 && seen:
-				rt.Fatalf("%s is there %d times, though the broker saw every repetition and no PUBREL", text, times[text])
-			}
-		}
+		})
 	})
 }

@@ -158,30 +158,32 @@ func TestDevices(t *testing.T) {
 // still exist there.
 func TestDevicesOfANodeThatIsCutOff(t *testing.T) {
 	t.Parallel()
-	c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
-	all := c.Followers()
-	clean := mqtttest.Dial(t, all[0].At(), mqtttest.Options{Flavour: mqtttest.Flavours[1], User: "ann", ClientID: "clean"})
-	kept := mqtttest.Dial(t, all[0].At(), mqtttest.Options{Flavour: mqtttest.Flavours[1], User: "ann", ClientID: "kept", Keep: true})
-	sim.Eventually(t, "the other node knows", func() bool {
-		s, err := all[1].Store().Session(chat.SessionID("ann", "kept"))
-		return err == nil && s != nil && len(connected(t, []*testcluster.Node{all[1]}, "ann")) == 2
-	})
-	c.Cut(all[0], all[1])
-	var out calls.Kicked
-	admin := chat.Caller(t, all[1], mqtttest.Flavours[1], "admin")
-	if err := json.Unmarshal(chat.Call(t, admin, "devices.kick", `{"user":"ann","all":true}`), &out); err != nil || fmt.Sprint(out.Missing) != "["+all[0].Name()+"]" {
-		t.Errorf("%+v, %v", out, err)
-	}
-	kept.Ended() // the log ends it
-	if !clean.Alive() || clean.Ping() != nil {
-		t.Error("nobody could tell the node of this connection")
-	}
-	c.Heal()
-	sim.Eventually(t, "the node answers", func() bool {
+	sim.Test(t, func(t *testing.T) {
+		c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
+		all := c.Followers()
+		clean := mqtttest.Dial(t, all[0].At(), mqtttest.Options{Flavour: mqtttest.Flavours[1], User: "ann", ClientID: "clean"})
+		kept := mqtttest.Dial(t, all[0].At(), mqtttest.Options{Flavour: mqtttest.Flavours[1], User: "ann", ClientID: "kept", Keep: true})
+		sim.Eventually(t, "the other node knows", func() bool {
+			s, err := all[1].Store().Session(chat.SessionID("ann", "kept"))
+			return err == nil && s != nil && len(connected(t, []*testcluster.Node{all[1]}, "ann")) == 2
+		})
+		c.Cut(all[0], all[1])
 		var out calls.Kicked
-		return json.Unmarshal(chat.Call(t, admin, "devices.kick", `{"user":"ann","all":true}`), &out) == nil && len(out.Missing) == 0
+		admin := chat.Caller(t, all[1], mqtttest.Flavours[1], "admin")
+		if err := json.Unmarshal(chat.Call(t, admin, "devices.kick", `{"user":"ann","all":true}`), &out); err != nil || fmt.Sprint(out.Missing) != "["+all[0].Name()+"]" {
+			t.Errorf("%+v, %v", out, err)
+		}
+		kept.Ended() // the log ends it
+		if !clean.Alive() || clean.Ping() != nil {
+			t.Error("nobody could tell the node of this connection")
+		}
+		c.Heal()
+		sim.Eventually(t, "the node answers", func() bool {
+			var out calls.Kicked
+			return json.Unmarshal(chat.Call(t, admin, "devices.kick", `{"user":"ann","all":true}`), &out) == nil && len(out.Missing) == 0
+		})
+		if got := clean.Ended(); got != 0x98 {
+			t.Errorf("it ended with %#x", got)
+		}
 	})
-	if got := clean.Ended(); got != 0x98 {
-		t.Errorf("it ended with %#x", got)
-	}
 }

@@ -21,6 +21,7 @@ func TestGapOfOneWhoMightNotRead(t *testing.T) {
 		"private": {{"room.set", `{"room":"r","kind":"private"}`}, {"room.set", `{"room":"r","kind":"public"}`}},
 	} {
 		t.Run(what, func(t *testing.T) {
+			t.Parallel()
 			chat.OneAndThree(t, testcluster.Options{}, func(t *testing.T, nodes []*testcluster.Node) {
 				owner := chat.OpenRoom(t, nodes, "r")
 				var readers []*mqtttest.Client

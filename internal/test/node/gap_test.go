@@ -79,10 +79,9 @@ func away(t testing.TB, n *testcluster.Node, as mqtttest.Flavour, room string, m
 // gap on me/sync.
 func TestQoS0ReaderSkipsWithADeclaredGap(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.qos0_lag=100", "limits.message=32KiB", "limits.connection_bytes=64KiB"}})
 	for _, as := range mqtttest.Flavours {
-		t.Run(as.String(), func(t *testing.T) {
-			t.Parallel()
+		sim.Run(t, as.String(), func(t *testing.T) {
+			n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.qos0_lag=100", "limits.message=32KiB", "limits.connection_bytes=64KiB"}})
 			room := chat.Room(t)
 			slow := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "slow", ClientID: as.String(), ReadBuffer: 128 << 10})
 			slow.SubscribeAs(nil, mqtttest.Filter{Filter: chat.MsgFilter(room)}, mqtttest.Filter{Filter: "chat/me/sync"})
@@ -179,22 +178,24 @@ func TestRetentionLeavesADeclaredGap(t *testing.T) {
 // TestSessionExpires checks that a session is deleted when its client was offline for longer than its expiry.
 func TestSessionExpires(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{})
-	duties(t, n, leader.Retention{})
-	for _, as := range mqtttest.Flavours {
-		if as.Version != mqtttest.V5 {
-			continue // v3.1.1 has no session expiry
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		duties(t, n, leader.Retention{})
+		for _, as := range mqtttest.Flavours {
+			if as.Version != mqtttest.V5 {
+				continue // v3.1.1 has no session expiry
+			}
+			o := mqtttest.Options{Flavour: as, User: "bob", ClientID: as.String(), Expiry: 1, Resume: true}
+			mqtttest.Dial(t, n.At(), o).Disconnect()
+			sim.Eventually(t, "the session is gone", func() bool {
+				s, err := n.Store().Session(chat.SessionID("bob", as.String()))
+				return err == nil && s == nil
+			})
+			if c := mqtttest.Dial(t, n.At(), o); c.Connack.SessionPresent {
+				t.Error("an expired session is present")
+			}
 		}
-		o := mqtttest.Options{Flavour: as, User: "bob", ClientID: as.String(), Expiry: 1, Resume: true}
-		mqtttest.Dial(t, n.At(), o).Disconnect()
-		sim.Eventually(t, "the session is gone", func() bool {
-			s, err := n.Store().Session(chat.SessionID("bob", as.String()))
-			return err == nil && s == nil
-		})
-		if c := mqtttest.Dial(t, n.At(), o); c.Connack.SessionPresent {
-			t.Error("an expired session is present")
-		}
-	}
+	})
 }
 
 // TestMessageExpiry checks that a resumed session skips an expired message and gets the number of skipped ones. A v5

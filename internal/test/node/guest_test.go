@@ -9,6 +9,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -109,25 +110,27 @@ func TestGuestOnlyReads(t *testing.T) {
 // TestGuestWithToken checks that a guest with a token keeps its identity, and may write where the room allows it.
 func TestGuestWithToken(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{})
-	alice := chat.Login(t, n, "alice")
-	var room map[string]any
-	if status := chat.Post(t, n, "/rooms", alice, `{"room":"open","kind":"public","guest":"write"}`, &room); status != http.StatusCreated {
-		t.Fatalf("%d %v", status, room)
-	}
-	var g struct{ Token, User string }
-	if status := chat.Post(t, n, "/auth/guest", "", `{"name":"Visitor"}`, &g); status != http.StatusCreated {
-		t.Fatalf("guest token: %d", status)
-	}
-	c := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "-", Password: g.Token, ClientID: "x"})
-	c.Subscribe(chat.MsgFilter("open"))
-	c.Say("open", "hi")
-	if e := chat.Parse(t, c.Next()); e.From.User != g.User || e.From.Role != "guest" {
-		t.Errorf("%+v, want from %s", e, g.User)
-	}
-	ack := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: mqtttest.Flavour{Version: mqtttest.V5}}).
-		Publish(mqtttest.Message(chat.SendTopic("open"), "x", 1))
-	if ack.ReasonCode != 0x87 {
-		t.Errorf("a guest without a token: reason %#x", ack.ReasonCode)
-	}
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		alice := chat.Login(t, n, "alice")
+		var room map[string]any
+		if status := chat.Post(t, n, "/rooms", alice, `{"room":"open","kind":"public","guest":"write"}`, &room); status != http.StatusCreated {
+			t.Fatalf("%d %v", status, room)
+		}
+		var g struct{ Token, User string }
+		if status := chat.Post(t, n, "/auth/guest", "", `{"name":"Visitor"}`, &g); status != http.StatusCreated {
+			t.Fatalf("guest token: %d", status)
+		}
+		c := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "-", Password: g.Token, ClientID: "x"})
+		c.Subscribe(chat.MsgFilter("open"))
+		c.Say("open", "hi")
+		if e := chat.Parse(t, c.Next()); e.From.User != g.User || e.From.Role != "guest" {
+			t.Errorf("%+v, want from %s", e, g.User)
+		}
+		ack := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: mqtttest.Flavour{Version: mqtttest.V5}}).
+			Publish(mqtttest.Message(chat.SendTopic("open"), "x", 1))
+		if ack.ReasonCode != 0x87 {
+			t.Errorf("a guest without a token: reason %#x", ack.ReasonCode)
+		}
+	})
 }

@@ -70,9 +70,9 @@ func inboxOf(user string) storage.RoomKey { return command.InboxLog("chat", user
 // This works with each filter that covers an inbox. me/sync then reports that the inbox is complete.
 func TestInboxOfOneWhoIsAway(t *testing.T) {
 	t.Parallel()
-	c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
 	for i, as := range mqtttest.Flavours {
-		t.Run(as.String(), func(t *testing.T) {
+		sim.Run(t, as.String(), func(t *testing.T) {
+			c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
 			room, user := chat.Room(t), "bob-"+as.String()
 			filter := []string{"chat/users/" + user + "/inbox", "#", "chat/users/+/inbox", "chat/#"}[i]
 			o := mqtttest.Options{Flavour: as, User: user, ClientID: "phone", Keep: true}
@@ -221,7 +221,7 @@ func TestReplaysOfOneSubscribe(t *testing.T) {
 func TestInboxOverAFailover(t *testing.T) {
 	t.Parallel()
 	for _, nodes := range []int{1, 3} {
-		t.Run(fmt.Sprint(nodes), func(t *testing.T) {
+		sim.Run(t, fmt.Sprint(nodes), func(t *testing.T) {
 			var all []*testcluster.Node
 			var fail func()
 			if nodes == 1 {

@@ -53,11 +53,10 @@ func (l *library) properties() string {
 func TestPacketsOfLibraries(t *testing.T) {
 	t.Parallel()
 	const rooms, queued = 300, 2000
-	n := testcluster.Start(t, testcluster.Options{})
 	for i, lib := range unrunLibraries {
 		for _, web := range []bool{false, true} {
-			t.Run(fmt.Sprintf("%s, WebSocket %v", lib.name, web), func(t *testing.T) {
-				t.Parallel()
+			sim.Run(t, fmt.Sprintf("%s, WebSocket %v", lib.name, web), func(t *testing.T) {
+				n := testcluster.Start(t, testcluster.Options{})
 				name := fmt.Sprintf("lib%d%v", i, web)
 				writer := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "ann", ClientID: name})
 				a := openApp(t, n, lib, web, name)

@@ -3,7 +3,6 @@ package node
 import (
 	"fmt"
 	"net/http"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -19,10 +18,6 @@ import (
 // and a reload changes the limit.
 func TestLimitsOfPeople(t *testing.T) {
 	t.Parallel()
-	d := new(chat.Disk)
-	d.Free.Store(1 << 30)
-	n := testcluster.Start(t, testcluster.Options{Usage: d.Usage, Set: []string{"auth.register=open"}})
-	l := &limited{Node: n, file: filepath.Join(t.TempDir(), "madang.yaml")}
 	type params = map[string]any
 	for _, tt := range []struct {
 		key       limit.Key
@@ -51,8 +46,14 @@ func TestLimitsOfPeople(t *testing.T) {
 			return params{"room": fmt.Sprint(user, ".", i), "kind": "public"}
 		}},
 	} {
-		t.Run(tt.key.String()+" "+tt.op, func(t *testing.T) {
-			l.t, l.key = t, tt.key.String()
+		sim.Run(t, tt.key.String()+" "+tt.op, func(t *testing.T) {
+			d := new(chat.Disk)
+			d.Free.Store(1 << 30)
+			n := testcluster.Start(t, testcluster.Options{Usage: d.Usage, Set: []string{"auth.register=open"}})
+			l := newLimited(t, n, tt.key)
+			if tt.key == limit.RegisterRate {
+				sim.Only(t)
+			}
 			user := strings.NewReplacer("limits.", "", "_", "", " ", "", "/", "", "{", "", "}", "").Replace(tt.key.String() + tt.op)
 			web := webtest.Login(t, n.At().Web, user, "x")
 			if tt.op == "POST /users" {
@@ -65,10 +66,6 @@ func TestLimitsOfPeople(t *testing.T) {
 				var code, text string
 				status := 0
 				sim.Eventually(t, "it is refused", func() bool {
-					// On a busy machine hashing takes longer than the rate permits. Requests without a password use the quota too.
-					for i := 0; i < 8 && tt.key == limit.RegisterRate; i++ {
-						web.Ask(t, tt.op, params{"user": user})
-					}
 					for range 8 {
 						tries++
 						if status, code, text = ask(tries); code != "" {
@@ -120,22 +117,24 @@ func TestLimitsOfPeople(t *testing.T) {
 // TestLimitOfWillDelay checks that a will waits for limits.will_delay at most, and that a reload changes the limit.
 func TestLimitOfWillDelay(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{})
-	l := &limited{Node: n, t: t, key: limit.WillDelay.String(), file: filepath.Join(t.TempDir(), "madang.yaml")}
-	room := chat.Room(t)
-	reader := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "reader"})
-	reader.Subscribe(chat.MsgFilter(room))
-	for i, value := range []string{"1h", "1s"} {
-		l.set(value)
-		will := mqtttest.Message(chat.SendTopic(room), value, 1)
-		will.Properties.WillDelayInterval = 100
-		l.open(mqtttest.Options{ClientID: value, Expiry: 3600, Will: &will}).Cut()
-		if got := l.refusals(); got != float64(i) {
-			t.Errorf("%s: %v are counted", value, got)
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		l := newLimited(t, n, limit.WillDelay)
+		room := chat.Room(t)
+		reader := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "reader"})
+		reader.Subscribe(chat.MsgFilter(room))
+		for i, value := range []string{"1h", "1s"} {
+			l.set(value)
+			will := mqtttest.Message(chat.SendTopic(room), value, 1)
+			will.Properties.WillDelayInterval = 100
+			l.open(mqtttest.Options{ClientID: value, Expiry: 3600, Will: &will}).Cut()
+			if got := l.refusals(); got != float64(i) {
+				t.Errorf("%s: %v are counted", value, got)
+			}
 		}
-	}
-	if e := chat.Parse(t, reader.Next()); e.Text() != "1s" {
-		t.Errorf("the will of %q came", e.Text())
-	}
-	chat.ExpectNothing(t, reader)
+		if e := chat.Parse(t, reader.Next()); e.Text() != "1s" {
+			t.Errorf("the will of %q came", e.Text())
+		}
+		chat.ExpectNothing(t, reader)
+	})
 }

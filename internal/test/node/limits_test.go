@@ -3,16 +3,17 @@ package node
 import (
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/mochi-mqtt/server/v2/packets"
 
 	"github.com/madang-chat/madang/hooks/limit"
+	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
@@ -30,6 +31,10 @@ type limited struct {
 	t    *testing.T
 	file string
 	key  string
+}
+
+func newLimited(t *testing.T, n *testcluster.Node, key limit.Key) *limited {
+	return &limited{Node: n, t: t, key: key.String(), file: filepath.Join(t.TempDir(), "madang.yaml")}
 }
 
 func (l *limited) set(value string) {
@@ -129,8 +134,9 @@ var limitTries = []struct {
 		l.open(mqtttest.Options{})
 		return l.refusedConnect(mqtttest.Options{})
 	}},
-	{limit.ConnectRate, "1", "1000", 0x9f, func(l *limited, _ string) (byte, string) {
-		for range 100 { // a slow machine needs many to get ahead of the rate
+	{limit.ConnectRate, "1", "100", 0x9f, func(l *limited, _ string) (byte, string) {
+		sim.Only(l.t)
+		for range 8 {
 			if code, why := l.refusedConnect(mqtttest.Options{}); code != 0 {
 				return code, why
 			}
@@ -179,13 +185,11 @@ func firstOf(suback packets.Packet) (byte, string) {
 // value appears as a metric and can be changed while the node runs.
 func TestEveryLimit(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{Set: []string{"auth.back_off=false"}})
-	l := &limited{Node: n, file: filepath.Join(t.TempDir(), "madang.yaml")}
 	for _, tt := range limitTries {
-		t.Run(strings.TrimPrefix(tt.key.String(), "limits."), func(t *testing.T) {
-			l.t, l.key = t, tt.key.String()
+		sim.Run(t, strings.TrimPrefix(tt.key.String(), "limits."), func(t *testing.T) {
+			n := testcluster.Start(t, testcluster.Options{Set: []string{"auth.back_off=false"}})
+			l := newLimited(t, n, tt.key)
 			room := chat.Room(t)
-			sim.Eventually(t, "nobody of the former try is there", func() bool { return l.Metric("madang_connections") == 0 })
 			l.set(tt.low)
 			before := l.refusals()
 			code, why := tt.try(l, room+".low")
@@ -213,142 +217,134 @@ func TestEveryLimit(t *testing.T) {
 // announced ones.
 func TestLimitsThatAreGranted(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{})
-	l := &limited{Node: n, t: t, file: filepath.Join(t.TempDir(), "madang.yaml")}
-	count := func(key limit.Key) float64 {
-		return n.Metric(fmt.Sprintf(`madang_limit_refusals_total{limit=%q}`, key.String()))
-	}
-	connack := func(o mqtttest.Options) packets.Properties { return l.open(o).Connack.Properties }
-	for _, tt := range []struct {
-		key   limit.Key
-		value string
-		o     mqtttest.Options
-		got   func(packets.Properties) uint32
-		want  uint32
-	}{
-		{limit.KeepaliveMin, "20s", mqtttest.Options{KeepAlive: 3}, func(p packets.Properties) uint32 { return uint32(p.ServerKeepAlive) }, 20},
-		{limit.KeepaliveMax, "30s", mqtttest.Options{KeepAlive: 60}, func(p packets.Properties) uint32 { return uint32(p.ServerKeepAlive) }, 30},
-		{limit.SessionExpiry, "1m", mqtttest.Options{ClientID: "c", Expiry: 3600}, func(p packets.Properties) uint32 { return p.SessionExpiryInterval }, 60},
-	} {
-		l.key = tt.key.String()
-		l.set(tt.value)
-		before := count(tt.key)
-		if got := tt.got(connack(tt.o)); got != tt.want {
-			t.Errorf("%v=%s grants %d, want %d", tt.key, tt.value, got, tt.want)
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		l := &limited{Node: n, t: t, file: filepath.Join(t.TempDir(), "madang.yaml")}
+		count := func(key limit.Key) float64 {
+			return n.Metric(fmt.Sprintf(`madang_limit_refusals_total{limit=%q}`, key.String()))
 		}
-		if count(tt.key) != before+1 {
-			t.Errorf("%v is not counted", tt.key)
+		connack := func(o mqtttest.Options) packets.Properties { return l.open(o).Connack.Properties }
+		for _, tt := range []struct {
+			key   limit.Key
+			value string
+			o     mqtttest.Options
+			got   func(packets.Properties) uint32
+			want  uint32
+		}{
+			{limit.KeepaliveMin, "20s", mqtttest.Options{KeepAlive: 3}, func(p packets.Properties) uint32 { return uint32(p.ServerKeepAlive) }, 20},
+			{limit.KeepaliveMax, "30s", mqtttest.Options{KeepAlive: 60}, func(p packets.Properties) uint32 { return uint32(p.ServerKeepAlive) }, 30},
+			{limit.SessionExpiry, "1m", mqtttest.Options{ClientID: "c", Expiry: 3600}, func(p packets.Properties) uint32 { return p.SessionExpiryInterval }, 60},
+		} {
+			l.key = tt.key.String()
+			l.set(tt.value)
+			before := count(tt.key)
+			if got := tt.got(connack(tt.o)); got != tt.want {
+				t.Errorf("%v=%s grants %d, want %d", tt.key, tt.value, got, tt.want)
+			}
+			if count(tt.key) != before+1 {
+				t.Errorf("%v is not counted", tt.key)
+			}
 		}
-	}
-	l.key = limit.Packet.String()
-	l.set("1MiB")
-	old := l.open(mqtttest.Options{})
-	l.set("300KiB")
-	if got := connack(mqtttest.Options{}).MaximumPacketSize; got != 300<<10 {
-		t.Errorf("a new connection is told %d", got)
-	}
-	if code, why := publish(t, old, chat.SendTopic(chat.Room(t)), strings.Repeat("x", 500<<10)); code != 0x97 || !strings.Contains(why, "limits.message") {
-		t.Errorf("an old one may not send what it was told it may: %#x %q", code, why)
-	}
+		l.key = limit.Packet.String()
+		l.set("1MiB")
+		old := l.open(mqtttest.Options{})
+		l.set("300KiB")
+		if got := connack(mqtttest.Options{}).MaximumPacketSize; got != 300<<10 {
+			t.Errorf("a new connection is told %d", got)
+		}
+		if code, why := publish(t, old, chat.SendTopic(chat.Room(t)), strings.Repeat("x", 500<<10)); code != 0x97 || !strings.Contains(why, "limits.message") {
+			t.Errorf("an old one may not send what it was told it may: %#x %q", code, why)
+		}
+	})
 }
 
 // TestKeepAliveFloor checks that a keep-alive below the minimum counts as the minimum, even though v3.1.1 cannot
 // announce it.
 func TestKeepAliveFloor(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.keepalive_min=3s"}})
-	for _, as := range mqtttest.Flavours {
-		t.Run(as.String(), func(t *testing.T) {
-			t.Parallel()
-			c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "floor", ClientID: as.String(), KeepAlive: 1})
-			other := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "floor", ClientID: "2" + as.String(), KeepAlive: 3})
-			if got := other.Ended(); got != chat.V5Reason(as, 0x8d) {
-				t.Errorf("ended with %#x", got)
-			}
-			if got := c.Ended(); got != chat.V5Reason(as, 0x8d) {
-				t.Errorf("ended with %#x", got)
-			}
-		})
-	}
+	chat.EachFlavour(t, func(t *testing.T, n *testcluster.Node, as mqtttest.Flavour) {
+		c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "floor", KeepAlive: 1})
+		expectSilenceEnds(t, c, as, 7500*time.Millisecond)
+	})
 }
 
 // TestLimitsBeforeTheConnect checks that refused connections are counted: those above the limit of their address, and
 // those without a CONNECT.
-func TestLimitsBeforeTheConnect(t *testing.T) { // not parallel: a pause of a second would end its connections
-	n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.connections_per_address=2", "limits.connect_timeout=1s", opsUnlimited}})
-	l := &limited{Node: n, t: t, key: limit.ConnectTimeout.String()}
-	silent, err := net.Dial("tcp", n.At().MQTT)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer silent.Close()
-	if _, err := silent.Write([]byte{0x10}); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := io.ReadAll(silent); err != nil {
-		t.Log(err)
-	}
-	sim.Eventually(t, "the silent one is counted", func() bool { return l.refusals() > 0 })
-	l.key = limit.ConnectionsPerAddress.String()
-	for range 2 { // the silent connection counts for its address until shortly after its socket is closed
-		mqtttest.DialSoon(t, n.At(), mqtttest.Options{Flavour: mqtttest.Flavours[1], User: "ann"})
-	}
-	before := l.refusals()
-	if c, err := mqtttest.TryDial(t, n.At(), mqtttest.Options{User: "third"}); err == nil {
-		t.Error("a third connection came in")
-		c.Cut()
-	}
-	if got := l.refusals() - before; got != 1 {
-		t.Errorf("%v refusals are counted", got)
-	}
+func TestLimitsBeforeTheConnect(t *testing.T) {
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.connections_per_address=2", opsUnlimited}})
+		l := newLimited(t, n, limit.ConnectTimeout)
+		silent, began := chat.OpenConn(t, n, mqtttest.Flavour{}), clock.Now()
+		if _, err := silent.Write([]byte{0x10}); err != nil {
+			t.Fatal(err)
+		}
+		chat.AwaitClosed(t, silent)
+		sim.ExpectTime(t, "the silent connection is closed", began, 10*time.Second, 10*time.Second+lookEvery)
+		sim.Eventually(t, "the silent one is counted", func() bool { return l.refusals() > 0 })
+		l.key = limit.ConnectionsPerAddress.String()
+		for range 2 { // the silent connection counts for its address until shortly after its socket is closed
+			mqtttest.DialSoon(t, n.At(), mqtttest.Options{Flavour: mqtttest.Flavours[1], User: "ann"})
+		}
+		before := l.refusals()
+		if c, err := mqtttest.TryDial(t, n.At(), mqtttest.Options{User: "third"}); err == nil {
+			t.Error("a third connection came in")
+			c.Cut()
+		}
+		if got := l.refusals() - before; got != 1 {
+			t.Errorf("%v refusals are counted", got)
+		}
+	})
 }
 
 // TestLimitsOverHTTP checks that HTTP refusals name the key and are counted.
 func TestLimitsOverHTTP(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{})
-	l := &limited{Node: n, t: t, key: limit.Message.String(), file: filepath.Join(t.TempDir(), "madang.yaml")}
-	l.set("1KiB")
-	post := func(size int) (int, string) {
-		t.Helper()
-		resp, err := webtest.Client.Post("http://"+n.At().Web+"/api/v1/auth/login", "application/json", strings.NewReader(`{"user":"poster","password":"x"}`))
-		if err != nil {
-			t.Fatal(err)
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		l := newLimited(t, n, limit.Message)
+		l.set("1KiB")
+		post := func(size int) (int, string) {
+			t.Helper()
+			resp, err := webtest.Client.Post("http://"+n.At().Web+"/api/v1/auth/login", "application/json", strings.NewReader(`{"user":"poster","password":"x"}`))
+			if err != nil {
+				t.Fatal(err)
+			}
+			text, err := io.ReadAll(resp.Body)
+			resp.Body.Close()
+			if err != nil {
+				t.Fatal(err)
+			}
+			_, rest, _ := strings.Cut(string(text), `"token":"`)
+			token, _, _ := strings.Cut(rest, `"`)
+			req, err := http.NewRequest(http.MethodPost, "http://"+n.At().Web+"/api/v1/rooms/"+chat.Room(t)+"/messages", strings.NewReader(strings.Repeat("x", size)))
+			if err != nil {
+				t.Fatal(err)
+			}
+			req.Header.Set("Authorization", "Bearer "+token)
+			req.Header.Set("Content-Type", "text/plain")
+			resp, err = webtest.Client.Do(req)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer resp.Body.Close()
+			text, err = io.ReadAll(resp.Body)
+			if err != nil {
+				t.Fatal(err)
+			}
+			return resp.StatusCode, string(text)
 		}
-		text, err := io.ReadAll(resp.Body)
-		resp.Body.Close()
-		if err != nil {
-			t.Fatal(err)
+		for i, size := range []int{2 << 10, 300 << 10} { // the body of the second is too large to be read
+			if code, text := post(size); code != http.StatusRequestEntityTooLarge || !strings.Contains(text, "(limits.message)") {
+				t.Errorf("%d bytes: %d %s", size, code, text)
+			}
+			if got := l.refusals(); got != float64(i+1) {
+				t.Errorf("%v refusals are counted, want %d", got, i+1)
+			}
 		}
-		_, rest, _ := strings.Cut(string(text), `"token":"`)
-		token, _, _ := strings.Cut(rest, `"`)
-		req, err := http.NewRequest(http.MethodPost, "http://"+n.At().Web+"/api/v1/rooms/"+chat.Room(t)+"/messages", strings.NewReader(strings.Repeat("x", size)))
-		if err != nil {
-			t.Fatal(err)
+		l.set("512KiB")
+		if code, text := post(300 << 10); code != http.StatusCreated {
+			t.Errorf("after a reload: %d %s", code, text)
 		}
-		req.Header.Set("Authorization", "Bearer "+token)
-		req.Header.Set("Content-Type", "text/plain")
-		resp, err = webtest.Client.Do(req)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer resp.Body.Close()
-		text, err = io.ReadAll(resp.Body)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return resp.StatusCode, string(text)
-	}
-	for i, size := range []int{2 << 10, 300 << 10} { // the body of the second is too large to be read
-		if code, text := post(size); code != http.StatusRequestEntityTooLarge || !strings.Contains(text, "(limits.message)") {
-			t.Errorf("%d bytes: %d %s", size, code, text)
-		}
-		if got := l.refusals(); got != float64(i+1) {
-			t.Errorf("%v refusals are counted, want %d", got, i+1)
-		}
-	}
-	l.set("512KiB")
-	if code, text := post(300 << 10); code != http.StatusCreated {
-		t.Errorf("after a reload: %d %s", code, text)
-	}
+	})
 }

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
@@ -71,54 +73,39 @@ func TestLive(t *testing.T) {
 	}, testcluster.ChatOnly)
 }
 
-// TestLiveOfOneWhoIsCutOff checks that an interrupted connection does not empty the user's live values until the user
-// is offline.
-func TestLiveOfOneWhoIsCutOff(t *testing.T) {
+// TestLiveValuesLastForTheGrace checks that an interrupted connection does not empty the user's live values until the
+// user is offline.
+func TestLiveValuesLastForTheGrace(t *testing.T) {
 	t.Parallel()
-	for grace, empties := range map[string]bool{"30s": false, "50ms": true} {
-		t.Run(grace, func(t *testing.T) {
-			chat.OneAndThree(t, testcluster.Options{Set: []string{"rooms.presence_grace=" + grace}}, func(t *testing.T, nodes []*testcluster.Node) {
-				chat.OpenRoom(t, nodes, "r")
-				last := nodes[len(nodes)-1]
-				reader := mqtttest.Dial(t, last.At(), mqtttest.Options{User: "reader", ClientID: "r"})
-				reader.Subscribe("chat/rooms/r/live/#")
-				for i, as := range mqtttest.Flavours {
-					user := fmt.Sprint("rider", i)
-					topic := "chat/rooms/r/live/pos/" + user
-					rider := mqtttest.Dial(t, nodes[0].At(), mqtttest.Options{Flavour: as, User: user, ClientID: "phone"})
-					sim.Eventually(t, "the reader's node wants it", func() bool {
-						rider.Publish(mqtttest.Message(topic, "here", 1))
-						return reader.Waiting() > 0
-					})
-					rider.Cut()
-					if empties {
-						for len(reader.Next().Payload) > 0 {
-							continue
-						}
-						continue
-					}
-					sim.Eventually(t, "the node has noticed", func() bool {
-						return nodes[0].Metric("madang_connections_closed_total") >= float64(i+1)
-					})
-					if err := reader.Ping(); err != nil {
-						t.Fatal(err)
-					}
-					for reader.Waiting() > 0 {
-						if pk := reader.Next(); string(pk.Payload) != "here" {
-							t.Errorf("%s: %q while its user is in a tunnel", pk.TopicName, pk.Payload)
-						}
-					}
-				}
-			})
-		})
-	}
+	chat.OneAndThree(t, testcluster.Options{}, func(t *testing.T, nodes []*testcluster.Node) {
+		chat.OpenRoom(t, nodes, "r")
+		reader := mqtttest.Dial(t, nodes[len(nodes)-1].At(), mqtttest.Options{User: "reader", ClientID: "r"})
+		reader.Subscribe("chat/rooms/r/live/#")
+		sim.Sleep(t, time.Second) // the other nodes learn that the room has a reader
+		for i, as := range mqtttest.Flavours {
+			user := fmt.Sprint("rider", i)
+			topic := "chat/rooms/r/live/pos/" + user
+			rider := mqtttest.Dial(t, nodes[0].At(), mqtttest.Options{Flavour: as, User: user, ClientID: "phone"})
+			rider.Publish(mqtttest.Message(topic, "here", 1))
+			chat.ExpectNext(t, reader, topic, "here", false)
+			rider.Cut()
+		}
+		began := clock.Now()
+		for range mqtttest.Flavours {
+			if pk := reader.Next(); len(pk.Payload) > 0 {
+				t.Errorf("%s: %q, want an empty value", pk.TopicName, pk.Payload)
+			}
+			sim.ExpectTime(t, "a value ends", began, 32*time.Second, 33*time.Second) // the grace, and the slack of live.Values
+		}
+		chat.ExpectNothing(t, reader)
+	})
 }
 
 // TestTypingEnds checks that readers on all nodes get the end of a typing value once, while its writer stays connected.
 // Other values end with their writer only, also when new subscribers do not get them any more.
 func TestTypingEnds(t *testing.T) {
 	t.Parallel()
-	o := testcluster.Options{Set: []string{"rooms.typing_ttl=1s", "rooms.live_ttl=1s"}}
+	o := testcluster.Options{Set: []string{"rooms.live_ttl=1s"}}
 	chat.OneAndThree(t, o, func(t *testing.T, nodes []*testcluster.Node) {
 		chat.OpenRoom(t, nodes, "r")
 		reader := mqtttest.Dial(t, nodes[len(nodes)-1].At(), mqtttest.Options{User: "reader", ClientID: "r"})
@@ -129,6 +116,7 @@ func TestTypingEnds(t *testing.T) {
 			writer.Publish(mqtttest.Message(seat, "7", 1))
 			return reader.Waiting() > 0
 		})
+		began := clock.Now()
 		writer.Publish(mqtttest.Message(typing, "1", 1))
 		pk := reader.Next()
 		for pk.TopicName == seat {
@@ -138,6 +126,7 @@ func TestTypingEnds(t *testing.T) {
 			t.Fatalf("got %s %q", pk.TopicName, pk.Payload)
 		}
 		chat.ExpectNext(t, reader, typing, "", false)
+		sim.ExpectTime(t, "typing ends", began, 6*time.Second, 7*time.Second)
 		writer.Disconnect()
 		chat.ExpectNext(t, reader, seat, "", false)
 		chat.ExpectNothing(t, reader)

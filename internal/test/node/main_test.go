@@ -9,3 +9,6 @@ import (
 func TestMain(m *testing.M) {
 	testcluster.VerifyTestMain(m)
 }
+
+// noDeadline keeps rapid from calling t.Deadline, which panics in simulated time.
+type noDeadline struct{ testing.TB }

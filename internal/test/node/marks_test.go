@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
@@ -84,34 +83,37 @@ func TestReadMarks(t *testing.T) {
 // TestMarksTravelTogether checks that all read marks published within two seconds are committed with one command.
 func TestMarksTravelTogether(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{})
-	as := mqtttest.Flavours[1]
-	owner := chat.Caller(t, n, as, "owner")
-	chat.Call(t, owner, "room.create", `{"room":"r","kind":"public"}`)
-	const members = 20
-	var all []*mqtttest.Client
-	for i := range members {
-		u := fmt.Sprint("u", i)
-		chat.Call(t, owner, "room.invite", `{"room":"r","user":"`+u+`"}`)
-		all = append(all, mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: u, ClientID: "c"}))
-	}
-	before, began := n.Node().Stats().Commands, time.Now()
-	const each = 20
-	for seq := 1; seq <= each; seq++ {
-		for _, c := range all {
-			c.Publish(mqtttest.Message("chat/rooms/r/read", fmt.Sprintf(`{"seq":%d}`, seq), 1))
-		}
-	}
-	k := storage.RoomKey{NS: "chat", Room: "r"}
-	sim.Eventually(t, "all marks are in the log", func() bool {
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		as := mqtttest.Flavours[1]
+		owner := chat.Caller(t, n, as, "owner")
+		chat.Call(t, owner, "room.create", `{"room":"r","kind":"public"}`)
+		const members = 20
+		var all []*mqtttest.Client
 		for i := range members {
-			if m, err := n.Store().Mark(k, fmt.Sprint("u", i)); err != nil || m.Read < each {
-				return false
+			u := fmt.Sprint("u", i)
+			chat.Call(t, owner, "room.invite", `{"room":"r","user":"`+u+`"}`)
+			all = append(all, mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: u, ClientID: "c"}))
+		}
+		sim.Only(t)
+		before := n.Node().Stats().Commands
+		const each = 20
+		for seq := 1; seq <= each; seq++ {
+			for _, c := range all {
+				c.Publish(mqtttest.Message("chat/rooms/r/read", fmt.Sprintf(`{"seq":%d}`, seq), 1))
 			}
 		}
-		return true
+		k := storage.RoomKey{NS: "chat", Room: "r"}
+		sim.Eventually(t, "all marks are in the log", func() bool {
+			for i := range members {
+				if m, err := n.Store().Mark(k, fmt.Sprint("u", i)); err != nil || m.Read < each {
+					return false
+				}
+			}
+			return true
+		})
+		if got := n.Node().Stats().Commands - before; got > 2 {
+			t.Errorf("%d commands for %d marks", got, members*each)
+		}
 	})
-	if got := n.Node().Stats().Commands - before; got > 8+uint64(time.Since(began)/time.Second) {
-		t.Errorf("%d commands for %d marks", got, members*each)
-	}
 }

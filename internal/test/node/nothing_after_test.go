@@ -95,15 +95,7 @@ func (f *steady) end(t testing.TB) {
 // no further messages.
 func TestNothingAfterTheCall(t *testing.T) {
 	t.Parallel()
-	for _, nodes := range []int{1, 3} {
-		t.Run(fmt.Sprint(nodes), func(t *testing.T) {
-			if nodes == 1 {
-				nothingAfter(t, []*testcluster.Node{testcluster.Start(t, testcluster.Options{})})
-				return
-			}
-			nothingAfter(t, testcluster.StartCluster(t, nodes, 0, testcluster.Options{}).Nodes)
-		})
-	}
+	chat.OneAndThree(t, testcluster.Options{}, nothingAfter)
 }
 
 // forbidden says which messages an act of moderation forbids, and in which part of the room's log.

@@ -9,6 +9,7 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/scale"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
@@ -64,10 +65,11 @@ func TestRoster(t *testing.T) {
 	})
 }
 
-// TestNobodyHearsOfATunnel cuts a phone's connection for 20 s. It comes back on the same node or on a different node,
-// and no reader gets an event. (Not parallel: it moves the clock.)
+// TestNobodyHearsOfATunnel cuts a phone's connection for 29 s. It comes back on the same node or on a different node,
+// and no reader gets an event. A phone that stays away leaves when the grace of 30 s ends.
 func TestNobodyHearsOfATunnel(t *testing.T) {
-	chat.OneAndThree(t, movingClock, func(t *testing.T, nodes []*testcluster.Node) {
+	t.Parallel()
+	chat.OneAndThree(t, testcluster.Options{}, func(t *testing.T, nodes []*testcluster.Node) {
 		owner := chat.OpenRoom(t, nodes, "r")
 		chat.Call(t, owner, "room.create", `{"room":"p","kind":"private"}`)
 		for _, user := range []string{"ann", "friend"} {
@@ -95,9 +97,10 @@ func TestNobodyHearsOfATunnel(t *testing.T) {
 				chat.ExpectNext(t, c, topic, fmt.Sprintf(`{"v":%d,"event":"%s","user":"%s"}`, v, what, user), false)
 			}
 		}
-		for k, as := range mqtttest.Flavours {
-			for _, keep := range []bool{false, true} {
-				o := mqtttest.Options{Flavour: as, User: "ann", ClientID: fmt.Sprint("phone", k, keep), Keep: keep}
+		const grace = 30 * time.Second
+		for k, keep := range []bool{false, true} {
+			for _, as := range scale.InTurn(mqtttest.Flavours, k+len(nodes)) {
+				o := mqtttest.Options{Flavour: as, User: "ann", ClientID: fmt.Sprint("phone", as, keep), Keep: keep}
 				phone := mqtttest.Dial(t, nodes[0].At(), o)
 				phone.Subscribe("chat/rooms/r/msg/#")
 				event("join", "ann")
@@ -109,7 +112,7 @@ func TestNobodyHearsOfATunnel(t *testing.T) {
 				}
 				phone.Cut()
 				sim.Eventually(t, "the node sees the end", func() bool { return len(connected(t, nodes, "ann")) == 0 })
-				restore := clock.SetOffset(20 * time.Second)
+				sim.Sleep(t, grace-time.Second)
 				other := mqtttest.Dial(t, nodes[0].At(), mqtttest.Options{Flavour: as, User: "other", ClientID: "o"})
 				other.Subscribe("chat/rooms/r/live/#")
 				event("join", "other") // and nothing before it
@@ -117,11 +120,10 @@ func TestNobodyHearsOfATunnel(t *testing.T) {
 				if !keep {
 					phone.Subscribe("chat/rooms/r/msg/#")
 				}
-				restore()
 				mark := mqtttest.Dial(t, nodes[last].At(), mqtttest.Options{Flavour: as, User: "mark", ClientID: "m"})
 				mark.Subscribe("chat/rooms/r/live/#")
-				event("join", "mark") // so all have got every earlier event about the phone too
-				restore = clock.SetOffset(5 * time.Minute)
+				event("join", "mark")       // so all have got every earlier event about the phone too
+				sim.Sleep(t, 3*time.Second) // the grace of the cut connection ends
 				other.Disconnect()
 				event("leave", "other")
 				mark.Disconnect()
@@ -131,9 +133,15 @@ func TestNobodyHearsOfATunnel(t *testing.T) {
 				}
 				phone.Disconnect()
 				event("leave", "ann")
-				restore()
 			}
 		}
+		phone := mqtttest.Dial(t, nodes[last].At(), mqtttest.Options{User: "ann", ClientID: "lost"})
+		phone.Subscribe("chat/rooms/r/msg/#")
+		event("join", "ann")
+		phone.Cut()
+		began := clock.Now()
+		event("leave", "ann")
+		sim.ExpectTime(t, "the phone leaves", began, grace, grace+time.Second)
 		for _, c := range watchers {
 			chat.ExpectNothing(t, c)
 		}
@@ -159,39 +167,42 @@ func connected(t testing.TB, nodes []*testcluster.Node, user string) []string {
 // users were active, for many users in one command. The times survive a restart.
 func TestConnectionsCostTheLogNothing(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{})
-	chat.OpenRoom(t, []*testcluster.Node{n}, "r")
-	began, before := time.Now(), n.Node().Stats().Commands
-	const many = 300
-	for i := range many {
-		c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: mqtttest.Flavours[i%4], User: fmt.Sprint("u", i), ClientID: "c"})
-		c.Subscribe("chat/rooms/r/#")
-		c.Disconnect()
-	}
-	sim.Eventually(t, "the log knows all", func() bool {
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		chat.OpenRoom(t, []*testcluster.Node{n}, "r")
+		sim.Only(t)
+		before := n.Node().Stats().Commands
+		const many = 300
 		for i := range many {
-			if at, err := n.Store().LastActive("chat", fmt.Sprint("u", i)); err != nil || at == 0 {
-				return false
-			}
+			c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: mqtttest.Flavours[i%4], User: fmt.Sprint("u", i), ClientID: "c"})
+			c.Subscribe("chat/rooms/r/#")
+			c.Disconnect()
 		}
-		return true
+		sim.Eventually(t, "the log knows all", func() bool {
+			for i := range many {
+				if at, err := n.Store().LastActive("chat", fmt.Sprint("u", i)); err != nil || at == 0 {
+					return false
+				}
+			}
+			return true
+		})
+		if got := n.Node().Stats().Commands - before; got > 3 { // a command has at most 128 users
+			t.Errorf("%d commands for %d connections", got, many)
+		}
+		at, _ := n.Store().LastActive("chat", "u0")
+		n.Restart()
+		owner := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "admin", ClientID: "c"})
+		owner.Subscribe("chat/me/reply")
+		var p struct {
+			User         string
+			Status       string
+			Devices      int
+			LastActiveAt int64 `json:"last_active_at"`
+		}
+		if err := json.Unmarshal(chat.Call(t, owner, "presence.get", `{"user":"u0"}`), &p); err != nil || p.Status != "offline" || p.LastActiveAt < at {
+			t.Errorf("%+v, %v; it was %d", p, err, at)
+		}
 	})
-	if got := n.Node().Stats().Commands - before; got > 10+uint64(time.Since(began)/(5*time.Second)) { // one every 5 s
-		t.Errorf("%d commands for %d connections", got, many)
-	}
-	at, _ := n.Store().LastActive("chat", "u0")
-	n.Restart()
-	owner := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "admin", ClientID: "c"})
-	owner.Subscribe("chat/me/reply")
-	var p struct {
-		User         string
-		Status       string
-		Devices      int
-		LastActiveAt int64 `json:"last_active_at"`
-	}
-	if err := json.Unmarshal(chat.Call(t, owner, "presence.get", `{"user":"u0"}`), &p); err != nil || p.Status != "offline" || p.LastActiveAt < at {
-		t.Errorf("%+v, %v; it was %d", p, err, at)
-	}
 }
 
 // TestWhoSeesAUser checks that a user's presence is visible only to users who share a room that is not public. It

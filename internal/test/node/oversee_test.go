@@ -25,8 +25,7 @@ func overseer(t *testing.T, n *testcluster.Node, as mqtttest.Flavour, keep bool,
 func TestEveryRoom(t *testing.T) {
 	t.Parallel()
 	for _, as := range mqtttest.Flavours {
-		t.Run(as.String(), func(t *testing.T) {
-			t.Parallel()
+		sim.Run(t, as.String(), func(t *testing.T) {
 			n := testcluster.Start(t, testcluster.Options{})
 			ann := chat.Caller(t, n, as, "ann")
 			chat.Call(t, ann, "room.create", `{"room":"old","kind":"private"}`)
@@ -70,8 +69,7 @@ func TestEveryRoom(t *testing.T) {
 func TestEveryRoomAfterReturn(t *testing.T) {
 	t.Parallel()
 	for _, as := range mqtttest.Flavours {
-		t.Run(as.String(), func(t *testing.T) {
-			t.Parallel()
+		sim.Run(t, as.String(), func(t *testing.T) {
 			n := testcluster.Start(t, testcluster.Options{})
 			ann := chat.Caller(t, n, as, "ann")
 			chat.Call(t, ann, "room.create", `{"room":"old","kind":"private"}`)
@@ -106,27 +104,29 @@ func TestEveryRoomAfterReturn(t *testing.T) {
 // TestEveryRoomNeedsTheRole checks that $all/ needs the role of an admin or auditor, and ends with it.
 func TestEveryRoomNeedsTheRole(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
-	hash, err := auth.HashPassword([]byte("x"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	file := filepath.Join(dir, "users")
-	if err := os.WriteFile(file, []byte("ann:"+hash+"\nadmin:"+hash+"\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	n := testcluster.Start(t, testcluster.Options{Prod: true, Set: []string{"auth.users_file=" + file, "auth.auditors=admin"}})
-	for _, as := range mqtttest.Flavours {
-		ann := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "ann", ClientID: as.String()})
-		for _, f := range []string{"$all/#", "$all/chat/rooms/r/#"} {
-			code := ann.SubscribeAs(nil, mqtttest.Filter{Filter: f}).ReasonCodes[0]
-			if code < 0x80 {
-				t.Errorf("%v: %s is granted to a user: %#x", as, f, code)
+	sim.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		hash, err := auth.HashPassword([]byte("x"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		file := filepath.Join(dir, "users")
+		if err := os.WriteFile(file, []byte("ann:"+hash+"\nadmin:"+hash+"\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		n := testcluster.Start(t, testcluster.Options{Prod: true, Set: []string{"auth.users_file=" + file, "auth.auditors=admin"}})
+		for _, as := range mqtttest.Flavours {
+			ann := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "ann", ClientID: as.String()})
+			for _, f := range []string{"$all/#", "$all/chat/rooms/r/#"} {
+				code := ann.SubscribeAs(nil, mqtttest.Filter{Filter: f}).ReasonCodes[0]
+				if code < 0x80 {
+					t.Errorf("%v: %s is granted to a user: %#x", as, f, code)
+				}
+			}
+			auditor := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "admin", ClientID: as.String()})
+			if code := auditor.SubscribeAs(nil, mqtttest.Filter{Filter: "$all/#", Qos: 1}).ReasonCodes[0]; code != 0 {
+				t.Errorf("%v: $all/# is answered %#x to an auditor", as, code)
 			}
 		}
-		auditor := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "admin", ClientID: as.String()})
-		if code := auditor.SubscribeAs(nil, mqtttest.Filter{Filter: "$all/#", Qos: 1}).ReasonCodes[0]; code != 0 {
-			t.Errorf("%v: $all/# is answered %#x to an auditor", as, code)
-		}
-	}
+	})
 }

@@ -3,7 +3,6 @@ package node
 import (
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -15,39 +14,12 @@ import (
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
-// quietStep is how far these tests move the clock at a time. Log time follows a wall clock at once if it is at most 10
-// s ahead.
-const quietStep = 9 * time.Second
-
-// movingClock configures nodes whose clock a test moves. A packet that waits for its answer at that moment must not end
-// its connection.
-var movingClock = testcluster.Options{Set: []string{"limits.ack_wait=1h"}}
-
-// forward moves the clock in steps and waits until every node has seen each of them, so that log time follows. Before
-// that, all nodes must have applied the earlier entries, because an entry contains its time.
-func forward(t *testing.T, nodes []*testcluster.Node, from, to time.Duration) {
-	t.Helper()
-	sim.Eventually(t, "all nodes have applied the same", func() bool {
-		first, _ := nodes[0].Store().Applied()
-		return !slices.ContainsFunc(nodes, func(n *testcluster.Node) bool { i, _ := n.Store().Applied(); return i != first })
-	})
-	for at := from + quietStep; ; at += quietStep {
-		clock.SetOffset(min(at, to))
-		for _, n := range nodes {
-			wall := clock.UnixMilli()
-			sim.Eventually(t, "log time follows", func() bool { return n.Store().Now() >= wall })
-		}
-		if at >= to {
-			return
-		}
-	}
-}
-
 // TestTTLPassesWhileNothingIsWritten lets a message expire while nothing is written. No node may return it any more by
-// any route: pages, searches, replays, streams, room lists and resumed sessions. (Not parallel: it moves the clock.)
+// any route: pages, searches, replays, streams, room lists and resumed sessions.
 func TestTTLPassesWhileNothingIsWritten(t *testing.T) {
-	chat.OneAndThree(t, movingClock, func(t *testing.T, nodes []*testcluster.Node) {
-		t.Cleanup(clock.SetOffset(0))
+	t.Parallel()
+	chat.OneAndThree(t, testcluster.Options{}, func(t *testing.T, nodes []*testcluster.Node) {
+		sim.Only(t)
 		owner := chat.OpenRoom(t, nodes, "r")
 		chat.Call(t, owner, "room.invite", `{"room":"r","user":"finder"}`) // seq 1
 		type reader struct {
@@ -71,9 +43,8 @@ func TestTTLPassesWhileNothingIsWritten(t *testing.T) {
 		}
 		owner.Say("r", "this stays")
 		owner.Say("r", `{"data":{"text":"this goes"},"ttl":5}`)
-		for _, n := range nodes {
-			sim.Eventually(t, "it is there", func() bool { return chat.HeadSeq(t, n, "r") == 3 })
-		}
+		expires := clock.Now().Add(5 * time.Second)
+		sim.Sleep(t, 4900*time.Millisecond)
 		given := func(r reader) map[string]string {
 			got := map[string]string{}
 			for what, params := range map[string]string{
@@ -96,7 +67,7 @@ func TestTTLPassesWhileNothingIsWritten(t *testing.T) {
 			}
 		}
 
-		forward(t, nodes, 0, quietStep)
+		sim.Sleep(t, clock.Until(expires)+time.Millisecond)
 		for i, r := range readers {
 			for what, s := range given(r) {
 				if strings.Contains(s, "this goes") || !strings.Contains(s, "this stays") {
@@ -128,10 +99,11 @@ func TestTTLPassesWhileNothingIsWritten(t *testing.T) {
 
 // TestBanEndsWhileNothingIsWritten lets a ban end by the clock, on every node, while nothing is written. Calls work at
 // once; before, their retry_after counts down. Subscriptions deliver again within a second, with all kinds of values. A
-// client that subscribes or replays again does not wait for that second. (Not parallel: it moves the clock.)
+// client that subscribes or replays again does not wait for that second.
 func TestBanEndsWhileNothingIsWritten(t *testing.T) {
-	chat.OneAndThree(t, movingClock, func(t *testing.T, nodes []*testcluster.Node) {
-		t.Cleanup(clock.SetOffset(0))
+	t.Parallel()
+	chat.OneAndThree(t, testcluster.Options{}, func(t *testing.T, nodes []*testcluster.Node) {
+		sim.Only(t)
 		owner := chat.OpenRoom(t, nodes, "r")
 		owner.Say("r", "before") // seq 1
 		type reader struct {
@@ -162,7 +134,8 @@ func TestBanEndsWhileNothingIsWritten(t *testing.T) {
 		for _, r := range readers {
 			chat.Call(t, owner, "mod.ban", `{"room":"r","user":"`+r.user+`","seconds":30}`)
 		}
-		last := chat.HeadSeq(t, nodes[0], "r")
+		ends := clock.Now().Add(30 * time.Second)
+		sim.Sleep(t, time.Second)
 		retry := func(r reader) (status int, seconds int64) {
 			t.Helper()
 			got := chat.Request(t, r.node, r.token, "GET /rooms/r/messages", "")
@@ -182,24 +155,23 @@ func TestBanEndsWhileNothingIsWritten(t *testing.T) {
 			}
 		}
 		for _, r := range readers {
-			sim.Eventually(t, "the ban is known", func() bool { return chat.HeadSeq(t, r.node, "r") == last })
-			if status, s := retry(r); status != 403 || s < 10 {
+			if status, s := retry(r); status != 403 || s != 29 {
 				t.Errorf("%v: banned: %d, retry after %d", r.as, status, s)
 			}
 		}
 		chat.Call(t, owner, "mod.pin", `{"room":"r","seq":1}`)
-		forward(t, nodes, 0, 2*quietStep)
+		sim.Sleep(t, clock.Until(ends)-100*time.Millisecond)
 		for _, r := range readers {
-			if status, s := retry(r); status != 403 || s < 1 || s > 12 {
-				t.Errorf("%v: 18 s later: %d, retry after %d", r.as, status, s)
+			if status, s := retry(r); status != 403 || s != 1 {
+				t.Errorf("%v: just before the end: %d, retry after %d", r.as, status, s)
 			}
 			for _, c := range []*mqtttest.Client{r.c, r.again, r.replaying} {
 				drain(c)
 			}
 		}
 
-		last = chat.HeadSeq(t, nodes[0], "r")
-		forward(t, nodes, 2*quietStep, 4*quietStep)
+		last := chat.HeadSeq(t, nodes[0], "r")
+		sim.Sleep(t, clock.Until(ends))
 		for i, r := range readers {
 			if status, _ := retry(r); status != 200 {
 				t.Errorf("%v: the ban has ended: %d", r.as, status)
@@ -227,6 +199,9 @@ func TestBanEndsWhileNothingIsWritten(t *testing.T) {
 				}
 			}
 			until("chat/rooms/r/meta", `"pinned":[1]`)
+			if i == 0 {
+				sim.ExpectTime(t, "the subscription delivers", ends, 0, time.Second)
+			}
 			for _, topic := range []string{fmt.Sprint("chat/rooms/r/state/k", i), fmt.Sprint("chat/rooms/r/live/pos", i, "/owner")} {
 				owner.Publish(mqtttest.Message(topic, "1", 1))
 				until(topic, "1")

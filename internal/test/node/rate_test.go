@@ -2,7 +2,6 @@ package node
 
 import (
 	"fmt"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -48,14 +47,15 @@ func expectNumbers(t *testing.T, n *testcluster.Node, as mqtttest.Flavour, room 
 
 // TestRateLimitDelays sends far more at once than the limits permit. The broker stores every message, in order and at
 // the permitted rate. Meanwhile it answers pings, and neither limits.ack_wait nor the keep-alive ends the connection.
-func TestRateLimitDelays(t *testing.T) { // not parallel: a pause of a second would end its connections
-	n := testcluster.Start(t, testcluster.Options{Set: []string{
-		"limits.messages_per_second=20", "limits.ack_wait=1s", "limits.keepalive_min=0",
-	}})
+func TestRateLimitDelays(t *testing.T) {
+	t.Parallel()
 	for _, as := range mqtttest.Flavours {
 		for qos := range byte(3) {
-			t.Run(fmt.Sprint(as, "/qos", qos), func(t *testing.T) {
-				t.Parallel()
+			sim.Run(t, fmt.Sprint(as, "/qos", qos), func(t *testing.T) {
+				sim.Only(t)
+				n := testcluster.Start(t, testcluster.Options{Set: []string{
+					"limits.messages_per_second=20", "limits.ack_wait=1s", "limits.keepalive_min=0",
+				}})
 				room := chat.Room(t)
 				c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: fmt.Sprintf("%v-%d", as, qos), ClientID: "a", KeepAlive: 1})
 				began := clock.Now()
@@ -64,18 +64,14 @@ func TestRateLimitDelays(t *testing.T) { // not parallel: a pause of a second wo
 				if err := c.Ping(); err != nil {
 					t.Fatal(err)
 				}
-				if took := clock.Since(began); qos > 0 && took < time.Second && c.Answered(ids[total-1]) {
-					t.Errorf("the last publish is answered after %v", took)
-				}
+				sim.ExpectTime(t, "the ping is answered", began, 0, 0)
 				for _, id := range ids {
 					if answer, err := c.Outcome(id, qos); err != nil || answer.ReasonCode != 0 {
 						t.Fatalf("publish %d: %#x, %v", id, answer.ReasonCode, err)
 					}
 				}
 				expectNumbers(t, n, as, room, total)
-				if took := clock.Since(began); took < 2*time.Second {
-					t.Errorf("%d messages are stored after %v", total, took)
-				}
+				sim.ExpectTime(t, "all messages are stored", began, 2500*time.Millisecond, 2550*time.Millisecond)
 			})
 		}
 	}
@@ -83,29 +79,32 @@ func TestRateLimitDelays(t *testing.T) { // not parallel: a pause of a second wo
 
 // TestUnreadClientStays checks that the keep-alive does not end a connection from which the broker does not read,
 // because limits.in_flight publishes of the client are delayed.
-func TestUnreadClientStays(t *testing.T) { // not parallel: a pause of a second would end its connections
-	n := testcluster.Start(t, testcluster.Options{Set: []string{
-		"limits.messages_per_second=5", "limits.in_flight=10", "limits.keepalive_min=0",
-	}})
-	as := mqtttest.Flavours[0]
-	room := chat.Room(t)
-	c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "ann", KeepAlive: 1})
-	for _, id := range sendNumbers(t, c, room, 1, 1, 45) {
-		if _, err := c.Outcome(id, 1); err != nil {
-			t.Fatal(err)
+func TestUnreadClientStays(t *testing.T) {
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		sim.Only(t)
+		n := testcluster.Start(t, testcluster.Options{Set: []string{
+			"limits.messages_per_second=5", "limits.in_flight=10", "limits.keepalive_min=0",
+		}})
+		as := mqtttest.Flavours[0]
+		room := chat.Room(t)
+		c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "ann", KeepAlive: 1})
+		for _, id := range sendNumbers(t, c, room, 1, 1, 45) {
+			if _, err := c.Outcome(id, 1); err != nil {
+				t.Fatal(err)
+			}
 		}
-	}
-	expectNumbers(t, n, as, room, 45)
+		expectNumbers(t, n, as, room, 45)
+	})
 }
 
 // TestDelayedPublishesOutliveTheConnection sends messages at QoS 0 above the limit and disconnects. All are stored,
 // before those that the device sends on its next connection.
 func TestDelayedPublishesOutliveTheConnection(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.messages_per_second=20"}})
 	for _, as := range mqtttest.Flavours {
-		t.Run(as.String(), func(t *testing.T) {
-			t.Parallel()
+		sim.Run(t, as.String(), func(t *testing.T) {
+			n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.messages_per_second=20"}})
 			room := chat.Room(t)
 			o := mqtttest.Options{Flavour: as, User: as.String(), ClientID: "a"}
 			for _, part := range [][2]int{{1, 100}, {101, 110}, {111, 120}} {
@@ -123,8 +122,7 @@ func TestDelayedPublishesOutliveTheConnection(t *testing.T) {
 func TestStopWithDelayedPublishes(t *testing.T) {
 	t.Parallel()
 	for _, as := range mqtttest.Flavours {
-		t.Run(as.String(), func(t *testing.T) {
-			t.Parallel()
+		sim.Run(t, as.String(), func(t *testing.T) {
 			n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.messages_per_second=1", "limits.in_flight=50"}})
 			room := chat.Room(t)
 			c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "ann", ClientID: "a"})
@@ -160,42 +158,44 @@ func TestStopWithDelayedPublishes(t *testing.T) {
 // use their share of limits.pending_bytes. Others are served, and in the end everything is stored.
 func TestDelayedPublishesAreBounded(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.messages_per_second=10", "limits.pending_bytes=64KiB"}})
-	l := &limited{Node: n, t: t, key: limit.PendingBytes.String()}
-	text := strings.Repeat("x", 1<<10)
-	type sender struct {
-		c   *mqtttest.Client
-		ids []uint16
-	}
-	var senders []sender
-	for _, as := range mqtttest.Flavours {
-		s := sender{c: mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: as.String(), ClientID: "a"})}
-		for range 60 {
-			id, err := s.c.Send(mqtttest.Message(chat.SendTopic(chat.Room(t)), text, 1))
-			if err != nil {
-				t.Fatal(err)
-			}
-			s.ids = append(s.ids, id)
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.messages_per_second=10", "limits.pending_bytes=64KiB"}})
+		l := newLimited(t, n, limit.PendingBytes)
+		text := strings.Repeat("x", 1<<10)
+		type sender struct {
+			c   *mqtttest.Client
+			ids []uint16
 		}
-		senders = append(senders, s)
-	}
-	sim.Eventually(t, "a client is not read", func() bool { return l.refusals() > 0 })
-	chat.ExpectService(t, n, mqtttest.Flavours[0])
-	for _, s := range senders {
-		for _, id := range s.ids {
-			if answer, err := s.c.Outcome(id, 1); err != nil || answer.ReasonCode != 0 {
-				t.Fatalf("%#x, %v", answer.ReasonCode, err)
+		var senders []sender
+		for _, as := range mqtttest.Flavours {
+			s := sender{c: mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: as.String(), ClientID: "a"})}
+			for range 60 {
+				id, err := s.c.Send(mqtttest.Message(chat.SendTopic(chat.Room(t)), text, 1))
+				if err != nil {
+					t.Fatal(err)
+				}
+				s.ids = append(s.ids, id)
+			}
+			senders = append(senders, s)
+		}
+		sim.Eventually(t, "a client is not read", func() bool { return l.refusals() > 0 })
+		chat.ExpectService(t, n, mqtttest.Flavours[0])
+		for _, s := range senders {
+			for _, id := range s.ids {
+				if answer, err := s.c.Outcome(id, 1); err != nil || answer.ReasonCode != 0 {
+					t.Fatalf("%#x, %v", answer.ReasonCode, err)
+				}
 			}
 		}
-	}
+	})
 }
 
 // TestManyCallsAtOnce sends more calls at once than run at the same time. Each gets its reply.
 func TestManyCallsAtOnce(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{})
 	for _, as := range mqtttest.Flavours {
-		t.Run(as.String(), func(t *testing.T) {
+		sim.Run(t, as.String(), func(t *testing.T) {
+			n := testcluster.Start(t, testcluster.Options{})
 			c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "ann", ClientID: as.String()})
 			c.Subscribe("chat/me/reply", "chat/me/error")
 			const total = 100
@@ -217,8 +217,6 @@ func TestManyCallsAtOnce(t *testing.T) {
 // reload changes the limit.
 func TestEveryRate(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{})
-	l := &limited{Node: n, file: filepath.Join(t.TempDir(), "madang.yaml")}
 	for _, tt := range []struct {
 		key       limit.Key
 		low, high string
@@ -231,14 +229,16 @@ func TestEveryRate(t *testing.T) {
 		{limit.AddressMessagesPerSecond, "1", "1000", 1},
 		{limit.AddressBytesPerSecond, "64KiB", "1GiB", 64 << 10},
 	} {
-		t.Run(strings.TrimPrefix(tt.key.String(), "limits."), func(t *testing.T) {
-			l.t, l.key = t, tt.key.String()
+		sim.Run(t, strings.TrimPrefix(tt.key.String(), "limits."), func(t *testing.T) {
+			n := testcluster.Start(t, testcluster.Options{})
+			l := newLimited(t, n, tt.key)
+			sim.Only(t)
 			c := l.open(mqtttest.Options{})
 			for _, value := range []string{tt.low, tt.high} {
 				l.set(value)
 				before := l.refusals()
-				// The low limit permits four messages at once. Slow commits let the quota refill, so it can take more than five.
-				for i := 0; i < 5 || value == tt.low && i < 20 && l.refusals() == before; i++ {
+				// The low limit permits four messages at once.
+				for range 5 {
 					if code, why := publish(t, c, chat.SendTopic(chat.Room(t)), strings.Repeat("x", tt.size)); code != 0 {
 						t.Fatalf("%s: refused with %#x %q", value, code, why)
 					}

@@ -17,73 +17,75 @@ import (
 // password and without the old token, until a logout or a new password.
 func TestRenewal(t *testing.T) {
 	t.Parallel()
-	o, _ := withKeys(t, "auth.register=open", "auth.login_ttl=10m")
-	c := testcluster.StartCluster(t, 3, 0, o)
-	one := c.Nodes[0]
-	chat.MustRequest(t, one, "", "POST /users", `{"user":"ann","password":"pw"}`)
-	type login struct {
-		Token, Renewal   string
-		RenewalExpiresAt int64 `json:"renewal_expires_at"`
-	}
-	on := func(n *testcluster.Node, device string) (l login) {
-		sim.Eventually(t, "the node knows the user", func() bool { return loginAs(t, n, "ann", "pw") != "" })
-		if err := json.Unmarshal([]byte(chat.MustRequest(t, n, "", "POST /auth/login", fmt.Sprintf(`{"user":"ann","password":"pw","device":%q}`, device))), &l); err != nil || l.Renewal == "" || l.RenewalExpiresAt == 0 {
-			t.Fatalf("%+v, %v", l, err)
+	sim.Test(t, func(t *testing.T) {
+		o, _ := withKeys(t, "auth.register=open", "auth.login_ttl=45s")
+		c := testcluster.StartCluster(t, 3, 0, o)
+		one := c.Nodes[0]
+		chat.MustRequest(t, one, "", "POST /users", `{"user":"ann","password":"pw"}`)
+		type login struct {
+			Token, Renewal   string
+			RenewalExpiresAt int64 `json:"renewal_expires_at"`
 		}
-		return l
-	}
-	renew := func(n *testcluster.Node, l login) (next login, r chat.Reply) {
-		r = chat.Request(t, n, "", "POST /auth/renew", fmt.Sprintf(`{"renewal":%q}`, l.Renewal))
-		_ = json.Unmarshal([]byte(r.Body), &next) // a refusal has no token
-		return next, r
-	}
-	refused := func(what string, n *testcluster.Node, l login) {
-		t.Helper()
-		if _, r := renew(n, l); r.Status != http.StatusUnauthorized || !strings.Contains(r.Body, "log in with the password") {
-			t.Errorf("%s: %v", what, r)
+		on := func(n *testcluster.Node, device string) (l login) {
+			sim.Eventually(t, "the node knows the user", func() bool { return loginAs(t, n, "ann", "pw") != "" })
+			if err := json.Unmarshal([]byte(chat.MustRequest(t, n, "", "POST /auth/login", fmt.Sprintf(`{"user":"ann","password":"pw","device":%q}`, device))), &l); err != nil || l.Renewal == "" || l.RenewalExpiresAt == 0 {
+				t.Fatalf("%+v, %v", l, err)
+			}
+			return l
 		}
-	}
-	phone, web := on(one, "phone"), on(one, "web")
-	for _, n := range append(c.Nodes, one) {
-		next, r := renew(n, phone)
-		if r.Status != http.StatusOK || next.Token == phone.Token || next.Renewal != phone.Renewal || next.RenewalExpiresAt < phone.RenewalExpiresAt {
-			t.Fatalf("%v", r)
+		renew := func(n *testcluster.Node, l login) (next login, r chat.Reply) {
+			r = chat.Request(t, n, "", "POST /auth/renew", fmt.Sprintf(`{"renewal":%q}`, l.Renewal))
+			_ = json.Unmarshal([]byte(r.Body), &next) // a refusal has no token
+			return next, r
 		}
-		if who := chat.MustRequest(t, n, next.Token, "GET /whoami", ""); !strings.Contains(who, `"user":"ann"`) {
-			t.Error(who)
+		refused := func(what string, n *testcluster.Node, l login) {
+			t.Helper()
+			if _, r := renew(n, l); r.Status != http.StatusUnauthorized || !strings.Contains(r.Body, "log in with the password") {
+				t.Errorf("%s: %v", what, r)
+			}
 		}
-		for _, as := range mqtttest.Flavours {
-			client := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "-", Password: next.Token, ClientID: "phone"})
-			client.Subscribe("chat/me/reply")
-			again, _ := renew(n, phone)
-			chat.Call(t, client, "auth.renew", fmt.Sprintf(`{"token":%q}`, again.Token))
-			client.Disconnect()
+		phone, web := on(one, "phone"), on(one, "web")
+		for _, n := range append(c.Nodes, one) {
+			next, r := renew(n, phone)
+			if r.Status != http.StatusOK || next.Token == phone.Token || next.Renewal != phone.Renewal || next.RenewalExpiresAt < phone.RenewalExpiresAt {
+				t.Fatalf("%v", r)
+			}
+			if who := chat.MustRequest(t, n, next.Token, "GET /whoami", ""); !strings.Contains(who, `"user":"ann"`) {
+				t.Error(who)
+			}
+			for _, as := range mqtttest.Flavours {
+				client := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "-", Password: next.Token, ClientID: "phone"})
+				client.Subscribe("chat/me/reply")
+				again, _ := renew(n, phone)
+				chat.Call(t, client, "auth.renew", fmt.Sprintf(`{"token":%q}`, again.Token))
+				client.Disconnect()
+			}
 		}
-	}
-	if r := chat.Request(t, one, phone.Renewal, "GET /whoami", ""); r.Status != http.StatusUnauthorized || !strings.Contains(r.Body, "POST /auth/renew") {
-		t.Errorf("the secret in place of a token: %v", r)
-	}
-	sim.Eventually(t, "the phone is listed as disconnected, with its renewal", func() bool {
-		devices := chat.MustRequest(t, one, web.Token, "GET /me/devices", "")
-		return strings.Contains(devices, `"device":"phone","connected":false,"stored":false,"renewal_expires_at":`)
+		if r := chat.Request(t, one, phone.Renewal, "GET /whoami", ""); r.Status != http.StatusUnauthorized || !strings.Contains(r.Body, "POST /auth/renew") {
+			t.Errorf("the secret in place of a token: %v", r)
+		}
+		sim.Eventually(t, "the phone is listed as disconnected, with its renewal", func() bool {
+			devices := chat.MustRequest(t, one, web.Token, "GET /me/devices", "")
+			return strings.Contains(devices, `"device":"phone","connected":false,"stored":false,"renewal_expires_at":`)
+		})
+		chat.MustRequest(t, one, phone.Token, "POST /auth/logout", "")
+		for _, n := range c.Nodes {
+			refused("after a logout of the phone", n, phone)
+		}
+		next, r := renew(c.Nodes[2], web)
+		if r.Status != http.StatusOK {
+			t.Errorf("another device: %v", r)
+		}
+		for _, n := range c.Nodes {
+			n.Restart()
+		}
+		c.Meet()
+		one = c.Nodes[0]
+		refused("after a restart", one, phone)
+		if _, r := renew(one, web); r.Status != http.StatusOK {
+			t.Errorf("another device after a restart: %v", r)
+		}
+		chat.MustRequest(t, one, next.Token, "PATCH /users/ann", `{"old_password":"pw","password":"new"}`)
+		refused("after a new password", one, web)
 	})
-	chat.MustRequest(t, one, phone.Token, "POST /auth/logout", "")
-	for _, n := range c.Nodes {
-		refused("after a logout of the phone", n, phone)
-	}
-	next, r := renew(c.Nodes[2], web)
-	if r.Status != http.StatusOK {
-		t.Errorf("another device: %v", r)
-	}
-	for _, n := range c.Nodes {
-		n.Restart()
-	}
-	c.Meet()
-	one = c.Nodes[0]
-	refused("after a restart", one, phone)
-	if _, r := renew(one, web); r.Status != http.StatusOK {
-		t.Errorf("another device after a restart: %v", r)
-	}
-	chat.MustRequest(t, one, next.Token, "PATCH /users/ann", `{"old_password":"pw","password":"new"}`)
-	refused("after a new password", one, web)
 }

@@ -47,57 +47,60 @@ var replays = []struct {
 	}},
 }
 
+// talkMeanwhile sends n messages to a room, one after the other, while the caller continues. It returns a function that
+// waits for the last answer.
+func talkMeanwhile(t *testing.T, c *mqtttest.Client, room string, n int) (wait func()) {
+	var talking sync.WaitGroup
+	talking.Go(func() {
+		for range n {
+			if _, err := c.TryPublish(mqtttest.Message(chat.SendTopic(room), "live", 1)); err != nil {
+				t.Error(err)
+				return
+			}
+		}
+	})
+	return talking.Wait
+}
+
 // TestReplaySeam replays a room during a stream of messages. There must be no gap and no repeat between the replay and
 // the live messages, with any kind of replay.
 func TestReplaySeam(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{})
-	room := chat.Room(t)
-	talker := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "alice", ClientID: "talker"})
-	chat.Fill(t, talker, room, 0, 300)
-	stop := make(chan struct{})
-	var talking sync.WaitGroup
-	talking.Go(func() {
-		for i := 0; ; i++ {
-			if _, err := talker.TryPublish(mqtttest.Message(chat.SendTopic(room), "live", 1)); err != nil {
-				t.Error(err)
-				return
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		room := chat.Room(t)
+		talker := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "alice", ClientID: "talker"})
+		chat.Fill(t, talker, room, 0, 300)
+		round := 0
+		rapid.Check(noDeadline{t}, func(rt *rapid.T) {
+			round++
+			as := rapid.SampledFrom(mqtttest.Flavours).Draw(rt, "flavour")
+			how := rapid.SampledFrom(replays).Draw(rt, "how")
+			kept := rapid.Bool().Draw(rt, "kept session")
+			c := mqtttest.Dial(t, n.At(), mqtttest.Options{
+				Flavour: as, User: "bob", ClientID: fmt.Sprint(as, round), Keep: kept,
+			})
+			defer c.Disconnect()
+			const live = 40
+			head := chat.HeadSeq(t, n, room)
+			defer talkMeanwhile(t, talker, room, live)()
+			var from uint64
+			if how.last {
+				how.ask(t, c, as.Version, room, rapid.Uint64Range(1, 250).Draw(rt, "n"))
+			} else {
+				from = head - rapid.Uint64Range(1, 299).Draw(rt, "behind")
+				how.ask(t, c, as.Version, room, from)
+				from++
 			}
-			select {
-			case <-stop:
-				return
-			default:
+			first := chat.Parse(t, c.Next())
+			for how.name == "rpc" && first.Seq != from { // entries of the subscription that came before the replay
+				first = chat.Parse(t, c.Next())
 			}
-		}
-	})
-	defer talking.Wait()
-	defer close(stop)
-	round := 0
-	rapid.Check(t, func(rt *rapid.T) {
-		round++
-		as := rapid.SampledFrom(mqtttest.Flavours).Draw(rt, "flavour")
-		how := rapid.SampledFrom(replays).Draw(rt, "how")
-		kept := rapid.Bool().Draw(rt, "kept session")
-		c := mqtttest.Dial(t, n.At(), mqtttest.Options{
-			Flavour: as, User: "bob", ClientID: fmt.Sprint(as, round), Keep: kept,
+			if from != 0 && first.Seq != from {
+				rt.Fatalf("begins with %d, want %d", first.Seq, from)
+			}
+			chat.Collect(t, c, room, first.Seq+1, int(head+live-first.Seq))
 		})
-		defer c.Disconnect()
-		var from uint64
-		if how.last {
-			how.ask(t, c, as.Version, room, rapid.Uint64Range(1, 250).Draw(rt, "n"))
-		} else {
-			from = rapid.Uint64Range(1, 299).Draw(rt, "seq")
-			how.ask(t, c, as.Version, room, from)
-			from++
-		}
-		first := chat.Parse(t, c.Next())
-		for how.name == "rpc" && first.Seq != from { // entries of the subscription that came before the replay
-			first = chat.Parse(t, c.Next())
-		}
-		if from != 0 && first.Seq != from {
-			rt.Fatalf("begins with %d, want %d", first.Seq, from)
-		}
-		chat.Collect(t, c, room, first.Seq+1, 400)
 	})
 }
 
@@ -180,21 +183,23 @@ func TestSyncAndReplies(t *testing.T) {
 // answer and has no second effect.
 func TestReplyCorrelation(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{})
-	c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: mqtttest.Flavour{Version: mqtttest.V5}, User: "bob", ClientID: "b"})
-	c.Subscribe("chat/me/reply")
-	call := mqtttest.Message("chat/me/rpc/room.create", `{"id":"x","params":{"room":"mine","kind":"private"}}`, 1)
-	call.Properties.CorrelationData, call.Properties.ResponseTopic = []byte{0, 1, 2}, "elsewhere"
-	c.Publish(call)
-	first := c.Next()
-	c.Publish(call)
-	second := c.Next()
-	if string(first.Payload) != string(second.Payload) || first.TopicName != "chat/me/reply" {
-		t.Errorf("two answers to one call:\n%s\n%s", first.Payload, second.Payload)
-	}
-	if string(second.Properties.CorrelationData) != "\x00\x01\x02" {
-		t.Errorf("correlation data %v", second.Properties.CorrelationData)
-	}
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: mqtttest.Flavour{Version: mqtttest.V5}, User: "bob", ClientID: "b"})
+		c.Subscribe("chat/me/reply")
+		call := mqtttest.Message("chat/me/rpc/room.create", `{"id":"x","params":{"room":"mine","kind":"private"}}`, 1)
+		call.Properties.CorrelationData, call.Properties.ResponseTopic = []byte{0, 1, 2}, "elsewhere"
+		c.Publish(call)
+		first := c.Next()
+		c.Publish(call)
+		second := c.Next()
+		if string(first.Payload) != string(second.Payload) || first.TopicName != "chat/me/reply" {
+			t.Errorf("two answers to one call:\n%s\n%s", first.Payload, second.Payload)
+		}
+		if string(second.Properties.CorrelationData) != "\x00\x01\x02" {
+			t.Errorf("correlation data %v", second.Properties.CorrelationData)
+		}
+	})
 }
 
 // TestReplayLastLeavesOutWhatIsGone checks that $last/6 delivers six messages even if newer ones have expired, were

@@ -15,51 +15,54 @@ import (
 // TestAwayForTenThousand publishes 10,000 messages while a client is offline. Its session gets all of them once and in
 // order, with session present 1, also after a restart of the node.
 func TestAwayForTenThousand(t *testing.T) {
-	n := testcluster.Start(t, testcluster.Options{})
-	const total = 10_000
-	room := "away"
-	options := func(as mqtttest.Flavour) mqtttest.Options {
-		return mqtttest.Options{Flavour: as, User: "bob", ClientID: "dev-" + as.String(), Keep: true}
-	}
-	for _, as := range mqtttest.Flavours {
-		c := mqtttest.Dial(t, n.At(), options(as))
-		if c.Connack.SessionPresent {
-			t.Errorf("%v: session present at the first connection", as)
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		const total = 10_000
+		room := "away"
+		options := func(as mqtttest.Flavour) mqtttest.Options {
+			return mqtttest.Options{Flavour: as, User: "bob", ClientID: "dev-" + as.String(), Keep: true}
 		}
-		c.Subscribe(chat.MsgFilter(room))
-		c.Disconnect()
-	}
-	alice := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "alice", ClientID: "a"})
-	before := n.Store().Stats()
-	for i := 0; i < total; i += 500 {
-		if i == total/2 {
-			n.Restart()
-			alice = mqtttest.Dial(t, n.At(), mqtttest.Options{User: "alice", ClientID: "a"})
-			before = n.Store().Stats()
-		}
-		chat.Fill(t, alice, room, i, 500)
-	}
-	after := n.Store().Stats()
-	if perMessage := float64(after.BatchKeys-before.BatchKeys) / (total / 2); perMessage > 4 {
-		t.Errorf("%.1f keys are written per message with four absent sessions", perMessage)
-	}
-	for _, as := range mqtttest.Flavours {
-		t.Run(as.String(), func(t *testing.T) {
+		for _, as := range mqtttest.Flavours {
 			c := mqtttest.Dial(t, n.At(), options(as))
-			if !c.Connack.SessionPresent {
-				t.Error("no session present")
+			if c.Connack.SessionPresent {
+				t.Errorf("%v: session present at the first connection", as)
 			}
-			for i, e := range chat.Collect(t, c, room, 1, total) {
-				if want := fmt.Sprint("m", i); e.Text() != want {
-					t.Fatalf("entry %d is %q, want %q", e.Seq, e.Text(), want)
-				}
-			}
-			chat.ExpectNothing(t, c)
+			c.Subscribe(chat.MsgFilter(room))
 			c.Disconnect()
-			c = mqtttest.Dial(t, n.At(), options(as))
-			chat.ExpectNothing(t, c) // all of it was acknowledged
-		})
-	}
+		}
+		alice := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "alice", ClientID: "a"})
+		before := n.Store().Stats()
+		for i := 0; i < total; i += 500 {
+			if i == total/2 {
+				n.Restart()
+				alice = mqtttest.Dial(t, n.At(), mqtttest.Options{User: "alice", ClientID: "a"})
+				before = n.Store().Stats()
+			}
+			chat.Fill(t, alice, room, i, 500)
+		}
+		after := n.Store().Stats()
+		if perMessage := float64(after.BatchKeys-before.BatchKeys) / (total / 2); perMessage > 4 {
+			t.Errorf("%.1f keys are written per message with four absent sessions", perMessage)
+		}
+		for _, as := range mqtttest.Flavours {
+			sim.Step(t, as.String(), func(t *testing.T) {
+				c := mqtttest.Dial(t, n.At(), options(as))
+				if !c.Connack.SessionPresent {
+					t.Error("no session present")
+				}
+				for i, e := range chat.Collect(t, c, room, 1, total) {
+					if want := fmt.Sprint("m", i); e.Text() != want {
+						t.Fatalf("entry %d is %q, want %q", e.Seq, e.Text(), want)
+					}
+				}
+				chat.ExpectNothing(t, c)
+				c.Disconnect()
+				c = mqtttest.Dial(t, n.At(), options(as))
+				chat.ExpectNothing(t, c) // all of it was acknowledged
+			})
+		}
+	})
 }
 
 // TestUnacknowledgedComesAgain checks that messages without a PUBACK are sent again with DUP, and messages that were
@@ -137,39 +140,41 @@ func TestAcknowledgedAtTheEnd(t *testing.T) {
 // acknowledges slowly loses nothing.
 func TestReceiveMaximum(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{})
-	const window, total = 5, 200
-	c := mqtttest.Dial(t, n.At(), mqtttest.Options{
-		Flavour: mqtttest.Flavour{Version: mqtttest.V5}, User: "bob", ClientID: "b", Manual: true, ReceiveMaximum: window,
-	})
-	c.Subscribe(chat.MsgFilter("r"))
-	alice := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "alice", ClientID: "a"})
-	chat.Fill(t, alice, "r", 0, total)
-	var unacked []uint16
-	for seq := uint64(1); seq <= total; {
-		if err := c.Ping(); err != nil {
-			t.Fatal(err)
-		}
-		for c.Waiting() > 0 {
-			pk := c.Next()
-			if e := chat.Parse(t, pk); e.Seq != seq {
-				t.Fatalf("seq %d, want %d", e.Seq, seq)
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		const window, total = 5, 200
+		c := mqtttest.Dial(t, n.At(), mqtttest.Options{
+			Flavour: mqtttest.Flavour{Version: mqtttest.V5}, User: "bob", ClientID: "b", Manual: true, ReceiveMaximum: window,
+		})
+		c.Subscribe(chat.MsgFilter("r"))
+		alice := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "alice", ClientID: "a"})
+		chat.Fill(t, alice, "r", 0, total)
+		var unacked []uint16
+		for seq := uint64(1); seq <= total; {
+			if err := c.Ping(); err != nil {
+				t.Fatal(err)
 			}
-			seq++
-			unacked = append(unacked, pk.PacketID)
+			for c.Waiting() > 0 {
+				pk := c.Next()
+				if e := chat.Parse(t, pk); e.Seq != seq {
+					t.Fatalf("seq %d, want %d", e.Seq, seq)
+				}
+				seq++
+				unacked = append(unacked, pk.PacketID)
+			}
+			if len(unacked) > window {
+				t.Fatalf("%d in flight, Receive Maximum %d", len(unacked), window)
+			}
+			if seq <= total && len(unacked) == 0 {
+				continue
+			}
+			last := unacked[len(unacked)-1] // the newest first: any order is allowed
+			unacked = unacked[:len(unacked)-1]
+			if err := c.Ack(last); err != nil {
+				t.Fatal(err)
+			}
 		}
-		if len(unacked) > window {
-			t.Fatalf("%d in flight, Receive Maximum %d", len(unacked), window)
-		}
-		if seq <= total && len(unacked) == 0 {
-			continue
-		}
-		last := unacked[len(unacked)-1] // the newest first: any order is allowed
-		unacked = unacked[:len(unacked)-1]
-		if err := c.Ack(last); err != nil {
-			t.Fatal(err)
-		}
-	}
+	})
 }
 
 // TestJoinedRooms checks that rooms/+ covers the rooms that the user has joined or joins later, on live and on stored
@@ -220,22 +225,24 @@ func TestJoinedRooms(t *testing.T) {
 // TestRepeatedAfterACrash checks that messages which come again after a crash of the node have DUP, and new ones do not.
 func TestRepeatedAfterACrash(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{Memory: true})
-	sim.Eventually(t, "the store has the newest rules", func() bool { return n.Store().Level() >= 2 })
-	o := mqtttest.Options{User: "bob", ClientID: "b", Keep: true}
-	c := mqtttest.Dial(t, n.At(), o)
-	c.Subscribe(chat.MsgFilter("r"))
-	chat.Fill(t, mqtttest.Dial(t, n.At(), mqtttest.Options{User: "alice", ClientID: "a"}), "r", 0, 10)
-	chat.Collect(t, c, "r", 1, 10)
-	n.Crash()
-	_, restarted := n.Store().Applied() // a message from the same millisecond may have DUP
-	sim.Eventually(t, "log time has passed the restart", func() bool { return n.Store().Now() > restarted })
-	mqtttest.Dial(t, n.At(), mqtttest.Options{User: "alice", ClientID: "a"}).Say("r", "new")
-	c = mqtttest.Dial(t, n.At(), o)
-	for seq := uint64(0); seq < 11; {
-		pk := c.Next()
-		if seq = chat.Parse(t, pk).Seq; pk.FixedHeader.Dup != (seq <= 10) {
-			t.Errorf("seq %d: DUP %v", seq, pk.FixedHeader.Dup)
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{Memory: true})
+		sim.Eventually(t, "the store has the newest rules", func() bool { return n.Store().Level() >= 2 })
+		o := mqtttest.Options{User: "bob", ClientID: "b", Keep: true}
+		c := mqtttest.Dial(t, n.At(), o)
+		c.Subscribe(chat.MsgFilter("r"))
+		chat.Fill(t, mqtttest.Dial(t, n.At(), mqtttest.Options{User: "alice", ClientID: "a"}), "r", 0, 10)
+		chat.Collect(t, c, "r", 1, 10)
+		n.Crash()
+		_, restarted := n.Store().Applied() // a message from the same millisecond may have DUP
+		sim.Eventually(t, "log time has passed the restart", func() bool { return n.Store().Now() > restarted })
+		mqtttest.Dial(t, n.At(), mqtttest.Options{User: "alice", ClientID: "a"}).Say("r", "new")
+		c = mqtttest.Dial(t, n.At(), o)
+		for seq := uint64(0); seq < 11; {
+			pk := c.Next()
+			if seq = chat.Parse(t, pk).Seq; pk.FixedHeader.Dup != (seq <= 10) {
+				t.Errorf("seq %d: DUP %v", seq, pk.FixedHeader.Dup)
+			}
 		}
-	}
+	})
 }

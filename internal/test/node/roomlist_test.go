@@ -9,6 +9,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -32,7 +33,7 @@ func TestMeRooms(t *testing.T) {
 	t.Parallel()
 	chat.OneAndThree(t, testcluster.Options{}, func(t *testing.T, nodes []*testcluster.Node) {
 		for i, as := range mqtttest.Flavours {
-			t.Run(as.String(), func(t *testing.T) {
+			sim.Step(t, as.String(), func(t *testing.T) {
 				room, ann, bob, eve := "club-"+as.String(), "ann-"+as.String(), "bob-"+as.String(), "eve-"+as.String()
 				owner := chat.Caller(t, nodes[i%len(nodes)], as, "owner-"+as.String())
 				caller := chat.Caller(t, nodes[0], as, ann)
@@ -122,35 +123,37 @@ func TestMeRooms(t *testing.T) {
 // changes meanwhile is in the list or comes afterwards.
 func TestMeRoomsWithoutAGap(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{})
-	as := mqtttest.Flavours[1]
-	owner := chat.Caller(t, n, as, "owner")
-	chat.Call(t, owner, "room.create", `{"room":"r","kind":"public"}`)
-	chat.Call(t, owner, "room.invite", `{"room":"r","user":"ann"}`)
-	const names = 200
-	renamed := make(chan struct{})
-	go func() {
-		defer close(renamed)
-		for i := 1; i <= names; i++ {
-			if _, err := owner.Send(mqtttest.Message("chat/me/rpc/room.set", fmt.Sprintf(`{"params":{"room":"r","name":"name %03d"}}`, i), 1)); err != nil {
-				t.Error(err)
-				return
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		as := mqtttest.Flavours[1]
+		owner := chat.Caller(t, n, as, "owner")
+		chat.Call(t, owner, "room.create", `{"room":"r","kind":"public"}`)
+		chat.Call(t, owner, "room.invite", `{"room":"r","user":"ann"}`)
+		const names = 200
+		renamed := make(chan struct{})
+		go func() {
+			defer close(renamed)
+			for i := 1; i <= names; i++ {
+				if _, err := owner.Send(mqtttest.Message("chat/me/rpc/room.set", fmt.Sprintf(`{"params":{"room":"r","name":"name %03d"}}`, i), 1)); err != nil {
+					t.Error(err)
+					return
+				}
+				owner.Next() // the answer
 			}
-			owner.Next() // the answer
+		}()
+		var phones []*mqtttest.Client
+		var newest []string
+		for i := range 20 {
+			c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "ann", ClientID: fmt.Sprint(i)})
+			c.Subscribe("chat/me/rooms", "chat/me/reply")
+			c.Publish(mqtttest.Message("chat/me/rpc/rooms.list", `{}`, 1))
+			phones, newest = append(phones, c), append(newest, "")
 		}
-	}()
-	var phones []*mqtttest.Client
-	var newest []string
-	for i := range 20 {
-		c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "ann", ClientID: fmt.Sprint(i)})
-		c.Subscribe("chat/me/rooms", "chat/me/reply")
-		c.Publish(mqtttest.Message("chat/me/rpc/rooms.list", `{}`, 1))
-		phones, newest = append(phones, c), append(newest, "")
-	}
-	<-renamed
-	for i, c := range phones {
-		for !strings.Contains(newest[i], fmt.Sprintf("name %03d", names)) {
-			newest[i] = string(c.Next().Payload)
+		<-renamed
+		for i, c := range phones {
+			for !strings.Contains(newest[i], fmt.Sprintf("name %03d", names)) {
+				newest[i] = string(c.Next().Payload)
+			}
 		}
-	}
+	})
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
@@ -87,48 +88,50 @@ func shows(text, patterns string) bool {
 // after the node of the first device was lost. It must show the same each time, by requests and by topics.
 func TestScreen(t *testing.T) {
 	t.Parallel()
-	c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
-	first, second, third := c.Nodes[0], c.Nodes[1], c.Nodes[2]
-	numbers := play(t, second)
-	bob := mqtttest.Dial(t, third.At(), mqtttest.Options{User: "bob", ClientID: "phone"})
-	bob.Subscribe(chat.MsgFilter("club"))
+	sim.Test(t, func(t *testing.T) {
+		c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
+		first, second, third := c.Nodes[0], c.Nodes[1], c.Nodes[2]
+		numbers := play(t, second)
+		bob := mqtttest.Dial(t, third.At(), mqtttest.Options{User: "bob", ClientID: "phone"})
+		bob.Subscribe(chat.MsgFilter("club"))
 
-	for _, moment := range []struct {
-		name, device string
-		node         *testcluster.Node
-	}{
-		{"first load", "web", first}, {"reload", "web", first}, {"second device", "phone", second}, {"lost node", "web", third},
-	} {
-		t.Run(moment.name, func(t *testing.T) {
-			if moment.name == "lost node" {
-				_ = first.TryStop(time.Millisecond)
-				c.Forget(first)
-				c.Leader()
-			}
-			token := chat.Login(t, moment.node, "ann")
-			for _, row := range screen {
-				var got string
-				want := numbers.Replace(row.want)
-				if strings.HasPrefix(row.from, "chat/") {
-					ann := mqtttest.Dial(t, moment.node.At(), mqtttest.Options{User: "ann", ClientID: moment.device})
-					ann.Subscribe(row.from)
-					for !shows(got, want) { // other nodes report who is online after a moment
-						pk, err := ann.TryNext()
-						if err != nil {
+		for _, moment := range []struct {
+			name, device string
+			node         *testcluster.Node
+		}{
+			{"first load", "web", first}, {"reload", "web", first}, {"second device", "phone", second}, {"lost node", "web", third},
+		} {
+			sim.Step(t, moment.name, func(t *testing.T) {
+				if moment.name == "lost node" {
+					_ = first.TryStop(time.Millisecond)
+					c.Forget(first)
+					c.Leader()
+				}
+				token := chat.Login(t, moment.node, "ann")
+				for _, row := range screen {
+					var got string
+					want := numbers.Replace(row.want)
+					if strings.HasPrefix(row.from, "chat/") {
+						ann := mqtttest.Dial(t, moment.node.At(), mqtttest.Options{User: "ann", ClientID: moment.device})
+						ann.Subscribe(row.from)
+						for !shows(got, want) { // other nodes report who is online after a moment
+							pk, err := ann.TryNext()
+							if err != nil {
+								t.Fatalf("%s: %s\nwant %s", row.feature, got, want)
+							}
+							got = string(pk.Payload)
+						}
+						ann.Disconnect()
+						continue
+					}
+					end := clock.Now().Add(sim.Patience) // other nodes report who is online after a moment
+					for got = ""; !shows(got, want); got = chat.MustRequest(t, moment.node, token, numbers.Replace(row.from), "") {
+						if sim.Settle(); clock.Now().After(end) {
 							t.Fatalf("%s: %s\nwant %s", row.feature, got, want)
 						}
-						got = string(pk.Payload)
-					}
-					ann.Disconnect()
-					continue
-				}
-				end := time.Now().Add(sim.Patience) // other nodes report who is online after a moment
-				for got = ""; !shows(got, want); got = chat.MustRequest(t, moment.node, token, numbers.Replace(row.from), "") {
-					if time.Now().After(end) {
-						t.Fatalf("%s: %s\nwant %s", row.feature, got, want)
 					}
 				}
-			}
-		})
-	}
+			})
+		}
+	})
 }

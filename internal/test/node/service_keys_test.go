@@ -9,6 +9,7 @@ import (
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -50,91 +51,93 @@ func withKeys(t testing.TB, set ...string) (testcluster.Options, map[string]stri
 // Madang-As a key acts as that user.
 func TestScopes(t *testing.T) {
 	t.Parallel()
-	o, keys := withKeys(t, "auth.register=open", "rooms.auto_create=public")
-	n := testcluster.Start(t, o)
-	chat.MustRequest(t, n, "", "POST /users", `{"user":"ann","password":"pw"}`)
-	chat.MustRequest(t, n, keys["all"], "POST /rooms", `{"room":"pub","kind":"public"}`)
-	chat.MustRequest(t, n, keys["all"], "POST /rooms", `{"room":"priv"}`)
-	for _, tc := range []struct{ line, body, scope string }{
-		{"POST /rooms/pub/messages", `{"data":{"text":"x"}}`, "send_as"},
-		{"POST /publish", `{"topic":"chat/rooms/pub/send","payload":"x"}`, "send_as"},
-		{"GET /rooms/priv/messages", "", "read"},
-		{"GET /rooms/priv", "", "read"},
-		{"POST /rooms/priv/freeze", "{}", "moderate"},
-		{"PATCH /rooms/priv", `{"name":"x"}`, "rooms"},
-		{"POST /rooms/priv/invite", `{"user":"ann"}`, "rooms"},
-		{"GET /users/ann", "", "users"},
-		{"PATCH /users/ann", `{"attributes":{"vip":1}}`, "users"},
-		{"GET /users", "", "users"},
-		{"GET /cluster", "", "admin"},
-	} {
-		for name, key := range keys {
-			r := chat.Request(t, n, key, tc.line, tc.body)
-			code, detail := r.Code()
-			if name == tc.scope || name == "all" {
-				if r.Status >= 300 {
+	sim.Test(t, func(t *testing.T) {
+		o, keys := withKeys(t, "auth.register=open", "rooms.auto_create=public")
+		n := testcluster.Start(t, o)
+		chat.MustRequest(t, n, "", "POST /users", `{"user":"ann","password":"pw"}`)
+		chat.MustRequest(t, n, keys["all"], "POST /rooms", `{"room":"pub","kind":"public"}`)
+		chat.MustRequest(t, n, keys["all"], "POST /rooms", `{"room":"priv"}`)
+		for _, tc := range []struct{ line, body, scope string }{
+			{"POST /rooms/pub/messages", `{"data":{"text":"x"}}`, "send_as"},
+			{"POST /publish", `{"topic":"chat/rooms/pub/send","payload":"x"}`, "send_as"},
+			{"GET /rooms/priv/messages", "", "read"},
+			{"GET /rooms/priv", "", "read"},
+			{"POST /rooms/priv/freeze", "{}", "moderate"},
+			{"PATCH /rooms/priv", `{"name":"x"}`, "rooms"},
+			{"POST /rooms/priv/invite", `{"user":"ann"}`, "rooms"},
+			{"GET /users/ann", "", "users"},
+			{"PATCH /users/ann", `{"attributes":{"vip":1}}`, "users"},
+			{"GET /users", "", "users"},
+			{"GET /cluster", "", "admin"},
+		} {
+			for name, key := range keys {
+				r := chat.Request(t, n, key, tc.line, tc.body)
+				code, detail := r.Code()
+				if name == tc.scope || name == "all" {
+					if r.Status >= 300 {
+						t.Errorf("%s with scope %s: %v", tc.line, name, r)
+					}
+				} else if code != "forbidden" || !strings.Contains(detail, "scope "+tc.scope+";") {
 					t.Errorf("%s with scope %s: %v", tc.line, name, r)
 				}
-			} else if code != "forbidden" || !strings.Contains(detail, "scope "+tc.scope+";") {
-				t.Errorf("%s with scope %s: %v", tc.line, name, r)
 			}
 		}
-	}
-	// As a user.
-	chat.MustRequest(t, n, keys["send_as"], "POST /rooms/pub/messages", `{"data":{"text":"as ann"}}`, "Madang-As: ann")
-	if got := chat.MustRequest(t, n, keys["read"], "GET /rooms/pub/messages?limit=1", ""); !strings.Contains(got, `"from":{"user":"ann"`) {
-		t.Error(got)
-	}
-	for _, tc := range []struct{ key, line, as, want string }{
-		{"read", "POST /rooms/pub/messages", "ann", "send_as"},
-		{"send_as", "GET /rooms/pub/messages", "ann", "read"},
-		{"send_as", "GET /users/ann", "ann", "users"},
-		{"send_as", "POST /rooms/pub/messages", "other/ann", "namespace"},
-		{"send_as", "POST /rooms/pub/messages", "svc~all", "~"},
-		{"all", "PATCH /users/ann", "ann", "may change other users"},
-	} {
-		body := `{"data":{"text":"x"}}`
-		if strings.HasPrefix(tc.line, "PATCH") {
-			body = `{"name":"x"}`
+		// As a user.
+		chat.MustRequest(t, n, keys["send_as"], "POST /rooms/pub/messages", `{"data":{"text":"as ann"}}`, "Madang-As: ann")
+		if got := chat.MustRequest(t, n, keys["read"], "GET /rooms/pub/messages?limit=1", ""); !strings.Contains(got, `"from":{"user":"ann"`) {
+			t.Error(got)
 		}
-		if strings.HasPrefix(tc.line, "GET") {
-			body = ""
+		for _, tc := range []struct{ key, line, as, want string }{
+			{"read", "POST /rooms/pub/messages", "ann", "send_as"},
+			{"send_as", "GET /rooms/pub/messages", "ann", "read"},
+			{"send_as", "GET /users/ann", "ann", "users"},
+			{"send_as", "POST /rooms/pub/messages", "other/ann", "namespace"},
+			{"send_as", "POST /rooms/pub/messages", "svc~all", "~"},
+			{"all", "PATCH /users/ann", "ann", "may change other users"},
+		} {
+			body := `{"data":{"text":"x"}}`
+			if strings.HasPrefix(tc.line, "PATCH") {
+				body = `{"name":"x"}`
+			}
+			if strings.HasPrefix(tc.line, "GET") {
+				body = ""
+			}
+			r := chat.Request(t, n, keys[tc.key], tc.line, body, "Madang-As: "+tc.as)
+			if _, detail := r.Code(); r.Status < 400 || !strings.Contains(detail, tc.want) {
+				t.Errorf("%s as %s with %s: %v", tc.line, tc.as, tc.key, r)
+			}
 		}
-		r := chat.Request(t, n, keys[tc.key], tc.line, body, "Madang-As: "+tc.as)
-		if _, detail := r.Code(); r.Status < 400 || !strings.Contains(detail, tc.want) {
-			t.Errorf("%s as %s with %s: %v", tc.line, tc.as, tc.key, r)
+		if r := chat.Request(t, n, loginAs(t, n, "ann", "pw"), "GET /whoami", "", "Madang-As: bob"); r.Status != 403 {
+			t.Errorf("a user acts as another: %v", r)
 		}
-	}
-	if r := chat.Request(t, n, loginAs(t, n, "ann", "pw"), "GET /whoami", "", "Madang-As: bob"); r.Status != 403 {
-		t.Errorf("a user acts as another: %v", r)
-	}
-	// Over MQTT.
-	for _, as := range mqtttest.Flavours {
-		w := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "-", Password: keys["send_as"], ClientID: "w"})
-		w.Say("pub", "by mqtt")
-		r := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "-", Password: keys["read"], ClientID: "r"})
-		r.Subscribe(chat.MsgFilter("pub"))
-		w.Say("pub", "heard")
-		if e := chat.Parse(t, r.Next()); e.Text() != "heard" || e.From.User != "svc~send_as" {
-			t.Errorf("%+v", e)
+		// Over MQTT.
+		for _, as := range mqtttest.Flavours {
+			w := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "-", Password: keys["send_as"], ClientID: "w"})
+			w.Say("pub", "by mqtt")
+			r := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "-", Password: keys["read"], ClientID: "r"})
+			r.Subscribe(chat.MsgFilter("pub"))
+			w.Say("pub", "heard")
+			if e := chat.Parse(t, r.Next()); e.Text() != "heard" || e.From.User != "svc~send_as" {
+				t.Errorf("%+v", e)
+			}
+			w.Disconnect()
+			r.Disconnect()
 		}
-		w.Disconnect()
-		r.Disconnect()
-	}
-	if _, err := mqtttest.TryDial(t, n.At(), mqtttest.Options{User: "-", Password: keys["read"] + "x", ClientID: "w"}); err == nil {
-		t.Error("a key that is none comes in")
-	}
-	// A key that is removed from the file ends with the reload.
-	reader := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "-", Password: keys["read"], ClientID: "r"})
-	path := strings.TrimPrefix(o.Set[0], "auth.service_keys_file=")
-	if err := os.WriteFile(path, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if err := n.Reload(); err != nil {
-		t.Fatal(err)
-	}
-	reader.Ended()
-	if r := chat.Request(t, n, keys["all"], "GET /whoami", ""); r.Status != 401 {
-		t.Error(r)
-	}
+		if _, err := mqtttest.TryDial(t, n.At(), mqtttest.Options{User: "-", Password: keys["read"] + "x", ClientID: "w"}); err == nil {
+			t.Error("a key that is none comes in")
+		}
+		// A key that is removed from the file ends with the reload.
+		reader := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "-", Password: keys["read"], ClientID: "r"})
+		path := strings.TrimPrefix(o.Set[0], "auth.service_keys_file=")
+		if err := os.WriteFile(path, nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if err := n.Reload(); err != nil {
+			t.Fatal(err)
+		}
+		reader.Ended()
+		if r := chat.Request(t, n, keys["all"], "GET /whoami", ""); r.Status != 401 {
+			t.Error(r)
+		}
+	})
 }

@@ -20,7 +20,7 @@ func TestSignal(t *testing.T) {
 	const topic = "chat/me/signal"
 	chat.OneAndThree(t, testcluster.Options{}, func(t *testing.T, nodes []*testcluster.Node) {
 		for i, as := range mqtttest.Flavours {
-			t.Run(as.String(), func(t *testing.T) {
+			sim.Step(t, as.String(), func(t *testing.T) {
 				ann, bob := "ann-"+as.String(), "bob-"+as.String()
 				dial := func(n int, user, device string, filters ...string) *mqtttest.Client {
 					c := mqtttest.Dial(t, nodes[(i+n)%len(nodes)].At(), mqtttest.Options{Flavour: as, User: user, ClientID: device})

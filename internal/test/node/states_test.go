@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
@@ -81,173 +82,188 @@ func TestState(t *testing.T) {
 
 func TestStateSurvivesARestart(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{Memory: true})
-	owner := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "owner", ClientID: "o"})
-	owner.Say("r", "hello")
-	owner.Publish(mqtttest.Message("chat/rooms/r/state/k", `1`, 1))
-	owner.Publish(mqtttest.Message("chat/rooms/r/state/k", `2`, 1))
-	n.Restart()
-	reader := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "reader", ClientID: "r"})
-	reader.Subscribe("chat/rooms/r/state/#")
-	if pk := reader.Next(); !pk.FixedHeader.Retain || !strings.Contains(string(pk.Payload), `"ver":2`) {
-		t.Errorf("%s", pk.Payload)
-	}
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{Memory: true})
+		owner := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "owner", ClientID: "o"})
+		owner.Say("r", "hello")
+		owner.Publish(mqtttest.Message("chat/rooms/r/state/k", `1`, 1))
+		owner.Publish(mqtttest.Message("chat/rooms/r/state/k", `2`, 1))
+		n.Restart()
+		reader := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "reader", ClientID: "r"})
+		reader.Subscribe("chat/rooms/r/state/#")
+		if pk := reader.Next(); !pk.FixedHeader.Retain || !strings.Contains(string(pk.Payload), `"ver":2`) {
+			t.Errorf("%s", pk.Payload)
+		}
+	})
 }
 
 // TestStateInterval lets five hundred riders report all the time. In a room with an interval, a reader gets each
 // rider's value at most once in that time. In the end it has the newest values.
 func TestStateInterval(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{})
-	owner := chat.Caller(t, n, mqtttest.Flavours[1], "owner")
-	chat.Call(t, owner, "room.create", `{"room":"riders","kind":"public"}`)
-	chat.Call(t, owner, "room.set", `{"room":"riders","state_interval_ms":1000}`)
-	const riders, rounds = 50, 20
-	reader := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "reader", ClientID: "r"})
-	reader.Subscribe("chat/rooms/riders/state/+")
-	began := time.Now()
-	for round := range rounds {
-		for i := range riders {
-			owner.Publish(mqtttest.Message(fmt.Sprint("chat/rooms/riders/state/rider", i), fmt.Sprint(round), 1))
-		}
-	}
-	told, newest := map[string]int{}, map[string]string{}
-	done := func() bool {
-		for i := range riders {
-			if newest[fmt.Sprint("rider", i)] != fmt.Sprintf("%q", fmt.Sprint(rounds-1)) {
-				return false
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		owner := chat.Caller(t, n, mqtttest.Flavours[1], "owner")
+		chat.Call(t, owner, "room.create", `{"room":"riders","kind":"public"}`)
+		chat.Call(t, owner, "room.set", `{"room":"riders","state_interval_ms":1000}`)
+		const riders, rounds = 50, 20
+		reader := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "reader", ClientID: "r"})
+		reader.Subscribe("chat/rooms/riders/state/+")
+		sim.Only(t)
+		began := clock.Now()
+		for round := range rounds {
+			for i := range riders {
+				owner.Publish(mqtttest.Message(fmt.Sprint("chat/rooms/riders/state/rider", i), fmt.Sprint(round), 1))
 			}
 		}
-		return true
-	}
-	for !done() {
-		var v stateOf
-		if err := json.Unmarshal(reader.Next().Payload, &v); err != nil {
-			t.Fatal(err)
+		told, newest := map[string]int{}, map[string]string{}
+		done := func() bool {
+			for i := range riders {
+				if newest[fmt.Sprint("rider", i)] != fmt.Sprintf("%q", fmt.Sprint(rounds-1)) {
+					return false
+				}
+			}
+			return true
 		}
-		told[v.Key]++
-		newest[v.Key] = string(v.Data)
-	}
-	most := 2 + int(time.Since(began)/time.Second)
-	for key, n := range told {
-		if n > most {
-			t.Errorf("%s was told %d times in %v", key, n, time.Since(began))
+		for !done() {
+			var v stateOf
+			if err := json.Unmarshal(reader.Next().Payload, &v); err != nil {
+				t.Fatal(err)
+			}
+			told[v.Key]++
+			newest[v.Key] = string(v.Data)
 		}
-	}
+		sim.ExpectTime(t, "the newest values come", began, time.Second, time.Second+clock.CoarseTick)
+		for key, n := range told {
+			if n > 2 {
+				t.Errorf("%s came %d times", key, n)
+			}
+		}
+	})
 }
 
 // TestLiveInterval checks that live values keep to an interval too.
 func TestLiveInterval(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{})
-	owner := chat.Caller(t, n, mqtttest.Flavours[1], "owner")
-	chat.Call(t, owner, "room.create", `{"room":"riders","kind":"public"}`)
-	chat.Call(t, owner, "room.set", `{"room":"riders","live_interval_ms":1000}`)
-	reader := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "reader", ClientID: "r"})
-	reader.Subscribe("chat/rooms/riders/live/#")
-	const last = 300
-	began := time.Now()
-	for i := range last + 1 {
-		owner.Publish(mqtttest.Message("chat/rooms/riders/live/at/owner", fmt.Sprint(i), 0))
-	}
-	told := 0
-	for {
-		told++
-		if string(reader.Next().Payload) == fmt.Sprint(last) {
-			break
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		owner := chat.Caller(t, n, mqtttest.Flavours[1], "owner")
+		chat.Call(t, owner, "room.create", `{"room":"riders","kind":"public"}`)
+		chat.Call(t, owner, "room.set", `{"room":"riders","live_interval_ms":1000}`)
+		reader := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "reader", ClientID: "r"})
+		reader.Subscribe("chat/rooms/riders/live/#")
+		const last = 300
+		sim.Only(t)
+		began := clock.Now()
+		for i := range last + 1 {
+			owner.Publish(mqtttest.Message("chat/rooms/riders/live/at/owner", fmt.Sprint(i), 0))
 		}
-	}
-	if most := 2 + int(time.Since(began)/time.Second); told > most {
-		t.Errorf("told %d times in %v", told, time.Since(began))
-	}
+		told := 0
+		for {
+			told++
+			if string(reader.Next().Payload) == fmt.Sprint(last) {
+				break
+			}
+		}
+		sim.ExpectTime(t, "the newest value comes", began, 0, time.Second+clock.CoarseTick)
+		if told > 2 {
+			t.Errorf("%d values came", told)
+		}
+	})
 }
 
 // TestStateWaitsForASlowReader checks that a reader that has taken nothing gets the newest value of every key once it
 // reads again.
 func TestStateWaitsForASlowReader(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.stalled=1h"}})
-	owner := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "owner", ClientID: "o"})
-	owner.Say("r", "hello")
-	reader := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "reader", ClientID: "r"})
-	reader.Subscribe("chat/rooms/r/state/+")
-	reader.Pause()
-	const keys, rounds = 40, 10
-	large := strings.Repeat("x", 20<<10)
-	for round := range rounds {
-		for k := range keys {
-			owner.Publish(mqtttest.Message(fmt.Sprint("chat/rooms/r/state/k", k), fmt.Sprintf(`{"round":%d,"text":%q}`, round, large), 1))
-		}
-	}
-	reader.Unpause()
-	newest := map[string]int{}
-	sim.Eventually(t, "the newest of each key is there", func() bool {
-		for reader.Waiting() > 0 {
-			var v stateOf
-			var d struct{ Round int }
-			if err := json.Unmarshal(reader.Next().Payload, &v); err != nil {
-				t.Fatal(err)
-			}
-			if err := json.Unmarshal(v.Data, &d); err != nil || d.Round < newest[v.Key] {
-				t.Fatalf("%s: round %d after %d, %v", v.Key, d.Round, newest[v.Key], err)
-			}
-			newest[v.Key] = d.Round
-		}
-		for k := range keys {
-			if newest[fmt.Sprint("k", k)] != rounds-1 {
-				return false
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		owner := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "owner", ClientID: "o"})
+		owner.Say("r", "hello")
+		reader := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "reader", ClientID: "r"})
+		reader.Subscribe("chat/rooms/r/state/+")
+		reader.Pause()
+		const keys, rounds = 40, 10
+		large := strings.Repeat("x", 20<<10)
+		for round := range rounds {
+			for k := range keys {
+				owner.Publish(mqtttest.Message(fmt.Sprint("chat/rooms/r/state/k", k), fmt.Sprintf(`{"round":%d,"text":%q}`, round, large), 1))
 			}
 		}
-		return true
+		reader.Unpause()
+		newest := map[string]int{}
+		sim.Eventually(t, "the newest of each key is there", func() bool {
+			for reader.Waiting() > 0 {
+				var v stateOf
+				var d struct{ Round int }
+				if err := json.Unmarshal(reader.Next().Payload, &v); err != nil {
+					t.Fatal(err)
+				}
+				if err := json.Unmarshal(v.Data, &d); err != nil || d.Round < newest[v.Key] {
+					t.Fatalf("%s: round %d after %d, %v", v.Key, d.Round, newest[v.Key], err)
+				}
+				newest[v.Key] = d.Round
+			}
+			for k := range keys {
+				if newest[fmt.Sprint("k", k)] != rounds-1 {
+					return false
+				}
+			}
+			return true
+		})
 	})
 }
 
 // TestStateIntervalEnds checks that a value that waits is sent when the interval ends.
 func TestStateIntervalEnds(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{})
-	owner := chat.Caller(t, n, mqtttest.Flavours[1], "owner")
-	chat.Call(t, owner, "room.create", `{"room":"r","kind":"public"}`)
-	chat.Call(t, owner, "room.set", `{"room":"r","state_interval_ms":60000}`)
-	reader := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "reader", ClientID: "r"})
-	reader.Subscribe("chat/rooms/r/state/a")
-	// The worker sends the value that the store has at that moment, so the first must arrive before the second is set.
-	owner.Publish(mqtttest.Message("chat/rooms/r/state/a", "0", 1))
-	if pk := reader.Next(); !strings.Contains(string(pk.Payload), `"data":"0"`) {
-		t.Errorf("%s", pk.Payload)
-	}
-	for _, value := range []string{"1", "2"} {
-		owner.Publish(mqtttest.Message("chat/rooms/r/state/a", value, 1))
-	}
-	chat.ExpectNothing(t, reader)
-	chat.Call(t, owner, "room.set", `{"room":"r","state_interval_ms":0}`)
-	owner.Publish(mqtttest.Message("chat/rooms/r/state/b", "x", 1))
-	if pk := reader.Next(); !strings.Contains(string(pk.Payload), `"data":"2"`) {
-		t.Errorf("%s", pk.Payload)
-	}
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		owner := chat.Caller(t, n, mqtttest.Flavours[1], "owner")
+		chat.Call(t, owner, "room.create", `{"room":"r","kind":"public"}`)
+		chat.Call(t, owner, "room.set", `{"room":"r","state_interval_ms":60000}`)
+		reader := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "reader", ClientID: "r"})
+		reader.Subscribe("chat/rooms/r/state/a")
+		// The worker sends the value that the store has at that moment, so the first must arrive before the second is set.
+		owner.Publish(mqtttest.Message("chat/rooms/r/state/a", "0", 1))
+		if pk := reader.Next(); !strings.Contains(string(pk.Payload), `"data":"0"`) {
+			t.Errorf("%s", pk.Payload)
+		}
+		for _, value := range []string{"1", "2"} {
+			owner.Publish(mqtttest.Message("chat/rooms/r/state/a", value, 1))
+		}
+		chat.ExpectNothing(t, reader)
+		chat.Call(t, owner, "room.set", `{"room":"r","state_interval_ms":0}`)
+		owner.Publish(mqtttest.Message("chat/rooms/r/state/b", "x", 1))
+		if pk := reader.Next(); !strings.Contains(string(pk.Payload), `"data":"2"`) {
+			t.Errorf("%s", pk.Payload)
+		}
+	})
 }
 
 // TestLargeState checks that a new subscriber gets all of a large state, page by page. The node restarts before: a
 // worker that is behind would send the last changes a second time, as updates with the same version.
 func TestLargeState(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{})
-	owner := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "owner", ClientID: "o"})
-	owner.Say("r", "hello")
-	const keys = 300
-	for i := range keys {
-		owner.Publish(mqtttest.Message(fmt.Sprint("chat/rooms/r/state/k", i), "x", 1))
-	}
-	n.Restart()
-	reader := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "reader", ClientID: "r"})
-	reader.Subscribe("chat/rooms/r/state/+")
-	got := map[string]bool{}
-	for range keys {
-		pk := reader.Next()
-		if got[pk.TopicName] || !pk.FixedHeader.Retain {
-			t.Errorf("%s, retain %v", pk.TopicName, pk.FixedHeader.Retain)
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		owner := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "owner", ClientID: "o"})
+		owner.Say("r", "hello")
+		const keys = 300
+		for i := range keys {
+			owner.Publish(mqtttest.Message(fmt.Sprint("chat/rooms/r/state/k", i), "x", 1))
 		}
-		got[pk.TopicName] = true
-	}
-	chat.ExpectNothing(t, reader)
+		n.Restart()
+		reader := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "reader", ClientID: "r"})
+		reader.Subscribe("chat/rooms/r/state/+")
+		got := map[string]bool{}
+		for range keys {
+			pk := reader.Next()
+			if got[pk.TopicName] || !pk.FixedHeader.Retain {
+				t.Errorf("%s, retain %v", pk.TopicName, pk.FixedHeader.Retain)
+			}
+			got[pk.TopicName] = true
+		}
+		chat.ExpectNothing(t, reader)
+	})
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -60,10 +61,10 @@ func TestOverlappingFilters(t *testing.T) {
 // other devices.
 func TestNoLocal(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{})
 	for _, web := range []bool{false, true} {
 		as := mqtttest.Flavour{Version: mqtttest.V5, Web: web}
-		t.Run(as.String(), func(t *testing.T) {
+		sim.Run(t, as.String(), func(t *testing.T) {
+			n := testcluster.Start(t, testcluster.Options{})
 			room := chat.Room(t)
 			phone := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "bob", ClientID: "phone"})
 			phone.SubscribeAs(nil, mqtttest.Filter{Filter: chat.MsgFilter(room), Qos: 1, NoLocal: true})
@@ -99,9 +100,9 @@ func TestNoLocal(t *testing.T) {
 // filter, in one packet, in several, or after a reconnect, count once.
 func TestFiltersPerSession(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.filters_per_session=3"}})
 	for _, as := range mqtttest.Flavours {
-		t.Run(as.String(), func(t *testing.T) {
+		sim.Run(t, as.String(), func(t *testing.T) {
+			n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.filters_per_session=3"}})
 			refused := byte(0x80)
 			if as.Version == mqtttest.V5 {
 				refused = 0x97
@@ -133,34 +134,36 @@ func TestFiltersPerSession(t *testing.T) {
 // its client gets the reason. The reason is the same for a private room and for one that does not exist.
 func TestSilentSubscriptionIsExplained(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{})
-	owner := chat.Caller(t, n, mqtttest.Flavours[0], "owner")
-	chat.Call(t, owner, "room.create", `{"room":"hidden","kind":"private"}`)
-	for _, as := range mqtttest.Flavours {
-		c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "bob", ClientID: as.String()})
-		c.Subscribe("chat/me/error", "chat/rooms/+/msg/#", chat.MsgFilter("dm~bob~cat"))
-		chat.ExpectNothing(t, c)
-		var reasons []string
-		for _, room := range []string{"hidden", "absent"} {
-			ack := c.SubscribeAs(nil, mqtttest.Filter{Filter: chat.MsgFilter(room), Qos: 1})
-			if ack.ReasonCodes[0] != 1 || (as.Version == mqtttest.V5) != strings.Contains(ack.Properties.ReasonString, "may read") {
-				t.Errorf("SUBACK %#x %q", ack.ReasonCodes, ack.Properties.ReasonString)
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		owner := chat.Caller(t, n, mqtttest.Flavours[0], "owner")
+		chat.Call(t, owner, "room.create", `{"room":"hidden","kind":"private"}`)
+		for _, as := range mqtttest.Flavours {
+			c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "bob", ClientID: as.String()})
+			c.Subscribe("chat/me/error", "chat/rooms/+/msg/#", chat.MsgFilter("dm~bob~cat"))
+			chat.ExpectNothing(t, c)
+			var reasons []string
+			for _, room := range []string{"hidden", "absent"} {
+				ack := c.SubscribeAs(nil, mqtttest.Filter{Filter: chat.MsgFilter(room), Qos: 1})
+				if ack.ReasonCodes[0] != 1 || (as.Version == mqtttest.V5) != strings.Contains(ack.Properties.ReasonString, "may read") {
+					t.Errorf("SUBACK %#x %q", ack.ReasonCodes, ack.Properties.ReasonString)
+				}
+				pk := c.Next()
+				if pk.TopicName != "chat/me/error" {
+					t.Errorf("got %s", pk.TopicName)
+				}
+				reason := strings.ReplaceAll(string(pk.Payload), room, "")
+				reasons = append(reasons, regexp.MustCompile(`"mid":\d+`).ReplaceAllString(reason, ""))
 			}
-			pk := c.Next()
-			if pk.TopicName != "chat/me/error" {
-				t.Errorf("got %s", pk.TopicName)
+			if reasons[0] != reasons[1] || !strings.Contains(reasons[0], `"op":"subscribe"`) {
+				t.Errorf("reasons %q", reasons)
 			}
-			reason := strings.ReplaceAll(string(pk.Payload), room, "")
-			reasons = append(reasons, regexp.MustCompile(`"mid":\d+`).ReplaceAllString(reason, ""))
 		}
-		if reasons[0] != reasons[1] || !strings.Contains(reasons[0], `"op":"subscribe"`) {
-			t.Errorf("reasons %q", reasons)
+		c := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "cat", ClientID: "c"})
+		c.Subscribe(chat.MsgFilter("hidden"))
+		chat.Call(t, owner, "room.invite", `{"room":"hidden","user":"cat"}`)
+		owner.Say("hidden", "welcome")
+		for chat.Parse(t, c.Next()).Type != "text" {
 		}
-	}
-	c := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "cat", ClientID: "c"})
-	c.Subscribe(chat.MsgFilter("hidden"))
-	chat.Call(t, owner, "room.invite", `{"room":"hidden","user":"cat"}`)
-	owner.Say("hidden", "welcome")
-	for chat.Parse(t, c.Next()).Type != "text" {
-	}
+	})
 }

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/madang-chat/madang/internal/test/chat"
@@ -18,74 +17,61 @@ import (
 // each older connection must end.
 func TestReconnecting200Times(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{})
-	const room, times = "take", 200
-	talker := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "alice", ClientID: "talker"})
-	talker.Say(room, "first")
-	stop := make(chan struct{})
-	var talking sync.WaitGroup
-	talking.Go(func() {
-		for {
-			if _, err := talker.TryPublish(mqtttest.Message(chat.SendTopic(room), "live", 1)); err != nil {
-				t.Error(err)
-				return
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		const room, times = "take", 200
+		talker := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "alice", ClientID: "talker"})
+		talker.Say(room, "first")
+		var conns []*mqtttest.Client
+		for i := range times {
+			wait := talkMeanwhile(t, talker, room, 5)
+			c := mqtttest.Dial(t, n.At(), mqtttest.Options{
+				Flavour: mqtttest.Flavours[i%len(mqtttest.Flavours)], User: "bob", ClientID: "phone", Keep: true,
+			})
+			if c.Connack.SessionPresent != (i > 0) {
+				t.Fatalf("connection %d: session present %v", i, c.Connack.SessionPresent)
 			}
-			select {
-			case <-stop:
-				return
-			default:
+			if i == 0 {
+				c.Subscribe(chat.MsgFilter(room))
+			}
+			conns = append(conns, c)
+			wait()
+		}
+		last := conns[times-1]
+		top := chat.HeadSeq(t, n, room)
+		got := map[uint64]bool{}
+		newest := uint64(0)
+		for i, c := range conns[:times-1] {
+			want := byte(0)
+			if mqtttest.Flavours[i%len(mqtttest.Flavours)].Version == mqtttest.V5 {
+				want = 0x8e
+			}
+			if reason := c.Ended(); reason != want {
+				t.Fatalf("connection %d ended with %#x, want %#x", i, reason, want)
 			}
 		}
+		for i, c := range conns {
+			prev := uint64(0)
+			for c != last || newest < top {
+				if c != last && c.Waiting() == 0 {
+					break
+				}
+				e := chat.Parse(t, c.Next())
+				if prev != 0 && e.Seq != prev+1 {
+					t.Fatalf("connection %d: %d after %d", i, e.Seq, prev)
+				}
+				prev = e.Seq
+				got[e.Seq] = true
+				newest = max(newest, e.Seq)
+			}
+		}
+		for seq := slices.Min(slices.Collect(maps.Keys(got))); seq <= top; seq++ {
+			if !got[seq] {
+				t.Fatalf("entry %d of %d reached no connection", seq, top)
+			}
+		}
+		sim.Eventually(t, "one connection is left", func() bool { return n.Broker().Connections() == 2 })
 	})
-	var conns []*mqtttest.Client
-	for i := range times {
-		c := mqtttest.Dial(t, n.At(), mqtttest.Options{
-			Flavour: mqtttest.Flavours[i%len(mqtttest.Flavours)], User: "bob", ClientID: "phone", Keep: true,
-		})
-		if c.Connack.SessionPresent != (i > 0) {
-			t.Fatalf("connection %d: session present %v", i, c.Connack.SessionPresent)
-		}
-		if i == 0 {
-			c.Subscribe(chat.MsgFilter(room))
-		}
-		conns = append(conns, c)
-	}
-	close(stop)
-	talking.Wait()
-	last := conns[times-1]
-	top := chat.HeadSeq(t, n, room)
-	got := map[uint64]bool{}
-	newest := uint64(0)
-	for i, c := range conns[:times-1] {
-		want := byte(0)
-		if mqtttest.Flavours[i%len(mqtttest.Flavours)].Version == mqtttest.V5 {
-			want = 0x8e
-		}
-		if reason := c.Ended(); reason != want {
-			t.Fatalf("connection %d ended with %#x, want %#x", i, reason, want)
-		}
-	}
-	for i, c := range conns {
-		prev := uint64(0)
-		for c != last || newest < top {
-			if c != last && c.Waiting() == 0 {
-				break
-			}
-			e := chat.Parse(t, c.Next())
-			if prev != 0 && e.Seq != prev+1 {
-				t.Fatalf("connection %d: %d after %d", i, e.Seq, prev)
-			}
-			prev = e.Seq
-			got[e.Seq] = true
-			newest = max(newest, e.Seq)
-		}
-	}
-	for seq := slices.Min(slices.Collect(maps.Keys(got))); seq <= top; seq++ {
-		if !got[seq] {
-			t.Fatalf("entry %d of %d reached no connection", seq, top)
-		}
-	}
-	sim.Eventually(t, "one connection is left", func() bool { return n.Broker().Connections() == 2 })
 }
 
 // TestClientIDsAreScopedToUsers checks that two users with the same client id have separate sessions.
@@ -116,10 +102,10 @@ func TestClientIDsAreScopedToUsers(t *testing.T) {
 // the session present flag agrees.
 func TestSessionPresent(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{})
-	room := "r"
 	for _, as := range mqtttest.Flavours {
-		t.Run(as.String(), func(t *testing.T) {
+		sim.Run(t, as.String(), func(t *testing.T) {
+			n := testcluster.Start(t, testcluster.Options{})
+			room := "r"
 			o := mqtttest.Options{Flavour: as, User: "bob", ClientID: as.String(), Keep: true}
 			dial := func(present bool) *mqtttest.Client {
 				t.Helper()

@@ -8,6 +8,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -61,29 +62,31 @@ func TestTalk(t *testing.T) {
 // TestConnackSaysTheLimits checks that the CONNACK contains every limit that the client must keep.
 func TestConnackSaysTheLimits(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{Set: []string{testcluster.ChatOnly, "limits.in_flight=77", "limits.keepalive_max=5m", "limits.session_expiry=1h"}})
-	c := mqtttest.Dial(t, n.At(), mqtttest.Options{
-		Flavour: mqtttest.Flavour{Version: mqtttest.V5}, User: "alice", KeepAlive: 3600, Expiry: 1 << 30,
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{Set: []string{testcluster.ChatOnly, "limits.in_flight=77", "limits.keepalive_max=5m", "limits.session_expiry=1h"}})
+		c := mqtttest.Dial(t, n.At(), mqtttest.Options{
+			Flavour: mqtttest.Flavour{Version: mqtttest.V5}, User: "alice", KeepAlive: 3600, Expiry: 1 << 30,
+		})
+		p := c.Connack.Properties
+		if p.ReceiveMaximum != 77 || p.MaximumPacketSize != 16<<20 || p.TopicAliasMaximum != 16 || p.ServerKeepAlive != 300 ||
+			p.AssignedClientID == "" || p.SharedSubAvailable != 0 || !p.SharedSubAvailableFlag || p.MaximumQosFlag ||
+			p.RetainAvailable != 1 || p.WildcardSubAvailable != 1 || p.SubIDAvailable != 1 {
+			t.Errorf("%+v", p)
+		}
+		// The session of a client id that the broker assigned ends with the connection.
+		if !p.SessionExpiryIntervalFlag || p.SessionExpiryInterval != 0 {
+			t.Errorf("session expiry %d for a client without an id", p.SessionExpiryInterval)
+		}
+		if chat.UserProperty(c.Connack, "message-limit") != strconv.Itoa(256<<10) {
+			t.Errorf("user properties %v", p.User)
+		}
+		named := mqtttest.Dial(t, n.At(), mqtttest.Options{
+			Flavour: mqtttest.Flavour{Version: mqtttest.V5}, User: "alice", ClientID: "phone", Expiry: 1 << 30,
+		})
+		if got := named.Connack.Properties.SessionExpiryInterval; got != 3600 {
+			t.Errorf("session expiry %d, want the longest granted, 3600", got)
+		}
 	})
-	p := c.Connack.Properties
-	if p.ReceiveMaximum != 77 || p.MaximumPacketSize != 16<<20 || p.TopicAliasMaximum != 16 || p.ServerKeepAlive != 300 ||
-		p.AssignedClientID == "" || p.SharedSubAvailable != 0 || !p.SharedSubAvailableFlag || p.MaximumQosFlag ||
-		p.RetainAvailable != 1 || p.WildcardSubAvailable != 1 || p.SubIDAvailable != 1 {
-		t.Errorf("%+v", p)
-	}
-	// The session of a client id that the broker assigned ends with the connection.
-	if !p.SessionExpiryIntervalFlag || p.SessionExpiryInterval != 0 {
-		t.Errorf("session expiry %d for a client without an id", p.SessionExpiryInterval)
-	}
-	if chat.UserProperty(c.Connack, "message-limit") != strconv.Itoa(256<<10) {
-		t.Errorf("user properties %v", p.User)
-	}
-	named := mqtttest.Dial(t, n.At(), mqtttest.Options{
-		Flavour: mqtttest.Flavour{Version: mqtttest.V5}, User: "alice", ClientID: "phone", Expiry: 1 << 30,
-	})
-	if got := named.Connack.Properties.SessionExpiryInterval; got != 3600 {
-		t.Errorf("session expiry %d, want the longest granted, 3600", got)
-	}
 }
 
 // TestPipelinedAcknowledgementsInOrder keeps 200 publishes of one connection in flight. Their PUBACKs must come in the

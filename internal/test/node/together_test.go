@@ -12,7 +12,7 @@ import (
 
 // TestSendsTogether checks that readers of one or several rooms get every message once and in order, with both
 // versions, both QoS and all transports. This must hold with and without shared system calls, and the metric must say
-// whether there were any.
+// whether there were any. Only real sockets can share a call.
 func TestSendsTogether(t *testing.T) {
 	t.Parallel()
 	batch, err := transport.NewBatch()
@@ -21,7 +21,6 @@ func TestSendsTogether(t *testing.T) {
 	}
 	for _, on := range []bool{true, false} {
 		t.Run(fmt.Sprint("io_uring=", on), func(t *testing.T) {
-			t.Parallel()
 			n := testcluster.Start(t, testcluster.Options{Set: []string{fmt.Sprint("node.io_uring=", on)}})
 			alice := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "alice", ClientID: "a"})
 			alice.Say("one", "made")

@@ -11,8 +11,10 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 	"github.com/mochi-mqtt/server/v2/packets"
 
+	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -20,24 +22,24 @@ import (
 // of the same user, and ends when that token expires. The session stays.
 func TestTokenEndsAndIsRenewed(t *testing.T) {
 	t.Parallel()
-	key := []byte(strings.Repeat("k", 32))
-	file := filepath.Join(t.TempDir(), "key")
-	if err := os.WriteFile(file, key, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	n := testcluster.Start(t, testcluster.Options{Set: []string{"auth.jwt.hmac_secret_file=" + file}})
-	token := func(user string, lasts time.Duration) string {
-		t.Helper()
-		text, err := jwt.NewWithClaims(jwt.SigningMethodHS256, jwt.MapClaims{
-			"sub": user, "exp": time.Now().Add(lasts).Unix(),
-		}).SignedString(key)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return text
-	}
 	for _, as := range mqtttest.Flavours {
-		t.Run(as.String(), func(t *testing.T) {
+		sim.Run(t, as.String(), func(t *testing.T) {
+			key := []byte(strings.Repeat("k", 32))
+			file := filepath.Join(t.TempDir(), "key")
+			if err := os.WriteFile(file, key, 0o600); err != nil {
+				t.Fatal(err)
+			}
+			n := testcluster.Start(t, testcluster.Options{Set: []string{"auth.jwt.hmac_secret_file=" + file}})
+			token := func(user string, lasts time.Duration) string {
+				t.Helper()
+				text, err := jwt.NewWithClaims(jwt.SigningMethodHS256, jwt.MapClaims{
+					"sub": user, "exp": clock.Now().Add(lasts).Unix(),
+				}).SignedString(key)
+				if err != nil {
+					t.Fatal(err)
+				}
+				return text
+			}
 			o := mqtttest.Options{Flavour: as, User: "-", Password: token("bob", 30*time.Second), ClientID: as.String(), Keep: true}
 			c := mqtttest.Dial(t, n.At(), o)
 			c.Subscribe("chat/me/error", "chat/me/reply")
@@ -79,10 +81,12 @@ func TestTokenEndsAndIsRenewed(t *testing.T) {
 					t.Errorf("AUTH answered by %+v, %v", answer, err)
 				}
 			}
+			began := clock.Now().Truncate(time.Second)
 			renew(token("bob", 2*time.Second))
 			if got := c.Ended(); got != chat.V5Reason(as, 0xa0) {
 				t.Errorf("ended with %#x", got)
 			}
+			sim.ExpectTime(t, "the connection ends", began, 2*time.Second, 2*time.Second+lookEvery)
 			o.Password = token("bob", time.Hour)
 			if !mqtttest.Dial(t, n.At(), o).Connack.SessionPresent {
 				t.Error("the session did not stay")

@@ -19,7 +19,7 @@ import (
 func TestDeletedUsers(t *testing.T) {
 	t.Parallel()
 	for _, mode := range []command.DeleteMode{command.Anonymise, command.Erase} {
-		t.Run(string(mode), func(t *testing.T) {
+		sim.Run(t, string(mode), func(t *testing.T) {
 			o, keys := withKeys(t, "auth.register=open", "rooms.auto_create=public", "limits.messages_per_second=0")
 			c := testcluster.StartCluster(t, 3, 0, o)
 			for _, u := range []string{"ann", "bob"} {

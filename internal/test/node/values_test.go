@@ -4,9 +4,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
+	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
@@ -80,68 +82,78 @@ func TestMetaAndHead(t *testing.T) {
 	})
 }
 
-// TestHeadOncePerSecond sends a flood of messages. Readers get head once a second, and the last head has the newest
+// TestHeadOncePerSecond sends a flood of messages. Readers get head at most once a second, and the last head has the newest
 // message.
 func TestHeadOncePerSecond(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{})
-	as := mqtttest.Flavours[1]
-	owner := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "owner", ClientID: "o"})
-	owner.Say("flood", "0")
-	reader := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "reader", ClientID: "r"})
-	reader.Subscribe("chat/rooms/flood/head")
-	reader.Next()
-	const last = 2000
-	began := time.Now()
-	for i := 1; i < last; i++ {
-		owner.Publish(mqtttest.Message("chat/rooms/flood/send", fmt.Sprint(i), 0))
-	}
-	heads := 0
-	for seq := uint64(0); seq != last; heads++ {
-		var h struct{ Seq uint64 }
-		if err := json.Unmarshal(reader.Next().Payload, &h); err != nil || h.Seq <= seq {
-			t.Fatalf("head %d after %d, %v", h.Seq, seq, err)
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		as := mqtttest.Flavours[1]
+		owner := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "owner", ClientID: "o"})
+		owner.Say("flood", "0")
+		reader := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "reader", ClientID: "r"})
+		reader.Subscribe("chat/rooms/flood/head")
+		reader.Next()
+		sim.Only(t)
+		const last = 500
+		var flood sync.WaitGroup
+		defer flood.Wait()
+		flood.Go(func() {
+			for i := 1; i < last; i++ {
+				_, _ = owner.Send(mqtttest.Message("chat/rooms/flood/send", fmt.Sprint(i), 0)) // the last head would miss a lost one
+				<-time.After(10 * time.Millisecond)
+			}
+		})
+		for seq, before := uint64(0), clock.Now(); seq != last; before = clock.Now() {
+			var h struct{ Seq uint64 }
+			if err := json.Unmarshal(reader.Next().Payload, &h); err != nil || h.Seq <= seq {
+				t.Fatalf("head %d after %d, %v", h.Seq, seq, err)
+			}
+			if seq == 0 {
+				sim.ExpectTime(t, "the first head comes", before, 0, 0)
+			} else { // a head that had to wait leaves at the next full second
+				sim.ExpectTime(t, "the next head comes", before, time.Second, 2*time.Second+clock.CoarseTick)
+			}
+			seq = h.Seq
 		}
-		seq = h.Seq
-	}
-	if took := time.Since(began); heads > 5+int(took/time.Second) {
-		t.Errorf("%d heads for %d messages in %v", heads, last, took)
-	}
+	})
 }
 
 // TestValuesWaitForASlowReader changes 300 rooms while a client reads nothing. Once it reads again, it must get the
 // newest values.
 func TestValuesWaitForASlowReader(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{})
-	as := mqtttest.Flavours[1]
-	owner := chat.Caller(t, n, as, "owner")
-	const rooms = 300
-	for i := range rooms {
-		chat.Call(t, owner, "room.create", fmt.Sprintf(`{"room":"r%d","kind":"public"}`, i))
-	}
-	reader := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "owner", ClientID: "reader"})
-	reader.Subscribe("chat/rooms/+/meta")
-	reader.Pause()
-	for i := range rooms {
-		chat.Call(t, owner, "room.set", fmt.Sprintf(`{"room":"r%d","name":"named %d"}`, i, i))
-	}
-	reader.Unpause()
-	names := map[string]string{}
-	sim.Eventually(t, "every room has its new name", func() bool {
-		for reader.Waiting() > 0 {
-			var m struct{ Room, Name string }
-			if err := json.Unmarshal(reader.Next().Payload, &m); err != nil {
-				t.Fatal(err)
-			}
-			names[m.Room] = m.Name
-		}
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		as := mqtttest.Flavours[1]
+		owner := chat.Caller(t, n, as, "owner")
+		const rooms = 300
 		for i := range rooms {
-			if names[fmt.Sprint("r", i)] != fmt.Sprint("named ", i) {
-				return false
-			}
+			chat.Call(t, owner, "room.create", fmt.Sprintf(`{"room":"r%d","kind":"public"}`, i))
 		}
-		return true
+		reader := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "owner", ClientID: "reader"})
+		reader.Subscribe("chat/rooms/+/meta")
+		reader.Pause()
+		for i := range rooms {
+			chat.Call(t, owner, "room.set", fmt.Sprintf(`{"room":"r%d","name":"named %d"}`, i, i))
+		}
+		reader.Unpause()
+		names := map[string]string{}
+		sim.Eventually(t, "every room has its new name", func() bool {
+			for reader.Waiting() > 0 {
+				var m struct{ Room, Name string }
+				if err := json.Unmarshal(reader.Next().Payload, &m); err != nil {
+					t.Fatal(err)
+				}
+				names[m.Room] = m.Name
+			}
+			for i := range rooms {
+				if names[fmt.Sprint("r", i)] != fmt.Sprint("named ", i) {
+					return false
+				}
+			}
+			return true
+		})
 	})
 }
 
@@ -149,65 +161,69 @@ func TestValuesWaitForASlowReader(t *testing.T) {
 // old one, and earlier subscribers must get its meta.
 func TestValuesOfARoomMadeAgain(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{})
-	as := mqtttest.Flavours[1]
-	early := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "eve", ClientID: "early"})
-	early.Subscribe("chat/rooms/hr/meta", "chat/rooms/hr/head") // before the room exists
-	owner := chat.Caller(t, n, as, "owner")
-	chat.Call(t, owner, "room.create", `{"room":"hr","kind":"private"}`)
-	owner.Say("hr", "a secret")
-	inside := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "owner", ClientID: "inside"})
-	inside.Subscribe("chat/rooms/hr/head")
-	if pk := inside.Next(); !strings.Contains(string(pk.Payload), "a secret") {
-		t.Errorf("%s", pk.Payload)
-	}
-	chat.Call(t, owner, "room.delete", `{"room":"hr"}`)
-	eve := chat.Caller(t, n, as, "eve")
-	chat.Call(t, eve, "room.create", `{"room":"hr","kind":"public"}`)
-	late := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "late", ClientID: "late"})
-	late.Subscribe("chat/rooms/hr/head")
-	if pk := late.Next(); strings.Contains(string(pk.Payload), "secret") || !strings.Contains(string(pk.Payload), `"seq":1`) {
-		t.Errorf("head of the new room: %s", pk.Payload)
-	}
-	for _, want := range []string{"meta", "head"} {
-		if pk := early.Next(); pk.TopicName != "chat/rooms/hr/"+want || strings.Contains(string(pk.Payload), "secret") {
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		as := mqtttest.Flavours[1]
+		early := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "eve", ClientID: "early"})
+		early.Subscribe("chat/rooms/hr/meta", "chat/rooms/hr/head") // before the room exists
+		owner := chat.Caller(t, n, as, "owner")
+		chat.Call(t, owner, "room.create", `{"room":"hr","kind":"private"}`)
+		owner.Say("hr", "a secret")
+		inside := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "owner", ClientID: "inside"})
+		inside.Subscribe("chat/rooms/hr/head")
+		if pk := inside.Next(); !strings.Contains(string(pk.Payload), "a secret") {
+			t.Errorf("%s", pk.Payload)
+		}
+		chat.Call(t, owner, "room.delete", `{"room":"hr"}`)
+		eve := chat.Caller(t, n, as, "eve")
+		chat.Call(t, eve, "room.create", `{"room":"hr","kind":"public"}`)
+		late := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "late", ClientID: "late"})
+		late.Subscribe("chat/rooms/hr/head")
+		if pk := late.Next(); strings.Contains(string(pk.Payload), "secret") || !strings.Contains(string(pk.Payload), `"seq":1`) {
+			t.Errorf("head of the new room: %s", pk.Payload)
+		}
+		for _, want := range []string{"meta", "head"} {
+			if pk := early.Next(); pk.TopicName != "chat/rooms/hr/"+want || strings.Contains(string(pk.Payload), "secret") {
+				t.Errorf("%s %s", pk.TopicName, pk.Payload)
+			}
+		}
+		chat.Call(t, eve, "mod.freeze", `{"room":"hr"}`)
+		if pk := early.Next(); !strings.Contains(string(pk.Payload), `"frozen":true`) {
 			t.Errorf("%s %s", pk.TopicName, pk.Payload)
 		}
-	}
-	chat.Call(t, eve, "mod.freeze", `{"room":"hr"}`)
-	if pk := early.Next(); !strings.Contains(string(pk.Payload), `"frozen":true`) {
-		t.Errorf("%s %s", pk.TopicName, pk.Payload)
-	}
+	})
 }
 
 // TestHeadShowsThePresentForm checks that head contains the newest message in its current form: with its edits, and
 // never a deleted or expired one.
 func TestHeadShowsThePresentForm(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{})
-	as := mqtttest.Flavours[1]
-	ann := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "ann", ClientID: "a"})
-	ann.Say("r", "helo")
-	shows := func(text string) {
-		t.Helper()
-		sim.Eventually(t, "head shows "+text, func() bool {
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		as := mqtttest.Flavours[1]
+		ann := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "ann", ClientID: "a"})
+		ann.Say("r", "helo")
+		shows := func(text string) {
+			t.Helper()
+			sim.Eventually(t, "head shows "+text, func() bool {
+				c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "reader", ClientID: "r"})
+				defer c.Disconnect()
+				c.Subscribe("chat/rooms/r/head")
+				var h struct{ Text string }
+				return json.Unmarshal(c.Next().Payload, &h) == nil && h.Text == text
+			})
+		}
+		ann.Publish(mqtttest.Message("chat/rooms/r/send/edit", `{"target":1,"data":{"text":"hello"}}`, 1))
+		shows("hello")
+		ann.Publish(mqtttest.Message("chat/rooms/r/send", `{"data":{"text":"gone soon"},"ttl":4}`, 1))
+		shows("gone soon")
+		sim.Eventually(t, "the message expires", func() bool {
 			c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "reader", ClientID: "r"})
 			defer c.Disconnect()
 			c.Subscribe("chat/rooms/r/head")
-			var h struct{ Text string }
-			return json.Unmarshal(c.Next().Payload, &h) == nil && h.Text == text
+			return strings.Contains(string(c.Next().Payload), `"text":"hello"`)
 		})
-	}
-	ann.Publish(mqtttest.Message("chat/rooms/r/send/edit", `{"target":1,"data":{"text":"hello"}}`, 1))
-	shows("hello")
-	ann.Publish(mqtttest.Message("chat/rooms/r/send", `{"data":{"text":"gone soon"},"ttl":4}`, 1))
-	shows("gone soon")
-	sim.Eventually(t, "the message expires", func() bool {
-		c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "reader", ClientID: "r"})
-		defer c.Disconnect()
-		c.Subscribe("chat/rooms/r/head")
-		return strings.Contains(string(c.Next().Payload), `"text":"hello"`)
+		ann.Publish(mqtttest.Message("chat/rooms/r/send/delete", `{"target":1,"data":{}}`, 1))
+		shows("")
 	})
-	ann.Publish(mqtttest.Message("chat/rooms/r/send/delete", `{"target":1,"data":{}}`, 1))
-	shows("")
 }

@@ -43,116 +43,124 @@ func TestWills(t *testing.T) {
 // user may not write.
 func TestWillsObeyTheRules(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{Set: []string{testcluster.ChatOnly}})
-	alice := chat.Login(t, n, "alice")
-	var room map[string]any
-	if status := chat.Post(t, n, "/rooms", alice, `{"room":"private","kind":"private"}`, &room); status != 201 {
-		t.Fatalf("%d %v", status, room)
-	}
-	for _, topic := range []string{
-		"chat/rooms/private/send", "chat/rooms/private/msg/text", "chat/rooms/lobby/live/typing/alice", "chat/me/rpc/room.create", "other/rooms/x/send",
-	} {
-		for _, keep := range []bool{false, true} {
-			will := mqtttest.Message(topic, "x", 1)
-			c := mqtttest.Dial(t, n.At(), mqtttest.Options{
-				Flavour: mqtttest.Flavour{Version: mqtttest.V5}, User: "bob", ClientID: "b", Keep: keep, Will: &will,
-			})
-			decidedHere := topic != "chat/rooms/private/send" // the log checks the membership when the will is published
-			if got := c.Connack.Properties.ReasonString != ""; got != decidedHere {
-				t.Errorf("will to %s: CONNACK says %q", topic, c.Connack.Properties.ReasonString)
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{Set: []string{testcluster.ChatOnly}})
+		alice := chat.Login(t, n, "alice")
+		var room map[string]any
+		if status := chat.Post(t, n, "/rooms", alice, `{"room":"private","kind":"private"}`, &room); status != 201 {
+			t.Fatalf("%d %v", status, room)
+		}
+		for _, topic := range []string{
+			"chat/rooms/private/send", "chat/rooms/private/msg/text", "chat/rooms/lobby/live/typing/alice", "chat/me/rpc/room.create", "other/rooms/x/send",
+		} {
+			for _, keep := range []bool{false, true} {
+				will := mqtttest.Message(topic, "x", 1)
+				c := mqtttest.Dial(t, n.At(), mqtttest.Options{
+					Flavour: mqtttest.Flavour{Version: mqtttest.V5}, User: "bob", ClientID: "b", Keep: keep, Will: &will,
+				})
+				decidedHere := topic != "chat/rooms/private/send" // the log checks the membership when the will is published
+				if got := c.Connack.Properties.ReasonString != ""; got != decidedHere {
+					t.Errorf("will to %s: CONNACK says %q", topic, c.Connack.Properties.ReasonString)
+				}
+				c.Cut()
 			}
-			c.Cut()
 		}
-	}
-	mqtttest.Dial(t, n.At(), mqtttest.Options{User: "bob", ClientID: "b"}).Disconnect()
-	for _, r := range []string{"private", "lobby"} {
-		if got := chat.HeadSeq(t, n, r); got != 0 {
-			t.Errorf("room %s has %d entries", r, got)
+		mqtttest.Dial(t, n.At(), mqtttest.Options{User: "bob", ClientID: "b"}).Disconnect()
+		for _, r := range []string{"private", "lobby"} {
+			if got := chat.HeadSeq(t, n, r); got != 0 {
+				t.Errorf("room %s has %d entries", r, got)
+			}
 		}
-	}
+	})
 }
 
 // TestWillsUseNoQuota connects many clients with a will for one room. None of the wills is refused for the rate limit of the
 // room, and they do not delay its messages.
 func TestWillsUseNoQuota(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.room_messages_per_second=1"}})
-	will := mqtttest.Message(chat.SendTopic("r"), "gone", 1)
-	for range 8 {
-		c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: mqtttest.Flavour{Version: mqtttest.V5}, User: "bob", Will: &will})
-		if why := c.Connack.Properties.ReasonString; why != "" {
-			t.Fatalf("CONNACK says %q", why)
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.room_messages_per_second=1"}})
+		will := mqtttest.Message(chat.SendTopic("r"), "gone", 1)
+		for range 8 {
+			c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: mqtttest.Flavour{Version: mqtttest.V5}, User: "bob", Will: &will})
+			if why := c.Connack.Properties.ReasonString; why != "" {
+				t.Fatalf("CONNACK says %q", why)
+			}
 		}
-	}
-	mqtttest.Dial(t, n.At(), mqtttest.Options{User: "ann"}).Say("r", "at once")
-	if got := n.Metric(`madang_limit_refusals_total{limit="limits.room_messages_per_second"}`); got != 0 {
-		t.Errorf("the limit delayed %v messages", got)
-	}
+		mqtttest.Dial(t, n.At(), mqtttest.Options{User: "ann"}).Say("r", "at once")
+		if got := n.Metric(`madang_limit_refusals_total{limit="limits.room_messages_per_second"}`); got != 0 {
+			t.Errorf("the limit delayed %v messages", got)
+		}
+	})
 }
 
 // TestWillDelay checks with v5 that a will waits for its delay, and that a new connection within that time cancels it.
 func TestWillDelay(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{})
-	watcher := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "alice", ClientID: "w"})
-	watcher.Subscribe(chat.MsgFilter("lobby"))
-	will := mqtttest.Message(chat.SendTopic("lobby"), "gone", 1)
-	will.Properties.WillDelayInterval = 3
-	o := mqtttest.Options{Flavour: mqtttest.Flavour{Version: mqtttest.V5}, User: "bob", ClientID: "b", Keep: true, Will: &will}
-	mqtttest.Dial(t, n.At(), o).Cut()
-	c := mqtttest.Dial(t, n.At(), o) // within the delay
-	c.Say("lobby", "back")
-	if e := chat.Parse(t, watcher.Next()); e.Text() != "back" {
-		t.Errorf("got %q, though the will's delay had not passed", e.Text())
-	}
-	c.Cut()
-	if e := chat.Parse(t, watcher.Next()); e.Text() != "gone" {
-		t.Errorf("got %q, want the will after its delay", e.Text())
-	}
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		watcher := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "alice", ClientID: "w"})
+		watcher.Subscribe(chat.MsgFilter("lobby"))
+		will := mqtttest.Message(chat.SendTopic("lobby"), "gone", 1)
+		will.Properties.WillDelayInterval = 3
+		o := mqtttest.Options{Flavour: mqtttest.Flavour{Version: mqtttest.V5}, User: "bob", ClientID: "b", Keep: true, Will: &will}
+		mqtttest.Dial(t, n.At(), o).Cut()
+		c := mqtttest.Dial(t, n.At(), o) // within the delay
+		c.Say("lobby", "back")
+		if e := chat.Parse(t, watcher.Next()); e.Text() != "back" {
+			t.Errorf("got %q, though the will's delay had not passed", e.Text())
+		}
+		c.Cut()
+		if e := chat.Parse(t, watcher.Next()); e.Text() != "gone" {
+			t.Errorf("got %q, want the will after its delay", e.Text())
+		}
+	})
 }
 
 // TestSessionExpiryAtDisconnect checks that a DISCONNECT may change how long a session is kept, but cannot create a
 // stored session.
 func TestSessionExpiryAtDisconnect(t *testing.T) {
 	t.Parallel()
-	n := testcluster.Start(t, testcluster.Options{Set: []string{testcluster.ChatOnly}})
-	v5 := mqtttest.Flavour{Version: mqtttest.V5}
-	expiry := func(seconds uint32) func(*packets.Properties) {
-		return func(p *packets.Properties) { p.SessionExpiryIntervalFlag, p.SessionExpiryInterval = true, seconds }
-	}
-	o := mqtttest.Options{Flavour: v5, User: "bob", ClientID: "b", Keep: true}
-	mqtttest.Dial(t, n.At(), o).DisconnectAs(0, expiry(0))
-	if c := mqtttest.Dial(t, n.At(), o); c.Connack.SessionPresent {
-		t.Error("the session was to end at once")
-	}
-	clean := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: v5, User: "bob", ClientID: "c"})
-	clean.DisconnectAs(0, expiry(60))
-	if got := clean.Ended(); got != 0x82 {
-		t.Errorf("ended with %#x, want a protocol error", got)
-	}
-	// A guest gets no stored session. Its DISCONNECT may still have an expiry, because its CONNECT had one.
-	guest := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: v5, ClientID: "g", Expiry: 60})
-	if p := guest.Connack.Properties; !p.SessionExpiryIntervalFlag || p.SessionExpiryInterval != 0 {
-		t.Error("the CONNACK of a guest does not set the expiry to 0")
-	}
-	guest.DisconnectAs(0, expiry(60))
-	if got := guest.Ended(); got != 0 {
-		t.Errorf("the guest ended with %#x, want no error", got)
-	}
-	// After its expiry a session counts as ended, whether or not the leader has deleted it.
-	o.Keep, o.Expiry = false, 1
-	o.Resume = true
-	o.ClientID = "short"
-	mqtttest.Dial(t, n.At(), o).Disconnect()
-	sim.Eventually(t, "the session has expired", func() bool {
-		c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: v5, User: "probe", ClientID: "p"})
-		defer c.Disconnect()
-		c.Say("clock", "tick") // advances log time
-		s, err := n.Store().Session(chat.SessionID("bob", "short"))
-		_, now := n.Store().Applied()
-		return err == nil && (s == nil || s.EndedAt != 0 && now > s.EndedAt+1000)
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{Set: []string{testcluster.ChatOnly}})
+		v5 := mqtttest.Flavour{Version: mqtttest.V5}
+		expiry := func(seconds uint32) func(*packets.Properties) {
+			return func(p *packets.Properties) { p.SessionExpiryIntervalFlag, p.SessionExpiryInterval = true, seconds }
+		}
+		o := mqtttest.Options{Flavour: v5, User: "bob", ClientID: "b", Keep: true}
+		mqtttest.Dial(t, n.At(), o).DisconnectAs(0, expiry(0))
+		if c := mqtttest.Dial(t, n.At(), o); c.Connack.SessionPresent {
+			t.Error("the session was to end at once")
+		}
+		clean := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: v5, User: "bob", ClientID: "c"})
+		clean.DisconnectAs(0, expiry(60))
+		if got := clean.Ended(); got != 0x82 {
+			t.Errorf("ended with %#x, want a protocol error", got)
+		}
+		// A guest gets no stored session. Its DISCONNECT may still have an expiry, because its CONNECT had one.
+		guest := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: v5, ClientID: "g", Expiry: 60})
+		if p := guest.Connack.Properties; !p.SessionExpiryIntervalFlag || p.SessionExpiryInterval != 0 {
+			t.Error("the CONNACK of a guest does not set the expiry to 0")
+		}
+		guest.DisconnectAs(0, expiry(60))
+		if got := guest.Ended(); got != 0 {
+			t.Errorf("the guest ended with %#x, want no error", got)
+		}
+		// After its expiry a session counts as ended, whether or not the leader has deleted it.
+		o.Keep, o.Expiry = false, 1
+		o.Resume = true
+		o.ClientID = "short"
+		mqtttest.Dial(t, n.At(), o).Disconnect()
+		sim.Eventually(t, "the session has expired", func() bool {
+			c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: v5, User: "probe", ClientID: "p"})
+			defer c.Disconnect()
+			c.Say("clock", "tick") // advances log time
+			s, err := n.Store().Session(chat.SessionID("bob", "short"))
+			_, now := n.Store().Applied()
+			return err == nil && (s == nil || s.EndedAt != 0 && now > s.EndedAt+1000)
+		})
+		if c := mqtttest.Dial(t, n.At(), o); c.Connack.SessionPresent {
+			t.Error("the session had expired")
+		}
 	})
-	if c := mqtttest.Dial(t, n.At(), o); c.Connack.SessionPresent {
-		t.Error("the session had expired")
-	}
 }
