@@ -5,8 +5,10 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/madang-chat/madang/hooks/limit"
+	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
@@ -123,6 +125,7 @@ func TestLimitOfWillDelay(t *testing.T) {
 		room := chat.Room(t)
 		reader := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "reader"})
 		reader.Subscribe(chat.MsgFilter(room))
+		began := clock.Now()
 		for i, value := range []string{"1h", "1s"} {
 			l.set(value)
 			will := mqtttest.Message(chat.SendTopic(room), value, 1)
@@ -135,6 +138,7 @@ func TestLimitOfWillDelay(t *testing.T) {
 		if e := chat.Parse(t, reader.Next()); e.Text() != "1s" {
 			t.Errorf("the will of %q came", e.Text())
 		}
+		sim.ExpectTime(t, "the will comes", began, time.Second, 2*time.Second)
 		chat.ExpectNothing(t, reader)
 	})
 }

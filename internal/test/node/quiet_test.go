@@ -212,3 +212,26 @@ func TestBanEndsWhileNothingIsWritten(t *testing.T) {
 		}
 	})
 }
+
+// TestWaitsOfModerationEnd checks that a mute and slow mode refuse a message until their time ends, and no longer.
+func TestWaitsOfModerationEnd(t *testing.T) {
+	t.Parallel()
+	for call, params := range map[string]string{
+		"mod.mute": `{"room":"r","user":"ann","seconds":10}`,
+		"mod.slow": `{"room":"r","seconds":10}`,
+	} {
+		sim.Run(t, call, func(t *testing.T) {
+			n := testcluster.Start(t, testcluster.Options{})
+			owner := chat.OpenRoom(t, []*testcluster.Node{n}, "r")
+			ann := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: mqtttest.Flavours[1], User: "ann"})
+			chat.Call(t, owner, call, params)
+			publish(t, ann, chat.SendTopic("r"), "starts the wait of slow mode")
+			sim.Sleep(t, 10*time.Second-time.Millisecond)
+			if code, _ := publish(t, ann, chat.SendTopic("r"), "early"); code < 0x80 {
+				t.Error("a message is accepted before the wait has ended")
+			}
+			sim.Sleep(t, time.Millisecond)
+			ann.Say("r", "in time")
+		})
+	}
+}

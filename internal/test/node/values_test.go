@@ -25,15 +25,10 @@ func TestMetaAndHead(t *testing.T) {
 		chat.Call(t, owner, "room.create", `{"room":"`+room+`","kind":"public","name":"A \"room\""}`)
 		reader := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "reader", ClientID: as.String()})
 		reader.Subscribe("chat/rooms/"+room+"/meta", "chat/rooms/"+room+"/head")
-		var head []byte
+		sim.Only(t)
 		want := func(name, payload string, retain bool) {
 			t.Helper()
 			pk := reader.Next()
-			for ; strings.HasSuffix(pk.TopicName, "/head"); pk = reader.Next() { // each second can bring one
-				if head = pk.Payload; name == "head" {
-					break
-				}
-			}
 			if pk.TopicName != "chat/rooms/"+room+"/"+name || pk.FixedHeader.Retain != retain {
 				t.Fatalf("%s (retain %v) %s, want %s", pk.TopicName, pk.FixedHeader.Retain, pk.Payload, name)
 			}
@@ -58,9 +53,7 @@ func TestMetaAndHead(t *testing.T) {
 		want("meta", meta(`"frozen":false "frozen":true`), false)
 		chat.Call(t, owner, "mod.unfreeze", `{"room":"`+room+`"}`)
 		want("meta", meta(""), false)
-		for !strings.HasPrefix(string(head), `{"seq":3,`) { // a second later, for everything that came meanwhile
-			want("head", "", false)
-		}
+		want("head", "", false) // a second later, for everything that came meanwhile
 
 		late := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "late", ClientID: as.String()})
 		long := strings.Repeat("안", 100)
@@ -217,12 +210,15 @@ func TestHeadShowsThePresentForm(t *testing.T) {
 		shows("hello")
 		ann.Publish(mqtttest.Message("chat/rooms/r/send", `{"data":{"text":"gone soon"},"ttl":4}`, 1))
 		shows("gone soon")
-		sim.Eventually(t, "the message expires", func() bool {
-			c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "reader", ClientID: "r"})
-			defer c.Disconnect()
-			c.Subscribe("chat/rooms/r/head")
-			return strings.Contains(string(c.Next().Payload), `"text":"hello"`)
-		})
+		for _, step := range []struct {
+			wait time.Duration
+			text string
+		}{{3900 * time.Millisecond, "gone soon"}, {200 * time.Millisecond, "hello"}} {
+			sim.Sleep(t, step.wait)
+			began := clock.Now()
+			shows(step.text)
+			sim.ExpectTime(t, "the head shows "+step.text, began, 0, time.Millisecond)
+		}
 		ann.Publish(mqtttest.Message("chat/rooms/r/send/delete", `{"target":1,"data":{}}`, 1))
 		shows("")
 	})

@@ -2,9 +2,11 @@ package node
 
 import (
 	"testing"
+	"time"
 
 	"github.com/mochi-mqtt/server/v2/packets"
 
+	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
@@ -110,10 +112,14 @@ func TestWillDelay(t *testing.T) {
 		if e := chat.Parse(t, watcher.Next()); e.Text() != "back" {
 			t.Errorf("got %q, though the will's delay had not passed", e.Text())
 		}
+		sim.Sleep(t, 5*time.Second)
+		chat.ExpectNothing(t, watcher)
 		c.Cut()
+		began := clock.Now()
 		if e := chat.Parse(t, watcher.Next()); e.Text() != "gone" {
 			t.Errorf("got %q, want the will after its delay", e.Text())
 		}
+		sim.ExpectTime(t, "the will comes", began, 3*time.Second, 4*time.Second)
 	})
 }
 
@@ -147,20 +153,14 @@ func TestSessionExpiryAtDisconnect(t *testing.T) {
 			t.Errorf("the guest ended with %#x, want no error", got)
 		}
 		// After its expiry a session counts as ended, whether or not the leader has deleted it.
-		o.Keep, o.Expiry = false, 1
-		o.Resume = true
-		o.ClientID = "short"
-		mqtttest.Dial(t, n.At(), o).Disconnect()
-		sim.Eventually(t, "the session has expired", func() bool {
-			c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: v5, User: "probe", ClientID: "p"})
-			defer c.Disconnect()
-			c.Say("clock", "tick") // advances log time
-			s, err := n.Store().Session(chat.SessionID("bob", "short"))
-			_, now := n.Store().Applied()
-			return err == nil && (s == nil || s.EndedAt != 0 && now > s.EndedAt+1000)
-		})
-		if c := mqtttest.Dial(t, n.At(), o); c.Connack.SessionPresent {
-			t.Error("the session had expired")
+		o = mqtttest.Options{Flavour: v5, User: "bob", ClientID: "short", Expiry: 10, Resume: true}
+		c := mqtttest.Dial(t, n.At(), o)
+		for _, away := range []time.Duration{9900 * time.Millisecond, 10100 * time.Millisecond} {
+			c.Disconnect()
+			sim.Sleep(t, away)
+			if c = mqtttest.Dial(t, n.At(), o); c.Connack.SessionPresent != (away < 10*time.Second) {
+				t.Errorf("after %v of 10 s the session is present: %v", away, c.Connack.SessionPresent)
+			}
 		}
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/mochi-mqtt/server/v2/packets"
 
@@ -96,11 +97,10 @@ func TestPlainMessageExpiry(t *testing.T) {
 		short.Properties.MessageExpiryInterval, long.Properties.MessageExpiryInterval = 1, 1000
 		writer := dial(t, n, options{Flavour: v5})
 		writer.send(short, long)
-		sent := n.Store().Now()
-		sim.Eventually(t, "a second has passed", func() bool { return n.Store().Now() > sent+1000 })
+		sim.Sleep(t, time.Second)
 
 		for _, pk := range []packets.Packet{dial(t, n, o).expect(message("b", "long", 1)), writer.on("+", 1).expect(long)} {
-			if left := pk.Properties.MessageExpiryInterval; left >= 1000 || left < 800 {
+			if left := pk.Properties.MessageExpiryInterval; left != 999 {
 				t.Errorf("%d of 1000 seconds are left", left)
 			}
 		}

@@ -5,9 +5,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/mochi-mqtt/server/v2/packets"
 
+	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
@@ -89,13 +91,13 @@ func TestPlainSessionExpiry(t *testing.T) {
 	sim.Test(t, func(t *testing.T) {
 		n := start(t)
 		o := options{Flavour: v5, ClientID: "c", Keep: true}
-		dial(t, n, o).on("t", 1).DisconnectAs(0, func(p *packets.Properties) { p.SessionExpiryIntervalFlag, p.SessionExpiryInterval = true, 1 })
-		sim.Eventually(t, "the session has expired", func() bool {
-			s, err := n.Store().Session(chat.SessionID("plain~", "c"))
-			return err == nil && (s == nil || !s.Connected && n.Store().Now() > s.EndedAt+1000)
-		})
-		if dial(t, n, o).Connack.SessionPresent {
-			t.Error("the session is present")
+		c := dial(t, n, o).on("t", 1)
+		for _, away := range []time.Duration{9900 * time.Millisecond, 10100 * time.Millisecond} {
+			c.DisconnectAs(0, func(p *packets.Properties) { p.SessionExpiryIntervalFlag, p.SessionExpiryInterval = true, 10 })
+			sim.Sleep(t, away)
+			if c = dial(t, n, o); c.Connack.SessionPresent != (away < 10*time.Second) {
+				t.Errorf("after %v of 10 s the session is present: %v", away, c.Connack.SessionPresent)
+			}
 		}
 	})
 }
@@ -156,14 +158,14 @@ func TestPlainWillDelay(t *testing.T) {
 			dial(t, n, options{Flavour: v5, ClientID: "c", Resume: true, Expiry: expiry, Will: &will}).Cut()
 		}
 		cut("came back in time", 300, 600)
-		began := n.Store().Now()
-		cut("delayed", 1, 600)
+		began := clock.Now()
+		cut("delayed", 5, 600)
 		reader.expect(message("state", "delayed", 1))
-		if waited := n.Store().Now() - began; waited < 1000 {
-			t.Errorf("the will came after %d ms", waited)
-		}
-		cut("the session ends", 300, 1)
+		sim.ExpectTime(t, "the will comes", began, 5*time.Second, 6*time.Second)
+		began = clock.Now()
+		cut("the session ends", 300, 3)
 		reader.expect(message("state", "the session ends", 1))
+		sim.ExpectTime(t, "the will of an ended session comes", began, 3*time.Second, 4*time.Second)
 	})
 }
 
