@@ -13,10 +13,8 @@ import (
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/porttest"
 	"github.com/madang-chat/madang/internal/test/process"
+	"github.com/madang-chat/madang/internal/test/sim"
 )
-
-// patience is how long a test waits for something that must happen.
-const patience = 60 * time.Second
 
 // node is one process of a cluster. It keeps its data and addresses when another binary replaces its own.
 type node struct {
@@ -99,8 +97,8 @@ func (n *node) exitCode() int {
 	n.t.Helper()
 	select {
 	case <-n.done:
-	case <-time.After(patience):
-		n.t.Fatalf("%s has not ended after %v:\n%s", n.name, patience, n.log())
+	case <-time.After(sim.Patience):
+		n.t.Fatalf("%s has not ended after %v:\n%s", n.name, sim.Patience, n.log())
 	}
 	return n.cmd.ProcessState.ExitCode()
 }
@@ -113,27 +111,27 @@ func (n *node) log() string {
 
 func (n *node) at() mqtttest.Addresses { return mqtttest.Addresses{MQTT: n.mqtt, Web: n.web} }
 
-// eventually waits for a condition. Nodes that ended meanwhile fail the test at once.
-func eventually(t testing.TB, nodes []*node, what string, ok func() bool) {
-	t.Helper()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	late := time.After(patience)
-	for !ok() {
-		select {
-		case <-tick.C:
-		case <-late:
-			for _, n := range nodes {
-				t.Logf("%s: %+v\n%s", n.name, n.Status(), n.log())
+// await waits for a condition. A node that has ended fails the test at once. A failure prints the state of all nodes.
+func (c *cluster) await(what string, ok func() bool) {
+	c.t.Helper()
+	defer func() {
+		if c.t.Failed() {
+			for _, n := range c.nodes {
+				c.t.Logf("%s: %+v\n%s", n.name, n.Status(), n.log())
 			}
-			t.Fatalf("%s: not after %v", what, patience)
 		}
-		for _, n := range nodes {
+	}()
+	sim.Eventually(c.t, what, func() bool {
+		if ok() {
+			return true
+		}
+		for _, n := range c.nodes {
 			select {
 			case <-n.done:
-				t.Fatalf("%s: %s ended with %d:\n%s", what, n.name, n.cmd.ProcessState.ExitCode(), n.log())
+				c.t.Fatalf("%s: %s ended with %d", what, n.name, n.cmd.ProcessState.ExitCode())
 			default:
 			}
 		}
-	}
+		return false
+	})
 }

@@ -96,7 +96,7 @@ func TestRollingUpgrade(t *testing.T) {
 	c.admin(3).Must(t, "POST /cluster/upgrade", nil)
 	c.awaitLevel(nextLevel)
 	c.createRooms("raised", newRule)
-	eventually(t, c.nodes, "the new command is in the log", func() bool {
+	c.await("the new command is in the log", func() bool {
 		status, _ := c.admin(0).Ask(t, "GET /rooms/{room}", map[string]any{"room": probeRoom})
 		return status == http.StatusOK
 	})
@@ -112,7 +112,7 @@ func TestRollingUpgrade(t *testing.T) {
 // awaitLevel waits until all nodes are at the level.
 func (c *cluster) awaitLevel(level int) {
 	c.t.Helper()
-	eventually(c.t, c.nodes, fmt.Sprint("all nodes are at level ", level), func() bool {
+	c.await(fmt.Sprint("all nodes are at level ", level), func() bool {
 		return !slices.ContainsFunc(c.nodes, func(n *node) bool { return n.Status().Level != level })
 	})
 }
@@ -130,7 +130,7 @@ func (c *cluster) createRooms(name, end string) {
 	}
 	for i, n := range c.nodes {
 		for _, o := range c.nodes {
-			eventually(c.t, c.nodes, fmt.Sprintf("room %s has the name %q on %s", name+o.name, name+end, n.name), func() bool {
+			c.await(fmt.Sprintf("room %s has the name %q on %s", name+o.name, name+end, n.name), func() bool {
 				_, r := c.admin(i).Ask(c.t, "GET /rooms/{room}", map[string]any{"room": name + o.name})
 				return r["name"] == name+end
 			})
@@ -148,7 +148,7 @@ func (c *cluster) clients() (at []mqtttest.Addresses) {
 // leader waits until one node leads and returns it.
 func (c *cluster) leader() (leader *node) {
 	c.t.Helper()
-	eventually(c.t, c.nodes, "one node leads", func() bool {
+	c.await("one node leads", func() bool {
 		i := slices.IndexFunc(c.nodes, func(n *node) bool { return n.Status().Role == "leader" })
 		if i >= 0 {
 			leader = c.nodes[i]
@@ -161,7 +161,7 @@ func (c *cluster) leader() (leader *node) {
 // lead hands leadership to a node.
 func (c *cluster) lead(n *node) {
 	c.t.Helper()
-	eventually(c.t, c.nodes, n.name+" leads", func() bool {
+	c.await(n.name+" leads", func() bool {
 		c.admin(3).Ask(c.t, "POST /cluster/transfer", map[string]any{"node": n.name})
 		return n.Status().Role == "leader"
 	})
@@ -201,12 +201,12 @@ func (c *cluster) replace(binary string, n *node) {
 // awaitReady waits until a node is ready and has applied all entries that the other nodes have now.
 func (c *cluster) awaitReady(n *node) {
 	c.t.Helper()
-	eventually(c.t, c.nodes, n.name+" is ready", func() bool { return n.Ask("/readyz", nil) == nil && n.Status().Leader != "" })
+	c.await(n.name+" is ready", func() bool { return n.Ask("/readyz", nil) == nil && n.Status().Leader != "" })
 	var most uint64
 	for _, o := range c.nodes {
 		most = max(most, o.Status().Applied)
 	}
-	eventually(c.t, c.nodes, n.name+" has caught up", func() bool { return n.Status().Applied >= most })
+	c.await(n.name+" has caught up", func() bool { return n.Status().Applied >= most })
 }
 
 // agree waits until all nodes have the same data in each room.
@@ -217,7 +217,7 @@ func (c *cluster) agree() {
 		rooms = append(rooms, crowd.Room(i))
 	}
 	for _, r := range rooms {
-		eventually(c.t, c.nodes, "all nodes hold the same in "+r, func() bool {
+		c.await("all nodes hold the same in "+r, func() bool {
 			first := c.nodes[0].Digest(r)
 			return !slices.ContainsFunc(c.nodes, func(n *node) bool { return n.Digest(r) != first })
 		})
