@@ -97,7 +97,7 @@ crash: ## kill and power-cut tests, ROUNDS (30) of each
 .PHONY: chaos
 chaos: ## process, network, power and disk failures in clusters, ROUNDS (30) of each; more tests as root
 	scripts/deps.sh chaos
-	MADANG_CHAOS_ROUNDS=$(ROUNDS) $(GO) test -count=1 -timeout 120m -v -run 'Chaos|Wandering|Flapping|SilenceBegins|HangingNode|ClockSteps|FullDisks' \
+	MADANG_CHAOS_ROUNDS=$(ROUNDS) $(GO) test -count=1 -timeout 120m -v -run Chaos \
 		./internal/test/chaos ./internal/cli
 
 .PHONY: upgrade

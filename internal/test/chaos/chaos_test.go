@@ -15,6 +15,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/disktest"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // pauses contains the longest time without an acknowledgement for each step of a test.
@@ -84,7 +85,7 @@ func TestChaosFollowerKilled(t *testing.T) {
 		if n := l.Twice(); n > 0 {
 			t.Errorf("%d messages are there twice", n)
 		}
-		eventually(t, "it has caught up", func() bool { d := victim.Digest(room); return d != "" && d == leader.Digest(room) })
+		sim.Eventually(t, "it has caught up", func() bool { d := victim.Digest(room); return d != "" && d == leader.Digest(room) })
 	}
 	t.Logf("without an acknowledgement, for clients of the others: %v", p)
 }
@@ -205,7 +206,7 @@ func TestChaosRollingRestart(t *testing.T) {
 			h.start()
 			l.Await(t, 100)
 			p.add(l.Pause())
-			eventually(t, h.name+" is back", func() bool { return h.Status().Leader != "" })
+			sim.Eventually(t, h.name+" is back", func() bool { return h.Status().Leader != "" })
 		}
 	}
 	w.agree(t, l)
@@ -322,7 +323,7 @@ func TestChaosNearlyFullDisk(t *testing.T) {
 		t.Errorf("%s", got.Payload)
 	}
 	undo()
-	eventually(t, "it takes writes again", func() bool {
+	sim.Eventually(t, "it takes writes again", func() bool {
 		pk := c.Publish(mqtttest.Message("chat/rooms/r/send", "yes", 1))
 		return pk.ReasonCode == 0
 	})
@@ -340,7 +341,7 @@ func TestChaosReplaceANode(t *testing.T) {
 	leader := w.leader(left...)
 	w.must(leader.admin("remove", gone.name))
 	spare.start()
-	eventually(t, "three have a vote", func() bool {
+	sim.Eventually(t, "three have a vote", func() bool {
 		voters := 0
 		for _, n := range leader.Status().Nodes {
 			if n.Voter {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
@@ -32,7 +33,7 @@ func TestChaosClockSteps(t *testing.T) {
 		h.start()
 	}
 	for _, h := range w.hosts {
-		eventually(t, h.name+" knows a leader", func() bool { return h.Status().Leader != "" })
+		sim.Eventually(t, h.name+" knows a leader", func() bool { return h.Status().Leader != "" })
 	}
 	c := &clockTest{world: w, leader: w.leader(), began: time.Now()}
 	c.term = c.leader.Status().Term
@@ -166,7 +167,7 @@ func (c *clockTest) checkRoom(t *testing.T, h *host) {
 	brief := fmt.Sprint("brief", c.tries)
 	webtest.Login(t, h.at().Web, "admin", "x").Must(t, "POST /rooms/{room}/mute", map[string]any{"room": clockRoom, "user": brief, "seconds": 1})
 	caller := webtest.Login(t, h.at().Web, brief, "x")
-	eventually(t, "a mute of a second ends", func() bool {
+	sim.Eventually(t, "a mute of a second ends", func() bool {
 		status, _ := caller.Ask(t, "POST /rooms/{room}/messages", map[string]any{"room": clockRoom, "data": "free"})
 		return status == http.StatusCreated
 	})

@@ -16,6 +16,7 @@ import (
 	"github.com/mochi-mqtt/server/v2/packets"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
@@ -156,7 +157,7 @@ func TestChaosSessionsDrain(t *testing.T) {
 		read(func() {
 			victim, half := w.hosts[rng.IntN(founders)], (heard.Load()+total())/2
 			victim.kill()
-			eventually(t, "the devices read on", func() bool { return heard.Load() > half || t.Failed() })
+			sim.Eventually(t, "the devices read on", func() bool { return heard.Load() > half || t.Failed() })
 			victim.start()
 		})
 	}
@@ -166,7 +167,7 @@ func TestChaosSessionsDrain(t *testing.T) {
 	read(func() {
 		for heard.Load() < total() && !t.Failed() { // a slow machine may take long, but never stops
 			before := heard.Load()
-			eventually(t, fmt.Sprintf("a device gets one of the %d messages that are missing", total()-before), func() bool {
+			sim.Eventually(t, fmt.Sprintf("a device gets one of the %d messages that are missing", total()-before), func() bool {
 				return heard.Load() > before || t.Failed()
 			})
 		}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/process"
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // host is a machine with one node.
@@ -108,7 +109,7 @@ func (h *host) stepClock(off time.Duration) {
 	next, text := h.clock()+".next", fmt.Append(nil, int64(off))
 	h.w.must(os.WriteFile(next, text, 0o600))
 	h.w.must(os.Rename(next, h.clock()))
-	eventually(h.w.t, h.name+" has the clock so", func() bool {
+	sim.Eventually(h.w.t, h.name+" has the clock so", func() bool {
 		seen, err := os.ReadFile(h.clock() + ".seen")
 		return err == nil && bytes.Equal(seen, text)
 	})
@@ -171,7 +172,7 @@ func founded(t *testing.T) *world {
 		h.start()
 	}
 	for _, h := range w.hosts[:founders] {
-		eventually(t, h.name+" knows a leader", func() bool { return h.Status().Leader != "" })
+		sim.Eventually(t, h.name+" knows a leader", func() bool { return h.Status().Leader != "" })
 	}
 	return w
 }
@@ -182,7 +183,7 @@ func (w *world) leader(among ...*host) (leader *host) {
 	if among == nil {
 		among = w.hosts[:founders]
 	}
-	eventually(w.t, "one leads", func() bool {
+	sim.Eventually(w.t, "one leads", func() bool {
 		for _, h := range among {
 			if h.Status().Role == "leader" {
 				leader = h
@@ -229,7 +230,7 @@ func (w *world) agree(t *testing.T, l *mqtttest.Load, hosts ...*host) [][]byte {
 	if hosts == nil {
 		hosts = w.hosts[:founders]
 	}
-	eventually(t, "all nodes hold the same", func() bool {
+	sim.Eventually(t, "all nodes hold the same", func() bool {
 		first := hosts[0].Digest("r")
 		for _, h := range hosts {
 			if d := h.Digest("r"); d == "" || d != first {

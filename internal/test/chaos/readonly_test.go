@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // breakDisk makes the host's file system read-only, as the kernel does after it finds an error. This also affects
@@ -47,7 +48,7 @@ func TestChaosReadOnlyDisk(t *testing.T) {
 		w.must(victim.remount())
 		victim.start()
 		l.Await(t, 200)
-		eventually(t, "it knows a leader", func() bool { return victim.Status().Leader != "" })
+		sim.Eventually(t, "it knows a leader", func() bool { return victim.Status().Leader != "" })
 	}
 	entries := w.agree(t, l)
 	t.Logf("%d acknowledged, %d entries, without an acknowledgement for %v at most", l.Acks(), len(entries), l.Pause())

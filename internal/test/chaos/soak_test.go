@@ -15,6 +15,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/crowd"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/webtest"
 	"github.com/madang-chat/madang/storage"
 )
@@ -86,7 +87,7 @@ func TestSoak(t *testing.T) {
 		s.all = append(s.all, map[string]*series{})
 	}
 	for _, h := range s.w.hosts {
-		eventually(t, h.name+" knows a leader", func() bool { return h.Status().Leader != "" })
+		sim.Eventually(t, h.name+" knows a leader", func() bool { return h.Status().Leader != "" })
 	}
 	period := min(max(length/soakPeriods, soakShortest), soakLongest)
 	began := time.Now()
@@ -202,7 +203,7 @@ func (s *soak) agree(t *testing.T, room string) {
 			t.Logf("%s holds %d to %d of it, %.8s (%v); %+v", h.name, d.First, d.Head, d.SHA256, err, h.Status())
 		}
 	}()
-	eventually(t, "all nodes hold the same of "+room, func() bool { return s.same(room) })
+	sim.Eventually(t, "all nodes hold the same of "+room, func() bool { return s.same(room) })
 }
 
 func (s *soak) same(room string) bool {
@@ -236,7 +237,7 @@ func (s *soak) forget(t *testing.T, room string) {
 		t.Fatalf("deleting %s: %d", room, status)
 	}
 	for _, h := range s.w.hosts {
-		eventually(t, "all clients have left "+h.name, func() bool { n, err := h.connections(); return err == nil && n == 0 })
+		sim.Eventually(t, "all clients have left "+h.name, func() bool { n, err := h.connections(); return err == nil && n == 0 })
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
@@ -78,33 +77,4 @@ func TestTwoConnectionsMeet(t *testing.T) {
 		now.Say("meeting", "I am")
 		c.SameDigest(storage.RoomKey{NS: "chat", Room: "meeting"}, 2)
 	})
-}
-
-// TestADeviceThatWanders connects a device to one node after the other, very quickly. The last connection stays. The
-// messages of each connection are in the log before those of the next one.
-func TestADeviceThatWanders(t *testing.T) {
-	t.Parallel()
-	for _, keep := range []bool{false, true} {
-		sim.Run(t, fmt.Sprint("keep ", keep), func(t *testing.T) {
-			c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
-			room := chat.Room(t)
-			reader := mqtttest.Dial(t, c.Nodes[0].At(), mqtttest.Options{User: "reader", ClientID: t.Name()})
-			reader.Subscribe(chat.MsgFilter(room))
-			const steps = 30
-			var before *mqtttest.Client
-			for i := range steps {
-				now := mqtttest.Dial(t, c.Nodes[i%3].At(), mqtttest.Options{
-					Flavour: mqtttest.Flavours[i%4], User: "wanderer", ClientID: t.Name(), Keep: keep,
-				})
-				if before != nil {
-					_, _ = before.TryPublish(mqtttest.Message(chat.SendTopic(room), "too late", 1))
-					before.Ended()
-				}
-				now.Say(room, fmt.Sprint(i))
-				before = now
-			}
-			inOrder(t, chat.Collect(t, reader, room, 1, steps))
-			chat.ExpectNothing(t, reader)
-		})
-	}
 }

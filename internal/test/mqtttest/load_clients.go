@@ -126,6 +126,7 @@ func (s *sender) repeat(c *Client) error {
 	s.l.mu.Lock()
 	s.open = append(s.open[1:], openMessage{n: s.open[0].n, refused: true})
 	s.l.mu.Unlock()
+	s.l.wait(s.l.done, loadTick)
 	return s.send(c, &s.open[len(s.open)-1])
 }
 
