@@ -95,6 +95,9 @@ func TestRecordsSurviveEncoding(t *testing.T) {
 		return &out, err
 	})
 	roundTrip(t, func(r *command.Result) (*command.Result, error) {
+		if r.Limit != "" { // only this outcome has a limit, and it is a key of the configuration
+			r.Outcome, r.Limit = command.Limit, "limits.state_keys"
+		}
 		out, err := command.DecodeResult(r.Encode())
 		return &out, err
 	})
