@@ -153,7 +153,6 @@ func TestDayInTheLife(t *testing.T) {
 			if nodes == 1 {
 				d.nodes = []*testcluster.Node{testcluster.Start(t, o)}
 			} else {
-				o.Set = append(o.Set, "cluster.heartbeat=1s") // a busy machine must not cause elections
 				d.cluster = testcluster.StartCluster(t, nodes, 0, o)
 				d.nodes = d.cluster.Nodes
 			}

@@ -79,31 +79,27 @@ func (l *logged) Write(b []byte) (int, error) {
 // read more and more slowly, and is disconnected with a reason. It is refused when it reconnects at once, but other
 // devices of its user are accepted. A message that can be recognized as a repetition is stored once at most, and the
 // node logs only a few lines.
-func TestFloodWithoutEnd(t *testing.T) { // not parallel: the clients must be faster than their quotas
-	var log logged
-	n := testcluster.Start(t, testcluster.Options{Log: &log, Set: []string{
-		"limits.messages_per_second=10", "limits.message=1KiB", // a slow machine must exceed the rate with oversize packets too
-		fmt.Sprint("limits.flood_refusals=", floodRefusals), "limits.filters_per_session=20",
-		"limits.in_flight=65535", // on a busy node a client would pass its Receive Maximum first
-	}})
-	before := log.lines.Load()
-	all := 0
-	t.Run("each", func(t *testing.T) {
-		for _, as := range mqtttest.Flavours {
-			for i, a := range floods("") {
-				all++
-				t.Run(as.String()+"/"+a.name, func(t *testing.T) {
-					t.Parallel()
-					floodUntilSentAway(t, n, as, i)
-				})
+func TestFloodWithoutEnd(t *testing.T) {
+	t.Parallel()
+	for _, as := range mqtttest.Flavours {
+		sim.Run(t, as.String(), func(t *testing.T) {
+			sim.Only(t) // on the wall clock, a client of a busy machine stays below the rate
+			var log logged
+			n := testcluster.Start(t, testcluster.Options{Log: &log, Set: []string{
+				"limits.messages_per_second=50", "limits.message=1KiB", fmt.Sprint("limits.flood_refusals=", floodRefusals), "limits.filters_per_session=20",
+				"limits.in_flight=65535", // otherwise a client could pass its Receive Maximum first
+			}})
+			before, all := log.lines.Load(), floods("")
+			for i, a := range all {
+				sim.Step(t, a.name, func(t *testing.T) { floodUntilSentAway(t, n, as, i) })
 			}
-		}
-	})
-	if lines := log.lines.Load() - before; lines > 60 {
-		t.Errorf("%d lines in the log", lines)
-	}
-	if got := n.Metric("madang_flood_closed_total"); got != float64(all) {
-		t.Errorf("%v connections were sent away for flooding, not %d", got, all)
+			if lines := log.lines.Load() - before; lines > 15 {
+				t.Errorf("%d lines in the log", lines)
+			}
+			if got := n.Metric("madang_flood_closed_total"); got != float64(len(all)) {
+				t.Errorf("%v connections were sent away for flooding, not %d", got, len(all))
+			}
+		})
 	}
 }
 
@@ -153,7 +149,7 @@ func floodWith(t testing.TB, conn net.Conn, version byte, a *attack) (f flooded)
 }
 
 func floodUntilSentAway(t *testing.T, n *testcluster.Node, as mqtttest.Flavour, i int) {
-	room := chat.Room(t)
+	room := fmt.Sprint("r", i)
 	a := floods(room)[i]
 	o := mqtttest.Options{Flavour: as, User: "flooder-" + as.String() + fmt.Sprint(i), ClientID: "a"}
 	other := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "bob-" + o.User, ClientID: "b"})

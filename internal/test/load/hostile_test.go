@@ -31,7 +31,7 @@ func heap() uint64 {
 // trust the packet panic on it.
 func TestTruncatedSubscribe(t *testing.T) {
 	t.Parallel()
-	chat.EachFlavour(t, func(t *testing.T, n *testcluster.Node, as mqtttest.Flavour) {
+	eachFlavour(t, func(t *testing.T, n *testcluster.Node, as mqtttest.Flavour) {
 		c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "mallory", ClientID: "m"})
 		body := []byte{0, 1}
 		if as.Version == mqtttest.V5 {
@@ -91,7 +91,7 @@ func TestClaimedLength(t *testing.T) {
 // and refused, and the connection stays.
 func TestOversizeMessage(t *testing.T) {
 	t.Parallel()
-	chat.EachFlavour(t, func(t *testing.T, n *testcluster.Node, as mqtttest.Flavour) {
+	eachFlavour(t, func(t *testing.T, n *testcluster.Node, as mqtttest.Flavour) {
 		c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "alice", ClientID: as.String()})
 		c.Subscribe("chat/me/error")
 		for _, size := range []int{256<<10 + 1, 1 << 20, 15 << 20} {
@@ -181,7 +181,7 @@ func TestIdleConnections(t *testing.T) {
 // TestReaderThatNeverReads checks a reader that does not read and has no keep-alive. It must not delay other readers,
 // and its queue is limited. When it reads again, it gets every message.
 func TestReaderThatNeverReads(t *testing.T) {
-	chat.EachFlavour(t, func(t *testing.T, n *testcluster.Node, as mqtttest.Flavour) {
+	eachFlavour(t, func(t *testing.T, n *testcluster.Node, as mqtttest.Flavour) {
 		room := chat.Room(t)
 		slow := mqtttest.Dial(t, n.At(), mqtttest.Options{
 			Flavour: as, User: "slow", ClientID: as.String(), Keep: true, ReadBuffer: 128 << 10,

@@ -8,6 +8,7 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
@@ -66,8 +67,9 @@ func TestMassLeavingIsToldOnceASecond(t *testing.T) {
 			go c.Disconnect()
 		}
 		told := until(0, 0)
-		if most := int(clock.Since(began)/time.Second) + 2; told > most {
-			t.Errorf("occupancy was told %d times, and %d are enough", told, most)
+		sim.ExpectTime(t, "the room is empty", began, 0, 2*time.Second)
+		if told > 2 && sim.IsActive() {
+			t.Errorf("occupancy came %d times in two seconds", told)
 		}
 	})
 }
