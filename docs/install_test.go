@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/madang-chat/madang/internal/test/scale"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/tool"
 	"github.com/madang-chat/madang/internal/test/webtest"
@@ -71,6 +72,9 @@ func followInstallation(t *testing.T, file string) {
 // TestGoInstall runs the README's go install, and gets the chat page from the installed program. Git reads a repository
 // with the files of this tree in place of the public one. The other modules come from the module cache.
 func TestGoInstall(t *testing.T) {
+	if !scale.IsFull() {
+		t.Skip("it compiles the whole module a second time; make test-full runs it")
+	}
 	t.Parallel()
 	tool.Find(t, "git")
 	root, dir := built(t), t.TempDir()
