@@ -2,8 +2,9 @@
 GO       ?= go
 FUZZTIME ?= 30s
 ROUNDS   ?= 30
+DURATION ?= 10m
 BENCH    ?= .
-RACE     ?= ./...
+RACE     ?= $(SIMULATED)
 # Packages, and tests of one package, that run at the same time. These keep two cores busy; more only delay each other.
 PACKAGES ?= 4
 PARALLEL ?= 6
@@ -16,12 +17,14 @@ export GOFLAGS := $(GOFLAGS) -trimpath
 GOLANGCI = $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
 comma    = ,
 CORE     = ./storage/... ./cluster/... ./hooks/... ./broker/...
-# Tests of whole nodes under faults, under load and during an upgrade.
+# These packages run nodes in simulated time.
+SIMULATED = $(addprefix ./internal/test/,node cluster faults authority plain gohooks sim) ./cluster ./api ./hooks/... ./internal/app
+# Real nodes under faults, under load and during an upgrade.
 FAULTS   = ./internal/test/chaos ./internal/test/load ./internal/test/upgrade
 # These start first, so that the other packages run while they wait.
-SLOWEST  = ./internal/test/node ./internal/cli ./cluster ./internal/test/cluster ./storage ./internal/test/interop
-OTHERS   = $(filter-out $(FAULTS),$(patsubst $(shell $(GO) list -m)/%,./%,$(shell $(GO) list ./...)))
-TEST     = MADANG_TEST_TOOLS=required $(GO) test -vet=off -p $(PACKAGES) -parallel $(PARALLEL) -timeout 30m
+SLOWEST  = ./internal/cli ./docs ./internal/test/node ./internal/test/interop ./storage
+OTHERS   = $(filter-out $(FAULTS),$(patsubst $(shell $(GO) list -m)%,.%,$(shell $(GO) list ./...)))
+TEST     = scripts/test.sh -p $(PACKAGES) -parallel $(PARALLEL) -timeout 30m $(ARGS)
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo devel)
 
 # Fails if no test name contains the word. Otherwise a target that runs no tests would succeed.
@@ -52,22 +55,34 @@ node: build ## one of three nodes on this machine: make node N=1, N=2 and N=3, e
 		--set cluster.join=$(NET)1:7946,$(NET)2:7946,$(NET)3:7946 $(ARGS)
 
 .PHONY: test
-test: deps ## all tests except those of test-faults and test-browser
+test: deps ## all tests except those of test-faults and test-browser; ARGS are flags of go test
 	$(GO) vet ./...
 	$(TEST) $(SLOWEST) $(OTHERS)
 
+.PHONY: test-simulated
+test-simulated: deps ## only the packages that run nodes in simulated time
+	$(TEST) $(SIMULATED)
+
+.PHONY: test-sockets
+test-sockets: deps ## the same tests on real sockets and the wall clock, as far as they do not depend on time
+	MADANG_TEST_SOCKETS=1 $(TEST) $(SIMULATED)
+
 .PHONY: test-faults
-test-faults: deps ## whole nodes under faults, under load and during an upgrade
+test-faults: deps ## real nodes under faults, under load and during an upgrade
 	$(TEST) $(FAULTS)
 
 .PHONY: test-full
 test-full: ## test and test-faults with more clients, rounds and combinations
-	MADANG_LOAD=full $(MAKE) test test-faults
+	MADANG_LOAD=full MADANG_TEST_SLOW=1 $(MAKE) test test-faults
 
 .PHONY: race
-race: deps ## all tests with the race detector; fewer with ARGS=-short or RACE=./broker/...
+race: deps ## the simulated tests with the race detector; other packages with RACE=./broker/...
 	scripts/deps.sh race
-	CGO_ENABLED=1 $(GO) test -race -vet=off $(ARGS) -parallel 4 -timeout 30m $(RACE)
+	CGO_ENABLED=1 $(TEST) -race -short $(RACE)
+
+.PHONY: nightly
+nightly: ## all checks that .ci/run leaves out; longer with ROUNDS=30 DURATION=10m FUZZTIME=30s
+	scripts/nightly.sh
 
 # Code that never runs needs no optimisation, which saves a third of the time.
 UNOPTIMISED = -gcflags='all=-N -l -dwarf=false'
@@ -78,8 +93,8 @@ systems: ## build and vet for macOS and Windows
 	done
 
 .PHONY: test-portable
-test-portable: ## the tests of the broker, with the sockets that it uses on macOS and Windows
-	$(GO) test -vet=off -tags portable -parallel $(PARALLEL) -timeout 10m ./broker/... ./internal/test/node
+test-portable: deps ## the tests of the broker, with the sockets that it uses on macOS and Windows
+	MADANG_TEST_SOCKETS=1 $(TEST) -tags portable ./broker/... ./internal/test/node
 
 .PHONY: lint
 lint: ## golangci-lint with .golangci.yml, gofumpt included
@@ -94,17 +109,17 @@ crash: ## kill and power-cut tests, ROUNDS (30) of each
 	$(call some-tests,Crash)
 	MADANG_CRASH_ROUNDS=$(ROUNDS) $(GO) test -count=1 -timeout 60m -run Crash ./...
 
+CHAOS ?= Chaos
 .PHONY: chaos
 chaos: ## process, network, power and disk failures in clusters, ROUNDS (30) of each; more tests as root
 	scripts/deps.sh chaos
-	MADANG_CHAOS_ROUNDS=$(ROUNDS) $(GO) test -count=1 -timeout 120m -v -run Chaos \
-		./internal/test/chaos ./internal/cli
+	$(call some-tests,$(CHAOS),./internal/test/chaos)
+	MADANG_CHAOS_ROUNDS=$(ROUNDS) $(GO) test -count=1 -timeout 120m -p 1 -v -run '$(CHAOS)' ./internal/test/chaos ./internal/cli
 
 .PHONY: upgrade
 upgrade: ## rolling upgrade from the last release and back under load, ROUNDS (30) times
 	MADANG_UPGRADE_ROUNDS=$(ROUNDS) $(GO) test -count=1 -timeout 120m -v ./internal/test/upgrade
 
-DURATION ?= 10m
 .PHONY: soak
 soak: ## random load and faults on three nodes for DURATION (10m, up to 24h), to find leaks; more faults as root
 	scripts/deps.sh chaos
@@ -171,8 +186,11 @@ cover: deps ## coverage of storage, cluster, hooks and broker, by package
 	$(GO) tool covdata percent -i=bin/cover
 
 .PHONY: deps
-deps: testdata/mqttjs/node_modules/.done ## install what the tests need (Debian packages, npm modules)
+deps: testdata/mqttjs/node_modules/.done bin/gotestsum ## install what the tests need (Debian packages, npm modules)
 	scripts/deps.sh test unit
+
+bin/gotestsum:
+	GOBIN=$(CURDIR)/bin $(GO) install gotest.tools/gotestsum@v1.13.0
 
 # npm ci empties node_modules first, so .done exists only after a complete install.
 testdata/mqttjs/node_modules/.done: testdata/mqttjs/package-lock.json

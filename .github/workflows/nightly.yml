@@ -1,0 +1,30 @@
+name: nightly
+
+on:
+  schedule:
+    - cron: "17 18 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  nightly:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # the tests of an upgrade build the last release
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: go.mod
+      # Root can create the network namespaces and small disks of the chaos tests.
+      - run: |
+          sudo git config --global --add safe.directory "$PWD"
+          sudo env "PATH=$PATH" make nightly ROUNDS=30 DURATION=10m FUZZTIME=30s
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: fuzz-inputs
+          path: "**/testdata/fuzz"
