@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/outbound"
 )
 
 // Values of Config.Guest.
@@ -25,6 +26,8 @@ type JWTConfig struct {
 	JWKSCache      string // file that stores the last valid key set; "" = none
 	Issuer         string // required "iss"; "" = any
 	Audience       string // required "aud", alone or in a list; "" = any
+
+	Dial outbound.Dial // connects to JWKSURL; nil = the operating system's
 }
 
 func (c JWTConfig) keys() bool {

@@ -42,6 +42,7 @@ var errNoKeys = fmt.Errorf("%w: the key set holds no key that can verify a token
 type keySet struct {
 	url    string
 	caFile string
+	dial   outbound.Dial
 	file   keySetFile
 	client atomic.Pointer[http.Client]
 	log    *slog.Logger
@@ -75,7 +76,7 @@ func newKeySet(cfg JWTConfig, log *slog.Logger) (*keySet, error) {
 		return nil, fmt.Errorf("%w: auth.jwt.jwks_url: %w", ErrBadConfig, err)
 	}
 	s := &keySet{
-		url: cfg.JWKSURL, caFile: cfg.JWKSCAFile, file: keySetFile{path: cfg.JWKSCache, url: cfg.JWKSURL},
+		url: cfg.JWKSURL, caFile: cfg.JWKSCAFile, dial: cfg.Dial, file: keySetFile{path: cfg.JWKSCache, url: cfg.JWKSURL},
 		log:     log.With("jwks_url", u.Redacted()),
 		demand:  rate.NewLimiter(rate.Every(jwksOnDemand), 1),
 		wake:    make(chan struct{}, 1),
@@ -97,6 +98,9 @@ func (s *keySet) connect() error {
 	}
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.Proxy = func(r *http.Request) (*url.URL, error) { return outbound.Proxy(r.URL) }
+	if s.dial != nil {
+		transport.DialContext = s.dial
+	}
 	transport.TLSClientConfig = trust
 	transport.DisableKeepAlives = true
 	transport.MaxResponseHeaderBytes = 64 << 10

@@ -3,13 +3,18 @@
 package outbound
 
 import (
+	"context"
 	"crypto/tls"
+	"net"
 	"net/url"
 
 	"golang.org/x/net/http/httpproxy"
 
 	"github.com/madang-chat/madang/internal/textfile"
 )
+
+// Dial makes connections on another network than the operating system's, such as one in memory.
+type Dial = func(ctx context.Context, network, address string) (net.Conn, error)
 
 // TLS returns the TLS settings for clients. The certificate authorities in caFile (PEM) replace those of the system; ""
 // keeps the system's. Errors name the file.

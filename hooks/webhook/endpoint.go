@@ -28,8 +28,9 @@ type Target struct {
 	CAFile       string // certificate authorities to trust (PEM); "" = those of the system
 	AllowPrivate bool
 	Timeout      time.Duration
-	Conns        int // idle connections to keep open
-	Answer       int // bytes of a response to read; at least 64 KiB
+	Conns        int           // idle connections to keep open
+	Answer       int           // bytes of a response to read; at least 64 KiB
+	Dial         outbound.Dial // nil = the operating system's
 }
 
 // Endpoint posts to one receiver. It is safe for concurrent use.
@@ -77,11 +78,15 @@ func NewEndpoint(t Target) (*Endpoint, error) {
 	if proxy != nil {
 		d.Control = nil // it would check the address of the proxy
 	}
+	dial := d.DialContext
+	if t.Dial != nil {
+		dial = g.wrap(t.Dial)
+	}
 	return &Endpoint{
 		url: t.URL, signer: signer, timeout: t.Timeout, most: int64(max(t.Answer, maxAnswer)),
 		client: &http.Client{
 			Transport: &http.Transport{
-				Proxy: http.ProxyURL(proxy), DialContext: d.DialContext, ForceAttemptHTTP2: true, TLSClientConfig: trust,
+				Proxy: http.ProxyURL(proxy), DialContext: dial, ForceAttemptHTTP2: true, TLSClientConfig: trust,
 				MaxIdleConnsPerHost: max(t.Conns, 1), IdleConnTimeout: 90 * time.Second, MaxResponseHeaderBytes: maxAnswer,
 				DisableCompression: true, // the response is read as sent
 			},

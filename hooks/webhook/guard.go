@@ -1,11 +1,15 @@
 package webhook
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/netip"
 	"net/url"
 	"syscall"
+
+	"github.com/madang-chat/madang/hooks/outbound"
 )
 
 // The configuration names the receivers, but their DNS records may point to any address. The guard therefore checks
@@ -65,6 +69,17 @@ func (g guard) control(_, address string, _ syscall.RawConn) error {
 		return fmt.Errorf("%w: %s", ErrAddress, address)
 	}
 	return g.check(ap.Addr())
+}
+
+// wrap returns a dial that checks each address first, also that of a proxy. It refuses names, since it cannot know
+// what dial resolves them to.
+func (g guard) wrap(dial outbound.Dial) outbound.Dial {
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		if err := g.control(network, address, nil); err != nil {
+			return nil, err
+		}
+		return dial(ctx, network, address)
+	}
 }
 
 // checkURL returns the guard for a receiver's URL, or an error if the URL is not allowed.

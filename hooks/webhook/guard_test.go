@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
@@ -16,6 +17,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/internal/test/certtest"
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 func TestGuard(t *testing.T) {
@@ -115,6 +117,33 @@ func TestEndpointIsCareful(t *testing.T) {
 	if asked != before {
 		t.Error("it was asked all the same")
 	}
+}
+
+// The guard also checks the addresses of Target.Dial. A receiver that does not answer fails after the time-out.
+func TestEndpointOnAnotherNetwork(t *testing.T) {
+	sim.Always(t, func(t *testing.T) {
+		srv := sim.Server(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }))
+		var dialled atomic.Int64
+		inMemory := func(t *Target) {
+			t.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
+				dialled.Add(1)
+				return sim.Dial(ctx, network, address)
+			}
+		}
+		for name, e := range map[string]*Endpoint{
+			"a private address": endpoint(t, "https://"+srv.Listener.Addr().String(), inMemory, func(t *Target) { t.AllowPrivate = false }),
+			"a name":            endpoint(t, "http://localhost", inMemory),
+		} {
+			if _, err := e.Post(t.Context(), "1", nil); !errors.Is(err, ErrAddress) || dialled.Load() != 0 {
+				t.Errorf("%s: %v, %d connections", name, err, dialled.Load())
+			}
+		}
+		began := time.Now()
+		if _, err := endpoint(t, srv.URL, inMemory).Post(t.Context(), "1", nil); err == nil || dialled.Load() != 1 {
+			t.Errorf("a silent receiver: %v, %d connections", err, dialled.Load())
+		}
+		sim.ExpectTime(t, "the request fails", began, 10*time.Second, 10*time.Second)
+	})
 }
 
 func TestRetryAfter(t *testing.T) {

@@ -40,6 +40,7 @@ import (
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/custom"
 	"github.com/madang-chat/madang/hooks/limit"
+	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/hooks/webhook"
 	"github.com/madang-chat/madang/internal/config"
@@ -68,6 +69,8 @@ type Options struct {
 	Calls func(*calls.Calls, *storage.Store) []*calls.Call
 	// Dial makes connections to other nodes; nil = the operating system's.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+	// DialHooks makes connections to webhooks, the before-send hook and the issuer of tokens; nil = the operating system's.
+	DialHooks outbound.Dial
 }
 
 // App is one node. Start it once, Stop it once.
@@ -76,6 +79,7 @@ type App struct {
 	log     *slog.Logger
 	version string
 	listen  func(bind string) (net.Listener, error) // see Options.Listen
+	dial    outbound.Dial                           // see Options.DialHooks
 
 	files   int              // number of files that the store may keep open
 	fit     int              // client connections that the limit of open files allows, whatever the configuration says
@@ -137,8 +141,8 @@ func New(cfg *config.Config, o Options) (app *App, err error) {
 		o.Logger = slog.Default()
 	}
 	a := &App{
-		cfg: cfg, log: o.Logger, version: o.Version, listen: o.Listen, failed: make(chan error, 1), ready: make(chan struct{}),
-		giveWay:   make(chan struct{}, 1),
+		cfg: cfg, log: o.Logger, version: o.Version, listen: o.Listen, dial: o.DialHooks,
+		failed: make(chan error, 1), ready: make(chan struct{}), giveWay: make(chan struct{}, 1),
 		listeners: map[string]*transport.Listener{}, metrics: prometheus.NewRegistry(), refusals: new(limit.Refusals),
 	}
 	if a.custom, err = custom.New(o.Hooks, a.log); err != nil {

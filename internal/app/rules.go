@@ -26,7 +26,7 @@ func (a *App) openRules(o *Options) error {
 		RenewalTTL: c.Auth.RenewalTTL, Hook: a.custom.Login,
 		JWT: auth.JWTConfig{
 			HMACSecretFile: c.Auth.JWT.HMACSecretFile, PublicKeyFile: c.Auth.JWT.PublicKeyFile, JWKSURL: c.Auth.JWT.JWKSURL,
-			JWKSCAFile: c.Auth.JWT.JWKSCAFile, JWKSCache: keys,
+			JWKSCAFile: c.Auth.JWT.JWKSCAFile, JWKSCache: keys, Dial: a.dial,
 			Issuer: c.Auth.JWT.Issuer, Audience: c.Auth.JWT.Audience,
 		},
 		Logger: a.log,

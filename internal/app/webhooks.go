@@ -18,27 +18,29 @@ func (a *App) openWebhooks() error {
 		a.before.SetProgram(a.custom.Message, func() int { return int(a.limits().Message) })
 	}
 	a.onStop("before_send", func(context.Context) error { a.before.Close(); return nil })
-	return errors.Join(a.webhooks.Set(webhooksOf(a.cfg)), a.before.Set(beforeSendOf(a.cfg)))
+	return errors.Join(a.webhooks.Set(a.webhooksOf(a.cfg)), a.before.Set(a.beforeSendOf(a.cfg)))
 }
 
-func beforeSendOf(c *config.Config) *beforesend.Hook {
+func (a *App) beforeSendOf(c *config.Config) *beforesend.Hook {
 	b := &c.Hooks.BeforeSend
 	if b.URL == "" {
 		return nil
 	}
 	return &beforesend.Hook{
-		Target: webhook.Target{URL: b.URL, SecretFile: b.SecretFile, CAFile: b.CAFile, AllowPrivate: b.AllowPrivate, Timeout: b.Timeout},
+		Target: webhook.Target{
+			URL: b.URL, SecretFile: b.SecretFile, CAFile: b.CAFile, AllowPrivate: b.AllowPrivate, Timeout: b.Timeout, Dial: a.dial,
+		},
 		Closed: b.OnFailure == "closed", Rooms: b.Rooms, Concurrency: b.Concurrency, Message: int(c.Limits.Message),
 	}
 }
 
-func webhooksOf(c *config.Config) (out []webhook.Hook) {
+func (a *App) webhooksOf(c *config.Config) (out []webhook.Hook) {
 	for i := range c.Webhooks {
 		w := &c.Webhooks[i]
 		out = append(out, webhook.Hook{
 			Name: w.Name,
 			Target: webhook.Target{
-				URL: w.URL, SecretFile: w.SecretFile, CAFile: w.CAFile, AllowPrivate: w.AllowPrivate, Timeout: w.Timeout,
+				URL: w.URL, SecretFile: w.SecretFile, CAFile: w.CAFile, AllowPrivate: w.AllowPrivate, Timeout: w.Timeout, Dial: a.dial,
 			},
 			Filter:      webhook.Filter{Events: w.Events, Namespaces: w.Namespaces, Rooms: w.Rooms},
 			Concurrency: w.Concurrency, Retries: w.RetryTimes(), HoldUp: w.HoldUp(),
@@ -50,5 +52,5 @@ func webhooksOf(c *config.Config) (out []webhook.Hook) {
 // ReloadHooks applies the webhooks and the before-send hook of a new configuration. If one of them is invalid, the old
 // one stays in use and the error names it.
 func (a *App) ReloadHooks(c *config.Config) error {
-	return errors.Join(a.webhooks.Set(webhooksOf(c)), a.before.Set(beforeSendOf(c)))
+	return errors.Join(a.webhooks.Set(a.webhooksOf(c)), a.before.Set(a.beforeSendOf(c)))
 }

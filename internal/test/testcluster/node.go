@@ -119,7 +119,7 @@ func (n *Node) tryStart() error {
 	o := app.Options{Logger: slog.New(slog.NewTextHandler(n.o.Log, nil)), Version: "test", Usage: n.o.Usage, ShortLog: n.o.ShortLog}
 	o.Hooks = n.o.Hooks
 	if sim.IsActive() {
-		o.Listen = sim.Listen
+		o.Listen, o.DialHooks = sim.Listen, sim.Dial
 	}
 	if n.mem != nil {
 		var fs vfs.FS = n.mem
