@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // lingerTest is longer than any test needs to read the remaining bytes.
@@ -64,7 +66,7 @@ func (s *server) readings(t *testing.T, n int) (out []*reading) {
 func ends(t *testing.T, all []*reading) {
 	t.Helper()
 	for i, r := range all {
-		until(t, "all is gone", func() bool { done, err := r.c.Flush(); return done || err != nil })
+		sim.Eventually(t, "all is gone", func() bool { done, err := r.c.Flush(); return done || err != nil })
 		r.c.CloseAfterFlush(lingerTest)
 		if got := <-r.sum; !bytes.Equal(got, r.want.Sum(nil)) {
 			t.Errorf("client %d got other bytes than the %d it was given", i, r.size)
@@ -132,7 +134,7 @@ func TestBatchKeepsTheOrder(t *testing.T) {
 			}
 			for _, r := range all {
 				if r.c.Queued() > 4<<20 {
-					until(t, "the reader has caught up", func() bool { _, _ = r.c.Flush(); return r.c.Queued() < 1<<20 })
+					sim.Eventually(t, "the reader has caught up", func() bool { _, _ = r.c.Flush(); return r.c.Queued() < 1<<20 })
 				}
 			}
 		}
@@ -239,7 +241,7 @@ func TestBatchWithOneTwice(t *testing.T) {
 	busy.wmu.Lock()
 	sent := make(chan struct{})
 	go func() { defer close(sent); b.Send() }()
-	until(t, "all others have theirs", func() bool { return all[5].c.wmu.TryLock() && unlock(all[5].c) })
+	sim.Eventually(t, "all others have theirs", func() bool { return all[5].c.wmu.TryLock() && unlock(all[5].c) })
 	busy.wmu.Unlock()
 	<-sent
 	ends(t, all)

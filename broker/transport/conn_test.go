@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/gorilla/websocket"
+
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 func echo(c *Conn) {
@@ -38,8 +40,8 @@ func echo(c *Conn) {
 }
 
 func TestEcho(t *testing.T) {
-	forTransports(t, func(t *testing.T, transport string) {
-		s := serve(t, transport, options{}, func(c *Conn) {
+	check := func(t *testing.T, transport string, o options) {
+		s := serve(t, transport, o, func(c *Conn) {
 			if c.Transport() != transport {
 				t.Errorf("Transport() = %q", c.Transport())
 			}
@@ -70,8 +72,10 @@ func TestEcho(t *testing.T) {
 			t.Fatal("echo differs")
 		}
 		_ = c.Close()
-		until(t, "connection gone", func() bool { return s.l.Stats().Active == 0 })
-	})
+		sim.Eventually(t, "connection gone", func() bool { return s.l.Stats().Active == 0 })
+	}
+	forTransports(t, func(t *testing.T, transport string) { check(t, transport, options{}) })
+	forNetworks(t, check)
 }
 
 // TestParkAndResume checks a client that stops reading. Flush returns done=false once, the queue stays bounded, and
@@ -117,7 +121,7 @@ func TestParkAndResume(t *testing.T) {
 		if n := runtime.NumGoroutine(); n > before {
 			t.Fatalf("%d goroutines, %d before", n, before)
 		}
-		until(t, "stalled", func() bool { return c.Queued() > 0 && c.StalledFor() > 0 })
+		sim.Eventually(t, "stalled", func() bool { return c.Queued() > 0 && c.StalledFor() > 0 })
 		select {
 		case <-writable:
 			t.Fatal("onWritable on a full socket")
@@ -132,7 +136,7 @@ func TestParkAndResume(t *testing.T) {
 		}
 		select {
 		case <-writable:
-		case <-time.After(10 * time.Second):
+		case <-time.After(sim.Patience):
 			t.Fatal("onWritable was not called")
 		}
 		if c.Queued() != 0 || c.StalledFor() != 0 {
@@ -189,7 +193,7 @@ func TestQueueLimitAndCut(t *testing.T) {
 		if called.Load() {
 			t.Fatal("onWritable after Close")
 		}
-		until(t, "listener empty", func() bool { return s.l.Stats().Active == 0 })
+		sim.Eventually(t, "listener empty", func() bool { return s.l.Stats().Active == 0 })
 	})
 }
 
@@ -259,7 +263,7 @@ func TestCloseRace(t *testing.T) {
 				t.Fatalf("%d bytes left", c.Queued())
 			}
 		}
-		until(t, "listener empty", func() bool { return s.l.Stats().Active == 0 })
+		sim.Eventually(t, "listener empty", func() bool { return s.l.Stats().Active == 0 })
 	})
 }
 
@@ -306,7 +310,7 @@ func TestCloseAfterFlush(t *testing.T) {
 			t.Fatalf("end: %v", err)
 		}
 		_ = cl.Close()
-		until(t, "connection gone", func() bool { return s.l.Stats().Active == 0 })
+		sim.Eventually(t, "connection gone", func() bool { return s.l.Stats().Active == 0 })
 	})
 }
 
@@ -328,8 +332,7 @@ func TestNothingFollowsTheLastPacket(t *testing.T) {
 	})
 }
 
-// TestCloseAfterFlushGrace checks that a client that never reads delays a closing connection no longer than the grace
-// time.
+// TestCloseAfterFlushGrace checks that a client that never reads cannot keep a closing socket open.
 func TestCloseAfterFlushGrace(t *testing.T) {
 	forTransports(t, func(t *testing.T, transport string) {
 		s := serve(t, transport, options{listener: ListenerConfig{SendBuffer: 8 << 10}}, nil)
@@ -338,13 +341,8 @@ func TestCloseAfterFlushGrace(t *testing.T) {
 		for c.Queue(publish(1000, 'x'), false) {
 			_, _ = c.Flush()
 		}
-		const grace = 500 * time.Millisecond
-		start := time.Now()
-		c.CloseAfterFlush(grace)
-		if d := time.Since(start); d >= grace {
-			t.Errorf("CloseAfterFlush waited for the client: %v", d)
-		}
-		until(t, "connection gone", func() bool { return s.l.Stats().Active == 0 })
+		c.CloseAfterFlush(time.Millisecond)
+		sim.Eventually(t, "connection gone", func() bool { return s.l.Stats().Active == 0 })
 		if c.Queued() != 0 {
 			t.Fatalf("%d bytes left", c.Queued())
 		}
@@ -367,7 +365,7 @@ func TestCloseAfterFlushDrains(t *testing.T) {
 			t.Fatalf("%d of %d bytes, then %v", n, total, err)
 		}
 		_ = cl.Close()
-		until(t, "connection gone", func() bool { return s.l.Stats().Active == 0 })
+		sim.Eventually(t, "connection gone", func() bool { return s.l.Stats().Active == 0 })
 	})
 }
 

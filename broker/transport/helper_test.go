@@ -21,6 +21,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/madang-chat/madang/internal/test/certtest"
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // childEnv makes the test binary run childMain instead of the tests.
@@ -60,21 +61,6 @@ var quiet = slog.New(slog.DiscardHandler)
 
 var loopback = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8"), netip.MustParsePrefix("::1/128")}
 
-// until waits until ok returns true.
-func until(t testing.TB, what string, ok func() bool) {
-	t.Helper()
-	tick := time.NewTicker(2 * time.Millisecond)
-	defer tick.Stop()
-	limit := time.After(10 * time.Second)
-	for !ok() {
-		select {
-		case <-tick.C:
-		case <-limit:
-			t.Fatalf("still waiting after 10 s: %s", what)
-		}
-	}
-}
-
 // certified writes a certificate for 127.0.0.1 and returns its files and a pool that trusts it.
 func certified(t testing.TB, dir, name string) (certFile, keyFile string, pool *x509.CertPool) {
 	t.Helper()
@@ -98,10 +84,11 @@ type options struct {
 	log      *slog.Logger
 	mux      func(*http.ServeMux)
 	handler  Handler // replaces handle
+	bare     bool    // in simulated time: the connections have only the methods of net.Conn
 }
 
 // serve starts a listener that runs handle for each connection. If handle is nil, the test gets the Conn, and the
-// connection ends when the test closes it.
+// connection ends when the test closes it. In simulated time the port is in memory.
 func serve(t testing.TB, transport string, o options, handle func(*Conn)) *server {
 	t.Helper()
 	s := &server{transport: transport, conns: make(chan *Conn, 4096)}
@@ -126,6 +113,11 @@ func serve(t testing.TB, transport string, o options, handle func(*Conn)) *serve
 	}
 	cfg := o.listener
 	cfg.Name, cfg.Bind = "mqtt", "127.0.0.1:0"
+	if o.bare {
+		cfg.Listen = listenBare
+	} else if sim.IsActive() {
+		cfg.Listen = sim.Listen
+	}
 	if transport == "tls" || transport == "wss" {
 		cfg.CertFile, cfg.KeyFile, s.pool = certified(t, t.TempDir(), "server")
 	}
@@ -182,7 +174,7 @@ func (s *server) conn(t testing.TB) *Conn {
 	case c := <-s.conns:
 		t.Cleanup(func() { _ = c.Close() })
 		return c
-	case <-time.After(10 * time.Second):
+	case <-time.After(sim.Patience):
 		t.Fatal("no connection arrived")
 		return nil
 	}
@@ -229,14 +221,21 @@ func (c *client) Write(p []byte) (int, error) {
 	return len(p), c.ws.WriteMessage(websocket.BinaryMessage, p)
 }
 
-// dial connects a client. before runs on the bare TCP connection.
-func (s *server) dial(t testing.TB, header http.Header, before ...func(*net.TCPConn)) *client {
+// open opens a connection and sends nothing. It is closed when the test ends.
+func (s *server) open(t testing.TB) net.Conn {
 	t.Helper()
-	tcp, err := net.Dial("tcp", s.addr())
+	conn, err := sim.Dial(t.Context(), "tcp", s.addr())
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = tcp.Close() })
+	t.Cleanup(func() { _ = conn.Close() })
+	return conn
+}
+
+// dial connects a client. before runs on the bare TCP connection.
+func (s *server) dial(t testing.TB, header http.Header, before ...func(*net.TCPConn)) *client {
+	t.Helper()
+	tcp := s.open(t)
 	for _, fn := range before {
 		fn(tcp.(*net.TCPConn))
 	}

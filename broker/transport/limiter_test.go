@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 func TestAddressKey(t *testing.T) {
@@ -82,12 +84,12 @@ func TestListenerLimits(t *testing.T) {
 				for range 3 {
 					refused(t, s, nil)
 				}
-				until(t, "counted", func() bool { return s.l.Stats().RefusedLimit == 3 && s.l.Stats().Active == 2 })
+				sim.Eventually(t, "counted", func() bool { return s.l.Stats().RefusedLimit == 3 && s.l.Stats().Active == 2 })
 				if got := log.String(); strings.Count(got, "connections refused") != 1 || !strings.Contains(got, tc.say) {
 					t.Fatalf("log: %s", got)
 				}
 				_ = first.Close()
-				until(t, "a place is free", func() bool { return s.l.Stats().Active == 1 })
+				sim.Eventually(t, "a place is free", func() bool { return s.l.Stats().Active == 1 })
 				s.dial(t, nil)
 				s.conn(t)
 			})
@@ -151,7 +153,7 @@ func TestCloseDuringHandshakes(t *testing.T) {
 				}
 				silent = append(silent, tcp)
 			}
-			until(t, "handshakes under way", func() bool {
+			sim.Eventually(t, "handshakes under way", func() bool {
 				s.l.mu.Lock()
 				defer s.l.mu.Unlock()
 				return len(s.l.preparing) == len(silent)
@@ -159,12 +161,12 @@ func TestCloseDuringHandshakes(t *testing.T) {
 			_ = s.l.Close()
 			_ = s.l.Close()
 			for _, tcp := range silent {
-				_ = tcp.SetDeadline(time.Now().Add(10 * time.Second))
+				_ = tcp.SetDeadline(time.Now().Add(sim.Patience))
 				if _, err := io.Copy(io.Discard, tcp); errors.Is(err, os.ErrDeadlineExceeded) {
 					t.Fatal("the handshake outlived the listener")
 				}
 			}
-			until(t, "only the established one left", func() bool { return s.l.Stats().Active == 1 })
+			sim.Eventually(t, "only the established one left", func() bool { return s.l.Stats().Active == 1 })
 			c.Queue([]byte{0xd0, 0}, false)
 			if _, err := c.Flush(); err != nil {
 				t.Fatal(err)
@@ -193,7 +195,7 @@ func TestServeEndsWithContext(t *testing.T) {
 	defer cl.Close()
 	c := <-handled
 	cancel()
-	until(t, "port closed", func() bool {
+	sim.Eventually(t, "port closed", func() bool {
 		again, err := net.Dial("tcp", l.Addr().String())
 		if err == nil {
 			_ = again.Close()

@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 func init() { childMain = fdChild }
@@ -82,12 +84,12 @@ func TestOutOfDescriptors(t *testing.T) {
 		defer c.Close()
 		conns = append(conns, c)
 	}
-	until(t, "child out of descriptors", func() bool { return strings.Contains(log.String(), "too many open files") })
+	sim.Eventually(t, "child out of descriptors", func() bool { return strings.Contains(log.String(), "too many open files") })
 	for _, c := range conns[:50] {
 		_ = c.Close()
 	}
 	last := conns[59]
-	_ = last.SetDeadline(time.Now().Add(10 * time.Second))
+	_ = last.SetDeadline(time.Now().Add(sim.Patience))
 	if _, err := last.Write([]byte{0xc0, 0}); err != nil {
 		t.Fatal(err)
 	}

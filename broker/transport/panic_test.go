@@ -5,6 +5,8 @@ import (
 	"io"
 	"net"
 	"testing"
+
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 func TestPanicLeavesNothing(t *testing.T) {
@@ -23,7 +25,7 @@ func TestPanicLeavesNothing(t *testing.T) {
 			if _, err := io.ReadAll(cl); err == nil && cl.ws != nil {
 				t.Fatal("no error")
 			}
-			until(t, "connection gone", func() bool { return s.l.Stats().Active == 0 })
+			sim.Eventually(t, "connection gone", func() bool { return s.l.Stats().Active == 0 })
 		}
 		panics := s.l.Stats().Panics
 		if s.ws != nil {
@@ -54,7 +56,7 @@ func TestPanicInOnWritable(t *testing.T) {
 		}
 	}
 	_, _ = io.Copy(io.Discard, cl)
-	until(t, "connection gone", func() bool { return s.l.Stats().Active == 0 })
+	sim.Eventually(t, "connection gone", func() bool { return s.l.Stats().Active == 0 })
 	if s.l.Stats().Panics != 1 {
 		t.Fatal("panic not counted")
 	}
@@ -101,8 +103,8 @@ func TestPanicLeavesOthersAlone(t *testing.T) {
 		echoes(before)
 		after := s.dial(t, nil)
 		echoes(after)
-		until(t, "only two left", func() bool { return s.l.Stats().Active == 2 })
+		sim.Eventually(t, "only two left", func() bool { return s.l.Stats().Active == 2 })
 		_, _ = before.Conn.Close(), after.Conn.Close()
-		until(t, "none left", func() bool { return s.l.Stats().Active == 0 })
+		sim.Eventually(t, "none left", func() bool { return s.l.Stats().Active == 0 })
 	})
 }

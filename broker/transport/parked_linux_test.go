@@ -15,6 +15,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // parker is a Handler that lets its connection be parked whenever possible. It records what arrives.
@@ -59,7 +61,7 @@ func (r *parker) handle(c *Conn) Handler {
 // waitParked waits until a connection is parked.
 func waitParked(t *testing.T, c *Conn) {
 	t.Helper()
-	until(t, "the connection rests", func() bool {
+	sim.Eventually(t, "the connection rests", func() bool {
 		c.desc.mu.Lock()
 		defer c.desc.mu.Unlock()
 		return c.desc.parked
@@ -73,7 +75,7 @@ func receive[T any](t *testing.T, what string, ch chan T) T {
 	select {
 	case v := <-ch:
 		return v
-	case <-time.After(10 * time.Second):
+	case <-time.After(sim.Patience):
 		t.Fatalf("no %s came", what)
 		panic("unreachable")
 	}
@@ -91,7 +93,7 @@ func TestParkedConnectionsHoldNoGoroutine(t *testing.T) {
 	for _, c := range conns {
 		waitParked(t, c)
 	}
-	until(t, "goroutines end", func() bool { return runtime.NumGoroutine() < 100 })
+	sim.Eventually(t, "goroutines end", func() bool { return runtime.NumGoroutine() < 100 })
 	for i, cl := range clients {
 		_, _ = cl.Write(puback(uint16(i)))
 		if got := receive(t, "PUBACK", r.acks); got != uint16(i) {
@@ -167,7 +169,7 @@ func TestEndOfAParkedConnection(t *testing.T) {
 				t.Fatalf("ended with %v", err)
 			}
 			_ = cl.Close()
-			until(t, "nothing is left", func() bool { return s.l.Stats().Active == 0 })
+			sim.Eventually(t, "nothing is left", func() bool { return s.l.Stats().Active == 0 })
 		})
 	}
 }
@@ -195,7 +197,7 @@ func TestPanicAfterParking(t *testing.T) {
 			waitParked(t, receive(t, "connection", conns))
 			_, _ = cl.Write(first)
 			_, _ = io.ReadAll(cl)
-			until(t, "connection gone", func() bool { return s.l.Stats().Active == 0 })
+			sim.Eventually(t, "connection gone", func() bool { return s.l.Stats().Active == 0 })
 			if n := s.l.Stats().Panics; n != 1 {
 				t.Fatalf("%d panics counted: %s", n, log.String())
 			}
@@ -292,5 +294,5 @@ func TestParkedConnectionsUnderLoad(t *testing.T) {
 		wg.Wait()
 		_ = receive(t, "end", r.ended)
 	}
-	until(t, "nothing is left", func() bool { return s.l.Stats().Active == 0 })
+	sim.Eventually(t, "nothing is left", func() bool { return s.l.Stats().Active == 0 })
 }

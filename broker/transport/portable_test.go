@@ -5,6 +5,8 @@ package transport
 import (
 	"testing"
 	"time"
+
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // TestFirstWriteThatWaitsIsAStall checks that a connection counts as stalled if its socket is full before a write begins.
@@ -20,7 +22,7 @@ func TestFirstWriteThatWaitsIsAStall(t *testing.T) {
 	c.wire.add(make([]byte, maxWrite), false)
 	ended := make(chan error)
 	go func() { ended <- c.sendWait() }()
-	until(t, "stalled", func() bool { return c.StalledFor() > 0 })
+	sim.Eventually(t, "stalled", func() bool { return c.StalledFor() > 0 })
 	_ = socket.SetWriteDeadline(time.Now())
 	<-ended
 	c.wire.drop()

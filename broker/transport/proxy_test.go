@@ -12,6 +12,8 @@ import (
 	"testing"
 	"testing/iotest"
 	"time"
+
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // proxyHeader makes a v2 header.
@@ -150,7 +152,7 @@ func refused(t *testing.T, s *server, say []byte) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	_ = c.SetDeadline(time.Now().Add(10 * time.Second))
+	_ = c.SetDeadline(time.Now().Add(sim.Patience))
 	_, _ = c.Write(say)
 	if n, err := c.Read(make([]byte, 1)); n != 0 || errors.Is(err, errTimeout(err)) {
 		t.Fatalf("read %d bytes, %v", n, err)
@@ -174,12 +176,12 @@ func TestProxyProtocolRefusals(t *testing.T) {
 			refused(t, s, []byte("PROXY TCP4 1.2.3.4 5.6.7.8\r\n"))
 			refused(t, s, []byte("GET / HTTP/1.1\r\n\r\n"))
 			refused(t, s, proxyHeader(1, 0x11, v4Body)[:14]) // no more bytes follow, so the timeout closes the connection
-			until(t, "counted", func() bool { return s.l.Stats().RefusedProxy == 3 && s.l.Stats().Active == 0 })
+			sim.Eventually(t, "counted", func() bool { return s.l.Stats().RefusedProxy == 3 && s.l.Stats().Active == 0 })
 
 			cfg.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("192.0.2.0/24")}
 			s = serve(t, transport, options{listener: cfg}, nil)
 			refused(t, s, proxyHeader(1, 0x11, v4Body))
-			until(t, "counted", func() bool { return s.l.Stats().RefusedProxy == 1 && s.l.Stats().Active == 0 })
+			sim.Eventually(t, "counted", func() bool { return s.l.Stats().RefusedProxy == 1 && s.l.Stats().Active == 0 })
 		})
 	}
 }
@@ -195,20 +197,14 @@ func TestSlowHandshakeDelaysNobody(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer slow.Close()
-			until(t, "slow client accepted", func() bool { return s.l.Stats().Active == 1 })
+			sim.Eventually(t, "slow client accepted", func() bool { return s.l.Stats().Active == 1 })
 			s.dial(t, nil)
 			_ = s.conn(t).Close()
 			_ = s.l.Close()
-			_ = slow.SetDeadline(time.Now().Add(10 * time.Second))
+			_ = slow.SetDeadline(time.Now().Add(sim.Patience))
 			if _, err := slow.Read(make([]byte, 1)); errors.Is(err, errTimeout(err)) {
 				t.Fatal("the handshake outlived the listener")
 			}
 		})
 	}
-}
-
-func TestTLSHandshakeTimeout(t *testing.T) {
-	s := serve(t, "tls", options{listener: ListenerConfig{HandshakeTimeout: 30 * time.Millisecond}}, nil)
-	refused(t, s, nil)
-	until(t, "counted", func() bool { return s.l.Stats().HandshakeFailed == 1 && s.l.Stats().Active == 0 })
 }

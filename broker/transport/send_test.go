@@ -11,6 +11,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // TestSendKeepsTheOrder checks that Send, Queue and Flush in any mixture deliver all bytes in order. Most of the time
@@ -49,15 +51,15 @@ func TestSendKeepsTheOrder(t *testing.T) {
 					t.Fatal(err)
 				}
 				if !done && was == 0 && c.StalledFor() == 0 {
-					until(t, "drained by now", func() bool { return c.Queued() == 0 })
+					sim.Eventually(t, "drained by now", func() bool { return c.Queued() == 0 })
 				}
 				clear(b) // Queue made a copy
 			}
 			if c.Queued() > 4<<20 {
-				until(t, "the reader has caught up", func() bool { _, _ = c.Flush(); return c.Queued() < 1<<20 })
+				sim.Eventually(t, "the reader has caught up", func() bool { _, _ = c.Flush(); return c.Queued() < 1<<20 })
 			}
 		}
-		until(t, "all is gone", func() bool { done, err := c.Flush(); return done || err != nil })
+		sim.Eventually(t, "all is gone", func() bool { done, err := c.Flush(); return done || err != nil })
 		if r := <-got; r.err != nil || !bytes.Equal(r.hash, want.Sum(nil)) {
 			t.Fatalf("the bytes that arrived differ: %v", r.err)
 		}
@@ -81,16 +83,16 @@ func TestSendTellsWhenThereIsRoom(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		until(t, "stalled", func() bool { return c.Queued() > 0 && c.StalledFor() > 0 })
+		sim.Eventually(t, "stalled", func() bool { return c.Queued() > 0 && c.StalledFor() > 0 })
 		if _, err := io.CopyN(io.Discard, cl, int64(sent)); err != nil {
 			t.Fatal(err)
 		}
 		select {
 		case <-writable:
-		case <-time.After(30 * time.Second):
+		case <-time.After(sim.Patience):
 			t.Fatal("onWritable was not called")
 		}
-		until(t, "empty", func() bool { return c.Queued() == 0 && c.StalledFor() == 0 })
+		sim.Eventually(t, "empty", func() bool { return c.Queued() == 0 && c.StalledFor() == 0 })
 	})
 }
 
@@ -211,7 +213,7 @@ func TestOnPuback(t *testing.T) {
 				if id != want {
 					t.Fatalf("PUBACK of %d, want %d", id, want)
 				}
-			case <-time.After(10 * time.Second):
+			case <-time.After(sim.Patience):
 				t.Fatalf("no PUBACK of %d", want)
 			}
 		}
@@ -221,7 +223,7 @@ func TestOnPuback(t *testing.T) {
 			}
 		}
 		_ = cl.Close() // directly after its last bytes
-		until(t, "the end is seen", func() bool { return s.l.Stats().Active == 0 })
+		sim.Eventually(t, "the end is seen", func() bool { return s.l.Stats().Active == 0 })
 	})
 }
 
@@ -244,5 +246,5 @@ func TestEndBehindPuback(t *testing.T) {
 		}
 		_ = cl.Close()
 	}
-	until(t, "all ends are seen", func() bool { return s.l.Stats().Active == 0 })
+	sim.Eventually(t, "all ends are seen", func() bool { return s.l.Stats().Active == 0 })
 }

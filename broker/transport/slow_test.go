@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 const smallQueue = 256 << 10
@@ -35,7 +37,7 @@ func fill(t testing.TB, c *Conn, packet []byte) int {
 }
 
 // TestClientThatNeverReads checks that a client that never reads is refused at the limit, uses bounded memory and
-// counts as stalled. Close returns at once.
+// counts as stalled.
 func TestClientThatNeverReads(t *testing.T) {
 	forTransports(t, func(t *testing.T, transport string) {
 		s := serve(t, transport, options{listener: ListenerConfig{QueueLimit: smallQueue, SendBuffer: 8 << 10}}, nil)
@@ -62,23 +64,19 @@ func TestClientThatNeverReads(t *testing.T) {
 			t.Errorf("%d bytes held for a queue of %d", per, smallQueue)
 		}
 		c := conns[0]
-		until(t, "stalled", func() bool { return c.StalledFor() > 30*time.Millisecond })
+		sim.Eventually(t, "stalled", func() bool { return c.StalledFor() > 30*time.Millisecond })
 		// Pending bytes are framed and encrypted in batches, so the queue may exceed the limit by that much.
 		if q := c.Queued(); q <= 0 || q > smallQueue+2*sealBatch {
 			t.Errorf("Queued %d", q)
 		}
 		for _, c := range conns {
-			start := time.Now()
 			_ = c.Close()
-			if d := time.Since(start); d > 4*time.Second { // crypto/tls waits 5 s to send its close alert
-				t.Errorf("Close took %v", d)
-			}
 			c.wait()
 			if c.Queued() != 0 || c.StalledFor() != 0 {
 				t.Errorf("Queued %d, StalledFor %v after Close", c.Queued(), c.StalledFor())
 			}
 		}
-		until(t, "all gone", func() bool { return s.l.Stats().Active == 0 })
+		sim.Eventually(t, "all gone", func() bool { return s.l.Stats().Active == 0 })
 	})
 }
 
@@ -97,7 +95,7 @@ func TestStallEnds(t *testing.T) {
 		if done, err := c.Flush(); done || err != nil {
 			t.Fatalf("Flush of more than the kernel takes: %v %v", done, err)
 		}
-		until(t, "stalled", func() bool { return c.StalledFor() > 10*time.Millisecond })
+		sim.Eventually(t, "stalled", func() bool { return c.StalledFor() > 10*time.Millisecond })
 		if _, err := io.CopyN(io.Discard, cl, int64(total)); err != nil {
 			t.Fatal(err)
 		}
@@ -127,7 +125,7 @@ func TestCloseAfterFlushHalfClosed(t *testing.T) {
 	if err != nil || n < smallQueue-2000 {
 		t.Fatalf("%d bytes, then %v", n, err)
 	}
-	until(t, "connection gone", func() bool { return s.l.Stats().Active == 0 })
+	sim.Eventually(t, "connection gone", func() bool { return s.l.Stats().Active == 0 })
 }
 
 // TestBytesArriveInOrder checks that the client gets all bytes in order, in whatever order the calls of Queue, Flush

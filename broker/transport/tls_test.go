@@ -13,7 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/test/certtest"
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 func TestTLSVersions(t *testing.T) {
@@ -44,26 +45,19 @@ func TestTLSVersions(t *testing.T) {
 		_ = c.Close()
 		_ = s.conn(t).Close()
 	}
-	until(t, "counted", func() bool { return s.l.Stats().HandshakeFailed == 1 && s.l.Stats().Active == 0 })
+	sim.Eventually(t, "counted", func() bool { return s.l.Stats().HandshakeFailed == 1 && s.l.Stats().Active == 0 })
 }
 
 // servedBy returns the name in the certificate that a new client gets.
 func servedBy(t *testing.T, s *server) string {
 	t.Helper()
-	name := ""
-	c, err := tls.Dial("tcp", s.addr(), &tls.Config{
-		InsecureSkipVerify: true,
-		VerifyConnection: func(cs tls.ConnectionState) error {
-			name = cs.PeerCertificates[0].Subject.CommonName
-			return nil
-		},
-	})
-	if err != nil {
+	c := tls.Client(s.open(t), &tls.Config{InsecureSkipVerify: true})
+	if err := c.Handshake(); err != nil {
 		t.Fatal(err)
 	}
-	_ = c.Close()
 	_ = s.conn(t).Close()
-	return name
+	_ = c.Close()
+	return c.ConnectionState().PeerCertificates[0].Subject.CommonName
 }
 
 func TestReloadCertificate(t *testing.T) {
@@ -145,31 +139,31 @@ func TestCertificateErrors(t *testing.T) {
 }
 
 func TestExpiredCertificate(t *testing.T) {
-	var log logBuffer
-	s := serve(t, "tls", options{log: log.logger()}, nil)
-	if strings.Contains(log.String(), "expired") {
-		t.Fatal("warned too early")
-	}
-	defer clock.SetOffset(2 * time.Hour)()
-	if err := s.l.ReloadCertificate(); err != nil {
-		t.Fatal(err)
-	}
-	if got := log.String(); strings.Count(got, "expired") != 1 || !strings.Contains(got, s.l.cfg.CertFile) {
-		t.Fatalf("log: %s", got)
-	}
-	s.l.WarnOfExpiry()
-	if got := log.String(); strings.Count(got, "expired") != 2 {
-		t.Fatalf("log after another look: %s", got)
-	}
+	sim.Always(t, func(t *testing.T) {
+		var log logBuffer
+		s := serve(t, "tls", options{log: log.logger()}, nil)
+		sim.Sleep(t, time.Hour)
+		if s.l.WarnOfExpiry(); strings.Contains(log.String(), "expired") {
+			t.Fatal("warned too early")
+		}
+		sim.Sleep(t, time.Second)
+		if err := s.l.ReloadCertificate(); err != nil {
+			t.Fatal(err)
+		}
+		if got := log.String(); strings.Count(got, "expired") != 1 || !strings.Contains(got, s.l.cfg.CertFile) {
+			t.Fatalf("log: %s", got)
+		}
+		s.l.WarnOfExpiry()
+		if got := log.String(); strings.Count(got, "expired") != 2 {
+			t.Fatalf("log after another look: %s", got)
+		}
+	})
 }
 
-// issueAt replaces the server's files by a certificate that was issued in the past or will be issued in the future. It is
-// valid from one hour before that time until one hour after it.
-func issueAt(t *testing.T, s *server, ago time.Duration, name string) {
+// install replaces the server's files by a certificate that is valid for two hours around a time.
+func install(t *testing.T, s *server, around time.Time, name string) {
 	t.Helper()
-	restore := clock.SetOffset(-ago)
-	cert, key, _ := certified(t, t.TempDir(), name)
-	restore()
+	cert, key := certtest.New(t).IssueBetween(t, filepath.Join(t.TempDir(), name+".crt"), around.Add(-time.Hour), around.Add(time.Hour))
 	for from, to := range map[string]string{cert: s.l.cfg.CertFile, key: s.l.cfg.KeyFile} {
 		if err := os.Rename(from, to); err != nil {
 			t.Fatal(err)
@@ -179,75 +173,76 @@ func issueAt(t *testing.T, s *server, ago time.Duration, name string) {
 
 // TestReloadOfAnExpiredCertificate checks that an expired certificate never replaces a valid one.
 func TestReloadOfAnExpiredCertificate(t *testing.T) {
-	s := serve(t, "tls", options{}, nil)
-	issueAt(t, s, 3*time.Hour, "expired")
-	err := s.l.ReloadCertificate()
-	if err == nil || !strings.Contains(err.Error(), "listeners.mqtt.cert_file") || !strings.Contains(err.Error(), "expired") {
-		t.Errorf("reload: %v", err)
-	}
-	if got := servedBy(t, s); got != "server" {
-		t.Errorf("clients get the certificate %q", got)
-	}
-	// When both have expired, the one that ended last stays.
-	defer clock.SetOffset(2 * time.Hour)()
-	if err := s.l.ReloadCertificate(); err == nil {
-		t.Error("a certificate that expired earlier was installed")
-	}
-	issueAt(t, s, -2*time.Hour, "renewed")
-	if err := s.l.ReloadCertificate(); err != nil {
-		t.Error(err)
-	}
-	if got := servedBy(t, s); got != "renewed" {
-		t.Errorf("clients get the certificate %q", got)
-	}
+	sim.Always(t, func(t *testing.T) {
+		s := serve(t, "tls", options{}, nil)
+		install(t, s, time.Now().Add(-3*time.Hour), "expired")
+		err := s.l.ReloadCertificate()
+		if err == nil || !strings.Contains(err.Error(), "listeners.mqtt.cert_file") || !strings.Contains(err.Error(), "expired") {
+			t.Errorf("reload: %v", err)
+		}
+		if got := servedBy(t, s); got != "server" {
+			t.Errorf("clients get the certificate %q", got)
+		}
+		// When both have expired, the one that ended last stays.
+		sim.Sleep(t, 2*time.Hour)
+		if err := s.l.ReloadCertificate(); err == nil {
+			t.Error("a certificate that expired earlier was installed")
+		}
+		install(t, s, time.Now(), "renewed")
+		if err := s.l.ReloadCertificate(); err != nil {
+			t.Error(err)
+		}
+		if got := servedBy(t, s); got != "renewed" {
+			t.Errorf("clients get the certificate %q", got)
+		}
+	})
 }
 
 // TestReloadOfAFutureCertificate checks that a certificate that is not valid yet replaces the previous one when it
 // becomes valid, without another reload.
 func TestReloadOfAFutureCertificate(t *testing.T) {
-	var log logBuffer
-	s := serve(t, "tls", options{log: log.logger()}, nil)
-	issueAt(t, s, -90*time.Minute, "future") // valid in half an hour; the first one is valid for an hour
-	if err := s.l.ReloadCertificate(); err != nil {
-		t.Fatal(err)
-	}
-	if got := servedBy(t, s); got != "server" || !strings.Contains(log.String(), "not valid yet") {
-		t.Errorf("clients get the certificate %q; log: %s", got, log.String())
-	}
-	defer clock.SetOffset(40 * time.Minute)()
-	if got := servedBy(t, s); got != "future" {
-		t.Errorf("clients get the certificate %q", got)
-	}
+	sim.Always(t, func(t *testing.T) {
+		var log logBuffer
+		s := serve(t, "tls", options{log: log.logger()}, nil)
+		install(t, s, time.Now().Add(90*time.Minute), "future") // valid in half an hour; the first one is valid for an hour
+		if err := s.l.ReloadCertificate(); err != nil {
+			t.Fatal(err)
+		}
+		sim.Sleep(t, 30*time.Minute-time.Second)
+		if got := servedBy(t, s); got != "server" || !strings.Contains(log.String(), "not valid yet") {
+			t.Errorf("clients get the certificate %q; log: %s", got, log.String())
+		}
+		sim.Sleep(t, time.Second)
+		if got := servedBy(t, s); got != "future" {
+			t.Errorf("clients get the certificate %q", got)
+		}
+	})
 }
 
 func TestCheckValidity(t *testing.T) {
-	file, key, _ := certified(t, t.TempDir(), "a") // valid for two hours, one of them ahead
-	for _, tc := range []struct {
-		file string
-		at   time.Duration
-		want error
-	}{
-		{file, 0, nil},
-		{file, 30 * time.Minute, ErrCertificateEnds},
-		{file, 2 * time.Hour, ErrCertificateExpired},
-		{file, -2 * time.Hour, ErrCertificateNotYetValid},
-		{key, 0, nil},
-		{file + ".missing", 0, nil},
-	} {
-		restore := clock.SetOffset(tc.at)
-		if err := CheckValidity(tc.file); !errors.Is(err, tc.want) {
-			t.Errorf("%s after %v: %v, want %v", filepath.Base(tc.file), tc.at, err, tc.want)
+	sim.Always(t, func(t *testing.T) {
+		ca, path := certtest.New(t), filepath.Join(t.TempDir(), "a.crt")
+		for age, want := range map[time.Duration]error{
+			0: nil, 30 * time.Minute: ErrCertificateEnds, 2 * time.Hour: ErrCertificateExpired, -2 * time.Hour: ErrCertificateNotYetValid,
+		} {
+			issued := time.Now().Add(-age)
+			file, key := ca.IssueBetween(t, path, issued.Add(-time.Hour), issued.Add(time.Hour))
+			if err := CheckValidity(file); !errors.Is(err, want) {
+				t.Errorf("after %v: %v, want %v", age, err, want)
+			}
+			if err := errors.Join(CheckValidity(key), CheckValidity(file+".missing")); err != nil {
+				t.Errorf("no certificate: %v", err)
+			}
 		}
-		restore()
-	}
-	now := clock.Now()
-	year := &x509.Certificate{NotBefore: now.AddDate(-1, 0, 0), NotAfter: now.Add(expiryNotice + time.Hour)}
-	if err := validity(year, now); err != nil {
-		t.Errorf("14 days and an hour before the end: %v", err)
-	}
-	if err := validity(year, now.Add(2*time.Hour)); !errors.Is(err, ErrCertificateEnds) {
-		t.Errorf("13 days before the end: %v", err)
-	}
+		now := time.Now()
+		year := &x509.Certificate{NotBefore: now.AddDate(-1, 0, 0), NotAfter: now.Add(expiryNotice + time.Hour)}
+		if err := validity(year, now); err != nil {
+			t.Errorf("14 days and an hour before the end: %v", err)
+		}
+		if err := validity(year, now.Add(2*time.Hour)); !errors.Is(err, ErrCertificateEnds) {
+			t.Errorf("13 days before the end: %v", err)
+		}
+	})
 }
 
 // TestTLSGarbage checks that a peer that does not speak TLS, or disconnects early, is counted and leaves nothing
@@ -259,7 +254,7 @@ func TestTLSGarbage(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_ = c.SetDeadline(time.Now().Add(10 * time.Second))
+		_ = c.SetDeadline(time.Now().Add(sim.Patience))
 		if _, err := io.WriteString(c, say); err != nil {
 			t.Fatal(err)
 		}
@@ -267,7 +262,7 @@ func TestTLSGarbage(t *testing.T) {
 			t.Fatal("not closed")
 		}
 		_ = c.Close()
-		until(t, "counted", func() bool {
+		sim.Eventually(t, "counted", func() bool {
 			st := s.l.Stats()
 			return st.HandshakeFailed == int64(i+1) && st.Active == 0
 		})
@@ -308,7 +303,7 @@ func TestTLSFailureCloses(t *testing.T) {
 	if _, err := cl.Read(make([]byte, 1)); !errors.As(err, &op) && !errors.As(err, &alert) {
 		t.Fatalf("client: %v", err)
 	}
-	until(t, "connection gone", func() bool { return s.l.Stats().Active == 0 })
+	sim.Eventually(t, "connection gone", func() bool { return s.l.Stats().Active == 0 })
 }
 
 // TestTLSUnreadAnswers checks that a client that requests key updates and never reads the answers is disconnected
@@ -333,7 +328,7 @@ func TestTLSUnreadAnswers(t *testing.T) {
 		}
 	}
 	// Repeated, because the kernel may still take earlier bytes.
-	until(t, "cut", func() bool {
+	sim.Eventually(t, "cut", func() bool {
 		for range 1000 { // as tls.Conn does for each key update
 			_, _ = c.seal(make([]byte, 27))
 		}
@@ -348,7 +343,7 @@ func TestTLSUnreadAnswers(t *testing.T) {
 			return false
 		}
 	})
-	until(t, "connection gone", func() bool { return s.l.Stats().Active == 0 })
+	sim.Eventually(t, "connection gone", func() bool { return s.l.Stats().Active == 0 })
 }
 
 func TestAskClientCert(t *testing.T) {

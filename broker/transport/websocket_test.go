@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"github.com/gorilla/websocket"
+
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // serveBytes starts a WebSocket server that passes on what Read returns, and the final error.
@@ -39,7 +41,7 @@ func serveBytes(t *testing.T, cfg WSConfig) (s *server, got chan string, ended c
 func collect(t *testing.T, got chan string, want string) {
 	t.Helper()
 	var b strings.Builder
-	limit := time.After(10 * time.Second)
+	limit := time.After(sim.Patience)
 	for b.Len() < len(want) {
 		select {
 		case s := <-got:
@@ -160,39 +162,40 @@ func TestWebSocketProtocolErrors(t *testing.T) {
 // TestWebSocketPings checks that a browser that answers pings stays connected and one that does not is closed. The
 // pinger's goroutine then ends. Other clients get no pings.
 func TestWebSocketPings(t *testing.T) {
-	s, _, ended := serveBytes(t, WSConfig{PingInterval: 40 * time.Millisecond})
-	library := s.dial(t, nil)
-	var pinged atomic.Bool
-	library.ws.SetPingHandler(func(string) error { pinged.Store(true); return nil })
-	var reading sync.WaitGroup
-	reading.Go(func() { _, _, _ = library.ws.ReadMessage() })
-	cl := s.dial(t, http.Header{"Origin": {"http://" + s.addr()}})
-	pings := 0
-	cl.ws.SetPingHandler(func(text string) error {
-		if pings++; pings > 6 {
-			return errors.New("seen enough")
+	sim.Always(t, func(t *testing.T) {
+		s, _, ended := serveBytes(t, WSConfig{})
+		library := s.dial(t, nil)
+		var pinged atomic.Bool
+		library.ws.SetPingHandler(func(string) error { pinged.Store(true); return nil })
+		var reading sync.WaitGroup
+		reading.Go(func() { _, _, _ = library.ws.ReadMessage() })
+		cl := s.dial(t, http.Header{"Origin": {"http://" + s.addr()}})
+		pings, last := 0, time.Now()
+		cl.ws.SetPingHandler(func(text string) error {
+			sim.ExpectTime(t, "a ping", last, 30*time.Second, 30*time.Second)
+			last = time.Now()
+			if pings++; pings > 6 {
+				return errors.New("seen enough")
+			}
+			return cl.ws.WriteControl(websocket.PongMessage, []byte(text), time.Time{})
+		})
+		if _, _, err := cl.ws.ReadMessage(); pings != 7 {
+			t.Fatalf("%d pings, then %v", pings, err)
 		}
-		return cl.ws.WriteControl(websocket.PongMessage, []byte(text), time.Time{})
+		if n := s.ws.Stats().PingTimeouts; n != 0 {
+			t.Fatalf("%d time-outs of a client that answers", n)
+		}
+		if err := <-ended; !errors.Is(err, net.ErrClosed) {
+			t.Fatal(err)
+		}
+		sim.ExpectTime(t, "the connection without pongs ends", last, time.Minute, time.Minute)
+		sim.Eventually(t, "counted", func() bool { st := s.ws.Stats(); return st.PingTimeouts == 1 && st.Active == 1 })
+		sim.Eventually(t, "pinger idle", func() bool { s.ws.pings.mu.Lock(); defer s.ws.pings.mu.Unlock(); return s.ws.pings.stop == nil })
+		_ = library.Close()
+		if reading.Wait(); pinged.Load() {
+			t.Error("a client that is no browser got a ping")
+		}
 	})
-	if _, _, err := cl.ws.ReadMessage(); pings != 7 {
-		t.Fatalf("%d pings, then %v", pings, err)
-	}
-	if n := s.ws.Stats().PingTimeouts; n != 0 {
-		t.Fatalf("%d time-outs of a client that answers", n)
-	}
-	start := time.Now()
-	if err := <-ended; !errors.Is(err, net.ErrClosed) {
-		t.Fatal(err)
-	}
-	if d := time.Since(start); d < 20*time.Millisecond {
-		t.Fatalf("closed after %v without a pong", d)
-	}
-	until(t, "counted", func() bool { st := s.ws.Stats(); return st.PingTimeouts == 1 && st.Active == 1 })
-	until(t, "pinger idle", func() bool { s.ws.pings.mu.Lock(); defer s.ws.pings.mu.Unlock(); return s.ws.pings.stop == nil })
-	_ = library.Close()
-	if reading.Wait(); pinged.Load() {
-		t.Error("a client that is no browser got a ping")
-	}
 }
 
 // request sends a raw HTTP request and returns the response.
@@ -203,7 +206,7 @@ func request(t *testing.T, s *server, text string) (*http.Response, string) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	_ = c.SetDeadline(time.Now().Add(10 * time.Second))
+	_ = c.SetDeadline(time.Now().Add(sim.Patience))
 	if _, err := io.WriteString(c, text); err != nil {
 		t.Fatal(err)
 	}
@@ -380,14 +383,14 @@ func TestWebSocketWait(t *testing.T) {
 	}
 	waited := make(chan struct{})
 	go func() { defer close(waited); s.ws.Wait() }()
-	until(t, "ending", func() bool { s.ws.mu.Lock(); defer s.ws.mu.Unlock(); return s.ws.ended })
+	sim.Eventually(t, "ending", func() bool { s.ws.mu.Lock(); defer s.ws.mu.Unlock(); return s.ws.ended })
 	resp, _ := request(t, s, "GET /mqtt HTTP/1.1\r\nHost: a\r\n\r\n")
 	if resp.StatusCode != http.StatusServiceUnavailable {
 		t.Fatalf("status %d after Wait", resp.StatusCode)
 	}
 	_ = c.Close()
 	_, _ = io.ReadAll(cl.Conn)
-	until(t, "connection gone", func() bool { return s.ws.Stats().Active == 0 })
+	sim.Eventually(t, "connection gone", func() bool { return s.ws.Stats().Active == 0 })
 	select {
 	case <-waited:
 		t.Fatal("Wait did not wait for the request")

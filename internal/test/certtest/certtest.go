@@ -48,9 +48,15 @@ func (a *Authority) Issue(t testing.TB, path string, use ...x509.ExtKeyUsage) (c
 // IssueUntil is Issue with a given end of validity.
 func (a *Authority) IssueUntil(t testing.TB, path string, end time.Time, use ...x509.ExtKeyUsage) (certFile, keyFile string) {
 	t.Helper()
+	return a.IssueBetween(t, path, clock.Now().Add(-time.Hour), end, use...)
+}
+
+// IssueBetween is Issue with a given start and end of validity.
+func (a *Authority) IssueBetween(t testing.TB, path string, start, end time.Time, use ...x509.ExtKeyUsage) (certFile, keyFile string) {
+	t.Helper()
 	base := strings.TrimSuffix(path, filepath.Ext(path))
 	tmpl := template(filepath.Base(base))
-	tmpl.NotAfter = end
+	tmpl.NotBefore, tmpl.NotAfter = start, end
 	tmpl.IPAddresses = []net.IP{net.IPv4(127, 0, 0, 1)}
 	tmpl.KeyUsage, tmpl.ExtKeyUsage = x509.KeyUsageDigitalSignature, use
 	key := newKey(t)
