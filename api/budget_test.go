@@ -13,6 +13,7 @@ import (
 
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // slowBody is a request body that does not end.
@@ -92,71 +93,77 @@ func TestTransfers(t *testing.T) {
 func unfinished(t *testing.T, send string, do func(w http.ResponseWriter, r *http.Request) error) (net.Conn, <-chan error) {
 	t.Helper()
 	done := make(chan error, 1)
-	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { done <- do(w, r) }))
-	t.Cleanup(srv.Close)
-	conn, err := net.Dial("tcp", srv.Listener.Addr().String())
+	srv := sim.Server(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { done <- do(w, r) }))
+	conn, err := sim.Dial(t.Context(), "tcp", srv.Listener.Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = conn.Close() })
-	_ = conn.(*net.TCPConn).SetReadBuffer(64 << 10)
+	_ = conn.(interface{ SetReadBuffer(int) error }).SetReadBuffer(64 << 10)
 	if _, err := io.WriteString(conn, send); err != nil {
 		t.Fatal(err)
 	}
 	return conn, done
 }
 
-// cutSoon checks that the handler ends with an error.
+// cutSoon checks that the handler ends at once, with an error.
 func cutSoon(t *testing.T, done <-chan error) {
 	t.Helper()
+	defer sim.ExpectTime(t, "the handler ends", time.Now(), 0, 0)
 	select {
 	case err := <-done:
 		if err == nil {
 			t.Error("it went through")
 		}
-	case <-time.After(10 * time.Second):
+	case <-time.After(sim.Patience):
 		t.Fatal("it goes on")
 	}
 }
 
 // A client that does not read a large answer is disconnected when other requests need the memory.
 func TestUnreadAnswerIsCut(t *testing.T) {
-	ts := transfers{limit: 20 << 20}
-	conn, done := unfinished(t, "GET / HTTP/1.1\r\nHost: x\r\n\r\n", func(w http.ResponseWriter, _ *http.Request) error {
-		_, err := ts.send(w, make([]byte, 20<<20))
-		return err
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		ts := transfers{limit: 20 << 20}
+		conn, done := unfinished(t, "GET / HTTP/1.1\r\nHost: x\r\n\r\n", func(w http.ResponseWriter, _ *http.Request) error {
+			_, err := ts.send(w, make([]byte, 20<<20))
+			return err
+		})
+		if _, err := io.ReadFull(conn, make([]byte, 15)); err != nil { // the answer is being sent
+			t.Fatal(err)
+		}
+		x := ts.begin(func() { t.Error("the newest was cut") })
+		x.grow(1)
+		cutSoon(t, done)
+		x.end()
 	})
-	if _, err := io.ReadFull(conn, make([]byte, 15)); err != nil { // the answer is being sent
-		t.Fatal(err)
-	}
-	x := ts.begin(func() { t.Error("the newest was cut") })
-	x.grow(1)
-	cutSoon(t, done)
-	x.end()
 }
 
 // The same applies to a client that does not send its announced body.
 func TestUnsentBodyIsCut(t *testing.T) {
-	ts := transfers{limit: 10}
-	read := make(chan struct{})
-	_, done := unfinished(t, "POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\n12345", func(w http.ResponseWriter, r *http.Request) error {
-		b := &body{ReadCloser: r.Body, of: &ts, control: http.NewResponseController(w), left: 100}
-		defer b.finish(r, 0)
-		if _, err := io.ReadFull(b, make([]byte, 5)); err != nil {
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		ts := transfers{limit: 10}
+		read := make(chan struct{})
+		_, done := unfinished(t, "POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\n12345", func(w http.ResponseWriter, r *http.Request) error {
+			b := &body{ReadCloser: r.Body, of: &ts, control: http.NewResponseController(w), left: 100}
+			defer b.finish(r, 0)
+			if _, err := io.ReadFull(b, make([]byte, 5)); err != nil {
+				return err
+			}
+			close(read)
+			_, err := io.ReadFull(b, make([]byte, 5))
+			if !errors.Is(err, errBodies) {
+				t.Error(err)
+			}
 			return err
-		}
-		close(read)
-		_, err := io.ReadFull(b, make([]byte, 5))
-		if !errors.Is(err, errBodies) {
-			t.Error(err)
-		}
-		return err
+		})
+		<-read
+		x := ts.begin(func() { t.Error("the newest was cut") })
+		x.grow(6)
+		cutSoon(t, done)
+		x.end()
 	})
-	<-read
-	x := ts.begin(func() { t.Error("the newest was cut") })
-	x.grow(6)
-	cutSoon(t, done)
-	x.end()
 }
 
 // The number of pages built at the same time is limited. A request waits for its turn no longer than it lasts.
