@@ -23,6 +23,7 @@ import (
 	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/internal/logentry"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -115,7 +116,7 @@ func (everybody) OnDevice(id auth.Identity, _ string) (auth.Identity, error) { r
 
 func (everybody) Recheck(id auth.Identity) (auth.Identity, error) { return id, nil }
 
-// rig is a broker with one worker and a real listener.
+// rig is a broker with one worker. Its port is in memory in simulated time, else a real one.
 type rig struct {
 	b    *Broker
 	log  *appliedLog
@@ -145,7 +146,11 @@ func newRigWith(tb testing.TB, relations hooks.Relations) *rig {
 			Filters: 10, SessionFilters: 100, SessionExpiry: time.Hour, ConnectTimeout: time.Minute, TopicLevels: 8,
 		},
 	})
-	l, err := transport.Listen(transport.ListenerConfig{Name: "mqtt", Bind: "127.0.0.1:0"}, quiet)
+	port := transport.ListenerConfig{Name: "mqtt", Bind: "127.0.0.1:0"}
+	if sim.IsActive() {
+		port.Listen = sim.Listen
+	}
+	l, err := transport.Listen(port, quiet)
 	if err != nil {
 		tb.Fatal(err)
 	}
@@ -175,7 +180,7 @@ func (r *rig) enter(tb testing.TB, version byte, user, filter string, qos byte) 
 // connect connects a device that does nothing more. It also returns the broker's side of the connection.
 func (r *rig) connect(tb testing.TB, version byte, user, filter string, qos byte) (*client, net.Conn) {
 	tb.Helper()
-	conn, err := net.Dial("tcp", r.addr)
+	conn, err := sim.Dial(tb.Context(), "tcp", r.addr)
 	if err != nil {
 		tb.Fatal(err)
 	}

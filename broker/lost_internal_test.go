@@ -6,6 +6,7 @@ import (
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/hooks/acl"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -26,22 +27,25 @@ func (r *rig) dial(t *testing.T, o mqtttest.Options) *mqtttest.Client {
 
 // The group takes a message back while its member is about to send it, and assigns it again.
 func TestGroupDeliversOnceOnANodeThatCountedAsLost(t *testing.T) {
-	r := newPlainRig(t)
-	c := r.dial(t, mqtttest.Options{})
-	c.SubscribeAs(nil, mqtttest.Filter{Filter: "$share/g/+", Qos: 2})
-	r.log.mu.Lock()
-	r.log.watch = func(cmd command.Command) {
-		if save, ok := cmd.(*command.PlainSave); ok && save.Bind == 1 {
-			r.log.apply(&command.NodeLost{Node: "one", Boot: 1}, command.Ignore)
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		r := newPlainRig(t)
+		c := r.dial(t, mqtttest.Options{})
+		c.SubscribeAs(nil, mqtttest.Filter{Filter: "$share/g/+", Qos: 2})
+		r.log.mu.Lock()
+		r.log.watch = func(cmd command.Command) {
+			if save, ok := cmd.(*command.PlainSave); ok && save.Bind == 1 {
+				r.log.apply(&command.NodeLost{Node: "one", Boot: 1}, command.Ignore)
+			}
 		}
-	}
-	r.log.mu.Unlock()
-	for _, topic := range []string{"first", "second"} {
-		c.Publish(mqtttest.Message(topic, "", 2))
-		if got := c.Next().TopicName; got != topic {
-			t.Fatalf("got %s, want %s", got, topic)
+		r.log.mu.Unlock()
+		for _, topic := range []string{"first", "second"} {
+			c.Publish(mqtttest.Message(topic, "", 2))
+			if got := c.Next().TopicName; got != topic {
+				t.Fatalf("got %s, want %s", got, topic)
+			}
 		}
-	}
+	})
 }
 
 // publishWillAsLost does what a leader does with the only session of a node that does not answer.
@@ -63,6 +67,7 @@ func (r *rig) publishWillAsLost(t *testing.T, expires bool) {
 }
 
 func TestPublishedWillEndsItsConnection(t *testing.T) {
+	t.Parallel()
 	plain, chat := new(mqtttest.Message("state", "gone", 1)), new(mqtttest.Message("chat/rooms/r/send", "gone", 1))
 	for name, o := range map[string]mqtttest.Options{
 		"guest":        {Will: plain},
@@ -72,8 +77,7 @@ func TestPublishedWillEndsItsConnection(t *testing.T) {
 		"stored user":  {Will: plain, User: "ann", ClientID: "c", Keep: true},
 		"chat":         {Will: chat, User: "ann", ClientID: "c", Keep: true},
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		sim.Run(t, name, func(t *testing.T) {
 			r := newPlainRig(t)
 			c := r.dial(t, o)
 			r.publishWillAsLost(t, name == "expired")
@@ -85,11 +89,14 @@ func TestPublishedWillEndsItsConnection(t *testing.T) {
 }
 
 func TestNodeIsUpAfterASnapshotInWhichItIsLost(t *testing.T) {
-	r := newPlainRig(t)
-	r.b.Stop(t.Context()) // as with a snapshot, the dispatcher does not see the command
-	r.log.Propose(&command.NodeLost{Node: "one", Boot: 1}, command.Ignore)
-	r.b.loadNodes()
-	if nodes, err := r.log.store.Nodes(); err != nil || !nodes[0].Up {
-		t.Errorf("%+v, %v", nodes, err)
-	}
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		r := newPlainRig(t)
+		r.b.Stop(t.Context()) // as with a snapshot, the dispatcher does not see the command
+		r.log.Propose(&command.NodeLost{Node: "one", Boot: 1}, command.Ignore)
+		r.b.loadNodes()
+		if nodes, err := r.log.store.Nodes(); err != nil || !nodes[0].Up {
+			t.Errorf("%+v, %v", nodes, err)
+		}
+	})
 }

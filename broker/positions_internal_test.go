@@ -15,6 +15,7 @@ import (
 
 	"github.com/madang-chat/madang/broker/presence"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -68,7 +69,7 @@ func withReader(t *testing.T, n int) (r *rig, reader *client, k storage.RoomKey)
 	for range n {
 		receive()
 	}
-	until(t, "the worker knows all messages", func() bool { return r.b.pool.Dispatched() == r.b.cfg.Store.Pos() })
+	sim.Eventually(t, "the worker knows all messages", func() bool { return r.b.pool.Dispatched() == r.b.cfg.Store.Pos() })
 	return r, reader, k
 }
 
@@ -81,34 +82,37 @@ func (r *rig) commitLags() {
 // Otherwise a session that continues at the position would miss the unacknowledged messages. The same holds for the end
 // of a lag.
 func TestFailedLagIsCommittedAgain(t *testing.T) {
-	r, reader, k := withReader(t, 1)
-	pos := r.b.pool.Dispatched()
-	var claimed position
-	commit := func() { claimed = r.b.commitPosition(pos, claimed) }
-	check := func(what string, err error, want ...string) {
-		t.Helper()
-		if got := said(r.savesOf(err, commit)); !slices.Equal(got, want) {
-			t.Errorf("%s: %q, want %q", what, got, want)
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		r, reader, k := withReader(t, 1)
+		pos := r.b.pool.Dispatched()
+		var claimed position
+		commit := func() { claimed = r.b.commitPosition(pos, claimed) }
+		check := func(what string, err error, want ...string) {
+			t.Helper()
+			if got := said(r.savesOf(err, commit)); !slices.Equal(got, want) {
+				t.Errorf("%s: %q, want %q", what, got, want)
+			}
 		}
-	}
-	lag, place := "reader at 2", fmt.Sprint("place ", pos)
-	lost := errors.New("no leader")
-	check("without an outcome", lost, lag)
-	check("again", lost, lag)
-	check("taken", nil, lag, place)
-	check("nothing new", nil)
-	claimed.pos = 0
-	check("the claim is lost", lost, place)
-	check("and told again", nil, place)
+		lag, place := "reader at 2", fmt.Sprint("place ", pos)
+		lost := errors.New("no leader")
+		check("without an outcome", lost, lag)
+		check("again", lost, lag)
+		check("taken", nil, lag, place)
+		check("nothing new", nil)
+		claimed.pos = 0
+		check("the claim is lost", lost, place)
+		check("and told again", nil, place)
 
-	reader.Acked(2)
-	check("acknowledged, without an outcome", lost, "reader at 0")
-	check("taken", nil, "reader at 0")
-	check("nothing new", nil)
-	if _, found := reader.Replay(k, 3); !found {
-		t.Error("the reader has no cursor")
-	}
-	check("a lag the log was told when it was asked for is over", nil, "reader at 0")
+		reader.Acked(2)
+		check("acknowledged, without an outcome", lost, "reader at 0")
+		check("taken", nil, "reader at 0")
+		check("nothing new", nil)
+		if _, found := reader.Replay(k, 3); !found {
+			t.Error("the reader has no cursor")
+		}
+		check("a lag the log was told when it was asked for is over", nil, "reader at 0")
+	})
 }
 
 // laterLog is a Log that answers only when the test says so.
@@ -206,119 +210,132 @@ func TestGatheredInPieces(t *testing.T) {
 // TestPlacesOfOneWhoLeaves checks a session between the end of its connection and the proposal of its Release. The node
 // must claim no position in that time that the session has not reached.
 func TestPlacesOfOneWhoLeaves(t *testing.T) {
-	r, reader, _ := withReader(t, 1)
-	other := r.enter(t, mqtttest.V311, "other", "", 1)
-	pos := r.b.pool.Dispatched()
-	claimed := func() (epochs []uint64) {
-		for _, p := range r.savesOf(nil, func() { r.b.commitPosition(pos, position{}) }) {
-			epochs = append(epochs, p.Epoch)
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		r, reader, _ := withReader(t, 1)
+		other := r.enter(t, mqtttest.V311, "other", "", 1)
+		pos := r.b.pool.Dispatched()
+		claimed := func() (epochs []uint64) {
+			for _, p := range r.savesOf(nil, func() { r.b.commitPosition(pos, position{}) }) {
+				epochs = append(epochs, p.Epoch)
+			}
+			return epochs
 		}
-		return epochs
-	}
-	r.b.beginRelease(reader)
-	reader.Detach(presence.Interrupted)
-	if got, want := claimed(), []uint64{reader.Epoch - 1}; !slices.Equal(got, want) {
-		t.Errorf("while the session of epoch %d leaves places of epochs %d are claimed, want %d", reader.Epoch, got, want)
-	}
-	r.b.endTransition(reader)
-	if got, want := claimed(), []uint64{other.Epoch}; !slices.Equal(got, want) {
-		t.Errorf("after its Release places of epochs %d are claimed, want %d", got, want)
-	}
+		r.b.beginRelease(reader)
+		reader.Detach(presence.Interrupted)
+		if got, want := claimed(), []uint64{reader.Epoch - 1}; !slices.Equal(got, want) {
+			t.Errorf("while the session of epoch %d leaves places of epochs %d are claimed, want %d", reader.Epoch, got, want)
+		}
+		r.b.endTransition(reader)
+		if got, want := claimed(), []uint64{other.Epoch}; !slices.Equal(got, want) {
+			t.Errorf("after its Release places of epochs %d are claimed, want %d", got, want)
+		}
+	})
 }
 
 // TestPlacesAfterAReplay lets a reader ask for a replay that begins after its first unacknowledged message. The log
 // then has the requested seq, so the reader's own, lower lag must be committed again.
 func TestPlacesAfterAReplay(t *testing.T) {
-	r, reader, k := withReader(t, 3)
-	if got := said(r.savesOf(nil, r.commitLags)); !slices.Equal(got, []string{"reader at 2"}) {
-		t.Fatalf("told: %q", got)
-	}
-	if _, found := reader.Replay(k, 5); !found {
-		t.Error("the reader has no cursor")
-	}
-	if got := said(r.savesOf(nil, r.commitLags)); !slices.Equal(got, []string{"reader at 2"}) {
-		t.Errorf("after the replay: %q", got)
-	}
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		r, reader, k := withReader(t, 3)
+		if got := said(r.savesOf(nil, r.commitLags)); !slices.Equal(got, []string{"reader at 2"}) {
+			t.Fatalf("told: %q", got)
+		}
+		if _, found := reader.Replay(k, 5); !found {
+			t.Error("the reader has no cursor")
+		}
+		if got := said(r.savesOf(nil, r.commitLags)); !slices.Equal(got, []string{"reader at 2"}) {
+			t.Errorf("after the replay: %q", got)
+		}
+	})
 }
 
 // TestReplayOfLessThanLacks lets a reader ask for a replay that begins after its first unacknowledged message, while
 // the log does not have the lag yet. The session's stored position must not move forward.
 func TestReplayOfLessThanLacks(t *testing.T) {
-	r, reader, _ := withReader(t, 3)
-	if r, s := reader.ReplayPosition("r", 4), reader.ReplayPosition("s", 4); r != 2 || s != 4 {
-		t.Errorf("the positions are %d and %d", r, s)
-	}
-	reader.Acked(2)
-	r.commitLags() // the worker takes the PUBACK
-	for asked, want := range map[uint64]uint64{2: 2, 3: 3, 4: 3} {
-		if got := reader.ReplayPosition("r", asked); got != want {
-			t.Errorf("asked for %d: %v, want %d", asked, got, want)
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		r, reader, _ := withReader(t, 3)
+		if r, s := reader.ReplayPosition("r", 4), reader.ReplayPosition("s", 4); r != 2 || s != 4 {
+			t.Errorf("the positions are %d and %d", r, s)
 		}
-	}
+		reader.Acked(2)
+		r.commitLags() // the worker takes the PUBACK
+		for asked, want := range map[uint64]uint64{2: 2, 3: 3, 4: 3} {
+			if got := reader.ReplayPosition("r", asked); got != want {
+				t.Errorf("asked for %d: %v, want %d", asked, got, want)
+			}
+		}
+	})
 }
 
 // TestStopWithoutALeader checks that a broker that stops does not wait for its batched commits. Without a leader they
 // would take all the time it has to stop.
 func TestStopWithoutALeader(t *testing.T) {
-	r := newRig(t)
-	r.enter(t, mqtttest.V311, "alice", "", 0)
-	stopped := make(chan struct{})
-	r.log.mu.Lock()
-	r.log.silent = true
-	r.log.mu.Unlock()
-	ctx, cancel := context.WithCancel(context.Background())
-	go func() { defer close(stopped); r.b.Stop(ctx) }()
-	select {
-	case <-stopped:
-	case <-time.After(time.Minute):
-		t.Error("it waits for the log")
-	}
-	cancel()
-	<-stopped
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		r := newRig(t)
+		r.enter(t, mqtttest.V311, "alice", "", 0)
+		r.log.mu.Lock()
+		r.log.silent = true
+		r.log.mu.Unlock()
+		ctx, cancel := context.WithTimeout(t.Context(), sim.Patience)
+		defer cancel()
+		began := time.Now()
+		r.b.Stop(ctx)
+		sim.ExpectTime(t, "the broker stops", began, 0, 0)
+	})
 }
 
 // TestLagBeforeTheSessionsPositionStays resumes a session with a lag, and commits a position of the node from before
 // that lag. The session has a later position of its own. Without its lag it would skip messages after a crash.
 func TestLagBeforeTheSessionsPositionStays(t *testing.T) {
-	r, reader, _ := withReader(t, 3)
-	_ = reader.Conn.Close()
-	<-reader.released.done()
-	again := mqtttest.Dial(t, mqtttest.Addresses{MQTT: r.addr}, mqtttest.Options{
-		User: "reader", ClientID: reader.Session.Client, Keep: true, Manual: true,
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		r, reader, _ := withReader(t, 3)
+		_ = reader.Conn.Close()
+		<-reader.released.done()
+		again := mqtttest.Dial(t, mqtttest.Addresses{MQTT: r.addr}, mqtttest.Options{
+			User: "reader", ClientID: reader.Session.Client, Keep: true, Manual: true,
+		})
+		again.Next()
+		r.b.commitPosition(r.b.pool.Dispatched()-3, position{})
+		sess, err := r.b.cfg.Store.Session(reader.Session)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if want := []command.RoomSeq{{Room: "r", Seq: 2}}; !slices.Equal(sess.Lag, want) {
+			t.Errorf("the session is at position %d with the lags %v, want %v", sess.Pos, sess.Lag, want)
+		}
 	})
-	again.Next()
-	r.b.commitPosition(r.b.pool.Dispatched()-3, position{})
-	sess, err := r.b.cfg.Store.Session(reader.Session)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if want := []command.RoomSeq{{Room: "r", Seq: 2}}; !slices.Equal(sess.Lag, want) {
-		t.Errorf("the session is at position %d with the lags %v, want %v", sess.Pos, sess.Lag, want)
-	}
 }
 
 // TestLateTakeIsNotClaimed lets the log apply a Take after its connection gave up. The session has no cursors, so the
 // node's position must not cover it before its Release is proposed.
 func TestLateTakeIsNotClaimed(t *testing.T) {
-	r := newRig(t)
-	r.log.hold(true)
-	ended, cancel := context.WithCancel(t.Context())
-	cancel()
-	take := &command.Take{Session: storage.SessionID{NS: "chat", User: "ann", Client: "a"}, Node: "one", Boot: 1, Expiry: 60}
-	if _, err := r.b.take(ended, take); err == nil {
-		t.Fatal("the Take has a result")
-	}
-	covered := make(chan bool, 1)
-	r.log.mu.Lock()
-	r.log.watch = func(cmd command.Command) {
-		if release, ok := cmd.(*command.Release); ok {
-			covered <- r.b.settledEpoch() >= release.Epoch
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		r := newRig(t)
+		r.log.hold(true)
+		ended, cancel := context.WithCancel(t.Context())
+		cancel()
+		take := &command.Take{Session: storage.SessionID{NS: "chat", User: "ann", Client: "a"}, Node: "one", Boot: 1, Expiry: 60}
+		if _, err := r.b.take(ended, take); err == nil {
+			t.Fatal("the Take has a result")
 		}
-	}
-	r.log.mu.Unlock()
-	r.log.hold(false)
-	if <-covered {
-		t.Error("the position of the node covers the session")
-	}
-	until(t, "positions cover all sessions again", func() bool { return r.b.settledEpoch() == r.b.cfg.Store.Epoch() })
+		covered := make(chan bool, 1)
+		r.log.mu.Lock()
+		r.log.watch = func(cmd command.Command) {
+			if release, ok := cmd.(*command.Release); ok {
+				covered <- r.b.settledEpoch() >= release.Epoch
+			}
+		}
+		r.log.mu.Unlock()
+		r.log.hold(false)
+		if <-covered {
+			t.Error("the position of the node covers the session")
+		}
+		sim.Eventually(t, "positions cover all sessions again", func() bool { return r.b.settledEpoch() == r.b.cfg.Store.Epoch() })
+	})
 }

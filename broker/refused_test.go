@@ -8,6 +8,7 @@ import (
 
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // TestErrorsOfTheLog checks two kinds of errors. If the log has certainly not taken a message, the message is refused
@@ -21,7 +22,7 @@ func TestErrorsOfTheLog(t *testing.T) {
 				refused string
 				reason  byte
 			}{{calls.ErrTooLarge, "too_large", 0x97}, {calls.ErrOverloaded, "rate_limited", 0x97}, {errors.New("who knows"), "", 0x89}} {
-				t.Run(fmt.Sprintf("v%d/qos%d/%v", version, qos, tc.err), func(t *testing.T) {
+				sim.Run(t, fmt.Sprintf("v%d/qos%d/%v", version, qos, tc.err), func(t *testing.T) {
 					r := newRig(t)
 					c := mqtttest.Dial(t, mqtttest.Addresses{MQTT: r.addr}, mqtttest.Options{
 						Flavour: mqtttest.Flavour{Version: version}, User: "alice", ClientID: "a",

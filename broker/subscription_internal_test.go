@@ -5,39 +5,35 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/mochi-mqtt/server/v2/packets"
 	"pgregory.net/rapid"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // TestSubscriptionCoversLaterCommits checks that a subscription covers every message committed after the broker has
 // read the SUBSCRIBE, and no message committed before it was sent. The order of SUBSCRIBE, PUBLISH, SUBACK and commit
 // is random, with disconnects in between.
 func TestSubscriptionCoversLaterCommits(t *testing.T) {
-	r := newRig(t)
-	run := 0
+	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
-		run++
-		p := &pipelining{rig: r, t: t, room: fmt.Sprint("room", run), options: mqtttest.Options{
-			Flavour: rapid.SampledFrom(mqtttest.Flavours[:2]).Draw(rt, "flavour"), User: fmt.Sprint("reader", run), ClientID: "d",
+		options := mqtttest.Options{
+			Flavour: rapid.SampledFrom(mqtttest.Flavours[:2]).Draw(rt, "flavour"), User: "reader", ClientID: "d",
 			Keep: rapid.Bool().Draw(rt, "stored session"),
-		}}
-		p.other = mqtttest.Dial(t, p.at(), mqtttest.Options{User: fmt.Sprint("other", run), ClientID: "d"})
-		if rapid.Bool().Draw(rt, "the room exists") {
-			p.other.Say(p.room, "made")
 		}
-		p.connect()
-		defer r.log.hold(false)
-		r.log.hold(true)
-		for _, step := range rapid.SliceOfN(rapid.SampledFrom([]string{
+		exists := rapid.Bool().Draw(rt, "the room exists")
+		steps := rapid.SliceOfN(rapid.SampledFrom([]string{
 			"subscribe", "unsubscribe", "publish", "publish", "other publishes", "other publishes", "commit", "commit", "reconnect",
-		}), 1, 15).Draw(rt, "steps") {
-			p.do(step)
+		}), 1, 15).Draw(rt, "steps")
+		p := &pipelining{room: "room", options: options}
+		sim.Test(t, func(t *testing.T) { p.run(t, exists, steps) })
+		if !slices.Equal(p.got, p.want) {
+			rt.Fatalf("got %v, want %v", p.got, p.want)
 		}
-		p.finish(rt)
 	})
 }
 
@@ -160,20 +156,33 @@ func (p *pipelining) take() {
 // deliver waits until the reader has the committed messages, or has had enough time for them.
 func (p *pipelining) deliver() {
 	p.t.Helper()
-	until(p.t, "the broker knows all messages", func() bool { return p.rig.b.pool.Dispatched() == p.rig.b.cfg.Store.Pos() })
-	for end := time.Now().Add(10 * time.Second); len(p.got) < len(p.want) && time.Now().Before(end); {
+	sim.Eventually(p.t, "the broker knows all messages", func() bool { return p.rig.b.pool.Dispatched() == p.rig.b.cfg.Store.Pos() })
+	if sim.IsActive() {
+		synctest.Wait()
+	}
+	for end := time.Now().Add(sim.Patience); ; {
 		p.ping(p.reader)
 		p.take()
+		if len(p.got) >= len(p.want) || sim.IsActive() || time.Now().After(end) {
+			return
+		}
 	}
 }
 
-func (p *pipelining) finish(rt *rapid.T) {
+// run does the steps on a new broker, and collects all messages.
+func (p *pipelining) run(t *testing.T, roomExists bool, steps []string) {
+	p.t, p.rig = t, newRig(t)
+	p.other = mqtttest.Dial(t, p.at(), mqtttest.Options{User: "other", ClientID: "d"})
+	if roomExists {
+		p.other.Say(p.room, "made")
+	}
+	p.connect()
+	defer p.rig.log.hold(false)
+	p.rig.log.hold(true)
+	for _, step := range steps {
+		p.do(step)
+	}
 	p.commit()
 	p.rig.log.hold(false)
 	p.deliver()
-	p.reader.Disconnect()
-	p.other.Disconnect()
-	if !slices.Equal(p.got, p.want) {
-		rt.Fatalf("got %v, want %v", p.got, p.want)
-	}
 }

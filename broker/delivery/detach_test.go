@@ -5,6 +5,7 @@ import (
 
 	"github.com/madang-chat/madang/broker/presence"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -20,7 +21,7 @@ func TestDetachBeforeANewRoom(t *testing.T) {
 	<-busy
 	got := make(chan Position)
 	go func() { got <- reader.Detach(presence.Interrupted) }()
-	until(t, "the worker is asked to detach the device", func() bool {
+	sim.Eventually(t, "the worker is asked to detach the device", func() bool {
 		r.w.mu.Lock()
 		defer r.w.mu.Unlock()
 		return len(r.w.tasks) > 0

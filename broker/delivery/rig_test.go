@@ -10,7 +10,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/mochi-mqtt/server/v2/packets"
@@ -232,14 +231,3 @@ func next(tb testing.TB, conn net.Conn, version byte) (seq uint64, text string) 
 
 // discard reads a connection to its end.
 func discard(conn net.Conn) { _, _ = io.Copy(io.Discard, conn) }
-
-// until waits for a condition that another goroutine makes true.
-func until(t *testing.T, what string, is func() bool) {
-	t.Helper()
-	for end := time.Now().Add(time.Minute); !is(); {
-		if time.Now().After(end) {
-			t.Fatalf("%s: not after a minute", what)
-		}
-		<-time.After(time.Millisecond)
-	}
-}

@@ -11,6 +11,7 @@ import (
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -78,7 +79,7 @@ func TestRowsAfterAReset(t *testing.T) {
 	r.apply(t, &command.FollowUp{ID: 1})
 	c, conn := r.connect(t, mqtttest.V311, "olga", nil)
 	r.subscribe(t, c, conn, "chat/me/rooms", 0)
-	until(t, "the list was read", func() (listed bool) {
+	sim.Eventually(t, "the list was read", func() (listed bool) {
 		r.w.call(func() { listed = len(c.listedRooms) == 1 })
 		return listed
 	})
@@ -92,7 +93,7 @@ func TestRowsAfterAReset(t *testing.T) {
 	if got[0] != `{"room":"gone","removed":true}` || !strings.HasPrefix(got[1], `{"room":"r","kind":"public",`) {
 		t.Error(got)
 	}
-	until(t, "the room is off the list", func() (off bool) {
+	sim.Eventually(t, "the room is off the list", func() (off bool) {
 		r.w.call(func() { off = len(c.listedRooms) == 1 && len(r.w.lists.rooms) == 1 })
 		return off
 	})
