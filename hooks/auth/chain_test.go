@@ -13,6 +13,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 var (
@@ -24,6 +26,9 @@ func knownSecret() []byte { return clusterSecret }
 
 func newChain(t testing.TB, cfg Config) *Chain {
 	t.Helper()
+	if cfg.JWT.Dial == nil && sim.IsActive() {
+		cfg.JWT.Dial = sim.Dial
+	}
 	c, err := New(context.Background(), cfg, knownSecret)
 	if err != nil {
 		t.Fatal(err)
@@ -63,7 +68,7 @@ func wantRefusal(t testing.TB, err error, code, title string) *Refusal {
 		t.Fatalf("error is %v, want a Refusal %s", err, code)
 	}
 	if r.Code != code || !strings.Contains(r.Title, title) {
-		t.Fatalf("refused with %v, want %s with %q", r, code, title)
+		t.Fatalf("refused with %v, want %s with %q", err, code, title)
 	}
 	return r
 }

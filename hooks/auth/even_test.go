@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/madang-chat/madang/internal/test/scale"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -58,13 +59,15 @@ func TestFailedLoginsCostTheSame(t *testing.T) {
 			if len(want) != tt.kinds {
 				t.Errorf("%d hashes, want %d: %v", len(want), tt.kinds, want)
 			}
-			users := []string{"new", "old", "weak", "ann", "off", "gone", "none", "broken", "elsewhere/old", "a", "b", "c", "d", "e", "f", "g"}
-			for _, user := range users {
-				for way, try := range map[string]func() error{
+			users := []string{"new", "old", "weak", "ann", "off", "gone", "none", "broken", "elsewhere/old", "a"}
+			users = append(users, scale.Of(nil, []string{"b", "c", "d", "e", "f", "g"})...)
+			for i, user := range users {
+				ways := map[string]func() error{
 					"MQTT": func() error { _, err := c.Authenticate(t.Context(), login(user, "wrong")); return err },
 					"HTTP": func() error { _, _, _, err := c.Login(t.Context(), user, "wrong", home); return err },
-				} {
-					if got, says := fails(user, try); !slices.Equal(got, want) || says != words {
+				}
+				for _, way := range scale.InTurn([]string{"MQTT", "HTTP"}, i+tt.kinds) {
+					if got, says := fails(user, ways[way]); !slices.Equal(got, want) || says != words {
 						t.Errorf("%s by %s: %v %q, nobody: %v %q", user, way, got, says, want, words)
 					}
 				}

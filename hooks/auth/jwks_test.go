@@ -18,6 +18,8 @@ import (
 	"time"
 
 	"golang.org/x/time/rate"
+
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 func raw64(b []byte) string { return base64.RawURLEncoding.EncodeToString(b) }
@@ -54,14 +56,13 @@ type issuer struct {
 func newIssuer(t testing.TB, keys ...map[string]any) *issuer {
 	i := &issuer{status: http.StatusOK}
 	i.set(keys...)
-	i.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	i.Server = sim.Server(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		i.hits.Add(1)
 		i.mu.Lock()
 		defer i.mu.Unlock()
 		w.WriteHeader(i.status)
 		_, _ = w.Write(i.body)
 	}))
-	t.Cleanup(i.Close)
 	return i
 }
 
@@ -80,125 +81,130 @@ func (i *issuer) answer(status int, body []byte) {
 }
 
 func TestKeySet(t *testing.T) {
-	oct := map[string]any{"kty": "oct", "kid": "sym", "k": raw64(hmacSecret)}
-	encryption := jwkRSA("enc")
-	encryption["use"] = "enc"
-	otherAlg := jwkRSA("rs512")
-	otherAlg["alg"] = "RS512"
-	named := jwkEd("d2")
-	named["alg"] = "Ed25519"
-	broken := map[string]any{"kty": "RSA", "kid": "broken", "n": "!", "e": "AQAB"}
-	idp := newIssuer(t, broken, oct, encryption, otherAlg, jwkRSA("r1"), jwkEC("e1", &ecKey.PublicKey), jwkEd("d1"), named, jwkEd("same"), jwkRSA("same"))
-	c := newChain(t, Config{JWT: JWTConfig{JWKSURL: idp.URL}})
-	for _, tt := range []struct {
-		name, token, want string
-	}{
-		{"RS256", mint(t, "RS256", rsaKey, with(), "kid", "r1"), ""},
-		{"ES256", mint(t, "ES256", ecKey, with(), "kid", "e1"), ""},
-		{"EdDSA", mint(t, "EdDSA", edKey, with(), "kid", "d1"), ""},
-		{"Ed25519", mint(t, "EdDSA", edKey, with(), "kid", "d1", "alg", "Ed25519"), ""},
-		{"Ed25519 of a key for Ed25519", mint(t, "EdDSA", edKey, with(), "kid", "d2", "alg", "Ed25519"), ""},
-		{"two keys of one id", mint(t, "EdDSA", edKey, with(), "kid", "same"), ""},
-		{"without key id", mint(t, "ES256", ecKey, with()), ""},
-		{"key id of another kind of key", mint(t, "RS256", rsaKey, with(), "kid", "e1"), "key id is not in the key set"},
-		{"unknown key id", mint(t, "RS256", rsaKey, with(), "kid", "r2"), "key id is not in the key set"},
-		{"key id as a path", mint(t, "RS256", rsaKey, with(), "kid", "../r1"), "key id is not in the key set"},
-		{"key id as a URL", mint(t, "RS256", rsaKey, with(), "kid", idp.URL), "key id is not in the key set"},
-		{"for encryption", mint(t, "RS256", rsaKey, with(), "kid", "enc"), "key id is not in the key set"},
-		{"for another algorithm", mint(t, "RS256", rsaKey, with(), "kid", "rs512"), "key id is not in the key set"},
-		{"another key", mint(t, "RS256", otherRSA, with(), "kid", "r1"), "signature"},
-		{"symmetric", mint(t, "HS256", hmacSecret, with(), "kid", "sym"), "no key for"},
-		{"the token's own key", mint(t, "EdDSA", strangerEd, with(), "kid", "d1", "jwk", jwkEd("x"), "jku", idp.URL), "signature"},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
+	sim.Always(t, func(t *testing.T) {
+		oct := map[string]any{"kty": "oct", "kid": "sym", "k": raw64(hmacSecret)}
+		encryption := jwkRSA("enc")
+		encryption["use"] = "enc"
+		otherAlg := jwkRSA("rs512")
+		otherAlg["alg"] = "RS512"
+		named := jwkEd("d2")
+		named["alg"] = "Ed25519"
+		broken := map[string]any{"kty": "RSA", "kid": "broken", "n": "!", "e": "AQAB"}
+		idp := newIssuer(t, broken, oct, encryption, otherAlg, jwkRSA("r1"), jwkEC("e1", &ecKey.PublicKey), jwkEd("d1"), named, jwkEd("same"), jwkRSA("same"))
+		c := newChain(t, Config{JWT: JWTConfig{JWKSURL: idp.URL}})
+		sim.Settle() // the first fetch ends
+		for _, tt := range []struct {
+			name, token, want string
+		}{
+			{"RS256", mint(t, "RS256", rsaKey, with(), "kid", "r1"), ""},
+			{"ES256", mint(t, "ES256", ecKey, with(), "kid", "e1"), ""},
+			{"EdDSA", mint(t, "EdDSA", edKey, with(), "kid", "d1"), ""},
+			{"Ed25519", mint(t, "EdDSA", edKey, with(), "kid", "d1", "alg", "Ed25519"), ""},
+			{"Ed25519 of a key for Ed25519", mint(t, "EdDSA", edKey, with(), "kid", "d2", "alg", "Ed25519"), ""},
+			{"two keys of one id", mint(t, "EdDSA", edKey, with(), "kid", "same"), ""},
+			{"without key id", mint(t, "ES256", ecKey, with()), ""},
+			{"key id of another kind of key", mint(t, "RS256", rsaKey, with(), "kid", "e1"), "key id is not in the key set"},
+			{"unknown key id", mint(t, "RS256", rsaKey, with(), "kid", "r2"), "key id is not in the key set"},
+			{"key id as a path", mint(t, "RS256", rsaKey, with(), "kid", "../r1"), "key id is not in the key set"},
+			{"key id as a URL", mint(t, "RS256", rsaKey, with(), "kid", idp.URL), "key id is not in the key set"},
+			{"for encryption", mint(t, "RS256", rsaKey, with(), "kid", "enc"), "key id is not in the key set"},
+			{"for another algorithm", mint(t, "RS256", rsaKey, with(), "kid", "rs512"), "key id is not in the key set"},
+			{"another key", mint(t, "RS256", otherRSA, with(), "kid", "r1"), "signature"},
+			{"symmetric", mint(t, "HS256", hmacSecret, with(), "kid", "sym"), "no key for"},
+			{"the token's own key", mint(t, "EdDSA", strangerEd, with(), "kid", "d1", "jwk", jwkEd("x"), "jku", idp.URL), "signature"},
+		} {
 			id, err := c.VerifyToken(t.Context(), tt.token)
 			if tt.want != "" {
-				wantRefusal(t, err, CodeUnauthenticated, tt.want)
+				wantRefusal(t, fmt.Errorf("%s: %w", tt.name, err), CodeUnauthenticated, tt.want)
 			} else if err != nil || describe(id) != "chat/alice jwt" {
-				t.Errorf("%+v, %v", id, err)
+				t.Errorf("%s: %+v, %v", tt.name, id, err)
 			}
-		})
-	}
-	// One fetch at the start, and one more for all unknown key ids together.
-	if n := idp.hits.Load(); n > 2 {
-		t.Errorf("%d requests", n)
-	}
+		}
+		// One fetch at the start, and one more for all unknown key ids together.
+		if n := idp.hits.Load(); n != 2 {
+			t.Errorf("%d requests", n)
+		}
+	})
 }
 
 // TestKeySetChange checks that a token with a new key id is accepted at once, without waiting for the regular refresh.
 // A withdrawn key is refused after the next fetch.
 func TestKeySetChange(t *testing.T) {
-	idp := newIssuer(t, jwkRSA("old"))
-	c := newChain(t, Config{JWT: JWTConfig{JWKSURL: idp.URL}})
-	old, fresh := mint(t, "RS256", rsaKey, with(), "kid", "old"), mint(t, "ES256", ecKey, with(), "kid", "new")
-	if _, err := c.VerifyToken(t.Context(), old); err != nil {
-		t.Fatal(err)
-	}
-	idp.set(jwkEC("new", &ecKey.PublicKey))
-	var wg sync.WaitGroup
-	for range 20 {
-		wg.Go(func() {
-			if _, err := c.VerifyToken(t.Context(), fresh); err != nil {
-				t.Error(err)
-			}
-		})
-	}
-	wg.Wait()
-	if n := idp.hits.Load(); n != 2 {
-		t.Errorf("%d requests", n)
-	}
-	_, err := c.VerifyToken(t.Context(), old)
-	wantRefusal(t, err, CodeUnauthenticated, "key id is not in the key set")
+	sim.Always(t, func(t *testing.T) {
+		idp := newIssuer(t, jwkRSA("old"))
+		c := newChain(t, Config{JWT: JWTConfig{JWKSURL: idp.URL}})
+		old, fresh := mint(t, "RS256", rsaKey, with(), "kid", "old"), mint(t, "ES256", ecKey, with(), "kid", "new")
+		if _, err := c.VerifyToken(t.Context(), old); err != nil {
+			t.Fatal(err)
+		}
+		idp.set(jwkEC("new", &ecKey.PublicKey))
+		var wg sync.WaitGroup
+		for range 20 {
+			wg.Go(func() {
+				if _, err := c.VerifyToken(t.Context(), fresh); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		wg.Wait()
+		if n := idp.hits.Load(); n != 2 {
+			t.Errorf("%d requests", n)
+		}
+		_, err := c.VerifyToken(t.Context(), old)
+		wantRefusal(t, err, CodeUnauthenticated, "key id is not in the key set")
+	})
 }
 
 // TestKeySetOutOfReach checks that the start does not wait for the key set. Until the first set is loaded, tokens are
 // refused with a retry time. Later the last valid set stays in use.
 func TestKeySetOutOfReach(t *testing.T) {
-	idp := newIssuer(t)
-	idp.answer(http.StatusBadGateway, []byte("<html>"))
-	token := mint(t, "RS256", rsaKey, with(), "kid", "r1")
-	c := newChain(t, Config{JWT: JWTConfig{JWKSURL: idp.URL}})
-	_, err := c.VerifyToken(t.Context(), token)
-	if r := wantRefusal(t, err, CodeNoQuorum, "not available yet"); r.RetryAfter <= 0 {
-		t.Error("no RetryAfter")
-	}
-	if err := c.KeysReady(); err == nil || !strings.Contains(err.Error(), "502") {
-		t.Errorf("ready without keys: %v", err)
-	}
-	idp.answer(200, []byte(`{"keys":[]}`))
-	refetch(t, c)
-	if err := c.KeysReady(); err == nil || !strings.Contains(err.Error(), "no key") {
-		t.Errorf("ready with an empty key set: %v", err)
-	}
-	idp.set(jwkRSA("r1"))
-	refetch(t, c)
-	if _, err := c.VerifyToken(t.Context(), token); err != nil {
-		t.Fatal(err)
-	}
-	if err := c.KeysReady(); err != nil {
-		t.Error(err)
-	}
-	for name, answer := range map[string]struct {
-		status int
-		body   string
-	}{
-		"an error":       {500, `{"keys":[]}`},
-		"not JSON":       {200, `<html>`},
-		"no keys member": {200, `{}`},
-		"too large":      {200, `{"keys":[],"pad":"` + strings.Repeat("x", maxJWKS) + `"}`},
-		"an empty set":   {200, `{"keys":[]}`},
-		"no usable key":  {200, `{"keys":[{"kty":"oct","k":"AAAA"}]}`},
-	} {
-		idp.answer(answer.status, []byte(answer.body))
+	sim.Always(t, func(t *testing.T) {
+		idp := newIssuer(t)
+		idp.answer(http.StatusBadGateway, []byte("<html>"))
+		token := mint(t, "RS256", rsaKey, with(), "kid", "r1")
+		c := newChain(t, Config{JWT: JWTConfig{JWKSURL: idp.URL}})
+		_, err := c.VerifyToken(t.Context(), token)
+		if r := wantRefusal(t, err, CodeNoQuorum, "not available yet"); r.RetryAfter <= 0 {
+			t.Error("no RetryAfter")
+		}
+		if err := c.KeysReady(); err == nil || !strings.Contains(err.Error(), "502") {
+			t.Errorf("ready without keys: %v", err)
+		}
+		idp.answer(200, []byte(`{"keys":[]}`))
+		refetch(t, c)
+		if err := c.KeysReady(); err == nil || !strings.Contains(err.Error(), "no key") {
+			t.Errorf("ready with an empty key set: %v", err)
+		}
+		idp.set(jwkRSA("r1"))
 		refetch(t, c)
 		if _, err := c.VerifyToken(t.Context(), token); err != nil {
-			t.Errorf("after %s: %v", name, err)
+			t.Fatal(err)
 		}
-	}
-	idp.set(jwkEd("d1")) // without r1
-	refetch(t, c)
-	_, err = c.VerifyToken(t.Context(), token)
-	wantRefusal(t, err, CodeUnauthenticated, "not in the key set")
+		if err := c.KeysReady(); err != nil {
+			t.Error(err)
+		}
+		for name, answer := range map[string]struct {
+			status int
+			body   string
+		}{
+			"an error":       {500, `{"keys":[]}`},
+			"not JSON":       {200, `<html>`},
+			"no keys member": {200, `{}`},
+			"too large":      {200, `{"keys":[],"pad":"` + strings.Repeat("x", maxJWKS) + `"}`},
+			"an empty set":   {200, `{"keys":[]}`},
+			"no usable key":  {200, `{"keys":[{"kty":"oct","k":"AAAA"}]}`},
+		} {
+			idp.answer(answer.status, []byte(answer.body))
+			refetch(t, c)
+			if _, err := c.VerifyToken(t.Context(), token); err != nil {
+				t.Errorf("after %s: %v", name, err)
+			}
+		}
+		idp.set(jwkEd("d1")) // without r1
+		refetch(t, c)
+		_, err = c.VerifyToken(t.Context(), token)
+		wantRefusal(t, err, CodeUnauthenticated, "not in the key set")
+	})
 }
 
 // refetch makes the chain fetch its key set and waits for the result.
@@ -214,25 +220,74 @@ func refetch(t *testing.T, c *Chain) {
 	t.Fatal("no second fetch")
 }
 
-func TestKeySetSilentServer(t *testing.T) {
-	release := make(chan struct{})
-	silent := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		select {
-		case <-release:
-		case <-r.Context().Done():
+// TestKeySetSchedule checks the pauses between fetches. After failures they double from 5 s up to the regular 5 minutes.
+func TestKeySetSchedule(t *testing.T) {
+	sim.Always(t, func(t *testing.T) {
+		idp := newIssuer(t)
+		newChain(t, Config{JWT: JWTConfig{JWKSURL: idp.URL}})
+		fetches := func(pauses ...time.Duration) {
+			t.Helper()
+			for _, pause := range pauses {
+				sim.Sleep(t, 0)
+				before := idp.hits.Load()
+				sim.Sleep(t, pause*time.Second-time.Millisecond)
+				early := idp.hits.Load() - before
+				if sim.Sleep(t, time.Millisecond); early != 0 || idp.hits.Load() != before+1 {
+					t.Fatalf("pause of %d s: %d fetches, %d of them early", pause, idp.hits.Load()-before, early)
+				}
+			}
 		}
-	}))
-	defer silent.Close()
-	defer close(release)
-	c, err := New(t.Context(), Config{JWT: JWTConfig{JWKSURL: silent.URL}}, knownSecret)
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
-	defer cancel()
-	_, err = c.VerifyToken(ctx, mint(t, "RS256", rsaKey, with(), "kid", "r1"))
-	wantRefusal(t, err, CodeNoQuorum, "not available yet")
-	c.Close() // cancels the running request
+		fetches(5, 10, 20, 40, 80, 160, 300)
+		idp.set(jwkEd("d1"))
+		fetches(300, 300)
+		idp.set()
+		fetches(300, 5, 10)
+	})
+}
+
+// TestUnknownKeyIDsFetchRarely checks that tokens with unknown key ids cause one fetch in 10 s.
+func TestUnknownKeyIDsFetchRarely(t *testing.T) {
+	sim.Always(t, func(t *testing.T) {
+		idp := newIssuer(t, jwkEd("d1"))
+		c := newChain(t, Config{JWT: JWTConfig{JWKSURL: idp.URL}})
+		for _, step := range []struct {
+			after time.Duration
+			hits  int64
+		}{{0, 2}, {0, 2}, {10*time.Second - time.Millisecond, 2}, {time.Millisecond, 3}} {
+			sim.Sleep(t, step.after)
+			_, err := c.VerifyToken(t.Context(), mint(t, "EdDSA", edKey, with(), "kid", "d2"))
+			wantRefusal(t, err, CodeUnauthenticated, "not in the key set")
+			if n := idp.hits.Load(); n != step.hits {
+				t.Errorf("%d fetches after %v, want %d", n, time.Since(sim.Start), step.hits)
+			}
+		}
+	})
+}
+
+// TestKeySetSilentServer checks how long a login, a fetch and Close wait for an issuer that does not answer.
+func TestKeySetSilentServer(t *testing.T) {
+	sim.Always(t, func(t *testing.T) {
+		ended := make(chan struct{}, 2)
+		silent := sim.Server(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			<-r.Context().Done()
+			ended <- struct{}{}
+		}))
+		c := newChain(t, Config{JWT: JWTConfig{JWKSURL: silent.URL}})
+		for limit, wait := range map[time.Duration]time.Duration{time.Second: time.Second, time.Hour: 3 * time.Second} {
+			ctx, cancel := context.WithTimeout(t.Context(), limit)
+			began := time.Now()
+			_, err := c.VerifyToken(ctx, mint(t, "RS256", rsaKey, with(), "kid", "r1"))
+			cancel()
+			wantRefusal(t, err, CodeNoQuorum, "not available yet")
+			sim.ExpectTime(t, "the login is refused", began, wait, wait)
+		}
+		<-ended
+		sim.ExpectTime(t, "the fetch ends", sim.Start, 10*time.Second, 10*time.Second)
+		sim.Sleep(t, 6*time.Second)
+		c.Close()
+		<-ended
+		sim.ExpectTime(t, "Close cancels the second fetch", sim.Start, 16*time.Second, 16*time.Second)
+	})
 }
 
 func TestKeySetRedirects(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 func TestLogin(t *testing.T) {
@@ -67,44 +68,49 @@ func TestLoginUnderTrust(t *testing.T) {
 }
 
 func TestGuestToken(t *testing.T) {
-	c := newChain(t, Config{Guest: GuestRead, UsersFile: cheapUsers(t, nil)})
-	ctx := t.Context()
-	token, user, expires, err := c.GuestToken("Zoë 🌊", time.Hour)
-	if err != nil {
-		t.Fatal(err)
-	}
-	want := Identity{
-		Namespace: "chat", User: user, Name: "Zoë 🌊", Guest: true, Expires: expires, Method: MethodGuestToken,
-	}
-	for _, username := range []string{"-", user, "chat/" + user} {
-		if got, err := c.Authenticate(ctx, login(username, token)); err != nil || got != want {
-			t.Errorf("%s: %+v, %v, want %+v", username, got, err, want)
+	sim.Always(t, func(t *testing.T) {
+		c := newChain(t, Config{Guest: GuestRead, UsersFile: cheapUsers(t, nil)})
+		ctx := t.Context()
+		token, user, expires, err := c.GuestToken("Zoë 🌊", time.Hour)
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
-	_, err = c.Authenticate(ctx, login("guest~other", token))
-	wantRefusal(t, err, CodeUnauthenticated, "another user's")
+		want := Identity{
+			Namespace: "chat", User: user, Name: "Zoë 🌊", Guest: true, Expires: expires, Method: MethodGuestToken,
+		}
+		for _, username := range []string{"-", user, "chat/" + user} {
+			if got, err := c.Authenticate(ctx, login(username, token)); err != nil || got != want {
+				t.Errorf("%s: %+v, %v, want %+v", username, got, err, want)
+			}
+		}
+		_, err = c.Authenticate(ctx, login("guest~other", token))
+		wantRefusal(t, err, CodeUnauthenticated, "another user's")
 
-	if _, user2, expires, err := c.GuestToken("", 0); err != nil || user2 == user || clock.Until(expires) < 29*24*time.Hour {
-		t.Errorf("without name and ttl: %q, %v, %v", user2, expires, err)
-	}
-	for _, name := range []string{strings.Repeat("x", 65), "a\nb", "a\x00", " ", "\xff", "a\u202eb", "a\u2028b", "\u3164", "\u200b", "\u2800", "\u2060\ufe0f"} {
-		_, _, _, err := c.GuestToken(name, time.Hour)
-		wantRefusal(t, err, CodeBadPayload, "display name")
-	}
-	if _, _, _, err := c.GuestToken(strings.Repeat("마", 64), time.Hour); err != nil {
-		t.Errorf("64 characters: %v", err)
-	}
+		if _, user2, expires, err := c.GuestToken("", 0); err != nil || user2 == user || clock.Until(expires) != 30*24*time.Hour {
+			t.Errorf("without name and ttl: %q, %v, %v", user2, expires, err)
+		}
+		for _, name := range []string{strings.Repeat("x", 65), "a\nb", "a\x00", " ", "\xff", "a\u202eb", "a\u2028b", "\u3164", "\u200b", "\u2800", "\u2060\ufe0f"} {
+			_, _, _, err := c.GuestToken(name, time.Hour)
+			wantRefusal(t, err, CodeBadPayload, "display name")
+		}
+		if _, _, _, err := c.GuestToken(strings.Repeat("마", 64), time.Hour); err != nil {
+			t.Errorf("64 characters: %v", err)
+		}
 
-	restore := clock.SetOffset(time.Hour)
-	_, err = c.VerifyToken(ctx, token)
-	restore()
-	wantRefusal(t, err, CodeTokenExpired, "expired")
+		closed := newChain(t, Config{UsersFile: cheapUsers(t, nil)})
+		_, _, _, err = closed.GuestToken("x", time.Hour)
+		wantRefusal(t, err, CodeForbidden, "guests are not admitted")
+		_, err = closed.VerifyToken(ctx, token)
+		wantRefusal(t, err, CodeUnauthenticated, "guests are not admitted")
 
-	closed := newChain(t, Config{UsersFile: cheapUsers(t, nil)})
-	_, _, _, err = closed.GuestToken("x", time.Hour)
-	wantRefusal(t, err, CodeForbidden, "guests are not admitted")
-	_, err = closed.VerifyToken(ctx, token)
-	wantRefusal(t, err, CodeUnauthenticated, "guests are not admitted")
+		sim.Sleep(t, time.Hour-time.Second)
+		if _, err := c.VerifyToken(ctx, token); err != nil {
+			t.Errorf("a second before its end: %v", err)
+		}
+		sim.Sleep(t, time.Second)
+		_, err = c.VerifyToken(ctx, token)
+		wantRefusal(t, err, CodeTokenExpired, "expired")
+	})
 }
 
 // TestSecretNotKnownYet checks a node that does not know the cluster's secret yet. Logins that need the secret are

@@ -22,6 +22,7 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 func b64(b []byte) string { return base64.StdEncoding.EncodeToString(b) }
@@ -88,6 +89,28 @@ func with(pairs ...any) map[string]any {
 	return c
 }
 
+// TestLeeway checks that a token is valid from 30 s before its claims nbf and iat.
+func TestLeeway(t *testing.T) {
+	sim.Always(t, func(t *testing.T) {
+		c := newChain(t, Config{JWT: JWTConfig{HMACSecretFile: writeFile(t, "secret", string(hmacSecret))}})
+		for _, claim := range []string{"nbf", "iat"} {
+			token := mint(t, "HS256", hmacSecret, with(claim, clock.Now().Unix()+31))
+			byHTTP := func() (Identity, error) { return c.VerifyToken(t.Context(), token) }
+			byMQTT := func() (Identity, error) { return c.Authenticate(t.Context(), login("-", token)) }
+			for _, verify := range []func() (Identity, error){byHTTP, byMQTT} {
+				_, err := verify()
+				wantRefusal(t, err, CodeUnauthenticated, "not valid yet (claim "+claim+")")
+			}
+			sim.Sleep(t, time.Second)
+			for _, verify := range []func() (Identity, error){byHTTP, byMQTT} {
+				if id, err := verify(); err != nil || describe(id) != "chat/alice jwt" {
+					t.Errorf("30 s before %s: %+v, %v", claim, id, err)
+				}
+			}
+		}
+	})
+}
+
 func TestVerifyToken(t *testing.T) {
 	secretFile := writeFile(t, "secret", string(hmacSecret)+"\n")
 	publicFile := writeFile(t, "pub.pem", publicPEM(t, &rsaKey.PublicKey, &ecKey.PublicKey, edPub))
@@ -128,8 +151,6 @@ func TestVerifyToken(t *testing.T) {
 		{"kid as SQL", all, hs(with(), "kid", "x' UNION SELECT 'key"), "chat/alice jwt"},
 		{"issuer and audience", strict, hs(with("iss", "https://idp.example", "aud", "madang-prod")), "chat/alice jwt"},
 		{"one of several audiences", strict, hs(with("iss", "https://idp.example", "aud", []string{"x", "madang-prod"})), "chat/alice jwt"},
-		{"not before, within leeway", all, hs(with("nbf", now+20)), "chat/alice jwt"},
-		{"issued, within leeway", all, hs(with("iat", now+20)), "chat/alice jwt"},
 		{"fractions", all, hs(with("exp", float64(now)+600.5, "iat", float64(now)-0.25)), "chat/alice jwt"},
 		{"guest false", all, hs(with("guest", false)), "chat/alice jwt"},
 		{"no iat", all, hs(with("iat", nil)), "chat/alice jwt"},
@@ -174,8 +195,6 @@ func TestVerifyToken(t *testing.T) {
 		{"exp negative", all, hs(with("exp", -1)), "unauthenticated: no expiry"},
 		{"expired", all, hs(with("exp", now-1)), "token_expired: expired"},
 		{"expires now: no leeway", all, hs(with("exp", now)), "token_expired: expired"},
-		{"not yet", all, hs(with("nbf", now+60)), "unauthenticated: not valid yet (claim nbf)"},
-		{"from the future", all, hs(with("iat", now+60)), "unauthenticated: not valid yet (claim iat)"},
 		{"nbf as text", all, hs(with("nbf", "x")), "unauthenticated: claim nbf is not a time"},
 		{"no issuer", strict, hs(with("aud", "madang-prod")), "unauthenticated: claim iss"},
 		{"wrong issuer", strict, hs(with("iss", "https://idp.example/", "aud", "madang-prod")), "unauthenticated: claim iss"},
@@ -241,36 +260,38 @@ func TestVerifyToken(t *testing.T) {
 }
 
 func TestClaimsBecomeIdentity(t *testing.T) {
-	c := newChain(t, Config{JWT: JWTConfig{HMACSecretFile: writeFile(t, "s", string(hmacSecret))}})
-	level := int64(7)
-	token, err := IssueToken(hmacSecret, "acme/alice", TokenClaims{Name: "Alice", Level: &level, Roles: []string{"auditor"}}, time.Hour)
-	if err != nil {
-		t.Fatal(err)
-	}
-	id, err := c.VerifyToken(t.Context(), token)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if id.Level == nil || *id.Level != 7 {
-		t.Errorf("level %v", id.Level)
-	}
-	if d := clock.Until(id.Expires); d < 59*time.Minute || d > time.Hour {
-		t.Errorf("expires in %v", d)
-	}
-	id.Level, id.Expires, id.TokenID, id.Issued = nil, time.Time{}, "", time.Time{}
-	want := Identity{Namespace: "acme", User: "alice", Name: "Alice", Auditor: true, Method: MethodJWT}
-	if id != want {
-		t.Errorf("%+v, want %+v", id, want)
-	}
-	// An invalid display name from another issuer is corrected.
-	for in, out := range map[string]string{
-		"": "", "  Bob ": "Bob", "a\nb\x00c\u202e": "abc", strings.Repeat("마", 70): strings.Repeat("마", 64),
-	} {
-		id, err := c.VerifyToken(t.Context(), mint(t, "HS256", hmacSecret, with("name", in)))
-		if err != nil || id.Name != out {
-			t.Errorf("name %q became %q, %v", in, id.Name, err)
+	sim.Always(t, func(t *testing.T) {
+		c := newChain(t, Config{JWT: JWTConfig{HMACSecretFile: writeFile(t, "s", string(hmacSecret))}})
+		level := int64(7)
+		token, err := IssueToken(hmacSecret, "acme/alice", TokenClaims{Name: "Alice", Level: &level, Roles: []string{"auditor"}}, time.Hour)
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
+		id, err := c.VerifyToken(t.Context(), token)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if id.Level == nil || *id.Level != 7 {
+			t.Errorf("level %v", id.Level)
+		}
+		if d := clock.Until(id.Expires); d != time.Hour {
+			t.Errorf("expires in %v", d)
+		}
+		id.Level, id.Expires, id.TokenID, id.Issued = nil, time.Time{}, "", time.Time{}
+		want := Identity{Namespace: "acme", User: "alice", Name: "Alice", Auditor: true, Method: MethodJWT}
+		if id != want {
+			t.Errorf("%+v, want %+v", id, want)
+		}
+		// An invalid display name from another issuer is corrected.
+		for in, out := range map[string]string{
+			"": "", "  Bob ": "Bob", "a\nb\x00c\u202e": "abc", strings.Repeat("마", 70): strings.Repeat("마", 64),
+		} {
+			id, err := c.VerifyToken(t.Context(), mint(t, "HS256", hmacSecret, with("name", in)))
+			if err != nil || id.Name != out {
+				t.Errorf("name %q became %q, %v", in, id.Name, err)
+			}
+		}
+	})
 }
 
 func TestTokenWithUsername(t *testing.T) {

@@ -69,7 +69,7 @@ func judge(q *question) string {
 func newReceiver(t *testing.T) *receiver {
 	r := &receiver{}
 	ended := t.Context()
-	r.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+	r.Server = sim.Server(t, http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		body, err := io.ReadAll(req.Body)
 		q := &question{answer: make(chan string, 1)}
 		if err == nil {
@@ -96,7 +96,6 @@ func newReceiver(t *testing.T) *receiver {
 			_, _ = io.WriteString(w, judge(q))
 		}
 	}))
-	t.Cleanup(r.Close)
 	return r
 }
 
@@ -119,9 +118,11 @@ func start(t *testing.T, r *receiver, set ...string) *testcluster.Node {
 	if err := os.WriteFile(secret, []byte("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	if !sim.IsActive() {
+		set = append(set, "hooks.before_send.timeout=20s") // the machine may be busy
+	}
 	return testcluster.Start(t, testcluster.Options{Set: append([]string{
 		"hooks.before_send.url=" + r.URL, "hooks.before_send.secret_file=" + secret, "hooks.before_send.allow_private=true",
-		"hooks.before_send.timeout=20s",
 	}, set...)})
 }
 
@@ -152,16 +153,16 @@ func equal(t *testing.T, what string, got, want []string) {
 // The hook answers the questions about one client's publishes in any order. The log and the acknowledgements still have
 // the order of the publishes, at every QoS and on every kind of connection.
 func TestOrderOfOneClient(t *testing.T) {
-	r := newReceiver(t)
-	n := start(t, r)
+	t.Parallel()
 	for _, as := range mqtttest.Flavours {
 		for qos := range byte(3) {
-			t.Run(fmt.Sprint(as, "-qos", qos), func(t *testing.T) {
+			sim.Run(t, fmt.Sprint(as, "-qos", qos), func(t *testing.T) {
+				r := newReceiver(t)
+				n := start(t, r)
 				const count = 40
 				room := fmt.Sprint("r.", as, ".", qos)
 				hold := make(chan *question, count)
 				r.set(hold, false)
-				defer r.set(nil, false)
 				c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "alice", ClientID: room})
 				c.Subscribe("chat/me/error")
 				kinds := []string{"good", "bad", "rude"}
@@ -213,16 +214,8 @@ func TestOrderOfOneClient(t *testing.T) {
 						t.Fatalf("%+v, %v", e, err)
 					}
 				}
-				watch := n.Store().Watch() // with QoS 0 there is no acknowledgement to wait for
-				defer watch.Close()
-				late := time.After(sim.Patience)
-				for waits := true; waits && len(texts(t, n, room)) < len(want); {
-					select {
-					case <-watch.Wake():
-					case <-late:
-						waits = false
-					}
-				}
+				// With QoS 0 there is no acknowledgement to wait for.
+				sim.Eventually(t, "the log has the messages", func() bool { return len(texts(t, n, room)) >= len(want) })
 				equal(t, "the log", texts(t, n, room), want)
 			})
 		}
@@ -242,141 +235,171 @@ func call(t *testing.T, n *testcluster.Node, token, method, path, contentType, b
 
 // The hook is asked about every kind of message: HTTP posts, bulk publishes, edits, direct messages and wills.
 func TestEveryWayIn(t *testing.T) {
-	r := newReceiver(t)
-	n := start(t, r)
-	alice := login(t, n, "alice")
-	post := func(body string, status int) {
-		t.Helper()
-		if got, out := call(t, n, alice, "POST", "/rooms/r/messages", "application/json", body); got != status {
-			t.Errorf("%s: %d %s", body, got, out)
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		r := newReceiver(t)
+		n := start(t, r)
+		alice := login(t, n, "alice")
+		post := func(body string, status int) {
+			t.Helper()
+			if got, out := call(t, n, alice, "POST", "/rooms/r/messages", "application/json", body); got != status {
+				t.Errorf("%s: %d %s", body, got, out)
+			}
 		}
-	}
-	post(`{"data":{"text":"good"},"cid":"a"}`, 201)
-	post(`{"data":{"text":"rude"},"cid":"b"}`, 201)
-	post(`{"data":{"text":"bad"},"cid":"c"}`, 403)
-	// A repeated message is recognised, although the hook has changed the stored one, and the hook is not asked again.
-	before := r.asked()
-	status, out := call(t, n, alice, "POST", "/rooms/r/messages", "application/json", `{"data":{"text":"rude"},"cid":"b"}`)
-	if status != 201 || !strings.Contains(string(out), `"seq":2,`) || !strings.Contains(string(out), `"duplicate":true`) || r.asked() != before {
-		t.Errorf("sent again: %d %s, asked %d times", status, out, r.asked()-before)
-	}
-	post(`{"data":{"text":"nice"},"cid":"b"}`, 409) // the same cid with other content
-	if got, out := call(t, n, alice, "POST", "/rooms/r/messages?type=edit", "application/json", `{"target":1,"data":{"text":"rude edit"}}`); got != 201 {
-		t.Errorf("edit: %d %s", got, out)
-	}
-	bulk := `[{"topic":"chat/rooms/r/send","payload":"good 1"},{"topic":"chat/rooms/r/send","payload":"bad 2"},{"topic":"chat/users/bob/send","payload":"rude 3"},{"topic":"chat/rooms/r/send","payload":"good 4"}]`
-	got, out := call(t, n, alice, "POST", "/publish/bulk", "application/json", bulk)
-	if got != 202 || strings.Count(string(out), "No bad words") != 1 || strings.Count(string(out), `"seq"`) != 3 {
-		t.Errorf("bulk: %d %s", got, out)
-	}
-	equal(t, "the room", texts(t, n, "r"), []string{"good", "nice", "nice edit", "good 1", "good 4"})
-	equal(t, "the direct room", texts(t, n, "dm~alice~bob"), []string{"nice 3"})
+		post(`{"data":{"text":"good"},"cid":"a"}`, 201)
+		post(`{"data":{"text":"rude"},"cid":"b"}`, 201)
+		post(`{"data":{"text":"bad"},"cid":"c"}`, 403)
+		// A repeated message is recognised, although the hook has changed the stored one, and the hook is not asked again.
+		before := r.asked()
+		status, out := call(t, n, alice, "POST", "/rooms/r/messages", "application/json", `{"data":{"text":"rude"},"cid":"b"}`)
+		if status != 201 || !strings.Contains(string(out), `"seq":2,`) || !strings.Contains(string(out), `"duplicate":true`) || r.asked() != before {
+			t.Errorf("sent again: %d %s, asked %d times", status, out, r.asked()-before)
+		}
+		post(`{"data":{"text":"nice"},"cid":"b"}`, 409) // the same cid with other content
+		if got, out := call(t, n, alice, "POST", "/rooms/r/messages?type=edit", "application/json", `{"target":1,"data":{"text":"rude edit"}}`); got != 201 {
+			t.Errorf("edit: %d %s", got, out)
+		}
+		bulk := `[{"topic":"chat/rooms/r/send","payload":"good 1"},{"topic":"chat/rooms/r/send","payload":"bad 2"},{"topic":"chat/users/bob/send","payload":"rude 3"},{"topic":"chat/rooms/r/send","payload":"good 4"}]`
+		got, out := call(t, n, alice, "POST", "/publish/bulk", "application/json", bulk)
+		if got != 202 || strings.Count(string(out), "No bad words") != 1 || strings.Count(string(out), `"seq"`) != 3 {
+			t.Errorf("bulk: %d %s", got, out)
+		}
+		equal(t, "the room", texts(t, n, "r"), []string{"good", "nice", "nice edit", "good 1", "good 4"})
+		equal(t, "the direct room", texts(t, n, "dm~alice~bob"), []string{"nice 3"})
 
-	for _, keep := range []bool{false, true} {
-		will := mqtttest.Message("chat/rooms/wills/send", fmt.Sprint("bad will ", keep), 1)
-		o := mqtttest.Options{Flavour: mqtttest.Flavour{Version: mqtttest.V5}, User: "carol", ClientID: fmt.Sprint(keep), Keep: keep, Will: &will}
-		c := mqtttest.Dial(t, n.At(), o)
-		if got := c.Connack.Properties.ReasonString; !strings.Contains(got, "No bad words") {
-			t.Errorf("CONNACK says %q", got)
+		for _, keep := range []bool{false, true} {
+			will := mqtttest.Message("chat/rooms/wills/send", fmt.Sprint("bad will ", keep), 1)
+			o := mqtttest.Options{Flavour: mqtttest.Flavour{Version: mqtttest.V5}, User: "carol", ClientID: fmt.Sprint(keep), Keep: keep, Will: &will}
+			c := mqtttest.Dial(t, n.At(), o)
+			if got := c.Connack.Properties.ReasonString; !strings.Contains(got, "No bad words") {
+				t.Errorf("CONNACK says %q", got)
+			}
+			rude := mqtttest.Message("chat/rooms/wills/send", fmt.Sprint("rude will ", keep), 1)
+			o.Will, o.ClientID = &rude, fmt.Sprint(keep, " rude")
+			c = mqtttest.Dial(t, n.At(), o)
+			if err := c.Raw([]byte{0xf0 | byte(packets.Disconnect), 0}); err != nil { // an invalid packet
+				t.Fatal(err)
+			}
 		}
-		rude := mqtttest.Message("chat/rooms/wills/send", fmt.Sprint("rude will ", keep), 1)
-		o.Will, o.ClientID = &rude, fmt.Sprint(keep, " rude")
-		c = mqtttest.Dial(t, n.At(), o)
-		if err := c.Raw([]byte{0xf0 | byte(packets.Disconnect), 0}); err != nil { // an invalid packet
-			t.Fatal(err)
+		reader := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "dave", ClientID: "d"})
+		reader.Subscribe("$last/10/chat/rooms/wills/msg/#")
+		seen := map[string]bool{}
+		for range 2 {
+			var m struct{ Data struct{ Text string } }
+			if err := json.Unmarshal(reader.Next().Payload, &m); err != nil {
+				t.Fatal(err)
+			}
+			seen[m.Data.Text] = true
 		}
-	}
-	reader := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "dave", ClientID: "d"})
-	reader.Subscribe("$last/10/chat/rooms/wills/msg/#")
-	seen := map[string]bool{}
-	for range 2 {
-		var m struct{ Data struct{ Text string } }
-		if err := json.Unmarshal(reader.Next().Payload, &m); err != nil {
-			t.Fatal(err)
+		if !seen["nice will false"] || !seen["nice will true"] {
+			t.Errorf("wills are %v", seen)
 		}
-		seen[m.Data.Text] = true
-	}
-	if !seen["nice will false"] || !seen["nice will true"] {
-		t.Errorf("wills are %v", seen)
-	}
+	})
 }
 
 // If the receiver hangs, the setting of the room or the configuration applies after the time-out.
 func TestWithoutAnAnswer(t *testing.T) {
-	r := newReceiver(t)
-	n := start(t, r, "hooks.before_send.timeout=20ms", "hooks.before_send.rooms=mod.*")
-	alice := login(t, n, "alice")
-	for _, room := range []string{"mod.default", "mod.closed", "mod.off", "open"} {
-		if status, out := call(t, n, alice, "POST", "/rooms", "application/json", `{"room":"`+room+`","kind":"public"}`); status != 201 {
-			t.Fatalf("%d %s", status, out)
-		}
-	}
-	set := func(token, room, to string, want int) {
-		t.Helper()
-		status, out := call(t, n, token, "PATCH", "/rooms/"+room, "application/json", `{"before_send":"`+to+`"}`)
-		if status != want || want == 200 && !strings.Contains(string(out), `"before_send":"`+to+`"`) {
-			t.Errorf("%s to %s: %d %s", room, to, status, out)
-		}
-	}
-	set(alice, "mod.closed", "closed", 200)
-	set(alice, "mod.off", "off", 200)
-	set(alice, "open", "nonsense", 400)
-	set(login(t, n, "bob"), "open", "closed", 403)
-	r.set(nil, true)
-	for _, as := range mqtttest.Flavours {
-		c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "alice", ClientID: as.String()})
-		c.Subscribe("chat/me/error")
-		for _, room := range []string{"mod.default", "mod.off", "open"} {
-			if ack := c.Say(room, "bad "+as.String()); ack.ReasonCode >= 0x80 {
-				t.Errorf("%s: %#x", room, ack.ReasonCode)
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		r := newReceiver(t)
+		n := start(t, r, "hooks.before_send.rooms=mod.*")
+		alice := login(t, n, "alice")
+		for _, room := range []string{"mod.default", "mod.closed", "mod.off", "open"} {
+			if status, out := call(t, n, alice, "POST", "/rooms", "application/json", `{"room":"`+room+`","kind":"public"}`); status != 201 {
+				t.Fatalf("%d %s", status, out)
 			}
 		}
-		ack := c.Publish(mqtttest.Message("chat/rooms/mod.closed/send", "good", 1))
-		if as.Version == mqtttest.V5 && ack.ReasonCode != 0x97 {
-			t.Errorf("mod.closed: %#x", ack.ReasonCode)
+		set := func(token, room, to string, want int) {
+			t.Helper()
+			status, out := call(t, n, token, "PATCH", "/rooms/"+room, "application/json", `{"before_send":"`+to+`"}`)
+			if status != want || want == 200 && !strings.Contains(string(out), `"before_send":"`+to+`"`) {
+				t.Errorf("%s to %s: %d %s", room, to, status, out)
+			}
 		}
-		var e struct {
-			Code   string
-			Status int
+		set(alice, "mod.closed", "closed", 200)
+		set(alice, "mod.off", "off", 200)
+		set(alice, "open", "nonsense", 400)
+		set(login(t, n, "bob"), "open", "closed", 403)
+		r.set(nil, true)
+		failures := 0
+		publish := func(c *mqtttest.Client, room, text string) packets.Packet {
+			t.Helper()
+			began, wait := time.Now(), time.Duration(0)
+			if (room == "mod.default" || room == "mod.closed") && failures < 5 { // then the breaker opens
+				failures, wait = failures+1, 500*time.Millisecond
+			}
+			ack := c.Publish(mqtttest.Message("chat/rooms/"+room+"/send", text, 1))
+			sim.ExpectTime(t, "the answer in "+room, began, wait, wait)
+			return ack
 		}
-		if err := json.Unmarshal(c.Next().Payload, &e); err != nil || e.Code != "rate_limited" || e.Status != 503 {
-			t.Errorf("%+v, %v", e, err)
+		for _, as := range mqtttest.Flavours {
+			c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "alice", ClientID: as.String()})
+			c.Subscribe("chat/me/error")
+			for _, room := range []string{"mod.default", "mod.off", "open"} {
+				if ack := publish(c, room, "bad "+as.String()); ack.ReasonCode >= 0x80 {
+					t.Errorf("%s: %#x", room, ack.ReasonCode)
+				}
+			}
+			ack := publish(c, "mod.closed", "good")
+			if as.Version == mqtttest.V5 && ack.ReasonCode != 0x97 {
+				t.Errorf("mod.closed: %#x", ack.ReasonCode)
+			}
+			var e struct {
+				Code   string
+				Status int
+			}
+			if err := json.Unmarshal(c.Next().Payload, &e); err != nil || e.Code != "rate_limited" || e.Status != 503 {
+				t.Errorf("%+v, %v", e, err)
+			}
 		}
-	}
-	if got := texts(t, n, "mod.closed"); len(got) > 0 {
-		t.Errorf("a closed room took %q", got)
-	}
-	if asked := r.asked(); asked > 8 { // 5 until the breaker opens, then the tests whether it answers again
-		t.Errorf("%d questions to a receiver that hangs", asked)
-	}
-	if n.Metric("madang_before_send_broken") != 1 || n.Metric("madang_before_send_skipped_total") == 0 {
-		t.Error("the metrics do not say that nobody is asked")
-	}
+		if got := texts(t, n, "mod.closed"); len(got) > 0 {
+			t.Errorf("a closed room took %q", got)
+		}
+		if asked := r.asked(); asked != 5 {
+			t.Errorf("%d questions to a receiver that hangs", asked)
+		}
+		if n.Metric("madang_before_send_broken") != 1 || n.Metric("madang_before_send_skipped_total") == 0 {
+			t.Error("the metrics do not say that nobody is asked")
+		}
+		r.set(nil, false)
+		for _, step := range []struct {
+			after  time.Duration
+			status int
+		}{{5*time.Second - time.Millisecond, 503}, {time.Millisecond, 201}} {
+			sim.Sleep(t, step.after)
+			if status, out := call(t, n, alice, "POST", "/rooms/mod.closed/messages", "text/plain", "good"); status != step.status {
+				t.Errorf("at the end of the pause: %d %s, want %d", status, out, step.status)
+			}
+		}
+	})
 }
 
 // The hook gets all fields of a message. It is also asked about announcements, and may rewrite them.
 func TestAllOfAMessageIsJudged(t *testing.T) {
-	r := newReceiver(t)
-	n := start(t, r)
-	alice := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "alice", ClientID: "a"})
-	alice.Say("r", "first")
-	alice.Publish(mqtttest.Message("chat/rooms/r/send", `{"data":{"text":"see"},"reply_to":1,"thread":1,"mentions":["bob"],"meta":{"link":"x"}}`, 1))
-	q := r.seen[len(r.seen)-1].Data
-	if q.Data.Text != "see" || q.ReplyTo != 1 || q.Thread != 1 || len(q.Mentions) != 1 || q.Mentions[0] != "bob" || q.Meta.Link != "x" {
-		t.Errorf("asked about %+v", q)
-	}
-	session := webtest.Login(t, n.At().Web, "alice", "x")
-	if status, body := session.Send(t, "POST /rooms/r/announce", `{"text":"bad news"}`); status != http.StatusForbidden {
-		t.Errorf("%d %s", status, body)
-	}
-	if status, body := session.Send(t, "POST /rooms/r/announce", `{"text":"rude"}`); status != http.StatusOK {
-		t.Errorf("%d %s", status, body)
-	}
-	if q := r.seen[len(r.seen)-1].Data; q.Type != "announce" || q.From.User != "alice" {
-		t.Errorf("asked about %+v", q)
-	}
-	all, err := n.Store().Entries(storage.RoomKey{NS: "chat", Room: "r"}, 3, 9, 9, 1<<20)
-	if err != nil || len(all) != 1 || !strings.Contains(string(all[0].JSON), `{"text":"nice"}`) {
-		t.Errorf("%v, %d: %s", err, len(all), all[0].JSON)
-	}
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		r := newReceiver(t)
+		n := start(t, r)
+		alice := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "alice", ClientID: "a"})
+		alice.Say("r", "first")
+		alice.Publish(mqtttest.Message("chat/rooms/r/send", `{"data":{"text":"see"},"reply_to":1,"thread":1,"mentions":["bob"],"meta":{"link":"x"}}`, 1))
+		q := r.seen[len(r.seen)-1].Data
+		if q.Data.Text != "see" || q.ReplyTo != 1 || q.Thread != 1 || len(q.Mentions) != 1 || q.Mentions[0] != "bob" || q.Meta.Link != "x" {
+			t.Errorf("asked about %+v", q)
+		}
+		session := webtest.Login(t, n.At().Web, "alice", "x")
+		if status, body := session.Send(t, "POST /rooms/r/announce", `{"text":"bad news"}`); status != http.StatusForbidden {
+			t.Errorf("%d %s", status, body)
+		}
+		if status, body := session.Send(t, "POST /rooms/r/announce", `{"text":"rude"}`); status != http.StatusOK {
+			t.Errorf("%d %s", status, body)
+		}
+		if q := r.seen[len(r.seen)-1].Data; q.Type != "announce" || q.From.User != "alice" {
+			t.Errorf("asked about %+v", q)
+		}
+		all, err := n.Store().Entries(storage.RoomKey{NS: "chat", Room: "r"}, 3, 9, 9, 1<<20)
+		if err != nil || len(all) != 1 || !strings.Contains(string(all[0].JSON), `{"text":"nice"}`) {
+			t.Errorf("%v, %d: %s", err, len(all), all[0].JSON)
+		}
+	})
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/madang-chat/madang/internal/test/scale"
 	"github.com/madang-chat/madang/internal/textfile"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -175,11 +176,11 @@ func (m *most) Write(p []byte) (int, error) {
 // An import that was interrupted anywhere can be sent again from its beginning. It adds only the missing entries. A
 // large export is written line by line.
 func TestImportGoesOn(t *testing.T) {
-	const messages = 100_000
+	messages := scale.Of(10_000, 100_000)
 	r := newRig(t, nil)
 	broken := errors.New("cut")
 	skipped := uint64(0)
-	for _, at := range []int64{10, 40_000, 40_000, 3_000_000} {
+	for _, at := range []int64{10, 40_000, 40_000, 30 * int64(messages)} {
 		cut := io.MultiReader(io.LimitReader(large(messages), at), iotest.ErrReader(broken))
 		got, err := r.ImportRoom(context.Background(), as("admin"), "big", cut)
 		if err == nil || got.Done || got.Skipped != skipped {
@@ -192,11 +193,11 @@ func TestImportGoesOn(t *testing.T) {
 		t.Errorf("another file: %v", err)
 	}
 	got, err := r.ImportRoom(context.Background(), as("admin"), "big", large(messages))
-	if err != nil || !got.Done || got.Skipped != skipped || got.Lines != messages+2 {
+	if err != nil || !got.Done || got.Skipped != skipped || got.Lines != uint64(messages)+2 {
 		t.Fatalf("%+v, %v", got, err)
 	}
 	room, err := r.log.Store.Room(key("big"))
-	if err != nil || room.Head.Seq != messages || room.Head.N != messages || room.Kind != command.Public {
+	if err != nil || room.Head.Seq != uint64(messages) || room.Head.N != uint64(messages) || room.Kind != command.Public {
 		t.Fatalf("%+v, %v", room, err)
 	}
 	e, err := r.ExportRoom(as("admin"), "big")

@@ -13,6 +13,7 @@ import (
 
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -106,41 +107,39 @@ func TestOutcomeUnknown(t *testing.T) {
 
 // When RoomJoin returns, the room list has the room, even if the follow-up is delayed.
 func TestJoinWaitsForItsFollowUp(t *testing.T) {
-	r := newRig(t, nil).rooms()
-	r.log.Hold = true
-	answered := make(chan Membership, 8)
-	for i := range 8 {
-		go func() {
-			m, err := r.RoomJoin(context.Background(), as(fmt.Sprintf("user%d", i)), RoomInput{"pub"})
-			if err != nil {
-				t.Error(err)
+	sim.Always(t, func(t *testing.T) {
+		r := newRig(t, nil).rooms()
+		r.log.Hold = true
+		answered := make(chan Membership, 8)
+		for i := range 8 {
+			go func() {
+				m, err := r.RoomJoin(context.Background(), as(fmt.Sprintf("user%d", i)), RoomInput{"pub"})
+				if err != nil {
+					t.Error(err)
+				}
+				answered <- m
+			}()
+		}
+		sim.Settle()
+		if r.log.Proposed() < 8 || len(answered) > 0 {
+			t.Fatalf("%d commands and %d answers before the follow-up", r.log.Proposed(), len(answered))
+		}
+		if list := r.must("user0", "rooms.list", ``); list != `{"rooms":[],"unread":0,"more":false}` {
+			t.Fatal(list)
+		}
+		r.log.FollowUp()
+		for range 8 {
+			if m := <-answered; m.Role != command.RoleMember {
+				t.Errorf("%+v", m)
 			}
-			answered <- m
-		}()
-	}
-	deadline := time.Now().Add(10 * time.Second)
-	for r.log.Proposed() < 8 && time.Now().Before(deadline) {
-		select {
-		case m := <-answered:
-			t.Fatalf("answered before the follow-up: %+v", m)
-		case <-time.After(time.Millisecond):
 		}
-	}
-	if list := r.must("user0", "rooms.list", ``); list != `{"rooms":[],"unread":0,"more":false}` {
-		t.Fatal(list)
-	}
-	r.log.FollowUp()
-	for range 8 {
-		if m := <-answered; m.Role != command.RoleMember {
-			t.Errorf("%+v", m)
+		if list := r.must("user7", "rooms.list", ``); !strings.Contains(list, `"pub"`) {
+			t.Error(list)
 		}
-	}
-	if list := r.must("user7", "rooms.list", ``); !strings.Contains(list, `"pub"`) {
-		t.Error(list)
-	}
-	if r.commits.round != nil || r.commits.waiting != 0 {
-		t.Error("a watcher is left over")
-	}
+		if r.commits.round != nil || r.commits.waiting != 0 {
+			t.Error("a watcher is left over")
+		}
+	})
 }
 
 func TestJoinDoesNotWaitForEver(t *testing.T) {

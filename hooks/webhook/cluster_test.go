@@ -67,7 +67,8 @@ func verify(h http.Header, body []byte) error {
 
 // event is an event as a receiver parses it.
 type event struct {
-	ID        string `json:"-"`
+	ID        string    `json:"-"`
+	Arrived   time.Time `json:"-"`
 	Type      string
 	Timestamp time.Time
 	Namespace string
@@ -95,13 +96,11 @@ type receiver struct {
 	mu     sync.Mutex
 	status func(e *event) int // nil: 204
 	events []event
-	asked  int
 }
 
 func newReceiver(t *testing.T) *receiver {
 	r := &receiver{t: t}
-	r.Server = httptest.NewServer(r)
-	t.Cleanup(r.Close)
+	r.Server = sim.Server(t, r)
 	return r
 }
 
@@ -119,10 +118,9 @@ func (r *receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		w.WriteHeader(http.StatusBadRequest)
 		return
 	}
-	e.ID = req.Header.Get("webhook-id")
+	e.ID, e.Arrived = req.Header.Get("webhook-id"), time.Now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.asked++
 	if r.status != nil {
 		if s := r.status(&e); s != 0 {
 			w.WriteHeader(s)
@@ -230,182 +228,197 @@ func call(t *testing.T, n *testcluster.Node, method, path, body string, into any
 
 // All events of rooms are sent and signed, on one node and after its restart.
 func TestWebhookTells(t *testing.T) {
-	to := newReceiver(t)
-	n := testcluster.Start(t, testcluster.Options{File: configure(t, "", to.URL, "")})
-	fed(t, n)
-	alice := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "alice", ClientID: "phone"})
-	alice.Say("r", "one")
-	for _, c := range []struct{ path, body string }{
-		{"/rooms/r/invite", `{"user":"bob"}`},
-		{"/rooms/r/role", `{"user":"bob","role":"operator"}`},
-		{"/rooms/r/mute", `{"user":"carol","seconds":9}`},
-		{"/rooms/r/freeze", ""},
-		{"/rooms/r/kick", `{"user":"bob"}`},
-	} {
-		if status := call(t, n, http.MethodPost, c.path, c.body, nil); status != http.StatusOK {
-			t.Fatalf("%s: %d", c.path, status)
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		to := newReceiver(t)
+		n := testcluster.Start(t, testcluster.Options{File: configure(t, "", to.URL, "")})
+		fed(t, n)
+		alice := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "alice", ClientID: "phone"})
+		alice.Say("r", "one")
+		for _, c := range []struct{ path, body string }{
+			{"/rooms/r/invite", `{"user":"bob"}`},
+			{"/rooms/r/role", `{"user":"bob","role":"operator"}`},
+			{"/rooms/r/mute", `{"user":"carol","seconds":9}`},
+			{"/rooms/r/freeze", ""},
+			{"/rooms/r/kick", `{"user":"bob"}`},
+		} {
+			if status := call(t, n, http.MethodPost, c.path, c.body, nil); status != http.StatusOK {
+				t.Fatalf("%s: %d", c.path, status)
+			}
 		}
-	}
-	if status := call(t, n, http.MethodPatch, "/rooms/r", `{"name":"R"}`, nil); status != http.StatusOK {
-		t.Fatal(status)
-	}
-	want := []string{
-		"room.created alice", "message.created one", "member.invited bob", "member.role bob", "member.muted carol", "room.frozen ",
-		"member.removed bob", "room.updated admin", "room.deleted admin",
-	}
-	sim.Eventually(t, "all but the end is told", func() bool { return len(to.got()) == len(want)-1 })
-	if status := call(t, n, http.MethodDelete, "/rooms/r", "", nil); status != http.StatusOK {
-		t.Fatal(status)
-	}
-	sim.Eventually(t, "all is told", func() bool { return len(to.got()) == len(want) })
-	var got []string
-	for _, e := range to.got() {
-		if e.Namespace != "chat" || clock.Since(e.Timestamp).Abs() > time.Minute {
-			t.Errorf("%+v", e)
+		if status := call(t, n, http.MethodPatch, "/rooms/r", `{"name":"R"}`, nil); status != http.StatusOK {
+			t.Fatal(status)
 		}
-		got = append(got, e.Type+" "+e.Data.By+e.Data.Data.Text+e.Data.Data.User)
-	}
-	if !slices.Equal(got, want) {
-		t.Errorf("told %q, want %q", got, want)
-	}
-	sim.Eventually(t, "the place is in the log", func() bool {
-		all, err := n.Store().Webhooks()
-		_, next, _ := n.Store().Feed()
-		return err == nil && len(all) == 1 && all[0].Pos == next-1
+		want := []string{
+			"room.created alice", "message.created one", "member.invited bob", "member.role bob", "member.muted carol", "room.frozen ",
+			"member.removed bob", "room.updated admin", "room.deleted admin",
+		}
+		sim.Eventually(t, "all but the end is told", func() bool { return len(to.got()) == len(want)-1 })
+		if status := call(t, n, http.MethodDelete, "/rooms/r", "", nil); status != http.StatusOK {
+			t.Fatal(status)
+		}
+		sim.Eventually(t, "all is told", func() bool { return len(to.got()) == len(want) })
+		var got []string
+		for _, e := range to.got() {
+			if e.Namespace != "chat" || clock.Since(e.Timestamp).Abs() > time.Minute {
+				t.Errorf("%+v", e)
+			}
+			got = append(got, e.Type+" "+e.Data.By+e.Data.Data.Text+e.Data.Data.User)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("told %q, want %q", got, want)
+		}
+		sim.Eventually(t, "the place is in the log", func() bool {
+			all, err := n.Store().Webhooks()
+			_, next, _ := n.Store().Feed()
+			return err == nil && len(all) == 1 && all[0].Pos == next-1
+		})
+		before := len(to.got())
+		n.Restart()
+		bob := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "bob", ClientID: "phone"})
+		bob.Say("s", "after the restart")
+		sim.Eventually(t, "what comes after is told", func() bool { return to.has("s", 1) })
+		for _, e := range to.got()[before:] {
+			if e.Data.Room != "s" {
+				t.Errorf("told again: %+v", e)
+			}
+		}
 	})
-	before := len(to.got())
-	n.Restart()
-	bob := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "bob", ClientID: "phone"})
-	bob.Say("s", "after the restart")
-	sim.Eventually(t, "what comes after is told", func() bool { return to.has("s", 1) })
-	for _, e := range to.got()[before:] {
-		if e.Data.Room != "s" {
-			t.Errorf("told again: %+v", e)
-		}
-	}
 }
 
 // An event that the receiver refuses becomes a dead letter. Admins can list it over HTTP and send it again. The test
 // also reloads the configuration while the node runs.
 func TestWebhookDeadLetters(t *testing.T) {
-	to := newReceiver(t)
-	file := configure(t, "", to.URL, "    retries: [1ms, 1ms]\n    events: [message.*]\n")
-	n := testcluster.Start(t, testcluster.Options{File: file})
-	fed(t, n)
-	to.answers(func(e *event) int {
-		if e.Data.Data.Text == "bad" {
-			return http.StatusInternalServerError
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		to := newReceiver(t)
+		file := configure(t, "", to.URL, "    retries: [2s, 8s]\n    events: [message.*]\n")
+		n := testcluster.Start(t, testcluster.Options{File: file})
+		fed(t, n)
+		last, pauses := time.Now(), []time.Duration{0, 2 * time.Second, 8 * time.Second}
+		to.answers(func(e *event) int {
+			if e.Data.Data.Text == "bad" && len(pauses) > 0 {
+				sim.ExpectTime(t, "an attempt", last, pauses[0]*8/10, pauses[0]*12/10+sim.SettleTime) // with jitter
+				last, pauses = e.Arrived, pauses[1:]
+				return http.StatusInternalServerError
+			}
+			return 0
+		})
+		alice := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "alice", ClientID: "phone"})
+		alice.Say("r", "bad")
+		alice.Say("r", "good")
+		sim.Eventually(t, "the good one is told", func() bool { return to.has("r", 2) })
+		var dead struct {
+			Dead []struct {
+				Room, Error string
+				Seq         uint64
+				Tries       int
+			}
 		}
-		return 0
-	})
-	alice := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "alice", ClientID: "phone"})
-	alice.Say("r", "bad")
-	alice.Say("r", "good")
-	sim.Eventually(t, "the good one is told", func() bool { return to.has("r", 2) })
-	var dead struct {
-		Dead []struct {
-			Room, Error string
-			Seq         uint64
-			Tries       int
+		if s := call(t, n, http.MethodGet, "/webhooks/push/dead", "", &dead); s != http.StatusOK || len(dead.Dead) != 1 {
+			t.Fatalf("%d %+v", s, dead)
 		}
-	}
-	if s := call(t, n, http.MethodGet, "/webhooks/push/dead", "", &dead); s != http.StatusOK || len(dead.Dead) != 1 {
-		t.Fatalf("%d %+v", s, dead)
-	}
-	if d := dead.Dead[0]; d.Room != "r" || d.Seq != 1 || d.Tries != 3 || d.Error != "the receiver answered 500" {
-		t.Errorf("%+v", d)
-	}
-	var list struct {
-		Webhooks []struct {
-			Name  string
-			Dead  uint64
-			Place uint64
+		if d := dead.Dead[0]; d.Room != "r" || d.Seq != 1 || d.Tries != 3 || d.Error != "the receiver answered 500" {
+			t.Errorf("%+v", d)
 		}
-	}
-	sim.Eventually(t, "the list says so", func() bool {
-		call(t, n, http.MethodGet, "/webhooks", "", &list)
-		return len(list.Webhooks) == 1 && list.Webhooks[0].Name == "push" && list.Webhooks[0].Dead == 1 && list.Webhooks[0].Place >= 3
-	})
-	to.answers(nil)
-	var retried struct{ Retried int }
-	if s := call(t, n, http.MethodPost, "/webhooks/push/dead/retry", "", &retried); s != http.StatusOK || retried.Retried != 1 {
-		t.Fatal(s, retried)
-	}
-	sim.Eventually(t, "it is told after all", func() bool { return to.has("r", 1) })
-	if s := call(t, n, http.MethodGet, "/webhooks/none/dead", "", nil); s != http.StatusNotFound {
-		t.Error(s)
-	}
+		var list struct {
+			Webhooks []struct {
+				Name  string
+				Dead  uint64
+				Place uint64
+			}
+		}
+		sim.Eventually(t, "the list says so", func() bool {
+			call(t, n, http.MethodGet, "/webhooks", "", &list)
+			return len(list.Webhooks) == 1 && list.Webhooks[0].Name == "push" && list.Webhooks[0].Dead == 1 && list.Webhooks[0].Place >= 3
+		})
+		to.answers(nil)
+		var retried struct{ Retried int }
+		if s := call(t, n, http.MethodPost, "/webhooks/push/dead/retry", "", &retried); s != http.StatusOK || retried.Retried != 1 {
+			t.Fatal(s, retried)
+		}
+		sim.Eventually(t, "it is told after all", func() bool { return to.has("r", 1) })
+		if s := call(t, n, http.MethodGet, "/webhooks/none/dead", "", nil); s != http.StatusNotFound {
+			t.Error(s)
+		}
 
-	// The receiver answers 410 Gone. A reload of the configuration resumes it.
-	to.answers(func(*event) int { return http.StatusGone })
-	alice.Say("r", "waits")
-	sim.Eventually(t, "it is off", func() bool {
-		all, err := n.Store().Webhooks()
-		return err == nil && all[0].Off && strings.Contains(all[0].Error, "410")
+		// The receiver answers 410 Gone. A reload of the configuration resumes it.
+		to.answers(func(*event) int { return http.StatusGone })
+		alice.Say("r", "waits")
+		sim.Eventually(t, "it is off", func() bool {
+			all, err := n.Store().Webhooks()
+			return err == nil && all[0].Off && strings.Contains(all[0].Error, "410")
+		})
+		to.answers(nil)
+		n.ReloadWith(file)
+		sim.Eventually(t, "what waited is told", func() bool { return to.has("r", 3) })
 	})
-	to.answers(nil)
-	n.ReloadWith(file)
-	sim.Eventually(t, "what waited is told", func() bool { return to.has("r", 3) })
 }
 
 // Every event arrives in the order of its room, through two faults. First the leader is cut off during a stream and
 // goes on sending; then all nodes lose power.
 func TestWebhookFailover(t *testing.T) {
-	to := newReceiver(t)
-	file := configure(t, "", to.URL, "    retries: [5ms, 5ms, 5ms, 5ms, 5ms, 5ms, 5ms, 5ms]\n")
-	c := testcluster.StartCluster(t, 3, 0, testcluster.Options{File: file, Memory: true})
-	leader := c.Leader()
-	fed(t, leader)
-	n := 0
-	to.answers(func(*event) int { // every seventh try fails
-		if n++; n%7 == 0 {
-			return http.StatusInternalServerError // 502 would slow the sender down
-		}
-		return 0
-	})
-	const rooms, each = 5, 60
-	var seqs sync.Map
-	talk := func(from int, nodes []*testcluster.Node, cut func()) {
-		var wg sync.WaitGroup
-		var half sync.WaitGroup
-		half.Add(rooms)
-		for i := range rooms {
-			room := fmt.Sprint("r", i)
-			p := mqtttest.Dial(t, nodes[i%len(nodes)].At(), mqtttest.Options{User: fmt.Sprint("u", i, "-", from), ClientID: "phone"})
-			wg.Go(func() {
-				for k := range each {
-					p.Say(room, fmt.Sprint(from+k))
-					if k == each/3 {
-						half.Done()
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		to := newReceiver(t)
+		file := configure(t, "", to.URL, "    retries: [5ms, 5ms, 5ms, 5ms, 5ms, 5ms, 5ms, 5ms]\n")
+		c := testcluster.StartCluster(t, 3, 0, testcluster.Options{File: file, Memory: true})
+		leader := c.Leader()
+		fed(t, leader)
+		n := 0
+		to.answers(func(*event) int { // every seventh try fails
+			if n++; n%7 == 0 {
+				return http.StatusInternalServerError // 502 would slow the sender down
+			}
+			return 0
+		})
+		const rooms, each = 5, 60
+		var seqs sync.Map
+		talk := func(from int, nodes []*testcluster.Node, cut func()) {
+			var wg sync.WaitGroup
+			var half sync.WaitGroup
+			half.Add(rooms)
+			for i := range rooms {
+				room := fmt.Sprint("r", i)
+				p := mqtttest.Dial(t, nodes[i%len(nodes)].At(), mqtttest.Options{User: fmt.Sprint("u", i, "-", from), ClientID: "phone"})
+				wg.Go(func() {
+					for k := range each {
+						p.Say(room, fmt.Sprint(from+k))
+						if sim.IsActive() {
+							sim.Stall(10 * time.Millisecond) // the faults must come during the stream
+						}
+						if k == each/3 {
+							half.Done()
+						}
 					}
-				}
-				seqs.Store(room, uint64(from+each))
-			})
+					seqs.Store(room, uint64(from+each))
+				})
+			}
+			half.Wait()
+			cut()
+			wg.Wait()
 		}
-		half.Wait()
-		cut()
-		wg.Wait()
-	}
-	told := func() {
+		told := func() {
+			for i := range rooms {
+				room := fmt.Sprint("r", i)
+				v, _ := seqs.Load(room)
+				sim.Eventually(t, "all of "+room+" is told", func() bool { return to.has(room, v.(uint64)) })
+				to.check(room, v.(uint64))
+			}
+		}
+		talk(0, c.Followers(), func() { c.Isolate(leader) })
+		told()
+		c.Heal()
+		c.Meet()
+		leader = c.Leader()
+		talk(each, c.Followers(), func() {})
+		c.PowerCut(rand.New(rand.NewPCG(1, 2)), func() {}, c.Nodes...)
+		talk(2*each, c.Nodes, func() {})
+		told()
+		repeats := 0
 		for i := range rooms {
-			room := fmt.Sprint("r", i)
-			v, _ := seqs.Load(room)
-			sim.Eventually(t, "all of "+room+" is told", func() bool { return to.has(room, v.(uint64)) })
-			to.check(room, v.(uint64))
+			repeats += to.check(fmt.Sprint("r", i), 3*each)
 		}
-	}
-	talk(0, c.Followers(), func() { c.Isolate(leader) })
-	told()
-	c.Heal()
-	c.Meet()
-	leader = c.Leader()
-	talk(each, c.Followers(), func() {})
-	c.PowerCut(rand.New(rand.NewPCG(1, 2)), func() {}, c.Nodes...)
-	talk(2*each, c.Nodes, func() {})
-	told()
-	repeats := 0
-	for i := range rooms {
-		repeats += to.check(fmt.Sprint("r", i), 3*each)
-	}
-	t.Logf("%d events of %d came again", repeats, rooms*3*each)
+		t.Logf("%d events of %d came again", repeats, rooms*3*each)
+	})
 }

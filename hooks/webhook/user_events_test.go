@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
@@ -16,12 +17,9 @@ import (
 func TestAbsent(t *testing.T) {
 	t.Parallel()
 	for _, nodes := range []int{1, 3} {
-		t.Run(fmt.Sprint(nodes), func(t *testing.T) {
-			t.Parallel()
+		sim.Run(t, fmt.Sprint(nodes), func(t *testing.T) {
 			to := newReceiver(t)
-			o := testcluster.Options{
-				File: configure(t, "", to.URL, "    events: [\"user.*\", \"message.offline\"]\n"), Set: []string{"rooms.presence_grace=1s"},
-			}
+			o := testcluster.Options{File: configure(t, "", to.URL, "    events: [\"user.*\", \"message.offline\"]\n")}
 			var all []*testcluster.Node
 			if nodes == 1 {
 				all = []*testcluster.Node{testcluster.Start(t, o)}
@@ -59,17 +57,23 @@ func absent(t *testing.T, to *receiver, node func(int) *testcluster.Node) {
 		t.Fatalf("%s", pk.Payload)
 	}
 	phone.Disconnect()
+	sim.Settle()
+	began := time.Now()
 	tablet.Cut() // it may reconnect within the grace period
 	sim.Eventually(t, "bob is offline", func() bool { return told("user.offline", "bob") == 1 })
+	sim.ExpectTime(t, "user.offline", began, 30*time.Second, 30*time.Second+sim.SettleTime)
+	began = time.Now()
 	for _, other := range []string{"bob", "cem"} {
 		ann.Publish(mqtttest.Message("chat/users/"+other+"/send", "are you there?", 1))
 	}
 	sim.Eventually(t, "bob is to be woken", func() bool { return told("message.offline", "bob") == 1 })
+	sim.ExpectTime(t, "message.offline", began, 5*time.Second, 5500*time.Millisecond)
 	i := slices.IndexFunc(to.all(), func(e event) bool { return e.Type == "message.offline" })
 	if e := to.all()[i]; e.ID != "chat/dm~ann~bob/1/bob" || e.Data.Message.Data.Text != "are you there?" || len(e.Data.Devices) != 1 ||
 		e.Data.Devices[0].Token != "wake-me" {
 		t.Errorf("got %+v", e)
 	}
+	sim.Sleep(t, 40*time.Second) // past the second check of members that were online
 	if n := told("message.offline", "cem") + told("message.offline", "ann") + told("user.offline", "ann"); n > 0 || told("user.online", "bob") != 1 {
 		t.Errorf("told too much: %+v", to.all())
 	}
@@ -79,33 +83,35 @@ func absent(t *testing.T, to *receiver, node func(int) *testcluster.Node) {
 // count users as online.
 func TestNobodyIsOnlineAfterAStart(t *testing.T) {
 	t.Parallel()
-	to := newReceiver(t)
-	n := testcluster.Start(t, testcluster.Options{File: configure(t, "", to.URL, "    events: [\"user.*\"]\n")})
-	fed(t, n)
-	for _, user := range []string{"ann", "other/bob"} {
-		mqtttest.Dial(t, n.At(), mqtttest.Options{User: user, ClientID: "laptop"}).Say("r", "hello")
-	}
-	synced := func() (out []string) {
-		for _, e := range to.all() {
-			if e.Type == "user.sync" && e.Data.Page == 1 && e.Data.Last {
-				out = append(out, fmt.Sprint(e.Namespace, e.Data.Online))
-			}
+	sim.Test(t, func(t *testing.T) {
+		to := newReceiver(t)
+		n := testcluster.Start(t, testcluster.Options{File: configure(t, "", to.URL, "    events: [\"user.*\"]\n")})
+		fed(t, n)
+		for _, user := range []string{"ann", "other/bob"} {
+			mqtttest.Dial(t, n.At(), mqtttest.Options{User: user, ClientID: "laptop"}).Say("r", "hello")
 		}
-		return out
-	}
-	sim.Eventually(t, "both are online", func() bool {
-		n := 0
-		for _, e := range to.all() {
-			if e.Type == "user.online" {
-				n++
+		synced := func() (out []string) {
+			for _, e := range to.all() {
+				if e.Type == "user.sync" && e.Data.Page == 1 && e.Data.Last {
+					out = append(out, fmt.Sprint(e.Namespace, e.Data.Online))
+				}
 			}
+			return out
 		}
-		return n == 2
-	})
-	before := len(synced())
-	n.Restart()
-	sim.Eventually(t, "nobody is online", func() bool {
-		all := synced()[before:]
-		return slices.Contains(all, "chat[]") && slices.Contains(all, "other[]")
+		sim.Eventually(t, "both are online", func() bool {
+			n := 0
+			for _, e := range to.all() {
+				if e.Type == "user.online" {
+					n++
+				}
+			}
+			return n == 2
+		})
+		before := len(synced())
+		n.Restart()
+		sim.Eventually(t, "nobody is online", func() bool {
+			all := synced()[before:]
+			return slices.Contains(all, "chat[]") && slices.Contains(all, "other[]")
+		})
 	})
 }
