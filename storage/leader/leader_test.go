@@ -73,6 +73,7 @@ func (n *node) Propose(c command.Command, done func(command.Result, error)) {
 	_, followUp := c.(*command.FollowUp)
 	switch {
 	case followUp && n.stuck:
+		sim.Stall(100 * time.Millisecond) // like a commit; otherwise the loop would stop the clock
 		done(command.Result{}, nil)
 	case n.refuse != nil && n.refuse(c):
 		done(command.Result{Outcome: command.Conflict}, nil)
@@ -96,9 +97,9 @@ func (n *node) LogTime() int64                { n.times.Add(1); return 1_000_000
 func (n *node) Silent(time.Duration) []string { n.silent.Add(1); return nil }
 
 // duties runs the duties until the test ends.
-func (n *node) duties(every time.Duration) {
+func (n *node) duties() {
 	d := &leader.Duties{
-		Store: n.s, Log: n, Cluster: n, Retention: leader.Retention{Count: 1}, Every: every, Logger: slog.New(slog.DiscardHandler),
+		Store: n.s, Log: n, Cluster: n, Retention: leader.Retention{Count: 1}, Logger: slog.New(slog.DiscardHandler),
 	}
 	n.run(d.Run)
 }
@@ -121,53 +122,62 @@ func (n *node) publish(room string) {
 // TestFollowUpsHoldNothingUp checks that an outbox that never empties does not delay the leader's other duties.
 func TestFollowUpsHoldNothingUp(t *testing.T) {
 	t.Parallel()
-	n := newNode(t)
-	n.stuck = true
-	n.publish("general")
-	n.publish("general")
-	n.duties(10 * time.Millisecond)
-	sim.Eventually(t, "lost nodes are looked for", func() bool { return n.silent.Load() > 0 })
-	sim.Eventually(t, "retention is applied", func() bool { return n.proposed("*command.Trim") })
-	if !n.proposed("*command.FollowUp") {
-		t.Error("nothing is carried")
-	}
+	sim.Always(t, func(t *testing.T) {
+		n := newNode(t)
+		n.stuck = true
+		n.publish("general")
+		n.publish("general")
+		began := time.Now()
+		n.duties()
+		sim.Eventually(t, "lost nodes are looked for", func() bool { return n.silent.Load() > 0 })
+		sim.ExpectTime(t, "the search for lost nodes", began, time.Second, time.Second+5*time.Millisecond)
+		sim.Eventually(t, "retention is applied", func() bool { return n.proposed("*command.Trim") })
+		sim.ExpectTime(t, "retention", began, time.Minute, time.Minute+5*time.Millisecond)
+		if !n.proposed("*command.FollowUp") {
+			t.Error("nothing is carried")
+		}
+	})
 }
 
 // TestFollowUpsLookForNoWills checks that follow-ups do not start a search for due wills, which reads every session.
 func TestFollowUpsLookForNoWills(t *testing.T) {
 	t.Parallel()
-	n := newNode(t)
-	n.duties(time.Hour)
-	sim.Eventually(t, "wills were looked for", func() bool { return n.times.Load() > 0 })
-	for i := range 20 {
-		n.publish(fmt.Sprint("room", i))
-		sim.Eventually(t, "the outbox is carried", func() bool {
-			items, err := n.s.Outbox(1)
-			return err == nil && len(items) == 0
-		})
-	}
-	if n := n.times.Load(); n != 1 {
-		t.Errorf("wills were looked for %d times", n)
-	}
-	n.apply(&command.NodeLost{Node: "a", Boot: 1})
-	sim.Eventually(t, "a lost node's wills are looked for", func() bool { return n.times.Load() == 2 })
+	sim.Test(t, func(t *testing.T) {
+		n := newNode(t)
+		n.duties()
+		sim.Eventually(t, "wills were looked for", func() bool { return n.times.Load() > 0 })
+		for i := range 20 {
+			n.publish(fmt.Sprint("room", i))
+			sim.Eventually(t, "the outbox is carried", func() bool {
+				items, err := n.s.Outbox(1)
+				return err == nil && len(items) == 0
+			})
+		}
+		if n := n.times.Load(); n != 1 {
+			t.Errorf("wills were looked for %d times", n)
+		}
+		n.apply(&command.NodeLost{Node: "a", Boot: 1})
+		sim.Eventually(t, "a lost node's wills are looked for", func() bool { return n.times.Load() == 2 })
+	})
 }
 
 // TestDeletionsGoPastOneThatFails checks that a failed deletion does not delay the deletion of another user.
 func TestDeletionsGoPastOneThatFails(t *testing.T) {
 	t.Parallel()
-	n := newNode(t)
-	n.refuse = func(c command.Command) bool {
-		p, ok := c.(*command.DeletePage)
-		return ok && p.Key.User == "ann"
-	}
-	for _, u := range []string{"ann", "bob"} {
-		n.apply(&command.DeleteUser{Key: storage.UserKey{NS: "chat", User: u}, By: command.Actor{User: u}, Mode: command.Erase})
-	}
-	d := &leader.Deletions{Store: n.s, Log: n, Cluster: n, Logger: slog.New(slog.DiscardHandler)}
-	n.run(d.Run)
-	sim.Eventually(t, "bob's deletion is done, ann's is not", func() bool {
-		left, err := n.s.Deletions(9)
-		return err == nil && len(left) == 1 && left[0].Key.User == "ann"
+	sim.Test(t, func(t *testing.T) {
+		n := newNode(t)
+		n.refuse = func(c command.Command) bool {
+			p, ok := c.(*command.DeletePage)
+			return ok && p.Key.User == "ann"
+		}
+		for _, u := range []string{"ann", "bob"} {
+			n.apply(&command.DeleteUser{Key: storage.UserKey{NS: "chat", User: u}, By: command.Actor{User: u}, Mode: command.Erase})
+		}
+		d := &leader.Deletions{Store: n.s, Log: n, Cluster: n, Logger: slog.New(slog.DiscardHandler)}
+		n.run(d.Run)
+		sim.Eventually(t, "bob's deletion is done, ann's is not", func() bool {
+			left, err := n.s.Deletions(9)
+			return err == nil && len(left) == 1 && left[0].Key.User == "ann"
+		})
 	})
 }

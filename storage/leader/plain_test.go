@@ -31,7 +31,7 @@ func TestPlainLogIsTrimmed(t *testing.T) {
 		"bytes":              {"t", 1, leader.Retention{Bytes: 3 * size}, 7, 3},
 		"age":                {"$share/g/t", 1, leader.Retention{Age: time.Hour}, 10, 6},
 	} {
-		t.Run(name, func(t *testing.T) {
+		sim.Run(t, name, func(t *testing.T) {
 			n := newNode(t)
 			n.apply(&command.RaiseLevel{Level: 2})
 			for seq := range uint64(10) {
@@ -42,9 +42,9 @@ func TestPlainLogIsTrimmed(t *testing.T) {
 				}
 				n.apply(&command.PlainPublish{Topic: "t", QoS: 1})
 			}
-			d := &leader.Duties{Store: n.s, Log: n, Cluster: later{n}, PlainRetention: c.limits, Every: time.Millisecond, Logger: slog.New(slog.DiscardHandler)}
+			d := &leader.Duties{Store: n.s, Log: n, Cluster: later{n}, PlainRetention: c.limits, Logger: slog.New(slog.DiscardHandler)}
 			n.run(d.Run)
-			sim.Eventually(t, "several passes", func() bool { return n.times.Load() > 10 })
+			sim.Sleep(t, 5*time.Minute) // several passes
 			if h := n.s.PlainHead(); h.Trimmed.Seq != c.trimmed || h.Dropped != c.dropped {
 				t.Errorf("trimmed up to %d with %d dropped, want %d and %d", h.Trimmed.Seq, h.Dropped, c.trimmed, c.dropped)
 			}
