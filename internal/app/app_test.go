@@ -13,10 +13,9 @@ import (
 	"github.com/madang-chat/madang/cluster/clustertest"
 	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/storage/command"
 )
-
-const patience = 30 * time.Second
 
 func load(t *testing.T, set ...string) *config.Config {
 	t.Helper()
@@ -31,12 +30,33 @@ func load(t *testing.T, set ...string) *config.Config {
 }
 
 func options() app.Options {
-	return app.Options{Logger: slog.New(slog.DiscardHandler), Version: "test"}
+	o := app.Options{Logger: slog.New(slog.DiscardHandler), Version: "test"}
+	if sim.IsActive() {
+		o.Listen, o.DialHooks = sim.Listen, sim.Dial
+	}
+	return o
+}
+
+// start runs a node until the test ends, and waits until it is ready.
+func start(t *testing.T, c *config.Config, o app.Options) *app.App {
+	t.Helper()
+	a, err := app.New(c, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { stop(t, a) })
+	a.Start()
+	select {
+	case <-a.Ready():
+	case <-time.After(sim.Patience):
+		t.Fatal("the node is not ready")
+	}
+	return a
 }
 
 func stop(t *testing.T, a *app.App) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), sim.Patience)
 	defer cancel()
 	if err := a.Stop(ctx); err != nil {
 		t.Errorf("stop: %v", err)
@@ -77,7 +97,7 @@ func TestStop(t *testing.T) {
 			a.Start()
 			select {
 			case <-a.Ready():
-			case <-time.After(patience):
+			case <-time.After(sim.Patience):
 				t.Error("the node is not ready")
 			}
 		}},
@@ -116,20 +136,14 @@ func TestDataIsLocked(t *testing.T) {
 // TestNewNodeHasNewestLevel checks that the first request to a new node finds all functions, without waiting for more
 // than Ready.
 func TestNewNodeHasNewestLevel(t *testing.T) {
-	for range 5 {
-		a, err := app.New(load(t), options())
-		if err != nil {
-			t.Fatal(err)
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		for range 5 {
+			a := start(t, load(t), options())
+			if got := a.Store().Level(); got != command.Newest {
+				t.Errorf("level %d, want %d", got, command.Newest)
+			}
+			stop(t, a)
 		}
-		a.Start()
-		select {
-		case <-a.Ready():
-		case <-time.After(patience):
-			t.Fatal("the node is not ready")
-		}
-		if got := a.Store().Level(); got != command.Newest {
-			t.Errorf("level %d, want %d", got, command.Newest)
-		}
-		stop(t, a)
-	}
+	})
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/cluster/clustertest"
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // TestBackupWhoseStoreDoesNotOpenIsRefused checks that a backup with correct checksums is refused if its store does not
@@ -26,8 +27,8 @@ func TestBackupWhoseStoreDoesNotOpenIsRefused(t *testing.T) {
 	defer func() { _ = node.Close(t.Context()) }()
 	select {
 	case <-node.Ready():
-	case <-time.After(10 * time.Second):
-		t.Fatal("the node is not ready after 10 s")
+	case <-time.After(sim.Patience):
+		t.Fatal("the node is not ready")
 	}
 	name := filepath.Join(dir, "backup")
 	f, err := os.Create(name)

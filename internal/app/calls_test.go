@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/madang-chat/madang/api"
 	"github.com/madang-chat/madang/hooks"
@@ -17,6 +16,7 @@ import (
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/webtest"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -118,98 +118,90 @@ func startWithCalls(t *testing.T, rows func(*calls.Calls, *storage.Store) []*cal
 	t.Helper()
 	o := options()
 	o.Calls = rows
-	a, err := app.New(load(t), o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { stop(t, a) })
-	a.Start()
-	select {
-	case <-a.Ready():
-	case <-time.After(patience):
-		t.Fatal("the node is not ready")
-	}
-	return a
+	return start(t, load(t), o)
 }
 
 // A call of another package is served by HTTP and MQTT, with the same access check, and the documents describe it.
 func TestCallOfAnotherPackage(t *testing.T) {
-	a := startWithCalls(t, notesRows)
-	byHTTP := func(user, op string, params map[string]any) map[string]any {
-		_, answer := webtest.Login(t, a.Addr("web"), user, "any").Ask(t, op, params)
-		return answer
-	}
-	byRPC := func(user, method string, params map[string]any) map[string]any {
-		c := mqtttest.Dial(t, mqtttest.Addresses{MQTT: a.Addr("mqtt")}, mqtttest.Options{User: user})
-		c.Subscribe("chat/me/reply")
-		request, err := json.Marshal(map[string]any{"params": params})
-		if err != nil {
-			t.Fatal(err)
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		a := startWithCalls(t, notesRows)
+		byHTTP := func(user, op string, params map[string]any) map[string]any {
+			_, answer := webtest.Login(t, a.Addr("web"), user, "any").Ask(t, op, params)
+			return answer
 		}
-		c.Publish(mqtttest.Message("chat/me/rpc/"+method, string(request), 1))
-		var reply struct{ Result, Error map[string]any }
-		if err := json.Unmarshal(c.Next().Payload, &reply); err != nil {
-			t.Fatal(err)
+		byRPC := func(user, method string, params map[string]any) map[string]any {
+			c := mqtttest.Dial(t, mqtttest.Addresses{MQTT: a.Addr("mqtt")}, mqtttest.Options{User: user})
+			c.Subscribe("chat/me/reply")
+			request, err := json.Marshal(map[string]any{"params": params})
+			if err != nil {
+				t.Fatal(err)
+			}
+			c.Publish(mqtttest.Message("chat/me/rpc/"+method, string(request), 1))
+			var reply struct{ Result, Error map[string]any }
+			if err := json.Unmarshal(c.Next().Payload, &reply); err != nil {
+				t.Fatal(err)
+			}
+			if reply.Error != nil {
+				return reply.Error
+			}
+			return reply.Result
 		}
-		if reply.Error != nil {
-			return reply.Error
-		}
-		return reply.Result
-	}
-	const put, list = "PUT /rooms/{room}/notes/{key}", "GET /rooms/{room}/notes"
-	ann := webtest.Login(t, a.Addr("web"), "ann", "any")
-	ann.Must(t, "POST /rooms", map[string]any{"room": "club", "kind": "private"})
+		const put, list = "PUT /rooms/{room}/notes/{key}", "GET /rooms/{room}/notes"
+		ann := webtest.Login(t, a.Addr("web"), "ann", "any")
+		ann.Must(t, "POST /rooms", map[string]any{"room": "club", "kind": "private"})
 
-	// Three of the large notes fit on a page of HTTP, and two in the answer to an rpc.
-	large := strings.Repeat("x", 100<<10)
-	ann.Must(t, put, map[string]any{"room": "club", "key": "a", "text": "by HTTP"})
-	for _, key := range []string{"b", "c", "d"} {
-		if got := byRPC("ann", "notes.put", map[string]any{"room": "club", "key": key, "text": large}); got["key"] != key {
-			t.Fatalf("notes.put: %v", got)
+		// Three of the large notes fit on a page of HTTP, and two in the answer to an rpc.
+		large := strings.Repeat("x", 100<<10)
+		ann.Must(t, put, map[string]any{"room": "club", "key": "a", "text": "by HTTP"})
+		for _, key := range []string{"b", "c", "d"} {
+			if got := byRPC("ann", "notes.put", map[string]any{"room": "club", "key": key, "text": large}); got["key"] != key {
+				t.Fatalf("notes.put: %v", got)
+			}
 		}
-	}
-	// summary returns the code of a refusal, or the keys of a page and whether more follow.
-	summary := func(answer map[string]any) string {
-		page, ok := answer["notes"].([]any)
-		if !ok {
-			return fmt.Sprint(answer["code"])
+		// summary returns the code of a refusal, or the keys of a page and whether more follow.
+		summary := func(answer map[string]any) string {
+			page, ok := answer["notes"].([]any)
+			if !ok {
+				return fmt.Sprint(answer["code"])
+			}
+			var keys []any
+			for _, n := range page {
+				keys = append(keys, n.(map[string]any)["key"])
+			}
+			return fmt.Sprint(keys, answer["more"])
 		}
-		var keys []any
-		for _, n := range page {
-			keys = append(keys, n.(map[string]any)["key"])
+		for _, c := range []struct {
+			user, route, method string
+			params              map[string]any
+			http, rpc           string
+		}{
+			{"ann", list, "notes.list", map[string]any{"room": "club"}, "[a b c d] false", "[a b c] true"},
+			{"ann", list, "notes.list", map[string]any{"room": "club", "limit": 1}, "[a] true", "[a] true"},
+			{"ann", list, "notes.list", map[string]any{"room": "club", "after": "c"}, "[d] false", "[d] false"},
+			{"ann", list, "notes.list", map[string]any{"room": "none"}, "not_found", "not_found"},
+			{"bob", list, "notes.list", map[string]any{"room": "club"}, "not_member", "not_member"},
+			{"bob", put, "notes.put", map[string]any{"room": "club", "key": "e", "text": "x"}, "not_member", "not_member"},
+		} {
+			if got := summary(byRPC(c.user, c.method, c.params)); got != c.rpc {
+				t.Errorf("%s calls %s with %v: %s, want %s", c.user, c.method, c.params, got, c.rpc)
+			}
+			if got := summary(byHTTP(c.user, c.route, c.params)); got != c.http {
+				t.Errorf("%s calls %s with %v: %s, want %s", c.user, c.route, c.params, got, c.http)
+			}
 		}
-		return fmt.Sprint(keys, answer["more"])
-	}
-	for _, c := range []struct {
-		user, route, method string
-		params              map[string]any
-		http, rpc           string
-	}{
-		{"ann", list, "notes.list", map[string]any{"room": "club"}, "[a b c d] false", "[a b c] true"},
-		{"ann", list, "notes.list", map[string]any{"room": "club", "limit": 1}, "[a] true", "[a] true"},
-		{"ann", list, "notes.list", map[string]any{"room": "club", "after": "c"}, "[d] false", "[d] false"},
-		{"ann", list, "notes.list", map[string]any{"room": "none"}, "not_found", "not_found"},
-		{"bob", list, "notes.list", map[string]any{"room": "club"}, "not_member", "not_member"},
-		{"bob", put, "notes.put", map[string]any{"room": "club", "key": "e", "text": "x"}, "not_member", "not_member"},
-	} {
-		if got := summary(byRPC(c.user, c.method, c.params)); got != c.rpc {
-			t.Errorf("%s calls %s with %v: %s, want %s", c.user, c.method, c.params, got, c.rpc)
-		}
-		if got := summary(byHTTP(c.user, c.route, c.params)); got != c.http {
-			t.Errorf("%s calls %s with %v: %s, want %s", c.user, c.route, c.params, got, c.http)
-		}
-	}
 
-	paths := openAPIOf(t, a).Paths
-	if got := paths["/rooms/{room}/notes/{key}"]["put"].OperationID; got != "notes.put" {
-		t.Errorf("OpenAPI has the operation %q for %s", got, put)
-	}
-	if got := paths["/rooms/{room}/notes"]["get"].OperationID; got != "notes.list" {
-		t.Errorf("OpenAPI has the operation %q for %s", got, list)
-	}
-	if status, page := webtest.Get(t, "http://"+a.Addr("web")+api.DocsPath); status != http.StatusOK || !strings.Contains(page, "List the notes of a room") {
-		t.Errorf("the page of the calls has status %d, or lacks notes.list", status)
-	}
+		paths := openAPIOf(t, a).Paths
+		if got := paths["/rooms/{room}/notes/{key}"]["put"].OperationID; got != "notes.put" {
+			t.Errorf("OpenAPI has the operation %q for %s", got, put)
+		}
+		if got := paths["/rooms/{room}/notes"]["get"].OperationID; got != "notes.list" {
+			t.Errorf("OpenAPI has the operation %q for %s", got, list)
+		}
+		if status, page := webtest.Get(t, "http://"+a.Addr("web")+api.DocsPath); status != http.StatusOK || !strings.Contains(page, "List the notes of a room") {
+			t.Errorf("the page of the calls has status %d, or lacks notes.list", status)
+		}
+	})
 }
 
 // A node does not start with a row that has the name or the route of another call, whether that is in the table or not.
