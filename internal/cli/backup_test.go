@@ -14,6 +14,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/cli/shell"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -212,7 +213,7 @@ func TestCrashQuorumLost(t *testing.T) {
 		}
 		c.nodes[i] = startNode(t, c.args[i]...)
 	}
-	c.eventually("all three have a vote", func() bool {
+	sim.Eventually(t, "all three have a vote", func() bool {
 		voters := 0
 		for _, n := range c.status(c.nodes[best]).Nodes {
 			if n.Voter {
@@ -226,7 +227,7 @@ func TestCrashQuorumLost(t *testing.T) {
 		t.Errorf("verify of a node that runs: %s", why)
 	}
 	var digests [3]string
-	c.eventually("all nodes hold the same", func() bool {
+	sim.Eventually(t, "all nodes hold the same", func() bool {
 		for i, n := range c.nodes {
 			digests[i] = c.digest(n)
 		}
@@ -249,7 +250,7 @@ func TestCrashQuorumLost(t *testing.T) {
 	}
 	c.nodes[back] = startNode(t, c.args[back]...)
 	mqtttest.Dial(t, c.nodes[best].at(), mqtttest.Options{User: "later", ClientID: "l"}).Say("r", "the end")
-	c.eventually("all nodes hold the same again", func() bool {
+	sim.Eventually(t, "all nodes hold the same again", func() bool {
 		for i, n := range c.nodes {
 			digests[i] = c.digest(n)
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/madang-chat/madang/api"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/porttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
@@ -72,25 +73,11 @@ func (n *node) text(path string) string {
 // leader waits until a running node leads and returns its index.
 func (c *crowd) leader() (leader int) {
 	c.t.Helper()
-	c.eventually("a node leads", func() bool {
+	sim.Eventually(c.t, "a node leads", func() bool {
 		leader = slices.IndexFunc(c.nodes, func(n *node) bool { return n != nil && c.status(n).Role == "leader" })
 		return leader >= 0
 	})
 	return leader
-}
-
-func (c *crowd) eventually(what string, f func() bool) {
-	c.t.Helper()
-	late := time.After(patience)
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for !f() {
-		select {
-		case <-tick.C:
-		case <-late:
-			c.t.Fatalf("not within %v: %s", patience, what)
-		}
-	}
 }
 
 // TestCrashNodeOfThreeKilled checks that a cluster survives when nodes are killed under load. The victim is often the
@@ -127,7 +114,7 @@ func TestCrashNodeOfThreeKilled(t *testing.T) {
 	}
 	total := crew.Finish(t, c.nodes[rng.IntN(3)].at())
 	var digests [3]string
-	c.eventually("all nodes hold the same", func() bool {
+	sim.Eventually(t, "all nodes hold the same", func() bool {
 		for i, n := range c.nodes {
 			digests[i] = c.digest(n)
 		}

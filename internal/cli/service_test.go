@@ -19,6 +19,7 @@ import (
 	"github.com/madang-chat/madang/internal/test/certtest"
 	"github.com/madang-chat/madang/internal/test/disktest"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
@@ -232,7 +233,7 @@ func TestNodeWithoutPlaceIsNotRestarted(t *testing.T) {
 	c := startCrowd(t)
 	victim := (c.leader() + 1) % 3
 	other := c.nodes[(victim+1)%3]
-	c.eventually("the last node has joined", func() bool { return len(c.status(other).Nodes) == 3 && c.status(c.nodes[victim]).Applied > 0 })
+	sim.Eventually(t, "the last node has joined", func() bool { return len(c.status(other).Nodes) == 3 && c.status(c.nodes[victim]).Applied > 0 })
 	c.nodes[victim].stop()
 
 	empty := surroundings{}.start(t, append(slices.Clone(c.args[victim]), "--data-dir", t.TempDir())...)
@@ -241,7 +242,7 @@ func TestNodeWithoutPlaceIsNotRestarted(t *testing.T) {
 	}
 
 	removed := startNode(t, c.args[victim]...)
-	c.eventually("it is back", func() bool { return c.status(removed).Leader != "" })
+	sim.Eventually(t, "it is back", func() bool { return c.status(removed).Leader != "" })
 	command(t, "x\n", shell.ExitOK, "cluster", "remove", fmt.Sprint("n", victim), "--server", "http://"+other.at().Web, "--user", "admin", "--password-stdin")
 	if code := removed.wait(); code != shell.ExitConfig || !strings.Contains(removed.err.String(), "was removed from the cluster") {
 		t.Errorf("after its removal: exit code %d\n%s", code, removed.err)

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/madang-chat/madang/internal/cli/shell"
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // systemd is the socket on which systemd receives the state of a service.
@@ -116,7 +117,7 @@ func TestTheFirstNodeOfThreeEndsItsStart(t *testing.T) {
 	p := surroundings{env: s.env()}.start(t, c.args[0]...)
 	n := p.node()
 	const why = "waiting for a cluster: 1 of cluster.bootstrap_expect 3 nodes are reachable"
-	c.eventually("/readyz names the reason", func() bool { return strings.Contains(n.text("/readyz"), why) })
+	sim.Eventually(t, "/readyz names the reason", func() bool { return strings.Contains(n.text("/readyz"), why) })
 	if ready := s.until("READY=1"); len(ready) != 2 || !strings.Contains(ready[1], why) {
 		t.Errorf("ready: %q", ready)
 	}
