@@ -17,6 +17,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/madang-chat/madang/cluster/link"
+	"github.com/madang-chat/madang/internal/clock"
 )
 
 // protoRaft is the protocol of raft on the cluster port.
@@ -27,6 +28,8 @@ const (
 	// vanished ends much earlier (link.Port).
 	raftIOTime = time.Minute
 	raftPool   = 3 // idle connections kept per node
+	// voteRetryTime is how long a failed request for a vote is repeated. Later, the next election makes a new one.
+	voteRetryTime = 500 * time.Millisecond
 )
 
 // raftTransport is raft's transport over the cluster port. Raft's own transport trusts what an RPC says about its
@@ -286,20 +289,28 @@ func (t *raftTransport) AppendEntries(id raft.ServerID, at raft.ServerAddress, a
 func (t *raftTransport) RequestVote(id raft.ServerID, at raft.ServerAddress, args *raft.RequestVoteRequest,
 	resp *raft.RequestVoteResponse,
 ) error {
-	if t.suspended.Load() {
-		return ErrStalled
-	}
-	return t.NetworkTransport.RequestVote(id, target(id, at), args, resp)
+	return t.askForVote(func() error { return t.NetworkTransport.RequestVote(id, target(id, at), args, resp) })
 }
 
 // RequestPreVote implements raft.WithPreVote.
 func (t *raftTransport) RequestPreVote(id raft.ServerID, at raft.ServerAddress, args *raft.RequestPreVoteRequest,
 	resp *raft.RequestPreVoteResponse,
 ) error {
-	if t.suspended.Load() {
-		return ErrStalled
+	return t.askForVote(func() error { return t.NetworkTransport.RequestPreVote(id, target(id, at), args, resp) })
+}
+
+// askForVote makes a call of an election, and repeats it if it fails at once. The idle connections to a node are dead
+// after its restart or a loss of the link. Raft would spend one election timeout on each of them.
+func (t *raftTransport) askForVote(call func() error) error {
+	began := clock.Now()
+	for tries := 0; ; tries++ {
+		if t.suspended.Load() {
+			return ErrStalled
+		}
+		if err := call(); err == nil || tries == raftPool || clock.Since(began) >= voteRetryTime {
+			return err
+		}
 	}
-	return t.NetworkTransport.RequestPreVote(id, target(id, at), args, resp)
 }
 
 // InstallSnapshot implements raft.Transport.

@@ -121,6 +121,30 @@ func TestOldAppendIsNotRepeatedToAFollowerThatIsBack(t *testing.T) {
 	})
 }
 
+// TestVoteReachesANodeThatHasRestarted checks that idle connections to the previous run of a node cost no election.
+func TestVoteReachesANodeThatHasRestarted(t *testing.T) {
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		candidate, at := wired(t, "a", sim.Address(t)), raft.ServerAddress(sim.Address(t))
+		vote := func() error {
+			return candidate.RequestVote("b", at, &raft.RequestVoteRequest{RPCHeader: header("a")}, new(raft.RequestVoteResponse))
+		}
+		preVote := func() error {
+			return candidate.RequestPreVote("b", at, &raft.RequestPreVoteRequest{RPCHeader: header("a")}, new(raft.RequestPreVoteResponse))
+		}
+		for run, ask := range []func() error{vote, preVote, vote} {
+			voter := wired(t, "b", string(at))
+			go voter.answer()
+			if err := ask(); err != nil {
+				t.Errorf("run %d of the voter: %v", run, err)
+			}
+			if err := errors.Join(voter.Close(), voter.port.Close()); err != nil {
+				t.Fatal(err)
+			}
+		}
+	})
+}
+
 // TestAppendEndsWithItsLeadership checks that a waiting append ends when raft no longer needs its answer.
 func TestAppendEndsWithItsLeadership(t *testing.T) {
 	t.Parallel()

@@ -37,7 +37,7 @@ func TestClusterLeaderCutOff(t *testing.T) {
 			sim.Eventually(t, "the leader steps down", func() bool { return !leader.Node().IsLeader() })
 			sim.ExpectTime(t, "the leader steps down", began, lease-contact, lease+10*time.Millisecond+poll) // raft checks every 10 ms
 			c.LeaderOf(leader)
-			sim.ExpectTime(t, "another node leads", began, earliestElection, latestElection+poll)
+			sim.ExpectTime(t, "another node leads", began, earliestElection, latestElection+reconnect+poll)
 			outside := mqtttest.Dial(t, others[round%2].At(), mqtttest.Options{Flavour: as, User: "outside", ClientID: as.String()})
 			for i := range 20 {
 				outside.Say(room, fmt.Sprint(i))

@@ -19,6 +19,7 @@ const (
 	heartbeat = 700 * time.Millisecond
 	lease     = heartbeat / 2          // a leader without a majority steps down after this
 	contact   = 100 * time.Millisecond // the longest time between two appends to a follower
+	reconnect = 70 * time.Millisecond  // an append is repeated after 10, 20 and 40 ms, for three dead connections
 	poll      = 5 * time.Millisecond   // sim.Eventually sees a change up to this much later
 
 	// A follower checks after one to two heartbeats whether its leader has been silent for one.
