@@ -90,7 +90,7 @@ func faultAt(t *testing.T, f *fault, n int64) (hit bool) {
 		Faults: func(disk vfs.FS) vfs.FS { return errorfs.Wrap(disk, f) },
 	})
 	defer node.Stop()
-	c := mqtttest.Dial(t, node.At(), mqtttest.Options{Flavour: mqtttest.Flavours[1], User: "ann", ClientID: "a", Hears: 5 * time.Second})
+	c := mqtttest.Dial(t, node.At(), mqtttest.Options{Flavour: mqtttest.Flavours[1], User: "ann", ClientID: "a"})
 	f.armed.Store(true)
 	var acked []string
 	failed := make(chan error, 1)
