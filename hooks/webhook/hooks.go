@@ -220,10 +220,10 @@ func (h *Hooks) round(ctx context.Context) {
 		case <-changed:
 			return
 		case <-changes:
+			changes = h.cfg.Leader.LeaderChanges() // before the check, so that no change falls between the two
 			if h.cfg.Leader.IsLeader() != leads {
 				return
 			}
-			changes = h.cfg.Leader.LeaderChanges()
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -123,4 +124,32 @@ func TestNotifyOnAnyNode(t *testing.T) {
 	}
 	cancel()
 	running.Wait()
+}
+
+// candidate is a node that reports one change as a follower. It wins the election just after the following IsLeader.
+type candidate struct {
+	follower
+	checks  int
+	changes chan struct{}
+}
+
+func (c *candidate) LeaderChanges() <-chan struct{} { return c.changes }
+
+func (c *candidate) IsLeader() bool {
+	if c.checks++; c.checks > 2 {
+		return true
+	}
+	close(c.changes)
+	c.changes = make(chan struct{})
+	return false
+}
+
+// A round ends when its node wins an election, even if that happens right after the round has checked who leads.
+func TestRoundNoticesLeadership(t *testing.T) {
+	sim.Always(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+		defer cancel()
+		New(Config{Leader: &candidate{changes: make(chan struct{})}, Logger: slog.New(slog.DiscardHandler)}).round(ctx)
+		sim.ExpectTime(t, "the round of a follower ends", sim.Start, 0, 0)
+	})
 }
