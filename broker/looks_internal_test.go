@@ -55,7 +55,7 @@ func (c *circle) EachContact(_, user string, f func(string) bool) error {
 // users from each other.
 func TestPresenceOfContacts(t *testing.T) {
 	t.Parallel()
-	sim.Test(t, func(t *testing.T) {
+	sim.Always(t, func(t *testing.T) {
 		people := &circle{contacts: map[string][]string{"ann": {"bob"}, "bob": {"ann"}}, blocked: map[string]bool{}}
 		r := newRigWith(t, people)
 		told := func(conn net.Conn, user, status string, retain bool) {
@@ -77,6 +77,7 @@ func TestPresenceOfContacts(t *testing.T) {
 		told(bob, "ann", "online", false)
 
 		_, eve := r.connect(t, mqtttest.V5, "eve", "chat/users/ann/presence", 0)
+		sim.Settle() // after the SUBACK the broker still checks whether eve may see ann
 		people.set(func(c *circle) { c.contacts["ann"], c.contacts["eve"] = []string{"bob", "eve"}, []string{"ann"} })
 		r.b.pool.RelationChanged("chat", "ann", "eve")
 		told(eve, "ann", "online", true) // eve may see ann now
