@@ -139,7 +139,7 @@ func whatIsLeft(t *testing.T, o testcluster.Options, disk *vfs.MemFS, dir, what 
 
 // namesTheLoss reports whether an error names a file or the missing data.
 func namesTheLoss(said string) bool {
-	return regexp.MustCompile(`/(db|raft)/[\w./-]*[\w]|\d{6}|MANIFEST|OPTIONS|entries \d+ to \d+|data/db: |log ends before|behind its own`).MatchString(said)
+	return regexp.MustCompile(`/(db|raft)/[\w./-]*[\w]|\d{6}|MANIFEST|OPTIONS|entries \d+ to \d+|data-one/db: |log ends before|behind its own`).MatchString(said)
 }
 
 // damage is a change of one file.

@@ -25,7 +25,7 @@ const (
 	// A follower checks after one to two heartbeats whether its leader has been silent for one.
 	earliestElection = heartbeat - contact
 	latestElection   = 3 * heartbeat
-	// A follower that lacks the last entry loses the election. The other one tries again within this time.
+	// A follower that lacks the last entry loses the election. The other follower tries again within this time.
 	secondElection = 2 * heartbeat
 )
 
