@@ -10,7 +10,7 @@ var stepped atomic.Int64 // seconds by which Step has set the wall clock; 0 outs
 
 // Step changes the wall clock of all later readings by d, in whole seconds, and returns a function that undoes it. It
 // simulates an operator who sets the clock: the time of day jumps, but the monotonic reading, which measures
-// durations, is not affected. SetOffset, in contrast, simulates that time has passed. Only tests use Step.
+// durations, is not affected. Only tests use Step, and not in simulated time, which has no monotonic reading.
 func Step(d time.Duration) (restore func()) {
 	t := time.Now()
 	if far := setWall(t, -3600); far.Sub(t) != 0 || far.Unix() != t.Unix()-3600 {
