@@ -2,7 +2,9 @@ package node
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"testing"
+	"time"
 
 	"github.com/mochi-mqtt/server/v2/packets"
 
@@ -244,5 +246,29 @@ func TestRepeatedAfterACrash(t *testing.T) {
 				t.Errorf("seq %d: DUP %v", seq, pk.FixedHeader.Dup)
 			}
 		}
+	})
+}
+
+// TestLagSurvivesAPowerCut leaves a message unacknowledged until the node has committed a position behind it. After a
+// power cut the session gets that message again, but not the one that it acknowledged in another room.
+func TestLagSurvivesAPowerCut(t *testing.T) {
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{Memory: true})
+		o := mqtttest.Options{User: "bob", ClientID: "phone", Keep: true, Manual: true}
+		bob := mqtttest.Dial(t, n.At(), o)
+		bob.Subscribe(chat.MsgFilter("read"), chat.MsgFilter("lagging"))
+		ann := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "ann"})
+		ann.Say("read", "acknowledged")
+		if err := bob.Ack(bob.Next().PacketID); err != nil {
+			t.Fatal(err)
+		}
+		ann.Say("lagging", "not acknowledged")
+		bob.Next()
+		sim.Sleep(t, 11*time.Second) // the node commits every 5 s the position of the time before
+		n.PowerCut(rand.New(rand.NewPCG(1, 2)))
+		bob = mqtttest.Dial(t, n.At(), o)
+		chat.Collect(t, bob, "lagging", 1, 1)
+		chat.ExpectNothing(t, bob)
 	})
 }
