@@ -22,6 +22,7 @@ func TestLogIsKeptForANodeThatGotASnapshot(t *testing.T) {
 		shortened := func() bool {
 			before := a.Stats().LogFirst
 			fill(t, a, 40)
+			sim.Sleep(t, 0) // b catches up, or the leader would start to send it a real snapshot
 			if err := a.Raft().Snapshot().Error(); err != nil {
 				t.Fatal(err)
 			}

@@ -81,9 +81,7 @@ func TestClusterTransferToAHangingNode(t *testing.T) {
 		leader, hangs := c.Leader(), c.Followers()[0]
 		w := mqtttest.Dial(t, leader.At(), mqtttest.Options{User: "w", ClientID: "w"})
 		w.Say("hangs", "before")
-		sim.Eventually(t, "it has all entries, so that it is asked to lead", func() bool {
-			return hangs.Cluster().Applied == leader.Cluster().Applied
-		})
+		sim.Sleep(t, sim.SettleTime) // the leader learns that the node has all entries, and so asks it to lead
 		c.Isolate(hangs)
 		began := time.Now()
 		if err := leader.Node().Transfer(t.Context(), hangs.Name()); err == nil {

@@ -11,8 +11,10 @@ import (
 	"time"
 )
 
-// bufferSize is how many bytes one direction of a connection holds before a write waits.
-const bufferSize = 256 << 10
+const (
+	bufferSize = 256 << 10 // bytes that one direction of a connection holds before a write waits
+	keptSize   = 16 << 10  // an empty buffer above this size is freed, since tests measure the heap of nodes
+)
 
 // pipe is one direction of a connection.
 type pipe struct {
@@ -107,7 +109,11 @@ func (c *conn) Read(b []byte) (int, error) {
 			return 0, timeout("read")
 		case p.bytes.Len() > 0:
 			p.changed.Broadcast()
-			return p.bytes.Read(b)
+			n, _ := p.bytes.Read(b) // fails only if the buffer is empty
+			if p.bytes.Len() == 0 && p.bytes.Cap() > keptSize {
+				p.bytes = bytes.Buffer{}
+			}
+			return n, nil
 		case p.ended:
 			return 0, io.EOF
 		}
