@@ -201,7 +201,7 @@ func (s *searcher) rooms(id auth.Identity) (out []*storage.Room, err error) {
 			if err != nil {
 				return nil, err
 			}
-			if r == nil || m.Role == "" || m.Banned > s.c.cfg.Store.Now() { // the list is updated with a short delay
+			if r == nil || !s.c.lists(id, m) { // the list is updated with a short delay
 				continue
 			}
 			out = append(out, r)
