@@ -96,8 +96,6 @@ type Config struct {
 	Before  *beforesend.Client // the before-send hook; nil = none
 	Quotas  *quota.Quotas      // what a user, or a guest's address, may send; nil = no limits
 	Logins  *quota.Quotas      // how often an address may connect; nil = no limits
-	// HasLoginHook says that Auth may wait for a hook.
-	HasLoginHook bool
 	// Visibility decides who gets the presence and the receipts of other users.
 	Visibility hooks.Visibility
 	// PlainQuotas limits what a device may send to plain topics; nil = no limits.

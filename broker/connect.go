@@ -169,7 +169,7 @@ func (b *Broker) accept(a *arrival, pk *packets.Packet) (*client, error) {
 	}
 	ctx, cancel := context.WithTimeout(b.ctx, b.limits().ConnectTimeout)
 	defer cancel()
-	id, err := b.authenticate(ctx, auth.Credentials{
+	id, err := b.cfg.Auth.Authenticate(auth.AroundHook(ctx, b.connects.Lend), auth.Credentials{
 		HasUsername: cp.UsernameFlag, Username: string(cp.Username), HasPassword: cp.PasswordFlag, Password: cp.Password,
 		ClientID: cp.ClientIdentifier, Addr: conn.RemoteAddr().Addr(),
 	})
@@ -188,15 +188,6 @@ func (b *Broker) accept(a *arrival, pk *packets.Packet) (*client, error) {
 		return nil, err
 	}
 	return c, nil
-}
-
-// authenticate checks the credentials of a CONNECT during its turn.
-func (b *Broker) authenticate(ctx context.Context, cr auth.Credentials) (id auth.Identity, err error) {
-	if !b.cfg.HasLoginHook {
-		return b.cfg.Auth.Authenticate(ctx, cr)
-	}
-	b.connects.Lend(func() { id, err = b.cfg.Auth.Authenticate(ctx, cr) })
-	return id, err
 }
 
 // checkConnectRate counts a connection against the quota of its address. It accepts an invalid address: a proxy did not

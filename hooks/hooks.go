@@ -39,7 +39,7 @@ type Login struct {
 
 // Account is the user whom a LoginHook accepts. The zero value accepts the user of the Login.
 type Account struct {
-	User    string    // "alice" or "ns/alice"; "" = the user of the Login
+	User    string    // "ns/alice", or "alice" in the namespace of the Login; "" = the user of the Login
 	Name    string    // display name; "" = none
 	Admin   bool      // of the user's namespace
 	Expires time.Time // when the connection or token ends; zero = no limit from the hook

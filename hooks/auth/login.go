@@ -48,10 +48,18 @@ func (c *Chain) firstDecision(ctx context.Context, checks []loginCheck, l hooks.
 			return Identity{}, err
 		}
 		if account != nil {
-			return c.admit(cmp.Or(account.User, l.User), account, check.method)
+			return c.admit(acceptedLogin(l.User, account.User), account, check.method)
 		}
 	}
 	return Identity{}, undecided
+}
+
+// acceptedLogin returns the login name of an account. A user without a namespace stays in the one that the client named.
+func acceptedLogin(sent, accepted string) string {
+	if namespace, _, ok := strings.Cut(sent, "/"); ok && accepted != "" && !strings.Contains(accepted, "/") {
+		return namespace + "/" + accepted
+	}
+	return cmp.Or(accepted, sent)
 }
 
 // admit returns the identity of an accepted login. It refuses invalid and reserved names, and users who are disabled
@@ -121,7 +129,7 @@ func (h limitedHook) CheckLogin(ctx context.Context, l hooks.Login) (*hooks.Acco
 	if err := c.paused(key); err != nil {
 		return nil, err
 	}
-	account, err := c.cfg.Hook.CheckLogin(ctx, l)
+	account, err := h.ask(ctx, l)
 	if err := c.paused(key); err != nil { // parallel guesses have failed meanwhile: hide the answer to this one
 		return nil, err
 	}
@@ -139,4 +147,22 @@ func (h limitedHook) CheckLogin(ctx context.Context, l hooks.Login) (*hooks.Acco
 		c.countFailure(key, l.Addr)
 	}
 	return account, nil
+}
+
+type aroundKey struct{}
+
+// AroundHook returns a context with which a login calls Config.Hook through around. So the caller can tell the wait for
+// the hook from the work of hashing.
+func AroundHook(ctx context.Context, around func(call func())) context.Context {
+	return context.WithValue(ctx, aroundKey{}, around)
+}
+
+func (h limitedHook) ask(ctx context.Context, l hooks.Login) (account *hooks.Account, err error) {
+	call := func() { account, err = h.c.cfg.Hook.CheckLogin(ctx, l) }
+	if around, ok := ctx.Value(aroundKey{}).(func(func())); ok {
+		around(call)
+	} else {
+		call()
+	}
+	return account, err
 }

@@ -110,7 +110,7 @@ func limitKeys() []*Key {
 		l("connect_rate", "100", off, "CONNACK 0x9F `rate_limited`", nowhere, "New connections per second from one address.",
 			func(l *Limits) any { return &l.ConnectRate }),
 		l("connecting", "64", nil, nowhere, nowhere,
-			"CONNECTs that the node processes at the same time. Others wait in a queue.",
+			"CONNECTs that the node processes at the same time, apart from those that wait for a slow hook. Others wait in a queue.",
 			func(l *Limits) any { return &l.Connecting }),
 		l("connect_queue", "20000", nil, "CONNACK 0x89; WebSocket 503", nowhere,
 			"CONNECTs in this queue. Each waits for at most 5 s.",

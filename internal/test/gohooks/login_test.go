@@ -241,3 +241,20 @@ func TestFailingLoginHookDelaysNobodyElse(t *testing.T) {
 		hanging.Wait()
 	})
 }
+
+func TestAccountStaysInTheNamespaceOfItsLogin(t *testing.T) {
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		n := startWithLogin(t, accounts(map[string]madang.Account{
+			"acme/a@example.com": {User: "ann"}, "acme/moved": {User: "other/bob"}, "c@example.com": {User: "cat"},
+		}))
+		for login, want := range map[string][2]string{
+			"acme/a@example.com": {"acme", "ann"}, "acme/moved": {"other", "bob"}, "c@example.com": {"chat", "cat"},
+		} {
+			got := webtest.Login(t, n.At().Web, login, "right").Must(t, "GET /whoami", nil)
+			if got["namespace"] != want[0] || got["user"] != want[1] {
+				t.Errorf("%s is %v, want %v", login, got, want)
+			}
+		}
+	})
+}
