@@ -211,7 +211,9 @@ func TestRequestsThatDoNotEnd(t *testing.T) {
 func settles(t testing.TB, bound uint64, beside string) {
 	t.Helper()
 	sim.Settle()
-	if h := heap(); h > bound {
+	runtime.GC() // buffers in a sync.Pool survive the one collection of heap
+	h := heap()
+	if h > bound {
 		t.Fatalf("%s: heap of %d MB, want at most %d MB", beside, h>>20, bound>>20)
 	}
 }
