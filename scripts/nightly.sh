@@ -8,17 +8,22 @@ cd "$(dirname "$0")/.." || exit
 failed=()
 check() { step make "$@" || failed+=("make $*"); }
 
+make deps || exit
+scripts/deps.sh race chaos || exit
+
+# Tests of real nodes mostly wait. Meanwhile the checks without timeouts use the idle processors.
+in_background make -k race RACE='./broker/... ./cluster/link ./storage/...' systems fuzz FUZZTIME="${FUZZTIME:-2s}"
 check test-sockets
 check test-full
 check test-portable
-check race RACE='./broker/... ./cluster/link ./storage/...'
-for target in chaos crash upgrade; do
-	check $target ROUNDS="${ROUNDS:-1}"
-done
+check crash ROUNDS="${ROUNDS:-3}"
+check upgrade ROUNDS="${ROUNDS:-1}"
+await_background || failed+=("make race systems fuzz")
+
+# These run alone, since they limit or measure times.
+check chaos ROUNDS="${ROUNDS:-1}"
 check soak DURATION="${DURATION:-1m}"
 check trace
-check fuzz FUZZTIME="${FUZZTIME:-2s}"
-check systems
 
 echo "=== nightly: $SECONDS s"
 [ ${#failed[@]} -eq 0 ] || { printf 'FAILED: %s\n' "${failed[@]}" >&2; exit 1; }
