@@ -16,7 +16,7 @@ in_background make -k race RACE='./broker/... ./cluster/link ./storage/...' syst
 check test-sockets
 check test-full
 check test-portable
-check crash ROUNDS="${ROUNDS:-3}"
+[ -z "${ROUNDS:-}" ] || check crash ROUNDS="$ROUNDS" # test-full has run three rounds
 check upgrade ROUNDS="${ROUNDS:-1}"
 await_background || failed+=("make race systems fuzz")
 
