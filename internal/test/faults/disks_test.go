@@ -41,6 +41,7 @@ func (d *disks) watch(n *testcluster.Node, under string, f func()) {
 
 // hang makes the writes of n hang if their path contains under, until goOn is called or the test ends.
 func (d *disks) hang(t *testing.T, n *testcluster.Node, under string) (goOn func()) {
+	sim.Sleep(t, 0) // Pebble upgrades the format of a new store under a mutex, and a wait for that would stop the clock
 	on := make(chan struct{})
 	d.watch(n, under, func() {
 		select {
