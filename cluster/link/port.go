@@ -91,7 +91,7 @@ func (p *Port) Serve() {
 			return
 		}
 		p.slots <- struct{}{}
-		p.running.Go(func() { p.serve(c, config) })
+		go p.serve(c, config)
 	}
 }
 
@@ -167,12 +167,13 @@ func setKeepAlive(c net.Conn) {
 	}
 }
 
-// track records an accepted connection. It returns false if the port is closed.
+// track records an accepted connection, for which Close then waits. It returns false if the port is closed.
 func (p *Port) track(c net.Conn) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.closed {
 		p.open[c] = struct{}{}
+		p.running.Add(1)
 	}
 	return !p.closed
 }
@@ -182,6 +183,7 @@ func (p *Port) untrack(c net.Conn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	delete(p.open, c)
+	p.running.Done()
 }
 
 // Close closes the port and every accepted connection, and returns when all handlers have ended. Connections made by
