@@ -381,6 +381,9 @@ func TestClusterSnapshotUnderLoad(t *testing.T) {
 		rounds, installed := scale.Of(2, 6), 0
 		for round := range rounds {
 			leader, away := c.Leader(), c.Followers()[0]
+			// After a transfer the leader keeps its log until all nodes have caught up, and longer if one is absent.
+			last := leader.Node().Stats().LogLast
+			sim.Eventually(t, "the leader shortens its log", func() bool { return leader.Node().Stats().LogFirst > last })
 			received := away.Node().Stats().SnapshotsReceived
 			c.Isolate(away)
 			sim.Eventually(t, "the log has lost what the node needs", func() bool {
