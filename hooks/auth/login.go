@@ -151,8 +151,8 @@ func (h limitedHook) CheckLogin(ctx context.Context, l hooks.Login) (*hooks.Acco
 
 type aroundKey struct{}
 
-// AroundHook returns a context with which a login calls Config.Hook through around. So the caller can tell the wait for
-// the hook from the work of hashing.
+// AroundHook returns a context with which a login calls Config.Hook through around. The broker uses it to pass on
+// the turn of a CONNECT that waits for the hook.
 func AroundHook(ctx context.Context, around func(call func())) context.Context {
 	return context.WithValue(ctx, aroundKey{}, around)
 }
