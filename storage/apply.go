@@ -54,6 +54,7 @@ func (s *Store) applyBatch(entries []logentry.Entry, results []logentry.Results)
 				return fmt.Errorf("apply entry %d: %w", e.Index, t.err)
 			}
 		}
+		t.plain.endEntry(&s.plain.head)
 		t.meta.Applied, t.meta.Time = e.Index, t.now
 		t.stats.Entries++
 	}

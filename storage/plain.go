@@ -100,6 +100,7 @@ func decodePlain(b []byte) (PlainMessage, error) {
 // plainDraft has the changes of a batch to plain topics.
 type plainDraft struct {
 	head        PlainHead
+	headChanged bool // by an entry, even if a later one changed it back
 	messages    []*PlainMessage
 	assignments map[SessionID]*assignments
 }
@@ -214,12 +215,16 @@ func (t *tx) storedPlain(seq uint64) *PlainMessage {
 	return t.plainMessage(plainLogKey(seq))
 }
 
+// endEntry notes whether the counters have changed. A comparison at the end of the batch alone would make the first
+// record depend on the batches: a shared group may begin and end within one.
+func (p *plainDraft) endEntry(stored *PlainHead) { p.headChanged = p.headChanged || p.head != *stored }
+
 // writePlain writes the assignments and the counters that the batch has changed.
 func (t *tx) writePlain() {
 	for id, a := range t.plain.assignments {
 		t.setUncached(plainSessionKey(id, partAssignments), encodeRecord(a))
 	}
-	if t.plain.head != t.s.plain.head {
+	if t.plain.headChanged {
 		t.setUncached(plainKey(plainKindHead, ""), encodeRecord(&t.plain.head))
 	}
 }

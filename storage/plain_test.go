@@ -65,6 +65,23 @@ func drawPlainLog(t *rapid.T) []logentry.Entry {
 
 func TestPlainApplyIsDeterministic(t *testing.T) { checkDeterministic(t, drawPlainLog) }
 
+// A node that catches up may apply the whole life of the first shared group in one batch. It stores what the others do.
+func TestGroupBeginsAndEndsInOneBatch(t *testing.T) {
+	by := command.Owner{Session: SessionID{NS: "chat", User: "a", Client: "c"}, Epoch: 1}
+	checkDeterministic(t, func(t *rapid.T) (entries []logentry.Entry) {
+		l := newLog(t, nil)
+		for _, c := range []command.Command{
+			&command.RaiseLevel{Level: 2},
+			&command.Take{Session: by.Session, Node: "n1", Boot: 1},
+			&command.PlainSubscribe{By: by, Add: []command.Subscription{{Filter: "$share/g/t"}}},
+			&command.PlainSubscribe{By: by, Remove: []string{"$share/g/t"}},
+		} {
+			entries = append(entries, l.entry(l.group("n1", c)))
+		}
+		return entries
+	})
+}
+
 // Pages have the same messages whether or not the topics of their blocks are known, but known blocks are skipped.
 func TestPlainPagesSkipBlocks(t *testing.T) {
 	fs := vfs.NewMem()
