@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"github.com/danielgtaylor/huma/v2"
-	"gopkg.in/yaml.v3"
+	"go.yaml.in/yaml/v3"
 )
 
 //go:embed asyncapi.yaml

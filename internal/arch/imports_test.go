@@ -190,7 +190,7 @@ var foreign = []struct {
 	{"github.com/prometheus/procfs", []string{"internal/lab/bench"}, "what a process has used is read where a broker is measured"},
 	{"github.com/prometheus", []string{"api", "broker", "cluster", "internal/cli", "hooks", "internal/app"}, "storage reports figures as values"},
 	{"github.com/spf13/cobra", []string{"internal/cli"}, "flags end in the commands"},
-	{"gopkg.in/yaml.v3", []string{"internal/config", "api"}, "there is one reader of the configuration, and one document of topics"},
+	{"go.yaml.in/yaml/v3", []string{"internal/config", "api"}, "there is one reader of the configuration, and one document of topics"},
 	{"github.com/eclipse/paho", []string{"internal/cli/pubsub"}, "client libraries are for tests and for pub and sub"},
 }
 
