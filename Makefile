@@ -101,6 +101,12 @@ test-portable: deps ## the tests of the broker, with the sockets that it uses on
 lint: ## golangci-lint with .golangci.yml, gofumpt included
 	$(GOLANGCI) run ./...
 
+.PHONY: vulnerabilities
+vulnerabilities: ## govulncheck, where its database can be reached
+	@if curl -fsS -m 10 -o /dev/null https://vuln.go.dev/index/db.json; then \
+		$(GO) run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./...; \
+	else echo "SKIPPED: the database of govulncheck cannot be reached"; fi
+
 .PHONY: fuzz
 fuzz: ## every fuzz target, each for FUZZTIME (30s)
 	scripts/fuzz.sh $(FUZZTIME)
