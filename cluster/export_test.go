@@ -40,7 +40,7 @@ func RestoreOn(cfg Config, sm StateMachine, id string) error {
 func (n *Node) LimitForwarded(bytes int64) { n.forwardMost.Store(bytes) }
 
 // KeepLog keeps the log as while a snapshot is sent.
-func (n *Node) KeepLog() (sent func()) { return n.keepLog() }
+func (n *Node) KeepLog() (sent func(isComplete bool)) { return n.keepLog() }
 
 // Barrier starts to wait for the earlier entries, as a new leader does.
 func (n *Node) Barrier() <-chan error { return n.barrier() }

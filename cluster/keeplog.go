@@ -28,16 +28,22 @@ const (
 )
 
 // keepLog keeps the log from now on until every member has caught up. The caller calls sent when the transfer has
-// ended.
-func (n *Node) keepLog() (sent func()) {
+// ended. An incomplete transfer releases the log at once: its receiver needs a newer snapshot anyway, and raft repeats
+// the attempt for as long as that node is absent.
+func (n *Node) keepLog() (sent func(isComplete bool)) {
 	h := &logHold{release: n.logs.blockCompaction()}
 	n.holds.mu.Lock()
 	defer n.holds.mu.Unlock()
 	n.holds.holds = append(n.holds.holds, h)
-	return func() {
+	return func(isComplete bool) {
 		n.holds.mu.Lock()
 		defer n.holds.mu.Unlock()
-		h.sent = max(n.cfg.Monotonic(), 1)
+		if isComplete {
+			h.sent = max(n.cfg.Monotonic(), 1)
+		} else if i := slices.Index(n.holds.holds, h); i >= 0 {
+			n.holds.holds = slices.Delete(n.holds.holds, i, i+1)
+			h.release()
+		}
 	}
 }
 

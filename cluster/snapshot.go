@@ -30,7 +30,7 @@ type snapshotStore struct {
 	disk Disk
 	dir  string
 	sm   StateMachine
-	hold func() (sent func()) // blocks compaction of the log until some time after the snapshot was sent
+	hold func() (sent func(isComplete bool)) // blocks compaction of the log until some time after the snapshot was sent
 	log  *slog.Logger
 
 	mu    sync.Mutex
@@ -122,7 +122,7 @@ func openSnapshots(d Disk, dir string, sm StateMachine) (*snapshotStore, error) 
 	if err := makeDir(d, dir); err != nil {
 		return nil, err
 	}
-	s := &snapshotStore{disk: d, dir: dir, sm: sm, hold: func() func() { return func() {} }, log: slog.New(slog.DiscardHandler)}
+	s := &snapshotStore{disk: d, dir: dir, sm: sm, hold: func() func(bool) { return func(bool) {} }, log: slog.New(slog.DiscardHandler)}
 	names, err := d.List(dir)
 	if err != nil {
 		return nil, err
@@ -250,19 +250,19 @@ func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, erro
 		return nil, nil, err
 	}
 	sent := s.hold()
-	cleanup := func() error {
-		sent()
+	cleanup := func(isComplete bool) error {
+		sent(isComplete)
 		return s.disk.RemoveAll(tmp)
 	}
 	db := filepath.Join(tmp, storeDir)
 	if err := s.sm.Checkpoint(db); err != nil {
-		return nil, nil, errors.Join(fmt.Errorf("checkpoint the store: %w", err), cleanup())
+		return nil, nil, errors.Join(fmt.Errorf("checkpoint the store: %w", err), cleanup(false))
 	}
 	stream, err := newStreamWriter(s.disk, db, m.StoreApplied)
 	if err != nil {
-		return nil, nil, errors.Join(err, cleanup())
+		return nil, nil, errors.Join(err, cleanup(false))
 	}
-	stream.onClose = cleanup
+	stream.onClose = func() error { return cleanup(stream.isComplete) }
 	meta.Size = stream.size
 	return meta, stream, nil
 }

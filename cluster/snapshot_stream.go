@@ -48,6 +48,8 @@ type streamWriter struct {
 	file File   // file being sent, nil between files
 	left uint64 // bytes of file
 	sum  hash.Hash32
+
+	isComplete bool // Read has reached the end
 }
 
 // newStreamWriter reads the sizes of all files below dir. Their contents are read while the stream is read.
@@ -102,6 +104,7 @@ func (w *streamWriter) Read(p []byte) (int, error) {
 			w.buf = w.buf[n:]
 			return n, nil
 		case w.file == nil && len(w.files) == 0:
+			w.isComplete = true
 			return 0, io.EOF
 		case w.file == nil:
 			f, err := w.disk.Open(filepath.Join(w.dir, filepath.FromSlash(w.files[0].path)))
