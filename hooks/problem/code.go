@@ -123,7 +123,7 @@ var table = [...]meaning{
 	},
 	{
 		Conflict, 409, reasonImplementation, reasonImplementation, reasonImplementation, v3NotAuthorized, false,
-		"It exists already or has changed since you read it; read it again, then repeat your change.",
+		"The current state does not allow this; check the state, then repeat your change.",
 	},
 	{
 		NotFound, 404, reasonTopicInvalid, reasonFilterInvalid, reasonTopicInvalid, v3NotAuthorized, false,
@@ -147,7 +147,7 @@ var table = [...]meaning{
 	},
 	{
 		NoQuorum, 503, reasonImplementation, reasonImplementation, reasonUnavailable, v3Unavailable, true,
-		"The cluster has no leader at the moment; try again in a few seconds.",
+		"The cluster has no leader, or this node is not ready; try again in a few seconds.",
 	},
 	{
 		StorageFull, 503, reasonQuota, reasonQuota, reasonQuota, v3Unavailable, true,
@@ -155,7 +155,7 @@ var table = [...]meaning{
 	},
 	{
 		OutcomeUnknown, 503, reasonUnspecified, reasonUnspecified, reasonUnavailable, v3Unavailable, true,
-		"It is not known whether this was stored; send it again with the same cid.",
+		"It is not known whether this took effect; check that, or send a message again with the same cid.",
 	},
 }
 

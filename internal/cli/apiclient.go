@@ -42,7 +42,7 @@ func (c *apiClient) register(cmd *cobra.Command) {
 }
 
 // call sends body to a path below /api/v1 and decodes the answer into result; both may be nil. If the broker refuses
-// the request, the error has its title and code.
+// the request, the error has its reason and code.
 func (c *apiClient) call(cmd *cobra.Command, method, path string, body, result any) error {
 	ctx, cancel := context.WithTimeout(cmd.Context(), apiTimeout)
 	defer cancel()
@@ -169,10 +169,7 @@ func refusal(resp *http.Response, data []byte) error {
 	if json.Unmarshal(data, &p) != nil || p.Title == "" && p.Code == "" {
 		return fmt.Errorf("%s %s: %s", resp.Request.Method, resp.Request.URL.Path, resp.Status)
 	}
-	text := cmp.Or(p.Title, resp.Status)
-	if p.Detail != "" && p.Detail != p.Title {
-		text += " " + p.Detail
-	}
+	text := cmp.Or(p.Detail, p.Title, resp.Status) // the title fits all refusals with the code, so its advice may be wrong here
 	if p.Code != "" {
 		text += " (" + p.Code + ")"
 	}

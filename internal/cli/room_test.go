@@ -39,7 +39,7 @@ func newFakeAPI(t *testing.T) *fakeAPI {
 			fmt.Fprint(w, `{"title":"The password was not accepted.","status":401,"code":"unauthenticated"}`)
 		case r.Method == http.MethodDelete:
 			w.WriteHeader(http.StatusNotFound)
-			fmt.Fprint(w, `{"title":"There is no such room.","code":"not_found","detail":"x/y","retry_after":5}`)
+			fmt.Fprint(w, `{"title":"Check the spelling.","code":"not_found","detail":"There is no room x/y.","retry_after":5}`)
 		case r.Method == http.MethodPatch:
 			w.WriteHeader(http.StatusBadGateway)
 			fmt.Fprint(w, `<html>`)
@@ -85,7 +85,7 @@ func TestRoom(t *testing.T) {
 		},
 		{
 			name: "del refused", args: []string{"del", "x/y", "--token", "T1"},
-			code: shell.ExitFailure, err: "madang: There is no such room. x/y (not_found); try again in 5 s\n",
+			code: shell.ExitFailure, err: "madang: There is no room x/y. (not_found); try again in 5 s\n",
 			calls: []string{`Bearer T1 DELETE /api/v1/rooms/x%2Fy`},
 		},
 		{
