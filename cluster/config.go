@@ -74,6 +74,9 @@ type Config struct {
 	Comparisons  func() []Comparison
 	CompareEvery time.Duration
 
+	// LastBoot returns the highest boot number of this node that the state machine knows, or 0; nil: always 0.
+	LastBoot func() (uint64, error)
+
 	// DiskFull reports whether the disk is nearly full; nil: never. While it is, the node keeps no log for nodes that lag.
 	DiskFull func() bool
 
@@ -161,6 +164,9 @@ func (c *Config) check() error {
 	c.checkLevels()
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
+	}
+	if c.LastBoot == nil {
+		c.LastBoot = func() (uint64, error) { return 0, nil }
 	}
 	if c.Clock == nil {
 		c.Clock = clock.Now

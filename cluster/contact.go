@@ -4,63 +4,54 @@ import (
 	"slices"
 	"sync"
 	"time"
-
-	"github.com/hashicorp/raft"
-
-	"github.com/madang-chat/madang/internal/clock"
 )
 
-// contact records which members answer this leader's heartbeats.
+// contact records which members answer this leader's heartbeats. The transport reports every heartbeat. Raft's own
+// observations would not do: they never report the return of a node that was removed and has joined again.
 type contact struct {
-	mu    sync.Mutex
-	since map[string]time.Duration // members that do not answer, with the time of the last answer by Config.Monotonic
+	mu      sync.Mutex
+	began   time.Duration // of this leadership; all times are by Config.Monotonic
+	members map[string]memberContact
 }
 
-// lost records that a node did not answer; resumed records that it answers again.
-func (c *contact) lost(id string, now time.Duration) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.since == nil {
-		c.since = map[string]time.Duration{}
-	}
-	if _, known := c.since[id]; !known {
-		c.since[id] = now
-	}
+type memberContact struct {
+	answered time.Duration // the last answer, or the admission if that is later
+	isSilent bool          // the last heartbeat was not answered
 }
 
-func (c *contact) resumed(id string) {
+// record records whether a node has answered. An admission counts as an answer.
+func (c *contact) record(id string, hasAnswered bool, now time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	delete(c.since, id)
+	m := c.members[id]
+	if m.isSilent = !hasAnswered; hasAnswered {
+		m.answered = now
+	}
+	if c.members == nil {
+		c.members = map[string]memberContact{}
+	}
+	c.members[id] = m
+}
+
+// silentSince reports whether the last heartbeat to a node was not answered, and since when the node is silent.
+func (c *contact) silentSince(id string) (since time.Duration, isSilent bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	m := c.members[id]
+	return max(m.answered, c.began), m.isSilent
 }
 
 // answers reports whether a node answered the last heartbeat.
 func (c *contact) answers(id string) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	_, silent := c.since[id]
-	return !silent
+	_, isSilent := c.silentSince(id)
+	return !isSilent
 }
 
 // clear removes all records when a leadership begins.
-func (c *contact) clear() {
+func (c *contact) clear(now time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.since = nil
-}
-
-// observeHeartbeat processes raft's observations of its heartbeats.
-func (n *Node) observeHeartbeat(o raft.Observation) {
-	switch o := o.Data.(type) {
-	case raft.FailedHeartbeatObservation: // comes some time after the last answer
-		since := n.cfg.Monotonic()
-		if !o.LastContact.IsZero() {
-			since -= clock.Since(o.LastContact)
-		}
-		n.contact.lost(string(o.PeerID), since)
-	case raft.ResumedHeartbeatObservation:
-		n.contact.resumed(string(o.PeerID))
-	}
+	c.began, c.members = now, nil
 }
 
 // IsMember reports whether a node belongs to the cluster, according to the newest configuration this node knows.
@@ -76,12 +67,10 @@ func (n *Node) Silent(d time.Duration) []string {
 		return nil
 	}
 	now := n.cfg.Monotonic()
-	n.contact.mu.Lock()
-	defer n.contact.mu.Unlock()
 	var out []string
-	for id, since := range n.contact.since {
-		if now-since >= d {
-			out = append(out, id)
+	for _, m := range n.Members() {
+		if since, isSilent := n.contact.silentSince(m.ID); isSilent && now-since >= d {
+			out = append(out, m.ID)
 		}
 	}
 	slices.Sort(out)

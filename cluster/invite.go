@@ -21,14 +21,15 @@ func (n *Node) Add(ctx context.Context, id, address string) error {
 }
 
 // permit carries out Add at the leader.
-func (n *Node) permit(ctx context.Context, q question, member bool) error {
-	if member {
+func (n *Node) permit(ctx context.Context, q question) error {
+	if n.IsMember(q.ID) {
 		return fmt.Errorf("%w: %q", ErrMember, q.ID)
 	}
 	now := n.cfg.Monotonic()
 	n.admitMu.Lock()
 	maps.DeleteFunc(n.permits, func(_ string, until time.Duration) bool { return now >= until })
 	full := len(n.permits) >= permitMost
+	earlier := n.permits[q.ID]
 	if !full {
 		n.permits[q.ID] = now + permitTime
 	}
@@ -40,10 +41,18 @@ func (n *Node) permit(ctx context.Context, q question, member bool) error {
 		return nil
 	}
 	r, err := n.ask(ctx, q.Address, q.ID, question{Ask: askInvite, Address: n.cfg.Address})
-	if err != nil {
-		return fmt.Errorf("invite the node at %s: %w", q.Address, err)
+	if err == nil {
+		err = r.err()
 	}
-	return r.err()
+	if err == nil {
+		return nil
+	}
+	if !errors.Is(err, ErrUnknown) { // a refused call leaves no permission behind
+		n.admitMu.Lock()
+		n.permits[q.ID] = earlier
+		n.admitMu.Unlock()
+	}
+	return fmt.Errorf("invite the node at %s: %w", q.Address, err)
 }
 
 // accept records the address of the member that invited this node. The next attempt to join asks it first.

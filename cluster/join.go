@@ -52,7 +52,7 @@ func (n *Node) join(ctx context.Context) error {
 			n.waits.Store(nil)
 			select {
 			case <-n.ready:
-				return n.retirePromise()
+				return errors.Join(n.retirePromise(), n.checkBootNumber())
 			case <-ctx.Done():
 				return nil
 			}
@@ -123,6 +123,11 @@ func (n *Node) tryJoin(ctx context.Context) (why string, err error) {
 		})
 		if err == nil {
 			err = r.err()
+		}
+		n.mayBeAdmitted = n.mayBeAdmitted || errors.Is(err, ErrUnknown)
+		// A new leader does not know which disk its predecessor has admitted. A member without a vote has none to forget.
+		if errors.Is(err, ErrHadData) && n.mayBeAdmitted && slices.Contains(r.Members, Member{ID: n.cfg.NodeID, Address: n.cfg.Address}) {
+			err = nil
 		}
 		if (errors.Is(err, ErrHadData) || errors.Is(err, ErrLevel)) && n.fresh.Load() {
 			return "", err

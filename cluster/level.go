@@ -180,8 +180,6 @@ type answered struct {
 	err error
 }
 
-var errNoPort = errors.New("this node has no port for other nodes")
-
 // askMembers sends a question to all other members at once and returns their replies by node.
 func (n *Node) askMembers(ctx context.Context, q question) map[string]answered {
 	type answer struct {
@@ -200,9 +198,7 @@ func (n *Node) askMembers(ctx context.Context, q question) map[string]answered {
 			ctx, cancel := context.WithTimeout(ctx, levelAsk)
 			defer cancel()
 			a := answer{id: m.ID}
-			if a.err = errNoPort; n.cfg.Port != nil {
-				a.reply, a.err = n.ask(ctx, m.Address, m.ID, q)
-			}
+			a.reply, a.err = n.ask(ctx, m.Address, m.ID, q)
 			answers <- a
 		}()
 	}
@@ -234,6 +230,9 @@ func (n *Node) raiseLevel(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, levelRaise)
 	defer cancel()
 	if _, err := n.ProposeWait(ctx, n.cfg.RaiseLevel(level)); err != nil {
+		if errors.Is(err, ErrClosed) {
+			err = fmt.Errorf("%w: %w", ErrUnknown, err)
+		}
 		return fmt.Errorf("raise the level to %d: %w", level, err)
 	}
 	if now := n.cfg.Level(); now < level {

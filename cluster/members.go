@@ -64,6 +64,9 @@ var (
 	// ErrNoLeader means that there is no leader to make the change. It was not made.
 	ErrNoLeader = errors.New("no leader is known: wait for an election, or check the unreachable nodes")
 
+	// ErrOtherLeader means that a transfer has ended with the election of another node than the named one.
+	ErrOtherLeader = errors.New("another node was elected")
+
 	// ErrNotMember means that no member has that name.
 	ErrNotMember = errors.New("no node of that name belongs to the cluster")
 
@@ -125,7 +128,10 @@ type reply struct {
 }
 
 // coded are the errors that other nodes can recognize by their code.
-var coded = map[string]error{"no_leader": ErrNoLeader, "not_member": ErrNotMember, "had_data": ErrHadData, "member": ErrMember, "not_invited": ErrNotInvited, "level": ErrLevel}
+var coded = map[string]error{
+	"no_leader": ErrNoLeader, "not_member": ErrNotMember, "had_data": ErrHadData, "member": ErrMember, "not_invited": ErrNotInvited,
+	"level": ErrLevel, "unknown": ErrUnknown,
+}
 
 func (r *reply) fail(err error) {
 	r.Error = err.Error()
@@ -140,14 +146,20 @@ func (r *reply) err() error {
 	switch {
 	case coded[r.Code] != nil && r.Error != "":
 		return wrapped{r.Error, coded[r.Code]}
+	case isUnknownByText(r.Error):
+		return wrapped{r.Error, ErrUnknown}
 	case r.Error != "":
 		return errors.New(r.Error)
 	}
 	return nil
 }
 
-// ask sends a question to the node at an address. want is the node's id, or "" if it is unknown.
+// ask sends a question to the node at an address. want is the node's id, or "" if it is unknown. An error matches
+// ErrUnknown if the node may have got the question.
 func (n *Node) ask(ctx context.Context, address, want string, q question) (*reply, error) {
+	if n.cfg.Port == nil {
+		return nil, errors.New("this node has no port for other nodes")
+	}
 	c, err := n.cfg.Port.Dial(ctx, address, protoMembers, want)
 	if err != nil {
 		return nil, err
@@ -156,12 +168,12 @@ func (n *Node) ask(ctx context.Context, address, want string, q question) (*repl
 	_ = c.SetDeadline(clock.Deadline(askTime))
 	stop := context.AfterFunc(ctx, func() { _ = c.Close() })
 	defer stop()
-	if err := writeJSON(c, q); err != nil {
-		return nil, err
-	}
 	var r reply
-	if err := readJSON(c, &r); err != nil {
-		return nil, err
+	if err = writeJSON(c, q); err == nil {
+		err = readJSON(c, &r)
+	}
+	if err != nil {
+		return nil, wrapped{err.Error(), ErrUnknown}
 	}
 	if r.ID != c.Peer {
 		return nil, fmt.Errorf("node %q answers as %q", c.Peer, r.ID)
@@ -247,96 +259,9 @@ func (n *Node) do(ctx context.Context, from string, q question) error {
 		if !n.IsLeader() {
 			return ErrNoLeader
 		}
-		return n.changeMembers(ctx, q)
+		return n.makeChange(ctx, q)
 	}
 	return fmt.Errorf("unknown request %q: the nodes run different versions", q.Ask)
-}
-
-// Promote gives a replica a vote. Any member may be asked; the change is made when Promote returns nil.
-func (n *Node) Promote(ctx context.Context, id string) error {
-	return n.command(ctx, question{Ask: askPromote, ID: id})
-}
-
-// Remove removes a node from the cluster. The node then stops. See Promote.
-func (n *Node) Remove(ctx context.Context, id string) error {
-	return n.command(ctx, question{Ask: askRemove, ID: id})
-}
-
-// Transfer hands leadership to a node, or to the best voter if id is empty. See Promote.
-func (n *Node) Transfer(ctx context.Context, id string) error {
-	return n.command(ctx, question{Ask: askTransfer, ID: id})
-}
-
-// command carries out a change at the leader.
-func (n *Node) command(ctx context.Context, q question) error {
-	if n.IsLeader() {
-		return n.changeMembers(ctx, q)
-	}
-	address, leader := n.raft.LeaderWithID()
-	if leader == "" || n.cfg.Port == nil {
-		return ErrNoLeader
-	}
-	r, err := n.ask(ctx, string(address), string(leader), q)
-	if err != nil {
-		return fmt.Errorf("ask the leader %q: %w", leader, err)
-	}
-	if q.Ask == askUpgrade && r.Newest == 0 {
-		return fmt.Errorf("node %q leads and runs an older version of madang: replace it first", leader)
-	}
-	return r.err()
-}
-
-// changeMembers makes a change of the members. Only the leader calls it.
-func (n *Node) changeMembers(ctx context.Context, q question) error {
-	m, found := n.member(q.ID)
-	switch q.Ask {
-	case askPermit:
-		return n.permit(ctx, q, found)
-	case askUpgrade:
-		return n.raiseLevel(ctx)
-	}
-	if !found && (q.Ask != askTransfer || q.ID != "") {
-		return fmt.Errorf("%w: %q", ErrNotMember, q.ID)
-	}
-	var f raft.Future
-	switch q.Ask {
-	case askPromote:
-		if m.Voter {
-			return nil
-		}
-		f = n.raft.AddVoter(raft.ServerID(m.ID), raft.ServerAddress(m.Address), 0, changeTime)
-	case askRemove:
-		if m.ID == n.cfg.NodeID {
-			return errors.New("this node leads: hand leadership over first (madang cluster transfer)")
-		}
-		f = n.raft.RemoveServer(raft.ServerID(m.ID), 0, changeTime)
-	case askTransfer:
-		switch {
-		case q.ID == "":
-			f = n.endAtClose(n.raft.LeadershipTransfer())
-		case !m.Voter:
-			return fmt.Errorf("node %q is a replica, which never leads", m.ID)
-		case m.ID == n.cfg.NodeID:
-			return nil
-		case !n.contact.answers(m.ID):
-			return fmt.Errorf("node %q does not answer this leader: wait until it does, or choose another node", m.ID)
-		default:
-			f = n.endAtClose(n.raft.LeadershipTransferToServer(raft.ServerID(m.ID), raft.ServerAddress(m.Address)))
-		}
-	}
-	return wait(ctx, f)
-}
-
-// wait waits for a future of raft until ctx ends.
-func wait(ctx context.Context, f raft.Future) error {
-	done := make(chan error, 1)
-	go func() { done <- f.Error() }()
-	select {
-	case err := <-done:
-		return err
-	case <-ctx.Done():
-		return fmt.Errorf("%w: %w", ErrUnknown, context.Cause(ctx))
-	}
 }
 
 func (n *Node) member(id string) (Member, bool) {
@@ -376,6 +301,7 @@ func (n *Node) admit(q question) error {
 	if q.Fresh {
 		n.admitted[q.ID] = q.Boot // recorded first: a change that fails here may still be made, and the node then asks again
 	}
+	n.contact.record(q.ID, true, n.cfg.Monotonic()) // the silence of an earlier node of this name does not count
 	id, address := raft.ServerID(q.ID), raft.ServerAddress(q.Address)
 	var f raft.IndexFuture
 	if found && m.Voter {
@@ -383,7 +309,7 @@ func (n *Node) admit(q question) error {
 	} else {
 		f = n.raft.AddNonvoter(id, address, 0, changeTime)
 	}
-	if err := f.Error(); err != nil {
+	if err := wait(n.ctx, f); err != nil {
 		return err
 	}
 	delete(n.permits, q.ID)
@@ -434,7 +360,7 @@ func (n *Node) promoteIfCaughtUp(m Member) (replica bool) {
 	case r.Applied+maxPromoteLag < commit || r.Leader != n.cfg.NodeID:
 		return false
 	}
-	if err := n.changeMembers(ctx, question{Ask: askPromote, ID: m.ID}); err != nil {
+	if err := n.makeChange(ctx, question{Ask: askPromote, ID: m.ID}); err != nil {
 		n.log.Warn("cannot promote a node that has caught up to voter", "node", m.ID, "err", err)
 		return false
 	}

@@ -33,9 +33,10 @@ type Node struct {
 	openTransport    func()                   // opens raft's transport to other nodes
 	suspendTransport func(on bool)            // suspends and resumes raft's transport; nil for a node without a cluster
 	committed        func() uint64            // see raftTransport.committed; nil without a cluster
-	admitMu          slowMutex                // one admission or promise at a time; guards admitted and permits
+	admitMu          slowMutex                // one change of the members or promise at a time; guards admitted and permits
 	admitted         map[string]uint64        // boots of fresh nodes that this leader has admitted
 	permits          map[string]time.Duration // nodes that were named with Add, and until when they may join
+	mayBeAdmitted    bool                     // a request to join had an unknown outcome; only join uses it
 	inviteMu         sync.Mutex
 	invited          string // address of a member that has invited this node
 	contact          contact
@@ -56,7 +57,7 @@ type Node struct {
 	timeSteps atomic.Uint64
 	grown     chan struct{} // 1-buffered: a snapshot is due by size
 	observer  *raft.Observer
-	seen      chan raft.Observation
+	seen      chan raft.Observation // 1-buffered: the leader has changed
 
 	timeMu   sync.Mutex // guards the following fields
 	time     logTime
@@ -84,7 +85,7 @@ func newNode(cfg Config, boot uint64, sm StateMachine, fail *failure, logs *logS
 		admitMu: newSlowMutex(),
 		ready:   make(chan struct{}),
 		grown:   make(chan struct{}, 1),
-		seen:    make(chan raft.Observation, seenBuffer),
+		seen:    make(chan raft.Observation, 1),
 		change:  make(chan struct{}),
 		closed:  make(chan struct{}),
 		watched: make(chan struct{}),
@@ -117,11 +118,8 @@ func (n *Node) run(r *raft.Raft) {
 	n.prop.raft = entryLog{n}
 	n.prop.start()
 	n.observer = raft.NewObserver(n.seen, false, func(o *raft.Observation) bool {
-		switch o.Data.(type) {
-		case raft.LeaderObservation, raft.FailedHeartbeatObservation, raft.ResumedHeartbeatObservation:
-			return true
-		}
-		return false
+		_, isLeaderChange := o.Data.(raft.LeaderObservation)
+		return isLeaderChange
 	})
 	r.RegisterObserver(n.observer)
 	go func() {
@@ -151,10 +149,6 @@ func (n *Node) run(r *raft.Raft) {
 		})
 	}
 }
-
-// seenBuffer is the buffer for raft's observations. Raft drops what does not fit, and reports only once that a node
-// answers again.
-const seenBuffer = 1024
 
 // watch follows leadership, readiness and the clocks until Close.
 func (n *Node) watch() {
@@ -188,11 +182,8 @@ func (n *Node) watch() {
 				n.beginLeading(first)
 				first = false
 			}
-		case o := <-n.seen:
-			if _, ok := o.Data.(raft.LeaderObservation); ok {
-				n.broadcast()
-			}
-			n.observeHeartbeat(o)
+		case <-n.seen:
+			n.broadcast()
 		case <-tick.C:
 			if n.leading.Load() {
 				n.stamp() // detects a step of the wall clock on an idle node too
@@ -244,7 +235,7 @@ func (n *Node) beginLeading(fullStop bool) {
 	event := n.time.resume(last, wall, mono, fullStop)
 	n.timeMu.Unlock()
 	n.logTimeEvent(event)
-	n.contact.clear()
+	n.contact.clear(n.cfg.Monotonic())
 	n.leading.Store(true)
 	n.prop.lead(true)
 	n.log.Info("leading", "term", n.raft.CurrentTerm())

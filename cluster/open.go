@@ -153,7 +153,11 @@ func open(cfg Config, sm StateMachine) (_ *Node, err error) {
 	if err := cfg.checkDiffers(); err != nil {
 		return nil, err
 	}
-	boot, err := nextBoot(cfg.Disk, cfg.Dir, cfg.NodeID, cfg.Clock().UnixNano())
+	stored, err := cfg.LastBoot()
+	if err != nil {
+		return nil, err
+	}
+	boot, err := nextBoot(cfg.Disk, cfg.Dir, cfg.NodeID, max(cfg.Clock().UnixNano(), int64(stored)+1))
 	if err != nil {
 		return nil, err
 	}
@@ -221,6 +225,7 @@ func open(cfg Config, sm StateMachine) (_ *Node, err error) {
 	if over != nil {
 		n.openTransport, n.suspendTransport, n.committed = over.open, over.suspend, over.committed.Load
 		n.fsm.announce = over.commit
+		over.onHeartbeat = func(id string, hasAnswered bool) { n.contact.record(id, hasAnswered, cfg.Monotonic()) }
 		if err := n.recallPromise(); err != nil {
 			return nil, err
 		}
@@ -244,9 +249,9 @@ const (
 )
 
 // nextBoot returns the number of this start of the node, which is larger than every earlier one. It syncs the number
-// before it returns, because (node, boot, n) must identify one command only. wallNanos is the wall clock. It keeps the
-// number rising when the directory was wiped since the last start.
-func nextBoot(d Disk, dir, node string, wallNanos int64) (uint64, error) {
+// before it returns, because (node, boot, n) must identify one command only. The number is not below floor, which
+// keeps it rising when the directory was wiped or restored since the last start.
+func nextBoot(d Disk, dir, node string, floor int64) (uint64, error) {
 	name := filepath.Join(dir, bootFile)
 	last, owner, err := readBoot(d, name)
 	switch {
@@ -256,12 +261,28 @@ func nextBoot(d Disk, dir, node string, wallNanos int64) (uint64, error) {
 	case owner != node:
 		return 0, fmt.Errorf("%w: %s is node %q, started as %q", ErrOtherNode, dir, owner, node)
 	}
-	boot := max(last+1, uint64(max(wallNanos, 0)))
+	boot := max(last+1, uint64(max(floor, 0)))
 	line := fmt.Sprintf("%s %d %s\n", bootMagic, boot, node)
 	if err := writeFile(d, name, []byte(line)); err != nil {
 		return 0, fmt.Errorf("write boot number: %w", err)
 	}
 	return boot, nil
+}
+
+// errOldBoot stops a node whose commands the state machine would ignore.
+var errOldBoot = errors.New("this node's clock is behind an earlier start under its name: start the node again, which corrects that")
+
+// checkBootNumber returns errOldBoot if the cluster knows a higher boot number of this node. A node with an empty disk
+// learns that only when it has caught up. Its next start gets a number above it.
+func (n *Node) checkBootNumber() error {
+	stored, err := n.cfg.LastBoot()
+	if err != nil || stored <= n.boot {
+		return err
+	}
+	if _, err := nextBoot(n.cfg.Disk, n.cfg.Dir, n.cfg.NodeID, int64(stored)); err != nil {
+		return err
+	}
+	return errOldBoot
 }
 
 func readBoot(d Disk, name string) (boot uint64, node string, err error) {

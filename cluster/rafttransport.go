@@ -41,8 +41,9 @@ type raftTransport struct {
 	*raft.NetworkTransport                        // outgoing calls
 	urgent                 *raft.NetworkTransport // outgoing calls whose answer is useless when late
 
-	heartbeats heartbeats
-	announcers sync.Map // its keys are the *announcer of each pipeline
+	heartbeats  heartbeats
+	onHeartbeat func(id string, hasAnswered bool) // gets the outcome of each heartbeat; set before raft starts
+	announcers  sync.Map                          // its keys are the *announcer of each pipeline
 	// committed is the leader's commit index in the second append that arrived, and 0 before that. The leader may have
 	// made the first one before this node's start. Raft itself only reports how much of the index this node has.
 	committed atomic.Uint64
@@ -71,7 +72,7 @@ type raftTransport struct {
 func newRaftTransport(port *link.Port, address string, urgentTime time.Duration, log *slog.Logger) *raftTransport {
 	t := &raftTransport{
 		port: port, address: raft.ServerAddress(address), log: log, rpcs: make(chan raft.RPC), done: make(chan struct{}),
-		in: map[string]*inbound{}, out: map[*watched]struct{}{},
+		in: map[string]*inbound{}, out: map[*watched]struct{}{}, onHeartbeat: func(string, bool) {},
 	}
 	t.NetworkTransport = t.network(&dialer{t: t, done: t.done}, raftIOTime)
 	t.urgent = t.network(&dialer{t: t, done: t.done}, urgentTime)
@@ -279,6 +280,7 @@ func (t *raftTransport) AppendEntries(id raft.ServerID, at raft.ServerAddress, a
 	if isHeartbeat(args) {
 		err := t.urgent.AppendEntries(id, target(id, at), args, resp)
 		t.heartbeats.record(id, err)
+		t.onHeartbeat(string(id), err == nil)
 		return err
 	}
 	limitAppend(args)

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"strings"
 
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/cluster/link"
@@ -106,19 +107,24 @@ func (a *App) Transfer(ctx context.Context, node string) error {
 // Upgrade raises the cluster to the newest level that all its nodes support.
 func (a *App) Upgrade(ctx context.Context) error { return changeProblem(a.node.Upgrade(ctx)) }
 
-// changeProblem turns the error of a refused change into a problem document for the admin.
+// changeProblem turns the error of a change into a problem document for the admin.
 func changeProblem(err error) error {
-	switch {
-	case err == nil:
+	if err == nil {
 		return nil
-	case errors.Is(err, cluster.ErrNotMember):
-		return problem.New(problem.NotFound, "%s.", err)
-	case errors.Is(err, cluster.ErrNoLeader):
-		return problem.New(problem.NoQuorum, "%s.", err)
-	case errors.Is(err, cluster.ErrUnknown):
-		return problem.New(problem.OutcomeUnknown, "%s.", err)
 	}
-	return asItWas("%s.", err)
+	text := err.Error()
+	text = strings.ToUpper(text[:1]) + text[1:]
+	switch {
+	case errors.Is(err, cluster.ErrUnknown):
+		return problem.New(problem.OutcomeUnknown, "The change may have been made; check `madang cluster status` before you repeat it. %s.", text)
+	case errors.Is(err, cluster.ErrOtherLeader):
+		return problem.New(problem.Conflict, "%s.", text)
+	case errors.Is(err, cluster.ErrNotMember):
+		return problem.New(problem.NotFound, "%s.", text)
+	case errors.Is(err, cluster.ErrNoLeader):
+		return problem.New(problem.NoQuorum, "%s.", text)
+	}
+	return asItWas("%s.", text)
 }
 
 // asItWas returns the problem for a refused change, and adds that the cluster is unchanged.

@@ -68,7 +68,7 @@ func (a *App) openData(o *Options) error {
 	}
 	cc.PendingBytes = pendingBytes(&a.cfg.Limits)
 	cc.DiskPatience = a.cfg.Limits.DiskPatience
-	cc.DiskFull = a.full.Load
+	cc.DiskFull, cc.LastBoot = a.full.Load, a.lastBoot
 	cc.MaxEntryBytes = entryBytes(a.cfg.Limits.Message, cc.MaxEntryBytes)
 	a.setLevels(&cc)
 	if err := a.openCluster(&cc, o); err != nil {
@@ -86,6 +86,17 @@ func (a *App) openData(o *Options) error {
 		return node.Close(ctx)
 	})
 	return nil
+}
+
+// lastBoot returns the newest boot of this node that the store knows, or 0.
+func (a *App) lastBoot() (uint64, error) {
+	nodes, err := a.store.Nodes()
+	for _, n := range nodes {
+		if n.Name == a.nodeName() {
+			return n.Boot, err
+		}
+	}
+	return 0, err
 }
 
 // mostEntry is the largest entry that package cluster accepts. It also bounds messages when limits.message is off.

@@ -162,9 +162,9 @@ func (a *App) Drain(ctx context.Context, node string, on bool) error {
 	answers := a.node.Peers().Ask(ctx, node, []byte(question))
 	switch {
 	case len(answers) == 0:
-		return problem.New(problem.OutcomeUnknown, "Node %q does not answer.", node)
+		return problem.New(problem.OutcomeUnknown, "Node %q does not answer, and may have got the request; check `madang cluster status`.", node)
 	case len(answers[0]) > 0:
-		return asItWas("%s", answers[0])
+		return problem.New(problem.Conflict, "%s", answers[0]) // the detail of drainSelf
 	}
 	return nil
 }

@@ -159,6 +159,14 @@ func (c *Cluster) PowerCut(rng *rand.Rand, dark func(), victims ...*Node) {
 	c.Meet()
 }
 
+// Kill ends a node without a word to the others, like kill -9. Begin starts it again. Kill also heals all cuts.
+func (c *Cluster) Kill(n *Node) {
+	c.Isolate(n)
+	n.plug.pull()
+	_ = n.TryStop(100 * time.Millisecond) // it cannot commit its last commands
+	c.Heal()
+}
+
 // At returns the addresses for clients, in the order of the nodes.
 func (c *Cluster) At() []mqtttest.Addresses {
 	var out []mqtttest.Addresses

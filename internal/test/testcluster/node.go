@@ -4,6 +4,7 @@ package testcluster
 
 import (
 	"context"
+	"errors"
 	"io"
 	"log/slog"
 	"math/rand/v2"
@@ -164,13 +165,30 @@ func (n *Node) Disk() (disk *vfs.MemFS, dir string) {
 
 func (n *Node) awaitReady() {
 	n.t.Helper()
+	if err := n.tryAwaitReady(); err != nil {
+		n.t.Fatalf("start: %v", err)
+	}
+}
+
+func (n *Node) tryAwaitReady() error {
 	select {
 	case <-n.Ready():
+		return nil
 	case err := <-n.Failed():
-		n.t.Fatalf("start: %v", err)
+		return err
 	case <-time.After(startTime):
-		n.t.Fatal("the node is not ready in time")
+		return errors.New("the node is not ready in time")
 	}
+}
+
+// Wipe gives a stopped node an empty disk in memory.
+func (n *Node) Wipe() { n.mem = vfs.NewMem() }
+
+// TryBegin is Begin for a node that may fail before it is ready.
+func (n *Node) TryBegin() error {
+	n.t.Helper()
+	n.start()
+	return n.tryAwaitReady()
 }
 
 // Crash restarts the node after a fault, with everything it has written to its file system in memory. The old App may
