@@ -64,6 +64,9 @@ type Limits struct {
 	Retained        uint64 // values of plain topics
 	SharedGroups    uint64
 	GuestSessions   int
+	PlainMessage    int           // bytes of a payload on a plain topic
+	PlainFilters    int           // per session
+	PlainSessions   int           // per user
 	Connections     int           // of the node
 	Connecting      int           // CONNECTs handled at once
 	ConnectQueue    int           // CONNECTs that wait for their turn
@@ -110,6 +113,8 @@ type Config struct {
 	Elsewhere func(transport string) string
 	Limits    Limits // initial limits; see SetLimits
 	Logger    *slog.Logger
+
+	CopyPerID bool // a plain message that matches several filters is sent once for each subscription identifier
 
 	Workers int  // 0 = one for two processors
 	Alone   bool // one system call for each send, even where the kernel can batch them

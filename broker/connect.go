@@ -304,9 +304,11 @@ func (b *Broker) open(c *client, pk *packets.Packet) error {
 	}
 	var present bool
 	var sess *storage.Session
-	if hooks.HasSessions(id) {
+	if hooks.HasSessions(id) || c.plain.isNamedGuest {
 		b.beginTransition(c)
 		defer b.endTransition(c)
+	}
+	if hooks.HasSessions(id) {
 		var err error
 		if present, sess, err = b.takeSession(c, pk, expiry); err != nil {
 			b.releaseLocal(c)
@@ -328,10 +330,16 @@ func (b *Broker) open(c *client, pk *packets.Packet) error {
 	if resumed != nil {
 		present, continued = true, resumed.session
 	}
+	if id.Guest && c.plain.isPersistent {
+		c.GuestSession, sess = c.plain.owner, continued
+	}
 	var notice *problem.Event
 	if refusedWill != nil {
 		b.count(refusedWill)
 		notice = &problem.Event{Op: problem.OpWill, Topic: pk.Connect.WillTopic, Problem: refusedWill}
+		if c.Version != frame.V5 {
+			c.LogUnseen(*notice)
+		}
 	}
 	backlog := askedBacklog(pk)
 	if sess != nil {

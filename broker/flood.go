@@ -177,7 +177,12 @@ func (c *client) countControl() {
 		return
 	}
 	if c.controlRate == nil {
-		c.controlRate = rate.NewLimiter(controlPerSecond, max(controlBurst, c.b.limits().SessionFilters))
+		l := c.b.limits()
+		burst := max(controlBurst, l.SessionFilters)
+		if c.mayUsePlain() {
+			burst = max(burst, l.PlainFilters)
+		}
+		c.controlRate = rate.NewLimiter(controlPerSecond, burst)
 	}
 	if !c.controlRate.AllowN(clock.Now(), 1) {
 		c.flood.mu.Lock()

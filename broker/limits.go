@@ -121,6 +121,22 @@ func (b *Broker) checkFilter(name string) *problem.Problem {
 	return nil
 }
 
+// plainMessage returns the largest payload on a plain topic, and the key that a refusal names.
+func (l *Limits) plainMessage() (int, limit.Key) {
+	if l.PlainMessage == l.Message {
+		return l.Message, limit.Message
+	}
+	return l.PlainMessage, limit.PlainMessage
+}
+
+// plainFilters returns from how many filters on a session can add no plain one, and the key that a refusal names.
+func (l *Limits) plainFilters() (int, limit.Key) {
+	if l.PlainFilters == l.SessionFilters {
+		return l.SessionFilters, limit.FiltersPerSession
+	}
+	return l.PlainFilters, limit.PlainFilters
+}
+
 // maxPacket is above the size of any MQTT packet.
 const maxPacket = 1 << 28
 

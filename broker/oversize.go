@@ -19,7 +19,12 @@ const maxOverhead = 128 << 10
 // maxReadPacket returns the size of the largest packet of the client that is read into memory.
 func (c *client) maxReadPacket() int {
 	most := cmp.Or(max(c.announced.packet, 0), maxPacket)
-	if message := c.b.limits().Message; message > 0 {
+	l := c.b.limits()
+	message := l.Message
+	if message > 0 && (l.PlainMessage > message || l.PlainMessage <= 0) && c.mayUsePlain() {
+		message = l.PlainMessage
+	}
+	if message > 0 {
 		return min(most, message+maxOverhead)
 	}
 	return most
@@ -41,6 +46,10 @@ func (c *client) refuseOversize(pr *transport.PacketReader, e *transport.TooLarg
 	if err := c.resolveAlias(&pk); err != nil {
 		return err
 	}
+	most, key := c.b.limits().Message, limit.Message
+	if c.isPlain(pk.TopicName) && c.mayUsePlain() {
+		most, key = c.b.limits().plainMessage()
+	}
 	size := min(e.Length, max(c.b.limits().Message, 0)) // the broker read it, so it counts
 	a, done, err := c.beginPublish(&pk, int64(size))
 	if done || err != nil {
@@ -48,7 +57,7 @@ func (c *client) refuseOversize(pr *transport.PacketReader, e *transport.TooLarg
 	}
 	pk.Payload = nil
 	p := newPublication(a, &pk, size)
-	p.refusal = problem.Over(problem.TooLarge, limit.Message, "A message has at most %d bytes; this packet has %d.", c.b.limits().Message, e.Length)
+	p.refusal = problem.Over(problem.TooLarge, key, "A message has at most %d bytes; this packet has %d.", most, e.Length)
 	c.handle(&p)
 	return nil
 }

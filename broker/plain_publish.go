@@ -37,7 +37,7 @@ func (c *client) draftPlain(name string, payload []byte, qos byte, retain bool, 
 
 // checkPlain returns why the client may not publish a message, nil if it may.
 func (c *client) checkPlain(cmd *command.PlainPublish) *problem.Problem {
-	switch most := c.b.limits().Message; {
+	switch most, key := c.b.limits().plainMessage(); {
 	case !wildcard.ValidTopic(cmd.Topic):
 		return problem.New(problem.BadPayload, "A topic must not be empty, and must not contain + or #.")
 	case strings.ContainsFunc(cmd.Topic, isDisallowed):
@@ -45,7 +45,7 @@ func (c *client) checkPlain(cmd *command.PlainPublish) *problem.Problem {
 	case !c.rights().MayWrite(cmd.Topic):
 		return problem.New(problem.Forbidden, "You may not publish to this topic; auth.acl_file and auth.plain_topics decide who may.")
 	case most > 0 && len(cmd.Payload) > most:
-		return problem.Over(problem.TooLarge, limit.Message, "A message has at most %d bytes; this one has %d.", most, len(cmd.Payload))
+		return problem.Over(problem.TooLarge, key, "A message has at most %d bytes; this one has %d.", most, len(cmd.Payload))
 	}
 	return nil
 }

@@ -16,7 +16,7 @@ import (
 
 // The stored session of a user's device also holds its state in plain topics. Other clients get a plain session when they
 // need a record in the log: a guest that keeps its session, and a clean session with a will or a shared subscription.
-// Chat does not see plain sessions, since no user can have their names.
+// No user can have the name of a plain session. That of a guest also stores the guest's filters and positions in chat.
 
 // plainState is the part of a client that concerns plain topics.
 type plainState struct {
@@ -62,6 +62,9 @@ func (b *Broker) hasPlainLog() bool { return b.cfg.Store.Level() >= 2 }
 
 // plainOpen reports whether plain topics exist for the client.
 func (c *client) plainOpen() bool { return c.b.policy.Load().Open(c.Identity()) && c.b.hasPlainLog() }
+
+// mayUsePlain reports whether the client may read or write any plain topic.
+func (c *client) mayUsePlain() bool { return c.plainOpen() && c.rights().HasAny() }
 
 // initPlain sets the fields that follow from the CONNECT.
 func (c *client) initPlain(pk *packets.Packet, isBridge bool) {

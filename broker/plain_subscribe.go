@@ -10,7 +10,6 @@ import (
 	"github.com/madang-chat/madang/hooks/acl"
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/problem"
-	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/wildcard"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -40,7 +39,8 @@ func (c *client) grantPlain(f *packets.Subscription) (*plain.Grant, *problem.Pro
 			return nil, problem.Over(problem.Limit, limit.SharedGroups, "%d shared groups are the limit; join one of them.", l.SharedGroups)
 		}
 	}
-	if bad := c.filters.Add(topic.Filter{Raw: f.Filter}, l.SessionFilters); bad != nil {
+	most, key := l.plainFilters()
+	if bad := c.filters.AddRaw(f.Filter, most, key); bad != nil {
 		return nil, bad
 	}
 	g := &plain.Grant{RetainHandling: f.RetainHandling, Subscription: command.Subscription{

@@ -45,8 +45,8 @@ func (b *Broker) extendTransition(epoch uint64) (end func()) {
 func (b *Broker) beginRelease(c *client) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if c.Stored {
-		b.inTransition[c] = c.Epoch - 1
+	if c.KeepsPosition() {
+		b.inTransition[c] = c.Owner().Epoch - 1
 	}
 }
 

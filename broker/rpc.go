@@ -143,8 +143,8 @@ func (c *client) replayCall(ctx context.Context, params json.RawMessage) (json.R
 	if bad != nil {
 		return nil, bad
 	}
-	if c.Stored {
-		cmd := &command.Subscribe{Session: c.Session, Epoch: c.Epoch, Positions: []command.RoomSeq{{
+	if o := c.Owner(); c.KeepsPosition() {
+		cmd := &command.Subscribe{Session: o.Session, Epoch: o.Epoch, Positions: []command.RoomSeq{{
 			Room: in.Room, Seq: c.ReplayPosition(in.Room, from),
 		}}}
 		res, err := proposeWait(ctx, c.b.cfg.Log, cmd)

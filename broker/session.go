@@ -11,6 +11,7 @@ import (
 
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/hooks/topic"
@@ -28,8 +29,8 @@ func (b *Broker) claimLocal(c *client) error {
 	if old == nil {
 		return nil
 	}
-	limit, patience := time.NewTimer(takeWait), time.NewTimer(takePatience)
-	defer limit.Stop()
+	deadline, patience := time.NewTimer(takeWait), time.NewTimer(takePatience)
+	defer deadline.Stop()
 	defer patience.Stop()
 	for ; old != nil; old = b.tryClaimLocal(c) {
 		old.TakenOver.Store(true)
@@ -39,7 +40,7 @@ func (b *Broker) claimLocal(c *client) error {
 			c.inherit(old)
 		case <-patience.C:
 			b.releases.SkipQueue(&old.release)
-		case <-limit.C:
+		case <-deadline.C:
 			return unavailable("the device's other connection has not ended; try again in a few seconds")
 		case <-b.ctx.Done():
 			return unavailable("the node is shutting down")
@@ -123,7 +124,7 @@ func (b *Broker) finish(c *client) {
 	case c.Stored:
 		cmd = &command.Release{Session: c.Session, Epoch: c.Epoch, Pos: left.Pos, Lag: left.Lag, Unacknowledged: unfinished}
 	case o != nil:
-		cmd = &command.Release{Session: o.Session, Epoch: o.Epoch}
+		cmd = &command.Release{Session: o.Session, Epoch: o.Epoch, Pos: left.Pos, Lag: left.Lag}
 	}
 	if cmd != nil {
 		cmd.KeepWill = !c.noWill.Load() && (c.will == nil || c.will.plain == nil || c.rights().MayWrite(c.will.plain.Topic))
@@ -322,12 +323,20 @@ func (b *Broker) takeSession(c *client, pk *packets.Packet, expiry uint32) (pres
 		Session: c.Session, Node: b.cfg.Node, Boot: b.cfg.Boot, Clean: pk.Connect.Clean, Expiry: expiry,
 		MaxSessions: b.limits().SessionsPerUser, Backlog: askedBacklog(pk),
 	}
+	if b.cfg.Store.Level() >= 3 && c.mayUsePlain() {
+		take.MayUsePlain, take.MaxPlainSessions = true, b.limits().PlainSessions
+	}
 	if c.will != nil && c.will.action.Live == nil {
 		take.Will, take.PlainWill, take.WillDelay = c.will.action.Append, c.will.plain, c.will.delay
 	}
 	r, err := b.take(c.Context, take)
 	if err != nil {
 		return false, nil, err
+	}
+	if r.Detail != "" {
+		b.cfg.Refusals.Add(limit.SessionsPerUser)
+		b.log.Info("a new session has replaced a chat session that was never resumed (limits.sessions_per_user)",
+			"user", c.Identity().Login(), "device", c.Session.Client, "replaced", r.Detail)
 	}
 	b.setEpoch(c, r.Epoch)
 	sess, err = b.cfg.Store.Session(c.Session)

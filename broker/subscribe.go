@@ -64,10 +64,11 @@ func (c *client) subscribe(body []byte) error {
 // subscribeChat puts the filters of chat in force. It returns the command that stores them, nil if none is needed.
 func (c *client) subscribeChat(r *delivery.Request) command.Command {
 	positions := c.Subscribe(r)
-	if !c.Stored || len(r.Granted) == 0 {
+	if !c.KeepsPosition() || len(r.Granted) == 0 {
 		return nil
 	}
-	cmd := &command.Subscribe{Session: c.Session, Epoch: c.Epoch}
+	o := c.Owner()
+	cmd := &command.Subscribe{Session: o.Session, Epoch: o.Epoch}
 	for _, s := range r.Granted {
 		cmd.Add = append(cmd.Add, command.Subscription{Filter: s.Filter.Raw, QoS: s.QoS, ID: s.ID, NoLocal: s.NoLocal, RAP: s.RetainAsPublished})
 	}
@@ -221,8 +222,8 @@ func (c *client) unsubscribe(body []byte) error {
 	c.countFilters(c.filters.Len())
 	a.Raw = c.unsuback(pk.PacketID, codes)
 	var cmd command.Command
-	if c.Stored {
-		cmd = &command.Subscribe{Session: c.Session, Epoch: c.Epoch, Remove: names, Positions: forget}
+	if o := c.Owner(); c.KeepsPosition() {
+		cmd = &command.Subscribe{Session: o.Session, Epoch: o.Epoch, Remove: names, Positions: forget}
 	}
 	c.answerAfter(a, c.unsubscribePlain(plainFilters), cmd)
 	return nil

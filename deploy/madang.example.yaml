@@ -60,6 +60,7 @@ rooms:
 # 0 switches a limit off. These limits are changed most often.
 limits:
   message: 256KiB
+  plain_message: 2MiB
   messages_per_second: 50
   bytes_per_second: 1MiB
   connections: 100000

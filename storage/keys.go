@@ -33,6 +33,7 @@ const (
 	prefixCID           = 'D'
 	prefixCIDBySeq      = 'C'
 	prefixSession       = 'S'
+	prefixChatSession   = 'h'
 	prefixLag           = 'X'
 	prefixUserCounts    = 'Q'
 	prefixOutbox        = 'O'

@@ -2,6 +2,8 @@ package storage
 
 import (
 	"bytes"
+	"slices"
+	"strings"
 
 	"github.com/madang-chat/madang/storage/kv"
 )
@@ -51,6 +53,27 @@ func (t *tx) eachKey(from, to []byte, f func(k, v []byte)) {
 	for _, k := range changed {
 		f([]byte(k), t.written[k])
 	}
+}
+
+// firstNames returns the first n keys with a prefix in byte order, without the prefix. It sees the same keys as eachKey.
+func (t *tx) firstNames(prefix []byte, n int) (names []string) {
+	if !t.removed(prefix) {
+		if err := kv.ScanRange(t.s.db, prefix, kv.End(prefix), func(k, _ []byte) (bool, error) {
+			if _, over := t.written[string(k)]; !over {
+				names = append(names, string(k[len(prefix):]))
+			}
+			return len(names) < n, nil
+		}); err != nil {
+			t.fail(err)
+		}
+	}
+	for k, v := range t.written {
+		if name, ok := strings.CutPrefix(k, string(prefix)); ok && v != nil {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names[:min(len(names), n)]
 }
 
 // removed reports whether k is in a range that this batch removed.

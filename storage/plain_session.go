@@ -79,6 +79,9 @@ func (t *tx) plainSubscribe(c *command.PlainSubscribe) command.Result {
 		remove(filter)
 		t.leaveGroup(id, filter)
 	}
+	if len(rec.Plain) > 0 {
+		t.setChatSession(id, false)
+	}
 	t.setSession(id, rec)
 	t.drainGroups(c.Add)
 	return command.Result{}

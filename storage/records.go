@@ -74,6 +74,10 @@ func userRecords() []recordKind {
 			prefix: string(prefixSession), owner: ofUser, cbor: []any{sessionRecord{}}, check: (*verifier).session, showsNamespace: true,
 			deleteUser: duty{run: func(t *tx, x *deleteTarget) { t.endSessions(x.user) }, by: "drop"}, exportUser: duty{line: "device"},
 		},
+		{ // h ns 00 user 00 client: a session that counts for limits.sessions_per_user (session_limit.go)
+			prefix: string(prefixChatSession), owner: ofUser, check: (*verifier).chatSession,
+			deleteUser: withSession, exportUser: isDerived,
+		},
 		{ // X ns 00 user 00 client 00 room: lag of a session in a room, as the next entry to deliver
 			prefix: string(prefixLag), owner: ofUser, check: (*verifier).lag,
 			deleteUser: withSession, exportUser: isDelivery,

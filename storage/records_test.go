@@ -93,6 +93,7 @@ func sample(t *testing.T, fs vfs.FS) *testLog {
 		&command.Active{Users: []command.ActiveAt{{NS: "chat", User: SampleUser, At: 1}}},
 		&command.Contact{NS: "chat", User: "bob", Other: SampleUser, On: true}, &command.Contact{NS: "chat", User: SampleUser, Other: "bob", On: true},
 		&command.Block{NS: "chat", User: "eve", Other: SampleUser, On: true}, &command.Release{Session: device, Epoch: 1}, plain,
+		taking(SessionID{NS: "chat", User: SampleUser, Client: "tab"}, 60),
 	} {
 		l.done(c)
 		l.carry()

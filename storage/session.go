@@ -137,14 +137,12 @@ func (t *tx) take(c *command.Take) command.Result {
 		}
 	}
 	known := rec != nil
+	var admitted command.Result
 	if !known {
-		n := t.counts(c.Session.NS, c.Session.User)
-		if c.MaxSessions > 0 && n.Sessions >= c.MaxSessions {
-			if r := t.replaceSession(c); r.Outcome != command.Done {
-				return r
-			}
-			n = t.counts(c.Session.NS, c.Session.User)
+		if admitted = t.admitSession(c); admitted.Outcome != command.Done {
+			return admitted
 		}
+		n := t.counts(c.Session.NS, c.Session.User)
 		n.Sessions++
 		t.setCounts(c.Session.NS, c.Session.User, n)
 		rec = &sessionRecord{}
@@ -170,6 +168,7 @@ func (t *tx) take(c *command.Take) command.Result {
 		t.endPlain(c.Session, rec)
 	}
 	t.setSession(c.Session, next)
+	t.setChatSession(c.Session, len(next.Plain) == 0 && (len(next.Filters) > 0 || !c.MayUsePlain))
 	t.drainGroups(next.Plain)
 	// MQTT 5, 3.1.3.2.2: a will is not published if a new connection takes the session before the will delay has
 	// passed. If the old connection is still open, it ends here without a normal DISCONNECT.
@@ -177,7 +176,7 @@ func (t *tx) take(c *command.Take) command.Result {
 		t.publishWill(c.Session, rec)
 	}
 	t.changed.Taken = append(t.changed.Taken, Taken{Session: c.Session, Epoch: next.Epoch, Node: c.Node, Boot: c.Boot})
-	return command.Result{Epoch: next.Epoch, Present: present}
+	return command.Result{Epoch: next.Epoch, Present: present, Detail: admitted.Detail}
 }
 
 // sentUntil returns the log time until which earlier connections of a session may have been sent entries after its
@@ -201,6 +200,7 @@ const NeverExpires = 0xffffffff
 // endSession removes a session and publishes its will, if it still has one.
 func (t *tx) endSession(id SessionID, rec *sessionRecord) {
 	t.del(sessionKey(id))
+	t.setChatSession(id, false)
 	t.deleteLags(id)
 	t.endPlain(id, rec)
 	t.deletePushTokens(id)
@@ -251,6 +251,9 @@ func (t *tx) subscribe(c *command.Subscribe) command.Result {
 	}
 	for _, p := range c.Positions {
 		t.setLag(c.Session, p.Room, p.Seq)
+	}
+	if len(c.Add) > 0 && len(rec.Plain) == 0 {
+		t.setChatSession(c.Session, true)
 	}
 	if len(c.Add) > 0 || len(c.Remove) > 0 {
 		t.setSession(c.Session, rec)

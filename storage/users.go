@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/storage/command"
-	"github.com/madang-chat/madang/storage/kv"
 )
 
 // Limits of the data stored per user. Rooms have the same limits for attributes.
@@ -375,11 +374,7 @@ func (t *tx) endTokens(rec *userRecord) {
 // endSessions ends at most sessionsPerEnd sessions of a user. The others expire, and are discarded if their device
 // reconnects.
 func (t *tx) endSessions(k UserKey) {
-	prefix := key(prefixSession, k.NS, k.User)
-	var clients []string
-	t.eachKey(prefix, kv.End(prefix), func(k, _ []byte) { clients = append(clients, string(k[len(prefix):])) })
-	slices.Sort(clients)
-	for _, c := range clients[:min(len(clients), sessionsPerEnd)] {
+	for _, c := range t.firstNames(key(prefixSession, k.NS, k.User), sessionsPerEnd) {
 		id := SessionID{NS: k.NS, User: k.User, Client: unescapeName(c)}
 		if s := t.session(id); s != nil {
 			t.endSession(id, s)

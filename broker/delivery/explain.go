@@ -14,7 +14,11 @@ func (w *worker) explain(c *Subscriber, a *Answer) {
 	case a.Refusal != nil:
 		w.p.Stats.Refused.Add(1)
 		w.p.count(a.Refusal)
-		w.sendError(c, problem.Event{Op: problem.OpPublish, Topic: a.Topic, CID: a.CID, MID: a.PacketID, Problem: a.Refusal})
+		e := problem.Event{Op: problem.OpPublish, Topic: a.Topic, CID: a.CID, MID: a.PacketID, Problem: a.Refusal}
+		if (c.Version != frame.V5 || a.Kind == 0) && c.wants(topic.MeError) == nil {
+			c.LogUnseen(e)
+		}
+		w.sendError(c, e)
 	case a.Refusal == nil && a.Room != "":
 		if c.wants(topic.MeAck) == nil {
 			return

@@ -46,17 +46,18 @@ func (p *Pool) LagReports(pos uint64) iter.Seq[*LagReport] {
 
 // addLags adds a client to the report. It leaves out detached clients, whose position Detach has returned.
 func (w *worker) addLags(c *Subscriber, pos uint64, r *LagReport) {
-	if !c.Stored || c.detached {
+	if !c.KeepsPosition() || c.detached {
 		return
 	}
 	r.Stored++
+	owner := c.Owner()
 	c.takeAcks()
 	if c.resuming != nil || c.joining > 0 {
-		r.Complete = min(r.Complete, c.Epoch-1)
+		r.Complete = min(r.Complete, owner.Epoch-1)
 	}
 	for _, cur := range c.cursors {
 		if lag, changed := w.lagBehind(cur, pos); changed {
-			r.Lags = append(r.Lags, Lag{command.LagOf{Session: c.Session, Epoch: c.Epoch, Room: cur.room.key.Room, Seq: lag}, cur})
+			r.Lags = append(r.Lags, Lag{command.LagOf{Session: owner.Session, Epoch: owner.Epoch, Room: cur.room.key.Room, Seq: lag}, cur})
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 // missedBefore returns the first entry before a replay that the device of c missed since it was last connected, 0 = none.
 func (p *Pool) missedBefore(c *Subscriber, k storage.RoomKey, s *Subscription, start uint64) uint64 {
-	if c.LastSeen == 0 || c.Stored || s.Filter.Replay.Mode != topic.ReplayLast {
+	if c.LastSeen == 0 || c.KeepsPosition() || s.Filter.Replay.Mode != topic.ReplayLast {
 		return 0
 	}
 	r, err := p.cfg.Store.Room(k)

@@ -85,6 +85,8 @@ type Stats struct {
 // Pool delivers to all subscribers of a node. It divides them among its workers. Its methods are safe for concurrent
 // use and do not block, unless they say so.
 type Pool struct {
+	unseen unseenRefusals
+
 	Stats Stats
 
 	cfg     Config

@@ -132,7 +132,7 @@ func (w *worker) startSubscriptions(c *Subscriber, r *Request) map[string]uint64
 			if r.retain[i] == retainNever { // no retained value replaces the changes that come before the SUBACK
 				w.attach(c, k, 0)
 			}
-			if c.Stored && !covered[n] && cur.qos > 0 {
+			if c.KeepsPosition() && !covered[n] && cur.qos > 0 {
 				if _, replayed := positions[k.Room]; !replayed {
 					positions[k.Room] = cur.next
 				}

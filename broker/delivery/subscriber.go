@@ -37,7 +37,8 @@ type Subscriber struct {
 	Online         *presence.Device
 	Context        context.Context // ends with the connection
 	Cancel         context.CancelFunc
-	Stored         bool // the session outlives the connection
+	GuestSession   *command.Owner // the plain session of a guest, which also stores its filters and positions in chat; nil = none
+	Stored         bool           // the session outlives the connection
 
 	// Safe for concurrent use.
 	ReadPaused atomic.Bool                   // the broker paused reading; the client is not idle
@@ -82,6 +83,17 @@ type Subscriber struct {
 	plain        *plain.Session // nil = it has not used plain topics
 }
 
+// KeepsPosition reports whether the log stores the client's filters and positions in chat.
+func (c *Subscriber) KeepsPosition() bool { return c.Stored || c.GuestSession != nil }
+
+// Owner returns the session that stores them, and its epoch.
+func (c *Subscriber) Owner() command.Owner {
+	if c.GuestSession != nil {
+		return *c.GuestSession
+	}
+	return command.Owner{Session: c.Session, Epoch: c.Epoch}
+}
+
 // Init gives a subscriber its worker. Its methods may be used from then on.
 func (p *Pool) Init(c *Subscriber) {
 	c.w = p.workerOf(c.Session)
@@ -104,7 +116,7 @@ func (c *Subscriber) Detach(how presence.Ending) (left Position) {
 	w := c.w
 	dispatched := w.p.dispatchedPos.Load() // the worker has processed everything up to this position before the call runs
 	w.call(func() {
-		if c.Stored {
+		if c.KeepsPosition() {
 			c.takeAcks() // the last PUBACKs may have come right before the end
 			left = w.position(c, dispatched)
 		}

@@ -80,6 +80,11 @@ func (p *Policy) For(id auth.Identity, clientID string) Rights {
 	return r
 }
 
+// HasAny reports whether a rule lets the client read or write some plain topic.
+func (r *Rights) HasAny() bool {
+	return r.all || slices.ContainsFunc(r.rules, func(x rule) bool { return x.access != deny })
+}
+
 // MayRead reports whether the client may get messages of a topic.
 func (r *Rights) MayRead(name string) bool {
 	if IsSys(name) {

@@ -58,6 +58,9 @@ const (
 	Retained
 	SharedGroups
 	GuestSessions
+	PlainMessage
+	PlainFilters
+	PlainSessions
 	end
 )
 
@@ -77,6 +80,7 @@ var names = [end]string{
 	AddressMessagesPerSecond: "address_messages_per_second", AddressBytesPerSecond: "address_bytes_per_second",
 	PlainMessagesPerSecond: "plain_messages_per_second", PlainBytesPerSecond: "plain_bytes_per_second", Retained: "retained",
 	SharedGroups: "shared_groups", GuestSessions: "guest_sessions",
+	PlainMessage: "plain_message", PlainFilters: "plain_filters", PlainSessions: "plain_sessions",
 }
 
 // prefix is the common prefix of the configuration keys.

@@ -21,14 +21,19 @@ func NewHeld(raw ...string) *Held {
 // Add adds a filter, or returns a refusal if the session has reached the limit. It changes nothing if the session
 // already has the filter, with or without a replay. most is the maximal number of filters, 0 = no limit.
 func (h *Held) Add(f Filter, most int) *problem.Problem {
-	i, again := slices.BinarySearch(h.raw, f.Raw)
+	return h.AddRaw(f.Raw, most, limit.FiltersPerSession)
+}
+
+// AddRaw is Add for a filter that is not parsed. The refusal names key.
+func (h *Held) AddRaw(filter string, most int, key limit.Key) *problem.Problem {
+	i, again := slices.BinarySearch(h.raw, filter)
 	if again {
 		return nil
 	}
 	if most > 0 && len(h.raw) >= most {
-		return problem.Over(problem.Limit, limit.FiltersPerSession, "A session has at most %d filters; unsubscribe some.", most)
+		return problem.Over(problem.Limit, key, "A session has at most %d filters; unsubscribe some.", most)
 	}
-	h.raw = slices.Insert(h.raw, i, f.Raw)
+	h.raw = slices.Insert(h.raw, i, filter)
 	return nil
 }
 

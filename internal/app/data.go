@@ -11,6 +11,7 @@ import (
 
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -69,7 +70,7 @@ func (a *App) openData(o *Options) error {
 	cc.PendingBytes = pendingBytes(&a.cfg.Limits)
 	cc.DiskPatience = a.cfg.Limits.DiskPatience
 	cc.DiskFull, cc.LastBoot = a.full.Load, a.lastBoot
-	cc.MaxEntryBytes = entryBytes(a.cfg.Limits.Message, cc.MaxEntryBytes)
+	cc.MaxEntryBytes = entryBytes(&a.cfg.Limits, cc.MaxEntryBytes)
 	a.setLevels(&cc)
 	if err := a.openCluster(&cc, o); err != nil {
 		return err
@@ -108,12 +109,13 @@ const _ = uint(cluster.LogEntryLimit - mostEntry - 1<<20)
 
 // entryBytes returns the largest entry of the log: the usual size, or enough for a message of the largest size. In JSON
 // a message may take more than twice its size. A message that still does not fit is refused as too_large.
-func entryBytes(message int64, usual int) int {
-	const around = 64 << 10 // of a message: user, room, cid, mentions
-	if message <= 0 {
+func entryBytes(l *config.Limits, usual int) int {
+	const around = 64 << 10       // of a message: user, room, cid, mentions
+	const aroundPlain = 192 << 10 // topic and properties
+	if l.LargestMessage() == 0 {
 		return mostEntry
 	}
-	return min(max(int(2*message+around), usual), mostEntry)
+	return int(min(max(2*l.Message+around, l.PlainMessage+aroundPlain, int64(usual)), mostEntry))
 }
 
 // proposer returns the log of commands, without the checks of commandLog.

@@ -41,15 +41,15 @@ func newQuotas(l *config.Limits) quotas {
 }
 
 func (q *quotas) set(l *config.Limits) {
-	rate := func(r config.Rate, says string, messages, bytes limit.Key) quota.Limits {
+	rate := func(r config.Rate, says string, messages, bytes limit.Key, largest int64) quota.Limits {
 		return quota.Limits{
-			Messages: r.Messages, Bytes: r.Bytes, Largest: l.Message, Says: says, MessagesKey: messages, BytesKey: bytes,
+			Messages: r.Messages, Bytes: r.Bytes, Largest: largest, Says: says, MessagesKey: messages, BytesKey: bytes,
 		}
 	}
-	q.users.Set(rate(l.OfUser, "A user sends at most", limit.MessagesPerSecond, limit.BytesPerSecond))
-	q.rooms.Set(rate(l.OfRoom, "A room takes at most", limit.RoomMessagesPerSecond, limit.RoomBytesPerSecond))
-	q.addresses.Set(rate(l.OfAddress, "An address sends at most", limit.AddressMessagesPerSecond, limit.AddressBytesPerSecond))
-	q.plain.Set(rate(l.OfPlain, "A device sends at most", limit.PlainMessagesPerSecond, limit.PlainBytesPerSecond))
+	q.users.Set(rate(l.OfUser, "A user sends at most", limit.MessagesPerSecond, limit.BytesPerSecond, l.Message))
+	q.rooms.Set(rate(l.OfRoom, "A room takes at most", limit.RoomMessagesPerSecond, limit.RoomBytesPerSecond, l.Message))
+	q.addresses.Set(rate(l.OfAddress, "An address sends at most", limit.AddressMessagesPerSecond, limit.AddressBytesPerSecond, l.LargestMessage()))
+	q.plain.Set(rate(l.OfPlain, "A device sends at most", limit.PlainMessagesPerSecond, limit.PlainBytesPerSecond, l.PlainMessage))
 	q.logins.Set(quota.Limits{Messages: l.ConnectRate})
 	q.registers.Set(quota.Limits{Messages: l.RegisterRate})
 }
@@ -73,6 +73,7 @@ func (a *App) brokerLimits(c *config.Config) broker.Limits {
 		ConnectTimeout: l.ConnectTimeout, KeepAliveMin: l.KeepaliveMin, KeepAliveMax: l.KeepaliveMax,
 		Stalled: l.Stalled, TopicLevels: l.TopicLevels, TopicLength: l.TopicLength, ClientID: l.ClientID,
 		Retained: uint64(l.Retained), SharedGroups: uint64(l.SharedGroups), GuestSessions: l.GuestSessions,
+		PlainMessage: int(l.PlainMessage), PlainFilters: l.PlainFilters, PlainSessions: l.PlainSessions,
 		PresenceGrace: c.Rooms.Grace, LiveTTL: c.Rooms.LiveTTL, TypingTTL: c.Rooms.TypingTTL,
 	}
 }
@@ -103,10 +104,10 @@ func readLimit(c *config.Config) int64 { return cmp.Or(c.Limits.Packet, largestP
 // queueLimit returns the hard bound of an outgoing queue. It has room for everything that delivery may queue, and for
 // one more answer or message.
 func queueLimit(c *config.Config) int {
-	if c.Limits.ConnectionBytes <= 0 || c.Limits.Message <= 0 {
+	if c.Limits.ConnectionBytes <= 0 || c.Limits.LargestMessage() == 0 {
 		return math.MaxInt
 	}
-	return int(2*c.Limits.ConnectionBytes + 4*c.Limits.Message + 1<<20)
+	return int(2*c.Limits.ConnectionBytes + max(4*c.Limits.Message, c.Limits.PlainMessage) + 1<<20)
 }
 
 // ReloadLimits applies the limits of a new configuration. Open connections keep the limits that their CONNACK

@@ -24,6 +24,7 @@ type Config struct {
 	Auth      Auth
 	Limits    Limits
 	Rooms     Rooms
+	Plain     Plain
 	Search    Search
 	Log       Log
 	Hooks     Hooks
@@ -31,6 +32,11 @@ type Config struct {
 
 	sources   map[string]Source // source of each value by key; absent = the built-in default
 	hookLines []int             // line in the file at which each of Webhooks starts
+}
+
+// Plain configures the delivery of plain topics.
+type Plain struct {
+	Overlap string // "once" or "each"
 }
 
 // Search configures the search in messages.
@@ -217,6 +223,9 @@ type Limits struct {
 	Retained              int
 	SharedGroups          int
 	GuestSessions         int
+	PlainMessage          int64
+	PlainFilters          int
+	PlainSessions         int
 	PlainLogAge           time.Duration
 	PlainLogBytes         int64
 }

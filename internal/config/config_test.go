@@ -251,7 +251,7 @@ func TestChanged(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b, err := Load(Options{Set: []string{"log.level=debug", "limits.disk_reserve=9", "limits.message=256KiB"}})
+	b, err := Load(Options{Set: []string{"log.level=debug", "limits.disk_reserve=9", "limits.state_value=64KiB"}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -317,6 +317,24 @@ func TestOrigins(t *testing.T) {
 	} {
 		if err := checkOrigin(origin); (err == nil) != valid {
 			t.Errorf("%s: %v", origin, err)
+		}
+	}
+}
+
+func TestPlainLimitsFollowGeneralOnes(t *testing.T) {
+	for set, want := range map[string]string{
+		"log.level=info":        "2MiB 10000",
+		"limits.message=256KiB": "256KiB 10000",
+		"limits.message=4MiB limits.filters_per_session=0":    "4MiB 0",
+		"limits.plain_message=1MiB limits.message=1KiB":       "1MiB 10000",
+		"limits.plain_filters=7 limits.filters_per_session=5": "2MiB 7",
+	} {
+		c, err := Load(Options{Set: strings.Fields(set)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := Lookup("limits.plain_message").Value(c) + " " + Lookup("limits.plain_filters").Value(c); got != want {
+			t.Errorf("%s: %s, want %s", set, got, want)
 		}
 	}
 }

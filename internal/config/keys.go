@@ -336,6 +336,11 @@ func restKeys() []*Key {
 			Doc: "How long a value of the live topic `typing` is valid. Then the broker sends its readers an empty one. 0 = until its writer ends it.",
 		},
 		{
+			Name: "plain.overlap", Default: "once", OneOf: []string{"once", "each"}, field: func(c *Config) any { return &c.Plain.Overlap },
+			Doc: "Copies of a plain message that matches several filters of an MQTT 5 client: one with all subscription identifiers, " +
+				"or one for each identifier. Node-RED needs `each`.",
+		},
+		{
 			Name: "search.enabled", Default: "true", field: func(c *Config) any { return &c.Search.Enabled },
 			Doc: "Whether this node can search messages. Its index is about as large as the messages. `false` removes the index.",
 		},

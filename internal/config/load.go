@@ -72,6 +72,7 @@ func Load(o Options) (*Config, error) {
 	if err := errors.Join(slices.Concat(errs, envErrs, flagErrs)...); err != nil {
 		return nil, err
 	}
+	c.inheritLimits()
 	if err := c.fill(); err != nil {
 		return nil, err
 	}
@@ -94,6 +95,33 @@ func Changed(old, now *Config) (reload, restart []*Key) {
 		}
 	}
 	return reload, restart
+}
+
+// inheritLimits gives a limit of plain topics the value of the general limit, if the operator has set only that.
+func (c *Config) inheritLimits() {
+	inherits := func(key, from string) bool {
+		_, own := c.sources[key]
+		source, general := c.sources[from]
+		if general && !own {
+			c.sources[key] = source
+		}
+		return general && !own
+	}
+	l := &c.Limits
+	if inherits("limits.plain_message", "limits.message") {
+		l.PlainMessage = l.Message
+	}
+	if inherits("limits.plain_filters", "limits.filters_per_session") {
+		l.PlainFilters = l.FiltersPerSession
+	}
+}
+
+// LargestMessage returns the size of the largest message of chat or plain topics, 0 = no limit.
+func (l *Limits) LargestMessage() int64 {
+	if l.Message <= 0 || l.PlainMessage <= 0 {
+		return 0
+	}
+	return max(l.Message, l.PlainMessage)
 }
 
 // fill sets the values that depend on the machine, and closes the listeners that are "off".

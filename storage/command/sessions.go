@@ -1,7 +1,8 @@
 package command
 
 // Take makes a boot of a node the owner of a stored session, and creates the session if necessary. Result.Epoch is the
-// new epoch. Result.Present reports whether the session existed and was kept.
+// new epoch. Result.Present reports whether the session existed and was kept. From level 3 on, Result.Detail is the client
+// id of a session that ended to make room.
 type Take struct {
 	Session     SessionID `cbor:"1,keyasint"`
 	Node        string    `cbor:"2,keyasint"`
@@ -14,9 +15,16 @@ type Take struct {
 	Backlog     uint64    `cbor:"9,keyasint,omitempty"` // maximum entries per room to deliver after a reconnect, 0 = all
 
 	PlainWill *PlainPublish `cbor:"10,keyasint,omitempty"` // since level 2, instead of Will
+
+	// Since level 3. A session that may use plain topics counts for MaxSessions only while all its filters are of chat.
+	MayUsePlain      bool `cbor:"11,keyasint,omitempty"`
+	MaxPlainSessions int  `cbor:"12,keyasint,omitempty"` // all sessions of the user, 0 = no limit
 }
 
 func (c *Take) fieldsSince() int {
+	if c.MayUsePlain || c.MaxPlainSessions != 0 {
+		return 3
+	}
 	if c.PlainWill != nil {
 		return 2
 	}

@@ -166,8 +166,13 @@ func (d *Duties) expire(ctx context.Context) {
 		return
 	}
 	for _, s := range expired {
-		if _, ok := d.propose(ctx, &command.Expire{Session: s.ID, Epoch: s.Epoch}); !ok {
+		r, ok := d.propose(ctx, &command.Expire{Session: s.ID, Epoch: s.Epoch})
+		if !ok {
 			return
+		}
+		if r.Outcome == command.Done && s.Expiry > 0 && len(s.Plain) > 0 {
+			d.Logger.Info("a session with plain filters has expired, and with it any waiting messages (limits.session_expiry)",
+				"user", s.ID.User, "device", s.ID.Client, "expiry", time.Duration(s.Expiry)*time.Second)
 		}
 	}
 }

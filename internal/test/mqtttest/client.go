@@ -67,6 +67,7 @@ type Options struct {
 	Manual         bool                      // only Ack sends acknowledgements
 	// SO_RCVBUF; 0 = system default. Below 64 KiB, the MSS of loopback, a stream is very slow
 	ReadBuffer int
+	From       net.IP // local address of a real TCP connection; nil = any
 }
 
 // Client is one connection. Its methods fail the test when an expected packet does not come. All methods are safe for
@@ -120,7 +121,7 @@ func TryDial(t testing.TB, at Addresses, o Options) (*Client, error) {
 	t.Helper()
 	o.Version = cmp.Or(o.Version, V311)
 	o.Hears = cmp.Or(o.Hears, sim.Patience)
-	conn, err := open(at, o.Flavour, o.Hears)
+	conn, err := open(at, o.Flavour, o.From, o.Hears)
 	if err != nil {
 		return nil, err
 	}
@@ -151,9 +152,12 @@ func TryDial(t testing.TB, at Addresses, o Options) (*Client, error) {
 }
 
 // Open opens a connection without sending a packet.
-func Open(at Addresses, f Flavour) (net.Conn, error) { return open(at, f, sim.Patience) }
+func Open(at Addresses, f Flavour) (net.Conn, error) { return open(at, f, nil, sim.Patience) }
 
-func open(at Addresses, f Flavour, within time.Duration) (net.Conn, error) {
+func open(at Addresses, f Flavour, from net.IP, within time.Duration) (net.Conn, error) {
+	if from != nil {
+		return (&net.Dialer{Timeout: within, LocalAddr: &net.TCPAddr{IP: from}}).Dial("tcp", at.MQTT)
+	}
 	if !f.Web {
 		ctx, cancel := context.WithTimeout(context.Background(), within)
 		defer cancel()
