@@ -22,6 +22,7 @@ import (
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/tool"
 	"github.com/madang-chat/madang/internal/test/webtest"
+	logcommand "github.com/madang-chat/madang/storage/command"
 )
 
 const patience = 2 * time.Minute
@@ -266,7 +267,7 @@ func followCluster(t *testing.T, file, network string, grows bool) {
 	}
 }
 
-// isStable reports whether all nodes are at level 2, see each other without clients, and have the same leader. The leader
+// isStable reports whether all nodes are at the newest level, see each other without clients, and have the same leader. The leader
 // must not be draining, since it would then hand over leadership.
 func isStable(t *testing.T, network string, nodes int) bool {
 	t.Helper()
@@ -279,7 +280,7 @@ func isStable(t *testing.T, network string, nodes int) bool {
 		var s api.ClusterStatus
 		err = json.NewDecoder(resp.Body).Decode(&s)
 		_ = resp.Body.Close()
-		if err != nil || s.Leader == "" || s.Level < 2 || len(s.Nodes) != nodes {
+		if err != nil || s.Leader == "" || s.Level < logcommand.Newest || len(s.Nodes) != nodes {
 			return false
 		}
 		for _, n := range s.Nodes {

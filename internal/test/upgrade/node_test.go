@@ -46,8 +46,12 @@ func newNodes(t testing.TB, voters, replicas int) (nodes []*node) {
 		}
 		nodes = append(nodes, n)
 	}
+	secretFile := filepath.Join(t.TempDir(), "secret")
+	if err := os.WriteFile(secretFile, []byte(secret), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	for _, n := range nodes {
-		n.settings = append(n.settings, "cluster.join="+strings.Join(seeds, ","), fmt.Sprint("cluster.bootstrap_expect=", voters))
+		n.settings = append(n.settings, "cluster.secret_file="+secretFile, "cluster.join="+strings.Join(seeds, ","), fmt.Sprint("cluster.bootstrap_expect=", voters))
 	}
 	return nodes
 }
@@ -89,6 +93,14 @@ func (n *node) stop() {
 	_ = n.cmd.Process.Signal(syscall.SIGTERM) // one that has ended already has another exit code
 	if code := n.exitCode(); code != 0 {
 		n.t.Fatalf("%s ended with %d:\n%s", n.name, code, n.log())
+	}
+}
+
+// verify checks all data of the stopped node.
+func (n *node) verify(binary string) {
+	n.t.Helper()
+	if out, err := exec.CommandContext(n.t.Context(), binary, "verify", "--data-dir", filepath.Join(n.dir, "data")).CombinedOutput(); err != nil {
+		n.t.Errorf("verify %s: %v\n%s", n.name, err, out)
 	}
 }
 

@@ -36,6 +36,8 @@ type cluster struct {
 	t     testing.TB
 	nodes []*node
 	load  *mqtttest.Load
+	lives []*life // that have begun and not ended
+	begun int     // number of all lives
 }
 
 const room = "load"
@@ -44,19 +46,13 @@ const room = "load"
 // forward again. Then it raises the level. The new version has a command and a rule that only the next level
 // knows; see build_test.go.
 func TestRollingUpgrade(t *testing.T) {
+	t.Parallel()
 	old, latest := release.Binary(t), newVersion(t)
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
 	rng := rand.New(rand.NewPCG(seed, 0))
 
-	c := &cluster{t: t, nodes: newNodes(t, 3, 1)}
-	for _, n := range c.nodes {
-		n.start(old)
-	}
-	for _, n := range c.nodes {
-		c.awaitReady(n)
-	}
-	c.awaitLevel(release.Level)
+	c := startRelease(t, old)
 	c.load = mqtttest.StartLoad(t, mqtttest.LoadOptions{Room: room, Nodes: c.clients, Senders: 4, Readers: 4, Every: 5 * time.Millisecond})
 	people := crowd.New(t, c.clients, func() (peers []string) {
 		for _, n := range c.nodes {
@@ -107,6 +103,20 @@ func TestRollingUpgrade(t *testing.T) {
 	entries := c.load.Finish(t)
 	t.Logf("%d messages, %d of them twice without cid", len(entries), c.load.Twice())
 	c.agree()
+}
+
+// startRelease founds a cluster of the last release.
+func startRelease(t testing.TB, binary string) *cluster {
+	t.Helper()
+	c := &cluster{t: t, nodes: newNodes(t, 3, 1)}
+	for _, n := range c.nodes {
+		n.start(binary)
+	}
+	for _, n := range c.nodes {
+		c.awaitReady(n)
+	}
+	c.awaitLevel(release.Level)
+	return c
 }
 
 // awaitLevel waits until all nodes are at the level.

@@ -1,0 +1,81 @@
+package upgrade_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/process"
+	"github.com/madang-chat/madang/internal/test/release"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// TestMixedClusterHasEqualData runs today's build together with the last release, and uses all that the next level
+// changes. The checksums of all nodes must be equal in the mixed cluster, after the way back, and after the level rose.
+func TestMixedClusterHasEqualData(t *testing.T) {
+	t.Parallel()
+	old, today := release.Binary(t), process.Build(t)
+	rng := rand.New(rand.NewPCG(1, 2))
+	c := startRelease(t, old)
+	c.load = mqtttest.StartLoad(t, mqtttest.LoadOptions{Room: room, Nodes: c.clients, Senders: 2, Readers: 2, Every: 100 * time.Millisecond})
+	c.admin(0).Must(t, "POST /rooms", map[string]any{"room": lifeRoom, "kind": "public"})
+	c.live("old")
+
+	c.replace(today, c.nodes[0])
+	c.replace(today, c.nodes[3])
+	for i, leader := range c.nodes[:2] { // today's build leads, then the release
+		c.lead(leader)
+		c.live(fmt.Sprint("mixed", i))
+		c.connectFleet(c.nodes[i])
+		if command.Newest > release.Level {
+			status, answer := c.admin(3).Send(t, "POST /cluster/upgrade", "")
+			if status != http.StatusConflict || !strings.Contains(string(answer), "n2") {
+				t.Errorf("upgrade while %s leads and n2 is old: %d %s", leader.name, status, answer)
+			}
+		}
+	}
+	c.compare("in the mixed cluster")
+
+	c.replaceAll(today, rng, false)
+	c.live("new")
+	c.replace(old, c.nodes[1]) // each version goes on with data that the other has written
+	c.replace(old, c.nodes[3])
+	c.live("returning")
+	c.replaceAll(old, rng, true)
+	c.live("back")
+	c.compare("after the way back")
+
+	c.replaceAll(today, rng, true)
+	c.awaitLevel(release.Level)
+	c.admin(3).Must(t, "POST /cluster/upgrade", nil)
+	c.awaitLevel(command.Newest)
+	c.live("raised")
+	c.live("later")
+	c.compare("after the level rose")
+	c.load.Finish(t)
+
+	for _, n := range c.nodes[2:] {
+		n.stop()
+		n.verify(today)
+	}
+	if n := c.nodes[3]; command.Newest > release.Level {
+		n.start(old)
+		if code := n.exitCode(); code == 0 || !strings.Contains(n.log(), "newer madang") {
+			t.Errorf("the release ends with %d on data of level %d:\n%s", code, command.Newest, n.log())
+		}
+	}
+}
+
+// connectFleet stores more sessions on plain topics under one name than the release keeps.
+func (c *cluster) connectFleet(n *node) {
+	c.t.Helper()
+	for i := range 110 {
+		device := mqtttest.Dial(c.t, n.at(), mqtttest.Options{User: "fleet", ClientID: fmt.Sprint(n.name, "-", i), Keep: true})
+		device.Subscribe("meters/shared")
+		device.Disconnect()
+	}
+}
