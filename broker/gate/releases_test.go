@@ -43,9 +43,11 @@ func TestReleasesWait(t *testing.T) {
 		check("one is done", releasesAtOnce+1)
 		q.SkipQueue(&clients[all-1])
 		check("the last is waited for", releasesAtOnce+2)
+		mu.Lock()
 		if turns[releasesAtOnce] != releasesAtOnce || turns[releasesAtOnce+1] != all-1 {
 			t.Errorf("the order is %v", turns)
 		}
+		mu.Unlock()
 		time.Sleep(logPatience)
 		check("the log takes its time", 2*releasesAtOnce+2)
 		q.Stop()
