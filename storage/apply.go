@@ -156,6 +156,10 @@ func (t *tx) dispatch(c command.Command) command.Result {
 		return t.deleteUser(c)
 	case *command.DeletePage:
 		return t.deletePage(c)
+	case *command.ForgetUser:
+		return t.forgetUser(c)
+	case *command.ExpireMessages:
+		return t.expireMessages(c)
 	case *command.Logout:
 		return t.logout(c)
 	case *command.Renew:
@@ -227,6 +231,7 @@ type tx struct {
 	order      []*draft
 	draftMarks map[markOf]*draftMark
 	plain      plainDraft
+	erasedUpto map[UserKey]uint64 // erased users, with the newest seq of plain topics at that time
 
 	changed Changes
 	renamed bool // the index of users changed
@@ -282,6 +287,7 @@ func (t *tx) publish() {
 	}
 	s.tail.trim()
 	s.plain.add(&t.plain)
+	s.plain.erase(t.erasedUpto)
 	s.rooms.evict(t.drafts)
 	s.watchers.add(&t.changed)
 	if t.renamed {

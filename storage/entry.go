@@ -40,6 +40,12 @@ func countsAsMessage(typ string) bool {
 	return true
 }
 
+// target returns the message that an edit, a reaction or a delete refers to; 0 if the entry names none.
+func (e *Entry) target() uint64 {
+	seq, _ := strconv.ParseUint(string(text.Member(e.JSON, "target")), 10, 64) // 0 after an error
+	return seq
+}
+
 // Types of entries. Other types are those of messages, which apps choose.
 const (
 	TypeSystem = "system" // written by the broker, such as joined and left

@@ -55,9 +55,7 @@ func (t *tx) messageToDelete(d *draft, c *command.Append, role Role) (*Entry, co
 
 // eraseMessage replaces a message and its edits by stubs. by is the entry that deletes the message.
 func (t *tx) eraseMessage(d *draft, e, by *Entry, c *command.Append) {
-	t.removeFold(d, e)
-	t.countReplyRemoved(d, e)
-	t.removeMessage(d, e)
+	t.endMessage(d, e)
 	t.replaceByStub(d, e, stubTail(e.Collapse))
 	if c.From.User != e.User {
 		t.audit(d, by, AuditRecord{By: c.From.User, Act: TypeDelete, User: e.User, Target: e.Seq, Reason: c.Reason})
@@ -74,6 +72,15 @@ func stubTail(collapse string) []byte {
 	return append(appendString([]byte(`,"collapse_key":`), collapse), tail...)
 }
 
+// changeStubTail returns the JSON members of the stub of an edit or a reaction. Clients that apply the stub of a reaction
+// change no count.
+func changeStubTail(typ string, target uint64) []byte {
+	if typ == TypeReaction {
+		return append(targetJSON(target), `,"data":{"emoji":"","on":false},"deleted":true`...)
+	}
+	return append(targetJSON(target), stubTail("")...)
+}
+
 // countReplyRemoved removes a reply from the count of the message that it answers. It is called before a stub replaces
 // the reply.
 func (t *tx) countReplyRemoved(d *draft, e *Entry) {
@@ -84,6 +91,9 @@ func (t *tx) countReplyRemoved(d *draft, e *Entry) {
 		t.fail(fmt.Errorf("%w: seq %d of room %q: %w", ErrEntry, e.Seq, d.key.Room, err))
 	}
 	if j.ReplyTo == 0 || j.ReplyTo < d.head.First {
+		return
+	}
+	if t.level >= 3 && j.ReplyTo >= e.Seq { // it was sent before its target, and never counted
 		return
 	}
 	if f := t.fold(d.key, j.ReplyTo); f.Replies > 0 {
@@ -101,29 +111,32 @@ func (t *tx) storeFold(k RoomKey, f *Fold) {
 	t.setFold(k, f.Seq, f)
 }
 
-// removeFold removes the edits and reactions of a message, but keeps its count of replies. Stubs replace the edits. It
-// also unpins the message.
+// removeFold removes the edits and reactions of a message, but keeps its count of replies. Stubs replace the edits. A
+// reply is no longer counted by the message that it answers.
 func (t *tx) removeFold(d *draft, e *Entry) {
 	f := t.fold(d.key, e.Seq)
 	for _, seq := range f.Edits {
 		if edit := t.entry(d, seq); edit != nil {
-			t.replaceByStub(d, edit, append(targetJSON(e.Seq), `,"data":{},"deleted":true`...))
+			t.replaceByStub(d, edit, changeStubTail(TypeEdit, e.Seq))
 		}
 	}
 	if len(f.Reactions) > 0 {
 		t.deleteFolds(d.key, e.Seq, e.Seq+1)
 	}
 	t.storeFold(d.key, &Fold{Seq: e.Seq, Replies: f.Replies})
-	d.unpin(e.Seq)
+	t.countReplyRemoved(d, e)
 }
 
 // replaceByStub replaces the content of an entry by tail.
-func (t *tx) replaceByStub(d *draft, e *Entry, tail []byte) {
+func (t *tx) replaceByStub(d *draft, e *Entry, tail []byte) { t.replaceEntry(d, e.stub(d.key, tail)) }
+
+// stub returns the entry with tail in place of its content.
+func (e *Entry) stub(k RoomKey, tail []byte) *Entry {
 	stub := *e
 	stub.Erased, stub.Was, stub.Device = e.size(), 0, ""
-	stub.JSON = appendJSON(nil, d.key, &stub, command.Actor{User: e.User}, "", tail)
+	stub.JSON = appendJSON(nil, k, &stub, command.Actor{User: e.User}, "", tail)
 	stub.Device = e.Device
-	t.replaceEntry(d, &stub)
+	return &stub
 }
 
 // replaceEntry overwrites an entry in the store. The copy in memory is replaced when the batch is published.

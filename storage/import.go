@@ -85,6 +85,13 @@ func (t *tx) importLines(c *command.Import) command.Result {
 	return r
 }
 
+// deleteImport deletes the progress of an import, which can have the settings of the room.
+func (t *tx) deleteImport(x *deleteTarget) {
+	if t.level >= 3 {
+		t.del(importKey(x.room.key))
+	}
+}
+
 func refused(format string, args ...any) command.Result {
 	return command.Result{Outcome: command.Conflict, Detail: fmt.Sprintf(format, args...)}
 }
@@ -190,7 +197,7 @@ func (t *tx) importEntry(d *draft, c *command.ImportEntry) command.Result {
 	case !first && seq > h.Seq+1 && len(h.Holes) >= maxHoles:
 		return refused("numbers are missing before seq %d, for the %dth time", seq, maxHoles+1)
 	}
-	e := &Entry{Type: c.Type, User: c.From.User, Device: c.Device, Collapse: c.Collapse}
+	e := &Entry{Type: c.Type, User: c.From.User, Device: c.Device, Collapse: c.Collapse, Expiry: t.inheritedExpiry(d, c.Type, c.Target)}
 	switch {
 	case first:
 		h.First = seq

@@ -59,7 +59,8 @@ func (t *tx) appendMessage(c *command.Append) command.Result {
 	if refusal = t.checkSlowMode(d, c, role); refusal.Outcome != command.Done {
 		return refusal
 	}
-	e := t.pushEntry(d, &Entry{Type: c.Type, User: c.From.User, Device: c.Device, Collapse: c.Collapse}, c.From, role, c.Tail, c.TTL)
+	e := &Entry{Type: c.Type, User: c.From.User, Device: c.Device, Collapse: c.Collapse, Expiry: t.inheritedExpiry(d, c.Type, c.Target)}
+	t.pushEntry(d, e, c.From, role, c.Tail, c.TTL)
 	if c.CID != "" {
 		t.storeCID(d, c, e)
 	}

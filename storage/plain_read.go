@@ -105,7 +105,7 @@ func (s *Store) PlainFrom(from uint64) (out *PlainMessage, err error) {
 // PlainAt returns the message with a seq, nil if it was removed. With a topic, it looks among the retained values.
 func (s *Store) PlainAt(seq uint64, topic string) (*PlainMessage, error) {
 	if recent, _ := s.PlainRecent(nil, seq, 1); len(recent) == 1 {
-		return recent[0], nil
+		return recent[0].unlessErased(), nil
 	}
 	k := plainLogKey(seq)
 	if topic != "" {
@@ -119,7 +119,7 @@ func (s *Store) PlainAt(seq uint64, topic string) (*PlainMessage, error) {
 	if err != nil || m.Seq != seq {
 		return nil, err
 	}
-	return &m, nil
+	return m.unlessErased(), nil
 }
 
 // PlainPage returns stored messages that match one of the filters, from the seq from on. It stops before the messages

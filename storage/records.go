@@ -33,16 +33,19 @@ type recordKind struct {
 
 	deleteUser, exportUser duty
 	deleteRoom, exportRoom duty
+
+	// endMessage is the duty when one message is deleted, is erased with its user, or has expired. Rows of rooms have it.
+	endMessage duty
 }
 
 // duty says how the records of a kind are deleted or exported. If all of them or a part are not, it says why.
 type duty struct {
-	run  func(*tx, *deleteTarget) // deletes them in the command that deletes the user or room
+	run  func(*tx, *deleteTarget) // deletes them in the command that deletes the user, room or message
+	find *sweep                   // lets the leader find them for ForgetUser, since their keys do not begin with the user
 	by   string                   // the method of tx that deletes them with other records, or in a later command
-	line string                   // the name of their lines in the export, which hooks/calls writes
+	line string                   // the names of their lines in the export, which hooks/calls writes
 
-	reason string // why they stay, or are not exported, by design
-	gap    string // what is missing: a fault, whose correction removes this text
+	reason string // why they stay, or are not exported, by design; docs/auth.md has the reasons that users can notice
 }
 
 // Duties that several rows share.
@@ -50,12 +53,14 @@ var (
 	isDerived      = duty{reason: "it only counts or indexes other records"}
 	isDelivery     = duty{reason: "it is the progress of a delivery, and has no content"}
 	isAudit        = duty{reason: "the audit log must outlive what it describes, and only moderators read it"}
-	notExported    = duty{gap: "the export lacks it"}
+	followsEntries = duty{reason: "the indexer updates it after Apply, and a search checks each result against its entry"}
 	wholeRoom      = duty{run: (*tx).deleteOfRoom}
 	singleKey      = duty{run: (*tx).deleteOfUser}
 	withSession    = duty{by: "endSession"}
 	withMessages   = duty{by: "removeName"}
-	untilForgotten = duty{gap: "it names the user until the room forgets the cid"}
+	noMessage      = duty{reason: "it has nothing of a message"}
+	findsRepeats   = duty{reason: "a repeat of the message must not be stored again, and no call returns the record"}
+	stillReplaces  = duty{reason: "the stub still replaces older messages with its key"}
 	isWebhookCopy  = duty{reason: "it is an event for the operator's webhooks"}
 )
 
@@ -72,7 +77,8 @@ func userRecords() []recordKind {
 		},
 		{ // S ns 00 user 00 client: session (session.go)
 			prefix: string(prefixSession), owner: ofUser, cbor: []any{sessionRecord{}}, check: (*verifier).session, showsNamespace: true,
-			deleteUser: duty{run: func(t *tx, x *deleteTarget) { t.endSessions(x.user) }, by: "drop"}, exportUser: duty{line: "device"},
+			deleteUser: duty{run: func(t *tx, x *deleteTarget) { t.endSessions(x.user) }, by: "drop"},
+			exportUser: duty{line: "device", reason: "filters and a will belong to a connection, whose client sets them again"},
 		},
 		{ // h ns 00 user 00 client: a session that counts for limits.sessions_per_user (session_limit.go)
 			prefix: string(prefixChatSession), owner: ofUser, check: (*verifier).chatSession,
@@ -98,7 +104,8 @@ func userRecords() []recordKind {
 		},
 		{ // c ns 00 user 00 other: contact, request and block between two users (contacts.go)
 			prefix: string(prefixRelation), owner: ofUser, cbor: []any{relation{}}, check: (*verifier).relation,
-			deleteUser: duty{run: (*tx).deleteRelations, reason: "a block that another user has set is theirs"}, exportUser: notExported,
+			deleteUser: duty{run: (*tx).deleteRelations, reason: "a block that another user has set is theirs"},
+			exportUser: duty{line: "contact block"},
 		},
 		{ // b ns 00 dm~a~b: blocks between two users (blocks.go)
 			prefix: string(prefixBlockPair), owner: ofUser, cbor: []any{blockPair{}}, check: (*verifier).pair,
@@ -106,15 +113,15 @@ func userRecords() []recordKind {
 		},
 		{ // i ns 00 user: read position of the inbox, and counts of contacts and blocks (inbox.go)
 			prefix: string(prefixUserSummary), owner: ofUser, cbor: []any{userSummary{}}, check: (*verifier).userSummary,
-			deleteUser: singleKey, exportUser: notExported,
+			deleteUser: singleKey, exportUser: duty{line: "inbox"},
 		},
 		{ // a ns 00 user: last activity (active.go)
 			prefix: string(prefixActive), owner: ofUser, check: decodesWith(decodeActive), showsNamespace: true,
-			deleteUser: singleKey, exportUser: notExported,
+			deleteUser: singleKey, exportUser: duty{line: "active"},
 		},
 		{ // d ns 00 user: push tokens of the user's devices (devices.go)
 			prefix: string(prefixPush), owner: ofUser, cbor: []any{pushRecord{}}, check: (*verifier).checkPushRecord,
-			deleteUser: singleKey, exportUser: notExported,
+			deleteUser: singleKey, exportUser: duty{line: "push"},
 		},
 		{ // s ns 00 user: private settings (user_settings.go)
 			prefix: string(prefixUserSettings), owner: ofUser, cbor: []any{UserSettings{}}, check: (*verifier).userSettings,
@@ -145,16 +152,17 @@ func roomRecords() []recordKind {
 			deleteRoom: duty{run: (*tx).deleteMembers}, exportRoom: duty{line: "member"},
 			deleteUser: duty{by: "endMembershipOfDeleted", reason: "a mute or ban also holds if the name is registered again"},
 			exportUser: duty{reason: "the user's list of rooms has the memberships, and mutes and bans are the room's"},
+			endMessage: noMessage,
 		},
 		{ // L ns 00 room 00 user: log time of the user's last message, while the room is in slow mode (moderate.go)
 			prefix: string(prefixLastMessage), owner: ofRoom, check: (*verifier).lastMessage,
 			deleteRoom: wholeRoom, exportRoom: isDerived,
-			deleteUser: duty{gap: "it names the user until slow mode ends"}, exportUser: isDerived,
+			deleteUser: duty{find: &sweep{isLastMessageOf, (*tx).forgetLastMessage}}, exportUser: isDerived, endMessage: noMessage,
 		},
 		{ // T ns 00 room 00 key: value of a state key (state.go)
 			prefix: string(prefixState), owner: ofRoom, check: decodesWith(decodeState),
 			deleteRoom: wholeRoom, exportRoom: duty{line: "state"},
-			deleteUser: duty{by: "removeNameFromState"}, exportUser: notExported,
+			deleteUser: duty{by: "removeNameFromState"}, exportUser: duty{line: "state"}, endMessage: noMessage,
 		},
 		{ // E ns 00 room 00 seq: entry (entry.go)
 			prefix: string(prefixEntry), owner: ofRoom, check: (*verifier).entry, isNumbered: true,
@@ -162,62 +170,68 @@ func roomRecords() []recordKind {
 			deleteUser: duty{
 				run: (*tx).deleteInbox, by: "removeName",
 				reason: "a former contact's notice has the id, so that clients find the contact to remove",
-				gap:    "erase leaves the user's announcements and the texts of their reactions",
 			},
-			exportUser: duty{line: "entry", gap: "the export lacks the inbox"},
+			exportUser: duty{
+				line:   "entry version action notice",
+				reason: "only a read of all rooms would find reactions that the user took back, and deletions of their own messages",
+			},
+			endMessage: duty{by: "replaceByStub", reason: "a stub keeps the numbers, and entries of other users keep the seq that they refer to"},
 		},
 		{ // D ns 00 room 00 user 00 cid: seq and hash of the message with a cid (duplicates.go)
 			prefix: string(prefixCID), owner: ofRoom, check: (*verifier).cid,
 			deleteRoom: duty{run: func(t *tx, x *deleteTarget) { t.deleteOfRoom(x); x.room.cids = nil }}, exportRoom: isDerived,
-			deleteUser: untilForgotten, exportUser: isDerived,
+			deleteUser: duty{find: &sweep{isCIDOf, (*tx).forgetCID}}, exportUser: isDerived, endMessage: findsRepeats,
 		},
 		{ // C ns 00 room 00 seq: user and cid of a message, to forget cids by age
 			prefix: string(prefixCIDBySeq), owner: ofRoom, check: (*verifier).cidBySeq, isNumbered: true,
-			deleteRoom: wholeRoom, exportRoom: isDerived, deleteUser: untilForgotten, exportUser: isDerived,
+			deleteRoom: wholeRoom, exportRoom: isDerived, deleteUser: duty{by: "forgetCID"}, exportUser: isDerived, endMessage: findsRepeats,
 		},
 		{ // F ns 00 room 00 seq: edits, reactions and replies of a message (fold.go)
 			prefix: string(prefixFold), owner: ofRoom, cbor: []any{Fold{}}, check: (*verifier).fold, isNumbered: true,
 			deleteRoom: duty{run: func(t *tx, x *deleteTarget) { t.deleteFolds(x.room.key, 0, ^uint64(0)) }}, exportRoom: isDerived,
+			deleteUser: duty{by: "removeReaction"}, exportUser: isDerived,
+			endMessage: duty{run: func(t *tx, x *deleteTarget) { t.removeFold(x.room, x.message) }, reason: "the count of replies stays with the replies"},
 		},
 		{ // V ns 00 room 00 seq user 00 emoji: a user's reaction to a message; the check of the fold reads it
 			prefix: string(prefixReaction), owner: ofRoom, check: checkedElsewhere,
 			deleteRoom: duty{by: "deleteFolds"}, exportRoom: duty{line: "reaction"},
-			deleteUser: duty{by: "removeName", gap: "a reaction without an entry, as in a large room, stays"}, exportUser: notExported,
+			deleteUser: duty{find: &sweep{isReactionOf, (*tx).forgetReaction}, by: "removeName"}, exportUser: duty{line: "reaction"},
+			endMessage: duty{by: "removeFold"},
 		},
 		{ // Y ns 00 room 00 user 00 collapse key: seq of the newest message with that key (collapse.go)
 			prefix: string(prefixCollapse), owner: ofRoom, check: (*verifier).collapse,
-			deleteRoom: wholeRoom, exportRoom: isDerived, deleteUser: withMessages, exportUser: isDerived,
+			deleteRoom: wholeRoom, exportRoom: isDerived, deleteUser: withMessages, exportUser: isDerived, endMessage: stillReplaces,
 		},
 		{ // Z ns 00 room 00 seq: sender and collapse key of that message
 			prefix: string(prefixCollapseBySeq), owner: ofRoom, check: (*verifier).collapseBySeq, isNumbered: true,
-			deleteRoom: wholeRoom, exportRoom: isDerived, deleteUser: withMessages, exportUser: isDerived,
+			deleteRoom: wholeRoom, exportRoom: isDerived, deleteUser: withMessages, exportUser: isDerived, endMessage: stillReplaces,
 		},
 		{ // r ns 00 room 00 number: removed and expiring messages, 256 by their N (unread_removed.go)
 			prefix: string(prefixRemoved), owner: ofRoom, check: (*verifier).removed, isNumbered: true,
 			deleteRoom: duty{run: func(t *tx, x *deleteTarget) { t.deleteOfRoom(x); x.room.removed, x.room.head.Removed = nil, 0 }},
-			exportRoom: isDerived,
+			exportRoom: isDerived, endMessage: duty{run: func(t *tx, x *deleteTarget) { t.removeMessage(x.room, x.message) }},
 		},
 		{ // R ns 00 room 00: settings (rooms.go)
 			prefix: string(prefixRoom), owner: ofRoom, cbor: []any{settings{}}, check: (*verifier).settings, showsNamespace: true,
 			deleteRoom: duty{run: (*tx).markRoomDeleted, reason: "the record says that the room is deleted"}, exportRoom: duty{line: "madang"},
-			deleteUser: duty{
-				by: "deleteInbox", reason: "the record of the inbox says that it is deleted",
-				gap: "it names the creator of a room; only the export of the room hides the name",
-			},
-			exportUser: duty{reason: "the settings are the room's"},
+			deleteUser: duty{find: &sweep{isCreatedBy, (*tx).forgetCreator}, by: "deleteInbox", reason: "the record of the inbox says that it is deleted"},
+			exportUser: duty{line: "created", reason: "the other settings are the room's"},
+			endMessage: duty{run: func(_ *tx, x *deleteTarget) { x.room.unpin(x.message.Seq) }},
 		},
 		{ // H ns 00 room 00: head, with seq, n, ts, first, pos and bytes (head.go)
 			prefix: string(prefixHead), owner: ofRoom, check: (*verifier).checkHead,
 			deleteRoom: duty{run: (*tx).emptyHead, reason: "a new room of that name continues the numbers"}, exportRoom: duty{line: "madang"},
 			deleteUser: duty{by: "deleteInbox", reason: "the inbox of a new user of that name continues the numbers"}, exportUser: isDerived,
+			endMessage: noMessage,
 		},
 		{ // A ns 00 room 00 pos: audit record (moderate.go)
 			prefix: string(prefixAudit), owner: ofRoom, cbor: []any{AuditRecord{}}, check: isRecord[AuditRecord], isNumbered: true,
-			deleteRoom: isAudit, exportRoom: isAudit, deleteUser: isAudit, exportUser: isAudit,
+			deleteRoom: isAudit, exportRoom: isAudit, deleteUser: isAudit, exportUser: isAudit, endMessage: isAudit,
 		},
 		{ // g 'I' ns 00 room 00: progress of an import into the room (import.go)
 			prefix: string(prefixSearch) + importKind, owner: ofRoom, cbor: []any{Imported{}}, check: isRecord[Imported],
-			deleteRoom: duty{gap: "it stays, after an unfinished import with the settings from the file"}, exportRoom: isDerived,
+			deleteRoom: duty{run: (*tx).deleteImport}, exportRoom: isDerived,
+			deleteUser: duty{find: rewriting(importWithout)}, exportUser: isDerived, endMessage: noMessage,
 		},
 	}
 }
@@ -239,7 +253,8 @@ func otherRecords() []recordKind {
 		},
 		{ // g ...: search index, which each node builds from the entries (package search)
 			prefix: string(prefixSearch), owner: ofNode, isUncompared: true,
-			check: func(c *verifier, k, b []byte) error { return c.index.Check(k, b) },
+			check:      func(c *verifier, k, b []byte) error { return c.index.Check(k, b) },
+			deleteRoom: followsEntries, exportRoom: isDerived, endMessage: followsEntries,
 		},
 		{ // M, M 'l', M 'c': meta record (store.go), level and newest comparison; verifier.meta checks the first
 			prefix: string(prefixMeta), owner: ofCluster, check: checkedElsewhere,
@@ -259,22 +274,22 @@ func otherRecords() []recordKind {
 		},
 		{ // x 'f' id: item of the feed
 			prefix: string(prefixFeed) + string(feedItems), owner: ofCluster, cbor: []any{FeedItem{}}, check: (*verifier).feedItem,
-			deleteUser: duty{reason: "webhooks must get the event, and it is removed within three days"}, exportUser: isWebhookCopy,
+			deleteUser: duty{find: rewriting(feedItemWithout)}, exportUser: isWebhookCopy,
 		},
 		{ // x 'd' name 00 id: dead letter of a webhook
 			prefix: string(prefixFeed) + string(feedLetters), owner: ofCluster, cbor: []any{DeadLetter{}}, check: (*verifier).deadLetter,
-			deleteUser: duty{gap: "the event of a room names the user until it is retried or replaced"}, exportUser: isWebhookCopy,
+			deleteUser: duty{find: rewriting(deadLetterWithout)}, exportUser: isWebhookCopy,
 		},
 		{ // t 'h': counters of plain topics (plain.go)
 			prefix: string(prefixPlain) + string(plainKindHead), owner: ofCluster, cbor: []any{PlainHead{}}, check: (*verifier).plainHead,
 		},
 		{ // t 'l' seq: message of a plain topic
 			prefix: string(prefixPlain) + string(plainKindLog), owner: ofCluster, check: (*verifier).plainMessage,
-			deleteUser: duty{gap: "the user's messages stay until the log is trimmed"}, exportUser: notExported,
+			deleteUser: duty{run: (*tx).eraseRecentPlain, find: &sweep{isPlainMessageOf, (*tx).forgetPlainMessage}}, exportUser: duty{line: "plain"},
 		},
 		{ // t 'r' topic: retained value
 			prefix: string(prefixPlain) + string(plainKindRetained), owner: ofCluster, check: (*verifier).plainMessage,
-			deleteUser: duty{gap: "the user's retained values stay"}, exportUser: notExported,
+			deleteUser: duty{find: &sweep{isPlainMessageOf, (*tx).forgetRetained}}, exportUser: duty{line: "retained"},
 		},
 		{ // t 'g' group: members of a shared group (plain_groups.go)
 			prefix: string(prefixPlain) + string(plainKindGroup), owner: ofCluster, cbor: []any{groupMember{}}, check: (*verifier).groupMembers,
@@ -321,7 +336,7 @@ func kindOf(k []byte) *recordKind {
 // IsCompared reports whether a key must have the same value on all nodes.
 func IsCompared(k []byte) bool { return !slices.Contains(uncompared, k[0]) }
 
-// deleteTarget is the user or room whose records are deleted.
+// deleteTarget is the user, room or message whose records are deleted.
 type deleteTarget struct {
 	prefix byte // of the row that runs
 
@@ -330,14 +345,21 @@ type deleteTarget struct {
 
 	room *draft
 	by   command.Actor // deletes the room
+
+	message *Entry // of room
 }
 
-// deleteRecords runs the deletion of each row for the user or the room.
+// endMessage removes all that belongs to a message. The caller then replaces its entry by a stub.
+func (t *tx) endMessage(d *draft, e *Entry) { t.deleteRecords(&deleteTarget{room: d, message: e}) }
+
+// deleteRecords runs the deletion of each row for the user, the room or the message.
 func (t *tx) deleteRecords(x *deleteTarget) {
 	for i := range recordKinds {
 		r := &recordKinds[i]
 		run := r.deleteUser.run
-		if x.room != nil {
+		if x.message != nil {
+			run = r.endMessage.run
+		} else if x.room != nil {
 			run = r.deleteRoom.run
 		}
 		if run != nil {

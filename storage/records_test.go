@@ -19,6 +19,9 @@ import (
 const (
 	SampleUser = "zelda"
 	SampleRoom = "orchard"
+
+	sampleText = "plum" // of the user's message in that room, and of its edit and reaction
+	sampleSeq  = 8      // of that message
 )
 
 // subject is the user or the room of the sample, with the duties towards it.
@@ -52,9 +55,11 @@ func (s subject) keys(t *testing.T, store *Store) map[*recordKind][]string {
 	return found
 }
 
-func (d duty) isExcused() bool { return d.reason != "" || d.gap != "" }
+func (d duty) isExcused() bool { return d.reason != "" }
 
-func (d duty) isStated() bool { return d.run != nil || d.by != "" || d.line != "" || d.isExcused() }
+func (d duty) deletes() bool { return d.run != nil || d.find != nil || d.by != "" }
+
+func (d duty) isStated() bool { return d.deletes() || d.line != "" || d.isExcused() }
 
 // sample returns the log of a store with a record of every kind. The outbox has items.
 func sample(t *testing.T, fs vfs.FS) *testLog {
@@ -66,24 +71,26 @@ func sample(t *testing.T, fs vfs.FS) *testLog {
 	r, user, admin := room(SampleRoom), from(SampleUser), command.Actor{User: "root", Admin: true}
 	device := SessionID{NS: "chat", User: SampleUser, Client: "phone"}
 	owner := command.Owner{Session: device, Epoch: 1}
-	message := sayAs(SampleRoom, SampleUser, "by "+SampleUser, "c1")
+	message := sayAs(SampleRoom, SampleUser, sampleText+" by "+SampleUser, "c1")
 	message.Collapse, message.TTL = "k", 1000
-	react := func(emoji string, isMany bool) *command.Append {
-		tail := `,"target":1,"data":{"emoji":"` + emoji + `"}`
-		return &command.Append{Room: r, From: user, Type: TypeReaction, Target: 1, Emoji: emoji, Many: isMany, Tail: []byte(tail)}
-	}
 	plain := &command.PlainPublish{Topic: "t", Payload: []byte(SampleUser), QoS: 1, Retain: true, Origin: SampleUser + "/phone"}
 	for _, c := range []command.Command{
 		&command.FeedHooks{Names: []string{"h"}}, &command.Secret{Name: "k", Value: []byte("v")},
 		&command.PutUser{Key: someone(SampleUser), By: user, Register: true, Hash: new("h")},
 		&command.RoomCreate{Room: r, By: user, Kind: command.Public}, &command.FeedDead{Hook: "h", ID: 1, Max: 9},
 		say(SampleRoom, "bob", "hello"), &command.Join{Room: r, By: from("bob")},
+		&command.Moderate{Room: r, By: user, Act: command.ActAnnounce, Data: []byte(`"` + SampleUser + `"`), Reason: SampleUser},
 		&command.Moderate{Room: r, By: admin, Act: command.ActRole, User: SampleUser, Role: command.RoleMember},
-		react("+1", false), react("-1", true), &command.Moderate{Room: r, By: admin, Act: command.ActSlow, Seconds: 1}, message,
+		changeOf(r, SampleUser, TypeReaction, 1, SampleUser), counted(changeOf(r, SampleUser, TypeReaction, 1, SampleUser+"2")),
+		&command.Moderate{Room: r, By: admin, Act: command.ActSlow, Seconds: 1}, replyTo(say(SampleRoom, "cat", "early"), 99), message,
+		changeOf(r, SampleUser, TypeEdit, sampleSeq, sampleText), counted(changeOf(r, "bob", TypeReaction, sampleSeq, sampleText)),
+		replyTo(say(SampleRoom, "bob", "re"), sampleSeq), &command.Moderate{Room: r, By: admin, Act: command.ActPin, Target: sampleSeq},
 		&command.SetState{Room: r, From: user, Key: "k", Data: []byte(`"` + SampleUser + `"`)},
 		&command.Marks{Marks: []command.MarkOf{{Room: r, User: SampleUser, Read: 2}}},
 		&command.Moderate{Room: r, By: admin, Act: command.ActMute, User: SampleUser},
-		&command.Import{Room: room(SampleRoom + "2"), By: admin, From: 1, Lines: []command.ImportLine{{Room: &command.ImportRoom{Kind: command.Public}}}},
+		&command.Import{Room: room(SampleRoom + "2"), By: admin, From: 1, Lines: []command.ImportLine{
+			{Room: &command.ImportRoom{Kind: command.Public, Owner: SampleUser}},
+		}},
 		taking(device, 60), &command.Subscribe{Session: device, Epoch: 1, Positions: []command.RoomSeq{{Room: SampleRoom, Seq: 1}}},
 		&command.SavePositions{Node: "a", Boot: 1, Pos: 1, Epoch: 1},
 		&command.PlainSubscribe{By: owner, Add: []command.Subscription{{Filter: "$share/g/t", QoS: 1}}},
@@ -92,6 +99,7 @@ func sample(t *testing.T, fs vfs.FS) *testLog {
 		&command.PutSettings{Key: someone(SampleUser), Set: []command.Attribute{{Name: "a", Value: []byte("1")}}},
 		&command.Active{Users: []command.ActiveAt{{NS: "chat", User: SampleUser, At: 1}}},
 		&command.Contact{NS: "chat", User: "bob", Other: SampleUser, On: true}, &command.Contact{NS: "chat", User: SampleUser, Other: "bob", On: true},
+		&command.InboxRead{NS: "chat", User: SampleUser, Seq: 1}, &command.Block{NS: "chat", User: SampleUser, Other: "dan", On: true},
 		&command.Block{NS: "chat", User: "eve", Other: SampleUser, On: true}, &command.Release{Session: device, Epoch: 1}, plain,
 		taking(SessionID{NS: "chat", User: SampleUser, Client: "tab"}, 60),
 	} {
@@ -150,17 +158,17 @@ func TestRowsAreComplete(t *testing.T) {
 		for i := range recordKinds {
 			r := &recordKinds[i]
 			deletion, export := s.duties(r)
-			if r.owner == 0 || r.check == nil || !functions[deletion.by] {
+			if r.owner == 0 || r.check == nil || !functions[deletion.by] || !functions[r.endMessage.by] {
 				t.Errorf("row %q lacks its owner or its check, or the method that it names", r.prefix)
 			}
 			if r.owner != s.owner && stored[r] == nil && !deletion.isStated() && !export.isStated() {
 				continue
 			}
-			if deletion.run == nil && deletion.by == "" && !deletion.isExcused() {
-				t.Errorf("row %q lacks the deletion of the %s: write it, or name a reason or a gap", r.prefix, s.name)
+			if !deletion.deletes() && !deletion.isExcused() {
+				t.Errorf("row %q lacks the deletion of the %s: write it, or name a reason", r.prefix, s.name)
 			}
 			if export.line == "" && !export.isExcused() {
-				t.Errorf("row %q lacks the export of the %s: write it, or name a reason or a gap", r.prefix, s.name)
+				t.Errorf("row %q lacks the export of the %s: write it, or name a reason", r.prefix, s.name)
 			}
 			if stored[r] == nil {
 				t.Errorf("row %q has no record of the %s in the sample: add a command that writes one", r.prefix, s.name)
@@ -169,7 +177,7 @@ func TestRowsAreComplete(t *testing.T) {
 	}
 }
 
-// checkDeleted checks that exactly the rows with a reason or a gap still have records of a deleted subject.
+// checkDeleted checks that exactly the rows with a reason still have records of a deleted subject.
 func checkDeleted(t *testing.T, l *testLog, s subject) {
 	t.Helper()
 	l.carry()
@@ -180,7 +188,7 @@ func checkDeleted(t *testing.T, l *testLog, s subject) {
 		case left[r] != nil && !deletion.isExcused():
 			t.Errorf("row %q: the deletion of the %s leaves %q", r.prefix, s.name, left[r])
 		case left[r] == nil && deletion.isExcused():
-			t.Errorf("row %q: the deletion of the %s leaves nothing; remove the reason or gap", r.prefix, s.name)
+			t.Errorf("row %q: the deletion of the %s leaves nothing; remove the reason", r.prefix, s.name)
 		}
 	}
 	if err := l.s.Close(); err != nil {
@@ -197,6 +205,39 @@ func TestRoomIsDeletedAsTheTableSays(t *testing.T) {
 		l.done(&command.RoomDelete{Room: room(name), By: command.Actor{User: "root", Admin: true}})
 	}
 	checkDeleted(t, l, subjects[1])
+}
+
+// A deletion and an expiry leave nothing of a message's text, and only the records of it for which the table has a reason.
+func TestMessageEndsAsTheTableSays(t *testing.T) {
+	for i := range recordKinds {
+		if r := &recordKinds[i]; r.owner == ofRoom && !r.endMessage.isStated() {
+			t.Errorf("row %q lacks the end of a message: write it, or name a reason", r.prefix)
+		}
+	}
+	r := room(SampleRoom)
+	message := subject{isIn: func(k string, v []byte) bool {
+		return strings.Contains(k, string(entryKey(r, sampleSeq)[1:])) || strings.Contains(k+string(v), sampleText)
+	}}
+	for _, end := range []command.Command{changeOf(r, "root", TypeDelete, sampleSeq, ""), &command.ExpireMessages{Room: r, Seqs: []uint64{sampleSeq}}} {
+		l := sample(t, vfs.NewMem())
+		if len(message.keys(t, l.s)[kindByPrefix[string(prefixReaction)]]) == 0 {
+			t.Fatal("sampleSeq is not the message of the sample")
+		}
+		l.now += 1000_000
+		l.done(end)
+		stored := dump(t, l.s)
+		for row, keys := range message.keys(t, l.s) {
+			for _, k := range keys {
+				hasText := strings.Contains(k+string(stored[k]), sampleText) && row.endMessage.reason != findsRepeats.reason // the hash of a test is its text
+				if hasText || !row.endMessage.isExcused() || row.endMessage.reason == noMessage.reason {
+					t.Errorf("row %q: %T leaves %q: %q", row.prefix, end, k, stored[k])
+				}
+			}
+		}
+		if now, err := l.s.Room(r); err != nil || len(now.Pinned) > 0 {
+			t.Errorf("%T leaves the pin: %v", end, err)
+		}
+	}
 }
 
 // CheckDeletionOfUser erases the user of the sample. finish does the leader's part with commands that it gives to apply.
@@ -229,10 +270,11 @@ func CheckExports(t *testing.T, export func(s *Store, subject string) []byte) {
 			if d.line == "" {
 				continue
 			}
-			named[d.line] = true
-			store := openWithout(t, fs, stored[r])
-			if whole[d.line] == linesByName(export(store, s.name))[d.line] {
-				t.Errorf("row %q: the lines %q in the export of the %s do not come from its records", r.prefix, d.line, s.name)
+			without := linesByName(export(openWithout(t, fs, stored[r]), s.name))
+			for line := range strings.FieldsSeq(d.line) {
+				if named[line] = true; whole[line] == without[line] {
+					t.Errorf("row %q: the lines %q in the export of the %s do not come from its records", r.prefix, line, s.name)
+				}
 			}
 		}
 		for name := range whole {

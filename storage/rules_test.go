@@ -37,6 +37,14 @@ var rulesOfLevels = map[string]string{
 	"deleteCounts": "TestDeletedUserLeavesNoLateRecordsFromLevel2",
 	"setPush":      "TestDeletedUserLeavesNoLateRecordsFromLevel2",
 	"deletePage":   "TestDeletionIsCountedFromLevel2",
+
+	"countReplyRemoved": "TestEarlyReplyLowersNoCountFromLevel3",
+	"deleteImport":      "TestImportEndsWithItsRoomFromLevel3",
+	"eraseRecentPlain":  "TestErasureTakesAllWordsFromLevel3",
+	"inheritedExpiry":   "TestChangesExpireWithTheirMessage",
+	"publishWill":       "TestErasureTakesAllWordsFromLevel3",
+	"removeName":        "TestErasureTakesAllWordsFromLevel3",
+	"repeatDeletion":    "TestErasureTakesAllWordsFromLevel3",
 }
 
 // releasedRules counts the comparisons with each level that a release has. These levels are closed, so a count never

@@ -382,7 +382,11 @@ func (t *tx) deleteLags(id SessionID) {
 // for any message. If the room refuses the will, it is discarded.
 
 func (t *tx) publishWill(id SessionID, rec *sessionRecord) command.Result {
-	if p := t.account(UserKey{NS: id.NS, User: id.User}); p != nil && rec.Epoch <= p.epoch {
+	user := id.User
+	if t.level >= 3 {
+		user = strings.TrimPrefix(user, command.PlainUser)
+	}
+	if p := t.account(UserKey{NS: id.NS, User: user}); p != nil && rec.Epoch <= p.epoch {
 		return command.Result{Outcome: command.Forbidden, Detail: "the user was deleted"} // also if the name has been assigned again since
 	}
 	if rec.PlainWill != nil {

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math/bits"
+	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -26,7 +27,7 @@ type removedMessages struct {
 	changed  bool                      // by the current batch
 }
 
-// expiring is a message with a ttl that is neither deleted nor replaced.
+// expiring is a message with a ttl that still has its content. Up to level 2, a replaced message is not listed.
 type expiring struct {
 	at     byte  // its place in the block
 	expiry int64 // log time, ms
@@ -70,6 +71,8 @@ func decodeRemoved(b []byte) (out removedMessages, err error) {
 	return out, nil
 }
 
+func (r *removedMessages) isGone(at byte) bool { return r.gone[at/64]>>(at%64)&1 == 1 }
+
 // count returns how many messages from..to can no longer be read at the given time. first is the first message of the
 // block. Expired messages in own are left out, because they are counted there.
 func (r *removedMessages) count(first, from, to uint64, now int64, own []ownRun) (n uint64) {
@@ -87,7 +90,7 @@ func (r *removedMessages) count(first, from, to uint64, now int64, own []ownRun)
 		n += uint64(bits.OnesCount64(word))
 	}
 	for _, x := range r.expiring {
-		if m := first + uint64(x.at); x.expiry <= now && from <= m && m <= to && !isOwn(own, m) {
+		if m := first + uint64(x.at); x.expiry <= now && from <= m && m <= to && !r.isGone(x.at) && !isOwn(own, m) {
 			n++
 		}
 	}
@@ -122,24 +125,23 @@ func (t *tx) changeRemoved(d *draft, n uint64) *removedMessages {
 	return r
 }
 
-// removeMessage records that a message was deleted or replaced. Repeating it changes nothing.
+// removeMessage records that a message has lost its content. Repeating it changes nothing.
 func (t *tx) removeMessage(d *draft, e *Entry) {
 	if t.level < 2 || !e.Message() {
 		return
 	}
-	at := byte(e.N % removedBlock)
-	word, bit := &t.changeRemoved(d, e.N).gone[at/64], uint64(1)<<(at%64)
-	if *word&bit != 0 {
+	t.markGone(d, e)
+	r := t.removedIn(d, e.N)
+	r.expiring = slices.DeleteFunc(r.expiring, func(x expiring) bool { return x.at == byte(e.N%removedBlock) })
+}
+
+// markGone records that a message no longer counts as unread.
+func (t *tx) markGone(d *draft, e *Entry) {
+	r, at := t.changeRemoved(d, e.N), byte(e.N%removedBlock)
+	if r.isGone(at) {
 		return
 	}
-	*word |= bit
-	r := t.removedIn(d, e.N)
-	for i, x := range r.expiring {
-		if x.at == at {
-			r.expiring = append(r.expiring[:i:i], r.expiring[i+1:]...)
-			break
-		}
-	}
+	r.gone[at/64] |= 1 << (at % 64)
 	if m := t.mark(d, e.User); m.own != "" && e.N > m.N {
 		m.own, m.changed = m.own.without(e.N), true
 	}
@@ -157,7 +159,11 @@ func (t *tx) removeReplaced(d *draft, e *Entry) {
 	if newest < d.head.First {
 		return
 	}
-	if old := t.entry(d, newest); old != nil {
+	switch old := t.entry(d, newest); {
+	case old == nil || !old.Message():
+	case t.level >= 3:
+		t.markGone(d, old) // it stays among the expiring ones, so that the leader removes its content
+	default:
 		t.removeMessage(d, old)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
 )
@@ -43,6 +44,7 @@ func (t *tx) deleteUser(c *command.DeleteUser) command.Result {
 		return command.Result{Outcome: command.Conflict, Detail: "the user was deleted with anonymise, so their messages can no longer be found; delete the messages one by one"}
 	}
 	if rec.Deleted != "" && (rec.Deleted == c.Mode || c.Mode == command.Anonymise) {
+		t.repeatDeletion(c.Key, rec)
 		return command.Result{Present: true}
 	}
 	next := &userRecord{
@@ -55,13 +57,39 @@ func (t *tx) deleteUser(c *command.DeleteUser) command.Result {
 	return command.Result{TS: t.now}
 }
 
-func (t *tx) deletePage(c *command.DeletePage) command.Result {
-	rec := t.user(c.Key)
-	if rec == nil || rec.Page == nil || rec.Logouts != c.Run {
-		return command.Result{Outcome: command.Conflict, Detail: "this deletion does not exist or has ended"}
+// repeatDeletion lets the leader go through a finished deletion again. It then removes what the rules of an earlier
+// level left.
+func (t *tx) repeatDeletion(k UserKey, rec *userRecord) {
+	if t.level < 3 || rec.Page != nil {
+		return
 	}
-	if len(c.Leave) > MaxPageRooms || len(c.Entries)+len(c.States) > MaxPageEntries {
-		return command.Result{Outcome: command.Limit, Detail: "the page of the deletion is too large"}
+	next := *rec
+	next.Page = &command.DeletedTo{}
+	if rec.Removed != nil {
+		next.Removed = new(*rec.Removed)
+		next.Removed.Done = 0
+	}
+	t.setUser(k, &next, UserChange{})
+	t.setUncached(deletingKey(k), []byte{recordVersion})
+	t.changed.Deletions = true
+}
+
+// checkPage returns the record of a user whose deletion a page continues, or nil and the refusal.
+func (t *tx) checkPage(k UserKey, run uint64, isTooLarge bool) (*userRecord, command.Result) {
+	rec := t.user(k)
+	if rec == nil || rec.Page == nil || rec.Logouts != run {
+		return nil, command.Result{Outcome: command.Conflict, Detail: "this deletion does not exist or has ended"}
+	}
+	if isTooLarge {
+		return nil, command.Result{Outcome: command.Limit, Detail: "the page of the deletion is too large"}
+	}
+	return rec, command.Result{}
+}
+
+func (t *tx) deletePage(c *command.DeletePage) command.Result {
+	rec, refusal := t.checkPage(c.Key, c.Run, len(c.Leave) > MaxPageRooms || len(c.Entries)+len(c.States) > MaxPageEntries)
+	if rec == nil {
+		return refusal
 	}
 	removed := Removed{}
 	if rec.Removed != nil {
@@ -139,7 +167,8 @@ func (t *tx) removeName(d *draft, seq uint64, user string, mode command.DeleteMo
 		return false // trimmed already
 	}
 	e := t.entry(d, seq)
-	if e == nil || !e.Concerns(d.key, user) {
+	isMentioned := e != nil && t.level >= 3 && e.Mentions(user)
+	if e == nil || !isMentioned && !e.Concerns(d.key, user) {
 		return false
 	}
 	prefix, from, tail, ok := splitJSON(d.key, e)
@@ -173,11 +202,43 @@ func (t *tx) removeName(d *draft, seq uint64, user string, mode command.DeleteMo
 		next.Was = 0
 	}
 	next.JSON = slices.Concat(prefix, from, tail, []byte("}"))
+	if isMentioned {
+		next.JSON = withoutMention(next.JSON, user)
+	}
+	if _, inbox := d.key.InboxUser(); t.level >= 3 && mode == command.Erase && (e.User == user || inbox) {
+		next.JSON = withoutWords(&next, inbox, len(prefix)+len(from))
+	}
 	if !bytes.Equal(next.JSON, e.JSON) {
 		t.replaceEntry(d, &next)
 		d.rewritten = true
 	}
 	return e.User == user && e.Message()
+}
+
+// Mentions reports whether the entry has a user in its mentions.
+func (e *Entry) Mentions(user string) bool {
+	return bytes.Contains(text.Member(e.JSON, "mentions"), []byte(`"`+user+`"`))
+}
+
+// withoutMention replaces a user in the mentions of an entry.
+func withoutMention(entry []byte, user string) []byte {
+	users := bytes.ReplaceAll(text.Member(entry, "mentions"), []byte(`"`+user+`"`), []byte(`"`+DeletedUser+`"`))
+	return text.WithMember(entry, "mentions", users)
+}
+
+// withoutWords returns the JSON of an entry that is no message or edit without what its sender wrote: a reaction, a reason
+// or an announcement. The members after the sender begin at tail.
+func withoutWords(e *Entry, isNotification bool, tail int) []byte {
+	switch {
+	case e.Type == TypeSystem || isNotification:
+		data := text.WithMember(text.Member(e.JSON, "data"), "reason", nil)
+		return text.WithMember(e.JSON, "data", text.WithMember(data, "announcement", []byte(`{}`)))
+	case e.Type == TypeReaction:
+		return slices.Concat(e.JSON[:tail], changeStubTail(e.Type, e.target()), []byte("}"))
+	case e.Type == TypeDelete:
+		return slices.Concat(e.JSON[:tail], targetJSON(e.target()), []byte(`,"data":{}}`))
+	}
+	return e.JSON
 }
 
 // eraseContent removes the edits and reactions of an entry that a stub is about to replace. It returns the JSON members
@@ -188,11 +249,9 @@ func (t *tx) eraseContent(d *draft, e *Entry, collapse string) (tail []byte) {
 		if err := json.Unmarshal(e.JSON, &j); err != nil {
 			t.fail(fmt.Errorf("%w: seq %d of room %q: %w", ErrEntry, e.Seq, d.key.Room, err))
 		}
-		return append(targetJSON(j.Target), stubTail("")...)
+		return changeStubTail(TypeEdit, j.Target)
 	}
-	t.removeFold(d, e)
-	t.countReplyRemoved(d, e)
-	t.removeMessage(d, e)
+	t.endMessage(d, e)
 	return stubTail(collapse)
 }
 

@@ -51,7 +51,7 @@ func (p *Pool) lastDelivered(k storage.RoomKey, h *storage.Head, n int, s *Subsc
 			return 0, err
 		}
 		for _, e := range slices.Backward(page) {
-			if s != nil && !s.acceptsType(k, e.Type) || e.Expiry > 0 && e.Expiry <= now {
+			if s != nil && !s.acceptsType(k, e.Type) || storage.HasExpired(p.cfg.Store, k, e, now) {
 				continue
 			}
 			replaced := false

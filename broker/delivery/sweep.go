@@ -122,7 +122,7 @@ func (w *worker) deliver(cur *cursor, e *storage.Entry) {
 			return
 		}
 	}
-	if e.Expiry > 0 && cur.behind && e.Expiry <= w.p.cfg.Store.Now() {
+	if cur.behind && e.MayExpire() && storage.HasExpired(w.p.cfg.Store, cur.room.key, e, w.p.cfg.Store.Now()) {
 		cur.expired++
 		return
 	}

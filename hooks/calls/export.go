@@ -4,10 +4,8 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
-	"math"
 	"slices"
 
 	"github.com/madang-chat/madang/hooks"
@@ -22,7 +20,7 @@ import (
 // The last line has the number of lines; an export without it is incomplete.
 //
 //	{"madang":"room","version":1,"room":{"room","kind","name",..},"head","first","at"}
-//	{"entry":{..}}      as delivered, in order; "collapse" is the collapse_key of a deleted user
+//	{"entry":{..}}      as delivered, in order, or a stub if it has expired; "collapse" is the collapse_key of a deleted user
 //	{"state":{..}}      as delivered
 //	{"reaction":{"seq","user","emoji"}}
 //	{"member":{"user","role","since","joined_at","muted_until","banned_until"}}
@@ -193,7 +191,7 @@ func (c *Calls) ExportRoom(id auth.Identity, name string) (*Export, error) {
 		Madang: "room", Version: exportVersion, Head: room.Head.Seq, First: room.Head.First, At: now,
 		Room: &ExportRoom{
 			Room: name, Kind: room.Kind.String(), Name: room.Name, Guest: room.Guest.String(), Frozen: room.Frozen, SlowMode: room.Slow,
-			Pinned: pinsFrom(room.Pinned, room.Head.First), State: room.StateBy.String(), StateInterval: room.StateMS, LiveInterval: room.LiveMS,
+			Pinned: c.readablePins(room), State: room.StateBy.String(), StateInterval: room.StateMS, LiveInterval: room.LiveMS,
 			BeforeSend: beforeSendOf(room), Owner: owner, CreatedAt: room.Made,
 			Attributes: attributesOf(room.Attributes),
 		},
@@ -202,9 +200,11 @@ func (c *Calls) ExportRoom(id auth.Identity, name string) (*Export, error) {
 	return e, nil
 }
 
-// pinsFrom returns the pins of messages that retention has not removed.
-func pinsFrom(pins []uint64, first uint64) []uint64 {
-	return slices.DeleteFunc(slices.Clone(pins), func(seq uint64) bool { return seq < first })
+// readablePins returns the pins of messages that retention has not removed, and that have not expired.
+func (c *Calls) readablePins(room *storage.Room) []uint64 {
+	return slices.DeleteFunc(slices.Clone(room.Pinned), func(seq uint64) bool {
+		return seq < room.Head.First || storage.MessageHasExpired(c.cfg.Store, room.Key, seq, c.cfg.Store.Now())
+	})
 }
 
 func (e *Export) room(ctx context.Context, room *storage.Room) error {
@@ -222,6 +222,7 @@ func (e *Export) room(ctx context.Context, room *storage.Room) error {
 			return fmt.Errorf("entry %d of room %q was removed during the export", from, k.Room)
 		}
 		for _, x := range es {
+			x = storage.StubIfExpired(s, k, x, s.Now())
 			if err := e.raw("entry", e.withoutDeleted(k.NS, x.JSON), collapseOf(x)...); err != nil {
 				return err
 			}
@@ -231,86 +232,96 @@ func (e *Export) room(ctx context.Context, room *storage.Room) error {
 			return ctx.Err()
 		}
 	}
-	for after, n := "", exportRecords; n == exportRecords; {
-		n = 0
-		var values []storage.StateValue
-		if err := s.States(k, after, false, func(v storage.StateValue) bool {
-			values = append(values, v)
-			n++
-			return n < exportRecords
-		}); err != nil {
-			return err
-		}
-		for _, v := range values {
-			if err := e.raw("state", v.JSON); err != nil {
-				return err
-			}
-			after = v.Key
-		}
+	if err := e.states(k, ""); err != nil {
+		return err
 	}
-	for after, n := (storage.UserReaction{}), exportRecords; n == exportRecords; {
-		all, err := s.Reactions(k, after, exportRecords)
-		if err != nil {
-			return err
-		}
-		for _, r := range all {
-			if after = r; r.Seq > room.Head.Seq {
-				break
-			}
-			if err := e.line("reaction", ExportReaction(r)); err != nil {
-				return err
-			}
-		}
-		n = len(all)
+	if err := e.reactions(room, ""); err != nil {
+		return err
 	}
 	return e.people(k)
 }
 
-func (e *Export) people(k storage.RoomKey) error {
-	s := e.c.cfg.Store
-	for after, n := "", exportRecords; n == exportRecords; {
-		all, err := s.RoomUsers(k, after, exportRecords)
+// eachRecord calls f for all records of a list. read returns the page after a record, and gets the zero value first.
+func eachRecord[T any](read func(after T) ([]T, error), f func(T) error) error {
+	for after, n := *new(T), exportRecords; n == exportRecords; {
+		page, err := read(after)
 		if err != nil {
 			return err
 		}
-		for _, m := range all {
-			if after = m.User; e.isDeleted(k.NS, m.User) {
-				continue // a ban or a mute of a user who cannot return
-			}
-			// The entry of a member who joined meanwhile is not in the export.
-			line := ExportMember{User: m.User, Role: m.Role, Since: min(m.Since, e.head.Head), JoinedAt: m.At, MutedUntil: m.Muted, BannedUntil: m.Banned}
-			if err := e.line("member", line); err != nil {
+		for _, after = range page {
+			if err := f(after); err != nil {
 				return err
 			}
 		}
-		n = len(all)
-	}
-	for after, n := "", exportRecords; n == exportRecords; {
-		all, err := s.Members(k, after, exportRecords)
-		if err != nil {
-			return err
-		}
-		for _, m := range all {
-			if after = m.User; e.isDeleted(k.NS, m.User) {
-				continue
-			}
-			mark, err := s.Mark(k, m.User)
-			if err != nil {
-				return err
-			}
-			if err := e.line("mark", ExportMark{User: m.User, Seq: min(mark.Read, e.head.Head), Delivered: min(mark.Delivered, e.head.Head)}); err != nil {
-				return err
-			}
-		}
-		n = len(all)
+		n = len(page)
 	}
 	return nil
 }
 
-// ExportUser exports a user's profile, private settings, devices, memberships, marks and messages. A device is listed if
-// it has a stored session, a renewal secret or keys. The messages are those that the user wrote and did not delete, in
-// all rooms, in their current form. docs/auth.md names what is not exported. The user, admins and service keys may
-// call it.
+// states writes the state keys of a room that a user has set; "" = any user.
+func (e *Export) states(k storage.RoomKey, user string) error {
+	return eachRecord(func(after storage.StateValue) (page []storage.StateValue, err error) {
+		err = e.c.cfg.Store.States(k, after.Key, false, func(v storage.StateValue) bool {
+			page = append(page, v)
+			return len(page) < exportRecords
+		})
+		return page, err
+	}, func(v storage.StateValue) error {
+		if user != "" && !v.ChangedBy(user) {
+			return nil
+		}
+		return e.raw("state", v.JSON)
+	})
+}
+
+// reactions writes the reactions of a user in a room; "" = of any user. It leaves out those to expired messages.
+func (e *Export) reactions(room *storage.Room, user string) error {
+	s, checked, hasExpired := e.c.cfg.Store, uint64(0), false
+	return eachRecord(func(after storage.UserReaction) ([]storage.UserReaction, error) {
+		return s.Reactions(room.Key, after, exportRecords)
+	}, func(r storage.UserReaction) error {
+		if r.Seq > room.Head.Seq || user != "" && r.User != user {
+			return nil
+		}
+		if r.Seq != checked {
+			checked, hasExpired = r.Seq, storage.MessageHasExpired(s, room.Key, r.Seq, s.Now())
+		}
+		switch {
+		case hasExpired:
+			return nil
+		case user != "":
+			return e.line("reaction", map[string]any{"room": room.Key.Room, "seq": r.Seq, "emoji": r.Emoji})
+		}
+		return e.line("reaction", ExportReaction(r))
+	})
+}
+
+func (e *Export) people(k storage.RoomKey) error {
+	s := e.c.cfg.Store
+	if err := eachRecord(func(after storage.RoomMember) ([]storage.RoomMember, error) {
+		return s.RoomUsers(k, after.User, exportRecords)
+	}, func(m storage.RoomMember) error {
+		if e.isDeleted(k.NS, m.User) {
+			return nil // a ban or a mute of a user who cannot return
+		}
+		// The entry of a member who joined meanwhile is not in the export.
+		since := min(m.Since, e.head.Head)
+		return e.line("member", ExportMember{User: m.User, Role: m.Role, Since: since, JoinedAt: m.At, MutedUntil: m.Muted, BannedUntil: m.Banned})
+	}); err != nil {
+		return err
+	}
+	return eachRecord(func(after storage.RoomMember) ([]storage.RoomMember, error) {
+		return s.Members(k, after.User, exportRecords)
+	}, func(m storage.RoomMember) error {
+		mark, err := s.Mark(k, m.User)
+		if err != nil || e.isDeleted(k.NS, m.User) {
+			return err
+		}
+		return e.line("mark", ExportMark{User: m.User, Seq: min(mark.Read, e.head.Head), Delivered: min(mark.Delivered, e.head.Head)})
+	})
+}
+
+// ExportUser exports the data of a user; docs/auth.md lists its lines. The user, admins and service keys may call it.
 func (c *Calls) ExportUser(id auth.Identity, user string) (*Export, error) {
 	if err := hooks.RefuseGuest(id, "export users"); err != nil {
 		return nil, err
@@ -325,118 +336,4 @@ func (c *Calls) ExportUser(id auth.Identity, user string) (*Export, error) {
 	e := &Export{c: c, head: ExportHead{Madang: "user", Version: exportVersion, User: user, At: now}}
 	e.run = func(ctx context.Context) error { return e.user(ctx, id.Namespace, user) }
 	return e, nil
-}
-
-func (e *Export) user(ctx context.Context, ns, user string) error {
-	s := e.c.cfg.Store
-	u, err := s.User(ns, user)
-	if err == nil && u != nil {
-		err = e.line("profile", e.c.profile(u, true))
-	}
-	if err != nil {
-		return err
-	}
-	if err := e.ownRecords(storage.UserKey{NS: ns, User: user}); err != nil {
-		return err
-	}
-	devices, err := s.SessionsOf(ns, user, exportRecords)
-	if err != nil {
-		return err
-	}
-	for _, d := range devices {
-		if err := e.line("device", map[string]string{"device": d.ID.Client}); err != nil {
-			return err
-		}
-	}
-	renewals, err := e.c.renewals(ns, user)
-	if err != nil {
-		return err
-	}
-	for _, r := range renewals {
-		if err := e.line("renewal", map[string]any{"device": r.Device, "used_at": r.Used, "expires_at": r.Until}); err != nil {
-			return err
-		}
-	}
-	type membership struct {
-		Room  string       `json:"room"`
-		Role  storage.Role `json:"role"`
-		Since uint64       `json:"since"`
-	}
-	for after, n := "", exportRecords; n == exportRecords; {
-		all, err := s.UserRooms(ns, user, after, exportRecords)
-		if err != nil {
-			return err
-		}
-		for _, r := range all {
-			after = r.Room
-			if err := e.line("membership", membership(r)); err != nil {
-				return err
-			}
-			m, err := s.Mark(storage.RoomKey{NS: ns, Room: r.Room}, user)
-			if err == nil {
-				err = e.line("mark", ExportMark{Room: r.Room, Seq: m.Read, Delivered: m.Delivered})
-			}
-			if err != nil {
-				return err
-			}
-		}
-		n = len(all)
-	}
-	var failed error
-	err = s.RoomKeys(func(k storage.RoomKey) bool {
-		if k.NS == ns && k.IsRoom() {
-			failed = e.messagesOf(ctx, k, user)
-		}
-		return failed == nil && ctx.Err() == nil
-	})
-	if err == nil {
-		err = failed
-	}
-	if err == nil {
-		err = ctx.Err()
-	}
-	return err
-}
-
-// ownRecords writes the private settings of a user and the keys of the user's devices.
-func (e *Export) ownRecords(k storage.UserKey) error {
-	settings, err := e.c.cfg.Store.UserSettings(k)
-	if err == nil && len(settings.Values) > 0 {
-		err = e.line("settings", settingsOf(&settings).Settings)
-	}
-	if err != nil {
-		return err
-	}
-	keys, err := e.c.cfg.Store.DeviceKeys(k)
-	for i := 0; i < len(keys) && err == nil; i++ {
-		err = e.line("keys", DeviceKeys{Device: keys[i].Device, Keys: keys[i].Keys, SetAt: keys[i].At})
-	}
-	return err
-}
-
-// messagesOf writes the messages of a user in a room, newest first. It uses the search index if there is one.
-func (e *Export) messagesOf(ctx context.Context, k storage.RoomKey, user string) error {
-	room, err := e.c.cfg.Store.Room(k)
-	if room == nil || err != nil {
-		return err
-	}
-	for before := ^uint64(0); before != 0 && ctx.Err() == nil; {
-		work := searchWork
-		es, next, err := e.c.cfg.Store.Search(k, storage.Find{From: user, Limit: exportEntries, Work: &work}, before)
-		if err != nil {
-			return err
-		}
-		for _, x := range es {
-			w := e.c.windowOf(room, true, math.MaxInt)
-			err := w.fold([]*storage.Entry{x})
-			if err == nil {
-				err = e.raw("entry", e.withoutDeleted(k.NS, w.jsonOf(x)))
-			}
-			if err = errors.Join(err, w.err); err != nil {
-				return err
-			}
-		}
-		before = next
-	}
-	return ctx.Err()
 }

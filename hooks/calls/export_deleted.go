@@ -1,9 +1,9 @@
 package calls
 
 import (
-	"bytes"
 	"encoding/json"
 
+	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -35,8 +35,7 @@ func (e *Export) isDeleted(ns, user string) bool {
 
 // withoutDeleted replaces the names of deleted users in the mentions of an entry.
 func (e *Export) withoutDeleted(ns string, entry []byte) []byte {
-	const name = `,"mentions":`
-	list := member(entry, "mentions")
+	list := text.Member(entry, "mentions")
 	var users []string
 	if list == nil || json.Unmarshal(list, &users) != nil {
 		return entry
@@ -51,6 +50,5 @@ func (e *Export) withoutDeleted(ns string, entry []byte) []byte {
 	if !changed || err != nil {
 		return entry
 	}
-	before, after, _ := bytes.Cut(entry, append([]byte(name), list...))
-	return bytes.Join([][]byte{before, after}, append([]byte(name), names...))
+	return text.WithMember(entry, "mentions", names)
 }

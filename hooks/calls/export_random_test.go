@@ -19,6 +19,8 @@ import (
 func TestExportRoundTripOfAnything(t *testing.T) {
 	n := 0
 	from, to := newRig(t, nil), newRig(t, nil)
+	from.log.Apply(&command.RaiseLevel{Level: command.Newest})
+	to.log.Apply(&command.RaiseLevel{Level: command.Newest})
 	rapid.Check(t, func(t *rapid.T) {
 		n++
 		room := &randomRoom{T: t, rig: from, name: fmt.Sprint("room", n)}
@@ -26,7 +28,12 @@ func TestExportRoundTripOfAnything(t *testing.T) {
 			room.users = append(room.users, fmt.Sprint(u, n))
 		}
 		room.fill()
+		setTime(from, from)
 		first := from.export(t, "admin", room.name)
+		room.expire()
+		if d := cmp.Diff(withoutTime(t, first), withoutTime(t, from.export(t, "admin", room.name))); d != "" {
+			t.Fatal("after expired messages were removed:", d)
+		}
 		setTime(from, to)
 		if got, err := to.ImportRoom(context.Background(), as("admin"), room.name, strings.NewReader(first)); err != nil || !got.Done {
 			t.Fatalf("%+v, %v\n%s", got, err, first)
@@ -115,6 +122,19 @@ func (r *randomRoom) fill() {
 	}
 }
 
+// expire removes the expired messages, as the leader does.
+func (r *randomRoom) expire() {
+	room, err := r.log.Store.Room(key(r.name))
+	if err == nil {
+		err = r.log.Store.ExpiredMessages(room, r.log.Now, func(seqs []uint64) bool {
+			return r.log.Apply(&command.ExpireMessages{Room: room.Key, Seqs: seqs}).Outcome == command.Done
+		})
+	}
+	if err != nil {
+		r.T.Fatal(err)
+	}
+}
+
 // do makes a call in the room. It ignores refusals.
 func (r *randomRoom) do(by, method, params string) {
 	_, _ = r.call(by, method, `{"room":"`+r.name+`",`+params+`}`)
@@ -129,13 +149,7 @@ func (r *randomRoom) post(by string) {
 		`{"type":"reaction","target":%d,"data":{"emoji":"x"}}`, `{"type":"reaction","target":%d,"data":{"emoji":"x","on":false}}`,
 	}).Draw(r.T, "body")
 	if strings.Contains(body, "%d") {
-		target := rapid.IntRange(1, 20).Draw(r.T, "target")
-		// Up to level 2, deleting a reply that was sent before its target lowers a count that never had it. An import
-		// has the right count, so such a reply gets a target that never comes.
-		if room, _ := r.log.Store.Room(key(r.name)); strings.Contains(body, "reply_to") && uint64(target) > room.Head.Seq {
-			target += 1000
-		}
-		body = fmt.Sprintf(body, target)
+		body = fmt.Sprintf(body, rapid.IntRange(1, 20).Draw(r.T, "target"))
 	}
 	_, _ = r.Post(context.Background(), as(by), PostInput{Room: r.name, ContentType: "application/json", Body: []byte(body)})
 }

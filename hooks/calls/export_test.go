@@ -295,12 +295,12 @@ func TestExportUser(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := b.String()
-	for _, want := range []string{`{"madang":"user","version":1,"user":"bob"`, `{"membership":{"room":"old","role":"member"`, `{"mark":{"room":"old","seq":`, `"text":"for a while"`, `{"end":{"lines":6}}`} {
+	for _, want := range []string{`{"madang":"user","version":1,"user":"bob"`, `{"membership":{"room":"old","role":"member"`, `{"mark":{"room":"old","seq":`, `"text":"for a while"`, `"type":"invited"`, `{"end":{"lines":8}}`} {
 		if !strings.Contains(s, want) {
 			t.Errorf("%s is missing in\n%s", want, s)
 		}
 	}
-	if strings.Contains(s, "to be deleted") || strings.Contains(s, `"user":"alice"`) {
+	if strings.Contains(s, "to be deleted") || strings.Contains(s, `"from":{"user":"alice"`) {
 		t.Error(s)
 	}
 	if _, err := r.ExportUser(as("alice"), "bob"); ProblemFrom(err).Code != "forbidden" {

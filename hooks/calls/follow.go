@@ -155,7 +155,7 @@ func (f *Follower) readNew() (Followed, error) {
 			if err != nil {
 				return Followed{}, f.c.StoreError(err)
 			}
-			if !collapsed && (e.Expiry == 0 || e.Expiry > now) {
+			if !collapsed && !storage.HasExpired(f.c.cfg.Store, r.Key, e, now) {
 				out.Entries = append(out.Entries, e)
 			}
 		}

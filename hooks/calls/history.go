@@ -180,10 +180,7 @@ func (c *Calls) windowOf(room *storage.Room, chat bool, budget int) *window {
 }
 
 func (w *window) wants(e *storage.Entry) bool {
-	if w.chat && !e.Message() || e.Expiry != 0 && e.Expiry <= w.now {
-		return false
-	}
-	if w.filter != nil && !w.filter.matches(e) {
+	if w.chat && !e.Message() || w.filter != nil && !w.filter.matches(e) || storage.HasExpired(w.store, w.room.Key, e, w.now) {
 		return false
 	}
 	if !w.late {

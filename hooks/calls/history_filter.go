@@ -6,6 +6,7 @@ import (
 
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -37,31 +38,10 @@ func (f *HistoryFilter) matches(e *storage.Entry) bool {
 	if f.Type != "" && e.Type != f.Type {
 		return false
 	}
-	if f.Thread != 0 && e.Seq != f.Thread && string(member(e.JSON, "thread")) != strconv.FormatUint(f.Thread, 10) {
+	if f.Thread != 0 && e.Seq != f.Thread && string(text.Member(e.JSON, "thread")) != strconv.FormatUint(f.Thread, 10) {
 		return false
 	}
-	return f.Mention == "" || bytes.Contains(member(e.JSON, "mentions"), []byte(`"`+f.Mention+`"`))
-}
-
-// member returns the raw value of a member of a delivered entry. The member must follow "from". The result is nil if
-// there is no such member.
-func member(message []byte, name string) (value []byte) {
-	want := []byte(`,"` + name + `":`)
-	if !bytes.Contains(message, want) { // true for nearly all messages
-		return nil
-	}
-	from := 0
-	eachMember(message, func(at int) bool {
-		if from > 0 {
-			value = message[from:at]
-			return false
-		}
-		if bytes.HasPrefix(message[at:], want) {
-			from = at + len(want)
-		}
-		return true
-	})
-	return value
+	return f.Mention == "" || bytes.Contains(text.Member(e.JSON, "mentions"), []byte(`"`+f.Mention+`"`))
 }
 
 // limitToTimes limits the window to the times of the filter.

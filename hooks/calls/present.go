@@ -5,8 +5,14 @@ import (
 	"strconv"
 
 	"github.com/madang-chat/madang/hooks/envelope"
+	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage"
 )
+
+// CurrentForm returns a message as pages of history show it. edit is its newest edit; nil = none.
+func CurrentForm(e *storage.Entry, f *storage.Fold, edit *storage.Entry) []byte {
+	return present(nil, e, f, edit, nil)
+}
 
 // present appends a message in its current form. That is the delivered message with the content of its newest edit (nil
 // = none), its reactions and its replies. mine are the reactions of the reader.
@@ -65,7 +71,7 @@ const (
 // member encoding, if there is one, and data. The second result is where the value of data begins.
 func contentAt(message []byte) (from, data int) {
 	from, data = len(message)-1, len(message)-1
-	eachMember(message, func(at int) bool {
+	text.EachMember(message, func(at int) bool {
 		if !bytes.HasPrefix(message[at:], []byte(dataName)) {
 			return true
 		}
@@ -76,34 +82,4 @@ func contentAt(message []byte) (from, data int) {
 		return false
 	})
 	return from, data
-}
-
-// eachMember calls f with the start of each member of a delivered message except the first, including the comma before
-// it. The last call has the end of the last member. f returns false to stop. Strings and nested values are skipped,
-// since they may contain what looks like a member.
-func eachMember(message []byte, f func(at int) (more bool)) {
-	depth, inString := 0, false
-	for i := 0; i < len(message); i++ {
-		c := message[i]
-		if inString {
-			switch c {
-			case '\\':
-				i++
-			case '"':
-				inString = false
-			}
-			continue
-		}
-		switch c {
-		case '"':
-			inString = true
-		case '{', '[':
-			depth++
-		case '}', ']':
-			depth--
-		}
-		if (c == ',' && depth == 1 || depth == 0) && !f(i) {
-			return
-		}
-	}
 }

@@ -179,3 +179,12 @@ type SetState struct {
 func (c *SetState) valid() bool {
 	return isRoom(c.Room) && ValidName(c.From.User) && ValidName(c.Key) && c.Key != ""
 }
+
+// ExpireMessages removes the content of messages whose ttl has passed, as a deletion does. Apply leaves other entries as
+// they are.
+type ExpireMessages struct {
+	Room RoomKey  `cbor:"1,keyasint"`
+	Seqs []uint64 `cbor:"2,keyasint"`
+}
+
+func (c *ExpireMessages) valid() bool { return validRoom(c.Room) }

@@ -52,6 +52,8 @@ var table = []row{
 	kind[Moderate](20, 1),
 	kind[Marks](21, 1),
 	kind[SetState](22, 1),
+	kind[ExpireMessages](23, 3),
+	kind[ForgetUser](24, 3),
 	kind[PutUser](40, 1),
 	kind[DeleteUser](41, 1),
 	kind[DeletePage](42, 1),

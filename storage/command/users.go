@@ -173,6 +173,18 @@ func (c *DeletePage) valid() bool {
 	return validUser(c.Key) && !slices.ContainsFunc(c.States, func(s string) bool { return !ValidName(s) || s == "" })
 }
 
+// ForgetUser is a step of a deletion after the entries. It deletes or rewrites the records under Keys, as the table of
+// records says. A record that does not name the user stays as it is.
+type ForgetUser struct {
+	Key  UserKey  `cbor:"1,keyasint"`
+	Run  uint64   `cbor:"2,keyasint"` // Deletion.Run
+	Keys [][]byte `cbor:"3,keyasint"` // of the store
+}
+
+func (c *ForgetUser) valid() bool {
+	return validUser(c.Key) && !slices.ContainsFunc(c.Keys, func(k []byte) bool { return len(k) == 0 })
+}
+
 // DeletedTo is the position of a deletion. Rooms are processed in byte order, then the entries of each room.
 type DeletedTo struct {
 	Room string `cbor:"1,keyasint,omitempty"` // "" = the memberships have not ended yet

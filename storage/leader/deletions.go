@@ -13,7 +13,7 @@ import (
 )
 
 // Deletions completes the deletion of users, on the leader. It ends memberships and removes the user's name from
-// entries, page by page. Apply stores the progress of each deletion, so that a new leader continues there. Repeating a
+// entries and other records, page by page. Apply stores the progress of each deletion, so that a new leader continues there. Repeating a
 // page changes nothing.
 type Deletions struct {
 	Store   *storage.Store
@@ -77,14 +77,24 @@ func (d *Deletions) work(ctx context.Context) {
 
 func (d *Deletions) carryOut(ctx context.Context, del *storage.Deletion) error {
 	if del.To.Room == "" {
-		if err := d.sessions(ctx, del); err != nil {
-			return err
+		for _, user := range []string{del.Key.User, command.PlainUser + del.Key.User} {
+			if err := d.sessions(ctx, del.Key.NS, user); err != nil {
+				return err
+			}
 		}
 		if err := d.memberships(ctx, del); err != nil {
 			return err
 		}
 	}
-	return d.entries(ctx, del)
+	if err := d.entries(ctx, del); err != nil {
+		return err
+	}
+	if err := d.Store.RecordsNaming(ctx, del.Key, func(keys [][]byte) error {
+		return d.propose(ctx, &command.ForgetUser{Key: del.Key, Run: del.Run, Keys: keys})
+	}); err != nil {
+		return err
+	}
+	return d.propose(ctx, &command.DeletePage{Key: del.Key, Run: del.Run, Done: true})
 }
 
 // propose proposes a page and waits for its result.
@@ -105,14 +115,14 @@ func (d *Deletions) propose(ctx context.Context, cmd command.Command) error {
 }
 
 // sessions ends the sessions that the deletion itself did not end.
-func (d *Deletions) sessions(ctx context.Context, del *storage.Deletion) error {
+func (d *Deletions) sessions(ctx context.Context, ns, user string) error {
 	for {
-		clients, err := d.Store.ClientsOf(del.Key.NS, del.Key.User, readEntries)
+		clients, err := d.Store.ClientsOf(ns, user, readEntries)
 		if err != nil || len(clients) == 0 {
 			return err
 		}
 		for _, c := range clients {
-			id := storage.SessionID{NS: del.Key.NS, User: del.Key.User, Client: c}
+			id := storage.SessionID{NS: ns, User: user, Client: c}
 			if err := d.propose(ctx, &command.Drop{Session: id}); err != nil {
 				return err
 			}
@@ -187,7 +197,7 @@ func (d *Deletions) entries(ctx context.Context, del *storage.Deletion) error {
 			return err
 		}
 	}
-	return d.propose(ctx, &command.DeletePage{Key: del.Key, Run: del.Run, Done: true})
+	return nil
 }
 
 // room removes the name from the entries of one room, beginning at from.
@@ -209,7 +219,7 @@ func (d *Deletions) room(ctx context.Context, del *storage.Deletion, name string
 		p := &command.DeletePage{Key: del.Key, Run: del.Run, Room: name, To: command.DeletedTo{Room: name}}
 		for _, e := range entries {
 			p.To.Seq = e.Seq
-			if e.Concerns(k, del.Key.User) {
+			if e.Concerns(k, del.Key.User) || e.Mentions(del.Key.User) {
 				if p.Entries = append(p.Entries, e.Seq); len(p.Entries) == storage.MaxPageEntries {
 					break
 				}

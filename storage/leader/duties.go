@@ -177,7 +177,7 @@ func (d *Duties) expire(ctx context.Context) {
 	}
 }
 
-// trim applies retention and removes old cids, log by log.
+// trim applies retention, and removes expired messages and old cids, log by log.
 func (d *Duties) trim(ctx context.Context) {
 	var rooms []storage.RoomKey
 	err := d.Store.LogKeys(func(k storage.RoomKey) bool {
@@ -208,6 +208,12 @@ func (d *Duties) trimRoom(ctx context.Context, k storage.RoomKey) error {
 		d.propose(ctx, &command.Trim{
 			Room: k, Upto: upto, MaxAge: d.Retention.Age.Milliseconds(), MaxCount: d.Retention.Count, MaxBytes: d.Retention.Bytes,
 		})
+	}
+	if err := d.Store.ExpiredMessages(r, d.Cluster.LogTime(), func(seqs []uint64) bool {
+		_, ok := d.propose(ctx, &command.ExpireMessages{Room: k, Seqs: seqs})
+		return ok
+	}); err != nil {
+		return err
 	}
 	if d.Dedupe == nil {
 		return nil

@@ -1,0 +1,261 @@
+package calls
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"math"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// The table in storage/records.go names the lines of a user's export, and docs/auth.md describes them.
+
+// UserData is the part of *storage.Store that only the export of a user reads.
+type UserData interface {
+	LastActive(ns, user string) (int64, error)
+	PlainMessagesOf(ctx context.Context, u storage.UserKey, retained bool, f func(*storage.PlainMessage) error) error
+}
+
+// userExport writes the export of one user.
+type userExport struct {
+	*Export
+	storage.UserKey
+
+	s Store
+}
+
+func (e *Export) user(ctx context.Context, ns, user string) error {
+	x := &userExport{Export: e, UserKey: storage.UserKey{NS: ns, User: user}, s: e.c.cfg.Store}
+	for _, write := range []func() error{x.account, x.devices, x.pushTokens, x.relations, x.inbox, x.memberships} {
+		if err := write(); err != nil {
+			return err
+		}
+	}
+	var failed error
+	err := x.s.RoomKeys(func(k storage.RoomKey) bool {
+		if k.NS == ns {
+			failed = x.written(ctx, k)
+		}
+		return failed == nil && ctx.Err() == nil
+	})
+	if err = cmp.Or(err, failed, ctx.Err()); err != nil {
+		return err
+	}
+	if err := x.written(ctx, command.BroadcastLog(ns)); err != nil {
+		return err
+	}
+	return x.plain(ctx)
+}
+
+// account writes the profile, the private settings and the last activity.
+func (x *userExport) account() error {
+	u, err := x.s.User(x.NS, x.User)
+	if err == nil && u != nil {
+		err = x.line("profile", x.c.profile(u, true))
+	}
+	if err != nil {
+		return err
+	}
+	settings, err := x.s.UserSettings(x.UserKey)
+	if err == nil && len(settings.Values) > 0 {
+		err = x.line("settings", settingsOf(&settings).Settings)
+	}
+	if err != nil {
+		return err
+	}
+	at, err := x.s.LastActive(x.NS, x.User)
+	if err != nil || at == 0 {
+		return err
+	}
+	return x.line("active", map[string]int64{"at": at})
+}
+
+// devices writes the keys, stored sessions and renewal secrets of the user's devices, without the secrets themselves.
+func (x *userExport) devices() error {
+	keys, err := x.s.DeviceKeys(x.UserKey)
+	for i := 0; i < len(keys) && err == nil; i++ {
+		err = x.line("keys", DeviceKeys{Device: keys[i].Device, Keys: keys[i].Keys, SetAt: keys[i].At})
+	}
+	if err != nil {
+		return err
+	}
+	sessions, err := x.s.SessionsOf(x.NS, x.User, math.MaxInt)
+	for i := 0; i < len(sessions) && err == nil; i++ {
+		err = x.line("device", map[string]string{"device": sessions[i].ID.Client})
+	}
+	if err != nil {
+		return err
+	}
+	renewals, err := x.c.renewals(x.NS, x.User)
+	for i := 0; i < len(renewals) && err == nil; i++ {
+		r := &renewals[i]
+		err = x.line("renewal", map[string]any{"device": r.Device, "used_at": r.Used, "expires_at": r.Until})
+	}
+	return err
+}
+
+func (x *userExport) pushTokens() error {
+	devices, err := x.s.PushDevices(x.NS, x.User)
+	for _, d := range devices {
+		for _, p := range d.Tokens {
+			if err := x.line("push", map[string]any{"device": d.Device, "provider": p.Provider, "token": p.Token, "set_at": p.At}); err != nil {
+				return err
+			}
+		}
+	}
+	return err
+}
+
+// relations writes the contacts, the open requests and the blocks.
+func (x *userExport) relations() error {
+	if err := eachRecord(func(after storage.ContactOf) ([]storage.ContactOf, error) {
+		return x.s.Contacts(x.NS, x.User, after.User, exportRecords)
+	}, func(c storage.ContactOf) error {
+		return x.line("contact", map[string]any{"user": c.User, "status": c.Status, "since": c.Since})
+	}); err != nil {
+		return err
+	}
+	return eachRecord(func(after storage.BlockOf) ([]storage.BlockOf, error) {
+		return x.s.Blocks(x.NS, x.User, after.User, exportRecords)
+	}, func(b storage.BlockOf) error {
+		return x.line("block", map[string]any{"user": b.User, "since": b.Since})
+	})
+}
+
+// inbox writes the read mark and the entries of the inbox.
+func (x *userExport) inbox() error {
+	mark, err := x.s.InboxMark(x.NS, x.User)
+	if err == nil && mark.Read > 0 {
+		err = x.line("inbox", map[string]uint64{"read": mark.Read})
+	}
+	for from := uint64(1); err == nil; {
+		var es []*storage.Entry
+		if es, err = x.s.Entries(command.InboxLog(x.NS, x.User), from, math.MaxInt64, exportEntries, exportBytes); len(es) == 0 {
+			break
+		}
+		for i := 0; i < len(es) && err == nil; i++ {
+			err, from = x.raw("notice", es[i].JSON), es[i].Seq+1
+		}
+	}
+	return err
+}
+
+func (x *userExport) memberships() error {
+	type membership struct {
+		Room  string       `json:"room"`
+		Role  storage.Role `json:"role"`
+		Since uint64       `json:"since"`
+	}
+	return eachRecord(func(after storage.UserRoom) ([]storage.UserRoom, error) {
+		return x.s.UserRooms(x.NS, x.User, after.Room, exportRecords)
+	}, func(r storage.UserRoom) error {
+		if err := x.line("membership", membership(r)); err != nil {
+			return err
+		}
+		m, err := x.s.Mark(storage.RoomKey{NS: x.NS, Room: r.Room}, x.User)
+		if err != nil {
+			return err
+		}
+		return x.line("mark", ExportMark{Room: r.Room, Seq: m.Read, Delivered: m.Delivered})
+	})
+}
+
+// written writes what the user has written in a room.
+func (x *userExport) written(ctx context.Context, k storage.RoomKey) error {
+	room, err := x.s.Room(k)
+	if room == nil || err != nil {
+		return err
+	}
+	if room.Owner == x.User {
+		if err := x.line("created", map[string]any{"room": k.Room, "name": room.Name, "created_at": room.Made}); err != nil {
+			return err
+		}
+	}
+	if err := x.messages(ctx, room); err != nil {
+		return err
+	}
+	if err := x.actions(k); err != nil {
+		return err
+	}
+	if err := x.states(k, x.User); err != nil {
+		return err
+	}
+	return x.reactions(room, x.User)
+}
+
+// messages writes the user's messages in a room, newest first. It uses the search index if there is one.
+func (x *userExport) messages(ctx context.Context, room *storage.Room) error {
+	for before := ^uint64(0); before != 0 && ctx.Err() == nil; {
+		work := searchWork
+		es, next, err := x.s.Search(room.Key, storage.Find{From: x.User, Limit: exportEntries, Work: &work}, before)
+		for i := 0; i < len(es) && err == nil; i++ {
+			err = x.message(room, es[i])
+		}
+		if err != nil {
+			return err
+		}
+		before = next
+	}
+	return ctx.Err()
+}
+
+// message writes a message in its current form, then the versions that its edits have replaced.
+func (x *userExport) message(room *storage.Room, e *storage.Entry) error {
+	w := x.c.windowOf(room, true, math.MaxInt)
+	err := w.fold([]*storage.Entry{e})
+	if err == nil {
+		err = x.raw("entry", x.withoutDeleted(x.NS, w.jsonOf(e)))
+	}
+	err = errors.Join(err, w.err)
+	if f := w.folds[e.Seq]; f != nil {
+		for i, seq := 0, e.Seq; i < len(f.Edits) && err == nil; i++ {
+			err, seq = x.ownEntry("version", room.Key, seq), f.Edits[i]
+		}
+	}
+	return err
+}
+
+// actions writes the entries of the user's moderation and announcements, which the audit log lists.
+func (x *userExport) actions(k storage.RoomKey) error {
+	return eachRecord(func(after storage.AuditRecord) ([]storage.AuditRecord, error) {
+		return x.s.Audit(k, after.Pos, exportRecords)
+	}, func(a storage.AuditRecord) error {
+		if a.By != x.User {
+			return nil
+		}
+		return x.ownEntry("action", k, a.Seq)
+	})
+}
+
+// ownEntry writes an entry as delivered, if it is still stored and the user is its sender.
+func (x *userExport) ownEntry(line string, k storage.RoomKey, seq uint64) error {
+	es, err := x.s.Entries(k, seq, seq, 1, 1)
+	if err != nil || len(es) == 0 || es[0].User != x.User {
+		return err
+	}
+	return x.raw(line, x.withoutDeleted(x.NS, es[0].JSON))
+}
+
+// plain writes the user's stored messages of plain topics, and their retained values.
+func (x *userExport) plain(ctx context.Context) error {
+	for _, name := range []string{"plain", "retained"} {
+		if err := x.s.PlainMessagesOf(ctx, x.UserKey, name == "retained", func(m *storage.PlainMessage) error {
+			_, device, _ := strings.Cut(m.Origin, "/")
+			line := map[string]any{"topic": m.Topic, "ts": m.TS, "device": device, "payload": string(m.Payload)}
+			if !utf8.Valid(m.Payload) {
+				line["payload"], line["encoding"] = m.Payload, "base64"
+			}
+			if len(m.Properties) > 0 {
+				line["properties"] = m.Properties
+			}
+			return x.line(name, line)
+		}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
