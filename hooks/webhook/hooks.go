@@ -115,11 +115,14 @@ func (h *Hooks) Set(list []Hook) error {
 
 // Notify queues an event that is not in the log for the webhooks that want it. It is sent at most once, in order per
 // user. Notify does not block; when a queue is full, its oldest event is dropped and counted.
-func (h *Hooks) Notify(user string, e Event) {
+func (h *Hooks) Notify(user string, e Event) { h.notifyWith(user, e, nil) }
+
+// notifyWith is Notify for an event whose data is made when it is sent; see notice.
+func (h *Hooks) notifyWith(user string, e Event, data func() []byte) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, n := range h.notifiers {
-		n.add(user, &e)
+		n.add(user, &e, data)
 	}
 }
 

@@ -19,9 +19,16 @@ type notifier struct {
 	lanes []*eventQueue
 }
 
+// notice is an event that waits. If data is set, it makes the event's data at the time of sending; nil drops the event.
+type notice struct {
+	Event
+
+	data func() []byte
+}
+
 type eventQueue struct {
 	mu    sync.Mutex
-	queue []Event
+	queue []notice
 	wake  chan struct{}
 }
 
@@ -34,7 +41,7 @@ func newNotifier(h Hook, log *slog.Logger, stats *counters) *notifier {
 }
 
 // add queues an event about a user if the webhook wants it. It does not block.
-func (n *notifier) add(user string, e *Event) {
+func (n *notifier) add(user string, e *Event, data func() []byte) {
 	if !n.hook.Filter.Wants(e) {
 		return
 	}
@@ -47,7 +54,7 @@ func (n *notifier) add(user string, e *Event) {
 		l.queue = append(l.queue[:0], l.queue[1:]...)
 		n.stats.dropped.Add(1)
 	}
-	l.queue = append(l.queue, *e)
+	l.queue = append(l.queue, notice{*e, data})
 	select {
 	case l.wake <- struct{}{}:
 	default:
@@ -66,7 +73,12 @@ func (n *notifier) run(ctx context.Context) {
 func (n *notifier) serve(ctx context.Context, l *eventQueue) {
 	for {
 		for e, ok := l.pop(); ok && ctx.Err() == nil; e, ok = l.pop() {
-			err := n.hook.to.HandleEvent(ctx, e)
+			if e.data != nil {
+				if e.Data = e.data(); e.Data == nil {
+					continue
+				}
+			}
+			err := n.hook.to.HandleEvent(ctx, e.Event)
 			if err == nil {
 				n.stats.sent.Add(1)
 				continue
@@ -82,7 +94,7 @@ func (n *notifier) serve(ctx context.Context, l *eventQueue) {
 	}
 }
 
-func (l *eventQueue) pop() (e Event, ok bool) {
+func (l *eventQueue) pop() (e notice, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.queue) == 0 {

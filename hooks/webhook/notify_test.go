@@ -56,12 +56,12 @@ func TestNotifierIsBounded(t *testing.T) {
 			ctx, cancel := context.WithCancel(context.Background())
 			var running sync.WaitGroup
 			running.Go(func() { n.run(ctx) })
-			n.add("bob", &Event{ID: "unwanted", Type: TypeMessageOffline})
-			n.add("bob", online(0))
+			n.add("bob", &Event{ID: "unwanted", Type: TypeMessageOffline}, nil)
+			n.add("bob", online(0), nil)
 			synctest.Wait() // the first is in flight
 			const most = notifyQueue / 4
 			for i := range most + 50 {
-				n.add("bob", online(i+1))
+				n.add("bob", online(i+1), nil)
 			}
 			close(to.held)
 			synctest.Wait()

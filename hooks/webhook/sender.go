@@ -51,6 +51,7 @@ type Feed interface {
 	Feed() (first, next uint64, on bool)
 	FeedItems(from uint64, limit int) ([]storage.FeedItem, error)
 	Entries(k storage.RoomKey, from, to uint64, limit, maxBytes int) ([]*storage.Entry, error)
+	Now() int64 // log time
 }
 
 // watcher is implemented by *storage.Watcher.
@@ -376,7 +377,7 @@ func (s *sender) event(p *pending) (Event, error) {
 	if err != nil || len(es) == 0 || es[0].Seq != p.item.Seq {
 		return eventOf(&p.item, nil), err
 	}
-	return eventOf(&p.item, es[0]), nil
+	return eventOf(&p.item, storage.StubIfExpired(s.feed, p.item.Room, es[0], s.feed.Now())), nil
 }
 
 // handle processes the result of an attempt.

@@ -95,6 +95,8 @@ func (f *fakeFeed) Entries(k storage.RoomKey, from, _ uint64, _, _ int) ([]*stor
 	return nil, nil
 }
 
+func (*fakeFeed) Now() int64 { return 0 }
+
 func (f *fakeFeed) add(it storage.FeedItem) {
 	it.ID = f.next
 	f.items[f.next] = it

@@ -38,6 +38,11 @@ type UserEventsStore interface {
 	Member(k storage.RoomKey, user string) (command.Member, error)
 	Mark(k storage.RoomKey, user string) (storage.Mark, error)
 	PushDevices(ns, user string) ([]storage.PushOf, error)
+	User(ns, user string) (*storage.User, error)
+	Blocked(ns, by, other string) (bool, error)
+	Collapsed(k storage.RoomKey, e *storage.Entry) (bool, error)
+	Fold(k storage.RoomKey, seq uint64) (storage.Fold, error)
+	EditOf(k storage.RoomKey, f *storage.Fold) (*storage.Entry, error)
 	Namespaces() ([]string, error)
 	WatchFor(func(*storage.Changes) bool) *storage.Watcher
 }
@@ -48,6 +53,9 @@ type UserEventsConfig struct {
 	Store  UserEventsStore
 	Leader Leader
 	Grace  time.Duration // of presence: how long a disconnected device still counts as online
+
+	// CurrentForm returns a message with its fold and its newest edit (nil = none), as pages of history show it.
+	CurrentForm func(e *storage.Entry, f *storage.Fold, edit *storage.Entry) []byte
 }
 
 // userKey identifies a user.
@@ -238,20 +246,18 @@ func (p *UserEvents) schedule(a offlineCheck) {
 // check sends message.offline to the readers of a message who are offline and have not read it. Readers who seem online
 // are checked once more after the grace period, since their device may have been cut off.
 func (p *UserEvents) check(a *offlineCheck, now time.Time) {
-	es, err := p.cfg.Store.Entries(a.room, a.seq, a.seq, 1, 1<<20)
-	if err != nil || len(es) == 0 || es[0].Seq != a.seq {
-		return // the message was removed
+	e := p.readableMessage(a.room, a.seq)
+	if e == nil {
+		return
 	}
-	e := es[0]
 	users := a.left
 	if !a.last {
 		users = p.recipients(a.room, e)
 	}
 	var online []string
 	for _, u := range users {
-		m, err := p.cfg.Store.Mark(a.room, u)
 		switch {
-		case err != nil || m.Read >= a.seq: // read on another device
+		case !p.awaits(a.room, u, e):
 		case p.isOnline(a.room.NS, u):
 			online = append(online, u)
 		default:
@@ -293,8 +299,61 @@ func (p *UserEvents) recipients(k storage.RoomKey, e *storage.Entry) (out []stri
 	return out
 }
 
-// notifyOffline sends message.offline for one user, with the push tokens of their devices.
+// readableMessage returns a message, or nil if it was removed, deleted or replaced, or has expired. A broken store is logged
+// elsewhere.
+func (p *UserEvents) readableMessage(k storage.RoomKey, seq uint64) *storage.Entry {
+	s := p.cfg.Store
+	es, err := s.Entries(k, seq, seq, 1, 1)
+	if err != nil || len(es) == 0 || es[0].Erased > 0 || storage.HasExpired(s, k, es[0], s.Now()) {
+		return nil
+	}
+	if isReplaced, err := s.Collapsed(k, es[0]); err != nil || isReplaced {
+		return nil
+	}
+	return es[0]
+}
+
+// awaits reports whether a message is news for a user. The user must be an active member who is not banned, has not read
+// the message, and has not blocked its sender.
+func (p *UserEvents) awaits(k storage.RoomKey, user string, e *storage.Entry) bool {
+	s := p.cfg.Store
+	if m, err := s.Member(k, user); err != nil || m.Role == "" || m.Banned > s.Now() {
+		return false
+	}
+	if m, err := s.Mark(k, user); err != nil || m.Read >= e.Seq {
+		return false
+	}
+	if u, err := s.User(k.NS, user); err != nil || u != nil && u.InactiveReason() != "" {
+		return false
+	}
+	isBlocked, err := s.Blocked(k.NS, user, e.User)
+	return err == nil && !isBlocked
+}
+
+// notifyOffline queues message.offline for one user. It can wait for a slow receiver, so it is decided again when it is sent.
 func (p *UserEvents) notifyOffline(k storage.RoomKey, user string, e *storage.Entry) {
+	seq := e.Seq
+	p.cfg.Hooks.notifyWith(user, Event{
+		ID: k.NS + "/" + k.Room + "/" + strconv.FormatUint(seq, 10) + "/" + user, Type: TypeMessageOffline, Time: time.UnixMilli(e.TS),
+		Namespace: k.NS, Room: k.Room,
+	}, func() []byte { return p.offlineData(k, user, seq) })
+}
+
+// offlineData returns the data of message.offline: the message in its current form, and the push tokens of the user's
+// devices. It returns nil if the event is no longer due.
+func (p *UserEvents) offlineData(k storage.RoomKey, user string, seq uint64) []byte {
+	e := p.readableMessage(k, seq)
+	if e == nil || !p.awaits(k, user, e) {
+		return nil
+	}
+	f, err := p.cfg.Store.Fold(k, seq)
+	if err != nil {
+		return nil
+	}
+	edit, err := p.cfg.Store.EditOf(k, &f)
+	if err != nil {
+		return nil
+	}
 	type device struct {
 		Device   string `json:"device"`
 		Provider string `json:"provider"`
@@ -303,16 +362,12 @@ func (p *UserEvents) notifyOffline(k storage.RoomKey, user string, e *storage.En
 	devices := []device{}
 	pushes, err := p.cfg.Store.PushDevices(k.NS, user)
 	if err != nil {
-		return // the store is broken, which is logged elsewhere
+		return nil
 	}
 	for i := range pushes {
 		for _, t := range pushes[i].Tokens {
 			devices = append(devices, device{pushes[i].Device, t.Provider, t.Token})
 		}
 	}
-	p.cfg.Hooks.Notify(user, Event{
-		ID: k.NS + "/" + k.Room + "/" + strconv.FormatUint(e.Seq, 10) + "/" + user, Type: TypeMessageOffline, Time: time.UnixMilli(e.TS),
-		Namespace: k.NS, Room: k.Room,
-		Data: encode(map[string]any{"user": user, "devices": devices, "message": json.RawMessage(e.JSON)}),
-	})
+	return encode(map[string]any{"user": user, "devices": devices, "message": json.RawMessage(p.cfg.CurrentForm(e, &f, edit))})
 }

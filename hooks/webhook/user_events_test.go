@@ -1,12 +1,16 @@
 package webhook_test
 
 import (
+	"encoding/json"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
+	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
@@ -113,5 +117,64 @@ func TestNobodyIsOnlineAfterAStart(t *testing.T) {
 			all := synced()[before:]
 			return slices.Contains(all, "chat[]") && slices.Contains(all, "other[]")
 		})
+	})
+}
+
+// message.offline is decided at the time of sending, also if it has waited for a slow receiver. Events of the feed that wait
+// beyond the ttl of their message have its stub.
+func TestEventsShowWhatAReaderWouldSee(t *testing.T) {
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		var mu sync.Mutex
+		var pushed, created []string
+		release := make(chan struct{})
+		to := sim.Server(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			var e event
+			if err := json.NewDecoder(r.Body).Decode(&e); err != nil {
+				t.Error(err)
+			}
+			<-release
+			mu.Lock()
+			defer mu.Unlock()
+			if e.Type == "message.offline" {
+				pushed = append(pushed, e.Data.User+" "+e.Data.Message.Data.Text)
+			} else {
+				created = append(created, e.Data.Data.Text)
+			}
+		}))
+		n := testcluster.Start(t, testcluster.Options{File: configure(t, "", to.URL, "    events: [message.offline, message.created]\n")})
+		fed(t, n)
+		call := func(user, line, body string) (seq uint64) {
+			var answer struct{ Seq uint64 }
+			_ = json.Unmarshal([]byte(chat.MustRequest(t, n, chat.Login(t, n, user), line, body)), &answer) // only some have a seq
+			return answer.Seq
+		}
+		post := func(body string) uint64 { return call("ann", "POST /rooms/r/messages", body) }
+		call("ann", "POST /rooms", `{"room":"r"}`)
+		for _, user := range []string{"bob", "kicked", "blocker", "erased"} {
+			call("ann", "POST /rooms/r/invite", `{"user":"`+user+`"}`)
+		}
+		post(`{"data":{"text":"first"}}`)
+		deleted, edited := post(`{"data":{"text":"deleted"}}`), post(`{"data":{"text":"wrong"}}`)
+		post(`{"data":{"text":"expired"},"ttl":7}`)
+		post(`{"data":{"text":"replaced"},"collapse_key":"k"}`)
+		call("ann", "POST /rooms/r/kick", `{"user":"kicked"}`)
+		call("blocker", "PUT /me/blocks/ann", "")
+		call("erased", "DELETE /users/erased", "")
+		sim.Sleep(t, 6*time.Second) // the pushes wait behind the first
+		call("ann", fmt.Sprint("DELETE /rooms/r/messages/", deleted), "")
+		post(fmt.Sprintf(`{"type":"edit","target":%d,"data":{"text":"corrected"}}`, edited))
+		post(`{"data":{"text":"newest"},"collapse_key":"k"}`)
+		sim.Sleep(t, 2*time.Second)
+		close(release)
+		sim.Sleep(t, 10*time.Second)
+		mu.Lock()
+		defer mu.Unlock()
+		if want := []string{"bob first", "bob corrected", "bob newest"}; !slices.Equal(pushed, want) {
+			t.Errorf("pushed %q, want %q", pushed, want)
+		}
+		if want := []string{"first", "", "wrong", "", "replaced", "newest"}; !slices.Equal(created, want) {
+			t.Errorf("created %q, want %q", created, want)
+		}
 	})
 }

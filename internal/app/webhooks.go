@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/madang-chat/madang/hooks/beforesend"
+	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/webhook"
 	"github.com/madang-chat/madang/internal/config"
 )
@@ -12,7 +13,9 @@ import (
 // openWebhooks starts the webhooks and the before-send hook of the configuration, and the hooks of the program.
 func (a *App) openWebhooks() error {
 	a.webhooks = webhook.New(webhook.Config{Store: a.store, Log: a.commands(), Leader: a.node, Logger: a.log, Program: a.custom.Event})
-	a.people = webhook.NewUserEvents(webhook.UserEventsConfig{Hooks: a.webhooks, Store: a.store, Leader: a.node, Grace: a.cfg.Rooms.Grace})
+	a.people = webhook.NewUserEvents(webhook.UserEventsConfig{
+		Hooks: a.webhooks, Store: a.store, Leader: a.node, Grace: a.cfg.Rooms.Grace, CurrentForm: calls.CurrentForm,
+	})
 	a.before = beforesend.New(a.store, a.log)
 	if a.custom.Message != nil {
 		a.before.SetProgram(a.custom.Message, func() int { return int(a.limits().Message) })
