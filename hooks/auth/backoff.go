@@ -20,6 +20,9 @@ const (
 // forgetAfter without a failure, resets the count. Attempts during a pause are refused without a check and do not
 // prolong it.
 //
+// A wrong password counts once in forgetAfter, since repeating it tells a guesser nothing. So a device with an old
+// password does not lock out the others of its user and address.
+//
 // It remembers the last backOffMemory pairs. To displace one, an attacker needs as many failures with other pairs, and
 // each costs a hash.
 //
@@ -27,6 +30,7 @@ const (
 // its /64, which is what one customer usually gets.
 type backOff struct {
 	failures *lru[backOffKey, failureRun]
+	wrong    *proven // passwords that have counted as failures
 }
 
 type backOffKey struct {
@@ -41,7 +45,7 @@ type failureRun struct {
 }
 
 func newBackOff() *backOff {
-	return &backOff{failures: newLRU[backOffKey, failureRun](backOffMemory)}
+	return &backOff{failures: newLRU[backOffKey, failureRun](backOffMemory), wrong: newProven(forgetAfter)}
 }
 
 func newBackOffKey(login string, addr netip.Addr) backOffKey {
@@ -88,6 +92,18 @@ func (b *backOff) failed(key backOffKey) (pause time.Duration, first bool) {
 		return run
 	})
 	return pause, first
+}
+
+func (k backOffKey) String() string { return k.addr.String() + " " + k.login }
+
+// isKnownWrong reports whether key has failed with this password for this hash.
+func (b *backOff) isKnownWrong(key backOffKey, password []byte, h *passwordHash) bool {
+	return b != nil && b.wrong.has(key.String(), password, h)
+}
+
+// addWrong records a wrong password, and reports whether it counts as a failure.
+func (b *backOff) addWrong(key backOffKey, password []byte, h *passwordHash) bool {
+	return b != nil && b.wrong.add(key.String(), password, h)
 }
 
 // succeeded removes the failures of key.

@@ -243,6 +243,9 @@ func (c *Chain) check(
 		c.back.succeeded(key)
 		return nil
 	}
+	if c.back.isKnownWrong(key, password, hash) {
+		return errWrongPassword()
+	}
 	if err := c.gate.enter(ctx); err != nil {
 		return err
 	}
@@ -255,7 +258,7 @@ func (c *Chain) check(
 		c.back.succeeded(key)
 		return nil
 	}
-	if len(password) <= maxPassword {
+	if len(password) <= maxPassword && !c.back.isKnownWrong(key, password, hash) {
 		if c.matches(hash, password) && known {
 			c.proven.add(login, password, hash)
 			c.back.succeeded(key)
@@ -263,7 +266,9 @@ func (c *Chain) check(
 		}
 		c.equalizeCost(hash, password)
 	}
-	c.countFailure(key, addr)
+	if c.back.addWrong(key, password, hash) {
+		c.countFailure(key, addr)
+	}
 	return errWrongPassword()
 }
 

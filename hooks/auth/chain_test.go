@@ -305,8 +305,8 @@ func TestNothingLeaks(t *testing.T) {
 		t.Fatal(err)
 	}
 	logs.Reset() // removes the warning about the cheap hashes
-	for range 20 {
-		for _, secret := range []string{"hunter2hunter2", token} {
+	for i := range 20 {
+		for _, secret := range []string{"hunter2hunter2" + strings.Repeat("2", i), token} {
 			for _, user := range []string{"alice", "-", "evil\nlevel=ERROR msg=owned"} {
 				_, err := c.Authenticate(t.Context(), login(user, secret))
 				if err == nil || strings.Contains(err.Error(), secret) || strings.Contains(err.Error(), secret[:8]) {

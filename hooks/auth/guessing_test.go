@@ -16,7 +16,11 @@ func TestBackOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newChain(t, Config{UsersFile: path, BackOff: true})
 		ctx := t.Context()
+		guesses := 0
 		try := func(user, password, addr string) error {
+			if guesses++; password == "wrong" {
+				password = fmt.Sprint("guess ", guesses)
+			}
 			cr := login(user, password)
 			cr.Addr = netip.MustParseAddr(addr)
 			_, err := c.Authenticate(ctx, cr)
@@ -77,6 +81,38 @@ func TestBackOff(t *testing.T) {
 		wantRefusal(t, try("bob", "right", "192.0.2.9"), CodeRateLimited, "")
 		if err := try("bob", "right", "2001:db8:0:2::1"); err != nil {
 			t.Error(err)
+		}
+	})
+}
+
+// Devices with an old password share user and address with the others. Their repeats cost no hash and cause no pause.
+func TestOldPasswordLocksNobodyOut(t *testing.T) {
+	path := cheapUsers(t, map[string]string{"house": "right"})
+	synctest.Test(t, func(t *testing.T) {
+		c := newChain(t, Config{UsersFile: path, BackOff: true})
+		hashes := 0
+		c.hashed = func(cost) { hashes++ }
+		try := func(password string) error {
+			_, err := c.Authenticate(t.Context(), login("house", password))
+			return err
+		}
+		for range 4000 {
+			wantRefusal(t, try("before"), CodeUnauthenticated, "")
+			wantRefusal(t, try("long before"), CodeUnauthenticated, "")
+			time.Sleep(time.Second / 2)
+		}
+		if hashes > 6 {
+			t.Errorf("two passwords cost %d hashes in 2,000 s", hashes)
+		}
+		if err := try("right"); err != nil {
+			t.Fatal(err)
+		}
+		for i := range freeFailures { // repeats in between give a guesser no further try
+			wantRefusal(t, try("before"), CodeUnauthenticated, "")
+			wantRefusal(t, try(fmt.Sprint("guess ", i)), CodeUnauthenticated, "")
+		}
+		for _, password := range []string{"before", "right", "next guess"} {
+			wantRefusal(t, try(password), CodeRateLimited, "too many failed")
 		}
 	})
 }

@@ -134,7 +134,7 @@ func (h limitedHook) CheckLogin(ctx context.Context, l hooks.Login) (*hooks.Acco
 		return nil, err
 	}
 	if refusal, ok := errors.AsType[*hooks.Refusal](err); ok {
-		c.countFailure(key, l.Addr)
+		h.countFailure(key, l)
 		return nil, unauthenticated(cmp.Or(refusal.Reason, errWrongPassword().Title))
 	}
 	switch {
@@ -144,9 +144,17 @@ func (h limitedHook) CheckLogin(ctx context.Context, l hooks.Login) (*hooks.Acco
 	case account != nil:
 		c.back.succeeded(key)
 	case invalid != nil: // the stored passwords count only the failures of valid names
-		c.countFailure(key, l.Addr)
+		h.countFailure(key, l)
 	}
 	return account, nil
+}
+
+// countFailure counts a refused login unless it is a repeat. A hook may have a password for each client id, so the same
+// password with another id is a new guess.
+func (h limitedHook) countFailure(key backOffKey, l hooks.Login) {
+	if h.c.back.addWrong(key, []byte(l.ClientID+"\x00"+l.Password), &passwordHash{}) {
+		h.c.countFailure(key, l.Addr)
+	}
 }
 
 type aroundKey struct{}

@@ -17,9 +17,11 @@ const provenMemory = 65_536
 // cost 10,000 memory-hard hashes.
 //
 // A password is stored as an HMAC under a random key that never leaves this process. Reading the entries thus requires
-// access to the process's memory, which has held the password itself. Only right passwords are cached: a wrong one
+// access to the process's memory, which has held the password itself. Only right passwords are cached: a new wrong one
 // always costs a full hash and counts for the back-off, which is checked first. The stored hash is part of the key, so
 // a new password invalidates the entry.
+//
+// The back-off keeps wrong passwords in a second cache of this type.
 type proven struct {
 	ttl  time.Duration
 	key  [32]byte
@@ -63,13 +65,19 @@ func (p *proven) has(login string, password []byte, h *passwordHash) bool {
 	return ok
 }
 
-// add caches a password as right. Only the next full check prolongs the entry, not its use.
-func (p *proven) add(login string, password []byte, h *passwordHash) {
+// add caches a password, and reports whether it was not cached yet. It does not prolong an entry.
+func (p *proven) add(login string, password []byte, h *passwordHash) (isNew bool) {
 	if p == nil {
-		return
+		return true
 	}
-	end := clock.Now().Add(p.ttl)
-	p.seen.update(p.keyOf(login, password, h), func(time.Time, bool) time.Time { return end })
+	now := clock.Now()
+	p.seen.update(p.keyOf(login, password, h), func(end time.Time, _ bool) time.Time {
+		if isNew = !now.Before(end); isNew {
+			return now.Add(p.ttl)
+		}
+		return end
+	})
+	return isNew
 }
 
 func (p *proven) clear() {
