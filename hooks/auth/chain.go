@@ -225,7 +225,7 @@ func (c *Chain) tokenOf(ctx context.Context, cr Credentials) (Identity, error) {
 	if !found {
 		namespace, user = c.cfg.DefaultNamespace, cr.Username
 	}
-	if id.Namespace != namespace || id.User != user {
+	if (id.Namespace != namespace || id.User != user) && id.Spelling != cr.Username {
 		return Identity{}, unauthenticated(`the token is another user's; the username must be its subject, or "-"`)
 	}
 	return id, nil
@@ -308,6 +308,7 @@ func (c *Chain) paused(key backOffKey) error {
 func (c *Chain) withRoles(id Identity) Identity {
 	id.Admin = id.AdminByHook || c.admins[id.Login()] || c.cfg.Trust && id.User == "admin"
 	id.Auditor = c.auditors[id.Login()]
+	id.Spelling = c.files.Load().users.spelling(id.Login())
 	return id
 }
 

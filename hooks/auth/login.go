@@ -93,7 +93,7 @@ type storedPasswords struct{ c *Chain }
 // CheckLogin implements hooks.LoginHook.
 func (s storedPasswords) CheckLogin(ctx context.Context, l hooks.Login) (*hooks.Account, error) {
 	c := s.c
-	namespace, user, err := SplitLogin(l.User, c.cfg.DefaultNamespace)
+	namespace, user, err := c.splitLogin(l.User)
 	if err != nil {
 		return nil, unauthenticated(err.Error())
 	}
@@ -108,7 +108,7 @@ func (s storedPasswords) CheckLogin(ctx context.Context, l hooks.Login) (*hooks.
 	if err := c.check(ctx, hash, known, id.Login(), []byte(l.Password), l.Addr); err != nil {
 		return nil, err
 	}
-	return &hooks.Account{}, nil
+	return &hooks.Account{User: id.Login(), Name: c.files.Load().users.spelling(id.Login())}, nil
 }
 
 // limitedHook is Config.Hook behind the back-off, which it shares with the stored passwords.
@@ -121,7 +121,7 @@ func (h limitedHook) CheckLogin(ctx context.Context, l hooks.Login) (*hooks.Acco
 		return nil, errWrongPassword()
 	}
 	login := l.User
-	namespace, user, invalid := SplitLogin(login, c.cfg.DefaultNamespace)
+	namespace, user, invalid := c.splitLogin(login)
 	if invalid == nil {
 		login = namespace + "/" + user
 	}

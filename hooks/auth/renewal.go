@@ -40,7 +40,7 @@ func (c *Chain) LoginRenewable(
 ) (token string, expires time.Time, r Renewal, err error) {
 	// The hash is read before the password is checked. If the password changes in between, the secret is not valid.
 	var hash *passwordHash
-	if ns, name, err := SplitLogin(user, c.cfg.DefaultNamespace); err == nil && !c.cfg.Trust {
+	if ns, name, err := c.splitLogin(user); err == nil && !c.cfg.Trust {
 		hash, _, _ = c.hashOf(Identity{Namespace: ns, User: name})
 	}
 	token, expires, id, err := c.LoginOn(ctx, user, password, device, addr)

@@ -11,9 +11,10 @@ import (
 
 // userTable is a parsed users file for lookups. It is immutable.
 type userTable struct {
-	byLogin map[string]*passwordHash // "ns/user"
-	dummies []*passwordHash          // one per user, with the cost of that user's hash
-	seed    maphash.Seed
+	byLogin   map[string]*passwordHash // "ns/user"
+	spellings map[string]string        // of the escaped names, by "ns/user"
+	dummies   []*passwordHash          // one per user, with the cost of that user's hash
+	seed      maphash.Seed
 }
 
 // weakShown is how many users with a weak hash a log line names.
@@ -28,14 +29,14 @@ func loadUsers(path, namespace string, log *slog.Logger) (*userTable, error) {
 	if err := f.Check(); err != nil {
 		return nil, err
 	}
-	t := &userTable{byLogin: make(map[string]*passwordHash, len(f.byName)), seed: maphash.MakeSeed()}
+	t := &userTable{byLogin: make(map[string]*passwordHash, len(f.byName)), spellings: map[string]string{}, seed: maphash.MakeSeed()}
 	byCost := map[cost]*passwordHash{}
 	var weak []string
 	for i, l := range f.lines {
 		if l.hash == nil {
 			continue
 		}
-		ns, user, err := SplitLogin(l.name, namespace)
+		ns, user, err := splitFileName(l.name, namespace)
 		if err != nil {
 			return nil, fmt.Errorf("%s:%d: %w", path, i+1, err)
 		}
@@ -45,6 +46,9 @@ func loadUsers(path, namespace string, log *slog.Logger) (*userTable, error) {
 				path, i+1, l.name)
 		}
 		t.byLogin[login] = l.hash
+		if l.name != user && l.name != login {
+			t.spellings[login] = strings.TrimPrefix(l.name, namespace+"/")
+		}
 		if byCost[l.hash.cost] == nil {
 			byCost[l.hash.cost] = l.hash.dummyHash()
 		}

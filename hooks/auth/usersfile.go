@@ -94,8 +94,8 @@ func parseUsersLine(raw string) usersLine {
 			"use mosquitto_passwd -U or madang user passwd", ErrBadHash)
 		return l
 	}
-	name := text[:at]
-	if _, _, err := SplitLogin(name, defaultNamespace); err != nil {
+	name := strings.Trim(text[:at], " \t")
+	if _, _, err := splitFileName(name, defaultNamespace); err != nil {
 		l.problem = err
 		return l
 	}
@@ -142,7 +142,7 @@ func (f *UsersFile) Has(name string) bool {
 // Set sets the password of a user, hashed by HashPassword, and creates the user if needed. It replaces an invalid line
 // of that name. The errors are ErrBadName and ErrBadPassword.
 func (f *UsersFile) Set(name string, password []byte) error {
-	if _, _, err := SplitLogin(name, defaultNamespace); err != nil {
+	if err := f.checkName(name); err != nil {
 		return err
 	}
 	hash, err := HashPassword(password)
@@ -152,8 +152,20 @@ func (f *UsersFile) Set(name string, password []byte) error {
 	return f.SetHash(name, hash)
 }
 
+// checkName refuses a new name that is valid only in its escaped form.
+func (f *UsersFile) checkName(name string) error {
+	if f.Has(name) {
+		return nil
+	}
+	_, _, err := SplitLogin(name, defaultNamespace)
+	return err
+}
+
 // SetHash is Set for a hashed password in any of the supported formats.
 func (f *UsersFile) SetHash(name, hash string) error {
+	if err := f.checkName(name); err != nil {
+		return err
+	}
 	raw := name + ":" + hash + "\n"
 	if strings.ContainsAny(hash, "\r\n") {
 		return fmt.Errorf("%w: it holds a line break", ErrBadHash)

@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"os"
@@ -55,7 +56,9 @@ func TestUsersFileCheck(t *testing.T) {
 		{"broker's name", "guest~x:" + hashA + "\n", nil, ":1: invalid name: names with ~"},
 		{"no name", ":" + hashA + "\n", nil, ":1: invalid name"},
 		{"dash", "-:" + hashA + "\n", nil, ":1: invalid name"},
-		{"blank in the name", "al ice:" + hashA + "\n", nil, ":1: invalid name"},
+		{"blank in the name", "al ice:" + hashA + "\n", []string{"al ice"}, ""},
+		{"blanks around the name", "  alice :" + hashA + "\n", []string{"alice"}, ""},
+		{"control character", "al\x1bice:" + hashA + "\n", nil, ":1: invalid name"},
 		{"twice", "alice:" + hashA + "\nbob:" + hashB + "\nalice:" + hashB + "\n", []string{"alice", "bob"}, `:3: user "alice" is on line 1 already`},
 		{"long line", "alice:$7$101$" + strings.Repeat("A", maxUsersLine) + "\n", nil, ":1: longer than"},
 	}
@@ -250,7 +253,7 @@ func FuzzUsersFile(f *testing.F) {
 			t.Fatal("the lines are not what was read")
 		}
 		for _, name := range u.List() {
-			if _, _, err := SplitLogin(name, "chat"); err != nil {
+			if _, _, err := splitFileName(name, "chat"); err != nil {
 				t.Fatalf("user %q: %v", name, err)
 			}
 		}
@@ -272,4 +275,39 @@ func FuzzUsersFile(f *testing.F) {
 			t.Fatal("a deleted user is still there")
 		}
 	})
+}
+
+func TestNamesOfMosquitto(t *testing.T) {
+	users := map[string]string{
+		"Living Room": "Living=20Room", "kim+car@example.org": "kim=2Bcar@example.org", "küche": "k=C3=BCche", "chat/a= b": "a=3D=20b",
+		"site/hall/7": "site=2Fhall=2F7", "meter": "meter",
+		strings.Repeat("a", 64): strings.Repeat("a", 42) + "==ffe054fe7ae0cb6d",
+	}
+	hash, err := HashPassword([]byte("right"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	text := ""
+	for name := range users {
+		text += name + ":" + hash + "\n"
+	}
+	c := newChain(t, Config{UsersFile: writeFile(t, "users", text)})
+	for name, user := range users {
+		spelling := strings.TrimPrefix(name, "chat/")
+		if user == name {
+			spelling = ""
+		}
+		token, _, id, err := c.Login(t.Context(), name, "right", home)
+		if err != nil || id.Login() != "chat/"+user || id.Spelling != spelling || !c.Taken("chat", user) {
+			t.Errorf("%s logs in as %+v, %v", name, id, err)
+		}
+		if id, err := c.Authenticate(t.Context(), login(cmp.Or(spelling, name), token)); err != nil || id.Spelling != spelling {
+			t.Errorf("the token of %s is for %+v, %v", name, id, err)
+		}
+	}
+	_, known := c.Authenticate(t.Context(), login("Living Room", "wrong"))
+	_, unknown := c.Authenticate(t.Context(), login("Dining Room", "right"))
+	if known == nil || unknown == nil || known.Error() != unknown.Error() {
+		t.Errorf("a wrong password gets %v, an unknown name %v", known, unknown)
+	}
 }

@@ -15,6 +15,7 @@ const MethodGuest = "guest"
 type Identity struct {
 	Namespace   string    // default "chat"; other logins are "ns/user"
 	User        string    // "alice", or "guest~x" for a guest
+	Spelling    string    // the name in the users file, if User is its escaped form
 	Name        string    // display name, "" = none
 	Level       *int64    // the token's claim "level", nil = none
 	Guest       bool      // may only read, unless a room allows more; nothing is stored for guests
