@@ -3,6 +3,7 @@
 package acl
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -24,6 +25,16 @@ type Policy struct {
 // isolated.
 func (p *Policy) Open(id auth.Identity) bool {
 	return (p.File.hasRules() || p.AllowAll) && id.Namespace == topic.DefaultNamespace && (p.Guests || !id.Guest)
+}
+
+// zones returns the filters of the topics that exist, nil = all.
+func (p *Policy) zones() (filters []string) {
+	if !slices.Contains(p.Prefixes, "#") {
+		for _, prefix := range p.Prefixes {
+			filters = append(filters, strings.TrimRight(prefix, "/#")+"/#")
+		}
+	}
+	return filters
 }
 
 // IsPlain reports whether a topic is outside the chat tree, or a filter can match such a topic.
@@ -51,15 +62,11 @@ func (p *Policy) For(id auth.Identity, clientID string) Rights {
 	if !p.Open(id) {
 		return r
 	}
-	if !slices.Contains(p.Prefixes, "#") {
-		for _, prefix := range p.Prefixes {
-			r.zones = append(r.zones, strings.TrimRight(prefix, "/#")+"/#")
-		}
-	}
+	r.zones = p.zones()
 	if r.all = p.File == nil; r.all {
 		return r
 	}
-	user := id.User
+	user := cmp.Or(id.Spelling, id.User)
 	if id.Guest {
 		user = ""
 	}
@@ -69,8 +76,9 @@ func (p *Policy) For(id auth.Identity, clientID string) Rights {
 	}
 	names := strings.NewReplacer("%u", user, "%c", clientID)
 	for _, x := range p.File.patterns {
-		// A client id with a slash would reach into the topics of another client.
-		reaches := x.access != deny && strings.Contains(clientID, "/") && strings.Contains(x.filter, "%c")
+		// A name with a slash would reach into the topics of another client, and so would a request without a client id.
+		reaches := x.access != deny && ((clientID == "" || strings.Contains(clientID, "/")) && strings.Contains(x.filter, "%c") ||
+			strings.Contains(user, "/") && strings.Contains(x.filter, "%u"))
 		filter := names.Replace(x.filter)
 		reserved := strings.HasPrefix(filter, "$") && x.filter[0] != '$' && x.access != deny // as with the client id $SYS
 		if !reaches && !reserved && (user != "" || !strings.Contains(x.filter, "%u")) {

@@ -108,3 +108,52 @@ func FuzzACL(f *testing.F) {
 		}
 	})
 }
+
+func TestLinesWithoutEffectAreNamed(t *testing.T) {
+	lines := []struct{ text, want string }{
+		{"topic read home/public/#", "auth.guest"},
+		{"pattern home/%u/#", ""},
+		{"pattern read %c/status", ""},
+		{"pattern write $SYS/broker/connection/%c/state", ""},
+		{"user kiosk", ""},
+		{"topic readwrite chat/public/#", "does not apply to chat"},
+		{"topic deny chat/rooms/#", "does not apply to chat"},
+		{"topic read $share/workers/home/#", "leave out the prefix"},
+		{"topic read $queue/home/#", "leave out the prefix"},
+		{"topic read $SYS/#", ""},
+		{"topic write $SYS/broker/uptime", "can write only"},
+		{"topic garden/#", "auth.plain_topics"},
+		{"topic #", ""},
+		{"topic read home/safe/code", "a deny covers"},
+		{"topic deny home/safe/#", ""},
+		{"topic home/%u/set", "begin the line with pattern"},
+		{"topic home/*", "not a wildcard"},
+		{"user arm/builder", "namespace arm"},
+		{"user chat/ann", "without its namespace"},
+		{"user bob # the gardener", "whole rest of the line"},
+		{"user Living Room", ""},
+		{"user kim+car", "no pattern applies"},
+		{"user svc~backend", ""},
+	}
+	text := ""
+	for _, l := range lines {
+		text += l.text + "\n"
+	}
+	file, err := parse("acl", text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := Policy{File: file, Prefixes: []string{"home"}}
+	warnings := p.Warnings(func(name string) bool { return name == "Living Room" || name == "kim+car" })
+	for i, l := range lines {
+		got := ""
+		for _, w := range warnings {
+			if why, ok := strings.CutPrefix(w, fmt.Sprintf("acl:%d: ", i+1)); ok {
+				got = why
+			}
+		}
+		if (got == "") != (l.want == "") || !strings.Contains(got, l.want) {
+			t.Errorf("%s: the warning is %q, want %q", l.text, got, l.want)
+		}
+	}
+}

@@ -31,6 +31,18 @@ type rule struct {
 type File struct {
 	users    map[string][]rule // "" = clients without a user name
 	patterns []rule
+
+	path  string
+	lines []sourceLine // without comments
+}
+
+// sourceLine is a line of the file with its place, for warnings.
+type sourceLine struct {
+	rule // of topic and pattern
+
+	number int
+	word   string // user, topic or pattern
+	user   string // of its section
 }
 
 func (f *File) hasRules() bool { return f != nil && len(f.users)+len(f.patterns) > 0 }
@@ -45,27 +57,33 @@ func Load(path string) (*File, error) {
 }
 
 func parse(path, text string) (*File, error) {
-	f := &File{users: map[string][]rule{}}
+	f := &File{users: map[string][]rule{}, path: path}
 	user := ""
 	var errs []error
 	for i, line := range strings.Split(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text), "\n") {
 		var err error
-		switch word, rest := cutWord(line); {
+		var r rule
+		word, rest := cutWord(line)
+		switch {
 		case word == "" || word[0] == '#':
+			continue
 		case word == "user":
 			if user = rest; user == "" {
 				err = errors.New("user must be followed by a name")
 			}
 		case word == "topic":
-			f.users[user], err = addRule(f.users[user], rest)
+			r, err = parseRule(rest)
+			f.users[user] = addRule(f.users[user], r)
 		case word == "pattern":
-			f.patterns, err = addRule(f.patterns, rest)
+			r, err = parseRule(rest)
+			f.patterns = addRule(f.patterns, r)
 		default:
 			err = fmt.Errorf("a line must begin with user, topic, pattern or #, not with %q", word)
 		}
 		if err != nil {
 			errs = append(errs, fmt.Errorf("%s:%d: %w", path, i+1, err))
 		}
+		f.lines = append(f.lines, sourceLine{r, i + 1, word, user})
 	}
 	if len(errs) > 0 {
 		return nil, errors.Join(errs...)
@@ -73,24 +91,32 @@ func parse(path, text string) (*File, error) {
 	return f, nil
 }
 
-// addRule adds the rule "[access] filter". The first matching rule decides, so those that deny go in front.
-func addRule(rules []rule, text string) ([]rule, error) {
+// addRule adds a rule. The first matching rule decides, so those that deny go in front.
+func addRule(rules []rule, r rule) []rule {
+	if r.access == deny {
+		return append([]rule{r}, rules...)
+	}
+	return append(rules, r)
+}
+
+// parseRule parses "[access] filter".
+func parseRule(text string) (rule, error) {
 	r := rule{filter: text, access: read | write}
 	word, filter := cutWord(text)
 	if a, known := accessNames[word]; known {
 		r = rule{filter: filter, access: a}
 	} else if filter != "" {
-		return rules, fmt.Errorf("the access must be read, write, readwrite or deny, not %q; a filter with spaces needs one of them", word)
+		return r, fmt.Errorf("the access must be read, write, readwrite or deny, not %q; a filter with spaces needs one of them", word)
 	}
 	switch {
 	case r.filter == "":
-		return rules, errors.New("the filter is missing; write it as in `topic read sensors/#`")
+		return r, errors.New("the filter is missing; write it as in `topic read sensors/#`")
+	case !wildcard.ValidFilter(r.filter) && strings.Contains(strings.ReplaceAll(r.filter, "\t", " "), " #"):
+		return r, fmt.Errorf("%q is not a filter: a comment must stand on a line of its own", r.filter)
 	case !wildcard.ValidFilter(r.filter):
-		return rules, fmt.Errorf("%q is not a filter: + and # must stand alone in their level, and # in the last one", r.filter)
-	case r.access == deny:
-		return append([]rule{r}, rules...), nil
+		return r, fmt.Errorf("%q is not a filter: + and # must stand alone in their level, and # in the last one", r.filter)
 	}
-	return append(rules, r), nil
+	return r, nil
 }
 
 // cutWord returns the first word in lower case, and the rest without spaces around it.

@@ -103,7 +103,7 @@ func (p Program) newConfigCommand() *cobra.Command {
 			if err := checkAll(c); err != nil {
 				return err
 			}
-			return warnCertificates(cmd.ErrOrStderr(), c)
+			return errors.Join(warnCertificates(cmd.ErrOrStderr(), c), warnRules(cmd.ErrOrStderr(), c))
 		},
 	}
 	f.registerServe(cmd)

@@ -12,6 +12,7 @@ import (
 	"github.com/madang-chat/madang/broker/transport"
 	"github.com/madang-chat/madang/hooks/acl"
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/textfile"
 )
@@ -66,6 +67,17 @@ func warnCertificates(w io.Writer, c *config.Config) error {
 		}
 	})
 	return errors.Join(errs...)
+}
+
+// warnRules writes a warning for each line of the ACL file that has no effect.
+func warnRules(w io.Writer, c *config.Config) error {
+	_, warnings, err := app.ReadPolicy(c)
+	for _, text := range warnings {
+		if _, err := fmt.Fprintf(w, "madang: warning: auth.acl_file %s\n", text); err != nil {
+			return err
+		}
+	}
+	return err
 }
 
 func checkCertificate(cert, key string) error {

@@ -24,13 +24,15 @@ var mosquittoKeys = map[string]string{
 	"max_packet_size":              "limits.packet",
 	"message_size_limit":           "limits.message",
 	"persistent_client_expiration": "limits.session_expiry",
+	"max_keepalive":                "limits.keepalive_max",
+	"allow_duplicate_messages":     "plain.overlap",
 	"log_type":                     "log.level",
 }
 
-// mosquittoOnly contains other options with which a mosquitto.conf may start.
+// mosquittoOnly contains other options that show a file to be a mosquitto.conf.
 var mosquittoOnly = []string{
 	"autosave_interval", "auth_plugin", "cafile", "capath", "connection", "include_dir", "log_dest", "log_timestamp",
-	"max_keepalive", "max_queued_messages", "per_listener_settings", "persistence", "persistence_file", "plugin", "protocol",
+	"max_queued_messages", "per_listener_settings", "persistence", "persistence_file", "plugin", "protocol",
 	"require_certificate", "retain_available", "set_tcp_nodelay", "socket_domain", "sys_interval", "user",
 }
 
@@ -47,8 +49,11 @@ func readMosquitto(data []byte) (line int, msg string) {
 		}
 		key := mosquittoKeys[words[0]]
 		if line == 0 {
-			if len(words) < 2 || words[1] == ":" || key == "" && !slices.Contains(mosquittoOnly, words[0]) {
+			if len(words) < 2 || strings.HasPrefix(words[1], ":") || strings.Contains(words[0], ":") {
 				return 0, ""
+			}
+			if key == "" && !slices.Contains(mosquittoOnly, words[0]) {
+				continue // mosquitto has many more options; a later line decides
 			}
 			line = number
 		}
