@@ -45,6 +45,7 @@ type Config struct {
 	Address     func(*http.Request) netip.Addr // client address, for the login back-off; default: RemoteAddr
 	Rules       *publish.Rules                 // rules for publishes; nil = no POST /publish
 	Live        Live                           // takes live values and cheers; nil = no publish of them
+	Plain       Plain                          // rules of plain topics; nil = no publish to them
 	Quotas      *quota.Quotas                  // limits per user or guest address, shared with MQTT; default: no limits
 	Addresses   *quota.Quotas                  // limits per address, shared with MQTT; default: no limits
 	Shared      func(netip.Addr) bool          // whether an address is a proxy that hides its clients; default: no

@@ -1,8 +1,10 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -18,8 +20,12 @@ const bodySlack = 4 << 10
 const mostBody = 64 << 20
 
 // mostOfBody returns how many bytes of a body are read: a few messages of maximal size.
-func (a *API) mostOfBody() int64 {
-	return max(2*int64(a.cfg.Calls.MaxMessage()), maxSmallBody) + bodySlack
+func (a *API) mostOfBody(path string) int64 {
+	message := a.cfg.Calls.MaxMessage()
+	if a.cfg.Plain != nil && strings.HasPrefix(path, Base+"/publish") {
+		message = max(message, cmp.Or(a.cfg.Plain.MaxPlain(), mostBody/2))
+	}
+	return max(2*int64(message), maxSmallBody) + bodySlack
 }
 
 // messageReadTimeout allows clients with a slow connection to send a body of maximal size.

@@ -33,10 +33,10 @@ const (
 	maxBulkBytes = 4 << 20
 )
 
-// published is a PUBLISH with EMQX's field names. retain and qos are accepted and have no effect: the topic determines
-// what is stored, and the answer always corresponds to QoS 1.
+// published is a PUBLISH with EMQX's field names. retain and qos have an effect only on plain topics. In chat the
+// topic determines what is stored. The answer always corresponds to QoS 1.
 type published struct {
-	Topic           string             `json:"topic" doc:"an MQTT topic: chat/rooms/{room}/send, .../state/{key}, .../read"`
+	Topic           string             `json:"topic" doc:"an MQTT topic: chat/rooms/{room}/send, .../state/{key}, .../read, or a plain topic"`
 	Payload         string             `json:"payload,omitempty"`
 	PayloadEncoding string             `json:"payload_encoding,omitempty" enum:"plain,base64" doc:"plain when not given"`
 	QoS             int                `json:"qos,omitempty" minimum:"0" maximum:"2"`
@@ -45,15 +45,15 @@ type published struct {
 	Properties      *publishProperties `json:"properties,omitempty"`
 }
 
-// publishProperties are the properties that EMQX accepts. Some have no effect, as over MQTT, because stored messages
+// publishProperties are the properties that EMQX accepts. Some have no effect in chat, as over MQTT, because stored messages
 // have only data and a type.
 type publishProperties struct {
 	MessageExpiry   uint32            `json:"message_expiry_interval,omitempty" doc:"seconds"`
 	UserProperties  map[string]string `json:"user_properties,omitempty" doc:"cid: a message that is sent again with the same id is stored once"`
-	PayloadFormat   int               `json:"payload_format_indicator,omitempty" minimum:"0" maximum:"1" doc:"accepted and ignored: the broker detects text itself"`
-	ContentType     string            `json:"content_type,omitempty" doc:"accepted and ignored: put it into data or meta"`
-	ResponseTopic   string            `json:"response_topic,omitempty" doc:"accepted and ignored: use reply_to for replies"`
-	CorrelationData string            `json:"correlation_data,omitempty" doc:"accepted and ignored: put it into meta"`
+	PayloadFormat   int               `json:"payload_format_indicator,omitempty" minimum:"0" maximum:"1" doc:"ignored in chat: the broker detects text itself"`
+	ContentType     string            `json:"content_type,omitempty" doc:"ignored in chat: put it into data or meta"`
+	ResponseTopic   string            `json:"response_topic,omitempty" doc:"ignored in chat: use reply_to for replies"`
+	CorrelationData string            `json:"correlation_data,omitempty" doc:"ignored in chat: put it into meta"`
 }
 
 func (p *published) cid() string {
@@ -79,7 +79,7 @@ func (p *published) expiry() uint32 {
 
 // publishAnswer is the result of one publish.
 type publishAnswer struct {
-	ID    string          `json:"id" doc:"room and seq of the stored entry; empty if nothing is stored, as for live values"`
+	ID    string          `json:"id" doc:"room and seq of the stored entry; empty if no room stores it, as for live values and plain topics"`
 	Seq   uint64          `json:"seq,omitempty"`
 	TS    int64           `json:"ts,omitempty" doc:"ms since the epoch"`
 	Reply json.RawMessage `json:"reply,omitempty" doc:"result of a call (me/rpc/{method}), as an MQTT client gets it on me/reply"`
@@ -206,6 +206,17 @@ func (a *API) publish(ctx context.Context, line *beforesend.Queue, p *published,
 			return nil, problem.New(problem.BadPayload, "payload must be base64, as payload_encoding says.")
 		}
 	}
+	plain, bad := a.draftPlain(ctx, p, payload)
+	if bad != nil {
+		return nil, bad
+	}
+	if plain != nil {
+		done := a.cfg.Calls.Start(ctx, line, plain)
+		return func() (publishAnswer, error) {
+			_, err := done()
+			return publishAnswer{}, err
+		}, nil
+	}
 	if err := a.spend(ctx, len(payload)); err != nil {
 		return nil, err
 	}
@@ -216,6 +227,8 @@ func (a *API) publish(ctx context.Context, line *beforesend.Queue, p *published,
 	var cmd command.Command
 	var room storage.RoomKey
 	switch {
+	case bad != nil && a.cfg.Plain != nil:
+		return nil, a.cfg.Plain.ExplainClosed(identityOf(ctx), p.Topic, bad)
 	case bad != nil:
 		return nil, bad
 	case action.Append != nil:
@@ -277,7 +290,7 @@ var formFields = []struct {
 }{
 	{
 		"topic",
-		huma.Schema{Type: huma.TypeString, Description: "an MQTT topic: chat/rooms/{room}/send, .../state/{key}, .../read"},
+		huma.Schema{Type: huma.TypeString, Description: "an MQTT topic: chat/rooms/{room}/send, .../state/{key}, .../read, or a plain topic"},
 		func(p *published, v string) bool { p.Topic = v; return true },
 	},
 	{"payload", huma.Schema{Type: huma.TypeString}, func(p *published, v string) bool { p.Payload = v; return true }},

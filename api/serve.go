@@ -25,7 +25,7 @@ func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		r = r.WithContext(r.Context())
 		r.Body = body
 	default:
-		b := &body{ReadCloser: decompress(encodingOf(r.Header), r.Body), sent: r.Body, of: &a.budgets.bodies, left: a.mostOfBody(), control: http.NewResponseController(w)}
+		b := &body{ReadCloser: decompress(encodingOf(r.Header), r.Body), sent: r.Body, of: &a.budgets.bodies, left: a.mostOfBody(r.URL.Path), control: http.NewResponseController(w)}
 		if r.ContentLength > b.left {
 			b.left = -1
 		}

@@ -20,7 +20,7 @@ import (
 
 // isPlain reports whether the rules of plain topics decide on a publish. Otherwise those of chat do.
 func (c *client) isPlain(name string) bool {
-	return acl.IsPlain(name) && !acl.IsSys(name) && c.plainOpen()
+	return acl.IsPlain(name) && (!acl.IsSys(name) || acl.IsBridgeState(name)) && c.plainOpen()
 }
 
 // draftPlain returns the command for a PUBLISH or a will.

@@ -186,7 +186,7 @@ func (c *client) resumePlain(r *resumed) {
 // usePlain runs f with the client's session on its worker, and waits for it.
 func (c *client) usePlain(f func(*plain.Session)) {
 	p := &c.plain
-	client := plain.Client{Origin: p.origin, MaxPacket: c.MaxPacket, Aliases: p.aliases, Version: c.Version}
+	client := plain.Client{Origin: p.origin, MaxPacket: c.MaxPacket, Aliases: p.aliases, Version: c.Version, CopyPerID: c.b.cfg.CopyPerID}
 	c.UsePlain(client, c.rights, func(s *plain.Session) {
 		if p.owner != nil {
 			s.SetOwner(p.owner, p.isPersistent)

@@ -14,6 +14,13 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
+// expandQueues replaces each filter $queue/{filter} by its shared subscription.
+func expandQueues(filters []packets.Subscription) {
+	for i := range filters {
+		filters[i].Filter = wildcard.ExpandQueue(filters[i].Filter)
+	}
+}
+
 // grantPlain decides on a filter as one of plain topics. It returns neither a grant nor a refusal if the rules of chat
 // alone decide. A filter such as # can be granted by both.
 func (c *client) grantPlain(f *packets.Subscription) (*plain.Grant, *problem.Problem) {

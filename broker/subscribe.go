@@ -40,6 +40,7 @@ func (c *client) subscribe(body []byte) error {
 	if ids := pk.Properties.SubscriptionIdentifier; len(ids) > 0 && ids[0] == 0 { // MQTT 5, 3.8.2.1.2
 		return closeError{frame.ReasonProtocol}
 	}
+	expandQueues(pk.Filters)
 	if slices.ContainsFunc(pk.Filters, func(f packets.Subscription) bool { return f.NoLocal && wildcard.IsShared(f.Filter) }) && c.plainOpen() {
 		return closeError{frame.ReasonProtocol} // MQTT 5, 3.8.3.1
 	}
@@ -209,6 +210,7 @@ func (c *client) unsubscribe(body []byte) error {
 	if code := pk.UnsubscribeValidate(); code != packets.CodeSuccess {
 		return closeError{code.Code}
 	}
+	expandQueues(pk.Filters)
 	names := make([]string, len(pk.Filters))
 	for i := range pk.Filters {
 		names[i] = topic.Identity(pk.Filters[i].Filter)

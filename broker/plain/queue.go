@@ -106,14 +106,16 @@ func (s *Session) readLog() {
 // sendQueue sends queued messages, and reports whether none is left.
 func (s *Session) sendQueue() bool {
 	n := 0
-	for ; n < len(s.queue); n++ {
+	for ; n < len(s.queue) && s.sendDue(); n++ {
 		q := s.queue[n]
 		m := q.message
 		d, ok := s.deliveryOf(q)
 		if ok && (d.QoS > 0 || m.Seq > s.resumedAt) {
 			d.PacketID = logIDs.idFor(m.Seq)
 			f, dup := flight{PlainDelivery: d}, m.Seq <= s.resumedAt && m.TS <= s.sentUntil
-			if s.expired(m) {
+			if s.needsCopies(&d) {
+				s.addCopies(m, dup)
+			} else if s.expired(m) {
 				s.leaveOut(&f, dup)
 			} else if !s.transmit(m, &f, dup) {
 				break
@@ -122,7 +124,7 @@ func (s *Session) sendQueue() bool {
 		s.queueBytes -= m.Size()
 	}
 	s.queue = shrink(slices.Delete(s.queue, 0, n))
-	return len(s.queue) == 0
+	return len(s.queue) == 0 && s.sendDue()
 }
 
 // shrink frees the memory of an empty list that was long.
@@ -170,8 +172,16 @@ func (f *filter) addOptions(d *command.PlainDelivery, m *storage.PlainMessage) b
 
 // Send sends a message at QoS 0 that is not in the log, if a filter matches it and the socket has room.
 func (s *Session) Send(m *storage.PlainMessage) {
-	if d, ok := s.deliveryOf(queued{message: m}); ok && !s.isClosed {
-		s.transmit(m, &flight{PlainDelivery: d}, false)
-		s.flush()
+	d, ok := s.deliveryOf(queued{message: m})
+	if !ok || s.isClosed {
+		return
 	}
+	if s.needsCopies(&d) {
+		for _, d := range s.copiesOf(m) {
+			s.transmit(m, &flight{PlainDelivery: d}, false)
+		}
+	} else {
+		s.transmit(m, &flight{PlainDelivery: d}, false)
+	}
+	s.flush()
 }

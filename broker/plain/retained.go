@@ -17,9 +17,10 @@ type scan struct {
 	isLast bool   // there is no next page
 }
 
-// startScan begins a scan, or begins it again. sys has the values for a filter on $SYS, which are not stored.
+// startScan begins a scan, or begins it again. sys has the values for a filter on $SYS, which are not stored. The
+// stored states of bridges follow them.
 func (s *Session) startScan(f *filter, upto uint64, sys []*storage.PlainMessage) {
-	x := &scan{filter: f, upto: upto, isLast: sys != nil}
+	x := &scan{filter: f, upto: upto}
 	for _, m := range sys {
 		if wildcard.Match(f.Filter, m.Topic) {
 			x.page = append(x.page, m)

@@ -31,6 +31,7 @@ type Client struct {
 	MaxPacket uint32 // 0 = none
 	Aliases   uint16 // its Topic Alias Maximum
 	Version   byte
+	CopyPerID bool // it gets a message once for each subscription identifier
 }
 
 // Session is the state of one connection in plain topics.

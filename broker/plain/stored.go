@@ -36,7 +36,8 @@ type storedState struct {
 	sentUntil      int64  // see storage.Session
 }
 
-// dueMessage is a delivery that the store lists: one of an earlier connection, or an assignment of a shared group.
+// dueMessage is a delivery that the store lists: one of an earlier connection, an assignment of a shared group, or one
+// of several copies of a message.
 type dueMessage struct {
 	flight
 
@@ -297,7 +298,7 @@ func (s *Session) scanPositions() (out []command.RetainedScan) {
 	size := 0
 	for _, x := range s.scans {
 		from := x.from
-		if len(x.page) > 0 {
+		if len(x.page) > 0 && x.page[0].Seq > 0 { // the statistics of $SYS are not stored
 			from = x.page[0].Topic
 		}
 		if size += len(x.filter.Filter) + len(from); size < maxQueueBytes && x.filter.QoS > 0 && (len(x.page) > 0 || !x.isLast) {

@@ -49,6 +49,12 @@ func IsPlain(name string) bool {
 // IsSys reports whether a topic or filter belongs to the broker's statistics.
 func IsSys(name string) bool { return name == "$SYS" || strings.HasPrefix(name, "$SYS/") }
 
+// bridgeStates are the only topics of $SYS that clients write. A mosquitto bridge reports there whether it is connected.
+const bridgeStates = "$SYS/broker/connection/+/state"
+
+// IsBridgeState reports whether a topic has the state of a bridge. Its messages are in the log of plain topics.
+func IsBridgeState(name string) bool { return wildcard.Match(bridgeStates, name) }
+
 // Rights are the rules for one client. They do not change.
 type Rights struct {
 	sys, all bool
@@ -103,7 +109,10 @@ func (r *Rights) MayRead(name string) bool {
 
 // MayWrite reports whether the client may publish to a topic.
 func (r *Rights) MayWrite(name string) bool {
-	return !IsSys(name) && r.inZone(name) && (r.all || r.allows(name, write))
+	if IsSys(name) {
+		return IsBridgeState(name) && (r.all || r.allows(name, write))
+	}
+	return r.inZone(name) && (r.all || r.allows(name, write))
 }
 
 // MaySubscribe reports whether a filter can match a topic that the client may read.

@@ -103,7 +103,7 @@ func FuzzACL(f *testing.F) {
 		p := Policy{File: file}
 		ann, guest := p.For(identity("ann"), client), p.For(identity("guest~1"), client)
 		ann.MaySubscribe(topic)
-		if ann.MayWrite("$SYS/"+topic) || guest.MayRead(topic) || guest.MayWrite(topic) {
+		if ann.MayWrite("$SYS/"+topic) && !IsBridgeState("$SYS/"+topic) || guest.MayRead(topic) || guest.MayWrite(topic) {
 			t.Error("a rule opens what must stay closed")
 		}
 	})

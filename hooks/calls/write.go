@@ -34,11 +34,12 @@ func (c *Calls) overloaded() bool {
 
 // propose passes cmd to the log and returns a function that waits for the result.
 func (c *Calls) propose(ctx context.Context, cmd command.Command) (wait func() (command.Result, error)) {
-	return c.proposeIn(ctx, &beforesend.Queue{}, cmd)
+	return c.Start(ctx, &beforesend.Queue{}, cmd)
 }
 
-// proposeIn is propose in the order of line. If cmd needs it, the before-send hook is asked first.
-func (c *Calls) proposeIn(ctx context.Context, line *beforesend.Queue, cmd command.Command) (wait func() (command.Result, error)) {
+// Start passes cmd to the log in the order of line, and returns a function that waits for the result. If cmd needs it,
+// the before-send hook is asked first.
+func (c *Calls) Start(ctx context.Context, line *beforesend.Queue, cmd command.Command) (wait func() (command.Result, error)) {
 	type answer struct {
 		r   command.Result
 		err error
@@ -89,7 +90,7 @@ func (c *Calls) Begin(ctx context.Context, cmd command.Command, room storage.Roo
 func (c *Calls) BeginIn(
 	ctx context.Context, line *beforesend.Queue, cmd command.Command, room storage.RoomKey,
 ) (wait func() (command.Result, error)) {
-	done := c.proposeIn(ctx, line, cmd)
+	done := c.Start(ctx, line, cmd)
 	return func() (command.Result, error) {
 		res, err := done()
 		if err != nil {

@@ -35,6 +35,22 @@ type Packet struct {
 	Will     bool   // of a CONNECT
 }
 
+// Plain is a message for a plain topic that came over HTTP.
+type Plain struct {
+	From    identity.Identity
+	Device  string // client id, "" = none
+	Topic   string
+	Payload []byte
+	QoS     byte
+	Retain  bool
+
+	// Properties of MQTT 5.
+	PayloadFormat                           byte
+	Expiry                                  uint32 // seconds
+	ContentType, ResponseTopic, Correlation string
+	User                                    map[string]string
+}
+
 // Action is the effect of a publish. Exactly one field is set.
 type Action struct {
 	Append *command.Append

@@ -40,6 +40,14 @@ func CutShare(s string) (filter string, shared bool) {
 	return "", true
 }
 
+// ExpandQueue returns the shared subscription for which EMQX's short form $queue/{filter} stands. Other filters stay.
+func ExpandQueue(filter string) string {
+	if strings.HasPrefix(filter, "$queue/") {
+		return "$share/" + filter
+	}
+	return filter
+}
+
 // IsShared reports whether a filter is that of a shared subscription.
 func IsShared(filter string) bool {
 	_, shared := CutShare(filter)
