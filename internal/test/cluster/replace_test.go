@@ -20,7 +20,7 @@ import (
 // lostTime is longer than the silence after which the leader declares a node lost.
 const lostTime = 12 * time.Second
 
-// remove removes a node through another one, as an admin does.
+// remove sends POST /cluster/remove to a node, as an admin.
 func remove(t *testing.T, through, n *testcluster.Node) chat.Reply {
 	t.Helper()
 	return chat.Request(t, through, chat.Login(t, through, "admin"), "POST /cluster/remove", fmt.Sprintf(`{"node":%q}`, n.Name()))

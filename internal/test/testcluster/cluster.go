@@ -159,7 +159,7 @@ func (c *Cluster) PowerCut(rng *rand.Rand, dark func(), victims ...*Node) {
 	c.Meet()
 }
 
-// Kill ends a node without a word to the others, like kill -9. Begin starts it again. Kill also heals all cuts.
+// Kill ends a node and sends nothing to the other nodes, like kill -9. Begin starts it again. Kill also heals all cuts.
 func (c *Cluster) Kill(n *Node) {
 	c.Isolate(n)
 	n.plug.pull()
