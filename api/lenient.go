@@ -11,6 +11,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
+	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/textfile"
@@ -70,10 +71,12 @@ func readDeleteBody(ctx huma.Context, params any) error {
 		return huma.NewError(http.StatusRequestEntityTooLarge, "")
 	}
 	if body, err = textfile.UTF8(body); err == nil && len(body) > 0 {
-		err = json.Unmarshal(body, params)
+		if json.Unmarshal(body, params) != nil {
+			err = calls.Decode(body, params) // for its text
+		}
 	}
 	if err != nil {
-		return fail(problem.New(problem.BadPayload, "The parameters of a DELETE must be in the query or in a JSON body."))
+		return fail(problem.New(problem.BadPayload, "The parameters of a DELETE must be in the query or in a JSON body; %s.", err))
 	}
 	return nil
 }

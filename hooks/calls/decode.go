@@ -9,6 +9,8 @@ import (
 	"io"
 	"reflect"
 	"strings"
+
+	"github.com/madang-chat/madang/internal/text"
 )
 
 // Decode is json.Unmarshal for the body of a call, with error texts for people. It refuses duplicate keys, except
@@ -19,20 +21,20 @@ func Decode(b []byte, into any) error {
 		err = refuseDuplicates(b, reflect.TypeOf(into))
 	}
 	if err != nil {
-		return errors.New(jsonFault(err))
+		return errors.New(jsonFault(cmp.Or(text.CheckJSON(b), err)))
 	}
 	return nil
 }
 
 // strictJSON decodes an object and refuses unknown or duplicate keys.
 func strictJSON(b []byte, into any) error {
-	if b = bytes.TrimSpace(b); len(b) == 0 || b[0] != '{' {
+	if !bytes.HasPrefix(bytes.TrimSpace(b), []byte("{")) {
 		return errNoObject
 	}
-	d := json.NewDecoder(bytes.NewReader(b))
+	d := json.NewDecoder(bytes.NewReader(bytes.TrimSpace(b)))
 	d.DisallowUnknownFields()
 	if err := d.Decode(into); err != nil {
-		return err
+		return cmp.Or(text.CheckJSON(b), err)
 	}
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
 		return errTrailing

@@ -1,11 +1,13 @@
 package envelope
 
 import (
+	"bytes"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/internal/textfile"
 )
 
@@ -34,16 +36,17 @@ func ParseHTTP(contentType, typeParam, cidParam, idempotencyKey string, body []b
 }
 
 func parseJSON(typ string, body []byte, opt Options) (Message, *problem.Problem) {
-	if text, err := textfile.UTF8(body); err == nil {
-		body = trim(text)
+	if decoded, err := textfile.UTF8(body); err == nil {
+		body = decoded
 	}
-	if len(body) == 0 || body[0] != '{' || !utf8.Valid(body) {
-		return Message{}, notEnvelope()
+	sent := body
+	if body = trim(body); len(body) == 0 || body[0] != '{' || !utf8.Valid(body) {
+		return Message{}, notEnvelope(sent)
 	}
 	o, v := readObject(body, opt.depth(), true)
 	switch {
 	case v == invalid:
-		return Message{}, notEnvelope()
+		return Message{}, notEnvelope(sent)
 	case v != valid:
 		return Message{}, v.refusal(opt.depth())
 	case o.unknown != nil:
@@ -93,7 +96,14 @@ func badType(typ string) *problem.Problem {
 	return problem.New(problem.BadPayload, "%.40q is not a valid message type: use 1-%d characters of A-Z a-z 0-9 . _ : -", typ, topic.MaxType)
 }
 
-func notEnvelope() *problem.Problem {
-	return problem.New(problem.BadPayload,
-		`A body of type application/json is an envelope in UTF-8, as in {"data":{"text":"hello"}}; send other bytes as text/plain.`)
+// notEnvelope returns the refusal of a body that is not a JSON object in UTF-8.
+func notEnvelope(body []byte) *problem.Problem {
+	const rule = `A body of type application/json is an envelope in UTF-8, as in {"data":{"text":"hello"}}`
+	switch err := text.CheckJSON(body); {
+	case !utf8.Valid(body):
+		return problem.New(problem.BadPayload, "The body is not UTF-8. %s; send other bytes as text/plain.", rule)
+	case err != nil && bytes.ContainsRune(body, '{'):
+		return problem.New(problem.BadPayload, "The body: %s.", err)
+	}
+	return problem.New(problem.BadPayload, "%s; send other bytes as text/plain.", rule)
 }
