@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 	"unicode"
+
+	"github.com/madang-chat/madang/internal/text"
 )
 
 // LoginHook checks the user name and password of an MQTT CONNECT or of POST /auth/login.
@@ -90,8 +92,5 @@ func CleanReason(s string) string {
 		}
 		return r
 	}, s)
-	if r := []rune(s); len(r) > MaxReason {
-		s = string(r[:MaxReason])
-	}
-	return strings.TrimSpace(s)
+	return strings.TrimSpace(text.First(s, MaxReason))
 }

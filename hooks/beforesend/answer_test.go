@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/internal/text"
 )
 
 func TestParseAnswer(t *testing.T) {
@@ -49,7 +50,7 @@ func FuzzParseAnswer(f *testing.F) {
 		if a.Action != Allow && a.Action != Deny && a.Action != Replace || (a.Data != nil) != (a.Action == Replace) {
 			t.Fatalf("%+v", a)
 		}
-		if strings.ContainsFunc(a.Reason, unicode.IsControl) || utf8.RuneCountInString(a.Reason) > hooks.MaxReason || !utf8.ValidString(a.Reason) {
+		if strings.ContainsFunc(a.Reason, unicode.IsControl) || !text.Fits(a.Reason, hooks.MaxReason) || !utf8.ValidString(a.Reason) {
 			t.Fatalf("reason %q", a.Reason)
 		}
 		if a.Data != nil && !json.Valid(a.Data) {

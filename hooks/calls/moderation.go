@@ -11,6 +11,7 @@ import (
 	"github.com/madang-chat/madang/hooks/envelope"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -268,7 +269,7 @@ func checkSeconds(n int64) error {
 }
 
 func checkReason(s string) error {
-	if !utf8.ValidString(s) || utf8.RuneCountInString(s) > maxReason {
+	if !utf8.ValidString(s) || !text.Fits(s, maxReason) {
 		return problem.New(problem.BadPayload, "reason must be UTF-8 of at most %d characters.", maxReason)
 	}
 	return nil

@@ -8,6 +8,7 @@ import (
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/internal/text"
 )
 
 // UserSearchInput are the params of user.search.
@@ -33,7 +34,7 @@ func (c *Calls) UserSearch(_ context.Context, id auth.Identity, in UserSearchInp
 	if fold == "" && !id.Admin {
 		return UsersPage{}, problem.New(problem.BadPayload, "q: give a part of an id or a name.")
 	}
-	if utf8.RuneCountInString(fold) > maxUserName || !utf8.ValidString(fold) || strings.ContainsRune(fold, 0) {
+	if !text.Fits(fold, maxUserName) || !utf8.ValidString(fold) || strings.ContainsRune(fold, 0) {
 		return UsersPage{}, problem.New(problem.BadPayload, "q must be UTF-8 of at most %d characters.", maxUserName)
 	}
 	if in.Limit <= 0 {

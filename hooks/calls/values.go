@@ -2,8 +2,8 @@ package calls
 
 import (
 	"encoding/json"
-	"unicode/utf8"
 
+	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -71,14 +71,14 @@ func HeadOf(h storage.Head, last, edit *storage.Entry) Head {
 		From Sender
 		Data json.RawMessage
 	}
-	var text struct{ Text string }
+	var data struct{ Text string }
 	if json.Unmarshal(present(nil, last, &storage.Fold{}, edit, nil), &e) != nil {
 		return out
 	}
-	if json.Unmarshal(e.Data, &text) != nil { // no text if data is not an object, or its text not a string
-		text.Text = ""
+	if json.Unmarshal(e.Data, &data) != nil { // no text if data is not an object, or its text not a string
+		data.Text = ""
 	}
-	out.From, out.Text = &e.From, firstRunes(text.Text, headText)
+	out.From, out.Text = &e.From, text.First(data.Text, headText)
 	return out
 }
 
@@ -89,16 +89,4 @@ func (c *Calls) Head(h storage.Head, last, edit *storage.Entry) []byte {
 		c.log.Error("encode head", "err", err)
 	}
 	return b
-}
-
-func firstRunes(s string, n int) string {
-	for i := range s {
-		if n--; n < 0 {
-			return s[:i]
-		}
-	}
-	if !utf8.ValidString(s) {
-		return ""
-	}
-	return s
 }

@@ -214,9 +214,5 @@ func shortKey(quoted []byte) string {
 	if len(quoted) <= most {
 		return string(quoted)
 	}
-	n := most
-	for n > 0 && !utf8.RuneStart(quoted[n]) {
-		n--
-	}
-	return string(quoted[:n]) + `.."`
+	return text.FirstBytes(string(quoted), most) + `.."`
 }

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/madang-chat/madang/hooks/limit"
+	"github.com/madang-chat/madang/internal/text"
 )
 
 // maxDetail is the maximal length of a detail in bytes. A detail may quote input of a client, and is sent as a v5
@@ -33,6 +34,7 @@ type Problem struct {
 // shortens a long detail.
 func New(code Code, detailFormat string, args ...any) *Problem {
 	m := code.meaning()
+	keepCharactersWhole(detailFormat, args)
 	return &Problem{Code: code, Status: m.status, Title: m.title, Detail: clean(fmt.Sprintf(detailFormat, args...))}
 }
 
@@ -134,11 +136,32 @@ func clean(s string) string {
 		return s
 	}
 	const more = "..."
-	n := maxDetail - len(more)
-	for n > 0 && !utf8.RuneStart(s[n]) {
-		n--
+	return text.FirstBytes(s, maxDetail-len(more)) + more
+}
+
+// keepCharactersWhole makes a precision such as that of %.40q count characters in string arguments. Package fmt counts
+// code points.
+func keepCharactersWhole(format string, args []any) {
+	if !strings.Contains(format, "%.") {
+		return
 	}
-	return s[:n] + more
+	for i, a := range args {
+		if s, ok := a.(string); ok {
+			args[i] = quoted(s)
+		}
+	}
+}
+
+// quoted is a string argument of a detail.
+type quoted string
+
+// Format implements fmt.Formatter.
+func (q quoted) Format(f fmt.State, verb rune) {
+	s := string(q)
+	if n, ok := f.Precision(); ok {
+		s = text.First(s, n)
+	}
+	fmt.Fprintf(f, "%"+string(verb), s)
 }
 
 var _ error = (*Problem)(nil)

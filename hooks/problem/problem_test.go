@@ -204,3 +204,12 @@ func TestAppendStringAllocatesNothing(t *testing.T) {
 		t.Fatalf("%v allocations", n)
 	}
 }
+
+func TestQuotedInputEndsBetweenCharacters(t *testing.T) {
+	if got := New(BadPayload, "%.3q is not %s.", "ab🇰🇷cd", "valid").Detail; got != `"ab🇰🇷" is not valid.` {
+		t.Error(got)
+	}
+	if got := New(BadPayload, "%s", strings.Repeat("🇰🇷", 100)).Detail; got != strings.Repeat("🇰🇷", 49)+"..." {
+		t.Error(got)
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/internal/text"
 )
 
 // Kind is the operation that a published topic requests.
@@ -276,9 +277,5 @@ func cut(s string) string {
 	if len(s) <= most {
 		return s
 	}
-	n := most
-	for n > 0 && !utf8.RuneStart(s[n]) {
-		n--
-	}
-	return s[:n] + "..."
+	return text.FirstBytes(s, most) + "..."
 }

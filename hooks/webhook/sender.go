@@ -14,6 +14,7 @@ import (
 
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -364,7 +365,7 @@ func (s *sender) send(ctx context.Context, l *lane, p *pending, tries int, last 
 }
 
 // shorten returns the start of an error's text as valid UTF-8, which the log requires.
-func shorten(s string) string { return strings.ToValidUTF8(s[:min(len(s), maxErrorText)], "") }
+func shorten(s string) string { return text.FirstBytes(strings.ToValidUTF8(s, ""), maxErrorText) }
 
 func (s *sender) event(p *pending) (Event, error) {
 	if p.gap != 0 {

@@ -8,7 +8,7 @@ import (
 
 // ValidName reports whether people can read s as a name: one line of at most limit characters, of which one can be seen.
 func ValidName(s string, limit int) bool {
-	return utf8.ValidString(s) && utf8.RuneCountInString(s) <= limit && strings.ContainsFunc(s, isVisible) &&
+	return utf8.ValidString(s) && Fits(s, limit) && strings.ContainsFunc(s, isVisible) &&
 		!strings.ContainsFunc(s, isForbidden)
 }
 
@@ -20,15 +20,7 @@ func CleanName(s string, limit int) string {
 		}
 		return r
 	}, strings.ToValidUTF8(s, ""))
-	s = strings.TrimSpace(s)
-	n := 0
-	for i := range s {
-		if n == limit {
-			return strings.TrimSpace(s[:i])
-		}
-		n++
-	}
-	return s
+	return strings.TrimSpace(First(strings.TrimSpace(s), limit))
 }
 
 // isVisible reports whether a character can be seen by itself. Hangul fillers and the empty Braille pattern count as

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/madang-chat/madang/internal/text"
 )
 
 // Limits of a query.
@@ -83,7 +85,7 @@ func (p *pattern) matches(term []byte) bool {
 
 // Parse parses a query. It fails only if the query is too long or has nothing to search for.
 func Parse(s string) (*Query, error) {
-	if utf8.RuneCountInString(s) > maxQuery {
+	if !text.Fits(s, maxQuery) {
 		return nil, errLong
 	}
 	q := &Query{}

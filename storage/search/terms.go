@@ -13,7 +13,7 @@ import (
 
 // Limits of the searchable part of a message.
 const (
-	maxText = 2000 // characters; the rest of a text is not searched
+	maxText = 2000 // code points; the rest of a text is not searched
 	maxTerm = 64   // bytes of a word that an index stores
 )
 
@@ -28,10 +28,10 @@ const (
 	longWord = "\x02"
 )
 
-// normalize returns the form of s that searches compare: the first maxText characters, folded.
+// normalize returns the form of s that searches compare: the first maxText code points, folded.
 func normalize(s string) string { return truncate(text.Fold(truncate(s))) }
 
-// truncate returns the first maxText characters of s.
+// truncate returns the first maxText code points of s.
 func truncate(s string) string {
 	if len(s) <= maxText {
 		return s

@@ -24,7 +24,7 @@ function Account({ chat }: { chat: Chat }) {
     <div class="menu">
       {!isGuest.value && (
         <form class="menu-form" onSubmit={rename}>
-          <label class="field"><span>{t.displayName}</span><input name="name" defaultValue={chat.me.name} maxLength={80} autocomplete="off" /></label>
+          <label class="field"><span>{t.displayName}</span><input name="name" defaultValue={chat.me.name} autocomplete="off" /></label>
           <button type="submit" class="button">{t.saveName}</button>
         </form>
       )}

@@ -36,7 +36,7 @@ export function CreateRoom({ chat, close }: { chat: Chat; close: () => void }) {
     <dialog ref={ref} onClose={close} aria-labelledby="create-title">
       <form onSubmit={event => { void submit(event) }}>
         <h2 id="create-title">{t.newRoom}</h2>
-        <label class="field"><span>{t.roomName}</span><input name="name" required maxLength={80} autocomplete="off" /></label>
+        <label class="field"><span>{t.roomName}</span><input name="name" required autocomplete="off" /></label>
         <label class="choice"><input type="radio" name="kind" value="private" defaultChecked /> {t.roomPrivate}</label>
         <label class="choice"><input type="radio" name="kind" value="public" /> {t.roomPublic}</label>
         {problem.value && <p class="problem" role="alert">{problem.value}</p>}

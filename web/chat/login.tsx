@@ -11,7 +11,7 @@ function Field({ label, name, first, complete, hint }: {
 }) {
   const ref = useRef<HTMLInputElement>(null)
   useLayoutEffect(() => { if (first) ref.current?.focus() }, [first])
-  const common = { ref, name, autocomplete: complete, required: name !== 'display', maxLength: 100 }
+  const common = { ref, name, autocomplete: complete, ...name !== 'display' && { required: true, maxLength: 100 } }
   return (
     <label class="field">
       <span>{label}</span>

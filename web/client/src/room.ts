@@ -163,7 +163,7 @@ export class ChatRoom extends Timeline implements Room {
     this.#presence.typed(entry.from.user, false)
     if (!isMessage(entry)) return
     const { text } = entry.data as { text?: unknown }
-    this.headed({ ...entry, ...typeof text === 'string' && { text: text.slice(0, 80) } })
+    this.headed({ ...entry, ...typeof text === 'string' && { text: preview(text) } })
   }
   #tally({ reactions = {} }: Tally): void {
     for (const [seq, counts] of Object.entries(reactions)) this.log.tally(Number(seq), counts)
@@ -215,4 +215,12 @@ export class ChatRoom extends Timeline implements Room {
     this.#presence.renamed()
     super.renamed()
   }
+}
+
+/** preview returns the first 80 characters as people count them. A runtime without Intl.Segmenter counts code points. */
+function preview(text: string): string {
+  if (text.length <= 80) return text
+  const start = text.slice(0, 80 * 16)
+  const characters = typeof Intl.Segmenter === 'function' ? Array.from(new Intl.Segmenter().segment(start), part => part.segment) : Array.from(start)
+  return characters.slice(0, 80).join('')
 }
