@@ -20,6 +20,7 @@ import (
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/panics"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // Paths of the API.
@@ -52,6 +53,7 @@ type Config struct {
 	Refusals    *limit.Refusals                // counts refusals by limit; default: not counted
 	AllowOrigin func(origin, host string) bool // whether pages of an origin may call; default: only the node's
 	Barrier     func(context.Context) error    // waits until this node has all acknowledged writes; nil = no wait
+	Level       func() int                     // of the cluster; default: command.Newest
 	Accounts    Accounts                       // for clients that show a login form
 	Members     Members                        // the cluster, for admins; nil = not served
 
@@ -99,6 +101,9 @@ func New(cfg Config) (*API, error) {
 		cfg.Discard = func() int64 { return defaultDiscard }
 	}
 	setDefault(&cfg.Timeout, cfg.Calls.AckWait()+5*time.Second)
+	if cfg.Level == nil {
+		cfg.Level = func() int { return command.Newest }
+	}
 	if cfg.Address == nil {
 		cfg.Address = remoteAddr
 	}
@@ -115,7 +120,7 @@ func New(cfg Config) (*API, error) {
 	hc := humaConfig(cfg.Version)
 	hc.Transformers = append(hc.Transformers, a.countRefusals)
 	h := humago.NewWithPrefix(a.mux, Base, hc)
-	h.UseMiddleware(a.identify)
+	h.UseMiddleware(a.identify, a.passCondition)
 	if err := a.register(h); err != nil {
 		return nil, err
 	}

@@ -164,6 +164,9 @@ func (a *API) operation(name string) huma.Operation {
 	if c.Has(calls.Conflict) {
 		op.Errors = append(op.Errors, http.StatusConflict)
 	}
+	if c.Has(calls.Conditional) {
+		describeCondition(&op)
+	}
 	if c.Has(calls.NoLogin) {
 		op.Metadata = nobody
 	}

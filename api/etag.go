@@ -26,11 +26,14 @@ func cachedRoutes(doc *huma.OpenAPI) map[string]bool {
 
 // etagWriter adds an ETag to a successful answer, and replaces the answer by a 304 if the client has it already. The
 // answer must be written by a single Write. Other answers pass unchanged.
+//
+// The tag is a hash of the answer. If writes can depend on the record, its version and a hyphen come first.
 type etagWriter struct {
 	http.ResponseWriter
-	known string // If-None-Match
-	wait  bool   // the status 200 is not written yet
-	drop  bool   // the client has the answer
+	known   string // If-None-Match
+	version string // of the record in the answer; "" = it has none
+	wait    bool   // the status 200 is not written yet
+	drop    bool   // the client has the answer
 }
 
 // WriteHeader writes the status, but delays 200 until the answer is known.
@@ -44,7 +47,11 @@ func (w *etagWriter) Write(b []byte) (int, error) {
 	if w.wait {
 		w.wait = false
 		sum := sha256.Sum256(b)
-		tag := `"` + hex.EncodeToString(sum[:16]) + `"`
+		tag := hex.EncodeToString(sum[:16]) + `"`
+		if w.version != "" {
+			tag = w.version + "-" + tag
+		}
+		tag = `"` + tag
 		h := w.Header()
 		h.Set("ETag", tag)
 		// A shared cache must not store the answer, and a browser must ask again: the caller may have lost access, and

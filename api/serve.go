@@ -73,7 +73,8 @@ func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	r.URL = withoutCacheParam(r.URL)
 	a.acceptBody(r, pattern)
 	if a.cached[pattern] {
-		a.mux.ServeHTTP(&etagWriter{ResponseWriter: out, known: r.Header.Get("If-None-Match")}, r)
+		tagged := &etagWriter{ResponseWriter: out, known: r.Header.Get("If-None-Match")}
+		a.mux.ServeHTTP(tagged, r.WithContext(calls.WithVersion(r.Context(), &tagged.version)))
 		return
 	}
 	a.mux.ServeHTTP(out, r)

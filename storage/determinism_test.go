@@ -253,7 +253,7 @@ func drawLog(t *rapid.T) []logentry.Entry {
 			}
 			g := logentry.Group{Node: node, Boot: boots[node], First: last[node] + 1}
 			for range rapid.IntRange(0, 5).Draw(t, "commands") {
-				g.Commands = append(g.Commands, command.Encode(drawCommand(t)))
+				g.Commands = append(g.Commands, command.Encode(drawCondition(t, drawCommand(t))))
 			}
 			last[node] += uint64(len(g.Commands))
 			seen = append(seen, g)

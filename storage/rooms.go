@@ -98,6 +98,9 @@ func (t *tx) roomSet(c *command.RoomSet) command.Result {
 	if !t.mayChangeRoom(d, c.By) {
 		return command.Result{Outcome: command.Forbidden, Detail: "only owners of the room and admins can change its settings"}
 	}
+	if r := t.checkConditionBy(c.If, d.version, withoutHead); r.Outcome != command.Done {
+		return r
+	}
 	if c.Kind != nil && *c.Kind != d.settings.Kind && (d.settings.Kind == command.Direct || *c.Kind == command.Direct) {
 		return command.Result{Outcome: command.Conflict, Detail: "the kind of a direct room cannot change, and no other room can become one"}
 	}

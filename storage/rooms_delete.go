@@ -14,6 +14,9 @@ func (t *tx) roomDelete(c *command.RoomDelete) command.Result {
 	if !t.mayChangeRoom(d, c.By) {
 		return command.Result{Outcome: command.Forbidden, Detail: "only owners of the room and admins can delete it"}
 	}
+	if r := t.checkCondition(c.If, d.version); r.Outcome != command.Done {
+		return r
+	}
 	t.deleteRecords(&deleteTarget{room: d, by: c.By})
 	t.appendFeedChange(d, FeedDeleted, c.By.User)
 	t.changed.indexed(d.key)

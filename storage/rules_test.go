@@ -45,6 +45,8 @@ var rulesOfLevels = map[string]string{
 	"publishWill":       "TestErasureTakesAllWordsFromLevel3",
 	"removeName":        "TestErasureTakesAllWordsFromLevel3",
 	"repeatDeletion":    "TestErasureTakesAllWordsFromLevel3",
+
+	"checkConditionBy": "TestConditionsFromLevel3",
 }
 
 // releasedRules counts the comparisons with each level that a release has. These levels are closed, so a count never

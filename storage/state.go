@@ -78,6 +78,9 @@ func (t *tx) setState(c *command.SetState) command.Result {
 		t.fail(fmt.Errorf("room %q, %w %q", c.Room.Room, err, c.Key))
 		return command.Result{}
 	}
+	if r := t.checkCondition(c.If, was.Version); r.Outcome != command.Done {
+		return r
+	}
 	ver, has := was.Ver, uint64(0)
 	if was.set() {
 		has = ver

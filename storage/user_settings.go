@@ -68,6 +68,9 @@ func (s *UserSettings) changedAfter(ver uint64, set []command.Attribute) (name s
 
 func (t *tx) putSettings(c *command.PutSettings) command.Result {
 	rec := t.userSettings(c.Key)
+	if r := t.checkCondition(c.If, rec.Version); r.Outcome != command.Done {
+		return r
+	}
 	if c.IfVer != nil {
 		if name, changed := rec.changedAfter(*c.IfVer, c.Set); changed {
 			detail := fmt.Sprintf("%q may have changed since version %d; the settings have version %d now, read them again", name, *c.IfVer, rec.Ver)

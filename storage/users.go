@@ -193,6 +193,9 @@ func (t *tx) putUser(c *command.PutUser) command.Result {
 	if r := checkPutUser(c, rec); r.Outcome != command.Done {
 		return r
 	}
+	if r := t.checkCondition(c.If, rec.version); r.Outcome != command.Done {
+		return r
+	}
 	created := rec == nil || rec.Created == 0
 	next := userRecord{}
 	if rec != nil {

@@ -47,6 +47,9 @@ func (t *tx) deleteUser(c *command.DeleteUser) command.Result {
 		t.repeatDeletion(c.Key, rec)
 		return command.Result{Present: true}
 	}
+	if r := t.checkCondition(c.If, rec.version); r.Outcome != command.Done {
+		return r
+	}
 	next := &userRecord{
 		Deleted: c.Mode, Updated: max(t.now, 1), Logouts: rec.Logouts + 1, Page: &command.DeletedTo{}, GoneEpoch: t.meta.Epoch,
 	}

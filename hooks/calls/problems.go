@@ -70,6 +70,8 @@ func ProblemOf(r command.Result) *problem.Problem {
 	switch r.Outcome {
 	case command.Muted, command.Banned, command.SlowMode:
 		return p.After(time.Duration(r.TS) * time.Millisecond)
+	case command.Outdated:
+		p.Status = http.StatusPreconditionFailed
 	}
 	return p
 }

@@ -99,11 +99,12 @@ func infoOf(r *storage.Room, role storage.Role) RoomInfo {
 }
 
 // RoomGet returns a room that the caller may read.
-func (c *Calls) RoomGet(_ context.Context, id auth.Identity, in RoomInput) (RoomInfo, error) {
+func (c *Calls) RoomGet(ctx context.Context, id auth.Identity, in RoomInput) (RoomInfo, error) {
 	r, role, err := c.Readable(id, in.Room)
 	if err != nil {
 		return RoomInfo{}, err
 	}
+	reportVersion(ctx, r)
 	info := infoOf(r, role)
 	if info.Peer, err = c.peerIn(id, r.Key); err != nil {
 		return RoomInfo{}, c.StoreError(err)

@@ -46,7 +46,7 @@ type SettingsSet struct {
 }
 
 // Settings returns the caller's private settings.
-func (c *Calls) Settings(_ context.Context, id auth.Identity, _ SettingsInput) (Settings, error) {
+func (c *Calls) Settings(ctx context.Context, id auth.Identity, _ SettingsInput) (Settings, error) {
 	if err := onlyUsers(id, "private settings"); err != nil {
 		return Settings{}, err
 	}
@@ -54,6 +54,7 @@ func (c *Calls) Settings(_ context.Context, id auth.Identity, _ SettingsInput) (
 	if err != nil {
 		return Settings{}, c.StoreError(err)
 	}
+	reportVersion(ctx, &s)
 	return settingsOf(&s), nil
 }
 

@@ -29,7 +29,7 @@ type StateSet struct {
 }
 
 // State returns the value of a state key, as it is delivered, if the caller may read the room.
-func (c *Calls) State(_ context.Context, id auth.Identity, in StateInput) (json.RawMessage, error) {
+func (c *Calls) State(ctx context.Context, id auth.Identity, in StateInput) (json.RawMessage, error) {
 	room, _, err := c.Readable(id, in.Room)
 	if err != nil {
 		return nil, err
@@ -44,6 +44,7 @@ func (c *Calls) State(_ context.Context, id auth.Identity, in StateInput) (json.
 	if v == nil || v.Deleted {
 		return nil, noStateKey(in.Key)
 	}
+	reportVersion(ctx, v)
 	return v.JSON, nil
 }
 

@@ -75,16 +75,17 @@ type Option uint
 
 // All options but NoRPC concern the HTTP route.
 const (
-	NoRPC     Option = 1 << iota // there is only the HTTP route
-	OwnRoute                     // package api implements the route, because its body or result differs from the rpc
-	Creates                      // the status of a success is 201
-	Conflict                     // the answer may be 409
-	NotFound                     // the answer may be 404, as for all paths with a param
-	Strong                       // the query may have consistency=strong
-	Heavy                        // the call reads many entries, so that few of them run at once
-	NeedsBody                    // a body is required although all of its fields are optional
-	NoQuota                      // the call does not count against the caller's quota, although it is not a GET
-	NoLogin                      // the call needs no token, even if the node refuses guests
+	NoRPC       Option = 1 << iota // there is only the HTTP route
+	OwnRoute                       // package api implements the route, because its body or result differs from the rpc
+	Creates                        // the status of a success is 201
+	Conflict                       // the answer may be 409
+	NotFound                       // the answer may be 404, as for all paths with a param
+	Strong                         // the query may have consistency=strong
+	Heavy                          // the call reads many entries, so that few of them run at once
+	NeedsBody                      // a body is required although all of its fields are optional
+	NoQuota                        // the call does not count against the caller's quota, although it is not a GET
+	NoLogin                        // the call needs no token, even if the node refuses guests
+	Conditional                    // If-Match and If-None-Match apply; see command.ConditionOf
 )
 
 // Has reports whether the call has an option.

@@ -94,7 +94,7 @@ func noUser(user string) error {
 }
 
 // UserGet returns the profile of a user, as far as the caller may see it.
-func (c *Calls) UserGet(_ context.Context, id auth.Identity, in UserInput) (Profile, error) {
+func (c *Calls) UserGet(ctx context.Context, id auth.Identity, in UserInput) (Profile, error) {
 	k, full, err := c.userKey(id, in.User)
 	if err != nil {
 		return Profile{}, err
@@ -105,6 +105,9 @@ func (c *Calls) UserGet(_ context.Context, id auth.Identity, in UserInput) (Prof
 	}
 	if u == nil || !u.There && !(id.Admin && u.Deleted != "") {
 		return Profile{}, noUser(in.User)
+	}
+	if full { // the version also covers attributes that other users must not guess
+		reportVersion(ctx, u)
 	}
 	return c.profile(u, full), nil
 }

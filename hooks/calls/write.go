@@ -17,6 +17,7 @@ func (c *Calls) Write(ctx context.Context, cmd command.Command) (command.Result,
 	if ctx.Err() != nil {
 		return command.Result{}, problem.New(problem.NoQuorum, "The call was cancelled before it changed anything; try again.")
 	}
+	addCondition(ctx, cmd)
 	return c.propose(ctx, cmd)()
 }
 

@@ -109,7 +109,7 @@ func (a *App) openWeb() error {
 			return slices.ContainsFunc(trusted, func(p netip.Prefix) bool { return p.Contains(addr.Unmap()) })
 		},
 		Address:     func(r *http.Request) netip.Addr { return transport.ClientAddr(r, trusted).Addr() },
-		AllowOrigin: ws.AllowOrigin, Members: a, Barrier: a.barrier, Accounts: accountsOf(&c.Auth),
+		AllowOrigin: ws.AllowOrigin, Members: a, Barrier: a.barrier, Level: a.store.Level, Accounts: accountsOf(&c.Auth),
 	})
 	if err != nil {
 		return errors.Join(err, l.Close())

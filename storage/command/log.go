@@ -64,6 +64,9 @@ func (l NodeLog) Propose(cmd Command, done func(Result, error)) {
 	if c, ok := cmd.(interface{ fieldsSince() int }); ok { // the first level that has all fields of the command
 		since = max(since, c.fieldsSince())
 	}
+	if field := ConditionOf(cmd); field != nil && *field != nil {
+		since = max(since, ConditionsSince)
+	}
 	if since > level {
 		done(Result{}, ErrLevel)
 		return

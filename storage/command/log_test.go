@@ -27,6 +27,27 @@ func TestCommandsOfALaterLevelStayOutOfTheLog(t *testing.T) {
 	}
 }
 
+func TestConditionsStayOutOfTheLogAtLevel2(t *testing.T) {
+	for _, r := range table {
+		cmd := r.empty()
+		field := ConditionOf(cmd)
+		if _, has := r.typ.Elem().FieldByName("If"); has != (field != nil) {
+			t.Errorf("ConditionOf and the fields of %v disagree", r.typ)
+		}
+		if field == nil {
+			continue
+		}
+		*field = &Condition{Match: []string{AnyVersion}}
+		for level := 2; level <= 3; level++ {
+			node := &countingNode{}
+			NodeLog{Node: node, Level: func() int { return level }}.Propose(cmd, Ignore)
+			if node.proposed != level-2 {
+				t.Errorf("%v is proposed %d times at level %d", r.typ, node.proposed, level)
+			}
+		}
+	}
+}
+
 // TestFieldsOfALaterLevelStayOutOfTheLog is the same for new fields of old commands.
 func TestFieldsOfALaterLevelStayOutOfTheLog(t *testing.T) {
 	picture := []Attribute{{Name: "picture", Value: []byte(`"x"`)}}

@@ -28,11 +28,12 @@ const (
 	Muted
 	Banned
 	SlowMode
+	Outdated // the Condition of the command does not hold
 )
 
 var outcomeNames = [...]string{
 	"done", "fenced", "not_found", "not_member", "forbidden", "guest_read_only", "room_frozen", "cid_conflict", "conflict", "limit",
-	"muted", "banned", "slow_mode",
+	"muted", "banned", "slow_mode", "conflict",
 }
 
 // String returns the code that clients get.

@@ -31,6 +31,8 @@ type RoomSet struct {
 	Attributes []Attribute `cbor:"9,keyasint,omitempty"` // changes of attributes; from level 2 on
 
 	BeforeSend *BeforeSend `cbor:"70,keyasint,omitempty"`
+
+	If *Condition `cbor:"53,keyasint,omitempty"` // from level 3 on
 }
 
 func (c *RoomSet) fieldsSince() int { return sinceAttributes(c.Attributes) }
@@ -45,6 +47,8 @@ func (c *RoomSet) Actor() UserKey { return c.By.in(c.Room) }
 type RoomDelete struct {
 	Room RoomKey `cbor:"1,keyasint"`
 	By   Actor   `cbor:"2,keyasint"`
+
+	If *Condition `cbor:"53,keyasint,omitempty"` // from level 3 on
 }
 
 func (c *RoomDelete) valid() bool { return isRoom(c.Room) && ValidName(c.By.User) }
@@ -174,6 +178,8 @@ type SetState struct {
 
 	Session string `cbor:"8,keyasint,omitempty"` // client id of the device that sends
 	Epoch   uint64 `cbor:"9,keyasint,omitempty"` // epoch of its stored session, 0 = none
+
+	If *Condition `cbor:"53,keyasint,omitempty"` // from level 3 on
 }
 
 func (c *SetState) valid() bool {

@@ -83,6 +83,8 @@ type PutUser struct {
 	IfHash   *string     `cbor:"8,keyasint,omitempty"`
 	Set      []Attribute `cbor:"9,keyasint,omitempty"`
 	Disabled *bool       `cbor:"10,keyasint,omitempty"` // the user can neither log in nor write
+
+	If *Condition `cbor:"53,keyasint,omitempty"` // from level 3 on
 }
 
 func (c *PutUser) valid() bool {
@@ -126,6 +128,8 @@ type PutSettings struct {
 	Key   UserKey     `cbor:"1,keyasint"`
 	Set   []Attribute `cbor:"2,keyasint"`
 	IfVer *uint64     `cbor:"3,keyasint,omitempty"`
+
+	If *Condition `cbor:"53,keyasint,omitempty"` // from level 3 on
 }
 
 func (c *PutSettings) valid() bool {
@@ -151,6 +155,8 @@ type DeleteUser struct {
 	Key  UserKey    `cbor:"1,keyasint"`
 	By   Actor      `cbor:"2,keyasint"`
 	Mode DeleteMode `cbor:"3,keyasint"`
+
+	If *Condition `cbor:"53,keyasint,omitempty"` // from level 3 on
 }
 
 func (c *DeleteUser) valid() bool { return validUser(c.Key) }

@@ -1,0 +1,35 @@
+package api
+
+import (
+	"net/http"
+	"regexp"
+	"testing"
+
+	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/problem"
+)
+
+// TestNoWriteIgnoresIfMatch walks the table of calls. A write that cannot check a tag must refuse it.
+func TestNoWriteIgnoresIfMatch(t *testing.T) {
+	r := newRig(t).rooms()
+	for _, row := range r.cfg.Table.Rows() {
+		if row.Path == "" || row.Method == http.MethodGet {
+			continue
+		}
+		if row.Has(calls.Conditional) {
+			if !r.cached["GET "+Base+row.Path] {
+				t.Errorf("%s is conditional, and no GET returns its ETag", row.Name)
+			}
+			continue
+		}
+		line := row.Method + " " + regexp.MustCompile(`\{\w+\}`).ReplaceAllString(row.Path, "1")
+		r.refused(r.do("alice", line, "{}", `If-Match: "a-b"`), 412, problem.Unsupported, "If-Match")
+	}
+}
+
+func TestIfMatchIsIgnoredAtLevel2(t *testing.T) {
+	r := newRig(t, func(_ *calls.Config, c *Config) { c.Level = func() int { return 2 } }).rooms()
+	if w := r.do("alice", "POST /rooms/priv/messages", "one", `If-Match: "a-b"`); w.Code != 201 {
+		t.Errorf("%d %s", w.Code, w.Body)
+	}
+}
