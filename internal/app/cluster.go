@@ -13,6 +13,7 @@ import (
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/cluster/link"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -132,9 +133,46 @@ func asItWas(format string, args ...any) error {
 	return problem.New(problem.Conflict, format+" The cluster was not changed.", args...)
 }
 
-// barrier waits until this node has applied everything that any node acknowledged before. It proposes a command without
-// effect and waits for its result, since the log orders it behind all earlier commands.
+// followUpRounds is the longest chain of follow-ups: that of a contact request can cause one for the answer.
+const followUpRounds = 2
+
+// barrier waits until this node has applied everything that any node acknowledged before, and its follow-ups. Inboxes and
+// the lists of rooms, contacts and blocks change only with those.
 func (a *App) barrier(ctx context.Context) error {
+	if err := a.awaitLog(ctx); err != nil {
+		return err
+	}
+	for range followUpRounds {
+		if err := a.awaitFollowUp(ctx, a.store.LastOutbox()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// awaitFollowUp waits until this node has applied the follow-ups up to an item of the outbox.
+func (a *App) awaitFollowUp(ctx context.Context, item uint64) error {
+	var watch *storage.Watcher
+	for {
+		if done, err := a.store.Delivered(item); done || err != nil {
+			return err
+		}
+		if watch == nil { // look again: the follow-up may have come before the watcher
+			watch = a.store.WatchFor(func(ch *storage.Changes) bool { return ch.FollowedUp || ch.Reset })
+			defer watch.Close()
+			continue
+		}
+		select {
+		case <-watch.Wake():
+		case <-ctx.Done():
+			return problem.New(problem.NoQuorum, "The cluster has not yet updated inboxes and lists after earlier writes; try again.")
+		}
+	}
+}
+
+// awaitLog waits until this node has applied all acknowledged commands. It proposes a command without effect and waits for
+// its result, since the log orders it behind all earlier commands.
+func (a *App) awaitLog(ctx context.Context) error {
 	if a.node.IsLeader() && len(a.node.Members()) == 1 {
 		return nil // a single node has applied what it acknowledged
 	}
