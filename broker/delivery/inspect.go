@@ -22,8 +22,6 @@ const sliceInspected = 256
 func (w *worker) inspect() {
 	w.inspected = 0
 	w.recheckBans()
-	w.flushHeads()
-	w.flushReceipts()
 }
 
 // inspectSome checks the next clients. A client whose index in the list changes meanwhile may be left out until the

@@ -62,6 +62,8 @@ func (w *worker) flushPaced() {
 	rooms := w.paced
 	w.paced = nil
 	w.pacing.Store(false)
+	w.flushHeads()
+	w.flushReceipts()
 	now := w.p.cfg.Clock.Elapsed()
 	for _, r := range rooms {
 		r.values.paced = false

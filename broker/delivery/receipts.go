@@ -7,7 +7,6 @@ import (
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/topic"
-	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -56,7 +55,7 @@ const maxLastReceipts = 200
 
 // lastReceipt is when a member's receipt was last sent, and the newest mark since then.
 type lastReceipt struct {
-	at  int64 // coarse ms
+	at  int64 // ms
 	due *storage.MarkChange
 }
 
@@ -67,15 +66,17 @@ func (w *worker) receipt(r *room, m *storage.MarkChange) {
 		r.values.lastReceipts = map[string]lastReceipt{}
 	}
 	last := r.values.lastReceipts[m.User]
-	if w.p.cfg.Clock.Now()-last.at < (receiptsEvery + clock.CoarseTick).Milliseconds() {
+	now := w.p.cfg.Clock.Exact()
+	if now-last.at < receiptsEvery.Milliseconds() {
 		if last.due == nil {
 			w.receiptsDue = append(w.receiptsDue, dueReceipt{r, m.User})
+			w.pacing.Store(true)
 		}
 		last.due = m
 		r.values.lastReceipts[m.User] = last
 		return
 	}
-	r.values.lastReceipts[m.User] = lastReceipt{at: w.p.cfg.Clock.Now()}
+	r.values.lastReceipts[m.User] = lastReceipt{at: now}
 	st, err := w.p.cfg.Store.Room(r.key)
 	if err != nil || st == nil {
 		return
@@ -102,7 +103,7 @@ type dueReceipt struct {
 	user string
 }
 
-// flushReceipts sends the receipts that wait. It runs once a second.
+// flushReceipts sends the receipts whose second has passed.
 func (w *worker) flushReceipts() {
 	due := w.receiptsDue
 	w.receiptsDue = nil

@@ -8,7 +8,6 @@ import (
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/broker/presence"
 	"github.com/madang-chat/madang/hooks/topic"
-	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -43,7 +42,7 @@ type roomValues struct {
 	head        []byte // nil: not made yet
 	headOf      headOf
 	headReaders int   // cursors that take head
-	headSent    int64 // coarse ms when head was last sent
+	headSent    int64 // ms when head was last sent
 	headDue     bool  // head is to be sent again
 	headLoading bool  // the newest message is being read
 	headWaiting []*cursor
@@ -283,16 +282,17 @@ func (w *worker) headMoved(r *room) {
 	if v.headReaders == 0 || v.headDue {
 		return
 	}
-	if w.p.cfg.Clock.Now()-v.headSent < (headEvery + clock.CoarseTick).Milliseconds() {
+	if w.p.cfg.Clock.Exact()-v.headSent < headEvery.Milliseconds() {
 		v.headDue = true
 		w.headsDue = append(w.headsDue, r)
+		w.pacing.Store(true)
 		return
 	}
 	w.markHeadPending(r)
 }
 
 func (w *worker) markHeadPending(r *room) {
-	r.values.headSent = w.p.cfg.Clock.Now()
+	r.values.headSent = w.p.cfg.Clock.Exact()
 	for _, cur := range r.cursors {
 		w.markPending(cur, valueHead, false)
 	}
@@ -307,7 +307,7 @@ func (w *worker) rewritten(k storage.RoomKey) {
 	}
 }
 
-// flushHeads sends the heads whose second has passed. It runs once a second.
+// flushHeads sends the heads whose second has passed.
 func (w *worker) flushHeads() {
 	due := w.headsDue
 	w.headsDue = nil

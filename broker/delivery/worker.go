@@ -51,7 +51,7 @@ type worker struct {
 	headsDue    []*room     // rooms whose head is sent once their second has passed
 	tallies     []*room     // rooms with reactions or cheers to send
 	paced       []*room     // rooms with values that wait for their interval
-	pacing      atomic.Bool // paced is not empty
+	pacing      atomic.Bool // paced, headsDue or receiptsDue is not empty
 	scratch     []byte
 	user        []byte
 	frames      frameCache

@@ -104,8 +104,8 @@ func TestHeadOncePerSecond(t *testing.T) {
 			}
 			if seq == 0 {
 				sim.ExpectTime(t, "the first head comes", before, 0, 0)
-			} else { // a head that had to wait leaves at the next full second
-				sim.ExpectTime(t, "the next head comes", before, time.Second, 2*time.Second+clock.CoarseTick)
+			} else { // a head that had to wait leaves with the next tick
+				sim.ExpectTime(t, "the next head comes", before, time.Second, time.Second+clock.CoarseTick)
 			}
 			seq = h.Seq
 		}
