@@ -472,7 +472,7 @@ components:
         n: {$ref: "#/components/schemas/number"}
         ts: {$ref: "#/components/schemas/number"}
         from: {$ref: "#/components/schemas/from"}
-        text: {type: string, maxLength: 1280}
+        text: {type: string, maxLength: 80}
     receipt:
       type: object
       required: [user, seq, delivered]

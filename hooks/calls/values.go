@@ -7,7 +7,7 @@ import (
 	"github.com/madang-chat/madang/storage"
 )
 
-// headText is the maximal length of the newest message in a room list, in characters.
+// headText is the maximal length of the newest message in a room list, in code points.
 const headText = 80
 
 // Meta is the payload of a room's topic meta: its settings, limits, pins and attributes.
@@ -78,7 +78,7 @@ func HeadOf(h storage.Head, last, edit *storage.Entry) Head {
 	if json.Unmarshal(e.Data, &data) != nil { // no text if data is not an object, or its text not a string
 		data.Text = ""
 	}
-	out.From, out.Text = &e.From, text.First(data.Text, headText)
+	out.From, out.Text = &e.From, text.FirstCodePoints(data.Text, headText)
 	return out
 }
 

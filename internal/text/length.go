@@ -22,6 +22,17 @@ func First(s string, limit int) string { return cut(s, limit, limit*BytesPerChar
 // FirstBytes returns the characters of s that lie within its first limit bytes.
 func FirstBytes(s string, limit int) string { return cut(s, limit, limit) }
 
+// FirstCodePoints returns the characters of s that lie within its first limit code points. It is for fields whose schema
+// has a maxLength, which counts code points.
+func FirstCodePoints(s string, limit int) string {
+	for i := range s {
+		if limit--; limit < 0 {
+			return FirstBytes(s, i)
+		}
+	}
+	return s
+}
+
 // cut returns the longest beginning of s within both limits. If even the first character has too many bytes, cut
 // returns the code points of it that fit.
 func cut(s string, characters, bytes int) string {

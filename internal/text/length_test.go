@@ -20,6 +20,9 @@ func TestCharactersStayWhole(t *testing.T) {
 		if !Fits(s, 6) || Fits(s, 5) {
 			t.Errorf("%s does not count as one character", name)
 		}
+		if got := FirstCodePoints(s, utf8.RuneCountInString(s)-1); got != "abcd"+c {
+			t.Errorf("%s: FirstCodePoints returns %+q", name, got)
+		}
 		if got := FirstBytes(s, len(s)-1); got != "abcd"+c {
 			t.Errorf("%s: FirstBytes returns %+q", name, got)
 		}

@@ -217,10 +217,10 @@ export class ChatRoom extends Timeline implements Room {
   }
 }
 
-/** preview returns the first 80 characters as people count them. A runtime without Intl.Segmenter counts code points. */
+/** preview returns the whole characters within the first 80 code points, like the broker. Some runtimes have no Intl.Segmenter. */
 function preview(text: string): string {
-  if (text.length <= 80) return text
-  const start = text.slice(0, 80 * 16)
-  const characters = typeof Intl.Segmenter === 'function' ? Array.from(new Intl.Segmenter().segment(start), part => part.segment) : Array.from(start)
-  return characters.slice(0, 80).join('')
+  const end = Array.from(text.slice(0, 160)).slice(0, 80).join('').length
+  if (end === text.length || typeof Intl.Segmenter !== 'function') return text.slice(0, end)
+  const start = new Intl.Segmenter().segment(text.slice(0, end + 2)).containing(end)?.index ?? 0
+  return text.slice(0, start > 0 ? start : end)
 }
