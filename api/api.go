@@ -181,7 +181,7 @@ func humaConfig(version string) huma.Config {
 }
 
 // finish removes responses that huma documents by default but this API never returns. It adds the 403 that a service
-// key without the required scope gets.
+// key without the required scope gets, and the 412 of writes.
 func finish(doc *huma.OpenAPI) *huma.OpenAPI {
 	for _, p := range doc.Paths {
 		for _, op := range operations(p) {
@@ -190,6 +190,11 @@ func finish(doc *huma.OpenAPI) *huma.OpenAPI {
 				forbidden := *refused
 				forbidden.Description = http.StatusText(http.StatusForbidden)
 				op.Responses["403"] = &forbidden
+			}
+			if refused := op.Responses["400"]; op.Method != http.MethodGet && refused != nil {
+				failed := *refused
+				failed.Description = "The condition in If-Match or If-None-Match does not hold, or the call cannot check it."
+				op.Responses["412"] = &failed
 			}
 		}
 	}

@@ -53,9 +53,8 @@ func versionsIn(header string) (versions []string) {
 	return versions
 }
 
-// describeCondition adds the headers and the status of a conditional write to its description.
+// describeCondition adds the headers of a conditional write to its description.
 func describeCondition(op *huma.Operation) {
-	op.Errors = append(op.Errors, http.StatusPreconditionFailed)
 	for _, h := range [...]struct{ name, doc string }{
 		{"If-Match", "ETag of a GET of this path; nothing is changed if it is outdated"},
 		{"If-None-Match", "* = nothing is changed if it exists already"},
