@@ -33,8 +33,12 @@ func (c *client) maxReadPacket() int {
 // refuseOversize handles a packet that is too large to be read into memory. A PUBLISH up to limits.packet is read,
 // discarded and refused as too_large. Any other packet ends the connection.
 func (c *client) refuseOversize(pr *transport.PacketReader, e *transport.TooLargeError) error {
-	if e.First&frame.TypeMask != frame.TypePublish || c.announced.packet > 0 && e.Length > c.announced.packet {
-		return c.overLimit(limit.Packet, frame.ReasonPacketTooLarge, "a packet has at most %d bytes; this one has %d", e.Limit, e.Length)
+	switch {
+	case c.announced.packet > 0 && e.Length > c.announced.packet:
+		return c.overLimit(limit.Packet, frame.ReasonPacketTooLarge, "a packet has at most %d bytes; this one has %d", c.announced.packet, e.Length)
+	case e.First&frame.TypeMask != frame.TypePublish:
+		return c.overLimit(limit.Message, frame.ReasonPacketTooLarge,
+			"a packet other than PUBLISH has at most %d bytes, %d more than the largest message; this one has %d", e.Limit, maxOverhead, e.Length)
 	}
 	pk, err := c.peekPublish(pr, e.First)
 	if err != nil {
@@ -83,8 +87,12 @@ func (c *client) peekPublish(pr *transport.PacketReader, first byte) (packets.Pa
 			at -= 2
 		}
 		props, size := binary.Uvarint(head[min(at, len(head)):])
-		if size <= 0 || size > 4 || props > maxOverhead {
-			return pk, closeError{frame.ReasonPacketTooLarge}
+		if size <= 0 || size > 4 {
+			return pk, closeError{frame.ReasonMalformed}
+		}
+		if props > maxOverhead { // they may set a topic alias, so the connection cannot continue without them
+			return pk, c.overLimit(limit.Message, frame.ReasonPacketTooLarge,
+				"the properties of this PUBLISH have %d bytes; beside the largest message there is room for %d", props, maxOverhead)
 		}
 		if head, err = pr.Peek(at + size + int(props)); err != nil {
 			return pk, err
