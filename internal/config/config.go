@@ -32,6 +32,7 @@ type Config struct {
 
 	sources   map[string]Source // source of each value by key; absent = the built-in default
 	hookLines []int             // line in the file at which each of Webhooks starts
+	misread   []string          // warnings about lines of the file
 }
 
 // Plain configures the delivery of plain topics.

@@ -60,6 +60,7 @@ A value comes from the first of these that has one:
 5. the default
 
 The file is YAML. The dots of a key are levels in it. An unknown key, a repeated key or a wrong value is an error that names the line.
+A line that YAML probably reads otherwise than you meant, such as one with typographic quotes or a variable, gets a warning at the start.
 All files that the configuration names can be saved with a byte order mark, or as UTF-16 with one.
 
 ` + "```" + `yaml

@@ -36,7 +36,7 @@ func (c *Config) Validate() error {
 
 // Warnings returns one sentence for each setting that is allowed but risky. The node logs them at the start.
 func (c *Config) Warnings() []string {
-	var w []string
+	w := slices.Clone(c.misread)
 	if c.Auth.TrustNetwork {
 		w = append(w, fmt.Sprintf("auth.trust_network is on (%s): every client that reaches the ports of this node is trusted",
 			c.Source("auth.trust_network")))

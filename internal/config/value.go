@@ -39,7 +39,7 @@ func (k *Key) set(c *Config, text string) error {
 		case "false":
 			*p = false
 		default:
-			return fmt.Errorf("%q is not true or false", text)
+			return fmt.Errorf("%q is not true or false%s", text, suggestBool(text))
 		}
 	case *int:
 		n, err := parseCount(text)
@@ -126,7 +126,7 @@ func parseCount(text string) (int64, error) {
 	case errors.Is(err, strconv.ErrRange):
 		return 0, fmt.Errorf("%s is more than %d", text, math.MaxInt32)
 	case err != nil:
-		return 0, fmt.Errorf("%q is not a whole number", text)
+		return 0, fmt.Errorf("%q is not a whole number%s", text, suggestCount(text))
 	case n < 0:
 		return 0, fmt.Errorf("%s is less than 0", text)
 	}
@@ -162,7 +162,7 @@ func parseSize(text string) (int64, error) {
 		return 0, fmt.Errorf("%s is too large", text)
 	}
 	if err != nil {
-		return 0, fmt.Errorf("%q is not a size, such as 256KiB or 16MiB", text)
+		return 0, fmt.Errorf("%q is not a size, such as 256KiB or 16MiB%s", text, suggestSize(text))
 	}
 	return int64(n) * unit, nil
 }
@@ -181,7 +181,7 @@ const day = 24 * time.Hour
 // ParseDuration accepts the format of time.ParseDuration with optional leading days: 30d, 1d12h, 90s. Only 0 needs no
 // unit.
 func ParseDuration(text string) (time.Duration, error) {
-	bad := fmt.Errorf("%q is not a duration, such as 30s, 72h or 30d", text)
+	bad := fmt.Errorf("%q is not a duration, such as 30s, 72h or 30d%s", text, suggestDuration(text))
 	var days int64
 	rest := text
 	if !strings.Contains(text, "M") { // 5M could be minutes or months

@@ -204,7 +204,7 @@ func (r *yamlReader) webhook(at string, n *yaml.Node) Webhook {
 			r.fail(key.Line, name, "%s", msg)
 			continue
 		case twice:
-			r.fail(key.Line, name, "is already set in line %d", first)
+			r.fail(key.Line, name, "is already set in line %d; remove one of the two, or begin the next webhook with `- `", first)
 			continue
 		}
 		lines[key.Value] = key.Line

@@ -46,6 +46,7 @@ func readYAML(name string, data []byte) *yamlReader {
 		r.fail(line, "", "%s", msg)
 		return r
 	}
+	r.lines = strings.Split(string(data), "\n")
 	dec := yaml.NewDecoder(bytes.NewReader(data))
 	var doc yaml.Node
 	switch err := dec.Decode(&doc); {
@@ -70,6 +71,7 @@ func readYAML(name string, data []byte) *yamlReader {
 
 type yamlReader struct {
 	name  string
+	lines []string
 	found []assignment
 	errs  []error
 
@@ -77,21 +79,58 @@ type yamlReader struct {
 	hookLines []int
 }
 
+// fail records an error. If the line has a known mistake, that is the cause, and replaces the message.
 func (r *yamlReader) fail(line int, key, format string, args ...any) {
+	if advice, _ := mistakeIn(r.line(line)); advice != "" {
+		key, format, args = "", "%s", []any{advice}
+	}
 	src := Source{Layer: File, Name: r.name, Line: line}
-	r.errs = append(r.errs, &Error{Source: src, Key: key, Msg: fmt.Sprintf(format, args...)})
+	err := &Error{Source: src, Key: key, Msg: fmt.Sprintf(format, args...)}
+	if n := len(r.errs); n == 0 || r.errs[n-1].Error() != err.Error() {
+		r.errs = append(r.errs, err)
+	}
+}
+
+// line returns the line with that number, "" if there is none.
+func (r *yamlReader) line(number int) string {
+	if number < 1 || number > len(r.lines) {
+		return ""
+	}
+	return r.lines[number-1]
+}
+
+// misread returns a warning for each line that YAML accepts with another meaning than its writer probably had in mind.
+func (r *yamlReader) misread() (warnings []string) {
+	var indents indentation
+	for i, line := range r.lines {
+		advice, misread := mistakeIn(line)
+		if !misread {
+			advice = indents.check(i+1, withoutComment(line))
+		}
+		if advice != "" {
+			warnings = append(warnings, fmt.Sprintf("%s:%d: %s", r.name, i+1, advice))
+		}
+	}
+	return warnings
 }
 
 var yamlLine = regexp.MustCompile(`^yaml: (?:line (\d+): )?`)
 
-// syntax moves the line number from the library's message to the error.
+// syntax records the cause of a syntax error. If that is no known mistake, it takes message and line from the library.
 func (r *yamlReader) syntax(err error) {
+	if line, advice := firstMistake(r.lines); line > 0 {
+		r.fail(line, "", "%s", advice)
+		return
+	}
 	msg, line := err.Error(), 0
 	if m := yamlLine.FindStringSubmatch(msg); m != nil {
 		line, _ = strconv.Atoi(m[1])
 		msg = msg[len(m[0]):]
 	}
-	r.fail(line, "", "%s", msg)
+	if line > 0 {
+		msg += ", in this line or below"
+	}
+	r.fail(line, "", "not valid YAML: %s", msg)
 }
 
 // section reads the keys below path. An empty section is allowed, because all its lines may be commented out.
@@ -115,12 +154,13 @@ func (r *yamlReader) section(path string, n *yaml.Node) {
 			r.fail(key.Line, path, "anchors, aliases and merged keys are not supported")
 			continue
 		}
-		name := key.Value
-		if path != "" {
-			name = path + "." + name
-		}
+		name := join(path, key.Value)
 		if first, twice := lines[name]; twice {
-			r.fail(key.Line, name, "is already set in line %d", first)
+			advice := "remove one of the two"
+			if sections[name] || name == webhooksKey {
+				advice = "move what is below this line there"
+			}
+			r.fail(key.Line, name, "is already set in line %d; %s", first, advice)
 			continue
 		}
 		lines[name] = key.Line
@@ -133,11 +173,27 @@ func (r *yamlReader) section(path string, n *yaml.Node) {
 			r.webhooks(val)
 		case sections[name]:
 			r.section(name, val)
+		case i > 0 && isNull(n.Content[i-1]) && isKnown(join(path, n.Content[i-2].Value)+"."+key.Value):
+			r.fail(key.Line, name, "unknown key; indent it more than `%s:` in line %d", n.Content[i-2].Value, n.Content[i-2].Line)
+		case path != "" && isKnown(join(parentOf(path), key.Value)):
+			r.fail(key.Line, name, "unknown key; for %s, indent it less", join(parentOf(path), key.Value))
 		default:
 			r.unknown(name, key.Line)
 		}
 	}
 }
+
+// join returns the name of a key in a section; "" = the top of the file.
+func join(section, key string) string {
+	if section == "" {
+		return key
+	}
+	return section + "." + key
+}
+
+func parentOf(name string) string { return name[:max(strings.LastIndexByte(name, '.'), 0)] }
+
+func isKnown(name string) bool { return byName[name] != nil || sections[name] || name == webhooksKey }
 
 // explainDottedKey reports how to write a dotted key in a file.
 func (r *yamlReader) explainDottedKey(name string, line int) {
@@ -164,7 +220,11 @@ func (r *yamlReader) value(k *Key, n *yaml.Node) {
 	switch n.Kind {
 	case yaml.ScalarNode:
 		if isNull(n) {
-			r.fail(n.Line, k.Name, "has no value; take the line out for the default")
+			if strings.HasSuffix(strings.TrimSpace(r.line(n.Line)), " #") {
+				r.fail(n.Line, k.Name, `has no value, because # begins a comment; write "#"`)
+			} else {
+				r.fail(n.Line, k.Name, "has no value; take the line out for the default")
+			}
 			return
 		}
 		text, ok = n.Value, true
