@@ -10,6 +10,7 @@ import (
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/internal/wildcard"
 )
 
 // The limits may change while the broker runs. Most are read where they are needed, with one atomic load. A client
@@ -99,24 +100,16 @@ func (b *Broker) keepAliveOf(asked time.Duration, version byte) time.Duration {
 	return asked
 }
 
-// checkTopic refuses a topic or filter that is too long.
+// checkTopic refuses a topic or filter that is too long or has too many levels. The prefix of a shared subscription has
+// no levels of a topic.
 func (b *Broker) checkTopic(name string) *problem.Problem {
 	l := b.limits()
 	if l.TopicLength > 0 && len(name) > l.TopicLength {
 		return problem.Over(problem.Limit, limit.TopicLength, "A topic or filter has at most %d bytes; this one has %d.", l.TopicLength, len(name))
 	}
-	return nil
-}
-
-// checkFilter refuses a filter that is too long or has too many levels. Topics need no such check: those that clients
-// may publish to have few levels.
-func (b *Broker) checkFilter(name string) *problem.Problem {
-	if bad := b.checkTopic(name); bad != nil {
-		return bad
-	}
-	l := b.limits()
+	name, _ = wildcard.CutShare(wildcard.ExpandQueue(name))
 	if n := strings.Count(name, "/") + 1; l.TopicLevels > 0 && n > l.TopicLevels {
-		return problem.Over(problem.Limit, limit.TopicLevels, "A filter has at most %d levels; this one has %d.", l.TopicLevels, n)
+		return problem.Over(problem.Limit, limit.TopicLevels, "A topic or filter has at most %d levels; this one has %d.", l.TopicLevels, n)
 	}
 	return nil
 }

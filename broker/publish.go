@@ -14,6 +14,7 @@ import (
 	"github.com/madang-chat/madang/hooks/acl"
 	"github.com/madang-chat/madang/hooks/beforesend"
 	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/trace"
 	"github.com/madang-chat/madang/storage"
@@ -172,6 +173,12 @@ func (c *client) decide(p *publication) (exceeded *problem.Problem) {
 			c.propose(a, p.plain)
 			return nil
 		}
+	}
+	if p.refusal != nil && p.refusal.Limit == limit.TopicLevels && c.Version != frame.V5 && a.Kind != 0 {
+		c.b.count(p.refusal)
+		c.LogUnseen(problem.Event{Op: problem.OpPublish, Topic: a.Topic, Problem: p.refusal})
+		c.withholdAnswer(a, p.refusal)
+		return nil
 	}
 	if p.refusal != nil {
 		c.refusePublish(a, p.refusal)

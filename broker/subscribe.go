@@ -104,7 +104,7 @@ func (c *client) addFilter(r *delivery.Request, pk *packets.Packet, index int) (
 	if l := c.b.limits(); l.Filters > 0 && index >= l.Filters {
 		return 0, problem.Over(problem.Limit, limit.FiltersPerSubscribe, "A SUBSCRIBE has at most %d filters; send several.", l.Filters)
 	}
-	if bad := c.b.checkFilter(f.Filter); bad != nil {
+	if bad := c.b.checkTopic(f.Filter); bad != nil {
 		return 0, bad
 	}
 	if c.plain.isBridge {

@@ -131,7 +131,7 @@ func refuseDollar(s string) *problem.Problem {
 // levels checks the positions of the wildcards and determines which topics the filter can match.
 func (f *Filter) levels() *problem.Problem {
 	if n := strings.Count(f.pattern, "/") + 1; n > maxLevels {
-		return problem.New(problem.Limit, "The filter has %d levels; the limit is %d.", n, maxLevels)
+		return problem.New(problem.Limit, "The filter has %d levels, and no topic of chat has that many.", n)
 	}
 	w := walk{f.pattern}
 	for i := 0; ; i++ {

@@ -40,7 +40,7 @@ const (
 // Limits of MQTT and of this broker.
 const (
 	maxBytes  = 65535 // of an MQTT string
-	maxLevels = 32    // of a filter; the deepest topic of a room has 6
+	maxLevels = 32    // of a filter in chat; the deepest topic of a room has 6
 )
 
 // DefaultType is the type of a message whose topic has no type.

@@ -84,7 +84,7 @@ func limitKeys() []*Key {
 			func(l *Limits) any { return &l.FiltersPerSubscribe }),
 		l("filters_per_session", "1000", nil, "SUBACK "+refused, nowhere, "Filters of one session from which it can add no chat filter.",
 			func(l *Limits) any { return &l.FiltersPerSession }),
-		l("topic_levels", "16", nil, refused, nowhere, "Levels of a topic or filter.",
+		l("topic_levels", "32", nil, refused, nowhere, "Levels of a topic or filter, also in a will and over HTTP.",
 			func(l *Limits) any { return &l.TopicLevels }),
 		l("topic_length", "1024", nil, refused, nowhere, "Bytes of a topic or filter.",
 			func(l *Limits) any { return &l.TopicLength }),
