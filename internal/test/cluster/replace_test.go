@@ -88,6 +88,9 @@ func TestReplacedNodeKeepsItsClients(t *testing.T) {
 				t.Fatalf("round %d: %v", round, got)
 			}
 			victim.Wipe()
+			if round%4 < 2 { // otherwise the new node still gets the last heartbeats for the old one
+				sim.Sleep(t, 2*time.Second)
+			}
 			victim.Begin()
 			connect(victim)
 			awaitVotes(t, c)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -54,7 +55,9 @@ func TestMixedClusterHasEqualData(t *testing.T) {
 	c.admin(3).Must(t, "POST /cluster/upgrade", nil)
 	c.awaitLevel(command.Newest)
 	c.live("raised")
+	erased := c.lives[slices.IndexFunc(c.lives, func(l *life) bool { return l.mode == "erase" })]
 	c.live("later")
+	c.await("the rules of level 3 erase retained values", func() bool { return c.hasRetained(c.lives[0]) && !c.hasRetained(erased) })
 	c.compare("after the level rose")
 	c.load.Finish(t)
 
@@ -68,6 +71,18 @@ func TestMixedClusterHasEqualData(t *testing.T) {
 			t.Errorf("the release ends with %d on data of level %d:\n%s", code, command.Newest, n.log())
 		}
 	}
+}
+
+// hasRetained reports whether the replica has the retained value that a user has published at QoS 2.
+func (c *cluster) hasRetained(l *life) bool {
+	c.t.Helper()
+	reader := mqtttest.Dial(c.t, c.nodes[3].at(), mqtttest.Options{User: "reader"})
+	defer reader.Disconnect()
+	reader.Subscribe("meters/" + l.user + "/2")
+	if err := reader.Ping(); err != nil {
+		c.t.Fatal(err)
+	}
+	return reader.Waiting() > 0
 }
 
 // connectFleet stores more sessions on plain topics under one name than the release keeps.
