@@ -48,6 +48,7 @@ var writes = []write{
 	{"message.post", user, params{"room": direct, "type": "edit", "target": 1, "data": params{"text": "MARKedit"}}},
 	{"message.post", user, params{"room": direct, "type": "edit", "target": 1, "data": params{"text": "MARKsecondedit"}}},
 	{"publish", user, params{"topic": "chat/rooms/r/send", "payload": "MARKpublish", "clientid": "MARKclient"}},
+	{"publish", user, params{"topic": "plain/http", "payload": "MARKhttp", "qos": 1, "retain": true}},
 	{"state.set", user, params{"room": "r", "key": "k", "data": "MARKstate"}},
 	{"read", user, params{"room": "r", "seq": 1}},
 	{"room.create", "bob", params{"room": "left", "kind": "public"}},
