@@ -117,7 +117,7 @@ func handshake(t testing.TB, addr string, conn net.Conn, headers ...string) int 
 func TestNodeRefusesWhatTheLogCannotTake(t *testing.T) {
 	t.Parallel()
 	sim.Test(t, func(t *testing.T) {
-		n := testcluster.Start(t, testcluster.Options{})
+		n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.plain_message=256KiB"}}) // it sizes the log's entries too
 		alice := login(t, web(n), "alice")
 		post := "POST " + web(n) + "/api/v1/rooms/lobby/messages"
 		r := ask(t, post, strings.Repeat("\x01", 256<<10), alice) // six times as long in JSON
