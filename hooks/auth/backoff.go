@@ -20,7 +20,7 @@ const (
 // forgetAfter without a failure, resets the count. Attempts during a pause are refused without a check and do not
 // prolong it.
 //
-// A wrong password counts once in forgetAfter, since repeating it tells a guesser nothing. So a device with an old
+// A wrong password counts once in forgetAfter, since a repeat is no new guess. So a device with an old
 // password does not lock out the others of its user and address.
 //
 // It remembers the last backOffMemory pairs. To displace one, an attacker needs as many failures with other pairs, and

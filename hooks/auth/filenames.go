@@ -19,9 +19,11 @@ import (
 func splitFileName(name, def string) (namespace, user string, err error) {
 	namespace, user, err = SplitLogin(name, def)
 	name = strings.TrimPrefix(name, def+"/")
-	if err == nil || name == "" || name == TokenUser || topic.IsGuest(name) || topic.IsService(name) ||
-		!utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl) {
+	switch {
+	case err == nil, name == "", name == TokenUser, topic.IsGuest(name), topic.IsService(name):
 		return namespace, user, err
+	case !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl):
+		return "", "", fmt.Errorf("%w: it must be UTF-8 without control characters", ErrBadName)
 	}
 	return def, escapeUser(name), nil
 }

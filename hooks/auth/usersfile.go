@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"iter"
 	"os"
 	"path/filepath"
 	"slices"
@@ -62,7 +63,7 @@ func LoadUsersFile(path string) (*UsersFile, error) {
 
 func parseUsers(path string, data []byte) *UsersFile {
 	f := NewUsersFile(path)
-	for raw := range strings.Lines(string(data)) {
+	for raw := range linesOf(string(data)) {
 		l := parseUsersLine(raw)
 		if l.name != "" {
 			if first, twice := f.byName[l.name]; twice {
@@ -74,6 +75,24 @@ func parseUsers(path string, data []byte) *UsersFile {
 		f.lines = append(f.lines, l)
 	}
 	return f
+}
+
+// linesOf is strings.Lines for lines that end with LF, CR LF or CR.
+func linesOf(text string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for text != "" {
+			n := len(text)
+			if i := strings.IndexAny(text, "\r\n"); i >= 0 {
+				if n = i + 1; strings.HasPrefix(text[i:], "\r\n") {
+					n++
+				}
+			}
+			if !yield(text[:n]) {
+				return
+			}
+			text = text[n:]
+		}
+	}
 }
 
 func parseUsersLine(raw string) usersLine {

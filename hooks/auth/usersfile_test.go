@@ -45,6 +45,8 @@ func TestUsersFileCheck(t *testing.T) {
 		{"two", "bob:" + hashB + "\nalice:" + hashA + "\n", []string{"alice", "bob"}, ""},
 		{"windows", "alice:" + hashA + "\r\nbob:" + hashB + "\r\n", []string{"alice", "bob"}, ""},
 		{"spaces at line ends", "alice:" + hashA + "  \r\n  # old\r\nbob:" + hashB + "\t\r\n", []string{"alice", "bob"}, ""},
+		{"carriage returns", "alice:" + hashA + "\rbob:" + hashB + "\r", []string{"alice", "bob"}, ""},
+		{"Latin-1", "k\xfcche:" + hashA + "\n", nil, ":1: invalid name: it must be UTF-8"},
 		{"no last line end", "alice:" + hashA, []string{"alice"}, ""},
 		{"namespace", "acme/alice:" + hashA + "\nalice:" + hashA + "\n", []string{"acme/alice", "alice"}, ""},
 		{"colons in the name", "urn:dev:7:" + hashA + "\n", []string{"urn:dev:7"}, ""},
