@@ -4,6 +4,7 @@ import (
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/broker/plain"
 	"github.com/madang-chat/madang/hooks/acl"
+	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -76,6 +77,11 @@ func (c *plainConn) Queue(frames []byte) {
 	c.Conn.Queue(frames, false)
 	c.w.sent.add(0, 0, len(frames), 0)
 	c.w.touch(c.Subscriber)
+}
+
+func (c *plainConn) TooLarge(topic string, bytes int) {
+	c.LogUnseen(problem.Event{Op: problem.OpSubscribe, Topic: topic, Problem: problem.New(problem.TooLarge,
+		"The subscriber's Maximum Packet Size is %d bytes; this packet has %d.", c.MaxPacket, bytes)})
 }
 
 func (c *plainConn) Fail(err error) {

@@ -83,6 +83,7 @@ func (s *Session) transmit(m *storage.PlainMessage, f *flight, dup bool) bool {
 	}
 	out, fits := s.encode(&p)
 	if !fits {
+		s.conn.TooLarge(m.Topic, len(out.Bytes)-len(r.frames))
 		s.leaveOut(f, dup)
 		return true
 	}

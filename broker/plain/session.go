@@ -21,8 +21,9 @@ type Conn interface {
 	AwaitAck() // the next acknowledgement leads to Serve
 	Wake()     // leads to Serve, after other connections had their turn
 	Rights() *acl.Rights
-	Fail(err error) // ends the connection, because the store cannot be read
-	Fenced()        // the stored session has ended or has another owner
+	TooLarge(topic string, bytes int) // a message is left out, because it is above the client's Maximum Packet Size
+	Fail(err error)                   // ends the connection, because the store cannot be read
+	Fenced()                          // the stored session has ended or has another owner
 }
 
 // Client has the properties of a connection that do not change.

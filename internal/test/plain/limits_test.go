@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/mochi-mqtt/server/v2/packets"
+
 	"github.com/madang-chat/madang/internal/test/process"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
@@ -83,6 +85,8 @@ func TestLogNamesWhatClientsCannotSee(t *testing.T) {
 		c := dial(t, n, options{User: "boiler", ClientID: "b1", Keep: true, Will: &will}).on("cellar/set", 1)
 		large, forbidden := message("cellar/list", strings.Repeat("x", 1025), 1), message("celar/heat", "61", 1)
 		c.send(large, forbidden, forbidden)
+		dial(t, n, options{Flavour: v5, User: "boiler", ClientID: "small", Properties: func(p *packets.Properties) { p.MaximumPacketSize = 200 }}).
+			on("cellar/plan", 1).send(message("cellar/plan", strings.Repeat("x", 200), 1))
 		five := dial(t, n, options{Flavour: v5, User: "boiler", ClientID: "b5"})
 		five.send(message("attic/qos0", "", 0))
 		five.refused(message("attic/qos1", "", 1), "auth.acl_file")
@@ -96,6 +100,7 @@ func TestLogNamesWhatClientsCannotSee(t *testing.T) {
 			{"WARN", "user=chat/boiler", "device=b1", "cellar/list", "limits.plain_message"},
 			{"WARN", "device=b1", "celar/heat", "auth.acl_file"},
 			{"WARN", "device=b1", "attic/will"},
+			{"WARN", "device=small", "cellar/plan", "Maximum Packet Size is 200"},
 			{"WARN", "device=b5", "attic/qos0"},
 			{"limits.sessions_per_user", "user=chat/ann", "replaced=tab1"},
 			{"limits.session_expiry", "device=b1"},
