@@ -187,11 +187,14 @@ func TestGuessingIsLimited(t *testing.T) {
 					}
 					return nil, refusal
 				}))
-				for range 5 {
-					connect(t, n, user, "wrong")
+				for range 8 { // a device with an old password counts once
+					connect(t, n, user, "old")
 				}
-				if status, _ := logIn(t, n, user, "right"); status != http.StatusTooManyRequests || calls.Load() != 5 {
-					t.Errorf("the sixth attempt: HTTP %d after %d calls", status, calls.Load())
+				for _, guess := range []string{"a", "b", "c", "d"} {
+					connect(t, n, user, guess)
+				}
+				if status, _ := logIn(t, n, user, "right"); status != http.StatusTooManyRequests || calls.Load() != 12 {
+					t.Errorf("the sixth password: HTTP %d after %d calls", status, calls.Load())
 				}
 				sim.Sleep(t, time.Second)
 				if status, _ := logIn(t, n, user, "right"); status != http.StatusOK {

@@ -127,8 +127,18 @@ var limitTries = []struct {
 		return firstOf(l.open(mqtttest.Options{}).SubscribeAs(nil, filters(3, "chat/rooms/"+room+"-%d/msg/#")...))
 	}},
 	{limit.SessionsPerUser, "1", "2", 0x97, func(l *limited, _ string) (byte, string) {
-		l.open(mqtttest.Options{ClientID: "one", Keep: true}) // stays connected, so no other session replaces it
+		l.open(mqtttest.Options{ClientID: "one", Keep: true}).Subscribe("chat/me/error") // stays connected, so no other session replaces it
 		return l.refusedConnect(mqtttest.Options{ClientID: "two", Keep: true})
+	}},
+	{limit.PlainSessions, "1", "2", 0x97, func(l *limited, _ string) (byte, string) {
+		l.open(mqtttest.Options{ClientID: "one", Keep: true}).Disconnect()
+		return l.refusedConnect(mqtttest.Options{ClientID: "two", Keep: true})
+	}},
+	{limit.PlainMessage, "100", "1KiB", 0x97, func(l *limited, _ string) (byte, string) {
+		return publish(l.t, l.open(mqtttest.Options{}), "t", strings.Repeat("x", 200))
+	}},
+	{limit.PlainFilters, "2", "3", 0x97, func(l *limited, _ string) (byte, string) {
+		return firstOf(l.open(mqtttest.Options{}).SubscribeAs(nil, filters(3, "t/%d")...))
 	}},
 	{limit.Connections, "1", "50", 0x89, func(l *limited, _ string) (byte, string) {
 		l.open(mqtttest.Options{})
