@@ -2,6 +2,7 @@ package broker
 
 import (
 	"context"
+	"crypto/sha256"
 	"encoding/binary"
 	"errors"
 	"hash/fnv"
@@ -10,6 +11,7 @@ import (
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // A device has only one connection in the whole cluster. The log ensures this for stored sessions, with a short delay,
@@ -24,6 +26,10 @@ import (
 // A question has any number of claims. Each is the namespace, user and client id, with their lengths in front, and the
 // number; lengths and numbers are uvarints. The answer is the number of the newest connection that refuses a claim, 0
 // for none. The answer to a single claim also has the time at which the node last saw the device (lastseen.go).
+// From level 3 on, the number of claims in the node's log follows.
+//
+// A node that does not answer may have an older connection, and propose its writes later. So each write carries the claim of
+// its connection, and the log refuses those of replaced connections (command.Claimed).
 
 const (
 	claimsPerQuestion = 32 << 10               // bytes of claims per question
@@ -48,14 +54,20 @@ func (b *Broker) nextClaim() uint64 {
 func (b *Broker) claim(c *client) error {
 	question := appendClaim(nil, c.device(), c.claimNumber)
 	answers := b.cfg.Peers.Ask(c.Context, "", question)
+	device := sha256.Sum256(appendClaim(nil, c.device(), 0))
+	c.claim = &command.Claim{
+		Device: [16]byte(device[:]), Number: c.claimNumber, Since: b.cfg.Store.Claims(),
+		IsContested: b.cfg.Members != nil && len(answers) != b.cfg.Members()-1,
+	}
 	b.lastSeen.answered(len(answers), b.cfg.Store.Now())
 	for _, a := range answers {
 		number, n := binary.Uvarint(a)
 		if n <= 0 {
 			continue
 		}
-		if seen, n := binary.Uvarint(a[n:]); n > 0 { // older versions do not send it
-			c.LastSeen = max(c.LastSeen, int64(seen))
+		if seen, m := binary.Uvarint(a[n:]); m > 0 { // older versions do not send it
+			recorded, _ := binary.Uvarint(a[n+m:])
+			c.LastSeen, c.claim.Since = max(c.LastSeen, int64(seen)), max(c.claim.Since, recorded)
 		}
 		if number == 0 {
 			continue
@@ -69,6 +81,17 @@ func (b *Broker) claim(c *client) error {
 		return unavailable("the device was taken over meanwhile")
 	}
 	return nil
+}
+
+// hasLevel3 reports whether all nodes know the commands and fields of level 3.
+func (b *Broker) hasLevel3() bool { return b.cfg.Store.Level() >= 3 }
+
+// withClaim returns a write of a connection in the form that the log can fence. Without a claim it returns cmd.
+func (b *Broker) withClaim(claim *command.Claim, cmd command.Command) command.Command {
+	if claim == nil || !b.hasLevel3() {
+		return cmd
+	}
+	return &command.Claimed{Claim: *claim, Command: cmd}
 }
 
 // appendClaim appends the encoding of a claim.
@@ -141,6 +164,9 @@ func (b *Broker) AnswerPeer(question []byte, answer func([]byte)) {
 		a := binary.AppendUvarint(nil, refused)
 		if claims == 1 {
 			a = binary.AppendUvarint(a, uint64(b.lastSeen.get(device)))
+			if b.hasLevel3() {
+				a = binary.AppendUvarint(a, b.cfg.Store.Claims())
+			}
 		}
 		answer(a)
 	}

@@ -33,18 +33,19 @@ type client struct {
 	next  transport.Handler // continues to read after the connection was idle
 
 	// Fixed at CONNECT.
-	unnamed     bool      // the broker assigned the client id
-	admitted    bool      // false: the broker stops
-	askedExpiry uint32    // session expiry (s) that a v5 CONNECT asked for
-	claimNumber uint64    // see claims.go; guarded by Broker.mu
-	announced   announced // limits in its CONNACK
+	unnamed     bool           // the broker assigned the client id
+	admitted    bool           // false: the broker stops
+	askedExpiry uint32         // session expiry (s) that a v5 CONNECT asked for
+	claimNumber uint64         // see claims.go; guarded by Broker.mu
+	announced   announced      // limits in its CONNACK
+	claim       *command.Claim // nil = no other connection can have its client id
 	will        *will
 	quota       *quota.Quota // shared with the user's other connections; nil = no limits
 	address     *quota.Quota // shared by all clients of its address; nil = no limits
 	since       int64        // time of its CONNECT, in ms of Broker.now
 
 	finished event // the connection has been cleaned up
-	released event // the log has answered the Release, or none is needed
+	released event // the log has answered the Release and the will, if any
 	running  sync.WaitGroup
 	release  gate.Release
 
@@ -74,7 +75,7 @@ type client struct {
 	controlRate    *rate.Limiter                     // for packets that are not messages
 	replays        bool                              // it asked for the last entries of a room ($last/)
 	pings          uint8                             // PINGREQs since the reader last waited for the worker
-	releasing      bool                              // a Release was proposed; set before finished fires
+	releasing      bool                              // a Release or a will was proposed; set before finished fires
 }
 
 // shutdown says how the node disconnects a client.

@@ -91,7 +91,8 @@ type Config struct {
 	Version string // for $SYS
 	Store   *storage.Store
 	Log     command.Log
-	Peers   Peers // nil = a single node
+	Peers   Peers      // nil = a single node
+	Members func() int // counts the nodes of the cluster; nil = a single node
 	Auth    Authenticator
 	Rules   *publish.Rules
 	Calls   Calls

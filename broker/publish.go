@@ -248,7 +248,7 @@ func (c *client) propose(a *delivery.Answer, cmd command.Command) {
 		c.refusePublish(a, bad)
 		return
 	}
-	c.b.cfg.Log.Propose(cmd, func(r command.Result, err error) { c.committed(a, r, err) })
+	c.b.cfg.Log.Propose(c.b.withClaim(c.claim, cmd), func(r command.Result, err error) { c.committed(a, r, err) })
 }
 
 // askHook calls the before-send hook and then propose. Commands that follow a waiting one also go through it, to keep

@@ -38,6 +38,9 @@ func (c *client) call(in *publish.Call, qos byte, correlation []byte, responseTo
 		ctx, cancel := context.WithTimeout(c.Context, callTime)
 		defer cancel()
 		ctx = calls.WithAddr(context.WithValue(ctx, callerKey{}, c), c.Conn.RemoteAddr().Addr())
+		if c.b.hasLevel3() {
+			ctx = calls.WithClaim(ctx, c.claim)
+		}
 		if mayEndCaller(in.Method) {
 			defer c.trackEndingCall()()
 		}

@@ -118,6 +118,9 @@ func (b *Broker) finish(c *client) {
 	left := c.Detach(how)
 	b.presence.End(c.Online, how, c.LastRead.Load())
 	unfinished := c.Answers.Drain(b.ctx)
+	if c.will != nil && !c.noWill.Load() {
+		b.publishWillLater(c)
+	}
 	var cmd *command.Release
 	switch o := c.plain.owner; {
 	case c.fenced.Load():
@@ -136,9 +139,6 @@ func (b *Broker) finish(c *client) {
 		b.cfg.Log.Propose(cmd, func(command.Result, error) { c.released.fire(); done() })
 	} else {
 		done()
-	}
-	if c.will != nil && !c.noWill.Load() {
-		b.publishWillLater(c)
 	}
 	b.endLive(c, how)
 	b.remember(c)
@@ -181,7 +181,7 @@ func (b *Broker) publishWill(c *client) {
 	}
 	switch a := c.will.action; {
 	case a.Append != nil && !c.Stored:
-		b.cfg.Log.Propose(a.Append, command.Ignore)
+		b.proposeWill(c, a.Append)
 	case a.Live != nil:
 		// The rules may have changed since the CONNECT. For a message the log checks them.
 		again := c.will.publish
@@ -190,6 +190,23 @@ func (b *Broker) publishWill(c *client) {
 			b.publishLive(c, now.Live, false)
 		}
 	}
+}
+
+// proposeWill proposes the will of a clean session. A new connection of the device waits for the result. If it cannot,
+// the log refuses a will that would follow its messages.
+func (b *Broker) proposeWill(c *client, will *command.Append) {
+	var claim *command.Claim
+	if c.claim != nil {
+		claim = new(*c.claim)
+		claim.IsContested = false // a connection that has ended must not fence the next one
+	}
+	isLast := c.plain.owner == nil // otherwise a Release follows
+	c.releasing = true
+	b.cfg.Log.Propose(b.withClaim(claim, will), func(command.Result, error) {
+		if isLast {
+			c.released.fire()
+		}
+	})
 }
 
 // usersChanged rechecks the connections of users who were logged out, disabled or deleted.

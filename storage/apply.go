@@ -186,6 +186,8 @@ func (t *tx) dispatch(c command.Command) command.Result {
 		return t.feedRetry(c)
 	case *command.Import:
 		return t.importLines(c)
+	case *command.Claimed:
+		return t.claimed(c)
 	case *command.PlainPublish:
 		return t.plainPublish(c)
 	case *command.PlainComplete:

@@ -50,6 +50,7 @@ const (
 	prefixUserSettings  = 's'
 	prefixWebhook       = 'w'
 	prefixFeed          = 'x'
+	prefixClaim         = 'n'
 	prefixPlain         = 't'
 	prefixSearch        = search.Prefix
 	prefixChain         = 'm'

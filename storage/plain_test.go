@@ -15,8 +15,8 @@ import (
 
 // drawPlainLog generates a log of sessions that use plain topics. It knows their epochs, so most commands take effect.
 func drawPlainLog(t *rapid.T) []logentry.Entry {
-	l := newLog(t, nil)
-	entries := []logentry.Entry{l.entry(l.group("n1", &command.RaiseLevel{Level: 2})), l.entry(l.group("n2", &command.NodeUp{Node: "n2", Boot: 1}))}
+	l, level := newLog(t, nil), rapid.IntRange(2, 3).Draw(t, "level")
+	entries := []logentry.Entry{l.entry(l.group("n1", &command.RaiseLevel{Level: level})), l.entry(l.group("n2", &command.NodeUp{Node: "n2", Boot: 1}))}
 	epochs, epoch := map[SessionID]uint64{}, uint64(0)
 	small := func(name string, most uint64) uint64 { return rapid.Uint64Range(0, most).Draw(t, name) }
 	for range rapid.IntRange(20, 60).Draw(t, "commands") {
@@ -56,6 +56,13 @@ func drawPlainLog(t *rapid.T) []logentry.Entry {
 			m.By, m.PacketID = &by, 1
 		case kind == 11:
 			cmds = slices.Repeat(cmds, maxAssignments/2)
+		}
+		switch small("wrapped", 15) {
+		case 0:
+			entries = append(entries, l.entry(l.group("n1", &command.RaiseLevel{Level: 3})))
+		case 1, 2:
+			claim := command.Claim{Device: hashOf(id.Client), Number: small("claim", 2), Since: small("since", 2), IsContested: m.Retain}
+			cmds[0] = &command.Claimed{Claim: claim, Command: cmds[0]}
 		}
 		l.now += 300
 		entries = append(entries, l.entry(l.group("n2", cmds...)))

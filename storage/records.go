@@ -280,6 +280,9 @@ func otherRecords() []recordKind {
 			prefix: string(prefixFeed) + string(feedLetters), owner: ofCluster, cbor: []any{DeadLetter{}}, check: (*verifier).deadLetter,
 			deleteUser: duty{find: rewriting(deadLetterWithout)}, exportUser: isWebhookCopy,
 		},
+		{ // n number: claim of a connection, with a hash of its device (claims.go)
+			prefix: string(prefixClaim), owner: ofCluster, cbor: []any{claimRecord{}}, check: isRecord[claimRecord],
+		},
 		{ // t 'h': counters of plain topics (plain.go)
 			prefix: string(prefixPlain) + string(plainKindHead), owner: ofCluster, cbor: []any{PlainHead{}}, check: (*verifier).plainHead,
 		},

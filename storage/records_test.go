@@ -102,6 +102,7 @@ func sample(t *testing.T, fs vfs.FS) *testLog {
 		&command.InboxRead{NS: "chat", User: SampleUser, Seq: 1}, &command.Block{NS: "chat", User: SampleUser, Other: "dan", On: true},
 		&command.Block{NS: "chat", User: "eve", Other: SampleUser, On: true}, &command.Release{Session: device, Epoch: 1}, plain,
 		taking(SessionID{NS: "chat", User: SampleUser, Client: "tab"}, 60),
+		&command.Claimed{Claim: command.Claim{IsContested: true}, Command: plain},
 	} {
 		l.done(c)
 		l.carry()

@@ -76,7 +76,8 @@ type Store struct {
 	feed     feed                         // guarded like meta
 	level    int                          // guarded like meta; see level.go
 	chain    *chain                       // owned by Apply
-	groups   sharedGroups                 // owned by Apply
+	claims   claims
+	groups   sharedGroups // owned by Apply
 	metaMu   sync.RWMutex
 	stats    Stats // guarded by metaMu
 
@@ -283,7 +284,7 @@ func (s *Store) load() error {
 	s.meta, s.feed, s.level = m, f, level
 	s.metaMu.Unlock()
 	s.chain.opened()
-	if err := s.loadPlain(); err != nil {
+	if err := errors.Join(s.loadPlain(), s.loadClaims()); err != nil {
 		return err
 	}
 	return s.scanNodes(func(name string, st nodeState) { s.nodes[name] = st })

@@ -21,6 +21,22 @@ func (c *Calls) Write(ctx context.Context, cmd command.Command) (command.Result,
 	return c.propose(ctx, cmd)()
 }
 
+type claimKey struct{}
+
+// WithClaim returns a context for the calls of an MQTT connection. The log refuses their writes once a newer connection
+// has replaced it. claim may be nil.
+func WithClaim(ctx context.Context, claim *command.Claim) context.Context {
+	return context.WithValue(ctx, claimKey{}, claim)
+}
+
+// claimed adds the claim in ctx to a command.
+func claimed(ctx context.Context, cmd command.Command) command.Command {
+	if claim, _ := ctx.Value(claimKey{}).(*command.Claim); claim != nil {
+		return &command.Claimed{Claim: *claim, Command: cmd}
+	}
+	return cmd
+}
+
 // Settle waits after a Write until visible finds the change in this node's store, so that the caller's next read shows
 // it. After SettleWait, or when ctx ends, it returns nil all the same. Its only errors are those of visible.
 func (c *Calls) Settle(ctx context.Context, visible func() (bool, error)) error {
@@ -56,7 +72,7 @@ func (c *Calls) Start(ctx context.Context, line *beforesend.Queue, cmd command.C
 			done <- answer{err: ErrOverloaded}
 			return
 		}
-		c.cfg.Log.Propose(cmd, func(r command.Result, err error) { done <- answer{r: r, err: err} })
+		c.cfg.Log.Propose(claimed(ctx, cmd), func(r command.Result, err error) { done <- answer{r: r, err: err} })
 	})
 	return func() (command.Result, error) {
 		timer := time.NewTimer(c.limits().AckWait)

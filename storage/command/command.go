@@ -14,7 +14,7 @@ import (
 // can later be spread over several Raft groups. A FollowUp carries the effects of a room's change to users.
 //
 // The encoding is one byte version (1), one byte kind, then the struct as CBOR with integer keys. Keys are never
-// reused. Append has its own encoding.
+// reused. Append and Claimed have their own encodings.
 type Command interface {
 	// valid reports whether the names in the command can be part of keys and of JSON without escapes. Client ids and
 	// cids may contain any character.
@@ -33,20 +33,28 @@ func Valid(c Command) bool { return c.valid() }
 
 // Encode returns the bytes of c for the log.
 func Encode(c Command) []byte {
+	if w, ok := c.(*Claimed); ok {
+		return w.encode()
+	}
+	return encodeAfter(nil, c)
+}
+
+// encodeAfter returns a copy of head, followed by the bytes of c.
+func encodeAfter(head []byte, c Command) []byte {
 	if a, ok := c.(*Append); ok {
-		size := 64 + len(a.Room.NS) + len(a.Room.Room) + len(a.From.User) + len(a.From.Name) + len(a.Device) +
+		size := len(head) + 64 + len(a.Room.NS) + len(a.Room.Room) + len(a.From.User) + len(a.From.Name) + len(a.Device) +
 			len(a.Type) + len(a.CID) + len(a.Tail)
-		return a.appendTo(append(make([]byte, 0, size), version, kindAppend))
+		return a.appendTo(append(append(make([]byte, 0, size), head...), version, kindAppend))
 	}
 	body := wire.Marshal(c)
-	out := make([]byte, 0, 2+len(body))
+	out := append(make([]byte, 0, len(head)+2+len(body)), head...)
 	return append(append(out, version, KindOf(c)), body...)
 }
 
 // Decode reads a command. The result does not alias data.
 func Decode(data []byte) (Command, error) {
 	c, err := DecodeShared(data, new(Append))
-	if a, ok := c.(*Append); ok && err == nil {
+	if a, ok := unwrap(c).(*Append); ok && err == nil {
 		a.Tail = bytes.Clone(a.Tail)
 	}
 	return c, err
@@ -59,6 +67,9 @@ func DecodeShared(data []byte, a *Append) (Command, error) {
 	}
 	if data[1] == kindAppend {
 		return a, a.decode(data[2:])
+	}
+	if data[1] == kindClaimed {
+		return decodeClaimed(data, a)
 	}
 	r := rows[data[1]]
 	if r == nil {

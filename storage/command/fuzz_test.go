@@ -26,6 +26,7 @@ func FuzzCommand(f *testing.F) {
 		Hash: [16]byte{1}, Epoch: 3, Dup: true, PacketID: 7, AutoCreate: Public,
 	}
 	for _, c := range []Command{
+		&Claimed{Claim: Claim{Number: 1, IsContested: true}, Command: text},
 		text, &RoomCreate{Room: room, Kind: Public},
 		&Take{Session: phone, Node: "a", Boot: 1, Will: text},
 		&Release{Session: phone, Epoch: 1, Unacknowledged: []Unacknowledged{{PacketID: 1}}, Expiry: new(uint32(3))},

@@ -60,14 +60,7 @@ func (l NodeLog) Propose(cmd Command, done func(Result, error)) {
 	if l.Level != nil {
 		level = l.Level()
 	}
-	since := Since(data)
-	if c, ok := cmd.(interface{ fieldsSince() int }); ok { // the first level that has all fields of the command
-		since = max(since, c.fieldsSince())
-	}
-	if field := ConditionOf(cmd); field != nil && *field != nil {
-		since = max(since, ConditionsSince)
-	}
-	if since > level {
+	if max(Since(data), fieldsSince(cmd)) > level {
 		done(Result{}, ErrLevel)
 		return
 	}
@@ -82,6 +75,18 @@ func (l NodeLog) Propose(cmd Command, done func(Result, error)) {
 		}
 		done(r, err)
 	})
+}
+
+// fieldsSince returns the first level that has all fields that are set in a command.
+func fieldsSince(cmd Command) int {
+	since := 1
+	if c, ok := cmd.(interface{ fieldsSince() int }); ok {
+		since = c.fieldsSince()
+	}
+	if field := ConditionOf(cmd); field != nil && *field != nil {
+		since = max(since, ConditionsSince)
+	}
+	return since
 }
 
 // Space returns the channel of Node.Space.

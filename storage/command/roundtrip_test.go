@@ -32,6 +32,9 @@ func draw(t *rapid.T, v reflect.Value) {
 		for _, field := range v.Fields() {
 			draw(t, field)
 		}
+	case reflect.Interface:
+		v.Set(reflect.New(rapid.SampledFrom([]reflect.Type{reflect.TypeFor[Append](), reflect.TypeFor[SetState]()}).Draw(t, "command")))
+		draw(t, v.Elem().Elem())
 	case reflect.Pointer:
 		if rapid.Bool().Draw(t, "set") {
 			v.Set(reflect.New(v.Type().Elem()))

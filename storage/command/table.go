@@ -79,6 +79,7 @@ var table = []row{
 	kind[PlainSubscribe](102, 2),
 	kind[PlainSave](103, 2),
 	kind[PlainTrim](104, 2),
+	kind[Claimed](kindClaimed, 3),
 	// RaiseLevel belongs to level 1, because it leads from level 1 to 2. Package cluster proposes it once all members
 	// know the new level.
 	alone(kind[RaiseLevel](90, 1)),
@@ -115,7 +116,7 @@ func Alone(data []byte) bool {
 
 // FillsDisk reports whether a command stores data that clients write, so that a full disk refuses it. All other commands
 // maintain sessions and rooms, or free space.
-func FillsDisk(c Command) bool { return rows[KindOf(c)].fillsDisk }
+func FillsDisk(c Command) bool { return rows[KindOf(unwrap(c))].fillsDisk }
 
 // Since returns the first level that has the kind of an encoded command. For a kind or version that this build does not
 // know, it returns a level above Newest.
@@ -124,6 +125,11 @@ func Since(data []byte) int {
 		return 1 // damaged; Decode returns the error
 	}
 	if r := rows[data[1]]; r != nil && data[0] == version {
+		if r.kind == kindClaimed {
+			if _, cmd, ok := cutClaim(data); ok {
+				return max(r.since, Since(cmd))
+			}
+		}
 		return r.since
 	}
 	return Newest + 1
