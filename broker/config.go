@@ -62,6 +62,7 @@ type Limits struct {
 	SessionExpiry   time.Duration // longest granted
 	RoomsPerUser    int
 	Retained        uint64 // values of plain topics
+	RetainedBytes   uint64
 	SharedGroups    uint64
 	GuestSessions   int
 	PlainMessage    int           // bytes of a payload on a plain topic

@@ -31,6 +31,9 @@ func (c *client) draftPlain(name string, payload []byte, qos byte, retain bool, 
 	}
 	if retain {
 		cmd.MaxRetained = c.b.limits().Retained
+		if c.b.hasLevel3() {
+			cmd.MaxRetainedBytes = c.b.limits().RetainedBytes
+		}
 	}
 	return cmd
 }
@@ -96,6 +99,7 @@ func (c *client) preparePlain(p *publication, pk *packets.Packet) {
 	p.plainQuota, p.size = c.plain.quota, p.size+len(p.plain.Properties)
 	if p.qos == 2 && c.plain.isPersistent {
 		p.plain.By, p.plain.PacketID = c.plain.owner, pk.PacketID
+		p.plain.IsFirst = !pk.FixedHeader.Dup && c.b.hasLevel3()
 	}
 }
 

@@ -238,13 +238,15 @@ func (c *client) refusePublish(a *delivery.Answer, bad *problem.Problem) {
 	})
 }
 
-// propose proposes a message or a state to the log.
+// propose proposes a message or a state to the log. A deletion also passes an earlier message that a full disk has
+// refused. At QoS 2 it must not pass one without an answer, since its repeat would not follow that message.
 func (c *client) propose(a *delivery.Answer, cmd command.Command) {
-	if c.withheld.Load() { // messages must not overtake the unanswered one in the log
+	frees := command.FreesSpace(cmd)
+	if c.withheld.Load() && (!frees || a.Kind == frame.TypePubrec) { // messages must not overtake the unanswered one in the log
 		c.withholdAnswer(a, calls.Refused(calls.ErrStorageFull))
 		return
 	}
-	if bad := c.extendedRefusal(a); bad != nil {
+	if bad := c.extendedRefusal(a); bad != nil && !frees {
 		c.refusePublish(a, bad)
 		return
 	}

@@ -198,6 +198,8 @@ func (t *tx) dispatch(c command.Command) command.Result {
 		return t.plainSave(c)
 	case *command.PlainTrim:
 		return t.plainTrim(c)
+	case *command.PlainCount:
+		return t.plainCount()
 	case *command.RaiseLevel:
 		return t.raiseLevel(c)
 	case *command.Compare:

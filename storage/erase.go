@@ -9,7 +9,7 @@ import (
 
 // TypeDelete is the type of entries that delete an earlier message (Append.Target). A stub with the sender and the time
 // replaces the message.
-const TypeDelete = "delete"
+const TypeDelete = command.TypeDelete
 
 // referencedMessage returns the message that an entry refers to, with the changes of this batch. If the entry
 // does not exist or is no message, it returns nil and the refusal.

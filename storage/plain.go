@@ -1,8 +1,11 @@
 package storage
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
+
+	"github.com/cespare/xxhash/v2"
 
 	"github.com/madang-chat/madang/internal/wire"
 	"github.com/madang-chat/madang/storage/command"
@@ -44,6 +47,11 @@ type PlainHead struct {
 	Retained uint64      `cbor:"4,keyasint,omitempty"`
 	Expiring uint64      `cbor:"5,keyasint,omitempty"` // retained values with an expiry
 	Groups   uint64      `cbor:"6,keyasint,omitempty"`
+
+	// Since level 3; see plain_retained.go.
+	RetainedBytes uint64 `cbor:"7,keyasint,omitempty"`
+	CountedTo     string `cbor:"8,keyasint,omitempty"` // the last topic that RetainedBytes includes
+	IsCounted     bool   `cbor:"9,keyasint,omitempty"` // it includes all topics
 }
 
 // PlainMessage is a message of a plain topic. It does not change. See command.PlainPublish for the fields.
@@ -60,10 +68,12 @@ type PlainMessage struct {
 	Retain     bool
 }
 
+// plainFieldBytes is about the size of the numbers in a message.
+const plainFieldBytes = 32
+
 // Size returns about how many bytes the message takes.
 func (m *PlainMessage) Size() int {
-	const fields = 32
-	return fields + len(m.Topic) + len(m.Payload) + len(m.Properties) + len(m.Origin)
+	return plainFieldBytes + len(m.Topic) + len(m.Payload) + len(m.Properties) + len(m.Origin)
 }
 
 // Expired reports whether the Message Expiry Interval has passed at a log time.
@@ -97,6 +107,13 @@ func decodePlain(b []byte) (PlainMessage, error) {
 	return m, nil
 }
 
+// scanWork counts the messages that one command reads in order. Other commands wait meanwhile.
+type scanWork struct{ messages, bytes int }
+
+func (w *scanWork) add(m *PlainMessage) { w.messages, w.bytes = w.messages+1, w.bytes+m.Size() }
+
+func (w *scanWork) isSpent() bool { return w.messages >= 1024 || w.bytes >= 4<<20 }
+
 // plainDraft has the changes of a batch to plain topics.
 type plainDraft struct {
 	head        PlainHead
@@ -106,11 +123,13 @@ type plainDraft struct {
 }
 
 func (t *tx) plainPublish(c *command.PlainPublish) command.Result {
+	var inbound []byte
 	if c.By != nil {
 		if t.fenced(c.By.Session, c.By.Epoch) {
 			return command.Result{Outcome: command.Fenced}
 		}
-		if t.get(inboundKey(c.By.Session, c.PacketID)) != nil {
+		inbound = t.inboundRecord(c)
+		if !c.IsFirst && bytes.Equal(t.get(inboundKey(c.By.Session, c.PacketID)), inbound) {
 			return command.Result{Duplicate: true}
 		}
 	}
@@ -118,16 +137,13 @@ func (t *tx) plainPublish(c *command.PlainPublish) command.Result {
 	var replaced *PlainMessage
 	if c.Retain {
 		replaced = t.plainMessage(plainKey(plainKindRetained, c.Topic))
-		if replaced == nil && len(c.Payload) > 0 && c.MaxRetained > 0 && head.Retained >= c.MaxRetained {
-			return command.Result{
-				Outcome: command.Limit, Limit: "limits.retained",
-				Detail: fmt.Sprintf("%d retained values are the limit; delete some with an empty payload", c.MaxRetained),
-			}
+		if r := t.checkRetained(c, replaced); r.Outcome != command.Done {
+			return r
 		}
 	}
 	if c.By != nil {
 		t.markPlain(c.By.Session)
-		t.set(inboundKey(c.By.Session, c.PacketID), []byte{plainVersion})
+		t.set(inboundKey(c.By.Session, c.PacketID), inbound)
 	}
 
 	head.Newest.Seq++
@@ -147,26 +163,33 @@ func (t *tx) plainPublish(c *command.PlainPublish) command.Result {
 		t.deleteRetained(replaced)
 	}
 	if m.Retain && len(m.Payload) > 0 {
-		t.set(plainKey(plainKindRetained, m.Topic), m.appendTo(nil))
-		head.Retained++
-		head.Expiring += countIf(m.Expiry > 0)
+		t.setRetained(m)
 	}
 	return command.Result{}
 }
 
-// publishPlainWill publishes a will. Above the limit of retained values it drops RETAIN, since no client can get a refusal.
+// inboundRecord returns what the store keeps under the packet id of a publish at QoS 2. From level 3 on it has a hash of
+// the content, since a client that has lost its state uses the id for another message.
+func (t *tx) inboundRecord(c *command.PlainPublish) []byte {
+	if t.level < 3 {
+		return []byte{plainVersion}
+	}
+	t.buf = binary.AppendUvarint(t.buf[:0], countIf(c.Retain))
+	t.buf = append(wire.AppendSized(wire.AppendSized(t.buf, c.Topic), c.Properties), c.Payload...)
+	return binary.BigEndian.AppendUint64([]byte{plainVersion}, xxhash.Sum64(t.buf))
+}
+
+// publishPlainWill publishes a will. Above a limit of retained values it drops RETAIN, since no client can get a refusal.
+// It then deletes the old value, which the will has outdated.
 func (t *tx) publishPlainWill(will command.PlainPublish) command.Result {
 	if r := t.plainPublish(&will); r.Outcome != command.Limit {
 		return r
 	}
+	if old := t.plainMessage(plainKey(plainKindRetained, will.Topic)); old != nil {
+		t.deleteRetained(old)
+	}
 	will.Retain = false
 	return t.plainPublish(&will)
-}
-
-func (t *tx) deleteRetained(m *PlainMessage) {
-	t.del(plainKey(plainKindRetained, m.Topic))
-	t.plain.head.Retained--
-	t.plain.head.Expiring -= countIf(m.Expiry > 0)
 }
 
 // plainMessage returns the message under a key, nil for an unknown key.

@@ -25,7 +25,7 @@ func drawPlainLog(t *rapid.T) []logentry.Entry {
 		filter := rapid.SampledFrom([]string{"$share/g/#", "$share/h/t0", "#"}).Draw(t, "filter")
 		m := &command.PlainPublish{
 			Topic: fmt.Sprint("t", small("topic", 2)), Payload: make([]byte, small("size", 2)), QoS: byte(small("qos", 2)),
-			Retain: small("retain", 1) == 1, Expiry: uint32(small("expiry", 1)), MaxRetained: 2,
+			Retain: small("retain", 1) == 1, Expiry: uint32(small("expiry", 1)), MaxRetained: 2, MaxRetainedBytes: 71,
 		}
 		cmds := []command.Command{m}
 		switch kind := small("kind", 12); {
@@ -53,7 +53,7 @@ func drawPlainLog(t *rapid.T) []logentry.Entry {
 		case kind == 9:
 			cmds[0] = &command.PlainComplete{By: by, PacketID: 1}
 		case kind == 10:
-			m.By, m.PacketID = &by, 1
+			m.By, m.PacketID, m.IsFirst = &by, 1, m.Expiry > 0
 		case kind == 11:
 			cmds = slices.Repeat(cmds, maxAssignments/2)
 		}
@@ -63,6 +63,9 @@ func drawPlainLog(t *rapid.T) []logentry.Entry {
 		case 1, 2:
 			claim := command.Claim{Device: hashOf(id.Client), Number: small("claim", 2), Since: small("since", 2), IsContested: m.Retain}
 			cmds[0] = &command.Claimed{Claim: claim, Command: cmds[0]}
+		}
+		if small("counted", 9) == 0 {
+			entries = append(entries, l.entry(l.group("n1", &command.PlainCount{})))
 		}
 		l.now += 300
 		entries = append(entries, l.entry(l.group("n2", cmds...)))
@@ -178,4 +181,66 @@ func BenchmarkApplyPlain(b *testing.B) {
 			}
 		})
 	}
+}
+
+func TestPacketIDHasAHashFromLevel3(t *testing.T) {
+	l := newTestLog(t)
+	l.raise(2)
+	by := &command.Owner{Session: phone, Epoch: l.done(taking(phone, 60)).Epoch}
+	expect := func(payload string, isFirst, isRepeat bool) {
+		t.Helper()
+		c := &command.PlainPublish{Topic: "t", Payload: []byte(payload), QoS: 2, By: by, PacketID: 1, IsFirst: isFirst}
+		if r := l.done(c); r.Duplicate != isRepeat {
+			t.Errorf("level %d: %q is a repeat: %v", l.s.Level(), payload, r.Duplicate)
+		}
+	}
+	expect("a", false, false)
+	expect("b", false, true)
+	l.raise(3)
+	expect("b", false, false)
+	expect("b", false, true)
+	expect("b", true, false)
+	expect("c", false, false)
+}
+
+// Values change before, between and after the pages that count them.
+func TestRetainedBytesAreCountedFromLevel3(t *testing.T) {
+	l := newTestLog(t)
+	l.raise(2)
+	sizes := map[string]uint64{}
+	value := func(n, size int, most uint64) *command.PlainPublish {
+		return &command.PlainPublish{Topic: fmt.Sprintf("t%04d", n), Payload: make([]byte, size), Retain: true, MaxRetainedBytes: most}
+	}
+	set := func(n, size int) command.Command {
+		c := value(n, size, 0)
+		sizes[c.Topic] = uint64(min(size, 1) * (plainFieldBytes + len(c.Topic) + size))
+		return c
+	}
+	var old []command.Command
+	for n := range 2500 {
+		old = append(old, set(n, 10))
+	}
+	l.as("a", old...)
+	if h := l.s.PlainHead(); h.RetainedBytes != 0 || h.IsCounted {
+		t.Fatalf("level 2 has %+v", h)
+	}
+	l.raise(3)
+	pages := 0
+	for more := true; more; pages++ {
+		l.as("a", set(pages, 0), set(10+pages, 50), set(1023, 20+pages), set(2400+pages, 0), set(2450+pages, 7), set(3000+pages, 1))
+		more = l.done(&command.PlainCount{}).Present
+	}
+	var want uint64
+	for _, size := range sizes {
+		want += size
+	}
+	if got := l.s.PlainHead().RetainedBytes; got != want || pages != 3 {
+		t.Fatalf("%d bytes after %d pages, want %d", got, pages, want)
+	}
+	l.done(value(100, 11, want+1))
+	if r := l.do(value(100, 12, want+1)); r.Limit != "limits.retained_bytes" {
+		t.Errorf("one byte above the limit: %+v", r)
+	}
+	l.done(value(100, 11, 1))
+	l.done(value(100, 0, 1))
 }

@@ -18,6 +18,9 @@ import (
 var rulesOfLevels = map[string]string{
 	"checkGuestAccess": "TestGuestsReachOnlyPublicRooms",
 	"checkWriter":      "TestRolesAreForMembers",
+	"checkRetained":    "TestRetainedBytesAreCountedFromLevel3",
+	"setRetained":      "TestRetainedBytesAreCountedFromLevel3",
+	"inboundRecord":    "TestPacketIDHasAHashFromLevel3",
 	"countMessage":     "TestUnreadBeforeLevel2",
 	"countedEmoji":     "TestFormsOfAnEmojiHaveOneCount",
 	"guestMay":         "TestGuestsReachOnlyPublicRooms",

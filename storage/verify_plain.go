@@ -41,7 +41,17 @@ func (c *verifier) plainHead(_, b []byte) error {
 	if err := decodeRecord(b, &h); err != nil {
 		return err
 	}
+	var size uint64
+	err := kv.Scan(c.db, plainKey(plainKindRetained, ""), nil, func(_, v []byte) (bool, error) {
+		m, err := decodePlain(v)
+		size += countIf(h.counts(m.Topic)) * m.retainedSize()
+		return true, err
+	})
+	if err == nil && size != h.RetainedBytes {
+		err = fmt.Errorf("%w: %d bytes of retained values are counted, but %d are stored", ErrEntry, h.RetainedBytes, size)
+	}
 	return errors.Join(
+		err,
 		c.mustCount(plainKey(plainKindLog, ""), h.Newest.Count-h.Trimmed.Count),
 		c.mustCount(plainKey(plainKindRetained, ""), h.Retained),
 		c.mustCount(plainKey(plainKindGroup, ""), h.Groups),

@@ -56,6 +56,7 @@ const (
 	PlainMessagesPerSecond
 	PlainBytesPerSecond
 	Retained
+	RetainedBytes
 	SharedGroups
 	GuestSessions
 	PlainMessage
@@ -79,8 +80,8 @@ var names = [end]string{
 	RoomMessagesPerSecond: "room_messages_per_second", RoomBytesPerSecond: "room_bytes_per_second",
 	AddressMessagesPerSecond: "address_messages_per_second", AddressBytesPerSecond: "address_bytes_per_second",
 	PlainMessagesPerSecond: "plain_messages_per_second", PlainBytesPerSecond: "plain_bytes_per_second", Retained: "retained",
-	SharedGroups: "shared_groups", GuestSessions: "guest_sessions",
 	PlainMessage: "plain_message", PlainFilters: "plain_filters", PlainSessions: "plain_sessions",
+	RetainedBytes: "retained_bytes", SharedGroups: "shared_groups", GuestSessions: "guest_sessions",
 }
 
 // prefix is the common prefix of the configuration keys.

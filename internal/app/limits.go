@@ -72,8 +72,9 @@ func (a *App) brokerLimits(c *config.Config) broker.Limits {
 		Connections: most, Connecting: l.Connecting, ConnectQueue: l.ConnectQueue, FloodRefusals: l.FloodRefusals,
 		ConnectTimeout: l.ConnectTimeout, KeepAliveMin: l.KeepaliveMin, KeepAliveMax: l.KeepaliveMax,
 		Stalled: l.Stalled, TopicLevels: l.TopicLevels, TopicLength: l.TopicLength, ClientID: l.ClientID,
-		Retained: uint64(l.Retained), SharedGroups: uint64(l.SharedGroups), GuestSessions: l.GuestSessions,
 		PlainMessage: int(l.PlainMessage), PlainFilters: l.PlainFilters, PlainSessions: l.PlainSessions,
+		Retained: uint64(l.Retained), RetainedBytes: uint64(l.RetainedBytes),
+		SharedGroups: uint64(l.SharedGroups), GuestSessions: l.GuestSessions,
 		PresenceGrace: c.Rooms.Grace, LiveTTL: c.Rooms.LiveTTL, TypingTTL: c.Rooms.TypingTTL,
 	}
 }

@@ -222,6 +222,7 @@ type Limits struct {
 	OfAddress             Rate
 	OfPlain               Rate
 	Retained              int
+	RetainedBytes         int64
 	SharedGroups          int
 	GuestSessions         int
 	PlainMessage          int64

@@ -158,6 +158,8 @@ func limitKeys() []*Key {
 			func(l *Limits) any { return &l.OfPlain.Bytes }),
 		l("retained", "1000000", nil, refused, nowhere, "Retained values of all plain topics.",
 			func(l *Limits) any { return &l.Retained }),
+		l("retained_bytes", "1GiB", nil, refused, nowhere, "Bytes of all retained values, with their topics and properties.",
+			func(l *Limits) any { return &l.RetainedBytes }),
 		l("shared_groups", "1000", nil, refused, nowhere, "Groups of shared subscriptions from which no SUBSCRIBE creates more.",
 			func(l *Limits) any { return &l.SharedGroups }),
 		l("guest_sessions", "100000", nil, "CONNACK "+refused, nowhere, "Stored sessions of all guests on plain topics.",

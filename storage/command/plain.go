@@ -29,11 +29,22 @@ type PlainPublish struct {
 	Origin     string `cbor:"7,keyasint,omitempty"` // the publisher, for No Local
 
 	// By and PacketID are set for QoS 2 from a stored session. Repeats of the packet id have no effect until
-	// PlainComplete.
+	// PlainComplete. From level 3 on, a repeat must also have the same content, and must not have IsFirst.
 	By       *Owner `cbor:"8,keyasint,omitempty"`
 	PacketID uint16 `cbor:"9,keyasint,omitempty"`
 
 	MaxRetained uint64 `cbor:"10,keyasint,omitempty"` // retained values of all topics, 0 = no limit
+
+	// Since level 3.
+	MaxRetainedBytes uint64 `cbor:"20,keyasint,omitempty"` // 0 = no limit
+	IsFirst          bool   `cbor:"21,keyasint,omitempty"` // with By: the PUBLISH had no DUP
+}
+
+func (c *PlainPublish) fieldsSince() int {
+	if c.MaxRetainedBytes > 0 || c.IsFirst {
+		return 3
+	}
+	return 2
 }
 
 func (c *PlainPublish) valid() bool {
@@ -118,3 +129,8 @@ type PlainTrim struct {
 }
 
 func (c *PlainTrim) valid() bool { return true }
+
+// PlainCount counts the bytes of some retained values that were stored before level 3. With Result.Present, more are left.
+type PlainCount struct{}
+
+func (c *PlainCount) valid() bool { return true }

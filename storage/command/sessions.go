@@ -26,7 +26,7 @@ func (c *Take) fieldsSince() int {
 		return 3
 	}
 	if c.PlainWill != nil {
-		return 2
+		return c.PlainWill.fieldsSince()
 	}
 	return 1
 }

@@ -80,6 +80,7 @@ var table = []row{
 	kind[PlainSave](103, 2),
 	kind[PlainTrim](104, 2),
 	kind[Claimed](kindClaimed, 3),
+	alone(kind[PlainCount](106, 3)),
 	// RaiseLevel belongs to level 1, because it leads from level 1 to 2. Package cluster proposes it once all members
 	// know the new level.
 	alone(kind[RaiseLevel](90, 1)),
@@ -113,10 +114,6 @@ func index(table []row) (rows [256]*row, kinds map[reflect.Type]byte) {
 func Alone(data []byte) bool {
 	return len(data) > 1 && rows[data[1]] != nil && rows[data[1]].alone
 }
-
-// FillsDisk reports whether a command stores data that clients write, so that a full disk refuses it. All other commands
-// maintain sessions and rooms, or free space.
-func FillsDisk(c Command) bool { return rows[KindOf(unwrap(c))].fillsDisk }
 
 // Since returns the first level that has the kind of an encoded command. For a kind or version that this build does not
 // know, it returns a level above Newest.

@@ -15,6 +15,15 @@ import (
 // stored session read the log too.
 const plainGrace = time.Hour
 
+// countRetained has the bytes of retained values counted that were stored before level 3.
+func (d *Duties) countRetained(ctx context.Context) {
+	head := d.Store.PlainHead()
+	for more := d.Store.Level() >= 3 && head.Retained > 0 && !head.IsCounted; more; {
+		r, ok := d.propose(ctx, &command.PlainCount{})
+		more = ok && r.Present
+	}
+}
+
 // trimPlain removes expired retained values, messages that no session needs, and those beyond the limits of the log.
 func (d *Duties) trimPlain(ctx context.Context) error {
 	now := d.Cluster.LogTime()

@@ -1,0 +1,59 @@
+package plain
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/madang-chat/madang/internal/test/chat"
+	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/internal/test/testcluster"
+)
+
+func TestRetainedBytesAreLimited(t *testing.T) {
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		n, half := start(t, "limits.retained_bytes=2KiB"), strings.Repeat("x", 900)
+		c, will := dial(t, n, options{Flavour: v5}), retained("state", half, 1)
+		c.send(retained("a", half, 1), retained("b", half, 1), retained("state", "online", 1))
+		c.refused(retained("c", half, 1), "limits.retained_bytes")
+
+		c.on("state", 1).expect(retained("state", "online", 1))
+		dial(t, n, options{Will: &will}).Cut()
+		c.expect(message("state", half, 1))
+		dial(t, n, options{}).on("state", 1).expectNoMore()
+
+		c.send(retained("a", "", 1), retained("c", half, 1))
+	})
+}
+
+func TestDeletionsOnAFullDisk(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		disk := new(chat.Disk)
+		disk.Free.Store(10 << 30)
+		n := testcluster.Start(t, testcluster.Options{Usage: disk.Usage})
+		c, token := dial(t, n, options{Flavour: v5, User: "ann", ClientID: "c"}), chat.Login(t, n, "ann")
+		c.send(retained("a", "x", 1), retained("b", "x", 1))
+		c.Say("r", "hello")
+		chat.MustRequest(t, n, token, "PATCH /me/settings", `{"settings":{"theme":"dark"}}`)
+		disk.Free.Store(0)
+		sim.Sleep(t, 2*time.Second)
+
+		c.refused(retained("c", "x", 1), "disk")
+		c.send(retained("a", "", 1))
+		old := dial(t, n, options{})
+		for _, payload := range []string{"gets no answer", ""} {
+			_, err := old.Send(retained("b", payload, 1))
+			old.must(err)
+		}
+		sim.Eventually(t, "both values are deleted", func() bool { return n.Store().PlainHead().Retained == 0 })
+
+		if r := chat.Request(t, n, token, "PATCH /me/settings", `{"settings":{"theme":"light"}}`); r.Status != http.StatusServiceUnavailable {
+			t.Errorf("a new setting: %v", r)
+		}
+		chat.MustRequest(t, n, token, "PATCH /me/settings", `{"settings":{"theme":null}}`)
+		chat.MustRequest(t, n, token, "DELETE /rooms/r/messages/1", "")
+	})
+}

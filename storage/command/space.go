@@ -1,0 +1,36 @@
+package command
+
+import "slices"
+
+// TypeDelete is the type of an Append that deletes an earlier message.
+const TypeDelete = "delete"
+
+// FillsDisk reports whether a command stores data that clients write, so that a full disk refuses it. All other commands
+// maintain sessions and rooms, or free space.
+func FillsDisk(c Command) bool {
+	c = unwrap(c)
+	return rows[KindOf(c)].fillsDisk && !FreesSpace(c)
+}
+
+// FreesSpace reports whether a command of a kind that fills the disk only deletes something.
+func FreesSpace(c Command) bool {
+	switch c := c.(type) {
+	case *Append:
+		return c.Type == TypeDelete || c.Off
+	case *PlainPublish:
+		return c.Retain && len(c.Payload) == 0
+	case *PutSettings:
+		return onlyRemoves(c.Set)
+	case *PutDeviceKeys:
+		return c.Keys == nil
+	case *Contact:
+		return !c.On
+	case *RoomSet:
+		return onlyRemoves(c.Attributes) && c.Name == nil
+	}
+	return false
+}
+
+func onlyRemoves(all []Attribute) bool {
+	return len(all) > 0 && !slices.ContainsFunc(all, func(a Attribute) bool { return a.Value != nil })
+}
