@@ -16,6 +16,7 @@ import (
 
 	"github.com/madang-chat/madang/broker/delivery"
 	"github.com/madang-chat/madang/broker/frame"
+	"github.com/madang-chat/madang/broker/plain"
 	"github.com/madang-chat/madang/broker/transport"
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
@@ -334,6 +335,9 @@ func (b *Broker) open(c *client, pk *packets.Packet) error {
 		c.GuestSession, sess = c.plain.owner, continued
 	}
 	var notice *problem.Event
+	if c.plain.hasLoss { // MQTT 3.1.1 has no other way than Session Present 0 to declare it
+		present, notice = false, &problem.Event{Op: problem.OpSession, Problem: problem.New(problem.Limit, plain.LossText)}
+	}
 	if refusedWill != nil {
 		b.count(refusedWill)
 		notice = &problem.Event{Op: problem.OpWill, Topic: pk.Connect.WillTopic, Problem: refusedWill}
@@ -397,7 +401,9 @@ func (b *Broker) connack(c *client, pk *packets.Packet, present bool, expiry uin
 		}
 		if c.ProblemInfo {
 			p.User = append(p.User, packets.UserProperty{Key: "message-limit", Val: strconv.Itoa(l.Message)})
-			if will != nil {
+			if c.plain.hasLoss {
+				p.ReasonString = plain.LossText
+			} else if will != nil {
 				p.ReasonString = "the will is refused: " + will.Sentence()
 			}
 		}

@@ -25,6 +25,7 @@ type plainState struct {
 	origin       string // identifies the device in its messages
 	aliases      uint16 // its Topic Alias Maximum
 	isBridge     bool
+	hasLoss      bool // a limit has removed messages of its stored session
 	isNamedGuest bool // a guest whose client id counts
 
 	// Owned by the reader.
@@ -125,6 +126,9 @@ func (b *Broker) openPlain(c *client, pk *packets.Packet, expiry uint32, chat *s
 		return nil, nil
 	}
 	r = &resumed{session: sess, head: b.cfg.Store.PlainHead().Newest.Seq}
+	if c.plain.hasLoss, err = b.cfg.Store.HasLoss(sess.ID); err != nil {
+		return nil, err
+	}
 	r.progress, err = b.cfg.Store.PlainProgress(sess.ID)
 	return r, err
 }

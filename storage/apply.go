@@ -88,6 +88,7 @@ func (t *tx) applyCommand(data []byte) []byte {
 		return nil
 	}
 	t.stats.Commands++
+	t.plain.work = scanWork{}
 	r := command.Result{Outcome: command.Forbidden, Detail: "a name has a character that names must not have"}
 	if command.Valid(c) {
 		r = t.dispatch(c)
@@ -198,6 +199,10 @@ func (t *tx) dispatch(c command.Command) command.Result {
 		return t.plainSave(c)
 	case *command.PlainTrim:
 		return t.plainTrim(c)
+	case *command.PlainDrain:
+		return t.plainDrain(c)
+	case *command.PlainEvict:
+		return t.plainEvict(c)
 	case *command.PlainCount:
 		return t.plainCount()
 	case *command.RaiseLevel:

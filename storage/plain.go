@@ -42,7 +42,7 @@ type PlainOffset struct {
 // PlainHead has the counters of plain topics.
 type PlainHead struct {
 	Newest   PlainOffset `cbor:"1,keyasint"`
-	Trimmed  PlainOffset `cbor:"2,keyasint"`           // the newest message that was removed
+	Trimmed  PlainOffset `cbor:"2,keyasint"`           // messages up to it were removed, except those that PlainEvict kept
 	Dropped  uint64      `cbor:"3,keyasint,omitempty"` // messages that a limit removed
 	Retained uint64      `cbor:"4,keyasint,omitempty"`
 	Expiring uint64      `cbor:"5,keyasint,omitempty"` // retained values with an expiry
@@ -119,6 +119,7 @@ type plainDraft struct {
 	head        PlainHead
 	headChanged bool // by an entry, even if a later one changed it back
 	messages    []*PlainMessage
+	work        scanWork // of the current command
 	assignments map[SessionID]*assignments
 }
 
@@ -206,28 +207,12 @@ func (t *tx) plainMessage(k []byte) *PlainMessage {
 	return &m
 }
 
-func (t *tx) plainTrim(c *command.PlainTrim) command.Result {
-	for _, topic := range c.Expired {
-		if m := t.plainMessage(plainKey(plainKindRetained, topic)); m != nil && m.Expired(t.now) {
-			t.deleteRetained(m)
-		}
-	}
-	if head := &t.plain.head; c.Upto > head.Trimmed.Seq {
-		last := t.storedPlain(c.Upto)
-		if last == nil {
-			return command.Result{Outcome: command.NotFound}
-		}
-		t.delRangeUncached(plainLogKey(head.Trimmed.Seq), plainLogKey(c.Upto+1))
-		if c.Forced {
-			head.Dropped += last.Count - head.Trimmed.Count
-		}
-		head.Trimmed = last.PlainOffset
-	}
-	return command.Result{Present: t.trimBacklogs()}
-}
-
 // storedPlain returns a message of the log that is stored, or that this batch stores. Otherwise it returns nil.
 func (t *tx) storedPlain(seq uint64) *PlainMessage {
+	k := plainLogKey(seq)
+	if _, isChanged := t.written[string(k)]; isChanged || t.removed(k) {
+		return t.plainMessage(k)
+	}
 	before := t.s.plain.head.Newest
 	for _, m := range t.plain.messages {
 		if m.Seq == seq && m.Count > before.Count {
@@ -235,7 +220,7 @@ func (t *tx) storedPlain(seq uint64) *PlainMessage {
 		}
 		before = m.PlainOffset
 	}
-	return t.plainMessage(plainLogKey(seq))
+	return t.plainMessage(k)
 }
 
 // endEntry notes whether the counters have changed. A comparison at the end of the batch alone would make the first

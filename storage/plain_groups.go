@@ -11,8 +11,8 @@ import (
 )
 
 // Apply assigns each message of a shared group to one connected member, in turn. So all nodes agree on the receiver, and
-// none of them is in charge of the group. A message waits in the group's backlog while no member has room. Each command
-// that gives a member room drains the backlog.
+// none of them is in charge of the group. While no member has room, messages wait in the log. Those that members return,
+// and all of level 2, wait in the group's backlog. Each command that gives a member room drains both.
 
 // maxAssignments is how many messages of groups a session has at a time. A slow member therefore gets fewer messages.
 const maxAssignments = 64
@@ -20,7 +20,10 @@ const maxAssignments = 64
 // sharedGroups has the members of all groups, by the whole filter with $share/{group}/. Apply owns it.
 type sharedGroups struct {
 	members map[string][]groupMember
-	tree    wildcard.Tree[string]
+	tree    wildcard.Tree[string] // of the groups that are not behind
+
+	behind     map[string]bool // see plain_behind.go
+	behindTree wildcard.Tree[string]
 }
 
 type groupMember struct {
@@ -35,6 +38,10 @@ type groupQueue struct {
 	First  uint64 `cbor:"2,keyasint,omitempty"`
 	End    uint64 `cbor:"3,keyasint,omitempty"`
 	Oldest uint64 `cbor:"4,keyasint,omitempty"` // lowest seq since the backlog was empty
+
+	// Since level 3.
+	Behind uint64 `cbor:"5,keyasint,omitempty"` // seq from which messages wait in the log, after the backlog; 0 = none do
+	IsDue  bool   `cbor:"6,keyasint,omitempty"` // a member has room, but the command could not read further
 }
 
 func (q *groupQueue) empty() bool { return q.First == q.End }
@@ -79,6 +86,7 @@ func backlogKey(group string, n uint64) []byte { return kv.AppendNumber(backlogP
 func (g *sharedGroups) set(group string, members []groupMember) {
 	filter, _ := wildcard.CutShare(group)
 	if len(members) == 0 {
+		g.setBehind(group, false)
 		g.tree.Remove(filter, group)
 		delete(g.members, group)
 		return
@@ -165,13 +173,18 @@ func (t *tx) share(m *PlainMessage) bool {
 	slices.Sort(groups)
 	for _, group := range groups {
 		q, item := t.groupQueue(group), backlogItem{Seq: m.Seq, QoS: m.QoS}
-		if !q.empty() || !t.assign(group, q, item) {
+		switch {
+		case q.empty() && t.assign(group, q, item):
+		case t.level >= 3:
+			q.Behind = m.Seq
+			t.s.groups.setBehind(group, true)
+		default:
 			t.addBacklog(group, q, item, q.End)
 			q.End++
 		}
 		t.setGroupQueue(group, q)
 	}
-	return len(groups) > 0
+	return len(groups) > 0 || t.s.groups.behindTree.Matches(m.Topic)
 }
 
 // addBacklog writes an item under the number n. The caller then moves First or End.
@@ -192,28 +205,41 @@ func (t *tx) connectedEpoch(id SessionID) uint64 {
 	return 0
 }
 
+// roomOf returns the epoch of a member that is connected and can take a message, otherwise 0.
+func (t *tx) roomOf(m groupMember) uint64 {
+	if epoch := t.connectedEpoch(m.Session); epoch != 0 && epoch != m.Paused {
+		if a := t.assignments(m.Session); len(a.Open) < maxAssignments && a.Closed != epoch {
+			return epoch
+		}
+	}
+	return 0
+}
+
+func (t *tx) hasRoom(group string) bool {
+	return slices.ContainsFunc(t.s.groups.members[group], func(m groupMember) bool { return t.roomOf(m) != 0 })
+}
+
 // assign gives a message to the next member that is connected and has room. It returns false without such a member.
 func (t *tx) assign(group string, q *groupQueue, item backlogItem) bool {
 	members := t.s.groups.members[group]
 	for range members {
 		m := members[q.Turn%uint64(len(members))]
 		q.Turn++
-		epoch := t.connectedEpoch(m.Session)
-		if epoch == 0 || epoch == m.Paused {
+		epoch := t.roomOf(m)
+		if epoch == 0 {
 			continue
 		}
-		if a := t.assignments(m.Session); len(a.Open) < maxAssignments && a.Closed != epoch {
-			if min(item.QoS, m.QoS) == 2 {
-				epoch = 0
-			}
-			a.Last++
-			a.Open = append(a.Open, Assignment{
-				Number: a.Last, Group: group, Seq: item.Seq, QoS: min(item.QoS, m.QoS), Published: item.QoS, Epoch: epoch,
-			})
-			t.setAssignments(m.Session, a)
-			t.changed.assigned(m.Session)
-			return true
+		if min(item.QoS, m.QoS) == 2 {
+			epoch = 0
 		}
+		a := t.assignments(m.Session)
+		a.Last++
+		a.Open = append(a.Open, Assignment{
+			Number: a.Last, Group: group, Seq: item.Seq, QoS: min(item.QoS, m.QoS), Published: item.QoS, Epoch: epoch,
+		})
+		t.setAssignments(m.Session, a)
+		t.changed.assigned(m.Session)
+		return true
 	}
 	return false
 }
@@ -239,6 +265,9 @@ func (t *tx) takeBacklog(group string, take func(*groupQueue, backlogItem) bool)
 
 func (t *tx) drainGroup(group string) {
 	t.takeBacklog(group, func(q *groupQueue, item backlogItem) bool { return t.assign(group, q, item) })
+	if t.s.groups.behind[group] {
+		t.catchUp(group)
+	}
 }
 
 // drainGroups assigns the backlogs of the groups among a session's filters. The first group changes with the log time, so
@@ -301,7 +330,7 @@ func (t *tx) trimBacklogs() (more bool) {
 	left := 1000 // other commands wait meanwhile
 	for _, group := range t.s.groups.names() {
 		t.takeBacklog(group, func(_ *groupQueue, item backlogItem) bool {
-			if left == 0 || item.Seq > t.plain.head.Trimmed.Seq {
+			if left == 0 || item.Seq > t.plain.head.Trimmed.Seq || t.get(plainLogKey(item.Seq)) != nil {
 				return false
 			}
 			left--

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"bytes"
+	"errors"
 	"slices"
 	"sync"
 
@@ -61,14 +62,18 @@ func (s *Store) loadPlain() error {
 	s.plain.head, s.plain.messages, s.plain.bytes = head, deque[*PlainMessage]{}, 0
 	s.plain.mu.Unlock()
 
-	s.groups = sharedGroups{members: map[string][]groupMember{}}
+	s.groups = sharedGroups{members: map[string][]groupMember{}, behind: map[string]bool{}}
 	prefix := plainKey(plainKindGroup, "")
-	return kv.Scan(s.db, prefix, nil, func(k, v []byte) (bool, error) {
+	err := kv.Scan(s.db, prefix, nil, func(k, v []byte) (bool, error) {
 		var members []groupMember
 		err := decodeRecord(v, &members)
 		s.groups.set(string(k[len(prefix):]), members)
 		return true, err
 	})
+	return errors.Join(err, eachGroupQueue(s.db, func(group string, q *groupQueue) error {
+		s.groups.setBehind(group, q.Behind > 0)
+		return nil
+	}))
 }
 
 // PlainHead returns the counters of plain topics.
@@ -127,7 +132,6 @@ func (s *Store) PlainAt(seq uint64, topic string) (*PlainMessage, error) {
 func (s *Store) PlainPage(from uint64, filters []string) (page []*PlainMessage, next uint64, err error) {
 	s.plain.mu.RLock()
 	end := max(s.plain.firstLocked(), from)
-	from = max(from, s.plain.head.Trimmed.Seq)
 	s.plain.mu.RUnlock()
 	if from = s.blocks.skip(from, filters); from >= end {
 		return nil, end, nil

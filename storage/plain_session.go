@@ -2,13 +2,11 @@ package storage
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"github.com/madang-chat/madang/internal/wildcard"
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
 )
@@ -19,6 +17,7 @@ const (
 	partProgress    = 'p'
 	partAssignments = 'a'
 	partInbound     = 'i'
+	partLoss        = 'l' // since level 3: the epoch in which a limit removed messages of the session
 )
 
 func plainSessionPrefix(id SessionID) []byte {
@@ -93,6 +92,7 @@ func (t *tx) plainSave(c *command.PlainSave) command.Result {
 		return command.Result{Outcome: command.Fenced}
 	}
 	t.markPlain(id)
+	t.forgetLoss(c.By)
 	if c.Progress != nil {
 		t.set(plainSessionKey(id, partProgress), encodeRecord(c.Progress))
 	}
@@ -161,58 +161,4 @@ func (s *Store) Assignments(id SessionID) (open []Assignment, epoch uint64, err 
 		return viewRecord(r, plainSessionKey(id, partAssignments), &a)
 	})
 	return a.Open, rec.Epoch, err
-}
-
-// PlainNeeded returns the lowest seq that a stored session or a shared group may still need. It reads all sessions.
-func (s *Store) PlainNeeded() (seq uint64, err error) {
-	seq = s.PlainHead().Newest.Seq + 1
-	// One snapshot, because messages move between the backlog of a group and its members.
-	err = s.snapshot(func(r pebble.Reader) error {
-		err := kv.Scan(r, plainKey(plainKindQueue, ""), nil, func(_, v []byte) (bool, error) {
-			var q groupQueue
-			err := decodeRecord(v, &q)
-			if !q.empty() {
-				seq = min(seq, q.Oldest)
-			}
-			return true, err
-		})
-		if err != nil {
-			return err
-		}
-		return kv.Scan(r, []byte{prefixSession}, nil, func(k, v []byte) (more bool, err error) {
-			seq, err = neededBy(r, k, v, seq)
-			return true, err
-		})
-	})
-	return seq, err
-}
-
-// neededBy lowers seq to the lowest one that a session may still need. k and v are the session's key and record.
-func neededBy(r pebble.Reader, k, v []byte, seq uint64) (uint64, error) {
-	names, err := splitNames(k, 2)
-	if err != nil {
-		return 0, err
-	}
-	id := SessionID{NS: names[0], User: names[1], Client: unescapeName(names[2])}
-	var rec sessionRecord
-	var p command.PlainProgress
-	var a assignments
-	if err := errors.Join(decodeRecord(v, &rec),
-		viewRecord(r, plainSessionKey(id, partProgress), &p), viewRecord(r, plainSessionKey(id, partAssignments), &a)); err != nil {
-		return 0, err
-	}
-	for _, f := range rec.Plain {
-		if f.QoS > 0 && !wildcard.IsShared(f.Filter) {
-			seq = min(seq, max(f.Pos+1, p.Next))
-		}
-	}
-	for _, d := range p.Pending {
-		if d.Topic == "" && !d.Received {
-			seq = min(seq, d.Seq)
-		}
-	}
-	for _, x := range a.Open {
-		seq = min(seq, x.Seq)
-	}
-	return seq, nil
 }

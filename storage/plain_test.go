@@ -64,8 +64,15 @@ func drawPlainLog(t *rapid.T) []logentry.Entry {
 			claim := command.Claim{Device: hashOf(id.Client), Number: small("claim", 2), Since: small("since", 2), IsContested: m.Retain}
 			cmds[0] = &command.Claimed{Claim: claim, Command: cmds[0]}
 		}
-		if small("counted", 9) == 0 {
+		switch small("leader", 11) {
+		case 1:
 			entries = append(entries, l.entry(l.group("n1", &command.PlainCount{})))
+		case 2:
+			upto := small("evicted", 12)
+			evict := &command.PlainEvict{Upto: upto, Keep: []uint64{upto, small("kept", 12)}, Free: []uint64{small("freed", 6)}, Lost: []SessionID{id}}
+			entries = append(entries, l.entry(l.group("n1", evict)))
+		case 3:
+			cmds = append(cmds, &command.PlainDrain{Group: filter})
 		}
 		l.now += 300
 		entries = append(entries, l.entry(l.group("n2", cmds...)))
@@ -243,4 +250,73 @@ func TestRetainedBytesAreCountedFromLevel3(t *testing.T) {
 	}
 	l.done(value(100, 11, 1))
 	l.done(value(100, 0, 1))
+}
+
+// absentGroups returns a log at a level with groups whose only member is away.
+func absentGroups(t fataler, level, groups int) (*testLog, command.Owner) {
+	l := newLog(t, openOn(t, vfs.NewMem()))
+	l.raise(level)
+	join := &command.PlainSubscribe{By: command.Owner{Session: phone, Epoch: l.done(taking(phone, 60)).Epoch}}
+	for i := range groups {
+		join.Add = append(join.Add, command.Subscription{Filter: fmt.Sprintf("$share/g%d/t", i), QoS: 1})
+	}
+	l.done(join)
+	l.done(&command.Release{Session: phone, Epoch: join.By.Epoch})
+	l.done(&command.PlainPublish{Topic: "t", QoS: 1})
+	return l, join.By
+}
+
+func TestAbsentGroupsCostNothingFromLevel3(t *testing.T) {
+	keys := func(level, groups int) uint64 {
+		l, _ := absentGroups(t, level, groups)
+		defer l.s.Close()
+		before := l.s.stats.BatchKeys
+		l.done(&command.PlainPublish{Topic: "t"})
+		return l.s.stats.BatchKeys - before
+	}
+	if one, many := keys(2, 1), keys(2, 100); many != one+2*99 {
+		t.Errorf("level 2 writes %d keys for one group and %d for 100", one, many)
+	}
+	if one, many := keys(3, 1), keys(3, 100); many != one {
+		t.Errorf("level 3 writes %d keys for one group and %d for 100", one, many)
+	}
+}
+
+// The group has a backlog from level 2, and then messages in the log, with many others between them.
+func TestGroupCatchesUpInSteps(t *testing.T) {
+	l, by := absentGroups(t, 2, 1)
+	defer l.s.Close()
+	l.raise(3)
+	ours, others := &command.PlainPublish{Topic: "t"}, slices.Repeat([]command.Command{&command.PlainPublish{Topic: "u", QoS: 1}}, 2500)
+	l.as("a", slices.Concat([]command.Command{ours}, others, []command.Command{ours})...)
+	l.done(taking(by.Session, 60))
+	for range 2 {
+		due, err := l.s.DueGroups()
+		if err != nil || len(due) != 1 {
+			t.Fatalf("due are %v: %v", due, err)
+		}
+		l.done(&command.PlainDrain{Group: due[0]})
+	}
+	l.done(ours)
+	open, _, err := l.s.Assignments(by.Session)
+	var got []uint64
+	for _, a := range open {
+		got = append(got, a.Seq)
+	}
+	if want := []uint64{1, 2, 2503, 2504}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("the member has %v, want %v: %v", got, want, err)
+	}
+}
+
+// BenchmarkApplyAbsentGroups measures one message for 1,000 groups without a connected member.
+func BenchmarkApplyAbsentGroups(b *testing.B) {
+	for level := 2; level <= 3; level++ {
+		b.Run(fmt.Sprint("level ", level), func(b *testing.B) {
+			l, _ := absentGroups(b, level, 1000)
+			defer l.s.Close()
+			for b.Loop() {
+				l.done(&command.PlainPublish{Topic: "t", QoS: 1})
+			}
+		})
+	}
 }

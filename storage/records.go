@@ -89,7 +89,7 @@ func userRecords() []recordKind {
 			deleteUser: withSession, exportUser: isDelivery,
 			deleteRoom: duty{reason: "it is only a seq, and ends with its session"}, exportRoom: isDelivery,
 		},
-		{ // t 's' ns 00 user 00 client 00 part: marker, progress, assignments and QoS 2 packet ids of a session (plain_session.go)
+		{ // t 's' ns 00 user 00 client 00 part: marker, progress, assignments, loss and QoS 2 packet ids of a session (plain_session.go)
 			prefix: string(prefixPlain) + string(plainKindSession), owner: ofUser, cbor: []any{command.PlainProgress{}, assignments{}},
 			check: (*verifier).plainSession, deleteUser: withSession, exportUser: isDelivery,
 		},

@@ -21,6 +21,7 @@ var rulesOfLevels = map[string]string{
 	"checkRetained":    "TestRetainedBytesAreCountedFromLevel3",
 	"setRetained":      "TestRetainedBytesAreCountedFromLevel3",
 	"inboundRecord":    "TestPacketIDHasAHashFromLevel3",
+	"share":            "TestAbsentGroupsCostNothingFromLevel3",
 	"countMessage":     "TestUnreadBeforeLevel2",
 	"countedEmoji":     "TestFormsOfAnEmojiHaveOneCount",
 	"guestMay":         "TestGuestsReachOnlyPublicRooms",

@@ -52,7 +52,7 @@ func (c *verifier) plainHead(_, b []byte) error {
 	}
 	return errors.Join(
 		err,
-		c.mustCount(plainKey(plainKindLog, ""), h.Newest.Count-h.Trimmed.Count),
+		c.mustCountFrom(plainKey(plainKindLog, ""), plainLogKey(h.Trimmed.Seq+1), h.Newest.Count-h.Trimmed.Count),
 		c.mustCount(plainKey(plainKindRetained, ""), h.Retained),
 		c.mustCount(plainKey(plainKindGroup, ""), h.Groups),
 	)
@@ -77,8 +77,13 @@ func (c *verifier) plainSession(k, b []byte) error {
 
 // mustCount checks the number of keys with a prefix.
 func (c *verifier) mustCount(prefix []byte, want uint64) error {
+	return c.mustCountFrom(prefix, nil, want)
+}
+
+// mustCountFrom is mustCount for the keys from start on.
+func (c *verifier) mustCountFrom(prefix, start []byte, want uint64) error {
 	var n uint64
-	err := kv.Scan(c.db, prefix, nil, func(_, _ []byte) (bool, error) {
+	err := kv.Scan(c.db, prefix, start, func(_, _ []byte) (bool, error) {
 		n++
 		return true, nil
 	})

@@ -19,6 +19,8 @@ type Changes struct {
 	Users      map[UserKey]UserChange
 	Relations  map[Related]struct{}
 	Assigned   map[SessionID]struct{} // sessions with new messages of shared groups
+	Lost       []SessionID            // sessions whose messages of plain topics a limit removes
+	Groups     bool                   // a shared group needs a PlainDrain
 	Outbox     bool                   // the outbox has waiting items
 	Deletions  bool                   // the deletion of a user has begun
 	FollowedUp bool                   // FollowUps were applied
@@ -196,6 +198,8 @@ func (c *Changes) add(n *Changes) {
 	for id := range n.Assigned {
 		c.assigned(id)
 	}
+	c.Lost = append(c.Lost, n.Lost...)
+	c.Groups = c.Groups || n.Groups
 	c.Outbox = c.Outbox || n.Outbox
 	c.FollowedUp = c.FollowedUp || n.FollowedUp
 	c.Wills = c.Wills || n.Wills

@@ -15,9 +15,9 @@ func (w *worker) changed(ch *storage.Changes) {
 	if ch.Reset {
 		w.tasks = append(w.tasks, w.reset)
 	}
-	if len(ch.Assigned) > 0 || len(ch.Taken) > 0 || ch.Reset {
-		assigned, taken, reset := ch.Assigned, ch.Taken, ch.Reset
-		w.tasks = append(w.tasks, func() { w.plain.Changed(&storage.Changes{Assigned: assigned, Taken: taken, Reset: reset}) })
+	if len(ch.Assigned) > 0 || len(ch.Taken) > 0 || len(ch.Lost) > 0 || ch.Reset {
+		ofPlain := &storage.Changes{Assigned: ch.Assigned, Taken: ch.Taken, Lost: ch.Lost, Reset: ch.Reset}
+		w.tasks = append(w.tasks, func() { w.plain.Changed(ofPlain) })
 	}
 	if w.readsAllRooms.Load() {
 		keys := slices.Collect(maps.Keys(ch.Rooms))

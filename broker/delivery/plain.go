@@ -89,6 +89,12 @@ func (c *plainConn) Fail(err error) {
 	c.Disconnect(frame.ReasonImplementation)
 }
 
+func (c *plainConn) Lost() {
+	c.w.p.log.Warn("a client is disconnected because it reads plain topics too slowly, and has lost messages",
+		"user", c.Session.User, "device", c.Session.Client)
+	c.DisconnectWith(frame.ReasonQuota, "", plain.LossText)
+}
+
 func (c *plainConn) Fenced() {
 	if !c.Stored { // otherwise the session is that of chat too, and the broker ends the connection
 		c.Disconnect(frame.ReasonTakenOver)

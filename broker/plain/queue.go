@@ -94,6 +94,10 @@ func (s *Session) readLog() {
 		page, next, err = store.PlainPage(next, names)
 		return err
 	}, func() {
+		if s.isOvertaken() {
+			s.conn.Lost()
+			return
+		}
 		s.next = min(next, head+1) // a filter that was added meanwhile may match later messages
 		for _, m := range page {
 			if m.Seq < s.next {
@@ -101,6 +105,14 @@ func (s *Session) readLog() {
 			}
 		}
 	})
+}
+
+// isOvertaken reports whether the log was trimmed past a clean session that is behind at QoS 1 or 2. The leader does not
+// know the filters of such a session, so it keeps no messages for it.
+func (s *Session) isOvertaken() bool {
+	trimmed := s.r.cfg.Store.PlainHead().Trimmed.Seq
+	return !s.isPersistent && s.next <= trimmed &&
+		slices.ContainsFunc(s.filters, func(f *filter) bool { return f.QoS > 0 && !f.isShared && f.Pos < trimmed })
 }
 
 // sendQueue sends queued messages, and reports whether none is left.

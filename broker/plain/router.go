@@ -104,7 +104,7 @@ func (r *Router) schedule(s *Session) {
 	}
 }
 
-// Changed notifies the sessions that have new messages of shared groups, or another owner.
+// Changed notifies the sessions that have new messages of shared groups, a loss, or another owner.
 func (r *Router) Changed(ch *storage.Changes) {
 	reload := func(id storage.SessionID) {
 		if s := r.stored[id]; s != nil {
@@ -117,6 +117,11 @@ func (r *Router) Changed(ch *storage.Changes) {
 	}
 	for _, t := range ch.Taken {
 		reload(t.Session)
+	}
+	for _, id := range ch.Lost {
+		if s := r.stored[id]; s != nil {
+			s.conn.Lost()
+		}
 	}
 	if ch.Reset {
 		for id := range r.stored {

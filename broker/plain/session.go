@@ -24,7 +24,11 @@ type Conn interface {
 	TooLarge(topic string, bytes int) // a message is left out, because it is above the client's Maximum Packet Size
 	Fail(err error)                   // ends the connection, because the store cannot be read
 	Fenced()                          // the stored session has ended or has another owner
+	Lost()                            // ends the connection, because the log no longer has messages that the client needs
 }
+
+// LossText explains to a client that messages were removed before it got them.
+const LossText = "Messages of plain topics were removed before this client got them (limits.plain_log_bytes, limits.plain_log_age)."
 
 // Client has the properties of a connection that do not change.
 type Client struct {

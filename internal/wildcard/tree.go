@@ -75,6 +75,20 @@ func (t *Tree[T]) match(dst []T, topic string, wildcards bool) []T {
 	return dst
 }
 
+// Matches reports whether Match would find a value. It stops at the first one.
+func (t *Tree[T]) Matches(topic string) bool { return t.matches(topic, !strings.HasPrefix(topic, "$")) }
+
+func (t *Tree[T]) matches(topic string, wildcards bool) bool {
+	level, rest, more := strings.Cut(topic, "/")
+	below := func(child *Tree[T]) bool {
+		if child == nil || !more {
+			return child != nil && (len(child.values) > 0 || child.rest != nil)
+		}
+		return child.matches(rest, true)
+	}
+	return wildcards && (t.rest != nil || below(t.one)) || below(t.children[level])
+}
+
 func (t *Tree[T]) appendRest(dst []T) []T {
 	if t.rest == nil {
 		return dst

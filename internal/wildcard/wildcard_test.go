@@ -68,8 +68,8 @@ func TestTreeEqualsMatch(t *testing.T) {
 		for _, topic := range topics {
 			got, want := tree.Match(nil, topic), slices.DeleteFunc(slices.Clone(filters[i:]), func(f string) bool { return !Match(f, topic) })
 			slices.Sort(got)
-			if slices.Sort(want); !slices.Equal(got, want) {
-				t.Fatalf("%q: got %q, want %q", topic, got, want)
+			if slices.Sort(want); !slices.Equal(got, want) || tree.Matches(topic) != (len(want) > 0) {
+				t.Fatalf("%q: got %q and %v, want %q", topic, got, tree.Matches(topic), want)
 			}
 		}
 		tree.Remove(removed, removed)

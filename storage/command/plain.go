@@ -134,3 +134,23 @@ func (c *PlainTrim) valid() bool { return true }
 type PlainCount struct{}
 
 func (c *PlainCount) valid() bool { return true }
+
+// PlainDrain lets a shared group that is behind read the next part of the log.
+type PlainDrain struct {
+	Group string `cbor:"1,keyasint"`
+}
+
+func (c *PlainDrain) valid() bool { return true }
+
+// PlainEvict is a forced PlainTrim that keeps some messages, and records which sessions lose theirs. With Result.Present
+// the command must be repeated.
+type PlainEvict struct {
+	Upto uint64      `cbor:"1,keyasint,omitempty"` // seq of a stored message
+	Keep []uint64    `cbor:"2,keyasint,omitempty"` // seqs up to Upto that stay
+	Free []uint64    `cbor:"3,keyasint,omitempty"` // seqs that an earlier command kept
+	Lost []SessionID `cbor:"4,keyasint,omitempty"`
+}
+
+func (c *PlainEvict) valid() bool {
+	return !slices.ContainsFunc(c.Lost, func(id SessionID) bool { return !validSession(id) })
+}

@@ -81,6 +81,8 @@ var table = []row{
 	kind[PlainTrim](104, 2),
 	kind[Claimed](kindClaimed, 3),
 	alone(kind[PlainCount](106, 3)),
+	kind[PlainDrain](107, 3),
+	alone(kind[PlainEvict](108, 3)),
 	// RaiseLevel belongs to level 1, because it leads from level 1 to 2. Package cluster proposes it once all members
 	// know the new level.
 	alone(kind[RaiseLevel](90, 1)),

@@ -17,10 +17,8 @@ const plainGrace = time.Hour
 
 // countRetained has the bytes of retained values counted that were stored before level 3.
 func (d *Duties) countRetained(ctx context.Context) {
-	head := d.Store.PlainHead()
-	for more := d.Store.Level() >= 3 && head.Retained > 0 && !head.IsCounted; more; {
-		r, ok := d.propose(ctx, &command.PlainCount{})
-		more = ok && r.Present
+	if head := d.Store.PlainHead(); d.Store.Level() >= 3 && head.Retained > 0 && !head.IsCounted {
+		d.repeat(ctx, &command.PlainCount{})
 	}
 }
 
@@ -44,39 +42,71 @@ func (d *Duties) trimPlain(ctx context.Context) error {
 		return l.Age > 0 && m.TS < now-l.Age.Milliseconds() || l.Bytes > 0 && m.Bytes+l.Bytes <= head.Newest.Bytes
 	}
 	due := func(m *storage.PlainMessage) bool { return excess(m) || m.TS < now-plainGrace.Milliseconds() }
-	if oldest, err := d.Store.PlainFrom(head.Trimmed.Seq); err != nil || oldest == nil || !due(oldest) {
+	oldest, err := d.Store.PlainFrom(0)
+	if err != nil || oldest == nil || oldest.Seq > head.Trimmed.Seq && !due(oldest) {
 		return err
 	}
-	needed, err := d.Store.PlainNeeded()
+	lastDue, err := d.lastWhere(due)
 	if err != nil {
 		return err
 	}
-	if err := d.trimWhile(ctx, false, func(m *storage.PlainMessage) bool { return m.Seq < needed && due(m) }); err != nil {
+	readers, err := d.Store.PlainReaders(lastDue)
+	if err != nil {
 		return err
 	}
-	return d.trimWhile(ctx, true, excess)
+	needed := lastDue + 1
+	for _, r := range readers {
+		needed = min(needed, r.Oldest())
+	}
+	unneeded, err := d.lastWhere(func(m *storage.PlainMessage) bool { return m.Seq < needed })
+	if err != nil || unneeded > head.Trimmed.Seq && !d.repeat(ctx, &command.PlainTrim{Upto: unneeded}) {
+		return err
+	}
+	upto, err := d.lastWhere(excess)
+	switch {
+	case err != nil:
+	case d.Store.Level() >= 3:
+		err = d.evict(ctx, min(upto, lastDue), readers)
+	case upto > unneeded:
+		d.Logger.Warn("messages of plain topics are removed although a stored session may need them; " +
+			"raise limits.plain_log_age or limits.plain_log_bytes, or lower limits.session_expiry")
+		d.repeat(ctx, &command.PlainTrim{Upto: upto, Forced: true})
+	}
+	return err
 }
 
-// trimWhile removes the oldest messages for which remove is true. If it is true for a message, it must be so for all
-// earlier ones.
-func (d *Duties) trimWhile(ctx context.Context, forced bool, remove func(*storage.PlainMessage) bool) (err error) {
+// lastWhere returns the seq of the newest message for which f is true, and at least the seq up to which the log is trimmed.
+// If f is true for a message, it must be so for all earlier ones.
+func (d *Duties) lastWhere(f func(*storage.PlainMessage) bool) (seq uint64, err error) {
 	head := d.Store.PlainHead()
 	n := sort.Search(int(head.Newest.Seq-head.Trimmed.Seq), func(i int) bool {
 		m, readErr := d.Store.PlainFrom(head.Trimmed.Seq + 1 + uint64(i))
 		err = errors.Join(err, readErr)
-		return m == nil || !remove(m)
+		return m == nil || !f(m)
 	})
-	if err != nil || n == 0 {
-		return err
-	}
-	cmd := &command.PlainTrim{Upto: head.Trimmed.Seq + uint64(n), Forced: forced}
-	if forced {
-		d.Logger.Warn("messages of plain topics are removed although a stored session may need them; " +
-			"raise limits.plain_log_age or limits.plain_log_bytes, or lower limits.session_expiry")
-	}
+	return head.Trimmed.Seq + uint64(n), err
+}
+
+// repeat proposes a command until its result has no Present, and reports whether it succeeded.
+func (d *Duties) repeat(ctx context.Context, cmd command.Command) bool {
 	for {
 		if r, ok := d.propose(ctx, cmd); !ok || !r.Present {
-			return nil
+			return ok && r.Outcome == command.Done
 		}
 	}
+}
+
+// drainGroups lets the shared groups continue that have stopped in the middle of the log.
+func (d *Duties) drainGroups(ctx context.Context) time.Duration {
+	groups, err := d.Store.DueGroups()
+	if err != nil {
+		d.Logger.Error("read shared groups", "err", err)
+		return time.Minute
+	}
+	for _, group := range groups {
+		if _, ok := d.propose(ctx, &command.PlainDrain{Group: group}); !ok {
+			return time.Second
+		}
+	}
+	return never
 }

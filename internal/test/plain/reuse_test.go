@@ -1,10 +1,14 @@
 package plain
 
 import (
+	"bytes"
+	"log/slog"
 	"testing"
 
 	"github.com/mochi-mqtt/server/v2/packets"
 
+	"github.com/madang-chat/madang/internal/app"
+	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
@@ -44,4 +48,30 @@ func TestPacketIDOfADeadClientIsFree(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The backup has a packet id whose PUBREL came later.
+func TestPacketIDInABackupIsFree(t *testing.T) {
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		n, o := testcluster.Start(t, testcluster.Options{Dir: t.TempDir()}), options{User: "ann", ClientID: "c", Keep: true}
+		unreleased(t, n, o, "t", "on", false)
+		var backup bytes.Buffer
+		if err := n.Backup(&backup); err != nil {
+			t.Fatal(err)
+		}
+		n.Stop()
+		var c config.Config
+		c.Node.Name, c.Node.DataDir = "restored", t.TempDir()
+		if _, err := app.Restore(&c, &backup, slog.New(slog.DiscardHandler), func(err error) { t.Error(err) }); err != nil {
+			t.Fatal(err)
+		}
+		n = testcluster.Start(t, testcluster.Options{Dir: c.Node.DataDir, Set: []string{"node.name=" + c.Node.Name}})
+		writer, pk := dial(t, n, o).on("t", 2), message("t", "on", 2)
+		if pk.PacketID = 1; !writer.Connack.SessionPresent {
+			t.Fatal("the backup has no session")
+		}
+		writer.send(pk, message("t", "later", 2))
+		writer.expect(pk)
+	})
 }
