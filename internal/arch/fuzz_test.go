@@ -47,6 +47,7 @@ var fuzzedBy = map[string]string{
 	"hooks/topic.parseRooms":            "FuzzParsePublish",
 	"hooks/topic.parseUsers":            "FuzzParsePublish",
 	"internal/lab/bench.parseHex":       "FuzzFindStamp",
+	"storage/command.decodeClaimed":     "FuzzCommand",
 	"internal/wire.Unmarshal":           "FuzzCommand",
 	"storage/command.DecodeShared":      "FuzzCommand",
 	"storage/command.decode":            "FuzzCommand",
