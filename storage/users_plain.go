@@ -50,14 +50,10 @@ func isPlainMessageOf(_, v []byte, u UserKey) bool {
 }
 
 func (t *tx) forgetPlainMessage(x *deleteTarget, k []byte) {
-	if len(k) != len(plainLogKey(0)) || kv.LastNumber(k) <= t.plain.head.Trimmed.Seq {
+	if len(k) != len(plainLogKey(0)) {
 		return
 	}
-	m := t.plainMessage(k) // first, since this batch may have rewritten it
-	if m == nil {
-		m = t.storedPlain(kv.LastNumber(k))
-	}
-	switch {
+	switch m := t.storedPlain(kv.LastNumber(k)); {
 	case m == nil || !m.isFrom(x.user):
 	case x.next.Deleted == command.Erase:
 		t.set(k, m.erased().appendTo(nil))

@@ -14,7 +14,10 @@ import (
 )
 
 // newFields are fields that a release does not know, as "Command.Field", with the level that writes them first.
-var newFields = map[string]int{"RoomSet.Attributes": 2, "Import.Lines.Room.Attributes": 2, "Take.PlainWill": 2}
+var newFields = map[string]int{
+	"RoomSet.Attributes": 2, "Import.Lines.Room.Attributes": 2, "Take.PlainWill": 2,
+	"PlainPublish.MaxRetainedBytes": 3, "PlainPublish.IsFirst": 3, "Take.PlainWill.MaxRetainedBytes": 3, "Take.PlainWill.IsFirst": 3,
+}
 
 // TestCommandBytes checks that today's build encodes and decodes each command of a release in the same way. The levels
 // of the release must have no other command, and no command may have a field that the release would ignore.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/mochi-mqtt/server/v2/packets"
 
+	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
@@ -70,6 +71,22 @@ func TestQuietSessionsKeepTheirMessages(t *testing.T) {
 		if m, err := n.Store().PlainFrom(0); err != nil || m.Seq <= n.Store().PlainHead().Trimmed.Seq {
 			t.Errorf("message %d is still kept: %v", m.Seq, err)
 		}
+	})
+}
+
+func TestKeptMessagesAreErased(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		n, o := testcluster.Start(t, testcluster.Options{Set: []string{smallLog}}), options{ClientID: "c", Keep: true}
+		dial(t, n, o).on("t", 1).Disconnect()
+		for _, user := range []string{"zelda", "ann"} {
+			dial(t, n, options{User: user}).send(message("t", user, 1))
+		}
+		flood(t, n, "busy")
+		chat.MustRequest(t, n, chat.Login(t, n, "admin"), "DELETE /users/zelda?mode=erase", "")
+		sim.Sleep(t, 5*time.Second)
+		n.Restart()
+		dial(t, n, o).expect(message("t", "ann", 1))
 	})
 }
 
