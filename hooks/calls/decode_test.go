@@ -124,7 +124,7 @@ func TestDecode(t *testing.T) {
 		`{"list":[{"User":"a","user":"b"}]}`:                                    `it has "user" twice`,
 		`{"of":{"a":1,"a":2}}`:                                                  `it has "a" twice`,
 		`{"x":1,"x":2}`:                                                         `it has "x" twice`,
-		`{"seq":`:                                                               "unexpected end of JSON input",
+		`{"seq":`:                                                               "the JSON is not valid: it ends too early; close every string, bracket and brace",
 	} {
 		err := Decode([]byte(body), new(in))
 		if got := ""; err != nil {
