@@ -35,6 +35,7 @@ var lineMistakes = func() (all []lineMistake) {
 	}{
 		{`^ *\t\s*\S`, "the line is indented with a tab; indent with spaces", false},
 		{`^ *(?:- +)?(?:\w+:)? *[\x{a0}\x{2000}-\x{200b}\x{202f}\x{3000}\x{feff}]`, "the line has a special space, as text from web pages does; type the spaces again", true},
+		{"^ *```", "the line is a fence of Markdown, copied with the example; remove it", false},
 		{`^ *(//|;|/\*)`, "a comment begins with #, not with $1", false},
 		{`^\[(\w+)[\w.]*\]$`, "the file is YAML, not INI or TOML; write `$1:` and indent its keys below it", false},
 		{`KEY *=`, "write `$1: value`, with a colon instead of =", false},

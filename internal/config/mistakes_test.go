@@ -61,6 +61,7 @@ func TestMistakes(t *testing.T) {
 		"limits:\n  message: 256K\n  packet: 1.5 GiB\n  connection_bytes: 4Mi\n  window: 10,000\n  connections: 50k",
 		"limits:\n  ack_wait: 30 s\n  stalled: 5min\n  session_expiry: 2 weeks\n  dedupe_window: 1M",
 		"webhooks:\n- name: a\n  url: https://a.example\n- name: b\nlog:\n  level: info",
+		"```yaml\nlog: {}\n```",
 		"log: {level: info}}",
 		"\ufeffnode:\r\n  name:\ta # the host's \"name\"\r\nauth:\r\n  admins: [\r\n    ann,\r\n  ]\r\n  plain_topics: '#'",
 	} {

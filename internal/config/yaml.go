@@ -91,7 +91,7 @@ func (r *yamlReader) fail(line int, key, format string, args ...any) {
 	}
 }
 
-// line returns the line with that number, "" if there is none.
+// line returns a line by its number, or "" for a number outside the file.
 func (r *yamlReader) line(number int) string {
 	if number < 1 || number > len(r.lines) {
 		return ""
