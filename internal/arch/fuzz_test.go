@@ -26,6 +26,7 @@ var fuzzedBy = map[string]string{
 	"broker/transport.parseProxyHeader": "FuzzProxyHeader",
 	"broker/transport.parseProxyText":   "FuzzProxyHeader",
 	"broker/transport.parseHop":         "FuzzForwarded",
+	"hooks/acl.parseRule":               "FuzzACL",
 	"hooks/auth.ParseScopes":            "FuzzServiceKeyLine",
 	"hooks/auth.decodeObject":           "FuzzVerifyToken",
 	"hooks/auth.parseToken":             "FuzzVerifyToken",
