@@ -13,7 +13,7 @@ import (
 // The presence of a user is sent only to clients that may see it. A filter that names a user is checked by itself, and
 // gets nothing while its client may not see that user. A filter with a wildcard covers the client's own user and the
 // mutual contacts. The store is read outside the worker: when the filter begins, and when a relation or a shared room
-// of the two users changes.
+// of the two users changes. Reads can finish in any order, so only the result of the newest one counts.
 
 // followed has the users whose presence a client follows. The worker owns it.
 type followed struct {
@@ -22,12 +22,17 @@ type followed struct {
 	contacts   bool                    // a filter covers the mutual contacts
 	all        bool                    // a filter covers all users ($all/)
 	allPending bool                    // send the presence of all followed users, because pending had too many
+
+	contactsRead uint64   // number of the newest read of the contacts
+	perhapsGone  []string // users whom that read must hide unless they are contacts
 }
 
 // followedUser is the state of one named user.
 type followedUser struct {
 	may  bool
-	sent int // online devices in the last message, -1 = none sent
+	sent int    // online devices in the last message, -1 = none sent
+	read uint64 // number of the newest read of may
+	give bool   // send the presence after that read, even if may does not change
 }
 
 // hasUsers reports whether the client follows any user.
@@ -123,15 +128,20 @@ func (w *worker) sendUsers(c *Subscriber, s *Subscription) {
 // sendContacts sends a client the presence of its mutual contacts. Users in perhaps that are not among them are sent as
 // offline.
 func (w *worker) sendContacts(c *Subscriber, perhaps ...string) {
+	w.presenceReads++
+	read := w.presenceReads
+	c.followed.contactsRead, c.followed.perhapsGone = read, append(c.followed.perhapsGone, perhaps...)
 	w.p.read(func() {
 		known, err := w.p.cfg.Visibility.Knows(c.Session.NS, c.Session.User)
 		if err != nil {
 			w.p.log.Error("read a user's contacts for presence", "user", c.Session.User, "err", err)
 		}
 		w.post(func() {
-			if c.detached || !c.followed.contacts {
+			if c.detached || !c.followed.contacts || c.followed.contactsRead != read {
 				return
 			}
+			perhaps := c.followed.perhapsGone
+			c.followed.perhapsGone = nil
 			for _, user := range known {
 				w.markUserPending(c, user, true)
 			}
@@ -147,6 +157,13 @@ func (w *worker) sendContacts(c *Subscriber, perhaps ...string) {
 // checkMaySee checks whether a client may see a user that its filter names. A client that may see the user only now
 // gets the presence. With give, a client that already could gets it too.
 func (w *worker) checkMaySee(c *Subscriber, user string, give bool) {
+	asked, follows := c.followed.named[user]
+	if !follows {
+		return
+	}
+	w.presenceReads++
+	asked.read, asked.give = w.presenceReads, asked.give || give
+	c.followed.named[user] = asked
 	id := c.Identity()
 	w.p.read(func() {
 		may, err := w.p.cfg.Visibility.SeesUser(id, user)
@@ -155,16 +172,17 @@ func (w *worker) checkMaySee(c *Subscriber, user string, give bool) {
 		}
 		w.post(func() {
 			l, follows := c.followed.named[user]
-			if c.detached || !follows {
+			if c.detached || !follows || l.read != asked.read {
 				return
 			}
 			was, online := l.may, l.sent > 0
-			if l.may = may; !may {
+			if l.may, l.give = may, false; !may {
 				l.sent = -1
+				delete(c.followed.pending, user)
 			}
 			c.followed.named[user] = l
 			switch {
-			case may && (give || !was):
+			case may && (asked.give || !was):
 				w.markUserPending(c, user, true)
 			case !may && online:
 				w.hideUser(c, user)
