@@ -9,7 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 )
 
-// cachedRoutes returns the routes whose answers clients may keep and revalidate, by the pattern of the mux: those that
+// cachedRoutes returns the routes whose answers apps may keep and revalidate, by the pattern of the mux: those that
 // return JSON to an identified caller and change nothing. It adds the status 304 to their description.
 func cachedRoutes(doc *huma.OpenAPI) map[string]bool {
 	all := map[string]bool{}
@@ -54,9 +54,6 @@ func (w *etagWriter) Write(b []byte) (int, error) {
 		tag = `"` + tag
 		h := w.Header()
 		h.Set("ETag", tag)
-		// A shared cache must not store the answer, and a browser must ask again: the caller may have lost access, and
-		// another user may have logged in.
-		h.Set("Cache-Control", "private, no-cache")
 		h.Add("Vary", "Authorization, Madang-As")
 		if w.drop = hasTag(w.known, tag); w.drop {
 			h.Del("Content-Type")

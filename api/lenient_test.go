@@ -188,7 +188,7 @@ func TestETag(t *testing.T) {
 	r.do("alice", "POST /rooms/priv/messages", "one")
 	w := r.do("alice", page, "")
 	tag := w.Header().Get("ETag")
-	if h := w.Header(); w.Code != 200 || len(tag) != 34 || h.Get("Cache-Control") != "private, no-cache" || !strings.Contains(h.Get("Vary"), "Authorization") {
+	if h := w.Header(); w.Code != 200 || len(tag) != 34 || h.Get("Cache-Control") != "no-store" || !strings.Contains(h.Get("Vary"), "Authorization") {
 		t.Fatalf("%d %v", w.Code, h)
 	}
 	for _, known := range []string{tag, "W/" + tag, `"other", ` + tag} {

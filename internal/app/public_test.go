@@ -127,9 +127,6 @@ func checkStrict(t *testing.T, text string, a said) {
 		return
 	}
 	for name, begins := range strict {
-		if name == "Cache-Control" && a.header.Get("ETag") != "" {
-			begins = "private, no-cache"
-		}
 		if got := a.header.Get(name); got == "" || !strings.HasPrefix(got, begins) {
 			t.Errorf("%.80q: %d with %s %q", text, a.status, name, got)
 		}
