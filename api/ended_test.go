@@ -45,3 +45,29 @@ func TestPollsAndStreamsEndWithTheirUser(t *testing.T) {
 		}
 	}
 }
+
+// An export or an import that has begun does not go on after a logout.
+func TestExportsAndImportsEndWithTheirUser(t *testing.T) {
+	r := newRig(t).rooms()
+	r.do("bob", "POST /rooms/pub/messages", "secret", "Content-Type: text/plain")
+	whole := httptest.NewRecorder()
+	r.ServeHTTP(whole, request("admin", "GET /rooms/pub/export", ""))
+	if !strings.Contains(whole.Body.String(), "secret") {
+		t.Fatalf("before: %d %s", whole.Code, whole.Body)
+	}
+	r.tokens.Now = func(auth.Identity) (auth.Identity, error) {
+		return auth.Identity{}, &auth.Refusal{Code: auth.CodeUnauthenticated, Title: "this was logged out"}
+	}
+	w := httptest.NewRecorder()
+	r.ServeHTTP(w, request("admin", "POST /rooms/copy/import", whole.Body.String()))
+	if w.Code != http.StatusUnauthorized {
+		t.Errorf("import: %d %s", w.Code, w.Body)
+	}
+	w = httptest.NewRecorder()
+	defer func() {
+		if aborted := recover(); aborted != http.ErrAbortHandler || strings.Contains(w.Body.String(), "secret") { //nolint:errorlint // the value of the panic
+			t.Errorf("export: %v, %s", aborted, w.Body)
+		}
+	}()
+	r.ServeHTTP(w, request("admin", "GET /rooms/pub/export", ""))
+}

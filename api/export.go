@@ -13,6 +13,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
+	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/clock"
@@ -56,13 +57,13 @@ func (a *API) registerExport(h huma.API) {
 		if err := a.await(ctx, in.Consistency); err != nil {
 			return nil, fail(err)
 		}
-		return a.export(in.AcceptEncoding, func() (*calls.Export, error) { return a.cfg.Calls.ExportRoom(identityOf(ctx), in.Room) })
+		return a.export(identityOf(ctx), in.AcceptEncoding, func() (*calls.Export, error) { return a.cfg.Calls.ExportRoom(identityOf(ctx), in.Room) })
 	})
 	huma.Register(h, lines("user.export"), func(ctx context.Context, in *exportUserRequest) (*huma.StreamResponse, error) {
 		if err := a.await(ctx, in.Consistency); err != nil {
 			return nil, fail(err)
 		}
-		return a.export(in.AcceptEncoding, func() (*calls.Export, error) { return a.cfg.Calls.ExportUser(identityOf(ctx), in.User) })
+		return a.export(identityOf(ctx), in.AcceptEncoding, func() (*calls.Export, error) { return a.cfg.Calls.ExportUser(identityOf(ctx), in.User) })
 	})
 	imports := a.operation("room.import")
 	imports.Errors = append(imports.Errors, http.StatusRequestEntityTooLarge)
@@ -77,7 +78,8 @@ func (a *API) registerExport(h huma.API) {
 			r, w := humago.Unwrap(hc)
 			got, err := func() (calls.ImportedRoom, error) {
 				defer a.importing.Store(false) // before the rest of a refused body is read
-				return a.cfg.Calls.ImportRoom(r.Context(), identityOf(hc.Context()), in.Room, r.Body)
+				id := identityOf(hc.Context())
+				return a.cfg.Calls.ImportRoom(r.Context(), id, in.Room, &whileLoggedIn{r: r.Body, calls: a.cfg.Calls, id: id})
 			}()
 			control := http.NewResponseController(w)
 			_ = control.SetWriteDeadline(clock.Deadline(exportStep))
@@ -104,7 +106,7 @@ func answerJSON(w http.ResponseWriter, v any) {
 
 // export streams an export. If it fails, the connection is cut, so that the client notices that the export is
 // incomplete.
-func (a *API) export(accept string, of func() (*calls.Export, error)) (*huma.StreamResponse, error) {
+func (a *API) export(id auth.Identity, accept string, of func() (*calls.Export, error)) (*huma.StreamResponse, error) {
 	e, err := of()
 	if err != nil {
 		return nil, fail(err)
@@ -122,7 +124,9 @@ func (a *API) export(accept string, of func() (*calls.Export, error)) (*huma.Str
 		if r.Method == http.MethodHead {
 			return
 		}
-		out := bufio.NewWriterSize(&patient{w: w, control: http.NewResponseController(w), step: exportStep}, exportPart)
+		out := bufio.NewWriterSize(&whileLoggedIn{
+			w: &patient{w: w, control: http.NewResponseController(w), step: exportStep}, calls: a.cfg.Calls, id: id,
+		}, exportPart)
 		var to io.Writer = out
 		end := out.Flush
 		if takesGzip(accept) {
@@ -140,6 +144,35 @@ func (a *API) export(accept string, of func() (*calls.Export, error)) (*huma.Str
 			panic(http.ErrAbortHandler)
 		}
 	}}, nil
+}
+
+// whileLoggedIn passes on the parts of an export or an import until the caller's login is ended. The token may expire
+// meanwhile.
+type whileLoggedIn struct {
+	r     io.Reader
+	w     io.Writer
+	calls *calls.Calls
+	id    auth.Identity
+}
+
+func (l *whileLoggedIn) check() error {
+	l.id.Expires = time.Time{}
+	return l.calls.StillThere(l.id)
+}
+
+func (l *whileLoggedIn) Write(p []byte) (int, error) {
+	if err := l.check(); err != nil {
+		return 0, err
+	}
+	return l.w.Write(p)
+}
+
+func (l *whileLoggedIn) Read(p []byte) (int, error) {
+	n, err := l.r.Read(p)
+	if ended := l.check(); ended != nil {
+		return 0, ended
+	}
+	return n, err
 }
 
 // takesGzip reports whether the client accepts gzip.

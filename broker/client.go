@@ -52,6 +52,7 @@ type client struct {
 	// Safe for concurrent use.
 	fenced         atomic.Bool                      // the log has given the session to a newer connection
 	withheld       atomic.Bool                      // a message got no answer, so later ones get none either
+	removed        atomic.Bool                      // a call has removed its device
 	noWill         atomic.Bool                      // a DISCONNECT came that does not ask for the will
 	sentDisconnect atomic.Bool                      // a DISCONNECT came, possibly one that asks for the will
 	calling        atomic.Int32                     // running calls

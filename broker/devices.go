@@ -80,11 +80,19 @@ func (b *Broker) clientsFor(q *deviceQuestion) (out []*client) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, id := range ids {
-		if c := b.sessions[id]; c != nil && (q.Device == "" || q.Device == id.Client) && (q.Except == "" || q.Except != id.Client) {
+		if c := b.sessions[id]; c != nil && q.covers(c) {
 			out = append(out, c)
 		}
 	}
 	return out
+}
+
+// covers reports whether a question is about a connection. Except for signals, the device of its token names it too.
+func (q *deviceQuestion) covers(c *client) bool {
+	names := func(device string) bool {
+		return device == c.Session.Client || q.Signal == nil && device == c.Identity().TokenDevice
+	}
+	return (q.Device == "" || names(q.Device)) && (q.Except == "" || !names(q.Except))
 }
 
 // connected describes these connections, as many as fit into an answer.
@@ -92,7 +100,7 @@ func (b *Broker) connected(q *deviceQuestion) (out []calls.Connected) {
 	size := 0
 	for _, c := range b.clientsFor(q) {
 		x := c.describe()
-		if size += 256 + 6*len(x.Device); size > maxDeviceAnswer {
+		if size += 256 + 6*(len(x.Device)+len(x.Login)); size > maxDeviceAnswer {
 			break
 		}
 		out = append(out, x)
@@ -110,7 +118,12 @@ func (c *client) describe() calls.Connected {
 		protocol = "mqtt 3.1"
 	}
 	offset := c.b.clock.WallOffset()
+	login := c.Identity().TokenDevice
+	if login == c.Session.Client {
+		login = ""
+	}
 	return calls.Connected{
+		Login:  login,
 		Device: c.Session.Client, Node: c.b.cfg.Node, Protocol: protocol, Transport: c.Conn.Transport(),
 		Address: c.Conn.RemoteAddr().Addr().String(), Since: c.since + offset, LastActive: c.LastRead.Load() + offset,
 	}
@@ -121,6 +134,7 @@ func (c *client) describe() calls.Connected {
 func (b *Broker) closeConnections(ctx context.Context, q *deviceQuestion) {
 	all := b.clientsFor(q)
 	for _, c := range all {
+		c.removed.Store(true)
 		c.closeAfterAnswer(frame.ReasonAdministrative)
 	}
 	limit := time.NewTimer(disconnectWait)

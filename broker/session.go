@@ -10,6 +10,7 @@ import (
 	"github.com/mochi-mqtt/server/v2/packets"
 
 	"github.com/madang-chat/madang/broker/frame"
+	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/problem"
@@ -118,6 +119,9 @@ func (b *Broker) finish(c *client) {
 	left := c.Detach(how)
 	b.presence.End(c.Online, how, c.LastRead.Load())
 	unfinished := c.Answers.Drain(b.ctx)
+	if c.will != nil && c.hasLoginEnded() {
+		c.noWill.Store(true)
+	}
 	if c.will != nil && !c.noWill.Load() {
 		b.publishWillLater(c)
 	}
@@ -176,8 +180,8 @@ func (b *Broker) publishWillLater(c *client) {
 // publishWill publishes the will of a connection. The will of a stored session is in the log and is published from there,
 // unless it is a live value.
 func (b *Broker) publishWill(c *client) {
-	if u, err := b.cfg.Store.User(c.Session.NS, c.Session.User); err == nil && u != nil && u.InactiveReason() != "" {
-		return // a deleted user publishes nothing more; for messages the log checks it too
+	if c.hasLoginEnded() { // during the will delay
+		return
 	}
 	switch a := c.will.action; {
 	case a.Append != nil && !c.Stored:
@@ -209,7 +213,16 @@ func (b *Broker) proposeWill(c *client, will *command.Append) {
 	})
 }
 
-// usersChanged rechecks the connections of users who were logged out, disabled or deleted.
+// hasLoginEnded reports whether the client's login was ended, so that its will must not be published. An expired token
+// does not count.
+func (c *client) hasLoginEnded() bool {
+	id := c.Identity()
+	id.Expires = time.Time{}
+	_, err := c.b.cfg.Auth.Recheck(id)
+	return c.removed.Load() || err != nil && auth.AsRefusal(err).Code == auth.CodeUnauthenticated
+}
+
+// usersChanged rechecks the connections of users of whom logins have ended.
 func (b *Broker) usersChanged(users map[storage.UserKey]storage.UserChange) {
 	var affected []*client
 	b.mu.Lock()
@@ -342,6 +355,10 @@ func (b *Broker) takeSession(c *client, pk *packets.Packet, expiry uint32) (pres
 	}
 	if b.cfg.Store.Level() >= 3 && c.mayUsePlain() {
 		take.MayUsePlain, take.MaxPlainSessions = true, b.limits().PlainSessions
+	}
+	if b.cfg.Store.Level() >= 3 {
+		take.Login = new(auth.LoginOf(c.Identity()))
+		take.Login.Token = "" // the connection can get another token
 	}
 	if c.will != nil && c.will.action.Live == nil {
 		take.Will, take.PlainWill, take.WillDelay = c.will.action.Append, c.will.plain, c.will.delay

@@ -20,6 +20,8 @@ type DeviceKeys struct {
 	Device string `cbor:"1,keyasint"` // client id
 	Keys   []byte `cbor:"2,keyasint"` // JSON, which only apps understand
 	At     int64  `cbor:"3,keyasint"` // log time (ms) when they were set
+
+	Login *command.Login `cbor:"4,keyasint,omitempty"` // since level 3: the login that set them
 }
 
 // deviceKeysRecord has the devices of a user in byte order.
@@ -53,6 +55,9 @@ func (r *deviceKeysRecord) find(device string) (int, bool) {
 
 func (t *tx) putDeviceKeys(c *command.PutDeviceKeys) command.Result {
 	k := UserKey{NS: c.Device.NS, User: c.Device.User}
+	if r := t.checkLogin(k.NS, k.User, c.Login); r.Outcome != command.Done {
+		return r
+	}
 	if c.Keys == nil {
 		return command.Result{Present: !t.deleteDeviceKeys(c.Device)}
 	}
@@ -60,13 +65,17 @@ func (t *tx) putDeviceKeys(c *command.PutDeviceKeys) command.Result {
 	i, has := rec.find(c.Device.Client)
 	switch {
 	case has && string(rec.Devices[i].Keys) == string(c.Keys):
+		if c.Login != nil { // they now end with this login
+			rec.Devices[i].Login = c.Login
+			t.setDeviceKeys(k, rec)
+		}
 		return command.Result{Present: true, TS: rec.Devices[i].At}
 	case !has && len(rec.Devices) >= MaxKeyDevices:
 		return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf("%d devices have published keys, which is the limit; remove a device that is no longer used", MaxKeyDevices)}
 	case !has:
 		rec.Devices = slices.Insert(rec.Devices, i, DeviceKeys{Device: c.Device.Client})
 	}
-	rec.Devices[i].Keys, rec.Devices[i].At = c.Keys, t.now
+	rec.Devices[i].Keys, rec.Devices[i].At, rec.Devices[i].Login = c.Keys, t.now, c.Login
 	t.setDeviceKeys(k, rec)
 	return command.Result{TS: t.now}
 }

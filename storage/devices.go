@@ -24,6 +24,8 @@ type Push struct {
 	Provider string `cbor:"1,keyasint"`
 	Token    string `cbor:"2,keyasint"`
 	At       int64  `cbor:"3,keyasint"` // log time (ms) when it was set; written by Apply
+
+	Login *command.Login `cbor:"4,keyasint,omitempty"` // since level 3: the login that set it
 }
 
 // PushOf has the tokens of one device.
@@ -49,6 +51,9 @@ func (t *tx) readPushRecord(ns, user string) (rec pushRecord) {
 }
 
 func (t *tx) setPushes(ns, user string, rec pushRecord) {
+	if t.level >= 3 {
+		t.releasePushes(UserKey{NS: ns, User: user}, &rec)
+	}
 	if len(rec.Devices) == 0 {
 		t.del(pushKey(ns, user))
 		return
@@ -60,6 +65,16 @@ func (t *tx) setPush(c *command.SetPush) command.Result {
 	if t.level >= 2 && t.deleted(c.Session.NS, c.Session.User) {
 		return t.checkAccount(c.Session.NS, c.Session.User)
 	}
+	if r := t.checkLogin(c.Session.NS, c.Session.User, c.Login); r.Outcome != command.Done {
+		return r
+	}
+	k := UserKey{NS: c.Session.NS, User: c.Session.User}
+	push := Push{Provider: c.Provider, Token: c.Token, At: t.now, Login: c.Login}
+	if t.level >= 3 && c.Token != "" {
+		t.indexOldPushes()
+		t.takePush(k.NS, &push)
+		t.deletePushesIf(k, func(_ string, p *Push) bool { return p.isSame(&push) }) // the index may still lack the user
+	}
 	rec := t.readPushRecord(c.Session.NS, c.Session.User)
 	of := PushOf{Device: c.Session.Client}
 	if i := indexPush(rec, c.Session.Client); i >= 0 {
@@ -68,7 +83,7 @@ func (t *tx) setPush(c *command.SetPush) command.Result {
 	}
 	of.Tokens = slices.DeleteFunc(of.Tokens, func(p Push) bool { return p.Provider == c.Provider })
 	if c.Token != "" {
-		of.Tokens = append(of.Tokens, Push{Provider: c.Provider, Token: c.Token, At: t.now})
+		of.Tokens = append(of.Tokens, push)
 	}
 	if n := len(of.Tokens); n > PushPerDevice {
 		of.Tokens = of.Tokens[n-PushPerDevice:]
@@ -84,6 +99,9 @@ func (t *tx) setPush(c *command.SetPush) command.Result {
 		rec.Devices = slices.Delete(rec.Devices, oldest, oldest+1)
 	}
 	t.setPushes(c.Session.NS, c.Session.User, rec)
+	if t.level >= 3 && rec.find(&push) != nil {
+		t.setPushOwner(k, &push)
+	}
 	return command.Result{TS: t.now}
 }
 
@@ -102,12 +120,30 @@ func (t *tx) deletePushTokens(id SessionID) bool {
 	return i >= 0
 }
 
+// deletePushesIf removes the tokens of a user for which ends returns true.
+func (t *tx) deletePushesIf(k UserKey, ends func(device string, p *Push) bool) {
+	rec, changed := t.readPushRecord(k.NS, k.User), false
+	for i := range rec.Devices {
+		d := &rec.Devices[i]
+		n := len(d.Tokens)
+		d.Tokens = slices.DeleteFunc(d.Tokens, func(p Push) bool { return ends(d.Device, &p) })
+		changed = changed || len(d.Tokens) < n
+	}
+	if changed {
+		rec.Devices = slices.DeleteFunc(rec.Devices, func(d PushOf) bool { return len(d.Tokens) == 0 })
+		t.setPushes(k.NS, k.User, rec)
+	}
+}
+
 func (t *tx) endDevice(c *command.EndDevice) command.Result {
 	had := t.deletePushTokens(c.Session)
 	had = t.deleteRenewal(c.Session) || had
 	had = t.deleteDeviceKeys(c.Session) || had
 	rec := t.session(c.Session)
 	if rec != nil {
+		if t.level >= 3 {
+			rec.Will, rec.PlainWill = nil, nil
+		}
 		t.endSession(c.Session, rec)
 	}
 	return command.Result{Present: had || rec != nil}

@@ -45,6 +45,7 @@ const (
 	prefixUserIndex     = 'p'
 	prefixActive        = 'a'
 	prefixPush          = 'd'
+	prefixPushOwner     = 'o'
 	prefixRenewal       = 'k'
 	prefixDeviceKeys    = 'e'
 	prefixUserSettings  = 's'

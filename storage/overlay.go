@@ -56,9 +56,12 @@ func (t *tx) eachKey(from, to []byte, f func(k, v []byte)) {
 }
 
 // firstNames returns the first n keys with a prefix in byte order, without the prefix. It sees the same keys as eachKey.
-func (t *tx) firstNames(prefix []byte, n int) (names []string) {
+func (t *tx) firstNames(prefix []byte, n int) []string { return t.namesFrom(prefix, "", n) }
+
+// namesFrom is firstNames for the names that are not below from.
+func (t *tx) namesFrom(prefix []byte, from string, n int) (names []string) {
 	if !t.removed(prefix) {
-		if err := kv.ScanRange(t.s.db, prefix, kv.End(prefix), func(k, _ []byte) (bool, error) {
+		if err := kv.ScanRange(t.s.db, append(slices.Clip(prefix), from...), kv.End(prefix), func(k, _ []byte) (bool, error) {
 			if _, over := t.written[string(k)]; !over {
 				names = append(names, string(k[len(prefix):]))
 			}
@@ -68,7 +71,7 @@ func (t *tx) firstNames(prefix []byte, n int) (names []string) {
 		}
 	}
 	for k, v := range t.written {
-		if name, ok := strings.CutPrefix(k, string(prefix)); ok && v != nil {
+		if name, ok := strings.CutPrefix(k, string(prefix)); ok && v != nil && name >= from {
 			names = append(names, name)
 		}
 	}

@@ -119,6 +119,10 @@ func userRecords() []recordKind {
 			prefix: string(prefixActive), owner: ofUser, check: decodesWith(decodeActive), showsNamespace: true,
 			deleteUser: singleKey, exportUser: duty{line: "active"},
 		},
+		{ // o ns 00 hash: the user who has a push token; o: progress of indexing older tokens (push_owners.go)
+			prefix: string(prefixPushOwner), owner: ofUser, check: (*verifier).pushOwner,
+			deleteUser: duty{run: func(t *tx, x *deleteTarget) { t.releasePushes(x.user, &pushRecord{}) }}, exportUser: isDerived,
+		},
 		{ // d ns 00 user: push tokens of the user's devices (devices.go)
 			prefix: string(prefixPush), owner: ofUser, cbor: []any{pushRecord{}}, check: (*verifier).checkPushRecord,
 			deleteUser: singleKey, exportUser: duty{line: "push"},

@@ -20,6 +20,33 @@ type Renewal struct {
 	Sum    []byte `cbor:"2,keyasint"` // hash of the secret
 	Used   int64  `cbor:"3,keyasint"` // log time (ms) of the login or the last use
 	Until  int64  `cbor:"4,keyasint"` // log time (ms) at which it expires if it is not used
+
+	// Since level 3.
+	Login      *command.Login `cbor:"5,keyasint,omitempty"`
+	Generation uint64         `cbor:"6,keyasint,omitempty"` // the newest that was issued
+	Previous   uint64         `cbor:"7,keyasint,omitempty"` // the generation that was used last
+	Rotated    int64          `cbor:"8,keyasint,omitempty"` // log time (ms) at which Generation was issued
+}
+
+// rotationGrace is how long, in ms, a repeated rotation returns the same generation. Two tabs of a browser that renew
+// one login at the same time then both get it.
+const rotationGrace = 60_000
+
+// use records the use of a generation, and issues the next one if that is due. It returns false for an outdated
+// generation: the secret then has two holders.
+func (r *Renewal) use(c *command.Renew, now int64) bool {
+	switch {
+	case c.Generation >= r.Generation: // above it after the restore of a backup
+		r.Generation, r.Previous = c.Generation, c.Generation
+		if c.Rotate {
+			r.Generation, r.Rotated = r.Generation+1, now
+		}
+	case c.Generation != r.Previous:
+		return false
+	case now-r.Rotated > rotationGrace: // the answer was lost, or its receiver is another holder
+		r.Generation, r.Rotated = r.Generation+1, now
+	}
+	return true
 }
 
 // renewalRecord has the secrets of a user. The one used longest ago is the first.
@@ -53,16 +80,28 @@ func (t *tx) renew(c *command.Renew) command.Result {
 	if !c.New && (i < 0 || rec.Secrets[i].Until <= t.now || subtle.ConstantTimeCompare(rec.Secrets[i].Sum, c.Sum) == 0) {
 		return command.Result{Outcome: command.NotFound, Detail: "the device has no such renewal secret"}
 	}
+	if r := t.checkLogin(k.NS, k.User, c.Login); r.Outcome != command.Done {
+		return r
+	}
+	next := Renewal{Device: c.Device.Client, Sum: c.Sum, Login: c.Login, Generation: c.Generation}
+	if !c.New {
+		if next = rec.Secrets[i]; !next.use(c, t.now) {
+			if t.logout(&command.Logout{Key: k, Device: next.Device, Keep: c.Keep}).Outcome != command.Done {
+				t.logout(&command.Logout{Key: k, All: true})
+			}
+			return command.Result{Present: true}
+		}
+	}
 	rec.Secrets = slices.DeleteFunc(rec.Secrets, func(r Renewal) bool {
 		return r.Device == c.Device.Client || r.Until <= t.now
 	})
-	until := t.now + min(max(c.TTL, 0), maxTTL)
-	rec.Secrets = append(rec.Secrets, Renewal{Device: c.Device.Client, Sum: c.Sum, Used: t.now, Until: until})
+	next.Used, next.Until = t.now, t.now+min(max(c.TTL, 0), maxTTL)
+	rec.Secrets = append(rec.Secrets, next)
 	if n := len(rec.Secrets); n > MaxRenewals {
 		rec.Secrets = rec.Secrets[n-MaxRenewals:]
 	}
 	t.setRenewals(k, rec)
-	res := command.Result{TS: until}
+	res := command.Result{TS: next.Until, Seq: next.Generation}
 	if u := t.user(k); u != nil {
 		res.Epoch = u.Logouts
 	}

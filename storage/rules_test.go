@@ -51,6 +51,13 @@ var rulesOfLevels = map[string]string{
 	"repeatDeletion":    "TestErasureTakesAllWordsFromLevel3",
 
 	"checkConditionBy": "TestConditionsFromLevel3",
+
+	"endAllLogins":      "TestEndingsByLevel",
+	"endDevice":         "TestEndingsByLevel",
+	"endLogins":         "TestEndingsByLevel",
+	"endLoginsByChange": "TestEndingsByLevel",
+	"setPushes":         "TestPushTokenHasOneOwner",
+	"willHasEnded":      "TestEndingsByLevel",
 }
 
 // releasedRules counts the comparisons with each level that a release has. These levels are closed, so a count never

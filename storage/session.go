@@ -30,6 +30,7 @@ type sessionRecord struct {
 	NeverResumed   bool                     `cbor:"15,keyasint,omitempty"` // since level 2: only one connection has used it
 	Plain          []command.Subscription   `cbor:"16,keyasint,omitempty"` // since level 2: filters on plain topics
 	PlainWill      *command.PlainPublish    `cbor:"17,keyasint,omitempty"` // since level 2
+	Login          *command.Login           `cbor:"23,keyasint,omitempty"` // since level 3: of the last connection
 }
 
 func (rec *sessionRecord) hasWill() bool { return rec.Will != nil || rec.PlainWill != nil }
@@ -120,6 +121,9 @@ func (t *tx) sessionPosition(rec *sessionRecord) (pos uint64, ended int64) {
 }
 
 func (t *tx) take(c *command.Take) command.Result {
+	if r := t.checkLogin(c.Session.NS, c.Session.User, c.Login); r.Outcome != command.Done {
+		return r
+	}
 	rec := t.session(c.Session)
 	present := rec != nil && !c.Clean
 	var pos uint64
@@ -150,7 +154,7 @@ func (t *tx) take(c *command.Take) command.Result {
 	t.meta.Epoch++
 	next := &sessionRecord{
 		Epoch: t.meta.Epoch, Node: c.Node, Boot: c.Boot, Expiry: c.Expiry,
-		Will: c.Will, WillDelay: c.WillDelay, Backlog: c.Backlog, Pos: t.meta.Pos,
+		Will: c.Will, WillDelay: c.WillDelay, Backlog: c.Backlog, Pos: t.meta.Pos, Login: c.Login,
 	}
 	if t.level >= 2 {
 		next.NeverResumed, next.PlainWill = !present, c.PlainWill
@@ -388,6 +392,9 @@ func (t *tx) publishWill(id SessionID, rec *sessionRecord) command.Result {
 	}
 	if p := t.account(UserKey{NS: id.NS, User: user}); p != nil && rec.Epoch <= p.epoch {
 		return command.Result{Outcome: command.Forbidden, Detail: "the user was deleted"} // also if the name has been assigned again since
+	}
+	if t.willHasEnded(id, rec) {
+		return command.Result{Outcome: command.Forbidden, Detail: "the login has ended"}
 	}
 	if rec.PlainWill != nil {
 		return t.publishPlainWill(*rec.PlainWill)

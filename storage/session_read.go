@@ -29,6 +29,8 @@ type Session struct {
 	Previous  []command.Unacknowledged // publishes that the current connection may repeat; see Unacknowledged
 	HasWill   bool
 	WillDue   int64 // log time (ms) at which the will is published; valid with HasWill, while disconnected
+
+	LoginDevice string // device of the token with which it was last opened, "" = none
 }
 
 // Session returns a stored session from a consistent snapshot, or nil for an unknown session.
@@ -98,6 +100,9 @@ func readSession(r pebble.Reader, id SessionID, b []byte) (*Session, error) {
 		ID: id, Epoch: rec.Epoch, Connected: ended == 0, Node: rec.Node, Boot: rec.Boot, Expiry: rec.Expiry,
 		EndedAt: ended, Pos: pos, SentUntil: rec.SentUntil, Filters: rec.Filters, Backlog: rec.Backlog, Previous: rec.Previous,
 		Plain: rec.Plain, HasWill: rec.hasWill(),
+	}
+	if rec.Login != nil {
+		out.LoginDevice = rec.Login.Device
 	}
 	if out.HasWill && ended != 0 {
 		out.WillDue = rec.willDue(ended)

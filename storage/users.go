@@ -15,8 +15,6 @@ import (
 const (
 	MaxAttributes     = 32
 	MaxAttributeBytes = 4 << 10 // of all names and values together
-	maxEndings        = 64      // logouts of one device or token whose tokens have not expired yet
-	sessionsPerEnd    = 256     // sessions that one command removes; the others expire, or end at a reconnect
 )
 
 // AttributeLevel is the attribute that messages of the user show as from.level, if it is an integer.
@@ -44,15 +42,7 @@ type userRecord struct {
 	Page       *command.DeletedTo  `cbor:"14,keyasint,omitempty"` // progress of the deletion; nil = finished, or not deleted
 	GoneEpoch  uint64              `cbor:"15,keyasint,omitempty"` // sessions up to this epoch are of a deleted user
 	Removed    *Removed            `cbor:"16,keyasint,omitempty"` // by the deletion; nil before its first page, and at level 1
-}
-
-// Ending is a logout of one device or one token.
-type Ending struct {
-	Device  string `cbor:"1,keyasint,omitempty"`
-	Token   string `cbor:"2,keyasint,omitempty"` // id
-	Logouts uint64 `cbor:"3,keyasint"`           // value of the user's Logouts after it
-	At      int64  `cbor:"4,keyasint"`           // log time
-	Until   int64  `cbor:"5,keyasint"`           // log time at which the last affected token expires
+	Spared     *command.Login      `cbor:"20,keyasint,omitempty"` // since level 3: the login that EndedAll does not end
 }
 
 func userKey(k UserKey) []byte { return appendName(key(prefixUser, k.NS), k.User) }
@@ -196,6 +186,9 @@ func (t *tx) putUser(c *command.PutUser) command.Result {
 	if r := t.checkCondition(c.If, rec.version); r.Outcome != command.Done {
 		return r
 	}
+	if r := t.checkLogin(c.Key.NS, c.Key.User, c.Login); r.Outcome != command.Done {
+		return r
+	}
 	created := rec == nil || rec.Created == 0
 	next := userRecord{}
 	if rec != nil {
@@ -220,12 +213,10 @@ func (t *tx) putUser(c *command.PutUser) command.Result {
 	if rec != nil && !created && equalUsers(rec, &next) {
 		return command.Result{Present: true, TS: rec.Updated}
 	}
-	if c.Hash != nil || next.Disabled {
-		t.deleteRenewals(c.Key)
-	}
+	ended := t.endLoginsByChange(c, rec, &next)
 	next.Updated = max(t.now, next.Updated, 1)
 	t.updateUserIndex(c.Key, rec, &next)
-	t.setUser(c.Key, &next, UserChange{Ended: next.Disabled, Renamed: renamed(rec, &next)})
+	t.setUser(c.Key, &next, UserChange{Ended: ended, Renamed: renamed(rec, &next)})
 	return command.Result{Created: created, TS: next.Updated}
 }
 
@@ -324,71 +315,6 @@ func (t *tx) updateUserIndex(k UserKey, was, is *userRecord) {
 			t.setUncached(userIndexKey(k, fold), []byte{recordVersion})
 		}
 	}
-}
-
-func (t *tx) logout(c *command.Logout) command.Result {
-	rec := t.user(c.Key)
-	if rec == nil {
-		rec = &userRecord{}
-	}
-	next := *rec
-	next.Logouts++
-	switch {
-	case c.All:
-		t.endEverything(c.Key, &next)
-	case c.Device != "" || c.Token != "":
-		next.Endings = slices.DeleteFunc(slices.Clone(next.Endings), func(e Ending) bool {
-			return e.Until <= t.now || e.Device == c.Device && e.Token == c.Token
-		})
-		if len(next.Endings) >= maxEndings {
-			return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf("at most %d logouts can be stored; log out everywhere instead", maxEndings)}
-		}
-		next.Endings = append(next.Endings, Ending{
-			Device: c.Device, Token: c.Token, Logouts: next.Logouts, At: t.now, Until: t.now + min(max(c.Keep, 0), maxTTL),
-		})
-		if c.Device != "" {
-			id := SessionID{NS: c.Key.NS, User: c.Key.User, Client: c.Device}
-			t.deleteRenewal(id)
-			t.deleteDeviceKeys(id)
-			if s := t.session(id); s != nil {
-				t.endSession(id, s)
-			}
-		}
-	default:
-		return command.Result{Outcome: command.Conflict, Detail: "a logout must name a device or a token, or be for all of them"}
-	}
-	t.setUser(c.Key, &next, UserChange{Ended: true})
-	return command.Result{TS: t.now}
-}
-
-// endEverything ends all sessions, tokens and renewal secrets of a user, and removes the keys of their devices.
-func (t *tx) endEverything(k UserKey, rec *userRecord) {
-	t.endTokens(rec)
-	t.deleteRenewals(k)
-	t.deleteAllDeviceKeys(k)
-	t.endSessions(k)
-}
-
-// endTokens records that all tokens and sessions of the user up to now are invalid.
-func (t *tx) endTokens(rec *userRecord) {
-	rec.EndedAll, rec.NotBefore, rec.Endings, rec.EndedEpoch = rec.Logouts, t.now, nil, t.meta.Epoch
-}
-
-// endSessions ends at most sessionsPerEnd sessions of a user. The others expire, and are discarded if their device
-// reconnects.
-func (t *tx) endSessions(k UserKey) {
-	for _, c := range t.firstNames(key(prefixSession, k.NS, k.User), sessionsPerEnd) {
-		id := SessionID{NS: k.NS, User: k.User, Client: unescapeName(c)}
-		if s := t.session(id); s != nil {
-			t.endSession(id, s)
-		}
-	}
-}
-
-// loggedOut reports whether a stored session ended with a logout from everything.
-func (t *tx) loggedOut(id SessionID, s *sessionRecord) bool {
-	rec := t.user(UserKey{NS: id.NS, User: id.User})
-	return rec != nil && s.Epoch <= rec.EndedEpoch
 }
 
 // userCounts are counters of a user for limits.

@@ -24,9 +24,10 @@ type User struct {
 	Deletion   *Deletion // nil unless a deletion is in progress
 	Removed    *Removed  // what the deletion removed until now; nil = not known
 
-	Logouts   uint64 // number of logouts
-	EndedAll  uint64 // value of Logouts after the last logout from everything
-	NotBefore int64  // log time (ms) of that logout
+	Logouts   uint64         // number of logouts
+	EndedAll  uint64         // value of Logouts after the last logout from everything
+	NotBefore int64          // log time (ms) of that logout
+	Spared    *command.Login // the login that it did not end; nil = none
 	Endings   []Ending
 }
 
@@ -64,15 +65,19 @@ func decodeUser(k UserKey, b []byte) (*User, error) {
 	if err := decodeRecord(b, &rec); err != nil {
 		return nil, fmt.Errorf("user %q: %w", k.User, err)
 	}
+	return rec.asUser(k), nil
+}
+
+func (rec *userRecord) asUser(k UserKey) *User {
 	u := &User{
 		Key: k, There: rec.Created != 0, Name: rec.Name, Hash: rec.Hash, Attributes: rec.Attributes, Level: levelOf(rec.Attributes),
 		Created: rec.Created, Updated: rec.Updated, Disabled: rec.Disabled, Deleted: rec.Deleted, Removed: rec.Removed,
-		Logouts: rec.Logouts, EndedAll: rec.EndedAll, NotBefore: rec.NotBefore, Endings: rec.Endings,
+		Logouts: rec.Logouts, EndedAll: rec.EndedAll, NotBefore: rec.NotBefore, Spared: rec.Spared, Endings: rec.Endings,
 	}
 	if rec.Page != nil {
 		u.Deletion = &Deletion{Key: k, Mode: rec.Deleted, Run: rec.Logouts, To: *rec.Page}
 	}
-	return u, nil
+	return u
 }
 
 // Deletions returns at most limit unfinished deletions.

@@ -279,9 +279,9 @@ func TestLogout(t *testing.T) {
 	if err != nil || u.There || len(u.Endings) != 2 || u.Logouts != 2 || u.EndedAll != 0 {
 		t.Errorf("%+v, %v", u, err)
 	}
-	for i := range maxEndings {
+	for i := range maxEndingsLevel2 {
 		r := l.do(&command.Logout{Key: someone("ann"), Token: fmt.Sprint(i), Keep: 1000})
-		if want := i >= maxEndings-2; (r.Outcome == command.Limit) != want {
+		if want := i >= maxEndingsLevel2-2; (r.Outcome == command.Limit) != want {
 			t.Fatalf("logout %d: %v", i, r.Outcome)
 		}
 	}

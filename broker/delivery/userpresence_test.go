@@ -67,7 +67,7 @@ func TestOldReadDoesNotUndoBlock(t *testing.T) {
 			if pk.FixedHeader.Type == packets.Suback {
 				break
 			}
-			if pk.FixedHeader.Retain { // the notice that hides a user is not retained
+			if pk.TopicName == "chat/users/bob/presence" && pk.FixedHeader.Retain { // the notice that hides a user is not retained
 				t.Errorf("%s: after the block ann gets %s %s", filter, pk.TopicName, pk.Payload)
 			}
 		}

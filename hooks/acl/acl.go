@@ -37,6 +37,11 @@ func (p *Policy) zones() (filters []string) {
 	return filters
 }
 
+// Names reports whether the ACL file has rules for this very user. p may be nil.
+func (p *Policy) Names(ns, user string) bool {
+	return p != nil && p.File != nil && user != "" && ns == topic.DefaultNamespace && len(p.File.users[user]) > 0
+}
+
 // IsPlain reports whether a topic is outside the chat tree, or a filter can match such a topic.
 func IsPlain(name string) bool {
 	switch first, _, _ := strings.Cut(name, "/"); first {

@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"cmp"
 	"context"
 	"net/netip"
 	"strings"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // Accounts has the users in the replicated log: registered users, and users with a recorded logout. *storage.Store
@@ -100,31 +102,22 @@ func checkEnded(id Identity, u *storage.User) *Refusal {
 	if why := u.InactiveReason(); why != "" {
 		return unauthenticated(why)
 	}
-	if predatesLogout(id, u.EndedAll, u.NotBefore) {
+	if l := LoginOf(id); u.HasEnded(&l) {
 		return loggedOut(id)
-	}
-	for i := range u.Endings {
-		switch e := &u.Endings[i]; {
-		case e.Token != "" && e.Token == id.TokenID:
-			return errLoggedOut()
-		case e.Device != "" && (e.Device == id.Device || e.Device == id.TokenDevice) && predatesLogout(id, e.Logouts, e.At):
-			return loggedOut(id)
-		}
 	}
 	return nil
 }
 
-// predatesLogout reports whether the identity was established before a logout. logouts is the number of that logout and at its
-// time in ms. Tokens of the broker contain the number of logouts at their issue, so no clock is compared. Other tokens
-// only have the second of their issue; in case of doubt they count as older.
-func predatesLogout(id Identity, logouts uint64, at int64) bool {
-	if logouts == 0 {
-		return false
+// LoginOf returns an identity in the form in which the log decides whether it has ended.
+func LoginOf(id Identity) command.Login {
+	l := command.Login{
+		ID: cmp.Or(id.LoginID, id.TokenID), Device: id.TokenDevice, Client: id.Device, Token: id.TokenID,
+		Password: id.Password, Logouts: id.Logouts,
 	}
 	if id.Method == MethodJWT {
-		return id.Issued.Unix() <= at/1000
+		l.External, l.Issued = true, id.Issued.Unix()
 	}
-	return id.Logouts < logouts
+	return l
 }
 
 // loggedOut returns the refusal for an identity that a logout has ended. A token without iat counts as older than every

@@ -200,3 +200,13 @@ func TestRegisterTokens(t *testing.T) {
 		t.Error("a token for a name of the broker's")
 	}
 }
+
+// A login whose password is changed while it is being hashed would count as newer than the change.
+func TestPasswordChangesDuringLogin(t *testing.T) {
+	a := &accounts{users: map[string]*storage.User{"chat/ann": registered(t, "old")}}
+	c, next := newChain(t, Config{Accounts: a}), registered(t, "new")
+	next.Logouts, next.EndedAll = 1, 1
+	c.hashed = func(cost) { a.users["chat/ann"] = next }
+	_, err := c.Authenticate(t.Context(), login("ann", "old"))
+	wantRefusal(t, err, CodeUnauthenticated, "wrong password")
+}

@@ -48,6 +48,7 @@ type files struct {
 	users    *userTable      // nil without auth.users_file
 	costs    []*passwordHash // one for each cost in use; they match no password
 	keys     keyring
+	signers  map[string][]string // fingerprints of the keys
 	services []serviceKey
 }
 
@@ -140,6 +141,9 @@ func (c *Chain) load() (*files, error) {
 		return nil, err
 	}
 	loaded := &files{keys: keys}
+	if loaded.signers, err = keys.fingerprints(); err != nil {
+		return nil, fmt.Errorf("auth.jwt.public_key_file: %w", err)
+	}
 	if c.cfg.JWT.HMACSecretFile != "" {
 		warnReadable(c.cfg.JWT.HMACSecretFile, c.log)
 	}
@@ -327,9 +331,8 @@ func (c *Chain) VerifyToken(ctx context.Context, token string) (Identity, error)
 // Login checks a user name and password and issues a token that is valid until expires. The identity is the one that
 // the token represents. The error is a *Refusal.
 //
-// The token contains the user but no roles, which are looked up at every use. It ends with a logout, and when the user
-// is deleted or removed from the users file. A new password does not end it. The token of a login by the hook also
-// contains the display name and the role that the hook gave.
+// The token contains the user but no roles, which are looked up at every use. It ends with its login (storage.Ending).
+// The token of a login by the hook also contains the display name and the role that the hook gave.
 func (c *Chain) Login(
 	ctx context.Context, user, password string, addr netip.Addr,
 ) (token string, expires time.Time, id Identity, err error) {
@@ -425,7 +428,14 @@ func (c *Chain) Recheck(id Identity) (Identity, error) {
 		if !c.exists(id) {
 			return Identity{}, errUserGone()
 		}
+		// Tokens end by the log instead: they may come from a node whose file has another hash of the same password.
+		if id.Method == MethodPassword && id.Password != c.filePassword(id.Login()) {
+			return Identity{}, unauthenticated("the password has changed; log in again")
+		}
 	default:
+		if id.Signer != "" && !c.files.Load().hasSigner(id.Signer) {
+			return Identity{}, unauthenticated("the key that signed the token was removed; get a new token")
+		}
 		return id, nil // a token is valid until it expires; a guest has no roles
 	}
 	return c.withRoles(id), nil

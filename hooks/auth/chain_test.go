@@ -271,11 +271,13 @@ func TestReload(t *testing.T) {
 	}
 	_, err = c.Authenticate(ctx, login("alice", "one"))
 	wantRefusal(t, err, CodeUnauthenticated, "wrong password")
-	if _, err := c.Authenticate(ctx, login("alice", "two")); err != nil {
+	_, err = c.Recheck(id)
+	wantRefusal(t, err, CodeUnauthenticated, "the password has changed")
+	if id, err = c.Authenticate(ctx, login("alice", "two")); err != nil {
 		t.Error(err)
 	}
 	if _, err := c.Recheck(id); err != nil {
-		t.Errorf("recheck of a user who is still there: %v", err)
+		t.Errorf("recheck of a login with the new password: %v", err)
 	}
 	copyFile(t, cheapUsers(t, map[string]string{"bob": "x"}), path)
 	if err := c.Reload(); err != nil {

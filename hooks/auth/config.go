@@ -36,11 +36,12 @@ func (c JWTConfig) keys() bool {
 
 // Config configures New. With the zero value every login is refused.
 type Config struct {
-	Trust            bool     // every password is accepted for every user; "admin" is admin
-	UsersFile        string   // users and passwords; "" = none
-	Accounts         Accounts // registered users; nil = none
-	ServiceKeysFile  string   // "" = none
-	Guest            string   // GuestOff (default), GuestRead or GuestPlain
+	Trust            bool       // every password is accepted for every user; "admin" is admin
+	UsersFile        string     // users and passwords; "" = none
+	Accounts         Accounts   // registered users; nil = none
+	Level            func() int // of the cluster; nil = 2
+	ServiceKeysFile  string     // "" = none
+	Guest            string     // GuestOff (default), GuestRead or GuestPlain
 	JWT              JWTConfig
 	DefaultNamespace string   // default "chat"
 	Admins           []string // logins that are admin of their namespace, except by a JWT of another issuer

@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/base32"
-	"encoding/base64"
 	"fmt"
 	"strings"
 	"sync/atomic"
@@ -123,9 +122,13 @@ func (b *brokerKey) issue(id Identity, use, via string, ttl time.Duration) (stri
 		"iss": brokerIssuer, "aud": brokerIssuer, "sub": id.Login(), "iat": now.Unix(), "exp": expires.Unix(),
 		"use": use, "via": via,
 	}
-	var unique [12]byte
-	rand.Read(unique[:]) // never fails
-	payload["jti"] = base64.RawURLEncoding.EncodeToString(unique[:])
+	payload["jti"] = newID()
+	if id.LoginID != "" {
+		payload["sid"] = id.LoginID
+	}
+	if id.Password != "" {
+		payload["pw"] = id.Password
+	}
 	if id.Name != "" && (use != useLogin || via == MethodHook) { // for other logins, the name is looked up
 		payload["name"] = id.Name
 	}

@@ -43,6 +43,9 @@ func (c *Chain) firstDecision(ctx context.Context, checks []loginCheck, l hooks.
 		l.User = user // a hook sees one spelling of each user
 	}
 	for _, check := range checks {
+		if check.method == MethodPassword {
+			return c.storedPassword(ctx, check, l)
+		}
 		account, err := check.CheckLogin(ctx, l)
 		if err != nil {
 			return Identity{}, err
@@ -52,6 +55,25 @@ func (c *Chain) firstDecision(ctx context.Context, checks []loginCheck, l hooks.
 		}
 	}
 	return Identity{}, undecided
+}
+
+// storedPassword authenticates by the users file or a registered password. It refuses the login if the password changes
+// during the check, since the login would count as newer than that change.
+func (c *Chain) storedPassword(ctx context.Context, check loginCheck, l hooks.Login) (Identity, error) {
+	checked := c.currentPassword(l.User)
+	account, err := check.CheckLogin(ctx, l)
+	if err != nil {
+		return Identity{}, err
+	}
+	id, err := c.admit(acceptedLogin(l.User, account.User), account, check.method)
+	if err != nil {
+		return Identity{}, err
+	}
+	id.Password = c.filePassword(id.Login())
+	if c.currentPassword(l.User) != checked {
+		return Identity{}, errWrongPassword()
+	}
+	return id, nil
 }
 
 // acceptedLogin returns the login name of an account. A user without a namespace stays in the one that the client named.
@@ -69,7 +91,7 @@ func (c *Chain) admit(login string, a *hooks.Account, method string) (Identity, 
 	if err != nil {
 		return Identity{}, unauthenticated(err.Error())
 	}
-	id := Identity{Namespace: namespace, User: user, Method: method, AdminByHook: a.Admin, Expires: a.Expires}
+	id := Identity{Namespace: namespace, User: user, Method: method, LoginID: newID(), AdminByHook: a.Admin, Expires: a.Expires}
 	if id.Expired(clock.Now()) {
 		return Identity{}, unauthenticated("the account has expired")
 	}

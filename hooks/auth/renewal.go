@@ -2,14 +2,14 @@ package auth
 
 import (
 	"context"
-	"crypto/rand"
 	"crypto/sha256"
-	"encoding/base64"
+	"maps"
 	"net/netip"
 	"time"
 
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // useRenewal is the use of a renewal secret. A device gets it after a login with a password, and exchanges it for new
@@ -17,6 +17,9 @@ import (
 //
 // The secret is a JWT of the broker, so a node can refuse invented ones without asking the log. It has no expiry: the
 // log decides how long it is valid.
+//
+// From level 3 on, a secret names its login (claim sid) and its generation (claim gen). Its generations differ only in
+// that number, so every node can repeat the answer to a rotation.
 const useRenewal = "renewal"
 
 // Renewal is a renewal secret and its place in the log.
@@ -25,6 +28,11 @@ type Renewal struct {
 	Device storage.SessionID
 	Sum    []byte        // hash that the log stores
 	TTL    time.Duration // validity after a use
+
+	// The following are zero for a secret of level 2.
+	Login      command.Login
+	Generation uint64
+	SecretOf   func(generation uint64) (string, error)
 }
 
 // Renewed is the answer of the log to the use of a renewal secret.
@@ -54,15 +62,32 @@ func (c *Chain) LoginRenewable(
 	if key == nil {
 		return "", time.Time{}, Renewal{}, errNotReady()
 	}
-	var unique [16]byte
-	rand.Read(unique[:]) // never fails
-	secret, err := sign(key, brokerKeyID, map[string]any{
-		"use": useRenewal, "sub": id.Login(), "dev": device, "jti": base64.RawURLEncoding.EncodeToString(unique[:]),
-	})
+	payload := claims{"use": useRenewal, "sub": id.Login(), "dev": device, "jti": newID()}
+	if c.cfg.Level != nil && c.cfg.Level() >= 3 {
+		payload["sid"], payload["pw"], payload["trust"] = id.LoginID, id.Password, c.cfg.Trust
+		r = c.rotatingRenewal(id, key, payload, 1)
+		r.Secret, err = r.SecretOf(1)
+		return token, expires, r, err
+	}
+	secret, err := sign(key, brokerKeyID, payload)
 	if err != nil {
 		return "", time.Time{}, Renewal{}, err
 	}
 	return token, expires, c.renewal(id, secret, hash), nil
+}
+
+// rotatingRenewal returns the place of a secret of level 3 in the log, without the secret. The stored hash does not
+// cover the password, so that the login that changes the password keeps its secret.
+func (c *Chain) rotatingRenewal(id Identity, key []byte, payload claims, generation uint64) Renewal {
+	r := c.renewal(id, payload.text("jti"), nil)
+	r.Secret, r.Login, r.Generation = "", LoginOf(id), generation
+	r.Login.Token = "" // the secret outlives the token
+	r.SecretOf = func(generation uint64) (string, error) {
+		next := maps.Clone(payload)
+		next["gen"] = generation
+		return sign(key, brokerKeyID, next)
+	}
+	return r
 }
 
 // renewal returns the place of a secret in the log. The stored hash covers that of the password, so that a new password
@@ -94,7 +119,7 @@ func (c *Chain) Renew(
 	if err := c.paused(key); err != nil {
 		return "", time.Time{}, err
 	}
-	_, byBroker, refusal := c.verify(ctx, secret)
+	t, byBroker, refusal := c.verify(ctx, secret)
 	switch {
 	case refusal != nil && refusal.Code != CodeUnauthenticated:
 		return "", time.Time{}, refusal
@@ -111,7 +136,18 @@ func (c *Chain) Renew(
 			return "", time.Time{}, c.renewalFailed(key)
 		}
 	}
-	got, err := use(c.renewal(id, secret, hash))
+	r, payload := c.renewal(id, secret, hash), claims(decodeObject(t.payload))
+	if !c.cfg.Trust {
+		id.Password = c.filePassword(id.Login())
+	}
+	if id.LoginID = payload.text("sid"); id.LoginID != "" {
+		if payload.text("pw") != id.Password || payload["trust"] != c.cfg.Trust {
+			return "", time.Time{}, c.renewalFailed(key)
+		}
+		generation, _ := payload.count("gen")
+		r = c.rotatingRenewal(id, c.broker.get(), payload, generation)
+	}
+	got, err := use(r)
 	if err != nil {
 		return "", time.Time{}, err
 	}
@@ -143,5 +179,5 @@ func (c *Chain) renewalFailed(key backOffKey) *Refusal {
 	if pause, first := c.back.failed(key); first {
 		c.log.Warn("many invalid renewal secrets; slowing them down", "user", key.login, "addr", key.addr, "pause", pause)
 	}
-	return unauthenticated("the renewal secret is not valid any more: it was not used for too long, or ended with a logout or a new password; log in with the password")
+	return unauthenticated("the renewal secret is not valid any more: it was not used for too long, was replaced, or ended with a logout or a new password; log in with the password")
 }

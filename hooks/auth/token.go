@@ -29,6 +29,7 @@ type token struct {
 	signed    string // header and payload as encoded in the token
 	payload   string
 	signature []byte
+	signer    string // set by Chain.verify; see Identity.Signer
 }
 
 // looksLikeToken reports whether a password has the form of a JWT. That is three parts in base64url, separated by dots,

@@ -29,16 +29,20 @@ func (c *Chain) verify(ctx context.Context, s string) (t token, byBroker bool, r
 		}
 		return t, true, nil
 	}
-	return t, false, c.verifyExternal(ctx, t)
+	loaded := c.files.Load()
+	for i := range loaded.keys[t.alg] {
+		if t.verifiedBy(loaded.keys[t.alg][i : i+1]) {
+			t.signer = loaded.signers[t.alg][i]
+			return t, false, nil
+		}
+	}
+	return t, false, c.verifyByKeySet(ctx, t)
 }
 
-func (c *Chain) verifyExternal(ctx context.Context, t token) *Refusal {
-	fromFile := c.files.Load().keys[t.alg]
-	if t.verifiedBy(fromFile) {
-		return nil
-	}
+// verifyByKeySet checks the signature of a token that no key of a file verifies.
+func (c *Chain) verifyByKeySet(ctx context.Context, t token) *Refusal {
 	if c.jwks == nil || t.alg == "HS256" {
-		if len(fromFile) == 0 {
+		if len(c.files.Load().keys[t.alg]) == 0 {
 			return unauthenticated("no key for the token's algorithm is configured here")
 		}
 		return errBadSignature()
@@ -86,7 +90,7 @@ func (c *Chain) identify(t token, byBroker bool) (Identity, error) {
 		return Identity{}, refusal
 	}
 	if !id.Guest {
-		id.TokenID = tokenID(t.signed)
+		id.TokenID, id.Signer = tokenID(t.signed), t.signer
 	}
 	return c.begin(id)
 }
@@ -168,6 +172,7 @@ func (c *Chain) identifyOwn(p claims) (Identity, *Refusal) {
 		case via == MethodHook, via == MethodTrust && !c.cfg.Trust, !c.exists(id):
 			return Identity{}, errUserGone()
 		}
+		id.LoginID, id.Password = p.text("sid"), p.text("pw")
 		id.Logouts, _ = p.count("lo")
 		return c.withRoles(id), nil
 	}

@@ -18,7 +18,7 @@ func (c *Calls) refuseImitation(id auth.Identity, ns, user string) error {
 		return nil
 	}
 	if c.cfg.Auth.Imitates(ns, user) {
-		return problem.New(problem.Conflict, "The name %s is taken, or looks like one that is taken; choose another.", user)
+		return nameTaken(user)
 	}
 	same, err := c.cfg.Store.User(ns, user)
 	if err != nil {
@@ -35,6 +35,10 @@ func (c *Calls) refuseImitation(id auth.Identity, ns, user string) error {
 		return problem.New(problem.Conflict, "The name %s looks like %s, which is taken; choose another.", user, like)
 	}
 	return nil
+}
+
+func nameTaken(user string) error {
+	return problem.New(problem.Conflict, "The name %s is taken, or looks like one that is taken; choose another.", user)
 }
 
 // refuseBrokerName refuses a display name with which a user could speak for the broker. Users who have such a name keep

@@ -87,24 +87,26 @@ type Config struct {
 	Store Store
 	Auth  Tokens
 
-	Before           *beforesend.Client      // the before-send hook, asked before a message is committed; nil = no hook
-	DefaultNamespace string                  // "chat"
-	Node             string                  // shown by whoami; "" = not shown
-	Limits                                   // initial limits; see SetLimits
-	AutoCreate       command.RoomKind        // kind of rooms that are created by their first message; 0 = off
-	RoomMembers      int                     // of a room; 0 = no limit
-	Rooms            *quota.Quotas           // limits for the messages of a room; nil = no limits
-	Refusals         *limit.Refusals         // counts rpc calls that a limit refuses; nil = not counted
-	Register         string                  // who may register: RegisterOpen, RegisterToken, RegisterClosed (the default)
-	Registers        *quota.Quotas           // limits for registrations per address; nil = no limits
-	OwnAttributes    []string                // attributes that users may set for themselves; "*" = all but the level
-	NoSearch         bool                    // this node has no search index
-	SettleWait       time.Duration           // how long a write waits until this node's store shows it; 3 s
-	RPCWait          time.Duration           // time limit for a call by Dispatch; 10 s
-	Logger           *slog.Logger            // default: nothing is logged
-	Online           Online                  // connected users; default: none
-	Relations        hooks.Relations         // contacts and blocks; nil = none
-	Audit            func(audit AuditedRead) // called for reads that need the role admin or auditor; nil = log them
+	Level            func() int                 // of the cluster; nil = 2
+	InACL            func(ns, user string) bool // reports whether auth.acl_file has a section for a user; nil = never
+	Before           *beforesend.Client         // the before-send hook, asked before a message is committed; nil = no hook
+	DefaultNamespace string                     // "chat"
+	Node             string                     // shown by whoami; "" = not shown
+	Limits                                      // initial limits; see SetLimits
+	AutoCreate       command.RoomKind           // kind of rooms that are created by their first message; 0 = off
+	RoomMembers      int                        // of a room; 0 = no limit
+	Rooms            *quota.Quotas              // limits for the messages of a room; nil = no limits
+	Refusals         *limit.Refusals            // counts rpc calls that a limit refuses; nil = not counted
+	Register         string                     // who may register: RegisterOpen, RegisterToken, RegisterClosed (the default)
+	Registers        *quota.Quotas              // limits for registrations per address; nil = no limits
+	OwnAttributes    []string                   // attributes that users may set for themselves; "*" = all but the level
+	NoSearch         bool                       // this node has no search index
+	SettleWait       time.Duration              // how long a write waits until this node's store shows it; 3 s
+	RPCWait          time.Duration              // time limit for a call by Dispatch; 10 s
+	Logger           *slog.Logger               // default: nothing is logged
+	Online           Online                     // connected users; default: none
+	Relations        hooks.Relations            // contacts and blocks; nil = none
+	Audit            func(audit AuditedRead)    // called for reads that need the role admin or auditor; nil = log them
 }
 
 // Limits are the settings that may change while the node runs. 0 = no limit, except where a default is given.
@@ -161,6 +163,12 @@ func New(cfg Config) *Calls {
 	setDefault(&cfg.Register, RegisterClosed)
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
+	}
+	if cfg.Level == nil {
+		cfg.Level = func() int { return 2 }
+	}
+	if cfg.InACL == nil {
+		cfg.InACL = func(string, string) bool { return false }
 	}
 	c := &Calls{cfg: cfg, log: cfg.Logger.With("component", "calls")}
 	c.created = rate.Sometimes{First: 10, Interval: time.Second}

@@ -77,10 +77,13 @@ func (c *Calls) SetKeys(ctx context.Context, id auth.Identity, in KeysSetInput) 
 	if err := onlyUsers(id, "devices"); err != nil {
 		return KeysSet{}, err
 	}
+	if err := c.protectConfigured(id, id.Namespace, id.User); err != nil {
+		return KeysSet{}, err
+	}
 	if in.Device == "" || !topic.ValidClientID(in.Device) {
 		return KeysSet{}, badDevice()
 	}
-	cmd := &command.PutDeviceKeys{Device: storage.SessionID{NS: id.Namespace, User: id.User, Client: in.Device}}
+	cmd := &command.PutDeviceKeys{Device: storage.SessionID{NS: id.Namespace, User: id.User, Client: in.Device}, Login: c.LoginOf(id)}
 	if in.Keys != nil && string(in.Keys) != "null" {
 		keys, err := compactJSON(in.Keys)
 		if err != nil {

@@ -19,6 +19,8 @@ const (
 	maxDevices  = 1000 // in a list
 	maxProvider = 32   // characters
 	maxPush     = 1024 // bytes of a token
+
+	maxOldLogouts = 32 // devices whose tokens one call ends at level 2, where a user has at most 64 logouts
 )
 
 // Connected is one MQTT connection.
@@ -28,8 +30,9 @@ type Connected struct {
 	Protocol   string `json:"protocol"`  // mqtt 3.1.1, mqtt 5
 	Transport  string `json:"transport"` // tcp, tls, ws, wss
 	Address    string `json:"address"`
-	Since      int64  `json:"since"`       // ms since the epoch
-	LastActive int64  `json:"last_active"` // ms since the epoch
+	Since      int64  `json:"since"`           // ms since the epoch
+	LastActive int64  `json:"last_active"`     // ms since the epoch
+	Login      string `json:"login,omitempty"` // device of its token, if that has another name
 }
 
 // PushToken is a push token of a device. Only its own user sees the token itself.
@@ -53,6 +56,8 @@ type Device struct {
 	Stored     bool        `json:"stored"`                // it has a session that outlives its connection
 	Push       []PushToken `json:"push,omitempty"`
 	Keys       bool        `json:"keys,omitempty"` // it has published keys
+
+	Login string `json:"login,omitempty" doc:"the device for which its token was issued, if that has another name; removing one removes both"`
 
 	RenewalExpiresAt int64 `json:"renewal_expires_at,omitempty"` // ms since the epoch; until then it gets tokens without the password
 }
@@ -112,13 +117,13 @@ func (c *Calls) deviceOwner(id auth.Identity, user string) (string, error) {
 	}
 	switch {
 	case user == "" || user == id.User:
-		return id.User, nil
+		user = id.User
 	case !topic.ValidUser(user):
 		return "", badUser(user)
 	case !id.Admin: // includes service keys with the scope users
 		return "", problem.New(problem.Forbidden, "Only admins and services may manage other users' devices; omit user for your own.")
 	}
-	return user, nil
+	return user, c.protectConfigured(id, id.Namespace, user)
 }
 
 // Devices lists the devices of a user, in byte order: their connections on all nodes, stored sessions and push tokens.
@@ -146,7 +151,7 @@ func (c *Calls) Devices(ctx context.Context, id auth.Identity, in DevicesInput) 
 
 // deviceBytes returns an upper bound for the size of a device as JSON. A byte of an id takes at most six bytes.
 func deviceBytes(d *Device) int {
-	n := 320 + 6*len(d.Device) + len(d.Node)
+	n := 340 + 6*(len(d.Device)+len(d.Login)) + len(d.Node)
 	for _, p := range d.Push {
 		n += 64 + 6*(len(p.Provider)+len(p.Token))
 	}
@@ -170,7 +175,7 @@ func (c *Calls) devicesOf(ctx context.Context, ns, user string, own bool) (out [
 		}
 		*d = Device{
 			Device: x.Device, Connected: true, Node: x.Node, Protocol: x.Protocol, Transport: x.Transport, Address: x.Address,
-			Since: x.Since, LastActive: x.LastActive,
+			Since: x.Since, LastActive: x.LastActive, Login: x.Login,
 		}
 	}
 	sessions, err := c.cfg.Store.SessionsOf(ns, user, maxDevices)
@@ -182,6 +187,9 @@ func (c *Calls) devicesOf(ctx context.Context, ns, user string, own bool) (out [
 		d.Stored = true
 		if !d.Connected {
 			d.LastActive = s.EndedAt
+			if s.LoginDevice != d.Device {
+				d.Login = s.LoginDevice
+			}
 			if s.Connected { // on a node that did not answer
 				d.Connected, d.Node = slices.Contains(missing, s.Node), s.Node
 			}
@@ -219,8 +227,8 @@ func (c *Calls) devicesOf(ctx context.Context, ns, user string, own bool) (out [
 	return out, missing, nil
 }
 
-// KickDevices removes devices on all nodes: it ends their connections, and deletes stored sessions, push tokens,
-// renewal secrets and keys. A device that logs in again counts as new.
+// KickDevices removes devices on all nodes: it ends their logins and connections, and deletes stored sessions, push
+// tokens, renewal secrets and keys. A device that logs in again counts as new.
 func (c *Calls) KickDevices(ctx context.Context, id auth.Identity, in KickInput) (Kicked, error) {
 	user, err := c.deviceOwner(id, in.User)
 	if err != nil {
@@ -233,16 +241,30 @@ func (c *Calls) KickDevices(ctx context.Context, id auth.Identity, in KickInput)
 	if err != nil {
 		return Kicked{}, c.StoreError(err)
 	}
+	named := cmp.Or(in.Device, in.Except)
+	login := named // a connection stands for the device of its token
+	if i := slices.IndexFunc(all, func(d *Device) bool { return d.Device == named }); i >= 0 {
+		login = cmp.Or(all[i].Login, named)
+	}
 	out := Kicked{User: user, Devices: []string{}}
 	for _, d := range all {
-		if d.Device == in.Device || in.All && d.Device != in.Except {
+		if isNamed := named != "" && (d.Device == login || d.Login == login); isNamed != in.All {
 			out.Devices = append(out.Devices, d.Device)
 		}
 	}
 	if !in.All && len(out.Devices) == 0 && len(missing) == 0 {
 		return Kicked{}, problem.New(problem.NotFound, "%q has no device %.128q.", user, in.Device)
 	}
-	closing := c.cfg.Online.Disconnect(ctx, id.Namespace, user, in.Device, in.Except)
+	device, except := login, ""
+	if in.All {
+		device, except = "", login
+	}
+	closing := c.cfg.Online.Disconnect(ctx, id.Namespace, user, device, except) // first, so that clients get its reason code
+	for _, cmd := range c.logoutsOf(id, &in, &out, login) {
+		if _, err := c.Write(ctx, cmd); err != nil {
+			return Kicked{}, err
+		}
+	}
 	var waits []func() (command.Result, error)
 	for _, device := range out.Devices {
 		session := storage.SessionID{NS: id.Namespace, User: user, Client: device}
@@ -259,6 +281,35 @@ func (c *Calls) KickDevices(ctx context.Context, id auth.Identity, in KickInput)
 	return out, nil
 }
 
+// logoutsOf returns the commands that end the tokens of removed devices. login is the device of the token with which
+// the named device is connected, or that device itself.
+func (c *Calls) logoutsOf(id auth.Identity, in *KickInput, out *Kicked, login string) []*command.Logout {
+	base := command.Logout{Key: storage.UserKey{NS: id.Namespace, User: out.User}, Keep: c.cfg.Auth.TokenLife().Milliseconds()}
+	if id.Service && id.User == out.User { // a key ends by its file
+		return nil
+	}
+	if !in.All {
+		base.Device = login
+		return []*command.Logout{&base}
+	}
+	if c.cfg.Level() < 3 { // a Logout names one device
+		var all []*command.Logout
+		for _, device := range out.Devices[:min(len(out.Devices), maxOldLogouts)] {
+			one := base
+			one.Device = device
+			all = append(all, &one)
+		}
+		return all
+	}
+	if base.Devices = true; login != "" {
+		base.Except = slices.Compact([]string{in.Except, login})
+	}
+	if l := auth.LoginOf(id); id.User == out.User && l.Device == "" && l.Client == "" { // the caller is none of the devices
+		base.Spared = l.ID
+	}
+	return []*command.Logout{&base}
+}
+
 // KickAllDevices is KickDevices for all devices of a user, optionally except one.
 func (c *Calls) KickAllDevices(ctx context.Context, id auth.Identity, in KickAllInput) (Kicked, error) {
 	return c.KickDevices(ctx, id, KickInput{User: in.User, All: true, Except: in.Except})
@@ -273,6 +324,9 @@ func (c *Calls) SetPush(ctx context.Context, id auth.Identity, in PushInput) (Pu
 	if err := hooks.RefuseGuest(id, "have devices"); err != nil {
 		return PushSet{}, err
 	}
+	if err := c.protectConfigured(id, id.Namespace, id.User); err != nil {
+		return PushSet{}, err
+	}
 	switch {
 	case in.Device == "" || !topic.ValidClientID(in.Device):
 		return PushSet{}, badDevice()
@@ -283,6 +337,7 @@ func (c *Calls) SetPush(ctx context.Context, id auth.Identity, in PushInput) (Pu
 	}
 	_, err := c.Write(ctx, &command.SetPush{
 		Session: storage.SessionID{NS: id.Namespace, User: id.User, Client: in.Device}, Provider: in.Provider, Token: in.Token,
+		Login: c.LoginOf(id),
 	})
 	if err != nil {
 		return PushSet{}, err

@@ -329,8 +329,8 @@ func (c *Calls) ExportUser(id auth.Identity, user string) (*Export, error) {
 	if !topic.IsSender(user) {
 		return nil, invalidUserName(user)
 	}
-	if user != id.User && !id.Admin && !id.Service {
-		return nil, problem.New(problem.Forbidden, "Only the user, admins and service keys may export the data of a user.")
+	if err := c.mayExportUser(id, user); err != nil {
+		return nil, err
 	}
 	_, now := c.cfg.Store.Applied()
 	e := &Export{c: c, head: ExportHead{Madang: "user", Version: exportVersion, User: user, At: now}}

@@ -99,6 +99,9 @@ func (i *importer) run(ctx context.Context, file io.Reader) error {
 			if err := i.flush(ctx); err != nil {
 				return err
 			}
+			if p, ok := errors.AsType[*problem.Problem](err); ok { // the login has ended
+				return p
+			}
 			if e, ok := errors.AsType[textfile.Error](err); ok {
 				return i.failed(problem.BadPayload, e)
 			}

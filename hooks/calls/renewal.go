@@ -17,6 +17,7 @@ const renewalWait = 3 * time.Second
 // RenewInput are the fields of Renew.
 type RenewInput struct {
 	Renewal string `json:"renewal" doc:"renewal secret of a login with a device"`
+	Rotate  bool   `json:"rotate,omitempty" doc:"replace the secret by the one in the answer; a later use of an outdated secret ends the login"`
 }
 
 // loginRenewable issues a token and a renewal secret for a device. While the cluster cannot store the secret, the answer
@@ -32,7 +33,11 @@ func (c *Calls) loginRenewable(ctx context.Context, addr netip.Addr, in LoginInp
 	}
 	ctx, cancel := context.WithTimeout(ctx, renewalWait)
 	defer cancel()
-	res, err := c.Write(ctx, renewCommand(&r, true))
+	cmd := renewCommand(&r)
+	if cmd.New = true; r.Generation > 0 {
+		cmd.Login = &r.Login
+	}
+	res, err := c.Write(ctx, cmd)
 	if err != nil {
 		c.log.Debug("a login gets no renewal secret", "user", r.Device.User, "device", r.Device.Client, "reason", err)
 		return out, nil
@@ -41,12 +46,17 @@ func (c *Calls) loginRenewable(ctx context.Context, addr netip.Addr, in LoginInp
 	return out, nil
 }
 
-// Renew exchanges a renewal secret for a new token of its device. The secret stays the same, so a device that lost the
-// answer can ask again.
+// Renew exchanges a renewal secret for a new token of its device. The secret stays the same unless the device asks
+// for a rotation. In both cases a device that lost the answer can ask again.
 func (c *Calls) Renew(ctx context.Context, addr netip.Addr, in RenewInput) (Token, error) {
 	var until int64
+	secret := in.Renewal
 	token, expires, err := c.cfg.Auth.Renew(ctx, in.Renewal, addr, func(r auth.Renewal) (auth.Renewed, error) {
-		res, err := c.Write(ctx, renewCommand(&r, false))
+		cmd := renewCommand(&r)
+		if r.Generation > 0 {
+			cmd.Rotate, cmd.Keep = in.Rotate, c.cfg.Auth.TokenLife().Milliseconds()
+		}
+		res, err := c.Write(ctx, cmd)
 		if err != nil {
 			switch ProblemFrom(err).Code {
 			case problem.NotFound, problem.Forbidden, problem.Conflict: // no such secret, the user is gone, or a cluster at level 1
@@ -54,17 +64,24 @@ func (c *Calls) Renew(ctx context.Context, addr netip.Addr, in RenewInput) (Toke
 			}
 			return auth.Renewed{}, err
 		}
-		until = res.TS
-		return auth.Renewed{Valid: true, Logouts: res.Epoch}, nil
+		if res.Present {
+			c.log.Warn("an outdated renewal secret was used, so it may be stolen; the device is logged out",
+				"user", r.Device.NS+"/"+r.Device.User, "device", r.Device.Client, "addr", addr)
+			return auth.Renewed{}, nil
+		}
+		if until = res.TS; res.Seq != r.Generation {
+			secret, err = r.SecretOf(res.Seq)
+		}
+		return auth.Renewed{Valid: true, Logouts: res.Epoch}, err
 	})
 	if err != nil {
 		return Token{}, ProblemFrom(err)
 	}
-	return Token{Token: token, ExpiresAt: expires.UnixMilli(), Renewal: in.Renewal, RenewalExpiresAt: until}, nil
+	return Token{Token: token, ExpiresAt: expires.UnixMilli(), Renewal: secret, RenewalExpiresAt: until}, nil
 }
 
-func renewCommand(r *auth.Renewal, isNew bool) command.Command {
-	return &command.Renew{Device: r.Device, Sum: r.Sum, New: isNew, TTL: r.TTL.Milliseconds()}
+func renewCommand(r *auth.Renewal) *command.Renew {
+	return &command.Renew{Device: r.Device, Sum: r.Sum, Generation: r.Generation, TTL: r.TTL.Milliseconds()}
 }
 
 // renewals returns the devices of a user that can get new tokens, and until when (ms).

@@ -12,7 +12,7 @@ func (c *Calls) rows() []*Call {
 		About("auth",
 			Define("whoami", "GET /whoami", 0, "Get the identity of the caller", c.Whoami),
 			Define("logout", "POST /auth/logout", auth.ScopeUsers, "End a token, a device, or all logins of a user\n"+
-				"All nodes refuse the tokens. Connections and stored sessions end.", c.Logout, NotFound),
+				"All nodes refuse the tokens. Connections, stored sessions, push tokens and keys end.", c.Logout, NotFound),
 			Define("register_token", "POST /auth/register_token", auth.ScopeUsers, "Get a token with which a user can register, as an admin",
 				c.RegisterToken, Creates, NoQuota),
 			Declare("auth.renew", "", 0, "Continue a connection with a new token"),
@@ -155,4 +155,4 @@ func (c *Calls) rows() []*Call {
 	)
 }
 
-const afterKick = "\nIts connection, stored session and renewal secret end, and its push tokens and keys are deleted. missing names the nodes that did not answer."
+const afterKick = "\nIts tokens, connection, stored session and renewal secret end, and its push tokens and keys are deleted. missing names the nodes that did not answer."

@@ -133,10 +133,19 @@ func (c *Calls) StillThere(id auth.Identity) error {
 	switch {
 	case err != nil:
 		return ProblemFrom(err)
-	case id.Admin && !now.Admin, id.Auditor && !now.Auditor, id.Scopes&^now.Scopes != 0:
+	case id.Admin && !now.Admin && !id.Service, id.Auditor && !now.Auditor, id.Scopes&^now.Scopes != 0:
 		return problem.New(problem.Forbidden, "A role or scope was revoked; repeat the request to use your remaining rights.")
 	}
 	return nil
+}
+
+// LoginOf returns the login that a command of id carries, so that its records end with the login. It is nil below
+// level 3.
+func (c *Calls) LoginOf(id auth.Identity) *command.Login {
+	if c.cfg.Level() < 3 {
+		return nil
+	}
+	return new(auth.LoginOf(id))
 }
 
 var errNotUTF8 = errors.New("it must be UTF-8")
@@ -156,7 +165,7 @@ type LoggedOut struct {
 	All    bool   `json:"all,omitempty"`
 }
 
-// Logout ends what was issued to a user before. Every node refuses the tokens, and connections and stored sessions end.
+// Logout ends what was issued to a user before. Every node refuses the tokens, and all that depends on them ends.
 func (c *Calls) Logout(ctx context.Context, id auth.Identity, in LogoutInput) (LoggedOut, error) {
 	if err := hooks.RefuseGuestLogout(id); err != nil {
 		return LoggedOut{}, err

@@ -154,7 +154,8 @@ func (c *Calls) UserSet(ctx context.Context, id auth.Identity, in UserSetInput) 
 	return c.profile(u, true), nil
 }
 
-// setPassword sets a new password. Users need their old password for that, admins do not.
+// setPassword sets a new password. Users need their old password for that, admins do not. It ends all
+// logins of the user but the one that sets it.
 func (c *Calls) setPassword(ctx context.Context, id auth.Identity, cmd *command.PutUser, in *UserSetInput) error {
 	if !id.Admin {
 		old, err := c.cfg.Auth.CheckPassword(ctx, id, in.OldPassword, addrOf(ctx))
@@ -171,7 +172,9 @@ func (c *Calls) setPassword(ctx context.Context, id auth.Identity, cmd *command.
 	if err != nil {
 		return ProblemFrom(err)
 	}
-	cmd.Hash = &hash
+	if cmd.Hash = &hash; id.User == cmd.Key.User {
+		cmd.Login = c.LoginOf(id)
+	}
 	return nil
 }
 

@@ -102,7 +102,7 @@ func (c *Calls) mayRegister(ctx context.Context, id auth.Identity, in *UserRegis
 		if ns != c.cfg.DefaultNamespace {
 			return "", "", problem.New(problem.Forbidden, "Without a token you can register only in the namespace %s.", c.cfg.DefaultNamespace)
 		}
-		return ns, user, nil
+		return ns, user, c.refuseNameOfACL(ns, user)
 	case c.cfg.Register == RegisterClosed:
 		return "", "", problem.New(problem.Forbidden, "Self-registration is disabled (auth.register is closed); ask an admin.")
 	case in.Token == "":
@@ -118,5 +118,16 @@ func (c *Calls) mayRegister(ctx context.Context, id auth.Identity, in *UserRegis
 	if ns != forNS || forUser != "" && user != forUser {
 		return "", "", problem.New(problem.Forbidden, "The token is for another name.")
 	}
+	if forUser == "" {
+		return ns, user, c.refuseNameOfACL(ns, user)
+	}
 	return ns, user, nil
+}
+
+// refuseNameOfACL refuses a name that the caller has chosen if the ACL file gives it rights.
+func (c *Calls) refuseNameOfACL(ns, user string) error {
+	if c.cfg.InACL(ns, user) {
+		return nameTaken(user)
+	}
+	return nil
 }

@@ -33,6 +33,9 @@ type Identity struct {
 	TokenDevice string    // device for which the token was issued, "" = none
 	TokenID     string    // token with which the user logged in, "" = a password
 	Issued      time.Time // issue time of a token of another issuer
+	LoginID     string    // the same for all tokens that follow from one check of a password
+	Password    string    // fingerprint of the user's hash in the users file at the login, "" = none
+	Signer      string    // fingerprint of the key in a file of auth.jwt that verified the token, "" = none
 	Logouts     uint64    // number of the user's logouts when the identity was established
 }
 

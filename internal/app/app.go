@@ -35,6 +35,7 @@ import (
 	"github.com/madang-chat/madang/broker"
 	"github.com/madang-chat/madang/broker/transport"
 	"github.com/madang-chat/madang/cluster"
+	"github.com/madang-chat/madang/hooks/acl"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/beforesend"
 	"github.com/madang-chat/madang/hooks/calls"
@@ -87,25 +88,27 @@ type App struct {
 	roster  *roster
 	giveWay chan struct{} // 1-buffered: makes stepDown check at once whether to step down
 
-	store    *storage.Store
-	node     *cluster.Node
-	auth     *auth.Chain
-	calls    *calls.Calls
-	table    *calls.Table
-	rules    *publish.Rules
-	custom   custom.Hooks
-	webhooks *webhook.Hooks
-	people   *webhook.UserEvents
-	before   *beforesend.Client
-	broker   *broker.Broker
-	metrics  *prometheus.Registry
-	quotas   quotas
-	refusals *limit.Refusals
-	limited  atomic.Pointer[config.Config] // the configuration whose limits are in effect
-	secret   atomic.Pointer[[]byte]
-	closing  atomic.Bool                     // the log accepts no more commands
-	full     atomic.Bool                     // the disk is nearly full
-	refusing atomic.Pointer[calls.FullDisks] // nil = writes of clients are accepted; see judgeSpace
+	store     *storage.Store
+	node      *cluster.Node
+	auth      *auth.Chain
+	passwords *filePasswords
+	calls     *calls.Calls
+	table     *calls.Table
+	rules     *publish.Rules
+	custom    custom.Hooks
+	webhooks  *webhook.Hooks
+	people    *webhook.UserEvents
+	before    *beforesend.Client
+	broker    *broker.Broker
+	metrics   *prometheus.Registry
+	quotas    quotas
+	refusals  *limit.Refusals
+	limited   atomic.Pointer[config.Config] // the configuration whose limits are in effect
+	policy    atomic.Pointer[acl.Policy]
+	secret    atomic.Pointer[[]byte]
+	closing   atomic.Bool                     // the log accepts no more commands
+	full      atomic.Bool                     // the disk is nearly full
+	refusing  atomic.Pointer[calls.FullDisks] // nil = writes of clients are accepted; see judgeSpace
 
 	leaderLost atomic.Pointer[time.Time] // nil = a leader is known
 	space      space
@@ -202,6 +205,7 @@ func (a *App) Start() {
 	a.running.Go(func() { deletions.Run(a.ctx) })
 	a.running.Go(func() { a.webhooks.Run(a.ctx) })
 	a.running.Go(func() { a.people.Run(a.ctx) })
+	a.running.Go(a.endOldPasswords)
 	a.running.Go(a.becomeReady)
 	a.running.Go(a.watchSpace)
 	a.running.Go(a.watchQuorum)
@@ -303,6 +307,7 @@ func (a *App) Reload() error {
 		}
 	}
 	errs = append(errs, a.auth.Reload(), a.loadPolicy())
+	a.notePasswords()
 	a.broker.Recheck()
 	return errors.Join(errs...)
 }

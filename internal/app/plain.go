@@ -18,6 +18,7 @@ func (a *App) loadPolicy() error {
 	for _, w := range warnings {
 		a.log.Warn("auth.acl_file has a line without the intended effect", "line", w)
 	}
+	a.policy.Store(p)
 	a.broker.SetPolicy(p)
 	return nil
 }

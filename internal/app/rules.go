@@ -21,7 +21,7 @@ func (a *App) openRules(o *Options) error {
 	}
 	chain, err := auth.New(a.ctx, auth.Config{
 		Trust: c.Auth.Trust, UsersFile: c.Auth.UsersFile, Guest: c.Auth.Guest, Admins: c.Auth.Admins, Auditors: c.Auth.Auditors,
-		Accounts: a.store, ServiceKeysFile: c.Auth.ServiceKeysFile,
+		Accounts: a.store, Level: a.store.Level, ServiceKeysFile: c.Auth.ServiceKeysFile,
 		BackOff: c.Auth.BackOff, HashConcurrency: c.Auth.HashConcurrency, LoginTTL: c.Auth.LoginTTL, GuestTTL: c.Auth.GuestTTL,
 		RenewalTTL: c.Auth.RenewalTTL, Hook: a.custom.Login,
 		JWT: auth.JWTConfig{
@@ -35,6 +35,7 @@ func (a *App) openRules(o *Options) error {
 		return err
 	}
 	a.auth = chain
+	a.openPasswords(o.FS)
 	a.onStop("auth", func(context.Context) error { chain.Close(); return nil })
 
 	if err := a.openWebhooks(); err != nil {
@@ -49,6 +50,7 @@ func (a *App) openRules(o *Options) error {
 		Limits: callLimits(&c.Limits), RoomMembers: c.Rooms.Members, Rooms: a.quotas.rooms, Refusals: a.refusals,
 		NoSearch: !c.Search.Enabled, Logger: a.log, Online: online{a}, Relations: a.store,
 		Register: c.Auth.Register, Registers: a.quotas.registers, OwnAttributes: c.Auth.OwnAttributes,
+		Level: a.store.Level, InACL: func(ns, user string) bool { return a.policy.Load().Names(ns, user) },
 	})
 	if err := a.joinCalls(o); err != nil {
 		return err

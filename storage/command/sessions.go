@@ -19,10 +19,12 @@ type Take struct {
 	// Since level 3. A session that may use plain topics counts for MaxSessions only while all its filters are of chat.
 	MayUsePlain      bool `cbor:"11,keyasint,omitempty"`
 	MaxPlainSessions int  `cbor:"12,keyasint,omitempty"` // all sessions of the user, 0 = no limit
+
+	Login *Login `cbor:"20,keyasint,omitempty"` // since level 3
 }
 
 func (c *Take) fieldsSince() int {
-	if c.MayUsePlain || c.MaxPlainSessions != 0 {
+	if c.MayUsePlain || c.MaxPlainSessions != 0 || c.Login != nil {
 		return 3
 	}
 	if c.PlainWill != nil {
@@ -198,7 +200,10 @@ type SetPush struct {
 	Session  SessionID `cbor:"1,keyasint"` // need not be stored
 	Provider string    `cbor:"2,keyasint"`
 	Token    string    `cbor:"3,keyasint,omitempty"`
+	Login    *Login    `cbor:"4,keyasint,omitempty"` // since level 3
 }
+
+func (c *SetPush) fieldsSince() int { return sinceLogin(c.Login) }
 
 func (c *SetPush) valid() bool { return validSession(c.Session) }
 
@@ -206,7 +211,10 @@ func (c *SetPush) valid() bool { return validSession(c.Session) }
 type PutDeviceKeys struct {
 	Device SessionID `cbor:"1,keyasint"` // its session need not be stored
 	Keys   []byte    `cbor:"2,keyasint,omitempty"`
+	Login  *Login    `cbor:"3,keyasint,omitempty"` // since level 3
 }
+
+func (c *PutDeviceKeys) fieldsSince() int { return sinceLogin(c.Login) }
 
 func (c *PutDeviceKeys) valid() bool { return ValidName(c.Device.NS) && validPerson(c.Device.User) }
 
@@ -214,7 +222,7 @@ func (c *PutDeviceKeys) valid() bool { return ValidName(c.Device.NS) && validPer
 func (c *PutDeviceKeys) Actor() UserKey { return UserKey{NS: c.Device.NS, User: c.Device.User} }
 
 // EndDevice ends the stored session of a device and deletes its push tokens, its renewal secret and its keys.
-// Result.Present reports whether there was any of these.
+// Result.Present reports whether there was any of these. Its tokens end by a Logout.
 type EndDevice struct {
 	Session SessionID `cbor:"1,keyasint"`
 }

@@ -85,7 +85,12 @@ type PutUser struct {
 	Disabled *bool       `cbor:"10,keyasint,omitempty"` // the user can neither log in nor write
 
 	If *Condition `cbor:"53,keyasint,omitempty"` // from level 3 on
+
+	// Login is the user's own login, which stays when Hash ends all others. Since level 3.
+	Login *Login `cbor:"11,keyasint,omitempty"`
 }
+
+func (c *PutUser) fieldsSince() int { return sinceLogin(c.Login) }
 
 func (c *PutUser) valid() bool {
 	for i := range c.Set {
@@ -95,32 +100,6 @@ func (c *PutUser) valid() bool {
 	}
 	return validUser(c.Key) && ValidName(c.Fold)
 }
-
-// Logout invalidates tokens, renewal secrets and sessions of a user: all of them (All), those of one Device, or one Token by its id. A
-// logout of one device or token is stored for Keep ms, the lifetime of a token.
-type Logout struct {
-	Key    UserKey `cbor:"1,keyasint"`
-	All    bool    `cbor:"2,keyasint,omitempty"`
-	Device string  `cbor:"3,keyasint,omitempty"`
-	Token  string  `cbor:"4,keyasint,omitempty"`
-	Keep   int64   `cbor:"5,keyasint,omitempty"`
-}
-
-func (c *Logout) valid() bool { return validUser(c.Key) }
-
-// Renew stores the hash of a renewal secret, with which a device gets tokens without the password (New), or records the
-// use of a stored one. Both keep the secret valid for TTL more ms. A device has one secret, which New replaces.
-type Renew struct {
-	Device SessionID `cbor:"1,keyasint"`
-	Sum    []byte    `cbor:"2,keyasint"`
-	New    bool      `cbor:"3,keyasint,omitempty"`
-	TTL    int64     `cbor:"4,keyasint"`
-}
-
-func (c *Renew) valid() bool { return validSession(c.Device) }
-
-// Actor returns the user of the device.
-func (c *Renew) Actor() UserKey { return UserKey{NS: c.Device.NS, User: c.Device.User} }
 
 // PutSettings changes private settings of a user. With IfVer it changes nothing if one of them was changed after that
 // version. Result.Epoch is the version of the settings.

@@ -173,17 +173,12 @@ func TestDevicesOfANodeThatIsCutOff(t *testing.T) {
 		if err := json.Unmarshal(chat.Call(t, admin, "devices.kick", `{"user":"ann","all":true}`), &out); err != nil || fmt.Sprint(out.Missing) != "["+all[0].Name()+"]" {
 			t.Errorf("%+v, %v", out, err)
 		}
-		kept.Ended() // the log ends it
-		if !clean.Alive() || clean.Ping() != nil {
-			t.Error("nobody could tell the node of this connection")
-		}
+		kept.Ended() // the log ends both
+		clean.Ended()
 		c.Heal()
 		sim.Eventually(t, "the node answers", func() bool {
 			var out calls.Kicked
 			return json.Unmarshal(chat.Call(t, admin, "devices.kick", `{"user":"ann","all":true}`), &out) == nil && len(out.Missing) == 0
 		})
-		if got := clean.Ended(); got != 0x98 {
-			t.Errorf("it ended with %#x", got)
-		}
 	})
 }

@@ -85,7 +85,11 @@ func TestRenewal(t *testing.T) {
 		if _, r := renew(one, web); r.Status != http.StatusOK {
 			t.Errorf("another device after a restart: %v", r)
 		}
+		phone = on(one, "phone")
 		chat.MustRequest(t, one, next.Token, "PATCH /users/ann", `{"old_password":"pw","password":"new"}`)
-		refused("after a new password", one, web)
+		refused("after a new password", one, phone)
+		if _, r := renew(one, web); r.Status != http.StatusOK {
+			t.Errorf("the device that has set the password: %v", r)
+		}
 	})
 }

@@ -1,0 +1,305 @@
+package authority
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/internal/test/chat"
+	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/internal/test/testcluster"
+	"github.com/madang-chat/madang/internal/test/webtest"
+)
+
+// This file has the table of endings. Its rows are the ways in which a right ends, and its columns are the things that
+// depend on a login (dependants_test.go). A cell must end unless its row names it in stays.
+
+// ending is a row of the table.
+type ending struct {
+	name  string
+	calls string // names of the calls that end the right in this way
+	login loginKind
+	end   func(v *victim)
+	stays []column
+}
+
+var (
+	// ofOtherLogin stays when one login ends.
+	ofOtherLogin = []column{otherLogin}
+	// ofLogin stays when a right in a room ends.
+	ofLogin = []column{token, renewal, connections, passwordConnection, session, pushToken, otherPushToken, keys, otherLogin}
+	// reading stays when only the right to write ends.
+	reading = slices.Concat(ofLogin, []column{delivery, stream, poll})
+	// ofIssuer stays when a key leaves its file: the log does not know of that, and the user gets a token by the next key.
+	ofIssuer = []column{session, pushToken, otherPushToken, keys, waitingWill}
+)
+
+var endings = []ending{
+	{"nothing", "", byRegistration, func(*victim) {}, slices.Concat(reading, []column{will, waitingWill})},
+
+	{"logout", "logout", byRegistration, func(v *victim) { v.call(v.token, "POST /auth/logout", `{}`) }, ofOtherLogin},
+	{"logout of a token without a device", "", byRegistrationWithoutDevice, func(v *victim) {
+		v.call(v.token, "POST /auth/logout", `{}`)
+	}, []column{otherLogin, session, waitingWill}}, // a connection can change its token, so its session names none
+	{"logout of the device", "", byRegistration, func(v *victim) { v.call(v.other, "POST /auth/logout", `{"device":"phone"}`) }, ofOtherLogin},
+	{"logout of everything", "", byRegistration, func(v *victim) { v.call(v.other, "POST /auth/logout", `{"all":true}`) }, nil},
+	{"logout of a user of another issuer", "", byIssuer, func(v *victim) {
+		v.call(v.admin, "POST /auth/logout", `{"user":"{user}","all":true}`)
+	}, nil},
+	{"an outdated renewal secret", "POST /auth/renew", byRegistration, func(v *victim) {
+		first := v.renewal
+		v.renewal = v.rotate(v.rotate(first))
+		if r := chat.Request(v.t, v.acting, "", "POST /auth/renew", fmt.Sprintf(`{"renewal":%q}`, first)); r.Status != 401 {
+			v.t.Errorf("the outdated secret: %v", r)
+		}
+	}, ofOtherLogin},
+
+	{"removal of the device", "devices.kick", byRegistration, func(v *victim) { v.call(v.other, "DELETE /me/devices/phone", "") }, ofOtherLogin},
+	{"removal of a connection of the device", "", byRegistration, func(v *victim) {
+		v.call(v.other, "DELETE /me/devices/v5-ws", "")
+	}, ofOtherLogin},
+	{"removal of all other devices", "devices.kickAll", byRegistration, func(v *victim) {
+		v.call(v.other, "DELETE /me/devices?except=laptop", "")
+	}, ofOtherLogin},
+	{"removal of all devices but this one", "", byRegistration, func(v *victim) {
+		v.call(v.token, "DELETE /me/devices?except=phone", "")
+	}, []column{token, renewal, connections, passwordConnection, session, pushToken, keys, delivery, stream, poll, will, waitingWill}},
+	{"removal by an admin", "devices.kickOf", byFile, func(v *victim) { v.call(v.admin, "DELETE /users/{user}/devices/phone", "") }, ofOtherLogin},
+	{"removal of all devices by an admin", "devices.kickAllOf", byFile, func(v *victim) { v.call(v.admin, "DELETE /users/{user}/devices", "") }, nil},
+	{"another user sets the push tokens", "devices.push", byFile, func(v *victim) {
+		for _, device := range []string{"phone", "watch"} {
+			v.call(v.admin, "PUT /me/devices/"+device+"/push", `{"provider":"fcm","token":"{user}-`+device+`"}`)
+		}
+	}, []column{token, renewal, connections, passwordConnection, session, keys, otherLogin, delivery, stream, poll, will, waitingWill}},
+
+	{"a new password", "user.set", byRegistration, func(v *victim) {
+		v.call(v.other, "PATCH /users/{user}", `{"old_password":"pw","password":"new"}`)
+	}, ofOtherLogin},
+	{"a new password by a login with the same device name", "", byRegistration, func(v *victim) {
+		v.call(v.logIn("phone").Token, "PATCH /users/{user}", `{"old_password":"pw","password":"new"}`)
+	}, nil},
+	{"a new password by this login", "", byRegistration, func(v *victim) {
+		v.call(v.token, "PATCH /users/{user}", `{"old_password":"pw","password":"new"}`)
+	}, []column{token, renewal, connections, session, pushToken, otherPushToken, keys, delivery, stream, poll, will, waitingWill}},
+	{"a new password by an admin", "", byRegistration, func(v *victim) { v.call(v.admin, "PATCH /users/{user}", `{"password":"new"}`) }, nil},
+	{"disabled and enabled", "", byRegistration, func(v *victim) {
+		v.call(v.admin, "PATCH /users/{user}", `{"disabled":true}`)
+		v.call(v.admin, "PATCH /users/{user}", `{"disabled":false}`)
+	}, nil},
+	{"deleted and registered again", "user.delete", byRegistration, func(v *victim) {
+		v.call(v.admin, "DELETE /users/{user}", "")
+		sim.Eventually(v.t, "the name is free", func() bool {
+			return chat.Request(v.t, v.acting, v.admin, "POST /users", `{"user":"`+v.user+`"}`).Status < 300
+		})
+	}, nil},
+
+	{"leaving the room", "room.leave", byFile, func(v *victim) { v.call(v.token, "POST /rooms/{user}/leave", "") }, ofLogin},
+	{"a kick", "mod.kick", byFile, func(v *victim) { v.call(v.admin, "POST /rooms/{user}/kick", `{"user":"{user}"}`) }, ofLogin},
+	{"a ban", "mod.ban", byFile, func(v *victim) { v.call(v.admin, "POST /rooms/{user}/ban", `{"user":"{user}"}`) }, ofLogin},
+	{"a mute", "mod.mute", byFile, func(v *victim) { v.call(v.admin, "POST /rooms/{user}/mute", `{"user":"{user}"}`) }, reading},
+	{"a freeze", "mod.freeze", byFile, func(v *victim) { v.call(v.admin, "POST /rooms/{user}/freeze", `{}`) }, reading},
+	{"the room is replaced", "room.delete", byFile, func(v *victim) {
+		v.call(v.admin, "DELETE /rooms/{user}", "")
+		v.call(v.admin, "POST /rooms", `{"room":"{user}","kind":"private"}`)
+	}, ofLogin},
+
+	// Stored sessions outlive a change of the users file: the device resumes with the new password.
+	{"a new password in the users file", "", byFile, func(v *victim) { v.setInFile(v.user, "new") }, []column{session}},
+	{"removal from the users file, and return", "", byFile, func(v *victim) {
+		v.setInFile(v.user, "")
+		v.setInFile(v.user, "pw")
+	}, []column{session}},
+	{"the users file overrides a registered password", "", byRegistration, func(v *victim) { v.setInFile(v.user, "new") }, []column{session}},
+	{"removal of the service key", "", byServiceKey, func(v *victim) { v.replace("keys", v.adminKeyLine) }, ofIssuer},
+	{"a new key of the issuer", "", byIssuer, func(v *victim) { v.replace("issuer", strings.Repeat("n", 32)) }, ofIssuer},
+}
+
+// endsOtherRights has the calls that end a right on which no column depends, with the test of each. The ACL file is of
+// this kind too: see TestACLAppliesAtOnce.
+var endsOtherRights = map[string]string{
+	"blocks.add":      "TestNothingAfterABlock",
+	"contacts.remove": "TestContacts",
+	"mod.role":        "TestEveryCall",
+	"mod.slow":        "TestModeration",
+	"room.set":        "TestGuestsReachOnlyPublicRooms",
+	"keys.set":        "TestDeviceKeys",
+
+	"POST /auth/login": "TestRenewal", // replaces the renewal secret of the device
+}
+
+// endsNoRight has the remaining calls, apart from those with the method GET and those about the nodes of the cluster.
+var endsNoRight = strings.Fields(`
+	register_token auth.renew session.set user.register profiles contacts.add blocks.remove settings.set inbox.read signal
+	room.search room.create room.join room.invite message.post sync replay read mod.delete publish publish.bulk state.set
+	mod.unfreeze mod.unmute mod.unban mod.pin mod.announce broadcast.post room.import webhooks.retry`)
+
+// TestEveryEnding ends a right on one node of three, and checks on another node what depends on it.
+func TestEveryEnding(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		w := newWorld(t)
+		var victims []*victim
+		check := func(row *ending, v *victim, late bool) {
+			for _, c := range columns {
+				if c.isLate != late || c.lacks != nil && c.lacks(row.login) {
+					continue
+				}
+				if got, want := c.goesOn(v), slices.Contains(row.stays, c.name); got != want {
+					t.Errorf("%s: %s goes on: %v, want %v", row.name, c.name, got, want)
+				}
+			}
+		}
+		for i := range endings {
+			row := &endings[i]
+			sim.Step(t, row.name, func(*testing.T) {
+				v := w.newVictim(fmt.Sprint("u", i), row.login)
+				victims = append(victims, v)
+				row.end(v)
+				sim.Settle()
+				v.call(v.admin, "POST /rooms/{user}/messages", `{"data":{"text":"afterwards"}}`)
+				sim.Settle()
+				check(row, v, false)
+				v.cut()
+			})
+		}
+		sim.Sleep(t, willDelay+5*time.Second)
+		for i, v := range victims {
+			check(&endings[i], v, true)
+		}
+	})
+}
+
+// TestEndingsAreComplete checks that the table says of each call whether it ends a right.
+func TestEndingsAreComplete(t *testing.T) {
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		known := slices.Concat(endsNoRight, []string{"POST /auth/guest"}, slices.Collect(maps.Keys(endsOtherRights)))
+		for _, row := range endings {
+			if row.calls != "" {
+				known = append(known, row.calls)
+			}
+		}
+		s, found := newStage(t), map[string]bool{}
+		for _, name := range offered(t, s) {
+			method, path, _ := strings.Cut(name, " ")
+			for _, c := range s.Calls().Rows() {
+				if name == c.Name || name == c.Method+" "+c.Path {
+					name, method = c.Name, c.Method
+				}
+			}
+			found[name] = true
+			if method != "GET" && !strings.HasPrefix(path, "/cluster/") && !slices.Contains(known, name) {
+				t.Errorf("say in endings_test.go whether %s ends a right: add a row to endings, or its name to endsNoRight", name)
+			}
+		}
+		for _, name := range known {
+			if !found[name] {
+				t.Errorf("the table knows %s, which is not offered", name)
+			}
+		}
+	})
+	var sources []byte
+	for _, pattern := range []string{"../*/*_test.go", "../../../storage/*_test.go"} {
+		files, _ := filepath.Glob(pattern)
+		for _, file := range files {
+			text, err := os.ReadFile(file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			sources = append(sources, text...)
+		}
+	}
+	for call, test := range endsOtherRights {
+		if !strings.Contains(string(sources), "func "+test+"(") {
+			t.Errorf("%s: there is no %s", call, test)
+		}
+	}
+}
+
+// TestPasswordChangesWhileTheNodeIsStopped checks that the node ends the old tokens at its start, and only once.
+func TestPasswordChangesWhileTheNodeIsStopped(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		f := newFiles(t)
+		f.setUser("ann", "pw")
+		f.setUser("bob", "x")
+		n := testcluster.Start(t, f.options())
+		old, bobs := webtest.Login(t, n.Addr("web"), "ann", "pw").Token, chat.Login(t, n, "bob")
+		n.Stop()
+		f.setUser("ann", "x")
+		n.Begin()
+		fresh := chat.Login(t, n, "ann")
+		n.Restart()
+		sim.Settle()
+		for name, tc := range map[string]struct {
+			token string
+			want  int
+		}{"old": {old, 401}, "new": {fresh, 200}, "another user's": {bobs, 200}} {
+			if r := chat.Request(t, n, tc.token, "GET /whoami", ""); r.Status != tc.want {
+				t.Errorf("the %s token: %v", name, r)
+			}
+		}
+	})
+}
+
+// TestConfiguredNamesAreProtected checks what strangers and keys with the scope users can do with the names of the
+// configuration.
+func TestConfiguredNamesAreProtected(t *testing.T) {
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		f := newFiles(t)
+		f.setUser("boss", "x")
+		signup, line1 := f.serviceKey("signup", auth.ScopeUsers|auth.ScopeSendAs)
+		archive, line2 := f.serviceKey("archive", auth.ScopeUsers|auth.ScopeRead)
+		f.write("keys", f.adminKeyLine+line1+line2)
+		f.write("acl", "user dashboard\ntopic plant/#\nuser door\ntopic plant/#\nuser lamp\ntopic plant/#\n")
+		n := testcluster.Start(t, f.options("auth.admins=boss", "auth.acl_file="+f.path("acl")))
+		invitation := func(body string) string {
+			var answer struct{ Token string }
+			chat.Post(t, n, "/auth/register_token", f.admin, body, &answer)
+			return `,"password":"pw","token":"` + answer.Token + `"}`
+		}
+		for _, tc := range []struct {
+			token, line, body, as string
+			want                  int
+		}{
+			{"", "POST /users", `{"user":"dashboard","password":"pw"}`, "", 409},
+			{"", "POST /users", `{"user":"dashboard"` + invitation(`{}`), "", 409},
+			{signup, "POST /users", `{"user":"dashboard","password":"pw"}`, "", 403},
+			{signup, "PATCH /users/dashboard", `{"password":"pw"}`, "", 403},
+			{signup, "POST /auth/register_token", `{"user":"dashboard"}`, "", 403},
+			{"", "POST /users", `{"user":"door"` + invitation(`{"user":"door"}`), "", 201},
+			{f.admin, "POST /users", `{"user":"lamp"}`, "", 201},
+			{"", "POST /users", `{"user":"ann","password":"pw"}`, "", 201},
+
+			{signup, "GET /users/boss/devices", "", "", 403},
+			{signup, "DELETE /users/boss/devices", "", "", 403},
+			{signup, "DELETE /users/boss/devices/phone", "", "", 403},
+			{signup, "DELETE /me/devices", "", "boss", 403},
+			{signup, "PUT /me/devices/d/push", `{"provider":"fcm","token":"t"}`, "boss", 403},
+			{signup, "PUT /me/devices/d/keys", `{"keys":1}`, "boss", 403},
+			{signup, "PUT /me/devices/d/push", `{"provider":"fcm","token":"t"}`, "ann", 200},
+			{signup, "DELETE /users/ann/devices", "", "", 200},
+			{signup, "GET /users/ann/export", "", "", 403},
+			{signup, "GET /users/ann/export", "", "ann", 403},
+			{archive, "GET /users/ann/export", "", "", 200},
+			{archive, "GET /users/boss/export", "", "", 403},
+			{f.admin, "GET /users/boss/export", "", "", 200},
+			{f.admin, "DELETE /users/boss/devices", "", "", 200},
+		} {
+			var headers []string
+			if tc.as != "" {
+				headers = []string{"Madang-As: " + tc.as}
+			}
+			if r := chat.Request(t, n, tc.token, tc.line, tc.body, headers...); r.Status != tc.want {
+				t.Errorf("%s %.30s as %q: %v, want %d", tc.line, tc.body, tc.as, r, tc.want)
+			}
+		}
+	})
+}

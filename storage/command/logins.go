@@ -1,0 +1,78 @@
+package command
+
+// Login identifies one login of a user: a check of the password with all tokens that follow from it, or a token of
+// another issuer. From level 3 on, commands carry it. Apply refuses the command if the login has ended, and otherwise
+// stores the login with the record, which then ends with it.
+type Login struct {
+	ID       string `cbor:"1,keyasint,omitempty"`
+	Device   string `cbor:"2,keyasint,omitempty"` // device for which the token was issued
+	Client   string `cbor:"3,keyasint,omitempty"` // client id of the connection, "" = HTTP
+	Token    string `cbor:"4,keyasint,omitempty"` // id of the token
+	Password string `cbor:"5,keyasint,omitempty"` // fingerprint of the user's hash in the users file
+	Logouts  uint64 `cbor:"6,keyasint,omitempty"` // number of the user's endings before the login
+	External bool   `cbor:"7,keyasint,omitempty"` // another issuer made the token, so Issued counts instead of Logouts
+	Issued   int64  `cbor:"8,keyasint,omitempty"` // seconds since the epoch
+}
+
+// sinceLogin returns the first level at which a command may carry l.
+func sinceLogin(l *Login) int {
+	if l != nil {
+		return 3
+	}
+	return 1
+}
+
+// Logout ends logins of a user, with everything that depends on them. One of All, Device, Token, Devices and Password
+// selects the logins. Except for All, the ending is stored for Keep ms, the lifetime of a token.
+type Logout struct {
+	Key    UserKey `cbor:"1,keyasint"`
+	All    bool    `cbor:"2,keyasint,omitempty"`
+	Device string  `cbor:"3,keyasint,omitempty"`
+	Token  string  `cbor:"4,keyasint,omitempty"` // id
+	Keep   int64   `cbor:"5,keyasint,omitempty"`
+
+	// Since level 3.
+	Devices  bool     `cbor:"6,keyasint,omitempty"` // all logins but those of Except and Spared
+	Except   []string `cbor:"7,keyasint,omitempty"` // devices
+	Spared   string   `cbor:"8,keyasint,omitempty"` // id of a login
+	Password string   `cbor:"9,keyasint,omitempty"` // fingerprint of a hash that has left the users file
+}
+
+func (c *Logout) fieldsSince() int {
+	if c.Devices || c.Except != nil || c.Spared != "" || c.Password != "" {
+		return 3
+	}
+	return 1
+}
+
+func (c *Logout) valid() bool { return validUser(c.Key) }
+
+// Renew stores the hash of a renewal secret, with which a device gets tokens without the password (New), or records the
+// use of a stored one. Both keep the secret valid for TTL more ms. A device has one secret, which New replaces.
+//
+// All generations of a secret have the same hash. Result.Seq is the generation that the device must use next.
+// Result.Present reports that the generation was outdated, and that the command has ended the device's logins.
+type Renew struct {
+	Device SessionID `cbor:"1,keyasint"`
+	Sum    []byte    `cbor:"2,keyasint"`
+	New    bool      `cbor:"3,keyasint,omitempty"`
+	TTL    int64     `cbor:"4,keyasint"`
+
+	// Since level 3.
+	Login      *Login `cbor:"5,keyasint,omitempty"` // with New
+	Generation uint64 `cbor:"6,keyasint,omitempty"` // of the used secret, from 1 on; 0 = it cannot rotate
+	Rotate     bool   `cbor:"7,keyasint,omitempty"`
+	Keep       int64  `cbor:"8,keyasint,omitempty"` // as in Logout
+}
+
+func (c *Renew) fieldsSince() int {
+	if c.Generation != 0 || c.Rotate || c.Keep != 0 {
+		return 3
+	}
+	return sinceLogin(c.Login)
+}
+
+func (c *Renew) valid() bool { return validSession(c.Device) }
+
+// Actor returns the user of the device.
+func (c *Renew) Actor() UserKey { return UserKey{NS: c.Device.NS, User: c.Device.User} }

@@ -1,0 +1,260 @@
+package storage
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// Every end of a login is an Ending, and Ending.covers decides which logins it ends. Nodes apply it to tokens and
+// connections (User.HasEnded). Apply applies it to the records that a login has stored (endDependants).
+
+const (
+	maxEndings       = 256 // of one user, whose tokens have not expired yet
+	maxEndingsLevel2 = 64
+	sessionsPerEnd   = 256 // sessions that one command removes; the others expire, or end at a reconnect
+)
+
+// Ending ends some of the logins that a user had at one moment. The fields that select them are those of command.Logout.
+type Ending struct {
+	Device  string `cbor:"1,keyasint,omitempty"`
+	Token   string `cbor:"2,keyasint,omitempty"` // id
+	Logouts uint64 `cbor:"3,keyasint"`           // value of the user's Logouts after it
+	At      int64  `cbor:"4,keyasint"`           // log time
+	Until   int64  `cbor:"5,keyasint"`           // log time at which the last affected token expires
+
+	// Since level 3.
+	Devices  bool     `cbor:"6,keyasint,omitempty"`
+	Except   []string `cbor:"7,keyasint,omitempty"`
+	Spared   string   `cbor:"8,keyasint,omitempty"`
+	Password string   `cbor:"9,keyasint,omitempty"`
+}
+
+// covers reports whether the ending selects a login, if that is older.
+func (e *Ending) covers(l *command.Login) bool {
+	switch {
+	case e.Spared != "" && e.Spared == l.ID:
+		return false
+	case e.Devices:
+		return !slices.Contains(e.Except, cmp.Or(l.Device, l.Client))
+	case e.Password != "": // a login without a fingerprint may have used this password
+		return !l.External && (l.Password == "" || l.Password == e.Password)
+	}
+	return e.Token != "" && e.Token == l.Token || e.Device != "" && (e.Device == l.Device || e.Device == l.Client)
+}
+
+// isAfter reports whether a login is older than the ending. Tokens of the broker contain the number of endings at their
+// issue, so no clock is compared. Other tokens only have the second of their issue; in case of doubt they count as older.
+func (e *Ending) isAfter(l *command.Login) bool {
+	switch {
+	case e.Token != "" && e.Token == l.Token:
+		return true
+	case l.External:
+		return e.Logouts > 0 && l.Issued <= e.At/1000
+	}
+	return l.Logouts < e.Logouts
+}
+
+// selectsSame reports whether two endings select the same logins. The newer one then replaces the older one.
+func (e *Ending) selectsSame(o *Ending) bool {
+	return e.Device == o.Device && e.Token == o.Token && e.Devices == o.Devices && slices.Equal(e.Except, o.Except) &&
+		e.Spared == o.Spared && e.Password == o.Password
+}
+
+// HasEnded reports whether a login of the user has ended.
+func (u *User) HasEnded(l *command.Login) bool {
+	ends := func(e Ending) bool { return e.covers(l) && e.isAfter(l) }
+	return ends(endingOfAll(u.EndedAll, u.NotBefore, u.Spared)) || slices.ContainsFunc(u.Endings, ends)
+}
+
+// endingOfAll returns the ending of all logins but spared, which may be nil.
+func endingOfAll(logouts uint64, at int64, spared *command.Login) Ending {
+	e := Ending{Devices: true, Logouts: logouts, At: at}
+	if spared != nil {
+		e.Spared = spared.ID
+	}
+	return e
+}
+
+// isDeviceOf reports whether a login, which may be nil, belongs to the device.
+func isDeviceOf(l *command.Login, device string) bool {
+	return l != nil && device != "" && (l.Device == device || l.Client == device)
+}
+
+// checkLogin refuses a command whose login has ended. The proposing node may not have known that yet. l may be nil.
+func (t *tx) checkLogin(ns, user string, l *command.Login) command.Result {
+	if l == nil {
+		return command.Result{}
+	}
+	k := UserKey{NS: ns, User: user}
+	if rec := t.user(k); rec != nil && rec.asUser(k).HasEnded(l) {
+		return command.Result{Outcome: command.Forbidden, Detail: "this login has ended; log in again"}
+	}
+	return command.Result{}
+}
+
+func (t *tx) logout(c *command.Logout) command.Result {
+	rec := t.user(c.Key)
+	if rec == nil {
+		rec = &userRecord{}
+	}
+	switch {
+	case c.All:
+		t.endAllLogins(c.Key, rec, t.now, nil)
+	case c.Device != "" || c.Token != "" || c.Devices || c.Password != "":
+		if r := t.endLogins(c, rec); r.Outcome != command.Done {
+			if c.Password == "" {
+				return r
+			}
+			t.endAllLogins(c.Key, rec, t.now, nil) // no caller waits who could do that
+		}
+	default:
+		return command.Result{Outcome: command.Conflict, Detail: "a logout must name a device or a token, or be for all of them"}
+	}
+	t.setUser(c.Key, rec, UserChange{Ended: true})
+	return command.Result{TS: t.now}
+}
+
+// endLogins adds the ending of c to rec, and removes the records of the logins that it covers. The caller stores rec.
+func (t *tx) endLogins(c *command.Logout, rec *userRecord) command.Result {
+	e := Ending{
+		Device: c.Device, Token: c.Token, Devices: c.Devices, Except: c.Except, Spared: c.Spared, Password: c.Password,
+		Logouts: rec.Logouts + 1, At: t.now, Until: t.now + min(max(c.Keep, 0), maxTTL),
+	}
+	most := maxEndingsLevel2
+	if t.level >= 3 {
+		most = maxEndings
+	}
+	kept := slices.DeleteFunc(slices.Clone(rec.Endings), func(old Ending) bool { return old.Until <= t.now || e.selectsSame(&old) })
+	if len(kept) >= most {
+		return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf("at most %d logouts can be stored; log out everywhere instead", most)}
+	}
+	rec.Logouts, rec.Endings = e.Logouts, append(kept, e)
+	if t.level >= 3 {
+		t.endDependants(c.Key, &e, nil)
+	} else if c.Device != "" {
+		id := SessionID{NS: c.Key.NS, User: c.Key.User, Client: c.Device}
+		t.deleteRenewal(id)
+		t.deleteDeviceKeys(id)
+		if s := t.session(id); s != nil {
+			t.endSession(id, s)
+		}
+	}
+	return command.Result{}
+}
+
+// endAllLogins ends all logins of a user but spared, which may be nil. Tokens of other issuers end if they are not
+// newer than at. The caller stores rec.
+func (t *tx) endAllLogins(k UserKey, rec *userRecord, at int64, spared *command.Login) {
+	rec.Logouts++
+	t.endTokens(rec)
+	if t.level >= 3 {
+		rec.NotBefore, rec.Spared = at, spared
+		e := endingOfAll(rec.Logouts, at, spared)
+		t.endDependants(k, &e, spared)
+		return
+	}
+	t.deleteRenewals(k)
+	t.deleteAllDeviceKeys(k)
+	t.endSessions(k)
+}
+
+// endTokens records that all tokens and sessions of the user up to now are invalid.
+func (t *tx) endTokens(rec *userRecord) {
+	rec.EndedAll, rec.NotBefore, rec.Endings, rec.EndedEpoch = rec.Logouts, t.now, nil, t.meta.Epoch
+}
+
+// endDependants removes the renewal secrets, push tokens, keys and sessions that an ending covers. A record ends with its
+// device, and with the login that stored it. Records of level 2 name no login; those of the spared device stay.
+func (t *tx) endDependants(k UserKey, e *Ending, spared *command.Login) {
+	ends := func(device string, by *command.Login) bool {
+		if slices.Contains(e.Except, device) || by == nil && isDeviceOf(spared, device) {
+			return false
+		}
+		l := *cmp.Or(by, &command.Login{})
+		l.Client = device
+		return e.covers(&l)
+	}
+	secrets := t.renewals(k)
+	secrets.Secrets = slices.DeleteFunc(secrets.Secrets, func(r Renewal) bool { return ends(r.Device, r.Login) })
+	t.setRenewals(k, secrets)
+
+	keys := t.deviceKeys(k)
+	keys.Devices = slices.DeleteFunc(keys.Devices, func(d DeviceKeys) bool { return ends(d.Device, d.Login) })
+	t.setDeviceKeys(k, keys)
+
+	t.deletePushesIf(k, func(device string, p *Push) bool { return ends(device, p.Login) })
+
+	// A program that writes the users file again changes every hash. Sleeping devices must keep their messages then.
+	if !e.Devices && e.Device == "" {
+		return
+	}
+	clients := t.firstSessions(k)
+	if e.Device != "" && !slices.Contains(clients, e.Device) {
+		clients = append(clients, e.Device)
+	}
+	for _, client := range clients {
+		id := SessionID{NS: k.NS, User: k.User, Client: client}
+		if s := t.session(id); s != nil && !isDeviceOf(spared, client) && ends(client, s.Login) {
+			s.Will, s.PlainWill = nil, nil
+			t.endSession(id, s)
+		}
+	}
+}
+
+// firstSessions returns the client ids of at most sessionsPerEnd sessions of a user.
+func (t *tx) firstSessions(k UserKey) []string {
+	clients := t.firstNames(key(prefixSession, k.NS, k.User), sessionsPerEnd)
+	for i, c := range clients {
+		clients[i] = unescapeName(c)
+	}
+	return clients
+}
+
+// endSessions ends at most sessionsPerEnd sessions of a user. The others expire, and are discarded if their device
+// reconnects.
+func (t *tx) endSessions(k UserKey) {
+	for _, client := range t.firstSessions(k) {
+		id := SessionID{NS: k.NS, User: k.User, Client: client}
+		if s := t.session(id); s != nil {
+			t.endSession(id, s)
+		}
+	}
+}
+
+// loggedOut reports whether a stored session ended with a logout from everything.
+func (t *tx) loggedOut(id SessionID, s *sessionRecord) bool {
+	rec := t.user(UserKey{NS: id.NS, User: id.User})
+	if rec == nil || s.Epoch > rec.EndedEpoch {
+		return false
+	}
+	return !isDeviceOf(rec.Spared, id.Client) && (rec.Spared == nil || s.Login == nil || s.Login.ID != rec.Spared.ID)
+}
+
+// willHasEnded reports whether the login that stored the will of a session has ended.
+func (t *tx) willHasEnded(id SessionID, s *sessionRecord) bool {
+	return t.level >= 3 && (t.loggedOut(id, s) || t.checkLogin(id.NS, id.User, s.Login).Outcome != command.Done)
+}
+
+// endLoginsByChange ends the logins that a new password or a change of Disabled takes away, and reports whether it did.
+func (t *tx) endLoginsByChange(c *command.PutUser, was, next *userRecord) bool {
+	wasDisabled := was != nil && was.Disabled
+	switch {
+	case t.level < 3:
+		if c.Hash != nil || next.Disabled {
+			t.deleteRenewals(c.Key)
+		}
+		return next.Disabled
+	case next.Disabled && !wasDisabled:
+		t.endAllLogins(c.Key, next, t.now, nil)
+	case c.Hash != nil && !c.Register:
+		t.endAllLogins(c.Key, next, t.now, c.Login)
+	case wasDisabled && !next.Disabled: // at level 2, disabling ended no token
+		t.endAllLogins(c.Key, next, max(was.Updated, was.NotBefore), nil)
+	default:
+		return false
+	}
+	return true
+}
