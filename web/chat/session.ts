@@ -3,6 +3,7 @@ import { accounts, connect, logIn, logOut, register, renew, type Accounts, type 
 import { signal } from '@preact/signals'
 import { keepInTab, keptInTab } from './memory'
 import { go, openRoom } from './route'
+import { shareLogin, type TabLogin } from './tabs'
 
 // The page is one level below the API, also if a proxy serves both under a longer path.
 const broker = new URL('..', location.href).href.replace(/\/$/, '')
@@ -11,7 +12,29 @@ export const chat = signal<Chat | null>(null)
 export const isGuest = signal(false)
 export const isTrial = signal(keptInTab('trial') !== null) // on a node for development, where a name is enough
 
-let login: Login | null = null
+let login: TabLogin | null = null
+
+function keep(now: TabLogin | null): void {
+  login = now
+  keepInTab('login', JSON.stringify(now))
+}
+
+const tabs = shareLogin(() => login, keep)
+
+// renewed returns a login with a new token: that of another tab, or one for the renewal secret, which rotates.
+async function renewed(old: TabLogin): Promise<Login | null> {
+  await tabs.catchUp()
+  if (!login || !isCurrent(old)) return null // the user has logged out meanwhile
+  if (login.token !== old.token && login.expires_at > Date.now() + 60_000) return login
+  const next = await renew(broker, login, { rotate: true })
+  if (isCurrent(old)) {
+    keep(next)
+    tabs.announce()
+  }
+  return next
+}
+
+const isCurrent = (one: TabLogin) => login !== null && login.id === one.id
 
 const userName = /^[a-z0-9._@-]{1,60}$/
 
@@ -26,19 +49,14 @@ export function userFor(name: string): string {
 }
 
 // start connects as the user whose login is given, or as a guest. The login stays in this tab only.
-function start(first: Login | null): Chat {
-  const keep = (now: Login | null) => {
-    login = now
-    keepInTab('login', JSON.stringify(now))
-  }
-  keep(first)
-  isGuest.value = first === null
+function start(first: TabLogin | null): Chat {
+  keep(first && { id: crypto.getRandomValues(new Uint32Array(2)).join(), ...first })
+isGuest.value = first === null
   return chat.value = connect({
     url: broker,
     async login(last) {
       if (!login) return null
-      if (last ?? login.expires_at < Date.now() + 60_000) keep(await renew(broker, login))
-      return login
+      return last ?? login.expires_at < Date.now() + 60_000 ? renewed(last ?? login) : login
     },
   })
 }
@@ -46,7 +64,7 @@ function start(first: Login | null): Chat {
 // resume continues after a reload.
 export function resume(): void {
   const kept = keptInTab('login')
-  if (kept) start(JSON.parse(kept) as Login | null)
+  if (kept) start(JSON.parse(kept) as TabLogin | null)
 }
 
 // waysIn returns how people can log in here.

@@ -28,6 +28,20 @@ test('a connection gets a new token before the old one ends, and stays open', as
   assert.ok(!statuses.has('offline'))
 })
 
+test('a renewal secret rotates on request, also for two tabs at once and after a lost answer', async () => {
+  const { url } = node
+  const first = await logIn(url, 'rita', 'x')
+  assert.equal((await renew(url, first)).renewal, first.renewal)
+  const [one, two] = await Promise.all([1, 2].map(() => renew(url, first, { rotate: true })))
+  assert.notEqual(one.renewal, first.renewal)
+  assert.equal(two.renewal, one.renewal)
+  await renew(url, one, { rotate: true }) // its answer is lost
+  const last = await renew(url, one, { rotate: true })
+  assert.notEqual(last.renewal, one.renewal)
+  await assert.rejects(renew(url, first), { code: 'unauthenticated' })
+  await assert.rejects(renew(url, last), { code: 'unauthenticated' })
+})
+
 test('a wrong password and an ended login stop the chat, a lost connection does not', async (t) => {
   const strict = await start({ set: ['auth.trust=false'] })
   t.after(() => strict.stop())

@@ -108,8 +108,8 @@ export class Connection {
   async renew(pass: (token: string) => Promise<unknown>): Promise<void> {
     const next = this.login && await this.options.login?.(this.login)
     if (!next) return
+    this.login = next // also if the connection is lost now: its renewal secret may have replaced the last one
     await pass(next.token)
-    this.login = next
   }
 
   #pause(ms: number): Promise<void> {

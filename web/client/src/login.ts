@@ -1,4 +1,4 @@
-import { ChatError, problemFrom } from './problem.js'
+import { asError, ChatError, problemFrom } from './problem.js'
 import type { Accounts, Login } from './types.js'
 import type { Failure } from './wire.js'
 
@@ -8,10 +8,19 @@ export async function logIn(url: string, user: string, password: string): Promis
   return { ...await request<Login>(url, 'auth/login', { user, password, device }), user }
 }
 
-/** renew returns a new token for a login that has a renewal secret, also after its token has ended. */
-export async function renew(url: string, last: Login): Promise<Login> {
+/**
+ * renew returns a new token for a login that has a renewal secret, also after its token has ended. The secret stays the
+ * same unless rotate is set. Then keep only the returned login: the use of an older one ends the login.
+ */
+export async function renew(url: string, last: Login, { rotate }: { rotate?: boolean } = {}): Promise<Login> {
   if (!last.renewal) throw new ChatError('unauthenticated', 'Log in again.')
-  return { ...last, ...await request<Login>(url, 'auth/renew', { renewal: last.renewal }) }
+  const plain = { renewal: last.renewal }
+  try {
+    return { ...last, ...await request<Login>(url, 'auth/renew', rotate ? { ...plain, rotate } : plain) }
+  } catch (error) {
+    if (rotate && asError(error).code === 'bad_payload') return renew(url, last) // an older node refuses the option
+    throw error
+  }
 }
 
 /** logOut ends a login: its token, its renewal secret and the connections that use it. */

@@ -1,0 +1,33 @@
+// The chat page in two tabs that share one login, whose renewal secret rotates.
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { start } from './madang.mjs'
+import { openBrowser, say } from './people.mjs'
+
+const secretOf = (page) => page.evaluate(() => JSON.parse(sessionStorage.getItem('madang-chat:login')).renewal)
+
+async function awaitRotations(page, count) {
+  for (let i = 0; i < count; i++) {
+    await page.waitForFunction((old) => !sessionStorage.getItem('madang-chat:login').includes(old), await secretOf(page), { polling: 100 })
+  }
+}
+
+test('a duplicated tab stays logged in, also after it has missed rotations', async (t) => {
+  const node = await start({ set: ['auth.login_ttl=63s'] }) // the page renews a minute before the end
+  t.after(() => node.stop())
+  const browser = await openBrowser(node.url)
+  t.after(() => browser.close())
+  const first = await browser.enter('Ann')
+  const [second] = await Promise.all([first.waitForEvent('popup'), first.evaluate(() => { window.open(location.href) })])
+  await second.locator('.composer').waitFor()
+  await awaitRotations(first, 2)
+  await say(second, 'from the copy')
+
+  await second.goto(`${node.url}/api/v1/health`) // the tab keeps its login, but runs no script
+  await awaitRotations(first, 3)
+  await second.goto(first.url())
+  await say(second, 'back again')
+  await say(first, 'still here')
+  assert.doesNotMatch(node.log, /outdated renewal secret/)
+  assert.deepEqual(browser.faults, [])
+})
