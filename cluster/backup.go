@@ -51,10 +51,10 @@ func (n *Node) Backup(w io.Writer, version string) (err error) {
 	if err := n.sm.Checkpoint(db); err != nil {
 		return fmt.Errorf("checkpoint the store: %w", err)
 	}
-	return writeBackup(w, n.cfg.Disk, db, info)
+	return writeBackup(w, n.cfg.Disk, db, info, n.sm.CheckFile)
 }
 
-func writeBackup(w io.Writer, d Disk, db string, info BackupInfo) error {
+func writeBackup(w io.Writer, d Disk, db string, info BackupInfo, check func(name string) error) error {
 	payload, err := json.Marshal(info)
 	if err != nil {
 		return err
@@ -64,7 +64,7 @@ func writeBackup(w io.Writer, d Disk, db string, info BackupInfo) error {
 	if _, err := w.Write(append(head, sealed...)); err != nil {
 		return err
 	}
-	stream, err := newStreamWriter(d, db, info.Applied)
+	stream, err := newStreamWriter(d, db, info.Applied, check)
 	if err != nil {
 		return err
 	}

@@ -19,7 +19,7 @@ func backupOf(t testing.TB, files map[string]string) []byte {
 		}
 	}
 	var b bytes.Buffer
-	if err := writeBackup(&b, d, dir, BackupInfo{Node: "a", Made: 5, Applied: 9, Version: "v"}); err != nil {
+	if err := writeBackup(&b, d, dir, BackupInfo{Node: "a", Made: 5, Applied: 9, Version: "v"}, acceptFile); err != nil {
 		t.Fatal(err)
 	}
 	return b.Bytes()

@@ -32,7 +32,11 @@ type StateMachine interface {
 	// where possible.
 	Checkpoint(dir string) error
 
-	// Check opens the store in dir, as Swap would, and returns the last entry it has applied. It changes nothing.
+	// CheckFile checks the content of a file of a checkpoint. The node calls it before it sends the file.
+	CheckFile(name string) error
+
+	// Check opens the store in dir, as Swap would, checks all its files and returns the last entry it has applied. It
+	// changes nothing.
 	Check(dir string) (applied uint64, err error)
 
 	// Swap atomically replaces the store by the store in dir. The files are moved, not copied, and dir is removed.

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -27,8 +28,7 @@ const logCacheEntries = 128
 //
 // A disk that hangs is handled by stalls.
 //
-// Raft still panics if its log lacks an entry that should be there. raft-wal does not check the CRC of what it reads,
-// so damage inside a segment can cause that.
+// Raft still panics if its log lacks an entry that should be there.
 //
 // Raft deletes all but TrailingLogs entries after a snapshot. DeleteRange also keeps the newest whole segments that
 // hold KeepLogBytes. Raft does not depend on the deletion.
@@ -45,7 +45,8 @@ type logStore struct {
 	grown   func()      // called when more than snapshotBytes were appended since the last call
 
 	snapshotBytes int64
-	sinceGrown    int64 // used by raft's main goroutine only
+	sinceGrown    int64         // used by raft's main goroutine only
+	summed        summedEntries // likewise
 
 	holdMu sync.Mutex
 	holds  int // open snapshot streams, which block compaction
@@ -102,7 +103,8 @@ func (s *logStore) StoreLogs(logs []*raft.Log) error {
 	start := s.clock()
 	s.stalls.begin(stallAppend)
 	trace.Mark(trace.Append)
-	err := s.wal.StoreLogs(logs)
+	err := s.wal.StoreLogs(s.summed.fill(logs))
+	s.summed.release()
 	trace.Mark(trace.Sync)
 	if last := len(logs) - 1; err == nil && s.synced != nil && last >= 0 {
 		s.synced.advance(position{logs[last].Term, logs[last].Index})
@@ -132,8 +134,14 @@ func (s *logStore) StoreLog(l *raft.Log) error { return s.StoreLogs([]*raft.Log{
 // GetLog implements raft.LogStore.
 func (s *logStore) GetLog(index uint64, l *raft.Log) error {
 	err := s.wal.GetLog(index, l)
+	if err == nil {
+		err = checkEntry(index, l)
+	}
 	if err == nil || errors.Is(err, raft.ErrLogNotFound) {
 		return err
+	}
+	if disk := syscall.Errno(0); !errors.As(err, &disk) && !errors.Is(err, wal.ErrClosed) {
+		err = advise(damaged(s.dir, err))
 	}
 	return s.failed(fmt.Sprintf("read entry %d of the log", index), err, true)
 }
@@ -150,34 +158,78 @@ func (s *logStore) DeleteRange(first, last uint64) error {
 	if err := s.fail.get(); err != nil {
 		return err
 	}
-	end, err := s.wal.LastIndex()
+	begin, end, err := s.bounds()
 	if err != nil {
 		return err
 	}
-	if begin, err := s.wal.FirstIndex(); err != nil {
-		return err
-	} else if first <= begin && last < end {
-		s.holdMu.Lock()
-		held := s.holds > 0
-		s.holdMu.Unlock()
-		if held {
-			return nil
-		}
+	if first <= begin && last < end {
 		limit, err := s.deletable()
 		if err != nil {
 			return s.failed("list the log", err, false)
 		}
-		if last = min(last, limit); last < first {
-			return nil
-		}
+		return s.compact(min(last, limit))
 	}
 	s.stalls.begin(stallShorten)
-	err = s.wal.DeleteRange(first, last)
-	s.stalls.end(stallShorten)
+	defer s.stalls.end(stallShorten)
+	if err = s.lowerSynced(first, last); err == nil {
+		err = s.wal.DeleteRange(first, last)
+	}
 	if err != nil {
 		return s.failed("shorten the log", err, false)
 	}
 	return nil
+}
+
+// bounds returns the first and the last index of the log, or zeros if it is empty.
+func (s *logStore) bounds() (first, last uint64, err error) {
+	if first, err = s.wal.FirstIndex(); err == nil {
+		last, err = s.wal.LastIndex()
+	}
+	return first, last, err
+}
+
+// compact deletes the entries up to last, which a snapshot must cover. It deletes nothing while a node needs the log.
+func (s *logStore) compact(last uint64) error {
+	s.holdMu.Lock()
+	held := s.holds > 0
+	s.holdMu.Unlock()
+	if err := s.fail.get(); err != nil || held {
+		return err
+	}
+	s.stalls.begin(stallShorten)
+	defer s.stalls.end(stallShorten)
+	if err := s.wal.DeleteRange(1, last); err != nil {
+		return s.failed("shorten the log", err, false)
+	}
+	return nil
+}
+
+// lowerSynced lowers the record of the synced log, before the entries from first to last are deleted from its end.
+// Entries of a lower term may replace them, and a start would take the higher record for damage.
+func (s *logStore) lowerSynced(first, last uint64) error {
+	begin, end, err := s.bounds()
+	if err != nil || s.synced == nil || first > end || last < end {
+		return err
+	}
+	if first > begin {
+		kept, err := s.positionOf(first - 1)
+		if err != nil {
+			return err
+		}
+		return s.synced.lower(kept)
+	}
+	// A snapshot replaces the whole log. If the log has lost its end, the snapshot may lack those entries too.
+	have, err := s.positionOf(end)
+	if err != nil || have.before(s.synced.recorded()) {
+		return err
+	}
+	return s.synced.lower(position{})
+}
+
+func (s *logStore) positionOf(index uint64) (position, error) {
+	var entry raft.Log
+	err := s.wal.GetLog(index, &entry)
+	return position{entry.Term, entry.Index}, err
 }
 
 // deletable returns the last index that compaction may delete, which is before the newest segments to keep.
@@ -185,10 +237,17 @@ func (s *logStore) deletable() (uint64, error) {
 	if s.keep == 0 {
 		return math.MaxUint64, nil
 	}
-	names, err := s.fs.ListDir(s.dir)
-	if err != nil {
-		return 0, err
+	bases, err := s.segmentBases()
+	// The newest segment is still being filled and does not count.
+	if i := len(bases) - 1 - s.keep; i >= 0 && bases[i] > 0 {
+		return bases[i] - 1, err
 	}
+	return 0, err
+}
+
+// segmentBases returns the first index of each segment, in ascending order.
+func (s *logStore) segmentBases() ([]uint64, error) {
+	names, err := s.fs.ListDir(s.dir)
 	var bases []uint64
 	for _, n := range names {
 		var base, id uint64
@@ -200,11 +259,7 @@ func (s *logStore) deletable() (uint64, error) {
 		}
 	}
 	slices.Sort(bases)
-	// The newest segment is still being filled and does not count.
-	if i := len(bases) - 1 - s.keep; i >= 0 && bases[i] > 0 {
-		return bases[i] - 1, nil
-	}
-	return 0, nil
+	return bases, err
 }
 
 // blockCompaction blocks compaction until release is called.
@@ -258,12 +313,11 @@ func (s *logStore) GetUint64(key []byte) (uint64, error) { return s.wal.GetUint6
 
 // truncate deletes the whole log.
 func (s *logStore) truncate() error {
-	first, err := s.wal.FirstIndex()
-	if err != nil {
+	first, last, err := s.bounds()
+	if err != nil || last == 0 {
 		return err
 	}
-	last, err := s.wal.LastIndex()
-	if err != nil || last == 0 {
+	if err := s.lowerSynced(first, last); err != nil {
 		return err
 	}
 	return s.wal.DeleteRange(first, last)

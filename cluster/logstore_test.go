@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 	"github.com/hashicorp/raft-wal/segment"
+	"github.com/hashicorp/raft-wal/types"
 )
 
 func testLog(t *testing.T, dir string) *logStore {
@@ -42,6 +43,8 @@ func appendEntries(t *testing.T, s *logStore, from, to uint64) {
 		}
 	}
 }
+
+func acceptFile(string) error { return nil }
 
 func testEntry(i uint64) *raft.Log {
 	return &raft.Log{Index: i, Term: 1, Data: []byte(fmt.Sprintf("%d %0300d", i, 0))}
@@ -344,7 +347,7 @@ func FuzzSnapshotStream(f *testing.F) {
 			f.Fatal(err)
 		}
 	}
-	w, err := newStreamWriter(OSDisk(), dir, 9)
+	w, err := newStreamWriter(OSDisk(), dir, 9, acceptFile)
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -370,4 +373,91 @@ func FuzzSnapshotStream(f *testing.F) {
 			}
 		}
 	})
+}
+
+// TestSyncedRecordFallsBeforeACut replaces entries of term 5 by entries of term 3, as a later leader may do.
+func TestSyncedRecordFallsBeforeACut(t *testing.T) {
+	for name, tc := range map[string]struct {
+		from     uint64   // first entry that is deleted
+		recorded position // before the cut
+		want     position
+	}{
+		"the end":                     {4, position{5, 5}, position{1, 3}},
+		"the whole log":               {1, position{5, 5}, position{}},
+		"the end of a damaged log":    {4, position{5, 9}, position{1, 3}},
+		"a whole log that is damaged": {1, position{5, 9}, position{5, 9}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			s := testLog(t, dir)
+			var err error
+			if s.synced, err = openSynced(OSDisk(), dir, func(err error) { t.Error(err) }); err != nil {
+				t.Fatal(err)
+			}
+			appendEntries(t, s, 1, 3)
+			for _, index := range []uint64{4, 5} { // fills both copies
+				if err := s.StoreLog(&raft.Log{Index: index, Term: 5}); err != nil {
+					t.Fatal(err)
+				}
+				s.synced.save()
+			}
+			s.synced.advance(tc.recorded)
+			s.synced.save()
+			if err := s.DeleteRange(tc.from, 5); err != nil {
+				t.Fatal(err)
+			}
+			if got, err := readSynced(OSDisk(), dir); got != tc.want || err != nil {
+				t.Fatalf("after the cut the disk has %v, %v; want %v", got, err, tc.want)
+			}
+			if err := errors.Join(s.StoreLog(&raft.Log{Index: tc.from, Term: 3}), s.synced.Close()); err != nil {
+				t.Fatal(err)
+			}
+			want := position{3, tc.from}
+			if want.before(tc.want) {
+				want = tc.want
+			}
+			if got, err := readSynced(OSDisk(), dir); got != want || err != nil {
+				t.Fatalf("after an append the disk has %v, %v; want %v", got, err, want)
+			}
+		})
+	}
+}
+
+// TestEntryDamagedAfterTheStartIsNotRead flips a bit of each byte of an entry while the log is open. A leader would send
+// such an entry to every node that lags.
+func TestEntryDamagedAfterTheStartIsNotRead(t *testing.T) {
+	dir := t.TempDir()
+	s := testLog(t, dir)
+	want := raft.Log{Index: 1, Term: 7, Data: []byte("a command")}
+	if err := s.StoreLog(&want); err != nil {
+		t.Fatal(err)
+	}
+	f, err := OSDisk().OpenReadWrite(filepath.Join(dir, segment.FileName(types.SegmentInfo{BaseIndex: 1})))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	refused := 0
+	for at := int64(segmentHeader); at < segmentHeader+64; at++ {
+		flip := func() {
+			var b [1]byte
+			_, errRead := f.ReadAt(b[:], at)
+			b[0] ^= 1 << (at % 3)
+			if _, err := f.WriteAt(b[:], at); errors.Join(errRead, err) != nil {
+				t.Fatal(errRead, err)
+			}
+		}
+		flip()
+		var got raft.Log
+		switch err := s.GetLog(1, &got); {
+		case errors.Is(err, ErrDamaged):
+			refused++
+		case err != nil || got.Term != want.Term || got.Type != want.Type || !bytes.Equal(got.Data, want.Data) || got.Extensions != nil:
+			t.Errorf("byte %d: read %+v, %v", at, got, err)
+		}
+		flip()
+	}
+	if refused < len(want.Data) || !errors.Is(s.fail.get(), ErrDamaged) {
+		t.Errorf("%d reads were refused, and the node ends with %v", refused, s.fail.get())
+	}
 }

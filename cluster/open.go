@@ -23,7 +23,8 @@ var keyCurrentTerm = []byte("CurrentTerm")
 //	the log ends before the newest snapshot, or has      delete the log: the snapshot covers its entries, raft-wal
 //	another entry at its index                           refuses gaps, and nothing else removes them
 //	the log begins after what the snapshot covers        error: entries are missing
-//	the store is ahead of log and snapshot               error: the end of the log is gone
+//
+// checkLogEnd examines the end of the log afterwards.
 func checkBoot(sm StateMachine, snaps *snapshotStore, logs *logStore) error {
 	if err := snaps.restoreReceived(logs); err != nil {
 		return fmt.Errorf("restore received snapshot: %w", err)
@@ -59,9 +60,6 @@ func checkBoot(sm StateMachine, snaps *snapshotStore, logs *logStore) error {
 	}
 	if last > 0 && first > newest.Index+1 {
 		return fmt.Errorf("%w (the log begins at %d, the snapshot covers %d)", ErrLogLost, first, newest.Index)
-	}
-	if applied > newest.StoreApplied && applied > max(last, newest.Index) {
-		return fmt.Errorf("%w (applied %d, log ends at %d, snapshot covers %d)", ErrLogLost, applied, last, newest.Index)
 	}
 	return nil
 }
@@ -172,16 +170,16 @@ func open(cfg Config, sm StateMachine) (_ *Node, err error) {
 		return nil, fmt.Errorf("open snapshots: %w", err)
 	}
 	snaps.log = cfg.Logger
+	if logs.synced, err = openSynced(cfg.Disk, logs.dir, func(err error) {
+		cfg.Logger.Warn("cannot record how far the log was synced", "error", err)
+	}); err != nil {
+		return nil, err
+	}
 	if err := checkBoot(sm, snaps, logs); err != nil {
 		return nil, err
 	}
-	synced, lost, err := checkSynced(cfg.Disk, logs.dir, cfg.NodeID, logs, snaps)
+	lost, err := checkLogEnd(sm, cfg.NodeID, logs, snaps)
 	if err != nil {
-		return nil, err
-	}
-	if logs.synced, err = openSynced(cfg.Disk, logs.dir, synced, func(err error) {
-		cfg.Logger.Warn("cannot record how far the log was synced", "error", err)
-	}); err != nil {
 		return nil, err
 	}
 	var trans raft.Transport

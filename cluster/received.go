@@ -9,11 +9,11 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// check returns an error if a received store does not open or lacks entries.
+// check returns an error if a received store does not open, is damaged or lacks entries.
 func (s *snapshotStore) check(db string, atLeast uint64) error {
 	applied, err := s.sm.Check(db)
 	if err != nil {
-		return fmt.Errorf("the received store does not open: %w", err)
+		return fmt.Errorf("the received store is not usable: %w", err)
 	}
 	if applied < atLeast {
 		return fmt.Errorf("the received store has applied %d, not %d", applied, atLeast)

@@ -258,7 +258,7 @@ func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, erro
 	if err := s.sm.Checkpoint(db); err != nil {
 		return nil, nil, errors.Join(fmt.Errorf("checkpoint the store: %w", err), cleanup(false))
 	}
-	stream, err := newStreamWriter(s.disk, db, m.StoreApplied)
+	stream, err := newStreamWriter(s.disk, db, m.StoreApplied, s.sm.CheckFile)
 	if err != nil {
 		return nil, nil, errors.Join(err, cleanup(false))
 	}

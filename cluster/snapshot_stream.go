@@ -40,8 +40,9 @@ type streamFile struct {
 type streamWriter struct {
 	disk    Disk
 	dir     string
-	files   []streamFile // still to be sent
-	size    int64        // of the whole stream
+	files   []streamFile            // still to be sent
+	size    int64                   // of the whole stream
+	check   func(name string) error // of each file, before its first byte is sent
 	onClose func() error
 
 	buf  []byte // next bytes of the head or a checksum
@@ -52,8 +53,9 @@ type streamWriter struct {
 	isComplete bool // Read has reached the end
 }
 
-// newStreamWriter reads the sizes of all files below dir. Their contents are read while the stream is read.
-func newStreamWriter(d Disk, dir string, applied uint64) (*streamWriter, error) {
+// newStreamWriter reads the sizes of all files below dir. Their contents are checked and read while the stream is read.
+// Raft opens a snapshot for each attempt to reach a node, so reading the whole store here would be too costly.
+func newStreamWriter(d Disk, dir string, applied uint64, check func(name string) error) (*streamWriter, error) {
 	paths, err := walkFiles(d, dir)
 	if err != nil {
 		return nil, err
@@ -61,7 +63,7 @@ func newStreamWriter(d Disk, dir string, applied uint64) (*streamWriter, error) 
 	if len(paths) > streamMaxFiles {
 		return nil, fmt.Errorf("the store has %d files, a snapshot at most %d", len(paths), streamMaxFiles)
 	}
-	w := &streamWriter{disk: d, dir: dir, sum: crc32.New(crcTable), onClose: func() error { return nil }}
+	w := &streamWriter{disk: d, dir: dir, check: check, sum: crc32.New(crcTable), onClose: func() error { return nil }}
 	head := append([]byte(nil), streamMagic...)
 	head = binary.BigEndian.AppendUint64(head, applied)
 	head = binary.BigEndian.AppendUint32(head, uint32(len(paths)))
@@ -107,7 +109,11 @@ func (w *streamWriter) Read(p []byte) (int, error) {
 			w.isComplete = true
 			return 0, io.EOF
 		case w.file == nil:
-			f, err := w.disk.Open(filepath.Join(w.dir, filepath.FromSlash(w.files[0].path)))
+			name := filepath.Join(w.dir, filepath.FromSlash(w.files[0].path))
+			if err := w.check(name); err != nil {
+				return 0, err
+			}
+			f, err := w.disk.Open(name)
 			if err != nil {
 				return 0, err
 			}

@@ -19,9 +19,10 @@ import (
 // it was torn and never acknowledged, or it was synced and damaged later. Only this record can distinguish the two.
 //
 // The record is written in the background, syncedEvery after an append. Writing it with each append would make appends
-// 50 % slower. After a crash the record may therefore be older than the log, and then protects less. It is never ahead
-// of the synced log, so it never reports a loss by mistake. There are two copies, written in turn, since a power cut
-// can tear one. Releases that do not know the file ignore it. Their appends come after the recorded position.
+// 50 % slower. After a crash the record may therefore be older than the log, and then protects less. It is lowered before
+// raft deletes the end of the log, so it never reports a loss by mistake. There are two copies, written in turn, since
+// a power cut can tear one.
+// Releases that do not know the file ignore it. Their appends come after the recorded position.
 //
 //	0..7    "madangy1"
 //	8..15   term of the last synced entry, big endian
@@ -95,7 +96,11 @@ func readSynced(d Disk, dir string) (p position, err error) {
 }
 
 // openSynced opens the record, or creates it.
-func openSynced(d Disk, dir string, at position, warn func(error)) (*syncedLog, error) {
+func openSynced(d Disk, dir string, warn func(error)) (*syncedLog, error) {
+	at, err := readSynced(d, dir)
+	if err != nil {
+		return nil, fmt.Errorf("read how far the log was synced: %w", err)
+	}
 	name := filepath.Join(dir, syncedFile)
 	f, err := d.OpenReadWrite(name)
 	if errors.Is(err, os.ErrNotExist) {
@@ -121,6 +126,35 @@ func (s *syncedLog) advance(p position) {
 	if s.timer == nil {
 		s.timer = time.AfterFunc(syncedEvery, s.save)
 	}
+}
+
+// recorded returns the newest position, whether it is saved or not.
+func (s *syncedLog) recorded() position {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.at
+}
+
+// lower sets both copies of the record to an earlier entry, and syncs them.
+func (s *syncedLog) lower(p position) error {
+	s.saving.Lock()
+	defer s.saving.Unlock()
+	s.mu.Lock()
+	higher := p.before(s.at)
+	if higher {
+		s.at = p
+	}
+	s.mu.Unlock()
+	if !higher || s.over {
+		return nil
+	}
+	for _, where := range []int64{0, syncedApart} {
+		if _, err := s.file.WriteAt(p.encode(), where); err != nil {
+			return err
+		}
+	}
+	s.saved = p
+	return s.file.Sync()
 }
 
 // save writes the record and syncs it. Appends continue in the meantime.
@@ -171,6 +205,9 @@ func (s *syncedLog) Close() error {
 // ErrEndLost means that entries at the end of the log were synced and can no longer be read.
 var ErrEndLost = errors.New("the end of this node's log is damaged")
 
+// ErrEndMissing is like ErrEndLost, for a node that gets the entries from the leader again.
+var ErrEndMissing = errors.New("the end of this node's log is damaged, and it waits for the entries")
+
 // endLost returns the error for a node that has no other voter to get the entries from.
 func endLost(have, synced position) error {
 	return fmt.Errorf("%w: it ends at entry %d and was synced up to entry %d, so acknowledged messages may be missing. "+
@@ -185,14 +222,11 @@ func lastPosition(logs *logStore, snaps *snapshotStore) (position, error) {
 	if err != nil || last == 0 {
 		return p, err
 	}
-	var entry raft.Log
-	if err := logs.GetLog(last, &entry); err != nil {
-		return p, err
-	}
-	if q := (position{entry.Term, entry.Index}); p.before(q) {
+	q, err := logs.positionOf(last)
+	if err == nil && p.before(q) {
 		p = q
 	}
-	return p, nil
+	return p, err
 }
 
 // newestConfiguration returns the newest configuration in the log or the snapshot.
@@ -225,22 +259,37 @@ func othersVote(c raft.Configuration, node string) bool {
 	})
 }
 
-// checkSynced compares the log with the record of how far it was synced. If the end of the log is lost and there are no
-// other voters, it returns an error. With other voters it returns in lost the old end of the log. Until the node has
-// these entries again, it must not vote as if its log were complete.
-func checkSynced(d Disk, dir, node string, logs *logStore, snaps *snapshotStore) (synced, lost position, err error) {
-	if synced, err = readSynced(d, dir); err != nil {
-		return synced, lost, fmt.Errorf("read how far the log was synced: %w", err)
-	}
+// checkLogEnd compares the end of the log with the store, and with the record of how far the log was synced. If the end
+// is lost and there are no other voters, it returns an error. With other voters it returns the old end of the log.
+// Until the node has these entries again, it must not vote as if its log were complete.
+func checkLogEnd(sm StateMachine, node string, logs *logStore, snaps *snapshotStore) (lost position, err error) {
 	have, err := lastPosition(logs, snaps)
-	if err != nil || !have.before(synced) {
-		return synced, lost, err
+	if err != nil {
+		return lost, err
+	}
+	synced := logs.synced.recorded()
+	newest, _ := snaps.newest()
+	applied, _ := sm.Applied()
+	storeAhead := applied > max(newest.StoreApplied, newest.Index, have.index)
+	if !storeAhead && !have.before(synced) {
+		return lost, nil
 	}
 	configuration, err := newestConfiguration(logs, snaps)
-	if err == nil && !othersVote(configuration, node) {
-		err = endLost(have, synced)
+	if err != nil {
+		return lost, err
 	}
-	return synced, synced, err
+	term, err := logs.GetUint64(keyCurrentTerm)
+	switch others := othersVote(configuration, node); {
+	case err != nil:
+		return lost, err
+	case storeAhead && (!others || term == 0): // without its term the node has lost its vote too
+		return lost, fmt.Errorf("%w (applied %d, log and snapshot end at %d)", ErrLogLost, applied, have.index)
+	case !others:
+		return lost, endLost(have, synced)
+	case storeAhead && synced.index < applied:
+		return position{term, applied}, nil // the term of that entry is unknown, and at most the current one
+	}
+	return synced, nil
 }
 
 var _ io.Closer = (*syncedLog)(nil)

@@ -20,16 +20,17 @@ import (
 
 // LogReport describes the log and the marks of a node.
 type LogReport struct {
-	Node     string // id of the node, "" = it never ran
-	First    uint64 // first entry of the log, 0 = the log is empty
-	Last     uint64
-	Term     uint64 // term of the last entry, or of the snapshot
-	Commands int
-	Mark     uint64 // last entry that the newest snapshot covers
-	Alone    bool   // this node is the only member in that snapshot
-	Synced   uint64 // what the store had durably applied when the snapshot was created
-	others   bool   // other nodes have a vote
-	Received string // directory of a received store that the next start restores, "" = none
+	Node      string // id of the node, "" = it never ran
+	First     uint64 // first entry of the log, 0 = the log is empty
+	Last      uint64
+	Term      uint64 // term of the last entry, or of the snapshot
+	Commands  int
+	Mark      uint64 // last entry that the newest snapshot covers
+	Alone     bool   // this node is the only member in that snapshot
+	Synced    uint64 // what the store had durably applied when the snapshot was created
+	others    bool   // other nodes have a vote
+	CanRefill bool   // the node would start with a damaged end of its log, and get the entries from the leader
+	Received  string // directory of a received store that the next start restores, "" = none
 }
 
 // Replay reads the log of a stopped node. It calls apply with the commands after an entry, in order, and changes
@@ -91,8 +92,13 @@ func replaySegment(f File, info *types.SegmentInfo, after uint64, apply func([]l
 // An error means that the files could not be read.
 //
 // A torn append or an unfinished snapshot is a normal result of a crash and not reported.
-func Verify(d Disk, dir string, fault func(what error)) (LogReport, error) {
+func Verify(d Disk, dir string, report func(what error)) (LogReport, error) {
 	var r LogReport
+	intact := true
+	fault := func(what error) {
+		intact = false
+		report(what)
+	}
 	_, node, err := readBoot(d, filepath.Join(dir, bootFile))
 	switch {
 	case errors.Is(err, os.ErrNotExist):
@@ -109,7 +115,11 @@ func Verify(d Disk, dir string, fault func(what error)) (LogReport, error) {
 		return r, err
 	}
 	synced, err := readSynced(d, filepath.Join(dir, "wal"))
-	if have := (position{r.Term, max(r.Last, r.Mark)}); !r.others && have.before(synced) {
+	switch have := (position{r.Term, max(r.Last, r.Mark)}); {
+	case !intact || !have.before(synced): // damage elsewhere hides the end of the log, and maybe the other members
+	case r.others:
+		fault(fmt.Errorf("%w (it ends at entry %d and was synced up to entry %d)", ErrEndMissing, have.index, synced.index))
+	default:
 		fault(endLost(have, synced))
 	}
 	return r, err
@@ -193,6 +203,7 @@ func (r *LogReport) verifyLog(d Disk, dir string, fault func(error)) error {
 			next = info.MaxIndex + 1
 		}
 	}
+	r.CanRefill = r.others && meta.content.Stable[string(keyCurrentTerm)] != nil
 	return nil
 }
 

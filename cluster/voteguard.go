@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"errors"
 	"sync"
 
 	"github.com/hashicorp/raft"
@@ -20,8 +19,6 @@ type voteGuard struct {
 	runs sync.WaitGroup
 }
 
-var errEndMissing = errors.New("the end of this node's log is damaged, and it waits for the entries")
-
 func guardVotes(t *raftTransport, lost position, have func() (position, error)) *voteGuard {
 	g := &voteGuard{raftTransport: t, lost: lost, have: have, rpcs: make(chan raft.RPC), done: make(chan struct{})}
 	g.runs.Go(g.relay)
@@ -39,7 +36,7 @@ func (g *voteGuard) relay() {
 		select {
 		case rpc := <-g.raftTransport.Consumer():
 			if g.refuses(rpc) {
-				rpc.Respond(nil, errEndMissing)
+				rpc.Respond(nil, ErrEndMissing)
 				continue
 			}
 			select {
@@ -73,7 +70,7 @@ func (g *voteGuard) Consumer() <-chan raft.RPC { return g.rpcs }
 // RequestVote implements raft.Transport.
 func (g *voteGuard) RequestVote(id raft.ServerID, at raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
 	if g.lacks() {
-		return errEndMissing
+		return ErrEndMissing
 	}
 	return g.raftTransport.RequestVote(id, at, args, resp)
 }
@@ -83,7 +80,7 @@ func (g *voteGuard) RequestPreVote(id raft.ServerID, at raft.ServerAddress, args
 	resp *raft.RequestPreVoteResponse,
 ) error {
 	if g.lacks() {
-		return errEndMissing
+		return ErrEndMissing
 	}
 	return g.raftTransport.RequestPreVote(id, at, args, resp)
 }

@@ -3,9 +3,11 @@ package storage
 import (
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -158,4 +160,58 @@ func TestCheckRefusesADamagedStore(t *testing.T) {
 	if _, err := Check(Options{Dir: "copy", FS: fs}); !errors.Is(err, ErrDamaged) {
 		t.Fatalf("a store without its tables: %v", err)
 	}
+}
+
+// TestDamagedTableIsFoundBySenderAndReceiver flips bits all over a table of a checkpoint.
+func TestDamagedTableIsFoundBySenderAndReceiver(t *testing.T) {
+	fs := vfs.NewMem()
+	ended := 0
+	s := openOn(t, fs, func(o *Options) { o.Damaged = func(error) { ended++ } })
+	defer func() { _ = s.Close() }()
+	fill(newLog(t, s))
+	if err := s.Checkpoint("copy"); err != nil {
+		t.Fatal(err)
+	}
+	names, err := fs.List("copy")
+	if err != nil {
+		t.Fatal(err)
+	}
+	name := "copy/" + names[slices.IndexFunc(names, func(n string) bool { return filepath.Ext(n) == tableSuffix })]
+	if _, err := s.Check("copy"); errors.Join(err, s.CheckFile(name)) != nil || ended > 0 {
+		t.Fatalf("an intact checkpoint is refused: %v", err)
+	}
+	whole := readAll(t, fs, name)
+	const places = 60
+	for i := range places {
+		at := i * (len(whole) - 1) / (places - 1)
+		changed := slices.Clone(whole)
+		changed[at] ^= 1 << (at % 8)
+		f, err := fs.Create(name, vfs.WriteCategoryUnspecified) // a new file, so the running store reads no damage
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := f.Write(changed); errors.Join(err, f.Close()) != nil {
+			t.Fatal(err)
+		}
+		if _, err := s.Check("copy"); !isDamage(err) || ended != i {
+			t.Fatalf("byte %d of %d: the receiver says %v, and %d nodes have ended", at, len(whole), err, ended)
+		}
+		if err := s.CheckFile(name); !errors.Is(err, ErrDamaged) || ended != i+1 {
+			t.Fatalf("byte %d of %d: the sender says %v, and %d nodes have ended", at, len(whole), err, ended)
+		}
+	}
+}
+
+func readAll(t *testing.T, fs vfs.FS, name string) []byte {
+	t.Helper()
+	f, err := fs.Open(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	b, err := io.ReadAll(f)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return b
 }

@@ -81,7 +81,19 @@ func unreadable(err error) error {
 
 // damaged stops the node when Pebble finds damage, because reads could return missing or wrong data.
 func (s *Store) damaged(i pebble.DataCorruptionInfo) {
-	go s.opts.Fatal(withAdvice(fmt.Errorf("%w (%s: %w)", ErrDamaged, i.Path, i.Details))) // Pebble holds locks here
+	s.opts.Damaged(withAdvice(fmt.Errorf("%w (%s: %w)", ErrDamaged, i.Path, i.Details)))
+}
+
+// endIfDamaged stops the node if err reports damage of this store. It returns err.
+func (s *Store) endIfDamaged(err error) error {
+	if isDamage(err) {
+		s.opts.Damaged(withAdvice(err))
+	}
+	return err
+}
+
+func isDamage(err error) bool {
+	return errors.Is(err, ErrDamaged) || errors.Is(err, ErrEntry) || pebble.IsCorruptionError(err)
 }
 
 // Pebble retries failed background work at once, without a limit. The node stops when the same error has repeated for

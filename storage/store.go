@@ -29,9 +29,12 @@ type Options struct {
 	CacheSize int64        // Pebble's block cache; default 32 MiB
 	Files     int          // approximate limit of open files; default 1,000
 	Logger    *slog.Logger // default: slog.Default
-	// Fatal is called when Pebble cannot continue, because a write failed or a file is damaged. It must not return, and
-	// may be called more than once.
+	// Fatal is called when Pebble cannot continue, because a write failed. It must not return, and may be called more
+	// than once.
 	Fatal func(line error)
+	// Damaged is called when a file is damaged, and must stop the node. It must not block, since Pebble may hold locks.
+	// The default calls Fatal in a new goroutine.
+	Damaged func(line error)
 }
 
 // Errors of Open and of reads.
@@ -176,6 +179,9 @@ func Open(o Options) (*Store, error) {
 	}
 	if o.Fatal == nil {
 		o.Fatal = func(line error) { panic(line) }
+	}
+	if o.Damaged == nil {
+		o.Damaged = func(line error) { go o.Fatal(line) }
 	}
 	if err := Recover(o); err != nil {
 		return nil, err
@@ -379,7 +385,7 @@ func (s *Store) scan(prefix, start []byte, f func(k, v []byte) (more bool, err e
 
 // withAdvice adds instructions to an error that reports a damaged store.
 func withAdvice(err error) error {
-	if !errors.Is(err, ErrDamaged) && !errors.Is(err, ErrEntry) && !pebble.IsCorruptionError(err) {
+	if !isDamage(err) {
 		return err
 	}
 	return fmt.Errorf("%w: run `madang verify` for details; wipe the data and let the node join again, or restore a backup", err)

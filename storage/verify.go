@@ -40,6 +40,9 @@ func Verify(o Options, fault func(what error)) (v Verified, err error) {
 		return v, err
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
+	if err := checkTables(db, &o); err != nil {
+		fault(err)
+	}
 	if err := db.CheckLevels(nil); err != nil {
 		fault(fmt.Errorf("%w: order of the keys: %w", ErrEntry, err))
 	}

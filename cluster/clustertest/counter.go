@@ -46,6 +46,9 @@ var errNoFiles = errors.New("a counter has no files")
 // Checkpoint implements cluster.StateMachine.
 func (c *Counter) Checkpoint(string) error { return errNoFiles }
 
+// CheckFile implements cluster.StateMachine.
+func (c *Counter) CheckFile(string) error { return errNoFiles }
+
 // Check implements cluster.StateMachine.
 func (c *Counter) Check(string) (uint64, error) { return 0, errNoFiles }
 

@@ -169,6 +169,9 @@ func (m *Machine) Checkpoint(dir string) error {
 	return errors.Join(f.Sync(), f.Close(), m.save(filepath.Join(dir, "state")))
 }
 
+// CheckFile implements cluster.StateMachine. Checkpoint writes its files anew, so they have no old damage.
+func (m *Machine) CheckFile(string) error { return nil }
+
 // Check implements cluster.StateMachine.
 func (m *Machine) Check(dir string) (uint64, error) {
 	other := &Machine{disk: m.disk}

@@ -21,7 +21,8 @@ func (a *App) openData(o *Options) error {
 	dir := a.cfg.Node.DataDir
 	so := storage.Options{
 		Dir: filepath.Join(dir, storeDir), FS: o.FS, TailBytes: a.cfg.Limits.TailBytes, Files: a.files,
-		Logger: a.log.With("component", "storage"),
+		Logger:  a.log.With("component", "storage"),
+		Damaged: a.fail,
 		Fatal: func(line error) {
 			a.fail(line)
 			<-a.ctx.Done() // Pebble must not continue; the process is about to end

@@ -102,10 +102,16 @@ func (a *App) openStore(so storage.Options) (*storage.Store, error) {
 		store *storage.Store
 		err   error
 	}
-	opened := make(chan result, 1)
+	opened := make(chan result)
 	go func() {
 		s, err := storage.Open(so)
-		opened <- result{s, err}
+		select {
+		case opened <- result{s, err}:
+		case <-a.ctx.Done(): // the start has failed meanwhile
+			if s != nil {
+				_ = s.Close()
+			}
+		}
 	}()
 	select {
 	case r := <-opened:

@@ -90,6 +90,8 @@ func remedy(faults []error, wholeLog bool, dir string) string {
 	switch {
 	case slices.ContainsFunc(faults, func(err error) bool { return errors.Is(err, cluster.ErrNewer) || errors.Is(err, storage.ErrFormat) }):
 		return "a newer madang wrote this data: run that version"
+	case !slices.ContainsFunc(faults, func(err error) bool { return !errors.Is(err, cluster.ErrEndMissing) }):
+		return "start the node: it gets the entries from the leader"
 	case wholeLog:
 		return "the log is intact, so keep " + dir + ": remove the node (madang cluster remove) and let it join again with another data " +
 			"directory, or restore a backup there"
@@ -115,7 +117,7 @@ func verifyBoth(d cluster.Disk, dir string, o storage.Options, fault func(error)
 	if l.Received != "" {
 		received := o
 		received.Dir = l.Received
-		if _, err := storage.Check(received); err == nil {
+		if _, err := storage.CheckBlocks(received); err == nil {
 			o = received // the next start does the same
 		} else {
 			l.Synced = 0 // the next start keeps the old store
@@ -126,6 +128,11 @@ func verifyBoth(d cluster.Disk, dir string, o storage.Options, fault func(error)
 	case err != nil: // Verify finds it too
 	case applied < l.Synced:
 		fault(fmt.Errorf("%w (store applied %d, mark says %d)", cluster.ErrBehindMark, applied, l.Synced))
+	case applied > max(l.Last, l.Mark, l.Synced) && l.First <= l.Mark+1 && l.CanRefill:
+		if v.wholeLog { // else the log's own fault is the cause
+			fault(fmt.Errorf("%w (applied %d, log ends at %d)", cluster.ErrEndMissing, applied, l.Last))
+		}
+		v.wholeLog = false
 	case applied > max(l.Last, l.Mark, l.Synced), l.First > l.Mark+1:
 		v.wholeLog = false
 		fault(fmt.Errorf("%w (applied %d, log from %d to %d, snapshot covers %d)", cluster.ErrLogLost, applied, l.First, l.Last, l.Mark))
@@ -153,8 +160,8 @@ func VerifyOn(fs vfs.FS, d cluster.Disk, dir string, fault func(error)) error {
 	return err
 }
 
-// VerifyBackup checks every byte of a backup and opens the store in it, without unpacking it. With records it also
-// checks every record of the store.
+// VerifyBackup checks every byte of a backup and every block of the store in it, without unpacking it. With records it
+// also checks every record of the store.
 func VerifyBackup(file string, records bool) (cluster.BackupInfo, error) {
 	f, err := os.Open(file)
 	if err != nil {
@@ -177,7 +184,7 @@ func VerifyBackup(file string, records bool) (cluster.BackupInfo, error) {
 			}
 		})
 	} else {
-		_, err = storage.Check(o)
+		_, err = storage.CheckBlocks(o)
 	}
 	if err = errors.Join(append(faults, err)...); err != nil {
 		return info, fmt.Errorf("%s: %w: a restore would fail; make another backup: %w", file, cluster.ErrBackup, err)
@@ -223,6 +230,9 @@ func Restore(c *config.Config, backup io.Reader, log *slog.Logger, fatal func(er
 	info, err := cluster.ReadBackup(backup, d, tmp)
 	if err != nil {
 		return info, errors.Join(fmt.Errorf("unpack the backup: %w", err), os.RemoveAll(tmp))
+	}
+	if _, err := storage.CheckBlocks(storage.Options{Dir: tmp, Logger: log}); err != nil {
+		return info, errors.Join(fmt.Errorf("cannot restore the store in this backup; use another backup: %w", err), os.RemoveAll(tmp))
 	}
 	if err := newEra(storage.Options{Dir: tmp, Logger: log, Fatal: fatal}); err != nil {
 		return info, fmt.Errorf("open a new era: %w", err)

@@ -56,6 +56,9 @@ func backup(cmd *cobra.Command, c *apiClient, file string) (err error) {
 		}
 	}()
 	size, err := io.Copy(part, resp.Body)
+	if errors.Is(err, io.ErrUnexpectedEOF) {
+		err = fmt.Errorf("%w: the node did not send all of it; read the node's log, or ask another node", err)
+	}
 	if err == nil {
 		err = part.Sync()
 	}

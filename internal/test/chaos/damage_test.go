@@ -5,7 +5,6 @@ package chaos
 import (
 	"errors"
 	"fmt"
-	"io"
 	"path"
 	"regexp"
 	"slices"
@@ -19,26 +18,11 @@ import (
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/cluster/clustertest"
 	"github.com/madang-chat/madang/internal/app"
+	"github.com/madang-chat/madang/internal/test/disktest"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
-
-// kindsOfFiles contains the kinds of files in a data directory, by relative path.
-var kindsOfFiles = []struct {
-	name string
-	path *regexp.Regexp
-}{
-	{"tables of the store", regexp.MustCompile(`^db/.*\.sst$`)},
-	{"write-ahead log of the store", regexp.MustCompile(`^db/.*\.log$`)},
-	{"list of the tables of the store", regexp.MustCompile(`^db/MANIFEST-`)},
-	{"marker files of the store", regexp.MustCompile(`^db/marker\.`)},
-	{"options of the store", regexp.MustCompile(`^db/OPTIONS-`)},
-	{"segments of the log", regexp.MustCompile(`^raft/wal/.*\.wal$`)},
-	{"term, vote and list of segments", regexp.MustCompile(`^raft/wal/meta$`)},
-	{"boot and name of the node", regexp.MustCompile(`^raft/boot$`)},
-	{"marks of snapshots", regexp.MustCompile(`^raft/snapshots/.*/mark$`)},
-}
 
 // TestCrashDamagedFiles flips a byte or cuts the end, at many places in every file of the data. The node must serve
 // all acknowledged messages, or end with an error. The error must name the file or the missing data, and the remedy.
@@ -65,12 +49,15 @@ func TestCrashDamagedFiles(t *testing.T) {
 	sim.Eventually(t, "a snapshot is there", func() bool { return n.Node().Stats().SnapshotAt > 0 })
 	n.Stop()
 	disk, dir := n.Disk()
-	files := filesIn(t, disk, dir)
-	for _, kind := range kindsOfFiles {
-		t.Run(kind.name, func(t *testing.T) {
+	files := disktest.Files(t, disk, dir)
+	for _, kind := range disktest.Kinds {
+		if kind.Optional {
+			continue
+		}
+		t.Run(kind.Name, func(t *testing.T) {
 			served, refused := 0, 0
 			for _, file := range files {
-				if !kind.path.MatchString(file) {
+				if !kind.Path.MatchString(file) {
 					continue
 				}
 				for _, d := range damages(t, disk, path.Join(dir, file), places) {
@@ -152,7 +139,7 @@ type damage struct {
 // file.
 func damages(t *testing.T, disk *vfs.MemFS, name string, places int) (out []damage) {
 	t.Helper()
-	b := content(t, disk, name)
+	b := disktest.Content(t, disk, name)
 	out = append(out, damage{"gone", func(t *testing.T, disk *vfs.MemFS, name string) {
 		t.Helper()
 		if err := disk.Remove(name); err != nil {
@@ -169,29 +156,15 @@ func damages(t *testing.T, disk *vfs.MemFS, name string, places int) (out []dama
 		}
 		out = append(out, damage{fmt.Sprintf("byte %d flipped", at), func(t *testing.T, disk *vfs.MemFS, name string) {
 			t.Helper()
-			b := content(t, disk, name)
+			b := disktest.Content(t, disk, name)
 			b[at] ^= 1 << (at % 8)
 			rewrite(t, disk, name, b)
 		}}, damage{fmt.Sprintf("cut off at %d", at), func(t *testing.T, disk *vfs.MemFS, name string) {
 			t.Helper()
-			rewrite(t, disk, name, content(t, disk, name)[:at])
+			rewrite(t, disk, name, disktest.Content(t, disk, name)[:at])
 		}})
 	}
 	return out
-}
-
-func content(t *testing.T, disk *vfs.MemFS, name string) []byte {
-	t.Helper()
-	f, err := disk.Open(name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
-	b, err := io.ReadAll(f)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return b
 }
 
 func rewrite(t *testing.T, disk *vfs.MemFS, name string, b []byte) {
@@ -209,28 +182,4 @@ func rewrite(t *testing.T, disk *vfs.MemFS, name string, b []byte) {
 	if err != nil {
 		t.Fatal(err)
 	}
-}
-
-// filesIn returns the files below a directory, as relative paths.
-func filesIn(t *testing.T, disk *vfs.MemFS, dir string) (out []string) {
-	t.Helper()
-	names, err := disk.List(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	slices.Sort(names)
-	for _, name := range names {
-		info, err := disk.Stat(path.Join(dir, name))
-		switch {
-		case err != nil:
-			t.Fatal(err)
-		case !info.IsDir():
-			out = append(out, name)
-		default:
-			for _, below := range filesIn(t, disk, path.Join(dir, name)) {
-				out = append(out, path.Join(name, below))
-			}
-		}
-	}
-	return out
 }

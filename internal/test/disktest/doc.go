@@ -1,2 +1,2 @@
-// Package disktest fills disks for tests.
+// Package disktest fills disks, and reads and damages the files of a node, for tests.
 package disktest

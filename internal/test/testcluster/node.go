@@ -232,6 +232,12 @@ func (n *Node) Begin() {
 	n.awaitReady()
 }
 
+// TryBegin is Begin for a node whose files may be damaged. It does not wait until the node is ready.
+func (n *Node) TryBegin() error {
+	n.t.Helper()
+	return n.tryStart()
+}
+
 // PowerCut simulates a power failure: the new node gets the synced data and a random part of the unsynced data. The
 // old node is stopped on its own copy of the data.
 func (n *Node) PowerCut(rng *rand.Rand) {
