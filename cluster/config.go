@@ -47,6 +47,7 @@ type Config struct {
 	SnapshotBytes     int64         // or after this many bytes of log
 	TrailingLogs      uint64        // entries that compaction keeps, for followers that lag
 	KeepLogBytes      int64         // bytes that compaction keeps, in whole segments, if that is more
+	LogAge            time.Duration // older entries are deleted in spite of these two; 0: no limit. See logage.go
 	SegmentBytes      int           // size of a log segment
 
 	MaxEntryBytes    int   // limit of the commands in one entry, and of a single command

@@ -66,7 +66,7 @@ func openLog(c *Config, dir string, fail *failure) (*logStore, error) {
 		return nil, err
 	}
 	w, err := wal.Open(dir,
-		wal.WithSegmentFiler(segment.NewFiler(dir, fs)),
+		wal.WithSegmentFiler(&agingFiler{segment.NewFiler(dir, fs), c.Disk, dir, c.LogAge / logAgeSteps}),
 		wal.WithMetaStore(meta),
 		wal.WithSegmentSize(c.SegmentBytes),
 		wal.WithLogger(newHCLogger(c.Logger, "raft-wal")))

@@ -55,7 +55,7 @@ type Node struct {
 	stallSeen chan struct{} // 1-buffered: the disk has begun or ceased to hang
 
 	timeSteps atomic.Uint64
-	grown     chan struct{} // 1-buffered: a snapshot is due by size
+	grown     chan struct{} // 1-buffered: a snapshot is due by the size or the age of the log
 	observer  *raft.Observer
 	seen      chan raft.Observation // 1-buffered: the leader has changed
 
@@ -127,6 +127,9 @@ func (n *Node) run(r *raft.Raft) {
 		n.watch()
 	}()
 	n.wg.Go(n.snapshotBySize)
+	if n.cfg.LogAge > 0 {
+		n.wg.Go(n.expireLog)
+	}
 	n.wg.Go(n.watchStalls)
 	n.wg.Go(n.keepLevel)
 	n.wg.Go(n.releaseLog)
@@ -286,7 +289,8 @@ func (n *Node) caughtUp() bool {
 	return true
 }
 
-// snapshotBySize takes a snapshot when the log has grown by Config.SnapshotBytes. Raft itself only counts entries.
+// snapshotBySize takes a snapshot when the log has grown by Config.SnapshotBytes, or has segments that are too old.
+// Raft itself only counts entries.
 func (n *Node) snapshotBySize() {
 	for {
 		select {

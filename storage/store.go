@@ -94,6 +94,7 @@ type Store struct {
 	watchers  watchers
 	names     userNames
 	compared  comparisons
+	removed   removals
 	faults    diskFaults
 	slow      struct {
 		times atomic.Uint64
@@ -205,6 +206,7 @@ func (s *Store) open(mustExist bool) error {
 	po := &pebble.Options{
 		FS:                 wal,
 		Cache:              s.cache,
+		Cleaner:            deleteAtOnce{},
 		MemTableSize:       memTableSize,
 		WALBytesPerSync:    walBytesPerSync,
 		MaxOpenFiles:       s.opts.Files,

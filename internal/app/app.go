@@ -213,6 +213,7 @@ func (a *App) Start() {
 	a.running.Go(a.stepDown)
 	a.running.Go(a.watchLog)
 	a.running.Go(a.keepIndex)
+	a.running.Go(a.keepPurging)
 	a.running.Go(a.watchCertificates)
 	if a.cfg.Cluster.HasPeers() {
 		a.running.Go(a.sendRoster)

@@ -68,6 +68,7 @@ func (a *App) openData(o *Options) error {
 	if n := a.cfg.Cluster.TrailingLogs; n > 0 {
 		cc.TrailingLogs = uint64(n)
 	}
+	cc.LogAge = a.cfg.Cluster.LogAge
 	cc.PendingBytes = pendingBytes(&a.cfg.Limits)
 	cc.DiskPatience = a.cfg.Limits.DiskPatience
 	cc.DiskFull, cc.LastBoot = a.full.Load, a.lastBoot

@@ -107,6 +107,7 @@ type Cluster struct {
 	CAFile            string
 	SnapshotThreshold int
 	TrailingLogs      int
+	LogAge            time.Duration
 	Heartbeat         time.Duration
 }
 

@@ -203,6 +203,10 @@ func restKeys() []*Key {
 			Doc:   "Log entries that are kept after a snapshot, for nodes that were away.",
 		},
 		{
+			Name: "cluster.log_age", Default: "12h", field: func(c *Config) any { return &c.Cluster.LogAge },
+			Doc: "Age at which log entries are deleted. Erased data leaves the disk within twice this time. 0 sets no limit.",
+		},
+		{
 			Name: "cluster.heartbeat", Default: "700ms", Min: 1,
 			field: func(c *Config) any { return &c.Cluster.Heartbeat },
 			Doc:   "Time without a sign of the leader after which a voter starts an election.",

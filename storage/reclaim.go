@@ -1,0 +1,95 @@
+package storage
+
+import (
+	"bytes"
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/cockroachdb/pebble/v2"
+)
+
+const (
+	reclaimLeast = 8 << 20  // deleted bytes that are worth a flush or a purge
+	reclaimShare = 10       // a purge must free a tenth of the store, since it may rewrite all of it
+	reclaimQuiet = 32 << 20 // with more writes between two calls, Pebble compacts by itself
+	removalsKept = 4096     // more deletions between two calls are worth a flush
+)
+
+// ReclaimSpace purges a quiet store if deleted data takes a tenth of it. Pebble estimates that only for deletions in
+// tables, and in the background. So one call flushes large deletions, and the next one purges. Only one goroutine may
+// call it, about twice a minute.
+func (s *Store) ReclaimSpace(ctx context.Context) error {
+	r := &s.removed
+	spans, replaced := r.take()
+	written := s.Stats().BatchBytes
+	isBusy := written-r.written > reclaimQuiet
+	if r.written = written; isBusy {
+		return nil
+	}
+	err := s.withDB(func(db *pebble.DB) error {
+		for _, span := range spans {
+			size, err := db.EstimateDiskUsage(span.from, span.to)
+			if err != nil {
+				return err
+			}
+			r.unflushed += size
+		}
+		if r.unflushed < reclaimLeast && len(spans) < removalsKept {
+			return nil
+		}
+		r.unflushed = 0
+		return db.Flush()
+	})
+	if err != nil {
+		return err
+	}
+	levels, err := s.tables()
+	total, dead := uint64(0), replaced
+	for _, table := range slices.Concat(levels...) {
+		total += table.Size
+		dead += table.TableStats.PointDeletionsBytesEstimate + table.TableStats.RangeDeletionsBytesEstimate
+	}
+	if err != nil || dead < max(reclaimLeast, total/reclaimShare) {
+		return err
+	}
+	return s.Purge(ctx)
+}
+
+// removals records what Apply has removed, for ReclaimSpace. It is local to the node.
+type removals struct {
+	mu       sync.Mutex
+	spans    []keyRange // deleted since the last ReclaimSpace; a single key has from equal to to
+	replaced uint64     // bytes of the messages that stubs have replaced since the last Purge
+
+	// Only ReclaimSpace uses these.
+	unflushed uint64 // estimated bytes of the spans since its last flush
+	written   uint64 // Stats.BatchBytes at its last call
+}
+
+func (r *removals) addSpan(from, to []byte) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(r.spans) < removalsKept && bytes.Compare(from, to) <= 0 {
+		r.spans = append(r.spans, keyRange{bytes.Clone(from), bytes.Clone(to)})
+	}
+}
+
+func (r *removals) addReplaced(size uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.replaced += size
+}
+
+func (r *removals) take() (spans []keyRange, replaced uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	spans, r.spans = r.spans, nil
+	return spans, r.replaced
+}
+
+func (r *removals) reset() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.spans, r.replaced = nil, 0
+}
