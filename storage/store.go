@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -225,6 +226,9 @@ func (s *Store) open(mustExist bool) error {
 	}
 	db, err := pebble.Open(s.opts.Dir, po)
 	if err != nil {
+		if watched, ok := po.FS.(io.Closer); ok { // Pebble stops its watch for slow writes only in Close
+			_ = watched.Close()
+		}
 		return fmt.Errorf("open the store in %s: %w", s.opts.Dir, unreadable(err))
 	}
 	s.db, s.wal, s.chain = db, wal, links

@@ -70,7 +70,6 @@ func flipAndCatchUp(t *testing.T, kind disktest.Kind, role int, place float64) {
 	last := leader.Node().Stats().LogLast
 	follower.Stop()
 	replica.Stop()
-	sim.Sleep(t, time.Second) // the leader keeps the append that failed; it must not contain the next messages
 	for leader.Node().Stats().LogFirst <= last+10 {
 		if len(r.texts) > 300 {
 			t.Fatal("the leader does not shorten its log")
@@ -116,7 +115,7 @@ func (r *damageRun) say(n *testcluster.Node, count int) {
 	c := mqtttest.Dial(r.t, n.At(), mqtttest.Options{User: "ann", ClientID: "a"})
 	defer c.Disconnect()
 	for range count {
-		text := fmt.Sprintf("message %d.", len(r.texts))
+		text := fmt.Sprintf("message %01000d", len(r.texts)) // long, since the leader can read all of its newest segment
 		c.Say("r", text)
 		r.texts = append(r.texts, text)
 	}
