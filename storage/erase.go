@@ -143,7 +143,7 @@ func (e *Entry) stub(k RoomKey, tail []byte) *Entry {
 func (t *tx) replaceEntry(d *draft, e *Entry) {
 	t.buf = e.appendTo(t.buf[:0])
 	t.setUncached(entryKey(d.key, e.Seq), t.buf)
-	t.s.removed.addReplaced(e.Erased)
+	t.s.removed.addBytes(e.Erased)
 	if e.Message() {
 		t.queueReindex(d.key, e.Seq)
 	}

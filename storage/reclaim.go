@@ -13,6 +13,7 @@ const (
 	reclaimLeast = 8 << 20  // deleted bytes that are worth a flush or a purge
 	reclaimShare = 10       // a purge must free a tenth of the store, since it may rewrite all of it
 	reclaimQuiet = 32 << 20 // with more writes between two calls, Pebble compacts by itself
+	largeValue   = 32 << 10 // Pebble estimates a deleted key by the average size, so larger ones are counted here
 	removalsKept = 4096     // more deletions between two calls are worth a flush
 )
 
@@ -21,7 +22,7 @@ const (
 // call it, about twice a minute.
 func (s *Store) ReclaimSpace(ctx context.Context) error {
 	r := &s.removed
-	spans, replaced := r.take()
+	spans := r.takeSpans()
 	written := s.Stats().BatchBytes
 	isBusy := written-r.written > reclaimQuiet
 	if r.written = written; isBusy {
@@ -34,6 +35,9 @@ func (s *Store) ReclaimSpace(ctx context.Context) error {
 				return err
 			}
 			r.unflushed += size
+			if size >= largeValue && bytes.Equal(span.from, span.to) {
+				r.addBytes(size)
+			}
 		}
 		if r.unflushed < reclaimLeast && len(spans) < removalsKept {
 			return nil
@@ -45,7 +49,7 @@ func (s *Store) ReclaimSpace(ctx context.Context) error {
 		return err
 	}
 	levels, err := s.tables()
-	total, dead := uint64(0), replaced
+	total, dead := uint64(0), r.addBytes(0)
 	for _, table := range slices.Concat(levels...) {
 		total += table.Size
 		dead += table.TableStats.PointDeletionsBytesEstimate + table.TableStats.RangeDeletionsBytesEstimate
@@ -58,9 +62,9 @@ func (s *Store) ReclaimSpace(ctx context.Context) error {
 
 // removals records what Apply has removed, for ReclaimSpace. It is local to the node.
 type removals struct {
-	mu       sync.Mutex
-	spans    []keyRange // deleted since the last ReclaimSpace; a single key has from equal to to
-	replaced uint64     // bytes of the messages that stubs have replaced since the last Purge
+	mu    sync.Mutex
+	spans []keyRange // deleted since the last ReclaimSpace; a single key has from equal to to
+	bytes uint64     // of replaced messages and of large deleted values, since the last Purge
 
 	// Only ReclaimSpace uses these.
 	unflushed uint64 // estimated bytes of the spans since its last flush
@@ -75,21 +79,23 @@ func (r *removals) addSpan(from, to []byte) {
 	}
 }
 
-func (r *removals) addReplaced(size uint64) {
+// addBytes counts removed bytes that Pebble's estimates miss, and returns their sum.
+func (r *removals) addBytes(size uint64) uint64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.replaced += size
+	r.bytes += size
+	return r.bytes
 }
 
-func (r *removals) take() (spans []keyRange, replaced uint64) {
+func (r *removals) takeSpans() (spans []keyRange) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	spans, r.spans = r.spans, nil
-	return spans, r.replaced
+	return spans
 }
 
 func (r *removals) reset() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.spans, r.replaced = nil, 0
+	r.spans, r.bytes = nil, 0
 }

@@ -123,7 +123,7 @@ func (r *damageRun) say(n *testcluster.Node, count int) {
 
 func (r *damageRun) begin(n *testcluster.Node) {
 	r.t.Helper()
-	if err := n.TryBegin(); err != nil {
+	if err := n.TryOpen(); err != nil {
 		r.end(n, err)
 	}
 }

@@ -232,8 +232,8 @@ func (n *Node) Begin() {
 	n.awaitReady()
 }
 
-// TryBegin is Begin for a node whose files may be damaged. It does not wait until the node is ready.
-func (n *Node) TryBegin() error {
+// TryOpen is Begin for a node whose files may be damaged. It does not wait until the node is ready.
+func (n *Node) TryOpen() error {
 	n.t.Helper()
 	return n.tryStart()
 }
