@@ -8,6 +8,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -56,8 +57,12 @@ type damageRun struct {
 }
 
 func flipAndCatchUp(t *testing.T, kind disktest.Kind, role int, place float64) {
-	disks := fileSystems{}
-	c := testcluster.StartCluster(t, 3, 1, testcluster.Options{FaultsOf: disks.keep, Set: lagging, ShortLog: true})
+	var d disks
+	files := fileSystems{}
+	c := testcluster.StartCluster(t, 3, 1, testcluster.Options{
+		Set: lagging, ShortLog: true,
+		FaultsOf: func(node string, disk vfs.FS) vfs.FS { return d.wrap(node, files.keep(node, disk)) },
+	})
 	leader, follower, replica := c.Leader(), c.Followers()[0], c.Nodes[3]
 	r := &damageRun{Cluster: c, t: t, victim: []*testcluster.Node{leader, follower, replica}[role]}
 	r.say(leader, 25)
@@ -78,7 +83,14 @@ func flipAndCatchUp(t *testing.T, kind disktest.Kind, role int, place float64) {
 		sim.Sleep(t, contact)
 	}
 
-	disk, flipped := disks[r.victim.Name()], false
+	// Pebble repeats a failed compaction at once, until the process ends. Without a pause that would stop the clock.
+	var writes atomic.Int64
+	d.watch(r.victim, ".sst", func() {
+		if writes.Add(1) > 200 {
+			sim.Stall(time.Millisecond)
+		}
+	})
+	disk, flipped := files[r.victim.Name()], false
 	for _, file := range slices.Backward(disktest.Files(t, disk, r.victim.Dir())) { // the newest of its kind
 		if disktest.KindOf(t, file).Name == kind.Name && !flipped {
 			flipped = disktest.FlipBit(t, disk, path.Join(r.victim.Dir(), file), place)
