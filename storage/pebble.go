@@ -82,7 +82,16 @@ func unreadable(err error) error {
 // damaged stops the node when Pebble finds damage, because reads could return missing or wrong data.
 func (s *Store) damaged(i pebble.DataCorruptionInfo) {
 	s.opts.Damaged(withAdvice(fmt.Errorf("%w (%s: %w)", ErrDamaged, i.Path, i.Details)))
+	if s.damages.Add(1) > damagesAtOnce {
+		<-time.After(damagePause)
+	}
 }
+
+// Pebble repeats a compaction that has met damage at once. A pause keeps that loop from taking a core while the node stops.
+const (
+	damagesAtOnce = 100
+	damagePause   = 10 * time.Millisecond
+)
 
 // endIfDamaged stops the node if err reports damage of this store. It returns err.
 func (s *Store) endIfDamaged(err error) error {

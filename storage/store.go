@@ -33,7 +33,7 @@ type Options struct {
 	// Fatal is called when Pebble cannot continue, because a write failed. It must not return, and may be called more
 	// than once.
 	Fatal func(line error)
-	// Damaged is called when a file is damaged, and must stop the node. It must not block, since Pebble may hold locks.
+	// Damaged is called when a file is damaged, and must stop the node. It must return at once.
 	// The default calls Fatal in a new goroutine.
 	Damaged func(line error)
 }
@@ -97,6 +97,7 @@ type Store struct {
 	compared  comparisons
 	removed   removals
 	faults    diskFaults
+	damages   atomic.Uint64 // reports of Pebble
 	slow      struct {
 		times atomic.Uint64
 		log   rate.Sometimes

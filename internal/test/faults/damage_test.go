@@ -7,8 +7,6 @@ import (
 	"io"
 	"path"
 	"slices"
-	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -57,12 +55,8 @@ type damageRun struct {
 }
 
 func flipAndCatchUp(t *testing.T, kind disktest.Kind, role int, place float64) {
-	var d disks
 	files := fileSystems{}
-	c := testcluster.StartCluster(t, 3, 1, testcluster.Options{
-		Set: lagging, ShortLog: true,
-		FaultsOf: func(node string, disk vfs.FS) vfs.FS { return d.wrap(node, files.keep(node, disk)) },
-	})
+	c := testcluster.StartCluster(t, 3, 1, testcluster.Options{FaultsOf: files.keep, Set: lagging, ShortLog: true})
 	leader, follower, replica := c.Leader(), c.Followers()[0], c.Nodes[3]
 	r := &damageRun{Cluster: c, t: t, victim: []*testcluster.Node{leader, follower, replica}[role]}
 	r.say(leader, 25)
@@ -83,20 +77,14 @@ func flipAndCatchUp(t *testing.T, kind disktest.Kind, role int, place float64) {
 		sim.Sleep(t, contact)
 	}
 
-	// Pebble repeats a failed compaction at once, until the process ends. Without a pause that would stop the clock.
-	var writes atomic.Int64
-	d.watch(r.victim, ".sst", func() {
-		if writes.Add(1) > 200 {
-			sim.Stall(time.Millisecond)
-		}
-	})
-	disk, flipped := files[r.victim.Name()], false
+	disk, flipped := files[r.victim.Name()], ""
 	for _, file := range slices.Backward(disktest.Files(t, disk, r.victim.Dir())) { // the newest of its kind
-		if disktest.KindOf(t, file).Name == kind.Name && !flipped {
-			flipped = disktest.FlipBit(t, disk, path.Join(r.victim.Dir(), file), place)
+		name := path.Join(r.victim.Dir(), file)
+		if disktest.KindOf(t, file).Name == kind.Name && flipped == "" && disktest.FlipBit(t, disk, name, place) {
+			flipped = name
 		}
 	}
-	if !flipped && !kind.Optional {
+	if flipped == "" && !kind.Optional {
 		t.Fatal("the node has no such file")
 	}
 	r.begin(follower)
@@ -107,7 +95,8 @@ func flipAndCatchUp(t *testing.T, kind disktest.Kind, role int, place float64) {
 			t.Errorf("node %s has caught up without a snapshot", n.Name())
 		}
 	}
-	if r.victim == leader && strings.HasPrefix(kind.Name, "tables") && !errors.Is(r.ended, storage.ErrDamaged) {
+	_, err := disk.Stat(flipped) // a compaction may have replaced the table, from blocks that were in memory
+	if r.victim == leader && path.Ext(flipped) == ".sst" && err == nil && !errors.Is(r.ended, storage.ErrDamaged) {
 		t.Errorf("the leader has not found its damaged table: %v", r.ended)
 	}
 	if r.ended == nil { // a start reads the files that a running node only writes
