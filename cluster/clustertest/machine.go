@@ -169,7 +169,7 @@ func (m *Machine) Checkpoint(dir string) error {
 	return errors.Join(f.Sync(), f.Close(), m.save(filepath.Join(dir, "state")))
 }
 
-// CheckFile implements cluster.StateMachine. Checkpoint writes its files anew, so they have no old damage.
+// CheckFile implements cluster.StateMachine. The files of a checkpoint are new and need no check.
 func (m *Machine) CheckFile(string) error { return nil }
 
 // Check implements cluster.StateMachine.

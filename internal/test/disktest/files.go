@@ -38,7 +38,7 @@ var Kinds = []Kind{
 	{Name: "locks and the reserve", Path: regexp.MustCompile(`^(LOCK|db/LOCK|reserve)$`), Empty: true, Optional: true},
 }
 
-// KindOf returns the row of a file, and fails the test if there is none.
+// KindOf returns the row of a file. A file without a row fails the test.
 func KindOf(t testing.TB, file string) Kind {
 	t.Helper()
 	i := slices.IndexFunc(Kinds, func(k Kind) bool { return k.Path.MatchString(file) })
