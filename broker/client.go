@@ -16,6 +16,7 @@ import (
 	"github.com/madang-chat/madang/broker/transport"
 	"github.com/madang-chat/madang/hooks/beforesend"
 	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/clock"
@@ -51,7 +52,7 @@ type client struct {
 
 	// Safe for concurrent use.
 	fenced         atomic.Bool                      // the log has given the session to a newer connection
-	withheld       atomic.Bool                      // a message got no answer, so later ones get none either
+	withheld       atomic.Pointer[problem.Problem]  // why a message got no answer; later ones get none either
 	removed        atomic.Bool                      // a call has removed its device
 	noWill         atomic.Bool                      // a DISCONNECT came that does not ask for the will
 	sentDisconnect atomic.Bool                      // a DISCONNECT came, possibly one that asks for the will

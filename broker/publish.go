@@ -242,8 +242,8 @@ func (c *client) refusePublish(a *delivery.Answer, bad *problem.Problem) {
 // refused. At QoS 2 it must not pass one without an answer, since its repeat would not follow that message.
 func (c *client) propose(a *delivery.Answer, cmd command.Command) {
 	frees := command.FreesSpace(cmd)
-	if c.withheld.Load() && (!frees || a.Kind == frame.TypePubrec) { // messages must not overtake the unanswered one in the log
-		c.withholdAnswer(a, calls.Refused(calls.ErrStorageFull))
+	if why := c.withheld.Load(); why != nil && (!frees || a.Kind == frame.TypePubrec) { // messages must not overtake the unanswered one in the log
+		c.withholdAnswer(a, why)
 		return
 	}
 	if bad := c.extendedRefusal(a); bad != nil && !frees {
@@ -333,7 +333,7 @@ func (c *client) withholdAnswer(a *delivery.Answer, bad *problem.Problem) {
 		return
 	}
 	c.Notify(problem.Event{Op: problem.OpPublish, Topic: a.Topic, CID: a.CID, MID: a.PacketID, Problem: bad})
-	c.withheld.Store(true)
+	c.withheld.Store(bad)
 	c.Answers.Withhold(a)
 }
 
