@@ -3,7 +3,6 @@ package storage
 import (
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -16,6 +15,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/madang-chat/madang/internal/test/disktest"
 )
 
 // betweenReads calls a function between two reads of a write-ahead log.
@@ -180,7 +181,7 @@ func TestDamagedTableIsFoundBySenderAndReceiver(t *testing.T) {
 	if _, err := s.Check("copy"); errors.Join(err, s.CheckFile(name)) != nil || ended > 0 {
 		t.Fatalf("an intact checkpoint is refused: %v", err)
 	}
-	whole := readAll(t, fs, name)
+	whole := disktest.Content(t, fs, name)
 	const places = 60
 	for i := range places {
 		at := i * (len(whole) - 1) / (places - 1)
@@ -200,18 +201,4 @@ func TestDamagedTableIsFoundBySenderAndReceiver(t *testing.T) {
 			t.Fatalf("byte %d of %d: the sender says %v, and %d nodes have ended", at, len(whole), err, ended)
 		}
 	}
-}
-
-func readAll(t *testing.T, fs vfs.FS, name string) []byte {
-	t.Helper()
-	f, err := fs.Open(name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
-	b, err := io.ReadAll(f)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return b
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/madang-chat/madang/internal/test/disktest"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -31,7 +32,7 @@ func filesOf(t *testing.T, s *Store) (all []byte) {
 		t.Fatal(err)
 	}
 	for _, name := range names {
-		all = append(all, readAll(t, s.opts.FS, s.opts.FS.PathJoin(s.opts.Dir, name))...)
+		all = append(all, disktest.Content(t, s.opts.FS, s.opts.FS.PathJoin(s.opts.Dir, name))...)
 	}
 	return all
 }
