@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { start } from './madang.mjs'
-import { openBrowser, say } from './people.mjs'
+import { bubble, openBrowser, say } from './people.mjs'
 
 const secretOf = (page) => page.evaluate(() => JSON.parse(sessionStorage.getItem('madang-chat:login')).renewal)
 
@@ -26,6 +26,7 @@ test('a duplicated tab stays logged in, also after it has missed rotations', asy
   await second.goto(`${node.url}/api/v1/health`) // the tab keeps its login, but runs no script
   await awaitRotations(first, 3)
   await second.goto(first.url())
+  await bubble(second, 'from the copy').waitFor()
   await say(second, 'back again')
   await say(first, 'still here')
   assert.doesNotMatch(node.log, /outdated renewal secret/)
