@@ -304,7 +304,7 @@ func (c *Calls) logoutsOf(id auth.Identity, in *KickInput, out *Kicked, login st
 	if base.Devices = true; login != "" {
 		base.Except = slices.Compact([]string{in.Except, login})
 	}
-	if l := auth.LoginOf(id); id.User == out.User && l.Device == "" && l.Client == "" { // the caller is none of the devices
+	if l := auth.LoginOf(id); id.User == out.User && l.Device == "" && l.Client == "" { // the caller has no device
 		base.Spared = l.ID
 	}
 	return []*command.Logout{&base}

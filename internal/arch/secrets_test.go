@@ -26,7 +26,6 @@ var harmless = map[string]string{
 	"broker/transport/proxy.go: bytes.Equal(head[:k], proxySignature[:k])":                                  "the twelve bytes by which a PROXY header is known",
 	"cluster/logrepair.go: crc32.Checksum(b[:at], crcTable) == value":                                       "of a file of ours",
 	"cluster/metastore.go: binary.BigEndian.Uint32(data[len(magic):]) != crc32.Checksum(payload, crcTable)": "of a file of ours",
-	"hooks/auth/accounts.go: e.Token == id.TokenID":                                                         "the name of a token whose signature was right",
 	"hooks/auth/issue.go: bytes.Equal(d.from, secret)":                                                      "of the node's own secret with its own",
 	`hooks/auth/keys.go: bytes.HasPrefix(secret, []byte("-----BEGIN "))`:                                    "whether a file is a PEM, at a start",
 	"hooks/auth/servicekeys.go: o.sum == k.sum":                                                             "two lines of one file",
@@ -36,7 +35,17 @@ var harmless = map[string]string{
 	"storage/duplicates.go: u.Hash == c.Hash":                                                               "of a message, which its writer sends as well",
 	"storage/users.go: rec.Hash != *c.IfHash":                                                               "of the record with what was read of it before",
 	"storage/users.go: a.Hash == b.Hash":                                                                    "two states of a record",
-	"storage/users.go: e.Token == c.Token":                                                                  "the name of a token that is logged out",
+
+	"hooks/auth/chain.go: id.Method == MethodPassword":               "the kind of a login",
+	"hooks/auth/chain.go: id.Password != c.filePassword(id.Login())": "fingerprints of stored hashes, which no client chooses",
+	"hooks/auth/login.go: check.method == MethodPassword":            "the kind of a login",
+	"hooks/auth/login.go: c.currentPassword(l.User) != checked":      "fingerprints of stored hashes, which no client chooses",
+	`hooks/auth/renewal.go: payload.text("pw") != id.Password`:       "a fingerprint in a secret whose signature was right",
+	"storage/logins.go: l.Password == e.Password":                    "fingerprints of stored hashes, which no client chooses",
+	"storage/logins.go: e.Password == o.Password":                    "fingerprints of stored hashes, which no client chooses",
+	"storage/logins.go: e.Token == l.Token":                          "the name of a token whose signature was right",
+	"storage/logins.go: e.Token == o.Token":                          "the name of a token that is logged out",
+	"storage/push_owners.go: p.Token == o.Token":                     "with the caller's own push tokens, or with those that a hash has found",
 }
 
 // harmlessIn reports whether the comparison what in the file path is in harmless.
