@@ -10,6 +10,7 @@ import (
 
 // A node that was paused or cut off may still propose the writes of a connection that its client has replaced. So the first
 // write of a contested connection records its claim. Apply then refuses the connections of that device which began before.
+// Two contested connections may not know of each other. The higher number then wins, as it does between their nodes.
 
 // maxClaims is how many claims the store keeps. Each further one replaces the oldest.
 const maxClaims = 1 << 17
@@ -58,7 +59,7 @@ func (s *Store) Claims() uint64 { return s.claims.count.Load() }
 func (t *tx) claimed(c *command.Claimed) command.Result {
 	switch newest, known := t.s.claims.byDevice[c.Claim.Device]; {
 	case known && newest.Number == c.Claim.Number:
-	case newest.Count > c.Claim.Since:
+	case newest.Count > c.Claim.Since && !(c.Claim.IsContested && c.Claim.Number > newest.Number):
 		return command.Result{Outcome: command.Fenced}
 	case c.Claim.IsContested:
 		t.recordClaim(&c.Claim)

@@ -34,13 +34,14 @@ func TestReplacedConnectionIsFenced(t *testing.T) {
 	}
 	l.s = openOn(t, fs)
 	expect(old, command.Fenced)
-	old.IsContested = true
-	expect(old, command.Fenced)
+	expect(command.Claim{Device: device, Number: 1, IsContested: true}, command.Fenced)
 	expect(newer, command.Done)
 	expect(command.Claim{Device: hashOf("tablet"), Number: 1}, command.Done)
 	expect(command.Claim{Device: device, Number: 3, Since: l.s.Claims()}, command.Done)
+	expect(command.Claim{Device: device, Number: 4, IsContested: true}, command.Done) // began before the record, on a node that was cut off
+	expect(newer, command.Fenced)
 
-	l.s.claims.count.Store(maxClaims) // the next record takes the key of the first
+	l.s.claims.count.Store(maxClaims + 1) // the next record takes the key of the second
 	expect(command.Claim{Device: hashOf("tablet"), IsContested: true}, command.Done)
 	if _, known := l.s.claims.byDevice[device]; known || len(l.s.claims.byDevice) != 1 {
 		t.Errorf("memory has the claims %v", l.s.claims.byDevice)

@@ -10,7 +10,7 @@ import (
 // Claim identifies one connection of a device.
 type Claim struct {
 	Device [16]byte // hash of the device's id
-	Number uint64   // differs between the connections of the device
+	Number uint64   // rises with each connection of the device that the node knows of, and with its clock
 	Since  uint64   // how many claims the log had recorded when the connection began
 
 	// IsContested means that a node did not confirm the end of the device's older connection. The log then records the claim.
@@ -18,7 +18,7 @@ type Claim struct {
 }
 
 // Claimed is a write of an MQTT connection. It has the result of Command, or Fenced if the log has recorded the claim of
-// another connection since this one began.
+// a newer connection of the device.
 //
 // After version and kind follow the device, the uvarints number, since and contested, and the encoded command.
 type Claimed struct {
