@@ -28,6 +28,7 @@ type waitingReader struct {
 	bytes    uint64
 	seq      uint64 // of the last message that it needed
 	hasLoss  bool
+	isPassed bool // it has lost a message, so the pass ignores its next ones
 }
 
 type waitingFilter struct {
@@ -43,10 +44,11 @@ type eviction struct {
 	bySeq   map[uint64][]*waitingReader
 	tree    wildcard.Tree[waitingFilter]
 	inTree  int // readers in the tree
-	stale   int // those of them with a loss
+	stale   int // those of them that are passed
 
 	share, common uint64 // bytes
 	oldest, now   int64  // log times; no message from before oldest stays
+	isYoung       bool   // the pass has reached oldest
 
 	matches []waitingFilter
 	needing []*waitingReader
@@ -69,11 +71,11 @@ func newEviction(readers []*storage.PlainReader, limits Retention, now int64) *e
 	return e
 }
 
-// buildTree leaves out the readers with a loss, so that a busy topic does not cost a step for each of its readers.
+// buildTree leaves out the passed readers, so that a busy topic does not cost a step for each of its readers.
 func (e *eviction) buildTree() {
 	e.tree, e.inTree, e.stale = wildcard.Tree[waitingFilter]{}, 0, 0
 	for _, r := range e.readers {
-		if r.hasLoss {
+		if r.isPassed {
 			continue
 		}
 		e.inTree++
@@ -83,11 +85,11 @@ func (e *eviction) buildTree() {
 	}
 }
 
-// findReaders returns the readers without a loss that need a message.
+// findReaders returns the readers that need a message and are not passed.
 func (e *eviction) findReaders(m *storage.PlainMessage) []*waitingReader {
 	e.needing = e.needing[:0]
 	add := func(r *waitingReader) {
-		if !r.hasLoss && r.seq != m.Seq {
+		if !r.isPassed && r.seq != m.Seq {
 			r.seq, e.needing = m.Seq, append(e.needing, r)
 		}
 	}
@@ -127,10 +129,17 @@ func (e *eviction) keep(m *storage.PlainMessage) bool {
 	if m.QoS == 0 || m.Expired(e.now) {
 		return false
 	}
+	if !e.isYoung && m.TS >= e.oldest { // a reader that has lost a message by its age keeps the younger ones
+		e.isYoung = true
+		for _, r := range e.readers {
+			r.messages, r.isPassed = 0, false
+		}
+		e.buildTree()
+	}
 	readers := e.findReaders(m)
-	stays := m.TS >= e.oldest && e.charge(readers, uint64(m.Size()))
+	stays := e.isYoung && e.charge(readers, uint64(m.Size()))
 	for _, r := range readers {
-		r.messages, r.hasLoss = r.messages+1, !stays
+		r.messages, r.hasLoss, r.isPassed = r.messages+1, r.hasLoss || !stays, !stays
 	}
 	if !stays {
 		if e.stale += len(readers); e.stale > e.inTree/8 {

@@ -172,6 +172,26 @@ func TestLossByAgeIsDeclared(t *testing.T) {
 	})
 }
 
+func TestLossByAgeSparesYoungerKeptMessages(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{Set: []string{smallLog, "limits.plain_log_age=150s"}})
+		o, all := options{ClientID: "c", Keep: true}, numbered("t", 1, 2)
+		dial(t, n, o).on("t", 1).Disconnect()
+		for _, pk := range all {
+			dial(t, n, options{}).send(pk)
+			flood(t, n, "busy")
+		}
+		sim.Sleep(t, onePass)
+		n.Restart() // memory has no message any more
+		c := dial(t, n, o)
+		if c.Connack.SessionPresent {
+			t.Error("the loss of the first message is not declared")
+		}
+		c.expect(all[1])
+	})
+}
+
 // A clean session is so far behind that neither memory nor the log has its next message.
 func TestOvertakenCleanSessionEnds(t *testing.T) {
 	t.Parallel()
