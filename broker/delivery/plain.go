@@ -89,6 +89,10 @@ func (c *plainConn) Fail(err error) {
 	c.Disconnect(frame.ReasonImplementation)
 }
 
+func (c *plainConn) NotifyLoss() {
+	c.Notify(problem.Event{Op: problem.OpSession, Problem: problem.New(problem.Limit, plain.LossText)})
+}
+
 func (c *plainConn) Lost() {
 	c.w.p.log.Warn("a client is disconnected because it reads plain topics too slowly, and has lost messages",
 		"user", c.Session.User, "device", c.Session.Client)

@@ -119,8 +119,12 @@ func (r *Router) Changed(ch *storage.Changes) {
 		reload(t.Session)
 	}
 	for _, id := range ch.Lost {
-		if s := r.stored[id]; s != nil {
+		switch s := r.stored[id]; {
+		case s == nil:
+		case s.isPersistent:
 			s.conn.Lost()
+		default: // a clean member of a group; the group would end with its last member, and lose all waiting messages
+			s.conn.NotifyLoss()
 		}
 	}
 	if ch.Reset {

@@ -24,6 +24,7 @@ type Conn interface {
 	TooLarge(topic string, bytes int) // a message is left out, because it is above the client's Maximum Packet Size
 	Fail(err error)                   // ends the connection, because the store cannot be read
 	Fenced()                          // the stored session has ended or has another owner
+	NotifyLoss()                      // reports a loss on me/error, and keeps the connection
 	Lost()                            // ends the connection, because the log no longer has messages that the client needs
 }
 

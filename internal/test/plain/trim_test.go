@@ -153,6 +153,26 @@ func TestLossIsDeclared(t *testing.T) {
 	})
 }
 
+func TestGroupOfCleanSessionsOutlivesALoss(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{Set: []string{smallLog}})
+		slow := dial(t, n, options{User: "ann", Flavour: v5, Manual: true, ReceiveMaximum: 1}).on("chat/me/error", 0).on("$share/g/busy", 1)
+		all := flood(t, n, "busy")
+		isNotified := false
+		for pk := slow.Next(); !bytes.Equal(pk.Payload, all[len(all)-1].Payload); pk = slow.Next() {
+			if pk.TopicName == "busy" {
+				slow.must(slow.Ack(pk.PacketID))
+			} else {
+				isNotified = bytes.Contains(pk.Payload, []byte("limits.plain_log_bytes"))
+			}
+		}
+		if !isNotified {
+			t.Error("the member gets no event")
+		}
+	})
+}
+
 func TestLossByAgeIsDeclared(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {
