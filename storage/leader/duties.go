@@ -212,6 +212,9 @@ func (d *Duties) trimRoom(ctx context.Context, k storage.RoomKey) error {
 		d.propose(ctx, &command.Trim{
 			Room: k, Upto: upto, MaxAge: d.Retention.Age.Milliseconds(), MaxCount: d.Retention.Count, MaxBytes: d.Retention.Bytes,
 		})
+		if r, err = d.Store.Room(k); err != nil || r == nil { // the search for expired messages begins at the first entry
+			return err
+		}
 	}
 	if err := d.Store.ExpiredMessages(r, d.Cluster.LogTime(), func(seqs []uint64) bool {
 		_, ok := d.propose(ctx, &command.ExpireMessages{Room: k, Seqs: seqs})

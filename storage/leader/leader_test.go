@@ -29,6 +29,7 @@ type node struct {
 	kinds  map[string]int
 	times  atomic.Int64 // calls of LogTime
 	silent atomic.Int64 // calls of Silent
+	passed int64        // ms that are added to the log time; set it before the duties run
 }
 
 func newNode(t testing.TB) *node {
@@ -52,7 +53,7 @@ func (n *node) apply(c command.Command) command.Result {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.index++
-	out, err := n.s.Apply([]logentry.Entry{{Index: n.index, Time: 1_000_000, Groups: []logentry.Group{
+	out, err := n.s.Apply([]logentry.Entry{{Index: n.index, Time: 1_000_000 + n.passed, Groups: []logentry.Group{
 		{Node: "a", Boot: 1, First: n.index, Commands: [][]byte{command.Encode(c)}},
 	}}})
 	if err != nil {
@@ -93,7 +94,7 @@ func (*node) IsLeader() bool                  { return true }
 func (*node) LeaderChanges() <-chan struct{}  { return nil }
 func (*node) DestructionHeld() bool           { return false }
 func (*node) IsMember(string) bool            { return true }
-func (n *node) LogTime() int64                { n.times.Add(1); return 1_000_000 }
+func (n *node) LogTime() int64                { n.times.Add(1); return 1_000_000 + n.passed }
 func (n *node) Silent(time.Duration) []string { n.silent.Add(1); return nil }
 
 // duties runs the duties until the test ends.
@@ -135,6 +136,24 @@ func TestFollowUpsHoldNothingUp(t *testing.T) {
 		sim.ExpectTime(t, "retention", began, time.Minute, time.Minute+5*time.Millisecond)
 		if !n.proposed("*command.FollowUp") {
 			t.Error("nothing is carried")
+		}
+	})
+}
+
+// A busy room at its limit is trimmed in every pass, so the same pass must remove expired messages.
+func TestMessageExpiresInThePassThatTrimsItsRoom(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		n, k := newNode(t), storage.RoomKey{NS: "chat", Room: "general"}
+		n.apply(&command.RaiseLevel{Level: 2})
+		n.apply(&command.RaiseLevel{Level: 3})
+		n.publish(k.Room)
+		seq := n.apply(&command.Append{Room: k, From: command.Actor{User: "alice"}, Type: "text", Tail: []byte(`,"data":{}`), TTL: 1}).Seq
+		n.passed = 1000
+		n.duties()
+		sim.Sleep(t, 90*time.Second) // one pass
+		if es, err := n.s.Entries(k, 1, seq, 2, 1<<10); err != nil || len(es) != 1 || es[0].Erased == 0 {
+			t.Errorf("want only the stub of the expired message, got %d entries: %v", len(es), err)
 		}
 	})
 }
