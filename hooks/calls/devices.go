@@ -260,8 +260,12 @@ func (c *Calls) KickDevices(ctx context.Context, id auth.Identity, in KickInput)
 		device, except = "", login
 	}
 	closing := c.cfg.Online.Disconnect(ctx, id.Namespace, user, device, except) // first, so that clients get its reason code
+	tokensStay := false
 	for _, cmd := range c.logoutsOf(id, &in, &out, login) {
 		if _, err := c.Write(ctx, cmd); err != nil {
+			if tokensStay = ProblemFrom(err).Code == problem.Limit; tokensStay {
+				break
+			}
 			return Kicked{}, err
 		}
 	}
@@ -274,6 +278,10 @@ func (c *Calls) KickDevices(ctx context.Context, id auth.Identity, in KickInput)
 		if _, err := wait(); err != nil {
 			return Kicked{}, err
 		}
+	}
+	if tokensStay {
+		return Kicked{}, problem.New(problem.Limit,
+			"The sessions, secrets, push tokens and keys were removed. Tokens stay valid, because %q has too many logouts; to end them, log out everywhere.", user)
 	}
 	missing = append(missing, closing...)
 	slices.Sort(missing)
