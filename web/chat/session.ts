@@ -51,7 +51,7 @@ export function userFor(name: string): string {
 // start connects as the user whose login is given, or as a guest. The login stays in this tab only.
 function start(first: TabLogin | null): Chat {
   keep(first && { id: crypto.getRandomValues(new Uint32Array(2)).join(), ...first })
-isGuest.value = first === null
+  isGuest.value = first === null
   return chat.value = connect({
     url: broker,
     async login(last) {
