@@ -20,12 +20,16 @@ type userTable struct {
 // weakShown is how many users with a weak hash a log line names.
 const weakShown = 20
 
+// skippedShown is how many ignored lines get a warning of their own.
+const skippedShown = 20
+
 // loadUsers reads and checks the users file. The error names the file and line of every fault.
 func loadUsers(path, namespace string, log *slog.Logger) (*userTable, error) {
 	f, err := LoadUsersFile(path)
 	if err != nil {
 		return nil, err
 	}
+	f.skipLines(log)
 	if err := f.Check(); err != nil {
 		return nil, err
 	}
@@ -67,6 +71,26 @@ func loadUsers(path, namespace string, log *slog.Logger) (*userTable, error) {
 	}
 	warnReadable(path, log)
 	return t, nil
+}
+
+// skipLines accepts the lines that mosquitto ignores, with a warning for each. A file without any valid line is probably
+// the wrong file, so its faults stay.
+func (f *UsersFile) skipLines(log *slog.Logger) {
+	if !slices.ContainsFunc(f.lines, func(l usersLine) bool { return l.hash != nil }) {
+		return
+	}
+	skipped := 0
+	for i := range f.lines {
+		if l := &f.lines[i]; l.skippable {
+			if skipped++; skipped <= skippedShown {
+				log.Warn("a line of the users file is ignored; correct or remove it", "file", f.path, "line", i+1, "reason", l.problem)
+			}
+			l.problem = nil
+		}
+	}
+	if skipped > skippedShown {
+		log.Warn("more lines of the users file are ignored", "file", f.path, "count", skipped-skippedShown)
+	}
 }
 
 // lookup returns the hash to check a password against. For an unknown user it returns a hash that never matches, with

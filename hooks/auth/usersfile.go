@@ -29,7 +29,7 @@ type UsersFile struct {
 	path   string
 	loaded []byte // content read by Load, nil for a new file; Save compares it
 	lines  []usersLine
-	byName map[string]int // name -> index in lines; for a duplicate name the first line
+	byName map[string]int // name -> index in lines; for a duplicate name the last line
 }
 
 // usersLine is one line of the file. name and hash are set if it is valid, and problem if it is not.
@@ -38,6 +38,8 @@ type usersLine struct {
 	name    string
 	hash    *passwordHash
 	problem error
+
+	skippable bool // mosquitto starts in spite of the problem, and ignores the line
 }
 
 // NewUsersFile returns an empty users file. Save creates it at path, and fails if the file exists by then.
@@ -66,11 +68,12 @@ func parseUsers(path string, data []byte) *UsersFile {
 	for raw := range linesOf(string(data)) {
 		l := parseUsersLine(raw)
 		if l.name != "" {
-			if first, twice := f.byName[l.name]; twice {
-				l.problem = fmt.Errorf("user %q is on line %d already", l.name, first+1)
-			} else {
-				f.byName[l.name] = len(f.lines)
+			if i, twice := f.byName[l.name]; twice {
+				old := &f.lines[i]
+				old.hash, old.skippable = nil, true
+				old.problem = fmt.Errorf("user %q is on line %d again", l.name, len(f.lines)+1)
 			}
+			f.byName[l.name] = len(f.lines)
 		}
 		f.lines = append(f.lines, l)
 	}
@@ -111,6 +114,7 @@ func parseUsersLine(raw string) usersLine {
 	if at < 0 || !knownKind(text[at+1:]) {
 		l.problem = fmt.Errorf("%w: not name:hash with a hash of a known kind ($7$, $6$, $argon2id$); "+
 			"use mosquitto_passwd -U or madang user passwd", ErrBadHash)
+		l.skippable = true
 		return l
 	}
 	name := strings.Trim(text[:at], " \t")
@@ -216,7 +220,7 @@ func (f *UsersFile) Delete(name string) error {
 	f.lines = slices.DeleteFunc(f.lines, func(l usersLine) bool { return l.name == name })
 	clear(f.byName)
 	for i, l := range f.lines {
-		if _, twice := f.byName[l.name]; l.name != "" && !twice {
+		if l.name != "" {
 			f.byName[l.name] = i
 		}
 	}

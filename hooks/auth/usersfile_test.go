@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -61,7 +62,7 @@ func TestUsersFileCheck(t *testing.T) {
 		{"blank in the name", "al ice:" + hashA + "\n", []string{"al ice"}, ""},
 		{"blanks around the name", "  alice :" + hashA + "\n", []string{"alice"}, ""},
 		{"control character", "al\x1bice:" + hashA + "\n", nil, ":1: invalid name"},
-		{"twice", "alice:" + hashA + "\nbob:" + hashB + "\nalice:" + hashB + "\n", []string{"alice", "bob"}, `:3: user "alice" is on line 1 already`},
+		{"twice", "alice:" + hashA + "\nbob:" + hashB + "\nalice:" + hashB + "\n", []string{"alice", "bob"}, `:1: user "alice" is on line 3 again`},
 		{"long line", "alice:$7$101$" + strings.Repeat("A", maxUsersLine) + "\n", nil, ":1: longer than"},
 	}
 	for _, tt := range tests {
@@ -88,6 +89,29 @@ func TestUsersFileCheck(t *testing.T) {
 				t.Errorf("bytes changed: %q", got)
 			}
 		})
+	}
+}
+
+// As in mosquitto 2.0.11, the last hash of a user counts, and lines without a hash are ignored.
+func TestLinesThatMosquittoIgnores(t *testing.T) {
+	path := writeFile(t, "users", "alice:"+hashA+"\nbob\nalice:"+hashB+"\nalice:\ncarol:s3cret\n")
+	var log strings.Builder
+	table, err := loadUsers(path, "chat", slog.New(slog.NewTextHandler(&log, nil)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	last, _ := parseHash(hashB)
+	if len(table.byLogin) != 1 || table.byLogin["chat/alice"].fingerprint() != last.fingerprint() {
+		t.Errorf("users: %v", table.byLogin)
+	}
+	for line, want := range map[string]bool{"1": true, "2": true, "3": false, "4": true, "5": true} {
+		if strings.Contains(log.String(), " line="+line+" ") != want || strings.Contains(log.String(), "s3cret") {
+			t.Errorf("line %s: the log has\n%s", line, &log)
+		}
+	}
+	f, _ := LoadUsersFile(path)
+	if err := f.SetHash("alice", hashA); err != nil || f.lines[2].raw != "alice:"+hashA+"\n" {
+		t.Errorf("a new password must replace the line that counts: %v\n%s", err, f.Bytes())
 	}
 }
 
