@@ -12,9 +12,11 @@ import (
 // connections (User.HasEnded). Apply applies it to the records that a login has stored (endDependants).
 
 const (
-	maxEndings       = 256 // of one user, whose tokens have not expired yet
+	maxEndings       = 256 // of one user; older ones are merged
 	maxEndingsLevel2 = 64
 	sessionsPerEnd   = 256 // sessions that one command removes; the others expire, or end at a reconnect
+
+	issuerSkew = 30_000 // ms by which the iat of an accepted token may be in the future
 )
 
 // Ending ends some of the logins that a user had at one moment. The fields that select them are those of command.Logout.
@@ -23,13 +25,14 @@ type Ending struct {
 	Token   string `cbor:"2,keyasint,omitempty"` // id
 	Logouts uint64 `cbor:"3,keyasint"`           // value of the user's Logouts after it
 	At      int64  `cbor:"4,keyasint"`           // log time
-	Until   int64  `cbor:"5,keyasint"`           // log time at which the last affected token expires
+	Until   int64  `cbor:"5,keyasint"`           // log time at which the last affected token of the broker expires
 
 	// Since level 3.
 	Devices  bool     `cbor:"6,keyasint,omitempty"`
 	Except   []string `cbor:"7,keyasint,omitempty"`
 	Spared   string   `cbor:"8,keyasint,omitempty"`
 	Password string   `cbor:"9,keyasint,omitempty"`
+	Merged   bool     `cbor:"10,keyasint,omitempty"` // replaces the oldest endings, and selects all tokens
 }
 
 // covers reports whether the ending selects a login, if that is older.
@@ -37,6 +40,8 @@ func (e *Ending) covers(l *command.Login) bool {
 	switch {
 	case e.Spared != "" && e.Spared == l.ID:
 		return false
+	case e.Merged:
+		return l.Token != "" || l.External
 	case e.Devices:
 		return !slices.Contains(e.Except, cmp.Or(l.Device, l.Client))
 	case e.Password != "": // a login without a fingerprint may have used this password
@@ -105,10 +110,7 @@ func (t *tx) logout(c *command.Logout) command.Result {
 		t.endAllLogins(c.Key, rec, t.now, nil)
 	case c.Device != "" || c.Token != "" || c.Devices || c.Password != "":
 		if r := t.endLogins(c, rec); r.Outcome != command.Done {
-			if c.Password == "" {
-				return r
-			}
-			t.endAllLogins(c.Key, rec, t.now, nil) // no caller waits who could do that
+			return r
 		}
 	default:
 		return command.Result{Outcome: command.Conflict, Detail: "a logout must name a device or a token, or be for all of them"}
@@ -123,13 +125,12 @@ func (t *tx) endLogins(c *command.Logout, rec *userRecord) command.Result {
 		Device: c.Device, Token: c.Token, Devices: c.Devices, Except: c.Except, Spared: c.Spared, Password: c.Password,
 		Logouts: rec.Logouts + 1, At: t.now, Until: t.now + min(max(c.Keep, 0), maxTTL),
 	}
-	most := maxEndingsLevel2
-	if t.level >= 3 {
-		most = maxEndings
-	}
-	kept := slices.DeleteFunc(slices.Clone(rec.Endings), func(old Ending) bool { return old.Until <= t.now || e.selectsSame(&old) })
-	if len(kept) >= most {
-		return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf("at most %d logouts can be stored; log out everywhere instead", most)}
+	kept := slices.DeleteFunc(slices.Clone(rec.Endings), func(old Ending) bool { return t.hasExpired(&old) || e.selectsSame(&old) })
+	switch {
+	case t.level < 3 && len(kept) >= maxEndingsLevel2:
+		return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf("at most %d logouts can be stored; log out everywhere instead", maxEndingsLevel2)}
+	case len(kept) > maxEndings:
+		kept = mergeOldest(kept)
 	}
 	rec.Logouts, rec.Endings = e.Logouts, append(kept, e)
 	if t.level >= 3 {
@@ -143,6 +144,25 @@ func (t *tx) endLogins(c *command.Logout, rec *userRecord) command.Result {
 		}
 	}
 	return command.Result{}
+}
+
+// hasExpired reports whether an ending can be dropped. From level 3 on, the ending of a device stays, because a token of
+// another issuer may have any lifetime.
+func (t *tx) hasExpired(e *Ending) bool {
+	return e.Until <= t.now && (t.level < 3 || e.Token != "" || e.Password != "")
+}
+
+// mergeOldest replaces the first two endings by one that ends all tokens older than they are. No ended token becomes
+// valid again. Connections with a password, renewal secrets and stored records are not affected.
+func mergeOldest(endings []Ending) []Ending {
+	merged := Ending{Merged: true, Logouts: endings[1].Logouts}
+	for _, e := range endings[:2] {
+		if e.Token != "" {
+			e.At += issuerSkew
+		}
+		merged.At = max(merged.At, e.At)
+	}
+	return slices.Replace(endings, 0, 2, merged)
 }
 
 // endAllLogins ends all logins of a user but spared, which may be nil. Tokens of other issuers end if they are not
@@ -169,8 +189,16 @@ func (t *tx) endTokens(rec *userRecord) {
 // endDependants removes the renewal secrets, push tokens, keys and sessions that an ending covers. A record ends with its
 // device, and with the login that stored it. Records of level 2 name no login; those of the spared device stay.
 func (t *tx) endDependants(k UserKey, e *Ending, spared *command.Login) {
+	// A node may have loaded a wrong users file, so that ending removes nothing. Nodes refuse a renewal secret while their
+	// file lacks its hash.
+	if e.Password != "" {
+		return
+	}
 	ends := func(device string, by *command.Login) bool {
-		if slices.Contains(e.Except, device) || by == nil && isDeviceOf(spared, device) {
+		switch {
+		case slices.Contains(e.Except, device): // any login can use the name of this device; a service key has no login
+			return by != nil && (by.ID != "" || by.Client != "" || by.External) && e.covers(by)
+		case by == nil && isDeviceOf(spared, device):
 			return false
 		}
 		l := *cmp.Or(by, &command.Login{})
@@ -187,7 +215,6 @@ func (t *tx) endDependants(k UserKey, e *Ending, spared *command.Login) {
 
 	t.deletePushesIf(k, func(device string, p *Push) bool { return ends(device, p.Login) })
 
-	// A program that writes the users file again changes every hash. Sleeping devices must keep their messages then.
 	if !e.Devices && e.Device == "" {
 		return
 	}
@@ -197,7 +224,7 @@ func (t *tx) endDependants(k UserKey, e *Ending, spared *command.Login) {
 	}
 	for _, client := range clients {
 		id := SessionID{NS: k.NS, User: k.User, Client: client}
-		if s := t.session(id); s != nil && !isDeviceOf(spared, client) && ends(client, s.Login) {
+		if s := t.session(id); s != nil && !isDeviceOf(spared, client) && !slices.Contains(e.Except, client) && ends(client, s.Login) {
 			s.Will, s.PlainWill = nil, nil
 			t.endSession(id, s)
 		}

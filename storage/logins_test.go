@@ -133,6 +133,75 @@ func TestNoWillBeyondOneCommand(t *testing.T) {
 	}
 }
 
+func TestKeptDeviceLosesRecordsOfEndedLogins(t *testing.T) {
+	for _, tc := range []struct {
+		by    *command.Login
+		stays bool
+	}{
+		{&command.Login{ID: "1", Device: "phone"}, true},
+		{&command.Login{ID: "1", Client: "phone"}, true},
+		{&command.Login{ID: "caller"}, true},
+		{&command.Login{}, true}, // a service key
+		{nil, true},
+		{&command.Login{ID: "2", Device: "stolen"}, false},
+		{&command.Login{Client: "stolen"}, false},
+		{&command.Login{ID: "2"}, false},
+	} {
+		l, phone := newTestLog(t), deviceOf("ann", "phone")
+		l.raise(3)
+		l.done(&command.SetPush{Session: phone, Provider: "fcm", Token: "t", Login: tc.by})
+		l.done(&command.PutDeviceKeys{Device: phone, Keys: []byte("1"), Login: tc.by})
+		l.done(&command.Logout{Key: someone("ann"), Devices: true, Except: []string{"phone"}, Spared: "caller"})
+		keys, _ := l.s.DeviceKeys(someone("ann"))
+		if pushes := pushesOf(t, l, "ann"); (pushes != "") != tc.stays || (keys != nil) != tc.stays {
+			t.Errorf("set by %+v: push tokens %q, keys %v", tc.by, pushes, keys)
+		}
+	}
+}
+
+func TestEndingOfDeviceStays(t *testing.T) {
+	for level, want := range map[int]bool{2: false, 3: true} {
+		l := newTestLog(t)
+		l.raise(level)
+		token := &command.Login{Client: "phone", External: true, Issued: l.now / 1000}
+		l.done(&command.Logout{Key: someone("ann"), Device: "phone", Keep: 1000})
+		l.now += 5000
+		l.done(&command.Logout{Key: someone("ann"), Device: "tablet", Keep: 1000})
+		if u, _ := l.s.User("chat", "ann"); u.HasEnded(token) != want {
+			t.Errorf("level %d: the token has ended: %v", level, !want)
+		}
+	}
+}
+
+func TestThousandDevicesAreRemoved(t *testing.T) {
+	l, kept := newTestLog(t), deviceOf("fleet", "kept")
+	l.raise(3)
+	byPassword, issued := &command.Login{ID: "1", Client: "kept", Password: "p"}, l.now/1000
+	l.done(&command.Take{Session: kept, Node: "a", Boot: 1, Expiry: 3600, Login: byPassword})
+	for i := range 1000 {
+		l.now += 10
+		l.done(&command.Logout{Key: someone("fleet"), Device: fmt.Sprint(i), Keep: 1 << 30})
+	}
+	u, _ := l.s.User("chat", "fleet")
+	if len(u.Endings) != maxEndings+1 || u.HasEnded(byPassword) {
+		t.Errorf("%d endings; the login by password has ended: %v", len(u.Endings), u.HasEnded(byPassword))
+	}
+	for i := range 1000 {
+		own := &command.Login{Token: "t", Device: fmt.Sprint(i), Logouts: uint64(i)}
+		if !u.HasEnded(own) || !u.HasEnded(&command.Login{Client: own.Device, External: true, Issued: issued}) {
+			t.Fatalf("a token of device %d is valid", i)
+		}
+	}
+	if u.HasEnded(&command.Login{Token: "t", Device: "kept", Logouts: 1000 - maxEndings}) {
+		t.Error("a token that is newer than the merged endings is refused")
+	}
+	l.done(&command.Logout{Key: someone("fleet"), Password: "p", Keep: 1000})
+	u, _ = l.s.User("chat", "fleet")
+	if s, _ := l.s.Session(kept); s == nil || u.EndedAll != 0 || !u.HasEnded(byPassword) {
+		t.Errorf("a changed hash must end the login and keep its session: %+v", s)
+	}
+}
+
 func TestPushTokenHasOneOwner(t *testing.T) {
 	l := newTestLog(t)
 	l.raise(2)
@@ -249,6 +318,14 @@ func TestLoginsAreDeterministic(t *testing.T) {
 			for range rapid.IntRange(4, 20*level-30).Draw(t, "entries") {
 				l.now += rapid.Int64Range(0, rotationGrace).Draw(t, "time step")
 				entries = append(entries, l.entry(l.group("n1", drawOfLogin(t, level == 3), drawOfLogin(t, level == 3))))
+			}
+			if level == 2 && rapid.IntRange(0, 19).Draw(t, "full list") == 7 { // later endings of user a are merged
+				entries = append(entries, l.entry(l.group("n1", &command.RaiseLevel{Level: 3})))
+				var fill []command.Command
+				for i := range maxEndings + 1 {
+					fill = append(fill, &command.Logout{Key: someone("a"), Device: fmt.Sprint(i)})
+				}
+				entries = append(entries, l.entry(l.group("n1", fill...)))
 			}
 		}
 		return entries

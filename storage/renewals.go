@@ -86,9 +86,7 @@ func (t *tx) renew(c *command.Renew) command.Result {
 	next := Renewal{Device: c.Device.Client, Sum: c.Sum, Login: c.Login, Generation: c.Generation}
 	if !c.New {
 		if next = rec.Secrets[i]; !next.use(c, t.now) {
-			if t.logout(&command.Logout{Key: k, Device: next.Device, Keep: c.Keep}).Outcome != command.Done {
-				t.logout(&command.Logout{Key: k, All: true})
-			}
+			t.logout(&command.Logout{Key: k, Device: next.Device, Keep: c.Keep})
 			return command.Result{Present: true}
 		}
 	}

@@ -57,6 +57,7 @@ var rulesOfLevels = map[string]string{
 	"endLogins":         "TestEndingsByLevel",
 	"endLoginsByChange": "TestEndingsByLevel",
 	"setPushes":         "TestPushTokenHasOneOwner",
+	"hasExpired":        "TestEndingOfDeviceStays",
 	"willHasEnded":      "TestEndingsByLevel",
 }
 

@@ -174,7 +174,7 @@ func (c *Chain) Taken(ns, user string) bool {
 }
 
 // TokenLife returns how long a token of the broker may still be valid after a logout of one device. Tokens of other
-// issuers may be valid for longer, so their logouts are stored until the token expires.
+// issuers may be valid for longer, so the log keeps the ending of a device beyond that.
 func (c *Chain) TokenLife() time.Duration { return c.cfg.LoginTTL }
 
 // anyUser is the user in the subject of a registration token that is valid for every name.

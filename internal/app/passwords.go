@@ -19,6 +19,7 @@ import (
 
 // The log does not know the users file. So each node remembers which password hashes it has accepted, and commits a
 // Logout for each hash that leaves its file. A file in the data directory keeps their fingerprints over a restart.
+// Such a Logout ends tokens and connections. It removes no record, because the file may be wrong.
 
 const (
 	passwordsFile   = "passwords"
@@ -70,7 +71,7 @@ func (a *App) notePasswords() {
 		if is := (filePassword{login, fingerprint}); !p.accepted[is] {
 			p.accepted[is], p.unsaved = true, true
 		}
-		if !known[login] && len(known) > 0 && a.hasRegisteredPassword(login) {
+		if !known[login] && a.hasRegisteredPassword(login) {
 			p.accepted[filePassword{login, registeredPassword}] = false
 		}
 	}

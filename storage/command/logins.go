@@ -23,7 +23,8 @@ func sinceLogin(l *Login) int {
 }
 
 // Logout ends logins of a user, with everything that depends on them. One of All, Device, Token, Devices and Password
-// selects the logins. Except for All, the ending is stored for Keep ms, the lifetime of a token.
+// selects the logins. Keep is the lifetime of a token in ms. The ending is stored that long; from level 3 on, that of
+// devices stays.
 type Logout struct {
 	Key    UserKey `cbor:"1,keyasint"`
 	All    bool    `cbor:"2,keyasint,omitempty"`

@@ -36,6 +36,8 @@ var (
 	ofLogin = []column{token, renewal, connections, passwordConnection, session, pushToken, otherPushToken, keys, otherLogin}
 	// reading stays when only the right to write ends.
 	reading = slices.Concat(ofLogin, []column{delivery, stream, poll})
+	// ofFile stays when a hash leaves the users file, which may be a mistake.
+	ofFile = []column{session, pushToken, otherPushToken, keys}
 	// ofIssuer stays when a key leaves its file: the log does not know of that, and the user gets a token by the next key.
 	ofIssuer = []column{session, pushToken, otherPushToken, keys, waitingWill}
 )
@@ -109,13 +111,12 @@ var endings = []ending{
 		v.call(v.admin, "POST /rooms", `{"room":"{user}","kind":"private"}`)
 	}, ofLogin},
 
-	// Stored sessions outlive a change of the users file: the device resumes with the new password.
-	{"a new password in the users file", "", byFile, func(v *victim) { v.setInFile(v.user, "new") }, []column{session}},
+	{"a new password in the users file", "", byFile, func(v *victim) { v.setInFile(v.user, "new") }, ofFile},
 	{"removal from the users file, and return", "", byFile, func(v *victim) {
 		v.setInFile(v.user, "")
 		v.setInFile(v.user, "pw")
-	}, []column{session}},
-	{"the users file overrides a registered password", "", byRegistration, func(v *victim) { v.setInFile(v.user, "new") }, []column{session}},
+	}, slices.Concat(ofFile, []column{renewal})},
+	{"the users file overrides a registered password", "", byRegistration, func(v *victim) { v.setInFile(v.user, "new") }, ofFile},
 	{"removal of the service key", "", byServiceKey, func(v *victim) { v.replace("keys", v.adminKeyLine) }, ofIssuer},
 	{"a new key of the issuer", "", byIssuer, func(v *victim) { v.replace("issuer", strings.Repeat("n", 32)) }, ofIssuer},
 }
@@ -245,6 +246,47 @@ func TestPasswordChangesWhileTheNodeIsStopped(t *testing.T) {
 				t.Errorf("the %s token: %v", name, r)
 			}
 		}
+	})
+}
+
+// TestEmptyUsersFile checks that a renewal secret outlives an empty users file, and that the first line after it ends
+// the tokens of a registered password.
+func TestEmptyUsersFile(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		f := newFiles(t)
+		f.setUser("ann", "pw")
+		right, err := os.ReadFile(f.path("users"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		n := testcluster.Start(t, f.options())
+		expect := func(token, line, body string, want int) {
+			t.Helper()
+			if r := chat.Request(t, n, token, line, body); r.Status != want {
+				t.Errorf("%s: %v, want %d", line, r, want)
+			}
+		}
+		load := func(users string) {
+			f.write("users", users)
+			n.Restart()
+			sim.Settle()
+		}
+		var ann struct{ Token, Renewal string }
+		chat.Post(t, n, "/auth/login", "", `{"user":"ann","password":"pw","device":"phone"}`, &ann)
+		renewal := fmt.Sprintf(`{"renewal":%q}`, ann.Renewal)
+		expect("", "POST /users", `{"user":"bob","password":"pw"}`, 201)
+		bobs := webtest.Login(t, n.Addr("web"), "bob", "pw").Token
+
+		load("")
+		expect("", "POST /auth/renew", renewal, 401)
+		expect(bobs, "GET /whoami", "", 200)
+
+		load(string(right) + strings.Replace(string(right), "ann:", "bob:", 1))
+		expect(ann.Token, "GET /whoami", "", 401)
+		expect(bobs, "GET /whoami", "", 401)
+		chat.Post(t, n, "/auth/renew", "", renewal, &ann)
+		expect(ann.Token, "GET /whoami", "", 200)
 	})
 }
 
