@@ -32,7 +32,7 @@ type param struct {
 
 // consistencyQuery is a param of calls with the option Strong, which MQTT does not have.
 var consistencyQuery, _ = reflect.TypeFor[struct {
-	Consistency string `json:"consistency" enum:"strong" doc:"strong: the answer includes every write that any node acknowledged before"`
+	Consistency string `json:"consistency" enum:"strong" doc:"strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT"`
 }]().FieldByName("Consistency")
 
 // schemaNames are the names of bodies that do not follow from the type of the params. Users of the document know them.

@@ -32,7 +32,7 @@ const (
 type exportRoomRequest struct {
 	Room           string `path:"room" doc:"the room's id"`
 	AcceptEncoding string `header:"Accept-Encoding" hidden:"true"`
-	Consistency    string `query:"consistency" enum:"strong" doc:"strong: with everything that was acknowledged before, on any node"`
+	Consistency    string `query:"consistency" enum:"strong" doc:"strong: with everything that was acknowledged before, on any node, except read marks sent over MQTT"`
 }
 
 type roomRequest struct {
@@ -42,7 +42,7 @@ type roomRequest struct {
 type exportUserRequest struct {
 	User           string `path:"user" doc:"the user's name"`
 	AcceptEncoding string `header:"Accept-Encoding" hidden:"true"`
-	Consistency    string `query:"consistency" enum:"strong" doc:"strong: with everything that was acknowledged before, on any node"`
+	Consistency    string `query:"consistency" enum:"strong" doc:"strong: with everything that was acknowledged before, on any node, except read marks sent over MQTT"`
 }
 
 func (a *API) registerExport(h huma.API) {
