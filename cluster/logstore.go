@@ -208,7 +208,7 @@ func (s *logStore) compact(last uint64) error {
 // Entries of a lower term may replace them, and a start would take the higher record for damage.
 func (s *logStore) lowerSynced(first, last uint64) error {
 	begin, end, err := s.bounds()
-	if err != nil || s.synced == nil || first > end || last < end {
+	if err != nil || s.synced == nil || end == 0 || first > end || last < end {
 		return err
 	}
 	if first > begin {
@@ -220,6 +220,9 @@ func (s *logStore) lowerSynced(first, last uint64) error {
 	}
 	// A snapshot replaces the whole log. If the log has lost its end, the snapshot may lack those entries too.
 	have, err := s.positionOf(end)
+	if errors.Is(err, raft.ErrLogNotFound) {
+		return nil // raft's other goroutine has just deleted the log
+	}
 	if err != nil || have.before(s.synced.recorded()) {
 		return err
 	}

@@ -423,6 +423,19 @@ func TestSyncedRecordFallsBeforeACut(t *testing.T) {
 	}
 }
 
+// A node that has just installed a snapshot has an empty log. Raft compacts that from index 0.
+func TestEmptyLogIsCompacted(t *testing.T) {
+	dir := t.TempDir()
+	s := testLog(t, dir)
+	var err error
+	if s.synced, err = openSynced(OSDisk(), dir, func(err error) { t.Error(err) }); err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(s.DeleteRange(0, 5), s.StoreLog(&raft.Log{Index: 9, Term: 1}), s.synced.Close()); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // TestEntryDamagedAfterTheStartIsNotRead flips a bit of each byte of an entry while the log is open. A leader would send
 // such an entry to every node that lags.
 func TestEntryDamagedAfterTheStartIsNotRead(t *testing.T) {
