@@ -21,9 +21,9 @@ import (
 //
 // A segment spans at most three steps, and its deletion takes two checks. So an entry leaves within 13/8 of LogAge.
 const (
-	logAgeSteps     = 8
-	logAgeCheckMost = time.Minute
-	logAgeCheckMin  = 100 * time.Millisecond
+	logAgeSteps      = 8
+	logAgeCheckMost  = time.Minute
+	logAgeCheckLeast = 100 * time.Millisecond
 )
 
 // isOlder reports whether t is at least age ago. A time that far ahead counts too, so a wrong clock keeps nothing for years.
@@ -32,7 +32,7 @@ func isOlder(t time.Time, age time.Duration) bool { return clock.Now().Sub(t).Ab
 // expireLog deletes old segments until the node closes.
 func (n *Node) expireLog() {
 	step := n.cfg.LogAge / logAgeSteps
-	t := time.NewTicker(min(max(step, logAgeCheckMin), logAgeCheckMost))
+	t := time.NewTicker(min(max(step, logAgeCheckLeast), logAgeCheckMost))
 	defer t.Stop()
 	for {
 		select {

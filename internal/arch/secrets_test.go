@@ -24,6 +24,7 @@ var harmless = map[string]string{
 	"broker/publish.go: a.Hash != [16]byte{}":                                                               "of a message: whether there is one",
 	"broker/publish.go: a.Hash == earlier.Hash":                                                             "of two messages of one client",
 	"broker/transport/proxy.go: bytes.Equal(head[:k], proxySignature[:k])":                                  "the twelve bytes by which a PROXY header is known",
+	"cluster/entrysum.go: binary.BigEndian.Uint32(sum) != entrySum(l)":                                      "of a file of ours",
 	"cluster/logrepair.go: crc32.Checksum(b[:at], crcTable) == value":                                       "of a file of ours",
 	"cluster/metastore.go: binary.BigEndian.Uint32(data[len(magic):]) != crc32.Checksum(payload, crcTable)": "of a file of ours",
 	"hooks/auth/issue.go: bytes.Equal(d.from, secret)":                                                      "of the node's own secret with its own",
