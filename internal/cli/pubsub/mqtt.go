@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"strings"
 	"time"
 
 	"github.com/eclipse/paho.golang/packets"
@@ -133,7 +134,9 @@ func (l *link) explain(err error) error {
 	select {
 	case <-l.client.Done():
 	default:
-		return err // the error does not concern the connection
+		if !strings.HasSuffix(err.Error(), "at time of shutdown") { // a PUBLISH gets this untyped error just before Done
+			return err // the error does not concern the connection
+		}
 	}
 	select {
 	case <-l.ctx.Done(): // the library ends ctx soon after Done
