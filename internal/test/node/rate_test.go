@@ -230,7 +230,8 @@ func TestEveryRate(t *testing.T) {
 		{limit.AddressBytesPerSecond, "64KiB", "1GiB", 64 << 10},
 	} {
 		sim.Run(t, strings.TrimPrefix(tt.key.String(), "limits."), func(t *testing.T) {
-			n := testcluster.Start(t, testcluster.Options{})
+			// An address can always send its largest message at once.
+			n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.plain_message=256KiB"}})
 			l := newLimited(t, n, tt.key)
 			sim.Only(t)
 			c := l.open(mqtttest.Options{})
