@@ -4,11 +4,11 @@ import { test } from 'node:test'
 import { start } from './madang.mjs'
 import { bubble, openBrowser, say } from './people.mjs'
 
-const secretOf = (page) => page.evaluate(() => JSON.parse(sessionStorage.getItem('madang-chat:login')).renewal)
+const secretOf = (page) => page.evaluate(() => JSON.parse(window.sessionStorage.getItem('madang-chat:login')).renewal)
 
 async function awaitRotations(page, count) {
   for (let i = 0; i < count; i++) {
-    await page.waitForFunction((old) => !sessionStorage.getItem('madang-chat:login').includes(old), await secretOf(page), { polling: 100 })
+    await page.waitForFunction((old) => !window.sessionStorage.getItem('madang-chat:login').includes(old), await secretOf(page), { polling: 100 })
   }
 }
 
@@ -18,7 +18,7 @@ test('a duplicated tab stays logged in, also after it has missed rotations', asy
   const browser = await openBrowser(node.url)
   t.after(() => browser.close())
   const first = await browser.enter('Ann')
-  const [second] = await Promise.all([first.waitForEvent('popup'), first.evaluate(() => { window.open(location.href) })])
+  const [second] = await Promise.all([first.waitForEvent('popup'), first.evaluate(() => { window.open(window.location.href) })])
   await second.locator('.composer').waitFor()
   await awaitRotations(first, 2)
   await say(second, 'from the copy')
