@@ -124,7 +124,7 @@ func TestNobodyIsOnlineAfterAStart(t *testing.T) {
 // beyond the ttl of their message have its stub.
 func TestEventsShowWhatAReaderWouldSee(t *testing.T) {
 	t.Parallel()
-	sim.Test(t, func(t *testing.T) {
+	sim.Always(t, func(t *testing.T) {
 		var mu sync.Mutex
 		var pushed, created []string
 		release := make(chan struct{})
