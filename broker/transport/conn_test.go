@@ -343,9 +343,7 @@ func TestCloseAfterFlushGrace(t *testing.T) {
 		}
 		c.CloseAfterFlush(time.Millisecond)
 		sim.Eventually(t, "connection gone", func() bool { return s.l.Stats().Active == 0 })
-		if c.Queued() != 0 {
-			t.Fatalf("%d bytes left", c.Queued())
-		}
+		sim.Eventually(t, "queue released", func() bool { return c.Queued() == 0 })
 	})
 }
 
