@@ -4,13 +4,13 @@ import (
 	"bytes"
 	"fmt"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/mochi-mqtt/server/v2/packets"
 
 	"github.com/madang-chat/madang/internal/test/chat"
+	"github.com/madang-chat/madang/internal/test/process"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
@@ -90,28 +90,10 @@ func TestKeptMessagesAreErased(t *testing.T) {
 	})
 }
 
-// lockedLog is the log of a node.
-type lockedLog struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (l *lockedLog) Write(b []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.Write(b)
-}
-
-func (l *lockedLog) count(text string) int {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return strings.Count(l.text.String(), text)
-}
-
 func TestLossIsDeclared(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {
-		log := new(lockedLog)
+		log := new(process.Output)
 		n := testcluster.Start(t, testcluster.Options{Set: []string{smallLog}, Log: log})
 		losers := map[string]options{
 			"busy":          {ClientID: "old", Keep: true},
@@ -131,7 +113,7 @@ func TestLossIsDeclared(t *testing.T) {
 		flood(t, n, "busy")
 		last := message("busy", "last", 1)
 		dial(t, n, options{}).send(last)
-		if !dial(t, n, idle).Connack.SessionPresent || log.count("device=idle") > 0 {
+		if !dial(t, n, idle).Connack.SessionPresent || strings.Count(log.String(), "device=idle") > 0 {
 			t.Error("a session without messages has a loss")
 		}
 		for _, o := range losers {
@@ -139,7 +121,7 @@ func TestLossIsDeclared(t *testing.T) {
 			if why := c.Connack.Properties.ReasonString; c.Connack.SessionPresent || o.Flavour == v5 && !strings.Contains(why, "limits.plain_log_bytes") {
 				t.Errorf("%s: Session Present %v, %q", o.ClientID, c.Connack.SessionPresent, why)
 			}
-			if lines := log.count("device=" + o.ClientID + " group="); lines != 1 {
+			if lines := strings.Count(log.String(), "device="+o.ClientID+" group="); lines != 1 {
 				t.Errorf("the log names %s %d times", o.ClientID, lines)
 			}
 			for pk := c.Next(); !bytes.Equal(pk.Payload, last.Payload); {
