@@ -40,7 +40,7 @@ type worker struct {
 	presenceWatchersNamed    index[presence.User] // by their own user: they follow another user by name
 	presenceWatchersContacts index[presence.User] // with a filter on the presence of their contacts
 	presenceWatchersAll      index[string]        // with a filter on the presence of every user
-	presenceReads            uint64               // counts the lookups of who may see a user; each gets its number
+	presenceReads            uint64               // number of the newest check of visibility
 
 	lists       roomLists
 	rooms       map[storage.RoomKey]*room
