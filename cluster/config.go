@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -18,6 +19,12 @@ import (
 // LogEntryLimit is the largest entry that the log store can read, in bytes.
 const LogEntryLimit = segment.MaxEntrySize
 
+// Resolver looks up the names of other nodes, as *net.Resolver does.
+type Resolver interface {
+	LookupHost(ctx context.Context, host string) ([]string, error)
+	LookupSRV(ctx context.Context, service, proto, name string) (string, []*net.SRV, error)
+}
+
 // Config configures a node. Start with DefaultConfig and change what must differ.
 type Config struct {
 	NodeID string       // raft server id, part of every command's number; never reuse it with an empty disk
@@ -26,9 +33,9 @@ type Config struct {
 
 	// Port is the node's port for other nodes; nil: a node without a cluster. Open takes ownership unless it fails.
 	Port    *link.Port
-	Address string        // host:port at which other nodes reach Port
-	Seeds   []string      // where to find other nodes: host:port, dns:host:port, dns+srv:name
-	DNS     *net.Resolver // resolver for Seeds; nil: net.DefaultResolver
+	Address string   // host:port at which other nodes reach Port
+	Seeds   []string // where to find other nodes: host:port, dns:host:port, dns+srv:name
+	DNS     Resolver // for the names in Seeds; nil: net.DefaultResolver
 	// Expect is the number of nodes that found a cluster together. Below 2, a fresh node with Seeds waits until a cluster
 	// admits it. A fresh node without Seeds founds a cluster of its own.
 	Expect  int

@@ -4,107 +4,59 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"strings"
 	"testing"
 
-	"golang.org/x/net/dns/dnsmessage"
-
-	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/internal/test/sim"
 )
 
-// zone is a name server on loopback. It knows the names in its maps and answers that all other names do not exist.
+// zone resolves the names in its maps. All other names do not exist.
 type zone struct {
-	hosts map[string][]string // name -> IPv4 addresses
-	srv   map[string][]string // name -> host:port
+	hosts map[string][]string
+	srv   map[string][]*net.SRV
+	ports map[string]string // address in the zone -> the test's port behind it
 }
 
-// serve answers until the test ends. It returns a resolver that uses this server.
-func (z *zone) serve(t *testing.T) *net.Resolver {
-	t.Helper()
-	pc, err := net.ListenPacket("udp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
+func lookup[T any](records map[string][]T, name string) ([]T, error) {
+	if records[name] == nil {
+		return nil, &net.DNSError{Err: "no such host", Name: name, IsNotFound: true}
 	}
-	t.Cleanup(func() { _ = pc.Close() })
-	go func() {
-		buf := make([]byte, 1500)
-		for {
-			n, from, err := pc.ReadFrom(buf)
-			if err != nil {
-				return
-			}
-			if answer, err := z.answer(buf[:n]); err == nil {
-				_, _ = pc.WriteTo(answer, from)
-			}
-		}
-	}()
-	return &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return new(net.Dialer).DialContext(ctx, "udp", pc.LocalAddr().String())
-	}}
+	return records[name], nil
 }
 
-func (z *zone) answer(query []byte) ([]byte, error) {
-	var m dnsmessage.Message
-	if err := m.Unpack(query); err != nil {
-		return nil, err
+func (z *zone) LookupHost(_ context.Context, host string) ([]string, error) {
+	return lookup(z.hosts, host)
+}
+
+func (z *zone) LookupSRV(_ context.Context, _, _, name string) (string, []*net.SRV, error) {
+	records, err := lookup(z.srv, name)
+	return name, records, err
+}
+
+// dial also takes names, since the targets of SRV records are names.
+func (z *zone) dial(ctx context.Context, kind, address string) (net.Conn, error) {
+	if host, port, _ := net.SplitHostPort(address); z.hosts[host] != nil {
+		address = net.JoinHostPort(z.hosts[host][0], port)
 	}
-	m.Response, m.Authoritative, m.Additionals = true, true, nil
-	q := m.Questions[0]
-	name := strings.TrimSuffix(q.Name.String(), ".")
-	head := dnsmessage.ResourceHeader{Name: q.Name, Type: q.Type, Class: dnsmessage.ClassINET, TTL: 1}
-	switch {
-	case z.hosts[name] == nil && z.srv[name] == nil:
-		m.RCode = dnsmessage.RCodeNameError
-	case q.Type == dnsmessage.TypeA:
-		for _, a := range z.hosts[name] {
-			m.Answers = append(m.Answers, dnsmessage.Resource{Header: head, Body: &dnsmessage.AResource{A: [4]byte(net.ParseIP(a).To4())}})
-		}
-	case q.Type == dnsmessage.TypeSRV:
-		for _, at := range z.srv[name] {
-			host, port, _ := net.SplitHostPort(at)
-			target, err := dnsmessage.NewName(host + ".")
-			if err != nil {
-				return nil, err
-			}
-			n, err := net.LookupPort("tcp", port)
-			if err != nil {
-				return nil, err
-			}
-			m.Answers = append(m.Answers, dnsmessage.Resource{Header: head, Body: &dnsmessage.SRVResource{Target: target, Port: uint16(n)}})
-		}
-	}
-	return m.Pack()
+	return sim.Dial(ctx, kind, z.ports[address])
 }
 
 // TestNodesFindEachOtherByName checks that nodes find each other by a name with several addresses and by SRV records,
-// even if another name does not exist. The resolver needs real sockets.
+// even if another name does not exist.
 func TestNodesFindEachOtherByName(t *testing.T) {
 	t.Parallel()
-	_, port, err := net.SplitHostPort(sim.Address(t))
-	if err != nil {
-		t.Fatal(err)
-	}
-	z := &zone{
-		hosts: map[string][]string{"nodes.test": {"127.0.0.1", "127.0.0.2", "127.0.0.3"}},
-		srv:   map[string][]string{"_madang._tcp.test": {"n1.test:" + port, "n2.test:" + port, "n3.test:" + port}},
-	}
-	for i, a := range z.hosts["nodes.test"] {
-		z.hosts[fmt.Sprintf("n%d.test", i+1)] = []string{a}
-	}
 	for name, seeds := range map[string][]string{
-		"addresses": {"dns:nodes.test:" + port, "dns:nobody.test:" + port}, "SRV": {"dns+srv:_madang._tcp.test"},
+		"addresses": {"dns:nodes.test:7946", "dns:nobody.test:7946"}, "SRV": {"dns+srv:_madang._tcp.test"},
 	} {
-		t.Run(name, func(t *testing.T) {
-			resolver := z.serve(t)
-			var configs []cluster.Config
-			for i := range 3 {
-				cfg := testConfig(t, fmt.Sprint("n", i))
-				cfg.Expect, cfg.Seeds, cfg.DNS = 3, seeds, resolver
-				cfg.Address = fmt.Sprintf("127.0.0.%d:%s", i+1, port)
-				withPort(t, &cfg)
-				cfg.Port.DialWith((&net.Dialer{Resolver: resolver}).DialContext) // targets of SRV records are names
-				configs = append(configs, cfg)
+		sim.Run(t, name, func(t *testing.T) {
+			z := &zone{hosts: map[string][]string{}, srv: map[string][]*net.SRV{}, ports: map[string]string{}}
+			configs := several(t, 3)
+			for i := range configs {
+				cfg, ip, host := &configs[i], fmt.Sprint("192.0.2.", i+1), fmt.Sprintf("n%d.test", i+1)
+				z.hosts["nodes.test"], z.hosts[host] = append(z.hosts["nodes.test"], ip), []string{ip}
+				z.srv["_madang._tcp.test"] = append(z.srv["_madang._tcp.test"], &net.SRV{Target: host + ".", Port: 7946})
+				z.ports[ip+":7946"] = cfg.Address
+				cfg.Address, cfg.Seeds, cfg.DNS = ip+":7946", seeds, z
+				cfg.Port.DialWith(z.dial)
 			}
 			nodes := founded(t, configs)
 			nodes[2].put(t, "hello")
