@@ -296,7 +296,6 @@ func TestUnreadPongs(t *testing.T) {
 
 // Both sides close a WebSocket at the same time, in every state. The test uses real sockets, because it also sends resets.
 func TestWebSocketsClosedByBothSides(t *testing.T) {
-	t.Parallel()
 	n := testcluster.Start(t, testcluster.Options{Memory: true})
 	var wg sync.WaitGroup
 	for i := range 200 {

@@ -177,7 +177,6 @@ func (r *damageRun) servesAll(n *testcluster.Node) bool {
 
 // TestFilesOnARealDiskHaveAKind covers the files that a node creates only on the disk of the operating system.
 func TestFilesOnARealDiskHaveAKind(t *testing.T) {
-	t.Parallel()
 	n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.disk_reserve=1MiB"}})
 	n.Stop()
 	for _, file := range disktest.Files(t, vfs.Default, n.Dir()) {

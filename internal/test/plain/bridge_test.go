@@ -15,7 +15,6 @@ import (
 
 // TestMosquittoBridge sends messages both ways over a bridge. Each must arrive once on each side, and stay retained.
 func TestMosquittoBridge(t *testing.T) {
-	t.Parallel()
 	program := "/usr/sbin/mosquitto" // not in the PATH of most users
 	if _, err := os.Stat(program); err != nil {
 		program = tool.Find(t, "mosquitto")

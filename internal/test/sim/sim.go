@@ -7,6 +7,9 @@
 //   - Never hold a mutex across a wait. A goroutine that waits for a mutex stops the clock.
 //   - A loop that never waits for a timer stops the clock too. Let a load pause between its messages.
 //
+// A test of the same package that runs nodes on the wall clock must not call t.Parallel. Simulated tests never leave the
+// processor idle, and under the race detector they starve its nodes.
+//
 // With MADANG_TEST_SOCKETS=1 the same tests use real sockets and the wall clock. A test then ends as skipped at its
 // first step that needs simulated time.
 package sim
