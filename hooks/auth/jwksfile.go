@@ -11,7 +11,7 @@ import (
 
 // keySetFile stores the last valid key set of a JWKS URL, so that a node can start while the issuer is down.
 //
-//	{"url":"hash of the URL","fetched_at":1795430000000,"jwks":{"keys":[..]}}
+//	{"url":"hash of the URL","fetched_at":1795430000000,"jwks":{"keys":[..]},"sum":"hash of the other fields"}
 type keySetFile struct {
 	path string // "" = no file
 	url  string
@@ -27,10 +27,18 @@ type storedKeySet struct {
 	URL       []byte          `json:"url"` // a hash, since the URL may contain a password
 	FetchedAt int64           `json:"fetched_at"`
 	JWKS      json.RawMessage `json:"jwks"`
+	Sum       []byte          `json:"sum,omitempty"` // absent in the files of older versions
 }
 
-func hashOf(url string) []byte {
-	sum := sha256.Sum256([]byte(url))
+// checksum returns the hash of all fields but Sum.
+func (s storedKeySet) checksum() ([]byte, error) {
+	s.Sum = nil
+	b, err := json.Marshal(s)
+	return hashOf(string(b)), err
+}
+
+func hashOf(s string) []byte {
+	sum := sha256.Sum256([]byte(s))
 	return sum[:]
 }
 
@@ -50,11 +58,17 @@ func (f *keySetFile) read() (body []byte, at time.Time, err error) {
 	if err := json.Unmarshal(b, &stored); err != nil {
 		return nil, at, err
 	}
+	if sum, err := stored.checksum(); err != nil || stored.Sum != nil && !bytes.Equal(stored.Sum, sum) {
+		return nil, at, errors.New("the file is damaged: its checksum is wrong")
+	}
 	if !bytes.Equal(stored.URL, hashOf(f.url)) {
 		return nil, at, nil
 	}
-	f.body, f.at = stored.JWKS, time.UnixMilli(stored.FetchedAt)
-	return f.body, f.at, nil
+	at = time.UnixMilli(stored.FetchedAt)
+	if stored.Sum != nil { // otherwise the next fetch writes the file again, with a checksum
+		f.body, f.at = stored.JWKS, at
+	}
+	return stored.JWKS, at, nil
 }
 
 // write replaces the file, which only its owner can read. It does nothing if the file has the same key set, stored
@@ -67,7 +81,12 @@ func (f *keySetFile) write(body []byte, at time.Time) error {
 	if f.path == "" || bytes.Equal(compact.Bytes(), f.body) && at.Sub(f.at).Abs() < rewriteAfter {
 		return nil
 	}
-	b, err := json.Marshal(storedKeySet{URL: hashOf(f.url), FetchedAt: at.UnixMilli(), JWKS: compact.Bytes()})
+	stored := storedKeySet{URL: hashOf(f.url), FetchedAt: at.UnixMilli(), JWKS: compact.Bytes()}
+	var err error
+	if stored.Sum, err = stored.checksum(); err != nil {
+		return err
+	}
+	b, err := json.Marshal(stored)
 	if err != nil {
 		return err
 	}

@@ -4,16 +4,20 @@ import (
 	"bytes"
 	"context"
 	"crypto/tls"
+	"encoding/json"
+	"fmt"
 	"log/slog"
 	"net"
 	"net/http"
 	"os"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/madang-chat/madang/internal/test/certtest"
+	"github.com/madang-chat/madang/internal/test/disktest"
 	"github.com/madang-chat/madang/internal/test/sim"
 )
 
@@ -112,4 +116,55 @@ func TestKeySetOfAPrivateAuthority(t *testing.T) {
 			t.Errorf("a file that is missing: %v", err)
 		}
 	})
+}
+
+// TestFlippedBitInTheStoredKeySet checks that a node starts with the stored keys or with none, and that the next fetch
+// repairs the file.
+func TestFlippedBitInTheStoredKeySet(t *testing.T) {
+	cfg := JWTConfig{JWKSURL: "https://127.0.0.1", JWKSCache: filepath.Join(t.TempDir(), "jwks.json")}
+	body, err := json.Marshal(map[string]any{"keys": []any{jwkEd("d1")}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	start := func(content []byte) *keySet {
+		if err := os.WriteFile(cfg.JWKSCache, content, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		s, err := newKeySet(cfg, slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return s
+	}
+	at := time.UnixMilli(1795430000000)
+	store := func(s *keySet) []byte {
+		if err := s.file.write(body, at); err != nil {
+			t.Fatal(err)
+		}
+		content, err := os.ReadFile(cfg.JWKSCache)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return content
+	}
+	whole := store(start(nil))
+	want := start(whole).keys.Load()
+	if want == nil {
+		t.Fatalf("no keys in %s", whole)
+	}
+	for damaged := range disktest.Flips(whole) {
+		if got := start(damaged).keys.Load(); got != nil && !reflect.DeepEqual(got, want) {
+			t.Fatalf("the node uses %s", damaged)
+		}
+	}
+	older, _, _ := bytes.Cut(whole, []byte(`,"sum"`))
+	older = fmt.Appendf(nil, "%s}", older)
+	if got := start(older).keys.Load(); !reflect.DeepEqual(got, want) {
+		t.Errorf("a file without a checksum gives %v", got)
+	}
+	for _, content := range [][]byte{older, bytes.Replace(whole, []byte("1795"), []byte("1794"), 1)} {
+		if got := store(start(content)); !bytes.Equal(got, whole) {
+			t.Errorf("after a fetch the file has %s", got)
+		}
+	}
 }

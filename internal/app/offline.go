@@ -26,6 +26,7 @@ import (
 //	db/       the store
 //	raft/     log, snapshots, term and vote
 //	jwks.json the last keys of auth.jwt.jwks_url
+//	passwords fingerprints of the hashes of auth.users_file
 const (
 	storeDir    = "db"
 	logDir      = "raft"

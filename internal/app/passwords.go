@@ -3,6 +3,8 @@ package app
 import (
 	"context"
 	"errors"
+	"fmt"
+	"hash/crc32"
 	"io"
 	"io/fs"
 	"maps"
@@ -167,6 +169,7 @@ func (a *App) savePasswords() {
 	}
 }
 
+// load reads the file. It skips damaged lines, and then returns an error.
 func (p *filePasswords) load() error {
 	f, err := p.disk.Open(p.path)
 	if err != nil {
@@ -175,14 +178,24 @@ func (p *filePasswords) load() error {
 	defer f.Close()
 	text, err := io.ReadAll(f)
 	for line := range strings.Lines(string(text)) {
-		if fingerprint, login, ok := strings.Cut(strings.TrimSuffix(line, "\n"), " "); ok {
-			p.accepted[filePassword{login, fingerprint}] = true
+		_, rest, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
+		fingerprint, login, _ := strings.Cut(rest, " ")
+		if pw := (filePassword{login, fingerprint}); pw.line() == line {
+			p.accepted[pw] = true
+		} else {
+			p.unsaved, err = true, errors.New("the file is damaged: a line has a wrong checksum")
 		}
 	}
 	return err
 }
 
-// save replaces the file if the hashes have changed. Each line has a fingerprint and a user.
+// line returns the line of the file: a checksum, the fingerprint and the user.
+func (pw filePassword) line() string {
+	text := pw.fingerprint + " " + pw.login
+	return fmt.Sprintf("%08x %s\n", crc32.ChecksumIEEE([]byte(text)), text)
+}
+
+// save replaces the file if the hashes have changed.
 func (p *filePasswords) save() error {
 	p.mu.Lock()
 	all, unsaved := slices.Collect(maps.Keys(p.accepted)), p.unsaved
@@ -193,7 +206,7 @@ func (p *filePasswords) save() error {
 	}
 	var text []byte
 	for _, pw := range all {
-		text = append(text, pw.fingerprint+" "+pw.login+"\n"...)
+		text = append(text, pw.line()...)
 	}
 	f, err := p.disk.Create(p.path+".new", vfs.WriteCategoryUnspecified)
 	if err != nil {

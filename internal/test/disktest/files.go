@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"iter"
 	"path"
 	"regexp"
 	"slices"
@@ -20,6 +21,8 @@ type Kind struct {
 	Empty bool
 	// Optional means that a node may run without such a file.
 	Optional bool
+	// OwnTest names the test that damages the file, if the cluster of TestFlippedBitCostsOneNode has no such file.
+	OwnTest string
 }
 
 // Kinds has a row for each kind of file of a running node. Tests damage each kind, and fail on a file without a row.
@@ -35,6 +38,9 @@ var Kinds = []Kind{
 	{Name: "boot and name of the node", Path: regexp.MustCompile(`^raft/boot$`)},
 	{Name: "marks of snapshots", Path: regexp.MustCompile(`^raft/snapshots/[^/]*/mark$`)},
 	{Name: "promise to the founder", Path: regexp.MustCompile(`^raft/promise$`), Optional: true},
+	{Name: "key set of the issuer", Path: regexp.MustCompile(`^jwks\.json$`), Optional: true, OwnTest: "TestFlippedBitInTheStoredKeySet"},
+	{Name: "accepted passwords", Path: regexp.MustCompile(`^passwords$`), Optional: true, OwnTest: "TestFlippedBitInThePasswords"},
+	{Name: "marks that prevent a start", Path: regexp.MustCompile(`^(raft/differs|recovering)$`), Empty: true, Optional: true},
 	{Name: "locks and the reserve", Path: regexp.MustCompile(`^(LOCK|db/LOCK|reserve)$`), Empty: true, Optional: true},
 }
 
@@ -105,4 +111,17 @@ func FlipBit(t testing.TB, disk vfs.FS, name string, place float64) bool {
 		t.Fatal(err)
 	}
 	return true
+}
+
+// Flips yields a copy of content for each of its bits, with that bit changed.
+func Flips(content []byte) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		for bit := range 8 * len(content) {
+			damaged := bytes.Clone(content)
+			damaged[bit/8] ^= 1 << (bit % 8)
+			if !yield(damaged) {
+				return
+			}
+		}
+	}
 }

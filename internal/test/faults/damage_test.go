@@ -33,7 +33,7 @@ func (f fileSystems) keep(node string, disk vfs.FS) vfs.FS {
 func TestFlippedBitCostsOneNode(t *testing.T) {
 	t.Parallel()
 	roles := []string{"leader", "follower", "replica"}
-	for i, kind := range slices.DeleteFunc(slices.Clone(disktest.Kinds), func(k disktest.Kind) bool { return k.Empty }) {
+	for i, kind := range slices.DeleteFunc(slices.Clone(disktest.Kinds), func(k disktest.Kind) bool { return k.Empty || k.OwnTest != "" }) {
 		for _, role := range scale.InTurn(roles, i) {
 			for _, place := range scale.Of([]float64{0.3}, []float64{0, 0.3, 0.7, 1}) {
 				sim.Run(t, fmt.Sprintf("%s/%s/%v", kind.Name, role, place), func(t *testing.T) {

@@ -1,0 +1,44 @@
+package app
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/madang-chat/madang/internal/test/disktest"
+)
+
+// TestFlippedBitInThePasswords checks that a damaged line is reported and names no user for a logout. The other lines
+// still count.
+func TestFlippedBitInThePasswords(t *testing.T) {
+	name := filepath.Join(t.TempDir(), passwordsFile)
+	want := map[filePassword]bool{{"chat/ann", "first"}: true, {"chat/Living Room", "second"}: true, {"game/bob", "third"}: true}
+	if err := (&filePasswords{disk: vfs.Default, path: name, accepted: want, unsaved: true}).save(); err != nil {
+		t.Fatal(err)
+	}
+	load := func(content []byte) (map[filePassword]bool, error) {
+		if err := os.WriteFile(name, content, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		p := &filePasswords{disk: vfs.Default, path: name, accepted: map[filePassword]bool{}}
+		return p.accepted, p.load()
+	}
+	whole := disktest.Content(t, vfs.Default, name)
+	if got, err := load(whole); err != nil || !maps.Equal(got, want) {
+		t.Fatalf("%v, %v", got, err)
+	}
+	for damaged := range disktest.Flips(whole) {
+		got, err := load(damaged)
+		if err == nil || len(got) == 0 {
+			t.Fatalf("%q gives %v, %v", damaged, got, err)
+		}
+		for pw := range got {
+			if !want[pw] {
+				t.Fatalf("%q gives %v", damaged, pw)
+			}
+		}
+	}
+}
