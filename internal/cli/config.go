@@ -103,11 +103,11 @@ func (p Program) newConfigCommand() *cobra.Command {
 			if err := checkAll(c); err != nil {
 				return err
 			}
-			return errors.Join(warnCertificates(cmd.ErrOrStderr(), c), warnRules(cmd.ErrOrStderr(), c))
+			return writeWarnings(cmd.ErrOrStderr(), c)
 		},
 	}
 	f.registerServe(cmd)
 	cmd.Flags().BoolVar(&keys, "keys", false, "print all keys with type, default and description")
-	cmd.Flags().BoolVar(&check, "check", false, "print only errors")
+	cmd.Flags().BoolVar(&check, "check", false, "print only errors and warnings")
 	return cmd
 }

@@ -56,24 +56,21 @@ func eachCertificate(c *config.Config, f func(key string, l *config.Listener)) {
 	}
 }
 
-// warnCertificates writes a warning for each certificate that clients reject, or will reject soon. Such a certificate
-// does not keep a node from running.
-func warnCertificates(w io.Writer, c *config.Config) error {
-	var errs []error
+// writeWarnings writes the faults of the files that do not keep a node from running. These are misread lines of YAML,
+// certificates that clients reject now or soon, and ACL lines without effect.
+func writeWarnings(w io.Writer, c *config.Config) error {
+	warnings := c.Misread()
 	eachCertificate(c, func(key string, l *config.Listener) {
 		if why := transport.CheckValidity(l.CertFile); why != nil {
-			_, err := fmt.Fprintf(w, "madang: warning: %s %s: %v\n", key, l.CertFile, why)
-			errs = append(errs, err)
+			warnings = append(warnings, fmt.Sprintf("%s %s: %v", key, l.CertFile, why))
 		}
 	})
-	return errors.Join(errs...)
-}
-
-// warnRules writes a warning for each line of the ACL file that has no effect.
-func warnRules(w io.Writer, c *config.Config) error {
-	_, warnings, err := app.ReadPolicy(c)
+	_, rules, err := app.ReadPolicy(c)
+	for _, text := range rules {
+		warnings = append(warnings, "auth.acl_file "+text)
+	}
 	for _, text := range warnings {
-		if _, err := fmt.Fprintf(w, "madang: warning: auth.acl_file %s\n", text); err != nil {
+		if _, err := fmt.Fprintln(w, "madang: warning:", text); err != nil {
 			return err
 		}
 	}

@@ -384,6 +384,20 @@ func TestCheckWarnsOfCertificates(t *testing.T) {
 	}
 }
 
+// TestCheckWarnsOfMisreadLines checks that config --check names a line that YAML reads otherwise than it was meant.
+func TestCheckWarnsOfMisreadLines(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "madang.yaml")
+	for value, warns := range map[string]bool{`“chat”`: true, `${DATA}`: true, `"chat"`: false} {
+		if err := os.WriteFile(file, []byte("node:\n  data_dir: "+value+"\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		_, errOut := command(t, "", shell.ExitOK, "config", "--check", "--dev", "--config", file)
+		if strings.HasPrefix(errOut, "madang: warning: "+file+":2: ") != warns || (errOut != "") != warns {
+			t.Errorf("%s: %q", value, errOut)
+		}
+	}
+}
+
 // limit returns the value of a limit in the node's metrics.
 func (n *node) limit(key string) float64 {
 	n.t.Helper()

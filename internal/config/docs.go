@@ -60,7 +60,8 @@ A value comes from the first of these that has one:
 5. the default
 
 The file is YAML. The dots of a key are levels in it. An unknown key, a repeated key or a wrong value is an error that names the line.
-A line that YAML probably reads otherwise than you meant, such as one with typographic quotes or a variable, gets a warning at the start.
+A line that YAML probably reads otherwise than you meant, such as one with typographic quotes or a variable, gets a warning at the start
+and from ` + "`madang config`" + `.
 All files that the configuration names can be saved with a byte order mark, or as UTF-16 with one.
 
 ` + "```" + `yaml
@@ -72,7 +73,7 @@ listeners:
 Durations are written as ` + "`500ms`" + `, ` + "`30s`" + `, ` + "`72h`" + ` or ` + "`30d`" + `, sizes as ` + "`1024`" + `, ` + "`256KiB`" + `, ` + "`16MiB`" + ` or ` + "`1GB`" + `. A list is a YAML list, or text with
 commas. The address of a listener is ` + "`host:port`" + `, ` + "`:port`" + ` for all addresses, or ` + "`off`" + `.
 
-` + "`madang config`" + ` prints every key with its value and source. ` + "`madang config --check`" + ` prints only errors. With an invalid
+` + "`madang config`" + ` prints every key with its value and source. ` + "`madang config --check`" + ` prints only errors and warnings. With an invalid
 configuration ` + "`madang serve`" + ` ends with code 78. SIGHUP reads the file again: keys marked *reload* take effect, others at the next start.
 An invalid file changes nothing.
 

@@ -34,9 +34,12 @@ func (c *Config) Validate() error {
 	return errors.Join(v.errs...)
 }
 
+// Misread returns a warning for each line of the file that YAML probably reads otherwise than its writer meant.
+func (c *Config) Misread() []string { return slices.Clone(c.misread) }
+
 // Warnings returns one sentence for each setting that is allowed but risky. The node logs them at the start.
 func (c *Config) Warnings() []string {
-	w := slices.Clone(c.misread)
+	w := c.Misread()
 	if c.Auth.TrustNetwork {
 		w = append(w, fmt.Sprintf("auth.trust_network is on (%s): every client that reaches the ports of this node is trusted",
 			c.Source("auth.trust_network")))
