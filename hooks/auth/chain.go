@@ -113,6 +113,15 @@ func (c *Chain) KeysReady() error {
 	return c.jwks.ready()
 }
 
+// KeysWithdrawn returns a channel that gets a value after a key has left the key set. Open connections then need a
+// Recheck. The channel is nil without auth.jwt.jwks_url.
+func (c *Chain) KeysWithdrawn() <-chan struct{} {
+	if c.jwks == nil {
+		return nil
+	}
+	return c.jwks.withdrawn
+}
+
 // Reload reads the users file and the key files again, clears the cache of verified passwords, and starts a fetch of
 // the key set. On an error nothing changes. Open connections keep their identity until Recheck is called.
 func (c *Chain) Reload() error {
@@ -433,7 +442,7 @@ func (c *Chain) Recheck(id Identity) (Identity, error) {
 			return Identity{}, unauthenticated("the password has changed; log in again")
 		}
 	default:
-		if id.Signer != "" && !c.files.Load().hasSigner(id.Signer) {
+		if id.Signer != "" && !c.hasSigner(id.Signer) {
 			return Identity{}, unauthenticated("the key that signed the token was removed; get a new token")
 		}
 		return id, nil // a token is valid until it expires; a guest has no roles

@@ -8,7 +8,7 @@ import (
 	"slices"
 )
 
-// A login remembers by fingerprints which password hash or key it relies on. It ends when that leaves its file.
+// A login remembers by fingerprints which password hash or key it relies on. It ends when that leaves its file or key set.
 
 // fingerprint returns a short hash of the parts.
 func fingerprint(parts ...[]byte) string {
@@ -61,27 +61,33 @@ func (r keyring) fingerprints() (map[string][]string, error) {
 	all := map[string][]string{}
 	for alg, keys := range r {
 		for _, key := range keys {
-			raw, isSecret := key.([]byte)
-			if !isSecret {
-				var err error
-				if raw, err = x509.MarshalPKIXPublicKey(key); err != nil {
-					return nil, err
-				}
+			signer, err := keyFingerprint(key)
+			if err != nil {
+				return nil, err
 			}
-			all[alg] = append(all[alg], fingerprint(raw))
+			all[alg] = append(all[alg], signer)
 		}
 	}
 	return all, nil
 }
 
-// hasSigner reports whether a key file of auth.jwt still has the key with this fingerprint.
-func (f *files) hasSigner(signer string) bool {
-	for _, all := range f.signers {
+// keyFingerprint returns the fingerprint of a shared secret or a public key.
+func keyFingerprint(key any) (string, error) {
+	if secret, ok := key.([]byte); ok {
+		return fingerprint(secret), nil
+	}
+	raw, err := x509.MarshalPKIXPublicKey(key)
+	return fingerprint(raw), err
+}
+
+// hasSigner reports whether a key file or the key set of auth.jwt still has the key with this fingerprint.
+func (c *Chain) hasSigner(signer string) bool {
+	for _, all := range c.files.Load().signers {
 		if slices.Contains(all, signer) {
 			return true
 		}
 	}
-	return false
+	return c.jwks != nil && c.jwks.keys.Load().hasSigner(signer)
 }
 
 // newID returns a random id for a login or a token.

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -50,6 +51,8 @@ type keySet struct {
 	demand *rate.Limiter
 	wake   chan struct{} // has one slot; a value requests a fetch
 
+	withdrawn chan struct{} // has one slot; a value says that a key has left the set
+
 	mu      sync.Mutex
 	fetched chan struct{} // closed and replaced after every fetch, also a failed one
 	pending bool          // a fetch is requested or running
@@ -63,8 +66,26 @@ type loadedKeys struct {
 }
 
 type setKey struct {
-	alg string
-	key any
+	alg    string
+	key    any
+	signer string // fingerprint of key
+}
+
+// hasSigner reports whether the set has the key with this fingerprint. l may be nil.
+func (l *loadedKeys) hasSigner(signer string) bool {
+	return l.containsFunc(func(k setKey) bool { return k.signer == signer })
+}
+
+func (l *loadedKeys) containsFunc(f func(setKey) bool) bool {
+	if l == nil {
+		return false
+	}
+	for _, keys := range l.byID {
+		if slices.ContainsFunc(keys, f) {
+			return true
+		}
+	}
+	return false
 }
 
 func newKeySet(cfg JWTConfig, log *slog.Logger) (*keySet, error) {
@@ -77,11 +98,12 @@ func newKeySet(cfg JWTConfig, log *slog.Logger) (*keySet, error) {
 	}
 	s := &keySet{
 		url: cfg.JWKSURL, caFile: cfg.JWKSCAFile, dial: cfg.Dial, file: keySetFile{path: cfg.JWKSCache, url: cfg.JWKSURL},
-		log:     log.With("jwks_url", u.Redacted()),
-		demand:  rate.NewLimiter(rate.Every(jwksOnDemand), 1),
-		wake:    make(chan struct{}, 1),
-		fetched: make(chan struct{}),
-		pending: true, // run begins with a fetch
+		log:       log.With("jwks_url", u.Redacted()),
+		demand:    rate.NewLimiter(rate.Every(jwksOnDemand), 1),
+		wake:      make(chan struct{}, 1),
+		withdrawn: make(chan struct{}, 1),
+		fetched:   make(chan struct{}),
+		pending:   true, // run begins with a fetch
 	}
 	if err := s.connect(); err != nil {
 		return nil, err
@@ -252,7 +274,14 @@ func (s *keySet) fetch(ctx context.Context) error {
 		return fmt.Errorf("%w; %d were left out", errNoKeys, skipped)
 	}
 	now := clock.Now()
-	s.keys.Store(&loadedKeys{byID: keys, at: now})
+	set := &loadedKeys{byID: keys, at: now}
+	if s.keys.Swap(set).containsFunc(func(k setKey) bool { return !set.hasSigner(k.signer) }) {
+		s.log.Info("a key has left the key set; connections with its tokens are closed")
+		select {
+		case s.withdrawn <- struct{}{}:
+		default:
+		}
+	}
 	if err := s.file.write(body, now); err != nil {
 		s.log.Warn("cannot store the key set for the next start", "file", s.file.path, "error", err)
 	}
@@ -287,7 +316,12 @@ func parseKeySet(body []byte) (keys map[string][]setKey, skipped int, err error)
 			skipped++
 			continue
 		}
-		keys[m.KID] = append(keys[m.KID], setKey{alg, jwk.Key()})
+		signer, err := keyFingerprint(jwk.Key())
+		if err != nil {
+			skipped++
+			continue
+		}
+		keys[m.KID] = append(keys[m.KID], setKey{alg, jwk.Key(), signer})
 	}
 	return keys, skipped, nil
 }
@@ -308,7 +342,7 @@ func withOldName(raw json.RawMessage) json.RawMessage {
 
 // find returns the keys that may have signed a token with this algorithm and key id. Without a key id these are all
 // keys of the algorithm. loaded is false until a key set is loaded.
-func (s *keySet) find(alg, kid string) (keys []any, loaded bool) {
+func (s *keySet) find(alg, kid string) (keys []setKey, loaded bool) {
 	set := s.keys.Load()
 	if set == nil {
 		return nil, false
@@ -316,7 +350,7 @@ func (s *keySet) find(alg, kid string) (keys []any, loaded bool) {
 	for id, candidates := range set.byID {
 		for _, k := range candidates {
 			if k.alg == alg && (kid == "" || kid == id) {
-				keys = append(keys, k.key)
+				keys = append(keys, k)
 			}
 		}
 	}

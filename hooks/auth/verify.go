@@ -36,11 +36,12 @@ func (c *Chain) verify(ctx context.Context, s string) (t token, byBroker bool, r
 			return t, false, nil
 		}
 	}
-	return t, false, c.verifyByKeySet(ctx, t)
+	refusal = c.verifyByKeySet(ctx, &t)
+	return t, false, refusal
 }
 
-// verifyByKeySet checks the signature of a token that no key of a file verifies.
-func (c *Chain) verifyByKeySet(ctx context.Context, t token) *Refusal {
+// verifyByKeySet checks the signature of a token that no key of a file verifies, and sets its signer.
+func (c *Chain) verifyByKeySet(ctx context.Context, t *token) *Refusal {
 	if c.jwks == nil || t.alg == "HS256" {
 		if len(c.files.Load().keys[t.alg]) == 0 {
 			return unauthenticated("no key for the token's algorithm is configured here")
@@ -51,9 +52,13 @@ func (c *Chain) verifyByKeySet(ctx context.Context, t token) *Refusal {
 	if len(keys) == 0 && c.jwks.refresh(ctx) {
 		keys, loaded = c.jwks.find(t.alg, t.kid)
 	}
+	for _, k := range keys {
+		if t.verifiedBy([]any{k.key}) {
+			t.signer = k.signer
+			return nil
+		}
+	}
 	switch {
-	case t.verifiedBy(keys):
-		return nil
 	case !loaded:
 		return &Refusal{
 			Code: CodeNoQuorum, Title: "the keys for verifying tokens are not available yet, try again",

@@ -35,7 +35,7 @@ type Identity struct {
 	Issued      time.Time // issue time of a token of another issuer
 	LoginID     string    // the same for all tokens that follow from one check of a password
 	Password    string    // fingerprint of the user's hash in the users file at the login, "" = none
-	Signer      string    // fingerprint of the key in a file of auth.jwt that verified the token, "" = none
+	Signer      string    // fingerprint of the key of auth.jwt that verified the token, "" = none
 	Logouts     uint64    // number of the user's logouts when the identity was established
 }
 

@@ -206,6 +206,7 @@ func (a *App) Start() {
 	a.running.Go(func() { a.webhooks.Run(a.ctx) })
 	a.running.Go(func() { a.people.Run(a.ctx) })
 	a.running.Go(a.endOldPasswords)
+	a.running.Go(a.endWithdrawnKeys)
 	a.running.Go(a.becomeReady)
 	a.running.Go(a.watchSpace)
 	a.running.Go(a.watchQuorum)

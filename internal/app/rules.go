@@ -72,6 +72,18 @@ func (a *App) openRules(o *Options) error {
 	return a.loadPolicy()
 }
 
+// endWithdrawnKeys closes the connections whose token's key has left auth.jwt.jwks_url, until the node stops.
+func (a *App) endWithdrawnKeys() {
+	for {
+		select {
+		case <-a.ctx.Done():
+			return
+		case <-a.auth.KeysWithdrawn():
+			a.broker.Recheck()
+		}
+	}
+}
+
 // tokenSecretName names the cluster-wide secret that signs the tokens issued by the broker.
 const (
 	tokenSecretName  = "token"

@@ -53,6 +53,7 @@ const (
 	byFile
 	byRegistrationWithoutDevice
 	byIssuer
+	byKeySet
 	byServiceKey
 )
 
@@ -165,12 +166,13 @@ type world struct {
 	*files
 	nodes          []*testcluster.Node
 	acting, second *testcluster.Node
+	issuer         *keySetIssuer
 }
 
 func newWorld(t *testing.T) *world {
-	w := &world{files: newFiles(t)}
+	w := &world{files: newFiles(t), issuer: newKeySetIssuer(t)}
 	w.setUser("operator", "pw")
-	c := testcluster.StartCluster(t, 3, 0, w.options())
+	c := testcluster.StartCluster(t, 3, 0, w.options("auth.jwt.jwks_url="+w.issuer.url))
 	w.nodes, w.acting, w.second = c.Nodes, c.Followers()[0], c.Followers()[1]
 	return w
 }
@@ -184,6 +186,11 @@ func (w *world) reload() {
 
 func (w *world) replace(name, text string) {
 	w.write(name, text)
+	w.reload()
+}
+
+func (w *world) publishKeys(ids ...string) {
+	w.issuer.ids.Store(&ids)
 	w.reload()
 }
 
@@ -255,6 +262,10 @@ func (v *victim) logInAs(kind loginKind) {
 			*into, err = auth.IssueToken([]byte(issuerSecret), v.user, auth.TokenClaims{}, ttl)
 			v.must(err)
 		}
+		return
+	case byKeySet:
+		v.publishKeys("next", v.user)
+		v.token, v.other = signedBy(v.user, v.user, time.Hour), signedBy(v.user, v.user, 2*time.Hour)
 		return
 	case byFile:
 		v.setInFile(v.user, "pw")

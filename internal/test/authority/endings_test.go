@@ -38,7 +38,7 @@ var (
 	reading = slices.Concat(ofLogin, []column{delivery, stream, poll})
 	// ofFile stays when a hash leaves the users file, which may be a mistake.
 	ofFile = []column{session, pushToken, otherPushToken, keys}
-	// ofIssuer stays when a key leaves its file: the log does not know of that, and the user gets a token by the next key.
+	// ofIssuer stays when a key leaves its file or set: the log does not know of that, and the user gets a token by the next key.
 	ofIssuer = []column{session, pushToken, otherPushToken, keys, waitingWill}
 )
 
@@ -119,6 +119,10 @@ var endings = []ending{
 	{"the users file overrides a registered password", "", byRegistration, func(v *victim) { v.setInFile(v.user, "new") }, ofFile},
 	{"removal of the service key", "", byServiceKey, func(v *victim) { v.replace("keys", v.adminKeyLine) }, ofIssuer},
 	{"a new key of the issuer", "", byIssuer, func(v *victim) { v.replace("issuer", strings.Repeat("n", 32)) }, ofIssuer},
+	{"the key leaves the key set", "", byKeySet, func(v *victim) { v.publishKeys("next") }, ofIssuer},
+	{"another key leaves the key set", "", byKeySet, func(v *victim) {
+		v.publishKeys(v.user, "later")
+	}, slices.Concat(reading, []column{will, waitingWill})},
 }
 
 // endsOtherRights has the calls that end a right on which no column depends, with the test of each. The ACL file is of
