@@ -7,11 +7,11 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/madang-chat/madang/cluster"
+	"github.com/madang-chat/madang/internal/test/process"
 	"github.com/madang-chat/madang/internal/test/sim"
 )
 
@@ -310,10 +310,10 @@ func TestOnlyTheInvitedComeIn(t *testing.T) {
 		}
 		nodes := founded(t, configs[:3])
 		leader := leaderOf(t, nodes)
-		log := &lines{}
+		log := &process.Output{}
 		configs[3].Logger = slog.New(slog.NewTextHandler(log, nil))
 		d := open(t, configs[3])
-		sim.Eventually(t, "it is refused", func() bool { return log.contain("madang cluster add") })
+		sim.Eventually(t, "it is refused", func() bool { return strings.Contains(log.String(), "madang cluster add") })
 		if m := leader.Members(); len(m) != 3 {
 			t.Fatalf("members: %+v", m)
 		}
@@ -357,22 +357,4 @@ func TestARemovedNodeIsNotHeard(t *testing.T) {
 		// It misses the leader, and then asks the others twice, 5 s apart.
 		sim.ExpectTime(t, "it ends", began, 5*time.Second, 3*heartbeat+10*time.Second)
 	})
-}
-
-// lines is a log that a test can search.
-type lines struct {
-	mu  sync.Mutex
-	all strings.Builder
-}
-
-func (l *lines) Write(b []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.all.Write(b)
-}
-
-func (l *lines) contain(s string) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return strings.Contains(l.all.String(), s)
 }

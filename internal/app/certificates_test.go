@@ -1,43 +1,24 @@
 package app
 
 import (
-	"bytes"
 	"context"
 	"log/slog"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/test/certtest"
+	"github.com/madang-chat/madang/internal/test/process"
 )
-
-// lockedLog is a log that one goroutine writes while a second goroutine reads it.
-type lockedLog struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (l *lockedLog) Write(b []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.Write(b)
-}
-
-func (l *lockedLog) String() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.String()
-}
 
 // TestDailyCertificateWarning checks that the log names a certificate that has to be renewed once per day.
 func TestDailyCertificateWarning(t *testing.T) {
 	cert, _ := certtest.New(t).Issue(t, filepath.Join(t.TempDir(), "node.pem"))
 	synctest.Test(t, func(t *testing.T) { // its clock begins in the year 2000, so the certificate is not valid yet
-		var log lockedLog
+		var log process.Output
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		a := &App{cfg: new(config.Config), log: slog.New(slog.NewTextHandler(&log, nil)), ctx: ctx}
