@@ -52,14 +52,7 @@ func (n *Node) Differing() []string {
 
 // keepComparing compares the data of all members while this node leads.
 func (n *Node) keepComparing() {
-	t := time.NewTicker(n.cfg.CompareEvery)
-	defer t.Stop()
-	for {
-		select {
-		case <-t.C:
-		case <-n.ctx.Done():
-			return
-		}
+	for range n.ticks(n.cfg.CompareEvery) {
 		if !n.IsLeader() || n.cfg.Level() < compareLevel || len(n.Members()) < 2 {
 			n.setDiffering(nil)
 			continue

@@ -50,14 +50,7 @@ func (n *Node) keepLog() (sent func(isComplete bool)) {
 // releaseLog releases holds that are no longer needed: the members have caught up, another node leads, or the disk is
 // nearly full.
 func (n *Node) releaseLog() {
-	t := time.NewTicker(holdEvery)
-	defer t.Stop()
-	for {
-		select {
-		case <-t.C:
-		case <-n.ctx.Done():
-			return
-		}
+	for range n.ticks(holdEvery) {
 		n.holds.mu.Lock()
 		count := len(n.holds.holds)
 		n.holds.mu.Unlock()

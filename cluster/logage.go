@@ -32,14 +32,7 @@ func isOlder(t time.Time, age time.Duration) bool { return clock.Now().Sub(t).Ab
 // expireLog deletes old segments until the node closes.
 func (n *Node) expireLog() {
 	step := n.cfg.LogAge / logAgeSteps
-	t := time.NewTicker(min(max(step, logAgeCheckLeast), logAgeCheckMost))
-	defer t.Stop()
-	for {
-		select {
-		case <-t.C:
-		case <-n.ctx.Done():
-			return
-		}
+	for range n.ticks(min(max(step, logAgeCheckLeast), logAgeCheckMost)) {
 		if err := n.deleteOldSegments(); err != nil {
 			n.log.Warn("old segments of the log were not deleted", "err", err)
 		}

@@ -319,15 +319,8 @@ func (n *Node) admit(q question) error {
 
 // maintainMembers gives new nodes a vote when they have caught up, while this node leads.
 func (n *Node) maintainMembers() {
-	t := time.NewTicker(memberCheckEvery)
-	defer t.Stop()
 	later := map[string]time.Duration{} // when to ask nodes with role replica again
-	for {
-		select {
-		case <-t.C:
-		case <-n.ctx.Done():
-			return
-		}
+	for range n.ticks(memberCheckEvery) {
 		if !n.IsLeader() {
 			continue
 		}
@@ -376,15 +369,8 @@ const (
 // noticeRemoval stops a node that was removed from the cluster. The leader does not notify a removed node; it only ends
 // the contact. So a node without a leader asks the other members for their view of the cluster.
 func (n *Node) noticeRemoval() {
-	t := time.NewTicker(removalCheckEvery)
-	defer t.Stop()
 	found := 0
-	for {
-		select {
-		case <-t.C:
-		case <-n.ctx.Done():
-			return
-		}
+	for range n.ticks(removalCheckEvery) {
 		if n.fresh.Load() || n.Leader() != "" || !n.isRemoved() {
 			found = 0
 			continue

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -489,5 +490,23 @@ func (n *Node) HandOver(ctx context.Context) {
 			n.log.Warn("leadership was not handed over", "err", err)
 		}
 	case <-ctx.Done():
+	}
+}
+
+// ticks yields once per interval until the node closes.
+func (n *Node) ticks(interval time.Duration) iter.Seq[time.Time] {
+	return func(yield func(time.Time) bool) {
+		t := time.NewTicker(interval)
+		defer t.Stop()
+		for {
+			select {
+			case now := <-t.C:
+				if !yield(now) {
+					return
+				}
+			case <-n.ctx.Done():
+				return
+			}
+		}
 	}
 }

@@ -133,15 +133,8 @@ func (n *Node) watchStalls() {
 	if n.cfg.DiskPatience <= 0 {
 		return
 	}
-	t := time.NewTicker(max(n.cfg.DiskPatience/stallChecks, time.Millisecond))
-	defer t.Stop()
 	var began time.Duration
-	for {
-		select {
-		case <-t.C:
-		case <-n.ctx.Done():
-			return
-		}
+	for range n.ticks(max(n.cfg.DiskPatience/stallChecks, time.Millisecond)) {
 		if !n.stalls.checkWrites() {
 			continue
 		}
