@@ -111,6 +111,9 @@ func (c *client) packet(first byte, body []byte) error {
 	if !validFlags(first) && c.Version != v31 {
 		return closeError{frame.ReasonMalformed}
 	}
+	if c.plain.hasLoss {
+		c.confirmLoss(first & frame.TypeMask)
+	}
 	switch first & frame.TypeMask {
 	case frame.TypePublish:
 		c.recordActivity()

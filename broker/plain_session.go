@@ -3,9 +3,11 @@ package broker
 import (
 	"cmp"
 	"sync/atomic"
+	"time"
 
 	"github.com/mochi-mqtt/server/v2/packets"
 
+	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/broker/plain"
 	"github.com/madang-chat/madang/hooks/acl"
 	"github.com/madang-chat/madang/hooks/auth"
@@ -25,11 +27,11 @@ type plainState struct {
 	origin       string // identifies the device in its messages
 	aliases      uint16 // its Topic Alias Maximum
 	isBridge     bool
-	hasLoss      bool // a limit has removed messages of its stored session
 	isNamedGuest bool // a guest whose client id counts
 
 	// Owned by the reader.
 	isPersistent bool           // its state outlives the connection
+	hasLoss      bool           // its CONNACK declares lost messages, and may not have arrived yet
 	hasPublished bool           // since the last SUBSCRIBE
 	owner        *command.Owner // of its record in the log, nil = none
 	quota        *quota.Quota   // nil before the first publish
@@ -131,6 +133,25 @@ func (b *Broker) openPlain(c *client, pk *packets.Packet, expiry uint32, chat *s
 	}
 	r.progress, err = b.cfg.Store.PlainProgress(sess.ID)
 	return r, err
+}
+
+// connackTransit is how long after its CONNECT a client may still be sending without having read the CONNACK.
+const connackTransit = 10 * time.Second
+
+// confirmLoss has the record of a loss deleted if a packet shows that the client has read its CONNACK. Until then each
+// CONNACK declares the loss again. An early request shows nothing, since clients need not wait (MQTT 5, 3.1.4).
+func (c *client) confirmLoss(packetType byte) {
+	switch packetType {
+	case frame.TypePuback, frame.TypePubrec, frame.TypePubcomp, frame.TypeDisconnect:
+	default:
+		if c.b.now()-c.since < connackTransit.Milliseconds() {
+			return
+		}
+	}
+	c.plain.hasLoss = false
+	if c.plain.owner != nil {
+		c.b.cfg.Log.Propose(&command.PlainForgetLoss{By: *c.plain.owner}, command.Ignore)
+	}
 }
 
 // useStoredSession makes the stored session of chat hold the client's state in plain topics. A connection that began

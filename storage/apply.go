@@ -203,6 +203,8 @@ func (t *tx) dispatch(c command.Command) command.Result {
 		return t.plainDrain(c)
 	case *command.PlainEvict:
 		return t.plainEvict(c)
+	case *command.PlainForgetLoss:
+		return t.forgetLoss(c.By)
 	case *command.PlainCount:
 		return t.plainCount()
 	case *command.RaiseLevel:

@@ -92,7 +92,6 @@ func (t *tx) plainSave(c *command.PlainSave) command.Result {
 		return command.Result{Outcome: command.Fenced}
 	}
 	t.markPlain(id)
-	t.forgetLoss(c.By)
 	if c.Progress != nil {
 		t.set(plainSessionKey(id, partProgress), encodeRecord(c.Progress))
 	}

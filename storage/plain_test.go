@@ -73,6 +73,8 @@ func drawPlainLog(t *rapid.T) []logentry.Entry {
 			entries = append(entries, l.entry(l.group("n1", evict)))
 		case 3:
 			cmds = append(cmds, &command.PlainDrain{Group: filter})
+		case 4, 5, 6:
+			cmds = append(cmds, &command.PlainForgetLoss{By: command.Owner{Session: id, Epoch: epochs[id]}})
 		}
 		l.now += 300
 		entries = append(entries, l.entry(l.group("n2", cmds...)))

@@ -83,12 +83,14 @@ func lossEpoch(b []byte) uint64 {
 	return epoch
 }
 
-// forgetLoss deletes the record of a loss that the CONNACK of a connection has declared.
-func (t *tx) forgetLoss(by command.Owner) {
+// forgetLoss deletes the record of a loss that the CONNACK of a connection has declared. A loss during or after that
+// connection stays, so the command needs no fencing.
+func (t *tx) forgetLoss(by command.Owner) command.Result {
 	k := plainSessionKey(by.Session, partLoss)
 	if epoch := lossEpoch(t.get(k)); epoch > 0 && epoch < by.Epoch {
 		t.del(k)
 	}
+	return command.Result{}
 }
 
 // HasLoss reports whether a limit removed messages of a session, and its client does not know that yet.

@@ -154,3 +154,10 @@ type PlainEvict struct {
 func (c *PlainEvict) valid() bool {
 	return !slices.ContainsFunc(c.Lost, func(id SessionID) bool { return !validSession(id) })
 }
+
+// PlainForgetLoss deletes the record of a loss, after a client has received the CONNACK that declared it.
+type PlainForgetLoss struct {
+	By Owner `cbor:"1,keyasint"`
+}
+
+func (c *PlainForgetLoss) valid() bool { return c.By.known() }

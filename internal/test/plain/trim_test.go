@@ -174,6 +174,47 @@ func TestLossByAgeIsDeclared(t *testing.T) {
 	})
 }
 
+func TestLossIsDeclaredUntilConfirmed(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.plain_log_age=30s"}})
+		confirmations := map[string]func(c client){
+			"puback": func(c client) {
+				c.on("own", 1).send(message("own", "", 1))
+				c.expect(message("own", "", 1))
+			},
+			"disconnect": func(c client) { c.Disconnect() },
+			"ping": func(c client) {
+				sim.Sleep(t, 11*time.Second)
+				c.must(c.Ping())
+			},
+		}
+		for id := range confirmations {
+			dial(t, n, options{ClientID: id, Keep: true}).on("t", 1).Disconnect()
+		}
+		dial(t, n, options{}).send(message("t", "", 1))
+		sim.Sleep(t, onePass)
+		n.Restart() // memory has no message any more
+		for id, confirm := range confirmations {
+			o := options{ClientID: id, Keep: true}
+			dial(t, n, o).Cut()
+			sim.Settle()
+			dial(t, n, o).on("own", 0).Cut() // a client may send this before it reads the CONNACK
+			sim.Settle()
+			c := dial(t, n, o)
+			if c.Connack.SessionPresent {
+				t.Errorf("%s: the loss is forgotten without a confirmation", id)
+			}
+			confirm(c)
+			sim.Settle()
+			c.Cut()
+			if !dial(t, n, o).Connack.SessionPresent {
+				t.Errorf("%s: the loss is declared after its confirmation", id)
+			}
+		}
+	})
+}
+
 func TestLossByAgeSparesYoungerKeptMessages(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {
