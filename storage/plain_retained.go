@@ -64,6 +64,12 @@ func (t *tx) deleteRetained(m *PlainMessage) {
 	head.RetainedBytes -= countIf(head.counts(m.Topic)) * m.retainedSize()
 }
 
+// HasRetained reports whether the store has a retained value for a topic.
+func (s *Store) HasRetained(topic string) (bool, error) {
+	b, err := s.read(plainKey(plainKindRetained, topic))
+	return b != nil, err
+}
+
 // plainCount counts the next page of retained values. The command has its own batch, so the store has all of them.
 func (t *tx) plainCount() command.Result {
 	head := &t.plain.head

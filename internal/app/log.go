@@ -9,6 +9,7 @@ import (
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -17,6 +18,7 @@ import (
 // not import each other. Every other error passes through and means that the outcome is unknown.
 type commandLog struct {
 	command.NodeLog
+	store   *storage.Store
 	closing *atomic.Bool                     // set before the node is closed
 	full    *atomic.Pointer[calls.FullDisks] // why the node refuses writes of clients; nil = it accepts them
 }
@@ -28,11 +30,21 @@ func (l commandLog) Propose(cmd command.Command, done func(command.Result, error
 		done(command.Result{}, calls.ErrStopping)
 		return
 	}
-	if full := l.full.Load(); full != nil && command.FillsDisk(cmd) {
+	if full := l.full.Load(); full != nil && l.fillsDisk(cmd) {
 		done(command.Result{}, *full)
 		return
 	}
 	l.NodeLog.Propose(cmd, func(r command.Result, err error) { done(r, logError(err)) })
+}
+
+// fillsDisk reports whether a full disk refuses a command. The deletion of a retained value is also a message in the log
+// of plain topics, so it passes only if the value exists.
+func (l commandLog) fillsDisk(cmd command.Command) bool {
+	if topic := command.DeletedTopic(cmd); topic != "" {
+		exists, err := l.store.HasRetained(topic)
+		return err != nil || !exists
+	}
+	return command.FillsDisk(cmd)
 }
 
 // logError converts an error of package cluster to that of package calls.

@@ -31,6 +31,14 @@ func FreesSpace(c Command) bool {
 	return false
 }
 
+// DeletedTopic returns the topic whose retained value a command deletes, "" for any other command.
+func DeletedTopic(c Command) string {
+	if p, ok := unwrap(c).(*PlainPublish); ok && FreesSpace(p) {
+		return p.Topic
+	}
+	return ""
+}
+
 func onlyRemoves(all []Attribute) bool {
 	return len(all) > 0 && !slices.ContainsFunc(all, func(a Attribute) bool { return a.Value != nil })
 }

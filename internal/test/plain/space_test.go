@@ -43,6 +43,9 @@ func TestDeletionsOnAFullDisk(t *testing.T) {
 
 		c.refused(retained("c", "x", 1), "disk")
 		c.send(retained("a", "", 1))
+		for _, topic := range []string{"a", "never set"} {
+			dial(t, n, options{Flavour: v5, User: "bob", ClientID: "c"}).refused(retained(topic, "", 1), "disk")
+		}
 		old := dial(t, n, options{})
 		for _, payload := range []string{"gets no answer", ""} {
 			_, err := old.Send(retained("b", payload, 1))
