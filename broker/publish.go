@@ -239,9 +239,11 @@ func (c *client) refusePublish(a *delivery.Answer, bad *problem.Problem) {
 }
 
 // propose proposes a message or a state to the log. A deletion also passes an earlier message that a full disk has
-// refused. At QoS 2 it must not pass one without an answer, since its repeat would not follow that message.
+// refused. At QoS 2 it must not pass one without an answer, since its repeat would not follow that message. The removal
+// of a reaction passes none: the earlier message may be that reaction, whose repeat would undo the removal.
 func (c *client) propose(a *delivery.Answer, cmd command.Command) {
-	frees := command.FreesSpace(cmd)
+	entry, isEntry := cmd.(*command.Append)
+	frees := command.FreesSpace(cmd) && (!isEntry || !entry.Off)
 	if why := c.withheld.Load(); why != nil && (!frees || a.Kind == frame.TypePubrec) { // messages must not overtake the unanswered one in the log
 		c.withholdAnswer(a, why)
 		return

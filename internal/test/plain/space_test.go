@@ -1,10 +1,13 @@
 package plain
 
 import (
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/mochi-mqtt/server/v2/packets"
 
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/sim"
@@ -58,5 +61,38 @@ func TestDeletionsOnAFullDisk(t *testing.T) {
 		}
 		chat.MustRequest(t, n, token, "PATCH /me/settings", `{"settings":{"theme":null}}`)
 		chat.MustRequest(t, n, token, "DELETE /rooms/r/messages/1", "")
+	})
+}
+
+// A full disk refuses a reaction. Its removal must wait too, so that the client repeats both in their order.
+func TestRemovalOfAReactionKeepsItsOrder(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		disk := new(chat.Disk)
+		disk.Free.Store(10 << 30)
+		n := testcluster.Start(t, testcluster.Options{Usage: disk.Usage})
+		react := func(emoji string, on bool) packets.Packet {
+			return message(chat.SendTopic("r")+"/reaction", fmt.Sprintf(`{"target":1,"data":{"emoji":%q,"on":%v}}`, emoji, on), 1)
+		}
+		c, old := dial(t, n, options{Flavour: v5, User: "ann", ClientID: "c"}), dial(t, n, options{User: "ann", ClientID: "old"})
+		c.Say("r", "hello")
+		old.Publish(react("👍", true))
+		disk.Free.Store(0)
+		sim.Sleep(t, 2*time.Second)
+
+		c.refused(react("🎉", true), "disk")
+		c.refused(react("🎉", false), "disk")
+		for _, on := range []bool{true, false} {
+			_, err := old.Send(react("👍", on))
+			old.must(err)
+		}
+		sim.Sleep(t, 4*time.Second)
+		if seq := chat.HeadSeq(t, n, "r"); seq != 2 {
+			t.Errorf("the room has %d entries while the reaction has no answer, want 2", seq)
+		}
+		c.Publish(react("👍", false))
+		if seq := chat.HeadSeq(t, n, "r"); seq != 3 {
+			t.Errorf("the room has %d entries after a removal alone, want 3", seq)
+		}
 	})
 }
