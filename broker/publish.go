@@ -1,7 +1,6 @@
 package broker
 
 import (
-	"errors"
 	"net/http"
 	"slices"
 	"strings"
@@ -174,12 +173,6 @@ func (c *client) decide(p *publication) (exceeded *problem.Problem) {
 			return nil
 		}
 	}
-	if p.refusal != nil && p.refusal.Limit == limit.TopicLevels && c.Version != frame.V5 && a.Kind != 0 {
-		c.b.count(p.refusal)
-		c.LogUnseen(problem.Event{Op: problem.OpPublish, Topic: a.Topic, Problem: p.refusal})
-		c.withholdAnswer(a, p.refusal)
-		return nil
-	}
 	if p.refusal != nil {
 		c.refusePublish(a, p.refusal)
 		return nil
@@ -225,6 +218,12 @@ func (c *client) decide(p *publication) (exceeded *problem.Problem) {
 
 // refusePublish answers a publish with a refusal. If its packet id cannot be freed, the connection ends instead.
 func (c *client) refusePublish(a *delivery.Answer, bad *problem.Problem) {
+	if c.mustWithhold(a, bad) {
+		c.b.count(bad)
+		c.LogUnseen(problem.Event{Op: problem.OpPublish, Topic: a.Topic, Problem: bad})
+		c.withholdAnswer(a, bad)
+		return
+	}
 	if a.OnRefusal == nil {
 		c.SetAnswer(a, command.Result{}, bad)
 		return
@@ -236,6 +235,13 @@ func (c *client) refusePublish(a *delivery.Answer, bad *problem.Problem) {
 		}
 		c.SetAnswer(a, command.Result{}, bad)
 	})
+}
+
+// mustWithhold reports whether a refused publish gets no answer. A v3.1.1 client then keeps the message, which a later
+// attempt can store once there is space or the limit is raised.
+func (c *client) mustWithhold(a *delivery.Answer, bad *problem.Problem) bool {
+	return c.Version != frame.V5 && a.Kind != 0 &&
+		(bad.Limit == limit.DiskFree || bad.Limit == limit.PendingBytes || bad.Limit == limit.TopicLevels)
 }
 
 // propose proposes a message or a state to the log. A deletion also passes an earlier message that a full disk has
@@ -286,15 +292,10 @@ func (c *client) space() <-chan struct{} {
 // committed handles the log's answer to a message. It runs on the log's goroutine and does not block.
 func (c *client) committed(a *delivery.Answer, r command.Result, err error) {
 	if err != nil {
-		// Without a refusal the client gets no PUBACK, so that it repeats the message.
-		bad := calls.RefusedPublish(err, c.Version == frame.V5)
-		if bad != nil {
+		// Without a leader the connection ends as after an unknown outcome, so that the client repeats the message.
+		if bad := calls.Refused(err); bad != nil && bad.Code != problem.NoQuorum {
 			c.extendRefusal(a, bad)
 			c.refusePublish(a, bad)
-			return
-		}
-		if errors.Is(err, calls.ErrStorageFull) || errors.Is(err, calls.ErrOverloaded) {
-			c.withholdAnswer(a, calls.Refused(err))
 			return
 		}
 	}

@@ -21,7 +21,14 @@ func TestErrorsOfTheLog(t *testing.T) {
 				err     error
 				refused string
 				reason  byte
-			}{{calls.ErrTooLarge, "too_large", 0x97}, {calls.ErrOverloaded, "rate_limited", 0x97}, {errors.New("who knows"), "", 0x89}} {
+			}{
+				{calls.ErrTooLarge, "too_large", 0x97},
+				{calls.ErrOverloaded, "rate_limited", 0x97},
+				{calls.ErrStorageFull, "storage_full", 0x97},
+				{calls.ErrNoQuorum, "", 0x89},
+				{calls.ErrStopping, "", 0x89},
+				{errors.New("who knows"), "", 0x89},
+			} {
 				sim.Run(t, fmt.Sprintf("v%d/qos%d/%v", version, qos, tc.err), func(t *testing.T) {
 					r := newRig(t)
 					c := mqtttest.Dial(t, mqtttest.Addresses{MQTT: r.addr}, mqtttest.Options{
@@ -32,7 +39,7 @@ func TestErrorsOfTheLog(t *testing.T) {
 					r.log.mu.Lock()
 					r.log.err = tc.err
 					r.log.mu.Unlock()
-					withheld := tc.refused == "rate_limited" && version != mqtttest.V5 && qos > 0 // the client would take a PUBACK for success
+					withheld := tc.refused != "too_large" && version != mqtttest.V5 && qos > 0 // the client would take a PUBACK for success
 					reason := tc.reason
 					if version != mqtttest.V5 {
 						reason = 0

@@ -42,25 +42,23 @@ func TestLogErrors(t *testing.T) {
 	}
 }
 
-// RefusedPublish for MQTT 3.1.1 and 5. An empty code means no answer, as for an unknown outcome.
-func TestRefusedPublish(t *testing.T) {
-	for err, want := range map[error][2]problem.Code{
-		ErrTooLarge:                        {problem.TooLarge, problem.TooLarge},
-		fmt.Errorf("x: %w", ErrTooLarge):   {problem.TooLarge, problem.TooLarge},
-		ErrOverloaded:                      {"", problem.RateLimited},
-		ErrStorageFull:                     {"", problem.StorageFull},
-		ErrNoQuorum:                        {},
-		ErrStopping:                        {},
-		errors.New("the log says nothing"): {},
+// An empty code means an unknown outcome.
+func TestRefusalsOfTheLog(t *testing.T) {
+	for err, want := range map[error]problem.Code{
+		ErrTooLarge:                        problem.TooLarge,
+		fmt.Errorf("x: %w", ErrTooLarge):   problem.TooLarge,
+		ErrOverloaded:                      problem.RateLimited,
+		ErrStorageFull:                     problem.StorageFull,
+		ErrNoQuorum:                        problem.NoQuorum,
+		ErrStopping:                        problem.NoQuorum,
+		errors.New("the log says nothing"): "",
 	} {
-		for i, v5 := range []bool{false, true} {
-			got := problem.Code("")
-			if p := RefusedPublish(err, v5); p != nil {
-				got = p.Code
-			}
-			if got != want[i] {
-				t.Errorf("%v, v5 %v: %q, want %q", err, v5, got, want[i])
-			}
+		got := problem.Code("")
+		if p := Refused(err); p != nil {
+			got = p.Code
+		}
+		if got != want {
+			t.Errorf("%v: %q, want %q", err, got, want)
 		}
 	}
 	if p := Refused(ErrOverloaded); p.Status != 503 || p.RetryAfter == 0 {

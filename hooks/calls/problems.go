@@ -106,18 +106,6 @@ func Refused(err error) *problem.Problem {
 	return nil
 }
 
-// RefusedPublish is Refused for an MQTT publish. nil means that the broker sends no PUBACK, so that the client repeats
-// the message, as after an unknown outcome. This applies while there is no leader, while the node stops and, for MQTT
-// 3.1.1, if a disk is full or the node is overloaded.
-func RefusedPublish(err error, v5 bool) *problem.Problem {
-	switch p := Refused(err); {
-	case p == nil, p.Code == problem.NoQuorum, (p.Code == problem.StorageFull || p.Code == problem.RateLimited) && !v5:
-		return nil
-	default:
-		return p
-	}
-}
-
 // logProblem returns the problem for an error of the log.
 func logProblem(err error) *problem.Problem {
 	if p := Refused(err); p != nil {
