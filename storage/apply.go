@@ -227,6 +227,8 @@ type tx struct {
 	batch         *pebble.Batch
 	written       map[string][]byte // values written by set; nil = deleted by del
 	removedRanges []keyRange        // ranges deleted by this batch; written has no older keys in them
+	spans         []keyRange        // deletions of this batch, for ReclaimSpace
+	maxSpans      int
 	meta          meta
 	feed          feed
 	level         int   // level whose rules apply to the batch (level.go)
@@ -256,7 +258,7 @@ type tx struct {
 func (s *Store) begin() *tx {
 	t := &tx{s: s, batch: s.db.NewBatch(), meta: s.current(), drafts: map[RoomKey]*draft{}, draftMarks: map[markOf]*draftMark{}, written: map[string][]byte{}}
 	t.buf, t.json, t.feed, t.level = s.scratchBuf, s.scratchJSON, s.feed, s.level
-	t.plain.head = s.plain.head
+	t.plain.head, t.maxSpans = s.plain.head, s.removed.freeSpans()
 	return t
 }
 
@@ -297,6 +299,7 @@ func (t *tx) publish() {
 		t.changed.addDraft(d)
 	}
 	s.tail.trim()
+	s.removed.addSpans(t.spans)
 	s.plain.add(&t.plain)
 	s.plain.erase(t.erasedUpto)
 	s.rooms.evict(t.drafts)

@@ -109,7 +109,7 @@ func (t *tx) del(k []byte) {
 
 // delUncached is like del, for keys that no command of the same batch reads with get. It copies k.
 func (t *tx) delUncached(k []byte) {
-	t.s.removed.addSpan(k, k)
+	t.noteRemoval(k, nil)
 	if err := t.batch.Delete(k, nil); err != nil {
 		t.fail(err)
 	}
@@ -118,7 +118,7 @@ func (t *tx) delUncached(k []byte) {
 // delRangeUncached deletes the keys in [from, to), including those written by this batch. Keys that get may read must
 // be deleted with delRange.
 func (t *tx) delRangeUncached(from, to []byte) {
-	t.s.removed.addSpan(from, to)
+	t.noteRemoval(from, to)
 	if err := t.batch.DeleteRange(from, to, nil); err != nil {
 		t.fail(err)
 	}

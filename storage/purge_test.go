@@ -127,3 +127,21 @@ func TestSpaceReturnsOnAQuietStore(t *testing.T) {
 		})
 	}
 }
+
+func TestDeletedKeyIsCopiedOnce(t *testing.T) {
+	s, k := newTestLog(t).s, []byte("key")
+	batch := s.begin()
+	defer batch.close()
+	if n := testing.AllocsPerRun(1000, func() { batch.delUncached(k) }); n > 1 {
+		t.Errorf("a deletion has %v allocations, want 1", n)
+	}
+	for range removalsKept {
+		batch.delUncached(k)
+	}
+	if err := batch.commit(); err != nil {
+		t.Fatal(err)
+	}
+	if n := len(s.removed.takeSpans()); n != removalsKept {
+		t.Errorf("%d spans are kept, want %d", n, removalsKept)
+	}
+}

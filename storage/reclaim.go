@@ -71,12 +71,29 @@ type removals struct {
 	written   uint64 // Stats.BatchBytes at its last call
 }
 
-func (r *removals) addSpan(from, to []byte) {
+// noteRemoval records a deletion of the batch for ReclaimSpace. A single key has no end.
+func (t *tx) noteRemoval(from, to []byte) {
+	if len(t.spans) >= t.maxSpans || to != nil && bytes.Compare(from, to) > 0 {
+		return
+	}
+	from = bytes.Clone(from)
+	if to = bytes.Clone(to); to == nil {
+		to = from
+	}
+	t.spans = append(t.spans, keyRange{from, to})
+}
+
+// freeSpans returns how many more spans are kept.
+func (r *removals) freeSpans() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if len(r.spans) < removalsKept && bytes.Compare(from, to) <= 0 {
-		r.spans = append(r.spans, keyRange{bytes.Clone(from), bytes.Clone(to)})
-	}
+	return removalsKept - len(r.spans)
+}
+
+func (r *removals) addSpans(spans []keyRange) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.spans = append(r.spans, spans...)
 }
 
 // addBytes counts removed bytes that Pebble's estimates miss, and returns their sum.
