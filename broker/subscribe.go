@@ -210,11 +210,9 @@ func (c *client) unsubscribe(body []byte) error {
 	if code := pk.UnsubscribeValidate(); code != packets.CodeSuccess {
 		return closeError{code.Code}
 	}
-	expandQueues(pk.Filters)
-	names := make([]string, len(pk.Filters))
-	for i := range pk.Filters {
-		names[i] = topic.Identity(pk.Filters[i].Filter)
-		c.filters.Remove(pk.Filters[i].Filter)
+	names := c.namesToUnsubscribe(pk.Filters)
+	for _, name := range names {
+		c.filters.Remove(name)
 	}
 	a := &delivery.Answer{Kind: frame.TypeUnsubscribe, PacketID: pk.PacketID, Since: c.b.now()}
 	if !c.Answers.Push(a, 1<<16, 0) {
@@ -222,13 +220,30 @@ func (c *client) unsubscribe(body []byte) error {
 	}
 	codes, forget, plainFilters := c.Unsubscribe(names)
 	c.countFilters(c.filters.Len())
-	a.Raw = c.unsuback(pk.PacketID, codes)
+	a.Raw = c.unsuback(pk.PacketID, codes[:min(len(codes), len(pk.Filters))])
 	var cmd command.Command
 	if o := c.Owner(); c.KeepsPosition() {
 		cmd = &command.Subscribe{Session: o.Session, Epoch: o.Epoch, Remove: names, Positions: forget}
 	}
 	c.answerAfter(a, c.unsubscribePlain(plainFilters), cmd)
 	return nil
+}
+
+// namesToUnsubscribe returns a name for each filter, in their order. A session from 10e6f18 can hold $queue/{filter}
+// literally. The shared subscription of that form ends too, and its name follows the others.
+func (c *client) namesToUnsubscribe(filters []packets.Subscription) []string {
+	names := make([]string, len(filters))
+	for i := range filters {
+		literal := filters[i].Filter
+		shared := wildcard.ExpandQueue(literal)
+		if shared != literal && c.filters.Has(literal) {
+			names[i] = literal
+			names = append(names, shared)
+		} else {
+			names[i] = topic.Identity(shared)
+		}
+	}
+	return names
 }
 
 // unsuback returns an encoded UNSUBACK. That of v3.1.1 has no reason codes.

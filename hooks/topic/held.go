@@ -44,5 +44,11 @@ func (h *Held) Remove(s string) {
 	}
 }
 
+// Has reports whether the session has exactly this filter.
+func (h *Held) Has(filter string) bool {
+	_, found := slices.BinarySearch(h.raw, filter)
+	return found
+}
+
 // Len returns the number of filters.
 func (h *Held) Len() int { return len(h.raw) }

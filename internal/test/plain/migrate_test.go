@@ -11,10 +11,13 @@ import (
 	"github.com/mochi-mqtt/server/v2/packets"
 
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/process"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/internal/test/webtest"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // Node-RED passes a message to an input only if it has exactly the identifier of that input.
@@ -57,6 +60,41 @@ func TestCopyForEachIdentifier(t *testing.T) {
 			t.Errorf("packet id %d, then %d", first.PacketID, again.PacketID)
 		}
 		expectCopy("missed", 2)
+		c.expectNoMore()
+	})
+}
+
+// 10e6f18 stored $queue/x as an ordinary filter. Its client may have joined the group of that name since.
+func TestLiteralQueueFilterCanBeUnsubscribed(t *testing.T) {
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		n, o, id := start(t), options{Flavour: v5, User: "ann", ClientID: "c", Keep: true}, chat.SessionID("ann", "c")
+		stored := func() *storage.Session {
+			t.Helper()
+			s, err := n.Store().Session(id)
+			if err != nil {
+				t.Fatal(err)
+			}
+			return s
+		}
+		c := dial(t, n, o).on("$queue/both", 1)
+		_, err := command.Wait(t.Context(), command.NodeLog{Node: n.Node(), Level: n.Store().Level}, &command.PlainSubscribe{
+			By:  command.Owner{Session: id, Epoch: stored().Epoch},
+			Add: []command.Subscription{{Filter: "$queue/both", QoS: 1}, {Filter: "$queue/x", QoS: 1}},
+		})
+		c.must(err)
+		c.Disconnect()
+
+		c = dial(t, n, o)
+		c.send(message("$queue/x", "before", 1))
+		c.expect(message("$queue/x", "before", 1))
+		if codes := c.Unsubscribe("$queue/x", "$queue/none", "$queue/both").ReasonCodes; string(codes) != "\x00\x11\x00" {
+			t.Errorf("UNSUBACK has %x", codes)
+		}
+		if left := stored().Plain; len(left) > 0 {
+			t.Errorf("the session still has %+v", left)
+		}
+		c.send(message("$queue/x", "after", 1), message("both", "after", 1))
 		c.expectNoMore()
 	})
 }
