@@ -29,7 +29,7 @@ func newBenchCommand() *cobra.Command {
 	cmd := shell.NewGroup("bench", "Load a broker and measure it")
 	cmd.Long = benchHelp
 	cmd.AddCommand(
-		newBenchConnCommand(), newBenchPubCommand(), newBenchSubCommand(),
+		newBenchMessengerCommand(), newBenchConnCommand(), newBenchPubCommand(), newBenchSubCommand(),
 		newBenchRoomCommand(), newBenchRoomsCommand(), newBenchOfflineCommand(),
 		newBenchStormCommand(), newBenchFloodCommand(),
 	)

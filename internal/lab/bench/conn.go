@@ -20,6 +20,11 @@ type events interface {
 	down(c *conn, err error)             // the connection ended, but not through close
 }
 
+// subscriber is implemented by events that send their own SUBSCRIBE packets on a running connection.
+type subscriber interface {
+	subscribed(c *conn, suback []byte) error // an error ends the connection
+}
+
 type connState uint8
 
 const (
@@ -34,6 +39,7 @@ const (
 type conn struct {
 	loop           *loop
 	ev             events
+	target         *Target // nil = the target of the crowd
 	login          login
 	sub            subscription
 	number         int // number that the scenario uses for the connection
@@ -61,7 +67,7 @@ const subscribeID = 1 // packet id of the only SUBSCRIBE of a connection
 
 // start opens a connection over plain TCP.
 func (l *loop) start(c *conn, t *Target) error {
-	c.loop, c.fd, l.to = l, -1, t.addr
+	c.loop, c.fd, c.target = l, -1, t
 	family := unix.AF_INET
 	if t.addr.Addr().Is6() {
 		family = unix.AF_INET6
@@ -108,7 +114,7 @@ func (c *conn) ready(what uint32) {
 	const broken = unix.EPOLLHUP | unix.EPOLLERR
 	if c.state == dialing && what&(unix.EPOLLOUT|broken) != 0 {
 		if err := c.socketError(); err != nil {
-			c.fail(fmt.Errorf("connect to %s: %w", c.loop.to, advise(err)))
+			c.fail(fmt.Errorf("connect to %s: %w", c.target.addr, advise(err)))
 			return
 		}
 		c.greet()
@@ -190,6 +196,7 @@ func closedBy(err error) error { return fmt.Errorf("the broker closed the connec
 
 // feed handles received bytes in order, and then sends all resulting acknowledgements together.
 func (c *conn) feed(b []byte) {
+	c.loop.reads++
 	joined := len(c.rest) > 0
 	if joined {
 		c.rest = append(c.rest, b...)
@@ -235,8 +242,9 @@ func (c *conn) packet(acks []byte, first byte, body []byte) ([]byte, error) {
 	}
 	switch kind {
 	case typePublish:
-		p, err := parsePublish(first, body)
-		if err != nil {
+		p := &c.loop.received
+		var err error
+		if *p, err = parsePublish(first, body); err != nil {
 			return acks, err
 		}
 		switch {
@@ -246,7 +254,8 @@ func (c *conn) packet(acks []byte, first byte, body []byte) ([]byte, error) {
 		case p.qos == 2:
 			acks = appendAck(acks, typePubrec, p.id)
 		}
-		c.ev.message(c, &p)
+		c.ev.message(c, p)
+		acks = append(acks, p.reply...)
 	case typePuback, typePubrec, typePubrel, typePubcomp:
 		id, code, err := ackOf(body)
 		if err != nil {
@@ -263,6 +272,9 @@ func (c *conn) packet(acks []byte, first byte, body []byte) ([]byte, error) {
 	case typeConnack:
 		return acks, c.connack(body)
 	case typeSuback:
+		if s, ok := c.ev.(subscriber); ok && c.state == running {
+			return acks, s.subscribed(c, body)
+		}
 		return acks, c.suback(body)
 	case typeDisconnect:
 		var code byte

@@ -3,6 +3,7 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -199,13 +200,14 @@ func (o *opening) step(ctx context.Context) (time.Duration, error) {
 }
 
 func (c *crowd) open(ctx context.Context, n *conn) error {
-	if c.target.Dial == nil {
+	t := cmp.Or(n.target, c.target)
+	if t.Dial == nil {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		c.conns = append(c.conns, n)
-		return c.start(n, c.target)
+		return c.start(n, t)
 	}
-	nc, err := c.target.Dial(ctx)
+	nc, err := t.Dial(ctx)
 	if err != nil {
 		return advise(err)
 	}

@@ -2,6 +2,11 @@
 
 package bench
 
+import (
+	"cmp"
+	"slices"
+)
+
 // maxInFlight is the number of packet ids.
 const maxInFlight = 1<<16 - 1
 
@@ -41,4 +46,15 @@ func (f *flight) settle(id uint16) (v int64, ok bool) {
 	v, f.of[id] = f.of[id], 0
 	f.free = append(f.free, id)
 	return v, true
+}
+
+// ids returns the packet ids in use, in the order of their values.
+func (f *flight) ids() (ids []uint16) {
+	for id, v := range f.of {
+		if v != 0 {
+			ids = append(ids, uint16(id))
+		}
+	}
+	slices.SortFunc(ids, func(a, b uint16) int { return cmp.Compare(f.of[a], f.of[b]) })
+	return ids
 }

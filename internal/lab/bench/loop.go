@@ -5,7 +5,6 @@ package bench
 import (
 	"errors"
 	"fmt"
-	"net/netip"
 	"os"
 	"sync"
 	"time"
@@ -27,17 +26,19 @@ var base = clock.Now()
 // loop drives connections. The goroutine that calls poll reads, writes and calls the events. Connections over TLS and
 // WebSocket have their own goroutines, which lock mu like poll. So mu guards all data that connections use.
 type loop struct {
-	mu      sync.Mutex
-	epfd    int
-	timer   int // a timerfd, because epoll_wait cannot wait for less than a millisecond
-	event   int // an eventfd with which streams wake poll
-	events  []unix.EpollEvent
-	conns   map[int32]*conn
-	to      netip.AddrPort // address to which the connections are made
-	buf     []byte
-	acks    []byte
-	now     int64          // time at which the current events were read, in ns after base
-	streams sync.WaitGroup // goroutines of streams
+	mu       sync.Mutex
+	epfd     int
+	timer    int // a timerfd, because epoll_wait cannot wait for less than a millisecond
+	event    int // an eventfd with which streams wake poll
+	events   []unix.EpollEvent
+	conns    map[int32]*conn
+	buf      []byte
+	acks     []byte
+	received publication    // the current PUBLISH; a local variable would be allocated for each packet
+	reads    uint64         // reads that returned bytes
+	timed    bool           // the scenario acts only at fixed times, so streams do not wake poll
+	now      int64          // time at which the current events were read, in ns after base
+	streams  sync.WaitGroup // goroutines of streams
 }
 
 func newLoop() (*loop, error) {

@@ -63,6 +63,8 @@ type publication struct {
 	id   uint16 // 0 with QoS 0
 	at   []byte // topic
 	rest []byte
+
+	reply []byte // packets that the scenario sends together with the acknowledgement
 }
 
 func parsePublish(first byte, body []byte) (publication, error) {
@@ -152,11 +154,17 @@ func (l *login) append(dst []byte) []byte {
 }
 
 func appendSubscribe(dst []byte, version byte, id uint16, filter string, qos byte) []byte {
+	return appendSubscribeAll(dst, version, id, []string{filter}, qos)
+}
+
+func appendSubscribeAll(dst []byte, version byte, id uint16, filters []string, qos byte) []byte {
 	b := binary.BigEndian.AppendUint16(nil, id)
 	if version == version5 {
 		b = append(b, 0)
 	}
-	b = append(appendString(b, filter), qos)
+	for _, filter := range filters {
+		b = append(appendString(b, filter), qos)
+	}
 	return appendPacket(dst, typeSubscribe<<4|2, b)
 }
 

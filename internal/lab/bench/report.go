@@ -60,6 +60,8 @@ type Report struct {
 	AttemptsWhy string `json:"ended_attempts_why,omitempty"`
 	FloodAcked  uint64 `json:"flood_acked,omitempty"`
 
+	Messenger *MessengerReport `json:"messenger,omitempty"`
+
 	Disconnected    int    `json:"disconnected"`
 	DisconnectedWhy string `json:"disconnected_why,omitempty"`
 	Reconnected     int    `json:"reconnected,omitempty"` // part of Disconnected
@@ -170,6 +172,9 @@ func (r *Report) Text(w io.Writer) error {
 		if r.AttemptsWhy != "" {
 			row("", "the first: %s", r.AttemptsWhy)
 		}
+	}
+	if r.Messenger != nil {
+		r.Messenger.rows(row)
 	}
 	if r.RSS > 0 {
 		row("broker", "%.2f s of CPU, %.1f MB resident (%.1f MB before)", r.CPUSeconds, float64(r.RSS)/1e6, float64(r.RSSBefore)/1e6)

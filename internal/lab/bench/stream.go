@@ -36,7 +36,7 @@ func (l *loop) attach(c *conn, nc net.Conn) {
 func (s *stream) read(c *conn) {
 	l := c.loop
 	b := make([]byte, 64<<10)
-	for over := false; !over; {
+	for over, timed := false, false; !over; {
 		n, err := s.conn.Read(b)
 		l.locked(func() {
 			l.tick()
@@ -46,9 +46,11 @@ func (s *stream) read(c *conn) {
 			if err != nil {
 				c.fail(closedBy(err))
 			}
-			over = c.state == ended || c.neverReads
+			over, timed = c.state == ended || c.neverReads, l.timed
 		})
-		l.wake()
+		if over || !timed {
+			l.wake()
+		}
 	}
 }
 
