@@ -87,6 +87,11 @@ func TestBench(t *testing.T) {
 			args: "storm -c 2 --publishers 1 --sessions 5 -d 100ms --at " + at.MQTT + tcp,
 			out:  `scenario +storm, .*\n +hostile clients at ` + regexp.QuoteMeta(at.MQTT) + `\n(.*\n)+`,
 		},
+		{args: "messenger --nodes localhost" + tcp, code: shell.ExitUsage, err: `madang: --nodes: "localhost" is not host:port\n(.*\n)*`},
+		{
+			args: "messenger -c 12 -d 100ms --warmup 0s --nodes " + at.Web + ws,
+			out:  `scenario +messenger, QoS 1, ws://\S+ ws://\S+\nconnections +12, of which 0 were lost\n(.*\n)+opening .*\n(.*\n)+`,
+		},
 		{args: "offline -c 3 -L 20" + ws, out: `scenario +offline, QoS 1, (.*\n)+drained +in .* s\n`},
 		{
 			args: "conn --url mqtt://" + closed, code: shell.ExitFailure,

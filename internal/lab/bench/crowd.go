@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"sync"
 	"time"
 )
 
@@ -31,6 +32,9 @@ type crowd struct {
 	refusedWhy string      // reason of the first refused PUBLISH
 	byCode     [256]uint64 // refused messages by reason code in the whole run
 	nextPing   int64
+
+	parallel bool // open streams with dialStream; the scenario waits for dials before it calls close
+	dials    sync.WaitGroup
 
 	reconnect   bool    // replace lost connections; the scenario calls redial
 	away        []*conn // lost connections to be replaced
@@ -191,7 +195,7 @@ func (o *opening) step(ctx context.Context) (time.Duration, error) {
 			return 0, fmt.Errorf("connection %d of %d: %w", o.started+1, len(o.toOpen), err)
 		}
 		o.lastProgress = now
-		if o.target.Dial != nil { // Dial has blocked, so other work comes before the next connection
+		if o.target.Dial != nil && !o.parallel { // Dial has blocked, so other work comes before the next connection
 			o.started++
 			return 0, nil
 		}
@@ -207,6 +211,10 @@ func (c *crowd) open(ctx context.Context, n *conn) error {
 		c.conns = append(c.conns, n)
 		return c.start(n, t)
 	}
+	if c.parallel {
+		c.dialStream(ctx, n, t)
+		return nil
+	}
 	nc, err := t.Dial(ctx)
 	if err != nil {
 		return advise(err)
@@ -216,6 +224,21 @@ func (c *crowd) open(ctx context.Context, n *conn) error {
 		c.attach(n, nc)
 	})
 	return nil
+}
+
+// dialStream opens a stream in a goroutine of its own, and reports an error to the events of the connection.
+func (c *crowd) dialStream(ctx context.Context, n *conn, t *Target) {
+	c.dials.Go(func() {
+		nc, err := t.Dial(ctx)
+		c.locked(func() {
+			if err != nil {
+				n.ev.down(n, advise(err))
+				return
+			}
+			c.conns = append(c.conns, n)
+			c.attach(n, nc)
+		})
+	})
 }
 
 func (c *crowd) up(n *conn) {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"runtime"
 	"sync"
 	"time"
 
@@ -18,6 +19,11 @@ const (
 	readBytes = 256 << 10 // most bytes of one read
 	eventsMax = 1024
 	longWait  = 100 * time.Millisecond // time between checks of ctx when nothing arrives
+
+	// yieldEvery is the time after which poll yields. After 10 ms without a yield the runtime takes the processor from
+	// the goroutine, and then checks it every 20 µs. That costs a quarter of the generator's CPU time.
+	yieldEvery = 4 * time.Millisecond
+	alarmSlack = 20 * time.Microsecond // by how much the timer may be late before poll sets it again
 )
 
 // base is the start of the clock for the times in stamps.
@@ -28,8 +34,10 @@ var base = clock.Now()
 type loop struct {
 	mu       sync.Mutex
 	epfd     int
-	timer    int // a timerfd, because epoll_wait cannot wait for less than a millisecond
-	event    int // an eventfd with which streams wake poll
+	timer    int   // a timerfd, because epoll_wait cannot wait for less than a millisecond
+	alarm    int64 // time to which timer is set; only poll uses it
+	yielded  int64 // time of the last yield; only poll uses it
+	event    int   // an eventfd with which streams wake poll
 	events   []unix.EpollEvent
 	conns    map[int32]*conn
 	buf      []byte
@@ -101,9 +109,15 @@ func (l *loop) locked(f func()) {
 // poll waits for events, but no longer than wait, and handles them.
 func (l *loop) poll(wait time.Duration) error {
 	timeout := -1
+	now := l.clock()
+	if now-l.yielded > int64(yieldEvery) {
+		l.yielded = now
+		runtime.Gosched()
+	}
 	if wait <= 0 {
 		timeout = 0
-	} else {
+	} else if due := now + int64(wait); l.alarm <= now || l.alarm > due+int64(alarmSlack) { // an earlier alarm will do
+		l.alarm = due
 		spec := unix.ItimerSpec{Value: unix.NsecToTimespec(int64(wait))}
 		if err := unix.TimerfdSettime(l.timer, 0, &spec, nil); err != nil {
 			return os.NewSyscallError("timerfd_settime", err)
@@ -119,6 +133,9 @@ func (l *loop) poll(wait time.Duration) error {
 	for i := range max(n, 0) {
 		e := &l.events[i]
 		if e.Fd == int32(l.timer) || e.Fd == int32(l.event) {
+			if e.Fd == int32(l.timer) {
+				l.alarm = 0
+			}
 			var b [8]byte
 			_, _ = unix.Read(int(e.Fd), b[:]) // clears the event
 			continue

@@ -15,6 +15,12 @@ import (
 // maxUsers is the highest valid number of users. A higher one is probably a mistake.
 const maxUsers = 10_000_000
 
+// messengerGiveUp is the default of Target.giveUp. It is longer than an election, because a loss fails the run.
+const messengerGiveUp = 10 * time.Second
+
+// sendingLine is the progress when the load begins.
+const sendingLine = "sending messages"
+
 // Messenger measures the load of a messenger: many users, each in many quiet rooms, with typing and marks. It checks
 // that each reader gets each message once.
 type Messenger struct {
@@ -86,12 +92,14 @@ func (o *Messenger) Run(ctx context.Context) (*Report, error) {
 		return nil, err
 	}
 	first := o.Target
+	first.giveUp = cmp.Or(o.giveUp, messengerGiveUp)
 	first.PIDs = nil // the run goes on when a node is killed, so it measures the processes itself
 	c, err := newCrowd(ctx, &first, o.Progress)
 	if err != nil {
 		return nil, err
 	}
 	defer c.close()
+	c.parallel = true
 	random := rand.New(rand.NewPCG(o.Seed, 0))
 	r := &messenger{crowd: c, graph: newGraph(o, random), o: o, nodes: []*Target{&first}, pause: int64(cmp.Or(o.pause, time.Second))}
 	r.traffic = newTraffic(o.Seed)
@@ -174,6 +182,7 @@ func (r *messenger) newConn(number int32) *conn {
 
 // load disconnects the offline users, and sends messages during the warm-up and the measured part.
 func (r *messenger) load(ctx context.Context, rep *Report) error {
+	r.say(sendingLine)
 	r.locked(func() {
 		for i := range r.users {
 			if u := &r.users[i]; u.offline {

@@ -14,7 +14,7 @@ import (
 const probeEvery = 20 * time.Millisecond
 
 // openAll lets all users subscribe at once, and waits until each has its first values. The members of one small group
-// subscribe earlier and exchange messages meanwhile.
+// subscribe earlier and get messages meanwhile. These arrive before any member goes offline.
 func (r *messenger) openAll(ctx context.Context, m *MessengerReport) error {
 	writer := r.online[0]
 	room := r.users[writer].rooms[directRooms].room
@@ -49,7 +49,6 @@ func (r *messenger) openAll(ctx context.Context, m *MessengerReport) error {
 		m.OpenSeconds = float64(r.opened-start) / 1e9
 		m.OpenCPUPerUser = max(after.cpu-before.cpu, 0) * 1000 / float64(len(others))
 	})
-	// Offline members of the group must not leave with unacknowledged messages, which would be repeated.
 	return r.until(ctx, func() bool { return r.missing <= 0 || r.now-r.lastProgress > int64(r.target.giveUp) })
 }
 

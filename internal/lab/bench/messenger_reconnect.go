@@ -4,7 +4,6 @@ package bench
 
 import (
 	"context"
-	"sync"
 )
 
 // redialers limits the users that reconnect at the same time.
@@ -22,7 +21,6 @@ type redialer struct {
 	toDial    queue[dialAt]    // first attempts
 	toRetry   queue[dialAt]    // attempts after a failed one
 	attempts  int              // attempts that have not ended
-	dials     sync.WaitGroup   // goroutines that open streams
 	absent    int              // users that will connect again
 	resumed   int              // connections that found their session
 	forgotten int              // connections that did not
@@ -55,17 +53,7 @@ func (r *messenger) connectAgain(ctx context.Context, user int32) {
 		}
 		return
 	}
-	r.dials.Go(func() {
-		nc, err := c.target.Dial(ctx)
-		r.locked(func() {
-			if err != nil {
-				r.down(c, err)
-				return
-			}
-			r.conns = append(r.conns, c)
-			r.attach(c, nc)
-		})
-	})
+	r.dialStream(ctx, c, c.target)
 }
 
 // up sends the unacknowledged messages of a user that has connected again, in their first order.

@@ -123,7 +123,7 @@ func (r *Report) Text(w io.Writer) error {
 		}
 		if r.AckLatency != nil {
 			row("", "%s", r.AckLatency)
-			if r.AckLatency.P50 >= slowAckMS {
+			if r.AckLatency.P50 >= slowAckMS && r.Messenger == nil { // its users stay far below the limits
 				row("", "a rate limit may delay the messages; Madang names it in the metric madang_limit_refusals_total")
 			}
 		}
