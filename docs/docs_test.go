@@ -214,6 +214,7 @@ func measure(t *testing.T, file string) {
 	port := mqtt[strings.LastIndexByte(mqtt, ':')+1:]
 	short := map[string]string{
 		"room": " -c 5 -d 100ms --warmup 10ms", "rooms": " --rooms 3 -d 100ms --warmup 10ms", "offline": " -c 3 -L 10",
+		"messenger": " -c 12 -d 100ms --warmup 10ms",
 	}
 	for _, block := range commands(t, file) {
 		for _, c := range block {

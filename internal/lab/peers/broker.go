@@ -21,6 +21,11 @@ type broker struct {
 	args   []string
 	config string // content of the configuration file, "" = the broker has none
 	remark string // further information about the configuration
+
+	// Further arguments and configuration for WebSocket with TLS. {web} and {cert} are replaced by the port and by the
+	// file with certificate and key.
+	wssArgs   []string
+	wssConfig string
 }
 
 // with returns the broker with further arguments.
@@ -28,6 +33,17 @@ func (b *broker) with(args ...string) *broker {
 	more := *b
 	more.args = slices.Concat(b.args, args)
 	return &more
+}
+
+// withWSS returns the broker with a listener for WebSocket with TLS.
+func (b *broker) withWSS(port int, cert string) *broker {
+	fill := strings.NewReplacer("{web}", strconv.Itoa(port), "{cert}", cert).Replace
+	more := b.with()
+	for _, arg := range b.wssArgs {
+		more.args = append(more.args, fill(arg))
+	}
+	more.config += fill(b.wssConfig)
+	return more
 }
 
 // Names of brokers that the comparison handles specially.

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 )
 
@@ -54,7 +55,7 @@ func (c *comparison) compareRow(ctx context.Context, w *row) error {
 	c.outcomes[w.name] = all
 	for run := range c.runs {
 		for _, b := range c.brokers {
-			if b.name == kernel && !w.null {
+			if b.name == kernel && !w.null || w.only != nil && !slices.Contains(w.only, b.name) {
 				continue
 			}
 			o := all[b.name]

@@ -117,6 +117,25 @@ func TestCompare(t *testing.T) {
 		}
 	})
 
+	t.Run("a messenger over WebSocket with TLS, and on three nodes", func(t *testing.T) {
+		for _, w := range messengerGroup().rows {
+			if !w.wss && w.nodes == 0 {
+				continue
+			}
+			w.args, w.steady = []string{"messenger", "-c=12"}, false
+			r, err := c.measure(t.Context(), c.brokers[0], &w)
+			if err != nil {
+				t.Fatalf("%s: %v", w.name, err)
+			}
+			left(t, c.dir)
+			scheme := map[bool]string{false: "mqtt://", true: "wss://"}[w.wss]
+			if _, ok := openTime.of(&w, r); !ok || r.Latency == nil || faultsOf(&w, []*report{r}).runs > 0 ||
+				strings.Count(string(r.raw), scheme) != max(w.nodes, 1) {
+				t.Errorf("%s: %s", w.name, r.raw)
+			}
+		}
+	})
+
 	t.Run("a scenario that fails is a cell", func(t *testing.T) {
 		c.groups = tiny("--size=1")
 		if err := c.compare(t.Context()); err != nil {

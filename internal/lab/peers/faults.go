@@ -9,15 +9,17 @@ import (
 
 // faults contains the errors of one broker in one row.
 type faults struct {
-	lost       int64
-	disordered int64 // includes messages that were delivered twice without the DUP flag
-	refused    int64
-	refusedWhy string // reason of the first
-	ended      int    // connections that the broker closed
-	endedWhy   string // reason of the first
-	forgotten  int    // stored sessions that the broker lost
-	least      float64
-	runs       int // runs with errors
+	lost        int64
+	disordered  int64 // includes messages that were delivered twice without the DUP flag
+	unacked     int64
+	misdirected int64
+	refused     int64
+	refusedWhy  string // reason of the first
+	ended       int    // connections that the broker closed
+	endedWhy    string // reason of the first
+	forgotten   int    // stored sessions that the broker lost
+	least       float64
+	runs        int // runs with errors
 }
 
 // faultsOf collects the errors in the reports of a row. least is the share of delivered messages in the worst run.
@@ -28,6 +30,10 @@ func faultsOf(w *row, reports []*report) faults {
 			lost: r.Lost, disordered: r.OutOfOrder, refused: r.Refused, ended: max(r.Disconnected-w.stuck, 0),
 			forgotten: max(w.sessions-r.SessionsPresent, 0), least: 1,
 		}
+		if r.Scenario == "messenger" { // the other scenarios permit repeats
+			f.disordered += r.Repeated
+			f.unacked, f.misdirected = r.Messenger.Unacked, r.Messenger.Misdirected
+		}
 		if !w.overload {
 			f.least = w.share(r)
 		}
@@ -37,6 +43,8 @@ func faultsOf(w *row, reports []*report) faults {
 		all.runs++
 		all.lost += f.lost
 		all.disordered += f.disordered
+		all.unacked += f.unacked
+		all.misdirected += f.misdirected
 		all.refused += f.refused
 		all.ended += f.ended
 		all.forgotten += f.forgotten
@@ -66,6 +74,8 @@ func (f *faults) words(w *row, runs int) string {
 	}
 	add(f.lost, "message lost", "messages lost", "")
 	add(f.disordered, "out of order or twice", "out of order or twice", "")
+	add(f.unacked, "message not acknowledged", "messages not acknowledged", "")
+	add(f.misdirected, "delivery to a wrong user", "deliveries to wrong users", "")
 	add(f.refused, "message refused", "messages refused", f.refusedWhy)
 	add(int64(f.ended), "connection ended by the broker", "connections ended by the broker", f.endedWhy)
 	add(int64(f.forgotten), "session forgotten", "sessions forgotten", "")

@@ -65,6 +65,9 @@ func buildMadang(ctx context.Context, bin string) (*broker, error) {
 			"serve", "--dev", "--data-dir", "{dir}/data", "--set", "listeners.mqtt.bind=127.0.0.1:{port}",
 			"--set", "listeners.web.bind=127.0.0.1:0", "--set", "listeners.ops.bind=127.0.0.1:0",
 		},
+		wssArgs: []string{
+			"--set", "listeners.web.bind=127.0.0.1:{web}", "--set", "listeners.web.cert_file={cert}", "--set", "listeners.web.key_file={cert}",
+		},
 		remark: "Acknowledged messages are on disk: every PUBACK waits for an fsync.",
 	}, err
 }
@@ -95,7 +98,9 @@ persistence false
 log_type error
 log_type warning
 `,
-		remark: "Acknowledged messages are in memory only.",
+		// If root starts mosquitto, it would change to a user who cannot read the key.
+		wssConfig: "user root\nlistener {web} 127.0.0.1\nprotocol websockets\nsocket_domain ipv4\ncertfile {cert}\nkeyfile {cert}\n",
+		remark:    "Acknowledged messages are in memory only.",
 	}, err
 }
 

@@ -5,10 +5,10 @@
 //
 //	main -> find      builds and finds brokers: *broker
 //	     -> compare   every row, every run, every broker: measure -> *outcome
-//	            measure   start, madang bench, stop
+//	            measure   deploy, madang bench, stop
 //	     -> page      tables, between the markers of the document
 //	        merge     with -rows: replaces only these rows in the tables
-//	     -> summarise ten lines of the tables, at the top of the document
+//	     -> summarise some lines of the tables, at the top of the document
 //
 // The program stops all processes that it started, also after Ctrl-C. Only ratios within one comparison are
 // meaningful, and only if the machine has no other load.

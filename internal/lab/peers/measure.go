@@ -51,16 +51,17 @@ func (m *meter) run(ctx context.Context, b *broker, w *row) (*report, error) {
 	case b.name == kernel && w.synced:
 		b = b.with("{dir}/messages")
 	}
-	p, err := start(ctx, b, dir)
+	d, err := deploy(ctx, b, w, dir)
 	if err != nil {
 		return nil, err
 	}
-	defer p.stop()
-	cmd := command(ctx, m.madang, m.bench(w, b, p)...)
+	defer d.stop()
+	cmd := command(ctx, m.madang, m.bench(w, b, d)...)
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
-	if err := cmd.Run(); err != nil {
-		return nil, cmp.Or(p.exitError(), errors.New(cmp.Or(errorLine(stderr.String()), err.Error())))
+	// A run that fails because of lost messages still has a report, whose faults stand in the table.
+	if err := cmd.Run(); err != nil && (stdout.Len() == 0 || ctx.Err() != nil || d.exitError() != nil) {
+		return nil, cmp.Or(d.exitError(), errors.New(cmp.Or(errorLine(stderr.String()), err.Error())))
 	}
 	return parseReport(stdout.Bytes())
 }
@@ -76,10 +77,8 @@ func errorLine(stderr string) string {
 }
 
 // bench returns the arguments of madang for a row and a running broker.
-func (m *meter) bench(w *row, b *broker, p *process) []string {
-	args := slices.Concat([]string{"bench"}, m.scenario(w), []string{
-		fmt.Sprintf("--port=%d", p.port), fmt.Sprintf("--pid=%d", p.pid), "--json",
-	})
+func (m *meter) bench(w *row, b *broker, d *deployment) []string {
+	args := slices.Concat([]string{"bench"}, m.scenario(w), d.flags, []string{"--json"})
 	if b.plain {
 		args = append(args, "--plain")
 	}
@@ -91,5 +90,9 @@ func (m *meter) scenario(w *row) []string {
 	if !w.timed {
 		return w.args
 	}
-	return append(slices.Clone(w.args), fmt.Sprintf("-d=%v", m.duration), fmt.Sprintf("--warmup=%v", min(time.Second, m.duration/4)))
+	duration, warmup := m.duration, min(time.Second, m.duration/4)
+	if w.steady {
+		duration, warmup = max(duration, messengerDuration), messengerWarmup
+	}
+	return append(slices.Clone(w.args), fmt.Sprintf("-d=%v", duration), fmt.Sprintf("--warmup=%v", warmup))
 }

@@ -41,17 +41,12 @@ type process struct {
 	cancel    context.CancelFunc
 }
 
-// start runs a broker with the data directory dir, which must not exist. It returns when the broker accepts clients.
-// The caller must stop the process. After an error, no process is left.
-func start(ctx context.Context, b *broker, dir string) (*process, error) {
+// launch runs a broker at a place whose directory must not exist. The caller must stop the process.
+func launch(ctx context.Context, b *broker, at place) (*process, error) {
+	port, dir := at.port, at.dir
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		return nil, err
 	}
-	port, err := freePort()
-	if err != nil {
-		return nil, err
-	}
-	at := place{port: port, dir: dir}
 	if b.config != "" {
 		if err := os.WriteFile(at.file(), []byte(at.fill(b.config)), 0o644); err != nil {
 			return nil, err
@@ -77,10 +72,6 @@ func start(ctx context.Context, b *broker, dir string) (*process, error) {
 	}()
 	p := &process{port: port, pid: cmd.Process.Pid, log: log.Name(), ended: ended, cancel: cancel}
 	p.state = func() string { return cmd.ProcessState.String() }
-	if err := p.ready(ctx); err != nil {
-		p.stop()
-		return nil, err
-	}
 	return p, nil
 }
 
@@ -102,14 +93,17 @@ func (p *process) exitError() error {
 	}
 }
 
-// freePort returns a free port on loopback.
-func freePort() (int, error) {
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return 0, err
+// freePorts returns different free ports on loopback.
+func freePorts(n int) (ports []int, err error) {
+	for range n {
+		ln, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			return nil, err
+		}
+		defer ln.Close()
+		ports = append(ports, ln.Addr().(*net.TCPAddr).Port)
 	}
-	defer ln.Close()
-	return ln.Addr().(*net.TCPAddr).Port, nil
+	return ports, nil
 }
 
 // lastLine returns the last line that is not empty.

@@ -18,13 +18,13 @@ func TestStart(t *testing.T) {
 		{"is silent", "exit 1", "the broker ended (exit status 1): it printed nothing"},
 	} {
 		b := &broker{name: "none", program: "/bin/sh", args: []string{"-c", tt.script}}
-		_, err := start(t.Context(), b, filepath.Join(t.TempDir(), "run"))
+		_, err := deploy(t.Context(), b, new(row), filepath.Join(t.TempDir(), "run"))
 		if !errors.Is(err, errEnded) || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%s: %v\nwant %s", tt.name, err, tt.want)
 		}
 	}
 	b := &broker{name: "none", program: "no-such-program"}
-	if _, err := start(t.Context(), b, filepath.Join(t.TempDir(), "run")); err == nil || !strings.Contains(err.Error(), b.program) {
+	if _, err := deploy(t.Context(), b, new(row), filepath.Join(t.TempDir(), "run")); err == nil || !strings.Contains(err.Error(), b.program) {
 		t.Errorf("a program that is not there: %v", err)
 	}
 }

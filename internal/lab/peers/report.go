@@ -23,6 +23,7 @@ type report struct {
 	Latency         *latency `json:"latency_ms"`
 	Lost            int64    `json:"lost"`
 	OutOfOrder      int64    `json:"out_of_order"`
+	Repeated        int64    `json:"repeated"`
 	Disconnected    int      `json:"disconnected"`
 	DisconnectedWhy string   `json:"disconnected_why"`
 
@@ -41,6 +42,8 @@ type report struct {
 	BesideCPU  float64  `json:"beside_broker_cpu"`
 	Attempts   float64  `json:"ended_attempts"`
 	FloodAcked float64  `json:"flood_acked"`
+
+	Messenger messengerReport `json:"messenger"`
 
 	raw json.RawMessage // original line of output
 }

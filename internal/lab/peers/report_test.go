@@ -50,6 +50,18 @@ func TestParseReport(t *testing.T) {
 	}
 }
 
+func TestFaultsOfMessenger(t *testing.T) {
+	r, err := parseReport([]byte(`{"scenario":"messenger","repeated":2,"messenger":{"unacked":1,"misdirected":3}}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	w := &messengerGroup().rows[0]
+	f := faultsOf(w, []*report{r})
+	if got, want := f.words(w, 1), "2 out of order or twice, 1 message not acknowledged, 3 deliveries to wrong users"; got != want {
+		t.Errorf("%s\nwant %s", got, want)
+	}
+}
+
 func TestParseReportRefuses(t *testing.T) {
 	for _, text := range []string{"", "connected", `{"scenario":`, `{"scenario":"room"} {}`, `{"delivered":7}`, `[]`} {
 		if _, err := parseReport([]byte(text)); err == nil || !strings.Contains(err.Error(), "madang bench printed") {

@@ -18,6 +18,10 @@ type row struct {
 	figures []figure
 
 	madang   []string // additional arguments for Madang
+	only     []string // names of the brokers to measure; nil = all
+	nodes    int      // nodes of Madang; 0 = one
+	wss      bool     // the clients use WebSocket with TLS
+	steady   bool     // has the warm-up and the least duration of a messenger
 	timed    bool     // has a configurable duration
 	null     bool     // the null broker supports the scenario
 	synced   bool     // the null broker syncs each message to the disk
@@ -39,6 +43,7 @@ var readers = []int{500, 2000, 10000}
 // rowGroups returns all rows of the comparison.
 func rowGroups() []group {
 	return []group{
+		messengerGroup(),
 		{
 			"One room, as fast as it goes",
 			"One publisher with 16 messages in flight. It sends the next one when an earlier one has reached all readers.",

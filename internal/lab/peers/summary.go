@@ -16,6 +16,8 @@ var highlights = []struct {
 	figure int
 	label  string
 }{
+	{"messenger-300", 0, "a messenger, 5,000 users, 300 messages/s"},
+	{"messenger-300", 2, "the same"},
 	{"room-q0-10000", 0, "one room, 10,000 readers, QoS 0, full load"},
 	{"room-q1-500", 0, "one room, 500 readers, QoS 1, full load"},
 	{"offered-q1-500", 0, "one room, 500 readers, QoS 1, 40 messages/s"},

@@ -146,7 +146,14 @@ func (c *comparison) writeScenarios(b *strings.Builder) {
 
 // commandOf returns the line of a row in the list of scenarios.
 func (c *comparison) commandOf(w *row) string {
-	return fmt.Sprintf("%-15s madang bench %s", w.name, strings.Join(c.scenario(w), " "))
+	line := fmt.Sprintf("%-15s madang bench %s", w.name, strings.Join(c.scenario(w), " "))
+	switch {
+	case w.wss:
+		line += " --url=wss://ADDRESS/mqtt --cafile=FILE"
+	case w.nodes > 1:
+		line += strings.Repeat(" --nodes=ADDRESS", w.nodes-1)
+	}
+	return line
 }
 
 // writeTable writes a table. Its first line is the header.
