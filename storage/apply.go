@@ -299,6 +299,7 @@ func (t *tx) publish() {
 		t.changed.addDraft(d)
 	}
 	s.tail.trim()
+	s.users.forget(t.changed.Users)
 	s.removed.addSpans(t.spans)
 	s.plain.add(&t.plain)
 	s.plain.erase(t.erasedUpto)

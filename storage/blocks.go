@@ -34,12 +34,27 @@ func blockPairKey(ns, a, b string) []byte {
 }
 
 func (t *tx) blockPair(ns, a, b string) (p blockPair) {
-	if v := t.get(blockPairKey(ns, a, b)); v != nil {
+	k := blockPairKey(ns, a, b)
+	if !t.s.blocked.mayHave(k) {
+		return p
+	}
+	if v := t.get(k); v != nil {
 		if err := decodeRecord(v, &p); err != nil {
 			t.fail(fmt.Errorf("blocks of %q and %q: %w", a, b, err))
 		}
 	}
 	return p
+}
+
+// setBlockPair writes the record of a pair, or deletes an empty one.
+func (t *tx) setBlockPair(ns, a, b string, p blockPair) {
+	k := blockPairKey(ns, a, b)
+	if p == (blockPair{}) {
+		t.del(k)
+		return
+	}
+	t.s.blocked.add(k)
+	t.set(k, encodeRecord(p))
 }
 
 func (t *tx) block(c *command.Block) command.Result {
@@ -57,12 +72,7 @@ func (t *tx) block(c *command.Block) command.Result {
 		it.Do, it.At = followBlock, *since
 	}
 	t.changed.related(c.NS, c.User, c.Other)
-	k := blockPairKey(c.NS, c.User, c.Other)
-	if p == (blockPair{}) {
-		t.del(k)
-	} else {
-		t.set(k, encodeRecord(p))
-	}
+	t.setBlockPair(c.NS, c.User, c.Other, p)
 	return command.Result{TS: t.now, Outbox: t.queueFollowUp(it)}
 }
 
@@ -98,7 +108,7 @@ func (t *tx) checkBlocks(k RoomKey, from command.Actor) command.Result {
 // Blocked reports whether user by has blocked user other. The result is current as soon as this node has applied the
 // command.
 func (s *Store) Blocked(ns, by, other string) (bool, error) {
-	v, err := s.read(blockPairKey(ns, by, other))
+	v, err := s.storedBlocks(blockPairKey(ns, by, other))
 	if v == nil || err != nil {
 		return false, err
 	}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
 )
 
@@ -22,7 +21,8 @@ type roomCache struct {
 	limit int
 }
 
-// cachedRoom is the state of one room in memory: an immutable Room, recently used members, and the newest entries.
+// cachedRoom is the state of one room in memory: an immutable Room, recently used members with their marks, and
+// the newest entries.
 type cachedRoom struct {
 	key  RoomKey
 	room atomic.Pointer[Room] // nil when the room does not exist
@@ -33,13 +33,10 @@ type cachedRoom struct {
 	loaded   bool
 	settings *settings // nil: the room never existed. A deleted room keeps its settings. Immutable once set
 	head     Head
-	members  map[string]command.Member // Role "" = not a member
-	changes  uint64                    // incremented when Apply changes members, so that readers cache no old ones
-	entries  deque[*Entry]             // newest entries of the room: ascending, without gaps
+	members  []cachedMember // by name
+	changes  uint64         // incremented when Apply changes members or marks, so that readers cache no old ones
+	entries  deque[*Entry]  // newest entries of the room: ascending, without gaps
 }
-
-// membersPerRoom limits the members cached per room. The map is cleared when it is full.
-const membersPerRoom = 4096
 
 // newCachedRoom copies the names, because all strings of a command share memory.
 func newCachedRoom(k RoomKey) *cachedRoom {
@@ -185,45 +182,6 @@ func newRoom(k RoomKey, st *settings, h Head) *Room {
 	}
 }
 
-// member reads the state of a user in the room. Callers hold dbMu or applyMu.
-func (c *cachedRoom) member(s *Store, k RoomKey, user string) (command.Member, error) {
-	c.mu.Lock()
-	m, ok := c.members[user]
-	before := c.changes
-	c.mu.Unlock()
-	if ok {
-		return m, nil
-	}
-	return c.loadMember(s, k, user, before)
-}
-
-// loadMember reads a member from the store. before is the number of changes before that.
-func (c *cachedRoom) loadMember(s *Store, k RoomKey, user string, before uint64) (m command.Member, err error) {
-	b, err := s.get(memberKey(k, user))
-	if err != nil {
-		return command.Member{}, err
-	}
-	if b != nil {
-		if err := decodeRecord(b, &m); err != nil {
-			return command.Member{}, fmt.Errorf("member %q of room %q: %w", user, k.Room, err)
-		}
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.changes == before {
-		c.cacheMember(user, m)
-	}
-	return m, nil
-}
-
-// cacheMember caches a member. Callers hold c.mu.
-func (c *cachedRoom) cacheMember(user string, m command.Member) {
-	if c.members == nil || len(c.members) >= membersPerRoom {
-		c.members = map[string]command.Member{}
-	}
-	c.members[strings.Clone(user)] = m
-}
-
 // Room returns the current state of the room, or nil if it does not exist. The result is shared and must not be
 // changed.
 func (s *Store) Room(k RoomKey) (*Room, error) {
@@ -265,27 +223,42 @@ func (s *Store) loaded(k RoomKey) (*cachedRoom, error) {
 	return c, c.load(s, k)
 }
 
-// Member returns the state of a user in the room. Role is "" if the user is not a member.
-func (s *Store) Member(k RoomKey, user string) (command.Member, error) {
-	s.dbMu.RLock()
-	defer s.dbMu.RUnlock()
-	if s.db == nil {
-		return command.Member{}, ErrClosed
-	}
-	return s.rooms.forReader(k).member(s, k, user)
+// Pinned is a room whose head and settings stay in memory. It reads them without a search.
+type Pinned struct {
+	s *Store
+	c *cachedRoom
 }
 
-// Pin keeps the head and the settings of the room in memory until the returned function is called.
-func (s *Store) Pin(k RoomKey) (unpin func()) {
+// Pin keeps a room in memory until Unpin is called, once.
+func (s *Store) Pin(k RoomKey) Pinned {
 	s.rooms.mu.Lock()
+	defer s.rooms.mu.Unlock()
 	c := s.rooms.rooms[k]
 	if c == nil {
 		c = newCachedRoom(k)
 		s.rooms.rooms[c.key] = c
 	}
 	c.pins.Add(1)
-	s.rooms.mu.Unlock()
-	return sync.OnceFunc(func() { c.pins.Add(-1) })
+	return Pinned{s, c}
+}
+
+// Unpin ends Pin.
+func (p Pinned) Unpin() { p.c.pins.Add(-1) }
+
+// Key returns the key of the room. It shares its memory with the store.
+func (p Pinned) Key() RoomKey { return p.c.key }
+
+// Room is Store.Room for the pinned room.
+func (p Pinned) Room() (*Room, error) {
+	if r := p.c.room.Load(); r != nil {
+		return r, nil
+	}
+	return p.s.Room(p.c.key)
+}
+
+// Recent is Store.Recent for the pinned room.
+func (p Pinned) Recent(dst []*Entry, from, to uint64, limit, maxBytes int) (out []*Entry, ok bool) {
+	return p.c.recent(dst, from, to, limit, maxBytes)
 }
 
 // ErrNoRoom is returned if a room does not exist but is required.

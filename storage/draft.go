@@ -10,6 +10,7 @@ type draft struct {
 	head     Head
 	entries  []*Entry                  // appended by this batch, without gaps; those below head.First were trimmed again
 	members  map[string]command.Member // changed by this batch; Role "" = not a member any more
+	marks    []*draftMark              // changed by this batch; set when it is written
 	cids     []cidBySeq                // added by this batch, ascending
 	replaced map[uint64]*Entry         // other entries that this batch wrote, such as stubs, by seq
 	removed  map[uint64]*removedMessages
@@ -54,7 +55,7 @@ func (t *tx) member(d *draft, user string) command.Member {
 	if m, ok := d.members[user]; ok {
 		return m
 	}
-	m, err := d.cached.member(t.s, d.key, user)
+	m, err := d.cached.member(t.s, user)
 	if err != nil {
 		t.fail(err)
 	}
@@ -103,22 +104,19 @@ func (t *tx) writeDraft(d *draft) {
 
 // publish makes the draft visible to readers.
 func (d *draft) publish(tail *tailBudget) {
-	if !d.settingsChanged && !d.headChanged && d.members == nil && d.replaced == nil {
+	if !d.settingsChanged && !d.headChanged && d.members == nil && d.marks == nil && d.replaced == nil {
 		return
 	}
 	c := d.cached
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.settings, c.head = d.settings, d.head
-	if len(d.members) > 0 {
-		c.changes++
-		for u, m := range d.members {
-			c.cacheMember(u, m)
-		}
-	}
+	c.publishMembers(d)
 	c.addToTail(d.entries, d.head, tail)
 	for _, e := range d.replaced {
 		c.replace(e)
 	}
-	c.room.Store(newRoom(d.key, d.settings, d.head))
+	if d.settingsChanged || d.headChanged {
+		c.room.Store(newRoom(d.key, d.settings, d.head))
+	}
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"github.com/madang-chat/madang/storage/command"
-	"github.com/madang-chat/madang/storage/kv"
 )
 
 // Mark is the read position of a member in a room, and the newest entry delivered to one of their devices. Neither
@@ -59,7 +58,7 @@ type markOf struct {
 // draftMark is a mark with the changes of the current batch.
 type draftMark struct {
 	Mark
-	key     []byte
+	user    string
 	exists  bool // only members have a mark
 	changed bool
 }
@@ -70,15 +69,10 @@ func (t *tx) mark(d *draft, user string) *draftMark {
 	if m := t.draftMarks[k]; m != nil {
 		return m
 	}
-	m := &draftMark{key: markKey(d.key.NS, user, d.key.Room)}
-	if cached := t.s.marks[string(m.key)]; cached != nil {
-		m.Mark, m.exists = cached.Mark, cached.exists
-	} else if err := kv.View(t.s.db, m.key, func(b []byte) (err error) {
-		m.exists = true
-		m.Mark, err = decodeMark(b)
-		return err
-	}); err != nil {
-		t.fail(fmt.Errorf("mark of %q in room %q: %w", user, d.key.Room, err))
+	m := &draftMark{user: user}
+	var err error
+	if m.Mark, m.exists, err = d.cached.mark(t.s, user); err != nil {
+		t.fail(err)
 	}
 	t.draftMarks[k] = m
 	return m
@@ -86,26 +80,23 @@ func (t *tx) mark(d *draft, user string) *draftMark {
 
 func (m *draftMark) set(to Mark) { m.Mark, m.exists, m.changed = to, true, true }
 
-// marksKept limits the cached marks to about 5 MB. The map is cleared when it is full.
-const marksKept = 1 << 14
-
-// writeMarks writes the changed marks, each once per batch. It caches them, because the next message of a member needs
-// the mark again. So nothing else may write or delete a mark.
+// writeMarks writes the changed marks, each once per batch. Their rooms cache them, so nothing else may write or delete
+// a mark.
 func (t *tx) writeMarks() {
-	if len(t.s.marks) >= marksKept {
-		clear(t.s.marks)
-	}
-	for _, m := range t.draftMarks {
-		t.s.marks[string(m.key)] = m
-		switch {
-		case !m.changed:
+	for of, m := range t.draftMarks {
+		if !m.changed {
+			continue
+		}
+		d := of.room
+		d.marks = append(d.marks, m)
+		switch k := markKey(d.key.NS, m.user, d.key.Room); {
 		case !m.exists:
-			t.delUncached(m.key)
+			t.delUncached(k)
 		case t.level >= 2:
 			t.buf = m.appendTo(t.buf[:0])
-			t.setUncached(m.key, t.buf)
+			t.setUncached(k, t.buf)
 		default:
-			t.setUncached(m.key, encodeRecord(m.Mark))
+			t.setUncached(k, encodeRecord(m.Mark))
 		}
 	}
 }
@@ -181,18 +172,6 @@ func (t *tx) countUpTo(d *draft, seq uint64) uint64 {
 func (s *Store) Mark(k RoomKey, user string) (Mark, error) {
 	m, _, err := s.storedMark(k, user)
 	return m, err
-}
-
-// storedMark returns the mark of a member; ok is false for other users.
-func (s *Store) storedMark(k RoomKey, user string) (m Mark, ok bool, err error) {
-	b, err := s.read(markKey(k.NS, user, k.Room))
-	if b == nil || err != nil {
-		return m, false, err
-	}
-	if m, err = decodeMark(b); err != nil {
-		return m, false, fmt.Errorf("mark of %q in room %q: %w", user, k.Room, err)
-	}
-	return m, true, nil
 }
 
 // UserMarks calls f for each mark of the user, in byte order of the rooms, starting after the given name, until f

@@ -355,7 +355,7 @@ func (s *Store) Digest(k RoomKey) (Digest, error) {
 	return d, err
 }
 
-// LastMessage reads at most lastMessageReads entries, lastChunk of them at a time.
+// LastMessage reads at most lastMessageReads entries, first the newest and then lastChunk at a time.
 const (
 	lastMessageReads = 256
 	lastChunk        = 16
@@ -369,13 +369,16 @@ func (s *Store) LastMessage(k RoomKey) (last, edit *Entry, err error) {
 		return nil, nil, err
 	}
 	now := s.Now()
-	for before, looked := r.Head.Seq+1, 0; looked < lastMessageReads; {
-		es, err := s.EntriesBefore(k, before, lastChunk, int(^uint(0)>>1))
+	for before, looked, chunk := r.Head.Seq+1, 0, 1; looked < lastMessageReads; chunk = min(lastChunk, lastMessageReads-looked) {
+		es, err := s.EntriesBefore(k, before, chunk, int(^uint(0)>>1))
 		if err != nil || len(es) == 0 {
 			return nil, nil, err
 		}
 		for _, e := range slices.Backward(es) {
 			if e.Message() && e.Erased == 0 && (e.Expiry == 0 || e.Expiry > now) {
+				if e.Seq == r.Head.Seq { // an edit would be a later entry
+					return e, nil, nil
+				}
 				f, err := s.Fold(k, e.Seq)
 				if err == nil {
 					edit, err = s.EditOf(k, &f)

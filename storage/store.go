@@ -75,7 +75,6 @@ type Store struct {
 	nodes    map[string]nodeState         // numbering of commands; owned by Apply
 	clock    atomic.Pointer[func() int64] // see Clock
 	epochs   map[SessionID]uint64         // epochs of sessions that published recently; owned by Apply
-	marks    map[string]*draftMark        // recently used marks by their key; owned by Apply
 	accounts map[UserKey]*account         // recently active users, nil = the user does not exist; owned by Apply
 	feed     feed                         // guarded like meta
 	level    int                          // guarded like meta; see level.go
@@ -88,6 +87,8 @@ type Store struct {
 	scratchBuf, scratchJSON []byte // buffers for the next batch; owned by Apply
 
 	rooms     roomCache
+	users     userCache
+	blocked   *blockFilter // guarded like db
 	tail      tailBudget
 	tailBytes atomic.Int64 // limit of tail
 	plain     plainTail
@@ -236,7 +237,7 @@ func (s *Store) open(mustExist bool) error {
 	wal.SetDB(db)
 	s.nodes = map[string]nodeState{}
 	s.epochs = map[SessionID]uint64{}
-	s.marks = map[string]*draftMark{}
+	s.users.users = map[UserKey]*User{}
 	s.accounts = map[UserKey]*account{}
 	s.rooms.reset(s.opts.Rooms)
 	s.tail.reset(s.tailBytes.Load())
@@ -297,7 +298,7 @@ func (s *Store) load() error {
 	s.meta, s.feed, s.level = m, f, level
 	s.metaMu.Unlock()
 	s.chain.opened()
-	if err := errors.Join(s.loadPlain(), s.loadClaims()); err != nil {
+	if err := errors.Join(s.loadPlain(), s.loadClaims(), s.loadBlocks()); err != nil {
 		return err
 	}
 	return s.scanNodes(func(name string, st nodeState) { s.nodes[name] = st })

@@ -59,8 +59,8 @@ func TestSwap(t *testing.T) {
 	_, newer := twoStores(t, fs)
 	s := openOn(t, fs)
 	w := s.Watch()
-	unpin := s.Pin(room("r"))
-	defer unpin()
+	pinned := s.Pin(room("r"))
+	defer pinned.Unpin()
 	if r, err := s.Room(room("r")); err != nil || r.Head.Seq != 3 {
 		t.Fatalf("%+v, %v", r, err)
 	}

@@ -88,7 +88,7 @@ func TestCachedRoomsAreLimited(t *testing.T) {
 	s := openOn(t, vfs.NewMem(), func(o *Options) { o.Rooms = limit })
 	defer func() { _ = s.Close() }()
 	l := newLog(t, s)
-	unpin := s.Pin(room("pinned"))
+	pinned := s.Pin(room("pinned"))
 	l.done(say("pinned", "ann", "hi"))
 	for i := range 10 * limit {
 		l.done(say(fmt.Sprint("r", i), "ann", "hi"))
@@ -107,8 +107,7 @@ func TestCachedRoomsAreLimited(t *testing.T) {
 			t.Fatalf("room %d: head %+v", i, h)
 		}
 	}
-	unpin()
-	unpin()
+	pinned.Unpin()
 	if got := s.rooms.cached(room("pinned")).pins.Load(); got != 0 {
 		t.Fatalf("%d pins", got)
 	}

@@ -459,11 +459,8 @@ func removeNameFromNotification(tail []byte, user string) (next []byte, ok bool)
 // unblock removes the block that one user set from the record of the pair.
 func (t *tx) unblock(ns, by, other string) {
 	p := t.blockPair(ns, by, other)
-	if *p.setBy(by < other) = 0; p == (blockPair{}) {
-		t.del(blockPairKey(ns, by, other))
-		return
-	}
-	t.set(blockPairKey(ns, by, other), encodeRecord(p))
+	*p.setBy(by < other) = 0
+	t.setBlockPair(ns, by, other, p)
 }
 
 // deleted reports whether a user was deleted. Deleted users get no notifications and no requests.

@@ -9,7 +9,7 @@ import (
 	"github.com/madang-chat/madang/storage/kv"
 )
 
-// User is the data of a user as the log knows it. The caller owns the copy.
+// User is the data of a user as the log knows it.
 type User struct {
 	Key        UserKey
 	There      bool // has a profile; otherwise only data of logouts or of a deletion
@@ -48,16 +48,6 @@ func (u *User) InactiveReason() string {
 		return "the user is disabled"
 	}
 	return ""
-}
-
-// User returns the data of a user, or nil for an unknown user.
-func (s *Store) User(ns, user string) (*User, error) {
-	k := UserKey{NS: ns, User: user}
-	b, err := s.read(userKey(k))
-	if b == nil || err != nil {
-		return nil, err
-	}
-	return decodeUser(k, b)
 }
 
 func decodeUser(k UserKey, b []byte) (*User, error) {

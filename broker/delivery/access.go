@@ -19,13 +19,13 @@ func (w *worker) setAccess(cur *cursor, next uint64) {
 		if cur.accessUnknown {
 			next = cur.accessLostAt
 		} else {
-			next = min(max(cur.next, w.head(cur.room)+1), next)
+			next = min(max(cur.next, cur.room.head()+1), next)
 		}
 		if cur.next = cur.accessLostAt; cur.next < next {
 			w.skipTo(cur, next)
 		}
 		cur.next, cur.noAccess = next, false
-		if cur.accessUnknown && next <= w.head(cur.room) {
+		if cur.accessUnknown && next <= cur.room.head() {
 			w.fallBehind(cur)
 			cur.client.Wake()
 		}

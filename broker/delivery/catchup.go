@@ -71,7 +71,7 @@ func (w *worker) catchUp(cur *cursor) {
 	if cur.fetching || cur.noAccess || cur.beforeSuback || cur.client.resuming != nil {
 		return
 	}
-	head := w.head(cur.room)
+	head := cur.room.head()
 	w.skip(cur, head)
 	if cur.next > head {
 		w.caughtUp(cur, head)
@@ -81,7 +81,7 @@ func (w *worker) catchUp(cur *cursor) {
 		return
 	}
 	if len(cur.page) == 0 || cur.next < cur.page[0].Seq || cur.next > cur.page[len(cur.page)-1].Seq {
-		page, ok := w.p.cfg.Store.Recent(cur.page[:0], cur.room.key, cur.next, head, pageEntries, pageBytes)
+		page, ok := cur.room.stored.Recent(cur.page[:0], cur.next, head, pageEntries, pageBytes)
 		if !ok {
 			w.fetch(cur, head)
 			return
@@ -178,8 +178,8 @@ func (w *worker) skip(cur *cursor, head uint64) {
 // startOfNewest returns the lowest of the room's newest n seqs. Numbers that were never assigned do not count, since they are
 // no lag.
 func (w *worker) startOfNewest(r *room, n uint64) uint64 {
-	st, err := w.p.cfg.Store.Room(r.key)
-	if err != nil || st == nil {
+	st := r.state()
+	if st == nil {
 		return 0
 	}
 	return st.Head.StartOfNewest(n)

@@ -80,7 +80,7 @@ func (w *worker) reset() {
 			}
 			w.markPending(cur, cur.values, false)
 			w.sendStates(cur, nil)
-			if cur.next <= w.head(r) {
+			if cur.next <= r.head() {
 				w.fallBehind(cur)
 			}
 			cur.client.Wake()

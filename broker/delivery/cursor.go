@@ -12,7 +12,7 @@ import (
 type room struct {
 	key     storage.RoomKey
 	cursors []*cursor
-	unpin   func()
+	stored  storage.Pinned
 
 	// A sweep delivers the entries from first to swept to the cursors, in order.
 	sweeping   bool
@@ -70,11 +70,10 @@ type cursor struct {
 func (w *worker) roomOf(k storage.RoomKey) *room {
 	r := w.rooms[k]
 	if r == nil {
-		r = &room{key: k, unpin: w.p.cfg.Store.Pin(k)}
-		if st, err := w.p.cfg.Store.Room(k); err == nil && st != nil {
-			r.swept = st.Head.Seq
-		}
-		w.rooms[k] = r
+		stored := w.p.cfg.Store.Pin(k)
+		r = &room{key: stored.Key(), stored: stored}
+		r.swept = r.head()
+		w.rooms[r.key] = r
 		if k.IsRoom() {
 			w.p.cfg.Peers.Watch(live.PeerKey(k))
 		}
@@ -82,21 +81,26 @@ func (w *worker) roomOf(k storage.RoomKey) *room {
 	return r
 }
 
-func (w *worker) head(r *room) uint64 {
-	st, err := w.p.cfg.Store.Room(r.key)
-	if err != nil || st == nil {
-		return 0
+// state returns the room as the store has it now, nil if it does not exist or cannot be read.
+func (r *room) state() *storage.Room {
+	st, _ := r.stored.Room() // a store that cannot be read ends the node
+	return st
+}
+
+// head returns the seq of the room's newest entry.
+func (r *room) head() uint64 {
+	if st := r.state(); st != nil {
+		return st.Head.Seq
 	}
-	return st.Head.Seq
+	return 0
 }
 
 // headPos returns the position of the room's newest entry.
-func (w *worker) headPos(r *room) uint64 {
-	st, err := w.p.cfg.Store.Room(r.key)
-	if err != nil || st == nil {
-		return 0
+func (r *room) headPos() uint64 {
+	if st := r.state(); st != nil {
+		return st.Head.Pos
 	}
-	return st.Head.Pos
+	return 0
 }
 
 // attach gives c a cursor on the room that starts at next, or moves its existing cursor back to next. With next = 0 a
@@ -127,7 +131,7 @@ func (w *worker) attach(c *Subscriber, k storage.RoomKey, next uint64) *cursor {
 // position may be earlier.
 func (w *worker) newCursor(c *Subscriber, k storage.RoomKey, next uint64, readsAll bool) *cursor {
 	r := w.roomOf(k)
-	cur := &cursor{client: c, room: r, index: len(r.cursors), next: w.head(r) + 1, readsAll: readsAll}
+	cur := &cursor{client: c, room: r, index: len(r.cursors), next: r.head() + 1, readsAll: readsAll}
 	r.cursors = append(r.cursors, cur)
 	if c.cursors == nil {
 		c.cursors = map[storage.RoomKey]*cursor{}
@@ -202,7 +206,7 @@ func (w *worker) drop(cur *cursor) {
 	c.window.forget(cur)
 	if last == 0 {
 		delete(w.rooms, r.key)
-		r.unpin()
+		r.stored.Unpin()
 		if r.key.IsRoom() {
 			w.p.cfg.Peers.Unwatch(live.PeerKey(r.key))
 		}

@@ -90,7 +90,7 @@ func (w *worker) sendSync(cur *cursor, from, to uint64, gap, live bool) {
 		return
 	}
 	first := uint64(1)
-	if st, err := w.p.cfg.Store.Room(cur.room.key); err == nil && st != nil {
+	if st := cur.room.state(); st != nil {
 		first = st.Head.First
 	}
 	b := problem.AppendString([]byte(`{"room":`), cur.room.key.Room)

@@ -73,7 +73,7 @@ func (w *worker) joinAt(c *Subscriber, s start) *cursor {
 		if !reads {
 			w.declareMissed(cur, s.missed)
 		}
-	case cur.next <= w.head(cur.room):
+	case cur.next <= cur.room.head():
 		w.fallBehind(cur)
 	}
 	return cur

@@ -70,7 +70,7 @@ func (w *worker) lagBehind(cur *cursor, pos uint64) (seq uint64, changed bool) {
 	}
 	if seq > 0 {
 		withoutLag := max(pos, cur.startPos, cur.client.resumedPos)
-		if e, ok := w.p.cfg.Store.Recent(nil, cur.room.key, seq, seq, 1, 1); ok && len(e) == 1 && e[0].Pos > withoutLag {
+		if e, ok := cur.room.stored.Recent(nil, seq, seq, 1, 1); ok && len(e) == 1 && e[0].Pos > withoutLag {
 			seq = 0 // the session would get this entry in any case
 		}
 	}
@@ -99,7 +99,7 @@ func (w *worker) lag(cur *cursor) uint64 {
 			low = cur.accessLostAt
 		}
 	}
-	if low > w.head(cur.room) {
+	if low > cur.room.head() {
 		return 0
 	}
 	return low
@@ -134,7 +134,7 @@ func (w *worker) position(c *Subscriber, dispatched uint64) (left Position) {
 			continue
 		}
 		seq := w.lag(cur)
-		if seq == 0 && (began || w.headPos(cur.room) > left.Pos) {
+		if seq == 0 && (began || cur.room.headPos() > left.Pos) {
 			if seq = cur.next; cur.noAccess {
 				seq = cur.accessLostAt
 			}

@@ -30,8 +30,8 @@ func (w *worker) liveChanged(l *publish.Live, from *Subscriber, retained bool) {
 	if r == nil {
 		return
 	}
-	st, err := w.p.cfg.Store.Room(l.Room)
-	if err != nil || st == nil {
+	st := r.state()
+	if st == nil {
 		return
 	}
 	if st.LiveMS > 0 {

@@ -67,8 +67,8 @@ func (w *worker) flushPaced() {
 	now := w.p.cfg.Clock.Elapsed()
 	for _, r := range rooms {
 		r.values.paced = false
-		st, err := w.p.cfg.Store.Room(r.key)
-		if w.rooms[r.key] != r || err != nil || st == nil {
+		st := r.state()
+		if w.rooms[r.key] != r || st == nil {
 			continue
 		}
 		states := r.values.states.flush(now, st.StateMS, func(key string, by storage.StateWriter) { w.sendStateChange(r, key, by) })

@@ -77,8 +77,8 @@ func (w *worker) receipt(r *room, m *storage.MarkChange) {
 		return
 	}
 	r.values.lastReceipts[m.User] = lastReceipt{at: now}
-	st, err := w.p.cfg.Store.Room(r.key)
-	if err != nil || st == nil {
+	st := r.state()
+	if st == nil {
 		return
 	}
 	payload := toJSON(receipt{User: m.User, Display: w.p.displayOf(r.key.NS, m.User), Seq: m.Mark.Read, Delivered: m.Mark.Delivered})

@@ -89,7 +89,7 @@ func (w *worker) replayPositions(c *Subscriber, starts map[string]uint64) map[st
 
 // replay marks a cursor that was moved back at the client's request.
 func (w *worker) replay(cur *cursor) {
-	cur.replayTo = w.head(cur.room)
+	cur.replayTo = cur.room.head()
 	cur.lagStored, cur.lagSeq = cur.client.KeepsPosition(), 0 // the log has the requested start; the cursor may be before it
 	w.fallBehind(cur)
 	cur.announce = true
@@ -112,7 +112,7 @@ func (c *Subscriber) Replay(k storage.RoomKey, seq uint64) (head uint64, found b
 			return
 		}
 		if cur := c.w.attachExisting(c, k, seq); cur != nil {
-			head, found = c.w.head(cur.room), true
+			head, found = cur.room.head(), true
 		}
 	})
 	return head, found

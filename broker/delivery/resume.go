@@ -74,7 +74,7 @@ func (w *worker) resumeAt(c *Subscriber, s start) {
 	}
 	if cur.qos == 0 { // positions of QoS 0 are not stored
 		if cur.replayTo == 0 {
-			cur.next = w.head(cur.room) + 1
+			cur.next = cur.room.head() + 1
 			cur.from = cur.next
 		}
 		return

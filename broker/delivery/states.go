@@ -19,8 +19,8 @@ func (w *worker) stateChanged(n storage.StateName, by storage.StateWriter) {
 	if r == nil || r.values.stateReaders == 0 {
 		return
 	}
-	st, err := w.p.cfg.Store.Room(n.Room)
-	if err != nil || st == nil {
+	st := r.state()
+	if st == nil {
 		return
 	}
 	if st.StateMS > 0 {
@@ -131,8 +131,8 @@ type stateScan struct {
 // sendStates begins to send the state of a room. With s, the new subscription s gets it as retained. Without s, the
 // cursor gets all state that its filters cover.
 func (w *worker) sendStates(cur *cursor, s *Subscription) {
-	st, err := w.p.cfg.Store.Room(cur.room.key)
-	if cur.noAccess || cur.values&valueState == 0 || err != nil || st == nil || s != nil && st.States == 0 {
+	st := cur.room.state()
+	if cur.noAccess || cur.values&valueState == 0 || st == nil || s != nil && st.States == 0 {
 		return
 	}
 	if cur.scan != nil { // the running scan continues, so that it ends; a second scan follows

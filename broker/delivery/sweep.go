@@ -24,7 +24,7 @@ func (w *worker) beginSweep(r *room) {
 
 // extendSweep sets the sweep of a room to its new entries. It returns false without new entries.
 func (w *worker) extendSweep(r *room) bool {
-	head := w.head(r)
+	head := r.head()
 	r.sweeping = head > r.swept
 	if r.sweeping {
 		r.first, r.swept, r.nextCursor = r.swept+1, head, 0
@@ -58,7 +58,7 @@ func (w *worker) sweep() {
 // deliverSlice delivers the new entries of a room to the next of its cursors.
 func (w *worker) deliverSlice(r *room) {
 	first, head := r.first, r.swept
-	w.entries, _ = w.p.cfg.Store.Recent(w.entries[:0], r.key, first, head, math.MaxInt, maxJSONBytes)
+	w.entries, _ = r.stored.Recent(w.entries[:0], first, head, math.MaxInt, maxJSONBytes)
 	whole := uint64(len(w.entries)) == head-first+1
 	w.shared.reset()
 	for end := min(r.nextCursor+w.perSlice, len(r.cursors)); r.nextCursor < end; r.nextCursor++ {

@@ -129,8 +129,8 @@ func (w *worker) setValues(cur *cursor, v values) {
 }
 
 func (w *worker) metaOf(r *room) []byte {
-	st, err := w.p.cfg.Store.Room(r.key)
-	if err != nil || st == nil {
+	st := r.state()
+	if st == nil {
 		return nil
 	}
 	return w.p.cfg.Calls.Meta(st)
@@ -232,8 +232,8 @@ func (w *worker) sendTo(cur *cursor, name string, payload []byte, retain bool, m
 // A room without entries has no head.
 func (w *worker) loadHead(r *room) bool {
 	v := &r.values
-	st, err := w.p.cfg.Store.Room(r.key)
-	if err != nil || st == nil || st.Head.Seq == 0 || v.headLoading {
+	st := r.state()
+	if st == nil || st.Head.Seq == 0 || v.headLoading {
 		return false
 	}
 	of := headOf{st.Made, st.Head.First, st.Head.Seq}
@@ -259,7 +259,7 @@ func (w *worker) loadHead(r *room) bool {
 			if last != nil && last.Expiry != 0 || err != nil || rewrites != v.rewrites { // make it again next time
 				v.headOf.seq = 0
 			}
-			moved := w.head(r) != of.seq || rewrites != v.rewrites // a newer head is needed: waiting cursors queue for it again
+			moved := r.head() != of.seq || rewrites != v.rewrites // a newer head is needed: waiting cursors queue for it again
 			waiting := v.headWaiting
 			v.headWaiting = nil
 			for _, cur := range waiting {
