@@ -19,14 +19,14 @@ func TestFailedLookupOfAccessSkipsNothing(t *testing.T) {
 	guests := command.GuestNone
 	r.apply(t, &command.RoomSet{Room: room0, By: command.Actor{User: "olga"}, Guest: &guests})
 	r.w.call(func() {
-		if !reader.cursors[room0].accessUnknown {
+		if !reader.cursor(room0).accessUnknown {
 			t.Error("the worker has not looked again at who may read")
 		}
 	})
 	r.say(t, "1")
 	r.say(t, "2")
 	r.w.call(func() {
-		if lag := r.w.lag(reader.cursors[room0]); lag != 2 {
+		if lag := r.w.lag(reader.cursor(room0)); lag != 2 {
 			t.Errorf("the stored position would be at entry %d, want 2", lag)
 		}
 	})

@@ -106,10 +106,10 @@ func (p *Pool) startsAfter(ns string, rooms []string, pos uint64) ([]start, erro
 // roomsChanged gives the readers of $all/ cursors on changed rooms on which they have none yet.
 func (w *worker) roomsChanged(changed []storage.RoomKey) {
 	for ns, clients := range w.allRoomsReaders {
-		for c := range clients {
+		for c := range clients.All() {
 			var unknown []string
 			for _, k := range changed {
-				if k.NS == ns && k.IsRoom() && c.cursors[k] == nil && len(c.cursors)+len(unknown) < maxRoomsRead {
+				if k.NS == ns && k.IsRoom() && c.cursor(k) == nil && c.cursors.Len()+len(unknown) < maxRoomsRead {
 					unknown = append(unknown, k.Room)
 				}
 			}
@@ -125,7 +125,7 @@ func (w *worker) readMoreRooms(c *Subscriber, rooms []string) {
 	pos := c.allRoomsFrom
 	w.addCursors(c, func() ([]start, error) { return w.p.startsAfter(c.Session.NS, rooms, pos) }, func(starts []start) {
 		for _, s := range starts {
-			if cur := c.cursors[storage.RoomKey{NS: c.Session.NS, Room: s.room}]; cur != nil {
+			if cur := c.cursor(storage.RoomKey{NS: c.Session.NS, Room: s.room}); cur != nil {
 				w.markPending(cur, cur.values, false)
 				w.sendStates(cur, nil)
 			}

@@ -102,7 +102,7 @@ func (w *worker) fetch(cur *cursor, head uint64) {
 		w.post(func() {
 			cur.fetching = false
 			c := cur.client
-			if c.detached || c.cursors[k] != cur {
+			if cur.dropped {
 				return
 			}
 			if err != nil {

@@ -87,12 +87,12 @@ func (w *worker) reset() {
 		}
 	}
 	for _, clients := range w.joinedReaders {
-		for c := range clients {
+		for c := range clients.All() {
 			w.rejoin(c)
 		}
 	}
 	for _, clients := range w.allRoomsReaders {
-		for c := range clients {
+		for c := range clients.All() {
 			w.readAllRooms(c, w.p.cfg.Store.Pos(), nil)
 		}
 	}
@@ -100,7 +100,7 @@ func (w *worker) reset() {
 	w.resetSettings()
 	w.recheckWatchers("")
 	for _, clients := range w.presenceWatchersContacts {
-		for c := range clients {
+		for c := range clients.All() {
 			w.sendContacts(c)
 		}
 	}
@@ -119,7 +119,7 @@ func (w *worker) accessChanged(k storage.RoomKey) {
 func (w *worker) memberships(changes []storage.MemberChange) {
 	w.sharedRoomsChanged(changes)
 	for _, m := range changes {
-		for c := range w.joinedReaders[presence.User{NS: m.Room.NS, User: m.User}] {
+		for c := range w.joinedReaders.of(presence.User{NS: m.Room.NS, User: m.User}) {
 			if c.detached {
 				continue
 			}
@@ -127,7 +127,7 @@ func (w *worker) memberships(changes []storage.MemberChange) {
 				w.attach(c, m.Room, 0)
 				continue
 			}
-			if c.cursors[m.Room] == nil {
+			if c.cursor(m.Room) == nil {
 				if cur := w.attach(c, m.Room, max(m.Since, 1)); cur != nil {
 					w.fallBehind(cur)
 					w.markPending(cur, cur.values, true)

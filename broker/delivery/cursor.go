@@ -38,6 +38,7 @@ type cursor struct {
 	qos        byte // highest of the filters
 	matchesAll bool // every filter takes every type, without No Local: no need to match entries
 
+	dropped       bool   // it has ended; a read that was started for it has no effect
 	noAccess      bool   // the client may not read the room now
 	accessLostAt  uint64 // next when access ended; later entries are skipped and reported as a gap
 	accessUnknown bool   // the store could not say whether the client may read: the cursor continues at accessLostAt
@@ -83,7 +84,7 @@ func (w *worker) roomOf(k storage.RoomKey) *room {
 
 // state returns the room as the store has it now, nil if it does not exist or cannot be read.
 func (r *room) state() *storage.Room {
-	st, _ := r.stored.Room() // a store that cannot be read ends the node
+	st, _ := r.stored.Room() // Access reports the error, and stops the cursors
 	return st
 }
 
@@ -103,10 +104,13 @@ func (r *room) headPos() uint64 {
 	return 0
 }
 
+// cursor returns the client's cursor on a room, nil if it has none.
+func (c *Subscriber) cursor(k storage.RoomKey) *cursor { return c.cursors.Get(c.w.rooms[k]) }
+
 // attach gives c a cursor on the room that starts at next, or moves its existing cursor back to next. With next = 0 a
 // new cursor starts at the head and an existing one stays. attach returns nil when no filter of c covers the room.
 func (w *worker) attach(c *Subscriber, k storage.RoomKey, next uint64) *cursor {
-	cur := c.cursors[k]
+	cur := c.cursor(k)
 	filters := w.subscriptionsFor(c, k)
 	if len(filters) == 0 {
 		if cur != nil {
@@ -133,10 +137,7 @@ func (w *worker) newCursor(c *Subscriber, k storage.RoomKey, next uint64, readsA
 	r := w.roomOf(k)
 	cur := &cursor{client: c, room: r, index: len(r.cursors), next: r.head() + 1, readsAll: readsAll}
 	r.cursors = append(r.cursors, cur)
-	if c.cursors == nil {
-		c.cursors = map[storage.RoomKey]*cursor{}
-	}
-	c.cursors[k] = cur
+	c.cursors.Put(r, cur)
 	if c.subscribing != nil {
 		cur.beforeSuback, cur.startPos = true, math.MaxUint64
 		c.subscribing.held = append(c.subscribing.held, cur)
@@ -194,7 +195,8 @@ func (w *worker) drop(cur *cursor) {
 	if r.sweeping && moved != cur && cur.index < r.nextCursor && last >= r.nextCursor && moved.next <= r.swept {
 		w.leaveBehind(moved) // the sweep has already passed its new index
 	}
-	delete(c.cursors, r.key)
+	c.cursors.Delete(r)
+	cur.dropped = true
 	delete(w.recheckAt, cur)
 	w.setValues(cur, 0)
 	cur.filters = nil

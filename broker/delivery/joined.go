@@ -61,7 +61,7 @@ func (p *Pool) joinedStarts(c *Subscriber, pos uint64, replay *Subscription) (ou
 // joinAt gives c a cursor on a joined room. An existing cursor stays where it is, except for a replay.
 func (w *worker) joinAt(c *Subscriber, s start) *cursor {
 	k := storage.RoomKey{NS: c.Session.NS, Room: s.room}
-	next, reads := s.next, c.cursors[k] != nil
+	next, reads := s.next, c.cursor(k) != nil
 	if reads && !s.replay {
 		next = 0
 	}

@@ -55,7 +55,7 @@ func (w *worker) addLags(c *Subscriber, pos uint64, r *LagReport) {
 	if c.resuming != nil || c.joining > 0 {
 		r.Complete = min(r.Complete, owner.Epoch-1)
 	}
-	for _, cur := range c.cursors {
+	for _, cur := range c.cursors.All() {
 		if lag, changed := w.lagBehind(cur, pos); changed {
 			r.Lags = append(r.Lags, Lag{command.LagOf{Session: owner.Session, Epoch: owner.Epoch, Room: cur.room.key.Room, Seq: lag}, cur})
 		}
@@ -117,7 +117,7 @@ type Position struct {
 func (w *worker) position(c *Subscriber, dispatched uint64) (left Position) {
 	if s := c.resuming; s != nil { // not every room has its cursor: the session keeps its stored position
 		left = Position{Pos: s.Pos, Lag: slices.Clone(s.Lag)}
-		for _, cur := range c.cursors {
+		for _, cur := range c.cursors.All() {
 			if cur.startPos > 0 && cur.lagStored {
 				left.Lag = append(left.Lag, command.RoomSeq{Room: cur.room.key.Room, Seq: cur.next})
 			}
@@ -128,7 +128,7 @@ func (w *worker) position(c *Subscriber, dispatched uint64) (left Position) {
 	if c.joining > 0 {
 		left.Pos = min(left.Pos, c.joinPos)
 	}
-	for _, cur := range c.cursors {
+	for _, cur := range c.cursors.All() {
 		began := cur.lagStored && cur.startPos > left.Pos // the store would let the subscription begin later
 		if cur.qos == 0 || cur.noAccess && !began && !cur.accessUnknown {
 			continue

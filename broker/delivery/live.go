@@ -83,7 +83,7 @@ func (w *worker) sendMatched(c *Subscriber, filters []*Subscription, p *frame.Pu
 
 // sendLiveValues sends a new subscription the current live values, retained.
 func (w *worker) sendLiveValues(c *Subscriber, s *Subscription) {
-	for _, cur := range c.cursors {
+	for _, cur := range c.cursors.All() {
 		if !cur.noAccess && slices.Contains(cur.filters, s) {
 			w.sendLiveOf(cur, []*Subscription{s})
 		}

@@ -22,14 +22,14 @@ func (w *worker) marked(marks []storage.MarkChange) {
 		if err != nil || st == nil {
 			continue
 		}
-		if all := w.markReaders[presence.User{NS: m.Room.NS, User: m.User}]; len(all) > 0 {
+		if all := w.markReaders[presence.User{NS: m.Room.NS, User: m.User}]; all.Len() > 0 {
 			_, unread, err := w.p.cfg.Store.Unread(m.Room, m.User)
 			if err != nil {
 				w.p.log.Error("count unread messages", "room", m.Room.Room, "err", err)
 				continue
 			}
 			payload := toJSON(calls.ReadMark{Room: m.Room.Room, Seq: m.Mark.Read, Delivered: m.Mark.Delivered, Unread: unread})
-			for c := range all {
+			for c := range all.All() {
 				if !c.detached {
 					w.sendMe(c, topic.MeRead, payload, 0, nil)
 				}

@@ -78,7 +78,7 @@ func (w *worker) replayPositions(c *Subscriber, starts map[string]uint64) map[st
 	positions := make(map[string]uint64, len(starts))
 	for room, seq := range starts {
 		positions[room] = seq
-		if cur := c.cursors[storage.RoomKey{NS: c.Session.NS, Room: room}]; cur != nil {
+		if cur := c.cursor(storage.RoomKey{NS: c.Session.NS, Room: room}); cur != nil {
 			if lag := w.lag(cur); lag > 0 {
 				positions[room] = min(seq, lag)
 			}
@@ -120,7 +120,7 @@ func (c *Subscriber) Replay(k storage.RoomKey, seq uint64) (head uint64, found b
 
 // attachExisting moves a cursor back, if there is one.
 func (w *worker) attachExisting(c *Subscriber, k storage.RoomKey, next uint64) *cursor {
-	cur := c.cursors[k]
+	cur := c.cursor(k)
 	if cur == nil {
 		return nil
 	}

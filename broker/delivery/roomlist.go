@@ -39,7 +39,7 @@ const rowsPerBatch = 512
 
 // followRooms begins to send a client the changes of its user's list of rooms.
 func (w *worker) followRooms(c *Subscriber) {
-	if _, follows := w.lists.users[c.user()][c]; follows || !hooks.HasRooms(c.Identity()) {
+	if w.lists.users.has(c.user(), c) || !hooks.HasRooms(c.Identity()) {
 		return
 	}
 	w.lists.users.add(c.user(), c)
@@ -62,8 +62,13 @@ func (w *worker) loadRooms(c *Subscriber, all bool) {
 	w.p.read(func() {
 		var rooms []storage.RoomKey
 		err := w.p.eachRoom(c, func(r storage.UserRoom) error {
-			rooms = append(rooms, storage.RoomKey{NS: c.Session.NS, Room: r.Room})
-			return nil
+			k := storage.RoomKey{NS: c.Session.NS, Room: r.Room}
+			st, err := w.p.cfg.Store.Room(k)
+			if st != nil {
+				k = st.Key // all members share its memory
+			}
+			rooms = append(rooms, k)
+			return err
 		})
 		if err != nil {
 			w.p.log.Error("read room list", "user", c.Session.User, "err", err)
@@ -84,10 +89,7 @@ func (w *worker) loadRooms(c *Subscriber, all bool) {
 
 // list notes that a client's list has a room.
 func (w *worker) list(c *Subscriber, k storage.RoomKey) {
-	if _, follows := w.lists.users[c.user()][c]; !follows {
-		return
-	}
-	if _, listed := w.lists.rooms[k][c]; !listed {
+	if w.lists.users.has(c.user(), c) && !w.lists.rooms.has(k, c) {
 		w.lists.rooms.add(k, c)
 		c.listedRooms = append(c.listedRooms, k)
 	}
@@ -119,7 +121,7 @@ func (w *worker) listsChanged(changes []storage.ListChange, marks []storage.Mark
 }
 
 func (w *worker) roomOfUserDue(k storage.RoomKey, user string) {
-	for c := range w.lists.users[presence.User{NS: k.NS, User: user}] {
+	for c := range w.lists.users.of(presence.User{NS: k.NS, User: user}) {
 		w.roomDue(c, k)
 	}
 }
@@ -130,7 +132,7 @@ func (w *worker) roomDescribed(k storage.RoomKey, except string) {
 	for load := range w.lists.loads {
 		load.changed[k] = struct{}{}
 	}
-	for c := range w.lists.rooms[k] {
+	for c := range w.lists.rooms.of(k) {
 		if c.Session.User != except {
 			w.lists.due.add(k, c)
 		}
@@ -165,7 +167,7 @@ func (p *Pool) peerRenamed(u storage.UserKey) {
 // resetLists sends every client its whole list, after the store was replaced.
 func (w *worker) resetLists() {
 	for _, clients := range w.lists.users {
-		for c := range clients {
+		for c := range clients.All() {
 			for _, k := range c.listedRooms {
 				w.lists.due.add(k, c)
 			}
@@ -203,7 +205,7 @@ func (w *worker) makeRows() {
 // takeDueRows takes the rows of a batch, ordered by room.
 func (w *worker) takeDueRows() (batch []row) {
 	for k, clients := range w.lists.due {
-		for c := range clients {
+		for c := range clients.All() {
 			if len(batch) == rowsPerBatch {
 				return batch
 			}
@@ -263,7 +265,7 @@ func (w *worker) sendRow(r *row) {
 		c.rowsPending[r.room] = struct{}{}
 		return
 	}
-	if _, again := w.lists.due[r.room][c]; !r.Listed && !again {
+	if !r.Listed && !w.lists.due.has(r.room, c) {
 		w.unlist(c, r.room)
 	}
 	w.sendMe(c, topic.MeRooms, r.JSON, 0, nil)

@@ -28,7 +28,7 @@ func (w *worker) userSettingsChanged(changes []storage.SettingsChange) {
 	for i := range changes {
 		x := &changes[i]
 		var payload []byte
-		for c := range w.settingsReaders[presence.User(x.User)] {
+		for c := range w.settingsReaders.of(presence.User(x.User)) {
 			if c.detached || c.settings.due || c.settings.ver >= x.Ver {
 				continue // all settings, sent or due, include the change
 			}
@@ -70,7 +70,7 @@ func (w *worker) sendPendingSettings(c *Subscriber) {
 // resetSettings sends every client all settings, after the store was replaced.
 func (w *worker) resetSettings() {
 	for _, clients := range w.settingsReaders {
-		for c := range clients {
+		for c := range clients.All() {
 			c.settings.due = true
 			c.Wake()
 		}

@@ -167,7 +167,7 @@ func (w *worker) sendPendingStates(cur *cursor) bool {
 // readStates reads the next page of a room's state outside the worker, and sends it.
 func (w *worker) readStates(cur *cursor, scan *stateScan) {
 	scan.reading, scan.newer = true, nil
-	k, c, after := cur.room.key, cur.client, scan.after
+	k, after := cur.room.key, scan.after
 	w.p.read(func() {
 		var page []storage.StateValue
 		bytes, done := 0, true
@@ -182,7 +182,7 @@ func (w *worker) readStates(cur *cursor, scan *stateScan) {
 		}
 		w.post(func() {
 			scan.reading = false
-			if c.detached || c.cursors[k] != cur || cur.scan != scan {
+			if cur.dropped || cur.scan != scan {
 				return
 			}
 			for i := range page {

@@ -105,7 +105,7 @@ func (w *worker) startSubscriptions(c *Subscriber, r *Request) map[string]uint64
 		return nil
 	}
 	for room := range r.missed {
-		if c.cursors[storage.RoomKey{NS: c.Session.NS, Room: room}] != nil { // this connection has received them
+		if c.cursor(storage.RoomKey{NS: c.Session.NS, Room: room}) != nil { // this connection has received them
 			delete(r.missed, room)
 		}
 	}
@@ -149,8 +149,8 @@ func (w *worker) startSubscriptions(c *Subscriber, r *Request) map[string]uint64
 			c.allRoomsFrom = r.pos
 		}
 		if s.Filter.JoinedRooms() || s.Filter.AllRooms() {
-			for k := range c.cursors {
-				w.attach(c, k, 0)
+			for room := range c.cursors.All() {
+				w.attach(c, room.key, 0)
 			}
 		}
 	}
@@ -163,7 +163,7 @@ func (w *worker) startSubscriptions(c *Subscriber, r *Request) map[string]uint64
 func (w *worker) startCursor(c *Subscriber, k storage.RoomKey, covered bool) *cursor {
 	next := uint64(0)
 	switch {
-	case c.cursors[k] != nil:
+	case c.cursor(k) != nil:
 		return w.attach(c, k, 0)
 	case covered && c.resuming != nil:
 		return nil
@@ -205,7 +205,7 @@ func (w *worker) finishSubscribe(c *Subscriber, r *Request, pos uint64) {
 		}
 		for _, k := range c.logsOf(s) {
 			start := r.starts[k.Room]
-			if start == 0 && c.resuming != nil && c.cursors[k] == nil {
+			if start == 0 && c.resuming != nil && c.cursor(k) == nil {
 				continue // resume creates the cursor and sends the values
 			}
 			if cur := w.attach(c, k, start); cur != nil && start > 0 {
@@ -263,9 +263,9 @@ func (w *worker) unsubscribe(c *Subscriber, names []string) (codes []byte, forge
 		c.setSubs(slices.Delete(slices.Clone(c.subs), at, at+1))
 	}
 	w.leaveUnusedIndexes(c)
-	for k, cur := range c.cursors {
-		if w.attach(c, k, 0) == nil && cur.lagStored {
-			forget = append(forget, command.RoomSeq{Room: k.Room})
+	for r, cur := range c.cursors.All() {
+		if w.attach(c, r.key, 0) == nil && cur.lagStored {
+			forget = append(forget, command.RoomSeq{Room: r.key.Room})
 		}
 	}
 	return codes, forget

@@ -15,6 +15,7 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/small"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -62,7 +63,7 @@ type Subscriber struct {
 	counted      int64 // bytes of its queue in Pool.queuedBytes
 	subs         []*Subscription
 	me           map[string]*meFilters
-	cursors      map[storage.RoomKey]*cursor
+	cursors      small.Map[*room, *cursor]
 	behind       []*cursor
 	withPending  []*cursor // cursors with values to send
 	window       window
@@ -126,12 +127,12 @@ func (c *Subscriber) Detach(how presence.Ending) (left Position) {
 		if how != presence.Closed {
 			w.p.cfg.Presence.Interrupt(c.Online)
 		}
-		for _, cur := range c.cursors {
+		for _, cur := range c.cursors.All() {
 			w.drop(cur)
 		}
 		c.detached = true
 		w.p.queuedBytes.Add(-c.counted)
-		c.cursors, c.behind, c.withPending = nil, nil, nil
+		c.behind, c.withPending = nil, nil
 		c.setSubs(nil)
 		w.forget(c)
 		w.leaveUnusedIndexes(c)
@@ -244,8 +245,8 @@ const DisconnectGrace = 500 * time.Millisecond
 // RecheckRooms checks again which rooms the client may read, after its identity has changed.
 func (c *Subscriber) RecheckRooms() {
 	c.w.post(func() {
-		for k := range c.cursors {
-			if cur := c.w.attach(c, k, 0); cur != nil { // the user may have lost a role that gave access
+		for r := range c.cursors.All() {
+			if cur := c.w.attach(c, r.key, 0); cur != nil { // the user may have lost a role that gave access
 				c.w.setAccess(cur, cur.room.swept+1)
 			}
 		}

@@ -204,7 +204,7 @@ func (w *worker) recheckWatchers(ns string) {
 		if ns != "" && user.NS != ns {
 			continue
 		}
-		for c := range clients {
+		for c := range clients.All() {
 			w.checkMaySee(c, user.User, false)
 		}
 	}
@@ -214,12 +214,12 @@ func (w *worker) recheckWatchers(ns string) {
 func (w *worker) relationChanged(ns, one, two string) {
 	w.blockChanged(ns, one, two)
 	for _, pair := range [...][2]string{{one, two}, {two, one}} {
-		for c := range w.presenceWatchers[presence.User{NS: ns, User: pair[0]}] {
+		for c := range w.presenceWatchers.of(presence.User{NS: ns, User: pair[0]}) {
 			if c.Session.User == pair[1] {
 				w.checkMaySee(c, pair[0], false)
 			}
 		}
-		for c := range w.presenceWatchersContacts[presence.User{NS: ns, User: pair[0]}] {
+		for c := range w.presenceWatchersContacts.of(presence.User{NS: ns, User: pair[0]}) {
 			w.sendContacts(c, pair[1])
 		}
 	}
@@ -239,10 +239,10 @@ func (w *worker) sharedRoomsChanged(changes []storage.MemberChange) {
 		return
 	}
 	for _, m := range changes {
-		for c := range w.presenceWatchers[presence.User{NS: m.Room.NS, User: m.User}] {
+		for c := range w.presenceWatchers.of(presence.User{NS: m.Room.NS, User: m.User}) {
 			w.checkMaySee(c, m.User, false)
 		}
-		for c := range w.presenceWatchersNamed[presence.User{NS: m.Room.NS, User: m.User}] {
+		for c := range w.presenceWatchersNamed.of(presence.User{NS: m.Room.NS, User: m.User}) {
 			for user := range c.followed.named {
 				w.checkMaySee(c, user, false)
 			}
@@ -304,17 +304,17 @@ func (p *Pool) userPresence(k presence.User, devices int, active int64) calls.Us
 
 func (w *worker) userChanged(n *userChange) {
 	all := map[*Subscriber]struct{}{}
-	for c := range w.presenceWatchers[n.key] {
+	for c := range w.presenceWatchers.of(n.key) {
 		if l := c.followed.named[n.key.User]; l.may && (n.renamed || l.sent != n.devices) { // otherwise the client already has this state
 			all[c] = struct{}{}
 		}
 	}
 	for _, user := range n.known {
-		for c := range w.presenceWatchersContacts[presence.User{NS: n.key.NS, User: user}] {
+		for c := range w.presenceWatchersContacts.of(presence.User{NS: n.key.NS, User: user}) {
 			all[c] = struct{}{}
 		}
 	}
-	for c := range w.presenceWatchersAll[n.key.NS] {
+	for c := range w.presenceWatchersAll.of(n.key.NS) {
 		if mayReadAll(c.Identity()) {
 			all[c] = struct{}{}
 		}

@@ -171,7 +171,7 @@ func (w *worker) sendPending(c *Subscriber) {
 			c.withPending = nil
 		}
 		cur.listed = false
-		if c.cursors[cur.room.key] == cur && !cur.noAccess {
+		if !cur.dropped && !cur.noAccess {
 			w.sendPendingValues(cur)
 			if !w.sendPendingStates(cur) {
 				w.queuePending(cur)
@@ -264,7 +264,7 @@ func (w *worker) loadHead(r *room) bool {
 			v.headWaiting = nil
 			for _, cur := range waiting {
 				switch {
-				case cur.client.detached || cur.pending&valueHead == 0 || cur.noAccess || cur.client.cursors[r.key] != cur:
+				case cur.dropped || cur.pending&valueHead == 0 || cur.noAccess:
 				case moved:
 					w.queuePending(cur)
 				default:
@@ -338,11 +338,11 @@ func (w *worker) settingsChanged(k storage.RoomKey) {
 
 // sendRoomValues sends a new or resumed subscription the values of its rooms.
 func (w *worker) sendRoomValues(c *Subscriber, s *Subscription) {
-	for k, cur := range c.cursors {
+	for r, cur := range c.cursors.All() {
 		if !slices.Contains(cur.filters, s) {
 			continue
 		}
-		v := valuesOf(s, k)
+		v := valuesOf(s, r.key)
 		w.markPending(cur, v, true)
 		if v&valueState != 0 {
 			w.sendStates(cur, s)

@@ -67,23 +67,6 @@ type worker struct {
 	plain     *plain.Router
 }
 
-// index has subscribers by a key. A key without subscribers is not in the map.
-type index[K comparable] map[K]map[*Subscriber]struct{}
-
-func (x index[K]) add(k K, c *Subscriber) {
-	if x[k] == nil {
-		x[k] = map[*Subscriber]struct{}{}
-	}
-	x[k][c] = struct{}{}
-}
-
-func (x index[K]) remove(k K, c *Subscriber) {
-	delete(x[k], c)
-	if len(x[k]) == 0 {
-		delete(x, k)
-	}
-}
-
 func newWorker(p *Pool) *worker {
 	w := &worker{
 		p: p, wake: make(chan struct{}, 1), perSlice: sliceReaders,

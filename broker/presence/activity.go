@@ -21,7 +21,7 @@ func (t *Table) commitLast(u *localUser) {
 // lastActive returns when a user was last active on this node.
 func (u *localUser) lastActive() int64 {
 	at := u.active
-	for d := range u.devices {
+	for d := range u.devices.All() {
 		at = max(at, d.active.Load())
 	}
 	return at
@@ -51,7 +51,7 @@ func (t *Table) TakeActivity(all bool) (out []ActiveAt) {
 		at := u.lastActive()
 		out = append(out, ActiveAt{k, at})
 		u.committed.Store(max(u.committed.Load(), at))
-		if len(u.devices) == 0 && !u.waits && t.users[k] == u {
+		if u.devices.Len() == 0 && !u.waits && t.users[k] == u {
 			delete(t.users, k)
 		}
 	}

@@ -13,7 +13,7 @@ func (t *Table) LocalUsers(k storage.RoomKey, after string) []Online {
 	t.mu.Lock()
 	var out []Online
 	if r := t.rooms[k]; r != nil {
-		for u, devices := range r.users {
+		for u, devices := range r.users.All() {
 			if !u.guest && u.key.User > after {
 				out = append(out, Online{u.key.User, devices})
 			}

@@ -121,7 +121,7 @@ func (m *Sync) Page() []byte {
 			p.enqueue(item{room: true, ns: k.NS, name: k.Room})
 		}
 		for k, u := range t.users {
-			if !u.guest && len(u.devices) > 0 {
+			if !u.guest && u.devices.Len() > 0 {
 				p.enqueue(item{ns: k.NS, name: k.User})
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/madang-chat/madang/internal/small"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -71,7 +72,7 @@ type Device struct {
 type localUser struct {
 	key       User
 	guest     bool
-	devices   map[*Device]struct{}
+	devices   small.Set[*Device]
 	active    int64        // newest activity of devices that are gone
 	committed atomic.Int64 // newest activity that the log has, or is about to get
 	waits     bool         // is in Table.waiting
@@ -87,10 +88,10 @@ const (
 
 // localRoom is a room with devices of this node.
 type localRoom struct {
-	devices    map[*Device]reason
-	users      map[*localUser]int // number of their devices in the room
-	online     int                // number of users that are not guests
-	sendsNames bool               // this node sends the names of its users in the room to other nodes
+	devices    small.Map[*Device, reason]
+	users      small.Map[*localUser, int] // number of their devices in the room
+	online     int                        // number of users that are not guests
+	sendsNames bool                       // this node sends the names of its users in the room to other nodes
 }
 
 // New returns the table for one boot of a node. A device stays online for grace ms after its connection ended without a
@@ -122,7 +123,7 @@ func (t *Table) Connect(id storage.SessionID, guest bool, at int64) *Device {
 	if d == nil {
 		d = &Device{id: id, hash: hashOf(id.Client), user: t.localUser(User{id.NS, id.User}, guest)}
 		t.devices[id] = d
-		d.user.devices[d] = struct{}{}
+		d.user.devices.Add(d)
 		t.userChanged(d.user)
 	}
 	d.connected, d.interrupted = true, false
@@ -140,7 +141,7 @@ func (t *Table) Connect(id storage.SessionID, guest bool, at int64) *Device {
 func (t *Table) localUser(k User, guest bool) *localUser {
 	u := t.users[k]
 	if u == nil {
-		u = &localUser{key: k, guest: guest, devices: map[*Device]struct{}{}}
+		u = &localUser{key: k, guest: guest}
 		t.users[k] = u
 	}
 	return u
@@ -171,7 +172,7 @@ func (t *Table) DevicesOf(k User) (out []storage.SessionID) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if u := t.users[k]; u != nil {
-		for d := range u.devices {
+		for d := range u.devices.All() {
 			out = append(out, d.id)
 		}
 	}
@@ -244,10 +245,10 @@ func (t *Table) expire(d *Device) {
 	}
 	u := d.user
 	delete(t.devices, d.id)
-	delete(u.devices, d)
+	u.devices.Delete(d)
 	u.active = max(u.active, d.active.Load())
 	t.userChanged(u)
-	if len(u.devices) > 0 {
+	if u.devices.Len() > 0 {
 		return
 	}
 	if u.guest {
@@ -271,19 +272,20 @@ func (t *Table) Enter(d *Device, k storage.RoomKey) {
 	defer t.mu.Unlock()
 	r := t.rooms[k]
 	if r == nil {
-		r = &localRoom{devices: map[*Device]reason{}, users: map[*localUser]int{}}
+		r = &localRoom{}
 		t.rooms[k] = r
 	}
-	was := r.devices[d]
-	r.devices[d] = was | reads
+	was := r.devices.Get(d)
+	r.devices.Put(d, was|reads)
 	if was != 0 {
 		return
 	}
-	if r.users[d.user]++; r.users[d.user] == 1 && !d.user.guest {
+	others := r.users.Get(d.user)
+	if r.users.Put(d.user, others+1); others == 0 && !d.user.guest {
 		r.online++
 	}
 	t.roomChanged(k)
-	if len(r.devices) == 1 {
+	if r.devices.Len() == 1 {
 		r.sendsNames = t.startsNames(k)
 	}
 }
@@ -296,10 +298,10 @@ func (t *Table) Leave(d *Device, k storage.RoomKey) {
 	switch {
 	case r == nil:
 	case d.interrupted && !d.user.guest:
-		if was := r.devices[d]; was&kept == 0 {
+		if was := r.devices.Get(d); was&kept == 0 {
 			d.keptRooms = append(d.keptRooms, k)
 		}
-		r.devices[d] = kept
+		r.devices.Put(d, kept)
 	default:
 		t.leave(d, k, reads|kept)
 	}
@@ -308,21 +310,24 @@ func (t *Table) Leave(d *Device, k storage.RoomKey) {
 // leave removes reasons why a device is in a room. Without any reason left, the device leaves the room.
 func (t *Table) leave(d *Device, k storage.RoomKey, why reason) {
 	r := t.rooms[k]
-	if r == nil || r.devices[d] == 0 {
+	if r == nil || r.devices.Get(d) == 0 {
 		return
 	}
-	if r.devices[d] &^= why; r.devices[d] != 0 {
+	if left := r.devices.Get(d) &^ why; left != 0 {
+		r.devices.Put(d, left)
 		return
 	}
-	delete(r.devices, d)
-	if r.users[d.user]--; r.users[d.user] == 0 {
-		delete(r.users, d.user)
+	r.devices.Delete(d)
+	if others := r.users.Get(d.user) - 1; others > 0 {
+		r.users.Put(d.user, others)
+	} else {
+		r.users.Delete(d.user)
 		if !d.user.guest {
 			r.online--
 		}
 	}
 	t.roomChanged(k)
-	if len(r.devices) == 0 {
+	if r.devices.Len() == 0 {
 		delete(t.rooms, k)
 	}
 }

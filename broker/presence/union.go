@@ -63,9 +63,9 @@ type userPart struct {
 
 // devicesOf returns the devices of a user that are in a room, or with nil all of them on this node.
 func (u *localUser) devicesOf(r *localRoom) (out deviceSet) {
-	for d := range u.devices {
+	for d := range u.devices.All() {
 		switch {
-		case r != nil && r.devices[d] == 0:
+		case r != nil && r.devices.Get(d) == 0:
 		case len(out.hashes) == maxHashes:
 			out.more++
 		default:
@@ -82,9 +82,9 @@ func (t *Table) localPart(k storage.RoomKey) (e roomPart, ok bool) {
 	if r == nil {
 		return e, false
 	}
-	e = roomPart{connections: uint64(len(r.devices)), users: uint64(len(r.users)), online: uint64(r.online), hasNames: r.sendsNames}
+	e = roomPart{connections: uint64(r.devices.Len()), users: uint64(r.users.Len()), online: uint64(r.online), hasNames: r.sendsNames}
 	if r.sendsNames {
-		for u := range r.users {
+		for u := range r.users.All() {
 			if !u.guest {
 				e.names = append(e.names, namedUser{u.key.User, u.devicesOf(r)})
 			}
