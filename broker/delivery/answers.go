@@ -101,6 +101,18 @@ func (q *Answers) makeReady(a *Answer, f func(*Answer)) {
 	q.mu.Unlock()
 }
 
+// removeOnly removes an answer and returns true if no other is in the queue.
+func (q *Answers) removeOnly(a *Answer) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.closed || len(q.queue) != 1 || q.queue[0] != a {
+		return false
+	}
+	q.queue, q.bytes = nil, 0
+	q.wakeLocked()
+	return true
+}
+
 // PauseTimeout stops limits.ack_wait for the answer to a publish that the broker delays.
 func (q *Answers) PauseTimeout(a *Answer) { q.StartTimeout(a, 0) }
 

@@ -173,6 +173,9 @@ func (c *Subscriber) Acknowledged(a plain.Ack) {
 
 // SetAnswer makes an answer ready, with the log's result or a refusal. It does not block.
 func (c *Subscriber) SetAnswer(a *Answer, r command.Result, bad *problem.Problem) {
+	if bad == nil && a.Kind == 0 && a.Room == "" && c.Answers.removeOnly(a) {
+		return // nothing is sent for it, as for most typing and marks
+	}
 	c.Answers.makeReady(a, func(a *Answer) { a.result, a.Refusal = r, bad })
 	c.Wake()
 }

@@ -170,8 +170,12 @@ func (w *worker) round() {
 	for i, c := range w.touched {
 		c.touched = false
 		w.touched[i] = nil
-		if !c.detached {
+		switch {
+		case c.detached:
+		case c.Conn.Queued() > 0:
 			w.addFlush(c)
+		default:
+			w.account(c)
 		}
 	}
 	w.submit()
@@ -186,23 +190,38 @@ func (w *worker) round() {
 // entries.
 const sliceServed = 16
 
-// serveSome serves the clients that have waited longest. The clients in dirty join the end of the queue. So a thousand
-// clients that catch up at once take turns with the rooms, and live readers do not wait for all of them.
+// serveSome serves the clients in dirty that wait only for answers. The others join the end of a queue, whose first
+// clients are served too. So a thousand clients that catch up at once take turns with the rooms, and neither live readers
+// nor writers wait for all of them.
 func (w *worker) serveSome(dirty []*Subscriber) {
-	w.waiting = append(w.waiting, dirty...)
+	for _, c := range dirty {
+		if c.hasMuchDue() {
+			w.waiting = append(w.waiting, c)
+		} else {
+			w.serveQueued(c)
+		}
+	}
 	n := min(len(w.waiting), sliceServed)
 	if w.stopped {
 		n = len(w.waiting) // this is the last round
 	}
 	for i, c := range w.waiting[:n] {
 		w.waiting[i] = nil
-		c.queued.Store(false)
-		if !c.detached {
-			w.serve(c)
-		}
+		w.serveQueued(c)
 	}
 	if w.waiting = w.waiting[n:]; len(w.waiting) == 0 {
 		w.waiting = nil
+	}
+}
+
+// hasMuchDue reports whether serving the client may take longer than a few packets.
+func (c *Subscriber) hasMuchDue() bool {
+	return len(c.behind) > 0 || len(c.withPending) > 1 || c.subscribing != nil || len(c.followed.pending) > 1 || c.plain != nil
+}
+
+func (w *worker) serveQueued(c *Subscriber) {
+	if c.queued.Store(false); !c.detached {
+		w.serve(c)
 	}
 }
 
