@@ -192,8 +192,13 @@ func (w *worker) drop(cur *cursor) {
 	moved.index = cur.index
 	r.cursors[last] = nil
 	r.cursors = r.cursors[:last]
-	if r.sweeping && moved != cur && cur.index < r.nextCursor && last >= r.nextCursor && moved.next <= r.swept {
-		w.leaveBehind(moved) // the sweep has already passed its new index
+	if r.sweeping && moved != cur && cur.index < r.nextCursor && last >= r.nextCursor { // the sweep has passed its new index
+		if moved.next <= r.swept {
+			w.leaveBehind(moved)
+		}
+		if moved.sweepsHead() {
+			w.markPending(moved, valueHead, false)
+		}
 	}
 	c.cursors.Delete(r)
 	cur.dropped = true

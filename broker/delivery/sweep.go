@@ -28,7 +28,7 @@ func (w *worker) extendSweep(r *room) bool {
 	r.sweeping = head > r.swept
 	if r.sweeping {
 		r.first, r.swept, r.nextCursor = r.swept+1, head, 0
-		w.headMoved(r)
+		r.values.head.inSweep = w.mayRepeatHead(r)
 	}
 	return r.sweeping
 }
@@ -70,15 +70,16 @@ func (w *worker) deliverSlice(r *room) {
 				continue
 			}
 		}
-		if cur.behind {
-			continue // serve delivers to it, in its client's turn
-		}
-		if whole && cur.next == first && w.sendShared(cur) {
+		withHead := cur.sweepsHead()
+		switch {
+		case cur.behind: // serve delivers to it, in its client's turn
+		case whole && cur.next == first && !withHead && w.sendShared(cur):
 			cur.next = head + 1
-			continue
-		}
-		if !w.advance(cur, w.entries, head, math.MaxInt) {
+		case !w.advance(cur, w.entries, head, math.MaxInt):
 			w.leaveBehind(cur)
+		}
+		if withHead {
+			w.sendSweptHead(cur)
 		}
 	}
 	clear(w.entries)

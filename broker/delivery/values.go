@@ -3,7 +3,6 @@ package delivery
 import (
 	"encoding/json"
 	"slices"
-	"time"
 
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/broker/presence"
@@ -30,23 +29,14 @@ const (
 	valuesPending = valueMeta | valueHead | valuePresence | valueOccupancy // may wait until the socket has room
 )
 
-const (
-	headEvery  = time.Second // shortest time between two heads of a room
-	valuesTurn = 64          // values sent to one client before the next client gets its turn
-)
+// valuesTurn is how many values one client gets before the next client gets its turn.
+const valuesTurn = 64
 
 // roomValues is a worker's state of the values of a room. A subscriber takes a value while one of its filters covers it.
 type roomValues struct {
 	meta []byte // nil: not made yet
 
-	head        []byte // nil: not made yet
-	headOf      headOf
-	headReaders int   // cursors that take head
-	headSent    int64 // ms when head was last sent
-	headDue     bool  // head is to be sent again
-	headLoading bool  // the newest message is being read
-	headWaiting []*cursor
-	rewrites    uint64 // how often existing entries have changed, which head may contain
+	head roomHead
 
 	stateReaders int // cursors that take state
 	states       pace[storage.StateWriter]
@@ -64,13 +54,6 @@ type roomValues struct {
 	watchers int            // cursors that take presence or occupancy
 	online   *presence.Room // as the readers know it; nil = no watchers
 	roster   []byte         // payload of online; nil: not made yet
-}
-
-// headOf identifies the state from which a head was made. The room may since have been trimmed, or deleted and created
-// again.
-type headOf struct {
-	made       int64
-	first, seq uint64
 }
 
 // valuesOf returns the values of a room that a filter covers.
@@ -109,7 +92,7 @@ func (w *worker) setValues(cur *cursor, v values) {
 		of values
 		n  *int
 	}{
-		{valueHead, &r.values.headReaders},
+		{valueHead, &r.values.head.readers},
 		{valueReceipts, &r.values.receipts},
 		{valueState, &r.values.stateReaders},
 		{valueTally, &r.values.tallies},
@@ -192,12 +175,12 @@ func (w *worker) sendPendingValues(cur *cursor) {
 	w.sendRoomPresence(cur)
 	switch {
 	case cur.pending&valueHead == 0:
-	case w.loadHead(r):
-		w.sendValue(cur, topic.Head, valueHead, r.values.head)
-	case r.values.headLoading: // it is sent once it has been read
-		r.values.headWaiting = append(r.values.headWaiting, cur)
-	default: // the room has no entries
+	case r.head() == 0: // a room without entries has no head
 		cur.pending, cur.retained = 0, 0
+	case w.makeHead(r):
+		w.sendValue(cur, topic.Head, valueHead, r.values.head.payload)
+	default:
+		w.awaitHead(cur)
 	}
 }
 
@@ -226,96 +209,6 @@ func (w *worker) sendTo(cur *cursor, name string, payload []byte, retain bool, m
 	f := p.Encode(nil, c.Version)
 	w.send(c, &f, nil, 0)
 	return c.fits(&f)
-}
-
-// loadHead reports whether the room's head is ready. If not, it starts to read the newest message and to make the head.
-// A room without entries has no head.
-func (w *worker) loadHead(r *room) bool {
-	v := &r.values
-	st := r.state()
-	if st == nil || st.Head.Seq == 0 || v.headLoading {
-		return false
-	}
-	of := headOf{st.Made, st.Head.First, st.Head.Seq}
-	if v.head != nil && v.headOf == of {
-		return true
-	}
-	v.headLoading = true
-	rewrites := v.rewrites
-	w.p.read(func() {
-		last, edit, err := w.p.cfg.Store.LastMessage(r.key)
-		if err != nil {
-			w.p.log.Error("read the newest message", "room", r.key.Room, "err", err)
-		}
-		// If the room was deleted and created again meanwhile, its head must not contain a message of the old room.
-		now, readErr := w.p.cfg.Store.Room(r.key)
-		same := readErr == nil && now != nil && now.Made == of.made
-		if last != nil && (!same || last.Seq < now.Head.First) {
-			last, edit = nil, nil
-		}
-		w.post(func() {
-			v.headLoading = false
-			v.head, v.headOf = w.p.cfg.Calls.Head(st.Head, last, edit), of
-			if last != nil && last.Expiry != 0 || err != nil || rewrites != v.rewrites { // make it again next time
-				v.headOf.seq = 0
-			}
-			moved := r.head() != of.seq || rewrites != v.rewrites // a newer head is needed: waiting cursors queue for it again
-			waiting := v.headWaiting
-			v.headWaiting = nil
-			for _, cur := range waiting {
-				switch {
-				case cur.dropped || cur.pending&valueHead == 0 || cur.noAccess:
-				case moved:
-					w.queuePending(cur)
-				default:
-					w.sendValue(cur, topic.Head, valueHead, v.head)
-				}
-			}
-		})
-	})
-	return false
-}
-
-// headMoved sends head to the cursors that take it, at once or when a second has passed since the last time.
-func (w *worker) headMoved(r *room) {
-	v := &r.values
-	if v.headReaders == 0 || v.headDue {
-		return
-	}
-	if w.p.cfg.Clock.Exact()-v.headSent < headEvery.Milliseconds() {
-		v.headDue = true
-		w.headsDue = append(w.headsDue, r)
-		w.pacing.Store(true)
-		return
-	}
-	w.markHeadPending(r)
-}
-
-func (w *worker) markHeadPending(r *room) {
-	r.values.headSent = w.p.cfg.Clock.Exact()
-	for _, cur := range r.cursors {
-		w.markPending(cur, valueHead, false)
-	}
-}
-
-// rewritten sends head again after existing messages of the room have changed, since the newest may be among them.
-func (w *worker) rewritten(k storage.RoomKey) {
-	if r := w.rooms[k]; r != nil {
-		r.values.rewrites++
-		r.values.headOf.seq = 0
-		w.headMoved(r)
-	}
-}
-
-// flushHeads sends the heads whose second has passed.
-func (w *worker) flushHeads() {
-	due := w.headsDue
-	w.headsDue = nil
-	for _, r := range due {
-		if r.values.headDue = false; w.rooms[r.key] == r {
-			w.headMoved(r)
-		}
-	}
 }
 
 // settingsChanged sends meta to the cursors that take it, if it has changed.

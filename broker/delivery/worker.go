@@ -50,6 +50,7 @@ type worker struct {
 	touched     []*Subscriber
 	entries     []*storage.Entry
 	headsDue    []*room     // rooms whose head is sent once their second has passed
+	headLoads   []*headLoad // asked for in this round
 	tallies     []*room     // rooms with reactions or cheers to send
 	paced       []*room     // rooms with values that wait for their interval
 	pacing      atomic.Bool // paced, headsDue or receiptsDue is not empty
@@ -166,6 +167,7 @@ func (w *worker) round() {
 	w.sweep()
 	morePlain := w.plain.Step()
 	w.serveSome(dirty)
+	w.loadHeads()
 	w.inspectSome()
 	for i, c := range w.touched {
 		c.touched = false

@@ -1,0 +1,194 @@
+package delivery
+
+import (
+	"time"
+
+	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/storage"
+)
+
+// The head of a room shows its newest message. Mostly that is the entry that a sweep delivers, and the head then leaves
+// in the same send. Otherwise the message is read outside the worker, for many rooms at a time.
+
+// headEvery is the shortest time between two heads of a room.
+const headEvery = time.Second
+
+// roomHead is a worker's state of the value head of a room.
+type roomHead struct {
+	payload  []byte // nil: not made yet
+	of       headOf
+	sent     int64     // ms when it was last sent
+	load     *headLoad // nil = the newest message is not being read
+	readers  int       // cursors that take it
+	rewrites uint32    // how often existing entries have changed, which it may contain
+	due      bool      // it is to be sent again
+	inSweep  bool      // the current sweep sends it
+}
+
+// headOf identifies the state from which a head was made. The room may since have been trimmed, or deleted and created
+// again.
+type headOf struct {
+	made       int64
+	first, seq uint64
+}
+
+func headOfRoom(st *storage.Room) headOf { return headOf{st.Made, st.Head.First, st.Head.Seq} }
+
+// headLoad is a head that is made outside the worker.
+type headLoad struct {
+	room     *room
+	state    *storage.Room
+	rewrites uint32
+	waiting  []*cursor
+
+	payload []byte
+	lasts   bool // the payload is valid until the room changes
+}
+
+// makeHead reports whether the room's head is ready, and makes it if memory has all that it needs.
+func (w *worker) makeHead(r *room) bool {
+	h, st := &r.values.head, r.state()
+	if st == nil || h.load != nil {
+		return false
+	}
+	if h.payload != nil && h.of == headOfRoom(st) {
+		return true
+	}
+	var buf [1]*storage.Entry
+	newest, _ := r.stored.Recent(buf[:0], st.Head.Seq, st.Head.Seq, 1, 1)
+	if len(newest) == 0 || !newest[0].Message() || newest[0].Erased > 0 || newest[0].Expiry != 0 {
+		return false
+	}
+	h.payload, h.of = w.p.cfg.Calls.Head(st.Head, newest[0], nil), headOfRoom(st) // an edit would be a later entry
+	return true
+}
+
+// awaitHead sends a cursor the head of its room once the newest message has been read.
+func (w *worker) awaitHead(cur *cursor) {
+	r := cur.room
+	h := &r.values.head
+	if h.load == nil {
+		st := r.state()
+		if st == nil {
+			return
+		}
+		h.load = &headLoad{room: r, state: st, rewrites: h.rewrites}
+		w.headLoads = append(w.headLoads, h.load)
+	}
+	h.load.waiting = append(h.load.waiting, cur)
+}
+
+// loadHeads reads the heads that this round has asked for. So a client gets those of its rooms in one send.
+func (w *worker) loadHeads() {
+	loads := w.headLoads
+	if len(loads) == 0 {
+		return
+	}
+	w.headLoads = nil
+	w.p.read(func() {
+		for _, l := range loads {
+			w.p.readHead(l)
+		}
+		w.post(func() {
+			for _, l := range loads {
+				w.headLoaded(l)
+			}
+		})
+	})
+}
+
+func (p *Pool) readHead(l *headLoad) {
+	k := l.state.Key
+	last, edit, err := p.cfg.Store.LastMessage(k)
+	if err != nil {
+		p.log.Error("read the newest message", "room", k.Room, "err", err)
+	}
+	// If the room was deleted and created again meanwhile, its head must not contain a message of the old room.
+	now, readErr := p.cfg.Store.Room(k)
+	same := readErr == nil && now != nil && now.Made == l.state.Made
+	if last != nil && (!same || last.Seq < now.Head.First) {
+		last, edit = nil, nil
+	}
+	l.payload, l.lasts = p.cfg.Calls.Head(l.state.Head, last, edit), err == nil && (last == nil || last.Expiry == 0)
+}
+
+// headLoaded sends a head to the cursors that wait for it. If the room has changed meanwhile, they queue for a newer one.
+func (w *worker) headLoaded(l *headLoad) {
+	r := l.room
+	h := &r.values.head
+	moved := r.head() != l.state.Head.Seq || l.rewrites != h.rewrites
+	h.load, h.payload, h.of = nil, l.payload, headOfRoom(l.state)
+	if moved || !l.lasts {
+		h.payload = nil
+	}
+	for _, cur := range l.waiting {
+		switch {
+		case cur.dropped || cur.pending&valueHead == 0 || cur.noAccess:
+		case moved:
+			w.queuePending(cur)
+		default:
+			w.sendValue(cur, topic.Head, valueHead, l.payload)
+		}
+	}
+}
+
+// mayRepeatHead reports whether a changed head is to be sent now. Within a second of the last one it lets the head wait
+// for flushHeads.
+func (w *worker) mayRepeatHead(r *room) bool {
+	h := &r.values.head
+	if h.readers == 0 || h.due {
+		return false
+	}
+	now := w.p.cfg.Clock.Exact()
+	if now-h.sent < headEvery.Milliseconds() {
+		h.due = true
+		w.headsDue = append(w.headsDue, r)
+		w.pacing.Store(true)
+		return false
+	}
+	h.sent = now
+	return true
+}
+
+// headMoved sends head to the cursors that take it, at once or when a second has passed since the last time.
+func (w *worker) headMoved(r *room) {
+	if w.mayRepeatHead(r) {
+		for _, cur := range r.cursors {
+			w.markPending(cur, valueHead, false)
+		}
+	}
+}
+
+// sweepsHead reports whether the sweep of its room is to send the cursor the head.
+func (cur *cursor) sweepsHead() bool {
+	return cur.room.values.head.inSweep && cur.values&valueHead != 0
+}
+
+// sendSweptHead sends the head after the entries of a sweep, or lets it wait like any value.
+func (w *worker) sendSweptHead(cur *cursor) {
+	if !cur.behind && cur.pending == 0 && w.makeHead(cur.room) && w.hasRoom(cur.client) {
+		w.sendValue(cur, topic.Head, valueHead, cur.room.values.head.payload)
+	} else {
+		w.markPending(cur, valueHead, false)
+	}
+}
+
+// rewritten sends head again after existing messages of the room have changed, since the newest may be among them.
+func (w *worker) rewritten(k storage.RoomKey) {
+	if r := w.rooms[k]; r != nil {
+		r.values.head.rewrites++
+		r.values.head.payload = nil
+		w.headMoved(r)
+	}
+}
+
+// flushHeads sends the heads whose second has passed.
+func (w *worker) flushHeads() {
+	due := w.headsDue
+	w.headsDue = nil
+	for _, r := range due {
+		if r.values.head.due = false; w.rooms[r.key] == r {
+			w.headMoved(r)
+		}
+	}
+}
