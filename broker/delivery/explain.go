@@ -70,7 +70,7 @@ func (w *worker) sendMe(c *Subscriber, name string, payload []byte, qos byte, co
 	p := frame.Publish{
 		Topic: topic.MeTopic(c.Session.NS, name), Payload: payload, QoS: min(qos, s.qos), Correlation: correlation, Text: true, IDs: s.ids,
 	}
-	f := p.Encode(nil, c.Version)
+	f := w.encodeOnce(&p, c)
 	switch {
 	case !c.fits(&f):
 		if name != topic.MeError {

@@ -64,6 +64,18 @@ func (w *worker) encode(dst []byte, k storage.RoomKey, e *storage.Entry, version
 	return p.Encode(dst, version)
 }
 
+// encodeOnce encodes a packet for one send. The frame is valid until the next call.
+func (w *worker) encodeOnce(p *frame.Publish, c *Subscriber) frame.Frame {
+	if c.MaxPacket > 0 || len(p.Payload) > maxCopiedBytes/2 { // its refusal is another packet; the queue shares a large one
+		return p.Encode(nil, c.Version)
+	}
+	f := p.Encode(w.encoded[:0], c.Version)
+	if w.encoded = f.Bytes; len(f.Bytes) > maxCopiedBytes {
+		w.encoded = nil
+	}
+	return f
+}
+
 // secondsLeft returns the Message Expiry Interval of an entry, 0 = none.
 func (w *worker) secondsLeft(e *storage.Entry) uint32 {
 	if e.Expiry == 0 {

@@ -46,7 +46,7 @@ func (w *worker) liveChanged(l *publish.Live, from *Subscriber, retained bool) {
 func (w *worker) sendLiveToRoom(r *room, l *publish.Live, from *Subscriber, retained bool) {
 	for _, cur := range r.cursors {
 		c := cur.client
-		if cur.noAccess || c.Conn.Queued() >= w.p.queueRoom() || w.blocked(cur) {
+		if cur.values&valueLive == 0 || cur.noAccess || c.Conn.Queued() >= w.p.queueRoom() || w.blocked(cur) {
 			continue // at most once: a full socket misses it, and a block hides that the writer is online
 		}
 		w.sendLive(c, cur.filters, l, from, retained)
@@ -76,7 +76,7 @@ func (w *worker) sendMatched(c *Subscriber, filters []*Subscription, p *frame.Pu
 		}
 	}
 	if taken {
-		f := p.Encode(nil, c.Version)
+		f := w.encodeOnce(p, c)
 		w.send(c, &f, nil, 0)
 	}
 }
@@ -92,7 +92,7 @@ func (w *worker) sendLiveValues(c *Subscriber, s *Subscription) {
 
 // sendLiveOf sends the live values of a room that the filters take.
 func (w *worker) sendLiveOf(cur *cursor, filters []*Subscription) {
-	if w.blocked(cur) {
+	if cur.values&valueLive == 0 || w.blocked(cur) {
 		return
 	}
 	for _, l := range w.p.cfg.Live.In(cur.room.key, w.p.cfg.Clock.Now()) {

@@ -16,6 +16,7 @@ const receiptsEvery = time.Second // shortest time between two receipts of a mem
 
 // marked sends committed read marks to clients.
 func (w *worker) marked(marks []storage.MarkChange) {
+	defer w.gather()()
 	for i := range marks {
 		m := &marks[i]
 		st, err := w.p.cfg.Store.Room(m.Room)
@@ -28,14 +29,14 @@ func (w *worker) marked(marks []storage.MarkChange) {
 				w.p.log.Error("count unread messages", "room", m.Room.Room, "err", err)
 				continue
 			}
-			payload := toJSON(calls.ReadMark{Room: m.Room.Room, Seq: m.Mark.Read, Delivered: m.Mark.Delivered, Unread: unread})
+			w.payload = calls.ReadMark{Room: m.Room.Room, Seq: m.Mark.Read, Delivered: m.Mark.Delivered, Unread: unread}.AppendJSON(w.payload[:0])
 			for c := range all.All() {
 				if !c.detached {
-					w.sendMe(c, topic.MeRead, payload, 0, nil)
+					w.sendMe(c, topic.MeRead, w.payload, 0, nil)
 				}
 			}
 		}
-		if r := w.rooms[m.Room]; r != nil && r.values.receipts > 0 && hooks.HasReceipts(st) {
+		if r := w.rooms[m.Room]; r != nil && r.values.receipts.Len() > 0 && hooks.HasReceipts(st) {
 			w.receipt(r, m)
 		}
 	}
@@ -82,9 +83,9 @@ func (w *worker) receipt(r *room, m *storage.MarkChange) {
 		return
 	}
 	payload := toJSON(receipt{User: m.User, Display: w.p.displayOf(r.key.NS, m.User), Seq: m.Mark.Read, Delivered: m.Mark.Delivered})
-	for _, cur := range r.cursors {
+	for cur := range r.values.receipts.All() {
 		c := cur.client
-		if cur.noAccess || cur.values&valueReceipts == 0 || c.Conn.Queued() >= w.p.queueRoom() {
+		if cur.noAccess || c.Conn.Queued() >= w.p.queueRoom() {
 			continue // sent at most once: a client with a full socket misses it, and the next receipt replaces it
 		}
 		may, err := w.p.cfg.Visibility.ReadsReceipts(c.Identity(), st)

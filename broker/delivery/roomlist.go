@@ -193,6 +193,7 @@ func (w *worker) makeRows() {
 	w.p.read(func() {
 		w.p.fillRows(batch)
 		w.post(func() {
+			defer w.gather()()
 			w.lists.making = false
 			for i := range batch {
 				w.sendRow(&batch[i])

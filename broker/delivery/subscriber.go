@@ -57,6 +57,7 @@ type Subscriber struct {
 	index        int // in worker.clients
 	detached     bool
 	touched      bool  // has bytes queued in this round
+	gathering    bool  // is in worker.gathered
 	expiring     bool  // token_expiring was sent
 	sizeNoted    bool  // me/error has named the client's Maximum Packet Size
 	joining      int32 // filters whose joined rooms are being looked up

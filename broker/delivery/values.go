@@ -7,6 +7,7 @@ import (
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/broker/presence"
 	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/internal/small"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -25,6 +26,7 @@ const (
 	valueTally    // counts, sent as they come (tally.go)
 	valuePresence // users in the room (roompresence.go)
 	valueOccupancy
+	valueLive // sent as they come (live.go)
 
 	valuesPending = valueMeta | valueHead | valuePresence | valueOccupancy // may wait until the socket has room
 )
@@ -48,7 +50,7 @@ type roomValues struct {
 	cheer   map[string]uint64   // cheers that are still to be sent
 	tallied bool                // the room is in worker.tallies
 
-	receipts     int                    // cursors that take receipts
+	receipts     small.Set[*cursor]     // cursors that take receipts
 	lastReceipts map[string]lastReceipt // by member
 
 	watchers int            // cursors that take presence or occupancy
@@ -69,6 +71,9 @@ func valuesOf(s *Subscription, k storage.RoomKey) (v values) {
 	}
 	if s.Filter.MatchRoom(k.NS, k.Room, topic.Receipts) {
 		v |= valueReceipts
+	}
+	if s.Filter.ReadsLive() {
+		v |= valueLive
 	}
 	if s.Filter.ReadsState() {
 		v |= valueState
@@ -93,7 +98,6 @@ func (w *worker) setValues(cur *cursor, v values) {
 		n  *int
 	}{
 		{valueHead, &r.values.head.readers},
-		{valueReceipts, &r.values.receipts},
 		{valueState, &r.values.stateReaders},
 		{valueTally, &r.values.tallies},
 	} {
@@ -103,6 +107,11 @@ func (w *worker) setValues(cur *cursor, v values) {
 		if v&c.of != 0 {
 			*c.n++
 		}
+	}
+	if v&valueReceipts != 0 {
+		r.values.receipts.Add(cur)
+	} else if cur.values&valueReceipts != 0 {
+		r.values.receipts.Delete(cur)
 	}
 	w.watchRoom(r, cur.values, v)
 	cur.values = v
@@ -206,7 +215,7 @@ func (w *worker) sendTo(cur *cursor, name string, payload []byte, retain bool, m
 			p.IDs = append(p.IDs, s.ID)
 		}
 	}
-	f := p.Encode(nil, c.Version)
+	f := w.encodeOnce(&p, c)
 	w.send(c, &f, nil, 0)
 	return c.fits(&f)
 }

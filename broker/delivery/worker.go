@@ -56,6 +56,9 @@ type worker struct {
 	pacing      atomic.Bool // paced, headsDue or receiptsDue is not empty
 	scratch     []byte
 	user        []byte
+	payload     []byte
+	encoded     []byte // see encodeOnce
+	gathered    gathered
 	frames      frameCache
 	shared      sharedKinds
 	batch       sendBatch
@@ -169,6 +172,7 @@ func (w *worker) round() {
 	w.serveSome(dirty)
 	w.loadHeads()
 	w.inspectSome()
+	w.touchGathered()
 	for i, c := range w.touched {
 		c.touched = false
 		w.touched[i] = nil
@@ -182,7 +186,7 @@ func (w *worker) round() {
 	}
 	w.submit()
 	w.touched = w.touched[:0]
-	if morePlain || len(w.sweeping) > 0 || len(w.waiting) > 0 || w.inspected < len(w.clients) {
+	if morePlain || len(w.sweeping) > 0 || len(w.waiting) > 0 || len(w.gathered.due) > 0 || w.inspected < len(w.clients) {
 		w.signal() // the next round continues, together with the new inbox
 	}
 	w.sent.moveTo(&w.p.Stats)
@@ -240,9 +244,13 @@ func (w *worker) forget(c *Subscriber) {
 	w.inspected = min(w.inspected, last)
 }
 
-// touch notes that bytes are queued for c's socket. They are sent at the end of the round.
+// touch notes that bytes are queued for c's socket. They are sent at the end of the round, or later; see gather.
 func (w *worker) touch(c *Subscriber) {
-	if !c.touched {
+	switch {
+	case c.touched:
+	case w.gathered.on:
+		w.touchLater(c)
+	default:
 		c.touched = true
 		w.touched = append(w.touched, c)
 	}

@@ -2,6 +2,7 @@ package calls
 
 import (
 	"context"
+	"strconv"
 
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
@@ -24,6 +25,14 @@ type ReadMark struct {
 	Seq       uint64 `json:"seq"`
 	Delivered uint64 `json:"delivered"`
 	Unread    uint64 `json:"unread"` // messages of others after Seq that can still be read
+}
+
+// AppendJSON appends the JSON of the mark. A message causes one for each reader, so it needs no reflection.
+func (m ReadMark) AppendJSON(b []byte) []byte {
+	b = problem.AppendString(append(b, `{"room":`...), m.Room)
+	b = strconv.AppendUint(append(b, `,"seq":`...), m.Seq, 10)
+	b = strconv.AppendUint(append(b, `,"delivered":`...), m.Delivered, 10)
+	return append(strconv.AppendUint(append(b, `,"unread":`...), m.Unread, 10), '}')
 }
 
 // readMark returns the mark of a member, or that of the caller's inbox, from this node's store.

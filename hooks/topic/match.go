@@ -60,6 +60,9 @@ func (f Filter) MatchLive(ns, room, name, user string) bool {
 	return f.reads&readsLive != 0 && matchLevels(f.pattern, ns, "rooms", room, "live", name, user)
 }
 
+// ReadsLive reports whether the filter can match live values.
+func (f Filter) ReadsLive() bool { return f.reads&readsLive != 0 }
+
 // MatchState reports whether the filter matches that state key.
 func (f Filter) MatchState(ns, room, key string) bool {
 	return f.reads&readsState != 0 && matchLevels(f.pattern, ns, "rooms", room, "state", key)

@@ -1,0 +1,51 @@
+package delivery
+
+import "time"
+
+// A read mark causes several packets for one client: me/read, a row of its list, and receipts of each member. They are
+// made at different times, and nobody waits for them. So they stay in the socket's queue for a moment, and leave
+// together, or with the next packet that does not wait. The order of all packets stays the same.
+
+// gatherFor is how long such a packet waits at most, beside the work of the worker.
+const gatherFor = 20 * time.Millisecond
+
+// gathered has the clients whose queued bytes wait for more.
+type gathered struct {
+	on      bool // what is queued now may wait
+	waiting []*Subscriber
+	due     []*Subscriber // their time has passed
+	timer   *time.Timer
+}
+
+// gather lets the packets wait that are queued until end is called.
+func (w *worker) gather() (end func()) {
+	w.gathered.on = true
+	return func() { w.gathered.on = false }
+}
+
+// touchLater is touch for bytes that may wait.
+func (w *worker) touchLater(c *Subscriber) {
+	g := &w.gathered
+	if c.gathering {
+		return
+	}
+	c.gathering, g.waiting = true, append(g.waiting, c)
+	if g.timer == nil {
+		g.timer = time.AfterFunc(gatherFor, func() {
+			w.post(func() { g.due, g.waiting, g.timer = append(g.due, g.waiting...), nil, nil })
+		})
+	}
+}
+
+// touchGathered lets this round send to some of the clients whose time has passed. Messages pass between the rounds.
+func (w *worker) touchGathered() {
+	g := &w.gathered
+	n := min(len(g.due), sliceReaders)
+	for _, c := range g.due[:n] {
+		c.gathering = false
+		w.touch(c)
+	}
+	if g.due = g.due[n:]; len(g.due) == 0 {
+		g.due = nil
+	}
+}
