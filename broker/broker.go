@@ -52,6 +52,7 @@ type Broker struct {
 	connects       *gate.Connects
 	releases       gate.Releases
 	lastSeen       lastSeen
+	marks          waitingMarks
 	policy         atomic.Pointer[acl.Policy]
 	sys            sysState
 	startedAt      int64 // ms of now
@@ -59,9 +60,6 @@ type Broker struct {
 	mu     sync.Mutex
 	claims uint64 // highest claim number seen so far
 	cheers live.Cheers
-
-	marksMu sync.Mutex
-	marks   map[markKey]command.MarkOf // published and not proposed yet
 
 	linkSyncs map[string]context.CancelFunc // by node: stops sending it this node's claims and presence
 	sessions  map[storage.SessionID]*client // the one live connection of each device
@@ -92,8 +90,8 @@ func New(cfg Config) *Broker {
 	}
 	b := &Broker{
 		cfg: cfg, log: cfg.Logger, sessions: map[storage.SessionID]*client{}, clients: map[*client]struct{}{}, users: clientsByUser{},
-		inTransition: map[*client]uint64{}, marks: map[markKey]command.MarkOf{}, linkSyncs: map[string]context.CancelFunc{}, hashSeed: maphash.MakeSeed(),
-		claimSuffix: claimSuffix(cfg.Node),
+		inTransition: map[*client]uint64{}, linkSyncs: map[string]context.CancelFunc{}, hashSeed: maphash.MakeSeed(),
+		claimSuffix: claimSuffix(cfg.Node), marks: waitingMarks{byRoom: map[storage.RoomKey]*roomMarks{}, added: make(chan struct{}, 1)},
 	}
 	b.refusals = rate.Sometimes{First: 10, Interval: time.Second}
 	b.ctx, b.cancel = context.WithCancel(context.Background())
@@ -305,7 +303,7 @@ func (b *Broker) Stop(ctx context.Context) {
 	}
 	ended, cancel := context.WithCancel(ctx)
 	cancel() // propose marks and activity without waiting for the results
-	b.commitMarks(ended)
+	b.commitMarks(ended, 0)
 	late := 0
 	for _, c := range all {
 		select {

@@ -2,48 +2,94 @@ package broker
 
 import (
 	"context"
-	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/small"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// Published read marks are batched: every two seconds one command commits the newest mark of each member and room. A
-// PUBACK does not wait for that commit.
+// Published read marks wait for a second, and are then committed together. A PUBACK does not wait for that. The marks of
+// a room wait from the first of them on, so those that one message causes share a command, and their receipts a send.
+// Rooms become due one after the other. All marks at once would take the processors from the messages.
 
-// markEvery is the time between two commits of read marks.
-const markEvery = 2 * time.Second
+// A mark waits for markWait, and up to markShare longer for those of other rooms.
+const (
+	markWait  = time.Second
+	markShare = 100 * time.Millisecond
+)
 
-// markKey names the read mark of a user in a room.
-type markKey struct {
-	room storage.RoomKey
-	user string
+// waitingMarks are the marks that are published and not proposed yet. It is safe for concurrent use.
+type waitingMarks struct {
+	mu     sync.Mutex
+	byRoom map[storage.RoomKey]*roomMarks
+	queue  []*roomMarks  // oldest first
+	added  chan struct{} // gets a value when the queue is no longer empty
 }
 
-// addMark adds a published read mark to the next commit.
+// roomMarks has the newest mark of each member of a room.
+type roomMarks struct {
+	room   storage.RoomKey
+	since  time.Time
+	byUser small.Map[string, markSeqs]
+}
+
+type markSeqs struct{ read, delivered uint64 }
+
+// addMark adds a published read mark to the next commit of its room.
 func (b *Broker) addMark(m *command.MarkOf) {
-	b.marksMu.Lock()
-	defer b.marksMu.Unlock()
-	k := markKey{m.Room, m.User}
-	old := b.marks[k]
-	b.marks[k] = command.MarkOf{
-		Room: m.Room, User: m.User, Read: max(old.Read, m.Read), Delivered: max(old.Delivered, m.Delivered),
+	q := &b.marks
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	r := q.byRoom[m.Room]
+	if r == nil {
+		r = &roomMarks{room: m.Room, since: clock.Now()}
+		q.byRoom[m.Room] = r
+		if q.queue = append(q.queue, r); len(q.queue) == 1 {
+			select {
+			case q.added <- struct{}{}:
+			default:
+			}
+		}
 	}
+	old := r.byUser.Get(m.User)
+	r.byUser.Put(m.User, markSeqs{max(old.read, m.Read), max(old.delivered, m.Delivered)})
 }
 
-// commitMarks commits the marks published since the last call. When ctx has ended, it proposes them and does not wait
-// for the result.
-func (b *Broker) commitMarks(ctx context.Context) {
-	b.marksMu.Lock()
-	marks := b.marks
-	b.marks = map[markKey]command.MarkOf{}
-	b.marksMu.Unlock()
-	for some := range slices.Chunk(slices.Collect(maps.Values(marks)), perCommand) {
+// oldest returns since when the oldest mark waits. ok is false if none does.
+func (q *waitingMarks) oldest() (since time.Time, ok bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if len(q.queue) == 0 {
+		return since, false
+	}
+	return q.queue[0].since, true
+}
+
+// take removes the rooms whose first mark has waited for the given time, and returns their marks.
+func (q *waitingMarks) take(waited time.Duration) (marks []command.MarkOf) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for now := clock.Now(); len(q.queue) > 0 && now.Sub(q.queue[0].since) >= waited; q.queue = q.queue[1:] {
+		r := q.queue[0]
+		q.queue[0] = nil
+		delete(q.byRoom, r.room)
+		for user, m := range r.byUser.All() {
+			marks = append(marks, command.MarkOf{Room: r.room, User: user, Read: m.read, Delivered: m.delivered})
+		}
+	}
+	return marks
+}
+
+// commitMarks commits the marks that have waited for the given time. When ctx has ended, it proposes them and does not
+// wait for the result.
+func (b *Broker) commitMarks(ctx context.Context, waited time.Duration) {
+	for some := range slices.Chunk(b.marks.take(waited), perCommand) {
 		if _, err := command.Wait(ctx, b.cfg.Log, &command.Marks{Marks: some}); err != nil {
-			for i := range some { // they may be lost: the next commit contains them again
+			for i := range some { // they may be lost: a later commit contains them again
 				b.addMark(&some[i])
 			}
 		}
@@ -51,7 +97,21 @@ func (b *Broker) commitMarks(ctx context.Context) {
 }
 
 // commitMarksRegularly runs until the broker stops.
-func (b *Broker) commitMarksRegularly() { clock.Every(b.ctx, markEvery, b.commitMarks) }
+func (b *Broker) commitMarksRegularly() {
+	for {
+		var due <-chan time.Time
+		if since, ok := b.marks.oldest(); ok {
+			due = time.After(clock.Until(since.Add(markWait + markShare)))
+		}
+		select {
+		case <-b.ctx.Done():
+			return
+		case <-b.marks.added:
+		case <-due:
+			b.commitMarks(b.ctx, markWait)
+		}
+	}
+}
 
 // Read marks, lags of sessions and the last activity of users are collected for seconds. One command then commits them
 // for many clients.

@@ -177,7 +177,7 @@ func TestGatheredInPieces(t *testing.T) {
 		}
 		var running sync.WaitGroup
 		for what, commit := range map[string]func(context.Context){
-			"marks": b.commitMarks,
+			"marks": func(ctx context.Context) { b.commitMarks(ctx, 0) },
 			"times": func(ctx context.Context) { b.commitActive(ctx, true) },
 		} {
 			mark()
@@ -199,7 +199,7 @@ func TestGatheredInPieces(t *testing.T) {
 		ended, cancel := context.WithCancel(b.ctx)
 		cancel()
 		for range 2 { // without an outcome they are committed again
-			b.commitMarks(ended)
+			b.commitMarks(ended, 0)
 			if n := sizes(log.take()); !slices.Equal(n, []int{perCommand, perCommand, 1}) {
 				t.Errorf("when nobody waits: commands of %d", n)
 			}
