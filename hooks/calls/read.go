@@ -1,6 +1,7 @@
 package calls
 
 import (
+	"bytes"
 	"context"
 	"strconv"
 
@@ -109,6 +110,10 @@ func (c *Calls) ParseMark(id auth.Identity, room string, payload []byte) (comman
 	if err := hooks.RefuseGuest(id, "set read marks"); err != nil {
 		return command.MarkOf{}, err
 	}
+	if in, ok := parseUsualMark(payload); ok {
+		in.Room = room
+		return c.MarkOf(id, in)
+	}
 	var in struct {
 		Seq       uint64 `json:"seq"`
 		Delivered uint64 `json:"delivered"`
@@ -121,4 +126,27 @@ func (c *Calls) ParseMark(id auth.Identity, room string, payload []byte) (comman
 		return command.MarkOf{}, problem.New(problem.BadPayload, `A read mark must be {"seq":42}, or {"delivered":42}; %s.`, jsonFault(err))
 	}
 	return c.MarkOf(id, ReadInput{Room: room, Seq: in.Seq, Delivered: in.Delivered})
+}
+
+// parseUsualMark parses a mark as libraries write it: without spaces, and with seq before delivered. Marks are most of
+// what the clients of a messenger publish, and strictJSON takes fifty times as long. ok is false for any other payload.
+func parseUsualMark(b []byte) (in ReadInput, ok bool) {
+	if in.Seq, b, ok = cutNumber(b, `{"seq":`); !ok {
+		in.Delivered, b, ok = cutNumber(b, `{"delivered":`)
+	} else if len(b) > 1 {
+		in.Delivered, b, ok = cutNumber(b, `,"delivered":`)
+	}
+	return in, ok && string(b) == "}"
+}
+
+// cutNumber cuts a text and a positive number of at most 16 digits from the start of b. Without them it returns b.
+func cutNumber(b []byte, before string) (n uint64, rest []byte, ok bool) {
+	rest, ok = bytes.CutPrefix(b, []byte(before))
+	if !ok || len(rest) == 0 || rest[0] < '1' || rest[0] > '9' {
+		return 0, b, false
+	}
+	for digits := 0; digits < 16 && len(rest) > 0 && rest[0] >= '0' && rest[0] <= '9'; digits++ {
+		n, rest = n*10+uint64(rest[0]-'0'), rest[1:]
+	}
+	return n, rest, true
 }
