@@ -14,6 +14,7 @@ func (w *worker) setAccess(cur *cursor, next uint64) {
 		may = false
 	}
 	may = may || cur.readsAll
+	wasStopped := cur.noAccess
 	switch {
 	case cur.noAccess && may:
 		if cur.accessUnknown {
@@ -44,6 +45,9 @@ func (w *worker) setAccess(cur *cursor, next uint64) {
 		w.noteBanEnd(cur, err != nil)
 	}
 	w.setPresent(cur)
+	if cur.accessUnknown || wasStopped && may {
+		w.mayLag(cur)
+	}
 }
 
 // noteBanEnd records when to check the access of a cursor again. unknown means that the store could not say whether the

@@ -23,6 +23,7 @@ func (w *worker) fallBehind(cur *cursor) {
 		return
 	}
 	cur.behind, cur.since = true, w.p.cfg.Clock.Now()
+	w.mayLag(cur)
 	if cur.from == 0 {
 		cur.from = cur.next
 	}

@@ -54,6 +54,7 @@ type cursor struct {
 	collapsed     uint64 // entries skipped because a newer one has their collapse_key
 	leftOut       uint64 // first entry that was too large for the client and is not reported as a gap yet, 0 = none
 	dupUntil      uint64 // entries below may have been sent on an earlier connection
+	lagging       bool   // in worker.lagging
 	lagStored     bool   // the store has a lag for it
 	lagSeq        uint64 // that lag, 0 = not known
 	startPos      uint64 // position at which the store begins its subscription; math.MaxUint64 before the SUBACK
@@ -127,6 +128,7 @@ func (w *worker) attach(c *Subscriber, k storage.RoomKey, next uint64) *cursor {
 		}
 	}
 	w.setFilters(cur, filters)
+	w.mayLag(cur)
 	return cur
 }
 

@@ -156,7 +156,7 @@ func (w *worker) sendShared(cur *cursor) bool {
 			}
 		}
 		for i, at := range p.pids {
-			binary.BigEndian.PutUint16(p.bytes[at:], c.window.take(cur, w.entries[i].Seq))
+			binary.BigEndian.PutUint16(p.bytes[at:], w.packetID(c, cur, w.entries[i].Seq))
 		}
 	}
 	w.sent.add(p.count, p.count, len(p.bytes), p.payload)

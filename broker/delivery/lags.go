@@ -20,22 +20,33 @@ type LagReport struct {
 	Complete uint64 // newest epoch below those of all sessions whose cursors are incomplete
 }
 
-// sliceReported is how many clients a worker reports on before it continues with other work.
-const sliceReported = 256
+// A report looks only at the cursors that may lag, so a quiet room costs it nothing. A cursor joins that list when it gets
+// an entry to acknowledge, falls behind, is moved, or gets a stored lag. It leaves the list when a report finds none of that.
+
+// sliceReported is how many cursors a worker reports on before it continues with other work.
+const sliceReported = 1024
+
+// mayLag puts a cursor on the list for the next report.
+func (w *worker) mayLag(cur *cursor) {
+	if !cur.lagging && cur.client.KeepsPosition() {
+		cur.lagging = true
+		w.lagging = append(w.lagging, cur)
+	}
+}
 
 // LagReports reports how far the attached subscribers are behind pos, some of them at a time. It waits for the workers.
 func (p *Pool) LagReports(pos uint64) iter.Seq[*LagReport] {
 	return func(yield func(*LagReport) bool) {
 		for _, w := range p.workers {
-			var clients []*Subscriber // a copy, since w.clients may be reordered meanwhile
-			w.call(func() { clients = slices.Clone(w.clients) })
-			for some := range slices.Chunk(clients, sliceReported) {
+			var r LagReport
+			var cursors int
+			w.call(func() { r, cursors = w.beginReport() })
+			if !yield(&r) {
+				return
+			}
+			for ; cursors > 0; cursors -= sliceReported {
 				r := LagReport{Complete: ^uint64(0)}
-				w.call(func() {
-					for _, c := range some {
-						w.addLags(c, pos, &r)
-					}
-				})
+				w.call(func() { r.Lags = w.nextLags(pos, min(cursors, sliceReported)) })
 				if !yield(&r) {
 					return
 				}
@@ -44,22 +55,60 @@ func (p *Pool) LagReports(pos uint64) iter.Seq[*LagReport] {
 	}
 }
 
-// addLags adds a client to the report. It leaves out detached clients, whose position Detach has returned.
-func (w *worker) addLags(c *Subscriber, pos uint64, r *LagReport) {
-	if !c.KeepsPosition() || c.detached {
-		return
-	}
-	r.Stored++
-	owner := c.Owner()
-	c.takeAcks()
-	if c.resuming != nil || c.joining > 0 {
-		r.Complete = min(r.Complete, owner.Epoch-1)
-	}
-	for _, cur := range c.cursors.All() {
-		if lag, changed := w.lagBehind(cur, pos); changed {
-			r.Lags = append(r.Lags, Lag{command.LagOf{Session: owner.Session, Epoch: owner.Epoch, Room: cur.room.key.Room, Seq: lag}, cur})
+// beginReport returns a report without lags, and the number of cursors that may lag.
+func (w *worker) beginReport() (r LagReport, cursors int) {
+	r = LagReport{Stored: w.stored, Complete: ^uint64(0)}
+	for c := range w.incomplete.All() {
+		if c.detached || c.resuming == nil && c.joining == 0 {
+			w.incomplete.Delete(c)
+		} else {
+			r.Complete = min(r.Complete, c.Owner().Epoch-1)
 		}
 	}
+	unswept := slices.Clone(w.sweeping) // their cursors have not seen the new entries yet
+	for _, k := range w.roundGrown {
+		if room := w.rooms[k]; room != nil {
+			unswept = append(unswept, room)
+		}
+	}
+	for _, room := range unswept {
+		for _, cur := range room.cursors {
+			w.mayLag(cur)
+		}
+	}
+	return r, len(w.lagging)
+}
+
+// lacksCursors records that a client is being resumed, or given the rooms of a new filter.
+func (w *worker) lacksCursors(c *Subscriber) {
+	if c.KeepsPosition() {
+		w.incomplete.Add(c)
+	}
+}
+
+// nextLags returns the changed lags of the first n cursors on the list. Those that may still lag go to its end. Dropped
+// ones are left out: Detach or an UNSUBSCRIBE has returned their position.
+func (w *worker) nextLags(pos uint64, n int) (lags []Lag) {
+	n = min(n, len(w.lagging))
+	some := w.lagging[:n]
+	w.lagging = w.lagging[n:]
+	for _, cur := range some {
+		if cur.lagging = false; cur.dropped {
+			continue
+		}
+		cur.client.takeAcks()
+		if lag, changed := w.lagBehind(cur, pos); changed {
+			owner := cur.client.Owner()
+			lags = append(lags, Lag{command.LagOf{Session: owner.Session, Epoch: owner.Epoch, Room: cur.room.key.Room, Seq: lag}, cur})
+		}
+		if cur.behind || cur.lagStored || cur.accessUnknown || w.lag(cur) > 0 {
+			w.mayLag(cur)
+		}
+	}
+	if clear(some); len(w.lagging) == 0 {
+		w.lagging = nil
+	}
+	return lags
 }
 
 // lagBehind returns the lag to store for a cursor (0 = none), and whether it differs from the stored one.
@@ -81,10 +130,16 @@ func (w *worker) lagBehind(cur *cursor, pos uint64) (seq uint64, changed bool) {
 	return seq, true
 }
 
+// noteStoredLag records that the store has a lag for the cursor. seq is that lag, 0 = not known.
+func (w *worker) noteStoredLag(cur *cursor, seq uint64) {
+	cur.lagStored, cur.lagSeq = cur.client.KeepsPosition(), seq
+	w.mayLag(cur)
+}
+
 // Retry makes the next report contain the lag again, because the log may not have taken it. It does not block.
 func (l *Lag) Retry() {
 	cur := l.cur
-	cur.client.w.post(func() { cur.lagStored, cur.lagSeq = true, 0 })
+	cur.client.w.post(func() { cur.client.w.noteStoredLag(cur, 0) })
 }
 
 // lag returns the lowest seq that the client has not acknowledged. It returns 0 if all are acknowledged, or if the

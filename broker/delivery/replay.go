@@ -90,7 +90,7 @@ func (w *worker) replayPositions(c *Subscriber, starts map[string]uint64) map[st
 // replay marks a cursor that was moved back at the client's request.
 func (w *worker) replay(cur *cursor) {
 	cur.replayTo = cur.room.head()
-	cur.lagStored, cur.lagSeq = cur.client.KeepsPosition(), 0 // the log has the requested start; the cursor may be before it
+	w.noteStoredLag(cur, 0) // the log has the requested start; the cursor may be before it
 	w.fallBehind(cur)
 	cur.announce = true
 	cur.from = cur.next

@@ -26,6 +26,7 @@ func (w *worker) resume(c *Subscriber, sess *storage.Session) {
 	}
 	c.resuming, c.sentPos, c.sentUntil = sess, sess.Pos, sess.SentUntil
 	c.resumedPos = sess.Pos
+	w.lacksCursors(c)
 	for _, s := range c.subs {
 		c.resumedPos = max(c.resumedPos, s.pos)
 	}

@@ -73,11 +73,19 @@ func (w *worker) send(c *Subscriber, f *frame.Frame, cur *cursor, seq uint64) {
 		c.Conn.Queue(f.Bytes, len(f.Bytes) > maxCopiedBytes)
 	} else {
 		w.scratch = append(w.scratch[:0], f.Bytes...)
-		binary.BigEndian.PutUint16(w.scratch[f.PacketID:], c.window.take(cur, seq))
+		binary.BigEndian.PutUint16(w.scratch[f.PacketID:], w.packetID(c, cur, seq))
 		c.Conn.Queue(w.scratch, false)
 	}
 	w.sent.add(1, 1, len(f.Bytes), f.Payload)
 	w.touch(c)
+}
+
+// packetID gives a delivery its place in the window. cur is nil if it is not an entry.
+func (w *worker) packetID(c *Subscriber, cur *cursor, seq uint64) uint16 {
+	if cur != nil {
+		w.mayLag(cur)
+	}
+	return c.window.take(cur, seq)
 }
 
 // queueControl queues a packet that is not a PUBLISH.

@@ -136,7 +136,7 @@ func (w *worker) startSubscriptions(c *Subscriber, r *Request) map[string]uint64
 				if _, replayed := positions[k.Room]; !replayed {
 					positions[k.Room] = cur.next
 				}
-				cur.lagStored, cur.lagSeq = true, positions[k.Room]
+				w.noteStoredLag(cur, positions[k.Room])
 			}
 		}
 		if s.Filter.JoinedRooms() {
@@ -144,6 +144,7 @@ func (w *worker) startSubscriptions(c *Subscriber, r *Request) map[string]uint64
 				c.joinPos = r.pos
 			}
 			r.joining++
+			w.lacksCursors(c)
 		}
 		if s.Filter.AllRooms() {
 			c.allRoomsFrom = r.pos

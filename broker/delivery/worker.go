@@ -7,6 +7,7 @@ import (
 	"github.com/madang-chat/madang/broker/plain"
 	"github.com/madang-chat/madang/broker/presence"
 	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/internal/small"
 	"github.com/madang-chat/madang/internal/trace"
 	"github.com/madang-chat/madang/storage"
 )
@@ -44,8 +45,12 @@ type worker struct {
 
 	lists       roomLists
 	rooms       map[storage.RoomKey]*room
-	recheckAt   map[*cursor]int64 // cursors without access, and the log time at which to check it again
-	clients     []*Subscriber     // in no order; Subscriber.index is the index
+	recheckAt   map[*cursor]int64      // cursors without access, and the log time at which to check it again
+	clients     []*Subscriber          // in no order; Subscriber.index is the index
+	stored      int                    // clients that keep a position
+	incomplete  small.Set[*Subscriber] // of these, all that may lack cursors
+	lagging     []*cursor              // see mayLag
+	roundGrown  []storage.RoomKey      // rooms with new entries whose sweep begins after the tasks of this round
 	receiptsDue []dueReceipt
 	touched     []*Subscriber
 	entries     []*storage.Entry
@@ -155,18 +160,20 @@ func (w *worker) run() {
 
 func (w *worker) round() {
 	w.mu.Lock()
-	tasks, grown, dirty := w.tasks, w.grown, w.dirty
+	tasks, dirty := w.tasks, w.dirty
+	w.roundGrown = w.grown
 	w.tasks, w.grown, w.dirty = nil, nil, nil
 	w.mu.Unlock()
 	for _, f := range tasks {
 		f()
 	}
-	for _, k := range grown {
+	for _, k := range w.roundGrown {
 		if r := w.rooms[k]; r != nil {
 			trace.Mark(trace.Wake)
 			w.beginSweep(r)
 		}
 	}
+	w.roundGrown = nil
 	w.sweep()
 	morePlain := w.plain.Step()
 	w.serveSome(dirty)
@@ -237,6 +244,9 @@ func (w *worker) forget(c *Subscriber) {
 	if last < 0 || c.index > last || w.clients[c.index] != c {
 		return
 	}
+	if c.KeepsPosition() {
+		w.stored--
+	}
 	moved := w.clients[last]
 	w.clients[c.index], moved.index = moved, c.index
 	w.clients[last] = nil
@@ -260,6 +270,9 @@ func (w *worker) touch(c *Subscriber) {
 func (w *worker) adopt(c *Subscriber, sess *storage.Session) {
 	c.index = len(w.clients)
 	w.clients = append(w.clients, c)
+	if c.KeepsPosition() {
+		w.stored++
+	}
 	w.touch(c)
 	if sess == nil {
 		return
