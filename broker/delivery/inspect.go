@@ -2,6 +2,7 @@ package delivery
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/madang-chat/madang/broker/frame"
@@ -14,67 +15,88 @@ import (
 // expiringNotice is how long before its token expires a client gets a notice on me/error.
 const expiringNotice = 60 * time.Second
 
-// sliceInspected is how many clients are inspected in one round of the worker. They take well below a millisecond.
-const sliceInspected = 256
+// sliceTicked is how many plain sessions get their tick in one round of the worker. They take well below a millisecond.
+const sliceTicked = 256
 
-// inspect starts the periodic checks of all clients: keep-alive, publishes without an outcome, stalled sockets and
-// expiring tokens. It runs once a second.
-func (w *worker) inspect() {
-	w.inspected = 0
-	w.recheckBans()
-}
-
-// inspectSome checks the next clients. A client whose index in the list changes meanwhile may be left out until the
-// next second.
-func (w *worker) inspectSome() {
-	end := min(w.inspected+sliceInspected, len(w.clients))
-	for ; w.inspected < end; w.inspected++ {
-		if c := w.clients[w.inspected]; !c.detached && c.reason.Load() == 0 {
-			w.inspectOne(c)
+// Inspect does the periodic checks of all subscribers: keep-alive, publishes without an outcome, stalled sockets and
+// expiring tokens. Call it once a second. It runs in the caller's goroutine, so that no delivery waits for it.
+func (p *Pool) Inspect() {
+	for _, w := range p.workers {
+		w.post(w.everySecond)
+		w.clientsMu.Lock()
+		clients := slices.Clone(w.clients)
+		w.clientsMu.Unlock()
+		for _, c := range clients {
+			if c.reason.Load() == 0 {
+				p.inspect(c)
+			}
 		}
 	}
 }
 
-func (w *worker) inspectOne(c *Subscriber) {
-	now, l := w.p.cfg.Clock.Now(), w.p.limits.Load()
+// everySecond does the periodic work that needs the worker.
+func (w *worker) everySecond() {
+	w.recheckBans()
+	if len(w.toTick) > 0 {
+		return
+	}
+	for c := range w.withPlain.All() {
+		w.toTick = append(w.toTick, c)
+	}
+}
+
+// tickSome lets the next plain sessions save their progress.
+func (w *worker) tickSome() {
+	n := min(len(w.toTick), sliceTicked)
+	for _, c := range w.toTick[:n] {
+		if !c.detached && c.reason.Load() == 0 {
+			c.plain.Tick()
+		}
+	}
+	if w.toTick = w.toTick[n:]; len(w.toTick) == 0 {
+		w.toTick = nil
+	}
+}
+
+func (p *Pool) inspect(c *Subscriber) {
+	now, l := p.cfg.Clock.Now(), p.limits.Load()
 	// MQTT 5, 3.1.2.10: one and a half times the keep-alive.
 	if c.KeepAlive > 0 && !c.ReadPaused.Load() && now-c.LastRead.Load() > (c.KeepAlive*3/2).Milliseconds() {
 		c.Disconnect(frame.ReasonKeepAlive)
 		return
 	}
 	if since := c.Answers.oldest(); since != 0 && l.AckWait > 0 && now-since > l.AckWait.Milliseconds() {
-		w.p.Stats.Unknown.Add(1)
-		w.p.cfg.Refusals.Add(limit.AckWait)
+		p.Stats.Unknown.Add(1)
+		p.cfg.Refusals.Add(limit.AckWait)
 		why := fmt.Sprintf("a publish had no outcome for %v; send it again (%s)", l.AckWait, limit.AckWait)
 		c.DisconnectWith(frame.ReasonServerBusy, "", why)
 		return
 	}
 	if l.Stalled > 0 && c.Conn.StalledFor() > l.Stalled {
-		w.p.Stats.Stalled.Add(1)
-		w.p.cfg.Refusals.Add(limit.Stalled)
+		p.Stats.Stalled.Add(1)
+		p.cfg.Refusals.Add(limit.Stalled)
 		c.reason.CompareAndSwap(0, frame.ReasonQuota+1)
 		_ = c.Conn.Close()
 		return
 	}
-	if c.plain != nil {
-		c.plain.Tick()
-	}
-	w.inspectToken(c)
+	c.inspectToken()
 }
 
-func (w *worker) inspectToken(c *Subscriber) {
-	id := c.Identity()
-	if id.Expires.IsZero() {
+func (c *Subscriber) inspectToken() {
+	expires := c.ID.Load().Expires
+	if expires.IsZero() {
 		return
 	}
-	switch left := clock.Until(id.Expires); {
+	switch left := clock.Until(expires); {
 	case left <= 0:
 		c.Disconnect(frame.ReasonTokenExpired)
 	case left > expiringNotice:
-		c.expiring = false
-	case !c.expiring && c.wants(topic.MeError) != nil: // without a subscription to me/error, check again later
-		c.expiring = true
-		w.sendError(c, problem.Event{Op: problem.OpSession, Problem: problem.New(problem.TokenExpiring, "").After(left)})
-		w.touch(c)
+		c.expiring.Store(false)
+	case !c.expiring.Load():
+		c.w.post(func() { // without a subscription to me/error, the next check tries again
+			if !c.detached && c.wants(topic.MeError) != nil && !c.expiring.Swap(true) {
+				c.w.sendError(c, problem.Event{Op: problem.OpSession, Problem: problem.New(problem.TokenExpiring, "").After(left)})
+			}
+		})
 	}
 }

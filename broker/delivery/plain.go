@@ -20,6 +20,7 @@ func (c *Subscriber) UsePlain(client plain.Client, rights func() *acl.Rights, f 
 		}
 		if c.plain == nil {
 			c.plain = c.w.plain.Open(&plainConn{c, rights}, client)
+			c.w.withPlain.Add(c)
 		}
 		f(c.plain)
 	})

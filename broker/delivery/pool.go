@@ -177,13 +177,6 @@ func (p *Pool) Tick() {
 	}
 }
 
-// Inspect starts the periodic checks of all subscribers. Call it once a second.
-func (p *Pool) Inspect() {
-	for _, w := range p.workers {
-		w.post(w.inspect)
-	}
-}
-
 // workerOf chooses the worker of a session by its hash.
 func (p *Pool) workerOf(id storage.SessionID) *worker {
 	if len(p.workers) == 1 {

@@ -47,6 +47,7 @@ type Subscriber struct {
 	reason     atomic.Uint32                 // first reason code for closing, plus 1; 0 = none
 	queued     atomic.Bool                   // in the inbox of the worker
 	greeted    atomic.Bool                   // has its CONNACK
+	expiring   atomic.Bool                   // token_expiring was sent
 	ID         atomic.Pointer[auth.Identity] // a new token or new rights replace it
 	LastRead   atomic.Int64                  // when the last packet came, in coarse ms
 	Answers    Answers
@@ -58,7 +59,6 @@ type Subscriber struct {
 	detached     bool
 	touched      bool  // has bytes queued in this round
 	gathering    bool  // is in worker.gathered
-	expiring     bool  // token_expiring was sent
 	sizeNoted    bool  // me/error has named the client's Maximum Packet Size
 	joining      int32 // filters whose joined rooms are being looked up
 	counted      int64 // bytes of its queue in Pool.queuedBytes
@@ -124,6 +124,7 @@ func (c *Subscriber) Detach(how presence.Ending) (left Position) {
 		}
 		if c.plain != nil {
 			c.plain.Close()
+			w.withPlain.Delete(c)
 		}
 		if how != presence.Closed {
 			w.p.cfg.Presence.Interrupt(c.Online)

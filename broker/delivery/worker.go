@@ -31,6 +31,9 @@ type worker struct {
 	stopped bool // the worker's goroutine is about to end
 	alone   bool // a goroutine runs the remaining tasks after the stop
 
+	clientsMu sync.Mutex    // held to change clients, and by other goroutines to read it
+	clients   []*Subscriber // in no order; Subscriber.index is the index
+
 	// Subscribers by their namespace or user, or by the user whom they follow.
 	joinedReaders            index[presence.User] // with a filter on their joined rooms
 	markReaders              index[presence.User] // with a filter on me/read
@@ -43,10 +46,10 @@ type worker struct {
 	presenceWatchersAll      index[string]        // with a filter on the presence of every user
 	presenceReads            uint64               // number of the newest check of visibility
 
-	lists       roomLists
-	rooms       map[storage.RoomKey]*room
-	recheckAt   map[*cursor]int64      // cursors without access, and the log time at which to check it again
-	clients     []*Subscriber          // in no order; Subscriber.index is the index
+	lists     roomLists
+	rooms     map[storage.RoomKey]*room
+	recheckAt map[*cursor]int64 // cursors without access, and the log time at which to check it again
+
 	stored      int                    // clients that keep a position
 	incomplete  small.Set[*Subscriber] // of these, all that may lack cursors
 	lagging     []*cursor              // see mayLag
@@ -69,11 +72,12 @@ type worker struct {
 	batch       sendBatch
 
 	waiting   []*Subscriber // clients to serve, longest wait first
-	inspected int           // clients inspected since the second began
 	perSlice  int           // readers of a room that are served before the next room
 	sweeping  []*room
 	sent      traffic
 	plain     *plain.Router
+	withPlain small.Set[*Subscriber] // clients that have used plain topics
+	toTick    []*Subscriber          // those whose tick of this second is still to come
 }
 
 func newWorker(p *Pool) *worker {
@@ -178,7 +182,7 @@ func (w *worker) round() {
 	morePlain := w.plain.Step()
 	w.serveSome(dirty)
 	w.loadHeads()
-	w.inspectSome()
+	w.tickSome()
 	w.touchGathered()
 	for i, c := range w.touched {
 		c.touched = false
@@ -193,7 +197,7 @@ func (w *worker) round() {
 	}
 	w.submit()
 	w.touched = w.touched[:0]
-	if morePlain || len(w.sweeping) > 0 || len(w.waiting) > 0 || len(w.gathered.due) > 0 || w.inspected < len(w.clients) {
+	if morePlain || len(w.sweeping) > 0 || len(w.waiting) > 0 || len(w.gathered.due) > 0 || len(w.toTick) > 0 {
 		w.signal() // the next round continues, together with the new inbox
 	}
 	w.sent.moveTo(&w.p.Stats)
@@ -240,6 +244,8 @@ func (w *worker) serveQueued(c *Subscriber) {
 
 // forget removes c from the list of clients, to which adopt has added it.
 func (w *worker) forget(c *Subscriber) {
+	w.clientsMu.Lock()
+	defer w.clientsMu.Unlock()
 	last := len(w.clients) - 1
 	if last < 0 || c.index > last || w.clients[c.index] != c {
 		return
@@ -251,7 +257,6 @@ func (w *worker) forget(c *Subscriber) {
 	w.clients[c.index], moved.index = moved, c.index
 	w.clients[last] = nil
 	w.clients = w.clients[:last]
-	w.inspected = min(w.inspected, last)
 }
 
 // touch notes that bytes are queued for c's socket. They are sent at the end of the round, or later; see gather.
@@ -268,8 +273,10 @@ func (w *worker) touch(c *Subscriber) {
 
 // adopt takes over a client whose CONNACK was queued, with the filters and positions of its stored session.
 func (w *worker) adopt(c *Subscriber, sess *storage.Session) {
+	w.clientsMu.Lock()
 	c.index = len(w.clients)
 	w.clients = append(w.clients, c)
+	w.clientsMu.Unlock()
 	if c.KeepsPosition() {
 		w.stored++
 	}
