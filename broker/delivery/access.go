@@ -18,11 +18,11 @@ func (w *worker) setAccess(cur *cursor, next uint64) {
 	switch {
 	case cur.noAccess && may:
 		if cur.accessUnknown {
-			next = cur.accessLostAt
+			next = cur.detail().accessLostAt
 		} else {
 			next = min(max(cur.next, cur.room.head()+1), next)
 		}
-		if cur.next = cur.accessLostAt; cur.next < next {
+		if cur.next = cur.detail().accessLostAt; cur.next < next {
 			w.skipTo(cur, next)
 		}
 		cur.next, cur.noAccess = next, false
@@ -38,10 +38,10 @@ func (w *worker) setAccess(cur *cursor, next uint64) {
 		w.sendLiveOf(cur, cur.filters)
 	case !may:
 		if !cur.noAccess {
-			cur.accessLostAt = cur.next
+			cur.change().accessLostAt = cur.next
 		}
 		cur.accessUnknown = err != nil && (cur.accessUnknown || !cur.noAccess)
-		cur.noAccess, cur.page = true, nil
+		cur.noAccess, cur.change().page = true, nil
 		w.noteBanEnd(cur, err != nil)
 	}
 	w.setPresent(cur)

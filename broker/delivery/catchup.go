@@ -1,7 +1,9 @@
 package delivery
 
 import (
+	"cmp"
 	"math"
+	"slices"
 
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/hooks/limit"
@@ -22,14 +24,12 @@ func (w *worker) fallBehind(cur *cursor) {
 	if cur.behind || cur.noAccess {
 		return
 	}
-	cur.behind, cur.since = true, w.p.cfg.Clock.Now()
+	d := cur.change()
+	cur.behind, d.since, d.from = true, w.p.cfg.Clock.Now(), cmp.Or(d.from, cur.next)
 	w.mayLag(cur)
-	if cur.from == 0 {
-		cur.from = cur.next
-	}
 	c := cur.client
 	if k := cur.room.key; !k.IsRoom() || topic.IsDirect(k.Room) || c.focus[k.Room] {
-		c.behind = append([]*cursor{cur}, c.behind...)
+		c.behind = slices.Insert(c.behind, 0, cur)
 		return
 	}
 	c.behind = append(c.behind, cur)
@@ -81,15 +81,16 @@ func (w *worker) catchUp(cur *cursor) {
 	if !w.canTake(cur) {
 		return
 	}
-	if len(cur.page) == 0 || cur.next < cur.page[0].Seq || cur.next > cur.page[len(cur.page)-1].Seq {
-		page, ok := cur.room.stored.Recent(cur.page[:0], cur.next, head, pageEntries, pageBytes)
+	d := cur.change()
+	if len(d.page) == 0 || cur.next < d.page[0].Seq || cur.next > d.page[len(d.page)-1].Seq {
+		page, ok := cur.room.stored.Recent(d.page[:0], cur.next, head, pageEntries, pageBytes)
 		if !ok {
 			w.fetch(cur, head)
 			return
 		}
-		cur.page = page
+		d.page = page
 	}
-	if w.advance(cur, cur.page, head, turnEntries) {
+	if w.advance(cur, d.page, head, turnEntries) {
 		w.caughtUp(cur, head)
 	}
 }
@@ -128,30 +129,31 @@ func (w *worker) setPage(cur *cursor, page []*storage.Entry, head uint64) {
 	if first > cur.next {
 		w.skipTo(cur, first)
 	}
-	cur.page = page
+	cur.change().page = page
 }
 
 // caughtUp takes a live cursor off its client's list.
 func (w *worker) caughtUp(cur *cursor, head uint64) {
-	c := cur.client
-	for i, o := range c.behind {
-		if o == cur {
-			c.behind = append(c.behind[:i:i], c.behind[i+1:]...)
-			break
-		}
+	c, d := cur.client, cur.change()
+	if i := slices.Index(c.behind, cur); i >= 0 {
+		c.behind = slices.Delete(c.behind, i, i+1)
 	}
-	cur.behind, cur.page, cur.dupUntil = false, nil, 0
-	if cur.announce || cur.from <= head {
-		w.sendSync(cur, cur.from, head, false, true)
+	if len(c.behind) == 0 {
+		c.behind = nil
 	}
-	cur.announce, cur.from, cur.expired, cur.collapsed = false, 0, 0, 0
+	cur.behind, d.page, d.dupUntil, d.replayTo = false, nil, 0, 0
+	if cur.announce || d.from <= head {
+		w.sendSync(cur, d.from, head, false, true)
+	}
+	cur.announce, d.from, d.expired, d.collapsed = false, 0, 0, 0
+	cur.shrink()
 }
 
 // skip moves a cursor past entries that its client does not get. These are entries beyond the backlog that the client
 // asked for. At QoS 0 they are also entries beyond the allowed lag. Entries that a replay asked for are never skipped.
 func (w *worker) skip(cur *cursor, head uint64) {
 	c, l := cur.client, w.p.limits.Load()
-	if cur.next <= cur.replayTo {
+	if cur.next <= cur.detail().replayTo {
 		return
 	}
 	if c.backlog > 0 && head >= cur.next && head-cur.next >= c.backlog {
@@ -163,7 +165,7 @@ func (w *worker) skip(cur *cursor, head uint64) {
 	if cur.qos > 0 {
 		return
 	}
-	late := l.QoS0LagTime > 0 && w.p.cfg.Clock.Now()-cur.since > l.QoS0LagTime.Milliseconds()
+	late := l.QoS0LagTime > 0 && w.p.cfg.Clock.Now()-cur.detail().since > l.QoS0LagTime.Milliseconds()
 	far := l.QoS0Lag > 0 && head >= cur.next && head-cur.next >= l.QoS0Lag && w.startOfNewest(cur.room, l.QoS0Lag) > cur.next
 	if far || late && head > cur.next {
 		if far {
@@ -172,7 +174,7 @@ func (w *worker) skip(cur *cursor, head uint64) {
 			w.p.cfg.Refusals.Add(limit.QoS0LagTime)
 		}
 		w.skipTo(cur, head+1)
-		cur.since = w.p.cfg.Clock.Now()
+		cur.change().since = w.p.cfg.Clock.Now()
 	}
 }
 
@@ -189,9 +191,10 @@ func (w *worker) startOfNewest(r *room, n uint64) uint64 {
 // skipTo moves a cursor forward and reports the gap on me/sync.
 func (w *worker) skipTo(cur *cursor, to uint64) {
 	from := cur.next
-	if cur.leftOut > 0 { // one gap with the entries before
-		from = min(from, cur.leftOut)
+	if cur.hasLeftOut() { // one gap with the entries before
+		from = min(from, cur.detail().leftOut)
 	}
 	w.sendSync(cur, from, to-1, true, false)
-	cur.next, cur.page, cur.from, cur.leftOut = to, nil, to, 0
+	d := cur.change()
+	cur.next, d.page, d.from, d.leftOut = to, nil, to, 0
 }

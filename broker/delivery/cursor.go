@@ -28,45 +28,86 @@ type room struct {
 // A live cursor has next = head+1. A cursor falls behind after a resume or replay, or when the socket or window is
 // full. It is then on its client's list and reads pages as the socket drains, until it is live again. Every entry
 // reaches a client through a cursor.
+//
+// A messenger has a cursor for each joined room of each device, and nearly all are live. So a cursor has only what a
+// live one needs, in 96 bytes.
 type cursor struct {
-	client *Subscriber
-	room   *room
-	index  int // index in room.cursors
+	client   *Subscriber
+	room     *room
+	next     uint64
+	startPos uint64 // position at which the store begins its subscription; math.MaxUint64 before the SUBACK
+	filters  []*Subscription
+	details  *cursorDetail // nil = all are zero
+	index    int32         // in room.cursors
 
-	next       uint64
-	filters    []*Subscription
 	qos        byte // highest of the filters
 	matchesAll bool // every filter takes every type, without No Local: no need to match entries
+	identified bool // a filter has a subscription id
+	readsAll   bool // a filter on $all/ gives access in any case
 
-	dropped       bool   // it has ended; a read that was started for it has no effect
-	noAccess      bool   // the client may not read the room now
-	accessLostAt  uint64 // next when access ended; later entries are skipped and reported as a gap
-	accessUnknown bool   // the store could not say whether the client may read: the cursor continues at accessLostAt
-	readsAll      bool   // a filter on $all/ gives access in any case
-	behind        bool   // on the client's list
-	fetching      bool   // a page is being read
-	page          []*storage.Entry
-	announce      bool   // send me/sync when the head is reached
-	from          uint64 // first seq that the next me/sync reports
-	replayTo      uint64 // a replay asked for entries up to here: they do not count as lag
-	since         int64  // coarse ms when it fell behind
-	expired       uint64 // expired entries that were skipped
-	collapsed     uint64 // entries skipped because a newer one has their collapse_key
-	leftOut       uint64 // first entry that was too large for the client and is not reported as a gap yet, 0 = none
-	dupUntil      uint64 // entries below may have been sent on an earlier connection
-	lagging       bool   // in worker.lagging
-	lagStored     bool   // the store has a lag for it
-	lagSeq        uint64 // that lag, 0 = not known
-	startPos      uint64 // position at which the store begins its subscription; math.MaxUint64 before the SUBACK
-	beforeSuback  bool   // deliver nothing yet: the SUBACK of its subscription is not queued
+	dropped       bool // it has ended; a read that was started for it has no effect
+	noAccess      bool // the client may not read the room now
+	accessUnknown bool // the store could not say whether the client may read: the cursor continues at accessLostAt
+	beforeSuback  bool // deliver nothing yet: the SUBACK of its subscription is not queued
+	behind        bool // on the client's list
+	fetching      bool // a page is being read
+	announce      bool // send me/sync when the head is reached
+	lagging       bool // in worker.lagging
+	lagStored     bool // the store has a lag for it
 
-	values, pending, retained values              // room values: taken by the filters, to be sent, and to be sent as retained
-	listed                    bool                // on its client's list for these values
-	states                    map[string]struct{} // state keys to be sent
-	scan                      *stateScan          // set while all state keys are being sent
-	identified                bool                // a filter has a subscription id
-	present                   bool                // the client counts as present in the room
-	rosterTooLarge            bool                // the list of users online was above the client's Maximum Packet Size
+	values, pending, retained values // room values: taken by the filters, to be sent, and to be sent as retained
+	listed                    bool   // on its client's list for these values
+	present                   bool   // the client counts as present in the room
+	rosterTooLarge            bool   // the list of users online was above the client's Maximum Packet Size
+}
+
+// cursorDetail is the part of a cursor that is zero while it is live.
+type cursorDetail struct {
+	page         []*storage.Entry
+	from         uint64 // first seq that the next me/sync reports
+	replayTo     uint64 // a replay asked for entries up to here: they do not count as lag
+	since        int64  // coarse ms when it fell behind
+	expired      uint64 // expired entries that were skipped
+	collapsed    uint64 // entries skipped because a newer one has their collapse_key
+	leftOut      uint64 // first entry that was too large for the client and is not reported as a gap yet, 0 = none
+	dupUntil     uint64 // entries below may have been sent on an earlier connection
+	accessLostAt uint64 // next when access ended; later entries are skipped and reported as a gap
+	lagSeq       uint64 // the lag that the store has, 0 = not known
+
+	states map[string]struct{} // state keys to be sent
+	scan   *stateScan          // set while all state keys are being sent
+}
+
+// detail returns a copy of the cursor's details.
+func (cur *cursor) detail() (d cursorDetail) {
+	if cur.details != nil {
+		d = *cur.details
+	}
+	return d
+}
+
+// change returns the cursor's details, to change them.
+func (cur *cursor) change() *cursorDetail {
+	if cur.details == nil {
+		cur.details = new(cursorDetail)
+	}
+	return cur.details
+}
+
+// shrink frees the details if a live cursor has nothing in them.
+func (cur *cursor) shrink() {
+	d := cur.details
+	if d != nil && !cur.behind && !cur.noAccess && d.from|d.replayTo|d.leftOut|d.dupUntil|d.lagSeq == 0 && d.states == nil && d.scan == nil {
+		cur.details = nil
+	}
+}
+
+// hasLeftOut reports whether entries that were too large for the client are still to be reported as a gap.
+func (cur *cursor) hasLeftOut() bool { return cur.details != nil && cur.details.leftOut > 0 }
+
+// mayRepeat reports whether an earlier connection may have been sent the entry.
+func (cur *cursor) mayRepeat(seq uint64) bool {
+	return cur.details != nil && seq < cur.details.dupUntil
 }
 
 func (w *worker) roomOf(k storage.RoomKey) *room {
@@ -124,7 +165,7 @@ func (w *worker) attach(c *Subscriber, k storage.RoomKey, next uint64) *cursor {
 	} else {
 		w.recheckAccess(cur)
 		if next > 0 && next < cur.next {
-			cur.next, cur.page = next, nil
+			cur.next, cur.change().page = next, nil
 		}
 	}
 	w.setFilters(cur, filters)
@@ -137,7 +178,7 @@ func (w *worker) attach(c *Subscriber, k storage.RoomKey, next uint64) *cursor {
 // position may be earlier.
 func (w *worker) newCursor(c *Subscriber, k storage.RoomKey, next uint64, readsAll bool) *cursor {
 	r := w.roomOf(k)
-	cur := &cursor{client: c, room: r, index: len(r.cursors), next: r.head() + 1, readsAll: readsAll}
+	cur := &cursor{client: c, room: r, index: int32(len(r.cursors)), next: r.head() + 1, readsAll: readsAll}
 	r.cursors = append(r.cursors, cur)
 	c.cursors.Put(r, cur)
 	if c.subscribing != nil {
@@ -148,7 +189,7 @@ func (w *worker) newCursor(c *Subscriber, k storage.RoomKey, next uint64, readsA
 	if next > 0 {
 		cur.next = next
 		if cur.accessUnknown {
-			cur.accessLostAt = next
+			cur.change().accessLostAt = next
 		}
 	}
 	w.wait(cur)
@@ -165,7 +206,7 @@ func (w *worker) wait(cur *cursor) {
 // setFilters sets the subscriptions that cover the room of the cursor.
 func (w *worker) setFilters(cur *cursor, filters []*Subscription) {
 	k := cur.room.key
-	cur.filters = filters
+	cur.filters = cur.client.shareFilters(filters)
 	if seen := includesAll(filters); seen != cur.readsAll {
 		cur.readsAll = seen
 		w.setAccess(cur, cur.room.swept+1)
@@ -185,6 +226,14 @@ func (w *worker) setFilters(cur *cursor, filters []*Subscription) {
 	w.setPresent(cur)
 }
 
+// shareFilters returns a list with these filters. Most rooms of a client have the same, and share its memory.
+func (c *Subscriber) shareFilters(filters []*Subscription) []*Subscription {
+	if !slices.Equal(filters, c.lastFilters) {
+		c.lastFilters = filters
+	}
+	return c.lastFilters
+}
+
 // drop removes the cursor. The client may still acknowledge what it sent.
 func (w *worker) drop(cur *cursor) {
 	r, c := cur.room, cur.client
@@ -194,7 +243,7 @@ func (w *worker) drop(cur *cursor) {
 	moved.index = cur.index
 	r.cursors[last] = nil
 	r.cursors = r.cursors[:last]
-	if r.sweeping && moved != cur && cur.index < r.nextCursor && last >= r.nextCursor { // the sweep has passed its new index
+	if r.sweeping && moved != cur && int(cur.index) < r.nextCursor && last >= r.nextCursor { // the sweep has passed its new index
 		if moved.next <= r.swept {
 			w.leaveBehind(moved)
 		}

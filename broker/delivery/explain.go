@@ -96,12 +96,12 @@ func (w *worker) sendSync(cur *cursor, from, to uint64, gap, live bool) {
 	b := problem.AppendString([]byte(`{"room":`), cur.room.key.Room)
 	b = strconv.AppendUint(append(b, `,"from":`...), from, 10)
 	b = strconv.AppendUint(append(b, `,"to":`...), to, 10)
-	b = strconv.AppendUint(append(b, `,"skipped":{"expired":`...), cur.expired, 10)
-	b = strconv.AppendUint(append(b, `,"collapsed":`...), cur.collapsed, 10)
+	b = strconv.AppendUint(append(b, `,"skipped":{"expired":`...), cur.detail().expired, 10)
+	b = strconv.AppendUint(append(b, `,"collapsed":`...), cur.detail().collapsed, 10)
 	b = append(b, `},"gap":`...)
 	b = strconv.AppendBool(b, gap)
 	b = strconv.AppendUint(append(b, `,"first":`...), first, 10)
 	b = strconv.AppendBool(append(b, `,"live":`...), live)
 	w.sendMe(cur.client, topic.MeSync, append(b, '}'), 0, nil)
-	cur.expired, cur.collapsed = 0, 0
+	cur.change().expired, cur.change().collapsed = 0, 0
 }

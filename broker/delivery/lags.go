@@ -104,6 +104,7 @@ func (w *worker) nextLags(pos uint64, n int) (lags []Lag) {
 		if cur.behind || cur.lagStored || cur.accessUnknown || w.lag(cur) > 0 {
 			w.mayLag(cur)
 		}
+		cur.shrink()
 	}
 	if clear(some); len(w.lagging) == 0 {
 		w.lagging = nil
@@ -114,8 +115,8 @@ func (w *worker) nextLags(pos uint64, n int) (lags []Lag) {
 // lagBehind returns the lag to store for a cursor (0 = none), and whether it differs from the stored one.
 func (w *worker) lagBehind(cur *cursor, pos uint64) (seq uint64, changed bool) {
 	seq = w.lag(cur)
-	if cur.lagStored && cur.startPos > pos && (seq == 0 || cur.lagSeq > 0) {
-		return cur.lagSeq, false // without the stored lag the session would continue at startPos
+	if cur.lagStored && cur.startPos > pos && (seq == 0 || cur.detail().lagSeq > 0) {
+		return cur.detail().lagSeq, false // without the stored lag the session would continue at startPos
 	}
 	if seq > 0 {
 		withoutLag := max(pos, cur.startPos, cur.client.resumedPos)
@@ -123,16 +124,16 @@ func (w *worker) lagBehind(cur *cursor, pos uint64) (seq uint64, changed bool) {
 			seq = 0 // the session would get this entry in any case
 		}
 	}
-	if seq == 0 && !cur.lagStored || seq > 0 && seq == cur.lagSeq && cur.lagStored {
+	if seq == 0 && !cur.lagStored || seq > 0 && seq == cur.detail().lagSeq && cur.lagStored {
 		return seq, false
 	}
-	cur.lagStored, cur.lagSeq = seq > 0, seq
+	cur.lagStored, cur.change().lagSeq = seq > 0, seq
 	return seq, true
 }
 
 // noteStoredLag records that the store has a lag for the cursor. seq is that lag, 0 = not known.
 func (w *worker) noteStoredLag(cur *cursor, seq uint64) {
-	cur.lagStored, cur.lagSeq = cur.client.KeepsPosition(), seq
+	cur.lagStored, cur.change().lagSeq = cur.client.KeepsPosition(), seq
 	w.mayLag(cur)
 }
 
@@ -151,7 +152,7 @@ func (w *worker) lag(cur *cursor) uint64 {
 	low := cur.client.window.lowest(cur)
 	if low == 0 {
 		if low = cur.next; cur.noAccess {
-			low = cur.accessLostAt
+			low = cur.detail().accessLostAt
 		}
 	}
 	if low > cur.room.head() {
@@ -191,7 +192,7 @@ func (w *worker) position(c *Subscriber, dispatched uint64) (left Position) {
 		seq := w.lag(cur)
 		if seq == 0 && (began || cur.room.headPos() > left.Pos) {
 			if seq = cur.next; cur.noAccess {
-				seq = cur.accessLostAt
+				seq = cur.detail().accessLostAt
 			}
 		}
 		if seq > 0 {

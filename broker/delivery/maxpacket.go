@@ -20,7 +20,7 @@ func (c *Subscriber) fits(f *frame.Frame) bool {
 func (w *worker) sendEntry(cur *cursor, f *frame.Frame, e *storage.Entry, dup bool, ids []uint32) {
 	c := cur.client
 	if c.fits(f) {
-		if cur.leftOut > 0 {
+		if cur.hasLeftOut() {
 			w.declareLeftOut(cur)
 		}
 		w.send(c, f, cur, e.Seq)
@@ -36,25 +36,25 @@ func (w *worker) sendEntry(cur *cursor, f *frame.Frame, e *storage.Entry, dup bo
 		w.send(c, &short, cur, e.Seq)
 		return
 	}
-	if cur.leftOut == 0 {
-		cur.leftOut = e.Seq
+	if cur.detail().leftOut == 0 {
+		cur.change().leftOut = e.Seq
 	}
 	w.explainSize(c, f)
 }
 
 // declareLeftOut reports the entries before cur.next that were too large for the client as a gap, if there are any.
 func (w *worker) declareLeftOut(cur *cursor) {
-	from := cur.leftOut
+	from := cur.detail().leftOut
 	if from == 0 {
 		return
 	}
-	cur.leftOut = 0
+	cur.change().leftOut = 0
 	if from >= cur.next { // a replay has moved the cursor back since
 		return
 	}
 	w.sendSync(cur, from, cur.next-1, true, false)
-	if cur.from > 0 {
-		cur.from = cur.next
+	if cur.detail().from > 0 {
+		cur.change().from = cur.next
 	}
 }
 

@@ -89,11 +89,11 @@ func (w *worker) replayPositions(c *Subscriber, starts map[string]uint64) map[st
 
 // replay marks a cursor that was moved back at the client's request.
 func (w *worker) replay(cur *cursor) {
-	cur.replayTo = cur.room.head()
+	cur.change().replayTo = cur.room.head()
 	w.noteStoredLag(cur, 0) // the log has the requested start; the cursor may be before it
 	w.fallBehind(cur)
 	cur.announce = true
-	cur.from = cur.next
+	cur.change().from = cur.next
 }
 
 // ReplayPosition returns the position that a stored session has to keep for a room when a replay from seq is asked for.
@@ -126,7 +126,7 @@ func (w *worker) attachExisting(c *Subscriber, k storage.RoomKey, next uint64) *
 	}
 	w.recheckAccess(cur)
 	if next < cur.next {
-		cur.next, cur.page = next, nil
+		cur.next, cur.change().page = next, nil
 	}
 	w.replay(cur)
 	c.Wake()

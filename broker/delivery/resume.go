@@ -70,22 +70,22 @@ func (w *worker) resumeAt(c *Subscriber, s start) {
 		}
 		return
 	}
-	if cur.replayTo == 0 { // a SUBSCRIBE or a join may have made the cursor meanwhile, at another position
-		cur.next, cur.from, cur.page = s.next, s.next, nil
+	if cur.detail().replayTo == 0 { // a SUBSCRIBE or a join may have made the cursor meanwhile, at another position
+		cur.next, cur.change().from, cur.change().page = s.next, s.next, nil
 	}
 	if cur.qos == 0 { // positions of QoS 0 are not stored
-		if cur.replayTo == 0 {
+		if cur.detail().replayTo == 0 {
 			cur.next = cur.room.head() + 1
-			cur.from = cur.next
+			cur.change().from = cur.next
 		}
 		return
 	}
 	cur.lagStored = s.lag
 	switch {
 	case c.sentUntil > 0:
-		cur.dupUntil = math.MaxUint64
+		cur.change().dupUntil = math.MaxUint64
 	case s.lag:
-		cur.dupUntil = s.next + c.window.limit
+		cur.change().dupUntil = s.next + c.window.limit
 	}
 	w.fallBehind(cur)
 	cur.announce = true

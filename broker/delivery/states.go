@@ -44,7 +44,7 @@ func (w *worker) sendStateChange(r *room, key string, by storage.StateWriter) {
 		if cur.noAccess || cur.values&valueState == 0 || !cur.takesState(key, false) {
 			continue
 		}
-		if scan := cur.scan; scan != nil && scan.reading {
+		if scan := cur.detail().scan; scan != nil && scan.reading {
 			if scan.newer == nil {
 				scan.newer = map[string]struct{}{}
 			}
@@ -52,14 +52,14 @@ func (w *worker) sendStateChange(r *room, key string, by storage.StateWriter) {
 		}
 		own := by.Client != "" && by == storage.StateWriter{User: c.Session.User, Client: c.Session.Client}
 		if !cur.takesState(key, own) {
-			delete(cur.states, key) // an older value is no news for the device
+			delete(cur.detail().states, key) // an older value is no news for the device
 			continue
 		}
 		if c.Conn.Queued() >= w.p.queueRoom() {
 			w.markStatePending(cur, key)
 			continue
 		}
-		delete(cur.states, key) // it gets the newest value now
+		delete(cur.detail().states, key) // it gets the newest value now
 		if cur.identified {
 			w.sendState(cur, v, false, own)
 			continue
@@ -101,11 +101,12 @@ func (w *worker) sendState(cur *cursor, v *storage.StateValue, retained, own boo
 // markStatePending notes that the client is to get a state key when its socket has room. Up to statesByName keys are
 // remembered by name. For more, all keys of the room are read and sent again.
 func (w *worker) markStatePending(cur *cursor, key string) {
-	if cur.states == nil {
-		cur.states = map[string]struct{}{}
+	d := cur.change()
+	if d.states == nil {
+		d.states = map[string]struct{}{}
 	}
-	if cur.states[key] = struct{}{}; len(cur.states) > statesByName {
-		cur.states = nil
+	if d.states[key] = struct{}{}; len(d.states) > statesByName {
+		d.states = nil
 		w.sendStates(cur, nil)
 	}
 	w.queuePending(cur)
@@ -135,27 +136,31 @@ func (w *worker) sendStates(cur *cursor, s *Subscription) {
 	if cur.noAccess || cur.values&valueState == 0 || st == nil || s != nil && st.States == 0 {
 		return
 	}
-	if cur.scan != nil { // the running scan continues, so that it ends; a second scan follows
-		cur.scan.again = true
+	if cur.detail().scan != nil { // the running scan continues, so that it ends; a second scan follows
+		cur.change().scan.again = true
 		return
 	}
-	cur.scan = &stateScan{of: s, retained: s != nil}
+	cur.change().scan = &stateScan{of: s, retained: s != nil}
 	w.queuePending(cur)
 }
 
 // sendPendingStates sends a cursor the pending state of its room. It returns false when the client's socket is full.
 func (w *worker) sendPendingStates(cur *cursor) bool {
-	for key := range cur.states {
+	if cur.details == nil {
+		return true
+	}
+	defer cur.shrink()
+	for key := range cur.detail().states {
 		if !w.hasRoom(cur.client) {
 			return false
 		}
-		delete(cur.states, key)
+		delete(cur.detail().states, key)
 		if v := w.stateOf(cur.room, key); v != nil {
 			w.sendState(cur, v, false, false)
 		}
 	}
-	cur.states = nil
-	if scan := cur.scan; scan != nil && !scan.reading {
+	cur.change().states = nil
+	if scan := cur.detail().scan; scan != nil && !scan.reading {
 		if !w.hasRoom(cur.client) {
 			return false
 		}
@@ -182,7 +187,7 @@ func (w *worker) readStates(cur *cursor, scan *stateScan) {
 		}
 		w.post(func() {
 			scan.reading = false
-			if cur.dropped || cur.scan != scan {
+			if cur.dropped || cur.detail().scan != scan {
 				return
 			}
 			for i := range page {
@@ -197,7 +202,8 @@ func (w *worker) readStates(cur *cursor, scan *stateScan) {
 				}
 			}
 			if done {
-				cur.scan = nil
+				cur.change().scan = nil
+				cur.shrink()
 				if scan.again {
 					w.sendStates(cur, nil)
 				}

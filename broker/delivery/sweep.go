@@ -106,7 +106,7 @@ func (w *worker) advance(cur *cursor, entries []*storage.Entry, head uint64, bud
 		w.deliver(cur, entries[i])
 		cur.next++
 	}
-	if cur.leftOut > 0 {
+	if cur.hasLeftOut() {
 		w.declareLeftOut(cur)
 	}
 	return true
@@ -124,7 +124,7 @@ func (w *worker) deliver(cur *cursor, e *storage.Entry) {
 		}
 	}
 	if cur.behind && e.MayExpire() && storage.HasExpired(w.p.cfg.Store, cur.room.key, e, w.p.cfg.Store.Now()) {
-		cur.expired++
+		cur.change().expired++
 		return
 	}
 	if e.Collapse != "" && cur.behind {
@@ -133,11 +133,11 @@ func (w *worker) deliver(cur *cursor, e *storage.Entry) {
 			w.p.log.Error("read a collapse key", "room", cur.room.key.Room, "seq", e.Seq, "err", err)
 		}
 		if collapsed {
-			cur.collapsed++
+			cur.change().collapsed++
 			return
 		}
 	}
-	dup := qos > 0 && e.Seq < cur.dupUntil && (e.Pos <= c.sentPos || e.TS <= c.sentUntil)
+	dup := qos > 0 && cur.mayRepeat(e.Seq) && (e.Pos <= c.sentPos || e.TS <= c.sentUntil)
 	if len(ids) == 0 && !dup && (e.Expiry == 0 || c.Version != frame.V5) {
 		w.sendEntry(cur, w.frame(cur.room.key, e, c.Version, qos), e, false, nil)
 		return
