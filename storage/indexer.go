@@ -90,7 +90,7 @@ const indexedRooms = 100_000
 // a tenth to the cost of messages in small rooms.
 func (x *Indexer) mayHaveBlock(k RoomKey) bool {
 	h, err := x.s.head(k)
-	return err != nil || h.Seq >= x.next[k]
+	return err != nil || h.Seq >= max(x.next[k], x.size)
 }
 
 func (x *Indexer) enqueue(k RoomKey) {
@@ -105,12 +105,14 @@ func (x *Indexer) findRooms() error {
 	start := x.scan
 	x.scan = nil
 	n := 0
-	return x.s.scan([]byte{prefixHead}, start, func(k, _ []byte) (bool, error) {
+	return x.s.scan([]byte{prefixHead}, start, func(k, v []byte) (bool, error) {
 		names := splitKey(bytes.TrimSuffix(k, []byte{separator}), 1)
 		if names == nil {
 			return false, fmt.Errorf("%w: head key %q", ErrEntry, k)
 		}
-		x.enqueue(RoomKey{NS: names[0], Room: names[1]})
+		if h, err := decodeHead(v); err != nil || h.Seq >= x.size || h.First > 1 { // a shorter, whole room has no index
+			x.enqueue(RoomKey{NS: names[0], Room: names[1]})
+		}
 		if n++; n == pageSize {
 			x.scan = append(bytes.Clone(k), 0)
 			return false, nil
