@@ -1,7 +1,6 @@
 package presence
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/madang-chat/madang/storage"
@@ -13,14 +12,10 @@ func (t *Table) LocalUsers(k storage.RoomKey, after string) []Online {
 	t.mu.Lock()
 	var out []Online
 	if r := t.rooms[k]; r != nil {
-		for u, devices := range r.users.All() {
-			if !u.guest && u.key.User > after {
-				out = append(out, Online{u.key.User, devices})
-			}
-		}
+		out = r.appendOnline(nil, after)
 	}
 	t.mu.Unlock()
-	slices.SortFunc(out, func(a, b Online) int { return cmp.Compare(a.User, b.User) })
+	slices.SortFunc(out, byUser)
 	return out
 }
 

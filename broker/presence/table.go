@@ -286,7 +286,7 @@ func (t *Table) Enter(d *Device, k storage.RoomKey) {
 	}
 	t.roomChanged(k)
 	if r.devices.Len() == 1 {
-		r.sendsNames = t.startsNames(k)
+		r.sendsNames = t.startsNames(k, r)
 	}
 }
 

@@ -160,33 +160,54 @@ func (t *Table) sumParts(k storage.RoomKey) (s roomSum) {
 	return s
 }
 
+// isOnlyHere reports whether no other node has a part of a room.
+func (t *Table) isOnlyHere(k storage.RoomKey) bool {
+	for _, o := range t.remotes {
+		if _, ok := o.rooms[k]; ok {
+			return false
+		}
+	}
+	return true
+}
+
+// onlineAtMost returns the number of users online in a room. Below resumeNames it may count a user on several nodes more
+// than once, which needs no list of names.
+func (t *Table) onlineAtMost(k storage.RoomKey, r *localRoom) uint64 {
+	n := uint64(r.online)
+	for _, o := range t.remotes {
+		n += o.rooms[k].online
+	}
+	if n < resumeNames || t.isOnlyHere(k) {
+		return n
+	}
+	return t.sumParts(k).online
+}
+
 // startsNames decides for a room that is new on this node whether the node sends names.
-func (t *Table) startsNames(k storage.RoomKey) bool {
-	s := t.sumParts(k) // includes this node's part, which has no names yet
+func (t *Table) startsNames(k storage.RoomKey, r *localRoom) bool {
+	online := t.onlineAtMost(k, r) // includes this node's part, which has no names yet
 	unnamed := false
 	for node, o := range t.remotes {
 		if e, ok := o.rooms[k]; ok && t.isUp(node, o) && !e.hasNames {
 			unnamed = true
 		}
 	}
-	return s.online < resumeNames || s.online <= maxNames && !unnamed
+	return online < resumeNames || online <= maxNames && !unnamed
 }
 
 // updateNames decides again whether this node sends the names of a room. Above maxNames users it stops, and below
 // resumeNames it begins again. All nodes decide by the same numbers. A room has a roster only while all its nodes send
 // names.
-func (t *Table) updateNames(k storage.RoomKey, s *roomSum) (changed bool) {
+func (t *Table) updateNames(k storage.RoomKey) {
 	r := t.rooms[k]
 	if r == nil {
-		return false
+		return
 	}
-	names := r.sendsNames && s.online <= maxNames || !r.sendsNames && s.online < resumeNames
-	if names == r.sendsNames {
-		return false
+	online := t.onlineAtMost(k, r)
+	if names := online < resumeNames || r.sendsNames && online <= maxNames; names != r.sendsNames {
+		r.sendsNames = names
+		t.roomChanged(k)
 	}
-	r.sendsNames = names
-	t.roomChanged(k)
-	return true
 }
 
 // userNow returns how many devices of a user are online, and when the user was last active as far as this node knows.

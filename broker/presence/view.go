@@ -2,7 +2,6 @@ package presence
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"github.com/madang-chat/madang/storage"
@@ -124,6 +123,9 @@ func (t *Table) UserNow(k User) (devices int, active int64) {
 
 // build builds the state of a room from the parts of all nodes.
 func (t *Table) build(k storage.RoomKey) *Room {
+	if here := t.rooms[k]; here != nil && t.isOnlyHere(k) {
+		return here.build()
+	}
 	s := t.sumParts(k)
 	r := &Room{Count: s.noNames, Users: s.users, Connections: s.connections - min(s.repeated, s.connections)}
 	if !r.Count {
@@ -131,10 +133,32 @@ func (t *Table) build(k storage.RoomKey) *Room {
 		for user, d := range s.names {
 			r.Online = append(r.Online, Online{user, d.count()})
 		}
-		slices.SortFunc(r.Online, func(a, b Online) int { return cmp.Compare(a.User, b.User) })
+		slices.SortFunc(r.Online, byUser)
 	}
 	return r
 }
+
+// build is Table.build for a room that no other node has, and so needs no comparison of devices.
+func (r *localRoom) build() *Room {
+	out := &Room{Count: !r.sendsNames, Users: uint64(r.users.Len()), Connections: uint64(r.devices.Len())}
+	if !out.Count {
+		out.Online = r.appendOnline(make([]Online, 0, r.online), "")
+		slices.SortFunc(out.Online, byUser)
+	}
+	return out
+}
+
+// appendOnline appends the users whose names come after the given one, without guests and in no order.
+func (r *localRoom) appendOnline(list []Online, after string) []Online {
+	for u, devices := range r.users.All() {
+		if !u.guest && u.key.User > after {
+			list = append(list, Online{u.key.User, devices})
+		}
+	}
+	return list
+}
+
+func byUser(a, b Online) int { return cmp.Compare(a.User, b.User) }
 
 // Advance moves the clock to now (ms, monotonic), expires overdue devices and returns the changes since the last call.
 func (t *Table) Advance(now int64) (rooms []RoomNews, users []UserNews) {
@@ -150,8 +174,7 @@ func (t *Table) Advance(now int64) (rooms []RoomNews, users []UserNews) {
 	}
 	renamed := t.takeRenamed()
 	for k := range t.changedRooms {
-		s := t.sumParts(k)
-		t.updateNames(k, &s)
+		t.updateNames(k)
 		if v := t.watched[k]; v != nil {
 			if n, some := t.update(k, v, renamed); some {
 				rooms = append(rooms, n)
@@ -230,26 +253,26 @@ func (t *Table) takeOccupancy(v *watchedRoom) bool {
 
 // rosterEvents returns the events that turn the roster was into the roster is, numbered from v+1.
 func rosterEvents(was, is []Online, v uint64, renamed func(user string) bool) (out []Event) {
-	before := make(map[string]int, len(was))
-	for _, o := range was {
-		before[o.User] = o.Devices
-	}
 	event := func(what, user string, devices int) {
 		v++
 		out = append(out, Event{v, what, user, devices})
 	}
+	var left []Online
 	for _, o := range is {
-		n, there := before[o.User]
-		delete(before, o.User)
-		switch {
-		case !there:
+		for len(was) > 0 && was[0].User < o.User {
+			left, was = append(left, was[0]), was[1:]
+		}
+		if len(was) == 0 || was[0].User != o.User {
 			event(EventJoin, o.User, o.Devices)
-		case n != o.Devices || renamed(o.User):
+			continue
+		}
+		if was[0].Devices != o.Devices || renamed(o.User) {
 			event(EventUpdate, o.User, o.Devices)
 		}
+		was = was[1:]
 	}
-	for _, user := range slices.Sorted(maps.Keys(before)) {
-		event(EventLeave, user, 0)
+	for _, o := range append(left, was...) {
+		event(EventLeave, o.User, 0)
 	}
 	return out
 }
