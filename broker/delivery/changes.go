@@ -73,7 +73,10 @@ func (w *worker) changed(ch *storage.Changes) {
 func (w *worker) reset() {
 	for k, r := range w.rooms {
 		w.accessChanged(k)
-		r.values.meta, r.values.head.payload, r.values.roster = w.metaOf(r), nil, nil
+		r.outdateHead()
+		if r.values != nil {
+			r.values.meta, r.values.roster = w.metaOf(r), nil
+		}
 		for _, cur := range slices.Clone(r.cursors) {
 			if w.attach(cur.client, k, 0) == nil { // no filter covers the room any more
 				continue

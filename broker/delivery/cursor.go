@@ -8,19 +8,29 @@ import (
 	"github.com/madang-chat/madang/storage"
 )
 
-// room is a room that clients of this worker read.
+// room is a room that clients of this worker read. A quiet room of which they take only messages and head has 128 bytes.
 type room struct {
 	key     storage.RoomKey
 	cursors []*cursor
 	stored  storage.Pinned
 
 	// A sweep delivers the entries from first to swept to the cursors, in order.
-	sweeping   bool
 	first      uint64
 	swept      uint64 // head at the last sweep
 	nextCursor int    // index in cursors
+	sweeping   bool
 
-	values roomValues
+	headReaders int32       // cursors that take head
+	lastHead    *roomHead   // nil = no head was made or sent in the last second
+	values      *roomValues // nil = no cursor has taken another value than head
+}
+
+// withValues returns a room of which a cursor has taken another value than head, or nil.
+func (w *worker) withValues(k storage.RoomKey) *room {
+	if r := w.rooms[k]; r != nil && r.values != nil {
+		return r
+	}
+	return nil
 }
 
 // cursor has the next entry for one client in one room. All filters of the client that cover the room share it.

@@ -1,9 +1,11 @@
 package delivery
 
 import (
+	"slices"
 	"time"
 
 	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -17,12 +19,31 @@ const headEvery = time.Second
 type roomHead struct {
 	payload  []byte // nil: not made yet
 	of       headOf
-	sent     int64     // ms when it was last sent
+	sent     int64     // ms when it was last sent after a change
+	used     int64     // ms when it was last needed
 	load     *headLoad // nil = the newest message is not being read
-	readers  int       // cursors that take it
 	rewrites uint32    // how often existing entries have changed, which it may contain
 	due      bool      // it is to be sent again
 	inSweep  bool      // the current sweep sends it
+}
+
+// headState returns the state of a room's head. It lasts until flushHeads finds it unused for a second.
+func (w *worker) headState(r *room) *roomHead {
+	if r.lastHead == nil {
+		r.lastHead = new(roomHead)
+		w.heads = append(w.heads, r)
+		w.pacing.Store(true)
+	}
+	r.lastHead.used = w.p.cfg.Clock.Now()
+	return r.lastHead
+}
+
+// outdateHead makes the next head anew, although the room may have no new entries.
+func (r *room) outdateHead() {
+	if h := r.lastHead; h != nil {
+		h.rewrites++
+		h.payload = nil
+	}
 }
 
 // headOf identifies the state from which a head was made. The room may since have been trimmed, or deleted and created
@@ -47,7 +68,7 @@ type headLoad struct {
 
 // makeHead reports whether the room's head is ready, and makes it if memory has all that it needs.
 func (w *worker) makeHead(r *room) bool {
-	h, st := &r.values.head, r.state()
+	h, st := w.headState(r), r.state()
 	if st == nil || h.load != nil {
 		return false
 	}
@@ -66,7 +87,7 @@ func (w *worker) makeHead(r *room) bool {
 // awaitHead sends a cursor the head of its room once the newest message has been read.
 func (w *worker) awaitHead(cur *cursor) {
 	r := cur.room
-	h := &r.values.head
+	h := w.headState(r)
 	if h.load == nil {
 		st := r.state()
 		if st == nil {
@@ -115,7 +136,7 @@ func (p *Pool) readHead(l *headLoad) {
 // headLoaded sends a head to the cursors that wait for it. If the room has changed meanwhile, they queue for a newer one.
 func (w *worker) headLoaded(l *headLoad) {
 	r := l.room
-	h := &r.values.head
+	h := r.lastHead
 	moved := r.head() != l.state.Head.Seq || l.rewrites != h.rewrites
 	h.load, h.payload, h.of = nil, l.payload, headOfRoom(l.state)
 	if moved || !l.lasts {
@@ -135,19 +156,14 @@ func (w *worker) headLoaded(l *headLoad) {
 // mayRepeatHead reports whether a changed head is to be sent now. Within a second of the last one it lets the head wait
 // for flushHeads.
 func (w *worker) mayRepeatHead(r *room) bool {
-	h := &r.values.head
-	if h.readers == 0 || h.due {
+	if r.headReaders == 0 {
 		return false
 	}
-	now := w.p.cfg.Clock.Exact()
-	if now-h.sent < headEvery.Milliseconds() {
-		h.due = true
-		w.headsDue = append(w.headsDue, r)
-		w.pacing.Store(true)
-		return false
+	h, now := w.headState(r), w.p.cfg.Clock.Exact()
+	if h.due = now-h.sent < headEvery.Milliseconds(); !h.due {
+		h.sent = now
 	}
-	h.sent = now
-	return true
+	return !h.due
 }
 
 // headMoved sends head to the cursors that take it, at once or when a second has passed since the last time.
@@ -161,13 +177,14 @@ func (w *worker) headMoved(r *room) {
 
 // sweepsHead reports whether the sweep of its room is to send the cursor the head.
 func (cur *cursor) sweepsHead() bool {
-	return cur.room.values.head.inSweep && cur.values&valueHead != 0
+	h := cur.room.lastHead
+	return h != nil && h.inSweep && cur.values&valueHead != 0
 }
 
 // sendSweptHead sends the head after the entries of a sweep, or lets it wait like any value.
 func (w *worker) sendSweptHead(cur *cursor) {
 	if !cur.behind && cur.pending == 0 && w.makeHead(cur.room) && w.hasRoom(cur.client) {
-		w.sendValue(cur, topic.Head, valueHead, cur.room.values.head.payload)
+		w.sendValue(cur, topic.Head, valueHead, cur.room.lastHead.payload)
 	} else {
 		w.markPending(cur, valueHead, false)
 	}
@@ -176,19 +193,28 @@ func (w *worker) sendSweptHead(cur *cursor) {
 // rewritten sends head again after existing messages of the room have changed, since the newest may be among them.
 func (w *worker) rewritten(k storage.RoomKey) {
 	if r := w.rooms[k]; r != nil {
-		r.values.head.rewrites++
-		r.values.head.payload = nil
+		r.outdateHead()
 		w.headMoved(r)
 	}
 }
 
-// flushHeads sends the heads whose second has passed.
+// flushHeads sends the heads whose second has passed, and frees those of rooms that have become quiet.
 func (w *worker) flushHeads() {
-	due := w.headsDue
-	w.headsDue = nil
-	for _, r := range due {
-		if r.values.head.due = false; w.rooms[r.key] == r {
+	now := w.p.cfg.Clock.Now()
+	w.heads = slices.DeleteFunc(w.heads, func(r *room) bool {
+		h := r.lastHead
+		if h.due {
+			h.due = false
 			w.headMoved(r)
 		}
+		if h.load == nil && !r.sweeping && now-h.used > (headEvery+clock.CoarseTick).Milliseconds() {
+			r.lastHead = nil
+		}
+		return r.lastHead == nil
+	})
+	if len(w.heads) > 0 {
+		w.pacing.Store(true)
+	} else {
+		w.heads = nil
 	}
 }

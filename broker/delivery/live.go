@@ -26,7 +26,7 @@ func (p *Pool) SendLive(l *publish.Live, from *Subscriber, retained bool) {
 
 // liveChanged sends a live value, or lets it wait for the interval of its room.
 func (w *worker) liveChanged(l *publish.Live, from *Subscriber, retained bool) {
-	r := w.rooms[l.Room]
+	r := w.withValues(l.Room)
 	if r == nil {
 		return
 	}

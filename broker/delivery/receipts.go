@@ -36,7 +36,7 @@ func (w *worker) marked(marks []storage.MarkChange) {
 				}
 			}
 		}
-		if r := w.rooms[m.Room]; r != nil && r.values.receipts.Len() > 0 && hooks.HasReceipts(st) {
+		if r := w.withValues(m.Room); r != nil && r.values.receipts.Len() > 0 && hooks.HasReceipts(st) {
 			w.receipt(r, m)
 		}
 	}

@@ -57,7 +57,7 @@ func (w *worker) setPresent(cur *cursor) {
 // one cursor took before and takes now.
 func (w *worker) watchRoom(r *room, was, is values) {
 	const both = valuePresence | valueOccupancy
-	v := &r.values
+	v := r.values
 	if was&both != 0 {
 		v.watchers--
 	}
@@ -115,7 +115,7 @@ func (p *Pool) rosterEvent(ns string, e presence.Event) rosterEvent {
 
 // roomPresenceChanged sends changes of a room's presence and occupancy to its readers.
 func (w *worker) roomPresenceChanged(n *roomNews) {
-	r := w.rooms[n.Key]
+	r := w.withValues(n.Key)
 	if r == nil || r.values.online == nil {
 		return
 	}
@@ -150,13 +150,13 @@ func (w *worker) roomPresenceChanged(n *roomNews) {
 
 // sendRoomPresence sends a cursor the presence and occupancy that are pending for it.
 func (w *worker) sendRoomPresence(cur *cursor) {
-	v := &cur.room.values
+	v := cur.room.values
 	online := v.online
 	if online == nil {
 		cur.pending &^= valuePresence | valueOccupancy
 		return
 	}
-	hidden := cur.pending&(valuePresence|valueOccupancy) != 0 && w.blocked(cur)
+	hidden := w.blocked(cur)
 	if hidden {
 		online = &presence.Room{}
 	}

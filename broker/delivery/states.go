@@ -15,7 +15,7 @@ import (
 
 // stateChanged sends the new value of a state key, or lets it wait for the room's interval.
 func (w *worker) stateChanged(n storage.StateName, by storage.StateWriter) {
-	r := w.rooms[n.Room]
+	r := w.withValues(n.Room)
 	if r == nil || r.values.stateReaders == 0 {
 		return
 	}

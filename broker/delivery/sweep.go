@@ -28,7 +28,9 @@ func (w *worker) extendSweep(r *room) bool {
 	r.sweeping = head > r.swept
 	if r.sweeping {
 		r.first, r.swept, r.nextCursor = r.swept+1, head, 0
-		r.values.head.inSweep = w.mayRepeatHead(r)
+		if due := w.mayRepeatHead(r); r.lastHead != nil {
+			r.lastHead.inSweep = due
+		}
 	}
 	return r.sweeping
 }

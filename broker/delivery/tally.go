@@ -19,7 +19,7 @@ func (p *Pool) SendTally(cheers map[storage.RoomKey]map[string]uint64) {
 }
 
 func (w *worker) addCheers(k storage.RoomKey, cheer map[string]uint64) {
-	if r := w.rooms[k]; r != nil && r.values.tallies > 0 {
+	if r := w.withValues(k); r != nil && r.values.tallies > 0 {
 		r.values.cheer = cheer
 		w.toTally(r)
 	}
@@ -27,7 +27,7 @@ func (w *worker) addCheers(k storage.RoomKey, cheer map[string]uint64) {
 
 // markReactions records that the reactions to a message of a large room have changed.
 func (w *worker) markReactions(n storage.Reacted) {
-	r := w.rooms[n.Room]
+	r := w.withValues(n.Room)
 	if r == nil || r.values.tallies == 0 {
 		return
 	}

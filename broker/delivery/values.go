@@ -34,11 +34,10 @@ const (
 // valuesTurn is how many values one client gets before the next client gets its turn.
 const valuesTurn = 64
 
-// roomValues is a worker's state of the values of a room. A subscriber takes a value while one of its filters covers it.
+// roomValues is a worker's state of the values of a room, except head. A subscriber takes a value while one of its filters
+// covers it.
 type roomValues struct {
 	meta []byte // nil: not made yet
-
-	head roomHead
 
 	stateReaders int // cursors that take state
 	states       pace[storage.StateWriter]
@@ -93,11 +92,23 @@ func valuesOf(s *Subscription, k storage.RoomKey) (v values) {
 // setValues sets which values the cursor takes.
 func (w *worker) setValues(cur *cursor, v values) {
 	r := cur.room
+	if cur.values&valueHead != 0 {
+		r.headReaders--
+	}
+	if v&valueHead != 0 {
+		r.headReaders++
+	}
+	if (v|cur.values)&^valueHead == 0 {
+		cur.values = v
+		return
+	}
+	if r.values == nil {
+		r.values = new(roomValues)
+	}
 	for _, c := range [...]struct {
 		of values
 		n  *int
 	}{
-		{valueHead, &r.values.head.readers},
 		{valueState, &r.values.stateReaders},
 		{valueTally, &r.values.tallies},
 	} {
@@ -181,13 +192,15 @@ func (w *worker) sendPendingValues(cur *cursor) {
 		}
 		cur.pending &^= valueMeta
 	}
-	w.sendRoomPresence(cur)
+	if cur.pending&(valuePresence|valueOccupancy) != 0 {
+		w.sendRoomPresence(cur)
+	}
 	switch {
 	case cur.pending&valueHead == 0:
 	case r.head() == 0: // a room without entries has no head
 		cur.pending, cur.retained = 0, 0
 	case w.makeHead(r):
-		w.sendValue(cur, topic.Head, valueHead, r.values.head.payload)
+		w.sendValue(cur, topic.Head, valueHead, r.lastHead.payload)
 	default:
 		w.awaitHead(cur)
 	}
@@ -222,7 +235,7 @@ func (w *worker) sendTo(cur *cursor, name string, payload []byte, retain bool, m
 
 // settingsChanged sends meta to the cursors that take it, if it has changed.
 func (w *worker) settingsChanged(k storage.RoomKey) {
-	r := w.rooms[k]
+	r := w.withValues(k)
 	if r == nil {
 		return
 	}

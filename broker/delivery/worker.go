@@ -57,11 +57,11 @@ type worker struct {
 	receiptsDue []dueReceipt
 	touched     []*Subscriber
 	entries     []*storage.Entry
-	headsDue    []*room     // rooms whose head is sent once their second has passed
+	heads       []*room     // rooms with a lastHead
 	headLoads   []*headLoad // asked for in this round
 	tallies     []*room     // rooms with reactions or cheers to send
 	paced       []*room     // rooms with values that wait for their interval
-	pacing      atomic.Bool // paced, headsDue or receiptsDue is not empty
+	pacing      atomic.Bool // paced, heads or receiptsDue is not empty
 	scratch     []byte
 	user        []byte
 	payload     []byte
