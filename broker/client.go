@@ -20,6 +20,7 @@ import (
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/small"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -71,7 +72,7 @@ type client struct {
 	hookQueue      *beforesend.Queue                 // messages that wait for the before-send hook; nil = none so far
 	replies        *calls.Replies                    // answers to calls that it may repeat; nil = no call so far
 	previous       map[uint16]command.Unacknowledged // publishes of the previous connection that the client may repeat
-	live           map[live.Key]struct{}             // its live values, which end with it
+	live           small.Set[live.Key]               // its live values, which end with it
 	countedFilters int32                             // in stats.filters
 	partBytes      int32                             // of incomplete packets since they last counted as a packet
 	controlRate    *rate.Limiter                     // for packets that are not messages

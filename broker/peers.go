@@ -63,12 +63,9 @@ func (b *Broker) sendLive(l *publish.Live, from *delivery.Subscriber, keep bool)
 func (c *client) keepLive(k live.Key, set bool) {
 	switch {
 	case !set:
-		delete(c.live, k)
-	case len(c.live) < live.PerUser:
-		if c.live == nil {
-			c.live = map[live.Key]struct{}{}
-		}
-		c.live[k] = struct{}{}
+		c.live.Delete(k)
+	case c.live.Len() < live.PerUser:
+		c.live.Add(k)
 	}
 }
 
@@ -119,11 +116,11 @@ func (b *Broker) OwnLive(key string, f func(slot string, data []byte)) {
 
 // endLive ends the live values of a connection that ends, at once or when the user has gone offline.
 func (b *Broker) endLive(c *client, how presence.Ending) {
-	if len(c.live) == 0 {
+	if c.live.Len() == 0 {
 		return
 	}
 	l := live.Leaving{User: storage.UserKey{NS: c.Session.NS, User: c.Session.User}}
-	for k := range c.live {
+	for k := range c.live.All() {
 		l.Keys = append(l.Keys, k)
 	}
 	if how == presence.Closed || c.Identity().Guest || !b.live.Leave(l, b.now(), b.limits().PresenceGrace) {

@@ -8,11 +8,13 @@ package live
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/madang-chat/madang/hooks/publish"
+	"github.com/madang-chat/madang/internal/small"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -21,6 +23,11 @@ type Key struct {
 	Room       storage.RoomKey
 	Name, User string
 }
+
+// slot identifies a live value within its room.
+type slot struct{ name, user string }
+
+func (k *Key) slot() slot { return slot{k.Name, k.User} }
 
 func (k *Key) writer() storage.UserKey { return storage.UserKey{NS: k.Room.NS, User: k.User} }
 
@@ -36,7 +43,7 @@ type Value struct {
 // this node has readers of their room. It is safe for concurrent use.
 type Values struct {
 	mu     sync.Mutex
-	rooms  map[storage.RoomKey]map[Key]Value
+	rooms  map[storage.RoomKey]*small.Map[slot, Value]
 	bytes  int                     // of the payloads
 	counts map[storage.UserKey]int // number of values by writer
 
@@ -54,7 +61,7 @@ const (
 
 // NewValues makes an empty table.
 func NewValues() *Values {
-	return &Values{rooms: map[storage.RoomKey]map[Key]Value{}, counts: map[storage.UserKey]int{}}
+	return &Values{rooms: map[storage.RoomKey]*small.Map[slot, Value]{}, counts: map[storage.UserKey]int{}}
 }
 
 // Put replaces a value. An empty payload removes it.
@@ -67,9 +74,9 @@ func (v *Values) Put(k Key, val Value) {
 		return
 	}
 	if v.rooms[k.Room] == nil {
-		v.rooms[k.Room] = map[Key]Value{}
+		v.rooms[k.Room] = new(small.Map[slot, Value])
 	}
-	v.rooms[k.Room][k] = val
+	v.rooms[k.Room].Put(k.slot(), val)
 	v.counts[writer]++
 	v.bytes += len(val.Payload)
 }
@@ -82,12 +89,12 @@ func (v *Values) Delete(k Key) bool {
 }
 
 func (v *Values) deleteLocked(k Key) bool {
-	val, ok := v.rooms[k.Room][k]
-	if !ok {
+	room := v.rooms[k.Room]
+	if room == nil || !room.Has(k.slot()) {
 		return false
 	}
-	delete(v.rooms[k.Room], k)
-	if len(v.rooms[k.Room]) == 0 {
+	val := room.Get(k.slot())
+	if room.Delete(k.slot()); room.Len() == 0 {
 		delete(v.rooms, k.Room)
 	}
 	writer := k.writer()
@@ -102,7 +109,25 @@ func (v *Values) deleteLocked(k Key) bool {
 func (v *Values) Get(k Key) Value {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	return v.rooms[k.Room][k]
+	if room := v.rooms[k.Room]; room != nil {
+		return room.Get(k.slot())
+	}
+	return Value{}
+}
+
+// inLocked returns the values of a room. The loop may delete its current one.
+func (v *Values) inLocked(room storage.RoomKey) iter.Seq2[Key, Value] {
+	return func(yield func(Key, Value) bool) {
+		values := v.rooms[room]
+		if values == nil {
+			return
+		}
+		for s, val := range values.All() {
+			if !yield(Key{room, s.name, s.user}, val) {
+				return
+			}
+		}
+	}
 }
 
 // Typing is the name of the live values whose end is published when their time to live has passed. Other values stay
@@ -123,8 +148,8 @@ type Ended struct {
 func (v *Values) Expire(now int64) (ended []Ended) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	for _, room := range v.rooms {
-		for k, val := range room {
+	for room := range v.rooms {
+		for k, val := range v.inLocked(room) {
 			until := val.Until
 			if k.Name == Typing && !val.Own {
 				until += lateEnd.Milliseconds()
@@ -146,7 +171,7 @@ func (v *Values) In(room storage.RoomKey, now int64) []publish.Live {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	var out []publish.Live
-	for k, val := range v.rooms[room] {
+	for k, val := range v.inLocked(room) {
 		if val.Until > now {
 			out = append(out, publish.Live{Room: room, Name: k.Name, User: k.User, Payload: val.Payload})
 		}
@@ -161,7 +186,7 @@ func (v *Values) In(room storage.RoomKey, now int64) []publish.Live {
 func (v *Values) EachLocal(room storage.RoomKey, now int64, f func(Key, Value)) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	for k, val := range v.rooms[room] {
+	for k, val := range v.inLocked(room) {
 		if val.Own && val.Until > now {
 			f(k, val)
 		}
