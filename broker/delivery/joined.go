@@ -11,33 +11,62 @@ const maxReplayRooms = 100
 // joinRooms gives a client whose new filters cover its joined rooms a cursor on each. The cursors begin after the
 // position at which the SUBSCRIBE was read, or earlier for a replay. Reading the list of rooms may take long and
 // happens outside the worker. committed is the log position of the SUBSCRIBE.
+//
+// An app sends several such SUBSCRIBEs at once. Those without a replay share a read that is under way: it gives earlier
+// starts, and rooms that are joined since then get their cursors from memberships.
 func (w *worker) joinRooms(c *Subscriber, r *Request, committed uint64) {
+	if c.joinRead != nil && r.joined == nil {
+		c.joinRead.requests = append(c.joinRead.requests, joinRequest{r, committed})
+		return
+	}
+	read := &joinRead{requests: []joinRequest{{r, committed}}}
+	c.joinRead = read
 	w.p.read(func() {
 		starts, err := w.p.joinedStarts(c, r.pos, r.joined)
 		w.post(func() {
-			c.joining -= int32(r.joining)
-			if c.detached {
-				return
+			if c.joinRead == read {
+				c.joinRead = nil
 			}
-			if err != nil {
+			for _, r := range read.requests {
+				c.joining -= int32(r.joining)
+			}
+			switch {
+			case c.detached:
+			case err != nil:
 				w.p.log.Error("read room list", "user", c.Session.User, "err", err)
 				c.Disconnect(frame.ReasonImplementation)
-				return
+			default:
+				w.finishJoin(c, read.requests, starts)
 			}
-			for _, s := range starts {
-				if cur := w.joinAt(c, s); cur != nil && !cur.beforeSuback {
-					cur.startPos = max(cur.startPos, committed)
-				}
-			}
-			for i, s := range r.Granted {
-				if s.Filter.JoinedRooms() && r.retain[i] != retainNever {
-					w.sendLiveValues(c, s)
-					w.sendRoomValues(c, s)
-				}
-			}
-			w.serve(c)
 		})
 	})
+}
+
+// joinRead is a read of a user's rooms, with the SUBSCRIBEs that wait for it in their order.
+type joinRead struct{ requests []joinRequest }
+
+type joinRequest struct {
+	*Request
+	committed uint64
+}
+
+// finishJoin gives a client its cursors on the joined rooms, and the values of these rooms.
+func (w *worker) finishJoin(c *Subscriber, requests []joinRequest, starts []start) {
+	committed := requests[len(requests)-1].committed
+	for _, s := range starts {
+		if cur := w.joinAt(c, s); cur != nil && !cur.beforeSuback {
+			cur.startPos = max(cur.startPos, committed)
+		}
+	}
+	for _, r := range requests {
+		for i, s := range r.Granted {
+			if s.Filter.JoinedRooms() && r.retain[i] != retainNever {
+				w.sendLiveValues(c, s)
+				w.sendRoomValues(c, s)
+			}
+		}
+	}
+	w.serve(c)
 }
 
 // joinedStarts returns where a filter that began at pos continues in each room of the user. Only the first

@@ -264,6 +264,7 @@ func (w *worker) unsubscribe(c *Subscriber, names []string) (codes []byte, forge
 		c.setSubs(slices.Delete(slices.Clone(c.subs), at, at+1))
 	}
 	w.leaveUnusedIndexes(c)
+	c.joinRead = nil // without a filter on joined rooms, the client misses joins that the read lacks too
 	for r, cur := range c.cursors.All() {
 		if w.attach(c, r.key, 0) == nil && cur.lagStored {
 			forget = append(forget, command.RoomSeq{Room: r.key.Room})

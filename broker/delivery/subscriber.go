@@ -71,6 +71,7 @@ type Subscriber struct {
 	window       window
 	resuming     *storage.Session // set until every room of a stored session has its cursor
 	joinPos      uint64           // position at which the oldest of the joining filters began
+	joinRead     *joinRead        // the newest read of its joined rooms, while other SUBSCRIBEs may share it
 	subscribing  *Request         // the newest SUBSCRIBE whose SUBACK is not queued yet
 	allRoomsFrom uint64           // position at which the last $all/ filter on every room began
 	resumedPos   uint64           // highest stored position of the session and its filters; older entries need a lag

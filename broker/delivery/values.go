@@ -59,7 +59,7 @@ type roomValues struct {
 
 // valuesOf returns the values of a room that a filter covers.
 func valuesOf(s *Subscription, k storage.RoomKey) (v values) {
-	if !k.IsRoom() {
+	if !k.IsRoom() || s.Filter.ReadsOnlyMessages() {
 		return 0
 	}
 	if s.Filter.MatchRoom(k.NS, k.Room, topic.Meta) {

@@ -55,6 +55,9 @@ func (f Filter) MatchMsg(ns, room, typ string) bool {
 	return f.reads&readsMsg != 0 && matchLevels(f.pattern, ns, "rooms", room, "msg", typ)
 }
 
+// ReadsOnlyMessages reports whether the filter can match nothing but messages of rooms.
+func (f Filter) ReadsOnlyMessages() bool { return f.reads == readsMsg }
+
 // MatchLive reports whether the filter matches that live value.
 func (f Filter) MatchLive(ns, room, name, user string) bool {
 	return f.reads&readsLive != 0 && matchLevels(f.pattern, ns, "rooms", room, "live", name, user)
