@@ -49,10 +49,13 @@ func (w *worker) changed(ch *storage.Changes) {
 			w.tasks = append(w.tasks, func() { w.roomDescribed(k, "") })
 		}
 	}
-	if lists, marks := ch.Lists, ch.Marks; len(lists) > 0 || len(marks) > 0 {
-		w.tasks = append(w.tasks, func() {
+	if lists := ch.Lists; len(lists) > 0 {
+		w.tasks = append(w.tasks, func() { w.listsChanged(lists, nil) })
+	}
+	for marks := range slices.Chunk(ch.Marks, marksPerChore) {
+		w.chores = append(w.chores, func() {
 			w.marked(marks)
-			w.listsChanged(lists, marks)
+			w.listsChanged(nil, marks)
 		})
 	}
 	if settings := ch.Settings; len(settings) > 0 {

@@ -23,7 +23,7 @@ func (w *worker) joinRooms(c *Subscriber, r *Request, committed uint64) {
 	c.joinRead = read
 	w.p.read(func() {
 		starts, err := w.p.joinedStarts(c, r.pos, r.joined)
-		w.post(func() {
+		w.postChore(func() {
 			if c.joinRead == read {
 				c.joinRead = nil
 			}

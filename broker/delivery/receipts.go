@@ -14,6 +14,9 @@ import (
 
 const receiptsEvery = time.Second // shortest time between two receipts of a member
 
+// marksPerChore is how many marks are sent in one chore.
+const marksPerChore = 16
+
 // marked sends committed read marks to clients.
 func (w *worker) marked(marks []storage.MarkChange) {
 	defer w.gather()()

@@ -34,7 +34,7 @@ func (w *worker) resume(c *Subscriber, sess *storage.Session) {
 	subs := c.subs
 	w.p.read(func() {
 		starts, err := w.p.resumePoints(c, sess, subs)
-		w.post(func() {
+		w.postChore(func() {
 			if c.detached {
 				return
 			}

@@ -34,8 +34,8 @@ func newRoomLists() roomLists {
 	}
 }
 
-// rowsPerBatch is how many rows are made at a time. Together they have about 200 KB.
-const rowsPerBatch = 512
+// rowsPerBatch is how many rows are made at a time. The worker sends them in half a millisecond.
+const rowsPerBatch = 128
 
 // followRooms begins to send a client the changes of its user's list of rooms.
 func (w *worker) followRooms(c *Subscriber) {
@@ -74,7 +74,7 @@ func (w *worker) loadRooms(c *Subscriber, all bool) {
 			w.p.log.Error("read room list", "user", c.Session.User, "err", err)
 			c.Disconnect(frame.ReasonImplementation)
 		}
-		w.post(func() {
+		w.postChore(func() {
 			delete(w.lists.loads, load)
 			for _, k := range rooms {
 				w.list(c, k)

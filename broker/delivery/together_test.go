@@ -88,3 +88,24 @@ func TestWritersPassReadersThatCatchUp(t *testing.T) {
 		return done
 	})
 }
+
+// TestMessagesPassChores checks that a message is delivered after one slice of the chores that were there before it.
+func TestMessagesPassChores(t *testing.T) {
+	r := newRig(t)
+	c, _ := r.reader(t, mqtttest.V311, "ann", 0)
+	before, release := 0, make(chan struct{})
+	r.w.post(func() { <-release })
+	for range 100 * sliceChores {
+		r.w.postChore(func() {
+			if c.cursor(room0).next == 1 {
+				before++
+			}
+		})
+	}
+	r.say(t, "hello")
+	close(release)
+	await(r.w.postChore, func() {})
+	if before > 2*sliceChores { // the held round may have taken a slice too
+		t.Errorf("the message waited for %d chores", before)
+	}
+}

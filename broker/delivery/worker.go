@@ -1,6 +1,7 @@
 package delivery
 
 import (
+	"runtime"
 	"sync"
 	"sync/atomic"
 
@@ -14,7 +15,7 @@ import (
 
 // worker delivers to its subscribers. Only its goroutine touches what it owns; other goroutines reach it by its inbox.
 //
-// A round takes the whole inbox. It sweeps the rooms with new entries: the cursors that read them get the entries, a
+// A round takes the inbox, but only some chores. It sweeps the rooms with new entries: the cursors that read them get the entries, a
 // slice of cursors at a time. It then serves some of the clients that have pending values or are behind. Last, each
 // socket gets everything that was queued for it in one send.
 //
@@ -23,13 +24,7 @@ import (
 type worker struct {
 	p *Pool
 
-	mu      sync.Mutex
-	tasks   []func()
-	grown   []storage.RoomKey // rooms with new entries
-	dirty   []*Subscriber
-	wake    chan struct{}
-	stopped bool // the worker's goroutine is about to end
-	alone   bool // a goroutine runs the remaining tasks after the stop
+	inbox
 
 	clientsMu sync.Mutex    // held to change clients, and by other goroutines to read it
 	clients   []*Subscriber // in no order; Subscriber.index is the index
@@ -82,7 +77,7 @@ type worker struct {
 
 func newWorker(p *Pool) *worker {
 	w := &worker{
-		p: p, wake: make(chan struct{}, 1), perSlice: sliceReaders,
+		p: p, inbox: inbox{wake: make(chan struct{}, 1)}, perSlice: sliceReaders,
 		lists: newRoomLists(), rooms: map[storage.RoomKey]*room{}, recheckAt: map[*cursor]int64{},
 		joinedReaders: index[presence.User]{}, markReaders: index[presence.User]{}, settingsReaders: index[presence.User]{}, allRoomsReaders: index[string]{},
 		presenceWatchers: index[presence.User]{}, presenceWatchersNamed: index[presence.User]{},
@@ -90,59 +85,6 @@ func newWorker(p *Pool) *worker {
 	}
 	w.plain = plain.NewRouter(plain.Config{Store: p.cfg.Store, Log: p.cfg.Log, Post: w.post, Read: p.read, SysFilters: &p.sysFilters})
 	return w
-}
-
-// post runs f in the worker's goroutine, after everything posted before. It never waits for the worker. After the
-// worker has stopped, the caller runs f itself, unless another caller is running tasks: then that one runs f too.
-func (w *worker) post(f func()) {
-	w.mu.Lock()
-	w.tasks = append(w.tasks, f)
-	mine := w.stopped && !w.alone
-	w.alone = w.alone || mine
-	w.mu.Unlock()
-	if mine {
-		w.finishTasks()
-	} else {
-		w.signal()
-	}
-}
-
-// finishTasks runs posted tasks until none is left. The caller has set w.alone.
-func (w *worker) finishTasks() {
-	for {
-		w.mu.Lock()
-		tasks := w.tasks
-		w.tasks = nil
-		w.alone = len(tasks) > 0
-		w.mu.Unlock()
-		if len(tasks) == 0 {
-			return
-		}
-		for _, f := range tasks {
-			f()
-		}
-	}
-}
-
-// call posts f and waits until it has run.
-func (w *worker) call(f func()) {
-	done := make(chan struct{})
-	w.post(func() { defer close(done); f() })
-	<-done
-}
-
-func (w *worker) enqueue(c *Subscriber) {
-	w.mu.Lock()
-	w.dirty = append(w.dirty, c)
-	w.mu.Unlock()
-	w.signal()
-}
-
-func (w *worker) signal() {
-	select {
-	case w.wake <- struct{}{}:
-	default:
-	}
 }
 
 func (w *worker) run() {
@@ -163,15 +105,12 @@ func (w *worker) run() {
 }
 
 func (w *worker) round() {
-	w.mu.Lock()
-	tasks, dirty := w.tasks, w.dirty
-	w.roundGrown = w.grown
-	w.tasks, w.grown, w.dirty = nil, nil, nil
-	w.mu.Unlock()
+	tasks, grown, dirty, moreChores := w.takeInbox()
+	w.roundGrown = grown
 	for _, f := range tasks {
 		f()
 	}
-	for _, k := range w.roundGrown {
+	for _, k := range grown {
 		if r := w.rooms[k]; r != nil {
 			trace.Mark(trace.Wake)
 			w.beginSweep(r)
@@ -197,10 +136,13 @@ func (w *worker) round() {
 	}
 	w.submit()
 	w.touched = w.touched[:0]
-	if morePlain || len(w.sweeping) > 0 || len(w.waiting) > 0 || len(w.gathered.due) > 0 || len(w.toTick) > 0 {
+	if moreChores || morePlain || len(w.sweeping) > 0 || len(w.waiting) > 0 || len(w.gathered.due) > 0 || len(w.toTick) > 0 {
 		w.signal() // the next round continues, together with the new inbox
 	}
 	w.sent.moveTo(&w.p.Stats)
+	if moreChores || len(w.gathered.due) > 0 {
+		runtime.Gosched() // the goroutines on the path of a message may wait for this processor
+	}
 }
 
 // sliceServed is how many clients are served before rooms get their turn. Each client may read a whole window of
