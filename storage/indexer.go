@@ -31,7 +31,7 @@ type Indexer struct {
 // changes that Apply records for it.
 func (s *Store) Indexer(off bool) *Indexer {
 	return &Indexer{
-		s: s, watch: s.Watch(), queued: map[RoomKey]bool{}, next: map[RoomKey]uint64{}, scan: []byte{prefixHead}, off: off, size: search.BlockEntries,
+		s: s, watch: s.watch(&Watcher{ofRooms: true}), queued: map[RoomKey]bool{}, next: map[RoomKey]uint64{}, scan: []byte{prefixHead}, off: off, size: search.BlockEntries,
 	}
 }
 

@@ -214,6 +214,7 @@ type Watcher struct {
 	pending Changes
 	wake    chan struct{}
 	only    func(*Changes) bool // see WatchFor; nil for Watch
+	ofRooms bool                // it collects only Rooms, Indexed and Reset
 	close   func()
 }
 
@@ -227,8 +228,10 @@ func (s *Store) Watch() *Watcher { return s.WatchFor(nil) }
 
 // WatchFor returns a watcher that collects nothing, and wakes only after a batch for which only returns true. Other
 // batches then cost no switch of goroutines. Apply calls only, so it must not block. The caller must close the watcher.
-func (s *Store) WatchFor(only func(*Changes) bool) *Watcher {
-	w := &Watcher{wake: make(chan struct{}, 1), only: only}
+func (s *Store) WatchFor(only func(*Changes) bool) *Watcher { return s.watch(&Watcher{only: only}) }
+
+func (s *Store) watch(w *Watcher) *Watcher {
+	w.wake = make(chan struct{}, 1)
 	s.watchers.mu.Lock()
 	defer s.watchers.mu.Unlock()
 	s.watchers.all = append(s.watchers.all, w)
@@ -265,11 +268,16 @@ func (ws *watchers) add(c *Changes) {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 	for _, w := range ws.all {
-		if w.only == nil {
-			w.mu.Lock()
-			w.pending.add(c)
-			w.mu.Unlock()
+		if w.only != nil {
+			continue
 		}
+		w.mu.Lock()
+		if w.ofRooms {
+			w.pending.add(&Changes{Rooms: c.Rooms, Indexed: c.Indexed, Reset: c.Reset})
+		} else {
+			w.pending.add(c)
+		}
+		w.mu.Unlock()
 	}
 }
 
