@@ -83,6 +83,12 @@ func (q *Answers) Push(a *Answer, maxCount int, maxBytes int64) bool {
 	return true
 }
 
+func (q *Answers) count() int {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return len(q.queue)
+}
+
 // Full reports whether Push would wait.
 func (q *Answers) Full(size int64, maxCount int, maxBytes int64) bool {
 	q.mu.Lock()

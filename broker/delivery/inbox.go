@@ -19,7 +19,7 @@ type inbox struct {
 }
 
 // sliceChores is how many chores a round does. Each takes about a tenth of a millisecond.
-const sliceChores = 8
+const sliceChores = 16
 
 // postChore is post for work that can come in thousands, such as the SUBSCRIBEs of apps that open at once. Chores keep
 // their order, and follow all tasks that were posted before. Later tasks and messages may pass them.

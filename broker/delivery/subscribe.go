@@ -79,7 +79,11 @@ func (r *Request) replay(room string, start uint64) {
 // Subscribe puts the granted subscriptions in force. It returns the position that a stored session has to keep for each
 // room. Delivery begins once the SUBACK is queued, see Answer.Request. Subscribe waits for the worker.
 func (c *Subscriber) Subscribe(r *Request) (positions map[string]uint64) {
-	await(c.w.postChore, func() { positions = c.w.startSubscriptions(c, r) })
+	post := c.w.postChore
+	if c.Answers.count() > 1 { // it may follow a SUBSCRIBE that has had its turn; they then share a commit and a send
+		post = c.w.post
+	}
+	await(post, func() { positions = c.w.startSubscriptions(c, r) })
 	return positions
 }
 
