@@ -91,7 +91,7 @@ func (p *proposer) offer(f forwardedGroup) bool {
 	wake := false
 	if ok {
 		p.forwarded = append(p.forwarded, f)
-		wake = p.maySend()
+		wake = p.arrived()
 	}
 	p.mu.Unlock()
 	if wake {

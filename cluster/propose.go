@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/trace"
 )
 
@@ -85,10 +86,11 @@ type proposer struct {
 	leading   bool             // this node may create entries
 	via       carrier          // set while another node leads and can be reached
 	forwarded []forwardedGroup // groups of other nodes that wait for an entry
-	closing   bool             // Propose refuses
-	ended     bool             // no more results will come
-	bytes     int64            // of commands whose done was not called
-	noEffect  []byte           // a command that changes nothing, see giveUp
+	pace      pace
+	closing   bool   // Propose refuses
+	ended     bool   // no more results will come
+	bytes     int64  // of commands whose done was not called
+	noEffect  []byte // a command that changes nothing, see giveUp
 	refused   map[uint64][]answer
 	out       []answer // for the answering goroutine, in order
 	stats     proposeStats
@@ -181,7 +183,7 @@ func (p *proposer) propose(data []byte, done func([]byte, error)) {
 		full := make(chan struct{})
 		p.full.Store(&full)
 	}
-	wake := p.maySend()
+	wake := p.arrived()
 	p.mu.Unlock()
 	if wake {
 		signal(p.kick)
@@ -205,6 +207,36 @@ func (p *proposer) setPending(bytes int64) {
 // maySend reports whether another entry or batch may be sent now. p.mu is held.
 func (p *proposer) maySend() bool {
 	return (p.leading || p.via != nil) && p.inFlight < p.limits.inFlight
+}
+
+// arrived records that commands have arrived, and reports whether run must look at them now. p.mu is held.
+func (p *proposer) arrived() bool {
+	if p.pace.isWaiting() && p.unsent() < paceGoal {
+		p.pace.newest = clock.Now()
+		return false
+	}
+	return p.maySend()
+}
+
+// unsent returns the number of commands that wait to be sent. p.mu is held.
+func (p *proposer) unsent() int {
+	n := int(p.tail - p.sent)
+	for i := 0; i < len(p.forwarded) && n < paceGoal; i++ { // more do not matter
+		n += len(p.forwarded[i].group.Commands)
+	}
+	return n
+}
+
+// mayTake reports whether the waiting commands become an entry now. If not, it sets the timer to the end of their wait.
+// p.mu is held.
+func (p *proposer) mayTake(wait *time.Timer) bool {
+	now, n := clock.Now(), p.unsent()
+	if left := p.pace.hold(now, n); left > 0 {
+		wait.Reset(left)
+		return false
+	}
+	p.pace.take(now, n)
+	return true
 }
 
 // hasUnsent reports whether commands wait to be sent. Only a leader has forwarded ones. p.mu is held.
@@ -295,6 +327,9 @@ func (p *proposer) run() {
 	pause := time.NewTimer(time.Hour)
 	pause.Stop()
 	defer pause.Stop()
+	gather := time.NewTimer(time.Hour)
+	gather.Stop()
+	defer gather.Stop()
 	pausing := false
 	for {
 		p.mu.Lock()
@@ -309,6 +344,10 @@ func (p *proposer) run() {
 			}
 		}
 		send := p.maySend() && !p.broken && !pausing && p.hasUnsent()
+		if !send {
+			p.pace.began = time.Time{} // a wait does not outlast a change of leader
+		}
+		send = send && (!p.leading || p.mayTake(gather))
 		var first uint64
 		var via carrier
 		var forwarded []forwardedGroup
@@ -341,6 +380,7 @@ func (p *proposer) run() {
 		}
 		select {
 		case <-p.kick:
+		case <-gather.C:
 		case <-pause.C:
 			pausing = false
 		case <-p.stopped:

@@ -1,0 +1,65 @@
+package cluster
+
+import "time"
+
+// An entry costs a disk sync and about ten switches between goroutines, whether it holds one command or a hundred. Each
+// of its rooms then costs a round of delivery.
+const (
+	paceGoal    = 8                     // an entry with this many commands is sent at once
+	paceLongest = time.Millisecond      // of a wait for more commands
+	paceFrom    = 500                   // commands a second below which no entry waits
+	paceMemory  = 50 * time.Millisecond // period over which the rate is averaged
+	paceDoubt   = 2                     // useless waits in a row that a stream of random arrivals has too
+	paceMostOff = 7                     // at most 2^7 entries skip the wait after a useless one
+)
+
+// pace decides how long commands wait on the leader for more commands, before they become an entry.
+//
+// Below paceFrom commands a second they do not wait. Above it, an entry waits until it has paceGoal commands, or for
+// paceLongest. A fast stream never waits, since enough commands arrive during the disk sync.
+//
+// A client that sends its next command only after the answer would be slowed down for nothing. A wait is useless if no
+// command arrives in its last three quarters. After more than paceDoubt of them in a row, the next entries do not wait:
+// first 2, then 4, and so on.
+type pace struct {
+	rate    float64   // commands a second
+	taken   time.Time // when the newest entry was taken
+	began   time.Time // start of the current wait; zero = there is none
+	newest  time.Time // when the newest command of that wait arrived
+	useless int       // useless waits in a row
+	skip    int       // entries that skip the wait
+}
+
+func (p *pace) isWaiting() bool { return !p.began.IsZero() }
+
+// hold returns how much longer n commands should wait; 0 means that they should be sent.
+func (p *pace) hold(now time.Time, n int) time.Duration {
+	if n >= paceGoal || p.skip > 0 || !p.isWaiting() && p.rateAt(now, 0) < paceFrom {
+		return 0
+	}
+	if !p.isWaiting() {
+		p.began, p.newest = now, now
+	}
+	return max(paceLongest-now.Sub(p.began), 0)
+}
+
+// rateAt returns the rate after n more commands.
+func (p *pace) rateAt(now time.Time, n int) float64 {
+	forgotten := min(now.Sub(p.taken).Seconds()/paceMemory.Seconds(), 1)
+	return p.rate*(1-forgotten) + float64(n)/paceMemory.Seconds()
+}
+
+// take records that n commands became an entry.
+func (p *pace) take(now time.Time, n int) {
+	p.rate, p.taken, p.skip = p.rateAt(now, n), now, max(p.skip-1, 0)
+	switch {
+	case !p.isWaiting():
+	case n >= paceGoal || p.newest.Sub(p.began) >= paceLongest/4:
+		p.useless = 0
+	default:
+		if p.useless++; p.useless > paceDoubt {
+			p.skip = 1 << min(p.useless-paceDoubt, paceMostOff)
+		}
+	}
+	p.began = time.Time{}
+}

@@ -1,0 +1,74 @@
+package cluster
+
+import (
+	"math/rand/v2"
+	"testing"
+	"time"
+)
+
+// syncTime is how long an entry takes in these tests.
+const syncTime = 300 * time.Microsecond
+
+// play lets n commands arrive at random times. It returns the longest wait for more commands, and the number of entries.
+func play(p *pace, now time.Time, perSecond float64, n int) (longest time.Duration, entries int) {
+	random := rand.New(rand.NewPCG(1, 2))
+	gap := func() time.Duration { return time.Duration(random.ExpFloat64() / perSecond * 1e9) }
+	for next := now.Add(gap()); n > 0; entries++ {
+		if next.After(now) {
+			now = next
+		}
+		began, waiting := now, 0
+		for {
+			for ; !next.After(now); next = next.Add(gap()) {
+				waiting, p.newest = waiting+1, now
+			}
+			left := p.hold(now, waiting)
+			if left == 0 {
+				break
+			}
+			now = now.Add(min(left, next.Sub(now)))
+		}
+		p.take(now, waiting)
+		n, longest, now = n-waiting, max(longest, now.Sub(began)), now.Add(syncTime)
+	}
+	return longest, entries
+}
+
+func TestPaceLeavesQuietNodesAlone(t *testing.T) {
+	for _, perSecond := range []float64{0.1, 10, 200} {
+		if longest, _ := play(new(pace), time.Unix(1, 0), perSecond, 5000); longest > 0 {
+			t.Errorf("at %v commands a second one waited for %v", perSecond, longest)
+		}
+	}
+}
+
+func TestPaceGathersUnderLoad(t *testing.T) {
+	const n = 20_000
+	longest, entries := play(new(pace), time.Unix(1, 0), 2000, n)
+	if longest != time.Millisecond || entries > n/3 {
+		t.Errorf("%d commands became %d entries, and the longest wait was %v", n, entries, longest)
+	}
+}
+
+// TestPaceDoesNotSlowTurnsDown checks that callers who send their next commands after each answer rarely wait, and that
+// a stream which follows them is gathered again.
+func TestPaceDoesNotSlowTurnsDown(t *testing.T) {
+	for _, window := range []int{1, 2, 5} {
+		var p pace
+		var waited time.Duration
+		now := time.Unix(1, 0)
+		const turns = 5000
+		for range turns {
+			left := p.hold(now, window)
+			waited, now = waited+left, now.Add(left)
+			p.take(now, window)
+			now = now.Add(syncTime)
+		}
+		if waited > turns*syncTime/20 {
+			t.Errorf("%d in flight: %v of waiting for nothing in %d turns", window, waited, turns)
+		}
+		if _, entries := play(&p, now, 2000, 5000); entries > 5000*2/5 {
+			t.Errorf("after %d in flight, a stream of 5,000 commands became %d entries", window, entries)
+		}
+	}
+}
