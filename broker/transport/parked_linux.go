@@ -3,6 +3,7 @@
 package transport
 
 import (
+	"bytes"
 	"io"
 	"net"
 	"os"
@@ -87,8 +88,7 @@ func (c *Conn) readable(buf []byte) {
 			break
 		}
 		if rest := r.offer(buf[:n]); len(rest) > 0 {
-			r.wr = copy(r.acquire(), rest)
-			c.awake()
+			c.awakeFor(rest)
 			return
 		}
 		if c.desc.park() {
@@ -105,6 +105,24 @@ func (c *Conn) readable(buf []byte) {
 		return
 	}
 	c.awake()
+}
+
+// typeSubscribe is the upper half of the first byte of a SUBSCRIBE.
+const typeSubscribe = 0x80
+
+// awakeFor starts the reader for bytes that the poller could not handle. A SUBSCRIBE waits for its turn first.
+func (c *Conn) awakeFor(rest []byte) {
+	r := c.reader
+	if rest[0]&0xf0 != typeSubscribe {
+		r.wr = copy(r.acquire(), rest)
+		c.awake()
+		return
+	}
+	rest = bytes.Clone(rest)
+	c.desc.poll.subscribes.add(func() {
+		r.wr = copy(r.acquire(), rest)
+		c.run(c.next)
+	})
 }
 
 // awake implements parkOwner.

@@ -26,10 +26,11 @@ const (
 // The runtime's poller watches the epoll descriptor. So waiting blocks no thread, and all events of one wake-up are
 // handled as a batch.
 type poller struct {
-	file *os.File // of the epoll
-	raw  syscall.RawConn
-	done chan struct{} // closed when the goroutine has ended
-	ends spawnQueue    // closes parked connections whose clients have left
+	file       *os.File // of the epoll
+	raw        syscall.RawConn
+	done       chan struct{} // closed when the goroutine has ended
+	subscribes turns         // starts the readers of parked connections that have sent a SUBSCRIBE
+	ends       spawnQueue    // closes parked connections whose clients have left
 
 	mu   sync.Mutex
 	fds  map[int32]*descriptor
