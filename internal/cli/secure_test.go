@@ -93,7 +93,11 @@ func clientCommands(dir string) map[string][]string {
 		case "sub":
 			args = append(args, "-t", "t", "-u", "alice", "-P", "secret")
 		case "bench":
-			args = append(args, "-c", "1", "-u", "alice", "-P", "secret")
+			if args[1] == "messenger" { // it needs many users
+				args = append(args, "-c", "20", "-u", "alice%i", "-P", "secret")
+			} else {
+				args = append(args, "-c", "1", "-u", "alice", "-P", "secret")
+			}
 		}
 		all[cmd.CommandPath()] = args
 	}
