@@ -91,7 +91,7 @@ func New(cfg Config) *Broker {
 	b := &Broker{
 		cfg: cfg, log: cfg.Logger, sessions: map[storage.SessionID]*client{}, clients: map[*client]struct{}{}, users: clientsByUser{},
 		inTransition: map[*client]uint64{}, linkSyncs: map[string]context.CancelFunc{}, hashSeed: maphash.MakeSeed(),
-		claimSuffix: claimSuffix(cfg.Node), marks: waitingMarks{byRoom: map[storage.RoomKey]*roomMarks{}, added: make(chan struct{}, 1)},
+		claimSuffix: claimSuffix(cfg.Node), marks: newWaitingMarks(),
 	}
 	b.refusals = rate.Sometimes{First: 10, Interval: time.Second}
 	b.ctx, b.cancel = context.WithCancel(context.Background())

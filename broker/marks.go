@@ -30,6 +30,10 @@ type waitingMarks struct {
 	added  chan struct{} // gets a value when the queue is no longer empty
 }
 
+func newWaitingMarks() waitingMarks {
+	return waitingMarks{byRoom: map[storage.RoomKey]*roomMarks{}, added: make(chan struct{}, 1)}
+}
+
 // roomMarks has the newest mark of each member of a room.
 type roomMarks struct {
 	room   storage.RoomKey

@@ -145,7 +145,7 @@ func (l *laterLog) take() []laterCommand {
 
 // withLog returns a broker in which only the batched commits work.
 func withLog(l command.Log) *Broker {
-	b := &Broker{cfg: Config{Log: l}, marks: map[markKey]command.MarkOf{}, presence: presence.New("one", 1, 0)}
+	b := &Broker{cfg: Config{Log: l}, marks: newWaitingMarks(), presence: presence.New("one", 1, 0)}
 	b.ctx, b.cancel = context.WithCancel(context.Background())
 	return b
 }
@@ -204,6 +204,45 @@ func TestGatheredInPieces(t *testing.T) {
 				t.Errorf("when nobody waits: commands of %d", n)
 			}
 		}
+	})
+}
+
+// TestMarksWaitByRoom checks when marks are committed: those of a room 1.1 s after its first, with those of the rooms
+// that have waited for a second. Of each member the newest counts.
+func TestMarksWaitByRoom(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log laterLog
+		b := withLog(&log)
+		defer b.cancel()
+		go b.commitMarksRegularly()
+		began := time.Now()
+		at := func(ms time.Duration) { sim.Sleep(t, time.Until(began.Add(ms*time.Millisecond))) }
+		mark := func(room string, read, delivered uint64) command.MarkOf {
+			m := command.MarkOf{Room: storage.RoomKey{NS: "chat", Room: room}, User: "ann", Read: read, Delivered: delivered}
+			b.addMark(&m)
+			return m
+		}
+		expectAt := func(ms time.Duration, want ...command.MarkOf) {
+			t.Helper()
+			if at(ms - 1); len(log.take()) > 0 {
+				t.Fatalf("a command before %d ms", ms)
+			}
+			at(ms)
+			got := log.take()
+			if len(got) != 1 || !slices.Equal(got[0].cmd.(*command.Marks).Marks, want) {
+				t.Fatalf("at %d ms: %+v, want one command with %+v", ms, got, want)
+			}
+			got[0].done(command.Result{}, nil)
+		}
+		first := mark("first", 0, 7)
+		at(100)
+		near := mark("near", 1, 0)
+		at(101)
+		later := mark("later", 2, 0)
+		at(1000)
+		first.Read = mark("first", 7, 0).Read
+		expectAt(1100, first, near)
+		expectAt(1201, later)
 	})
 }
 
