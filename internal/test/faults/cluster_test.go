@@ -65,7 +65,8 @@ func TestClusterSilenceBeginsWithTheLastAnswer(t *testing.T) {
 		c.Isolate(gone)
 		began := time.Now()
 		sim.Eventually(t, "the leader misses it", func() bool { return slices.Contains(leader.Node().Silent(silence), gone.Name()) })
-		sim.ExpectTime(t, "the leader misses it", began, silence-contact, silence+poll)
+		const lastAnswer = heartbeat / 5 // only heartbeats count, and raft sends one after one to two tenths of the timeout
+		sim.ExpectTime(t, "the leader misses it", began, silence-lastAnswer, silence+poll)
 		if err := leader.Node().Transfer(t.Context(), gone.Name()); err == nil || !strings.Contains(err.Error(), "does not answer") {
 			t.Errorf("leadership goes to a silent node: %v", err)
 		}
