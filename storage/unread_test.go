@@ -302,6 +302,7 @@ func TestDamagedRecordsOfUnreadMessages(t *testing.T) {
 			if err := l.s.db.Set(k, []byte(value), pebble.NoSync); err != nil {
 				t.Fatal(err)
 			}
+			l.s.rooms.reset(defaultRooms) // memory has the whole mark
 			if _, _, err := l.s.Unread(room("r"), "bob"); !errors.Is(err, ErrEntry) && !errors.Is(err, ErrFormat) {
 				t.Errorf("%s %q: %v", name, value, err)
 			}
