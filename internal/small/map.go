@@ -2,7 +2,10 @@
 // mostly with one or two keys. Go's map takes 200 bytes for these.
 package small
 
-import "iter"
+import (
+	"iter"
+	"slices"
+)
 
 // few is the number of keys up to which a Map is a list.
 const few = 32
@@ -90,8 +93,8 @@ func (m *Map[K, V]) Delete(k K) {
 // All returns the keys and their values. The loop may delete its current key, and must not add or delete others.
 func (m Map[K, V]) All() iter.Seq2[K, V] {
 	return func(yield func(K, V) bool) {
-		for i := len(m.list) - 1; i >= 0; i-- { // Delete moves the last key, which the loop has passed
-			if !yield(m.list[i].key, m.list[i].value) {
+		for _, p := range slices.Backward(m.list) { // Delete moves the last key, which the loop has passed
+			if !yield(p.key, p.value) {
 				return
 			}
 		}
