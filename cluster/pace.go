@@ -24,7 +24,7 @@ const (
 type pace struct {
 	rate    float64   // commands a second
 	taken   time.Time // when the newest entry was taken
-	began   time.Time // start of the current wait; zero = there is none
+	began   time.Time // start of the current wait; zero = no wait
 	newest  time.Time // when the newest command of that wait arrived
 	useless int       // useless waits in a row
 	skip    int       // entries that skip the wait

@@ -38,7 +38,7 @@ query and body, over MQTT in ` + "`params`" + ` (see [MQTT](mqtt.md#calls)). A r
 
 * **Scope** is what a [service key](auth.md#service-keys) needs. Users need no scope.
 * Over HTTP, reads take ` + "`consistency=strong`" + `: the result includes everything that any node acknowledged before, except read marks sent over MQTT.
-  Only a [read mark](messages.md#read-marks) that was published over MQTT can follow its PUBACK by two seconds.
+  Only a [read mark](messages.md#read-marks) that was published over MQTT can follow its PUBACK by about a second.
 * The header ` + "`Idempotency-Key`" + ` is the ` + "`cid`" + ` of a message.
 
 | MQTT | HTTP | parameters | scope | |

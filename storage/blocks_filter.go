@@ -40,7 +40,7 @@ func (s *Store) loadBlocks() error {
 	})
 }
 
-// storedBlocks returns the record of the blocks between two users, nil if there is none.
+// storedBlocks returns the record of the blocks between two users, or nil.
 func (s *Store) storedBlocks(key []byte) ([]byte, error) {
 	s.dbMu.RLock()
 	defer s.dbMu.RUnlock()

@@ -11,7 +11,7 @@ const gatherFor = 20 * time.Millisecond
 
 // gathered has the clients whose queued bytes wait for more.
 type gathered struct {
-	on      bool // what is queued now may wait
+	on      bool // packets that are queued now may wait
 	waiting []*Subscriber
 	due     []*Subscriber // their time has passed
 	timer   *time.Timer

@@ -38,7 +38,7 @@ func (w *worker) headState(r *room) *roomHead {
 	return r.lastHead
 }
 
-// outdateHead makes the next head anew, although the room may have no new entries.
+// outdateHead discards the head that was made, although the room may have no new entries.
 func (r *room) outdateHead() {
 	if h := r.lastHead; h != nil {
 		h.rewrites++
