@@ -5,12 +5,12 @@ import "time"
 // An entry costs a disk sync and about ten switches between goroutines, whether it holds one command or a hundred. Each
 // of its rooms then costs a round of delivery.
 const (
-	paceGoal    = 8                     // an entry with this many commands is sent at once
-	paceLongest = time.Millisecond      // of a wait for more commands
-	paceFrom    = 500                   // commands a second below which no entry waits
-	paceMemory  = 50 * time.Millisecond // period over which the rate is averaged
-	paceDoubt   = 2                     // useless waits in a row that a stream of random arrivals has too
-	paceMostOff = 7                     // at most 2^7 entries skip the wait after a useless one
+	paceGoal    = 8                      // an entry with this many commands is sent at once
+	paceLongest = 500 * time.Microsecond // of a wait for more commands; timers of an idle process make it about 1 ms
+	paceFrom    = 500                    // commands a second below which no entry waits
+	paceMemory  = 50 * time.Millisecond  // period over which the rate is averaged
+	paceDoubt   = 2                      // useless waits in a row that a stream of random arrivals has too
+	paceMostOff = 7                      // at most 2^7 entries skip the wait after a useless one
 )
 
 // pace decides how long commands wait on the leader for more commands, before they become an entry.
@@ -54,7 +54,7 @@ func (p *pace) take(now time.Time, n int) {
 	p.rate, p.taken, p.skip = p.rateAt(now, n), now, max(p.skip-1, 0)
 	switch {
 	case !p.isWaiting():
-	case n >= paceGoal || p.newest.Sub(p.began) >= paceLongest/4:
+	case n >= paceGoal || p.newest.Sub(p.began) >= now.Sub(p.began)/4:
 		p.useless = 0
 	default:
 		if p.useless++; p.useless > paceDoubt {

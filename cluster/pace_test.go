@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"math"
 	"math/rand/v2"
 	"testing"
 	"time"
@@ -42,13 +43,16 @@ func TestPaceLeavesQuietNodesAlone(t *testing.T) {
 	}
 }
 
-func TestPaceGathersUnderLoad(t *testing.T) {
-	const n = 20_000
-	longest, entries := play(new(pace), time.Unix(1, 0), 2000, n)
-	if longest != time.Millisecond || entries > n/3 {
-		t.Errorf("%d commands became %d entries, and the longest wait was %v", n, entries, longest)
+// expectGathering checks that a stream of 2,000 commands a second needs 30 % fewer entries than without waits.
+func expectGathering(t *testing.T, p *pace, now time.Time) {
+	t.Helper()
+	_, without := play(&pace{skip: math.MaxInt}, now, 2000, 10_000)
+	if longest, entries := play(p, now, 2000, 10_000); longest != paceLongest || entries > without*7/10 {
+		t.Errorf("%d entries instead of %d, and the longest wait was %v", entries, without, longest)
 	}
 }
+
+func TestPaceGathersUnderLoad(t *testing.T) { expectGathering(t, new(pace), time.Unix(1, 0)) }
 
 // TestPaceDoesNotSlowTurnsDown checks that callers who send their next commands after each answer rarely wait, and that
 // a stream which follows them is gathered again.
@@ -67,8 +71,6 @@ func TestPaceDoesNotSlowTurnsDown(t *testing.T) {
 		if waited > turns*syncTime/20 {
 			t.Errorf("%d in flight: %v of waiting for nothing in %d turns", window, waited, turns)
 		}
-		if _, entries := play(&p, now, 2000, 5000); entries > 5000*2/5 {
-			t.Errorf("after %d in flight, a stream of 5,000 commands became %d entries", window, entries)
-		}
+		expectGathering(t, &p, now)
 	}
 }
