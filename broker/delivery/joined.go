@@ -20,7 +20,9 @@ func (w *worker) joinRooms(c *Subscriber, r *Request, committed uint64) {
 		return
 	}
 	read := &joinRead{requests: []joinRequest{{r, committed}}}
-	c.joinRead = read
+	if w.joinedReaders.has(c.user(), c) { // otherwise an UNSUBSCRIBE has come, and memberships leaves the client out
+		c.joinRead = read
+	}
 	w.p.read(func() {
 		starts, err := w.p.joinedStarts(c, r.pos, r.joined)
 		w.postChore(func() {

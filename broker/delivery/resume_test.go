@@ -2,9 +2,12 @@ package delivery
 
 import (
 	"fmt"
+	"runtime"
 	"testing"
 
+	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -57,4 +60,44 @@ func TestAllRoomsDuringResume(t *testing.T) {
 	if seq, text := next(t, conn, mqtttest.V311); text != "new" {
 		t.Errorf("the first message is %d, %q", seq, text)
 	}
+}
+
+// TestJoinBetweenTwoSubscriptions ends a subscription to the joined rooms before its SUBACK. While their list is read, the
+// user joins a room and subscribes again. The second subscription must not share that read, which lacks the room.
+func TestJoinBetweenTwoSubscriptions(t *testing.T) {
+	const filter = "chat/rooms/+/msg/#"
+	r := newRig(t)
+	c, _ := r.connect(t, mqtttest.V311, "ann", &storage.Session{})
+	f, _ := topic.ParseFilter(filter)
+	subscribe := func() *Request {
+		req := new(Request)
+		c.Grant(req, &Subscription{Filter: f, QoS: 1}, 0, 0)
+		r.w.startSubscriptions(c, req)
+		return req
+	}
+	r.w.call(func() { // the result of the read waits until this ends
+		first := subscribe()
+		r.w.unsubscribe(c, []string{filter})
+		r.w.finishSubscribe(c, first, 0)
+		for read := false; !read; runtime.Gosched() {
+			r.w.mu.Lock()
+			read = len(r.w.chores) > 0
+			r.w.mu.Unlock()
+		}
+		r.commit(t, &command.Join{Room: room0, By: command.Actor{User: "ann"}})
+		for id := range r.store.LastOutbox() {
+			r.commit(t, &command.FollowUp{ID: id + 1})
+		}
+		r.watch.Take() // the client has no filter, so the join changes nothing for it
+		r.w.finishSubscribe(c, subscribe(), 0)
+	})
+	sim.Eventually(t, "the lists were read", func() (done bool) {
+		r.w.call(func() { done = c.joining == 0 })
+		return done
+	})
+	r.w.call(func() {
+		if c.cursor(room0) == nil {
+			t.Error("the client has no cursor on the room")
+		}
+	})
 }
