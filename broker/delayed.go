@@ -209,7 +209,7 @@ func (c *client) finishDelayed() {
 		return
 	}
 	defer c.pauseReading()()
-	_ = c.Conn.Close()
+	c.Close()
 	<-d.done
 }
 

@@ -99,7 +99,7 @@ func (c *client) handleParked(first byte, body []byte) bool {
 		if end.reason != 0 {
 			c.Disconnect(end.reason)
 		} else {
-			_ = c.Conn.Close()
+			c.Close()
 		}
 	}
 	return true

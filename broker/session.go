@@ -109,7 +109,7 @@ func (b *Broker) finish(c *client) {
 	c.Cancel()
 	c.Answers.Close()
 	if _, disconnected := c.Reason(); !disconnected {
-		_ = c.Conn.Close()
+		c.Close()
 	}
 	c.running.Wait()
 	done := b.releases.Enter(&c.release)

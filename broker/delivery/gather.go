@@ -19,8 +19,15 @@ type gathered struct {
 
 // gather lets the packets wait that are queued until end is called.
 func (w *worker) gather() (end func()) {
-	w.gathered.on = true
+	w.gathered.on = w.p.queueRoom() > 1 // when memory is short, any queued byte counts as a full socket
 	return func() { w.gathered.on = false }
+}
+
+// Close ends the connection without a DISCONNECT. It sends gathered bytes first, since a connection with queued bytes
+// ends with a reset. It does not block and is safe for concurrent use.
+func (c *Subscriber) Close() {
+	_, _ = c.Conn.Flush()
+	_ = c.Conn.Close()
 }
 
 // touchLater is touch for bytes that may wait.

@@ -26,6 +26,9 @@ func (w *worker) marked(marks []storage.MarkChange) {
 		if err != nil || st == nil {
 			continue
 		}
+		if w.isOutdated(m) {
+			continue
+		}
 		if all := w.markReaders[presence.User{NS: m.Room.NS, User: m.User}]; all.Len() > 0 {
 			_, unread, err := w.p.cfg.Store.Unread(m.Room, m.User)
 			if err != nil {
@@ -43,6 +46,15 @@ func (w *worker) marked(marks []storage.MarkChange) {
 			w.receipt(r, m)
 		}
 	}
+}
+
+// isOutdated reports whether the membership of a mark has ended while the mark waited for the worker.
+func (w *worker) isOutdated(m *storage.MarkChange) bool {
+	if !m.Room.IsRoom() {
+		return false
+	}
+	now, err := w.p.cfg.Store.Member(m.Room, m.User)
+	return err == nil && now.Role == ""
 }
 
 // receipt is the payload that says how far a member has read.

@@ -1,12 +1,14 @@
 package delivery
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"testing"
 
 	"github.com/madang-chat/madang/broker/frame"
+	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/storage/command"
@@ -108,4 +110,38 @@ func TestMessagesPassChores(t *testing.T) {
 	if before > 2*sliceChores { // the held round may have taken a slice too
 		t.Errorf("the message waited for %d chores", before)
 	}
+}
+
+// TestCloseSendsGatheredBytes checks that a client gets them, and then an orderly end instead of a reset.
+func TestCloseSendsGatheredBytes(t *testing.T) {
+	r := newRig(t)
+	c, conn := r.connect(t, mqtttest.V311, "ann", nil)
+	r.subscribe(t, c, conn, "chat/me/read", 0)
+	r.w.call(func() {
+		defer r.w.gather()()
+		r.w.sendMe(c, topic.MeRead, []byte("{}"), 0, nil)
+		c.Close()
+	})
+	expectTopics(t, conn, "chat/me/read")
+	if _, err := conn.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
+		t.Errorf("the connection ends with %v", err)
+	}
+}
+
+// TestMarkOfAFormerMember checks that a mark is not sent if its user has left the room while it waited.
+func TestMarkOfAFormerMember(t *testing.T) {
+	r := newRig(t)
+	ann := command.Actor{User: "ann"}
+	r.apply(t, &command.Join{Room: room0, By: ann})
+	r.say(t, "one")
+	c, conn := r.connect(t, mqtttest.V311, "ann", nil)
+	r.subscribe(t, c, conn, "chat/me/read", 0)
+	r.commit(t, &command.Marks{Marks: []command.MarkOf{{Room: room0, User: "ann", Read: 2}}})
+	marks := r.watch.Take().Marks
+	r.commit(t, &command.Leave{Room: room0, By: ann})
+	r.w.call(func() {
+		if r.w.marked(marks); len(marks) != 1 || c.Conn.Queued() > 0 {
+			t.Errorf("%d marks cause %d bytes", len(marks), c.Conn.Queued())
+		}
+	})
 }
