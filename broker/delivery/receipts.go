@@ -23,10 +23,7 @@ func (w *worker) marked(marks []storage.MarkChange) {
 	for i := range marks {
 		m := &marks[i]
 		st, err := w.p.cfg.Store.Room(m.Room)
-		if err != nil || st == nil {
-			continue
-		}
-		if w.isOutdated(m) {
+		if err != nil || st == nil || w.isOutdated(m) {
 			continue
 		}
 		if all := w.markReaders[presence.User{NS: m.Room.NS, User: m.User}]; all.Len() > 0 {

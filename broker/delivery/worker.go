@@ -15,12 +15,12 @@ import (
 
 // worker delivers to its subscribers. Only its goroutine touches what it owns; other goroutines reach it by its inbox.
 //
-// A round takes the inbox, but only some chores. It sweeps the rooms with new entries: the cursors that read them get the entries, a
-// slice of cursors at a time. It then serves some of the clients that have pending values or are behind. Last, each
-// socket gets everything that was queued for it in one send.
+// A round takes the inbox, but only some of its chores. It sweeps the rooms with new entries: the cursors that read them
+// get the entries, a slice of cursors at a time. It then serves some of the clients that have pending values or are
+// behind. Last, each socket gets everything that was queued for it in one send.
 //
-// Changes that arrive during a round are sent together in the next one. So batches grow with the load, and no timer is
-// needed.
+// Changes that arrive during a round are sent together in the next one. So batches grow with the load, and no entry waits
+// for a timer.
 type worker struct {
 	p *Pool
 
