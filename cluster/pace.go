@@ -16,31 +16,34 @@ const (
 // pace decides how long commands wait on the leader for more commands, before they become an entry.
 //
 // Below paceFrom commands a second they do not wait. Above it, an entry waits until it has paceGoal commands, or for
-// paceLongest. A fast stream never waits, since enough commands arrive during the disk sync.
+// paceLongest. A fast stream never waits, since enough commands arrive during the disk sync. Where entries cost little,
+// waiting saves little: no wait is longer than two entries take.
 //
 // A client that sends its next command only after the answer would be slowed down for nothing. A wait is useless if no
 // command arrives in its last three quarters. After more than paceDoubt of them in a row, the next entries do not wait:
 // first 2, then 4, and so on.
 type pace struct {
-	rate    float64   // commands a second
-	taken   time.Time // when the newest entry was taken
-	began   time.Time // start of the current wait; zero = no wait
-	newest  time.Time // when the newest command of that wait arrived
-	useless int       // useless waits in a row
-	skip    int       // entries that skip the wait
+	rate    float64       // commands a second
+	took    time.Duration // from the proposal of the newest answered entry to its answer
+	taken   time.Time     // when the newest entry was taken
+	began   time.Time     // start of the current wait; zero = no wait
+	newest  time.Time     // when the newest command of that wait arrived
+	useless int           // useless waits in a row
+	skip    int           // entries that skip the wait
 }
 
 func (p *pace) isWaiting() bool { return !p.began.IsZero() }
 
 // hold returns how much longer n commands should wait; 0 means that they should be sent.
 func (p *pace) hold(now time.Time, n int) time.Duration {
-	if n >= paceGoal || p.skip > 0 || !p.isWaiting() && p.rateAt(now, 0) < paceFrom {
+	longest := min(paceLongest, 2*p.took)
+	if n >= paceGoal || longest <= 0 || p.skip > 0 || !p.isWaiting() && p.rateAt(now, 0) < paceFrom {
 		return 0
 	}
 	if !p.isWaiting() {
 		p.began, p.newest = now, now
 	}
-	return max(paceLongest-now.Sub(p.began), 0)
+	return max(longest-now.Sub(p.began), 0)
 }
 
 // rateAt returns the rate after n more commands.

@@ -37,8 +37,16 @@ func play(p *pace, now time.Time, perSecond float64, n int) (longest time.Durati
 
 func TestPaceLeavesQuietNodesAlone(t *testing.T) {
 	for _, perSecond := range []float64{0.1, 10, 200} {
-		if longest, _ := play(new(pace), time.Unix(1, 0), perSecond, 5000); longest > 0 {
+		if longest, _ := play(&pace{took: syncTime}, time.Unix(1, 0), perSecond, 5000); longest > 0 {
 			t.Errorf("at %v commands a second one waited for %v", perSecond, longest)
+		}
+	}
+}
+
+func TestPaceWaitsNoLongerThanTwoEntriesTake(t *testing.T) {
+	for _, took := range []time.Duration{0, 200 * time.Microsecond} {
+		if longest, _ := play(&pace{took: took}, time.Unix(1, 0), 2000, 5000); longest != 2*took {
+			t.Errorf("entries take %v, and the longest wait was %v", took, longest)
 		}
 	}
 }
@@ -52,13 +60,15 @@ func expectGathering(t *testing.T, p *pace, now time.Time) {
 	}
 }
 
-func TestPaceGathersUnderLoad(t *testing.T) { expectGathering(t, new(pace), time.Unix(1, 0)) }
+func TestPaceGathersUnderLoad(t *testing.T) {
+	expectGathering(t, &pace{took: syncTime}, time.Unix(1, 0))
+}
 
 // TestPaceDoesNotSlowTurnsDown checks that callers who send their next commands after each answer rarely wait, and that
 // a stream which follows them is gathered again.
 func TestPaceDoesNotSlowTurnsDown(t *testing.T) {
 	for _, window := range []int{1, 2, 5} {
-		var p pace
+		p := pace{took: syncTime}
 		var waited time.Duration
 		now := time.Unix(1, 0)
 		const turns = 5000

@@ -37,6 +37,7 @@ type outcome interface{ Error() error }
 type flight struct {
 	outcome
 	forwarded []forwardedGroup
+	began     time.Time
 }
 
 // proposer turns commands into log entries and results into calls of done.
@@ -364,7 +365,7 @@ func (p *proposer) run() {
 		p.mu.Unlock()
 
 		if send {
-			f := flight{forwarded: forwarded}
+			f := flight{forwarded: forwarded, began: clock.Now()}
 			if via != nil {
 				f.outcome = via.carry(first, p.scratch)
 				clear(p.scratch)
@@ -402,6 +403,7 @@ func (p *proposer) wait() {
 			err := f.Error()
 			p.mu.Lock()
 			p.inFlight--
+			p.pace.took = clock.Since(f.began)
 			switch {
 			case err == nil && !p.broken:
 				p.failures = 0
