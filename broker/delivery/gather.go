@@ -26,7 +26,10 @@ func (w *worker) gather() (end func()) {
 // Close ends the connection without a DISCONNECT. It sends gathered bytes first, since a connection with queued bytes
 // ends with a reset. It does not block and is safe for concurrent use.
 func (c *Subscriber) Close() {
-	_, _ = c.Conn.Flush()
+	if done, err := c.Conn.Flush(); !done && err == nil && c.Conn.StalledFor() < gatherFor {
+		c.Conn.CloseAfterFlush(DisconnectGrace) // other systems than Linux send in the background
+		return
+	}
 	_ = c.Conn.Close()
 }
 
