@@ -6,8 +6,10 @@ import (
 	"errors"
 	"os"
 	"os/exec"
+	"os/signal"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
@@ -17,9 +19,20 @@ import (
 
 func TestMain(m *testing.M) {
 	testscript.Main(m, map[string]func(){
-		"madang": Program{}.Main,
+		"madang": func() {
+			if os.Getenv(panicOnQuit) != "" {
+				quit := make(chan os.Signal, 1)
+				signal.Notify(quit, syscall.SIGQUIT)
+				go func() { panic(<-quit) }()
+			}
+			Program{}.Main()
+		},
 	})
 }
+
+// panicOnQuit is the variable that makes madang panic at SIGQUIT. Go's own reaction prints all stacks while threads still
+// run, and rarely crashes in that, without an exit code.
+const panicOnQuit = "TEST_PANIC_ON_QUIT"
 
 // TestScript checks that the commands work in a shell: arguments, files, output and exit codes.
 func TestScript(t *testing.T) {

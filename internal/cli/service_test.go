@@ -142,13 +142,14 @@ func TestServiceRecovers(t *testing.T) {
 	u := readUnit(t, "madang.service")
 	t.Run("panic", func(t *testing.T) {
 		args := nodeArgs(t.TempDir(), "--dev")
-		s := &supervisor{t: t, unit: u, start: func() *process { return surroundings{}.start(t, args...) }}
+		panics := surroundings{env: []string{panicOnQuit + "=1"}}
+		s := &supervisor{t: t, unit: u, start: func() *process { return panics.start(t, args...) }}
 		for range faulty {
 			n := s.run(func(int) {})
 			if n == nil {
 				t.Fatal(s.why)
 			}
-			n.signal(syscall.SIGQUIT) // has the same effect as a panic: a stack trace and exit code 2
+			n.signal(syscall.SIGQUIT)
 			if code := n.wait(); code != shell.ExitUsage {
 				t.Fatalf("exit code %d", code)
 			}
