@@ -25,6 +25,7 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/logentry"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -176,6 +177,7 @@ func (r *rig) subscribe(tb testing.TB, c *Subscriber, conn net.Conn, filter stri
 	if pk, err := mqtttest.ReadPacket(conn, c.Version); err != nil || pk.FixedHeader.Type != packets.Suback {
 		tb.Fatal(pk.FixedHeader.Type, err)
 	}
+	sim.Eventually(tb, "the SUBACK has left the queue", func() bool { return c.Conn.Queued() == 0 })
 }
 
 // begin does what the reader does with a SUBSCRIBE.
