@@ -73,12 +73,12 @@ func (a Access) read(id *identity.Identity, k storage.RoomKey, needRole bool) (R
 		return Reading{Verdict: NoRoom}, err
 	}
 	var m command.Member
-	if room.Restricted || !id.Guest && (needRole || room.Kind != command.Public) {
+	if room.Restricted > 0 || !id.Guest && (needRole || room.Kind != command.Public) {
 		if m, err = a.Rooms.Member(k, id.User); err != nil {
 			return Reading{}, err
 		}
 	}
-	if room.Restricted {
+	if room.Restricted > 0 {
 		if left, banned := a.BanLeft(*id, m); banned {
 			return Reading{Verdict: Banned, Room: room, BanLeft: left}, nil
 		}
@@ -112,7 +112,7 @@ func (a Access) BanEnds(id identity.Identity, k storage.RoomKey, now int64) (int
 		return 0, nil
 	}
 	r, err := a.Rooms.Room(k)
-	if err != nil || r == nil || !r.Restricted {
+	if err != nil || r == nil || r.Restricted == 0 {
 		return 0, err
 	}
 	m, err := a.Rooms.Member(k, id.User)
@@ -146,7 +146,7 @@ func (a Access) MayWriteLive(id identity.Identity, k storage.RoomKey) *problem.P
 			return bad
 		}
 	}
-	if id.Admin || r.Kind == command.Public && !r.Frozen && !r.Restricted {
+	if id.Admin || r.Kind == command.Public && !r.Frozen && r.Restricted == 0 {
 		return nil
 	}
 	m, err := a.Rooms.Member(k, id.User)

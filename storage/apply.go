@@ -295,10 +295,10 @@ func (t *tx) commit() error {
 func (t *tx) publish() {
 	s := t.s
 	for _, d := range t.order {
-		d.publish(&s.tail)
+		d.publish(&s.tail, t.meta.Time)
 		t.changed.addDraft(d)
 	}
-	s.tail.trim()
+	s.tail.trim(t.meta.Time)
 	s.users.forget(t.changed.Users)
 	s.removed.addSpans(t.spans)
 	s.plain.add(&t.plain)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"unique"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -29,18 +30,18 @@ type cachedRoom struct {
 	pins atomic.Int32         // local subscribers; a pinned room is not evicted
 	used atomic.Bool          // since the last pass of evict
 
-	mu       sync.Mutex
-	loaded   bool
-	settings *settings // nil: the room never existed. A deleted room keeps its settings. Immutable once set
-	head     Head
-	members  []cachedMember // by name
-	changes  uint64         // incremented when Apply changes members or marks, so that readers cache no old ones
-	entries  deque[*Entry]  // newest entries of the room: ascending, without gaps
+	mu        sync.Mutex
+	loaded    bool
+	stored    *Room          // like room, but also for a deleted room; nil = the room never existed
+	members   []cachedMember // by name
+	changes   uint64         // incremented when Apply changes members or marks, so that readers cache no old ones
+	entries   deque[*Entry]  // newest entries of the room: ascending, without gaps
+	posBefore uint64         // no entry of the room before those has a higher position
 }
 
-// newCachedRoom copies the names, because all strings of a command share memory.
+// newCachedRoom copies the names, because all strings of a command share memory. Rooms share the copy of their namespace.
 func newCachedRoom(k RoomKey) *cachedRoom {
-	return &cachedRoom{key: RoomKey{NS: strings.Clone(k.NS), Room: strings.Clone(k.Room)}}
+	return &cachedRoom{key: RoomKey{NS: unique.Make(k.NS).Value(), Room: strings.Clone(k.Room)}}
 }
 
 // reset clears the cache, but keeps the pinned rooms. Callers hold dbMu, so nobody reads.
@@ -61,9 +62,17 @@ func (r *roomCache) reset(limit int) {
 func (c *cachedRoom) clear() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.loaded, c.settings, c.head, c.members, c.entries = false, nil, Head{}, nil, deque[*Entry]{}
+	c.loaded, c.members, c.entries = false, nil, deque[*Entry]{}
 	c.changes++
-	c.room.Store(nil)
+	c.setLocked(nil)
+}
+
+// setLocked sets the settings and the head.
+func (c *cachedRoom) setLocked(r *Room) {
+	if c.stored = r; !r.exists() {
+		r = nil
+	}
+	c.room.Store(r)
 }
 
 // cached returns the room of k, or nil if it is not cached.
@@ -128,99 +137,79 @@ func (r *roomCache) count() int {
 	return len(r.rooms)
 }
 
-// load reads the room from the store if it is not loaded yet. Callers hold dbMu or applyMu.
-func (c *cachedRoom) load(s *Store, k RoomKey) error {
+// load returns c.stored, which it first reads from the store if necessary. Callers hold dbMu or applyMu.
+func (c *cachedRoom) load(s *Store) (*Room, error) {
+	if r := c.room.Load(); r != nil {
+		return r, nil
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.loaded {
-		return nil
+	if !c.loaded {
+		r, err := readStoredRoom(s.db, c.key)
+		if err != nil {
+			return nil, err
+		}
+		c.setLocked(r)
+		c.loaded = true
 	}
-	st, head, err := readSettings(s.db, k)
-	if err != nil {
-		return err
-	}
-	c.settings, c.head = st, head
-	c.room.Store(newRoom(c.key, st, head))
-	c.loaded = true
-	return nil
+	return c.stored, nil
 }
 
-// readSettings reads the settings and the head of a room; the settings are nil if it never existed.
-func readSettings(r pebble.Reader, k RoomKey) (*settings, Head, error) {
+// readStoredRoom reads a room, also a deleted one. It returns nil if the room never existed.
+func readStoredRoom(r pebble.Reader, k RoomKey) (*Room, error) {
 	b, err := kv.Get(r, key(prefixRoom, k.NS, k.Room))
 	if b == nil || err != nil {
-		return nil, Head{}, err
+		return nil, err
 	}
-	st := &settings{}
-	if err := decodeRecord(b, st); err != nil {
-		return nil, Head{}, fmt.Errorf("settings of room %q: %w", k.Room, err)
+	room := &Room{Key: k}
+	if err := decodeRecord(b, &room.settings); err != nil {
+		return nil, fmt.Errorf("settings of room %q: %w", k.Room, err)
 	}
 	if b, err = kv.Get(r, key(prefixHead, k.NS, k.Room)); err != nil {
-		return nil, Head{}, err
+		return nil, err
 	}
-	head, err := decodeHead(b)
-	if err != nil {
-		return nil, Head{}, fmt.Errorf("room %q: %w", k.Room, err)
+	if room.Head, err = decodeHead(b); err != nil {
+		return nil, fmt.Errorf("room %q: %w", k.Room, err)
 	}
-	return st, head, nil
+	return room, nil
 }
 
+// readRoom reads a room. It returns nil if the room does not exist.
 func readRoom(r pebble.Reader, k RoomKey) (*Room, error) {
-	st, head, err := readSettings(r, k)
-	return newRoom(k, st, head), err
-}
-
-func newRoom(k RoomKey, st *settings, h Head) *Room {
-	if st == nil || st.Deleted {
-		return nil
+	room, err := readStoredRoom(r, k)
+	if !room.exists() {
+		return nil, err
 	}
-	return &Room{
-		Key: k, Kind: st.Kind, Name: st.Name, Guest: st.Guest, Frozen: st.Frozen, Owner: st.Owner,
-		Made: st.Made, Members: st.Members, Slow: st.Slow, Pinned: st.Pinned, Restricted: st.Restricted > 0,
-		States: st.States, StateBy: st.StateBy, StateMS: st.StateMS, LiveMS: st.LiveMS, MadePos: st.MadePos, BeforeSend: st.BeforeSend,
-		Attributes: st.Attributes, Head: h,
-	}
+	return room, nil
 }
 
 // Room returns the current state of the room, or nil if it does not exist. The result is shared and must not be
 // changed.
 func (s *Store) Room(k RoomKey) (*Room, error) {
-	s.dbMu.RLock()
-	defer s.dbMu.RUnlock()
-	c, err := s.loaded(k)
-	if err != nil {
+	r, err := s.storedRoom(k)
+	if !r.exists() {
 		return nil, err
 	}
-	return c.room.Load(), nil
+	return r, nil
 }
 
 // head returns the head of the room, also of a deleted one; the zero Head if the room never existed.
 func (s *Store) head(k RoomKey) (Head, error) {
-	s.dbMu.RLock()
-	defer s.dbMu.RUnlock()
-	c, err := s.loaded(k)
-	if err != nil {
+	r, err := s.storedRoom(k)
+	if r == nil {
 		return Head{}, err
 	}
-	if r := c.room.Load(); r != nil {
-		return r.Head, nil
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.head, nil
+	return r.Head, nil
 }
 
-// loaded returns a room from the cache, and loads it from the store if necessary. Callers hold dbMu until they are done
-// with it.
-func (s *Store) loaded(k RoomKey) (*cachedRoom, error) {
+// storedRoom is readStoredRoom through the cache.
+func (s *Store) storedRoom(k RoomKey) (*Room, error) {
+	s.dbMu.RLock()
+	defer s.dbMu.RUnlock()
 	if s.db == nil {
 		return nil, ErrClosed
 	}
-	c := s.rooms.forReader(k)
-	if c.room.Load() != nil {
-		return c, nil
-	}
-	return c, c.load(s, k)
+	return s.rooms.forReader(k).load(s)
 }
 
 // Pinned is a room whose head and settings stay in memory. It reads them without a search.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unique"
 
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
@@ -46,7 +47,15 @@ func (c *cachedRoom) cacheMember(user string) *cachedMember {
 		if len(c.members) >= membersPerRoom {
 			c.members, at = nil, 0
 		}
-		c.members = slices.Insert(c.members, at, cachedMember{user: strings.Clone(user)})
+		if i := strings.Index(c.key.Room, user); i >= 0 { // the name of a direct room has both users
+			user = c.key.Room[i : i+len(user)]
+		} else {
+			user = strings.Clone(user)
+		}
+		if n := len(c.members); n == cap(c.members) { // append would leave up to half of a short list unused
+			c.members = append(slices.Grow([]cachedMember(nil), n+1+n/4), c.members...)
+		}
+		c.members = slices.Insert(c.members, at, cachedMember{user: user})
 	}
 	return &c.members[at]
 }
@@ -80,6 +89,7 @@ func (c *cachedRoom) member(s *Store, user string) (command.Member, error) {
 	if err := kv.View(s.db, memberKey(c.key, user), func(b []byte) error { return decodeRecord(b, &m) }); err != nil {
 		return command.Member{}, fmt.Errorf("member %q of room %q: %w", user, c.key.Room, err)
 	}
+	m.Role = unique.Make(m.Role).Value() // members share the few roles
 	c.remember(user, before, func(x *cachedMember) { x.member, x.knowsMember = m, true })
 	return m, nil
 }

@@ -89,7 +89,7 @@ func (r *Room) Version() string {
 }
 
 // version is Room.Version for a room that exists.
-func (d *draft) version() string { return newRoom(d.key, d.settings, d.head).Version() }
+func (d *draft) version() string { return d.room().Version() }
 
 // withoutHead returns the part of a room's version that covers its settings. A change of the settings ignores the head:
 // otherwise it could never succeed in a busy room.

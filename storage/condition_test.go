@@ -49,7 +49,7 @@ func TestVersionsAreFixed(t *testing.T) {
 		"4c9f745402cd28f2":   &UserSettings{Ver: 2, Values: []UserSetting{{Name: "a", Value: []byte("1")}}},
 		"7b1739d6afa0c2bc":   &User{Created: 1, Updated: 2, Name: "안", Attributes: attributes},
 		"90196966bd480548":   &StateValue{JSON: []byte(`{"data":1}`)},
-		"99f128ecd45d173b.7": &Room{Made: 1, Kind: command.Public, Name: "안", Pinned: []uint64{2, 1}, Attributes: attributes, Head: Head{Seq: 7}},
+		"99f128ecd45d173b.7": &Room{settings: settings{Made: 1, Kind: command.Public, Name: "안", Pinned: []uint64{2, 1}, Attributes: attributes}, Head: Head{Seq: 7}},
 	} {
 		if got := record.Version(); got != want {
 			t.Errorf("%T has version %s, want %s", record, got, want)

@@ -30,7 +30,7 @@ func TestDequeMatchesSlice(t *testing.T) {
 			if !slices.Equal(got, want) {
 				t.Fatalf("%d items, want %d", len(got), len(want))
 			}
-			if held := len(q.chunks) * dequeChunk; held > len(want)+2*dequeChunk {
+			if held := cap(q.front) + len(q.chunks)*dequeChunk; held > len(want)+2*dequeChunk {
 				t.Fatalf("%d places are held for %d items", held, len(want))
 			}
 		}
@@ -42,12 +42,13 @@ func TestDequeReleasesItems(t *testing.T) {
 	var q deque[*int]
 	q.push(new(int))
 	q.push(new(int))
+	both := q.front
 	q.pop()
-	if q.chunks[0][0] != nil || q.at(0) == nil {
+	if both[0] != nil || q.at(0) == nil {
 		t.Fatal("the item is still there")
 	}
 	q.pop()
-	if q.chunks != nil {
+	if q.front != nil || q.chunks != nil {
 		t.Fatal("an empty deque holds memory")
 	}
 }

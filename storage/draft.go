@@ -27,16 +27,28 @@ func (t *tx) room(k RoomKey) *draft {
 		return d
 	}
 	c := t.s.rooms.forApply(k)
-	if err := c.load(t.s, k); err != nil {
+	r, err := c.load(t.s)
+	if err != nil {
 		t.fail(err)
 	}
-	d := &draft{key: c.key, cached: c, settings: c.settings, head: c.head}
+	d := &draft{key: c.key, cached: c}
+	if r != nil {
+		d.settings, d.head = &r.settings, r.Head
+	}
 	t.drafts[c.key] = d
 	t.order = append(t.order, d)
 	return d
 }
 
 func (d *draft) exists() bool { return d.settings != nil && !d.settings.Deleted }
+
+// room returns the room with the changes of this batch, or nil if it never existed.
+func (d *draft) room() *Room {
+	if d.settings == nil {
+		return nil
+	}
+	return &Room{Key: d.key, settings: *d.settings, Head: d.head}
+}
 
 // changeSettings returns a copy of the settings that may be changed.
 func (d *draft) changeSettings() *settings {
@@ -102,21 +114,20 @@ func (t *tx) writeDraft(d *draft) {
 	t.writeRemoved(d)
 }
 
-// publish makes the draft visible to readers.
-func (d *draft) publish(tail *tailBudget) {
+// publish makes the draft visible to readers. now is the log time.
+func (d *draft) publish(tail *tailBudget, now int64) {
 	if !d.settingsChanged && !d.headChanged && d.members == nil && d.marks == nil && d.replaced == nil {
 		return
 	}
 	c := d.cached
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.settings, c.head = d.settings, d.head
 	c.publishMembers(d)
-	c.addToTail(d.entries, d.head, tail)
+	c.addToTail(d.entries, d.head.First, tail, now)
 	for _, e := range d.replaced {
 		c.replace(e)
 	}
 	if d.settingsChanged || d.headChanged {
-		c.room.Store(newRoom(d.key, d.settings, d.head))
+		c.setLocked(d.room())
 	}
 }

@@ -133,7 +133,6 @@ func FuzzSettings(f *testing.F) {
 		if decodeRecord(data, &st) != nil {
 			return
 		}
-		newRoom(room("r"), &st, Head{First: 1})
 		stable(t, st, func(st settings) (out settings, err error) {
 			err = decodeRecord(encodeRecord(st), &out)
 			return out, err

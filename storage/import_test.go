@@ -45,7 +45,7 @@ func TestImport(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r.Kind != command.Public || !r.Frozen || len(r.Pinned) != 1 || r.Members != 1 || r.States != 1 || !r.Restricted || r.Head.Seq != 20 ||
+	if r.Kind != command.Public || !r.Frozen || len(r.Pinned) != 1 || r.Members != 1 || r.States != 1 || r.Restricted == 0 || r.Head.Seq != 20 ||
 		r.Head.First != 5 || r.Head.N != 4 || len(r.Head.Holes) != 1 || r.Head.TS != 40 {
 		t.Errorf("%+v", r)
 	}

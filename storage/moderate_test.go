@@ -256,10 +256,10 @@ func TestRestrictionsAreLimited(t *testing.T) {
 	}
 	l.now += sweepEach
 	l.done(mute(maxRestricted))
-	if r, err := l.s.Room(room("r")); err != nil || !r.Restricted {
+	if r, err := l.s.Room(room("r")); err != nil || r.Restricted == 0 {
 		t.Errorf("%+v, %v", r, err)
 	}
-	if st, _, err := readSettings(l.s.db, room("r")); err != nil || st.Restricted != 1 {
+	if st, err := readRoom(l.s.db, room("r")); err != nil || st.Restricted != 1 {
 		t.Errorf("%d are left, %v", st.Restricted, err)
 	}
 }

@@ -182,8 +182,11 @@ func (s *Store) SeqSince(k RoomKey, h *Head, ts int64) (uint64, error) {
 }
 
 func (s *Store) storedHead(k RoomKey) (h Head, err error) {
-	err = s.snapshot(func(r pebble.Reader) (err error) {
-		_, h, err = readSettings(r, k)
+	err = s.snapshot(func(r pebble.Reader) error {
+		room, err := readStoredRoom(r, k)
+		if room != nil {
+			h = room.Head
+		}
 		return err
 	})
 	return h, err

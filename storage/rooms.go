@@ -168,7 +168,7 @@ func (t *tx) system(d *draft, by command.Actor, role Role, event string) *Entry 
 type settings struct {
 	Kind    command.RoomKind    `cbor:"1,keyasint"`
 	Name    string              `cbor:"2,keyasint,omitempty"`
-	Guest   command.GuestAccess `cbor:"3,keyasint,omitempty"`
+	Guest   command.GuestAccess `cbor:"3,keyasint,omitempty"` // as set; GuestMay applies the default
 	Frozen  bool                `cbor:"4,keyasint,omitempty"`
 	Owner   string              `cbor:"5,keyasint,omitempty"` // user who created the room
 	Made    int64               `cbor:"6,keyasint"`           // log time, ms
@@ -185,7 +185,7 @@ type settings struct {
 	StateMS int64           `cbor:"15,keyasint,omitempty"` // minimum ms between two updates of a state key, 0 = no limit
 	LiveMS  int64           `cbor:"16,keyasint,omitempty"` // the same for live values
 
-	MadePos uint64 `cbor:"17,keyasint,omitempty"` // position at which the room was created
+	MadePos uint64 `cbor:"17,keyasint,omitempty"` // position at which the room was created; earlier ones belong to an older room of that name
 	Swept   int64  `cbor:"18,keyasint,omitempty"` // log time (ms) when ended mutes and bans were last removed
 
 	Attributes []command.Attribute `cbor:"19,keyasint,omitempty"` // by name; immutable once stored
@@ -193,50 +193,32 @@ type settings struct {
 	BeforeSend command.BeforeSend `cbor:"70,keyasint,omitempty"`
 }
 
-// Room is an immutable snapshot of a room: its settings and its head.
+// Room is an immutable snapshot of a room: its settings and its head. Its slices must not be changed.
 type Room struct {
-	Key     RoomKey
-	Kind    command.RoomKind
-	Name    string
-	Guest   command.GuestAccess // as set; GuestMay applies the default
-	Frozen  bool
-	Owner   string
-	Made    int64 // ms
-	Members uint64
-	Slow    int64    // seconds between two messages of a member, 0 = no slow mode
-	Pinned  []uint64 // seqs, newest pin first; must not be changed
-
-	Restricted bool // there may be muted or banned users; Member returns the state of each
-
-	States  uint64 // number of state keys that are set
-	StateBy command.StateBy
-	StateMS int64  // minimum ms between two updates of a state key, 0 = no limit
-	LiveMS  int64  // the same for live values
-	MadePos uint64 // position at which it was created; earlier ones belong to an older room of that name
-
-	BeforeSend command.BeforeSend
-	Attributes []command.Attribute // by name; must not be changed
-
+	Key RoomKey
+	settings
 	Head Head
 }
 
+func (r *Room) exists() bool { return r != nil && !r.Deleted }
+
 // GuestMay returns the access of guests to the room. They reach only public rooms, whatever is set for others.
-func (r *Room) GuestMay() command.GuestAccess {
+func (st *settings) GuestMay() command.GuestAccess {
 	switch {
-	case r.Kind != command.Public:
+	case st.Kind != command.Public:
 		return command.GuestNone
-	case r.Guest == command.GuestDefault:
+	case st.Guest == command.GuestDefault:
 		return command.GuestRead
 	}
-	return r.Guest
+	return st.Guest
 }
 
-// guestMay is Room.GuestMay for Apply. At level 1, a room that is not public can admit guests.
+// guestMay is GuestMay for Apply. At level 1, a room that is not public can admit guests.
 func (t *tx) guestMay(st *settings) command.GuestAccess {
 	if t.level < 2 && st.Guest != command.GuestDefault {
 		return st.Guest
 	}
-	return (&Room{Kind: st.Kind, Guest: st.Guest}).GuestMay()
+	return st.GuestMay()
 }
 
 // checkGuestAccess refuses to admit guests to a room that is not public, since anybody who knows its name could read it.

@@ -37,13 +37,13 @@ func TestRoomCreate(t *testing.T) {
 				return
 			}
 			want := &Room{
-				Key: room("r"), Kind: tc.c.Kind, Name: tc.c.Name, Guest: tc.c.Guest, Owner: tc.c.By.User, Made: l.now,
+				Key: room("r"), settings: settings{Kind: tc.c.Kind, Name: tc.c.Name, Guest: tc.c.Guest, Owner: tc.c.By.User, Made: l.now},
 				Head: Head{First: 1},
 			}
 			if tc.c.By.User != "" {
 				want.Members = 1
 			}
-			if d := cmp.Diff(want, got); d != "" {
+			if d := cmp.Diff(want, got, cmp.AllowUnexported(Room{})); d != "" {
 				t.Fatalf("room (-want +got):\n%s", d)
 			}
 			if again := l.do(&tc.c); again.Outcome != command.Conflict {
@@ -102,7 +102,7 @@ func TestRoomSet(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if d := cmp.Diff(&want, got); d != "" {
+			if d := cmp.Diff(&want, got, cmp.AllowUnexported(Room{})); d != "" {
 				t.Fatalf("room (-want +got):\n%s", d)
 			}
 		})

@@ -5,8 +5,8 @@ import (
 	"sync"
 )
 
-// tailBudget limits the memory for recent entries of all rooms. The oldest entry of all rooms is removed first. Only
-// Apply adds and removes entries, and readers never wait for the budget.
+// tailBudget limits the memory and the age of the recent entries of all rooms. The oldest entry of all rooms is removed
+// first. Only Apply adds and removes entries, and readers never wait for the budget.
 type tailBudget struct {
 	mu    sync.Mutex
 	limit int64
@@ -18,7 +18,13 @@ type tailItem struct {
 	c    *cachedRoom
 	seq  uint64
 	size int64
+	at   int64 // log time at which the entry was added
 }
+
+const (
+	tailAge      = 60_000 // ms of log time that an entry stays; enough for slow clients and quick reconnects
+	agedPerBatch = 1024   // entries that one batch removes for their age, so that the first one after a pause is not slow
+)
 
 // entryOverhead is the memory in bytes that an Entry needs besides its JSON: the struct, its names, and its item in the
 // queue.
@@ -43,15 +49,19 @@ func (b *tailBudget) size() int64 {
 	return b.bytes
 }
 
-// addToTail adds entries to the room's tail and removes entries below head.First. Callers hold c.mu.
-func (c *cachedRoom) addToTail(entries []*Entry, head Head, b *tailBudget) {
-	for len(entries) > 0 && entries[0].Seq < head.First {
+// addToTail adds entries to the room's tail and removes entries below first. Callers hold c.mu, and have not yet set the
+// new head.
+func (c *cachedRoom) addToTail(entries []*Entry, first uint64, b *tailBudget, now int64) {
+	for len(entries) > 0 && entries[0].Seq < first {
 		entries = entries[1:]
 	}
-	if n := c.entries.len(); n > 0 && len(entries) > 0 && c.entries.at(n-1).Seq+1 != entries[0].Seq {
-		c.entries = deque[*Entry]{} // there is a gap: the entries between were trimmed already
+	if n := c.entries.len(); len(entries) > 0 && (n == 0 || c.entries.at(n-1).Seq+1 != entries[0].Seq) {
+		c.entries, c.posBefore = deque[*Entry]{}, entries[0].Pos-1 // the tail has no gaps, so it begins again
+		if r := c.stored; r != nil && r.Head.Seq+1 == entries[0].Seq {
+			c.posBefore = r.Head.Pos
+		}
 	}
-	c.removeBelow(head.First)
+	c.removeBelow(first)
 	if len(entries) == 0 {
 		return
 	}
@@ -60,7 +70,7 @@ func (c *cachedRoom) addToTail(entries []*Entry, head Head, b *tailBudget) {
 	for _, e := range entries {
 		c.entries.push(e)
 		size := int64(len(e.JSON)) + entryOverhead
-		b.queue.push(tailItem{c, e.Seq, size})
+		b.queue.push(tailItem{c, e.Seq, size, now})
 		b.bytes += size
 	}
 }
@@ -76,15 +86,17 @@ func (c *cachedRoom) replace(e *Entry) {
 // removeBelow removes the entries below seq from the tail. Callers hold c.mu.
 func (c *cachedRoom) removeBelow(seq uint64) {
 	for c.entries.len() > 0 && c.entries.at(0).Seq < seq {
+		c.posBefore = c.entries.at(0).Pos
 		c.entries.pop()
 	}
 }
 
-// trim removes the oldest entries while the budget is exceeded. Apply calls it without holding the lock of a room.
-func (b *tailBudget) trim() {
-	for {
+// trim removes the oldest entries while the budget is exceeded, and those older than tailAge. Apply calls it without
+// holding the lock of a room.
+func (b *tailBudget) trim(now int64) {
+	for n := 0; ; n++ {
 		b.mu.Lock()
-		if b.bytes <= b.limit || b.queue.len() == 0 {
+		if b.queue.len() == 0 || b.bytes <= b.limit && (n >= agedPerBatch || now-b.queue.at(0).at < tailAge) {
 			b.mu.Unlock()
 			return
 		}
@@ -148,7 +160,7 @@ func (c *cachedRoom) seqAfter(pos uint64) (seq uint64, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	n := c.entries.len()
-	if n == 0 || c.entries.at(0).Pos > pos {
+	if n == 0 || c.posBefore > pos {
 		return 0, false
 	}
 	i := sort.Search(n, func(i int) bool { return c.entries.at(i).Pos > pos })

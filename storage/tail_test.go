@@ -70,6 +70,35 @@ func TestTailDropsOldestEntryFirst(t *testing.T) {
 	}
 }
 
+func TestOldEntriesLeaveTail(t *testing.T) {
+	l := newTestLog(t)
+	inMemory := func(r string) bool {
+		_, ok := l.s.Recent(nil, room(r), 1, 1, 1, 1)
+		return ok
+	}
+	l.done(say("quiet", "ann", "one"))
+	l.now += tailAge - 1
+	if l.done(say("busy", "ann", "x")); !inMemory("quiet") {
+		t.Fatal("an entry left memory before its time")
+	}
+	l.now++
+	if l.done(say("busy", "ann", "x")); inMemory("quiet") || !inMemory("busy") || l.s.TailBytes() != held(l.s) {
+		t.Fatalf("in memory: old %t, new %t; %d bytes are counted, %d held", inMemory("quiet"), inMemory("busy"), l.s.TailBytes(), held(l.s))
+	}
+	if es, err := l.s.Entries(room("quiet"), 1, 1, 1, 1); err != nil || len(es) != 1 {
+		t.Fatalf("%d entries on the disk, %v", len(es), err)
+	}
+
+	// A session that has the old entry resumes without a read of the disk.
+	l.done(say("quiet", "ann", "two"))
+	for pos, want := range []uint64{1, 2, 2, 2, 3} {
+		seq, err := l.s.SeqAfter(room("quiet"), uint64(pos))
+		if _, ok := l.s.rooms.cached(room("quiet")).seqAfter(uint64(pos)); seq != want || err != nil || ok != (pos > 0) {
+			t.Errorf("after position %d comes %d, want %d; from memory %t, %v", pos, seq, want, ok, err)
+		}
+	}
+}
+
 func TestEntryLargerThanTail(t *testing.T) {
 	s := openOn(t, vfs.NewMem(), func(o *Options) { o.TailBytes = 500 })
 	defer func() { _ = s.Close() }()

@@ -29,7 +29,9 @@ type fakeRooms struct {
 
 func (f *fakeRooms) Room(k storage.RoomKey) (*storage.Room, error) {
 	if b, ok := f.rooms[k.Room]; ok {
-		return &storage.Room{Key: k, BeforeSend: b}, nil
+		r := &storage.Room{Key: k}
+		r.BeforeSend = b
+		return r, nil
 	}
 	return nil, nil
 }

@@ -157,10 +157,8 @@ func (c *Calls) RoomCreate(ctx context.Context, id auth.Identity, in RoomCreateI
 	if err != nil {
 		return RoomInfo{}, err
 	}
-	room := &storage.Room{
-		Key: k, Kind: kind, Name: in.Name, Guest: guest, Members: 1,
-		Head: storage.Head{Seq: res.Seq, First: res.Seq + 1},
-	}
+	room := &storage.Room{Key: k, Head: storage.Head{Seq: res.Seq, First: res.Seq + 1}}
+	room.Kind, room.Name, room.Guest, room.Members = kind, in.Name, guest, 1
 	role := command.RoleOwner
 	err = c.Settle(ctx, func() (bool, error) {
 		r, err := c.cfg.Store.Room(k)

@@ -43,7 +43,7 @@ func limitKeys() []*Key {
 		l("pending_bytes", "256MiB", nil, "read more slowly; HTTP 503 `rate_limited`", nowhere,
 			"Bytes of publishes that wait for their outcome, for the whole node.",
 			func(l *Limits) any { return &l.PendingBytes }),
-		l("tail_bytes", "64MiB", nil, nowhere, nowhere, "Memory for the newest entries of all rooms. It cannot be off: 0 = 64MiB.",
+		l("tail_bytes", "64MiB", nil, nowhere, nowhere, "Memory for the entries of the last minute, of all rooms. It cannot be off: 0 = 64MiB.",
 			func(l *Limits) any { return &l.TailBytes }),
 		l("outbound_bytes", "512MiB", nil, "new entries wait in the log", nowhere,
 			"Bytes queued for all sockets of the node.",
