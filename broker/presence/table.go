@@ -78,22 +78,6 @@ type localUser struct {
 	waits     bool         // is in Table.waiting
 }
 
-// reason is a set of reasons why a device is in a room.
-type reason uint8
-
-const (
-	reads reason = 1 << iota // its connection reads the room
-	kept                     // its connection did so when it was interrupted
-)
-
-// localRoom is a room with devices of this node.
-type localRoom struct {
-	devices    small.Map[*Device, reason]
-	users      small.Map[*localUser, int] // number of their devices in the room
-	online     int                        // number of users that are not guests
-	sendsNames bool                       // this node sends the names of its users in the room to other nodes
-}
-
 // New returns the table for one boot of a node. A device stays online for grace ms after its connection ended without a
 // DISCONNECT.
 func New(node string, boot uint64, grace int64) *Table {
@@ -280,10 +264,7 @@ func (t *Table) Enter(d *Device, k storage.RoomKey) {
 	if was != 0 {
 		return
 	}
-	others := r.users.Get(d.user)
-	if r.users.Put(d.user, others+1); others == 0 && !d.user.guest {
-		r.online++
-	}
+	r.countUser(d, 1)
 	t.roomChanged(k)
 	if r.devices.Len() == 1 {
 		r.sendsNames = t.startsNames(k, r)
@@ -318,14 +299,7 @@ func (t *Table) leave(d *Device, k storage.RoomKey, why reason) {
 		return
 	}
 	r.devices.Delete(d)
-	if others := r.users.Get(d.user) - 1; others > 0 {
-		r.users.Put(d.user, others)
-	} else {
-		r.users.Delete(d.user)
-		if !d.user.guest {
-			r.online--
-		}
-	}
+	r.countUser(d, -1)
 	t.roomChanged(k)
 	if r.devices.Len() == 0 {
 		delete(t.rooms, k)

@@ -82,12 +82,10 @@ func (t *Table) localPart(k storage.RoomKey) (e roomPart, ok bool) {
 	if r == nil {
 		return e, false
 	}
-	e = roomPart{connections: uint64(r.devices.Len()), users: uint64(r.users.Len()), online: uint64(r.online), hasNames: r.sendsNames}
+	e = roomPart{connections: uint64(r.devices.Len()), users: uint64(r.users), online: uint64(r.online), hasNames: r.sendsNames}
 	if r.sendsNames {
-		for u := range r.users.All() {
-			if !u.guest {
-				e.names = append(e.names, namedUser{u.key.User, u.devicesOf(r)})
-			}
+		for u := range r.onlineUsers() {
+			e.names = append(e.names, namedUser{u.key.User, u.devicesOf(r)})
 		}
 		slices.SortFunc(e.names, func(a, b namedUser) int { return cmp.Compare(a.user, b.user) })
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/madang-chat/madang/internal/small"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -140,7 +141,7 @@ func (t *Table) build(k storage.RoomKey) *Room {
 
 // build is Table.build for a room that no other node has, and so needs no comparison of devices.
 func (r *localRoom) build() *Room {
-	out := &Room{Count: !r.sendsNames, Users: uint64(r.users.Len()), Connections: uint64(r.devices.Len())}
+	out := &Room{Count: !r.sendsNames, Users: uint64(r.users), Connections: uint64(r.devices.Len())}
 	if !out.Count {
 		out.Online = r.appendOnline(make([]Online, 0, r.online), "")
 		slices.SortFunc(out.Online, byUser)
@@ -150,8 +151,8 @@ func (r *localRoom) build() *Room {
 
 // appendOnline appends the users whose names come after the given one, without guests and in no order.
 func (r *localRoom) appendOnline(list []Online, after string) []Online {
-	for u, devices := range r.users.All() {
-		if !u.guest && u.key.User > after {
+	for u, devices := range r.onlineUsers() {
+		if u.key.User > after {
 			list = append(list, Online{u.key.User, devices})
 		}
 	}
@@ -181,7 +182,7 @@ func (t *Table) Advance(now int64) (rooms []RoomNews, users []UserNews) {
 			}
 		}
 	}
-	clear(t.changedRooms)
+	small.Clear(&t.changedRooms)
 	for k := range t.lateOccupancy {
 		v := t.watched[k]
 		if now-v.sentAt < occupancyEvery {
@@ -204,7 +205,7 @@ func (t *Table) Advance(now int64) (rooms []RoomNews, users []UserNews) {
 		}
 		users = append(users, UserNews{User: k, Renamed: other, Devices: n, Active: active})
 	}
-	clear(t.changedUsers)
+	small.Clear(&t.changedUsers)
 	clear(t.recheck)
 	t.offlineEnds.takeDue(now, func(k User, at int64) {
 		if t.offline[k].until == at {

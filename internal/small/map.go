@@ -105,3 +105,16 @@ func (m Map[K, V]) All() iter.Seq2[K, V] {
 		}
 	}
 }
+
+// reused is the number of keys up to which Clear keeps the memory of a map.
+const reused = 256
+
+// Clear empties a Go map for its next use, and creates it if it is nil. It replaces a large one, because Go's maps never
+// shrink, and each clear or loop costs as much as at their largest size.
+func Clear[K comparable, V any](m *map[K]V) {
+	if *m == nil || len(*m) > reused {
+		*m = map[K]V{}
+		return
+	}
+	clear(*m)
+}

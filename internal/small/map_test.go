@@ -40,3 +40,17 @@ func TestMapIsAMap(t *testing.T) {
 		}
 	}
 }
+
+func TestClearReplacesOnlyLargeMaps(t *testing.T) {
+	for _, n := range []int{1, reused, reused + 1} {
+		var m map[int]bool
+		Clear(&m)
+		for i := range n {
+			m[i] = true
+		}
+		old := m
+		if Clear(&m); len(m) > 0 || (len(old) == 0) != (n <= reused) {
+			t.Errorf("of %d keys, %d are left, and %d in the old map", n, len(m), len(old))
+		}
+	}
+}
