@@ -7,6 +7,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/madang-chat/madang/internal/logentry"
+	"github.com/madang-chat/madang/internal/small"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -223,11 +224,12 @@ func (t *tx) dispatch(c command.Command) command.Result {
 // the overlay (overlay.go). Keys written by setUncached are never read by a command of the same
 // batch.
 type tx struct {
+	txMemory
+
 	s             *Store
 	batch         *pebble.Batch
-	written       map[string][]byte // values written by set; nil = deleted by del
-	removedRanges []keyRange        // ranges deleted by this batch; written has no older keys in them
-	spans         []keyRange        // deletions of this batch, for ReclaimSpace
+	removedRanges []keyRange // ranges deleted by this batch; written has no older keys in them
+	spans         []keyRange // deletions of this batch, for ReclaimSpace
 	maxSpans      int
 	meta          meta
 	feed          feed
@@ -240,9 +242,7 @@ type tx struct {
 
 	comparing *command.Compare // requested by this batch; nil = no comparison
 
-	drafts     map[RoomKey]*draft
 	order      []*draft
-	draftMarks map[markOf]*draftMark
 	plain      plainDraft
 	erasedUpto map[UserKey]uint64 // erased users, with the newest seq of plain topics at that time
 
@@ -250,14 +250,32 @@ type tx struct {
 	renamed bool // the index of users changed
 	stats   Stats
 	scratch command.Append
-	buf     []byte // scratch buffer for values; the batch copies them
-	json    []byte
 	err     error
 }
 
+// txMemory is the part of a tx that the next batch uses again.
+type txMemory struct {
+	written    map[string][]byte // values written by set; nil = deleted by del
+	drafts     map[RoomKey]*draft
+	draftMarks map[markOf]*draftMark
+	buf        []byte // scratch buffer for values; the batch copies them
+	json       []byte
+}
+
+// reset empties the maps, or creates them, and drops large buffers.
+func (m *txMemory) reset() {
+	small.Clear(&m.written)
+	small.Clear(&m.drafts)
+	small.Clear(&m.draftMarks)
+	if cap(m.buf)+cap(m.json) > scratchKept {
+		m.buf, m.json = nil, nil
+	}
+}
+
 func (s *Store) begin() *tx {
-	t := &tx{s: s, batch: s.db.NewBatch(), meta: s.current(), drafts: map[RoomKey]*draft{}, draftMarks: map[markOf]*draftMark{}, written: map[string][]byte{}}
-	t.buf, t.json, t.feed, t.level = s.scratchBuf, s.scratchJSON, s.feed, s.level
+	t := &tx{s: s, batch: s.db.NewBatch(), meta: s.current(), feed: s.feed, level: s.level}
+	t.txMemory, s.txMemory = s.txMemory, txMemory{}
+	t.txMemory.reset()
 	t.plain.head, t.maxSpans = s.plain.head, s.removed.freeSpans()
 	return t
 }
@@ -316,16 +334,12 @@ func (t *tx) publish() {
 }
 
 // scratchKept limits the size of buffers that are reused for the next batch.
-const scratchKept = 1 << 20
+const scratchKept = 2 << 20
 
 func (t *tx) close() {
 	if t.batch != nil {
 		t.err = errors.Join(t.err, t.batch.Close())
 	}
-	if cap(t.buf) <= scratchKept {
-		t.s.scratchBuf = t.buf[:0]
-	}
-	if cap(t.json) <= scratchKept {
-		t.s.scratchJSON = t.json[:0]
-	}
+	t.txMemory.reset()
+	t.s.txMemory = t.txMemory
 }

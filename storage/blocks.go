@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"bytes"
 	"fmt"
 
 	"github.com/madang-chat/madang/storage/command"
@@ -33,12 +34,13 @@ func blockPairKey(ns, a, b string) []byte {
 	return appendName(key(prefixBlockPair, ns), directRoom(a, b))
 }
 
-func (t *tx) blockPair(ns, a, b string) (p blockPair) {
+func (t *tx) blockPair(ns, a, b string) blockPair {
 	k := blockPairKey(ns, a, b)
 	if !t.s.blocked.mayHave(k) {
-		return p
+		return blockPair{}
 	}
-	if v := t.get(k); v != nil {
+	var p blockPair
+	if v := t.get(bytes.Clone(k)); v != nil { // with the copy, k stays on the stack
 		if err := decodeRecord(v, &p); err != nil {
 			t.fail(fmt.Errorf("blocks of %q and %q: %w", a, b, err))
 		}

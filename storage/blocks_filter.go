@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"bytes"
 	"hash/maphash"
 	"sync/atomic"
 
@@ -47,5 +48,5 @@ func (s *Store) storedBlocks(key []byte) ([]byte, error) {
 	if s.db != nil && !s.blocked.mayHave(key) {
 		return nil, nil
 	}
-	return s.get(key)
+	return s.get(bytes.Clone(key)) // with the copy, the key of the caller stays on the stack
 }

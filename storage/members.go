@@ -143,8 +143,9 @@ func (s *Store) memberships(prefix []byte, after string, limit int, f func(name 
 	if after != "" {
 		start = append(append(append([]byte(nil), prefix...), after...), separator)
 	}
+	var m command.Member // one for all records, since it is on the heap
 	return s.scan(prefix, start, func(k, v []byte) (bool, error) {
-		var m command.Member
+		m = command.Member{}
 		if err := decodeRecord(v, &m); err != nil {
 			return false, fmt.Errorf("membership %q: %w", k, err)
 		}

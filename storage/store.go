@@ -84,7 +84,7 @@ type Store struct {
 	metaMu   sync.RWMutex
 	stats    Stats // guarded by metaMu
 
-	scratchBuf, scratchJSON []byte // buffers for the next batch; owned by Apply
+	txMemory txMemory // for the next batch; owned by Apply
 
 	rooms     roomCache
 	users     userCache

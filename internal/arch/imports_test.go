@@ -69,7 +69,7 @@ var own = []struct {
 	may  []string
 	why  string
 }{
-	{"storage", []string{"internal/clock", "internal/logentry", "internal/text", "internal/wildcard", "internal/wire"}, "a leaf: what is applied must not depend on who asked"},
+	{"storage", []string{"internal/clock", "internal/logentry", "internal/small", "internal/text", "internal/wildcard", "internal/wire"}, "a leaf: what is applied must not depend on who asked"},
 	{"cluster", []string{"internal/clock", "internal/logentry", "internal/textfile", "internal/trace"}, "a leaf: it moves bytes and knows nothing of chat"},
 	{"hooks", []string{"storage", "internal/clock", "internal/panics", "internal/text", "internal/textfile", "internal/wildcard"}, "the rules of chat are tested without raft, MQTT and sockets"},
 	{"broker", []string{"hooks", "storage", "internal/clock", "internal/panics", "internal/small", "internal/textfile", "internal/trace", "internal/wildcard", "internal/wire"}, "delivery sees the store and the rules, never the cluster"},
@@ -78,7 +78,7 @@ var own = []struct {
 	{"internal/trace", []string{"internal/clock"}, "each package on the way of a message imports it"},
 	{"internal/panics", nil, "whatever recovers a panic imports it"},
 	{"internal/logentry", nil, "storage and cluster share it, and nothing else"},
-	{"internal/small", nil, "delivery and presence share it"},
+	{"internal/small", nil, "delivery, presence and the store share it"},
 	{"internal/text", nil, "names, searches, reactions and mentions agree on what is the same text"},
 	{"internal/wildcard", nil, "store, rules and delivery agree on which topics a filter matches"},
 	{"internal/wire", nil, "the forms of commands and records have one codec"},
