@@ -20,3 +20,34 @@ func TestPreviewEndsBetweenCharacters(t *testing.T) {
 		}
 	}
 }
+
+const previewStart = `{"room":"r","seq":7,"n":5,"ts":1700000000000,"type":"text",`
+
+func TestUsualPreviewEqualsDecoder(t *testing.T) {
+	for rest, usual := range map[string]bool{
+		`"from":{"user":"ann"},"data":{"text":""}}`:                                       true,
+		`"from":{"user":"ann","name":"안 {,}","role":"owner"},"data":{"text":"a, b}"}}`:    true,
+		`"from":{"user":"ann","device":"name"},"data":{"text":"x"},"edited":{"seq":9}}`:   true,
+		`"from":{"user":"ann"},"quote":{"a":1,"data":{"text":"no"}},"data":{"text":"x"}}`: true,
+		`"from":{"user":"ann"},"data":{"text":"a\"b"}}`:                                   false,
+		`"from":{"user":"ann"},"data":{"text":"a","Text":"b"}}`:                           false,
+		`"from":{"user":"ann"},"data":{"text":1}}`:                                        false,
+		`"from":{"user":"ann"},"data":"text"}`:                                            false,
+		`"from":{"user":"ann"},"data":{"text":"` + "\xff" + `"}}`:                         false,
+		`"data":{"text":"x"}}`: false,
+	} {
+		message := []byte(previewStart + rest)
+		wantFrom, want, _ := anyPreview(message)
+		if from, said, ok := usualPreview(message); ok != usual || ok && (from != wantFrom || said != want) {
+			t.Errorf("%s: %+v %q %t, want %+v %q %t", rest, from, said, ok, wantFrom, want, usual)
+		}
+	}
+}
+
+func BenchmarkHeadOf(b *testing.B) {
+	last := &storage.Entry{JSON: []byte(previewStart + `"from":{"user":"ann","role":"member"},"data":{"text":"` + strings.Repeat("x", 100) + `"}}`)}
+	b.ReportAllocs()
+	for b.Loop() {
+		HeadOf(storage.Head{Seq: 7}, last, nil)
+	}
+}

@@ -1,7 +1,9 @@
 package calls
 
 import (
+	"bytes"
 	"encoding/json"
+	"unicode/utf8"
 
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage"
@@ -67,19 +69,55 @@ func HeadOf(h storage.Head, last, edit *storage.Entry) Head {
 	if last == nil {
 		return out
 	}
+	message := last.JSON
+	if edit != nil {
+		message = present(nil, last, &storage.Fold{}, edit, nil)
+	}
+	from, said, ok := usualPreview(message)
+	if !ok {
+		from, said, ok = anyPreview(message)
+	}
+	if ok {
+		out.From, out.Text = &from, text.FirstCodePoints(said, headText)
+	}
+	return out
+}
+
+// anyPreview returns the sender and the text of a message.
+func anyPreview(message []byte) (from Sender, said string, ok bool) {
 	var e struct {
 		From Sender
 		Data json.RawMessage
 	}
-	var data struct{ Text string }
-	if json.Unmarshal(present(nil, last, &storage.Fold{}, edit, nil), &e) != nil {
-		return out
+	if json.Unmarshal(message, &e) != nil {
+		return from, "", false
 	}
+	var data struct{ Text string }
 	if json.Unmarshal(e.Data, &data) != nil { // no text if data is not an object, or its text not a string
 		data.Text = ""
 	}
-	out.From, out.Text = &e.From, text.FirstCodePoints(data.Text, headText)
-	return out
+	return e.From, data.Text, true
+}
+
+// usualPreview is a faster anyPreview for a message without escapes, whose data has only a text.
+func usualPreview(message []byte) (from Sender, said string, ok bool) {
+	if bytes.IndexByte(message, '\\') >= 0 || !utf8.Valid(message) {
+		return from, "", false
+	}
+	cutString := func(b []byte, start string) (s string, rest []byte, ok bool) {
+		if b, ok = bytes.CutPrefix(b, []byte(start)); !ok {
+			return "", nil, false
+		}
+		b, rest, ok = bytes.Cut(b, []byte{'"'})
+		return string(b), rest, ok
+	}
+	said, rest, _ := cutString(text.Member(message, "data"), `{"text":"`)
+	if string(rest) != "}" {
+		return from, "", false
+	}
+	from.User, rest, ok = cutString(text.Member(message, "from"), `{"user":"`)
+	from.Name, _, _ = cutString(rest, `,"name":"`)
+	return from, said, ok
 }
 
 // Head returns the payload of the room's topic head.
