@@ -1,6 +1,10 @@
 package cluster
 
-import "time"
+import (
+	"time"
+
+	"github.com/madang-chat/madang/internal/clock"
+)
 
 // An entry costs a disk sync and about ten switches between goroutines, whether it holds one command or a hundred. Each
 // of its rooms then costs a round of delivery.
@@ -65,4 +69,34 @@ func (p *pace) take(now time.Time, n int) {
 		}
 	}
 	p.began = time.Time{}
+}
+
+// arrived records that commands have arrived, and reports whether run must look at them now. p.mu is held.
+func (p *proposer) arrived() bool {
+	if p.pace.isWaiting() && p.unsent() < paceGoal {
+		p.pace.newest = clock.Now()
+		return false
+	}
+	return p.maySend()
+}
+
+// unsent returns the number of commands that wait to be sent. p.mu is held.
+func (p *proposer) unsent() int {
+	n := int(p.tail - p.sent)
+	for i := 0; i < len(p.forwarded) && n < paceGoal; i++ { // more do not matter
+		n += len(p.forwarded[i].group.Commands)
+	}
+	return n
+}
+
+// mayTake reports whether the waiting commands become an entry now. If not, it sets the timer to the end of their wait.
+// p.mu is held.
+func (p *proposer) mayTake(wait *time.Timer) bool {
+	now, n := clock.Now(), p.unsent()
+	if left := p.pace.hold(now, n); left > 0 {
+		wait.Reset(left)
+		return false
+	}
+	p.pace.take(now, n)
+	return true
 }

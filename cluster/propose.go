@@ -210,36 +210,6 @@ func (p *proposer) maySend() bool {
 	return (p.leading || p.via != nil) && p.inFlight < p.limits.inFlight
 }
 
-// arrived records that commands have arrived, and reports whether run must look at them now. p.mu is held.
-func (p *proposer) arrived() bool {
-	if p.pace.isWaiting() && p.unsent() < paceGoal {
-		p.pace.newest = clock.Now()
-		return false
-	}
-	return p.maySend()
-}
-
-// unsent returns the number of commands that wait to be sent. p.mu is held.
-func (p *proposer) unsent() int {
-	n := int(p.tail - p.sent)
-	for i := 0; i < len(p.forwarded) && n < paceGoal; i++ { // more do not matter
-		n += len(p.forwarded[i].group.Commands)
-	}
-	return n
-}
-
-// mayTake reports whether the waiting commands become an entry now. If not, it sets the timer to the end of their wait.
-// p.mu is held.
-func (p *proposer) mayTake(wait *time.Timer) bool {
-	now, n := clock.Now(), p.unsent()
-	if left := p.pace.hold(now, n); left > 0 {
-		wait.Reset(left)
-		return false
-	}
-	p.pace.take(now, n)
-	return true
-}
-
 // hasUnsent reports whether commands wait to be sent. Only a leader has forwarded ones. p.mu is held.
 func (p *proposer) hasUnsent() bool { return p.sent < p.tail || len(p.forwarded) > 0 }
 
