@@ -22,6 +22,7 @@ import (
 	"github.com/madang-chat/madang/hooks/acl"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/panics"
+	"github.com/madang-chat/madang/internal/turns"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -50,7 +51,7 @@ type Broker struct {
 	refusalCounts  refusalCounts
 	delayedBytes   atomic.Int64 // memory of all delayed publishes
 	connects       *gate.Connects
-	releases       gate.Releases
+	releases       *turns.Queue
 	lastSeen       lastSeen
 	marks          waitingMarks
 	policy         atomic.Pointer[acl.Policy]
@@ -103,6 +104,7 @@ func New(cfg Config) *Broker {
 	b.policy.Store(new(acl.Policy))
 	b.presence = presence.New(cfg.Node, cfg.Boot, cfg.Limits.PresenceGrace.Milliseconds())
 	b.live = live.NewValues()
+	b.releases = gate.NewReleases()
 	b.connects = gate.NewConnects(takeWait, cfg.Limits.Connecting, cfg.Limits.ConnectQueue)
 	b.pool = delivery.New(delivery.Config{
 		Store: cfg.Store, Log: cfg.Log, Access: cfg.Rules.Access, Visibility: cfg.Visibility,

@@ -10,7 +10,6 @@ import (
 
 	"github.com/madang-chat/madang/broker/delivery"
 	"github.com/madang-chat/madang/broker/frame"
-	"github.com/madang-chat/madang/broker/gate"
 	"github.com/madang-chat/madang/broker/live"
 	"github.com/madang-chat/madang/broker/presence"
 	"github.com/madang-chat/madang/broker/transport"
@@ -21,6 +20,7 @@ import (
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/small"
+	"github.com/madang-chat/madang/internal/turns"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -49,7 +49,7 @@ type client struct {
 	finished event // the connection has been cleaned up
 	released event // the log has answered the Release and the will, if any
 	running  sync.WaitGroup
-	release  gate.Release
+	release  turns.Turn
 
 	// Safe for concurrent use.
 	fenced         atomic.Bool                      // the log has given the session to a newer connection

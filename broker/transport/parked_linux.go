@@ -119,7 +119,7 @@ func (c *Conn) awakeFor(rest []byte) {
 		return
 	}
 	rest = bytes.Clone(rest)
-	c.desc.poll.subscribes.add(func() {
+	c.desc.poll.subscribes.Go(func() {
 		r.wr = copy(r.acquire(), rest)
 		c.run(c.next)
 	})

@@ -7,9 +7,12 @@ import (
 	"os"
 	"sync"
 	"syscall"
+	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/madang-chat/madang/internal/turns"
 )
 
 const (
@@ -21,6 +24,13 @@ const (
 	interest = unix.EPOLLIN | unix.EPOLLOUT | unix.EPOLLRDHUP | unix.EPOLLET
 )
 
+// Readers of parked connections take turns. When thousands of apps open at once, their readers would each hold a stack
+// and a buffer while they wait for the broker.
+const (
+	readersAtOnce  = 128
+	readerPatience = 20 * time.Millisecond
+)
+
 // poller watches the descriptors of a listener and reads from parked connections. One goroutine runs it.
 //
 // The runtime's poller watches the epoll descriptor. So waiting blocks no thread, and all events of one wake-up are
@@ -29,7 +39,7 @@ type poller struct {
 	file       *os.File // of the epoll
 	raw        syscall.RawConn
 	done       chan struct{} // closed when the goroutine has ended
-	subscribes turns         // starts the readers of parked connections that have sent a SUBSCRIBE
+	subscribes *turns.Queue  // starts the readers of parked connections that have sent a SUBSCRIBE
 	ends       spawnQueue    // closes parked connections whose clients have left
 
 	mu   sync.Mutex
@@ -50,7 +60,7 @@ func newPoller(traffic func() uint64) (*poller, error) {
 	}
 	p := &poller{
 		file: os.NewFile(uintptr(fd), "epoll"), done: make(chan struct{}), fds: map[int32]*descriptor{},
-		buf: make([]byte, storeSize), ends: spawnQueue{yielder: yielder{traffic: traffic}},
+		buf: make([]byte, storeSize), ends: spawnQueue{yielder: yielder{traffic: traffic}}, subscribes: turns.New(readersAtOnce, readerPatience),
 	}
 	if p.raw, err = p.file.SyscallConn(); err != nil {
 		_ = p.file.Close()
