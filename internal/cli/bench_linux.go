@@ -51,6 +51,8 @@ type benchFlags struct {
 	plain     bool
 	json      bool
 	stored    bool // the clients have stored sessions
+
+	progressLines bool // print each state of the progress as a line
 }
 
 func (f *benchFlags) register(cmd *cobra.Command) {
@@ -146,6 +148,9 @@ func (f *benchFlags) broker() (t bench.Target, err error) {
 
 // progress shows the progress of a run on a terminal.
 func (f *benchFlags) progress(cmd *cobra.Command) (show func(string), done func()) {
+	if f.progressLines {
+		return func(line string) { fmt.Fprintln(cmd.ErrOrStderr(), line) }, func() {}
+	}
 	w, ok := cmd.ErrOrStderr().(*os.File)
 	if !ok || !shell.IsTerminal(w) {
 		return func(string) {}, func() {}

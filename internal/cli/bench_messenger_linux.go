@@ -41,14 +41,17 @@ func newBenchMessengerCommand() *cobra.Command {
 	fl.Lookup("version").DefValue, fl.Lookup("keepalive").DefValue = "5", "3600"
 	fl.StringSliceVar(&nodes, "nodes", nil, "`host:port` of further nodes; the users connect to all nodes in turn")
 	fl.IntVarP(&o.Users, "count", "c", 5000, "`users`")
-	fl.Float64Var(&o.Rate, "rate", 300, "`messages` a second over all users, on average")
+	fl.Float64SliceVar(&o.Rates, "rate", []float64{300}, "`messages` a second over all users; several rates, as in 300,600, run in turn")
+	fl.Lookup("rate").DefValue = "300"
+	fl.DurationVar(&o.UntilP99, "until-p99", 0, "stop after the first rate whose p99 is not below this `time`")
+	fl.BoolVar(&f.progressLines, "progress", false, "print the progress as lines, also if standard error is not a terminal")
 	fl.BoolVarP(&o.Clean, "clean", "C", false, "use clean sessions; if false, the broker keeps them (with -V 5 for an hour)")
 	fl.Float64Var(&o.Offline, "offline", 0, "`share` of the users that is offline, such as 0.5; stored sessions catch up at the end")
 	fl.Float64Var(&o.History, "history", 0, "`pages` of history that the users read a second; not with --plain")
 	fl.BoolVar(&o.Reconnect, "reconnect", false, "connect to another node when a connection is lost; a repeat then does not fail the run")
 	fl.Uint64Var(&o.Seed, "seed", 1, "`number` that determines the rooms, the writers and the times")
-	fl.DurationVarP(&o.Duration, "duration", "d", 20*time.Second, "how `long` to measure")
-	fl.DurationVar(&o.Warmup, "warmup", 5*time.Second, "warm-up `time` before the measurement")
+	fl.DurationVarP(&o.Duration, "duration", "d", 20*time.Second, "how `long` to measure each rate")
+	fl.DurationVar(&o.Warmup, "warmup", 5*time.Second, "warm-up `time` before the measurement; at most 2s for a further rate")
 	return cmd
 }
 

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strings"
 	"time"
 )
@@ -18,8 +19,14 @@ const maxUsers = 10_000_000
 // messengerGiveUp is the default of Target.giveUp. It is longer than an election, because a loss fails the run.
 const messengerGiveUp = 10 * time.Second
 
-// sendingLine is the progress when the load begins.
-const sendingLine = "sending messages"
+// laterWarmup limits the warm-up of the rates after the first, which do not follow the opening.
+const laterWarmup = 2 * time.Second
+
+// The progress when the load of a rate begins, and when its measured part begins.
+const (
+	sendingLine   = "sending messages"
+	measuringLine = "measuring"
+)
 
 // Messenger measures the load of a messenger: many users, each in many quiet rooms, with typing and marks. It checks
 // that each reader gets each message once.
@@ -29,12 +36,13 @@ type Messenger struct {
 	Plain  bool     // use plain topics instead of Madang's rooms
 
 	Users     int
-	Rate      float64 // messages a second, on average
-	Seed      uint64  // determines the rooms, the writers and the times of the messages
-	Clean     bool    // false: each user has a stored session
-	Offline   float64 // share of the users that disconnect before the load; stored sessions return after it
-	History   float64 // pages of history a second
-	Reconnect bool    // a user that loses its connection connects to the next node, and a repeated message is no error
+	Rates     []float64     // messages a second, on average; measured in turn on the same connections
+	UntilP99  time.Duration // the run ends after the first rate whose p99 is not below it; 0 = no limit
+	Seed      uint64        // determines the rooms, the writers and the times of the messages
+	Clean     bool          // false: each user has a stored session
+	Offline   float64       // share of the users that disconnect before the load; stored sessions return after it
+	History   float64       // pages of history a second
+	Reconnect bool          // a user that loses its connection connects to the next node, and a repeated message is no error
 
 	ConnRate float64       // connections a second, 0 = as fast as the broker answers
 	Warmup   time.Duration // time before the measured part
@@ -48,8 +56,12 @@ func (o *Messenger) offlineUsers() int { return int(o.Offline * float64(o.Users)
 
 func (o *Messenger) validate() error {
 	switch {
-	case o.Rate == 0:
-		return optionf("--rate must be above 0")
+	case len(o.Rates) == 0 || slices.ContainsFunc(o.Rates, func(rate float64) bool { return !(rate > 0 && rate <= maxRate) }):
+		return optionf("--rate must be above 0 and at most %d a second", maxRate)
+	case o.UntilP99 < 0:
+		return optionf("--until-p99 %v: must not be negative", o.UntilP99)
+	case len(o.Rates) > 1 && o.Offline > 0:
+		return optionf("--offline needs a single --rate, because the offline users return after it")
 	case !(o.Offline >= 0 && o.Offline < 1):
 		return optionf("--offline %v: must be a share of at least 0 and below 1", o.Offline)
 	case o.Plain && o.History > 0:
@@ -62,7 +74,7 @@ func (o *Messenger) validate() error {
 		return optionf("--prefix %s: must not contain /, + or #, because it is a part of the topics", o.Prefix)
 	}
 	return checkAll(
-		checkCount("users", "-c", o.Users, directRooms+1, maxUsers), checkRate("--rate", o.Rate), checkRate("--history", o.History),
+		checkCount("users", "-c", o.Users, directRooms+1, maxUsers), checkRate("--history", o.History),
 		checkRate("-R", o.ConnRate), period{o.Warmup, o.Duration}.check(),
 	)
 }
@@ -82,7 +94,8 @@ type messenger struct {
 	opened   int64            // time of the last SUBACK or first head
 }
 
-// Run runs the scenario. If messages were lost, repeated or refused, it returns the results and an error.
+// Run runs the scenario, and returns the report of the last rate that it measured. If messages were lost, repeated or
+// refused, it measures no further rate and returns the results and an error.
 func (o *Messenger) Run(ctx context.Context) (*Report, error) {
 	if err := o.validate(); err != nil {
 		return nil, err
@@ -114,8 +127,8 @@ func (o *Messenger) Run(ctx context.Context) (*Report, error) {
 	defer cancel()
 	r.dial = func(u int32) { r.connectAgain(ctx, u) }
 
-	m := &MessengerReport{Users: o.Users, Offline: o.offlineUsers(), Stored: !o.Clean, Rate: o.Rate}
-	rep := &Report{Scenario: "messenger", QoS: 1, Messenger: m}
+	m := &MessengerReport{Users: o.Users, Offline: o.offlineUsers(), Stored: !o.Clean}
+	opening := Report{Scenario: "messenger", QoS: 1, Messenger: m, RSSBefore: empty.rss}
 	if !o.Plain {
 		start := r.clock()
 		if err := (&setup{crowd: c, graph: r.graph, o: o}).run(ctx); err != nil {
@@ -127,26 +140,51 @@ func (o *Messenger) Run(ctx context.Context) (*Report, error) {
 	if err := r.connectAll(ctx); err != nil {
 		return nil, err
 	}
-	rep.ConnectsPerSecond = r.rate
+	opening.ConnectsPerSecond = r.rate
 	if err := r.openAll(ctx, m); err != nil {
 		return nil, err
 	}
-	if err := r.load(ctx, rep); err != nil {
+	var earlier []*Report
+	for warmup := o.Warmup; ; warmup = min(warmup, laterWarmup) {
+		rep, err := r.measureRate(ctx, opening, o.Rates[len(earlier)], warmup)
+		if err != nil {
+			return nil, err
+		}
+		if err := o.verdict(rep); err != nil || len(earlier)+1 == len(o.Rates) || o.isTooSlow(rep) {
+			rep.Earlier = earlier
+			return rep, err
+		}
+		earlier = append(earlier, rep)
+	}
+}
+
+// isTooSlow reports whether the p99 of a rate has reached the limit.
+func (o *Messenger) isTooSlow(r *Report) bool {
+	return o.UntilP99 > 0 && r.Latency != nil && r.Latency.P99 >= o.UntilP99.Seconds()*1000
+}
+
+// measureRate sends messages at one rate and waits for their deliveries. It adds the results to a copy of the
+// opening's report.
+func (r *messenger) measureRate(ctx context.Context, rep Report, rate float64, warmup time.Duration) (*Report, error) {
+	rep.Messenger = new(*rep.Messenger)
+	rep.Messenger.Rate = rate
+	if err := r.load(ctx, &rep, warmup); err != nil {
 		return nil, err
 	}
 	if err := r.drain(ctx); err != nil {
 		return nil, err
 	}
-	r.locked(func() { r.count(rep) })
-	r.fill(rep)
-	rep.Connections, rep.RSSBefore = o.Users, empty.rss
-	for _, t := range o.Others {
+	r.locked(func() { r.count(&rep) })
+	empty := rep.RSSBefore
+	r.fill(&rep)
+	rep.Connections, rep.RSSBefore = r.o.Users, empty
+	for _, t := range r.o.Others {
 		rep.Target += " " + t.Name
 	}
 	if rep.RSS > 0 {
-		m.KBPerUser = float64(rep.RSS-empty.rss) / 1024 / float64(o.Users)
+		rep.Messenger.KBPerUser = float64(rep.RSS-empty) / 1024 / float64(r.o.Users)
 	}
-	return rep, o.verdict(rep)
+	return &rep, nil
 }
 
 // usage returns the usage of the broker's processes, or zeros if one of them has ended.
@@ -181,7 +219,7 @@ func (r *messenger) newConn(number int32) *conn {
 }
 
 // load disconnects the offline users, and sends messages during the warm-up and the measured part.
-func (r *messenger) load(ctx context.Context, rep *Report) error {
+func (r *messenger) load(ctx context.Context, rep *Report, warmup time.Duration) error {
 	r.say(sendingLine)
 	r.locked(func() {
 		for i := range r.users {
@@ -190,9 +228,9 @@ func (r *messenger) load(ctx context.Context, rep *Report) error {
 			}
 		}
 		r.timed = true
-		r.begin(r.tick())
+		r.begin(r.tick(), rep.Messenger.Rate)
 	})
-	t, err := r.run(ctx, period{r.o.Warmup + time.Duration(r.pause), r.o.Duration}, r)
+	t, err := r.run(ctx, period{warmup, r.o.Duration}, r)
 	if err != nil {
 		return err
 	}
@@ -211,6 +249,7 @@ func (r *messenger) load(ctx context.Context, rep *Report) error {
 func (r *messenger) totals() totals { return r.sum }
 
 func (r *messenger) resetHistograms() {
+	r.say(measuringLine)
 	r.usageAtStart, r.ownAtStart, r.readsAtStart = r.usage(), ownCPU(), r.reads
 	r.from, r.packets, r.marks = r.tick(), [packetKinds]uint64{}, 0
 }
@@ -244,7 +283,7 @@ func (r *messenger) drain(ctx context.Context) error {
 				patience = connectPatience
 			}
 			settled := r.missing <= 0 && r.sum.acked == r.sum.sent && r.pagesWaiting <= 0 && r.absent == 0
-			done = settled && r.toRead.len() == 0 || r.tick()-r.lastProgress > int64(patience)
+			done = settled || r.tick()-r.lastProgress > int64(patience)
 		})
 		if done {
 			return nil

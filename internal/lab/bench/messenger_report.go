@@ -83,6 +83,7 @@ func (m *MessengerReport) rows(row func(name, format string, args ...any)) {
 	if m.Stored {
 		sessions = "stored"
 	}
+	row("rate", "%g messages/s planned", m.Rate)
 	row("users", "%d with %s sessions, %d of them offline; set up in %.1f s", m.Users, sessions, m.Offline, m.SetupSeconds)
 	if m.Forgotten > 0 {
 		row("", "the broker forgot %d sessions", m.Forgotten)

@@ -29,7 +29,7 @@ import (
 // smallMessenger returns a short run with a few users. Users, client ids and rooms begin with name.
 func smallMessenger(at Target, name string) *Messenger {
 	at.User, at.Password, at.Prefix = name+"-%i", "x", name+"-"
-	return &Messenger{Target: at, Users: 24, Rate: 300, Seed: 1, Duration: 200 * time.Millisecond, pause: 10 * time.Millisecond}
+	return &Messenger{Target: at, Users: 24, Rates: []float64{300}, Seed: 1, Duration: 200 * time.Millisecond, pause: 10 * time.Millisecond}
 }
 
 // startMosquitto runs mosquitto until the test ends.
@@ -116,6 +116,27 @@ func TestMessengerWithMosquitto(t *testing.T) {
 	o.Plain, o.Offline = true, 0.25
 	if r := untilKinds(t, o, "msg", "typing", "receipts"); r.SessionsPresent != 6 {
 		t.Errorf("%d sessions resumed", r.SessionsPresent)
+	}
+}
+
+// TestMessengerMeasuresRatesInTurn checks that each rate has its own report, and that a missed p99 ends the run.
+func TestMessengerMeasuresRatesInTurn(t *testing.T) {
+	broker := startMosquitto(t, version5)
+	for limit, want := range map[time.Duration][]float64{time.Hour: {2000, 200}, time.Nanosecond: {2000}} {
+		o := smallMessenger(broker, limit.String())
+		o.Plain, o.Rates, o.UntilP99 = true, []float64{2000, 200}, limit
+		last := checkMessenger(t, o)
+		var rates []float64
+		for _, r := range append(last.Earlier, last) {
+			rates = append(rates, r.Messenger.Rate)
+			if planned := r.Messenger.Rate * r.Seconds; float64(r.Published) > 3*planned || faults(r) != flawless {
+				t.Errorf("%d messages in %.2f s at %v/s; %s", r.Published, r.Seconds, r.Messenger.Rate, faults(r))
+			}
+		}
+		var lines strings.Builder
+		if err := last.JSON(&lines); err != nil || !slices.Equal(rates, want) || strings.Count(lines.String(), "\n") != len(want) {
+			t.Errorf("until a p99 of %v: rates %v, want %v; %v\n%s", limit, rates, want, err, &lines)
+		}
 	}
 }
 
@@ -284,13 +305,15 @@ func TestMessengerGraph(t *testing.T) {
 
 func TestMessengerRefusesOptions(t *testing.T) {
 	for flag, change := range map[string]func(o *Messenger){
-		"-c":          func(o *Messenger) { o.Users = directRooms },
-		"--rate":      func(o *Messenger) { o.Rate = 0 },
-		"--offline":   func(o *Messenger) { o.Offline = 1 },
-		"--history":   func(o *Messenger) { o.History, o.Plain = 1, true },
-		"--reconnect": func(o *Messenger) { o.Reconnect, o.Clean = true, true },
-		"-u":          func(o *Messenger) { o.User = "ann" },
-		"--prefix":    func(o *Messenger) { o.Prefix, o.Plain = "a/", true },
+		"-c":              func(o *Messenger) { o.Users = directRooms },
+		"--rate":          func(o *Messenger) { o.Rates = []float64{300, 0} },
+		"--until-p99":     func(o *Messenger) { o.UntilP99 = -1 },
+		"a single --rate": func(o *Messenger) { o.Rates, o.Offline = []float64{1, 2}, 0.5 },
+		"--offline":       func(o *Messenger) { o.Offline = 1 },
+		"--history":       func(o *Messenger) { o.History, o.Plain = 1, true },
+		"--reconnect":     func(o *Messenger) { o.Reconnect, o.Clean = true, true },
+		"-u":              func(o *Messenger) { o.User = "ann" },
+		"--prefix":        func(o *Messenger) { o.Prefix, o.Plain = "a/", true },
 	} {
 		o := smallMessenger(Target{}, "u")
 		change(o)

@@ -67,6 +67,7 @@ type readMark struct {
 type traffic struct {
 	arrivals, pages *rand.Rand // separate, so that the messages of a seed do not depend on the pages
 	cidPrefix       []byte     // differs between runs
+	perSecond       float64    // the present rate of messages
 	nextTyping      int64
 	nextPage        int64
 	toPost          queue[chatMessage] // messages whose writers are typing
@@ -86,7 +87,12 @@ type traffic struct {
 	lastProgress int64
 	probeLatency histogram
 
-	// These fields cover the measured part. The histograms count what was due in it, also if it arrives later.
+	measuredPart
+}
+
+// measuredPart contains the counters of the measured part of one rate. The histograms count what was due in it, also
+// if it arrives later.
+type measuredPart struct {
 	from, to     int64
 	usageAtStart usage
 	ownAtStart   float64
@@ -103,7 +109,7 @@ type traffic struct {
 func newTraffic(seed uint64) traffic {
 	return traffic{
 		arrivals: rand.New(rand.NewPCG(seed, 1)), pages: rand.New(rand.NewPCG(seed, 2)), cidPrefix: newStamper().mark,
-		nextTyping: never, nextPage: never, from: never, to: never,
+		nextTyping: never, nextPage: never, measuredPart: measuredPart{from: never, to: never},
 	}
 }
 
@@ -115,9 +121,11 @@ func after(last int64, random *rand.Rand, perSecond float64) int64 {
 	return never
 }
 
-// begin starts the messages and pages.
-func (r *messenger) begin(now int64) {
-	r.nextTyping, r.nextPage = after(now, r.arrivals, r.o.Rate), after(now, r.pages, r.o.History)
+// begin starts the messages and pages of a rate. The writers of the first messages send their typing late, so that
+// these messages are due at once.
+func (r *messenger) begin(now int64, perSecond float64) {
+	r.perSecond, r.measuredPart = perSecond, measuredPart{from: never, to: never}
+	r.nextTyping, r.nextPage = after(now-r.pause, r.arrivals, perSecond), after(now, r.pages, r.o.History)
 }
 
 // end ends the measured part. No further messages or pages become due.
@@ -170,7 +178,7 @@ func (r *messenger) publication(topic string, id uint16) []byte {
 func (r *messenger) startTyping() {
 	writer, room := r.pick(r.arrivals)
 	r.toPost.push(chatMessage{due: r.nextTyping + r.pause, writer: writer, room: room})
-	r.nextTyping = after(r.nextTyping, r.arrivals, r.o.Rate)
+	r.nextTyping = after(r.nextTyping, r.arrivals, r.perSecond)
 	u := &r.users[writer]
 	r.payload = append(r.payload[:0], '1')
 	u.send(r.publication(r.rooms[room].typing+u.name, 0))

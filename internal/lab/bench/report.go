@@ -61,6 +61,7 @@ type Report struct {
 	FloodAcked  uint64 `json:"flood_acked,omitempty"`
 
 	Messenger *MessengerReport `json:"messenger,omitempty"`
+	Earlier   []*Report        `json:"-"` // reports of the earlier rates of the same run
 
 	Disconnected    int    `json:"disconnected"`
 	DisconnectedWhy string `json:"disconnected_why,omitempty"`
@@ -79,15 +80,28 @@ type Refusal struct {
 	Why   string `json:"why"`
 }
 
-// JSON writes the report as one line of JSON.
-func (r *Report) JSON(w io.Writer) error { return json.NewEncoder(w).Encode(r) }
+// JSON writes the report as one line of JSON, after a line for each earlier report.
+func (r *Report) JSON(w io.Writer) error {
+	for _, earlier := range r.Earlier {
+		if err := earlier.JSON(w); err != nil {
+			return err
+		}
+	}
+	return json.NewEncoder(w).Encode(r)
+}
 
 // slowAckMS is the median time to an acknowledgement from which the report mentions rate limits. Madang delays messages
 // above a limit, so no reason code shows it. At its default of 50 messages a second each waits at least 20 ms.
 const slowAckMS = 15
 
-// Text writes the report as a table.
+// Text writes the report as a table, after a table for each earlier report.
 func (r *Report) Text(w io.Writer) error {
+	for _, earlier := range r.Earlier {
+		if err := earlier.Text(w); err != nil {
+			return err
+		}
+		fmt.Fprintln(w)
+	}
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	row := func(name, format string, args ...any) {
 		fmt.Fprintf(t, "%s\t"+format+"\n", append([]any{name}, args...)...)
