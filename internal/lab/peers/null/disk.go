@@ -38,5 +38,8 @@ func (d *disk) store(p []byte) error {
 		return err
 	}
 	d.offset = (d.offset + int64(len(p))) % fileBytes
-	return unix.Fdatasync(int(d.file.Fd()))
+	if _, _, errno := unix.RawSyscall(unix.SYS_FDATASYNC, d.file.Fd(), 0, 0); errno != 0 { // see rawCall
+		return os.NewSyscallError("fdatasync", errno)
+	}
+	return nil
 }

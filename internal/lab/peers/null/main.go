@@ -5,9 +5,9 @@
 // a full socket. So it shows the cost of the kernel alone.
 //
 // With FILE it writes the packets there and syncs them before it sends them. No broker that keeps messages on this disk
-// can be faster.
+// can be faster. With the word topics it delivers by topic instead, as router describes.
 //
-// usage: null HOST:PORT [FILE]
+// usage: null HOST:PORT [FILE [topics]]
 package main
 
 import (
@@ -29,8 +29,8 @@ func main() {
 
 // run serves until an error occurs.
 func run() error {
-	if len(os.Args) != 2 && len(os.Args) != 3 {
-		return errors.New("usage: null HOST:PORT [FILE]")
+	if len(os.Args) < 2 || len(os.Args) > 3 && !slices.Equal(os.Args[3:], []string{"topics"}) {
+		return errors.New("usage: null HOST:PORT [FILE [topics]]")
 	}
 	addr, err := netip.ParseAddrPort(os.Args[1])
 	if err != nil {
@@ -44,12 +44,15 @@ func run() error {
 	if b.epfd, err = unix.EpollCreate1(0); err != nil {
 		return err
 	}
-	if len(os.Args) == 3 {
+	if len(os.Args) > 2 {
 		if b.disk, err = newDisk(os.Args[2]); err != nil {
 			return err
 		}
 	}
 	fmt.Println("null listens on", ln.Addr())
+	if len(os.Args) > 3 {
+		return route(b.epfd, ln, b.disk)
+	}
 	go func() {
 		for {
 			c, err := ln.AcceptTCP()
