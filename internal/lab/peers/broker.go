@@ -48,8 +48,9 @@ func (b *broker) withWSS(port int, cert string) *broker {
 
 // Names of brokers that the comparison handles specially.
 const (
-	ours   = "madang"
-	kernel = "null"
+	ours     = "madang"
+	previous = "previous"
+	kernel   = "null"
 )
 
 // place contains the port and data directory for one run of a broker.

@@ -16,6 +16,7 @@ import (
 type comparison struct {
 	meter
 	brokers  []*broker // brokers to compare; includes Madang
+	previous *broker   // another build of Madang, which runs in turn with it and is in no table; may be nil
 	missing  []error   // why other brokers are not available
 	groups   []group
 	runs     int
@@ -27,12 +28,13 @@ type comparison struct {
 
 // record is a line of the journal.
 type record struct {
-	Row     string          `json:"row"`
-	Broker  string          `json:"broker"`
-	Version string          `json:"version"`
-	Run     int             `json:"run"` // from 1
-	Error   string          `json:"error,omitempty"`
-	Report  json.RawMessage `json:"report,omitempty"`
+	Row     string            `json:"row"`
+	Broker  string            `json:"broker"`
+	Version string            `json:"version"`
+	Run     int               `json:"run"` // from 1
+	Error   string            `json:"error,omitempty"`
+	Report  json.RawMessage   `json:"report,omitempty"`
+	Earlier []json.RawMessage `json:"earlier,omitempty"` // in a ladder: the reports of the lower rates
 }
 
 // compare measures all brokers in all rows. The brokers alternate after each run, so that other load on the machine
@@ -41,42 +43,77 @@ type record struct {
 func (c *comparison) compare(ctx context.Context) error {
 	c.outcomes = map[string]map[string]*outcome{}
 	for _, g := range c.groups {
-		for i := range g.rows {
-			if err := c.compareRow(ctx, &g.rows[i]); err != nil {
+		for rows := g.rows; len(rows) > 0; {
+			n := 1
+			for n < len(rows) && rows[0].shares != "" && rows[n].shares == rows[0].shares {
+				n++
+			}
+			if err := c.compareRows(ctx, rows[:n]); err != nil {
 				return err
+			}
+			rows = rows[n:]
+		}
+	}
+	return nil
+}
+
+// compareRows measures rows that share their runs.
+func (c *comparison) compareRows(ctx context.Context, rows []row) error {
+	all, brokers := joined(rows), slices.Clone(c.brokers)
+	brokers = slices.DeleteFunc(brokers, func(b *broker) bool {
+		return b.name == kernel && !all.null || all.only != nil && !slices.Contains(all.only, b.name)
+	})
+	if c.previous != nil {
+		brokers = slices.Insert(brokers, 1, c.previous)
+	}
+	for _, w := range rows {
+		c.outcomes[w.name] = map[string]*outcome{}
+		for _, b := range brokers {
+			c.outcomes[w.name][b.name] = new(outcome)
+		}
+	}
+	for run := range c.runs {
+		for _, b := range brokers {
+			if b.name != ours && c.outcomes[all.name][b.name].tooSlow() {
+				continue // another run would also time out
+			}
+			r, err := c.measure(ctx, b, all)
+			if ctx.Err() != nil {
+				return err
+			}
+			for _, w := range rows {
+				r, err := r, err
+				if err == nil {
+					r, err = w.own(r)
+				}
+				c.outcomes[w.name][b.name].add(r, err)
+				if err := c.note(&w, b, run+1, r, err); err != nil {
+					return err
+				}
 			}
 		}
 	}
 	return nil
 }
 
-func (c *comparison) compareRow(ctx context.Context, w *row) error {
-	all := map[string]*outcome{}
-	c.outcomes[w.name] = all
-	for run := range c.runs {
-		for _, b := range c.brokers {
-			if b.name == kernel && !w.null || w.only != nil && !slices.Contains(w.only, b.name) {
-				continue
-			}
-			o := all[b.name]
-			if o == nil {
-				o = new(outcome)
-				all[b.name] = o
-			}
-			if b.name != ours && o.tooSlow() {
-				continue // another run would also time out
-			}
-			r, err := c.measure(ctx, b, w)
-			if ctx.Err() != nil {
-				return err
-			}
-			o.add(r, err)
-			if err := c.note(w, b, run+1, r, err); err != nil {
-				return err
+// changes returns a table that compares Madang with its previous build.
+func (c *comparison) changes() string {
+	table := [][]string{{"row", "", ours, previous, "to " + previous}}
+	for _, g := range c.groups {
+		for _, w := range g.rows {
+			mine, before := c.outcomes[w.name][ours], c.outcomes[w.name][previous]
+			for i, f := range w.figures {
+				text := ""
+				if times, _, ok := ratio(&w, f, mine, map[string]*outcome{previous: before}); ok {
+					text = fmt.Sprintf("%.2f", times)
+				}
+				table = append(table, []string{w.name, f.name, mine.cell(&w, i), before.cell(&w, i), text})
 			}
 		}
 	}
-	return nil
+	var b strings.Builder
+	writeTable(&b, table)
+	return b.String()
 }
 
 // note writes the result of a run to the journal and logs it.
@@ -88,6 +125,11 @@ func (c *comparison) note(w *row, b *broker, run int, r *report, err error) erro
 		line.Error = err.Error()
 	} else {
 		line.Report = r.raw
+	}
+	if err == nil && w.ladder {
+		for _, lower := range r.earlier {
+			line.Earlier = append(line.Earlier, lower.raw)
+		}
 	}
 	var said []string
 	for i, f := range w.figures {

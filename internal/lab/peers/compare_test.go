@@ -49,7 +49,7 @@ func left(t *testing.T, dir string) {
 func built(t *testing.T) (*comparison, *strings.Builder) {
 	t.Helper()
 	dir := t.TempDir()
-	brokers, missing, err := find(t.Context(), dir, []string{kernel})
+	brokers, missing, err := find(t.Context(), dir, nil, []string{kernel})
 	if err != nil || len(missing) > 0 {
 		t.Fatal(err, missing)
 	}
@@ -119,7 +119,7 @@ func TestCompare(t *testing.T) {
 
 	t.Run("a messenger over WebSocket with TLS, and on three nodes", func(t *testing.T) {
 		for _, w := range messengerGroup().rows {
-			if !w.wss && w.nodes == 0 {
+			if w.name != "messenger-wss" && w.name != "messenger-nodes" {
 				continue
 			}
 			w.args, w.steady = []string{"messenger", "-c=12"}, false
@@ -133,6 +133,35 @@ func TestCompare(t *testing.T) {
 				strings.Count(string(r.raw), scheme) != max(w.nodes, 1) {
 				t.Errorf("%s: %s", w.name, r.raw)
 			}
+		}
+	})
+
+	t.Run("rates share a run, with the null broker and a previous build", func(t *testing.T) {
+		c := *c
+		var err error
+		if c.previous, err = builtMadang(t.Context(), previous, c.madang); err != nil {
+			t.Fatal(err)
+		}
+		rows := messengerGroup().rows[:2]
+		for i := range rows {
+			rows[i].args, rows[i].steady = []string{"messenger", "-c=12"}, false
+		}
+		c.groups, c.runs, c.duration = []group{{rows: rows}}, 1, 100*time.Millisecond
+		if err := c.compare(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		left(t, c.dir)
+		for _, name := range []string{ours, previous, kernel} {
+			slow, fast := c.outcomes[rows[0].name][name], c.outcomes[rows[1].name][name]
+			if !slow.flawless(&rows[0]) || !fast.flawless(&rows[1]) {
+				t.Fatalf("%s: %s; %s", name, slow.describeFaults(&rows[0]), fast.describeFaults(&rows[1]))
+			}
+			if r := fast.reports[0]; r.Messenger.Rate != 600 || len(r.earlier) != 1 || r.earlier[0] != slow.reports[0] {
+				t.Errorf("%s: the rates have not shared a run: %s", name, r.raw)
+			}
+		}
+		if got := c.changes(); !strings.Contains(got, "| messenger-600 | p99, ms | ") {
+			t.Error(got)
 		}
 	})
 

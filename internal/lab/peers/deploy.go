@@ -24,6 +24,7 @@ import (
 // deployment contains the running processes of a broker.
 type deployment struct {
 	nodes []*process
+	ops   []string // addresses of the nodes' ops listeners, in a cluster
 	flags []string // arguments of madang bench that name the addresses and processes
 }
 
@@ -34,7 +35,7 @@ func deploy(ctx context.Context, b *broker, w *row, dir string) (d *deployment, 
 		return nil, err
 	}
 	n := max(w.nodes, 1)
-	ports, err := freePorts(2 * n) // for each node one for MQTT, and one for WebSocket or for the other nodes
+	ports, err := freePorts(3 * n) // for each node one for MQTT, one for WebSocket or for the other nodes, and one for ops
 	if err != nil {
 		return nil, err
 	}
@@ -42,7 +43,7 @@ func deploy(ctx context.Context, b *broker, w *row, dir string) (d *deployment, 
 	for i, port := range ports {
 		addresses[i] = fmt.Sprintf("127.0.0.1:%d", port)
 	}
-	d = &deployment{flags: []string{fmt.Sprintf("--port=%d", ports[0])}}
+	d = &deployment{ops: addresses[2*n:], flags: []string{fmt.Sprintf("--port=%d", ports[0])}}
 	if w.wss {
 		cert := filepath.Join(dir, "cert.pem")
 		if err := writeCertificate(cert); err != nil {
@@ -54,8 +55,9 @@ func deploy(ctx context.Context, b *broker, w *row, dir string) (d *deployment, 
 	for i := range n {
 		node := b
 		if n > 1 {
-			node = b.with("--set", fmt.Sprintf("node.name=n%d", i+1), "--set", "cluster.bind="+addresses[n+i],
-				"--set", fmt.Sprintf("cluster.bootstrap_expect=%d", n), "--set", "cluster.join="+strings.Join(addresses[n:], ","))
+			node = b.with("--set", "node.name="+nodeName(i), "--set", "cluster.bind="+addresses[n+i],
+				"--set", fmt.Sprintf("cluster.bootstrap_expect=%d", n), "--set", "cluster.join="+strings.Join(addresses[n:2*n], ","),
+				"--set", "listeners.ops.bind="+d.ops[i])
 		}
 		p, err := launch(ctx, node, place{port: ports[i], dir: filepath.Join(dir, fmt.Sprint(i+1))})
 		if err != nil {
@@ -72,6 +74,14 @@ func deploy(ctx context.Context, b *broker, w *row, dir string) (d *deployment, 
 			d.stop()
 			return nil, err
 		}
+	}
+	if w.follower {
+		leader, err := d.leader(ctx)
+		if err != nil {
+			d.stop()
+			return nil, err
+		}
+		d.flags = []string{fmt.Sprintf("--port=%d", ports[(leader+1)%n])}
 	}
 	return d, nil
 }

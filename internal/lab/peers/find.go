@@ -4,8 +4,11 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
+	"strings"
 )
 
 // natsServer is the version to install if no nats-server is installed.
@@ -35,9 +38,13 @@ func peerNames() []string {
 }
 
 // find returns Madang and the available peers among the named ones, and the reasons for the others. It builds
-// programs in bin. It returns an error if Madang is not available.
-func find(ctx context.Context, bin string, peers []string) (found []*broker, missing []error, err error) {
+// programs in bin. It builds Madang only if madang is nil, and returns an error if that fails.
+func find(ctx context.Context, bin string, madang *broker, peers []string) (found []*broker, missing []error, err error) {
 	for _, f := range finders {
+		if f.name == ours && madang != nil {
+			found = append(found, madang)
+			continue
+		}
 		if f.name != ours && !slices.Contains(peers, f.name) {
 			continue
 		}
@@ -59,8 +66,29 @@ func find(ctx context.Context, bin string, peers []string) (found []*broker, mis
 func buildMadang(ctx context.Context, bin string) (*broker, error) {
 	version := describe(ctx)
 	program, err := build(ctx, bin, "cmd/madang", "-X main.version="+version)
+	return madangAt(ours, program, version), err
+}
+
+// builtMadang returns a build of Madang that exists. Without a file it returns nil.
+func builtMadang(ctx context.Context, name, file string) (*broker, error) {
+	if file == "" {
+		return nil, nil
+	}
+	program, err := filepath.Abs(file)
+	if err != nil {
+		return nil, err
+	}
+	text, err := command(ctx, program, "version").Output()
+	words := strings.Fields(string(text))
+	if err != nil || len(words) < 2 {
+		return nil, errors.Join(fmt.Errorf("-%s %s must be a build of madang, but it prints no version", name, file), err)
+	}
+	return madangAt(name, program, words[1]), nil
+}
+
+func madangAt(name, program, version string) *broker {
 	return &broker{
-		name: ours, version: version, program: program,
+		name: name, version: version, program: program,
 		args: []string{
 			"serve", "--dev", "--data-dir", "{dir}/data", "--set", "listeners.mqtt.bind=127.0.0.1:{port}",
 			"--set", "listeners.web.bind=127.0.0.1:0", "--set", "listeners.ops.bind=127.0.0.1:0",
@@ -69,14 +97,14 @@ func buildMadang(ctx context.Context, bin string) (*broker, error) {
 			"--set", "listeners.web.bind=127.0.0.1:{web}", "--set", "listeners.web.cert_file={cert}", "--set", "listeners.web.key_file={cert}",
 		},
 		remark: "Acknowledged messages are on disk: every PUBACK waits for an fsync.",
-	}, err
+	}
 }
 
 func buildNull(ctx context.Context, bin string) (*broker, error) {
 	program, err := build(ctx, bin, "internal/lab/peers/null", "")
 	return &broker{
 		name: kernel, version: "of this module", program: program, plain: true, args: []string{"127.0.0.1:{port}"},
-		remark: "Not a broker: it sends everything that it reads to all connections. This shows the cost of the kernel.",
+		remark: "Not a broker: [the least work](#the-null-broker) that a load needs. This shows the cost of the kernel.",
 	}, err
 }
 

@@ -52,6 +52,7 @@ type options struct {
 	duration, timeout time.Duration
 	peers             []string
 	out, json         string
+	madang, previous  string
 	hostile           bool
 }
 
@@ -67,6 +68,8 @@ func parse(args []string, stderr io.Writer) (*options, error) {
 	fl.DurationVar(&o.timeout, "timeout", 3*time.Minute, "longest `time` of a run, including setup and cleanup")
 	fl.StringVar(&o.out, "out", "docs/performance.md", "`file` to write the tables into; - = standard output")
 	fl.StringVar(&o.json, "json", "", "`file` for the report of every run, one line of JSON each")
+	fl.StringVar(&o.madang, ours, "", "`program` to measure, instead of a new build")
+	fl.StringVar(&o.previous, previous, "", "`program` of an earlier madang, which runs in turn; prints a table of the changes")
 	if err := fl.Parse(args); err != nil {
 		return nil, flag.ErrHelp // fl has printed the error
 	}
@@ -124,7 +127,14 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 		c.journal = f
 	}
 	c.say("building and finding the brokers")
-	if c.brokers, c.missing, err = find(ctx, dir, o.peers); err != nil {
+	madang, err := builtMadang(ctx, ours, o.madang)
+	if err != nil {
+		return err
+	}
+	if c.previous, err = builtMadang(ctx, previous, o.previous); err != nil {
+		return err
+	}
+	if c.brokers, c.missing, err = find(ctx, dir, madang, o.peers); err != nil {
 		return err
 	}
 	for _, err := range c.missing {
@@ -136,6 +146,9 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	}
 	if err := c.compare(ctx); err != nil {
 		return fmt.Errorf("the comparison did not finish, so no table is written: %w", err)
+	}
+	if c.previous != nil {
+		fmt.Fprintln(stdout, c.changes())
 	}
 	document, err := c.document(o)
 	if err != nil {

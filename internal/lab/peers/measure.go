@@ -46,8 +46,10 @@ func (m *meter) run(ctx context.Context, b *broker, w *row) (*report, error) {
 	dir := filepath.Join(m.dir, "run")
 	defer os.RemoveAll(dir)
 	switch {
-	case b.name == ours:
+	case b.name == ours || b.name == previous:
 		b = b.with(w.madang...)
+	case b.name == kernel && w.routed:
+		b = b.with("{dir}/messages", "topics")
 	case b.name == kernel && w.synced:
 		b = b.with("{dir}/messages")
 	}
@@ -56,12 +58,27 @@ func (m *meter) run(ctx context.Context, b *broker, w *row) (*report, error) {
 		return nil, err
 	}
 	defer d.stop()
+	stopBusy, err := startBusy(ctx, w.busy)
+	if err != nil {
+		return nil, err
+	}
+	defer stopBusy()
 	cmd := command(ctx, m.madang, m.bench(w, b, d)...)
-	var stdout, stderr bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &stdout, &stderr
+	var stdout bytes.Buffer
+	stderr := &progress{measuring: make(chan struct{})}
+	cmd.Stdout, cmd.Stderr = &stdout, stderr
+	if w.kill {
+		killed := d.killLeaderLater(ctx, stderr.measuring)
+		err = cmd.Run()
+		if err := killed(); err != nil && stdout.Len() > 0 {
+			return nil, fmt.Errorf("kill the leader: %w", err)
+		}
+	} else {
+		err = cmd.Run()
+	}
 	// A run that fails because of lost messages still has a report, whose faults stand in the table.
-	if err := cmd.Run(); err != nil && (stdout.Len() == 0 || ctx.Err() != nil || d.exitError() != nil) {
-		return nil, cmp.Or(d.exitError(), errors.New(cmp.Or(errorLine(stderr.String()), err.Error())))
+	if err != nil && (stdout.Len() == 0 || ctx.Err() != nil || d.exitError() != nil) {
+		return nil, cmp.Or(d.exitError(), errors.New(cmp.Or(errorLine(stderr.text.String()), err.Error())))
 	}
 	return parseReport(stdout.Bytes())
 }
@@ -87,12 +104,22 @@ func (m *meter) bench(w *row, b *broker, d *deployment) []string {
 
 // scenario returns the arguments that are equal for every broker.
 func (m *meter) scenario(w *row) []string {
+	args := slices.Clone(w.args)
+	if len(w.rates) > 0 {
+		args = append(args, "--rate="+strings.ReplaceAll(strings.Trim(fmt.Sprint(w.rates), "[]"), " ", ","))
+	}
+	if w.ladder {
+		args = append(args, fmt.Sprintf("--until-p99=%v", ladderP99))
+	}
 	if !w.timed {
-		return w.args
+		return args
 	}
 	duration, warmup := m.duration, min(time.Second, m.duration/4)
 	if w.steady {
 		duration, warmup = max(duration, messengerDuration), messengerWarmup
 	}
-	return append(slices.Clone(w.args), fmt.Sprintf("-d=%v", duration), fmt.Sprintf("--warmup=%v", warmup))
+	if w.kill {
+		duration = killedDuration
+	}
+	return append(args, fmt.Sprintf("-d=%v", duration), fmt.Sprintf("--warmup=%v", warmup))
 }

@@ -10,20 +10,26 @@ import (
 
 // A broker needs some seconds to finish the work of the opening, and has periodic work that a short run would miss.
 const (
-	messengerWarmup   = 5 * time.Second
-	messengerDuration = 10 * time.Second // at least
+	messengerWarmup   = 3 * time.Second
+	messengerDuration = 5 * time.Second // at least
 )
+
+// ladderP99 is the p99 at which a rate counts as too high.
+const ladderP99 = 50 * time.Millisecond
 
 // messengerReport contains the needed fields that only the scenario messenger has.
 type messengerReport struct {
-	CPU         float64  `json:"cpu_ms_per_message"`
-	KBPerUser   float64  `json:"broker_kb_per_user"`
-	OpenSeconds float64  `json:"open_seconds"`
-	OpenCPU     float64  `json:"open_cpu_ms_per_user"`
-	OpenLatency *latency `json:"open_live_latency_ms"`
-	PageLatency *latency `json:"page_latency_ms"`
-	Unacked     int64    `json:"unacked"`
-	Misdirected int64    `json:"misdirected"`
+	Rate        float64   `json:"rate"`
+	P99BySecond []float64 `json:"p99_ms_by_second"`
+	Forgotten   int       `json:"sessions_forgotten"`
+	CPU         float64   `json:"cpu_ms_per_message"`
+	KBPerUser   float64   `json:"broker_kb_per_user"`
+	OpenSeconds float64   `json:"open_seconds"`
+	OpenCPU     float64   `json:"open_cpu_ms_per_user"`
+	OpenLatency *latency  `json:"open_live_latency_ms"`
+	PageLatency *latency  `json:"page_latency_ms"`
+	Unacked     int64     `json:"unacked"`
+	Misdirected int64     `json:"misdirected"`
 }
 
 // cost returns a figure of the messenger for which a lower value is better. 0 means that it was not measured.
@@ -43,38 +49,124 @@ var (
 	pageP99    = cost("p99 of a page, ms", func(m *messengerReport) float64 { v, _ := m.PageLatency.p99(); return v })
 )
 
+// Figures of a ladder of rates.
+var (
+	highestRate = figure{name: "messages/s", text: count, of: func(_ *row, r *report) (float64, bool) {
+		if passed, _ := r.ladderEnd(); passed != nil {
+			return passed.Messenger.Rate, true
+		}
+		return 0, true
+	}}
+	highestP99 = figure{name: "p99 at this rate, ms", text: precise, less: true, of: func(_ *row, r *report) (float64, bool) {
+		if passed, _ := r.ladderEnd(); passed != nil {
+			return passed.Latency.p99()
+		}
+		return 0, false
+	}}
+	missedP99 = figure{name: "p99 at the next rate, ms", text: precise, less: true, of: func(_ *row, r *report) (float64, bool) {
+		if _, missed := r.ladderEnd(); missed != nil {
+			return missed.Latency.p99()
+		}
+		return 0, false
+	}}
+)
+
+// ladderEnd returns the last rate of a run that had no faults and a p99 below ladderP99, and the rate after it. Each
+// is nil if there is none.
+func (r *report) ladderEnd() (passed, missed *report) {
+	if v, ok := r.Latency.p99(); ok && v < ladderP99.Seconds()*1000 && faultsOf(new(row), []*report{r}).runs == 0 {
+		return r, nil
+	}
+	if n := len(r.earlier); n > 0 {
+		passed = r.earlier[n-1]
+	}
+	return passed, r
+}
+
 // messengerGroup returns the rows with the load of a messenger.
 func messengerGroup() group {
 	const users, rate = 5000, 300
 	sized := []figure{resident, perUser, openTime, openCPU, openP99}
-	rows := []row{
+	stored := []row{
 		messengerRow("300", "300 messages/s", users, rate, sized),
 		messengerRow("600", "600 messages/s", users, 600, nil),
 		messengerRow("1000", "1,000 messages/s", users, 1000, nil),
+	}
+	clean := []row{
 		messengerRow("clean-300", "clean sessions, 300 messages/s", users, rate, sized, "--clean"),
 		messengerRow("clean-600", "clean sessions, 600 messages/s", users, 600, nil, "--clean"),
 		messengerRow("clean-1000", "clean sessions, 1,000 messages/s", users, 1000, nil, "--clean"),
-		messengerRow("users-1500", "1,500 users", 1500, rate, sized),
-		messengerRow("users-15000", "15,000 users", 15000, rate, sized),
-		messengerRow("offline", "half of the users offline", users, rate, nil, "--offline=0.5"),
+	}
+	for i := range stored {
+		stored[i], clean[i].shares = withFloor(stored[i]), "clean"
+		stored[i].shares = "stored"
 	}
 	history := messengerRow("history", "beside 100 pages of history/s", users, rate, []figure{pageP99}, "--history=100")
 	web := messengerRow("wss", "WebSocket with TLS", users, rate, []figure{resident, perUser})
 	three := messengerRow("nodes", "three nodes, all together", users, rate, []figure{resident, openTime})
 	history.only, three.only = []string{ours}, []string{ours}
-	web.wss, three.nodes = true, 3
+	web.wss, three.nodes, three.shares = true, 3, "nodes"
+	killed := three
+	killed.name, killed.title, killed.shares = "messenger-kill", "three nodes, the leader is killed", ""
+	killed.kill, killed.figures = true, []figure{recovery, worstSecond, lostDeliveries, repeatedDeliveries}
+	killed.args = slices.Concat(three.args, []string{"--reconnect", "--progress"})
 	return group{
 		"A messenger",
 		"[The load of a messenger](#the-load-of-a-messenger), with MQTT 5. Unless a row says otherwise, 5,000 users with stored " +
 			"sessions send 300 messages/s.",
-		append(rows, history, web, three),
+		slices.Concat(stored, clean, []row{
+			withFloor(messengerRow("users-1500", "1,500 users", 1500, rate, sized)),
+			withFloor(messengerRow("users-15000", "15,000 users", 15000, rate, sized)),
+			messengerRow("offline", "half of the users offline", users, rate, nil, "--offline=0.5"),
+			history, web,
+			asLadder(messengerRow("", "", users, rate, nil), "highest", "", 600, 1000, 1500, 2000, 2500, 3000, 4000, 5000, 6000, 8000),
+			three,
+			asLadder(three, "nodes-highest", "three nodes, ", rate, 450, 600, 800, 1000, 1500, 2000, 2500, 3000, 4000),
+			killed,
+		}),
 	}
 }
 
 func messengerRow(name, title string, users, rate int, figures []figure, args ...string) row {
 	return row{
-		name: "messenger-" + name, title: title, timed: true, steady: true, only: []string{ours, "mosquitto"},
-		args:    append([]string{"messenger", fmt.Sprintf("-c=%d", users), fmt.Sprintf("--rate=%d", rate)}, args...),
+		name: "messenger-" + name, title: title, timed: true, steady: true, only: []string{ours, "mosquitto"}, rates: []int{rate},
+		args:    append([]string{"messenger", fmt.Sprintf("-c=%d", users)}, args...),
 		figures: slices.Concat([]figure{perMessage, p50, p99}, figures),
 	}
+}
+
+// withFloor adds the null broker to a row of the messenger.
+func withFloor(w row) row {
+	w.null, w.synced, w.routed, w.only = true, true, true, []string{ours, kernel, "mosquitto"}
+	return w
+}
+
+// asLadder returns a row that finds the highest of the rates under the load of w.
+func asLadder(w row, name, titleStart string, rates ...int) row {
+	w.name, w.title = "messenger-"+name, fmt.Sprintf("%shighest rate with a p99 under %d ms", titleStart, ladderP99.Milliseconds())
+	w.rates, w.ladder, w.figures = rates, true, []figure{highestRate, highestP99, missedP99}
+	return w
+}
+
+// joined returns the scenario that measures rows in one run. They differ only in their rates.
+func joined(rows []row) *row {
+	all := rows[0]
+	for _, w := range rows[1:] {
+		all.rates, all.ladder = slices.Concat(all.rates, w.rates), all.ladder || w.ladder
+	}
+	all.rates = slices.Compact(slices.Sorted(slices.Values(all.rates)))
+	return &all
+}
+
+// own returns the part of a run's report that belongs to a row.
+func (w *row) own(r *report) (*report, error) {
+	if w.ladder || w.rates == nil {
+		return r, nil
+	}
+	for _, step := range slices.Concat(r.earlier, []*report{r}) {
+		if step.Messenger.Rate == float64(w.rates[0]) {
+			return step, nil
+		}
+	}
+	return nil, fmt.Errorf("the run ended at %v messages/s", r.Messenger.Rate)
 }

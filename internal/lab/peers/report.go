@@ -3,6 +3,7 @@
 package main
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -45,7 +46,8 @@ type report struct {
 
 	Messenger messengerReport `json:"messenger"`
 
-	raw json.RawMessage // original line of output
+	raw     json.RawMessage // original line of output
+	earlier []*report       // reports of the earlier rates of the same run
 }
 
 // latency contains percentiles in milliseconds.
@@ -54,8 +56,25 @@ type latency struct {
 	P99 float64 `json:"p99"`
 }
 
-// parseReport reads the output of madang bench --json.
+// parseReport reads the output of madang bench --json. It has a line for each rate; the last one is the result.
 func parseReport(text []byte) (*report, error) {
+	var all []*report
+	for line := range bytes.Lines(text) {
+		r, err := parseLine(line)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, r)
+	}
+	if all == nil {
+		return nil, errors.New("madang bench printed no report")
+	}
+	last := all[len(all)-1]
+	last.earlier = all[:len(all)-1]
+	return last, nil
+}
+
+func parseLine(text []byte) (*report, error) {
 	r := new(report)
 	if err := json.Unmarshal(text, r); err != nil {
 		return nil, fmt.Errorf("madang bench printed no report: %w", err)

@@ -25,11 +25,20 @@ type row struct {
 	timed    bool     // has a configurable duration
 	null     bool     // the null broker supports the scenario
 	synced   bool     // the null broker syncs each message to the disk
+	routed   bool     // the null broker delivers by topic
 	rate     float64  // messages a second, 0 = as fast as possible
 	readers  int      // readers of each message; set if there is a rate
 	overload bool     // the load is higher than a broker must handle
 	stuck    int      // readers that never read; a broker may close their connections
 	sessions int      // sessions that reconnect and must still exist
+
+	busy     int  // processes that use the CPU meanwhile
+	follower bool // all clients connect to a node that is not the leader
+	kill     bool // the leader is killed during the measured part
+
+	rates  []int  // messages a second of a messenger, in the order of their measurement
+	ladder bool   // the rates end at the first p99 that reaches ladderP99
+	shares string // consecutive rows with the same name here are measured in one run
 }
 
 // group is a table of rows.
@@ -57,11 +66,11 @@ func rowGroups() []group {
 		{
 			"Latency in a small room",
 			"The time from publish to delivery, at a fixed rate. The null broker syncs each message here, so it shows what the disk permits.",
-			[]row{smallRoom(1, 20, 1), smallRoom(10, 200, 1), smallRoom(10, 2000, 0)},
+			[]row{smallRoom(1, 20, 1), smallRoom(10, 200, 1), smallRoom(10, 2000, 0), besideBusy(), atFollower()},
 		},
 		{
 			"1,000 rooms with 10 readers each",
-			"QoS 0. One publisher sends to each room in turn.",
+			"QoS 0. One publisher sends to each room in turn. The null broker delivers by topic and syncs each message.",
 			[]row{
 				{
 					name: "rooms", title: "16 messages in flight", timed: true,
@@ -69,6 +78,7 @@ func rowGroups() []group {
 				},
 				{
 					name: "rooms-offered", title: "2,000 messages/s", timed: true, rate: 2000, readers: 10,
+					null: true, synced: true, routed: true,
 					args: []string{"rooms", "--rooms=1000", "-c=10", "--rate=2000"}, figures: []figure{perCPU, p99},
 				},
 			},
@@ -156,6 +166,19 @@ func smallRoom(readers, rate, qos int) row {
 		args:  []string{"room", fmt.Sprintf("-c=%d", readers), fmt.Sprintf("-q=%d", qos), fmt.Sprintf("--rate=%d", rate)},
 		timed: true, null: true, synced: true, rate: float64(rate), readers: readers, figures: []figure{p50, p99},
 	}
+}
+
+func besideBusy() row {
+	w := smallRoom(10, 200, 1)
+	w.name, w.title, w.busy = "latency-busy", w.title+", beside 16 busy processes", 16
+	return w
+}
+
+func atFollower() row {
+	w := smallRoom(10, 200, 1)
+	w.name, w.title = "latency-nodes", w.title+", at a follower of three nodes"
+	w.nodes, w.follower, w.only = 3, true, []string{ours}
+	return w
 }
 
 // plainTopics returns the rows of one topic with many subscribers, and of many topics with one each.

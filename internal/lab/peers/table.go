@@ -113,7 +113,9 @@ func (c *comparison) ratios(w *row, f figure, withNull bool) (cells []string) {
 		}
 		cells = append(cells, text)
 	}
-	maps.DeleteFunc(theirs, func(name string, o *outcome) bool { return name == ours || name == kernel || !o.flawless(w) })
+	maps.DeleteFunc(theirs, func(name string, o *outcome) bool {
+		return name == ours || name == previous || name == kernel || !o.flawless(w)
+	})
 	text := ""
 	if times, best, ok := ratio(w, f, mine, theirs); ok {
 		text = fmt.Sprintf("%.2f (%s)", times, best)
@@ -150,7 +152,7 @@ func (c *comparison) commandOf(w *row) string {
 	switch {
 	case w.wss:
 		line += " --url=wss://ADDRESS/mqtt --cafile=FILE"
-	case w.nodes > 1:
+	case w.nodes > 1 && !w.follower:
 		line += strings.Repeat(" --nodes=ADDRESS", w.nodes-1)
 	}
 	return line
