@@ -77,6 +77,9 @@ func (c *comparison) compareRows(ctx context.Context, rows []row) error {
 			if b.name != ours && c.outcomes[all.name][b.name].tooSlow() {
 				continue // another run would also time out
 			}
+			if b.name == kernel && all.steady && run >= floorRuns {
+				continue
+			}
 			r, err := c.measure(ctx, b, all)
 			if ctx.Err() != nil {
 				return err

@@ -14,6 +14,9 @@ const (
 	messengerDuration = 5 * time.Second // at least
 )
 
+// floorRuns limits the runs of the null broker in the rows of the messenger, which take long.
+const floorRuns = 3
+
 // ladderP99 is the p99 at which a rate counts as too high.
 const ladderP99 = 50 * time.Millisecond
 
@@ -71,8 +74,8 @@ var (
 	}}
 )
 
-// ladderEnd returns the last rate of a run that had no faults and a p99 below ladderP99, and the rate after it. Each
-// is nil if there is none.
+// ladderEnd returns the last step of a ladder that had no faults and a p99 below ladderP99, and the step after it.
+// passed is nil if the first step missed, and missed is nil if all steps passed.
 func (r *report) ladderEnd() (passed, missed *report) {
 	if v, ok := r.Latency.p99(); ok && v < ladderP99.Seconds()*1000 && faultsOf(new(row), []*report{r}).runs == 0 {
 		return r, nil
