@@ -14,7 +14,6 @@ type gathered struct {
 	on      bool // packets that are queued now may wait
 	waiting []*Subscriber
 	due     []*Subscriber // their time has passed
-	timer   *time.Timer
 }
 
 // gather lets the packets wait that are queued until end is called.
@@ -39,23 +38,17 @@ func (w *worker) touchLater(c *Subscriber) {
 	if c.gathering {
 		return
 	}
-	c.gathering, g.waiting = true, append(g.waiting, c)
-	if g.timer == nil {
-		g.timer = time.AfterFunc(gatherFor, func() {
-			w.post(func() { g.due, g.waiting, g.timer = append(g.due, g.waiting...), nil, nil })
+	if c.gathering, g.waiting = true, append(g.waiting, c); len(g.waiting) == 1 {
+		time.AfterFunc(gatherFor, func() {
+			w.post(func() { g.due, g.waiting = append(g.due, g.waiting...), nil })
 		})
 	}
 }
 
 // touchGathered lets this round send to some of the clients whose time has passed. Messages pass between the rounds.
 func (w *worker) touchGathered() {
-	g := &w.gathered
-	n := min(len(g.due), sliceReaders)
-	for _, c := range g.due[:n] {
+	for _, c := range take(&w.gathered.due, sliceReaders) {
 		c.gathering = false
 		w.touch(c)
-	}
-	if g.due = g.due[n:]; len(g.due) == 0 {
-		g.due = nil
 	}
 }

@@ -41,16 +41,12 @@ func (w *worker) postChore(f func()) {
 func (w *worker) takeInbox() (tasks []func(), grown []storage.RoomKey, dirty []*Subscriber, more bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	n := len(w.chores)
-	if !w.stopped {
-		n = min(n, sliceChores)
+	n := sliceChores
+	if w.stopped {
+		n = len(w.chores)
 	}
-	tasks, grown, dirty = append(w.tasks, w.chores[:n]...), w.grown, w.dirty
+	tasks, grown, dirty = append(w.tasks, take(&w.chores, n)...), w.grown, w.dirty
 	w.tasks, w.grown, w.dirty = nil, nil, nil
-	clear(w.chores[:n])
-	if w.chores = w.chores[n:]; len(w.chores) == 0 {
-		w.chores = nil
-	}
 	return tasks, grown, dirty, w.chores != nil
 }
 

@@ -47,14 +47,10 @@ func (w *worker) everySecond() {
 
 // tickSome lets the next plain sessions save their progress.
 func (w *worker) tickSome() {
-	n := min(len(w.toTick), sliceTicked)
-	for _, c := range w.toTick[:n] {
+	for _, c := range take(&w.toTick, sliceTicked) {
 		if !c.detached && c.reason.Load() == 0 {
 			c.plain.Tick()
 		}
-	}
-	if w.toTick = w.toTick[n:]; len(w.toTick) == 0 {
-		w.toTick = nil
 	}
 }
 

@@ -89,10 +89,7 @@ func (w *worker) lacksCursors(c *Subscriber) {
 // nextLags returns the changed lags of the first n cursors on the list. Those that may still lag go to its end. Dropped
 // ones are left out: Detach or an UNSUBSCRIBE has returned their position.
 func (w *worker) nextLags(pos uint64, n int) (lags []Lag) {
-	n = min(n, len(w.lagging))
-	some := w.lagging[:n]
-	w.lagging = w.lagging[n:]
-	for _, cur := range some {
+	for _, cur := range take(&w.lagging, n) {
 		if cur.lagging = false; cur.dropped {
 			continue
 		}
@@ -105,9 +102,6 @@ func (w *worker) nextLags(pos uint64, n int) (lags []Lag) {
 			w.mayLag(cur)
 		}
 		cur.shrink()
-	}
-	if clear(some); len(w.lagging) == 0 {
-		w.lagging = nil
 	}
 	return lags
 }

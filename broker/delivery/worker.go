@@ -160,16 +160,12 @@ func (w *worker) serveSome(dirty []*Subscriber) {
 			w.serveQueued(c)
 		}
 	}
-	n := min(len(w.waiting), sliceServed)
+	n := sliceServed
 	if w.stopped {
 		n = len(w.waiting) // this is the last round
 	}
-	for i, c := range w.waiting[:n] {
-		w.waiting[i] = nil
+	for _, c := range take(&w.waiting, n) {
 		w.serveQueued(c)
-	}
-	if w.waiting = w.waiting[n:]; len(w.waiting) == 0 {
-		w.waiting = nil
 	}
 }
 
