@@ -182,7 +182,7 @@ func (c *client) renew(ctx context.Context, token string) *problem.Problem {
 			return calls.ProblemFrom(err)
 		}
 	}
-	c.ID.Store(&id)
+	c.RecheckRooms(c.ID.Swap(&id))
 	c.b.disconnectIfEnded(c) // changes that ended the new token meanwhile were checked against the old one
 	return nil
 }

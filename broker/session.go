@@ -249,7 +249,7 @@ func (b *Broker) recheck(c *client) {
 		return
 	}
 	if c.ID.CompareAndSwap(old, &id) { // false: the token was renewed meanwhile
-		c.RecheckRooms()
+		c.RecheckRooms(old)
 	}
 }
 

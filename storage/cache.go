@@ -220,10 +220,17 @@ type Pinned struct {
 
 // Pin keeps a room in memory until Unpin is called, once.
 func (s *Store) Pin(k RoomKey) Pinned {
+	s.rooms.mu.RLock()
+	c := s.rooms.rooms[k]
+	if c != nil {
+		c.pins.Add(1)
+	}
+	if s.rooms.mu.RUnlock(); c != nil {
+		return Pinned{s, c}
+	}
 	s.rooms.mu.Lock()
 	defer s.rooms.mu.Unlock()
-	c := s.rooms.rooms[k]
-	if c == nil {
+	if c = s.rooms.rooms[k]; c == nil {
 		c = newCachedRoom(k)
 		s.rooms.rooms[c.key] = c
 	}

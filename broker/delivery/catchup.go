@@ -83,7 +83,7 @@ func (w *worker) catchUp(cur *cursor) {
 	}
 	d := cur.change()
 	if len(d.page) == 0 || cur.next < d.page[0].Seq || cur.next > d.page[len(d.page)-1].Seq {
-		page, ok := cur.room.stored.Recent(d.page[:0], cur.next, head, pageEntries, pageBytes)
+		page, ok := cur.room.wake().Recent(d.page[:0], cur.next, head, pageEntries, pageBytes)
 		if !ok {
 			w.fetch(cur, head)
 			return

@@ -81,7 +81,7 @@ func (w *worker) reset() {
 			r.values.meta, r.values.roster = w.metaOf(r), nil
 		}
 		for _, cur := range slices.Clone(r.cursors) {
-			if w.attach(cur.client, k, 0) == nil { // no filter covers the room any more
+			if w.reattach(cur.client, k) == nil { // no filter covers the room any more
 				continue
 			}
 			w.markPending(cur, cur.values, false)
@@ -129,19 +129,13 @@ func (w *worker) memberships(changes []storage.MemberChange) {
 			if c.detached {
 				continue
 			}
-			if m.Role == "" {
-				w.attach(c, m.Room, 0)
-				continue
-			}
-			if c.cursor(m.Room) == nil {
-				if cur := w.attach(c, m.Room, max(m.Since, 1)); cur != nil {
-					w.fallBehind(cur)
-					w.markPending(cur, cur.values, true)
-					w.sendStates(cur, nil)
-					c.Wake()
-				}
-			} else {
-				w.attach(c, m.Room, 0)
+			if m.Role == "" || c.cursor(m.Room) != nil {
+				w.reattach(c, m.Room)
+			} else if cur := w.attach(c, m.Room, max(m.Since, 1)); cur != nil {
+				w.fallBehind(cur)
+				w.markPending(cur, cur.values, true)
+				w.sendStates(cur, nil)
+				c.Wake()
 			}
 		}
 	}

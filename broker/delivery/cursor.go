@@ -4,34 +4,8 @@ import (
 	"math"
 	"slices"
 
-	"github.com/madang-chat/madang/broker/live"
 	"github.com/madang-chat/madang/storage"
 )
-
-// room is a room that clients of this worker read. A quiet room of which they take only messages and head has 128 bytes.
-type room struct {
-	key     storage.RoomKey
-	cursors []*cursor
-	stored  storage.Pinned
-
-	// A sweep delivers the entries from first to swept to the cursors, in order.
-	first      uint64
-	swept      uint64 // head at the last sweep
-	nextCursor int    // index in cursors
-	sweeping   bool
-
-	headReaders int32       // cursors that take head
-	lastHead    *roomHead   // nil = no head was made or sent in the last second
-	values      *roomValues // nil = no cursor has taken another value than head
-}
-
-// withValues returns a room of which a cursor has taken another value than head, or nil.
-func (w *worker) withValues(k storage.RoomKey) *room {
-	if r := w.rooms[k]; r != nil && r.values != nil {
-		return r
-	}
-	return nil
-}
 
 // cursor has the next entry for one client in one room. All filters of the client that cover the room share it.
 //
@@ -53,6 +27,7 @@ type cursor struct {
 	qos        byte // highest of the filters
 	matchesAll bool // every filter takes every type, without No Local: no need to match entries
 	identified bool // a filter has a subscription id
+	joined     bool // a filter on the joined rooms covers the room
 	readsAll   bool // a filter on $all/ gives access in any case
 
 	dropped       bool // it has ended; a read that was started for it has no effect
@@ -120,42 +95,6 @@ func (cur *cursor) mayRepeat(seq uint64) bool {
 	return cur.details != nil && seq < cur.details.dupUntil
 }
 
-func (w *worker) roomOf(k storage.RoomKey) *room {
-	r := w.rooms[k]
-	if r == nil {
-		stored := w.p.cfg.Store.Pin(k)
-		r = &room{key: stored.Key(), stored: stored}
-		r.swept = r.head()
-		w.rooms[r.key] = r
-		if k.IsRoom() {
-			w.p.cfg.Peers.Watch(live.PeerKey(k))
-		}
-	}
-	return r
-}
-
-// state returns the room as the store has it now, nil if it does not exist or cannot be read.
-func (r *room) state() *storage.Room {
-	st, _ := r.stored.Room() // Access reports the error, and stops the cursors
-	return st
-}
-
-// head returns the seq of the room's newest entry.
-func (r *room) head() uint64 {
-	if st := r.state(); st != nil {
-		return st.Head.Seq
-	}
-	return 0
-}
-
-// headPos returns the position of the room's newest entry.
-func (r *room) headPos() uint64 {
-	if st := r.state(); st != nil {
-		return st.Head.Pos
-	}
-	return 0
-}
-
 // cursor returns the client's cursor on a room, nil if it has none.
 func (c *Subscriber) cursor(k storage.RoomKey) *cursor { return c.cursors.Get(c.w.rooms[k]) }
 
@@ -181,6 +120,14 @@ func (w *worker) attach(c *Subscriber, k storage.RoomKey, next uint64) *cursor {
 	w.setFilters(cur, filters)
 	w.mayLag(cur)
 	return cur
+}
+
+// reattach is attach for a room of which the user may have become a member, or have ceased to be one.
+func (w *worker) reattach(c *Subscriber, k storage.RoomKey) *cursor {
+	if cur := c.cursor(k); cur != nil {
+		cur.joined = false
+	}
+	return w.attach(c, k, 0)
 }
 
 // newCursor gives c a cursor without filters on a room. It starts at next (0 = after the newest entry). The cursor
@@ -222,7 +169,7 @@ func (w *worker) setFilters(cur *cursor, filters []*Subscription) {
 		w.setAccess(cur, cur.room.swept+1)
 	}
 	cur.qos, cur.matchesAll = 0, true
-	cur.identified = false
+	cur.identified, cur.joined = false, false
 	var takes values
 	for _, s := range filters {
 		cur.qos = max(cur.qos, s.QoS)
@@ -231,6 +178,7 @@ func (w *worker) setFilters(cur *cursor, filters []*Subscription) {
 		}
 		takes |= valuesOf(s, k)
 		cur.identified = cur.identified || s.ID != 0
+		cur.joined = cur.joined || s.Filter.JoinedRooms()
 	}
 	w.setValues(cur, takes)
 	w.setPresent(cur)
@@ -273,10 +221,6 @@ func (w *worker) drop(cur *cursor) {
 	cur.behind = false
 	c.window.forget(cur)
 	if last == 0 {
-		delete(w.rooms, r.key)
-		r.stored.Unpin()
-		if r.key.IsRoom() {
-			w.p.cfg.Peers.Unwatch(live.PeerKey(r.key))
-		}
+		w.forgetRoom(r)
 	}
 }

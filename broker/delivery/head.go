@@ -76,7 +76,7 @@ func (w *worker) makeHead(r *room) bool {
 		return true
 	}
 	var buf [1]*storage.Entry
-	newest, _ := r.stored.Recent(buf[:0], st.Head.Seq, st.Head.Seq, 1, 1)
+	newest, _ := r.wake().Recent(buf[:0], st.Head.Seq, st.Head.Seq, 1, 1)
 	if len(newest) == 0 || !newest[0].Message() || newest[0].Erased > 0 || newest[0].Expiry != 0 {
 		return false
 	}

@@ -37,6 +37,7 @@ func (p *Pool) Inspect() {
 // everySecond does the periodic work that needs the worker.
 func (w *worker) everySecond() {
 	w.recheckBans()
+	w.sleepQuietRooms()
 	if len(w.toTick) > 0 {
 		return
 	}

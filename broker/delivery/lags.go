@@ -65,13 +65,7 @@ func (w *worker) beginReport() (r LagReport, cursors int) {
 			r.Complete = min(r.Complete, c.Owner().Epoch-1)
 		}
 	}
-	unswept := slices.Clone(w.sweeping) // their cursors have not seen the new entries yet
-	for _, k := range w.roundGrown {
-		if room := w.rooms[k]; room != nil {
-			unswept = append(unswept, room)
-		}
-	}
-	for _, room := range unswept {
+	for _, room := range slices.Concat(w.sweeping, w.roundGrown) { // their cursors have not seen the new entries yet
 		for _, cur := range room.cursors {
 			w.mayLag(cur)
 		}
@@ -114,7 +108,7 @@ func (w *worker) lagBehind(cur *cursor, pos uint64) (seq uint64, changed bool) {
 	}
 	if seq > 0 {
 		withoutLag := max(pos, cur.startPos, cur.client.resumedPos)
-		if e, ok := cur.room.stored.Recent(nil, seq, seq, 1, 1); ok && len(e) == 1 && e[0].Pos > withoutLag {
+		if e, ok := w.p.cfg.Store.Recent(nil, cur.room.key, seq, seq, 1, 1); ok && len(e) == 1 && e[0].Pos > withoutLag {
 			seq = 0 // the session would get this entry in any case
 		}
 	}
@@ -149,7 +143,7 @@ func (w *worker) lag(cur *cursor) uint64 {
 			low = cur.detail().accessLostAt
 		}
 	}
-	if low > cur.room.head() {
+	if head, _ := cur.room.knownHead(); low > head {
 		return 0
 	}
 	return low
@@ -184,7 +178,7 @@ func (w *worker) position(c *Subscriber, dispatched uint64) (left Position) {
 			continue
 		}
 		seq := w.lag(cur)
-		if seq == 0 && (began || cur.room.headPos() > left.Pos) {
+		if _, headPos := cur.room.knownHead(); seq == 0 && (began || headPos > left.Pos) {
 			if seq = cur.next; cur.noAccess {
 				seq = cur.detail().accessLostAt
 			}

@@ -42,6 +42,10 @@ func (w *worker) report(pos uint64) (reported []Lag, missed []string) {
 	reported = w.nextLags(pos, math.MaxInt)
 	for _, c := range w.clients {
 		for r, cur := range c.cursors.All() {
+			if !r.awake { // the store's head counts, not what the room remembers
+				r.wake()
+				defer r.release()
+			}
 			if seq, changed := w.lagBehind(cur, pos); changed {
 				missed = append(missed, fmt.Sprintf("%s in %s at %d", c.Session.User, r.key.Room, seq))
 			}
@@ -50,8 +54,8 @@ func (w *worker) report(pos uint64) (reported []Lag, missed []string) {
 	return reported, missed
 }
 
-// TestReportsMissNoLag lets stored sessions read, acknowledge, replay, subscribe and lose access at random. Reports come
-// at any moment, also before and during sweeps. None may lack a lag that a look at every cursor finds.
+// TestReportsMissNoLag lets stored sessions read, acknowledge, replay, subscribe and lose access at random. Rooms fall
+// asleep and reports come at any moment, also before and during sweeps. No report may lack a lag that a look at every cursor finds.
 func TestReportsMissNoLag(t *testing.T) {
 	r := newRig(t)
 	r.pool.SetLimits(Limits{Window: 3})
@@ -65,12 +69,12 @@ func TestReportsMissNoLag(t *testing.T) {
 		r.begin(t, c, "chat/rooms/+/msg/#", 1)
 		clients = append(clients, c)
 	}
-	random, lags := rand.New(rand.NewPCG(1, 2)), 0
+	random, lags, slept := rand.New(rand.NewPCG(1, 2)), 0, 0
 	for range 3000 {
 		c, k := clients[random.IntN(len(clients))], rooms[random.IntN(len(rooms))]
 		release := make(chan struct{})
 		hold := func() { r.w.post(func() { <-release }) } // what follows shares a round with the report
-		switch what := random.IntN(40); {
+		switch what := random.IntN(52); {
 		case what < 6:
 			hold()
 			r.sayIn(t, k)
@@ -92,8 +96,10 @@ func TestReportsMissNoLag(t *testing.T) {
 			r.rooms.failing.Store(true)
 			r.w.call(func() { r.w.accessChanged(k) })
 			r.rooms.failing.Store(false)
-		default:
+		case what < 40:
 			r.w.call(func() { r.w.accessChanged(k) })
+		default:
+			r.w.call(func() { slept += r.w.sleepNow() })
 		}
 		pos, done := r.pool.Dispatched(), make(chan struct{})
 		r.w.post(func() {
@@ -108,8 +114,8 @@ func TestReportsMissNoLag(t *testing.T) {
 			return
 		}
 	}
-	if lags < 300 {
-		t.Errorf("only %d lags have changed, so the test shows little", lags)
+	if lags < 300 || slept < 100 {
+		t.Errorf("only %d lags have changed and %d rooms have slept, so the test shows little", lags, slept)
 	}
 }
 

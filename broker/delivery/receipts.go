@@ -121,8 +121,11 @@ func (w *worker) flushReceipts() {
 	due := w.receiptsDue
 	w.receiptsDue = nil
 	for _, d := range due {
-		last, ok := d.room.values.lastReceipts[d.user]
-		if !ok || last.due == nil || w.rooms[d.room.key] != d.room {
+		if w.withValues(d.room.key) != d.room {
+			continue
+		}
+		last := d.room.values.lastReceipts[d.user]
+		if last.due == nil {
 			continue
 		}
 		m := last.due

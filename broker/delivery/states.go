@@ -132,8 +132,10 @@ type stateScan struct {
 // sendStates begins to send the state of a room. With s, the new subscription s gets it as retained. Without s, the
 // cursor gets all state that its filters cover.
 func (w *worker) sendStates(cur *cursor, s *Subscription) {
-	st := cur.room.state()
-	if cur.noAccess || cur.values&valueState == 0 || st == nil || s != nil && st.States == 0 {
+	if cur.noAccess || cur.values&valueState == 0 {
+		return
+	}
+	if st := cur.room.state(); st == nil || s != nil && st.States == 0 {
 		return
 	}
 	if cur.detail().scan != nil { // the running scan continues, so that it ends; a second scan follows

@@ -249,11 +249,14 @@ func (c *Subscriber) DisconnectWith(reason byte, reference, why string) {
 // DisconnectGrace is the time in which a DISCONNECT must be sent.
 const DisconnectGrace = 500 * time.Millisecond
 
-// RecheckRooms checks again which rooms the client may read, after its identity has changed.
-func (c *Subscriber) RecheckRooms() {
+// RecheckRooms checks again which rooms the client may read, if its identity has other roles or scopes than old.
+func (c *Subscriber) RecheckRooms(old *auth.Identity) {
+	if id := c.ID.Load(); id.Admin == old.Admin && id.Auditor == old.Auditor && id.Scopes == old.Scopes {
+		return
+	}
 	c.w.post(func() {
 		for r := range c.cursors.All() {
-			if cur := c.w.attach(c, r.key, 0); cur != nil { // the user may have lost a role that gave access
+			if cur := c.w.reattach(c, r.key); cur != nil { // the user may have lost a role that gave access
 				c.w.setAccess(cur, cur.room.swept+1)
 			}
 		}

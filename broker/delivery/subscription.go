@@ -84,7 +84,9 @@ const anyType = "\x01"
 // subscriptionsFor returns the subscriptions of c that cover the room.
 func (w *worker) subscriptionsFor(c *Subscriber, k storage.RoomKey) []*Subscription {
 	var out []*Subscription
-	joined, known := false, false
+	cur := c.cursor(k)
+	joined := cur != nil && cur.joined // so a change of filters reads nothing about the client's quiet rooms
+	known := joined
 	all := includesAll(c.subs) && mayReadAll(c.Identity())
 	for _, s := range c.subs {
 		if !k.IsRoom() {

@@ -60,7 +60,7 @@ func (w *worker) sweep() {
 // deliverSlice delivers the new entries of a room to the next of its cursors.
 func (w *worker) deliverSlice(r *room) {
 	first, head := r.first, r.swept
-	w.entries, _ = r.stored.Recent(w.entries[:0], first, head, math.MaxInt, maxJSONBytes)
+	w.entries, _ = r.wake().Recent(w.entries[:0], first, head, math.MaxInt, maxJSONBytes)
 	whole := uint64(len(w.entries)) == head-first+1
 	w.shared.reset()
 	for end := min(r.nextCursor+w.perSlice, len(r.cursors)); r.nextCursor < end; r.nextCursor++ {

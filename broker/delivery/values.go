@@ -98,10 +98,13 @@ func (w *worker) setValues(cur *cursor, v values) {
 	if v&valueHead != 0 {
 		r.headReaders++
 	}
-	if (v|cur.values)&^valueHead == 0 {
+	cur.pending, cur.retained = cur.pending&v, cur.retained&v
+	if v == cur.values || (v|cur.values)&^valueHead == 0 {
 		cur.values = v
 		return
 	}
+	r.wake()
+	r.maySleep()
 	if r.values == nil {
 		r.values = new(roomValues)
 	}

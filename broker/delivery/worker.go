@@ -43,12 +43,13 @@ type worker struct {
 
 	lists     roomLists
 	rooms     map[storage.RoomKey]*room
+	drowsy    []*room           // see room.maySleep
 	recheckAt map[*cursor]int64 // cursors without access, and the log time at which to check it again
 
 	stored      int                    // clients that keep a position
 	incomplete  small.Set[*Subscriber] // of these, all that may lack cursors
 	lagging     []*cursor              // see mayLag
-	roundGrown  []storage.RoomKey      // rooms with new entries whose sweep begins after the tasks of this round
+	roundGrown  []*room                // rooms with new entries whose sweep begins after the tasks of this round
 	receiptsDue []dueReceipt
 	touched     []*Subscriber
 	entries     []*storage.Entry
@@ -106,7 +107,12 @@ func (w *worker) run() {
 
 func (w *worker) round() {
 	tasks, grown, dirty, moreChores := w.takeInbox()
-	w.roundGrown = grown
+	for _, k := range grown {
+		if r := w.rooms[k]; r != nil {
+			r.wake()
+			w.roundGrown = append(w.roundGrown, r)
+		}
+	}
 	for _, f := range tasks {
 		f()
 	}
@@ -116,7 +122,8 @@ func (w *worker) round() {
 			w.beginSweep(r)
 		}
 	}
-	w.roundGrown = nil
+	clear(w.roundGrown)
+	w.roundGrown = w.roundGrown[:0]
 	w.sweep()
 	morePlain := w.plain.Step()
 	w.serveSome(dirty)
