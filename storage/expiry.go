@@ -16,9 +16,6 @@ import (
 // changesMessage reports whether entries of a type add content to an earlier message.
 func changesMessage(typ string) bool { return typ == TypeEdit || typ == TypeReaction }
 
-// MayExpire reports whether HasExpired can be true for the entry at some time.
-func (e *Entry) MayExpire() bool { return e.Expiry != 0 || changesMessage(e.Type) }
-
 // inheritedExpiry returns the expiry of a new edit or reaction, which is that of its message. It is 0 for other entries.
 func (t *tx) inheritedExpiry(d *draft, typ string, target uint64) int64 {
 	if t.level >= 3 && changesMessage(typ) {
@@ -34,20 +31,34 @@ type EntryReader interface {
 	Entries(k RoomKey, from, to uint64, limit, maxBytes int) ([]*Entry, error)
 }
 
-// HasExpired reports whether an entry has expired at a log time. Edits and reactions from before level 3 do not store their
-// expiry, so it reads their message.
-func HasExpired(r EntryReader, k RoomKey, e *Entry, now int64) bool {
+// ExpiryOf returns the log time at which an entry expires, 0 = never. Edits and reactions from before level 3 do not store
+// their expiry, so it reads their message.
+func ExpiryOf(r EntryReader, k RoomKey, e *Entry) int64 {
 	if e.Expiry == 0 && changesMessage(e.Type) {
-		return MessageHasExpired(r, k, e.target(), now)
+		return messageExpiry(r, k, e.target())
 	}
-	return e.Expiry != 0 && e.Expiry <= now
+	return e.Expiry
 }
 
-// MessageHasExpired reports whether the message with a seq has expired at a log time. It is false for a message that
-// retention has removed, and if the store cannot be read.
+// messageExpiry returns the expiry of the message with a seq. It is 0 for a message that retention has removed, and if the
+// store cannot be read.
+func messageExpiry(r EntryReader, k RoomKey, seq uint64) int64 {
+	if es, err := r.Entries(k, seq, seq, 1, 1); err == nil && len(es) == 1 {
+		return es[0].Expiry
+	}
+	return 0
+}
+
+// HasExpired reports whether an entry has expired at a log time.
+func HasExpired(r EntryReader, k RoomKey, e *Entry, now int64) bool {
+	at := ExpiryOf(r, k, e)
+	return at != 0 && at <= now
+}
+
+// MessageHasExpired is HasExpired for the message with a seq.
 func MessageHasExpired(r EntryReader, k RoomKey, seq uint64, now int64) bool {
-	es, err := r.Entries(k, seq, seq, 1, 1)
-	return err == nil && len(es) == 1 && es[0].Expiry != 0 && es[0].Expiry <= now
+	at := messageExpiry(r, k, seq)
+	return at != 0 && at <= now
 }
 
 // StubIfExpired returns the entry, or its stub if it has expired. It is for readers that must not leave an entry out. The stub

@@ -81,6 +81,12 @@ func (s *Store) Unread(k RoomKey, user string) (m Mark, unread uint64, err error
 	return m, unread, err
 }
 
+// CountsOnDisk reports whether Unread must read the store for a mark: in an inbox, or if later messages were removed.
+func (r *Room) CountsOnDisk(m *Mark) bool {
+	after := max(m.N, r.Head.GoneN)
+	return !r.Key.IsRoom() || r.Head.N > after && r.Head.Removed > after
+}
+
 // unread returns the number of messages that are unread for the owner of a mark. r must have been read before the mark.
 func (s *Store) unread(r *Room, m *Mark) (uint64, error) {
 	h := &r.Head

@@ -54,23 +54,33 @@ func (w *worker) readAllRooms(c *Subscriber, pos uint64, done func()) {
 func (w *worker) addCursors(c *Subscriber, find func() ([]start, error), done func([]start)) {
 	w.p.read(func() {
 		starts, err := find()
-		w.post(func() {
-			if c.detached {
-				return
+		if err != nil {
+			w.p.log.Error("read rooms for $all", "user", c.Session.User, "err", err)
+			c.Disconnect(frame.ReasonImplementation)
+			return
+		}
+		for some := range slices.Chunk(starts, sliceJoined) {
+			rooms := holdStarts(c, some)
+			w.postChore(func() {
+				defer rooms.release()
+				for _, s := range some {
+					if !c.detached {
+						w.joinAt(c, s)
+					}
+				}
+			})
+		}
+		w.postChore(func() {
+			if !c.detached {
+				done(starts)
+				w.serve(c)
 			}
-			if err != nil {
-				w.p.log.Error("read rooms for $all", "user", c.Session.User, "err", err)
-				c.Disconnect(frame.ReasonImplementation)
-				return
-			}
-			for _, s := range starts {
-				w.joinAt(c, s)
-			}
-			done(starts)
-			w.serve(c)
 		})
 	})
 }
+
+// sliceJoined is how many cursors of a $all/ filter one chore makes.
+const sliceJoined = 64
 
 // roomsFrom returns, for every room of the namespace, the first seq after the log position pos.
 func (p *Pool) roomsFrom(ns string, pos uint64) (out []start, err error) {

@@ -63,6 +63,7 @@ func (w *worker) serve(c *Subscriber) {
 	}
 	if c.plain != nil {
 		c.plain.Serve()
+		c.needsTick()
 	}
 	w.touch(c)
 }
@@ -88,7 +89,7 @@ func (w *worker) catchUp(cur *cursor) {
 			w.fetch(cur, head)
 			return
 		}
-		d.page = page
+		d.page, d.ends = page, nil
 	}
 	if w.advance(cur, d.page, head, turnEntries) {
 		w.caughtUp(cur, head)
@@ -101,6 +102,12 @@ func (w *worker) fetch(cur *cursor, head uint64) {
 	k, from := cur.room.key, cur.next
 	w.p.read(func() {
 		page, err := w.p.cfg.Store.Entries(k, from, head, pageEntries, pageBytes)
+		ends := map[uint64]entryEnd{}
+		for _, e := range page {
+			if end := w.p.endOf(k, e); end != (entryEnd{}) {
+				ends[e.Seq] = end
+			}
+		}
 		w.post(func() {
 			cur.fetching = false
 			c := cur.client
@@ -114,10 +121,44 @@ func (w *worker) fetch(cur *cursor, head uint64) {
 			}
 			if cur.next == from {
 				w.setPage(cur, page, head)
+				cur.change().ends = ends
 			}
 			w.serve(c)
 		})
 	})
+}
+
+// entryEnd says when an entry is no longer sent to a client that is behind.
+type entryEnd struct {
+	expiry    int64 // log time, 0 = never
+	collapsed bool  // a newer entry has its collapse_key
+}
+
+// endOf returns the end of an entry. It reads the store for entries with a collapse_key, and for edits and reactions.
+func (p *Pool) endOf(k storage.RoomKey, e *storage.Entry) entryEnd {
+	collapsed, err := p.cfg.Store.Collapsed(k, e)
+	if err != nil {
+		p.log.Error("read a collapse key", "room", k.Room, "seq", e.Seq, "err", err)
+	}
+	return entryEnd{storage.ExpiryOf(p.cfg.Store, k, e), collapsed}
+}
+
+// skipEnded counts an entry that a cursor that is behind leaves out. It returns false if the entry is to be sent.
+func (w *worker) skipEnded(cur *cursor, e *storage.Entry) bool {
+	d := cur.change()
+	end := d.ends[e.Seq]
+	if d.ends == nil {
+		end = w.p.endOf(cur.room.key, e)
+	}
+	switch {
+	case end.expiry != 0 && end.expiry <= w.p.cfg.Store.Now():
+		d.expired++
+	case end.collapsed:
+		d.collapsed++
+	default:
+		return false
+	}
+	return true
 }
 
 // setPage sets the page that was read. Entries that retention removed meanwhile are reported as a gap.
@@ -141,7 +182,7 @@ func (w *worker) caughtUp(cur *cursor, head uint64) {
 	if len(c.behind) == 0 {
 		c.behind = nil
 	}
-	cur.behind, d.page, d.dupUntil, d.replayTo = false, nil, 0, 0
+	cur.behind, d.page, d.ends, d.dupUntil, d.replayTo = false, nil, nil, 0, 0
 	if cur.announce || d.from <= head {
 		w.sendSync(cur, d.from, head, false, true)
 	}

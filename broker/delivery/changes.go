@@ -50,13 +50,10 @@ func (w *worker) changed(ch *storage.Changes) {
 		}
 	}
 	if lists := ch.Lists; len(lists) > 0 {
-		w.tasks = append(w.tasks, func() { w.listsChanged(lists, nil) })
+		w.tasks = append(w.tasks, func() { w.listsChanged(lists) })
 	}
-	for marks := range slices.Chunk(ch.Marks, marksPerChore) {
-		w.chores = append(w.chores, func() {
-			w.marked(marks)
-			w.listsChanged(nil, marks)
-		})
+	if marks := ch.Marks; len(marks) > 0 {
+		w.tasks = append(w.tasks, func() { w.marked(marks) })
 	}
 	if settings := ch.Settings; len(settings) > 0 {
 		w.tasks = append(w.tasks, func() { w.userSettingsChanged(settings) })

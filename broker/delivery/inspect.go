@@ -15,9 +15,6 @@ import (
 // expiringNotice is how long before its token expires a client gets a notice on me/error.
 const expiringNotice = 60 * time.Second
 
-// sliceTicked is how many plain sessions get their tick in one round of the worker. They take well below a millisecond.
-const sliceTicked = 256
-
 // Inspect does the periodic checks of all subscribers: keep-alive, publishes without an outcome, stalled sockets and
 // expiring tokens. Call it once a second. It runs in the caller's goroutine, so that no delivery waits for it.
 func (p *Pool) Inspect() {
@@ -38,21 +35,7 @@ func (p *Pool) Inspect() {
 func (w *worker) everySecond() {
 	w.recheckBans()
 	w.sleepQuietRooms()
-	if len(w.toTick) > 0 {
-		return
-	}
-	for c := range w.withPlain.All() {
-		w.toTick = append(w.toTick, c)
-	}
-}
-
-// tickSome lets the next plain sessions save their progress.
-func (w *worker) tickSome() {
-	for _, c := range take(&w.toTick, sliceTicked) {
-		if !c.detached && c.reason.Load() == 0 {
-			c.plain.Tick()
-		}
-	}
+	w.tickPlain()
 }
 
 func (p *Pool) inspect(c *Subscriber) {

@@ -25,7 +25,9 @@ func (w *worker) joinRooms(c *Subscriber, r *Request, committed uint64) {
 	}
 	w.p.read(func() {
 		starts, err := w.p.joinedStarts(c, r.pos, r.joined)
+		rooms := holdStarts(c, starts)
 		w.postChore(func() {
+			defer rooms.release()
 			if c.joinRead == read {
 				c.joinRead = nil
 			}

@@ -1,6 +1,8 @@
 package delivery
 
 import (
+	"slices"
+
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/broker/plain"
 	"github.com/madang-chat/madang/hooks/acl"
@@ -20,8 +22,8 @@ func (c *Subscriber) UsePlain(client plain.Client, rights func() *acl.Rights, f 
 		}
 		if c.plain == nil {
 			c.plain = c.w.plain.Open(&plainConn{c, rights}, client)
-			c.w.withPlain.Add(c)
 		}
+		c.needsTick()
 		f(c.plain)
 	})
 }
@@ -43,6 +45,37 @@ func (p *Pool) SendSys(values []*storage.PlainMessage) {
 	for _, w := range p.workers {
 		w.post(func() { w.plain.SendAll(values) })
 	}
+}
+
+// sliceTicked is how many plain sessions get their tick in one chore. They take about a tenth of a millisecond.
+const sliceTicked = 64
+
+// needsTick gives the client's plain session a tick each second, until it has nothing left to save.
+func (c *Subscriber) needsTick() {
+	if !c.ticking {
+		c.ticking, c.w.ticking = true, append(c.w.ticking, c)
+	}
+}
+
+// tickPlain lets plain sessions save their progress. Of those in which nothing happens, a few have their turn each second.
+func (w *worker) tickPlain() {
+	w.seconds++
+	for i := w.seconds % plain.IdleSaveEvery; i < len(w.clients); i += plain.IdleSaveEvery {
+		if c := w.clients[i]; c.plain != nil {
+			c.plain.SaveIfMoved()
+			c.needsTick()
+		}
+	}
+	for some := range slices.Chunk(w.ticking, sliceTicked) {
+		w.postChore(func() {
+			for _, c := range some {
+				if c.ticking = false; !c.detached && c.reason.Load() == 0 && c.plain.Tick() {
+					c.needsTick()
+				}
+			}
+		})
+	}
+	w.ticking = nil
 }
 
 // plainConn implements plain.Conn.
@@ -78,6 +111,7 @@ func (c *plainConn) Queue(frames []byte) {
 	c.Conn.Queue(frames, false)
 	c.w.sent.add(0, 0, len(frames), 0)
 	c.w.touch(c.Subscriber)
+	c.needsTick()
 }
 
 func (c *plainConn) TooLarge(topic string, bytes int) {

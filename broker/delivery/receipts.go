@@ -3,56 +3,14 @@ package delivery
 import (
 	"time"
 
-	"github.com/madang-chat/madang/broker/presence"
-	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
 )
 
-// Committed read marks are sent to all devices of the user (me/read) and, in small rooms, to the members (receipts).
+// In small rooms the members get the read marks of each other, as receipts.
 
 const receiptsEvery = time.Second // shortest time between two receipts of a member
-
-// marksPerChore is how many marks are sent in one chore.
-const marksPerChore = 16
-
-// marked sends committed read marks to clients.
-func (w *worker) marked(marks []storage.MarkChange) {
-	defer w.gather()()
-	for i := range marks {
-		m := &marks[i]
-		st, err := w.p.cfg.Store.Room(m.Room)
-		if err != nil || st == nil || w.isOutdated(m) {
-			continue
-		}
-		if all := w.markReaders[presence.User{NS: m.Room.NS, User: m.User}]; all.Len() > 0 {
-			_, unread, err := w.p.cfg.Store.Unread(m.Room, m.User)
-			if err != nil {
-				w.p.log.Error("count unread messages", "room", m.Room.Room, "err", err)
-				continue
-			}
-			w.payload = calls.ReadMark{Room: m.Room.Room, Seq: m.Mark.Read, Delivered: m.Mark.Delivered, Unread: unread}.AppendJSON(w.payload[:0])
-			for c := range all.All() {
-				if !c.detached {
-					w.sendMe(c, topic.MeRead, w.payload, 0, nil)
-				}
-			}
-		}
-		if r := w.withValues(m.Room); r != nil && r.values.receipts.Len() > 0 && hooks.HasReceipts(st) {
-			w.receipt(r, m)
-		}
-	}
-}
-
-// isOutdated reports whether the membership of a mark has ended while the mark waited for the worker.
-func (w *worker) isOutdated(m *storage.MarkChange) bool {
-	if !m.Room.IsRoom() {
-		return false
-	}
-	now, err := w.p.cfg.Store.Member(m.Room, m.User)
-	return err == nil && now.Role == ""
-}
 
 // receipt is the payload that says how far a member has read.
 type receipt struct {

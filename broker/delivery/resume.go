@@ -34,7 +34,9 @@ func (w *worker) resume(c *Subscriber, sess *storage.Session) {
 	subs := c.subs
 	w.p.read(func() {
 		starts, err := w.p.resumePoints(c, sess, subs)
+		rooms, settings := holdStarts(c, starts), c.readSettings(subs)
 		w.postChore(func() {
+			defer rooms.release()
 			if c.detached {
 				return
 			}
@@ -50,7 +52,7 @@ func (w *worker) resume(c *Subscriber, sess *storage.Session) {
 				w.sendLiveValues(c, s)
 				w.sendRoomValues(c, s)
 				w.sendUsers(c, s)
-				w.settingsDue(c, s)
+				w.settingsDue(c, s, settings)
 			}
 			c.resuming = nil
 			if includesAllRooms(c.subs) {

@@ -67,8 +67,17 @@ func (noPeers) Unwatch(string) {}
 
 func newRig(tb testing.TB) *rig {
 	tb.Helper()
+	r := openRig(tb, storage.Options{FS: vfs.NewMem()})
+	r.apply(tb, &command.RoomCreate{Room: room0, By: command.Actor{User: "olga"}, Kind: command.Public})
+	return r
+}
+
+// openRig returns a rig on the store that options.FS has.
+func openRig(tb testing.TB, options storage.Options) *rig {
+	tb.Helper()
 	quiet := slog.New(slog.DiscardHandler)
-	store, err := storage.Open(storage.Options{Dir: "db", FS: vfs.NewMem(), Logger: quiet, TailBytes: 64 << 20})
+	options.Dir, options.Logger = "db", quiet
+	store, err := storage.Open(options)
 	if err != nil {
 		tb.Fatal(err)
 	}
@@ -103,7 +112,7 @@ func newRig(tb testing.TB) *rig {
 		r.watch.Close()
 		_ = store.Close()
 	})
-	r.apply(tb, &command.RoomCreate{Room: room0, By: command.Actor{User: "olga"}, Kind: command.Public})
+	r.n, _ = store.Applied()
 	return r
 }
 

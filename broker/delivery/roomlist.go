@@ -107,15 +107,10 @@ func (w *worker) roomDue(c *Subscriber, k storage.RoomKey) {
 	w.lists.due.add(k, c)
 }
 
-// listsChanged sends users the rooms that are new in their lists, have gone, or whose read marks have moved.
-func (w *worker) listsChanged(changes []storage.ListChange, marks []storage.MarkChange) {
+// listsChanged sends users the rooms that are new in their lists, or have gone.
+func (w *worker) listsChanged(changes []storage.ListChange) {
 	for _, x := range changes {
 		w.roomOfUserDue(x.Room, x.User)
-	}
-	for i := range marks {
-		if marks[i].Read && marks[i].Room.IsRoom() {
-			w.roomOfUserDue(marks[i].Room, marks[i].User)
-		}
 	}
 	w.makeRows()
 }

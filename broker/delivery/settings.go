@@ -1,6 +1,9 @@
 package delivery
 
 import (
+	"math"
+	"slices"
+
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/broker/presence"
 	"github.com/madang-chat/madang/hooks/topic"
@@ -12,14 +15,30 @@ import (
 
 // sentSettings is what a client has of its user's settings.
 type sentSettings struct {
-	ver uint64 // of the newest settings or change that it was sent
-	due bool   // all settings are to be sent when the socket has room
+	ver   uint64                // of the newest settings or change that it was sent, or has missed
+	due   bool                  // all settings are to be sent when the socket has room
+	ready *storage.UserSettings // what was read for that; nil = nothing yet
+	asked bool                  // a read is under way
 }
 
-// settingsDue lets a client with a new or resumed subscription get all settings.
-func (w *worker) settingsDue(c *Subscriber, s *Subscription) {
+// readSettings reads the settings of the client's user if one of the filters covers them. It runs outside the worker.
+func (c *Subscriber) readSettings(filters []*Subscription) *storage.UserSettings {
+	if !slices.ContainsFunc(filters, func(s *Subscription) bool { return s.Filter.MatchMe(topic.MeSettings) }) {
+		return nil
+	}
+	s, err := c.w.p.cfg.Store.UserSettings(storage.UserKey(c.user()))
+	if err != nil {
+		c.w.p.log.Error("read settings", "user", c.Session.User, "err", err)
+		c.Disconnect(frame.ReasonImplementation) // the client must not miss a change
+		return nil
+	}
+	return &s
+}
+
+// settingsDue lets a client with a new or resumed subscription get all settings. read is what readSettings has returned.
+func (w *worker) settingsDue(c *Subscriber, s *Subscription, read *storage.UserSettings) {
 	if s.Filter.MatchMe(topic.MeSettings) {
-		c.settings.due = true // the caller serves the client
+		c.settings.due, c.settings.ready = true, read // the caller serves the client
 	}
 }
 
@@ -29,17 +48,16 @@ func (w *worker) userSettingsChanged(changes []storage.SettingsChange) {
 		x := &changes[i]
 		var payload []byte
 		for c := range w.settingsReaders.of(presence.User(x.User)) {
-			if c.detached || c.settings.due || c.settings.ver >= x.Ver {
-				continue // all settings, sent or due, include the change
+			if c.detached || c.settings.ver >= x.Ver {
+				continue
 			}
-			if !w.hasRoom(c) {
+			if c.settings.ver = x.Ver; c.settings.due || !w.hasRoom(c) {
 				c.settings.due = true
 				continue
 			}
 			if payload == nil {
 				payload = w.p.cfg.Calls.SettingsChangePayload(x)
 			}
-			c.settings.ver = x.Ver
 			w.sendMe(c, topic.MeSettings, payload, 0, nil)
 		}
 	}
@@ -51,27 +69,43 @@ func (w *worker) sendPendingSettings(c *Subscriber) {
 	if !c.settings.due || !w.hasRoom(c) {
 		return
 	}
-	c.settings.due = false
-	s, err := w.p.cfg.Store.UserSettings(storage.UserKey(c.user()))
-	if err != nil {
-		w.p.log.Error("read settings", "user", c.Session.User, "err", err)
-		c.Disconnect(frame.ReasonImplementation) // the client must not miss a change
+	s := c.settings.ready
+	if c.settings.ready = nil; s == nil || s.Ver < c.settings.ver {
+		w.askSettings(c)
 		return
 	}
+	c.settings.due = false
 	if c.settings.ver = s.Ver; s.Ver == 0 {
 		return
 	}
 	p := frame.Publish{
-		Topic: topic.MeTopic(c.Session.NS, topic.MeSettings), Payload: w.p.cfg.Calls.SettingsPayload(&s), Retain: true, Text: true,
+		Topic: topic.MeTopic(c.Session.NS, topic.MeSettings), Payload: w.p.cfg.Calls.SettingsPayload(s), Retain: true, Text: true,
 	}
 	w.sendMatched(c, c.subs, &p, func(s *Subscription) bool { return s.Filter.MatchMe(topic.MeSettings) })
+}
+
+// askSettings reads the settings of a client again, and serves it then.
+func (w *worker) askSettings(c *Subscriber) {
+	if c.settings.asked {
+		return
+	}
+	c.settings.asked, c.settings.ver = true, 0 // the read includes all changes so far
+	filters := c.subs
+	w.p.read(func() {
+		s := c.readSettings(filters)
+		w.post(func() {
+			c.settings.asked, c.settings.ready = false, s
+			c.settings.due = c.settings.due && s != nil
+			c.Wake()
+		})
+	})
 }
 
 // resetSettings sends every client all settings, after the store was replaced.
 func (w *worker) resetSettings() {
 	for _, clients := range w.settingsReaders {
 		for c := range clients.All() {
-			c.settings.due = true
+			c.settings.due, c.settings.ver = true, math.MaxUint64 // no read so far counts
 			c.Wake()
 		}
 	}

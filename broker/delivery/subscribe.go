@@ -35,6 +35,8 @@ type Request struct {
 	starts map[string]uint64 // where replays begin, by room
 	joined *Subscription     // the filter with the largest replay of the joined rooms
 
+	settings *storage.UserSettings // nil = no filter covers them
+
 	// Owned by the worker.
 	pos     uint64    // log position at which the subscriptions began on this node
 	held    []*cursor // cursors that wait for the SUBACK
@@ -83,7 +85,15 @@ func (c *Subscriber) Subscribe(r *Request) (positions map[string]uint64) {
 	if c.Answers.count() > 1 { // it may follow a SUBSCRIBE that has had its turn; they then share a commit and a send
 		post = c.w.post
 	}
+	var rooms held
+	for _, s := range r.Granted {
+		for _, k := range c.logsOf(s) {
+			rooms.hold(c, k)
+		}
+	}
 	await(post, func() { positions = c.w.startSubscriptions(c, r) })
+	rooms.release()
+	r.settings = c.readSettings(r.Granted) // the worker now knows that it must send their changes
 	return positions
 }
 
@@ -229,7 +239,7 @@ func (w *worker) finishSubscribe(c *Subscriber, r *Request, pos uint64) {
 		}
 		if r.retain[i] != retainNever {
 			w.sendUsers(c, s)
-			w.settingsDue(c, s)
+			w.settingsDue(c, s, r.settings)
 		}
 		if c.notice != nil && s.Filter.MatchMe(topic.MeError) {
 			w.sendError(c, *c.notice)

@@ -42,23 +42,25 @@ type Subscriber struct {
 	Stored         bool           // the session outlives the connection
 
 	// Safe for concurrent use.
-	ReadPaused atomic.Bool                   // the broker paused reading; the client is not idle
-	TakenOver  atomic.Bool                   // a newer connection owns the session, or the outcome of a command is unknown
-	reason     atomic.Uint32                 // first reason code for closing, plus 1; 0 = none
-	queued     atomic.Bool                   // in the inbox of the worker
-	greeted    atomic.Bool                   // has its CONNACK
-	expiring   atomic.Bool                   // token_expiring was sent
-	ID         atomic.Pointer[auth.Identity] // a new token or new rights replace it
-	LastRead   atomic.Int64                  // when the last packet came, in coarse ms
-	Answers    Answers
-	pubacks    pubacks
-	w          *worker
+	ReadPaused  atomic.Bool                   // the broker paused reading; the client is not idle
+	TakenOver   atomic.Bool                   // a newer connection owns the session, or the outcome of a command is unknown
+	reason      atomic.Uint32                 // first reason code for closing, plus 1; 0 = none
+	queued      atomic.Bool                   // in the inbox of the worker
+	greeted     atomic.Bool                   // has its CONNACK
+	readsJoined atomic.Bool                   // it has had a filter on its joined rooms
+	expiring    atomic.Bool                   // token_expiring was sent
+	ID          atomic.Pointer[auth.Identity] // a new token or new rights replace it
+	LastRead    atomic.Int64                  // when the last packet came, in coarse ms
+	Answers     Answers
+	pubacks     pubacks
+	w           *worker
 
 	// Owned by the worker.
 	index        int // in worker.clients
 	detached     bool
 	touched      bool  // has bytes queued in this round
 	gathering    bool  // is in worker.gathered
+	ticking      bool  // see needsTick
 	sizeNoted    bool  // me/error has named the client's Maximum Packet Size
 	joining      int32 // filters whose joined rooms are being looked up
 	counted      int64 // bytes of its queue in Pool.queuedBytes
@@ -126,7 +128,6 @@ func (c *Subscriber) Detach(how presence.Ending) (left Position) {
 		}
 		if c.plain != nil {
 			c.plain.Close()
-			w.withPlain.Delete(c)
 		}
 		if how != presence.Closed {
 			w.p.cfg.Presence.Interrupt(c.Online)

@@ -135,6 +135,7 @@ func (w *worker) addSub(c *Subscriber, s *Subscription) (existed bool) {
 	c.setSubs(append(c.subs, s))
 	if s.Filter.JoinedRooms() {
 		w.joinedReaders.add(c.user(), c)
+		c.readsJoined.Store(true)
 	}
 	if s.Filter.MatchMe(topic.MeRead) {
 		w.markReaders.add(c.user(), c)

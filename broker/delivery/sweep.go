@@ -125,19 +125,8 @@ func (w *worker) deliver(cur *cursor, e *storage.Entry) {
 			return
 		}
 	}
-	if cur.behind && e.MayExpire() && storage.HasExpired(w.p.cfg.Store, cur.room.key, e, w.p.cfg.Store.Now()) {
-		cur.change().expired++
+	if cur.behind && w.skipEnded(cur, e) {
 		return
-	}
-	if e.Collapse != "" && cur.behind {
-		collapsed, err := w.p.cfg.Store.Collapsed(cur.room.key, e)
-		if err != nil {
-			w.p.log.Error("read a collapse key", "room", cur.room.key.Room, "seq", e.Seq, "err", err)
-		}
-		if collapsed {
-			cur.change().collapsed++
-			return
-		}
 	}
 	dup := qos > 0 && cur.mayRepeat(e.Seq) && (e.Pos <= c.sentPos || e.TS <= c.sentUntil)
 	if len(ids) == 0 && !dup && (e.Expiry == 0 || c.Version != frame.V5) {

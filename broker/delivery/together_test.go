@@ -52,7 +52,8 @@ func TestMarksWaitForTheNextSend(t *testing.T) {
 	expectTopics(t, conn, "chat/rooms/r/msg/text")
 	r.w.call(func() {
 		r.commit(t, &command.Marks{Marks: []command.MarkOf{{Room: room0, User: "ann", Delivered: 2}}})
-		if r.w.marked(r.watch.Take().Marks); c.touched || c.Conn.Queued() == 0 {
+		r.w.marked(r.watch.Take().Marks)
+		if r.w.sendMarks(); c.touched || c.Conn.Queued() == 0 {
 			t.Errorf("me/read does not wait: %d bytes are queued, to be sent now: %v", c.Conn.Queued(), c.touched)
 		}
 		r.commit(t, message("two"))
@@ -140,7 +141,8 @@ func TestMarkOfAFormerMember(t *testing.T) {
 	marks := r.watch.Take().Marks
 	r.commit(t, &command.Leave{Room: room0, By: ann})
 	r.w.call(func() {
-		if r.w.marked(marks); len(marks) != 1 || c.Conn.Queued() > 0 {
+		r.w.marked(marks)
+		if r.w.sendMarks(); len(marks) != 1 || c.Conn.Queued() > 0 {
 			t.Errorf("%d marks cause %d bytes", len(marks), c.Conn.Queued())
 		}
 	})

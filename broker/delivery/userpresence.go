@@ -1,6 +1,7 @@
 package delivery
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/madang-chat/madang/broker/frame"
@@ -18,7 +19,7 @@ import (
 // followed has the users whose presence a client follows. The worker owns it.
 type followed struct {
 	named      map[string]followedUser // users that its filters name
-	pending    map[string]bool         // users whose presence is to be sent when the socket has room; true = retained
+	pending    map[string]pendingUser  // users whose presence is to be sent when the socket has room
 	contacts   bool                    // a filter covers the mutual contacts
 	all        bool                    // a filter covers all users ($all/)
 	allPending bool                    // send the presence of all followed users, because pending had too many
@@ -33,6 +34,12 @@ type followedUser struct {
 	sent int    // online devices in the last message, -1 = none sent
 	read uint64 // number of the newest read of may
 	give bool   // send the presence after that read, even if may does not change
+}
+
+// pendingUser says how the presence of a user is to be sent.
+type pendingUser struct {
+	retain bool
+	active int64 // last activity, as far as the table of presence may not know it
 }
 
 // hasUsers reports whether the client follows any user.
@@ -136,14 +143,15 @@ func (w *worker) sendContacts(c *Subscriber, perhaps ...string) {
 		if err != nil {
 			w.p.log.Error("read a user's contacts for presence", "user", c.Session.User, "err", err)
 		}
+		active := w.p.readUsers(c.Session.NS, known...)
 		w.post(func() {
 			if c.detached || !c.followed.contacts || c.followed.contactsRead != read {
 				return
 			}
 			perhaps := c.followed.perhapsGone
 			c.followed.perhapsGone = nil
-			for _, user := range known {
-				w.markUserPending(c, user, true)
+			for i, user := range known {
+				w.markUserPending(c, user, pendingUser{true, active[i]})
 			}
 			for _, user := range perhaps {
 				if _, named := c.followed.named[user]; !named && !slices.Contains(known, user) {
@@ -170,6 +178,7 @@ func (w *worker) checkMaySee(c *Subscriber, user string, give bool) {
 		if err != nil {
 			w.p.log.Error("read who may see a user", "user", user, "err", err)
 		}
+		active := w.p.readUsers(c.Session.NS, user)[0]
 		w.post(func() {
 			l, follows := c.followed.named[user]
 			if c.detached || !follows || l.read != asked.read {
@@ -183,7 +192,7 @@ func (w *worker) checkMaySee(c *Subscriber, user string, give bool) {
 			c.followed.named[user] = l
 			switch {
 			case may && (asked.give || !was):
-				w.markUserPending(c, user, true)
+				w.markUserPending(c, user, pendingUser{true, active})
 			case !may && online:
 				w.hideUser(c, user)
 			}
@@ -254,6 +263,7 @@ func (w *worker) sharedRoomsChanged(changes []storage.MemberChange) {
 type userChange struct {
 	key     presence.User
 	devices int
+	active  int64
 	payload []byte
 	renamed bool     // the name, avatar or level changed, maybe nothing else
 	known   []string // users whose wildcard filter covers this user
@@ -262,6 +272,9 @@ type userChange struct {
 // SendUserPresence sends changes of users' presence to the clients that follow them. It reads the store.
 func (p *Pool) SendUserPresence(news []presence.UserNews) {
 	if len(news) == 0 || p.presenceWatchers.Load() == 0 {
+		for i := range news {
+			p.displayOf(news[i].NS, news[i].User.User) // the store then has it in memory, for rosters and receipts
+		}
 		return
 	}
 	changes := make([]userChange, len(news))
@@ -270,7 +283,8 @@ func (p *Pool) SendUserPresence(news []presence.UserNews) {
 		if err != nil {
 			p.log.Error("read a user's contacts for presence", "user", n.User.User, "err", err)
 		}
-		changes[i] = userChange{n.User, n.Devices, p.userPayload(n.User, n.Devices, n.Active), n.Renamed, known}
+		active := max(n.Active, p.lastActive(n.User))
+		changes[i] = userChange{n.User, n.Devices, active, toJSON(p.userPresence(n.User, n.Devices, active)), n.Renamed, known}
 	}
 	for _, w := range p.workers {
 		w.post(func() {
@@ -281,23 +295,14 @@ func (p *Pool) SendUserPresence(news []presence.UserNews) {
 	}
 }
 
-// userPayload returns the payload of a user's presence.
-func (p *Pool) userPayload(k presence.User, devices int, active int64) []byte {
-	return toJSON(p.userPresence(k, devices, active))
-}
-
 // UserPresence returns the current presence of a user.
 func (p *Pool) UserPresence(k presence.User) calls.UserPresence {
 	devices, active := p.cfg.Presence.UserNow(k)
-	return p.userPresence(k, devices, active)
+	return p.userPresence(k, devices, max(active, p.lastActive(k)))
 }
 
 func (p *Pool) userPresence(k presence.User, devices int, active int64) calls.UserPresence {
-	logged, err := p.cfg.Store.LastActive(k.NS, k.User)
-	if err != nil {
-		p.log.Error("read a user's last activity", "user", k.User, "err", err)
-	}
-	out := calls.NewUserPresence(devices, max(active, logged))
+	out := calls.NewUserPresence(devices, active)
 	out.Display = p.displayOf(k.NS, k.User)
 	return out
 }
@@ -321,9 +326,9 @@ func (w *worker) userChanged(n *userChange) {
 	}
 	for c := range all {
 		switch _, pending := c.followed.pending[n.key.User]; {
-		case c.detached || pending || c.followed.allPending: // it gets the newest state later
-		case c.Conn.Queued() >= w.p.queueRoom():
-			w.markUserPending(c, n.key.User, false)
+		case c.detached || c.followed.allPending: // it gets the newest state later
+		case pending || c.Conn.Queued() >= w.p.queueRoom():
+			w.markUserPending(c, n.key.User, pendingUser{active: n.active})
 		default:
 			w.sendUser(c, n.key.User, n.devices, n.payload, false)
 		}
@@ -341,12 +346,14 @@ func (w *worker) sendUser(c *Subscriber, user string, devices int, payload []byt
 }
 
 // markUserPending records that a client is to get the presence of a user.
-func (w *worker) markUserPending(c *Subscriber, user string, retain bool) {
+func (w *worker) markUserPending(c *Subscriber, user string, how pendingUser) {
 	l := &c.followed
 	if l.pending == nil {
-		l.pending = map[string]bool{}
+		l.pending = map[string]pendingUser{}
 	}
-	if l.pending[user] = retain || l.pending[user]; len(l.pending) > maxUsersPending && c.Conn.Queued() >= w.p.queueRoom() {
+	before := l.pending[user]
+	l.pending[user] = pendingUser{how.retain || before.retain, max(how.active, before.active)}
+	if len(l.pending) > maxUsersPending && c.Conn.Queued() >= w.p.queueRoom() {
 		l.pending, l.allPending = nil, true
 	}
 	c.Wake()
@@ -358,17 +365,13 @@ func (w *worker) sendPendingUsers(c *Subscriber) {
 	l := &c.followed
 	if l.allPending && w.hasRoom(c) {
 		l.allPending = false
-		for user, at := range l.named {
-			if at.may {
-				w.markUserPending(c, user, false)
-			}
-		}
+		w.sendNamedAgain(c)
 		if l.contacts {
 			w.sendContacts(c)
 		}
 	}
 	turn := 0
-	for _, user := range sortedKeys(l.pending) {
+	for _, user := range slices.Sorted(maps.Keys(l.pending)) {
 		if turn++; turn > valuesTurn {
 			c.Wake()
 			return
@@ -376,21 +379,27 @@ func (w *worker) sendPendingUsers(c *Subscriber) {
 		if !w.hasRoom(c) {
 			return
 		}
-		retain := l.pending[user]
+		how := l.pending[user]
 		delete(l.pending, user)
 		n, active := w.p.cfg.Presence.UserNow(c.userOf(user))
-		w.sendUser(c, user, n, w.p.userPayload(c.userOf(user), n, active), retain)
+		w.sendUser(c, user, n, toJSON(w.p.userPresence(c.userOf(user), n, max(active, how.active))), how.retain)
 	}
 	if len(l.pending) == 0 {
 		l.pending = nil
 	}
 }
 
-func sortedKeys(m map[string]bool) []string {
-	out := make([]string, 0, len(m))
-	for k := range m {
-		out = append(out, k)
-	}
-	slices.Sort(out)
-	return out
+// sendNamedAgain sends a client the presence of all users that its filters name.
+func (w *worker) sendNamedAgain(c *Subscriber) {
+	users := slices.Collect(maps.Keys(c.followed.named))
+	w.p.read(func() {
+		active := w.p.readUsers(c.Session.NS, users...)
+		w.post(func() {
+			for i, user := range users {
+				if c.followed.named[user].may {
+					w.markUserPending(c, user, pendingUser{active: active[i]})
+				}
+			}
+		})
+	})
 }

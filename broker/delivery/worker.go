@@ -50,6 +50,7 @@ type worker struct {
 	incomplete  small.Set[*Subscriber] // of these, all that may lack cursors
 	lagging     []*cursor              // see mayLag
 	roundGrown  []*room                // rooms with new entries whose sweep begins after the tasks of this round
+	marks       markQueue
 	receiptsDue []dueReceipt
 	touched     []*Subscriber
 	entries     []*storage.Entry
@@ -67,13 +68,13 @@ type worker struct {
 	shared      sharedKinds
 	batch       sendBatch
 
-	waiting   []*Subscriber // clients to serve, longest wait first
-	perSlice  int           // readers of a room that are served before the next room
-	sweeping  []*room
-	sent      traffic
-	plain     *plain.Router
-	withPlain small.Set[*Subscriber] // clients that have used plain topics
-	toTick    []*Subscriber          // those whose tick of this second is still to come
+	waiting  []*Subscriber // clients to serve, longest wait first
+	perSlice int           // readers of a room that are served before the next room
+	sweeping []*room
+	sent     traffic
+	plain    *plain.Router
+	ticking  []*Subscriber // see needsTick
+	seconds  int           // calls of tickPlain
 }
 
 func newWorker(p *Pool) *worker {
@@ -116,6 +117,7 @@ func (w *worker) round() {
 	for _, f := range tasks {
 		f()
 	}
+	moreChores = w.sendMarks() || moreChores
 	for _, k := range grown {
 		if r := w.rooms[k]; r != nil {
 			trace.Mark(trace.Wake)
@@ -128,7 +130,6 @@ func (w *worker) round() {
 	morePlain := w.plain.Step()
 	w.serveSome(dirty)
 	w.loadHeads()
-	w.tickSome()
 	w.touchGathered()
 	for i, c := range w.touched {
 		c.touched = false
@@ -143,7 +144,7 @@ func (w *worker) round() {
 	}
 	w.submit()
 	w.touched = w.touched[:0]
-	if moreChores || morePlain || len(w.sweeping) > 0 || len(w.waiting) > 0 || len(w.gathered.due) > 0 || len(w.toTick) > 0 {
+	if moreChores || morePlain || len(w.sweeping) > 0 || len(w.waiting) > 0 || len(w.gathered.due) > 0 {
 		w.signal() // the next round continues, together with the new inbox
 	}
 	w.sent.moveTo(&w.p.Stats)

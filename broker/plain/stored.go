@@ -11,7 +11,7 @@ import (
 // Seconds between two saves of a session.
 const (
 	saveEvery     = 5   // after deliveries; those since the last save come again if the node is lost
-	idleSaveEvery = 600 // without any, so that the session does not hold back the trimming of the log
+	IdleSaveEvery = 600 // without any, so that the session does not hold back the trimming of the log
 )
 
 // storedState is the part of a Session that concerns its record in the store.
@@ -210,19 +210,28 @@ func (s *Session) loadDue() {
 	}, func() { copy(s.due, due) })
 }
 
-// Tick saves the progress now and then. Call it once a second.
-func (s *Session) Tick() {
+// Tick saves the progress when that is due, and lets paused groups continue. Call it once a second from any use of the
+// session on, until it returns false.
+func (s *Session) Tick() (again bool) {
 	if s.owner == nil {
-		return
+		return false
 	}
 	s.saveDue = s.saveDue || len(s.allowedGroups()) > 0
-	if s.ticks++; s.ticks%saveEvery != 0 && !s.saveDue {
-		return
+	if s.ticks++; s.ticks%saveEvery == 0 || s.saveDue {
+		s.conn.TakeAcks()
+		s.saveDue = s.saveDue || s.hasUnsaved()
+		s.save()
 	}
-	s.conn.TakeAcks()
-	moved := s.ticks%idleSaveEvery == 0 && s.position() != s.savedPosition
-	s.saveDue = s.saveDue || len(s.done)+len(s.denied) > 0 || s.binding > 0 || s.isPersistent && (s.hasChanged || moved)
-	s.save()
+	return s.saveDue || s.isSaving || s.hasUnsaved() || len(s.flights)+len(s.paused) > 0
+}
+
+func (s *Session) hasUnsaved() bool {
+	return len(s.done)+len(s.denied) > 0 || s.binding > 0 || s.isPersistent && s.hasChanged
+}
+
+// SaveIfMoved lets the next ticks save a position that has moved without any delivery. Call it every IdleSaveEvery seconds.
+func (s *Session) SaveIfMoved() {
+	s.hasChanged = s.hasChanged || s.isPersistent && s.position() != s.savedPosition
 }
 
 // nextSave returns the number of the first save that contains a change made now. It is 0 if none is needed.

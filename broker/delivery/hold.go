@@ -1,0 +1,42 @@
+package delivery
+
+import (
+	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/storage"
+)
+
+// A worker asks the store about a room when it makes a cursor. So the goroutine that gives it the work first reads the same
+// things, and holds the room in the store's memory until the worker is done. Nothing but speed depends on that.
+
+// held has the rooms that are held for a task of a worker.
+type held []storage.Pinned
+
+// hold reads what the worker needs for a cursor of c on a room. The worker reports errors, when it reads again.
+func (h *held) hold(c *Subscriber, k storage.RoomKey) {
+	cfg := &c.w.p.cfg
+	pin := cfg.Store.Pin(k)
+	*h = append(*h, pin)
+	st, _ := pin.Room()
+	if !k.IsRoom() {
+		return
+	}
+	if c.readsJoined.Load() || st != nil && hooks.HasReceipts(st) {
+		_, _ = cfg.Access.Joined(c.Identity(), k)
+	}
+	_, _ = cfg.Access.MayRead(c.Identity(), k)
+}
+
+func (h held) release() {
+	for _, pin := range h {
+		pin.Unpin()
+	}
+}
+
+// holdStarts holds the rooms in which c is about to get cursors.
+func holdStarts(c *Subscriber, starts []start) held {
+	h := make(held, 0, len(starts))
+	for _, s := range starts {
+		h.hold(c, storage.RoomKey{NS: c.Session.NS, Room: s.room})
+	}
+	return h
+}
