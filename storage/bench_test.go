@@ -144,3 +144,37 @@ func BenchmarkRecent(b *testing.B) {
 		}
 	}
 }
+
+// BenchmarkMarks applies one command that moves the marks in 128 rooms per round, with a watcher as the broker has.
+func BenchmarkMarks(b *testing.B) {
+	const rooms = 128
+	s := openOn(b, vfs.NewMem())
+	defer func() { _ = s.Close() }()
+	l, watch := newLog(b, s), s.Watch()
+	defer watch.Close()
+	l.as("a", &command.RaiseLevel{Level: 2})
+	for i := range rooms {
+		l.done(&command.RoomCreate{Room: room(fmt.Sprint("r", i)), By: from("ann"), Kind: command.Public})
+	}
+	b.ReportAllocs()
+	b.ResetTimer()
+	for round := range b.N {
+		b.StopTimer()
+		var messages []command.Command
+		var marks command.Marks
+		for i := range rooms {
+			messages = append(messages, say(fmt.Sprint("r", i), "bob", "x"))
+			marks.Marks = append(marks.Marks, command.MarkOf{Room: room(fmt.Sprint("r", i)), User: "ann", Read: uint64(round + 1)})
+		}
+		l.as("a", messages...)
+		watch.Take()
+		e := []logentry.Entry{l.entry(l.group("a", &marks))}
+		b.StartTimer()
+		if _, err := s.Apply(e); err != nil {
+			b.Fatal(err)
+		}
+		if n := len(watch.Take().Marks); n != rooms {
+			b.Fatalf("%d marks moved", n)
+		}
+	}
+}

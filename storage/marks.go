@@ -3,6 +3,7 @@ package storage
 import (
 	"encoding/binary"
 	"fmt"
+	"slices"
 
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -111,6 +112,7 @@ func (t *tx) beginMark(d *draft, user string, member bool, since uint64) {
 }
 
 func (t *tx) marks(c *command.Marks) (r command.Result) {
+	t.changed.Marks = slices.Grow(t.changed.Marks, len(c.Marks))
 	for i := range c.Marks {
 		r = t.moveMark(&c.Marks[i])
 	}

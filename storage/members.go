@@ -115,6 +115,9 @@ type UserRoom struct {
 func (s *Store) UserRooms(ns, user, after string, limit int) ([]UserRoom, error) {
 	var out []UserRoom
 	err := s.memberships(key(prefixUserRoom, ns, user), after, limit, func(room string, m command.Member) {
+		if out == nil {
+			out = make([]UserRoom, 0, min(limit, 16)) // enough for most users
+		}
 		out = append(out, UserRoom{Room: room, Role: m.Role, Since: m.Since})
 	})
 	return out, err

@@ -316,10 +316,15 @@ func (rec *sessionRecord) mayBeRepeated(all []command.Unacknowledged) []command.
 }
 
 func (t *tx) savePositions(c *command.SavePositions) command.Result {
+	connected := map[SessionID]uint64{} // epochs; a session lags in many rooms at once, and its record is slow to read
 	for _, l := range c.Lags {
-		if rec := t.ownedSession(l.Session, l.Epoch); rec != nil && rec.EndedAt == 0 {
-			t.setLag(l.Session, l.Room, l.Seq)
+		if epoch, ok := connected[l.Session]; !ok || epoch != l.Epoch {
+			if rec := t.ownedSession(l.Session, l.Epoch); rec == nil || rec.EndedAt != 0 {
+				continue
+			}
+			connected[l.Session] = l.Epoch
 		}
+		t.setLag(l.Session, l.Room, l.Seq)
 	}
 	if c.Pos == 0 {
 		return command.Result{}

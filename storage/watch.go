@@ -171,6 +171,9 @@ func (c *Changes) assigned(id SessionID) {
 }
 
 func (c *Changes) add(n *Changes) {
+	if c.Rooms == nil && len(n.Rooms) > 0 {
+		c.Rooms = make(map[RoomKey]RoomChange, len(n.Rooms))
+	}
 	for k, rc := range n.Rooms {
 		c.addRoom(k, rc)
 	}
