@@ -4,7 +4,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
+	"time"
+
+	"github.com/golang-jwt/jwt/v5"
 
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/internal/test/chat"
@@ -128,5 +132,38 @@ func TestEveryRoomNeedsTheRole(t *testing.T) {
 				t.Errorf("%v: $all/# is answered %#x to an auditor", as, code)
 			}
 		}
+	})
+}
+
+// TestEveryRoomEndsWithARenewedToken checks that $all/ stops when the connection gets a token without the role.
+func TestEveryRoomEndsWithARenewedToken(t *testing.T) {
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		key := []byte(strings.Repeat("k", 32))
+		file := filepath.Join(t.TempDir(), "key")
+		if err := os.WriteFile(file, key, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		token := func(roles ...string) string {
+			claims := jwt.MapClaims{"sub": "eve", "exp": time.Now().Add(time.Hour).Unix(), "roles": append(roles, "reader")}
+			text, err := jwt.NewWithClaims(jwt.SigningMethodHS256, claims).SignedString(key)
+			if err != nil {
+				t.Fatal(err)
+			}
+			return text
+		}
+		n := testcluster.Start(t, testcluster.Options{Set: []string{"auth.jwt.hmac_secret_file=" + file}})
+		as := mqtttest.Flavour{Version: mqtttest.V5}
+		ann := chat.Caller(t, n, as, "ann")
+		chat.Call(t, ann, "room.create", `{"room":"secret","kind":"private"}`)
+		eve := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "eve", Password: token("auditor"), ClientID: "eye"})
+		eve.Subscribe("chat/me/reply", "$all/chat/rooms/+/msg/text")
+		ann.Say("secret", "1")
+		if e := chat.Parse(t, eve.Next()); e.Text() != "1" {
+			t.Fatalf("got %+v", e)
+		}
+		chat.Call(t, eve, "auth.renew", `{"token":"`+token()+`"}`)
+		ann.Say("secret", "2")
+		chat.ExpectNothing(t, eve)
 	})
 }
