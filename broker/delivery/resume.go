@@ -34,7 +34,7 @@ func (w *worker) resume(c *Subscriber, sess *storage.Session) {
 	subs := c.subs
 	w.p.read(func() {
 		starts, err := w.p.resumePoints(c, sess, subs)
-		rooms, settings := holdStarts(c, starts), c.readSettings(subs)
+		rooms, settings := holdStarts(c, starts), c.settingsFor(subs)
 		w.postChore(func() {
 			defer rooms.release()
 			if c.detached {

@@ -15,17 +15,22 @@ import (
 
 // sentSettings is what a client has of its user's settings.
 type sentSettings struct {
-	ver   uint64                // of the newest settings or change that it was sent, or has missed
+	ver   uint64                // the newest that the worker has seen; older settings are not sent
 	due   bool                  // all settings are to be sent when the socket has room
 	ready *storage.UserSettings // what was read for that; nil = nothing yet
 	asked bool                  // a read is under way
 }
 
-// readSettings reads the settings of the client's user if one of the filters covers them. It runs outside the worker.
-func (c *Subscriber) readSettings(filters []*Subscription) *storage.UserSettings {
+// settingsFor reads the settings of the client's user if one of the filters covers them. It runs outside the worker.
+func (c *Subscriber) settingsFor(filters []*Subscription) *storage.UserSettings {
 	if !slices.ContainsFunc(filters, func(s *Subscription) bool { return s.Filter.MatchMe(topic.MeSettings) }) {
 		return nil
 	}
+	return c.readSettings()
+}
+
+// readSettings returns nil, and ends the connection, if the store fails.
+func (c *Subscriber) readSettings() *storage.UserSettings {
 	s, err := c.w.p.cfg.Store.UserSettings(storage.UserKey(c.user()))
 	if err != nil {
 		c.w.p.log.Error("read settings", "user", c.Session.User, "err", err)
@@ -35,7 +40,7 @@ func (c *Subscriber) readSettings(filters []*Subscription) *storage.UserSettings
 	return &s
 }
 
-// settingsDue lets a client with a new or resumed subscription get all settings. read is what readSettings has returned.
+// settingsDue lets a client with a new or resumed subscription get all settings. read is what settingsFor has returned.
 func (w *worker) settingsDue(c *Subscriber, s *Subscription, read *storage.UserSettings) {
 	if s.Filter.MatchMe(topic.MeSettings) {
 		c.settings.due, c.settings.ready = true, read // the caller serves the client
@@ -66,7 +71,7 @@ func (w *worker) userSettingsChanged(changes []storage.SettingsChange) {
 // sendPendingSettings sends a client all settings if they are due and its socket has room. A user without settings gets
 // nothing.
 func (w *worker) sendPendingSettings(c *Subscriber) {
-	if !c.settings.due || !w.hasRoom(c) {
+	if !c.settings.due || c.settings.asked || !w.hasRoom(c) {
 		return
 	}
 	s := c.settings.ready
@@ -86,18 +91,14 @@ func (w *worker) sendPendingSettings(c *Subscriber) {
 
 // askSettings reads the settings of a client again, and serves it then.
 func (w *worker) askSettings(c *Subscriber) {
-	if c.settings.asked {
-		return
-	}
 	c.settings.asked, c.settings.ver = true, 0 // the read includes all changes so far
-	filters := c.subs
 	w.p.read(func() {
-		s := c.readSettings(filters)
-		w.post(func() {
-			c.settings.asked, c.settings.ready = false, s
-			c.settings.due = c.settings.due && s != nil
-			c.Wake()
-		})
+		if s := c.readSettings(); s != nil {
+			w.post(func() {
+				c.settings.asked, c.settings.ready, c.settings.ver = false, s, max(c.settings.ver, s.Ver)
+				c.Wake()
+			})
+		}
 	})
 }
 

@@ -70,3 +70,31 @@ func TestSettingsAfterAFullSocket(t *testing.T) {
 		}
 	})
 }
+
+// TestOldSettingsAreNotSent lets two subscriptions bring settings that were read before a change. The client must end with
+// the new ones.
+func TestOldSettingsAreNotSent(t *testing.T) {
+	r := newRig(t)
+	r.apply(t, &command.RaiseLevel{Level: 2})
+	change := func(value string) {
+		r.apply(t, &command.PutSettings{
+			Key: storage.UserKey{NS: "chat", User: "olga"}, Set: []command.Attribute{{Name: "a", Value: []byte(value)}},
+		})
+	}
+	c, conn := r.connect(t, mqtttest.V311, "olga", nil)
+	r.subscribe(t, c, conn, "chat/me/settings", 0)
+	change("1")
+	old := c.readSettings()
+	change("2")
+	r.w.call(func() {
+		for range 2 {
+			r.w.settingsDue(c, c.subs[0], old)
+			r.w.serve(c)
+		}
+	})
+	for _, want := range []string{`{"ver":1,"changed":{"a":1}}`, `{"ver":2,"changed":{"a":2}}`, `{"ver":2,"settings":{"a":2}}`} {
+		if pk, err := mqtttest.ReadPacket(conn, mqtttest.V311); err != nil || string(pk.Payload) != want {
+			t.Fatalf("got %s, %v; want %s", pk.Payload, err, want)
+		}
+	}
+}

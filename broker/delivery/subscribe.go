@@ -93,7 +93,7 @@ func (c *Subscriber) Subscribe(r *Request) (positions map[string]uint64) {
 	}
 	await(post, func() { positions = c.w.startSubscriptions(c, r) })
 	rooms.release()
-	r.settings = c.readSettings(r.Granted) // the worker now knows that it must send their changes
+	r.settings = c.settingsFor(r.Granted) // the worker now knows that it must send their changes
 	return positions
 }
 
