@@ -27,7 +27,7 @@ type roomCache struct {
 type cachedRoom struct {
 	key  RoomKey
 	room atomic.Pointer[Room] // nil when the room does not exist
-	pins atomic.Int32         // local subscribers; a pinned room is not evicted
+	pins atomic.Int32         // see Store.Pin
 	used atomic.Bool          // since the last pass of evict
 
 	mu        sync.Mutex
@@ -95,7 +95,7 @@ func (r *roomCache) find(k RoomKey, keep bool) *cachedRoom {
 		defer r.mu.Unlock()
 		if c = r.rooms[k]; c == nil {
 			c = newCachedRoom(k)
-			if keep || len(r.rooms) < r.limit {
+			if c.used.Store(keep); keep || len(r.rooms) < r.limit { // its new entries must stay until they are delivered
 				r.rooms[c.key] = c
 			}
 			return c

@@ -131,7 +131,7 @@ func (w *worker) fetch(cur *cursor, head uint64) {
 // entryEnd says when an entry is no longer sent to a client that is behind.
 type entryEnd struct {
 	expiry    int64 // log time, 0 = never
-	collapsed bool  // a newer entry has its collapse_key
+	collapsed bool  // a newer entry had its collapse_key when the page was read
 }
 
 // endOf returns the end of an entry. It reads the store for entries with a collapse_key, and for edits and reactions.

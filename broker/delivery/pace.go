@@ -67,8 +67,11 @@ func (w *worker) flushPaced() {
 	now := w.p.cfg.Clock.Elapsed()
 	for _, r := range rooms {
 		r.values.paced = false
+		if w.rooms[r.key] != r {
+			continue
+		}
 		st := r.state()
-		if w.rooms[r.key] != r || st == nil {
+		if st == nil {
 			continue
 		}
 		states := r.values.states.flush(now, st.StateMS, func(key string, by storage.StateWriter) { w.sendStateChange(r, key, by) })

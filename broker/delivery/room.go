@@ -16,7 +16,8 @@ type room struct {
 	key     storage.RoomKey
 	cursors []*cursor
 	stored  storage.Pinned // only while it is awake
-	lastPos uint64         // position of the newest entry when it fell asleep
+
+	lastSeq, lastPos uint64 // of the newest entry when it fell asleep
 
 	// A sweep delivers the entries from first to swept to the cursors, in order.
 	first      uint64
@@ -30,10 +31,10 @@ type room struct {
 
 	headReaders int32       // cursors that take head
 	lastHead    *roomHead   // nil = no head was made or sent in the last second
-	values      *roomValues // nil = no cursor takes another value than head
+	values      *roomValues // nil = no cursor has taken another value than head since it woke
 }
 
-// withValues returns a room of which a cursor takes another value than head, or nil.
+// withValues returns a room of which a cursor may take another value than head, or nil.
 func (w *worker) withValues(k storage.RoomKey) *room {
 	if r := w.rooms[k]; r != nil && r.values != nil {
 		return r
@@ -114,13 +115,8 @@ func (w *worker) sleepIfQuiet(r *room) {
 	if slices.ContainsFunc(r.cursors, func(cur *cursor) bool { return cur.values&^valueHead != 0 }) {
 		return // setValues calls maySleep when a cursor takes fewer
 	}
-	seq, pos := r.knownHead()
-	if seq > r.swept { // a sleeping room takes swept for its head
-		w.beginSweep(r)
-		r.maySleep()
-		return
-	}
-	r.lastPos, r.values = pos, nil
+	r.lastSeq, r.lastPos = r.knownHead()
+	r.values = nil
 	r.release()
 }
 
@@ -148,7 +144,7 @@ func (r *room) head() uint64 {
 // passed to the worker, because a round wakes the rooms with new entries before it does anything else.
 func (r *room) knownHead() (seq, pos uint64) {
 	if !r.awake {
-		return r.swept, r.lastPos
+		return r.lastSeq, r.lastPos
 	}
 	if st, _ := r.stored.Room(); st != nil {
 		return st.Head.Seq, st.Head.Pos

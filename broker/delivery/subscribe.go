@@ -223,7 +223,11 @@ func (w *worker) finishSubscribe(c *Subscriber, r *Request, pos uint64) {
 			if start == 0 && c.resuming != nil && c.cursor(k) == nil {
 				continue // resume creates the cursor and sends the values
 			}
-			if cur := w.attach(c, k, start); cur != nil && start > 0 {
+			cur := w.attach(c, k, start)
+			if cur == nil {
+				continue
+			}
+			if cur.room.wake(); start > 0 { // awake, its position counts the entries before the commit of the filter
 				w.replay(cur)
 				w.declareMissed(cur, r.missed[k.Room])
 				delete(r.missed, k.Room)
