@@ -313,7 +313,7 @@ func (t *tx) commit() error {
 func (t *tx) publish() {
 	s := t.s
 	for _, d := range t.order {
-		d.publish(&s.tail, t.meta.Time)
+		d.publish(&s.tail, t.meta.Applied, t.meta.Time)
 		t.changed.addDraft(d)
 	}
 	s.tail.trim(t.meta.Time)

@@ -32,6 +32,7 @@ type cachedRoom struct {
 
 	mu        sync.Mutex
 	loaded    bool
+	access    atomic.Uint32  // see Pinned.AccessMark
 	stored    *Room          // like room, but also for a deleted room; nil = the room never existed
 	members   []cachedMember // by name
 	changes   uint64         // incremented when Apply changes members or marks, so that readers cache no old ones
@@ -251,6 +252,10 @@ func (p Pinned) Room() (*Room, error) {
 	}
 	return p.s.Room(p.c.key)
 }
+
+// AccessMark returns a number that changes with the settings and members that decide who may read, 0 if it is not known.
+// It changes before the head shows later entries.
+func (p Pinned) AccessMark() uint32 { return p.c.access.Load() }
 
 // Recent is Store.Recent for the pinned room.
 func (p Pinned) Recent(dst []*Entry, from, to uint64, limit, maxBytes int) (out []*Entry, ok bool) {

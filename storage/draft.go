@@ -114,8 +114,8 @@ func (t *tx) writeDraft(d *draft) {
 	t.writeRemoved(d)
 }
 
-// publish makes the draft visible to readers. now is the log time.
-func (d *draft) publish(tail *tailBudget, now int64) {
+// publish makes the draft visible to readers, as of a log entry and its time.
+func (d *draft) publish(tail *tailBudget, index uint64, now int64) {
 	if !d.settingsChanged && !d.headChanged && d.members == nil && d.marks == nil && d.replaced == nil {
 		return
 	}
@@ -126,6 +126,9 @@ func (d *draft) publish(tail *tailBudget, now int64) {
 	c.addToTail(d.entries, d.head.First, tail, now)
 	for _, e := range d.replaced {
 		c.replace(e)
+	}
+	if d.accessChanged {
+		c.access.Store(uint32(index))
 	}
 	if d.settingsChanged || d.headChanged {
 		c.setLocked(d.room())

@@ -1,5 +1,7 @@
 package delivery
 
+import "github.com/madang-chat/madang/storage"
+
 // A cursor delivers nothing while its client may not read the room. The worker checks access again when the room, its
 // members or the user change. A ban can also end without such a change, so the worker keeps the time of its end.
 
@@ -48,6 +50,26 @@ func (w *worker) setAccess(cur *cursor, next uint64) {
 	if cur.accessUnknown || wasStopped && may {
 		w.mayLag(cur)
 	}
+}
+
+// accessChanged checks again which clients may read the room.
+func (w *worker) accessChanged(k storage.RoomKey) {
+	if r := w.rooms[k]; r != nil {
+		r.accessMark = r.wake().AccessMark()
+		for _, cur := range r.cursors {
+			w.setAccess(cur, r.swept+1)
+		}
+	}
+}
+
+// checkedHead returns the head of a room up to which its cursors may deliver. The store can be ahead of the changes that
+// the worker was given, so entries after a ban could otherwise reach the banned user.
+func (w *worker) checkedHead(r *room) uint64 {
+	head := r.head()
+	if mark := r.stored.AccessMark(); mark != 0 && mark != r.accessMark {
+		w.accessChanged(r.key)
+	}
+	return head
 }
 
 // noteBanEnd records when to check the access of a cursor again. unknown means that the store could not say whether the

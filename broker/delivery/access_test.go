@@ -38,3 +38,24 @@ func TestFailedLookupOfAccessSkipsNothing(t *testing.T) {
 		}
 	}
 }
+
+// TestNothingAfterABanThatTheWorkerLacks bans a reader and stores a message before the worker is told of either. Neither a
+// sweep nor a cursor that catches up may send it.
+func TestNothingAfterABanThatTheWorkerLacks(t *testing.T) {
+	for name, deliver := range map[string]func(*worker, *cursor){
+		"sweep":    func(w *worker, cur *cursor) { w.beginSweep(cur.room); w.sweep() },
+		"catch-up": func(w *worker, cur *cursor) { w.fallBehind(cur); w.serve(cur.client) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRig(t)
+			bob, _ := r.reader(t, mqtttest.V311, "bob", 1)
+			r.commit(t, &command.Moderate{Room: room0, By: command.Actor{User: "olga"}, Act: command.ActBan, User: "bob"})
+			r.commit(t, message("secret"))
+			r.w.call(func() {
+				if deliver(r.w, bob.cursor(room0)); !bob.window.empty() {
+					t.Error("the banned user gets entries")
+				}
+			})
+		})
+	}
+}

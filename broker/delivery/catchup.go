@@ -73,7 +73,10 @@ func (w *worker) catchUp(cur *cursor) {
 	if cur.fetching || cur.noAccess || cur.beforeSuback || cur.client.resuming != nil {
 		return
 	}
-	head := cur.room.head()
+	head := w.checkedHead(cur.room)
+	if cur.noAccess {
+		return
+	}
 	w.skip(cur, head)
 	if cur.next > head {
 		w.caughtUp(cur, head)

@@ -109,15 +109,6 @@ func (w *worker) reset() {
 	}
 }
 
-// accessChanged checks again which clients may read the room.
-func (w *worker) accessChanged(k storage.RoomKey) {
-	if r := w.rooms[k]; r != nil {
-		for _, cur := range r.cursors {
-			w.setAccess(cur, r.swept+1)
-		}
-	}
-}
-
 // memberships updates the cursors of filters on joined rooms after joins and leaves.
 func (w *worker) memberships(changes []storage.MemberChange) {
 	w.sharedRoomsChanged(changes)

@@ -29,6 +29,7 @@ type room struct {
 	used   bool // since the last look of sleepIfQuiet
 	drowsy bool // sleepIfQuiet is to look at it
 
+	accessMark  uint32      // of the store, when the access of all cursors was last checked
 	headReaders int32       // cursors that take head
 	lastHead    *roomHead   // nil = no head was made or sent in the last second
 	values      *roomValues // nil = no cursor has taken another value than head since it woke
@@ -47,7 +48,7 @@ func (w *worker) roomOf(k storage.RoomKey) *room {
 	if r == nil {
 		r = &room{w: w, key: k}
 		r.key, r.swept = r.wake().Key(), r.head()
-		w.rooms[r.key] = r
+		r.accessMark, w.rooms[r.key] = r.stored.AccessMark(), r
 		if k.IsRoom() {
 			w.p.cfg.Peers.Watch(live.PeerKey(k))
 		}

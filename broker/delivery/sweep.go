@@ -24,7 +24,7 @@ func (w *worker) beginSweep(r *room) {
 
 // extendSweep sets the sweep of a room to its new entries. It returns false without new entries.
 func (w *worker) extendSweep(r *room) bool {
-	head := r.head()
+	head := w.checkedHead(r)
 	r.sweeping = head > r.swept
 	if r.sweeping {
 		r.first, r.swept, r.nextCursor = r.swept+1, head, 0
