@@ -273,6 +273,25 @@ func (c *clusterChange) walk(t *testing.T, asked int, victims []int) {
 	}
 }
 
+// TestElectedDuringATransfer checks that a node begins to lead although a transfer to a silent node is under way. That is
+// so when the old leader is elected again.
+func TestElectedDuringATransfer(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		s := newStage(t)
+		leader, silent := s.nodes[0], s.nodes[2].cfg.Address
+		s.fuse.arm(silent, 0)
+		defer s.fuse.heal()
+		leader.Raft().LeadershipTransferToServer("c", raft.ServerAddress(silent))
+		sim.Eventually(t, "raft refuses commands", func() bool {
+			return errors.Is(leader.Raft().Barrier(0).Error(), raft.ErrLeadershipTransferInProgress)
+		})
+		if err := wait(t, leader.Barrier(), "the transfer has ended"); err != nil {
+			t.Errorf("the node would never lead: %v", err)
+		}
+	})
+}
+
 // TestChangeThatLeavesNoMajorityIsRefused stops nodes and asks at once, before any heartbeat has failed.
 func TestChangeThatLeavesNoMajorityIsRefused(t *testing.T) {
 	t.Parallel()

@@ -224,10 +224,23 @@ func (n *Node) watch() {
 	}
 }
 
-// barrier returns a channel that answers when everything before this leadership is applied.
+// barrierRetry is the pause before a refused barrier is tried again.
+const barrierRetry = 20 * time.Millisecond
+
+// barrier returns a channel that answers when everything before this leadership is applied. Raft refuses barriers during a
+// transfer of leadership, which can outlast the term in which it began.
 func (n *Node) barrier() chan error {
 	done := make(chan error, 1)
-	go func() { done <- n.endAtClose(n.raft.Barrier(0)).Error() }()
+	go func() {
+		for {
+			err := n.endAtClose(n.raft.Barrier(0)).Error()
+			if !errors.Is(err, raft.ErrLeadershipTransferInProgress) || n.ctx.Err() != nil {
+				done <- err
+				return
+			}
+			time.Sleep(barrierRetry)
+		}
+	}()
 	return done
 }
 
