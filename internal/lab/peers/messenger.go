@@ -108,9 +108,9 @@ func messengerGroup() group {
 	web := messengerRow("wss", "WebSocket with TLS", users, rate, []figure{resident, perUser})
 	three := messengerRow("nodes", "three nodes, all together", users, rate, []figure{resident, openTime})
 	history.only, three.only = []string{ours}, []string{ours}
-	web.wss, three.nodes, three.shares = true, 3, "nodes"
+	web.wss, three.nodes = true, 3
 	killed := three
-	killed.name, killed.title, killed.shares = "messenger-kill", "three nodes, the leader is killed", ""
+	killed.name, killed.title = "messenger-kill", "three nodes, the leader is killed"
 	killed.kill, killed.figures = true, []figure{recovery, worstSecond, lostDeliveries, repeatedDeliveries}
 	killed.args = slices.Concat(three.args, []string{"--reconnect", "--progress"})
 	return group{
@@ -124,7 +124,7 @@ func messengerGroup() group {
 			history, web,
 			asLadder(messengerRow("", "", users, rate, nil), "highest", "", 600, 1000, 1500, 2000, 2500, 3000, 4000, 5000, 6000, 8000),
 			three,
-			asLadder(three, "nodes-highest", "three nodes, ", rate, 450, 600, 800, 1000, 1500, 2000, 2500, 3000, 4000),
+			asLadder(three, "nodes-highest", "three nodes, ", 50, 100, 200, rate, 450, 600, 800, 1000, 1500, 2000, 3000, 4000),
 			killed,
 		}),
 	}
@@ -155,7 +155,7 @@ func asLadder(w row, name, titleStart string, rates ...int) row {
 func joined(rows []row) *row {
 	all := rows[0]
 	for _, w := range rows[1:] {
-		all.rates, all.ladder = slices.Concat(all.rates, w.rates), all.ladder || w.ladder
+		all.rates = slices.Concat(all.rates, w.rates)
 	}
 	all.rates = slices.Compact(slices.Sorted(slices.Values(all.rates)))
 	return &all
