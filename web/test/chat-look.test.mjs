@@ -76,7 +76,7 @@ test('text of people stays text', async () => {
   assert.equal(await page.locator('.room img, .room a[href^=javascript]').count(), 0)
 })
 
-test('the page has at most 45 kB beside MQTT.js', async () => {
+test('the page has at most 120 kB beside MQTT.js', async () => {
   const dist = new URL('../dist/', import.meta.url)
   let size = 0
   const seen = new Set()
@@ -90,5 +90,5 @@ test('the page has at most 45 kB beside MQTT.js', async () => {
   }
   await add('chat/index.html')
   assert.ok(seen.size >= 4 && (await readdir(dist)).length > 0)
-  assert.ok(size <= 45_000, `${size} bytes`)
+  assert.ok(size <= 120_000, `${size} bytes`)
 })

@@ -1,6 +1,6 @@
 import { pause } from './events.js'
+import type { Link } from './link.js'
 import { ChatError, problemFrom, sendError } from './problem.js'
-import type { Client } from './types.js'
 import type { Failure } from './wire.js'
 
 interface Pending { resolve: (result: any) => void; reject: (error: Error) => void; timer: ReturnType<typeof setTimeout> }
@@ -10,21 +10,19 @@ const longest = 15_000 // ms; the broker answers within ten seconds
 
 /** Calls makes the calls of docs/reference.md. A call that is made without a connection waits for one. */
 export class Calls {
-  #client: Client | undefined
-  #namespace = ''
+  #link: Link | undefined
   #ended: ChatError | undefined
-  #next = 0
+  #next = Math.floor(Math.random() * 2 ** 48) // an app that shares the MQTT client has ids of its own
   readonly #pending = new Map<number, Pending>()
   #waiting: (() => void)[] = []
 
-  opened(client: Client, namespace: string): void {
-    this.#client = client
-    this.#namespace = namespace
+  opened(link: Link): void {
+    this.#link = link
     for (const go of this.#waiting.splice(0)) go()
   }
 
   closed(): void {
-    this.#client = undefined
+    this.#link = undefined
     for (const id of this.#pending.keys()) this.#take(id)?.reject(sendError({}))
   }
 
@@ -52,17 +50,16 @@ export class Calls {
   constructor(readonly silent: () => void) {}
 
   async call<T>(method: string, params: object = {}, limit = longest): Promise<T> {
-    while (!this.#client?.connected && !this.#ended) await new Promise<void>(go => { this.#waiting.push(go) })
+    while (!this.#link?.client.connected && !this.#ended) await new Promise<void>(go => { this.#waiting.push(go) })
     return new Promise<T>((resolve, reject) => {
-      if (!this.#client) {
+      if (!this.#link) {
         reject(this.#ended ?? sendError({}))
         return
       }
       const id = ++this.#next
+      const payload = JSON.stringify({ id, params }) // it may throw, so it comes before the timer
       this.#pending.set(id, { resolve, reject, timer: setTimeout(this.silent, limit) })
-      this.#client.publish(`${this.#namespace}/me/rpc/${method}`, JSON.stringify({ id, params }), { qos: 1 }, error => {
-        if (error) this.#take(id)?.reject(sendError(error))
-      })
+      this.#link.publish(['me', 'rpc', method], payload, 1, problem => { if (problem) this.#take(id)?.reject(problem) })
     })
   }
 

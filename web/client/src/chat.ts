@@ -3,6 +3,7 @@ import { Connection } from './connection.js'
 import { pause } from './events.js'
 import { browser } from './globals.js'
 import type { Handler, Work } from './handler.js'
+import { badLevel, type Link } from './link.js'
 import { List } from './list.js'
 import { rowOf } from './log.js'
 import { messageOf } from './messages.js'
@@ -12,7 +13,7 @@ import { People, personOf } from './people.js'
 import { asError, ChatError, problemFrom } from './problem.js'
 import { ChatRoom, type Hub } from './room.js'
 import { Store } from './store.js'
-import type { Chat, Client, Message, Notice, Options, Problem, Room, User } from './types.js'
+import type { Chat, Message, Notice, Options, Problem, Room, User } from './types.js'
 import type { Ack, Entry, From, Gap, Home, Listed, Mark, Notified, Refused, Synced } from './wire.js'
 
 const closingTime = 5000 // ms for messages that are still being sent
@@ -42,7 +43,8 @@ export class MadangChat extends List implements Chat, Hub {
     this.#connection = new Connection(options, {
       loggedIn: login => { if (login) this.#identify(login.user) },
       loggedOut: problem => { this.#end('logged-out', problem) },
-      opened: client => this.#opened(client),
+      namespace: () => this.namespace,
+      opened: link => this.#opened(link),
       closed: problem => { this.#closed(problem) },
       received: (topic, payload) => { this.#received(topic.split('/').slice(1), payload) },
     })
@@ -51,7 +53,7 @@ export class MadangChat extends List implements Chat, Hub {
     this.#connection.start()
   }
 
-  get client(): Client | undefined { return this.#connection.client }
+  get link(): Link | undefined { return this.#connection.link }
   newRoom(id: string): ChatRoom { return new ChatRoom(id, this) }
   direct(user: string): Room { return this.room(`dm~${[this.me.id, user].sort().join('~')}`) }
   async create(id: string, settings: { kind: 'public' | 'private'; name?: string }): Promise<Room> {
@@ -87,7 +89,7 @@ export class MadangChat extends List implements Chat, Hub {
   call<T = any>(method: string, params?: object): Promise<T> { return this.calls.call<T>(method, params) }
   async close(): Promise<void> {
     const end = Date.now() + closingTime
-    while ((this.client || this.status === 'connecting') && this.outbox.items.some(item => !item.refused) && Date.now() < end) await pause(20)
+    while ((this.link || this.status === 'connecting') && this.outbox.items.some(item => !item.refused) && Date.now() < end) await pause(20)
     this.#end('offline', new ChatError('closed', 'This chat was closed.'))
     await this.#connection.stop()
   }
@@ -95,11 +97,9 @@ export class MadangChat extends List implements Chat, Hub {
   report(problem: Problem): void { this.emit('problem', problem) }
 
   follow(room: string, on: boolean): void {
-    if (on) this.#subscribe(`rooms/${room}/#`)
-    else this.client?.unsubscribe([`${this.namespace}/rooms/${room}/#`])
-  }
-  #subscribe(...topics: string[]): void { // what is refused, such as the list of rooms to a guest, also fails as a call
-    this.client?.subscribe(topics.map(topic => `${this.namespace}/${topic}`), { qos: 1 }, () => {})
+    if (badLevel([room])) return // there is no such room, as its history says
+    if (on) this.link?.subscribe(`rooms/${room}/#`)
+    else this.link?.unsubscribe(`rooms/${room}/#`)
   }
   #renamed(): void {
     if (this.me.id) this.me = this.people.of({ user: this.me.id })
@@ -109,7 +109,7 @@ export class MadangChat extends List implements Chat, Hub {
 
   #followAll(): void {
     if (!this.#handler || this.status !== 'online') return
-    this.#subscribe('rooms/+/msg/#')
+    this.link?.subscribe('rooms/+/msg/#')
     this.#handler.listed(this.rooms)
   }
 
@@ -125,13 +125,13 @@ export class MadangChat extends List implements Chat, Hub {
     return new Store(this.options.storage, `madang:${this.#connection.url}:${this.namespace}:${this.me.id}:${use}:`)
   }
 
-  async #opened(client: Client): Promise<void> {
-    const open = [...this.known.values()].filter(room => room.isOpen)
-    this.#subscribe('me/#', ...open.map(room => `rooms/${room.id}/#`))
-    this.#subscribe('rooms/+/head', 'users/+/inbox')
-    this.calls.opened(client, this.namespace)
+  async #opened(link: Link): Promise<void> {
+    const open = [...this.known.values()].filter(room => room.isOpen && !badLevel([room.id]))
+    link.subscribe('me/#', ...open.map(room => `rooms/${room.id}/#`))
+    link.subscribe('rooms/+/head', 'users/+/inbox')
+    this.calls.opened(link)
     await this.#loadList()
-    this.outbox.opened(client, this.namespace)
+    this.outbox.opened(link)
     this.#followAll()
     await this.#catchUp(open)
   }
@@ -154,7 +154,7 @@ export class MadangChat extends List implements Chat, Hub {
     const { user, name, attributes } = home.user
     this.#identify(user)
     this.me = this.people.learn(personOf(user, name, attributes))
-    this.#subscribe(`users/${user}/presence`) // it has the user's own name and avatar
+    this.link?.subscribe(`users/${user}/presence`) // it has the user's own name and avatar
     online()
     await this.loadRooms(home, this.calls)
     for (const room of this.rooms.slice(0, 100)) room.sendMarks()
@@ -208,7 +208,7 @@ export class MadangChat extends List implements Chat, Hub {
   /** check finds out whether the connection still answers. Phones keep dead sockets. */
   #check(): void {
     if (browser.document?.hidden) return
-    if (this.client) void this.calls.call('whoami', {}, silence).catch(() => {}) // without an answer, the connection is dropped
+    if (this.link) void this.calls.call('whoami', {}, silence).catch(() => {}) // without an answer, the connection is dropped
     else this.#connection.retry()
   }
 

@@ -1,5 +1,6 @@
 import { pause } from './events.js'
 import { browser } from './globals.js'
+import { Link } from './link.js'
 import { randomID } from './login.js'
 import { asError, ChatError } from './problem.js'
 import type { Client, Login, Options } from './types.js'
@@ -7,11 +8,14 @@ import type { Client, Login, Options } from './types.js'
 /** Handlers are what a connection reports to. */
 export interface Handlers {
   loggedIn(login: Login | null): void
-  opened(client: Client): Promise<void> // subscribes and loads; if that fails, the connection is opened again
+  namespace(): string
+  opened(link: Link): Promise<void> // subscribes and loads; if that fails, the connection is opened again
   closed(problem?: ChatError): void // with the reason if no connection was opened
   received(topic: string, payload: string): void
   loggedOut(problem: ChatError): void
 }
+
+interface Connack { properties?: { maximumPacketSize?: number | undefined } | undefined }
 
 const decoder = new TextDecoder()
 const text = (payload: unknown) => typeof payload === 'string' ? payload : decoder.decode(payload as Uint8Array)
@@ -23,7 +27,7 @@ const endedLogin = ['unauthenticated', 'token_expired', 'forbidden', 'banned']
 /** Connection keeps one MQTT connection open. After a loss it opens a new one, with a client and a client id of its own. */
 export class Connection {
   login: Login | null | undefined // null: guest
-  #client: Client | undefined
+  #link: Link | undefined
   #stopped = false
   #ended: Promise<void> | undefined
   retry = () => {} // ends a pause between two attempts
@@ -34,8 +38,8 @@ export class Connection {
     this.url = options.url ?? browser.location?.origin ?? ''
   }
 
-  /** client is the connected MQTT client, if there is one. */
-  get client(): Client | undefined { return this.#client?.connected ? this.#client : undefined }
+  /** link is the open connection, if there is one. */
+  get link(): Link | undefined { return this.#link?.client.connected ? this.#link : undefined }
 
   start(): void {
     const given = this.options.mqtt
@@ -44,16 +48,19 @@ export class Connection {
       return
     }
     // Reconnects and the login of this client belong to its owner.
-    this.#client = given
-    const opened = () => {
-      if (!this.isStopped() && given.connected) {
-        this.handlers.opened(given).catch((error: unknown) => { if (asError(error).code !== 'offline') setTimeout(opened, 2000) })
-      }
+    const opened = (connack?: Connack) => {
+      if (this.isStopped() || !given.connected) return
+      this.#open(given, connack).catch((error: unknown) => { if (asError(error).code !== 'offline') setTimeout(opened, 2000, connack) })
     }
     given.on('message', (topic: string, payload: unknown) => { if (!this.isStopped()) this.handlers.received(topic, text(payload)) })
     given.on('connect', opened)
     given.on('close', () => { if (!this.isStopped()) this.handlers.closed() })
     opened()
+  }
+
+  #open(client: Client, connack?: Connack): Promise<void> {
+    this.#link = new Link(client, () => this.handlers.namespace(), connack?.properties?.maximumPacketSize)
+    return this.handlers.opened(this.#link)
   }
 
   /** stop closes the connection and returns when that is done. */
@@ -136,10 +143,9 @@ export class Connection {
       await new Promise<void>((resolve, reject) => {
         this.drop = resolve
         client.on('message', (topic, payload) => { this.handlers.received(topic, text(payload)) })
-        client.on('connect', () => {
+        client.on('connect', connack => {
           opened = true
-          this.#client = client
-          this.handlers.opened(client).catch(reject)
+          this.#open(client, connack).catch(reject)
         })
         const failed = ({ message, code }: { message: string; code?: unknown }) => {
           if (opened) resolve()
@@ -149,8 +155,8 @@ export class Connection {
         client.on('close', () => { failed({ message: 'no connection' }) })
       })
     } finally {
-      const last = this.#client
-      this.#client = undefined
+      const last = this.#link
+      this.#link = undefined
       if (last) this.handlers.closed()
       // The DISCONNECT says that the user has left. A dead socket would take long to close.
       if (this.isStopped() && client.connected) await Promise.race([client.endAsync(), pause(500)])

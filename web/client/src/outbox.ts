@@ -1,7 +1,8 @@
+import type { Link } from './link.js'
 import { randomID } from './login.js'
-import { problemFrom, sendError } from './problem.js'
+import { problemFrom } from './problem.js'
 import type { Store } from './store.js'
-import type { Client, Problem } from './types.js'
+import type { Problem } from './types.js'
 import type { Ack, Refused } from './wire.js'
 
 /** Item is a message, edit, deletion or reaction on its way to the broker. */
@@ -21,7 +22,7 @@ export interface Content {
 }
 export const contentOf = (item: Item): Content => JSON.parse(item.payload) as Content
 
-interface Puback { properties?: { userProperties?: { seq?: string } } }
+const pathOf = ({ room, type }: Item) => ['rooms', room, 'send', type]
 
 const retried = ['slow_mode', 'rate_limited', 'no_quorum', 'storage_full', 'outcome_unknown']
 const longestSend = 10_000 // ms without an answer until the connection is checked
@@ -42,8 +43,7 @@ interface Lane { item?: Item; timer: ReturnType<typeof setTimeout> }
 export class Outbox {
   items: Item[] = []
   #store: Store | undefined
-  #client: Client | undefined
-  #namespace = ''
+  #link: Link | undefined
   readonly #lanes = new Map<string, Lane>() // by room
 
   constructor(readonly reports: Reports) {}
@@ -59,14 +59,13 @@ export class Outbox {
     for (const item of found) this.reports.changed(item)
   }
 
-  opened(client: Client, namespace: string): void {
-    this.#client = client
-    this.#namespace = namespace
+  opened(link: Link): void {
+    this.#link = link
     for (const room of new Set(this.items.map(item => item.room))) this.#next(room)
   }
 
   closed(): void {
-    this.#client = undefined
+    this.#link = undefined
     for (const room of this.#lanes.keys()) this.#free(room)
   }
 
@@ -114,7 +113,7 @@ export class Outbox {
   /** refused handles an event of me/error. An event without a cid is about the item that is being sent to its topic. */
   refused(error: Refused): void {
     const sending = [...this.#lanes.values()].map(lane => lane.item)
-    const item = sending.find(item => item && (error.cid ? item.cid === error.cid : error.topic === this.#topic(item)))
+    const item = sending.find(item => item && (error.cid ? item.cid === error.cid : error.topic === this.#link?.topic(pathOf(item))))
     if (item) this.#refuse(item, problemFrom(error))
   }
 
@@ -132,8 +131,8 @@ export class Outbox {
   }
 
   #next(room: string): void {
-    const client = this.#client
-    if (!client || this.#lanes.has(room)) return
+    const link = this.#link
+    if (!link || this.#lanes.has(room)) return
     const item = this.items.find(item => item.room === room && !item.refused && !item.follows)
     if (!item) return
     if (Date.now() - item.at > dedupeWindow) {
@@ -142,11 +141,11 @@ export class Outbox {
     }
     const lane = { item, timer: setTimeout(this.reports.silent, longestSend) }
     this.#lanes.set(room, lane)
-    client.publish(this.#topic(item), item.payload, { qos: 1 }, (error?: unknown, packet?: Puback) => {
+    link.publish(pathOf(item), item.payload, 1, (problem, puback) => {
       if (this.#lanes.get(room) !== lane) return // its answer came before, on me/ack or me/error
-      const seq = Number(packet?.properties?.userProperties?.seq ?? 0)
-      if (!error) this.acknowledged({ cid: item.cid, room, seq, ts: item.at })
-      else if (sendError(error).code === 'refused') this.#refuse(item, sendError(error))
+      const seq = Number(puback?.properties?.userProperties?.seq ?? 0)
+      if (!problem) this.acknowledged({ cid: item.cid, room, seq, ts: item.at })
+      else if (problem.code !== 'offline') this.#refuse(item, problem)
     })
   }
 
@@ -158,8 +157,6 @@ export class Outbox {
     this.#free(room)
     this.#next(room)
   }
-
-  #topic({ room, type }: Item): string { return `${this.#namespace}/rooms/${room}/send/${type}` }
 
   #remove(item: Item): void {
     this.items = this.items.filter(other => other !== item)

@@ -1,10 +1,11 @@
 import type { Calls } from './calls.js'
+import { badLevel, type Link, type Path } from './link.js'
 import { isMessage } from './log.js'
 import { contentOf, type Item, type Outbox } from './outbox.js'
 import type { People } from './people.js'
 import { Presence, type PresenceEvent } from './presence.js'
 import { Timeline } from './timeline.js'
-import type { Client, Draft, Message, Room, User, Value } from './types.js'
+import type { Draft, Message, Problem, Room, User, Value } from './types.js'
 import { Values, type StateValue } from './values.js'
 import type { Entry, Head, Listed, Removed, Mark, Meta, Receipt, Tally } from './wire.js'
 
@@ -15,8 +16,8 @@ export interface Hub {
   readonly calls: Calls
   readonly outbox: Outbox
   follow(room: string, on: boolean): void                        // subscribes to the topics of an open room
-  readonly namespace: string
-  readonly client: Client | undefined       // while connected
+  readonly link: Link | undefined                                // while connected
+  report(problem: Problem): void
   listChanged(): void
   add(answered: Listed): void                                    // lists a room that the user has joined
   put(left: Removed): void                                       // takes a room from the list
@@ -94,7 +95,7 @@ export class ChatRoom extends Timeline implements Room {
   }
 
   markRead(seq = Math.max(this.log.seen, this.listed?.head ?? 0)): void {
-    if (seq <= this.readUntil) return
+    if (!Number.isSafeInteger(seq) || seq <= this.readUntil) return
     this.#read = seq
     if (this.listed && seq >= (this.listed.last?.seq ?? 0)) this.listed = { ...this.listed, unread: 0 }
     this.#sendRead()
@@ -107,7 +108,7 @@ export class ChatRoom extends Timeline implements Room {
     this.#sendDelivered()
   }
   #sendRead(): void {
-    if (this.role && this.#read > (this.listed?.read ?? 0)) this.#publish('read', { seq: this.#read })
+    if (this.role && this.#read > (this.listed?.read ?? 0)) this.#publish(['read'], { seq: this.#read })
   }
   startTyping(): void {
     if (Date.now() - this.#typed < typingPause) return
@@ -118,7 +119,7 @@ export class ChatRoom extends Timeline implements Room {
     return { data, from: this.hub.me, at: ts, version: ver }
   }
   setLive(name: string, data: unknown): boolean {
-    return this.#publish(`live/${name}/${this.hub.me.id}`, data)
+    return this.#publish(['live', name, this.hub.me.id], data)
   }
   async join(): Promise<void> {
     await this.#call('room.join')
@@ -131,10 +132,14 @@ export class ChatRoom extends Timeline implements Room {
   invite(user: string): Promise<void> { return this.#call('room.invite', { user }) }
   #call<T>(method: string, params?: object): Promise<T> { return this.hub.calls.call(method, { room: this.id, ...params }) }
   /** publish does nothing without a connection, and returns false. MQTT.js would send the value late. */
-  #publish(topic: string, value: unknown): boolean {
-    const { client } = this.hub
-    client?.publish(`${this.hub.namespace}/rooms/${this.id}/${topic}`, value === undefined ? '' : JSON.stringify(value), { qos: 0 })
-    return !!client
+  #publish(below: Path, value: unknown): boolean {
+    const { link, me } = this.hub
+    if (!link || !me.id) return false
+    const path = ['rooms', this.id, ...below]
+    link.publish(path, value === undefined ? '' : JSON.stringify(value), 0, problem => {
+      if (problem && problem.code !== 'offline' && below[1] !== 'typing') this.hub.report(problem)
+    })
+    return !badLevel(path)
   }
 
   /** received handles a message of one of the room's topics. The path begins after the room's id. */
@@ -185,7 +190,7 @@ export class ChatRoom extends Timeline implements Room {
   #sendDelivered(): void {
     const { members = 0, last, unread = 0 } = this.listed ?? {}
     if (!last || !unread || last.seq <= this.#delivered || members > smallRoom) return
-    if (this.#publish('read', { delivered: last.seq })) this.#delivered = last.seq
+    if (this.#publish(['read'], { delivered: last.seq })) this.#delivered = last.seq
   }
   marked({ seq, unread }: Mark): void {
     if (this.listed) this.listed = { ...this.listed, read: seq, unread }
