@@ -1,10 +1,9 @@
 import { pause } from './events.js'
 import type { Link } from './link.js'
 import { ChatError, problemFrom, sendError } from './problem.js'
-import type { Failure } from './wire.js'
+import type { Reply } from './wire.js'
 
 interface Pending { resolve: (result: any) => void; reject: (error: Error) => void; timer: ReturnType<typeof setTimeout> }
-export interface Reply { id: number; ok: boolean; result?: unknown; error: Failure }
 
 const longest = 15_000 // ms; the broker answers within ten seconds
 

@@ -1,8 +1,9 @@
-import { Calls, type Reply } from './calls.js'
+import { Calls } from './calls.js'
 import { Connection } from './connection.js'
 import { pause } from './events.js'
 import { browser } from './globals.js'
 import type { Handler, Work } from './handler.js'
+import { readPacket, type Incoming } from './incoming.js'
 import { badLevel, type Link } from './link.js'
 import { List } from './list.js'
 import { rowOf } from './log.js'
@@ -14,7 +15,7 @@ import { asError, ChatError, problemFrom } from './problem.js'
 import { ChatRoom, type Hub } from './room.js'
 import { Store } from './store.js'
 import type { Chat, Message, Notice, Options, Problem, Room, User } from './types.js'
-import type { Ack, Entry, From, Gap, Home, Listed, Mark, Notified, Refused, Synced } from './wire.js'
+import type { Entry, From, Home, Listed, Notified, Refused, Synced } from './wire.js'
 
 const closingTime = 5000 // ms for messages that are still being sent
 const silence = 5000 // ms without an answer after which a connection counts as dead
@@ -46,7 +47,7 @@ export class MadangChat extends List implements Chat, Hub {
       namespace: () => this.namespace,
       opened: link => this.#opened(link),
       closed: problem => { this.#closed(problem) },
-      received: (topic, payload) => { this.#received(topic.split('/').slice(1), payload) },
+      received: (topic, payload) => { this.#received(topic, payload) },
     })
     browser.window?.addEventListener('online', this.#wake)
     browser.document?.addEventListener('visibilitychange', this.#wake)
@@ -182,20 +183,29 @@ export class MadangChat extends List implements Chat, Hub {
     for (const room of open) void room.confirmState()
   }
 
-  #received([kind, name = '', ...rest]: string[], payload: string): void {
-    const value = payload && kind !== 'rooms' ? JSON.parse(payload) as unknown : undefined
-    if (kind === 'rooms') {
-      this.known.get(name)?.received(rest, payload)
-      if (rest[0] === 'msg') this.#handler?.arrived(JSON.parse(payload) as Entry)
-    } else if (kind === 'users' && rest[0] === 'inbox') this.#noticed(value as Notified)
-    else if (kind === 'users') this.people.learn({ ...value as object, user: name })
-    else switch (name) {
-      case 'reply': this.calls.replied(value as Reply); break
-      case 'ack': this.outbox.acknowledged(value as Ack); break
-      case 'error': this.#refused(value as Refused); break
-      case 'read': this.known.get((value as Mark).room)?.marked(value as Mark); break
-      case 'rooms': this.put(value as Listed, true); break
-      case 'sync': if ((value as Gap).gap) void this.known.get((value as Gap).room)?.reload()
+  /** received must not throw: that would stop the MQTT client for good. */
+  #received(topic: string, payload: string): void {
+    try {
+      const packet = readPacket(this.namespace, topic, payload)
+      if (packet) this.#route(packet)
+    } catch (error) {
+      this.report(new ChatError('bad_payload', `A packet on ${topic} was left out: ${asError(error).title}`))
+    }
+  }
+
+  #route(packet: Incoming): void {
+    switch (packet.kind) {
+      case 'users/inbox': if (packet.owner === this.me.id || !this.me.id) this.#noticed(packet.value); break
+      case 'users/presence': this.people.learn({ ...packet.value, user: packet.owner }); break
+      case 'me/reply': this.calls.replied(packet.value); break
+      case 'me/ack': this.outbox.acknowledged(packet.value); break
+      case 'me/error': this.#refused(packet.value); break
+      case 'me/read': this.known.get(packet.value.room)?.marked(packet.value); break
+      case 'me/rooms': this.put(packet.value, true); break
+      case 'me/sync': if (packet.value.gap) this.known.get(packet.value.room)?.reload().catch(() => {}); break // it fails only without access
+      default:
+        this.known.get(packet.owner)?.received(packet)
+        if (packet.kind === 'rooms/msg') this.#handler?.arrived(packet.value)
     }
   }
 

@@ -3,6 +3,7 @@ import { pause } from './events.js'
 import { isMessage } from './log.js'
 import { asError } from './problem.js'
 import type { ChatRoom } from './room.js'
+import { isCount } from './shape.js'
 import type { Store } from './store.js'
 import type { Message, Room } from './types.js'
 import type { Entry, Synced } from './wire.js'
@@ -36,7 +37,8 @@ export class Handler {
     for (const { listed } of rooms) {
       if (!listed) continue
       const { room, head, read = head } = listed
-      const line = this.#lines.get(room) ?? this.#begin(room, isFirst ? head : this.store.get(room) as number | undefined ?? read)
+      const stored = this.store.get(room)
+      const line = this.#lines.get(room) ?? this.#begin(room, isFirst ? head : isCount(stored) ? stored : read)
       line.complete = line.tail >= head
       void this.#run(room, line)
     }

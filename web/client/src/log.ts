@@ -1,8 +1,7 @@
+import { isObject } from './shape.js'
 import type { Entry, Page } from './wire.js'
 
 export interface Reaction { emoji: string; count: number; mine: boolean }
-/** Reacted is the data of a reaction. */
-export interface Reacted { emoji: string; on?: boolean }
 
 /** Row is a message in its present form. It includes the effect of all entries up to asOf. */
 export interface Row {
@@ -107,8 +106,8 @@ export class Log {
   skip(seq: number): void { this.seen = Math.max(this.seen, seq) }
 
   /** react sets one user's reaction. */
-  react(row: Row, { emoji, on = true }: Reacted, mine: boolean): void {
-    row.reactions = withReaction(row.reactions, emoji, on, mine)
+  react(row: Row, data: unknown, mine: boolean): void {
+    row.reactions = withReaction(row.reactions, data, mine)
     this.touched(row)
   }
 
@@ -121,7 +120,7 @@ export class Log {
   }
 
   #fold(entry: Entry): void {
-    const row = this.#bySeq.get(entry.target ?? entry.reply_to ?? 0)
+    const row = this.#bySeq.get((isMessage(entry) ? entry.reply_to : entry.target) ?? 0)
     if (row && row.asOf < entry.seq) {
       row.asOf = entry.seq
       this.#change(row, entry)
@@ -146,7 +145,7 @@ export class Log {
         row.reactions = []
         break
       case 'reaction':
-        this.react(row, data as Reacted, entry.from.user === this.me())
+        this.react(row, data, entry.from.user === this.me())
         return
       default:
         row.replies++
@@ -189,8 +188,11 @@ function reactionsOf(counts: Record<string, number>, mine: string[]): Reaction[]
   return Object.entries(counts).map(([emoji, count]) => ({ emoji, count, mine: mine.some(own => plain(own) === plain(emoji)) }))
 }
 
-/** withReaction adds or removes a reaction. For a user's own reaction a repeat has no effect. */
-export function withReaction(all: readonly Reaction[], emoji: string, on: boolean, mine: boolean): readonly Reaction[] {
+/** withReaction applies the data of a reaction. For a user's own reaction a repeat has no effect. */
+export function withReaction(all: readonly Reaction[], data: unknown, mine: boolean): readonly Reaction[] {
+  if (!isObject(data) || typeof data['emoji'] !== 'string') return all // the stub of an erased reaction
+  const emoji = data['emoji']
+  const on = data['on'] !== false
   const old = all.find(reaction => plain(reaction.emoji) === plain(emoji)) ?? { emoji, count: 0, mine: false }
   if (mine && old.mine === on) return all
   const now = { ...old, count: old.count + (on ? 1 : -1), mine: mine ? on : old.mine }

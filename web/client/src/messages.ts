@@ -1,6 +1,6 @@
 import { contentOf, type Item } from './outbox.js'
 import type { People } from './people.js'
-import { rowOf, withReaction, type Reacted, type Row } from './log.js'
+import { rowOf, withReaction, type Row } from './log.js'
 import type { Message, User } from './types.js'
 import type { Entry } from './wire.js'
 
@@ -29,16 +29,14 @@ export function messageOf(row: Row, changes: readonly Item[], { me, people, read
 /** sentMessage returns a message of the outbox, or one that was just stored. */
 export function sentMessage(item: Item, changes: readonly Item[], scene: Scene): Message {
   const { room, type, at, seq = 0, problem } = item
-  const entry = { ...contentOf(item) as Entry, room, type, seq, ts: Math.floor(at), from: { user: scene.me.id } }
+  const { cid, data, reply_to, thread, mentions } = contentOf(item)
+  const entry = { cid, data, reply_to, thread, mentions, room, type, seq, ts: Math.floor(at), from: { user: scene.me.id } } as Entry
   return messageOf(rowOf(entry), changes, { ...scene, readers: [] }, { status: seq ? 'sent' : item.refused ? 'refused' : 'waiting', problem })
 }
 
 function withChange(message: Message, item: Item): Message {
   const { data } = contentOf(item)
-  if (item.type === 'reaction') {
-    const { emoji, on = true } = data as Reacted
-    return { ...message, reactions: withReaction(message.reactions, emoji, on, true) }
-  }
+  if (item.type === 'reaction') return { ...message, reactions: withReaction(message.reactions, data, true) }
   const status = item.seq ? message.status : message.status === 'refused' || item.refused ? 'refused' : 'waiting'
   const changed = { ...message, status, problem: item.problem ?? message.problem } as const
   return item.type === 'edit' ? { ...changed, data, edited: true } : { ...changed, data: {}, deleted: true, reactions: [] }

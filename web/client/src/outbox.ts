@@ -1,6 +1,7 @@
 import type { Link } from './link.js'
 import { randomID } from './login.js'
 import { problemFrom } from './problem.js'
+import { fromJSON, is, isCount, isNumber, isText, maybe, shape } from './shape.js'
 import type { Store } from './store.js'
 import type { Problem } from './types.js'
 import type { Ack, Refused } from './wire.js'
@@ -21,6 +22,13 @@ export interface Content {
   mentions?: string[] | undefined; ttl?: number | undefined
 }
 export const contentOf = (item: Item): Content => JSON.parse(item.payload) as Content
+
+/** isItem checks what is stored under the key cid. Other programs and versions share the storage. */
+function isItem(cid: string, stored: unknown): stored is Item {
+  const problem = maybe(shape({ code: isText, title: isText }))
+  return shape({ cid: is(cid), room: isText, type: isText, at: isNumber, payload: isText, follows: maybe(isText), seq: is(undefined), problem })(stored)
+    && shape({ cid: is(cid), target: maybe(isCount) })(fromJSON((stored as Item).payload))
+}
 
 const pathOf = ({ room, type }: Item) => ['rooms', room, 'send', type]
 
@@ -54,7 +62,10 @@ export class Outbox {
     this.#store = store
     for (const item of this.items) this.#save(item)
     const known = new Set(this.items.map(item => item.cid))
-    const found = store.keys().filter(cid => !known.has(cid)).map(cid => store.get(cid) as Item | undefined).filter(item => item !== undefined)
+    const found = store.keys().filter(cid => !known.has(cid)).flatMap(cid => {
+      const stored = store.get(cid)
+      return isItem(cid, stored) ? [stored] : []
+    })
     this.items = [...this.items, ...found].sort((a, b) => a.at - b.at)
     for (const item of found) this.reports.changed(item)
   }
@@ -71,7 +82,7 @@ export class Outbox {
 
   /** add stores an item before it is sent. */
   add(room: string, type: string, content: Omit<Content, 'cid'> & { cid?: string | undefined }, follows?: string): Item {
-    const cid = content.cid ?? randomID()
+    const cid = content.cid || randomID()
     const at = Math.max(Date.now(), (this.items.at(-1)?.at ?? 0) + 0.001) // keeps the order after a reload
     const item: Item = { cid, room, type, at, payload: JSON.stringify({ ...content, cid }), ...follows && { follows } }
     this.items.push(item)

@@ -1,8 +1,6 @@
 import type { People } from './people.js'
 import type { User } from './types.js'
-import type { From } from './wire.js'
-
-export type PresenceEvent = { mode: 'full'; v: number; online: From[] } | { mode: 'count' } | { mode?: undefined; v: number; event: string } & From
+import type { PresenceEvent } from './wire.js'
 
 /** Presence knows who is online in a room, and who types there. */
 export class Presence {

@@ -1,13 +1,15 @@
 import type { Calls } from './calls.js'
+import type { Incoming } from './incoming.js'
 import { badLevel, type Link, type Path } from './link.js'
 import { isMessage } from './log.js'
 import { contentOf, type Item, type Outbox } from './outbox.js'
 import type { People } from './people.js'
-import { Presence, type PresenceEvent } from './presence.js'
+import { Presence } from './presence.js'
+import { isObject } from './shape.js'
 import { Timeline } from './timeline.js'
 import type { Draft, Message, Problem, Room, User, Value } from './types.js'
-import { Values, type StateValue } from './values.js'
-import type { Entry, Head, Listed, Removed, Mark, Meta, Receipt, Tally } from './wire.js'
+import { Values } from './values.js'
+import type { Entry, Head, Listed, Removed, Mark, Meta, Tally } from './wire.js'
 
 /** Hub is what the rooms of a chat share. */
 export interface Hub {
@@ -142,24 +144,23 @@ export class ChatRoom extends Timeline implements Room {
     return !badLevel(path)
   }
 
-  /** received handles a message of one of the room's topics. The path begins after the room's id. */
-  received([kind, name = '', user = '']: string[], payload: string): void {
-    const read = () => JSON.parse(payload) as unknown
+  /** received handles a packet of one of the room's topics. */
+  received({ kind, value }: Extract<Incoming, { kind: `rooms/${string}` }>): void {
     switch (kind) {
-      case 'msg': this.#entry(read() as Entry); break
-      case 'head':
-        this.headed(read() as Head)
+      case 'rooms/msg': this.#entry(value); break
+      case 'rooms/head':
+        this.headed(value)
         this.#sendDelivered()
         return
-      case 'meta': this.#known = this.#meta = read() as Meta; break
-      case 'presence': this.#presence.changed(read() as PresenceEvent); break
-      case 'occupancy': this.#presence.counted(read() as { users: number }); break
-      case 'receipts': this.readBy(read() as Receipt); break
-      case 'tally': this.#tally(read() as Tally); break
-      case 'state': this.#values.stateChanged(read() as StateValue); break
-      case 'live':
-        if (name !== 'typing') this.#values.liveChanged(name, user, payload)
-        else if (user !== this.hub.me.id) this.#presence.typed(user, payload !== '')
+      case 'rooms/meta': this.#known = this.#meta = value; break
+      case 'rooms/presence': this.#presence.changed(value); break
+      case 'rooms/occupancy': this.#presence.counted(value); break
+      case 'rooms/receipts': this.readBy(value); break
+      case 'rooms/tally': this.#tally(value); break
+      case 'rooms/state': this.#values.stateChanged(value); break
+      case 'rooms/live':
+        if (value.name !== 'typing') this.#values.liveChanged(value.name, value.user, value.payload)
+        else if (value.user !== this.hub.me.id) this.#presence.typed(value.user, value.payload !== '')
     }
     this.notify()
   }
@@ -167,7 +168,7 @@ export class ChatRoom extends Timeline implements Room {
     this.arrived(entry)
     this.#presence.typed(entry.from.user, false)
     if (!isMessage(entry)) return
-    const { text } = entry.data as { text?: unknown }
+    const text = isObject(entry.data) && entry.data['text'] // the data of other types than text is any JSON
     this.headed({ ...entry, ...typeof text === 'string' && { text: preview(text) } })
   }
   #tally({ reactions = {} }: Tally): void {

@@ -1,5 +1,5 @@
 import { Emitter } from './events.js'
-import { Log, type Reacted, type Row } from './log.js'
+import { Log, type Row } from './log.js'
 import { messageOf, sentMessage, type Reader } from './messages.js'
 import { contentOf, type Item } from './outbox.js'
 import { ChatError } from './problem.js'
@@ -148,7 +148,7 @@ export class Timeline extends Emitter<{ change: void }> {
       if (item.type !== 'reaction') continue
       const { target = 0, data } = contentOf(item) // large rooms send totals instead of an entry
       const row = this.log.row(target)
-      if (row) this.log.react(row, data as Reacted, true)
+      if (row) this.log.react(row, data, true)
     }
     this.refresh()
   }

@@ -1,10 +1,9 @@
 import type { Calls } from './calls.js'
 import type { People } from './people.js'
 import { ChatError } from './problem.js'
+import { fromJSON } from './shape.js'
 import type { Value } from './types.js'
-import type { From } from './wire.js'
-
-export interface StateValue { key: string; ver: number; ts: number; from: From; data?: unknown; deleted?: true }
+import type { StateValue } from './wire.js'
 
 /** Values has the state keys and the live values of a room. */
 export class Values {
@@ -47,9 +46,6 @@ export class Values {
 
 /** parsed returns what a JSON payload means. Live values can be any text. */
 function parsed(payload: string): unknown {
-  try {
-    return JSON.parse(payload)
-  } catch {
-    return payload
-  }
+  const value = fromJSON(payload)
+  return value === undefined ? payload : value
 }

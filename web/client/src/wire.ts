@@ -1,4 +1,4 @@
-// Payloads of the broker, as far as the library reads them. docs/mqtt.md and docs/reference.md describe them.
+// Payloads of the broker, as far as the library reads them. docs/mqtt.md and docs/reference.md describe them; incoming.ts checks them.
 
 import type { Notice } from './types.js'
 
@@ -31,8 +31,11 @@ export interface Meta { kind: Listed['kind']; name: string; frozen: boolean; slo
 export interface Mark { room: string; seq: number; delivered: number; unread: number }
 export interface Receipt extends From { seq: number; delivered: number }
 export interface Member extends From { read?: number; delivered?: number }
+export type PresenceEvent = { mode: 'full'; v: number; online: From[] } | { mode: 'count' } | { mode?: undefined; v: number; event: string } & From
+export interface StateValue { key: string; ver: number; ts: number; from: From; data?: unknown; deleted?: true }
 
 export interface Failure { code: string; title: string; detail?: string; status: number; retry_after?: number }
+export interface Reply { id: number; ok: boolean; result?: unknown; error: Failure }
 export interface Ack { cid?: string; room: string; seq: number; ts: number }
 export interface Refused extends Failure { op: string; topic?: string; cid?: string }
 export interface Notified { seq: number; type: Notice['type']; ts: number; data: { room?: string; by?: From } }
