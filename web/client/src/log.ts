@@ -140,6 +140,7 @@ export class Log {
         row.edited = true
         break
       case 'delete':
+        if (!row.deleted) this.#uncount(row.entry)
         row.entry = { ...row.entry, data: {} }
         row.deleted = true
         row.reactions = []
@@ -151,6 +152,14 @@ export class Log {
         row.replies++
     }
     this.touched(row)
+  }
+
+  /** uncount takes a deleted reply from the number of replies to its message. */
+  #uncount({ reply_to, seq }: Entry): void {
+    const answered = this.#bySeq.get(reply_to ?? 0)
+    if (!answered || answered.entry.seq >= seq || answered.replies === 0) return
+    answered.replies--
+    this.touched(answered)
   }
 
   /** collapse removes the message that a newer one with the same key replaces. */
