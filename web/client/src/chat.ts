@@ -35,6 +35,7 @@ export class MadangChat extends List implements Chat, Hub {
   namespace: string
   #handler: Handler | undefined
   #notices: number | undefined // seq of the newest notice
+  readonly #unnamed: { room: ChatRoom; user: string; named: () => void }[] = []
   readonly #connection: Connection
   readonly #wake = () => { this.#check() } // when the page or the network returns
 
@@ -56,7 +57,26 @@ export class MadangChat extends List implements Chat, Hub {
 
   get link(): Link | undefined { return this.#connection.link }
   newRoom(id: string): ChatRoom { return new ChatRoom(id, this) }
-  direct(user: string): Room { return this.room(`dm~${[this.me.id, user].sort().join('~')}`) }
+  direct(user: string): Room {
+    const room = this.room(this.#directID(user))
+    if (!this.me.id) room.named ??= new Promise(named => { this.#unnamed.push({ room, user, named }) })
+    return room
+  }
+  #directID(user: string): string { return `dm~${[this.me.id, user].sort().join('~')}` }
+  /** nameDirectRooms gives the direct rooms their ids that were asked for before the user was known. */
+  #nameDirectRooms(): void {
+    for (const { room, user, named } of this.#unnamed.splice(0)) {
+      const id = this.#directID(user)
+      this.known.delete(room.id)
+      this.outbox.move(room.id, id)
+      if (room.isOpen) this.follow(room.id, false)
+      this.known.set(room.id = id, room)
+      if (room.isOpen) this.follow(id, true)
+      room.named = undefined
+      room.renamed()
+      named()
+    }
+  }
   async create(id: string, settings: { kind: 'public' | 'private'; name?: string }): Promise<Room> {
     this.add(await this.calls.call('room.create', { room: id, ...settings })) // its event comes within a second
     return this.room(id)
@@ -120,6 +140,7 @@ export class MadangChat extends List implements Chat, Hub {
     this.namespace = namespace
     if (this.me.id === id) return
     this.me = { id, name: id }
+    this.#nameDirectRooms()
     this.outbox.load(this.store('out'))
   }
   store(use: string): Store {
@@ -149,6 +170,7 @@ export class MadangChat extends List implements Chat, Hub {
     })
     if (!home) { // a guest, who has no rooms, and without a token another name on each connection
       this.me = this.people.learn(await this.calls.call<From>('whoami'))
+      this.#nameDirectRooms()
       online()
       return
     }
@@ -236,6 +258,7 @@ export class MadangChat extends List implements Chat, Hub {
     browser.document?.removeEventListener('visibilitychange', this.#wake)
     this.#handler?.stop()
     this.calls.end(reason)
+    for (const { named } of this.#unnamed) named() // their calls fail with the reason
     this.#closed()
     this.status = status
     if (status === 'logged-out') this.report(reason)

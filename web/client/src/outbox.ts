@@ -92,6 +92,11 @@ export class Outbox {
     return item
   }
 
+  /** move gives the items of a room to another one. */
+  move(room: string, to: string): void {
+    for (const item of this.items.filter(item => item.room === room)) this.#save(Object.assign(item, { room: to }))
+  }
+
   /** retry sends a refused item again. */
   retry(item: Item): void {
     Object.assign(item, { at: Date.now(), refused: false, problem: undefined })

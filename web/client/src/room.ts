@@ -49,7 +49,7 @@ export class ChatRoom extends Timeline implements Room {
   get name(): string { return this.peer?.name ?? (this.#known?.name || this.id) }
   get kind(): Room['kind'] { return this.#known?.kind }
   get peer(): User | undefined {
-    const user = /^dm~(.+)~(.+)$/.exec(this.id)?.slice(1).find(user => user !== this.hub.me.id)
+    const user = /^dm~(.*)~(.+)$/.exec(this.id)?.slice(1).find(user => user && user !== this.hub.me.id)
     return user === undefined ? undefined : this.hub.people.of(this.listed?.peer ?? { user })
   }
   get role(): string | undefined { return this.listed?.role }
@@ -132,7 +132,10 @@ export class ChatRoom extends Timeline implements Room {
     this.hub.put({ room: this.id, removed: true })
   }
   invite(user: string): Promise<void> { return this.#call('room.invite', { user }) }
-  #call<T>(method: string, params?: object): Promise<T> { return this.hub.calls.call(method, { room: this.id, ...params }) }
+  async #call<T>(method: string, params?: object): Promise<T> {
+    if (this.named) await this.named
+    return this.hub.calls.call(method, { room: this.id, ...params })
+  }
   /** publish does nothing without a connection, and returns false. MQTT.js would send the value late. */
   #publish(below: Path, value: unknown): boolean {
     const { link, me } = this.hub

@@ -21,8 +21,9 @@ export class Timeline extends Emitter<{ change: void }> {
   #readers = new Map<string, Reader>()
   #missed = 0
   #loading: Promise<void> = Promise.resolve()
+  named: Promise<void> | undefined // set while its id is not known: that of a direct room contains the user's own
 
-  constructor(readonly id: string, readonly hub: Hub) {
+  constructor(public id: string, readonly hub: Hub) {
     super()
     this.log = new Log(() => hub.me.id, row => { this.#built.delete(row) })
   }
@@ -92,6 +93,7 @@ export class Timeline extends Emitter<{ change: void }> {
   }
 
   async #load(where: object, put: (page: Page) => void): Promise<void> {
+    if (this.named) await this.named
     const ask = () => this.hub.calls.read<Page>('history', { room: this.id, limit: pageSize, ...where }).catch((error: unknown) => {
       if (this.id.startsWith('dm~') && error instanceof ChatError && error.code === 'not_found') return { messages: [], head: 0, more: false }
       throw error // the first message creates a direct room, other rooms have to be there

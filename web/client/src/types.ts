@@ -32,7 +32,7 @@ export interface Chat extends Events<{ change: void; notice: Notice; problem: Pr
   readonly rooms: readonly Room[]               // joined rooms, newest message first
   readonly unread: number
   room(id: string): Room                        // any room; reading a public room needs no membership
-  direct(user: string): Room                    // when `me` is known
+  direct(user: string): Room                    // its id is final when `me` is known
   create(id: string, settings: { kind: "public" | "private"; name?: string }): Promise<Room>
   find(name: string): AsyncIterable<{ id: string; name: string; members: number }>   // public rooms
   search(words: string, where?: { room?: string; from?: string }): AsyncIterable<Message>
