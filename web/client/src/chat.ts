@@ -30,14 +30,14 @@ export class MadangChat extends List implements Chat, Hub {
     changed: item => { this.known.get(item.room)?.refresh() },
     stored: item => { this.known.get(item.room)?.storedItem(item) },
     dropped: problem => { this.report(problem) },
-    silent: () => { this.#check() },
+    silent: () => { this.#wake() },
   })
   namespace: string
   #handler: Handler | undefined
   #notices: number | undefined // seq of the newest notice
   readonly #unnamed: { room: ChatRoom; user: string; named: () => void }[] = []
   readonly #connection: Connection
-  readonly #wake = () => { this.#check() } // when the page or the network returns
+  readonly #wake = () => { if (!browser.document?.hidden) this.#check() } // when the page or the network returns
 
   constructor(readonly options: Options) {
     super()
@@ -108,6 +108,7 @@ export class MadangChat extends List implements Chat, Hub {
     }
   }
   call<T = any>(method: string, params?: object): Promise<T> { return this.calls.call<T>(method, params) }
+  reconnect(): void { this.#check() }
   async close(): Promise<void> {
     const end = Date.now() + closingTime
     while ((this.link || this.status === 'connecting') && this.outbox.items.some(item => !item.refused) && Date.now() < end) await pause(20)
@@ -239,7 +240,6 @@ export class MadangChat extends List implements Chat, Hub {
 
   /** check finds out whether the connection still answers. Phones keep dead sockets. */
   #check(): void {
-    if (browser.document?.hidden) return
     if (this.link) void this.calls.call('whoami', {}, silence).catch(() => {}) // without an answer, the connection is dropped
     else this.#connection.retry()
   }
@@ -258,6 +258,7 @@ export class MadangChat extends List implements Chat, Hub {
     browser.document?.removeEventListener('visibilitychange', this.#wake)
     this.#handler?.stop()
     this.calls.end(reason)
+    this.outbox.end(reason)
     for (const { named } of this.#unnamed) named() // their calls fail with the reason
     this.#closed()
     this.status = status

@@ -1,6 +1,6 @@
 import type { Link } from './link.js'
 import { randomID } from './login.js'
-import { problemFrom } from './problem.js'
+import { ChatError, problemFrom } from './problem.js'
 import { fromJSON, is, isCount, isNumber, isText, maybe, shape } from './shape.js'
 import type { Store } from './store.js'
 import type { Problem } from './types.js'
@@ -53,12 +53,16 @@ export class Outbox {
   #store: Store | undefined
   #link: Link | undefined
   readonly #lanes = new Map<string, Lane>() // by room
+  readonly #awaited = new Map<Item, (problem?: Problem) => void>()
+  #ended: Problem | undefined
 
   constructor(readonly reports: Reports) {}
 
   /** load continues with the stored items of a user, those of closed tabs too. */
   load(store: Store): void {
-    if (this.#store && this.#store.prefix !== store.prefix) this.items = [] // they belong to another user
+    if (this.#store && this.#store.prefix !== store.prefix) { // the items belong to another user
+      for (const item of this.items.splice(0)) this.#settle(item, { code: 'closed', title: 'Another user has logged in.' })
+    }
     this.#store = store
     for (const item of this.items) this.#save(item)
     const known = new Set(this.items.map(item => item.cid))
@@ -78,6 +82,28 @@ export class Outbox {
   closed(): void {
     this.#link = undefined
     for (const room of this.#lanes.keys()) this.#free(room)
+  }
+
+  /** end fails all waits for items. The items stay in the storage. */
+  end(reason: Problem): void {
+    this.#ended = reason
+    for (const item of this.#awaited.keys()) this.#settle(item, reason)
+  }
+
+  /** outcome waits until the broker has stored an item that was just added. It fails when the item is refused. */
+  outcome(item: Item): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.#awaited.set(item, problem => {
+        if (problem) reject(new ChatError(problem.code, problem.title, problem.retryAfter))
+        else resolve()
+      })
+      if (item.refused || this.#ended) this.#settle(item, item.problem ?? this.#ended)
+    })
+  }
+
+  #settle(item: Item, problem?: Problem): void {
+    this.#awaited.get(item)?.(problem)
+    this.#awaited.delete(item)
   }
 
   /** add stores an item before it is sent. */
@@ -123,6 +149,7 @@ export class Outbox {
     item.seq = ack.seq
     this.#remove(item)
     this.reports.stored(item)
+    this.#settle(item)
     if (this.#lanes.get(item.room)?.item === item) this.#done(item.room)
   }
 
@@ -136,6 +163,7 @@ export class Outbox {
   #refuse(item: Item, problem: Problem): void {
     item.problem = problem
     item.refused = !retried.includes(problem.code)
+    if (item.refused) this.#settle(item, problem)
     if (item.refused && item.type === 'reaction') {
       this.#remove(item)
       this.reports.dropped(problem)

@@ -2,12 +2,13 @@ import type { Calls } from './calls.js'
 import type { Incoming } from './incoming.js'
 import { badLevel, type Link, type Path } from './link.js'
 import { isMessage } from './log.js'
+import { sentMessage } from './messages.js'
 import { contentOf, type Item, type Outbox } from './outbox.js'
 import type { People } from './people.js'
 import { Presence } from './presence.js'
 import { isObject } from './shape.js'
 import { Timeline } from './timeline.js'
-import type { Draft, Message, Problem, Room, User, Value } from './types.js'
+import type { Draft, Hold, Message, Problem, Room, User, Value } from './types.js'
 import { Values } from './values.js'
 import type { Entry, Head, Listed, Removed, Mark, Meta, Tally } from './wire.js'
 
@@ -37,6 +38,8 @@ export class ChatRoom extends Timeline implements Room {
   #read = 0
   #delivered = 0
   #typed = 0
+  #holds = 0
+  #held: Promise<void> | undefined // the opening by a hold; without it, the room is closed or the app has opened it
   readonly #presence: Presence
   readonly #values: Values
 
@@ -71,16 +74,41 @@ export class ChatRoom extends Timeline implements Room {
 
   override close(): void {
     super.close()
+    this.#held = undefined
     this.lost()
   }
 
+  hold(): Hold {
+    this.#holds++
+    if (!this.isOpen) this.#held = this.open()
+    const opened = this.#held ?? this.loaded
+    opened.catch(() => {}) // the caller need not wait for it
+    let released = false
+    const release = () => {
+      if (released) return
+      released = true
+      if (--this.#holds === 0 && this.#held) this.close()
+    }
+    return { opened, release }
+  }
+
   send(message: string | Draft): Message {
+    const item = this.#add(message)
+    return this.messages.find(({ key }) => key === item.cid) ?? this.#messageOf(item)
+  }
+  async post(message: string | Draft): Promise<Message> {
+    const item = this.#add(message)
+    await this.hub.outbox.outcome(item)
+    return this.#messageOf(item)
+  }
+  #add(message: string | Draft): Item {
     const { data, type = 'text', cid, replyTo, thread, mentions, ttl }: Draft = typeof message === 'string' ? { data: { text: message } } : message
     const item = this.hub.outbox.add(this.id, type, { cid, data, reply_to: replyTo, thread, mentions, ttl })
     if (this.#typed) this.setLive('typing', undefined)
     this.#typed = 0
-    return this.messages.find(({ key }) => key === item.cid) as Message
+    return item
   }
+  #messageOf(item: Item): Message { return sentMessage(item, [], { me: this.hub.me, people: this.hub.people, readers: [] }) }
   edit(message: Message, data: unknown): void { this.#change(message, 'edit', data) }
   delete(message: Message): void { this.#change(message, 'delete', {}) }
   react(message: Message, emoji: string, on: boolean): void { this.#change(message, 'reaction', { emoji, on }) }

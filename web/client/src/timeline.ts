@@ -29,6 +29,8 @@ export class Timeline extends Emitter<{ change: void }> {
   }
 
   get isLoaded(): boolean { return this.isOpen && (!this.log.hasNewer || this.log.rows.length > 0) }
+  /** loaded ends when the loads that were begun so far have. */
+  get loaded(): Promise<void> { return this.#loading }
   get hasOlder(): boolean { return this.log.hasOlder }
   get hasNewer(): boolean { return this.isOpen && this.log.hasNewer }
   get messages(): readonly Message[] { return this.#messages ??= this.#build() }

@@ -39,6 +39,7 @@ export interface Chat extends Events<{ change: void; notice: Notice; problem: Pr
   notices(): AsyncIterable<Notice>              // the inbox, newest first
   handle(work: (message: Message, room: Room) => Promise<void>): () => void          // for bots
   call<T = any>(method: string, params?: object): Promise<T>                         // any call of docs/reference.md
+  reconnect(): void                             // tries now instead of after its pause; checks an open connection
   close(): Promise<void>                        // first sends what is waiting, for up to 5 s
 }
 export interface Room extends Events<{ change: void }> {
@@ -55,7 +56,9 @@ export interface Room extends Events<{ change: void }> {
   readonly state: ReadonlyMap<string, Value>; readonly live: ReadonlyMap<string, Value>   // live: by "name/user"
   // open loads the newest messages, or those around a seq, and follows the room until close. Joined rooms count unread ones without it.
   open(around?: number): Promise<void>; older(): Promise<void>; newer(): Promise<void>; close(): void
+  hold(): Hold                                  // open for one of several components: the last release closes the room
   send(message: string | Draft): Message
+  post(message: string | Draft): Promise<Message> // send that waits until the message is stored, and fails if it is refused
   edit(message: Message, data: unknown): void; delete(message: Message): void
   react(message: Message, emoji: string, on: boolean): void
   retry(message: Message): void; discard(message: Message): void // for a refused message
@@ -76,6 +79,7 @@ export interface Message {                      // never modified; a change repl
   readonly reactions: readonly { emoji: string; count: number; mine: boolean }[]
   readonly deliveredTo: readonly User[]; readonly readBy: readonly User[]   // in rooms of at most 100 members
 }
+export interface Hold { opened: Promise<void>; release: () => void }
 export interface Draft { data: unknown; type?: string; cid?: string; replyTo?: number; thread?: number; mentions?: string[]; ttl?: number }
 export interface Value { data: any; from: User; at: number; version?: number }
 export interface User { id: string; name: string; avatar?: string }
