@@ -43,7 +43,7 @@ export class MadangChat extends List implements Chat, Hub {
     super()
     this.namespace = options.namespace ?? 'chat'
     this.#connection = new Connection(options, {
-      loggedIn: login => { if (login) this.#identify(login.user) },
+      loggedIn: login => { if (login?.user) this.#identify(login.user) },
       loggedOut: problem => { this.#end('logged-out', problem) },
       namespace: () => this.namespace,
       opened: link => this.#opened(link),

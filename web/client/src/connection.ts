@@ -1,8 +1,9 @@
 import { pause } from './events.js'
 import { browser } from './globals.js'
 import { Link } from './link.js'
-import { randomID } from './login.js'
+import { randomID, unreachable, whyRefused } from './login.js'
 import { asError, ChatError } from './problem.js'
+import { isText, maybe, shape } from './shape.js'
 import type { Client, Login, Options } from './types.js'
 
 /** Handlers are what a connection reports to. */
@@ -23,6 +24,14 @@ const text = (payload: unknown) => typeof payload === 'string' ? payload : decod
 /** Reason codes of a CONNACK that a new token can cure: bad user name or password, not authorized, banned. */
 const refusedLogin: unknown[] = [0x86, 0x87, 0x8a]
 const endedLogin = ['unauthenticated', 'token_expired', 'forbidden', 'banned']
+
+const refusedToken = new ChatError('unauthenticated', 'The server has refused the login. Check the token, or whether guests may connect.')
+
+/** checked refuses what an app's login function has returned by mistake. The broker names the user if the login does not. */
+function checked(login: Login | null | undefined): Login | null {
+  if (login === null || login && shape({ token: isText, user: maybe(isText) })(login)) return login
+  throw new ChatError('unauthenticated', 'The function login must return { user, token, expires_at }, or null for a guest.')
+}
 
 /** Connection keeps one MQTT connection open. After a loss it opens a new one, with a client and a client id of its own. */
 export class Connection {
@@ -76,7 +85,7 @@ export class Connection {
     for (let failures = 0, refused = false; !this.isStopped();) {
       const fresh = refused || !this.login || this.login.expires_at < Date.now() + 60_000
       try {
-        if (fresh) this.handlers.loggedIn(this.login = await this.#logIn())
+        if (fresh) this.handlers.loggedIn(this.login = checked(await this.#logIn()))
         refused = false
         await this.#connect()
         failures = 0
@@ -84,8 +93,9 @@ export class Connection {
         const error = asError(thrown)
         const wasRefused = endedLogin.includes(error.code)
         if (wasRefused && fresh) {
+          const why = error === refusedToken && this.login && await whyRefused(this.url, this.login.token)
           this.#stopped = true
-          this.handlers.loggedOut(error)
+          this.handlers.loggedOut(why ? new ChatError(error.code, why) : error)
           return
         }
         refused = wasRefused
@@ -147,12 +157,13 @@ export class Connection {
           opened = true
           this.#open(client, connack).catch(reject)
         })
-        const failed = ({ message, code }: { message: string; code?: unknown }) => {
+        const failed = ({ message = '', code }: { message?: string; code?: unknown }) => {
           if (opened) resolve()
-          else reject(new ChatError(refusedLogin.includes(code) ? 'unauthenticated' : 'offline', `${this.url}: ${message}`))
+          else if (refusedLogin.includes(code)) reject(refusedToken)
+          else reject(message ? new ChatError('offline', `${this.url}: ${message}`) : unreachable(this.url))
         }
         client.on('error', failed)
-        client.on('close', () => { failed({ message: 'no connection' }) })
+        client.on('close', () => { failed({}) })
       })
     } finally {
       const last = this.#link

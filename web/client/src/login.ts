@@ -1,3 +1,4 @@
+import { browser } from './globals.js'
 import { asError, ChatError, problemFrom } from './problem.js'
 import type { Accounts, Login } from './types.js'
 import type { Failure } from './wire.js'
@@ -34,12 +35,24 @@ export async function register(url: string, user: { user: string; password: stri
 /** accounts returns how people can come in, so that a page shows the right form. */
 export async function accounts(url: string): Promise<Accounts> { return (await request<{ accounts: Accounts }>(url, 'connect')).accounts }
 
+/** whyRefused asks the broker why it has refused a token, since a CONNACK only has a number. */
+export async function whyRefused(url: string, token: string): Promise<string | undefined> {
+  const problem = await request(url, 'whoami', undefined, token).then(() => undefined, asError)
+  return problem?.code === 'offline' ? undefined : problem?.title
+}
+
+/** unreachable explains a failed request or connection. A browser does not tell a refused origin from a server that is down. */
+export function unreachable(url: string): ChatError {
+  const origin = browser.location?.origin
+  const hint = origin && !url.startsWith(origin) ? `, and that listeners.web.origins has ${origin}` : ''
+  return new ChatError('offline', `${url} cannot be reached. Check the address and the network${hint}.`)
+}
+
 async function request<T>(url: string, path: string, body?: object, token?: string): Promise<T> {
-  const answer = await fetch(`${url.replace(/\/$/, '')}/api/v1/${path}`, body && {
-    method: 'POST',
-    headers: { 'Content-Type': 'application/json', ...token && { Authorization: `Bearer ${token}` } },
-    body: JSON.stringify(body),
-  })
+  const answer = await fetch(`${url.replace(/\/$/, '')}/api/v1/${path}`, {
+    headers: { ...body && { 'Content-Type': 'application/json' }, ...token && { Authorization: `Bearer ${token}` } },
+    ...body && { method: 'POST', body: JSON.stringify(body) },
+  }).catch(() => { throw unreachable(url) })
   if (answer.ok) return await answer.json() as T
   const failure = await answer.json().catch(() => null) as Failure | null // a proxy may answer with a page
   throw failure?.code ? problemFrom(failure) : new ChatError('offline', `The server answered ${answer.status}. Try again later.`)
