@@ -16,5 +16,5 @@ export function setLanguage(code: string): void {
 // explain returns the reason of a failure for the reader. The broker's own text is English and names details.
 export function explain(err: unknown): string {
   const { code, title, message } = err as { code?: string; title?: string; message?: string }
-  return texts.value.problem[code ?? 'no_answer'] ?? title ?? message ?? String(err)
+  return texts.value.problem[!code || code === 'offline' ? 'no_answer' : code] ?? title ?? message ?? String(err)
 }

@@ -70,6 +70,7 @@ export class MadangChat extends List implements Chat, Hub {
       this.known.delete(room.id)
       this.outbox.move(room.id, id)
       if (room.isOpen) this.follow(room.id, false)
+      room.list(this.known.get(id)?.listed)
       this.known.set(room.id = id, room)
       if (room.isOpen) this.follow(id, true)
       room.named = undefined

@@ -29,7 +29,8 @@ const refusedToken = new ChatError('unauthenticated', 'The server has refused th
 
 /** checked refuses what an app's login function has returned by mistake. The broker names the user if the login does not. */
 function checked(login: Login | null | undefined): Login | null {
-  if (login === null || login && shape({ token: isText, user: maybe(isText) })(login)) return login
+  if (!login) return null
+  if (shape({ token: isText, user: maybe(isText) })(login)) return login
   throw new ChatError('unauthenticated', 'The function login must return { user, token, expires_at }, or null for a guest.')
 }
 
@@ -39,7 +40,8 @@ export class Connection {
   #link: Link | undefined
   #stopped = false
   #ended: Promise<void> | undefined
-  retry = () => {} // ends a pause between two attempts
+  #hurried = false // retry was called since the last attempt began
+  #endPause = () => {}
   drop = () => {}  // closes a connection that no longer answers, and opens a new one
   readonly url: string
 
@@ -72,6 +74,12 @@ export class Connection {
     return this.handlers.opened(this.#link)
   }
 
+  /** retry ends the pause between two attempts, or leaves it out after the one that is under way. */
+  retry(): void {
+    this.#hurried = true
+    this.#endPause()
+  }
+
   /** stop closes the connection and returns when that is done. */
   async stop(): Promise<void> {
     this.#stopped = true
@@ -83,6 +91,7 @@ export class Connection {
 
   async #keepConnected(): Promise<void> {
     for (let failures = 0, refused = false; !this.isStopped();) {
+      this.#hurried = false
       const fresh = refused || !this.login || this.login.expires_at < Date.now() + 60_000
       try {
         if (fresh) this.handlers.loggedIn(this.login = checked(await this.#logIn()))
@@ -131,8 +140,8 @@ export class Connection {
 
   #pause(ms: number): Promise<void> {
     return new Promise(resolve => {
-      const timer = setTimeout(resolve, ms)
-      this.retry = () => {
+      const timer = setTimeout(resolve, this.#hurried ? 0 : ms)
+      this.#endPause = () => {
         clearTimeout(timer)
         resolve()
       }
