@@ -39,8 +39,8 @@ func TestFailedLookupOfAccessSkipsNothing(t *testing.T) {
 	}
 }
 
-// TestNothingAfterABanThatTheWorkerLacks bans a reader and stores a message before the worker is told of either. Neither a
-// sweep nor a cursor that catches up may send it.
+// TestNothingAfterABanThatTheWorkerLacks bans a reader and stores a message. The worker knows of neither. No
+// sweep may send the message, and no cursor that catches up.
 func TestNothingAfterABanThatTheWorkerLacks(t *testing.T) {
 	for name, deliver := range map[string]func(*worker, *cursor){
 		"sweep":    func(w *worker, cur *cursor) { w.beginSweep(cur.room); w.sweep() },
