@@ -75,7 +75,7 @@ func TestLargeAnswer(t *testing.T) {
 		alice := mqtttest.Dial(t, n.At(), mqtttest.Options{User: strings.Repeat("alice", 12), ClientID: "a"})
 		alice.Subscribe(chat.MsgFilter("r"))
 		chat.Fill(t, alice, "r", 0, 10)
-		chat.Collect(t, alice, "r", 1, 10) // the room is new, and she is present only when she reads it
+		chat.Collect(t, alice, "r", 1, 10)         // the room is new, and she is present only when she reads it
 		for _, limit := range []uint32{500, 250} { // the second takes only the title of the code
 			c := mqtttest.Dial(t, n.At(), taking("bob", limit))
 			c.Subscribe("chat/me/reply")
