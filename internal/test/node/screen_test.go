@@ -15,9 +15,23 @@ import (
 	"github.com/madang-chat/madang/internal/test/testcluster"
 )
 
-// screen lists what the screen of a chat app shows to ann after the events of play. Each row has a request or a topic, and
-// what its answer must contain; "…" stands for anything.
-var screen = []struct{ feature, from, want string }{
+// scene is a part of a chat app's screen. Its play makes events, and its rows say what one user sees after them.
+type scene struct {
+	user string
+	// play returns the replacements for the rows, such as the numbers of messages.
+	play func(t *testing.T, n *testcluster.Node) *strings.Replacer
+	rows []screenRow
+}
+
+// screenRow has a request or a topic, and what its answer must contain; "…" stands for anything.
+type screenRow struct{ feature, from, want string }
+
+// scenes have their own users and rooms.
+var scenes = []scene{
+	{"ann", playClub, clubRows},
+}
+
+var clubRows = []screenRow{
 	{"rooms with the newest message and the unread ones", "GET /me/home", `"rooms":[{"room":"club","kind":"private","name":"The Club"…"unread":2,…"from":{"user":"bob","name":"Bob"…"text":"tea, @ann?"`},
 	{"own name", "GET /me/home", `"user":{"user":"ann","name":"Ann"`},
 	{"unread notices", "GET /me/home", `"inbox":{"room":"inbox~ann"…"unread":2}`},
@@ -35,16 +49,17 @@ var screen = []struct{ feature, from, want string }{
 	{"private settings, as changes", "chat/me/settings", `"settings":{"theme":"dark"}`},
 }
 
-// play makes the events that the screen shows. It returns the numbers of the messages that the rows name.
-func play(t *testing.T, n *testcluster.Node) *strings.Replacer {
+// cast registers users under these names, with ids in lower case. It returns a function that makes a request as one of them and
+// returns the seq of the answer.
+func cast(t *testing.T, n *testcluster.Node, names ...string) (do func(user, line, body string) string) {
 	t.Helper()
 	tokens := map[string]string{}
-	for _, name := range []string{"Ann", "Bob", "Cat"} {
+	for _, name := range names {
 		user := strings.ToLower(name)
 		chat.MustRequest(t, n, "", "POST /users", fmt.Sprintf(`{"user":%q,"password":"x","name":%q}`, user, name))
 		tokens[user] = chat.Login(t, n, user)
 	}
-	do := func(user, line, body string) string {
+	return func(user, line, body string) string {
 		t.Helper()
 		var answer struct{ Seq uint64 }
 		if err := json.Unmarshal([]byte(chat.MustRequest(t, n, tokens[user], line, body)), &answer); err != nil {
@@ -52,6 +67,11 @@ func play(t *testing.T, n *testcluster.Node) *strings.Replacer {
 		}
 		return fmt.Sprint(answer.Seq)
 	}
+}
+
+func playClub(t *testing.T, n *testcluster.Node) *strings.Replacer {
+	t.Helper()
+	do := cast(t, n, "Ann", "Bob", "Cat")
 	do("ann", "POST /rooms", `{"room":"club","kind":"private","name":"The Club"}`)
 	do("ann", "PATCH /rooms/club", `{"attributes":{"topic":"chess"}}`)
 	do("ann", "POST /rooms/club/invite", `{"user":"bob"}`)
@@ -91,7 +111,10 @@ func TestScreen(t *testing.T) {
 	sim.Test(t, func(t *testing.T) {
 		c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
 		first, second, third := c.Nodes[0], c.Nodes[1], c.Nodes[2]
-		numbers := play(t, second)
+		var numbers []*strings.Replacer
+		for _, s := range scenes {
+			numbers = append(numbers, s.play(t, second))
+		}
 		bob := mqtttest.Dial(t, third.At(), mqtttest.Options{User: "bob", ClientID: "phone"})
 		bob.Subscribe(chat.MsgFilter("club"))
 
@@ -107,31 +130,39 @@ func TestScreen(t *testing.T) {
 					c.Forget(first)
 					c.Leader()
 				}
-				token := chat.Login(t, moment.node, "ann")
-				for _, row := range screen {
-					var got string
-					want := numbers.Replace(row.want)
-					if strings.HasPrefix(row.from, "chat/") {
-						ann := mqtttest.Dial(t, moment.node.At(), mqtttest.Options{User: "ann", ClientID: moment.device})
-						ann.Subscribe(row.from)
-						for !shows(got, want) { // other nodes report who is online after a moment
-							pk, err := ann.TryNext()
-							if err != nil {
-								t.Fatalf("%s: %s\nwant %s", row.feature, got, want)
-							}
-							got = string(pk.Payload)
-						}
-						ann.Disconnect()
-						continue
-					}
-					end := clock.Now().Add(sim.Patience) // other nodes report who is online after a moment
-					for got = ""; !shows(got, want); got = chat.MustRequest(t, moment.node, token, numbers.Replace(row.from), "") {
-						if sim.Settle(); clock.Now().After(end) {
-							t.Fatalf("%s: %s\nwant %s", row.feature, got, want)
-						}
-					}
+				for i, s := range scenes {
+					s.check(t, moment.node, moment.device, numbers[i])
 				}
 			})
 		}
 	})
+}
+
+// check opens the scene on a device.
+func (s scene) check(t *testing.T, n *testcluster.Node, device string, numbers *strings.Replacer) {
+	t.Helper()
+	token := chat.Login(t, n, s.user)
+	for _, row := range s.rows {
+		var got string
+		from, want := numbers.Replace(row.from), numbers.Replace(row.want)
+		if _, _, isRequest := strings.Cut(from, " /"); !isRequest {
+			client := mqtttest.Dial(t, n.At(), mqtttest.Options{User: s.user, ClientID: device})
+			client.Subscribe(from)
+			for !shows(got, want) { // other nodes report who is online after a moment
+				pk, err := client.TryNext()
+				if err != nil {
+					t.Fatalf("%s: %s\nwant %s", row.feature, got, want)
+				}
+				got = string(pk.Payload)
+			}
+			client.Disconnect()
+			continue
+		}
+		end := clock.Now().Add(sim.Patience) // other nodes report who is online after a moment
+		for ; !shows(got, want); got = chat.MustRequest(t, n, token, from, "") {
+			if sim.Settle(); clock.Now().After(end) {
+				t.Fatalf("%s: %s\nwant %s", row.feature, got, want)
+			}
+		}
+	}
 }
