@@ -6,15 +6,15 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// listRow is a room as all lists show it. It is read once, and of adds what belongs to one user.
+// listRow is a room as all lists show it. It is read once, and forUser adds what belongs to one user.
 type listRow struct {
-	c   *Calls
-	key storage.RoomKey
+	c    *Calls
+	room *storage.Room
 	ListedRoom
 }
 
 func (c *Calls) listRow(r *storage.Room) (*listRow, error) {
-	row := &listRow{c: c, key: r.Key, ListedRoom: ListedRoom{
+	row := &listRow{c: c, room: r, ListedRoom: ListedRoom{
 		Room: r.Key.Room, Kind: r.Kind.String(), Name: r.Name, Members: r.Members, Head: r.Head.Seq, N: r.Head.N,
 		Attributes: attributesOf(r.Attributes),
 	}}
@@ -29,15 +29,20 @@ func (c *Calls) listRow(r *storage.Room) (*listRow, error) {
 	return row, nil
 }
 
-// forUser returns the row for a user. role is "" if the user is not a member. peer is the other user of a direct room.
-func (row *listRow) forUser(id auth.Identity, role storage.Role, peer *Peer) (ListedRoom, error) {
-	out := row.ListedRoom
-	out.Role, out.Peer = role, peer
-	if role == "" {
-		return out, nil
+// forUser returns the row for a user who has the state m in the room. peer is the other user of a direct room.
+func (row *listRow) forUser(id auth.Identity, m command.Member, peer *Peer) (out ListedRoom, err error) {
+	out = row.ListedRoom
+	out.Role, out.Peer = m.Role, peer
+	x := reader{room: row.room, user: id.User, member: m}
+	if m.Role != "" {
+		var counts struct{ read, unread uint64 }
+		if x.mark, counts.unread, err = row.c.cfg.Store.Unread(row.room.Key, id.User); err != nil {
+			return out, err
+		}
+		counts.read = x.mark.Read
+		out.Read, out.Unread = &counts.read, &counts.unread
 	}
-	mark, unread, err := row.c.cfg.Store.Unread(row.key, id.User)
-	out.Read, out.Unread = &mark.Read, &unread
+	out.OwnFields, err = row.c.ownFields(&x)
 	return out, err
 }
 
@@ -89,7 +94,7 @@ func (x *RoomChange) For(id auth.Identity) (out UserRow, err error) {
 	if err != nil {
 		return out, err
 	}
-	room, err := x.row.forUser(id, m.Role, peer)
+	room, err := x.row.forUser(id, m, peer)
 	if err != nil {
 		return out, err
 	}

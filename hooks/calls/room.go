@@ -73,6 +73,8 @@ type RoomInfo struct {
 	CreatedAt int64        `json:"created_at"`
 	Role      storage.Role `json:"role,omitempty"` // the caller's; absent for a user who is not a member
 	Peer      *Peer        `json:"peer,omitempty"` // the other user of a direct room
+
+	OwnFields
 }
 
 // RoomDeleted is the result of RoomDelete.
@@ -105,7 +107,10 @@ func (c *Calls) RoomGet(ctx context.Context, id auth.Identity, in RoomInput) (Ro
 		return RoomInfo{}, err
 	}
 	reportVersion(ctx, r)
-	info := infoOf(r, role)
+	info, err := c.infoFor(r, id.User, role)
+	if err != nil {
+		return RoomInfo{}, c.StoreError(err)
+	}
 	if info.Peer, err = c.peerIn(id, r.Key); err != nil {
 		return RoomInfo{}, c.StoreError(err)
 	}

@@ -46,6 +46,8 @@ type ListedRoom struct {
 
 	Attributes map[string]json.RawMessage `json:"attributes,omitempty"`
 	Peer       *Peer                      `json:"peer,omitempty"` // the other user of a direct room
+
+	OwnFields
 }
 
 // LastMessage is the newest message of a room, shortened for lists.
@@ -130,7 +132,7 @@ type roomLister struct {
 }
 
 // add adds a room to the page. It returns false if the page is full.
-func (l *roomLister) add(r *storage.Room, role storage.Role) (bool, error) {
+func (l *roomLister) add(r *storage.Room, m command.Member) (bool, error) {
 	peer, err := l.c.peerIn(l.id, r.Key)
 	if err != nil {
 		return false, err
@@ -143,7 +145,7 @@ func (l *roomLister) add(r *storage.Room, role storage.Role) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	out, err := row.forUser(l.id, role, peer)
+	out, err := row.forUser(l.id, m, peer)
 	if err != nil {
 		return false, err
 	}
@@ -190,7 +192,7 @@ func (l *roomLister) addOwn(name string) (bool, error) {
 	if err != nil || !l.c.lists(l.id, at) { // the list is updated with a short delay
 		return true, err
 	}
-	return l.add(r, at.Role)
+	return l.add(r, at)
 }
 
 // lists reports whether a user's list has a room in which the user has the state m.
@@ -225,7 +227,7 @@ func (l *roomLister) public(in RoomsListInput) error {
 		if l.c.isBanned(l.id, m) {
 			continue
 		}
-		if more, err := l.add(r, m.Role); !more || err != nil {
+		if more, err := l.add(r, m); !more || err != nil {
 			return err
 		}
 	}
