@@ -208,10 +208,7 @@ func (c *client) decide(p *publication) (exceeded *problem.Problem) {
 		c.b.addMark(action.Mark)
 		c.SetAnswer(a, command.Result{}, nil)
 	case action.Call != nil:
-		if exceeded = c.call(action.Call, p.qos, p.correlation, p.responseTopic); exceeded != nil {
-			return exceeded
-		}
-		c.SetAnswer(a, command.Result{}, nil)
+		return c.call(a, action.Call, p.qos, p.correlation, p.responseTopic)
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/madang-chat/madang/broker/delivery"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
@@ -23,9 +24,9 @@ const (
 	callRetry   = 20 * time.Millisecond // when a call above callsAtOnce is tried again
 )
 
-// call runs an rpc and sends its answer on me/reply. Answers are sent in the order in which the calls end. While too many
-// calls run, it does nothing and returns that limit.
-func (c *client) call(in *publish.Call, qos byte, correlation []byte, responseTopic string) *problem.Problem {
+// call acknowledges the PUBLISH of an rpc, runs it and sends its answer on me/reply. Answers are sent in the order in which
+// the calls end. While too many calls run, it does nothing and returns that limit.
+func (c *client) call(ack *delivery.Answer, in *publish.Call, qos byte, correlation []byte, responseTopic string) *problem.Problem {
 	if c.calling.Add(1) > callsAtOnce {
 		c.calling.Add(-1)
 		return problem.New(problem.RateLimited, "At most %d calls may run at once.", callsAtOnce).After(callRetry)
@@ -33,6 +34,7 @@ func (c *client) call(in *publish.Call, qos byte, correlation []byte, responseTo
 	if c.replies == nil {
 		c.replies = new(calls.Replies)
 	}
+	c.SetAnswer(ack, command.Result{}, nil) // first, since the call may end the connection
 	c.running.Go(func() {
 		defer c.calling.Add(-1)
 		ctx, cancel := context.WithTimeout(c.Context, callTime)

@@ -303,6 +303,7 @@ func (c *Subscriber) Reply(answer []byte, qos byte, correlation []byte) (fits bo
 				outcome <- sent
 				return
 			}
+			c.w.answer(c) // the PUBACK of the call goes first, since the connection may end after the reply
 			outcome <- c.w.sendMe(c, topic.MeReply, answer, qos, correlation)
 		})
 		if o := <-outcome; o != windowFull {
