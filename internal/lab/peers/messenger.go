@@ -157,7 +157,7 @@ func joined(rows []row) *row {
 	for _, w := range rows[1:] {
 		all.rates = slices.Concat(all.rates, w.rates)
 	}
-	all.rates = slices.Compact(slices.Sorted(slices.Values(all.rates)))
+	all.rates = slices.Sorted(slices.Values(all.rates))
 	return &all
 }
 
