@@ -1,8 +1,6 @@
 package node
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -100,16 +98,8 @@ func TestExpiryAtOnce(t *testing.T) {
 func TestLoginByMethod(t *testing.T) {
 	t.Parallel()
 	sim.Test(t, func(t *testing.T) {
-		key := []byte(strings.Repeat("k", 32))
-		file := filepath.Join(t.TempDir(), "key")
-		if err := os.WriteFile(file, key, 0o600); err != nil {
-			t.Fatal(err)
-		}
-		n := testcluster.Start(t, testcluster.Options{Prod: true, Set: []string{"auth.jwt.hmac_secret_file=" + file}})
-		text, err := jwt.NewWithClaims(jwt.SigningMethodHS256, jwt.MapClaims{"sub": "bob", "exp": time.Now().Add(time.Hour).Unix()}).SignedString(key)
-		if err != nil {
-			t.Fatal(err)
-		}
+		n := testcluster.Start(t, testcluster.Options{Prod: true, Set: []string{issuerKey(t)}})
+		text := issued(t, jwt.MapClaims{"sub": "bob", "exp": time.Now().Add(time.Hour).Unix()})
 		for name, tc := range map[string]struct {
 			user, password, data string
 			accepted             bool

@@ -4,7 +4,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -139,20 +138,11 @@ func TestEveryRoomNeedsTheRole(t *testing.T) {
 func TestEveryRoomEndsWithARenewedToken(t *testing.T) {
 	t.Parallel()
 	sim.Test(t, func(t *testing.T) {
-		key := []byte(strings.Repeat("k", 32))
-		file := filepath.Join(t.TempDir(), "key")
-		if err := os.WriteFile(file, key, 0o600); err != nil {
-			t.Fatal(err)
-		}
 		token := func(roles ...string) string {
 			claims := jwt.MapClaims{"sub": "eve", "exp": time.Now().Add(time.Hour).Unix(), "roles": append(roles, "reader")}
-			text, err := jwt.NewWithClaims(jwt.SigningMethodHS256, claims).SignedString(key)
-			if err != nil {
-				t.Fatal(err)
-			}
-			return text
+			return issued(t, claims)
 		}
-		n := testcluster.Start(t, testcluster.Options{Set: []string{"auth.jwt.hmac_secret_file=" + file}})
+		n := testcluster.Start(t, testcluster.Options{Set: []string{issuerKey(t)}})
 		as := mqtttest.Flavour{Version: mqtttest.V5}
 		ann := chat.Caller(t, n, as, "ann")
 		chat.Call(t, ann, "room.create", `{"room":"secret","kind":"private"}`)

@@ -24,21 +24,12 @@ func TestTokenEndsAndIsRenewed(t *testing.T) {
 	t.Parallel()
 	for _, as := range mqtttest.Flavours {
 		sim.Run(t, as.String(), func(t *testing.T) {
-			key := []byte(strings.Repeat("k", 32))
-			file := filepath.Join(t.TempDir(), "key")
-			if err := os.WriteFile(file, key, 0o600); err != nil {
-				t.Fatal(err)
-			}
-			n := testcluster.Start(t, testcluster.Options{Set: []string{"auth.jwt.hmac_secret_file=" + file}})
+			n := testcluster.Start(t, testcluster.Options{Set: []string{issuerKey(t)}})
 			token := func(user string, lasts time.Duration) string {
 				t.Helper()
-				text, err := jwt.NewWithClaims(jwt.SigningMethodHS256, jwt.MapClaims{
+				return issued(t, jwt.MapClaims{
 					"sub": user, "exp": clock.Now().Add(lasts).Unix(),
-				}).SignedString(key)
-				if err != nil {
-					t.Fatal(err)
-				}
-				return text
+				})
 			}
 			o := mqtttest.Options{Flavour: as, User: "-", Password: token("bob", 30*time.Second), ClientID: as.String(), Keep: true}
 			c := mqtttest.Dial(t, n.At(), o)
@@ -93,4 +84,27 @@ func TestTokenEndsAndIsRenewed(t *testing.T) {
 			}
 		})
 	}
+}
+
+// secretOfIssuer signs the tokens of another issuer.
+var secretOfIssuer = []byte(strings.Repeat("k", 32))
+
+// issuerKey returns the setting with which a node accepts the tokens of issued.
+func issuerKey(t *testing.T) string {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "key")
+	if err := os.WriteFile(file, secretOfIssuer, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return "auth.jwt.hmac_secret_file=" + file
+}
+
+// issued returns a token of another issuer.
+func issued(t *testing.T, claims jwt.MapClaims) string {
+	t.Helper()
+	text, err := jwt.NewWithClaims(jwt.SigningMethodHS256, claims).SignedString(secretOfIssuer)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return text
 }
