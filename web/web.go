@@ -4,6 +4,7 @@ package web
 
 import (
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"crypto/sha256"
 	"embed"
@@ -20,9 +21,24 @@ import (
 // ChatPath is the address of the chat page.
 const ChatPath = "/chat/"
 
-// policy allows the pages to load their own files and to reach their own node, and nothing else.
-const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob:; connect-src 'self'; " +
-	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'"
+// closed is the content policy of a file that belongs to no page. It allows nothing.
+const closed = "default-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; " +
+	"require-trusted-types-for 'script'; trusted-types 'none'"
+
+// ownNode allows a page to load its own files and to reach its own node.
+const ownNode = "; script-src 'self'; style-src 'self'; img-src 'self' blob:; connect-src 'self'"
+
+// policies has the content policy of each page, by its directory. A new page runs no script until it has a row here.
+var policies = map[string]string{
+	ChatPath:           closed + ownNode,
+	"/examples/board/": closed + ownNode,
+}
+
+// policyOf returns the content policy of a file.
+func policyOf(name string) string {
+	dir, _ := path.Split(name)
+	return cmp.Or(policies[dir], closed)
+}
 
 //go:embed dist
 var dist embed.FS
@@ -89,7 +105,7 @@ func (p *Pages) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	h.Set("Content-Type", f.kind)
 	h.Set("Cache-Control", "no-cache") // the browser asks each time whether its copy is still the newest
-	h.Set("Content-Security-Policy", policy)
+	h.Set("Content-Security-Policy", policyOf(name))
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Referrer-Policy", "no-referrer")
 	if strings.HasPrefix(name, "/lib/") { // pages of other origins may import the library

@@ -33,7 +33,7 @@ func TestPages(t *testing.T) {
 	} {
 		w := get(t, p, path, "Accept-Encoding: gzip, br")
 		h := w.Header()
-		if w.Code != http.StatusOK || !strings.HasPrefix(h.Get("Content-Type"), kind) || h.Get("Content-Security-Policy") != policy {
+		if w.Code != http.StatusOK || !strings.HasPrefix(h.Get("Content-Type"), kind) || h.Get("Content-Security-Policy") != policyOf(path) {
 			t.Errorf("%s: %d %v", path, w.Code, h)
 		}
 		var body io.Reader = w.Body
@@ -57,6 +57,18 @@ func TestPages(t *testing.T) {
 	}
 	if shared := get(t, p, "/lib/madang-chat.js").Header().Get("Access-Control-Allow-Origin"); shared != "*" {
 		t.Errorf("pages of other origins cannot import the library: %q", shared)
+	}
+}
+
+func TestEachPageHasItsPolicy(t *testing.T) {
+	p := New()
+	for name := range p.files {
+		policy := get(t, p, name).Header().Get("Content-Security-Policy")
+		isPage := strings.HasSuffix(name, "/index.html")
+		if !strings.HasPrefix(policy, "default-src 'none'; ") || strings.Contains(policy, "unsafe") ||
+			isPage && !strings.Contains(policy, "script-src 'self';") || strings.HasPrefix(name, "/lib/") && policy != closed {
+			t.Errorf("%s has the policy %q", name, policy)
+		}
 	}
 }
 
