@@ -1,9 +1,9 @@
 // The menu of the user: name, language and logout.
 import type { Chat } from '@madang/chat'
-import { read } from './form'
-import { Icon } from './icons'
+import { read } from '../ui/form'
+import { Icon } from '../ui/icons'
 import { canNotify, isNotifying, turnNotifications } from './notify'
-import { attempt, closePopup, showPopup, toast } from './overlay'
+import { attempt, closePopup, showPopup, toast } from '../ui/overlay'
 import { isGuest, leave } from './session'
 import { setLanguage, texts } from './texts'
 

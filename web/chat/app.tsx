@@ -1,10 +1,10 @@
 // The page: the list of rooms and the open room side by side, or one of them on a phone.
 import type { Chat, Notice } from '@madang/chat'
 import { useEffect } from 'preact/hooks'
-import { useValue } from './live'
+import { useValue } from '../ui/live'
 import { LogIn, Mark } from './login'
 import { notifyOf } from './notify'
-import { Overlay, toast } from './overlay'
+import { Overlay, toast } from '../ui/overlay'
 import { RoomView } from './room'
 import { Rooms } from './rooms'
 import { go, goToMessage, openRoom } from './route'
@@ -22,7 +22,7 @@ export function App() {
   return (
     <>
       {out ? <LogIn ended={now !== null} /> : <Main chat={now} />}
-      <Overlay />
+      <Overlay chat={now} />
     </>
   )
 }

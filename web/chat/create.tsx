@@ -2,7 +2,7 @@
 import type { Chat } from '@madang/chat'
 import { useSignal } from '@preact/signals'
 import { useLayoutEffect, useRef } from 'preact/hooks'
-import { read } from './form'
+import { read } from '../ui/form'
 import { go } from './route'
 import { explain, texts } from './texts'
 

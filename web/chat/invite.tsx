@@ -2,7 +2,7 @@
 import type { Chat } from '@madang/chat'
 import { useSignal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
-import { PersonAvatar } from './avatar'
+import { PersonAvatar } from '../ui/avatar'
 import { texts } from './texts'
 
 interface Found { user: string; name?: string }

@@ -2,7 +2,7 @@
 import type { Accounts } from '@madang/chat'
 import { useSignal } from '@preact/signals'
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks'
-import { read } from './form'
+import { read } from '../ui/form'
 import { enter, enterByName, lookAround, signUp, waysIn } from './session'
 import { explain, setLanguage, texts } from './texts'
 

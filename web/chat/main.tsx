@@ -1,9 +1,9 @@
 import { render } from 'preact'
 import { App } from './app'
 import { resume } from './session'
-import './styles/base.css'
+import '../ui/styles/base.css'
 import './styles/page.css'
-import './styles/feed.css'
+import '../ui/styles/feed.css'
 
 resume()
 render(<App />, document.body)

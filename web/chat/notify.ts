@@ -2,7 +2,7 @@
 // and Android only to service workers.
 import type { Chat } from '@madang/chat'
 import { signal } from '@preact/signals'
-import { keep, kept } from './memory'
+import { keep, kept } from '../ui/memory'
 import { go } from './route'
 
 export const canNotify = 'Notification' in window && window.isSecureContext && !navigator.userAgent.includes('Android')

@@ -1,9 +1,9 @@
 // The pinned messages below the header of a room, one at a time.
 import type { Chat, Room } from '@madang/chat'
 import { useSignal } from '@preact/signals'
-import { useEarlier } from './earlier'
-import { Icon } from './icons'
-import { useChanges } from './live'
+import { useEarlier } from '../ui/earlier'
+import { Icon } from '../ui/icons'
+import { useChanges } from '../ui/live'
 import { texts } from './texts'
 
 export function Pins({ chat, room, jump }: { chat: Chat; room: Room; jump: (seq: number) => void }) {

@@ -2,15 +2,15 @@
 import type { Chat, Room } from '@madang/chat'
 import { useSignal, type Signal } from '@preact/signals'
 import { useEffect, useMemo, useRef } from 'preact/hooks'
-import { Announcer } from './announcer'
-import { RoomAvatar } from './avatar'
-import { Composer, type Intent } from './composer'
-import { Feed } from './feed'
-import { Icon, IconButton } from './icons'
-import { useChanges, useValue } from './live'
+import { Announcer } from '../ui/announcer'
+import { RoomAvatar } from '../ui/avatar'
+import { Composer, type Intent } from '../ui/composer'
+import { Feed } from '../ui/feed'
+import { Icon, IconButton } from '../ui/icons'
+import { useChanges, useValue } from '../ui/live'
 import { Members } from './members'
-import type { Actions } from './message'
-import { attempt } from './overlay'
+import type { Actions } from '../ui/message'
+import { attempt } from '../ui/overlay'
 import { Pins } from './pins'
 import { go, goToMessage, target } from './route'
 import { isGuest, isTrial, leave } from './session'
@@ -79,7 +79,7 @@ export function RoomView({ chat, room }: { chat: Chat; room: Room }) {
         <Header chat={chat} room={room} details={details} />
         {room.pinned.length > 0 && <Pins chat={chat} room={room} jump={jump} />}
         {!ready ? <div class="nothing"><p role="status">{t.loading}</p></div>
-        : messages.length ? <Feed ref={feed} actions={actions} messages={messages} language={t.code} line={line} />
+        : messages.length ? <Feed ref={feed} target={target} actions={actions} messages={messages} language={t.code} line={line} />
         : <div class="nothing"><p>{isGuest.value ? t.empty : t.emptyWrite}</p></div>}
         {isTrial.value && room.online < 2 && !room.peer && <Alone />}
         {ready && <Announcer room={room} me={me} />}

@@ -2,12 +2,13 @@
 import type { Chat, Message } from '@madang/chat'
 import { useSignal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
-import { Avatar, PersonAvatar, RoomAvatar } from './avatar'
-import { textOf } from './content'
+import { Avatar, PersonAvatar, RoomAvatar } from '../ui/avatar'
+import { textOf } from '../ui/content'
 import { go, goToMessage } from './route'
-import { isGuest, userFor } from './session'
+import { userFor } from '../ui/names'
+import { isGuest } from './session'
 import { explain, texts } from './texts'
-import { shortTime } from './time'
+import { shortTime } from '../ui/time'
 
 interface Found {
   rooms: { id: string; name: string; members: number }[]

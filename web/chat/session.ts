@@ -1,7 +1,8 @@
 // Who uses this tab, and the connection of that user.
 import { accounts, connect, logIn, logOut, register, renew, type Accounts, type Chat, type Login } from '@madang/chat'
 import { signal } from '@preact/signals'
-import { keepInTab, keptInTab } from './memory'
+import { keepInTab, keptInTab } from '../ui/memory'
+import { userFor } from '../ui/names'
 import { go, openRoom } from './route'
 import { shareLogin, type TabLogin } from './tabs'
 
@@ -35,18 +36,6 @@ async function renewed(old: TabLogin): Promise<Login | null> {
 }
 
 const isCurrent = (one: TabLogin) => login !== null && login.id === one.id
-
-const userName = /^[a-z0-9._@-]{1,60}$/
-
-// userFor returns a user name for any name of a person, always the same one. Names like 김하나 contain letters that user names
-// cannot have.
-export function userFor(name: string): string {
-  const plain = name.trim().toLowerCase().replace(/\s+/g, '.')
-  if (userName.test(plain)) return plain
-  let hash = 0xcbf29ce484222325n
-  for (const byte of new TextEncoder().encode(plain.normalize())) hash = BigInt.asUintN(64, (hash ^ BigInt(byte)) * 0x100000001b3n)
-  return `u-${hash.toString(36)}`
-}
 
 // start connects as the user whose login is given, or as a guest. The login stays in this tab only.
 function start(first: TabLogin | null): Chat {

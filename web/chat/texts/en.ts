@@ -1,8 +1,6 @@
-const plural = new Intl.PluralRules('en')
-const count = (n: number, one: string, many: string) => `${n.toLocaleString('en')} ${plural.select(n) === 'one' ? one : many}`
+import { count } from '../../ui/texts/en'
 
 export const en = {
-  code: 'en',
   otherLanguage: '한국어',
   otherLanguageCode: 'ko',
 
@@ -34,7 +32,6 @@ export const en = {
   clear: 'Clear',
   publicRooms: 'Public rooms',
   people: 'People',
-  messages: 'Messages',
   nothingFound: (words: string) => `Nothing found for “${words}”.`,
   noRooms: 'You are in no room yet.',
   findRooms: 'Look at the public rooms',
@@ -48,8 +45,6 @@ export const en = {
   roomPublic: 'Public: anybody can find it and write',
   roomPrivate: 'Private: only people who are invited',
   create: 'Create',
-  cancel: 'Cancel',
-  close: 'Close',
   join: 'Join',
   leave: 'Leave the room',
   leaveAsk: (room: string) => `Leave “${room}”?`,
@@ -64,54 +59,15 @@ export const en = {
   isOnline: 'online',
   typing: (names: readonly string[]) => names.length === 1 ? `${names[0] ?? ''} is typing` : names.length === 2 ? `${names.join(' and ')} are typing` : 'Several people are typing',
   details: 'Members and settings',
-  newMessages: 'New messages',
-  toNewest: 'To the newest message',
-  moreBelow: (n: number) => count(n, 'new message', 'new messages'),
   loading: 'Loading…',
   empty: 'No messages yet.',
   emptyWrite: 'No messages yet. Write the first one.',
   secondTab: 'To try a chat between two people, open this page in a second tab and choose another name.',
   openTab: 'Open a second tab',
-  messageFrom: (who: string, at: string) => `${who}, ${at}`,
-  said: (who: string, text: string) => `${who}: ${text}`,
-  manyNew: (n: number) => count(n, 'new message', 'new messages'),
-  edited: 'edited',
-  deletedMessage: 'This message was deleted.',
-  unknownMessage: (type: string) => `Message of the type “${type}”`,
-  earlierMessage: 'Earlier message',
   pinned: 'Pinned message',
   pinnedOf: (n: number, all: number) => `Pinned message ${n} of ${all}`,
 
-  // delivery
-  waiting: 'Waiting to be sent',
-  sent: 'Sent',
-  delivered: 'Delivered',
-  readBy: (n: number, names: readonly string[]) => n > 3 ? `Read by ${n}` : `Read by ${names.join(', ')}`,
-  refused: 'Not sent',
-  retry: 'Try again',
-  discard: 'Discard',
-
-  // actions on a message
-  react: 'React',
-  reactions: (emoji: string, n: number) => `${emoji} ${count(n, 'reaction', 'reactions')}`,
-  reply: 'Reply',
-  edit: 'Edit',
-  delete: 'Delete',
-  deleteAsk: 'Delete this message for everybody?',
-  pin: 'Pin',
-  unpin: 'Unpin',
-  copy: 'Copy the text',
-  actions: 'Actions',
-
-  // the composer
-  write: 'Write a message',
-  writeTo: (room: string) => `Message ${room}`,
-  send: 'Send',
-  emoji: 'Emoji',
-  replyingTo: (who: string) => `Reply to ${who}`,
-  editing: 'Edit message',
-  save: 'Save',
-  mention: 'People to mention',
+  // below the feed
   frozen: 'The room is frozen. Only its owners and operators can write.',
   guest: 'You are reading as a guest.',
   guestLogIn: 'Log in to write',
@@ -136,7 +92,6 @@ export const en = {
   slowOff: 'Off',
   seconds: (n: number) => `${n} s`,
   manage: (who: string) => `Manage ${who}`,
-  more: 'Show more',
 
   // notices
   invitedYou: (by: string, room: string) => `${by} invited you to ${room}`,
@@ -147,23 +102,6 @@ export const en = {
   open: 'Open',
   offline: 'No connection. You can go on writing: messages are sent when it returns.',
 
-  problem: {
-    unauthenticated: 'The user name or the password is wrong.',
-    token_expired: 'Your login has ended. Log in again.',
-    guest_read_only: 'Guests can only read here. Log in to write.',
-    not_member: 'You are not a member of this room.',
-    muted: 'You are muted in this room and cannot write at the moment.',
-    banned: 'You are banned from this room.',
-    room_frozen: 'The room is frozen. Only its owners and operators can write.',
-    slow_mode: 'The room is in slow mode. Wait a little before you write again.',
-    rate_limited: 'Too many requests. Wait a little and try again.',
-    too_large: 'The message is too long. Make it shorter.',
-    forbidden: 'You may not do this.',
-    not_found: 'This does not exist, or you may not see it.',
-    conflict: 'This name is taken. Choose another one.',
-    expired: 'This message has waited for too long. Do you still want to send it?',
-    no_answer: 'The server does not answer. Check the connection and try again.',
-  } as Record<string, string>,
   badUserName: 'A user name has up to 60 letters (a–z), digits and . _ - only.',
 }
 

@@ -1,6 +1,6 @@
+import { number } from '../../ui/texts/ko'
 import type { Texts } from './en'
 
-const number = (n: number) => n.toLocaleString('ko')
 const last = (word: string) => word.charCodeAt(word.length - 1) - 0xac00
 
 // particle chooses between the two forms of a particle: the first follows a final consonant.
@@ -11,7 +11,6 @@ function particle(word: string, closed: string, open: string): string {
 }
 
 export const ko: Texts = {
-  code: 'ko',
   otherLanguage: 'English',
   otherLanguageCode: 'en',
 
@@ -41,7 +40,6 @@ export const ko: Texts = {
   clear: '지우기',
   publicRooms: '공개 채팅방',
   people: '사람',
-  messages: '메시지',
   nothingFound: words => `‘${words}’ 검색 결과가 없습니다.`,
   noRooms: '아직 참여한 채팅방이 없습니다.',
   findRooms: '공개 채팅방 보기',
@@ -55,8 +53,6 @@ export const ko: Texts = {
   roomPublic: '공개: 누구나 찾아서 대화할 수 있어요',
   roomPrivate: '비공개: 초대받은 사람만 들어올 수 있어요',
   create: '만들기',
-  cancel: '취소',
-  close: '닫기',
   join: '참여하기',
   leave: '채팅방 나가기',
   leaveAsk: room => `‘${room}’ 채팅방에서 나갈까요?`,
@@ -70,51 +66,14 @@ export const ko: Texts = {
   isOnline: '접속 중',
   typing: names => names.length <= 2 ? `${names.join('님, ')}님이 입력 중` : '여러 명이 입력 중',
   details: '멤버와 설정',
-  newMessages: '여기부터 새 메시지',
-  toNewest: '최신 메시지로',
-  moreBelow: n => `새 메시지 ${number(n)}개`,
   loading: '불러오는 중…',
   empty: '아직 메시지가 없습니다.',
   emptyWrite: '아직 메시지가 없습니다. 첫 메시지를 보내 보세요.',
   secondTab: '둘이서 대화해 보려면 새 탭에서 이 페이지를 열고 다른 이름으로 시작하세요.',
   openTab: '새 탭 열기',
-  messageFrom: (who, at) => `${who}, ${at}`,
-  said: (who, text) => `${who}: ${text}`,
-  manyNew: n => `새 메시지 ${number(n)}개`,
-  edited: '수정됨',
-  deletedMessage: '삭제된 메시지입니다.',
-  unknownMessage: type => `‘${type}’ 형식의 메시지`,
-  earlierMessage: '이전 메시지',
   pinned: '고정된 메시지',
   pinnedOf: (n, all) => `고정된 메시지 ${n}/${all}`,
 
-  waiting: '전송 대기 중',
-  sent: '전송됨',
-  delivered: '전달됨',
-  readBy: (n, names) => n > 3 ? `${number(n)}명이 읽음` : `${names.join(', ')}님이 읽음`,
-  refused: '전송되지 않음',
-  retry: '다시 보내기',
-  discard: '삭제',
-
-  react: '공감',
-  reactions: (emoji, n) => `${emoji} 공감 ${number(n)}개`,
-  reply: '답장',
-  edit: '수정',
-  delete: '삭제',
-  deleteAsk: '모든 사람에게서 이 메시지를 삭제할까요?',
-  pin: '고정',
-  unpin: '고정 해제',
-  copy: '텍스트 복사',
-  actions: '메시지 메뉴',
-
-  write: '메시지 입력',
-  writeTo: room => `${room}에 메시지 보내기`,
-  send: '보내기',
-  emoji: '이모지',
-  replyingTo: who => `${who}님에게 답장`,
-  editing: '메시지 수정',
-  save: '저장',
-  mention: '언급할 사람',
   frozen: '채팅이 일시 중지되었습니다. 방장과 운영자만 메시지를 보낼 수 있습니다.',
   guest: '손님으로 보고 있습니다.',
   guestLogIn: '로그인하고 대화하기',
@@ -138,7 +97,6 @@ export const ko: Texts = {
   slowOff: '끔',
   seconds: n => `${n}초`,
   manage: who => `${who}님 관리`,
-  more: '더 보기',
 
   invitedYou: (by, room) => `${by}님이 ‘${room}’ 채팅방에 초대했습니다`,
   mentionedYou: (by, room) => `${by}님이 ‘${room}’에서 나를 언급했습니다`,
@@ -148,22 +106,5 @@ export const ko: Texts = {
   open: '열기',
   offline: '연결이 끊겼습니다. 계속 쓰셔도 됩니다. 다시 연결되면 전송됩니다.',
 
-  problem: {
-    unauthenticated: '아이디 또는 비밀번호가 올바르지 않습니다.',
-    token_expired: '로그인이 만료되었습니다. 다시 로그인해 주세요.',
-    guest_read_only: '손님은 읽기만 할 수 있습니다. 로그인하면 대화할 수 있어요.',
-    not_member: '이 채팅방의 멤버가 아닙니다.',
-    muted: '지금은 이 채팅방에서 메시지를 보낼 수 없습니다.',
-    banned: '이 채팅방에서 차단되었습니다.',
-    room_frozen: '채팅이 일시 중지되었습니다. 방장과 운영자만 메시지를 보낼 수 있습니다.',
-    slow_mode: '슬로 모드입니다. 잠시 후에 다시 보내 주세요.',
-    rate_limited: '요청이 너무 많습니다. 잠시 후에 다시 시도해 주세요.',
-    too_large: '메시지가 너무 깁니다. 줄여서 보내 주세요.',
-    forbidden: '권한이 없습니다.',
-    not_found: '존재하지 않거나 볼 수 없는 항목입니다.',
-    conflict: '이미 사용 중인 이름입니다. 다른 이름을 골라 주세요.',
-    expired: '너무 오래 기다린 메시지입니다. 지금 보낼까요?',
-    no_answer: '서버가 응답하지 않습니다. 연결을 확인하고 다시 시도해 주세요.',
-  },
   badUserName: '아이디에는 영문자, 숫자와 . _ - 만 쓸 수 있고, 60자까지입니다.',
 }

@@ -1,7 +1,7 @@
 import type { Chat, Room } from '@madang/chat'
 import { useSignal } from '@preact/signals'
 import { useEffect, useLayoutEffect, useMemo, useReducer, useRef } from 'preact/hooks'
-import { read } from '../../chat/form'
+import { read } from '../../ui/form'
 import { Fleet, isLocal } from './fleet'
 import { TownMap } from './map'
 import { Orders } from './order-list'

@@ -3,7 +3,7 @@ import { render } from 'preact'
 import { App } from './app'
 import { resume } from './session'
 import { t } from './texts'
-import '../../chat/styles/base.css'
+import '../../ui/styles/base.css'
 import './style.css'
 
 document.documentElement.lang = t.code

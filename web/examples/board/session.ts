@@ -1,7 +1,7 @@
 // Who uses this tab, and the room that the board shows.
 import { connect, logIn, renew, type Chat, type ChatError, type Login, type Room } from '@madang/chat'
 import { signal } from '@preact/signals'
-import { keep, keepInTab, kept, keptInTab } from '../../chat/memory'
+import { keep, keepInTab, kept, keptInTab } from '../../ui/memory'
 import { t } from './texts'
 
 // The page is two levels below the API, also if a proxy serves both under a longer path.

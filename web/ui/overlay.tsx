@@ -1,10 +1,10 @@
 // What lies above the page: small menus beside a button, questions, and short messages.
+import type { Chat } from '@madang/chat'
 import { signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import { IconButton } from './icons'
 import { useChanges } from './live'
-import { chat } from './session'
 import { explain, texts } from './texts'
 
 interface Popup { anchor: Element; label: string; content: () => ComponentChildren }
@@ -106,8 +106,8 @@ function QuestionLayer({ text, action, answer }: Question) {
   )
 }
 
-function Toasts() {
-  useChanges(chat.value)
+function Toasts({ chat }: { chat: Chat | null }) {
+  useChanges(chat)
   return (
     <div class="toasts" role="status">
       {toasts.value.map(({ key, text, action }) => (
@@ -121,12 +121,12 @@ function Toasts() {
   )
 }
 
-export function Overlay() {
+export function Overlay({ chat }: { chat: Chat | null }) {
   return (
     <>
       {popup.value && <PopupLayer key={popup.value} {...popup.value} />}
       {question.value && <QuestionLayer {...question.value} />}
-      <Toasts />
+      <Toasts chat={chat} />
     </>
   )
 }

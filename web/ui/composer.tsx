@@ -8,7 +8,7 @@ import { showEmoji } from './emoji'
 import { EnterKey } from './enter'
 import { Icon, IconButton } from './icons'
 import { draftKey, keep, kept } from './memory'
-import { userFor } from './session'
+import { userFor } from './names'
 import { texts } from './texts'
 
 // Intent is what the next message does: answer a message or change one.

@@ -1,10 +1,10 @@
 // The messages of a room. The scroller is a reversed column, so rows that are added above move nothing, in any browser.
 import type { Message } from '@madang/chat'
+import type { Signal } from '@preact/signals'
 import { Component, createRef, type ComponentChildren } from 'preact'
 import { IconButton } from './icons'
 import { Row, type Actions } from './message'
 import { attempt } from './overlay'
-import { target } from './route'
 import { texts } from './texts'
 import { isSameDay, isSameMinute } from './time'
 
@@ -13,7 +13,11 @@ const step = 100         // rows by which the part of the feed in the page moves
 const nearEnd = 40       // pixels from the newest message that still count as reading it
 const together = 5 * 60_000 // messages of one writer within this time share a name
 
+// Target is a message to which the feed scrolls.
+export interface Target { room: string; seq: number }
+
 interface Props {
+  target: Signal<Target | null> // the feed clears it on arrival
   actions: Actions
   messages: readonly Message[]
   language: string
@@ -85,7 +89,7 @@ export class Feed extends Component<Props, State> {
 
   // arrive scrolls to the message that was asked for, or at first to the first unread one.
   private arrive(): void {
-    const { actions, line, messages } = this.props
+    const { actions, line, messages, target } = this.props
     const wanted = target.peek()
     if (wanted?.room === actions.room.id) {
       const index = messages.findIndex(m => m.seq === wanted.seq)
