@@ -150,6 +150,8 @@ func (t *tx) dispatch(c command.Command) command.Result {
 		return t.trim(c)
 	case *command.ForgetCIDs:
 		return t.forgetCIDs(c)
+	case *command.SetRules:
+		return t.setRules(c)
 	case *command.Secret:
 		return t.secret(c)
 	case *command.PutUser:
@@ -233,6 +235,7 @@ type tx struct {
 	maxSpans      int
 	meta          meta
 	feed          feed
+	rules         *rulesByNamespace
 	level         int   // level whose rules apply to the batch (level.go)
 	ownBatch      bool  // the batch has one entry with one command
 	now           int64 // log time of the current entry
@@ -273,7 +276,7 @@ func (m *txMemory) reset() {
 }
 
 func (s *Store) begin() *tx {
-	t := &tx{s: s, batch: s.db.NewBatch(), meta: s.current(), feed: s.feed, level: s.level}
+	t := &tx{s: s, batch: s.db.NewBatch(), meta: s.current(), feed: s.feed, level: s.level, rules: s.rules.Load()}
 	t.txMemory, s.txMemory = s.txMemory, txMemory{}
 	t.txMemory.reset()
 	t.plain.head, t.maxSpans = s.plain.head, s.removed.freeSpans()
@@ -317,6 +320,7 @@ func (t *tx) publish() {
 		t.changed.addDraft(d)
 	}
 	s.tail.trim(t.meta.Time)
+	s.rules.Store(t.rules)
 	s.users.forget(t.changed.Users)
 	s.removed.addSpans(t.spans)
 	s.plain.add(&t.plain)

@@ -51,6 +51,7 @@ const (
 	prefixUserSettings  = 's'
 	prefixWebhook       = 'w'
 	prefixFeed          = 'x'
+	prefixRules         = 'z'
 	prefixClaim         = 'n'
 	prefixPlain         = 't'
 	prefixSearch        = search.Prefix

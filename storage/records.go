@@ -266,6 +266,9 @@ func otherRecords() []recordKind {
 		{ // K name: secret of the cluster (secret.go)
 			prefix: string(prefixSecret), owner: ofCluster, check: hasVersion(secretVersion),
 		},
+		{ // z ns 00: rules of a namespace (namespace.go)
+			prefix: string(prefixRules), owner: ofCluster, cbor: []any{Rules{}}, check: isRecord[Rules], showsNamespace: true,
+		},
 		{ // O id: item of the outbox, until the leader has proposed its follow-up (outbox.go)
 			prefix: string(prefixOutbox), owner: ofCluster, cbor: []any{outboxItem{}}, check: (*verifier).outbox, isNumbered: true,
 			deleteUser: duty{by: "followUp"}, exportUser: isDelivery,

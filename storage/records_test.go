@@ -76,6 +76,7 @@ func sample(t *testing.T, fs vfs.FS) *testLog {
 	plain := &command.PlainPublish{Topic: "t", Payload: []byte(SampleUser), QoS: 1, Retain: true, Origin: SampleUser + "/phone"}
 	for _, c := range []command.Command{
 		&command.FeedHooks{Names: []string{"h"}}, &command.Secret{Name: "k", Value: []byte("v")},
+		ruled(command.SetRules{OnForbidden: new(command.Mask)}),
 		&command.PutUser{Key: someone(SampleUser), By: user, Register: true, Hash: new("h")},
 		&command.RoomCreate{Room: r, By: user, Kind: command.Public}, &command.FeedDead{Hook: "h", ID: 1, Max: 9},
 		say(SampleRoom, "bob", "hello"), &command.Join{Room: r, By: from("bob")},

@@ -90,6 +90,7 @@ type Store struct {
 	users     userCache
 	blocked   *blockFilter // guarded like db
 	tail      tailBudget
+	rules     atomic.Pointer[rulesByNamespace]
 	tailBytes atomic.Int64 // limit of tail
 	plain     plainTail
 	blocks    plainBlocks
@@ -298,7 +299,7 @@ func (s *Store) load() error {
 	s.meta, s.feed, s.level = m, f, level
 	s.metaMu.Unlock()
 	s.chain.opened()
-	if err := errors.Join(s.loadPlain(), s.loadClaims(), s.loadBlocks()); err != nil {
+	if err := errors.Join(s.loadPlain(), s.loadClaims(), s.loadBlocks(), s.loadRules()); err != nil {
 		return err
 	}
 	return s.scanNodes(func(name string, st nodeState) { s.nodes[name] = st })

@@ -130,6 +130,11 @@ func (c *Calls) rows() []*Call {
 			Define("mod.announce", "POST /rooms/{room}/announce", auth.ScopeModerate, "Send an announcement to a room", c.Announce, Conflict, NeedsBody),
 			Define("mod.audit", "GET /rooms/{room}/audit", auth.ScopeModerate, "List the moderation actions in a room", c.Audit, Strong),
 		),
+		About("namespace",
+			Define("namespace.get", "GET /namespace", 0, "Get the rules of your namespace", c.Namespace, Strong),
+			Define("namespace.set", "PATCH /namespace", auth.ScopeAdmin, "Change rules of your namespace, as an admin",
+				c.SetNamespace, Conflict, NeedsBody),
+		),
 		About("broadcast",
 			Define("broadcast.post", "POST /broadcast", auth.ScopeBroadcast, "Send a message to all users of the namespace, as an admin or a service\n"+
 				"The body is like that of a message to a room.", c.broadcastJSON, OwnRoute, Creates, Conflict),

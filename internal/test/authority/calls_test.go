@@ -109,6 +109,8 @@ var table = []one{
 	{rpc: "blocks.add", http: "PUT /me/blocks/{user}", params: with("user", outcast), may: user, once: true},
 	{rpc: "blocks.remove", http: "DELETE /me/blocks/{user}", params: with("user", outcast), may: user, once: true},
 	{rpc: "room.search", params: with("q", "o"), may: anybody, once: true},
+	{rpc: "namespace.get", http: "GET /namespace", may: anybody, once: true},
+	{rpc: "namespace.set", http: "PATCH /namespace", params: with("on_forbidden", "mask"), may: administers, once: true},
 	{rpc: "broadcast.list", http: "GET /broadcast", may: user, once: true},
 	{rpc: "broadcast.post", http: "POST /broadcast", params: with("data", "hear"), once: true, may: func(r role, _ hall) bool {
 		return r == admin || r == alien // in their own namespace

@@ -134,6 +134,7 @@ var endsOtherRights = map[string]string{
 	"mod.slow":        "TestModeration",
 	"room.set":        "TestGuestsReachOnlyPublicRooms",
 	"keys.set":        "TestDeviceKeys",
+	"namespace.set":   "TestRulesOfNamespace",
 
 	"POST /auth/login": "TestRenewal", // replaces the renewal secret of the device
 }

@@ -177,4 +177,5 @@ var others = []string{
 	"webhooks.dead", // it lists ids; TestUserIsDeletedAsTheTableSays checks the events
 	"replay",        // it delivers as the filters do
 	"user.delete",
+	"namespace.get", "namespace.set",
 }

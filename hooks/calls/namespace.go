@@ -1,0 +1,146 @@
+package calls
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// Namespaces is the part of the store that has the rules of namespaces.
+type Namespaces interface {
+	Rules(ns string) *storage.Rules
+}
+
+// Limits for the forbidden words and links of a namespace. Both lists together fit in the answer to an rpc.
+const (
+	maxForbidden      = 10_000   // items of a list
+	maxForbiddenBytes = 96 << 10 // of a list, as JSON
+)
+
+// NamespaceInput are the params of namespace.get.
+type NamespaceInput struct{}
+
+// NamespaceRules are the rules of a namespace, with the defaults applied.
+type NamespaceRules struct {
+	CreateRooms       string `json:"create_rooms" enum:"all,admins" doc:"who may create public and private rooms"`
+	Invite            string `json:"invite" enum:"operators,members,owners" doc:"the lowest role that may invite"`
+	WriteToStrangers  string `json:"write_to_strangers" enum:"all,contacts" doc:"contacts: a new direct room needs mutual contacts"`
+	AcceptInvitations bool   `json:"accept_invitations" doc:"an invited user becomes a member only by room.join"`
+	FindUsers         string `json:"find_users" enum:"all,registered,none" doc:"which users user.search finds; none: only admins search"`
+	OnForbidden       string `json:"on_forbidden" enum:"refuse,mask" doc:"what happens to a message with a forbidden word or link"`
+
+	ForbiddenWords []string `json:"forbidden_words,omitempty" doc:"only for admins; * at an end matches the rest of a word"`
+	ForbiddenLinks []string `json:"forbidden_links,omitempty" doc:"only for admins; hosts with their subdomains, or * for all links"`
+	Admin          bool     `json:"admin,omitempty" doc:"the caller is an admin, whom the rules for rooms and invitations do not bind"`
+}
+
+// NamespaceSetInput are the params of namespace.set. nil leaves a rule unchanged.
+type NamespaceSetInput struct {
+	CreateRooms       *string `json:"create_rooms,omitempty" enum:"all,admins" doc:"who may create public and private rooms"`
+	Invite            *string `json:"invite,omitempty" enum:"operators,members,owners" doc:"the lowest role that may invite"`
+	WriteToStrangers  *string `json:"write_to_strangers,omitempty" enum:"all,contacts" doc:"contacts: a new direct room needs mutual contacts"`
+	AcceptInvitations *bool   `json:"accept_invitations,omitempty" doc:"an invited user becomes a member only by room.join"`
+	FindUsers         *string `json:"find_users,omitempty" enum:"all,registered,none" doc:"which users user.search finds; none: only admins search"`
+	OnForbidden       *string `json:"on_forbidden,omitempty" enum:"refuse,mask" doc:"what happens to a message with a forbidden word or link"`
+
+	ForbiddenWords *[]string `json:"forbidden_words,omitempty" doc:"replaces the list; * at an end matches the rest of a word"`
+	ForbiddenLinks *[]string `json:"forbidden_links,omitempty" doc:"replaces the list; hosts with their subdomains, or * for all links"`
+}
+
+// choice is a rule with named values.
+type choice struct {
+	name, byDefault string
+	others          []command.Rule
+}
+
+var (
+	createRoomsRule      = choice{"create_rooms", "all", []command.Rule{command.OnlyAdmins}}
+	inviteRule           = choice{"invite", "operators", []command.Rule{command.AllMembers, command.OnlyOwners}}
+	writeToStrangersRule = choice{"write_to_strangers", "all", []command.Rule{command.OnlyContacts}}
+	findUsersRule        = choice{"find_users", "all", []command.Rule{command.FindRegistered, command.FindNone}}
+	onForbiddenRule      = choice{"on_forbidden", "refuse", []command.Rule{command.Mask}}
+)
+
+// show returns the name of a stored value.
+func (c choice) show(r command.Rule) string { return cmp.Or(string(r), c.byDefault) }
+
+// read sets *into to the value with a name, unless the name is nil.
+func (c choice) read(name *string, into **command.Rule) error {
+	switch {
+	case name == nil:
+	case *name == c.byDefault:
+		*into = new(command.Rule)
+	case slices.Contains(c.others, command.Rule(*name)):
+		*into = new(command.Rule(*name))
+	default:
+		names := []string{c.byDefault}
+		for _, r := range c.others {
+			names = append(names, string(r))
+		}
+		return problem.New(problem.BadPayload, "%s must be %s, not %.40q.", c.name, strings.Join(names, " or "), *name)
+	}
+	return nil
+}
+
+// readList sets *into to a list of forbidden words or links, unless the list is nil.
+func readList(param string, list *[]string, into **command.List) error {
+	if list == nil {
+		return nil
+	}
+	if b, err := encode(*list); err != nil || len(*list) > maxForbidden || len(b) > maxForbiddenBytes {
+		return problem.New(problem.BadPayload, "%s must have at most %d items, and at most %d bytes as JSON.", param, maxForbidden, maxForbiddenBytes)
+	}
+	*into = &command.List{Items: *list}
+	return nil
+}
+
+// Namespace returns the rules of the caller's namespace. Only admins get the forbidden words and links.
+func (c *Calls) Namespace(_ context.Context, id auth.Identity, _ NamespaceInput) (NamespaceRules, error) {
+	r := c.cfg.Store.Rules(id.Namespace)
+	out := NamespaceRules{
+		CreateRooms: createRoomsRule.show(r.CreateRooms), Invite: inviteRule.show(r.Invite),
+		WriteToStrangers: writeToStrangersRule.show(r.WriteToStrangers), AcceptInvitations: r.AcceptInvitations,
+		FindUsers: findUsersRule.show(r.FindUsers), OnForbidden: onForbiddenRule.show(r.OnForbidden),
+	}
+	if id.Admin {
+		out.Admin, out.ForbiddenWords, out.ForbiddenLinks = true, r.ForbiddenWords, r.ForbiddenLinks
+	}
+	return out, nil
+}
+
+// SetNamespace changes rules of the caller's namespace, all or none. Only admins may do that.
+func (c *Calls) SetNamespace(ctx context.Context, id auth.Identity, in NamespaceSetInput) (NamespaceRules, error) {
+	if !id.Admin {
+		return NamespaceRules{}, problem.New(problem.Forbidden, "Only admins can change the rules of the namespace.")
+	}
+	if in == (NamespaceSetInput{}) {
+		return NamespaceRules{}, problem.New(problem.BadPayload, `There is nothing to change; give a rule, such as {"create_rooms":"admins"}.`)
+	}
+	cmd := &command.SetRules{NS: id.Namespace, By: ActorOf(id), AcceptInvitations: in.AcceptInvitations}
+	if err := errors.Join(
+		createRoomsRule.read(in.CreateRooms, &cmd.CreateRooms),
+		inviteRule.read(in.Invite, &cmd.Invite),
+		writeToStrangersRule.read(in.WriteToStrangers, &cmd.WriteToStrangers),
+		findUsersRule.read(in.FindUsers, &cmd.FindUsers),
+		onForbiddenRule.read(in.OnForbidden, &cmd.OnForbidden),
+		readList("forbidden_words", in.ForbiddenWords, &cmd.ForbiddenWords),
+		readList("forbidden_links", in.ForbiddenLinks, &cmd.ForbiddenLinks),
+	); err != nil {
+		return NamespaceRules{}, ProblemFrom(err)
+	}
+	res, err := c.Write(ctx, cmd)
+	if err != nil {
+		return NamespaceRules{}, err
+	}
+	if err := c.Settle(ctx, func() (bool, error) { return c.cfg.Store.Rules(cmd.NS).Ver >= res.Epoch, nil }); err != nil {
+		return NamespaceRules{}, c.StoreError(err)
+	}
+	return c.Namespace(ctx, id, NamespaceInput{})
+}

@@ -1,0 +1,94 @@
+package storage
+
+import (
+	"bytes"
+	"fmt"
+	"maps"
+
+	"github.com/madang-chat/madang/storage/command"
+	"github.com/madang-chat/madang/storage/kv"
+)
+
+// Rules are the rules of a namespace. The zero value has all defaults. They are shared and must not be changed.
+type Rules struct {
+	Ver uint64 `cbor:"1,keyasint"` // number of changes
+
+	CreateRooms       command.Rule `cbor:"2,keyasint,omitempty"`
+	Invite            command.Rule `cbor:"3,keyasint,omitempty"`
+	WriteToStrangers  command.Rule `cbor:"4,keyasint,omitempty"`
+	AcceptInvitations bool         `cbor:"5,keyasint,omitempty"`
+	FindUsers         command.Rule `cbor:"6,keyasint,omitempty"`
+
+	ForbiddenWords []string     `cbor:"7,keyasint,omitempty"`
+	ForbiddenLinks []string     `cbor:"8,keyasint,omitempty"`
+	OnForbidden    command.Rule `cbor:"9,keyasint,omitempty"`
+}
+
+// rulesByNamespace has the rules of all namespaces that have changed one. A batch that changes rules replaces the whole map.
+type rulesByNamespace map[string]*Rules
+
+var defaultRules Rules
+
+func (all rulesByNamespace) of(ns string) *Rules {
+	if r := all[ns]; r != nil {
+		return r
+	}
+	return &defaultRules
+}
+
+// Rules returns the rules of a namespace. It takes no lock and never reads the disk.
+func (s *Store) Rules(ns string) *Rules { return s.rules.Load().of(ns) }
+
+// loadRules reads the rules of all namespaces into memory.
+func (s *Store) loadRules() error {
+	all := rulesByNamespace{}
+	err := kv.Scan(s.db, []byte{prefixRules}, nil, func(k, v []byte) (bool, error) {
+		ns, r := string(bytes.TrimSuffix(k[1:], []byte{separator})), new(Rules)
+		if err := decodeRecord(v, r); err != nil {
+			return false, fmt.Errorf("rules of namespace %q: %w", ns, err)
+		}
+		all[ns] = r
+		return true, nil
+	})
+	s.rules.Store(&all)
+	return err
+}
+
+func (t *tx) setRules(c *command.SetRules) command.Result {
+	if !c.By.Admin {
+		return command.Result{Outcome: command.Forbidden, Detail: "only admins can change the rules of the namespace"}
+	}
+	if !c.Known() {
+		return command.Result{Outcome: command.Conflict, Detail: "unknown value of a rule"}
+	}
+	was := t.rules.of(c.NS)
+	next := *was
+	setIfGiven(&next.CreateRooms, c.CreateRooms)
+	setIfGiven(&next.Invite, c.Invite)
+	setIfGiven(&next.WriteToStrangers, c.WriteToStrangers)
+	setIfGiven(&next.AcceptInvitations, c.AcceptInvitations)
+	setIfGiven(&next.FindUsers, c.FindUsers)
+	setIfGiven(&next.OnForbidden, c.OnForbidden)
+	if c.ForbiddenWords != nil {
+		next.ForbiddenWords = c.ForbiddenWords.Items
+	}
+	if c.ForbiddenLinks != nil {
+		next.ForbiddenLinks = c.ForbiddenLinks.Items
+	}
+	if bytes.Equal(encodeRecord(&next), encodeRecord(was)) {
+		return command.Result{Present: true, Epoch: was.Ver}
+	}
+	next.Ver++
+	t.setUncached(key(prefixRules, c.NS), encodeRecord(&next))
+	all := maps.Clone(*t.rules)
+	all[c.NS] = &next
+	t.rules = &all
+	return command.Result{TS: t.now, Epoch: next.Ver}
+}
+
+// setIfGiven sets a field, unless to is nil.
+func setIfGiven[T any](field, to *T) {
+	if to != nil {
+		*field = *to
+	}
+}
