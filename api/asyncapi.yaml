@@ -35,7 +35,7 @@ channels:
     messages: {live: {$ref: "#/components/messages/live"}}
   state:
     address: "{ns}/rooms/{room}/state/{key}"
-    description: "The last value of a key, stored on all nodes. Publish data or an envelope with if_ver; an empty payload deletes the key. Subscribers get it as a retained message with version, time and writer."
+    description: "The last value of a key, stored on all nodes. Publish data or an envelope with if_ver; an empty payload deletes the key. Subscribers get it as a retained message with version, time and writer. A stored session that resumes also gets the deletions since it subscribed."
     messages:
       set: {$ref: "#/components/messages/set"}
       state: {$ref: "#/components/messages/state"}

@@ -111,6 +111,7 @@ func FuzzValues(f *testing.F) {
 	f.Add(encodeRecord(userRecord{Name: "Ann", Created: 1, Attributes: []command.Attribute{{Name: "level", Value: []byte("3")}}}))
 	f.Add([]byte{stateVersion, 3, '{', '}'})
 	f.Add([]byte{stateVersionTomb, 3, '{', '}'})
+	f.Add([]byte{stateVersionTombPos, 3, 7, '{', '}'})
 	f.Add([]byte{collapseVersion, 0, 0, 0, 0, 0, 0, 0, 1})
 	f.Add([]byte{activeVersion, 9})
 	f.Fuzz(func(t *testing.T, b []byte) {

@@ -50,6 +50,9 @@ var rulesOfLevels = map[string]string{
 	"removeName":        "TestErasureTakesAllWordsFromLevel3",
 	"repeatDeletion":    "TestErasureTakesAllWordsFromLevel3",
 
+	"beginTombstone":   "TestTombstonesHavePositionsFromLevel3",
+	"deleteTombstones": "TestTombstonesHavePositionsFromLevel3",
+
 	"checkConditionBy": "TestConditionsFromLevel3",
 
 	"endAllLogins":      "TestEndingsByLevel",

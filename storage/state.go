@@ -2,6 +2,7 @@ package storage
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"slices"
@@ -16,29 +17,34 @@ import (
 )
 
 // maxTombstones limits the tombstones of deleted keys in a room. They keep the version, so that a key that is set again
-// continues it.
+// continues it. Stored sessions get them when they resume.
 const maxTombstones = 1000
 
 const (
-	stateVersion     = 1
-	stateVersionTomb = 2
+	stateVersion        = 1
+	stateVersionTomb    = 2
+	stateVersionTombPos = 3 // from level 3 on
 )
 
 func stateKey(r RoomKey, name string) []byte { return appendName(key(prefixState, r.NS, r.Room), name) }
 
 // decodeState decodes a stored value: version, uvarint ver, the delivered JSON. The JSON of a deleted key has
-// "deleted":true.
+// "deleted":true. Version 3 has the position of the deletion after ver.
 func decodeState(b []byte) (v StateValue, err error) {
 	if b == nil {
 		return v, nil
 	}
-	v.Deleted = len(b) > 0 && b[0] == stateVersionTomb
+	v.Deleted = len(b) > 0 && (b[0] == stateVersionTomb || b[0] == stateVersionTombPos)
 	version := byte(stateVersion)
 	if v.Deleted {
-		version = stateVersionTomb
+		version = b[0]
 	}
 	r := readRecord(b, version)
-	v.Ver, v.JSON = r.Uvarint(), r.Rest
+	v.Ver = r.Uvarint()
+	if version == stateVersionTombPos {
+		v.deletedPos = r.Uvarint()
+	}
+	v.JSON = r.Rest
 	if r.Bad || len(r.Rest) == 0 {
 		return v, fmt.Errorf("%w: state key", r.Fault(ErrEntry))
 	}
@@ -109,7 +115,7 @@ func (t *tx) setState(c *command.SetState) command.Result {
 		if d.settings.Tombs > maxTombstones {
 			t.deleteTombstones(d)
 		}
-		t.set(k, append(binary.AppendUvarint([]byte{stateVersionTomb}, ver), b...))
+		t.set(k, append(t.beginTombstone(ver), b...))
 	}
 	by := StateWriter{}
 	if c.Session != "" {
@@ -119,16 +125,39 @@ func (t *tx) setState(c *command.SetState) command.Result {
 	return command.Result{Seq: d.head.Seq, TS: ts, Epoch: ver}
 }
 
-// deleteTombstones deletes all tombstones of a room. The count remains 1 for the key being deleted, which is written
-// afterwards.
+// beginTombstone returns a stored tombstone without its JSON. From level 3 on a deletion takes a position, which orders it
+// among the subscriptions of stored sessions.
+func (t *tx) beginTombstone(ver uint64) []byte {
+	if t.level < 3 {
+		return binary.AppendUvarint([]byte{stateVersionTomb}, ver)
+	}
+	t.meta.Pos++
+	return binary.AppendUvarint(binary.AppendUvarint([]byte{stateVersionTombPos}, ver), t.meta.Pos)
+}
+
+// deleteTombstones deletes the older half of a room's tombstones, and all of them below level 3. The count includes the key
+// being deleted, which is written afterwards.
 func (t *tx) deleteTombstones(d *draft) {
-	d.changeSettings().Tombs = 1
+	var all []StateValue
 	prefix := key(prefixState, d.key.NS, d.key.Room)
 	t.eachKey(prefix, kv.End(prefix), func(k, b []byte) {
-		if b[0] == stateVersionTomb {
-			t.del(k)
+		if v, err := decodeState(b); err != nil {
+			t.fail(fmt.Errorf("room %q, %w %q", d.key.Room, err, k))
+		} else if v.Deleted {
+			all = append(all, StateValue{Key: string(k[len(prefix):]), deletedPos: v.deletedPos})
 		}
 	})
+	kept := 0
+	if t.level >= 3 {
+		kept = min(len(all), maxTombstones/2)
+		slices.SortFunc(all, func(a, b StateValue) int {
+			return cmp.Or(cmp.Compare(a.deletedPos, b.deletedPos), strings.Compare(a.Key, b.Key))
+		})
+	}
+	for _, v := range all[:len(all)-kept] {
+		t.del(stateKey(d.key, v.Key))
+	}
+	d.changeSettings().Tombs = uint64(kept) + 1
 }
 
 // countState updates the room's numbers of set keys and of tombstones.
@@ -177,6 +206,13 @@ type StateValue struct {
 	Ver     uint64
 	JSON    []byte
 	Deleted bool
+
+	deletedPos uint64 // position of the deletion; 0 = it was before level 3
+}
+
+// DeletedAfter reports whether the key was deleted after a position. A deletion from before level 3 always counts as later.
+func (v *StateValue) DeletedAfter(pos uint64) bool {
+	return v.Deleted && (v.deletedPos == 0 || v.deletedPos > pos)
 }
 
 // State returns the value of a state key. It is nil if the key was never set, or if its tombstone was removed.

@@ -134,3 +134,28 @@ func TestStateKeysAreLimited(t *testing.T) {
 		t.Errorf("%d keys are listed after the first, %v", n, err)
 	}
 }
+
+func TestTombstonesHavePositionsFromLevel3(t *testing.T) {
+	for level, want := range map[int]int{2: 1, 3: maxTombstones/2 + 1} {
+		l := moderated(t, command.Public)
+		l.raise(level)
+		var cmds []command.Command
+		for i := maxTombstones; i > 0; i-- {
+			cmds = append(cmds, set("mia", fmt.Sprint("t", i), `1`), set("mia", fmt.Sprint("t", i), ""))
+		}
+		l.as("a", cmds...)
+		before := l.s.Pos()
+		l.as("a", set("mia", "t0", `1`), set("mia", "t0", ""))
+		left := map[string]StateValue{}
+		err := l.s.States(room("r"), "", true, func(v StateValue) bool { left[v.Key] = v; return true })
+		if r, _ := l.s.Room(room("r")); err != nil || len(left) != want || r.Tombs != uint64(want) {
+			t.Errorf("level %d: %d tombstones are stored and %d counted, want %d: %v", level, len(left), r.Tombs, want, err)
+		}
+		for i := range want {
+			v := left[fmt.Sprint("t", i)]
+			if !v.Deleted || v.DeletedAfter(before) != (i == 0) || v.DeletedAfter(l.s.Pos()) != (level == 2) {
+				t.Fatalf("level %d: tombstone %d is %+v, at position %d", level, i, v, before)
+			}
+		}
+	}
+}

@@ -54,9 +54,10 @@ func (w *worker) resume(c *Subscriber, sess *storage.Session) {
 				w.sendUsers(c, s)
 				w.settingsDue(c, s, settings)
 			}
+			w.sendDeletedStates(c, subs)
 			c.resuming = nil
 			if includesAllRooms(c.subs) {
-				w.readAllRooms(c, c.allRoomsFrom, nil)
+				w.readAllRooms(c, c.allRoomsFrom, func() { w.sendDeletedStates(c, subs) })
 			}
 			w.serve(c)
 		})

@@ -121,29 +121,81 @@ const (
 
 // stateScan is how far a cursor has received the state of its room.
 type stateScan struct {
-	after    string
-	of       *Subscription // nil: all filters of the cursor
-	retained bool          // sent as retained, without deleted keys
-	reading  bool
-	newer    map[string]struct{} // keys sent during the read of a page, which may contain their old values
-	again    bool                // afterwards scan once more from the start, not as retained
+	after   string
+	of      *Subscription // it gets the values as retained; nil: all filters of the cursor get them, not as retained
+	deleted deletions
+	reading bool
+	newer   map[string]struct{} // keys sent during the read of a page, which may contain their old values
+	next    *stateScan          // follows this one
+}
+
+// deletions says which deleted keys a scan sends. The zero value sends none.
+type deletions struct {
+	all     bool
+	resumed []*Subscription // of a stored session; each takes the deletions since it began
+}
+
+func (d *deletions) add(more deletions) {
+	d.all = d.all || more.all
+	if more.resumed != nil {
+		d.resumed = more.resumed
+	}
+}
+
+func (d *deletions) isEmpty() bool { return !d.all && d.resumed == nil }
+
+// takes reports whether the scan sends a value or a tombstone to the cursor.
+func (scan *stateScan) takes(cur *cursor, v *storage.StateValue) bool {
+	k := cur.room.key
+	switch {
+	case v.Deleted:
+		missed := func(s *Subscription) bool { return v.DeletedAfter(s.pos) && s.takesState(k, v.Key, false) }
+		return cur.takesState(v.Key, false) && (scan.deleted.all || slices.ContainsFunc(scan.deleted.resumed, missed))
+	case scan.of != nil:
+		return slices.Contains(cur.filters, scan.of) && scan.of.takesState(k, v.Key, false)
+	}
+	return cur.takesState(v.Key, false)
 }
 
 // sendStates begins to send the state of a room. With s, the new subscription s gets it as retained. Without s, the
-// cursor gets all state that its filters cover.
+// cursor gets all state that its filters cover, with the deleted keys.
 func (w *worker) sendStates(cur *cursor, s *Subscription) {
+	w.scanStates(cur, s, deletions{all: s == nil})
+}
+
+// sendDeletedStates sends a resumed session the keys that were deleted since its stored subscriptions began. The position of
+// the session cannot narrow that: state has QoS 0, so a broken connection loses deletions before the broker notices its end.
+func (w *worker) sendDeletedStates(c *Subscriber, stored []*Subscription) {
+	for _, cur := range c.cursors.All() {
+		if cur.values&valueState == 0 {
+			continue
+		}
+		if st := cur.room.state(); st != nil && st.Tombs > 0 {
+			w.scanStates(cur, nil, deletions{resumed: stored})
+		}
+	}
+}
+
+// scanStates starts a scan of a room's state, unless memory shows that it would find nothing.
+func (w *worker) scanStates(cur *cursor, of *Subscription, deleted deletions) {
 	if cur.noAccess || cur.values&valueState == 0 {
 		return
 	}
-	if st := cur.room.state(); st == nil || s != nil && st.States == 0 {
+	if st := cur.room.state(); st == nil || st.States == 0 && (st.Tombs == 0 || deleted.isEmpty()) {
 		return
 	}
-	if cur.detail().scan != nil { // the running scan continues, so that it ends; a second scan follows
-		cur.change().scan.again = true
-		return
+	switch scan := cur.detail().scan; {
+	case scan == nil:
+		cur.change().scan = &stateScan{of: of, deleted: deleted}
+		w.queuePending(cur)
+	case deleted.resumed != nil && scan.after == "" && !scan.reading: // it has not begun, and can include them
+		scan.deleted.add(deleted)
+	default: // the running scan continues, so that it ends
+		if scan.next == nil {
+			scan.next = new(stateScan)
+		}
+		scan.next.deleted.add(deleted)
 	}
-	cur.change().scan = &stateScan{of: s, retained: s != nil}
-	w.queuePending(cur)
 }
 
 // sendPendingStates sends a cursor the pending state of its room. It returns false when the client's socket is full.
@@ -174,11 +226,11 @@ func (w *worker) sendPendingStates(cur *cursor) bool {
 // readStates reads the next page of a room's state outside the worker, and sends it.
 func (w *worker) readStates(cur *cursor, scan *stateScan) {
 	scan.reading, scan.newer = true, nil
-	k, after := cur.room.key, scan.after
+	k, after, deleted := cur.room.key, scan.after, !scan.deleted.isEmpty()
 	w.p.read(func() {
 		var page []storage.StateValue
 		bytes, done := 0, true
-		err := w.p.cfg.Store.States(k, after, !scan.retained, func(v storage.StateValue) bool {
+		err := w.p.cfg.Store.States(k, after, deleted, func(v storage.StateValue) bool {
 			page = append(page, v)
 			bytes += len(v.JSON)
 			done = len(page) < statesPage && bytes < statesBytes
@@ -195,19 +247,15 @@ func (w *worker) readStates(cur *cursor, scan *stateScan) {
 			for i := range page {
 				v := &page[i]
 				scan.after = v.Key
-				takes := cur.takesState(v.Key, false)
-				if scan.of != nil {
-					takes = slices.Contains(cur.filters, scan.of) && scan.of.Filter.MatchState(k.NS, k.Room, v.Key)
-				}
-				if _, old := scan.newer[v.Key]; takes && !old && !cur.noAccess {
-					w.sendState(cur, v, scan.retained, false)
+				if _, old := scan.newer[v.Key]; !old && !cur.noAccess && scan.takes(cur, v) {
+					w.sendState(cur, v, scan.of != nil && !v.Deleted, false)
 				}
 			}
 			if done {
 				cur.change().scan = nil
 				cur.shrink()
-				if scan.again {
-					w.sendStates(cur, nil)
+				if scan.next != nil {
+					w.scanStates(cur, nil, scan.next.deleted)
 				}
 				return
 			}
