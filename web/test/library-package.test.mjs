@@ -1,32 +1,22 @@
 // The npm package of the client library, as an app installs it: its types, its README's examples and its size.
 import assert from 'node:assert/strict'
-import { execFile, spawn } from 'node:child_process'
-import { mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
+import { spawn } from 'node:child_process'
+import { readFile, rm, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
-import { promisify } from 'node:util'
 import { gzipSync } from 'node:zlib'
 import { launch } from './browser.mjs'
 import { start } from './madang.mjs'
+import { blocks, newProject, run, web } from './package.mjs'
 import { until } from './until.mjs'
 
-const run = promisify(execFile)
-const web = new URL('..', import.meta.url).pathname
 const client = join(web, 'client')
 const readme = await readFile(join(client, 'README.md'), 'utf8')
-const examples = (language) => [...readme.matchAll(new RegExp('```' + language + '\\n(.*?)```', 'gs'))].map(([, code]) => code)
+const examples = (language) => blocks(readme, language)
 
 let app // an empty project with the package
-before(async () => {
-  app = await mkdtemp(join(tmpdir(), 'madang-app-'))
-  const { stdout } = await run('npm', ['pack', '--silent', '--pack-destination', app], { cwd: client })
-  await writeFile(join(app, 'package.json'), '{"name":"app","private":true,"type":"module"}')
-  // MQTT.js comes from the lock file of this repository, so that the test does not depend on a registry.
-  await run('npm', ['install', '--no-audit', '--no-fund', '--offline', '--legacy-peer-deps', join(app, stdout.trim().split('\n').at(-1))], { cwd: app })
-  await symlink(join(web, 'node_modules/mqtt'), join(app, 'node_modules/mqtt'))
-})
+before(async () => { app = await newProject(['mqtt']) })
 after(() => rm(app, { recursive: true, force: true }))
 
 test('the package has a licence, and types for programs', async () => {

@@ -1,0 +1,27 @@
+// npm pack in a fresh clone, where nothing is installed or built.
+import assert from 'node:assert/strict'
+import { cp, mkdtemp, readFile, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { basename, join } from 'node:path'
+import { test } from 'node:test'
+import { newProject, run, web } from './package.mjs'
+
+test('a fresh clone packs a package with a version, and with all its entries', async (t) => {
+  const clone = await mkdtemp(join(tmpdir(), 'madang-clone-'))
+  t.after(() => rm(clone, { recursive: true, force: true }))
+  await cp(web, clone, { recursive: true, filter: (path) => !['node_modules', 'dist'].includes(basename(path)) })
+
+  const project = await newProject(['mqtt', 'react'], join(clone, 'client'))
+  t.after(() => rm(project, { recursive: true, force: true }))
+  const installed = join(project, 'node_modules/@madang/chat')
+  const { version, exports } = JSON.parse(await readFile(join(installed, 'package.json'), 'utf8'))
+  assert.match(version, /^\d+\.\d+\.\d+$/)
+  assert.notEqual(version, '0.0.0')
+
+  for (const [entry, { types }] of Object.entries(exports)) {
+    assert.match(await readFile(join(installed, types), 'utf8'), /^export /m)
+    const program = `console.log(Object.keys(await import('${join('@madang/chat', entry)}')).join())`
+    const { stdout } = await run(process.execPath, ['--input-type=module', '--eval', program], { cwd: project })
+    assert.match(stdout, /connect|useChat/)
+  }
+})
