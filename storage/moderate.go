@@ -247,12 +247,20 @@ func (t *tx) checkRestricted(d *draft, m command.Member) command.Result {
 	return command.Result{Outcome: command.Limit, Detail: fmt.Sprintf("%d users are muted or banned here, which is the limit; unmute or unban some first", maxRestricted)}
 }
 
+// setRestriction stores a changed mute or ban. The devices of a member get the room on me/rooms again.
+func (t *tx) setRestriction(d *draft, user string, m command.Member) {
+	t.setMember(d, user, m)
+	if m.Role != "" {
+		t.changed.list(d.key, user)
+	}
+}
+
 func (t *tx) mute(d *draft, c *command.Moderate, m command.Member) (*actResult, command.Result) {
 	if r := t.checkRestricted(d, m); r.Outcome != command.Done {
 		return nil, r
 	}
 	m.Muted = t.endTime(c.Seconds)
-	t.setMember(d, c.User, m)
+	t.setRestriction(d, c.User, m)
 	return &actResult{extra: untilJSON(m.Muted), until: m.Muted}, command.Result{}
 }
 
@@ -261,7 +269,7 @@ func (t *tx) unmute(d *draft, c *command.Moderate, m command.Member) (*actResult
 		return nil, command.Result{}
 	}
 	m.Muted = 0
-	t.setMember(d, c.User, m)
+	t.setRestriction(d, c.User, m)
 	return &actResult{}, command.Result{}
 }
 
@@ -272,8 +280,7 @@ func (t *tx) ban(d *draft, c *command.Moderate, m command.Member) (*actResult, c
 	until := t.endTime(c.Seconds)
 	if d.settings.Kind == command.Direct { // its two users stay members
 		m.Banned = until
-		t.setMember(d, c.User, m)
-		t.changed.list(d.key, c.User)
+		t.setRestriction(d, c.User, m)
 		return &actResult{extra: untilJSON(until), until: until}, command.Result{}
 	}
 	return &actResult{extra: untilJSON(until), until: until, after: func(e *Entry) uint64 {
@@ -288,10 +295,7 @@ func (t *tx) unban(d *draft, c *command.Moderate, m command.Member) (*actResult,
 		return nil, command.Result{}
 	}
 	m.Banned = 0
-	t.setMember(d, c.User, m)
-	if m.Role != "" { // in a direct room
-		t.changed.list(d.key, c.User)
-	}
+	t.setRestriction(d, c.User, m)
 	return &actResult{}, command.Result{}
 }
 

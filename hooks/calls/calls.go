@@ -64,6 +64,7 @@ type Store interface {
 	Now() int64 // log time
 	Watch() *storage.Watcher
 	Namespaces
+	Restrictions
 	People
 	UserData
 }

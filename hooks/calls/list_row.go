@@ -33,7 +33,7 @@ func (c *Calls) listRow(r *storage.Room) (*listRow, error) {
 func (row *listRow) forUser(id auth.Identity, m command.Member, peer *Peer) (out ListedRoom, err error) {
 	out = row.ListedRoom
 	out.Role, out.Peer = m.Role, peer
-	x := reader{room: row.room, user: id.User, member: m}
+	x := reader{room: row.room, user: id.User, isAdmin: id.Admin, member: m}
 	if m.Role != "" {
 		var counts struct{ read, unread uint64 }
 		if x.mark, counts.unread, err = row.c.cfg.Store.Unread(row.room.Key, id.User); err != nil {

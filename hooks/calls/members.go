@@ -162,11 +162,8 @@ func (c *Calls) Audit(_ context.Context, id auth.Identity, in AuditInput) (Audit
 			break
 		}
 		a := Audited{
-			TS: r.At, Seq: r.Seq, By: r.By, Act: r.Act, User: r.User, Reason: r.Reason, Until: r.Until, Seconds: r.Seconds,
+			TS: r.At, Seq: r.Seq, By: r.By, Act: r.Act, User: r.User, Reason: r.Reason, Until: endOf(r.Until), Seconds: r.Seconds,
 			Role: r.Role, Target: r.Target,
-		}
-		if a.Until == command.Forever {
-			a.Until = 0
 		}
 		page.Acts = append(page.Acts, a)
 	}

@@ -107,7 +107,7 @@ func (c *Calls) RoomGet(ctx context.Context, id auth.Identity, in RoomInput) (Ro
 		return RoomInfo{}, err
 	}
 	reportVersion(ctx, r)
-	info, err := c.infoFor(r, id.User, role)
+	info, err := c.infoFor(r, id, role)
 	if err != nil {
 		return RoomInfo{}, c.StoreError(err)
 	}

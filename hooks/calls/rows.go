@@ -128,6 +128,8 @@ func (c *Calls) rows() []*Call {
 			Define("mod.role", "POST /rooms/{room}/role", auth.ScopeRooms, "Set the role of a member, as an owner", c.Role, Conflict),
 			Define("mod.pin", "POST /rooms/{room}/pin", auth.ScopeModerate, "Pin or unpin a message", c.Pin, Conflict),
 			Define("mod.announce", "POST /rooms/{room}/announce", auth.ScopeModerate, "Send an announcement to a room", c.Announce, Conflict, NeedsBody),
+			Define("mod.bans", "GET /rooms/{room}/bans", auth.ScopeModerate, "List the banned users of a room"+shortPages, c.Bans, Strong, Heavy),
+			Define("mod.mutes", "GET /rooms/{room}/mutes", auth.ScopeModerate, "List the muted users of a room"+shortPages, c.Mutes, Strong, Heavy),
 			Define("mod.audit", "GET /rooms/{room}/audit", auth.ScopeModerate, "List the moderation actions in a room", c.Audit, Strong),
 		),
 		About("namespace",
@@ -159,5 +161,7 @@ func (c *Calls) rows() []*Call {
 		),
 	)
 }
+
+const shortPages = "\nIn a very large room a page can have few or no users although more follow, because the work for one page is limited."
 
 const afterKick = "\nIts tokens, connection, stored session and renewal secret end, and its push tokens and keys are deleted. missing names the nodes that did not answer."

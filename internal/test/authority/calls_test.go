@@ -66,6 +66,9 @@ func by(op string, pairs ...any) func(*stage, role, hall) {
 // gives allows the roles that may assign roles.
 func gives(r role, h hall) bool { return r.runs(h) && r != operator }
 
+// oversees allows moderators and auditors.
+func oversees(r role, h hall) bool { return r.runs(h) || r == auditor && h != nowhere }
+
 // knowsOwner allows users who share a direct or private room with the owner, and admins and auditors.
 func knowsOwner(r role, _ hall) bool {
 	return r.belongs(private) || r == admin || r == auditor || r == alien
@@ -175,6 +178,8 @@ var table = []one{
 	{rpc: "mod.pin", http: "POST /rooms/{room}/pin", params: func(s *stage, h hall) map[string]any {
 		return map[string]any{"seq": max(s.first[h], 1)}
 	}, may: role.runs},
+	{rpc: "mod.bans", http: "GET /rooms/{room}/bans", may: oversees},
+	{rpc: "mod.mutes", http: "GET /rooms/{room}/mutes", may: oversees},
 	{rpc: "mod.announce", http: "POST /rooms/{room}/announce", params: with("text", "hear"), may: role.runs},
 	{rpc: "mod.audit", http: "GET /rooms/{room}/audit", may: func(r role, h hall) bool {
 		// also for deleted rooms; an admin only in the own namespace

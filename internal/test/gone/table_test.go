@@ -151,6 +151,8 @@ var reads = []read{
 	{call: "events", by: "bob", params: params{"after": 0, "wait": 1}},
 	{call: "reactions", by: "bob", params: params{"seq": 1}},
 	{call: "state.get", by: "bob", params: params{"room": "r", "key": "k"}},
+	{call: "mod.bans", by: "admin"},
+	{call: "mod.mutes", by: "admin", names: "a mute or ban also holds if the name is registered again"},
 	{call: "mod.audit", by: "admin", names: isAudit},
 	{call: "broadcast.list", by: "bob"},
 	{call: "room.export", by: "admin"},

@@ -29,6 +29,7 @@ type screenRow struct{ feature, from, want string }
 // scenes have their own users and rooms.
 var scenes = []scene{
 	{"ann", playClub, clubRows},
+	{"rita", playModerator, moderatorRows},
 }
 
 var clubRows = []screenRow{

@@ -1,0 +1,48 @@
+package node
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/madang-chat/madang/internal/test/chat"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/internal/test/testcluster"
+)
+
+var moderatorRows = []screenRow{
+	{"banned users", "GET /rooms/forum/bans", `{"users":[{"user":"rudi","name":"Rudi"}],"more":false}`},
+	{"muted users", "GET /rooms/forum/mutes", `{"users":[{"user":"rolf","name":"Rolf","until":`},
+	{"own mute", "GET /rooms", `"room":"yard"…"muted":true`},
+}
+
+func playModerator(t *testing.T, n *testcluster.Node) *strings.Replacer {
+	t.Helper()
+	do := cast(t, n, "Rita", "Rolf", "Rudi")
+	do("rita", "POST /rooms", `{"room":"forum"}`)
+	do("rita", "POST /rooms/forum/ban", `{"user":"rudi"}`)
+	do("rita", "POST /rooms/forum/mute", `{"user":"rolf","seconds":86400}`)
+	do("rolf", "POST /rooms", `{"room":"yard","kind":"public"}`)
+	do("rita", "POST /rooms/yard/join", "")
+	do("rolf", "POST /rooms/yard/mute", `{"user":"rita"}`)
+	return strings.NewReplacer()
+}
+
+func TestMuteReachesTheDevicesOfTheMember(t *testing.T) {
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		owner := chat.Login(t, n, "ann")
+		chat.MustRequest(t, n, owner, "POST /rooms", `{"room":"r"}`)
+		chat.MustRequest(t, n, owner, "POST /rooms/r/invite", `{"user":"bob"}`)
+		bob := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "bob", ClientID: "phone"})
+		sim.Settle()
+		bob.Subscribe("chat/me/rooms")
+		for _, act := range []string{"mute", "unmute"} {
+			chat.MustRequest(t, n, owner, "POST /rooms/r/"+act, `{"user":"bob"}`)
+			if row := string(bob.Next().Payload); !strings.Contains(row, `"role":"member"`) || strings.Contains(row, `"muted":true`) != (act == "mute") {
+				t.Errorf("after %s: %s", act, row)
+			}
+		}
+	})
+}
