@@ -87,12 +87,12 @@ func (b *Broker) clientsFor(q *deviceQuestion) (out []*client) {
 	return out
 }
 
-// covers reports whether a question is about a connection. Except for signals, the device of its token names it too.
+// covers reports whether a question is about a connection. Its client id names it, and so does the device of its token. A
+// signal spares only the client id of its sender, so that it reaches the other tabs of that device.
 func (q *deviceQuestion) covers(c *client) bool {
-	names := func(device string) bool {
-		return device == c.Session.Client || q.Signal == nil && device == c.Identity().TokenDevice
-	}
-	return (q.Device == "" || names(q.Device)) && (q.Except == "" || !names(q.Except))
+	client, login := c.Session.Client, c.Identity().TokenDevice
+	isSpared := q.Except != "" && (q.Except == client || q.Except == login && q.Signal == nil)
+	return !isSpared && (q.Device == "" || q.Device == client || q.Device == login)
 }
 
 // connected describes these connections, as many as fit into an answer.

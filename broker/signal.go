@@ -3,6 +3,7 @@ package broker
 import (
 	"context"
 	"encoding/json"
+	"slices"
 )
 
 // A signal goes to connections, and only their own nodes know these. So the sender's node asks all nodes to send it. The
@@ -14,8 +15,9 @@ import (
 func (b *Broker) Signal(ctx context.Context, ns, user, device, except string, payload []byte) (n int, missing []string) {
 	q := &deviceQuestion{NS: ns, User: user, Device: device, Except: except, Signal: json.RawMessage(payload)}
 	n = b.signal(q)
-	if n > 0 && device != "" {
-		return n, nil // the connections of a device on other nodes are being closed
+	isOfLogin := func(c *client) bool { return c.Identity().TokenDevice == device }
+	if n > 0 && device != "" && !slices.ContainsFunc(b.clientsFor(q), isOfLogin) {
+		return n, nil // the connections of a client id on other nodes are being closed
 	}
 	answers, missing := b.askAll(ctx, askDevices, q)
 	for _, a := range answers {

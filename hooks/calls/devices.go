@@ -19,6 +19,7 @@ const (
 	maxDevices  = 1000 // in a list
 	maxProvider = 32   // characters
 	maxPush     = 1024 // bytes of a token
+	maxClients  = 64   // client ids that a list shows of one device
 
 	maxOldLogouts = 32 // devices whose tokens one call ends at level 2, where a user has at most 64 logouts
 )
@@ -45,7 +46,7 @@ type PushToken struct {
 // Device is a device of a user. It has a connection, a stored session, push tokens, a renewal secret, published keys, or
 // several of these.
 type Device struct {
-	Device     string      `json:"device"` // client id
+	Device     string      `json:"device"` // the device of a login, or a client id
 	Connected  bool        `json:"connected"`
 	Node       string      `json:"node,omitempty"`
 	Protocol   string      `json:"protocol,omitempty"`
@@ -57,9 +58,12 @@ type Device struct {
 	Push       []PushToken `json:"push,omitempty"`
 	Keys       bool        `json:"keys,omitempty"` // it has published keys
 
-	Login string `json:"login,omitempty" doc:"the device for which its token was issued, if that has another name; removing one removes both"`
-
 	RenewalExpiresAt int64 `json:"renewal_expires_at,omitempty"` // ms since the epoch; until then it gets tokens without the password
+
+	Clients []string `json:"clients,omitempty" doc:"other client ids that use the login of this device, such as tabs of a browser; at most 64"`
+	Current bool     `json:"current,omitempty" doc:"this call came from the device"`
+
+	login string // the device for which its token was issued, if that has another name
 }
 
 // DevicesInput are the params of devices.list.
@@ -78,7 +82,7 @@ type DeviceList struct {
 // KickInput are the params of devices.kick: one device, or all of them, optionally except one.
 type KickInput struct {
 	User   string `json:"user,omitempty" query:"-" doc:"another user, for admins and services"`
-	Device string `json:"device,omitempty" doc:"the client id, percent-encoded in a path"`
+	Device string `json:"device,omitempty" doc:"the device or a client id, percent-encoded in a path"`
 	All    bool   `json:"all,omitempty" query:"-"`
 	Except string `json:"except,omitempty" query:"-" doc:"with all: the client id of the device to keep"`
 }
@@ -138,7 +142,8 @@ func (c *Calls) Devices(ctx context.Context, id auth.Identity, in DevicesInput) 
 	}
 	out := DeviceList{User: user, Devices: make([]Device, 0, len(all)), Missing: missing}
 	size := 0
-	for _, d := range all {
+	for _, d := range groupByLogin(all) {
+		d.Current = user == id.User && d.Device == cmp.Or(id.TokenDevice, id.Device)
 		size += deviceBytes(d)
 		if len(out.Devices) == maxDevices || size > maxResult-pageAround {
 			out.More = true
@@ -151,13 +156,17 @@ func (c *Calls) Devices(ctx context.Context, id auth.Identity, in DevicesInput) 
 
 // deviceBytes returns an upper bound for the size of a device as JSON. A byte of an id takes at most six bytes.
 func deviceBytes(d *Device) int {
-	n := 340 + 6*(len(d.Device)+len(d.Login)) + len(d.Node)
+	n := 360 + 6*len(d.Device) + len(d.Node)
+	for _, client := range d.Clients {
+		n += 3 + 6*len(client)
+	}
 	for _, p := range d.Push {
 		n += 64 + 6*(len(p.Provider)+len(p.Token))
 	}
 	return n
 }
 
+// devicesOf returns an item for each client id and each device of a login, in byte order.
 func (c *Calls) devicesOf(ctx context.Context, ns, user string, own bool) (out []*Device, missing []string, err error) {
 	byID := map[string]*Device{}
 	of := func(id string) *Device {
@@ -175,7 +184,7 @@ func (c *Calls) devicesOf(ctx context.Context, ns, user string, own bool) (out [
 		}
 		*d = Device{
 			Device: x.Device, Connected: true, Node: x.Node, Protocol: x.Protocol, Transport: x.Transport, Address: x.Address,
-			Since: x.Since, LastActive: x.LastActive, Login: x.Login,
+			Since: x.Since, LastActive: x.LastActive, login: x.Login,
 		}
 	}
 	sessions, err := c.cfg.Store.SessionsOf(ns, user, maxDevices)
@@ -188,7 +197,7 @@ func (c *Calls) devicesOf(ctx context.Context, ns, user string, own bool) (out [
 		if !d.Connected {
 			d.LastActive = s.EndedAt
 			if s.LoginDevice != d.Device {
-				d.Login = s.LoginDevice
+				d.login = s.LoginDevice
 			}
 			if s.Connected { // on a node that did not answer
 				d.Connected, d.Node = slices.Contains(missing, s.Node), s.Node
@@ -244,11 +253,11 @@ func (c *Calls) KickDevices(ctx context.Context, id auth.Identity, in KickInput)
 	named := cmp.Or(in.Device, in.Except)
 	login := named // a connection stands for the device of its token
 	if i := slices.IndexFunc(all, func(d *Device) bool { return d.Device == named }); i >= 0 {
-		login = cmp.Or(all[i].Login, named)
+		login = cmp.Or(all[i].login, named)
 	}
 	out := Kicked{User: user, Devices: []string{}}
 	for _, d := range all {
-		if isNamed := named != "" && (d.Device == login || d.Login == login); isNamed != in.All {
+		if isNamed := named != "" && (d.Device == login || d.login == login); isNamed != in.All {
 			out.Devices = append(out.Devices, d.Device)
 		}
 	}

@@ -27,7 +27,7 @@ func (c *Calls) loginRenewable(ctx context.Context, addr netip.Addr, in LoginInp
 	if err != nil {
 		return Token{}, ProblemFrom(err)
 	}
-	out := Token{Token: token, ExpiresAt: expires.UnixMilli()}
+	out := Token{Token: token, ExpiresAt: expires.UnixMilli(), Device: in.Device}
 	if r.Secret == "" {
 		return out, nil
 	}
@@ -50,8 +50,10 @@ func (c *Calls) loginRenewable(ctx context.Context, addr netip.Addr, in LoginInp
 // for a rotation. In both cases a device that lost the answer can ask again.
 func (c *Calls) Renew(ctx context.Context, addr netip.Addr, in RenewInput) (Token, error) {
 	var until int64
+	var device string
 	secret := in.Renewal
 	token, expires, err := c.cfg.Auth.Renew(ctx, in.Renewal, addr, func(r auth.Renewal) (auth.Renewed, error) {
+		device = r.Device.Client
 		cmd := renewCommand(&r)
 		if r.Generation > 0 {
 			cmd.Rotate, cmd.Keep = in.Rotate, c.cfg.Auth.TokenLife().Milliseconds()
@@ -77,7 +79,7 @@ func (c *Calls) Renew(ctx context.Context, addr netip.Addr, in RenewInput) (Toke
 	if err != nil {
 		return Token{}, ProblemFrom(err)
 	}
-	return Token{Token: token, ExpiresAt: expires.UnixMilli(), Renewal: secret, RenewalExpiresAt: until}, nil
+	return Token{Token: token, ExpiresAt: expires.UnixMilli(), Renewal: secret, RenewalExpiresAt: until, Device: device}, nil
 }
 
 func renewCommand(r *auth.Renewal) *command.Renew {

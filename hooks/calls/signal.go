@@ -21,7 +21,7 @@ const maxSignal = 16 << 10
 // SignalInput are the params of signal.
 type SignalInput struct {
 	User   string          `json:"user" doc:"name of the user"`
-	Device string          `json:"device,omitempty" doc:"client id of the device; absent = all devices of the user except the sending one"`
+	Device string          `json:"device,omitempty" doc:"a client id, or the device of a login; absent = all devices of the user except the sending one"`
 	Data   json.RawMessage `json:"data" doc:"any JSON of at most 16384 bytes"`
 }
 

@@ -71,6 +71,7 @@ type Token struct {
 
 	Renewal          string `json:"renewal,omitempty" doc:"secret with which POST /auth/renew returns a new token, without the password"`
 	RenewalExpiresAt int64  `json:"renewal_expires_at,omitempty" doc:"when the secret expires if it is not used"`
+	Device           string `json:"device,omitempty" doc:"the device of the login, if it named one"`
 }
 
 // GuestToken is a guest's token and user name.
