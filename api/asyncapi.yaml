@@ -48,7 +48,7 @@ channels:
     messages: {meta: {$ref: "#/components/messages/meta"}}
   head:
     address: "{ns}/rooms/{room}/head"
-    description: "Number, time, writer and first 80 characters of the newest message. Retained, at most once a second."
+    description: "Number, time, type, writer and first 80 characters of the newest message. Retained, at most once a second."
     messages: {head: {$ref: "#/components/messages/head"}}
   roomPresence:
     address: "{ns}/rooms/{room}/presence"
@@ -471,6 +471,7 @@ components:
         seq: {$ref: "#/components/schemas/number"}
         n: {$ref: "#/components/schemas/number"}
         ts: {$ref: "#/components/schemas/number"}
+        type: {type: string}
         from: {$ref: "#/components/schemas/from"}
         text: {type: string, maxLength: 80}
     receipt:

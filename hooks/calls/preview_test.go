@@ -51,3 +51,16 @@ func BenchmarkHeadOf(b *testing.B) {
 		HeadOf(storage.Head{Seq: 7}, last, nil)
 	}
 }
+
+func TestHeadHasTheTypeOfTheNewestMessage(t *testing.T) {
+	r := newRig(t, nil)
+	image := &storage.Entry{Type: "image", JSON: []byte(`{"seq":1,"type":"image","from":{"user":"ann"},"data":{"url":"x"}}`)}
+	for want, last := range map[string]*storage.Entry{
+		`{"seq":2,"n":1,"ts":5,"type":"image","from":{"user":"ann"}}`: image,
+		`{"seq":2,"n":1,"ts":5}`: nil,
+	} {
+		if got := string(r.Head(storage.Head{Seq: 2, N: 1, TS: 5}, last, nil)); got != want {
+			t.Errorf("%s, want %s", got, want)
+		}
+	}
+}

@@ -47,12 +47,13 @@ func (c *Calls) Meta(r *storage.Room) []byte {
 	return b
 }
 
-// Head is the payload of a room's topic head: the position of its log and a preview for room lists. From and Text are
-// of the newest message, and absent if no message is stored.
+// Head is the payload of a room's topic head: the position of its log and a preview for room lists. Type, From and Text
+// are of the newest message, and absent if no message is stored.
 type Head struct {
 	Seq  uint64  `json:"seq"`
 	N    uint64  `json:"n"`
 	TS   int64   `json:"ts"` // ms since the epoch
+	Type string  `json:"type,omitempty"`
 	From *Sender `json:"from,omitempty"`
 	Text string  `json:"text,omitempty"` // its first 80 characters
 }
@@ -69,6 +70,7 @@ func HeadOf(h storage.Head, last, edit *storage.Entry) Head {
 	if last == nil {
 		return out
 	}
+	out.Type = last.Type
 	message := last.JSON
 	if edit != nil {
 		message = present(nil, last, &storage.Fold{}, edit, nil)
