@@ -171,6 +171,8 @@ func (t *tx) pushAt(d *draft, e *Entry, ts int64, from command.Actor, role Role,
 	}
 	if e.Message() {
 		t.countMessage(d, e)
+	} else {
+		t.recordAnnouncement(d, e)
 	}
 	if e.Collapse != "" {
 		t.removeReplaced(d, e)

@@ -191,6 +191,8 @@ type settings struct {
 	Attributes []command.Attribute `cbor:"19,keyasint,omitempty"` // by name; immutable once stored
 
 	BeforeSend command.BeforeSend `cbor:"70,keyasint,omitempty"`
+
+	Announced uint64 `cbor:"85,keyasint,omitempty"` // seq of the newest announcement, which may be trimmed; since level 3
 }
 
 // Room is an immutable snapshot of a room: its settings and its head. Its slices must not be changed.

@@ -53,6 +53,8 @@ var rulesOfLevels = map[string]string{
 	"beginTombstone":   "TestTombstonesHavePositionsFromLevel3",
 	"deleteTombstones": "TestTombstonesHavePositionsFromLevel3",
 
+	"recordAnnouncement": "TestAnnouncementIsRecordedFromLevel3",
+
 	"checkConditionBy": "TestConditionsFromLevel3",
 
 	"endAllLogins":      "TestEndingsByLevel",

@@ -17,6 +17,8 @@ import (
 const (
 	ViewChat = "chat" // messages only; of those with the same collapse_key only the newest
 	ViewLog  = "log"  // every entry, as delivered
+
+	ViewTimeline = "timeline" // as ViewChat, with system entries
 )
 
 // Limits for a page.
@@ -35,7 +37,7 @@ type HistoryInput struct {
 	After  *uint64 `json:"after,omitempty" doc:"entries after this seq"`
 	Around *uint64 `json:"around,omitempty" doc:"the entry with this seq, and entries on both sides of it"`
 	Limit  int     `json:"limit,omitempty" minimum:"0" doc:"entries per page, 50 by default, at most 1000"`
-	View   string  `json:"view,omitempty" enum:"chat,log" doc:"chat: only messages, the default; log: all entries, as delivered"`
+	View   string  `json:"view,omitempty" enum:"chat,log,timeline" doc:"chat: only messages, the default; timeline: messages and system entries; log: all entries, as delivered"`
 
 	HistoryFilter
 
@@ -99,8 +101,8 @@ func (c *Calls) History(_ context.Context, id auth.Identity, in HistoryInput) (P
 	if given > 1 {
 		return Page{}, problem.New(problem.BadPayload, "Give only one of before, after and around.")
 	}
-	if in.View != "" && in.View != ViewChat && in.View != ViewLog {
-		return Page{}, problem.New(problem.BadPayload, "view must be chat or log, not %.40q.", in.View)
+	if in.View != "" && in.View != ViewChat && in.View != ViewLog && in.View != ViewTimeline {
+		return Page{}, problem.New(problem.BadPayload, "view must be chat, timeline or log, not %.40q.", in.View)
 	}
 	if err := in.check(); err != nil {
 		return Page{}, err
@@ -117,7 +119,7 @@ func (c *Calls) History(_ context.Context, id auth.Identity, in HistoryInput) (P
 	setDefault(&in.budget, pageBytes)
 	page := Page{Head: room.Head.Seq, First: room.Head.First}
 	w := c.windowOf(room, in.View != ViewLog, in.budget)
-	w.late, w.reader = w.chat, id.User
+	w.late, w.reader, w.timeline = w.chat, id.User, in.View == ViewTimeline
 	if err := w.limitToTimes(&in.HistoryFilter); err != nil {
 		return Page{}, c.StoreError(err)
 	}
@@ -163,6 +165,8 @@ type window struct {
 	work   int           // entries that may still be read
 	begun  bool          // the page has an entry
 
+	timeline bool // with chat: system entries too
+
 	filter *HistoryFilter           // nil = all entries
 	low    uint64                   // with a filter: the first entry,
 	high   uint64                   // and the last, that may match
@@ -180,7 +184,8 @@ func (c *Calls) windowOf(room *storage.Room, chat bool, budget int) *window {
 }
 
 func (w *window) wants(e *storage.Entry) bool {
-	if w.chat && !e.Message() || w.filter != nil && !w.filter.matches(e) || storage.HasExpired(w.store, w.room.Key, e, w.now) {
+	isInView := !w.chat || e.Message() || w.timeline && e.Type == storage.TypeSystem
+	if !isInView || w.filter != nil && !w.filter.matches(e) || storage.HasExpired(w.store, w.room.Key, e, w.now) {
 		return false
 	}
 	if !w.late {

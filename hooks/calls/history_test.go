@@ -80,7 +80,7 @@ func TestPagesCoverEverythingOnce(t *testing.T) {
 
 		limit := rapid.IntRange(1, 70).Draw(rt, "limit")
 		budget := rapid.SampledFrom([]int{0, 300, 1000}).Draw(rt, "budget")
-		for view, want := range map[string][]uint64{ViewChat: chat, ViewLog: all} {
+		for view, want := range map[string][]uint64{ViewChat: chat, ViewLog: all, ViewTimeline: all} {
 			in := HistoryInput{Room: "r", View: view, Limit: limit, PageSize: PageSize{budget}}
 			if diff := cmp.Diff(want, pages(rt, c, in, true), cmpEmpty); diff != "" {
 				rt.Fatalf("%s backwards: %s", view, diff)

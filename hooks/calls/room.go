@@ -74,6 +74,8 @@ type RoomInfo struct {
 	Role      storage.Role `json:"role,omitempty"` // the caller's; absent for a user who is not a member
 	Peer      *Peer        `json:"peer,omitempty"` // the other user of a direct room
 
+	Announcement *Announcement `json:"announcement,omitempty" doc:"the newest announcement, while it is stored"`
+
 	OwnFields
 }
 
@@ -109,6 +111,9 @@ func (c *Calls) RoomGet(ctx context.Context, id auth.Identity, in RoomInput) (Ro
 	reportVersion(ctx, r)
 	info, err := c.infoFor(r, id, role)
 	if err != nil {
+		return RoomInfo{}, c.StoreError(err)
+	}
+	if info.Announcement, err = c.announcementOf(r); err != nil {
 		return RoomInfo{}, c.StoreError(err)
 	}
 	if info.Peer, err = c.peerIn(id, r.Key); err != nil {

@@ -30,6 +30,7 @@ type screenRow struct{ feature, from, want string }
 var scenes = []scene{
 	{"ann", playClub, clubRows},
 	{"rita", playModerator, moderatorRows},
+	{"tara", playForum, forumRows},
 }
 
 var clubRows = []screenRow{

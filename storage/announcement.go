@@ -1,0 +1,24 @@
+package storage
+
+import (
+	"bytes"
+	"encoding/json"
+
+	"github.com/madang-chat/madang/internal/text"
+)
+
+// isAnnouncement reports whether the entry is the system entry of an announcement.
+func (e *Entry) isAnnouncement() bool {
+	var data struct {
+		Event string `json:"event"`
+	}
+	return e.Type == TypeSystem && bytes.Contains(e.JSON, []byte(`"announced"`)) &&
+		json.Unmarshal(text.Member(e.JSON, "data"), &data) == nil && data.Event == "announced"
+}
+
+// recordAnnouncement stores the seq of a new entry with its room, if the entry is an announcement.
+func (t *tx) recordAnnouncement(d *draft, e *Entry) {
+	if t.level >= 3 && e.isAnnouncement() {
+		d.changeSettings().Announced = e.Seq
+	}
+}
