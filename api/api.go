@@ -129,7 +129,7 @@ func New(cfg Config) (*API, error) {
 		return nil, err
 	}
 	a.bodies, a.cached = jsonBodies(a.doc), cachedRoutes(a.doc)
-	a.openAPI = sync.OnceValues(func() ([]byte, error) { return json.Marshal(a.doc) })
+	a.openAPI = sync.OnceValues(func() ([]byte, error) { return json.Marshal(withRPC(a.doc, cfg.Table)) })
 	a.page = sync.OnceValues(func() ([]byte, error) { return describe(a.doc, cfg.Table) })
 	a.async = sync.OnceValues(asyncDocument)
 	a.mux.HandleFunc("GET "+OpenAPIPath, a.serveOpenAPI)

@@ -169,6 +169,28 @@ type openAPI struct {
 		}
 	}
 	Components struct{ Schemas map[string]bodySchema }
+	RPC        map[string]struct{ Params bodySchema } `json:"x-rpc"`
+}
+
+// checkRPC checks that the document describes exactly the rpc methods and parameters that the node accepts.
+func (doc *openAPI) checkRPC(t *testing.T, accepted map[string][]string) {
+	t.Helper()
+	if got, want := slices.Sorted(maps.Keys(doc.RPC)), slices.Sorted(maps.Keys(accepted)); !slices.Equal(got, want) {
+		t.Errorf("x-rpc has the methods %v, but the node %v", got, want)
+	}
+	for name, method := range doc.RPC {
+		if got := slices.Sorted(maps.Keys(doc.resolve(method.Params).Properties)); !slices.Equal(got, accepted[name]) {
+			t.Errorf("x-rpc has the parameters %v for %s, but the node takes %v", got, name, accepted[name])
+		}
+	}
+}
+
+// resolve returns the schema that s refers to, or s if it is no reference.
+func (doc *openAPI) resolve(s bodySchema) bodySchema {
+	if s.Ref == "" {
+		return s
+	}
+	return doc.Components.Schemas[s.Ref[strings.LastIndexByte(s.Ref, '/')+1:]]
 }
 
 type bodySchema struct {
@@ -185,6 +207,7 @@ func allCalls(t *testing.T, n *testcluster.Node) (all []apiCall) {
 		t.Fatal(err)
 	}
 	rpcs := rpcParams(t, n)
+	doc.checkRPC(t, rpcs)
 	for path, item := range doc.Paths {
 		for method, op := range item {
 			c := apiCall{name: op.OperationID, route: strings.ToUpper(method) + " " + path, topic: op.Tags[0], summary: op.Summary}
@@ -197,10 +220,7 @@ func allCalls(t *testing.T, n *testcluster.Node) (all []apiCall) {
 				}
 			}
 			if op.RequestBody != nil {
-				s := op.RequestBody.Content["application/json"].Schema
-				if s.Ref != "" {
-					s = doc.Components.Schemas[s.Ref[strings.LastIndexByte(s.Ref, '/')+1:]]
-				}
+				s := doc.resolve(op.RequestBody.Content["application/json"].Schema)
 				c.params = slices.AppendSeq(c.params, maps.Keys(s.Properties))
 			}
 			slices.Sort(c.params)
