@@ -174,6 +174,10 @@ web: web/node_modules/.done ## build the pages and the client library into web/d
 	cd web && npm run check && npm run build
 	cd web/client && npm run prepack
 
+.PHONY: api-types
+api-types: web/node_modules/.done build ## write the types of all calls into the client library, after a change of a call
+	node web/scripts/api-types.mjs
+
 web/node_modules/.done: web/package-lock.json
 	cd web && npm ci --no-audit --no-fund --loglevel=error
 	touch $@

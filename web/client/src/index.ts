@@ -1,6 +1,7 @@
 import { MadangChat } from './chat.js'
 import type { Chat, Options } from './types.js'
 
+export type { CallName, CallParams, CallResult } from './api/call.js'
 export { accounts, logIn, logOut, register, renew } from './login.js'
 export { ChatError } from './problem.js'
 export type * from './types.js'

@@ -1,4 +1,5 @@
 // What the library gives to a page. README.md explains it with examples. login.ts has logIn, renew, register, accounts and logOut.
+import type { CallArguments, CallName, CallResult, LooseParams } from './api/call.js'
 
 export interface Login { user: string; token: string; expires_at: number; renewal?: string }
 export interface Accounts {
@@ -38,7 +39,8 @@ export interface Chat extends Events<{ change: void; notice: Notice; problem: Pr
   search(words: string, where?: { room?: string; from?: string }): AsyncIterable<Message>
   notices(): AsyncIterable<Notice>              // the inbox, newest first
   handle(work: (message: Message, room: Room) => Promise<void>): () => void          // for bots
-  call<T = any>(method: string, params?: object): Promise<T>                         // any call of docs/reference.md
+  call<Name extends CallName = CallName, T = CallResult<Name>>(method: Name, ...params: CallArguments<Name>): Promise<T>
+  call<T = any, Name extends string = string>(method: Name, params?: LooseParams[Name]): Promise<T> // any call of docs/reference.md
   reconnect(): void                             // tries now instead of after its pause; checks an open connection
   close(): Promise<void>                        // first sends what is waiting, for up to 5 s
 }

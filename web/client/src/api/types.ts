@@ -1,0 +1,2948 @@
+// Generated from the OpenAPI document of a node. After a change of the calls run: make api-types
+
+/** The calls over MQTT, by name. */
+export interface MqttCalls {
+  /** Continue a connection with a new token */
+  'auth.renew': {
+    params: {
+      /** a new token of the same user */
+      token: string
+    }
+    result: {
+      /** end of the token, in ms since the epoch */
+      expires_at: number
+      user: string
+    }
+  }
+  /** Block a user */
+  'blocks.add': {
+    params: {
+      /** the other user */
+      user: string
+    }
+    result: BlockChange
+  }
+  /** List the users you have blocked */
+  'blocks.list': {
+    params: {
+      /** next of the previous page */
+      after?: string
+      /** users per page, 100 by default, at most 1000 */
+      limit?: number
+    }
+    result: BlocksPage
+  }
+  /** Unblock a user */
+  'blocks.remove': {
+    params: {
+      /** the other user */
+      user: string
+    }
+    result: BlockChange
+  }
+  /** Get a page of the broadcasts */
+  'broadcast.list': {
+    params: {
+      /** entries after this seq */
+      after?: number
+      /** entries before this seq */
+      before?: number
+      /** entries per page, 50 by default, at most 1000 */
+      limit?: number
+    }
+    result: BroadcastPage
+  }
+  /** Send a message to all users of the namespace, as an admin or a service */
+  'broadcast.post': {
+    params: Envelope
+    result: Posted
+  }
+  /** Request a contact, or accept a request */
+  'contacts.add': {
+    params: {
+      /** the other user */
+      user: string
+    }
+    result: ContactChange
+  }
+  /** List your contacts and the open requests */
+  'contacts.list': {
+    params: {
+      /** next of the previous page */
+      after?: string
+      /** users per page, 100 by default, at most 1000 */
+      limit?: number
+    }
+    result: ContactsPage
+  }
+  /** Remove a contact, or decline a request */
+  'contacts.remove': {
+    params: {
+      /** the other user */
+      user: string
+    }
+    result: ContactChange
+  }
+  /** Remove one of your devices */
+  'devices.kick': {
+    params: {
+      all?: boolean
+      /** the client id, percent-encoded in a path */
+      device?: string
+      /** with all: the client id of the device to keep */
+      except?: string
+      /** another user, for admins and services */
+      user?: string
+    }
+    result: Kicked
+  }
+  /** List your devices */
+  'devices.list': {
+    params: {
+      /** another user, for admins and services */
+      user?: string
+    }
+    result: DeviceList
+  }
+  /** Set the push token of one of your devices */
+  'devices.push': {
+    params: {
+      /** the client id, percent-encoded in a path */
+      device: string
+      /** service that wakes the device, such as fcm or apns */
+      provider: string
+      /** the provider's name for the device; empty deletes it */
+      token: string
+    }
+    result: PushSet
+  }
+  /** Get a page of the log of a room */
+  history: {
+    params: {
+      /** entries after this seq */
+      after?: number
+      /** the entry with this seq, and entries on both sides of it */
+      around?: number
+      /** entries before this seq */
+      before?: number
+      /** only messages since this time, in ms since the epoch */
+      from_ts?: number
+      /** entries per page, 50 by default, at most 1000 */
+      limit?: number
+      /** only messages that mention this user */
+      mention?: string
+      /** id of the room */
+      room: string
+      /** only the message with this seq, and its thread */
+      thread?: number
+      /** only messages of this type */
+      type?: string
+      /** only messages before this time, in ms since the epoch */
+      until_ts?: number
+      /** chat: only messages, the default; log: all entries, as delivered */
+      view?: 'chat' | 'log'
+    }
+    result: Page
+  }
+  /** Get all that the first screen of an app shows */
+  home: {
+    params: {
+      /** rooms, 50 by default, at most 1000 */
+      limit?: number
+    }
+    result: Home
+  }
+  /** Get a page of your inbox: invitations, removals, roles, mentions, contacts */
+  inbox: {
+    params: {
+      /** entries after this seq */
+      after?: number
+      /** entries before this seq */
+      before?: number
+      /** entries per page, 50 by default, at most 1000 */
+      limit?: number
+      /** first move the read mark forward to this seq */
+      read?: number
+    }
+    result: InboxPage
+  }
+  /** Get the public keys of a user's devices */
+  'keys.get': {
+    params: {
+      /** name of the user */
+      user: string
+    }
+    result: KeysOfUser
+  }
+  /** Publish the public keys of one of your devices */
+  'keys.set': {
+    params: {
+      /** the client id, percent-encoded in a path */
+      device: string
+      /** public keys in any JSON form, at most 4096 bytes; absent or null removes them */
+      keys?: any
+    }
+    result: KeysSet
+  }
+  /** End a token, a device, or all logins of a user */
+  logout: {
+    params: {
+      /** end all logins of the user */
+      all?: boolean
+      /** end this device, a client id */
+      device?: string
+      /** another user, for admins */
+      user?: string
+    }
+    result: LoggedOut
+  }
+  /** List the members of a room */
+  members: {
+    params: {
+      /** next of the previous page */
+      after?: string
+      /** members per page, 100 by default, at most 1000 */
+      limit?: number
+      /** id of the room */
+      room: string
+    }
+    result: MembersPage
+  }
+  /** Send an announcement to a room */
+  'mod.announce': {
+    params: {
+      /** any JSON, instead of text */
+      data?: any
+      /** id of the room */
+      room: string
+      /** the announcement */
+      text?: string
+    }
+    result: Acted
+  }
+  /** List the moderation actions in a room */
+  'mod.audit': {
+    params: {
+      /** next of the previous page */
+      before?: number
+      /** actions per page, 100 by default, at most 1000 */
+      limit?: number
+      /** id of the room */
+      room: string
+    }
+    result: AuditPage
+  }
+  /** Remove a user and forbid them to return */
+  'mod.ban': {
+    params: {
+      /** shown in the room and stored in its audit log */
+      reason?: string
+      /** id of the room */
+      room: string
+      /** duration in seconds; 0 = no end, the default */
+      seconds?: number
+      /** name of the user */
+      user: string
+    }
+    result: Acted
+  }
+  /** Replace a message by a stub */
+  'mod.delete': {
+    params: {
+      /** stored in the audit log of the room */
+      reason?: string
+      /** id of the room */
+      room: string
+      /** seq of the message */
+      seq: number
+    }
+    result: Acted
+  }
+  /** Let only owners and operators write */
+  'mod.freeze': {
+    params: {
+      /** shown in the room and stored in its audit log */
+      reason?: string
+      /** id of the room */
+      room: string
+    }
+    result: Acted
+  }
+  /** Remove a member */
+  'mod.kick': {
+    params: {
+      /** shown in the room and stored in its audit log */
+      reason?: string
+      /** id of the room */
+      room: string
+      /** name of the user */
+      user: string
+    }
+    result: Acted
+  }
+  /** Forbid a user to write */
+  'mod.mute': {
+    params: {
+      /** shown in the room and stored in its audit log */
+      reason?: string
+      /** id of the room */
+      room: string
+      /** duration in seconds; 0 = no end, the default */
+      seconds?: number
+      /** name of the user */
+      user: string
+    }
+    result: Acted
+  }
+  /** Pin or unpin a message */
+  'mod.pin': {
+    params: {
+      /** true by default; false unpins the message */
+      on?: boolean
+      /** id of the room */
+      room: string
+      /** seq of the message */
+      seq: number
+    }
+    result: Acted
+  }
+  /** Set the role of a member, as an owner */
+  'mod.role': {
+    params: {
+      /** owner, operator or member */
+      role: string
+      /** id of the room */
+      room: string
+      /** name of the member */
+      user: string
+    }
+    result: Acted
+  }
+  /** Set the time between two messages of a member */
+  'mod.slow': {
+    params: {
+      /** shown in the room and stored in its audit log */
+      reason?: string
+      /** id of the room */
+      room: string
+      /** minimal time between two messages of a member; 0 ends slow mode */
+      seconds: number
+    }
+    result: Acted
+  }
+  /** Let a banned user return */
+  'mod.unban': {
+    params: {
+      /** shown in the room and stored in its audit log */
+      reason?: string
+      /** id of the room */
+      room: string
+      /** name of the user */
+      user: string
+    }
+    result: Acted
+  }
+  /** Let all members write again */
+  'mod.unfreeze': {
+    params: {
+      /** shown in the room and stored in its audit log */
+      reason?: string
+      /** id of the room */
+      room: string
+    }
+    result: Acted
+  }
+  /** Let a muted user write again */
+  'mod.unmute': {
+    params: {
+      /** shown in the room and stored in its audit log */
+      reason?: string
+      /** id of the room */
+      room: string
+      /** name of the user */
+      user: string
+    }
+    result: Acted
+  }
+  /** Get the rules of your namespace */
+  'namespace.get': {
+    params: {}
+    result: NamespaceRules
+  }
+  /** Change rules of your namespace, as an admin */
+  'namespace.set': {
+    params: {
+      /** an invited user becomes a member only by room.join */
+      accept_invitations?: boolean
+      /** who may create public and private rooms */
+      create_rooms?: 'all' | 'admins'
+      /** which users user.search finds; none: only admins search */
+      find_users?: 'all' | 'registered' | 'none'
+      /** replaces the list; hosts with their subdomains, or * for all links */
+      forbidden_links?: string[]
+      /** replaces the list; * at an end matches the rest of a word */
+      forbidden_words?: string[]
+      /** the lowest role that may invite */
+      invite?: 'operators' | 'members' | 'owners'
+      /** what happens to a message with a forbidden word or link */
+      on_forbidden?: 'refuse' | 'mask'
+      /** contacts: a new direct room needs mutual contacts */
+      write_to_strangers?: 'all' | 'contacts'
+    }
+    result: NamespaceRules
+  }
+  /** List the rooms in which somebody is present, as an admin or auditor */
+  occupancy: {
+    params: {
+      /** next of the previous page */
+      after?: string
+      /** rooms per page, 100 by default, at most 1000 */
+      limit?: number
+    }
+    result: OccupiedRoomsPage
+  }
+  /** Get whether a user is online */
+  'presence.get': {
+    params: {
+      /** id of a room */
+      room?: string
+      /** name of a user */
+      user?: string
+    }
+    result: PresenceOf | RoomPresence
+  }
+  /** List the users who are present in a room, however many */
+  'presence.list': {
+    params: {
+      /** next of the previous page */
+      after?: string
+      /** users per page, 100 by default, at most 1000 */
+      limit?: number
+      /** id of the room */
+      room: string
+    }
+    result: PresentUsersPage
+  }
+  /** Get up to 100 users at once */
+  profiles: {
+    params: {
+      /** names of at most 100 users */
+      users: string[] | null
+    }
+    result: Profiles
+  }
+  /** List who reacted to a message */
+  reactions: {
+    params: {
+      /** next of the previous page */
+      after?: string
+      /** only reactions with this emoji */
+      emoji?: string
+      /** reactions per page, 100 by default, at most 1000 */
+      limit?: number
+      /** id of the room */
+      room: string
+      /** the message */
+      seq: number
+    }
+    result: ReactionsPage
+  }
+  /** Move your read mark forward */
+  read: {
+    params: {
+      /** a device has received all entries up to this seq */
+      delivered?: number
+      /** id of the room */
+      room: string
+      /** all entries up to this seq have been read */
+      seq?: number
+    }
+    result: ReadMark
+  }
+  /** Get a token with which a user can register, as an admin */
+  register_token: {
+    params: {
+      /** seconds until the token expires, one week by default */
+      ttl?: number
+      /** the only valid user name; any name by default */
+      user?: string
+    }
+    result: Token
+  }
+  /** Deliver earlier entries to a subscription again */
+  replay: {
+    params: {
+      /** instead of since: how many of the newest to deliver */
+      last?: number
+      /** id of the room */
+      room: string
+      /** deliver the entries after this seq */
+      since?: number
+    }
+    result: {
+      /** seq at which the replay begins */
+      from: number
+      /** seq of the newest entry */
+      head: number
+      room: string
+    }
+  }
+  /** Create a room and become its owner */
+  'room.create': {
+    params: {
+      /** what guests may do in a public room: none, read or write; read by default */
+      guest?: string
+      /** public, or private by default */
+      kind?: string
+      /** display name */
+      name?: string
+      /** id of the room */
+      room: string
+    }
+    result: RoomInfo
+  }
+  /** Delete a room, as an owner */
+  'room.delete': {
+    params: {
+      /** id of the room */
+      room: string
+    }
+    result: RoomDeleted
+  }
+  /** Get a room */
+  'room.get': {
+    params: {
+      /** id of the room */
+      room: string
+    }
+    result: RoomInfo
+  }
+  /** Make a user a member */
+  'room.invite': {
+    params: {
+      /** shown in the room and stored in its audit log */
+      reason?: string
+      /** id of the room */
+      room: string
+      /** name of the user */
+      user: string
+    }
+    result: Acted
+  }
+  /** Join a public room */
+  'room.join': {
+    params: {
+      /** id of the room */
+      room: string
+    }
+    result: Membership
+  }
+  /** Leave a room */
+  'room.leave': {
+    params: {
+      /** id of the room */
+      room: string
+    }
+    result: Membership
+  }
+  /** Find public rooms */
+  'room.search': {
+    params: {
+      /** next of the previous page */
+      after?: string
+      /** rooms per page, 100 by default, at most 1000 */
+      limit?: number
+      /** only rooms whose id or name contains this, ignoring case and accents */
+      q?: string
+    }
+    result: RoomsPage
+  }
+  /** Change the settings of a room, as an owner */
+  'room.set': {
+    params: {
+      /** JSON values to change, such as picture or topic; null removes one */
+      attributes?: {
+        [k: string]: any
+      }
+      /** whether the before-send hook is asked, and the outcome if it does not answer */
+      before_send?: 'default' | 'off' | 'open' | 'closed'
+      /** what guests may do in a public room: none, read or write */
+      guest?: string
+      /** public or private */
+      kind?: string
+      /** minimal time between two updates of a live value for a reader; 0 = every update */
+      live_interval_ms?: number
+      /** display name */
+      name?: string
+      /** id of the room */
+      room: string
+      /** who may set state keys: members or operators */
+      state?: string
+      /** minimal time between two updates of a state key for a reader; 0 = every update */
+      state_interval_ms?: number
+    }
+    result: RoomInfo
+  }
+  /** List your rooms, or the public rooms */
+  'rooms.list': {
+    params: {
+      /** next of the previous page */
+      after?: string
+      /** rooms per page, 100 by default, at most 1000 */
+      limit?: number
+      /** list public rooms instead of your own */
+      public?: boolean
+      /** only public rooms whose id or name contains this, ignoring case and accents */
+      q?: string
+      /** newest: your own rooms, those with the newest messages first; id: by id, the default */
+      sort?: 'id' | 'newest'
+    }
+    result: RoomsPage
+  }
+  /** Search messages, newest first */
+  search: {
+    params: {
+      /** next of the previous page */
+      cursor?: string
+      /** only messages of this user; q is then optional */
+      from?: string
+      /** only messages since this time, in ms since the epoch */
+      from_ts?: number
+      /** messages per page, 20 by default, at most 100 */
+      limit?: number
+      /** words that a message must contain, the last one as a prefix; in quotes: this exact text */
+      q?: string
+      /** only this room; by default all rooms of which you are a member */
+      room?: string
+      /** only messages before this time, in ms since the epoch */
+      until_ts?: number
+    }
+    result: Found
+  }
+  /** Change the settings of a connection */
+  'session.set': {
+    params: {
+      /** limit of the earlier entries of each room */
+      backlog?: number
+      /** up to 100 rooms that are delivered first */
+      focus?: string[]
+    }
+    result: {
+      backlog: number
+      focus: string[]
+    }
+  }
+  /** Get your private settings */
+  'settings.get': {
+    params: {}
+    result: Settings
+  }
+  /** Change some of your private settings */
+  'settings.set': {
+    params: {
+      /** change nothing if one of these settings was changed after this version */
+      if_ver?: number
+      /** new values by name; null removes a setting, and others stay */
+      settings: {
+        [k: string]: any
+      }
+    }
+    result: SettingsSet
+  }
+  /** Send data to one connected device of a user, or to all of them */
+  signal: {
+    params: {
+      /** any JSON of at most 16384 bytes */
+      data: any
+      /** client id of the device; absent = all devices of the user except the sending one */
+      device?: string
+      /** name of the user */
+      user: string
+    }
+    result: SignalSent
+  }
+  /** Get the value of a state key */
+  'state.get': {
+    params: {
+      /** name of the state key */
+      key: string
+      /** id of the room */
+      room: string
+    }
+    result: StateValue
+  }
+  /** Set or delete a state key */
+  'state.set': {
+    params: {
+      /** the value; absent or null deletes the key */
+      data?: any
+      /** required current version; 0 = the key must not exist */
+      if_ver?: number
+      /** name of the state key */
+      key: string
+      /** id of the room */
+      room: string
+    }
+    result: StateSet
+  }
+  /** Get the missing entries of up to 100 rooms */
+  sync: {
+    params: {
+      /** entries per room, 50 by default, at most 1000 */
+      limit?: number
+      /** newest seq that the caller has of each room; 0 = none */
+      rooms: {
+        [k: string]: number
+      }
+    }
+    result: Synced
+  }
+  /** Delete a user */
+  'user.delete': {
+    params: {
+      /** what happens to their messages: anonymise, the default, keeps the text, and erase leaves stubs */
+      mode?: 'anonymise' | 'erase'
+      /** name of the user */
+      user: string
+    }
+    result: UserDeleted
+  }
+  /** Get a user */
+  'user.get': {
+    params: {
+      /** name of the user */
+      user: string
+    }
+    result: Profile
+  }
+  /** Register a user */
+  'user.register': {
+    params: {
+      /** initial attributes */
+      attributes?: {
+        [k: string]: any
+      }
+      /** display name */
+      name?: string
+      /** their password */
+      password?: string
+      /** registration token */
+      token?: string
+      /** name of the new user */
+      user: string
+    }
+    result: Profile
+  }
+  /** Find users by a part of their id or name */
+  'user.search': {
+    params: {
+      /** next of the previous page */
+      after?: string
+      /** users per page, 50 by default, at most 200 */
+      limit?: number
+      /** part of an id or a name, ignoring case; optional for admins */
+      q?: string
+    }
+    result: UsersPage
+  }
+  /** Change a user */
+  'user.set': {
+    params: {
+      /** attributes to change; null removes an attribute */
+      attributes?: {
+        [k: string]: any
+      }
+      /** true refuses all logins of the user; for admins */
+      disabled?: boolean
+      /** display name */
+      name?: string
+      /** required to change your own password */
+      old_password?: string
+      /** new password */
+      password?: string
+      /** name of the user */
+      user: string
+    }
+    result: Profile
+  }
+  /** List the webhooks and their progress, as an admin */
+  webhooks: {
+    params: {}
+    result: WebhookList
+  }
+  /** List the events that a receiver did not accept */
+  'webhooks.dead': {
+    params: {
+      /** next of the previous page */
+      after?: number
+      /** events per page, 100 by default, at most 1000 */
+      limit?: number
+      /** name of the webhook */
+      name: string
+    }
+    result: DeadPage
+  }
+  /** Send these events again, after all that wait */
+  'webhooks.retry': {
+    params: {
+      /**
+       * ids of the events; all by default
+       *
+       * @maxItems 1000
+       */
+      ids?: number[] | null
+      /** name of the webhook */
+      name: string
+    }
+    result: Retried
+  }
+  /** Get the identity of the caller */
+  whoami: {
+    params: {}
+    result: Self
+  }
+}
+
+/** The calls over HTTP, by name. */
+export interface HttpCalls {
+  /** Block a user */
+  'blocks.add': {
+    params: {
+      /** the other user */
+      user: string
+    }
+    result: BlockChange
+  }
+  /** List the users you have blocked */
+  'blocks.list': {
+    params: {
+      /** users per page, 100 by default, at most 1000 */
+      limit?: number
+      /** next of the previous page */
+      after?: string
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: BlocksPage
+  }
+  /** Unblock a user */
+  'blocks.remove': {
+    params: {
+      /** the other user */
+      user: string
+    }
+    result: BlockChange
+  }
+  /** Get a page of the broadcasts */
+  'broadcast.list': {
+    params: {
+      /** entries before this seq */
+      before?: number
+      /** entries after this seq */
+      after?: number
+      /** entries per page, 50 by default, at most 1000 */
+      limit?: number
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: BroadcastPage
+  }
+  /** Send a message to all users of the namespace, as an admin or a service */
+  'broadcast.post': {
+    params: {
+      /** your id of the message, 1-64 characters; a message that is sent again with it is stored once */
+      cid?: string
+      /** of your messages with the same key, only the newest counts */
+      collapse_key?: string
+      /** the content: any JSON; messages of type text have an object with text */
+      data: any
+      /** condition, for state keys */
+      if_ver?: number
+      /** up to 50 users that the message names */
+      mentions?: string[]
+      /** up to 4 KiB for your app */
+      meta?: {
+        [k: string]: any
+      }
+      /** seq of the message that this one answers */
+      reply_to?: number
+      /** seq of the message that an edit, a deletion or a reaction changes */
+      target?: number
+      /** seq of the message that began the thread */
+      thread?: number
+      /** seconds after which the message expires */
+      ttl?: number
+      /** message type; text when not given */
+      type?: string
+    }
+    result: Posted
+  }
+  /** Allow a node to join; with an address also invite it */
+  'cluster.add': {
+    params: {
+      /** host:port of the node's cluster.bind, to invite it */
+      address?: string
+      /** the node's name */
+      node: string
+    }
+    result: ClusterStatus
+  }
+  /** Move the clients of a node to other nodes and refuse new ones */
+  'cluster.drain': {
+    params: {
+      /** accept clients again */
+      end?: boolean
+      /** the node's name */
+      node: string
+    }
+    result: ClusterStatus
+  }
+  /** Give a replica a vote */
+  'cluster.promote': {
+    params: {
+      /** the node's name */
+      node: string
+    }
+    result: ClusterStatus
+  }
+  /** Remove a node from the cluster */
+  'cluster.remove': {
+    params: {
+      /** the node's name */
+      node: string
+    }
+    result: ClusterStatus
+  }
+  /** Get the nodes of the cluster */
+  'cluster.status': {
+    params: {}
+    result: ClusterStatus
+  }
+  /** Transfer leadership */
+  'cluster.transfer': {
+    params: {
+      /** the voter that becomes leader; if absent, the one with the newest log */
+      node?: string
+    }
+    result: ClusterStatus
+  }
+  /** Raise the cluster to the newest level; all nodes must run the new version */
+  'cluster.upgrade': {
+    params: {}
+    result: ClusterStatus
+  }
+  /** List the nodes that accept clients, with their URLs, by zone and load */
+  connect: {
+    params: {
+      /** nodes of this zone come first */
+      zone?: string
+    }
+    result: Servers
+  }
+  /** Request a contact, or accept a request */
+  'contacts.add': {
+    params: {
+      /** the other user */
+      user: string
+    }
+    result: ContactChange
+  }
+  /** List your contacts and the open requests */
+  'contacts.list': {
+    params: {
+      /** users per page, 100 by default, at most 1000 */
+      limit?: number
+      /** next of the previous page */
+      after?: string
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: ContactsPage
+  }
+  /** Remove a contact, or decline a request */
+  'contacts.remove': {
+    params: {
+      /** the other user */
+      user: string
+    }
+    result: ContactChange
+  }
+  /** Remove one of your devices */
+  'devices.kick': {
+    params: {
+      /** the client id, percent-encoded in a path */
+      device: string
+    }
+    result: Kicked
+  }
+  /** Remove your devices */
+  'devices.kickAll': {
+    params: {
+      /** the client id of the device to keep */
+      except?: string
+    }
+    result: Kicked
+  }
+  /** Remove the devices of a user, as an admin or a service */
+  'devices.kickAllOf': {
+    params: {
+      /** another user, for admins and services */
+      user: string
+      /** the client id of the device to keep */
+      except?: string
+    }
+    result: Kicked
+  }
+  /** Remove a device of a user, as an admin or a service */
+  'devices.kickOf': {
+    params: {
+      /** another user, for admins and services */
+      user: string
+      /** the client id, percent-encoded in a path */
+      device: string
+    }
+    result: Kicked
+  }
+  /** List your devices */
+  'devices.list': {
+    params: {}
+    result: DeviceList
+  }
+  /** List the devices of a user, as an admin or a service */
+  'devices.listOf': {
+    params: {
+      /** another user, for admins and services */
+      user: string
+    }
+    result: DeviceList
+  }
+  /** Set the push token of one of your devices */
+  'devices.push': {
+    params: {
+      /** the client id, percent-encoded in a path */
+      device: string
+      /** service that wakes the device, such as fcm or apns */
+      provider: string
+      /** the provider's name for the device; empty deletes it */
+      token: string
+    }
+    result: PushSet
+  }
+  /** Get a token that gives a guest a stable identity */
+  guest: {
+    params: {
+      /** display name */
+      name?: string
+    }
+    result: GuestToken
+  }
+  /** Whether this process answers */
+  health: {
+    params: {}
+    result: Health
+  }
+  /** Get a page of the log of a room */
+  history: {
+    params: {
+      /** id of the room */
+      room: string
+      /** entries before this seq */
+      before?: number
+      /** entries after this seq */
+      after?: number
+      /** the entry with this seq, and entries on both sides of it */
+      around?: number
+      /** entries per page, 50 by default, at most 1000 */
+      limit?: number
+      /** chat: only messages, the default; log: all entries, as delivered */
+      view?: 'chat' | 'log'
+      /** only messages of this type */
+      type?: string
+      /** only the message with this seq, and its thread */
+      thread?: number
+      /** only messages that mention this user */
+      mention?: string
+      /** only messages since this time, in ms since the epoch */
+      from_ts?: number
+      /** only messages before this time, in ms since the epoch */
+      until_ts?: number
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: Page
+  }
+  /** Get all that the first screen of an app shows */
+  home: {
+    params: {
+      /** rooms, 50 by default, at most 1000 */
+      limit?: number
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: Home
+  }
+  /** Get a page of your inbox: invitations, removals, roles, mentions, contacts */
+  inbox: {
+    params: {
+      /** entries before this seq */
+      before?: number
+      /** entries after this seq */
+      after?: number
+      /** entries per page, 50 by default, at most 1000 */
+      limit?: number
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: InboxPage
+  }
+  /** Move the read mark of your inbox forward */
+  'inbox.read': {
+    params: {
+      /** all entries up to this seq have been read */
+      seq: number
+    }
+    result: ReadMark
+  }
+  /** Get the public keys of a user's devices */
+  'keys.get': {
+    params: {
+      /** name of the user */
+      user: string
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: KeysOfUser
+  }
+  /** Publish the public keys of one of your devices */
+  'keys.set': {
+    params: {
+      /** the client id, percent-encoded in a path */
+      device: string
+      /** public keys in any JSON form, at most 4096 bytes; absent or null removes them */
+      keys?: any
+    }
+    result: KeysSet
+  }
+  /** Get a token for a user and password */
+  login: {
+    params: {
+      /** name of the device, such as its client id; the answer then has a renewal secret, and a logout of the device ends both */
+      device?: string
+      /** password of the user */
+      password: string
+      /** name of the user */
+      user: string
+    }
+    result: Token
+  }
+  /** End a token, a device, or all logins of a user */
+  logout: {
+    params: {
+      /** end all logins of the user */
+      all?: boolean
+      /** end this device, a client id */
+      device?: string
+      /** another user, for admins */
+      user?: string
+    }
+    result: LoggedOut
+  }
+  /** List the members of a room */
+  members: {
+    params: {
+      /** id of the room */
+      room: string
+      /** members per page, 100 by default, at most 1000 */
+      limit?: number
+      /** next of the previous page */
+      after?: string
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: MembersPage
+  }
+  /** Send a message */
+  'message.post': {
+    params: {
+      /** id of the room */
+      room: string
+      /** your id of the message, 1-64 characters; a message that is sent again with it is stored once */
+      cid?: string
+      /** of your messages with the same key, only the newest counts */
+      collapse_key?: string
+      /** the content: any JSON; messages of type text have an object with text */
+      data: any
+      /** condition, for state keys */
+      if_ver?: number
+      /** up to 50 users that the message names */
+      mentions?: string[]
+      /** up to 4 KiB for your app */
+      meta?: {
+        [k: string]: any
+      }
+      /** seq of the message that this one answers */
+      reply_to?: number
+      /** seq of the message that an edit, a deletion or a reaction changes */
+      target?: number
+      /** seq of the message that began the thread */
+      thread?: number
+      /** seconds after which the message expires */
+      ttl?: number
+      /** message type; text when not given */
+      type?: string
+    }
+    result: Posted
+  }
+  /** Send an announcement to a room */
+  'mod.announce': {
+    params: {
+      /** id of the room */
+      room: string
+      /** any JSON, instead of text */
+      data?: any
+      /** the announcement */
+      text?: string
+    }
+    result: Acted
+  }
+  /** List the moderation actions in a room */
+  'mod.audit': {
+    params: {
+      /** id of the room */
+      room: string
+      /** actions per page, 100 by default, at most 1000 */
+      limit?: number
+      /** next of the previous page */
+      before?: number
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: AuditPage
+  }
+  /** Remove a user and forbid them to return */
+  'mod.ban': {
+    params: {
+      /** id of the room */
+      room: string
+      /** shown in the room and stored in its audit log */
+      reason?: string
+      /** duration in seconds; 0 = no end, the default */
+      seconds?: number
+      /** name of the user */
+      user: string
+    }
+    result: Acted
+  }
+  /** Replace a message by a stub */
+  'mod.delete': {
+    params: {
+      /** id of the room */
+      room: string
+      /** seq of the message */
+      seq: number
+      /** stored in the audit log of the room */
+      reason?: string
+    }
+    result: Acted
+  }
+  /** Let only owners and operators write */
+  'mod.freeze': {
+    params: {
+      /** id of the room */
+      room: string
+      /** shown in the room and stored in its audit log */
+      reason?: string
+    }
+    result: Acted
+  }
+  /** Remove a member */
+  'mod.kick': {
+    params: {
+      /** id of the room */
+      room: string
+      /** shown in the room and stored in its audit log */
+      reason?: string
+      /** name of the user */
+      user: string
+    }
+    result: Acted
+  }
+  /** Forbid a user to write */
+  'mod.mute': {
+    params: {
+      /** id of the room */
+      room: string
+      /** shown in the room and stored in its audit log */
+      reason?: string
+      /** duration in seconds; 0 = no end, the default */
+      seconds?: number
+      /** name of the user */
+      user: string
+    }
+    result: Acted
+  }
+  /** Pin or unpin a message */
+  'mod.pin': {
+    params: {
+      /** id of the room */
+      room: string
+      /** true by default; false unpins the message */
+      on?: boolean
+      /** seq of the message */
+      seq: number
+    }
+    result: Acted
+  }
+  /** Set the role of a member, as an owner */
+  'mod.role': {
+    params: {
+      /** id of the room */
+      room: string
+      /** owner, operator or member */
+      role: 'owner' | 'operator' | 'member'
+      /** name of the member */
+      user: string
+    }
+    result: Acted
+  }
+  /** Set the time between two messages of a member */
+  'mod.slow': {
+    params: {
+      /** id of the room */
+      room: string
+      /** shown in the room and stored in its audit log */
+      reason?: string
+      /** minimal time between two messages of a member; 0 ends slow mode */
+      seconds: number
+    }
+    result: Acted
+  }
+  /** Let a banned user return */
+  'mod.unban': {
+    params: {
+      /** id of the room */
+      room: string
+      /** shown in the room and stored in its audit log */
+      reason?: string
+      /** name of the user */
+      user: string
+    }
+    result: Acted
+  }
+  /** Let all members write again */
+  'mod.unfreeze': {
+    params: {
+      /** id of the room */
+      room: string
+      /** shown in the room and stored in its audit log */
+      reason?: string
+    }
+    result: Acted
+  }
+  /** Let a muted user write again */
+  'mod.unmute': {
+    params: {
+      /** id of the room */
+      room: string
+      /** shown in the room and stored in its audit log */
+      reason?: string
+      /** name of the user */
+      user: string
+    }
+    result: Acted
+  }
+  /** Get the rules of your namespace */
+  'namespace.get': {
+    params: {
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: NamespaceRules
+  }
+  /** Change rules of your namespace, as an admin */
+  'namespace.set': {
+    params: {
+      /** an invited user becomes a member only by room.join */
+      accept_invitations?: boolean
+      /** who may create public and private rooms */
+      create_rooms?: 'all' | 'admins'
+      /** which users user.search finds; none: only admins search */
+      find_users?: 'all' | 'registered' | 'none'
+      /** replaces the list; hosts with their subdomains, or * for all links */
+      forbidden_links?: string[]
+      /** replaces the list; * at an end matches the rest of a word */
+      forbidden_words?: string[]
+      /** the lowest role that may invite */
+      invite?: 'operators' | 'members' | 'owners'
+      /** what happens to a message with a forbidden word or link */
+      on_forbidden?: 'refuse' | 'mask'
+      /** contacts: a new direct room needs mutual contacts */
+      write_to_strangers?: 'all' | 'contacts'
+    }
+    result: NamespaceRules
+  }
+  /** List the rooms in which somebody is present, as an admin or auditor */
+  occupancy: {
+    params: {
+      /** rooms per page, 100 by default, at most 1000 */
+      limit?: number
+      /** next of the previous page */
+      after?: string
+    }
+    result: OccupiedRoomsPage
+  }
+  /** Get whether a user is online */
+  'presence.get': {
+    params: {
+      /** name of the user */
+      user: string
+    }
+    result: PresenceOf
+  }
+  /** List the users who are present in a room, however many */
+  'presence.list': {
+    params: {
+      /** id of the room */
+      room: string
+      /** users per page, 100 by default, at most 1000 */
+      limit?: number
+      /** next of the previous page */
+      after?: string
+    }
+    result: PresentUsersPage
+  }
+  /** Get the users who are present in a room */
+  'presence.room': {
+    params: {
+      /** id of the room */
+      room: string
+    }
+    result: RoomPresence
+  }
+  /** Get up to 100 users at once */
+  profiles: {
+    params: {
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+      /** names of at most 100 users */
+      users: string[] | null
+    }
+    result: Profiles
+  }
+  /** Publish to a topic */
+  publish: {
+    params: {
+      /** shown as the device */
+      clientid?: string
+      /** the message; without it the payload is empty */
+      payload?: string
+      /** plain when not given */
+      payload_encoding?: 'plain' | 'base64'
+      /** properties of an MQTT 5 message */
+      properties?: PublishProperties
+      /** accepted and without effect: answers correspond to QoS 1 */
+      qos?: number
+      /** accepted and without effect: the topic determines what is stored */
+      retain?: boolean
+      /** an MQTT topic: chat/rooms/{room}/send, .../state/{key}, .../read, or a plain topic */
+      topic: string
+    }
+    result: PublishAnswer
+  }
+  /** List who reacted to a message */
+  reactions: {
+    params: {
+      /** id of the room */
+      room: string
+      /** the message */
+      seq: number
+      /** only reactions with this emoji */
+      emoji?: string
+      /** reactions per page, 100 by default, at most 1000 */
+      limit?: number
+      /** next of the previous page */
+      after?: string
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: ReactionsPage
+  }
+  /** Move your read mark forward */
+  read: {
+    params: {
+      /** id of the room */
+      room: string
+      /** a device has received all entries up to this seq */
+      delivered?: number
+      /** all entries up to this seq have been read */
+      seq?: number
+    }
+    result: ReadMark
+  }
+  /** Get a token with which a user can register, as an admin */
+  register_token: {
+    params: {
+      /** seconds until the token expires, one week by default */
+      ttl?: number
+      /** the only valid user name; any name by default */
+      user?: string
+    }
+    result: Token
+  }
+  /** Get a new token for a renewal secret, without the password */
+  renew: {
+    params: {
+      /** renewal secret of a login with a device */
+      renewal: string
+      /** replace the secret by the one in the answer; a later use of an outdated secret ends the login */
+      rotate?: boolean
+    }
+    result: Token
+  }
+  /** Create a room and become its owner */
+  'room.create': {
+    params: {
+      /** what guests may do in a public room: none, read or write; read by default */
+      guest?: 'none' | 'read' | 'write'
+      /** public, or private by default */
+      kind?: 'public' | 'private'
+      /** display name */
+      name?: string
+      /** id of the room */
+      room: string
+    }
+    result: RoomInfo
+  }
+  /** Delete a room, as an owner */
+  'room.delete': {
+    params: {
+      /** id of the room */
+      room: string
+    }
+    result: RoomDeleted
+  }
+  /** Get a room */
+  'room.get': {
+    params: {
+      /** id of the room */
+      room: string
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: RoomInfo
+  }
+  /** Make a user a member */
+  'room.invite': {
+    params: {
+      /** id of the room */
+      room: string
+      /** shown in the room and stored in its audit log */
+      reason?: string
+      /** name of the user */
+      user: string
+    }
+    result: Acted
+  }
+  /** Join a public room */
+  'room.join': {
+    params: {
+      /** id of the room */
+      room: string
+    }
+    result: Membership
+  }
+  /** Leave a room */
+  'room.leave': {
+    params: {
+      /** id of the room */
+      room: string
+    }
+    result: Membership
+  }
+  /** Change the settings of a room, as an owner */
+  'room.set': {
+    params: {
+      /** id of the room */
+      room: string
+      /** JSON values to change, such as picture or topic; null removes one */
+      attributes?: {
+        [k: string]: any
+      }
+      /** whether the before-send hook is asked, and the outcome if it does not answer */
+      before_send?: 'default' | 'off' | 'open' | 'closed'
+      /** what guests may do in a public room: none, read or write */
+      guest?: 'none' | 'read' | 'write'
+      /** public or private */
+      kind?: 'public' | 'private'
+      /** minimal time between two updates of a live value for a reader; 0 = every update */
+      live_interval_ms?: number
+      /** display name */
+      name?: string
+      /** who may set state keys: members or operators */
+      state?: 'members' | 'operators'
+      /** minimal time between two updates of a state key for a reader; 0 = every update */
+      state_interval_ms?: number
+    }
+    result: RoomInfo
+  }
+  /** List your rooms, or the public rooms */
+  'rooms.list': {
+    params: {
+      /** rooms per page, 100 by default, at most 1000 */
+      limit?: number
+      /** next of the previous page */
+      after?: string
+      /** newest: your own rooms, those with the newest messages first; id: by id, the default */
+      sort?: 'id' | 'newest'
+      /** list public rooms instead of your own */
+      public?: boolean
+      /** only public rooms whose id or name contains this, ignoring case and accents */
+      q?: string
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: RoomsPage
+  }
+  /** Search messages, newest first */
+  search: {
+    params: {
+      /** words that a message must contain, the last one as a prefix; in quotes: this exact text */
+      q?: string
+      /** only this room; by default all rooms of which you are a member */
+      room?: string
+      /** only messages of this user; q is then optional */
+      from?: string
+      /** only messages since this time, in ms since the epoch */
+      from_ts?: number
+      /** only messages before this time, in ms since the epoch */
+      until_ts?: number
+      /** messages per page, 20 by default, at most 100 */
+      limit?: number
+      /** next of the previous page */
+      cursor?: string
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: Found
+  }
+  /** Get your private settings */
+  'settings.get': {
+    params: {
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: Settings
+  }
+  /** Change some of your private settings */
+  'settings.set': {
+    params: {
+      /** change nothing if one of these settings was changed after this version */
+      if_ver?: number
+      /** new values by name; null removes a setting, and others stay */
+      settings: {
+        [k: string]: any
+      }
+    }
+    result: SettingsSet
+  }
+  /** Send data to one connected device of a user, or to all of them */
+  signal: {
+    params: {
+      /** name of the user */
+      user: string
+      /** any JSON of at most 16384 bytes */
+      data: any
+      /** client id of the device; absent = all devices of the user except the sending one */
+      device?: string
+    }
+    result: SignalSent
+  }
+  /** Get the value of a state key */
+  'state.get': {
+    params: {
+      /** id of the room */
+      room: string
+      /** name of the state key */
+      key: string
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: StateValue
+  }
+  /** Set or delete a state key */
+  'state.set': {
+    params: {
+      /** id of the room */
+      room: string
+      /** name of the state key */
+      key: string
+      /** the value; null deletes the key */
+      data: any
+      /** required current version; 0 = the key must not exist */
+      if_ver?: number
+    }
+    result: StateSet
+  }
+  /** Get the missing entries of up to 100 rooms */
+  sync: {
+    params: {
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+      /** entries per room, 50 by default, at most 1000 */
+      limit?: number
+      /** newest seq that the caller has of each room; 0 = none */
+      rooms: {
+        [k: string]: number
+      }
+    }
+    result: Synced
+  }
+  /** Delete a user */
+  'user.delete': {
+    params: {
+      /** name of the user */
+      user: string
+      /** what happens to their messages: anonymise, the default, keeps the text, and erase leaves stubs */
+      mode?: 'anonymise' | 'erase'
+    }
+    result: UserDeleted
+  }
+  /** Get a user */
+  'user.get': {
+    params: {
+      /** name of the user */
+      user: string
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: Profile
+  }
+  /** Register a user */
+  'user.register': {
+    params: {
+      /** initial attributes */
+      attributes?: {
+        [k: string]: any
+      }
+      /** display name */
+      name?: string
+      /** their password */
+      password?: string
+      /** registration token */
+      token?: string
+      /** name of the new user */
+      user: string
+    }
+    result: Profile
+  }
+  /** Find users by a part of their id or name */
+  'user.search': {
+    params: {
+      /** part of an id or a name, ignoring case; optional for admins */
+      q?: string
+      /** users per page, 50 by default, at most 200 */
+      limit?: number
+      /** next of the previous page */
+      after?: string
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: UsersPage
+  }
+  /** Change a user */
+  'user.set': {
+    params: {
+      /** name of the user */
+      user: string
+      /** attributes to change; null removes an attribute */
+      attributes?: {
+        [k: string]: any
+      }
+      /** true refuses all logins of the user; for admins */
+      disabled?: boolean
+      /** display name */
+      name?: string
+      /** required to change your own password */
+      old_password?: string
+      /** new password */
+      password?: string
+    }
+    result: Profile
+  }
+  /** List the webhooks and their progress, as an admin */
+  webhooks: {
+    params: {}
+    result: WebhookList
+  }
+  /** List the events that a receiver did not accept */
+  'webhooks.dead': {
+    params: {
+      /** name of the webhook */
+      name: string
+      /** next of the previous page */
+      after?: number
+      /** events per page, 100 by default, at most 1000 */
+      limit?: number
+    }
+    result: DeadPage
+  }
+  /** Send these events again, after all that wait */
+  'webhooks.retry': {
+    params: {
+      /** name of the webhook */
+      name: string
+      /**
+       * ids of the events; all by default
+       *
+       * @maxItems 1000
+       */
+      ids?: number[] | null
+    }
+    result: Retried
+  }
+  /** Get the identity of the caller */
+  whoami: {
+    params: {}
+    result: Self
+  }
+}
+
+export interface BlockChange {
+  /** you block the user */
+  blocked: boolean
+  /** false if there was nothing to change */
+  changed: boolean
+  /** id of the user */
+  user: string
+}
+
+export interface BlocksPage {
+  /** the blocked users, by id */
+  blocks: BlockedUser[]
+  /** further pages follow */
+  more: boolean
+  /** pass this on to get the next page; absent on the last page */
+  next?: string
+}
+
+export interface BroadcastPage {
+  /** seq of the oldest stored entry */
+  first: number
+  /** seq of the newest entry */
+  head: number
+  /** the broadcasts, oldest first */
+  messages: Broadcast[]
+  /** further pages follow */
+  more: boolean
+  /** pass this on to get the next page; absent on the last page */
+  next?: number
+}
+
+export interface Envelope {
+  /** your id of the message, 1-64 characters; a message that is sent again with it is stored once */
+  cid?: string
+  /** of your messages with the same key, only the newest counts */
+  collapse_key?: string
+  /** the content: any JSON; messages of type text have an object with text */
+  data: any
+  /** condition, for state keys */
+  if_ver?: number
+  /** up to 50 users that the message names */
+  mentions?: string[]
+  /** up to 4 KiB for your app */
+  meta?: {
+    [k: string]: any
+  }
+  /** seq of the message that this one answers */
+  reply_to?: number
+  /** seq of the message that an edit, a deletion or a reaction changes */
+  target?: number
+  /** seq of the message that began the thread */
+  thread?: number
+  /** seconds after which the message expires */
+  ttl?: number
+  /** message type; text when not given */
+  type?: string
+}
+
+export interface Posted {
+  /** the cid was used before; seq and ts are of that message */
+  duplicate?: boolean
+  /** number of the entry in the room */
+  seq: number
+  /** time in ms since the epoch */
+  ts: number
+}
+
+export interface ContactChange {
+  /** false if there was nothing to change */
+  changed: boolean
+  /** pending: you have sent a request; requested: you have received one */
+  status: 'none' | 'pending' | 'requested' | 'mutual' | 'blocked'
+  /** id of the user */
+  user: string
+}
+
+export interface ContactsPage {
+  /** the contacts and requests, by id */
+  contacts: ListedContact[]
+  /** further pages follow */
+  more: boolean
+  /** pass this on to get the next page; absent on the last page */
+  next?: string
+}
+
+export interface Kicked {
+  /** client ids of the removed devices */
+  devices: string[]
+  /** nodes that did not answer; connections may still exist there */
+  missing?: string[]
+  /** id of the user */
+  user: string
+}
+
+export interface DeviceList {
+  /** the devices */
+  devices: Device[]
+  /** nodes that did not answer */
+  missing?: string[]
+  /** the list is not complete */
+  more?: boolean
+  /** id of the user */
+  user: string
+}
+
+export interface PushSet {
+  /** client id of the device */
+  device: string
+  /** service that wakes the device */
+  provider: string
+  /** false if the token was deleted */
+  set: boolean
+}
+
+export interface Page {
+  /** seq of the oldest stored entry */
+  first: number
+  /** seq of the newest entry */
+  head: number
+  /** the messages, oldest first; for the room inbox~{you} they are of the schema Notice, for broadcast~ of the schema Broadcast */
+  messages: Message[]
+  /** further pages follow */
+  more: boolean
+  /** pass this on to get the next page; absent on the last page */
+  next?: number
+}
+
+export interface Home {
+  /** how far you have read your inbox */
+  inbox: ReadMark
+  /** further pages follow */
+  more: boolean
+  /** pass this as after to GET /rooms with sort=newest; absent if there are no more rooms */
+  next?: string
+  /** contact requests of others */
+  requests: ListedContact[]
+  /** the rooms with the newest messages, newest first */
+  rooms: ListedRoom[]
+  /** unread messages of all rooms */
+  unread?: number
+  /** your profile */
+  user: Profile
+}
+
+export interface InboxPage {
+  /** the entries, oldest first */
+  entries: Notice[]
+  /** seq of the oldest stored entry */
+  first: number
+  /** seq of the newest entry */
+  head: number
+  /** further pages follow */
+  more: boolean
+  /** pass this on to get the next page; absent on the last page */
+  next?: number
+  /** all entries up to this seq have been read */
+  read: number
+  /** entries after it, without your own actions and mentions in removed messages */
+  unread: number
+}
+
+export interface KeysOfUser {
+  /** number of connected devices */
+  devices: DeviceKeys[]
+  /** id of the user */
+  user: string
+}
+
+export interface KeysSet {
+  /** client id of the device */
+  device: string
+  /** false if the token was deleted */
+  set: boolean
+}
+
+export interface LoggedOut {
+  /** all logins of the user have ended */
+  all?: boolean
+  /** the device whose login has ended */
+  device?: string
+  /** id of the user */
+  user: string
+}
+
+export interface MembersPage {
+  /** the members, by id */
+  members: ListedMember[]
+  /** further pages follow */
+  more: boolean
+  /** pass this on to get the next page; absent on the last page */
+  next?: string
+  /** number of all members */
+  total: number
+}
+
+export interface Acted {
+  /** false if there was nothing to change */
+  changed: boolean
+  /** id of the room */
+  room: string
+  /** number of the entry in the room */
+  seq: number
+  /** time in ms since the epoch */
+  ts?: number
+}
+
+export interface AuditPage {
+  /** the actions, newest first */
+  acts: Audited[]
+  /** further pages follow */
+  more: boolean
+  /** pass this on to get the next page; absent on the last page */
+  next?: number
+}
+
+export interface NamespaceRules {
+  /** an invited user becomes a member only by room.join */
+  accept_invitations: boolean
+  /** the caller is an admin, whom the rules for rooms and invitations do not bind */
+  admin?: boolean
+  /** who may create public and private rooms */
+  create_rooms: 'all' | 'admins'
+  /** which users user.search finds; none: only admins search */
+  find_users: 'all' | 'registered' | 'none'
+  /** only for admins; hosts with their subdomains, or * for all links */
+  forbidden_links?: string[]
+  /** only for admins; * at an end matches the rest of a word */
+  forbidden_words?: string[]
+  /** the lowest role that may invite */
+  invite: 'operators' | 'members' | 'owners'
+  /** what happens to a message with a forbidden word or link */
+  on_forbidden: 'refuse' | 'mask'
+  /** contacts: a new direct room needs mutual contacts */
+  write_to_strangers: 'all' | 'contacts'
+}
+
+export interface OccupiedRoomsPage {
+  /** further pages follow */
+  more: boolean
+  /** pass this on to get the next page; absent on the last page */
+  next?: string
+  /** the rooms, by id */
+  rooms: OccupiedRoom[]
+}
+
+export interface PresenceOf {
+  /** the attribute avatar, if it is a string of at most 1024 bytes */
+  avatar?: string
+  /** number of connected devices */
+  devices: number
+  /** when the user was last online, in ms since the epoch; absent if unknown */
+  last_active_at?: number
+  /** the attribute level of the user */
+  level?: number
+  /** display name */
+  name?: string
+  /** whether the user is online */
+  status: 'online' | 'offline'
+  /** id of the user */
+  user: string
+}
+
+export interface RoomPresence {
+  /** number of connections */
+  connections: number
+  /** full: online has all users; count: there are too many to list */
+  mode: 'full' | 'count'
+  /** the users who are present; absent with mode count */
+  online?: OnlineUser[]
+  /** id of the room */
+  room: string
+  /** number of users */
+  users: number
+  /** version of the list; each change over MQTT has the next one */
+  v: number
+}
+
+export interface PresentUsersPage {
+  /** nodes that did not answer */
+  missing?: string[]
+  /** further pages follow */
+  more: boolean
+  /** pass this on to get the next page; absent on the last page */
+  next?: string
+  /** the users, by id */
+  online: OnlineUser[]
+}
+
+export interface Profiles {
+  /** users who do not exist or have no profile */
+  missing: string[]
+  /** users whose profiles did not fit into the answer; ask again for them */
+  rest?: string[]
+  /** the profiles, in the order of the request */
+  users: Profile[]
+}
+
+export interface ReactionsPage {
+  /** further pages follow */
+  more: boolean
+  /** pass this on to get the next page; absent on the last page */
+  next?: string
+  /** the reactions, by user */
+  reactions: ListedReaction[]
+}
+
+export interface ReadMark {
+  /** a device has received all entries up to this seq */
+  delivered: number
+  /** id of the room */
+  room: string
+  /** number of the entry in the room */
+  seq: number
+  /** messages of others that you have not read */
+  unread: number
+}
+
+export interface Token {
+  /** when the token expires, in ms since the epoch */
+  expires_at: number
+  /** secret with which POST /auth/renew returns a new token, without the password */
+  renewal?: string
+  /** when the secret expires if it is not used */
+  renewal_expires_at?: number
+  /** the token, for the header Authorization or as MQTT password */
+  token: string
+}
+
+export interface RoomInfo {
+  /** JSON values by name */
+  attributes?: {
+    [k: string]: any
+  }
+  /** whether the before-send hook is asked, and the outcome if it does not answer; absent = as configured on the nodes */
+  before_send?: 'off' | 'open' | 'closed'
+  /** when it was created, in ms since the epoch */
+  created_at: number
+  /** seq of the oldest stored entry */
+  first: number
+  /** only owners, operators and admins write */
+  frozen: boolean
+  /** what guests may do in a public room */
+  guest: 'none' | 'read' | 'write'
+  /** seq of the newest entry */
+  head: number
+  /** who reads and writes: any user, members, or two users */
+  kind: 'public' | 'private' | 'direct'
+  /** minimal time between two updates of a live value for a reader; 0 = every update */
+  live_interval_ms: number
+  /** number of members */
+  members: number
+  /** number of messages */
+  n: number
+  /** display name; empty for a direct room */
+  name: string
+  /** the other user of a direct room */
+  peer?: Peer
+  /** seq of each pinned message, the latest pin first */
+  pinned: number[]
+  /** your role; absent if you are not a member */
+  role?: string
+  /** id of the room */
+  room: string
+  /** minimal seconds between two messages of a member; 0 = off */
+  slow_mode: number
+  /** who may set state keys */
+  state: 'members' | 'operators'
+  /** minimal time between two updates of a state key for a reader; 0 = every update */
+  state_interval_ms: number
+}
+
+export interface RoomDeleted {
+  /** a new room with the same id continues after this seq */
+  head: number
+  /** id of the room */
+  room: string
+}
+
+export interface Membership {
+  /** your role; absent after leaving */
+  role?: string
+  /** id of the room */
+  room: string
+  /** number of the entry in the room */
+  seq: number
+}
+
+export interface RoomsPage {
+  /** further pages follow */
+  more: boolean
+  /** pass this on to get the next page; absent on the last page */
+  next?: string
+  /** the rooms */
+  rooms: ListedRoom[]
+  /** unread messages of all your rooms; only on the first page */
+  unread?: number
+}
+
+export interface Found {
+  /** the messages in their present form, newest first */
+  messages: Message[]
+  /** further pages follow */
+  more: boolean
+  /** pass this on to get the next page; absent on the last page */
+  next?: string
+}
+
+export interface Settings {
+  /** all settings by name */
+  settings: {
+    [k: string]: any
+  }
+  /** version of the value, for if_ver */
+  ver: number
+}
+
+export interface SettingsSet {
+  /** false if there was nothing to change */
+  changed: boolean
+  /** version of the value, for if_ver */
+  ver: number
+}
+
+export interface SignalSent {
+  /** number of connected devices */
+  devices: number
+}
+
+export interface StateValue {
+  /** the value: any JSON */
+  data?: any
+  /** the key was deleted */
+  deleted?: true
+  /** data has bytes that are not UTF-8, in base64 */
+  encoding?: 'base64'
+  /** the user who set it */
+  from: Sender
+  /** the state key */
+  key: string
+  /** id of the room */
+  room: string
+  /** head of the room at that time */
+  seq: number
+  /** time in ms since the epoch */
+  ts: number
+  /** version of the value, for if_ver */
+  ver: number
+}
+
+export interface StateSet {
+  /** the state key */
+  key: string
+  /** id of the room */
+  room: string
+  /** head of the room at that time */
+  seq: number
+  /** time in ms since the epoch */
+  ts: number
+  /** version of the value, for if_ver */
+  ver: number
+}
+
+export interface Synced {
+  /** some rooms have further entries; call again with the to of each room */
+  more: boolean
+  /** direct rooms first, then the others by id */
+  rooms: (SyncedRoom | SyncRefusal)[]
+}
+
+export interface UserDeleted {
+  /** the user's messages are being changed; user.get shows an admin when that is done, and what was removed */
+  deleting?: boolean
+  /** what happens to the messages of the user */
+  mode: 'anonymise' | 'erase'
+  /** id of the user */
+  user: string
+}
+
+export interface Profile {
+  /** JSON values by name */
+  attributes: {
+    [k: string]: any
+  }
+  /** when it was created, in ms since the epoch */
+  created_at?: number
+  /** how the user was deleted; for admins */
+  deleted?: 'anonymise' | 'erase'
+  /** the deletion is not complete */
+  deleting?: boolean
+  /** the user cannot log in */
+  disabled?: boolean
+  /** display name */
+  name?: string
+  /** the user has a password */
+  password?: boolean
+  /** what the deletion has removed until now */
+  removed?: UserRemoved
+  /** when it was last changed, in ms since the epoch */
+  updated_at?: number
+  /** id of the user */
+  user: string
+}
+
+export interface UsersPage {
+  /** further pages follow */
+  more: boolean
+  /** pass this on to get the next page; absent on the last page */
+  next?: string
+  /** the users */
+  users: Profile[]
+}
+
+export interface WebhookList {
+  /** the webhooks of the configuration */
+  webhooks: WebhookInfo[]
+}
+
+export interface DeadPage {
+  /** events that the receiver did not accept, oldest first */
+  dead: DeadInfo[]
+  /** further pages follow */
+  more: boolean
+  /** pass this on to get the next page; absent on the last page */
+  next?: number
+}
+
+export interface Retried {
+  /** name of the webhook */
+  name: string
+  /** number of events that are sent again */
+  retried: number
+}
+
+export interface Self {
+  /** the caller is an admin of the namespace */
+  admin: boolean
+  /** the caller may read everything in the namespace */
+  auditor?: boolean
+  /** when the login expires, in ms since the epoch; absent if it does not */
+  expires_at?: number
+  /** the caller is a guest */
+  guest: boolean
+  /** the attribute level of the user */
+  level?: number
+  /** display name */
+  name?: string
+  /** the namespace of users and rooms */
+  namespace: string
+  /** the node that answered */
+  node?: string
+  /** id of the user */
+  user: string
+}
+
+export interface ClusterStatus {
+  /** index of the newest log entry that the store has applied */
+  applied: number
+  /** the node that leads the cluster; empty without a leader */
+  leader: string
+  /** level of the formats and rules in use; madang cluster upgrade raises it */
+  level: number
+  /** the node that answered */
+  node: string
+  /** all nodes */
+  nodes: ClusterNode[]
+  /** what the node does in Raft */
+  role: 'leader' | 'follower' | 'candidate' | 'replica' | 'shutdown'
+  /** term of Raft */
+  term: number
+}
+
+export interface Servers {
+  /** available ways to log in */
+  accounts: Accounts
+  /** the best one first */
+  servers: Server[]
+}
+
+export interface GuestToken {
+  /** when the token expires, in ms since the epoch */
+  expires_at: number
+  /** secret with which POST /auth/renew returns a new token, without the password */
+  renewal?: string
+  /** when the secret expires if it is not used */
+  renewal_expires_at?: number
+  /** the token, for the header Authorization or as MQTT password */
+  token: string
+  /** id of the guest */
+  user: string
+}
+
+export interface Health {
+  /** the process answers */
+  status: 'ok'
+}
+
+export interface PublishProperties {
+  /** ignored in chat: put it into data or meta */
+  content_type?: string
+  /** ignored in chat: put it into meta */
+  correlation_data?: string
+  /** seconds */
+  message_expiry_interval?: number
+  /** ignored in chat: the broker detects text itself */
+  payload_format_indicator?: number
+  /** ignored in chat: use reply_to for replies */
+  response_topic?: string
+  /** cid: a message that is sent again with the same id is stored once */
+  user_properties?: {
+    [k: string]: string
+  }
+}
+
+export interface PublishAnswer {
+  /** room and seq of the stored entry; empty if no room stores it, as for live values and plain topics */
+  id: string
+  /** result of a call (me/rpc/{method}), as an MQTT client gets it on me/reply */
+  reply?: any
+  /** number of the entry in the room */
+  seq?: number
+  /** ms since the epoch */
+  ts?: number
+}
+
+export interface BlockedUser {
+  /** the attribute avatar, if it is a string of at most 1024 bytes */
+  avatar?: string
+  /** the attribute level of the user */
+  level?: number
+  /** display name */
+  name?: string
+  /** time in ms since the epoch */
+  ts: number
+  /** id of the user */
+  user: string
+}
+
+export interface Broadcast {
+  /** the writer's id of the message; a message that is sent again with it is stored once */
+  cid?: string
+  /** of one writer's messages with the same key, only the newest counts */
+  collapse_key?: string
+  /** the content: any JSON; messages of type text have an object with text */
+  data: any
+  /** data has bytes that are not UTF-8, in base64 */
+  encoding?: 'base64'
+  /** the writer */
+  from: Sender
+  /**
+   * users that the message names
+   *
+   * @maxItems 50
+   */
+  mentions?: string[]
+  /** JSON object of the app */
+  meta?: any
+  /** number of the message among the messages of the room; other entries have that of the message before them */
+  n: number
+  /** seq of the message that this one answers */
+  reply_to?: number
+  /** number of the entry in the room */
+  seq: number
+  /** seq of the message that this entry changes */
+  target?: number
+  /** seq of the message that began the thread */
+  thread?: number
+  /** when the broker stored it, in ms since the epoch */
+  ts: number
+  /** seconds after which the message expires */
+  ttl?: number
+  /** text, edit, delete, reaction, system, or a type of your app */
+  type: string
+}
+
+export interface ListedContact {
+  /** the attribute avatar, if it is a string of at most 1024 bytes */
+  avatar?: string
+  /** the attribute level of the user */
+  level?: number
+  /** display name */
+  name?: string
+  /** pending: you have sent a request; requested: you have received one */
+  status: 'pending' | 'requested' | 'mutual'
+  /** time in ms since the epoch */
+  ts: number
+  /** id of the user */
+  user: string
+}
+
+export interface Device {
+  /** address of the client */
+  address?: string
+  /** the device has a connection */
+  connected: boolean
+  /** client id of the device */
+  device: string
+  /** the device has published keys */
+  keys?: boolean
+  /** when the device last sent something, in ms since the epoch */
+  last_active?: number
+  /** the device for which its token was issued, if that has another name; removing one removes both */
+  login?: string
+  /** the node to which the device is connected */
+  node?: string
+  /** version of MQTT */
+  protocol?: 'mqtt 3.1' | 'mqtt 3.1.1' | 'mqtt 5'
+  /** push tokens of the device */
+  push?: PushToken[]
+  /** when the renewal secret expires if it is not used, in ms since the epoch */
+  renewal_expires_at?: number
+  /** when the device connected, in ms since the epoch */
+  since?: number
+  /** the device has a session that outlives its connection */
+  stored: boolean
+  /** how the device is connected */
+  transport?: 'tcp' | 'tls' | 'ws' | 'wss'
+}
+
+/** An entry of a room's log: a message, or a change of one (edit, delete, reaction), or an event of the room (system). */
+export interface Message {
+  /** the writer's id of the message; a message that is sent again with it is stored once */
+  cid?: string
+  /** of one writer's messages with the same key, only the newest counts */
+  collapse_key?: string
+  /** the content: any JSON; messages of type text have an object with text */
+  data: any
+  /** the message was deleted; data is empty */
+  deleted?: true
+  /** the newest edit, whose content data has; only in pages and searches */
+  edited?: {
+    /** seq of the edit */
+    seq: number
+    /** when it was edited, in ms since the epoch */
+    ts: number
+  }
+  /** data has bytes that are not UTF-8, in base64 */
+  encoding?: 'base64'
+  /** the writer */
+  from: Sender
+  /**
+   * users that the message names
+   *
+   * @maxItems 50
+   */
+  mentions?: string[]
+  /** JSON object of the app */
+  meta?: any
+  /** emoji that you chose; only in pages and searches */
+  mine?: string[]
+  /** number of the message among the messages of the room; other entries have that of the message before them */
+  n: number
+  /** how many users chose each emoji; only in pages and searches */
+  reactions?: {
+    [k: string]: number
+  }
+  /** number of replies; only in pages and searches */
+  replies?: number
+  /** seq of the message that this one answers */
+  reply_to?: number
+  /** id of the room */
+  room: string
+  /** number of the entry in the room */
+  seq: number
+  /** seq of the message that this entry changes */
+  target?: number
+  /** seq of the message that began the thread */
+  thread?: number
+  /** when the broker stored it, in ms since the epoch */
+  ts: number
+  /** seconds after which the message expires */
+  ttl?: number
+  /** text, edit, delete, reaction, system, or a type of your app */
+  type: string
+}
+
+export interface ListedRoom {
+  /** JSON values by name */
+  attributes?: {
+    [k: string]: any
+  }
+  /** seq of the newest entry */
+  head: number
+  /** who reads and writes: any user, members, or two users */
+  kind: 'public' | 'private' | 'direct'
+  /** the newest message; absent if no message is stored */
+  last?: LastMessage
+  /** number of members */
+  members: number
+  /** number of messages */
+  n: number
+  /** display name; empty for a direct room */
+  name: string
+  /** the other user of a direct room */
+  peer?: Peer
+  /** all entries up to this seq have been read */
+  read?: number
+  /** your role; absent if you are not a member */
+  role?: string
+  /** id of the room */
+  room: string
+  /** messages of others that you have not read */
+  unread?: number
+}
+
+export interface Notice {
+  /** the room or user that it is about */
+  data: {
+    at?: number
+    by?: Sender
+    event?: 'removed' | 'banned' | 'deleted' | 'added' | 'requested' | 'accepted' | 'withdrawn' | 'blocked' | 'unblocked' | 'restored'
+    name?: string
+    reason?: string
+    role?: 'owner' | 'operator' | 'member' | 'guest' | 'admin' | 'service'
+    room?: string
+    status?: 'none' | 'pending' | 'requested' | 'mutual' | 'blocked'
+    until?: number
+    user?: string
+  }
+  /** number of messages */
+  n: number
+  /** number of the entry in the room */
+  seq: number
+  /** time in ms since the epoch */
+  ts: number
+  /** type of the message */
+  type: 'invited' | 'removed' | 'role' | 'mentioned' | 'contact' | 'system'
+  /** id of the user */
+  user: string
+}
+
+export interface DeviceKeys {
+  /** client id of the device */
+  device: string
+  /** the public keys of the device, in the form that the app chose */
+  keys: any
+  /** when the token was set, in ms since the epoch */
+  set_at: number
+}
+
+export interface ListedMember {
+  /** the attribute avatar, if it is a string of at most 1024 bytes */
+  avatar?: string
+  /** seq up to which a device of the member has received the room; in rooms whose members get receipts */
+  delivered?: number
+  /** when the membership began, in ms since the epoch */
+  joined_at: number
+  /** the attribute level of the user */
+  level?: number
+  /** when the mute of the member ends, in ms since the epoch; for owners, operators and admins */
+  muted_until?: number
+  /** display name */
+  name?: string
+  /** seq up to which the member has read; in rooms whose members get receipts */
+  read?: number
+  /** role of the member; absent for a user who is not a member */
+  role: 'owner' | 'operator' | 'member'
+  /** seq of the entry with which the membership began */
+  since: number
+  /** id of the user */
+  user: string
+}
+
+export interface Audited {
+  /** the action */
+  act:
+    | 'freeze'
+    | 'unfreeze'
+    | 'slow'
+    | 'mute'
+    | 'unmute'
+    | 'ban'
+    | 'unban'
+    | 'kick'
+    | 'pin'
+    | 'unpin'
+    | 'announce'
+    | 'role'
+    | 'invite'
+    | 'delete'
+  /** the user who did it */
+  by: string
+  /** the reason that was given */
+  reason?: string
+  /** role of the member; absent for a user who is not a member */
+  role?: 'owner' | 'operator' | 'member'
+  /** duration that was given */
+  seconds?: number
+  /** number of the entry in the room */
+  seq: number
+  /** seq of the affected message */
+  target?: number
+  /** time in ms since the epoch */
+  ts: number
+  /** when it ends, in ms since the epoch; absent = no end */
+  until?: number
+  /** id of the user */
+  user?: string
+}
+
+export interface OccupiedRoom {
+  /** number of connections */
+  connections: number
+  /** who reads and writes: any user, members, or two users */
+  kind: 'public' | 'private' | 'direct'
+  /** display name */
+  name: string
+  /** id of the room */
+  room: string
+  /** number of users */
+  users: number
+}
+
+export interface OnlineUser {
+  /** the attribute avatar, if it is a string of at most 1024 bytes */
+  avatar?: string
+  /** number of connected devices */
+  devices: number
+  /** the attribute level of the user */
+  level?: number
+  /** display name */
+  name?: string
+  /** id of the user */
+  user: string
+}
+
+export interface ListedReaction {
+  /** the attribute avatar, if it is a string of at most 1024 bytes */
+  avatar?: string
+  /** the reaction */
+  emoji: string
+  /** the attribute level of the user */
+  level?: number
+  /** display name */
+  name?: string
+  /** id of the user */
+  user: string
+}
+
+export interface Peer {
+  /** the attribute avatar, if it is a string of at most 1024 bytes */
+  avatar?: string
+  /** the attribute level of the user */
+  level?: number
+  /** display name */
+  name?: string
+  /** id of the user */
+  user: string
+}
+
+export interface Sender {
+  /** client id with which it was sent */
+  device?: string
+  /** the attribute level of the user */
+  level?: number
+  /** display name */
+  name?: string
+  /** role of the writer in the room, for messages */
+  role?: 'owner' | 'operator' | 'member' | 'guest' | 'admin' | 'service'
+  /** id of the user */
+  user: string
+}
+
+export interface SyncedRoom {
+  /** seq of the oldest stored entry */
+  first: number
+  /** seq of the first missing entry */
+  from: number
+  /** some entries are no longer stored, or a restore removed them */
+  gap: boolean
+  /** to is the head of the room */
+  live: boolean
+  /** the missing entries, as MQTT delivers them */
+  messages: Message[]
+  /** id of the room */
+  room: string
+  /** you now have all entries up to this seq; if live is false, call again with it */
+  to: number
+}
+
+export interface SyncRefusal {
+  /** why you cannot read the room */
+  error: Problem
+  /** id of the room */
+  room: string
+}
+
+export interface UserRemoved {
+  /** when the deletion was complete, in ms since the epoch */
+  done_at?: number
+  /** messages that lost the user's name and, with erase, their content */
+  messages: number
+  /** memberships that ended */
+  rooms: number
+  /** the same for state keys */
+  states: number
+}
+
+export interface WebhookInfo {
+  /** dead letters, which can be sent again */
+  dead: number
+  /** dead letters that were removed for newer ones */
+  dropped: number
+  /** why the last attempt failed */
+  error?: string
+  /** events that wait to be sent */
+  lag: number
+  /** name of the webhook */
+  name: string
+  /** the receiver answered 410; the next reload of the configuration tries again */
+  off?: boolean
+  /** number of the last event that is done */
+  place: number
+}
+
+export interface DeadInfo {
+  /** when it became a dead letter, in ms since the epoch */
+  at: number
+  /** why the last attempt failed */
+  error: string
+  /** for an event of a room without an entry */
+  event?: 'created' | 'updated' | 'deleted'
+  /** id of the event */
+  id: number
+  /** the namespace of users and rooms */
+  namespace: string
+  /** id of the room */
+  room: string
+  /** number of the entry in the room */
+  seq?: number
+  /** how often it was sent */
+  tries: number
+}
+
+export interface ClusterNode {
+  /** cluster.bind of the node */
+  address: string
+  /** number of connections */
+  connections: number
+  /** the node moves its clients to others */
+  draining?: boolean
+  /** checks of /readyz that fail there: disk */
+  failed?: string[]
+  /** highest level that the node supports; absent for a node that is not up */
+  level?: number
+  /** name of the node */
+  node: string
+  /** the answering node had contact with it in the last seconds */
+  up: boolean
+  /** absent for a node that is not up, and for the first release, which does not report it */
+  version?: string
+  /** the node has a vote */
+  voter: boolean
+  /** zone of the node */
+  zone?: string
+}
+
+export interface Accounts {
+  /** public rooms can be read without a login */
+  guest: boolean
+  /** any: a name is enough; none: users have tokens of another service */
+  password: 'any' | 'needed' | 'none'
+  /** who can register */
+  register: 'open' | 'token' | 'closed'
+}
+
+export interface Server {
+  /** connections divided by limits.connections */
+  load: number
+  /** address for MQTT over TCP */
+  mqtt?: string
+  /** address for MQTT over TLS */
+  mqtts?: string
+  /** name of the node */
+  node: string
+  /** address for MQTT over WebSocket */
+  ws?: string
+  /** zone of the node */
+  zone?: string
+}
+
+export interface PushToken {
+  /** service that wakes the device */
+  provider: string
+  /** when the token was set, in ms since the epoch */
+  set_at: number
+  /** the token; only its own user sees it */
+  token?: string
+}
+
+export interface LastMessage {
+  /** the writer */
+  from?: Sender
+  /** number of the entry in the room */
+  seq: number
+  /** the first 80 characters */
+  text?: string
+  /** time in ms since the epoch */
+  ts: number
+  /** type of the message */
+  type: string
+}
+
+export interface Problem {
+  /** stable name of the error, for programs */
+  code:
+    | 'internal'
+    | 'unauthenticated'
+    | 'token_expired'
+    | 'guest_read_only'
+    | 'not_member'
+    | 'muted'
+    | 'banned'
+    | 'room_frozen'
+    | 'slow_mode'
+    | 'rate_limited'
+    | 'too_large'
+    | 'bad_payload'
+    | 'cid_conflict'
+    | 'conflict'
+    | 'not_found'
+    | 'forbidden'
+    | 'unsupported'
+    | 'limit'
+    | 'token_expiring'
+    | 'no_quorum'
+    | 'storage_full'
+    | 'outcome_unknown'
+  /** explanation of this occurrence */
+  detail?: string
+  /** seconds after which the same request may succeed */
+  retry_after?: number
+  /** the HTTP status */
+  status: number
+  /** what the code means */
+  title: string
+  /** urn:madang:problem: and the code */
+  type: string
+  [k: string]: any
+}
