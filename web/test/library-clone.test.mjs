@@ -22,6 +22,6 @@ test('a fresh clone packs a package with a version, and with all its entries', a
     assert.match(await readFile(join(installed, types), 'utf8'), /^export /m)
     const program = `console.log(Object.keys(await import('${join('@madang/chat', entry)}')).join())`
     const { stdout } = await run(process.execPath, ['--input-type=module', '--eval', program], { cwd: project })
-    assert.match(stdout, /connect|useChat/)
+    assert.match(stdout, /connect|createService|useChat/)
   }
 })

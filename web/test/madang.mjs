@@ -7,12 +7,12 @@ import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-const binary = process.env.MADANG ?? new URL('../../bin/madang', import.meta.url).pathname
+export const binary = process.env.MADANG ?? new URL('../../bin/madang', import.meta.url).pathname
 
 // The ports lie below the range that the kernel assigns, so no other socket gets one while its node is down.
 let nextPort = randomInt(20_000, 30_000)
 
-async function freePort() {
+export async function freePort() {
   const port = nextPort++
   const server = createServer().listen(port, '127.0.0.1')
   try {
@@ -26,7 +26,7 @@ async function freePort() {
 }
 
 // start returns a running node. kill ends it as a crash does, run starts it again with the same data and ports.
-export async function start({ set = [], env = {} } = {}) {
+export async function start({ set = [], env = {}, config } = {}) {
   const dir = await mkdtemp(join(tmpdir(), 'madang-web-'))
   const [mqtt, web, ops, cluster] = await Promise.all([freePort(), freePort(), freePort(), freePort()])
   const url = `http://127.0.0.1:${web}`
@@ -35,6 +35,7 @@ export async function start({ set = [], env = {} } = {}) {
     `listeners.mqtt.bind=127.0.0.1:${mqtt}`, `listeners.web.bind=127.0.0.1:${web}`, `listeners.ops.bind=127.0.0.1:${ops}`,
     `cluster.bind=127.0.0.1:${cluster}`, ...set,
   ]
+  if (config) args.push('--config', config)
   for (const s of settings) args.push('--set', s)
   let child
   let log = ''

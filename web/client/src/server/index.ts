@@ -1,0 +1,8 @@
+// The entry @madang/chat/server: calls over HTTP with a service key, and webhooks. docs/server.md explains it.
+
+export { ChatError } from '../problem.js'
+export { createService } from './service.js'
+export type { Outgoing, Service, ServiceCallName, ServiceOptions, ServiceParams, ServiceResult } from './service.js'
+export { readWebhook } from './webhook.js'
+export type { WebhookHeaders } from './webhook.js'
+export type { WebhookData, WebhookEvent } from './events.js'

@@ -1,0 +1,65 @@
+import type { Arguments, Input } from '../api/call.js'
+import type { HttpCalls } from '../api/types.js'
+import { ChatError } from '../problem.js'
+import { requestOf, send } from './request.js'
+
+export interface ServiceOptions {
+  /** The http(s) address of the broker. */
+  url: string
+  /** A service key, as `madang token service` prints it. */
+  key: string
+  /** The longest time for a call, in ms. Default: 30 s. */
+  timeout?: number
+}
+
+export type ServiceCallName = keyof HttpCalls
+export type ServiceParams<Name extends ServiceCallName> = Input<HttpCalls[Name]['params']>
+export type ServiceResult<Name extends ServiceCallName> = HttpCalls[Name]['result']
+
+/** Outgoing is a message to send. The broker stores it once, however often it is sent with the same cid. */
+export type Outgoing = Omit<ServiceParams<'message.post'>, 'room'>
+
+/** Service makes calls over HTTP. It keeps no connection, and needs no closing. */
+export interface Service {
+  /** call makes a call of docs/reference.md. It throws a ChatError if the call fails, and never repeats it. */
+  call<Name extends ServiceCallName>(name: Name, ...params: Arguments<HttpCalls[Name]['params']>): Promise<ServiceResult<Name>>
+  /** send returns when the message is stored. */
+  send(room: string, message: string | Outgoing): Promise<ServiceResult<'message.post'>>
+  /** as returns a service that acts as this user. The key needs the scope send_as. */
+  as(user: string): Service
+}
+
+const defaultTimeout = 30_000
+const headerValue = /^[!-~]+$/
+
+/** createService returns the calls of a service key. */
+export function createService({ url, key, timeout = defaultTimeout }: ServiceOptions): Service {
+  if (!/^https?:\/\//.test(url) || !URL.canParse(url)) {
+    throw new ChatError('bad_payload', 'url must be the address of the broker, such as https://chat.example.com.')
+  }
+  if (typeof key !== 'string' || !headerValue.test(key.trim())) {
+    throw new ChatError('unauthenticated', 'key must be a service key. Create one with: madang token service')
+  }
+  return serviceWith(`${url.replace(/\/$/, '')}/api/v1`, { Authorization: `Bearer ${key.trim()}` }, timeout)
+}
+
+function serviceWith(base: string, headers: Record<string, string>, timeout: number): Service {
+  async function call<Result>(name: string, params: object = {}): Promise<Result> {
+    return await send(base, requestOf(name, params), headers, timeout) as Result
+  }
+
+  return {
+    call,
+    send(room, message) {
+      const envelope = typeof message === 'string' ? { data: { text: message } } : message
+      return call('message.post', { ...envelope, room })
+    },
+    as(user) {
+      // With an empty header the broker would act as the key itself, which has more rights.
+      if (typeof user !== 'string' || !headerValue.test(user)) {
+        throw new ChatError('bad_payload', `Cannot act as ${JSON.stringify(user)}: it is not the id of a user.`)
+      }
+      return serviceWith(base, { ...headers, 'Madang-As': user }, timeout)
+    },
+  }
+}
