@@ -147,7 +147,10 @@ func drawCommand(t *rapid.T) command.Command {
 	case 38, 39, 40, 41, 42:
 		return drawOfUser(t, r.Room, user)
 	case 0:
-		return &command.RoomCreate{Room: r, By: user, Kind: command.RoomKind(small("kind", 3)), Guest: command.GuestAccess(small("guest", 3))}
+		return &command.RoomCreate{
+			Room: r, By: user, Kind: command.RoomKind(small("kind", 3)), Guest: command.GuestAccess(small("guest", 3)),
+			Members: rapid.SliceOfN(rapid.SampledFrom(testUsers), 0, 2).Draw(t, "first members"), MaxMembers: small("members", 3),
+		}
 	case 1:
 		k := command.RoomKind(small("kind", 4))
 		name := "named"

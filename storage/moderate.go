@@ -347,8 +347,8 @@ func (t *tx) invite(d *draft, c *command.Moderate, m command.Member) (*actResult
 	if m.Banned > t.now {
 		return nil, command.Result{Outcome: command.Conflict, Detail: fmt.Sprintf("%q is banned; lift the ban first", c.User)}
 	}
-	if command.HasInbox(c.By.User) && t.blocked(d.key.NS, c.User, c.By.User) {
-		return nil, command.Result{Outcome: command.Forbidden, Detail: fmt.Sprintf("%q cannot be invited", c.User)}
+	if r := t.checkInvitee(d.key.NS, c.By, c.User); r.Outcome != command.Done {
+		return nil, r
 	}
 	if r := t.checkMemberLimit(d, c.MaxMembers); r.Outcome != command.Done {
 		return nil, r
@@ -359,6 +359,14 @@ func (t *tx) invite(d *draft, c *command.Moderate, m command.Member) (*actResult
 		t.setMember(d, c.User, m)
 		return t.queueMembership(d.key, c.User, m, newNotification(InboxInvited, d.key, c.By, c.User, e.Seq, nil).withReason(c.Reason))
 	}}, command.Result{}
+}
+
+// checkInvitee refuses to invite a user who has blocked the inviting user.
+func (t *tx) checkInvitee(ns string, by command.Actor, user string) command.Result {
+	if command.HasInbox(by.User) && t.blocked(ns, user, by.User) {
+		return command.Result{Outcome: command.Forbidden, Detail: fmt.Sprintf("%q cannot be invited", user)}
+	}
+	return command.Result{}
 }
 
 func targetJSON(seq uint64) []byte { return strconv.AppendUint([]byte(`,"target":`), seq, 10) }

@@ -9,9 +9,11 @@ import (
 )
 
 // makeRoom creates the room. If a room of that name existed before, the numbers continue after the old head.
-func (t *tx) makeRoom(d *draft, owner string, kind command.RoomKind, name string, guest command.GuestAccess) (outbox uint64) {
+func (t *tx) makeRoom(
+	d *draft, owner string, kind command.RoomKind, name string, guest command.GuestAccess, attributes ...command.Attribute,
+) (outbox uint64) {
 	st := d.changeSettings()
-	*st = settings{Kind: kind, Name: name, Guest: guest, Owner: owner, Made: t.now, MadePos: t.meta.Pos}
+	*st = settings{Kind: kind, Name: name, Guest: guest, Owner: owner, Made: t.now, MadePos: t.meta.Pos, Attributes: attributes}
 	d.head.First, d.head.Holes = d.head.Seq+1, nil
 	d.head.Gone = d.head.Total
 	if t.level >= 2 {
@@ -62,23 +64,6 @@ func (t *tx) makeDirect(d *draft, by string) command.Result {
 		t.queueMembership(d.key, u, m, nil)
 	}
 	return command.Result{}
-}
-
-func (t *tx) roomCreate(c *command.RoomCreate) command.Result {
-	d := t.room(c.Room)
-	if d.exists() {
-		return command.Result{Outcome: command.Conflict, Detail: fmt.Sprintf("room %q exists", c.Room.Room)}
-	}
-	if c.By.Guest {
-		return command.Result{Outcome: command.GuestReadOnly, Detail: "guests cannot create rooms; log in first"}
-	}
-	if !c.Kind.Known() || !c.Guest.Known() {
-		return command.Result{Outcome: command.Conflict, Detail: "unknown kind of room or guest access"}
-	}
-	if r := t.checkGuestAccess(c.Kind, c.Guest); r.Outcome != command.Done {
-		return r
-	}
-	return command.Result{Created: true, Seq: d.head.Seq, Outbox: t.makeRoom(d, c.By.User, c.Kind, c.Name, c.Guest)}
 }
 
 // mayChangeRoom reports whether the actor may change the settings of the room or delete it.

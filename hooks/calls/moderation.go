@@ -133,13 +133,18 @@ func (c *Calls) Kick(ctx context.Context, id auth.Identity, in OnUserInput) (Act
 
 // RoomInvite makes a user a member of the room. On return the user's RoomsList includes it.
 func (c *Calls) RoomInvite(ctx context.Context, id auth.Identity, in OnUserInput) (Acted, error) {
-	if !topic.ValidUser(in.User) {
-		return Acted{}, problem.New(problem.NotFound, "%.40q is not a valid user name; guests cannot be members.", in.User)
-	}
-	if err := c.roomLeft(id.Namespace, in.User); err != nil {
+	if err := c.checkInvitee(id.Namespace, in.User); err != nil {
 		return Acted{}, err
 	}
 	return c.actOn(ctx, id, command.ActInvite, in)
+}
+
+// checkInvitee refuses to invite a user whose name is not valid, or who is in too many rooms.
+func (c *Calls) checkInvitee(ns, user string) error {
+	if !topic.ValidUser(user) {
+		return problem.New(problem.NotFound, "%.40q is not a valid user name; guests cannot be members.", user)
+	}
+	return c.roomLeft(ns, user)
 }
 
 // Role changes the role of a member. Owners of the room and admins may do that.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/madang-chat/madang/hooks"
@@ -32,6 +33,9 @@ type RoomCreateInput struct {
 	Kind  string `json:"kind,omitempty" doc:"public, or private by default"`
 	Name  string `json:"name,omitempty" doc:"display name"`
 	Guest string `json:"guest,omitempty" doc:"what guests may do in a public room: none, read or write; read by default"`
+
+	Members    []string                   `json:"members,omitempty" doc:"up to 100 users to invite; if one is refused, no room is created"`
+	Attributes map[string]json.RawMessage `json:"attributes,omitempty" doc:"JSON values, such as picture or topic"`
 }
 
 // RoomSetInput are the params of RoomSet. nil leaves a setting unchanged.
@@ -122,7 +126,7 @@ func (c *Calls) RoomGet(ctx context.Context, id auth.Identity, in RoomInput) (Ro
 	return info, nil
 }
 
-// RoomCreate creates a room with the caller as owner. On return the caller's RoomsList includes it.
+// RoomCreate creates a room with the caller as owner. On return the RoomsList of each member includes it.
 func (c *Calls) RoomCreate(ctx context.Context, id auth.Identity, in RoomCreateInput) (RoomInfo, error) {
 	if err := hooks.RefuseGuest(id, "create rooms"); err != nil {
 		return RoomInfo{}, err
@@ -163,7 +167,14 @@ func (c *Calls) RoomCreate(ctx context.Context, id auth.Identity, in RoomCreateI
 		return RoomInfo{}, err
 	}
 	k := storage.RoomKey{NS: id.Namespace, Room: in.Room}
-	res, err := c.Write(ctx, &command.RoomCreate{Room: k, By: ActorOf(id), Kind: kind, Name: in.Name, Guest: guest})
+	cmd := &command.RoomCreate{Room: k, By: ActorOf(id), Kind: kind, Name: in.Name, Guest: guest}
+	if cmd.Attributes, err = readAttributes(in.Attributes, nil); err != nil {
+		return RoomInfo{}, err
+	}
+	if err := c.addFirstMembers(cmd, in.Members); err != nil {
+		return RoomInfo{}, err
+	}
+	res, err := c.Write(ctx, cmd)
 	if err != nil {
 		return RoomInfo{}, err
 	}
@@ -182,6 +193,23 @@ func (c *Calls) RoomCreate(ctx context.Context, id auth.Identity, in RoomCreateI
 		return RoomInfo{}, c.StoreError(err)
 	}
 	return infoOf(room, role), nil
+}
+
+// addFirstMembers adds each user once to the command, apart from its owner.
+func (c *Calls) addFirstMembers(cmd *command.RoomCreate, users []string) error {
+	if len(users) > storage.MaxFirstMembers {
+		return problem.New(problem.BadPayload, "members must have at most %d users; invite the others afterwards.", storage.MaxFirstMembers)
+	}
+	for _, user := range users {
+		if user == cmd.By.User || slices.Contains(cmd.Members, user) {
+			continue
+		}
+		if err := c.checkInvitee(cmd.Room.NS, user); err != nil {
+			return err
+		}
+		cmd.Members, cmd.MaxMembers = append(cmd.Members, user), uint64(c.cfg.RoomMembers)
+	}
+	return nil
 }
 
 // RoomSet changes settings of a room. Owners of the room and admins may do that.

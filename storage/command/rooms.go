@@ -1,17 +1,34 @@
 package command
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
-// RoomCreate creates a room with its first owner. It appends no entry: the first message gets the next seq.
+// RoomCreate creates a room with its first owner. It appends an entry only for each further member.
 type RoomCreate struct {
 	Room  RoomKey     `cbor:"1,keyasint"`
 	By    Actor       `cbor:"2,keyasint"` // becomes the owner; without a user the room has none
 	Kind  RoomKind    `cbor:"3,keyasint"`
 	Name  string      `cbor:"4,keyasint,omitempty"`
 	Guest GuestAccess `cbor:"5,keyasint,omitempty"`
+
+	// These fields exist from level 3 on.
+	Members    []string    `cbor:"100,keyasint,omitempty"` // invited by the owner, all or none
+	MaxMembers uint64      `cbor:"101,keyasint,omitempty"` // limit of members of the room; 0 = no limit
+	Attributes []Attribute `cbor:"102,keyasint,omitempty"`
 }
 
-func (c *RoomCreate) valid() bool { return isRoom(c.Room) && ValidName(c.By.User) }
+func (c *RoomCreate) fieldsSince() int {
+	if len(c.Members) > 0 || c.MaxMembers > 0 || len(c.Attributes) > 0 {
+		return 3
+	}
+	return 1
+}
+
+func (c *RoomCreate) valid() bool {
+	return isRoom(c.Room) && ValidName(c.By.User) && !slices.ContainsFunc(c.Members, func(user string) bool { return !validPerson(user) })
+}
 
 // Actor returns the user who creates the room.
 func (c *RoomCreate) Actor() UserKey { return c.By.in(c.Room) }

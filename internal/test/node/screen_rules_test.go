@@ -11,6 +11,7 @@ import (
 )
 
 var moderatorRows = []screenRow{
+	{"a group from one call", "GET /rooms", `"room":"forum"…"name":"Forum"…"members":2,…"attributes":{"topic":"rules"}`},
 	{"banned users", "GET /rooms/forum/bans", `{"users":[{"user":"rudi","name":"Rudi"}],"more":false}`},
 	{"muted users", "GET /rooms/forum/mutes", `{"users":[{"user":"rolf","name":"Rolf","until":`},
 	{"own mute", "GET /rooms", `"room":"yard"…"muted":true`},
@@ -19,7 +20,7 @@ var moderatorRows = []screenRow{
 func playModerator(t *testing.T, n *testcluster.Node) *strings.Replacer {
 	t.Helper()
 	do := cast(t, n, "Rita", "Rolf", "Rudi")
-	do("rita", "POST /rooms", `{"room":"forum"}`)
+	do("rita", "POST /rooms", `{"room":"forum","name":"Forum","members":["rolf","rudi"],"attributes":{"topic":"rules"}}`)
 	do("rita", "POST /rooms/forum/ban", `{"user":"rudi"}`)
 	do("rita", "POST /rooms/forum/mute", `{"user":"rolf","seconds":86400}`)
 	do("rolf", "POST /rooms", `{"room":"yard","kind":"public"}`)
