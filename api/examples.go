@@ -11,6 +11,8 @@ import (
 
 // callExamples are queries and JSON bodies of example requests, by operation. Other examples have the required fields.
 var callExamples = map[string]struct{ query, body string }{
+	"list.set":         {body: `{"pinned":true}`},
+	"push.room":        {body: `{"notify":"none","seconds":3600}`},
 	"broadcast.post":   {body: `{"type":"notice","data":{"text":"we move at noon"}}`},
 	"cluster.add":      {body: `{"node":"n2","address":"10.0.0.2:7946"}`},
 	"events":           {query: "after=41&wait=1"},

@@ -169,7 +169,7 @@ var fieldDocs = map[string]fieldDoc{
 	"Home.user":                   {doc: "your profile"},
 	"ImportedRoom.room":           {doc: "id of the new room"},
 	"InboxPage.entries":           {doc: "the entries, oldest first", items: "Notice"},
-	"InboxPage.unread":            {doc: "entries after it, without your own actions and mentions in removed messages"},
+	"InboxPage.unread":            {doc: "entries after it, without your own actions and mentions that you have read in their room or that were removed"},
 	"Kicked.devices":              {doc: "client ids of the removed devices", example: `["phone"]`},
 	"Kicked.missing":              {doc: "nodes that did not answer; connections may still exist there"},
 	"ListedContact.status":        {doc: "pending: you have sent a request; requested: you have received one", values: []any{"pending", "requested", "mutual"}, example: `"mutual"`},

@@ -118,6 +118,8 @@ func (t *tx) dispatch(c command.Command) command.Result {
 		return t.moderate(c)
 	case *command.Marks:
 		return t.marks(c)
+	case *command.SetChoices:
+		return t.setChoices(c)
 	case *command.SetState:
 		return t.setState(c)
 	case *command.Contact:

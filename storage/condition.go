@@ -84,8 +84,12 @@ func (v *StateValue) Version() string {
 
 // Version returns the version of the room, for a command.Condition: that of its settings, a dot, and its head.
 func (r *Room) Version() string {
-	return digest("%d %d %d %x %d %t %d %d %d %d %d %d %s", r.Made, r.MadePos, r.Kind, r.Name, r.Guest, r.Frozen, r.Slow, r.Pinned,
-		r.StateBy, r.StateMS, r.LiveMS, r.BeforeSend, digestAttributes(r.Attributes)) + "." + strconv.FormatUint(r.Head.Seq, 10)
+	sum := digest("%d %d %d %x %d %t %d %d %d %d %d %d %s", r.Made, r.MadePos, r.Kind, r.Name, r.Guest, r.Frozen, r.Slow, r.Pinned,
+		r.StateBy, r.StateMS, r.LiveMS, r.BeforeSend, digestAttributes(r.Attributes))
+	if r.Notify != command.NotifyDefault {
+		sum = digest("%s notify %d", sum, r.Notify)
+	}
+	return sum + "." + strconv.FormatUint(r.Head.Seq, 10)
 }
 
 // version is Room.Version for a room that exists.

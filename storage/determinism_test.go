@@ -44,6 +44,9 @@ func drawCommand(t *rapid.T) command.Command {
 		a.AutoCreate = command.RoomKind(small("kind", 3))
 		a.RoomsPerDay = int(small("per day", 3))
 		a.Mentions = rapid.SliceOfN(rapid.SampledFrom(testUsers), 0, 3).Draw(t, "mentions")
+		if rapid.Bool().Draw(t, "with mentions") {
+			mentioning(a, a.Mentions...)
+		}
 		a.Collapse = rapid.SampledFrom([]string{"", "", "c", "d\x00"}).Draw(t, "collapse key")
 		a.TTL = int64(max(small("ttl", 9), 7) - 7)
 		if rapid.Bool().Draw(t, "with cid") {
@@ -140,6 +143,9 @@ func drawCommand(t *rapid.T) command.Command {
 		}
 		return c
 	case 30:
+		if rapid.Bool().Draw(t, "choices") {
+			return drawChoices(t, r, user.User)
+		}
 		return &command.Marks{Marks: []command.MarkOf{
 			{Room: r, User: user.User, Read: small("read", 8), Delivered: small("delivered", 8)},
 			{Room: room("s"), User: "b", Read: small("read", 8)},

@@ -34,6 +34,10 @@ type Fold struct {
 	Edits     []uint64   `cbor:"1,keyasint,omitempty"` // seqs of the edits; the newest edit has the current content
 	Reactions []Reaction `cbor:"4,keyasint,omitempty"` // in the order of their first use
 	Replies   uint64     `cbor:"5,keyasint,omitempty"`
+
+	// The newest edits that have mentions and meta; 0 = those of the message hold. From level 3 on.
+	MentionsEdit uint64 `cbor:"90,keyasint,omitempty"`
+	MetaEdit     uint64 `cbor:"91,keyasint,omitempty"`
 }
 
 // Reaction is an emoji and the number of users who reacted with it.
@@ -120,9 +124,10 @@ func (t *tx) edit(d *draft, c *command.Append) (do func(e *Entry), repeated bool
 		return nil, false, command.Result{Outcome: command.Limit, Detail: fmt.Sprintf("a message can be edited at most %d times; send a new one", maxEdits)}
 	}
 	return func(e *Entry) {
-		f.Edits = append(f.Edits, e.Seq)
-		t.queueReindex(d.key, c.Target)
-		t.setFold(d.key, c.Target, &f)
+		was := f
+		if t.addEdit(d, &f, e); f.MentionsEdit == e.Seq {
+			t.editMentions(d, c.From, t.currentMentions(d, target, &was), target, e)
+		}
 	}, false, command.Result{}
 }
 

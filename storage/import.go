@@ -147,6 +147,8 @@ func (t *tx) importRoom(d *draft, p *Imported, r *command.ImportRoom, by command
 	switch {
 	case !d.key.IsRoom() || r.Kind != command.Public && r.Kind != command.Private && r.Kind != command.Direct || !r.Guest.Known() || r.StateBy > command.StateByOperators || r.BeforeSend > command.BeforeSendClosed || r.StateMS < 0 || r.LiveMS < 0 || r.Made < 0:
 		return refused("there is no such room")
+	case !r.Notify.Known():
+		return unknownNotify()
 	case (r.Kind == command.Direct) != pair:
 		return refused("a direct room has the name of its two users, and no other room has")
 	case pair && (!command.ValidName(a) || !command.ValidName(b)):
@@ -158,7 +160,7 @@ func (t *tx) importRoom(d *draft, p *Imported, r *command.ImportRoom, by command
 	}
 	t.makeRoom(d, "", command.Private, r.Name, command.GuestDefault)
 	st := d.changeSettings()
-	st.Attributes = attributes
+	st.Attributes, st.Notify = attributes, r.Notify
 	st.Owner, st.StateBy, st.StateMS, st.LiveMS, st.BeforeSend = r.Owner, r.StateBy, r.StateMS, r.LiveMS, r.BeforeSend
 	if r.Made > 0 {
 		st.Made = min(r.Made, t.now)
@@ -238,9 +240,7 @@ func (t *tx) refold(d *draft, e *Entry, c *command.ImportEntry) {
 	switch e.Type {
 	case TypeEdit:
 		if f := t.fold(d.key, m.Seq); len(f.Edits) < maxEdits && m.User == e.User {
-			f.Edits = append(f.Edits, e.Seq)
-			t.queueReindex(d.key, m.Seq)
-			t.setFold(d.key, m.Seq, &f)
+			t.addEdit(d, &f, e)
 		}
 	case TypeDelete:
 		t.eraseMessage(d, m, e, &command.Append{From: command.Actor{User: m.User}})

@@ -2,7 +2,6 @@ package storage
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -20,12 +19,8 @@ const (
 
 // Limits of inboxes. An inbox keeps its newest entries. It is trimmed in steps, so that most entries trim nothing.
 const (
-	inboxKept   = 1000
-	inboxStep   = 100
-	maxMentions = 50 // users notified of one message
-	// maxWaiting is the number of waiting outbox items above which mentions are dropped. All other items need a call
-	// each, but a single client can mention thousands of users a second.
-	maxWaiting = 100_000
+	inboxKept = 1000
+	inboxStep = 100
 )
 
 // notification is a notification for an inbox. The outbox carries it there.
@@ -70,21 +65,6 @@ func (n *notification) withReason(reason string) *notification {
 		n.Reason = reason
 	}
 	return n
-}
-
-// notifyMentioned adds notifications for the members that a message mentions to the outbox.
-func (t *tx) notifyMentioned(d *draft, c *command.Append, e *Entry) {
-	for i, u := range c.Mentions[:min(len(c.Mentions), maxMentions)] {
-		if t.meta.Outbox-t.meta.FollowedUp >= maxWaiting {
-			return
-		}
-		if slices.Contains(c.Mentions[:i], u) || t.member(d, u).Role == "" {
-			continue
-		}
-		if n := newNotification(InboxMentioned, d.key, c.From, u, e.Seq, nil); n != nil {
-			t.queueFollowUp(&outboxItem{Do: followNote, Room: d.key, User: u, Seq: e.Seq, Note: n})
-		}
-	}
 }
 
 // notify appends a notification to a user's inbox. If the user has blocked the sender, mentions and invitations are
@@ -138,6 +118,9 @@ type userSummary struct {
 	Added    int    `cbor:"7,keyasint,omitempty"` // contacts added on that day
 }
 
+// mark returns the read position in the inbox.
+func (p *userSummary) mark() Mark { return Mark{Read: p.Read, N: p.ReadN, Delivered: p.Read} }
+
 func userSummaryKey(ns, user string) []byte { return appendName(key(prefixUserSummary, ns), user) }
 
 func (t *tx) userSummary(ns, user string) (p userSummary) {
@@ -176,14 +159,14 @@ func (t *tx) readInbox(d *draft, user string, p userSummary, seq uint64) {
 	p.Read, p.ReadN = seq, t.countUpTo(d, seq)
 	t.setUserSummary(d.key.NS, user, p)
 	t.changed.Marks = append(t.changed.Marks, MarkChange{
-		Room: d.key, User: strings.Clone(user), Mark: Mark{Read: p.Read, N: p.ReadN, Delivered: p.Read}, Read: true,
+		Room: d.key, User: strings.Clone(user), Mark: p.mark(), Read: true,
 	})
 }
 
 // InboxMark returns the read position of a user in the inbox.
 func (s *Store) InboxMark(ns, user string) (Mark, error) {
 	p, err := s.userSummary(ns, user)
-	return Mark{Read: p.Read, N: p.ReadN, Delivered: p.Read}, err
+	return p.mark(), err
 }
 
 func (s *Store) userSummary(ns, user string) (p userSummary, err error) {

@@ -24,6 +24,7 @@ const (
 	prefixFold          = 'F'
 	prefixReaction      = 'V'
 	prefixMark          = 'W'
+	prefixNotifyAll     = 'u'
 	prefixRemoved       = 'r'
 	prefixState         = 'T'
 	prefixCollapse      = 'Y'

@@ -16,29 +16,45 @@ type Mark struct {
 	Delivered uint64 `cbor:"3,keyasint,omitempty"`
 
 	own ownRuns // messages after Read that the member wrote; since level 2
+
+	extra *markExtra // choices and unread mentions; nil = none
 }
 
 // Marks are CBOR until level 2. The newer form is shorter and faster, because a member's message changes their mark.
-const markVersionOwn = 2
+// Only a mark with an extra has version 3.
+const (
+	markVersionOwn   = 2
+	markVersionExtra = 3
+)
 
 func markKey(ns, user, room string) []byte { return appendName(key(prefixMark, ns, user), room) }
 
-// appendTo appends the stored mark of level 2: version, uvarints, and the member's own messages.
+// appendTo appends the stored mark of level 2: version, uvarints, the extra, and the member's own messages.
 func (m *Mark) appendTo(b []byte) []byte {
-	b = append(b, markVersionOwn)
+	version := byte(markVersionOwn)
+	if m.extra != nil {
+		version = markVersionExtra
+	}
+	b = append(b, version)
 	for _, v := range [...]uint64{m.Read, m.N, m.Delivered} {
 		b = binary.AppendUvarint(b, v)
+	}
+	if m.extra != nil {
+		b = m.extra.appendTo(b)
 	}
 	return append(b, m.own...)
 }
 
 func decodeMark(b []byte) (m Mark, err error) {
-	if len(b) == 0 || b[0] != markVersionOwn {
+	if len(b) == 0 || b[0] != markVersionOwn && b[0] != markVersionExtra {
 		err = decodeRecord(b, &m)
 		return m, err
 	}
-	r := readRecord(b, markVersionOwn)
+	r := readRecord(b, b[0])
 	m.Read, m.N, m.Delivered = r.Uvarint(), r.Uvarint(), r.Uvarint()
+	if b[0] == markVersionExtra {
+		m.extra = readMarkExtra(&r)
+	}
 	if len(r.Rest) > 0 {
 		_, ok := parseOwnRuns(nil, r.Rest)
 		r.Bad = r.Bad || !ok
@@ -62,6 +78,8 @@ type draftMark struct {
 	user    string
 	exists  bool // only members have a mark
 	changed bool
+
+	isIndexed bool // the store lists the member among those who chose NotifyAll
 }
 
 // mark returns the mark of a user, with the changes of this batch. The caller may change it with set.
@@ -75,6 +93,7 @@ func (t *tx) mark(d *draft, user string) *draftMark {
 	if m.Mark, m.exists, err = d.cached.mark(t.s, user); err != nil {
 		t.fail(err)
 	}
+	m.isIndexed = m.Choices().Notify == command.NotifyAll
 	t.draftMarks[k] = m
 	return m
 }
@@ -90,6 +109,7 @@ func (t *tx) writeMarks() {
 		}
 		d := of.room
 		d.marks = append(d.marks, m)
+		t.writeNotifyAll(d, m)
 		switch k := markKey(d.key.NS, m.user, d.key.Room); {
 		case !m.exists:
 			t.delUncached(k)
@@ -132,7 +152,7 @@ func (t *tx) moveMark(c *command.MarkOf) command.Result {
 	now := was
 	if read := min(c.Read, d.head.Seq); read > now.Read {
 		now.Read, now.N = read, t.countUpTo(d, read)
-		now.own = now.own.after(now.N)
+		now.own, now.extra = now.own.after(now.N), t.extraAfterRead(d, m, read)
 	}
 	now.Delivered = max(now.Delivered, min(c.Delivered, d.head.Seq), now.Read)
 	if now != was {

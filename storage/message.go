@@ -68,7 +68,7 @@ func (t *tx) appendMessage(c *command.Append) command.Result {
 		do(e)
 	}
 	if len(c.Mentions) > 0 && e.Message() {
-		t.notifyMentioned(d, c, e)
+		t.mention(d, c.From, c.Mentions, e, e)
 	}
 	return command.Result{Seq: e.Seq, TS: e.TS, Created: create}
 }

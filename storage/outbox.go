@@ -82,6 +82,7 @@ func (t *tx) followUp(c *command.FollowUp) command.Result {
 	}
 	if it.Note != nil {
 		t.notify(it.Room.NS, it.User, it.Note)
+		t.recountLateMention(&it)
 	}
 	t.del(k)
 	t.meta.FollowedUp = c.ID

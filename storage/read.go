@@ -393,16 +393,3 @@ func (s *Store) LastMessage(k RoomKey) (last, edit *Entry, err error) {
 	}
 	return nil, nil, nil
 }
-
-// EditOf returns the newest edit of the message with the fold f, or nil for a message without edits.
-func (s *Store) EditOf(k RoomKey, f *Fold) (*Entry, error) {
-	if len(f.Edits) == 0 {
-		return nil, nil
-	}
-	newest := f.Edits[len(f.Edits)-1]
-	es, err := s.Entries(k, newest, newest, 1, 1)
-	if err != nil || len(es) == 0 {
-		return nil, err
-	}
-	return es[0], nil
-}

@@ -140,10 +140,11 @@ func userRecords() []recordKind {
 			deleteUser: duty{by: "followUp"}, exportUser: duty{line: "membership"},
 			deleteRoom: duty{by: "followUp"}, exportRoom: isDerived,
 		},
-		{ // W ns 00 user 00 room: read mark of a member (marks.go)
+		{ // W ns 00 user 00 room: read mark of a member, with their choices and unread mentions (marks.go)
 			prefix: string(prefixMark), owner: ofUser, cbor: []any{Mark{}}, check: (*verifier).mark,
 			deleteUser: duty{by: "setMember"}, exportUser: duty{line: "mark"},
-			deleteRoom: duty{by: "setMember"}, exportRoom: duty{line: "mark"},
+			deleteRoom: duty{by: "setMember"}, exportRoom: duty{line: "mark", reason: "choices and unread mentions are private"},
+			endMessage: duty{run: func(t *tx, x *deleteTarget) { t.endMentions(x.room, x.message) }},
 		},
 	}
 }
@@ -157,6 +158,11 @@ func roomRecords() []recordKind {
 			deleteUser: duty{by: "endMembershipOfDeleted", reason: "a mute or ban also holds if the name is registered again"},
 			exportUser: duty{reason: "the user's list of rooms has the memberships, and mutes and bans are the room's"},
 			endMessage: noMessage,
+		},
+		{ // u ns 00 room 00 user: a member who chose all notifications (choices.go)
+			prefix: string(prefixNotifyAll), owner: ofRoom, check: (*verifier).notifyAll,
+			deleteRoom: duty{by: "writeNotifyAll"}, exportRoom: isDerived,
+			deleteUser: duty{by: "writeNotifyAll"}, exportUser: isDerived, endMessage: noMessage,
 		},
 		{ // L ns 00 room 00 user: log time of the user's last message, while the room is in slow mode (moderate.go)
 			prefix: string(prefixLastMessage), owner: ofRoom, check: (*verifier).lastMessage,

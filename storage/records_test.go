@@ -87,6 +87,7 @@ func sample(t *testing.T, fs vfs.FS) *testLog {
 		changeOf(r, SampleUser, TypeEdit, sampleSeq, sampleText), counted(changeOf(r, "bob", TypeReaction, sampleSeq, sampleText)),
 		replyTo(say(SampleRoom, "bob", "re"), sampleSeq), &command.Moderate{Room: r, By: admin, Act: command.ActPin, Target: sampleSeq},
 		&command.SetState{Room: r, From: user, Key: "k", Data: []byte(`"` + SampleUser + `"`)},
+		&command.SetChoices{Room: r, User: SampleUser, Notify: new(command.NotifyAll)},
 		&command.Marks{Marks: []command.MarkOf{{Room: r, User: SampleUser, Read: 2}}},
 		&command.Moderate{Room: r, By: admin, Act: command.ActMute, User: SampleUser},
 		&command.Import{Room: room(SampleRoom + "2"), By: admin, From: 1, Lines: []command.ImportLine{

@@ -98,6 +98,9 @@ func (t *tx) roomSet(c *command.RoomSet) command.Result {
 	if c.StateBy != nil && *c.StateBy > command.StateByOperators || c.StateMS != nil && *c.StateMS < 0 || c.LiveMS != nil && *c.LiveMS < 0 {
 		return command.Result{Outcome: command.Conflict, Detail: "unknown setting for state keys"}
 	}
+	if c.Notify != nil && !c.Notify.Known() {
+		return unknownNotify()
+	}
 	kind, guest := d.settings.Kind, d.settings.Guest
 	if c.Kind != nil {
 		kind = *c.Kind
@@ -118,6 +121,9 @@ func (t *tx) roomSet(c *command.RoomSet) command.Result {
 	st.Attributes, d.described = attributes, true
 	if c.StateBy != nil {
 		st.StateBy = *c.StateBy
+	}
+	if c.Notify != nil {
+		st.Notify = *c.Notify
 	}
 	if c.StateMS != nil {
 		st.StateMS = *c.StateMS
@@ -169,6 +175,8 @@ type settings struct {
 	StateBy command.StateBy `cbor:"14,keyasint,omitempty"`
 	StateMS int64           `cbor:"15,keyasint,omitempty"` // minimum ms between two updates of a state key, 0 = no limit
 	LiveMS  int64           `cbor:"16,keyasint,omitempty"` // the same for live values
+
+	Notify command.Notify `cbor:"90,keyasint,omitempty"` // for members without a choice of their own
 
 	MadePos uint64 `cbor:"17,keyasint,omitempty"` // position at which the room was created; earlier ones belong to an older room of that name
 	Swept   int64  `cbor:"18,keyasint,omitempty"` // log time (ms) when ended mutes and bans were last removed

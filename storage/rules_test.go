@@ -55,6 +55,11 @@ var rulesOfLevels = map[string]string{
 
 	"recordAnnouncement": "TestAnnouncementIsRecordedFromLevel3",
 
+	"addEdit":            "TestMentionsBeginAtLevel3",
+	"endMentions":        "TestMentionsBeginAtLevel3",
+	"mention":            "TestMentionsBeginAtLevel3",
+	"recountLateMention": "TestMentionsBeginAtLevel3",
+
 	"checkConditionBy": "TestConditionsFromLevel3",
 
 	"endAllLogins":      "TestEndingsByLevel",

@@ -33,7 +33,11 @@ func (t *tx) countMessage(d *draft, e *Entry) {
 	if t.hasUnread(d, &m.Mark, e.N-1) {
 		m.own, m.changed = m.own.with(e.N), true
 	} else { // the member has read everything, so the mark follows
-		m.set(Mark{Read: e.Seq, N: e.N, Delivered: max(m.Delivered, e.Seq)})
+		extra := t.extraAfterRead(d, m, e.Seq)
+		if extra != m.extra {
+			t.changed.list(d.key, e.User)
+		}
+		m.set(Mark{Read: e.Seq, N: e.N, Delivered: max(m.Delivered, e.Seq), extra: extra})
 	}
 }
 
@@ -108,15 +112,16 @@ func (s *Store) unread(r *Room, m *Mark) (uint64, error) {
 }
 
 // unreadInbox returns how many of the n entries after read are unread. Not unread are the user's own actions, and
-// mentions in messages that can no longer be read. An inbox keeps about 1,000 entries, which limits the work.
+// mentions that are no longer unread in their room. An inbox keeps about 1,000 entries, which limits the work.
 func (s *Store) unreadInbox(r *Room, read, n uint64) (uint64, error) {
+	counted := map[messageKey]bool{}
 	for from := read + 1; from <= r.Head.Seq; {
 		es, err := s.Entries(r.Key, from, r.Head.Seq, inboxKept, 1<<20)
 		if err != nil || len(es) == 0 {
 			return n, err
 		}
 		for _, e := range es {
-			done, err := s.isDone(r.Key.NS, e)
+			done, err := s.isDone(r.Key, e, counted)
 			if err != nil {
 				return n, err
 			}
@@ -127,8 +132,15 @@ func (s *Store) unreadInbox(r *Room, read, n uint64) (uint64, error) {
 	return n, nil
 }
 
-// isDone reports whether an entry of an inbox needs no attention of its user.
-func (s *Store) isDone(ns string, e *Entry) (bool, error) {
+// messageKey identifies a message.
+type messageKey struct {
+	room RoomKey
+	seq  uint64
+}
+
+// isDone reports whether an entry of an inbox needs no attention of its user. counted has the messages of earlier
+// mentions, because edits can name a user more than once.
+func (s *Store) isDone(inbox RoomKey, e *Entry, counted map[messageKey]bool) (bool, error) {
 	if e.Type != InboxMentioned && e.Type != InboxContact {
 		return false, nil
 	}
@@ -145,15 +157,14 @@ func (s *Store) isDone(ns string, e *Entry) (bool, error) {
 	if e.Type == InboxContact {
 		return isOwnContactEvent(note.Data.Event), nil
 	}
-	k := RoomKey{NS: ns, Room: note.Data.Room}
-	es, err := s.Entries(k, note.Data.At, note.Data.At, 1, 1)
-	if err != nil || len(es) == 0 {
-		return true, err
-	}
-	if es[0].Erased > 0 || es[0].Expiry != 0 && es[0].Expiry <= s.Now() {
+	k := messageKey{RoomKey{NS: inbox.NS, Room: note.Data.Room}, note.Data.At}
+	if counted[k] {
 		return true, nil
 	}
-	return s.Collapsed(k, es[0])
+	counted[k] = true
+	user, _ := inbox.InboxUser()
+	isUnread, err := s.isMentionUnread(k.room, user, k.seq)
+	return !isUnread, err
 }
 
 // MarkedRoom is a room of which a user is a member, with the user's mark.

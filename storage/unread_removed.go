@@ -163,6 +163,7 @@ func (t *tx) removeReplaced(d *draft, e *Entry) {
 	case old == nil || !old.Message():
 	case t.level >= 3:
 		t.markGone(d, old) // it stays among the expiring ones, so that the leader removes its content
+		t.endMentions(d, old)
 	default:
 		t.removeMessage(d, old)
 	}

@@ -59,7 +59,8 @@ type ExportRoom struct {
 	StateInterval int64    `json:"state_interval_ms,omitempty"`
 	LiveInterval  int64    `json:"live_interval_ms,omitempty"`
 	BeforeSend    string   `json:"before_send,omitempty"` // absent = as in the configuration of the nodes
-	Owner         string   `json:"owner,omitempty"`       // user who created it
+	Notify        string   `json:"notify,omitempty"`
+	Owner         string   `json:"owner,omitempty"` // user who created it
 	CreatedAt     int64    `json:"created_at,omitempty"`
 
 	Attributes map[string]json.RawMessage `json:"attributes,omitempty"`
@@ -193,7 +194,7 @@ func (c *Calls) ExportRoom(id auth.Identity, name string) (*Export, error) {
 			Room: name, Kind: room.Kind.String(), Name: room.Name, Guest: room.Guest.String(), Frozen: room.Frozen, SlowMode: room.Slow,
 			Pinned: c.readablePins(room), State: room.StateBy.String(), StateInterval: room.StateMS, LiveInterval: room.LiveMS,
 			BeforeSend: beforeSendOf(room), Owner: owner, CreatedAt: room.Made,
-			Attributes: attributesOf(room.Attributes),
+			Attributes: attributesOf(room.Attributes), Notify: notifyName(room.Notify),
 		},
 	}}
 	e.run = func(ctx context.Context) error { return e.room(ctx, room) }

@@ -156,12 +156,28 @@ func (x *userExport) memberships() error {
 		if err := x.line("membership", membership(r)); err != nil {
 			return err
 		}
-		m, err := x.s.Mark(storage.RoomKey{NS: x.NS, Room: r.Room}, x.User)
-		if err != nil {
-			return err
-		}
-		return x.line("mark", ExportMark{Room: r.Room, Seq: m.Read, Delivered: m.Delivered})
+		return x.mark(storage.RoomKey{NS: x.NS, Room: r.Room})
 	})
+}
+
+// mark writes the user's read mark in a room, with their choices for the room.
+func (x *userExport) mark(k storage.RoomKey) error {
+	m, err := x.s.Mark(k, x.User)
+	if err != nil {
+		return err
+	}
+	room, err := x.s.Room(k)
+	if err != nil {
+		return err
+	}
+	var choices ListChoices
+	if room != nil {
+		choices = listChoicesOf(m.Choices().At(room, x.s.Now()))
+	}
+	return x.line("mark", struct {
+		ExportMark
+		ListChoices
+	}{ExportMark{Room: k.Room, Seq: m.Read, Delivered: m.Delivered}, choices})
 }
 
 // written writes what the user has written in a room.

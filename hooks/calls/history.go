@@ -188,6 +188,9 @@ func (w *window) wants(e *storage.Entry) bool {
 	if !isInView || w.filter != nil && !w.filter.matches(e) || storage.HasExpired(w.store, w.room.Key, e, w.now) {
 		return false
 	}
+	if !w.matchesMention(e) {
+		return false
+	}
 	if !w.late {
 		return true
 	}

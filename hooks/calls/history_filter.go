@@ -33,15 +33,27 @@ func (f *HistoryFilter) check() error {
 	return nil
 }
 
-// matches reports whether an entry matches the filter, except for the times, which limitToTimes checks.
+// matches reports whether an entry matches the filter, except for the times and the mention.
 func (f *HistoryFilter) matches(e *storage.Entry) bool {
 	if f.Type != "" && e.Type != f.Type {
 		return false
 	}
-	if f.Thread != 0 && e.Seq != f.Thread && string(text.Member(e.JSON, "thread")) != strconv.FormatUint(f.Thread, 10) {
-		return false
+	return f.Thread == 0 || e.Seq == f.Thread || string(text.Member(e.JSON, "thread")) == strconv.FormatUint(f.Thread, 10)
+}
+
+// matchesMention reports whether an entry has the mention of the filter, in the form that the page shows.
+func (w *window) matchesMention(e *storage.Entry) bool {
+	if w.filter == nil || w.filter.Mention == "" {
+		return true
 	}
-	return f.Mention == "" || bytes.Contains(text.Member(e.JSON, "mentions"), []byte(`"`+f.Mention+`"`))
+	form := e.JSON
+	if f := w.folds[e.Seq]; f != nil && f.MentionsEdit != 0 {
+		var err error
+		if form, err = w.formOf(e); err != nil {
+			w.err = err
+		}
+	}
+	return bytes.Contains(text.Member(form, "mentions"), []byte(`"`+w.filter.Mention+`"`))
 }
 
 // limitToTimes limits the window to the times of the filter.

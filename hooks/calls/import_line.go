@@ -74,6 +74,9 @@ func parseImportHead(b []byte) (*command.ImportRoom, error) {
 	if err := checkName(r.Name); err != nil {
 		return nil, errors.New(ProblemFrom(err).Sentence())
 	}
+	if out.Notify, ok = command.ParseNotify(r.Notify); !ok && r.Notify != "" {
+		return nil, errors.New("room: notify must be all, mentions or none")
+	}
 	var err error
 	if out.Attributes, err = readAttributes(r.Attributes, nil); err != nil {
 		return nil, errors.New(ProblemFrom(err).Sentence())

@@ -40,7 +40,7 @@ type InboxPage struct {
 	Head    uint64            `json:"head"`
 	First   uint64            `json:"first"`  // oldest entry kept
 	Read    uint64            `json:"read"`   // seq up to which the caller has read
-	Unread  uint64            `json:"unread"` // entries after it, without own actions and mentions in removed messages
+	Unread  uint64            `json:"unread"` // entries after it, without own actions and mentions that are read or removed
 	More    bool              `json:"more"`
 	Next    uint64            `json:"next,omitempty"`
 }

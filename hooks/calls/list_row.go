@@ -2,6 +2,7 @@ package calls
 
 import (
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -46,6 +47,25 @@ func (row *listRow) forUser(id auth.Identity, m command.Member, peer *Peer) (out
 	return out, err
 }
 
+// ownRow returns a room as the caller's list shows it, for the result of a write. A service key that may not read rooms
+// does not get the newest message.
+func (c *Calls) ownRow(id auth.Identity, k storage.RoomKey) (ListedRoom, error) {
+	change, err := c.RoomChange(k)
+	if err != nil {
+		return ListedRoom{}, c.StoreError(err)
+	}
+	out, isListed, err := change.listedFor(id)
+	switch {
+	case err != nil:
+		return ListedRoom{}, c.StoreError(err)
+	case !isListed:
+		return ListedRoom{}, problem.New(problem.NotMember, "The room is no longer in your list; join it first.")
+	case id.By != "" && id.Scopes&(auth.ScopeRead|auth.ScopeAdmin) == 0:
+		out.Last = nil
+	}
+	return out, nil
+}
+
 // UnlistedRoom is sent on me/rooms for a room that has gone from the user's list.
 type UnlistedRoom struct {
 	Room    string `json:"room"`
@@ -80,24 +100,31 @@ type UserRow struct {
 
 // For returns the payload for a user.
 func (x *RoomChange) For(id auth.Identity) (out UserRow, err error) {
-	var m command.Member
-	if x.row != nil {
-		if m, err = x.c.cfg.Store.Member(x.key, id.User); err != nil {
-			return out, err
-		}
-	}
-	if out.Listed = x.c.lists(id, m); !out.Listed {
-		out.JSON, err = encode(UnlistedRoom{Room: x.key.Room, Removed: true})
+	room, isListed, err := x.listedFor(id)
+	if err != nil {
 		return out, err
+	}
+	if out.Listed = isListed; isListed {
+		out.JSON, err = encode(room)
+	} else {
+		out.JSON, err = encode(UnlistedRoom{Room: x.key.Room, Removed: true})
+	}
+	return out, err
+}
+
+// listedFor returns the room as the list of a user has it.
+func (x *RoomChange) listedFor(id auth.Identity) (room ListedRoom, isListed bool, err error) {
+	if x.row == nil {
+		return room, false, nil
+	}
+	m, err := x.c.cfg.Store.Member(x.key, id.User)
+	if err != nil || !x.c.lists(id, m) {
+		return room, false, err
 	}
 	peer, err := x.c.peerIn(id, x.key)
 	if err != nil {
-		return out, err
+		return room, false, err
 	}
-	room, err := x.row.forUser(id, m, peer)
-	if err != nil {
-		return out, err
-	}
-	out.JSON, err = encode(room)
-	return out, err
+	room, err = x.row.forUser(id, m, peer)
+	return room, true, err
 }

@@ -10,6 +10,9 @@ import (
 // changes one calls Changes.list of package storage, so that the user's devices get the room on me/rooms.
 type OwnFields struct {
 	OwnMute
+	Notify   string `json:"notify,omitempty" enum:"mentions,none" doc:"which messages notify you now; absent = all"`
+	Mentions uint64 `json:"mentions,omitempty" doc:"unread messages that mention you, at most 100"`
+	ListChoices
 }
 
 // reader is the state of one user in one room. The store caches all of it.
@@ -24,6 +27,7 @@ type reader struct {
 // ownFields returns the fields of one reader. It runs for each read mark, so it must not read the disk for most users.
 func (c *Calls) ownFields(x *reader) (own OwnFields, err error) {
 	own.OwnMute = c.ownMute(x)
+	c.addChoices(&own, x)
 	return own, err
 }
 

@@ -21,6 +21,7 @@ func present(dst []byte, e *storage.Entry, f *storage.Fold, edit *storage.Entry,
 	if edit == nil || edit.Erased > 0 {
 		dst = append(dst, message[:len(message)-1]...)
 	} else {
+		message = withEditedKeys(message, edit.JSON)
 		from, said := contentAt(edit.JSON)
 		upto, _ := contentAt(message)
 		dst = append(dst, message[:upto]...)
@@ -59,6 +60,21 @@ func present(dst []byte, e *storage.Entry, f *storage.Fold, edit *storage.Entry,
 		dst = strconv.AppendUint(append(dst, `,"replies":`...), f.Replies, 10)
 	}
 	return append(dst, '}')
+}
+
+// withEditedKeys returns a message with the mentions and the meta of its edit, if the edit has them.
+func withEditedKeys(message, edit []byte) []byte {
+	switch mentions := text.Member(edit, "mentions"); string(mentions) {
+	case "":
+	case "[]":
+		message = storage.WithEnvelopeKey(message, "mentions", nil)
+	default:
+		message = storage.WithEnvelopeKey(message, "mentions", mentions)
+	}
+	if meta := text.Member(edit, "meta"); meta != nil {
+		message = storage.WithEnvelopeKey(message, "meta", meta)
+	}
+	return message
 }
 
 // The content of a delivered message is at its end; see envelope.Message.AppendTail.

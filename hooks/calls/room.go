@@ -47,6 +47,8 @@ type RoomSetInput struct {
 
 	Attributes map[string]json.RawMessage `json:"attributes,omitempty" doc:"JSON values to change, such as picture or topic; null removes one"`
 
+	Notify *string `json:"notify,omitempty" enum:"all,mentions,none,default" doc:"which messages notify members without a choice of their own; default: all up to 100 members, else mentions"`
+
 	State         *string `json:"state,omitempty" doc:"who may set state keys: members or operators"`
 	StateInterval *int64  `json:"state_interval_ms,omitempty" doc:"minimal time between two updates of a state key for a reader; 0 = every update"`
 	LiveInterval  *int64  `json:"live_interval_ms,omitempty" doc:"minimal time between two updates of a live value for a reader; 0 = every update"`
@@ -68,6 +70,8 @@ type RoomInfo struct {
 
 	BeforeSend string                     `json:"before_send,omitempty"` // off, open or closed; absent = as configured on the nodes
 	Attributes map[string]json.RawMessage `json:"attributes,omitempty"`
+
+	NotifyDefault string `json:"notify_default,omitempty" enum:"all,mentions,none" doc:"which messages notify members without a choice of their own; absent = all up to 100 members, else mentions"`
 
 	Pinned    []uint64     `json:"pinned"` // seqs, the latest pin first
 	Members   uint64       `json:"members"`
@@ -102,7 +106,8 @@ func infoOf(r *storage.Room, role storage.Role) RoomInfo {
 		BeforeSend: beforeSendOf(r), Attributes: attributesOf(r.Attributes),
 		Room: r.Key.Room, Kind: r.Kind.String(), Name: r.Name, Guest: r.GuestMay().String(), Frozen: r.Frozen,
 		SlowMode: r.Slow, State: r.StateBy.String(), StateInterval: r.StateMS, LiveInterval: r.LiveMS,
-		Pinned: append([]uint64{}, r.Pinned...), Members: r.Members, Head: r.Head.Seq, N: r.Head.N, First: r.Head.First, CreatedAt: r.Made, Role: role,
+		NotifyDefault: notifyName(r.Notify),
+		Pinned:        append([]uint64{}, r.Pinned...), Members: r.Members, Head: r.Head.Seq, N: r.Head.N, First: r.Head.First, CreatedAt: r.Made, Role: role,
 	}
 }
 
@@ -224,10 +229,15 @@ func (c *Calls) RoomSet(ctx context.Context, id auth.Identity, in RoomSetInput) 
 	cmd := &command.RoomSet{Room: k, By: ActorOf(id), Name: in.Name}
 	if reflect.DeepEqual(in, RoomSetInput{Room: in.Room}) {
 		return RoomInfo{}, problem.New(problem.BadPayload,
-			"There is nothing to change; give name, kind, guest, attributes, state, state_interval_ms, live_interval_ms or before_send.")
+			"There is nothing to change; give name, kind, guest, attributes, notify, state, state_interval_ms, live_interval_ms or before_send.")
 	}
 	if cmd.Attributes, err = readAttributes(in.Attributes, nil); err != nil {
 		return RoomInfo{}, err
+	}
+	if in.Notify != nil {
+		if cmd.Notify, err = readNotify(*in.Notify); err != nil {
+			return RoomInfo{}, err
+		}
 	}
 	if in.State != nil {
 		by, ok := command.ParseStateBy(*in.State)
@@ -280,6 +290,7 @@ func (c *Calls) RoomSet(ctx context.Context, id auth.Identity, in RoomSetInput) 
 		return r == nil || (cmd.Name == nil || r.Name == *cmd.Name) && (cmd.Kind == nil || r.Kind == *cmd.Kind) &&
 			(cmd.Guest == nil || r.Guest == *cmd.Guest) && (cmd.StateBy == nil || r.StateBy == *cmd.StateBy) &&
 			(cmd.BeforeSend == nil || r.BeforeSend == *cmd.BeforeSend) && haveAttributes(r.Attributes, cmd.Attributes) &&
+			(cmd.Notify == nil || r.Notify == *cmd.Notify) &&
 			same(r.StateMS, cmd.StateMS) && same(r.LiveMS, cmd.LiveMS), err
 	})
 	if err != nil {

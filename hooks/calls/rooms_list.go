@@ -65,6 +65,7 @@ type RoomsPage struct {
 	Unread *uint64      `json:"unread,omitempty"` // the sum for all rooms of the caller; first page only
 	Next   string       `json:"next,omitempty"`   // the "after" of the next page, if there is one
 	More   bool         `json:"more"`
+	Badge  *uint64      `json:"badge,omitempty" doc:"unread of your rooms that notify of all messages, plus mentions of those that notify of mentions; only on the first page"`
 }
 
 // RoomsList returns the rooms of which the caller is a member, or the public rooms. Guests are members of no room.
@@ -157,15 +158,15 @@ func (l *roomLister) add(r *storage.Room, m command.Member) (bool, error) {
 // addOwnRooms adds the caller's rooms by id.
 func (l *roomLister) addOwnRooms(after string) error {
 	if after == "" {
-		var total uint64
+		sum := totals{now: l.c.cfg.Store.Now()}
 		err := l.c.cfg.Store.MarkedRooms(l.id.Namespace, l.id.User, func(r storage.MarkedRoom) bool {
-			total += r.Unread
+			sum.add(&r)
 			return true
 		})
 		if err != nil {
 			return err
 		}
-		l.page.Unread = &total
+		l.setTotals(&sum)
 	}
 	list, err := l.c.cfg.Store.UserRooms(l.id.Namespace, l.id.User, after, l.limit+1)
 	if err != nil {
@@ -239,7 +240,7 @@ func (l *roomLister) public(in RoomsListInput) error {
 
 // listedBytes returns an upper bound for the size of a room in the list.
 func listedBytes(r *storage.Room, peer *Peer) int {
-	const most = 1200 // keys, kind, role, numbers, and writer and text of the newest message
+	const most = 1450 // keys, kind, role, numbers, own fields, and writer and text of the newest message
 	n := most + len(r.Key.Room) + 6*len(r.Name)
 	for _, a := range r.Attributes {
 		n += len(a.Name) + len(a.Value) + len(`"":,`)

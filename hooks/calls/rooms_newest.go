@@ -53,11 +53,11 @@ func (l *roomLister) newest(from *newestPlace) error {
 	if from != nil {
 		pos = from.pos
 	}
-	var total uint64
+	sum := totals{now: store.Now()}
 	var places []newestPlace
 	var failed error
 	err := store.MarkedRooms(l.id.Namespace, l.id.User, func(r storage.MarkedRoom) bool {
-		total += r.Unread
+		sum.add(&r)
 		p := newestPlace{pos: pos, room: r.Key.Room}
 		p.ts, failed = store.NewestAt(r.Room, pos)
 		if from == nil || p.compare(*from) > 0 {
@@ -69,7 +69,7 @@ func (l *roomLister) newest(from *newestPlace) error {
 		return err
 	}
 	if from == nil {
-		l.page.Unread = &total
+		l.setTotals(&sum)
 	}
 	slices.SortFunc(places, newestPlace.compare)
 	for _, p := range places {

@@ -71,6 +71,9 @@ func (c *Calls) rows() []*Call {
 			Define("home", "GET /me/home", auth.ScopeUsers, "Get all that the first screen of an app shows\n"+
 				"Your profile, the rooms with the newest messages, unread counts, and contact requests to you.", c.Home, Strong),
 			Define("rooms.list", "GET /rooms", auth.ScopeRead, "List your rooms, or the public rooms", c.RoomsList, Strong),
+			Define("list.set", "PATCH /me/rooms/{room}", auth.ScopeRooms, "Pin, archive or hide a room in your list, or mark it as unread",
+				c.ListSet, Conflict, NeedsBody),
+			Define("push.room", "PUT /rooms/{room}/push", auth.ScopeRooms, "Choose which messages of a room notify you", c.PushRoom, Conflict),
 			Define("room.search", "", auth.ScopeRead, "Find public rooms", c.RoomSearch),
 			Define("room.create", "POST /rooms", auth.ScopeRooms, "Create a room and become its owner", c.RoomCreate, Creates, Conflict),
 			Define("room.get", "GET /rooms/{room}", auth.ScopeRead, "Get a room", c.RoomGet, Strong),

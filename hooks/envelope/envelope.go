@@ -56,7 +56,7 @@ type Message struct {
 	Target      uint64 // seq; 0 = none, as for the next two
 	ReplyTo     uint64
 	Thread      uint64
-	Mentions    []string // valid users without duplicates, in the order sent
+	Mentions    []string // valid users without duplicates, in the order sent; empty but not nil in an edit that removes them
 	TTL         int64    // seconds; 0 = forever
 	CollapseKey string   // empty = none
 	IfVer       *uint64  // nil = unconditional; 0 = only if the key is not set
@@ -81,6 +81,8 @@ func (m *Message) AppendTail(dst []byte) []byte {
 			sep = ','
 		}
 		dst = append(dst, ']')
+	} else if m.Mentions != nil && m.Type == TypeEdit {
+		dst = append(dst, `,"mentions":[]`...)
 	}
 	dst = appendNumber(dst, `,"ttl":`, uint64(max(m.TTL, 0)))
 	if m.CollapseKey != "" {

@@ -211,6 +211,9 @@ func (m *Message) readMentions(v []byte) *problem.Problem {
 	if v[0] != '[' {
 		return bad()
 	}
+	if m.Type == TypeEdit {
+		m.Mentions = []string{}
+	}
 	seen := 0
 	e := elements{b: v, depth: 1}
 next:

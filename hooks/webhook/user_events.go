@@ -43,6 +43,7 @@ type UserEventsStore interface {
 	Collapsed(k storage.RoomKey, e *storage.Entry) (bool, error)
 	Fold(k storage.RoomKey, seq uint64) (storage.Fold, error)
 	EditOf(k storage.RoomKey, f *storage.Fold) (*storage.Entry, error)
+	CurrentMentions(k storage.RoomKey, message *storage.Entry) ([]string, error)
 	Namespaces() ([]string, error)
 	WatchFor(func(*storage.Changes) bool) *storage.Watcher
 }
@@ -275,12 +276,12 @@ func (p *UserEvents) recipients(k storage.RoomKey, e *storage.Entry) (out []stri
 	if err != nil || r == nil {
 		return nil
 	}
-	var m struct{ Mentions []string }
 	if r.Members > smallRoom {
-		if json.Unmarshal(e.JSON, &m) != nil {
+		mentions, err := p.cfg.Store.CurrentMentions(k, e)
+		if err != nil {
 			return nil
 		}
-		for _, u := range m.Mentions {
+		for _, u := range mentions {
 			if is, err := p.cfg.Store.Member(k, u); err == nil && is.Role != "" && u != e.User && !slices.Contains(out, u) {
 				out = append(out, u)
 			}
@@ -314,13 +315,13 @@ func (p *UserEvents) readableMessage(k storage.RoomKey, seq uint64) *storage.Ent
 }
 
 // awaits reports whether a message is news for a user. The user must be an active member who is not banned, has not read
-// the message, and has not blocked its sender.
+// or muted the message, and has not blocked its sender.
 func (p *UserEvents) awaits(k storage.RoomKey, user string, e *storage.Entry) bool {
 	s := p.cfg.Store
 	if m, err := s.Member(k, user); err != nil || m.Role == "" || m.Banned > s.Now() {
 		return false
 	}
-	if m, err := s.Mark(k, user); err != nil || m.Read >= e.Seq {
+	if m, err := s.Mark(k, user); err != nil || m.Read >= e.Seq || p.isMuted(k, user, &m, e) {
 		return false
 	}
 	if u, err := s.User(k.NS, user); err != nil || u != nil && u.InactiveReason() != "" {
@@ -328,6 +329,21 @@ func (p *UserEvents) awaits(k storage.RoomKey, user string, e *storage.Entry) bo
 	}
 	isBlocked, err := s.Blocked(k.NS, user, e.User)
 	return err == nil && !isBlocked
+}
+
+// isMuted reports whether a choice of the member or of the room's owner keeps a message from notifying the member.
+func (p *UserEvents) isMuted(k storage.RoomKey, user string, m *storage.Mark, e *storage.Entry) bool {
+	s := p.cfg.Store
+	r, err := s.Room(k)
+	if r == nil || err != nil {
+		return true
+	}
+	notify := m.Choices().At(r, s.Now()).ChosenNotify(r)
+	if notify != command.NotifyMentions {
+		return notify == command.NotifyNone
+	}
+	mentions, err := s.CurrentMentions(k, e)
+	return err != nil || !slices.Contains(mentions, user)
 }
 
 // notifyOffline queues message.offline for one user. It can wait for a slow receiver, so it is decided again when it is sent.

@@ -178,3 +178,34 @@ func TestEventsShowWhatAReaderWouldSee(t *testing.T) {
 		}
 	})
 }
+
+// message.offline follows the choices of members, and the mentions after an edit.
+func TestOfflineRespectsChoices(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		to := newReceiver(t)
+		n := testcluster.Start(t, testcluster.Options{File: configure(t, "", to.URL, "    events: [message.offline]\n")})
+		fed(t, n)
+		call := func(user, line, body string) { chat.MustRequest(t, n, chat.Login(t, n, user), line, body) }
+		call("ann", "POST /rooms", `{"room":"r","kind":"public"}`)
+		members := []string{"plain", "none", "named", "unnamed", "archived", "ended"}
+		for _, user := range members {
+			call(user, "POST /rooms/r/join", "")
+		}
+		call("none", "PUT /rooms/r/push", `{"notify":"none"}`)
+		call("named", "PUT /rooms/r/push", `{"notify":"mentions"}`)
+		call("unnamed", "PUT /rooms/r/push", `{"notify":"mentions"}`)
+		call("archived", "PATCH /me/rooms/r", `{"archived":true}`)
+		call("ended", "PUT /rooms/r/push", `{"notify":"none","seconds":1}`)
+		call("ann", "POST /rooms/r/messages", `{"data":{"text":"you"},"mentions":["unnamed"]}`)
+		call("ann", "POST /rooms/r/messages", fmt.Sprintf(`{"type":"edit","target":%d,"data":{},"mentions":["named","none"]}`, len(members)+1))
+		sim.Sleep(t, 10*time.Second)
+		var got []string
+		for _, e := range to.all() {
+			got = append(got, e.Data.User)
+		}
+		if slices.Sort(got); !slices.Equal(got, []string{"ended", "named", "plain"}) {
+			t.Errorf("message.offline for %q", got)
+		}
+	})
+}

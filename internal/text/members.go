@@ -80,3 +80,17 @@ func WithMember(object []byte, name string, value []byte) []byte {
 	}
 	return slices.Concat(object[:from], value, object[to:])
 }
+
+// PutMember is WithMember, but adds a member that the object lacks. It stands before the first of the members in before
+// that the object has. An object without any of them is returned as it is.
+func PutMember(object []byte, name string, value []byte, before ...string) []byte {
+	if value == nil || Member(object, name) != nil {
+		return WithMember(object, name, value)
+	}
+	for _, next := range before {
+		if start, _, to := findMember(object, next); to > 0 {
+			return slices.Concat(object[:start], []byte(`,"`+name+`":`), value, object[start:])
+		}
+	}
+	return object
+}

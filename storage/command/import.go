@@ -21,6 +21,9 @@ func (c *Import) valid() bool { return validRoom(c.Room) && ValidName(c.By.User)
 func (c *Import) fieldsSince() int {
 	for i := range c.Lines {
 		if r := c.Lines[i].Room; r != nil {
+			if r.Notify != NotifyDefault {
+				return 3
+			}
 			return sinceAttributes(r.Attributes)
 		}
 	}
@@ -52,6 +55,8 @@ type ImportRoom struct {
 	LiveMS  int64       `cbor:"9,keyasint,omitempty"`
 	Made    int64       `cbor:"10,keyasint,omitempty"` // ms; 0 = now
 	Owner   string      `cbor:"11,keyasint,omitempty"`
+
+	Notify Notify `cbor:"90,keyasint,omitempty"` // from level 3 on
 
 	BeforeSend BeforeSend  `cbor:"12,keyasint,omitempty"`
 	Attributes []Attribute `cbor:"13,keyasint,omitempty"` // from level 2 on

@@ -41,6 +41,8 @@ type RoomSet struct {
 	Guest *GuestAccess `cbor:"4,keyasint,omitempty"`
 	Kind  *RoomKind    `cbor:"5,keyasint,omitempty"`
 
+	Notify *Notify `cbor:"90,keyasint,omitempty"` // from level 3 on
+
 	StateBy *StateBy `cbor:"6,keyasint,omitempty"`
 	StateMS *int64   `cbor:"7,keyasint,omitempty"`
 	LiveMS  *int64   `cbor:"8,keyasint,omitempty"`
@@ -52,7 +54,12 @@ type RoomSet struct {
 	If *Condition `cbor:"53,keyasint,omitempty"` // from level 3 on
 }
 
-func (c *RoomSet) fieldsSince() int { return sinceAttributes(c.Attributes) }
+func (c *RoomSet) fieldsSince() int {
+	if c.Notify != nil {
+		return 3
+	}
+	return sinceAttributes(c.Attributes)
+}
 
 func (c *RoomSet) valid() bool { return isRoom(c.Room) && ValidName(c.By.User) }
 

@@ -51,6 +51,7 @@ var table = []row{
 	kind[NodeLost](19, 1),
 	kind[Moderate](20, 1),
 	kind[Marks](21, 1),
+	kind[SetChoices](120, 3),
 	kind[SetState](22, 1),
 	kind[ExpireMessages](23, 3),
 	kind[ForgetUser](24, 3),

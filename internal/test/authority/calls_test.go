@@ -163,6 +163,8 @@ var table = []one{
 		return r.writes(h) && (r.belongs(h) || r == admin)
 	}},
 	{http: "POST /rooms/{room}/messages", params: with("data", "hi"), may: role.writes},
+	{rpc: "list.set", http: "PATCH /me/rooms/{room}", params: with("pinned", true), may: role.belongs},
+	{rpc: "push.room", http: "PUT /rooms/{room}/push", params: with("notify", "none"), may: role.belongs},
 	{rpc: "read", http: "POST /rooms/{room}/read", params: with("seq", 1), may: role.belongs},
 	{rpc: "room.set", http: "PATCH /rooms/{room}", params: with("name", "x"), may: gives},
 	{

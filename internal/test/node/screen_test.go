@@ -31,6 +31,7 @@ var scenes = []scene{
 	{"ann", playClub, clubRows},
 	{"rita", playModerator, moderatorRows},
 	{"tara", playForum, forumRows},
+	{"lia", playList, listRows},
 }
 
 var clubRows = []screenRow{

@@ -1,0 +1,182 @@
+package storage
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/madang-chat/madang/internal/text"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// A mention has two effects on a member: an entry in their inbox, and from level 3 on an unread mention in their mark. The
+// mark changes in the command of the message, so a read mark can never come before it.
+
+// Limits of mentions.
+const (
+	maxMentions       = 50  // users notified of one message
+	maxUnreadMentions = 100 // in one mark; a further one replaces the oldest
+	// maxWaiting is the number of waiting outbox items above which mentions get no entry in the inbox. All other items need
+	// a call each, but a single client can mention thousands of users a second.
+	maxWaiting = 100_000
+)
+
+// mention is an unread mention of a member.
+type mention struct {
+	seq    uint64 // of the message
+	by     uint64 // a read mark at this seq clears it; the seq of the edit, if the member had read the message before
+	expiry int64  // of the message
+}
+
+// withoutMentions returns the mentions for which isGone is false. It leaves the slice unchanged.
+func withoutMentions(all []mention, isGone func(mention) bool) []mention {
+	if !slices.ContainsFunc(all, isGone) {
+		return all
+	}
+	return slices.DeleteFunc(slices.Clone(all), isGone)
+}
+
+// Mentions returns the number of the member's unread mentions at a log time, without expired and trimmed messages.
+func (m *Mark) Mentions(r *Room, now int64) (n uint64) {
+	for _, x := range m.mentions() {
+		n += countIf(x.seq >= r.Head.First && (x.expiry == 0 || x.expiry > now))
+	}
+	return n
+}
+
+func (m *Mark) hasMention(seq uint64) bool {
+	return slices.ContainsFunc(m.mentions(), func(x mention) bool { return x.seq == seq })
+}
+
+// mentionsIn returns the users in the mentions of a delivered entry.
+func mentionsIn(entry []byte) (users []string) {
+	if list := text.Member(entry, "mentions"); list != nil && json.Unmarshal(list, &users) != nil {
+		return nil
+	}
+	return users
+}
+
+// mention notifies the members among users of a message. by is the message itself, or the edit that names them.
+func (t *tx) mention(d *draft, from command.Actor, users []string, message, by *Entry) {
+	for i, u := range users[:min(len(users), maxMentions)] {
+		if slices.Contains(users[:i], u) || t.member(d, u).Role == "" {
+			continue
+		}
+		n := newNotification(InboxMentioned, d.key, from, u, message.Seq, nil)
+		if n == nil {
+			continue
+		}
+		if t.level >= 3 && !t.blocked(d.key.NS, u, from.User) {
+			t.addMention(d, u, message, by)
+		}
+		if t.meta.Outbox-t.meta.FollowedUp < maxWaiting {
+			t.queueFollowUp(&outboxItem{Do: followNote, Room: d.key, User: u, Seq: message.Seq, Note: n})
+		}
+	}
+}
+
+func (t *tx) addMention(d *draft, user string, message, by *Entry) {
+	m := t.mark(d, user)
+	x := mention{seq: message.Seq, by: message.Seq, expiry: message.Expiry}
+	if m.Read >= message.Seq {
+		x.by = by.Seq
+	}
+	kept := withoutMentions(m.mentions(), func(old mention) bool { return old.seq == x.seq })
+	kept = kept[max(0, len(kept)-maxUnreadMentions+1):]
+	m.setExtra(m.Choices(), append(slices.Clip(kept), x))
+	t.changed.list(d.key, user)
+}
+
+// removeMention removes the unread mention of a user in a message, if there is one.
+func (t *tx) removeMention(d *draft, user string, seq uint64) {
+	if m := t.mark(d, user); m.hasMention(seq) {
+		m.setExtra(m.Choices(), withoutMentions(m.mentions(), func(x mention) bool { return x.seq == seq }))
+		t.changed.list(d.key, user)
+		t.recountInbox(d.key.NS, user)
+	}
+}
+
+// endMentions removes the unread mentions of a message that is deleted or replaced, or has expired.
+func (t *tx) endMentions(d *draft, message *Entry) {
+	if t.level < 3 {
+		return
+	}
+	f := t.fold(d.key, message.Seq)
+	for _, u := range t.currentMentions(d, message, &f) {
+		t.removeMention(d, u, message.Seq)
+	}
+}
+
+// currentMentions returns the users that a message names after its edits.
+func (t *tx) currentMentions(d *draft, message *Entry, f *Fold) []string {
+	if f.MentionsEdit != 0 {
+		if message = t.entry(d, f.MentionsEdit); message == nil {
+			return nil
+		}
+	}
+	return mentionsIn(message.JSON)
+}
+
+// editMentions moves the unread mentions of a message to the users that its new edit names. before are those it named.
+func (t *tx) editMentions(d *draft, from command.Actor, before []string, message, edit *Entry) {
+	now := mentionsIn(edit.JSON)
+	for _, u := range before {
+		if !slices.Contains(now, u) {
+			t.removeMention(d, u, message.Seq)
+		}
+	}
+	if !t.removedIn(d, message.N).isGone(byte(message.N % removedBlock)) { // a collapse_key may have replaced it
+		t.mention(d, from, slices.DeleteFunc(now, func(u string) bool { return slices.Contains(before, u) }), message, edit)
+	}
+}
+
+// recountInbox makes the devices of a user get the mark of the inbox again, with its new number of unread entries.
+func (t *tx) recountInbox(ns, user string) {
+	d := t.room(command.InboxLog(ns, user))
+	if p := t.userSummary(ns, user); d.exists() && p.Read < d.head.Seq {
+		t.changed.Marks = append(t.changed.Marks, MarkChange{Room: d.key, User: strings.Clone(user), Mark: p.mark()})
+	}
+}
+
+// recountLateMention is recountInbox for a mention that was read or removed before it reached the inbox.
+func (t *tx) recountLateMention(it *outboxItem) {
+	if t.level < 3 || it.Note.Type != InboxMentioned || t.blocked(it.Room.NS, it.User, it.Note.By) {
+		return
+	}
+	if !t.mark(t.room(it.Room), it.User).hasMention(it.Seq) {
+		t.recountInbox(it.Room.NS, it.User)
+	}
+}
+
+// CurrentMentions returns the users that a message names after its edits.
+func (s *Store) CurrentMentions(k RoomKey, message *Entry) ([]string, error) {
+	f, err := s.Fold(k, message.Seq)
+	if err == nil && f.MentionsEdit != 0 {
+		message, err = s.storedEntry(k, f.MentionsEdit)
+	}
+	if message == nil || err != nil {
+		return nil, err
+	}
+	return mentionsIn(message.JSON), nil
+}
+
+// isMentionUnread reports whether a mention in a user's inbox is still unread in its room. The mark lacks older mentions
+// and those from before level 3, so the message decides for them.
+func (s *Store) isMentionUnread(k RoomKey, user string, seq uint64) (bool, error) {
+	m, isMember, err := s.storedMark(k, user)
+	if err != nil || !isMember || m.Read >= seq && !m.hasMention(seq) {
+		return false, err
+	}
+	e, err := s.storedEntry(k, seq)
+	if e == nil || err != nil || e.Erased > 0 || e.Expiry != 0 && e.Expiry <= s.Now() {
+		return false, err
+	}
+	if m.hasMention(seq) {
+		return true, nil
+	}
+	if isReplaced, err := s.Collapsed(k, e); isReplaced || err != nil {
+		return false, err
+	}
+	users, err := s.CurrentMentions(k, e)
+	return slices.Contains(users, user), err
+}
