@@ -1,9 +1,13 @@
-import { pause } from './events.js'
 import type { Link } from './link.js'
-import { ChatError, problemFrom, sendError } from './problem.js'
+import { hasCode, problemFrom, sendError, type ChatError } from './problem.js'
+import { pause } from './time.js'
 import type { Reply } from './wire.js'
 
-interface Pending { resolve: (result: any) => void; reject: (error: Error) => void; timer: ReturnType<typeof setTimeout> }
+interface Pending {
+  resolve: (result: any) => void
+  reject: (error: Error) => void
+  timer: ReturnType<typeof setTimeout>
+}
 
 const longest = 15_000 // ms; the broker answers within ten seconds
 
@@ -14,6 +18,9 @@ export class Calls {
   #next = Math.floor(Math.random() * 2 ** 48) // an app that shares the MQTT client has ids of its own
   readonly #pending = new Map<number, Pending>()
   #waiting: (() => void)[] = []
+
+  /** silent is called when an answer does not come in time: the connection is dead. */
+  constructor(readonly silent: () => void) {}
 
   opened(link: Link): void {
     this.#link = link
@@ -45,11 +52,10 @@ export class Calls {
     else pending?.reject(problemFrom(reply.error))
   }
 
-  /** silent is called when an answer does not come in time: the connection is dead. */
-  constructor(readonly silent: () => void) {}
-
   async call<T>(method: string, params: object = {}, limit = longest): Promise<T> {
-    while (!this.#link?.client.connected && !this.#ended) await new Promise<void>(go => { this.#waiting.push(go) })
+    while (!this.#link?.client.connected && !this.#ended) {
+      await new Promise<void>(go => { this.#waiting.push(go) })
+    }
     return new Promise<T>((resolve, reject) => {
       if (!this.#link) {
         reject(this.#ended ?? sendError({}))
@@ -58,7 +64,9 @@ export class Calls {
       const id = ++this.#next
       const payload = JSON.stringify({ id, params }) // it may throw, so it comes before the timer
       this.#pending.set(id, { resolve, reject, timer: setTimeout(this.silent, limit) })
-      this.#link.publish(['me', 'rpc', method], payload, 1, problem => { if (problem) this.#take(id)?.reject(problem) })
+      this.#link.publish(['me', 'rpc', method], payload, 1, problem => {
+        if (problem) this.#take(id)?.reject(problem)
+      })
     })
   }
 
@@ -68,7 +76,7 @@ export class Calls {
       try {
         return await this.call<T>(method, params)
       } catch (error) {
-        if (this.#ended || !(error instanceof ChatError) || error.code !== 'offline') throw error
+        if (this.#ended || !hasCode(error, 'offline')) throw error
         await pause(20) // the end of a connection may be reported late
       }
     }

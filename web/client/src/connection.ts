@@ -1,10 +1,10 @@
-import { pause } from './events.js'
-import { browser } from './globals.js'
+import { browser, randomID } from './globals.js'
 import { Link } from './link.js'
-import { randomID, unreachable, whyRefused } from './login.js'
+import { unreachable, whyRefused } from './login.js'
 import { asError, ChatError } from './problem.js'
 import { isText, maybe, shape } from './shape.js'
-import type { Client, Login, Options } from './types.js'
+import { pause } from './time.js'
+import type { Client, Login, Options } from './types/index.js'
 
 /** Handlers are what a connection reports to. */
 export interface Handlers {
@@ -38,6 +38,7 @@ function checked(login: Login | null | undefined): Login | null {
 export class Connection {
   login: Login | null | undefined // null: guest
   #link: Link | undefined
+  #clientID: string | undefined
   #stopped = false
   #ended: Promise<void> | undefined
   #hurried = false // retry was called since the last attempt began
@@ -50,22 +51,35 @@ export class Connection {
   }
 
   /** link is the open connection, if there is one. */
-  get link(): Link | undefined { return this.#link?.client.connected ? this.#link : undefined }
+  get link(): Link | undefined {
+    return this.#link?.client.connected ? this.#link : undefined
+  }
+
+  /** device is the name of this chat in the list of devices, if it is known. */
+  get device(): string | undefined {
+    return this.login?.device ?? this.#clientID
+  }
 
   start(): void {
-    const given = this.options.mqtt
-    if (!given) {
-      this.#ended = this.#keepConnected()
-      return
-    }
-    // Reconnects and the login of this client belong to its owner.
+    if (this.options.mqtt) this.#watch(this.options.mqtt)
+    else this.#ended = this.#keepConnected()
+  }
+
+  /** watch follows a client that was handed in. Its reconnects and its login belong to its owner. */
+  #watch(given: Client): void {
     const opened = (connack?: Connack) => {
       if (this.isStopped() || !given.connected) return
-      this.#open(given, connack).catch((error: unknown) => { if (asError(error).code !== 'offline') setTimeout(opened, 2000, connack) })
+      this.#open(given, connack).catch((error: unknown) => {
+        if (asError(error).code !== 'offline') setTimeout(opened, 2000, connack)
+      })
     }
-    given.on('message', (topic: string, payload: unknown) => { if (!this.isStopped()) this.handlers.received(topic, text(payload)) })
+    given.on('message', (topic: string, payload: unknown) => {
+      if (!this.isStopped()) this.handlers.received(topic, text(payload))
+    })
     given.on('connect', opened)
-    given.on('close', () => { if (!this.isStopped()) this.handlers.closed() })
+    given.on('close', () => {
+      if (!this.isStopped()) this.handlers.closed()
+    })
     opened()
   }
 
@@ -87,14 +101,22 @@ export class Connection {
     this.drop()
     await this.#ended
   }
-  isStopped(): boolean { return this.#stopped }
+
+  isStopped(): boolean {
+    return this.#stopped
+  }
 
   async #keepConnected(): Promise<void> {
-    for (let failures = 0, refused = false; !this.isStopped();) {
+    let failures = 0
+    let refused = false
+    while (!this.isStopped()) {
       this.#hurried = false
       const fresh = refused || !this.login || this.login.expires_at < Date.now() + 60_000
       try {
-        if (fresh) this.handlers.loggedIn(this.login = checked(await this.#logIn()))
+        if (fresh) {
+          this.login = checked(await this.#logIn())
+          this.handlers.loggedIn(this.login)
+        }
         refused = false
         await this.#connect()
         failures = 0
@@ -102,9 +124,7 @@ export class Connection {
         const error = asError(thrown)
         const wasRefused = endedLogin.includes(error.code)
         if (wasRefused && fresh) {
-          const why = error === refusedToken && this.login && await whyRefused(this.url, this.login.token)
-          this.#stopped = true
-          this.handlers.loggedOut(why ? new ChatError(error.code, why) : error)
+          await this.#giveUp(error)
           return
         }
         refused = wasRefused
@@ -115,6 +135,13 @@ export class Connection {
       }
       if (!this.isStopped() && !refused) await this.#pause(Math.random() * Math.min(30_000, 500 * 2 ** failures))
     }
+  }
+
+  /** giveUp ends the attempts after a new login was refused. */
+  async #giveUp(error: ChatError): Promise<void> {
+    const why = error === refusedToken && this.login && await whyRefused(this.url, this.login.token)
+    this.#stopped = true
+    this.handlers.loggedOut(why ? new ChatError(error.code, why) : error)
   }
 
   /** logIn asks the app for a login. If the last one cannot be renewed, it asks for a new one. */
@@ -152,9 +179,14 @@ export class Connection {
   async #connect(): Promise<void> {
     const { default: mqtt } = await import('mqtt')
     if (this.isStopped()) return
+    this.#clientID = randomID()
     const client = mqtt.connect(`${this.url.replace(/^http/, 'ws').replace(/\/$/, '')}/mqtt`, {
-      protocolVersion: 5, clean: true, clientId: randomID(), reconnectPeriod: 0,
-      keepalive: 240, timerVariant: 'native', // the default timers need a blob: worker, which strict pages forbid
+      protocolVersion: 5,
+      clean: true,
+      clientId: this.#clientID,
+      reconnectPeriod: 0,
+      keepalive: 240,
+      timerVariant: 'native', // the default timers need a blob: worker, which strict pages forbid
       ...this.login && { username: '-', password: this.login.token },
     })
     let opened = false

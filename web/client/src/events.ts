@@ -1,15 +1,33 @@
-import type { Events } from './types.js'
+import type { Events } from './types/index.js'
+
+const frame = 16 // ms
 
 /** Emitter calls the listeners of events. A listener that throws does not stop the others. */
-export class Emitter<T extends { change: void }> implements Events<T> {
+export class Emitter<T extends { change: void } = { change: void }> implements Events<T> {
   readonly #listeners = new Map<keyof T, Set<(value: any) => void>>()
-  #planned = false
+  #isPlanned = false
 
   on<K extends keyof T>(event: K, listener: (value: T[K]) => void): () => void {
     const listeners = this.#listeners.get(event) ?? new Set()
     this.#listeners.set(event, listeners)
     listeners.add(listener)
-    return () => { listeners.delete(listener) }
+    return () => {
+      listeners.delete(listener)
+    }
+  }
+
+  /** changed emits one change for all calls of a frame. It uses a timer, because hidden pages get no frames. */
+  changed(): void {
+    if (this.#isPlanned) return
+    this.#isPlanned = true
+    setTimeout(() => {
+      this.#isPlanned = false
+      this.emit('change')
+    }, frame)
+  }
+
+  protected get hasListeners(): boolean {
+    return (this.#listeners.get('change')?.size ?? 0) > 0
   }
 
   protected emit<K extends keyof T>(event: K, value?: T[K]): void {
@@ -21,16 +39,4 @@ export class Emitter<T extends { change: void }> implements Events<T> {
       }
     }
   }
-
-  /** notify emits one change for all calls of a frame. Hidden pages get no frames, but their title shows the unread count. */
-  notify(): void {
-    if (this.#planned) return
-    this.#planned = true
-    setTimeout(() => {
-      this.#planned = false
-      this.emit('change')
-    }, 16)
-  }
 }
-
-export const pause = (ms: number): Promise<void> => new Promise(resolve => { setTimeout(resolve, ms) })

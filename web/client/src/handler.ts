@@ -1,17 +1,29 @@
-import type { MadangChat } from './chat.js'
-import { pause } from './events.js'
-import { isMessage } from './log.js'
+import type { Calls } from './calls.js'
 import { asError } from './problem.js'
-import type { ChatRoom } from './room.js'
+import { isMessage } from './room/row.js'
 import { isCount } from './shape.js'
 import type { Store } from './store.js'
-import type { Message, Room } from './types.js'
-import type { Entry, Synced } from './wire.js'
+import { pause } from './time.js'
+import type { Message, Problem, Room } from './types/index.js'
+import type { Entry, Listed, Synced } from './wire.js'
 
 export type Work = (message: Message, room: Room) => Promise<void>
 
+/** Bot is what a handler needs of its chat. */
+export interface Bot {
+  readonly calls: Calls
+  store(): Store
+  report(problem: Problem): void
+  work(entry: Entry): Promise<void>
+}
+
 /** Line has the entries of one room that wait for the bot. */
-interface Line { queue: Entry[]; tail: number; complete: boolean; running: boolean }
+interface Line {
+  queue: Entry[]
+  tail: number
+  complete: boolean
+  running: boolean
+}
 
 const pageSize = 100
 const longestQueue = 1000 // later entries are loaded when there is room
@@ -23,20 +35,25 @@ export class Handler {
   #store: Store | undefined
   readonly #lines = new Map<string, Line>()
 
-  constructor(readonly chat: MadangChat, readonly work: Work) {}
+  constructor(readonly bot: Bot) {}
 
-  get store(): Store { return this.#store ??= this.chat.store('bot') } // its keys contain the user, who is known after the login
+  get store(): Store {
+    return this.#store ??= this.bot.store() // its keys contain the user, who is known after the login
+  }
 
-  isStopped(): boolean { return this.#stopped }
-  stop(): void { this.#stopped = true }
+  isStopped(): boolean {
+    return this.#stopped
+  }
+
+  stop(): void {
+    this.#stopped = true
+  }
 
   /** listed continues in each room where the bot has stopped. Its first start begins with new messages. */
-  listed(rooms: readonly ChatRoom[]): void {
+  listed(rooms: readonly Listed[]): void {
     const isFirst = !this.store.get(started)
     this.store.set(started, true)
-    for (const { listed } of rooms) {
-      if (!listed) continue
-      const { room, head, read = head } = listed
+    for (const { room, head, read = head } of rooms) {
       const stored = this.store.get(room)
       const line = this.#lines.get(room) ?? this.#begin(room, isFirst ? head : isCount(stored) ? stored : read)
       line.complete = line.tail >= head
@@ -45,6 +62,7 @@ export class Handler {
   }
 
   arrived(entry: Entry): void {
+    if (this.isStopped()) return
     const line = this.#lines.get(entry.room) ?? this.#begin(entry.room, entry.seq - 1)
     if (entry.seq <= line.tail) return
     if (line.complete && entry.seq === line.tail + 1 && line.queue.length < longestQueue) {
@@ -77,7 +95,7 @@ export class Handler {
   /** load gets the next missing entries. It returns false if the room cannot be read. */
   async #load(room: string, line: Line): Promise<boolean> {
     line.complete = true // an entry that arrives during the call and does not fit makes it false again
-    const answer = await this.chat.calls.read<Synced>('sync', { rooms: { [room]: line.tail }, limit: pageSize }).catch(() => null)
+    const answer = await this.bot.calls.read<Synced>('sync', { rooms: { [room]: line.tail }, limit: pageSize }).catch(() => null)
     const part = answer?.rooms[0]
     if (!part || part.error) {
       this.#lines.delete(room)
@@ -92,10 +110,10 @@ export class Handler {
   async #handle(entry: Entry): Promise<void> {
     for (let wait = 1000; !this.isStopped(); wait = Math.min(2 * wait, 30_000)) {
       try {
-        if (entry.from.user !== this.chat.me.id) await this.work(this.chat.message(entry), this.chat.room(entry.room))
+        await this.bot.work(entry)
         return
       } catch (error) {
-        this.chat.report(asError(error))
+        this.bot.report(asError(error))
         await pause(wait)
       }
     }

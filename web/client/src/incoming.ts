@@ -1,55 +1,129 @@
-import { either, fromJSON, is, isCount, isNumber, isText, listOf, mapOf, maybe, shape, type Check } from './shape.js'
-import type { Ack, Entry, From, Gap, Head, Listed, Mark, Meta, Notified, PresenceEvent, Receipt, Refused, Removed, Reply, StateValue, Tally } from './wire.js'
+import { either, fromJSON, is, isBoolean, isCount, isNumber, isObject, isText, listOf, mapOf, maybe, oneOf, shape, type Check } from './shape.js'
+import type * as wire from './wire.js'
 
 /** Payloads has the payload of each kind of topic that the library reads. */
 interface Payloads {
-  'rooms/msg': Entry; 'rooms/head': Head; 'rooms/meta': Meta; 'rooms/presence': PresenceEvent; 'rooms/occupancy': { users: number }
-  'rooms/receipts': Receipt; 'rooms/tally': Tally; 'rooms/state': StateValue; 'rooms/live': { name: string; user: string; payload: string }
-  'users/inbox': Notified; 'users/presence': Omit<From, 'user'>
-  'me/reply': Reply; 'me/ack': Ack; 'me/error': Refused; 'me/read': Mark; 'me/rooms': Listed | Removed; 'me/sync': Gap
+  'rooms/msg': wire.Entry
+  'rooms/head': wire.Head
+  'rooms/meta': wire.Meta
+  'rooms/presence': wire.PresenceEvent
+  'rooms/occupancy': { users: number }
+  'rooms/receipts': wire.Receipt
+  'rooms/tally': wire.Tally
+  'rooms/state': wire.StateValue
+  'rooms/live': { name: string; user: string; payload: string }
+  'users/inbox': wire.Notified
+  'users/presence': wire.UserPresence
+  'me/reply': wire.Reply
+  'me/ack': wire.Ack
+  'me/error': wire.Refused
+  'me/read': wire.Mark
+  'me/rooms': wire.Listed | wire.Removed
+  'me/settings': { ver: number }
+  'me/signal': wire.Signalled
+  'me/sync': wire.Gap
+  'me/threads': wire.ThreadMark
+  'broadcast': wire.Broadcasted
 }
 
 /** Incoming is a packet of the broker. Its owner is the room or user in its topic. */
 export type Incoming = { [Kind in keyof Payloads]: { kind: Kind; owner: string; value: Payloads[Kind] } }[keyof Payloads]
 
+export type RoomPacket = Extract<Incoming, { kind: `rooms/${string}` }>
+
 const text = maybe(isText)
 const count = maybe(isCount)
+const time = maybe(isNumber)
+const flag = maybe(isBoolean)
+const level = maybe(oneOf('all', 'mentions', 'none'))
+
 const looks = { name: text, avatar: text }
 const person = { user: isText, ...looks }
 const from = shape(person)
-const head = shape({ seq: isCount, n: count, ts: isNumber, from: maybe(from), text })
 const failure = { code: isText, title: text, detail: text, retry_after: maybe(isNumber) }
+const described = { kind: isText, name: text, attributes: maybe(isObject) }
+const head = shape({ seq: isCount, n: count, ts: isNumber, from: maybe(from), text, type: text, expires_at: time })
+const logged = { seq: isCount, n: count, ts: isNumber, type: isText, from }
+
 const entry = shape({
-  room: isText, seq: isCount, n: count, ts: isNumber, type: isText, from, cid: text, target: count, reply_to: count, thread: count,
-  mentions: maybe(listOf(isText)), collapse_key: text,
+  ...logged,
+  room: isText,
+  cid: text,
+  target: count,
+  reply_to: count,
+  thread: count,
+  mentions: maybe(listOf(isText)),
+  ttl: count,
+  collapse_key: text,
+  // Only pages of history have these.
+  reactions: is(undefined),
+  mine: is(undefined),
+  replies: is(undefined),
+  answers: is(undefined),
 })
+
+const meta = shape({
+  ...described,
+  frozen: flag,
+  slow_mode: maybe(isNumber),
+  pinned: maybe(either(is(null), listOf(isCount))),
+  guest: text,
+  history: text,
+})
+
+const row = shape({
+  ...described,
+  room: isText,
+  role: text,
+  members: count,
+  head: isCount,
+  n: isCount,
+  read: count,
+  unread: count,
+  peer: maybe(from),
+  last: maybe(head),
+  mentions: count,
+  marked_unread: flag,
+  notify: level,
+  notify_own: level,
+  notify_until: time,
+  pinned_at: time,
+  archived: flag,
+  hidden: flag,
+  muted: flag,
+  muted_until: time,
+  visible_from: count,
+})
+
+const roomPresence = either(
+  shape({ mode: is('full'), v: isCount, online: listOf(from) }),
+  shape({ mode: is('count') }),
+  shape({ mode: is(undefined), v: isCount, event: isText, ...person }),
+)
 
 /** kinds has the number of levels of each kind of topic, below the namespace, and the check of its payload. */
 const kinds: Record<keyof Payloads, [number, Check]> = {
   'rooms/msg': [4, entry],
   'rooms/head': [3, head],
-  'rooms/meta': [3, shape({ kind: isText, name: text, slow_mode: maybe(isNumber), pinned: maybe(either(is(null), listOf(isCount))) })],
-  'rooms/presence': [3, either(
-    shape({ mode: is('full'), v: isCount, online: listOf(from) }),
-    shape({ mode: is('count') }),
-    shape({ mode: is(undefined), v: isCount, event: isText, ...person }),
-  )],
+  'rooms/meta': [3, meta],
+  'rooms/presence': [3, roomPresence],
   'rooms/occupancy': [3, shape({ users: isCount })],
   'rooms/receipts': [3, shape({ seq: isCount, delivered: isCount, ...person })],
-  'rooms/tally': [3, shape({ reactions: maybe(mapOf(mapOf(isCount))) })],
+  'rooms/tally': [3, shape({ reactions: maybe(mapOf(mapOf(isCount))), cheer: maybe(mapOf(isCount)) })],
   'rooms/state': [4, shape({ key: isText, ver: isCount, ts: isNumber, from })],
   'rooms/live': [5, () => true], // any text
   'users/inbox': [3, shape({ seq: isCount, type: isText, ts: isNumber, data: shape({ room: text, by: maybe(from) }) })],
-  'users/presence': [3, shape(looks)],
+  'users/presence': [3, shape({ status: isText, last_active_at: time, ...looks })],
   'me/reply': [2, either(shape({ id: isCount, ok: is(true) }), shape({ id: isCount, error: shape(failure) }))],
   'me/ack': [2, shape({ cid: text, room: isText, seq: isCount, ts: isNumber })],
   'me/error': [2, shape({ op: isText, topic: text, cid: text, ...failure })],
   'me/read': [2, shape({ room: isText, seq: isCount, unread: isCount })],
-  'me/rooms': [2, either(
-    shape({ room: isText, removed: is(true) }),
-    shape({ room: isText, kind: isText, name: text, head: isCount, n: isCount, read: count, unread: count, peer: maybe(from), last: maybe(head) }),
-  )],
+  'me/rooms': [2, either(shape({ room: isText, removed: is(true) }), row)],
+  'me/settings': [2, shape({ ver: isCount })],
+  'me/signal': [2, shape({ from: shape({ ...person, device: text }), ts: isNumber })],
   'me/sync': [2, shape({ room: isText })],
+  'me/threads': [2, shape({ room: isText, thread: isCount, read: isCount, unread: isCount })],
+  'broadcast': [2, shape(logged)],
 }
 
 /**
@@ -59,10 +133,12 @@ const kinds: Record<keyof Payloads, [number, Check]> = {
 export function readPacket(namespace: string, topic: string, payload: string): Incoming | undefined {
   const [first, ...path] = topic.split('/')
   const [area = '', owner = '', below = '', name = '', user = ''] = path
-  const kind = `${area}/${area === 'me' ? owner : below}`
+  const kind = area === 'broadcast' ? area : `${area}/${area === 'me' ? owner : below}`
   if (first !== namespace || !Object.hasOwn(kinds, kind)) return undefined
+
   const [levels, check] = kinds[kind as keyof Payloads]
   const value = kind === 'rooms/live' ? { name, user, payload } : fromJSON(payload)
-  if (path.length !== levels || !check(value) || kind === 'rooms/msg' && (value as Entry).room !== owner) return undefined
+  if (path.length !== levels || !check(value)) return undefined
+  if (kind === 'rooms/msg' && (value as wire.Entry).room !== owner) return undefined
   return { kind, owner, value } as Incoming
 }

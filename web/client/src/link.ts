@@ -1,5 +1,5 @@
 import { ChatError, sendError } from './problem.js'
-import type { Client } from './types.js'
+import type { Client } from './types/index.js'
 
 export interface Puback { properties?: { userProperties?: { seq?: string } } }
 
@@ -28,13 +28,24 @@ export function badLevel(path: Path): ChatError | undefined {
 export class Link {
   constructor(readonly client: Client, readonly namespace: () => string, readonly largestPacket = defaultPacket) {}
 
-  topic(path: Path): string { return [this.namespace(), ...path].join('/') }
+  topic(path: Path): string {
+    return [this.namespace(), ...path].join('/')
+  }
 
-  /** publish calls done with the refusal, or with the PUBACK. After a lost connection the code is "offline". */
-  publish(path: Path, payload: string, qos: 0 | 1, done: (problem?: ChatError, puback?: Puback) => void): void {
+  /**
+   * publish calls done with the refusal, or with the PUBACK. After a lost connection the code is "offline". It returns
+   * false if it has refused the packet itself.
+   */
+  publish(path: Path, payload: string, qos: 0 | 1, done: (problem?: ChatError, puback?: Puback) => void): boolean {
     const problem = badLevel([this.namespace(), ...path]) ?? this.#tooLarge(payload)
-    if (problem) done(problem)
-    else this.client.publish(this.topic(path), payload, { qos }, (error?: unknown, puback?: Puback) => { done(error ? sendError(error) : undefined, puback) })
+    if (problem) {
+      done(problem)
+      return false
+    }
+    this.client.publish(this.topic(path), payload, { qos }, (error?: unknown, puback?: Puback) => {
+      done(error ? sendError(error) : undefined, puback)
+    })
+    return true
   }
 
   /** subscribe takes filters that the library has written. What is refused, such as a guest's list of rooms, also fails as a call. */
@@ -42,7 +53,9 @@ export class Link {
     if (isLevel(this.namespace())) this.client.subscribe(filters.map(filter => this.topic([filter])), { qos: 1 }, () => {})
   }
 
-  unsubscribe(filter: string): void { if (isLevel(this.namespace())) this.client.unsubscribe([this.topic([filter])]) }
+  unsubscribe(filter: string): void {
+    if (isLevel(this.namespace())) this.client.unsubscribe([this.topic([filter])])
+  }
 
   #tooLarge(payload: string): ChatError | undefined {
     const most = this.largestPacket - headerBytes

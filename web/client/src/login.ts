@@ -1,12 +1,13 @@
+import { defaultDevice } from './device.js'
 import { browser } from './globals.js'
 import { asError, ChatError, problemFrom } from './problem.js'
-import type { Accounts, Login } from './types.js'
+import type { Accounts, Login, LoginOptions } from './types/index.js'
 import type { Failure } from './wire.js'
 
-/** logIn exchanges a password for a token. The random device name gives this login a renewal secret of its own. */
-export async function logIn(url: string, user: string, password: string): Promise<Login> {
-  const device = randomID()
-  return { ...await request<Login>(url, 'auth/login', { user, password, device }), user }
+/** logIn exchanges a password for a token. The login belongs to a device, and replaces that device's renewal secret. */
+export async function logIn(url: string, user: string, password: string, options?: LoginOptions): Promise<Login> {
+  const device = options?.device ?? defaultDevice(options?.storage)
+  return { device, ...await request<Login>(url, 'auth/login', { user, password, device }), user }
 }
 
 /**
@@ -25,7 +26,9 @@ export async function renew(url: string, last: Login, { rotate }: { rotate?: boo
 }
 
 /** logOut ends a login: its token, its renewal secret and the connections that use it. */
-export async function logOut(url: string, login: Login): Promise<void> { await request(url, 'auth/logout', {}, login.token) }
+export async function logOut(url: string, login: Login): Promise<void> {
+  await request(url, 'auth/logout', {}, login.token)
+}
 
 /** register creates a user who can then log in. The broker's settings say who may do that. */
 export async function register(url: string, user: { user: string; password: string; name?: string; token?: string }): Promise<void> {
@@ -33,7 +36,10 @@ export async function register(url: string, user: { user: string; password: stri
 }
 
 /** accounts returns how people can come in, so that a page shows the right form. */
-export async function accounts(url: string): Promise<Accounts> { return (await request<{ accounts: Accounts }>(url, 'connect')).accounts }
+export async function accounts(url: string): Promise<Accounts> {
+  const answer = await request<{ accounts: Accounts }>(url, 'connect')
+  return answer.accounts
+}
 
 /** whyRefused asks the broker why it has refused a token, since a CONNACK only has a number. */
 export async function whyRefused(url: string, token: string): Promise<string | undefined> {
@@ -56,9 +62,4 @@ async function request<T>(url: string, path: string, body?: object, token?: stri
   if (answer.ok) return await answer.json() as T
   const failure = await answer.json().catch(() => null) as Failure | null // a proxy may answer with a page
   throw failure?.code ? problemFrom(failure) : new ChatError('offline', `The server answered ${answer.status}. Try again later.`)
-}
-
-/** randomID also works on pages without https, which have no crypto.randomUUID. */
-export function randomID(): string {
-  return Array.from(crypto.getRandomValues(new Uint8Array(16)), byte => byte.toString(16).padStart(2, '0')).join('')
 }

@@ -1,42 +1,17 @@
+import { randomID } from './globals.js'
+import { contentOf, isItem, keyOf, type Content, type Item } from './item.js'
 import type { Link } from './link.js'
-import { randomID } from './login.js'
-import { ChatError, problemFrom } from './problem.js'
-import { fromJSON, is, isCount, isNumber, isText, maybe, shape } from './shape.js'
+import { ChatError, isTemporary, problemFrom } from './problem.js'
 import type { Store } from './store.js'
-import type { Problem } from './types.js'
+import type { Problem } from './types/index.js'
 import type { Ack, Refused } from './wire.js'
-
-/** Item is a message, edit, deletion or reaction on its way to the broker. */
-export interface Item {
-  cid: string; room: string; type: string; at: number
-  payload: string     // the bytes that are sent, also when they are sent again
-  follows?: string    // cid of a message that has no seq yet: the target, which is added when it is known
-  problem?: Problem | undefined
-  refused?: boolean   // it is sent again only when the user wants it
-  seq?: number        // set when the broker has stored it
-}
-
-/** Content is the envelope inside a payload. */
-export interface Content {
-  cid: string; data: unknown; target?: number | undefined; reply_to?: number | undefined; thread?: number | undefined
-  mentions?: string[] | undefined; ttl?: number | undefined
-}
-export const contentOf = (item: Item): Content => JSON.parse(item.payload) as Content
-
-/** isItem checks what is stored under the key cid. Other programs and versions share the storage. */
-function isItem(cid: string, stored: unknown): stored is Item {
-  const problem = maybe(shape({ code: isText, title: isText }))
-  return shape({ cid: is(cid), room: isText, type: isText, at: isNumber, payload: isText, follows: maybe(isText), seq: is(undefined), problem })(stored)
-    && shape({ cid: is(cid), target: maybe(isCount) })(fromJSON((stored as Item).payload))
-}
 
 const pathOf = ({ room, type }: Item) => ['rooms', room, 'send', type]
 
-const retried = ['slow_mode', 'rate_limited', 'no_quorum', 'storage_full', 'outcome_unknown']
 const longestSend = 10_000 // ms without an answer until the connection is checked
 const dedupeWindow = 72 * 3_600_000 // limits.dedupe_window: after it, a repeat would be a second message
 
-/** Reports are what an outbox tells the chat. */
+/** Reports are the calls that an outbox makes to its chat. */
 export interface Reports {
   changed(item: Item): void
   stored(item: Item): void
@@ -45,7 +20,10 @@ export interface Reports {
 }
 
 /** Lane is the room's item that is being sent. Without one, the room waits until the timer ends. */
-interface Lane { item?: Item; timer: ReturnType<typeof setTimeout> }
+interface Lane {
+  item?: Item
+  timer: ReturnType<typeof setTimeout>
+}
 
 /** Outbox sends the items of each room in order, one after the other, until the broker has stored or refused them. */
 export class Outbox {
@@ -65,11 +43,17 @@ export class Outbox {
     }
     this.#store = store
     for (const item of this.items) this.#save(item)
-    const known = new Set(this.items.map(item => item.cid))
-    const found = store.keys().filter(cid => !known.has(cid)).flatMap(cid => {
-      const stored = store.get(cid)
-      return isItem(cid, stored) ? [stored] : []
-    })
+    const known = new Set(this.items.map(keyOf))
+    const found: Item[] = []
+    for (const key of store.keys()) {
+      const stored = store.get(key)
+      if (!isItem(key, stored)) continue
+      if (!known.has(keyOf(stored))) found.push(stored)
+      known.add(keyOf(stored))
+      if (key === keyOf(stored)) continue
+      this.#save(stored) // an older version has stored it
+      store.remove(key)
+    }
     this.items = [...this.items, ...found].sort((a, b) => a.at - b.at)
     for (const item of found) this.reports.changed(item)
   }
@@ -88,6 +72,12 @@ export class Outbox {
   end(reason: Problem): void {
     this.#ended = reason
     for (const item of this.#awaited.keys()) this.#settle(item, reason)
+  }
+
+  /** clear drops all items, and stores no later ones. */
+  clear(): void {
+    for (const item of this.items) this.#remove(item)
+    this.#store = undefined
   }
 
   /** outcome waits until the broker has stored an item that was just added. It fails when the item is refused. */
@@ -120,7 +110,11 @@ export class Outbox {
 
   /** move gives the items of a room to another one. */
   move(room: string, to: string): void {
-    for (const item of this.items.filter(item => item.room === room)) this.#save(Object.assign(item, { room: to }))
+    for (const item of this.items.filter(item => item.room === room)) {
+      this.#store?.remove(keyOf(item))
+      item.room = to
+      this.#save(item)
+    }
   }
 
   /** retry sends a refused item again. */
@@ -133,15 +127,14 @@ export class Outbox {
 
   discard(item: Item): void {
     this.#remove(item)
-    for (const other of this.items.filter(other => other.follows === item.cid)) this.#remove(other)
+    for (const other of this.#followers(item)) this.#remove(other)
   }
 
   /** acknowledged is called for each message of this user that the broker has stored. */
   acknowledged(ack: Ack): void {
     const item = this.items.find(({ cid, room }) => cid === ack.cid && room === ack.room)
     if (!item) return
-    for (const other of this.items) { // before the item is removed, so that a reload finds them complete
-      if (other.follows !== item.cid) continue
+    for (const other of this.#followers(item)) { // before the item is removed, so that a reload finds them complete
       delete other.follows
       other.payload = JSON.stringify({ ...contentOf(other), target: ack.seq })
       this.#save(other)
@@ -155,14 +148,20 @@ export class Outbox {
 
   /** refused handles an event of me/error. An event without a cid is about the item that is being sent to its topic. */
   refused(error: Refused): void {
-    const sending = [...this.#lanes.values()].map(lane => lane.item)
-    const item = sending.find(item => item && (error.cid ? item.cid === error.cid : error.topic === this.#link?.topic(pathOf(item))))
+    const sending = [...this.#lanes.values()].flatMap(lane => lane.item ?? [])
+    const hasTopic = (item: Item) => error.topic === this.#link?.topic(pathOf(item))
+    const item = sending.find(item => error.cid ? item.cid === error.cid && (!error.topic || hasTopic(item)) : hasTopic(item))
     if (item) this.#refuse(item, problemFrom(error))
+  }
+
+  /** followers returns the changes that wait for the seq of a message. */
+  #followers({ room, cid }: Item): Item[] {
+    return this.items.filter(other => other.room === room && other.follows === cid)
   }
 
   #refuse(item: Item, problem: Problem): void {
     item.problem = problem
-    item.refused = !retried.includes(problem.code)
+    item.refused = !isTemporary(problem)
     if (item.refused) this.#settle(item, problem)
     if (item.refused && item.type === 'reaction') {
       this.#remove(item)
@@ -197,6 +196,7 @@ export class Outbox {
     clearTimeout(this.#lanes.get(room)?.timer)
     this.#lanes.delete(room)
   }
+
   #done(room: string): void {
     this.#free(room)
     this.#next(room)
@@ -204,9 +204,11 @@ export class Outbox {
 
   #remove(item: Item): void {
     this.items = this.items.filter(other => other !== item)
-    this.#store?.remove(item.cid)
+    this.#store?.remove(keyOf(item))
     this.reports.changed(item)
   }
 
-  #save(item: Item): void { this.#store?.set(item.cid, item) }
+  #save(item: Item): void {
+    this.#store?.set(keyOf(item), item)
+  }
 }

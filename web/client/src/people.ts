@@ -1,27 +1,40 @@
-import { pause } from './events.js'
-import type { User } from './types.js'
-import type { From } from './wire.js'
+import { pause } from './time.js'
+import type { User } from './types/index.js'
+import type { From, Profile } from './wire.js'
 
-interface Profiles { users: { user: string; name?: string; attributes?: Record<string, unknown> }[] }
+const usersPerCall = 100
 
 /** People knows the present name and avatar of each user that was mentioned. Messages only have the name at their time. */
 export class People {
+  renames = 0 // rises with each change of a name or avatar
   readonly #known = new Map<string, User>()
   readonly #unasked = new Set<string>()
-  #asking = false
+  #isAsking = false
 
   /** ask makes the call profiles. renamed is called when names or avatars have changed. */
-  constructor(readonly ask: (users: string[]) => Promise<Profiles>, readonly renamed: () => void) {}
+  constructor(readonly ask: (users: string[]) => Promise<{ users: Profile[] }>, readonly renamed: () => void) {}
 
   /** learn records what a list, a profile or a presence event says about a user now. */
   learn({ user, name = user, avatar }: From): User {
     const old = this.#known.get(user)
+    this.#unasked.delete(user)
     if (old?.name === name && old.avatar === avatar) return old
     const now: User = avatar === undefined ? { id: user, name } : { id: user, name, avatar }
     this.#known.set(user, now)
-    this.#unasked.delete(user)
-    if (old) this.renamed()
+    if (old) {
+      this.renames++
+      this.renamed()
+    }
     return now
+  }
+
+  /** learning wraps a function that loads a page of users, so that their names are recorded. */
+  learning<Page extends { items: From[] }>(load: (cursor: unknown) => Promise<Page>): (cursor: unknown) => Promise<Page> {
+    return async cursor => {
+      const page = await load(cursor)
+      for (const user of page.items) this.learn(user)
+      return page
+    }
   }
 
   /** of returns the writer of a message. If they are not known yet, their profile follows soon. */
@@ -30,7 +43,7 @@ export class People {
     if (known) return known
     const guess: User = { id: user, name }
     this.#known.set(user, guess)
-    if (!user.includes('~')) { // guests, services and deleted users have no profile
+    if (/^[\w.:@=|-]{1,60}$/.test(user)) { // guests, services and deleted users have no profile, and a wrong id would fail the call
       this.#unasked.add(user)
       void this.#askSoon()
     }
@@ -38,21 +51,21 @@ export class People {
   }
 
   async #askSoon(): Promise<void> {
-    if (this.#asking) return
-    this.#asking = true
+    if (this.#isAsking) return
+    this.#isAsking = true
     await pause(20) // one call for all users of a page
     while (this.#unasked.size > 0) {
-      const users = [...this.#unasked].slice(0, 100)
+      const users = [...this.#unasked].slice(0, usersPerCall)
       for (const user of users) this.#unasked.delete(user)
       const found = await this.ask(users).catch(() => null) // without profiles, the names of the messages stay
-      for (const { user, name, attributes } of found?.users ?? []) this.learn(personOf(user, name, attributes))
+      for (const profile of found?.users ?? []) this.learn(personOf(profile))
     }
-    this.#asking = false
+    this.#isAsking = false
   }
 }
 
 /** personOf reads a profile. Only avatars that are a text can be shown. */
-export function personOf(user: string, name?: string, attributes?: Record<string, unknown>): From {
+export function personOf({ user, name, attributes }: Profile): From {
   const avatar = attributes?.['avatar']
   return { user, ...name && { name }, ...typeof avatar === 'string' && { avatar } }
 }

@@ -1,4 +1,4 @@
-import type { Problem } from './types.js'
+import type { Problem } from './types/index.js'
 import type { Failure } from './wire.js'
 
 /** ChatError is what a failed call throws. Its code is one of docs/reference.md, or "offline" or "closed". */
@@ -18,6 +18,15 @@ export class ChatError extends Error implements Problem {
 
 export function problemFrom(failure: Failure): ChatError {
   return new ChatError(failure.code, failure.detail ?? failure.title, failure.retry_after)
+}
+
+export function hasCode(thrown: unknown, ...codes: string[]): thrown is ChatError {
+  return thrown instanceof ChatError && codes.includes(thrown.code)
+}
+
+/** isTemporary reports whether the same request can succeed later. */
+export function isTemporary({ code }: Problem): boolean {
+  return ['slow_mode', 'rate_limited', 'no_quorum', 'storage_full', 'outcome_unknown'].includes(code)
 }
 
 /** asError returns an error that has a code, whatever was thrown. */

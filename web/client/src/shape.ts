@@ -3,11 +3,13 @@
 export type Check = (value: unknown) => boolean
 
 export const isText: Check = value => typeof value === 'string'
+export const isBoolean: Check = value => typeof value === 'boolean'
 export const isNumber: Check = value => Number.isFinite(value)
 export const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0
 export const isObject = (value: unknown): value is Record<string, unknown> => typeof value === 'object' && value !== null && !Array.isArray(value)
 
 export const is = (wanted: unknown): Check => value => value === wanted
+export const oneOf = (...allowed: unknown[]): Check => value => allowed.includes(value)
 export const maybe = (check: Check): Check => value => value === undefined || check(value)
 export const either = (...checks: Check[]): Check => value => checks.some(check => check(value))
 export const listOf = (check: Check): Check => value => Array.isArray(value) && value.every(check)

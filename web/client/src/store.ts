@@ -15,7 +15,13 @@ export class Store {
     attempt(() => { this.#storage?.setItem(this.prefix + key, JSON.stringify(value)) })
   }
 
-  remove(key: string): void { attempt(() => { this.#storage?.removeItem(this.prefix + key) }) }
+  remove(key: string): void {
+    attempt(() => { this.#storage?.removeItem(this.prefix + key) })
+  }
+
+  clear(): void {
+    for (const key of this.keys()) this.remove(key)
+  }
 
   keys(): string[] {
     return attempt(() => {

@@ -1,43 +1,245 @@
 // Payloads of the broker, as far as the library reads them. docs/mqtt.md and docs/reference.md describe them; incoming.ts checks them.
 
-import type { Notice } from './types.js'
+import type { Contact, Notice, Notify, Role } from './types/index.js'
 
-export interface From { user: string; name?: string; avatar?: string }
+export interface From {
+  user: string
+  name?: string
+  avatar?: string
+}
 
-/** Entry is one entry of a room's log. Pages of history also have the last four fields. */
+/** Entry is one entry of a room's log. */
 export interface Entry {
-  room: string; seq: number; n: number; ts: number; type: string; from: From; data: unknown
-  cid?: string; target?: number; reply_to?: number; thread?: number; mentions?: string[]
-  ttl?: number; collapse_key?: string; deleted?: true
-  edited?: object; reactions?: Record<string, number>; mine?: string[]; replies?: number
+  room: string
+  seq: number
+  n: number
+  ts: number
+  type: string
+  from: From
+  data: unknown
+  meta?: unknown
+  cid?: string
+  target?: number
+  reply_to?: number
+  thread?: number
+  mentions?: string[]
+  ttl?: number
+  collapse_key?: string
+  deleted?: true
+  // Only pages of history have the following fields.
+  edited?: object
+  reactions?: Record<string, number>
+  mine?: string[]
+  replies?: number
+  answers?: Answers
 }
-export interface Page { messages: Entry[]; head: number; more: boolean }
+
+export interface Answers {
+  count: number
+  last: { seq: number; ts: number; from: From }
+  unread?: number
+  read?: number
+}
+
+export interface Page {
+  messages: Entry[]
+  head: number
+  more: boolean
+  next?: number
+}
+
+export interface SyncedRoom {
+  room: string
+  from: number
+  to: number
+  gap: boolean
+  live: boolean
+  messages: Entry[]
+  error?: Failure
+}
+
 export interface Synced {
-  rooms: { room: string; from: number; to: number; gap: boolean; live: boolean; messages: Entry[]; error?: Failure }[]
+  rooms: SyncedRoom[]
 }
 
-export interface Listed {
-  room: string; kind: 'public' | 'private' | 'direct'; name: string; role?: string; members: number
-  head: number; n: number; read?: number; unread?: number; peer?: From
-  last?: Head
+/** Described is what lists, room.get and the topic meta all say about a room. */
+export interface Described {
+  kind: 'public' | 'private' | 'direct'
+  name?: string
+  attributes?: Record<string, unknown>
 }
-export interface Removed { room: string; removed: true }
-export interface Head { seq: number; n?: number; ts: number; from?: From; text?: string }
+
+/** OwnFields differ between the readers of a room. Lists and room.get have them. */
+export interface OwnFields {
+  mentions?: number
+  marked_unread?: boolean
+  notify?: Notify
+  notify_own?: Notify
+  notify_until?: number
+  pinned_at?: number
+  archived?: boolean
+  hidden?: boolean
+  muted?: boolean
+  muted_until?: number
+  visible_from?: number
+}
+
+export interface Listed extends Described, OwnFields {
+  room: string
+  role?: string
+  members: number
+  head: number
+  n: number
+  read?: number
+  unread?: number
+  peer?: From
+  last?: Head | undefined
+}
+
+export interface Removed {
+  room: string
+  removed: true
+}
+
+export interface RoomInfo extends Listed {
+  notify_default?: Notify
+  announcement?: { seq: number; ts: number; from: From; data: unknown }
+}
+
+export interface Meta extends Described {
+  frozen: boolean
+  slow_mode: number
+  pinned: number[] | null
+  guest?: 'none' | 'read' | 'write'
+  history?: 'all' | 'joined'
+}
+
+export interface Head {
+  seq: number
+  n?: number
+  ts: number
+  from?: From
+  text?: string
+  type?: string
+  expires_at?: number
+}
+
+export interface Profile {
+  user: string
+  name?: string
+  attributes?: Record<string, unknown>
+}
+
 export interface Home {
-  user: { user: string; name?: string; attributes: Record<string, unknown> }
-  inbox: { seq: number }; rooms: Listed[]; unread: number; more: boolean; next?: string
+  user: Profile
+  inbox: { seq: number }
+  rooms: Listed[]
+  unread: number
+  badge?: number
+  more: boolean
+  next?: string
 }
-export interface Meta { kind: Listed['kind']; name: string; frozen: boolean; slow_mode: number; pinned: number[] | null }
-export interface Mark { room: string; seq: number; delivered: number; unread: number }
-export interface Receipt extends From { seq: number; delivered: number }
-export interface Member extends From { read?: number; delivered?: number }
-export type PresenceEvent = { mode: 'full'; v: number; online: From[] } | { mode: 'count' } | { mode?: undefined; v: number; event: string } & From
-export interface StateValue { key: string; ver: number; ts: number; from: From; data?: unknown; deleted?: true }
 
-export interface Failure { code: string; title: string; detail?: string; status: number; retry_after?: number }
-export interface Reply { id: number; ok: boolean; result?: unknown; error: Failure }
-export interface Ack { cid?: string; room: string; seq: number; ts: number }
-export interface Refused extends Failure { op: string; topic?: string; cid?: string }
-export interface Notified { seq: number; type: Notice['type']; ts: number; data: { room?: string; by?: From } }
-export interface Tally { reactions?: Record<number, Record<string, number>> }
-export interface Gap { room: string; gap: boolean }
+export interface Mark {
+  room: string
+  seq: number
+  unread: number
+}
+
+export interface ThreadMark {
+  room: string
+  thread: number
+  read: number
+  unread: number
+}
+
+export interface Receipt extends From {
+  seq: number
+  delivered: number
+}
+
+export interface Member extends From {
+  role: Role
+  since: number
+  joined_at: number
+  muted_until?: number
+  read?: number
+  delivered?: number
+}
+
+export interface ListedContact extends From {
+  status: Contact['status']
+  ts: number
+}
+
+export type PresenceEvent =
+  | { mode: 'full'; v: number; online: From[] }
+  | { mode: 'count' }
+  | { mode?: undefined; v: number; event: string } & From
+
+export interface UserPresence extends Omit<From, 'user'> {
+  status: string
+  last_active_at?: number
+}
+
+export interface StateValue {
+  key: string
+  ver: number
+  ts: number
+  from: From
+  data?: unknown
+  deleted?: true
+}
+
+export interface Tally {
+  reactions?: Record<number, Record<string, number>>
+  cheer?: Record<string, number>
+}
+
+export interface Notified {
+  seq: number
+  type: Notice['type']
+  ts: number
+  data: { room?: string; by?: From }
+}
+
+export interface Signalled {
+  from: From & { device?: string }
+  ts: number
+  data: unknown
+}
+
+export type Broadcasted = Omit<Entry, 'room'>
+
+export interface Failure {
+  code: string
+  title: string
+  detail?: string
+  status: number
+  retry_after?: number
+}
+
+export interface Reply {
+  id: number
+  ok: boolean
+  result?: unknown
+  error: Failure
+}
+
+export interface Ack {
+  cid?: string
+  room: string
+  seq: number
+  ts: number
+}
+
+export interface Refused extends Failure {
+  op: string
+  topic?: string
+  cid?: string
+}
+
+export interface Gap {
+  room: string
+  gap: boolean
+}

@@ -1,6 +1,6 @@
-import type { People } from './people.js'
-import type { User } from './types.js'
-import type { PresenceEvent } from './wire.js'
+import type { People } from '../people.js'
+import type { User } from '../types/index.js'
+import type { PresenceEvent } from '../wire.js'
 
 /** Presence knows who is online in a room, and who types there. */
 export class Presence {
@@ -11,9 +11,13 @@ export class Presence {
 
   constructor(readonly known: People) {}
 
-  get online(): number { return this.people?.length ?? this.#count }
+  get online(): number {
+    return this.people?.length ?? this.#count
+  }
 
-  counted({ users }: { users: number }): void { this.#count = users }
+  counted({ users }: { users: number }): void {
+    this.#count = users
+  }
 
   changed(event: PresenceEvent): void {
     if (event.mode === 'count') this.people = undefined
@@ -40,5 +44,7 @@ export class Presence {
   }
 
   /** lost forgets what is true only while connected. */
-  lost(): void { this.typing = [] }
+  lost(): void {
+    this.typing = []
+  }
 }

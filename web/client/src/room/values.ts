@@ -1,9 +1,9 @@
-import type { Calls } from './calls.js'
-import type { People } from './people.js'
-import { ChatError } from './problem.js'
-import { fromJSON } from './shape.js'
-import type { Value } from './types.js'
-import type { StateValue } from './wire.js'
+import type { Calls } from '../calls.js'
+import type { People } from '../people.js'
+import { hasCode } from '../problem.js'
+import { fromJSON } from '../shape.js'
+import type { Value } from '../types/index.js'
+import type { StateValue } from '../wire.js'
 
 /** Values has the state keys and the live values of a room. */
 export class Values {
@@ -38,7 +38,7 @@ export class Values {
       try {
         this.stateChanged(await calls.call<StateValue>('state.get', { room, key }))
       } catch (error) {
-        if (error instanceof ChatError && error.code === 'not_found') this.state.delete(key)
+        if (hasCode(error, 'not_found')) this.state.delete(key)
       }
     }
   }

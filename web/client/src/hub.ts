@@ -1,0 +1,34 @@
+import type { Calls } from './calls.js'
+import type { Link } from './link.js'
+import type { Outbox } from './outbox.js'
+import type { People } from './people.js'
+import type { Recent } from './recent.js'
+import type { Resources } from './resource.js'
+import type { Row } from './room/row.js'
+import type { Clock } from './time.js'
+import type { Topics } from './topics.js'
+import type { Problem, User } from './types/index.js'
+import type { Listed, Removed } from './wire.js'
+
+/** Hub is what the rooms and the account of a chat share. */
+export interface Hub {
+  readonly me: User
+  /** The open connection, if there is one. */
+  readonly link: Link | undefined
+  readonly calls: Calls
+  readonly clock: Clock
+  readonly outbox: Outbox
+  readonly people: People
+  readonly recent: Recent<Row>
+  readonly resources: Resources
+  readonly topics: Topics
+  readonly list: {
+    /** add lists a room from the answer to a call. */
+    add(answered: Listed): void
+    /** put takes over a change of the list. */
+    put(change: Listed | Removed): void
+    /** sort is called when the newest message or the counts of a room have changed. */
+    sort(): void
+  }
+  report(problem: Problem): void
+}

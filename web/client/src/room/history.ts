@@ -1,0 +1,113 @@
+import { hasCode } from '../problem.js'
+import { isObject } from '../shape.js'
+import type { Entry, Page } from '../wire.js'
+import type { Channel } from './channel.js'
+import { isMessage } from './row.js'
+
+const pageSize = 50
+const mostEvents = 200 // beside one page of an older node
+
+/** Where selects a page. Without a field it is the newest one. */
+export interface Where {
+  before?: number
+  after?: number
+}
+
+/** Placed has the fields that decide in which views a message stands. */
+export interface Placed {
+  type: string
+  thread?: number | undefined
+  meta?: unknown
+}
+
+/** History reads the pages of one view of a room. This one has all messages. */
+export class History {
+  constructor(protected readonly channel: Channel) {}
+
+  /** shows reports whether a new entry belongs to the view. */
+  shows(entry: Placed): boolean {
+    return isMessage(entry)
+  }
+
+  /** page returns at least one row, unless there is none in that direction. The broker may end a page before it finds one. */
+  async page(where: Where): Promise<Page> {
+    let page = await this.ask(where)
+    while (page.messages.length === 0 && page.more && page.next !== undefined) {
+      page = await this.ask(where.after === undefined ? { before: page.next } : { after: page.next })
+    }
+    return page
+  }
+
+  /** one returns a page that has the message with this seq, if it can be read. */
+  async one(seq: number): Promise<Page> {
+    const page = await this.read({ after: seq - 1, limit: 1 })
+    return { ...page, messages: page.messages.filter(entry => entry.seq === seq) }
+  }
+
+  protected ask(where: Where): Promise<Page> {
+    return this.read(where)
+  }
+
+  protected async read(params: object): Promise<Page> {
+    try {
+      return await this.channel.read<Page>('history', { limit: pageSize, ...params })
+    } catch (error) {
+      if (!this.channel.id.startsWith('dm~') || !hasCode(error, 'not_found')) throw error
+      return { messages: [], head: 0, more: false } // the first message creates a direct room
+    }
+  }
+}
+
+/** ThreadHistory reads the answers to one message. */
+export class ThreadHistory extends History {
+  constructor(channel: Channel, readonly seq: number) {
+    super(channel)
+  }
+
+  override shows(entry: Placed): boolean {
+    return isMessage(entry) && entry.thread === this.seq
+  }
+
+  protected override async ask(where: Where): Promise<Page> {
+    const page = await this.read({ ...where, thread: this.seq })
+    const messages = page.messages.filter(({ seq }) => seq !== this.seq)
+    const reachedRoot = where.after === undefined && messages.length < page.messages.length
+    return { ...page, messages, more: page.more && !reachedRoot }
+  }
+}
+
+/** TimelineHistory reads messages and events. With a node that lacks this view it keeps the answers, since nothing would count them. */
+export class TimelineHistory extends History {
+  #isOlderNode = false
+
+  override shows(entry: Placed): boolean {
+    if (!isMessage(entry)) return entry.type === 'system'
+    return !entry.thread || this.#isOlderNode || isObject(entry.meta) && entry.meta['in_room'] === true
+  }
+
+  protected override async ask(where: Where): Promise<Page> {
+    const isNewest = where.before === undefined && where.after === undefined
+    if (this.#isOlderNode && !isNewest) return this.#join(where)
+    try {
+      const page = await this.read({ ...where, view: 'timeline' })
+      this.#isOlderNode = false
+      return page
+    } catch (error) {
+      if (!hasCode(error, 'bad_payload')) throw error
+      const page = await this.#join(where)
+      this.#isOlderNode = true
+      return page
+    }
+  }
+
+  /** join makes a page of the timeline from a page of messages and the events in its range. */
+  async #join(where: Where): Promise<Page> {
+    const page = await this.read(where)
+    const end = page.more ? page.next : undefined
+    const first = where.after === undefined ? end ?? 0 : where.after + 1
+    const last = Math.min(page.head, where.after === undefined ? (where.before ?? Infinity) - 1 : end ?? Infinity)
+    const events = await this.read({ view: 'log', type: 'system', before: last + 1, limit: mostEvents })
+    const messages: Entry[] = [...page.messages, ...events.messages.filter(({ seq }) => seq >= first)]
+    return { ...page, messages: messages.sort((a, b) => a.seq - b.seq) }
+  }
+}

@@ -1,0 +1,185 @@
+import { Alarm } from '../time.js'
+import type { Head, Listed, Mark, Page, RoomInfo } from '../wire.js'
+import { smallRoom, type Channel } from './channel.js'
+import { headOf } from './preview.js'
+
+const mostDue = 100 // times at which a row is checked
+const previewDepth = 20 // messages among which one that is not deleted is sought
+
+/** Listing is the row of a room in the user's list: its newest message, counts and marks. */
+export class Listing {
+  row: Listed | undefined // missing unless the user is a member
+  #since = 0 // when the room came into the list
+  #read = 0 // the marks that this device has set
+  #delivered = 0
+  #rowsTaken = 0
+  #due: number[] = [] // times at which the row changes without a packet, earliest first
+  readonly #alarm = new Alarm(() => { void this.#expire() })
+
+  constructor(readonly channel: Channel, readonly changed: () => void) {}
+
+  get readUntil(): number {
+    return Math.max(this.#read, this.row?.read ?? 0)
+  }
+
+  /** newest is the time of the newest message, or when the room came into the list. */
+  get newest(): number {
+    return Math.max(this.row?.last?.ts ?? 0, this.#since)
+  }
+
+  /** badge is the room's share of the number on the app's icon. */
+  get badge(): number {
+    const { notify = 'all', unread = 0, mentions = 0, marked_unread } = this.row ?? {}
+    if (notify === 'none') return 0
+    return Math.max(notify === 'all' ? unread : mentions, marked_unread ? 1 : 0)
+  }
+
+  /** take replaces the row. What this device has seen or read since the broker made it stays. */
+  take(row: Listed | undefined, isNew: boolean): void {
+    const old = this.row
+    if (isNew && !old) this.#since = Date.now()
+    this.#rowsTaken++
+    this.row = row
+    if (row && old?.last && old.n > row.n) this.headed({ ...old.last, seq: old.head, n: old.n })
+    if (row && this.#read > (row.read ?? 0) && this.#read <= (this.row?.head ?? 0)) this.#clearIfRead()
+    for (const time of [row?.last?.expires_at, row?.notify_until, row?.muted_until]) this.#checkAt(time)
+    this.changed()
+  }
+
+  /** write makes a call that answers with the row. A row that has come meanwhile is newer, or a newer one follows it. */
+  async write(method: string, params: object): Promise<void> {
+    const taken = this.#rowsTaken
+    const row = await this.channel.call<Listed>(method, params)
+    if (taken === this.#rowsTaken && this.row) this.channel.hub.list.put(row)
+  }
+
+  /** headed records the newest message. The number of unread ones is an estimate until the broker's answer to sendDelivered. */
+  headed(head: Head): void {
+    const { row } = this
+    const { seq, n = 0, from } = head
+    if (!row || seq < row.head) return
+    const added = Math.max(0, n - row.n)
+    const isOwn = from?.user === this.channel.hub.me.id
+    const unread = (row.unread ?? 0) + (isOwn || !from ? 0 : added)
+    // Without a new message the head shows an edit or a deletion, and its seq and time are those of that entry.
+    const last = added > 0 || !row.last ? head : { ...head, seq: row.last.seq, ts: row.last.ts }
+    const hidden = !!row.hidden && !(added > 0 && row.kind === 'direct')
+
+    this.row = { ...row, head: seq, n: row.n + added, unread, hidden, last: from && last }
+    this.#checkAt(head.expires_at)
+    this.changed()
+  }
+
+  /** received takes a packet of the topic head. */
+  received(head: Head): void {
+    const { row } = this
+    this.headed(head)
+    if (this.#sendDelivered() || !row || row.members > smallRoom) return
+    const hasOtherEntries = head.seq - row.head > (head.n ?? 0) - row.n // one may be the deletion of an unread message
+    if (hasOtherEntries) this.recount()
+  }
+
+  marked({ seq, unread }: Mark): void {
+    const { row } = this
+    if (!row || seq < (row.read ?? 0)) return
+    const marked_unread = !!row.marked_unread && seq === (row.read ?? 0)
+    this.row = { ...row, read: seq, unread, marked_unread, mentions: Math.min(row.mentions ?? 0, unread) }
+    if (this.#read > seq && this.#read <= row.head) this.#clearIfRead()
+    this.changed()
+  }
+
+  markRead(seq: number): void {
+    if (!Number.isSafeInteger(seq)) return
+    if (this.row?.marked_unread) {
+      this.row = { ...this.row, marked_unread: false }
+      this.write('list.set', { marked_unread: false }).catch(() => {}) // the next row brings the flag back
+      this.changed()
+    }
+    if (seq <= this.readUntil) return
+    this.#read = seq
+    this.#clearIfRead()
+    this.#sendRead()
+    this.changed()
+  }
+
+  /** markUnread first commits a read mark that is still on its way, because a mark that moves ends the flag. */
+  async markUnread(): Promise<void> {
+    if (this.#read > (this.row?.read ?? 0)) this.marked(await this.channel.call<Mark>('read', { seq: this.#read }))
+    await this.write('list.set', { marked_unread: true })
+  }
+
+  /** sendMarks publishes the marks of a time without a connection. */
+  sendMarks(): void {
+    this.#sendRead()
+    this.#sendDelivered()
+  }
+
+  /** recount asks for the number of unread messages, with a mark that does not move. */
+  recount(): void {
+    const { row } = this
+    if (!row?.unread) return
+    this.channel.read<Mark>('read', { delivered: Math.max(1, row.read ?? 0) }).then(mark => {
+      if (this.row?.n === row.n) this.marked(mark)
+      else this.recount() // the answer may lack the newest messages
+    }, () => {}) // it fails only if the user has left
+  }
+
+  #clearIfRead(): void {
+    if (this.row && this.#read >= (this.row.last?.seq ?? 0)) this.row = { ...this.row, unread: 0, mentions: 0 }
+  }
+
+  #sendRead(): void {
+    if (this.row?.role && this.#read > (this.row.read ?? 0)) this.channel.publish(['read'], { seq: this.#read })
+  }
+
+  /** sendDelivered marks the newest message as delivered. The broker answers with the exact number of unread messages. */
+  #sendDelivered(): boolean {
+    const { members = 0, last, unread = 0 } = this.row ?? {}
+    if (!last || !unread || last.seq <= this.#delivered || members > smallRoom) return false
+    if (!this.channel.publish(['read'], { delivered: last.seq })) return false
+    this.#delivered = last.seq
+    return true
+  }
+
+  #checkAt(time: number | undefined): void {
+    if (!time || this.#due.includes(time)) return
+    this.#due = [...this.#due, time].sort((a, b) => a - b)
+    this.#due.splice(mostDue - 1, this.#due.length - mostDue) // the last check corrects all that the dropped ones would have
+    this.#setAlarm()
+  }
+
+  #setAlarm(): void {
+    this.#alarm.set(this.channel.hub.clock.untilPassed(this.#due[0] ?? Infinity))
+  }
+
+  /** expire asks for the parts of the row that end with time: messages with a ttl, a mute, a level of notifications. */
+  async #expire(): Promise<void> {
+    const now = this.channel.hub.clock.now()
+    this.#due = this.#due.filter(time => time > now)
+    this.#setAlarm()
+    if (!this.row) return
+    this.recount()
+    await Promise.all([this.#loadLast(), this.#loadOwnFields()]).catch(() => {}) // it fails only if the user has left
+  }
+
+  async #loadLast(): Promise<void> {
+    if (this.row?.last?.expires_at === undefined) return
+    const page = await this.channel.read<Page>('history', { limit: previewDepth })
+    const newest = page.messages.findLast(({ deleted }) => !deleted)
+    const last = newest && headOf(newest)
+    this.#update(row => row.head > page.head ? {} : { last }) // a later head has the newer preview
+    this.#checkAt(last?.expires_at)
+  }
+
+  async #loadOwnFields(): Promise<void> {
+    if (!this.row?.mentions && !this.row?.notify_until && !this.row?.muted_until) return
+    const taken = this.#rowsTaken
+    const { mentions, notify, notify_own, notify_until, muted, muted_until } = await this.channel.read<RoomInfo>('room.get')
+    if (taken === this.#rowsTaken) this.#update(() => ({ mentions, notify, notify_own, notify_until, muted, muted_until }) as Partial<Listed>)
+  }
+
+  #update(change: (row: Listed) => Partial<Listed>): void {
+    if (this.row) this.row = { ...this.row, ...change(this.row) }
+    this.changed()
+  }
+}

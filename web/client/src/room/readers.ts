@@ -1,0 +1,75 @@
+import type { Member, Receipt } from '../wire.js'
+import { smallRoom, type Channel } from './channel.js'
+
+/** Reader is a member of a small room, with the newest messages that they have received and read. */
+export interface Reader {
+  user: string
+  read: number
+  delivered: number
+  since: number // seq with which the membership began
+}
+
+/** Readers has the receipts of an open room. */
+export class Readers {
+  /** Whether all members are known. Otherwise nobody can say how many have not read a message. */
+  isComplete = false
+  #byUser = new Map<string, Reader>()
+  #isLarge = false
+  #isLoading = false
+  #isWanted = false
+
+  /** moved is called with the range of seqs whose receipts have changed, without its start. */
+  constructor(readonly channel: Channel, readonly moved: (after: number, upTo: number) => void) {}
+
+  get all(): Reader[] {
+    return [...this.#byUser.values()]
+  }
+
+  clear(): void {
+    this.#byUser.clear()
+    this.isComplete = false
+    this.#isLarge = false
+  }
+
+  received({ seq, delivered, ...from }: Receipt): void {
+    this.channel.hub.people.learn(from)
+    const old = this.#byUser.get(from.user) ?? { user: from.user, read: 0, delivered: 0, since: Infinity }
+    this.#byUser.set(from.user, { ...old, read: Math.max(seq, old.read), delivered: Math.max(delivered, old.delivered) })
+    if (seq > old.read) this.moved(old.read, seq)
+    if (delivered > old.delivered) this.moved(old.delivered, delivered)
+  }
+
+  /** membersChanged loads the members again. Large rooms have too many such changes, and no receipts. */
+  membersChanged(): void {
+    if (!this.#isLarge) void this.load()
+  }
+
+  async load(): Promise<void> {
+    this.#isWanted = true
+    if (this.#isLoading) return
+    this.#isLoading = true
+    do {
+      this.#isWanted = false
+      const asked = this.channel.read<{ members: Member[]; total: number }>('members', { limit: smallRoom })
+      const answer = await asked.catch(() => undefined) // guests may not list members
+      this.#isLarge = (answer?.total ?? 0) > smallRoom
+      this.#replace(this.#isLarge ? [] : answer?.members ?? [])
+    } while (this.#isWanted as boolean)
+    this.#isLoading = false
+  }
+
+  #replace(members: readonly Member[]): void {
+    const before = JSON.stringify([this.isComplete, this.all])
+    const known = this.#byUser
+    this.#byUser = new Map()
+    for (const { user, since, read, delivered = 0, ...from } of members) {
+      this.channel.hub.people.learn({ ...from, user })
+      if (read === undefined) continue // the user may not see this member's marks
+      const old = known.get(user) // a receipt may be newer than the answer
+      this.#byUser.set(user, { user, since, read: Math.max(read, old?.read ?? 0), delivered: Math.max(delivered, old?.delivered ?? 0) })
+    }
+    const { id } = this.channel.hub.me
+    this.isComplete = this.all.some(({ user }) => user !== id) || members.length === 1
+    if (JSON.stringify([this.isComplete, this.all]) !== before) this.moved(0, Infinity)
+  }
+}

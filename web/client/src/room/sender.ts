@@ -1,0 +1,69 @@
+import { contentOf, type Item } from '../item.js'
+import type { Draft, EditOptions, Message } from '../types/index.js'
+import type { Channel } from './channel.js'
+import { sentMessage } from './messages.js'
+
+const typingPause = 3000 // ms; the broker ends typing after 6 s
+
+export function draftOf(message: string | Draft): Draft {
+  return typeof message === 'string' ? { data: { text: message } } : message
+}
+
+/** Sender puts the user's messages and their changes into the outbox. */
+export class Sender {
+  #typedAt = 0
+
+  constructor(readonly channel: Channel) {}
+
+  send(draft: Draft): Message {
+    return this.#messageOf(this.#add(draft))
+  }
+
+  async post(draft: Draft): Promise<Message> {
+    const item = this.#add(draft)
+    await this.channel.hub.outbox.outcome(item)
+    return this.#messageOf(item)
+  }
+
+  change({ seq, key }: Message, type: 'edit' | 'delete' | 'reaction', data: unknown, options?: EditOptions): void {
+    const { id, hub } = this.channel
+    const content = { data, mentions: options?.mentions, meta: options?.meta }
+    if (seq) hub.outbox.add(id, type, { ...content, target: seq })
+    else hub.outbox.add(id, type, content, key)
+  }
+
+  retry(message: Message): void {
+    for (const item of this.#refused(message)) this.channel.hub.outbox.retry(item)
+  }
+
+  discard(message: Message): void {
+    for (const item of this.#refused(message)) this.channel.hub.outbox.discard(item)
+  }
+
+  startTyping(): void {
+    if (Date.now() - this.#typedAt < typingPause) return
+    if (this.setLive('typing', 1)) this.#typedAt = Date.now()
+  }
+
+  setLive(name: string, data: unknown): boolean {
+    return this.channel.publish(['live', name, this.channel.hub.me.id], data)
+  }
+
+  #add({ data, type = 'text', cid, replyTo, thread, inRoom, mentions, meta, ttl }: Draft): Item {
+    const content = { cid, data, reply_to: replyTo, thread, mentions, ttl, meta: inRoom ? { ...meta, in_room: true } : meta }
+    const item = this.channel.hub.outbox.add(this.channel.id, type, content)
+    if (this.#typedAt) this.setLive('typing', undefined)
+    this.#typedAt = 0
+    return item
+  }
+
+  #messageOf(item: Item): Message {
+    return sentMessage(item, [], this.channel.hub)
+  }
+
+  /** refused returns the refused message, or its refused changes. */
+  #refused({ key, seq }: Message): Item[] {
+    const refused = this.channel.hub.outbox.items.filter(item => item.refused && item.room === this.channel.id)
+    return refused.filter(item => item.cid === key || seq !== undefined && contentOf(item).target === seq)
+  }
+}

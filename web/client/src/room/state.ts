@@ -1,0 +1,166 @@
+import { Emitter } from '../events.js'
+import type { Hub } from '../hub.js'
+import type { RoomPacket } from '../incoming.js'
+import type { Described, Entry, Head, Listed, Meta, ThreadMark } from '../wire.js'
+import { Channel, smallRoom } from './channel.js'
+import { Listing } from './listing.js'
+import { Lists } from './lists.js'
+import { eventOf } from './messages.js'
+import { Presence } from './presence.js'
+import { headOf } from './preview.js'
+import { isMessage } from './row.js'
+import { Values } from './values.js'
+import { Views } from './views.js'
+
+const membershipEvents = ['joined', 'left', 'invited', 'removed', 'banned']
+
+/** RoomState has the parts of a room, and takes each packet to those that it concerns. */
+export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<string, number>> }> {
+  readonly channel: Channel
+  readonly listing: Listing
+  readonly views: Views
+  protected readonly lists: Lists
+  protected readonly presence: Presence
+  protected readonly values: Values
+  protected described: Described | undefined // the name stays when the user has left
+  protected meta: Meta | undefined
+  #head = 0 // seq of the last packet on the topic head
+
+  constructor(id: string, protected readonly hub: Hub) {
+    super()
+    const changed = () => { this.changed() }
+    this.channel = new Channel(id, hub)
+    this.lists = new Lists(this.channel, changed)
+    this.presence = new Presence(hub.people)
+    this.values = new Values(hub.people)
+    this.listing = new Listing(this.channel, () => {
+      hub.list.sort()
+      this.changed()
+    })
+    this.views = new Views(this.channel, {
+      visibleFrom: () => this.listed?.visible_from ?? 0,
+      changed,
+      loaded: () => { void this.confirmState() },
+      closed: () => {
+        this.lists.closed()
+        this.lost()
+      },
+    })
+  }
+
+  get id(): string {
+    return this.channel.id
+  }
+
+  /** listed is the room as in the list of the user's rooms. */
+  get listed(): Listed | undefined {
+    return this.listing.row
+  }
+
+  /** list takes a row of the list, or its removal. */
+  list(row: Listed | undefined, isNew = false): void {
+    const old = this.listed
+    this.listing.take(row, isNew)
+    this.described = row ?? this.described
+    if (old && !row) this.views.forget()
+    if (old?.role !== row?.role || old?.members !== row?.members) this.#membersChanged()
+    if (old?.notify !== row?.notify) this.lists.settingsChanged()
+    if (old?.visible_from === row?.visible_from) return
+
+    this.views.refresh()
+    this.lists.threadsChanged()
+    this.lists.settingsChanged()
+    const showsMore = row && (row.visible_from ?? 0) < (old?.visible_from ?? 0)
+    if (showsMore) this.reload()
+  }
+
+  /** received handles a packet of one of the room's topics. */
+  received({ kind, value }: RoomPacket): void {
+    switch (kind) {
+      case 'rooms/msg':
+        this.#arrived(value)
+        break
+      case 'rooms/head':
+        this.#headed(value)
+        return
+      case 'rooms/meta':
+        if (this.meta) this.lists.settingsChanged()
+        this.meta = value
+        this.described = value
+        break
+      case 'rooms/presence':
+        this.presence.changed(value)
+        break
+      case 'rooms/occupancy':
+        this.presence.counted(value)
+        break
+      case 'rooms/receipts':
+        this.views.readers.received(value)
+        break
+      case 'rooms/tally':
+        this.views.tallied(value)
+        if (value.cheer) this.emit('cheer', value.cheer)
+        break
+      case 'rooms/state':
+        this.values.stateChanged(value)
+        break
+      case 'rooms/live':
+        if (value.name !== 'typing') this.values.liveChanged(value.name, value.user, value.payload)
+        else if (value.user !== this.hub.me.id) this.presence.typed(value.user, value.payload !== '')
+    }
+    this.changed()
+  }
+
+  threadMarked(mark: ThreadMark): void {
+    this.views.threadMarked(mark)
+    this.lists.threadsChanged()
+  }
+
+  /** reload loads the open views again. It fails only without access, and then they keep their messages. */
+  reload(): void {
+    this.views.reload().catch(() => {})
+  }
+
+  /** lost forgets what is true only while connected. */
+  lost(): void {
+    this.views.lost()
+    this.values.lost()
+    this.presence.lost()
+    this.changed()
+  }
+
+  async confirmState(): Promise<void> {
+    await this.values.confirm(this.id, this.hub.calls)
+    this.changed()
+  }
+
+  /** renamed takes over new names and avatars. */
+  renamed(): void {
+    this.presence.renamed()
+    this.views.renamed()
+  }
+
+  #arrived(entry: Entry): void {
+    this.views.arrived(entry)
+    this.lists.arrived(entry)
+    this.presence.typed(entry.from.user, false)
+    if (isMessage(entry)) this.listing.headed(headOf(entry))
+    if (entry.type === 'system' && membershipEvents.includes(eventOf(entry.data, this.hub.people).type)) this.#membersChanged()
+  }
+
+  /** headed also makes the lists of a closed room stale, since it gets no entries that would say more. */
+  #headed(head: Head): void {
+    const old = this.listed
+    const isNew = head.seq > this.#head
+    this.#head = head.seq
+    this.listing.received(head)
+    if (this.views.isOpen || !old || !isNew) return
+    this.lists.threadsChanged()
+    if (head.seq - old.head > (head.n ?? 0) - old.n && old.members <= smallRoom) this.lists.eventHappened()
+  }
+
+  #membersChanged(): void {
+    this.lists.eventHappened()
+    if (this.views.isOpen) this.views.readers.membersChanged()
+  }
+}

@@ -1,0 +1,267 @@
+import { Account } from './account/account.js'
+import { broadcastOf } from './account/broadcasts.js'
+import { Calls } from './calls.js'
+import { Connection } from './connection.js'
+import { Emitter } from './events.js'
+import { browser } from './globals.js'
+import type { Handler } from './handler.js'
+import type { Hub } from './hub.js'
+import { readPacket, type Incoming } from './incoming.js'
+import type { Link } from './link.js'
+import { Outbox } from './outbox.js'
+import { People, personOf } from './people.js'
+import { asError, ChatError, hasCode, problemFrom } from './problem.js'
+import { Recent } from './recent.js'
+import { Resources } from './resource.js'
+import { isMessage, type Row } from './room/row.js'
+import { Rooms } from './rooms.js'
+import { Store } from './store.js'
+import { Clock } from './time.js'
+import { Topics } from './topics.js'
+import type { Broadcast, Chat, Notice, Options, Problem, Signal, User } from './types/index.js'
+import type { From, Home, Listed, Refused, Removed, Signalled } from './wire.js'
+
+const silence = 5000 // ms without an answer after which a connection counts as dead
+const markedRooms = 100 // the newest rooms, whose marks are sent after a connect
+
+interface ChatEvents {
+  change: void
+  notice: Notice
+  problem: Problem
+  signal: Signal
+  broadcast: Broadcast
+}
+
+/** Session connects the parts of a chat. It starts them on each connection, and takes each packet to its part. */
+export class Session extends Emitter<ChatEvents> implements Hub {
+  status: Chat['status'] = 'connecting'
+  me: User = { id: '', name: '' }
+  readonly calls = new Calls(() => { this.connection.drop() })
+  readonly clock = new Clock()
+  readonly people = new People(users => this.calls.call('profiles', { users }), () => { this.#renamed() })
+  readonly recent = new Recent<Row>()
+  readonly resources = new Resources(this.calls, this.people)
+  readonly topics = new Topics()
+  readonly list: Rooms = new Rooms(this, () => { this.changed() })
+  readonly outbox = new Outbox({
+    changed: item => {
+      for (const { views } of this.list.known(item.room)) views.refresh()
+    },
+    stored: item => {
+      for (const { views } of this.list.known(item.room)) views.storedItem(item)
+    },
+    dropped: problem => { this.report(problem) },
+    silent: () => { this.#wake() },
+  })
+  protected readonly account: Account = new Account(this, {
+    device: () => this.connection.device,
+    noticed: notice => { this.emit('notice', notice) },
+  })
+  protected readonly connection: Connection
+  protected handler: Handler | undefined
+  #namespace: string
+  #wasOpened = false // since the last loss
+
+  /** wake checks the connection when the page or the network returns. */
+  readonly #wake = () => {
+    if (!browser.document?.hidden) this.reconnect()
+  }
+
+  constructor(readonly options: Options) {
+    super()
+    this.#namespace = options.namespace ?? 'chat'
+    this.connection = new Connection(options, {
+      loggedIn: login => { if (login?.user) this.#identify(login.user) },
+      loggedOut: problem => { this.end('logged-out', problem) },
+      namespace: () => this.#namespace,
+      opened: link => this.#opened(link),
+      closed: problem => { this.#closed(problem) },
+      received: (topic, payload) => { this.#received(topic, payload) },
+    })
+    browser.window?.addEventListener?.('online', this.#wake)
+    browser.document?.addEventListener('visibilitychange', this.#wake)
+    this.connection.start()
+  }
+
+  get link(): Link | undefined {
+    return this.connection.link
+  }
+
+  report(problem: Problem): void {
+    this.emit('problem', problem)
+  }
+
+  /** reconnect finds out whether the connection still answers. Phones keep dead sockets. */
+  reconnect(): void {
+    if (this.link) void this.calls.call('whoami', {}, silence).catch(() => {}) // without an answer, the connection is dropped
+    else this.connection.retry()
+  }
+
+  /** store returns the part of the storage that this user has for one use. */
+  store(use: 'out' | 'bot' | 'app'): Store {
+    return new Store(this.options.storage, `madang:${this.connection.url}:${this.#namespace}:${this.me.id}:${use}:`)
+  }
+
+  /** startHandler lets a bot continue in all joined rooms. */
+  protected startHandler(): void {
+    if (!this.handler || this.status !== 'online') return
+    this.link?.subscribe('rooms/+/msg/#')
+    this.handler.listed(this.list.joined.flatMap(({ listed }) => listed ?? []))
+  }
+
+  protected end(status: Chat['status'], reason: ChatError): void {
+    browser.window?.removeEventListener?.('online', this.#wake)
+    browser.document?.removeEventListener('visibilitychange', this.#wake)
+    this.handler?.stop()
+    this.calls.end(reason)
+    this.outbox.end(reason)
+    this.list.end()
+    this.recent.clear()
+    this.#closed()
+    this.status = status
+    if (status === 'logged-out') this.report(reason)
+  }
+
+  /** identify sets the user, and continues with the messages that they could not send before. */
+  #identify(user: string): void {
+    const [id = '', namespace = this.#namespace] = user.split('/').reverse()
+    this.#namespace = namespace
+    if (this.me.id === id) return
+    this.me = { id, name: id }
+    this.recent.clear()
+    this.list.nameDirectRooms()
+    this.outbox.load(this.store('out'))
+  }
+
+  #renamed(): void {
+    if (this.me.id) this.me = this.people.of({ user: this.me.id })
+    for (const room of this.list.all) room.renamed()
+    this.resources.renamed()
+    this.list.sort()
+  }
+
+  async #opened(link: Link): Promise<void> {
+    this.#wasOpened = true
+    link.subscribe('me/#')
+    this.topics.opened(link)
+    link.subscribe('rooms/+/head', 'users/+/inbox', 'broadcast/#')
+    this.calls.opened(link)
+    this.resources.opened()
+    await this.#loadHome()
+    this.outbox.opened(link)
+    this.startHandler()
+    await this.list.catchUp()
+  }
+
+  async #loadHome(): Promise<void> {
+    this.list.expectList()
+    const home = await this.calls.call<Home>('home').catch((error: unknown) => {
+      if (!hasCode(error, 'guest_read_only')) throw error
+    })
+    if (!home) { // a guest, who has no rooms, and without a token another name on each connection
+      this.me = this.people.learn(await this.calls.call<From>('whoami'))
+      this.list.nameDirectRooms()
+      this.#goOnline()
+      return
+    }
+    this.#identify(home.user.user)
+    this.me = this.people.learn(personOf(home.user))
+    this.topics.follow(['users', this.me.id], 'presence', this) // it has the user's own name and avatar
+    this.#goOnline()
+    await this.list.load(home)
+    for (const room of this.list.joined.slice(0, markedRooms)) room.listing.sendMarks()
+    await this.account.catchUp(home.inbox.seq)
+  }
+
+  #goOnline(): void {
+    this.status = 'online'
+    this.list.sort()
+  }
+
+  #closed(problem?: ChatError): void {
+    if (problem && this.status === 'connecting') this.report(problem) // later losses are ordinary
+    if (this.#wasOpened) this.resources.losses++
+    this.#wasOpened = false
+    this.calls.closed()
+    this.outbox.closed()
+    this.topics.closed()
+    for (const room of this.list.all) room.lost()
+    this.status = 'offline'
+    this.changed()
+  }
+
+  /** received must not throw: that would stop the MQTT client for good. */
+  #received(topic: string, payload: string): void {
+    try {
+      const packet = readPacket(this.#namespace, topic, payload)
+      if (packet) this.#route(packet)
+    } catch (error) {
+      this.report(new ChatError('bad_payload', `A packet on ${topic} was left out: ${asError(error).title}`))
+    }
+  }
+
+  #route(packet: Incoming): void {
+    const { account, list } = this
+    switch (packet.kind) {
+      case 'me/reply':
+        this.calls.replied(packet.value)
+        break
+      case 'me/ack':
+        this.outbox.acknowledged(packet.value)
+        break
+      case 'me/error':
+        this.#refused(packet.value)
+        break
+      case 'me/read':
+        for (const room of list.known(packet.value.room)) room.listing.marked(packet.value)
+        account.inbox.marked()
+        break
+      case 'me/threads':
+        for (const room of list.known(packet.value.room)) room.threadMarked(packet.value)
+        break
+      case 'me/rooms':
+        this.#listed(packet.value)
+        break
+      case 'me/sync':
+        for (const room of packet.value.gap ? list.known(packet.value.room) : []) room.reload()
+        break
+      case 'me/settings':
+        account.settings.received(packet.value.ver)
+        break
+      case 'me/signal':
+        this.#signalled(packet.value)
+        break
+      case 'users/inbox':
+        if (packet.owner === this.me.id || !this.me.id) account.received(packet.value)
+        break
+      case 'users/presence':
+        account.persons.received(packet.owner, packet.value)
+        break
+      case 'broadcast':
+        account.broadcasts.invalidate()
+        if (isMessage(packet.value)) this.emit('broadcast', broadcastOf(packet.value, this.people))
+        break
+      default:
+        if (packet.kind === 'rooms/msg') this.clock.set(packet.value.ts)
+        for (const room of list.known(packet.owner)) room.received(packet)
+        if (packet.kind === 'rooms/msg') this.handler?.arrived(packet.value)
+    }
+  }
+
+  #listed(change: Listed | Removed): void {
+    const old = this.list.known(change.room)[0]?.listed
+    this.list.put(change, true)
+    if (!old || 'removed' in change) this.account.invitations.invalidate()
+    if (old?.mentions) this.account.inbox.marked()
+  }
+
+  #signalled({ from, ts, data }: Signalled): void {
+    this.emit('signal', { from: this.people.of(from), device: from.device, at: ts, data })
+  }
+
+  #refused(error: Refused): void {
+    if (error.code === 'token_expiring') this.connection.renew(token => this.calls.call('auth.renew', { token })).catch(() => {})
+    else if (error.op === 'publish') this.outbox.refused(error)
+    if (/\/(live\/(?!typing\/)|cheer\/)/.test(error.topic ?? '')) this.report(problemFrom(error)) // there is no message to show it at
+  }
+}

@@ -1,0 +1,76 @@
+// The object that connect returns.
+
+import type { CallArguments, CallName, CallResult, LooseParams } from '../api/call.js'
+import type {
+  Blocks, Broadcast, Broadcasts, Contacts, Devices, Inbox, Invitations, Local, Notice, Person, ProfileChange, Rules, Settings, Signal,
+} from './account.js'
+import type { Events, List, Problem, User } from './base.js'
+import type { Message } from './messages.js'
+import type { Room } from './room.js'
+
+/**
+ * The event problem reports a refused login, reaction or live value, an error of a bot's handler, or why the first connection
+ * failed. Refused messages have their own problem. Signals and broadcasts are events only while the chat is connected.
+ */
+export interface Chat extends Events<{ change: void; notice: Notice; problem: Problem; signal: Signal; broadcast: Broadcast }> {
+  readonly status: 'connecting' | 'online' | 'offline' | 'logged-out'
+  readonly me: User
+  /** The joined rooms, newest message first. Archived and hidden rooms are among them. */
+  readonly rooms: readonly Room[]
+  readonly unread: number
+  /** The number for the app's icon. It respects the level of notifications of each room. */
+  readonly badge: number
+
+  /** room returns any room. Reading a public room needs no membership. */
+  room(id: string): Room
+  /** The id of a direct room is final when "me" is known. direct(me.id) is the user's room with themselves. */
+  direct(user: string): Room
+  create(
+    id: string,
+    settings: { kind: 'public' | 'private'; name?: string; members?: string[]; attributes?: Record<string, unknown> },
+  ): Promise<Room>
+
+  /** find and findRooms list public rooms, search and findMessages the newest messages. A List loads its pages on request. */
+  find(name: string): AsyncIterable<{ id: string; name: string; members: number }>
+  findRooms(name: string): List<FoundRoom>
+  search(words: string, where?: { room?: string; from?: string }): AsyncIterable<Message>
+  findMessages(words: string, where?: { room?: string; from?: string }): List<Message>
+  /** findUsers lists the users with this text in their id or name. */
+  findUsers(text: string): List<User>
+  user(id: string): Person
+  setProfile(change: ProfileChange): Promise<void>
+  /** signal sends data to one connected device of a user, or to all of them. */
+  signal(user: string, data: unknown, device?: string): Promise<void>
+
+  readonly contacts: Contacts
+  readonly blocks: Blocks
+  readonly settings: Settings
+  readonly devices: Devices
+  readonly invitations: Invitations
+  readonly broadcasts: Broadcasts
+  readonly rules: Rules
+  readonly inbox: Inbox
+  /** notices returns the inbox, newest first. */
+  notices(): AsyncIterable<Notice>
+
+  /** handle passes the messages of all joined rooms to a bot. */
+  handle(work: (message: Message, room: Room) => Promise<void>): () => void
+  /** call makes any call of docs/reference.md. */
+  call<Name extends CallName = CallName, T = CallResult<Name>>(method: Name, ...params: CallArguments<Name>): Promise<T>
+  call<T = any, Name extends string = string>(method: Name, params?: LooseParams[Name]): Promise<T>
+  /** reconnect tries now instead of after its pause. It checks an open connection. */
+  reconnect(): void
+  /** close first sends what is waiting, for up to 5 s. */
+  close(): Promise<void>
+
+  readonly local: Local
+  /** forget closes the chat at once and removes all that the storage has for this user. Call it at a logout. */
+  forget(): Promise<void>
+}
+
+export interface FoundRoom {
+  readonly id: string
+  readonly name: string
+  readonly members: number
+  readonly attributes: Readonly<Record<string, any>>
+}

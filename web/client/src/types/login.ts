@@ -1,0 +1,46 @@
+// Logins, and the options of connect.
+
+export interface Login {
+  user: string
+  token: string
+  expires_at: number
+  renewal?: string
+  /** The name under which the list of devices shows this login. */
+  device?: string
+}
+
+export interface LoginOptions {
+  /** A new login replaces the renewal secret of its device. Default: a name such as "Firefox on Linux 3f9a1c07". */
+  device?: string
+  /** Keeps the default name for this browser. Default: localStorage. Without any, each login is a new device. */
+  storage?: Storage
+}
+
+export interface Accounts {
+  /** "any": a name is enough. "none": users have tokens of another service. */
+  password: 'any' | 'needed' | 'none'
+  register: 'open' | 'token' | 'closed'
+  guest: boolean
+}
+
+export interface Options {
+  /** The http(s) address of the broker. Default: the page's origin. */
+  url?: string
+  /** Called at the start, and with the last login a minute before its token ends. null connects as a guest. */
+  login?: (last?: Login) => Promise<Login | null>
+  /** A connected MQTT.js client, instead of url and login. */
+  mqtt?: Client
+  /** The namespace of guests, and of a client that was handed in. Default: chat. */
+  namespace?: string
+  /** Keeps unsent messages, the positions of a bot and chat.local. Default: localStorage. */
+  storage?: Storage
+}
+
+/** Client is the part of MQTT.js that the library uses. A smaller client may replace it. */
+export interface Client {
+  readonly connected: boolean
+  on(event: string, listener: (...args: any[]) => void): unknown
+  publish(topic: string, payload: string, options: { qos: 0 | 1 }, done?: (error?: any, packet?: any) => void): unknown
+  subscribe(filters: string[], options: { qos: 1 }, done?: (error?: any) => void): unknown
+  unsubscribe(filters: string[]): unknown
+}

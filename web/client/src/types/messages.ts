@@ -1,0 +1,122 @@
+// Messages, and the views that show them.
+
+import type { Events, Problem, User } from './base.js'
+
+/** Message is never modified. A change replaces the object. */
+export interface Message {
+  /** The key of its row. It stays the same when the message gets its seq. */
+  readonly key: string
+  readonly room: string
+  /** Missing until the broker has stored the message. */
+  readonly seq: number | undefined
+  readonly status: 'waiting' | 'sent' | 'refused'
+  readonly problem: Problem | undefined
+  readonly from: User
+  readonly at: number
+  readonly type: string
+  /** { text } for the type text, also if it was sent as plain text. {} for a deleted message. */
+  readonly data: any
+  readonly meta: Readonly<Record<string, any>> | undefined
+  /** Set for the type system, which only the timeline has. */
+  readonly event: RoomEvent | undefined
+  readonly edited: boolean
+  readonly deleted: boolean
+  /** When a message with a ttl leaves all views. */
+  readonly expiresAt: number | undefined
+  readonly replyTo: number | undefined
+  readonly replies: number
+  /** The seq of the first message of the thread in which this is an answer. */
+  readonly thread: number | undefined
+  /** Set if this is the first message of a thread. */
+  readonly answers: Answers | undefined
+  readonly mentions: readonly string[]
+  readonly reactions: readonly { emoji: string; count: number; mine: boolean }[]
+  /** Receipts exist in rooms of at most 100 members. They leave out the writer and the user. */
+  readonly deliveredTo: readonly User[]
+  readonly readBy: readonly User[]
+  /** How many members have not read the message, without those who joined after it. Missing without receipts. */
+  readonly unreadCount: number | undefined
+}
+
+export interface Answers {
+  readonly count: number
+  readonly last: { readonly seq: number; readonly at: number; readonly from: User }
+  readonly unread: number
+  readonly readUntil: number
+}
+
+/** RoomEvent is what has happened in a room. The message's "from" did it. Newer brokers may add types. */
+export interface RoomEvent {
+  readonly type:
+    | 'joined' | 'left' | 'invited' | 'removed' | 'banned' | 'unbanned' | 'muted' | 'unmuted' | 'role'
+    | 'frozen' | 'unfrozen' | 'slow' | 'pinned' | 'unpinned' | 'announced' | (string & {})
+  /** The user whom it concerns. */
+  readonly user: User | undefined
+  /** The text of an announcement. */
+  readonly text: string | undefined
+  readonly reason: string | undefined
+  readonly role: string | undefined
+  /** The end of a mute or ban, if it has one. */
+  readonly until: number | undefined
+  /** The new time of the slow mode. */
+  readonly seconds: number | undefined
+  /** The seq of the message that was pinned or unpinned. */
+  readonly target: number | undefined
+}
+
+export interface Draft {
+  data: unknown
+  type?: string
+  cid?: string
+  replyTo?: number
+  thread?: number
+  /** Shows an answer of a thread in the timeline too. */
+  inRoom?: boolean
+  mentions?: string[]
+  /** Up to 4 KiB of JSON for the app. */
+  meta?: Record<string, unknown>
+  /** Seconds after which the message expires. */
+  ttl?: number
+}
+
+/** EditOptions has what an edit replaces beside the data. A missing field stays as it is. */
+export interface EditOptions {
+  mentions?: string[]
+  meta?: Record<string, unknown>
+}
+
+export interface Hold {
+  opened: Promise<void>
+  release: () => void
+}
+
+/** Feed is a view of a room's messages. While any of its views is open, a room has its people, typing and values. */
+export interface Feed extends Events<{ change: void }> {
+  /** The loaded part, with edits and reactions applied. Unsent messages come last. */
+  readonly messages: readonly Message[]
+  readonly hasOlder: boolean
+  readonly hasNewer: boolean
+  /**
+   * open loads the newest messages, or those around a seq, and follows the room until close. Without a connection it waits.
+   * Meanwhile a view that was closed in the last ten minutes shows its earlier messages.
+   */
+  open(around?: number): Promise<void>
+  older(): Promise<void>
+  newer(): Promise<void>
+  close(): void
+  /** hold opens the view for one of several components. The last release closes it. */
+  hold(): Hold
+}
+
+/** Thread is a view of the answers to one message. Use the room to edit, delete and react. */
+export interface Thread extends Feed {
+  readonly seq: number
+  /** The first message, while the thread is open and the message can be read. */
+  readonly root: Message | undefined
+  readonly unread: number
+  readonly readUntil: number
+  send(message: string | Draft): Message
+  post(message: string | Draft): Promise<Message>
+  /** markRead marks the answers up to a seq as read, by default all. */
+  markRead(seq?: number): void
+}

@@ -1,0 +1,194 @@
+// Rooms, their members and their moderation.
+
+import type { Events, List, User } from './base.js'
+import type { Draft, EditOptions, Feed, Hold, Message, Thread } from './messages.js'
+
+export type Notify = 'all' | 'mentions' | 'none'
+export type Role = 'owner' | 'operator' | 'member'
+
+/** cheer has the new cheers of the last second by their names, while the room is open. */
+export interface Room extends Events<{ change: void; cheer: Readonly<Record<string, number>> }> {
+  readonly id: string
+  /** The name of a direct room is that of the other user. */
+  readonly name: string
+  readonly kind: 'public' | 'private' | 'direct' | undefined
+  /** The other user of a direct room. In the user's room with themselves it is the user. */
+  readonly peer: User | undefined
+  readonly members: number | undefined
+  /** What the owners have set, such as a topic. */
+  readonly attributes: Readonly<Record<string, any>>
+
+  // The user's row in the list of rooms. It is current while the room is closed too.
+  readonly role: string | undefined
+  readonly last: { from: User; text: string; at: number; type: string | undefined } | undefined
+  readonly unread: number
+  /** The number of unread mentions of the user. */
+  readonly mentions: number
+  /** The line "new messages" goes below this seq. */
+  readonly readUntil: number
+  readonly markedUnread: boolean
+  /** The level that applies now, the user's own choice, and the end of that choice. */
+  readonly notify: Notify
+  readonly notifyOwn: Notify | undefined
+  readonly notifyUntil: number | undefined
+  readonly pinnedAt: number | undefined
+  readonly archived: boolean
+  readonly hidden: boolean
+  /** Whether a moderator has forbidden the user to write, and until when. */
+  readonly muted: boolean
+  readonly mutedUntil: number | undefined
+  /** The first seq that the user can read, if earlier ones are hidden or cleared. */
+  readonly visibleFrom: number | undefined
+
+  // These are current while a view of the room is open.
+  readonly frozen: boolean
+  readonly slowMode: number
+  readonly pinned: readonly number[]
+  readonly guests: 'none' | 'read' | 'write' | undefined
+  readonly history: 'all' | 'joined'
+  readonly notifyDefault: Notify | undefined
+  readonly announcement: Announcement | undefined
+  readonly online: number
+  /** Missing above 100 users online. */
+  readonly people: readonly User[] | undefined
+  readonly typing: readonly User[]
+  readonly state: ReadonlyMap<string, Value>
+  /** By "name/user". */
+  readonly live: ReadonlyMap<string, Value>
+
+  // The room itself is a Feed of all messages, with the answers of threads and without events.
+  readonly messages: readonly Message[]
+  readonly hasOlder: boolean
+  readonly hasNewer: boolean
+  open(around?: number): Promise<void>
+  older(): Promise<void>
+  newer(): Promise<void>
+  close(): void
+  hold(): Hold
+
+  /** Messages, events and announcements, without the answers of threads. Open it instead of the room. */
+  readonly timeline: Feed
+  /** thread returns the view of the answers to the message with this seq. */
+  thread(seq: number): Thread
+  /** The first messages of threads. The thread with the newest answer comes first. */
+  readonly threads: List<Message>
+  /** message returns one message that may not be loaded, such as a pinned or quoted one. */
+  message(seq: number): Promise<Message | undefined>
+  whoReacted(message: Message, emoji?: string): List<{ readonly user: User; readonly emoji: string }>
+
+  send(message: string | Draft): Message
+  /** post is a send that waits until the message is stored. It fails if the message is refused. */
+  post(message: string | Draft): Promise<Message>
+  edit(message: Message, data: unknown, options?: EditOptions): void
+  delete(message: Message): void
+  react(message: Message, emoji: string, on: boolean): void
+  /** retry and discard are for refused messages. */
+  retry(message: Message): void
+  discard(message: Message): void
+  /** Call startTyping at each key press. */
+  startTyping(): void
+  /** The data undefined deletes the key. */
+  setState(key: string, data: unknown, ifVersion?: number): Promise<Value>
+  /** setLive and cheer return false while offline. Nothing is sent later. */
+  setLive(name: string, data: unknown): boolean
+  cheer(name: string): boolean
+
+  /** markRead also ends markedUnread. */
+  markRead(seq?: number): void
+  markUnread(): Promise<void>
+  /** setNotify sets the user's own level, for some seconds or without an end. */
+  setNotify(level: Notify | 'default', seconds?: number): Promise<void>
+  /** arrange pins, archives or hides the room in the user's own list. */
+  arrange(change: { pinned?: boolean; archived?: boolean; hidden?: boolean }): Promise<void>
+  /** clear hides the history up to a seq from this user alone, by default all of it. */
+  clear(seq?: number): Promise<void>
+
+  readonly memberList: List<Member>
+  /** findMembers lists the members with this text in their id or name. */
+  findMembers(text: string): List<Member>
+  /** join also accepts an invitation. */
+  join(): Promise<void>
+  leave(): Promise<void>
+  invite(user: string): Promise<void>
+
+  /** update and destroy are for owners. destroy deletes the room for all members. */
+  update(change: RoomChange): Promise<void>
+  destroy(): Promise<void>
+  readonly moderation: Moderation
+}
+
+export interface RoomChange {
+  name?: string
+  kind?: 'public' | 'private'
+  /** Changes the named attributes. null removes one. */
+  attributes?: Record<string, unknown>
+  guests?: 'none' | 'read' | 'write'
+  history?: 'all' | 'joined'
+  notifyDefault?: Notify | 'default'
+}
+
+export interface Announcement {
+  readonly seq: number
+  readonly at: number
+  readonly from: User
+  readonly text: string | undefined
+  /** What the moderator sent: { text }, or any JSON. */
+  readonly data: any
+}
+
+export interface Value {
+  data: any
+  from: User
+  at: number
+  version?: number
+}
+
+export interface Member {
+  readonly user: User
+  readonly role: Role
+  readonly joinedAt: number
+  readonly muted: boolean
+}
+
+/** Restricted is a banned or muted user. */
+export interface Restricted {
+  readonly user: User
+  /** Missing if there is no end. */
+  readonly until: number | undefined
+}
+
+export interface Restriction {
+  /** Default: until it is lifted. */
+  seconds?: number
+  reason?: string
+}
+
+export interface AuditRecord {
+  readonly at: number
+  readonly by: User
+  readonly act: string
+  readonly user: User | undefined
+  readonly reason: string | undefined
+}
+
+/** Moderation has the actions of owners, operators and admins. docs/moderation.md describes them. */
+export interface Moderation {
+  readonly bans: List<Restricted>
+  readonly mutes: List<Restricted>
+  /** The users who have not answered their invitation. kick withdraws it. */
+  readonly invited: List<User>
+  /** Newest first. */
+  readonly audit: List<AuditRecord>
+  ban(user: string, restriction?: Restriction): Promise<void>
+  unban(user: string): Promise<void>
+  mute(user: string, restriction?: Restriction): Promise<void>
+  unmute(user: string): Promise<void>
+  kick(user: string, reason?: string): Promise<void>
+  setRole(user: string, role: Role): Promise<void>
+  freeze(on: boolean): Promise<void>
+  /** 0 ends the slow mode. */
+  setSlowMode(seconds: number): Promise<void>
+  pin(seq: number, on: boolean): Promise<void>
+  announce(text: string): Promise<void>
+  deleteMessage(seq: number, reason?: string): Promise<void>
+}
