@@ -2,7 +2,13 @@ import { defineConfig } from 'vite'
 
 const source = (path: string) => new URL(path, import.meta.url).pathname
 
-// The pages and the two modules under them. File names have no hashes: nodes of two versions serve one page during an upgrade.
+// chunkName keeps the names of shared chunks. By default a chunk is named after any one of its modules.
+function chunkName({ moduleIds }: { moduleIds: string[] }): string {
+  if (moduleIds.some(id => id.includes('/node_modules/preact/dist/'))) return 'lib/base.js'
+  return moduleIds.includes(source('chat/app.tsx')) ? 'lib/app.js' : 'lib/[name].js'
+}
+
+// The pages and the modules in lib. File names have no hashes: nodes of two versions serve one page during an upgrade.
 export default defineConfig({
   base: './',
   publicDir: false,
@@ -24,13 +30,14 @@ export default defineConfig({
         'chat/chat': source('chat/index.html'),
         'examples/board/board': source('examples/board/index.html'),
         'lib/madang-chat': source('client/src/index.ts'),
+        'lib/element': source('chat/element.tsx'),
         'lib/mqtt': source('lib/mqtt.ts'),
       },
       preserveEntrySignatures: 'allow-extension', // pages without a build step import the modules in lib
       output: {
         comments: { legal: true },
         entryFileNames: '[name].js',
-        chunkFileNames: 'lib/[name].js',
+        chunkFileNames: chunkName,
         assetFileNames: 'lib/[name][extname]',
       },
     },

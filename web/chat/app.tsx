@@ -1,81 +1,76 @@
-// The page: the list of rooms and the open room side by side, or one of them on a phone.
+// The app: the list of rooms and the open room side by side, or one of them where it is narrow.
 import type { Chat, Notice } from '@madang/chat'
 import { useEffect } from 'preact/hooks'
+import { Frame } from '../ui/frame'
 import { useValue } from '../ui/live'
+import { explain } from '../ui/texts'
+import { AppContext, useApp, useTexts, type AppState } from './context'
+import { listenToKeys } from './keys'
 import { LogIn, Mark } from './login'
-import { notifyOf } from './notify'
-import { Overlay, toast } from '../ui/overlay'
 import { RoomView } from './room'
 import { Rooms } from './rooms'
-import { go, goToMessage, openRoom } from './route'
-import { chat } from './session'
-import { explain, texts } from './texts'
+import { watchUnread, type Unread } from './unread'
 
-export function App() {
-  const now = chat.value
-  const status = useValue(now, c => c?.status)
-  const unread = useValue(now, c => c?.unread ?? 0)
-  const t = texts.value
-  useEffect(() => { document.documentElement.lang = t.code }, [t])
-  useEffect(() => { document.title = unread ? `(${unread}) Madang` : 'Madang' }, [unread])
-  const out = !now || status === 'logged-out'
+export function App({ app, onUnread }: { app: AppState; onUnread: (counts: Unread) => void }) {
+  const chat = app.session.chat.value
+  const onlyRoom = app.route.onlyRoom.value
+  useEffect(() => watchUnread(chat, onlyRoom, onUnread), [chat, onlyRoom])
   return (
-    <>
-      {out ? <LogIn ended={now !== null} /> : <Main chat={now} />}
-      <Overlay chat={now} />
-    </>
+    <AppContext.Provider value={app}>
+      <Frame ui={app.ui} chat={chat}><Screen key={chat} chat={chat} /></Frame>
+    </AppContext.Provider>
   )
 }
 
+function Screen({ chat }: { chat: Chat | null }) {
+  const { session } = useApp()
+  const t = useTexts()
+  const hasEnded = useValue(chat, c => c?.status === 'logged-out')
+  if (chat && !hasEnded) return <Main chat={chat} />
+  if (!session.isHosted.value) return <LogIn ended={hasEnded} />
+  return <div class="log-in"><Mark />{hasEnded && <p role="alert">{t.loggedOut}</p>}</div>
+}
+
 function Main({ chat }: { chat: Chat }) {
+  const app = useApp()
+  const t = useTexts()
   const status = useValue(chat, c => c?.status)
-  const t = texts.value
-  const id = openRoom.value
+  const id = app.route.openRoom.value
+  const hasList = !app.route.onlyRoom.value
   useEffect(() => {
     const stops = [
-      notifyOf(chat),
-      chat.on('notice', notice => { tellOf(chat, notice) }),
+      app.notifier.watch(chat),
+      listenToKeys(app, chat),
+      chat.on('notice', notice => { showNotice(app, chat, notice) }),
       chat.on('problem', problem => {
-        if (chat.status !== 'logged-out') toast(() => explain(problem)) // the log-in screen says that a login has ended
+        // The log-in screen says that a login has ended.
+        if (chat.status !== 'logged-out') app.ui.overlay.toast(() => explain(problem, app.texts.value))
       }),
     ]
     return () => { for (const stop of stops) stop() }
   }, [chat])
-  useEffect(() => {
-    const key = (event: KeyboardEvent) => {
-      const { key: typed, target } = event
-      if (typed.length === 1 && typed !== ' ' && !event.ctrlKey && !event.metaKey && !event.altKey
-        && !(target as Element).closest('input, textarea, select, .popup, dialog')) {
-        document.querySelector<HTMLElement>('.compose textarea')?.focus() // people type without a click into the field first
-      }
-      const by = { ArrowUp: -1, ArrowDown: 1 }[event.key]
-      if (!by || !event.altKey || !chat.rooms.length) return
-      event.preventDefault()
-      const index = chat.rooms.findIndex(room => room.id === openRoom.value)
-      go(chat.rooms[(index + by + chat.rooms.length) % chat.rooms.length]?.id ?? '')
-    }
-    window.addEventListener('keydown', key)
-    return () => { window.removeEventListener('keydown', key) }
-  }, [chat])
   return (
-    <main class={`page ${id ? 'page-room' : 'page-rooms'}`}>
+    <div class={`page ${id ? 'page-room' : 'page-rooms'}${hasList ? '' : ' page-one-room'}`}>
       {status === 'offline' && <div class="banner" role="status">{t.offline}</div>}
-      <Rooms chat={chat} />
+      {hasList && <Rooms chat={chat} />}
       {id ? <RoomView key={id} chat={chat} room={chat.room(id)} /> : <section class="room room-none"><Mark /><p>{t.chooseRoom}</p></section>}
-    </main>
+    </div>
   )
 }
 
-// tellOf shows what others did that concerns the user.
-function tellOf(chat: Chat, { type, room = '', by, data }: Notice): void {
+// showNotice shows what others did that concerns the user.
+function showNotice({ route, texts, ui }: AppState, chat: Chat, { type, room = '', by, data }: Notice): void {
+  if (!route.canOpen(room)) return
   const t = texts.value
+  const { toast } = ui.overlay
   const who = by?.name ?? t.somebody
   const name = () => chat.room(room).name
   const about = (data ?? {}) as { event?: string; at?: number }
+  const isOpen = route.openRoom.value === room
   const open = (run: () => void) => ({ label: t.open, run })
-  if (type === 'invited') toast(() => t.invitedYou(who, name()), open(() => { go(room) }))
-  if (type === 'mentioned' && openRoom.value !== room) toast(() => t.mentionedYou(who, name()), open(() => { goToMessage(room, about.at ?? 0) }))
+  if (type === 'invited') toast(() => t.invitedYou(who, name()), open(() => { route.go(room) }))
+  if (type === 'mentioned' && !isOpen) toast(() => t.mentionedYou(who, name()), open(() => { route.goToMessage(room, about.at ?? 0) }))
   if (type !== 'removed') return
-  if (openRoom.value === room) go('') // what was typed there stays as a draft
+  if (isOpen) route.go('') // what was typed there stays as a draft
   toast(() => about.event === 'banned' ? t.bannedYou(name()) : t.removedYou(name()))
 }

@@ -1,10 +1,9 @@
-// The dialog that creates a room.
+// The content of the dialog that creates a room.
 import type { Chat } from '@madang/chat'
 import { useSignal } from '@preact/signals'
-import { useLayoutEffect, useRef } from 'preact/hooks'
 import { read } from '../ui/form'
-import { go } from './route'
-import { explain, texts } from './texts'
+import { explain } from '../ui/texts'
+import { useApp, useTexts } from './context'
 
 // newId returns an id that nobody has, with the words of the name where ids can have them.
 function newId(name: string): string {
@@ -14,10 +13,9 @@ function newId(name: string): string {
 }
 
 export function CreateRoom({ chat, close }: { chat: Chat; close: () => void }) {
-  const t = texts.value
-  const ref = useRef<HTMLDialogElement>(null)
+  const t = useTexts()
+  const { route } = useApp()
   const problem = useSignal('')
-  useLayoutEffect(() => { ref.current?.showModal() }, [])
 
   const submit = async (event: SubmitEvent) => {
     event.preventDefault()
@@ -27,24 +25,22 @@ export function CreateRoom({ chat, close }: { chat: Chat; close: () => void }) {
     try {
       const room = await chat.create(newId(name), { kind, name })
       close()
-      go(room.id)
+      route.go(room.id)
     } catch (err) {
-      problem.value = explain(err)
+      problem.value = explain(err, t)
     }
   }
   return (
-    <dialog ref={ref} onClose={close} aria-labelledby="create-title">
-      <form onSubmit={event => { void submit(event) }}>
-        <h2 id="create-title">{t.newRoom}</h2>
-        <label class="field"><span>{t.roomName}</span><input name="name" required autocomplete="off" /></label>
-        <label class="choice"><input type="radio" name="kind" value="private" defaultChecked /> {t.roomPrivate}</label>
-        <label class="choice"><input type="radio" name="kind" value="public" /> {t.roomPublic}</label>
-        {problem.value && <p class="problem" role="alert">{problem.value}</p>}
-        <div class="buttons">
-          <button type="button" class="button" onClick={close}>{t.cancel}</button>
-          <button type="submit" class="button button-main">{t.create}</button>
-        </div>
-      </form>
-    </dialog>
+    <form onSubmit={event => { void submit(event) }}>
+      <h2>{t.newRoom}</h2>
+      <label class="field"><span>{t.roomName}</span><input name="name" required autocomplete="off" /></label>
+      <label class="choice"><input type="radio" name="kind" value="private" defaultChecked /> {t.roomPrivate}</label>
+      <label class="choice"><input type="radio" name="kind" value="public" /> {t.roomPublic}</label>
+      {problem.value && <p class="problem" role="alert">{problem.value}</p>}
+      <div class="buttons">
+        <button type="button" class="button" onClick={close}>{t.cancel}</button>
+        <button type="submit" class="button button-main">{t.create}</button>
+      </div>
+    </form>
   )
 }

@@ -3,12 +3,12 @@ import type { Chat } from '@madang/chat'
 import { useSignal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
 import { PersonAvatar } from '../ui/avatar'
-import { texts } from './texts'
+import { useTexts } from './context'
 
 interface Found { user: string; name?: string }
 
 export function Invite({ chat, invite }: { chat: Chat; invite: (user: string) => Promise<void> }) {
-  const t = texts.value
+  const t = useTexts()
   const words = useSignal('')
   const found = useSignal<readonly Found[] | null>(null)
   const looked = words.value.trim()

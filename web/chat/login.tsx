@@ -1,16 +1,17 @@
 // The first screen. A node for development asks for a name only; other nodes also for a password.
-import type { Accounts } from '@madang/chat'
+import { accounts, type Accounts } from '@madang/chat'
 import { useSignal } from '@preact/signals'
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks'
 import { read } from '../ui/form'
-import { enter, enterByName, lookAround, signUp, waysIn } from './session'
-import { explain, setLanguage, texts } from './texts'
+import { explain } from '../ui/texts'
+import { useApp, useTexts } from './context'
 
 function Field({ label, name, first, complete, hint }: {
   label: string; name: string; first?: boolean; complete: string; hint?: string
 }) {
   const ref = useRef<HTMLInputElement>(null)
-  useLayoutEffect(() => { if (first) ref.current?.focus() }, [first])
+  const { ui } = useApp()
+  useLayoutEffect(() => { if (first) ui.offerFocus(ref.current) }, [first])
   const common = { ref, name, autocomplete: complete, ...name !== 'display' && { required: true, maxLength: 100 } }
   return (
     <label class="field">
@@ -25,21 +26,26 @@ function Field({ label, name, first, complete, hint }: {
 const allowed = /^[\w.:@|=-]{1,60}$/ // in a user name
 
 export function LogIn({ ended }: { ended: boolean }) {
-  const t = texts.value
+  const t = useTexts()
+  const { session, ui } = useApp()
   const ways = useSignal<Accounts | null>(null)
   const signingUp = useSignal(false)
   const busy = useSignal(false)
   const problem = useSignal(ended ? t.loggedOut : '')
   useEffect(() => {
     let timer = 0
+    let left = false
     const load = () => {
-      waysIn().then(found => { ways.value = found; problem.value = ended ? t.loggedOut : '' }, (err: unknown) => {
-        problem.value = explain(err)
-        timer = window.setTimeout(load, 3000)
+      accounts(ui.place.url).then(found => { ways.value = found; problem.value = ended ? t.loggedOut : '' }, (err: unknown) => {
+        problem.value = explain(err, t)
+        if (!left) timer = window.setTimeout(load, 3000)
       })
     }
     load()
-    return () => { clearTimeout(timer) }
+    return () => {
+      left = true
+      clearTimeout(timer)
+    }
   }, [])
 
   const submit = async (event: SubmitEvent) => {
@@ -51,11 +57,11 @@ export function LogIn({ ended }: { ended: boolean }) {
     busy.value = true
     problem.value = ''
     try {
-      if (ways.value?.password === 'any') await enterByName(user)
-      else if (signingUp.value) await signUp(user, password, read(form, 'display'), read(form, 'token'))
-      else await enter(user, password)
+      if (ways.value?.password === 'any') await session.enterByName(user)
+      else if (signingUp.value) await session.signUp(user, password, read(form, 'display'), read(form, 'token'))
+      else await session.enter(user, password)
     } catch (err) {
-      problem.value = signingUp.value && !allowed.test(user) ? t.badUserName : explain(err)
+      problem.value = signingUp.value && !allowed.test(user) ? t.badUserName : explain(err, t)
     } finally {
       busy.value = false
     }
@@ -65,13 +71,13 @@ export function LogIn({ ended }: { ended: boolean }) {
     signingUp.value = !signingUp.value
   }
 
-  if (!ways.value) return <main class="log-in"><Mark />{problem.value && <p role="alert">{problem.value}</p>}</main>
+  if (!ways.value) return <div class="log-in"><Mark />{problem.value && <p role="alert">{problem.value}</p>}</div>
   const { password, register, guest } = ways.value
   const form = password === 'any' ? 'trial' : password === 'none' ? 'none' : signingUp.value ? 'sign-up' : 'log-in'
   const title = { trial: t.welcome, none: t.welcome, 'log-in': t.logIn, 'sign-up': t.signUp }[form]
   const hint = { trial: t.welcomeText, none: t.noPasswords, 'log-in': '', 'sign-up': t.signUpText }[form]
   return (
-    <main class="log-in">
+    <div class="log-in">
       <div class="log-in-card">
         <Mark />
         <h1>{title}</h1>
@@ -89,10 +95,10 @@ export function LogIn({ ended }: { ended: boolean }) {
           </form>
         )}
         {password === 'needed' && register !== 'closed' && <button type="button" class="link" onClick={turn}>{signingUp.value ? t.haveAccount : t.signUp}</button>}
-        {guest && <button type="button" class="link" onClick={lookAround}>{t.lookAround}</button>}
+        {guest && <button type="button" class="link" onClick={() => { session.lookAround() }}>{t.lookAround}</button>}
       </div>
-      <button type="button" class="link" lang={t.otherLanguageCode} onClick={() => { setLanguage(t.otherLanguageCode) }}>{t.otherLanguage}</button>
-    </main>
+      <button type="button" class="link" lang={t.otherLanguageCode} onClick={() => { ui.chooseLanguage(t.otherLanguageCode) }}>{t.otherLanguage}</button>
+    </div>
   )
 }
 

@@ -3,12 +3,11 @@ import type { Chat, Room, User } from '@madang/chat'
 import { useSignal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
 import { PersonAvatar } from '../ui/avatar'
+import { useOverlay } from '../ui/context'
 import { Icon, IconButton } from '../ui/icons'
-import { Invite } from './invite'
 import { useChanges } from '../ui/live'
-import { ask, attempt, closePopup, showPopup } from '../ui/overlay'
-import { go } from './route'
-import { texts } from './texts'
+import { useApp, useTexts } from './context'
+import { Invite } from './invite'
 
 type Role = 'owner' | 'operator' | 'member'
 interface Member { user: string; name?: string; avatar?: string; role: Role; muted_until?: number }
@@ -19,7 +18,9 @@ const rank = { owner: 2, operator: 1, member: 0 }
 
 export function Members({ chat, room, close }: { chat: Chat; room: Room; close: () => void }) {
   useChanges(room)
-  const t = texts.value
+  const t = useTexts()
+  const { route } = useApp()
+  const { ask, attempt, showPopup } = useOverlay()
   const page = useSignal<Page>({ members: [], total: 0, more: false })
   const load = async (after?: string) => {
     const next = await chat.call<Page>('members', { room: room.id, limit: 100, ...after && { after } })
@@ -35,7 +36,7 @@ export function Members({ chat, room, close }: { chat: Chat; room: Room; close: 
   const online = new Set(room.people?.map(u => u.id))
   const mine = rank[room.role as Role | undefined ?? 'member']
   const leave = async () => {
-    if (await ask(t.leaveAsk(room.name), t.leave)) await attempt(() => room.leave().then(() => { go('') }))
+    if (await ask(t.leaveAsk(room.name), t.leave)) await attempt(() => room.leave().then(() => { route.go('') }))
   }
   const manage = (member: Member) => (event: MouseEvent) => {
     showPopup(event.currentTarget as Element, t.manage(member.name ?? member.user), () => <Manage chat={chat} member={member} mine={mine} act={act} />)
@@ -43,7 +44,7 @@ export function Members({ chat, room, close }: { chat: Chat; room: Room; close: 
   return (
     <section
       class="details" aria-label={t.details}
-      onKeyDown={event => { if (event.key === 'Escape' && !(event.target as Element).closest('.popup, dialog')) close() }}
+      onKeyDown={event => { if (event.key === 'Escape') close() }}
     >
       <header class="bar">
         <h2>{t.members(page.value.total)}</h2>
@@ -76,7 +77,7 @@ type Act = (method: string, params?: object) => Promise<void>
 
 function Settings({ room, act }: { room: Room; act: Act }) {
   useChanges(room)
-  const t = texts.value
+  const t = useTexts()
   return (
     <div class="settings">
       <button type="button" class="button" onClick={() => { void act(room.frozen ? 'mod.unfreeze' : 'mod.freeze') }}>
@@ -93,7 +94,9 @@ function Settings({ room, act }: { room: Room; act: Act }) {
 }
 
 function Manage({ chat, member, mine, act }: { chat: Chat; member: Member; mine: number; act: Act }) {
-  const t = texts.value
+  const t = useTexts()
+  const { route } = useApp()
+  const { ask, closePopup } = useOverlay()
   const { user, name = user, role } = member
   const item = (label: string, run: () => unknown) => (
     <button type="button" key={label} onClick={() => { closePopup(); void run() }}>{label}</button>
@@ -101,7 +104,7 @@ function Manage({ chat, member, mine, act }: { chat: Chat; member: Member; mine:
   const ban = async () => { if (await ask(t.banAsk(name), t.ban)) await act('mod.ban', { user }) }
   return (
     <div class="menu">
-      {item(t.message, () => { go(chat.direct(user).id) })}
+      {!route.onlyRoom.value && item(t.message, () => { route.go(chat.direct(user).id) })}
       {mine === rank.owner && role === 'member' && item(t.makeOperator, () => act('mod.role', { user, role: 'operator' }))}
       {mine === rank.owner && role === 'operator' && item(t.makeMember, () => act('mod.role', { user, role: 'member' }))}
       {mine > rank[role] && [

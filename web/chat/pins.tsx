@@ -4,11 +4,11 @@ import { useSignal } from '@preact/signals'
 import { useEarlier } from '../ui/earlier'
 import { Icon } from '../ui/icons'
 import { useChanges } from '../ui/live'
-import { texts } from './texts'
+import { useTexts } from './context'
 
 export function Pins({ chat, room, jump }: { chat: Chat; room: Room; jump: (seq: number) => void }) {
   useChanges(room)
-  const t = texts.value
+  const t = useTexts()
   const turn = useSignal(0)
   const pins = room.pinned
   const index = (pins.length - 1 - turn.value % pins.length + pins.length) % pins.length // newest first

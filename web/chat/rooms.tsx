@@ -2,22 +2,19 @@
 import type { Chat, Room } from '@madang/chat'
 import { useSignal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
-import { showAccount } from './account'
-import { PersonAvatar, RoomAvatar } from '../ui/avatar'
-import { CreateRoom } from './create'
+import { RoomAvatar } from '../ui/avatar'
 import { Icon, IconButton } from '../ui/icons'
 import { useChanges } from '../ui/live'
-import { draftKey, kept } from '../ui/memory'
-import { linkTo, openRoom } from './route'
-import { SearchResults } from './search'
-import { isGuest } from './session'
-import { texts } from './texts'
 import { shortTime } from '../ui/time'
+import { AccountButton } from './account'
+import { useApp, useTexts, type AppState } from './context'
+import { CreateRoom } from './create'
+import { SearchResults } from './search'
 
-function preview(room: Room, me: string): ComponentChildren {
+function preview({ route, texts, ui }: AppState, room: Room, me: string): ComponentChildren {
   const t = texts.value
   if (room.typing.length) return <span class="typing">{t.typing(room.typing.map(u => u.name))}</span>
-  const draft = openRoom.value === room.id ? null : kept(draftKey(me, room.id))
+  const draft = route.openRoom.value === room.id ? '' : ui.drafts.get(me, room.id)
   if (draft) return <><b class="draft">{t.draft}</b> {draft}</>
   if (!room.last) return null
   const { from, text } = room.last
@@ -27,14 +24,21 @@ function preview(room: Room, me: string): ComponentChildren {
 
 function RoomRow({ room, me }: { room: Room; me: string }) {
   useChanges(room)
-  const t = texts.value
+  const t = useTexts()
+  const app = useApp()
+  const { route } = app
+  const open = (event: MouseEvent) => {
+    if (event.ctrlKey || event.metaKey || event.shiftKey) return // the browser opens another tab
+    event.preventDefault()
+    route.go(room.id)
+  }
   return (
     <li>
-      <a class="room-row" href={linkTo(room.id)} aria-current={openRoom.value === room.id ? 'page' : undefined}>
+      <a class="room-row" href={route.linkTo(room.id)} onClick={open} aria-current={route.openRoom.value === room.id ? 'page' : undefined}>
         <RoomAvatar room={room} />
         <span class="room-row-name">{room.name}</span>
-        {room.last && <span class="room-row-time">{shortTime(room.last.at)}</span>}
-        <span class="room-row-last">{preview(room, me)}</span>
+        {room.last && <span class="room-row-time">{shortTime(room.last.at, t)}</span>}
+        <span class="room-row-last">{preview(app, room, me)}</span>
         {room.unread > 0 && (
           <span class="badge"><span aria-hidden="true">{room.unread > 999 ? '999+' : room.unread}</span><span class="hidden">{t.unread(room.unread)}</span></span>
         )}
@@ -45,19 +49,17 @@ function RoomRow({ room, me }: { room: Room; me: string }) {
 
 export function Rooms({ chat }: { chat: Chat }) {
   useChanges(chat)
-  const t = texts.value
+  const t = useTexts()
   const words = useSignal('')
-  const creating = useSignal(false)
+  const { session: { isGuest }, ui } = useApp()
+  const create = () => { void ui.overlay.showDialog(t.newRoom, close => <CreateRoom chat={chat} close={close} />) }
   const looked = words.value.trim() || (isGuest.value ? '*' : '') // guests have no rooms of their own, so they see the public ones
   return (
     <section class="rooms" aria-label={t.rooms}>
       <header class="bar">
-        <button
-          type="button" class="me" aria-label={t.menu} title={t.menu}
-          onClick={event => { showAccount(event.currentTarget, chat) }}
-        ><PersonAvatar user={chat.me} small /></button>
+        <AccountButton chat={chat} />
         <h1>{t.rooms}</h1>
-        {!isGuest.value && <IconButton icon="plus" label={t.newRoom} onClick={() => { creating.value = true }} />}
+        {!isGuest.value && <IconButton icon="plus" label={t.newRoom} onClick={create} />}
       </header>
       <div class="search-field">
         <Icon name="search" />
@@ -71,14 +73,13 @@ export function Rooms({ chat }: { chat: Chat }) {
       {looked
         ? <SearchResults chat={chat} words={looked} done={() => { words.value = '' }} />
         : <OwnRooms chat={chat} findPublic={() => { words.value = '*' }} />}
-      {creating.value && <CreateRoom chat={chat} close={() => { creating.value = false }} />}
     </section>
   )
 }
 
 function OwnRooms({ chat, findPublic }: { chat: Chat; findPublic: () => void }) {
   useChanges(chat)
-  const t = texts.value
+  const t = useTexts()
   if (!chat.rooms.length) {
     return (
       <div class="nothing">

@@ -1,19 +1,41 @@
-// The open room is in the address after #, so that links, reloads and the browser's back button work.
-import { signal } from '@preact/signals'
+// Which room is open, and which message in it is wanted.
+import { computed, signal } from '@preact/signals'
+import type { Target } from '../ui/feed'
 
-const read = () => decodeURIComponent(location.hash.slice(1))
+export class Route {
+  readonly onlyRoom = signal('') // if set, the app shows this room and has no list
+  readonly target = signal<Target | null>(null) // set by search results, pins and quotes
+  protected readonly chosen = signal('')
+  readonly openRoom = computed(() => this.onlyRoom.value || this.chosen.value)
 
-export const openRoom = signal(read())
-export const linkTo = (room: string): string => `#${encodeURIComponent(room)}`
+  // page is the address of the chat page, for links that are opened in another tab.
+  constructor(private readonly page: string) {}
 
-export function go(room: string): void { location.hash = linkTo(room) }
+  linkTo(room: string): string { return `${this.page}#${encodeURIComponent(room)}` }
 
-// target is the message to show in the open room, set by search results, pins and quotes.
-export const target = signal<{ room: string; seq: number } | null>(null)
+  canOpen(room: string): boolean { return !this.onlyRoom.value || this.onlyRoom.value === room }
 
-export function goToMessage(room: string, seq: number): void {
-  target.value = { room, seq }
-  go(room)
+  // go opens a room, or the list for an empty id.
+  go(room: string): void { this.chosen.value = room }
+
+  goToMessage(room: string, seq: number): void {
+    this.target.value = { room, seq }
+    this.go(room)
+  }
 }
 
-window.addEventListener('hashchange', () => { openRoom.value = read() })
+// HashRoute keeps the open room in the address after #, so that links, reloads and the browser's back button work.
+export class HashRoute extends Route {
+  constructor() {
+    super('')
+    const follow = () => { this.chosen.value = roomInAddress() }
+    window.addEventListener('hashchange', follow)
+    follow()
+  }
+
+  override go(room: string): void { location.hash = this.linkTo(room) }
+}
+
+function roomInAddress(): string {
+  return decodeURIComponent(location.hash.slice(1))
+}

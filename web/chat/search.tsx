@@ -4,11 +4,10 @@ import { useSignal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
 import { Avatar, PersonAvatar, RoomAvatar } from '../ui/avatar'
 import { textOf } from '../ui/content'
-import { go, goToMessage } from './route'
 import { userFor } from '../ui/names'
-import { isGuest } from './session'
-import { explain, texts } from './texts'
+import { explain } from '../ui/texts'
 import { shortTime } from '../ui/time'
+import { useApp, useTexts } from './context'
 
 interface Found {
   rooms: { id: string; name: string; members: number }[]
@@ -29,7 +28,8 @@ async function take<T>(from: AsyncIterable<T>, n: number): Promise<T[]> {
 
 // SearchResults shows what was found. The words * mean all public rooms.
 export function SearchResults({ chat, words, done }: { chat: Chat; words: string; done: () => void }) {
-  const t = texts.value
+  const t = useTexts()
+  const { route, session } = useApp()
   const found = useSignal<Found | null>(null)
   const problem = useSignal('')
   const all = words === '*'
@@ -39,14 +39,14 @@ export function SearchResults({ chat, words, done }: { chat: Chat; words: string
     const look = async () => {
       const [rooms, people, messages] = await Promise.all([
         take(chat.find(all ? '' : words), all ? 50 : most),
-        all || isGuest.value ? [] : chat.call<{ users: Found['people'] }>('user.search', { q: words, limit: most }).then(r => r.users),
+        all || session.isGuest.value ? [] : chat.call<{ users: Found['people'] }>('user.search', { q: words, limit: most }).then(r => r.users),
         all ? [] : take(chat.search(words), 20),
       ])
       if (!left) found.value = { rooms, people, messages }
     }
     const timer = setTimeout(() => {
       problem.value = ''
-      look().catch((err: unknown) => { if (!left) problem.value = explain(err) })
+      look().catch((err: unknown) => { if (!left) problem.value = explain(err, t) })
     }, all ? 0 : 250)
     return () => {
       left = true
@@ -56,7 +56,7 @@ export function SearchResults({ chat, words, done }: { chat: Chat; words: string
 
   const open = (room: string) => () => {
     done()
-    go(room)
+    route.go(room)
   }
   const own = all ? [] : chat.rooms.filter(room => room.name.toLowerCase().includes(words.toLowerCase()))
   const known = new Set(own.map(room => room.id))
@@ -96,13 +96,15 @@ export function SearchResults({ chat, words, done }: { chat: Chat; words: string
 }
 
 function MessageResult({ message, done }: { message: Message; done: () => void }) {
+  const t = useTexts()
+  const { route } = useApp()
   const open = () => {
     done()
-    if (message.seq !== undefined) goToMessage(message.room, message.seq)
+    if (message.seq !== undefined) route.goToMessage(message.room, message.seq)
   }
   return (
     <Result
-      open={open} picture={<PersonAvatar user={message.from} />} title={message.from.name} text={textOf(message)}
+      open={open} picture={<PersonAvatar user={message.from} />} title={message.from.name} text={textOf(message, t)}
       at={message.at}
     />
   )
@@ -115,12 +117,13 @@ function Section({ title, children }: { title: string; children: preact.Componen
 function Result({ open, picture, title, text, at }: {
   open: () => void; picture: preact.ComponentChildren; title: string; text?: string; at?: number
 }) {
+  const t = useTexts()
   return (
     <li>
       <button type="button" class="room-row" onClick={open}>
         {picture}
         <span class="room-row-name">{title}</span>
-        {at && <span class="room-row-time">{shortTime(at)}</span>}
+        {at && <span class="room-row-time">{shortTime(at, t)}</span>}
         <span class="room-row-last">{text}</span>
       </button>
     </li>

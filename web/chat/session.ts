@@ -1,96 +1,127 @@
-// Who uses this tab, and the connection of that user.
-import { accounts, connect, logIn, logOut, register, renew, type Accounts, type Chat, type Login } from '@madang/chat'
+// Who uses the app, and the connection of that user.
+import { connect, logIn, logOut, register, type Chat, type Login } from '@madang/chat'
 import { signal } from '@preact/signals'
-import { keepInTab, keptInTab } from '../ui/memory'
+import type { Ui } from '../ui/context'
+import { forgetUnsent, keepInTab, keptInTab } from '../ui/memory'
 import { userFor } from '../ui/names'
-import { go, openRoom } from './route'
-import { shareLogin, type TabLogin } from './tabs'
+import type { Route } from './route'
+import { SharedLogin, type TabLogin } from './shared-login'
 
-// The page is one level below the API, also if a proxy serves both under a longer path.
-const broker = new URL('..', location.href).href.replace(/\/$/, '')
+export type LoginSource = (last?: Login) => Promise<Login | null>
 
-export const chat = signal<Chat | null>(null)
-export const isGuest = signal(false)
-export const isTrial = signal(keptInTab('trial') !== null) // on a node for development, where a name is enough
+export class Session {
+  readonly chat = signal<Chat | null>(null)
+  readonly isGuest = signal(false)
+  readonly isTrial = signal(false)  // on a node for development, where a name is enough and each tab has its own login
+  readonly isHosted = signal(false) // the host page supplies the logins, so the app has no login form and no logout
+  private isClosed = false
+  private readonly login: SharedLogin
+  private readonly url: string
+  private readonly trialKey: string
 
-let login: TabLogin | null = null
-
-function keep(now: TabLogin | null): void {
-  login = now
-  keepInTab('login', JSON.stringify(now))
-}
-
-const tabs = shareLogin(() => login, keep)
-
-// renewed returns a login with a new token: that of another tab, or one for the renewal secret, which rotates.
-async function renewed(old: TabLogin): Promise<Login | null> {
-  await tabs.catchUp()
-  if (!login || !isCurrent(old)) return null // the user has logged out meanwhile
-  if (login.token !== old.token && login.expires_at > Date.now() + 60_000) return login
-  const next = await renew(broker, login, { rotate: true })
-  if (isCurrent(old)) {
-    keep(next)
-    tabs.announce()
+  constructor(private readonly ui: Ui, private readonly route: Route) {
+    this.url = ui.place.url
+    this.trialKey = `${ui.place.scope}trial`
+    this.login = new SharedLogin(ui.place, {
+      loggedIn: login => { if (!this.isAlive && !this.isHosted.value) this.start(login) },
+      loggedOut: () => { void this.forgetUser() },
+    })
   }
-  return next
-}
 
-const isCurrent = (one: TabLogin) => login !== null && login.id === one.id
+  get isAlive(): boolean { return this.chat.value !== null && this.chat.value.status !== 'logged-out' }
 
-// start connects as the user whose login is given, or as a guest. The login stays in this tab only.
-function start(first: TabLogin | null): Chat {
-  keep(first && { id: crypto.getRandomValues(new Uint32Array(2)).join(), ...first })
-  isGuest.value = first === null
-  return chat.value = connect({
-    url: broker,
-    async login(last) {
-      if (!login) return null
-      return last ?? login.expires_at < Date.now() + 60_000 ? renewed(last ?? login) : login
-    },
-  })
-}
+  // resume continues with the stored login, if there is one.
+  resume(): void {
+    void this.disconnect()
+    this.isHosted.value = false
+    const stored = this.login.stored()
+    if (stored !== undefined) this.start(stored, keptInTab(this.trialKey) !== null)
+  }
 
-// resume continues after a reload.
-export function resume(): void {
-  const kept = keptInTab('login')
-  if (kept) start(JSON.parse(kept) as TabLogin | null)
-}
+  // host connects with the logins of the host page. Without a source the app waits for one.
+  host(source: LoginSource | null): void {
+    void this.disconnect()
+    this.login.current = null
+    this.isHosted.value = true
+    this.isTrial.value = this.isGuest.value = false
+    if (!source) return
+    const login: LoginSource = async last => {
+      const next = await source(last)
+      if (this.chat.value !== chat) throw new Error('This chat is closing, and the login may be that of the next user.')
+      this.isGuest.value = !next
+      return next
+    }
+    const chat: Chat = connect({ url: this.url, login })
+    this.chat.value = chat
+  }
 
-// waysIn returns how people can log in here.
-export const waysIn = (): Promise<Accounts> => accounts(broker)
+  // enterByName logs in on a node for development, which accepts any password, and opens the room that each such node has.
+  async enterByName(name: string): Promise<void> {
+    const user = userFor(name)
+    const chat = this.start(await logIn(this.url, user, ''), true)
+    await chat?.call('user.set', { user, name: name.trim() })
+    if (!chat || this.route.openRoom.value) return
+    const lobby = chat.room('lobby')
+    if (!lobby.role) await lobby.join()
+    this.route.go(lobby.id)
+  }
 
-// enterByName logs in on a node for development, which accepts any password, and opens the room that each such node has.
-export async function enterByName(name: string): Promise<void> {
-  const user = userFor(name)
-  const now = start(await logIn(broker, user, ''))
-  keepInTab('trial', 'yes')
-  isTrial.value = true
-  await now.call('user.set', { user, name: name.trim() })
-  if (openRoom.value) return
-  const lobby = now.room('lobby')
-  if (!lobby.role) await lobby.join()
-  go(lobby.id)
-}
+  async enter(user: string, password: string): Promise<void> { this.start(await logIn(this.url, user, password)) }
 
-export async function enter(user: string, password: string): Promise<void> {
-  start(await logIn(broker, user, password))
-}
+  async signUp(user: string, password: string, name: string, token: string): Promise<void> {
+    await register(this.url, { user, password, ...name && { name }, ...token && { token } })
+    await this.enter(user, password)
+  }
 
-export async function signUp(user: string, password: string, name: string, token: string): Promise<void> {
-  await register(broker, { user, password, ...name && { name }, ...token && { token } })
-  await enter(user, password)
-}
+  lookAround(): void { this.start(null) }
 
-export function lookAround(): void { start(null) }
+  // leave logs out in all tabs that share the login.
+  async leave(): Promise<void> {
+    const ended = this.login.current
+    this.login.announceLogout()
+    await this.forgetUser()
+    if (ended) await logOut(this.url, ended).catch(() => undefined) // without a connection the login ends by itself
+  }
 
-export async function leave(): Promise<void> {
-  const [old, ended] = [chat.value, login]
-  login = null
-  chat.value = null
-  isTrial.value = false
-  keepInTab('login', null)
-  keepInTab('trial', null)
-  go('')
-  await old?.close()
-  if (ended) await logOut(broker, ended).catch(() => undefined) // without a connection the login ends by itself
+  // close ends the connection for good. The stored login stays.
+  close(): void {
+    this.isClosed = true
+    this.login.close()
+    void this.disconnect()
+  }
+
+  // start connects as the user whose login is given, or as a guest. It does nothing if the answer to a form came too late.
+  private start(first: TabLogin | null, isTrial = false): Chat | undefined {
+    if (this.isClosed || this.isHosted.value) return undefined
+    void this.disconnect()
+    this.login.begin(first, isTrial)
+    keepInTab(this.trialKey, isTrial ? 'yes' : null)
+    this.isTrial.value = isTrial
+    this.isGuest.value = first === null
+    const chat = connect({ url: this.url, login: last => this.login.fresh(last) })
+    chat.on('problem', () => { if (chat.status === 'logged-out' && this.chat.value === chat) this.login.drop() })
+    return this.chat.value = chat
+  }
+
+  private async disconnect(): Promise<void> {
+    const old = this.chat.value
+    this.chat.value = null
+    this.ui.overlay.clear()
+    await old?.close()
+  }
+
+  // forgetUser closes the connection and deletes what the browser has stored for the user.
+  private async forgetUser(): Promise<void> {
+    const user = this.chat.value?.me.id || this.login.current?.user.split('/').at(-1) || ''
+    if (!this.isHosted.value) {
+      this.login.drop()
+      keepInTab(this.trialKey, null)
+    }
+    this.isTrial.value = false
+    this.route.go('')
+    this.ui.drafts.clear(user)
+    forgetUnsent(this.url, user)
+    await this.disconnect()
+    if (!this.chat.value) forgetUnsent(this.url, user) // a message that is refused during the close is stored again
+  }
 }

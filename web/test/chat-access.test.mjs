@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { after, afterEach, before, test } from 'node:test'
 import { start } from './madang.mjs'
 import { bubble, openBrowser, say } from './people.mjs'
+import { until } from './until.mjs'
 
 let node, browser
 before(async () => {
@@ -73,6 +74,29 @@ test('from the sign-up to a group with a second device, a frozen room and a ban'
   await bob.getByText('You were banned from Tea club').waitFor()
   await bob.locator('textarea').waitFor({ state: 'detached' })
   await bob.getByText('You are in no room yet.').waitFor()
+})
+
+test('tabs share a login, and a logout in one of them deletes drafts and unsent messages', async () => {
+  const first = await signUp('cat', 'Cat')
+  const second = await first.context().newPage()
+  await second.goto(`${node.url}/chat/#lobby`)
+  await say(second, 'from the second tab')
+  await second.locator('textarea').fill('x'.repeat(300_000))
+  await second.keyboard.press('Enter')
+  await second.locator('.refusal').waitFor()
+  await second.locator('textarea').fill('a private draft')
+  const storedKeys = () => second.evaluate(() => Object.keys({ ...window.localStorage, ...window.sessionStorage }))
+  assert.equal((await storedKeys()).length, 3)
+
+  await button(first, 'Your account').click()
+  await button(first, 'Log out').click()
+  await second.getByLabel('User name').waitFor()
+  await until(async () => (await storedKeys()).length === 0)
+
+  await first.getByLabel('User name').fill('cat')
+  await first.getByLabel('Password').fill('correct horse')
+  await button(first, 'Log in').click()
+  await second.locator('.rooms').waitFor()
 })
 
 test('a guest reads public rooms and is asked to log in to write', async () => {

@@ -3,12 +3,13 @@ import type { Message, Room } from '@madang/chat'
 import { useSignal } from '@preact/signals'
 import { useLayoutEffect } from 'preact/hooks'
 import { textOf } from './content'
-import { texts } from './texts'
+import { useUi } from './context'
 
 const pause = 2000
 
 // Announcer must be mounted after the room has loaded: it treats all later messages as new.
 export function Announcer({ room, me }: { room: Room; me: string }) {
+  const { texts } = useUi()
   const announcement = useSignal({ key: '', text: '' })
   useLayoutEffect(() => {
     const newest = () => room.messages.findLast(m => m.seq !== undefined)?.seq ?? 0
@@ -21,7 +22,7 @@ export function Announcer({ room, me }: { room: Room; me: string }) {
       timer = first ? window.setTimeout(announce, pause) : 0
       if (!first) return
       const t = texts.value
-      announcement.value = { key: first.key, text: more.length ? t.manyNew(more.length + 1) : t.said(first.from.name, textOf(first)) }
+      announcement.value = { key: first.key, text: more.length ? t.manyNew(more.length + 1) : t.said(first.from.name, textOf(first, t)) }
     }
     const stop = room.on('change', () => {
       if (!inHistory) pending.push(...room.messages.filter(m => (m.seq ?? 0) > seen && m.from.id !== me))

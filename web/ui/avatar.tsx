@@ -1,5 +1,6 @@
 // Pictures of people and rooms: the person's own picture, else letters of the name on one of eight colours.
 import type { Room, User } from '@madang/chat'
+import { useUi } from './context'
 
 const colours = 8
 
@@ -16,17 +17,17 @@ function initials(name: string): string {
   return first.toUpperCase()
 }
 
-// ownPicture returns the address of a picture if the page's policy allows to load it.
-function ownPicture(address?: string): string | undefined {
-  if (!address || !URL.canParse(address, location.href)) return undefined
-  const url = new URL(address, location.href)
-  return url.origin === location.origin ? url.href : undefined
+// ownPicture returns the address of a picture if it is on the node. Other servers must not learn who reads a room.
+function ownPicture(address: string | undefined, node: string): string | undefined {
+  if (!address || !URL.canParse(address, node)) return undefined
+  const url = new URL(address, `${node}/chat/`)
+  return url.origin === new URL(node).origin ? url.href : undefined
 }
 
 export function Avatar({ id, name, picture, room, online, small }: {
   id: string; name: string; picture?: string | undefined; room?: boolean; online?: boolean; small?: boolean
 }) {
-  const address = ownPicture(picture)
+  const address = ownPicture(picture, useUi().place.url)
   const kind = `avatar colour-${colourOf(id)}${room ? ' avatar-room' : ''}${small ? ' avatar-small' : ''}`
   return (
     <span class={kind} aria-hidden="true">

@@ -4,12 +4,11 @@ import { useSignal, type Signal } from '@preact/signals'
 import { useCallback, useLayoutEffect, useRef } from 'preact/hooks'
 import { PersonAvatar } from './avatar'
 import { mentionOf, textOf } from './content'
+import { useTexts, useUi } from './context'
 import { showEmoji } from './emoji'
 import { EnterKey } from './enter'
 import { Icon, IconButton } from './icons'
-import { draftKey, keep, kept } from './memory'
 import { userFor } from './names'
-import { texts } from './texts'
 
 // Intent is what the next message does: answer a message or change one.
 export interface Intent { kind: 'reply' | 'edit'; message: Message }
@@ -25,13 +24,13 @@ interface Props {
 const isPhone = matchMedia('(pointer: coarse)').matches // on its keyboard Enter starts a new line
 
 export function Composer({ room, me, people, intent, sent }: Props) {
-  const t = texts.value
+  const ui = useUi()
+  const t = useTexts()
   const ref = useRef<HTMLTextAreaElement>(null)
   const isEmpty = useSignal(true)
   const matches = useSignal<readonly User[]>([])
   const chosen = useSignal(0)
   const mentioned = useRef(new Map<string, string>()) // by the name as it stands in the text
-  const draft = draftKey(me, room.id)
 
   const fit = () => {
     const field = ref.current
@@ -53,17 +52,17 @@ export function Composer({ room, me, people, intent, sent }: Props) {
     const { kind, message } = intent.peek() ?? {}
     const mentions = [...mentioned.current].filter(([name]) => text.includes(name)).map(([, id]) => id)
     if (kind === 'edit' && message) {
-      if (text !== textOf(message)) room.edit(message, { ...message.data as object, text })
+      if (text !== textOf(message, t)) room.edit(message, { ...message.data as object, text })
     } else {
       room.send({ data: { text }, ...mentions.length && { mentions }, ...message?.seq !== undefined && { replyTo: message.seq } })
     }
     intent.value = null
     mentioned.current.clear()
     matches.value = []
-    keep(draft, null)
+    ui.drafts.set(me, room.id, '')
     fill('')
     if (kind !== 'edit') sent()
-  }, [room, draft])
+  }, [room, me])
 
   // Enter takes the chosen person while there is a choice. The last syllable of a Korean name is still being written then.
   const enter = useCallback(() => {
@@ -72,20 +71,20 @@ export function Composer({ room, me, people, intent, sent }: Props) {
     else send()
   }, [send])
   useLayoutEffect(() => {
-    fill(kept(draft) ?? '')
-    if (!isPhone) ref.current?.focus()
+    fill(ui.drafts.get(me, room.id))
+    if (!isPhone) ui.offerFocus(ref.current)
     return ref.current && !isPhone ? new EnterKey(enter).attach(ref.current) : undefined
   }, [enter])
 
   const now = intent.value
   useLayoutEffect(() => {
     if (!now) return
-    if (now.kind === 'edit') fill(textOf(now.message))
+    if (now.kind === 'edit') fill(textOf(now.message, t))
     ref.current?.focus()
   }, [now])
 
   const cancel = () => {
-    if (intent.value?.kind === 'edit') fill(kept(draft) ?? '')
+    if (intent.value?.kind === 'edit') fill(ui.drafts.get(me, room.id))
     intent.value = null
     ref.current?.focus()
   }
@@ -98,7 +97,7 @@ export function Composer({ room, me, people, intent, sent }: Props) {
   const input = () => {
     fit()
     const text = ref.current?.value ?? ''
-    if (intent.value?.kind !== 'edit') keep(draft, text || null)
+    if (intent.value?.kind !== 'edit') ui.drafts.set(me, room.id, text)
     if (text) room.startTyping()
     const word = mentionStart()?.[1]?.toLowerCase()
     chosen.value = 0
@@ -154,7 +153,7 @@ export function Composer({ room, me, people, intent, sent }: Props) {
       {now && (
         <div class="intent">
           <Icon name={now.kind} />
-          <p><b>{now.kind === 'edit' ? t.editing : t.replyingTo(now.message.from.name)}</b><span>{textOf(now.message)}</span></p>
+          <p><b>{now.kind === 'edit' ? t.editing : t.replyingTo(now.message.from.name)}</b><span>{textOf(now.message, t)}</span></p>
           <IconButton icon="close" label={t.cancel} onClick={cancel} />
         </div>
       )}
@@ -168,7 +167,7 @@ export function Composer({ room, me, people, intent, sent }: Props) {
       >
         <IconButton
           icon="smile" label={t.emoji}
-          onClick={event => { showEmoji(event.currentTarget as Element, t.emoji, emoji => { insert(emoji, ref.current?.selectionStart ?? 0) }) }}
+          onClick={event => { showEmoji(ui.overlay, event.currentTarget as Element, t.emoji, emoji => { insert(emoji, ref.current?.selectionStart ?? 0) }) }}
         />
         <textarea
           ref={ref} rows={1} dir="auto" aria-label={t.writeTo(room.name)} placeholder={t.write} onInput={input}

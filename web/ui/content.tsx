@@ -1,11 +1,10 @@
 // What a message says, as text and as it is shown.
 import type { Message } from '@madang/chat'
 import type { ComponentChildren } from 'preact'
-import { texts } from './texts'
+import type { Texts } from './texts'
 
 // textOf returns the text of a message, also of one with a type of another app.
-export function textOf(message: Message): string {
-  const t = texts.value
+export function textOf(message: Message, t: Texts): string {
   if (message.deleted) return t.deletedMessage
   const data: unknown = message.data
   if (typeof data === 'string') return data

@@ -2,10 +2,9 @@
 import type { Message } from '@madang/chat'
 import type { Signal } from '@preact/signals'
 import { Component, createRef, type ComponentChildren } from 'preact'
+import { focusedNear } from './focus'
 import { IconButton } from './icons'
 import { Row, type Actions } from './message'
-import { attempt } from './overlay'
-import { texts } from './texts'
 import { isSameDay, isSameMinute } from './time'
 
 const maxRows = 300
@@ -40,8 +39,14 @@ export class Feed extends Component<Props, State> {
   private newestShown = 0 // highest seq that has been in the page
   private atStart = true // the feed was just opened
   private hadNewer = false // at the last update the loaded part ended before the newest message
+  private isOnScreen = false // a host page can hide the feed, or scroll it away
+  private readonly screenWatcher = new IntersectionObserver(changes => {
+    this.isOnScreen = changes.at(-1)?.isIntersecting ?? false
+    this.markRead()
+  })
 
   override componentDidMount(): void {
+    if (this.scroller.current) this.screenWatcher.observe(this.scroller.current)
     document.addEventListener('visibilitychange', this.markRead)
     window.addEventListener('focus', this.markRead)
     this.hadNewer = this.props.actions.room.hasNewer
@@ -49,6 +54,7 @@ export class Feed extends Component<Props, State> {
   }
 
   override componentWillUnmount(): void {
+    this.screenWatcher.disconnect()
     document.removeEventListener('visibilitychange', this.markRead)
     window.removeEventListener('focus', this.markRead)
     clearTimeout(this.reading)
@@ -98,21 +104,29 @@ export class Feed extends Component<Props, State> {
       const end = messages[index + step]
       this.setState({ last: end?.key ?? null, marked: wanted.seq }, () => {
         const row = this.rows().find(r => r.dataset.seq === String(wanted.seq))
-        row?.scrollIntoView({ block: 'center' })
-        row?.focus({ preventScroll: true })
+        if (row) this.scrollTo(row, 0.5)
+        actions.ui.offerFocus(row)
       })
     } else if (this.atStart && messages.length) {
       this.atStart = false
       const first = line > 0 && this.scroller.current?.querySelector('.new-line')
-      if (first && first.getBoundingClientRect().top < (this.scroller.current?.getBoundingClientRect().top ?? 0)) first.scrollIntoView()
+      if (first && first.getBoundingClientRect().top < (this.scroller.current?.getBoundingClientRect().top ?? 0)) this.scrollTo(first, 0)
     }
+  }
+
+  // scrollTo moves an element to the top (0) or the middle (0.5) of the feed. scrollIntoView would also scroll a host page.
+  private scrollTo(element: Element, position: number): void {
+    const box = this.scroller.current
+    if (!box) return
+    const { top, height } = element.getBoundingClientRect()
+    box.scrollTop += top - box.getBoundingClientRect().top - Math.max(0, box.clientHeight - height) * position
   }
 
   // toNewest shows the newest messages, also those that came while older ones were read.
   readonly toNewest = (): void => {
     const { room } = this.props.actions
     const show = () => { this.setState({ last: null, marked: null }, () => { this.scroller.current?.scrollTo({ top: 0 }) }) }
-    if (room.hasNewer) void attempt(() => room.open().then(show))
+    if (room.hasNewer) void this.props.actions.ui.overlay.attempt(() => room.open().then(show))
     else show()
   }
 
@@ -142,7 +156,7 @@ export class Feed extends Component<Props, State> {
   private load(work: () => Promise<void>): void {
     if (this.loading) return
     this.loading = true
-    void attempt(work).then(() => {
+    void this.props.actions.ui.overlay.attempt(work).then(() => {
       this.loading = false
       if (this.scroller.current) this.forceUpdate()
     })
@@ -154,7 +168,7 @@ export class Feed extends Component<Props, State> {
     this.reading = window.setTimeout(() => {
       const { room } = this.props.actions
       const bottom = this.scroller.current?.getBoundingClientRect().bottom ?? 0
-      if (!room.role || document.hidden || !document.hasFocus()) return
+      if (!room.role || !this.isOnScreen || document.hidden || !document.hasFocus()) return
       const row = this.rows().findLast(r => r.dataset.seq && r.getBoundingClientRect().bottom <= bottom + nearEnd)
       const seq = Number(row?.dataset.seq ?? 0)
       if (seq > room.readUntil) room.markRead(seq)
@@ -177,7 +191,7 @@ export class Feed extends Component<Props, State> {
   }
 
   private readonly deactivate = (): void => {
-    if (!this.scroller.current?.contains(document.activeElement)) this.setState({ active: null })
+    if (!this.scroller.current?.contains(focusedNear(this.scroller.current))) this.setState({ active: null })
   }
 
   // Page Up and Page Down walk through the messages, as in any feed for screen readers.
@@ -185,13 +199,13 @@ export class Feed extends Component<Props, State> {
     const by = { PageUp: -1, PageDown: 1 }[event.key]
     if (!by) return
     const rows = this.rows()
-    const now = rows.findIndex(row => row.contains(document.activeElement))
+    const now = rows.findIndex(row => row.contains(focusedNear(this.scroller.current)))
     event.preventDefault()
     rows[now < 0 ? rows.length - 1 : Math.min(rows.length - 1, Math.max(0, now + by))]?.focus()
   }
 
   override render({ actions, messages, language, line }: Props, { active, marked }: State): ComponentChildren {
-    const t = texts.value
+    const t = actions.ui.texts.value
     const { start, end } = this.part()
     const shown = messages.slice(start, end)
     this.newestShown = Math.max(this.newestShown, shown.findLast(m => m.seq !== undefined)?.seq ?? 0)

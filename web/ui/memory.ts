@@ -10,8 +10,25 @@ export function kept(key: string): string | null { return read('localStorage', k
 export function keepInTab(key: string, value: string | null): void { write('sessionStorage', key, value) }
 export function keptInTab(key: string): string | null { return read('sessionStorage', key) }
 
-// draftKey names the draft of a user for a room.
-export const draftKey = (user: string, room: string): string => `draft:${user}:${room}`
+// forget deletes the values for all tabs whose keys begin with start.
+export function forget(start: string): void {
+  for (const key of fallback.keys()) if (key.startsWith(`localStorage${start}`)) fallback.delete(key)
+  removeKeys(key => key.startsWith(prefix + start))
+}
+
+// forgetUnsent deletes what the library has stored for a user, under "madang:{url}:{namespace}:{user}:".
+export function forgetUnsent(url: string, user: string): void {
+  const node = `madang:${url}:`
+  removeKeys(key => key.startsWith(node) && key.startsWith(`:${user}:`, key.indexOf(':', node.length)))
+}
+
+function removeKeys(matches: (key: string) => boolean): void {
+  try {
+    for (const key of Object.keys(localStorage).filter(matches)) localStorage.removeItem(key)
+  } catch {
+    // A browser that refuses storage has stored nothing.
+  }
+}
 
 type Area = 'localStorage' | 'sessionStorage'
 

@@ -3,14 +3,15 @@ import type { Chat, Message, Room } from '@madang/chat'
 import { Component, type ComponentChildren } from 'preact'
 import { PersonAvatar } from './avatar'
 import { Content, isOnlyEmoji, languageOf, textOf } from './content'
+import { useOverlay, useTexts, type Ui } from './context'
 import { useEarlier } from './earlier'
 import { showEmoji } from './emoji'
 import { Icon, IconButton, type IconName } from './icons'
-import { ask, attempt, closePopup, showPopup } from './overlay'
-import { explain, texts } from './texts'
+import { explain } from './texts'
 import { dayOf, exactTime, timeOf } from './time'
 
 export interface Actions {
+  ui: Ui
   chat: Chat
   room: Room
   me: string
@@ -45,15 +46,15 @@ export class Row extends Component<RowProps> {
 
   override render(props: RowProps): ComponentChildren {
     const { message, actions, active } = props
-    const t = texts.value
+    const t = actions.ui.texts.value
     const own = message.from.id === actions.me
     const kind = ['row', own && 'row-own', props.continues && 'row-continues', props.marked && 'row-marked']
     return (
       <article
         class={kind.filter(Boolean).join(' ')} data-key={message.key} data-seq={message.seq} tabIndex={props.inTabOrder ? 0 : -1}
-        aria-label={t.messageFrom(message.from.name, timeOf(message.at))}
+        aria-label={t.messageFrom(message.from.name, timeOf(message.at, t))}
       >
-        {props.newDay && <h2 class="day">{dayOf(message.at)}</h2>}
+        {props.newDay && <h2 class="day">{dayOf(message.at, t)}</h2>}
         {props.firstNew && <div class="new-line">{t.newMessages}</div>}
         {!own && !props.continues && <PersonAvatar user={message.from} small />}
         {!own && !props.continues && <span class="writer">{message.from.name}</span>}
@@ -62,7 +63,7 @@ export class Row extends Component<RowProps> {
           {(props.timed || message.status !== 'sent') && (
             <span class="marks">
               {own && <Delivery message={message} />}
-              <span title={exactTime(message.at)}>{timeOf(message.at)}</span>
+              <span title={exactTime(message.at, t)}>{timeOf(message.at, t)}</span>
             </span>
           )}
           {active && message.seq !== undefined && !message.deleted && <Tools {...props} />}
@@ -75,8 +76,8 @@ export class Row extends Component<RowProps> {
 }
 
 function Bubble({ message, quoted, actions }: RowProps) {
-  const t = texts.value
-  const text = textOf(message)
+  const t = useTexts()
+  const text = textOf(message, t)
   const { replyTo } = message
   const big = !message.deleted && replyTo === undefined && isOnlyEmoji(text)
   return (
@@ -91,7 +92,8 @@ function Bubble({ message, quoted, actions }: RowProps) {
 }
 
 function Quote({ seq, quoted, actions }: { seq: number; quoted: Message | undefined; actions: Actions }) {
-  const { name, text } = useEarlier(actions.chat, actions.room.id, seq, quoted) ?? { name: texts.value.earlierMessage, text: '' }
+  const t = useTexts()
+  const { name, text } = useEarlier(actions.chat, actions.room.id, seq, quoted) ?? { name: t.earlierMessage, text: '' }
   return (
     <button type="button" class="quote" onClick={() => { actions.jump(seq) }}>
       <b>{name}</b>
@@ -102,7 +104,7 @@ function Quote({ seq, quoted, actions }: { seq: number; quoted: Message | undefi
 
 // Delivery shows how far a message of the reader has come.
 function Delivery({ message }: { message: Message }) {
-  const t = texts.value
+  const t = useTexts()
   const { status, readBy, deliveredTo } = message
   const [icon, label, kind]: [IconName, string, string] =
     status === 'waiting' ? ['clock', t.waiting, '']
@@ -114,11 +116,12 @@ function Delivery({ message }: { message: Message }) {
 }
 
 function Reactions({ message, actions }: { message: Message; actions: Actions }) {
+  const t = useTexts()
   return (
     <div class="reactions">
       {message.reactions.map(({ emoji, count, mine }) => (
         <button
-          type="button" key={emoji} class="reaction" aria-pressed={mine} aria-label={texts.value.reactions(emoji, count)}
+          type="button" key={emoji} class="reaction" aria-pressed={mine} aria-label={t.reactions(emoji, count)}
           disabled={actions.isGuest} onClick={() => { actions.room.react(message, emoji, !mine) }}
         >{emoji} <span>{count}</span></button>
       ))}
@@ -127,10 +130,10 @@ function Reactions({ message, actions }: { message: Message; actions: Actions })
 }
 
 function Refusal({ message, room }: { message: Message; room: Room }) {
-  const t = texts.value
+  const t = useTexts()
   return (
     <div class="refusal">
-      <span>{message.problem ? explain(message.problem) : t.refused}</span>
+      <span>{message.problem ? explain(message.problem, t) : t.refused}</span>
       <button type="button" class="link" onClick={() => { room.retry(message) }}>{t.retry}</button>
       <button type="button" class="link" onClick={() => { room.discard(message) }}>{t.discard}</button>
     </div>
@@ -139,35 +142,37 @@ function Refusal({ message, room }: { message: Message; room: Room }) {
 
 function Tools(props: RowProps) {
   const { message, actions } = props
-  const t = texts.value
+  const t = useTexts()
+  const overlay = useOverlay()
   const react = (emoji: string) => {
     actions.room.react(message, emoji, !message.reactions.some(r => r.emoji === emoji && r.mine))
   }
   return (
     <div class="tools" role="group" aria-label={t.actions}>
       {!actions.isGuest && <>
-        <IconButton icon="smile" label={t.react} onClick={event => { showEmoji(event.currentTarget as Element, t.react, react) }} />
+        <IconButton icon="smile" label={t.react} onClick={event => { showEmoji(overlay, event.currentTarget as Element, t.react, react) }} />
         <IconButton icon="reply" label={t.reply} onClick={() => { actions.reply(message) }} />
       </>}
-      <IconButton icon="more" label={t.more} onClick={event => { showPopup(event.currentTarget as Element, t.actions, () => <More {...props} />) }} />
+      <IconButton icon="more" label={t.more} onClick={event => { overlay.showPopup(event.currentTarget as Element, t.actions, () => <More {...props} />) }} />
     </div>
   )
 }
 
 function More({ message, actions, pinned }: RowProps) {
-  const t = texts.value
+  const t = useTexts()
   const own = message.from.id === actions.me
+  const { ask, attempt, closePopup } = useOverlay()
   const item = (icon: IconName, label: string, run: () => unknown) => (
     <button type="button" onClick={() => { closePopup(); void attempt(run) }}><Icon name={icon} />{label}</button>
   )
   const remove = async () => { if (await ask(t.deleteAsk, t.delete)) actions.room.delete(message) }
   return (
     <div class="menu">
-      {window.isSecureContext && item('copy', t.copy, () => navigator.clipboard.writeText(textOf(message)))}
+      {window.isSecureContext && item('copy', t.copy, () => navigator.clipboard.writeText(textOf(message, t)))}
       {own && message.type === 'text' && item('edit', t.edit, () => { actions.edit(message) })}
       {actions.canModerate && item('pin', pinned ? t.unpin : t.pin, () => { actions.pin(message, !pinned) })}
       {(own || actions.canModerate) && item('trash', t.delete, remove)}
-      <p class="hint">{exactTime(message.at)}</p>
+      <p class="hint">{exactTime(message.at, t)}</p>
     </div>
   )
 }

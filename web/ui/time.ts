@@ -1,16 +1,16 @@
 // Times and days as the reader's language writes them.
-import { texts } from './texts'
+import type { Texts } from './texts'
 
 const formats = new Map<string, Intl.DateTimeFormat>()
 
-function format(kind: string, options: Intl.DateTimeFormatOptions): Intl.DateTimeFormat {
-  const key = texts.value.code + kind
+function format(t: Texts, kind: string, options: Intl.DateTimeFormatOptions): Intl.DateTimeFormat {
+  const key = t.code + kind
   let found = formats.get(key)
-  if (!found) formats.set(key, found = new Intl.DateTimeFormat(texts.value.code, options))
+  if (!found) formats.set(key, found = new Intl.DateTimeFormat(t.code, options))
   return found
 }
 
-export const timeOf = (at: number): string => format('time', { hour: 'numeric', minute: '2-digit' }).format(at)
+export const timeOf = (at: number, t: Texts): string => format(t, 'time', { hour: 'numeric', minute: '2-digit' }).format(at)
 export const isSameMinute = (a: number, b: number): boolean => Math.floor(a / 60_000) === Math.floor(b / 60_000)
 
 // A feed asks for hundreds of neighbours, nearly always of the same day, so the last day is kept.
@@ -26,17 +26,17 @@ export function isSameDay(a: number, b: number): boolean {
   return b >= dayStart && b < dayEnd
 }
 
-export function dayOf(at: number): string {
+export function dayOf(at: number, t: Texts): string {
   const sameYear = new Date(at).getFullYear() === new Date().getFullYear()
   return sameYear
-    ? format('day', { weekday: 'long', month: 'long', day: 'numeric' }).format(at)
-    : format('year', { year: 'numeric', month: 'long', day: 'numeric' }).format(at)
+    ? format(t, 'day', { weekday: 'long', month: 'long', day: 'numeric' }).format(at)
+    : format(t, 'year', { year: 'numeric', month: 'long', day: 'numeric' }).format(at)
 }
 
 // shortTime is for lists: the time of today, the day of other messages.
-export function shortTime(at: number): string {
-  if (isSameDay(at, Date.now())) return timeOf(at)
-  return format('short', { month: 'short', day: 'numeric' }).format(at)
+export function shortTime(at: number, t: Texts): string {
+  if (isSameDay(at, Date.now())) return timeOf(at, t)
+  return format(t, 'short', { month: 'short', day: 'numeric' }).format(at)
 }
 
-export const exactTime = (at: number): string => format('exact', { dateStyle: 'long', timeStyle: 'medium' }).format(at)
+export const exactTime = (at: number, t: Texts): string => format(t, 'exact', { dateStyle: 'long', timeStyle: 'medium' }).format(at)

@@ -1,9 +1,8 @@
 // The texts of the page, joined with those of the shared parts.
-import { computed } from '@preact/signals'
-import { texts as shared } from '../../ui/texts'
-import { en } from './en'
+import type { Texts as SharedTexts } from '../../ui/texts'
+import { en, type Texts as PageTexts } from './en'
 import { ko } from './ko'
 
-export { explain, setLanguage } from '../../ui/texts'
+export type Texts = SharedTexts & PageTexts
 
-export const texts = computed(() => ({ ...shared.value, ...shared.value.code === 'ko' ? ko : en }))
+export const withPageTexts = (shared: SharedTexts): Texts => ({ ...shared, ...shared.code === 'ko' ? ko : en })

@@ -1,20 +1,13 @@
-// The texts of the shared parts in the language of the reader.
-import { computed, signal } from '@preact/signals'
-import { keep, kept } from '../memory'
+// The texts of the shared parts.
 import { en, type Texts } from './en'
 import { ko } from './ko'
 
-const language = signal(kept('language') ?? (navigator.language.startsWith('ko') ? 'ko' : 'en'))
+export type { Texts }
 
-export const texts = computed<Texts>(() => language.value === 'ko' ? ko : en)
-
-export function setLanguage(code: string): void {
-  keep('language', code)
-  language.value = code
-}
+export const textsFor = (language: string): Texts => /^ko\b/i.test(language) ? ko : en
 
 // explain returns the reason of a failure for the reader. The broker's own text is English and names details.
-export function explain(err: unknown): string {
+export function explain(err: unknown, t: Texts): string {
   const { code, title, message } = err as { code?: string; title?: string; message?: string }
-  return texts.value.problem[!code || code === 'offline' ? 'no_answer' : code] ?? title ?? message ?? String(err)
+  return t.problem[!code || code === 'offline' ? 'no_answer' : code] ?? title ?? message ?? String(err)
 }

@@ -1,0 +1,34 @@
+// The state of one chat app. The page has one instance, and so has each <madang-chat>.
+import { computed, type ReadonlySignal } from '@preact/signals'
+import { createContext } from 'preact'
+import { useContext } from 'preact/hooks'
+import { Ui, type Place } from '../ui/context'
+import { Notifier } from './notify'
+import type { Route } from './route'
+import { Session } from './session'
+import { withPageTexts, type Texts } from './texts'
+
+export class AppState {
+  readonly ui: Ui
+  readonly session: Session
+  readonly notifier: Notifier
+  readonly texts: ReadonlySignal<Texts>
+
+  // The app's shortcuts listen to keys, which is the window or the shadow root.
+  constructor(place: Place, readonly route: Route, readonly keys: EventTarget) {
+    this.ui = new Ui(place)
+    this.session = new Session(this.ui, route)
+    this.notifier = new Notifier(route)
+    this.texts = computed(() => withPageTexts(this.ui.texts.value))
+  }
+}
+
+export const AppContext = createContext<AppState | null>(null)
+
+export function useApp(): AppState {
+  const app = useContext(AppContext)
+  if (!app) throw new Error('This component must be inside an App.')
+  return app
+}
+
+export const useTexts = (): Texts => useApp().texts.value

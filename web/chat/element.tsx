@@ -1,0 +1,108 @@
+// <madang-chat>: the chat app inside a page of any framework. docs/browser.md describes its attributes.
+import type { Login } from '@madang/chat'
+import { render } from 'preact'
+import { preferredLanguage } from '../ui/context'
+import base from '../ui/styles/base.css?inline'
+import { App } from './app'
+import { AppState } from './context'
+import { Route } from './route'
+import type { LoginSource } from './session'
+import box from './styles/element.css?inline'
+import styles from './styles/index.css?inline'
+import { identityOf } from './token'
+import type { Unread } from './unread'
+
+const scriptNode = import.meta.url.replace(/\/lib\/[^/]*$/, '')
+
+// A content policy blocks style elements, but not a constructed sheet.
+const sheet = new CSSStyleSheet()
+sheet.replaceSync(box + base + styles)
+
+export class MadangChatElement extends HTMLElement {
+  static readonly observedAttributes = ['url', 'room', 'token', 'lang']
+
+  readonly #root = this.attachShadow({ mode: 'open' })
+  #app: AppState | undefined
+  #listeners: AbortController | undefined
+  #login: LoginSource | undefined
+  #identity: LoginSource | string | undefined // the source of the running session; '' for the login form
+  #usedToken: string | null = null
+  #language: string | undefined               // the attribute lang as it was last applied
+  #isInUse = false                            // the last click or focus was in this element
+
+  constructor() {
+    super()
+    this.#root.adoptedStyleSheets = [sheet]
+    this.#login = this.login // a value that was set before this script loaded hides the accessor
+    Reflect.deleteProperty(this, 'login')
+  }
+
+  get login(): LoginSource | undefined { return this.#login }
+  set login(source: LoginSource | null | undefined) {
+    this.#login = source ?? undefined
+    this.#planUpdate()
+  }
+
+  // logOut closes the connection, and deletes the user's drafts and unsent messages from the browser.
+  async logOut(): Promise<void> { await this.#app?.session.leave() }
+
+  connectedCallback(): void { this.#planUpdate() }
+  disconnectedCallback(): void { this.#planUpdate() }
+  attributeChangedCallback(): void { this.#planUpdate() }
+
+  // Changes are applied together, so an element that is only moved keeps its connection.
+  #planUpdate(): void { queueMicrotask(() => { this.#update() }) }
+
+  #update(): void {
+    const url = new URL(this.getAttribute('url') || scriptNode, document.baseURI).href.replace(/\/$/, '')
+    if (!this.isConnected || this.#app?.ui.place.url !== url) this.#stop()
+    if (!this.isConnected) return
+    const app = this.#app ??= this.#start(url)
+    app.route.onlyRoom.value = this.getAttribute('room') ?? ''
+    if (this.#language !== this.lang) app.ui.language.value = this.lang || preferredLanguage()
+    this.#language = this.lang
+    this.#updateSession(app)
+    render(<App app={app} onUnread={this.#reportUnread} />, this.#root)
+  }
+
+  #start(url: string): AppState {
+    this.#listeners = new AbortController()
+    const options = { capture: true, passive: true, signal: this.#listeners.signal }
+    const note = (event: Event) => { this.#isInUse = event.composedPath().includes(this) }
+    document.addEventListener('pointerdown', note, options)
+    document.addEventListener('focusin', note, options)
+    return new AppState({ url, scope: `${url}:`, mayFocus: () => this.#isInUse }, new Route(`${url}/chat/`), this.#root)
+  }
+
+  #stop(): void {
+    if (!this.#app) return
+    render(null, this.#root)
+    this.#listeners?.abort()
+    this.#app.session.close()
+    this.#app = this.#identity = this.#language = undefined
+    this.#isInUse = false
+  }
+
+  // A newer token of the same user keeps the session; the library asks for it before the old one ends.
+  #updateSession({ session, route }: AppState): void {
+    const token = this.getAttribute('token')
+    const identity = this.#login ?? (token === null ? '' : identityOf(token))
+    const canRevive = token !== null && token !== this.#usedToken && !session.isAlive
+    this.#usedToken = token
+    if (identity === this.#identity && !canRevive) return
+    if (this.#identity !== undefined && identity !== this.#identity) route.go('')
+    this.#identity = identity
+    if (this.#login) session.host(this.#login)
+    else if (token === null) session.resume()
+    else session.host(token ? this.#tokenLogin : null)
+  }
+
+  // The broker names the user. With an expiry of 0 the library asks for the current token at each connection.
+  readonly #tokenLogin = (): Promise<Login> => Promise.resolve({ user: '', token: this.#usedToken ?? '', expires_at: 0 })
+
+  readonly #reportUnread = (detail: Unread): void => {
+    this.dispatchEvent(new CustomEvent('madang-unread', { detail, bubbles: true, composed: true }))
+  }
+}
+
+if (!customElements.get('madang-chat')) customElements.define('madang-chat', MadangChatElement)

@@ -1,0 +1,23 @@
+// The keys that work anywhere in the app.
+import type { Chat } from '@madang/chat'
+import type { AppState } from './context'
+
+function isTypingOutsideField({ key, target, ctrlKey, metaKey, altKey }: KeyboardEvent): boolean {
+  return key.length === 1 && key !== ' ' && !ctrlKey && !metaKey && !altKey
+    && !(target as Element).closest('input, textarea, select, .popup, dialog')
+}
+
+// listenToKeys sends typed letters to the composer, and changes the room at Alt with an arrow. It returns a function that stops.
+export function listenToKeys({ keys, route, ui }: AppState, chat: Chat): () => void {
+  const press = (event: Event) => {
+    if (!(event instanceof KeyboardEvent)) return // autofill sends a keydown without a key
+    if (isTypingOutsideField(event)) ui.overlay.frame.current?.querySelector<HTMLElement>('.compose textarea')?.focus()
+    const by = { ArrowUp: -1, ArrowDown: 1 }[event.key]
+    if (!by || !event.altKey || !chat.rooms.length || route.onlyRoom.value) return
+    event.preventDefault()
+    const index = chat.rooms.findIndex(room => room.id === route.openRoom.value)
+    route.go(chat.rooms[(index + by + chat.rooms.length) % chat.rooms.length]?.id ?? '')
+  }
+  keys.addEventListener('keydown', press)
+  return () => { keys.removeEventListener('keydown', press) }
+}

@@ -1,0 +1,113 @@
+// The login that the form has made. All tabs of a browser share it, except on a node for development.
+// Its renewal secret rotates, and the use of an outdated one ends the login. So a tab looks for a newer copy before it renews,
+// and passes on what it gets.
+import { renew, type Login } from '@madang/chat'
+import type { Place } from '../ui/context'
+import { keep, keepInTab, kept, keptInTab } from '../ui/memory'
+
+// TabLogin has the same id in all its copies.
+export interface TabLogin extends Login { id?: string }
+
+// A note to other tabs has a copy of a login, or one of the two other fields.
+type Note = Partial<TabLogin> & { started?: TabLogin; ended?: string }
+
+interface OtherTabs { loggedIn(login: TabLogin): void; loggedOut(): void }
+
+const answerTime = 250 // ms
+
+// parse returns null for a guest, and undefined if the text is no login.
+function parse(text: string | null): TabLogin | null | undefined {
+  try {
+    const login = JSON.parse(text ?? '') as Partial<TabLogin> | null
+    return login === null || typeof login.token === 'string' ? login as TabLogin | null : undefined
+  } catch {
+    return undefined
+  }
+}
+
+export class SharedLogin {
+  current: TabLogin | null = null
+  private isInTab = false
+  private channel: BroadcastChannel | undefined
+  private readonly key: string
+
+  constructor(private readonly place: Place, private readonly others: OtherTabs) {
+    this.key = `${place.scope}login`
+    this.channel = new BroadcastChannel(`madang-chat:${this.key}`)
+    this.channel.onmessage = ({ data }: MessageEvent<Note>) => { this.receive(data) }
+  }
+
+  // stored returns the login of this tab or else of the browser: null for a guest, undefined if there is none.
+  stored(): TabLogin | null | undefined { return parse(keptInTab(this.key) ?? kept(this.key)) }
+
+  // begin stores a login, or null for a guest. A login without an id is new, and other tabs are notified of it.
+  begin(login: TabLogin | null, isInTab: boolean): void {
+    this.current = login && { id: crypto.getRandomValues(new Uint32Array(2)).join(), ...login }
+    this.isInTab = isInTab || !login
+    keepInTab(this.key, null)
+    this.store()
+    if (!this.isInTab && !login?.id) this.channel?.postMessage({ started: this.current })
+  }
+
+  // drop deletes the stored login, unless another tab has replaced it.
+  drop(): void {
+    if (this.isCurrent(parse(kept(this.key)))) keep(this.key, null)
+    keepInTab(this.key, null)
+    this.current = null
+  }
+
+  announceLogout(): void {
+    if (this.current) this.channel?.postMessage({ ended: this.current.id })
+  }
+
+  // fresh returns a login whose token is valid for a minute more. last is the one that the library wants to replace.
+  async fresh(last?: Login): Promise<Login | null> {
+    const old = this.current
+    if (!old || (!last && !isEnding(old))) return old
+    this.announce()
+    await new Promise(resolve => setTimeout(resolve, answerTime))
+    this.adopt(parse(kept(this.key)))
+    const now = this.current
+    if (!now || !this.isCurrent(old)) return null // the user has logged out meanwhile
+    if (now.token !== (last ?? old).token && !isEnding(now)) return now
+    const next = await renew(this.place.url, now, { rotate: true })
+    if (this.isCurrent(old)) {
+      this.current = next
+      this.store()
+      this.announce()
+    }
+    return next
+  }
+
+  close(): void {
+    this.channel?.close()
+    this.channel = undefined
+  }
+
+  private receive(note: Note): void {
+    if (note.started) this.others.loggedIn(note.started)
+    if (!this.current?.id) return
+    if (note.ended === this.current.id) this.others.loggedOut()
+    else if (this.isCurrent(note) && note.expires_at < this.current.expires_at) this.announce()
+    else this.adopt(note)
+  }
+
+  private adopt(copy: Note | null | undefined): void {
+    if (!this.current || !this.isCurrent(copy) || copy.expires_at <= this.current.expires_at) return
+    this.current = copy
+    if (this.isInTab) this.store() // a shared login is stored by the tab that has renewed it
+  }
+
+  private isCurrent(copy: Note | null | undefined): copy is TabLogin { return this.current !== null && this.current.id === copy?.id }
+
+  private announce(): void {
+    if (this.current) this.channel?.postMessage(this.current)
+  }
+
+  private store(): void {
+    const write = this.isInTab ? keepInTab : keep
+    write(this.key, JSON.stringify(this.current))
+  }
+}
+
+const isEnding = (login: Login) => login.expires_at < Date.now() + 60_000

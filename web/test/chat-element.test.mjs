@@ -1,0 +1,157 @@
+// <madang-chat> in a page of another origin that has a strict content policy.
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { readFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import { after, afterEach, before, test } from 'node:test'
+import { logIn } from '@madang/chat'
+import { launch } from './browser.mjs'
+import { fillRoom, numbered } from './chats.mjs'
+import { start } from './madang.mjs'
+import { bubble, elsewhere, say } from './people.mjs'
+import { until } from './until.mjs'
+
+const guide = await readFile(new URL('../../docs/browser.md', import.meta.url), 'utf8')
+const twoLines = /```html\n(<script[^\n]*element\.js.*?)```/s.exec(guide)[1]
+const policy = /```text\nContent-Security-Policy: (.*)\n/.exec(guide)[1]
+const faults = []
+
+let node, browser, site, body
+const withNode = (text) => text.replaceAll('127.0.0.1:8080', new URL(node.url).host)
+
+before(async () => {
+  [node, browser] = await Promise.all([start({ set: ['limits.messages_per_second=0'] }), launch()])
+  site = createServer((_, answer) => {
+    answer.setHeader('Content-Type', 'text/html; charset=utf-8')
+    answer.setHeader('Content-Security-Policy', `default-src 'none'; require-trusted-types-for 'script'; ${withNode(policy)}`)
+    answer.end(`<!doctype html><html lang="de"><title>Host</title><input id="own"><p id="plain">host</p>${body}`)
+  }).listen(0, '127.0.0.1')
+  await once(site, 'listening')
+})
+afterEach(() => Promise.all(browser.contexts().map((context) => context.close())))
+after(async () => {
+  await browser?.close()
+  site?.close()
+  await node?.stop()
+  assert.deepEqual(faults, [])
+})
+
+// host opens a page with the guide's script tag and the given elements. page.sockets has its open connections.
+async function host(elements) {
+  body = withNode(elements === undefined ? twoLines : twoLines.split('\n')[0] + elements)
+  const page = await (await browser.newContext({ viewport: { width: 1100, height: 760 }, locale: 'en' })).newPage()
+  page.setDefaultTimeout(30_000)
+  page.sockets = new Set()
+  page.on('websocket', (socket) => page.sockets.add(socket.on('close', () => page.sockets.delete(socket))))
+  page.on('pageerror', (error) => faults.push(String(error)))
+  page.on('console', (message) => { if (/Content Security Policy|Trusted/.test(message.text())) faults.push(message.text()) })
+  await page.goto(`http://127.0.0.1:${site.address().port}/#own-hash`)
+  return page
+}
+
+const tokenOf = async (user) => (await logIn(node.url, user, 'x')).token
+const setAttribute = (element, name, value) => element.evaluate((e, pair) => e.setAttribute(...pair), [name, value])
+const setStyle = (element, css) => element.evaluate((e, text) => { e.style.cssText = text }, css)
+
+async function assertInside(inner, outer) {
+  const [a, b] = [await inner.boundingBox(), await outer.boundingBox()]
+  assert.ok(a.x >= b.x && a.y >= b.y && a.x + a.width <= b.x + b.width && a.y + a.height <= b.y + b.height, JSON.stringify([a, b]))
+}
+
+test('two lines give the whole chat, and leave the host page alone', async (t) => {
+  const page = await host()
+  const chat = page.locator('madang-chat')
+  await chat.getByRole('textbox').waitFor()
+  assert.equal(await page.evaluate(() => document.activeElement.tagName), 'BODY', 'the form takes no focus')
+  await chat.getByRole('textbox').fill('Ann')
+  await page.keyboard.press('Enter')
+  await chat.locator('textarea:focus').waitFor()
+  await say(page, 'hello')
+
+  await page.evaluate(() => document.addEventListener('madang-unread', ({ detail }) => { window.counts = detail }))
+  ;(await elsewhere(t, node.url, 'bob')).direct('ann').send('psst')
+  await page.waitForFunction(() => window.counts?.unread === 1)
+  assert.deepEqual(await page.evaluate(() => window.counts), { unread: 1, rooms: { 'dm~ann~bob': 1 } })
+  assert.equal(await page.title(), 'Host')
+  await chat.locator('.room-row', { hasText: 'psst' }).click()
+  await page.waitForFunction(() => window.counts.unread === 0)
+
+  await page.locator('#plain').click()
+  await page.keyboard.type('abc')
+  assert.equal(await chat.locator('textarea').inputValue(), '')
+  await bubble(page, 'psst').click()
+  await page.keyboard.type('xyz')
+  assert.equal(await chat.locator('textarea').inputValue(), 'xyz')
+  const hostState = () => [window.location.hash, document.documentElement.lang, document.styleSheets.length + document.adoptedStyleSheets.length]
+  assert.deepEqual(await page.evaluate(hostState), ['#own-hash', 'de', 0])
+
+  await chat.getByRole('button', { name: 'New room' }).click()
+  await assertInside(chat.locator('dialog'), chat)
+  await page.locator('#own').click() // a dialog does not block the host
+  await chat.getByLabel('Name of the room').press('Escape')
+  await chat.locator('[aria-label="New room"]:focus').waitFor()
+
+  await setStyle(chat, 'width: 300px; height: 260px; margin-left: 200px; --madang-own: rgb(1, 2, 3)')
+  await chat.locator('.rooms').waitFor({ state: 'hidden' })
+  await say(page, 'narrow')
+  assert.equal(await chat.locator('.row-own .bubble').evaluate((e) => window.getComputedStyle(e).backgroundColor), 'rgb(1, 2, 3)')
+  await chat.getByRole('button', { name: 'Emoji' }).click()
+  await assertInside(chat.locator('.popup'), chat)
+})
+
+test('two elements have their own user, room, language and connection', async () => {
+  const page = await host(`<madang-chat id="a" room="lobby" token="${await tokenOf('cat')}"></madang-chat>
+    <madang-chat id="b" room="lobby" lang="ko" token=""></madang-chat>`)
+  const [a, b] = [page.locator('#a'), page.locator('#b')]
+  await b.evaluate((element, login) => { element.login = async () => login }, await logIn(node.url, 'dan', 'x'))
+  await say(a, 'from cat')
+  await b.locator('.row:not(.row-own)', { hasText: 'from cat' }).waitFor()
+  await b.getByPlaceholder('메시지 입력').waitFor()
+  await a.getByPlaceholder('Write a message').waitFor()
+  assert.equal(await page.locator('.rooms').count(), 0)
+
+  const sockets = [...page.sockets]
+  await setAttribute(a, 'room', 'dm~cat~dan')
+  await a.evaluate((element) => document.body.append(element))
+  await say(a, 'in private')
+  assert.deepEqual([...page.sockets], sockets, 'a new room and a move keep the connection')
+  assert.equal(await bubble(b, 'in private').count(), 0)
+
+  await setAttribute(a, 'token', await tokenOf('dan'))
+  await a.locator('.row:not(.row-own)', { hasText: 'in private' }).waitFor()
+  await a.evaluate((element) => element.remove())
+  await until(() => page.sockets.size === 1)
+  await b.locator('textarea').fill('a draft')
+  await b.evaluate((element) => element.logOut())
+  await until(() => page.sockets.size === 0)
+  assert.deepEqual(await page.evaluate(() => Object.keys(window.localStorage)), [])
+})
+
+test('a refused login shows no form, and a new token continues', async () => {
+  const page = await host('<madang-chat room="lobby" token=""></madang-chat>')
+  await page.evaluate(() => {
+    document.querySelector('madang-chat').login = () => Promise.resolve({ token: 7 })
+  })
+  await page.getByText('Your login has ended.').waitFor()
+  assert.equal(await page.locator('madang-chat input').count(), 0)
+  await page.locator('madang-chat').evaluate((element, token) => {
+    element.login = null
+    element.setAttribute('token', token)
+  }, await tokenOf('eve'))
+  await say(page, 'back')
+})
+
+test('an element below the screen neither scrolls the host nor marks messages as read', async (t) => {
+  const room = await (await elsewhere(t, node.url, 'gus')).create('news', { kind: 'private' })
+  await room.invite('fay')
+  await fillRoom(node, 'gus', 'news', numbered(3))
+  const page = await host(`${'<br>'.repeat(100)}<madang-chat room="news" token=""></madang-chat>`)
+  await page.clock.install()
+  await page.evaluate(() => document.addEventListener('madang-unread', ({ detail }) => { window.unread = detail.unread }))
+  await setAttribute(page.locator('madang-chat'), 'token', await tokenOf('fay'))
+  await bubble(page, 'number 3').waitFor()
+  await page.clock.runFor(2000)
+  assert.deepEqual(await page.evaluate(() => [window.scrollY, window.unread]), [0, 3])
+  await bubble(page, 'number 3').scrollIntoViewIfNeeded()
+  await until(() => page.evaluate(() => window.unread === 0))
+})

@@ -1,0 +1,49 @@
+// The state that the shared parts need. A page can have several instances, so no part keeps state in a module.
+import { computed, signal } from '@preact/signals'
+import { createContext } from 'preact'
+import { useContext } from 'preact/hooks'
+import { Drafts } from './drafts'
+import { keep, kept } from './memory'
+import { Overlay } from './overlay'
+import { textsFor, type Texts } from './texts'
+
+export interface Place {
+  url: string             // address of the node, without a slash at its end
+  scope: string           // prefix of stored keys; it separates the nodes that one origin uses
+  mayFocus: () => boolean // false while the user works in another part of the page
+}
+
+export const preferredLanguage = (): string => kept('language') ?? navigator.language
+
+export class Ui {
+  readonly language = signal(preferredLanguage())
+  readonly texts = computed(() => textsFor(this.language.value))
+  readonly overlay = new Overlay(this.texts)
+  readonly drafts: Drafts
+
+  constructor(readonly place: Place) {
+    this.drafts = new Drafts(place.scope)
+  }
+
+  // chooseLanguage sets the language and keeps it for later visits.
+  chooseLanguage(code: string): void {
+    keep('language', code)
+    this.language.value = code
+  }
+
+  // offerFocus focuses an element that has just appeared, unless the user works elsewhere.
+  offerFocus(element: HTMLElement | null | undefined): void {
+    if (this.place.mayFocus()) element?.focus({ preventScroll: true })
+  }
+}
+
+export const UiContext = createContext<Ui | null>(null)
+
+export function useUi(): Ui {
+  const ui = useContext(UiContext)
+  if (!ui) throw new Error('This component must be inside a Frame.')
+  return ui
+}
+
+export const useTexts = (): Texts => useUi().texts.value
+export const useOverlay = (): Overlay => useUi().overlay

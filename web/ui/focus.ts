@@ -1,0 +1,4 @@
+// focusedNear returns the focused element in the tree of a node. document.activeElement does not look into a shadow tree.
+export function focusedNear(node: Node | null): Element | null {
+  return (node?.getRootNode() as Partial<DocumentOrShadowRoot> | undefined)?.activeElement ?? null
+}

@@ -1,0 +1,66 @@
+// A small menu beside the button that has opened it. It stays inside the frame.
+import { useLayoutEffect, useRef } from 'preact/hooks'
+import { useOverlay } from './context'
+import { focusedNear } from './focus'
+import type { Popup } from './overlay'
+
+const margin = 8 // pixels to the edge of the frame
+const gap = 4    // pixels to the button
+
+// walk moves the focus between the buttons of a menu with the arrow keys. Rows of a grid lie at different heights.
+function walk(event: KeyboardEvent): void {
+  const menu = event.currentTarget as HTMLElement
+  const all = [...menu.querySelectorAll<HTMLElement>('button, input, select')]
+  const now = all.indexOf(event.target as HTMLElement)
+  if (event.target instanceof HTMLInputElement && event.key !== 'ArrowDown') return
+  const x = all[now]?.offsetLeft ?? 0
+  const y = all[now]?.offsetTop ?? 0
+  const next = {
+    ArrowRight: () => all[now + 1],
+    ArrowLeft: () => all[now - 1],
+    ArrowDown: () => all.find((e, i) => i > now && e.offsetTop > y && e.offsetLeft >= x) ?? all[now + 1],
+    ArrowUp: () => all.findLast((e, i) => i < now && e.offsetTop < y && e.offsetLeft <= x) ?? all[now - 1],
+  }[event.key]
+  if (!next) return
+  event.preventDefault()
+  next()?.focus()
+}
+
+function place(box: HTMLElement, anchor: DOMRect, frame: DOMRect): void {
+  box.style.maxWidth = `${frame.width - 2 * margin}px`
+  box.style.maxHeight = `${frame.height - 2 * margin}px`
+  const { width, height } = box.getBoundingClientRect()
+  const fitsBelow = anchor.bottom + gap + height < Math.min(frame.bottom, innerHeight)
+  const top = fitsBelow ? anchor.bottom + gap : anchor.top - gap - height
+  box.style.left = `${Math.max(frame.left + margin, Math.min(anchor.right, frame.right - margin) - width)}px`
+  box.style.top = `${Math.max(frame.top + margin, Math.min(top, frame.bottom - margin - height))}px`
+}
+
+export function PopupLayer({ anchor, label, content }: Popup) {
+  const { frame, closePopup } = useOverlay()
+  const ref = useRef<HTMLDivElement>(null)
+  useLayoutEffect(() => {
+    const box = ref.current
+    if (!box) return
+    const follow = () => {
+      if (frame.current && anchor.isConnected) place(box, anchor.getBoundingClientRect(), frame.current.getBoundingClientRect())
+    }
+    box.showPopover()
+    follow()
+    box.querySelector<HTMLElement>('input, button')?.focus()
+    const stop = new AbortController()
+    for (const type of ['scroll', 'resize']) window.addEventListener(type, follow, { capture: true, signal: stop.signal })
+    return () => {
+      stop.abort()
+      if (anchor instanceof HTMLElement && box.contains(focusedNear(box))) anchor.focus()
+    }
+  }, [anchor, label])
+  return (
+    <div
+      ref={ref} popover="auto" class="popup" role="dialog" aria-label={label} onKeyDown={walk}
+      onToggle={event => { if (event.newState === 'closed') closePopup() }}
+    >
+      {content()}
+    </div>
+  )
+}
