@@ -2,12 +2,6 @@ import { defineConfig } from 'vite'
 
 const source = (path: string) => new URL(path, import.meta.url).pathname
 
-// chunkName keeps the names of shared chunks. By default a chunk is named after any one of its modules.
-function chunkName({ moduleIds }: { moduleIds: string[] }): string {
-  if (moduleIds.some(id => id.includes('/node_modules/preact/dist/'))) return 'lib/base.js'
-  return moduleIds.includes(source('chat/app.tsx')) ? 'lib/app.js' : 'lib/[name].js'
-}
-
 // The pages and the modules in lib. File names have no hashes: nodes of two versions serve one page during an upgrade.
 export default defineConfig({
   base: './',
@@ -37,7 +31,10 @@ export default defineConfig({
       output: {
         comments: { legal: true },
         entryFileNames: '[name].js',
-        chunkFileNames: chunkName,
+        // The common styles share a chunk with Preact, so that each page loads them before its own.
+        codeSplitting: { groups: [{ name: 'base', test: /node_modules\/@?preact\/|\/ui\/(styles\/base\.css|form\.ts|memory\.ts)$/ }] },
+        // By default a shared chunk is named after any one of its modules.
+        chunkFileNames: ({ moduleIds }) => (moduleIds.includes(source('chat/app.tsx')) ? 'lib/app.js' : 'lib/[name].js'),
         assetFileNames: 'lib/[name][extname]',
       },
     },

@@ -43,6 +43,7 @@ test('axe-core finds nothing, on a phone and a screen, light and dark, in both l
     await page.locator('article .bubble').first().click({ position: { x: 5, y: 18 } }) // beside the link
     await page.locator('.tools').waitFor()
     await check(page, 'room')
+    assert.equal(await page.locator('.icon-back').isVisible(), options.isMobile === true, 'only a phone has the back button')
     const wide = await page.evaluate(() => document.documentElement.scrollWidth > window.innerWidth)
     assert.equal(wide, false, 'nothing is wider than the screen')
     await page.locator('.bar .icon-people').last().click()
