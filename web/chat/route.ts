@@ -37,5 +37,10 @@ export class HashRoute extends Route {
 }
 
 function roomInAddress(): string {
-  return decodeURIComponent(location.hash.slice(1))
+  const typed = location.hash.slice(1)
+  try {
+    return decodeURIComponent(typed)
+  } catch {
+    return typed // it has a % that begins no escape
+  }
 }

@@ -3,7 +3,7 @@ import type { Chat, Message } from '@madang/chat'
 import { useSignal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
 import { Avatar, PersonAvatar, RoomAvatar } from '../ui/avatar'
-import { textOf } from '../ui/content'
+import { previewOf } from '../ui/content'
 import { userFor } from '../ui/names'
 import { explain } from '../ui/texts'
 import { shortTime } from '../ui/time'
@@ -104,7 +104,7 @@ function MessageResult({ message, done }: { message: Message; done: () => void }
   }
   return (
     <Result
-      open={open} picture={<PersonAvatar user={message.from} />} title={message.from.name} text={textOf(message, t)}
+      open={open} picture={<PersonAvatar user={message.from} />} title={message.from.name} text={previewOf(message, t)}
       at={message.at}
     />
   )

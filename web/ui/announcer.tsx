@@ -2,10 +2,11 @@
 import type { Message, Room } from '@madang/chat'
 import { useSignal } from '@preact/signals'
 import { useLayoutEffect } from 'preact/hooks'
-import { textOf } from './content'
+import { cut, textOf } from './content'
 import { useUi } from './context'
 
 const pause = 2000
+const longest = 3000 // characters
 
 // Announcer must be mounted after the room has loaded: it treats all later messages as new.
 export function Announcer({ room, me }: { room: Room; me: string }) {
@@ -22,7 +23,7 @@ export function Announcer({ room, me }: { room: Room; me: string }) {
       timer = first ? window.setTimeout(announce, pause) : 0
       if (!first) return
       const t = texts.value
-      announcement.value = { key: first.key, text: more.length ? t.manyNew(more.length + 1) : t.said(first.from.name, textOf(first, t)) }
+      announcement.value = { key: first.key, text: more.length ? t.manyNew(more.length + 1) : t.said(first.from.name, cut(textOf(first, t), longest)) }
     }
     const stop = room.on('change', () => {
       if (!inHistory) pending.push(...room.messages.filter(m => (m.seq ?? 0) > seen && m.from.id !== me))

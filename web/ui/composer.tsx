@@ -3,7 +3,7 @@ import type { Message, Room, User } from '@madang/chat'
 import { useSignal, type Signal } from '@preact/signals'
 import { useCallback, useLayoutEffect, useRef } from 'preact/hooks'
 import { PersonAvatar } from './avatar'
-import { mentionOf, textOf } from './content'
+import { mentionOf, previewOf, textOf } from './content'
 import { useTexts, useUi } from './context'
 import { showEmoji } from './emoji'
 import { EnterKey } from './enter'
@@ -57,11 +57,12 @@ export function Composer({ room, me, people, intent, sent }: Props) {
       room.send({ data: { text }, ...mentions.length && { mentions }, ...message?.seq !== undefined && { replyTo: message.seq } })
     }
     intent.value = null
-    mentioned.current.clear()
     matches.value = []
+    if (kind === 'edit') return // the draft returns to the field
+    mentioned.current.clear()
     ui.drafts.set(me, room.id, '')
     fill('')
-    if (kind !== 'edit') sent()
+    sent()
   }, [room, me])
 
   // Enter takes the chosen person while there is a choice. The last syllable of a Korean name is still being written then.
@@ -78,13 +79,14 @@ export function Composer({ room, me, people, intent, sent }: Props) {
 
   const now = intent.value
   useLayoutEffect(() => {
-    if (!now) return
-    if (now.kind === 'edit') fill(textOf(now.message, t))
+    if (!now) return undefined
     ref.current?.focus()
+    if (now.kind !== 'edit') return undefined
+    fill(textOf(now.message, t))
+    return () => { fill(ui.drafts.get(me, room.id)) }
   }, [now])
 
   const cancel = () => {
-    if (intent.value?.kind === 'edit') fill(ui.drafts.get(me, room.id))
     intent.value = null
     ref.current?.focus()
   }
@@ -153,7 +155,7 @@ export function Composer({ room, me, people, intent, sent }: Props) {
       {now && (
         <div class="intent">
           <Icon name={now.kind} />
-          <p><b>{now.kind === 'edit' ? t.editing : t.replyingTo(now.message.from.name)}</b><span>{textOf(now.message, t)}</span></p>
+          <p><b>{now.kind === 'edit' ? t.editing : t.replyingTo(now.message.from.name)}</b><span>{previewOf(now.message, t)}</span></p>
           <IconButton icon="close" label={t.cancel} onClick={cancel} />
         </div>
       )}

@@ -1,7 +1,7 @@
 // Texts of messages that are not loaded, for quotes and pins. Each is asked for once.
 import type { Chat, Message } from '@madang/chat'
 import { useEffect, useState } from 'preact/hooks'
-import { textOf } from './content'
+import { previewOf } from './content'
 import { useTexts } from './context'
 
 export interface Earlier { name: string; text: string }
@@ -33,6 +33,6 @@ export function useEarlier(chat: Chat, room: string, seq: number | undefined, lo
     if (seq !== undefined && !loaded) void load(chat, room, seq).then(found => { if (!left) set(found) })
     return () => { left = true }
   }, [chat, room, seq, !loaded])
-  if (loaded) return { name: loaded.from.name, text: textOf(loaded, t) }
-  return earlier && { name: earlier.from.name ?? earlier.from.user, text: textOf(earlier as unknown as Message, t) }
+  if (loaded) return { name: loaded.from.name, text: previewOf(loaded, t) }
+  return earlier && { name: earlier.from.name ?? earlier.from.user, text: previewOf(earlier as unknown as Message, t) }
 }

@@ -2,10 +2,11 @@
 import type { Chat, Message, Room } from '@madang/chat'
 import { Component, type ComponentChildren } from 'preact'
 import { PersonAvatar } from './avatar'
-import { Content, isOnlyEmoji, languageOf, textOf } from './content'
+import { isOnlyEmoji, textOf } from './content'
 import { useOverlay, useTexts, type Ui } from './context'
 import { useEarlier } from './earlier'
 import { showEmoji } from './emoji'
+import { Formatted } from './formatted'
 import { Icon, IconButton, type IconName } from './icons'
 import { explain } from './texts'
 import { dayOf, exactTime, timeOf } from './time'
@@ -85,7 +86,7 @@ function Bubble({ message, quoted, actions }: RowProps) {
       {replyTo !== undefined && !message.deleted && (
         <Quote seq={replyTo} quoted={quoted} actions={actions} />
       )}
-      <span class="text" dir="auto" lang={languageOf(text)}><Content text={text} mentions={message.mentions} /></span>
+      <Formatted text={text} hasMentions={message.mentions.length > 0} />
       {message.edited && !message.deleted && <span class="edited">{t.edited}</span>}
     </div>
   )

@@ -16,6 +16,7 @@ export const en = {
   messageFrom: (who: string, at: string) => `${who}, ${at}`,
   said: (who: string, text: string) => `${who}: ${text}`,
   manyNew: (n: number) => count(n, 'new message', 'new messages'),
+  showAll: 'Show all',
   edited: 'edited',
   deletedMessage: 'This message was deleted.',
   unknownMessage: (type: string) => `Message of the type “${type}”`,
@@ -54,6 +55,7 @@ export const en = {
 
   more: 'Show more',
 
+  answerLost: 'The connection was lost. Check whether this had its effect before you try again.',
   problem: {
     unauthenticated: 'The user name or the password is wrong.',
     token_expired: 'Your login has ended. Log in again.',

@@ -15,6 +15,7 @@ export const ko: Texts = {
   messageFrom: (who, at) => `${who}, ${at}`,
   said: (who, text) => `${who}: ${text}`,
   manyNew: n => `새 메시지 ${number(n)}개`,
+  showAll: '전체 보기',
   edited: '수정됨',
   deletedMessage: '삭제된 메시지입니다.',
   unknownMessage: type => `‘${type}’ 형식의 메시지`,
@@ -50,6 +51,7 @@ export const ko: Texts = {
 
   more: '더 보기',
 
+  answerLost: '연결이 끊겼습니다. 다시 시도하기 전에 요청이 처리되었는지 확인해 주세요.',
   problem: {
     unauthenticated: '아이디 또는 비밀번호가 올바르지 않습니다.',
     token_expired: '로그인이 만료되었습니다. 다시 로그인해 주세요.',
