@@ -37,7 +37,7 @@ export class SharedLogin {
     this.channel.onmessage = ({ data }: MessageEvent<Note>) => { this.receive(data) }
   }
 
-  // stored returns the login of this tab or else of the browser: null for a guest, undefined if there is none.
+  // stored returns the login of this tab or else of the browser: null for a guest, and undefined before a login.
   stored(): TabLogin | null | undefined { return parse(keptInTab(this.key) ?? kept(this.key)) }
 
   // begin stores a login, or null for a guest. A login without an id is new, and other tabs are notified of it.

@@ -85,7 +85,9 @@ test('tabs share a login, and a logout in one of them deletes drafts and unsent 
   await second.keyboard.press('Enter')
   await second.locator('.refusal').waitFor()
   await second.locator('textarea').fill('a private draft')
-  const storedKeys = () => second.evaluate(() => Object.keys({ ...window.localStorage, ...window.sessionStorage }))
+  const storedKeys = () => second.evaluate(() => (
+    Object.keys({ ...window.localStorage, ...window.sessionStorage }).filter((key) => key !== 'madang:device') // the browser's name
+  ))
   assert.equal((await storedKeys()).length, 3)
 
   await button(first, 'Your account').click()
