@@ -87,7 +87,7 @@ export interface MqttCalls {
   'devices.kick': {
     params: {
       all?: boolean
-      /** the client id, percent-encoded in a path */
+      /** the device or a client id, percent-encoded in a path */
       device?: string
       /** with all: the client id of the device to keep */
       except?: string
@@ -139,8 +139,8 @@ export interface MqttCalls {
       type?: string
       /** only messages before this time, in ms since the epoch */
       until_ts?: number
-      /** chat: only messages, the default; log: all entries, as delivered */
-      view?: 'chat' | 'log'
+      /** chat: only messages, the default; timeline: messages and system entries; log: all entries, as delivered */
+      view?: 'chat' | 'log' | 'timeline'
     }
     result: Page
   }
@@ -183,6 +183,22 @@ export interface MqttCalls {
       keys?: any
     }
     result: KeysSet
+  }
+  /** Pin, archive or hide a room in your list, or mark it as unread */
+  'list.set': {
+    params: {
+      /** archive the room; a group then notifies only of mentions */
+      archived?: boolean
+      /** hide the room: a direct room until its next message; a group then notifies only of mentions */
+      hidden?: boolean
+      /** mark the room as unread until your read mark moves */
+      marked_unread?: boolean
+      /** pin the room in your list */
+      pinned?: boolean
+      /** id of the room */
+      room: string
+    }
+    result: ListedRoom
   }
   /** End a token, a device, or all logins of a user */
   logout: {
@@ -246,6 +262,18 @@ export interface MqttCalls {
     }
     result: Acted
   }
+  /** List the banned users of a room */
+  'mod.bans': {
+    params: {
+      /** next of the previous page */
+      after?: string
+      /** users per page, 100 by default, at most 1000 */
+      limit?: number
+      /** id of the room */
+      room: string
+    }
+    result: RoomUsersPage
+  }
   /** Replace a message by a stub */
   'mod.delete': {
     params: {
@@ -293,6 +321,18 @@ export interface MqttCalls {
       user: string
     }
     result: Acted
+  }
+  /** List the muted users of a room */
+  'mod.mutes': {
+    params: {
+      /** next of the previous page */
+      after?: string
+      /** users per page, 100 by default, at most 1000 */
+      limit?: number
+      /** id of the room */
+      room: string
+    }
+    result: RoomUsersPage
   }
   /** Pin or unpin a message */
   'mod.pin': {
@@ -431,6 +471,18 @@ export interface MqttCalls {
     }
     result: Profiles
   }
+  /** Choose which messages of a room notify you */
+  'push.room': {
+    params: {
+      /** which messages notify you; default removes your choice */
+      notify: 'all' | 'mentions' | 'none' | 'default'
+      /** id of the room */
+      room: string
+      /** the default applies again after this time, at most a year; 0 = no end */
+      seconds?: number
+    }
+    result: ListedRoom
+  }
   /** List who reacted to a message */
   reactions: {
     params: {
@@ -490,10 +542,16 @@ export interface MqttCalls {
   /** Create a room and become its owner */
   'room.create': {
     params: {
+      /** JSON values, such as picture or topic */
+      attributes?: {
+        [k: string]: any
+      }
       /** what guests may do in a public room: none, read or write; read by default */
       guest?: string
       /** public, or private by default */
       kind?: string
+      /** up to 100 users to invite; if one is refused, no room is created */
+      members?: string[] | null
       /** display name */
       name?: string
       /** id of the room */
@@ -574,6 +632,8 @@ export interface MqttCalls {
       live_interval_ms?: number
       /** display name */
       name?: string
+      /** which messages notify members without a choice of their own; default: all up to 100 members, else mentions */
+      notify?: 'all' | 'mentions' | 'none' | 'default'
       /** id of the room */
       room: string
       /** who may set state keys: members or operators */
@@ -654,7 +714,7 @@ export interface MqttCalls {
     params: {
       /** any JSON of at most 16384 bytes */
       data: any
-      /** client id of the device; absent = all devices of the user except the sending one */
+      /** a client id, or the device of a login; absent = all devices of the user except the sending one */
       device?: string
       /** name of the user */
       user: string
@@ -858,9 +918,9 @@ export interface HttpCalls {
       data: any
       /** condition, for state keys */
       if_ver?: number
-      /** up to 50 users that the message names */
+      /** up to 50 users that the message names; an edit replaces them if it has this key */
       mentions?: string[]
-      /** up to 4 KiB for your app */
+      /** up to 4 KiB for your app; an edit replaces it if it has this key */
       meta?: {
         [k: string]: any
       }
@@ -970,7 +1030,7 @@ export interface HttpCalls {
   /** Remove one of your devices */
   'devices.kick': {
     params: {
-      /** the client id, percent-encoded in a path */
+      /** the device or a client id, percent-encoded in a path */
       device: string
     }
     result: Kicked
@@ -998,7 +1058,7 @@ export interface HttpCalls {
     params: {
       /** another user, for admins and services */
       user: string
-      /** the client id, percent-encoded in a path */
+      /** the device or a client id, percent-encoded in a path */
       device: string
     }
     result: Kicked
@@ -1054,8 +1114,8 @@ export interface HttpCalls {
       around?: number
       /** entries per page, 50 by default, at most 1000 */
       limit?: number
-      /** chat: only messages, the default; log: all entries, as delivered */
-      view?: 'chat' | 'log'
+      /** chat: only messages, the default; timeline: messages and system entries; log: all entries, as delivered */
+      view?: 'chat' | 'log' | 'timeline'
       /** only messages of this type */
       type?: string
       /** only the message with this seq, and its thread */
@@ -1123,6 +1183,22 @@ export interface HttpCalls {
     }
     result: KeysSet
   }
+  /** Pin, archive or hide a room in your list, or mark it as unread */
+  'list.set': {
+    params: {
+      /** id of the room */
+      room: string
+      /** archive the room; a group then notifies only of mentions */
+      archived?: boolean
+      /** hide the room: a direct room until its next message; a group then notifies only of mentions */
+      hidden?: boolean
+      /** mark the room as unread until your read mark moves */
+      marked_unread?: boolean
+      /** pin the room in your list */
+      pinned?: boolean
+    }
+    result: ListedRoom
+  }
   /** Get a token for a user and password */
   login: {
     params: {
@@ -1174,9 +1250,9 @@ export interface HttpCalls {
       data: any
       /** condition, for state keys */
       if_ver?: number
-      /** up to 50 users that the message names */
+      /** up to 50 users that the message names; an edit replaces them if it has this key */
       mentions?: string[]
-      /** up to 4 KiB for your app */
+      /** up to 4 KiB for your app; an edit replaces it if it has this key */
       meta?: {
         [k: string]: any
       }
@@ -1233,6 +1309,20 @@ export interface HttpCalls {
     }
     result: Acted
   }
+  /** List the banned users of a room */
+  'mod.bans': {
+    params: {
+      /** id of the room */
+      room: string
+      /** users per page, 100 by default, at most 1000 */
+      limit?: number
+      /** next of the previous page */
+      after?: string
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: RoomUsersPage
+  }
   /** Replace a message by a stub */
   'mod.delete': {
     params: {
@@ -1280,6 +1370,20 @@ export interface HttpCalls {
       user: string
     }
     result: Acted
+  }
+  /** List the muted users of a room */
+  'mod.mutes': {
+    params: {
+      /** id of the room */
+      room: string
+      /** users per page, 100 by default, at most 1000 */
+      limit?: number
+      /** next of the previous page */
+      after?: string
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: RoomUsersPage
   }
   /** Pin or unpin a message */
   'mod.pin': {
@@ -1449,6 +1553,18 @@ export interface HttpCalls {
     }
     result: PublishAnswer
   }
+  /** Choose which messages of a room notify you */
+  'push.room': {
+    params: {
+      /** id of the room */
+      room: string
+      /** which messages notify you; default removes your choice */
+      notify: 'all' | 'mentions' | 'none' | 'default'
+      /** the default applies again after this time, at most a year; 0 = no end */
+      seconds?: number
+    }
+    result: ListedRoom
+  }
   /** List who reacted to a message */
   reactions: {
     params: {
@@ -1502,10 +1618,16 @@ export interface HttpCalls {
   /** Create a room and become its owner */
   'room.create': {
     params: {
+      /** JSON values, such as picture or topic */
+      attributes?: {
+        [k: string]: any
+      }
       /** what guests may do in a public room: none, read or write; read by default */
       guest?: 'none' | 'read' | 'write'
       /** public, or private by default */
       kind?: 'public' | 'private'
+      /** up to 100 users to invite; if one is refused, no room is created */
+      members?: string[] | null
       /** display name */
       name?: string
       /** id of the room */
@@ -1578,6 +1700,8 @@ export interface HttpCalls {
       live_interval_ms?: number
       /** display name */
       name?: string
+      /** which messages notify members without a choice of their own; default: all up to 100 members, else mentions */
+      notify?: 'all' | 'mentions' | 'none' | 'default'
       /** who may set state keys: members or operators */
       state?: 'members' | 'operators'
       /** minimal time between two updates of a state key for a reader; 0 = every update */
@@ -1652,7 +1776,7 @@ export interface HttpCalls {
       user: string
       /** any JSON of at most 16384 bytes */
       data: any
-      /** client id of the device; absent = all devices of the user except the sending one */
+      /** a client id, or the device of a login; absent = all devices of the user except the sending one */
       device?: string
     }
     result: SignalSent
@@ -1847,9 +1971,9 @@ export interface Envelope {
   data: any
   /** condition, for state keys */
   if_ver?: number
-  /** up to 50 users that the message names */
+  /** up to 50 users that the message names; an edit replaces them if it has this key */
   mentions?: string[]
-  /** up to 4 KiB for your app */
+  /** up to 4 KiB for your app; an edit replaces it if it has this key */
   meta?: {
     [k: string]: any
   }
@@ -1935,6 +2059,8 @@ export interface Page {
 }
 
 export interface Home {
+  /** unread of your rooms that notify of all messages, plus mentions of those that notify of mentions; only on the first page */
+  badge?: number
   /** how far you have read your inbox */
   inbox: ReadMark
   /** further pages follow */
@@ -1964,7 +2090,7 @@ export interface InboxPage {
   next?: number
   /** all entries up to this seq have been read */
   read: number
-  /** entries after it, without your own actions and mentions in removed messages */
+  /** entries after it, without your own actions and mentions that you have read in their room or that were removed */
   unread: number
 }
 
@@ -1980,6 +2106,55 @@ export interface KeysSet {
   device: string
   /** false if the token was deleted */
   set: boolean
+}
+
+export interface ListedRoom {
+  /** you have archived the room */
+  archived?: boolean
+  /** JSON values by name */
+  attributes?: {
+    [k: string]: any
+  }
+  /** seq of the newest entry */
+  head: number
+  /** you have hidden the room; a direct room is hidden until its next message */
+  hidden?: boolean
+  /** who reads and writes: any user, members, or two users */
+  kind: 'public' | 'private' | 'direct'
+  /** the newest message; absent if no message is stored */
+  last?: LastMessage
+  /** you have marked the room as unread, and your read mark has not moved since */
+  marked_unread?: boolean
+  /** number of members */
+  members: number
+  /** unread messages that mention you, at most 100 */
+  mentions?: number
+  /** a moderator has forbidden you to write */
+  muted?: boolean
+  /** end of your mute, in ms since the epoch; absent = no end */
+  muted_until?: number
+  /** number of messages */
+  n: number
+  /** display name; empty for a direct room */
+  name: string
+  /** which messages notify you now; absent = all */
+  notify?: 'mentions' | 'none'
+  /** your own choice of notify; absent = the default of the room */
+  notify_own?: 'all' | 'mentions' | 'none'
+  /** when notify_own ends, in ms since the epoch; absent = no end */
+  notify_until?: number
+  /** the other user of a direct room */
+  peer?: Peer
+  /** when you pinned the room in your list, in ms since the epoch */
+  pinned_at?: number
+  /** all entries up to this seq have been read */
+  read?: number
+  /** your role; absent if you are not a member */
+  role?: string
+  /** id of the room */
+  room: string
+  /** messages of others that you have not read */
+  unread?: number
 }
 
 export interface LoggedOut {
@@ -2020,6 +2195,15 @@ export interface AuditPage {
   more: boolean
   /** pass this on to get the next page; absent on the last page */
   next?: number
+}
+
+export interface RoomUsersPage {
+  /** further pages follow */
+  more: boolean
+  /** pass this on to get the next page; absent on the last page */
+  next?: string
+  /** the users, by id */
+  users: RoomUser[]
 }
 
 export interface NamespaceRules {
@@ -2125,6 +2309,8 @@ export interface ReadMark {
 }
 
 export interface Token {
+  /** the device of the login, if it named one */
+  device?: string
   /** when the token expires, in ms since the epoch */
   expires_at: number
   /** secret with which POST /auth/renew returns a new token, without the password */
@@ -2136,6 +2322,10 @@ export interface Token {
 }
 
 export interface RoomInfo {
+  /** the newest announcement, while it is stored */
+  announcement?: Announcement
+  /** you have archived the room */
+  archived?: boolean
   /** JSON values by name */
   attributes?: {
     [k: string]: any
@@ -2152,20 +2342,40 @@ export interface RoomInfo {
   guest: 'none' | 'read' | 'write'
   /** seq of the newest entry */
   head: number
+  /** you have hidden the room; a direct room is hidden until its next message */
+  hidden?: boolean
   /** who reads and writes: any user, members, or two users */
   kind: 'public' | 'private' | 'direct'
   /** minimal time between two updates of a live value for a reader; 0 = every update */
   live_interval_ms: number
+  /** you have marked the room as unread, and your read mark has not moved since */
+  marked_unread?: boolean
   /** number of members */
   members: number
+  /** unread messages that mention you, at most 100 */
+  mentions?: number
+  /** a moderator has forbidden you to write */
+  muted?: boolean
+  /** end of your mute, in ms since the epoch; absent = no end */
+  muted_until?: number
   /** number of messages */
   n: number
   /** display name; empty for a direct room */
   name: string
+  /** which messages notify you now; absent = all */
+  notify?: 'mentions' | 'none'
+  /** which messages notify members without a choice of their own; absent = all up to 100 members, else mentions */
+  notify_default?: 'all' | 'mentions' | 'none'
+  /** your own choice of notify; absent = the default of the room */
+  notify_own?: 'all' | 'mentions' | 'none'
+  /** when notify_own ends, in ms since the epoch; absent = no end */
+  notify_until?: number
   /** the other user of a direct room */
   peer?: Peer
   /** seq of each pinned message, the latest pin first */
   pinned: number[]
+  /** when you pinned the room in your list, in ms since the epoch */
+  pinned_at?: number
   /** your role; absent if you are not a member */
   role?: string
   /** id of the room */
@@ -2195,6 +2405,8 @@ export interface Membership {
 }
 
 export interface RoomsPage {
+  /** unread of your rooms that notify of all messages, plus mentions of those that notify of mentions; only on the first page */
+  badge?: number
   /** further pages follow */
   more: boolean
   /** pass this on to get the next page; absent on the last page */
@@ -2386,6 +2598,8 @@ export interface Servers {
 }
 
 export interface GuestToken {
+  /** the device of the login, if it named one */
+  device?: string
   /** when the token expires, in ms since the epoch */
   expires_at: number
   /** secret with which POST /auth/renew returns a new token, without the password */
@@ -2499,16 +2713,18 @@ export interface ListedContact {
 export interface Device {
   /** address of the client */
   address?: string
+  /** other client ids that use the login of this device, such as tabs of a browser; at most 64 */
+  clients?: string[]
   /** the device has a connection */
   connected: boolean
+  /** this call came from the device */
+  current?: boolean
   /** client id of the device */
   device: string
   /** the device has published keys */
   keys?: boolean
   /** when the device last sent something, in ms since the epoch */
   last_active?: number
-  /** the device for which its token was issued, if that has another name; removing one removes both */
-  login?: string
   /** the node to which the device is connected */
   node?: string
   /** version of MQTT */
@@ -2582,35 +2798,6 @@ export interface Message {
   type: string
 }
 
-export interface ListedRoom {
-  /** JSON values by name */
-  attributes?: {
-    [k: string]: any
-  }
-  /** seq of the newest entry */
-  head: number
-  /** who reads and writes: any user, members, or two users */
-  kind: 'public' | 'private' | 'direct'
-  /** the newest message; absent if no message is stored */
-  last?: LastMessage
-  /** number of members */
-  members: number
-  /** number of messages */
-  n: number
-  /** display name; empty for a direct room */
-  name: string
-  /** the other user of a direct room */
-  peer?: Peer
-  /** all entries up to this seq have been read */
-  read?: number
-  /** your role; absent if you are not a member */
-  role?: string
-  /** id of the room */
-  room: string
-  /** messages of others that you have not read */
-  unread?: number
-}
-
 export interface Notice {
   /** the room or user that it is about */
   data: {
@@ -2644,6 +2831,30 @@ export interface DeviceKeys {
   keys: any
   /** when the token was set, in ms since the epoch */
   set_at: number
+}
+
+export interface LastMessage {
+  /** the writer */
+  from?: Sender
+  /** number of the entry in the room */
+  seq: number
+  /** the first 80 characters */
+  text?: string
+  /** time in ms since the epoch */
+  ts: number
+  /** type of the message */
+  type: string
+}
+
+export interface Peer {
+  /** the attribute avatar, if it is a string of at most 1024 bytes */
+  avatar?: string
+  /** the attribute level of the user */
+  level?: number
+  /** display name */
+  name?: string
+  /** id of the user */
+  user: string
 }
 
 export interface ListedMember {
@@ -2706,6 +2917,19 @@ export interface Audited {
   user?: string
 }
 
+export interface RoomUser {
+  /** the attribute avatar, if it is a string of at most 1024 bytes */
+  avatar?: string
+  /** the attribute level of the user */
+  level?: number
+  /** display name */
+  name?: string
+  /** end of the ban or mute, in ms since the epoch; absent = no end */
+  until?: number
+  /** id of the user */
+  user: string
+}
+
 export interface OccupiedRoom {
   /** number of connections */
   connections: number
@@ -2745,15 +2969,15 @@ export interface ListedReaction {
   user: string
 }
 
-export interface Peer {
-  /** the attribute avatar, if it is a string of at most 1024 bytes */
-  avatar?: string
-  /** the attribute level of the user */
-  level?: number
-  /** display name */
-  name?: string
-  /** id of the user */
-  user: string
+export interface Announcement {
+  /** the data of its system entry: event, and the content as announcement */
+  data: any
+  /** the writer */
+  from?: Sender
+  /** number of the entry in the room */
+  seq: number
+  /** time in ms since the epoch */
+  ts: number
 }
 
 export interface Sender {
@@ -2894,19 +3118,6 @@ export interface PushToken {
   set_at: number
   /** the token; only its own user sees it */
   token?: string
-}
-
-export interface LastMessage {
-  /** the writer */
-  from?: Sender
-  /** number of the entry in the room */
-  seq: number
-  /** the first 80 characters */
-  text?: string
-  /** time in ms since the epoch */
-  ts: number
-  /** type of the message */
-  type: string
 }
 
 export interface Problem {
