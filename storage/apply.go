@@ -154,6 +154,8 @@ func (t *tx) dispatch(c command.Command) command.Result {
 		return t.forgetCIDs(c)
 	case *command.SetRules:
 		return t.setRules(c)
+	case *command.Decline:
+		return t.decline(c)
 	case *command.Secret:
 		return t.secret(c)
 	case *command.PutUser:

@@ -204,6 +204,7 @@ func (t *tx) followContact(it *outboxItem) {
 			event = "withdrawn"
 		}
 	case followBlock:
+		t.refuseInvitations(ns, it.User, it.Other)
 		if r.Blocked, event, own = it.At, "blocked", true; r.Added == 0 {
 			r.Asked = 0
 		}

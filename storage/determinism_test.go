@@ -168,7 +168,7 @@ func drawCommand(t *rapid.T) command.Command {
 	case 3, 4:
 		return &command.Join{Room: r, By: user}
 	case 5:
-		return &command.Leave{Room: r, By: user}
+		return rapid.SampledFrom([]command.Command{&command.Leave{Room: r, By: user}, &command.Decline{Room: r, By: user}, drawRules(t)}).Draw(t, "leaving")
 	case 6, 7:
 		return &command.FollowUp{ID: small("item", 20)}
 	case 8, 9:

@@ -75,10 +75,14 @@ func (t *tx) member(d *draft, user string) command.Member {
 }
 
 // setMember writes the state of a user in the room. Role "" ends the membership; mutes and bans in m stay.
+// A membership or a ban ends the invitation of the user.
 func (t *tx) setMember(d *draft, user string, m command.Member) {
 	was := t.member(d, user)
 	if joins := m.Role != ""; joins != (was.Role != "") {
 		t.beginMark(d, user, joins, m.Since)
+	}
+	if m.Role != "" || m.Banned > t.now {
+		t.endInvitation(d, user)
 	}
 	switch {
 	case m.Restricted() && !was.Restricted():

@@ -75,7 +75,7 @@ func (t *tx) notify(ns, user string, n *notification) {
 	}
 	data := n.Data
 	if n.By != "" && t.relation(ns, user, n.By).Blocked != 0 {
-		if n.Type == InboxMentioned || n.Type == InboxInvited {
+		if n.Type == InboxMentioned || n.Type == InboxInvited || n.Type == InboxInvitation {
 			return
 		}
 	} else if n.Reason != "" {

@@ -53,6 +53,8 @@ const (
 	prefixWebhook       = 'w'
 	prefixFeed          = 'x'
 	prefixRules         = 'z'
+	prefixInvited       = '0'
+	prefixInvitation    = '1'
 	prefixClaim         = 'n'
 	prefixPlain         = 't'
 	prefixSearch        = search.Prefix

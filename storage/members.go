@@ -24,7 +24,8 @@ func (t *tx) join(c *command.Join) command.Result {
 	if was.Banned > t.now && !c.By.Admin {
 		return t.checkSilenced(was)
 	}
-	if d.settings.Kind != command.Public && !c.By.Admin {
+	invitation := t.invitation(d, c.By.User)
+	if d.settings.Kind != command.Public && !c.By.Admin && invitation == nil {
 		return command.Result{Outcome: command.Forbidden, Detail: fmt.Sprintf("room %q is %s; ask an owner to add you", c.Room.Room, d.settings.Kind)}
 	}
 	if d.settings.Kind == command.Direct { // not even an admin can join it
@@ -37,6 +38,9 @@ func (t *tx) join(c *command.Join) command.Result {
 	e := t.system(d, c.By, command.RoleMember, "joined")
 	m := command.Member{Role: command.RoleMember, Since: e.Seq, At: t.now, Muted: was.Muted}
 	t.setMember(d, c.By.User, m)
+	if invitation != nil {
+		t.audit(d, e, AuditRecord{By: invitation.By, Act: string(command.ActInvite), User: c.By.User})
+	}
 	return command.Result{Seq: e.Seq, TS: e.TS, Outbox: t.queueMembership(d.key, c.By.User, m, nil)}
 }
 

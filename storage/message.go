@@ -200,6 +200,9 @@ func (t *tx) autoCreate(d *draft, c *command.Append) command.Result {
 			return command.Result{Outcome: command.NotFound, Detail: r.Detail}
 		}
 	}
+	if r := t.checkFirstMessage(c); r.Outcome != command.Done {
+		return r
+	}
 	if c.RoomsPerDay > 0 && !t.countRoomMade(c.Room.NS, c.From.User, c.RoomsPerDay) {
 		return command.Result{
 			Outcome: command.Limit, Limit: "limits.rooms_per_day",

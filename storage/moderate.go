@@ -18,7 +18,8 @@ const MaxPinned = 50
 // maxSeconds keeps the end of a mute or ban below Forever.
 const maxSeconds = 1 << 42
 
-// rule defines who may do an act, and what the act does. do returns nil if the act changes nothing.
+// rule defines who may do an act, and what the act does. do returns nil if the act appends no entry. Its Result is then
+// that of the command; the zero value means that nothing has changed.
 type rule struct {
 	event string // event in the system entry
 	least rank
@@ -44,6 +45,9 @@ const (
 	rankOwner
 	rankAdmin
 )
+
+// usersFrom names the users with at least a rank.
+var usersFrom = [...]string{rankMember: "members", rankOperator: "owners and operators", rankOwner: "owners"}
 
 func rankOf(r Role) rank {
 	switch r {
@@ -93,12 +97,11 @@ func (t *tx) moderate(c *command.Moderate) command.Result {
 		return command.Result{Outcome: command.Conflict, Detail: "unknown action"}
 	}
 	by := t.rank(d, c.By)
+	if c.Act == command.ActInvite {
+		a.least = t.rules.of(d.key.NS).inviters()
+	}
 	if by < a.least {
-		who := "owners and operators of the room"
-		if a.least == rankOwner {
-			who = "owners of the room"
-		}
-		return command.Result{Outcome: command.Forbidden, Detail: who + ", and admins, do that"}
+		return command.Result{Outcome: command.Forbidden, Detail: usersFrom[a.least] + " of the room, and admins, do that"}
 	}
 	var m command.Member
 	if a.user {
@@ -106,13 +109,14 @@ func (t *tx) moderate(c *command.Moderate) command.Result {
 			return command.Result{Outcome: command.NotFound, Detail: "user is missing"}
 		}
 		m = t.member(d, c.User)
-		if own := c.Act == command.ActRole && c.User == c.By.User; by != rankAdmin && by <= rankOf(m.Role) && !own {
+		onAnyRank := c.Act == command.ActRole && c.User == c.By.User || a.least == rankMember
+		if by != rankAdmin && by <= rankOf(m.Role) && !onAnyRank {
 			return command.Result{Outcome: command.Forbidden, Detail: fmt.Sprintf("%q is %s here; only a user with a higher role can do this", c.User, m.Role)}
 		}
 	}
-	did, refused := a.do(t, d, c, m)
-	if refused.Outcome != command.Done {
-		return refused
+	did, result := a.do(t, d, c, m)
+	if result != (command.Result{}) {
+		return result
 	}
 	if did == nil {
 		return command.Result{Present: true, Seq: d.head.Seq}
@@ -300,6 +304,9 @@ func (t *tx) unban(d *draft, c *command.Moderate, m command.Member) (*actResult,
 }
 
 func (t *tx) kick(d *draft, c *command.Moderate, m command.Member) (*actResult, command.Result) {
+	if outbox := t.endInvitation(d, c.User); outbox != 0 {
+		return nil, command.Result{Seq: d.head.Seq, TS: t.now, Outbox: outbox}
+	}
 	if m.Role == "" {
 		return nil, command.Result{}
 	}
@@ -344,6 +351,11 @@ func (t *tx) invite(d *draft, c *command.Moderate, m command.Member) (*actResult
 	if d.settings.Kind == command.Direct {
 		return nil, directKeepsItsTwo()
 	}
+	if t.rank(d, c.By) == rankMember { // the entry with the reason would get past a mute or a freeze
+		if _, r := t.checkWriter(d, c.By); r.Outcome != command.Done {
+			return nil, r
+		}
+	}
 	if m.Banned > t.now {
 		return nil, command.Result{Outcome: command.Conflict, Detail: fmt.Sprintf("%q is banned; lift the ban first", c.User)}
 	}
@@ -352,6 +364,9 @@ func (t *tx) invite(d *draft, c *command.Moderate, m command.Member) (*actResult
 	}
 	if r := t.checkMemberLimit(d, c.MaxMembers); r.Outcome != command.Done {
 		return nil, r
+	}
+	if t.mustAccept(d.key.NS, c.By, c.User) {
+		return nil, t.addInvitation(d, c)
 	}
 	return &actResult{after: func(e *Entry) uint64 {
 		d.changeSettings().Members++

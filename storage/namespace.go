@@ -92,3 +92,40 @@ func setIfGiven[T any](field, to *T) {
 		*field = *to
 	}
 }
+
+// checkCreator refuses a new public or private room if only admins may create one.
+func (t *tx) checkCreator(k RoomKey, by command.Actor) command.Result {
+	if t.rules.of(k.NS).CreateRooms != command.OnlyAdmins || by.Admin {
+		return command.Result{}
+	}
+	return command.Result{Outcome: command.Forbidden, Detail: fmt.Sprintf("only admins can create rooms; ask one to create %q", k.Room)}
+}
+
+// checkFirstMessage checks the rules of the namespace for a message that would create its room.
+func (t *tx) checkFirstMessage(c *command.Append) command.Result {
+	if c.AutoCreate != command.Direct {
+		return t.checkCreator(c.Room, c.From)
+	}
+	if t.rules.of(c.Room.NS).WriteToStrangers != command.OnlyContacts || c.From.Admin || c.ByService {
+		return command.Result{}
+	}
+	a, b, _ := directPair(c.Room.Room)
+	if a == b || t.relation(c.Room.NS, a, b).Added != 0 && t.relation(c.Room.NS, b, a).Added != 0 {
+		return command.Result{}
+	}
+	return command.Result{
+		Outcome: command.Forbidden,
+		Detail:  fmt.Sprintf("you can only write to your contacts; request %q as a contact first", otherUser(a, b, c.From.User)),
+	}
+}
+
+// inviters returns the lowest rank that may invite.
+func (r *Rules) inviters() rank {
+	switch r.Invite {
+	case command.AllMembers:
+		return rankMember
+	case command.OnlyOwners:
+		return rankOwner
+	}
+	return rankOperator
+}

@@ -75,6 +75,8 @@ func (t *tx) followUp(c *command.FollowUp) command.Result {
 	case followMember:
 		t.followMember(&it)
 	case followNote:
+	case followInvitation, followInvitationEnd, followRefusal:
+		t.applyInvitationItem(&it)
 	case followGone:
 		t.removeDeletedContact(&it)
 	default:

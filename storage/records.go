@@ -140,6 +140,11 @@ func userRecords() []recordKind {
 			deleteUser: duty{by: "followUp"}, exportUser: duty{line: "membership"},
 			deleteRoom: duty{by: "followUp"}, exportRoom: isDerived,
 		},
+		{ // 1 ns 00 user 00 room: invitation in the user's list of invitations (invitations.go)
+			prefix: string(prefixInvitation), owner: ofUser, cbor: []any{Invitation{}}, check: isRecord[Invitation],
+			deleteUser: duty{by: "followUp"}, exportUser: duty{line: "invitation"},
+			deleteRoom: duty{by: "followUp"}, exportRoom: isDerived,
+		},
 		{ // W ns 00 user 00 room: read mark of a member, with their choices and unread mentions (marks.go)
 			prefix: string(prefixMark), owner: ofUser, cbor: []any{Mark{}}, check: (*verifier).mark,
 			deleteUser: duty{by: "setMember"}, exportUser: duty{line: "mark"},
@@ -163,6 +168,12 @@ func roomRecords() []recordKind {
 			prefix: string(prefixNotifyAll), owner: ofRoom, check: (*verifier).notifyAll,
 			deleteRoom: duty{by: "writeNotifyAll"}, exportRoom: isDerived,
 			deleteUser: duty{by: "writeNotifyAll"}, exportUser: isDerived, endMessage: noMessage,
+		},
+		{ // 0 ns 00 room 00 user: invitation that the user has not answered (invitations.go)
+			prefix: string(prefixInvited), owner: ofRoom, check: isRecord[Invitation],
+			deleteRoom: duty{run: (*tx).deleteInvitations}, exportRoom: duty{reason: "an import notifies nobody, so it cannot invite"},
+			deleteUser: duty{find: &sweep{isInvitationWith, (*tx).forgetInvitation}},
+			exportUser: duty{reason: "the user's list has the received invitations, and the given ones are the room's"}, endMessage: noMessage,
 		},
 		{ // L ns 00 room 00 user: log time of the user's last message, while the room is in slow mode (moderate.go)
 			prefix: string(prefixLastMessage), owner: ofRoom, check: (*verifier).lastMessage,

@@ -104,6 +104,10 @@ func sample(t *testing.T, fs vfs.FS) *testLog {
 		&command.InboxRead{NS: "chat", User: SampleUser, Seq: 1}, &command.Block{NS: "chat", User: SampleUser, Other: "dan", On: true},
 		&command.Block{NS: "chat", User: "eve", Other: SampleUser, On: true}, &command.Release{Session: device, Epoch: 1}, plain,
 		taking(SessionID{NS: "chat", User: SampleUser, Client: "tab"}, 60),
+		ruled(command.SetRules{AcceptInvitations: new(true)}), &command.Moderate{Room: r, By: admin, Act: command.ActInvite, User: "fay"},
+		&command.RoomCreate{Room: room("shed"), By: from("bob"), Kind: command.Private, Members: []string{SampleUser}},
+		&command.RoomCreate{Room: room("barn"), By: user, Kind: command.Private, Members: []string{"fay"}},
+		ruled(command.SetRules{AcceptInvitations: new(false)}),
 		&command.Claimed{Claim: command.Claim{IsContested: true}, Command: plain},
 	} {
 		l.done(c)

@@ -185,6 +185,8 @@ type settings struct {
 
 	BeforeSend command.BeforeSend `cbor:"70,keyasint,omitempty"`
 
+	Invited uint64 `cbor:"100,keyasint,omitempty"` // number of invitations that wait for an answer; from level 3 on
+
 	Announced uint64 `cbor:"85,keyasint,omitempty"` // seq of the newest announcement, which may be trimmed; since level 3
 }
 

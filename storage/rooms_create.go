@@ -18,6 +18,9 @@ func (t *tx) roomCreate(c *command.RoomCreate) command.Result {
 	if c.By.Guest {
 		return command.Result{Outcome: command.GuestReadOnly, Detail: "guests cannot create rooms; log in first"}
 	}
+	if r := t.checkCreator(c.Room, c.By); r.Outcome != command.Done {
+		return r
+	}
 	if !c.Kind.Known() || !c.Guest.Known() {
 		return command.Result{Outcome: command.Conflict, Detail: "unknown kind of room or guest access"}
 	}
@@ -34,7 +37,7 @@ func (t *tx) roomCreate(c *command.RoomCreate) command.Result {
 	r = command.Result{Created: true, Seq: d.head.Seq, Outbox: t.makeRoom(d, c.By.User, c.Kind, c.Name, c.Guest, attributes...)}
 	for _, user := range c.Members {
 		invited := t.moderate(&command.Moderate{Room: c.Room, By: c.By, Act: command.ActInvite, User: user})
-		r.Outbox = max(r.Outbox, invited.Outbox)
+		r.Outbox, r.Pending = max(r.Outbox, invited.Outbox), r.Pending || invited.Pending
 	}
 	return r
 }
@@ -56,6 +59,12 @@ func (t *tx) checkFirstMembers(c *command.RoomCreate) command.Result {
 			return command.Result{Outcome: command.NotFound, Detail: r.Detail}
 		}
 		if r := t.checkInvitee(c.Room.NS, c.By, user); r.Outcome != command.Done {
+			return r
+		}
+		if !t.mustAccept(c.Room.NS, c.By, user) {
+			continue
+		}
+		if r := t.checkInvitationsOf(c.Room.NS, user); r.Outcome != command.Done {
 			return r
 		}
 	}

@@ -47,6 +47,16 @@ func (c *verifier) settings(k, b []byte) error {
 	if set != st.States || tombs != st.Tombs {
 		return fmt.Errorf("%w: %d and %d state keys are counted, but %d and %d are stored", ErrEntry, st.States, st.Tombs, set, tombs)
 	}
+	invited := uint64(0)
+	if err := kv.Scan(c.db, key(prefixInvited, n[0], n[1]), nil, func(_, _ []byte) (bool, error) {
+		invited++
+		return true, nil
+	}); err != nil {
+		return err
+	}
+	if invited != st.Invited {
+		return fmt.Errorf("%w: %d invitations are counted, but %d are stored", ErrEntry, st.Invited, invited)
+	}
 	if restricted != st.Restricted {
 		return fmt.Errorf("%w: %d restricted users are counted, but %d are stored", ErrEntry, st.Restricted, restricted)
 	}

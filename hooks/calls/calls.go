@@ -63,6 +63,7 @@ type Store interface {
 	Applied() (index uint64, logTime int64)
 	Now() int64 // log time
 	Watch() *storage.Watcher
+	Invitations
 	Namespaces
 	Restrictions
 	People

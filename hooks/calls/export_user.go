@@ -30,7 +30,7 @@ type userExport struct {
 
 func (e *Export) user(ctx context.Context, ns, user string) error {
 	x := &userExport{Export: e, UserKey: storage.UserKey{NS: ns, User: user}, s: e.c.cfg.Store}
-	for _, write := range []func() error{x.account, x.devices, x.pushTokens, x.relations, x.inbox, x.memberships} {
+	for _, write := range []func() error{x.account, x.devices, x.pushTokens, x.relations, x.inbox, x.memberships, x.invitations} {
 		if err := write(); err != nil {
 			return err
 		}
@@ -178,6 +178,14 @@ func (x *userExport) mark(k storage.RoomKey) error {
 		ExportMark
 		ListChoices
 	}{ExportMark{Room: k.Room, Seq: m.Read, Delivered: m.Delivered}, choices})
+}
+
+func (x *userExport) invitations() error {
+	return eachRecord(func(after storage.Invitation) ([]storage.Invitation, error) {
+		return x.s.InvitationsOf(x.NS, x.User, after.Name, exportRecords)
+	}, func(i storage.Invitation) error {
+		return x.line("invitation", map[string]any{"room": i.Name, "by": i.By, "ts": i.At})
+	})
 }
 
 // written writes what the user has written in a room.

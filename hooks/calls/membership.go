@@ -19,8 +19,8 @@ type Membership struct {
 	Seq  uint64       `json:"seq"`            // of the entry that records the change
 }
 
-// RoomJoin makes the caller a member of a public room. It changes nothing if the caller is a member already. On return
-// RoomsList includes the room.
+// RoomJoin makes the caller a member of a public room, or of a room that has invited them. It changes nothing if the
+// caller is a member already. On return RoomsList includes the room.
 func (c *Calls) RoomJoin(ctx context.Context, id auth.Identity, in RoomInput) (Membership, error) {
 	if err := hooks.RefuseGuest(id, "join rooms"); err != nil {
 		return Membership{}, err

@@ -30,6 +30,7 @@ type Acted struct {
 	Seq     uint64 `json:"seq"`
 	TS      int64  `json:"ts,omitempty"` // ms since the epoch
 	Changed bool   `json:"changed"`
+	Pending bool   `json:"pending,omitempty" doc:"the invited user becomes a member only by room.join"`
 }
 
 // ActInput are the params of mod.freeze and mod.unfreeze.
@@ -131,7 +132,8 @@ func (c *Calls) Kick(ctx context.Context, id auth.Identity, in OnUserInput) (Act
 	return c.actOn(ctx, id, command.ActKick, in)
 }
 
-// RoomInvite makes a user a member of the room. On return the user's RoomsList includes it.
+// RoomInvite makes a user a member of the room. On return the user's RoomsList includes it. If the namespace
+// has accept_invitations, the user gets an invitation instead.
 func (c *Calls) RoomInvite(ctx context.Context, id auth.Identity, in OnUserInput) (Acted, error) {
 	if err := c.checkInvitee(id.Namespace, in.User); err != nil {
 		return Acted{}, err
@@ -143,6 +145,9 @@ func (c *Calls) RoomInvite(ctx context.Context, id auth.Identity, in OnUserInput
 func (c *Calls) checkInvitee(ns, user string) error {
 	if !topic.ValidUser(user) {
 		return problem.New(problem.NotFound, "%.40q is not a valid user name; guests cannot be members.", user)
+	}
+	if c.cfg.Store.Rules(ns).AcceptInvitations { // RoomJoin checks the limit
+		return nil
 	}
 	return c.roomLeft(ns, user)
 }
@@ -256,7 +261,7 @@ func (c *Calls) commitAction(ctx context.Context, id auth.Identity, room string,
 	if _, err := c.awaitMembership(ctx, k, cmd.User, res, false); err != nil {
 		return Acted{}, err
 	}
-	return Acted{Room: room, Seq: res.Seq, TS: res.TS, Changed: !res.Present}, nil
+	return Acted{Room: room, Seq: res.Seq, TS: res.TS, Changed: !res.Present, Pending: res.Pending}, nil
 }
 
 func checkUser(user string) error {

@@ -38,7 +38,7 @@ type NamespaceRules struct {
 
 	ForbiddenWords []string `json:"forbidden_words,omitempty" doc:"only for admins; * at an end matches the rest of a word"`
 	ForbiddenLinks []string `json:"forbidden_links,omitempty" doc:"only for admins; hosts with their subdomains, or * for all links"`
-	Admin          bool     `json:"admin,omitempty" doc:"the caller is an admin, whom the rules for rooms and invitations do not bind"`
+	Admin          bool     `json:"admin,omitempty" doc:"the caller is an admin of the namespace"`
 }
 
 // NamespaceSetInput are the params of namespace.set. nil leaves a rule unchanged.

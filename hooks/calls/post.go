@@ -143,6 +143,7 @@ func (c *Calls) commandOf(id auth.Identity, k storage.RoomKey, m *envelope.Messa
 	case m.Type == envelope.TypeEdit, m.Type == envelope.TypeDelete, m.Type == envelope.TypeReaction: // of another
 	case topic.InDirect(k.Room, id.User) && hooks.HasRooms(id) && !id.Service:
 		cmd.AutoCreate, cmd.RoomsPerDay = command.Direct, c.limits().RoomsPerDay
+		cmd.ByService = id.By != "" && c.cfg.Store.Rules(k.NS).WriteToStrangers == command.OnlyContacts
 	case c.cfg.AutoCreate != 0 && hooks.HasRooms(id) && topic.ValidRoom(k.Room):
 		cmd.AutoCreate, cmd.RoomsPerDay = c.cfg.AutoCreate, c.limits().RoomsPerDay
 		if room, err := c.cfg.Store.Room(k); err == nil && room == nil { // the message would create it

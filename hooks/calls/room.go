@@ -81,6 +81,7 @@ type RoomInfo struct {
 	CreatedAt int64        `json:"created_at"`
 	Role      storage.Role `json:"role,omitempty"` // the caller's; absent for a user who is not a member
 	Peer      *Peer        `json:"peer,omitempty"` // the other user of a direct room
+	Pending   bool         `json:"pending,omitempty" doc:"from room.create: the invited users become members only by room.join"`
 
 	Announcement *Announcement `json:"announcement,omitempty" doc:"the newest announcement, while it is stored"`
 
@@ -197,7 +198,9 @@ func (c *Calls) RoomCreate(ctx context.Context, id auth.Identity, in RoomCreateI
 	if err != nil {
 		return RoomInfo{}, c.StoreError(err)
 	}
-	return infoOf(room, role), nil
+	info := infoOf(room, role)
+	info.Pending = res.Pending
+	return info, nil
 }
 
 // addFirstMembers adds each user once to the command, apart from its owner.

@@ -28,6 +28,8 @@ type Append struct {
 	// the sender may broadcast.
 	AutoCreate  RoomKind `cbor:"12,keyasint,omitempty"`
 	RoomsPerDay int      `cbor:"13,keyasint,omitempty"` // limit of rooms created this way per user and day, 0 = no limit
+	// ByService means that a service key sends for the user. It is set only under the rule OnlyContacts, and so from level 3 on.
+	ByService bool `cbor:"100,keyasint,omitempty"`
 
 	Target   uint64 `cbor:"14,keyasint,omitempty"` // seq of the message that an edit, a delete or a reaction refers to
 	Reason   string `cbor:"15,keyasint,omitempty"` // of a delete by a moderator; kept in the room's audit log
@@ -62,7 +64,7 @@ func (c *Append) validWill() bool {
 //	uvarints       epoch, packet id, kind of room to make
 //	hash           16 bytes (if present)
 //	target, reply to (uvarints), reason, emoji, collapse key (sized; all if one is present)
-//	more flags     uvarint: 1 mentions, 2 many are online (if present)
+//	more flags     uvarint: 1 mentions, 2 many are online, 16 by a service (if present)
 //	mentions       uvarint count, names with length (if present)
 //	the rest       tail
 //
@@ -82,7 +84,8 @@ const (
 const (
 	moreMentions = 1 << iota
 	moreMany
-	moreFlagsKnown = 1<<iota - 1
+	moreFlagsKnown = 1<<iota - 1 | moreByService
+	moreByService  = 16
 )
 
 func (c *Append) appendTo(b []byte) []byte {
@@ -98,7 +101,7 @@ func (c *Append) appendTo(b []byte) []byte {
 		{c.Hash != [16]byte{}, appendHash},
 		{c.Target != 0 || c.ReplyTo != 0 || c.Reason != "" || c.Emoji != "" || c.Collapse != "", appendRefers},
 		{c.Off, appendOff},
-		{len(c.Mentions) > 0 || c.Many, appendMore},
+		{len(c.Mentions) > 0 || c.Many || c.ByService, appendMore},
 	} {
 		if f.on {
 			flags |= f.bit
@@ -192,6 +195,9 @@ func (c *Append) appendMore(b []byte) []byte {
 	if c.Many {
 		more |= moreMany
 	}
+	if c.ByService {
+		more |= moreByService
+	}
 	b = binary.AppendUvarint(b, more)
 	if len(c.Mentions) > 0 {
 		b = binary.AppendUvarint(b, uint64(len(c.Mentions)))
@@ -210,6 +216,7 @@ func (c *Append) decodeMore(r *wire.Reader) {
 		return
 	}
 	c.Many = more&moreMany != 0
+	c.ByService = more&moreByService != 0
 	if more&moreMentions != 0 {
 		for n := r.Uvarint(); n > 0 && !r.Bad; n-- {
 			c.Mentions = append(c.Mentions, string(r.Sized()))

@@ -12,12 +12,12 @@ const (
 	ActUnmute   Act = "unmute"
 	ActBan      Act = "ban" // also ends the membership and stops the user from reading
 	ActUnban    Act = "unban"
-	ActKick     Act = "kick"     // ends the membership
+	ActKick     Act = "kick"     // ends the membership or the invitation
 	ActPin      Act = "pin"      // pins the message Target
 	ActUnpin    Act = "unpin"    // unpins the message Target
 	ActAnnounce Act = "announce" // publishes Data, also in a frozen room
 	ActRole     Act = "role"     // gives a member the role Role
-	ActInvite   Act = "invite"   // makes User a member
+	ActInvite   Act = "invite"   // makes User a member, or asks them if the namespace has AcceptInvitations
 )
 
 // Moderate performs a moderation action. Owners, operators and admins of the namespace may do so. Only admins may act

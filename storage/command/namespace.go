@@ -48,3 +48,11 @@ func (c *SetRules) Known() bool {
 	return is(c.CreateRooms, OnlyAdmins) && is(c.Invite, AllMembers, OnlyOwners) && is(c.WriteToStrangers, OnlyContacts) &&
 		is(c.FindUsers, FindRegistered, FindNone) && is(c.OnForbidden, Mask)
 }
+
+// Decline ends the invitation of a user to a room, at the user's request.
+type Decline struct {
+	Room RoomKey `cbor:"1,keyasint"`
+	By   Actor   `cbor:"2,keyasint"`
+}
+
+func (c *Decline) valid() bool { return isRoom(c.Room) && ValidName(c.By.User) }

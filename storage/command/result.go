@@ -50,6 +50,7 @@ type Result struct {
 	Duplicate bool   // the message exists already: Seq and TS are those of its entry
 	Present   bool   // Take: the session existed and was kept; Join, Moderate: nothing changed
 	Created   bool   // Append, RoomCreate: the room was created
+	Pending   bool   // Moderate, RoomCreate: invited users must accept first
 	Seq       uint64 // Append, Join, Leave, Moderate: seq of the entry
 	// TS is the time of the entry in ms. With Muted, Banned and SlowMode it is the remaining time in ms, 0 = no end.
 	TS    int64
@@ -76,6 +77,7 @@ const (
 	flagDuplicate  = 1
 	flagPresent    = 2
 	flagCreated    = 4
+	flagPending    = 8
 	resultMinBytes = 7
 )
 
@@ -92,6 +94,9 @@ func (r *Result) Encode() []byte {
 	}
 	if r.Created {
 		b[2] |= flagCreated
+	}
+	if r.Pending {
+		b[2] |= flagPending
 	}
 	b = binary.AppendUvarint(b, r.Seq)
 	b = binary.AppendUvarint(b, uint64(r.TS))
@@ -116,6 +121,7 @@ func DecodeResult(b []byte) (Result, error) {
 		Duplicate: b[2]&flagDuplicate != 0,
 		Present:   b[2]&flagPresent != 0,
 		Created:   b[2]&flagCreated != 0,
+		Pending:   b[2]&flagPending != 0,
 	}
 	b = b[3:]
 	for _, dst := range []*uint64{&r.Seq, (*uint64)(nil), &r.Epoch, &r.Outbox} {

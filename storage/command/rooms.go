@@ -80,8 +80,8 @@ func (c *RoomDelete) valid() bool { return isRoom(c.Room) && ValidName(c.By.User
 // Actor returns the user who deletes the room.
 func (c *RoomDelete) Actor() UserKey { return c.By.in(c.Room) }
 
-// Join makes a user a member of a public room and appends a system entry. Admins can join private rooms too. Joining
-// twice changes nothing.
+// Join makes a user a member of a public room and appends a system entry. Admins and invited users can join private rooms
+// too. Joining twice changes nothing.
 type Join struct {
 	Room       RoomKey `cbor:"1,keyasint"`
 	By         Actor   `cbor:"2,keyasint"`

@@ -86,6 +86,7 @@ var table = []row{
 	alone(kind[PlainEvict](108, 3)),
 	kind[PlainForgetLoss](109, 3),
 	kind[SetRules](130, 3),
+	kind[Decline](131, 3),
 	// RaiseLevel belongs to level 1, because it leads from level 1 to 2. Package cluster proposes it once all members
 	// know the new level.
 	alone(kind[RaiseLevel](90, 1)),

@@ -180,6 +180,9 @@ var table = []one{
 	{rpc: "mod.pin", http: "POST /rooms/{room}/pin", params: func(s *stage, h hall) map[string]any {
 		return map[string]any{"seq": max(s.first[h], 1)}
 	}, may: role.runs},
+	{rpc: "room.invitations", http: "GET /rooms/{room}/invitations", may: oversees},
+	{rpc: "invitations.list", http: "GET /me/invitations", may: user, once: true},
+	{rpc: "invitations.remove", http: "DELETE /me/invitations/{room}", params: with("room", "any"), may: user, once: true},
 	{rpc: "mod.bans", http: "GET /rooms/{room}/bans", may: oversees},
 	{rpc: "mod.mutes", http: "GET /rooms/{room}/mutes", may: oversees},
 	{rpc: "mod.announce", http: "POST /rooms/{room}/announce", params: with("text", "hear"), may: role.runs},

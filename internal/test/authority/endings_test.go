@@ -128,13 +128,14 @@ var endings = []ending{
 // endsOtherRights has the calls that end a right on which no column depends, with the test of each. The ACL file is of
 // this kind too: see TestACLAppliesAtOnce.
 var endsOtherRights = map[string]string{
-	"blocks.add":      "TestNothingAfterABlock",
-	"contacts.remove": "TestContacts",
-	"mod.role":        "TestEveryCall",
-	"mod.slow":        "TestModeration",
-	"room.set":        "TestGuestsReachOnlyPublicRooms",
-	"keys.set":        "TestDeviceKeys",
-	"namespace.set":   "TestRulesOfNamespace",
+	"blocks.add":         "TestNothingAfterABlock",
+	"contacts.remove":    "TestContacts",
+	"invitations.remove": "TestDeclinedInvitationCannotBeAccepted",
+	"mod.role":           "TestEveryCall",
+	"mod.slow":           "TestModeration",
+	"room.set":           "TestGuestsReachOnlyPublicRooms",
+	"keys.set":           "TestDeviceKeys",
+	"namespace.set":      "TestRulesOfNamespace",
 
 	"POST /auth/login": "TestRenewal", // replaces the renewal secret of the device
 }

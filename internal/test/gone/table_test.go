@@ -64,6 +64,10 @@ var writes = []write{
 	{"room.leave", user, params{"room": "left"}},
 	{"mod.mute", "bob", params{"room": "left", "user": user}},
 	{"message.post", user, params{"room": "large", "type": "reaction", "target": 1, "data": params{"emoji": "MARKcounted"}}},
+	{"namespace.set", "admin", params{"accept_invitations": true}},
+	{"room.invite", user, params{"room": "r", "user": "cat", "reason": "MARKinvitation"}},
+	{"room.invite", "bob", params{"room": "left", "user": user}},
+	{"namespace.set", "admin", params{"accept_invitations": false}},
 	{"contacts.add", user, params{"user": "bob"}},
 	{"contacts.add", "bob", params{"user": user}},
 	{"contacts.add", user, params{"user": "MARKcontact"}},
@@ -93,12 +97,13 @@ var publishes = map[string][2]string{
 
 // notExported has the marks that the user's export lacks, with the reason.
 var notExported = map[string]string{
-	"MARKfirstname": "it was replaced",
-	"MARKtopic":     "attributes are the room's",
-	"MARKsignal":    "it is not stored",
-	"MARKlive":      "it is not stored",
-	"MARKmemory":    "a message at QoS 0 is not stored",
-	"MARKwill":      "it belongs to a connection",
+	"MARKfirstname":  "it was replaced",
+	"MARKtopic":      "attributes are the room's",
+	"MARKinvitation": "it is only in the inbox of the invited user",
+	"MARKsignal":     "it is not stored",
+	"MARKlive":       "it is not stored",
+	"MARKmemory":     "a message at QoS 0 is not stored",
+	"MARKwill":       "it belongs to a connection",
 }
 
 // staying has the marks that outlive the erasure, with the reason.
@@ -156,6 +161,8 @@ var reads = []read{
 	{call: "events", by: "bob", params: params{"after": 0, "wait": 1}},
 	{call: "reactions", by: "bob", params: params{"seq": 1}},
 	{call: "state.get", by: "bob", params: params{"room": "r", "key": "k"}},
+	{call: "room.invitations", by: "admin"},
+	{call: "invitations.list", by: "cat"},
 	{call: "mod.bans", by: "admin"},
 	{call: "mod.mutes", by: "admin", names: "a mute or ban also holds if the name is registered again"},
 	{call: "mod.audit", by: "admin", names: isAudit},
@@ -184,5 +191,5 @@ var others = []string{
 	"webhooks.dead", // it lists ids; TestUserIsDeletedAsTheTableSays checks the events
 	"replay",        // it delivers as the filters do
 	"user.delete",
-	"namespace.get", "namespace.set",
+	"namespace.get", "invitations.remove",
 }

@@ -11,21 +11,29 @@ import (
 )
 
 var moderatorRows = []screenRow{
-	{"a group from one call", "GET /rooms", `"room":"forum"…"name":"Forum"…"members":2,…"attributes":{"topic":"rules"}`},
-	{"banned users", "GET /rooms/forum/bans", `{"users":[{"user":"rudi","name":"Rudi"}],"more":false}`},
-	{"muted users", "GET /rooms/forum/mutes", `{"users":[{"user":"rolf","name":"Rolf","until":`},
+	{"a group from one call", "GET /rooms", `"room":"senate"…"name":"Senate"…"members":2,…"attributes":{"topic":"rules"}`},
+	{"banned users", "GET /rooms/senate/bans", `{"users":[{"user":"rudi","name":"Rudi"}],"more":false}`},
+	{"muted users", "GET /rooms/senate/mutes", `{"users":[{"user":"rolf","name":"Rolf","until":`},
+	{"rules of the namespace", "GET /namespace", `"invite":"members"`},
+	{"own invitations", "GET /me/invitations", `{"invitations":[{"room":"lodge","name":"Lodge","by":{"user":"rolf","name":"Rolf"}`},
+	{"invited users", "GET /rooms/senate/invitations", `{"users":[{"user":"ruth"}],"more":false}`},
 	{"own mute", "GET /rooms", `"room":"yard"…"muted":true`},
 }
 
 func playModerator(t *testing.T, n *testcluster.Node) *strings.Replacer {
 	t.Helper()
 	do := cast(t, n, "Rita", "Rolf", "Rudi")
-	do("rita", "POST /rooms", `{"room":"forum","name":"Forum","members":["rolf","rudi"],"attributes":{"topic":"rules"}}`)
-	do("rita", "POST /rooms/forum/ban", `{"user":"rudi"}`)
-	do("rita", "POST /rooms/forum/mute", `{"user":"rolf","seconds":86400}`)
+	do("rita", "POST /rooms", `{"room":"senate","name":"Senate","members":["rolf","rudi"],"attributes":{"topic":"rules"}}`)
+	do("rita", "POST /rooms/senate/ban", `{"user":"rudi"}`)
+	do("rita", "POST /rooms/senate/mute", `{"user":"rolf","seconds":86400}`)
 	do("rolf", "POST /rooms", `{"room":"yard","kind":"public"}`)
 	do("rita", "POST /rooms/yard/join", "")
 	do("rolf", "POST /rooms/yard/mute", `{"user":"rita"}`)
+	admin := chat.Login(t, n, "admin")
+	chat.MustRequest(t, n, admin, "PATCH /namespace", `{"invite":"members","accept_invitations":true}`)
+	do("rolf", "POST /rooms", `{"room":"lodge","name":"Lodge","members":["rita"]}`)
+	do("rita", "POST /rooms/senate/invite", `{"user":"ruth"}`)
+	chat.MustRequest(t, n, admin, "PATCH /namespace", `{"accept_invitations":false}`) // the other scenes invite at once
 	return strings.NewReplacer()
 }
 
