@@ -114,6 +114,10 @@ channels:
     address: "{ns}/me/settings"
     description: "The private settings of the user. A new subscriber gets all of them as a retained message, if there are any. Then all devices of the user get each change."
     messages: {settings: {$ref: "#/components/messages/settings"}}
+  meThreads:
+    address: "{ns}/me/threads"
+    description: "Sent to all devices of the user when the call threads.read has moved their mark in a thread."
+    messages: {threadMark: {$ref: "#/components/messages/threadMark"}}
   meSignal:
     address: "{ns}/me/signal"
     description: "What another device sent to this one by the call signal. It is not stored."
@@ -151,6 +155,7 @@ operations:
   tellRead: {action: send, channel: {$ref: "#/channels/meRead"}}
   tellRooms: {action: send, channel: {$ref: "#/channels/meRooms"}}
   sendSettings: {action: send, channel: {$ref: "#/channels/meSettings"}}
+  sendThreadMark: {action: send, channel: {$ref: "#/channels/meThreads"}}
   sendSignal: {action: send, channel: {$ref: "#/channels/meSignal"}}
 components:
   messages:
@@ -196,6 +201,7 @@ components:
     read: {payload: {$ref: "#/components/schemas/read"}}
     listed: {payload: {$ref: "#/components/schemas/listed"}}
     settings: {payload: {$ref: "#/components/schemas/settings"}}
+    threadMark: {payload: {$ref: "#/components/schemas/threadMark"}}
     signal: {payload: {$ref: "#/components/schemas/signal"}}
   schemas:
     number: {type: integer, format: int64, minimum: 0, exclusiveMaximum: 9007199254740992}
@@ -385,6 +391,24 @@ components:
         reactions: {description: "how many users chose each emoji; only in pages and searches", type: object, additionalProperties: {$ref: "#/components/schemas/number"}}
         mine: {description: "emoji that you chose; only in pages and searches", type: array, items: {type: string}}
         replies: {description: "number of replies; only in pages and searches", $ref: "#/components/schemas/number"}
+        answers:
+          description: "the answers in the thread of this message; only in the views chat and timeline, and in the list of threads"
+          type: object
+          required: [count, last]
+          additionalProperties: false
+          properties:
+            count: {description: "number of answers", $ref: "#/components/schemas/number"}
+            last:
+              description: "the newest answer"
+              type: object
+              required: [seq, ts, from]
+              additionalProperties: false
+              properties:
+                seq: {description: "seq of the answer", $ref: "#/components/schemas/number"}
+                ts: {description: "when the broker stored it, in ms since the epoch", $ref: "#/components/schemas/number"}
+                from: {description: "the writer", $ref: "#/components/schemas/from"}
+            unread: {description: "answers of others after read, among the newest 100; for members", $ref: "#/components/schemas/number"}
+            read: {description: "you have read the answers up to this seq; for members", $ref: "#/components/schemas/number"}
     entry: *message # the name in earlier documents
     broadcast:
       type: object
@@ -564,6 +588,15 @@ components:
         gap: {type: boolean}
         first: {$ref: "#/components/schemas/number"}
         live: {type: boolean}
+    threadMark:
+      type: object
+      required: [room, thread, read, unread]
+      additionalProperties: false
+      properties:
+        room: {$ref: "#/components/schemas/room"}
+        thread: {$ref: "#/components/schemas/number"}
+        read: {$ref: "#/components/schemas/number"}
+        unread: {$ref: "#/components/schemas/number"}
     read:
       type: object
       required: [room, seq, delivered, unread]

@@ -34,6 +34,7 @@ var callExamples = map[string]struct{ query, body string }{
 	"room.set":         {body: `{"name":"The Club","attributes":{"topic":"chess"}}`},
 	"rooms.list":       {query: "sort=newest"},
 	"search":           {query: "q=hello"},
+	"threads.read":     {body: `{"seq":42}`},
 	"settings.set":     {body: `{"settings":{"theme":"dark"}}`},
 	"keys.set":         {body: `{"keys":{"x25519":"3p7b"}}`},
 	"signal":           {body: `{"device":"phone","data":{"offer":"video"}}`},

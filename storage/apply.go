@@ -120,6 +120,8 @@ func (t *tx) dispatch(c command.Command) command.Result {
 		return t.marks(c)
 	case *command.SetChoices:
 		return t.setChoices(c)
+	case *command.ReadThread:
+		return t.readThread(c)
 	case *command.SetState:
 		return t.setState(c)
 	case *command.Contact:

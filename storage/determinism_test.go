@@ -49,6 +49,9 @@ func drawCommand(t *rapid.T) command.Command {
 		}
 		a.Collapse = rapid.SampledFrom([]string{"", "", "c", "d\x00"}).Draw(t, "collapse key")
 		a.TTL = int64(max(small("ttl", 9), 7) - 7)
+		if rapid.Bool().Draw(t, "in a thread") {
+			inThread(a, 1+small("thread", 3))
+		}
 		if rapid.Bool().Draw(t, "with cid") {
 			a.CID = fmt.Sprint("c", small("cid", 2))
 		} else if rapid.Bool().Draw(t, "from session") {
@@ -145,6 +148,9 @@ func drawCommand(t *rapid.T) command.Command {
 	case 30:
 		if rapid.Bool().Draw(t, "choices") {
 			return drawChoices(t, r, user.User)
+		}
+		if rapid.Bool().Draw(t, "of a thread") {
+			return &command.ReadThread{Room: r, User: user.User, Thread: small("thread", 4), Seq: small("read", 8)}
 		}
 		return &command.Marks{Marks: []command.MarkOf{
 			{Room: r, User: user.User, Read: small("read", 8), Delivered: small("delivered", 8)},

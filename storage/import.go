@@ -117,6 +117,8 @@ func (t *tx) importLine(d *draft, p *Imported, l *command.ImportLine, by command
 			read := min(l.Mark.Read, d.head.Seq)
 			t.mark(d, l.Mark.User).set(Mark{Read: read, N: t.countUpTo(d, read), Delivered: max(read, min(l.Mark.Delivered, d.head.Seq))})
 		}
+	case l.ThreadMark != nil:
+		t.importThreadMark(d, l.ThreadMark)
 	case l.Reaction != nil:
 		t.importReaction(d, l.Reaction.Seq, l.Reaction.User, l.Reaction.Emoji)
 	case l.End:

@@ -58,6 +58,8 @@ const (
 	prefixClaim         = 'n'
 	prefixPlain         = 't'
 	prefixSearch        = search.Prefix
+	prefixThread        = 'j'
+	prefixThreadMarks   = 'l'
 	prefixChain         = 'm'
 	separator           = 0x00
 	escape              = 0x01 // in a client id: 00 -> 01 01, 01 -> 01 02

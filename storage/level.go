@@ -21,6 +21,8 @@ import (
 const (
 	keyLevel     = keyMetaApplied + "l" // no record means level 1
 	levelVersion = 1
+
+	keyLevel3Pos = keyMetaApplied + "3" // position of the newest entry from before level 3
 )
 
 // Level returns the level of the store. It never falls.
@@ -77,6 +79,9 @@ func (t *tx) raiseLevel(c *command.RaiseLevel) command.Result {
 	}
 	if c.Level <= t.level {
 		return command.Result{Present: true}
+	}
+	if t.level < 3 && c.Level >= 3 {
+		t.setUncached([]byte(keyLevel3Pos), encodeRecord(t.meta.Pos))
 	}
 	t.level = c.Level
 	t.setUncached([]byte(keyLevel), encodeLevel(t.level))

@@ -128,6 +128,7 @@ func (t *tx) beginMark(d *draft, user string, member bool, since uint64) {
 	m.set(Mark{Read: since, N: d.head.N, Delivered: since})
 	if !member {
 		m.Mark, m.exists = Mark{}, false
+		t.deleteThreadMarks(d, user)
 	}
 }
 

@@ -171,6 +171,7 @@ func (t *tx) pushAt(d *draft, e *Entry, ts int64, from command.Actor, role Role,
 	}
 	if e.Message() {
 		t.countMessage(d, e)
+		t.addToThread(d, e)
 	} else {
 		t.recordAnnouncement(d, e)
 	}

@@ -277,7 +277,7 @@ func otherRecords() []recordKind {
 			check:      func(c *verifier, k, b []byte) error { return c.index.Check(k, b) },
 			deleteRoom: followsEntries, exportRoom: isDerived, endMessage: followsEntries,
 		},
-		{ // M, M 'l', M 'c': meta record (store.go), level and newest comparison; verifier.meta checks the first
+		{ // M, M 'l', M '3', M 'c': meta record (store.go), level, position at which level 3 began, and newest comparison; verifier.meta checks the first
 			prefix: string(prefixMeta), owner: ofCluster, check: checkedElsewhere,
 		},
 		{ // K name: secret of the cluster (secret.go)
@@ -342,7 +342,7 @@ var (
 
 // init builds the table. An initializer cannot, because the deletion of a user's inbox reads the table again.
 func init() {
-	recordKinds = slices.Concat(userRecords(), roomRecords(), otherRecords())
+	recordKinds = slices.Concat(userRecords(), roomRecords(), threadRecords(), otherRecords())
 	for i, r := range recordKinds {
 		kindByPrefix[r.prefix] = &recordKinds[i]
 		if r.isUncompared {

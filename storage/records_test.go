@@ -89,6 +89,8 @@ func sample(t *testing.T, fs vfs.FS) *testLog {
 		&command.SetState{Room: r, From: user, Key: "k", Data: []byte(`"` + SampleUser + `"`)},
 		&command.SetChoices{Room: r, User: SampleUser, Notify: new(command.NotifyAll)},
 		&command.Marks{Marks: []command.MarkOf{{Room: r, User: SampleUser, Read: 2}}},
+		inThread(&command.Append{Room: r, From: command.Actor{User: SampleUser, Admin: true}, Type: TypeText, Tail: []byte(`,"data":{}`)}, sampleSeq),
+		&command.ReadThread{Room: r, User: SampleUser, Thread: sampleSeq, Seq: 99},
 		&command.Moderate{Room: r, By: admin, Act: command.ActMute, User: SampleUser},
 		&command.Import{Room: room(SampleRoom + "2"), By: admin, From: 1, Lines: []command.ImportLine{
 			{Room: &command.ImportRoom{Kind: command.Public, Owner: SampleUser}},

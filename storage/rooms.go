@@ -187,7 +187,8 @@ type settings struct {
 
 	Invited uint64 `cbor:"100,keyasint,omitempty"` // number of invitations that wait for an answer; from level 3 on
 
-	Announced uint64 `cbor:"85,keyasint,omitempty"` // seq of the newest announcement, which may be trimmed; since level 3
+	Announced  uint64 `cbor:"85,keyasint,omitempty"` // seq of the newest announcement, which may be trimmed; since level 3
+	HasThreads bool   `cbor:"86,keyasint,omitempty"` // a message has named a thread since level 3; other rooms have no records of threads
 }
 
 // Room is an immutable snapshot of a room: its settings and its head. Its slices must not be changed.

@@ -53,6 +53,7 @@ var rulesOfLevels = map[string]string{
 	"beginTombstone":   "TestTombstonesHavePositionsFromLevel3",
 	"deleteTombstones": "TestTombstonesHavePositionsFromLevel3",
 
+	"addToThread":        "TestAnswersCountFromLevel3",
 	"recordAnnouncement": "TestAnnouncementIsRecordedFromLevel3",
 
 	"addEdit":            "TestMentionsBeginAtLevel3",

@@ -21,6 +21,7 @@ func (t *tx) trim(c *command.Trim) command.Result {
 	t.delRangeUncached(entryKey(c.Room, d.head.First), entryKey(c.Room, c.Upto+1))
 	t.deleteFolds(c.Room, d.head.First, c.Upto+1)
 	t.deleteCollapseKeys(c.Room, d.head.First, c.Upto)
+	t.trimThreads(d, c.Upto)
 	d.head.trimTo(c.Upto + 1)
 	d.head.Gone, d.head.GonePos = e.Total, e.Pos
 	if t.level >= 2 {

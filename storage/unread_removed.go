@@ -164,6 +164,7 @@ func (t *tx) removeReplaced(d *draft, e *Entry) {
 	case t.level >= 3:
 		t.markGone(d, old) // it stays among the expiring ones, so that the leader removes its content
 		t.endMentions(d, old)
+		t.removeFromThread(d, old)
 	default:
 		t.removeMessage(d, old)
 	}

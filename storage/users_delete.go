@@ -190,6 +190,7 @@ func (t *tx) removeName(d *draft, seq uint64, user string, mode command.DeleteMo
 			tail = t.eraseContent(d, e, next.Collapse)
 			next.Erased = e.size()
 		}
+		t.removeNameFromThread(d, e)
 		if e.Type == TypeReaction {
 			t.removeReactionOf(d, e, user)
 		}

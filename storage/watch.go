@@ -28,6 +28,8 @@ type Changes struct {
 	Secrets    bool
 	Nodes      []NodeChange // in log order
 	Reset      bool         // Swap replaced the store: everything read before may be wrong
+
+	ThreadMarks []ThreadMarkChange // in log order
 }
 
 // MarkChange is the new read position of a member.
@@ -180,6 +182,7 @@ func (c *Changes) add(n *Changes) {
 	c.Members = append(c.Members, n.Members...)
 	c.Taken = append(c.Taken, n.Taken...)
 	c.Marks = append(c.Marks, n.Marks...)
+	c.ThreadMarks = append(c.ThreadMarks, n.ThreadMarks...)
 	c.Lists = append(c.Lists, n.Lists...)
 	c.Settings = append(c.Settings, n.Settings...)
 	for k, by := range n.States {

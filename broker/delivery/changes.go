@@ -55,6 +55,9 @@ func (w *worker) changed(ch *storage.Changes) {
 	if marks := ch.Marks; len(marks) > 0 {
 		w.tasks = append(w.tasks, func() { w.marked(marks) })
 	}
+	if marks := ch.ThreadMarks; len(marks) > 0 {
+		w.tasks = append(w.tasks, func() { w.threadsMarked(marks) })
+	}
 	if settings := ch.Settings; len(settings) > 0 {
 		w.tasks = append(w.tasks, func() { w.userSettingsChanged(settings) })
 	}

@@ -28,8 +28,9 @@ type Calls interface {
 	Head(h storage.Head, last, edit *storage.Entry) []byte
 	RoomChange(k storage.RoomKey) (*calls.RoomChange, error) // payloads of me/rooms
 	DisplayOf(ns, user string) (calls.Display, error)
-	SettingsPayload(s *storage.UserSettings) []byte         // payload of me/settings for a new subscriber
-	SettingsChangePayload(s *storage.SettingsChange) []byte // and for a change
+	SettingsPayload(s *storage.UserSettings) []byte                // payload of me/settings for a new subscriber
+	SettingsChangePayload(s *storage.SettingsChange) []byte        // and for a change
+	ThreadMarkPayload(of storage.ThreadMarkChange) ([]byte, error) // payload of me/threads; nil = none
 }
 
 // Peers learns of which rooms this node has readers, so that other nodes send their live values. Keys are those of

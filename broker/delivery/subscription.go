@@ -137,7 +137,7 @@ func (w *worker) addSub(c *Subscriber, s *Subscription) (existed bool) {
 		w.joinedReaders.add(c.user(), c)
 		c.readsJoined.Store(true)
 	}
-	if s.Filter.MatchMe(topic.MeRead) {
+	if s.Filter.MatchMe(topic.MeRead) || s.Filter.MatchMe(topic.MeThreads) {
 		w.markReaders.add(c.user(), c)
 	}
 	if s.Filter.MatchMe(topic.MeSettings) {
@@ -156,7 +156,7 @@ func (w *worker) leaveUnusedIndexes(c *Subscriber) {
 	if !slices.ContainsFunc(c.subs, func(s *Subscription) bool { return s.Filter.JoinedRooms() }) {
 		w.joinedReaders.remove(c.user(), c)
 	}
-	if c.wants(topic.MeRead) == nil {
+	if c.wants(topic.MeRead) == nil && c.wants(topic.MeThreads) == nil {
 		w.markReaders.remove(c.user(), c)
 	}
 	if c.wants(topic.MeSettings) == nil {

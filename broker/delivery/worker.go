@@ -31,7 +31,7 @@ type worker struct {
 
 	// Subscribers by their namespace or user, or by the user whom they follow.
 	joinedReaders            index[presence.User] // with a filter on their joined rooms
-	markReaders              index[presence.User] // with a filter on me/read
+	markReaders              index[presence.User] // with a filter on me/read or me/threads
 	settingsReaders          index[presence.User] // with a filter on me/settings
 	allRoomsReaders          index[string]        // with a $all/ filter that names no room
 	readsAllRooms            atomic.Bool          // allRoomsReaders is not empty
@@ -51,6 +51,7 @@ type worker struct {
 	lagging     []*cursor              // see mayLag
 	roundGrown  []*room                // rooms with new entries whose sweep begins after the tasks of this round
 	marks       markQueue
+	threadMarks threadMarkQueue
 	receiptsDue []dueReceipt
 	touched     []*Subscriber
 	entries     []*storage.Entry

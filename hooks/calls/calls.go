@@ -68,6 +68,7 @@ type Store interface {
 	Restrictions
 	People
 	UserData
+	ThreadStore
 }
 
 // Tokens issues and verifies tokens; *auth.Chain implements it.

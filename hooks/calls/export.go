@@ -24,6 +24,7 @@ import (
 //	{"state":{..}}      as delivered
 //	{"reaction":{"seq","user","emoji"}}
 //	{"member":{"user","role","since","joined_at","muted_until","banned_until"}}
+//	{"thread_mark":{"user","thread","seq"}}
 //	{"mark":{"user","seq","delivered"}}
 //	{"end":{"lines":n}}
 const exportVersion = 1
@@ -224,7 +225,11 @@ func (e *Export) room(ctx context.Context, room *storage.Room) error {
 		}
 		for _, x := range es {
 			x = storage.StubIfExpired(s, k, x, s.Now())
-			if err := e.raw("entry", e.withoutDeleted(k.NS, x.JSON), collapseOf(x)...); err != nil {
+			form, err := e.withThreadOfStub(room, x)
+			if err != nil {
+				return err
+			}
+			if err := e.raw("entry", e.withoutDeleted(k.NS, form), collapseOf(x)...); err != nil {
 				return err
 			}
 		}
@@ -316,6 +321,9 @@ func (e *Export) people(k storage.RoomKey) error {
 	}, func(m storage.RoomMember) error {
 		mark, err := s.Mark(k, m.User)
 		if err != nil || e.isDeleted(k.NS, m.User) {
+			return err
+		}
+		if err := e.threadMarks(k, m.User, ExportThreadMark{User: m.User}); err != nil {
 			return err
 		}
 		return e.line("mark", ExportMark{User: m.User, Seq: min(mark.Read, e.head.Head), Delivered: min(mark.Delivered, e.head.Head)})

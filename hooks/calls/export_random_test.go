@@ -144,6 +144,7 @@ func (r *randomRoom) post(by string) {
 	body := rapid.SampledFrom([]string{
 		`{"data":{"text":"hi"},"cid":"c"}`, `{"data":[1, 2],"type":"note","meta":{"a":{"b":null}}}`, `{"type":"file","data":"aGk="}`,
 		`{"data":{"text":"re"},"reply_to":%d}`, `{"data":{"text":"in a thread"},"thread":%d}`,
+		`{"data":{"text":"short answer"},"thread":%d,"ttl":5}`, `{"data":{"text":"new answer"},"thread":%d,"collapse_key":"k"}`,
 		`{"data":{"text":"soon gone"},"ttl":5}`, `{"data":{"text":"c"},"collapse_key":"k"}`, `{"data":{"text":"you"},"mentions":["x"]}`,
 		`{"type":"edit","target":%d,"data":{"text":"other"}}`, `{"type":"delete","target":%d,"data":{}}`,
 		`{"type":"reaction","target":%d,"data":{"emoji":"x"}}`, `{"type":"reaction","target":%d,"data":{"emoji":"x","on":false}}`,

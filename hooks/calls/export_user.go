@@ -156,7 +156,11 @@ func (x *userExport) memberships() error {
 		if err := x.line("membership", membership(r)); err != nil {
 			return err
 		}
-		return x.mark(storage.RoomKey{NS: x.NS, Room: r.Room})
+		k := storage.RoomKey{NS: x.NS, Room: r.Room}
+		if err := x.threadMarks(k, x.User, ExportThreadMark{Room: r.Room}); err != nil {
+			return err
+		}
+		return x.mark(k)
 	})
 }
 

@@ -3,6 +3,7 @@ package calls
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"maps"
 	"slices"
 	"strconv"
@@ -18,7 +19,7 @@ const (
 	ViewChat = "chat" // messages only; of those with the same collapse_key only the newest
 	ViewLog  = "log"  // every entry, as delivered
 
-	ViewTimeline = "timeline" // as ViewChat, with system entries
+	ViewTimeline = "timeline" // as ViewChat, with system entries and without the answers of threads
 )
 
 // Limits for a page.
@@ -37,7 +38,7 @@ type HistoryInput struct {
 	After  *uint64 `json:"after,omitempty" doc:"entries after this seq"`
 	Around *uint64 `json:"around,omitempty" doc:"the entry with this seq, and entries on both sides of it"`
 	Limit  int     `json:"limit,omitempty" minimum:"0" doc:"entries per page, 50 by default, at most 1000"`
-	View   string  `json:"view,omitempty" enum:"chat,log,timeline" doc:"chat: only messages, the default; timeline: messages and system entries; log: all entries, as delivered"`
+	View   string  `json:"view,omitempty" enum:"chat,log,timeline" doc:"chat: only messages, the default; timeline: messages and system entries, without the answers of threads; log: all entries, as delivered"`
 
 	HistoryFilter
 
@@ -123,6 +124,9 @@ func (c *Calls) History(_ context.Context, id auth.Identity, in HistoryInput) (P
 	if err := w.limitToTimes(&in.HistoryFilter); err != nil {
 		return Page{}, c.StoreError(err)
 	}
+	if err := errors.Join(w.showThreads(), w.useThreadIndex()); err != nil {
+		return Page{}, c.StoreError(err)
+	}
 	var got []*storage.Entry
 	switch {
 	case in.After != nil:
@@ -165,7 +169,9 @@ type window struct {
 	work   int           // entries that may still be read
 	begun  bool          // the page has an entry
 
-	timeline bool // with chat: system entries too
+	timeline    bool         // with chat: system entries too, and no answers of threads
+	threads     *pageThreads // nil = the page shows nothing of threads
+	indexedFrom uint64       // with the filter thread: the index applies from this seq on; 0 = all entries are read
 
 	filter *HistoryFilter           // nil = all entries
 	low    uint64                   // with a filter: the first entry,
@@ -185,7 +191,7 @@ func (c *Calls) windowOf(room *storage.Room, chat bool, budget int) *window {
 
 func (w *window) wants(e *storage.Entry) bool {
 	isInView := !w.chat || e.Message() || w.timeline && e.Type == storage.TypeSystem
-	if !isInView || w.filter != nil && !w.filter.matches(e) || storage.HasExpired(w.store, w.room.Key, e, w.now) {
+	if !isInView || w.isOutside(e) || w.filter != nil && !w.filter.matches(e) || storage.HasExpired(w.store, w.room.Key, e, w.now) {
 		return false
 	}
 	if !w.matchesMention(e) {
@@ -198,10 +204,13 @@ func (w *window) wants(e *storage.Entry) bool {
 	return err != nil || !collapsed // if in doubt, deliver it
 }
 
-// fold reads the edits, reactions and replies of messages, for the view chat.
+// fold reads the edits, reactions, replies and threads of messages, for the views chat and timeline.
 func (w *window) fold(es []*storage.Entry) error {
 	if !w.chat {
 		return nil
+	}
+	if err := w.readThreads(es[0].Seq, es[len(es)-1].Seq); err != nil {
+		return err
 	}
 	folds, err := w.store.Folds(w.room.Key, es[0].Seq, es[len(es)-1].Seq)
 	var reacted []uint64
@@ -278,7 +287,11 @@ func (w *window) forward(from, to uint64, limit int) (got []*storage.Entry, next
 		if w.chat {
 			n = min(n+backwardLeast, forwardChunk)
 		}
-		es, err := w.store.Entries(w.room.Key, from, to, n, forwardChunkBytes)
+		first, last, err := w.skipForward(from, to)
+		if first > last || err != nil {
+			return got, 0, false, err
+		}
+		es, err := w.store.Entries(w.room.Key, first, last, n, forwardChunkBytes)
 		if err != nil {
 			return nil, 0, false, err
 		}
@@ -314,8 +327,11 @@ func (w *window) backward(to uint64, limit int) (got []*storage.Entry, next uint
 	}
 	defer func() { reverse(got) }()
 	for below := to + 1; below > first; {
-		n := uint64(min(max(limit+1-len(got), backwardLeast), backwardChunk))
-		from, to := w.room.Head.Run(below-1, n)
+		last, n, err := w.skipBackward(below-1, uint64(min(max(limit+1-len(got), backwardLeast), backwardChunk)))
+		if err != nil {
+			return nil, 0, false, err
+		}
+		from, to := w.room.Head.Run(last, n)
 		if from = max(from, first); from > to {
 			return got, 0, false, nil
 		}
@@ -381,6 +397,9 @@ func (w *window) raw(es []*storage.Entry) []json.RawMessage {
 // largest message.
 func (w *window) jsonOf(e *storage.Entry) json.RawMessage {
 	form, err := w.formOf(e)
+	if err == nil {
+		form, err = w.withAnswers(e.Seq, form)
+	}
 	if err != nil {
 		w.err, form = err, e.JSON
 	}

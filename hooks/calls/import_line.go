@@ -25,6 +25,8 @@ type importLine struct {
 	Member   *ExportMember   `json:"member"`
 	Mark     *ExportMark     `json:"mark"`
 	End      json.RawMessage `json:"end"`
+
+	ThreadMark *ExportThreadMark `json:"thread_mark"`
 }
 
 // parseImportHead parses the first line.
@@ -103,7 +105,7 @@ func parseImportLine(b []byte) (l command.ImportLine, lines uint64, err error) {
 		return l, 0, err
 	}
 	given := 0
-	for _, is := range []bool{in.Entry != nil, in.State != nil, in.Reaction != nil, in.Member != nil, in.Mark != nil, in.End != nil} {
+	for _, is := range []bool{in.Entry != nil, in.State != nil, in.Reaction != nil, in.Member != nil, in.Mark != nil, in.ThreadMark != nil, in.End != nil} {
 		if is {
 			given++
 		}
@@ -112,7 +114,7 @@ func parseImportLine(b []byte) (l command.ImportLine, lines uint64, err error) {
 		return l, 0, fmt.Errorf("collapse has more than %d bytes", maxCollapse)
 	}
 	if given != 1 || in.Collapse != "" && in.Entry == nil {
-		return l, 0, errors.New("a line must have exactly one of entry, state, reaction, member, mark and end")
+		return l, 0, errors.New("a line must have exactly one of entry, state, reaction, member, mark, thread_mark and end")
 	}
 	switch {
 	case in.Entry != nil:
@@ -140,6 +142,12 @@ func parseImportLine(b []byte) (l command.ImportLine, lines uint64, err error) {
 		l.Member = &command.ImportMember{User: m.User, Member: command.Member{
 			Role: m.Role, Since: m.Since, At: m.JoinedAt, Muted: m.MutedUntil, Banned: m.BannedUntil,
 		}}
+	case in.ThreadMark != nil:
+		m := in.ThreadMark
+		if !topic.IsSender(m.User) {
+			return l, 0, fmt.Errorf("thread_mark: %.40q is not a valid user name", m.User)
+		}
+		l.ThreadMark = &command.ImportThreadMark{User: m.User, Thread: m.Thread, Seq: m.Seq}
 	case in.Mark != nil:
 		if !topic.IsSender(in.Mark.User) {
 			return l, 0, fmt.Errorf("mark: %.40q is not a valid user name", in.Mark.User)

@@ -47,7 +47,7 @@ var forms = []form{
 	{readsInbox, []func(string) bool{is("users"), IsSender, is(Inbox)}},
 	{readsPresence, []func(string) bool{is("users"), IsSender, is(Presence)}},
 	{readsBroadcast, []func(string) bool{is("broadcast"), ValidType}},
-	{readsMe, []func(string) bool{is("me"), is(MeReply, MeAck, MeError, MeSync, MeRead, MeRooms, MeSettings, MeSignal)}},
+	{readsMe, []func(string) bool{is("me"), is(MeReply, MeAck, MeError, MeSync, MeRead, MeRooms, MeSettings, MeSignal, MeThreads)}},
 }
 
 // readable returns which topics a well-formed pattern can match, whoever the reader is.
@@ -187,7 +187,7 @@ func (f Filter) unreadable() *problem.Problem {
 		}
 		return problem.New(problem.NotFound, "No topic of a user matches this; there are users/{user}/inbox and presence.")
 	case "me":
-		return problem.New(problem.NotFound, "No topic under me matches this; there are reply, ack, error, sync, read, rooms, settings and signal.")
+		return problem.New(problem.NotFound, "No topic under me matches this; there are reply, ack, error, sync, read, rooms, settings, signal and threads.")
 	case "broadcast":
 		return problem.New(problem.NotFound, "Broadcasts arrive on {ns}/broadcast/{type}; subscribe to {ns}/broadcast/#.")
 	}

@@ -241,6 +241,9 @@ func parseMe(ns, rest string) (Publish, *problem.Problem) {
 	case MeSettings:
 		return Publish{Kind: Reserved, Namespace: ns}, problem.New(problem.Forbidden,
 			"Only the broker writes me/settings; the call settings.set changes them (%s/me/rpc/settings.set).", ns)
+	case MeThreads:
+		return Publish{Kind: Reserved, Namespace: ns}, problem.New(problem.Forbidden,
+			"Only the broker writes me/threads; the call threads.read sets a mark (%s/me/rpc/threads.read).", ns)
 	case MeSignal:
 		return Publish{Kind: Reserved, Namespace: ns}, problem.New(problem.Forbidden,
 			"Only the broker writes me/signal; the call signal sends one (%s/me/rpc/signal).", ns)

@@ -56,6 +56,7 @@ func TestParsePublishRefuses(t *testing.T) {
 		{"chat/me/ack", problem.Forbidden, "me/rpc"},
 		{"chat/me/read", problem.Forbidden, "/read"},
 		{"chat/me/rooms", problem.Forbidden, "room.join"},
+		{"chat/me/threads", problem.Forbidden, "threads.read"},
 		{"chat/me/settings", problem.Forbidden, "settings.set"},
 		{"chat/me/signal", problem.Forbidden, "me/rpc/signal"},
 		{"$SYS/broker/uptime", problem.Forbidden, "$SYS"},

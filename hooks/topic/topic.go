@@ -7,7 +7,7 @@
 //	{ns}/rooms/{room}/cheer/{name}         written                                       read
 //	{ns}/users/{user}/send[/{type}]        written      {ns}/users/{user}/inbox|presence read
 //	{ns}/broadcast/{type}                  both
-//	{ns}/me/rpc/{method}                   written      {ns}/me/reply|ack|error|sync|read|rooms|settings|signal  read
+//	{ns}/me/rpc/{method}                   written      {ns}/me/reply|ack|error|sync|read|rooms|settings|signal|threads  read
 //
 // It checks only the syntax. Its callers check whether a room exists, and the rights of a user.
 package topic
@@ -35,6 +35,7 @@ const (
 	MeRooms    = "rooms"
 	MeSettings = "settings"
 	MeSignal   = "signal"
+	MeThreads  = "threads"
 )
 
 // Limits of MQTT and of this broker.
@@ -68,7 +69,7 @@ func UserTopic(ns, user, name string) string { return ns + "/users/" + user + "/
 func BroadcastTopic(ns, typ string) string { return ns + "/broadcast/" + typ }
 
 // MeTopic returns a topic of the client's own connection: MeReply, MeAck, MeError, MeSync, MeRead, MeRooms,
-// MeSettings or MeSignal. It is the same for every client.
+// MeSettings, MeSignal or MeThreads. It is the same for every client.
 func MeTopic(ns, name string) string { return ns + "/me/" + name }
 
 // SendTopic returns the topic to which messages for a room are published.

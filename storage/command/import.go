@@ -1,5 +1,7 @@
 package command
 
+import "slices"
+
 // Import adds lines of an export to a room. The first line creates the room, which must never have had an entry. All
 // entries therefore keep their numbers, and references between them stay valid. Until the last line the room is
 // private, and it gets its members only after all entries.
@@ -19,6 +21,9 @@ type Import struct {
 func (c *Import) valid() bool { return validRoom(c.Room) && ValidName(c.By.User) }
 
 func (c *Import) fieldsSince() int {
+	if slices.ContainsFunc(c.Lines, func(l ImportLine) bool { return l.ThreadMark != nil }) {
+		return 3
+	}
 	for i := range c.Lines {
 		if r := c.Lines[i].Room; r != nil {
 			if r.Notify != NotifyDefault {
@@ -40,6 +45,8 @@ type ImportLine struct {
 	Mark     *ImportMark     `cbor:"6,keyasint,omitempty"`
 	Reaction *ImportReaction `cbor:"7,keyasint,omitempty"`
 	End      bool            `cbor:"8,keyasint,omitempty"`
+
+	ThreadMark *ImportThreadMark `cbor:"85,keyasint,omitempty"` // from level 3 on
 }
 
 // ImportRoom is the first line: the settings that the room gets at the end of the import.

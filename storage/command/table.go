@@ -85,6 +85,7 @@ var table = []row{
 	kind[PlainDrain](107, 3),
 	alone(kind[PlainEvict](108, 3)),
 	kind[PlainForgetLoss](109, 3),
+	kind[ReadThread](115, 3),
 	kind[SetRules](130, 3),
 	kind[Decline](131, 3),
 	// RaiseLevel belongs to level 1, because it leads from level 1 to 2. Package cluster proposes it once all members

@@ -166,6 +166,8 @@ var table = []one{
 	{rpc: "list.set", http: "PATCH /me/rooms/{room}", params: with("pinned", true), may: role.belongs},
 	{rpc: "push.room", http: "PUT /rooms/{room}/push", params: with("notify", "none"), may: role.belongs},
 	{rpc: "read", http: "POST /rooms/{room}/read", params: with("seq", 1), may: role.belongs},
+	{rpc: "threads.list", http: "GET /rooms/{room}/threads", may: role.sees},
+	{rpc: "threads.read", http: "POST /rooms/{room}/threads/{thread}/read", params: with("thread", 1, "seq", 1), may: role.belongs},
 	{rpc: "room.set", http: "PATCH /rooms/{room}", params: with("name", "x"), may: gives},
 	{
 		rpc: "room.invite", http: "POST /rooms/{room}/invite", params: with("user", outcast), may: crowded(role.runs),

@@ -42,7 +42,7 @@ var writes = []write{
 	{"message.post", user, params{"room": "r", "type": "reaction", "target": 1, "data": params{"emoji": "MARKreaction"}}},
 	{"message.post", user, params{
 		"room": "r", "data": params{"text": "MARKtext"}, "meta": params{"a": "MARKmeta"}, "cid": "MARKcid", "collapse_key": "MARKcollapse",
-		"mentions": []string{"bob"}, "reply_to": 1,
+		"mentions": []string{"bob"}, "reply_to": 1, "thread": 1,
 	}},
 	{"message.post", user, params{"room": direct, "data": params{"text": "MARKoriginal"}}},
 	{"message.post", user, params{"room": direct, "type": "edit", "target": 1, "data": params{"text": "MARKedit"}}},
@@ -56,6 +56,7 @@ var writes = []write{
 	{"message.post", "bob", params{"room": direct, "type": "edit", "target": 4, "data": params{"text": "you"}, "mentions": []string{user}}},
 	{"message.post", "bob", params{"room": direct, "type": "edit", "target": 4, "data": params{"text": "you!"}}},
 	{"read", user, params{"room": "r", "seq": 1}},
+	{"threads.read", user, params{"room": "r", "thread": 1, "seq": 99}},
 	{"room.create", "bob", params{"room": "left", "kind": "public"}},
 	{"message.post", "bob", params{"room": "left", "data": params{"text": "rude"}}},
 	{"room.join", user, params{"room": "left"}},
@@ -155,6 +156,8 @@ var reads = []read{
 	{call: "members", by: "bob", params: params{"limit": 200}},
 	{call: "history", by: "bob", params: params{"limit": 200}},
 	{call: "history", by: "bob", params: params{"limit": 200, "view": "log"}},
+	{call: "history", by: "bob", params: params{"limit": 200, "view": "timeline"}},
+	{call: "threads.list", by: "bob"},
 	{call: "search", by: "bob", params: params{"q": "mark"}},
 	{call: "search", by: "bob", params: params{"from": user}},
 	{call: "sync", by: "bob", params: params{"rooms": params{"r": 0, "left": 0, "large": 0, direct: 0}}},
@@ -181,7 +184,7 @@ var filters = []string{
 // subscribed are the other topics of AsyncAPI. The filters cover them, except for rpc, whose calls are those of HTTP.
 var subscribed = []string{
 	"msg", "meta", "head", "roomPresence", "occupancy", "receipts", "tally", "userPresence", "inbox", "broadcast",
-	"ack", "error", "reply", "sync", "meRead", "meRooms", "meSettings", "meSignal", "rpc",
+	"ack", "error", "reply", "sync", "meRead", "meRooms", "meSettings", "meSignal", "meThreads", "rpc",
 }
 
 // others are the calls that neither store nor return a name or a text of another user.

@@ -30,7 +30,7 @@ type screenRow struct{ feature, from, want string }
 var scenes = []scene{
 	{"ann", playClub, clubRows},
 	{"rita", playModerator, moderatorRows},
-	{"tara", playForum, forumRows},
+	{"tara", playCanteen, canteenRows},
 	{"lia", playList, listRows},
 }
 
