@@ -232,6 +232,7 @@ components:
               properties:
                 seq: {$ref: "#/components/schemas/number"}
                 ts: {$ref: "#/components/schemas/number"}
+                expires_at: {$ref: "#/components/schemas/number"}
                 type: {type: string}
                 from: {$ref: "#/components/schemas/from"}
                 text: {type: string}
@@ -498,6 +499,7 @@ components:
         type: {type: string}
         from: {$ref: "#/components/schemas/from"}
         text: {type: string, maxLength: 80}
+        expires_at: {description: "when the message expires, if it has a ttl", $ref: "#/components/schemas/number"}
     receipt:
       type: object
       required: [user, seq, delivered]

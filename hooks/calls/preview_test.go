@@ -64,3 +64,11 @@ func TestHeadHasTheTypeOfTheNewestMessage(t *testing.T) {
 		}
 	}
 }
+
+func TestHeadHasTheExpiryOfTheNewestMessage(t *testing.T) {
+	last := &storage.Entry{Type: "image", Expiry: 2005, JSON: []byte(`{"seq":1,"type":"image","from":{"user":"ann"},"ttl":2,"data":{}}`)}
+	const want = `{"seq":1,"n":1,"ts":5,"type":"image","from":{"user":"ann"},"expires_at":2005}`
+	if got := string(newRig(t, nil).Head(storage.Head{Seq: 1, N: 1, TS: 5}, last, nil)); got != want {
+		t.Errorf("%s, want %s", got, want)
+	}
+}

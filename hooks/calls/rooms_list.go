@@ -57,6 +57,8 @@ type LastMessage struct {
 	Type string  `json:"type"`
 	From *Sender `json:"from,omitempty"`
 	Text string  `json:"text,omitempty"` // its first 80 characters
+
+	ExpiresAt int64 `json:"expires_at,omitempty" doc:"when the message expires, in ms since the epoch; absent without a ttl"`
 }
 
 // RoomsPage is a page of rooms.

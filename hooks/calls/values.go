@@ -56,6 +56,8 @@ type Head struct {
 	Type string  `json:"type,omitempty"`
 	From *Sender `json:"from,omitempty"`
 	Text string  `json:"text,omitempty"` // its first 80 characters
+
+	ExpiresAt int64 `json:"expires_at,omitempty"` // ms since the epoch, if the message has a ttl
 }
 
 // Sender is the writer of a message.
@@ -70,7 +72,7 @@ func HeadOf(h storage.Head, last, edit *storage.Entry) Head {
 	if last == nil {
 		return out
 	}
-	out.Type = last.Type
+	out.Type, out.ExpiresAt = last.Type, last.Expiry
 	message := last.JSON
 	if edit != nil {
 		message = present(nil, last, &storage.Fold{}, edit, nil)
