@@ -124,9 +124,9 @@ export class MadangChat extends Session implements Chat {
   async forget(): Promise<void> {
     const stopped = this.#stop()
     this.#isForgotten = true
-    this.outbox.clear()
-    for (const use of ['out', 'bot', 'app'] as const) this.store(use).clear()
+    this.#clearStorage()
     await stopped
+    this.#clearStorage() // a login that was under way has named the user only now
   }
 
   get #isSending(): boolean {
@@ -136,6 +136,11 @@ export class MadangChat extends Session implements Chat {
 
   get #local(): Store | undefined {
     return this.me.id && !this.#isForgotten ? this.store('app') : undefined
+  }
+
+  #clearStorage(): void {
+    this.outbox.clear()
+    for (const use of ['out', 'bot', 'app'] as const) this.store(use).clear()
   }
 
   #stop(): Promise<void> {

@@ -103,7 +103,7 @@ export interface Removed {
 
 export interface RoomInfo extends Listed {
   notify_default?: Notify
-  announcement?: { seq: number; ts: number; from: From; data: unknown }
+  announcement?: { seq: number; ts: number; from: From; data: { announcement?: unknown } }
 }
 
 export interface Meta extends Described {

@@ -86,8 +86,11 @@ export class Persons {
   }
 
   received(id: string, presence: UserPresence): void {
-    this.hub.people.learn({ ...presence, user: id })
+    const { people } = this.hub
+    const { renames } = people
+    people.learn({ ...presence, user: id })
     this.#byID.get(id)?.received(presence)
+    if (people.renames !== renames) this.invalidate(id) // other attributes may have changed with the name
   }
 
   invalidate(id: string): void {

@@ -62,10 +62,12 @@ export class Listing {
     const isOwn = from?.user === this.channel.hub.me.id
     const unread = (row.unread ?? 0) + (isOwn || !from ? 0 : added)
     // Without a new message the head shows an edit or a deletion, and its seq and time are those of that entry.
-    const last = added > 0 || !row.last ? head : { ...head, seq: row.last.seq, ts: row.last.ts }
+    const shown = added > 0 || !row.last ? head : { ...head, seq: row.last.seq, ts: row.last.ts }
+    const hasExpired = (head.expires_at ?? Infinity) < this.channel.hub.clock.now() // a retained head outlasts its message
+    const last = hasExpired && added === 0 ? row.last : from && shown
     const hidden = !!row.hidden && !(added > 0 && row.kind === 'direct')
 
-    this.row = { ...row, head: seq, n: row.n + added, unread, hidden, last: from && last }
+    this.row = { ...row, head: seq, n: row.n + added, unread, hidden, last }
     this.#checkAt(head.expires_at)
     this.changed()
   }
@@ -77,6 +79,11 @@ export class Listing {
     if (this.#sendDelivered() || !row || row.members > smallRoom) return
     const hasOtherEntries = head.seq - row.head > (head.n ?? 0) - row.n // one may be the deletion of an unread message
     if (hasOtherEntries) this.recount()
+  }
+
+  /** counted takes the number of members. The broker sends no row when others join or leave. */
+  counted(members: number): void {
+    if (members !== this.row?.members) this.#update(() => ({ members }))
   }
 
   marked({ seq, unread }: Mark): void {

@@ -7,12 +7,22 @@ import { memberListOf, type MemberList } from './members.js'
 import { foundMessage } from './messages.js'
 import { RoomModeration } from './moderation.js'
 
+const mostReactionLists = 20
+
+type ListedReaction = From & { emoji: string }
+
+interface Reaction {
+  user: User
+  emoji: string
+}
+
 /** Lists has the resources of one room, and decides which of them an entry makes stale. Most rooms never make one. */
 export class Lists {
   #details: Details | undefined
   #members: MemberList | undefined
   #moderation: RoomModeration | undefined
   #threads: PagedList<Entry, Message> | undefined
+  #reactions: { seq: number | undefined; emoji: string | undefined; list: PagedList<ListedReaction, Reaction> }[] = []
 
   /** changed is called when the details of the room have loaded. */
   constructor(readonly channel: Channel, readonly changed: () => void) {}
@@ -35,24 +45,37 @@ export class Lists {
     return this.#threads ??= new PagedList(hub.resources, pager, entry => foundMessage(entry, hub))
   }
 
-  /** reactions is a list of the moment. The counts of the message say when to load it again. */
-  reactions(seq: number | undefined, emoji: string | undefined): List<{ user: User; emoji: string }> {
+  /** reactions returns one list for each message and emoji, among the last ones that were asked for. */
+  reactions(seq: number | undefined, emoji: string | undefined): List<Reaction> {
+    const known = this.#reactions.find(found => found.seq === seq && found.emoji === emoji)
+    if (known) return known.list
+
     const { people, resources } = this.channel.hub
-    const pager = pagerOf<From & { emoji: string }>(this.channel, { method: 'reactions', params: { seq, emoji }, items: 'reactions' })
+    const pager = pagerOf<ListedReaction>(this.channel, { method: 'reactions', params: { seq, emoji }, items: 'reactions' })
     const none = () => Promise.resolve({ items: [], next: undefined }) // the message is not stored yet
-    return new PagedList(resources, seq ? people.learning(pager) : none, found => ({ user: people.of(found), emoji: found.emoji }))
+    const show = (found: ListedReaction) => ({ user: people.of(found), emoji: found.emoji })
+    const list = new PagedList(resources, seq ? people.learning(pager) : none, show)
+    this.#reactions = [...this.#reactions, { seq, emoji, list }].slice(-mostReactionLists)
+    return list
   }
 
   arrived({ type, thread, target }: Entry): void {
     if (type === 'system') this.eventHappened()
-    else if (thread ?? target) this.threadsChanged()
+    if (thread ?? target) this.threadsChanged()
+    if (target) this.reactionsChanged(target)
   }
 
-  /** eventHappened is called when members, restrictions or the announcement may have changed. */
+  /** reactionsChanged is called for one message, or without a seq for all. */
+  reactionsChanged(changed?: number): void {
+    for (const { seq, list } of this.#reactions) {
+      if (changed === undefined || changed === seq) list.invalidate()
+    }
+  }
+
+  /** eventHappened is called when members or restrictions may have changed. */
   eventHappened(): void {
     this.#members?.invalidate()
     this.#moderation?.invalidate()
-    this.settingsChanged()
   }
 
   settingsChanged(): void {

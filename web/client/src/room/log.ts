@@ -195,15 +195,15 @@ export class Log {
       row.entry = withEdit(row.entry, entry)
       row.edited = true
     } else if (entry.type === 'delete') {
-      this.#delete(row)
+      this.#delete(row, entry)
     } else if (entry.type === 'reaction') {
       row.reactions = withReaction(row.reactions, entry.data, entry.from.user === this.owner.me())
     }
     this.owner.touched(row)
   }
 
-  #delete(row: Row): void {
-    const quoted = this.row(row.entry.reply_to)
+  #delete(row: Row, deletion: Entry): void {
+    const quoted = this.#behind(row.entry.reply_to, deletion)
     if (!row.deleted && quoted && quoted.entry.seq < row.entry.seq && quoted.replies > 0) {
       quoted.replies--
       this.owner.touched(quoted)

@@ -9,6 +9,12 @@ export interface Reader {
   since: number // seq with which the membership began
 }
 
+export interface ReadersOwner {
+  /** moved is called with the range of seqs whose receipts have changed, without its start. */
+  moved(after: number, upTo: number): void
+  counted(members: number): void
+}
+
 /** Readers has the receipts of an open room. */
 export class Readers {
   /** Whether all members are known. Otherwise nobody can say how many have not read a message. */
@@ -18,8 +24,7 @@ export class Readers {
   #isLoading = false
   #isWanted = false
 
-  /** moved is called with the range of seqs whose receipts have changed, without its start. */
-  constructor(readonly channel: Channel, readonly moved: (after: number, upTo: number) => void) {}
+  constructor(readonly channel: Channel, readonly owner: ReadersOwner) {}
 
   get all(): Reader[] {
     return [...this.#byUser.values()]
@@ -35,8 +40,8 @@ export class Readers {
     this.channel.hub.people.learn(from)
     const old = this.#byUser.get(from.user) ?? { user: from.user, read: 0, delivered: 0, since: Infinity }
     this.#byUser.set(from.user, { ...old, read: Math.max(seq, old.read), delivered: Math.max(delivered, old.delivered) })
-    if (seq > old.read) this.moved(old.read, seq)
-    if (delivered > old.delivered) this.moved(old.delivered, delivered)
+    if (seq > old.read) this.owner.moved(old.read, seq)
+    if (delivered > old.delivered) this.owner.moved(old.delivered, delivered)
   }
 
   /** membersChanged loads the members again. Large rooms have too many such changes, and no receipts. */
@@ -52,6 +57,7 @@ export class Readers {
       this.#isWanted = false
       const asked = this.channel.read<{ members: Member[]; total: number }>('members', { limit: smallRoom })
       const answer = await asked.catch(() => undefined) // guests may not list members
+      if (answer) this.owner.counted(answer.total)
       this.#isLarge = (answer?.total ?? 0) > smallRoom
       this.#replace(this.#isLarge ? [] : answer?.members ?? [])
     } while (this.#isWanted as boolean)
@@ -70,6 +76,6 @@ export class Readers {
     }
     const { id } = this.channel.hub.me
     this.isComplete = this.all.some(({ user }) => user !== id) || members.length === 1
-    if (JSON.stringify([this.isComplete, this.all]) !== before) this.moved(0, Infinity)
+    if (JSON.stringify([this.isComplete, this.all]) !== before) this.owner.moved(0, Infinity)
   }
 }

@@ -61,7 +61,9 @@ export class ChatRoom extends RoomState implements Room {
 
   get announcement(): Announcement | undefined {
     const newest = this.#details?.announcement
-    return newest && { seq: newest.seq, at: newest.ts, from: this.hub.people.of(newest.from), text: textOf(newest.data), data: newest.data }
+    if (!newest) return undefined
+    const data = newest.data.announcement
+    return { seq: newest.seq, at: newest.ts, from: this.hub.people.of(newest.from), text: textOf(data), data }
   }
 
   get #details(): RoomInfo | undefined {

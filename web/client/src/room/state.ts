@@ -12,7 +12,8 @@ import { isMessage } from './row.js'
 import { Values } from './values.js'
 import { Views } from './views.js'
 
-const membershipEvents = ['joined', 'left', 'invited', 'removed', 'banned']
+/** memberChanges has the events that change the members, and by how many. A banned user may not have been a member. */
+const memberChanges = new Map([['joined', 1], ['invited', 1], ['left', -1], ['removed', -1], ['banned', 0]])
 
 /** RoomState has the parts of a room, and takes each packet to those that it concerns. */
 export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<string, number>> }> {
@@ -39,6 +40,7 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
     })
     this.views = new Views(this.channel, {
       visibleFrom: () => this.listed?.visible_from ?? 0,
+      counted: members => { this.listing.counted(members) },
       changed,
       loaded: () => { void this.confirmState() },
       closed: () => {
@@ -99,6 +101,7 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
         break
       case 'rooms/tally':
         this.views.tallied(value)
+        for (const seq of Object.keys(value.reactions ?? {})) this.lists.reactionsChanged(Number(seq))
         if (value.cheer) this.emit('cheer', value.cheer)
         break
       case 'rooms/state':
@@ -145,7 +148,16 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
     this.lists.arrived(entry)
     this.presence.typed(entry.from.user, false)
     if (isMessage(entry)) this.listing.headed(headOf(entry))
-    if (entry.type === 'system' && membershipEvents.includes(eventOf(entry.data, this.hub.people).type)) this.#membersChanged()
+    if (entry.type === 'system') this.#happened(eventOf(entry.data, this.hub.people).type)
+  }
+
+  #happened(event: string): void {
+    if (event === 'announced') this.lists.settingsChanged()
+    const added = memberChanges.get(event)
+    if (added === undefined) return
+    const members = this.listed?.members ?? 0
+    if (members > smallRoom) this.listing.counted(members + added) // small rooms load their members again
+    this.#membersChanged()
   }
 
   /** headed also makes the lists of a closed room stale, since it gets no entries that would say more. */
@@ -156,6 +168,7 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
     this.listing.received(head)
     if (this.views.isOpen || !old || !isNew) return
     this.lists.threadsChanged()
+    this.lists.reactionsChanged()
     if (head.seq - old.head > (head.n ?? 0) - old.n && old.members <= smallRoom) this.lists.eventHappened()
   }
 

@@ -49,10 +49,10 @@ export class ChatThread extends ChatFeed implements Thread {
   }
 
   protected override async loadFirst(around: number | undefined): Promise<void> {
+    await super.loadFirst(around) // first, because the log skips all entries up to the head of this page
     await this.load(() => this.history.one(this.seq), ({ messages: [entry], head }) => {
       this.log.root = entry && rowOf(entry, head)
     })
-    await super.loadFirst(around)
   }
 
   async #sendMark(seq: number): Promise<void> {

@@ -15,6 +15,7 @@ const mostMissed = 1000 // after more missed entries, the newest page is loaded 
 /** ViewsOwner is the room that has the views. */
 export interface ViewsOwner {
   visibleFrom(): number
+  counted(members: number): void
   /** changed is called when the room's own messages have changed. */
   changed(): void
   /** loaded is called when a view has its first page, closed when the last one was closed. */
@@ -31,12 +32,16 @@ export class Views implements ThreadOwner {
   #timeline: ChatFeed | undefined
   readonly #threads = new Map<number, ChatThread>()
   #missed = 0
+  #hasReaders = false // they were asked for since the room was opened
 
   constructor(readonly channel: Channel, readonly owner: ViewsOwner) {
     this.chat = new ChatFeed(this, new History(channel))
     this.sender = new Sender(channel)
-    this.readers = new Readers(channel, (after, upTo) => {
-      for (const feed of this.#open) feed.rebuild(after, upTo)
+    this.readers = new Readers(channel, {
+      moved: (after, upTo) => {
+        for (const feed of this.#open) feed.rebuild(after, upTo)
+      },
+      counted: members => { owner.counted(members) },
     })
   }
 
@@ -81,6 +86,7 @@ export class Views implements ThreadOwner {
     }
     hub.topics.unfollow(this)
     this.readers.clear()
+    this.#hasReaders = false
     this.owner.closed()
   }
 
@@ -91,7 +97,8 @@ export class Views implements ThreadOwner {
   }
 
   loaded(): void {
-    if (!this.readers.isComplete) void this.readers.load()
+    if (!this.#hasReaders) void this.readers.load()
+    this.#hasReaders = true
     this.owner.loaded()
   }
 

@@ -7,6 +7,7 @@ export interface Person extends Resource {
   readonly user: User
   /** Whether the broker has a profile of this id. Missing while it loads. */
   readonly exists: boolean | undefined
+  /** Only names and avatars have a topic. A change of other attributes shows after a reload. */
   readonly attributes: Readonly<Record<string, any>>
   /** Only contacts, and users who share a direct or private room, see the presence. For others it is missing. */
   readonly online: boolean | undefined

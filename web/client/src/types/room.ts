@@ -14,6 +14,7 @@ export interface Room extends Events<{ change: void; cheer: Readonly<Record<stri
   readonly kind: 'public' | 'private' | 'direct' | undefined
   /** The other user of a direct room. In the user's room with themselves it is the user. */
   readonly peer: User | undefined
+  /** Known to members. It follows others who join or leave while a view is open. */
   readonly members: number | undefined
   /** What the owners have set, such as a topic. */
   readonly attributes: Readonly<Record<string, any>>
