@@ -1,3 +1,6 @@
+import assert from 'node:assert/strict'
+import { isDeepStrictEqual } from 'node:util'
+
 // until waits for a condition, which it checks at each change of a chat or room and now and then without one.
 export async function until(holds, source, limit = 60_000) {
   const end = Date.now() + limit
@@ -13,6 +16,14 @@ export async function until(holds, source, limit = 60_000) {
       }
     })
   }
+}
+
+// shows waits until read returns what is wanted. It fails with the difference.
+export async function shows(read, wanted, source, limit) {
+  await until(() => isDeepStrictEqual(read(), wanted), source, limit).catch((error) => {
+    assert.deepEqual(read(), wanted)
+    throw error
+  })
 }
 
 // memory returns a Storage, as browsers have it.
