@@ -59,6 +59,7 @@ var fuzzedBy = map[string]string{
 // exact contains decoders that only compare the text with a fixed set of names. They need no fuzz target.
 var exact = []string{
 	"storage/command.ParseRoomKind", "storage/command.ParseGuestAccess", "storage/command.ParseStateBy", "storage/command.ParseBeforeSend",
+	"storage/command.ParseNotify",
 }
 
 // TestDecodersAreFuzzed checks that every decoder is reached by a fuzz target.

@@ -15,6 +15,7 @@ import (
 
 // newFields are fields that a release does not know, as "Command.Field", with the level that writes them first.
 var newFields = map[string]int{
+	"RoomSet.Notify": 3, "Import.Lines.Room.Notify": 3,
 	"Take.Login": 3, "PutUser.Login": 3, "SetPush.Login": 3, "PutDeviceKeys.Login": 3,
 	"Logout.Devices": 3, "Logout.Except": 3, "Logout.Spared": 3, "Logout.Password": 3,
 	"Renew.Login": 3, "Renew.Generation": 3, "Renew.Rotate": 3, "Renew.Keep": 3,
