@@ -8,12 +8,13 @@ import { useTexts } from './context'
 
 export function Pins({ chat, room, jump }: { chat: Chat; room: Room; jump: (seq: number) => void }) {
   useChanges(room)
+  useChanges(room.timeline)
   const t = useTexts()
   const turn = useSignal(0)
   const pins = room.pinned
   const index = (pins.length - 1 - turn.value % pins.length + pins.length) % pins.length // newest first
   const seq = pins[index] ?? 0
-  const text = useEarlier(chat, room.id, seq, room.messages.find(m => m.seq === seq))?.text
+  const text = useEarlier(chat, room.id, seq, room.timeline.messages.find(m => m.seq === seq))?.text
   return (
     <button type="button" class="pins" onClick={() => { jump(seq); turn.value++ }}>
       <Icon name="pin" />

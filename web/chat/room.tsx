@@ -28,10 +28,10 @@ function useOpen(room: Room, isListed: boolean): { line: number; ready: boolean;
     const wanted = target.peek()?.room === room.id ? target.peek()?.seq : undefined
     const line = room.unread > 0 ? room.readUntil : 0
     const done = (problem = '') => { if (!left) state.value = { line, ready: true, problem } }
-    room.open(wanted ?? (room.unread > 50 ? room.readUntil : undefined)).then(() => { done() }, (err: unknown) => { done(explain(err, texts.value)) })
+    room.timeline.open(wanted ?? (room.unread > 50 ? room.readUntil : undefined)).then(() => { done() }, (err: unknown) => { done(explain(err, texts.value)) })
     return () => {
       left = true
-      room.close()
+      room.timeline.close()
     }
   }, [room, isListed])
   return state.value
@@ -44,6 +44,7 @@ export function RoomView({ chat, room }: { chat: Chat; room: Room }) {
   const status = useValue(chat, c => c?.status)
   const me = useValue(chat, c => c?.me.id) ?? ''
   useChanges(room)
+  useChanges(room.timeline)
   const t = useTexts()
   const { line, ready, problem } = useOpen(room, status !== 'connecting')
   const intent = useSignal<Intent | null>(null)
@@ -61,13 +62,13 @@ export function RoomView({ chat, room }: { chat: Chat; room: Room }) {
 
   const wanted = target.value
   useEffect(() => { // the feed scrolls to the wanted message as soon as it is loaded
-    if (!ready || wanted?.room !== room.id || room.messages.some(m => m.seq === wanted.seq)) return
-    void attempt(() => room.open(wanted.seq)).then(() => {
-      if (!room.messages.some(m => m.seq === wanted.seq)) target.value = null // it is gone
+    if (!ready || wanted?.room !== room.id || room.timeline.messages.some(m => m.seq === wanted.seq)) return
+    void attempt(() => room.timeline.open(wanted.seq)).then(() => {
+      if (!room.timeline.messages.some(m => m.seq === wanted.seq)) target.value = null // it is gone
     })
   }, [wanted, ready])
 
-  const messages = [...room.messages] // a new list, so that the feed also shows new pins and the wanted message
+  const messages = room.timeline.messages
   if (problem && !messages.length) {
     return (
       <section class="room room-none">
@@ -84,10 +85,10 @@ export function RoomView({ chat, room }: { chat: Chat; room: Room }) {
         <Header chat={chat} room={room} details={details} />
         {room.pinned.length > 0 && <Pins chat={chat} room={room} jump={jump} />}
         {!ready ? <div class="nothing"><p role="status">{t.loading}</p></div>
-        : messages.length ? <Feed ref={feed} target={target} actions={actions} messages={messages} language={t.code} line={line} />
+        : messages.length ? <Feed ref={feed} target={target} actions={actions} view={room.timeline} language={t.code} line={line} />
         : <div class="nothing"><p>{isGuest.value ? t.empty : t.emptyWrite}</p></div>}
         {isTrial.value && room.online < 2 && !room.peer && <Alone />}
-        {ready && <Announcer room={room} me={me} />}
+        {ready && <Announcer view={room.timeline} me={me} />}
         {me && <Foot room={room} me={me} intent={intent} sent={() => { feed.current?.toNewest() }} />}
       </section>
       {details.value && <Members chat={chat} room={room} close={() => { details.value = false }} />}
@@ -143,14 +144,10 @@ function Foot({ room, me, intent, sent }: { room: Room; me: string; intent: Sign
     )
   }
   if (room.frozen && !canModerate(room)) return <div class="instead"><p><Icon name="lock" /> {t.frozen}</p></div>
-  const people = () => {
-    const known = new Map([...room.messages.map(m => m.from), ...room.people ?? []].map(u => [u.id, u]))
-    return [...known.values()]
-  }
   return (
     <>
       {room.slowMode > 0 && !canModerate(room) && <p class="foot-note">{t.slowMode(room.slowMode)}</p>}
-      <Composer key={room.id} room={room} me={me} people={people} intent={intent} sent={sent} />
+      <Composer key={room.id} room={room} me={me} intent={intent} sent={sent} />
     </>
   )
 }

@@ -1,5 +1,5 @@
 // Reads new messages to users of screen readers, at most every two seconds. The feed itself is silent.
-import type { Message, Room } from '@madang/chat'
+import type { Feed, Message } from '@madang/chat'
 import { useSignal } from '@preact/signals'
 import { useLayoutEffect } from 'preact/hooks'
 import { cut, textOf } from './content'
@@ -8,14 +8,14 @@ import { useUi } from './context'
 const pause = 2000
 const longest = 3000 // characters
 
-// Announcer must be mounted after the room has loaded: it treats all later messages as new.
-export function Announcer({ room, me }: { room: Room; me: string }) {
+// Announcer must be mounted after the view has loaded: it treats all later messages as new.
+export function Announcer({ view, me }: { view: Feed; me: string }) {
   const { texts } = useUi()
   const announcement = useSignal({ key: '', text: '' })
   useLayoutEffect(() => {
-    const newest = () => room.messages.findLast(m => m.seq !== undefined)?.seq ?? 0
+    const newest = () => view.messages.findLast(m => m.seq !== undefined)?.seq ?? 0
     let seen = newest()
-    let inHistory = room.hasNewer // messages that are added then come from pages of history
+    let inHistory = view.hasNewer // messages that are added then come from pages of history
     const pending: Message[] = []
     let timer = 0
     const announce = () => {
@@ -25,17 +25,17 @@ export function Announcer({ room, me }: { room: Room; me: string }) {
       const t = texts.value
       announcement.value = { key: first.key, text: more.length ? t.manyNew(more.length + 1) : t.said(first.from.name, cut(textOf(first, t), longest)) }
     }
-    const stop = room.on('change', () => {
-      if (!inHistory) pending.push(...room.messages.filter(m => (m.seq ?? 0) > seen && m.from.id !== me))
+    const stop = view.on('change', () => {
+      if (!inHistory) pending.push(...view.messages.filter(m => (m.seq ?? 0) > seen && !m.event && m.from.id !== me))
       seen = Math.max(seen, newest())
-      inHistory = room.hasNewer
+      inHistory = view.hasNewer
       if (!timer) announce()
     })
     return () => {
       stop()
       clearTimeout(timer)
     }
-  }, [room, me])
+  }, [view, me])
   // Each announcement gets a new element, because screen readers ignore a text that has not changed.
   const { key, text } = announcement.value
   return <div class="hidden" aria-live="polite"><span key={key}>{text}</span></div>

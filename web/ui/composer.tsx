@@ -1,5 +1,5 @@
 // The field in which messages are written, with drafts, answers, edits and mentions.
-import type { Message, Room, User } from '@madang/chat'
+import type { Message, Room, Thread, User } from '@madang/chat'
 import { useSignal, type Signal } from '@preact/signals'
 import { useCallback, useLayoutEffect, useRef } from 'preact/hooks'
 import { PersonAvatar } from './avatar'
@@ -16,14 +16,17 @@ export interface Intent { kind: 'reply' | 'edit'; message: Message }
 interface Props {
   room: Room
   me: string
-  people: () => readonly User[] // who can be mentioned
-  intent: Signal<Intent | null>
-  sent: () => void
+  thread?: Thread | undefined   // the composer writes into this thread; use a new key for another one
+  intent: Signal<Intent | null> // each composer has its own, which reply and edit of its feed's Actions set
+  sent: () => void              // call toNewest of the feed here
 }
 
 const isPhone = matchMedia('(pointer: coarse)').matches // on its keyboard Enter starts a new line
 
-export function Composer({ room, me, people, intent, sent }: Props) {
+export function Composer({ room, me, thread, intent, sent }: Props) {
+  const view = thread ?? room.timeline
+  const draftKey = thread ? `${room.id}/${thread.seq}` : room.id
+  const people = () => [...new Map([...view.messages.map(m => m.from), ...room.people ?? []].map(u => [u.id, u])).values()]
   const ui = useUi()
   const t = useTexts()
   const ref = useRef<HTMLTextAreaElement>(null)
@@ -54,13 +57,14 @@ export function Composer({ room, me, people, intent, sent }: Props) {
     if (kind === 'edit' && message) {
       if (text !== textOf(message, t)) room.edit(message, { ...message.data as object, text })
     } else {
-      room.send({ data: { text }, ...mentions.length && { mentions }, ...message?.seq !== undefined && { replyTo: message.seq } })
+      const destination = thread ?? room
+      destination.send({ data: { text }, ...mentions.length && { mentions }, ...message?.seq !== undefined && { replyTo: message.seq } })
     }
     intent.value = null
     matches.value = []
     if (kind === 'edit') return // the draft returns to the field
     mentioned.current.clear()
-    ui.drafts.set(me, room.id, '')
+    ui.drafts.set(me, draftKey, '')
     fill('')
     sent()
   }, [room, me])
@@ -72,7 +76,7 @@ export function Composer({ room, me, people, intent, sent }: Props) {
     else send()
   }, [send])
   useLayoutEffect(() => {
-    fill(ui.drafts.get(me, room.id))
+    fill(ui.drafts.get(me, draftKey))
     if (!isPhone) ui.offerFocus(ref.current)
     return ref.current && !isPhone ? new EnterKey(enter).attach(ref.current) : undefined
   }, [enter])
@@ -83,7 +87,7 @@ export function Composer({ room, me, people, intent, sent }: Props) {
     ref.current?.focus()
     if (now.kind !== 'edit') return undefined
     fill(textOf(now.message, t))
-    return () => { fill(ui.drafts.get(me, room.id)) }
+    return () => { fill(ui.drafts.get(me, draftKey)) }
   }, [now])
 
   const cancel = () => {
@@ -99,7 +103,7 @@ export function Composer({ room, me, people, intent, sent }: Props) {
   const input = () => {
     fit()
     const text = ref.current?.value ?? ''
-    if (intent.value?.kind !== 'edit') ui.drafts.set(me, room.id, text)
+    if (intent.value?.kind !== 'edit') ui.drafts.set(me, draftKey, text)
     if (text) room.startTyping()
     const word = mentionStart()?.[1]?.toLowerCase()
     chosen.value = 0
@@ -132,7 +136,7 @@ export function Composer({ room, me, people, intent, sent }: Props) {
       event.stopPropagation()
       cancel()
     } else if (event.key === 'ArrowUp' && !event.altKey && !ref.current?.value && !intent.value) {
-      const last = room.messages.findLast(m => m.from.id === me && m.seq !== undefined && !m.deleted && m.type === 'text')
+      const last = view.messages.findLast(m => m.from.id === me && m.seq !== undefined && !m.deleted && m.type === 'text')
       if (last) {
         event.preventDefault()
         intent.value = { kind: 'edit', message: last }

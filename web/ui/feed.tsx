@@ -1,5 +1,5 @@
 // The messages of a room. The scroller is a reversed column, so rows that are added above move nothing, in any browser.
-import type { Message } from '@madang/chat'
+import type { Feed as View, Message, Thread } from '@madang/chat'
 import type { Signal } from '@preact/signals'
 import { Component, createRef, type ComponentChildren } from 'preact'
 import { focusedNear } from './focus'
@@ -16,11 +16,13 @@ const together = 5 * 60_000 // messages of one writer within this time share a n
 export interface Target { room: string; seq: number }
 
 interface Props {
-  target: Signal<Target | null> // the feed clears it on arrival
+  // room.timeline, or room.thread(seq). The owner opens and closes it, and mounts the feed when it has opened.
+  // The feed follows its changes and moves its read mark. A thread begins with its first message. Use a new key for another view.
+  view: View | Thread
   actions: Actions
-  messages: readonly Message[]
   language: string
-  line: number             // the "new messages" line stands below this seq
+  line: number                   // the "new messages" line stands below this seq; 0 for no line
+  target?: Signal<Target | null> // the feed scrolls there as soon as the view has the message, and then clears it
 }
 
 interface State {
@@ -45,15 +47,30 @@ export class Feed extends Component<Props, State> {
     this.markRead()
   })
 
+  private stops: (() => void)[] = []
+
+  private get thread(): Thread | undefined {
+    const { view } = this.props
+    return 'seq' in view ? view : undefined
+  }
+
+  private get messages(): readonly Message[] {
+    return this.props.view.messages.filter(message => !message.event)
+  }
+
   override componentDidMount(): void {
+    const { view, actions, target } = this.props
+    const update = () => { this.forceUpdate() }
+    this.stops = [view.on('change', update), actions.room.on('change', update), ...target ? [target.subscribe(update)] : []]
     if (this.scroller.current) this.screenWatcher.observe(this.scroller.current)
     document.addEventListener('visibilitychange', this.markRead)
     window.addEventListener('focus', this.markRead)
-    this.hadNewer = this.props.actions.room.hasNewer
+    this.hadNewer = this.props.view.hasNewer
     this.arrive()
   }
 
   override componentWillUnmount(): void {
+    for (const stop of this.stops) stop()
     this.screenWatcher.disconnect()
     document.removeEventListener('visibilitychange', this.markRead)
     window.removeEventListener('focus', this.markRead)
@@ -81,7 +98,7 @@ export class Feed extends Component<Props, State> {
       if (Math.abs(moved) > 1) box.scrollTop += moved
     }
     this.arrive()
-    this.hadNewer = this.props.actions.room.hasNewer
+    this.hadNewer = this.props.view.hasNewer
     // At both ends of the rows the browser sends no more scroll events, but there may be more messages.
     if (box) {
       const needsNewer = (this.hadNewer || this.state.last !== null) && box.scrollTop > -nearEnd
@@ -95,9 +112,10 @@ export class Feed extends Component<Props, State> {
 
   // arrive scrolls to the message that was asked for, or at first to the first unread one.
   private arrive(): void {
-    const { actions, line, messages, target } = this.props
-    const wanted = target.peek()
-    if (wanted?.room === actions.room.id) {
+    const { actions, line, target } = this.props
+    const { messages } = this
+    const wanted = target?.peek()
+    if (target && wanted?.room === actions.room.id) {
       const index = messages.findIndex(m => m.seq === wanted.seq)
       if (index < 0) return
       target.value = null
@@ -124,29 +142,29 @@ export class Feed extends Component<Props, State> {
 
   // toNewest shows the newest messages, also those that came while older ones were read.
   readonly toNewest = (): void => {
-    const { room } = this.props.actions
+    const { view } = this.props
     const show = () => { this.setState({ last: null, marked: null }, () => { this.scroller.current?.scrollTo({ top: 0 }) }) }
-    if (room.hasNewer) void this.props.actions.ui.overlay.attempt(() => room.open().then(show))
+    if (view.hasNewer) void this.props.actions.ui.overlay.attempt(() => view.open().then(show))
     else show()
   }
 
   private readonly scrolled = (): void => {
     const box = this.scroller.current
-    const { messages, actions: { room } } = this.props
+    const { messages, props: { view } } = this
     if (!box || !messages.length) return
     const { start, end } = this.part()
     const fromEnd = -box.scrollTop
     const fromStart = box.scrollHeight - box.clientHeight - fromEnd
     if (fromStart < box.clientHeight) {
       if (start > 0) this.setState({ last: messages[Math.max(end - step, Math.min(maxRows, messages.length)) - 1]?.key ?? null })
-      else if (room.hasOlder) this.load(() => room.older())
+      else if (view.hasOlder) this.load(() => view.older())
     }
     if (fromEnd > nearEnd) {
       if (this.state.last === null) this.setState({ last: messages.at(-1)?.key ?? null })
     } else if (end < messages.length) {
       this.setState({ last: messages[end + step]?.key ?? null })
-    } else if (room.hasNewer) {
-      this.load(() => room.newer())
+    } else if (view.hasNewer) {
+      this.load(() => view.newer())
     } else if (this.state.last !== null) {
       this.setState({ last: null })
     }
@@ -162,22 +180,29 @@ export class Feed extends Component<Props, State> {
     })
   }
 
-  // markRead moves the read mark to the last message on the screen, while somebody looks at it.
+    // markRead moves the read mark to the last message on the screen, while somebody looks at it.
   private readonly markRead = (): void => {
-    clearTimeout(this.reading)
-    this.reading = window.setTimeout(() => {
-      const { room } = this.props.actions
-      const bottom = this.scroller.current?.getBoundingClientRect().bottom ?? 0
-      if (!room.role || !this.isOnScreen || document.hidden || !document.hasFocus()) return
-      const row = this.rows().findLast(r => r.dataset.seq && r.getBoundingClientRect().bottom <= bottom + nearEnd)
-      const seq = Number(row?.dataset.seq ?? 0)
-      if (seq > room.readUntil) room.markRead(seq)
+    this.reading ||= window.setTimeout(() => {
+      this.reading = 0
+      if (this.props.actions.room.role && this.isOnScreen && !document.hidden && document.hasFocus()) this.moveMark()
     }, 300)
+  }
+
+  private moveMark(): void {
+    const { view, actions: { room } } = this.props
+    const bottom = this.scroller.current?.getBoundingClientRect().bottom ?? 0
+    const stored = this.rows().filter(row => row.dataset.seq)
+    const row = stored.findLast(r => r.getBoundingClientRect().bottom <= bottom + nearEnd)
+    const seq = Number(row?.dataset.seq ?? 0)
+    const isAtEnd = row === stored.at(-1) && this.state.last === null && !view.hasNewer
+    if (this.thread) this.thread.markRead(seq)
+    else if (isAtEnd && room.unread > 0) room.markRead() // the room also counts answers in threads, which the timeline leaves out
+    else if (seq > room.readUntil) room.markRead(seq)
   }
 
   // part returns the part of the loaded messages that is in the page.
   private part(): { start: number; end: number } {
-    const { messages } = this.props
+    const { messages } = this
     const { last } = this.state
     const index = last === null ? -1 : messages.findLastIndex(m => m.key === last)
     const end = index < 0 ? messages.length : index + 1
@@ -204,17 +229,19 @@ export class Feed extends Component<Props, State> {
     rows[now < 0 ? rows.length - 1 : Math.min(rows.length - 1, Math.max(0, now + by))]?.focus()
   }
 
-  override render({ actions, messages, language, line }: Props, { active, marked }: State): ComponentChildren {
+  override render({ view, actions, language, line }: Props, { active, marked }: State): ComponentChildren {
+    const { messages, thread } = this
     const t = actions.ui.texts.value
     const { start, end } = this.part()
     const shown = messages.slice(start, end)
     this.newestShown = Math.max(this.newestShown, shown.findLast(m => m.seq !== undefined)?.seq ?? 0)
-    const seen = Math.max(this.newestShown, actions.room.readUntil)
+    const seen = Math.max(this.newestShown, (thread ?? actions.room).readUntil)
     const below = messages.slice(end).filter(m => (m.seq ?? 0) > seen && m.from.id !== actions.me).length
     const firstNew = line > 0 ? shown.find(m => (m.seq ?? 0) > line && m.from.id !== actions.me)?.key : undefined
     const pinned = new Set(actions.room.pinned)
     const tabStop = shown.some(m => m.key === active) ? active : shown.at(-1)?.key
-    const isAway = this.state.last !== null || actions.room.hasNewer
+    const isAway = this.state.last !== null || view.hasNewer
+    const root = start === 0 && !view.hasOlder ? thread?.root : undefined
     return (
       <div class="feed-frame">
         <div
@@ -222,6 +249,12 @@ export class Feed extends Component<Props, State> {
           onClick={this.activate} onPointerLeave={this.deactivate} onKeyDown={this.walk}
         >
           <div class="rows" role="feed" aria-label={t.messages} aria-busy={this.loading}>
+            {root && (
+              <Row
+                message={root} actions={actions} language={language} newDay quoted={undefined} continues={false} timed
+                firstNew={false} active={root.key === active} inTabOrder={!tabStop} pinned={pinned.has(root.seq ?? 0)} marked={false}
+              />
+            )}
             {shown.map((message, i) => {
               const above = shown[i - 1] ?? messages[start + i - 1]
               const next = shown[i + 1]

@@ -1,5 +1,5 @@
 // One message of the feed with its reactions, delivery marks and actions.
-import type { Chat, Message, Room } from '@madang/chat'
+import type { Chat, Message, Room, User } from '@madang/chat'
 import { Component, type ComponentChildren } from 'preact'
 import { PersonAvatar } from './avatar'
 import { isOnlyEmoji, textOf } from './content'
@@ -11,6 +11,7 @@ import { Icon, IconButton, type IconName } from './icons'
 import { explain } from './texts'
 import { dayOf, exactTime, timeOf } from './time'
 
+// Actions is what the rows of one feed can do. Keep the object the same between renders. A missing function hides its control.
 export interface Actions {
   ui: Ui
   chat: Chat
@@ -22,6 +23,14 @@ export interface Actions {
   edit(message: Message): void
   jump(seq: number): void
   pin(message: Message, on: boolean): void
+  // openThread shows the thread whose first message has this seq. The feed of a thread does not offer it.
+  openThread?: ((seq: number) => void) | undefined
+  // showUser shows a profile. The anchor is the picture or name that was pressed, for showPopup.
+  showUser?: ((user: User, anchor: Element) => void) | undefined
+  // linkTo returns the absolute address of a stored message. The row copies it and confirms that.
+  linkTo?: ((message: Message) => string) | undefined
+  // markUnread flags the room and should close it. The feed of a thread does not offer it.
+  markUnread?: (() => unknown) | undefined
 }
 
 export interface RowProps {
