@@ -225,6 +225,7 @@ components:
             read: {$ref: "#/components/schemas/number"}
             unread: {$ref: "#/components/schemas/number"}
             attributes: {type: object}
+            visible_from: {$ref: "#/components/schemas/number"}
             last:
               description: "The newest message. Absent if no message is stored."
               type: object
@@ -485,6 +486,7 @@ components:
         frozen: {type: boolean}
         slow_mode: {$ref: "#/components/schemas/number"}
         guest: {type: string, enum: [none, read, write]}
+        history: {type: string, const: joined}
         limits: {type: object}
         pinned: {type: array, items: {$ref: "#/components/schemas/number"}}
         attributes: {type: object}

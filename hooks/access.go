@@ -37,30 +37,57 @@ const (
 // Reading is the decision whether an identity may read a room.
 type Reading struct {
 	Verdict Verdict
-	Room    *storage.Room // nil for NoRoom, and for inboxes and broadcasts
+	Room    *storage.Room // as the reader sees it; nil for NoRoom, and for inboxes and broadcasts
 	Role    storage.Role  // of an allowed reader; "" = not a member
 	BanLeft int64         // with Banned, the ms until the ban ends; 0 = it does not end
+
+	visibleFrom uint64
 }
 
 // Read decides whether id may read the room now. Nobody may read a room that does not exist. An inbox may be read by its
 // user, and broadcasts by all users, even before their first entry. Read ignores the scopes of a service key, because
 // each call names the scope that it needs.
 func (a Access) Read(id identity.Identity, k storage.RoomKey) (Reading, error) {
-	return a.read(&id, k, true)
+	r, err := a.read(&id, k, true)
+	if r.Room != nil {
+		r.Room = r.Room.From(r.visibleFrom)
+	}
+	return r, err
 }
 
 // MayRead reports whether a subscription of id delivers the room now. The verdict of Read must be Allowed, and a service
 // key needs the scope read.
 func (a Access) MayRead(id identity.Identity, k storage.RoomKey) (bool, error) {
-	if !id.May(identity.ScopeRead) {
-		return false, nil
-	}
-	r, err := a.read(&id, k, false)
-	return r.Verdict == Allowed, err
+	may, _, err := a.MayReadFrom(id, k)
+	return may, err
 }
 
-// read is the only decision about who reads a room. Without needRole it reads the member only if the verdict depends on
-// it. So delivery in a public room without bans reads no members.
+// MayReadFrom is MayRead, and also returns VisibleFrom of the reader.
+func (a Access) MayReadFrom(id identity.Identity, k storage.RoomKey) (may bool, from uint64, err error) {
+	if !id.May(identity.ScopeRead) {
+		return false, 0, nil
+	}
+	r, err := a.read(&id, k, false)
+	return r.Verdict == Allowed, r.visibleFrom, err
+}
+
+// VisibleFrom returns the first entry that id, with the state m in a room, may read; 0 = there is no limit. A private room can
+// hide what came before a member's joining, except from admins and auditors. Any member can clear the history for themselves.
+func VisibleFrom(id identity.Identity, room *storage.Room, m command.Member) (seq uint64) {
+	if m.Role == "" {
+		return 0
+	}
+	if room.HistoryFrom > 0 && m.Since >= room.HistoryFrom && !id.Admin && !id.Auditor {
+		seq = m.Since
+	}
+	if m.Cleared > 0 {
+		seq = max(seq, m.Cleared+1)
+	}
+	return seq
+}
+
+// read is the only decision about who reads a room. Without needRole it reads the member only if the result depends on
+// it. So delivery in a public room reads no members, unless it has bans or a member has cleared its history.
 func (a Access) read(id *identity.Identity, k storage.RoomKey, needRole bool) (Reading, error) {
 	if !k.IsRoom() {
 		if user, inbox := k.InboxUser(); !HasOwnLogs(*id) || inbox && user != id.User {
@@ -73,7 +100,7 @@ func (a Access) read(id *identity.Identity, k storage.RoomKey, needRole bool) (R
 		return Reading{Verdict: NoRoom}, err
 	}
 	var m command.Member
-	if room.Restricted > 0 || !id.Guest && (needRole || room.Kind != command.Public) {
+	if room.Restricted > 0 || !id.Guest && (needRole || room.Kind != command.Public || room.Clearers > 0) {
 		if m, err = a.Rooms.Member(k, id.User); err != nil {
 			return Reading{}, err
 		}
@@ -89,7 +116,7 @@ func (a Access) read(id *identity.Identity, k storage.RoomKey, needRole bool) (R
 	case id.Guest:
 		return Reading{Verdict: ClosedToGuests, Room: room}, nil
 	case m.Role != "" || room.Kind == command.Public:
-		return Reading{Verdict: Allowed, Room: room, Role: m.Role}, nil
+		return Reading{Verdict: Allowed, Room: room, Role: m.Role, visibleFrom: VisibleFrom(*id, room, m)}, nil
 	case id.Admin || id.Auditor:
 		return Reading{Verdict: Audited, Room: room}, nil
 	}

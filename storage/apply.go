@@ -114,6 +114,8 @@ func (t *tx) dispatch(c command.Command) command.Result {
 		return t.join(c)
 	case *command.Leave:
 		return t.leave(c)
+	case *command.Clear:
+		return t.clear(c)
 	case *command.Moderate:
 		return t.moderate(c)
 	case *command.Marks:

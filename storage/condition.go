@@ -89,6 +89,9 @@ func (r *Room) Version() string {
 	if r.Notify != command.NotifyDefault {
 		sum = digest("%s notify %d", sum, r.Notify)
 	}
+	if r.HistoryFrom > 0 {
+		sum = digest("%s history %d", sum, r.HistoryFrom)
+	}
 	return sum + "." + strconv.FormatUint(r.Head.Seq, 10)
 }
 

@@ -59,7 +59,12 @@ func drawCommand(t *rapid.T) command.Command {
 		}
 		return a
 	}
-	switch rapid.IntRange(0, 56).Draw(t, "command") {
+	switch rapid.IntRange(0, 58).Draw(t, "command") {
+	case 57:
+		return &command.Clear{Room: r, By: user, Seq: small("cleared", 8)}
+	case 58:
+		hides := rapid.Bool().Draw(t, "hides history")
+		return &command.RoomSet{Room: r, By: user, HideHistory: &hides}
 	case 33, 34:
 		return &command.Contact{NS: "chat", User: user.User, Other: rapid.SampledFrom(testUsers).Draw(t, "other"), On: rapid.Bool().Draw(t, "on"), Max: int(small("contacts", 2))}
 	case 35:

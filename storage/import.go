@@ -131,6 +131,7 @@ func (t *tx) importLine(d *draft, p *Imported, l *command.ImportLine, by command
 			}
 		}
 		st.Kind, st.Guest, st.Frozen, st.Slow = r.Kind, r.Guest, r.Frozen, max(r.Slow, 0)
+		st.HistoryFrom = min(r.HistoryFrom, d.head.Seq+1)
 		st.Pinned = slices.DeleteFunc(slices.Clone(r.Pinned), func(seq uint64) bool {
 			e, _ := t.referencedMessage(d, seq)
 			return e == nil || e.Erased > 0
@@ -151,6 +152,8 @@ func (t *tx) importRoom(d *draft, p *Imported, r *command.ImportRoom, by command
 		return refused("there is no such room")
 	case !r.Notify.Known():
 		return unknownNotify()
+	case r.HistoryFrom > 0 && r.Kind != command.Private:
+		return refused("only a private room can hide its history from new members")
 	case (r.Kind == command.Direct) != pair:
 		return refused("a direct room has the name of its two users, and no other room has")
 	case pair && (!command.ValidName(a) || !command.ValidName(b)):
@@ -328,7 +331,7 @@ func (t *tx) importMember(d *draft, c *command.ImportMember) command.Result {
 	case !mayBeIn(d.key.Room, c.User, m.Role):
 		return refused("a direct room has only its two users as members; %s cannot be one", c.User)
 	case m.Role != "" && m.Role != command.RoleOwner && m.Role != command.RoleOperator && m.Role != command.RoleMember, !m.Known(), m.Since > d.head.Seq,
-		m.Muted < 0, m.Banned < 0:
+		m.Muted < 0, m.Banned < 0, m.Cleared > d.head.Seq, m.Cleared > 0 && m.Role == "":
 		return refused("the role, position, mute or ban of %s is not possible", c.User)
 	}
 	t.setMember(d, c.User, m)

@@ -113,12 +113,19 @@ func (t *tx) roomSet(c *command.RoomSet) command.Result {
 	} else if t.level >= 2 && kind != d.settings.Kind && guest != command.GuestNone {
 		guest = command.GuestDefault // the owner chose these rights for the old kind
 	}
+	historyFrom, r := historyFromAfter(d, c, kind)
+	if r.Outcome != command.Done {
+		return r
+	}
 	attributes, r := mergeAttributes("room", d.settings.Attributes, c.Attributes)
 	if r.Outcome != command.Done {
 		return r
 	}
 	st := d.changeSettings()
 	st.Attributes, d.described = attributes, true
+	if historyFrom != st.HistoryFrom {
+		st.HistoryFrom, d.accessChanged = historyFrom, true
+	}
 	if c.StateBy != nil {
 		st.StateBy = *c.StateBy
 	}
@@ -181,6 +188,9 @@ type settings struct {
 	MadePos uint64 `cbor:"17,keyasint,omitempty"` // position at which the room was created; earlier ones belong to an older room of that name
 	Swept   int64  `cbor:"18,keyasint,omitempty"` // log time (ms) when ended mutes and bans were last removed
 
+	HistoryFrom uint64 `cbor:"95,keyasint,omitempty"` // members who join at this seq or later read nothing earlier; 0 = all read everything
+	Clearers    uint64 `cbor:"96,keyasint,omitempty"` // number of members who have cleared the history
+
 	Attributes []command.Attribute `cbor:"19,keyasint,omitempty"` // by name; immutable once stored
 
 	BeforeSend command.BeforeSend `cbor:"70,keyasint,omitempty"`
@@ -196,6 +206,8 @@ type Room struct {
 	Key RoomKey
 	settings
 	Head Head
+
+	VisibleFrom uint64 // set by From: the first entry that one reader sees; 0 = the whole room
 }
 
 func (r *Room) exists() bool { return r != nil && !r.Deleted }

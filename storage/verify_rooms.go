@@ -25,12 +25,13 @@ func (c *verifier) settings(k, b []byte) error {
 	if !st.Deleted && st.Kind.Known() {
 		c.v.Rooms++
 	}
-	members, restricted := uint64(0), uint64(0)
+	var members, restricted, clearers uint64
 	if err := kv.Scan(c.db, key(prefixMember, n[0], n[1]), nil, func(_, b []byte) (bool, error) {
 		var m command.Member
 		err := decodeRecord(b, &m)
 		members += countIf(m.Role != "")
 		restricted += countIf(m.Restricted())
+		clearers += countIf(m.Cleared > 0)
 		return true, err
 	}); err != nil {
 		return err
@@ -59,6 +60,9 @@ func (c *verifier) settings(k, b []byte) error {
 	}
 	if restricted != st.Restricted {
 		return fmt.Errorf("%w: %d restricted users are counted, but %d are stored", ErrEntry, st.Restricted, restricted)
+	}
+	if clearers != st.Clearers {
+		return fmt.Errorf("%w: %d members with a cleared history are counted, but %d are stored", ErrEntry, st.Clearers, clearers)
 	}
 	if members != st.Members {
 		return fmt.Errorf("%w: %d members are counted, but %d are stored", ErrEntry, st.Members, members)

@@ -1,6 +1,10 @@
 package delivery
 
-import "github.com/madang-chat/madang/storage"
+import (
+	"slices"
+
+	"github.com/madang-chat/madang/storage"
+)
 
 // A cursor delivers nothing while its client may not read the room. The worker checks access again when the room, its
 // members or the user change. A ban can also end without such a change, so the worker keeps the time of its end.
@@ -11,11 +15,17 @@ const sliceRechecked = 1000
 // setAccess checks whether the client may read the room. A cursor that regains access continues at next at the latest.
 // Entries after the change belong to the client, but the worker may learn of the change later.
 func (w *worker) setAccess(cur *cursor, next uint64) {
-	may, err := w.p.cfg.Access.MayRead(cur.client.Identity(), cur.room.key)
+	may, from, err := w.p.cfg.Access.MayReadFrom(cur.client.Identity(), cur.room.key)
 	if err != nil {
 		may = false
 	}
-	may = may || cur.readsAll
+	if cur.readsAll {
+		may, from = true, 0
+	}
+	if may && from != cur.visibleFrom {
+		cur.visibleFrom = from
+		w.markPending(cur, valueMeta|valueHead, false) // they show pins and the newest message
+	}
 	wasStopped := cur.noAccess
 	switch {
 	case cur.noAccess && may:
@@ -50,6 +60,18 @@ func (w *worker) setAccess(cur *cursor, next uint64) {
 	if cur.accessUnknown || wasStopped && may {
 		w.mayLag(cur)
 	}
+}
+
+// skipHidden moves a cursor past the entries that its client may not read. They are a gap, as if retention had removed them.
+func (w *worker) skipHidden(cur *cursor) {
+	if cur.next < cur.visibleFrom {
+		w.skipTo(cur, cur.visibleFrom)
+	}
+}
+
+// needsStubs reports whether one of the entries changes a message that the client may not read.
+func (cur *cursor) needsStubs(entries []*storage.Entry) bool {
+	return cur.visibleFrom > 0 && slices.ContainsFunc(entries, func(e *storage.Entry) bool { return e.ChangesBefore(cur.visibleFrom) })
 }
 
 // accessChanged checks again which clients may read the room.

@@ -77,6 +77,7 @@ func (w *worker) catchUp(cur *cursor) {
 	if cur.noAccess {
 		return
 	}
+	w.skipHidden(cur)
 	w.skip(cur, head)
 	if cur.next > head {
 		w.caughtUp(cur, head)

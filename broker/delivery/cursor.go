@@ -16,13 +16,14 @@ import (
 // A messenger has a cursor for each joined room of each device, and nearly all are live. So a cursor has only what a
 // live one needs, in 96 bytes.
 type cursor struct {
-	client   *Subscriber
-	room     *room
-	next     uint64
-	startPos uint64 // position at which the store begins its subscription; math.MaxUint64 before the SUBACK
-	filters  []*Subscription
-	details  *cursorDetail // nil = all are zero
-	index    int32         // in room.cursors
+	client      *Subscriber
+	room        *room
+	next        uint64
+	startPos    uint64 // position at which the store begins its subscription; math.MaxUint64 before the SUBACK
+	visibleFrom uint64 // the client may read no earlier entry; 0 = no limit
+	filters     []*Subscription
+	details     *cursorDetail // nil = all are zero
+	index       int32         // in room.cursors
 
 	qos        byte // highest of the filters
 	matchesAll bool // every filter takes every type, without No Local: no need to match entries

@@ -91,7 +91,7 @@ func (w *worker) sendSync(cur *cursor, from, to uint64, gap, live bool) {
 	}
 	first := uint64(1)
 	if st := cur.room.state(); st != nil {
-		first = st.Head.First
+		first = max(st.Head.First, cur.visibleFrom)
 	}
 	b := problem.AppendString([]byte(`{"room":`), cur.room.key.Room)
 	b = strconv.AppendUint(append(b, `,"from":`...), from, 10)

@@ -18,6 +18,7 @@ const headEvery = time.Second
 // roomHead is a worker's state of the value head of a room.
 type roomHead struct {
 	payload  []byte // nil: not made yet
+	shows    uint64 // seq of the message in the payload, 0 = none
 	of       headOf
 	sent     int64     // ms when it was last sent after a change
 	used     int64     // ms when it was last needed
@@ -63,7 +64,8 @@ type headLoad struct {
 	waiting  []*cursor
 
 	payload []byte
-	lasts   bool // the payload is valid until the room changes
+	shows   uint64 // seq of the message in the payload, 0 = none
+	lasts   bool   // the payload is valid until the room changes
 }
 
 // makeHead reports whether the room's head is ready, and makes it if memory has all that it needs.
@@ -81,6 +83,7 @@ func (w *worker) makeHead(r *room) bool {
 		return false
 	}
 	h.payload, h.of = w.p.cfg.Calls.Head(st.Head, newest[0], nil), headOfRoom(st) // an edit would be a later entry
+	h.shows = newest[0].Seq
 	return true
 }
 
@@ -130,6 +133,9 @@ func (p *Pool) readHead(l *headLoad) {
 	if last != nil && (!same || last.Seq < now.Head.First) {
 		last, edit = nil, nil
 	}
+	if last != nil {
+		l.shows = last.Seq
+	}
 	l.payload, l.lasts = p.cfg.Calls.Head(l.state.Head, last, edit), err == nil && (last == nil || last.Expiry == 0)
 }
 
@@ -138,7 +144,7 @@ func (w *worker) headLoaded(l *headLoad) {
 	r := l.room
 	h := r.lastHead
 	moved := r.head() != l.state.Head.Seq || l.rewrites != h.rewrites
-	h.load, h.payload, h.of = nil, l.payload, headOfRoom(l.state)
+	h.load, h.payload, h.shows, h.of = nil, l.payload, l.shows, headOfRoom(l.state)
 	if moved || !l.lasts {
 		h.payload = nil
 	}
@@ -148,9 +154,21 @@ func (w *worker) headLoaded(l *headLoad) {
 		case moved:
 			w.queuePending(cur)
 		default:
-			w.sendValue(cur, topic.Head, valueHead, l.payload)
+			w.sendHead(cur, l.payload, l.shows)
 		}
 	}
+}
+
+// sendHead sends a head that shows the message with a seq. A client that may not read this message gets only the numbers.
+func (w *worker) sendHead(cur *cursor, payload []byte, shows uint64) {
+	if shows > 0 && shows < cur.visibleFrom {
+		st := cur.room.state()
+		if st == nil {
+			return
+		}
+		payload = w.p.cfg.Calls.Head(st.Head, nil, nil)
+	}
+	w.sendValue(cur, topic.Head, valueHead, payload)
 }
 
 // mayRepeatHead reports whether a changed head is to be sent now. Within a second of the last one it lets the head wait
@@ -184,7 +202,7 @@ func (cur *cursor) sweepsHead() bool {
 // sendSweptHead sends the head after the entries of a sweep, or lets it wait like any value.
 func (w *worker) sendSweptHead(cur *cursor) {
 	if !cur.behind && cur.pending == 0 && w.makeHead(cur.room) && w.hasRoom(cur.client) {
-		w.sendValue(cur, topic.Head, valueHead, cur.room.lastHead.payload)
+		w.sendHead(cur, cur.room.lastHead.payload, cur.room.lastHead.shows)
 	} else {
 		w.markPending(cur, valueHead, false)
 	}

@@ -72,10 +72,13 @@ func (w *worker) deliverSlice(r *room) {
 				continue
 			}
 		}
+		if !cur.behind {
+			w.skipHidden(cur)
+		}
 		withHead := cur.sweepsHead()
 		switch {
 		case cur.behind: // serve delivers to it, in its client's turn
-		case whole && cur.next == first && !withHead && w.sendShared(cur):
+		case whole && cur.next == first && !withHead && !cur.needsStubs(w.entries) && w.sendShared(cur):
 			cur.next = head + 1
 		case !w.advance(cur, w.entries, head, math.MaxInt):
 			w.leaveBehind(cur)
@@ -129,7 +132,9 @@ func (w *worker) deliver(cur *cursor, e *storage.Entry) {
 		return
 	}
 	dup := qos > 0 && cur.mayRepeat(e.Seq) && (e.Pos <= c.sentPos || e.TS <= c.sentUntil)
-	if len(ids) == 0 && !dup && (e.Expiry == 0 || c.Version != frame.V5) {
+	if seen := e.SeenFrom(cur.room.key, cur.visibleFrom); seen != e {
+		e = seen // the shared frame has the content
+	} else if len(ids) == 0 && !dup && (e.Expiry == 0 || c.Version != frame.V5) {
 		w.sendEntry(cur, w.frame(cur.room.key, e, c.Version, qos), e, false, nil)
 		return
 	}

@@ -1,6 +1,9 @@
 package delivery
 
 import (
+	"maps"
+	"math"
+
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
 )
@@ -58,11 +61,8 @@ func (w *worker) sendTallies() {
 		if w.rooms[r.key] != r {
 			continue
 		}
-		out := map[string]any{}
-		if r.values.cheer != nil {
-			out["cheer"] = r.values.cheer
-			r.values.cheer = nil
-		}
+		out := tally{Cheer: r.values.cheer}
+		r.values.cheer = nil
 		var seqs []uint64
 		for seq := range r.values.reacted {
 			if len(seqs) == tallyMessages {
@@ -73,7 +73,7 @@ func (w *worker) sendTallies() {
 			delete(r.values.reacted, seq)
 		}
 		if len(seqs) == 0 {
-			w.sendTally(r, toJSON(out))
+			w.sendTally(r, out)
 			continue
 		}
 		w.p.read(func() { // it may read from the disk
@@ -89,21 +89,43 @@ func (w *worker) sendTallies() {
 					counts[seq][x.Emoji] = x.N
 				}
 			}
-			out["reactions"] = counts
+			out.Reactions = counts
 			w.post(func() {
 				if w.rooms[r.key] == r {
-					w.sendTally(r, toJSON(out))
+					w.sendTally(r, out)
 				}
 			})
 		})
 	}
 }
 
+// tally is the payload of a room's topic tally.
+type tally struct {
+	Cheer     map[string]uint64            `json:"cheer,omitempty"`
+	Reactions map[uint64]map[string]uint64 `json:"reactions,omitempty"` // by seq and emoji
+}
+
+// from returns the tally without the reactions to messages before seq.
+func (t tally) from(seq uint64) tally {
+	t.Reactions = maps.Clone(t.Reactions)
+	maps.DeleteFunc(t.Reactions, func(message uint64, _ map[string]uint64) bool { return message < seq })
+	return t
+}
+
 // sendTally sends a tally to the readers that subscribed to it, at most once. A client with a full socket misses it.
-func (w *worker) sendTally(r *room, payload []byte) {
+func (w *worker) sendTally(r *room, t tally) {
+	payload, oldest := toJSON(t), uint64(math.MaxUint64)
+	for seq := range t.Reactions {
+		oldest = min(oldest, seq)
+	}
 	for _, cur := range r.cursors {
-		if c := cur.client; !cur.noAccess && cur.values&valueTally != 0 && c.Conn.Queued() < w.p.queueRoom() {
+		if cur.noAccess || cur.values&valueTally == 0 || cur.client.Conn.Queued() >= w.p.queueRoom() {
+			continue
+		}
+		if cur.visibleFrom <= oldest {
 			w.sendValue(cur, topic.Tally, valueTally, payload)
+		} else if own := t.from(cur.visibleFrom); len(own.Cheer)+len(own.Reactions) > 0 {
+			w.sendValue(cur, topic.Tally, valueTally, toJSON(own))
 		}
 	}
 }

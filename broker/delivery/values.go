@@ -190,8 +190,8 @@ func (w *worker) sendPending(c *Subscriber) {
 func (w *worker) sendPendingValues(cur *cursor) {
 	r := cur.room
 	if cur.pending&valueMeta != 0 {
-		if meta := w.metaOf(r); meta != nil {
-			w.sendValue(cur, topic.Meta, valueMeta, meta)
+		if st := r.state(); st != nil {
+			w.sendValue(cur, topic.Meta, valueMeta, w.p.cfg.Calls.Meta(st.From(cur.visibleFrom)))
 		}
 		cur.pending &^= valueMeta
 	}
@@ -203,7 +203,7 @@ func (w *worker) sendPendingValues(cur *cursor) {
 	case r.head() == 0: // a room without entries has no head
 		cur.pending, cur.retained = 0, 0
 	case w.makeHead(r):
-		w.sendValue(cur, topic.Head, valueHead, r.lastHead.payload)
+		w.sendHead(cur, r.lastHead.payload, r.lastHead.shows)
 	default:
 		w.awaitHead(cur)
 	}

@@ -32,7 +32,8 @@ func (c *Calls) visibility() hooks.Visibility {
 	return hooks.Visibility{Rooms: c.cfg.Store, Relations: c.cfg.Relations}
 }
 
-// Readable returns a room that the caller may read, and the caller's role in it; "" = not a member. It turns the other
+// Readable returns a room that the caller may read, and the caller's role in it; "" = not a member. Head.First and
+// VisibleFrom of the room say where the caller's history begins. Readable turns the other
 // verdicts of hooks.Access.Read into refusals, and logs the reads that need the role admin or auditor.
 func (c *Calls) Readable(id auth.Identity, name string) (*storage.Room, storage.Role, error) {
 	k, err := roomKey(id, name)

@@ -23,7 +23,7 @@ import (
 //	{"entry":{..}}      as delivered, in order, or a stub if it has expired; "collapse" is the collapse_key of a deleted user
 //	{"state":{..}}      as delivered
 //	{"reaction":{"seq","user","emoji"}}
-//	{"member":{"user","role","since","joined_at","muted_until","banned_until"}}
+//	{"member":{"user","role","since","joined_at","muted_until","banned_until","cleared"}}
 //	{"thread_mark":{"user","thread","seq"}}
 //	{"mark":{"user","seq","delivered"}}
 //	{"end":{"lines":n}}
@@ -64,6 +64,8 @@ type ExportRoom struct {
 	Owner         string   `json:"owner,omitempty"` // user who created it
 	CreatedAt     int64    `json:"created_at,omitempty"`
 
+	HistoryFrom uint64 `json:"history_from,omitempty"` // members since this seq read nothing from before their joining
+
 	Attributes map[string]json.RawMessage `json:"attributes,omitempty"`
 }
 
@@ -75,6 +77,7 @@ type ExportMember struct {
 	JoinedAt    int64        `json:"joined_at,omitempty"`
 	MutedUntil  int64        `json:"muted_until,omitempty"`
 	BannedUntil int64        `json:"banned_until,omitempty"`
+	Cleared     uint64       `json:"cleared,omitempty"` // seq up to which the member has cleared the history
 }
 
 // ExportMark is the read mark of a member.
@@ -157,7 +160,8 @@ func (e *Export) raw(name string, form []byte, more ...byte) error {
 	return err
 }
 
-// ExportRoom returns the export of a room. Owners of the room, admins, auditors and service keys may export it.
+// ExportRoom returns the export of a room. Owners of the room, admins, auditors and service keys may export it. The
+// export of an owner has only the history that the owner sees.
 func (c *Calls) ExportRoom(id auth.Identity, name string) (*Export, error) {
 	if err := hooks.RefuseGuest(id, "export rooms"); err != nil {
 		return nil, err
@@ -177,9 +181,11 @@ func (c *Calls) ExportRoom(id auth.Identity, name string) (*Export, error) {
 	if err != nil {
 		return nil, c.StoreError(err)
 	}
-	switch {
+	switch exportsAll := id.Admin || id.Auditor || id.Service; {
+	case m.Role == command.RoleOwner && !exportsAll:
+		room = room.From(hooks.VisibleFrom(id, room, m))
 	case m.Role == command.RoleOwner:
-	case id.Admin || id.Auditor || id.Service:
+	case exportsAll:
 		c.cfg.Audit(AuditedRead{Reader: id, Room: k})
 	default:
 		return nil, problem.New(problem.Forbidden, "Only owners of the room, admins, auditors and service keys may export it.")
@@ -195,7 +201,7 @@ func (c *Calls) ExportRoom(id auth.Identity, name string) (*Export, error) {
 			Room: name, Kind: room.Kind.String(), Name: room.Name, Guest: room.Guest.String(), Frozen: room.Frozen, SlowMode: room.Slow,
 			Pinned: c.readablePins(room), State: room.StateBy.String(), StateInterval: room.StateMS, LiveInterval: room.LiveMS,
 			BeforeSend: beforeSendOf(room), Owner: owner, CreatedAt: room.Made,
-			Attributes: attributesOf(room.Attributes), Notify: notifyName(room.Notify),
+			HistoryFrom: room.HistoryFrom, Attributes: attributesOf(room.Attributes), Notify: notifyName(room.Notify),
 		},
 	}}
 	e.run = func(ctx context.Context) error { return e.room(ctx, room) }
@@ -204,7 +210,7 @@ func (c *Calls) ExportRoom(id auth.Identity, name string) (*Export, error) {
 
 // readablePins returns the pins of messages that retention has not removed, and that have not expired.
 func (c *Calls) readablePins(room *storage.Room) []uint64 {
-	return slices.DeleteFunc(slices.Clone(room.Pinned), func(seq uint64) bool {
+	return slices.DeleteFunc(room.VisiblePins(), func(seq uint64) bool {
 		return seq < room.Head.First || storage.MessageHasExpired(c.cfg.Store, room.Key, seq, c.cfg.Store.Now())
 	})
 }
@@ -224,7 +230,7 @@ func (e *Export) room(ctx context.Context, room *storage.Room) error {
 			return fmt.Errorf("entry %d of room %q was removed during the export", from, k.Room)
 		}
 		for _, x := range es {
-			x = storage.StubIfExpired(s, k, x, s.Now())
+			x = storage.StubIfExpired(s, k, x, s.Now()).SeenFrom(k, room.VisibleFrom)
 			form, err := e.withThreadOfStub(room, x)
 			if err != nil {
 				return err
@@ -286,7 +292,7 @@ func (e *Export) reactions(room *storage.Room, user string) error {
 	return eachRecord(func(after storage.UserReaction) ([]storage.UserReaction, error) {
 		return s.Reactions(room.Key, after, exportRecords)
 	}, func(r storage.UserReaction) error {
-		if r.Seq > room.Head.Seq || user != "" && r.User != user {
+		if r.Seq < room.VisibleFrom || r.Seq > room.Head.Seq || user != "" && r.User != user {
 			return nil
 		}
 		if r.Seq != checked {
@@ -312,7 +318,10 @@ func (e *Export) people(k storage.RoomKey) error {
 		}
 		// The entry of a member who joined meanwhile is not in the export.
 		since := min(m.Since, e.head.Head)
-		return e.line("member", ExportMember{User: m.User, Role: m.Role, Since: since, JoinedAt: m.At, MutedUntil: m.Muted, BannedUntil: m.Banned})
+		return e.line("member", ExportMember{
+			User: m.User, Role: m.Role, Since: since, JoinedAt: m.At, MutedUntil: m.Muted, BannedUntil: m.Banned,
+			Cleared: min(m.Cleared, e.head.Head),
+		})
 	}); err != nil {
 		return err
 	}

@@ -146,17 +146,22 @@ func (x *userExport) inbox() error {
 
 func (x *userExport) memberships() error {
 	type membership struct {
-		Room  string       `json:"room"`
-		Role  storage.Role `json:"role"`
-		Since uint64       `json:"since"`
+		Room    string       `json:"room"`
+		Role    storage.Role `json:"role"`
+		Since   uint64       `json:"since"`
+		Cleared uint64       `json:"cleared,omitempty"`
 	}
 	return eachRecord(func(after storage.UserRoom) ([]storage.UserRoom, error) {
 		return x.s.UserRooms(x.NS, x.User, after.Room, exportRecords)
 	}, func(r storage.UserRoom) error {
-		if err := x.line("membership", membership(r)); err != nil {
+		k := storage.RoomKey{NS: x.NS, Room: r.Room}
+		member, err := x.s.Member(k, x.User)
+		if err != nil {
 			return err
 		}
-		k := storage.RoomKey{NS: x.NS, Room: r.Room}
+		if err := x.line("membership", membership{r.Room, r.Role, r.Since, member.Cleared}); err != nil {
+			return err
+		}
 		if err := x.threadMarks(k, x.User, ExportThreadMark{Room: r.Room}); err != nil {
 			return err
 		}

@@ -156,7 +156,7 @@ func (f *Follower) readNew() (Followed, error) {
 				return Followed{}, f.c.StoreError(err)
 			}
 			if !collapsed && !storage.HasExpired(f.c.cfg.Store, r.Key, e, now) {
-				out.Entries = append(out.Entries, e)
+				out.Entries = append(out.Entries, e.SeenFrom(r.Key, r.VisibleFrom))
 			}
 		}
 		f.next = es[len(es)-1].Seq + 1

@@ -240,7 +240,7 @@ func (w *window) fold(es []*storage.Entry) error {
 func (w *window) formOf(e *storage.Entry) ([]byte, error) {
 	f := w.folds[e.Seq]
 	if f == nil || e.Erased > 0 {
-		return e.JSON, nil
+		return e.SeenFrom(w.room.Key, w.room.VisibleFrom).JSON, nil
 	}
 	if form := w.forms[e.Seq]; form != nil {
 		return form, nil

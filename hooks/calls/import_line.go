@@ -45,7 +45,7 @@ func parseImportHead(b []byte) (*command.ImportRoom, error) {
 	r := h.Room
 	out := &command.ImportRoom{
 		Kind: command.Private, Name: r.Name, Frozen: r.Frozen, Slow: r.SlowMode, Pinned: r.Pinned, StateMS: r.StateInterval,
-		LiveMS: r.LiveInterval, Made: r.CreatedAt, Owner: r.Owner,
+		LiveMS: r.LiveInterval, Made: r.CreatedAt, Owner: r.Owner, HistoryFrom: r.HistoryFrom,
 	}
 	ok := true
 	if r.Kind != "" {
@@ -140,7 +140,7 @@ func parseImportLine(b []byte) (l command.ImportLine, lines uint64, err error) {
 			}
 		}
 		l.Member = &command.ImportMember{User: m.User, Member: command.Member{
-			Role: m.Role, Since: m.Since, At: m.JoinedAt, Muted: m.MutedUntil, Banned: m.BannedUntil,
+			Role: m.Role, Since: m.Since, At: m.JoinedAt, Muted: m.MutedUntil, Banned: m.BannedUntil, Cleared: m.Cleared,
 		}}
 	case in.ThreadMark != nil:
 		m := in.ThreadMark

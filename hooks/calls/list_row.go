@@ -1,6 +1,7 @@
 package calls
 
 import (
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/storage"
@@ -34,7 +35,10 @@ func (c *Calls) listRow(r *storage.Room) (*listRow, error) {
 func (row *listRow) forUser(id auth.Identity, m command.Member, peer *Peer) (out ListedRoom, err error) {
 	out = row.ListedRoom
 	out.Role, out.Peer = m.Role, peer
-	x := reader{room: row.room, user: id.User, isAdmin: id.Admin, member: m}
+	x := reader{room: row.room.From(hooks.VisibleFrom(id, row.room, m)), user: id.User, isAdmin: id.Admin, member: m}
+	if out.Last != nil && out.Last.Seq < x.room.VisibleFrom {
+		out.Last = nil
+	}
 	if m.Role != "" {
 		var counts struct{ read, unread uint64 }
 		if x.mark, counts.unread, err = row.c.cfg.Store.Unread(row.room.Key, id.User); err != nil {

@@ -137,7 +137,7 @@ func (c *Calls) Audit(_ context.Context, id auth.Identity, in AuditInput) (Audit
 	if err != nil {
 		return AuditPage{}, err
 	}
-	since := uint64(0)
+	var since, visibleFrom uint64
 	if !id.Admin && !id.Auditor {
 		room, role, err := c.Readable(id, in.Room)
 		if err != nil {
@@ -147,6 +147,7 @@ func (c *Calls) Audit(_ context.Context, id auth.Identity, in AuditInput) (Audit
 			return AuditPage{}, problem.New(problem.Forbidden, "Only owners and operators of the room, admins and auditors may read its audit log.")
 		}
 		since = room.MadePos // older actions belong to a deleted room of the same name
+		visibleFrom = room.VisibleFrom
 	}
 	list, err := c.cfg.Store.Audit(k, in.Before, limit+1)
 	if err != nil {
@@ -154,7 +155,7 @@ func (c *Calls) Audit(_ context.Context, id auth.Identity, in AuditInput) (Audit
 	}
 	page := AuditPage{Acts: make([]Audited, 0, len(list))}
 	for i, r := range list {
-		if r.Pos <= since {
+		if r.Pos <= since || r.Seq < visibleFrom {
 			break
 		}
 		if i == limit {

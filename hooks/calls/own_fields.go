@@ -9,6 +9,8 @@ import (
 // OwnFields are the fields of a room that differ between its readers. Lists and RoomGet show the same. A command that
 // changes one calls Changes.list of package storage, so that the user's devices get the room on me/rooms.
 type OwnFields struct {
+	VisibleFrom uint64 `json:"visible_from,omitempty" doc:"the first seq that you can read, if the room hides its history or you have cleared it"`
+
 	OwnMute
 	Notify   string `json:"notify,omitempty" enum:"mentions,none" doc:"which messages notify you now; absent = all"`
 	Mentions uint64 `json:"mentions,omitempty" doc:"unread messages that mention you, at most 100"`
@@ -26,6 +28,7 @@ type reader struct {
 
 // ownFields returns the fields of one reader. It runs for each read mark, so it must not read the disk for most users.
 func (c *Calls) ownFields(x *reader) (own OwnFields, err error) {
+	own.VisibleFrom = x.room.VisibleFrom
 	own.OwnMute = c.ownMute(x)
 	c.addChoices(&own, x)
 	return own, err

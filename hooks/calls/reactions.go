@@ -60,7 +60,7 @@ func (c *Calls) Reactions(_ context.Context, id auth.Identity, in ReactionsInput
 	if in.Seq == 0 || in.Seq > room.Head.Seq {
 		return ReactionsPage{}, problem.New(problem.NotFound, "There is no message %d in room %q.", in.Seq, in.Room)
 	}
-	if storage.MessageHasExpired(c.cfg.Store, room.Key, in.Seq, c.cfg.Store.Now()) {
+	if in.Seq < room.VisibleFrom || storage.MessageHasExpired(c.cfg.Store, room.Key, in.Seq, c.cfg.Store.Now()) {
 		return ReactionsPage{Reactions: []ListedReaction{}}, nil
 	}
 	at := storage.UserReaction{Seq: in.Seq}

@@ -49,6 +49,8 @@ type RoomSetInput struct {
 
 	Notify *string `json:"notify,omitempty" enum:"all,mentions,none,default" doc:"which messages notify members without a choice of their own; default: all up to 100 members, else mentions"`
 
+	History *string `json:"history,omitempty" enum:"all,joined" doc:"joined: new members of a private room read nothing from before their joining"`
+
 	State         *string `json:"state,omitempty" doc:"who may set state keys: members or operators"`
 	StateInterval *int64  `json:"state_interval_ms,omitempty" doc:"minimal time between two updates of a state key for a reader; 0 = every update"`
 	LiveInterval  *int64  `json:"live_interval_ms,omitempty" doc:"minimal time between two updates of a live value for a reader; 0 = every update"`
@@ -67,6 +69,8 @@ type RoomInfo struct {
 
 	StateInterval int64 `json:"state_interval_ms"` // minimal time between updates of a state key, 0 = none
 	LiveInterval  int64 `json:"live_interval_ms"`  // the same for a live value
+
+	History string `json:"history,omitempty"` // joined; absent = all
 
 	BeforeSend string                     `json:"before_send,omitempty"` // off, open or closed; absent = as configured on the nodes
 	Attributes map[string]json.RawMessage `json:"attributes,omitempty"`
@@ -104,11 +108,11 @@ func beforeSendOf(r *storage.Room) string {
 
 func infoOf(r *storage.Room, role storage.Role) RoomInfo {
 	return RoomInfo{
-		BeforeSend: beforeSendOf(r), Attributes: attributesOf(r.Attributes),
+		History: historyOf(r), BeforeSend: beforeSendOf(r), Attributes: attributesOf(r.Attributes),
 		Room: r.Key.Room, Kind: r.Kind.String(), Name: r.Name, Guest: r.GuestMay().String(), Frozen: r.Frozen,
 		SlowMode: r.Slow, State: r.StateBy.String(), StateInterval: r.StateMS, LiveInterval: r.LiveMS,
 		NotifyDefault: notifyName(r.Notify),
-		Pinned:        append([]uint64{}, r.Pinned...), Members: r.Members, Head: r.Head.Seq, N: r.Head.N, First: r.Head.First, CreatedAt: r.Made, Role: role,
+		Pinned:        r.VisiblePins(), Members: r.Members, Head: r.Head.Seq, N: r.Head.N, First: r.Head.First, CreatedAt: r.Made, Role: role,
 	}
 }
 
@@ -232,7 +236,7 @@ func (c *Calls) RoomSet(ctx context.Context, id auth.Identity, in RoomSetInput) 
 	cmd := &command.RoomSet{Room: k, By: ActorOf(id), Name: in.Name}
 	if reflect.DeepEqual(in, RoomSetInput{Room: in.Room}) {
 		return RoomInfo{}, problem.New(problem.BadPayload,
-			"There is nothing to change; give name, kind, guest, attributes, notify, state, state_interval_ms, live_interval_ms or before_send.")
+			"There is nothing to change; give name, kind, guest, history, attributes, notify, state, state_interval_ms, live_interval_ms or before_send.")
 	}
 	if cmd.Attributes, err = readAttributes(in.Attributes, nil); err != nil {
 		return RoomInfo{}, err
@@ -241,6 +245,9 @@ func (c *Calls) RoomSet(ctx context.Context, id auth.Identity, in RoomSetInput) 
 		if cmd.Notify, err = readNotify(*in.Notify); err != nil {
 			return RoomInfo{}, err
 		}
+	}
+	if cmd.HideHistory, err = readHistory(in.History); err != nil {
+		return RoomInfo{}, err
 	}
 	if in.State != nil {
 		by, ok := command.ParseStateBy(*in.State)
@@ -294,6 +301,7 @@ func (c *Calls) RoomSet(ctx context.Context, id auth.Identity, in RoomSetInput) 
 			(cmd.Guest == nil || r.Guest == *cmd.Guest) && (cmd.StateBy == nil || r.StateBy == *cmd.StateBy) &&
 			(cmd.BeforeSend == nil || r.BeforeSend == *cmd.BeforeSend) && haveAttributes(r.Attributes, cmd.Attributes) &&
 			(cmd.Notify == nil || r.Notify == *cmd.Notify) &&
+			(cmd.HideHistory == nil || *cmd.HideHistory == (r.HistoryFrom > 0)) &&
 			same(r.StateMS, cmd.StateMS) && same(r.LiveMS, cmd.LiveMS), err
 	})
 	if err != nil {

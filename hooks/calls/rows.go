@@ -86,6 +86,8 @@ func (c *Calls) rows() []*Call {
 			Define("room.invitations", "GET /rooms/{room}/invitations", auth.ScopeRooms, "List the invited users who have not answered, as a moderator",
 				c.RoomInvitations, Strong),
 			Define("room.leave", "POST /rooms/{room}/leave", auth.ScopeRooms, "Leave a room", c.RoomLeave),
+			Define("room.clear", "POST /rooms/{room}/clear", auth.ScopeRooms, "Hide the history of a room from yourself\n"+
+				"The entries count as read. Other members keep them.", c.RoomClear, Conflict),
 			Define("members", "GET /rooms/{room}/members", auth.ScopeRead, "List the members of a room", c.Members, Strong),
 		),
 		About("messages",

@@ -204,7 +204,7 @@ func (s *searcher) rooms(id auth.Identity) (out []*storage.Room, err error) {
 			if r == nil || !s.c.lists(id, m) { // the list is updated with a short delay
 				continue
 			}
-			out = append(out, r)
+			out = append(out, r.From(hooks.VisibleFrom(id, r, m)))
 		}
 		if len(list) < maxRooms {
 			return out, nil
@@ -216,7 +216,7 @@ func (s *searcher) rooms(id auth.Identity) (out []*storage.Room, err error) {
 // within returns the search for one room. Times are converted to the seqs of that room.
 func (s *searcher) within(room *storage.Room, limit int) (f storage.Find, empty bool, err error) {
 	f = s.find
-	f.Limit = limit
+	f.Limit, f.Low = limit, room.VisibleFrom
 	if s.in.FromTS == 0 && s.in.UntilTS == 0 {
 		return f, false, nil
 	}
@@ -224,7 +224,7 @@ func (s *searcher) within(room *storage.Room, limit int) (f storage.Find, empty 
 	if err := w.limitToTimes(&HistoryFilter{FromTS: s.in.FromTS, UntilTS: s.in.UntilTS}); err != nil {
 		return f, false, err
 	}
-	f.Low, f.High = w.low, w.high
+	f.Low, f.High = max(f.Low, w.low), w.high
 	return f, w.low > w.high || w.high == 0, nil
 }
 

@@ -24,6 +24,7 @@ type Meta struct {
 	Limits   MetaLimits `json:"limits"`
 	Pinned   []uint64   `json:"pinned"` // seqs, the latest pin first
 
+	History    string                     `json:"history,omitempty"` // joined; absent = all
 	Attributes map[string]json.RawMessage `json:"attributes,omitempty"`
 }
 
@@ -38,8 +39,8 @@ func (c *Calls) Meta(r *storage.Room) []byte {
 	b, err := encode(Meta{
 		Room: r.Key.Room, Name: r.Name, Kind: r.Kind.String(), Frozen: r.Frozen, SlowMode: r.Slow, Guest: r.GuestMay().String(),
 		State:  r.StateBy.String(),
-		Limits: MetaLimits{Message: c.limits().Message, Members: c.cfg.RoomMembers}, Pinned: append([]uint64{}, r.Pinned...),
-		Attributes: attributesOf(r.Attributes),
+		Limits: MetaLimits{Message: c.limits().Message, Members: c.cfg.RoomMembers}, Pinned: r.VisiblePins(),
+		History: historyOf(r), Attributes: attributesOf(r.Attributes),
 	})
 	if err != nil {
 		c.log.Error("encode meta", "room", r.Key.Room, "err", err)

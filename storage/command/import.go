@@ -24,15 +24,16 @@ func (c *Import) fieldsSince() int {
 	if slices.ContainsFunc(c.Lines, func(l ImportLine) bool { return l.ThreadMark != nil }) {
 		return 3
 	}
+	since := 1
 	for i := range c.Lines {
-		if r := c.Lines[i].Room; r != nil {
-			if r.Notify != NotifyDefault {
-				return 3
-			}
-			return sinceAttributes(r.Attributes)
+		switch l := &c.Lines[i]; {
+		case l.Room != nil && (l.Room.HistoryFrom > 0 || l.Room.Notify != NotifyDefault), l.Member != nil && l.Member.Member.Cleared > 0:
+			return 3
+		case l.Room != nil:
+			since = sinceAttributes(l.Room.Attributes)
 		}
 	}
-	return 1
+	return since
 }
 
 // ImportLine is one line of an export. Exactly one field is set besides Upto.
@@ -67,6 +68,8 @@ type ImportRoom struct {
 
 	BeforeSend BeforeSend  `cbor:"12,keyasint,omitempty"`
 	Attributes []Attribute `cbor:"13,keyasint,omitempty"` // from level 2 on
+
+	HistoryFrom uint64 `cbor:"95,keyasint,omitempty"` // members from this seq on read nothing from before their joining; from level 3 on
 }
 
 // ImportEntry is an entry with its original numbers. With Seq 0 it gets the next number, with N 0 the current count of

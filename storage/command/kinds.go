@@ -146,6 +146,8 @@ type Member struct {
 	At     int64  `cbor:"3,keyasint"` // log time, ms
 	Muted  int64  `cbor:"4,keyasint,omitempty"`
 	Banned int64  `cbor:"5,keyasint,omitempty"`
+
+	Cleared uint64 `cbor:"95,keyasint,omitempty"` // seq up to which the member has cleared the history; from level 3 on
 }
 
 // Forever is a time that never comes. It is below 2^53, so that JSON clients can represent it exactly.

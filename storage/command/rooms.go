@@ -51,11 +51,13 @@ type RoomSet struct {
 
 	BeforeSend *BeforeSend `cbor:"70,keyasint,omitempty"`
 
+	HideHistory *bool `cbor:"95,keyasint,omitempty"` // new members read nothing from before their joining; from level 3 on
+
 	If *Condition `cbor:"53,keyasint,omitempty"` // from level 3 on
 }
 
 func (c *RoomSet) fieldsSince() int {
-	if c.Notify != nil {
+	if c.Notify != nil || c.HideHistory != nil {
 		return 3
 	}
 	return sinceAttributes(c.Attributes)

@@ -55,6 +55,7 @@ var table = []row{
 	kind[SetState](22, 1),
 	kind[ExpireMessages](23, 3),
 	kind[ForgetUser](24, 3),
+	kind[Clear](125, 3),
 	kind[PutUser](40, 1),
 	kind[DeleteUser](41, 1),
 	kind[DeletePage](42, 1),

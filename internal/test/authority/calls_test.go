@@ -168,6 +168,7 @@ var table = []one{
 	{rpc: "read", http: "POST /rooms/{room}/read", params: with("seq", 1), may: role.belongs},
 	{rpc: "threads.list", http: "GET /rooms/{room}/threads", may: role.sees},
 	{rpc: "threads.read", http: "POST /rooms/{room}/threads/{thread}/read", params: with("thread", 1, "seq", 1), may: role.belongs},
+	{rpc: "room.clear", http: "POST /rooms/{room}/clear", params: with("seq", 0), may: role.belongs},
 	{rpc: "room.set", http: "PATCH /rooms/{room}", params: with("name", "x"), may: gives},
 	{
 		rpc: "room.invite", http: "POST /rooms/{room}/invite", params: with("user", outcast), may: crowded(role.runs),

@@ -133,6 +133,7 @@ var endsOtherRights = map[string]string{
 	"invitations.remove": "TestDeclinedInvitationCannotBeAccepted",
 	"mod.role":           "TestEveryCall",
 	"mod.slow":           "TestModeration",
+	"room.clear":         "TestHiddenHistoryCannotBeRead",
 	"room.set":           "TestGuestsReachOnlyPublicRooms",
 	"keys.set":           "TestDeviceKeys",
 	"namespace.set":      "TestRulesOfNamespace",

@@ -193,6 +193,7 @@ var others = []string{
 	"devices.kick", "devices.kickAll", "devices.kickOf", "devices.kickAllOf", "webhooks", "webhooks.retry",
 	"webhooks.dead", // it lists ids; TestUserIsDeletedAsTheTableSays checks the events
 	"replay",        // it delivers as the filters do
+	"room.clear",    // TestHiddenHistoryCannotBeRead checks its answer
 	"user.delete",
 	"namespace.get", "invitations.remove",
 }

@@ -29,6 +29,7 @@ type screenRow struct{ feature, from, want string }
 // scenes have their own users and rooms.
 var scenes = []scene{
 	{"ann", playClub, clubRows},
+	{"hugo", playHistory, historyRows},
 	{"rita", playModerator, moderatorRows},
 	{"tara", playCanteen, canteenRows},
 	{"lia", playList, listRows},

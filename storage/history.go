@@ -1,0 +1,81 @@
+package storage
+
+import (
+	"slices"
+
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// Two records limit the history of a member: settings.HistoryFrom and Member.Cleared. Package hooks decides from them what a
+// reader sees. No entry changes, so a limit costs one write, whatever the length of the room.
+
+// historyFromAfter returns settings.HistoryFrom after a RoomSet that leaves the room with the given kind.
+func historyFromAfter(d *draft, c *command.RoomSet, kind command.RoomKind) (uint64, command.Result) {
+	hides := d.settings.HistoryFrom > 0 && kind == command.Private
+	if c.HideHistory != nil {
+		hides = *c.HideHistory
+	}
+	switch {
+	case !hides:
+		return 0, command.Result{}
+	case kind != command.Private:
+		return 0, command.Result{Outcome: command.Conflict, Detail: "only a private room can hide its history from new members"}
+	case d.settings.HistoryFrom > 0:
+		return d.settings.HistoryFrom, command.Result{}
+	}
+	return d.head.Seq + 1, command.Result{}
+}
+
+func (t *tx) clear(c *command.Clear) command.Result {
+	d := t.room(c.Room)
+	if !d.exists() {
+		return noRoom(c.Room)
+	}
+	m := t.member(d, c.By.User)
+	if m.Banned > t.now && !c.By.Admin {
+		return t.checkSilenced(m)
+	}
+	if m.Role == "" {
+		return command.Result{Outcome: command.NotMember, Detail: "only members can clear the history of a room"}
+	}
+	seq := min(c.Seq, d.head.Seq)
+	if seq <= m.Cleared {
+		return command.Result{Present: true, Seq: m.Cleared}
+	}
+	m.Cleared = seq
+	t.setMember(d, c.By.User, m)
+	t.moveMark(&command.MarkOf{Room: d.key, User: c.By.User, Read: seq})
+	t.changed.list(d.key, c.By.User)
+	return command.Result{Seq: seq}
+}
+
+// From returns the room for a reader who sees no entry before seq; 0 = no limit. Its head looks as if retention had removed
+// the earlier entries.
+func (r *Room) From(seq uint64) *Room {
+	if seq <= r.VisibleFrom {
+		return r
+	}
+	limited := *r
+	limited.VisibleFrom = seq
+	limited.Head.trimTo(min(max(seq, r.Head.First), r.Head.Seq+1))
+	return &limited
+}
+
+// VisiblePins returns the pinned messages from VisibleFrom on. The result is a copy, and not nil.
+func (r *Room) VisiblePins() []uint64 {
+	return slices.DeleteFunc(append([]uint64{}, r.Pinned...), func(seq uint64) bool { return seq < r.VisibleFrom })
+}
+
+// ChangesBefore reports whether the entry is an edit of a message before seq, or a reaction to one.
+func (e *Entry) ChangesBefore(seq uint64) bool {
+	return seq > 0 && changesMessage(e.Type) && e.target() < seq
+}
+
+// SeenFrom returns the entry for a reader who sees no entry before seq. A change of an earlier message becomes a stub, so
+// that the reader's numbers have no gap.
+func (e *Entry) SeenFrom(k RoomKey, seq uint64) *Entry {
+	if !e.ChangesBefore(seq) {
+		return e
+	}
+	return e.stub(k, changeStubTail(e.Type, e.target()))
+}
