@@ -149,6 +149,7 @@ type Calls struct {
 	commits    commitWaiter
 	follows    follows
 	allowances allowances
+	filters    filters
 	created    rate.Sometimes // limits the log lines about new rooms
 }
 

@@ -8,14 +8,16 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/filter"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// Namespaces is the part of the store that has the rules of namespaces.
+// Namespaces is the part of the store that the rules of namespaces need.
 type Namespaces interface {
 	Rules(ns string) *storage.Rules
+	HasCID(k storage.RoomKey, user, cid string) (bool, error)
 }
 
 // Limits for the forbidden words and links of a namespace. Both lists together fit in the answer to an rpc.
@@ -90,12 +92,17 @@ func (c choice) read(name *string, into **command.Rule) error {
 }
 
 // readList sets *into to a list of forbidden words or links, unless the list is nil.
-func readList(param string, list *[]string, into **command.List) error {
+func readList(param string, list *[]string, check func(string) error, into **command.List) error {
 	if list == nil {
 		return nil
 	}
 	if b, err := encode(*list); err != nil || len(*list) > maxForbidden || len(b) > maxForbiddenBytes {
 		return problem.New(problem.BadPayload, "%s must have at most %d items, and at most %d bytes as JSON.", param, maxForbidden, maxForbiddenBytes)
+	}
+	for _, item := range *list {
+		if err := check(item); err != nil {
+			return problem.New(problem.BadPayload, "%s: %.40q: %v.", param, item, err)
+		}
 	}
 	*into = &command.List{Items: *list}
 	return nil
@@ -130,8 +137,8 @@ func (c *Calls) SetNamespace(ctx context.Context, id auth.Identity, in Namespace
 		writeToStrangersRule.read(in.WriteToStrangers, &cmd.WriteToStrangers),
 		findUsersRule.read(in.FindUsers, &cmd.FindUsers),
 		onForbiddenRule.read(in.OnForbidden, &cmd.OnForbidden),
-		readList("forbidden_words", in.ForbiddenWords, &cmd.ForbiddenWords),
-		readList("forbidden_links", in.ForbiddenLinks, &cmd.ForbiddenLinks),
+		readList("forbidden_words", in.ForbiddenWords, filter.CheckWord, &cmd.ForbiddenWords),
+		readList("forbidden_links", in.ForbiddenLinks, filter.CheckHost, &cmd.ForbiddenLinks),
 	); err != nil {
 		return NamespaceRules{}, ProblemFrom(err)
 	}

@@ -121,10 +121,14 @@ func (c *Calls) appendOf(id auth.Identity, k storage.RoomKey, m *envelope.Messag
 	case envelope.TypeSystem:
 		return nil, problem.New(problem.Forbidden, "Messages of type system come from the broker only; use another type.")
 	}
+	cmd, err := c.commandOf(id, k, m)
+	if err != nil {
+		return nil, err
+	}
 	if p := c.spendRoom(k, len(m.Data)); p != nil {
 		return nil, p
 	}
-	return c.commandOf(id, k, m)
+	return cmd, nil
 }
 
 // commandOf is appendOf without the quota of the room.
@@ -134,6 +138,9 @@ func (c *Calls) commandOf(id auth.Identity, k storage.RoomKey, m *envelope.Messa
 		if err := c.correctMentions(cmd, m); err != nil {
 			return nil, err
 		}
+	}
+	if err := c.filterMessage(cmd); err != nil {
+		return nil, err
 	}
 	if m.Type == envelope.TypeReaction {
 		cmd.Emoji, cmd.Off = m.Reaction()

@@ -26,6 +26,7 @@ const (
 	NoQuorum        Code = "no_quorum"
 	StorageFull     Code = "storage_full"
 	OutcomeUnknown  Code = "outcome_unknown"
+	Filtered        Code = "filtered"
 )
 
 // Internal is the code for a fault of the broker. It is not in the public list, because a client cannot react to it.
@@ -156,6 +157,10 @@ var table = [...]meaning{
 	{
 		OutcomeUnknown, 503, reasonUnspecified, reasonUnspecified, reasonUnavailable, v3Unavailable, true,
 		"It is not known whether this took effect; check that, or send a message again with the same cid.",
+	},
+	{
+		Filtered, 403, reasonNotAuthorized, reasonNotAuthorized, reasonNotAuthorized, v3NotAuthorized, false,
+		"The message has a word or link that is forbidden here; change it and send it again.",
 	},
 }
 

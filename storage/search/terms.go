@@ -87,6 +87,15 @@ func classOf(r rune, before class) class {
 	return none
 }
 
+// InWord reports whether a character of a folded text belongs to a word of a script with spaces. afterWord says that of the
+// character before it.
+func InWord(r rune, afterWord bool) bool {
+	if afterWord {
+		return classOf(r, word) == word
+	}
+	return classOf(r, gram) == word
+}
+
 // eachRun calls f for each word of a normalized text, and for each run of characters searched by substring. It goes in
 // order and stops when f returns false.
 func eachRun(s string, f func(c class, run string) (more bool)) {

@@ -17,6 +17,7 @@ var moderatorRows = []screenRow{
 	{"rules of the namespace", "GET /namespace", `"invite":"members"`},
 	{"own invitations", "GET /me/invitations", `{"invitations":[{"room":"lodge","name":"Lodge","by":{"user":"rolf","name":"Rolf"}`},
 	{"invited users", "GET /rooms/senate/invitations", `{"users":[{"user":"ruth"}],"more":false}`},
+	{"a masked word", "GET /rooms/senate/messages", `"text":"oh ****"`},
 	{"own mute", "GET /rooms", `"room":"yard"…"muted":true`},
 }
 
@@ -30,8 +31,9 @@ func playModerator(t *testing.T, n *testcluster.Node) *strings.Replacer {
 	do("rita", "POST /rooms/yard/join", "")
 	do("rolf", "POST /rooms/yard/mute", `{"user":"rita"}`)
 	admin := chat.Login(t, n, "admin")
-	chat.MustRequest(t, n, admin, "PATCH /namespace", `{"invite":"members","accept_invitations":true}`)
+	chat.MustRequest(t, n, admin, "PATCH /namespace", `{"invite":"members","accept_invitations":true,"forbidden_words":["drat"],"on_forbidden":"mask"}`)
 	do("rolf", "POST /rooms", `{"room":"lodge","name":"Lodge","members":["rita"]}`)
+	do("rita", "POST /rooms/senate/messages", `{"data":{"text":"oh drat"}}`)
 	do("rita", "POST /rooms/senate/invite", `{"user":"ruth"}`)
 	chat.MustRequest(t, n, admin, "PATCH /namespace", `{"accept_invitations":false}`) // the other scenes invite at once
 	return strings.NewReplacer()

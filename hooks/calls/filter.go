@@ -1,0 +1,64 @@
+package calls
+
+import (
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/madang-chat/madang/hooks/envelope"
+	"github.com/madang-chat/madang/hooks/filter"
+	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// filters has the filter of each namespace with forbidden words or links. It is safe for concurrent use.
+type filters struct {
+	byNamespace sync.Map // of *builtFilter
+}
+
+type builtFilter struct {
+	rules *storage.Rules
+	get   func() *filter.Filter
+}
+
+// of returns the filter for the rules of a namespace. The first message after a change of the rules builds it.
+func (f *filters) of(ns string, rules *storage.Rules) *filter.Filter {
+	if v, ok := f.byNamespace.Load(ns); ok && v.(*builtFilter).rules == rules {
+		return v.(*builtFilter).get()
+	}
+	built := &builtFilter{rules, sync.OnceValue(func() *filter.Filter { return filter.New(rules.ForbiddenWords, rules.ForbiddenLinks) })}
+	f.byNamespace.Store(strings.Clone(ns), built)
+	return built.get()
+}
+
+// filterMessage refuses a message or an edit with a forbidden word or link, or masks them in cmd. The hash in cmd stays that of
+// the text as sent, so a repeat is a duplicate under any rules.
+func (c *Calls) filterMessage(cmd *command.Append) error {
+	rules := c.cfg.Store.Rules(cmd.Room.NS)
+	if len(rules.ForbiddenWords)+len(rules.ForbiddenLinks) == 0 || cmd.Type == envelope.TypeDelete || cmd.Type == envelope.TypeReaction {
+		return nil
+	}
+	data, isBinary := envelope.DataOf(cmd.Tail)
+	if isBinary {
+		return nil
+	}
+	masked := envelope.ReplaceTexts(cmd.Type, data, c.filters.of(cmd.Room.NS, rules).Mask)
+	if masked == nil {
+		return nil
+	}
+	cmd.Tail = slices.Concat(cmd.Tail[:len(cmd.Tail)-len(data)], masked)
+	if rules.OnForbidden == command.Mask {
+		return nil
+	}
+	if cmd.CID != "" {
+		isRepeat, err := c.cfg.Store.HasCID(cmd.Room, cmd.From.User, cmd.CID)
+		if err != nil {
+			return c.StoreError(err)
+		}
+		if isRepeat { // it was stored before the word was forbidden
+			return nil
+		}
+	}
+	return problem.New(problem.Filtered, "")
+}

@@ -1,0 +1,112 @@
+// Package filter finds forbidden words and links in texts, and masks them. It compares texts as the search does (text.Fold). The
+// time for a text grows with its length, and not with that of the lists.
+//
+// The result depends on the Unicode tables of the build. So the node of the sender filters a message, and Apply does not.
+package filter
+
+import (
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"golang.org/x/text/unicode/norm"
+
+	"github.com/madang-chat/madang/internal/text"
+	"github.com/madang-chat/madang/storage/search"
+)
+
+// Filter has the forbidden words and links of a namespace. It is safe for concurrent use.
+type Filter struct {
+	words *automaton
+	links *hostSet
+}
+
+// New returns the filter for two lists. It ignores items that CheckWord or CheckHost refuse.
+func New(words, links []string) *Filter {
+	return &Filter{words: newAutomaton(words), links: newHostSet(links)}
+}
+
+// Mask returns s with a * for each character of its forbidden words and links, and whether it has found any.
+func (f *Filter) Mask(s string) (masked string, found bool) {
+	var short [256]char // most texts need no allocation
+	chars := fold(short[:0], s)
+	f.links.mark(chars) // first, since it takes a marked character for a part of a link
+	f.words.mark(chars)
+	if !slices.ContainsFunc(chars, func(c char) bool { return c.isForbidden }) {
+		return s, false
+	}
+	var out strings.Builder
+	done := 0 // bytes of s that out has
+	for _, c := range chars {
+		if at := int(c.at); c.isForbidden && at >= done {
+			out.WriteString(s[done:at])
+			out.WriteByte('*')
+			done = at + clusterLength(s[at:])
+		}
+	}
+	out.WriteString(s[done:])
+	return out.String(), true
+}
+
+// char is a code point of a folded text.
+type char struct {
+	r           rune
+	at          int32 // offset of its cluster in the original text
+	inWord      bool  // it belongs to a word of a script with spaces
+	isForbidden bool
+}
+
+// nonJoiner is invisible, but text.Fold keeps it for Persian. Inside a word it would hide that word.
+const nonJoiner = "\u200c"
+
+// fold appends the folded form of s to chars. Each run of white space becomes one space.
+func fold(chars []char, s string) []char {
+	last := char{r: ' '}
+	for at := 0; at < len(s); {
+		length := clusterLength(s[at:])
+		cluster := s[at : at+length]
+		if length > 1 {
+			cluster = text.Fold(strings.ReplaceAll(cluster, nonJoiner, ""))
+		}
+		for _, r := range cluster {
+			if r < utf8.RuneSelf {
+				r = unicode.ToLower(r)
+			}
+			if unicode.IsSpace(r) {
+				if r = ' '; last.r == ' ' {
+					continue
+				}
+			}
+			last = char{r: r, at: int32(at), inWord: search.InWord(r, last.inWord)}
+			chars = append(chars, last)
+		}
+		at += length
+	}
+	return chars
+}
+
+// clusterLength returns the bytes of the first code point of s, with the following ones that folding may join to it or remove.
+func clusterLength(s string) int {
+	first, end := utf8.DecodeRuneInString(s)
+	if first >= 'ㄱ' && first <= 'ㅎ' { // folding joins a Korean consonant and a vowel that were typed apart
+		if r, size := utf8.DecodeRuneInString(s[end:]); r >= 'ㅏ' && r <= 'ㅣ' {
+			end += size
+		}
+	}
+	for end < len(s) && s[end] >= utf8.RuneSelf {
+		r, size := utf8.DecodeRuneInString(s[end:])
+		if text.IsCJK(r) || norm.NFKC.PropertiesString(s[end:]).BoundaryBefore() && !unicode.In(r, unicode.Mn, unicode.Cf) {
+			break
+		}
+		end += size
+	}
+	return end
+}
+
+// forbid marks characters.
+func forbid(chars []char) {
+	for i := range chars {
+		chars[i].isForbidden = true
+	}
+}

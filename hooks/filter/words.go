@@ -1,0 +1,143 @@
+package filter
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+)
+
+// maxWord limits the code points of a folded word or phrase.
+const maxWord = 100
+
+// Symbols that stand before and after each word of a script with spaces, in texts and in patterns. With them, a search for
+// substrings finds whole words.
+const (
+	wordStart rune = -1 - iota
+	wordEnd
+)
+
+// eachSymbol calls f for each code point of a folded text and for each edge of a word. read is the number of code points so far.
+func eachSymbol(chars []char, f func(symbol rune, read int)) {
+	for i, c := range chars {
+		if c.inWord && (i == 0 || !chars[i-1].inWord) {
+			f(wordStart, i)
+		}
+		f(c.r, i+1)
+		if c.inWord && (i+1 == len(chars) || !chars[i+1].inWord) {
+			f(wordEnd, i+1)
+		}
+	}
+}
+
+// patternOf returns the symbols of a forbidden word, and how many of them are code points. A * at an end removes the edge there.
+func patternOf(word string) (symbols []rune, length int) {
+	word = strings.TrimSpace(word)
+	chars := fold(nil, strings.TrimSpace(strings.Trim(word, "*")))
+	eachSymbol(chars, func(symbol rune, read int) {
+		isOpen := symbol == wordStart && read == 0 && strings.HasPrefix(word, "*") ||
+			symbol == wordEnd && read == len(chars) && strings.HasSuffix(word, "*")
+		if !isOpen {
+			symbols = append(symbols, symbol)
+		}
+	})
+	return symbols, len(chars)
+}
+
+// CheckWord returns why a text cannot be a forbidden word, or nil.
+func CheckWord(word string) error {
+	switch _, length := patternOf(word); {
+	case length == 0:
+		return errors.New("a word must have a visible character other than *")
+	case length > maxWord:
+		return fmt.Errorf("a word must have at most %d characters", maxWord)
+	}
+	return nil
+}
+
+// automaton finds all patterns in one pass over a text (Aho and Corasick). State 0 is the root of their trie.
+type automaton struct {
+	edges  map[edge]int32
+	states []state
+}
+
+type edge struct {
+	from   int32
+	symbol rune
+}
+
+type state struct {
+	fallback int32 // the longest proper suffix of this state that is a state too
+	longest  int32 // code points of the longest pattern that ends here; 0 = none
+}
+
+// newAutomaton adds the patterns one level at a time, so that the fallback of each new state is complete already.
+func newAutomaton(words []string) *automaton {
+	type pattern struct {
+		rest          []rune
+		state, length int32
+	}
+	var open []pattern
+	for _, word := range words {
+		if symbols, length := patternOf(word); length > 0 && length <= maxWord {
+			open = append(open, pattern{rest: symbols, length: int32(length)})
+		}
+	}
+	a := &automaton{edges: map[edge]int32{}, states: []state{{}}}
+	for len(open) > 0 {
+		longer := open[:0]
+		for _, p := range open {
+			p.state, p.rest = a.add(edge{p.state, p.rest[0]}), p.rest[1:]
+			if len(p.rest) == 0 {
+				a.states[p.state].longest = p.length
+			} else {
+				longer = append(longer, p)
+			}
+		}
+		open = longer
+	}
+	return a
+}
+
+// add returns the state to which an edge leads, and creates it if necessary.
+func (a *automaton) add(e edge) int32 {
+	if to, ok := a.edges[e]; ok {
+		return to
+	}
+	var s state
+	if e.from != 0 {
+		s.fallback = a.next(a.states[e.from].fallback, e.symbol)
+		s.longest = a.states[s.fallback].longest
+	}
+	a.edges[e] = int32(len(a.states))
+	a.states = append(a.states, s)
+	return a.edges[e]
+}
+
+// next returns the state after a symbol.
+func (a *automaton) next(from int32, symbol rune) int32 {
+	for {
+		if to, ok := a.edges[edge{from, symbol}]; ok || from == 0 {
+			return to
+		}
+		from = a.states[from].fallback
+	}
+}
+
+// mark marks the forbidden words of a text. A match in a part of a word marks the whole word.
+func (a *automaton) mark(chars []char) {
+	if len(a.edges) == 0 {
+		return
+	}
+	var at int32
+	eachSymbol(chars, func(symbol rune, read int) {
+		at = a.next(at, symbol)
+		forbid(chars[read-int(a.states[at].longest) : read])
+	})
+	spread := func(from, to *char) { to.isForbidden = to.isForbidden || from.isForbidden && from.inWord && to.inWord }
+	for i := 1; i < len(chars); i++ {
+		spread(&chars[i-1], &chars[i])
+	}
+	for i := len(chars) - 1; i > 0; i-- {
+		spread(&chars[i], &chars[i-1])
+	}
+}

@@ -1,0 +1,37 @@
+package node
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/madang-chat/madang/internal/test/chat"
+	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/internal/test/testcluster"
+)
+
+func TestFilterCoversPublishesAndWills(t *testing.T) {
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		admin := chat.Login(t, n, "admin")
+		chat.MustRequest(t, n, admin, "POST /rooms", `{"room":"r","kind":"public"}`)
+		chat.MustRequest(t, n, admin, "PATCH /namespace", `{"forbidden_words":["darn"]}`)
+		ann := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "ann", ClientID: "phone"})
+		ann.Subscribe(chat.MsgFilter("r"))
+		ann.Subscribe("chat/me/error")
+		expect := func(want string) {
+			t.Helper()
+			if got := string(ann.Next().Payload); !strings.Contains(got, want) {
+				t.Errorf("%s, want %s", got, want)
+			}
+		}
+		ann.Publish(mqtttest.Message(chat.SendTopic("r"), "darn", 0))
+		expect(`"code":"filtered"`)
+
+		chat.MustRequest(t, n, admin, "PATCH /namespace", `{"on_forbidden":"mask"}`)
+		will := mqtttest.Message(chat.SendTopic("r"), "darn, gone", 1)
+		mqtttest.Dial(t, n.At(), mqtttest.Options{User: "bob", ClientID: "phone", Will: &will}).Cut()
+		expect(`"text":"****, gone"`)
+	})
+}
