@@ -65,7 +65,20 @@ test('a thread has its answers, and the timeline counts them', async (t) => {
   await thread.post({ data: { text: 'brief' }, ttl: 2 })
   await shows(() => answersOf(question()), [3, 'bob', 1], timeline)
   await shows(() => answersOf(question()), [2, 'bob', 0], timeline)
-  assert.deepEqual(lines(thread), ['first', 'second', 'deleted'])
+  assert.deepEqual(lines(thread), ['first', 'second'])
+})
+
+test('a message that names no first message as its thread stands in the timeline, at once and after a reload', async (t) => {
+  const room = await (await user(t, 'ann')).create('strays', { kind: 'private' })
+  const { timeline } = room
+  await timeline.open()
+  const question = await room.post('question')
+  const answer = await room.thread(question.seq).post('answer')
+  await room.thread(answer.seq).post('to an answer')
+  await room.thread(1000).post('to nothing')
+  await shows(() => lines(timeline), ['question', 'to an answer', 'to nothing'], timeline)
+  await timeline.open()
+  assert.deepEqual(lines(timeline), ['question', 'to an answer', 'to nothing'])
 })
 
 test('the timeline and a thread load in pages, jump, and catch up after a lost connection', async (t) => {

@@ -19,7 +19,7 @@ export async function until(holds, source, limit = 60_000) {
 }
 
 // shows waits until read returns what is wanted. It fails with the difference.
-export async function shows(read, wanted, source, limit) {
+export async function shows(read, wanted, source, limit = 30_000) {
   await until(() => isDeepStrictEqual(read(), wanted), source, limit).catch((error) => {
     assert.deepEqual(read(), wanted)
     throw error

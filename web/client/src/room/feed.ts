@@ -7,13 +7,14 @@ import type { Channel } from './channel.js'
 import type { History } from './history.js'
 import { Log } from './log.js'
 import type { Scene } from './messages.js'
-import { expiryOf, type Row } from './row.js'
+import { expiryOf, isMessage, type Row } from './row.js'
 import { Shown } from './shown.js'
 
 /** FeedOwner is what the views of one room share. */
 export interface FeedOwner {
   readonly channel: Channel
   readonly scene: Scene
+  readonly isMember: boolean
   /** The first seq that the user can read. */
   readonly visibleFrom: number
   /** toggled is called when a view was opened or closed, loaded when it has its first page. */
@@ -41,9 +42,10 @@ export class ChatFeed extends Emitter implements Feed {
     super()
     this.log = new Log({
       me: () => owner.channel.hub.me.id,
-      shows: entry => history.shows(entry),
+      isMember: () => owner.isMember,
+      shows: entry => history.shows(entry) || this.#isStray(entry),
       touched: row => { this.shown.forget(row) },
-      recount: row => { this.#recount(row) },
+      recount: (row, newAnswer) => { this.#recount(row, newAnswer) },
     })
   }
 
@@ -226,13 +228,23 @@ export class ChatFeed extends Emitter implements Feed {
     this.refresh()
   }
 
-  #recount(root: Row): void {
+  #isStray(entry: Entry): boolean {
+    if (!this.history.showsStrays || !isMessage(entry)) return false
+    const root = this.log.row(entry.thread)
+    return this.log.isStray(entry) || root !== undefined && !this.isVisible(root)
+  }
+
+  #recount(root: Row, newAnswer?: Entry): void {
     if (this.#uncounted.has(root)) return
     this.#uncounted.add(root)
     const { seq } = root.entry
     this.#inTurn(async () => {
       this.#uncounted.delete(root)
-      if (this.log.row(seq) === root) await this.load(() => this.history.one(seq), page => { this.log.replace(root, page) })
+      if (this.log.row(seq) !== root) return
+      await this.load(() => this.history.one(seq), page => { this.log.replace(root, page) })
+      // Below level 3 the broker counts no answers, and keeps them in the timeline.
+      const isMissing = newAnswer && !root.answers && !this.log.row(newAnswer.seq) && this.history.showsStrays
+      if (isMissing && !this.log.hasNewer) await this.loadFirst(undefined)
     }).catch(() => {}) // it fails only without access, and then the old count stays
   }
 

@@ -29,6 +29,11 @@ export class History {
     return isMessage(entry)
   }
 
+  /** showsStrays is true if the view has the messages that name a thread, but that the broker does not count as answers. */
+  get showsStrays(): boolean {
+    return false
+  }
+
   /** page returns at least one row, unless there is none in that direction. The broker may end a page before it finds one. */
   async page(where: Where): Promise<Page> {
     let page = await this.ask(where)
@@ -83,6 +88,10 @@ export class TimelineHistory extends History {
   override shows(entry: Placed): boolean {
     if (!isMessage(entry)) return entry.type === 'system'
     return !entry.thread || this.#isOlderNode || isObject(entry.meta) && entry.meta['in_room'] === true
+  }
+
+  override get showsStrays(): boolean {
+    return true
   }
 
   protected override async ask(where: Where): Promise<Page> {

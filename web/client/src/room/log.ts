@@ -3,6 +3,11 @@ import { isMessage, reactionsOf, rowOf, withEdit, withoutContent, withReaction, 
 
 const maxRows = 1000
 
+/** beginsThread reports whether an entry can have answers. */
+function beginsThread({ entry }: Row): boolean {
+  return isMessage(entry) && !entry.thread
+}
+
 /** LogOwner is the view that a log belongs to. */
 export interface LogOwner {
   /** me returns the user whose reactions are marked. */
@@ -12,7 +17,9 @@ export interface LogOwner {
   /** touched is called for each row that has changed. */
   touched(row: Row): void
   /** recount is called for the first message of a thread if only the broker knows its answers. */
-  recount(row: Row): void
+  recount(row: Row, newAnswer?: Entry): void
+  /** isMember reports whether the user has unread answers at all. */
+  isMember(): boolean
 }
 
 /** Log is the loaded part of a view, with edits, deletions, reactions and answers applied to their targets. */
@@ -40,6 +47,13 @@ export class Log {
 
   row(seq = 0): Row | undefined {
     return this.root?.entry.seq === seq ? this.root : this.#bySeq.get(seq)
+  }
+
+  /** isStray reports whether the rows prove that the thread of a message has no first message. */
+  isStray({ thread = 0 }: Entry): boolean {
+    const root = this.row(thread)
+    if (root) return !beginsThread(root)
+    return !this.hasOlder || thread > (this.rows[0]?.entry.seq ?? Infinity)
   }
 
   clear(): void {
@@ -168,7 +182,7 @@ export class Log {
     const quoted = this.#behind(entry.reply_to, entry)
     const root = this.#behind(entry.thread, entry)
     if (quoted) quoted.replies++
-    if (root) this.#addAnswer(root, entry)
+    if (root && beginsThread(root)) this.#addAnswer(root, entry)
     for (const row of [quoted, root]) {
       if (!row) continue
       row.asOf = entry.seq
@@ -176,13 +190,14 @@ export class Log {
     }
   }
 
-  #addAnswer(root: Row, { seq, ts, from, collapse_key }: Entry): void {
+  #addAnswer(root: Row, entry: Entry): void {
+    const { seq, ts, from, collapse_key } = entry
     const { answers } = root
     if (!answers || collapse_key) {
-      this.owner.recount(root) // the broker decides whether this begins a thread, or replaces an answer
+      this.owner.recount(root, entry) // the broker decides whether this begins a thread, or replaces an answer
       return
     }
-    const isUnread = from.user !== this.owner.me() && seq > (answers.read ?? 0)
+    const isUnread = this.owner.isMember() && from.user !== this.owner.me() && seq > (answers.read ?? 0)
     root.answers = { ...answers, count: answers.count + 1, last: { seq, ts, from }, unread: (answers.unread ?? 0) + Number(isUnread) }
   }
 

@@ -39,6 +39,7 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
       this.changed()
     })
     this.views = new Views(this.channel, {
+      isMember: () => this.listed !== undefined,
       visibleFrom: () => this.listed?.visible_from ?? 0,
       counted: members => { this.listing.counted(members) },
       changed,

@@ -3,7 +3,7 @@ import type { Draft, Message, Thread } from '../types/index.js'
 import type { ThreadMark } from '../wire.js'
 import { ChatFeed, type FeedOwner } from './feed.js'
 import { ThreadHistory } from './history.js'
-import { rowOf } from './row.js'
+import { rowOf, type Row } from './row.js'
 import { draftOf, type Sender } from './sender.js'
 
 export interface ThreadOwner extends FeedOwner {
@@ -46,6 +46,11 @@ export class ChatThread extends ChatFeed implements Thread {
     this.#read = seq
     this.changed()
     void this.#sendMark(seq)
+  }
+
+  /** isVisible leaves out deleted answers, as the broker's pages do. */
+  protected override isVisible(row: Row): boolean {
+    return super.isVisible(row) && (!row.deleted || row === this.log.root)
   }
 
   protected override async loadFirst(around: number | undefined): Promise<void> {

@@ -14,6 +14,7 @@ const mostMissed = 1000 // after more missed entries, the newest page is loaded 
 
 /** ViewsOwner is the room that has the views. */
 export interface ViewsOwner {
+  isMember(): boolean
   visibleFrom(): number
   counted(members: number): void
   /** changed is called when the room's own messages have changed. */
@@ -72,6 +73,10 @@ export class Views implements ThreadOwner {
   get scene(): Scene {
     const { me, people } = this.channel.hub
     return { me, people, readers: this.readers.all, hasAllReaders: this.readers.isComplete }
+  }
+
+  get isMember(): boolean {
+    return this.owner.isMember()
   }
 
   get visibleFrom(): number {
