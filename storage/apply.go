@@ -164,6 +164,8 @@ func (t *tx) dispatch(c command.Command) command.Result {
 		return t.secret(c)
 	case *command.PutUser:
 		return t.putUser(c)
+	case *command.SeeUsers:
+		return t.seeUsers(c)
 	case *command.DeleteUser:
 		return t.deleteUser(c)
 	case *command.DeletePage:

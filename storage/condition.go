@@ -63,7 +63,11 @@ func (u *User) Version() string {
 	if u.Created == 0 {
 		return ""
 	}
-	return digest("%d %d %x %t %s", u.Created, u.Updated, u.Name, u.Disabled, digestAttributes(u.Attributes))
+	name := u.Name
+	if u.IsNameClaimed { // a login must not make a conditional write fail
+		name = ""
+	}
+	return digest("%d %d %x %t %s", u.Created, u.Updated, name, u.Disabled, digestAttributes(u.Attributes))
 }
 
 // version is User.Version. rec may be nil.

@@ -87,7 +87,11 @@ func (t *tx) notify(ns, user string, n *notification) {
 // isKnownUser reports whether the store knows a user: by an account, stored sessions, created rooms, contacts or an
 // inbox. Other users may exist by a token alone, but nothing is stored for them, because the name may be made up.
 func (t *tx) isKnownUser(ns, user string) bool {
-	return t.get(userKey(UserKey{NS: ns, User: user})) != nil || t.counts(ns, user) != (userCounts{}) || t.userSummary(ns, user) != (userSummary{}) ||
+	k := UserKey{NS: ns, User: user}
+	if rec := t.user(k); rec != nil && rec.asUser(k).HasAccount() {
+		return true
+	}
+	return t.counts(ns, user) != (userCounts{}) || t.userSummary(ns, user) != (userSummary{}) ||
 		t.room(command.InboxLog(ns, user)).exists()
 }
 

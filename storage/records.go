@@ -98,9 +98,9 @@ func userRecords() []recordKind {
 			prefix: string(prefixUserIndex), owner: ofUser, check: (*verifier).userIndex,
 			deleteUser: duty{run: (*tx).listAsDeleting, by: "deletePage"}, exportUser: isDerived,
 		},
-		{ // P ns 00 user: name, password, attributes and logouts (users.go)
+		{ // P ns 00 user: name, password, attributes, claims and logouts (users.go)
 			prefix: string(prefixUser), owner: ofUser, cbor: []any{userRecord{}}, check: (*verifier).user, showsNamespace: true,
-			deleteUser: duty{run: (*tx).replaceUser, reason: "a record without the profile blocks the name"}, exportUser: duty{line: "profile"},
+			deleteUser: duty{run: (*tx).replaceUser, reason: "a record without the profile blocks the name"}, exportUser: duty{line: "profile claims"},
 		},
 		{ // c ns 00 user 00 other: contact, request and block between two users (contacts.go)
 			prefix: string(prefixRelation), owner: ofUser, cbor: []any{relation{}}, check: (*verifier).relation,

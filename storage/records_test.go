@@ -77,7 +77,7 @@ func sample(t *testing.T, fs vfs.FS) *testLog {
 	for _, c := range []command.Command{
 		&command.FeedHooks{Names: []string{"h"}}, &command.Secret{Name: "k", Value: []byte("v")},
 		ruled(command.SetRules{OnForbidden: new(command.Mask)}),
-		&command.PutUser{Key: someone(SampleUser), By: user, Register: true, Hash: new("h")},
+		&command.PutUser{Key: someone(SampleUser), By: user, Register: true, Hash: new("h")}, seen(SampleUser, SampleUser, "", 1),
 		&command.RoomCreate{Room: r, By: user, Kind: command.Public}, &command.FeedDead{Hook: "h", ID: 1, Max: 9},
 		say(SampleRoom, "bob", "hello"), &command.Join{Room: r, By: from("bob")},
 		&command.Moderate{Room: r, By: user, Act: command.ActAnnounce, Data: []byte(`"` + SampleUser + `"`), Reason: SampleUser},

@@ -30,7 +30,7 @@ type userRecord struct {
 	Fold       string              `cbor:"2,keyasint,omitempty"`
 	Hash       string              `cbor:"3,keyasint,omitempty"`
 	Attributes []command.Attribute `cbor:"4,keyasint,omitempty"` // by name
-	Created    int64               `cbor:"5,keyasint,omitempty"` // log time; 0 = no profile, only data of logouts
+	Created    int64               `cbor:"5,keyasint,omitempty"` // log time; 0 = no profile, only data of logins and logouts
 	Updated    int64               `cbor:"6,keyasint,omitempty"`
 	Disabled   bool                `cbor:"7,keyasint,omitempty"`
 	Deleted    command.DeleteMode  `cbor:"8,keyasint,omitempty"`
@@ -43,6 +43,7 @@ type userRecord struct {
 	GoneEpoch  uint64              `cbor:"15,keyasint,omitempty"` // sessions up to this epoch are of a deleted user
 	Removed    *Removed            `cbor:"16,keyasint,omitempty"` // by the deletion; nil before its first page, and at level 1
 	Spared     *command.Login      `cbor:"20,keyasint,omitempty"` // since level 3: the login that EndedAll does not end
+	Seen       *Seen               `cbor:"80,keyasint,omitempty"` // since level 3: the user has logged in
 }
 
 func userKey(k UserKey) []byte { return appendName(key(prefixUser, k.NS), k.User) }
@@ -92,8 +93,8 @@ const accountsKept = 100_000
 
 func (t *tx) cacheAccount(k UserKey, rec *userRecord) *account {
 	var p *account
-	if rec != nil && (rec.Created != 0 || rec.Deleted != "") {
-		p = &account{name: rec.Name, level: levelOf(rec.Attributes), epoch: rec.GoneEpoch}
+	if rec != nil && (rec.Created != 0 || rec.Deleted != "" || rec.shownName() != "") {
+		p = &account{name: rec.shownName(), level: levelOf(rec.Attributes), epoch: rec.GoneEpoch}
 		switch {
 		case rec.Deleted != "":
 			p.inactiveReason, p.deleted = "the user was deleted", true
@@ -230,7 +231,7 @@ func checkPutUser(c *command.PutUser, rec *userRecord) command.Result {
 		return command.Result{Outcome: command.NotFound, Detail: "the user was deleted"}
 	case rec != nil && rec.Page != nil:
 		return command.Result{Outcome: command.Conflict, Detail: "the deletion has not finished; try again later"}
-	case c.Register && rec != nil && rec.Deleted == "" && (rec.Created != 0 || !c.By.Admin):
+	case c.Register && rec != nil && rec.Deleted == "" && (rec.Created != 0 || rec.Logouts != 0 && !c.By.Admin):
 		return command.Result{Outcome: command.Conflict, Detail: fmt.Sprintf("user %s exists already", c.Key.User)}
 	case c.IfHash != nil && (rec == nil || rec.Hash != *c.IfHash):
 		return command.Result{Outcome: command.Conflict, Detail: "the password was changed meanwhile; try again"}
@@ -250,7 +251,7 @@ func renamed(was, is *userRecord) bool {
 	if was == nil {
 		was = &userRecord{}
 	}
-	return was.Name != is.Name ||
+	return was.shownName() != is.shownName() || was.Seen.claims().Picture != is.Seen.claims().Picture ||
 		!bytes.Equal(valueOf(was.Attributes, AttributeAvatar), valueOf(is.Attributes, AttributeAvatar)) ||
 		!bytes.Equal(valueOf(was.Attributes, AttributeLevel), valueOf(is.Attributes, AttributeLevel))
 }
@@ -294,12 +295,12 @@ func mergeAttributes(what string, old, set []command.Attribute) ([]command.Attri
 // updateUserIndex updates the index keys of a user. was or is may be nil, for a user without index keys.
 func (t *tx) updateUserIndex(k UserKey, was, is *userRecord) {
 	places := func(rec *userRecord) (out []string) {
-		if rec == nil || rec.Created == 0 {
+		if rec == nil || !rec.isIndexed() {
 			return nil
 		}
 		out = append(out, foldID(k.User))
-		if rec.Fold != "" && rec.Fold != out[0] {
-			out = append(out, rec.Fold)
+		if fold := rec.shownFold(); fold != "" && fold != out[0] {
+			out = append(out, fold)
 		}
 		return out
 	}

@@ -18,17 +18,21 @@ func (s *Store) UsersInAnyCase(ns, id string) (ids []string, err error) {
 	return ids, err
 }
 
-// usersWithFold returns the users with this id in lower case.
+// usersWithFold returns the users with a stored profile and this id in lower case.
 func usersWithFold(r pebble.Reader, ns, fold string) (ids []string, err error) {
 	err = kv.Scan(r, key(prefixUserIndex, ns, fold), nil, func(k, _ []byte) (bool, error) {
 		n := splitKey(k, 2)
 		if n == nil {
 			return false, fmt.Errorf("%w: user index %q", ErrEntry, k)
 		}
-		if foldID(n[2]) == fold { // otherwise it is the display name
+		if foldID(n[2]) != fold { // it is the display name
+			return true, nil
+		}
+		u, err := readUser(r, UserKey{NS: ns, User: n[2]})
+		if err == nil && u.There {
 			ids = append(ids, n[2])
 		}
-		return true, nil
+		return true, err
 	})
 	return ids, err
 }

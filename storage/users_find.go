@@ -9,11 +9,15 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/madang-chat/madang/internal/text"
+	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
 )
 
 // findWork limits the index keys that are looked at for one page of users. A user has one or two.
 const findWork = 500_000
+
+// readWork is the work for the record of a user who is left out, in index keys.
+const readWork = 25
 
 // FoundUsers is a page of users. Next is the position at which the next page begins; "" = no more users.
 type FoundUsers struct {
@@ -25,6 +29,7 @@ type FoundUsers struct {
 // FindUsers returns at most limit users whose id or name contains fold, in lower case; "" finds all. Those whose id or
 // name begins with it come first. Accents matter only for this order. Each user appears once, sorted by the text that was found. after is Next of the
 // previous page. A page can have few or no users although more follow, since the work for one page is limited.
+// The rule FindRegistered leaves out users without a stored profile.
 func (s *Store) FindUsers(ns, fold, after string, limit int) (FoundUsers, error) {
 	return s.findUsers(ns, fold, after, limit, findWork)
 }
@@ -37,6 +42,7 @@ func (s *Store) findUsers(ns, fold, after string, limit, work int) (out FoundUse
 	err = s.snapshot(func(r pebble.Reader) error {
 		f := &userFinder{
 			r: r, ns: ns, prefix: key(prefixUserIndex, ns), fold: []byte(fold), part: []byte(text.Fold(fold)), limit: limit, work: work, out: &out,
+			onlyRegistered: s.Rules(ns).FindUsers == command.FindRegistered,
 		}
 		found, user := "", ""
 		if i := strings.LastIndexByte(after, '/'); i >= 0 {
@@ -75,6 +81,8 @@ type userFinder struct {
 	limit  int
 	work   int // index keys that may still be read
 	out    *FoundUsers
+
+	onlyRegistered bool
 }
 
 // after returns the key that follows the one of a user in the index.
@@ -129,7 +137,7 @@ func (f *userFinder) addBySubstring(rows *nameRows, found, user string) error {
 		}
 		var rec userRecord
 		err = kv.View(f.r, userKey(k), func(b []byte) error { return decodeRecord(b, &rec) })
-		return !strings.HasPrefix(rec.Fold, string(f.fold)), err
+		return !strings.HasPrefix(rec.shownFold(), string(f.fold)), err
 	})
 	if rows == nil {
 		return f.scan(f.after(found, user), kv.End(f.prefix), collect)
@@ -160,8 +168,15 @@ func (f *userFinder) collect(
 			return false, nil
 		}
 		is, err := matches(found, user)
+		var u *User
+		if is && err == nil {
+			u, err = readUser(f.r, UserKey{NS: f.ns, User: string(user)})
+		}
 		if err != nil {
 			return false, err
+		}
+		if is && f.onlyRegistered && !u.There {
+			is, f.work = false, max(f.work-readWork, 0)
 		}
 		if is && len(f.out.Users) == f.limit {
 			f.out.Next = f.out.Positions[f.limit-1]
@@ -173,17 +188,16 @@ func (f *userFinder) collect(
 		if !is {
 			return true, nil
 		}
-		u, err := f.user(string(user))
 		f.out.Users, f.out.Positions = append(f.out.Users, u), append(f.out.Positions, last)
-		return true, err
+		return true, nil
 	}
 }
 
-func (f *userFinder) user(id string) (*User, error) {
-	k := UserKey{NS: f.ns, User: id}
-	b, err := kv.Get(f.r, userKey(k))
+// readUser returns a user whom the index names.
+func readUser(r pebble.Reader, k UserKey) (*User, error) {
+	b, err := kv.Get(r, userKey(k))
 	if err == nil && b == nil {
-		err = fmt.Errorf("%w: user %q is missing", ErrEntry, id)
+		err = fmt.Errorf("%w: user %q is missing", ErrEntry, k.User)
 	}
 	if err != nil {
 		return nil, err

@@ -11,18 +11,20 @@ import (
 
 // User is the data of a user as the log knows it.
 type User struct {
-	Key        UserKey
-	There      bool // has a profile; otherwise only data of logouts or of a deletion
-	Name       string
-	Hash       string // of the password, "" = none
-	Attributes []command.Attribute
-	Level      *int64
-	Created    int64 // ms
-	Updated    int64 // ms; for a deleted user, the time of the deletion
-	Disabled   bool
-	Deleted    command.DeleteMode
-	Deletion   *Deletion // nil unless a deletion is in progress
-	Removed    *Removed  // what the deletion removed until now; nil = not known
+	Key           UserKey
+	There         bool // has a stored profile; otherwise only data of logins, logouts or a deletion
+	IsNameClaimed bool // Name is that of Seen
+	Name          string
+	Seen          *Seen  // nil = no login is recorded
+	Hash          string // of the password, "" = none
+	Attributes    []command.Attribute
+	Level         *int64
+	Created       int64 // ms
+	Updated       int64 // ms; for a deleted user, the time of the deletion
+	Disabled      bool
+	Deleted       command.DeleteMode
+	Deletion      *Deletion // nil unless a deletion is in progress
+	Removed       *Removed  // what the deletion removed until now; nil = not known
 
 	Logouts   uint64         // number of logouts
 	EndedAll  uint64         // value of Logouts after the last logout from everything
@@ -60,9 +62,10 @@ func decodeUser(k UserKey, b []byte) (*User, error) {
 
 func (rec *userRecord) asUser(k UserKey) *User {
 	u := &User{
-		Key: k, There: rec.Created != 0, Name: rec.Name, Hash: rec.Hash, Attributes: rec.Attributes, Level: levelOf(rec.Attributes),
+		Key: k, There: rec.Created != 0, Name: rec.shownName(), Hash: rec.Hash, Attributes: rec.Attributes, Level: levelOf(rec.Attributes),
 		Created: rec.Created, Updated: rec.Updated, Disabled: rec.Disabled, Deleted: rec.Deleted, Removed: rec.Removed,
 		Logouts: rec.Logouts, EndedAll: rec.EndedAll, NotBefore: rec.NotBefore, Spared: rec.Spared, Endings: rec.Endings,
+		Seen: rec.Seen, IsNameClaimed: rec.shownName() != rec.Name,
 	}
 	if rec.Page != nil {
 		u.Deletion = &Deletion{Key: k, Mode: rec.Deleted, Run: rec.Logouts, To: *rec.Page}

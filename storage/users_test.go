@@ -24,7 +24,9 @@ func drawOfUser(t *rapid.T, room string, by command.Actor) command.Command {
 	if rapid.Bool().Draw(t, "by themselves") {
 		by = from(k.User)
 	}
-	switch rapid.IntRange(0, 10).Draw(t, "about a user") {
+	switch rapid.IntRange(0, 12).Draw(t, "about a user") {
+	case 11, 12:
+		return seen(k.User, rapid.SampledFrom([]string{"", "Abe", "Zed"}).Draw(t, "claim"), rapid.SampledFrom([]string{"", "p", "q"}).Draw(t, "picture"), int64(small("iat", 2)))
 	case 8, 9:
 		c := &command.PutSettings{Key: k}
 		for _, name := range []string{"a", "b"} {

@@ -21,19 +21,20 @@ func (c *verifier) user(k, b []byte) error {
 	}
 	id := UserKey{NS: n[0], User: n[1]}
 	switch {
-	case rec.Deleted != "" && rec.Created != 0, rec.Deleted == "" && rec.Page != nil:
+	case rec.Deleted != "" && rec.isIndexed(), rec.Deleted == "" && rec.Page != nil:
 		return fmt.Errorf("%w: the deletion state of the user is inconsistent", ErrEntry)
 	case rec.Page != nil:
 		return c.mustExist(deletingKey(id))
-	case rec.Created == 0:
+	case !rec.isIndexed():
 		return nil
+	case rec.Created != 0:
+		c.v.Users++
 	}
-	c.v.Users++
 	if !slices.IsSortedFunc(rec.Attributes, func(a, b command.Attribute) int { return byAttribute(a, b.Name) }) {
 		return fmt.Errorf("%w: attributes out of order", ErrEntry)
 	}
-	if rec.Fold != "" {
-		if err := c.mustExist(userIndexKey(id, rec.Fold)); err != nil {
+	if fold := rec.shownFold(); fold != "" {
+		if err := c.mustExist(userIndexKey(id, fold)); err != nil {
 			return err
 		}
 	}
@@ -66,7 +67,7 @@ func (c *verifier) userIndex(k, b []byte) error {
 		return err
 	case n[0] == "" && rec.Page == nil:
 		return fmt.Errorf("%w: a finished deletion is listed as pending", ErrEntry)
-	case n[0] != "" && (rec.Created == 0 || n[1] != rec.Fold && n[1] != foldID(id.User)):
+	case n[0] != "" && (!rec.isIndexed() || n[1] != rec.shownFold() && n[1] != foldID(id.User)):
 		return fmt.Errorf("%w: the name index does not match the user", ErrEntry)
 	}
 	return nil

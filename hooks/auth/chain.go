@@ -29,6 +29,7 @@ type Chain struct {
 	jwks     *keySet // nil without auth.jwt.jwks_url
 	back     *backOff
 	proven   *proven
+	seen     *seenQueue // nil without Config.Log
 	gate     gate
 	checks   []loginCheck
 	nobody   *passwordHash // matches no password
@@ -95,6 +96,10 @@ func New(ctx context.Context, cfg Config, secret func() []byte) (*Chain, error) 
 	ctx, c.stop = context.WithCancel(ctx)
 	if c.jwks != nil {
 		c.wait.Go(func() { c.jwks.run(ctx) })
+	}
+	if cfg.Log != nil {
+		c.seen = newSeenQueue()
+		c.wait.Go(func() { c.seen.run(ctx, cfg.Log) })
 	}
 	return c, nil
 }
@@ -189,7 +194,10 @@ func (c *Chain) Authenticate(ctx context.Context, cr Credentials) (Identity, err
 	if err != nil || id.Guest {
 		return id, err
 	}
-	return c.OnDevice(id, cr.ClientID)
+	if id, err = c.OnDevice(id, cr.ClientID); err != nil {
+		return id, err
+	}
+	return c.record(ctx, id, id.Claims != nil), nil // thousands of CONNECTs without claims must not wait for the log
 }
 
 // OnDevice returns the identity for a connection with this client id, or a *Refusal if the identity has ended there.
@@ -201,7 +209,7 @@ func (c *Chain) OnDevice(id Identity, client string) (Identity, error) {
 func (c *Chain) authenticate(ctx context.Context, cr Credentials) (Identity, error) {
 	switch {
 	case !cr.HasUsername && (looksLikeToken(cr.Password) || looksLikeServiceKey(string(cr.Password))): // MQTT 5, 3.1.2.9
-		return c.VerifyToken(ctx, string(cr.Password))
+		return c.verifyToken(ctx, string(cr.Password))
 	case !cr.HasUsername, cr.Username == "" && len(cr.Password) == 0:
 		return c.Guest()
 	case cr.Username == "":
@@ -209,7 +217,7 @@ func (c *Chain) authenticate(ctx context.Context, cr Credentials) (Identity, err
 	case cr.Username == TokenUser && len(cr.Password) == 0:
 		return Identity{}, unauthenticated(`the username "-" needs a token as the password`)
 	case cr.Username == TokenUser:
-		return c.VerifyToken(ctx, string(cr.Password))
+		return c.verifyToken(ctx, string(cr.Password))
 	case looksLikeToken(cr.Password):
 		return c.tokenOf(ctx, cr)
 	}
@@ -327,6 +335,15 @@ func (c *Chain) withRoles(id Identity) Identity {
 
 // VerifyToken returns the identity of a token or a service key. The error is a *Refusal.
 func (c *Chain) VerifyToken(ctx context.Context, token string) (Identity, error) {
+	id, err := c.verifyToken(ctx, token)
+	if err != nil {
+		return id, err
+	}
+	return c.record(ctx, id, true), nil
+}
+
+// verifyToken is VerifyToken without a record of the login.
+func (c *Chain) verifyToken(ctx context.Context, token string) (Identity, error) {
 	if looksLikeServiceKey(token) {
 		return c.service(token)
 	}
@@ -375,7 +392,7 @@ func (c *Chain) LoginOn(
 		id.Method = MethodLogin
 	}
 	id.Expires, id.TokenID = expires, tokenID(token[:strings.LastIndexByte(token, '.')])
-	return token, expires, id, nil
+	return token, expires, c.record(ctx, id, true), nil
 }
 
 // Guest returns a new guest with a random name, which lasts as long as one connection. The error is a *Refusal.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/outbound"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // Values of Config.Guest.
@@ -36,12 +37,13 @@ func (c JWTConfig) keys() bool {
 
 // Config configures New. With the zero value every login is refused.
 type Config struct {
-	Trust            bool       // every password is accepted for every user; "admin" is admin
-	UsersFile        string     // users and passwords; "" = none
-	Accounts         Accounts   // registered users; nil = none
-	Level            func() int // of the cluster; nil = 2
-	ServiceKeysFile  string     // "" = none
-	Guest            string     // GuestOff (default), GuestRead or GuestPlain
+	Trust            bool        // every password is accepted for every user; "admin" is admin
+	UsersFile        string      // users and passwords; "" = none
+	Accounts         Accounts    // registered users; nil = none
+	Level            func() int  // of the cluster; nil = 2
+	Log              command.Log // records logins in Accounts; nil = they are not recorded
+	ServiceKeysFile  string      // "" = none
+	Guest            string      // GuestOff (default), GuestRead or GuestPlain
 	JWT              JWTConfig
 	DefaultNamespace string   // default "chat"
 	Admins           []string // logins that are admin of their namespace, except by a JWT of another issuer
@@ -68,6 +70,9 @@ func (c Config) withDefaults() (Config, error) {
 	setDefault(&c.LoginTTL, 12*time.Hour)
 	setDefault(&c.RenewalTTL, 30*24*time.Hour)
 	setDefault(&c.GuestTTL, 30*24*time.Hour)
+	if c.Level == nil {
+		c.Level = func() int { return 2 }
+	}
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
 	}

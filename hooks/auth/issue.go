@@ -129,7 +129,10 @@ func (b *brokerKey) issue(id Identity, use, via string, ttl time.Duration) (stri
 	if id.Password != "" {
 		payload["pw"] = id.Password
 	}
-	if id.Name != "" && (use != useLogin || via == MethodHook) { // for other logins, the name is looked up
+	switch { // for other logins, the name is looked up
+	case id.Claims != nil:
+		payload["name"] = id.Claims.Name
+	case id.Name != "" && use != useLogin:
 		payload["name"] = id.Name
 	}
 	if id.AdminByHook {

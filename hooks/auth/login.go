@@ -98,6 +98,9 @@ func (c *Chain) admit(login string, a *hooks.Account, method string) (Identity, 
 	if name := displayName(a.Name); !text.NamesBroker(name) {
 		id.Name = name
 	}
+	if method == MethodHook {
+		id.Claims = newClaims(id.Name, "", clock.Now(), time.Time{})
+	}
 	return c.now(c.withRoles(id))
 }
 
@@ -181,18 +184,22 @@ func (h limitedHook) countFailure(key backOffKey, l hooks.Login) {
 
 type aroundKey struct{}
 
-// AroundHook returns a context with which a login calls Config.Hook through around. The broker uses it to pass on
-// the turn of a CONNECT that waits for the hook.
+// AroundHook returns a context with which a login calls Config.Hook, and waits for the log, through around. The broker uses it to
+// pass on the turn of a CONNECT that waits.
 func AroundHook(ctx context.Context, around func(call func())) context.Context {
 	return context.WithValue(ctx, aroundKey{}, around)
 }
 
-func (h limitedHook) ask(ctx context.Context, l hooks.Login) (account *hooks.Account, err error) {
-	call := func() { account, err = h.c.cfg.Hook.CheckLogin(ctx, l) }
+// callAround calls call through the function of AroundHook, if ctx has one.
+func callAround(ctx context.Context, call func()) {
 	if around, ok := ctx.Value(aroundKey{}).(func(func())); ok {
 		around(call)
 	} else {
 		call()
 	}
+}
+
+func (h limitedHook) ask(ctx context.Context, l hooks.Login) (account *hooks.Account, err error) {
+	callAround(ctx, func() { account, err = h.c.cfg.Hook.CheckLogin(ctx, l) })
 	return account, err
 }

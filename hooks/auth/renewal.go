@@ -63,7 +63,7 @@ func (c *Chain) LoginRenewable(
 		return "", time.Time{}, Renewal{}, errNotReady()
 	}
 	payload := claims{"use": useRenewal, "sub": id.Login(), "dev": device, "jti": newID()}
-	if c.cfg.Level != nil && c.cfg.Level() >= 3 {
+	if c.cfg.Level() >= 3 {
 		payload["sid"], payload["pw"], payload["trust"] = id.LoginID, id.Password, c.cfg.Trust
 		r = c.rotatingRenewal(id, key, payload, 1)
 		r.Secret, err = r.SecretOf(1)

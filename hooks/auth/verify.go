@@ -143,6 +143,7 @@ func (c *Chain) identifyExternal(p claims) (Identity, *Refusal) {
 	if id.Expires, refusal = p.checkTimes(clock.Now(), false); refusal != nil {
 		return Identity{}, refusal
 	}
+	id.Claims = newClaims(id.Name, p.text("picture"), id.Issued, id.Expires)
 	return id, nil
 }
 
@@ -174,6 +175,8 @@ func (c *Chain) identifyOwn(p claims) (Identity, *Refusal) {
 		switch via := p.text("via"); {
 		case via == MethodHook && c.cfg.Hook != nil:
 			id.Method, id.AdminByHook = MethodHook, p["adm"] == true
+			issued, _ := p.seconds("iat")
+			id.Claims = newClaims(id.Name, "", issued, expires)
 		case via == MethodHook, via == MethodTrust && !c.cfg.Trust, !c.exists(id):
 			return Identity{}, errUserGone()
 		}

@@ -24,7 +24,7 @@ func (c *Calls) refuseImitation(id auth.Identity, ns, user string) error {
 	if err != nil {
 		return c.StoreError(err)
 	}
-	if same != nil {
+	if same.HasAccount() {
 		return nil // the log refuses it
 	}
 	like, err := c.cfg.Store.UserLike(ns, user)
@@ -51,7 +51,7 @@ func (c *Calls) refuseBrokerName(id auth.Identity, k storage.UserKey, name strin
 	if err != nil {
 		return c.StoreError(err)
 	}
-	if u != nil && u.Name == name {
+	if u != nil && u.Name == name && !u.IsNameClaimed {
 		return nil
 	}
 	return problem.New(problem.BadPayload, "name: %s looks like a reserved name; choose another.", name)

@@ -8,11 +8,11 @@ import (
 	"github.com/madang-chat/madang/storage"
 )
 
-// Display is what apps show of a user beside the id. It comes from the user's profile, so that it is the same on every
-// node. Users without a profile have none.
+// Display is what apps show of a user beside the id. It comes from the user's profile or recorded claims, so that it is
+// the same on every node.
 type Display struct {
 	Name   string `json:"name,omitempty"`
-	Avatar string `json:"avatar,omitempty" doc:"the attribute avatar, if it is a string of at most 1024 bytes"`
+	Avatar string `json:"avatar,omitempty" doc:"the attribute avatar or the claim picture, if it is a string of at most 1024 bytes"`
 	Level  *int64 `json:"level,omitempty"`
 }
 
@@ -22,15 +22,15 @@ const maxAvatar = 1024
 // DisplayOf returns what apps show of a user.
 func (c *Calls) DisplayOf(ns, user string) (Display, error) {
 	u, err := c.cfg.Store.User(ns, user)
-	if u == nil || !u.There || err != nil {
+	if !u.HasProfile() || err != nil {
 		return Display{}, err
 	}
-	d := Display{Name: u.Name, Level: u.Level}
+	d := Display{Name: u.Name, Avatar: u.Picture(), Level: u.Level}
 	if !c.ownAttribute(storage.AttributeAvatar) { // then it is not for others
 		return d, nil
 	}
 	for _, a := range u.Attributes {
-		if a.Name == storage.AttributeAvatar && json.Unmarshal(a.Value, &d.Avatar) != nil || len(d.Avatar) > maxAvatar {
+		if a.Name == storage.AttributeAvatar && (json.Unmarshal(a.Value, &d.Avatar) != nil || len(d.Avatar) > maxAvatar) {
 			d.Avatar = ""
 		}
 	}

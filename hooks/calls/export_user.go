@@ -51,11 +51,14 @@ func (e *Export) user(ctx context.Context, ns, user string) error {
 	return x.plain(ctx)
 }
 
-// account writes the profile, the private settings and the last activity.
+// account writes the profile, the claims, the private settings and the last activity.
 func (x *userExport) account() error {
 	u, err := x.s.User(x.NS, x.User)
-	if err == nil && u != nil {
+	if err == nil && u.HasAccount() {
 		err = x.line("profile", x.c.profile(u, true))
+	}
+	if err == nil && u != nil && u.Seen != nil && u.Seen.Claims != (command.Claims{}) {
+		err = x.line("claims", map[string]string{"name": u.Seen.Claims.Name, "picture": u.Picture()})
 	}
 	if err != nil {
 		return err

@@ -61,13 +61,13 @@ func (c *Calls) Home(ctx context.Context, id auth.Identity, in HomeInput) (out H
 	return out, err
 }
 
-// ownProfile returns the caller's profile. Users who are known only from a token have only a name.
+// ownProfile returns the caller's profile. Without a stored or recorded one it has the name of the token.
 func (c *Calls) ownProfile(id auth.Identity) (Profile, error) {
 	u, err := c.cfg.Store.User(id.Namespace, id.User)
 	if err != nil {
 		return Profile{}, c.StoreError(err)
 	}
-	if u == nil || !u.There {
+	if !u.HasProfile() {
 		return Profile{User: id.User, Name: id.Name, Attributes: map[string]json.RawMessage{}}, nil
 	}
 	return c.profile(u, id.By == ""), nil

@@ -51,7 +51,7 @@ func (c *Calls) Profiles(_ context.Context, id auth.Identity, in ProfilesInput) 
 		if err != nil {
 			return Profiles{}, c.StoreError(err)
 		}
-		if u == nil || !u.There {
+		if !u.HasProfile() {
 			out.Missing = append(out.Missing, name)
 			continue
 		}

@@ -10,7 +10,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode"
 	"unicode/utf8"
 
 	"github.com/madang-chat/madang/hooks"
@@ -103,7 +102,7 @@ func (c *Calls) UserGet(ctx context.Context, id auth.Identity, in UserInput) (Pr
 	if err != nil {
 		return Profile{}, c.StoreError(err)
 	}
-	if u == nil || !u.There && !(id.Admin && u.Deleted != "") {
+	if u == nil || !u.HasProfile() && !(id.Admin && u.Deleted != "") {
 		return Profile{}, noUser(in.User)
 	}
 	if full { // the version also covers attributes that other users must not guess
@@ -206,6 +205,9 @@ func (c *Calls) profile(u *storage.User, full bool) Profile {
 			p.Attributes[a.Name] = a.Value
 		}
 	}
+	if picture := u.Picture(); picture != "" && p.Attributes[storage.AttributeAvatar] == nil {
+		p.Attributes[storage.AttributeAvatar] = problem.AppendString(nil, picture)
+	}
 	if full {
 		p.Password, p.CreatedAt, p.UpdatedAt, p.Disabled = u.Hash != "", u.Created, u.Updated, u.Disabled
 		p.Deleted, p.Deleting = string(u.Deleted), u.Deletion != nil
@@ -254,19 +256,8 @@ func (c *Calls) setName(id auth.Identity, cmd *command.PutUser, name string) err
 	if err := c.refuseBrokerName(id, cmd.Key, name); err != nil {
 		return err
 	}
-	cmd.Name, cmd.Fold = &name, foldName(name)
+	cmd.Name, cmd.Fold = &name, text.LowerName(name)
 	return nil
-}
-
-// foldName returns a name in the form in which it is indexed: in lower case, without characters that keys of the store
-// cannot hold.
-func foldName(s string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsControl(r) || r == '"' || r == '\\' {
-			return -1
-		}
-		return unicode.ToLower(r)
-	}, s)
 }
 
 // compactJSON returns a JSON value without white space between tokens, for all parsers; see text.WholeJSON.

@@ -41,7 +41,7 @@ func (c *Calls) UserRegister(ctx context.Context, id auth.Identity, in UserRegis
 		return Profile{}, err
 	}
 	if topic.IsDots(user) {
-		if u, err := c.cfg.Store.User(ns, user); err == nil && u == nil {
+		if u, err := c.cfg.Store.User(ns, user); err == nil && !u.HasAccount() {
 			return Profile{}, unreachable(problem.BadPayload, "user", user)
 		}
 	}

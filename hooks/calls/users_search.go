@@ -9,6 +9,7 @@ import (
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/text"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // UserSearchInput are the params of user.search.
@@ -30,7 +31,10 @@ func (c *Calls) UserSearch(_ context.Context, id auth.Identity, in UserSearchInp
 	if err := hooks.RefuseGuest(id, "look users up"); err != nil {
 		return UsersPage{}, err
 	}
-	fold := foldName(in.Query)
+	if !id.Admin && c.cfg.Store.Rules(id.Namespace).FindUsers == command.FindNone {
+		return UsersPage{}, problem.New(problem.Forbidden, "Only admins may search for users in this namespace (find_users is none); use the exact id.")
+	}
+	fold := text.LowerName(in.Query)
 	if fold == "" && !id.Admin {
 		return UsersPage{}, problem.New(problem.BadPayload, "q: give a part of an id or a name.")
 	}

@@ -37,6 +37,16 @@ type Identity struct {
 	Password    string    // fingerprint of the user's hash in the users file at the login, "" = none
 	Signer      string    // fingerprint of the key of auth.jwt that verified the token, "" = none
 	Logouts     uint64    // number of the user's logouts when the identity was established
+
+	Claims *Claims // of the login; package auth removes them when it has recorded them
+}
+
+// Claims are the name and the picture that a token of another issuer, or a login hook, gives a user.
+type Claims struct {
+	Name    string
+	Picture string
+	Issued  int64 // seconds since the epoch
+	Expires int64 // orders tokens without Issued
 }
 
 // Login returns the identity as "ns/user".

@@ -19,11 +19,12 @@ func (a *App) openRules(o *Options) error {
 	if o.FS == nil {
 		keys = filepath.Join(c.Node.DataDir, keysFile)
 	}
+	log := a.commands()
 	chain, err := auth.New(a.ctx, auth.Config{
 		Trust: c.Auth.Trust, UsersFile: c.Auth.UsersFile, Guest: c.Auth.Guest, Admins: c.Auth.Admins, Auditors: c.Auth.Auditors,
 		Accounts: a.store, Level: a.store.Level, ServiceKeysFile: c.Auth.ServiceKeysFile,
 		BackOff: c.Auth.BackOff, HashConcurrency: c.Auth.HashConcurrency, LoginTTL: c.Auth.LoginTTL, GuestTTL: c.Auth.GuestTTL,
-		RenewalTTL: c.Auth.RenewalTTL, Hook: a.custom.Login,
+		RenewalTTL: c.Auth.RenewalTTL, Hook: a.custom.Login, Log: quorumLog{log, &a.leaderLost},
 		JWT: auth.JWTConfig{
 			HMACSecretFile: c.Auth.JWT.HMACSecretFile, PublicKeyFile: c.Auth.JWT.PublicKeyFile, JWKSURL: c.Auth.JWT.JWKSURL,
 			JWKSCAFile: c.Auth.JWT.JWKSCAFile, JWKSCache: keys, Dial: a.dial,
@@ -42,7 +43,6 @@ func (a *App) openRules(o *Options) error {
 		return err
 	}
 	a.roster = newRoster(a.rosterEntry)
-	log := a.commands()
 	a.quotas = newQuotas(&c.Limits)
 	kind, _ := command.ParseRoomKind(c.Rooms.AutoCreate)
 	a.calls = calls.New(calls.Config{

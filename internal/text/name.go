@@ -23,6 +23,17 @@ func CleanName(s string, limit int) string {
 	return strings.TrimSpace(First(strings.TrimSpace(s), limit))
 }
 
+// LowerName returns a name in the form in which it is indexed: in lower case, without characters that keys of the store
+// cannot hold.
+func LowerName(s string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) || r == '"' || r == '\\' {
+			return -1
+		}
+		return unicode.ToLower(r)
+	}, s)
+}
+
 // isVisible reports whether a character can be seen by itself. Hangul fillers and the empty Braille pattern count as
 // letters and symbols in Unicode, but look like a space.
 func isVisible(r rune) bool {

@@ -62,6 +62,7 @@ var table = []row{
 	kind[Logout](43, 1),
 	kind[Renew](44, 2),
 	fillsDisk(kind[PutSettings](45, 2)),
+	fillsDisk(kind[SeeUsers](110, 3)),
 	fillsDisk(kind[Contact](50, 1)),
 	kind[Block](51, 1),
 	kind[InboxRead](52, 1),

@@ -163,31 +163,34 @@ func connected(t testing.TB, nodes []*testcluster.Node, user string) []string {
 	return out
 }
 
-// TestConnectionsCostTheLogNothing checks that connections with clean sessions add nothing to the log except when their
-// users were active, for many users in one command. The times survive a restart.
+// TestConnectionsCostTheLogNothing checks that connections with clean sessions add nothing to the log except first logins
+// and when their users were active, for many users in one command. The times survive a restart.
 func TestConnectionsCostTheLogNothing(t *testing.T) {
 	t.Parallel()
 	sim.Test(t, func(t *testing.T) {
 		n := testcluster.Start(t, testcluster.Options{})
-		chat.OpenRoom(t, []*testcluster.Node{n}, "r")
+		chat.OpenRoom(t, []*testcluster.Node{n}, "r").Disconnect()
 		sim.Only(t)
-		before := n.Node().Stats().Commands
 		const many = 300
-		for i := range many {
-			c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: mqtttest.Flavours[i%4], User: fmt.Sprint("u", i), ClientID: "c"})
-			c.Subscribe("chat/rooms/r/#")
-			c.Disconnect()
-		}
-		sim.Eventually(t, "the log knows all", func() bool {
+		for _, most := range []uint64{3 + 4, 3} { // 128 users in a command; the first round also records their logins, the first one alone
+			sim.Sleep(t, 2*time.Minute) // a user's activity is committed once a minute at most
+			before, began := n.Node().Stats().Commands, time.Now().Add(-time.Second).UnixMilli()
 			for i := range many {
-				if at, err := n.Store().LastActive("chat", fmt.Sprint("u", i)); err != nil || at == 0 {
-					return false
-				}
+				c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: mqtttest.Flavours[i%4], User: fmt.Sprint("u", i), ClientID: "c"})
+				c.Subscribe("chat/rooms/r/#")
+				c.Disconnect()
 			}
-			return true
-		})
-		if got := n.Node().Stats().Commands - before; got > 3 { // a command has at most 128 users
-			t.Errorf("%d commands for %d connections", got, many)
+			sim.Eventually(t, "the log knows all", func() bool {
+				for i := range many {
+					if at, err := n.Store().LastActive("chat", fmt.Sprint("u", i)); err != nil || at < began {
+						return false
+					}
+				}
+				return true
+			})
+			if got := n.Node().Stats().Commands - before; got > most {
+				t.Errorf("%d commands for %d connections, want at most %d", got, many, most)
+			}
 		}
 		at, _ := n.Store().LastActive("chat", "u0")
 		n.Restart()

@@ -30,6 +30,7 @@ type screenRow struct{ feature, from, want string }
 var scenes = []scene{
 	{"ann", playClub, clubRows},
 	{"hugo", playHistory, historyRows},
+	{"pia", playPeople, peopleRows},
 	{"rita", playModerator, moderatorRows},
 	{"tara", playCanteen, canteenRows},
 	{"lia", playList, listRows},
@@ -113,7 +114,7 @@ func shows(text, patterns string) bool {
 func TestScreen(t *testing.T) {
 	t.Parallel()
 	sim.Test(t, func(t *testing.T) {
-		c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
+		c := testcluster.StartCluster(t, 3, 0, testcluster.Options{Set: []string{issuerKey(t)}})
 		first, second, third := c.Nodes[0], c.Nodes[1], c.Nodes[2]
 		var numbers []*strings.Replacer
 		for _, s := range scenes {

@@ -1,0 +1,23 @@
+package node
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/madang-chat/madang/internal/test/chat"
+	"github.com/madang-chat/madang/internal/test/testcluster"
+)
+
+var peopleRows = []screenRow{
+	{"name and picture from a token", "GET /rooms", `"peer":{"user":"id=7","name":"Quinn Ōta","avatar":"/q.png"}`},
+	{"a user who has only logged in is found", "GET /users?q=ota", `"users":[{"user":"id=7","name":"Quinn Ōta"`},
+}
+
+func playPeople(t *testing.T, n *testcluster.Node) *strings.Replacer {
+	t.Helper()
+	do := cast(t, n, "Pia")
+	quinn := claiming(t, "id=7", "Quinn Ōta", "/q.png")
+	hello := do("pia", "POST /rooms/dm~id=7~pia/messages", `{"data":{"text":"welcome"}}`)
+	chat.MustRequest(t, n, quinn, "POST /rooms/dm~id=7~pia/read", `{"seq":`+hello+`}`)
+	return strings.NewReplacer()
+}
