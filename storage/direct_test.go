@@ -60,3 +60,27 @@ func TestDirectRoomIsCreated(t *testing.T) {
 		}
 	}
 }
+
+func TestRoomWithOneselfFromLevel3(t *testing.T) {
+	l := newTestLog(t)
+	note := func(by string) command.Result {
+		c := say("dm~ann~ann", by, "milk")
+		c.AutoCreate = command.Direct
+		return l.do(c)
+	}
+	l.raise(2)
+	if r := note("ann"); r.Outcome != command.Forbidden {
+		t.Errorf("level 2: %+v", r)
+	}
+	l.raise(3)
+	if r := note("bob"); r.Outcome != command.Forbidden {
+		t.Errorf("another user: %+v", r)
+	}
+	if r := note("ann"); !r.Created {
+		t.Fatalf("level 3: %+v", r)
+	}
+	l.settle()
+	if r, err := l.s.Room(room("dm~ann~ann")); err != nil || r.Members != 1 || r.Kind != command.Direct || len(l.rooms("ann")) != 1 {
+		t.Errorf("%+v, %v", r, err)
+	}
+}

@@ -123,11 +123,9 @@ func (t *tx) importLine(d *draft, p *Imported, l *command.ImportLine, by command
 		t.importReaction(d, l.Reaction.Seq, l.Reaction.User, l.Reaction.Emoji)
 	case l.End:
 		r, st := p.Room, d.changeSettings()
-		if a, b, direct := directPair(d.key.Room); direct {
-			for _, u := range []string{a, b} {
-				if was := t.member(d, u); was.Role == "" {
-					t.importMember(d, &command.ImportMember{User: u, Member: command.Member{Role: command.RoleMember, Since: d.head.First, At: t.now}})
-				}
+		for _, u := range t.directUsers(d.key.Room) {
+			if was := t.member(d, u); was.Role == "" {
+				t.importMember(d, &command.ImportMember{User: u, Member: command.Member{Role: command.RoleMember, Since: d.head.First, At: t.now}})
 			}
 		}
 		st.Kind, st.Guest, st.Frozen, st.Slow = r.Kind, r.Guest, r.Frozen, max(r.Slow, 0)
@@ -146,7 +144,7 @@ func (t *tx) importLine(d *draft, p *Imported, l *command.ImportLine, by command
 }
 
 func (t *tx) importRoom(d *draft, p *Imported, r *command.ImportRoom, by command.Actor) command.Result {
-	a, b, pair := directPair(d.key.Room)
+	isDirect := t.directUsers(d.key.Room) != nil
 	switch {
 	case !d.key.IsRoom() || r.Kind != command.Public && r.Kind != command.Private && r.Kind != command.Direct || !r.Guest.Known() || r.StateBy > command.StateByOperators || r.BeforeSend > command.BeforeSendClosed || r.StateMS < 0 || r.LiveMS < 0 || r.Made < 0:
 		return refused("there is no such room")
@@ -154,9 +152,9 @@ func (t *tx) importRoom(d *draft, p *Imported, r *command.ImportRoom, by command
 		return unknownNotify()
 	case r.HistoryFrom > 0 && r.Kind != command.Private:
 		return refused("only a private room can hide its history from new members")
-	case (r.Kind == command.Direct) != pair:
+	case (r.Kind == command.Direct) != isDirect:
 		return refused("a direct room has the name of its two users, and no other room has")
-	case pair && (!command.ValidName(a) || !command.ValidName(b)):
+	case isDirect && !command.ValidName(d.key.Room):
 		return command.Result{Outcome: command.Forbidden, Detail: "a name has a character that names must not have"}
 	}
 	attributes, bad := mergeAttributes("room", nil, r.Attributes)
@@ -315,9 +313,9 @@ func (t *tx) importState(d *draft, c *command.ImportState) command.Result {
 
 // mayBeIn reports whether a user may have a role in a room of that name. Only its two users can be members of a direct
 // room.
-func mayBeIn(room, user string, role Role) bool {
-	a, b, direct := directPair(room)
-	return !direct || role == "" || role == command.RoleMember && (user == a || user == b)
+func (t *tx) mayBeIn(room, user string, role Role) bool {
+	users := t.directUsers(room)
+	return users == nil || role == "" || role == command.RoleMember && slices.Contains(users, user)
 }
 
 func (t *tx) importMember(d *draft, c *command.ImportMember) command.Result {
@@ -328,7 +326,7 @@ func (t *tx) importMember(d *draft, c *command.ImportMember) command.Result {
 		return command.Result{Outcome: command.Forbidden, Detail: "a name has a character that names must not have"}
 	case was.Known():
 		return refused("member %s occurs twice", c.User)
-	case !mayBeIn(d.key.Room, c.User, m.Role):
+	case !t.mayBeIn(d.key.Room, c.User, m.Role):
 		return refused("a direct room has only its two users as members; %s cannot be one", c.User)
 	case m.Role != "" && m.Role != command.RoleOwner && m.Role != command.RoleOperator && m.Role != command.RoleMember, !m.Known(), m.Since > d.head.Seq,
 		m.Muted < 0, m.Banned < 0, m.Cleared > d.head.Seq, m.Cleared > 0 && m.Role == "":

@@ -3,6 +3,7 @@ package storage
 import (
 	"bytes"
 	"fmt"
+	"slices"
 
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -195,9 +196,9 @@ func (t *tx) autoCreate(d *draft, c *command.Append) command.Result {
 		return command.Result{Outcome: command.Conflict, Detail: "unknown kind of room"}
 	}
 	if c.AutoCreate == command.Direct {
-		if a, b, ok := directPair(c.Room.Room); !ok || c.From.User != a && c.From.User != b {
+		if users := t.directUsers(c.Room.Room); !slices.Contains(users, c.From.User) {
 			return command.Result{Outcome: command.Forbidden, Detail: "only its two users can create a direct room"}
-		} else if r := t.checkAccount(c.Room.NS, otherUser(a, b, c.From.User)); r.Outcome != command.Done {
+		} else if r := t.checkAccount(c.Room.NS, otherUser(users[0], users[len(users)-1], c.From.User)); r.Outcome != command.Done {
 			return command.Result{Outcome: command.NotFound, Detail: r.Detail}
 		}
 	}

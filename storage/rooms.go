@@ -43,6 +43,17 @@ func directPair(room string) (a, b string, ok bool) {
 	return a, b, ok && a != "" && a < b && !strings.Contains(b, "~")
 }
 
+// directUsers returns the members of a direct room, or nil for any other name. From level 3 on, dm~{a}~{a} is a user's room with
+// themselves.
+func (t *tx) directUsers(room string) []string {
+	if a, b, ok := directPair(room); ok {
+		return []string{a, b}
+	} else if a != "" && a == b && t.level >= 3 {
+		return []string{a}
+	}
+	return nil
+}
+
 // otherUser returns the user of a and b that is not user.
 func otherUser(a, b, user string) string {
 	if a == user {
@@ -51,14 +62,14 @@ func otherUser(a, b, user string) string {
 	return a
 }
 
-// makeDirect creates the direct room of two users. Both are members from its first entry on.
+// makeDirect creates a direct room. Its users are members from its first entry on.
 func (t *tx) makeDirect(d *draft, by string) command.Result {
-	a, b, _ := directPair(d.key.Room)
+	users := t.directUsers(d.key.Room)
 	t.makeRoom(d, "", command.Direct, "", command.GuestDefault)
 	st := d.changeSettings()
-	st.Members, st.Owner = 2, by
+	st.Members, st.Owner = uint64(len(users)), by
 	t.appendFeedChange(d, FeedCreated, by)
-	for _, u := range [...]string{a, b} {
+	for _, u := range users {
 		m := command.Member{Role: command.RoleMember, Since: d.head.Seq, At: t.now}
 		t.setMember(d, u, m)
 		t.queueMembership(d.key, u, m, nil)

@@ -62,6 +62,7 @@ var rulesOfLevels = map[string]string{
 	"recountLateMention": "TestMentionsBeginAtLevel3",
 
 	"checkConditionBy": "TestConditionsFromLevel3",
+	"directUsers":      "TestRoomWithOneselfFromLevel3",
 
 	"endAllLogins":      "TestEndingsByLevel",
 	"endDevice":         "TestEndingsByLevel",

@@ -148,6 +148,9 @@ func (t *tx) endMembershipOfDeleted(k RoomKey, user string) bool {
 	}
 	t.setMember(d, user, left)
 	t.queueMembership(k, user, command.Member{Since: left.Since}, nil)
+	if len(t.directUsers(k.Room)) == 1 { // nobody else keeps the user's room with themselves
+		t.roomDelete(&command.RoomDelete{Room: k, By: command.Actor{Admin: true}})
+	}
 	return true
 }
 

@@ -128,7 +128,7 @@ func (w *worker) roomDescribed(k storage.RoomKey, except string) {
 		load.changed[k] = struct{}{}
 	}
 	for c := range w.lists.rooms.of(k) {
-		if c.Session.User != except {
+		if c.Session.User != except || topic.IsSelfRoom(k.Room) { // there the user is the peer
 			w.lists.due.add(k, c)
 		}
 	}

@@ -69,6 +69,7 @@ type Store interface {
 	People
 	UserData
 	ThreadStore
+	MemberSearch
 }
 
 // Tokens issues and verifies tokens; *auth.Chain implements it.

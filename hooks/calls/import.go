@@ -228,5 +228,8 @@ func (c *Calls) mayImport(id auth.Identity, name string) (storage.RoomKey, error
 	if topic.ValidRoom(name) && !topic.MayName(name) {
 		return storage.RoomKey{}, unreachable(problem.BadPayload, "room", name)
 	}
+	if err := c.checkSelfRoom(name); err != nil {
+		return storage.RoomKey{}, err
+	}
 	return roomKey(id, name)
 }

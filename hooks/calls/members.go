@@ -2,10 +2,12 @@ package calls
 
 import (
 	"context"
+	"unicode/utf8"
 
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -19,6 +21,7 @@ const (
 // MembersInput are the params of Members.
 type MembersInput struct {
 	Room  string `json:"room" doc:"id of the room"`
+	Query string `json:"q,omitempty" doc:"part of an id or a name, ignoring case and accents; in a large room a page can be empty although more follow"`
 	Limit int    `json:"limit,omitempty" minimum:"0" doc:"members per page, 100 by default, at most 1000"`
 	After string `json:"after,omitempty" doc:"next of the previous page"`
 
@@ -59,9 +62,9 @@ func (c *Calls) Members(_ context.Context, id auth.Identity, in MembersInput) (M
 	if err != nil {
 		return MembersPage{}, err
 	}
-	list, err := c.cfg.Store.Members(room.Key, in.After, limit+1)
+	list, next, err := c.findMembers(room.Key, &in, limit)
 	if err != nil {
-		return MembersPage{}, c.StoreError(err)
+		return MembersPage{}, err
 	}
 	marks, err := c.visibility().ReadsReceipts(id, room)
 	if err != nil {
@@ -69,7 +72,7 @@ func (c *Calls) Members(_ context.Context, id auth.Identity, in MembersInput) (M
 	}
 	page := MembersPage{Members: make([]ListedMember, 0, len(list)), Total: room.Members}
 	now := c.cfg.Store.Now()
-	for _, m := range list[:min(len(list), limit)] {
+	for _, m := range list {
 		l := ListedMember{User: m.User, Role: m.Role, Since: m.Since, JoinedAt: m.At}
 		if m.Muted > now && moderates(id, role) {
 			l.MutedUntil = m.Muted
@@ -88,9 +91,31 @@ func (c *Calls) Members(_ context.Context, id auth.Identity, in MembersInput) (M
 	}
 	page.Members = page.Members[:CountFitting(page.Members, in.Bytes())]
 	if n := len(page.Members); n < len(list) {
-		page.More, page.Next = true, list[n-1].User
+		next = list[n-1].User
 	}
+	page.More, page.Next = next != "", next
 	return page, nil
+}
+
+// MemberSearch is the part of *storage.Store that only the search among members reads.
+type MemberSearch interface {
+	FindMembers(k storage.RoomKey, part, after string, limit int) (found []storage.RoomMember, next string, err error)
+}
+
+// findMembers returns the members of one page, and where the next page begins; "" = there is none.
+func (c *Calls) findMembers(k storage.RoomKey, in *MembersInput, limit int) (list []storage.RoomMember, next string, err error) {
+	if !text.Fits(in.Query, maxUserName) || !utf8.ValidString(in.Query) {
+		return nil, "", problem.New(problem.BadPayload, "q must be UTF-8 of at most %d characters.", maxUserName)
+	}
+	if in.Query != "" {
+		list, next, err = c.cfg.Store.FindMembers(k, in.Query, in.After, limit)
+	} else if list, err = c.cfg.Store.Members(k, in.After, limit+1); len(list) > limit {
+		list, next = list[:limit], list[limit-1].User
+	}
+	if err != nil {
+		return nil, "", c.StoreError(err)
+	}
+	return list, next, nil
 }
 
 // moderates reports whether the caller may moderate the room.

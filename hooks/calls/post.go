@@ -149,6 +149,9 @@ func (c *Calls) commandOf(id auth.Identity, k storage.RoomKey, m *envelope.Messa
 	switch {
 	case m.Type == envelope.TypeEdit, m.Type == envelope.TypeDelete, m.Type == envelope.TypeReaction: // of another
 	case topic.InDirect(k.Room, id.User) && hooks.HasRooms(id) && !id.Service:
+		if err := c.checkSelfRoom(k.Room); err != nil {
+			return nil, err
+		}
 		cmd.AutoCreate, cmd.RoomsPerDay = command.Direct, c.limits().RoomsPerDay
 		cmd.ByService = id.By != "" && c.cfg.Store.Rules(k.NS).WriteToStrangers == command.OnlyContacts
 	case c.cfg.AutoCreate != 0 && hooks.HasRooms(id) && topic.ValidRoom(k.Room):
@@ -163,6 +166,14 @@ func (c *Calls) commandOf(id auth.Identity, k storage.RoomKey, m *envelope.Messa
 		}
 	}
 	return cmd, nil
+}
+
+// checkSelfRoom refuses to create a user's room with themselves below level 3.
+func (c *Calls) checkSelfRoom(room string) error {
+	if topic.IsSelfRoom(room) && c.cfg.Level() < 3 {
+		return logProblem(command.ErrLevel)
+	}
+	return nil
 }
 
 // spendRoom counts a message of that size against the room's quota on this node. It must be the last check before the

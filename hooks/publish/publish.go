@@ -127,9 +127,6 @@ func (r *Rules) Decide(p *Packet) (Action, *problem.Problem) {
 		if bad := hooks.RefuseGuestTopic(p.From); bad != nil {
 			return Action{}, bad
 		}
-		if t.User == p.From.User {
-			return Action{}, problem.New(problem.BadPayload, "You cannot send a direct message to yourself.")
-		}
 		k.Room = topic.DirectRoom(p.From.User, t.User)
 		return r.send(p, k, t.Type)
 	case topic.Broadcast:

@@ -117,7 +117,7 @@ func IsService(s string) bool {
 func IsSender(s string) bool { return ValidUser(s) || IsGuest(s) || IsService(s) }
 
 // DirectRoom returns the id of the direct room of two users: dm~{a}~{b} in byte order, whatever the order of the
-// arguments. The id is valid if a and b are two different valid users.
+// arguments. The id is valid if a and b are valid users; they may be the same.
 func DirectRoom(a, b string) string {
 	if b < a {
 		a, b = b, a
@@ -131,18 +131,24 @@ const (
 	AfterDirect  = "dm\x7f"
 )
 
-// SplitDirect returns the two users of a direct room, a before b in byte order. ok is false for any other id. That
-// includes an id with the users in the wrong order, since a direct room has only one id.
+// SplitDirect returns the two users of a direct room, in byte order. They are the same in a user's room with themselves.
+// ok is false for any other id. That includes an id with the users in the wrong order, since a direct room has only one id.
 func SplitDirect(room string) (a, b string, ok bool) {
 	rest, ok := strings.CutPrefix(room, directPrefix)
 	if !ok {
 		return "", "", false
 	}
 	a, b, ok = strings.Cut(rest, "~")
-	if !ok || a >= b || !ValidUser(a) || !ValidUser(b) {
+	if !ok || a > b || !ValidUser(a) || !ValidUser(b) {
 		return "", "", false
 	}
 	return a, b, true
+}
+
+// IsSelfRoom reports whether s is the id of a user's direct room with themselves.
+func IsSelfRoom(s string) bool {
+	a, b, ok := SplitDirect(s)
+	return ok && a == b
 }
 
 // InDirect reports whether user is one of the two users of the direct room.

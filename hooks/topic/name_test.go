@@ -70,7 +70,7 @@ func TestSenders(t *testing.T) {
 
 func TestDirect(t *testing.T) {
 	for s, want := range map[string]bool{
-		"dm~a~b": true, "dm~b~a": false, "dm~a~a": false, "dm~a": false, "dm~a~": false, "dm~~b": false, "dm~a~b~c": false,
+		"dm~a~b": true, "dm~b~a": false, "dm~a~a": true, "dm~a": false, "dm~a~": false, "dm~~b": false, "dm~a~b~c": false,
 		"dm~B~a": true, "a": false, "": false, "dm~guest~x~z": false,
 	} {
 		if IsDirect(s) != want {
@@ -87,7 +87,7 @@ func TestDirect(t *testing.T) {
 			t.Fatalf("%s is not the same from both sides", room)
 		}
 		x, y, ok := SplitDirect(room)
-		if ok != (a != b) || (ok && (x != min(a, b) || y != max(a, b))) {
+		if !ok || x != min(a, b) || y != max(a, b) || IsSelfRoom(room) != (a == b) {
 			t.Fatalf("%s: %q %q %v", room, x, y, ok)
 		}
 		if ok && (!IsRoom(room) || ValidRoom(room)) {

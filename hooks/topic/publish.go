@@ -258,7 +258,7 @@ func BadRoom(room string) *problem.Problem {
 		if a > b && ValidUser(a) && ValidUser(b) {
 			return problem.New(problem.NotFound, "The direct room of %s and %s is %s.", a, b, DirectRoom(a, b))
 		}
-		return problem.New(problem.NotFound, "A direct room is dm~{a}~{b} with two different users in byte order.")
+		return problem.New(problem.NotFound, "A direct room is dm~{a}~{b} with two users in byte order.")
 	}
 	return problem.New(problem.NotFound,
 		"%q is not a valid room: use 1-%d characters of A-Z a-z 0-9 . _ : -", cut(room), MaxRoom)

@@ -72,7 +72,7 @@ func TestParsePublishRefuses(t *testing.T) {
 		{"chat/rooms/general", problem.NotFound, "send"},
 		{"chat/rooms/gen eral/send", problem.NotFound, "gen eral"},
 		{"chat/rooms/dm~bob~alice/send", problem.NotFound, "dm~alice~bob"},
-		{"chat/rooms/dm~bob~bob/send", problem.NotFound, "different"},
+		{"chat/rooms/dm~bob/send", problem.NotFound, "two users"},
 		{"chat/rooms/general/send/a/b", problem.NotFound, "message type"},
 		{"chat/rooms/general/send/", problem.NotFound, "message type"},
 		{"chat/rooms/general/live/typing", problem.NotFound, "live/{name}/{user}"},

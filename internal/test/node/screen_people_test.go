@@ -11,12 +11,15 @@ import (
 var peopleRows = []screenRow{
 	{"name and picture from a token", "GET /rooms", `"peer":{"user":"id=7","name":"Quinn Ōta","avatar":"/q.png"}`},
 	{"a user who has only logged in is found", "GET /users?q=ota", `"users":[{"user":"id=7","name":"Quinn Ōta"`},
+	{"search among members", "GET /rooms/dm~id=7~pia/members?q=QUI", `{"members":[{"user":"id=7"…"total":2,"more":false`},
+	{"notes to oneself", "GET /rooms", `"room":"dm~pia~pia"…"peer":{"user":"pia","name":"Pia"}`},
 }
 
 func playPeople(t *testing.T, n *testcluster.Node) *strings.Replacer {
 	t.Helper()
 	do := cast(t, n, "Pia")
 	quinn := claiming(t, "id=7", "Quinn Ōta", "/q.png")
+	do("pia", "POST /rooms/dm~pia~pia/messages", `{"data":{"text":"milk"}}`)
 	hello := do("pia", "POST /rooms/dm~id=7~pia/messages", `{"data":{"text":"welcome"}}`)
 	chat.MustRequest(t, n, quinn, "POST /rooms/dm~id=7~pia/read", `{"seq":`+hello+`}`)
 	return strings.NewReplacer()
