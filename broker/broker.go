@@ -182,12 +182,16 @@ func (b *Broker) dispatch(watch *storage.Watcher) {
 			if u.Renamed {
 				b.presence.Renamed(presence.User(k))
 			}
+			if u.Hiding {
+				b.hidingChanged(k)
+			}
 		}
 		for _, t := range ch.Taken {
 			b.fence(t)
 		}
 		if ch.Reset {
 			b.goIfRunning(b.Recheck) // a snapshot does not say which users changed: check all clients
+			b.goIfRunning(b.recheckHiding)
 			b.loadNodes()
 		}
 		for _, n := range ch.Nodes {

@@ -95,6 +95,7 @@ func (t *tx) putSettings(c *command.PutSettings) command.Result {
 		changed = append(changed, a)
 	}
 	if len(changed) == 0 {
+		t.setPrivacy(c.Key, c.Privacy) // the same value had no effect if an older release stored it
 		return command.Result{Present: true, Epoch: rec.Ver}
 	}
 	if n, size := len(next.Values), next.size(); n > MaxSettings || size > MaxSettingsBytes {
@@ -102,9 +103,25 @@ func (t *tx) putSettings(c *command.PutSettings) command.Result {
 			"a user can have at most %d settings with together %d bytes; these would be %d with %d bytes", MaxSettings, MaxSettingsBytes, n, size)}
 	}
 	t.set(userSettingsKey(c.Key), encodeRecord(next))
+	t.setPrivacy(c.Key, c.Privacy)
 	t.changed.Settings = append(t.changed.Settings, SettingsChange{User: c.Key, Ver: next.Ver, Set: changed})
 	return command.Result{TS: t.now, Epoch: next.Ver}
 }
+
+// setPrivacy copies a user's privacy to the user's record, which nodes keep in memory. nil changes nothing.
+func (t *tx) setPrivacy(k UserKey, p *command.Privacy) {
+	if p == nil {
+		return
+	}
+	rec := cmp.Or(t.user(k), &userRecord{})
+	if changed := rec.Privacy ^ *p; changed != 0 {
+		rec.Privacy = *p
+		t.setUser(k, rec, UserChange{Hiding: changed.Has(command.HidePresence)})
+	}
+}
+
+// Hides reports whether the user hides something from other users. u may be nil.
+func (u *User) Hides(what command.Privacy) bool { return u != nil && u.Privacy.Has(what) }
 
 // size returns the bytes of all names and values.
 func (s *UserSettings) size() (n int) {

@@ -44,6 +44,7 @@ type userRecord struct {
 	Removed    *Removed            `cbor:"16,keyasint,omitempty"` // by the deletion; nil before its first page, and at level 1
 	Spared     *command.Login      `cbor:"20,keyasint,omitempty"` // since level 3: the login that EndedAll does not end
 	Seen       *Seen               `cbor:"80,keyasint,omitempty"` // since level 3: the user has logged in
+	Privacy    command.Privacy     `cbor:"81,keyasint,omitempty"` // since level 3: a copy of the private setting
 }
 
 func userKey(k UserKey) []byte { return appendName(key(prefixUser, k.NS), k.User) }

@@ -21,6 +21,7 @@ type User struct {
 	Level         *int64
 	Created       int64 // ms
 	Updated       int64 // ms; for a deleted user, the time of the deletion
+	Privacy       command.Privacy
 	Disabled      bool
 	Deleted       command.DeleteMode
 	Deletion      *Deletion // nil unless a deletion is in progress
@@ -65,7 +66,7 @@ func (rec *userRecord) asUser(k UserKey) *User {
 		Key: k, There: rec.Created != 0, Name: rec.shownName(), Hash: rec.Hash, Attributes: rec.Attributes, Level: levelOf(rec.Attributes),
 		Created: rec.Created, Updated: rec.Updated, Disabled: rec.Disabled, Deleted: rec.Deleted, Removed: rec.Removed,
 		Logouts: rec.Logouts, EndedAll: rec.EndedAll, NotBefore: rec.NotBefore, Spared: rec.Spared, Endings: rec.Endings,
-		Seen: rec.Seen, IsNameClaimed: rec.shownName() != rec.Name,
+		Seen: rec.Seen, Privacy: rec.Privacy, IsNameClaimed: rec.shownName() != rec.Name,
 	}
 	if rec.Page != nil {
 		u.Deletion = &Deletion{Key: k, Mode: rec.Deleted, Run: rec.Logouts, To: *rec.Page}

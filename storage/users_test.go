@@ -37,6 +37,9 @@ func drawOfUser(t *rapid.T, room string, by command.Actor) command.Command {
 		if rapid.Bool().Draw(t, "conditional") {
 			c.IfVer = new(small("version", 3))
 		}
+		if rapid.Bool().Draw(t, "with privacy") {
+			c.Privacy = new(command.Privacy(small("privacy", 3)))
+		}
 		return c
 	case 10:
 		c := &command.PutDeviceKeys{Device: SessionID{NS: k.NS, User: k.User, Client: rapid.SampledFrom([]string{"x", "x\x00y"}).Draw(t, "device")}}

@@ -51,6 +51,7 @@ type ListChange struct {
 type UserChange struct {
 	Ended   bool // connections of the user may have to be closed
 	Renamed bool // the name, the avatar or the level changed
+	Hiding  bool // the user began or ceased to hide their presence
 }
 
 // StateName identifies a state key that changed. The store has the new value.
@@ -148,7 +149,7 @@ func (c *Changes) user(k UserKey, u UserChange) {
 		c.Users = map[UserKey]UserChange{}
 	}
 	old := c.Users[k]
-	c.Users[k] = UserChange{Ended: old.Ended || u.Ended, Renamed: old.Renamed || u.Renamed}
+	c.Users[k] = UserChange{Ended: old.Ended || u.Ended, Renamed: old.Renamed || u.Renamed, Hiding: old.Hiding || u.Hiding}
 }
 
 func (c *Changes) addReacted(k Reacted) {

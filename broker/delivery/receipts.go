@@ -3,9 +3,11 @@ package delivery
 import (
 	"time"
 
+	"github.com/madang-chat/madang/broker/presence"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // In small rooms the members get the read marks of each other, as receipts.
@@ -53,8 +55,12 @@ func (w *worker) receipt(r *room, m *storage.MarkChange) {
 		return
 	}
 	payload := toJSON(receipt{User: m.User, Display: w.p.displayOf(r.key.NS, m.User), Seq: m.Mark.Read, Delivered: m.Mark.Delivered})
+	hidden := w.p.hides(presence.User{NS: r.key.NS, User: m.User}, command.HideReceipts)
 	for cur := range r.values.receipts.All() {
 		c := cur.client
+		if hidden && c.Session.User != m.User {
+			continue
+		}
 		if cur.noAccess || c.Conn.Queued() >= w.p.queueRoom() {
 			continue // sent at most once: a client with a full socket misses it, and the next receipt replaces it
 		}

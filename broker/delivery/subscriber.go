@@ -58,6 +58,7 @@ type Subscriber struct {
 	// Owned by the worker.
 	index        int // in worker.clients
 	detached     bool
+	isHidden     bool  // the user hides their presence
 	touched      bool  // has bytes queued in this round
 	gathering    bool  // is in worker.gathered
 	ticking      bool  // see needsTick
@@ -113,6 +114,7 @@ func (c *Subscriber) Attach(sess *storage.Session, backlog uint64, notice *probl
 	c.greeted.Store(true)
 	c.w.post(func() {
 		c.backlog, c.notice = backlog, notice
+		c.recheckHiding()
 		c.w.adopt(c, sess)
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // The presence of a user is sent only to clients that may see it. A filter that names a user is checked by itself, and
@@ -265,8 +266,20 @@ type userChange struct {
 	devices int
 	active  int64
 	payload []byte
-	renamed bool     // the name, avatar or level changed, maybe nothing else
+	renamed bool     // the name, avatar, level or privacy changed, maybe nothing else
 	known   []string // users whose wildcard filter covers this user
+	hidden  []byte   // the payload for other users, if the user hides their presence
+}
+
+// seenBy returns the devices and the payload that a client gets. Other users get nothing when a hidden user comes or goes.
+func (n *userChange) seenBy(c *Subscriber) (devices int, payload []byte) {
+	switch {
+	case n.hidden == nil || c.Session.User == n.key.User:
+		return n.devices, n.payload
+	case n.renamed:
+		return 0, n.hidden
+	}
+	return 0, nil
 }
 
 // SendUserPresence sends changes of users' presence to the clients that follow them. It reads the store.
@@ -284,7 +297,11 @@ func (p *Pool) SendUserPresence(news []presence.UserNews) {
 			p.log.Error("read a user's contacts for presence", "user", n.User.User, "err", err)
 		}
 		active := max(n.Active, p.lastActive(n.User))
-		changes[i] = userChange{n.User, n.Devices, active, toJSON(p.userPresence(n.User, n.Devices, active)), n.Renamed, known}
+		is := p.userPresence(n.User, n.Devices, active)
+		changes[i] = userChange{n.User, n.Devices, active, toJSON(is), n.Renamed, known, nil}
+		if p.hides(n.User, command.HidePresence) {
+			changes[i].hidden = toJSON(is.Hidden())
+		}
 	}
 	for _, w := range p.workers {
 		w.post(func() {
@@ -325,12 +342,14 @@ func (w *worker) userChanged(n *userChange) {
 		}
 	}
 	for c := range all {
+		devices, payload := n.seenBy(c)
 		switch _, pending := c.followed.pending[n.key.User]; {
+		case payload == nil:
 		case c.detached || c.followed.allPending: // it gets the newest state later
 		case pending || c.Conn.Queued() >= w.p.queueRoom():
 			w.markUserPending(c, n.key.User, pendingUser{active: n.active})
 		default:
-			w.sendUser(c, n.key.User, n.devices, n.payload, false)
+			w.sendUser(c, n.key.User, devices, payload, false)
 		}
 	}
 }
@@ -382,7 +401,8 @@ func (w *worker) sendPendingUsers(c *Subscriber) {
 		how := l.pending[user]
 		delete(l.pending, user)
 		n, active := w.p.cfg.Presence.UserNow(c.userOf(user))
-		w.sendUser(c, user, n, toJSON(w.p.userPresence(c.userOf(user), n, max(active, how.active))), how.retain)
+		is := w.p.presenceFor(c, user, w.p.userPresence(c.userOf(user), n, max(active, how.active)))
+		w.sendUser(c, user, is.Devices, toJSON(is), how.retain)
 	}
 	if len(l.pending) == 0 {
 		l.pending = nil

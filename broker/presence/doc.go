@@ -5,6 +5,7 @@
 //	activity.go  when users were last active, for the log
 //	union.go     the union of the tables
 //	view.go      the changes since the last Advance, for clients
+//	hiding.go    users who hide their presence
 //	sync.go      tables sent to and received from other nodes; page.go has their encoding
 //
 // A user is online while one of their devices is. A device is a client id of a user. It is online while it has a

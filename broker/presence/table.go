@@ -44,6 +44,7 @@ type Table struct {
 	offline       map[User]offlineUser
 	offlineEnds   queue[User]       // the keys of offline, by time
 	renamed       map[User]struct{} // users with another name, avatar or level
+	restated      map[User]struct{} // users whom the next Advance returns as renamed, without a change in their rooms
 	renamedSent   int64             // when Advance last returned them
 	watched       map[storage.RoomKey]*watchedRoom
 	lateOccupancy map[storage.RoomKey]struct{} // rooms whose new occupancy waits until occupancyEvery has passed
@@ -88,7 +89,7 @@ func New(node string, boot uint64, grace int64) *Table {
 		changedRooms: map[storage.RoomKey]struct{}{}, changedUsers: map[User]struct{}{},
 		reported: map[User]int{}, recheck: map[User]struct{}{}, offline: map[User]offlineUser{},
 		renamed: map[User]struct{}{}, renamedSent: -renamedEvery, watched: map[storage.RoomKey]*watchedRoom{}, lateOccupancy: map[storage.RoomKey]struct{}{},
-		toCommit: map[User]*localUser{},
+		toCommit: map[User]*localUser{}, restated: map[User]struct{}{},
 	}
 }
 

@@ -50,7 +50,7 @@ type RoomNews struct {
 // UserNews is a change of a user's presence.
 type UserNews struct {
 	User
-	Renamed bool // the name, avatar or level changed, maybe nothing else
+	Renamed bool // the name, avatar, level or privacy changed, maybe nothing else
 	Devices int
 	Active  int64 // ms since the epoch, as far as this node knows
 }
@@ -197,6 +197,9 @@ func (t *Table) Advance(now int64) (rooms []RoomNews, users []UserNews) {
 		n, active := t.userNow(k)
 		_, ahead := t.recheck[k]
 		_, other := renamed[k]
+		if _, again := t.restated[k]; again {
+			other = true
+		}
 		if n == t.reported[k] && !ahead && !other {
 			continue
 		}
@@ -207,6 +210,7 @@ func (t *Table) Advance(now int64) (rooms []RoomNews, users []UserNews) {
 	}
 	small.Clear(&t.changedUsers)
 	clear(t.recheck)
+	clear(t.restated)
 	t.offlineEnds.takeDue(now, func(k User, at int64) {
 		if t.offline[k].until == at {
 			delete(t.offline, k)

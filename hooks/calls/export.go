@@ -103,6 +103,7 @@ type Export struct {
 	head         ExportHead
 	run          func(ctx context.Context) error
 	deletedUsers map[storage.UserKey]bool // see isDeleted
+	reader       auth.Identity            // of a room
 }
 
 // WriteTo writes the export. After an error the last line is missing.
@@ -204,6 +205,7 @@ func (c *Calls) ExportRoom(id auth.Identity, name string) (*Export, error) {
 			HistoryFrom: room.HistoryFrom, Attributes: attributesOf(room.Attributes), Notify: notifyName(room.Notify),
 		},
 	}}
+	e.reader = id
 	e.run = func(ctx context.Context) error { return e.room(ctx, room) }
 	return e, nil
 }
@@ -331,6 +333,11 @@ func (e *Export) people(k storage.RoomKey) error {
 		mark, err := s.Mark(k, m.User)
 		if err != nil || e.isDeleted(k.NS, m.User) {
 			return err
+		}
+		if id := e.reader; !id.Admin && !id.Auditor && !id.Service { // these move rooms between clusters, which must lose no mark
+			if hidden, err := e.c.isHiddenFrom(id, m.User, command.HideReceipts); hidden {
+				return err
+			}
 		}
 		if err := e.threadMarks(k, m.User, ExportThreadMark{User: m.User}); err != nil {
 			return err

@@ -29,7 +29,7 @@ type MembersInput struct {
 }
 
 // ListedMember is a member of a room. Only owners, operators and admins see when a mute ends. Read and Delivered are
-// for callers who get the receipts of the room; see ReadsReceipts.
+// for callers who get the receipts of the room; see ReadsReceipts. A member can hide them.
 type ListedMember struct {
 	User string `json:"user"`
 	Display
@@ -80,7 +80,11 @@ func (c *Calls) Members(_ context.Context, id auth.Identity, in MembersInput) (M
 		if l.Display, err = c.DisplayOf(id.Namespace, m.User); err != nil {
 			return MembersPage{}, c.StoreError(err)
 		}
-		if marks {
+		hidden, err := c.isHiddenFrom(id, m.User, command.HideReceipts)
+		if err != nil {
+			return MembersPage{}, err
+		}
+		if marks && !hidden {
 			mark, err := c.cfg.Store.Mark(room.Key, m.User)
 			if err != nil {
 				return MembersPage{}, c.StoreError(err)

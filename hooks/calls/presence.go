@@ -8,6 +8,7 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // Online has the connected users of all nodes.
@@ -107,7 +108,12 @@ func (c *Calls) UserPresence(_ context.Context, id auth.Identity, user string) (
 		return PresenceOf{}, problem.New(problem.Forbidden,
 			"To see the presence of %q you must be their contact, or share a direct or private room.", user)
 	}
-	return PresenceOf{user, c.cfg.Online.UserPresence(id.Namespace, user)}, nil
+	p := c.cfg.Online.UserPresence(id.Namespace, user)
+	hidden, err := c.isHiddenFrom(id, user, command.HidePresence)
+	if hidden {
+		p = p.Hidden()
+	}
+	return PresenceOf{user, p}, err
 }
 
 // RoomPresence returns the users present in a room that the caller may read. In a direct room, a block between the two

@@ -10,6 +10,7 @@ import (
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // A signal is a message to connected devices of one user, such as the offer of a call or a key exchange. It is not
@@ -27,7 +28,7 @@ type SignalInput struct {
 
 // SignalSent is the result of signal.
 type SignalSent struct {
-	Devices int `json:"devices"` // connected devices to which it was sent
+	Devices int `json:"devices"` // connected devices to which it was sent; 0 = the user hides their presence
 }
 
 // Signal is the payload of me/signal.
@@ -60,8 +61,14 @@ func (c *Calls) Signal(ctx context.Context, id auth.Identity, in SignalInput) (S
 	if in.User == id.User && in.Device == "" {
 		except = senderDevice(id)
 	}
+	hidden, err := c.isHiddenFrom(id, in.User, command.HidePresence)
+	if err != nil {
+		return SignalSent{}, err
+	}
 	n, missing := c.cfg.Online.Signal(ctx, id.Namespace, in.User, in.Device, except, payload)
 	switch {
+	case hidden && !id.Service: // a backend needs the result to decide about a push
+		return SignalSent{}, nil
 	case n > 0:
 		return SignalSent{Devices: n}, nil
 	case len(missing) > 0:

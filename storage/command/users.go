@@ -109,6 +109,28 @@ type PutSettings struct {
 	IfVer *uint64     `cbor:"3,keyasint,omitempty"`
 
 	If *Condition `cbor:"53,keyasint,omitempty"` // from level 3 on
+
+	// Privacy is the meaning of the setting madang.privacy, if Set has it. Since level 3.
+	Privacy *Privacy `cbor:"80,keyasint,omitempty"`
+}
+
+// Privacy is a set of things that a user hides from other users.
+type Privacy uint8
+
+// What a user can hide.
+const (
+	HideReceipts Privacy = 1 << iota // read and delivered marks
+	HidePresence                     // whether the user is online, and the last activity
+)
+
+// Has reports whether the set has a flag.
+func (p Privacy) Has(flag Privacy) bool { return p&flag != 0 }
+
+func (c *PutSettings) fieldsSince() int {
+	if c.Privacy != nil {
+		return 3
+	}
+	return 1
 }
 
 func (c *PutSettings) valid() bool {

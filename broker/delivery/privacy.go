@@ -1,0 +1,46 @@
+package delivery
+
+import (
+	"github.com/madang-chat/madang/broker/presence"
+	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// A user can hide read marks and presence from other users. The node of a hidden user enters their devices into no room, so no
+// roster or count has them. Each node withholds the user's receipts and presence from its own subscribers.
+
+// hides reports whether a user hides something. The store has the user in memory whenever it has their name.
+func (p *Pool) hides(k presence.User, what command.Privacy) bool {
+	u, err := p.cfg.Store.User(k.NS, k.User)
+	if err != nil {
+		p.log.Error("read what a user hides", "user", k.User, "err", err)
+	}
+	return err != nil || u.Hides(what)
+}
+
+// presenceFor returns the presence of a user as a client may see it.
+func (p *Pool) presenceFor(c *Subscriber, user string, is calls.UserPresence) calls.UserPresence {
+	if user != c.Session.User && p.hides(c.userOf(user), command.HidePresence) {
+		return is.Hidden()
+	}
+	return is
+}
+
+// RecheckHiding makes the client leave or enter its rooms, if its user has begun or ceased to hide their presence.
+func (c *Subscriber) RecheckHiding() { c.w.post(c.recheckHiding) }
+
+// recheckHiding is RecheckHiding in the worker. It reads the store there, so the last call has the newest setting.
+func (c *Subscriber) recheckHiding() {
+	p := c.w.p
+	hidden := !c.ID.Load().Guest && p.hides(c.user(), command.HidePresence)
+	if hidden == c.isHidden {
+		return
+	}
+	c.isHidden = hidden
+	for _, cur := range c.cursors.All() {
+		c.w.setPresent(cur)
+	}
+	if hidden { // the connection may have broken meanwhile
+		p.cfg.Presence.LeaveKeptRooms(c.user())
+	}
+}
