@@ -78,7 +78,7 @@ type seenQueue struct {
 	mu       sync.Mutex
 	batches  []*seenBatch // oldest first
 	byUser   map[command.SeenUser]*seenBatch
-	proposed time.Time // when the command without an answer was proposed; zero = there is none
+	proposed time.Time // when the command without an answer was proposed; zero = all are answered
 }
 
 // seenBatch is the logins of one command.
@@ -122,7 +122,7 @@ func wake(c chan struct{}) {
 	}
 }
 
-// take removes the oldest batch, and reports whether others wait behind it. It returns nil if there is none.
+// take removes the oldest batch, and reports whether others wait behind it. It returns nil for an empty queue.
 func (q *seenQueue) take() (b *seenBatch, more bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

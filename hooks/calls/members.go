@@ -106,7 +106,7 @@ type MemberSearch interface {
 	FindMembers(k storage.RoomKey, part, after string, limit int) (found []storage.RoomMember, next string, err error)
 }
 
-// findMembers returns the members of one page, and where the next page begins; "" = there is none.
+// findMembers returns the members of one page, and where the next page begins; "" = this is the last page.
 func (c *Calls) findMembers(k storage.RoomKey, in *MembersInput, limit int) (list []storage.RoomMember, next string, err error) {
 	if !text.Fits(in.Query, maxUserName) || !utf8.ValidString(in.Query) {
 		return nil, "", problem.New(problem.BadPayload, "q must be UTF-8 of at most %d characters.", maxUserName)

@@ -20,6 +20,7 @@ func TestFullDiskAcceptsDeletions(t *testing.T) {
 		{&RoomSet{Attributes: set}, &RoomSet{Attributes: remove}},
 		{&RoomCreate{}, &RoomDelete{}},
 		{&Join{}, &Leave{}},
+		{&SeeUsers{}, &DeleteUser{}},
 	} {
 		listed[reflect.TypeOf(c.stores)] = true
 		if !FillsDisk(c.stores) || !FillsDisk(&Claimed{Command: c.stores}) {
