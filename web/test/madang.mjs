@@ -26,11 +26,11 @@ export async function freePort() {
 }
 
 // start returns a running node. kill ends it as a crash does, run starts it again with the same data and ports.
-export async function start({ set = [], env = {}, config } = {}) {
+export async function start({ set = [], env = {}, config, dev = true } = {}) {
   const dir = await mkdtemp(join(tmpdir(), 'madang-web-'))
   const [mqtt, web, ops, cluster] = await Promise.all([freePort(), freePort(), freePort(), freePort()])
   const url = `http://127.0.0.1:${web}`
-  const args = ['serve', '--dev', '--data-dir', dir]
+  const args = ['serve', `--dev=${dev}`, '--data-dir', dir]
   const settings = [
     `listeners.mqtt.bind=127.0.0.1:${mqtt}`, `listeners.web.bind=127.0.0.1:${web}`, `listeners.ops.bind=127.0.0.1:${ops}`,
     `cluster.bind=127.0.0.1:${cluster}`, ...set,
@@ -53,6 +53,7 @@ export async function start({ set = [], env = {}, config } = {}) {
         if (gone) throw new Error(`the node ended with ${gone}:\n${log}`)
       }
     },
+    signal(name) { child.kill(name) },
     async kill(signal = 'SIGKILL') {
       if (child.exitCode !== null || child.signalCode !== null) return
       const ended = once(child, 'exit')
