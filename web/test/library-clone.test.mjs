@@ -11,7 +11,7 @@ test('a fresh clone packs a package with a version, and with all its entries', a
   t.after(() => rm(clone, { recursive: true, force: true }))
   await cp(web, clone, { recursive: true, filter: (path) => !['node_modules', 'dist'].includes(basename(path)) })
 
-  const project = await newProject(['mqtt', 'react'], join(clone, 'client'))
+  const project = await newProject(['mqtt', 'react'], { clone: join(clone, 'client') })
   t.after(() => rm(project, { recursive: true, force: true }))
   const installed = join(project, 'node_modules/@madang/chat')
   const { version, exports } = JSON.parse(await readFile(join(installed, 'package.json'), 'utf8'))

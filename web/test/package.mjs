@@ -9,10 +9,12 @@ export const run = promisify(execFile)
 export const web = new URL('..', import.meta.url).pathname
 
 // newProject returns the directory of a project with the library and the named packages. These are links into
-// web/node_modules, so they have the versions of the lock file and need no registry. client is the directory to pack.
-export async function newProject(packages, client = join(web, 'client')) {
-  const project = await mkdtemp(join(tmpdir(), 'madang-app-'))
-  const { stdout } = await run('npm', ['pack', '--silent', '--pack-destination', project], { cwd: client })
+// web/node_modules, so they have the versions of the lock file and need no registry.
+// It packs web/client as make test-browser has built it. With clone, it builds and packs that copy of the directory.
+export async function newProject(packages, { clone, parent = tmpdir() } = {}) {
+  const project = await mkdtemp(join(parent, 'madang-app-'))
+  const pack = ['pack', '--silent', `--ignore-scripts=${!clone}`, '--pack-destination', project]
+  const { stdout } = await run('npm', pack, { cwd: clone ?? join(web, 'client') })
   const archive = join(project, stdout.trim())
   const links = ['standardwebhooks', ...packages].map((name) => join(web, 'node_modules', name))
   await writeFile(join(project, 'package.json'), '{"name":"app","private":true,"type":"module"}')

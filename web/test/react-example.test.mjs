@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { cp, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { cp, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, afterEach, before, test } from 'node:test'
@@ -17,11 +17,10 @@ const example = join(web, 'examples/react')
 const issuerPage = await readFile(join(web, '../docs/issuer.md'), 'utf8')
 const reactPage = await readFile(join(web, '../docs/react.md'), 'utf8')
 const faults = []
-let home, project, node, vite, browser, origin
+let home, project, node, development, vite, browser, origin
 
 before(async () => {
   home = await mkdtemp(join(tmpdir(), 'madang-react-'))
-  project = join(home, 'messenger')
   const port = await freePort()
   origin = `http://localhost:${port}`
 
@@ -31,9 +30,11 @@ before(async () => {
   node = await start({ config, dev: false, set: ['rooms.typing_ttl=1m'] })
 
   const packages = /npm install @madang\/chat (.*)/.exec(reactPage)[1].split(' ')
-  await rename(await newProject([...packages, 'jose']), project)
+  project = await newProject([...packages, 'jose'], { parent: home })
   await cp(example, project, { recursive: true })
   await save('main.jsx', await readFile(join(example, 'main.jsx'), 'utf8'))
+  development = await start()
+  await saveComponents()
 
   // StrictMode checks only in development, so this is Vite's server and not a build.
   vite = spawn(process.execPath, ['node_modules/vite/bin/vite.js', '--port', port, '--strictPort'], { cwd: project, stdio: ['ignore', 'ignore', 'inherit'] })
@@ -48,10 +49,20 @@ after(async () => {
   await browser?.close()
   if (vite?.kill()) await once(vite, 'exit')
   await node?.stop()
+  await development?.stop()
   await rm(home, { recursive: true, force: true })
 })
 
 const save = (name, code, url = node.url) => writeFile(join(project, name), code.replaceAll('http://127.0.0.1:8080', url))
+
+// saveComponents makes a second page of the code in docs/react.md. It must exist when Vite starts and looks for imports.
+async function saveComponents() {
+  const [lobby, sidebar] = blocks(reactPage, 'jsx')
+  await save('lobby.html', blocks(reactPage, 'html')[0])
+  await save('sidebar.jsx', sidebar)
+  const both = lobby.replace('<Lobby />', '<Lobby /><Sidebar onOpen={(id) => { document.title = id }} />')
+  await save('lobby.jsx', `import { Sidebar } from './sidebar.jsx'\n${both}`, development.url)
+}
 
 async function visit(path) {
   const page = await (await browser.newContext()).newPage()
@@ -116,16 +127,8 @@ test('two users find each other and chat', async (t) => {
   assert.equal(await ann.locator('main p b').count(), 52)
 })
 
-test('the components of docs/react.md work', async (t) => {
-  const development = await start()
-  t.after(() => development.stop())
+test('the components of docs/react.md work', async () => {
   await register(development.url, { user: 'zoe', name: 'Zoe', password: 'correct horse' })
-  const [lobby, sidebar] = blocks(reactPage, 'jsx')
-  await save('lobby.html', blocks(reactPage, 'html')[0])
-  await save('sidebar.jsx', sidebar)
-  const both = lobby.replace('<Lobby />', '<Lobby /><Sidebar onOpen={(id) => { document.title = id }} />')
-  await save('lobby.jsx', `import { Sidebar } from './sidebar.jsx'\n${both}`, development.url)
-
   const page = await visit('/lobby.html')
   await click(page, 'Say hello')
   await shown(page, 'ann: hello')
@@ -133,7 +136,6 @@ test('the components of docs/react.md work', async (t) => {
   await click(page, 'Add Zoe')
   await click(page, 'Zoe (pending)')
   assert.equal(await page.title(), 'dm~ann~zoe')
-  await page.close()
 })
 
 test('the program of docs/issuer.md prints what it says', async () => {
