@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict'
 import { Buffer } from 'node:buffer'
 import { after, before, test } from 'node:test'
-import { connect, logIn } from '@madang/chat'
+import { connect, logIn, logOut } from '@madang/chat'
 import fc from 'fast-check'
 import mqtt from 'mqtt'
 import { openChat } from './chats.mjs'
 import { start } from './madang.mjs'
-import { memory, until } from './until.mjs'
+import { memory, shows, until } from './until.mjs'
 
 let node
 before(async () => { node = await start({ set: ['limits.packet=1MiB'] }) })
@@ -17,6 +17,8 @@ const seed = Number(process.env.MADANG_SEED ?? 1)
 const own = ['cid', 'room', 'type', 'at', 'payload', 'follows', 'seq', 'problem', 'refused']
 const name = fc.oneof(fc.string({ unit: 'binary', maxLength: 6 }), fc.constantFrom('', '+', '#', 'c#', 'a/b', 'a+b@example.com', '\0', '\ud800', 'x'.repeat(70_000)))
 const anything = fc.oneof(name, fc.jsonValue({ maxDepth: 2 }), fc.constantFrom(undefined, NaN, Infinity, -1, 1n))
+
+const read = (list) => list.more().then(() => list.items)
 
 // A wrong call may throw or fail. Nothing else may happen.
 const calls = [
@@ -35,6 +37,41 @@ const calls = [
   (_, room, a, b) => room.setLive(a, b),
   (_, room, a, b) => room.setState(a, b),
   (_, room, a) => { room.markRead(a) },
+  (_, room, a, b) => room.send({ data: { text: 'x' }, thread: a, meta: b, inRoom: b }),
+  (_, room, a, b) => { room.edit(room.messages.at(-1), { text: 'x' }, { mentions: a, meta: b }) },
+  (_, room, a) => room.timeline.open(a),
+  (_, room, a, b) => room.thread(a).open(b),
+  (_, room, a, b) => room.thread(a).post(b),
+  (_, room, a, b) => { room.thread(a).markRead(b) },
+  (_, room, a) => room.message(a),
+  (_, room, a, b) => read(room.whoReacted({ seq: a }, b)),
+  (_, room, a) => read(room.findMembers(a)),
+  (_, room, a) => room.cheer(a),
+  (_, room, a, b) => room.setNotify(a, b),
+  (_, room, a, b) => room.arrange({ pinned: a, hidden: b }),
+  (_, room, a, b) => room.update({ name: a, attributes: b }),
+  (_, room, a, b) => room.moderation.mute(a, b),
+  (_, room, a) => room.moderation.announce(a),
+  (chat, _, a) => chat.room(a).timeline.open(),
+  (chat, _, a) => read(chat.room(a).memberList),
+  (chat, _, a) => read(chat.room(a).threads),
+  (chat, _, a, b) => chat.room(a).clear(b),
+  (chat, _, a, b) => chat.create(a, { kind: 'private', members: b, attributes: b }),
+  (chat, _, a) => chat.user(a).load().then(() => chat.user(a).user),
+  (chat, _, a) => read(chat.findUsers(a)),
+  (chat, _, a) => read(chat.findRooms(a)),
+  (chat, _, a, b) => read(chat.findMessages(a, b)),
+  (chat, _, a, b) => chat.setProfile({ name: a, avatar: b }),
+  (chat, _, a, b) => chat.signal(a, b, b),
+  (chat, _, a) => chat.contacts.add(a),
+  (chat, _, a) => chat.blocks.remove(a),
+  (chat, _, a, b) => chat.settings.set(a, b),
+  (chat, _, a) => chat.settings.setPrivacy({ hidePresence: a }),
+  (chat, _, a) => chat.inbox.markRead(a),
+  (chat, _, a) => chat.invitations.accept(a),
+  (chat, _, a) => chat.rules.set(a),
+  (chat, _, a, b) => chat.broadcasts.post(a, b),
+  (chat, _, a, b) => { chat.local.set(a, b) },
 ]
 
 // shared connects ann with a client of her own app. packets collects what it receives.
@@ -63,7 +100,15 @@ async function checkAlive({ chat, client, problems }, room) {
   assert.deepEqual(stored.map(({ seq, type }) => [seq, type]), messages.map(({ seq, type }) => [seq, type]))
   assert.ok(client.connected)
   assert.ok(Number.isInteger(chat.unread) && Number.isInteger(room.readUntil) && Number.isInteger(room.online))
-  for (const { name, last } of chat.rooms) assert.ok(typeof name === 'string' && typeof (last?.text ?? '') === 'string')
+  for (const { name, last, attributes, mentions, notify, archived, hidden, muted, markedUnread } of chat.rooms) {
+    assert.ok([name, last?.text ?? '', last?.type ?? ''].every((text) => typeof text === 'string'))
+    assert.ok([archived, hidden, muted, markedUnread].every((flag) => typeof flag === 'boolean'))
+    assert.ok(attributes.constructor === Object && Number.isInteger(mentions) && ['all', 'mentions', 'none'].includes(notify))
+  }
+  assert.ok(Number.isInteger(chat.badge))
+  for (const { event, answers, meta = {} } of room.timeline.messages) {
+    assert.ok(typeof (event?.type ?? '') === 'string' && Number.isInteger(answers?.unread ?? 0) && !Array.isArray(meta))
+  }
   assert.deepEqual(problems.filter((title) => title.includes('was left out')), [], 'the library has thrown')
 }
 
@@ -71,24 +116,40 @@ test('no argument stops a chat', async (t) => {
   const app = await shared(t, memory())
   const room = await app.chat.create('arguments', { kind: 'private' })
   await room.open()
-  await fc.assert(fc.asyncProperty(fc.array(fc.tuple(fc.constantFrom(...calls), anything, anything), { minLength: 5 }), async (steps) => {
+  await fc.assert(fc.asyncProperty(fc.array(fc.tuple(fc.constantFrom(...calls), anything, anything), { minLength: 10, maxLength: 20 }), async (steps) => {
     await Promise.allSettled(steps.map(async ([call, a, b]) => call(app.chat, room, a, b)))
     await checkAlive(app, room)
   }), { seed, numRuns: 40, endOnFailure: true })
 })
 
 test('no packet stops a chat, or appears as a message', async (t) => {
-  const [app, bob] = await Promise.all([shared(t, memory()), openChat(t, node, 'bob')])
+  const [app, bob, admin] = await Promise.all([shared(t, memory()), openChat(t, node, 'bob'), openChat(t, node, 'admin')])
   const room = await app.chat.create('packets', { kind: 'public' })
   const same = bob.room(room.id)
-  await Promise.all([room.open(), same.join(), same.open()])
+  await Promise.all([room.open(), room.timeline.open(), same.join(), same.open()])
   await same.setState('key', 1)
   same.setLive('place', 1)
-  same.react(await same.post({ data: { text: 'hi' }, mentions: ['ann'] }), '👍', true)
+  const question = await same.post({ data: { text: 'hi' }, mentions: ['ann'], meta: { a: 1 }, ttl: 3600 })
+  same.react(question, '👍', true)
+  same.cheer('heart')
+  await same.thread(question.seq).post('answer')
+  await room.thread(question.seq).open()
+  room.thread(question.seq).markRead()
+  await Promise.all([room.setNotify('mentions', 3600), room.arrange({ pinned: true }), room.update({ attributes: { topic: 'x' } })])
+  await Promise.all([room.moderation.announce('news'), app.chat.settings.set({ theme: 'dark' }), admin.broadcasts.post({ text: 'all' })])
+  await bob.direct('ann').post('now she may get signals')
+  await bob.signal('ann', { offer: 1 })
+  for (const resource of [app.chat.user('bob'), app.chat.inbox, app.chat.settings, room.memberList, room.threads]) t.after(resource.on('change', () => {}))
+  app.chat.on('signal', ({ from, at }) => { assert.ok(typeof from.id === 'string' && Number.isFinite(at)) })
+  app.chat.on('broadcast', ({ from, seq }) => { assert.ok(typeof from.name === 'string' && Number.isInteger(seq)) })
+  room.on('cheer', (counts) => { assert.ok(Object.values(counts).every(Number.isInteger)) })
   same.markRead()
   room.markRead()
-  const kinds = ['msg/text', 'msg/reaction', 'head', 'meta', 'presence', 'occupancy', 'receipts', 'state/key', 'place/bob', 'inbox', 'reply', 'me/rooms']
-  await until(() => kinds.every((kind) => app.packets.some(([topic]) => topic.endsWith(kind))))
+  const kinds = [
+    'msg/text', 'msg/reaction', 'msg/system', 'head', 'meta', 'packets/presence', 'occupancy', 'receipts', 'tally', 'state/key', 'place/bob',
+    'inbox', 'bob/presence', 'broadcast/text', 'reply', 'me/read', 'me/rooms', 'me/settings', 'me/signal', 'me/threads',
+  ]
+  await shows(() => kinds.filter((kind) => !app.packets.some(([topic]) => topic.endsWith(kind))), [])
   const real = fc.constantFrom(...app.packets)
   const future = (payload) => payload.replace(/"seq":\d+/, '"seq":1000000')
   const wrongType = fc.constantFrom(null, true, [], [null], { user: 1 }, -0.5)
@@ -119,7 +180,8 @@ test('no stored item stops a chat', async (t) => {
     for (const [i, item] of items.entries()) {
       const cid = `${run}-${i}`
       const good = { cid, room: 'items', type: 'text', at: Date.now(), payload: JSON.stringify({ cid, data: { text: 'kept' } }) }
-      storage.setItem(`madang::chat:ann:out:${cid}`, typeof item === 'string' ? item : JSON.stringify({ ...good, [item[0]]: item[1] }))
+      const key = i % 2 ? cid : `items/${cid}` // released versions have the first form
+      storage.setItem(`madang::chat:ann:out:${key}`, typeof item === 'string' ? item : JSON.stringify({ ...good, [item[0]]: item[1] }))
     }
     const payload = JSON.stringify({ cid: run, data: { text: run } })
     storage.setItem(`madang::chat:ann:out:${run}`, JSON.stringify({ cid: run, room: 'items', type: 'text', at: Date.now(), payload }))
@@ -151,8 +213,16 @@ test('a login says what is wrong with it', async (t) => {
     return (await new Promise((resolve) => { chat.on('problem', resolve) })).title
   }
   const { token } = await logIn(node.url, 'dan', 'x')
+  const ended = await logIn(node.url, 'dan', 'x')
   assert.match(await problemOf(async () => token), /must return \{ user, token, expires_at \}/)
   assert.match(await problemOf(() => logIn('http://127.0.0.1:1', 'dan', 'x')), /127\.0\.0\.1:1 cannot be reached/)
+  await logOut(node.url, ended)
+  const { detail } = await (await fetch(`${node.url}/api/v1/whoami`, { headers: { Authorization: `Bearer ${ended.token}` } })).json()
+  assert.equal(await problemOf(async () => ended), detail, 'the broker knows why it has refused a token')
+
+  globalThis.location = { origin: 'https://app.example.com' }
+  t.after(() => { delete globalThis.location })
+  assert.match(await problemOf(() => logIn('http://127.0.0.1:1', 'dan', 'x')), /listeners\.web\.origins has https:\/\/app\.example\.com/)
   const chat = await openChat(t, node, '', { login: async () => ({ token }) })
   assert.equal(chat.me.id, 'dan')
 })

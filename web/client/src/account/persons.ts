@@ -9,7 +9,7 @@ const mostIdle = 100 // subscriptions to the presence of users who have no liste
 
 /** ChatPerson has the profile of a user, and follows their presence. */
 class ChatPerson extends Loader implements Person {
-  #profile: Profile | null | undefined // null: there is none
+  #profile: Profile | null | undefined // null: the broker has no profile of this id
   #presence: UserPresence | undefined
 
   constructor(readonly id: string, readonly hub: Hub, readonly follow: (person: ChatPerson) => void) {
