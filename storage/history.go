@@ -49,6 +49,11 @@ func (t *tx) clear(c *command.Clear) command.Result {
 	return command.Result{Seq: seq}
 }
 
+// hidesFrom reports whether one of the two limits covers an entry for a member.
+func (d *draft) hidesFrom(m command.Member, seq uint64) bool {
+	return seq <= m.Cleared || d.settings.HistoryFrom > 0 && m.Since >= d.settings.HistoryFrom && seq < m.Since
+}
+
 // From returns the room for a reader who sees no entry before seq; 0 = no limit. Its head looks as if retention had removed
 // the earlier entries.
 func (r *Room) From(seq uint64) *Room {

@@ -59,7 +59,7 @@ func mentionsIn(entry []byte) (users []string) {
 // mention notifies the members among users of a message. by is the message itself, or the edit that names them.
 func (t *tx) mention(d *draft, from command.Actor, users []string, message, by *Entry) {
 	for i, u := range users[:min(len(users), maxMentions)] {
-		if slices.Contains(users[:i], u) || t.member(d, u).Role == "" {
+		if m := t.member(d, u); m.Role == "" || slices.Contains(users[:i], u) || d.hidesFrom(m, message.Seq) {
 			continue
 		}
 		n := newNotification(InboxMentioned, d.key, from, u, message.Seq, nil)

@@ -79,6 +79,18 @@ func TestEditMovesMentions(t *testing.T) {
 	l.wantMentions(t, "deleted", "bob", 0, 0)
 }
 
+func TestEditOfHiddenMessageMentionsNobody(t *testing.T) {
+	l := newListLog(t, 3)
+	l.done(&command.RoomSet{Room: room("r"), By: from("ann"), Kind: new(command.Private), HideHistory: new(true)})
+	seq := l.done(say("r", "ann", "early")).Seq
+	l.done(&command.Clear{Room: room("r"), By: from("bob"), Seq: seq})
+	l.done(&command.Join{Room: room("r"), By: command.Actor{User: "dan", Admin: true}})
+	l.done(mentioning(editByAnn(seq), "bob", "cat", "dan"))
+	l.wantMentions(t, "cleared", "bob", 0, 0)
+	l.wantMentions(t, "joined later", "dan", 0, 0)
+	l.wantMentions(t, "visible", "cat", 1, 1)
+}
+
 func TestBlockedSenderMentionsNobody(t *testing.T) {
 	l := newListLog(t, 3)
 	l.block("bob", "ann", true)
