@@ -2,8 +2,10 @@ package storage
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
 	"pgregory.net/rapid"
 
 	"github.com/madang-chat/madang/internal/logentry"
@@ -69,3 +71,27 @@ func drawThreadLog(t *rapid.T) []logentry.Entry {
 
 // Verify compares the counts of each thread with its index.
 func TestThreadsAreDeterministic(t *testing.T) { checkDeterministic(t, drawThreadLog) }
+
+// BenchmarkAnswer applies 64 messages per round. Those without a thread must cost the same as at level 2.
+func BenchmarkAnswer(b *testing.B) {
+	for name, c := range map[string]struct {
+		level  int
+		thread uint64
+	}{"level 2": {2, 0}, "no thread": {3, 0}, "answers": {3, 1}} {
+		b.Run(name, func(b *testing.B) {
+			l := newLog(b, openOn(b, vfs.NewMem()))
+			defer l.s.Close()
+			l.raise(c.level)
+			message := say("r", "ann", "a line of chat")
+			l.done(message)
+			if c.thread != 0 {
+				inThread(message, c.thread)
+			}
+			commands := slices.Repeat([]command.Command{message}, benchBatch)
+			b.ReportAllocs()
+			for b.Loop() {
+				l.as("a", commands...)
+			}
+		})
+	}
+}

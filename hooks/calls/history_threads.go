@@ -63,7 +63,8 @@ func (w *window) isOutside(e *storage.Entry) bool {
 	return isShown
 }
 
-// firstMessage returns the first message of a thread, or nil if pages leave it out: it is trimmed, expired or replaced.
+// firstMessage returns the first message of a thread, or nil if pages leave it out: it is trimmed, hidden from the
+// reader, expired or replaced.
 func (w *window) firstMessage(thread uint64) (*storage.Entry, error) {
 	if thread < w.room.Head.First {
 		return nil, nil

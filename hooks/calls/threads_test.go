@@ -163,6 +163,18 @@ func TestAnswersOutliveTheirFirstMessage(t *testing.T) {
 	r.expectPage("alice", "threads.list", "", "")
 }
 
+func TestAnswersToAHiddenMessageAreInTheTimeline(t *testing.T) {
+	r := threadRig(t)
+	r.answer("bob", 1, "")
+	r.must("alice", "room.clear", `{"room":"pub"}`)
+	r.answer("bob", 1, "")
+	r.expectTimeline("alice", "3")
+	r.expectPage("alice", "history", `,"thread":1`, "3")
+	r.expectPage("alice", "history", `,"thread":1,"after":0`, "3")
+	r.expectPage("alice", "threads.list", "", "")
+	r.expectTimeline("bob", "1(2 3 bob 0)")
+}
+
 func TestAnswersFromLevel2(t *testing.T) {
 	r := newRig(t, nil).rooms()
 	r.log.Apply(&command.RaiseLevel{Level: 2})
