@@ -73,17 +73,8 @@ func (a Access) MayReadFrom(id identity.Identity, k storage.RoomKey) (may bool, 
 
 // VisibleFrom returns the first entry that id, with the state m in a room, may read; 0 = there is no limit. A private room can
 // hide what came before a member's joining, except from admins and auditors. Any member can clear the history for themselves.
-func VisibleFrom(id identity.Identity, room *storage.Room, m command.Member) (seq uint64) {
-	if m.Role == "" {
-		return 0
-	}
-	if room.HistoryFrom > 0 && m.Since >= room.HistoryFrom && !id.Admin && !id.Auditor {
-		seq = m.Since
-	}
-	if m.Cleared > 0 {
-		seq = max(seq, m.Cleared+1)
-	}
-	return seq
+func VisibleFrom(id identity.Identity, room *storage.Room, m command.Member) uint64 {
+	return room.FirstVisible(m, id.Admin || id.Auditor)
 }
 
 // read is the only decision about who reads a room. Without needRole it reads the member only if the result depends on

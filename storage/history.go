@@ -9,6 +9,21 @@ import (
 // Two records limit the history of a member: settings.HistoryFrom and Member.Cleared. Package hooks decides from them what a
 // reader sees. No entry changes, so a limit costs one write, whatever the length of the room.
 
+// FirstVisible returns the first entry that the limits of a member leave; 0 = there is no limit. With readsEarlier, the
+// member may read what came before their joining.
+func (st *settings) FirstVisible(m command.Member, readsEarlier bool) (seq uint64) {
+	if m.Role == "" {
+		return 0
+	}
+	if st.HistoryFrom > 0 && m.Since >= st.HistoryFrom && !readsEarlier {
+		seq = m.Since
+	}
+	if m.Cleared > 0 {
+		seq = max(seq, m.Cleared+1)
+	}
+	return seq
+}
+
 // historyFromAfter returns settings.HistoryFrom after a RoomSet that leaves the room with the given kind.
 func historyFromAfter(d *draft, c *command.RoomSet, kind command.RoomKind) (uint64, command.Result) {
 	hides := d.settings.HistoryFrom > 0 && kind == command.Private
@@ -44,14 +59,14 @@ func (t *tx) clear(c *command.Clear) command.Result {
 	}
 	m.Cleared = seq
 	t.setMember(d, c.By.User, m)
+	mark := t.mark(d, c.By.User) // a later edit may have added a mention, which the read mark would not clear
+	if kept := withoutMentions(mark.mentions(), func(x mention) bool { return x.seq <= seq }); len(kept) < len(mark.mentions()) {
+		mark.setExtra(mark.Choices(), kept)
+		t.recountInbox(d.key.NS, c.By.User)
+	}
 	t.moveMark(&command.MarkOf{Room: d.key, User: c.By.User, Read: seq})
 	t.changed.list(d.key, c.By.User)
 	return command.Result{Seq: seq}
-}
-
-// hidesFrom reports whether one of the two limits covers an entry for a member.
-func (d *draft) hidesFrom(m command.Member, seq uint64) bool {
-	return seq <= m.Cleared || d.settings.HistoryFrom > 0 && m.Since >= d.settings.HistoryFrom && seq < m.Since
 }
 
 // From returns the room for a reader who sees no entry before seq; 0 = no limit. Its head looks as if retention had removed

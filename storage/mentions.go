@@ -56,10 +56,11 @@ func mentionsIn(entry []byte) (users []string) {
 	return users
 }
 
-// mention notifies the members among users of a message. by is the message itself, or the edit that names them.
+// mention notifies the members among users of a message. by is the message itself, or the edit that names them. It leaves
+// out members from whom the message is hidden.
 func (t *tx) mention(d *draft, from command.Actor, users []string, message, by *Entry) {
 	for i, u := range users[:min(len(users), maxMentions)] {
-		if m := t.member(d, u); m.Role == "" || slices.Contains(users[:i], u) || d.hidesFrom(m, message.Seq) {
+		if m := t.member(d, u); slices.Contains(users[:i], u) || m.Role == "" || message.Seq < d.settings.FirstVisible(m, false) {
 			continue
 		}
 		n := newNotification(InboxMentioned, d.key, from, u, message.Seq, nil)

@@ -135,3 +135,24 @@ func TestHistoryIsClearedForOneMember(t *testing.T) {
 		s.expect("bob", "GET /rooms/r/messages", "", `"one"`)
 	})
 }
+
+func TestHiddenMessagesHaveNoMentionsAndNoThreads(t *testing.T) {
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		s := newHistoryStage(t)
+		s.expect("ann", "PATCH /rooms/r", `{"history":"joined"}`, `"history":"joined"`)
+		s.expect("ann", "POST /rooms/r/invite", `{"user":"cat"}`, `"seq":4`)
+		s.expect("bob", "POST /rooms/r/read", `{"seq":4}`, `"unread":0`)
+		s.expect("ann", "POST /rooms/r/messages", `{"type":"edit","target":2,"mentions":["bob","cat"],"data":{"text":"uno"}}`, `"seq":5`)
+		sim.Settle()
+		s.expect("cat", "GET /me/inbox", "", `"head":1,`)
+		s.expect("bob", "GET /me/inbox", "", `"head":2,…"unread":2`)
+		s.expect("bob", "POST /rooms/r/clear", `{"seq":2}`, `"visible_from":3`)
+		s.expect("bob", "GET /me/inbox", "", `"head":2,…"unread":1`)
+
+		s.expect("ann", "POST /rooms/r/messages", `{"thread":2,"data":{"text":"answer"}}`, `"seq":6`)
+		s.expect("ann", "GET /rooms/r/threads", "", `"uno"`)
+		s.expect("cat", "GET /rooms/r/threads", "", `{"messages":[],`)
+		s.expect("cat", "GET /rooms/r/messages?view=timeline", "", `{"messages":[{"room":"r","seq":4,…"answer"`)
+	})
+}
