@@ -1,10 +1,11 @@
 // Typed calls. library-calls.test.mjs compiles this file against the packed library.
-import { connect, type CallParams, type CallResult } from '@madang/chat'
+import { connect, type CallParams, type CallResult, type Chat, type TypedChat } from '@madang/chat'
 
 type IsSame<A, B> = (<T>() => T extends A ? 1 : 2) extends (<T>() => T extends B ? 1 : 2) ? true : false
 const expectType = <Want>() => <Got>(_: Got, ...same: IsSame<Got, Want> extends true ? [] : [never]) => same
 
-const chat = connect()
+const chat: TypedChat = connect()
+export const untyped: Chat = chat
 
 const { user } = await chat.call('whoami')
 expectType<string>()(user)
@@ -26,6 +27,12 @@ const replayed = await chat.call('replay', { room: 'club', last: 10 })
 expectType<number>()(replayed.head)
 await chat.call('inbox', { read: 3 })
 
+expectType<any>()(await chat.call('a.call.of.a.newer.node', { anything: true }))
+
+// @ts-expect-error a value that the call does not know
+await chat.call('history', { room: 'club', view: 'all' })
+// @ts-expect-error no params
+await chat.call('history')
 // @ts-expect-error a misspelt param
 await chat.call('history', { room: 'club', limt: 10 })
 // @ts-expect-error a param of the wrong type

@@ -13,6 +13,7 @@ export const results: string[] = [
   await chat.call<string>('whoami'),
   (await chat.call('a.call.of.a.newer.node', { anything: true })).mine,
   ((await chat.call('whoami')) as Mine).mine,
+  (await chat.call('rooms.list')).rooms[0].last.text,
 ]
 export const annotated: Mine = await chat.call('whoami')
 export const returned = (): Promise<Mine> => chat.call('room.get', { room: 'club' })

@@ -16,24 +16,6 @@ export type CallName = keyof MqttCalls
 
 export type CallParams<Name extends CallName> = Input<MqttCalls[Name]['params']>
 
-export type CallResult<Name extends CallName> = IsAny<Name> extends true ? any : MqttCalls[Name]['result']
+export type CallResult<Name extends CallName> = MqttCalls[Name]['result']
 
-/** With call<any>, the first overload gets any as the name. It must accept all params then. */
-export type CallArguments<Name extends CallName> = IsAny<Name> extends true ? [params?: object] : Arguments<MqttCalls[Name]['params']>
-
-type IsAny<T> = 0 extends 1 & T ? true : false
-
-/**
- * LooseParams has, by name, the params that may be right although their type does not prove it. Apps that were written for
- * untyped calls pass such values: an object, a string for a choice, a value that may be missing.
- */
-export type LooseParams = Record<string, object> & { [Name in CallName]: Loose<MqttCalls[Name]['params']> }
-
-type Loose<Params> = keyof Params extends never
-  ? object
-  : { [K in keyof Params]: Widened<Params[K]> | null | undefined } | Opaque<Params>
-
-/** Opaque accepts a type that says nothing about these params, such as object or Record<string, unknown>. */
-type Opaque<Params> = { [K in keyof Params]?: never }
-
-type Widened<Value> = Value extends string ? string : Value extends object ? object : Value
+export type CallArguments<Name extends CallName> = Arguments<MqttCalls[Name]['params']>

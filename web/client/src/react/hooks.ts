@@ -1,5 +1,5 @@
 import { useEffect, useMemo, useState } from 'react'
-import type { Chat, Contacts, Feed, List, Room, User } from '../index.js'
+import type { Chat, Contacts, Feed, List, Room, TypedChat, User } from '../index.js'
 import { useOpened, type Opening } from './opening.js'
 import { useProvidedChat } from './provider.js'
 import { snapshotOf, useChanges, useSnapshot } from './snapshot.js'
@@ -7,7 +7,7 @@ import { snapshotOf, useChanges, useSnapshot } from './snapshot.js'
 const typingPause = 200 // ms without a new text before a search begins
 
 /** useChat returns the chat itself, which keeps its identity. The component renders again when status, me, unread or badge change. */
-export function useChat(): Chat {
+export function useChat(): TypedChat {
   const chat = useProvidedChat()
   useChanges(chat, () => JSON.stringify([chat.status, chat.me, chat.unread, chat.badge]))
   return chat

@@ -1,6 +1,6 @@
 // The object that connect returns.
 
-import type { CallArguments, CallName, CallResult, LooseParams } from '../api/call.js'
+import type { CallArguments, CallName, CallResult } from '../api/call.js'
 import type {
   Blocks, Broadcast, Broadcasts, Contacts, Devices, Inbox, Invitations, Local, Notice, Person, ProfileChange, Rules, Settings, Signal,
 } from './account.js'
@@ -55,9 +55,8 @@ export interface Chat extends Events<{ change: void; notice: Notice; problem: Pr
 
   /** handle passes the messages of all joined rooms to a bot. */
   handle(work: (message: Message, room: Room) => Promise<void>): () => void
-  /** call makes any call of docs/reference.md. */
-  call<Name extends CallName = CallName, T = CallResult<Name>>(method: Name, ...params: CallArguments<Name>): Promise<T>
-  call<T = any, Name extends string = string>(method: Name, params?: LooseParams[Name]): Promise<T>
+  /** call makes any call of docs/reference.md. TypedChat checks its params and result. */
+  call<T = any>(method: string, params?: object): Promise<T>
   /** reconnect tries now instead of after its pause. It checks an open connection. */
   reconnect(): void
   /** close first sends what is waiting, for up to 5 s. */
@@ -66,6 +65,13 @@ export interface Chat extends Events<{ change: void; notice: Notice; problem: Pr
   readonly local: Local
   /** forget closes the chat at once and removes all that the storage has for this user. Call it at a logout. */
   forget(): Promise<void>
+}
+
+/** TypedChat is a Chat whose calls have the types of their params and results: const chat: TypedChat = connect(…). */
+export interface TypedChat extends Chat {
+  call<Name extends CallName>(method: Name, ...params: CallArguments<Name>): Promise<CallResult<Name>>
+  /** A call that this library does not know, such as one of a newer node, is not checked. */
+  call<T = any, Name extends string = string>(method: Name extends CallName ? never : Name, params?: object): Promise<T>
 }
 
 export interface FoundRoom {
