@@ -2,7 +2,11 @@
 import type { Texts as SharedTexts } from '../../ui/texts'
 import { en, type Texts as PageTexts } from './en'
 import { ko } from './ko'
+import { roomEn, type RoomTexts } from './room.en'
+import { roomKo } from './room.ko'
 
-export type Texts = SharedTexts & PageTexts
+export type Texts = SharedTexts & PageTexts & RoomTexts
 
-export const withPageTexts = (shared: SharedTexts): Texts => ({ ...shared, ...shared.code === 'ko' ? ko : en })
+export const withPageTexts = (shared: SharedTexts): Texts => (
+  shared.code === 'ko' ? { ...shared, ...ko, ...roomKo } : { ...shared, ...en, ...roomEn }
+)

@@ -1,15 +1,6 @@
 import { number } from '../../ui/texts/ko'
 import type { Texts } from './en'
 
-const last = (word: string) => word.charCodeAt(word.length - 1) - 0xac00
-
-// particle chooses between the two forms of a particle: the first follows a final consonant.
-function particle(word: string, closed: string, open: string): string {
-  const syllable = last(word)
-  if (syllable < 0 || syllable > 11171) return `${word}${closed}(${open})`
-  return word + (syllable % 28 ? closed : open)
-}
-
 export const ko: Texts = {
   otherLanguage: 'English',
   otherLanguageCode: 'en',
@@ -54,49 +45,11 @@ export const ko: Texts = {
   roomPrivate: '비공개: 초대받은 사람만 들어올 수 있어요',
   create: '만들기',
   join: '참여하기',
-  leave: '채팅방 나가기',
-  leaveAsk: room => `‘${room}’ 채팅방에서 나갈까요?`,
   saveName: '저장',
   menu: '내 계정',
   notifyOn: '알림 켜기',
   notifyOff: '알림 끄기',
   notifyBlocked: '브라우저에서 이 페이지의 알림이 차단되어 있습니다. 브라우저 설정에서 허용해 주세요.',
-
-  online: n => `${number(n)}명 접속 중`,
-  isOnline: '접속 중',
-  typing: names => names.length <= 2 ? `${names.join('님, ')}님이 입력 중` : '여러 명이 입력 중',
-  details: '멤버와 설정',
-  loading: '불러오는 중…',
-  empty: '아직 메시지가 없습니다.',
-  emptyWrite: '아직 메시지가 없습니다. 첫 메시지를 보내 보세요.',
-  secondTab: '둘이서 대화해 보려면 새 탭에서 이 페이지를 열고 다른 이름으로 시작하세요.',
-  openTab: '새 탭 열기',
-  pinned: '고정된 메시지',
-  pinnedOf: (n, all) => `고정된 메시지 ${n}/${all}`,
-
-  frozen: '채팅이 일시 중지되었습니다. 방장과 운영자만 메시지를 보낼 수 있습니다.',
-  guest: '손님으로 보고 있습니다.',
-  guestLogIn: '로그인하고 대화하기',
-  slowMode: seconds => `슬로 모드: ${seconds}초에 한 번만 보낼 수 있어요`,
-
-  invite: '초대',
-  invitePlaceholder: '아이디 또는 이름',
-  notFoundUser: words => `‘${words}’님을 찾을 수 없습니다.`,
-  message: '1:1 채팅',
-  role: { owner: '방장', operator: '운영자', member: '멤버' },
-  makeOperator: '운영자로 지정',
-  makeMember: '운영자 해제',
-  mute: '10분 동안 채팅 금지',
-  unmute: '채팅 금지 해제',
-  kick: '내보내기',
-  ban: '차단',
-  banAsk: who => `${particle(who, '을', '를')} 차단할까요? 차단을 풀 때까지 읽거나 쓰거나 다시 들어올 수 없습니다.`,
-  freeze: '채팅 일시 중지',
-  unfreeze: '채팅 다시 열기',
-  slow: '슬로 모드',
-  slowOff: '끔',
-  seconds: n => `${n}초`,
-  manage: who => `${who}님 관리`,
 
   invitedYou: (by, room) => `${by}님이 ‘${room}’ 채팅방에 초대했습니다`,
   mentionedYou: (by, room) => `${by}님이 ‘${room}’에서 나를 언급했습니다`,

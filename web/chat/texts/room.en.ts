@@ -1,0 +1,97 @@
+// The texts of the open room, and of the parts that it shares with the list of rooms.
+export const roomEn = {
+  // a room
+  online: (n: number) => `${n.toLocaleString('en')} online`,
+  isOnline: 'online',
+  typing: (names: readonly string[]) => names.length === 1 ? `${names[0] ?? ''} is typing` : names.length === 2 ? `${names.join(' and ')} are typing` : 'Several people are typing',
+  details: 'Members and settings',
+  loading: 'Loading…',
+  empty: 'No messages yet.',
+  emptyWrite: 'No messages yet. Write the first one.',
+  secondTab: 'To try a chat between two people, open this page in a second tab and choose another name.',
+  openTab: 'Open a second tab',
+  pinned: 'Pinned message',
+  pinnedOf: (n: number, all: number) => `Pinned message ${n} of ${all}`,
+
+  // below the feed
+  frozen: 'The room is frozen. Only its owners and operators can write.',
+  guest: 'You are reading as a guest.',
+  guestLogIn: 'Log in to write',
+  slowMode: (seconds: number) => `Slow mode: one message every ${seconds} s`,
+
+  // members and moderation
+  invite: 'Invite',
+  invitePlaceholder: 'User name or name',
+  notFoundUser: (words: string) => `Nobody is called “${words}”.`,
+  message: 'Send a direct message',
+  role: { owner: 'Owner', operator: 'Operator', member: 'Member' },
+  makeOperator: 'Make operator',
+  makeMember: 'Make ordinary member',
+  mute: 'Mute for 10 minutes',
+  unmute: 'Let write again',
+  kick: 'Remove from the room',
+  ban: 'Ban',
+  banAsk: (who: string) => `Ban ${who}? They cannot read, write or return until the ban is lifted.`,
+  freeze: 'Freeze the room',
+  unfreeze: 'Unfreeze the room',
+  slow: 'Slow mode',
+  slowOff: 'Off',
+  seconds: (n: number) => `${n} s`,
+  manage: (who: string) => `Manage ${who}`,
+
+  leave: 'Leave the room',
+  leaveAsk: (room: string) => `Leave “${room}”?`,
+
+  savedMessages: 'Saved messages',
+  lastSeen: (when: string) => `last seen ${when}`,
+  justNow: 'just now',
+
+  peoplePicker: {
+    placeholder: 'Search by name',
+    chosen: 'Selected people',
+    remove: (who: string) => `Remove ${who}`,
+    searching: 'Searching…',
+    nobodyElse: 'Everyone with this name is already included.',
+    typeMore: 'Keep typing to narrow the results.',
+    nobody: (words: string) => `No one found for “${words}”. Check the spelling.`,
+    onlyRegistered: 'Only people who have an account on this server can be found.',
+    searchIsOff: 'Searching for people is turned off here. Choose from your contacts and chats, or ask an admin to add someone.',
+    isFull: (most: number) => `You can select up to ${most} people at a time.`,
+  },
+
+  choices: {
+    notifications: 'Notifications',
+    level: { all: 'All messages', mentions: 'Mentions only', none: 'Off', default: 'Room default' },
+    notifyAbout: 'Notify me about',
+    duration: 'For how long',
+    hours: (n: number): string => n === 1 ? 'For 1 hour' : `For ${n} hours`,
+    untilChanged: 'Until I change it',
+    now: (level: string, end: string) => `Now: ${level}${end && `, until ${end}`}`,
+    pin: 'Pin to top',
+    unpin: 'Unpin from top',
+    archive: 'Archive',
+    unarchive: 'Unarchive',
+    hide: 'Hide',
+    unhide: 'Unhide',
+    markUnread: 'Mark as unread',
+    markRead: 'Mark as read',
+    clear: 'Clear history',
+    clearAsk: (room: string) => `Clear the history of “${room}”? The messages disappear only for you. This can’t be undone.`,
+    undo: 'Undo',
+    wasHidden: (room: string) => `“${room}” is hidden from your list`,
+  },
+
+  card: {
+    message: 'Message',
+    addContact: 'Add contact',
+    acceptContact: 'Accept contact request',
+    cancelRequest: 'Cancel contact request',
+    removeContact: 'Remove contact',
+    block: 'Block',
+    unblock: 'Unblock',
+    blockAsk: (who: string) => `Block ${who}? They won’t be able to message you directly or invite you to rooms.`,
+    isBlocked: (who: string) => `You blocked ${who}.`,
+  },
+}
+
+export type RoomTexts = typeof roomEn
