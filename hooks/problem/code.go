@@ -23,10 +23,10 @@ const (
 	Unsupported     Code = "unsupported"
 	Limit           Code = "limit"
 	TokenExpiring   Code = "token_expiring"
+	Filtered        Code = "filtered"
 	NoQuorum        Code = "no_quorum"
 	StorageFull     Code = "storage_full"
 	OutcomeUnknown  Code = "outcome_unknown"
-	Filtered        Code = "filtered"
 )
 
 // Internal is the code for a fault of the broker. It is not in the public list, because a client cannot react to it.
@@ -147,6 +147,10 @@ var table = [...]meaning{
 		"The token expires soon; renew it with me/rpc/auth.renew to stay connected.",
 	},
 	{
+		Filtered, 403, reasonNotAuthorized, reasonNotAuthorized, reasonNotAuthorized, v3NotAuthorized, false,
+		"The message has a word or link that is forbidden here; change it and send it again.",
+	},
+	{
 		NoQuorum, 503, reasonImplementation, reasonImplementation, reasonUnavailable, v3Unavailable, true,
 		"The cluster has no leader, or this node is not ready; try again in a few seconds.",
 	},
@@ -157,10 +161,6 @@ var table = [...]meaning{
 	{
 		OutcomeUnknown, 503, reasonUnspecified, reasonUnspecified, reasonUnavailable, v3Unavailable, true,
 		"It is not known whether this took effect; check that, or send a message again with the same cid.",
-	},
-	{
-		Filtered, 403, reasonNotAuthorized, reasonNotAuthorized, reasonNotAuthorized, v3NotAuthorized, false,
-		"The message has a word or link that is forbidden here; change it and send it again.",
 	},
 }
 

@@ -17,7 +17,7 @@ import (
 // The public list of codes, in its order.
 const contract = "unauthenticated token_expired guest_read_only not_member muted banned room_frozen slow_mode " +
 	"rate_limited too_large bad_payload cid_conflict conflict not_found forbidden unsupported limit token_expiring " +
-	"no_quorum storage_full outcome_unknown filtered"
+	"filtered no_quorum storage_full outcome_unknown"
 
 func TestTableIsTheContract(t *testing.T) {
 	var got []string
@@ -62,12 +62,12 @@ func TestReasonsAreLegal(t *testing.T) {
 }
 
 func TestContractFigures(t *testing.T) {
-	for _, c := range Codes()[18:] {
+	for _, c := range Codes()[19:] {
 		if c.Status() != 503 || !c.Retry() {
 			t.Errorf("%s: status %d, retry %v; the last three are 503 and worth another try", c, c.Status(), c.Retry())
 		}
 	}
-	for _, c := range Codes()[:18] {
+	for _, c := range Codes()[:19] {
 		if c.Status() >= 500 {
 			t.Errorf("%s: status %d is a server's fault", c, c.Status())
 		}
