@@ -140,6 +140,7 @@ test('a message says how many members have not read it', async (t) => {
   const { seq } = await room.post('hello')
   const unread = () => room.timeline.messages.find((message) => message.seq === seq)?.unreadCount
   await shows(unread, 2, room.timeline)
+  assert.deepEqual(room.timeline.messages.find((message) => message.seq === seq).unreadBy.map(({ id }) => id), ['bob', 'cat'])
   await room.invite('dan') // he joins after the message
   await until(() => bob.room('counted').role, bob)
   bob.room('counted').markRead(seq)

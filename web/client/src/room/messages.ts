@@ -72,13 +72,17 @@ function progressOf(items: readonly Item[]): Pick<Message, 'status' | 'problem'>
   return { status: unsent.some(({ refused }) => refused) ? 'refused' : 'waiting', problem }
 }
 
-function receiptsOf(entry: Entry, { me, people, readers = [], hasAllReaders }: Scene): Pick<Message, 'deliveredTo' | 'readBy' | 'unreadCount'> {
+type Receipts = 'deliveredTo' | 'readBy' | 'unreadBy' | 'unreadCount'
+
+function receiptsOf(entry: Entry, { me, people, readers = [], hasAllReaders }: Scene): Pick<Message, Receipts> {
   const seq = entry.seq || Infinity
   const others = readers.filter(({ user }) => user !== me.id && user !== entry.from.user)
+  const unread = hasAllReaders && entry.type !== 'system' ? others.filter(({ read, since }) => read < seq && since < seq) : undefined
   return {
     deliveredTo: others.filter(({ delivered }) => delivered >= seq).map(people.of),
     readBy: others.filter(({ read }) => read >= seq).map(people.of),
-    unreadCount: hasAllReaders && entry.type !== 'system' ? others.filter(({ read, since }) => read < seq && since < seq).length : undefined,
+    unreadBy: unread?.map(people.of) ?? [],
+    unreadCount: unread?.length,
   }
 }
 

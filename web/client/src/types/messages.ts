@@ -36,6 +36,8 @@ export interface Message {
   readonly readBy: readonly User[]
   /** How many members have not read the message, without those who joined after it. Missing without receipts. */
   readonly unreadCount: number | undefined
+  /** The members whom unreadCount counts. */
+  readonly unreadBy: readonly User[]
 }
 
 export interface Answers {
