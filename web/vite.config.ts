@@ -1,4 +1,5 @@
 import { defineConfig } from 'vite'
+import { emojiData } from './scripts/emoji-data.ts'
 
 const source = (path: string) => new URL(path, import.meta.url).pathname
 
@@ -11,7 +12,7 @@ export default defineConfig({
     name: 'plain-imports',
     enforce: 'pre',
     load: (id) => (id.includes('vite/preload-helper') ? 'export const __vitePreload = (load) => load()' : undefined),
-  }],
+  }, emojiData],
   resolve: { alias: { '@madang/chat': source('client/src/index.ts') } },
   build: {
     outDir: 'dist',

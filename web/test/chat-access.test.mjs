@@ -54,7 +54,7 @@ test('from the sign-up to a group with a second device, a frozen room and a ban'
   await bubble(ann, 'hello Ann').waitFor()
 
   const wrong = await logIn('ann', 'wrong')
-  await wrong.getByText('The user name or the password is wrong.').waitFor()
+  await wrong.getByText('Incorrect user name or password.').waitFor()
   const second = await logIn('ann', 'correct horse')
   await second.locator('.room-row', { hasText: 'Tea club' }).click()
   await say(second, 'from my phone')

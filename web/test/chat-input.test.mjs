@@ -97,7 +97,7 @@ test('the keyboard alone is enough', async () => {
   await page.locator('article:focus', { hasText: 'two' }).waitFor()
   await page.keyboard.press('Tab')
   await page.keyboard.press('Enter')
-  await page.getByRole('dialog', { name: 'React' }).waitFor()
+  await page.getByRole('dialog', { name: 'React', exact: true }).waitFor()
   await page.keyboard.press('ArrowRight')
   await page.keyboard.press('Enter')
   await page.getByRole('button', { name: '❤️ 1 reaction' }).waitFor()

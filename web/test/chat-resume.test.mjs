@@ -45,7 +45,7 @@ test('a phone scrolls back through 5,000 messages and misses none', async (t) =>
     assert.ok(shown.at(-1) >= oldest - 1, `messages below number ${oldest} were skipped`)
     oldest = shown[0]
   }
-  await page.getByRole('button', { name: 'To the newest message' }).click()
+  await page.getByRole('button', { name: 'Jump to latest' }).click()
   await bubble(page, 'number 5000').waitFor()
 })
 
@@ -113,7 +113,7 @@ test('a screen reader does not hear history that the page loads', async (t) => {
   const page = await browser.enter('Eve', { hash: '#backlog' })
   await bubble(page, 'number 1').waitFor()
   const heard = await listen(page)
-  await page.getByRole('button', { name: 'To the newest message' }).click()
+  await page.getByRole('button', { name: 'Jump to latest' }).click()
   await bubble(page, 'number 200').waitFor()
   room.send('this is new')
   assert.deepEqual(await heard(1), ['bob: this is new'])

@@ -27,7 +27,7 @@ test('two tabs with two names are a chat', async () => {
   await say(hana, '안녕하세요')
   await bubble(ann, '안녕하세요').waitFor()
   await ann.locator('.writer', { hasText: '김하나' }).waitFor()
-  await ann.locator('.delivery.is-read').waitFor()
+  await ann.locator('.unread-count').waitFor({ state: 'detached' })
   assert.deepEqual(await textsOf(ann), ['hello', '안녕하세요'])
   await ann.reload()
   await bubble(ann, 'hello').waitFor() // the login outlives a reload
@@ -35,11 +35,11 @@ test('two tabs with two names are a chat', async () => {
   await hana.locator('textarea').pressSequentially('음')
   await ann.locator('.bar-title', { hasText: '김하나 is typing' }).waitFor()
   await bubble(ann, '안녕하세요').hover()
-  await ann.getByRole('button', { name: 'React' }).click()
+  await ann.getByRole('button', { name: 'React', exact: true }).click()
   await ann.getByRole('button', { name: '👍' }).click()
   await hana.getByRole('button', { name: '👍 공감 1개' }).waitFor()
   await bubble(ann, '안녕하세요').hover()
-  await ann.getByRole('button', { name: 'Reply' }).click()
+  await ann.getByRole('button', { name: 'Reply', exact: true }).click()
   await say(ann, 'nice to meet you')
   await hana.locator('.quote', { hasText: '안녕하세요' }).waitFor()
   await ann.locator('textarea').press('ArrowUp')
@@ -87,7 +87,7 @@ test('history loads in both directions and the text stays where it is', async (t
   room.send('and one more')
   await page.getByRole('button', { name: '2 new messages', exact: true }).waitFor() // rows that the reader scrolled past are not new
   assert.equal(await place(), before)
-  await page.getByRole('button', { name: 'To the newest message' }).click()
+  await page.getByRole('button', { name: 'Jump to latest' }).click()
   await bubble(page, 'and one more').waitFor()
   assert.ok(await page.locator('article').count() <= 300)
 
@@ -163,7 +163,7 @@ test('a hidden page shows notifications, if its user wants them', async (t) => {
 test('a message written while the node is down is sent once', async (t) => {
   const dan = await browser.enter('Dan')
   await say(dan, 'before')
-  await dan.locator('.delivery').last().waitFor()
+  await dan.locator('.delivery').waitFor({ state: 'detached' }) // a group shows it only while a message waits
   await node.kill()
   await dan.getByText('No connection.').waitFor()
   await write(dan, 'written offline')

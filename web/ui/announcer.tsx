@@ -26,7 +26,7 @@ export function Announcer({ view, me }: { view: Feed; me: string }) {
       announcement.value = { key: first.key, text: more.length ? t.manyNew(more.length + 1) : t.said(first.from.name, cut(textOf(first, t), longest)) }
     }
     const stop = view.on('change', () => {
-      if (!inHistory) pending.push(...view.messages.filter(m => (m.seq ?? 0) > seen && !m.event && m.from.id !== me))
+      if (!inHistory) pending.push(...view.messages.filter(m => (m.seq ?? 0) > seen && (!m.event || m.event.type === 'announced') && m.from.id !== me))
       seen = Math.max(seen, newest())
       inHistory = view.hasNewer
       if (!timer) announce()

@@ -1,14 +1,18 @@
 // The field in which messages are written, with drafts, answers, edits and mentions.
 import type { Message, Room, Thread, User } from '@madang/chat'
 import { useSignal, type Signal } from '@preact/signals'
-import { useCallback, useLayoutEffect, useRef } from 'preact/hooks'
-import { PersonAvatar } from './avatar'
-import { mentionOf, previewOf, textOf } from './content'
+import { useId, useLayoutEffect, useMemo, useRef } from 'preact/hooks'
+import { nameOf, previewOf, textOf } from './content'
 import { useTexts, useUi } from './context'
 import { showEmoji } from './emoji'
 import { EnterKey } from './enter'
+import { hasTouch } from './focus'
 import { Icon, IconButton } from './icons'
-import { userFor } from './names'
+import { useValue } from './live'
+import { useMaskNotice } from './masking'
+import { Mentions } from './mentions'
+import { SuggestionList, Suggestions } from './suggestions'
+import { endOf } from './time'
 
 // Intent is what the next message does: answer a message or change one.
 export interface Intent { kind: 'reply' | 'edit'; message: Message }
@@ -21,19 +25,33 @@ interface Props {
   sent: () => void              // call toNewest of the feed here
 }
 
-const isPhone = matchMedia('(pointer: coarse)').matches // on its keyboard Enter starts a new line
+// Composer gives way to a note while the user is muted. The draft returns with the field.
+export function Composer(props: Props) {
+  const t = useTexts()
+  const isMuted = useValue(props.room, room => room?.muted)
+  const until = useValue(props.room, room => room?.mutedUntil)
+  if (!isMuted) return <Field {...props} />
+  return (
+    <div class="composer">
+      <p class="compose-muted" role="status"><Icon name="lock" />{t.youAreMuted(until === undefined ? '' : endOf(until, t))}</p>
+    </div>
+  )
+}
 
-export function Composer({ room, me, thread, intent, sent }: Props) {
-  const view = thread ?? room.timeline
-  const draftKey = thread ? `${room.id}/${thread.seq}` : room.id
-  const people = () => [...new Map([...view.messages.map(m => m.from), ...room.people ?? []].map(u => [u.id, u])).values()]
+function Field({ room, me, thread, intent, sent }: Props) {
   const ui = useUi()
   const t = useTexts()
+  const view = thread ?? room.timeline
+  const draftKey = thread ? `${room.id}/${thread.seq}` : room.id
   const ref = useRef<HTMLTextAreaElement>(null)
+  const listId = useId()
   const isEmpty = useSignal(true)
-  const matches = useSignal<readonly User[]>([])
-  const chosen = useSignal(0)
-  const mentioned = useRef(new Map<string, string>()) // by the name as it stands in the text
+  const alsoToRoom = useSignal(false)
+  const watchMask = useMaskNotice(view)
+  const mentions = useMemo(() => new Mentions(room, () => (
+    [...view.messages.filter(({ event }) => !event).map(({ from }) => from), ...room.people ?? []].filter(canBeMentioned)
+  )), [room, view])
+  const suggestions = useMemo(() => new Suggestions(mentions, me), [mentions, me])
 
   const fit = () => {
     const field = ref.current
@@ -48,67 +66,48 @@ export function Composer({ room, me, thread, intent, sent }: Props) {
     fit()
   }
 
-  const send = useCallback(() => {
-    const field = ref.current
-    const text = field?.value.trim()
-    if (!field || !text) return
-    const { kind, message } = intent.peek() ?? {}
-    const mentions = [...mentioned.current].filter(([name]) => text.includes(name)).map(([, id]) => id)
-    if (kind === 'edit' && message) {
-      if (text !== textOf(message, t)) room.edit(message, { ...message.data as object, text })
-    } else {
-      const destination = thread ?? room
-      destination.send({ data: { text }, ...mentions.length && { mentions }, ...message?.seq !== undefined && { replyTo: message.seq } })
+  const post = (text: string, replyTo: number | undefined, inRoom: boolean) => {
+    const ids = mentions.idsIn(text)
+    const destination = thread ?? room
+    const { key } = destination.send({ data: { text }, inRoom, ...ids.length && { mentions: ids }, ...replyTo && { replyTo } })
+    watchMask(key, text)
+    sent()
+  }
+  const change = (message: Message, text: string) => {
+    const oldText = textOf(message, t)
+    const isRefused = message.status === 'refused'
+    if (isRefused) room.discard(message)
+    if (isRefused && message.seq === undefined) {
+      post(text, message.replyTo, message.meta?.['in_room'] === true)
+    } else if (isRefused || text !== oldText) {
+      room.edit(message, { ...message.data as object, text }, { mentions: mentions.idsAfterEdit(oldText, message.mentions, text) })
+      watchMask(message.key, text)
     }
+  }
+  const send = () => {
+    const text = ref.current?.value.trim()
+    if (!text) return
+    const intended = intent.peek()
     intent.value = null
-    matches.value = []
-    if (kind === 'edit') return // the draft returns to the field
-    mentioned.current.clear()
+    suggestions.show()
+    if (intended?.kind === 'edit') {
+      change(intended.message, text) // the draft returns to the field
+      return
+    }
+    post(text, intended?.message.seq, alsoToRoom.value)
+    alsoToRoom.value = false
     ui.drafts.set(me, draftKey, '')
     fill('')
-    sent()
-  }, [room, me])
-
-  // Enter takes the chosen person while there is a choice. The last syllable of a Korean name is still being written then.
-  const enter = useCallback(() => {
-    const user = matches.value[chosen.value]
-    if (user) mention(user)
-    else send()
-  }, [send])
-  useLayoutEffect(() => {
-    fill(ui.drafts.get(me, draftKey))
-    if (!isPhone) ui.offerFocus(ref.current)
-    return ref.current && !isPhone ? new EnterKey(enter).attach(ref.current) : undefined
-  }, [enter])
-
-  const now = intent.value
-  useLayoutEffect(() => {
-    if (!now) return undefined
-    ref.current?.focus()
-    if (now.kind !== 'edit') return undefined
-    fill(textOf(now.message, t))
-    return () => { fill(ui.drafts.get(me, draftKey)) }
-  }, [now])
-
-  const cancel = () => {
-    intent.value = null
-    ref.current?.focus()
   }
 
   // The word before the cursor, if it begins with @.
-  const mentionStart = () => {
-    const field = ref.current
-    return field ? /(?:^|\s)@([^\s@]*)$/.exec(field.value.slice(0, field.selectionStart)) : null
-  }
+  const typedMention = () => /(?:^|\s)@([^\s@]*)$/.exec(ref.current?.value.slice(0, ref.current.selectionStart) ?? '')?.[1]
   const input = () => {
     fit()
     const text = ref.current?.value ?? ''
     if (intent.value?.kind !== 'edit') ui.drafts.set(me, draftKey, text)
     if (text) room.startTyping()
-    const word = mentionStart()?.[1]?.toLowerCase()
-    chosen.value = 0
-    matches.value = word === undefined ? [] : people()
-      .filter(u => u.id !== me && (u.name.toLowerCase().includes(word) || u.id.toLowerCase().startsWith(word))).slice(0, 6)
+    suggestions.show(typedMention())
   }
   const insert = (text: string, from: number) => {
     ref.current?.focus()
@@ -116,74 +115,112 @@ export function Composer({ room, me, thread, intent, sent }: Props) {
     input()
   }
   const mention = (user: User) => {
-    const word = mentionStart()?.[1] ?? ''
-    const name = mentionOf(user.name)
-    mentioned.current.set(name, user.id)
-    insert(`${name} `, (ref.current?.selectionStart ?? 0) - word.length - 1)
-    matches.value = []
+    const word = typedMention()
+    if (word === undefined) suggestions.show() // the cursor has left the word
+    else insert(`${mentions.pick(user)} `, (ref.current?.selectionStart ?? 0) - word.length - 1)
   }
 
-  const key = (event: KeyboardEvent) => {
-    const user = matches.value[chosen.value]
+  // Enter takes the chosen person while there is a choice. The last syllable of a Korean name is still being written then.
+  const enter = () => {
+    if (suggestions.chosen) mention(suggestions.chosen)
+    else send()
+  }
+  useLayoutEffect(() => {
+    const draft = ui.drafts.get(me, draftKey)
+    fill(draft)
+    mentions.learn(draft)
+    if (hasTouch || !ref.current) return undefined // on a phone's keyboard Enter starts a new line
+    ui.offerFocus(ref.current)
+    return new EnterKey(enter).attach(ref.current)
+  }, [suggestions])
+
+  const now = intent.value
+  useLayoutEffect(() => {
+    if (!now) return undefined
+    ref.current?.focus()
+    if (now.kind !== 'edit') return undefined
+    fill(textOf(now.message, t))
+    mentions.learn('', now.message.mentions)
+    return () => { fill(ui.drafts.get(me, draftKey)) }
+  }, [now])
+
+  useLayoutEffect(() => { // the preview of a message must not outlast it
+    if (!now) return undefined
+    return view.on('change', () => {
+      const current = [thread?.root, ...view.messages].find(message => message?.key === now.message.key)
+      if (current ? current.deleted : now.message.expiresAt) intent.value = null
+    })
+  }, [now])
+
+  const cancel = () => {
+    intent.value = null
+    ref.current?.focus()
+  }
+  const press = (event: KeyboardEvent) => {
+    const user = suggestions.chosen
     if (user && !event.isComposing && ['Tab', 'ArrowDown', 'ArrowUp', 'Escape'].includes(event.key)) {
       event.preventDefault()
       event.stopPropagation()
-      const n = matches.value.length
-      if (event.key === 'Escape') matches.value = []
-      else if (event.key.startsWith('Arrow')) chosen.value = (chosen.value + (event.key === 'ArrowDown' ? 1 : n - 1)) % n
-      else mention(user)
+      if (event.key === 'Escape') suggestions.show()
+      else if (event.key === 'Tab') mention(user)
+      else suggestions.move(event.key === 'ArrowDown' ? 1 : -1)
     } else if (event.key === 'Escape' && intent.value) {
       event.stopPropagation()
       cancel()
     } else if (event.key === 'ArrowUp' && !event.altKey && !ref.current?.value && !intent.value) {
       const last = view.messages.findLast(m => m.from.id === me && m.seq !== undefined && !m.deleted && m.type === 'text')
-      if (last) {
-        event.preventDefault()
-        intent.value = { kind: 'edit', message: last }
-      }
+      if (!last) return
+      event.preventDefault()
+      intent.value = { kind: 'edit', message: last }
     }
   }
+  const submit = (event: Event) => {
+    event.preventDefault()
+    send()
+    ref.current?.focus()
+  }
+  const pickEmoji = (event: MouseEvent) => {
+    showEmoji(ui.overlay, event.currentTarget as Element, t.emoji, emoji => { insert(emoji, ref.current?.selectionStart ?? 0) })
+  }
 
+  const hasSuggestions = suggestions.users.value.length > 0
+  const isEdit = now?.kind === 'edit'
   return (
     <div class="composer">
-      {matches.value.length > 0 && (
-        <ul class="mentions" id="mentions" role="listbox" aria-label={t.mention}>
-          {matches.value.map((user, i) => (
-            <li
-              key={user.id} id={`mention-${i}`} role="option" aria-selected={i === chosen.value}
-              onPointerDown={event => { event.preventDefault(); mention(user) }}
-            ><PersonAvatar user={user} small />{user.name}<span>{userFor(user.name) === user.id ? '' : user.id}</span></li>
-          ))}
-        </ul>
-      )}
-      {now && (
-        <div class="intent">
-          <Icon name={now.kind} />
-          <p><b>{now.kind === 'edit' ? t.editing : t.replyingTo(now.message.from.name)}</b><span>{previewOf(now.message, t)}</span></p>
-          <IconButton icon="close" label={t.cancel} onClick={cancel} />
-        </div>
-      )}
-      <form
-        class="compose" onKeyDown={key}
-        onSubmit={event => {
-          event.preventDefault()
-          send()
-          ref.current?.focus()
-        }}
-      >
-        <IconButton
-          icon="smile" label={t.emoji}
-          onClick={event => { showEmoji(ui.overlay, event.currentTarget as Element, t.emoji, emoji => { insert(emoji, ref.current?.selectionStart ?? 0) }) }}
-        />
+      {hasSuggestions && <SuggestionList id={listId} suggestions={suggestions} pick={mention} />}
+      {now && <IntentBar intent={now} cancel={cancel} />}
+      <form class="compose" onKeyDown={press} onSubmit={submit}>
+        <IconButton icon="smile" label={t.emoji} onClick={pickEmoji} />
         <textarea
-          ref={ref} rows={1} dir="auto" aria-label={t.writeTo(room.name)} placeholder={t.write} onInput={input}
-          aria-autocomplete="list" aria-controls={matches.value.length ? 'mentions' : undefined}
-          aria-activedescendant={matches.value.length ? `mention-${chosen.value}` : undefined}
+          ref={ref} rows={1} dir="auto" onInput={input} onBlur={() => { suggestions.show() }}
+          aria-label={thread ? t.threadLink.reply : t.writeTo(room.name)} placeholder={thread ? t.threadLink.write : t.write}
+          aria-autocomplete="list" aria-controls={hasSuggestions ? listId : undefined}
+          aria-activedescendant={hasSuggestions ? `${listId}-${suggestions.index.value}` : undefined}
         />
-        <button type="submit" class="icon-button send" aria-label={now?.kind === 'edit' ? t.save : t.send} title={t.send} disabled={isEmpty.value}>
-          <Icon name={now?.kind === 'edit' ? 'check' : 'send'} />
+        <button type="submit" class="icon-button send" aria-label={isEdit ? t.save : t.send} title={isEdit ? t.save : t.send} disabled={isEmpty.value}>
+          <Icon name={isEdit ? 'check' : 'send'} />
         </button>
       </form>
+      {thread && !isEdit && (
+        <label class="also-to-room">
+          <input type="checkbox" checked={alsoToRoom.value} onChange={event => { alsoToRoom.value = event.currentTarget.checked }} />
+          {t.threadLink.alsoToRoom}
+        </label>
+      )}
+    </div>
+  )
+}
+
+// Guests, services and deleted users have a "~" in their id, and no inbox.
+const canBeMentioned = (user: User) => !user.id.includes('~')
+
+function IntentBar({ intent: { kind, message }, cancel }: { intent: Intent; cancel: () => void }) {
+  const t = useTexts()
+  return (
+    <div class="intent">
+      <Icon name={kind} />
+      <p><b>{kind === 'edit' ? t.editing : t.replyingTo(nameOf(message.from, t))}</b><span>{previewOf(message, t)}</span></p>
+      <IconButton icon="close" label={t.cancel} onClick={cancel} />
     </div>
   )
 }

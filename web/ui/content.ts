@@ -1,15 +1,19 @@
 // What a message says, as plain text.
-import type { Message } from '@madang/chat'
+import type { Message, User } from '@madang/chat'
 import type { Texts } from './texts'
 
-// textOf returns the text of a message, also of one with a type of another app.
+// textOf returns the text of a message or an announcement, also of one with a type of another app.
 export function textOf(message: Message, t: Texts): string {
   if (message.deleted) return t.deletedMessage
-  const data: unknown = message.data
+  const data: unknown = message.event ? (message.data as { announcement?: unknown } | null)?.announcement : message.data
   if (typeof data === 'string') return data
   const text = (data as { text?: unknown } | null)?.text
-  return typeof text === 'string' ? text : t.unknownMessage(message.type)
+  return typeof text === 'string' ? text : t.unknownMessage(message.event?.type ?? message.type)
 }
+
+export const isDeletedUser = (user: User): boolean => user.id === 'deleted~'
+
+export const nameOf = (user: User, t: Texts): string => isDeletedUser(user) ? t.deletedUser : user.name
 
 // cut returns the start of a text, and splits no surrogate pair.
 export function cut(text: string, length: number): string {

@@ -1,38 +1,57 @@
 // Texts of messages that are not loaded, for quotes and pins. Each is asked for once.
 import type { Chat, Message } from '@madang/chat'
 import { useEffect, useState } from 'preact/hooks'
-import { previewOf } from './content'
+import { nameOf, previewOf } from './content'
 import { useTexts } from './context'
 
 export interface Earlier { name: string; text: string }
-type Entry = Omit<Message, 'from'> & { from: { user: string; name?: string } }
+type Cache = Map<string, Promise<Message | undefined>>
 
-const loadedByChat = new WeakMap<Chat, Map<string, Promise<Entry | null>>>()
+const longestTimer = 2 ** 31 - 1 // ms
 
-function load(chat: Chat, room: string, seq: number): Promise<Entry | null> {
-  const known = loadedByChat.get(chat) ?? new Map<string, Promise<Entry | null>>()
-  loadedByChat.set(chat, known)
+const caches = new WeakMap<Chat, Cache>()
+
+function cacheOf(chat: Chat): Cache {
+  const cache = caches.get(chat) ?? new Map() as Cache
+  caches.set(chat, cache)
+  return cache
+}
+
+function load(chat: Chat, room: string, seq: number): Promise<Message | undefined> {
+  const cache = cacheOf(chat)
   const key = `${room}/${seq}`
-  const found = known.get(key) ?? chat.call<{ messages: Entry[] }>('history', { room, after: seq - 1, limit: 1 }).then(({ messages: [entry] }) => (
-    entry?.seq === seq ? entry : null
-  ), () => { // it may be readable later
-    known.delete(key)
-    return null
+  const found = cache.get(key) ?? chat.room(room).message(seq).catch(() => { // it may be readable later
+    cache.delete(key)
+    return undefined
   })
-  known.set(key, found)
+  cache.set(key, found)
   return found
 }
 
 // useEarlier returns the message with this seq. It is null while it loads, and if the message is gone.
 export function useEarlier(chat: Chat, room: string, seq: number | undefined, loaded: Message | undefined): Earlier | null {
   const t = useTexts()
-  const [earlier, set] = useState<Entry | null>(null)
+  const [earlier, set] = useState<Message>()
   useEffect(() => {
-    let left = false
-    set(null)
-    if (seq !== undefined && !loaded) void load(chat, room, seq).then(found => { if (!left) set(found) })
-    return () => { left = true }
+    set(undefined)
+    if (seq === undefined) return undefined
+    if (loaded) {
+      cacheOf(chat).delete(`${room}/${seq}`) // the loaded message follows edits, and the copy does not
+      return undefined
+    }
+    let hasLeft = false
+    let timer = 0
+    void load(chat, room, seq).then(found => {
+      const remaining = (found?.expiresAt ?? Infinity) - Date.now()
+      if (hasLeft || remaining <= 0) return
+      set(found)
+      if (remaining < longestTimer) timer = window.setTimeout(() => { set(undefined) }, remaining)
+    })
+    return () => {
+      hasLeft = true
+      clearTimeout(timer)
+    }
   }, [chat, room, seq, !loaded])
-  if (loaded) return { name: loaded.from.name, text: previewOf(loaded, t) }
-  return earlier && { name: earlier.from.name ?? earlier.from.user, text: previewOf(earlier as unknown as Message, t) }
+  const message = loaded ?? earlier
+  return message ? { name: nameOf(message.from, t), text: previewOf(message, t) } : null
 }

@@ -1,15 +1,37 @@
-// A small choice of emoji, for reactions and for the text field. The keyboards of systems have all others.
+// Opens the emoji picker, for reactions and for the text field. Its code and data load at the first use.
+import { useEffect, useState } from 'preact/hooks'
+import { useTexts } from './context'
 import type { Overlay } from './overlay'
 
-const common = '👍 ❤ 😂 😮 😢 🙏 🎉 👏 😊 😍 🥰 😘 😎 🤔 😅 😭 😡 😴 🥳 🤗 🙂 😉 😋 😇 🙄 😬 🤯 🥺 👀 👌 ✌ 🤞 💪 🙌 👋 🤝 ✅ ❌ ❓ ❗ 🔥 ⭐ ✨ 💯 💡 💬 ☕ 🍺 🍜 🎂 🌸 🌈 ☀ 🌙 🐶 🐱 🚀 💻 📎 📅 ⏰'.split(' ')
-  .map(emoji => /^\p{Emoji_Presentation}/u.test(emoji) ? emoji : `${emoji}\ufe0f`) // drawn in colour
+export const commonEmoji = '👍 ❤️ 😂 😮 😢 🙏 🎉 👏 😊 😍 🥰 😎 🤔 😅 😭 😡 🥳 👀 👌 💪 🙌 👋 ✅ ❌ 🔥 ✨ 💯 💡 ☕ 🎂 🚀 ⏰'.split(' ')
+
+// Keyboards, data sets and the broker differ in where they put variation selectors.
+export const withoutSelectors = (emoji: string): string => emoji.replaceAll('\ufe0f', '')
+export const isSameEmoji = (one: string, other: string): boolean => withoutSelectors(one) === withoutSelectors(other)
 
 export function showEmoji({ showPopup, closePopup }: Overlay, button: Element, label: string, chosen: (emoji: string) => void): void {
-  showPopup(button, label, () => (
-    <div class="emoji-grid">
-      {common.map(emoji => (
-        <button type="button" key={emoji} onClick={() => { closePopup(); chosen(emoji) }}>{emoji}</button>
-      ))}
+  const choose = (emoji: string) => {
+    closePopup()
+    chosen(emoji)
+  }
+  showPopup(button, label, () => <LoadedPicker choose={choose} />)
+}
+
+function LoadedPicker({ choose }: { choose: (emoji: string) => void }) {
+  const t = useTexts()
+  const [loaded, setLoaded] = useState<typeof import('./emoji-picker') | 'failed'>()
+  useEffect(() => {
+    import('./emoji-picker').then(setLoaded, () => { setLoaded('failed') })
+  }, [])
+  if (typeof loaded === 'object') return <loaded.EmojiPicker choose={choose} />
+  return (
+    <div class="picker">
+      {loaded ? <p class="problem" role="alert">{t.picker.failed}</p> : <p class="hint" role="status">{t.loadingPart}</p>}
+      {loaded && (
+        <div class="emoji-grid">
+          {commonEmoji.map(emoji => <button type="button" key={emoji} onClick={() => { choose(emoji) }}>{emoji}</button>)}
+        </div>
+      )}
     </div>
-  ))
+  )
 }

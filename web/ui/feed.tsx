@@ -4,8 +4,11 @@ import type { Signal } from '@preact/signals'
 import { Component, createRef, type ComponentChildren } from 'preact'
 import { focusedNear } from './focus'
 import { IconButton } from './icons'
-import { Row, type Actions } from './message'
+import { onLongPress } from './long-press'
+import { Row, type Actions, type RowProps } from './message'
+import { foldRuns, type Folded } from './runs'
 import { isSameDay, isSameMinute } from './time'
+import { hasTools, showMenu } from './tools'
 
 const maxRows = 300
 const step = 100         // rows by which the part of the feed in the page moves
@@ -46,27 +49,37 @@ export class Feed extends Component<Props, State> {
     this.isOnScreen = changes.at(-1)?.isIntersecting ?? false
     this.markRead()
   })
-
   private stops: (() => void)[] = []
+  private hasFailed = false // the last page did not load; only the reader's scrolling tries again
+  private folded: Folded & { source: readonly Message[] } | undefined
+  private rowProps: RowProps[] = []
 
   private get thread(): Thread | undefined {
     const { view } = this.props
     return 'seq' in view ? view : undefined
   }
 
-  private get messages(): readonly Message[] {
-    return this.props.view.messages.filter(message => !message.event)
+    private get lines(): Folded {
+    const source = this.props.view.messages
+    if (this.folded?.source !== source) this.folded = { ...foldRuns(source), source }
+    return this.folded
   }
+
+  private get messages(): readonly Message[] { return this.lines.messages }
 
   override componentDidMount(): void {
     const { view, actions, target } = this.props
     const update = () => { this.forceUpdate() }
     this.stops = [view.on('change', update), actions.room.on('change', update), ...target ? [target.subscribe(update)] : []]
-    if (this.scroller.current) this.screenWatcher.observe(this.scroller.current)
+    if (this.scroller.current) {
+      this.screenWatcher.observe(this.scroller.current)
+      this.stops.push(onLongPress(this.scroller.current, '.bubble', this.held))
+    }
     document.addEventListener('visibilitychange', this.markRead)
     window.addEventListener('focus', this.markRead)
     this.hadNewer = this.props.view.hasNewer
     this.arrive()
+    this.fill()
   }
 
   override componentWillUnmount(): void {
@@ -99,13 +112,20 @@ export class Feed extends Component<Props, State> {
     }
     this.arrive()
     this.hadNewer = this.props.view.hasNewer
-    // At both ends of the rows the browser sends no more scroll events, but there may be more messages.
-    if (box) {
-      const needsNewer = (this.hadNewer || this.state.last !== null) && box.scrollTop > -nearEnd
-      const needsOlder = this.state.last !== null && this.part().start > 0 && box.scrollHeight + box.scrollTop < 2 * box.clientHeight
-      if (needsNewer || needsOlder) this.scrolled()
-    }
+        this.fill()
     this.markRead()
+  }
+
+  // fill adds messages at an end of the rows, where the browser sends no more scroll events. Folded events may not even fill the screen.
+  private fill(): void {
+    const box = this.scroller.current
+    if (!box?.clientHeight || this.hasFailed) return
+    const { view } = this.props
+    const isAbove = this.state.last !== null
+    const needsNewer = (this.hadNewer || isAbove) && box.scrollTop > -nearEnd
+    const needsOlder = isAbove && this.part().start > 0 && box.scrollHeight + box.scrollTop < 2 * box.clientHeight
+    const isShort = view.hasOlder && !view.hasNewer && box.scrollHeight <= box.clientHeight
+    if (needsNewer || needsOlder || isShort) this.scrolled()
   }
 
   private rows(): HTMLElement[] { return [...this.scroller.current?.querySelectorAll('article') ?? []] }
@@ -151,7 +171,7 @@ export class Feed extends Component<Props, State> {
   private readonly scrolled = (): void => {
     const box = this.scroller.current
     const { messages, props: { view } } = this
-    if (!box || !messages.length) return
+    if (!box) return
     const { start, end } = this.part()
     const fromEnd = -box.scrollTop
     const fromStart = box.scrollHeight - box.clientHeight - fromEnd
@@ -174,8 +194,13 @@ export class Feed extends Component<Props, State> {
   private load(work: () => Promise<void>): void {
     if (this.loading) return
     this.loading = true
-    void this.props.actions.ui.overlay.attempt(work).then(() => {
-      this.loading = false
+      this.hasFailed = true
+    const run = async () => {
+      await work()
+      this.hasFailed = false
+    }
+    void this.props.actions.ui.overlay.attempt(run).then(() => {
+this.loading = false
       if (this.scroller.current) this.forceUpdate()
     })
   }
@@ -216,7 +241,16 @@ export class Feed extends Component<Props, State> {
   }
 
   private readonly deactivate = (): void => {
-    if (!this.scroller.current?.contains(focusedNear(this.scroller.current))) this.setState({ active: null })
+    const isInUse = this.props.actions.ui.overlay.popup.peek() ?? this.scroller.current?.contains(focusedNear(this.scroller.current))
+    if (!isInUse) this.setState({ active: null })
+  }
+
+  private readonly held = (bubble: Element): void => {
+    const key = bubble.closest<HTMLElement>('article')?.dataset.key
+    const row = this.rowProps.find(({ message }) => message.key === key)
+    if (!row || !hasTools(row)) return
+    this.setState({ active: null })
+    showMenu(row, bubble, true)
   }
 
   // Page Up and Page Down walk through the messages, as in any feed for screen readers.
@@ -229,19 +263,55 @@ export class Feed extends Component<Props, State> {
     rows[now < 0 ? rows.length - 1 : Math.min(rows.length - 1, Math.max(0, now + by))]?.focus()
   }
 
-  override render({ view, actions, language, line }: Props, { active, marked }: State): ComponentChildren {
-    const { messages, thread } = this
-    const t = actions.ui.texts.value
+  // describeRows returns the properties of the rows in the page. A thread begins with its first message.
+  private describeRows(): RowProps[] {
+    const { view, actions, language, line } = this.props
+    const { active, marked } = this.state
+    const { thread, lines: { messages, runs } } = this
     const { start, end } = this.part()
-    const shown = messages.slice(start, end)
-    this.newestShown = Math.max(this.newestShown, shown.findLast(m => m.seq !== undefined)?.seq ?? 0)
-    const seen = Math.max(this.newestShown, (thread ?? actions.room).readUntil)
-    const below = messages.slice(end).filter(m => (m.seq ?? 0) > seen && m.from.id !== actions.me).length
-    const firstNew = line > 0 ? shown.find(m => (m.seq ?? 0) > line && m.from.id !== actions.me)?.key : undefined
-    const pinned = new Set(actions.room.pinned)
-    const tabStop = shown.some(m => m.key === active) ? active : shown.at(-1)?.key
-    const isAway = this.state.last !== null || view.hasNewer
     const root = start === 0 && !view.hasOlder ? thread?.root : undefined
+    const shown = [...root ? [root] : [], ...messages.slice(start, end)]
+    const firstNew = line > 0 ? shown.find(m => m !== root && (m.seq ?? 0) > line && this.isNews(m)) : undefined
+    const tabStop = shown.find(m => m.key === active) ?? shown.at(-1)
+    const loaded = (seq: number | undefined) => seq === undefined ? undefined : [...root ? [root] : [], ...messages].find(m => m.seq === seq)
+    const isJoined = (above: Message | undefined, below: Message | undefined) => (
+      !!above && !!below && above !== root && !above.event && !below.event && above.from.id === below.from.id
+    )
+    return shown.map((message, i) => {
+      const above = shown[i - 1] ?? messages[start - 1]
+      const next = shown[i + 1]
+      const newDay = !above || !isSameDay(above.at, message.at)
+      return {
+        message, view, actions, language, newDay,
+        quoted: loaded(message.replyTo),
+        root: thread ? undefined : loaded(message.thread),
+        run: runs.get(message.key),
+        inThread: thread !== undefined,
+        hasCounts: !thread && !actions.room.peer,
+        continues: !newDay && message !== firstNew && isJoined(above, message) && message.at - above.at < together,
+        timed: !next || !isJoined(message, next) || !isSameMinute(next.at, message.at),
+        firstNew: message === firstNew,
+        active: message.key === active,
+        inTabOrder: message === tabStop,
+        pinned: message.seq !== undefined && actions.room.pinned.includes(message.seq),
+        marked: message.seq !== undefined && message.seq === marked,
+      }
+    })
+  }
+
+  // isNews reports whether a row counts as a new message: one of another user, or an announcement.
+  private isNews({ from, event }: Message): boolean {
+    return from.id !== this.props.actions.me && (!event || event.type === 'announced')
+  }
+
+  override render({ view, actions }: Props): ComponentChildren {
+    const t = actions.ui.texts.value
+    const { messages, thread } = this
+    this.rowProps = this.describeRows()
+    this.newestShown = Math.max(this.newestShown, this.rowProps.findLast(({ message }) => message.seq !== undefined)?.message.seq ?? 0)
+    const seen = Math.max(this.newestShown, (thread ?? actions.room).readUntil)
+    const below = messages.slice(this.part().end).filter(m => (m.seq ?? 0) > seen && this.isNews(m)).length
+    const isAway = this.state.last !== null || view.hasNewer
     return (
       <div class="feed-frame">
         <div
@@ -249,27 +319,7 @@ export class Feed extends Component<Props, State> {
           onClick={this.activate} onPointerLeave={this.deactivate} onKeyDown={this.walk}
         >
           <div class="rows" role="feed" aria-label={t.messages} aria-busy={this.loading}>
-            {root && (
-              <Row
-                message={root} actions={actions} language={language} newDay quoted={undefined} continues={false} timed
-                firstNew={false} active={root.key === active} inTabOrder={!tabStop} pinned={pinned.has(root.seq ?? 0)} marked={false}
-              />
-            )}
-            {shown.map((message, i) => {
-              const above = shown[i - 1] ?? messages[start + i - 1]
-              const next = shown[i + 1]
-              const newDay = !above || !isSameDay(above.at, message.at)
-              return (
-                <Row
-                  key={message.key} message={message} actions={actions} language={language} newDay={newDay}
-                  quoted={message.replyTo === undefined ? undefined : messages.find(m => m.seq === message.replyTo)}
-                  continues={!newDay && message.key !== firstNew && above.from.id === message.from.id && message.at - above.at < together}
-                  timed={!next || next.from.id !== message.from.id || !isSameMinute(next.at, message.at)}
-                  firstNew={message.key === firstNew} active={message.key === active} inTabOrder={message.key === tabStop}
-                  pinned={message.seq !== undefined && pinned.has(message.seq)} marked={message.seq !== undefined && message.seq === marked}
-                />
-              )
-            })}
+            {this.rowProps.map(row => <Row key={row.message.key} {...row} />)}
           </div>
         </div>
         {isAway && (

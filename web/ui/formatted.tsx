@@ -69,7 +69,7 @@ function withLinks(text: string, hasMentions: boolean): ComponentChildren[] {
   return [...parts, between(text.slice(done))]
 }
 
-const mention = /(?<![\p{L}\p{N}_.+-])(@[^ \n\t@]+)/u
+const mention = /(?<![\p{L}\p{N}_.+/-])(@[^ \n\t@]*[^ \n\t@.,:;!?])/u
 
 function withMentions(text: string): ComponentChildren[] {
   return text.split(mention).map((part, i) => i % 2 ? <b class="mention">{part}</b> : part)

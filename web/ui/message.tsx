@@ -1,15 +1,19 @@
-// One message of the feed with its reactions, delivery marks and actions.
-import type { Chat, Message, Room, User } from '@madang/chat'
+// One row of the feed: a message with its reactions, receipts and tools, or an event.
+import type { Chat, Feed, Message, Room, User } from '@madang/chat'
 import { Component, type ComponentChildren } from 'preact'
-import { PersonAvatar } from './avatar'
-import { isOnlyEmoji, textOf } from './content'
-import { useOverlay, useTexts, type Ui } from './context'
+import { isOnlyEmoji, nameOf, textOf } from './content'
+import { useTexts, type Ui } from './context'
 import { useEarlier } from './earlier'
-import { showEmoji } from './emoji'
+import { Announcement, EventLine } from './events'
 import { Formatted } from './formatted'
-import { Icon, IconButton, type IconName } from './icons'
+import { Reactions } from './reactions'
+import { Delivery, UnreadCount } from './receipts'
 import { explain } from './texts'
+import { ThreadOrigin, ThreadSummary } from './thread-links'
 import { dayOf, exactTime, timeOf } from './time'
+import { useToday } from './today'
+import { hasTools, Tools } from './tools'
+import { Writer } from './writer'
 
 // Actions is what the rows of one feed can do. Keep the object the same between renders. A missing function hides its control.
 export interface Actions {
@@ -36,6 +40,11 @@ export interface Actions {
 export interface RowProps {
   message: Message
   quoted: Message | undefined // what the message answers, if it is loaded
+  root: Message | undefined   // the first message of its thread, if it is loaded
+  run: readonly Message[] | undefined // the events for which the row stands
+  view: Feed
+  inThread: boolean           // the view is a thread
+  hasCounts: boolean          // the view is the timeline of a group, which shows how many members have not read
   actions: Actions
   language: string
   newDay: boolean
@@ -55,48 +64,83 @@ export class Row extends Component<RowProps> {
   }
 
   override render(props: RowProps): ComponentChildren {
-    const { message, actions, active } = props
+        const { message, actions, run } = props
     const t = actions.ui.texts.value
-    const own = message.from.id === actions.me
-    const kind = ['row', own && 'row-own', props.continues && 'row-continues', props.marked && 'row-marked']
+    const isOwn = !run && message.from.id === actions.me
+    const kind = ['row', run && 'row-event', isOwn && 'row-own', props.continues && 'row-continues', props.marked && 'row-marked']
     return (
       <article
-        class={kind.filter(Boolean).join(' ')} data-key={message.key} data-seq={message.seq} tabIndex={props.inTabOrder ? 0 : -1}
-        aria-label={t.messageFrom(message.from.name, timeOf(message.at, t))}
+        class={kind.filter(Boolean).join(' ')} data-key={message.key} data-seq={(run?.at(-1) ?? message).seq}
+        tabIndex={props.inTabOrder ? 0 : -1} aria-label={t.messageFrom(nameOf(message.from, t), timeOf(message.at, t))}
       >
-        {props.newDay && <h2 class="day">{dayOf(message.at, t)}</h2>}
+        {props.newDay && <Day at={message.at} />}
         {props.firstNew && <div class="new-line">{t.newMessages}</div>}
-        {!own && !props.continues && <PersonAvatar user={message.from} small />}
-        {!own && !props.continues && <span class="writer">{message.from.name}</span>}
-        <div class="line">
-          <Bubble {...props} />
-          {(props.timed || message.status !== 'sent') && (
-            <span class="marks">
-              {own && <Delivery message={message} />}
-              <span title={exactTime(message.at, t)}>{timeOf(message.at, t)}</span>
-            </span>
-          )}
-          {active && message.seq !== undefined && !message.deleted && <Tools {...props} />}
-        </div>
-        {message.reactions.length > 0 && <Reactions message={message} actions={actions} />}
-        {message.status === 'refused' && <Refusal message={message} room={actions.room} />}
+        {!run && <Written {...props} />}
+        {run && (message.event?.type === 'announced' ? <Announcement message={message} /> : <EventLine run={run} actions={actions} />)}
       </article>
     )
   }
 }
 
-function Bubble({ message, quoted, actions }: RowProps) {
+function Day({ at }: { at: number }) {
+  useToday()
+  return <h2 class="day">{dayOf(at, useTexts())}</h2>
+}
+
+function Written(props: RowProps) {
+  const t = useTexts()
+  const { message, actions } = props
+  const { seq, answers } = message
+  return (
+    <>
+      {message.from.id !== actions.me && !props.continues && <Writer user={message.from} actions={actions} />}
+      <div class="line-frame">
+        <div class="line">
+          <Bubble {...props} />
+          <Marks {...props} />
+          {props.active && hasTools(props) && <Tools {...props} />}
+        </div>
+      </div>
+      {message.reactions.length > 0 && <Reactions message={message} actions={actions} />}
+      {answers && seq !== undefined && !props.inThread && <ThreadSummary seq={seq} answers={answers} actions={actions} />}
+      {answers && props.inThread && <div class="replies-line">{t.threadLink.replies(answers.count)}</div>}
+      {message.problem && <Refusal message={message} actions={actions} />}
+    </>
+  )
+}
+
+// Marks has the time and the receipts. A thread shows no receipts, because the room's read mark also passes unread answers.
+function Marks({ message, actions, view, timed, inThread, hasCounts, inTabOrder }: RowProps) {
+  const t = useTexts()
+  const isUnsent = message.status !== 'sent'
+  const hasTicks = message.from.id === actions.me && !inThread && !hasCounts
+  const hasCount = hasCounts && !isUnsent && !message.deleted && message.unreadBy.length > 0
+  if (!timed && !isUnsent && !hasCount) return null
+  return (
+    <span class="marks">
+      {hasCount && <UnreadCount message={message} view={view} isTabStop={inTabOrder} />}
+      {(timed || isUnsent) && (
+        <span class="marks-time">
+          {(hasTicks || isUnsent) && <Delivery message={message} />}
+          <span title={exactTime(message.at, t)}>{timeOf(message.at, t)}</span>
+        </span>
+      )}
+    </span>
+  )
+}
+
+function Bubble({ message, quoted, root, actions, inThread }: RowProps) {
   const t = useTexts()
   const text = textOf(message, t)
-  const { replyTo } = message
-  const big = !message.deleted && replyTo === undefined && isOnlyEmoji(text)
+  const { replyTo, thread, deleted } = message
+  const isBig = !deleted && replyTo === undefined && (inThread || thread === undefined) && isOnlyEmoji(text)
   return (
-    <div class={`bubble${message.deleted ? ' bubble-deleted' : ''}${big ? ' bubble-emoji' : ''}`}>
-      {replyTo !== undefined && !message.deleted && (
-        <Quote seq={replyTo} quoted={quoted} actions={actions} />
-      )}
+    <div class={`bubble${deleted ? ' bubble-deleted' : ''}${isBig ? ' bubble-emoji' : ''}`}>
+      {thread !== undefined && !inThread && !deleted && <ThreadOrigin seq={thread} root={root} actions={actions} />}
+      {replyTo !== undefined && !deleted && <Quote seq={replyTo} quoted={quoted} actions={actions} />}
       <Formatted text={text} hasMentions={message.mentions.length > 0} />
-      {message.edited && !message.deleted && <span class="edited">{t.edited}</span>}
+      {message.edited && !deleted && <span class="edited">{t.edited}</span>}
+      {inThread && message.meta?.['in_room'] === true && <span class="also-sent">{t.threadLink.alsoSent}</span>}
     </div>
   )
 }
@@ -112,77 +156,22 @@ function Quote({ seq, quoted, actions }: { seq: number; quoted: Message | undefi
   )
 }
 
-// Delivery shows how far a message of the reader has come.
-function Delivery({ message }: { message: Message }) {
+// Refusal says why a message is not stored yet. The library itself repeats a message that only has to wait.
+function Refusal({ message, actions }: { message: Message; actions: Actions }) {
   const t = useTexts()
-  const { status, readBy, deliveredTo } = message
-  const [icon, label, kind]: [IconName, string, string] =
-    status === 'waiting' ? ['clock', t.waiting, '']
-    : status === 'refused' ? ['alert', t.refused, 'is-refused']
-    : readBy.length ? ['checks', t.readBy(readBy.length, readBy.map(u => u.name)), 'is-read']
-    : deliveredTo.length ? ['checks', t.delivered, '']
-    : ['check', t.sent, '']
-  return <span class={`delivery ${kind}`} title={label}><Icon name={icon} /><span class="hidden">{label}</span></span>
-}
-
-function Reactions({ message, actions }: { message: Message; actions: Actions }) {
-  const t = useTexts()
-  return (
-    <div class="reactions">
-      {message.reactions.map(({ emoji, count, mine }) => (
-        <button
-          type="button" key={emoji} class="reaction" aria-pressed={mine} aria-label={t.reactions(emoji, count)}
-          disabled={actions.isGuest} onClick={() => { actions.room.react(message, emoji, !mine) }}
-        >{emoji} <span>{count}</span></button>
-      ))}
-    </div>
-  )
-}
-
-function Refusal({ message, room }: { message: Message; room: Room }) {
-  const t = useTexts()
+  const { room } = actions
+  const reason = <span role="status">{explain(message.problem, t)}</span>
+  if (message.status !== 'refused') return <div class="refusal refusal-waiting">{reason}</div>
+  const needsEdit = ['filtered', 'too_large'].includes(message.problem?.code ?? '') && message.type === 'text'
   return (
     <div class="refusal">
-      <span>{message.problem ? explain(message.problem, t) : t.refused}</span>
-      <button type="button" class="link" onClick={() => { room.retry(message) }}>{t.retry}</button>
-      <button type="button" class="link" onClick={() => { room.discard(message) }}>{t.discard}</button>
-    </div>
-  )
-}
-
-function Tools(props: RowProps) {
-  const { message, actions } = props
-  const t = useTexts()
-  const overlay = useOverlay()
-  const react = (emoji: string) => {
-    actions.room.react(message, emoji, !message.reactions.some(r => r.emoji === emoji && r.mine))
-  }
-  return (
-    <div class="tools" role="group" aria-label={t.actions}>
-      {!actions.isGuest && <>
-        <IconButton icon="smile" label={t.react} onClick={event => { showEmoji(overlay, event.currentTarget as Element, t.react, react) }} />
-        <IconButton icon="reply" label={t.reply} onClick={() => { actions.reply(message) }} />
-      </>}
-      <IconButton icon="more" label={t.more} onClick={event => { overlay.showPopup(event.currentTarget as Element, t.actions, () => <More {...props} />) }} />
-    </div>
-  )
-}
-
-function More({ message, actions, pinned }: RowProps) {
-  const t = useTexts()
-  const own = message.from.id === actions.me
-  const { ask, attempt, closePopup } = useOverlay()
-  const item = (icon: IconName, label: string, run: () => unknown) => (
-    <button type="button" onClick={() => { closePopup(); void attempt(run) }}><Icon name={icon} />{label}</button>
-  )
-  const remove = async () => { if (await ask(t.deleteAsk, t.delete)) actions.room.delete(message) }
-  return (
-    <div class="menu">
-      {window.isSecureContext && item('copy', t.copy, () => navigator.clipboard.writeText(textOf(message, t)))}
-      {own && message.type === 'text' && item('edit', t.edit, () => { actions.edit(message) })}
-      {actions.canModerate && item('pin', pinned ? t.unpin : t.pin, () => { actions.pin(message, !pinned) })}
-      {(own || actions.canModerate) && item('trash', t.delete, remove)}
-      <p class="hint">{exactTime(message.at, t)}</p>
+      {reason}
+      <span>
+        {needsEdit
+          ? <button type="button" class="link" onClick={() => { actions.edit(message) }}>{t.edit}</button>
+          : <button type="button" class="link" onClick={() => { room.retry(message) }}>{t.retry}</button>}
+        <button type="button" class="link" onClick={() => { room.discard(message) }}>{t.discard}</button>
+      </span>
     </div>
   )
 }

@@ -5,7 +5,7 @@ import { focusedNear } from './focus'
 import { Question } from './question'
 import { explain, type Texts } from './texts'
 
-export interface Popup { anchor: Element; label: string; content: () => ComponentChildren }
+export interface Popup { anchor: Element; label: string; content: () => ComponentChildren; isHeld: boolean }
 export interface Dialog { label: string; opener: Element | null; content: (close: () => void) => ComponentChildren; close: () => void }
 export interface Toast { text: () => string; action: { label: string; run: () => void } | undefined }
 
@@ -18,10 +18,10 @@ export class Overlay {
 
   constructor(private readonly texts: ReadonlySignal<Texts>) {}
 
-  // showPopup opens a menu beside the element that was pressed.
-  readonly showPopup = (anchor: Element, label: string, content: Popup['content']): void => {
+  // showPopup opens a menu beside the element that was pressed. isHeld says that a finger still rests on it.
+  readonly showPopup = (anchor: Element, label: string, content: Popup['content'], isHeld = false): void => {
     this.lastAnchor = anchor
-    this.popup.value = { anchor, label, content }
+    this.popup.value = { anchor, label, content, isHeld }
   }
 
   readonly closePopup = (): void => { this.popup.value = null }

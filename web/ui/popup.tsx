@@ -13,6 +13,7 @@ function walk(event: KeyboardEvent): void {
   const all = [...menu.querySelectorAll<HTMLElement>('button, input, select')]
   const now = all.indexOf(event.target as HTMLElement)
   if (event.target instanceof HTMLInputElement && event.key !== 'ArrowDown') return
+  if (now < 0) return // a list scrolls with these keys
   const x = all[now]?.offsetLeft ?? 0
   const y = all[now]?.offsetTop ?? 0
   const next = {
@@ -36,28 +37,38 @@ function place(box: HTMLElement, anchor: DOMRect, frame: DOMRect): void {
   box.style.top = `${Math.max(frame.top + margin, Math.min(top, frame.bottom - margin - height))}px`
 }
 
-export function PopupLayer({ anchor, label, content }: Popup) {
+export function PopupLayer({ anchor, label, content, isHeld }: Popup) {
   const { frame, closePopup } = useOverlay()
   const ref = useRef<HTMLDivElement>(null)
   useLayoutEffect(() => {
     const box = ref.current
     if (!box) return
+    let around = anchor.getBoundingClientRect()
     const follow = () => {
-      if (frame.current && anchor.isConnected) place(box, anchor.getBoundingClientRect(), frame.current.getBoundingClientRect())
+      if (anchor.isConnected) around = anchor.getBoundingClientRect()
+      if (frame.current) place(box, around, frame.current.getBoundingClientRect())
     }
     box.showPopover()
     follow()
-    box.querySelector<HTMLElement>('input, button')?.focus()
+    box.querySelector<HTMLElement>('input, button, [tabindex]')?.focus()
+    const resizes = new ResizeObserver(follow) // the content may load later
+    resizes.observe(box)
     const stop = new AbortController()
     for (const type of ['scroll', 'resize']) window.addEventListener(type, follow, { capture: true, signal: stop.signal })
+    // The browser would close an "auto" popover when the finger lifts. So a held one is "manual", and closes itself.
+    const dismiss = (event: Event) => {
+      if (event instanceof KeyboardEvent ? event.key === 'Escape' : !event.composedPath().includes(box)) closePopup()
+    }
+    for (const type of isHeld ? ['pointerdown', 'keydown'] : []) window.addEventListener(type, dismiss, { signal: stop.signal })
     return () => {
+      resizes.disconnect()
       stop.abort()
       if (anchor instanceof HTMLElement && box.contains(focusedNear(box))) anchor.focus()
     }
   }, [anchor, label])
   return (
     <div
-      ref={ref} popover="auto" class="popup" role="dialog" aria-label={label} onKeyDown={walk}
+      ref={ref} popover={isHeld ? 'manual' : 'auto'} class="popup" role="dialog" aria-label={label} onKeyDown={walk}
       onToggle={event => { if (event.newState === 'closed') closePopup() }}
     >
       {content()}

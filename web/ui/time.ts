@@ -26,7 +26,13 @@ export function isSameDay(a: number, b: number): boolean {
   return b >= dayStart && b < dayEnd
 }
 
+function isYesterday(at: number): boolean {
+  return isSameDay(new Date().setHours(0, 0, 0, 0) - 1, at)
+}
+
 export function dayOf(at: number, t: Texts): string {
+  if (isSameDay(Date.now(), at)) return t.today
+  if (isYesterday(at)) return t.yesterday
   const sameYear = new Date(at).getFullYear() === new Date().getFullYear()
   return sameYear
     ? format(t, 'day', { weekday: 'long', month: 'long', day: 'numeric' }).format(at)
@@ -36,7 +42,21 @@ export function dayOf(at: number, t: Texts): string {
 // shortTime is for lists: the time of today, the day of other messages.
 export function shortTime(at: number, t: Texts): string {
   if (isSameDay(at, Date.now())) return timeOf(at, t)
+  if (isYesterday(at)) return t.yesterday
   return format(t, 'short', { month: 'short', day: 'numeric' }).format(at)
 }
 
 export const exactTime = (at: number, t: Texts): string => format(t, 'exact', { dateStyle: 'long', timeStyle: 'medium' }).format(at)
+
+// endOf returns the end of a mute or a ban. It has the day too, so that it stays right while it is on the screen.
+export function endOf(at: number, t: Texts): string {
+  const dayAndTime = { month: 'short', day: 'numeric', hour: 'numeric', minute: '2-digit' } as const
+  const isThisYear = new Date(at).getFullYear() === new Date().getFullYear()
+  return (isThisYear ? format(t, 'end', dayAndTime) : format(t, 'far end', { ...dayAndTime, year: 'numeric' })).format(at)
+}
+
+// durationOf returns a time in the largest unit that divides it.
+export function durationOf(seconds: number, t: Texts): string {
+  const [unit, size] = seconds % 3600 === 0 ? ['hour', 3600] : seconds % 60 === 0 ? ['minute', 60] : ['second', 1]
+  return new Intl.NumberFormat(t.code, { style: 'unit', unit, unitDisplay: 'long' }).format(seconds / size)
+}

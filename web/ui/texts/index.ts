@@ -6,10 +6,18 @@ export type { Texts }
 
 export const textsFor = (language: string): Texts => /^ko\b/i.test(language) ? ko : en
 
-// explain returns the reason of a failure for the reader. The broker's own text is English and names details.
+// Only the broker's detail says which limit or field is meant.
+const needsDetail = ['limit', 'bad_payload', 'conflict']
+
+// explain returns the reason of a failure for the reader. The broker's own text is English, so it is added only where it is needed.
 export function explain(err: unknown, t: Texts): string {
-  const { code, title, message } = err as { code?: string; title?: string; message?: string }
+  const { code, title = '' } = (err ?? {}) as { code?: unknown; title?: string }
+  if (typeof code !== 'string') return t.problem.offline // fetch and import fail without a code
   // The library has one code for a server that it cannot reach and for a call that was sent and got no answer.
-  if (code === 'offline' && title?.includes('had its effect')) return t.answerLost
-  return t.problem[!code || code === 'offline' ? 'no_answer' : code] ?? title ?? message ?? String(err)
+  if (code === 'offline' && title.includes('had its effect')) return t.answerLost
+  if (code === 'conflict' && /\bexists\b|is taken|create a user with this name/i.test(title)) return t.nameInUse
+  if (code === 'conflict' && title.includes('lift the ban')) return t.userIsBanned
+  const text = Object.hasOwn(t.problem, code) ? t.problem[code as keyof Texts['problem']] : undefined
+  if (text && !needsDetail.includes(code)) return text
+  return `${text ?? t.otherProblem} (${title || code})`
 }

@@ -1,0 +1,65 @@
+// The members whom the composer offers after "@".
+import type { User } from '@madang/chat'
+import { signal } from '@preact/signals'
+import { PersonAvatar } from './avatar'
+import { useTexts } from './context'
+import type { Mentions } from './mentions'
+import { userFor } from './names'
+
+const mostShown = 6
+const searchDelay = 150 // ms without a key press
+
+export class Suggestions {
+  readonly users = signal<readonly User[]>([])
+  readonly index = signal(0)
+  private word: string | undefined
+  private timer = 0
+
+  constructor(private readonly mentions: Mentions, private readonly me: string) {}
+
+  get chosen(): User | undefined { return this.users.value[this.index.value] }
+
+  // show offers the known users at once, and the node's answer when it comes. Without a word it closes the list.
+  show(word?: string): void {
+    if (word === this.word) return
+    clearTimeout(this.timer)
+    this.word = word
+    this.offer(word === undefined ? [] : this.mentions.suggest(word))
+    if (word === undefined) return
+    this.timer = window.setTimeout(() => {
+      this.mentions.search(word).then(users => {
+        if (this.word === word) this.offer(users, this.index.value ? this.chosen : undefined)
+      }, () => undefined) // the known users stay
+    }, searchDelay)
+  }
+
+  move(by: 1 | -1): void {
+    const count = this.users.value.length
+    this.index.value = (this.index.value + by + count) % count
+  }
+
+  // offer puts a user first whose id or name was typed in full, because Enter takes the first one.
+  private offer(users: readonly User[], chosen?: User): void {
+    const isExact = ({ id, name }: User) => Number([id, name].some(text => text.toLowerCase() === this.word?.toLowerCase()))
+    const shown = users.filter(({ id }) => id !== this.me).sort((a, b) => isExact(b) - isExact(a)).slice(0, mostShown)
+    this.users.value = shown
+    this.index.value = Math.max(0, shown.findIndex(({ id }) => id === chosen?.id))
+  }
+}
+
+export function SuggestionList({ id, suggestions, pick }: { id: string; suggestions: Suggestions; pick: (user: User) => void }) {
+  const t = useTexts()
+  const users = suggestions.users.value
+  const hasTwin = (user: User) => users.some(other => other !== user && other.name === user.name)
+  return (
+    <ul class="mentions" id={id} role="listbox" aria-label={t.mention} onMouseDown={event => { event.preventDefault() }}>
+      {users.map((user, i) => (
+        <li key={user.id} id={`${id}-${i}`} role="option" aria-selected={i === suggestions.index.value} onClick={() => { pick(user) }}>
+          <PersonAvatar user={user} small />
+          {user.name}
+          <span>{userFor(user.name) === user.id && !hasTwin(user) ? '' : user.id}</span>
+        </li>
+      ))}
+    </ul>
+  )
+}

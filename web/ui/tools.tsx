@@ -1,0 +1,118 @@
+// What a user can do with a message: the buttons beside it, and its menu.
+import { textOf } from './content'
+import { useOverlay, useTexts, type Ui } from './context'
+import { commonEmoji, showEmoji } from './emoji'
+import { Icon, IconButton, type IconName } from './icons'
+import type { RowProps } from './message'
+import { toggleReaction } from './reactions'
+import { Readers } from './receipts'
+import { exactTime } from './time'
+
+type Props = Pick<RowProps, 'message' | 'actions' | 'view' | 'pinned' | 'inThread' | 'hasCounts'>
+
+export const hasTools = ({ message }: Props): boolean => message.seq !== undefined && !message.deleted && !message.event
+
+function pickReaction({ message, actions: { ui, room } }: Props, anchor: Element): void {
+  showEmoji(ui.overlay, anchor, ui.texts.value.react, emoji => { toggleReaction(room, message, emoji) })
+}
+
+// threadOpener returns the function behind "Reply in thread", if the row offers that.
+function threadOpener({ message, actions: { openThread }, inThread }: Props): (() => void) | undefined {
+  const seq = message.thread ?? message.seq
+  return openThread && !inThread && seq !== undefined ? () => { openThread(seq) } : undefined
+}
+
+// showMenu opens the menu of a message. After a long press it also has what the buttons beside the message do.
+export function showMenu(props: Props, anchor: Element, isHeld: boolean): void {
+  const { overlay, texts } = props.actions.ui
+  overlay.showPopup(anchor, texts.value.actions, () => <Menu {...props} anchor={anchor} isHeld={isHeld} />, isHeld)
+}
+
+export function Tools(props: Props) {
+  const { message, actions } = props
+  const t = useTexts()
+  const openThread = threadOpener(props)
+  return (
+    <div class="tools" role="group" aria-label={t.actions}>
+      {!actions.isGuest && <>
+        <IconButton icon="smile" label={t.react} onClick={event => { pickReaction(props, event.currentTarget as Element) }} />
+        <IconButton icon="reply" label={t.reply} onClick={() => { actions.reply(message) }} />
+        {openThread && <IconButton icon="thread" label={t.threadLink.reply} onClick={openThread} />}
+      </>}
+      <IconButton icon="more" label={t.more} onClick={event => { showMenu(props, event.currentTarget as Element, false) }} />
+    </div>
+  )
+}
+
+function Item({ icon, label, run }: { icon: IconName; label: string; run: () => unknown }) {
+  const { attempt, closePopup } = useOverlay()
+  const choose = () => {
+    closePopup()
+    void attempt(run)
+  }
+  return <button type="button" onClick={choose}><Icon name={icon} />{label}</button>
+}
+
+function Menu({ anchor, isHeld, ...props }: Props & { anchor: Element; isHeld: boolean }) {
+  const { message, actions, view, pinned, inThread, hasCounts } = props
+  const { ui, room, linkTo, markUnread } = actions
+  const t = useTexts()
+  const isOwn = message.from.id === actions.me
+  const hasReaders = hasCounts && message.readBy.length + message.unreadBy.length > 0
+  const showReaders = () => { ui.overlay.showPopup(anchor, t.receipt.title, () => <Readers message={message} view={view} />) }
+  const remove = async () => {
+    if (await ui.overlay.ask(t.deleteAsk, t.delete)) room.delete(message)
+  }
+  return (
+    <div class="menu">
+      {isHeld && !actions.isGuest && <QuickActions {...props} anchor={anchor} />}
+      <Item icon="copy" label={t.copy} run={() => copy(ui, textOf(message, t), t.textCopied)} />
+      {linkTo && <Item icon="link" label={t.copyLink} run={() => copy(ui, linkTo(message), t.linkCopied)} />}
+      {hasReaders && <Item icon="checks" label={t.receipt.title} run={showReaders} />}
+      {markUnread && room.role && !inThread && <Item icon="unread" label={t.markAsUnread} run={markUnread} />}
+      {isOwn && message.type === 'text' && <Item icon="edit" label={t.edit} run={() => { actions.edit(message) }} />}
+      {actions.canModerate && <Item icon="pin" label={pinned ? t.unpin : t.pin} run={() => { actions.pin(message, !pinned) }} />}
+      {(isOwn || actions.canModerate) && <Item icon="trash" label={t.delete} run={remove} />}
+      <p class="hint">{exactTime(message.at, t)}</p>
+    </div>
+  )
+}
+
+function QuickActions({ anchor, ...props }: Props & { anchor: Element }) {
+  const { message, actions } = props
+  const t = useTexts()
+  const openThread = threadOpener(props)
+  const react = (emoji: string) => {
+    actions.ui.overlay.closePopup()
+    toggleReaction(actions.room, message, emoji)
+  }
+  return (
+    <>
+      <div class="quick-reactions">
+        {commonEmoji.slice(0, 6).map(emoji => <button type="button" key={emoji} onClick={() => { react(emoji) }}>{emoji}</button>)}
+        <IconButton icon="plus" label={t.react} onClick={() => { pickReaction(props, anchor) }} />
+      </div>
+      <Item icon="reply" label={t.reply} run={() => { actions.reply(message) }} />
+      {openThread && <Item icon="thread" label={t.threadLink.reply} run={openThread} />}
+    </>
+  )
+}
+
+// copy shows the text in a dialog if the clipboard is not available, as on a page without https.
+async function copy({ overlay, texts }: Ui, text: string, confirmation: string): Promise<void> {
+  try {
+    await navigator.clipboard.writeText(text)
+    overlay.toast(() => confirmation)
+  } catch {
+    const t = texts.value
+    await overlay.showDialog(t.copyByHand, close => (
+      <>
+        <label class="field">
+          {t.copyByHand}
+          <textarea class="copy-field" readOnly rows={3} value={text} onFocus={event => { event.currentTarget.select() }} />
+        </label>
+        <div class="buttons"><button type="button" class="button" onClick={close}>{t.close}</button></div>
+      </>
+    ))
+  }
+}

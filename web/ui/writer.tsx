@@ -1,0 +1,20 @@
+// Users as the feed shows them: above a message, and in the lists of readers and reactions.
+import type { User } from '@madang/chat'
+import type { ComponentChildren } from 'preact'
+import { PersonAvatar } from './avatar'
+import { isDeletedUser, nameOf } from './content'
+import { useTexts } from './context'
+import type { Actions } from './message'
+
+export function Writer({ user, actions }: { user: User; actions: Actions }) {
+  const name = nameOf(user, useTexts())
+  const { showUser } = actions
+  const content = <><PersonAvatar user={{ ...user, name }} small /><span class="writer">{name}</span></>
+  if (!showUser || isDeletedUser(user)) return <div class="from">{content}</div>
+  return <button type="button" class="from" onClick={event => { showUser(user, event.currentTarget) }}>{content}</button>
+}
+
+export function PersonItem({ user, children }: { user: User; children?: ComponentChildren }) {
+  const name = nameOf(user, useTexts())
+  return <li><PersonAvatar user={{ ...user, name }} small /><span class="name-list-name">{name}</span>{children}</li>
+}
