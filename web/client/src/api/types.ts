@@ -139,7 +139,7 @@ export interface MqttCalls {
       type?: string
       /** only messages before this time, in ms since the epoch */
       until_ts?: number
-      /** chat: only messages, the default; timeline: messages and system entries; log: all entries, as delivered */
+      /** chat: only messages, the default; timeline: messages and system entries, without the answers of threads; log: all entries, as delivered */
       view?: 'chat' | 'log' | 'timeline'
     }
     result: Page
@@ -165,6 +165,24 @@ export interface MqttCalls {
       read?: number
     }
     result: InboxPage
+  }
+  /** List the invitations that you have not answered */
+  'invitations.list': {
+    params: {
+      /** next of the previous page */
+      after?: string
+      /** invitations per page, 100 by default, at most 1000 */
+      limit?: number
+    }
+    result: InvitationsPage
+  }
+  /** Decline an invitation */
+  'invitations.remove': {
+    params: {
+      /** id of the room */
+      room: string
+    }
+    result: Declined
   }
   /** Get the public keys of a user's devices */
   'keys.get': {
@@ -219,6 +237,8 @@ export interface MqttCalls {
       after?: string
       /** members per page, 100 by default, at most 1000 */
       limit?: number
+      /** part of an id or a name, ignoring case and accents; in a large room a page can be empty although more follow */
+      q?: string
       /** id of the room */
       room: string
     }
@@ -296,7 +316,7 @@ export interface MqttCalls {
     }
     result: Acted
   }
-  /** Remove a member */
+  /** Remove a member, or withdraw an invitation */
   'mod.kick': {
     params: {
       /** shown in the room and stored in its audit log */
@@ -539,6 +559,16 @@ export interface MqttCalls {
       room: string
     }
   }
+  /** Hide the history of a room from yourself */
+  'room.clear': {
+    params: {
+      /** id of the room */
+      room: string
+      /** the newest entry to hide; by default the head of the room */
+      seq?: number
+    }
+    result: ListedRoom
+  }
   /** Create a room and become its owner */
   'room.create': {
     params: {
@@ -575,7 +605,19 @@ export interface MqttCalls {
     }
     result: RoomInfo
   }
-  /** Make a user a member */
+  /** List the invited users who have not answered, as a moderator */
+  'room.invitations': {
+    params: {
+      /** next of the previous page */
+      after?: string
+      /** users per page, 100 by default, at most 1000 */
+      limit?: number
+      /** id of the room */
+      room: string
+    }
+    result: RoomUsersPage
+  }
+  /** Make a user a member, or invite them if they must accept */
   'room.invite': {
     params: {
       /** shown in the room and stored in its audit log */
@@ -587,7 +629,7 @@ export interface MqttCalls {
     }
     result: Acted
   }
-  /** Join a public room */
+  /** Join a public room, or accept an invitation */
   'room.join': {
     params: {
       /** id of the room */
@@ -626,6 +668,8 @@ export interface MqttCalls {
       before_send?: 'default' | 'off' | 'open' | 'closed'
       /** what guests may do in a public room: none, read or write */
       guest?: string
+      /** joined: new members of a private room read nothing from before their joining */
+      history?: 'all' | 'joined'
       /** public or private */
       kind?: string
       /** minimal time between two updates of a live value for a reader; 0 = every update */
@@ -756,6 +800,30 @@ export interface MqttCalls {
       }
     }
     result: Synced
+  }
+  /** List the messages that have answers, newest answer first */
+  'threads.list': {
+    params: {
+      /** next of the previous page */
+      after?: number
+      /** threads per page, 20 by default, at most 100 */
+      limit?: number
+      /** id of the room */
+      room: string
+    }
+    result: ThreadsPage
+  }
+  /** Move your read mark in a thread forward */
+  'threads.read': {
+    params: {
+      /** id of the room */
+      room: string
+      /** all answers up to this seq have been read */
+      seq: number
+      /** seq of the message that began the thread */
+      thread: number
+    }
+    result: ThreadMark
   }
   /** Delete a user */
   'user.delete': {
@@ -1114,7 +1182,7 @@ export interface HttpCalls {
       around?: number
       /** entries per page, 50 by default, at most 1000 */
       limit?: number
-      /** chat: only messages, the default; timeline: messages and system entries; log: all entries, as delivered */
+      /** chat: only messages, the default; timeline: messages and system entries, without the answers of threads; log: all entries, as delivered */
       view?: 'chat' | 'log' | 'timeline'
       /** only messages of this type */
       type?: string
@@ -1162,6 +1230,26 @@ export interface HttpCalls {
       seq: number
     }
     result: ReadMark
+  }
+  /** List the invitations that you have not answered */
+  'invitations.list': {
+    params: {
+      /** invitations per page, 100 by default, at most 1000 */
+      limit?: number
+      /** next of the previous page */
+      after?: string
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: InvitationsPage
+  }
+  /** Decline an invitation */
+  'invitations.remove': {
+    params: {
+      /** id of the room */
+      room: string
+    }
+    result: Declined
   }
   /** Get the public keys of a user's devices */
   'keys.get': {
@@ -1228,6 +1316,8 @@ export interface HttpCalls {
     params: {
       /** id of the room */
       room: string
+      /** part of an id or a name, ignoring case and accents; in a large room a page can be empty although more follow */
+      q?: string
       /** members per page, 100 by default, at most 1000 */
       limit?: number
       /** next of the previous page */
@@ -1345,7 +1435,7 @@ export interface HttpCalls {
     }
     result: Acted
   }
-  /** Remove a member */
+  /** Remove a member, or withdraw an invitation */
   'mod.kick': {
     params: {
       /** id of the room */
@@ -1615,6 +1705,16 @@ export interface HttpCalls {
     }
     result: Token
   }
+  /** Hide the history of a room from yourself */
+  'room.clear': {
+    params: {
+      /** id of the room */
+      room: string
+      /** the newest entry to hide; by default the head of the room */
+      seq?: number
+    }
+    result: ListedRoom
+  }
   /** Create a room and become its owner */
   'room.create': {
     params: {
@@ -1653,7 +1753,21 @@ export interface HttpCalls {
     }
     result: RoomInfo
   }
-  /** Make a user a member */
+  /** List the invited users who have not answered, as a moderator */
+  'room.invitations': {
+    params: {
+      /** id of the room */
+      room: string
+      /** users per page, 100 by default, at most 1000 */
+      limit?: number
+      /** next of the previous page */
+      after?: string
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: RoomUsersPage
+  }
+  /** Make a user a member, or invite them if they must accept */
   'room.invite': {
     params: {
       /** id of the room */
@@ -1665,7 +1779,7 @@ export interface HttpCalls {
     }
     result: Acted
   }
-  /** Join a public room */
+  /** Join a public room, or accept an invitation */
   'room.join': {
     params: {
       /** id of the room */
@@ -1694,6 +1808,8 @@ export interface HttpCalls {
       before_send?: 'default' | 'off' | 'open' | 'closed'
       /** what guests may do in a public room: none, read or write */
       guest?: 'none' | 'read' | 'write'
+      /** joined: new members of a private room read nothing from before their joining */
+      history?: 'all' | 'joined'
       /** public or private */
       kind?: 'public' | 'private'
       /** minimal time between two updates of a live value for a reader; 0 = every update */
@@ -1820,6 +1936,32 @@ export interface HttpCalls {
       }
     }
     result: Synced
+  }
+  /** List the messages that have answers, newest answer first */
+  'threads.list': {
+    params: {
+      /** id of the room */
+      room: string
+      /** next of the previous page */
+      after?: number
+      /** threads per page, 20 by default, at most 100 */
+      limit?: number
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: ThreadsPage
+  }
+  /** Move your read mark in a thread forward */
+  'threads.read': {
+    params: {
+      /** id of the room */
+      room: string
+      /** seq of the message that began the thread */
+      thread: number
+      /** all answers up to this seq have been read */
+      seq: number
+    }
+    result: ThreadMark
   }
   /** Delete a user */
   'user.delete': {
@@ -1950,7 +2092,7 @@ export interface BlocksPage {
 }
 
 export interface BroadcastPage {
-  /** seq of the oldest stored entry */
+  /** seq of the oldest stored entry that you can read */
   first: number
   /** seq of the newest entry */
   head: number
@@ -2046,7 +2188,7 @@ export interface PushSet {
 }
 
 export interface Page {
-  /** seq of the oldest stored entry */
+  /** seq of the oldest stored entry that you can read */
   first: number
   /** seq of the newest entry */
   head: number
@@ -2080,7 +2222,7 @@ export interface Home {
 export interface InboxPage {
   /** the entries, oldest first */
   entries: Notice[]
-  /** seq of the oldest stored entry */
+  /** seq of the oldest stored entry that you can read */
   first: number
   /** seq of the newest entry */
   head: number
@@ -2092,6 +2234,22 @@ export interface InboxPage {
   read: number
   /** entries after it, without your own actions and mentions that you have read in their room or that were removed */
   unread: number
+}
+
+export interface InvitationsPage {
+  /** the invitations, by the ids of their rooms */
+  invitations: Invitation[]
+  /** further pages follow */
+  more: boolean
+  /** pass this on to get the next page; absent on the last page */
+  next?: string
+}
+
+export interface Declined {
+  /** false if there was nothing to change */
+  changed: boolean
+  /** id of the room */
+  room: string
 }
 
 export interface KeysOfUser {
@@ -2155,6 +2313,8 @@ export interface ListedRoom {
   room: string
   /** messages of others that you have not read */
   unread?: number
+  /** the first seq that you can read, if the room hides its history or you have cleared it */
+  visible_from?: number
 }
 
 export interface LoggedOut {
@@ -2180,6 +2340,8 @@ export interface MembersPage {
 export interface Acted {
   /** false if there was nothing to change */
   changed: boolean
+  /** the invited user becomes a member only by room.join */
+  pending?: boolean
   /** id of the room */
   room: string
   /** number of the entry in the room */
@@ -2209,7 +2371,7 @@ export interface RoomUsersPage {
 export interface NamespaceRules {
   /** an invited user becomes a member only by room.join */
   accept_invitations: boolean
-  /** the caller is an admin, whom the rules for rooms and invitations do not bind */
+  /** the caller is an admin of the namespace */
   admin?: boolean
   /** who may create public and private rooms */
   create_rooms: 'all' | 'admins'
@@ -2237,7 +2399,7 @@ export interface OccupiedRoomsPage {
 }
 
 export interface PresenceOf {
-  /** the attribute avatar, if it is a string of at most 1024 bytes */
+  /** the attribute avatar or the claim picture, if it is a string of at most 1024 bytes */
   avatar?: string
   /** number of connected devices */
   devices: number
@@ -2334,7 +2496,7 @@ export interface RoomInfo {
   before_send?: 'off' | 'open' | 'closed'
   /** when it was created, in ms since the epoch */
   created_at: number
-  /** seq of the oldest stored entry */
+  /** seq of the oldest stored entry that you can read */
   first: number
   /** only owners, operators and admins write */
   frozen: boolean
@@ -2344,6 +2506,8 @@ export interface RoomInfo {
   head: number
   /** you have hidden the room; a direct room is hidden until its next message */
   hidden?: boolean
+  /** new members read nothing from before their joining; absent = they read everything */
+  history?: 'joined'
   /** who reads and writes: any user, members, or two users */
   kind: 'public' | 'private' | 'direct'
   /** minimal time between two updates of a live value for a reader; 0 = every update */
@@ -2372,6 +2536,8 @@ export interface RoomInfo {
   notify_until?: number
   /** the other user of a direct room */
   peer?: Peer
+  /** from room.create: the invited users become members only by room.join */
+  pending?: boolean
   /** seq of each pinned message, the latest pin first */
   pinned: number[]
   /** when you pinned the room in your list, in ms since the epoch */
@@ -2386,6 +2552,8 @@ export interface RoomInfo {
   state: 'members' | 'operators'
   /** minimal time between two updates of a state key for a reader; 0 = every update */
   state_interval_ms: number
+  /** the first seq that you can read, if the room hides its history or you have cleared it */
+  visible_from?: number
 }
 
 export interface RoomDeleted {
@@ -2486,6 +2654,26 @@ export interface Synced {
   more: boolean
   /** direct rooms first, then the others by id */
   rooms: (SyncedRoom | SyncRefusal)[]
+}
+
+export interface ThreadsPage {
+  /** the first messages of the threads, newest answer first */
+  messages: Message[]
+  /** further pages follow */
+  more: boolean
+  /** pass this on to get the next page; absent on the last page */
+  next?: number
+}
+
+export interface ThreadMark {
+  /** all answers up to this seq have been read */
+  read: number
+  /** id of the room */
+  room: string
+  /** seq of the message that began the thread */
+  thread: number
+  /** later answers of others, among the newest 100 */
+  unread: number
 }
 
 export interface UserDeleted {
@@ -2646,7 +2834,7 @@ export interface PublishAnswer {
 }
 
 export interface BlockedUser {
-  /** the attribute avatar, if it is a string of at most 1024 bytes */
+  /** the attribute avatar or the claim picture, if it is a string of at most 1024 bytes */
   avatar?: string
   /** the attribute level of the user */
   level?: number
@@ -2696,7 +2884,7 @@ export interface Broadcast {
 }
 
 export interface ListedContact {
-  /** the attribute avatar, if it is a string of at most 1024 bytes */
+  /** the attribute avatar or the claim picture, if it is a string of at most 1024 bytes */
   avatar?: string
   /** the attribute level of the user */
   level?: number
@@ -2743,6 +2931,24 @@ export interface Device {
 
 /** An entry of a room's log: a message, or a change of one (edit, delete, reaction), or an event of the room (system). */
 export interface Message {
+  /** the answers in the thread of this message; only in the views chat and timeline, and in the list of threads */
+  answers?: {
+    /** number of answers */
+    count: number
+    /** the newest answer */
+    last: {
+      /** the writer */
+      from: Sender
+      /** seq of the answer */
+      seq: number
+      /** when the broker stored it, in ms since the epoch */
+      ts: number
+    }
+    /** you have read the answers up to this seq; for members */
+    read?: number
+    /** answers of others after read, among the newest 100; for members */
+    unread?: number
+  }
   /** the writer's id of the message; a message that is sent again with it is stored once */
   cid?: string
   /** of one writer's messages with the same key, only the newest counts */
@@ -2824,6 +3030,17 @@ export interface Notice {
   user: string
 }
 
+export interface Invitation {
+  /** the user who has invited you */
+  by: Peer
+  /** display name of the room */
+  name: string
+  /** id of the room */
+  room: string
+  /** time of the invitation, in ms since the epoch */
+  ts: number
+}
+
 export interface DeviceKeys {
   /** client id of the device */
   device: string
@@ -2834,6 +3051,8 @@ export interface DeviceKeys {
 }
 
 export interface LastMessage {
+  /** when the message expires, in ms since the epoch; absent without a ttl */
+  expires_at?: number
   /** the writer */
   from?: Sender
   /** number of the entry in the room */
@@ -2847,7 +3066,7 @@ export interface LastMessage {
 }
 
 export interface Peer {
-  /** the attribute avatar, if it is a string of at most 1024 bytes */
+  /** the attribute avatar or the claim picture, if it is a string of at most 1024 bytes */
   avatar?: string
   /** the attribute level of the user */
   level?: number
@@ -2858,7 +3077,7 @@ export interface Peer {
 }
 
 export interface ListedMember {
-  /** the attribute avatar, if it is a string of at most 1024 bytes */
+  /** the attribute avatar or the claim picture, if it is a string of at most 1024 bytes */
   avatar?: string
   /** seq up to which a device of the member has received the room; in rooms whose members get receipts */
   delivered?: number
@@ -2918,7 +3137,7 @@ export interface Audited {
 }
 
 export interface RoomUser {
-  /** the attribute avatar, if it is a string of at most 1024 bytes */
+  /** the attribute avatar or the claim picture, if it is a string of at most 1024 bytes */
   avatar?: string
   /** the attribute level of the user */
   level?: number
@@ -2944,7 +3163,7 @@ export interface OccupiedRoom {
 }
 
 export interface OnlineUser {
-  /** the attribute avatar, if it is a string of at most 1024 bytes */
+  /** the attribute avatar or the claim picture, if it is a string of at most 1024 bytes */
   avatar?: string
   /** number of connected devices */
   devices: number
@@ -2957,7 +3176,7 @@ export interface OnlineUser {
 }
 
 export interface ListedReaction {
-  /** the attribute avatar, if it is a string of at most 1024 bytes */
+  /** the attribute avatar or the claim picture, if it is a string of at most 1024 bytes */
   avatar?: string
   /** the reaction */
   emoji: string
@@ -3145,6 +3364,7 @@ export interface Problem {
     | 'no_quorum'
     | 'storage_full'
     | 'outcome_unknown'
+    | 'filtered'
   /** explanation of this occurrence */
   detail?: string
   /** seconds after which the same request may succeed */
