@@ -133,6 +133,26 @@ test('the row of a closed room shows the type of its newest message, and follows
   await shows(() => [same.last, same.unread], [undefined, 0], same)
 })
 
+test('a mute and a level of notifications end on the screen with their time', async (t) => {
+  const [ann, bob] = await Promise.all([user(t, 'ann'), user(t, 'bob')])
+  const room = await ann.create('timed', { kind: 'private', members: ['bob'] })
+  const same = bob.room('timed')
+  await until(() => same.role, same)
+  await Promise.all([same.setNotify('none', 3), room.moderation.mute('bob', { seconds: 3 })])
+  await shows(() => [same.notify, same.muted], ['none', true], same)
+  await shows(() => [same.notify, same.notifyUntil, same.muted], ['all', undefined, false], same)
+})
+
+test('an open room follows its size, and the level of notifications that depends on it', async (t) => {
+  const room = await (await user(t, 'ann')).create('growing', { kind: 'private', members: Array.from({ length: 99 }, (_, i) => `fan${i}`) })
+  await room.timeline.open()
+  await shows(() => [room.members, room.notify], [100, 'all'], room)
+  await room.invite('bob')
+  await shows(() => [room.members, room.notify], [101, 'mentions'], room)
+  await room.invite('cat')
+  await shows(() => room.members, 102, room)
+})
+
 test('a message says how many members have not read it', async (t) => {
   const [ann, bob, cat] = await Promise.all(['ann', 'bob', 'cat'].map((name) => user(t, name)))
   const room = await ann.create('counted', { kind: 'private', members: ['bob', 'cat'] })

@@ -83,14 +83,17 @@ export class Listing {
 
   /** counted takes the number of members. The broker sends no row when others join or leave. */
   counted(members: number): void {
-    if (members !== this.row?.members) this.#update(() => ({ members }))
+    const before = this.row?.members ?? members
+    if (members === before) return
+    this.#update(() => ({ members }))
+    if ((members > smallRoom) !== (before > smallRoom)) this.#loadOwnFields().catch(() => {}) // the default of notify depends on the size
   }
 
   marked({ seq, unread }: Mark): void {
     const { row } = this
     if (!row || seq < (row.read ?? 0)) return
     const marked_unread = !!row.marked_unread && seq === (row.read ?? 0)
-    this.row = { ...row, read: seq, unread, marked_unread, mentions: Math.min(row.mentions ?? 0, unread) }
+    this.row = { ...row, read: seq, unread, marked_unread }
     if (this.#read > seq && this.#read <= row.head) this.#clearIfRead()
     this.changed()
   }
@@ -132,7 +135,9 @@ export class Listing {
   }
 
   #clearIfRead(): void {
-    if (this.row && this.#read >= (this.row.last?.seq ?? 0)) this.row = { ...this.row, unread: 0, mentions: 0 }
+    const { row } = this
+    if (!row || this.#read < (row.last?.seq ?? 0)) return
+    this.row = { ...row, unread: 0, ...this.#read >= row.head && { mentions: 0 } } // an edit after the last message can be a mention
   }
 
   #sendRead(): void {
@@ -166,7 +171,8 @@ export class Listing {
     this.#setAlarm()
     if (!this.row) return
     this.recount()
-    await Promise.all([this.#loadLast(), this.#loadOwnFields()]).catch(() => {}) // it fails only if the user has left
+    const hasTimedFields = [this.row.mentions, this.row.notify_until, this.row.muted_until].some(Boolean)
+    await Promise.all([this.#loadLast(), hasTimedFields && this.#loadOwnFields()]).catch(() => {}) // it fails only if the user has left
   }
 
   async #loadLast(): Promise<void> {
@@ -179,7 +185,6 @@ export class Listing {
   }
 
   async #loadOwnFields(): Promise<void> {
-    if (!this.row?.mentions && !this.row?.notify_until && !this.row?.muted_until) return
     const taken = this.#rowsTaken
     const { mentions, notify, notify_own, notify_until, muted, muted_until } = await this.channel.read<RoomInfo>('room.get')
     if (taken === this.#rowsTaken) this.#update(() => ({ mentions, notify, notify_own, notify_until, muted, muted_until }) as Partial<Listed>)

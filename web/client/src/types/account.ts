@@ -98,7 +98,10 @@ export interface Invitation {
   readonly at: number
 }
 
-/** Invitations has the invitations that wait for an answer. It is empty unless the rule acceptInvitations is on. */
+/**
+ * Invitations has the invitations that wait for an answer, under the rule acceptInvitations. One that was withdrawn, or
+ * declined on another device, leaves the list at the next reload.
+ */
 export interface Invitations extends List<Invitation> {
   accept(room: string): Promise<void>
   decline(room: string): Promise<void>

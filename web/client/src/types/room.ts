@@ -176,7 +176,7 @@ export interface AuditRecord {
 export interface Moderation {
   readonly bans: List<Restricted>
   readonly mutes: List<Restricted>
-  /** The users who have not answered their invitation. kick withdraws it. */
+  /** The users who have not answered their invitation. kick withdraws it. The invitations of others show after a reload. */
   readonly invited: List<User>
   /** Newest first. */
   readonly audit: List<AuditRecord>
