@@ -35,7 +35,7 @@ export const title: string = last?.from.name ?? room.name
     '--moduleResolution', module === 'esnext' ? 'bundler' : 'nodenext', '--lib', 'es2023,dom', '--skipDefaultLibCheck', 'program.ts'], { cwd: app })
   for (const module of ['esnext', 'nodenext']) await tsc(module)
   await writeFile(join(app, 'program.ts'), program.replace("logIn(url, 'ann', 'secret')", 'logIn(url)'))
-  await assert.rejects(tsc('esnext'), ({ stdout }) => stdout.includes('Expected 3 arguments'))
+  await assert.rejects(tsc('esnext'), ({ stdout }) => stdout.includes('Expected 3-4 arguments'))
 })
 
 // Each comment after console.log in an example is a line that it prints.
