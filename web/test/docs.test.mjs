@@ -1,9 +1,11 @@
-// Opens the pages of docs/browser.md as a reader would save them.
+// Opens the pages of docs/browser.md as a reader would save them, and runs the examples of docs/library.md.
 import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { after, afterEach, before, test } from 'node:test'
+import { promisify } from 'node:util'
 import { launch } from './browser.mjs'
 import { start } from './madang.mjs'
 
@@ -70,4 +72,14 @@ test('the page shows who types', async () => {
   await ann.getByText('2 online').waitFor()
   await bob.locator('input').pressSequentially('he')
   await ann.getByText('bob …').waitFor()
+})
+
+// Each comment after console.log is a line that the program prints.
+test('the examples of the library print what they say', async (t) => {
+  const own = await start()
+  t.after(() => own.stop())
+  const manual = await readFile(new URL('../../docs/library.md', import.meta.url), 'utf8')
+  const program = [...manual.matchAll(/```javascript\n(.*?)```/gs)].map(([, code]) => code).join('').replaceAll('http://127.0.0.1:8080', own.url)
+  const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', program], { cwd: new URL('..', import.meta.url) })
+  assert.deepEqual(stdout.trim().split('\n'), [...program.matchAll(/console\.log\(.*\/\/ (.*)/g)].map(([, printed]) => printed))
 })
