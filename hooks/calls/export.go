@@ -320,6 +320,9 @@ func (e *Export) people(k storage.RoomKey) error {
 		}
 		// The entry of a member who joined meanwhile is not in the export.
 		since := min(m.Since, e.head.Head)
+		if hidden, _ := e.hidesMarks(m.User); hidden { // clearing the history also marks it as read
+			m.Cleared = 0
+		}
 		return e.line("member", ExportMember{
 			User: m.User, Role: m.Role, Since: since, JoinedAt: m.At, MutedUntil: m.Muted, BannedUntil: m.Banned,
 			Cleared: min(m.Cleared, e.head.Head),
@@ -334,10 +337,8 @@ func (e *Export) people(k storage.RoomKey) error {
 		if err != nil || e.isDeleted(k.NS, m.User) {
 			return err
 		}
-		if id := e.reader; !id.Admin && !id.Auditor && !id.Service { // these move rooms between clusters, which must lose no mark
-			if hidden, err := e.c.isHiddenFrom(id, m.User, command.HideReceipts); hidden {
-				return err
-			}
+		if hidden, err := e.hidesMarks(m.User); hidden {
+			return err
 		}
 		if err := e.threadMarks(k, m.User, ExportThreadMark{User: m.User}); err != nil {
 			return err

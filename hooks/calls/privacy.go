@@ -50,6 +50,15 @@ func (c *Calls) isHiddenFrom(id auth.Identity, user string, what command.Privacy
 	return u.Hides(what), nil
 }
 
+// hidesMarks reports whether the export of a room leaves out how far a user has read. Admins, auditors and service keys get
+// all marks, because a room that moves to another cluster must lose none.
+func (e *Export) hidesMarks(user string) (bool, error) {
+	if id := &e.reader; id.Admin || id.Auditor || id.Service {
+		return false, nil
+	}
+	return e.c.isHiddenFrom(e.reader, user, command.HideReceipts)
+}
+
 // Hidden returns the presence that others get of a user who hides it.
 func (p UserPresence) Hidden() UserPresence {
 	hidden := NewUserPresence(0, 0)
