@@ -1,6 +1,8 @@
 package delivery
 
 import (
+	"sync"
+
 	"github.com/madang-chat/madang/broker/presence"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/storage/command"
@@ -26,21 +28,31 @@ func (p *Pool) presenceFor(c *Subscriber, user string, is calls.UserPresence) ca
 	return is
 }
 
-// RecheckHiding makes the client leave or enter its rooms, if its user has begun or ceased to hide their presence.
-func (c *Subscriber) RecheckHiding() { c.w.post(c.recheckHiding) }
+// hiding is whether the user of a subscriber hides their presence.
+type hiding struct {
+	mu      sync.Mutex // orders reads of the store and their posts, so that the worker gets the newest value last
+	posted  bool       // needs mu
+	applied bool       // owned by the worker
+}
 
-// recheckHiding is RecheckHiding in the worker. It reads the store there, so the last call has the newest setting.
-func (c *Subscriber) recheckHiding() {
-	p := c.w.p
-	hidden := !c.ID.Load().Guest && p.hides(c.user(), command.HidePresence)
-	if hidden == c.isHidden {
-		return
+// RecheckHiding makes the client leave or enter its rooms, if its user has begun or ceased to hide their presence. It reads
+// the store.
+func (c *Subscriber) RecheckHiding() {
+	c.hiding.mu.Lock()
+	defer c.hiding.mu.Unlock()
+	hidden := !c.ID.Load().Guest && c.w.p.hides(c.user(), command.HidePresence)
+	if hidden != c.hiding.posted {
+		c.hiding.posted = hidden
+		c.w.post(func() { c.w.setHidden(c, hidden) })
 	}
-	c.isHidden = hidden
+}
+
+func (w *worker) setHidden(c *Subscriber, hidden bool) {
+	c.hiding.applied = hidden
 	for _, cur := range c.cursors.All() {
-		c.w.setPresent(cur)
+		w.setPresent(cur)
 	}
 	if hidden { // the connection may have broken meanwhile
-		p.cfg.Presence.LeaveKeptRooms(c.user())
+		w.p.cfg.Presence.LeaveKeptRooms(c.user())
 	}
 }

@@ -38,7 +38,7 @@ func (p *Pool) SendRoomPresence(news []presence.RoomNews) {
 // setPresent updates whether the client of a cursor is present in its room.
 func (w *worker) setPresent(cur *cursor) {
 	present := false
-	if !cur.noAccess && !cur.client.isHidden {
+	if !cur.noAccess && !cur.client.hiding.applied {
 		for _, s := range cur.filters {
 			present = present || s.Filter.ReadsContent() && !s.Filter.All // a reader of $all/ is not present in the rooms
 		}

@@ -53,12 +53,12 @@ type Subscriber struct {
 	LastRead    atomic.Int64                  // when the last packet came, in coarse ms
 	Answers     Answers
 	pubacks     pubacks
+	hiding      hiding
 	w           *worker
 
 	// Owned by the worker.
 	index        int // in worker.clients
 	detached     bool
-	isHidden     bool  // the user hides their presence
 	touched      bool  // has bytes queued in this round
 	gathering    bool  // is in worker.gathered
 	ticking      bool  // see needsTick
@@ -112,9 +112,9 @@ func (p *Pool) Init(c *Subscriber) {
 // to me/error.
 func (c *Subscriber) Attach(sess *storage.Session, backlog uint64, notice *problem.Event) {
 	c.greeted.Store(true)
+	c.RecheckHiding()
 	c.w.post(func() {
 		c.backlog, c.notice = backlog, notice
-		c.recheckHiding()
 		c.w.adopt(c, sess)
 	})
 }
