@@ -19,7 +19,7 @@ var newFields = map[string]int{
 	"RoomSet.Notify": 3, "Import.Lines.Room.Notify": 3,
 	"Take.Login": 3, "PutUser.Login": 3, "SetPush.Login": 3, "PutDeviceKeys.Login": 3,
 	"Logout.Devices": 3, "Logout.Except": 3, "Logout.Spared": 3, "Logout.Password": 3,
-	"Renew.Login": 3, "Renew.Generation": 3, "Renew.Rotate": 3, "Renew.Keep": 3,
+	"Renew.Login": 3, "Renew.Generation": 3, "Renew.Rotate": 3, "Renew.Keep": 3, "PutSettings.Privacy": 3,
 	"RoomSet.If": 3, "RoomDelete.If": 3, "SetState.If": 3, "PutUser.If": 3, "DeleteUser.If": 3, "PutSettings.If": 3,
 	"Import.Lines.ThreadMark": 3,
 	"Take.MayUsePlain":        3, "Take.MaxPlainSessions": 3,
