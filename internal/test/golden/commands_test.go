@@ -21,8 +21,8 @@ var newFields = map[string]int{
 	"Logout.Devices": 3, "Logout.Except": 3, "Logout.Spared": 3, "Logout.Password": 3,
 	"Renew.Login": 3, "Renew.Generation": 3, "Renew.Rotate": 3, "Renew.Keep": 3, "PutSettings.Privacy": 3,
 	"RoomSet.If": 3, "RoomDelete.If": 3, "SetState.If": 3, "PutUser.If": 3, "DeleteUser.If": 3, "PutSettings.If": 3,
-	"Import.Lines.ThreadMark": 3,
-	"Take.MayUsePlain":        3, "Take.MaxPlainSessions": 3,
+	"RoomSet.HideHistory": 3, "Import.Lines.Room.HistoryFrom": 3, "Import.Lines.Member.Member.Cleared": 3, "Import.Lines.ThreadMark": 3,
+	"Take.MayUsePlain": 3, "Take.MaxPlainSessions": 3,
 
 	"RoomSet.Attributes": 2, "Import.Lines.Room.Attributes": 2, "Take.PlainWill": 2,
 	"PlainPublish.MaxRetainedBytes": 3, "PlainPublish.IsFirst": 3, "Take.PlainWill.MaxRetainedBytes": 3, "Take.PlainWill.IsFirst": 3,
