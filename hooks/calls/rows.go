@@ -113,7 +113,7 @@ func (c *Calls) rows() []*Call {
 			Define("threads.list", "GET /rooms/{room}/threads", auth.ScopeRead, "List the messages that have answers, newest answer first",
 				c.Threads, Strong, Heavy),
 			Define("threads.read", "POST /rooms/{room}/threads/{thread}/read", auth.ScopeSendAs, "Move your read mark in a thread forward\n"+
-				"All devices of the user get the mark on me/threads.", c.ThreadRead),
+				"All devices of the user get the mark on me/threads.", c.ThreadRead, Conflict),
 			Define("mod.delete", "DELETE /rooms/{room}/messages/{seq}", auth.ScopeModerate, "Replace a message by a stub", c.Delete, Conflict),
 		),
 		About("publish",
