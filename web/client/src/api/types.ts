@@ -3361,10 +3361,10 @@ export interface Problem {
     | 'unsupported'
     | 'limit'
     | 'token_expiring'
+    | 'filtered'
     | 'no_quorum'
     | 'storage_full'
     | 'outcome_unknown'
-    | 'filtered'
   /** explanation of this occurrence */
   detail?: string
   /** seconds after which the same request may succeed */
