@@ -13,6 +13,9 @@ export class Route {
 
   linkTo(room: string): string { return `${this.page}#${encodeURIComponent(room)}` }
 
+  // linkToMessage returns an absolute address, which a user can pass on.
+  linkToMessage(room: string, seq: number): string { return new URL(`${this.linkTo(room)}/${seq}`, location.href).href }
+
   canOpen(room: string): boolean { return !this.onlyRoom.value || this.onlyRoom.value === room }
 
   // go opens a room, or the list for an empty id.
@@ -28,7 +31,13 @@ export class Route {
 export class HashRoute extends Route {
   constructor() {
     super('')
-    const follow = () => { this.chosen.value = roomInAddress() }
+    const follow = () => {
+      const [, start = '', seq] = /^(#[^/]+)\/(\d{1,15})$/.exec(location.hash) ?? []
+      if (seq) history.replaceState(history.state, '', start) // a reload stays in the room, and does not jump again
+      const room = roomInAddress()
+      if (seq) this.target.value = { room, seq: Number(seq) }
+      this.chosen.value = room
+    }
     window.addEventListener('hashchange', follow)
     follow()
   }
