@@ -4,7 +4,7 @@ import { readdir, readFile } from 'node:fs/promises'
 import { after, afterEach, before, test } from 'node:test'
 import axe from 'axe-core'
 import { start } from './madang.mjs'
-import { bubble, elsewhere, openBrowser, say } from './people.mjs'
+import { bubble, elsewhere, openBrowser, say, write } from './people.mjs'
 import { shows, until } from './until.mjs'
 
 const phone = { viewport: { width: 360, height: 740 }, hasTouch: true, isMobile: true }
@@ -137,6 +137,27 @@ test('a muted user sees until when, and gets the field back with its draft', asy
   await room.moderation.mute('mia', { seconds: 3 })
   await page.locator('.compose-muted', { hasText: /until .*\d:\d\d/ }).waitFor()
   assert.equal(await page.locator('textarea').inputValue(), 'my draft')
+})
+
+test('a filtered message explains itself and can be corrected', async (t) => {
+  const admin = await elsewhere(t, node.url, 'admin')
+  await admin.call('namespace.set', { forbidden_words: ['darn'] })
+  const { room, page } = await group(t, 'filters', ['fay'])
+  const field = page.locator('textarea')
+  await write(page, 'darn it')
+  await page.getByText('This message has a word or link that isn’t allowed here.').waitFor()
+  await checkAccess(page)
+  await page.locator('.refusal').getByRole('button', { name: 'Edit' }).click()
+  await until(async () => await field.inputValue() === 'darn it')
+  await say(page, 'oh well')
+  await has(page.locator('article .text, .refusal'), ['oh well'])
+
+  await admin.call('namespace.set', { on_forbidden: 'mask' })
+  await field.fill('darn again')
+  await field.press('Enter')
+  await page.getByText('so they were replaced with *').waitFor()
+  await has(page.locator('article .text'), ['oh well', '**** again'])
+  await shows(() => room.timeline.messages.flatMap(({ data }) => data.text ?? []), ['oh well', '**** again'], room.timeline)
 })
 
 test('the picker loads on demand and searches in both languages, and reactions say who gave them', async (t) => {

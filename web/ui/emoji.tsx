@@ -3,7 +3,7 @@ import { useEffect, useState } from 'preact/hooks'
 import { useTexts } from './context'
 import type { Overlay } from './overlay'
 
-export const commonEmoji = '👍 ❤️ 😂 😮 😢 🙏 🎉 👏 😊 😍 🥰 😎 🤔 😅 😭 😡 🥳 👀 👌 💪 🙌 👋 ✅ ❌ 🔥 ✨ 💯 💡 ☕ 🎂 🚀 ⏰'.split(' ')
+export const commonEmoji = '👍 ❤️ 😂 😮 😢 🙏 🎉 👏 😊 😍 🥰 😎 🤔 😅 😭 😡 🥳 👀 👌 💪 🙌 👋 ✅ ❌ 🔥 ✨ 💯 💡 ☕ 🎂 🚀 ⏰ 🙂 😉 🥺 😴 🤝 ⭐ 🍺 🌸'.split(' ')
 
 // Keyboards, data sets and the broker differ in where they put variation selectors.
 export const withoutSelectors = (emoji: string): string => emoji.replaceAll('\ufe0f', '')

@@ -50,6 +50,7 @@ export class Feed extends Component<Props, State> {
     this.markRead()
   })
   private stops: (() => void)[] = []
+  private wasFlagged = this.props.actions.room.markedUnread // reading ends a flag from before, and not one that is set meanwhile
   private hasFailed = false // the last page did not load; only the reader's scrolling tries again
   private folded: Folded & { source: readonly Message[] } | undefined
   private rowProps: RowProps[] = []
@@ -222,7 +223,8 @@ this.loading = false
     const isAtEnd = row === stored.at(-1) && this.state.last === null && !view.hasNewer
     if (this.thread) this.thread.markRead(seq)
     else if (isAtEnd && room.unread > 0) room.markRead() // the room also counts answers in threads, which the timeline leaves out
-    else if (seq > room.readUntil) room.markRead(seq)
+    else if (seq > room.readUntil || this.wasFlagged) room.markRead(seq)
+    this.wasFlagged = false
   }
 
   // part returns the part of the loaded messages that is in the page.
@@ -318,7 +320,7 @@ this.loading = false
           class="feed" ref={this.scroller} onScroll={this.scrolled} onPointerOver={this.activate} onFocusIn={this.activate}
           onClick={this.activate} onPointerLeave={this.deactivate} onKeyDown={this.walk}
         >
-          <div class="rows" role="feed" aria-label={t.messages} aria-busy={this.loading}>
+          <div class={thread ? 'rows rows-thread' : 'rows'} role="feed" aria-label={t.messages} aria-busy={this.loading}>
             {this.rowProps.map(row => <Row key={row.message.key} {...row} />)}
           </div>
         </div>

@@ -33,7 +33,9 @@ function place(box: HTMLElement, anchor: DOMRect, frame: DOMRect): void {
   const { width, height } = box.getBoundingClientRect()
   const fitsBelow = anchor.bottom + gap + height < Math.min(frame.bottom, innerHeight)
   const top = fitsBelow ? anchor.bottom + gap : anchor.top - gap - height
-  box.style.left = `${Math.max(frame.left + margin, Math.min(anchor.right, frame.right - margin) - width)}px`
+  const isInLeftHalf = anchor.left + anchor.right < frame.left + frame.right
+  const left = isInLeftHalf ? anchor.left : anchor.right - width // it opens towards the middle
+  box.style.left = `${Math.max(frame.left + margin, Math.min(left, frame.right - margin - width))}px`
   box.style.top = `${Math.max(frame.top + margin, Math.min(top, frame.bottom - margin - height))}px`
 }
 
@@ -50,7 +52,9 @@ export function PopupLayer({ anchor, label, content, isHeld }: Popup) {
     }
     box.showPopover()
     follow()
-    box.querySelector<HTMLElement>('input, button, [tabindex]')?.focus()
+    const first = isHeld ? null : box.querySelector<HTMLElement>('input, button, [tabindex]')
+    const focused = first ?? box // a ring around a button would look like a choice to a user who holds a finger down
+    focused.focus()
     const resizes = new ResizeObserver(follow) // the content may load later
     resizes.observe(box)
     const stop = new AbortController()
@@ -68,7 +72,7 @@ export function PopupLayer({ anchor, label, content, isHeld }: Popup) {
   }, [anchor, label])
   return (
     <div
-      ref={ref} popover={isHeld ? 'manual' : 'auto'} class="popup" role="dialog" aria-label={label} onKeyDown={walk}
+      ref={ref} popover={isHeld ? 'manual' : 'auto'} class="popup" role="dialog" tabIndex={-1} aria-label={label} onKeyDown={walk}
       onToggle={event => { if (event.newState === 'closed') closePopup() }}
     >
       {content()}
