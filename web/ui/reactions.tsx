@@ -42,10 +42,14 @@ function Chip({ emoji, count, mine, message, actions }: Message['reactions'][num
   }
   return (
     <button
-      type="button" class="reaction" aria-pressed={mine} aria-label={t.reactions(emoji, count)} title={tip} disabled={actions.isGuest}
+      type="button" class="reaction" aria-pressed={mine} title={tip} disabled={actions.isGuest}
       onClick={() => { actions.room.react(message, emoji, !mine) }}
       onPointerEnter={event => { if (event.pointerType === 'mouse' && !actions.isGuest) loadTip().catch(() => { setTip(undefined) }) }}
-    >{emoji} <span>{count}</span></button>
+    >
+      <span aria-hidden="true">{emoji}</span>
+      <b aria-hidden="true">{count}</b>
+      <span class="hidden">{t.reactions(emoji, count)}</span>
+    </button>
   )
 }
 

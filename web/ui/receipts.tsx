@@ -25,9 +25,9 @@ export function UnreadCount({ message, view, isTabStop }: { message: Message; vi
   const label = t.receipt.unreadBy(message.unreadBy.length)
   return (
     <button
-      type="button" class="unread-count" aria-label={label} title={label} aria-haspopup="dialog" tabIndex={isTabStop ? 0 : -1}
+      type="button" class="unread-count" title={label} aria-haspopup="dialog" tabIndex={isTabStop ? 0 : -1}
       onClick={event => { showPopup(event.currentTarget, t.receipt.title, () => <Readers message={message} view={view} />) }}
-    >{message.unreadBy.length}</button>
+    ><span aria-hidden="true">{message.unreadBy.length}</span><span class="hidden">{label}</span></button>
   )
 }
 
