@@ -53,10 +53,13 @@ export function EmojiPicker({ choose }: { choose: (emoji: string) => void }) {
     remember(emoji)
     choose(toned(emoji))
   }
-  const pickFirst = (event: KeyboardEvent) => {
-    if (event.key !== 'Enter' || event.isComposing || !isSearch || !shown[0]) return
+  const pressInSearch = (event: KeyboardEvent) => {
+    const [first] = shown
+    if (event.isComposing || !first || !['Enter', 'ArrowDown'].includes(event.key)) return
     event.preventDefault()
-    pick(shown[0])
+    event.stopPropagation()
+    if (event.key === 'Enter' && isSearch) pick(first)
+    else box.current?.querySelector<HTMLElement>('.emoji-grid button')?.focus()
   }
   const nextTone = () => {
     const next = (tone + 1) % hands.length
@@ -72,7 +75,7 @@ export function EmojiPicker({ choose }: { choose: (emoji: string) => void }) {
       <div class="picker-search">
         <input
           type="search" value={query} aria-label={t.picker.search} placeholder={t.picker.search} autocomplete="off"
-          onInput={event => { setQuery(event.currentTarget.value) }} onKeyDown={pickFirst}
+          onInput={event => { setQuery(event.currentTarget.value) }} onKeyDown={pressInSearch}
         />
         <button type="button" aria-label={t.picker.tone} title={t.picker.tone} onClick={nextTone}>{hands[tone]}</button>
       </div>

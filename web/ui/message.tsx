@@ -93,7 +93,7 @@ function Written(props: RowProps) {
   const { seq, answers } = message
   return (
     <>
-      {message.from.id !== actions.me && !props.continues && <Writer user={message.from} actions={actions} />}
+      {message.from.id !== actions.me && !props.continues && <Writer user={message.from} actions={actions} isTabStop={props.inTabOrder} />}
       <div class="line-frame">
         <div class="line">
           <Bubble {...props} />
@@ -110,7 +110,7 @@ function Written(props: RowProps) {
 }
 
 // Marks has the time and the receipts. A thread shows no receipts, because the room's read mark also passes unread answers.
-function Marks({ message, actions, view, timed, inThread, hasCounts, inTabOrder }: RowProps) {
+function Marks({ message, actions, view, timed, inThread, hasCounts }: RowProps) {
   const t = useTexts()
   const isUnsent = message.status !== 'sent'
   const hasTicks = message.from.id === actions.me && !inThread && !hasCounts
@@ -118,7 +118,7 @@ function Marks({ message, actions, view, timed, inThread, hasCounts, inTabOrder 
   if (!timed && !isUnsent && !hasCount) return null
   return (
     <span class="marks">
-      {hasCount && <UnreadCount message={message} view={view} isTabStop={inTabOrder} />}
+      {hasCount && <UnreadCount message={message} view={view} />}
       {(timed || isUnsent) && (
         <span class="marks-time">
           {(hasTicks || isUnsent) && <Delivery message={message} />}

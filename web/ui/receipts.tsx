@@ -19,13 +19,14 @@ export function Delivery({ message }: { message: Message }) {
   return <span class={`delivery ${kind}`} title={label}><Icon name={icon} /><span class="hidden">{label}</span></span>
 }
 
-export function UnreadCount({ message, view, isTabStop }: { message: Message; view: Feed; isTabStop: boolean }) {
+// UnreadCount is no tab stop, because the menu of the message opens the same list.
+export function UnreadCount({ message, view }: { message: Message; view: Feed }) {
   const t = useTexts()
   const { showPopup } = useOverlay()
   const label = t.receipt.unreadBy(message.unreadBy.length)
   return (
     <button
-      type="button" class="unread-count" title={label} aria-haspopup="dialog" tabIndex={isTabStop ? 0 : -1}
+      type="button" class="unread-count" title={label} aria-haspopup="dialog" tabIndex={-1}
       onClick={event => { showPopup(event.currentTarget, t.receipt.title, () => <Readers message={message} view={view} />) }}
     ><span aria-hidden="true">{message.unreadBy.length}</span><span class="hidden">{label}</span></button>
   )

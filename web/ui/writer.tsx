@@ -6,12 +6,14 @@ import { isDeletedUser, nameOf } from './content'
 import { useTexts } from './context'
 import type { Actions } from './message'
 
-export function Writer({ user, actions }: { user: User; actions: Actions }) {
+export function Writer({ user, actions, isTabStop }: { user: User; actions: Actions; isTabStop: boolean }) {
   const name = nameOf(user, useTexts())
   const { showUser } = actions
   const content = <><PersonAvatar user={{ ...user, name }} small /><span class="writer">{name}</span></>
   if (!showUser || isDeletedUser(user)) return <div class="from">{content}</div>
-  return <button type="button" class="from" onClick={event => { showUser(user, event.currentTarget) }}>{content}</button>
+  return (
+    <button type="button" class="from" tabIndex={isTabStop ? 0 : -1} onClick={event => { showUser(user, event.currentTarget) }}>{content}</button>
+  )
 }
 
 export function PersonItem({ user, children }: { user: User; children?: ComponentChildren }) {
