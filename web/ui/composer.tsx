@@ -20,9 +20,9 @@ export interface Intent { kind: 'reply' | 'edit'; message: Message }
 interface Props {
   room: Room
   me: string
-  thread?: Thread | undefined   // the composer writes into this thread; use a new key for another one
-  intent: Signal<Intent | null> // each composer has its own, which reply and edit of its feed's Actions set
-  sent: () => void              // call toNewest of the feed here
+  thread?: Thread | undefined   // The composer writes into this thread. Use a new key for another thread.
+  intent: Signal<Intent | null> // Each composer has its own signal. Set it in reply and edit of the feed's Actions.
+  sent: () => void              // Call toNewest of the feed here.
 }
 
 // Composer gives way to a note while the user is muted. The draft returns with the field.

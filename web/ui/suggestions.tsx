@@ -19,7 +19,7 @@ export class Suggestions {
 
   get chosen(): User | undefined { return this.users.value[this.index.value] }
 
-  // show offers the known users at once, and the node's answer when it comes. Without a word it closes the list.
+  // show offers the known users at once, and the node's answer when it comes. It closes the list if word is undefined.
   show(word?: string): void {
     if (word === this.word) return
     clearTimeout(this.timer)
