@@ -127,7 +127,9 @@ test('a proxy that fails, redirects or stays silent gives the code offline', asy
   await assert.rejects(behind.call('whoami'), failure('offline', /502/))
   await assert.rejects(behind.call('room.create', { room: 'club' }), failure('offline', /301/))
   await assert.rejects(behind.call('home'), { code: 'rate_limited', retryAfter: 3 })
-  await assert.rejects(createService({ url: proxy.url, key, timeout: 1 }).call('health'), failure('offline', /did not answer/))
+  await assert.rejects(createService({ url: proxy.url, key, timeout: 1 }).call('health'), (error) => (
+    failure('offline', /did not answer/)(error) && error.mayHaveEffect
+  ))
 })
 
 test('a webhook of the node is accepted only as it was sent', async () => {

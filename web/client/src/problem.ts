@@ -6,6 +6,7 @@ export class ChatError extends Error implements Problem {
   readonly code: string
   readonly title: string
   readonly retryAfter?: number
+  declare readonly mayHaveEffect?: boolean
 
   constructor(code: string, title: string, retryAfter?: number) {
     super(title)
@@ -39,5 +40,10 @@ export function asError(thrown: unknown): ChatError {
 export function sendError(error: unknown): ChatError {
   return typeof (error as { code?: unknown }).code === 'number'
     ? new ChatError('refused', 'The server did not accept this.')
-    : new ChatError('offline', 'The connection was lost. Check whether the call had its effect.')
+    : answerLost('The connection was lost. Check whether the call had its effect.')
+}
+
+/** answerLost returns the error of a request that may have reached the broker. */
+export function answerLost(title: string): ChatError {
+  return Object.assign(new ChatError('offline', title), { mayHaveEffect: true })
 }

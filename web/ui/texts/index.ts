@@ -11,10 +11,9 @@ const needsDetail = ['limit', 'bad_payload', 'conflict']
 
 // explain returns the reason of a failure for the reader. The broker's own text is English, so it is added only where it is needed.
 export function explain(err: unknown, t: Texts): string {
-  const { code, title = '' } = (err ?? {}) as { code?: unknown; title?: string }
+  const { code, title = '', mayHaveEffect } = (err ?? {}) as { code?: unknown; title?: string; mayHaveEffect?: boolean }
   if (typeof code !== 'string') return t.problem.offline // fetch and import fail without a code
-  // The library has one code for a server that it cannot reach and for a call that was sent and got no answer.
-  if (code === 'offline' && title.includes('had its effect')) return t.answerLost
+  if (mayHaveEffect) return t.answerLost
   if (code === 'conflict' && /\bexists\b|is taken|create a user with this name/i.test(title)) return t.nameInUse
   if (code === 'conflict' && title.includes('lift the ban')) return t.userIsBanned
   const text = Object.hasOwn(t.problem, code) ? t.problem[code as keyof Texts['problem']] : undefined

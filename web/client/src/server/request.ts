@@ -1,7 +1,7 @@
 // Turns a call into an HTTP request, and its answer into a result or a ChatError.
 import { routes } from '../api/routes.js'
 import type { Problem } from '../api/types.js'
-import { ChatError } from '../problem.js'
+import { answerLost, ChatError } from '../problem.js'
 
 interface CallRequest {
   method: string
@@ -56,7 +56,7 @@ export async function send(base: string, request: CallRequest, headers: Record<s
     })
     text = await answer.text()
   } catch (cause) {
-    const error = new ChatError('offline', `${base} did not answer. Check the address, and whether the call had its effect.`)
+    const error = answerLost(`${base} did not answer. Check the address, and whether the call had its effect.`)
     error.cause = cause
     throw error
   }

@@ -11,6 +11,8 @@ export interface Problem {
   title: string
   /** Seconds until the same request can succeed. */
   retryAfter?: number
+  /** True if the request was sent and its answer was lost. Check its effect before you repeat it. */
+  mayHaveEffect?: boolean
 }
 
 export interface User {
