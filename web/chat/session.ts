@@ -2,12 +2,15 @@
 import { connect, logIn, logOut, register, type Chat, type Login } from '@madang/chat'
 import { signal } from '@preact/signals'
 import type { Ui } from '../ui/context'
-import { forgetUnsent, keepInTab, keptInTab } from '../ui/memory'
+import { keepInTab, keptInTab } from '../ui/memory'
 import { userFor } from '../ui/names'
 import type { Route } from './route'
 import { SharedLogin, type TabLogin } from './shared-login'
 
 export type LoginSource = (last?: Login) => Promise<Login | null>
+
+// With this storage each login is a new device. Two logins of one device would replace each other's renewal secret.
+const noStorage: Storage = { length: 0, key: () => null, getItem: () => null, setItem() {}, removeItem() {}, clear() {} }
 
 export class Session {
   readonly chat = signal<Chat | null>(null)
@@ -58,8 +61,8 @@ export class Session {
   // enterByName logs in on a node for development, which accepts any password, and opens the room that each such node has.
   async enterByName(name: string): Promise<void> {
     const user = userFor(name)
-    const chat = this.start(await logIn(this.url, user, ''), true)
-    await chat?.call('user.set', { user, name: name.trim() })
+    const chat = this.start(await logIn(this.url, user, '', { storage: noStorage }), true)
+    await chat?.setProfile({ name: name.trim() })
     if (!chat || this.route.openRoom.value) return
     const lobby = chat.room('lobby')
     if (!lobby.role) await lobby.join()
@@ -112,16 +115,18 @@ export class Session {
 
   // forgetUser closes the connection and deletes what the browser has stored for the user.
   private async forgetUser(): Promise<void> {
-    const user = this.chat.value?.me.id || this.login.current?.user.split('/').at(-1) || ''
+    const chat = this.chat.value
+    const login = this.login.current
     if (!this.isHosted.value) {
       this.login.drop()
       keepInTab(this.trialKey, null)
     }
     this.isTrial.value = false
     this.route.go('')
-    this.ui.drafts.clear(user)
-    forgetUnsent(this.url, user)
-    await this.disconnect()
-    if (!this.chat.value) forgetUnsent(this.url, user) // a message that is refused during the close is stored again
+    // A chat that could not renew its login does not know its user, so another chat must name them.
+    const unnamed = login && !chat?.me.id ? connect({ url: this.url, login: () => Promise.resolve(login) }) : undefined
+    const forgotten = [chat?.forget(), unnamed?.forget()]
+    this.ui.drafts.clear(chat?.me.id || login?.user.split('/').at(-1) || '')
+    await Promise.all([...forgotten, this.disconnect()])
   }
 }

@@ -13,18 +13,8 @@ export function keptInTab(key: string): string | null { return read('sessionStor
 // forget deletes the values for all tabs whose keys begin with start.
 export function forget(start: string): void {
   for (const key of fallback.keys()) if (key.startsWith(`localStorage${start}`)) fallback.delete(key)
-  removeKeys(key => key.startsWith(prefix + start))
-}
-
-// forgetUnsent deletes what the library has stored for a user, under "madang:{url}:{namespace}:{user}:".
-export function forgetUnsent(url: string, user: string): void {
-  const node = `madang:${url}:`
-  removeKeys(key => key.startsWith(node) && key.startsWith(`:${user}:`, key.indexOf(':', node.length)))
-}
-
-function removeKeys(matches: (key: string) => boolean): void {
   try {
-    for (const key of Object.keys(localStorage).filter(matches)) localStorage.removeItem(key)
+    for (const key of Object.keys(localStorage)) if (key.startsWith(prefix + start)) localStorage.removeItem(key)
   } catch {
     // A browser that refuses storage has stored nothing.
   }
