@@ -31,6 +31,7 @@ export class ChatRoom extends RoomState implements Room {
   get unread(): number { return this.listed?.unread ?? 0 }
   get mentions(): number { return this.listed?.mentions ?? 0 }
   get readUntil(): number { return this.listing.readUntil }
+  get badge(): number { return this.listing.badge }
   get markedUnread(): boolean { return this.listed?.marked_unread ?? false }
   get notify(): Notify { return this.listed?.notify ?? 'all' }
   get notifyOwn(): Notify | undefined { return this.listed?.notify_own }

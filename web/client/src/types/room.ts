@@ -28,6 +28,8 @@ export interface Room extends Events<{ change: void; cheer: Readonly<Record<stri
   /** The line "new messages" goes below this seq. */
   readonly readUntil: number
   readonly markedUnread: boolean
+  /** The room's share of chat.badge. */
+  readonly badge: number
   /** The level that applies now, the user's own choice, and the end of that choice. */
   readonly notify: Notify
   readonly notifyOwn: Notify | undefined
