@@ -1,11 +1,13 @@
-// The menu of the user: name, language and logout.
+// The menu of the user.
 import type { Chat } from '@madang/chat'
 import { PersonAvatar } from '../ui/avatar'
 import { useOverlay } from '../ui/context'
-import { read } from '../ui/form'
 import { Icon } from '../ui/icons'
-import { useValue } from '../ui/live'
+import { useChanges, useValue } from '../ui/live'
 import { useApp, useTexts } from './context'
+import { useDialogs } from './dialog'
+import { PersonRow } from './entry'
+import { MenuItem } from './menu-item'
 import { canNotify } from './notify'
 
 export function AccountButton({ chat }: { chat: Chat }) {
@@ -23,35 +25,35 @@ export function AccountButton({ chat }: { chat: Chat }) {
 function Account({ chat }: { chat: Chat }) {
   const t = useTexts()
   const { session, notifier, ui } = useApp()
-  const { attempt, closePopup, toast } = useOverlay()
-  const rename = (event: SubmitEvent) => {
-    event.preventDefault()
-    const name = read(event.currentTarget, 'name')
-    closePopup()
-    if (name && name !== chat.me.name) void attempt(() => chat.call('user.set', { user: chat.me.id, name }))
-  }
+  const { closePopup, toast } = useOverlay()
   const turn = async () => { if (!await notifier.turn(!notifier.isOn.value)) toast(() => t.notifyBlocked) }
   return (
-    <div class="menu">
-      {!session.isGuest.value && (
-        <form class="menu-form" onSubmit={rename}>
-          <label class="field"><span>{t.displayName}</span><input name="name" defaultValue={chat.me.name} autocomplete="off" /></label>
-          <button type="submit" class="button">{t.saveName}</button>
-        </form>
-      )}
+    <div class="menu account-menu">
+      {!session.isGuest.value && <UserItems chat={chat} />}
+      {canNotify && <MenuItem icon={notifier.isOn.value ? 'bellOff' : 'bell'} label={notifier.isOn.value ? t.notifyOff : t.notifyOn} run={turn} />}
       <button type="button" lang={t.otherLanguageCode} onClick={() => { closePopup(); ui.chooseLanguage(t.otherLanguageCode) }}>
         <Icon name="globe" />{t.otherLanguage}
       </button>
-      {canNotify && (
-        <button type="button" onClick={() => { closePopup(); void turn() }}>
-          <Icon name="bell" />{notifier.isOn.value ? t.notifyOff : t.notifyOn}
-        </button>
-      )}
-      {!session.isHosted.value && (
-        <button type="button" onClick={() => { closePopup(); void session.leave() }}>
-          <Icon name="logOut" />{session.isGuest.value ? t.logIn : t.logOut}
-        </button>
-      )}
+      {!session.isHosted.value && <MenuItem icon="logOut" label={session.isGuest.value ? t.logIn : t.logOut} run={() => session.leave()} />}
     </div>
+  )
+}
+
+// UserItems are the parts of the menu that a guest does not have.
+function UserItems({ chat }: { chat: Chat }) {
+  useChanges(chat.rules)
+  const t = useTexts().accountMenu
+  const show = useDialogs(chat)
+  return (
+    <>
+      <ul><PersonRow user={chat.me} /></ul>
+      <hr />
+      <MenuItem icon="person" label={t.profile} run={() => show('Profile', t.profile)} />
+      <MenuItem icon="people" label={t.contacts} run={() => show('Contacts', t.contacts)} />
+      <MenuItem icon="lock" label={t.privacy} run={() => show('Privacy', t.privacy)} />
+      <MenuItem icon="device" label={t.devices} run={() => show('Devices', t.devices)} />
+      {chat.rules.isAdmin && <MenuItem icon="sliders" label={t.rules} run={() => show('Rules', t.rules)} />}
+      <hr />
+    </>
   )
 }

@@ -1,12 +1,15 @@
 // The app: the list of rooms and the open room side by side, or one of them where it is narrow.
-import type { Chat, Notice } from '@madang/chat'
+import type { Broadcast, Chat, Notice } from '@madang/chat'
 import { useEffect } from 'preact/hooks'
+import { cut } from '../ui/content'
 import { Frame } from '../ui/frame'
 import { useValue } from '../ui/live'
 import { explain } from '../ui/texts'
+import { textOfBroadcast } from './broadcasts'
 import { AppContext, useApp, useTexts, type AppState } from './context'
 import { listenToKeys } from './keys'
 import { LogIn, Mark } from './login'
+import { plainLine } from './preview'
 import { RoomView } from './room'
 import { Rooms } from './rooms'
 import { watchUnread, type Unread } from './unread'
@@ -42,6 +45,7 @@ function Main({ chat }: { chat: Chat }) {
       app.notifier.watch(chat),
       listenToKeys(app, chat),
       chat.on('notice', notice => { showNotice(app, chat, notice) }),
+      chat.on('broadcast', broadcast => { showBroadcast(app, broadcast) }),
       chat.on('problem', problem => {
         // The log-in screen says that a login has ended.
         if (chat.status !== 'logged-out') app.ui.overlay.toast(() => explain(problem, app.texts.value))
@@ -58,6 +62,11 @@ function Main({ chat }: { chat: Chat }) {
   )
 }
 
+function showBroadcast({ texts, ui }: AppState, broadcast: Broadcast): void {
+  const line = plainLine(cut(textOfBroadcast(broadcast), 300))
+  if (line) ui.overlay.toast(() => texts.value.said(texts.value.list.broadcast, line))
+}
+
 // showNotice shows what others did that concerns the user.
 function showNotice({ route, texts, ui }: AppState, chat: Chat, { type, room = '', by, data }: Notice): void {
   if (!route.canOpen(room)) return
@@ -65,11 +74,15 @@ function showNotice({ route, texts, ui }: AppState, chat: Chat, { type, room = '
   const { toast } = ui.overlay
   const who = by?.name ?? t.somebody
   const name = () => chat.room(room).name
-  const about = (data ?? {}) as { event?: string; at?: number }
+  const about = (data ?? {}) as { event?: string; at?: number; name?: string; user?: string }
   const isOpen = route.openRoom.value === room
   const open = (run: () => void) => ({ label: t.open, run })
   if (type === 'invited') toast(() => t.invitedYou(who, name()), open(() => { route.go(room) }))
-  if (type === 'mentioned' && !isOpen) toast(() => t.mentionedYou(who, name()), open(() => { route.goToMessage(room, about.at ?? 0) }))
+  if (type === 'invitation') toast(() => t.invitedYou(who, about.name || room))
+  if (type === 'contact' && about.event === 'requested') toast(() => t.list.askedContact(about.name || about.user || t.somebody))
+  if (type === 'mentioned' && !isOpen && chat.room(room).notify !== 'none') {
+    toast(() => t.mentionedYou(who, name()), open(() => { route.goToMessage(room, about.at ?? 0) }))
+  }
   if (type !== 'removed') return
   if (isOpen) route.go('') // what was typed there stays as a draft
   toast(() => about.event === 'banned' ? t.bannedYou(name()) : t.removedYou(name()))

@@ -18,8 +18,8 @@ export class AppState {
   constructor(place: Place, readonly route: Route, readonly keys: EventTarget) {
     this.ui = new Ui(place)
     this.session = new Session(this.ui, route)
-    this.notifier = new Notifier(route)
     this.texts = computed(() => withPageTexts(this.ui.texts.value))
+    this.notifier = new Notifier(route, this.texts)
   }
 }
 

@@ -15,6 +15,6 @@ const app = new AppState({ url, scope: '', mayFocus: () => true }, new HashRoute
 effect(() => { document.documentElement.lang = app.texts.value.code })
 app.session.resume()
 render(
-  <App app={app} onUnread={({ unread }) => { document.title = unread ? `(${unread}) Madang` : 'Madang' }} />,
+  <App app={app} onUnread={({ badge }) => { document.title = badge ? `(${badge}) Madang` : 'Madang' }} />,
   document.body.appendChild(document.createElement('main')),
 )

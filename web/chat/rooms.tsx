@@ -1,100 +1,94 @@
 // The list of rooms with search above it.
-import type { Chat, Room } from '@madang/chat'
+import type { Chat } from '@madang/chat'
 import { useSignal } from '@preact/signals'
-import type { ComponentChildren } from 'preact'
-import { RoomAvatar } from '../ui/avatar'
-import { Icon, IconButton } from '../ui/icons'
+import { useEffect } from 'preact/hooks'
+import { Icon } from '../ui/icons'
 import { useChanges } from '../ui/live'
-import { shortTime } from '../ui/time'
 import { AccountButton } from './account'
-import { useApp, useTexts, type AppState } from './context'
-import { CreateRoom } from './create'
-import { SearchResults } from './search'
-
-function preview({ route, texts, ui }: AppState, room: Room, me: string): ComponentChildren {
-  const t = texts.value
-  if (room.typing.length) return <span class="typing">{t.typing(room.typing.map(u => u.name))}</span>
-  const draft = route.openRoom.value === room.id ? '' : ui.drafts.get(me, room.id)
-  if (draft) return <><b class="draft">{t.draft}</b> {draft}</>
-  if (!room.last) return null
-  const { from, text } = room.last
-  if (from.id === me) return t.said(t.you, text)
-  return room.peer ? text : t.said(from.name, text)
-}
-
-function RoomRow({ room, me }: { room: Room; me: string }) {
-  useChanges(room)
-  const t = useTexts()
-  const app = useApp()
-  const { route } = app
-  const open = (event: MouseEvent) => {
-    if (event.ctrlKey || event.metaKey || event.shiftKey) return // the browser opens another tab
-    event.preventDefault()
-    route.go(room.id)
-  }
-  return (
-    <li>
-      <a class="room-row" href={route.linkTo(room.id)} onClick={open} aria-current={route.openRoom.value === room.id ? 'page' : undefined}>
-        <RoomAvatar room={room} />
-        <span class="room-row-name">{room.name}</span>
-        {room.last && <span class="room-row-time">{shortTime(room.last.at, t)}</span>}
-        <span class="room-row-last">{preview(app, room, me)}</span>
-        {room.unread > 0 && (
-          <span class="badge"><span aria-hidden="true">{room.unread > 999 ? '999+' : room.unread}</span><span class="hidden">{t.unread(room.unread)}</span></span>
-        )}
-      </a>
-    </li>
-  )
-}
+import { BroadcastRow } from './broadcasts'
+import { useApp, useTexts } from './context'
+import { useDialogs } from './dialog'
+import { NewButton } from './new-menu'
+import { ContactRequests, Invitations } from './requests'
+import { Badge, RoomRow } from './room-row'
+import { useIsOlderNode } from './older-node'
+import { SearchField } from './search-field'
+import { sectionsOf } from './sections'
 
 export function Rooms({ chat }: { chat: Chat }) {
-  useChanges(chat)
   const t = useTexts()
   const words = useSignal('')
-  const { session: { isGuest }, ui } = useApp()
-  const create = () => { void ui.overlay.showDialog(t.newRoom, close => <CreateRoom chat={chat} close={close} />) }
-  const looked = words.value.trim() || (isGuest.value ? '*' : '') // guests have no rooms of their own, so they see the public ones
+  const isGuest = useApp().session.isGuest.value
+  const clear = () => { words.value = '' }
   return (
     <section class="rooms" aria-label={t.rooms}>
       <header class="bar">
         <AccountButton chat={chat} />
         <h1>{t.rooms}</h1>
-        {!isGuest.value && <IconButton icon="plus" label={t.newRoom} onClick={create} />}
+        {!isGuest && <NewButton chat={chat} />}
       </header>
-      <div class="search-field">
-        <Icon name="search" />
-        <input
-          type="search" aria-label={t.searchFor} placeholder={t.search} value={words.value} autocomplete="off"
-          onInput={event => { words.value = event.currentTarget.value }}
-          onKeyDown={event => { if (event.key === 'Escape') words.value = '' }}
-        />
-        {words.value && <IconButton icon="close" label={t.clear} onClick={() => { words.value = '' }} />}
-      </div>
-      {looked
-        ? <SearchResults chat={chat} words={looked} done={() => { words.value = '' }} />
-        : <OwnRooms chat={chat} findPublic={() => { words.value = '*' }} />}
+      <SearchField label={isGuest ? t.list.searchRooms : t.searchFor} words={words} />
+      {isGuest || words.value.trim() ? <Found chat={chat} words={words.value.trim()} done={clear} /> : <OwnRooms chat={chat} />}
     </section>
   )
 }
 
-function OwnRooms({ chat, findPublic }: { chat: Chat; findPublic: () => void }) {
+// Found loads the code of the search at its first use. A guest has no rooms, and sees the public ones.
+function Found(props: { chat: Chat; words: string; done: () => void }) {
+  const t = useTexts()
+  const isGuest = useApp().session.isGuest.value
+  const loaded = useSignal<typeof import('./search') | 'failed' | null>(null)
+  useEffect(() => {
+    import('./search').then(search => { loaded.value = search }, () => { loaded.value = 'failed' })
+  }, [])
+  const search = loaded.value
+  return (
+    <div class="list results">
+      {!search ? <p class="hint" role="status">{t.loadingPart}</p>
+      : search === 'failed' ? <p class="problem" role="alert">{t.list.loadFailed}</p>
+      : isGuest ? <search.PublicRooms {...props} /> : <search.SearchResults {...props} />}
+    </div>
+  )
+}
+
+function OwnRooms({ chat }: { chat: Chat }) {
   useChanges(chat)
   const t = useTexts()
-  if (!chat.rooms.length) {
-    return (
-      <div class="nothing">
-        {chat.status === 'connecting' ? <p>{t.connecting}</p> : (
-          <>
-            <p>{t.noRooms}</p>
-            <button type="button" class="button" onClick={findPublic}>{t.findRooms}</button>
-          </>
-        )}
-      </div>
-    )
-  }
+  const hasMenu = !useIsOlderNode(chat)
+  const isArchiveOpen = useSignal(false)
+  const { active, archived } = sectionsOf(chat)
+  const unread = archived.reduce((sum, room) => sum + room.unread, 0)
+  const rows = (rooms: typeof active) => rooms.map(room => <RoomRow key={room.id} chat={chat} room={room} hasMenu={hasMenu} />)
+  if (chat.status === 'connecting') return <div class="nothing"><p role="status">{t.connecting}</p></div>
   return (
-    <nav class="list" aria-label={t.rooms}>
-      <ul>{chat.rooms.map(room => <RoomRow key={room.id} room={room} me={chat.me.id} />)}</ul>
+    <nav class="list own-rooms" aria-label={t.rooms}>
+      <Invitations chat={chat} />
+      <ContactRequests chat={chat} />
+      <BroadcastRow chat={chat} />
+      {active.length > 0 ? <ul>{rows(active)}</ul> : archived.length === 0 && <NoRooms chat={chat} />}
+      {archived.length > 0 && (
+        <section aria-label={t.list.archived}>
+          <button type="button" class="archive" aria-expanded={isArchiveOpen.value} onClick={() => { isArchiveOpen.value = !isArchiveOpen.value }}>
+            <Icon name="archive" />
+            <span>{t.list.archived}</span>
+            {unread > 0 && <Badge label={t.unread(unread)} isQuiet>{unread > 999 ? '999+' : unread}</Badge>}
+            <Icon name="chevron" />
+          </button>
+          {isArchiveOpen.value && <ul>{rows(archived)}</ul>}
+        </section>
+      )}
     </nav>
+  )
+}
+
+function NoRooms({ chat }: { chat: Chat }) {
+  const t = useTexts()
+  const show = useDialogs(chat)
+  return (
+    <div class="nothing">
+      <p>{t.noRooms}</p>
+      <button type="button" class="button button-main" onClick={() => { void show('NewDirect', t.list.newDirect) }}>{t.list.newDirect}</button>
+      <button type="button" class="button" onClick={() => { void show('Browse', t.findRooms) }}>{t.findRooms}</button>
+    </div>
   )
 }

@@ -1,131 +1,182 @@
 // Results of the search above the list of rooms: own rooms, public rooms, people and messages.
-import type { Chat, Message } from '@madang/chat'
+import type { Chat, FoundRoom, List, Message, Room } from '@madang/chat'
 import { useSignal } from '@preact/signals'
-import { useEffect } from 'preact/hooks'
-import { Avatar, PersonAvatar, RoomAvatar } from '../ui/avatar'
-import { previewOf } from '../ui/content'
-import { userFor } from '../ui/names'
-import { explain } from '../ui/texts'
+import type { ComponentChildren } from 'preact'
+import { useMemo } from 'preact/hooks'
+import { Avatar, PersonAvatar } from '../ui/avatar'
+import { cut, nameOf, textOf } from '../ui/content'
+import { useChanges } from '../ui/live'
 import { shortTime } from '../ui/time'
 import { useApp, useTexts } from './context'
+import { Action } from './entry'
+import { isEmpty, LoadState } from './loading'
+import { fold, Marked } from './marked'
+import { handleOf } from './person'
+import { plainLine } from './preview'
+import { RoomPicture, titleOf } from './room-name'
+import { useSettled } from './settled'
 
-interface Found {
-  rooms: { id: string; name: string; members: number }[]
-  people: { user: string; name?: string }[]
-  messages: Message[]
-}
+interface Props { chat: Chat; words: string; done: () => void }
 
-const most = 8 // results of each kind
+const few = 5 // rooms or people that are shown at first
+const many = 20 // results that "Show more" adds
+const searchedLength = 4000 // code units; the broker searches 2,000 code points
 
-async function take<T>(from: AsyncIterable<T>, n: number): Promise<T[]> {
-  const taken: T[] = []
-  for await (const one of from) {
-    taken.push(one)
-    if (taken.length >= n) break
-  }
-  return taken
-}
-
-// SearchResults shows what was found. The words * mean all public rooms.
-export function SearchResults({ chat, words, done }: { chat: Chat; words: string; done: () => void }) {
+export function SearchResults({ chat, words: typed, done }: Props) {
+  useChanges(chat)
+  useChanges(chat.rules)
   const t = useTexts()
-  const { route, session } = useApp()
-  const found = useSignal<Found | null>(null)
-  const problem = useSignal('')
-  const all = words === '*'
-
-  useEffect(() => {
-    let left = false
-    const look = async () => {
-      const [rooms, people, messages] = await Promise.all([
-        take(chat.find(all ? '' : words), all ? 50 : most),
-        all || session.isGuest.value ? [] : chat.call<{ users: Found['people'] }>('user.search', { q: words, limit: most }).then(r => r.users),
-        all ? [] : take(chat.search(words), 20),
-      ])
-      if (!left) found.value = { rooms, people, messages }
-    }
-    const timer = setTimeout(() => {
-      problem.value = ''
-      look().catch((err: unknown) => { if (!left) problem.value = explain(err, t) })
-    }, all ? 0 : 250)
-    return () => {
-      left = true
-      clearTimeout(timer)
-    }
-  }, [chat, words])
+  const { route } = useApp()
+  const words = useSettled(typed)
+  const mayFindPeople = chat.rules.values.findUsers !== 'none' || chat.rules.isAdmin
+  const rooms = useMemo(() => chat.findRooms(words), [chat, words])
+  const people = useMemo(() => mayFindPeople ? chat.findUsers(words) : null, [chat, words, mayFindPeople])
+  const messages = useMemo(() => chat.findMessages(words), [chat, words])
+  useChanges(rooms)
+  useChanges(people)
+  useChanges(messages)
 
   const open = (room: string) => () => {
     done()
     route.go(room)
   }
-  const own = all ? [] : chat.rooms.filter(room => room.name.toLowerCase().includes(words.toLowerCase()))
-  const known = new Set(own.map(room => room.id))
-  const { rooms = [], people = [], messages = [] } = found.value ?? {}
-  const others = rooms.filter(room => !known.has(room.id))
-  const persons = people.filter(p => p.user !== chat.me.id)
-  const empty = found.value && !own.length && !others.length && !persons.length && !messages.length
+  const own = chat.rooms.filter(room => fold(titleOf(chat, room, t)).includes(fold(typed)))
+  const isListed = (id: string) => own.some(room => room.id === id)
+  const lists = people ? [rooms, people, messages] : [rooms, messages]
+  const unready = lists.find(list => list.status === 'loading') ?? lists.find(list => list.problem)
   return (
-    <div class="list results">
-      {problem.value && <p class="problem" role="alert">{problem.value}</p>}
-      {!found.value && !problem.value && <p class="hint">{t.loading}</p>}
-      {empty && <p class="hint" role="status">{t.nothingFound(words)}</p>}
-      {own.length > 0 && <Section title={t.rooms}>
-        {own.map(room => <Result key={room.id} open={open(room.id)} picture={<RoomAvatar room={room} />} title={room.name} />)}
-      </Section>}
-      {others.length > 0 && <Section title={t.publicRooms}>
-        {others.map(room => (
-          <Result
-            key={room.id} open={open(room.id)} picture={<Avatar id={room.id} name={room.name || room.id} room />}
-            title={room.name || room.id} text={t.members(room.members)}
-          />
-        ))}
-      </Section>}
-      {persons.length > 0 && <Section title={t.people}>
-        {persons.map(({ user, name = user }) => (
-          <Result
-            key={user} open={open(chat.direct(user).id)} picture={<PersonAvatar user={{ id: user, name }} />}
-            title={name} text={userFor(name) === user ? '' : user}
-          />
-        ))}
-      </Section>}
-      {messages.length > 0 && <Section title={t.messages}>
-        {messages.map(message => <MessageResult key={`${message.key}${message.at}`} message={message} done={done} />)}
-      </Section>}
-    </div>
+    <>
+      {own.length > 0 && (
+        <section aria-label={t.rooms}>
+          <h2>{t.rooms}</h2>
+          <ul>{own.map(room => <OwnRoom key={room.id} chat={chat} room={room} words={typed} open={open(room.id)} />)}</ul>
+        </section>
+      )}
+      <Section key={`rooms ${words}`} title={t.publicRooms} list={rooms} first={few} isShown={room => !isListed(room.id)}>
+        {room => <PublicRoom key={room.id} room={room} words={words} open={open(room.id)} />}
+      </Section>
+      {people && (
+        <Section key={`people ${words}`} title={t.people} list={people} first={few} isShown={user => !isListed(chat.direct(user.id).id)}>
+          {user => (
+            <Result
+              key={user.id} open={open(chat.direct(user.id).id)} picture={<PersonAvatar user={user} />}
+              title={<Marked text={user.name} words={words} isName />} text={handleOf(user) && <Marked text={user.id} words={words} isName />}
+            />
+          )}
+        </Section>
+      )}
+      <Section key={`messages ${words}`} title={t.messages} list={messages} first={many}>
+        {message => <FoundMessage key={`${message.room} ${message.seq ?? 0}`} chat={chat} message={message} words={words} done={done} />}
+      </Section>
+      {unready && <LoadState resource={unready} />}
+      {!own.length && lists.every(isEmpty) && <p class="hint" role="status">{t.nothingFound(words)}</p>}
+    </>
   )
 }
 
-function MessageResult({ message, done }: { message: Message; done: () => void }) {
+// PublicRooms lists all public rooms if the words are empty.
+export function PublicRooms({ chat, words: typed, done }: Props) {
   const t = useTexts()
   const { route } = useApp()
+  const words = useSettled(typed)
+  const rooms = useMemo(() => chat.findRooms(words), [chat, words])
+  useChanges(rooms)
+  const open = (room: string) => () => {
+    done()
+    route.go(room)
+  }
+  return (
+    <>
+      <Section key={words} title={t.publicRooms} list={rooms} first={many}>
+        {room => <PublicRoom key={room.id} room={room} words={words} open={open(room.id)} />}
+      </Section>
+      <LoadState resource={rooms} />
+      {isEmpty(rooms) && <p class="hint" role="status">{words ? t.nothingFound(words) : t.list.noPublicRooms}</p>}
+    </>
+  )
+}
+
+function Section<T>({ title, list, first, isShown = () => true, children }: {
+  title: string; list: List<T>; first: number; isShown?: (item: T) => boolean; children: (item: T) => ComponentChildren
+}) {
+  useChanges(list)
+  const t = useTexts()
+  const { attempt } = useApp().ui.overlay
+  const most = useSignal(first)
+  const items = list.items.filter(isShown)
+  const showMore = async () => {
+    most.value += many
+    if (items.length < most.value && list.hasMore) await list.more()
+  }
+  if (!items.length && !list.hasMore) return null
+  return (
+    <section aria-label={title}>
+      <h2>{title}</h2>
+      <ul>{items.slice(0, most.value).map(children)}</ul>
+      {(items.length > most.value || list.hasMore) && (
+        <button type="button" class="link show-more" onClick={() => { void attempt(showMore) }}>{t.more}</button>
+      )}
+    </section>
+  )
+}
+
+function OwnRoom({ chat, room, words, open }: { chat: Chat; room: Room; words: string; open: () => void }) {
+  useChanges(room)
+  const t = useTexts()
+  return (
+    <Result
+      open={open} picture={<RoomPicture chat={chat} room={room} />} title={<Marked text={titleOf(chat, room, t)} words={words} isName />}
+      text={room.hidden ? t.list.isHidden : room.archived ? t.list.archived : !room.peer && t.members(room.members ?? 0)}
+      action={room.hidden && <Action label={t.list.unhide} run={() => room.arrange({ hidden: false })} />}
+    />
+  )
+}
+
+function PublicRoom({ room, words, open }: { room: FoundRoom; words: string; open: () => void }) {
+  const t = useTexts()
+  const topic: unknown = room.attributes.topic
+  return (
+    <Result
+      open={open} picture={<Avatar id={room.id} name={room.name} room />} title={<Marked text={room.name} words={words} isName />}
+      text={t.members(room.members) + (typeof topic === 'string' && topic ? ` · ${topic}` : '')}
+    />
+  )
+}
+
+function FoundMessage({ chat, message, words, done }: Props & { message: Message }) {
+  const t = useTexts()
+  const { route } = useApp()
+  const room = chat.room(message.room)
+  const text = useMemo(() => {
+    return <Marked text={plainLine(cut(textOf(message, t), searchedLength))} words={words} />
+  }, [message, words, t])
   const open = () => {
     done()
     if (message.seq !== undefined) route.goToMessage(message.room, message.seq)
   }
   return (
     <Result
-      open={open} picture={<PersonAvatar user={message.from} />} title={message.from.name} text={previewOf(message, t)}
-      at={message.at}
+      open={open} picture={<RoomPicture chat={chat} room={room} />} title={titleOf(chat, room, t)} at={message.at}
+      text={<span class="excerpt"><b>{message.from.id === chat.me.id ? t.you : nameOf(message.from, t)}:</b> {text}</span>}
     />
   )
 }
 
-function Section({ title, children }: { title: string; children: preact.ComponentChildren }) {
-  return <section aria-label={title}><h2>{title}</h2><ul>{children}</ul></section>
-}
-
-function Result({ open, picture, title, text, at }: {
-  open: () => void; picture: preact.ComponentChildren; title: string; text?: string; at?: number
+function Result({ open, picture, title, text, at, action }: {
+  open: () => void; picture: ComponentChildren; title: ComponentChildren; text: ComponentChildren; at?: number; action?: ComponentChildren
 }) {
   const t = useTexts()
   return (
-    <li>
+    <li class="result">
       <button type="button" class="room-row" onClick={open}>
         {picture}
-        <span class="room-row-name">{title}</span>
-        {at && <span class="room-row-time">{shortTime(at, t)}</span>}
-        <span class="room-row-last">{text}</span>
+        <span class="room-row-title">
+          <span class="room-row-name">{title}</span>
+          {at && <span class="room-row-time">{shortTime(at, t)}</span>}
+        </span>
+        <span class="room-row-line"><span class="room-row-last">{text}</span></span>
       </button>
+      {action}
     </li>
   )
 }

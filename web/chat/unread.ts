@@ -1,12 +1,14 @@
 // The unread counts that the app reports to the page's title or to the host of an element.
 import type { Chat } from '@madang/chat'
 
-export interface Unread { unread: number; rooms: Record<string, number> }
+// badge respects the user's choices for each room; the other counts do not.
+export interface Unread { badge: number; unread: number; rooms: Record<string, number> }
 
 function count(chat: Chat | null, onlyRoom: string): Unread {
-  if (!chat || chat.status === 'logged-out') return { unread: 0, rooms: {} }
+  if (!chat || chat.status === 'logged-out') return { badge: 0, unread: 0, rooms: {} }
   const rooms = chat.rooms.filter(room => room.unread > 0 && (!onlyRoom || room.id === onlyRoom))
   return {
+    badge: onlyRoom ? chat.room(onlyRoom).badge : chat.badge,
     unread: onlyRoom ? rooms[0]?.unread ?? 0 : chat.unread,
     rooms: Object.fromEntries(rooms.map(room => [room.id, room.unread])),
   }

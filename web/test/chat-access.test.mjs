@@ -41,8 +41,9 @@ async function logIn(user, password) {
 test('from the sign-up to a group with a second device, a frozen room and a ban', async () => {
   const ann = await signUp('ann', 'Ann Lee')
   const bob = await signUp('bob', 'Bob')
-  await button(ann, 'New room').click()
-  await ann.getByLabel('Name of the room').fill('Tea club')
+  await button(ann, 'New chat').click()
+  await button(ann, 'New group').click()
+  await ann.getByLabel('Group name').fill('Tea club')
   await button(ann, 'Create').click()
   await ann.locator('.bar-title', { hasText: 'Tea club' }).waitFor()
   await button(ann, 'Members and settings').click()
@@ -73,7 +74,7 @@ test('from the sign-up to a group with a second device, a frozen room and a ban'
   await ann.locator('dialog').getByRole('button', { name: 'Ban' }).click()
   await bob.getByText('You were banned from Tea club').waitFor()
   await bob.locator('textarea').waitFor({ state: 'detached' })
-  await bob.getByText('You are in no room yet.').waitFor()
+  await bob.getByText('No chats yet.').waitFor()
 })
 
 test('tabs share a login, and a logout in one of them deletes drafts and unsent messages', async () => {
@@ -103,7 +104,7 @@ test('tabs share a login, and a logout in one of them deletes drafts and unsent 
 
 test('a guest reads public rooms and is asked to log in to write', async () => {
   const guest = await browser.visit()
-  await button(guest, 'Look in as a guest').click()
+  await button(guest, 'Continue as a guest').click()
   await guest.locator('.room-row', { hasText: 'lobby' }).click()
   await guest.getByText('You are reading as a guest.').waitFor()
   assert.equal(await guest.locator('textarea').count(), 0)

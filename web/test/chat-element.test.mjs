@@ -1,10 +1,14 @@
 // <madang-chat> in a page of another origin that has a strict content policy.
 import assert from 'node:assert/strict'
+import { Buffer } from 'node:buffer'
 import { once } from 'node:events'
-import { readFile } from 'node:fs/promises'
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { after, afterEach, before, test } from 'node:test'
 import { logIn } from '@madang/chat'
+import { SignJWT } from 'jose'
 import { launch } from './browser.mjs'
 import { fillRoom, numbered } from './chats.mjs'
 import { start } from './madang.mjs'
@@ -16,14 +20,14 @@ const twoLines = /```html\n(<script[^\n]*element\.js.*?)```/s.exec(guide)[1]
 const policy = /```text\nContent-Security-Policy: (.*)\n/.exec(guide)[1]
 const faults = []
 
-let node, browser, site, body
+let node, browser, site, body, sitePolicy
 const withNode = (text) => text.replaceAll('127.0.0.1:8080', new URL(node.url).host)
 
 before(async () => {
   [node, browser] = await Promise.all([start({ set: ['limits.messages_per_second=0'] }), launch()])
   site = createServer((_, answer) => {
     answer.setHeader('Content-Type', 'text/html; charset=utf-8')
-    answer.setHeader('Content-Security-Policy', `default-src 'none'; require-trusted-types-for 'script'; ${withNode(policy)}`)
+    answer.setHeader('Content-Security-Policy', `default-src 'none'; require-trusted-types-for 'script'; ${sitePolicy}`)
     answer.end(`<!doctype html><html lang="de"><title>Host</title><input id="own"><p id="plain">host</p>${body}`)
   }).listen(0, '127.0.0.1')
   await once(site, 'listening')
@@ -37,7 +41,10 @@ after(async () => {
 })
 
 // host opens a page with the guide's script tag and the given elements. page.sockets has its open connections.
-async function host(elements) {
+// The page's content policy also allows the node other.
+async function host(elements, other) {
+  const withOther = other ? policy.replace(/(\w+:\/\/)127\.0\.0\.1:8080/g, `$& $1${new URL(other.url).host}`) : policy
+  sitePolicy = withNode(withOther)
   body = withNode(elements === undefined ? twoLines : twoLines.split('\n')[0] + elements)
   const page = await (await browser.newContext({ viewport: { width: 1100, height: 760 }, locale: 'en' })).newPage()
   page.setDefaultTimeout(30_000)
@@ -71,7 +78,7 @@ test('two lines give the whole chat, and leave the host page alone', async (t) =
   await page.evaluate(() => document.addEventListener('madang-unread', ({ detail }) => { window.counts = detail }))
   ;(await elsewhere(t, node.url, 'bob')).direct('ann').send('psst')
   await page.waitForFunction(() => window.counts?.unread === 1)
-  assert.deepEqual(await page.evaluate(() => window.counts), { unread: 1, rooms: { 'dm~ann~bob': 1 } })
+  assert.deepEqual(await page.evaluate(() => window.counts), { badge: 1, unread: 1, rooms: { 'dm~ann~bob': 1 } })
   assert.equal(await page.title(), 'Host')
   await chat.locator('.room-row', { hasText: 'psst' }).click()
   await page.waitForFunction(() => window.counts.unread === 0)
@@ -85,11 +92,13 @@ test('two lines give the whole chat, and leave the host page alone', async (t) =
   const hostState = () => [window.location.hash, document.documentElement.lang, document.styleSheets.length + document.adoptedStyleSheets.length]
   assert.deepEqual(await page.evaluate(hostState), ['#own-hash', 'de', 0])
 
-  await chat.getByRole('button', { name: 'New room' }).click()
+  await chat.getByRole('button', { name: 'New chat' }).click()
+  await chat.getByRole('button', { name: 'New group' }).click()
+  await chat.locator('dialog').waitFor()
   await assertInside(chat.locator('dialog'), chat)
   await page.locator('#own').click() // a dialog does not block the host
-  await chat.getByLabel('Name of the room').press('Escape')
-  await chat.locator('[aria-label="New room"]:focus').waitFor()
+  await chat.getByLabel('Group name').press('Escape')
+  await chat.locator('[aria-label="New chat"]:focus').waitFor()
 
   await setStyle(chat, 'width: 300px; height: 260px; margin-left: 200px; --madang-own: rgb(1, 2, 3)')
   await chat.locator('.rooms').waitFor({ state: 'hidden' })
@@ -132,7 +141,7 @@ test('a refused login shows no form, and a new token continues', async () => {
   await page.evaluate(() => {
     document.querySelector('madang-chat').login = () => Promise.resolve({ token: 7 })
   })
-  await page.getByText('Your login has ended.').waitFor()
+  await page.getByText('You’ve been logged out.').waitFor()
   assert.equal(await page.locator('madang-chat input').count(), 0)
   await page.locator('madang-chat').evaluate((element, token) => {
     element.login = null
@@ -154,4 +163,50 @@ test('an element below the screen neither scrolls the host nor marks messages as
   assert.deepEqual(await page.evaluate(() => [window.scrollY, window.unread]), [0, 3])
   await bubble(page, 'number 3').scrollIntoViewIfNeeded()
   await until(() => page.evaluate(() => window.unread === 0))
+})
+
+test('a newer token of the same user keeps the connection, and is used for the next one', async (t) => {
+  const secret = 'a secret that is long enough for HS256'
+  const dir = await mkdtemp(join(tmpdir(), 'madang-issuer-'))
+  t.after(() => rm(dir, { recursive: true }))
+  await writeFile(join(dir, 'secret'), secret)
+  const issuer = await start({ set: [`auth.jwt.hmac_secret_file=${join(dir, 'secret')}`] })
+  t.after(() => issuer.stop())
+  const sign = (id) => new SignJWT({ sub: 'hal' }).setProtectedHeader({ alg: 'HS256' }).setJti(id).setIssuedAt().setExpirationTime('1h')
+    .sign(Buffer.from(secret))
+  const [first, second] = await Promise.all([sign('first'), sign('second')])
+  const page = await host(`<madang-chat url="${issuer.url}" room="lobby" token="${first}"></madang-chat>`, issuer)
+  await say(page, 'with the first token')
+  const sockets = [...page.sockets]
+  await setAttribute(page.locator('madang-chat'), 'token', second)
+  await say(page, 'with the same connection')
+  assert.deepEqual([...page.sockets], sockets)
+
+  const frames = []
+  page.on('websocket', (socket) => socket.on('framesent', ({ payload }) => frames.push(String(payload))))
+  await issuer.kill()
+  await issuer.run()
+  await say(page, 'with the second token')
+  assert.deepEqual([first, second].map((token) => frames.join('').includes(token)), [false, true])
+})
+
+test('another url connects to that node, and shows nothing of the first', async (t) => {
+  const other = await start()
+  t.after(() => other.stop())
+  const page = await host('<madang-chat></madang-chat>', other)
+  const enter = async (name) => {
+    await page.getByLabel('Your name').fill(name)
+    await page.getByLabel('Your name').press('Enter')
+  }
+  await enter('Ida')
+  await say(page, 'on the first node')
+  await setAttribute(page.locator('madang-chat'), 'url', other.url)
+  await enter('Jo')
+  await say(page, 'on the second node')
+  assert.equal(await bubble(page, 'on the first node').count(), 0)
+  await until(() => page.sockets.size === 1)
+  assert.equal(new URL([...page.sockets][0].url()).host, new URL(other.url).host)
+
+  await setAttribute(page.locator('madang-chat'), 'url', node.url)
+  await page.locator('.room-row', { hasText: 'You: on the first node' }).waitFor()
 })

@@ -3,9 +3,8 @@ import assert from 'node:assert/strict'
 import { readdir, readFile } from 'node:fs/promises'
 import { after, afterEach, before, test } from 'node:test'
 import { gzipSync } from 'node:zlib'
-import axe from 'axe-core'
 import { start } from './madang.mjs'
-import { bubble, openBrowser, say } from './people.mjs'
+import { bubble, checkAccess, openBrowser, say } from './people.mjs'
 
 let node, browser
 before(async () => {
@@ -19,13 +18,6 @@ after(async () => {
   assert.deepEqual(browser.faults, [])
 })
 
-// check runs axe-core. The policy of the page blocks script tags, so its source is evaluated.
-async function check(page, where) {
-  await page.evaluate(axe.source)
-  const { violations } = await page.evaluate(() => window.axe.run())
-  assert.deepEqual(violations.map(({ id, nodes }) => `${where}: ${id} ${nodes.map((n) => n.html).join(' ')}`), [])
-}
-
 test('axe-core finds nothing, on a phone and a screen, light and dark, in both languages', async () => {
   for (const options of [
     { locale: 'en', colorScheme: 'light' },
@@ -34,7 +26,7 @@ test('axe-core finds nothing, on a phone and a screen, light and dark, in both l
   ]) {
     const page = await browser.visit({ ...options, reducedMotion: 'reduce' }) // axe must not see colours during a transition
     await page.getByRole('textbox').waitFor()
-    await check(page, 'log in')
+    await checkAccess(page, 'log in')
     await page.getByRole('textbox').fill(`u${options.locale}${options.colorScheme}`)
     await page.keyboard.press('Enter')
     await page.locator('textarea').fill(`${node.url}/chat/ 안녕`)
@@ -42,28 +34,29 @@ test('axe-core finds nothing, on a phone and a screen, light and dark, in both l
     await page.locator('article .text').first().waitFor()
     await page.locator('article .bubble').first().click({ position: { x: 5, y: 18 } }) // beside the link
     await page.locator('.tools').waitFor()
-    await check(page, 'room')
+    await checkAccess(page, 'room')
     assert.equal(await page.locator('.icon-back').isVisible(), options.isMobile === true, 'only a phone has the back button')
     const wide = await page.evaluate(() => document.documentElement.scrollWidth > window.innerWidth)
     assert.equal(wide, false, 'nothing is wider than the screen')
     await page.locator('.bar .icon-people').last().click()
     await page.locator('.member').first().waitFor()
-    await check(page, 'members')
+    await checkAccess(page, 'members')
     if (!options.isMobile) {
       await page.locator('.me').click()
       await page.locator('.popup').waitFor()
-      await check(page, 'menu')
+      await checkAccess(page, 'menu')
       await page.keyboard.press('Escape')
       await page.locator('.icon-plus').click()
+      await page.locator('.popup .icon-people').click()
       await page.locator('dialog').waitFor()
-      await check(page, 'new room')
+      await checkAccess(page, 'new room')
     }
     if (options.isMobile) {
       await page.locator('.details .icon-close').click()
       await page.locator('.icon-back').click()
       await page.locator('.room-row').waitFor()
       assert.equal(await page.locator('.composer').isVisible(), false)
-      await check(page, 'rooms')
+      await checkAccess(page, 'rooms')
     }
   }
 })

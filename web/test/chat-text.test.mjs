@@ -128,8 +128,9 @@ test('an address with a stray percent sign shows the page', async () => {
 test('a call whose answer is lost asks the user to check its effect', async (t) => {
   const proxy = await startProxy(t, node)
   const page = await browser.enter('Eve', { origin: proxy.url })
-  await page.getByRole('button', { name: 'New room' }).click()
-  await page.getByLabel('Name of the room').fill('Lost')
+  await page.getByRole('button', { name: 'New chat' }).click()
+  await page.getByRole('button', { name: 'New group' }).click()
+  await page.getByLabel('Group name').fill('Lost')
   await page.clock.install()
   proxy.cut()
   await page.getByRole('button', { name: 'Create' }).click()

@@ -154,7 +154,7 @@ test('a hidden page shows notifications, if its user wants them', async (t) => {
   ivo.direct('nia').send('too early')
   await nia.locator('.room-row', { hasText: 'too early' }).waitFor()
   await nia.getByRole('button', { name: 'Your account' }).click()
-  await nia.getByRole('button', { name: 'Show notifications' }).click()
+  await nia.getByRole('button', { name: 'Turn on notifications' }).click()
   ivo.direct('nia').send('in time')
   await nia.waitForFunction(() => window.shown.length > 0)
   assert.deepEqual(await nia.evaluate(() => window.shown), ['ivo: in time'])

@@ -1,5 +1,7 @@
 // People who use the chat page, each in a browser of their own, and the library for what happens elsewhere meanwhile.
+import assert from 'node:assert/strict'
 import { connect, logIn } from '@madang/chat'
+import axe from 'axe-core'
 import { launch } from './browser.mjs'
 import { until } from './until.mjs'
 
@@ -46,6 +48,17 @@ export async function say(page, text) {
   await page.locator('article[data-seq] .text').getByText(text, { exact: true }).waitFor()
 }
 
+// checkAccess runs axe-core. The policy of the page blocks script tags, so its source is evaluated.
+export async function checkAccess(page, where = '') {
+  if (!await page.evaluate(() => 'axe' in window)) await page.evaluate(axe.source)
+  await page.evaluate(() => { // axe must not see the colours of a transition
+    for (const animation of document.getAnimations()) if (animation instanceof window.CSSTransition) animation.finish()
+  })
+  const { violations } = await page.evaluate(() => window.axe.run({ resultTypes: ['violations'] }))
+  assert.deepEqual(violations.map(({ id, nodes }) => `${where} ${id}: ${nodes.map(({ html }) => html).join(' ')}`), [])
+}
+
+export const button = (place, name) => place.getByRole('button', { name, exact: true })
 export const bubble = (page, text) => page.locator('article .text').getByText(text, { exact: true })
 export const textsOf = (page) => page.locator('article .text').allTextContents()
 

@@ -18,7 +18,7 @@ function initials(name: string): string {
 }
 
 // ownPicture returns the address of a picture if it is on the node. Other servers must not learn who reads a room.
-function ownPicture(address: string | undefined, node: string): string | undefined {
+export function ownPicture(address: string | undefined, node: string): string | undefined {
   if (!address || !URL.canParse(address, node)) return undefined
   const url = new URL(address, `${node}/chat/`)
   return url.origin === new URL(node).origin ? url.href : undefined

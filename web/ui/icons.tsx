@@ -34,6 +34,8 @@ const paths = {
   bubble: 'M5 5h14v11h-8l-4 3.5V16H5z',
   bookmark: 'M7 4h10v16l-5-4-5 4z',
   sliders: 'M4 8h9M17 8h3M4 16h3M11 16h9M15 6a2 2 0 1 0 0 4 2 2 0 0 0 0-4zM9 14a2 2 0 1 0 0 4 2 2 0 0 0 0-4z',
+  device: 'M5 6h14v10H5zM3 19h18',
+  chevron: 'M9 5l7 7-7 7',
   globe: 'M12 4a8 8 0 1 0 0 16 8 8 0 0 0 0-16zM4 12h16M12 4c-5 5-5 11 0 16M12 4c5 5 5 11 0 16',
 }
 

@@ -20,7 +20,8 @@ export function onLongPress(area: HTMLElement, selector: string, pressed: (eleme
     hasFired = false
     const target = event.target as Element
     const element = target.closest(selector)
-    if (event.pointerType !== 'touch' || !element || target.closest('a')) return // a link keeps the browser's menu
+    const link = target.closest('a')
+    if (event.pointerType !== 'touch' || !element || (link && link !== element)) return // a link inside it keeps the browser's menu
     start = event
     timer = window.setTimeout(() => {
       hasFired = true

@@ -1,7 +1,9 @@
 import { number } from '../../ui/texts/ko'
 import type { Texts } from './en'
+import { list } from './list.ko'
 
 export const ko: Texts = {
+  list,
   otherLanguage: 'English',
   otherLanguageCode: 'en',
 
@@ -25,7 +27,6 @@ export const ko: Texts = {
   connecting: '연결하는 중…',
 
   rooms: '채팅',
-  newRoom: '새 채팅방',
   search: '검색',
   searchFor: '채팅방, 사람, 메시지 검색',
   clear: '지우기',
@@ -33,20 +34,23 @@ export const ko: Texts = {
   people: '사람',
   nothingFound: words => `‘${words}’ 검색 결과가 없습니다.`,
   noRooms: '아직 참여한 채팅방이 없습니다.',
-  findRooms: '공개 채팅방 보기',
+  findRooms: '공개 채팅방 둘러보기',
   members: n => `멤버 ${number(n)}명`,
   unread: n => `읽지 않은 메시지 ${number(n)}개`,
   you: '나',
   draft: '작성 중:',
   chooseRoom: '채팅방을 선택하세요.',
   back: '채팅 목록으로',
-  roomName: '채팅방 이름',
-  roomPublic: '공개: 누구나 찾아서 대화할 수 있어요',
-  roomPrivate: '비공개: 초대받은 사람만 들어올 수 있어요',
   create: '만들기',
   join: '참여하기',
-  saveName: '저장',
   menu: '내 계정',
+  accountMenu: {
+    profile: '프로필 편집',
+    contacts: '친구',
+    privacy: '개인 정보 보호',
+    devices: '기기 관리',
+    rules: '관리자 설정',
+  },
   notifyOn: '알림 켜기',
   notifyOff: '알림 끄기',
   notifyBlocked: '브라우저에서 이 페이지의 알림이 차단되어 있습니다. 브라우저 설정에서 허용해 주세요.',

@@ -1,0 +1,27 @@
+// The dialog with the messages that admins have sent to all users.
+import { Formatted } from '../../ui/formatted'
+import { useChanges } from '../../ui/live'
+import { dayOf, timeOf } from '../../ui/time'
+import { textOfBroadcast } from '../broadcasts'
+import { useTexts } from '../context'
+import type { DialogProps } from '../dialog'
+import { Action } from '../entry'
+import { Sheet } from './parts'
+
+export function Broadcasts({ chat: { broadcasts }, title, close }: DialogProps) {
+  useChanges(broadcasts)
+  const t = useTexts()
+  return (
+    <Sheet title={title} close={close}>
+      <ul class="broadcasts">
+        {broadcasts.items.filter(textOfBroadcast).map(broadcast => (
+          <li key={broadcast.seq}>
+            <p class="hint"><b>{broadcast.from.name}</b> · {dayOf(broadcast.at, t)} {timeOf(broadcast.at, t)}</p>
+            <Formatted text={textOfBroadcast(broadcast)} hasMentions={false} />
+          </li>
+        ))}
+      </ul>
+      {broadcasts.hasMore && <Action label={t.more} run={() => broadcasts.more()} />}
+    </Sheet>
+  )
+}

@@ -1,0 +1,10 @@
+// The dialogs that dialog.tsx loads together.
+export { Broadcasts } from './broadcasts'
+export { Browse } from './browse'
+export { Contacts } from './contacts'
+export { Devices } from './devices'
+export { NewDirect } from './new-direct'
+export { NewGroup } from './new-group'
+export { Privacy } from './privacy'
+export { Profile } from './profile'
+export { Rules } from './rules'

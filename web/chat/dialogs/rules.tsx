@@ -1,0 +1,74 @@
+// The dialog in which admins set the rules of their namespace.
+import type { RuleValues } from '@madang/chat'
+import { useSignal } from '@preact/signals'
+import { useEffect, useState } from 'preact/hooks'
+import { read } from '../../ui/form'
+import { useChanges } from '../../ui/live'
+import type { DialogProps } from '../dialog'
+import { DialogForm } from '../dialog-form'
+import { LoadState } from '../loading'
+import { Sheet, Switch } from './parts'
+import { useAccountTexts } from './texts'
+
+type Choice = 'createRooms' | 'invite' | 'writeToStrangers' | 'findUsers' | 'onForbidden'
+
+// Rules loads the rules again first, because they have no topic.
+export function Rules({ chat, title, close }: DialogProps) {
+  useChanges(chat.rules)
+  const t = useAccountTexts()
+  const isLoaded = useSignal(false)
+  useEffect(() => { void chat.rules.reload().catch(() => undefined).then(() => { isLoaded.value = true }) }, [chat])
+  if (isLoaded.value && !chat.rules.problem) return <RulesForm chat={chat} title={title} close={close} />
+  return (
+    <Sheet title={title} close={close}>
+      {isLoaded.value ? <LoadState resource={chat.rules} /> : <p class="hint" role="status">{t.loadingPart}</p>}
+    </Sheet>
+  )
+}
+
+// changedRules leaves out what the admin has not touched, so that the changes of other admins stay.
+function changedRules(form: HTMLFormElement, chosen: RuleValues, old: RuleValues): Partial<RuleValues> {
+  const linesOf = (name: string) => read(form, name).split('\n').map(line => line.trim()).filter(Boolean)
+  const now = { ...chosen, forbiddenWords: linesOf('forbiddenWords'), forbiddenLinks: linesOf('forbiddenLinks') }
+  const entries = Object.entries(now) as [keyof RuleValues, unknown][]
+  return Object.fromEntries(entries.filter(([name, value]) => JSON.stringify(value) !== JSON.stringify(old[name])))
+}
+
+function RulesForm({ chat, title, close }: DialogProps) {
+  const t = useAccountTexts()
+  const texts = t.account.rule
+  const [old] = useState(chat.rules.values)
+  const chosen = useSignal(old)
+  const choose = (name: keyof RuleValues, value: unknown) => { chosen.value = { ...chosen.value, [name]: value } }
+  const save = async (form: HTMLFormElement) => {
+    const change = changedRules(form, chosen.value, old)
+    if (Object.keys(change).length > 0) await chat.rules.set(change)
+  }
+  const choice = (name: Choice) => (
+    <label class="field">
+      <span>{texts[name].label}</span>
+      <select value={chosen.value[name]} onChange={event => { choose(name, event.currentTarget.value) }}>
+        {Object.entries(texts[name].values).map(([value, label]) => <option key={value} value={value}>{label}</option>)}
+      </select>
+    </label>
+  )
+  const list = (name: 'forbiddenWords' | 'forbiddenLinks') => (
+    <label class="field">
+      <span>{texts[name].label}</span>
+      <textarea class="word-list" name={name} rows={3} spellcheck={false} autocapitalize="off" defaultValue={old[name].join('\n')} />
+      <span>{texts[name].hint}</span>
+    </label>
+  )
+  return (
+    <DialogForm title={title} action={t.save} submit={save} close={close}>
+      {choice('createRooms')}
+      {choice('invite')}
+      {choice('writeToStrangers')}
+      {choice('findUsers')}
+      <Switch {...texts.acceptInvitations} isOn={chosen.value.acceptInvitations} change={isOn => { choose('acceptInvitations', isOn) }} />
+      {list('forbiddenWords')}
+      {list('forbiddenLinks')}
+      {choice('onForbidden')}
+    </DialogForm>
+  )
+}

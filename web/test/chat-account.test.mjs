@@ -1,0 +1,162 @@
+// The user's account in the chat page, and what the admins of a namespace decide.
+import assert from 'node:assert/strict'
+import { after, afterEach, before, test } from 'node:test'
+import { start } from './madang.mjs'
+import { button, checkAccess, elsewhere, openBrowser } from './people.mjs'
+import { shows, until } from './until.mjs'
+
+let node, browser
+before(async () => {
+  node = await start()
+  browser = await openBrowser(node.url)
+})
+afterEach(() => browser.closePages())
+after(async () => {
+  await browser?.close()
+  await node?.stop()
+  assert.deepEqual(browser.faults, [])
+})
+
+const entry = (place, text) => place.locator('.entry', { hasText: text })
+
+async function openDialog(page, item) {
+  await button(page, 'Your account').click()
+  await button(page, item).click()
+  const dialog = page.getByRole('dialog', { name: item })
+  await dialog.waitFor()
+  return dialog
+}
+
+test('the profile takes a name, and only a picture that the page can show', async (t) => {
+  const page = await browser.enter('Ann')
+  const other = await elsewhere(t, node.url, 'ann')
+  await openDialog(page, 'Edit profile')
+  await page.getByLabel('Display name').fill('Ann Lee')
+  await page.getByLabel('Picture URL').fill('https://example.com/ann.png')
+  assert.match(await page.getByLabel('Picture URL').evaluate((field) => field.validationMessage), /^Only pictures on 127/)
+  await page.getByLabel('Picture URL').fill('/lib/icon.svg')
+  await checkAccess(page)
+  await button(page, 'Save').click()
+  await page.locator('.me img').waitFor()
+  await shows(() => other.me, { id: 'ann', name: 'Ann Lee', avatar: '/lib/icon.svg' }, other)
+
+  await openDialog(page, 'Edit profile')
+  await page.getByLabel('Picture URL').fill('')
+  await button(page, 'Save').click()
+  await page.locator('.me img').waitFor({ state: 'detached' })
+  await button(page, 'Your account').click()
+  await button(page, 'Devices').waitFor()
+  assert.equal(await button(page, 'Admin settings').count(), 0)
+})
+
+test('both choices of privacy are saved, and a block is lifted', async (t) => {
+  const other = await elsewhere(t, node.url, 'bob')
+  await other.blocks.add('spammer')
+  const page = await browser.enter('Bob')
+  const dialog = await openDialog(page, 'Privacy')
+  await page.getByLabel('Send read receipts').uncheck()
+  await page.getByLabel('Show when you’re online').uncheck()
+  await shows(() => other.settings.privacy, { hideReceipts: true, hidePresence: true }, other.settings)
+  await checkAccess(page)
+  await button(entry(dialog, 'spammer'), 'Unblock').click()
+  await dialog.getByText('You haven’t blocked anyone.').waitFor()
+})
+
+test('a user logs out one device, and then all others', async (t) => {
+  const [page, second] = await Promise.all([browser.enter('Cat'), browser.enter('Cat')])
+  const third = await elsewhere(t, node.url, 'cat')
+  const dialog = await openDialog(page, 'Devices')
+  const confirm = () => button(page.getByRole('dialog', { name: 'Log out of' }), 'Log out').click()
+  await entry(dialog, 'This device').waitFor()
+  assert.equal(await dialog.locator('.entry').count(), 3)
+  await checkAccess(page)
+  await button(entry(dialog, /Chrome.*Active now/), 'Log out').click()
+  await confirm()
+  await second.getByText('You’ve been logged out.').waitFor()
+  assert.equal(third.status, 'online')
+
+  await third.close() // its login function would log in again
+  await button(page, 'Log out of all other devices').click()
+  await confirm()
+  await until(async () => await dialog.locator('.entry').count() === 1)
+})
+
+test('contact requests are answered in the list, and contacts are managed in their dialog', async (t) => {
+  const [eve, fay, gus] = await Promise.all(['eve', 'fay', 'gus'].map((name) => elsewhere(t, node.url, name)))
+  const statuses = (chat) => () => chat.contacts.items.map(({ status }) => status)
+  const page = await browser.enter('Dan')
+  await Promise.all([eve.contacts.add('dan'), fay.contacts.add('dan')])
+  await page.getByText('eve sent you a contact request').waitFor()
+  await button(entry(page, 'eve'), 'Accept').click()
+  await button(entry(page, 'fay'), 'Decline').click()
+  await page.locator('.requests').waitFor({ state: 'detached' })
+  await shows(statuses(eve), ['mutual'], eve.contacts)
+
+  const dialog = await openDialog(page, 'Contacts')
+  await button(dialog, 'Add contact').click()
+  await page.locator('.people-picker input').fill('gus')
+  await page.locator('.person', { hasText: 'gus' }).click()
+  await shows(statuses(gus), ['requested'], gus.contacts)
+  await entry(dialog, 'Request sent').waitFor()
+  await checkAccess(page)
+  await button(entry(dialog, 'gus'), 'Cancel').click()
+  await shows(statuses(gus), [], gus.contacts)
+  await button(entry(dialog, 'eve'), 'Message').click()
+  await page.locator('.bar-title', { hasText: 'eve' }).waitFor()
+})
+
+test('a broadcast is shown at once, and stays in the list', async (t) => {
+  const page = await browser.enter('Hal')
+  const admin = await elsewhere(t, node.url, 'admin')
+  await admin.broadcasts.post({ text: 'Maintenance at **noon**' })
+  await admin.broadcasts.post(null, 'for-programs')
+  await page.locator('.toast', { hasText: 'Announcement: Maintenance at noon' }).waitFor()
+  const row = page.locator('.room-row', { hasText: 'Announcements' })
+  await page.reload()
+  await row.locator('.badge', { hasText: '1 unread' }).click()
+  await page.locator('dialog strong', { hasText: 'noon' }).waitFor()
+  await checkAccess(page)
+  await page.reload()
+  await row.waitFor()
+  assert.equal(await row.locator('.badge').count(), 0)
+})
+
+// This test is the last, because it changes the rules for all users.
+test('an admin sets the rules, and the controls of a user follow them', async (t) => {
+  const [page, ida] = await Promise.all([browser.enter('admin'), browser.enter('Ida')])
+  const [admin, jo] = await Promise.all([elsewhere(t, node.url, 'admin'), elsewhere(t, node.url, 'jo')])
+  await openDialog(page, 'Admin settings')
+  await page.getByLabel('Who can create rooms').selectOption('admins')
+  await admin.rules.set({ invite: 'members' }) // another admin, while the form is open
+  await page.getByLabel('Who can start a direct chat').selectOption('contacts')
+  await page.getByLabel('Invitations must be accepted').check()
+  await page.getByLabel('Blocked words').fill('darn*\n\n 바보 ')
+  await page.getByLabel('Blocked links').fill('spam.example')
+  await page.getByLabel('If a message has').selectOption('mask')
+  await checkAccess(page)
+  await button(page, 'Save').click()
+  await page.locator('dialog').waitFor({ state: 'detached' })
+  await admin.rules.reload()
+  assert.deepEqual(admin.rules.values, {
+    createRooms: 'admins', invite: 'members', writeToStrangers: 'contacts', acceptInvitations: true, findUsers: 'all',
+    forbiddenWords: ['darn*', '바보'], forbiddenLinks: ['spam.example'], onForbidden: 'mask',
+  })
+
+  await button(ida, 'New chat').click()
+  await button(ida, 'New message').waitFor()
+  await button(ida, 'New group').waitFor({ state: 'detached' })
+  await button(ida, 'New message').click()
+  await ida.locator('.people-picker input').fill('jo')
+  await ida.locator('.person', { hasText: 'jo' }).click()
+  await button(ida, 'Send request').click()
+  await shows(() => jo.contacts.items.map(({ user }) => user.id), ['ida'], jo.contacts)
+
+  for (const name of ['Board', 'Choir']) await admin.create(name, { kind: 'private', name, members: ['ida'] })
+  await ida.getByText('admin invited you to Board').waitFor()
+  await button(entry(ida, 'Choir'), 'Decline').click()
+  await entry(ida, 'Choir').waitFor({ state: 'detached' })
+  await button(entry(ida, 'Board'), 'Accept').click()
+  await ida.locator('.bar-title', { hasText: 'Board' }).waitFor()
+  await ida.locator('.requests').waitFor({ state: 'detached' })
+  assert.deepEqual(await ida.locator('a .room-row-name').allTextContents(), ['Board', 'lobby'])
+})
