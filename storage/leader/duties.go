@@ -199,6 +199,9 @@ func (d *Duties) trim(ctx context.Context) {
 	}
 }
 
+// trimStep limits the entries that one command removes, since Apply deletes the keys of their threads one by one.
+const trimStep = 5000
+
 func (d *Duties) trimRoom(ctx context.Context, k storage.RoomKey) error {
 	r, err := d.Store.Room(k)
 	if err != nil || r == nil {
@@ -208,9 +211,11 @@ func (d *Duties) trimRoom(ctx context.Context, k storage.RoomKey) error {
 	if err != nil {
 		return err
 	}
-	if upto >= r.Head.First {
+	for before := uint64(0); upto >= r.Head.First && r.Head.First > before; { // until a step has no effect
+		before = r.Head.First
 		d.propose(ctx, &command.Trim{
-			Room: k, Upto: upto, MaxAge: d.Retention.Age.Milliseconds(), MaxCount: d.Retention.Count, MaxBytes: d.Retention.Bytes,
+			Room: k, Upto: min(upto, r.Head.At(trimStep-1)),
+			MaxAge: d.Retention.Age.Milliseconds(), MaxCount: d.Retention.Count, MaxBytes: d.Retention.Bytes,
 		})
 		if r, err = d.Store.Room(k); err != nil || r == nil { // the search for expired messages begins at the first entry
 			return err

@@ -158,6 +158,27 @@ func TestMessageExpiresInThePassThatTrimsItsRoom(t *testing.T) {
 	})
 }
 
+func TestLongRoomIsTrimmedInSteps(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		const messages = 5010
+		n, k := newNode(t), storage.RoomKey{NS: "chat", Room: "general"}
+		for range messages {
+			n.publish(k.Room)
+		}
+		n.duties()
+		sim.Sleep(t, 90*time.Second) // one pass
+		if r, err := n.s.Room(k); err != nil || r.Head.First != messages {
+			t.Errorf("want only the newest message, got %+v: %v", r, err)
+		}
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		if steps := n.kinds["*command.Trim"]; steps != 2 {
+			t.Errorf("%d steps, want 2", steps)
+		}
+	})
+}
+
 // TestFollowUpsLookForNoWills checks that follow-ups do not start a search for due wills, which reads every session.
 func TestFollowUpsLookForNoWills(t *testing.T) {
 	t.Parallel()
