@@ -351,9 +351,12 @@ func (t *tx) invite(d *draft, c *command.Moderate, m command.Member) (*actResult
 	if d.settings.Kind == command.Direct {
 		return nil, directKeepsItsTwo()
 	}
-	if t.rank(d, c.By) == rankMember { // the entry with the reason would get past a mute or a freeze
+	if t.rank(d, c.By) == rankMember { // the entry would get past a mute or a freeze, and its reason past slow mode and filters
 		if _, r := t.checkWriter(d, c.By); r.Outcome != command.Done {
 			return nil, r
+		}
+		if c.Reason != "" {
+			return nil, command.Result{Outcome: command.Forbidden, Detail: "only owners and operators can give a reason; invite without one"}
 		}
 	}
 	if m.Banned > t.now {

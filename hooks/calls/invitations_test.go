@@ -93,6 +93,7 @@ func TestInvitationEnds(t *testing.T) {
 
 func TestWhoMayInvite(t *testing.T) {
 	ruledRig(t, `{"invite":"members"}`, nil).playRules([]ruleStep{
+		{"bob", "room.invite", `{"room":"priv","user":"cat","reason":"a forbidden word"}`, problem.Forbidden, "without one"},
 		{"bob", "room.invite", `{"room":"priv","user":"cat"}`, "", `"changed":true}`},
 		{"bob", "room.invite", `{"room":"priv","user":"alice"}`, "", `"changed":false}`},
 		{"bob", "mod.kick", `{"room":"priv","user":"cat"}`, problem.Forbidden, ""},
