@@ -69,7 +69,10 @@ func (w *worker) sendMark(m *storage.MarkChange, count *counted) bool {
 		if count == nil && st.CountsOnDisk(&m.Mark) {
 			return false
 		}
-		if count == nil || count.head != st.Head.Seq { // a busy room must not hold up the marks
+		switch {
+		case count != nil && count.head != 0 && !m.Room.IsRoom(): // counting an inbox reads all its entries; the newer ones are unread
+			count = &counted{unread: count.unread + st.Head.Seq - min(count.head, st.Head.Seq)}
+		case count == nil || count.head != st.Head.Seq: // a busy room must not hold up the marks
 			count = &counted{}
 			if _, count.unread, err = w.p.cfg.Store.Unread(m.Room, m.User); err != nil {
 				w.p.log.Error("count unread messages", "room", m.Room.Room, "err", err)
@@ -106,7 +109,9 @@ func (w *worker) countUnread() {
 		counts := make([]counted, len(marks))
 		for i := range marks {
 			m := &marks[i]
-			if st, _ := w.p.cfg.Store.Room(m.Room); st != nil && m.User != "" {
+			if same := slices.IndexFunc(marks[:i], func(x storage.MarkChange) bool { return x.Room == m.Room && x.User == m.User }); same >= 0 {
+				counts[i] = counts[same]
+			} else if st, _ := w.p.cfg.Store.Room(m.Room); st != nil && m.User != "" {
 				if _, unread, err := w.p.cfg.Store.Unread(m.Room, m.User); err == nil { // otherwise the worker reports it
 					counts[i] = counted{st.Head.Seq, unread}
 				}
