@@ -48,7 +48,7 @@ type Reading struct {
 // user, and broadcasts by all users, even before their first entry. Read ignores the scopes of a service key, because
 // each call names the scope that it needs.
 func (a Access) Read(id identity.Identity, k storage.RoomKey) (Reading, error) {
-	r, err := a.read(&id, k, true)
+	r, err := a.read(&id, k, needRole)
 	if r.Room != nil {
 		r.Room = r.Room.From(r.visibleFrom)
 	}
@@ -58,8 +58,11 @@ func (a Access) Read(id identity.Identity, k storage.RoomKey) (Reading, error) {
 // MayRead reports whether a subscription of id delivers the room now. The verdict of Read must be Allowed, and a service
 // key needs the scope read.
 func (a Access) MayRead(id identity.Identity, k storage.RoomKey) (bool, error) {
-	may, _, err := a.MayReadFrom(id, k)
-	return may, err
+	if !id.May(identity.ScopeRead) {
+		return false, nil
+	}
+	r, err := a.read(&id, k, needVerdict)
+	return r.Verdict == Allowed, err
 }
 
 // MayReadFrom is MayRead, and also returns VisibleFrom of the reader.
@@ -67,7 +70,7 @@ func (a Access) MayReadFrom(id identity.Identity, k storage.RoomKey) (may bool, 
 	if !id.May(identity.ScopeRead) {
 		return false, 0, nil
 	}
-	r, err := a.read(&id, k, false)
+	r, err := a.read(&id, k, needLimit)
 	return r.Verdict == Allowed, r.visibleFrom, err
 }
 
@@ -77,9 +80,18 @@ func VisibleFrom(id identity.Identity, room *storage.Room, m command.Member) uin
 	return room.FirstVisible(m, id.Admin || id.Auditor)
 }
 
-// read is the only decision about who reads a room. Without needRole it reads the member only if the result depends on
-// it. So delivery in a public room reads no members, unless it has bans or a member has cleared its history.
-func (a Access) read(id *identity.Identity, k storage.RoomKey, needRole bool) (Reading, error) {
+// need says which parts of a Reading the caller uses. Each includes those before it.
+type need uint8
+
+const (
+	needVerdict need = iota
+	needLimit
+	needRole
+)
+
+// read is the only decision about who reads a room. It reads the member only if what the caller needs depends on it. So
+// delivery in a public room reads no members, unless it has bans or a member has cleared its history.
+func (a Access) read(id *identity.Identity, k storage.RoomKey, needs need) (Reading, error) {
 	if !k.IsRoom() {
 		if user, inbox := k.InboxUser(); !HasOwnLogs(*id) || inbox && user != id.User {
 			return Reading{Verdict: NoRoom}, nil
@@ -91,7 +103,7 @@ func (a Access) read(id *identity.Identity, k storage.RoomKey, needRole bool) (R
 		return Reading{Verdict: NoRoom}, err
 	}
 	var m command.Member
-	if room.Restricted > 0 || !id.Guest && (needRole || room.Kind != command.Public || room.Clearers > 0) {
+	if room.Restricted > 0 || !id.Guest && (needs == needRole || room.Kind != command.Public || needs == needLimit && room.Clears > 0) {
 		if m, err = a.Rooms.Member(k, id.User); err != nil {
 			return Reading{}, err
 		}

@@ -90,9 +90,8 @@ func (t *tx) setMember(d *draft, user string, m command.Member) {
 	case !m.Restricted() && was.Restricted():
 		d.changeSettings().Restricted--
 	}
-	if is, had := countIf(m.Cleared > 0), countIf(was.Cleared > 0); is != had {
-		st := d.changeSettings()
-		st.Clearers = st.Clearers + is - had
+	if m.Cleared != was.Cleared {
+		d.changeSettings().Clears++
 	}
 	if d.members == nil {
 		d.members = map[string]command.Member{}

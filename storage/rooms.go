@@ -200,7 +200,7 @@ type settings struct {
 	Swept   int64  `cbor:"18,keyasint,omitempty"` // log time (ms) when ended mutes and bans were last removed
 
 	HistoryFrom uint64 `cbor:"95,keyasint,omitempty"` // members who join at this seq or later read nothing earlier; 0 = all read everything
-	Clearers    uint64 `cbor:"96,keyasint,omitempty"` // number of members who have cleared the history
+	Clears      uint64 `cbor:"96,keyasint,omitempty"` // how often Cleared of a member has changed
 
 	Attributes []command.Attribute `cbor:"19,keyasint,omitempty"` // by name; immutable once stored
 

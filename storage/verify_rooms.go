@@ -61,8 +61,8 @@ func (c *verifier) settings(k, b []byte) error {
 	if restricted != st.Restricted {
 		return fmt.Errorf("%w: %d restricted users are counted, but %d are stored", ErrEntry, st.Restricted, restricted)
 	}
-	if clearers != st.Clearers {
-		return fmt.Errorf("%w: %d members with a cleared history are counted, but %d are stored", ErrEntry, st.Clearers, clearers)
+	if clearers > st.Clears {
+		return fmt.Errorf("%w: %d clearings of the history are counted, but %d are stored", ErrEntry, st.Clears, clearers)
 	}
 	if members != st.Members {
 		return fmt.Errorf("%w: %d members are counted, but %d are stored", ErrEntry, st.Members, members)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // A cursor delivers nothing while its client may not read the room. The worker checks access again when the room, its
@@ -76,11 +77,23 @@ func (cur *cursor) needsStubs(entries []*storage.Entry) bool {
 
 // accessChanged checks again which clients may read the room.
 func (w *worker) accessChanged(k storage.RoomKey) {
-	if r := w.rooms[k]; r != nil {
-		r.accessMark = r.wake().AccessMark()
-		for _, cur := range r.cursors {
-			w.setAccess(cur, r.swept+1)
+	r := w.rooms[k]
+	if r == nil {
+		return
+	}
+	r.accessMark = r.wake().AccessMark()
+	// A join or a leave in a public room limits no reader, so thousands of members need not be read for it.
+	addsNoLimit := false
+	if st, _ := r.stored.Room(); st != nil && st.Kind == command.Public && st.Restricted == 0 {
+		addsNoLimit, r.clears = r.clears == uint32(st.Clears), uint32(st.Clears)
+	}
+	for _, cur := range r.cursors {
+		if addsNoLimit && !cur.noAccess && cur.visibleFrom == 0 {
+			if may, _ := w.p.cfg.Access.MayRead(cur.client.Identity(), k); may {
+				continue
+			}
 		}
+		w.setAccess(cur, r.swept+1)
 	}
 }
 

@@ -59,3 +59,29 @@ func TestNothingAfterABanThatTheWorkerLacks(t *testing.T) {
 		})
 	}
 }
+
+// TestJoinOfPublicRoomReadsNoMembers checks that a join reads no members for the readers, also after a member has cleared the
+// history. A reader's own clearing still limits that reader.
+func TestJoinOfPublicRoomReadsNoMembers(t *testing.T) {
+	r := newRig(t)
+	r.apply(t, &command.RaiseLevel{Level: 2})
+	r.apply(t, &command.RaiseLevel{Level: 3})
+	r.apply(t, &command.Join{Room: room0, By: command.Actor{User: "ann"}})
+	ann, _ := r.reader(t, mqtttest.V311, "ann", 0)
+	r.apply(t, &command.Clear{Room: room0, By: command.Actor{User: "olga"}, Seq: 1})
+	r.w.call(func() {})
+
+	before := r.rooms.members.Load()
+	r.apply(t, &command.Join{Room: room0, By: command.Actor{User: "bob"}})
+	r.w.call(func() {})
+	if n := r.rooms.members.Load() - before; n != 0 {
+		t.Errorf("the join has read %d members", n)
+	}
+
+	r.apply(t, &command.Clear{Room: room0, By: command.Actor{User: "ann"}, Seq: 2})
+	r.w.call(func() {
+		if from := ann.cursor(room0).visibleFrom; from != 3 {
+			t.Errorf("ann reads from %d, want 3", from)
+		}
+	})
+}

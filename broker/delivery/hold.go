@@ -23,7 +23,7 @@ func (h *held) hold(c *Subscriber, k storage.RoomKey) {
 	if c.readsJoined.Load() || st != nil && hooks.HasReceipts(st) {
 		_, _ = cfg.Access.Joined(c.Identity(), k)
 	}
-	_, _ = cfg.Access.MayRead(c.Identity(), k)
+	_, _, _ = cfg.Access.MayReadFrom(c.Identity(), k)
 }
 
 func (h held) release() {

@@ -51,6 +51,12 @@ type rig struct {
 type unreadableRooms struct {
 	*storage.Store
 	failing atomic.Bool
+	members atomic.Int64 // how often a member was read
+}
+
+func (r *unreadableRooms) Member(k storage.RoomKey, user string) (command.Member, error) {
+	r.members.Add(1)
+	return r.Store.Member(k, user)
 }
 
 func (r *unreadableRooms) Room(k storage.RoomKey) (*storage.Room, error) {

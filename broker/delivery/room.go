@@ -30,6 +30,7 @@ type room struct {
 	drowsy bool // sleepIfQuiet is to look at it
 
 	accessMark  uint32      // of the store, when the access of all cursors was last checked
+	clears      uint32      // Clears of the room at that time
 	headReaders int32       // cursors that take head
 	lastHead    *roomHead   // nil = no head was made or sent in the last second
 	values      *roomValues // nil = no cursor has taken another value than head since it woke
