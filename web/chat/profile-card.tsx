@@ -1,6 +1,5 @@
 // The card of a user: picture, name and presence, with what one can do about them.
 import type { Chat, User } from '@madang/chat'
-import type { ComponentChildren } from 'preact'
 import { PersonAvatar } from '../ui/avatar'
 import { useChanges } from '../ui/live'
 import { useApp, useTexts, type AppState } from './context'
@@ -12,8 +11,7 @@ export function showProfile({ ui }: AppState, chat: Chat, user: User, anchor: El
   ui.overlay.showPopup(anchor, user.name, () => <ProfileCard chat={chat} user={user} />)
 }
 
-// ProfileCard takes further items of its menu as children.
-export function ProfileCard({ chat, user, children }: { chat: Chat; user: User; children?: ComponentChildren }) {
+export function ProfileCard({ chat, user }: { chat: Chat; user: User }) {
   const { route, session } = useApp()
   const t = useTexts()
   const isGuest = session.isGuest.value
@@ -32,7 +30,6 @@ export function ProfileCard({ chat, user, children }: { chat: Chat; user: User; 
         <MenuItem icon={isMe ? 'bookmark' : 'bubble'} label={isMe ? t.savedMessages : t.card.message} run={() => { route.go(direct) }} />
       )}
       {!isGuest && !isMe && <PersonChoices chat={chat} user={user} />}
-      {children}
     </div>
   )
 }

@@ -14,3 +14,8 @@ export function RoomPicture({ chat, room, online = false, small = false }: { cha
   if (isSavedMessages(chat, room)) return <span class={`avatar colour-1${small ? ' avatar-small' : ''}`}><Icon name="bookmark" /></span>
   return <RoomAvatar key={room.name} room={room} online={online} small={small} />
 }
+
+export function topicOf(room: Room): string {
+  const topic: unknown = room.attributes['topic']
+  return typeof topic === 'string' ? topic : ''
+}

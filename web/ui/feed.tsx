@@ -222,6 +222,7 @@ this.loading = false
     const seq = Number(row?.dataset.seq ?? 0)
     const isAtEnd = row === stored.at(-1) && this.state.last === null && !view.hasNewer
     if (this.thread) this.thread.markRead(seq)
+    else if (room.markedUnread) return // a mark that moves would end the flag
     else if (isAtEnd && room.unread > 0) room.markRead() // the room also counts answers in threads, which the timeline leaves out
     else if (seq > room.readUntil || this.wasFlagged) room.markRead(seq)
     this.wasFlagged = false

@@ -1,0 +1,51 @@
+// The first page of a room's panel: what the room is, what the user can do there, and its members.
+import { Icon, type IconName } from '../../ui/icons'
+import { useApp, useTexts } from '../context'
+import { useRights } from '../rights'
+import { RoomPicture, topicOf } from '../room-name'
+import { PanelFrame, type Panel, type PanelProps } from '../side-panel'
+import { Announce } from './announce'
+import { Invite } from './invite'
+import { useLeave } from './leave'
+import { Members } from './members'
+import { usePanelTexts } from './texts'
+
+export function Details({ chat, room, panel }: PanelProps) {
+  const t = useTexts()
+  const own = usePanelTexts()
+  const { attempt, showDialog } = useApp().ui.overlay
+  const { canInvite, canModerate, isOlderNode } = useRights(chat, room)
+  const leave = useLeave(chat, room)
+  const topic = topicOf(room)
+  const item = (icon: IconName, label: string, run: () => unknown, kind = '') => (
+    <button type="button" class={kind} onClick={() => { void attempt(run) }}><Icon name={icon} />{label}</button>
+  )
+  const page = (icon: IconName, label: string, shown: Panel) => item(icon, label, () => { panel.value = shown }, 'leads-on')
+  const invite = () => showDialog(own.invitePeople, close => <Invite chat={chat} room={room} close={close} />)
+  const announce = () => showDialog(own.announce, close => <Announce room={room} close={close} />)
+  const hasLists = canModerate && !isOlderNode
+  return (
+    <PanelFrame title={t.details} panel={panel}>
+      <div class="panel-body">
+        <div class="room-card">
+          <RoomPicture chat={chat} room={room} />
+          <div>
+            <h2>{room.name}</h2>
+            <p class="hint">{t.roomKind[room.kind === 'public' ? 'public' : 'private']}</p>
+          </div>
+          {topic && <p class="room-topic" dir="auto">{topic}</p>}
+        </div>
+        <div class="menu">
+          {canInvite && item('addPerson', own.invitePeople, invite)}
+          {canModerate && item('megaphone', own.announce, announce)}
+          {canModerate && page('sliders', own.settings, { kind: 'settings' })}
+          {hasLists && chat.rules.values.acceptInvitations && page('clock', own.lists.invited.title, { kind: 'invited' })}
+          {hasLists && page('bellOff', own.lists.mutes.title, { kind: 'mutes' })}
+          {hasLists && page('block', own.lists.bans.title, { kind: 'bans' })}
+          {room.role && item('logOut', t.leave, leave, 'is-danger')}
+        </div>
+        <Members chat={chat} room={room} />
+      </div>
+    </PanelFrame>
+  )
+}

@@ -1,0 +1,31 @@
+// What the rows of a room's timeline and of its threads can do.
+import type { Chat, Room } from '@madang/chat'
+import type { Signal } from '@preact/signals'
+import { useMemo } from 'preact/hooks'
+import type { Intent } from '../ui/composer'
+import { useValue } from '../ui/live'
+import type { Actions } from '../ui/message'
+import { markUnread } from './choices'
+import { useApp } from './context'
+import { showProfile } from './profile-card'
+import { useRights } from './rights'
+import type { Panel } from './side-panel'
+
+export function useActions(chat: Chat, room: Room, intent: Signal<Intent | null>, panel: Signal<Panel | null>): Actions {
+  const app = useApp()
+  const { route, ui } = app
+  const me = useValue(chat, c => c?.me.id) ?? ''
+  const isGuest = app.session.isGuest.value
+  const { canModerate, isOlderNode } = useRights(chat, room)
+  return useMemo<Actions>(() => ({
+    ui, chat, room, me, isGuest, canModerate,
+    jump: seq => { route.goToMessage(room.id, seq) },
+    reply: message => { intent.value = { kind: 'reply', message } },
+    edit: message => { intent.value = { kind: 'edit', message } },
+    pin: ({ seq = 0 }, on) => { void ui.overlay.attempt(() => room.moderation.pin(seq, on)) },
+    showUser: (user, anchor) => { showProfile(app, chat, user, anchor) },
+    linkTo: ({ seq = 0 }) => route.linkToMessage(room.id, seq),
+    openThread: isOlderNode ? undefined : seq => { panel.value = { kind: 'thread', seq } },
+    markUnread: isOlderNode ? undefined : () => markUnread(app, room),
+  }), [room, me, isGuest, canModerate, isOlderNode])
+}

@@ -1,0 +1,52 @@
+// The text field below a timeline or a thread, or the reason why the user cannot write there.
+import type { Chat, Room, Thread, User } from '@madang/chat'
+import type { Signal } from '@preact/signals'
+import { Composer, type Intent } from '../ui/composer'
+import { Icon } from '../ui/icons'
+import { useChanges } from '../ui/live'
+import { durationOf } from '../ui/time'
+import { useApp, useTexts } from './context'
+import { useRights } from './rights'
+
+interface Props { chat: Chat; room: Room; thread?: Thread; intent: Signal<Intent | null>; sent: () => void }
+
+export function Foot({ chat, room, thread, intent, sent }: Props) {
+  const t = useTexts()
+  const { session } = useApp()
+  const { canModerate } = useRights(chat, room)
+  const blocks = room.peer && !session.isGuest.value ? chat.blocks : null
+  useChanges(blocks)
+  const blocked = blocks?.items.find(({ id }) => id === room.peer?.id)
+  if (session.isGuest.value) return <GuestNote />
+  if (blocked) return <BlockedNote chat={chat} user={blocked} />
+  if (room.frozen && !canModerate) return <div class="instead"><p><Icon name="lock" /> {t.frozen}</p></div>
+  return (
+    <>
+      {room.frozen && <p class="foot-note">{t.frozen}</p>}
+      {room.slowMode > 0 && !canModerate && <p class="foot-note">{t.slowMode(durationOf(room.slowMode, t))}</p>}
+      <Composer key={room.id} room={room} me={chat.me.id} thread={thread} intent={intent} sent={sent} />
+    </>
+  )
+}
+
+function GuestNote() {
+  const t = useTexts()
+  const { session } = useApp()
+  return (
+    <div class="instead">
+      <p>{t.guest}</p>
+      {!session.isHosted.value && <button type="button" class="button button-main" onClick={() => { void session.leave() }}>{t.guestLogIn}</button>}
+    </div>
+  )
+}
+
+function BlockedNote({ chat, user }: { chat: Chat; user: User }) {
+  const t = useTexts().card
+  const { attempt } = useApp().ui.overlay
+  return (
+    <div class="instead">
+      <p>{t.isBlocked(user.name)}</p>
+      <button type="button" class="button" onClick={() => { void attempt(() => chat.blocks.remove(user.id)) }}>{t.unblock}</button>
+    </div>
+  )
+}
