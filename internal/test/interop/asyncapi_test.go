@@ -169,6 +169,8 @@ func TestAsyncAPI(t *testing.T) {
 				ann.Publish(mqtttest.Message("chat/rooms/r/send/"+typ, payload, 1))
 			}
 			seen.await(t, ann, "reply") // the answer to the example call
+			ann.Publish(mqtttest.Message("chat/rooms/r/send", `{"data":{"text":"an answer"},"thread":2}`, 1))
+			ask(bob, "threads.read", `{"room":"r","thread":2,"seq":1000}`)
 			ask(ann, "mod.mute", `{"room":"r","user":"bob","seconds":60}`)
 			seen.await(t, ann, "reply")
 			bob.Publish(mqtttest.Message("chat/rooms/r/send", "no", 1))
