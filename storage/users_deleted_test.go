@@ -117,7 +117,13 @@ func TestDeletionLeavesNoKeysOfTheUser(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, d := range deletions {
+		for _, d := range deletions { // the steps of the leader
+			if err := l.s.RecordsNaming(t.Context(), d.Key, func(keys [][]byte) error {
+				l.done(&command.ForgetUser{Key: d.Key, Run: d.Run, Keys: keys})
+				return nil
+			}); err != nil {
+				t.Fatal(err)
+			}
 			l.done(&command.DeletePage{Key: d.Key, Run: d.Run, Leave: testRooms, Done: true})
 		}
 		l.carry()
