@@ -92,6 +92,68 @@ test('joins fold into one line, and older messages load when these leave the scr
   ])
 })
 
+test('a first message sums up its thread, and a reply can also go to the room', async (t) => {
+  const { ann, room, page } = await group(t, 'threads', ['tom'])
+  const timeline = page.locator('.rows:not(.rows-thread)')
+  const replies = page.locator('.rows-thread .text')
+  const { seq } = await room.post('the plan')
+  await room.thread(seq).post('one')
+  await room.thread(seq).post('two')
+  await page.locator('.thread-summary', { hasText: /2 replies2 newann.*\d:\d\d/ }).waitFor()
+  await has(timeline.locator('.text'), ['the plan'])
+  await has(page.locator('.room-row .badge'), []) // the replies do not keep the room unread
+
+  await bubble(page, 'the plan').hover()
+  await button(page, 'Reply in thread').click()
+  await has(replies, ['the plan', 'one', 'two'])
+  await has(page.locator('.thread-new'), [])
+  const field = page.getByRole('textbox', { name: 'Reply in thread' })
+  await page.getByLabel('Also send to the room').check()
+  for (const text of ['for all', 'only here']) {
+    await field.fill(text)
+    await field.press('Enter')
+  }
+  await has(replies, ['the plan', 'one', 'two', 'for all', 'only here'])
+  await has(page.locator('.thread-summary b'), ['4 replies'])
+  await has(timeline.locator('.text'), ['the plan', 'for all'])
+  await page.getByText('Also sent to the room').waitFor()
+  await checkAccess(page)
+  assert.equal((await ann.room('threads').message(seq)).answers.count, 4)
+
+  await page.reload()
+  await button(page, 'Replied to a thread: the plan').click()
+  await has(replies, ['the plan', 'one', 'two', 'for all', 'only here'])
+})
+
+test('the menu copies a text and a link, and marks the room as unread', async (t) => {
+  const { room, page } = await group(t, 'menus', ['meg'], { permissions: ['clipboard-read', 'clipboard-write'] })
+  await room.post('keep *this*')
+  const choose = async (name) => {
+    await page.locator('.bubble').hover()
+    await page.locator('.tools .icon-more').click()
+    await button(page, name).click()
+  }
+  const copied = () => page.evaluate(() => window.navigator.clipboard.readText())
+  await choose('Copy text')
+  await page.getByText('Text copied').waitFor()
+  assert.equal(await copied(), 'keep *this*')
+  await choose('Copy link')
+  await page.getByText('Link copied').waitFor()
+  const link = await copied()
+
+  await page.evaluate(() => { Object.defineProperty(window.navigator, 'clipboard', { value: undefined }) }) // as without https
+  await choose('Copy link')
+  assert.equal(await page.getByRole('textbox', { name: 'Select and copy' }).inputValue(), link)
+  await page.keyboard.press('Escape')
+
+  await choose('Mark as unread')
+  const same = (await elsewhere(t, node.url, 'meg')).room('menus')
+  await shows(() => same.markedUnread, true, same)
+  await page.goto(link)
+  await page.locator('.row-marked', { hasText: 'keep this' }).waitFor()
+  await shows(() => same.markedUnread, false, same)
+})
+
 test('a mention reaches a member who has not written, and an edit changes it', async (t) => {
   const zoe = await elsewhere(t, node.url, 'zoe')
   await zoe.setProfile({ name: '박 조이' })

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, afterEach, before, test } from 'node:test'
 import { start } from './madang.mjs'
-import { bubble, openBrowser, say, textsOf } from './people.mjs'
+import { bubble, elsewhere, openBrowser, say, textsOf } from './people.mjs'
 import { until } from './until.mjs'
 
 let node, browser
@@ -72,7 +72,8 @@ test('Enter during Korean, Japanese and Chinese input sends once, whatever the o
   }
 })
 
-test('the keyboard alone is enough', async () => {
+test('the keyboard alone is enough', async (t) => {
+  await (await elsewhere(t, node.url, 'bob')).room('lobby').open() // a user who is alone gets one more link
   const page = await browser.visit()
   await page.locator('input:focus').waitFor()
   await page.keyboard.type('Kim')

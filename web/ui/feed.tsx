@@ -50,7 +50,6 @@ export class Feed extends Component<Props, State> {
     this.markRead()
   })
   private stops: (() => void)[] = []
-  private wasFlagged = this.props.actions.room.markedUnread // reading ends a flag from before, and not one that is set meanwhile
   private hasFailed = false // the last page did not load; only the reader's scrolling tries again
   private folded: Folded & { source: readonly Message[] } | undefined
   private rowProps: RowProps[] = []
@@ -224,8 +223,7 @@ this.loading = false
     if (this.thread) this.thread.markRead(seq)
     else if (room.markedUnread) return // a mark that moves would end the flag
     else if (isAtEnd && room.unread > 0) room.markRead() // the room also counts answers in threads, which the timeline leaves out
-    else if (seq > room.readUntil || this.wasFlagged) room.markRead(seq)
-    this.wasFlagged = false
+    else if (seq > room.readUntil) room.markRead(seq)
   }
 
   // part returns the part of the loaded messages that is in the page.
