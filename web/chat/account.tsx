@@ -7,7 +7,7 @@ import { useChanges, useValue } from '../ui/live'
 import { useApp, useTexts } from './context'
 import { useDialogs } from './dialog'
 import { PersonRow } from './entry'
-import { MenuItem } from './menu-item'
+import { MenuItem } from '../ui/menu-item'
 import { canNotify } from './notify'
 
 export function AccountButton({ chat }: { chat: Chat }) {

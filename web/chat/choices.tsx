@@ -1,7 +1,7 @@
 // The user's own choices for a room, as items of a menu. The room's header and the list of rooms both show them.
 import type { Chat, Room } from '@madang/chat'
 import { useApp, useTexts, type AppState } from './context'
-import { MenuItem } from './menu-item'
+import { MenuItem } from '../ui/menu-item'
 import { useRights } from './rights'
 import { titleOf } from './room-name'
 

@@ -4,7 +4,7 @@ import { IconButton } from '../ui/icons'
 import { useChanges } from '../ui/live'
 import { useApp, useTexts } from './context'
 import { useDialogs } from './dialog'
-import { MenuItem } from './menu-item'
+import { MenuItem } from '../ui/menu-item'
 import { useIsOlderNode } from './older-node'
 
 export function NewButton({ chat }: { chat: Chat }) {

@@ -3,7 +3,7 @@ import type { Chat, User } from '@madang/chat'
 import { PersonAvatar } from '../ui/avatar'
 import { useChanges } from '../ui/live'
 import { useApp, useTexts, type AppState } from './context'
-import { MenuItem } from './menu-item'
+import { MenuItem } from '../ui/menu-item'
 import { handleOf, usePresence } from './person'
 
 // showProfile opens the card beside the element that was pressed.

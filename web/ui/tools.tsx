@@ -1,8 +1,9 @@
 // What a user can do with a message: the buttons beside it, and its menu.
 import { textOf } from './content'
-import { useOverlay, useTexts, type Ui } from './context'
+import { useTexts, type Ui } from './context'
 import { commonEmoji, showEmoji } from './emoji'
-import { Icon, IconButton, type IconName } from './icons'
+import { IconButton } from './icons'
+import { MenuItem } from './menu-item'
 import type { RowProps } from './message'
 import { toggleReaction } from './reactions'
 import { Readers } from './receipts'
@@ -44,15 +45,6 @@ export function Tools(props: Props) {
   )
 }
 
-function Item({ icon, label, run }: { icon: IconName; label: string; run: () => unknown }) {
-  const { attempt, closePopup } = useOverlay()
-  const choose = () => {
-    closePopup()
-    void attempt(run)
-  }
-  return <button type="button" onClick={choose}><Icon name={icon} />{label}</button>
-}
-
 function Menu({ anchor, isHeld, ...props }: Props & { anchor: Element; isHeld: boolean }) {
   const { message, actions, view, pinned, inThread, hasCounts } = props
   const { ui, room, linkTo, markUnread } = actions
@@ -66,13 +58,13 @@ function Menu({ anchor, isHeld, ...props }: Props & { anchor: Element; isHeld: b
   return (
     <div class="menu">
       {isHeld && !actions.isGuest && <QuickActions {...props} anchor={anchor} />}
-      <Item icon="copy" label={t.copy} run={() => copy(ui, textOf(message, t), t.textCopied)} />
-      {linkTo && <Item icon="link" label={t.copyLink} run={() => copy(ui, linkTo(message), t.linkCopied)} />}
-      {hasReaders && <Item icon="checks" label={t.receipt.title} run={showReaders} />}
-      {markUnread && room.role && !inThread && <Item icon="unread" label={t.markAsUnread} run={markUnread} />}
-      {isOwn && message.type === 'text' && <Item icon="edit" label={t.edit} run={() => { actions.edit(message) }} />}
-      {actions.canModerate && <Item icon="pin" label={pinned ? t.unpin : t.pin} run={() => { actions.pin(message, !pinned) }} />}
-      {(isOwn || actions.canModerate) && <Item icon="trash" label={t.delete} run={remove} />}
+      <MenuItem icon="copy" label={t.copy} run={() => copy(ui, textOf(message, t), t.textCopied)} />
+      {linkTo && <MenuItem icon="link" label={t.copyLink} run={() => copy(ui, linkTo(message), t.linkCopied)} />}
+      {hasReaders && <MenuItem icon="checks" label={t.receipt.title} run={showReaders} />}
+      {markUnread && room.role && !inThread && <MenuItem icon="unread" label={t.markAsUnread} run={markUnread} />}
+      {isOwn && message.type === 'text' && <MenuItem icon="edit" label={t.edit} run={() => { actions.edit(message) }} />}
+      {actions.canModerate && <MenuItem icon="pin" label={pinned ? t.unpin : t.pin} run={() => { actions.pin(message, !pinned) }} />}
+      {(isOwn || actions.canModerate) && <MenuItem icon="trash" label={t.delete} run={remove} isDanger />}
       <p class="hint">{exactTime(message.at, t)}</p>
     </div>
   )
@@ -92,8 +84,8 @@ function QuickActions({ anchor, ...props }: Props & { anchor: Element }) {
         {commonEmoji.slice(0, 6).map(emoji => <button type="button" key={emoji} onClick={() => { react(emoji) }}>{emoji}</button>)}
         <IconButton icon="plus" label={t.react} onClick={() => { pickReaction(props, anchor) }} />
       </div>
-      <Item icon="reply" label={t.reply} run={() => { actions.reply(message) }} />
-      {openThread && <Item icon="thread" label={t.threadLink.reply} run={openThread} />}
+      <MenuItem icon="reply" label={t.reply} run={() => { actions.reply(message) }} />
+      {openThread && <MenuItem icon="thread" label={t.threadLink.reply} run={openThread} />}
     </>
   )
 }

@@ -1,7 +1,7 @@
 // One button of a menu. It closes the menu, and shows why its action failed.
 import type { ComponentChildren } from 'preact'
-import { useOverlay } from '../ui/context'
-import { Icon, type IconName } from '../ui/icons'
+import { useOverlay } from './context'
+import { Icon, type IconName } from './icons'
 
 interface Props { icon?: IconName; label: string; run: () => unknown; isDanger?: boolean; children?: ComponentChildren }
 
