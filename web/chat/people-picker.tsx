@@ -67,7 +67,8 @@ export function PeoplePicker({ chat, label, chosen, except = [], pick }: Props) 
     if (isFull) return t.isFull(mostChosen)
     if (isSearchOff) return t.searchIsOff
     if (search?.problem) return explain(search.problem, texts)
-    if (!words || offered.length) return ''
+    if (offered.length) return ''
+    if (!words) return t.typeName
     if (isSearching) return t.searching
     if (users.length) return t.nobodyElse
     return chat.rules.values.findUsers === 'registered' ? `${t.nobody(words)} ${t.onlyRegistered}` : t.nobody(words)

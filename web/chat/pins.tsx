@@ -11,11 +11,12 @@ export function Pins({ chat, room, jump }: { chat: Chat; room: Room; jump: (seq:
   useChanges(room.timeline)
   const t = useTexts()
   const turn = useSignal(0)
-  const pins = room.pinned
-  const index = (pins.length - 1 - turn.value % pins.length + pins.length) % pins.length // newest first
-  const seq = pins[index] ?? 0
+    const pins = room.pinned.filter(seq => seq >= (room.visibleFrom ?? 0)) // newest first
+  const index = turn.value % pins.length
+  const seq = pins[index]
   const text = useEarlier(chat, room.id, seq, room.timeline.messages.find(m => m.seq === seq))?.text
-  return (
+  if (seq === undefined) return null
+return (
     <button type="button" class="pins" onClick={() => { jump(seq); turn.value++ }}>
       <Icon name="pin" />
       <span><b>{pins.length > 1 ? t.pinnedOf(index + 1, pins.length) : t.pinned}</b>{text}</span>

@@ -1,7 +1,7 @@
 // The open room: its header, bars, feed and text field, and the panel beside them.
 import type { Chat, Room } from '@madang/chat'
 import { useSignal } from '@preact/signals'
-import { useRef } from 'preact/hooks'
+import { useEffect, useRef } from 'preact/hooks'
 import { Announcer } from '../ui/announcer'
 import type { Intent } from '../ui/composer'
 import { Feed } from '../ui/feed'
@@ -27,18 +27,23 @@ export function RoomView({ chat, room }: { chat: Chat; room: Room }) {
   const intent = useSignal<Intent | null>(null)
   const panel = useSignal<Panel | null>(null)
   const feed = useRef<Feed>(null)
+  const section = useRef<HTMLElement>(null)
   const opening = useOpening(chat, room)
   const actions = useActions(chat, room, intent, panel)
   useTarget(room, opening.isLoaded, panel)
+  useEffect(() => route.target.subscribe(wanted => {
+    const isCovered = section.current?.offsetWidth === 0
+    if (wanted?.room === room.id && isCovered) panel.value = null
+  }), [room])
 
   if (opening.problem) return <Unavailable chat={chat} opening={opening} />
   const hasFeed = room.timeline.messages.length > 0 && (opening.isLoaded || opening.wasOffline)
   return (
     <>
-      <section class="room" aria-label={titleOf(chat, room, t)}>
+      <section ref={section} class="room" aria-label={titleOf(chat, room, t)}>
         <Header chat={chat} room={room} panel={panel} />
         {me && <AnnouncementBar chat={chat} room={room} />}
-        {room.pinned.length > 0 && <Pins chat={chat} room={room} jump={seq => { actions.jump(seq) }} />}
+        <Pins chat={chat} room={room} jump={seq => { actions.jump(seq) }} />
         {hasFeed
           ? <Feed ref={feed} target={route.target} actions={actions} view={room.timeline} language={t.code} line={opening.line} />
           : <Empty chat={chat} room={room} isLoaded={opening.isLoaded} />}

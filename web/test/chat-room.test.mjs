@@ -254,9 +254,49 @@ test('an owner invites, mutes, bans and appoints members, and hands the room ove
   await shows(() => [his.role, room.role], ['owner', undefined], his)
 })
 
+test('a narrow page shows the newest pin, and closes a panel for a link to a message', async (t) => {
+  const ray = await elsewhere(t, node.url, 'ray')
+  const room = await ray.create('pins', { kind: 'private', name: 'Pins' })
+  const older = await room.post('older pin')
+  const newer = await room.post('newer pin')
+  for (const { seq } of [older, newer]) await room.moderation.pin(seq, true)
+  const page = await browser.enter('ray', { hash: '#pins', viewport: { width: 768, height: 800 } })
+  await page.locator('.pins', { hasText: 'newer pin' }).click()
+  await page.locator('.pins', { hasText: 'older pin' }).waitFor()
+  await button(page, 'Threads').click()
+  await page.getByText('No threads yet.').waitFor()
+  await page.goto(`${node.url}/chat/#pins/${older.seq}`)
+  await page.locator('.row-marked', { hasText: 'older pin' }).waitFor()
+  await room.clear()
+  await page.locator('.pins').waitFor({ state: 'detached' })
+
+  await page.route('**/lib/panels.js', (request) => request.abort())
+  await page.reload()
+  await button(page, 'Threads').click()
+  await page.getByText('Couldn’t load this panel.').waitFor()
+})
+
+test('an owner appoints a second one and leaves, and an invitation opens the room again', async (t) => {
+  const [sam, tia] = await Promise.all([elsewhere(t, node.url, 'sam'), elsewhere(t, node.url, 'tia')])
+  await sam.create('pair', { kind: 'private', name: 'Pair', members: ['tia'] })
+  const page = await browser.enter('sam', { hash: '#pair', ...wide })
+  await button(page, 'Members and settings').click()
+  await manage(page, 'tia', 'Make owner')
+  await button(dialog(page), 'Make owner').click()
+  await button(page, 'Manage tia').waitFor({ state: 'detached' })
+  await button(page, 'Leave room').click()
+  await button(dialog(page), 'Leave room').click()
+  await page.waitForURL(({ hash }) => !hash)
+  await page.goto(`${node.url}/chat/#pair`)
+  await button(page, 'Try again').click()
+  await page.locator('.room-none').getByRole('alert').waitFor()
+  await tia.room('pair').invite('sam')
+  await say(page, 'back again')
+})
+
 test('axe-core finds nothing in the panels, on a screen, a tablet and a phone', async (t) => {
-  const names = { lea: 'Lea Martin', min: '김민준', noa: 'Noa Levi' }
-  const [lea, min, noa] = await Promise.all(Object.keys(names).map((id) => elsewhere(t, node.url, id)))
+  const names = { min: '김민준', noa: 'Noa Levi' }
+  const [lea, min, noa] = await Promise.all(['lea', 'min', 'noa'].map((id) => elsewhere(t, node.url, id)))
   for (const chat of [min, noa]) await chat.setProfile({ name: names[chat.me.id] })
   const room = await lea.create('trip', { kind: 'private', name: 'Jeju trip', members: ['min', 'noa'], attributes: { topic: 'Flights, rooms and food for May' } })
   const root = await min.room('trip').post('숙소는 서귀포 쪽이 어때요? 바다가 보이는 곳이 있어요.')

@@ -39,13 +39,9 @@ export function ThreadPanel({ chat, room, panel, seq, answer }: PanelProps & { s
   const actions = useMemo<Actions>(() => ({
     ...roomActions,
     jump(to) {
-      if (thread.messages.some(message => message.seq === to)) {
-        target.value = { room: room.id, seq: to }
-        return
-      }
-      panel.value = null // it may cover the timeline
-      roomActions.jump(to)
-    },
+            if (thread.messages.some(message => message.seq === to)) target.value = { room: room.id, seq: to }
+      else roomActions.jump(to)
+},
   }), [roomActions])
 
   const hasFeed = (isLoaded || isOffline) && (thread.root !== undefined || thread.messages.length > 0)

@@ -14,7 +14,7 @@ export function ThreadList({ room, panel }: PanelProps) {
   const row = (root: Message) => <ThreadRow key={root.key} root={root} open={() => { panel.value = { kind: 'thread', seq: root.seq ?? 0 } }} />
   return (
     <PanelFrame title={t.threads} panel={panel}>
-      <div class="panel-body"><Paged list={room.threads} empty={own.noThreads} row={row} /></div>
+      <div class="panel-body"><Paged list={room.threads} empty={own.noThreads(t.threadLink.reply)} row={row} /></div>
     </PanelFrame>
   )
 }

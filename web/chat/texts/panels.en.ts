@@ -3,7 +3,7 @@ import { count } from '../../ui/texts/en'
 
 export const panelsEn = {
   thread: 'Thread',
-  noThreads: 'No threads yet. Choose “Reply in thread” on a message to start one.',
+  noThreads: (action: string) => `No threads yet. Choose “${action}” on a message to start one.`,
 
   members: 'Members',
   searchMembers: 'Search members',

@@ -3,7 +3,7 @@ import type { PanelTexts } from './panels.en'
 
 export const panelsKo: PanelTexts = {
   thread: '스레드',
-  noThreads: '아직 스레드가 없습니다. 메시지에서 스레드로 답장해 보세요.',
+  noThreads: action => `아직 스레드가 없습니다. 메시지에서 ‘${action}’ 버튼을 눌러 시작해 보세요.`,
 
   members: '멤버',
   searchMembers: '멤버 검색',
