@@ -1,4 +1,4 @@
-// The card of a user: picture, name and presence, with what one can do about them.
+// The card of a user: picture, name, presence and actions.
 import type { Chat, User } from '@madang/chat'
 import { PersonAvatar } from '../ui/avatar'
 import { useChanges } from '../ui/live'

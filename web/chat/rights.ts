@@ -1,4 +1,4 @@
-// What the user may do in a room. The node decides; the page only hides the controls that would be refused.
+// The rights of the user in a room. The node decides; the page only hides the controls that would be refused.
 import type { Chat, Room } from '@madang/chat'
 import { useChanges } from '../ui/live'
 

@@ -1,4 +1,4 @@
-// What the rows of a room's timeline and of its threads can do.
+// The actions of the rows in a room's timeline and threads.
 import type { Chat, Room } from '@madang/chat'
 import type { Signal } from '@preact/signals'
 import { useMemo } from 'preact/hooks'

@@ -1,4 +1,4 @@
-// The header of the open room: what it is, who is there, and its menu.
+// The header of the open room: name, topic, presence and menu.
 import type { Chat, Room } from '@madang/chat'
 import type { Signal } from '@preact/signals'
 import { useEffect, useRef } from 'preact/hooks'

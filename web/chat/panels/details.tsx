@@ -1,4 +1,4 @@
-// The first page of a room's panel: what the room is, what the user can do there, and its members.
+// The first page of a room's panel: its name and topic, the actions of the user, and the members.
 import { Icon, type IconName } from '../../ui/icons'
 import { useApp, useTexts } from '../context'
 import { useRights } from '../rights'

@@ -1,4 +1,4 @@
-// Leaving a room. Its only owner is asked to appoint another one first.
+// Asks before the user leaves a room. The only owner can appoint a successor first.
 import type { Chat, Member, Room } from '@madang/chat'
 import { useSignal } from '@preact/signals'
 import { useApp, useTexts } from '../context'

@@ -1,4 +1,4 @@
-// The members of a room, and what its moderators can do about each.
+// The members of a room, each with a menu for moderators.
 import type { Chat, Member, Role, Room, User } from '@madang/chat'
 import { useOverlay } from '../../ui/context'
 import { read } from '../../ui/form'
