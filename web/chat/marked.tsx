@@ -22,7 +22,7 @@ function foldLetter(letter: string): string {
 
 export const fold = (text: string): string => text.normalize().replace(letters, foldLetter)
 
-// findSpans returns the places of the words in a text of form NFC, in order. In names a word may begin inside another one.
+// findSpans returns the places of the words in a text of form NFC, in order. In a name, a match may begin inside a word.
 function findSpans(text: string, words: string, isName: boolean): Span[] {
   let folded = ''
   const origins: Span[] = [] // for each code unit of folded

@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useMemo } from 'preact/hooks'
 import { Avatar, PersonAvatar } from '../ui/avatar'
-import { cut, nameOf, textOf } from '../ui/content'
+import { cut, languageOf, nameOf, textOf } from '../ui/content'
 import { useChanges } from '../ui/live'
 import { shortTime } from '../ui/time'
 import { useApp, useTexts } from './context'
@@ -147,9 +147,8 @@ function FoundMessage({ chat, message, words, done }: Props & { message: Message
   const t = useTexts()
   const { route } = useApp()
   const room = chat.room(message.room)
-  const text = useMemo(() => {
-    return <Marked text={plainLine(cut(textOf(message, t), searchedLength))} words={words} />
-  }, [message, words, t])
+  const line = useMemo(() => plainLine(cut(textOf(message, t), searchedLength)), [message, t])
+  const writer = message.from.id === chat.me.id ? t.you : nameOf(message.from, t)
   const open = () => {
     done()
     if (message.seq !== undefined) route.goToMessage(message.room, message.seq)
@@ -157,7 +156,7 @@ function FoundMessage({ chat, message, words, done }: Props & { message: Message
   return (
     <Result
       open={open} picture={<RoomPicture chat={chat} room={room} />} title={titleOf(chat, room, t)} at={message.at}
-      text={<span class="excerpt"><b>{message.from.id === chat.me.id ? t.you : nameOf(message.from, t)}:</b> {text}</span>}
+      text={<span class="excerpt" lang={languageOf(line)}><b>{writer}:</b> <Marked text={line} words={words} /></span>}
     />
   )
 }

@@ -9,7 +9,7 @@ export const account: typeof english = {
   removeContact: '삭제',
   sendRequestTo: '친구 요청을 보낼 사람',
   isPending: '수락 대기 중',
-  isRequested: '친구 요청을 보냈어요',
+  isRequested: '받은 친구 요청',
 
   sendReceipts: '읽음 표시 보내기',
   sendReceiptsHint: '내가 메시지를 읽었는지 상대방이 볼 수 있어요.',
