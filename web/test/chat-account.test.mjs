@@ -103,6 +103,28 @@ test('contact requests are answered in the list, and contacts are managed in the
   await shows(statuses(gus), [], gus.contacts)
   await button(entry(dialog, 'eve'), 'Message').click()
   await page.locator('.bar-title', { hasText: 'eve' }).waitFor()
+  await openDialog(page, 'Contacts')
+  await button(entry(dialog, 'eve'), 'Remove').click()
+  await dialog.getByText('No contacts yet.').waitFor()
+})
+
+test('a logout deletes unsent messages also while the login cannot be renewed', async () => {
+  const page = await browser.enter('Kim')
+  const unsent = () => page.evaluate(() => Object.keys(window.localStorage).filter((key) => key.includes(':kim:out:')).length)
+  await page.locator('textarea').fill('x'.repeat(300_000))
+  await page.keyboard.press('Enter')
+  await page.locator('.refusal').waitFor()
+  await page.evaluate(() => {
+    const login = JSON.parse(window.sessionStorage.getItem('madang-chat:login'))
+    window.sessionStorage.setItem('madang-chat:login', JSON.stringify({ ...login, expires_at: 0 }))
+  })
+  await page.route('**/auth/renew', (route) => route.abort())
+  await page.reload()
+  await page.getByText('No connection.').waitFor()
+  assert.equal(await unsent(), 1)
+  await button(page, 'Your account').click()
+  await button(page, 'Log out').click()
+  await until(async () => await unsent() === 0)
 })
 
 test('a broadcast is shown at once, and stays in the list', async (t) => {
