@@ -39,7 +39,7 @@ savedMessages: '나와의 채팅',
   peoplePicker: {
     placeholder: '이름으로 검색',
     chosen: '선택한 사람',
-    remove: who => `${who}님 선택 해제`,
+    remove: who => `${who} 선택 해제`,
     typeName: '이름이나 아이디를 입력해 사람을 찾아보세요.',
     searching: '검색 중…',
     nobodyElse: '이미 포함된 사람입니다.',
