@@ -3,6 +3,7 @@
 package app
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -20,7 +21,14 @@ func lockFile(name string) (io.Closer, error) {
 		_ = f.Close()
 		return nil, errLocked
 	}
-	return f, nil
+	return lockedFile{f}, nil
+}
+
+type lockedFile struct{ *os.File }
+
+// Close unlocks the file first. A child process that is just starting shares the descriptor, and would keep the lock.
+func (f lockedFile) Close() error {
+	return errors.Join(unix.Flock(int(f.Fd()), unix.LOCK_UN), f.File.Close())
 }
 
 // openFileLimit returns how many files this process may open.
