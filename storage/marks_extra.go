@@ -16,10 +16,13 @@ type markExtra struct {
 
 // newMarkExtra returns nil if there is nothing to store.
 func newMarkExtra(ch Choices, mentions []mention) *markExtra {
-	if ch == (Choices{}) && len(mentions) == 0 {
-		return nil
+	switch {
+	case len(mentions) > 0:
+		return &markExtra{ch, mentions}
+	case ch != Choices{}:
+		return &markExtra{choices: ch}
 	}
-	return &markExtra{ch, mentions}
+	return nil
 }
 
 // HasExtra reports whether the member has any choice or unread mention.
