@@ -3,6 +3,9 @@ import { emojiData } from './scripts/emoji-data.ts'
 
 const source = (path: string) => new URL(path, import.meta.url).pathname
 
+// Files directly in lib stay in later versions. Other chunks are in lib/parts, where the bundler may rename them.
+const releasedChunks = ['base', 'handler', 'mqtt.esm']
+
 // The pages and the modules in lib. File names have no hashes: nodes of two versions serve one page during an upgrade.
 export default defineConfig({
   base: './',
@@ -34,8 +37,7 @@ export default defineConfig({
         entryFileNames: '[name].js',
         // The common styles share a chunk with Preact, so that each page loads them before its own.
         codeSplitting: { groups: [{ name: 'base', test: /node_modules\/@?preact\/|\/ui\/(styles\/base\.css|form\.ts|memory\.ts)$/ }] },
-        // By default a shared chunk is named after any one of its modules.
-        chunkFileNames: ({ moduleIds }) => (moduleIds.includes(source('chat/app.tsx')) ? 'lib/app.js' : 'lib/[name].js'),
+        chunkFileNames: ({ name }) => (releasedChunks.includes(name) ? 'lib/[name].js' : 'lib/parts/[name].js'),
         assetFileNames: 'lib/[name][extname]',
       },
     },

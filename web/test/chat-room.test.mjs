@@ -270,7 +270,7 @@ test('a narrow page shows the newest pin, and closes a panel for a link to a mes
   await room.clear()
   await page.locator('.pins').waitFor({ state: 'detached' })
 
-  await page.route('**/lib/panels.js', (request) => request.abort())
+  await page.route('**/lib/parts/panels.js', (request) => request.abort())
   await page.reload()
   await button(page, 'Threads').click()
   await page.getByText('Couldn’t load this panel.').waitFor()

@@ -47,6 +47,9 @@ func library(t *testing.T, n *process.Node, source string) (rows []string) {
 		t.Fatal(err)
 	}
 	for _, f := range files {
+		if f.IsDir() { // parts that only the node's own modules import
+			continue
+		}
 		path := "/lib/" + f.Name()
 		response, err := webtest.Client.Head("http://" + n.Web + path)
 		if err != nil {

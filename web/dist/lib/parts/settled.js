@@ -1,0 +1,1 @@
+import{v as e,y as t}from"../base.js";var n=200;function r(r){let[i,a]=e(r);return t(()=>{let e=setTimeout(()=>{a(r)},r?n:0);return()=>{clearTimeout(e)}},[r]),r&&i}export{r as t};
