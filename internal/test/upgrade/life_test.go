@@ -107,6 +107,8 @@ func (l *life) begin(t testing.TB, n *node) {
 	must(t, me, "POST /rooms/"+lifeRoom+"/announce", `{"text":"an announcement"}`)
 	must(t, me, "PUT /rooms/"+lifeRoom+"/state/"+l.user, `{"data":{"text":"a state"}}`)
 
+	l.useLevel3(t, me, reply)
+
 	for device, filter := range map[string]string{"display": "meters/#", "worker": "$share/" + l.user + "/meters/#"} {
 		c := l.connect(t, n, device, nil)
 		c.Subscribe(filter, "chat/rooms/"+lifeRoom+"/msg/#")
@@ -129,6 +131,33 @@ func (l *life) begin(t testing.TB, n *node) {
 	guest := mqtttest.Dial(t, n.at(), mqtttest.Options{ClientID: "guest-" + l.user, Keep: true})
 	guest.Subscribe("meters/shared", "chat/rooms/lobby/msg/#")
 	guest.Disconnect()
+}
+
+// useLevel3 makes the calls that store data of level 3. A cluster accepts all of them, or refuses all of them. reply is an answer
+// to the user's first message.
+func (l *life) useLevel3(t testing.TB, me webtest.Caller, reply int) {
+	t.Helper()
+	post(t, me, `{"type":"edit","target":%d,"mentions":[],"meta":{"a":1},"data":{"text":"hello"}}`, l.first) // older levels take its data
+	own, accepted := "of-"+l.user, false
+	must(t, me, "POST /rooms", `{"room":"`+own+`"}`)
+	for i, call := range [][2]string{
+		{"PUT /rooms/" + lifeRoom + "/push", `{"notify":"all"}`},
+		{"PATCH /me/rooms/" + lifeRoom, `{"pinned":true,"marked_unread":true}`},
+		{fmt.Sprintf("POST /rooms/%s/threads/%d/read", lifeRoom, l.first), fmt.Sprintf(`{"seq":%d}`, reply)},
+		{"PATCH /rooms/" + own, `{"history":"joined"}`},
+		{"PATCH /rooms/" + own, `{"notify":"mentions"}`},
+		{"POST /rooms/" + own + "/clear", `{}`},
+		{"POST /rooms", `{"room":"group-` + own + `","members":["admin"],"attributes":{"topic":"tea"}}`},
+		{"POST /rooms/dm~" + l.user + "~" + l.user + "/messages", `{"data":{"text":"a note"}}`},
+	} {
+		status, answer := me.Send(t, call[0], call[1])
+		if i == 0 {
+			accepted = status < http.StatusMultipleChoices
+		}
+		if status >= http.StatusInternalServerError || accepted != (status < http.StatusMultipleChoices) {
+			t.Errorf("%s %s: %d %s; push.room was accepted: %t", call[0], call[1], status, answer, accepted)
+		}
+	}
 }
 
 // end reads what waits for the user, ends each login in another way, and deletes the user.
