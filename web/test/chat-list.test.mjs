@@ -195,3 +195,19 @@ test('search results name their room, mark the found words, and load more', asyn
   await page.getByRole('searchbox').fill('zzz')
   await page.getByText('No results for “zzz”.').waitFor()
 })
+
+test('a mention that an edit adds is read in the menu and in the room', async (t) => {
+  const [uma, vic] = await Promise.all([elsewhere(t, node.url, 'uma'), elsewhere(t, node.url, 'vic')])
+  const room = await vic.create('edits', { kind: 'private', name: 'Edits', members: ['uma'] })
+  const messages = [await room.post('one'), await room.post('two')]
+  await uma.call('read', { room: 'edits', seq: messages[1].seq })
+  const page = await browser.enter('uma')
+  const ways = [() => choose(page, 'Edits', 'Mark as read'), () => row(page, 'Edits').click()]
+  for (const [i, read] of ways.entries()) {
+    room.edit(messages[i], { text: '@uma look' }, { mentions: ['uma'] })
+    await row(page, '1 mention').waitFor()
+    await read()
+    await row(page, '1 mention').waitFor({ state: 'detached' })
+    await until(async () => !(await uma.call('room.get', { room: 'edits' })).mentions)
+  }
+})

@@ -222,7 +222,7 @@ this.loading = false
     const isAtEnd = row === stored.at(-1) && this.state.last === null && !view.hasNewer
     if (this.thread) this.thread.markRead(seq)
     else if (room.markedUnread) return // a mark that moves would end the flag
-    else if (isAtEnd && room.unread > 0) room.markRead() // the room also counts answers in threads, which the timeline leaves out
+    else if (isAtEnd && room.unread + room.mentions > 0) room.markRead() // answers in threads and edits have no row in the timeline
     else if (seq > room.readUntil) room.markRead(seq)
   }
 
