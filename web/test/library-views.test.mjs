@@ -239,3 +239,16 @@ test('cheers are events of an open room', async (t) => {
   assert.deepEqual([room.cheer('heart'), room.cheer('heart'), room.cheer('no/name')], [true, true, false])
   await until(() => hearts === 2)
 })
+
+test('the timeline shows a new answer to a cleared message that it had not loaded', async (t) => {
+  const [ann, bob] = await Promise.all([user(t, 'ann'), user(t, 'bob')])
+  const room = await ann.create('cleared-root', { kind: 'private', members: ['bob'] })
+  const { seq } = await room.post('question')
+  await fillRoom(node, 'ann', room.id, numbered(60))
+  const same = bob.room(room.id)
+  await same.timeline.open()
+  await same.clear()
+  await until(() => same.visibleFrom > seq, same)
+  await room.thread(seq).post('late answer')
+  await shows(() => lines(same.timeline), ['late answer'], same.timeline)
+})

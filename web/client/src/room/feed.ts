@@ -231,7 +231,8 @@ export class ChatFeed extends Emitter implements Feed {
   #isStray(entry: Entry): boolean {
     if (!this.history.showsStrays || !isMessage(entry)) return false
     const root = this.log.row(entry.thread)
-    return this.log.isStray(entry) || root !== undefined && !this.isVisible(root)
+    const isRootHidden = (entry.thread ?? Infinity) < this.owner.visibleFrom
+    return isRootHidden || this.log.isStray(entry) || root !== undefined && !this.isVisible(root)
   }
 
   #recount(root: Row, newAnswer?: Entry): void {
