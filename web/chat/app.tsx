@@ -1,5 +1,5 @@
 // The app: the list of rooms and the open room side by side, or one of them where it is narrow.
-import type { Broadcast, Chat, Notice } from '@madang/chat'
+import type { Broadcast, Chat, Notice, Room } from '@madang/chat'
 import { useEffect } from 'preact/hooks'
 import { cut } from '../ui/content'
 import { Frame } from '../ui/frame'
@@ -67,6 +67,14 @@ function showBroadcast({ texts, ui }: AppState, broadcast: Broadcast): void {
   if (line) ui.overlay.toast(() => texts.value.said(texts.value.list.broadcast, line))
 }
 
+// isOutOfView reports whether a message is neither in the timeline nor in an open thread.
+async function isOutOfView(room: Room, seq: number): Promise<boolean> {
+  const found = await room.message(seq)
+  if (!found) return false
+  const views = [room.timeline, ...found.thread ? [room.thread(found.thread)] : []]
+  return !views.some(view => view.messages.some(message => message.seq === seq))
+}
+
 // showNotice shows what others did that concerns the user.
 function showNotice({ route, texts, ui }: AppState, chat: Chat, { type, room = '', by, data }: Notice): void {
   if (!route.canOpen(room)) return
@@ -80,8 +88,11 @@ function showNotice({ route, texts, ui }: AppState, chat: Chat, { type, room = '
   if (type === 'invited') toast(() => t.invitedYou(who, name()), open(() => { route.go(room) }))
   if (type === 'invitation') toast(() => t.invitedYou(who, about.name || room))
   if (type === 'contact' && about.event === 'requested') toast(() => t.list.askedContact(about.name || about.user || t.somebody))
-  if (type === 'mentioned' && !isOpen && chat.room(room).notify !== 'none') {
-    toast(() => t.mentionedYou(who, name()), open(() => { route.goToMessage(room, about.at ?? 0) }))
+  if (type === 'mentioned' && chat.room(room).notify !== 'none') {
+    const seq = about.at ?? 0
+    const show = () => { toast(() => t.mentionedYou(who, name()), open(() => { route.goToMessage(room, seq) })) }
+    if (isOpen) void isOutOfView(chat.room(room), seq).then(isOut => { if (isOut) show() }, show)
+    else show()
   }
   if (type !== 'removed') return
   if (isOpen) route.go('') // what was typed there stays as a draft

@@ -362,3 +362,14 @@ test('without a connection, a room that was just read shows its messages', async
   await page.goto(`${node.url}/chat/#unseen`)
   await page.getByText('Messages will load when you reconnect.').waitFor()
 })
+
+test('a mention in a closed thread of the open room gets a toast that opens it', async (t) => {
+  const [, wes] = await Promise.all([elsewhere(t, node.url, 'val'), elsewhere(t, node.url, 'wes')])
+  const room = await wes.create('asides', { kind: 'private', members: ['val'] })
+  const { seq } = await room.post('question')
+  const page = await browser.enter('val', { hash: '#asides', ...wide })
+  await bubble(page, 'question').waitFor()
+  await room.thread(seq).post({ data: { text: 'your turn' }, mentions: ['val'] })
+  await button(page, 'Open').click()
+  await panel(page).locator('.row-marked', { hasText: 'your turn' }).waitFor()
+})
