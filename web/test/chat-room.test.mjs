@@ -1,6 +1,7 @@
 // The open room of the chat page: its header, threads, links, settings and members.
 import assert from 'node:assert/strict'
 import { after, afterEach, before, test } from 'node:test'
+import { fillRoom, numbered } from './chats.mjs'
 import { start } from './madang.mjs'
 import { bubble, button, checkAccess, elsewhere, openBrowser, say, textsOf } from './people.mjs'
 import { shows, until } from './until.mjs'
@@ -372,4 +373,22 @@ test('a mention in a closed thread of the open room gets a toast that opens it',
   await room.thread(seq).post({ data: { text: 'your turn' }, mentions: ['val'] })
   await button(page, 'Open').click()
   await panel(page).locator('.row-marked', { hasText: 'your turn' }).waitFor()
+})
+
+test('a quote of a message that is not loaded follows its edit, its deletion and the clearing of the room', async (t) => {
+  const xia = await elsewhere(t, node.url, 'xia')
+  const room = await xia.create('quotes', { kind: 'private' })
+  const first = await room.post('first words')
+  await fillRoom(node, 'xia', 'quotes', numbered(120))
+  await room.post({ data: { text: 'indeed' }, replyTo: first.seq })
+  const page = await browser.enter('xia', { hash: '#quotes', ...wide })
+  const quotes = (hasText) => page.locator('.quote', { hasText }).waitFor()
+  await quotes('first words')
+  assert.equal(await bubble(page, 'first words').count(), 0)
+  room.edit(first, { text: 'other words' })
+  await quotes('other words')
+  room.delete(first)
+  await quotes('deleted')
+  await room.clear(first.seq)
+  await quotes('Earlier message')
 })

@@ -1,31 +1,67 @@
-// Texts of messages that are not loaded, for quotes and pins. Each is asked for once.
-import type { Chat, Message } from '@madang/chat'
+// Texts of messages that are not loaded, for quotes and pins. Components that show the same message share one copy.
+import type { Chat, Message, Room } from '@madang/chat'
+import { signal } from '@preact/signals'
 import { useEffect, useState } from 'preact/hooks'
 import { nameOf, previewOf } from './content'
 import { useTexts } from './context'
 
 export interface Earlier { name: string; text: string }
-type Cache = Map<string, Promise<Message | undefined>>
 
 const longestTimer = 2 ** 31 - 1 // ms
 
-const caches = new WeakMap<Chat, Cache>()
+const copies = new WeakMap<Room, Map<number, Copy>>()
 
-function cacheOf(chat: Chat): Cache {
-  const cache = caches.get(chat) ?? new Map() as Cache
-  caches.set(chat, cache)
-  return cache
+// Copy follows one message: its edits, its deletion, its expiry, and the clearing of the room.
+class Copy {
+  readonly message = signal<Message | undefined>(undefined)
+  users = 0
+  private loads = 0
+  private timer = 0
+  private readonly stops: (() => void)[]
+
+  constructor(chat: Chat, private readonly room: Room, private readonly seq: number) {
+    const readState = () => [chat.status, room.visibleFrom].join()
+    let state = readState()
+    const check = () => {
+      if (state === readState()) return
+      state = readState()
+      void this.load() // the event revised leaves out changes that came without a connection
+    }
+    this.stops = [chat.on('change', check), room.on('revised', target => { if (target === seq) void this.load() })]
+    void this.load()
+  }
+
+  stop(): void {
+    for (const stop of this.stops) stop()
+    this.loads++
+    clearTimeout(this.timer)
+  }
+
+  private async load(): Promise<void> {
+    const load = ++this.loads
+    const isCleared = this.seq < (this.room.visibleFrom ?? 0)
+    const found = isCleared ? undefined : await this.room.message(this.seq).catch(() => undefined)
+    if (load !== this.loads) return
+    const remaining = (found?.expiresAt ?? Infinity) - Date.now()
+    this.message.value = remaining > 0 ? found : undefined
+    clearTimeout(this.timer)
+    if (remaining < longestTimer) this.timer = window.setTimeout(() => { this.message.value = undefined }, remaining)
+  }
 }
 
-function load(chat: Chat, room: string, seq: number): Promise<Message | undefined> {
-  const cache = cacheOf(chat)
-  const key = `${room}/${seq}`
-  const found = cache.get(key) ?? chat.room(room).message(seq).catch(() => { // it may be readable later
-    cache.delete(key)
-    return undefined
-  })
-  cache.set(key, found)
-  return found
+// follow reports each form of a message. It returns a function that stops. The copy ends with its last user.
+function follow(chat: Chat, room: Room, seq: number, report: (message: Message | undefined) => void): () => void {
+  const bySeq = copies.get(room) ?? new Map<number, Copy>()
+  const copy = bySeq.get(seq) ?? new Copy(chat, room, seq)
+  copies.set(room, bySeq.set(seq, copy))
+  copy.users++
+  const unsubscribe = copy.message.subscribe(report)
+  return () => {
+    unsubscribe()
+    if (--copy.users > 0) return
+    copy.stop()
+    bySeq.delete(seq)
+  }
 }
 
 // useEarlier returns the message with this seq. It is null while it loads, and if the message is gone.
@@ -34,23 +70,7 @@ export function useEarlier(chat: Chat, room: string, seq: number | undefined, lo
   const [earlier, set] = useState<Message>()
   useEffect(() => {
     set(undefined)
-    if (seq === undefined) return undefined
-    if (loaded) {
-      cacheOf(chat).delete(`${room}/${seq}`) // the loaded message follows edits, and the copy does not
-      return undefined
-    }
-    let hasLeft = false
-    let timer = 0
-    void load(chat, room, seq).then(found => {
-      const remaining = (found?.expiresAt ?? Infinity) - Date.now()
-      if (hasLeft || remaining <= 0) return
-      set(found)
-      if (remaining < longestTimer) timer = window.setTimeout(() => { set(undefined) }, remaining)
-    })
-    return () => {
-      hasLeft = true
-      clearTimeout(timer)
-    }
+    return seq === undefined || loaded ? undefined : follow(chat, chat.room(room), seq, set)
   }, [chat, room, seq, !loaded])
   const message = loaded ?? earlier
   return message ? { name: nameOf(message.from, t), text: previewOf(message, t) } : null

@@ -16,7 +16,7 @@ import { Views } from './views.js'
 const memberChanges = new Map([['joined', 1], ['invited', 1], ['left', -1], ['removed', -1], ['banned', 0]])
 
 /** RoomState has the parts of a room, and takes each packet to those that it concerns. */
-export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<string, number>> }> {
+export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<string, number>>; revised: number }> {
   readonly channel: Channel
   readonly listing: Listing
   readonly views: Views
@@ -149,6 +149,7 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
     this.lists.arrived(entry)
     this.presence.typed(entry.from.user, false)
     if (isMessage(entry)) this.listing.headed(headOf(entry))
+    if (entry.target && ['edit', 'delete'].includes(entry.type)) this.emit('revised', entry.target)
     if (entry.type === 'system') this.#happened(eventOf(entry.data, this.hub.people).type)
   }
 

@@ -7,7 +7,7 @@ export type Notify = 'all' | 'mentions' | 'none'
 export type Role = 'owner' | 'operator' | 'member'
 
 /** cheer has the new cheers of the last second by their names, while the room is open. */
-export interface Room extends Events<{ change: void; cheer: Readonly<Record<string, number>> }> {
+export interface Room extends Events<{ change: void; cheer: Readonly<Record<string, number>>; revised: number }> {
   readonly id: string
   /** The name of a direct room is that of the other user. */
   readonly name: string
@@ -75,7 +75,10 @@ export interface Room extends Events<{ change: void; cheer: Readonly<Record<stri
   thread(seq: number): Thread
   /** The first messages of threads. The thread with the newest answer comes first. */
   readonly threads: List<Message>
-  /** message returns one message that may not be loaded, such as a pinned or quoted one. */
+  /**
+   * message returns one message that may not be loaded, such as a pinned or quoted one.
+   * While a view is open, the event revised has the seq of each message that is edited or deleted.
+   */
   message(seq: number): Promise<Message | undefined>
   whoReacted(message: Message, emoji?: string): List<{ readonly user: User; readonly emoji: string }>
 
