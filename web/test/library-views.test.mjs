@@ -252,3 +252,21 @@ test('the timeline shows a new answer to a cleared message that it had not loade
   await room.thread(seq).post('late answer')
   await shows(() => lines(same.timeline), ['late answer'], same.timeline)
 })
+
+test('a failed load of a released hold leaves the next hold open', async (t) => {
+  const { chat, client } = await openShared(t, node, 'ann')
+  const room = await chat.create('strict', { kind: 'private' })
+  await room.post('one')
+  const { publish } = client
+  client.publish = (topic, payload, ...rest) => {
+    if (!topic.endsWith('/history')) return publish(topic, payload, ...rest)
+    client.publish = publish
+    return publish(topic, payload.replace('strict', 'missing'), ...rest)
+  }
+  const first = room.hold()
+  first.release()
+  const second = room.hold()
+  await assert.rejects(first.opened)
+  await second.opened
+  assert.deepEqual(texts(room), ['one'])
+})

@@ -34,6 +34,7 @@ export class ChatFeed extends Emitter implements Feed {
   #stored: Item[] = [] // acknowledged, but their entries are still to come
   #loading: Promise<void> = Promise.resolve()
   #holds = 0
+  #closings = 0
   #held: Promise<void> | undefined // the opening by a hold; without it, the view is closed or the app has opened it
   readonly #uncounted = new Set<Row>()
   readonly #expiry = new Alarm(() => { this.refresh() })
@@ -63,6 +64,7 @@ export class ChatFeed extends Emitter implements Feed {
 
   async open(around?: number): Promise<void> {
     const wasOpen = this.isOpen
+    const closings = this.#closings
     this.isOpen = true
     if (!wasOpen) this.owner.toggled()
     if (!this.owner.channel.hub.link) this.#remember()
@@ -70,7 +72,7 @@ export class ChatFeed extends Emitter implements Feed {
       await this.#inTurn(() => this.loadFirst(around))
     } catch (error) {
       this.owner.channel.hub.recent.remove(this)
-      if (!wasOpen) this.close()
+      if (!wasOpen && closings === this.#closings) this.close() // otherwise a later opening owns the view
       throw error
     }
     if (this.#hasPage) this.owner.loaded()
@@ -93,6 +95,7 @@ export class ChatFeed extends Emitter implements Feed {
   close(): void {
     if (this.#hasPage && !this.log.hasNewer) this.owner.channel.hub.recent.put(this, this.log.rows)
     this.isOpen = false
+    this.#closings++
     this.#hasPage = false
     this.#held = undefined
     this.#remembered = undefined
