@@ -135,3 +135,33 @@ test('a message that a bot could not handle comes again', async (t) => {
   assert.deepEqual(handled, ['one', 'one', 'two'])
   assert.deepEqual(problems, ['the kettle is cold'])
 })
+
+test('another user gets none of the messages, read marks and notice position of the last one', async (t) => {
+  const own = await start()
+  t.after(() => own.stop())
+  let name = 'first'
+  const as = (user) => connect({ url: own.url, login: async () => ({ ...await logIn(own.url, user(), 'x'), expires_at: 0 }) })
+  const [chat, host, second] = [as(() => name), as(() => 'host'), as(() => 'second')]
+  t.after(() => Promise.all([chat.close(), host.close(), second.close()]))
+  await until(() => [chat, host, second].every(({ status }) => status === 'online'))
+  await second.close()
+  const noticed = []
+  chat.on('notice', ({ room }) => { noticed.push(room) })
+  await (await host.create('both', { kind: 'private', members: ['first', 'second'] })).post('for both')
+  await (await host.create('secret', { kind: 'private', members: ['first'] })).post('for the first')
+  await host.room('secret').post({ data: { text: 'look' }, mentions: ['first'] })
+  const [both, secret] = [chat.room('both'), chat.room('secret')]
+  await Promise.all([both.open(), secret.open()])
+  await until(() => noticed.length >= 3)
+  both.markRead()
+
+  name = 'second'
+  await own.kill()
+  await own.run()
+  await until(() => chat.me.id === 'second' && chat.status === 'online' && both.role && both.messages.length === 1, chat)
+  assert.deepEqual(secret.messages, [])
+  assert.equal(both.unread, 1)
+  assert.equal((await chat.call('home')).unread, 1)
+  await host.create('later', { kind: 'private', members: ['second'] })
+  await until(() => noticed.includes('later'))
+})

@@ -78,6 +78,13 @@ export class Rooms {
     }
   }
 
+  /** reset empties the list and all rooms when the user changes. */
+  reset(): void {
+    this.#found.clear()
+    this.#totals = undefined
+    for (const room of this.all) room.reset()
+  }
+
   /** end lets the calls of unnamed rooms go on, so that they fail with the reason of the end. */
   end(): void {
     for (const { named } of this.#unnamed) named()

@@ -125,12 +125,20 @@ export class Session extends Emitter<ChatEvents> implements Hub {
   /** identify sets the user, and continues with the messages that they could not send before. */
   #identify(user: string): void {
     const [id = '', namespace = this.#namespace] = user.split('/').reverse()
+    if (this.me.id === id && this.#namespace === namespace) return
+    const hadUser = this.me.id !== ''
     this.#namespace = namespace
-    if (this.me.id === id) return
     this.me = { id, name: id }
-    this.recent.clear()
+    if (hadUser) this.#reset()
     this.list.nameDirectRooms()
     this.outbox.load(this.store('out'))
+  }
+
+  /** reset drops what the last user has loaded and read. */
+  #reset(): void {
+    this.topics.unfollow(this)
+    this.account.reset()
+    this.list.reset()
   }
 
   #renamed(): void {
@@ -160,6 +168,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     })
     if (!home) { // a guest, who has no rooms, and without a token another name on each connection
       this.me = this.people.learn(await this.calls.call<From>('whoami'))
+      if (this.list.joined.length > 0) this.#reset()
       this.list.nameDirectRooms()
       this.#goOnline()
       return

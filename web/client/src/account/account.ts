@@ -51,6 +51,11 @@ export class Account {
     this.persons.invalidate(user)
   }
 
+  /** reset drops the position in the inbox when the user changes. */
+  reset(): void {
+    this.#noticed = undefined
+  }
+
   /** catchUp loads the notices up to the head of the inbox that came without a connection. */
   async catchUp(head: number): Promise<void> {
     if (head > (this.#noticed ?? head)) {

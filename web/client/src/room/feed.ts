@@ -106,6 +106,18 @@ export class ChatFeed extends Emitter implements Feed {
     this.refresh()
   }
 
+  /** reset drops all that the view has of its user. It returns a function that opens the view again if it was open. */
+  reset(): () => void {
+    if (!this.isOpen) return () => {}
+    const wasHeld = this.#held !== undefined
+    this.close()
+    return () => {
+      const opened = this.open()
+      opened.catch(() => {}) // without access the view stays closed
+      if (wasHeld) this.#held = opened
+    }
+  }
+
   hold(): Hold {
     this.#holds++
     if (!this.isOpen) this.#held = this.open()

@@ -46,6 +46,12 @@ export class Listing {
     this.changed()
   }
 
+  /** reset drops the marks that this device has set. */
+  reset(): void {
+    this.#read = 0
+    this.#delivered = 0
+  }
+
   /** write makes a call that answers with the row. A row that has come meanwhile is newer, or a newer one follows it. */
   async write(method: string, params: object): Promise<void> {
     const taken = this.#rowsTaken

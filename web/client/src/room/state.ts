@@ -22,7 +22,7 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
   readonly views: Views
   protected readonly lists: Lists
   protected readonly presence: Presence
-  protected readonly values: Values
+  protected values: Values
   protected described: Described | undefined // the name stays when the user has left
   protected meta: Meta | undefined
   #head = 0 // seq of the last packet on the topic head
@@ -75,6 +75,16 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
     this.lists.settingsChanged()
     const showsMore = row && (row.visible_from ?? 0) < (old?.visible_from ?? 0)
     if (showsMore) this.reload()
+  }
+
+  /** reset drops the row, the marks and the content that the last user had here. */
+  reset(): void {
+    this.list(undefined)
+    this.listing.reset()
+    this.described = undefined
+    this.meta = undefined
+    this.values = new Values(this.hub.people)
+    this.views.reset()
   }
 
   /** received handles a packet of one of the room's topics. */

@@ -48,6 +48,11 @@ export class ChatThread extends ChatFeed implements Thread {
     void this.#sendMark(seq)
   }
 
+  override reset(): () => void {
+    this.#read = 0
+    return super.reset()
+  }
+
   /** isVisible leaves out deleted answers, as the broker's pages do. */
   protected override isVisible(row: Row): boolean {
     return super.isVisible(row) && (!row.deleted || row === this.log.root)

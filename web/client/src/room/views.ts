@@ -125,6 +125,13 @@ export class Views implements ThreadOwner {
     for (const feed of this.#all) this.channel.hub.recent.remove(feed)
   }
 
+  /** reset empties all views, and loads the open ones again for the next user. */
+  reset(): void {
+    const openers = this.#all.map(feed => feed.reset())
+    this.forget()
+    for (const open of openers) open()
+  }
+
   async reload(): Promise<void> {
     await Promise.all(this.#open.map(feed => feed.reload()))
   }
