@@ -270,3 +270,17 @@ test('a failed load of a released hold leaves the next hold open', async (t) => 
   await second.opened
   assert.deepEqual(texts(room), ['one'])
 })
+
+test('the read mark of a deleted room hides no message of the next room with its id', async (t) => {
+  const [ann, bob] = await Promise.all([user(t, 'ann'), user(t, 'bob')])
+  const same = bob.room('reborn')
+  for (const count of [5, 1]) {
+    const room = await ann.create('reborn', { kind: 'private', members: ['bob'] })
+    await fillRoom(node, 'ann', 'reborn', numbered(count))
+    await shows(() => same.unread, count, same)
+    same.markRead()
+    await until(async () => (await bob.call('home')).rooms.find((row) => row.room === 'reborn').read === same.readUntil)
+    await room.destroy()
+    await until(() => !same.role, same)
+  }
+})
