@@ -9,7 +9,7 @@ import { Route } from './route'
 import type { LoginSource } from './session'
 import box from './styles/element.css?inline'
 import styles from './styles/index.css?inline'
-import { identityOf } from './token'
+import { identityOf, subjectOf } from './token'
 import type { Unread } from './unread'
 
 const scriptNode = import.meta.url.replace(/\/lib\/[^/]*$/, '')
@@ -94,7 +94,7 @@ export class MadangChatElement extends HTMLElement {
     this.#identity = identity
     if (this.#login) session.host(this.#login)
     else if (token === null) session.resume()
-    else session.host(token ? this.#tokenLogin : null)
+    else session.host(token ? this.#tokenLogin : null, subjectOf(token))
   }
 
   // The broker names the user. With an expiry of 0 the library asks for the current token at each connection.

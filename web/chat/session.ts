@@ -18,6 +18,8 @@ export class Session {
   readonly isTrial = signal(false)  // on a node for development, where a name is enough and each tab has its own login
   readonly isHosted = signal(false) // the host page supplies the logins, so the app has no login form and no logout
   private isClosed = false
+  private lastChat: Chat | undefined // it still knows its user after the host has taken the token away
+  private hostedUser = ''            // as the host's login names them, also if the node has not accepted it
   private readonly login: SharedLogin
   private readonly url: string
   private readonly trialKey: string
@@ -42,16 +44,18 @@ export class Session {
   }
 
   // host connects with the logins of the host page. Without a source the app waits for one.
-  host(source: LoginSource | null): void {
+  host(source: LoginSource | null, user = ''): void {
     void this.disconnect()
     this.login.current = null
     this.isHosted.value = true
     this.isTrial.value = this.isGuest.value = false
     if (!source) return
+    this.hostedUser = user
     const login: LoginSource = async last => {
       const next = await source(last)
       if (this.chat.value !== chat) throw new Error('This chat is closing, and the login may be that of the next user.')
       this.isGuest.value = !next
+      if (next?.user) this.hostedUser = next.user
       return next
     }
     const chat: Chat = connect({ url: this.url, login })
@@ -97,6 +101,7 @@ export class Session {
   private start(first: TabLogin | null, isTrial = false): Chat | undefined {
     if (this.isClosed || this.isHosted.value) return undefined
     void this.disconnect()
+    this.hostedUser = ''
     this.login.begin(first, isTrial)
     keepInTab(this.trialKey, isTrial ? 'yes' : null)
     this.isTrial.value = isTrial
@@ -108,6 +113,7 @@ export class Session {
 
   private async disconnect(): Promise<void> {
     const old = this.chat.value
+    this.lastChat = old ?? this.lastChat
     this.chat.value = null
     this.ui.overlay.clear()
     await old?.close()
@@ -115,18 +121,22 @@ export class Session {
 
   // forgetUser closes the connection and deletes what the browser has stored for the user.
   private async forgetUser(): Promise<void> {
-    const chat = this.chat.value
-    const login = this.login.current
+    const chat = this.chat.value ?? this.lastChat
+    const user = this.login.current?.user ?? this.hostedUser
     if (!this.isHosted.value) {
       this.login.drop()
       keepInTab(this.trialKey, null)
     }
     this.isTrial.value = false
     this.route.go('')
-    // A chat that could not renew its login does not know its user, so another chat must name them.
-    const unnamed = login && !chat?.me.id ? connect({ url: this.url, login: () => Promise.resolve(login) }) : undefined
-    const forgotten = [chat?.forget(), unnamed?.forget()]
-    this.ui.drafts.clear(chat?.me.id || login?.user.split('/').at(-1) || '')
-    await Promise.all([...forgotten, this.disconnect()])
+    if (chat?.me.id) this.ui.drafts.clear(chat.me.id)
+    await Promise.all([chat?.forget(), user && this.clearStorage(user), this.disconnect()])
+  }
+
+  // clearStorage deletes the drafts and unsent messages of a user. A chat that could not log in does not know its user,
+  // so another chat names them. That one ends before it connects.
+  private async clearStorage(user: string): Promise<void> {
+    this.ui.drafts.clear(user.split('/').at(-1) ?? '')
+    await connect({ url: this.url, login: () => Promise.resolve({ user, token: '', expires_at: 0 }) }).forget()
   }
 }

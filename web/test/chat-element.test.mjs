@@ -210,3 +210,23 @@ test('another url connects to that node, and shows nothing of the first', async 
   await setAttribute(page.locator('madang-chat'), 'url', node.url)
   await page.locator('.room-row', { hasText: 'You: on the first node' }).waitFor()
 })
+
+test('logOut deletes drafts and unsent messages after the token was emptied or refused', async () => {
+  const token = await tokenOf('kit')
+  const page = await host('<madang-chat room="lobby" token=""></madang-chat>')
+  const chat = page.locator('madang-chat')
+  const storedKeys = () => page.evaluate(() => Object.keys(window.localStorage))
+  for (const next of ['', `${token}x`]) {
+    await setAttribute(chat, 'token', token)
+    await chat.locator('textarea').fill('x'.repeat(300_000))
+    await chat.locator('textarea').press('Enter')
+    await chat.locator('.refusal').waitFor()
+    await chat.locator('textarea').fill('a draft')
+    await until(async () => (await storedKeys()).length === 2)
+    if (next) await page.reload()
+    await setAttribute(chat, 'token', next)
+    await chat.locator('.log-in').waitFor()
+    await chat.evaluate((element) => element.logOut())
+    assert.deepEqual(await storedKeys(), [])
+  }
+})
