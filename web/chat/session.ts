@@ -107,8 +107,18 @@ export class Session {
     this.isTrial.value = isTrial
     this.isGuest.value = first === null
     const chat = connect({ url: this.url, login: last => this.login.fresh(last) })
-    chat.on('problem', () => { if (chat.status === 'logged-out' && this.chat.value === chat) this.login.drop() })
+    chat.on('problem', () => { if (chat.status === 'logged-out' && this.chat.value === chat) this.endLogin() })
     return this.chat.value = chat
+  }
+
+  // endLogin drops a login that the node has refused. The refusal names no cause, but a login that ends early was revoked.
+  // Then the user's texts are deleted too. After an expiry they stay for the next login.
+  private endLogin(): void {
+    const login = this.login.current
+    this.login.drop()
+    if (!login || Date.now() >= (login.renewal_expires_at ?? 0)) return
+    this.route.go('')
+    void this.clearStorage(login.user)
   }
 
   private async disconnect(): Promise<void> {

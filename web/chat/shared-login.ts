@@ -6,7 +6,7 @@ import type { Place } from '../ui/context'
 import { keep, keepInTab, kept, keptInTab } from '../ui/memory'
 
 // TabLogin has the same id in all its copies.
-export interface TabLogin extends Login { id?: string }
+export interface TabLogin extends Login { id?: string; renewal_expires_at?: number }
 
 // A note to other tabs has a copy of a login, or one of the two other fields.
 type Note = Partial<TabLogin> & { started?: TabLogin; ended?: string }

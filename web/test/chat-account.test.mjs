@@ -18,6 +18,7 @@ after(async () => {
 })
 
 const entry = (place, text) => place.locator('.entry', { hasText: text })
+const draftsOf = (page) => page.evaluate(() => Object.keys(window.localStorage).filter((key) => key.includes('draft:')).length)
 
 async function openDialog(page, item) {
   await button(page, 'Your account').click()
@@ -65,6 +66,8 @@ test('both choices of privacy are saved, and a block is lifted', async (t) => {
 test('a user logs out one device, and then all others', async (t) => {
   const [page, second] = await Promise.all([browser.enter('Cat'), browser.enter('Cat')])
   const third = await elsewhere(t, node.url, 'cat')
+  await second.locator('textarea').fill('a draft')
+  await until(async () => await draftsOf(second) === 1)
   const dialog = await openDialog(page, 'Devices')
   const confirm = () => button(page.getByRole('dialog', { name: 'Log out of' }), 'Log out').click()
   await entry(dialog, 'This device').waitFor()
@@ -74,6 +77,7 @@ test('a user logs out one device, and then all others', async (t) => {
   await confirm()
   await second.getByText('You’ve been logged out.').waitFor()
   assert.equal(third.status, 'online')
+  assert.deepEqual([await draftsOf(second), new URL(second.url()).hash], [0, ''])
 
   await third.close() // its login function would log in again
   await button(page, 'Log out of all other devices').click()
@@ -181,4 +185,16 @@ test('an admin sets the rules, and the controls of a user follow them', async (t
   await ida.locator('.bar-title', { hasText: 'Board' }).waitFor()
   await ida.locator('.requests').waitFor({ state: 'detached' })
   assert.deepEqual(await ida.locator('a .room-row-name').allTextContents(), ['Board', 'lobby'])
+})
+
+test('an expired login keeps the drafts and the room', async () => {
+  const page = await browser.enter('Lou')
+  await page.locator('textarea').fill('a draft')
+  await page.evaluate(() => {
+    const login = JSON.parse(window.sessionStorage.getItem('madang-chat:login'))
+    window.sessionStorage.setItem('madang-chat:login', JSON.stringify({ ...login, expires_at: 0, renewal: 'ended', renewal_expires_at: 1 }))
+  })
+  await page.reload()
+  await page.getByText('You’ve been logged out.').waitFor()
+  assert.deepEqual([await draftsOf(page), new URL(page.url()).hash], [1, '#lobby'])
 })
