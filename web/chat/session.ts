@@ -1,5 +1,5 @@
 // Who uses the app, and the connection of that user.
-import { connect, logIn, logOut, register, type Chat, type Login } from '@madang/chat'
+import { connect, logIn, logOut, register, renew, type Chat, type Login } from '@madang/chat'
 import { signal } from '@preact/signals'
 import type { Ui } from '../ui/context'
 import { keepInTab, keptInTab } from '../ui/memory'
@@ -87,7 +87,11 @@ export class Session {
     const ended = this.login.current
     this.login.announceLogout()
     await this.forgetUser()
-    if (ended) await logOut(this.url, ended).catch(() => undefined) // without a connection the login ends by itself
+    if (ended) await this.revoke(ended).catch(() => undefined) // without a connection the login ends by itself
+  }
+
+  private async revoke(login: Login): Promise<void> {
+    await logOut(this.url, login.token ? login : await renew(this.url, login))
   }
 
   // close ends the connection for good. The stored login stays.

@@ -1,6 +1,6 @@
 // The login that the form has made. All tabs of a browser share it, except on a node for development.
 // Its renewal secret rotates, and the use of an outdated one ends the login. So a tab looks for a newer copy before it renews,
-// and passes on what it gets.
+// and passes on what it gets. localStorage never has the token: a new tab gets it from an open tab, or renews.
 import { renew, type Login } from '@madang/chat'
 import type { Place } from '../ui/context'
 import { keep, keepInTab, kept, keptInTab } from '../ui/memory'
@@ -88,12 +88,12 @@ export class SharedLogin {
     if (note.started) this.others.loggedIn(note.started)
     if (!this.current?.id) return
     if (note.ended === this.current.id) this.others.loggedOut()
-    else if (this.isCurrent(note) && note.expires_at < this.current.expires_at) this.announce()
+    else if (this.isCurrent(note) && isBetter(this.current, note)) this.announce()
     else this.adopt(note)
   }
 
   private adopt(copy: Note | null | undefined): void {
-    if (!this.current || !this.isCurrent(copy) || copy.expires_at <= this.current.expires_at) return
+    if (!this.current || !this.isCurrent(copy) || !isBetter(copy, this.current)) return
     this.current = copy
     if (this.isInTab) this.store() // a shared login is stored by the tab that has renewed it
   }
@@ -105,9 +105,14 @@ export class SharedLogin {
   }
 
   private store(): void {
-    const write = this.isInTab ? keepInTab : keep
-    write(this.key, JSON.stringify(this.current))
+    if (this.isInTab) keepInTab(this.key, JSON.stringify(this.current))
+    else keep(this.key, JSON.stringify({ ...this.current, token: '' }))
   }
 }
 
-const isEnding = (login: Login) => login.expires_at < Date.now() + 60_000
+const isEnding = (login: Login) => !login.token || login.expires_at < Date.now() + 60_000
+
+// isBetter reports whether a copy of a login is newer than another, or has the token that the other lacks.
+function isBetter(copy: Login, other: Login): boolean {
+  return copy.expires_at === other.expires_at ? !!copy.token && !other.token : copy.expires_at > other.expires_at
+}

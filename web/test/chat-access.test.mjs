@@ -94,6 +94,15 @@ test('tabs share a login, and a logout in one of them deletes drafts and unsent 
     Object.keys({ ...window.localStorage, ...window.sessionStorage }).filter((key) => key !== 'madang:device') // the browser's name
   ))
   assert.equal((await storedKeys()).length, 3)
+  const storedLogin = () => first.evaluate(() => JSON.parse(window.localStorage.getItem('madang-chat:login')))
+  const { token, renewal } = await storedLogin()
+  assert.equal(token, '')
+  await second.goto('about:blank')
+  await first.reload() // no tab has the token now
+  await until(async () => (await storedLogin()).renewal !== renewal)
+  assert.equal((await storedLogin()).token, '')
+  await second.goto(`${node.url}/chat/#lobby`)
+  await second.locator('.refusal').waitFor()
 
   await button(first, 'Your account').click()
   await button(first, 'Log out').click()
