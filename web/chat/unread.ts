@@ -7,8 +7,9 @@ export interface Unread { badge: number; unread: number; rooms: Record<string, n
 function count(chat: Chat | null, onlyRoom: string): Unread {
   if (!chat || chat.status === 'logged-out') return { badge: 0, unread: 0, rooms: {} }
   const rooms = chat.rooms.filter(room => room.unread > 0 && (!onlyRoom || room.id === onlyRoom))
+  const hidden = chat.rooms.reduce((sum, room) => sum + (room.hidden ? room.badge : 0), 0) // the list has no row to read them
   return {
-    badge: onlyRoom ? chat.room(onlyRoom).badge : chat.badge,
+    badge: onlyRoom ? chat.room(onlyRoom).badge : Math.max(0, chat.badge - hidden),
     unread: onlyRoom ? rooms[0]?.unread ?? 0 : chat.unread,
     rooms: Object.fromEntries(rooms.map(room => [room.id, room.unread])),
   }

@@ -211,3 +211,14 @@ test('a mention that an edit adds is read in the menu and in the room', async (t
     await until(async () => !(await uma.call('room.get', { room: 'edits' })).mentions)
   }
 })
+
+test('the title leaves out a hidden direct room until its next message', async (t) => {
+  const page = await browser.enter('yan')
+  const room = (await elsewhere(t, node.url, 'zed')).direct('yan')
+  await room.post('one')
+  await hasTitle(page, '(1) Madang')
+  await choose(page, 'zed', 'Hide')
+  await hasTitle(page, 'Madang')
+  await room.post('two')
+  await hasTitle(page, '(2) Madang')
+})
