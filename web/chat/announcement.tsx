@@ -5,6 +5,7 @@ import { cut } from '../ui/content'
 import { Icon, IconButton } from '../ui/icons'
 import { useChanges } from '../ui/live'
 import { useApp, useTexts } from './context'
+import { plainLine } from './preview'
 
 export function AnnouncementBar({ chat, room }: { chat: Chat; room: Room }) {
   useChanges(room)
@@ -25,7 +26,7 @@ export function AnnouncementBar({ chat, room }: { chat: Chat; room: Room }) {
     <div class="announcement-bar">
       <button type="button" onClick={() => { route.goToMessage(room.id, announcement.seq) }}>
         <Icon name="megaphone" />
-        <span><b>{t.roomEvent.announcement}</b> {cut(announcement.text, 300)}</span>
+        <span><b>{t.roomEvent.announcement}</b> {plainLine(cut(announcement.text, 300))}</span>
       </button>
       <IconButton icon="close" label={t.dismissAnnouncement} onClick={dismiss} />
     </div>

@@ -172,7 +172,7 @@ test('an owner changes the settings, announces and deletes the room', async (t) 
   await member.locator('.announcement-bar', { hasText: 'We meet on Friday' }).waitFor()
   await button(member, 'Dismiss announcement').click()
   await member.locator('.announcement-bar').waitFor({ state: 'detached' })
-  await room.moderation.announce('No, on Monday')
+  await room.moderation.announce('No, on **Monday**')
   await member.locator('.announcement-bar').getByText('No, on Monday').click()
   await member.locator('.row-marked', { hasText: 'No, on Monday' }).waitFor()
 
