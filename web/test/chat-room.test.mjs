@@ -392,3 +392,14 @@ test('a quote of a message that is not loaded follows its edit, its deletion and
   await room.clear(first.seq)
   await quotes('Earlier message')
 })
+
+test('the tools of a message do not return when its thread closes', async (t) => {
+  const room = await (await elsewhere(t, node.url, 'ted')).create('tools', { kind: 'private' })
+  await room.thread((await room.post('question')).seq).post('answer')
+  const page = await browser.enter('ted', { hash: '#tools', ...wide })
+  await page.locator('.thread-summary').click()
+  await bubble(panel(page), 'answer').waitFor()
+  await button(panel(page), 'Close').click()
+  await page.locator('.thread-summary:focus').waitFor()
+  assert.equal(await page.locator('.tools').count(), 0)
+})

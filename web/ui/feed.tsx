@@ -236,8 +236,11 @@ this.loading = false
   }
 
   private readonly activate = (event: Event): void => {
-    const row = (event.target as Element).closest<HTMLElement>('article')
-    const key = row?.dataset.key ?? null
+    const target = event.target as Element
+    const row = target.closest<HTMLElement>('article')
+    // The focus returns to a link when its thread closes. Only keyboard users need the tools then.
+    const isThreadLink = event.type !== 'pointerover' && target.closest('.thread-summary, .thread-origin') && !target.matches(':focus-visible')
+    const key = isThreadLink ? null : row?.dataset.key ?? null
     if (key !== this.state.active) this.setState({ active: key })
   }
 
