@@ -7,7 +7,7 @@ import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, afterEach, before, test } from 'node:test'
-import { logIn } from '@madang/chat'
+import { connect, logIn } from '@madang/chat'
 import { SignJWT } from 'jose'
 import { launch } from './browser.mjs'
 import { fillRoom, numbered } from './chats.mjs'
@@ -229,4 +229,19 @@ test('logOut deletes drafts and unsent messages after the token was emptied or r
     await chat.evaluate((element) => element.logOut())
     assert.deepEqual(await storedKeys(), [])
   }
+})
+
+test('the refusal of a token names a sub that is no user name', async (t) => {
+  const secret = 'a secret that is long enough for HS256'
+  const dir = await mkdtemp(join(tmpdir(), 'madang-issuer-'))
+  t.after(() => rm(dir, { recursive: true }))
+  await writeFile(join(dir, 'secret'), secret)
+  const issuer = await start({ set: [`auth.jwt.hmac_secret_file=${join(dir, 'secret')}`, 'auth.trust=false'] })
+  t.after(() => issuer.stop())
+  const user = 'mia+chat@example.com'
+  const token = await new SignJWT({ sub: user }).setProtectedHeader({ alg: 'HS256' }).setIssuedAt().setExpirationTime('1h').sign(Buffer.from(secret))
+  const chat = connect({ url: issuer.url, login: async () => ({ user, token, expires_at: 0 }) })
+  t.after(() => chat.close())
+  const { title } = await new Promise((resolve) => { chat.on('problem', resolve) })
+  assert.match(title, /claim sub.*not a valid user name/)
 })
