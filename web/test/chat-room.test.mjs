@@ -403,3 +403,10 @@ test('the tools of a message do not return when its thread closes', async (t) =>
   await page.locator('.thread-summary:focus').waitFor()
   assert.equal(await page.locator('.tools').count(), 0)
 })
+
+test('a muted admin keeps the text field and can write', async (t) => {
+  const [, oz] = await Promise.all([elsewhere(t, node.url, 'admin'), elsewhere(t, node.url, 'oz')])
+  const room = await oz.create('hush', { kind: 'private', members: ['admin'] })
+  await room.moderation.mute('admin', { seconds: 600 })
+  await say(await browser.enter('admin', { hash: '#hush' }), 'still here')
+})
