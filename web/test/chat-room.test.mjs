@@ -24,6 +24,13 @@ const popup = (page) => page.locator('.popup')
 const panel = (page) => page.locator('.details')
 const idsOf = (list) => list.items.map((item) => item.user?.id ?? item.id)
 
+// ownNode starts a node for a test that would spoil the shared one for the next tests.
+async function ownNode(t) {
+  const own = await start()
+  t.after(() => own.stop())
+  return own
+}
+
 async function chooseInMenu(page, name) {
   await button(page, 'Room options').click()
   await popup(page).getByRole('button', { name }).click()
@@ -335,11 +342,12 @@ test('axe-core finds nothing in the panels, on a screen, a tablet and a phone', 
 })
 
 test('the rules of the namespace decide who invites, and whom one can find', async (t) => {
-  const [admin, oli] = await Promise.all(['admin', 'oli', 'pam'].map((name) => elsewhere(t, node.url, name)))
+  const { url } = await ownNode(t)
+  const [admin, oli] = await Promise.all(['admin', 'oli', 'pam'].map((name) => elsewhere(t, url, name)))
   await admin.rules.set({ findUsers: 'none', acceptInvitations: true })
   await oli.create('closed', { kind: 'private', name: 'Closed' })
   await oli.direct('pam').post('hello')
-  const page = await browser.enter('oli', { hash: '#closed', ...wide })
+  const page = await browser.enter('oli', { origin: url, hash: '#closed', ...wide })
   await button(page, 'Members and settings').click()
   await button(page, 'Invite people').click()
   await page.getByText('Searching for people is turned off here.').waitFor()
@@ -351,16 +359,17 @@ test('the rules of the namespace decide who invites, and whom one can find', asy
   await page.getByText('No pending invitations.').waitFor()
 })
 
-test('without a connection, a room that was just read shows its messages', async () => {
-  const page = await browser.enter('quin')
+test('without a connection, a room that was just read shows its messages', async (t) => {
+  const { url, kill } = await ownNode(t)
+  const page = await browser.enter('quin', { origin: url })
   await say(page, 'read a minute ago')
-  await page.goto(`${node.url}/chat/#`)
+  await page.goto(`${url}/chat/#`)
   await page.locator('.room-none').waitFor()
-  await node.kill()
+  await kill()
   await page.locator('.banner').waitFor()
-  await page.goto(`${node.url}/chat/#lobby`)
+  await page.goto(`${url}/chat/#lobby`)
   await bubble(page, 'read a minute ago').waitFor()
-  await page.goto(`${node.url}/chat/#unseen`)
+  await page.goto(`${url}/chat/#unseen`)
   await page.getByText('Messages will load when you reconnect.').waitFor()
 })
 
