@@ -21,16 +21,22 @@ import (
 // ChatPath is the address of the chat page.
 const ChatPath = "/chat/"
 
+// strict is the start of every content policy.
+const strict = "default-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'"
+
 // closed is the content policy of a file that belongs to no page. It allows nothing.
-const closed = "default-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; " +
-	"require-trusted-types-for 'script'; trusted-types 'none'"
+const closed = strict + "; trusted-types 'none'"
 
 // ownNode allows a page to load its own files and to reach its own node.
 const ownNode = "; script-src 'self'; style-src 'self'; img-src 'self' blob:; connect-src 'self'"
 
+// chatApp allows the chat page to play files, to install as an app and to register its service worker. The address of a
+// worker must come from a Trusted Types policy, and the page may create only that one.
+const chatApp = "; media-src 'self' blob:; manifest-src 'self'; worker-src 'self'; trusted-types madang-worker"
+
 // policies has the content policy of each page, by its directory. A new page runs no script until it has a row here.
 var policies = map[string]string{
-	ChatPath:           closed + ownNode,
+	ChatPath:           strict + ownNode + chatApp,
 	"/examples/board/": closed + ownNode,
 }
 
@@ -71,7 +77,15 @@ func read(name string) *file {
 	w, _ := gzip.NewWriterLevel(&small, gzip.BestCompression)
 	_, _ = w.Write(plain)
 	_ = w.Close() // a buffer accepts everything
-	return &file{kind: mime.TypeByExtension(path.Ext(name)), tag: hex.EncodeToString(sum[:12]), plain: plain, small: small.Bytes()}
+	return &file{kind: contentTypeOf(name), tag: hex.EncodeToString(sum[:12]), plain: plain, small: small.Bytes()}
+}
+
+// contentTypeOf returns the media type of a file. Go knows that of a manifest only where the system lists it.
+func contentTypeOf(name string) string {
+	if path.Ext(name) == ".webmanifest" {
+		return "application/manifest+json"
+	}
+	return mime.TypeByExtension(path.Ext(name))
 }
 
 // Has reports whether a page or one of its files answers the request. A browser that opens "/" is sent to the chat page;

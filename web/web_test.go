@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -67,6 +68,22 @@ func TestEachPageHasItsPolicy(t *testing.T) {
 		isPage := strings.HasSuffix(name, "/index.html")
 		if !strings.HasPrefix(policy, "default-src 'none'; ") || strings.Contains(policy, "unsafe") ||
 			isPage && !strings.Contains(policy, "script-src 'self';") || strings.HasPrefix(name, "/lib/") && policy != closed {
+			t.Errorf("%s has the policy %q", name, policy)
+		}
+	}
+}
+
+func TestOnlyTheChatPageHasAWorker(t *testing.T) {
+	p := New()
+	for name := range p.files {
+		policy := get(t, p, name).Header().Get("Content-Security-Policy")
+		want, isChat := "trusted-types 'none'", strings.HasPrefix(name, ChatPath)
+		if isChat {
+			want = "trusted-types madang-worker"
+		}
+		directives := strings.Split(policy, "; ")
+		if !slices.Contains(directives, want) || !slices.Contains(directives, "require-trusted-types-for 'script'") ||
+			slices.Contains(directives, "worker-src 'self'") != isChat {
 			t.Errorf("%s has the policy %q", name, policy)
 		}
 	}
