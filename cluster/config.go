@@ -43,6 +43,8 @@ type Config struct {
 	// Invited admits only nodes that were named with Add. It is for certificates whose authority also signs certificates
 	// for other purposes.
 	Invited bool
+	// Protocols are further ALPN names that the port offers to members. See Node.Listener and Node.Dial.
+	Protocols []string
 
 	HeartbeatTimeout   time.Duration // time without contact to the leader after which a follower starts an election
 	ElectionTimeout    time.Duration // time that a candidate waits for votes

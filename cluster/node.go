@@ -45,6 +45,7 @@ type Node struct {
 	// their MaxEntryBytes. Tests set it to the limit of a leader of the first release.
 	forwardMost atomic.Int64
 	peers       *Peers
+	listeners   map[string]*memberListener // by protocol
 	differs     differing
 	newUntil    atomic.Int64 // until when, by Config.Monotonic, the cluster counts as just founded; see level.go
 
@@ -137,6 +138,7 @@ func (n *Node) run(r *raft.Raft) {
 	if n.cfg.Compare != nil && n.cfg.CompareEvery > 0 {
 		n.wg.Go(n.keepComparing)
 	}
+	n.openListeners()
 	if port := n.cfg.Port; port != nil {
 		port.Handle(protoForward, n.takeForwarded)
 		port.Handle(protoMembers, n.answerMember)
