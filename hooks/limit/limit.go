@@ -62,6 +62,10 @@ const (
 	PlainMessage
 	PlainFilters
 	PlainSessions
+	File
+	FileBytesPerUser
+	UploadsPerUser
+	Uploads
 	end
 )
 
@@ -82,6 +86,7 @@ var names = [end]string{
 	PlainMessagesPerSecond: "plain_messages_per_second", PlainBytesPerSecond: "plain_bytes_per_second", Retained: "retained",
 	PlainMessage: "plain_message", PlainFilters: "plain_filters", PlainSessions: "plain_sessions",
 	RetainedBytes: "retained_bytes", SharedGroups: "shared_groups", GuestSessions: "guest_sessions",
+	File: "file", FileBytesPerUser: "file_bytes_per_user", UploadsPerUser: "uploads_per_user", Uploads: "uploads",
 }
 
 // prefix is the common prefix of the configuration keys.

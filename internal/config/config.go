@@ -26,6 +26,7 @@ type Config struct {
 	Rooms     Rooms
 	Plain     Plain
 	Search    Search
+	Files     Files
 	Log       Log
 	Hooks     Hooks
 	Webhooks  []Webhook // only in the file; not part of the key table
@@ -231,6 +232,11 @@ type Limits struct {
 	PlainSessions         int
 	PlainLogAge           time.Duration
 	PlainLogBytes         int64
+
+	File             int64 // size of one file in bytes
+	FileBytesPerUser int64
+	UploadsPerUser   int // unfinished uploads of one user on this node
+	Uploads          int // unfinished uploads on this node
 }
 
 // Rate limits what one user, room or address may send per second. 0 = off.

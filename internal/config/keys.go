@@ -117,6 +117,7 @@ var table = func() []*Key {
 	})
 	keys = append(keys, restKeys()...)
 	keys = append(keys, hookKeys()...)
+	keys = append(keys, fileKeys()...)
 	return append(keys, limitKeys()...)
 }()
 

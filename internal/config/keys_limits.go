@@ -168,5 +168,13 @@ func limitKeys() []*Key {
 			func(l *Limits) any { return &l.PlainLogAge })),
 		start(l("plain_log_bytes", "4GiB", nil, nowhere, nowhere, "Bytes of the log of plain topics. Above it the oldest messages are removed.",
 			func(l *Limits) any { return &l.PlainLogBytes })),
+		l("file", "100MB", nil, "`too_large`", nowhere, "Bytes of one file.",
+			func(l *Limits) any { return &l.File }),
+		l("file_bytes_per_user", "5GiB", nil, "`limit`", nowhere, "Bytes of all files of one user. A file counts at least 64 KiB.",
+			func(l *Limits) any { return &l.FileBytesPerUser }),
+		l("uploads_per_user", "4", nil, "`rate_limited`", nowhere, "Unfinished uploads of one user on a node.",
+			func(l *Limits) any { return &l.UploadsPerUser }),
+		l("uploads", "256", nil, "`rate_limited`", nowhere, "Unfinished uploads on a node.",
+			func(l *Limits) any { return &l.Uploads }),
 	}
 }

@@ -58,6 +58,9 @@ func (c *Config) Warnings() []string {
 		w = append(w, "auth.jwt.audience is empty: tokens that the same issuer made for other services log in here too; "+
 			"set it to what the claim aud of your tokens holds")
 	}
+	if c.Files.Enabled && c.Files.Dir == "" && c.Files.DiskFree < c.Limits.DiskFree {
+		w = append(w, "files.disk_free is below limits.disk_free: uploads can fill the disk until messages are refused; raise it")
+	}
 	return w
 }
 

@@ -173,6 +173,9 @@ func formatSize(n int64) string {
 			return strconv.FormatInt(n/u.bytes, 10) + u.suffix
 		}
 	}
+	if n >= 1e6 && n < 1e9 && n%1e6 == 0 {
+		return strconv.FormatInt(n/1e6, 10) + "MB"
+	}
 	return strconv.FormatInt(n, 10)
 }
 
