@@ -6,8 +6,8 @@
 //	           ^             │ up to concurrency at once
 //	           └── SaveHookPositions, FeedDead
 //
-// The log stores the position of each webhook. A new leader resumes there, so a failover may repeat events but skips
-// none. The id of an event is the same in every attempt.
+// Package feed starts the senders and commits their positions. A new leader resumes there, so a failover may repeat events
+// but skips none. The id of an event is the same in every attempt.
 //
 // A receiver is a hooks.EventHook (httpHook). The event hook of a Go program has a sender too, with a single lane.
 package webhook

@@ -6,47 +6,31 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
-	"time"
 
 	"github.com/madang-chat/madang/hooks"
-	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/hooks/feed"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
 
-const (
-	maxDead      = 1000               // dead letters kept per webhook
-	positionTick = time.Second        // between commits of the webhooks' positions
-	listTick     = time.Hour          // between commits of the list of configured webhooks
-	keepUnlisted = 3 * 24 * time.Hour // how long a webhook is kept that no configuration names
-	keepItems    = 2_000_000          // feed items kept for a webhook that accepts none; a restore skips a million ids
-	keepAge      = 3 * 24 * time.Hour // age of items kept for such a webhook
-	ageTick      = time.Minute        // between checks for items that are too old
-	commitWait   = 10 * time.Second   // how long a command may take to commit
-)
+// maxDead is the number of dead letters kept per webhook.
+const maxDead = 1000
+
+// group is the name of the webhooks' subscriptions to the feed.
+const group = "webhooks"
 
 // Store is the part of *storage.Store that Hooks needs.
 type Store interface {
 	Feed
-	Webhooks() ([]storage.Webhook, error)
 	Watch() *storage.Watcher
-}
-
-// Leader is the part of the cluster that the webhooks need.
-type Leader interface {
-	IsLeader() bool
-	LeaderChanges() <-chan struct{}
-	LogTime() int64        // ms
-	DestructionHeld() bool // the clock jumped: nothing may be removed for now
 }
 
 // Config configures New. All fields but Program are required.
 type Config struct {
-	Store   Store
-	Log     command.Log
-	Leader  Leader
-	Logger  *slog.Logger
-	Program hooks.EventHook // of a Go program; it gets the events of the feed in their order. nil = none
+	Store    Store
+	Follower *feed.Follower
+	Logger   *slog.Logger
+	Program  hooks.EventHook // of a Go program; it gets the events of the feed in their order. nil = none
 }
 
 // Hooks sends events to the webhooks of a node's configuration. Only the leader sends events from the log; every node
@@ -57,11 +41,9 @@ type Hooks struct {
 
 	mu        sync.Mutex
 	changed   chan struct{} // closed and replaced by Set
-	hooks     []Hook
 	endpoints []*Endpoint
 	notifiers map[string]*notifier
 	stats     map[string]*counters
-	senders   []*sender // nil unless this node leads
 }
 
 // New returns Hooks without any webhooks. Run does the work.
@@ -99,15 +81,18 @@ func (h *Hooks) Set(list []Hook) error {
 	for _, e := range h.endpoints {
 		e.Close()
 	}
-	h.hooks, h.endpoints, h.notifiers = list, endpoints, map[string]*notifier{}
+	h.endpoints, h.notifiers = endpoints, map[string]*notifier{}
+	var subscriptions []*feed.Subscription
 	for _, w := range list {
 		if h.stats[w.Name] == nil {
 			h.stats[w.Name] = &counters{}
 		}
+		subscriptions = append(subscriptions, h.subscription(w, h.stats[w.Name]))
 		if !w.isStrict { // events outside the log have no order and can be lost
 			h.notifiers[w.Name] = newNotifier(w, h.log, h.stats[w.Name])
 		}
 	}
+	h.cfg.Follower.Set(group, subscriptions)
 	close(h.changed)
 	h.changed = make(chan struct{})
 	return nil
@@ -149,17 +134,10 @@ func (h *Hooks) dropped(typ string) {
 	}
 }
 
-// Run sends events until ctx ends.
+// Run sends the events that are not in the log, until ctx ends. The follower runs the senders of the others.
 func (h *Hooks) Run(ctx context.Context) {
-	var notifying sync.WaitGroup
-	defer notifying.Wait()
-	notifying.Go(func() {
-		for ctx.Err() == nil {
-			h.notify(ctx)
-		}
-	})
 	for ctx.Err() == nil {
-		h.round(ctx)
+		h.notify(ctx)
 	}
 }
 
@@ -181,181 +159,14 @@ func (h *Hooks) notify(ctx context.Context) {
 	}
 }
 
-// round runs until the configuration or the leadership of this node changes. On the leader it runs the senders.
-func (h *Hooks) round(ctx context.Context) {
-	ctx, cancel := context.WithCancel(ctx)
-	var all sync.WaitGroup
-	defer all.Wait()
-	defer cancel()
-	changes := h.cfg.Leader.LeaderChanges()
-	leads := h.cfg.Leader.IsLeader()
-	h.mu.Lock()
-	list, changed := h.hooks, h.changed
-	h.mu.Unlock()
-	if leads {
-		senders, ok := h.newSenders(ctx, list)
-		if !ok {
-			select {
-			case <-ctx.Done():
-			case <-time.After(positionTick):
-			}
-			return
+// subscription returns how the leader starts the sender of a webhook.
+func (h *Hooks) subscription(w Hook, stats *counters) *feed.Subscription {
+	return &feed.Subscription{Name: w.Name, Open: func(position uint64) feed.Reader {
+		s := newSender(w, h.cfg.Store, func() watcher { return h.cfg.Store.Watch() }, position, h.log, stats)
+		s.commitDead = func(ctx context.Context, c *command.FeedDead) bool {
+			r, ok := h.cfg.Follower.Propose(ctx, c)
+			return ok && (r.Outcome == command.Done || r.Outcome == command.NotFound)
 		}
-		for _, s := range senders {
-			all.Go(func() { s.run(ctx) })
-		}
-		h.mu.Lock()
-		h.senders = senders
-		h.mu.Unlock()
-		defer func() {
-			h.mu.Lock()
-			defer h.mu.Unlock()
-			h.senders = nil
-		}()
-		if _, _, on := h.cfg.Store.Feed(); on || len(senders) > 0 { // the log may know an old webhook
-			all.Go(func() { h.maintain(ctx, list, senders) })
-		}
-	}
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-changed:
-			return
-		case <-changes:
-			changes = h.cfg.Leader.LeaderChanges() // before the check, so that no change falls between the two
-			if h.cfg.Leader.IsLeader() != leads {
-				return
-			}
-		}
-	}
-}
-
-// newSenders commits the list of webhooks and makes their senders, each at its committed position.
-func (h *Hooks) newSenders(ctx context.Context, list []Hook) (out []*sender, ok bool) {
-	if ok := h.commitList(ctx, list); !ok {
-		return nil, false
-	}
-	known, err := h.cfg.Store.Webhooks()
-	if err != nil {
-		h.log.Error("read the webhooks", "err", err)
-		return nil, false
-	}
-	positions := map[string]uint64{}
-	for _, w := range known {
-		positions[w.Name] = w.Pos
-	}
-	for _, w := range list {
-		position, known := positions[w.Name]
-		if !known {
-			return nil, false // committed, but not yet applied here
-		}
-		out = append(out, h.sender(w, position))
-	}
-	return out, true
-}
-
-func (h *Hooks) sender(w Hook, position uint64) *sender {
-	h.mu.Lock()
-	stats := h.stats[w.Name]
-	h.mu.Unlock()
-	s := newSender(w, h.cfg.Store, func() watcher { return h.cfg.Store.Watch() }, position, h.log, stats)
-	s.commitDead = func(ctx context.Context, c *command.FeedDead) bool {
-		r, ok := h.propose(ctx, c)
-		return ok && (r.Outcome == command.Done || r.Outcome == command.NotFound)
-	}
-	return s
-}
-
-// commitList commits the list of webhooks. It does nothing if the list is empty and the feed is off.
-func (h *Hooks) commitList(ctx context.Context, list []Hook) bool {
-	if _, _, on := h.cfg.Store.Feed(); !on && len(list) == 0 {
-		return true
-	}
-	c := &command.FeedHooks{Keep: keepUnlisted.Milliseconds()}
-	for _, w := range list {
-		c.Names = append(c.Names, w.Name)
-	}
-	r, ok := h.propose(ctx, c)
-	if ok && r.Outcome != command.Done {
-		h.log.Error("cannot store the list of webhooks", "why", r.Detail)
-	}
-	return ok
-}
-
-// maintain commits the positions of the webhooks, and removes feed items that were kept for too long.
-func (h *Hooks) maintain(ctx context.Context, list []Hook, senders []*sender) {
-	tick := time.NewTicker(positionTick)
-	defer tick.Stop()
-	committed := map[string]command.HookPosition{}
-	seen, aged := clock.Now(), time.Time{}
-	for {
-		select {
-		case <-ctx.Done():
-			h.commitPositions(senders, committed)
-			return
-		case <-tick.C:
-		}
-		h.commitPositions(senders, committed)
-		now := clock.Now()
-		if now.Sub(seen) >= listTick {
-			seen = now
-			h.commitList(ctx, list)
-		}
-		if h.cfg.Leader.DestructionHeld() {
-			continue
-		}
-		first, next, _ := h.cfg.Store.Feed()
-		upto := uint64(0)
-		if next-first > keepItems {
-			upto = next - 1 - keepItems
-		}
-		if now.Sub(aged) >= ageTick {
-			aged = now
-			upto = max(upto, h.tooOld(first))
-		}
-		if upto >= first {
-			h.propose(ctx, &command.FeedTrim{Upto: upto, MaxAge: keepAge.Milliseconds(), MaxCount: keepItems})
-		}
-	}
-}
-
-// tooOld returns the last item in the oldest page that is older than keepAge, 0 = none.
-func (h *Hooks) tooOld(first uint64) (upto uint64) {
-	items, err := h.cfg.Store.FeedItems(first, feedPage)
-	if err != nil {
-		h.log.Error("read the feed", "err", err)
-		return 0
-	}
-	oldest := h.cfg.Leader.LogTime() - keepAge.Milliseconds()
-	for i := range items {
-		if items[i].At >= oldest {
-			break
-		}
-		upto = items[i].ID
-	}
-	return upto
-}
-
-// commitPositions proposes the positions that have changed. It does not wait for the result, because the next proposal
-// carries newer positions.
-func (h *Hooks) commitPositions(senders []*sender, committed map[string]command.HookPosition) {
-	c := &command.SaveHookPositions{}
-	for _, s := range senders {
-		if w := s.progress(); w != committed[w.Name] {
-			committed[w.Name] = w
-			c.Positions = append(c.Positions, w)
-		}
-	}
-	if len(c.Positions) > 0 {
-		h.cfg.Log.Propose(c, command.Ignore)
-	}
-}
-
-// propose commits a command and waits for its result. ok is false if it failed or took too long.
-func (h *Hooks) propose(ctx context.Context, cmd command.Command) (r command.Result, ok bool) {
-	ctx, cancel := context.WithTimeout(ctx, commitWait)
-	defer cancel()
-	r, err := command.Wait(ctx, h.cfg.Log, cmd)
-	return r, err == nil
+		return s
+	}}
 }

@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/hooks/feed"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -81,26 +81,17 @@ func TestNotifierIsBounded(t *testing.T) {
 	}
 }
 
-// follower is a cluster in which another node leads.
-type follower struct{}
-
-func (follower) IsLeader() bool                 { return false }
-func (follower) LeaderChanges() <-chan struct{} { return nil }
-func (follower) LogTime() int64                 { return 0 }
-func (follower) DestructionHeld() bool          { return false }
-
 // noStore is a store without a feed.
 type noStore struct{ fakeFeed }
 
-func (noStore) Webhooks() ([]storage.Webhook, error) { return nil, nil }
-func (noStore) Watch() *storage.Watcher              { return nil }
+func (noStore) Watch() *storage.Watcher { return nil }
 
 // Every node sends the events that are passed to Notify, whoever leads, also after a new configuration.
 func TestNotifyOnAnyNode(t *testing.T) {
 	got := make(chan string, 10)
 	srv := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { got <- r.URL.Path + r.Header.Get(HeaderID) }))
 	defer srv.Close()
-	h := New(Config{Store: &noStore{}, Leader: follower{}, Logger: slog.New(slog.DiscardHandler)})
+	h := New(Config{Store: &noStore{}, Follower: feed.New(feed.Config{}), Logger: slog.New(slog.DiscardHandler)})
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
 	running.Go(func() { h.Run(ctx) })
@@ -124,32 +115,4 @@ func TestNotifyOnAnyNode(t *testing.T) {
 	}
 	cancel()
 	running.Wait()
-}
-
-// candidate is a node that reports one change as a follower. It wins the election just after the following IsLeader.
-type candidate struct {
-	follower
-	checks  int
-	changes chan struct{}
-}
-
-func (c *candidate) LeaderChanges() <-chan struct{} { return c.changes }
-
-func (c *candidate) IsLeader() bool {
-	if c.checks++; c.checks > 2 {
-		return true
-	}
-	close(c.changes)
-	c.changes = make(chan struct{})
-	return false
-}
-
-// A round ends when its node wins an election, even if that happens right after the round has checked who leads.
-func TestRoundNoticesLeadership(t *testing.T) {
-	sim.Always(t, func(t *testing.T) {
-		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
-		defer cancel()
-		New(Config{Leader: &candidate{changes: make(chan struct{})}, Logger: slog.New(slog.DiscardHandler)}).round(ctx)
-		sim.ExpectTime(t, "the round of a follower ends", sim.Start, 0, 0)
-	})
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/feed"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage"
@@ -36,8 +37,7 @@ type Hook struct {
 
 const (
 	window        = 4096 // feed items read ahead of the position; a failover may repeat as many
-	feedPage      = 256
-	maxFailures   = 5 // consecutive failures after which only the oldest event is tried
+	maxFailures   = 5    // consecutive failures after which only the oldest event is tried
 	jitter        = 0.2
 	probeEvery    = 10 * time.Minute // between extra attempts at a receiver that is down, beside those of Retries
 	maxRetryAfter = time.Hour        // limit for Retry-After
@@ -128,8 +128,8 @@ func newSender(h Hook, feed Feed, watch func() watcher, position uint64, log *sl
 	}
 }
 
-// progress returns the position and the last error.
-func (s *sender) progress() command.HookPosition {
+// Progress returns the position and the last error.
+func (s *sender) Progress() command.HookPosition {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.state
@@ -141,8 +141,8 @@ func (s *sender) update(f func(*command.HookPosition)) {
 	f(&s.state)
 }
 
-// run sends until ctx ends or the receiver answers 410. Before it returns, it waits for the attempts in flight.
-func (s *sender) run(ctx context.Context) {
+// Run sends until ctx ends or the receiver answers 410. Before it returns, it waits for the attempts in flight.
+func (s *sender) Run(ctx context.Context) {
 	watch := s.watch()
 	defer watch.Close()
 	timer := time.NewTimer(0)
@@ -188,7 +188,7 @@ func (s *sender) readFeed() error {
 		s.next = first
 	}
 	for len(s.order) < window && s.next < next {
-		items, err := s.feed.FeedItems(s.next, feedPage)
+		items, err := s.feed.FeedItems(s.next, feed.Page)
 		if err != nil {
 			return err
 		}

@@ -146,7 +146,7 @@ func inBubble(t *testing.T, change func(*Hook), f func(r *rig)) {
 func (r *rig) run(d time.Duration) {
 	ctx, cancel := context.WithTimeout(context.Background(), d)
 	defer cancel()
-	r.s.run(ctx)
+	r.s.Run(ctx)
 }
 
 // say adds messages to a room. The first call for a room also creates it.
@@ -173,7 +173,7 @@ func (r *rig) took(want ...string) {
 
 func (r *rig) place(want uint64) {
 	r.t.Helper()
-	if p := r.s.progress(); p.Pos != want {
+	if p := r.s.Progress(); p.Pos != want {
 		r.t.Fatalf("the place is %+v, want %d", p, want)
 	}
 }
@@ -222,8 +222,8 @@ func TestSenderTriesAgain(t *testing.T) {
 		r.run(time.Hour)
 		r.took("chat/good/1", "chat/good/2", "chat/bad/1", "chat/bad/2")
 		r.place(6)
-		if r.s.progress().Error != "" || r.s.stats.failed.Load() != 5 || r.s.stats.sent.Load() != 4 {
-			t.Errorf("%+v, %+v", r.s.progress(), r.s.stats)
+		if r.s.Progress().Error != "" || r.s.stats.failed.Load() != 5 || r.s.stats.sent.Load() != 4 {
+			t.Errorf("%+v, %+v", r.s.Progress(), r.s.stats)
 		}
 		var bad []time.Time
 		for i, id := range r.to.asked {
@@ -300,8 +300,8 @@ func TestSenderHears410(t *testing.T) {
 		r.say("r", 3)
 		began := clock.Now()
 		r.run(time.Hour)
-		if clock.Since(began) > time.Minute || len(r.to.asked) != 1 || !r.s.progress().Off {
-			t.Errorf("after %v: %d tries, %+v", clock.Since(began), len(r.to.asked), r.s.progress())
+		if clock.Since(began) > time.Minute || len(r.to.asked) != 1 || !r.s.Progress().Off {
+			t.Errorf("after %v: %d tries, %+v", clock.Since(began), len(r.to.asked), r.s.Progress())
 		}
 		r.place(0)
 	})

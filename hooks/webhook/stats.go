@@ -47,9 +47,9 @@ func (c *collector) Collect(out chan<- prometheus.Metric) {
 		}
 	}
 	_, next, _ := c.h.cfg.Store.Feed()
-	for _, s := range c.h.senders {
-		lag := float64(next - 1 - min(s.progress().Pos, next-1))
-		out <- prometheus.MustNewConstMetric(c.lag, prometheus.GaugeValue, lag, s.hook.Name)
-		out <- prometheus.MustNewConstMetric(c.lagEvents, prometheus.GaugeValue, lag, s.hook.Name)
+	for _, p := range c.h.cfg.Follower.Positions(group) {
+		lag := float64(next - 1 - min(p.Pos, next-1))
+		out <- prometheus.MustNewConstMetric(c.lag, prometheus.GaugeValue, lag, p.Name)
+		out <- prometheus.MustNewConstMetric(c.lagEvents, prometheus.GaugeValue, lag, p.Name)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/madang-chat/madang/hooks/feed"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -33,14 +34,10 @@ const (
 // UserEventsStore is the part of *storage.Store that UserEvents reads.
 type UserEventsStore interface {
 	Feed
+	feed.Rooms
 	Room(k storage.RoomKey) (*storage.Room, error)
 	Members(k storage.RoomKey, after string, limit int) ([]storage.RoomMember, error)
-	Member(k storage.RoomKey, user string) (command.Member, error)
-	Mark(k storage.RoomKey, user string) (storage.Mark, error)
 	PushDevices(ns, user string) ([]storage.PushOf, error)
-	User(ns, user string) (*storage.User, error)
-	Blocked(ns, by, other string) (bool, error)
-	Collapsed(k storage.RoomKey, e *storage.Entry) (bool, error)
 	Fold(k storage.RoomKey, seq uint64) (storage.Fold, error)
 	EditOf(k storage.RoomKey, f *storage.Fold) (*storage.Entry, error)
 	CurrentMentions(k storage.RoomKey, message *storage.Entry) ([]string, error)
@@ -52,7 +49,7 @@ type UserEventsStore interface {
 type UserEventsConfig struct {
 	Hooks  *Hooks
 	Store  UserEventsStore
-	Leader Leader
+	Leader feed.Leader
 	Grace  time.Duration // of presence: how long a disconnected device still counts as online
 
 	// CurrentForm returns a message with its fold and its newest edit (nil = none), as pages of history show it.
@@ -214,7 +211,7 @@ func (p *UserEvents) sendOnlineUsers() {
 // readFeed queues the messages among the feed items before next.
 func (p *UserEvents) readFeed(next uint64) {
 	for p.next < next {
-		items, err := p.cfg.Store.FeedItems(p.next, feedPage)
+		items, err := p.cfg.Store.FeedItems(p.next, feed.Page)
 		if err != nil || len(items) == 0 {
 			p.next = next // they were trimmed; message.offline is sent at most once
 			return
@@ -223,10 +220,9 @@ func (p *UserEvents) readFeed(next uint64) {
 		for i := range items {
 			it := &items[i]
 			p.next = it.ID + 1
-			if it.Seq == 0 || it.Only != "" || typeOfMessage(it.Type) != "message.created" {
-				continue
+			if feed.IsMessage(it) {
+				p.schedule(offlineCheck{at: at, room: it.Room, seq: it.Seq})
 			}
-			p.schedule(offlineCheck{at: at, room: it.Room, seq: it.Seq})
 		}
 	}
 }
@@ -247,7 +243,7 @@ func (p *UserEvents) schedule(a offlineCheck) {
 // check sends message.offline to the readers of a message who are offline and have not read it. Readers who seem online
 // are checked once more after the grace period, since their device may have been cut off.
 func (p *UserEvents) check(a *offlineCheck, now time.Time) {
-	e := p.readableMessage(a.room, a.seq)
+	e := feed.ReadableMessage(p.cfg.Store, a.room, a.seq)
 	if e == nil {
 		return
 	}
@@ -300,45 +296,20 @@ func (p *UserEvents) recipients(k storage.RoomKey, e *storage.Entry) (out []stri
 	return out
 }
 
-// readableMessage returns a message, or nil if it was removed, deleted or replaced, or has expired. A broken store is logged
-// elsewhere.
-func (p *UserEvents) readableMessage(k storage.RoomKey, seq uint64) *storage.Entry {
-	s := p.cfg.Store
-	es, err := s.Entries(k, seq, seq, 1, 1)
-	if err != nil || len(es) == 0 || es[0].Erased > 0 || storage.HasExpired(s, k, es[0], s.Now()) {
-		return nil
-	}
-	if isReplaced, err := s.Collapsed(k, es[0]); err != nil || isReplaced {
-		return nil
-	}
-	return es[0]
-}
-
-// awaits reports whether a message is news for a user. The user must be an active member who is not banned, has not read
-// or muted the message, and has not blocked its sender.
+// awaits reports whether a message is news for a user who has not muted it.
 func (p *UserEvents) awaits(k storage.RoomKey, user string, e *storage.Entry) bool {
-	s := p.cfg.Store
-	if m, err := s.Member(k, user); err != nil || m.Role == "" || m.Banned > s.Now() {
-		return false
-	}
-	if m, err := s.Mark(k, user); err != nil || m.Read >= e.Seq || p.isMuted(k, user, &m, e) {
-		return false
-	}
-	if u, err := s.User(k.NS, user); err != nil || u != nil && u.InactiveReason() != "" {
-		return false
-	}
-	isBlocked, err := s.Blocked(k.NS, user, e.User)
-	return err == nil && !isBlocked
+	choices, isNews := feed.IsNews(p.cfg.Store, k, user, e)
+	return isNews && !p.isMuted(k, user, choices, e)
 }
 
 // isMuted reports whether a choice of the member or of the room's owner keeps a message from notifying the member.
-func (p *UserEvents) isMuted(k storage.RoomKey, user string, m *storage.Mark, e *storage.Entry) bool {
+func (p *UserEvents) isMuted(k storage.RoomKey, user string, choices storage.Choices, e *storage.Entry) bool {
 	s := p.cfg.Store
 	r, err := s.Room(k)
 	if r == nil || err != nil {
 		return true
 	}
-	notify := m.Choices().At(r, s.Now()).ChosenNotify(r)
+	notify := choices.At(r, s.Now()).ChosenNotify(r)
 	if notify != command.NotifyMentions {
 		return notify == command.NotifyNone
 	}
@@ -358,7 +329,7 @@ func (p *UserEvents) notifyOffline(k storage.RoomKey, user string, e *storage.En
 // offlineData returns the data of message.offline: the message in its current form, and the push tokens of the user's
 // devices. It returns nil if the event is no longer due.
 func (p *UserEvents) offlineData(k storage.RoomKey, user string, seq uint64) []byte {
-	e := p.readableMessage(k, seq)
+	e := feed.ReadableMessage(p.cfg.Store, k, seq)
 	if e == nil || !p.awaits(k, user, e) {
 		return nil
 	}

@@ -40,6 +40,7 @@ import (
 	"github.com/madang-chat/madang/hooks/beforesend"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/custom"
+	"github.com/madang-chat/madang/hooks/feed"
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/hooks/publish"
@@ -96,6 +97,7 @@ type App struct {
 	table     *calls.Table
 	rules     *publish.Rules
 	custom    custom.Hooks
+	follower  *feed.Follower
 	webhooks  *webhook.Hooks
 	people    *webhook.UserEvents
 	before    *beforesend.Client
@@ -203,6 +205,7 @@ func (a *App) Start() {
 	a.running.Go(func() { duties.Run(a.ctx) })
 	deletions := &leader.Deletions{Store: a.store, Log: a.commands(), Cluster: a.node, Logger: a.log.With("component", "deletions")}
 	a.running.Go(func() { deletions.Run(a.ctx) })
+	a.running.Go(func() { a.follower.Run(a.ctx) })
 	a.running.Go(func() { a.webhooks.Run(a.ctx) })
 	a.running.Go(func() { a.people.Run(a.ctx) })
 	a.running.Go(a.endOldPasswords)

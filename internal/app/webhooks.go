@@ -6,13 +6,15 @@ import (
 
 	"github.com/madang-chat/madang/hooks/beforesend"
 	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/feed"
 	"github.com/madang-chat/madang/hooks/webhook"
 	"github.com/madang-chat/madang/internal/config"
 )
 
 // openWebhooks starts the webhooks and the before-send hook of the configuration, and the hooks of the program.
 func (a *App) openWebhooks() error {
-	a.webhooks = webhook.New(webhook.Config{Store: a.store, Log: a.commands(), Leader: a.node, Logger: a.log, Program: a.custom.Event})
+	a.follower = feed.New(feed.Config{Store: a.store, Log: a.commands(), Leader: a.node, Logger: a.log.With("component", "webhooks")})
+	a.webhooks = webhook.New(webhook.Config{Store: a.store, Follower: a.follower, Logger: a.log, Program: a.custom.Event})
 	a.people = webhook.NewUserEvents(webhook.UserEventsConfig{
 		Hooks: a.webhooks, Store: a.store, Leader: a.node, Grace: a.cfg.Rooms.Grace, CurrentForm: calls.CurrentForm,
 	})
