@@ -58,6 +58,7 @@ func (t *tx) setPushes(ns, user string, rec pushRecord) {
 		t.del(pushKey(ns, user))
 		return
 	}
+	t.s.addPushUser(pushKey(ns, user))
 	t.set(pushKey(ns, user), encodeRecord(rec))
 }
 

@@ -88,7 +88,7 @@ type Store struct {
 
 	rooms     roomCache
 	users     userCache
-	blocked   *blockFilter // guarded like db
+	blocked   *keyFilter // guarded like db
 	tail      tailBudget
 	rules     atomic.Pointer[rulesByNamespace]
 	tailBytes atomic.Int64 // limit of tail
@@ -104,6 +104,9 @@ type Store struct {
 		times atomic.Uint64
 		log   rate.Sometimes
 	}
+
+	pushUsers    *keyFilter // guarded like db
+	hasPushUsers atomic.Bool
 }
 
 // meta is the record that each batch updates, with the position in the log and all counters.
@@ -299,7 +302,7 @@ func (s *Store) load() error {
 	s.meta, s.feed, s.level = m, f, level
 	s.metaMu.Unlock()
 	s.chain.opened()
-	if err := errors.Join(s.loadPlain(), s.loadClaims(), s.loadBlocks(), s.loadRules()); err != nil {
+	if err := errors.Join(s.loadPlain(), s.loadClaims(), s.loadBlocks(), s.loadPushUsers(), s.loadRules()); err != nil {
 		return err
 	}
 	return s.scanNodes(func(name string, st nodeState) { s.nodes[name] = st })
