@@ -200,6 +200,14 @@ func (t *tx) dispatch(c command.Command) command.Result {
 		return t.feedRetry(c)
 	case *command.Import:
 		return t.importLines(c)
+	case *command.AddFile:
+		return t.addFile(c)
+	case *command.SetAvatar:
+		return t.setAvatar(c)
+	case *command.AbandonFile:
+		return t.abandonFile(c)
+	case *command.DropFiles:
+		return t.dropFiles(c)
 	case *command.Claimed:
 		return t.claimed(c)
 	case *command.PlainPublish:

@@ -149,7 +149,7 @@ func (t *tx) queueContact(c *command.Contact, do followUpKind) uint64 {
 func (t *tx) notifyContact(ns, user, other, name, event string, r relation, own bool) *Entry {
 	data := append(append([]byte(`{"user":"`), other...), '"')
 	if name != "" {
-		data = appendString(append(data, `,"name":`...), name)
+		data = command.AppendString(append(data, `,"name":`...), name)
 	}
 	data = append(append(append(data, `,"event":"`...), event...), `","status":"`...)
 	data = append(append(data, r.status()...), `"}`...)

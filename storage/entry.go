@@ -164,7 +164,7 @@ func appendFrom(dst []byte, from command.Actor, role Role, device string) []byte
 	dst = append(dst, '"')
 	if from.Name != "" {
 		dst = append(dst, `,"name":`...)
-		dst = appendString(dst, from.Name)
+		dst = command.AppendString(dst, from.Name)
 	}
 	if role != "" && from.User != DeletedUser {
 		dst = append(dst, `,"role":"`...)
@@ -177,29 +177,12 @@ func appendFrom(dst []byte, from command.Actor, role Role, device string) []byte
 	}
 	if device != "" {
 		dst = append(dst, `,"device":`...)
-		dst = appendString(dst, device)
+		dst = command.AppendString(dst, device)
 	}
 	if from.User == DeletedUser {
 		dst = append(dst, `,"deleted":true`...)
 	}
 	return append(dst, '}')
-}
-
-// appendString appends s as a JSON string. Bytes that are not UTF-8 become U+FFFD.
-func appendString(dst []byte, s string) []byte {
-	const hex = "0123456789abcdef"
-	dst = append(dst, '"')
-	for _, c := range s {
-		switch {
-		case c == '"' || c == '\\':
-			dst = append(dst, '\\', byte(c))
-		case c < 0x20 || c == 0x7f:
-			dst = append(dst, '\\', 'u', '0', '0', hex[c>>4], hex[c&15])
-		default:
-			dst = append(dst, string(c)...)
-		}
-	}
-	return append(dst, '"')
 }
 
 // appendLogName appends the beginning of the delivered form of an entry: with the room, with the user of the inbox, or

@@ -69,7 +69,7 @@ func stubTail(collapse string) []byte {
 	if collapse == "" {
 		return []byte(tail)
 	}
-	return append(appendString([]byte(`,"collapse_key":`), collapse), tail...)
+	return append(command.AppendString([]byte(`,"collapse_key":`), collapse), tail...)
 }
 
 // changeStubTail returns the JSON members of the stub of an edit or a reaction. Clients that apply the stub of a reaction

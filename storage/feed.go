@@ -161,7 +161,7 @@ func (t *tx) appendFeedChange(d *draft, event, by string) {
 	}
 	if event != FeedDeleted {
 		b = append(append(append(b, `,"kind":"`...), st.Kind.String()...), `","name":`...)
-		b = appendString(b, st.Name)
+		b = command.AppendString(b, st.Name)
 		guest := t.guestMay(st)
 		b = append(append(append(b, `,"guest":"`...), guest.String()...), '"')
 		b = appendAttributes(b, st.Attributes)
@@ -177,7 +177,7 @@ func appendAttributes(b []byte, all []command.Attribute) []byte {
 		} else {
 			b = append(b, ',')
 		}
-		b = append(append(appendString(b, a.Name), ':'), a.Value...)
+		b = append(append(command.AppendString(b, a.Name), ':'), a.Value...)
 	}
 	if len(all) > 0 {
 		b = append(b, '}')

@@ -65,17 +65,18 @@ func (t *tx) importLines(c *command.Import) command.Result {
 		return command.Result{Outcome: command.Conflict, Seq: p.Lines, Detail: fmt.Sprintf("the next line must be %d", p.Lines+1)}
 	}
 	r := command.Result{Duplicate: true}
+	n := c.From - 1
 	for i := range c.Lines {
-		if n := c.From + uint64(i); n <= p.Lines {
+		if n += 1 + uint64(c.Lines[i].FileLines); n <= p.Lines {
 			continue
 		}
 		r.Duplicate = false
 		if refused := t.importLine(d, &p, &c.Lines[i], c.By); refused.Outcome != command.Done || t.err != nil {
 			r = refused
-			r.Detail = fmt.Sprintf("line %d: %s", p.Lines+1, refused.Detail)
+			r.Detail = fmt.Sprintf("line %d: %s", p.Lines+1+uint64(c.Lines[i].FileLines), refused.Detail)
 			break
 		}
-		p.Lines++
+		p.Lines += 1 + uint64(c.Lines[i].FileLines)
 		p.Upto = c.Lines[i].Upto
 	}
 	if p.Lines > 0 {
@@ -201,6 +202,12 @@ func (t *tx) importEntry(d *draft, c *command.ImportEntry) command.Result {
 		return refused("its ts %d lies in the future", c.TS)
 	case !first && seq > h.Seq+1 && len(h.Holes) >= maxHoles:
 		return refused("numbers are missing before seq %d, for the %dth time", seq, maxHoles+1)
+	case c.Erased && len(c.Files) > 0:
+		return refused("a deleted message has no files")
+	}
+	files, refusal := t.filesToAttach(d.key, c.Type, "", c.Files)
+	if refusal.Outcome != command.Done {
+		return refusal
 	}
 	e := &Entry{Type: c.Type, User: c.From.User, Device: c.Device, Collapse: c.Collapse, Expiry: t.inheritedExpiry(d, c.Type, c.Target)}
 	switch {
@@ -221,7 +228,8 @@ func (t *tx) importEntry(d *draft, c *command.ImportEntry) command.Result {
 	}
 	h.Seq = seq - 1
 	e.Erased = countIf(c.Erased)
-	t.pushAt(d, e, c.TS, c.From, c.Role, c.Tail, c.TTL)
+	t.pushAt(d, e, c.TS, c.From, c.Role, tailWithFiles(c.Tail, files), c.TTL)
+	t.attachFiles(d.key, e, files)
 	t.refold(d, e, c)
 	return command.Result{}
 }

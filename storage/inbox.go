@@ -43,7 +43,7 @@ func newNotification(typ string, k RoomKey, by command.Actor, user string, at ui
 	if by.User != "" {
 		data = append(append(append(data, `,"by":{"user":"`...), by.User...), '"')
 		if by.Name != "" {
-			data = appendString(append(data, `,"name":`...), by.Name)
+			data = command.AppendString(append(data, `,"name":`...), by.Name)
 		}
 		data = append(data, '}')
 	}
@@ -56,7 +56,7 @@ func reasonJSON(reason string) []byte {
 	if reason == "" {
 		return nil
 	}
-	return appendString([]byte(`,"reason":`), reason)
+	return command.AppendString([]byte(`,"reason":`), reason)
 }
 
 // withReason sets the reason that the acting user gave. n may be nil.

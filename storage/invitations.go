@@ -94,7 +94,7 @@ func (t *tx) addInvitation(d *draft, c *command.Moderate) command.Result {
 	}
 	d.changeSettings().Invited++
 	t.set(invitedKey(d.key, c.User), encodeRecord(Invitation{By: c.By.User, At: t.now}))
-	name := appendString([]byte(`,"name":`), d.settings.Name)
+	name := command.AppendString([]byte(`,"name":`), d.settings.Name)
 	return command.Result{Pending: true, Seq: d.head.Seq, TS: t.now, Outbox: t.queueFollowUp(&outboxItem{
 		Do: followInvitation, Room: d.key, User: c.User, Other: c.By.User, At: t.now,
 		Note: newNotification(InboxInvitation, d.key, c.By, c.User, d.head.Seq, name).withReason(c.Reason),

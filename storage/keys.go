@@ -60,6 +60,9 @@ const (
 	prefixSearch        = search.Prefix
 	prefixThread        = 'j'
 	prefixThreadMarks   = 'l'
+	prefixFile          = 'f'
+	prefixFileBytes     = 'q'
+	prefixFileIndex     = 'v'
 	prefixChain         = 'm'
 	separator           = 0x00
 	escape              = 0x01 // in a client id: 00 -> 01 01, 01 -> 01 02

@@ -44,6 +44,10 @@ func (t *tx) appendMessage(c *command.Append) command.Result {
 		}
 		c = withoutContent(c)
 	}
+	files, refusal := t.filesToAttach(d.key, c.Type, c.From.User, c.Files)
+	if refusal.Outcome != command.Done {
+		return refusal
+	}
 	if create {
 		if r := t.autoCreate(d, c); r.Outcome != command.Done {
 			return r
@@ -61,7 +65,8 @@ func (t *tx) appendMessage(c *command.Append) command.Result {
 		return refusal
 	}
 	e := &Entry{Type: c.Type, User: c.From.User, Device: c.Device, Collapse: c.Collapse, Expiry: t.inheritedExpiry(d, c.Type, c.Target)}
-	t.pushEntry(d, e, c.From, role, c.Tail, c.TTL)
+	t.pushEntry(d, e, c.From, role, tailWithFiles(c.Tail, files), c.TTL)
+	t.attachFiles(d.key, e, files)
 	if c.CID != "" {
 		t.storeCID(d, c, e)
 	}
@@ -189,20 +194,7 @@ func (t *tx) autoCreate(d *draft, c *command.Append) command.Result {
 		t.makeRoom(d, "", command.Broadcast, "", command.GuestNone)
 		return command.Result{}
 	}
-	if c.AutoCreate == 0 || c.From.Guest || c.From.User == "" {
-		return command.Result{Outcome: command.NotFound, Detail: fmt.Sprintf("room %q does not exist", c.Room.Room)}
-	}
-	if !c.AutoCreate.Known() {
-		return command.Result{Outcome: command.Conflict, Detail: "unknown kind of room"}
-	}
-	if c.AutoCreate == command.Direct {
-		if users := t.directUsers(c.Room.Room); !slices.Contains(users, c.From.User) {
-			return command.Result{Outcome: command.Forbidden, Detail: "only its two users can create a direct room"}
-		} else if r := t.checkAccount(c.Room.NS, otherUser(users[0], users[len(users)-1], c.From.User)); r.Outcome != command.Done {
-			return command.Result{Outcome: command.NotFound, Detail: r.Detail}
-		}
-	}
-	if r := t.checkFirstMessage(c); r.Outcome != command.Done {
+	if r := t.checkAutoCreate(c); r.Outcome != command.Done {
 		return r
 	}
 	if c.RoomsPerDay > 0 && !t.countRoomMade(c.Room.NS, c.From.User, c.RoomsPerDay) {
@@ -216,6 +208,24 @@ func (t *tx) autoCreate(d *draft, c *command.Append) command.Result {
 	}
 	t.makeRoom(d, c.From.User, c.AutoCreate, "", command.GuestDefault)
 	return command.Result{}
+}
+
+// checkAutoCreate refuses a message that may not create its room.
+func (t *tx) checkAutoCreate(c *command.Append) command.Result {
+	if c.AutoCreate == 0 || c.From.Guest || c.From.User == "" {
+		return command.Result{Outcome: command.NotFound, Detail: fmt.Sprintf("room %q does not exist", c.Room.Room)}
+	}
+	if !c.AutoCreate.Known() {
+		return command.Result{Outcome: command.Conflict, Detail: "unknown kind of room"}
+	}
+	if c.AutoCreate == command.Direct {
+		if users := t.directUsers(c.Room.Room); !slices.Contains(users, c.From.User) {
+			return command.Result{Outcome: command.Forbidden, Detail: "only its two users can create a direct room"}
+		} else if r := t.checkAccount(c.Room.NS, otherUser(users[0], users[len(users)-1], c.From.User)); r.Outcome != command.Done {
+			return command.Result{Outcome: command.NotFound, Detail: r.Detail}
+		}
+	}
+	return t.checkFirstMessage(c)
 }
 
 // checkBroadcast refuses a broadcast if the sender's broker did not allow it, or if it is not a message.

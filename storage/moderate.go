@@ -128,7 +128,7 @@ func (t *tx) moderate(c *command.Moderate) command.Result {
 	}
 	tail = append(tail, did.extra...)
 	if c.Reason != "" {
-		tail = appendString(append(tail, `,"reason":`...), c.Reason)
+		tail = command.AppendString(append(tail, `,"reason":`...), c.Reason)
 	}
 	e := t.push(d, TypeSystem, c.By, "", t.member(d, c.By.User).Role, append(tail, '}'), 0)
 	r := command.Result{Seq: e.Seq, TS: e.TS}

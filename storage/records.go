@@ -342,7 +342,7 @@ var (
 
 // init builds the table. An initializer cannot, because the deletion of a user's inbox reads the table again.
 func init() {
-	recordKinds = slices.Concat(userRecords(), roomRecords(), threadRecords(), otherRecords())
+	recordKinds = slices.Concat(userRecords(), roomRecords(), threadRecords(), fileRecords(), otherRecords())
 	for i, r := range recordKinds {
 		kindByPrefix[r.prefix] = &recordKinds[i]
 		if r.isUncompared {

@@ -73,6 +73,8 @@ func sample(t *testing.T, fs vfs.FS) *testLog {
 	owner := command.Owner{Session: device, Epoch: 1}
 	message := sayAs(SampleRoom, SampleUser, sampleText+" by "+SampleUser, "c1")
 	message.Collapse, message.TTL = "k", 1000
+	file, inbox := upload(r, SampleUser, "a"), command.InboxLog("chat", SampleUser)
+	file.File.Name = sampleText
 	plain := &command.PlainPublish{Topic: "t", Payload: []byte(SampleUser), QoS: 1, Retain: true, Origin: SampleUser + "/phone"}
 	for _, c := range []command.Command{
 		&command.FeedHooks{Names: []string{"h"}}, &command.Secret{Name: "k", Value: []byte("v")},
@@ -83,7 +85,7 @@ func sample(t *testing.T, fs vfs.FS) *testLog {
 		&command.Moderate{Room: r, By: user, Act: command.ActAnnounce, Data: []byte(`"` + SampleUser + `"`), Reason: SampleUser},
 		&command.Moderate{Room: r, By: admin, Act: command.ActRole, User: SampleUser, Role: command.RoleMember},
 		changeOf(r, SampleUser, TypeReaction, 1, SampleUser), counted(changeOf(r, SampleUser, TypeReaction, 1, SampleUser+"2")),
-		&command.Moderate{Room: r, By: admin, Act: command.ActSlow, Seconds: 1}, replyTo(say(SampleRoom, "cat", "early"), 99), message,
+		&command.Moderate{Room: r, By: admin, Act: command.ActSlow, Seconds: 1}, replyTo(say(SampleRoom, "cat", "early"), 99), file, withFiles(message, "a"),
 		changeOf(r, SampleUser, TypeEdit, sampleSeq, sampleText), counted(changeOf(r, "bob", TypeReaction, sampleSeq, sampleText)),
 		replyTo(say(SampleRoom, "bob", "re"), sampleSeq), &command.Moderate{Room: r, By: admin, Act: command.ActPin, Target: sampleSeq},
 		&command.SetState{Room: r, From: user, Key: "k", Data: []byte(`"` + SampleUser + `"`)},
@@ -95,6 +97,7 @@ func sample(t *testing.T, fs vfs.FS) *testLog {
 		&command.Import{Room: room(SampleRoom + "2"), By: admin, From: 1, Lines: []command.ImportLine{
 			{Room: &command.ImportRoom{Kind: command.Public, Owner: SampleUser}},
 		}},
+		upload(r, SampleUser, "b"), uploadAvatar(inbox, SampleUser, "c"), avatar(inbox, SampleUser, "c"), uploadAvatar(inbox, SampleUser, "d"),
 		taking(device, 60), &command.Subscribe{Session: device, Epoch: 1, Positions: []command.RoomSeq{{Room: SampleRoom, Seq: 1}}},
 		&command.SavePositions{Node: "a", Boot: 1, Pos: 1, Epoch: 1},
 		&command.PlainSubscribe{By: owner, Add: []command.Subscription{{Filter: "$share/g/t", QoS: 1}}},
@@ -190,6 +193,7 @@ func TestRowsAreComplete(t *testing.T) {
 func checkDeleted(t *testing.T, l *testLog, s subject) {
 	t.Helper()
 	l.carry()
+	l.dropDueFiles()
 	left := s.keys(t, l.s)
 	for i := range recordKinds {
 		r := &recordKinds[i]

@@ -132,6 +132,7 @@ func (t *tx) roomSet(c *command.RoomSet) command.Result {
 	if r.Outcome != command.Done {
 		return r
 	}
+	t.endUnusedAvatar(d.key, AttributePicture, d.settings.Attributes, attributes)
 	st := d.changeSettings()
 	st.Attributes, d.described = attributes, true
 	if historyFrom != st.HistoryFrom {

@@ -23,6 +23,7 @@ func (t *tx) trim(c *command.Trim) command.Result {
 	t.deleteCollapseKeys(c.Room, d.head.First, c.Upto)
 	t.trimThreads(d, c.Upto)
 	d.head.trimTo(c.Upto + 1)
+	t.trimFiles(d)
 	d.head.Gone, d.head.GonePos = e.Total, e.Pos
 	if t.level >= 2 {
 		t.trimRemoved(d, e.N)

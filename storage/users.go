@@ -215,6 +215,9 @@ func (t *tx) putUser(c *command.PutUser) command.Result {
 	if rec != nil && !created && equalUsers(rec, &next) {
 		return command.Result{Present: true, TS: rec.Updated}
 	}
+	if rec != nil {
+		t.endUnusedAvatar(command.InboxLog(c.Key.NS, c.Key.User), AttributeAvatar, rec.Attributes, next.Attributes)
+	}
 	ended := t.endLoginsByChange(c, rec, &next)
 	next.Updated = max(t.now, next.Updated, 1)
 	t.updateUserIndex(c.Key, rec, &next)

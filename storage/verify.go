@@ -125,6 +125,8 @@ type verifier struct {
 	n    uint64 // number of its entries so far
 
 	index search.Verifier
+
+	charges map[string]int64 // bytes of the files so far, by the key of their uploader's quota
 }
 
 func (c *verifier) meta() error {

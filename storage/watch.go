@@ -3,6 +3,8 @@ package storage
 import (
 	"strings"
 	"sync"
+
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // Changes are the changes since a watcher's last Take, merged per room.
@@ -30,6 +32,10 @@ type Changes struct {
 	Reset      bool         // Swap replaced the store: everything read before may be wrong
 
 	ThreadMarks []ThreadMarkChange // in log order
+
+	AddedFiles   []command.FileKey // in log order
+	DroppedFiles []command.FileKey // in log order
+	FilesDue     bool              // a deletion has made files due
 }
 
 // MarkChange is the new read position of a member.
@@ -185,6 +191,9 @@ func (c *Changes) add(n *Changes) {
 	c.Marks = append(c.Marks, n.Marks...)
 	c.ThreadMarks = append(c.ThreadMarks, n.ThreadMarks...)
 	c.Lists = append(c.Lists, n.Lists...)
+	c.AddedFiles = append(c.AddedFiles, n.AddedFiles...)
+	c.DroppedFiles = append(c.DroppedFiles, n.DroppedFiles...)
+	c.FilesDue = c.FilesDue || n.FilesDue
 	c.Settings = append(c.Settings, n.Settings...)
 	for k, by := range n.States {
 		c.state(k, by)

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/madang-chat/madang/internal/wire"
 )
@@ -40,13 +41,26 @@ type Append struct {
 	Many     bool   `cbor:"31,keyasint,omitempty"` // of a reaction: many users are online, so count it without an entry
 
 	Mentions []string `cbor:"30,keyasint,omitempty"` // users; members among them get a notification in their inbox
+
+	Files []string `cbor:"140,keyasint,omitempty"` // ids of the sender's uploads to the room; from level 3 on
 }
 
-func (c *Append) valid() bool { return c.validWill() && ValidName(c.From.User) }
+func (c *Append) fieldsSince() int {
+	if len(c.Files) > 0 {
+		return 3
+	}
+	return 1
+}
+
+func (c *Append) valid() bool {
+	return c.hasValidNames() && ValidName(c.From.User) && !slices.ContainsFunc(c.Files, func(id string) bool { return !ValidFileID(id) })
+}
 
 // validWill is valid for an Append that is stored as a will. It does not check the sender, which is the user of the
 // session.
-func (c *Append) validWill() bool {
+func (c *Append) validWill() bool { return c.hasValidNames() && len(c.Files) == 0 }
+
+func (c *Append) hasValidNames() bool {
 	for _, u := range c.Mentions {
 		if !ValidName(u) {
 			return false
@@ -64,8 +78,9 @@ func (c *Append) validWill() bool {
 //	uvarints       epoch, packet id, kind of room to make
 //	hash           16 bytes (if present)
 //	target, reply to (uvarints), reason, emoji, collapse key (sized; all if one is present)
-//	more flags     uvarint: 1 mentions, 2 many are online, 16 by a service (if present)
+//	more flags     uvarint: 1 mentions, 2 many are online, 16 by a service, 32 files (if present)
 //	mentions       uvarint count, names with length (if present)
+//	files          uvarint count, ids with length (if present)
 //	the rest       tail
 //
 // A Will contains the same struct as CBOR.
@@ -84,8 +99,9 @@ const (
 const (
 	moreMentions = 1 << iota
 	moreMany
-	moreFlagsKnown = 1<<iota - 1 | moreByService
+	moreFlagsKnown = 1<<iota - 1 | moreByService | moreFiles
 	moreByService  = 16
+	moreFiles      = 32
 )
 
 func (c *Append) appendTo(b []byte) []byte {
@@ -101,7 +117,7 @@ func (c *Append) appendTo(b []byte) []byte {
 		{c.Hash != [16]byte{}, appendHash},
 		{c.Target != 0 || c.ReplyTo != 0 || c.Reason != "" || c.Emoji != "" || c.Collapse != "", appendRefers},
 		{c.Off, appendOff},
-		{len(c.Mentions) > 0 || c.Many || c.ByService, appendMore},
+		{len(c.Mentions) > 0 || c.Many || c.ByService || len(c.Files) > 0, appendMore},
 	} {
 		if f.on {
 			flags |= f.bit
@@ -198,12 +214,19 @@ func (c *Append) appendMore(b []byte) []byte {
 	if c.ByService {
 		more |= moreByService
 	}
-	b = binary.AppendUvarint(b, more)
-	if len(c.Mentions) > 0 {
-		b = binary.AppendUvarint(b, uint64(len(c.Mentions)))
-		for _, u := range c.Mentions {
-			b = wire.AppendSized(b, u)
-		}
+	if len(c.Files) > 0 {
+		more |= moreFiles
+	}
+	return appendNames(appendNames(binary.AppendUvarint(b, more), c.Mentions), c.Files)
+}
+
+// appendNames writes a list with its length, or nothing if it is empty.
+func appendNames(b []byte, names []string) []byte {
+	if len(names) > 0 {
+		b = binary.AppendUvarint(b, uint64(len(names)))
+	}
+	for _, name := range names {
+		b = wire.AppendSized(b, name)
 	}
 	return b
 }
@@ -218,8 +241,16 @@ func (c *Append) decodeMore(r *wire.Reader) {
 	c.Many = more&moreMany != 0
 	c.ByService = more&moreByService != 0
 	if more&moreMentions != 0 {
-		for n := r.Uvarint(); n > 0 && !r.Bad; n-- {
-			c.Mentions = append(c.Mentions, string(r.Sized()))
-		}
+		c.Mentions = readNames(r)
 	}
+	if more&moreFiles != 0 {
+		c.Files = readNames(r)
+	}
+}
+
+func readNames(r *wire.Reader) (names []string) {
+	for n := r.Uvarint(); n > 0 && !r.Bad; n-- {
+		names = append(names, string(r.Sized()))
+	}
+	return names
 }

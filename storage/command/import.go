@@ -21,7 +21,9 @@ type Import struct {
 func (c *Import) valid() bool { return validRoom(c.Room) && ValidName(c.By.User) }
 
 func (c *Import) fieldsSince() int {
-	if slices.ContainsFunc(c.Lines, func(l ImportLine) bool { return l.ThreadMark != nil }) {
+	if slices.ContainsFunc(c.Lines, func(l ImportLine) bool {
+		return l.ThreadMark != nil || l.FileLines > 0 || l.Entry != nil && len(l.Entry.Files) > 0
+	}) {
 		return 3
 	}
 	since := 1
@@ -36,7 +38,7 @@ func (c *Import) fieldsSince() int {
 	return since
 }
 
-// ImportLine is one line of an export. Exactly one field is set besides Upto.
+// ImportLine is one line of an export. Exactly one field is set besides Upto and FileLines.
 type ImportLine struct {
 	Upto     [16]byte        `cbor:"1,keyasint"` // hash of the file up to and including this line
 	Room     *ImportRoom     `cbor:"2,keyasint,omitempty"`
@@ -48,6 +50,10 @@ type ImportLine struct {
 	End      bool            `cbor:"8,keyasint,omitempty"`
 
 	ThreadMark *ImportThreadMark `cbor:"85,keyasint,omitempty"` // from level 3 on
+
+	// FileLines is the number of lines with files and their bytes before this one. They count only together with it, so
+	// that an import never resumes between a file and its message. From level 3 on.
+	FileLines uint32 `cbor:"140,keyasint,omitempty"`
 }
 
 // ImportRoom is the first line: the settings that the room gets at the end of the import.
@@ -90,6 +96,8 @@ type ImportEntry struct {
 	Emoji    string `cbor:"13,keyasint,omitempty"`
 	Off      bool   `cbor:"14,keyasint,omitempty"`
 	Erased   bool   `cbor:"15,keyasint,omitempty"`
+
+	Files []string `cbor:"140,keyasint,omitempty"` // ids of files that AddFile has imported; from level 3 on
 }
 
 // ImportState is the value of a state key.

@@ -52,6 +52,8 @@ func draw(t *rapid.T, v reflect.Value) {
 		v.SetString(string(rapid.SliceOfN(rapid.Byte(), 0, 12).Draw(t, "bytes")))
 	case reflect.Bool:
 		v.SetBool(rapid.Bool().Draw(t, "bool"))
+	case reflect.Float64:
+		v.SetFloat(rapid.Float64().Draw(t, "float"))
 	case reflect.Int:
 		v.SetInt(int64(rapid.Int32().Draw(t, "int")))
 	case reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64:

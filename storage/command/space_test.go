@@ -20,6 +20,7 @@ func TestFullDiskAcceptsDeletions(t *testing.T) {
 		{&RoomSet{Attributes: set}, &RoomSet{Attributes: remove}},
 		{&RoomCreate{}, &RoomDelete{}},
 		{&Join{}, &Leave{}},
+		{&AddFile{}, &DropFiles{}},
 		{&SeeUsers{}, &DeleteUser{}},
 	} {
 		listed[reflect.TypeOf(c.stores)] = true

@@ -76,6 +76,10 @@ var table = []row{
 	kind[FeedDead](73, 1),
 	kind[FeedRetry](74, 1),
 	kind[Import](80, 1),
+	fillsDisk(kind[AddFile](140, 3)),
+	kind[SetAvatar](141, 3),
+	kind[AbandonFile](142, 3),
+	kind[DropFiles](143, 3),
 
 	fillsDisk(kind[PlainPublish](100, 2)),
 	kind[PlainComplete](101, 2),

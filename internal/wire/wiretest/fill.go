@@ -36,6 +36,8 @@ func fill(v reflect.Value, n *int) {
 		v.SetInt(int64(*n % 100))
 	case reflect.Uint, reflect.Uint8, reflect.Uint16, reflect.Uint32, reflect.Uint64:
 		v.SetUint(uint64(*n % 100))
+	case reflect.Float64:
+		v.SetFloat(float64(*n%100) / 8)
 	default:
 		panic("wiretest: no value for " + v.Type().String())
 	}
