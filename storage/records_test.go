@@ -86,6 +86,7 @@ func sample(t *testing.T, fs vfs.FS) *testLog {
 		&command.Moderate{Room: r, By: admin, Act: command.ActRole, User: SampleUser, Role: command.RoleMember},
 		changeOf(r, SampleUser, TypeReaction, 1, SampleUser), counted(changeOf(r, SampleUser, TypeReaction, 1, SampleUser+"2")),
 		&command.Moderate{Room: r, By: admin, Act: command.ActSlow, Seconds: 1}, replyTo(say(SampleRoom, "cat", "early"), 99), file, withFiles(message, "a"),
+		upload(r, SampleUser, "b"),
 		changeOf(r, SampleUser, TypeEdit, sampleSeq, sampleText), counted(changeOf(r, "bob", TypeReaction, sampleSeq, sampleText)),
 		replyTo(say(SampleRoom, "bob", "re"), sampleSeq), &command.Moderate{Room: r, By: admin, Act: command.ActPin, Target: sampleSeq},
 		&command.SetState{Room: r, From: user, Key: "k", Data: []byte(`"` + SampleUser + `"`)},
@@ -97,7 +98,7 @@ func sample(t *testing.T, fs vfs.FS) *testLog {
 		&command.Import{Room: room(SampleRoom + "2"), By: admin, From: 1, Lines: []command.ImportLine{
 			{Room: &command.ImportRoom{Kind: command.Public, Owner: SampleUser}},
 		}},
-		upload(r, SampleUser, "b"), uploadAvatar(inbox, SampleUser, "c"), avatar(inbox, SampleUser, "c"), uploadAvatar(inbox, SampleUser, "d"),
+		uploadAvatar(inbox, SampleUser, "c"), avatar(inbox, SampleUser, "c"), uploadAvatar(inbox, SampleUser, "d"),
 		taking(device, 60), &command.Subscribe{Session: device, Epoch: 1, Positions: []command.RoomSeq{{Room: SampleRoom, Seq: 1}}},
 		&command.SavePositions{Node: "a", Boot: 1, Pos: 1, Epoch: 1},
 		&command.PlainSubscribe{By: owner, Add: []command.Subscription{{Filter: "$share/g/t", QoS: 1}}},
