@@ -80,6 +80,7 @@ type API struct {
 	doc     *huma.OpenAPI
 	bodies  map[string]*huma.Schema // see jsonBodies
 	cached  map[string]bool         // see cachedRoutes
+	carries map[string]direction    // the routes that carry a file, by the pattern of the mux
 	backing atomic.Bool             // a backup is running
 	panics  panics.Log
 
@@ -117,6 +118,7 @@ func New(cfg Config) (*API, error) {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
 	a := &API{cfg: cfg, log: cfg.Logger.With("component", "api"), mux: http.NewServeMux(), budgets: newBudgets(), streams: newStreams(), exports: make(chan struct{}, maxExports)}
+	a.carries = map[string]direction{}
 	hc := humaConfig(cfg.Version)
 	hc.Transformers = append(hc.Transformers, a.countRefusals)
 	h := humago.NewWithPrefix(a.mux, Base, hc)

@@ -27,12 +27,14 @@ const (
 // budgets limit the memory that requests use, however many are open.
 type budgets struct {
 	bodies, answers transfers
+	downloads       transfers // each counts as one
 	reads           chan struct{}
 }
 
 func newBudgets() *budgets {
 	return &budgets{
 		bodies: transfers{limit: maxBodies}, answers: transfers{limit: maxAnswers}, reads: make(chan struct{}, maxReads),
+		downloads: transfers{limit: maxDownloads},
 	}
 }
 

@@ -26,7 +26,7 @@ func encodingOf(h http.Header) string {
 }
 
 // decompress returns the body of a request without its Content-Encoding. The caller limits what is read: a small body
-// can become very large. A body with an encoding that is not accepted is returned unchanged; checkBody refuses it.
+// can become very large. A body with an encoding that is not accepted is returned unchanged; checkEncoding refuses it.
 func decompress(encoding string, body io.ReadCloser) io.ReadCloser {
 	switch encoding {
 	case "gzip", "deflate":

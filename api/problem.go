@@ -161,8 +161,10 @@ func writeProblem(w http.ResponseWriter, p *problem.Problem) {
 	h := w.Header()
 	maps.Copy(h, (&problemDetails{p}).GetHeaders())
 	h.Set("Content-Type", problem.ContentType)
+	body := append(p.AppendJSON(nil), '\n')
+	h.Set("Content-Length", strconv.Itoa(len(body))) // a client that still sends can tell that the answer is complete
 	w.WriteHeader(p.Status)
-	_, _ = w.Write(append(p.AppendJSON(nil), '\n')) // ignore an error: the client is gone
+	_, _ = w.Write(body) // ignore an error: the client is gone
 }
 
 var (

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"io"
 	"mime"
 	"net/http"
 	"net/url"
@@ -18,8 +19,19 @@ import (
 func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	out := &response{ResponseWriter: w, answers: &a.budgets.answers}
 	badMethod := overrideMethod(&r)
+	a.trimSlash(&r)
+	handler, pattern := a.mux.Handler(r)
+	way := a.carries[pattern]
 	switch {
 	case r.Body == nil || r.Body == http.NoBody:
+		if way == upward {
+			out.upload = &uploadBody{control: http.NewResponseController(w), err: io.EOF}
+		}
+	case way == upward:
+		out.upload = newUploadBody(w, r)
+		defer out.upload.finish(r)
+		r = r.WithContext(r.Context())
+		r.Body = decompress(encodingOf(r.Header), out.upload)
 	case isImport(r):
 		body := decompress(encodingOf(r.Header), &steady{r.Body, http.NewResponseController(w)})
 		r = r.WithContext(r.Context())
@@ -42,15 +54,16 @@ func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		writeProblem(out, badMethod)
 		return
 	}
-	a.trimSlash(&r)
-	handler, pattern := a.mux.Handler(r)
 	if pattern == "" || !cleanPath(r.URL.EscapedPath()) {
 		writeProblem(out, a.noRoute(out, r, handler))
 		return
 	}
 	p := checkQuery(r.URL.RawQuery)
 	if p == nil {
-		p = checkBody(r.Header)
+		p = checkEncoding(r.Header)
+	}
+	if p == nil && way == 0 {
+		p = checkCharset(r.Header)
 	}
 	if p != nil {
 		if p.Status == http.StatusUnsupportedMediaType {
@@ -60,7 +73,7 @@ func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	ctx := r.Context()
-	if !isLong(r) {
+	if way == 0 && !isLong(r) {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, a.cfg.Timeout)
 		defer cancel()
@@ -92,11 +105,16 @@ func withoutCacheParam(u *url.URL) *url.URL {
 	return &without
 }
 
-// checkBody refuses bodies with an unknown compression, and text that is not UTF-8.
-func checkBody(h http.Header) *problem.Problem {
+// checkEncoding refuses bodies with an unknown compression.
+func checkEncoding(h http.Header) *problem.Problem {
 	if e := encodingOf(h); e != "" && e != "gzip" && e != "deflate" {
 		return withStatus(problem.New(problem.Unsupported, "The Content-Encoding can be %s, not %.40s.", encodings, e), http.StatusUnsupportedMediaType)
 	}
+	return nil
+}
+
+// checkCharset refuses text that is not UTF-8.
+func checkCharset(h http.Header) *problem.Problem {
 	_, params, err := mime.ParseMediaType(h.Get("Content-Type"))
 	c := params["charset"]
 	if err == nil && c != "" && !slices.Contains([]string{"utf-8", "utf8", "us-ascii"}, strings.ToLower(c)) {
@@ -242,16 +260,24 @@ func (a *API) recover(w *response, r *http.Request) {
 type response struct {
 	http.ResponseWriter
 	answers *transfers
+	upload  *uploadBody // nil if the request is not an upload
 	wrote   bool
 }
 
-func (w *response) WriteHeader(status int) {
+func (w *response) begin() {
+	if !w.wrote && w.upload != nil {
+		w.upload.prepareAnswer(w.Header())
+	}
 	w.wrote = true
+}
+
+func (w *response) WriteHeader(status int) {
+	w.begin()
 	w.ResponseWriter.WriteHeader(status)
 }
 
 func (w *response) Write(b []byte) (int, error) {
-	w.wrote = true
+	w.begin()
 	if len(b) >= largeAnswer {
 		return w.answers.send(w.ResponseWriter, b)
 	}

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"io"
 	"net"
 	"net/netip"
 	"sync/atomic"
@@ -27,6 +28,9 @@ func (s *socket) Write(p []byte) (int, error) {
 	}
 	return s.Conn.Write(p)
 }
+
+// ReadFrom lets net/http send a file with sendfile. It must not be called after attach.
+func (s *socket) ReadFrom(r io.Reader) (int64, error) { return io.Copy(s.Conn, r) }
 
 // CloseWrite ends the sending half. net/http calls it so that its last answer arrives before a reset.
 func (s *socket) CloseWrite() error { return anyStream{s.Conn}.CloseWrite() }
