@@ -35,6 +35,7 @@ import (
 	"github.com/madang-chat/madang/broker"
 	"github.com/madang-chat/madang/broker/transport"
 	"github.com/madang-chat/madang/cluster"
+	"github.com/madang-chat/madang/files/picture"
 	"github.com/madang-chat/madang/hooks/acl"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/beforesend"
@@ -73,6 +74,8 @@ type Options struct {
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 	// DialHooks makes connections to webhooks, the before-send hook and the issuer of tokens; nil = the operating system's.
 	DialHooks outbound.Dial
+	// Pictures configures the making of previews. Tests in simulated time need no child process.
+	Pictures picture.Config
 }
 
 // App is one node. Start it once, Stop it once.
@@ -102,6 +105,7 @@ type App struct {
 	people    *webhook.UserEvents
 	before    *beforesend.Client
 	broker    *broker.Broker
+	pictures  *picture.Maker
 	metrics   *prometheus.Registry
 	quotas    quotas
 	refusals  *limit.Refusals
@@ -149,6 +153,7 @@ func New(cfg *config.Config, o Options) (app *App, err error) {
 		cfg: cfg, log: o.Logger, version: o.Version, listen: o.Listen, dial: o.DialHooks,
 		failed: make(chan error, 1), ready: make(chan struct{}), giveWay: make(chan struct{}, 1),
 		listeners: map[string]*transport.Listener{}, metrics: prometheus.NewRegistry(), refusals: new(limit.Refusals),
+		pictures: picture.NewMaker(o.Pictures),
 	}
 	if a.custom, err = custom.New(o.Hooks, a.log); err != nil {
 		return nil, err

@@ -121,6 +121,7 @@ func (n *Node) tryStart() error {
 	o.Hooks = n.o.Hooks
 	if sim.IsActive() {
 		o.Listen, o.DialHooks = sim.Listen, sim.Dial
+		o.Pictures.InProcess = true
 	}
 	if n.mem != nil {
 		var fs vfs.FS = n.mem

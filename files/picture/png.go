@@ -1,0 +1,77 @@
+package picture
+
+import (
+	"encoding/binary"
+	"hash/crc32"
+	"io"
+	"math"
+	"slices"
+	"strings"
+)
+
+const (
+	pngSignature = "\x89PNG\r\n\x1a\n"
+	crcBytes     = 4
+)
+
+// keptPNGChunks lists the chunks with pixels, colours and animation. Apple's tools write CgBI, and early HDR pictures
+// have mDCv and cLLi.
+var keptPNGChunks = []string{
+	"IHDR", "PLTE", "IDAT", "IEND", "tRNS", "CgBI",
+	"gAMA", "cHRM", "sRGB", "iCCP", "sBIT", "cICP", "mDCV", "cLLI", "mDCv", "cLLi", "bKGD", "pHYs",
+	"acTL", "fcTL", "fdAT",
+}
+
+// cleanPNG copies the chunks of a PNG up to IEND.
+func (c *cleaner) cleanPNG() error {
+	signature, err := c.next(len(pngSignature))
+	if err != nil {
+		return err
+	}
+	if string(signature) != pngSignature {
+		return damaged("it does not begin like a PNG")
+	}
+	c.write(signature)
+	for {
+		header, err := c.next(8)
+		if err != nil {
+			return err
+		}
+		size, name := int64(binary.BigEndian.Uint32(header)), string(header[4:])
+		switch {
+		case size > math.MaxInt32 || strings.ContainsFunc(name, isNoLetter):
+			return damaged("a chunk has an invalid name or length")
+		case slices.Contains(keptPNGChunks, name):
+			c.hasPixels = c.hasPixels || name == "IDAT"
+			c.write(header)
+			err = c.pass(c.out, size+crcBytes)
+		case name == "eXIf":
+			err = c.cleanPNGExif(size)
+		case name[0] <= 'Z':
+			return damaged("it needs a chunk that PNG does not define")
+		default:
+			err = c.pass(io.Discard, size+crcBytes)
+		}
+		if err != nil || name == "IEND" {
+			return err
+		}
+	}
+}
+
+func isNoLetter(r rune) bool { return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') }
+
+func (c *cleaner) cleanPNGExif(size int64) error {
+	exif, err := c.in.Peek(int(min(size, windowBytes)))
+	if err != nil {
+		return err
+	}
+	if c.noteOrientation(exif) {
+		c.write(pngChunk("eXIf", c.orientation.exif()))
+	}
+	return c.pass(io.Discard, size+crcBytes)
+}
+
+func pngChunk(name string, body []byte) []byte {
+	chunk := slices.Concat(binary.BigEndian.AppendUint32(nil, uint32(len(body))), []byte(name), body)
+	return binary.BigEndian.AppendUint32(chunk, crc32.ChecksumIEEE(chunk[4:]))
+}

@@ -1,0 +1,87 @@
+package picture
+
+import (
+	"bytes"
+	"encoding/binary"
+	"image"
+	"image/draw"
+	"strings"
+	"testing"
+
+	"github.com/bbrks/go-blurhash"
+)
+
+func TestOrientationSurvivesCleanAndTurnsThePreview(t *testing.T) {
+	want := []string{1: "rgby", "gryb", "ybgr", "byrg", "rbgy", "bryg", "ygbr", "gyrb"}
+	for name, plain := range samples() {
+		for value := 1; value <= 8; value++ {
+			exif := cameraExif([]binary.AppendByteOrder{binary.LittleEndian, binary.BigEndian}[value%2], value)
+			if typeOf(plain) != typeJPEG && value%3 == 0 {
+				exif = append([]byte(exifPrefix), exif...)
+			}
+			p := must(render(bytes.NewReader(cleaned(t, tagged(plain, exif))), typeOf(plain), whole))
+			size, thumb := image.Pt(64, 32), thumbOf(t, p)
+			if value >= 5 {
+				size = image.Pt(32, 64)
+			}
+			if got := quartersOf(thumb); got != want[value] || image.Pt(p.Width, p.Height) != size || thumb.Bounds().Size() != size {
+				t.Errorf("%s with orientation %d: %s of %d by %d, want %s of %v", name, value, got, p.Width, p.Height, want[value], size)
+			}
+		}
+	}
+}
+
+func TestThumbnails(t *testing.T) {
+	jpg := asJPEG(quarters(64, 32))
+	deep := image.NewRGBA64(image.Rect(0, 0, 64, 32))
+	draw.Draw(deep, deep.Rect, quarters(64, 32), image.Point{}, draw.Src)
+	// Only the square in the centre has colours.
+	framed := image.NewRGBA(image.Rect(0, 0, 300, 900))
+	draw.Draw(framed, image.Rect(0, 300, 300, 600), quarters(300, 300), image.Point{}, draw.Src)
+	for _, c := range []struct {
+		name              string
+		file              []byte
+		shape             shape
+		size, thumb       image.Point
+		colours, wantType string
+	}{
+		{"reduced", asJPEG(quarters(1700, 170)), whole, image.Pt(1700, 170), image.Pt(800, 80), "rgby", typeJPEG},
+		{"thin", asPNG(quarters(2, 9000).SubImage(image.Rect(0, 0, 1, 9000))), whole, image.Pt(1, 9000), image.Pt(1, 800), "rrbb", typeJPEG},
+		{"16 bits", asPNG(deep), whole, image.Pt(64, 32), image.Pt(64, 32), "rgby", typeJPEG},
+		{"no end marker", jpg[:len(jpg)-2], whole, image.Pt(64, 32), image.Pt(64, 32), "rgby", typeJPEG},
+		{"transparent", sample("transparent.webp"), whole, image.Pt(64, 32), image.Pt(64, 32), "-gby", typePNG},
+		{"GIF", animatedGIF(image.Rect(0, 0, 64, 32)), whole, image.Pt(64, 32), image.Pt(64, 32), "rgby", typeJPEG},
+		{"small frame of a GIF", animatedGIF(image.Rect(32, 0, 64, 32)), whole, image.Pt(64, 32), image.Pt(64, 32), "-g-y", typePNG},
+		{"small frame of a WebP", sample("offset.webp"), whole, image.Pt(128, 64), image.Pt(128, 64), "---y", typePNG},
+		{"square", asPNG(framed), square, image.Pt(300, 900), image.Pt(256, 256), "rgby", typeJPEG},
+		{"small square", jpg, square, image.Pt(64, 32), image.Pt(32, 32), "rgby", typeJPEG},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			p := must(render(bytes.NewReader(c.file), typeOf(c.file), c.shape))
+			thumb := thumbOf(t, p)
+			if image.Pt(p.Width, p.Height) != c.size || thumb.Bounds().Size() != c.thumb || quartersOf(thumb) != c.colours || p.Type != c.wantType {
+				t.Errorf("%d by %d with a thumbnail %s of %v in %s", p.Width, p.Height, p.Type, thumb.Bounds().Size(), quartersOf(thumb))
+			}
+		})
+	}
+}
+
+func TestBlurhashShowsTheColoursOnWhite(t *testing.T) {
+	p := must(render(bytes.NewReader(sample("transparent.webp")), typeWebP, whole))
+	m := must(blurhash.Decode(p.Blurhash, 16, 16, 1))
+	_, _, blueOfWhite, _ := m.At(2, 2).RGBA()
+	red, green, _, _ := m.At(13, 2).RGBA()
+	if blueOfWhite < 0xc000 || green < 0xc000 || red > green/2 {
+		t.Errorf("%s has %v and %v in its upper corners", p.Blurhash, m.At(2, 2), m.At(13, 2))
+	}
+}
+
+func TestPreviewKeepsOnlyAnRGBProfile(t *testing.T) {
+	for space, want := range map[string]bool{"RGB ": true, "CMYK": false} {
+		profile := segment(markerICC, iccPrefix+"\x01\x01"+strings.Repeat("h", 16)+space+"Display P3")
+		p := must(render(bytes.NewReader(withSegments(asJPEG(quarters(64, 32)), profile)), typeJPEG, whole))
+		if bytes.Contains(p.Thumb, profile) != want || quartersOf(thumbOf(t, p)) != "rgby" {
+			t.Errorf("the profile for %s should be kept: %v", space, want)
+		}
+	}
+}
