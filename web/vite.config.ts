@@ -1,4 +1,5 @@
 import { defineConfig } from 'vite'
+import { appFiles } from './scripts/app-files.ts'
 import { emojiData } from './scripts/emoji-data.ts'
 
 const source = (path: string) => new URL(path, import.meta.url).pathname
@@ -15,7 +16,7 @@ export default defineConfig({
     name: 'plain-imports',
     enforce: 'pre',
     load: (id) => (id.includes('vite/preload-helper') ? 'export const __vitePreload = (load) => load()' : undefined),
-  }, emojiData],
+  }, emojiData, appFiles],
   resolve: { alias: { '@madang/chat': source('client/src/index.ts') } },
   build: {
     outDir: 'dist',
@@ -35,8 +36,14 @@ export default defineConfig({
       output: {
         comments: { legal: true },
         entryFileNames: '[name].js',
-        // The common styles share a chunk with Preact, so that each page loads them before its own.
-        codeSplitting: { groups: [{ name: 'base', test: /node_modules\/@?preact\/|\/ui\/(styles\/base\.css|form\.ts|memory\.ts)$/ }] },
+        codeSplitting: {
+          groups: [
+            // The common styles share a chunk with Preact, so that each page loads them before its own.
+            { name: 'base', test: /node_modules\/@?preact\/|\/ui\/(styles\/base\.css|form\.ts|memory\.ts)$/ },
+            // The library stays one file, also where its parts that load later share its modules.
+            { name: 'madang-chat', test: /\/client\/src\/index\.ts$/ },
+          ],
+        },
         chunkFileNames: ({ name }) => (releasedChunks.includes(name) ? 'lib/[name].js' : 'lib/parts/[name].js'),
         assetFileNames: 'lib/[name][extname]',
       },

@@ -2,10 +2,11 @@ import { noticeOf, noticePager } from './account/inbox.js'
 import type { Work } from './handler.js'
 import { listAll, PagedList } from './pages.js'
 import { ChatError } from './problem.js'
+import { LazyPush } from './push/push.js'
 import { foundMessage } from './room/messages.js'
 import { messageSearch, roomSearch, userSearch } from './search.js'
 import { Session } from './session.js'
-import type { Store } from './store.js'
+import { Store } from './store.js'
 import { pause } from './time.js'
 import type {
   Blocks, Broadcasts, Chat, Contacts, Devices, FoundRoom, Inbox, Invitations, List, Local, Message, Notice, Person, ProfileChange, Room, Rules,
@@ -25,6 +26,15 @@ export class MadangChat extends Session implements Chat {
     set: (key, value) => { this.#local?.set(key, value) },
     remove: key => { this.#local?.remove(key) },
   }
+
+  readonly push: LazyPush = new LazyPush({
+    chat: this,
+    resources: this.resources,
+    connection: this.connection,
+    storage: this.options.storage,
+    store: new Store(this.options.storage, `madang:${this.connection.url}:`),
+    namespace: () => this.namespace,
+  })
 
   get rooms(): readonly Room[] { return this.list.joined }
   get unread(): number { return this.list.unread }
@@ -127,6 +137,7 @@ export class MadangChat extends Session implements Chat {
     this.#clearStorage()
     await stopped
     this.#clearStorage() // a login that was under way has named the user only now
+    await this.push.forget().catch(() => {}) // the logout has to go on
   }
 
   get #isSending(): boolean {

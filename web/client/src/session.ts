@@ -59,7 +59,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
   })
   protected readonly connection: Connection
   protected handler: Handler | undefined
-  #namespace: string
+  protected namespace: string
   #wasOpened = false // since the last loss
 
   /** wake checks the connection when the page or the network returns. */
@@ -69,11 +69,11 @@ export class Session extends Emitter<ChatEvents> implements Hub {
 
   constructor(readonly options: Options) {
     super()
-    this.#namespace = options.namespace ?? 'chat'
+    this.namespace = options.namespace ?? 'chat'
     this.connection = new Connection(options, {
       loggedIn: login => { if (login?.user) this.#identify(login.user) },
       loggedOut: problem => { this.end('logged-out', problem) },
-      namespace: () => this.#namespace,
+      namespace: () => this.namespace,
       opened: link => this.#opened(link),
       closed: problem => { this.#closed(problem) },
       received: (topic, payload) => { this.#received(topic, payload) },
@@ -99,7 +99,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
 
   /** store returns the part of the storage that this user has for one use. */
   store(use: 'out' | 'bot' | 'app'): Store {
-    return new Store(this.options.storage, `madang:${this.connection.url}:${this.#namespace}:${this.me.id}:${use}:`)
+    return new Store(this.options.storage, `madang:${this.connection.url}:${this.namespace}:${this.me.id}:${use}:`)
   }
 
   /** startHandler lets a bot continue in all joined rooms. */
@@ -124,10 +124,10 @@ export class Session extends Emitter<ChatEvents> implements Hub {
 
   /** identify sets the user, and continues with the messages that they could not send before. */
   #identify(user: string): void {
-    const [id = '', namespace = this.#namespace] = user.split('/').reverse()
-    if (this.me.id === id && this.#namespace === namespace) return
+    const [id = '', namespace = this.namespace] = user.split('/').reverse()
+    if (this.me.id === id && this.namespace === namespace) return
     const hadUser = this.me.id !== ''
-    this.#namespace = namespace
+    this.namespace = namespace
     this.me = { id, name: id }
     if (hadUser) this.#reset()
     this.list.nameDirectRooms()
@@ -202,7 +202,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
   /** received must not throw: that would stop the MQTT client for good. */
   #received(topic: string, payload: string): void {
     try {
-      const packet = readPacket(this.#namespace, topic, payload)
+      const packet = readPacket(this.namespace, topic, payload)
       if (packet) this.#route(packet)
     } catch (error) {
       this.report(new ChatError('bad_payload', `A packet on ${topic} was left out: ${asError(error).title}`))

@@ -6,6 +6,7 @@ import type {
 } from './account.js'
 import type { Events, List, Problem, User } from './base.js'
 import type { Message } from './messages.js'
+import type { Push } from './push.js'
 import type { Room } from './room.js'
 
 /**
@@ -46,6 +47,7 @@ export interface Chat extends Events<{ change: void; notice: Notice; problem: Pr
   readonly blocks: Blocks
   readonly settings: Settings
   readonly devices: Devices
+  readonly push: Push
   readonly invitations: Invitations
   readonly broadcasts: Broadcasts
   readonly rules: Rules
@@ -63,7 +65,7 @@ export interface Chat extends Events<{ change: void; notice: Notice; problem: Pr
   close(): Promise<void>
 
   readonly local: Local
-  /** forget closes the chat at once and removes all that the storage has for this user. Call it at a logout. */
+  /** forget closes the chat at once, ends Web Push and removes all that the storage has for this user. Call it at a logout. */
   forget(): Promise<void>
 }
 
