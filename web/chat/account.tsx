@@ -8,7 +8,6 @@ import { useApp, useTexts } from './context'
 import { useDialogs } from './dialog'
 import { PersonRow } from './entry'
 import { MenuItem } from '../ui/menu-item'
-import { canNotify } from './notify'
 
 export function AccountButton({ chat }: { chat: Chat }) {
   const t = useTexts()
@@ -24,13 +23,11 @@ export function AccountButton({ chat }: { chat: Chat }) {
 
 function Account({ chat }: { chat: Chat }) {
   const t = useTexts()
-  const { session, notifier, ui } = useApp()
-  const { closePopup, toast } = useOverlay()
-  const turn = async () => { if (!await notifier.turn(!notifier.isOn.value)) toast(() => t.notifyBlocked) }
+  const { session, ui } = useApp()
+  const { closePopup } = useOverlay()
   return (
     <div class="menu account-menu">
       {!session.isGuest.value && <UserItems chat={chat} />}
-      {canNotify && <MenuItem icon={notifier.isOn.value ? 'bellOff' : 'bell'} label={notifier.isOn.value ? t.notifyOff : t.notifyOn} run={turn} />}
       <button type="button" lang={t.otherLanguageCode} onClick={() => { closePopup(); ui.chooseLanguage(t.otherLanguageCode) }}>
         <Icon name="globe" />{t.otherLanguage}
       </button>
@@ -50,6 +47,7 @@ function UserItems({ chat }: { chat: Chat }) {
       <hr />
       <MenuItem icon="person" label={t.profile} run={() => show('Profile', t.profile)} />
       <MenuItem icon="people" label={t.contacts} run={() => show('Contacts', t.contacts)} />
+      <MenuItem icon="bell" label={t.notifications} run={() => show('Notifications', t.notifications)} />
       <MenuItem icon="lock" label={t.privacy} run={() => show('Privacy', t.privacy)} />
       <MenuItem icon="device" label={t.devices} run={() => show('Devices', t.devices)} />
       {chat.rules.isAdmin && <MenuItem icon="sliders" label={t.rules} run={() => show('Rules', t.rules)} />}

@@ -1,4 +1,5 @@
 // The state of one chat app. The page has one instance, and so has each <madang-chat>.
+import type { PushOptions } from '@madang/chat'
 import { computed, type ReadonlySignal } from '@preact/signals'
 import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
@@ -15,11 +16,11 @@ export class AppState {
   readonly texts: ReadonlySignal<Texts>
 
   // The app's shortcuts listen to keys, which is the window or the shadow root.
-  constructor(place: Place, readonly route: Route, readonly keys: EventTarget) {
+  constructor(place: Place, readonly route: Route, readonly keys: EventTarget, worker?: PushOptions['worker']) {
     this.ui = new Ui(place)
     this.session = new Session(this.ui, route)
     this.texts = computed(() => withPageTexts(this.ui.texts.value))
-    this.notifier = new Notifier(route, this.texts)
+    this.notifier = new Notifier(route, this.texts, worker)
   }
 }
 

@@ -1,7 +1,7 @@
-// Notifications of the system for messages that arrive while nobody looks at the page. Browsers offer them on https and localhost,
-// and Android only to service workers.
-import type { Chat, Room } from '@madang/chat'
-import { signal, type ReadonlySignal } from '@preact/signals'
+// Notifications of the system. Where the node and the browser have push, the service worker shows them. Otherwise the page shows
+// its own while it is open and hidden. Browsers offer both on https and localhost, and Android only the first kind.
+import type { Chat, PushChoices, PushOptions, Room } from '@madang/chat'
+import { effect, signal, type ReadonlySignal } from '@preact/signals'
 import { keep, kept } from '../ui/memory'
 import { lastLine } from './preview'
 import type { Route } from './route'
@@ -9,17 +9,33 @@ import type { Texts } from './texts'
 
 export const canNotify = 'Notification' in window && window.isSecureContext && !navigator.userAgent.includes('Android')
 
+// offerKey marks in chat.local that the user has answered the offer to turn on push.
+export const offerKey = 'push-offer'
+
 export class Notifier {
-  readonly isOn = signal(canNotify && Notification.permission === 'granted' && kept('notify') !== null)
+  private readonly showsOwn = signal(canNotify && kept('notify') !== null)
 
-  constructor(private readonly route: Route, private readonly texts: ReadonlySignal<Texts>) {}
+  // worker is the address of the page's service worker. An element has none, because it does not own its origin.
+  constructor(private readonly route: Route, private readonly texts: ReadonlySignal<Texts>, readonly worker: PushOptions['worker']) {}
 
-  // turn asks the browser for its permission where needed. It returns whether the wish is fulfilled.
-  async turn(on: boolean): Promise<boolean> {
-    const allowed = !on || await Notification.requestPermission() === 'granted'
-    this.isOn.value = on && allowed
-    keep('notify', this.isOn.value ? 'yes' : null)
-    return allowed
+  isOn({ push }: Chat): boolean {
+    return push.state === 'on' || (this.showsOwn.value && Notification.permission === 'granted')
+  }
+
+  // turnOn must be called during a click. If push fails, the page shows its own notifications where it can, and the error is thrown.
+  async turnOn({ push }: Chat): Promise<void> {
+    try {
+      if (this.worker && push.state === 'off') await push.enable({ worker: this.worker })
+      else await Notification.requestPermission()
+    } finally {
+      this.keepOwn(canNotify && push.state !== 'on' && Notification.permission === 'granted')
+    }
+  }
+
+  async turnOff({ push, local }: Chat): Promise<void> {
+    local.set(offerKey, true)
+    this.keepOwn(false)
+    await push.disable()
   }
 
   // watch shows new messages and mentions, as the user has chosen for each room. It returns a function that stops.
@@ -29,26 +45,61 @@ export class Notifier {
       const fresh = chat.rooms.filter(({ last, unread }) => last && unread > 0 && last.at > shownUntil && last.from.id !== chat.me.id)
       for (const room of fresh) {
         shownUntil = Math.max(shownUntil, room.last?.at ?? 0)
-        if (room.notify === 'all') this.show(room, lastLine(room, chat.me.id, this.texts.value))
+        if (room.notify === 'all') this.show(chat, room, lastLine(room, chat.me.id, this.texts.value))
       }
     })
     const stopMentions = chat.on('notice', ({ type, room: id, by }) => {
       if (type !== 'mentioned' || !id) return
       const room = chat.room(id)
       const t = this.texts.value
-      if (room.notify === 'mentions') this.show(room, t.mentionedYou(by?.name ?? t.somebody, room.name))
+      if (room.notify === 'mentions') this.show(chat, room, t.mentionedYou(by?.name ?? t.somebody, room.name))
     })
+    const stopLanguage = this.shareLanguage(chat)
     return () => {
       stopMessages()
       stopMentions()
+      stopLanguage()
     }
   }
 
-  private show({ id, name }: Room, body: string): void {
-    if (!this.isOn.value || !document.hidden || !this.route.canOpen(id)) return
-    new Notification(name, { body, tag: id }).onclick = () => {
+  // shareLanguage makes the page's language that of pushes. It ignores changes of the choice, or two devices would take turns forever.
+  private shareLanguage({ push }: Chat): () => void {
+    const isReady = signal(false)
+    const check = () => { isReady.value = push.status === 'ready' && push.state === 'on' }
+    const stopPush = push.on('change', check)
+    const stopEffect = effect(() => {
+      const lang = this.texts.value.code
+      if (isReady.value && push.choices.lang !== lang) push.choose({ lang }).catch(() => undefined) // the next start tries again
+    })
+    return () => {
+      stopPush()
+      stopEffect()
+    }
+  }
+
+  private keepOwn(isOn: boolean): void {
+    this.showsOwn.value = isOn
+    keep('notify', isOn ? 'yes' : null)
+  }
+
+  private show(chat: Chat, { id, name, last }: Room, text: string): void {
+    const { state, choices } = chat.push
+    if (state === 'on' || !this.isOn(chat) || isSilent(choices) || !document.hidden || !this.route.canOpen(id)) return
+    const { content = 'text' } = choices
+    const t = this.texts.value
+    const sender = content === 'sender' && last && last.from.name !== name ? t.said(last.from.name, t.notifyGeneral) : t.notifyGeneral
+    new Notification(content === 'none' ? 'Madang' : name, { body: content === 'text' ? text : sender, tag: id }).onclick = () => {
       window.focus()
       this.route.go(id)
     }
   }
+}
+
+// isSilent reports whether notifications are paused or in their quiet hours, which may span midnight.
+function isSilent({ pausedUntil = 0, quiet }: PushChoices): boolean {
+  if (pausedUntil > Date.now()) return true
+  if (!quiet) return false
+  const { from, to, zone } = quiet
+  const now = new Date().toLocaleTimeString('en-GB', { timeStyle: 'short', timeZone: zone })
+  return from <= to ? from <= now && now < to : from <= now || now < to
 }

@@ -9,6 +9,7 @@ import { BroadcastRow } from './broadcasts'
 import { useApp, useTexts } from './context'
 import { useDialogs } from './dialog'
 import { NewButton } from './new-menu'
+import { NotifyOffer } from './notify-offer'
 import { ContactRequests, Invitations } from './requests'
 import { Badge, RoomRow } from './room-row'
 import { useIsOlderNode } from './older-node'
@@ -62,6 +63,7 @@ function OwnRooms({ chat }: { chat: Chat }) {
   if (chat.status === 'connecting') return <div class="nothing"><p role="status">{t.connecting}</p></div>
   return (
     <nav class="list own-rooms" aria-label={t.rooms}>
+      <NotifyOffer chat={chat} />
       <Invitations chat={chat} />
       <ContactRequests chat={chat} />
       <BroadcastRow chat={chat} />

@@ -106,13 +106,16 @@ test('notifications leave out muted rooms, and show a mention where the user wan
   await page.evaluate(() => { // headless browsers show none and are never hidden
     window.shown = []
     window.Notification = class {
+      static permission = 'granted'
       static requestPermission = () => Promise.resolve('granted')
       constructor(title, { body }) { window.shown.push(`${title}: ${body}`) }
     }
     Object.defineProperty(document, 'hidden', { value: true })
   })
   await button(page, 'Your account').click()
-  await button(page, 'Turn on notifications').click()
+  await page.getByRole('button', { name: 'Notifications', exact: true }).click()
+  await page.getByRole('switch', { name: 'Notifications on this device' }).check()
+  await page.getByRole('button', { name: 'Send a test' }).waitFor()
   for (const level of ['none', 'mentions']) {
     await ivo.room(level).post('plain')
     await ivo.room(level).post({ data: { text: '@Nia' }, mentions: ['nia'] })

@@ -158,7 +158,7 @@ test('the page has at most 120 kB beside MQTT.js', async () => {
   const seen = new Set()
   const add = async (name) => {
     const file = new URL(name, dist)
-    if (seen.has(file.href) || /mqtt/.test(name)) return
+    if (seen.has(file.href) || /mqtt|apple-touch-icon/.test(name)) return // only an iPhone loads that icon, when it installs the page
     seen.add(file.href)
     const text = await readFile(file)
     size += gzipSync(text, { level: 9 }).length

@@ -145,6 +145,7 @@ test('a hidden page shows notifications, if its user wants them', async (t) => {
   await nia.evaluate(() => { // headless browsers show none and are never hidden
     window.shown = []
     window.Notification = class {
+      static permission = 'granted'
       static requestPermission = () => Promise.resolve('granted')
       constructor(title, { body }) { window.shown.push(`${title}: ${body}`) }
     }
@@ -154,7 +155,9 @@ test('a hidden page shows notifications, if its user wants them', async (t) => {
   ivo.direct('nia').send('too early')
   await nia.locator('.room-row', { hasText: 'too early' }).waitFor()
   await nia.getByRole('button', { name: 'Your account' }).click()
-  await nia.getByRole('button', { name: 'Turn on notifications' }).click()
+  await nia.getByRole('button', { name: 'Notifications', exact: true }).click()
+  await nia.getByRole('switch', { name: 'Notifications on this device' }).check()
+  await nia.getByRole('button', { name: 'Send a test' }).waitFor()
   ivo.direct('nia').send('in time')
   await nia.waitForFunction(() => window.shown.length > 0)
   assert.deepEqual(await nia.evaluate(() => window.shown), ['ivo: in time'])

@@ -48,13 +48,16 @@ export const en = {
   accountMenu: {
     profile: 'Edit profile',
     contacts: 'Contacts',
+    notifications: 'Notifications',
     privacy: 'Privacy',
     devices: 'Devices',
     rules: 'Admin settings',
   },
   notifyOn: 'Turn on notifications',
-  notifyOff: 'Turn off notifications',
-  notifyBlocked: 'Notifications are blocked. Allow them for this site in your browser’s settings.',
+  notifyOffer: 'Don’t miss a message.',
+  notifyIsOn: 'Notifications are on.',
+  notNow: 'Not now',
+  notifyGeneral: 'New message',
 
   // notices
   invitedYou: (by: string, room: string) => `${by} invited you to ${room}`,

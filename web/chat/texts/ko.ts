@@ -47,13 +47,16 @@ export const ko: Texts = {
   accountMenu: {
     profile: '프로필 편집',
     contacts: '친구',
+    notifications: '알림',
     privacy: '개인 정보 보호',
     devices: '기기 관리',
     rules: '관리자 설정',
   },
   notifyOn: '알림 켜기',
-  notifyOff: '알림 끄기',
-  notifyBlocked: '브라우저에서 이 페이지의 알림이 차단되어 있습니다. 브라우저 설정에서 허용해 주세요.',
+  notifyOffer: '새 메시지를 놓치지 마세요.',
+  notifyIsOn: '알림을 켰습니다.',
+  notNow: '나중에',
+  notifyGeneral: '새 메시지',
 
   invitedYou: (by, room) => `${by}님이 ‘${room}’ 채팅방에 초대했습니다`,
   mentionedYou: (by, room) => `${by}님이 ‘${room}’에서 나를 언급했습니다`,
