@@ -324,10 +324,11 @@ components:
     posted:
       anyOf:
         - type: object
-          required: [data]
+          anyOf: [{required: [data]}, {required: [files]}]
           additionalProperties: false
           properties:
             data: true
+            files: {description: "ids of your uploads to the room", type: array, minItems: 1, maxItems: 10, items: {type: string, pattern: "^[a-z2-7]{26}$"}}
             cid: {$ref: "#/components/schemas/cid"}
             target: {$ref: "#/components/schemas/number"}
             reply_to: {$ref: "#/components/schemas/number"}
@@ -379,6 +380,25 @@ components:
         ttl: {description: "seconds after which the message expires", $ref: "#/components/schemas/number"}
         collapse_key: {description: "of one writer's messages with the same key, only the newest counts", type: string}
         meta: {description: "JSON object of the app"}
+        files:
+          description: "the files of the message, as their uploads returned them"
+          type: array
+          maxItems: 10
+          items:
+            type: object
+            required: [id, name, type, size, sha256]
+            additionalProperties: false
+            properties:
+              id: {description: "id of the file in its room", type: string}
+              name: {description: "name that the uploader gave", type: string}
+              type: {description: "media type, found from the content", type: string}
+              size: {description: "number of bytes", $ref: "#/components/schemas/number"}
+              sha256: {description: "hash of the bytes, in hexadecimal digits", type: string}
+              width: {description: "width in pixels", $ref: "#/components/schemas/number"}
+              height: {description: "height in pixels", $ref: "#/components/schemas/number"}
+              duration: {description: "playing time in seconds", type: number}
+              blurhash: {description: "blurred placeholder of the picture", type: string}
+              thumb: {description: "the file has a thumbnail", type: boolean, const: true}
         encoding: {description: "data has bytes that are not UTF-8, in base64", type: string, const: base64}
         deleted: {description: "the message was deleted; data is empty", type: boolean, const: true}
         data: {description: "the content: any JSON; messages of type text have an object with text"}
@@ -501,6 +521,7 @@ components:
         type: {type: string}
         from: {$ref: "#/components/schemas/from"}
         text: {type: string, maxLength: 80}
+        file: {description: "media type of the message's first file", type: string}
         expires_at: {description: "when the message expires, if it has a ttl", $ref: "#/components/schemas/number"}
     receipt:
       type: object

@@ -115,7 +115,7 @@ func envelopeSchema() *huma.Schema {
 	return &huma.Schema{
 		Type: huma.TypeObject,
 		Properties: map[string]*huma.Schema{
-			"data":         {Description: "the content: any JSON; messages of type text have an object with text"},
+			"data":         {Description: "the content: any JSON; messages of type text have an object with text; required without files"},
 			"type":         {Type: huma.TypeString, Description: "message type; text when not given"},
 			"cid":          {Type: huma.TypeString, Description: "your id of the message, 1-64 characters; a message that is sent again with it is stored once"},
 			"target":       seq("seq of the message that an edit, a deletion or a reaction changes"),
@@ -126,8 +126,8 @@ func envelopeSchema() *huma.Schema {
 			"collapse_key": {Type: huma.TypeString, Description: "of your messages with the same key, only the newest counts"},
 			"if_ver":       seq("condition, for state keys"),
 			"meta":         {Type: huma.TypeObject, AdditionalProperties: true, Description: "up to 4 KiB for your app; an edit replaces it if it has this key"},
+			"files":        {Type: huma.TypeArray, Items: &huma.Schema{Type: huma.TypeString}, Description: "ids of up to 10 of your uploads to the room; only for a new message"},
 		},
-		Required:             []string{"data"},
 		AdditionalProperties: false,
 	}
 }

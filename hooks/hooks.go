@@ -56,7 +56,7 @@ type Message struct {
 	Guest     bool
 	Device    string          // client id; "" = HTTP
 	Type      string          // "text", "edit", "announce", or a type of the app
-	Fields    json.RawMessage // object with the rest of the envelope, such as cid, target, mentions and meta
+	Fields    json.RawMessage // object with the rest of the envelope, such as cid, target, mentions, meta and files
 	Data      json.RawMessage // content
 }
 

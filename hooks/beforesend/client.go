@@ -36,6 +36,7 @@ type Hook struct {
 type Rooms interface {
 	Room(k storage.RoomKey) (*storage.Room, error)
 	HasCID(k storage.RoomKey, user, cid string) (bool, error)
+	File(k command.FileKey) (storage.File, bool, error)
 }
 
 const (
@@ -201,6 +202,18 @@ func (g *activeHook) waitForSpace() <-chan struct{} {
 // may be proposed, and cmd then has the data that the hook may have replaced. Otherwise bad is the refusal. The caller
 // must not use cmd until then.
 func (a *Client) Ask(cmd *command.Append, done func(bad *problem.Problem)) {
+	if !a.lacksFiles(cmd) {
+		a.askHooks(cmd, done)
+		return
+	}
+	waitAndAsk := func() { // outside the workers, so that unknown ids delay no other sender
+		a.awaitFiles(cmd)
+		a.askHooks(cmd, done)
+	}
+	a.start(waitAndAsk, waitAndAsk)
+}
+
+func (a *Client) askHooks(cmd *command.Append, done func(bad *problem.Problem)) {
 	if a.program == nil {
 		a.now.Load().ask(cmd, done)
 		return
@@ -303,11 +316,14 @@ func (g *activeHook) next() (q *question) {
 func (g *activeHook) answer(q *question) {
 	c := q.cmd
 	s := &g.a.stats
-	if c.CID != "" {
-		if known, err := g.a.rooms.HasCID(c.Room, c.From.User, c.CID); err == nil && known {
-			q.done(nil)
-			return
-		}
+	if g.a.isRepeat(c) {
+		q.done(nil)
+		return
+	}
+	files, bad := g.a.filesOf(c)
+	if bad != nil {
+		q.done(bad)
+		return
 	}
 	if !g.mayAsk() {
 		s.skipped.Add(1)
@@ -315,7 +331,7 @@ func (g *activeHook) answer(q *question) {
 		return
 	}
 	s.asked.Add(1)
-	tail, err := check(g.a.ctx, g.to, c, g.limit())
+	tail, err := check(g.a.ctx, g.to, c, files, g.limit())
 	if refusal, ok := errors.AsType[*hooks.Refusal](err); ok {
 		g.record(nil)
 		s.denied.Add(1)

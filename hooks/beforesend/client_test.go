@@ -25,6 +25,8 @@ import (
 type fakeRooms struct {
 	rooms map[string]command.BeforeSend
 	cids  []string
+
+	filesAt time.Time
 }
 
 func (f *fakeRooms) Room(k storage.RoomKey) (*storage.Room, error) {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/envelope"
@@ -12,8 +13,8 @@ import (
 
 // check asks a hook about a message. If the hook replaced the data, check returns the new tail of the message. limit is
 // the maximal size of new data in bytes.
-func check(ctx context.Context, hook hooks.MessageHook, c *command.Append, limit int) (tail []byte, err error) {
-	m := messageOf(c)
+func check(ctx context.Context, hook hooks.MessageHook, c *command.Append, files []byte, limit int) (tail []byte, err error) {
+	m := messageOf(c, files)
 	sent := m.Data
 	if err := hook.CheckMessage(ctx, m); err != nil {
 		return nil, err
@@ -32,13 +33,17 @@ func check(ctx context.Context, hook hooks.MessageHook, c *command.Append, limit
 }
 
 // messageOf returns a command as hooks see it. Data aliases the command, so a hook must replace it and not change it.
-func messageOf(c *command.Append) *hooks.Message {
+func messageOf(c *command.Append, files []byte) *hooks.Message {
 	key := []byte(`,"data":`)
 	data, _ := envelope.DataOf(c.Tail)
 	if data == nil { // an announcement is not parsed as an envelope, and has only data
 		data = bytes.TrimPrefix(c.Tail, key)
 	}
-	fields := bytes.TrimPrefix(bytes.TrimSuffix(c.Tail[:len(c.Tail)-len(data)], key), []byte(","))
+	fields := bytes.TrimSuffix(c.Tail[:len(c.Tail)-len(data)], key)
+	if files != nil {
+		fields = slices.Concat([]byte(`,"files":`), files, fields)
+	}
+	fields = bytes.TrimPrefix(fields, []byte(","))
 	return &hooks.Message{
 		Namespace: c.Room.NS, Room: c.Room.Room, User: c.From.User, Name: c.From.Name, Guest: c.From.Guest, Device: c.Device,
 		Type: c.Type, Fields: append(append([]byte("{"), fields...), '}'), Data: data,

@@ -21,7 +21,7 @@ func (c *Calls) Broadcast(ctx context.Context, id auth.Identity, in PostInput) (
 	if p := c.CheckSize(len(in.Body)); p != nil {
 		return Posted{}, p
 	}
-	m, p := envelope.ParseHTTP(in.ContentType, in.Type, in.CID, in.IdempotencyKey, in.Body)
+	m, p := envelope.ParseHTTP(c.withFiles(envelope.Options{}), in.ContentType, in.Type, in.CID, in.IdempotencyKey, in.Body)
 	if p != nil {
 		return Posted{}, p
 	}
@@ -61,7 +61,7 @@ func (c *Calls) DraftBroadcast(id auth.Identity, typ string, payload []byte, opt
 	if p := c.CheckSize(len(payload)); p != nil {
 		return nil, p
 	}
-	m, p := envelope.Parse(typ, payload, opt)
+	m, p := envelope.Parse(typ, payload, c.withFiles(opt))
 	if p != nil {
 		return nil, p
 	}
@@ -72,6 +72,9 @@ func broadcastOf(id auth.Identity, m *envelope.Message) (*command.Append, error)
 	switch m.Type {
 	case envelope.TypeSystem, envelope.TypeEdit, envelope.TypeDelete, envelope.TypeReaction:
 		return nil, problem.New(problem.Forbidden, "Type %s cannot be broadcast; use a message type.", m.Type)
+	}
+	if p := m.RefuseFiles("A broadcast"); p != nil {
+		return nil, p
 	}
 	cmd := draftOf(id, command.BroadcastLog(id.Namespace), m)
 	cmd.AutoCreate, cmd.Mentions = command.Broadcast, nil

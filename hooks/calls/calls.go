@@ -93,6 +93,7 @@ type Config struct {
 	Auth  Tokens
 
 	Level            func() int                 // of the cluster; nil = 2
+	Files            func() bool                // reports whether files are enabled; nil = never
 	InACL            func(ns, user string) bool // reports whether auth.acl_file has a section for a user; nil = never
 	Before           *beforesend.Client         // the before-send hook, asked before a message is committed; nil = no hook
 	DefaultNamespace string                     // "chat"

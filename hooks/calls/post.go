@@ -40,7 +40,7 @@ func (c *Calls) Post(ctx context.Context, id auth.Identity, in PostInput) (Poste
 	if p := c.CheckSize(len(in.Body)); p != nil {
 		return Posted{}, p
 	}
-	m, p := envelope.ParseHTTP(in.ContentType, in.Type, in.CID, in.IdempotencyKey, in.Body)
+	m, p := envelope.ParseHTTP(c.withFiles(envelope.Options{}), in.ContentType, in.Type, in.CID, in.IdempotencyKey, in.Body)
 	if p != nil {
 		return Posted{}, p
 	}
@@ -58,6 +58,12 @@ func (c *Calls) Send(ctx context.Context, id auth.Identity, room string, m *enve
 		return Posted{}, err
 	}
 	return c.post(ctx, cmd)
+}
+
+// withFiles returns the options for a payload on this node.
+func (c *Calls) withFiles(opt envelope.Options) envelope.Options {
+	opt.Files = c.cfg.Files != nil && c.cfg.Files()
+	return opt
 }
 
 // CheckSize returns a refusal if a message of size bytes is too large, else nil.
@@ -81,7 +87,7 @@ func (c *Calls) Draft(
 	if p := c.CheckSize(len(payload)); p != nil {
 		return nil, p
 	}
-	m, p := envelope.Parse(typ, payload, opt)
+	m, p := envelope.Parse(typ, payload, c.withFiles(opt))
 	if p != nil {
 		return nil, p
 	}
@@ -133,6 +139,9 @@ func (c *Calls) appendOf(id auth.Identity, k storage.RoomKey, m *envelope.Messag
 
 // commandOf is appendOf without the quota of the room.
 func (c *Calls) commandOf(id auth.Identity, k storage.RoomKey, m *envelope.Message) (*command.Append, error) {
+	if len(m.Files) > 0 && c.cfg.Level() < 3 {
+		return nil, logProblem(command.ErrLevel)
+	}
 	cmd := draftOf(id, k, m)
 	if len(m.Mentions) > 0 {
 		if err := c.correctMentions(cmd, m); err != nil {
@@ -191,7 +200,7 @@ func (c *Calls) spendRoom(k storage.RoomKey, bytes int) *problem.Problem {
 func draftOf(id auth.Identity, k storage.RoomKey, m *envelope.Message) *command.Append {
 	return &command.Append{
 		Room: k, From: ActorOf(id), Type: m.Type, CID: m.CID, Hash: m.Hash(), TTL: m.TTL, Target: m.Target, ReplyTo: m.ReplyTo, Collapse: m.CollapseKey,
-		Mentions: m.Mentions, Tail: tailOf(m),
+		Mentions: m.Mentions, Files: m.Files, Tail: tailOf(m),
 	}
 }
 

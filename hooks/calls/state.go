@@ -55,7 +55,7 @@ func noStateKey(key string) error {
 // SetState sets a state key to the body of a PUT. An empty body deletes the key.
 func (c *Calls) SetState(ctx context.Context, id auth.Identity, in StateInput, contentType string, body []byte) (StateSet, error) {
 	cmd, err := c.stateOf(id, in.Room, in.Key, len(body), func() (envelope.Message, *problem.Problem) {
-		return envelope.ParseHTTP(contentType, stateType, "", "", body)
+		return envelope.ParseHTTP(c.withFiles(envelope.Options{}), contentType, stateType, "", "", body)
 	})
 	if err != nil {
 		return StateSet{}, err
@@ -105,7 +105,7 @@ const stateType = "state"
 // the payload. An empty payload deletes the key.
 func (c *Calls) DraftState(id auth.Identity, room, key string, payload []byte, opt envelope.Options) (*command.SetState, error) {
 	return c.stateOf(id, room, key, len(payload), func() (envelope.Message, *problem.Problem) {
-		return envelope.Parse(stateType, payload, opt)
+		return envelope.Parse(stateType, payload, c.withFiles(opt))
 	})
 }
 
@@ -135,6 +135,9 @@ func (c *Calls) stateOf(
 	}
 	m, p := parse()
 	if p != nil {
+		return nil, p
+	}
+	if p := m.RefuseFiles("A state value"); p != nil {
 		return nil, p
 	}
 	if m.TTL != 0 {

@@ -57,6 +57,7 @@ type Head struct {
 	Type string  `json:"type,omitempty"`
 	From *Sender `json:"from,omitempty"`
 	Text string  `json:"text,omitempty"` // its first 80 characters
+	File string  `json:"file,omitempty" doc:"media type of the first file of the newest message"`
 
 	ExpiresAt int64 `json:"expires_at,omitempty"` // ms since the epoch, if the message has a ttl
 }
@@ -73,7 +74,7 @@ func HeadOf(h storage.Head, last, edit *storage.Entry) Head {
 	if last == nil {
 		return out
 	}
-	out.Type, out.ExpiresAt = last.Type, last.Expiry
+	out.Type, out.ExpiresAt, out.File = last.Type, last.Expiry, firstFileType(last)
 	message := last.JSON
 	if edit != nil {
 		message = present(nil, last, &storage.Fold{}, edit, nil)
@@ -86,6 +87,18 @@ func HeadOf(h storage.Head, last, edit *storage.Entry) Head {
 		out.From, out.Text = &from, text.FirstCodePoints(said, headText)
 	}
 	return out
+}
+
+func firstFileType(e *storage.Entry) string {
+	list := e.Files()
+	if list == nil {
+		return ""
+	}
+	var files []struct{ Type string }
+	if json.Unmarshal(list, &files) != nil || len(files) == 0 {
+		return ""
+	}
+	return files[0].Type
 }
 
 // anyPreview returns the sender and the text of a message.

@@ -61,6 +61,7 @@ type Message struct {
 	CollapseKey string   // empty = none
 	IfVer       *uint64  // nil = unconditional; 0 = only if the key is not set
 	Meta        []byte   // a JSON object as sent; nil = none
+	Files       []string // ids of uploads, without duplicates; the log adds their objects to the tail
 }
 
 // AppendTail appends the members that follow "from" in the delivered form, beginning with a comma. These are cid, the
@@ -120,7 +121,7 @@ func appendNumber(dst []byte, key string, n uint64) []byte {
 // message sends the remaining time. Hashes are stored, so the input must never change.
 //
 //	sha256( len type | len collapse_key | target | reply_to | thread | 0 or 1+if_ver | base64
-//	      | count, len mention ... | sha256(meta) | sha256(data) ), the first 16 bytes; numbers as uvarint
+//	      | count, len mention ... | sha256(meta) | sha256(data) | ids of files ), the first 16 bytes; numbers as uvarint
 func (m *Message) Hash() [16]byte {
 	var room [512]byte
 	b := room[:0]
@@ -147,6 +148,9 @@ func (m *Message) Hash() [16]byte {
 	b = append(b, sum[:]...)
 	sum = sha256.Sum256(m.Data)
 	b = append(b, sum[:]...)
+	for _, id := range m.Files {
+		b = append(b, id...)
+	}
 	sum = sha256.Sum256(b)
 	return [16]byte(sum[:16])
 }

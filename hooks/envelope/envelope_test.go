@@ -75,7 +75,7 @@ func TestSameMessageSameHash(t *testing.T) {
 	if p != nil {
 		t.Fatal(p)
 	}
-	b, p := ParseHTTP("application/json", "", "", "", []byte(`{"cid":"c","type":"text","data":{"text":"hello"}}`))
+	b, p := ParseHTTP(Options{}, "application/json", "", "", "", []byte(`{"cid":"c","type":"text","data":{"text":"hello"}}`))
 	if p != nil {
 		t.Fatal(p)
 	}

@@ -16,8 +16,8 @@ import (
 //
 // typeParam and cidParam are the query's type and cid, and idempotencyKey is the header; "" = not given. A value that
 // is given twice must be the same in both places.
-func ParseHTTP(contentType, typeParam, cidParam, idempotencyKey string, body []byte) (Message, *problem.Problem) {
-	opt := Options{CID: cidParam}
+func ParseHTTP(opt Options, contentType, typeParam, cidParam, idempotencyKey string, body []byte) (Message, *problem.Problem) {
+	opt.CID = cidParam
 	if idempotencyKey != "" {
 		if cidParam != "" && cidParam != idempotencyKey {
 			return Message{}, problem.New(problem.BadPayload,
@@ -43,7 +43,7 @@ func parseJSON(typ string, body []byte, opt Options) (Message, *problem.Problem)
 	if body = trim(body); len(body) == 0 || body[0] != '{' || !utf8.Valid(body) {
 		return Message{}, notEnvelope(sent)
 	}
-	o, v := readObject(body, opt.depth(), true)
+	o, v := readObject(body, opt, true)
 	switch {
 	case v == invalid:
 		return Message{}, notEnvelope(sent)
@@ -55,9 +55,7 @@ func parseJSON(typ string, body []byte, opt Options) (Message, *problem.Problem)
 		}
 		return Message{}, problem.New(problem.BadPayload,
 			"The body has an unknown key %s; it takes type, cid, target, reply_to, thread, mentions, ttl, collapse_key, "+
-				"if_ver, meta and data.", shortKey(o.unknown))
-	case !o.has(keyData):
-		return Message{}, problem.New(problem.BadPayload, `The body has no data; send {"data":{"text":"hello"}}.`)
+				"if_ver, meta, files and data.", shortKey(o.unknown))
 	}
 	if v, ok := o.optional(keyType); ok {
 		said := ""

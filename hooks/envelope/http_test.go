@@ -24,7 +24,7 @@ func TestParseHTTP(t *testing.T) {
 		{"image/png", "image", "", "", "\x89PNG", Message{Type: "image", Base64: true, Data: []byte(`"iVBORw=="`)}},
 		{"text/plain", "", "", "", `{"a":1}`, Message{Type: "text", Data: []byte(`{"a":1}`)}},
 	} {
-		got, p := ParseHTTP(c.content, c.typ, c.cid, c.idem, []byte(c.body))
+		got, p := ParseHTTP(Options{}, c.content, c.typ, c.cid, c.idem, []byte(c.body))
 		if p != nil {
 			t.Errorf("%s %s: %v", c.content, c.body, p)
 		} else if diff := cmp.Diff(c.want, got); diff != "" {
@@ -70,7 +70,7 @@ func TestParseHTTPRefuses(t *testing.T) {
 		{"text/plain", "", "a", "b", `x`, problem.BadPayload, "differ"},
 		{"text/plain", "", "a\n", "", `x`, problem.BadPayload, "control"},
 	} {
-		_, p := ParseHTTP(c.content, c.typ, c.cid, c.idem, []byte(c.body))
+		_, p := ParseHTTP(Options{}, c.content, c.typ, c.cid, c.idem, []byte(c.body))
 		if p == nil || p.Code != c.code || !strings.Contains(p.Sentence(), c.says) {
 			t.Errorf("%s %s: got %v, want %s saying %s", c.content, c.body, p, c.code, c.says)
 		}
@@ -81,7 +81,7 @@ func FuzzParseHTTP(f *testing.F) {
 	f.Add("application/json", "", "", "", []byte(`{"type":"note","cid":"c","data":{"a":1},"target":4}`))
 	f.Add("text/plain", "note", "c", "c", []byte("안녕"))
 	f.Fuzz(func(t *testing.T, content, typ, cid, idem string, body []byte) {
-		m, p := ParseHTTP(content, typ, cid, idem, body)
+		m, p := ParseHTTP(Options{}, content, typ, cid, idem, body)
 		if p != nil {
 			if p.Status < 400 || p.Status > 499 || p.Sentence() == "" {
 				t.Fatalf("%+v", p)

@@ -26,12 +26,13 @@ const (
 	keyIfVer
 	keyMeta
 	keyData
-	keyType // HTTP only
+	keyType  // HTTP only
+	keyFiles // see Options.Files
 	keyCount
 )
 
 var keyNames = [keyCount]string{
-	"cid", "target", "reply_to", "thread", "mentions", "ttl", "collapse_key", "if_ver", "meta", "data", "type",
+	"cid", "target", "reply_to", "thread", "mentions", "ttl", "collapse_key", "if_ver", "meta", "data", "type", "files",
 }
 
 func keyOf(name string) (key, bool) {
@@ -87,7 +88,7 @@ type object struct {
 
 func (o *object) has(k key) bool { return o.values[k] != nil }
 
-func (o *object) isEnvelope() bool { return o.has(keyData) && o.unknown == nil }
+func (o *object) isEnvelope() bool { return (o.has(keyData) || o.has(keyFiles)) && o.unknown == nil }
 
 // optional returns the value of an optional key. null counts as absent, because many libraries write it for missing
 // values.
@@ -96,11 +97,11 @@ func (o *object) optional(k key) ([]byte, bool) {
 	return v, v != nil && string(v) != "null"
 }
 
-// readObject parses b, which must begin with a brace and have no white space at the end. withType makes "type" a known
-// key.
-func readObject(b []byte, depth int, withType bool) (object, verdict) {
+// readObject parses b, which must begin with a brace and have no white space at the end. In a strict envelope, "type" and "files"
+// are always known keys.
+func readObject(b []byte, opt Options, isStrict bool) (object, verdict) {
 	var o object
-	m := members{b: b, depth: depth}
+	m := members{b: b, depth: opt.depth()}
 	for {
 		name, value, v, more := m.next()
 		if !more {
@@ -114,7 +115,7 @@ func readObject(b []byte, depth int, withType bool) (object, verdict) {
 			k, known = keyOf(unquote(name))
 		}
 		switch {
-		case !known || (k == keyType && !withType):
+		case !known, !isStrict && (k == keyType || k == keyFiles && !(opt.Files && listsFiles(value))):
 			if o.unknown == nil {
 				o.unknown = name
 			}
@@ -186,7 +187,17 @@ func (m *Message) open(o *object) *problem.Problem {
 			return p
 		}
 	}
-	m.Data = o.values[keyData]
+	if v, ok := o.optional(keyFiles); ok {
+		if p := m.readFiles(v); p != nil {
+			return p
+		}
+	}
+	if m.Data = o.values[keyData]; m.Data == nil {
+		if len(m.Files) == 0 {
+			return problem.New(problem.BadPayload, `The body has no data; send {"data":{"text":"hello"}}.`)
+		}
+		m.Data = m.emptyData()
+	}
 	if m.Type == TypeText && m.Data[0] != '{' {
 		m.wrapData()
 	}

@@ -18,6 +18,9 @@ type Options struct {
 	MessageExpiry uint32 // v5 Message Expiry Interval in seconds; 0 = none
 	Will          bool   // it may be published later, so it uses no quota now
 	MaxDepth      int    // maximal nesting of objects and arrays; 0 = the constant MaxDepth
+
+	// Files makes "files" a key of the envelope if it lists ids. Without it, or with another value, the payload is content.
+	Files bool
 }
 
 func (o Options) depth() int {
@@ -33,7 +36,7 @@ func (o Options) depth() int {
 //   - forbidden: type system
 //   - bad_payload: an envelope with an invalid value or a duplicate key; an object with data and a misspelled key of an
 //     envelope, or with data, cid and an unknown key; JSON that is nested too deep, or has a number that is too large;
-//     an invalid or contradictory cid; an edit, delete or reaction without a target
+//     an invalid or contradictory cid; an edit, delete or reaction without a target or with files; a will with files
 //
 // All other payloads are accepted.
 func Parse(typ string, payload []byte, opt Options) (Message, *problem.Problem) {
@@ -78,7 +81,7 @@ func (m *Message) read(payload []byte, opt Options) *problem.Problem {
 	if len(body) > 0 {
 		switch body[0] {
 		case '{':
-			o, v := readObject(body, depth, false)
+			o, v := readObject(body, opt, false)
 			switch {
 			case v == invalid: // text that begins with a brace
 			case v != valid:
@@ -92,6 +95,9 @@ func (m *Message) read(payload []byte, opt Options) *problem.Problem {
 				if !o.has(keyCID) {
 					m.Data = body
 					return nil
+				}
+				if string(o.unknown) == `"files"` {
+					return problem.New(problem.BadPayload, `An envelope has the key "files" only with ids of uploads, and if files.enabled is set.`)
 				}
 				return problem.New(problem.BadPayload,
 					"An envelope has no key %s; it takes cid, target, reply_to, thread, mentions, ttl, collapse_key, if_ver, "+
@@ -187,10 +193,16 @@ func (m *Message) finish(opt Options) *problem.Problem {
 		if m.Target == 0 {
 			return problem.New(problem.BadPayload, `A message of type %s needs its target's seq: {"target":42,"data":{..}}.`, m.Type)
 		}
+		if len(m.Files) > 0 {
+			return m.RefuseFiles("A message of type " + m.Type)
+		}
 		if m.TTL != 0 { // clients that were offline would get the original message
 			return problem.New(problem.BadPayload,
 				"A message of type %s cannot have a ttl or Message Expiry Interval: its effect is permanent.", m.Type)
 		}
+	}
+	if opt.Will && len(m.Files) > 0 {
+		return m.RefuseFiles("A will")
 	}
 	if m.Type == TypeReaction {
 		return m.checkReaction()
