@@ -233,6 +233,7 @@ components:
               properties:
                 seq: {$ref: "#/components/schemas/number"}
                 ts: {$ref: "#/components/schemas/number"}
+                file: {type: string}
                 expires_at: {$ref: "#/components/schemas/number"}
                 type: {type: string}
                 from: {$ref: "#/components/schemas/from"}

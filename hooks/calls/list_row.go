@@ -26,7 +26,7 @@ func (c *Calls) listRow(r *storage.Room) (*listRow, error) {
 	}
 	if last != nil {
 		h := HeadOf(r.Head, last, edit)
-		row.Last = &LastMessage{Seq: last.Seq, TS: last.TS, Type: last.Type, From: h.From, Text: h.Text, ExpiresAt: h.ExpiresAt}
+		row.Last = &LastMessage{Seq: last.Seq, TS: last.TS, Type: last.Type, From: h.From, Text: h.Text, File: h.File, ExpiresAt: h.ExpiresAt}
 	}
 	return row, nil
 }

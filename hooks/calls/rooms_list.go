@@ -57,6 +57,7 @@ type LastMessage struct {
 	Type string  `json:"type"`
 	From *Sender `json:"from,omitempty"`
 	Text string  `json:"text,omitempty"` // its first 80 characters
+	File string  `json:"file,omitempty" doc:"media type of its first file"`
 
 	ExpiresAt int64 `json:"expires_at,omitempty" doc:"when the message expires, in ms since the epoch; absent without a ttl"`
 }

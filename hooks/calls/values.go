@@ -57,7 +57,7 @@ type Head struct {
 	Type string  `json:"type,omitempty"`
 	From *Sender `json:"from,omitempty"`
 	Text string  `json:"text,omitempty"` // its first 80 characters
-	File string  `json:"file,omitempty" doc:"media type of the first file of the newest message"`
+	File string  `json:"file,omitempty"` // media type of its first file
 
 	ExpiresAt int64 `json:"expires_at,omitempty"` // ms since the epoch, if the message has a ttl
 }
