@@ -1,5 +1,5 @@
-// Package outbound has the settings that all HTTP clients of a node share: trusted certificate authorities and the
-// proxy of the environment.
+// Package outbound has the HTTP client for webhooks and push services, which guards against requests into private
+// networks. It also has the settings that all HTTP clients of a node share: certificate authorities and the proxy.
 package outbound
 
 import (

@@ -7,7 +7,6 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -16,40 +15,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/internal/test/certtest"
 	"github.com/madang-chat/madang/internal/test/sim"
 )
-
-func TestGuard(t *testing.T) {
-	const (
-		never, always, private, publicTLS = "never", "always", "with allow_private", "with https"
-	)
-	for addr, when := range map[string]string{
-		"169.254.169.254": never, "fe80::1": never, "fd00:ec2::254": never, "0.0.0.0": never, "::": never, "224.0.0.1": never,
-		"::ffff:169.254.169.254": never, "255.255.255.255": never,
-		"127.0.0.1": private, "::1": private, "10.1.2.3": private, "192.168.0.1": private, "172.31.0.1": private, "100.64.0.1": private,
-		"fd12::1": private, "::ffff:10.0.0.1": private, "64:ff9b::a00:1": private,
-		"93.184.216.34": publicTLS, "2606:2800:220:1::1": publicTLS,
-	} {
-		for _, g := range []guard{{}, {private: true}, {private: true, plain: true}} {
-			err := g.check(netip.MustParseAddr(addr))
-			want := when == always || when == private && g.private || when == publicTLS && !g.plain
-			if (err == nil) != want {
-				t.Errorf("%s (%s) with %+v: %v", addr, when, g, err)
-			}
-		}
-	}
-	for url, good := range map[string]bool{
-		"https://x.example/hook": true, "http://10.0.0.1/": false, "ftp://x": false, "": false, "https://": false, "x": false,
-	} {
-		if _, err := checkURL(url, false); (err == nil) != good {
-			t.Errorf("%q: %v", url, err)
-		}
-	}
-	if _, err := checkURL("http://10.0.0.1/", true); err != nil {
-		t.Error(err)
-	}
-}
 
 // secretFile writes the secret of the example to a file.
 func secretFile(t *testing.T) string {
@@ -103,7 +72,7 @@ func TestEndpointIsCareful(t *testing.T) {
 	if a, err := endpoint(t, srv.URL+"/away").Post(ctx, "1", nil); err != nil || a.Status != http.StatusTemporaryRedirect || a.OK() {
 		t.Errorf("redirected: %+v, %v", a, err)
 	}
-	if a, err := endpoint(t, srv.URL+"/long").Post(ctx, "1", nil); err != nil || len(a.Body) != maxAnswer || !a.Cut {
+	if a, err := endpoint(t, srv.URL+"/long").Post(ctx, "1", nil); err != nil || len(a.Body) != outbound.MaxAnswer || !a.Cut {
 		t.Errorf("a long answer: %d bytes, cut %v, %v", len(a.Body), a.Cut, err)
 	}
 	if a, err := endpoint(t, srv.URL+"/busy").Post(ctx, "1", nil); err != nil || a.RetryAfter != 7*time.Second {
@@ -111,7 +80,7 @@ func TestEndpointIsCareful(t *testing.T) {
 	}
 	before := asked
 	closed := endpoint(t, strings.Replace(srv.URL, "http:", "https:", 1), func(t *Target) { t.AllowPrivate = false })
-	if _, err := closed.Post(ctx, "1", nil); !errors.Is(err, ErrAddress) || strings.Contains(err.Error(), "https:") {
+	if _, err := closed.Post(ctx, "1", nil); !errors.Is(err, outbound.ErrAddress) || strings.Contains(err.Error(), "https:") {
 		t.Errorf("to this machine: %v", err)
 	}
 	if asked != before {
@@ -134,7 +103,7 @@ func TestEndpointOnAnotherNetwork(t *testing.T) {
 			"a private address": endpoint(t, "https://"+srv.Listener.Addr().String(), inMemory, func(t *Target) { t.AllowPrivate = false }),
 			"a name":            endpoint(t, "http://localhost", inMemory),
 		} {
-			if _, err := e.Post(t.Context(), "1", nil); !errors.Is(err, ErrAddress) || dialled.Load() != 0 {
+			if _, err := e.Post(t.Context(), "1", nil); !errors.Is(err, outbound.ErrAddress) || dialled.Load() != 0 {
 				t.Errorf("%s: %v, %d connections", name, err, dialled.Load())
 			}
 		}
@@ -144,16 +113,6 @@ func TestEndpointOnAnotherNetwork(t *testing.T) {
 		}
 		sim.ExpectTime(t, "the request fails", began, 10*time.Second, 10*time.Second)
 	})
-}
-
-func TestRetryAfter(t *testing.T) {
-	for s, want := range map[string]time.Duration{
-		"": 0, "5": 5 * time.Second, " 5 ": 5 * time.Second, "-5": 0, "soon": 0, "99999999999999": 0, "Mon, 01 Jan 2001 00:00:00 GMT": 0,
-	} {
-		if got := retryAfter(s); got != want {
-			t.Errorf("%q is %v, want %v", s, got, want)
-		}
-	}
 }
 
 // The id in the header contains no dots, because dots separate the signed parts. Ids without a dot stay as they are.
@@ -233,11 +192,6 @@ func TestProxyOfTheEnvironment(t *testing.T) {
 		t.Fatalf("the proxy was asked for %v", got)
 	}
 	asked.Store(nil)
-	for _, url := range []string{"https://169.254.1.1/", "https://10.0.0.1/"} {
-		if p, err := proxyFor(url, guard{}); p != nil || err != nil {
-			t.Errorf("the proxy would be asked for %s, which the guard refuses: %v, %v", url, p, err)
-		}
-	}
 	srv := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer srv.Close()
 	if a, err := endpoint(t, srv.URL).Post(t.Context(), "1", nil); err != nil || !a.OK() || asked.Load() != nil {

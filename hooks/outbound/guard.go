@@ -1,4 +1,4 @@
-package webhook
+package outbound
 
 import (
 	"context"
@@ -8,11 +8,9 @@ import (
 	"net/netip"
 	"net/url"
 	"syscall"
-
-	"github.com/madang-chat/madang/hooks/outbound"
 )
 
-// The configuration names the receivers, but their DNS records may point to any address. The guard therefore checks
+// The DNS records of a receiver may point to any address. The guard therefore checks
 // each address when it is dialled, after the name was resolved.
 
 // ErrAddress is returned for an address that may not be dialled.
@@ -73,7 +71,7 @@ func (g guard) control(_, address string, _ syscall.RawConn) error {
 
 // wrap returns a dial that checks each address first, also that of a proxy. It refuses names, since it cannot know
 // what dial resolves them to.
-func (g guard) wrap(dial outbound.Dial) outbound.Dial {
+func (g guard) wrap(dial Dial) Dial {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		if err := g.control(network, address, nil); err != nil {
 			return nil, err
@@ -82,14 +80,14 @@ func (g guard) wrap(dial outbound.Dial) outbound.Dial {
 	}
 }
 
-// checkURL returns the guard for a receiver's URL, or an error if the URL is not allowed.
-func checkURL(raw string, private bool) (guard, error) {
+// CheckURL returns an error if a receiver's URL is not allowed. private is the setting allow_private.
+func CheckURL(raw string, private bool) error {
 	u, err := url.Parse(raw)
 	switch {
 	case err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http":
-		return guard{}, errors.New("the url is not https://host/path") // err would show the password in the URL
+		return errors.New("the url is not https://host/path") // err would show the password in the URL
 	case u.Scheme == "http" && !private:
-		return guard{}, errors.New("the url must be https; http is for private networks, with allow_private")
+		return errors.New("the url must be https; http is for private networks, with allow_private")
 	}
-	return guard{private: private, plain: u.Scheme == "http"}, nil
+	return nil
 }
