@@ -182,6 +182,8 @@ func (t *tx) dispatch(c command.Command) command.Result {
 		return t.active(c)
 	case *command.SetPush:
 		return t.setPush(c)
+	case *command.DropPush:
+		return t.dropPush(c)
 	case *command.PutSettings:
 		return t.putSettings(c)
 	case *command.PutDeviceKeys:

@@ -83,6 +83,9 @@ func drawCommand(t *rapid.T) command.Command {
 		}
 		return c
 	case 44, 45:
+		if rapid.IntRange(0, 3).Draw(t, "drops") == 0 {
+			return &command.DropPush{Key: UserKey{NS: id.NS, User: id.User}, Provider: "fcm", Token: "t", At: int64(small("set at", 50))}
+		}
 		return &command.SetPush{
 			Session: id, Provider: rapid.SampledFrom([]string{"fcm", "apns", "a", "b", "c"}).Draw(t, "provider"),
 			Token: rapid.SampledFrom([]string{"", "t", "u"}).Draw(t, "token"),

@@ -106,6 +106,12 @@ func (t *tx) setPush(c *command.SetPush) command.Result {
 	return command.Result{TS: t.now}
 }
 
+func (t *tx) dropPush(c *command.DropPush) command.Result {
+	dead := Push{Provider: c.Provider, Token: c.Token}
+	t.deletePushesIf(c.Key, func(_ string, p *Push) bool { return p.At == c.At && p.isSame(&dead) })
+	return command.Result{}
+}
+
 func indexPush(rec pushRecord, device string) int {
 	return slices.IndexFunc(rec.Devices, func(o PushOf) bool { return o.Device == device })
 }

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // A push token names one installation of an app, so it belongs to the device of the namespace that set it last. From
@@ -17,11 +18,23 @@ const usersIndexedAtOnce = 256
 var pushIndexedKey = []byte{prefixPushOwner}
 
 func pushOwnerKey(ns string, p *Push) []byte {
-	sum := sha256.Sum256([]byte(p.Provider + "\x00" + p.Token))
+	sum := sha256.Sum256([]byte(p.Provider + "\x00" + p.address()))
 	return append(key(prefixPushOwner, ns), sum[:16]...)
 }
 
-func (p *Push) isSame(o *Push) bool { return p.Provider == o.Provider && p.Token == o.Token }
+func (p *Push) isSame(o *Push) bool { return p.Provider == o.Provider && p.address() == o.address() }
+
+// address returns the part of a token that names the installation. For a Web Push subscription this is its endpoint,
+// whatever its link and the order of its keys. Browsers and devices.push write the JSON without spaces.
+func (p *Push) address() string {
+	if p.Provider == "webpush" {
+		if _, rest, ok := strings.Cut(p.Token, `"endpoint":"`); ok {
+			endpoint, _, _ := strings.Cut(rest, `"`)
+			return endpoint
+		}
+	}
+	return p.Token
+}
 
 // find returns the newest entry of a token, or nil.
 func (r *pushRecord) find(p *Push) (found *Push) {

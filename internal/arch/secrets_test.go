@@ -47,7 +47,6 @@ var harmless = map[string]string{
 	"storage/logins.go: e.Password == o.Password":                    "fingerprints of stored hashes, which no client chooses",
 	"storage/logins.go: e.Token == l.Token":                          "the name of a token whose signature was right",
 	"storage/logins.go: e.Token == o.Token":                          "the name of a token that is logged out",
-	"storage/push_owners.go: p.Token == o.Token":                     "with the caller's own push tokens, or with those that a hash has found",
 }
 
 // harmlessIn reports whether the comparison what in the file path is in harmless.

@@ -207,6 +207,16 @@ func (c *SetPush) fieldsSince() int { return sinceLogin(c.Login) }
 
 func (c *SetPush) valid() bool { return validSession(c.Session) }
 
+// DropPush removes a push token that its service has declared dead. A token that was set again since At stays.
+type DropPush struct {
+	Key      UserKey `cbor:"1,keyasint"`
+	Provider string  `cbor:"2,keyasint"`
+	Token    string  `cbor:"3,keyasint"`
+	At       int64   `cbor:"4,keyasint"` // of the stored token
+}
+
+func (c *DropPush) valid() bool { return ValidName(c.Key.NS) && ValidName(c.Key.User) }
+
 // PutDeviceKeys publishes the keys of a device; nil removes them.
 type PutDeviceKeys struct {
 	Device SessionID `cbor:"1,keyasint"` // its session need not be stored

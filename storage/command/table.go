@@ -68,6 +68,7 @@ var table = []row{
 	kind[InboxRead](52, 1),
 	kind[Active](60, 1),
 	kind[SetPush](61, 1),
+	kind[DropPush](150, 3),
 	kind[EndDevice](62, 1),
 	fillsDisk(kind[PutDeviceKeys](63, 2)),
 	kind[FeedHooks](70, 1),
