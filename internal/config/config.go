@@ -29,6 +29,7 @@ type Config struct {
 	Files     Files
 	Log       Log
 	Hooks     Hooks
+	Push      Push
 	Webhooks  []Webhook // only in the file; not part of the key table
 
 	sources   map[string]Source // source of each value by key; absent = the built-in default

@@ -110,6 +110,7 @@ func WriteMarkdown(w io.Writer) error {
 	}
 	writeLimitDocs(&b)
 	writeWebhookDocs(&b)
+	writeProviderDocs(&b)
 	_, err := io.WriteString(w, b.String())
 	return err
 }

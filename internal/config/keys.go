@@ -118,6 +118,7 @@ var table = func() []*Key {
 	keys = append(keys, restKeys()...)
 	keys = append(keys, hookKeys()...)
 	keys = append(keys, fileKeys()...)
+	keys = append(keys, pushKeys()...)
 	return append(keys, limitKeys()...)
 }()
 

@@ -31,6 +31,7 @@ func (c *Config) Validate() error {
 	v.auth()
 	v.limits()
 	v.webhooks()
+	v.push()
 	return errors.Join(v.errs...)
 }
 
@@ -340,6 +341,7 @@ func (c *Config) CheckFiles() error {
 		}
 	}
 	v.checkWebhookFiles()
+	v.checkProviderFiles()
 	return errors.Join(v.errs...)
 }
 

@@ -5,7 +5,6 @@ import (
 	"net/url"
 	"os"
 	"regexp"
-	"slices"
 	"strings"
 	"time"
 
@@ -156,71 +155,9 @@ func hookKeys() []*Key {
 
 // webhooks reads the list of webhooks.
 func (r *yamlReader) webhooks(n *yaml.Node) {
-	if isNull(n) {
-		return
-	}
-	if n.Kind != yaml.SequenceNode {
-		r.fail(n.Line, webhooksKey, "must be a list; each element begins with `- name:`")
-		return
-	}
-	for i, el := range n.Content {
-		at := fmt.Sprintf("%s[%d]", webhooksKey, i)
-		if el.Kind != yaml.MappingNode || el.Anchor != "" {
-			r.fail(el.Line, at, "must be a mapping with the keys of a webhook: name, url, secret_file")
-			continue
-		}
-		r.hooks = append(r.hooks, r.webhook(at, el))
-		r.hookLines = append(r.hookLines, el.Line)
-	}
-}
-
-// webhook reads one element of the list, with the same strict checks as the rest of the file.
-func (r *yamlReader) webhook(at string, n *yaml.Node) Webhook {
-	c := new(Config)
-	for _, k := range webhookTable {
-		if err := k.set(c, k.Default); err != nil {
-			r.fail(n.Line, at+"."+k.Name, "%s", err)
-		}
-	}
-	lines := map[string]int{}
-	for i := 0; i+1 < len(n.Content); i += 2 {
-		key, val := n.Content[i], n.Content[i+1]
-		name := at + "." + key.Value
-		j := slices.IndexFunc(webhookTable, func(k *Key) bool { return k.Name == key.Value })
-		first, twice := lines[key.Value]
-		switch {
-		case key.Kind != yaml.ScalarNode || key.Tag == "!!merge" || key.Anchor != "" || val.Anchor != "" || val.Kind == yaml.AliasNode:
-			r.fail(key.Line, at, "anchors, aliases and merged keys are not supported")
-			continue
-		case j < 0:
-			msg := "unknown key"
-			var names []string
-			for _, k := range webhookTable {
-				names = append(names, k.Name)
-			}
-			if near := nearest(key.Value, names); near != "" {
-				msg += fmt.Sprintf(" (did you mean %s?)", near)
-			}
-			r.fail(key.Line, name, "%s", msg)
-			continue
-		case twice:
-			r.fail(key.Line, name, "is already set in line %d; remove one of the two, or begin the next webhook with `- `", first)
-			continue
-		}
-		lines[key.Value] = key.Line
-		k := *webhookTable[j]
-		k.Name = name
-		had := len(r.found)
-		if r.value(&k, val); len(r.found) == had {
-			continue
-		}
-		text := r.found[had].text
-		r.found = r.found[:had]
-		if err := k.set(c, text); err != nil {
-			r.fail(key.Line, name, "%s", err)
-		}
-	}
-	return *c.hook()
+	r.elements(listForm{key: webhooksKey, element: "webhook", needs: "name, url, secret_file", table: webhookTable}, n, func(c *Config, line int) {
+		r.hooks, r.hookLines = append(r.hooks, *c.hook()), append(r.hookLines, line)
+	})
 }
 
 // RetryTimes returns Retries as durations. Validate must have accepted them.
@@ -348,8 +285,6 @@ func (v *validator) checkWebhookFiles() {
 func writeWebhookDocs(b *strings.Builder) {
 	fmt.Fprintf(b, "\n## %s\n\nA list in the file, at most %d; there is no flag or variable for it. *reload*\n\n", webhooksKey, maxWebhooks)
 	b.WriteString("```yaml\nwebhooks:\n  - name: push\n    url: https://push.example.com/madang\n    secret_file: /etc/madang/push.secret\n" +
-		"    events: [\"message.*\", \"member.*\"]\n```\n\n| key of an element | kind | default | |\n|---|---|---|---|\n")
-	for _, k := range webhookTable {
-		fmt.Fprintf(b, "| `%s` | %s | %s | %s |\n", k.Name, k.kindOrChoice(), code(k.Default), k.Doc)
-	}
+		"    events: [\"message.*\", \"member.*\"]\n```\n\n")
+	writeElementDocs(b, webhookTable)
 }

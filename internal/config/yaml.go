@@ -77,6 +77,7 @@ type yamlReader struct {
 
 	hooks     []Webhook
 	hookLines []int
+	providers []PushProvider
 }
 
 // fail records an error. If the line has a known mistake, that is the cause, and replaces the message.
@@ -157,7 +158,7 @@ func (r *yamlReader) section(path string, n *yaml.Node) {
 		name := join(path, key.Value)
 		if first, twice := lines[name]; twice {
 			advice := "remove one of the two"
-			if sections[name] || name == webhooksKey {
+			if sections[name] || isList(name) {
 				advice = "move what is below this line there"
 			}
 			r.fail(key.Line, name, "is already set in line %d; %s", first, advice)
@@ -171,6 +172,8 @@ func (r *yamlReader) section(path string, n *yaml.Node) {
 			r.value(k, val)
 		case name == webhooksKey:
 			r.webhooks(val)
+		case name == providersKey:
+			r.pushProviders(val)
 		case sections[name]:
 			r.section(name, val)
 		case i > 0 && isNull(n.Content[i-1]) && isKnown(join(path, n.Content[i-2].Value)+"."+key.Value):
@@ -193,7 +196,7 @@ func join(section, key string) string {
 
 func parentOf(name string) string { return name[:max(strings.LastIndexByte(name, '.'), 0)] }
 
-func isKnown(name string) bool { return byName[name] != nil || sections[name] || name == webhooksKey }
+func isKnown(name string) bool { return byName[name] != nil || sections[name] || isList(name) }
 
 // explainDottedKey reports how to write a dotted key in a file.
 func (r *yamlReader) explainDottedKey(name string, line int) {
