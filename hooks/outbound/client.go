@@ -2,6 +2,7 @@ package outbound
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,6 +23,11 @@ import (
 // MaxAnswer is how many bytes of a response are read, unless Options.Answer is larger.
 const MaxAnswer = 64 << 10
 
+const (
+	maxIdleConns = 64          // over all hosts
+	pingAfter    = time.Minute // of silence on an HTTP/2 connection
+)
+
 // ErrTimeout is returned if a response does not arrive within Options.Timeout.
 var ErrTimeout = errors.New("no answer")
 
@@ -30,9 +36,11 @@ type Options struct {
 	CAFile       string // certificate authorities to trust (PEM); "" = those of the system
 	AllowPrivate bool
 	Timeout      time.Duration
-	IdleConns    int  // idle connections to keep open for each host
-	Answer       int  // bytes of a response to read; at least MaxAnswer
-	Dial         Dial // nil = the operating system's
+	IdleConns    int           // idle connections to keep open for each host
+	MaxConns     int           // connections to one host; 0 = no limit
+	IdleTime     time.Duration // after which an idle connection is closed; 0 = 90 s
+	Answer       int           // bytes of a response to read; at least MaxAnswer
+	Dial         Dial          // nil = the operating system's
 }
 
 // Client posts to addresses that the guard allows, and follows no redirects. It is safe for concurrent use.
@@ -72,8 +80,10 @@ func NewClient(o Options) (*Client, error) {
 		}
 		t := &http.Transport{
 			Proxy: proxy, DialContext: d.DialContext, ForceAttemptHTTP2: true, TLSClientConfig: trust.Clone(),
-			MaxIdleConnsPerHost: max(o.IdleConns, 1), IdleConnTimeout: 90 * time.Second, MaxResponseHeaderBytes: MaxAnswer,
-			DisableCompression: true, // the response is read as sent
+			MaxIdleConnsPerHost: max(o.IdleConns, 1), MaxIdleConns: max(o.IdleConns, maxIdleConns), MaxConnsPerHost: o.MaxConns,
+			IdleConnTimeout: cmp.Or(o.IdleTime, 90*time.Second), MaxResponseHeaderBytes: MaxAnswer, TLSHandshakeTimeout: o.Timeout,
+			HTTP2:              &http.HTTP2Config{SendPingTimeout: pingAfter}, // all requests to a host share a connection, so a dead one must end
+			DisableCompression: true,                                          // the response is read as sent
 		}
 		if o.Dial != nil {
 			t.DialContext = g.wrap(o.Dial)
