@@ -96,6 +96,7 @@ type Config struct {
 	Files            func() bool                // reports whether files are enabled; nil = never
 	InACL            func(ns, user string) bool // reports whether auth.acl_file has a section for a user; nil = never
 	Before           *beforesend.Client         // the before-send hook, asked before a message is committed; nil = no hook
+	Push             PushChecks                 // nil = push tokens and madang.push are not checked
 	DefaultNamespace string                     // "chat"
 	Node             string                     // shown by whoami; "" = not shown
 	Limits                                      // initial limits; see SetLimits

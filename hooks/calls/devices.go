@@ -18,7 +18,7 @@ import (
 const (
 	maxDevices  = 1000 // in a list
 	maxProvider = 32   // characters
-	maxPush     = 1024 // bytes of a token
+	maxPush     = 2048 // bytes of a token
 	maxClients  = 64   // client ids that a list shows of one device
 
 	maxOldLogouts = 32 // devices whose tokens one call ends at level 2, where a user has at most 64 logouts
@@ -103,8 +103,8 @@ type Kicked struct {
 // PushInput are the params of devices.push. An empty token removes the token of the provider.
 type PushInput struct {
 	Device   string `json:"device" doc:"the client id, percent-encoded in a path"`
-	Provider string `json:"provider" doc:"service that wakes the device, such as fcm or apns"`
-	Token    string `json:"token" doc:"the provider's name for the device; empty deletes it"`
+	Provider string `json:"provider" doc:"a provider of push.get, such as webpush or fcm; other names are for the webhook message.offline"`
+	Token    string `json:"token" doc:"the provider's name for the device, at most 2,048 bytes; for webpush the subscription as JSON; empty deletes it"`
 }
 
 // PushSet is the result of devices.push.
@@ -352,8 +352,12 @@ func (c *Calls) SetPush(ctx context.Context, id auth.Identity, in PushInput) (Pu
 	case len(in.Token) > maxPush || strings.IndexByte(in.Token, 0) >= 0:
 		return PushSet{}, problem.New(problem.BadPayload, "token must be a text of at most %d bytes.", maxPush)
 	}
-	_, err := c.Write(ctx, &command.SetPush{
-		Session: storage.SessionID{NS: id.Namespace, User: id.User, Client: in.Device}, Provider: in.Provider, Token: in.Token,
+	token, err := c.checkToken(id.Namespace, &in)
+	if err != nil {
+		return PushSet{}, err
+	}
+	_, err = c.Write(ctx, &command.SetPush{
+		Session: storage.SessionID{NS: id.Namespace, User: id.User, Client: in.Device}, Provider: in.Provider, Token: token,
 		Login: c.LoginOf(id),
 	})
 	if err != nil {

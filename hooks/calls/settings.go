@@ -75,6 +75,9 @@ func (c *Calls) SetSettings(ctx context.Context, id auth.Identity, in SettingsSe
 	if err != nil {
 		return SettingsSet{}, err
 	}
+	if err := c.checkPushSettings(set); err != nil {
+		return SettingsSet{}, err
+	}
 	cmd := &command.PutSettings{Key: storage.UserKey{NS: id.Namespace, User: id.User}, Set: set, IfVer: in.IfVer}
 	if cmd.Privacy, err = c.privacyIn(set); err != nil {
 		return SettingsSet{}, err

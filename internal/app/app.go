@@ -45,6 +45,7 @@ import (
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/hooks/publish"
+	"github.com/madang-chat/madang/hooks/push"
 	"github.com/madang-chat/madang/hooks/webhook"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/storage"
@@ -72,7 +73,7 @@ type Options struct {
 	Calls func(*calls.Calls, *storage.Store) []*calls.Call
 	// Dial makes connections to other nodes; nil = the operating system's.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
-	// DialHooks makes connections to webhooks, the before-send hook and the issuer of tokens; nil = the operating system's.
+	// DialHooks makes connections to webhooks, push services, the before-send hook and the issuer of tokens; nil = the operating system's.
 	DialHooks outbound.Dial
 	// Pictures configures the making of previews. Tests in simulated time need no child process.
 	Pictures picture.Config
@@ -104,6 +105,7 @@ type App struct {
 	webhooks  *webhook.Hooks
 	people    *webhook.UserEvents
 	before    *beforesend.Client
+	push      *push.Service
 	broker    *broker.Broker
 	pictures  *picture.Maker
 	metrics   *prometheus.Registry
@@ -239,6 +241,7 @@ func (a *App) becomeReady() {
 		first = append(first, &command.Secret{Name: tokenSecretName, Value: secret}) // the first secret in the log wins
 	}
 	first = append(first, a.webhooks.StartCommands()...)
+	first = append(first, a.pushStartCommands()...)
 	if a.cfg.Dev {
 		first = append(first, &command.RoomCreate{Room: Lobby, Kind: command.Public})
 	}

@@ -5,6 +5,7 @@ import "github.com/madang-chat/madang/hooks/calls"
 // joinCalls builds the node's table of calls. Each package that has calls adds its rows here.
 func (a *App) joinCalls(o *Options) (err error) {
 	var rows []*calls.Call
+	rows = append(rows, a.push.Rows(a.calls)...)
 	if o.Calls != nil {
 		rows = append(rows, o.Calls(a.calls, a.store)...)
 	}

@@ -39,6 +39,9 @@ func (a *App) openRules(o *Options) error {
 	a.openPasswords(o.FS)
 	a.onStop("auth", func(context.Context) error { chain.Close(); return nil })
 
+	if err := a.openPush(); err != nil {
+		return err
+	}
 	if err := a.openWebhooks(); err != nil {
 		return err
 	}
@@ -48,7 +51,7 @@ func (a *App) openRules(o *Options) error {
 	a.calls = calls.New(calls.Config{
 		Log: quorumLog{log, &a.leaderLost}, Store: a.store, Auth: chain, Before: a.before, Node: a.nodeName(), AutoCreate: kind,
 		Limits: callLimits(&c.Limits), RoomMembers: c.Rooms.Members, Rooms: a.quotas.rooms, Refusals: a.refusals,
-		NoSearch: !c.Search.Enabled, Logger: a.log, Online: online{a}, Relations: a.store,
+		NoSearch: !c.Search.Enabled, Logger: a.log, Online: online{a}, Relations: a.store, Push: a.push,
 		Register: c.Auth.Register, Registers: a.quotas.registers, OwnAttributes: c.Auth.OwnAttributes,
 		Files: func() bool { return c.Files.Enabled },
 		Level: a.store.Level, InACL: func(ns, user string) bool { return a.policy.Load().Names(ns, user) },

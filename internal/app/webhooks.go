@@ -54,8 +54,8 @@ func (a *App) webhooksOf(c *config.Config) (out []webhook.Hook) {
 	return out
 }
 
-// ReloadHooks applies the webhooks and the before-send hook of a new configuration. If one of them is invalid, the old
-// one stays in use and the error names it.
+// ReloadHooks applies the push providers, the webhooks and the before-send hook of a new configuration. If one of them is
+// invalid, the old one stays in use and the error names it.
 func (a *App) ReloadHooks(c *config.Config) error {
-	return errors.Join(a.webhooks.Set(a.webhooksOf(c)), a.before.Set(a.beforeSendOf(c)))
+	return errors.Join(a.reloadPush(c), a.webhooks.Set(a.webhooksOf(c)), a.before.Set(a.beforeSendOf(c)))
 }

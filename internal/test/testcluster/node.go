@@ -97,13 +97,22 @@ func (n *Node) start() {
 	}
 }
 
+// loadConfig leaves Web Push off unless the test turns it on, although --dev would.
+func (n *Node) loadConfig(file string, set []string) (*config.Config, error) {
+	c, err := config.Load(config.Options{Dev: !n.o.Prod, File: file, Set: set})
+	if err == nil && c.Source("push.contact").Layer == config.DevDefault {
+		c.Push.Contact = ""
+	}
+	return c, err
+}
+
 func (n *Node) tryStart() error {
 	n.t.Helper()
 	set := []string{
 		"node.name=" + n.o.name, "node.data_dir=" + n.o.Dir, "listeners.mqtt.bind=127.0.0.1:0", "listeners.web.bind=127.0.0.1:0",
 		"listeners.ops.bind=127.0.0.1:0", "limits.disk_reserve=0",
 	}
-	c, err := config.Load(config.Options{Dev: !n.o.Prod, File: n.o.File, Set: append(set, n.o.Set...)})
+	c, err := n.loadConfig(n.o.File, append(set, n.o.Set...))
 	if err == nil {
 		err = c.Validate()
 	}
@@ -267,7 +276,7 @@ func (n *Node) Metric(name string) float64 {
 // ReloadWith applies the reloadable keys of a configuration file, as SIGHUP does.
 func (n *Node) ReloadWith(file string) {
 	n.t.Helper()
-	c, err := config.Load(config.Options{Dev: !n.o.Prod, File: file, Set: n.o.Set})
+	c, err := n.loadConfig(file, n.o.Set)
 	if err == nil {
 		err = c.Validate()
 	}

@@ -1,0 +1,47 @@
+package calls
+
+import (
+	"errors"
+
+	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// PushChecks checks what users store for push notifications; *push.Service implements it. Its errors are refusals.
+type PushChecks interface {
+	CheckToken(ns, provider, token string) (stored string, err error)
+	CheckSetting(name string, value []byte) error
+}
+
+// checkToken returns the token of devices.push in the form to store.
+func (c *Calls) checkToken(ns string, in *PushInput) (string, error) {
+	if c.cfg.Push == nil || in.Token == "" {
+		return in.Token, nil
+	}
+	token, err := c.cfg.Push.CheckToken(ns, in.Provider, in.Token)
+	if len(token) > maxPush {
+		return "", problem.New(problem.BadPayload, "token must have at most %d bytes in the form that browsers write.", maxPush)
+	}
+	return token, err
+}
+
+// checkPushSettings checks the new values of settings.set that concern push.
+func (c *Calls) checkPushSettings(set []command.Attribute) error {
+	for _, a := range set {
+		if c.cfg.Push == nil || a.Value == nil {
+			continue
+		}
+		if err := c.cfg.Push.CheckSetting(a.Name, a.Value); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// ReadObject reads a JSON object as strictly as the params of a call. The error is a part of a sentence for the caller.
+func ReadObject(b []byte, into any) error {
+	if err := strictJSON(b, into); err != nil {
+		return errors.New(jsonFault(err))
+	}
+	return nil
+}
