@@ -55,7 +55,7 @@ node: build ## one of three nodes on this machine: make node N=1, N=2 and N=3, e
 		--set cluster.join=$(NET)1:7946,$(NET)2:7946,$(NET)3:7946 $(ARGS)
 
 .PHONY: test
-test: deps ## all tests except those of test-faults and test-browser; ARGS are flags of go test
+test: deps ## all tests except those of test-faults, test-services and test-browser; ARGS are flags of go test
 	$(GO) vet ./...
 	$(TEST) $(SLOWEST) $(OTHERS)
 
@@ -70,6 +70,12 @@ test-sockets: deps ## the same tests on real sockets and the wall clock, as far 
 .PHONY: test-faults
 test-faults: deps ## real nodes under faults, under load and during an upgrade
 	$(TEST) $(FAULTS)
+
+.PHONY: test-services
+test-services: ## tests against servers and tools that others wrote, such as SeaweedFS; installs them, with micromamba
+	scripts/deps.sh services
+	scripts/services.sh
+	MADANG_TEST_SERVICES=1 $(GO) test -vet=off -count=1 -timeout 30m -exec '$(CURDIR)/scripts/isolated.sh' $(ARGS) ./internal/test/services
 
 .PHONY: test-full
 test-full: ## test and test-faults with more clients, rounds and combinations

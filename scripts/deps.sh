@@ -1,6 +1,6 @@
 #!/bin/sh
 # Installs the missing Debian packages that a make target needs besides Go.
-# usage: scripts/deps.sh [test] [race] [unit] [browser] [chaos] [peers]
+# usage: scripts/deps.sh [test] [race] [unit] [browser] [chaos] [peers] [services]
 set -eu
 
 missing=
@@ -36,8 +36,13 @@ for what in "${@:-test}"; do
 		# It is in /usr/sbin, which may not be in the PATH.
 		[ -x /usr/sbin/mosquitto ] || need mosquitto mosquitto
 		;;
+	services)
+		need exiftool libimage-exiftool-perl
+		need mogrify imagemagick
+		[ "$(uname)" != Linux ] || [ -x /usr/sbin/ip ] || [ -x /sbin/ip ] || need ip iproute2
+		;;
 	*)
-		echo "deps.sh: unknown group $what; one of test race unit browser chaos peers" >&2
+		echo "deps.sh: unknown group $what; one of test race unit browser chaos peers services" >&2
 		exit 2
 		;;
 	esac

@@ -17,6 +17,7 @@ check vulnerabilities
 check test-sockets
 check test-full
 check test-portable
+check test-services
 [ -z "${ROUNDS:-}" ] || check crash ROUNDS="$ROUNDS" # test-full has run three rounds
 check upgrade ROUNDS="${ROUNDS:-1}"
 await_background || failed+=("make race systems fuzz")

@@ -1,0 +1,24 @@
+#!/bin/sh
+# Installs the servers that make test-services needs from conda-forge into bin/services, unless they are in the PATH.
+set -eu
+cd "$(dirname "$0")/.."
+
+prefix=$PWD/bin/services
+missing=
+need() { # command, package that contains it
+	[ -x "$prefix/bin/$1" ] || command -v "$1" >/dev/null 2>&1 || missing="$missing $2"
+}
+
+need weed seaweedfs=4.18
+
+[ -n "$missing" ] || exit 0
+if ! command -v micromamba >/dev/null 2>&1; then
+	echo "services.sh: these packages of conda-forge are missing, and so is micromamba, which installs them:$missing" >&2
+	echo "Install micromamba (https://mamba.readthedocs.io), or put the programs of these packages in the PATH." >&2
+	exit 1
+fi
+echo "services.sh: installing$missing" >&2
+action=create
+[ ! -d "$prefix/conda-meta" ] || action=install
+# shellcheck disable=SC2086 # a list of words
+micromamba "$action" --yes --quiet --prefix "$prefix" --override-channels --channel conda-forge $missing >&2
