@@ -9,8 +9,8 @@ import { Session } from './session.js'
 import { Store } from './store.js'
 import { pause } from './time.js'
 import type {
-  Blocks, Broadcasts, Chat, Contacts, Devices, FoundRoom, Inbox, Invitations, List, Local, Message, Notice, Person, ProfileChange, Room, Rules,
-  Settings, User,
+  Blocks, Broadcasts, Chat, Contacts, Devices, FileLimits, FoundRoom, Inbox, Invitations, List, Local, Message, Notice, Person, ProfileChange,
+  Room, Rules, Settings, User,
 } from './types/index.js'
 
 const closingTime = 5000 // ms for messages that are still being sent
@@ -90,6 +90,14 @@ export class MadangChat extends Session implements Chat {
 
   setProfile(change: ProfileChange): Promise<void> {
     return this.account.setProfile(change)
+  }
+
+  async setAvatar(picture: Blob | null): Promise<void> {
+    return (await this.transfers()).setAvatar(picture)
+  }
+
+  async fileLimits(): Promise<FileLimits> {
+    return (await this.transfers()).limits()
   }
 
   async signal(user: string, data: unknown, device?: string): Promise<void> {

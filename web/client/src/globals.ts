@@ -2,6 +2,7 @@
 export const browser = globalThis as {
   readonly location?: Location
   readonly document?: Document
+  readonly indexedDB?: IDBFactory
   readonly navigator?: Partial<Navigator>
   readonly window?: Partial<Window>
 }

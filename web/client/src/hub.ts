@@ -7,8 +7,19 @@ import type { Resources } from './resource.js'
 import type { Row } from './room/row.js'
 import type { Clock } from './time.js'
 import type { Topics } from './topics.js'
-import type { Problem, User } from './types/index.js'
+import type { FileLimits, FileLink, LinkListener, Problem, User } from './types/index.js'
 import type { Listed, Removed } from './wire.js'
+
+/** Transfers is the part of a chat that uploads files and gets their links. */
+export interface Transfers {
+  /** update is called when the items with files, the user, or the end of the chat may have changed. */
+  update(): void
+  limits(): Promise<FileLimits>
+  link(room: string, id: string): Promise<FileLink>
+  followLink(room: string, id: string, listener: LinkListener): () => void
+  /** setAvatar sets the picture of a room, or without one that of the user. */
+  setAvatar(picture: Blob | null, room?: string): Promise<void>
+}
 
 /** Hub is what the rooms and the account of a chat share. */
 export interface Hub {
@@ -30,5 +41,7 @@ export interface Hub {
     /** sort is called when the newest message or the counts of a room have changed. */
     sort(): void
   }
+  /** transfers loads the code for files at its first call. */
+  transfers(): Promise<Transfers>
   report(problem: Problem): void
 }

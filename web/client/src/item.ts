@@ -1,5 +1,6 @@
-import { fromJSON, is, isCount, isNumber, isText, maybe, shape } from './shape.js'
-import type { Problem } from './types/index.js'
+import { isFile } from './file.js'
+import { fromJSON, is, isCount, isNumber, isText, listOf, maybe, shape } from './shape.js'
+import type { Attachment, MessageFile, Problem } from './types/index.js'
 
 /** Item is a message, edit, deletion or reaction on its way to the broker. */
 export interface Item {
@@ -9,6 +10,8 @@ export interface Item {
   at: number
   payload: string // the bytes that are sent, also when they are sent again
   follows?: string // cid of a message that has no seq yet: the target, which is added when it is known
+  files?: readonly MessageFile[] // the payload gets their ids when all are uploaded
+  local?: readonly Attachment[] | undefined // their content, which the storage does not have
   problem?: Problem | undefined
   refused?: boolean // it is sent again only when the user wants it
   seq?: number // set when the broker has stored it
@@ -30,6 +33,10 @@ export function contentOf(item: Item): Content {
   return JSON.parse(item.payload) as Content
 }
 
+export function isUploading({ files = [] }: Item): boolean {
+  return files.some(({ id }) => !id)
+}
+
 /** keyOf returns the key of an item in the storage. A cid is unique only within its room. */
 export function keyOf({ room, cid }: Item): string {
   return [room, cid].join('/')
@@ -42,6 +49,8 @@ const hasFields = shape({
   at: isNumber,
   payload: isText,
   follows: maybe(isText),
+  files: maybe(listOf(isFile)),
+  local: is(undefined),
   seq: is(undefined),
   problem: maybe(shape({ code: isText, title: isText })),
 })

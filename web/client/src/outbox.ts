@@ -1,5 +1,5 @@
 import { randomID } from './globals.js'
-import { contentOf, isItem, keyOf, type Content, type Item } from './item.js'
+import { contentOf, isItem, isUploading, keyOf, type Content, type Item } from './item.js'
 import type { Link } from './link.js'
 import { ChatError, isTemporary, problemFrom } from './problem.js'
 import type { Store } from './store.js'
@@ -25,14 +25,17 @@ interface Lane {
   timer: ReturnType<typeof setTimeout>
 }
 
-/** Outbox sends the items of each room in order, one after the other, until the broker has stored or refused them. */
+/**
+ * Outbox sends the items of each room in order, one after the other, until the broker has stored or refused them. Other items
+ * overtake one whose files are being uploaded.
+ */
 export class Outbox {
   items: Item[] = []
+  ended: Problem | undefined
   #store: Store | undefined
   #link: Link | undefined
   readonly #lanes = new Map<string, Lane>() // by room
   readonly #awaited = new Map<Item, (problem?: Problem) => void>()
-  #ended: Problem | undefined
 
   constructor(readonly reports: Reports) {}
 
@@ -70,7 +73,7 @@ export class Outbox {
 
   /** end fails all waits for items. The items stay in the storage. */
   end(reason: Problem): void {
-    this.#ended = reason
+    this.ended = reason
     for (const item of this.#awaited.keys()) this.#settle(item, reason)
   }
 
@@ -87,7 +90,7 @@ export class Outbox {
         if (problem) reject(new ChatError(problem.code, problem.title, problem.retryAfter))
         else resolve()
       })
-      if (item.refused || this.#ended) this.#settle(item, item.problem ?? this.#ended)
+      if (item.refused || this.ended) this.#settle(item, item.problem ?? this.ended)
     })
   }
 
@@ -97,15 +100,21 @@ export class Outbox {
   }
 
   /** add stores an item before it is sent. */
-  add(room: string, type: string, content: Omit<Content, 'cid'> & { cid?: string | undefined }, follows?: string): Item {
+  add(room: string, type: string, content: Omit<Content, 'cid'> & { cid?: string | undefined }, more?: Partial<Item>): Item {
     const cid = content.cid || randomID()
     const at = Math.max(Date.now(), (this.items.at(-1)?.at ?? 0) + 0.001) // keeps the order after a reload
-    const item: Item = { cid, room, type, at, payload: JSON.stringify({ ...content, cid }), ...follows && { follows } }
+    const item: Item = { cid, room, type, at, payload: JSON.stringify({ ...content, cid }), ...more }
     this.items.push(item)
+    this.update(item)
+    return item
+  }
+
+  /** update stores an item that has changed, and sends it if it is ready. */
+  update(item: Item): void {
+    if (item.refused) this.#settle(item, item.problem)
     this.#save(item)
     this.reports.changed(item)
-    this.#next(room)
-    return item
+    this.#next(item.room)
   }
 
   /** move gives the items of a room to another one. */
@@ -120,12 +129,11 @@ export class Outbox {
   /** retry sends a refused item again. */
   retry(item: Item): void {
     Object.assign(item, { at: Date.now(), refused: false, problem: undefined })
-    this.#save(item)
-    this.reports.changed(item)
-    this.#next(item.room)
+    this.update(item)
   }
 
   discard(item: Item): void {
+    this.#settle(item, { code: 'closed', title: 'The message was discarded.' })
     this.#remove(item)
     for (const other of this.#followers(item)) this.#remove(other)
   }
@@ -176,7 +184,7 @@ export class Outbox {
   #next(room: string): void {
     const link = this.#link
     if (!link || this.#lanes.has(room)) return
-    const item = this.items.find(item => item.room === room && !item.refused && !item.follows)
+    const item = this.items.find(item => item.room === room && !item.refused && !item.follows && !isUploading(item))
     if (!item) return
     if (Date.now() - item.at > dedupeWindow) {
       this.#refuse(item, { code: 'too_old', title: 'This message is too old.' })
@@ -209,6 +217,6 @@ export class Outbox {
   }
 
   #save(item: Item): void {
-    this.#store?.set(keyOf(item), item)
+    this.#store?.set(keyOf(item), { ...item, local: undefined })
   }
 }

@@ -5,7 +5,7 @@ import { Connection } from './connection.js'
 import { Emitter } from './events.js'
 import { browser } from './globals.js'
 import type { Handler } from './handler.js'
-import type { Hub } from './hub.js'
+import type { Hub, Transfers } from './hub.js'
 import { readPacket, type Incoming } from './incoming.js'
 import type { Link } from './link.js'
 import { Outbox } from './outbox.js'
@@ -46,6 +46,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
   readonly outbox = new Outbox({
     changed: item => {
       for (const { views } of this.list.known(item.room)) views.refresh()
+      if (item.files) this.#updateTransfers()
     },
     stored: item => {
       for (const { views } of this.list.known(item.room)) views.storedItem(item)
@@ -60,6 +61,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
   protected readonly connection: Connection
   protected handler: Handler | undefined
   protected namespace: string
+  #transfers: Promise<Transfers> | undefined
   #wasOpened = false // since the last loss
 
   /** wake checks the connection when the page or the network returns. */
@@ -102,6 +104,18 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     return new Store(this.options.storage, `madang:${this.connection.url}:${this.namespace}:${this.me.id}:${use}:`)
   }
 
+  transfers(): Promise<Transfers> {
+    return this.#transfers ??= import('./files/index.js').then(({ Files }) => new Files(this, this.connection), (error: unknown) => {
+      this.#transfers = undefined
+      throw asError(error)
+    })
+  }
+
+  /** updateTransfers fails only without a network, and is called again on the next connection. */
+  #updateTransfers(): void {
+    if (this.#transfers ?? this.outbox.items.some(({ files }) => files)) this.transfers().then(files => { files.update() }, () => {})
+  }
+
   /** startHandler lets a bot continue in all joined rooms. */
   protected startHandler(): void {
     if (!this.handler || this.status !== 'online') return
@@ -115,6 +129,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     this.handler?.stop()
     this.calls.end(reason)
     this.outbox.end(reason)
+    this.#updateTransfers()
     this.list.end()
     this.recent.clear()
     this.#closed()
@@ -132,6 +147,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     if (hadUser) this.#reset()
     this.list.nameDirectRooms()
     this.outbox.load(this.store('out'))
+    this.#updateTransfers()
   }
 
   /** reset drops what the last user has loaded and read. */
@@ -157,6 +173,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     this.resources.opened()
     await this.#loadHome()
     this.outbox.opened(link)
+    this.#updateTransfers()
     this.startHandler()
     await this.list.catchUp()
   }

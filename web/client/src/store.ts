@@ -1,3 +1,5 @@
+import { browser } from './globals.js'
+
 /** Store keeps values under keys that begin with a prefix. Where storage is forbidden or full, the app goes on without it. */
 export class Store {
   readonly #storage: Storage | undefined
@@ -19,7 +21,9 @@ export class Store {
     attempt(() => { this.#storage?.removeItem(this.prefix + key) })
   }
 
+  /** clear also deletes the database of this name, which has the files of unsent messages. */
   clear(): void {
+    attempt(() => browser.indexedDB?.deleteDatabase(this.prefix))
     for (const key of this.keys()) this.remove(key)
   }
 

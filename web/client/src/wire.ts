@@ -17,6 +17,7 @@ export interface Entry {
   type: string
   from: From
   data: unknown
+  files?: unknown
   meta?: unknown
   cid?: string
   target?: number
@@ -121,6 +122,7 @@ export interface Head {
   from?: From
   text?: string
   type?: string
+  file?: string | undefined // the type of its first file
   expires_at?: number
 }
 

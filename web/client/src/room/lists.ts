@@ -1,5 +1,5 @@
 import { PagedList, pagerOf } from '../pages.js'
-import type { List, Message, User } from '../types/index.js'
+import type { List, Message, RoomFile, User } from '../types/index.js'
 import type { Entry, From } from '../wire.js'
 import type { Channel } from './channel.js'
 import { Details } from './details.js'
@@ -11,6 +11,8 @@ const mostReactionLists = 20
 
 type ListedReaction = From & { emoji: string }
 
+type ListedFile = Omit<RoomFile, 'at' | 'from'> & { ts: number; from: From }
+
 interface Reaction {
   user: User
   emoji: string
@@ -19,6 +21,7 @@ interface Reaction {
 /** Lists has the resources of one room, and decides which of them an entry makes stale. Most rooms never make one. */
 export class Lists {
   #details: Details | undefined
+  #files: PagedList<ListedFile, RoomFile> | undefined
   #members: MemberList | undefined
   #moderation: RoomModeration | undefined
   #threads: PagedList<Entry, Message> | undefined
@@ -29,6 +32,12 @@ export class Lists {
 
   get details(): Details {
     return this.#details ??= new Details(this.channel, this.changed)
+  }
+
+  get files(): PagedList<ListedFile, RoomFile> {
+    const { people, resources } = this.channel.hub
+    const pager = pagerOf<ListedFile>(this.channel, { method: 'files.list', items: 'files', cursor: 'before' })
+    return this.#files ??= new PagedList(resources, pager, ({ ts, from, ...file }) => ({ ...file, at: ts, from: people.of(from) }))
   }
 
   get members(): MemberList {
@@ -59,7 +68,8 @@ export class Lists {
     return list
   }
 
-  arrived({ type, thread, target }: Entry): void {
+  arrived({ type, thread, target, files }: Entry): void {
+    if (files || type === 'delete') this.filesChanged()
     if (type === 'system') this.eventHappened()
     if (thread ?? target) this.threadsChanged()
     if (target) this.reactionsChanged(target)
@@ -80,6 +90,10 @@ export class Lists {
 
   settingsChanged(): void {
     this.#details?.invalidate()
+  }
+
+  filesChanged(): void {
+    this.#files?.invalidate()
   }
 
   threadsChanged(): void {

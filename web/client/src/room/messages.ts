@@ -1,3 +1,4 @@
+import { filesOf } from '../file.js'
 import { contentOf, type Item } from '../item.js'
 import type { People } from '../people.js'
 import { isObject } from '../shape.js'
@@ -29,6 +30,7 @@ export function messageOf(stored: Row, changes: readonly Item[], scene: Scene, s
     at: entry.ts,
     type: entry.type,
     data: entry.data,
+    files: filesOf(entry.files).map((file, i) => sending?.local ? { ...file, local: sending.local[i] } : file),
     meta: isObject(entry.meta) ? entry.meta : undefined,
     event: entry.type === 'system' ? eventOf(entry.data, people) : undefined,
     edited: row.edited,
@@ -51,9 +53,9 @@ export function foundMessage(entry: Entry, scene: Scene): Message {
 
 /** sentMessage returns a message of the outbox, or one that was just stored. */
 export function sentMessage(item: Item, changes: readonly Item[], scene: Scene): Message {
-  const { room, type, at, seq = 0 } = item
+  const { room, type, at, files, seq = 0 } = item
   const { cid, data, reply_to, thread, mentions, meta } = contentOf(item)
-  const entry = { cid, data, reply_to, thread, mentions, meta, room, type, seq, ts: Math.floor(at), from: { user: scene.me.id } } as Entry
+  const entry = { cid, data, files, reply_to, thread, mentions, meta, room, type, seq, ts: Math.floor(at), from: { user: scene.me.id } } as Entry
   return messageOf(rowOf(entry), changes, scene, item)
 }
 

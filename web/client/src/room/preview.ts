@@ -1,3 +1,4 @@
+import { filesOf } from '../file.js'
 import type { Entry, Head } from '../wire.js'
 import { expiryOf, textOf } from './row.js'
 
@@ -6,7 +7,8 @@ const longest = 80 // code points
 /** headOf returns a message as the broker's topic head has it. */
 export function headOf(entry: Entry): Head {
   const { seq, n, ts, from, type } = entry
-  return { seq, n, ts, from, type, text: preview(textOf(entry.data) ?? ''), ...entry.ttl && { expires_at: expiryOf(entry) } }
+  const file = filesOf(entry.files)[0]?.type
+  return { seq, n, ts, from, type, file, text: preview(textOf(entry.data) ?? ''), ...entry.ttl && { expires_at: expiryOf(entry) } }
 }
 
 /** preview returns the whole characters within the first 80 code points. Some runtimes have no Intl.Segmenter. */

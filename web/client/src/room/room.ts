@@ -1,5 +1,7 @@
+import { asError } from '../problem.js'
 import type {
-  Announcement, Draft, EditOptions, Feed, Hold, List, Member, Message, Moderation, Notify, Room, RoomChange, Thread, User, Value,
+  Announcement, Draft, EditOptions, Feed, FileLink, Hold, LinkListener, List, Member, Message, Moderation, Notify, Room, RoomChange, RoomFile,
+  TextDraft, Thread, User, Value,
 } from '../types/index.js'
 import type { Listed, RoomInfo } from '../wire.js'
 import { History } from './history.js'
@@ -45,7 +47,7 @@ export class ChatRoom extends RoomState implements Room {
 
   get last(): Room['last'] {
     const last = this.listed?.last
-    return last?.from && { from: this.hub.people.of(last.from), text: last.text ?? '', at: last.ts, type: last.type }
+    return last?.from && { from: this.hub.people.of(last.from), text: last.text ?? '', at: last.ts, type: last.type, ...last.file && { file: last.file } }
   }
 
   get frozen(): boolean { return this.meta?.frozen ?? false }
@@ -76,6 +78,7 @@ export class ChatRoom extends RoomState implements Room {
   get hasNewer(): boolean { return this.views.chat.hasNewer }
   get timeline(): Feed { return this.views.timeline }
   get threads(): List<Message> { return this.lists.threads }
+  get files(): List<RoomFile> { return this.lists.files }
   get memberList(): List<Member> { return this.lists.members }
   get moderation(): Moderation { return this.lists.moderation }
 
@@ -116,12 +119,29 @@ export class ChatRoom extends RoomState implements Room {
     return memberListOf(this.channel, text)
   }
 
-  send(message: string | Draft): Message {
+  async link(file: string): Promise<FileLink> {
+    return (await this.hub.transfers()).link(this.id, file)
+  }
+
+  followLink(file: string, listener: LinkListener): () => void {
+    let isWanted = true
+    let stop: (() => void) | undefined
+    this.hub.transfers().then(
+      files => { if (isWanted) stop = files.followLink(this.id, file, listener) },
+      (error: unknown) => { if (isWanted) listener(undefined, asError(error)) },
+    )
+    return () => {
+      isWanted = false
+      stop?.()
+    }
+  }
+
+  send(message: string | Draft | TextDraft): Message {
     const sent = this.views.sender.send(draftOf(message))
     return this.messages.find(({ key }) => key === sent.key) ?? sent
   }
 
-  async post(message: string | Draft): Promise<Message> {
+  async post(message: string | Draft | TextDraft): Promise<Message> {
     return this.views.sender.post(draftOf(message))
   }
 
@@ -203,6 +223,10 @@ export class ChatRoom extends RoomState implements Room {
     if (this.described === before) this.described = info // otherwise a packet has come, and the newest one follows it
     this.lists.settingsChanged()
     this.changed()
+  }
+
+  async setAvatar(picture: Blob | null): Promise<void> {
+    return (await this.hub.transfers()).setAvatar(picture, this.id)
   }
 
   async destroy(): Promise<void> {

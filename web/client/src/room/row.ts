@@ -55,11 +55,12 @@ export function withEdit(entry: Entry, { data, mentions, meta }: { data: unknown
 
 /** withoutContent returns the stub of a deleted message. */
 export function withoutContent(entry: Entry): Entry {
-  return { ...entry, data: {}, mentions: [], meta: undefined }
+  return { ...entry, data: {}, files: undefined, mentions: [], meta: undefined }
 }
 
-/** asStored returns the entry as the broker stores it: the data of type text is an object. */
+/** asStored returns the entry as the broker stores it: the data of type text is an object. So is that of files without any. */
 function asStored(entry: Entry): Entry {
+  if (entry.files) entry = { ...entry, data: entry.data ?? {} }
   return entry.type === 'text' && typeof entry.data === 'string' ? { ...entry, data: { text: entry.data } } : entry
 }
 

@@ -1,12 +1,15 @@
-import { contentOf, type Item } from '../item.js'
-import type { Draft, EditOptions, Message } from '../types/index.js'
+import { attach } from '../file.js'
+import { contentOf, isUploading, type Item } from '../item.js'
+import type { Draft, EditOptions, Message, TextDraft } from '../types/index.js'
 import type { Channel } from './channel.js'
 import { sentMessage } from './messages.js'
 
 const typingPause = 3000 // ms; the broker ends typing after 6 s
 
-export function draftOf(message: string | Draft): Draft {
-  return typeof message === 'string' ? { data: { text: message } } : message
+export function draftOf(message: string | Draft | TextDraft): Draft {
+  if (typeof message === 'string') return { data: { text: message } }
+  const { text } = message as TextDraft
+  return { data: text ? { text } : undefined, ...message }
 }
 
 /** Sender puts the user's messages and their changes into the outbox. */
@@ -29,15 +32,15 @@ export class Sender {
     const { id, hub } = this.channel
     const content = { data, mentions: options?.mentions, meta: options?.meta }
     if (seq) hub.outbox.add(id, type, { ...content, target: seq })
-    else hub.outbox.add(id, type, content, key)
+    else hub.outbox.add(id, type, content, { follows: key })
   }
 
   retry(message: Message): void {
-    for (const item of this.#refused(message)) this.channel.hub.outbox.retry(item)
+    for (const item of this.#halted(message)) this.channel.hub.outbox.retry(item)
   }
 
   discard(message: Message): void {
-    for (const item of this.#refused(message)) this.channel.hub.outbox.discard(item)
+    for (const item of this.#halted(message)) this.channel.hub.outbox.discard(item)
   }
 
   startTyping(): void {
@@ -49,9 +52,9 @@ export class Sender {
     return this.channel.publish(['live', name, this.channel.hub.me.id], data)
   }
 
-  #add({ data, type = 'text', cid, replyTo, thread, inRoom, mentions, meta, ttl }: Draft): Item {
+  #add({ data, type = 'text', cid, replyTo, thread, inRoom, mentions, meta, ttl, files }: Draft): Item {
     const content = { cid, data, reply_to: replyTo, thread, mentions, ttl, meta: inRoom ? { ...meta, in_room: true } : meta }
-    const item = this.channel.hub.outbox.add(this.channel.id, type, content)
+    const item = this.channel.hub.outbox.add(this.channel.id, type, content, files?.length ? attach(files) : {})
     if (this.#typedAt) this.setLive('typing', undefined)
     this.#typedAt = 0
     return item
@@ -61,9 +64,9 @@ export class Sender {
     return sentMessage(item, [], this.channel.hub)
   }
 
-  /** refused returns the refused message, or its refused changes. */
-  #refused({ key, seq }: Message): Item[] {
-    const refused = this.channel.hub.outbox.items.filter(item => item.refused && item.room === this.channel.id)
-    return refused.filter(item => item.cid === key || seq !== undefined && contentOf(item).target === seq)
+  /** halted returns the message or its changes, if they are refused or wait for an upload. */
+  #halted({ key, seq }: Message): Item[] {
+    const halted = this.channel.hub.outbox.items.filter(item => (item.refused || isUploading(item)) && item.room === this.channel.id)
+    return halted.filter(item => item.cid === key || seq !== undefined && contentOf(item).target === seq)
   }
 }

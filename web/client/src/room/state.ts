@@ -71,6 +71,7 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
     if (old?.visible_from === row?.visible_from) return
 
     this.views.refresh()
+    this.lists.filesChanged()
     this.lists.threadsChanged()
     this.lists.settingsChanged()
     const showsMore = row && (row.visible_from ?? 0) < (old?.visible_from ?? 0)
@@ -179,6 +180,7 @@ export class RoomState extends Emitter<{ change: void; cheer: Readonly<Record<st
     this.#head = head.seq
     this.listing.received(head)
     if (this.views.isOpen || !old || !isNew) return
+    this.lists.filesChanged()
     this.lists.threadsChanged()
     this.lists.reactionsChanged()
     if (head.seq - old.head > (head.n ?? 0) - old.n && old.members <= smallRoom) this.lists.eventHappened()

@@ -1,5 +1,5 @@
 import { hasCode } from '../problem.js'
-import type { Draft, Message, Thread } from '../types/index.js'
+import type { Draft, Message, TextDraft, Thread } from '../types/index.js'
 import type { ThreadMark } from '../wire.js'
 import { ChatFeed, type FeedOwner } from './feed.js'
 import { ThreadHistory } from './history.js'
@@ -33,11 +33,11 @@ export class ChatThread extends ChatFeed implements Thread {
     return Math.max(this.#read, this.log.root?.answers?.read ?? 0)
   }
 
-  send(message: string | Draft): Message {
+  send(message: string | Draft | TextDraft): Message {
     return this.owner.sender.send({ ...draftOf(message), thread: this.seq })
   }
 
-  async post(message: string | Draft): Promise<Message> {
+  async post(message: string | Draft | TextDraft): Promise<Message> {
     return this.owner.sender.post({ ...draftOf(message), thread: this.seq })
   }
 

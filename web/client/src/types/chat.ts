@@ -5,6 +5,7 @@ import type {
   Blocks, Broadcast, Broadcasts, Contacts, Devices, Inbox, Invitations, Local, Notice, Person, ProfileChange, Rules, Settings, Signal,
 } from './account.js'
 import type { Events, List, Problem, User } from './base.js'
+import type { FileLimits } from './files.js'
 import type { Message } from './messages.js'
 import type { Push } from './push.js'
 import type { Room } from './room.js'
@@ -40,6 +41,10 @@ export interface Chat extends Events<{ change: void; notice: Notice; problem: Pr
   findUsers(text: string): List<User>
   user(id: string): Person
   setProfile(change: ProfileChange): Promise<void>
+  /** setAvatar uploads a picture, and sets me.avatar to its path on the node. null removes it. */
+  setAvatar(picture: Blob | null): Promise<void>
+  /** fileLimits says whether the user can send files. It also loads the code for uploads, which a page without a network cannot do. */
+  fileLimits(): Promise<FileLimits>
   /** signal sends data to one connected device of a user, or to all of them. */
   signal(user: string, data: unknown, device?: string): Promise<void>
 

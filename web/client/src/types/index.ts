@@ -3,6 +3,7 @@
 export type * from './account.js'
 export type * from './base.js'
 export type * from './chat.js'
+export type * from './files.js'
 export type * from './login.js'
 export type * from './messages.js'
 export type * from './push.js'

@@ -1,6 +1,7 @@
 // Messages, and the views that show them.
 
 import type { Events, Problem, User } from './base.js'
+import type { Attachment, MessageFile } from './files.js'
 
 /** Message is never modified. A change replaces the object. */
 export interface Message {
@@ -14,8 +15,9 @@ export interface Message {
   readonly from: User
   readonly at: number
   readonly type: string
-  /** { text } for the type text, also if it was sent as plain text. {} for a deleted message. */
+  /** { text } for the type text, also if it was sent as plain text. {} for a deleted message, and for files without a caption. */
   readonly data: any
+  readonly files: readonly MessageFile[]
   readonly meta: Readonly<Record<string, any>> | undefined
   /** Set for the type system, which only the timeline has. */
   readonly event: RoomEvent | undefined
@@ -79,6 +81,13 @@ export interface Draft {
   meta?: Record<string, unknown>
   /** Seconds after which the message expires. */
   ttl?: number
+  /** Up to 10 files. The message is sent when they are uploaded; later messages without files do not wait for that. */
+  files?: readonly (Blob | Attachment)[]
+}
+
+/** TextDraft is a draft whose data is { text }. With files the text is their caption, and may be missing. */
+export interface TextDraft extends Omit<Draft, 'data'> {
+  text?: string
 }
 
 /** EditOptions has what an edit replaces beside the data. A missing field stays as it is. */
@@ -117,8 +126,8 @@ export interface Thread extends Feed {
   readonly root: Message | undefined
   readonly unread: number
   readonly readUntil: number
-  send(message: string | Draft): Message
-  post(message: string | Draft): Promise<Message>
+  send(message: string | Draft | TextDraft): Message
+  post(message: string | Draft | TextDraft): Promise<Message>
   /** markRead marks the answers up to a seq as read, by default all. */
   markRead(seq?: number): void
 }

@@ -1,7 +1,8 @@
 // Rooms, their members and their moderation.
 
 import type { Events, List, User } from './base.js'
-import type { Draft, EditOptions, Feed, Hold, Message, Thread } from './messages.js'
+import type { FileLink, LinkListener, RoomFile } from './files.js'
+import type { Draft, EditOptions, Feed, Hold, Message, TextDraft, Thread } from './messages.js'
 
 export type Notify = 'all' | 'mentions' | 'none'
 export type Role = 'owner' | 'operator' | 'member'
@@ -21,7 +22,8 @@ export interface Room extends Events<{ change: void; cheer: Readonly<Record<stri
 
   // The user's row in the list of rooms. It is current while the room is closed too.
   readonly role: string | undefined
-  readonly last: { from: User; text: string; at: number; type: string | undefined } | undefined
+  /** file is the type of the message's first file, such as image/jpeg. */
+  readonly last: { from: User; text: string; at: number; type: string | undefined; file?: string } | undefined
   readonly unread: number
   /** The number of unread mentions of the user. */
   readonly mentions: number
@@ -82,13 +84,20 @@ export interface Room extends Events<{ change: void; cheer: Readonly<Record<stri
   message(seq: number): Promise<Message | undefined>
   whoReacted(message: Message, emoji?: string): List<{ readonly user: User; readonly emoji: string }>
 
-  send(message: string | Draft): Message
+  /** The files of the room's messages, newest first. */
+  readonly files: List<RoomFile>
+  /** link returns the addresses of a file. They last for at least an hour. */
+  link(file: string): Promise<FileLink>
+  /** followLink reports the addresses of a file, and new ones before they end. It returns a function that stops. */
+  followLink(file: string, listener: LinkListener): () => void
+
+  send(message: string | Draft | TextDraft): Message
   /** post is a send that waits until the message is stored. It fails if the message is refused. */
-  post(message: string | Draft): Promise<Message>
+  post(message: string | Draft | TextDraft): Promise<Message>
   edit(message: Message, data: unknown, options?: EditOptions): void
   delete(message: Message): void
   react(message: Message, emoji: string, on: boolean): void
-  /** retry and discard are for refused messages. */
+  /** retry and discard are for refused messages. discard also cancels a message whose files are not uploaded yet. */
   retry(message: Message): void
   discard(message: Message): void
   /** Call startTyping at each key press. */
@@ -120,6 +129,8 @@ export interface Room extends Events<{ change: void; cheer: Readonly<Record<stri
   /** update and destroy are for owners. destroy deletes the room for all members. */
   update(change: RoomChange): Promise<void>
   destroy(): Promise<void>
+  /** setAvatar sets the attribute picture to a path on the node. null removes it. */
+  setAvatar(picture: Blob | null): Promise<void>
   readonly moderation: Moderation
 }
 

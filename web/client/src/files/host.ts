@@ -1,0 +1,22 @@
+import type { Hub } from '../hub.js'
+import type { Store } from '../store.js'
+
+/** Host is what uploads and links need of their chat. */
+export interface Host extends Hub {
+  store(use: 'out'): Store
+}
+
+/** Node is the address of the broker, and the present login. A chat on a client that was handed in has no login. */
+export interface Node {
+  readonly url: string
+  readonly login: { token: string } | null | undefined
+}
+
+/** addressOf returns the absolute address of a path on the node. */
+export function addressOf({ url }: Node, path: string): string {
+  return url.replace(/\/$/, '') + path
+}
+
+export function roomPath(room: string, below: string): string {
+  return `/api/v1/rooms/${encodeURIComponent(room)}/${below}`
+}

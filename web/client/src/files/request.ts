@@ -1,0 +1,91 @@
+// HTTP requests that report how much of their body was sent.
+
+import { ChatError, problemFrom } from '../problem.js'
+import { fromJSON, isText, shape } from '../shape.js'
+import { Alarm } from '../time.js'
+import type { Failure } from '../wire.js'
+
+const longestStall = 90_000 // ms without progress or an answer
+const binary = 'application/octet-stream'
+
+export interface Request {
+  method: string
+  url: string
+  token: string
+  body: Blob | FormData | null
+  signal?: AbortSignal
+  progress?: (bytes: number) => void
+}
+
+interface Answer {
+  status: number
+  text: string
+}
+
+/** request returns the JSON of the answer, or throws a ChatError. */
+export async function request(wanted: Request): Promise<unknown> {
+  const stop = new AbortController()
+  const abort = () => { stop.abort() }
+  const stall = new Alarm(abort)
+  const progress = (bytes: number) => {
+    stall.set(longestStall)
+    wanted.progress?.(bytes)
+  }
+  const send = typeof XMLHttpRequest === 'function' ? sendByXHR : sendByFetch
+  wanted.signal?.addEventListener('abort', abort)
+  progress(0)
+  const answer = await send({ ...wanted, signal: stop.signal, progress }).catch(() => undefined)
+  abort() // a refused body may still be on its way
+  stall.set(Infinity)
+  wanted.signal?.removeEventListener('abort', abort)
+  if (!answer) throw new ChatError('offline', 'The upload was interrupted. Check the network, and try again.')
+  return resultOf(answer)
+}
+
+function resultOf({ status, text }: Answer): unknown {
+  const result = fromJSON(text)
+  if (status >= 200 && status < 300) return result
+  if (shape({ code: isText, title: isText })(result)) throw problemFrom(result as Failure)
+  if (status === 413) throw new ChatError('too_large', 'A proxy in front of the server has refused the size of this file.')
+  throw new ChatError('offline', `The server answered ${status}. Try again later.`)
+}
+
+/** sendByXHR is for browsers and React Native, whose fetch cannot report the progress of a body. */
+function sendByXHR({ method, url, token, body, signal, progress }: Required<Request>): Promise<Answer> {
+  return new Promise((resolve, reject) => {
+    const xhr = new XMLHttpRequest()
+    xhr.open(method, url)
+    xhr.setRequestHeader('Authorization', `Bearer ${token}`)
+    if (body instanceof Blob) xhr.setRequestHeader('Content-Type', binary)
+    xhr.upload.onprogress = ({ loaded }) => { progress(loaded) }
+    xhr.onload = () => { resolve({ status: xhr.status, text: xhr.responseText }) }
+    xhr.onerror = reject
+    xhr.onabort = reject
+    signal.addEventListener('abort', () => { xhr.abort() })
+    xhr.send(body)
+  })
+}
+
+/** sendByFetch counts the bytes that the connection takes from a stream. */
+async function sendByFetch({ method, url, token, body, signal, progress }: Required<Request>): Promise<Answer> {
+  const encoded = new Response(body)
+  let sent = 0
+  const counter = new TransformStream<Uint8Array, Uint8Array>({
+    transform(chunk, next) {
+      sent += chunk.length
+      progress(sent)
+      next.enqueue(chunk)
+    },
+  })
+  const described = body instanceof Blob ? { 'Content-Type': binary, 'Content-Length': String(body.size) } : Object.fromEntries(encoded.headers)
+  const options = {
+    method,
+    signal,
+    headers: { ...described, Authorization: `Bearer ${token}` },
+    body: encoded.body?.pipeThrough(counter) ?? null,
+    duplex: 'half',
+    redirect: 'error' as const, // otherwise Node keeps a copy of the whole body
+  }
+  const answer = await fetch(url, options)
+  return { status: answer.status, text: await answer.text() }
+}

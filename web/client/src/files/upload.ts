@@ -1,0 +1,170 @@
+import { browser } from '../globals.js'
+import { contentOf, isItem, isUploading, keyOf, type Item } from '../item.js'
+import { asError, ChatError, hasCode, isTemporary } from '../problem.js'
+import type { Store } from '../store.js'
+import type { Attachment, MessageFile } from '../types/index.js'
+import type { Host, Node } from './host.js'
+import { checkLimits, limitsOf } from './limits.js'
+import { transfer } from './transfer.js'
+import type { Vault } from './vault.js'
+
+const mostFailures = 5 // in a row while the connection lasts; then the user decides
+const tabDelay = 500 // ms until the writes of another tab can be read
+
+/** Upload takes the files of one item to the node. Then it gives their ids to the outbox, which sends the message. */
+export class Upload {
+  readonly #stop = new AbortController()
+  readonly #store: Store
+  readonly #key: string
+  readonly #isShared: boolean // the storage has the item, so other tabs may send or discard it
+  readonly #prepared: Promise<void>
+  #isClaimed = false
+
+  constructor(readonly host: Host, readonly node: Node, readonly vault: Vault, readonly item: Item) {
+    this.#store = host.store('out')
+    this.#key = keyOf(item)
+    this.#isShared = !item.local || this.#store.get(this.#key) !== undefined
+    this.#prepared = item.local ? vault.set(this.#key, item.local) : this.#restore()
+  }
+
+  /** claim reports whether the caller must call run. */
+  claim(): boolean {
+    const { refused, problem } = this.item
+    if (refused && problem?.code === 'not_found') this.#dropIDs()
+    if (this.#isClaimed || refused || !isUploading(this.item)) return false
+    this.#isClaimed = true
+    return true
+  }
+
+  /** run returns when the files are uploaded, or the item is refused or gone. One tab at a time runs it, where locks exist. */
+  async run(): Promise<void> {
+    const locks = browser.navigator?.locks
+    const work = () => this.#uploadAll()
+    try {
+      await this.#prepared
+      await (locks ? locks.request(this.vault.name + this.#key, { signal: this.#stop.signal }, work) : work())
+    } catch (error) {
+      if (this.#merge()) this.#save({ refused: true, problem: asError(error) })
+    }
+    this.#isClaimed = false
+  }
+
+  stop(): void {
+    this.#stop.abort()
+  }
+
+  /** remove ends the upload and deletes its files. It also deletes the stored item, which the outbox keeps for a previous user. */
+  remove(): void {
+    this.stop()
+    this.#store.remove(this.#key)
+    void this.vault.remove(this.#key)
+  }
+
+  get #files(): readonly MessageFile[] {
+    return this.item.files ?? []
+  }
+
+  async #restore(): Promise<void> {
+    this.item.local = await this.vault.get(this.#key)
+    this.host.outbox.reports.changed(this.item)
+  }
+
+  /** dropIDs makes a retry upload all files again. The node deletes a file that no message has claimed within a day. */
+  #dropIDs(): void {
+    const files = this.#files.map(file => ({ ...file, progress: 0 }))
+    for (const file of files) delete file.id
+    if (this.#files.some(({ id }) => id)) this.#save({ files })
+  }
+
+  async #uploadAll(): Promise<void> {
+    let failures = 0
+    while (this.#merge() && isUploading(this.item)) {
+      const { losses } = this.host.resources
+      try {
+        await this.#uploadNext()
+        failures = 0
+      } catch (thrown) {
+        const error = asError(thrown)
+        const isCounted = error.code !== 'rate_limited' && losses === this.host.resources.losses
+        failures = isCounted ? failures + 1 : 0
+        if (!mayRepeat(error) || failures >= mostFailures) throw error
+        await this.#pause(error.retryAfter ? error.retryAfter * 1000 : 500 * 2 ** failures)
+      }
+    }
+  }
+
+  async #uploadNext(): Promise<void> {
+    const limits = await limitsOf(this.host) // it also waits for a connection, and so for a valid token
+    const local = await this.#attachments()
+    if (!this.#merge()) return
+    const index = this.#files.findIndex(({ id }) => !id)
+    const file = this.#files[index]
+    const attachment = local?.[index]
+    if (!file) return
+    if (!attachment) throw new ChatError('file_lost', `This device no longer has ${file.name}. Discard the message, and send it again.`)
+    checkLimits(limits, this.#files)
+
+    const progress = (bytes: number) => {
+      if (this.#files[index]?.id) return
+      this.item.files = this.#replace(index, { ...file, progress: Math.min(1, bytes / (file.size || 1)) })
+      this.host.outbox.reports.changed(this.item)
+    }
+    const stored = await transfer(this.host, this.node, { room: this.item.room, name: file.name, attachment, signal: this.#stop.signal, progress })
+    if (this.#merge() && !this.#files[index]?.id) this.#save({ files: this.#replace(index, { ...stored, progress: 1 }) })
+  }
+
+  /** attachments looks twice, because another tab may be storing the files now, or may just have sent them. */
+  async #attachments(): Promise<readonly Attachment[] | undefined> {
+    if (this.item.local) return this.item.local
+    await this.#pause(tabDelay)
+    await this.#restore()
+    return this.item.local
+  }
+
+  /**
+   * merge takes over what other tabs have uploaded, and reports whether the item is still wanted. The first id of a file stays,
+   * so that all tabs send the same bytes and the broker stores one message.
+   */
+  #merge(): boolean {
+    const { outbox } = this.host
+    if (this.#stop.signal.aborted || outbox.ended || !outbox.items.includes(this.item)) return false
+    if (!this.#isShared) return true
+    const stored = this.#store.get(this.#key)
+    if (!isItem(this.#key, stored)) {
+      outbox.discard(this.item)
+      return false
+    }
+    const files = this.#files.map((own, i) => stored.files?.[i]?.id && !own.id ? stored.files[i] : own)
+    if (files.some((file, i) => file !== this.#files[i])) this.#save({ files })
+    return true
+  }
+
+  #replace(index: number, file: MessageFile): MessageFile[] {
+    return this.#files.map((old, i) => i === index ? file : old)
+  }
+
+  #save(change: Partial<Item>): void {
+    const item = Object.assign(this.item, change)
+    item.payload = JSON.stringify({ ...contentOf(item), files: isUploading(item) ? undefined : this.#files.map(({ id }) => id) })
+    this.host.outbox.update(item)
+  }
+
+  /** pause ends early when the upload stops. */
+  #pause(ms: number): Promise<void> {
+    const { signal } = this.#stop
+    return new Promise(resolve => {
+      const end = () => {
+        clearTimeout(timer)
+        signal.removeEventListener('abort', end)
+        resolve()
+      }
+      const timer = setTimeout(end, signal.aborted ? 0 : ms)
+      signal.addEventListener('abort', end)
+    })
+  }
+}
+
+/** mayRepeat reports whether an upload is repeated without the user. The connection replaces an ended token meanwhile. */
+function mayRepeat(error: ChatError): boolean {
+  return error.code !== 'storage_full' && (isTemporary(error) || hasCode(error, 'offline', 'token_expired', 'unauthenticated'))
+}

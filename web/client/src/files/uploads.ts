@@ -1,0 +1,58 @@
+import type { Item } from '../item.js'
+import type { Host, Node } from './host.js'
+import { Upload } from './upload.js'
+import { Vault } from './vault.js'
+
+/** Uploads has an upload for each item of the outbox that has files. Those of one room run one after the other. */
+export class Uploads {
+  readonly #byItem = new Map<Item, Upload>()
+  readonly #turns = new Map<string, Promise<void>>() // the end of the last upload of each room
+  #vault: Vault | undefined
+
+  constructor(readonly host: Host, readonly node: Node) {}
+
+  /** update starts and stops uploads until they match the outbox. */
+  update(): void {
+    const { me, outbox } = this.host
+    if (outbox.ended) {
+      for (const upload of this.#byItem.values()) upload.stop() // their files stay for the next chat
+      return
+    }
+    if (!me.id) return
+    for (const [item, upload] of this.#byItem) {
+      if (outbox.items.includes(item)) continue
+      this.#byItem.delete(item)
+      upload.remove()
+    }
+    const vault = this.#userVault()
+    for (const item of outbox.items.filter(({ files }) => files)) {
+      const upload = this.#byItem.get(item) ?? new Upload(this.host, this.node, vault, item)
+      this.#byItem.set(item, upload)
+      if (upload.claim()) this.#enqueue(item.room, upload)
+    }
+  }
+
+  #enqueue(room: string, upload: Upload): void {
+    const turn = (this.#turns.get(room) ?? Promise.resolve()).then(async () => {
+      await upload.run()
+      if (this.#turns.get(room) === turn) this.#turns.delete(room)
+    })
+    this.#turns.set(room, turn)
+  }
+
+  #userVault(): Vault {
+    const { prefix } = this.host.store('out')
+    if (this.#vault?.name === prefix) return this.#vault
+    this.#vault = new Vault(prefix)
+    void this.#removeOrphans(this.#vault)
+    return this.#vault
+  }
+
+  /** removeOrphans deletes the files whose tab has closed between the end of their message and their removal. */
+  async #removeOrphans(vault: Vault): Promise<void> {
+    const store = this.host.store('out')
+    for (const key of await vault.keys()) {
+      if (!store.get(key) && !this.host.outbox.ended) await vault.remove(key)
+    }
+  }
+}

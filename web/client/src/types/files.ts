@@ -1,0 +1,67 @@
+// Files of messages, and their addresses.
+
+import type { Problem, User } from './base.js'
+
+/** Attachment is a file to send, with what the app knows about it. The node measures most pictures itself. */
+export interface Attachment {
+  data: Blob
+  /** Default: the name of a File, or "file". */
+  name?: string
+  width?: number
+  height?: number
+  /** Seconds of a video or a sound. */
+  duration?: number
+  blurhash?: string
+  /** A picture that becomes the preview of a video. */
+  poster?: Blob
+  /** Keeps the metadata of a picture, such as its location. */
+  original?: boolean
+}
+
+export interface MessageFile {
+  /** Missing until the file is uploaded. */
+  readonly id?: string
+  readonly name: string
+  /** The node decides the type by the content. */
+  readonly type: string
+  readonly size: number
+  readonly sha256?: string
+  /** The size of the upright picture or video. */
+  readonly width?: number
+  readonly height?: number
+  readonly duration?: number
+  readonly blurhash?: string
+  /** Whether the node has a preview. */
+  readonly thumb?: boolean
+  /** While the message is unsent: the uploaded share of the file from 0 to 1, and the file as this device has it. */
+  readonly progress?: number
+  readonly local?: Attachment | undefined
+}
+
+/** RoomFile is a file with the seq, time and writer of its message. */
+export interface RoomFile extends MessageFile {
+  readonly id: string
+  readonly seq: number
+  readonly at: number
+  readonly from: User
+}
+
+/** FileLink has absolute addresses that need no token. They work only while the user may read the message. */
+export interface FileLink {
+  readonly url: string
+  readonly thumb: string | undefined
+  /** Makes a browser save the file instead of showing it. */
+  readonly download: string
+}
+
+/** LinkListener gets a link, or the reason why there is none. */
+export type LinkListener = (link: FileLink | undefined, problem?: Problem) => void
+
+/** FileLimits has sizes in bytes. A limit of 0 is no limit. */
+export interface FileLimits {
+  readonly enabled: boolean
+  readonly maxSize: number
+  /** What the user's files take now, and what they may take. */
+  readonly used: number
+  readonly quota: number
+}
