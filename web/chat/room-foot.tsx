@@ -2,6 +2,7 @@
 import type { Chat, Room, Thread, User } from '@madang/chat'
 import type { Signal } from '@preact/signals'
 import { Composer, type Intent } from '../ui/composer'
+import { useFileLimits } from '../ui/files/hooks'
 import { Icon } from '../ui/icons'
 import { useChanges } from '../ui/live'
 import { durationOf } from '../ui/time'
@@ -14,6 +15,7 @@ export function Foot({ chat, room, thread, intent, sent }: Props) {
   const t = useTexts()
   const { session } = useApp()
   const { canModerate } = useRights(chat, room)
+  const limits = useFileLimits(chat)
   const blocks = room.peer && !session.isGuest.value ? chat.blocks : null
   useChanges(blocks)
   const blocked = blocks?.items.find(({ id }) => id === room.peer?.id)
@@ -24,7 +26,7 @@ export function Foot({ chat, room, thread, intent, sent }: Props) {
     <>
       {room.frozen && <p class="foot-note">{t.frozen}</p>}
       {room.slowMode > 0 && !canModerate && <p class="foot-note">{t.slowMode(durationOf(room.slowMode, t))}</p>}
-      <Composer key={room.id} room={room} me={chat.me.id} thread={thread} intent={intent} sent={sent} />
+      <Composer key={room.id} room={room} me={chat.me.id} thread={thread} limits={limits} intent={intent} sent={sent} />
     </>
   )
 }

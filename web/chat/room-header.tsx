@@ -2,6 +2,7 @@
 import type { Chat, Room } from '@madang/chat'
 import type { Signal } from '@preact/signals'
 import { useEffect, useRef } from 'preact/hooks'
+import { useFileLimits } from '../ui/files/hooks'
 import { Icon, IconButton } from '../ui/icons'
 import { useChanges, useValue } from '../ui/live'
 import { AccountButton } from './account'
@@ -90,11 +91,13 @@ function Menu({ chat, room, panel, anchor }: Props & { anchor: Element }) {
   const app = useApp()
   const t = useTexts()
   const { isOlderNode } = useRights(chat, room)
+  const hasFiles = useFileLimits(chat) !== undefined
   const peer = isSavedMessages(chat, room) ? undefined : room.peer
   return (
     <div class="menu">
       {peer && <MenuItem icon="person" label={t.viewProfile} run={() => { showProfile(app, chat, peer, anchor) }} />}
       {!isOlderNode && <MenuItem icon="thread" label={t.threads} run={() => { panel.value = { kind: 'threads' } }} />}
+      {hasFiles && <MenuItem icon="file" label={t.files.shared} run={() => { panel.value = { kind: 'files' } }} />}
       <RoomChoices chat={chat} room={room} />
       {peer && <><hr /><PersonChoices chat={chat} user={peer} /></>}
     </div>

@@ -1,6 +1,6 @@
 // The name and picture of a room. The user's room with themselves has its own.
 import type { Chat, Room } from '@madang/chat'
-import { RoomAvatar } from '../ui/avatar'
+import { pictureOf, RoomAvatar } from '../ui/avatar'
 import { Icon } from '../ui/icons'
 import { useChanges } from '../ui/live'
 import type { Texts } from './texts'
@@ -12,7 +12,7 @@ export const titleOf = (chat: Chat, room: Room, t: Texts): string => isSavedMess
 export function RoomPicture({ chat, room, online = false, small = false }: { chat: Chat; room: Room; online?: boolean; small?: boolean }) {
   useChanges(room)
   if (isSavedMessages(chat, room)) return <span class={`avatar colour-1${small ? ' avatar-small' : ''}`}><Icon name="bookmark" /></span>
-  return <RoomAvatar key={room.name} room={room} online={online} small={small} />
+  return <RoomAvatar key={[room.name, pictureOf(room), room.peer?.avatar].join()} room={room} online={online} small={small} />
 }
 
 export function topicOf(room: Room): string {

@@ -3,8 +3,8 @@ import type { Chat, FoundRoom, List, Message, Room } from '@madang/chat'
 import { useSignal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useMemo } from 'preact/hooks'
-import { Avatar, PersonAvatar } from '../ui/avatar'
-import { cut, languageOf, nameOf, textOf } from '../ui/content'
+import { Avatar, PersonAvatar, pictureOf } from '../ui/avatar'
+import { cut, languageOf, nameOf, summaryOf } from '../ui/content'
 import { useChanges } from '../ui/live'
 import { shortTime } from '../ui/time'
 import { useApp, useTexts } from './context'
@@ -137,7 +137,7 @@ function PublicRoom({ room, words, open }: { room: FoundRoom; words: string; ope
   const topic: unknown = room.attributes.topic
   return (
     <Result
-      open={open} picture={<Avatar id={room.id} name={room.name} room />} title={<Marked text={room.name} words={words} isName />}
+      open={open} picture={<Avatar id={room.id} name={room.name} picture={pictureOf(room)} room />} title={<Marked text={room.name} words={words} isName />}
       text={t.members(room.members) + (typeof topic === 'string' && topic ? ` · ${topic}` : '')}
     />
   )
@@ -147,7 +147,7 @@ function FoundMessage({ chat, message, words, done }: Props & { message: Message
   const t = useTexts()
   const { route } = useApp()
   const room = chat.room(message.room)
-  const line = useMemo(() => plainLine(cut(textOf(message, t), searchedLength)), [message, t])
+  const line = useMemo(() => plainLine(cut(summaryOf(message, t), searchedLength)), [message, t])
   const writer = message.from.id === chat.me.id ? t.you : nameOf(message.from, t)
   const open = () => {
     done()

@@ -8,7 +8,7 @@ import { IconButton } from '../ui/icons'
 import { useApp, useTexts } from './context'
 
 export type Panel =
-  | { kind: 'details' | 'settings' | 'bans' | 'mutes' | 'invited' | 'threads' }
+  | { kind: 'details' | 'settings' | 'bans' | 'mutes' | 'invited' | 'threads' | 'files' }
   | { kind: 'thread'; seq: number; answer?: number } // the thread opens at this answer
 
 export interface PanelProps { chat: Chat; room: Room; panel: Signal<Panel | null> }

@@ -2,7 +2,7 @@
 import type { Feed, Message } from '@madang/chat'
 import { useSignal } from '@preact/signals'
 import { useLayoutEffect } from 'preact/hooks'
-import { cut, textOf } from './content'
+import { cut, summaryOf } from './content'
 import { useUi } from './context'
 
 const pause = 2000
@@ -23,7 +23,7 @@ export function Announcer({ view, me }: { view: Feed; me: string }) {
       timer = first ? window.setTimeout(announce, pause) : 0
       if (!first) return
       const t = texts.value
-      announcement.value = { key: first.key, text: more.length ? t.manyNew(more.length + 1) : t.said(first.from.name, cut(textOf(first, t), longest)) }
+      announcement.value = { key: first.key, text: more.length ? t.manyNew(more.length + 1) : t.said(first.from.name, cut(summaryOf(first, t), longest)) }
     }
     const stop = view.on('change', () => {
       if (!inHistory) pending.push(...view.messages.filter(m => (m.seq ?? 0) > seen && (!m.event || m.event.type === 'announced') && m.from.id !== me))

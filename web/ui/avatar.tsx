@@ -20,7 +20,7 @@ function initials(name: string): string {
 // ownPicture returns the address of a picture if it is on the node. Other servers must not learn who reads a room.
 export function ownPicture(address: string | undefined, node: string): string | undefined {
   if (!address || !URL.canParse(address, node)) return undefined
-  const url = new URL(address, `${node}/chat/`)
+  const url = new URL(address.startsWith('/api/') ? node + address : address, `${node}/chat/`) // a proxy may add a path
   return url.origin === new URL(node).origin ? url.href : undefined
 }
 
@@ -41,8 +41,13 @@ export function PersonAvatar({ user, ...rest }: { user: User; online?: boolean; 
   return <Avatar id={user.id} name={user.name} picture={user.avatar} {...rest} />
 }
 
+export function pictureOf({ attributes }: Pick<Room, 'attributes'>): string | undefined {
+  const picture: unknown = attributes['picture']
+  return typeof picture === 'string' ? picture : undefined
+}
+
 export function RoomAvatar({ room, online, small }: { room: Room; online?: boolean; small?: boolean }) {
   return room.peer
     ? <PersonAvatar user={room.peer} online={online ?? false} small={small ?? false} />
-    : <Avatar id={room.id} name={room.name} room small={small ?? false} />
+    : <Avatar id={room.id} name={room.name} picture={pictureOf(room)} room small={small ?? false} />
 }

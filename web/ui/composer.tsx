@@ -1,11 +1,12 @@
 // The field in which messages are written, with drafts, answers, edits and mentions.
-import type { Message, Room, Thread, User } from '@madang/chat'
+import type { Attachment, FileLimits, Message, Room, Thread, User } from '@madang/chat'
 import { useSignal, type Signal } from '@preact/signals'
 import { useId, useLayoutEffect, useMemo, useRef } from 'preact/hooks'
 import { nameOf, previewOf, textOf } from './content'
 import { useTexts, useUi } from './context'
 import { showEmoji } from './emoji'
 import { EnterKey } from './enter'
+import { groupsOf, useTray, type Picked } from './files/picking'
 import { hasTouch } from './focus'
 import { Icon, IconButton } from './icons'
 import { useValue } from './live'
@@ -21,6 +22,7 @@ interface Props {
   room: Room
   me: string
   thread?: Thread | undefined   // The composer writes into this thread. Use a new key for another thread.
+  limits?: FileLimits | undefined // With limits the composer takes files.
   intent: Signal<Intent | null> // Each composer has its own signal. Set it in reply and edit of the feed's Actions.
   sent: () => void              // Call toNewest of the feed here.
 }
@@ -38,7 +40,7 @@ export function Composer(props: Props) {
   )
 }
 
-function Field({ room, me, thread, intent, sent }: Props) {
+function Field({ room, me, thread, limits, intent, sent }: Props) {
   const ui = useUi()
   const t = useTexts()
   const view = thread ?? room.timeline
@@ -47,6 +49,9 @@ function Field({ room, me, thread, intent, sent }: Props) {
   const listId = useId()
   const isEmpty = useSignal(true)
   const alsoToRoom = useSignal(false)
+  const picked = useSignal<readonly Picked[]>([])
+  const chooser = useRef<HTMLInputElement>(null)
+  const Tray = useTray(limits !== undefined)
   const watchMask = useMaskNotice(view)
   const mentions = useMemo(() => new Mentions(room, () => (
     [...view.messages.filter(({ event }) => !event).map(({ from }) => from), ...room.people ?? []].filter(canBeMentioned)
@@ -66,35 +71,42 @@ function Field({ room, me, thread, intent, sent }: Props) {
     fit()
   }
 
-  const post = (text: string, replyTo: number | undefined, inRoom: boolean) => {
+  const post = (text: string, replyTo: number | undefined, inRoom: boolean, files: Attachment[] = []) => {
     const ids = mentions.idsIn(text)
     const destination = thread ?? room
-    const { key } = destination.send({ data: { text }, inRoom, ...ids.length && { mentions: ids }, ...replyTo && { replyTo } })
+    const { key } = destination.send({ text, files, inRoom, ...ids.length && { mentions: ids }, ...replyTo && { replyTo } })
     watchMask(key, text)
     sent()
+  }
+  const postFiles = async (text: string, replyTo: number | undefined, inRoom: boolean) => {
+    const groups = groupsOf(picked.value)
+    picked.value = []
+    for (const [i, files] of (await groups).entries()) post(i === 0 ? text : '', replyTo, inRoom, files)
   }
   const change = (message: Message, text: string) => {
     const oldText = textOf(message, t)
     const isRefused = message.status === 'refused'
     if (isRefused) room.discard(message)
     if (isRefused && message.seq === undefined) {
-      post(text, message.replyTo, message.meta?.['in_room'] === true)
+      post(text, message.replyTo, message.meta?.['in_room'] === true, message.files.flatMap(({ local }) => local ?? []))
     } else if (isRefused || text !== oldText) {
       room.edit(message, { ...message.data as object, text }, { mentions: mentions.idsAfterEdit(oldText, message.mentions, text) })
       watchMask(message.key, text)
     }
   }
   const send = () => {
-    const text = ref.current?.value.trim()
-    if (!text) return
+    const text = ref.current?.value.trim() ?? ''
     const intended = intent.peek()
+    const hasFiles = picked.value.length > 0 && intended?.kind !== 'edit'
+    if (!text && !hasFiles) return
     intent.value = null
     suggestions.show()
     if (intended?.kind === 'edit') {
       change(intended.message, text) // the draft returns to the field
       return
     }
-    post(text, intended?.message.seq, alsoToRoom.value)
+    if (hasFiles) void postFiles(text, intended?.message.seq, alsoToRoom.value)
+    else post(text, intended?.message.seq, alsoToRoom.value)
     alsoToRoom.value = false
     ui.drafts.set(me, draftKey, '')
     fill('')
@@ -182,10 +194,17 @@ function Field({ room, me, thread, intent, sent }: Props) {
   const pickEmoji = (event: MouseEvent) => {
     showEmoji(ui.overlay, event.currentTarget as Element, t.emoji, emoji => { insert(emoji, ref.current?.selectionStart ?? 0) })
   }
+  const pickFiles = () => {
+    if (Tray === 'failed') ui.overlay.toast(() => t.problem.offline)
+    else chooser.current?.click()
+  }
 
   const hasSuggestions = suggestions.users.value.length > 0
   const isEdit = now?.kind === 'edit'
-  return (
+  const takesFiles = limits !== undefined && !isEdit
+  const hasFiles = takesFiles && picked.value.length > 0
+  const placeholder = thread ? t.threadLink.write : t.write
+  const composer = (
     <div class="composer">
       {hasSuggestions && <SuggestionList id={listId} suggestions={suggestions} pick={mention} />}
       {now && <IntentBar intent={now} cancel={cancel} />}
@@ -193,11 +212,15 @@ function Field({ room, me, thread, intent, sent }: Props) {
         <IconButton icon="smile" label={t.emoji} onClick={pickEmoji} />
         <textarea
           ref={ref} rows={1} dir="auto" onInput={input} onBlur={() => { suggestions.show() }}
-          aria-label={thread ? t.threadLink.reply : t.writeTo(room.name)} placeholder={thread ? t.threadLink.write : t.write}
+          aria-label={thread ? t.threadLink.reply : t.writeTo(room.name)} placeholder={hasFiles ? t.files.caption : placeholder}
           aria-autocomplete="list" aria-controls={hasSuggestions ? listId : undefined}
           aria-activedescendant={hasSuggestions ? `${listId}-${suggestions.index.value}` : undefined}
         />
-        <button type="submit" class="icon-button send" aria-label={isEdit ? t.save : t.send} title={isEdit ? t.save : t.send} disabled={isEmpty.value}>
+        {takesFiles && Tray && <IconButton icon="attach" label={t.files.attach} onClick={pickFiles} />}
+        <button
+          type="submit" class="icon-button send" aria-label={isEdit ? t.save : t.send} title={isEdit ? t.save : t.send}
+          disabled={isEmpty.value && !hasFiles}
+        >
           <Icon name={isEdit ? 'check' : 'send'} />
         </button>
       </form>
@@ -209,6 +232,7 @@ function Field({ room, me, thread, intent, sent }: Props) {
       )}
     </div>
   )
+  return <>{takesFiles && typeof Tray === 'function' && <Tray picked={picked} limits={limits} input={chooser} field={ref} />}{composer}</>
 }
 
 // Guests, services and deleted users have a "~" in their id, and no inbox.

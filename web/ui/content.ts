@@ -1,5 +1,6 @@
 // What a message says, as plain text.
 import type { Message, User } from '@madang/chat'
+import { labelOf } from './files/kinds'
 import type { Texts } from './texts'
 
 // textOf returns the text of a message or an announcement, also of one with a type of another app.
@@ -8,8 +9,12 @@ export function textOf(message: Message, t: Texts): string {
   const data: unknown = message.event ? (message.data as { announcement?: unknown } | null)?.announcement : message.data
   if (typeof data === 'string') return data
   const text = (data as { text?: unknown } | null)?.text
-  return typeof text === 'string' ? text : t.unknownMessage(message.event?.type ?? message.type)
+  if (typeof text === 'string') return text
+  return message.files.length > 0 ? '' : t.unknownMessage(message.event?.type ?? message.type)
 }
+
+// summaryOf also has words for files without a caption.
+export const summaryOf = (message: Message, t: Texts): string => textOf(message, t) || (message.files.length > 0 ? labelOf(message.files, t) : '')
 
 export const isDeletedUser = (user: User): boolean => user.id === 'deleted~'
 
@@ -21,7 +26,7 @@ export function cut(text: string, length: number): string {
 }
 
 // previewOf returns the start of a message, for places that show one line of it.
-export const previewOf = (message: Message, t: Texts): string => cut(textOf(message, t), 300)
+export const previewOf = (message: Message, t: Texts): string => cut(summaryOf(message, t), 300)
 
 // mentionOf returns the name as it stands in a text. Its spaces do not end it.
 export const mentionOf = (name: string): string => `@${name.replaceAll(' ', '\u00a0')}`

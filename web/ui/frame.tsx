@@ -12,9 +12,14 @@ import { PopupLayer } from './popup'
 export function Frame({ ui, chat, children }: { ui: Ui; chat: Chat | null; children: ComponentChildren }) {
   const popup = ui.overlay.popup.value
   const dialogs = ui.overlay.dialogs.value
+  const guard = (event: DragEvent) => { // the browser would leave the chat for a file that nothing takes
+    if (event.defaultPrevented || !event.dataTransfer?.types.includes('Files')) return
+    event.preventDefault()
+    event.dataTransfer.dropEffect = 'none'
+  }
   return (
     <UiContext.Provider value={ui}>
-      <div class="frame" ref={ui.overlay.frame} lang={ui.texts.value.code} tabIndex={-1}>
+      <div class="frame" ref={ui.overlay.frame} lang={ui.texts.value.code} tabIndex={-1} onDragOver={guard} onDrop={guard}>
         <div class="frame-content" inert={dialogs.length > 0}>{children}</div>
         {dialogs.map(dialog => <DialogLayer key={dialog} {...dialog} isCovered={dialog !== dialogs.at(-1)} />)}
         {popup && <PopupLayer key={popup} {...popup} />}

@@ -5,6 +5,9 @@ import { isOnlyEmoji, nameOf, textOf } from './content'
 import { useTexts, type Ui } from './context'
 import { useEarlier } from './earlier'
 import { Announcement, EventLine } from './events'
+import { widthOf } from './files/album'
+import { Attached } from './files/attached'
+import { isVisual } from './files/kinds'
 import { Formatted } from './formatted'
 import { Reactions } from './reactions'
 import { Delivery, UnreadCount } from './receipts'
@@ -129,17 +132,27 @@ function Marks({ message, actions, view, timed, inThread, hasCounts }: RowProps)
   )
 }
 
-function Bubble({ message, quoted, root, actions, inThread }: RowProps) {
+function Bubble({ message, quoted, root, actions, view, inThread }: RowProps) {
   const t = useTexts()
   const text = textOf(message, t)
-  const { replyTo, thread, deleted } = message
-  const isBig = !deleted && replyTo === undefined && (inThread || thread === undefined) && isOnlyEmoji(text)
-  return (
-    <div class={`bubble${deleted ? ' bubble-deleted' : ''}${isBig ? ' bubble-emoji' : ''}`}>
-      {thread !== undefined && !inThread && !deleted && <ThreadOrigin seq={thread} root={root} actions={actions} />}
-      {replyTo !== undefined && !deleted && <Quote seq={replyTo} quoted={quoted} actions={actions} />}
+  const { replyTo, thread, deleted, files } = message
+  const isPlain = replyTo === undefined && (inThread || thread === undefined)
+  const isBig = !deleted && isPlain && files.length === 0 && isOnlyEmoji(text)
+  const album = files.filter(isVisual)
+  const width = album.length > 0 ? `${widthOf(album, text !== '' || !isPlain || album.length < files.length)}px` : undefined
+  const kind = ['bubble', deleted && 'bubble-deleted', isBig && 'bubble-emoji', width && 'bubble-album']
+  const content = (
+    <>
       <Formatted text={text} hasMentions={message.mentions.length > 0} />
       {message.edited && !deleted && <span class="edited">{t.edited}</span>}
+    </>
+  )
+  return (
+    <div class={kind.filter(Boolean).join(' ')} style={{ width }}>
+      {thread !== undefined && !inThread && !deleted && <ThreadOrigin seq={thread} root={root} actions={actions} />}
+      {replyTo !== undefined && !deleted && <Quote seq={replyTo} quoted={quoted} actions={actions} />}
+      {files.length > 0 && <Attached room={actions.room} view={view} message={message} />}
+      {files.length > 0 ? text && <div>{content}</div> : content}
       {inThread && message.meta?.['in_room'] === true && <span class="also-sent">{t.threadLink.alsoSent}</span>}
     </div>
   )
@@ -160,9 +173,10 @@ function Quote({ seq, quoted, actions }: { seq: number; quoted: Message | undefi
 function Refusal({ message, actions }: { message: Message; actions: Actions }) {
   const t = useTexts()
   const { room } = actions
-  const reason = <span role="status">{explain(message.problem, t)}</span>
+  const isUpload = message.files.some(({ id }) => !id)
+  const reason = <span role="status">{explain(message.problem, t, isUpload ? t.files.problem : {})}</span>
   if (message.status !== 'refused') return <div class="refusal refusal-waiting">{reason}</div>
-  const needsEdit = ['filtered', 'too_large'].includes(message.problem?.code ?? '') && message.type === 'text'
+  const needsEdit = ['filtered', 'too_large'].includes(message.problem?.code ?? '') && message.type === 'text' && !isUpload
   return (
     <div class="refusal">
       {reason}

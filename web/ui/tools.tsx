@@ -49,6 +49,7 @@ function Menu({ anchor, isHeld, ...props }: Props & { anchor: Element; isHeld: b
   const { message, actions, view, pinned, inThread, hasCounts } = props
   const { ui, room, linkTo, markUnread } = actions
   const t = useTexts()
+  const text = textOf(message, t)
   const isOwn = message.from.id === actions.me
   const hasReaders = hasCounts && message.readBy.length + message.unreadBy.length > 0
   const showReaders = () => { ui.overlay.showPopup(anchor, t.receipt.title, () => <Readers message={message} view={view} />) }
@@ -58,7 +59,7 @@ function Menu({ anchor, isHeld, ...props }: Props & { anchor: Element; isHeld: b
   return (
     <div class="menu">
       {isHeld && !actions.isGuest && <QuickActions {...props} anchor={anchor} />}
-      <MenuItem icon="copy" label={t.copy} run={() => copy(ui, textOf(message, t), t.textCopied)} />
+      {text && <MenuItem icon="copy" label={t.copy} run={() => copy(ui, text, t.textCopied)} />}
       {linkTo && <MenuItem icon="link" label={t.copyLink} run={() => copy(ui, linkTo(message), t.linkCopied)} />}
       {hasReaders && <MenuItem icon="checks" label={t.receipt.title} run={showReaders} />}
       {markUnread && room.role && !inThread && <MenuItem icon="unread" label={t.markAsUnread} run={markUnread} />}

@@ -1,4 +1,5 @@
 // The first page of a room's panel: its name and topic, the actions of the user, and the members.
+import { useFileLimits } from '../../ui/files/hooks'
 import { Icon, type IconName } from '../../ui/icons'
 import { useApp, useTexts } from '../context'
 import { useRights } from '../rights'
@@ -16,6 +17,7 @@ export function Details({ chat, room, panel }: PanelProps) {
   const { attempt, showDialog } = useApp().ui.overlay
   const { canInvite, canModerate, isOlderNode } = useRights(chat, room)
   const leave = useLeave(chat, room)
+  const hasFiles = useFileLimits(chat) !== undefined
   const topic = topicOf(room)
   const item = (icon: IconName, label: string, run: () => unknown, kind = '') => (
     <button type="button" class={kind} onClick={() => { void attempt(run) }}><Icon name={icon} />{label}</button>
@@ -38,6 +40,7 @@ export function Details({ chat, room, panel }: PanelProps) {
         <div class="menu">
           {canInvite && item('addPerson', own.invitePeople, invite)}
           {canModerate && item('megaphone', own.announce, announce)}
+          {hasFiles && page('file', t.files.shared, { kind: 'files' })}
           {canModerate && page('sliders', own.settings, { kind: 'settings' })}
           {hasLists && chat.rules.values.acceptInvitations && page('clock', own.lists.invited.title, { kind: 'invited' })}
           {hasLists && page('bellOff', own.lists.mutes.title, { kind: 'mutes' })}

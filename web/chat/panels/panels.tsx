@@ -2,6 +2,7 @@
 import { useRights } from '../rights'
 import type { PanelProps } from '../side-panel'
 import { Details } from './details'
+import { RoomFiles } from './files'
 import { RestrictedUsers } from './restricted'
 import { RoomSettings } from './settings'
 import { ThreadPanel } from './thread'
@@ -13,6 +14,7 @@ export function PanelContent(props: PanelProps) {
   if (!shown) return null
   if (shown.kind === 'thread') return <ThreadPanel key={`${shown.seq}/${shown.answer ?? ''}`} {...props} seq={shown.seq} answer={shown.answer} />
   if (shown.kind === 'threads') return <ThreadList {...props} />
+  if (shown.kind === 'files') return <RoomFiles {...props} />
   if (shown.kind === 'details' || !canModerate) return <Details {...props} />
   if (shown.kind === 'settings') return <RoomSettings {...props} />
   return <RestrictedUsers key={shown.kind} {...props} kind={shown.kind} />

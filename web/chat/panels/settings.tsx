@@ -1,7 +1,10 @@
 // The settings of a room. Operators have slow mode and freezing, and owners have all.
 import type { Room } from '@madang/chat'
 import { useSignal } from '@preact/signals'
+import { pictureOf, RoomAvatar } from '../../ui/avatar'
 import { useOverlay } from '../../ui/context'
+import { AvatarChoice } from '../../ui/files/avatar-choice'
+import { useFileLimits } from '../../ui/files/hooks'
 import { useChanges } from '../../ui/live'
 import { durationOf } from '../../ui/time'
 import { useApp, useTexts } from '../context'
@@ -17,6 +20,7 @@ export function RoomSettings({ chat, room, panel }: PanelProps) {
   const own = usePanelTexts()
   const { route, ui: { overlay: { ask, attempt } } } = useApp()
   const { canManage, isOlderNode } = useRights(chat, room)
+  const hasFiles = useFileLimits(chat) !== undefined
   const setKind = async (kind: 'public' | 'private') => {
     if (kind === 'private' || await ask(own.publicAsk, own.makePublic)) await room.update({ kind })
   }
@@ -29,6 +33,7 @@ export function RoomSettings({ chat, room, panel }: PanelProps) {
   return (
     <PanelFrame title={own.settings} panel={panel} parent={{ kind: 'details' }}>
       <div class="panel-body room-settings">
+        {canManage && hasFiles && <Picture room={room} />}
         {canManage && <NameForm room={room} />}
         {canManage && (
           <Setting
@@ -59,6 +64,12 @@ export function RoomSettings({ chat, room, panel }: PanelProps) {
       </div>
     </PanelFrame>
   )
+}
+
+function Picture({ room }: { room: Room }) {
+  useChanges(room)
+  const picture = pictureOf(room)
+  return <div class="room-picture"><RoomAvatar key={picture} room={room} /><AvatarChoice owner={room} hasPicture={picture !== undefined} /></div>
 }
 
 // NameForm sends only the fields that the user has changed, and the others follow the room.

@@ -1,9 +1,12 @@
+import type { Kind } from '../files/kinds'
+
 const plural = new Intl.PluralRules('en')
 export const count = (n: number, one: string, many: string) => `${n.toLocaleString('en')} ${plural.select(n) === 'one' ? one : many}`
 
 const list = new Intl.ListFormat('en')
 const until = (end: string) => end && ` until ${end}`
 const roles: Record<string, string> = { owner: 'an owner', operator: 'an operator' }
+const kinds = { picture: 'Picture', video: 'Video', audio: 'Audio', file: 'File' }
 
 export const en = {
   code: 'en',
@@ -110,6 +113,24 @@ export const en = {
   mention: 'People to mention',
   youAreMuted: (end: string) => `You can’t send messages because you’re muted in this room${until(end)}.`,
   masked: 'Some words or links aren’t allowed here, so they were replaced with *.',
+
+  files: {
+    label: (kind: Kind, n: number) => n === 1 ? kinds[kind] : count(n, '', `${kind === 'audio' ? 'file' : kind}s`),
+    attach: 'Attach files',
+    caption: 'Add a caption',
+    uploading: 'Uploading',
+    cancel: 'Cancel sending',
+    viewer: 'Pictures and videos',
+    shared: 'Files',
+    gone: 'No longer available',
+    // These replace the general texts of the same codes.
+    problem: {
+      too_large: 'This file is too large.',
+      limit: 'You’ve used up your storage. Delete some files first.',
+      unsupported: 'Files can’t be sent here.',
+      file_lost: 'The file is no longer on this device. Send it again.',
+    },
+  },
 
   picker: {
     search: 'Search emoji',

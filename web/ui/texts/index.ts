@@ -10,10 +10,12 @@ export const textsFor = (language: string): Texts => /^ko\b/i.test(language) ? k
 const needsDetail = ['limit', 'bad_payload', 'conflict']
 
 // explain returns the reason of a failure for the reader. The broker's own text is English, so it is added only where it is needed.
-export function explain(err: unknown, t: Texts): string {
+// special has texts that fit the place better, by their codes.
+export function explain(err: unknown, t: Texts, special: Record<string, string> = {}): string {
   const { code, title = '', mayHaveEffect } = (err ?? {}) as { code?: unknown; title?: string; mayHaveEffect?: boolean }
   if (typeof code !== 'string') return t.problem.offline // fetch and import fail without a code
   if (mayHaveEffect) return t.answerLost
+  if (Object.hasOwn(special, code)) return special[code] ?? ''
   if (code === 'conflict' && /\bexists\b|is taken|create a user with this name/i.test(title)) return t.nameInUse
   if (code === 'conflict' && title.includes('lift the ban')) return t.userIsBanned
   const text = Object.hasOwn(t.problem, code) ? t.problem[code as keyof Texts['problem']] : undefined

@@ -4,6 +4,7 @@ export const number = (n: number) => n.toLocaleString('ko')
 
 const until = (end: string) => end && `${end}까지 `
 const roles: Record<string, string> = { owner: '방장으로', operator: '운영자로' }
+const kinds = { picture: '사진', video: '동영상', audio: '오디오', file: '파일' }
 
 export const ko: Texts = {
   code: 'ko',
@@ -103,6 +104,23 @@ export const ko: Texts = {
   mention: '언급할 사람',
   youAreMuted: end => `채팅이 금지되어 ${until(end)}메시지를 보낼 수 없습니다.`,
   masked: '사용할 수 없는 단어나 링크가 있어 *로 가려졌습니다.',
+
+  files: {
+    label: (kind, n) => n === 1 ? kinds[kind] : `${kinds[kind]} ${n}${kind === 'picture' ? '장' : '개'}`,
+    attach: '파일 첨부',
+    caption: '설명 추가',
+    uploading: '업로드 중',
+    cancel: '전송 취소',
+    viewer: '사진 및 동영상',
+    shared: '파일',
+    gone: '더 이상 볼 수 없는 파일입니다',
+    problem: {
+      too_large: '파일이 너무 큽니다.',
+      limit: '저장 공간을 모두 사용했습니다. 먼저 파일을 삭제하세요.',
+      unsupported: '여기서는 파일을 보낼 수 없습니다.',
+      file_lost: '이 기기에 파일이 남아 있지 않습니다. 다시 보내 주세요.',
+    },
+  },
 
   picker: {
     search: '이모지 검색',

@@ -1,0 +1,33 @@
+// The addresses of files, and the limits of uploads.
+import type { Chat, FileLimits, FileLink, Room } from '@madang/chat'
+import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks'
+import { useValue } from '../live'
+
+const lastLimits = new WeakMap<Chat, FileLimits>() // so that a room that opens without a connection takes files too
+
+// useFileLimits returns the limits if the user can send files.
+export function useFileLimits(chat: Chat): FileLimits | undefined {
+  const isOnline = useValue(chat, c => c?.status === 'online')
+  const [limits, setLimits] = useState(lastLimits.get(chat))
+  useEffect(() => {
+    if (!isOnline) return
+    chat.fileLimits().then(found => {
+      lastLimits.set(chat, found)
+      setLimits(found)
+    }, () => undefined) // the next connection asks again
+  }, [chat, isOnline])
+  return limits?.enabled ? limits : undefined
+}
+
+// useLink returns undefined while the link loads, and null if the file cannot be read.
+export function useLink(room: Room, id: string | undefined): FileLink | null | undefined {
+  const [link, setLink] = useState<FileLink | null>()
+  useLayoutEffect(() => id === undefined ? undefined : room.followLink(id, found => { setLink(found ?? null) }), [room, id])
+  return link
+}
+
+export function useBlobAddress(blob: Blob | undefined): string | undefined {
+  const address = useMemo(() => blob && URL.createObjectURL(blob), [blob])
+  useEffect(() => () => { if (address) URL.revokeObjectURL(address) }, [address])
+  return address
+}

@@ -1,0 +1,39 @@
+// How a file is shown and named.
+import type { MessageFile } from '@madang/chat'
+import type { Texts } from '../texts'
+
+export type Kind = 'picture' | 'video' | 'audio' | 'file'
+
+const mostPixels = 50e6 // of a picture without a preview, which the browser must decode whole
+
+export function kindOfType(type: string): Kind {
+  if (/^image\/(jpeg|png|gif|webp|avif)$/.test(type)) return 'picture'
+  if (/^video\/(mp4|webm|quicktime|ogg)$/.test(type)) return 'video'
+  return type.startsWith('audio/') ? 'audio' : 'file'
+}
+
+// kindOf treats a picture that nobody could measure as a plain file.
+export function kindOf({ type, width = 0, height = 0, thumb }: MessageFile): Kind {
+  const kind = kindOfType(type)
+  const pixels = width * height
+  return kind === 'picture' && (pixels === 0 || (!thumb && pixels > mostPixels)) ? 'file' : kind
+}
+
+export const isVisual = (file: MessageFile): boolean => ['picture', 'video'].includes(kindOf(file))
+
+// labelOf names the files of a message in one line, such as "Picture" or "3 files".
+export function labelOf(files: readonly MessageFile[], t: Texts): string {
+  const [kind = 'file', ...others] = new Set(files.map(kindOf))
+  return t.files.label(others.length > 0 ? 'file' : kind, files.length)
+}
+
+export function sizeOf(bytes: number, t: Texts): string {
+  const units = ['B', 'KB', 'MB', 'GB']
+  const step = Math.max(0, units.findLastIndex((_, power) => bytes >= 1000 ** power))
+  return `${(bytes / 1000 ** step).toLocaleString(t.code, { maximumFractionDigits: step > 1 ? 1 : 0 })} ${units[step] ?? ''}`
+}
+
+export function lengthOf(seconds: number): string {
+  const whole = Math.max(1, Math.round(seconds))
+  return `${Math.floor(whole / 60)}:${String(whole % 60).padStart(2, '0')}`
+}

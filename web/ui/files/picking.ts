@@ -1,0 +1,24 @@
+// Joins the tray of files to a composer.
+import type { Attachment } from '@madang/chat'
+import { useEffect, useState } from 'preact/hooks'
+import type { Tray } from './tray'
+
+const filesPerMessage = 10
+
+// Picked is a file in the tray. Its attachment is ready when the file has been measured.
+export interface Picked { file: File; attachment: Promise<Attachment> }
+
+// groupsOf returns the files for each of the messages that they need.
+export async function groupsOf(picked: readonly Picked[]): Promise<Attachment[][]> {
+  const rest = await Promise.all(picked.map(({ attachment }) => attachment))
+  return Array.from({ length: Math.ceil(rest.length / filesPerMessage) }, () => rest.splice(0, filesPerMessage))
+}
+
+// useTray loads the tray as soon as files can be sent, since it cannot load later without a network.
+export function useTray(isWanted: boolean): typeof Tray | 'failed' | undefined {
+  const [loaded, setLoaded] = useState<typeof import('./tray') | 'failed'>()
+  useEffect(() => {
+    if (isWanted) import('./tray').then(setLoaded, () => { setLoaded('failed') })
+  }, [isWanted])
+  return typeof loaded === 'object' ? loaded.Tray : loaded
+}
