@@ -23,22 +23,27 @@ type Members interface {
 	Drain(ctx context.Context, node string, on bool) error
 	Backup(w io.Writer) error // writes everything that this node has applied
 	Promote(ctx context.Context, node string) error
-	Remove(ctx context.Context, node string) error
+	Remove(ctx context.Context, node string, force bool) error
 	Transfer(ctx context.Context, node string) error
 	Upgrade(ctx context.Context) error
 }
 
-type memberRequest struct {
-	Body struct {
-		Node string `json:"node" doc:"the node's name" minLength:"1" maxLength:"255"`
-	}
+type memberRequestBody struct {
+	Node string `json:"node" doc:"the node's name" minLength:"1" maxLength:"255"`
 }
+
+type memberRequest struct{ Body memberRequestBody }
 
 type addRequest struct {
 	Body struct {
 		Node    string `json:"node" doc:"the node's name" minLength:"1" maxLength:"255"`
 		Address string `json:"address,omitempty" doc:"host:port of the node's cluster.bind, to invite it" maxLength:"300"`
 	}
+}
+
+type removeRequest struct {
+	Force bool `query:"force" doc:"remove a running voter although another voter lacks files"`
+	Body  memberRequestBody
 }
 
 type drainRequest struct {
@@ -142,8 +147,8 @@ func (a *API) registerCluster(h huma.API) {
 			return a.change(ctx, m.Promote, in.Body.Node)
 		})
 	huma.Register(h, change("cluster.remove", "/cluster/remove", "Remove a node from the cluster"),
-		func(ctx context.Context, in *memberRequest) (*answer[ClusterStatus], error) {
-			return a.change(ctx, m.Remove, in.Body.Node)
+		func(ctx context.Context, in *removeRequest) (*answer[ClusterStatus], error) {
+			return a.change(ctx, func(ctx context.Context, node string) error { return m.Remove(ctx, node, in.Force) }, in.Body.Node)
 		})
 	huma.Register(h, change("cluster.transfer", "/cluster/transfer", "Transfer leadership"),
 		func(ctx context.Context, in *transferRequest) (*answer[ClusterStatus], error) {

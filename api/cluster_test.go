@@ -47,8 +47,10 @@ func (m *members) Backup(w io.Writer) error {
 	return err
 }
 
-func (m *members) Promote(_ context.Context, node string) error  { return m.do("promote", node) }
-func (m *members) Remove(_ context.Context, node string) error   { return m.do("remove", node) }
+func (m *members) Promote(_ context.Context, node string) error { return m.do("promote", node) }
+
+func (m *members) Remove(_ context.Context, node string, _ bool) error { return m.do("remove", node) }
+
 func (m *members) Transfer(_ context.Context, node string) error { return m.do("transfer", node) }
 
 func (m *members) Upgrade(context.Context) error { return m.do("upgrade", "") }

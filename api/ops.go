@@ -56,6 +56,9 @@ type ClusterNode struct {
 	Version string   `json:"version,omitempty" doc:"absent for a node that is not up, and for the first release, which does not report it"`
 	Level   int      `json:"level,omitempty" doc:"highest level that the node supports; absent for a node that is not up"`
 	Failed  []string `json:"failed,omitempty" doc:"checks of /readyz that fail there: disk"`
+
+	FilesMissing int `json:"files_missing,omitempty" doc:"files that the voter has still to fetch from another"`
+	FilesLost    int `json:"files_lost,omitempty" doc:"files that the voter has found on no voter"`
 }
 
 // Node is the part of a node that operators can query. All methods return at once, without contacting other nodes.

@@ -35,6 +35,7 @@ import (
 	"github.com/madang-chat/madang/broker"
 	"github.com/madang-chat/madang/broker/transport"
 	"github.com/madang-chat/madang/cluster"
+	"github.com/madang-chat/madang/files/blob"
 	"github.com/madang-chat/madang/files/picture"
 	"github.com/madang-chat/madang/hooks/acl"
 	"github.com/madang-chat/madang/hooks/auth"
@@ -93,8 +94,11 @@ type App struct {
 	roster  *roster
 	giveWay chan struct{} // 1-buffered: makes stepDown check at once whether to step down
 
+	transferFiles int // file descriptors for uploaded files and their transfers between nodes
+
 	store     *storage.Store
 	node      *cluster.Node
+	blobs     *blob.Store
 	auth      *auth.Chain
 	passwords *filePasswords
 	calls     *calls.Calls
@@ -167,7 +171,7 @@ func New(cfg *config.Config, o Options) (app *App, err error) {
 			err = errors.Join(a.space.explain(err), a.Stop(context.Background()))
 		}
 	}()
-	for _, step := range []func(*Options) error{a.openFiles, a.openData, a.openRules, a.openPorts} {
+	for _, step := range []func(*Options) error{a.openFiles, a.openData, a.openBlobs, a.openRules, a.openPorts} {
 		if err := step(&o); err != nil {
 			return nil, err
 		}
@@ -191,6 +195,7 @@ func nodeName(c *config.Config) string {
 // Start starts all parts and returns at once. Ready reports when the node answers clients.
 func (a *App) Start() {
 	a.broker.Start()
+	a.blobs.Start()
 	a.node.Peers().Listen(a.peerHandler())
 	for name, l := range a.listeners {
 		a.running.Go(func() {

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/madang-chat/madang/cluster"
@@ -90,8 +91,13 @@ func (a *App) Add(ctx context.Context, node, address string) error {
 // Backup writes everything that this node has applied to w, as one file.
 func (a *App) Backup(w io.Writer) error { return a.node.Backup(w, a.version) }
 
-// Remove removes a node from the cluster.
-func (a *App) Remove(ctx context.Context, node string) error {
+// Remove removes a node from the cluster. Without force it refuses a running voter while another voter lacks files.
+func (a *App) Remove(ctx context.Context, node string, force bool) error {
+	if !force && slices.ContainsFunc(a.roster.All(), func(n nodeEntry) bool { return n.Name == node }) {
+		if err := a.blobs.CheckRemoval(ctx, node); err != nil {
+			return asItWas("Cannot remove %q, because %v; wait until `madang cluster status` shows no missing files, or use --force.", node, err)
+		}
+	}
 	return changeProblem(a.node.Remove(ctx, node))
 }
 

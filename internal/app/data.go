@@ -10,6 +10,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/madang-chat/madang/cluster"
+	"github.com/madang-chat/madang/files/blob"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/storage"
@@ -54,7 +55,7 @@ func (a *App) openData(o *Options) error {
 	a.onStop("store", within(store.Close))
 
 	cc := cluster.DefaultConfig(filepath.Join(dir, logDir), a.nodeName())
-	cc.Logger, cc.Disk = a.log, o.Disk
+	cc.Logger, cc.Disk, cc.Protocols = a.log, o.Disk, []string{blob.Protocol}
 	if o.ShortLog {
 		cc.SnapshotInterval, cc.KeepLogBytes, cc.SegmentBytes = 50*time.Millisecond, 0, 16<<10
 	}

@@ -26,9 +26,14 @@ const (
 	spareFiles  = 500  // at most this many
 
 	opsConnections = 32
+
+	// Uploaded files and their transfers get what the connections leave, and with files.enabled an eighth at least.
+	transferShare  = 8
+	leastTransfers = 32 // out of otherFiles
+	mostTransfers  = 32768
 )
 
-// openFiles divides the file descriptors between the store and the connections.
+// openFiles divides the file descriptors between the store, the connections and uploaded files.
 func (a *App) openFiles(*Options) error {
 	limit, err := openFileLimit()
 	if err != nil {
@@ -41,7 +46,8 @@ func (a *App) openFiles(*Options) error {
 	all := int(min(limit, 1<<30))
 	a.files = min(max(all/4, leastStored), storeFiles)
 	most := all - a.files - otherFiles
-	a.fit = most
+	transfers := transferFiles(most, a.cfg)
+	a.fit, a.transferFiles = most-transfers, max(transfers, leastTransfers)
 	clients, places := a.share(&a.cfg.Limits)
 	if n := a.cfg.Limits.Connections; n <= 0 || n > clients {
 		a.log.Warn("the limit of open files allows fewer connections than limits.connections: raise it (ulimit -n, LimitNOFILE)",
@@ -49,6 +55,18 @@ func (a *App) openFiles(*Options) error {
 	}
 	a.places = transport.NewTotal(places)
 	return nil
+}
+
+// transferFiles returns how many of the free descriptors go to uploaded files.
+func transferFiles(free int, c *config.Config) int {
+	n := 0
+	if c.Limits.Connections > 0 {
+		n = (free - c.Limits.Connections - spareFiles) / 2 // a reload may raise the limit
+	}
+	if c.Files.Enabled {
+		n = max(n, free/transferShare)
+	}
+	return min(max(n, 0), mostTransfers)
 }
 
 // share returns how many connections the broker accepts, and how many slots there are. The additional slots serve

@@ -43,7 +43,7 @@ func (a *App) Cluster() api.ClusterStatus {
 		}
 		out.Nodes = append(out.Nodes, api.ClusterNode{
 			Node: m.ID, Address: m.Address, Voter: m.Voter, Up: up, Zone: n.Zone, Connections: n.Connections, Draining: n.Draining,
-			Version: n.Version, Level: n.Level,
+			Version: n.Version, Level: n.Level, FilesMissing: n.FilesMissing, FilesLost: n.FilesLost,
 			Failed: failedChecks(n),
 		})
 	}

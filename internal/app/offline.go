@@ -25,6 +25,7 @@ import (
 //	reserve   space to free when the disk is full
 //	db/       the store
 //	raft/     log, snapshots, term and vote
+//	files/    the copies of uploaded files, unless files.dir is set
 //	jwks.json the last keys of auth.jwt.jwks_url
 //	passwords fingerprints of the hashes of auth.users_file
 const (

@@ -82,6 +82,8 @@ func (a *App) rosterEntry() nodeEntry {
 		Name: a.nodeName(), Zone: a.cfg.Node.Zone, Connections: a.broker.Connections(), Draining: a.broker.Draining(), Full: a.hasDiskTrouble(),
 		Version: a.version, Level: command.Newest,
 	}
+	copies := a.blobs.Stats()
+	n.FilesMissing, n.FilesLost = copies.Missing, copies.Lost
 	if a.maxConnections() > 0 {
 		n.Load = float64(n.Connections) / float64(a.maxConnections())
 	}

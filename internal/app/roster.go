@@ -24,6 +24,9 @@ type nodeEntry struct {
 	Full        bool    `json:"full,omitempty"` // the disk is full or hangs: the node should not get clients
 	Version     string  `json:"version,omitempty"`
 	Level       int     `json:"level,omitempty"` // newest level that this version supports; 0 means 1
+
+	FilesMissing int `json:"files_missing,omitempty"`
+	FilesLost    int `json:"files_lost,omitempty"`
 }
 
 const (

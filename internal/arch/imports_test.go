@@ -69,6 +69,7 @@ var own = []struct {
 	may  []string
 	why  string
 }{
+	{"files/blob", []string{"cluster", "storage", "internal/clock"}, "it moves and keeps bytes, and knows nothing of rights"},
 	{"files/picture", nil, "a leaf: the child process runs as soon as this package is initialised"},
 	{"storage", []string{"internal/clock", "internal/logentry", "internal/small", "internal/text", "internal/wildcard", "internal/wire"}, "a leaf: what is applied must not depend on who asked"},
 	{"cluster", []string{"internal/clock", "internal/logentry", "internal/textfile", "internal/trace"}, "a leaf: it moves bytes and knows nothing of chat"},

@@ -38,14 +38,6 @@ func newClusterCommand() *cobra.Command {
 			return err
 		},
 	})
-	change := func(use, short, path string) {
-		add(&cobra.Command{
-			Use: use, Short: short, Args: shell.ExactArgs(1),
-			RunE: func(cmd *cobra.Command, args []string) error {
-				return c.call(cmd, http.MethodPost, path, map[string]string{"node": args[0]}, nil)
-			},
-		})
-	}
 	add(&cobra.Command{
 		Use: "add NODE [ADDRESS]", Short: "Allow a node to join; with its ADDRESS (host:port of cluster.bind) also invite it",
 		Args: func(_ *cobra.Command, args []string) error {
@@ -64,8 +56,13 @@ func newClusterCommand() *cobra.Command {
 	})
 	add(newDrainCommand(&c))
 	group.AddCommand(newRecoverCommand())
-	change("promote NODE", "Give a replica a vote", "/cluster/promote")
-	change("remove NODE", "Remove a node from the cluster; a running node then ends within about ten seconds", "/cluster/remove")
+	add(&cobra.Command{
+		Use: "promote NODE", Short: "Give a replica a vote", Args: shell.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return c.call(cmd, http.MethodPost, "/cluster/promote", map[string]string{"node": args[0]}, nil)
+		},
+	})
+	add(newRemoveCommand(&c))
 	add(&cobra.Command{
 		Use: "transfer [NODE]", Short: "Transfer leadership to a voter, by default to the one with the newest log",
 		Args: func(_ *cobra.Command, args []string) error {
@@ -90,6 +87,24 @@ func newClusterCommand() *cobra.Command {
 		},
 	})
 	return group
+}
+
+// newRemoveCommand returns the command that removes a node.
+func newRemoveCommand(c *apiClient) *cobra.Command {
+	var force bool
+	cmd := &cobra.Command{
+		Use: "remove NODE", Short: "Remove a node from the cluster; a running node then ends within about ten seconds",
+		Args: shell.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			path := "/cluster/remove"
+			if force {
+				path += "?force=true"
+			}
+			return c.call(cmd, http.MethodPost, path, map[string]string{"node": args[0]}, nil)
+		},
+	}
+	cmd.Flags().BoolVar(&force, "force", false, "remove a running voter although another voter lacks files")
+	return cmd
 }
 
 // drainLook is the interval at which the command checks the number of connections.
@@ -161,6 +176,10 @@ func printCluster(w io.Writer, answer []byte) error {
 			state = "draining"
 		case len(n.Failed) > 0:
 			state = "failed: " + strings.Join(n.Failed, ", ")
+		case n.FilesMissing > 0:
+			state = fmt.Sprintf("files missing: %d", n.FilesMissing)
+		case n.FilesLost > 0:
+			state = fmt.Sprintf("files lost: %d", n.FilesLost)
 		}
 		if _, err := fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%d\t%s\t%s\t%s\n", n.Node, role, n.Address, state, n.Connections,
 			cmp.Or(n.Zone, "-"), cmp.Or(n.Version, "-"), level); err != nil {

@@ -1,0 +1,86 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/madang-chat/madang/cluster"
+	"github.com/madang-chat/madang/files/blob"
+)
+
+const (
+	// receiptFile is blob.Config.Receipt. It is in the directory of the log, which a restore or an empty disk makes anew.
+	receiptFile = "files"
+	filesLock   = "files.lock"
+)
+
+// openBlobs opens the bytes of files. A node that accepts no uploads has them too: it may be a voter of a cluster that does.
+func (a *App) openBlobs(o *Options) error {
+	disk := o.Disk
+	if disk == nil {
+		disk = cluster.OSDisk()
+	}
+	if a.cfg.Files.Dir != "" && o.FS == nil {
+		if err := a.lockFilesDir(a.cfg.Files.Dir); err != nil {
+			return err
+		}
+	}
+	a.blobs = blob.New(blob.Config{
+		Dir: a.cfg.FilesDir(), Disk: disk, Receipt: filepath.Join(a.cfg.Node.DataDir, logDir, receiptFile),
+		Usage: a.space.usage, DiskFree: func() int64 { return a.limited.Load().Files.DiskFree }, Descriptors: a.transferFiles,
+		Records: a.store, Log: a.commands(), Cluster: a.node, Ready: a.ready, Barrier: a.awaitLog,
+		Logger: a.log.With("component", "files"),
+	})
+	a.onStop("files", within(a.blobs.Close))
+	a.registerBlobs()
+	return nil
+}
+
+// lockFilesDir makes and locks a files.dir of the operator's choice. Two voters with one directory would count one copy
+// twice.
+func (a *App) lockFilesDir(dir string) error {
+	const remedy = "give this user write access to it (under systemd also ReadWritePaths=)"
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return fmt.Errorf("make files.dir %s: %w; %s", dir, err, remedy)
+	}
+	lock, err := lockFile(filepath.Join(dir, filesLock))
+	switch {
+	case errors.Is(err, errLocked):
+		return fmt.Errorf("files.dir %s is in use by another madang; give each node its own", dir)
+	case err != nil:
+		return fmt.Errorf("use files.dir %s: %w; %s", dir, err, remedy)
+	}
+	a.onStop("lock of files", func(context.Context) error { return lock.Close() })
+	return nil
+}
+
+// Blobs returns the bytes of the node's files, for tests.
+func (a *App) Blobs() *blob.Store { return a.blobs }
+
+// registerBlobs registers the metrics of the copies of files.
+func (a *App) registerBlobs() {
+	gauge := func(name, help string, f func() float64) {
+		a.metrics.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Namespace: "madang", Name: name, Help: help}, f))
+	}
+	counter := func(name, help string, f func() uint64) {
+		a.metrics.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{Namespace: "madang", Name: name, Help: help},
+			func() float64 { return float64(f()) }))
+	}
+	gauge("files_missing", "Files that this voter has still to fetch from another.", func() float64 { return float64(a.blobs.Stats().Missing) })
+	gauge("files_lost", "Files whose bytes no voter has.", func() float64 { return float64(a.blobs.Stats().Lost) })
+	gauge("files_disk_free_bytes", "Free space on the disk of files.dir.", func() float64 {
+		free, _, err := a.space.usage(a.cfg.FilesDir())
+		if err != nil { // the default directory is made with the first file
+			free, _, _ = a.space.measure()
+		}
+		return float64(free)
+	})
+	counter("files_fetched_bytes_total", "Bytes of files that this voter has copied from other nodes.", func() uint64 { return a.blobs.Stats().FetchedBytes })
+	counter("files_damaged_total", "Copies of files whose size or hash was wrong.", func() uint64 { return a.blobs.Stats().Damaged })
+	counter("files_dropped_total", "Files that this node has deleted as the leader.", func() uint64 { return a.blobs.Stats().Dropped })
+}
