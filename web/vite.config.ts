@@ -42,6 +42,8 @@ export default defineConfig({
             { name: 'base', test: /node_modules\/@?preact\/|\/ui\/(styles\/base\.css|form\.ts|memory\.ts)$/ },
             // The library stays one file, also where its parts that load later share its modules.
             { name: 'madang-chat', test: /\/client\/src\/index\.ts$/ },
+            // One chunk for what the chat loads first compresses better than one for each set of later parts that share it.
+            { name: 'app', test: /\/(ui|chat)\/(?!main\.|element\.)[^?]*\.tsx?$/, tags: ['$initial'] },
           ],
         },
         chunkFileNames: ({ name }) => (releasedChunks.includes(name) ? 'lib/[name].js' : 'lib/parts/[name].js'),

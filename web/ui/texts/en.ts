@@ -128,7 +128,6 @@ export const en = {
       too_large: 'This file is too large.',
       limit: 'You’ve used up your storage. Delete some files first.',
       unsupported: 'Files can’t be sent here.',
-      file_lost: 'The file is no longer on this device. Send it again.',
     },
   },
 
@@ -183,6 +182,7 @@ export const en = {
     storage_full: 'The server is out of storage. Try again later, or tell an admin.',
     outcome_unknown: 'The server didn’t confirm this. Check whether it went through.',
     internal: 'Something went wrong on the server. Try again.',
+    file_lost: 'The file is no longer on this device. Send it again.',
     too_old: 'This message has been waiting for a long time. Do you still want to send it?',
     refused: 'The server didn’t accept this.',
     closed: 'The chat was closed. Reload the page.',
