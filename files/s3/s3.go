@@ -1,0 +1,148 @@
+// Package s3 keeps the bytes of files in a bucket of an S3 server. Bucket implements blob.Bucket.
+//
+// The only source of credentials is a file. The package reads no variables of AWS and asks no metadata service.
+package s3
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net"
+	"net/http"
+	"net/url"
+	"sync/atomic"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
+
+	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/textfile"
+)
+
+const (
+	attempts    = 3
+	dialTimeout = 5 * time.Second
+	// stallTimeout ends a request that makes no progress. A request has no other limit, since files differ in size.
+	stallTimeout = 15 * time.Second
+	idleConns    = 8
+	idleTimeout  = 15 * time.Second // AWS closes idle connections after about 20 s
+)
+
+// Config has the keys under files.s3, and the network.
+type Config struct {
+	URL             string // https://host/bucket/prefix
+	Region          string // "" = from the URL, or ask the server
+	CredentialsFile string
+	CAFile          string // "" = the authorities of the system
+
+	Dial  func(ctx context.Context, network, address string) (net.Conn, error) // nil = the operating system's
+	Proxy func(*url.URL) (*url.URL, error)                                     // nil = none
+}
+
+// Bucket is a prefix in a bucket. It is safe for concurrent use.
+type Bucket struct {
+	config Config
+	location
+	transport *http.Transport
+	client    atomic.Pointer[minio.Core]
+}
+
+// New reads the files of c, and makes no request. Each error begins with the configuration key to change.
+func New(c Config) (*Bucket, error) {
+	l, err := parseLocation(c.URL)
+	if err != nil {
+		return nil, fmt.Errorf("files.s3.url: %w", err)
+	}
+	if c.Dial == nil {
+		c.Dial = new(net.Dialer).DialContext
+	}
+	b := &Bucket{config: c, location: l}
+	b.transport = &http.Transport{
+		DialContext: b.dial, TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12},
+		TLSHandshakeTimeout: dialTimeout, ResponseHeaderTimeout: stallTimeout,
+		MaxIdleConnsPerHost: idleConns, IdleConnTimeout: idleTimeout, DisableCompression: true,
+	}
+	if c.Proxy != nil {
+		b.transport.Proxy = func(r *http.Request) (*url.URL, error) { return c.Proxy(r.URL) }
+	}
+	if c.CAFile != "" {
+		if b.transport.TLSClientConfig.RootCAs, err = textfile.Authorities(c.CAFile); err != nil {
+			return nil, fmt.Errorf("files.s3.ca_file: %w", err)
+		}
+	}
+	if err := b.Reload(); err != nil {
+		return nil, err
+	}
+	return b, nil
+}
+
+// Reload reads the credentials again. After an error the old ones stay in use.
+func (b *Bucket) Reload() error {
+	key, err := readCredentials(b.config.CredentialsFile)
+	if err != nil {
+		return fmt.Errorf("files.s3.credentials_file: %w", err)
+	}
+	client, err := minio.NewCore(b.host, &minio.Options{
+		Creds:  credentials.NewStaticV4(key[fieldID], key[fieldSecret], key[fieldToken]),
+		Secure: b.isSecure, Region: b.config.Region, Transport: b.transport, MaxRetries: attempts,
+	})
+	if err != nil {
+		return fmt.Errorf("files.s3.url: %w", err)
+	}
+	b.client.Store(client)
+	return nil
+}
+
+// Close closes the idle connections.
+func (b *Bucket) Close() { b.transport.CloseIdleConnections() }
+
+// Put writes an object with one request. It repeats a failed request if r is an io.Seeker.
+func (b *Bucket) Put(ctx context.Context, name string, r io.Reader, size int64) error {
+	_, err := b.client.Load().Client.PutObject(ctx, b.bucket, b.prefix+name, r, size, minio.PutObjectOptions{DisableMultipart: true})
+	return b.explain("write to", err)
+}
+
+// Delete removes an object. It returns nil also if there is none.
+func (b *Bucket) Delete(ctx context.Context, name string) error {
+	err := b.explain("delete from", b.client.Load().RemoveObject(ctx, b.bucket, b.prefix+name, minio.RemoveObjectOptions{}))
+	if errors.Is(err, fs.ErrNotExist) { // the answer of Google Cloud Storage
+		return nil
+	}
+	return err
+}
+
+// Check returns an error unless the server answers, accepts the key and has the bucket. It writes nothing.
+func (b *Bucket) Check(ctx context.Context) error {
+	body, _, _, err := b.client.Load().GetObject(ctx, b.bucket, b.prefix+"check", minio.GetObjectOptions{})
+	if err == nil {
+		return body.Close()
+	}
+	if err = b.explain("read from", err); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
+}
+
+func (b *Bucket) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+	defer cancel()
+	conn, err := b.config.Dial(ctx, network, address)
+	if err != nil {
+		return nil, err
+	}
+	return impatientConn{conn}, nil
+}
+
+// impatientConn fails a write if the server stops reading. net/http has no timeout for that.
+type impatientConn struct{ net.Conn }
+
+func (c impatientConn) Write(p []byte) (int, error) {
+	if err := c.SetWriteDeadline(clock.Now().Add(stallTimeout)); err != nil {
+		return 0, err
+	}
+	return c.Conn.Write(p)
+}
