@@ -37,6 +37,7 @@ import (
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/files/blob"
 	"github.com/madang-chat/madang/files/picture"
+	"github.com/madang-chat/madang/files/s3"
 	"github.com/madang-chat/madang/hooks/acl"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/beforesend"
@@ -74,7 +75,8 @@ type Options struct {
 	Calls func(*calls.Calls, *storage.Store) []*calls.Call
 	// Dial makes connections to other nodes; nil = the operating system's.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
-	// DialHooks makes connections to webhooks, push services, the before-send hook and the issuer of tokens; nil = the operating system's.
+	// DialHooks makes connections to webhooks, push services, S3, the before-send hook and the issuer of tokens;
+	// nil = the operating system's.
 	DialHooks outbound.Dial
 	// Pictures configures the making of previews. Tests in simulated time need no child process.
 	Pictures picture.Config
@@ -99,6 +101,7 @@ type App struct {
 	store     *storage.Store
 	node      *cluster.Node
 	blobs     *blob.Store
+	bucket    *s3.Bucket // nil = files stay on the disks
 	auth      *auth.Chain
 	passwords *filePasswords
 	calls     *calls.Calls
@@ -196,6 +199,7 @@ func nodeName(c *config.Config) string {
 func (a *App) Start() {
 	a.broker.Start()
 	a.blobs.Start()
+	a.running.Go(a.checkBucket)
 	a.node.Peers().Listen(a.peerHandler())
 	for name, l := range a.listeners {
 		a.running.Go(func() {
@@ -324,7 +328,7 @@ func (a *App) Reload() error {
 			errs = append(errs, s.listener.ReloadCertificate())
 		}
 	}
-	errs = append(errs, a.auth.Reload(), a.loadPolicy())
+	errs = append(errs, a.auth.Reload(), a.loadPolicy(), a.reloadBucket())
 	a.notePasswords()
 	a.broker.Recheck()
 	return errors.Join(errs...)

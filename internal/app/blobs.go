@@ -30,11 +30,15 @@ func (a *App) openBlobs(o *Options) error {
 			return err
 		}
 	}
+	bucket, err := a.openBucket()
+	if err != nil {
+		return err
+	}
 	a.blobs = blob.New(blob.Config{
 		Dir: a.cfg.FilesDir(), Disk: disk, Receipt: filepath.Join(a.cfg.Node.DataDir, logDir, receiptFile),
 		Usage: a.space.usage, DiskFree: func() int64 { return a.limited.Load().Files.DiskFree }, Descriptors: a.transferFiles,
 		Records: a.store, Log: a.commands(), Cluster: a.node, Ready: a.ready, Barrier: a.awaitLog,
-		Logger: a.log.With("component", "files"),
+		Bucket: bucket, Logger: a.log.With("component", "files"),
 	})
 	a.onStop("files", within(a.blobs.Close))
 	a.registerBlobs()

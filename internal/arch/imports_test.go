@@ -70,6 +70,7 @@ var own = []struct {
 	why  string
 }{
 	{"files/blob", []string{"cluster", "storage", "internal/clock"}, "it moves and keeps bytes, and knows nothing of rights"},
+	{"files/s3", []string{"internal/clock", "internal/textfile"}, "it moves objects, and knows nothing of their records"},
 	{"files/picture", nil, "a leaf: the child process runs as soon as this package is initialised"},
 	{"storage", []string{"internal/clock", "internal/logentry", "internal/small", "internal/text", "internal/wildcard", "internal/wire"}, "a leaf: what is applied must not depend on who asked"},
 	{"cluster", []string{"internal/clock", "internal/logentry", "internal/textfile", "internal/trace"}, "a leaf: it moves bytes and knows nothing of chat"},
@@ -193,6 +194,8 @@ var foreign = []struct {
 	{"github.com/danielgtaylor/huma", []string{"api", "internal/cli"}, "HTTP ends in api"},
 	{"github.com/prometheus/procfs", []string{"internal/lab/bench"}, "what a process has used is read where a broker is measured"},
 	{"github.com/prometheus", []string{"api", "broker", "cluster", "internal/cli", "hooks", "internal/app"}, "storage reports figures as values"},
+	{"github.com/minio/minio-go", []string{"files/s3"}, "it is used only with static credentials"},
+	{"golang.org/x/image", []string{"files/picture"}, "only the child process decodes pictures"},
 	{"github.com/spf13/cobra", []string{"internal/cli"}, "flags end in the commands"},
 	{"go.yaml.in/yaml/v3", []string{"internal/config", "api"}, "there is one reader of the configuration, and one document of topics"},
 	{"github.com/eclipse/paho", []string{"internal/cli/pubsub"}, "client libraries are for tests and for pub and sub"},

@@ -39,6 +39,10 @@ func checkContents(c *config.Config) error {
 	}
 	check("auth.jwt.hmac_secret_file", checkAuth(auth.Config{JWT: auth.JWTConfig{HMACSecretFile: jwt.HMACSecretFile}}))
 	check("auth.jwt.public_key_file", checkAuth(auth.Config{JWT: auth.JWTConfig{PublicKeyFile: jwt.PublicKeyFile}}))
+	if _, err := app.NewBucket(c, nil); err != nil {
+		key, _, _ := strings.Cut(err.Error(), ":")
+		check(key, err)
+	}
 	return errors.Join(errs...)
 }
 

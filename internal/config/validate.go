@@ -31,6 +31,7 @@ func (c *Config) Validate() error {
 	v.auth()
 	v.limits()
 	v.webhooks()
+	v.bucket()
 	v.push()
 	return errors.Join(v.errs...)
 }
