@@ -57,6 +57,14 @@ rooms:
     count: 0         # entries per room, 0 = all
     bytes: 0         # bytes per room, 0 = all
 
+# Push notifications. Every node needs the same keys. SIGHUP reloads them.
+push:
+  # contact: mailto:ops@example.com   # turns on Web Push and UnifiedPush
+  content: text      # sender omits the text, none the names too
+  # providers:
+  #   - {name: fcm, key_file: /etc/madang/firebase.json}
+  #   - {name: apns, key_file: /etc/madang/apns.p8, key_id: ABC123DEFG, team_id: DEF123GHIJ, topic: com.example.chat}
+
 # 0 switches a limit off. These limits are changed most often.
 limits:
   message: 256KiB
