@@ -150,6 +150,16 @@ func (s *Set) Names(namespace string) []string {
 	return names
 }
 
+// AllNames returns the sorted names of the providers of all namespaces.
+func (s *Set) AllNames() []string {
+	names := s.Names("")
+	for namespace := range s.byNamespace {
+		names = append(names, s.Names(namespace)...)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
 // Empty reports whether no provider is configured.
 func (s *Set) Empty() bool { return s.webPush == nil && len(s.byNamespace) == 0 }
 

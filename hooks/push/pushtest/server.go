@@ -6,6 +6,7 @@ package pushtest
 
 import (
 	"bytes"
+	"crypto/tls"
 	"encoding/json"
 	"encoding/pem"
 	"fmt"
@@ -81,6 +82,7 @@ func (s *Server) start(h http.Handler) {
 	s.t.Helper()
 	srv := sim.UnstartedServer(s.t, h)
 	srv.EnableHTTP2 = true
+	srv.TLS = &tls.Config{Certificates: []tls.Certificate{certificateFor(srv.Listener.Addr())}}
 	srv.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)
 	srv.Config.ConnState = func(_ net.Conn, state http.ConnState) {
 		if state == http.StateNew {

@@ -1,0 +1,155 @@
+package pushtest
+
+import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/x509"
+	"encoding/hex"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/golang-jwt/jwt/v5"
+
+	"github.com/madang-chat/madang/internal/clock"
+)
+
+// The account of the app at the mock of APNs.
+const (
+	KeyID  = "KEY0123456"
+	TeamID = "TEAM012345"
+	Topic  = "com.example.chat"
+)
+
+// APNs is a mock of Apple's service, for one app.
+type APNs struct {
+	*Server
+	KeyFile string
+	// LimitsUpdates refuses a JWT that follows the last within 20 minutes. Set it before the first request, if only one
+	// node sends.
+	LimitsUpdates bool
+
+	key    *ecdsa.PrivateKey
+	bearer string    // the newest JWT; guarded by mu
+	issued time.Time // its iat
+}
+
+// NewAPNs starts a mock that runs until the test ends.
+func NewAPNs(t testing.TB) *APNs {
+	t.Helper()
+	m := &APNs{Server: newServer(t, Reply{Status: http.StatusOK}), key: must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))}
+	m.KeyFile = m.writeFile("key.p8", privatePEM(m.key))
+	m.start(http.HandlerFunc(m.serve))
+	return m
+}
+
+func privatePEM(key any) []byte {
+	return pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: must(x509.MarshalPKCS8PrivateKey(key))})
+}
+
+// Element returns the keys of a provider that sends to the mock, for ConfigFile. More can follow after a comma.
+func (m *APNs) Element(name string) string {
+	return fmt.Sprintf("name: %s, service: apns, key_file: %q, key_id: %s, team_id: %s, topic: %s, url: %q, ca_file: %q, allow_private: true",
+		name, m.KeyFile, KeyID, TeamID, Topic, m.URL, m.CAFile)
+}
+
+// Token returns the token of a device. Its name can be any text, and is Push.Device of its pushes.
+func (m *APNs) Token(device string) string { return hex.EncodeToString([]byte(device)) }
+
+// APNsError returns a refusal of APNs.
+func APNsError(status int, reason string) Reply {
+	return Reply{Status: status, Body: fmt.Sprintf(`{"reason":%q}`, reason)}
+}
+
+// APNsGone returns the answer for a token that is invalid since a time.
+func APNsGone(reason string, since time.Time) Reply {
+	return Reply{Status: http.StatusGone, Body: fmt.Sprintf(`{"reason":%q,"timestamp":%d}`, reason, since.UnixMilli())}
+}
+
+func (m *APNs) serve(w http.ResponseWriter, r *http.Request) {
+	body, ok := m.readBody(w, r)
+	if !ok {
+		return
+	}
+	if refusal := m.authorize(r.Header); refusal.Status != 0 {
+		refusal.write(w)
+		return
+	}
+	token, isKnown := strings.CutPrefix(r.URL.Path, "/3/device/")
+	device, err := hex.DecodeString(token)
+	if !isKnown || err != nil || len(device) == 0 || len(body) > 4096 {
+		m.reject(w, fmt.Errorf("%d bytes for %s", len(body), r.URL.Path))
+		return
+	}
+	var in struct {
+		APS    aps
+		Madang Payload
+	}
+	if err := errors.Join(strictJSON(body, &in), in.APS.check(r.Header.Get)); err != nil {
+		m.reject(w, err)
+		return
+	}
+	p := Push{Device: string(device), Raw: body, Tag: r.Header.Get("apns-collapse-id"), Payload: in.Madang}
+	if a := in.APS.Alert; a != nil {
+		p.Title, p.Body = a.Title, a.Body
+	}
+	m.answer(w, r, p)
+}
+
+// authorize returns Apple's refusal for a wrong key or topic, and for a JWT that is too old or replaced too early.
+func (m *APNs) authorize(h http.Header) Reply {
+	bearer, _ := strings.CutPrefix(h.Get("Authorization"), "bearer ")
+	var claims jwt.RegisteredClaims
+	t, err := jwt.ParseWithClaims(bearer, &claims, func(*jwt.Token) (any, error) { return &m.key.PublicKey, nil },
+		jwt.WithValidMethods([]string{"ES256"}), jwt.WithIssuer(TeamID), jwt.WithIssuedAt())
+	switch {
+	case err != nil || t.Header["kid"] != KeyID || claims.IssuedAt == nil:
+		return APNsError(http.StatusForbidden, "InvalidProviderToken")
+	case clock.Since(claims.IssuedAt.Time) > time.Hour:
+		return APNsError(http.StatusForbidden, "ExpiredProviderToken")
+	case h.Get("apns-topic") != Topic:
+		return APNsError(http.StatusBadRequest, "DeviceTokenNotForTopic")
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if age := claims.IssuedAt.Sub(m.issued); m.bearer != bearer && age > 0 {
+		if age < 20*time.Minute && m.LimitsUpdates {
+			return APNsError(http.StatusTooManyRequests, "TooManyProviderTokenUpdates")
+		}
+		m.bearer, m.issued = bearer, claims.IssuedAt.Time
+	}
+	return Reply{}
+}
+
+type aps struct {
+	Alert            *struct{ Title, Body string }
+	Badge            *uint
+	Sound            string
+	ThreadID         string `json:"thread-id"`
+	MutableContent   int    `json:"mutable-content"`
+	ContentAvailable int    `json:"content-available"`
+}
+
+// check compares aps with the headers of its request.
+func (a *aps) check(header func(name string) string) error {
+	expiration, err := strconv.ParseInt(header("apns-expiration"), 10, 64)
+	priority, kind := header("apns-priority"), header("apns-push-type")
+	interacts := a.Alert != nil || a.Badge != nil || a.Sound != ""
+	switch {
+	case err != nil, expiration != 0 && expiration > clock.Now().AddDate(1, 0, 0).Unix():
+		return errors.New("apns-expiration is not a time in seconds")
+	case priority != "10" && priority != "5", a.Alert == nil && priority == "10":
+		return fmt.Errorf("apns-priority is %q", priority)
+	case interacts && kind != "alert", !interacts && kind != "background":
+		return fmt.Errorf("apns-push-type is %q", kind)
+	case len(header("apns-collapse-id")) > 64:
+		return errors.New("apns-collapse-id has more than 64 bytes")
+	}
+	return nil
+}
