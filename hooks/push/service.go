@@ -73,6 +73,7 @@ func NewService(c ServiceConfig, first *Settings) *Service {
 		sendQuotas: quota.New(quota.Limits{Messages: sendsPerSecond}), sendSlots: make(chan struct{}, sendsOfNode),
 	}
 	s.settings.Store(first)
+	s.addSeries(first)
 	return s
 }
 
@@ -80,7 +81,19 @@ func NewService(c ServiceConfig, first *Settings) *Service {
 func (s *Service) Settings() *Settings { return s.settings.Load() }
 
 // Reload replaces the settings. Requests in flight end with the old providers.
-func (s *Service) Reload(next *Settings) { s.settings.Swap(next).Providers.Close() }
+func (s *Service) Reload(next *Settings) {
+	s.settings.Swap(next).Providers.Close()
+	s.addSeries(next)
+}
+
+// addSeries starts the counters of all providers at 0, so that an alert notices their first failure.
+func (s *Service) addSeries(of *Settings) {
+	for _, name := range of.Providers.AllNames() {
+		for status := provider.Sent; status <= provider.Failed; status++ {
+			s.results.WithLabelValues(name, status.String())
+		}
+	}
+}
 
 // Collector returns the metric madang_push_total.
 func (s *Service) Collector() prometheus.Collector { return s.results }
