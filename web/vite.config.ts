@@ -44,6 +44,8 @@ export default defineConfig({
             { name: 'madang-chat', test: /\/client\/src\/index\.ts$/ },
             // One chunk for what the chat loads first compresses better than one for each set of later parts that share it.
             { name: 'app', test: /\/(ui|chat)\/(?!main\.|element\.)[^?]*\.tsx?$/, tags: ['$initial'] },
+            // Sites copy the released files, so these must not need the bundler's helpers from lib/parts.
+            { name: 'mqtt.esm', test: /mqtt\.esm\.js$|rolldown.runtime/ },
           ],
         },
         chunkFileNames: ({ name }) => (releasedChunks.includes(name) ? 'lib/[name].js' : 'lib/parts/[name].js'),

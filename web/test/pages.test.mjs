@@ -11,3 +11,12 @@ test('a browser that opens the address of the node is sent to the chat page', as
   assert.equal(answer.url, `${node.url}/chat/`)
   assert.match(await answer.text(), /<script type="module"/)
 })
+
+test('a site that has copied the files of the library needs no further one to start', async () => {
+  const copied = ['madang-chat.js', 'handler.js', 'mqtt.js', 'mqtt.esm.js']
+  for (const name of copied) {
+    const source = await (await fetch(`${node.url}/lib/${name}`)).text()
+    const imported = [...source.matchAll(/\b(?:from|import)\s*"\.\/([^"]+)"/g)].map(([, file]) => file)
+    assert.deepEqual(imported.filter((file) => !copied.includes(file)), [], name)
+  }
+})
