@@ -136,6 +136,7 @@ func (t *tx) importLine(d *draft, p *Imported, l *command.ImportLine, by command
 			return e == nil || e.Erased > 0
 		})
 		st.Pinned = st.Pinned[:min(len(st.Pinned), MaxPinned)]
+		t.importMentions(d)
 		d.accessChanged, d.described = true, true
 		p.Room = nil
 	default:

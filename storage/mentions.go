@@ -19,6 +19,8 @@ const (
 	// maxWaiting is the number of waiting outbox items above which mentions get no entry in the inbox. All other items need
 	// a call each, but a single client can mention thousands of users a second.
 	maxWaiting = 100_000
+	// importedMentions is the number of newest entries in which an import looks for unread mentions.
+	importedMentions = 1000
 )
 
 // mention is an unread mention of a member.
@@ -86,6 +88,26 @@ func (t *tx) addMention(d *draft, user string, message, by *Entry) {
 	kept = kept[max(0, len(kept)-maxUnreadMentions+1):]
 	m.setExtra(m.Choices(), append(slices.Clip(kept), x))
 	t.changed.list(d.key, user)
+}
+
+// importMentions gives the members of an imported room their unread mentions. Their inboxes get no entry.
+func (t *tx) importMentions(d *draft) {
+	if t.level < 3 {
+		return
+	}
+	for seq := d.head.Seq - min(d.head.Seq, importedMentions) + 1; seq <= d.head.Seq; seq++ {
+		e, _ := t.referencedMessage(d, seq)
+		if e == nil || e.Erased > 0 || t.removedIn(d, e.N).isGone(byte(e.N%removedBlock)) {
+			continue
+		}
+		f := t.fold(d.key, seq)
+		for _, u := range t.currentMentions(d, e, &f) {
+			m := t.member(d, u)
+			if m.Role != "" && u != e.User && seq >= d.settings.FirstVisible(m, false) && t.mark(d, u).Read < seq && !t.blocked(d.key.NS, u, e.User) {
+				t.addMention(d, u, e, e)
+			}
+		}
+	}
 }
 
 // removeMention removes the unread mention of a user in a message, if there is one.

@@ -142,3 +142,17 @@ func TestMentionsBeginAtLevel3(t *testing.T) {
 		w.Close()
 	}
 }
+
+func TestImportHasMentionsFromLevel3(t *testing.T) {
+	atLevels(t, func(l *testLog, level int) {
+		l.done(&command.Import{Room: room("r"), By: command.Actor{User: "root", Admin: true}, From: 1, Lines: []command.ImportLine{
+			{Room: &command.ImportRoom{Kind: command.Public}},
+			{Entry: &command.ImportEntry{TS: 1, Type: TypeText, From: command.Actor{User: "ann"}, Tail: []byte(`,"mentions":["bob"],"data":1`)}},
+			{Member: &command.ImportMember{User: "bob", Member: command.Member{Role: command.RoleMember}}},
+			{End: true},
+		}})
+		if m, _, err := l.s.storedMark(room("r"), "bob"); err != nil || m.hasMention(1) != (level == 3) {
+			t.Errorf("level %d: %+v, %v", level, m, err)
+		}
+	})
+}

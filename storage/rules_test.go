@@ -58,6 +58,7 @@ var rulesOfLevels = map[string]string{
 
 	"addEdit":            "TestMentionsBeginAtLevel3",
 	"endMentions":        "TestMentionsBeginAtLevel3",
+	"importMentions":     "TestImportHasMentionsFromLevel3",
 	"mention":            "TestMentionsBeginAtLevel3",
 	"recountLateMention": "TestMentionsBeginAtLevel3",
 

@@ -68,6 +68,31 @@ func busy(r *rig) {
 	r.log.Apply(&command.SetState{Room: key("old"), From: command.Actor{User: "alice"}, Key: "score", Data: []byte("{\n\"home\":1}")})
 }
 
+// An import restores the mentions that are unread, but not those that were read, deleted or edited away.
+func TestImportRestoresUnreadMentions(t *testing.T) {
+	from, to := newRig(t, nil), newRig(t, nil)
+	to.log.Now += 1_000_000
+	from.log.Apply(&command.RaiseLevel{Level: command.Newest})
+	to.log.Apply(&command.RaiseLevel{Level: command.Newest})
+	from.must("alice", "room.create", `{"room":"old"}`)
+	from.must("alice", "room.invite", `{"room":"old","user":"bob"}`)
+	for range 4 {
+		from.post("alice", "old", `{"data":{"text":"you"},"mentions":["bob","alice","eve"]}`)
+	}
+	from.must("bob", "read", `{"room":"old","seq":2}`)
+	from.must("alice", "mod.delete", `{"room":"old","seq":3}`)
+	from.post("alice", "old", `{"type":"edit","target":4,"data":{"text":"nobody"},"mentions":[]}`)
+	if _, err := to.ImportRoom(context.Background(), as("admin"), "old", strings.NewReader(from.export(t, "alice", "old"))); err != nil {
+		t.Fatal(err)
+	}
+	if got := to.must("bob", "room.get", `{"room":"old"}`); !strings.Contains(got, `"mentions":1`) {
+		t.Errorf("bob: %s", got)
+	}
+	if got := to.must("alice", "room.get", `{"room":"old"}`); strings.Contains(got, `"mentions"`) {
+		t.Errorf("the writer: %s", got)
+	}
+}
+
 // A room that is exported, imported on another node and exported again is unchanged.
 func TestExportRoundTrip(t *testing.T) {
 	from, to := newRig(t, nil), newRig(t, nil)
