@@ -49,7 +49,12 @@ func (m *members) Backup(w io.Writer) error {
 
 func (m *members) Promote(_ context.Context, node string) error { return m.do("promote", node) }
 
-func (m *members) Remove(_ context.Context, node string, _ bool) error { return m.do("remove", node) }
+func (m *members) Remove(_ context.Context, node string, force bool) error {
+	if force {
+		return m.do("force out", node)
+	}
+	return m.do("remove", node)
+}
 
 func (m *members) Transfer(_ context.Context, node string) error { return m.do("transfer", node) }
 
@@ -63,6 +68,7 @@ func TestClusterIsForAdmins(t *testing.T) {
 		{"GET /cluster", "", ""},
 		{"POST /cluster/promote", `{"node":"n3"}`, "promote n3"},
 		{"POST /cluster/remove", `{"node":"n3"}`, "remove n3"},
+		{"POST /cluster/remove?force=true", `{"node":"n3"}`, "force out n3"},
 		{"POST /cluster/add", `{"node":"n3","address":"a:2"}`, "add a:2 of n3"},
 		{"POST /cluster/drain", `{"node":"n3"}`, "drain true n3"},
 		{"POST /cluster/drain", `{"node":"n3","end":true}`, "drain false n3"},

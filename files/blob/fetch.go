@@ -60,11 +60,15 @@ func (s *Store) beginFetch(ctx context.Context, file digest) (_ context.Context,
 	own := &fetch{cancel: cancel, done: make(chan struct{})}
 	for {
 		s.mu.Lock()
-		other := s.fetches[file]
-		if other == nil {
+		other, isFull := s.fetches[file], len(s.fetches) >= mostWanted
+		if other == nil && !isFull {
 			s.fetches[file] = own
 		}
 		s.mu.Unlock()
+		if isFull { // the disk is too slow for the uploads; the repair pass catches up later
+			cancel(nil)
+			return nil, nil, ErrBusy
+		}
 		if other == nil {
 			break
 		}

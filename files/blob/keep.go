@@ -235,6 +235,9 @@ func (s *Store) serveFetch(w http.ResponseWriter, r *http.Request) {
 		if err == nil {
 			err = s.obtain(s.ctx, &f, obtainOptions{from: from, isUrgent: true, checksHash: true})
 		}
+		if err != nil {
+			s.want(k, false)
+		}
 		done <- err
 	})
 	control := http.NewResponseController(w)

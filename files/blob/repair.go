@@ -17,6 +17,7 @@ const (
 	repairEvery   = time.Hour
 	firstRetry    = 5 * time.Second // after a pass that left work undone; it doubles up to lastRetry
 	lastRetry     = time.Minute
+	retryShare    = 10          // a node with many files spends at most a tenth of its time listing them
 	voterLook     = time.Second // between looks of a replica whether it has got a vote
 	barrierTime   = 10 * time.Second
 	repairWorkers = 4
@@ -60,7 +61,8 @@ func (s *Store) keepRepairing() {
 		s.repairs = repairs{cancel: cancel}
 		s.mu.Unlock()
 		isVoter := s.isVoter()
-		err := s.repair(ctx, isVoter)
+		compareTime, err := s.repair(ctx, isVoter)
+		least := min(retryShare*compareTime, repairEvery)
 		pause := repairEvery
 		switch {
 		case ctx.Err() != nil:
@@ -74,7 +76,7 @@ func (s *Store) keepRepairing() {
 			}
 		}
 		cancel()
-		s.awaitRepair(pause, retry, isVoter)
+		s.awaitRepair(max(pause, least), max(retry, least), isVoter)
 	}
 }
 
@@ -110,16 +112,20 @@ func (s *Store) awaitRepair(pause, retry time.Duration, wasVoter bool) {
 }
 
 // repair deletes copies without a record. On a voter it also fetches missing files, and checks a share of the hashes.
-func (s *Store) repair(ctx context.Context, isVoter bool) error {
+func (s *Store) repair(ctx context.Context, isVoter bool) (compareTime time.Duration, err error) {
+	began := clock.Now()
 	hasCopies, err := s.compare(ctx, isVoter)
+	if err == nil { // a barrier that timed out says nothing about the number of files
+		compareTime = clock.Since(began)
+	}
 	if !isVoter || ctx.Err() != nil {
-		return err
+		return compareTime, err
 	}
 	err = errors.Join(err, s.fetchLacking(ctx))
 	if hasCopies {
 		err = errors.Join(err, s.checkHashes(ctx))
 	}
-	return err
+	return compareTime, err
 }
 
 // compare lists the directory, waits for the log, and then reads the records. A record is committed before its bytes

@@ -40,6 +40,8 @@ var Kinds = []Kind{
 	{Name: "promise to the founder", Path: regexp.MustCompile(`^raft/promise$`), Optional: true},
 	{Name: "key set of the issuer", Path: regexp.MustCompile(`^jwks\.json$`), Optional: true, OwnTest: "TestFlippedBitInTheStoredKeySet"},
 	{Name: "accepted passwords", Path: regexp.MustCompile(`^passwords$`), Optional: true, OwnTest: "TestFlippedBitInThePasswords"},
+	{Name: "copies of files", Path: regexp.MustCompile(`^files/(\w\w|incoming|unknown)/`), Optional: true, OwnTest: "TestDamagedCopyIsNeverReadWhole"},
+	{Name: "notes on the copies", Path: regexp.MustCompile(`^(raft/files|files/checked)$`), Optional: true, OwnTest: "TestDamagedNotesDeleteNothing"},
 	{Name: "marks that prevent a start", Path: regexp.MustCompile(`^(raft/differs|recovering)$`), Empty: true, Optional: true},
 	{Name: "locks and the reserve", Path: regexp.MustCompile(`^(LOCK|db/LOCK|reserve)$`), Empty: true, Optional: true},
 }

@@ -11,7 +11,7 @@ import (
 
 // sources returns the product code and the tests of the packages that write into a data directory.
 func sources(t *testing.T) (product, tests string) {
-	for _, dir := range []string{"cluster", "storage", "internal/app", "hooks/auth"} {
+	for _, dir := range []string{"cluster", "storage", "internal/app", "hooks/auth", "files/blob"} {
 		files, _ := filepath.Glob("../../../" + dir + "/*.go")
 		for _, file := range files {
 			text, err := os.ReadFile(file)
@@ -37,7 +37,7 @@ func TestKindsAreComplete(t *testing.T) {
 		t.Fatal("the sources name no file")
 	}
 	for _, c := range constants {
-		if !slices.ContainsFunc([]string{"", "db/", "raft/", "raft/wal/", "raft/snapshots/1/"}, func(dir string) bool {
+		if !slices.ContainsFunc([]string{"", "db/", "files/", "raft/", "raft/wal/", "raft/snapshots/1/"}, func(dir string) bool {
 			return slices.ContainsFunc(Kinds, func(k Kind) bool { return k.Path.MatchString(dir + c[2]) })
 		}) {
 			t.Errorf("%s (%s) is a new kind of file; add its row to disktest.Kinds", c[2], c[1])
