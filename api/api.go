@@ -14,6 +14,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
+	"github.com/madang-chat/madang/files"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/publish"
@@ -55,6 +56,7 @@ type Config struct {
 	Barrier     func(context.Context) error    // waits until this node has all acknowledged writes; nil = no wait
 	Level       func() int                     // of the cluster; default: command.Newest
 	Accounts    Accounts                       // for clients that show a login form
+	Files       *files.Service                 // uploads and downloads, whose rows must be in Table; nil = not served
 	Members     Members                        // the cluster, for admins; nil = not served
 
 	DefaultNamespace string        // admins of this namespace may change the cluster; "chat"
@@ -122,7 +124,7 @@ func New(cfg Config) (*API, error) {
 	hc := humaConfig(cfg.Version)
 	hc.Transformers = append(hc.Transformers, a.countRefusals)
 	h := humago.NewWithPrefix(a.mux, Base, hc)
-	h.UseMiddleware(a.identify, a.passCondition)
+	h.UseMiddleware(a.identify, a.passCondition, a.clearCacheAtLogout)
 	if err := a.register(h); err != nil {
 		return nil, err
 	}
@@ -154,6 +156,7 @@ func (a *API) register(h huma.API) (err error) {
 	a.registerMessages(h)
 	a.registerPresence(h)
 	a.registerExport(h)
+	a.registerFiles(h)
 	a.registerEvents(h)
 	a.registerPublish(h)
 	a.registerCluster(h)

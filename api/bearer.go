@@ -36,7 +36,13 @@ func (a *API) identify(ctx huma.Context, next func(huma.Context)) {
 		return
 	}
 	r, w := humago.Unwrap(ctx)
-	id, err := a.caller(r, ctx.Operation().Metadata["nobody"] != nil)
+	var id auth.Identity
+	var err error
+	if link := linkOf(ctx.Operation(), r); link != "" {
+		id, err = a.cfg.Files.Identify(ctx.Param("room"), ctx.Param("id"), link)
+	} else {
+		id, err = a.caller(r, ctx.Operation().Metadata["nobody"] != nil)
+	}
 	if err == nil {
 		id, err = a.cfg.Table.Allow(id, ctx.Operation().OperationID)
 	}

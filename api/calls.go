@@ -138,6 +138,9 @@ func (a *API) registerCall(h huma.API, c *calls.Call) {
 		op.BodyReadTimeout = smallReadTimeout
 		op.Errors = append(op.Errors, http.StatusUnsupportedMediaType)
 	}
+	if c.Has(calls.LargeBody) {
+		op.MaxBodyBytes, op.BodyReadTimeout = maxLargeBody, messageReadTimeout
+	}
 	content := map[string]*huma.MediaType{"application/json": {Schema: r.body}}
 	op.RequestBody = &huma.RequestBody{Content: content}
 	huma.Register(h, op, func(ctx context.Context, in *callWithBody) (*answer[any], error) {
@@ -273,6 +276,13 @@ func parse(field reflect.Value, text string) (value any, err error) {
 			return nil, errors.New("invalid integer")
 		}
 		field.SetInt(n)
+		return n, nil
+	case reflect.Float64:
+		n, err := strconv.ParseFloat(text, 64)
+		if err != nil {
+			return nil, errors.New("invalid number")
+		}
+		field.SetFloat(n)
 		return n, nil
 	case reflect.Uint64:
 		n, err := strconv.ParseUint(text, 10, 64)

@@ -16,6 +16,8 @@ var callExamples = map[string]struct{ query, body string }{
 	"broadcast.post":   {body: `{"type":"notice","data":{"text":"we move at noon"}}`},
 	"cluster.add":      {body: `{"node":"n2","address":"10.0.0.2:7946"}`},
 	"events":           {query: "after=41&wait=1"},
+	"files.put":        {body: `{"name":"note.txt","size":5,"data":"aGVsbG8="}`},
+	"files.upload":     {query: "name=cat.jpg"},
 	"guest":            {body: `{"name":"Mia"}`},
 	"history":          {query: "limit=20"},
 	"login":            {body: `{"user":"ann","password":"correct horse","device":"phone"}`},

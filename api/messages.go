@@ -19,11 +19,17 @@ const bodySlack = 4 << 10
 // see body.
 const mostBody = 64 << 20
 
+// maxLargeBody limits the body of a call with the option LargeBody.
+const maxLargeBody = 256 << 10
+
 // mostOfBody returns how many bytes of a body are read: a few messages of maximal size.
 func (a *API) mostOfBody(path string) int64 {
 	message := a.cfg.Calls.MaxMessage()
 	if a.cfg.Plain != nil && strings.HasPrefix(path, Base+"/publish") {
 		message = max(message, cmp.Or(a.cfg.Plain.MaxPlain(), mostBody/2))
+	}
+	if strings.HasSuffix(path, "/uploads") {
+		return maxLargeBody + bodySlack
 	}
 	return max(2*int64(message), maxSmallBody) + bodySlack
 }

@@ -146,7 +146,7 @@ func TestOpenAPIOperations(t *testing.T) {
 					}
 				case status[0] == '2':
 					good++
-					if resp.Content["application/json"].Schema == nil && resp.Content[linesType].Schema == nil {
+					if resp.Content["application/json"].Schema == nil && resp.Content[linesType].Schema == nil && resp.Content[bytesType].Schema == nil {
 						t.Errorf("%s: %s has no schema", name, status)
 					}
 				case len(resp.Content) != 1 && op.OperationID != "publish.bulk" || resp.Content["application/problem+json"].Schema["$ref"] != "#/components/schemas/Problem":
@@ -155,6 +155,9 @@ func TestOpenAPIOperations(t *testing.T) {
 			}
 			want := 1
 			if op.OperationID == "publish.bulk" { // 202 if some of them are refused
+				want = 2
+			}
+			if op.Responses["200"].Content[bytesType].Schema != nil { // 206 for a range
 				want = 2
 			}
 			if good != want || op.Responses["422"].Description != "" {

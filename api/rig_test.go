@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"encoding/json"
 	"io"
 	"log/slog"
@@ -12,7 +13,9 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/madang-chat/madang/files"
 	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/calls/callstest"
 	"github.com/madang-chat/madang/hooks/problem"
@@ -48,7 +51,12 @@ func newRig(t testing.TB, changes ...change) *rig {
 		f(&cc, &c)
 	}
 	c.Calls = calls.New(cc)
-	table, err := calls.NewTable(c.Calls)
+	c.Files = files.New(files.Config{ // without uploads; the tests of package files have whole nodes
+		Calls: c.Calls, Store: log.Store, Signer: noLinks{}, Logger: slog.New(slog.DiscardHandler),
+		Limits: func() files.Limits { return files.Limits{} }, Barrier: func(context.Context) error { return nil },
+	})
+	t.Cleanup(c.Files.Close)
+	table, err := calls.NewTable(c.Calls, c.Files.Rows()...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,6 +67,17 @@ func newRig(t testing.TB, changes ...change) *rig {
 		t.Fatal(err)
 	}
 	return &rig{API: a, t: t, log: log, tokens: tokens}
+}
+
+// noLinks accepts no link.
+type noLinks struct{}
+
+func (noLinks) Links(auth.Identity) (func(string) string, time.Time, error) {
+	return strings.ToUpper, time.Unix(1, 0), nil
+}
+
+func (noLinks) VerifyLink(string, string) (auth.Identity, error) {
+	return auth.Identity{}, problem.New(problem.Unauthenticated, "")
 }
 
 type readiness chan struct{}

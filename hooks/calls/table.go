@@ -86,6 +86,7 @@ const (
 	NoQuota                        // the call does not count against the caller's quota, although it is not a GET
 	NoLogin                        // the call needs no token, even if the node refuses guests
 	Conditional                    // If-Match and If-None-Match apply; see command.ConditionOf
+	LargeBody                      // the body has a part of a file
 )
 
 // Has reports whether the call has an option.

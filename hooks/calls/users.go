@@ -223,16 +223,19 @@ func (c *Calls) ownAttribute(name string) bool {
 	return name != storage.AttributeLevel && (slices.Contains(c.cfg.OwnAttributes, name) || slices.Contains(c.cfg.OwnAttributes, "*"))
 }
 
+// checkAttribute refuses an attribute of users that the caller may not set.
+func (c *Calls) checkAttribute(id auth.Identity, name string) error {
+	if id.Admin || c.ownAttribute(name) {
+		return nil
+	}
+	return problem.New(problem.Forbidden,
+		"attributes: %s can be set only by admins and service keys with the scope users; you may set %s (auth.own_attributes).",
+		name, strings.Join(c.cfg.OwnAttributes, ", "))
+}
+
 // attributes parses changes of attributes, and refuses those that the caller may not set.
 func (c *Calls) attributes(id auth.Identity, in map[string]json.RawMessage) ([]command.Attribute, error) {
-	out, err := readAttributes(in, func(name string) error {
-		if id.Admin || c.ownAttribute(name) {
-			return nil
-		}
-		return problem.New(problem.Forbidden,
-			"attributes: %s can be set only by admins and service keys with the scope users; you may set %s (auth.own_attributes).",
-			name, strings.Join(c.cfg.OwnAttributes, ", "))
-	})
+	out, err := readAttributes(in, func(name string) error { return c.checkAttribute(id, name) })
 	if err != nil {
 		return nil, err
 	}

@@ -35,6 +35,7 @@ import (
 	"github.com/madang-chat/madang/broker"
 	"github.com/madang-chat/madang/broker/transport"
 	"github.com/madang-chat/madang/cluster"
+	"github.com/madang-chat/madang/files"
 	"github.com/madang-chat/madang/files/blob"
 	"github.com/madang-chat/madang/files/picture"
 	"github.com/madang-chat/madang/files/s3"
@@ -106,6 +107,7 @@ type App struct {
 	passwords *filePasswords
 	calls     *calls.Calls
 	table     *calls.Table
+	uploads   *files.Service
 	rules     *publish.Rules
 	custom    custom.Hooks
 	follower  *feed.Follower

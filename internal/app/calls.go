@@ -6,6 +6,7 @@ import "github.com/madang-chat/madang/hooks/calls"
 func (a *App) joinCalls(o *Options) (err error) {
 	var rows []*calls.Call
 	rows = append(rows, a.push.Rows(a.calls)...)
+	rows = append(rows, a.uploads.Rows()...)
 	if o.Calls != nil {
 		rows = append(rows, o.Calls(a.calls, a.store)...)
 	}

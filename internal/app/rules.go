@@ -56,6 +56,7 @@ func (a *App) openRules(o *Options) error {
 		Files: func() bool { return c.Files.Enabled },
 		Level: a.store.Level, InACL: func(ns, user string) bool { return a.policy.Load().Names(ns, user) },
 	})
+	a.openUploads()
 	if err := a.joinCalls(o); err != nil {
 		return err
 	}

@@ -164,6 +164,14 @@ var table = []one{
 		return r.writes(h) && (r.belongs(h) || r == admin)
 	}},
 	{http: "POST /rooms/{room}/messages", params: with("data", "hi"), may: role.writes},
+	{http: "POST /rooms/{room}/files", may: uploads},
+	{rpc: "files.put", http: "POST /rooms/{room}/uploads", params: with("size", 2, "data", "aGk="), may: uploads},
+	{rpc: "files.get", http: "GET /rooms/{room}/files/{id}", params: firstFile, may: role.sees},
+	{http: "GET /rooms/{room}/files/{id}/thumb", params: firstFile, may: role.sees},
+	{rpc: "files.list", http: "GET /rooms/{room}/files", may: role.sees},
+	{rpc: "files.quota", http: "GET /me/files", may: anybody, once: true},
+	{rpc: "user.avatar.remove", http: "DELETE /users/{user}/avatar", params: with("user", registered), may: administers, once: true},
+	{rpc: "room.avatar.remove", http: "DELETE /rooms/{room}/avatar", may: gives},
 	{rpc: "list.set", http: "PATCH /me/rooms/{room}", params: with("pinned", true), may: role.belongs},
 	{rpc: "push.room", http: "PUT /rooms/{room}/push", params: with("notify", "none"), may: role.belongs},
 	{rpc: "read", http: "POST /rooms/{room}/read", params: with("seq", 1), may: role.belongs},
@@ -237,6 +245,12 @@ var elsewhere = map[string]string{
 	"webhooks.dead":                         "TestWebhooksAreTheAdmins",
 	"webhooks.retry":                        "TestWebhooksAreTheAdmins",
 	"POST /rooms/{room}/import":             "calls.TestExportRoundTrip",
+
+	"POST /rooms/{room}/links":             "TestLinksAreForReaders",
+	"files.links":                          "TestLinksAreForReaders",
+	"PUT /users/{user}/avatar":             "TestWhoSetsAvatars",
+	"PUT /rooms/{room}/avatar":             "TestWhoSetsAvatars",
+	"GET /avatars/{namespace}/{room}/{id}": "open to anybody",
 
 	"POST /rooms/{room}/join":  "TestJoinAndLeave",
 	"POST /rooms/{room}/leave": "TestJoinAndLeave",

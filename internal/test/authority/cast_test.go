@@ -70,12 +70,13 @@ type stage struct {
 	t      testing.TB
 	tokens map[role]string // for HTTP
 	first  map[hall]uint64 // seq of the owner's message
+	files  map[hall]string // id of a picture of the owner; see firstFile
 	made   int             // number of rooms and users that calls have created
 }
 
 func newStage(t testing.TB, set ...string) *stage {
 	n := testcluster.Start(t, testcluster.Options{Set: append(set, testcluster.ChatOnly, "rooms.auto_create=off", "auth.auditors=chat/"+string(auditor))})
-	s := &stage{Node: n, t: t, tokens: map[role]string{}, first: map[hall]uint64{}}
+	s := &stage{Node: n, t: t, tokens: map[role]string{}, first: map[hall]uint64{}, files: map[hall]string{}}
 	for _, r := range cast {
 		s.tokens[r] = s.token(r)
 	}

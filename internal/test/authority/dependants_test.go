@@ -36,6 +36,7 @@ const (
 	delivery           column = "the delivery to a subscription"
 	stream             column = "an event stream"
 	poll               column = "a long poll"
+	links              column = "links to a file"
 	session            column = "a stored session under another client id"
 	pushToken          column = "the push token"
 	otherPushToken     column = "a push token under another device name"
@@ -87,6 +88,7 @@ var columns = []struct {
 	}},
 	{name: stream, goesOn: func(v *victim) bool { return v.streamed.Load() }},
 	{name: poll, goesOn: func(v *victim) bool { return v.polled.Load() }},
+	{name: links, goesOn: (*victim).hasLinks},
 	{name: session, goesOn: func(v *victim) bool {
 		has, err := v.second.Store().HasSession(chat.SessionID(v.user, "asleep"))
 		v.must(err)
@@ -158,6 +160,7 @@ func (f *files) options(set ...string) testcluster.Options {
 	return testcluster.Options{Prod: true, Set: append(set,
 		"auth.users_file="+f.path("users"), "auth.service_keys_file="+f.path("keys"), "auth.jwt.hmac_secret_file="+f.path("issuer"),
 		"cluster.secret_file="+f.path("cluster"), "auth.register=open", "limits.register_rate=0", "limits.connect_rate=0",
+		"files.enabled=true",
 	)}
 }
 
@@ -210,6 +213,7 @@ type victim struct {
 	byToken          []*mqtttest.Client
 	byPassword       *mqtttest.Client
 	streamed, polled atomic.Bool // they got the message that follows the ending
+	links            []string    // to a file, by HTTP and by a connection
 	cutStreams       func()
 }
 
@@ -224,6 +228,7 @@ func (w *world) newVictim(name string, kind loginKind) *victim {
 			v.call(v.token, "PUT /me/devices/"+device+"/push", `{"provider":"fcm","token":"{user}-`+device+`"}`)
 		}
 	}
+	v.getLinks()
 	sim.Settle()
 	dial := func(as mqtttest.Flavour, client string, keep bool, delay time.Duration) *mqtttest.Client {
 		last := mqtttest.Message(chat.SendTopic(v.room), "will of "+client, 1)

@@ -35,7 +35,7 @@ var (
 	// ofLogin stays when a right in a room ends.
 	ofLogin = []column{token, renewal, connections, passwordConnection, session, pushToken, otherPushToken, keys, otherLogin}
 	// reading stays when only the right to write ends.
-	reading = slices.Concat(ofLogin, []column{delivery, stream, poll})
+	reading = slices.Concat(ofLogin, []column{delivery, stream, poll, links})
 	// ofFile stays when a hash leaves the users file, which may be a mistake.
 	ofFile = []column{session, pushToken, otherPushToken, keys}
 	// ofIssuer stays when a key leaves its file or set: the log does not know of that, and the user gets a token by the next key.
@@ -71,14 +71,14 @@ var endings = []ending{
 	}, ofOtherLogin},
 	{"removal of all devices but this one", "", byRegistration, func(v *victim) {
 		v.call(v.token, "DELETE /me/devices?except=phone", "")
-	}, []column{token, renewal, connections, passwordConnection, session, pushToken, keys, delivery, stream, poll, will, waitingWill}},
+	}, []column{token, renewal, connections, passwordConnection, session, pushToken, keys, delivery, stream, poll, links, will, waitingWill}},
 	{"removal by an admin", "devices.kickOf", byFile, func(v *victim) { v.call(v.admin, "DELETE /users/{user}/devices/phone", "") }, ofOtherLogin},
 	{"removal of all devices by an admin", "devices.kickAllOf", byFile, func(v *victim) { v.call(v.admin, "DELETE /users/{user}/devices", "") }, nil},
 	{"another user sets the push tokens", "devices.push", byFile, func(v *victim) {
 		for _, device := range []string{"phone", "watch"} {
 			v.call(v.admin, "PUT /me/devices/"+device+"/push", `{"provider":"fcm","token":"{user}-`+device+`"}`)
 		}
-	}, []column{token, renewal, connections, passwordConnection, session, keys, otherLogin, delivery, stream, poll, will, waitingWill}},
+	}, []column{token, renewal, connections, passwordConnection, session, keys, otherLogin, delivery, stream, poll, links, will, waitingWill}},
 
 	{"a new password", "user.set", byRegistration, func(v *victim) {
 		v.call(v.other, "PATCH /users/{user}", `{"old_password":"pw","password":"new"}`)
@@ -88,7 +88,7 @@ var endings = []ending{
 	}, nil},
 	{"a new password by this login", "", byRegistration, func(v *victim) {
 		v.call(v.token, "PATCH /users/{user}", `{"old_password":"pw","password":"new"}`)
-	}, []column{token, renewal, connections, session, pushToken, otherPushToken, keys, delivery, stream, poll, will, waitingWill}},
+	}, []column{token, renewal, connections, session, pushToken, otherPushToken, keys, delivery, stream, poll, links, will, waitingWill}},
 	{"a new password by an admin", "", byRegistration, func(v *victim) { v.call(v.admin, "PATCH /users/{user}", `{"password":"new"}`) }, nil},
 	{"disabled and enabled", "", byRegistration, func(v *victim) {
 		v.call(v.admin, "PATCH /users/{user}", `{"disabled":true}`)
@@ -145,6 +145,7 @@ var endsOtherRights = map[string]string{
 var endsNoRight = strings.Fields(`
 	register_token auth.renew session.set user.register profiles contacts.add blocks.remove settings.set inbox.read signal
 	room.search room.create room.join room.invite message.post sync replay read mod.delete publish publish.bulk state.set
+	files.upload files.put files.get files.links user.avatar.set user.avatar.remove room.avatar.set room.avatar.remove
 	threads.read list.set push.room
 	mod.unfreeze mod.unmute mod.unban mod.pin mod.announce broadcast.post room.import webhooks.retry`)
 

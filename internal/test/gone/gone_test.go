@@ -29,6 +29,8 @@ type world struct {
 	c      *testcluster.Cluster
 	turn   int
 	tokens map[string]string
+	files  []sentFile
+	avatar string // address of zelda's
 }
 
 func (w *world) node() *testcluster.Node {
@@ -116,6 +118,7 @@ func (w *world) write() []string {
 			w.must(r)
 		}
 	}
+	w.writeFiles()
 	w.must(w.request(user, "POST /publish/bulk", `[{"topic":"chat/rooms/r/send","payload":"MARKbulk"}]`))
 	w.must(w.request(crier, "POST /broadcast", `{"data":{"text":"MARKbroadcast"}}`))
 	w.dial(mqtttest.Options{User: crier}).Publish(mqtttest.Message("chat/broadcast/news", "MARKnews", 1))
@@ -135,7 +138,7 @@ func (w *world) write() []string {
 	c.Publish(mqtttest.Message("plain/a", "MARKplain", 1))
 	c.Publish(retained)
 	sim.Settle()
-	return mark.FindAllString(fmt.Sprint(writes, publishes, retained.TopicName, " MARKimport MARKbulk MARKbroadcast MARKnews MARKwill MARKmemory MARKplain MARKretained"), -1)
+	return mark.FindAllString(fmt.Sprint(writes, publishes, retained.TopicName, " MARKfilename MARKimport MARKbulk MARKbroadcast MARKnews MARKwill MARKmemory MARKplain MARKretained"), -1)
 }
 
 // sleeper returns a function that resumes a stored session of bob, which has been offline since this call.
@@ -183,6 +186,7 @@ func (w *world) readAll(isWhole bool, more ...read) (all []answer) {
 			}
 		}
 	}
+	all = append(all, w.readFiles()...)
 	c := w.dial(mqtttest.Options{User: "bob", ClientID: "new"})
 	c.Subscribe(filters...)
 	return append(all, answer{read{call: "topics"}, w.drain(c)})
@@ -218,13 +222,15 @@ func (w *world) endMessages(how string, ttl int) {
 		if ttl > 0 {
 			m["ttl"] = ttl
 		}
+		m["files"] = []string{w.upload(room, word+"file")}
 		seq := w.must(w.call("message.post", user, m))
+		w.linkFiles()
 		w.must(w.call("message.post", user, params{"room": room, "type": "edit", "target": seq, "data": params{"text": word + "edit"}}))
 		w.must(w.call("message.post", "bob", params{"room": room, "type": "reaction", "target": seq, "data": params{"emoji": word + "reaction"}}))
 		w.must(w.call("mod.pin", "admin", params{"room": room, "seq": seq}))
 		more = append(more, read{call: "reactions", by: "bob", params: params{"room": room, "seq": seq}})
 	}
-	w.require("before the message is "+how+", reading", fmt.Sprint(w.readAll(true, more...)), []string{word, word + "meta", word + "edit", word + "reaction"})
+	w.require("before the message is "+how+", reading", fmt.Sprint(w.readAll(true, more...)), []string{word, word + "meta", word + "edit", word + "reaction", word + "filename", word + "file", word + "filethumb"})
 	for _, r := range more {
 		if ttl == 0 {
 			w.must(w.call("mod.delete", user, r.params))
@@ -274,7 +280,7 @@ func (w *world) erase(marks []string, wake func() string) {
 
 // checkComplete checks that the tables have each call and each topic of the node.
 func (w *world) checkComplete() {
-	listed := slices.Concat(bodies, others)
+	listed := slices.Concat(bodies, fileReads, others)
 	for _, x := range writes {
 		listed = append(listed, x.call)
 	}

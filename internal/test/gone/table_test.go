@@ -78,11 +78,15 @@ var writes = []write{
 	{"settings.set", user, params{"settings": params{"draft": "MARKsetting"}}},
 	{"devices.push", user, params{"device": "MARKdevice", "provider": "fcm", "token": "MARKpush"}},
 	{"keys.set", user, params{"device": "MARKdevice", "keys": "MARKkeys"}},
+	{"files.put", user, params{"room": "r", "name": "MARKunsent", "size": 2, "data": "aGk="}},
 	{"signal", user, params{"user": "bob", "data": "MARKsignal"}},
 }
 
 // bodies are the writes whose body is no object of params. world.prepare and world.write make them.
-var bodies = []string{"room.import", "publish.bulk", "broadcast.post"}
+var bodies = []string{"room.import", "publish.bulk", "broadcast.post", "files.upload", "user.avatar.set", "room.avatar.set"}
+
+// fileReads return the content of a file, or its address. world.readFiles makes them.
+var fileReads = []string{"files.download", "files.get", "files.thumb", "files.links", "avatar.get"}
 
 // publishes are what zelda publishes, by the name of the topic in AsyncAPI.
 var publishes = map[string][2]string{
@@ -101,6 +105,7 @@ var notExported = map[string]string{
 	"MARKfirstname":  "it was replaced",
 	"MARKtopic":      "attributes are the room's",
 	"MARKinvitation": "it is only in the inbox of the invited user",
+	"MARKunsent":     "no message has the file",
 	"MARKsignal":     "it is not stored",
 	"MARKlive":       "it is not stored",
 	"MARKmemory":     "a message at QoS 0 is not stored",
@@ -158,6 +163,7 @@ var reads = []read{
 	{call: "history", by: "bob", params: params{"limit": 200, "view": "log"}},
 	{call: "history", by: "bob", params: params{"limit": 200, "view": "timeline"}},
 	{call: "threads.list", by: "bob"},
+	{call: "files.list", by: "bob"},
 	{call: "search", by: "bob", params: params{"q": "mark"}},
 	{call: "search", by: "bob", params: params{"from": user}},
 	{call: "sync", by: "bob", params: params{"rooms": params{"r": 0, "left": 0, "large": 0, direct: 0}}},
@@ -196,4 +202,5 @@ var others = []string{
 	"room.clear",    // TestHiddenHistoryCannotBeRead checks its answer
 	"user.delete",
 	"namespace.get", "invitations.remove",
+	"files.quota", "user.avatar.remove", "room.avatar.remove",
 }

@@ -1,0 +1,139 @@
+package api
+
+import (
+	"cmp"
+	"encoding/hex"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/madang-chat/madang/files"
+	"github.com/madang-chat/madang/files/picture"
+	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/internal/clock"
+)
+
+const (
+	// filePolicy gives a file that is opened as a page an origin of its own, and no scripts. The rest lets the browser's viewer work.
+	filePolicy = "sandbox; default-src 'none'; img-src 'self'; media-src 'self'; style-src 'unsafe-inline'; frame-ancestors 'none'"
+
+	avatarCacheTime = 24 * time.Hour
+	recheckInterval = time.Second // between checks of the reader's rights during a download
+)
+
+func (a *API) sendFile(r fileRequest, in *downloadParams, thumb bool) error {
+	c, err := a.cfg.Files.Open(r.Context(), r.id, in.Room, in.ID, thumb)
+	if err != nil {
+		return err
+	}
+	defer c.Reader.Close()
+	var keep time.Duration // without a link, the address is the same for all users of a browser
+	if in.Link != "" {
+		keep = clock.Until(r.id.Expires)
+	}
+	setFileHeaders(r.w.Header(), c, keep, in.Download)
+	checked := clock.Now()
+	return a.sendContent(r, c, func() error {
+		if clock.Since(checked) < recheckInterval {
+			return nil
+		}
+		checked = clock.Now()
+		return a.cfg.Files.Recheck(r.id, c)
+	})
+}
+
+func (a *API) sendAvatar(r fileRequest, in *avatarParams) error {
+	c, err := a.cfg.Files.OpenAvatar(r.Context(), in.Namespace, in.Room, in.ID)
+	if err != nil {
+		return err
+	}
+	defer c.Reader.Close()
+	setFileHeaders(r.w.Header(), c, avatarCacheTime, false)
+	return a.sendContent(r, c, r.Context().Err)
+}
+
+// setFileHeaders lets a browser show the types that cannot run a script, and only save all others. keep is how long it may use
+// its copy without asking.
+func setFileHeaders(h http.Header, c *files.Content, keep time.Duration, isAttachment bool) {
+	kind, disposition := c.Type, "inline"
+	if !picture.Inline(kind) {
+		kind, isAttachment = bytesType, true
+	}
+	if isAttachment {
+		disposition = "attachment"
+	}
+	h.Set("Content-Type", kind)
+	h.Set("Content-Disposition", disposition+filenameParams(c.Name))
+	h.Set("Content-Security-Policy", filePolicy)
+	h.Set("Cross-Origin-Resource-Policy", "cross-origin")
+	h.Set("ETag", `"`+hex.EncodeToString(c.SHA256[:])+`"`)
+	h.Set("Vary", "Origin") // also without an Origin, or a script would get the cached answer to an <img>
+	h.Set("Cache-Control", "private, no-cache")
+	if keep > 0 {
+		h.Set("Cache-Control", fmt.Sprintf("private, max-age=%d", keep/time.Second))
+	}
+	if exposed := h.Get("Access-Control-Expose-Headers"); exposed != "" {
+		h.Set("Access-Control-Expose-Headers", exposed+", Accept-Ranges, Content-Disposition, Content-Range")
+	}
+}
+
+// filenameParams returns a name as params of Content-Disposition (RFC 6266). curl reads only the form in ASCII.
+func filenameParams(name string) string {
+	ascii := strings.Map(func(r rune) rune {
+		if r < ' ' || r > '~' || strings.ContainsRune(`"\/%`, r) {
+			return '_'
+		}
+		return r
+	}, name)
+	params := `; filename="` + cmp.Or(ascii, "file") + `"`
+	if ascii != name {
+		params += "; filename*=UTF-8''" + strings.ReplaceAll(url.QueryEscape(name), "+", "%20")
+	}
+	return params
+}
+
+// sendContent answers with the content, or with one range of it.
+func (a *API) sendContent(r fileRequest, c *files.Content, check func() error) error {
+	if strings.Contains(r.Header.Get("Range"), ",") { // each range could be a request to another node
+		r.Header.Del("Range")
+	}
+	w := &contentWriter{download: a.budgets.beginDownload(r.w, check)}
+	defer w.end()
+	http.ServeContent(w, r.Request, "", time.Time{}, c.Reader)
+	if w.refusal == 0 {
+		return nil
+	}
+	securityHeaders(w.Header())
+	w.Header().Del("Content-Disposition")
+	w.Header().Del("ETag")
+	switch w.refusal {
+	case http.StatusRequestedRangeNotSatisfiable:
+		return withStatus(problem.New(problem.BadPayload, "Range must lie within the %d bytes of the file.", c.Size), w.refusal)
+	case http.StatusPreconditionFailed:
+		return withStatus(problem.New(problem.Conflict, "The file does not have the ETag in If-Match."), w.refusal)
+	}
+	return problem.New(problem.NoQuorum, "The file cannot be read now; try again.").After(retryStart)
+}
+
+// contentWriter keeps the refusals of http.ServeContent from the client, since they are plain text.
+type contentWriter struct {
+	*download
+	refusal int // its status
+}
+
+func (w *contentWriter) WriteHeader(status int) {
+	if status >= http.StatusBadRequest {
+		w.refusal = status
+		return
+	}
+	w.download.WriteHeader(status)
+}
+
+func (w *contentWriter) Write(b []byte) (int, error) {
+	if w.refusal != 0 {
+		return len(b), nil
+	}
+	return w.download.Write(b)
+}

@@ -1,0 +1,63 @@
+package calls
+
+import (
+	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// These checks refuse a request before its large body is read. They use the state of this node; Apply decides in the end.
+
+// Writable returns the key of a room to which the caller may send a message. It also returns the kind of room that the message
+// would create if the room does not exist, or 0. The caller must not be a guest.
+func (c *Calls) Writable(id auth.Identity, name string) (k storage.RoomKey, creates command.RoomKind, err error) {
+	if k, err = roomKey(id, name); err != nil {
+		return k, 0, err
+	}
+	switch {
+	case topic.InDirect(name, id.User) && !id.Service:
+		creates = command.Direct
+	case topic.ValidRoom(name) && topic.MayName(name):
+		creates = c.cfg.AutoCreate
+	}
+	if bad := c.access().MayWriteLive(id, k); bad != nil && (bad.Code != problem.NotFound || creates == 0) {
+		return k, 0, bad
+	}
+	return k, creates, nil
+}
+
+// ChangeableRoom returns the key of a room whose settings the caller may change.
+func (c *Calls) ChangeableRoom(id auth.Identity, name string) (storage.RoomKey, error) {
+	if err := hooks.RefuseGuest(id, "change rooms"); err != nil {
+		return storage.RoomKey{}, err
+	}
+	k, err := roomKey(id, name)
+	if err != nil {
+		return k, err
+	}
+	r, err := c.access().Read(id, k)
+	switch {
+	case err != nil:
+		return k, c.StoreError(err)
+	case r.Verdict == hooks.NoRoom:
+		return k, noRoom(name)
+	case !id.Admin && r.Role != command.RoleOwner:
+		return k, problem.New(problem.Forbidden, "Only owners of the room and admins can change its settings.")
+	}
+	return k, nil
+}
+
+// ChangeableUser returns the key of a user for whom the caller may set an attribute.
+func (c *Calls) ChangeableUser(id auth.Identity, user, attribute string) (storage.UserKey, error) {
+	k, full, err := c.userKey(id, user)
+	switch {
+	case err != nil:
+		return k, err
+	case !full:
+		return k, problem.New(problem.Forbidden, "Only admins and service keys with the scope users may change other users.")
+	}
+	return k, c.checkAttribute(id, attribute)
+}
