@@ -109,12 +109,83 @@ export interface MqttCalls {
     params: {
       /** the client id, percent-encoded in a path */
       device: string
-      /** service that wakes the device, such as fcm or apns */
+      /** a provider of push.get, such as webpush or fcm; other names are for the webhook message.offline */
       provider: string
-      /** the provider's name for the device; empty deletes it */
+      /** the provider's name for the device, at most 2,048 bytes; for webpush the subscription as JSON; empty deletes it */
       token: string
     }
     result: PushSet
+  }
+  /** Get a part of a file, in base64 */
+  'files.get': {
+    params: {
+      /** id of the file */
+      id: string
+      /** bytes, at most 131072 */
+      limit?: number
+      /** the first byte */
+      offset?: number
+      /** id of the room */
+      room: string
+      /** get the preview */
+      thumb?: boolean
+    }
+    result: FilePart
+  }
+  /** Get addresses of up to 100 files that need no token */
+  'files.links': {
+    params: {
+      /** ids of up to 100 files */
+      ids: string[]
+      /** id of the room */
+      room: string
+    }
+    result: FileLinks
+  }
+  /** List the files of a room's messages, newest first */
+  'files.list': {
+    params: {
+      /** next of the previous page */
+      before?: number
+      /** files, 50 by default and at most 100; a page has all files of its last message */
+      limit?: number
+      /** id of the room */
+      room: string
+    }
+    result: FilePage
+  }
+  /** Upload a file in parts */
+  'files.put': {
+    params: {
+      /** placeholder, for a file without a preview */
+      blurhash?: string
+      /** up to 131072 bytes, in base64 */
+      data?: string
+      /** seconds of audio or video */
+      duration?: number
+      /** pixels, for a file without a preview */
+      height?: number
+      /** name of the file */
+      name?: string
+      /** position of data in the file */
+      offset?: number
+      /** keep the metadata of a picture, with its location */
+      original?: boolean
+      /** id of the room */
+      room: string
+      /** bytes of the whole file, in the first part */
+      size?: number
+      /** from the answer to the first part */
+      upload?: string
+      /** pixels, for a file without a preview */
+      width?: number
+    }
+    result: FileProgress
+  }
+  /** Get whether you can upload, and how much */
+  'files.quota': {
+    params: {}
+    result: FileQuota
   }
   /** Get a page of the log of a room */
   history: {
@@ -491,6 +562,11 @@ export interface MqttCalls {
     }
     result: Profiles
   }
+  /** Get the push providers, the key for Web Push and your badge */
+  'push.get': {
+    params: {}
+    result: PushInfo
+  }
   /** Choose which messages of a room notify you */
   'push.room': {
     params: {
@@ -502,6 +578,20 @@ export interface MqttCalls {
       seconds?: number
     }
     result: ListedRoom
+  }
+  /** Send a push to all devices of a user */
+  'push.send': {
+    params: {
+      /** text of the notification */
+      body?: string
+      /** any JSON for the app; at most 1,500 bytes together with title and body */
+      data?: any
+      /** first line of the notification */
+      title: string
+      /** the recipient; only a service key may name another user */
+      user: string
+    }
+    result: PushSent
   }
   /** List who reacted to a message */
   reactions: {
@@ -558,6 +648,14 @@ export interface MqttCalls {
       head: number
       room: string
     }
+  }
+  /** Remove the picture of a room, as an owner */
+  'room.avatar.remove': {
+    params: {
+      /** id of the room */
+      room: string
+    }
+    result: AvatarRemoved
   }
   /** Hide the history of a room from yourself */
   'room.clear': {
@@ -825,6 +923,14 @@ export interface MqttCalls {
     }
     result: ThreadMark
   }
+  /** Remove the avatar of a user */
+  'user.avatar.remove': {
+    params: {
+      /** name of the user */
+      user: string
+    }
+    result: AvatarRemoved
+  }
   /** Delete a user */
   'user.delete': {
     params: {
@@ -982,8 +1088,10 @@ export interface HttpCalls {
       cid?: string
       /** of your messages with the same key, only the newest counts */
       collapse_key?: string
-      /** the content: any JSON; messages of type text have an object with text */
-      data: any
+      /** the content: any JSON; messages of type text have an object with text; required without files */
+      data?: any
+      /** ids of up to 10 of your uploads to the room; only for a new message */
+      files?: string[]
       /** condition, for state keys */
       if_ver?: number
       /** up to 50 users that the message names; an edit replaces them if it has this key */
@@ -1036,6 +1144,8 @@ export interface HttpCalls {
   /** Remove a node from the cluster */
   'cluster.remove': {
     params: {
+      /** remove a running voter although another voter lacks files */
+      force?: boolean
       /** the node's name */
       node: string
     }
@@ -1149,12 +1259,72 @@ export interface HttpCalls {
     params: {
       /** the client id, percent-encoded in a path */
       device: string
-      /** service that wakes the device, such as fcm or apns */
+      /** a provider of push.get, such as webpush or fcm; other names are for the webhook message.offline */
       provider: string
-      /** the provider's name for the device; empty deletes it */
+      /** the provider's name for the device, at most 2,048 bytes; for webpush the subscription as JSON; empty deletes it */
       token: string
     }
     result: PushSet
+  }
+  /** Get addresses of up to 100 files that need no token */
+  'files.links': {
+    params: {
+      /** id of the room */
+      room: string
+      /** ids of up to 100 files */
+      ids: string[]
+    }
+    result: FileLinks
+  }
+  /** List the files of a room's messages, newest first */
+  'files.list': {
+    params: {
+      /** id of the room */
+      room: string
+      /** next of the previous page */
+      before?: number
+      /** files, 50 by default and at most 100; a page has all files of its last message */
+      limit?: number
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: FilePage
+  }
+  /** Upload a file in parts */
+  'files.put': {
+    params: {
+      /** id of the room */
+      room: string
+      /** placeholder, for a file without a preview */
+      blurhash?: string
+      /** up to 131072 bytes, in base64 */
+      data?: string
+      /** seconds of audio or video */
+      duration?: number
+      /** pixels, for a file without a preview */
+      height?: number
+      /** name of the file */
+      name?: string
+      /** position of data in the file */
+      offset?: number
+      /** keep the metadata of a picture, with its location */
+      original?: boolean
+      /** bytes of the whole file, in the first part */
+      size?: number
+      /** from the answer to the first part */
+      upload?: string
+      /** pixels, for a file without a preview */
+      width?: number
+    }
+    result: FileProgress
+  }
+  /** Get whether you can upload, and how much */
+  'files.quota': {
+    params: {
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: FileQuota
   }
   /** Get a token that gives a guest a stable identity */
   guest: {
@@ -1336,8 +1506,10 @@ export interface HttpCalls {
       cid?: string
       /** of your messages with the same key, only the newest counts */
       collapse_key?: string
-      /** the content: any JSON; messages of type text have an object with text */
-      data: any
+      /** the content: any JSON; messages of type text have an object with text; required without files */
+      data?: any
+      /** ids of up to 10 of your uploads to the room; only for a new message */
+      files?: string[]
       /** condition, for state keys */
       if_ver?: number
       /** up to 50 users that the message names; an edit replaces them if it has this key */
@@ -1643,6 +1815,14 @@ export interface HttpCalls {
     }
     result: PublishAnswer
   }
+  /** Get the push providers, the key for Web Push and your badge */
+  'push.get': {
+    params: {
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: PushInfo
+  }
   /** Choose which messages of a room notify you */
   'push.room': {
     params: {
@@ -1654,6 +1834,20 @@ export interface HttpCalls {
       seconds?: number
     }
     result: ListedRoom
+  }
+  /** Send a push to all devices of a user */
+  'push.send': {
+    params: {
+      /** the recipient; only a service key may name another user */
+      user: string
+      /** text of the notification */
+      body?: string
+      /** any JSON for the app; at most 1,500 bytes together with title and body */
+      data?: any
+      /** first line of the notification */
+      title: string
+    }
+    result: PushSent
   }
   /** List who reacted to a message */
   reactions: {
@@ -1704,6 +1898,14 @@ export interface HttpCalls {
       rotate?: boolean
     }
     result: Token
+  }
+  /** Remove the picture of a room, as an owner */
+  'room.avatar.remove': {
+    params: {
+      /** id of the room */
+      room: string
+    }
+    result: AvatarRemoved
   }
   /** Hide the history of a room from yourself */
   'room.clear': {
@@ -1963,6 +2165,14 @@ export interface HttpCalls {
     }
     result: ThreadMark
   }
+  /** Remove the avatar of a user */
+  'user.avatar.remove': {
+    params: {
+      /** name of the user */
+      user: string
+    }
+    result: AvatarRemoved
+  }
   /** Delete a user */
   'user.delete': {
     params: {
@@ -2109,8 +2319,10 @@ export interface Envelope {
   cid?: string
   /** of your messages with the same key, only the newest counts */
   collapse_key?: string
-  /** the content: any JSON; messages of type text have an object with text */
-  data: any
+  /** the content: any JSON; messages of type text have an object with text; required without files */
+  data?: any
+  /** ids of up to 10 of your uploads to the room; only for a new message */
+  files?: string[]
   /** condition, for state keys */
   if_ver?: number
   /** up to 50 users that the message names; an edit replaces them if it has this key */
@@ -2185,6 +2397,55 @@ export interface PushSet {
   provider: string
   /** false if the token was deleted */
   set: boolean
+}
+
+export interface FilePart {
+  /** the bytes, in base64 */
+  data: string
+  /** further bytes follow */
+  more: boolean
+  /** position of data in the file */
+  offset: number
+  /** bytes of the whole file */
+  size: number
+}
+
+export interface FileLinks {
+  /** when the links expire, in ms since the epoch */
+  expires: number
+  /** by id; files that you cannot read are absent */
+  links: {
+    [k: string]: FileLink
+  }
+}
+
+export interface FilePage {
+  /** the files, newest message first */
+  files: ListedFile[]
+  /** further pages follow */
+  more: boolean
+  /** pass this on to get the next page; absent on the last page */
+  next?: number
+}
+
+export interface FileProgress {
+  /** the stored file, after the last part */
+  file?: UploadedFile
+  /** bytes that have arrived; the offset of the next part */
+  offset: number
+  /** names the upload in further parts */
+  upload: string
+}
+
+export interface FileQuota {
+  /** this node accepts uploads from you */
+  enabled: boolean
+  /** bytes of the largest file; 0 = no limit */
+  max_size: number
+  /** bytes that they may count for; 0 = no limit */
+  quota: number
+  /** bytes that your files count for */
+  used: number
 }
 
 export interface Page {
@@ -2450,6 +2711,22 @@ export interface Profiles {
   users: Profile[]
 }
 
+export interface PushInfo {
+  /** your unread messages and mentions that notify, over all rooms */
+  badge: number
+  /** providers of your namespace to which the node sends, for devices.push */
+  providers: string[]
+  /** applicationServerKey for Web Push, in base64url; absent if Web Push is off */
+  vapid_key?: string
+}
+
+export interface PushSent {
+  /** one element for each push token of the user */
+  devices: PushOutcome[]
+  /** id of the user */
+  user: string
+}
+
 export interface ReactionsPage {
   /** further pages follow */
   more: boolean
@@ -2482,6 +2759,8 @@ export interface Token {
   /** the token, for the header Authorization or as MQTT password */
   token: string
 }
+
+export interface AvatarRemoved {}
 
 export interface RoomInfo {
   /** the newest announcement, while it is stored */
@@ -2929,6 +3208,67 @@ export interface Device {
   transport?: 'tcp' | 'tls' | 'ws' | 'wss'
 }
 
+export interface FileLink {
+  /** path of the preview; absent if there is none */
+  thumb?: string
+  /** path of the content, on any node */
+  url: string
+}
+
+export interface ListedFile {
+  /** placeholder to show while the picture loads */
+  blurhash?: string
+  /** seconds of audio or video */
+  duration?: number
+  /** absent if the user was deleted */
+  from?: Uploader
+  /** pixels of the upright picture */
+  height?: number
+  /** id of the file */
+  id: string
+  /** name of the file, without a directory */
+  name: string
+  /** seq of the message */
+  seq: number
+  /** hash of the stored bytes, in hex */
+  sha256: string
+  /** bytes, as stored */
+  size: number
+  /** the file has a preview */
+  thumb?: boolean
+  /** time of the message, in ms since the epoch */
+  ts: number
+  /** media type, by the content */
+  type: string
+  /** pixels of the upright picture */
+  width?: number
+}
+
+export interface UploadedFile {
+  /** placeholder to show while the picture loads */
+  blurhash?: string
+  /** seconds of audio or video */
+  duration?: number
+  /** pixels of the upright picture */
+  height?: number
+  /** id of the file */
+  id: string
+  /** name of the file, without a directory */
+  name: string
+  /** hash of the stored bytes, in hex */
+  sha256: string
+  /** bytes, as stored */
+  size: number
+  /** the file has a preview */
+  thumb?: boolean
+  /** media type, by the content */
+  type: string
+  /** metadata_kept: the node cannot remove a location from this format; no_preview: it could not decode the picture or the poster */
+  warnings?: ('metadata_kept' | 'no_preview')[]
+  /** pixels of the upright picture */
+  width?: number
+}
+
 /** An entry of a room's log: a message, or a change of one (edit, delete, reaction), or an event of the room (system). */
 export interface Message {
   /** the answers in the thread of this message; only in the views chat and timeline, and in the list of threads */
@@ -2966,6 +3306,33 @@ export interface Message {
   }
   /** data has bytes that are not UTF-8, in base64 */
   encoding?: 'base64'
+  /**
+   * the files of the message, as their uploads returned them
+   *
+   * @maxItems 10
+   */
+  files?: {
+    /** blurred placeholder of the picture */
+    blurhash?: string
+    /** playing time in seconds */
+    duration?: number
+    /** height in pixels */
+    height?: number
+    /** id of the file in its room */
+    id: string
+    /** name that the uploader gave */
+    name: string
+    /** hash of the bytes, in hexadecimal digits */
+    sha256: string
+    /** number of bytes */
+    size: number
+    /** the file has a thumbnail */
+    thumb?: true
+    /** media type, found from the content */
+    type: string
+    /** width in pixels */
+    width?: number
+  }[]
   /** the writer */
   from: Sender
   /**
@@ -3053,6 +3420,8 @@ export interface DeviceKeys {
 export interface LastMessage {
   /** when the message expires, in ms since the epoch; absent without a ttl */
   expires_at?: number
+  /** media type of its first file */
+  file?: string
   /** the writer */
   from?: Sender
   /** number of the entry in the room */
@@ -3175,6 +3544,17 @@ export interface OnlineUser {
   user: string
 }
 
+export interface PushOutcome {
+  /** client id of the device */
+  device: string
+  /** service that wakes the device */
+  provider: string
+  /** why it was not sent and what to do, for people */
+  reason?: string
+  /** sent = the service accepted the push; dead = the token was removed; nothing is repeated */
+  status: 'sent' | 'skipped' | 'dead' | 'retry' | 'suspended' | 'failed'
+}
+
 export interface ListedReaction {
   /** the attribute avatar or the claim picture, if it is a string of at most 1024 bytes */
   avatar?: string
@@ -3292,6 +3672,10 @@ export interface ClusterNode {
   draining?: boolean
   /** checks of /readyz that fail there: disk */
   failed?: string[]
+  /** files that the voter has found on no voter */
+  files_lost?: number
+  /** files that the voter has still to fetch from another */
+  files_missing?: number
   /** highest level that the node supports; absent for a node that is not up */
   level?: number
   /** name of the node */
@@ -3337,6 +3721,11 @@ export interface PushToken {
   set_at: number
   /** the token; only its own user sees it */
   token?: string
+}
+
+export interface Uploader {
+  /** id of the user */
+  user: string
 }
 
 export interface Problem {
