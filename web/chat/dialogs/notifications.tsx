@@ -84,7 +84,8 @@ function Test({ chat: { push } }: { chat: Chat }) {
     }
     const results = await push.test({ title: 'Madang', body: t.testBody })
     const own = results.find(({ current, provider }) => current && provider === 'webpush')
-    outcome.value = own?.status === 'sent' ? t.testSent : t.testFailed(own?.reason ?? own?.status)
+    if (own?.status === 'sent') outcome.value = t.testSent
+    else outcome.value = own?.status === 'skipped' ? t.testSilent : t.testFailed(own?.reason)
   }
   return (
     <div class="notify-test">

@@ -33,6 +33,7 @@ export const account = {
     test: 'Send a test',
     testBody: 'Notifications are working.',
     testSent: 'Sent. If nothing appears, check your device’s notification settings.',
+    testSilent: 'Not sent, because notifications are paused or it’s your quiet hours.',
     testFailed: (reason?: string) => `Couldn’t send it${reason ? ` (${reason})` : ''}. Turn notifications off and on again.`,
     everywhere: 'On all your devices',
     content: 'Show in notifications',

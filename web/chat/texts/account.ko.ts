@@ -34,6 +34,7 @@ export const account: typeof english = {
     test: '테스트 알림 보내기',
     testBody: '알림이 정상적으로 동작합니다.',
     testSent: '보냈습니다. 알림이 오지 않으면 기기의 알림 설정을 확인해 주세요.',
+    testSilent: '알림이 일시 중지되었거나 방해 금지 시간이라 보내지 않았습니다.',
     testFailed: reason => `보내지 못했습니다${reason ? ` (${reason})` : ''}. 알림을 껐다가 다시 켜 주세요.`,
     everywhere: '모든 기기에 적용',
     content: '알림 미리보기',

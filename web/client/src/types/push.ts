@@ -56,7 +56,7 @@ export interface PushResult {
   /** True for the device of this chat. */
   readonly current: boolean
   readonly provider: string
-  /** "sent", or another status of push.send. */
+  /** "sent" if the service has accepted the push, "skipped" in a pause or in quiet hours, or another status of push.send. */
   readonly status: string
   readonly reason: string | undefined
 }
