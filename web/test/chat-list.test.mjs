@@ -105,6 +105,7 @@ test('notifications leave out muted rooms, and show a mention where the user wan
   const page = await browser.enter('Nia')
   await page.evaluate(() => { // headless browsers show none and are never hidden
     window.shown = []
+    delete window.PushManager // the page then shows its own
     window.Notification = class {
       static permission = 'granted'
       static requestPermission = () => Promise.resolve('granted')

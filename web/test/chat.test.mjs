@@ -144,6 +144,7 @@ test('a hidden page shows notifications, if its user wants them', async (t) => {
   const nia = await browser.enter('Nia')
   await nia.evaluate(() => { // headless browsers show none and are never hidden
     window.shown = []
+    delete window.PushManager // the page then shows its own
     window.Notification = class {
       static permission = 'granted'
       static requestPermission = () => Promise.resolve('granted')
