@@ -79,7 +79,7 @@ const exitsHead = `
 
 // TestReference checks that docs/reference.md has all calls, error codes and metrics of the program.
 func TestReference(t *testing.T) {
-	n := testcluster.Start(t, testcluster.Options{File: withWebhook(t)})
+	n := testcluster.Start(t, testcluster.Options{File: withWebhook(t), Set: []string{"push.contact=mailto:ops@example.com"}})
 	var page bytes.Buffer
 	page.WriteString(referenceHead)
 	topic := ""

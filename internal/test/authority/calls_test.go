@@ -143,6 +143,10 @@ var table = []one{
 	{rpc: "settings.get", http: "GET /me/settings", may: user, once: true},
 	{rpc: "settings.set", http: "PATCH /me/settings", params: with("settings", map[string]any{"a": 1}), may: user, once: true},
 	{rpc: "push.get", http: "GET /me/push", may: user, once: true},
+	{
+		rpc: "push.send", http: "POST /users/{user}/push", params: with("user", string(owner), "title", "hi"), once: true,
+		may: func(r role, _ hall) bool { return r == owner }, // for service keys see TestWhoMaySendPush
+	},
 	{rpc: "keys.set", http: "PUT /me/devices/{device}/keys", params: with("device", "phone", "keys", "k"), may: user, once: true},
 	{rpc: "keys.get", http: "GET /users/{user}/keys", params: with("user", string(owner)), may: knowsOwner, once: true},
 	{rpc: "user.search", http: "GET /users", params: with("q", "own"), may: user, once: true},

@@ -79,6 +79,7 @@ var writes = []write{
 	{"devices.push", user, params{"device": "MARKdevice", "provider": "fcm", "token": "MARKpush"}},
 	{"keys.set", user, params{"device": "MARKdevice", "keys": "MARKkeys"}},
 	{"files.put", user, params{"room": "r", "name": "MARKunsent", "size": 2, "data": "aGk="}},
+	{"push.send", user, params{"user": user, "title": "MARKtestpush"}},
 	{"signal", user, params{"user": "bob", "data": "MARKsignal"}},
 }
 
@@ -107,6 +108,7 @@ var notExported = map[string]string{
 	"MARKinvitation": "it is only in the inbox of the invited user",
 	"MARKunsent":     "no message has the file",
 	"MARKsignal":     "it is not stored",
+	"MARKtestpush":   "it is not stored",
 	"MARKlive":       "it is not stored",
 	"MARKmemory":     "a message at QoS 0 is not stored",
 	"MARKwill":       "it belongs to a connection",
@@ -146,6 +148,7 @@ var reads = []read{
 	{call: "inbox", by: "bob"},
 	{call: "inbox", by: "cat"},
 	{call: "settings.get", by: "bob"},
+	{call: "push.get", by: "bob"},
 	{call: "devices.list", by: "bob"},
 	{call: "devices.listOf", by: "admin", params: params{"user": user}, names: isAsked},
 	{call: "keys.get", by: "admin", params: params{"user": user}, names: isAsked},
