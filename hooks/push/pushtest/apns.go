@@ -36,8 +36,7 @@ type APNs struct {
 	LimitsUpdates bool
 
 	key    *ecdsa.PrivateKey
-	bearer string    // the newest JWT; guarded by mu
-	issued time.Time // its iat
+	issued time.Time // iat of the newest JWT; guarded by mu
 }
 
 // NewAPNs starts a mock that runs until the test ends.
@@ -118,11 +117,11 @@ func (m *APNs) authorize(h http.Header) Reply {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if age := claims.IssuedAt.Sub(m.issued); m.bearer != bearer && age > 0 {
+	if age := claims.IssuedAt.Sub(m.issued); age > 0 {
 		if age < 20*time.Minute && m.LimitsUpdates {
 			return APNsError(http.StatusTooManyRequests, "TooManyProviderTokenUpdates")
 		}
-		m.bearer, m.issued = bearer, claims.IssuedAt.Time
+		m.issued = claims.IssuedAt.Time
 	}
 	return Reply{}
 }
