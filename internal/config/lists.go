@@ -11,8 +11,8 @@ import (
 // listForm describes a list of mappings, which only the file can set.
 type listForm struct {
 	key     string
-	element string // what one element is called
-	needs   string // the keys that each element needs
+	element string // the name of an element in errors
+	needs   string // required keys
 	table   []*Key
 }
 

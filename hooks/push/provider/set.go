@@ -24,7 +24,7 @@ type Config struct {
 	// Web Push serves all namespaces.
 	Contact      string                 // "" = Web Push is off
 	VAPIDKeyFile string                 // "" = the key is Secret
-	Secret       func() ([]byte, error) // returns the cluster's result of NewSecret; nil bytes = there is none yet
+	Secret       func() ([]byte, error) // returns the cluster's key from NewSecret, or nil before it is stored
 	CAFile       string
 	AllowPrivate bool
 

@@ -147,7 +147,7 @@ func (s *Server) Connections() int {
 	return s.conns
 }
 
-// readBody returns the body of a POST by HTTP/2. It returns false if the request is another one, or was cancelled.
+// readBody returns the body of a POST by HTTP/2. It returns false for other methods or protocols, and for a cancelled request.
 func (s *Server) readBody(w http.ResponseWriter, r *http.Request) ([]byte, bool) {
 	if r.Method != http.MethodPost || r.ProtoMajor != 2 {
 		s.reject(w, fmt.Errorf("%s by %s", r.Method, r.Proto))

@@ -222,3 +222,24 @@ func TestPushProvidersServeOneNamespaceAndReload(t *testing.T) {
 		bob.expect("GET /me/push", "", `"badge":1`)
 	})
 }
+
+func TestReplicaSendsWithTheKeyOfTheCluster(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		web := pushtest.NewWebPush(t)
+		c := testcluster.StartCluster(t, 2, 1, testcluster.Options{Set: web.Set()})
+		onLeader, onReplica := newPushUser(t, c.Leader(), "bob"), newPushUser(t, c.Nodes[2], "bob")
+		var info struct {
+			Key string `json:"vapid_key"`
+		}
+		if err := json.Unmarshal([]byte(chat.MustRequest(t, onLeader.n, onLeader.login, "GET /me/push", "")), &info); err != nil || info.Key == "" {
+			t.Fatal(info, err)
+		}
+		web.RestrictTo(info.Key)
+		onReplica.setToken("laptop", "webpush", web.Token("bob"), "200")
+		onReplica.expectStatuses("laptop=sent")
+		web.ReplyNext(pushtest.Reply{Status: http.StatusGone})
+		onReplica.expectStatuses("laptop=dead")
+		onLeader.expectStatuses("")
+	})
+}
