@@ -33,17 +33,30 @@ func (a *App) reloadPush(c *config.Config) error {
 	return err
 }
 
-func (a *App) pushSettings(c *config.Config, previous *provider.Set) (*push.Settings, error) {
-	pc := provider.Config{
-		Contact: c.Push.Contact, VAPIDKeyFile: c.Push.VAPIDKeyFile, CAFile: c.Push.CAFile, AllowPrivate: c.Push.AllowPrivate,
-		Secret: func() ([]byte, error) { return a.store.Secret(vapidSecretName) }, Dial: a.dial,
+// CheckPush reads the keys of the push providers as a node does. It returns an error for each that cannot be used; its
+// text begins with the key of the configuration.
+func CheckPush(c *config.Config) []error {
+	_, err := provider.Open(providersOf(c), nil)
+	if all, ok := err.(interface{ Unwrap() []error }); ok {
+		return all.Unwrap()
 	}
+	return nil
+}
+
+func providersOf(c *config.Config) provider.Config {
+	pc := provider.Config{Contact: c.Push.Contact, VAPIDKeyFile: c.Push.VAPIDKeyFile, CAFile: c.Push.CAFile, AllowPrivate: c.Push.AllowPrivate}
 	for _, p := range c.Push.Providers {
 		pc.Apps = append(pc.Apps, provider.App{
 			Name: p.Name, Service: p.Service, Namespace: p.Namespace, KeyFile: p.KeyFile, KeyID: p.KeyID, TeamID: p.TeamID, Topic: p.Topic,
 			Sandbox: p.Sandbox, AppDisplays: p.Display == "app", URL: p.URL, CAFile: p.CAFile, AllowPrivate: p.AllowPrivate,
 		})
 	}
+	return pc
+}
+
+func (a *App) pushSettings(c *config.Config, previous *provider.Set) (*push.Settings, error) {
+	pc := providersOf(c)
+	pc.Dial, pc.Secret = a.dial, func() ([]byte, error) { return a.store.Secret(vapidSecretName) }
 	providers, err := provider.Open(pc, previous)
 	if err != nil {
 		return nil, err

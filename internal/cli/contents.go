@@ -43,6 +43,10 @@ func checkContents(c *config.Config) error {
 		key, _, _ := strings.Cut(err.Error(), ":")
 		check(key, err)
 	}
+	for _, err := range app.CheckPush(c) {
+		key, _, _ := strings.Cut(err.Error(), ":")
+		check(key, err)
+	}
 	return errors.Join(errs...)
 }
 

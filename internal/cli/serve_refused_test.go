@@ -99,6 +99,11 @@ func TestServeRefused(t *testing.T) {
 			want: `^--set auth\.jwt\.public_key_file: \S+/public: `,
 		},
 		{
+			name: "a wrong key of a push provider", code: shell.ExitConfig,
+			args: []string{"--config", file("push.yaml", "push:\n  providers:\n    - {name: fcm, key_file: '"+key+"'}\n")},
+			want: `^\S+/push\.yaml:3: push\.providers\[0\]\.key_file: \S+ must be the JSON key of a service account`,
+		},
+		{
 			name: "no users file", code: shell.ExitConfig,
 			args: []string{"--set", "auth.users_file=" + dir + "/nobody"},
 			want: "^--set auth\\.users_file: \\S+/nobody does not exist: make it with `madang user add NAME --file \\S+/nobody`$",

@@ -57,7 +57,7 @@ func Load(o Options) (*Config, error) {
 		}
 		r := readYAML(o.File, data)
 		all, errs, c.Webhooks, c.hookLines = r.found, r.errs, r.hooks, r.hookLines
-		c.Push.Providers, c.sources[providersKey] = r.providers, Source{Layer: File, Name: o.File}
+		c.setProviders(o.File, r.providers)
 		c.misread = r.misread()
 		c.sources[webhooksKey] = Source{Layer: File, Name: o.File}
 	}

@@ -221,9 +221,18 @@ func isContact(s string) bool {
 }
 
 func (v *validator) failProvider(i int, key, format string, args ...any) {
-	src := v.c.Source(providersKey)
-	src.Line = v.c.Push.Providers[i].line
-	v.errs = append(v.errs, &Error{Source: src, Key: fmt.Sprintf("%s[%d].%s", providersKey, i, key), Msg: fmt.Sprintf(format, args...)})
+	name := fmt.Sprintf("%s[%d].%s", providersKey, i, key)
+	v.errs = append(v.errs, &Error{Source: v.c.Source(name), Key: name, Msg: fmt.Sprintf(format, args...)})
+}
+
+// setProviders stores the providers of a file. The source of each of their keys is the first line of its element.
+func (c *Config) setProviders(file string, all []PushProvider) {
+	c.Push.Providers = all
+	for i := range all {
+		for _, k := range providerTable {
+			c.sources[fmt.Sprintf("%s[%d].%s", providersKey, i, k.Name)] = Source{Layer: File, Name: file, Line: all[i].line}
+		}
+	}
 }
 
 // checkProviderFiles checks that the files of the push providers are readable.

@@ -53,8 +53,8 @@ type Set struct {
 	signed      *signedTokens
 }
 
-// Open reads the keys and returns the providers. Errors name the key of the configuration, and never show the content
-// of a file. previous is the set that a reload replaces, or nil; its signed tokens stay in use.
+// Open reads the keys and returns the providers. Its error joins one for each provider, which names the key of the
+// configuration and never shows the content of a file. previous is the set that a reload replaces, or nil; its signed tokens stay in use.
 func Open(c Config, previous *Set) (*Set, error) {
 	s := &Set{byNamespace: map[string][]Provider{}, windows: windows{byHost: map[windowKey]*Window{}}, signed: newSignedTokens()}
 	if previous != nil {
