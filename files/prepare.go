@@ -70,7 +70,7 @@ func (u *Upload) clean(kind string) error {
 	if err != nil {
 		return u.s.blobProblem(err)
 	}
-	err = picture.Clean(cleaned, contentOf(u.file), kind)
+	err = picture.Clean(stagedWriter{u.s, cleaned}, contentOf(u.file), kind)
 	discard(&u.file)
 	u.file = cleaned
 	switch {
@@ -89,7 +89,7 @@ func (u *Upload) stage(content []byte) (*blob.Staged, error) {
 	if err != nil {
 		return nil, u.s.blobProblem(err)
 	}
-	if _, err := u.write(f, content); err != nil {
+	if _, err := (stagedWriter{u.s, f}).Write(content); err != nil {
 		f.Discard()
 		return nil, err
 	}

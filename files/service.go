@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"runtime"
 	"sync"
 	"time"
 
@@ -63,6 +64,7 @@ type Service struct {
 	cfg     Config
 	log     *slog.Logger
 	slots   slots
+	turns   chan struct{} // one value for each upload that writes now
 	parts   parts
 	barrier barrier
 	orphans orphans
@@ -75,7 +77,7 @@ type Service struct {
 
 // New returns a Service, which works until Close. It has no goroutine while nobody uploads.
 func New(cfg Config) *Service {
-	s := &Service{cfg: cfg, log: cfg.Logger.With("component", "files")}
+	s := &Service{cfg: cfg, log: cfg.Logger.With("component", "files"), turns: make(chan struct{}, max(runtime.GOMAXPROCS(0)/2, 1))}
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	return s
 }
@@ -121,8 +123,11 @@ const (
 	retryFull = time.Minute
 )
 
-// blobProblem returns the refusal for an error of package blob.
+// blobProblem returns the refusal for an error of package blob. It leaves a refusal unchanged.
 func (s *Service) blobProblem(err error) error {
+	if p, ok := errors.AsType[*problem.Problem](err); ok {
+		return p
+	}
 	switch {
 	case errors.Is(err, blob.ErrFull):
 		return problem.New(problem.StorageFull,

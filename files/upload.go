@@ -116,13 +116,23 @@ func (u *Upload) Write(p []byte) (int, error) {
 	if err := u.checkSize(u.file.Size() + int64(len(p))); err != nil {
 		return 0, err
 	}
-	return u.write(u.file, p)
+	return stagedWriter{u.s, u.file}.Write(p)
 }
 
-func (u *Upload) write(to *blob.Staged, p []byte) (int, error) {
-	n, err := to.Write(p)
+// stagedWriter writes to a temporary file. Its errors are of type *problem.Problem.
+type stagedWriter struct {
+	s  *Service
+	to *blob.Staged
+}
+
+// Write waits for a turn. Many fast uploads would otherwise fill all processors with hashing and the disk with syncs, and
+// messages would wait behind them.
+func (w stagedWriter) Write(p []byte) (int, error) {
+	w.s.turns <- struct{}{}
+	defer func() { <-w.s.turns }()
+	n, err := w.to.Write(p)
 	if err != nil {
-		return n, u.s.blobProblem(err)
+		return n, w.s.blobProblem(err)
 	}
 	return n, nil
 }
@@ -141,7 +151,7 @@ func (w posterWriter) Write(p []byte) (n int, err error) {
 	if w.poster.Size()+int64(len(p)) > MaxPoster {
 		return 0, problem.New(problem.TooLarge, "thumb has at most %d bytes; send a smaller picture.", MaxPoster)
 	}
-	return w.write(w.poster, p)
+	return stagedWriter{w.s, w.poster}.Write(p)
 }
 
 // Finish stores the file that was written.
