@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"reflect"
+	"strings"
 
 	"github.com/madang-chat/madang/files"
 	"github.com/madang-chat/madang/hooks/problem"
@@ -101,7 +102,7 @@ func receivePart(part *multipart.Part, u *files.Upload, d *files.Description) (e
 	switch name := part.FormName(); {
 	case name == filePart:
 		if d.Name == "" {
-			d.Name = part.FileName()
+			d.Name = strings.ReplaceAll(part.FileName(), "%22", `"`) // as browsers write it
 		}
 		_, err = io.Copy(u, part)
 	case name == posterPart:

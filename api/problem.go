@@ -162,7 +162,7 @@ func writeProblem(w http.ResponseWriter, p *problem.Problem) {
 	maps.Copy(h, (&problemDetails{p}).GetHeaders())
 	h.Set("Content-Type", problem.ContentType)
 	body := append(p.AppendJSON(nil), '\n')
-	h.Set("Content-Length", strconv.Itoa(len(body))) // a client that still sends can tell that the answer is complete
+	h.Set("Content-Length", strconv.Itoa(len(body))) // a client that still sends sees where the answer ends
 	w.WriteHeader(p.Status)
 	_, _ = w.Write(body) // ignore an error: the client is gone
 }

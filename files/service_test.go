@@ -2,9 +2,11 @@ package files
 
 import (
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/test/sim"
 )
@@ -18,4 +20,22 @@ func TestUploadEndsAfterAnHourWithoutProgress(t *testing.T) {
 			t.Error(outcome.err)
 		}
 	})
+}
+
+// olderCluster is the store of a cluster that still has a node of the last release.
+type olderCluster struct{ Store }
+
+func (olderCluster) Level() int { return firstLevel - 1 }
+
+func TestUploadsWaitForTheLevel(t *testing.T) {
+	s := &Service{cfg: Config{Enabled: true, Store: olderCluster{}}}
+	ann := auth.Identity{Namespace: "chat", User: "ann"}
+	_, file := s.Begin(t.Context(), ann, "club", Length{})
+	_, avatar := s.BeginAvatar(t.Context(), ann, Owner{User: "ann"}, Length{})
+	_, part := s.Put(t.Context(), ann, FilePutInput{Room: "club"})
+	for _, err := range []error{file, avatar, part} {
+		if err == nil || !strings.Contains(err.Error(), "madang cluster upgrade") || s.Enabled() {
+			t.Error(err)
+		}
+	}
 }

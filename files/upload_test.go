@@ -58,8 +58,8 @@ func TestEveryClientCanUpload(t *testing.T) {
 		z.Close()
 		check("gzip", c.upload("", zipped.String(), "Content-Encoding: gzip"), "file", content)
 
-		body, header := chat.Form(t, "relativePath", "null", `file:C:\사진\가.txt`, content)
-		check("a form", c.upload("", body, header), "가.txt", content)
+		body, header := chat.Form(t, "relativePath", "null", `file:C:\사진\%22가%22.txt`, content)
+		check("a form", c.upload("", body, header), `"가".txt`, content)
 		parts := [][]string{{"file:clip.bin", content}, {"thumb:p.png", chat.Picture(t, 4, 2)}, {"name", "b.mp4"}, {"duration", "1.5"}}
 		for range 2 {
 			body, header := chat.Form(t, slices.Concat(parts...)...)
