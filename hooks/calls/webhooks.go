@@ -2,8 +2,10 @@ package calls
 
 import (
 	"context"
+	"slices"
 
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/feed"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -75,12 +77,18 @@ func (c *Calls) requireOperator(id auth.Identity) error {
 	return nil
 }
 
+// storedWebhooks returns the webhooks that the log knows. It stores the position of push among them.
+func (c *Calls) storedWebhooks() ([]storage.Webhook, error) {
+	all, err := c.cfg.Store.Webhooks()
+	return slices.DeleteFunc(all, func(w storage.Webhook) bool { return w.Name == feed.PushName }), err
+}
+
 // Webhooks lists the webhooks of the cluster.
 func (c *Calls) Webhooks(_ context.Context, id auth.Identity, _ struct{}) (WebhookList, error) {
 	if err := c.requireOperator(id); err != nil {
 		return WebhookList{}, err
 	}
-	all, err := c.cfg.Store.Webhooks()
+	all, err := c.storedWebhooks()
 	if err != nil {
 		return WebhookList{}, c.StoreError(err)
 	}
@@ -96,7 +104,7 @@ func (c *Calls) Webhooks(_ context.Context, id auth.Identity, _ struct{}) (Webho
 
 // webhook returns an error if the log has no webhook of that name.
 func (c *Calls) webhook(name string) error {
-	all, err := c.cfg.Store.Webhooks()
+	all, err := c.storedWebhooks()
 	if err != nil {
 		return c.StoreError(err)
 	}

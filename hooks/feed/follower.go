@@ -15,6 +15,10 @@ import (
 // Page is the number of feed items in one read.
 const Page = 256
 
+// PushName is the name of the position of push. No webhook can have it. Unlike that of a webhook, the position is removed as
+// soon as the leader has no reader for it: a late push is of no use.
+const PushName = "~push"
+
 // commitWait is how long a command may take to commit.
 const commitWait = 10 * time.Second
 
@@ -23,6 +27,7 @@ type Store interface {
 	Feed() (first, next uint64, on bool)
 	FeedItems(from uint64, limit int) ([]storage.FeedItem, error)
 	Webhooks() ([]storage.Webhook, error)
+	WatchFor(func(*storage.Changes) bool) *storage.Watcher
 }
 
 // Leader is the part of the cluster that a Follower needs.
@@ -53,7 +58,12 @@ type Reader interface {
 type Subscription struct {
 	Name string
 	Open func(position uint64) Reader // called each time this node begins to lead
+	// IsReady reports whether the state of the store allows the subscription; nil = always. Until then it has no position.
+	// Apply calls it, so it must not block.
+	IsReady func() bool
 }
+
+func (s *Subscription) isWaiting() bool { return s.IsReady != nil && !s.IsReady() }
 
 // Follower runs the readers of the feed while this node leads.
 type Follower struct {

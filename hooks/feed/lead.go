@@ -32,17 +32,68 @@ type running struct {
 func (f *Follower) lead(ctx context.Context) {
 	defer f.stopReaders(nil)
 	for ctx.Err() == nil {
-		list, changed := f.subscriptions()
-		f.stopReaders(list)
-		if f.commitList(ctx, list) && f.startReaders(ctx, list) {
-			f.maintain(ctx, list, changed)
-			continue
-		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(positionTick):
+		if !f.serveList(ctx) {
+			select {
+			case <-ctx.Done():
+			case <-time.After(positionTick):
+			}
 		}
 	}
+}
+
+// serveList runs the readers until the subscriptions change, or another one is ready. It returns false if the readers
+// cannot start yet.
+func (f *Follower) serveList(ctx context.Context) bool {
+	all, changed := f.subscriptions()
+	var list, waiting []*Subscription
+	for _, s := range all {
+		if s.isWaiting() {
+			waiting = append(waiting, s)
+		} else {
+			list = append(list, s)
+		}
+	}
+	isOutdated := func(*storage.Changes) bool {
+		return slices.ContainsFunc(waiting, func(s *Subscription) bool { return !s.isWaiting() })
+	}
+	var outdated <-chan struct{}
+	if len(waiting) > 0 {
+		watch := f.cfg.Store.WatchFor(isOutdated)
+		defer watch.Close()
+		outdated = watch.Wake()
+	}
+	f.stopReaders(list)
+	if !f.commitList(ctx, list) {
+		return false
+	}
+	known, err := f.cfg.Store.Webhooks()
+	if err != nil {
+		f.log.Error("read the webhooks", "err", err)
+		return false
+	}
+	if isOutdated(nil) { // the store of a new leader can be behind until its first command is applied
+		return true
+	}
+	if !f.startReaders(ctx, list, known) || !f.removeUnusedPush(ctx, list, known) {
+		return false
+	}
+	f.maintain(ctx, list, changed, outdated)
+	return true
+}
+
+// removeUnusedPush removes the position of push if it has no reader. It names all other positions, so that they stay.
+func (f *Follower) removeUnusedPush(ctx context.Context, list []*Subscription, known []storage.Webhook) (ok bool) {
+	c := &command.FeedHooks{}
+	for _, w := range known {
+		if w.Name != PushName {
+			c.Names = append(c.Names, w.Name)
+		}
+	}
+	if len(c.Names) == len(known) || slices.ContainsFunc(list, func(s *Subscription) bool { return s.Name == PushName }) {
+		return true
+	}
+	_, ok = f.Propose(ctx, c)
+	return ok
 }
 
 // stopReaders stops all readers except those of the subscriptions in keep, and commits the positions.
@@ -64,12 +115,7 @@ func (f *Follower) stopReaders(keep []*Subscription) {
 }
 
 // startReaders starts the readers that do not run yet, each at its committed position.
-func (f *Follower) startReaders(ctx context.Context, list []*Subscription) (ok bool) {
-	known, err := f.cfg.Store.Webhooks()
-	if err != nil {
-		f.log.Error("read the webhooks", "err", err)
-		return false
-	}
+func (f *Follower) startReaders(ctx context.Context, list []*Subscription, known []storage.Webhook) (ok bool) {
 	for _, s := range list {
 		i := slices.IndexFunc(known, func(w storage.Webhook) bool { return w.Name == s.Name })
 		if i < 0 {
@@ -110,13 +156,12 @@ func (f *Follower) commitList(ctx context.Context, list []*Subscription) bool {
 	return ok
 }
 
-// maintain commits the positions, and removes feed items that were kept for too long. It returns when the list changes.
-func (f *Follower) maintain(ctx context.Context, list []*Subscription, changed <-chan struct{}) {
+// maintain commits the positions, and removes feed items that were kept for too long. It returns when the list must be
+// committed again.
+func (f *Follower) maintain(ctx context.Context, list []*Subscription, changed, outdated <-chan struct{}) {
 	tick := time.NewTicker(positionTick)
 	defer tick.Stop()
-	if _, _, on := f.cfg.Store.Feed(); !on && len(list) == 0 { // otherwise the log may know an old name
-		tick.Stop()
-	}
+	_, _, wasOn := f.cfg.Store.Feed()
 	seen, aged := clock.Now(), time.Time{}
 	for {
 		select {
@@ -124,7 +169,12 @@ func (f *Follower) maintain(ctx context.Context, list []*Subscription, changed <
 			return
 		case <-changed:
 			return
+		case <-outdated:
+			return
 		case <-tick.C:
+		}
+		if _, _, on := f.cfg.Store.Feed(); on && !wasOn { // the log knows a name that the store had not applied yet
+			return
 		}
 		f.commitPositions()
 		now := clock.Now()
