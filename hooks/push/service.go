@@ -1,5 +1,3 @@
-// Package push notifies the devices of users through Web Push, FCM and APNs. Service has the settings, the users' choices
-// and the calls; package provider talks to the services.
 package push
 
 import (

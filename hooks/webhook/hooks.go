@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/feed"
@@ -38,6 +39,8 @@ type Config struct {
 type Hooks struct {
 	cfg Config
 	log *slog.Logger
+
+	hasNotifiers atomic.Bool
 
 	mu        sync.Mutex
 	changed   chan struct{} // closed and replaced by Set
@@ -92,6 +95,7 @@ func (h *Hooks) Set(list []Hook) error {
 			h.notifiers[w.Name] = newNotifier(w, h.log, h.stats[w.Name])
 		}
 	}
+	h.hasNotifiers.Store(len(h.notifiers) > 0)
 	h.cfg.Follower.Set(group, subscriptions)
 	close(h.changed)
 	h.changed = make(chan struct{})

@@ -52,6 +52,8 @@ type UserEventsConfig struct {
 	Leader feed.Leader
 	Grace  time.Duration // of presence: how long a disconnected device still counts as online
 
+	// IsPushed reports whether the node itself notifies the tokens of a provider. message.offline leaves them out.
+	IsPushed func(ns, provider string) bool
 	// CurrentForm returns a message with its fold and its newest edit (nil = none), as pages of history show it.
 	CurrentForm func(e *storage.Entry, f *storage.Fold, edit *storage.Entry) []byte
 }
@@ -122,8 +124,8 @@ func encode(v any) []byte {
 	return b
 }
 
-// isOnline reports whether a user has a device online, or lost it within the grace period.
-func (p *UserEvents) isOnline(ns, user string) bool {
+// IsOnline reports whether a user has a device online, or lost it within the grace period.
+func (p *UserEvents) IsOnline(ns, user string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	_, is := p.online[userKey{ns, user}]
@@ -132,10 +134,7 @@ func (p *UserEvents) isOnline(ns, user string) bool {
 
 // Run follows the feed until ctx ends.
 func (p *UserEvents) Run(ctx context.Context) {
-	watch := p.cfg.Store.WatchFor(func(*storage.Changes) bool {
-		_, _, on := p.cfg.Store.Feed()
-		return on
-	})
+	watch := p.cfg.Store.WatchFor(func(*storage.Changes) bool { return p.cfg.Hooks.hasNotifiers.Load() })
 	defer watch.Close()
 	tick := time.NewTicker(checkTick)
 	defer tick.Stop()
@@ -255,7 +254,7 @@ func (p *UserEvents) check(a *offlineCheck, now time.Time) {
 	for _, u := range users {
 		switch {
 		case !p.awaits(a.room, u, e):
-		case p.isOnline(a.room.NS, u):
+		case p.IsOnline(a.room.NS, u):
 			online = append(online, u)
 		default:
 			p.notifyOffline(a.room, u, e)
@@ -353,7 +352,9 @@ func (p *UserEvents) offlineData(k storage.RoomKey, user string, seq uint64) []b
 	}
 	for i := range pushes {
 		for _, t := range pushes[i].Tokens {
-			devices = append(devices, device{pushes[i].Device, t.Provider, t.Token})
+			if !p.cfg.IsPushed(k.NS, t.Provider) {
+				devices = append(devices, device{pushes[i].Device, t.Provider, t.Token})
+			}
 		}
 	}
 	return encode(map[string]any{"user": user, "devices": devices, "message": json.RawMessage(p.cfg.CurrentForm(e, &f, edit))})

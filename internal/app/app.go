@@ -16,6 +16,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -68,6 +69,8 @@ type Options struct {
 	// ShortLog keeps only cluster.trailing_logs entries of the log and truncates it at once. A node that was offline for a
 	// moment then needs a snapshot.
 	ShortLog bool
+	// Level is the newest level that the node reports, so that its cluster stays there; 0 = that of this build.
+	Level int
 	// Usage returns the free and total bytes of the disk that holds a directory; nil = ask FS.
 	Usage func(dir string) (free, total uint64, err error)
 	// Listen opens all ports of the node; nil = TCP of the operating system.
@@ -143,6 +146,9 @@ type App struct {
 	stop    sync.Once
 	stopErr error
 
+	pushSender  *push.Sender
+	newestLevel int // see Options.Level
+
 	closers []closer // run in reverse order by Stop
 }
 
@@ -169,6 +175,7 @@ func New(cfg *config.Config, o Options) (app *App, err error) {
 	if a.custom, err = custom.New(o.Hooks, a.log); err != nil {
 		return nil, err
 	}
+	a.newestLevel = cmp.Or(o.Level, command.Newest)
 	a.limited.Store(cfg)
 	a.ctx, a.cancel = context.WithCancel(context.Background())
 	defer func() {

@@ -13,7 +13,7 @@ import (
 // setLevels configures the cluster levels that this build supports, how the store changes its level, and how nodes
 // compare their data.
 func (a *App) setLevels(cc *cluster.Config) {
-	cc.Version, cc.NewestLevel, cc.Level, cc.Alone = a.version, command.Newest, a.store.Level, command.Alone
+	cc.Version, cc.NewestLevel, cc.Level, cc.Alone = a.version, a.newestLevel, a.store.Level, command.Alone
 	cc.RaiseLevel, cc.Compare = command.Raise, a.store.Compare
 	cc.Comparisons = func() (out []cluster.Comparison) {
 		for _, c := range a.store.Comparisons() {
@@ -36,7 +36,7 @@ func (a *App) awaitLevel() {
 	defer cancel()
 	look := time.NewTicker(time.Millisecond)
 	defer look.Stop()
-	for a.store.Level() < command.Newest {
+	for a.store.Level() < a.newestLevel {
 		select {
 		case <-look.C:
 		case <-ctx.Done():

@@ -29,6 +29,7 @@ func (a *App) reloadPush(c *config.Config) error {
 	settings, err := a.pushSettings(c, a.push.Settings().Providers)
 	if err == nil {
 		a.push.Reload(settings)
+		a.pushSender.Reload()
 	}
 	return err
 }

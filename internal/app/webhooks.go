@@ -17,13 +17,14 @@ func (a *App) openWebhooks() error {
 	a.webhooks = webhook.New(webhook.Config{Store: a.store, Follower: a.follower, Logger: a.log, Program: a.custom.Event})
 	a.people = webhook.NewUserEvents(webhook.UserEventsConfig{
 		Hooks: a.webhooks, Store: a.store, Leader: a.node, Grace: a.cfg.Rooms.Grace, CurrentForm: calls.CurrentForm,
+		IsPushed: func(ns, provider string) bool { return a.pushSender.Serves(ns, provider) },
 	})
 	a.before = beforesend.New(a.store, a.log)
 	if a.custom.Message != nil {
 		a.before.SetProgram(a.custom.Message, func() int { return int(a.limits().Message) })
 	}
 	a.onStop("before_send", func(context.Context) error { a.before.Close(); return nil })
-	return errors.Join(a.webhooks.Set(a.webhooksOf(a.cfg)), a.before.Set(a.beforeSendOf(a.cfg)))
+	return errors.Join(a.openPushSender(), a.webhooks.Set(a.webhooksOf(a.cfg)), a.before.Set(a.beforeSendOf(a.cfg)))
 }
 
 func (a *App) beforeSendOf(c *config.Config) *beforesend.Hook {
@@ -57,5 +58,8 @@ func (a *App) webhooksOf(c *config.Config) (out []webhook.Hook) {
 // ReloadHooks applies the push providers, the webhooks and the before-send hook of a new configuration. If one of them is
 // invalid, the old one stays in use and the error names it.
 func (a *App) ReloadHooks(c *config.Config) error {
+	if err := a.checkFeedReaders(c); err != nil {
+		return err
+	}
 	return errors.Join(a.reloadPush(c), a.webhooks.Set(a.webhooksOf(c)), a.before.Set(a.beforeSendOf(c)))
 }

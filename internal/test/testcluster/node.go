@@ -36,6 +36,7 @@ type Options struct {
 	Prod     bool                                             // without --dev
 	Log      io.Writer                                        // nil = a failed test prints the last warnings
 	Clock    func(node string) time.Time                      // wall clock of each node; nil = the real time
+	Level    int                                              // see app.Options
 	ShortLog bool                                             // see app.Options
 	Usage    func(dir string) (free, total uint64, err error) // disk usage that the node sees; nil = the real one
 	// wraps the file system in memory, to inject faults; nil = none
@@ -127,7 +128,7 @@ func (n *Node) tryStart() error {
 		n.o.Log = newWarnings(n.t, n.o.name)
 	}
 	o := app.Options{Logger: slog.New(slog.NewTextHandler(n.o.Log, nil)), Version: "test", Usage: n.o.Usage, ShortLog: n.o.ShortLog}
-	o.Hooks = n.o.Hooks
+	o.Hooks, o.Level = n.o.Hooks, n.o.Level
 	if sim.IsActive() {
 		o.Listen, o.DialHooks = sim.Listen, sim.Dial
 		o.Pictures.InProcess = true
@@ -233,6 +234,16 @@ func (n *Node) Restart() {
 	n.t.Helper()
 	n.Stop()
 	n.Begin()
+}
+
+// Upgrade restarts a single node without its Options.Level, and raises it to the newest level.
+func (n *Node) Upgrade() {
+	n.t.Helper()
+	n.o.Level = 0
+	n.Restart()
+	if err := n.Node().Upgrade(n.t.Context()); err != nil {
+		n.t.Fatalf("upgrade: %v", err)
+	}
 }
 
 // Begin starts a node that was stopped.

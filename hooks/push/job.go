@@ -1,0 +1,104 @@
+package push
+
+import (
+	"strings"
+	"time"
+
+	"github.com/madang-chat/madang/hooks/push/provider"
+	"github.com/madang-chat/madang/storage"
+)
+
+// target is the notification of one room on one device.
+type target struct {
+	isClear                bool // the job removes the notification
+	room                   storage.RoomKey
+	user, provider, device string
+}
+
+// jobKey is a target in one string, which takes less than half the memory.
+type jobKey string
+
+func (t target) key() jobKey {
+	kind := "a"
+	if t.isClear {
+		kind = "c"
+	}
+	return jobKey(strings.Join([]string{kind, t.room.NS, t.room.Room, t.user, t.provider, t.device}, "\x00"))
+}
+
+func (k jobKey) target() target {
+	p := strings.SplitN(string(k), "\x00", 6)
+	return target{isClear: p[0] == "c", room: storage.RoomKey{NS: p[1], Room: p[2]}, user: p[3], provider: p[4], device: p[5]}
+}
+
+// rank orders the due jobs of a host.
+type rank uint8
+
+const (
+	rankPersonal rank = iota // a direct room or a mention
+	rankMessage
+	rankClear
+)
+
+// jobState says which queue has a job.
+type jobState uint8
+
+const (
+	waitsForTime jobState = iota // in the schedule's timers
+	waitsForHost                 // in the queue of its host
+	inFlight                     // in no queue
+)
+
+// job is a push that a target is to get. It has neither text nor token: the attempt reads them.
+type job struct {
+	place
+
+	key   jobKey
+	host  *host
+	from  uint64 // oldest message that the job stands for
+	seq   uint64 // newest message
+	item  uint64 // feed item from which a new leader would make the job again; 0 = none
+	due   time.Duration
+	since time.Duration // when the newest message was due, or the job became a retry by its own failure
+	next  *draft        // has the messages that came while this job was in flight
+	tries uint8         // failed attempts
+	rank  rank
+	state jobState
+}
+
+// merge makes a job stand for a newer one too. The pause after a failure stays, since the service may have asked for it.
+func (j *job) merge(newer *job) {
+	j.seq, j.item, j.since, j.rank = newer.seq, newer.item, max(j.since, newer.since), min(j.rank, newer.rank)
+	if j.tries == 0 {
+		j.due = min(j.due, newer.due)
+	}
+}
+
+// isRetry reports whether the job has failed, or waits for a host that keeps failing.
+func (j *job) isRetry() bool { return j.tries > 0 || j.host.failures >= maxFailures }
+
+// hostKey names one host of one provider.
+type hostKey struct {
+	ns       string // "" for Web Push, which serves all namespaces
+	provider string
+	name     string
+}
+
+// route is the host of a token.
+type route struct {
+	key   hostKey
+	token string
+}
+
+func routeOf(ns string, p provider.Provider, token string) route {
+	if p.Name() == provider.WebPush {
+		ns = ""
+	}
+	return route{hostKey{ns, p.Name(), p.Host(token)}, token}
+}
+
+// draft is a job that is not in the schedule yet.
+type draft struct {
+	job   job
+	route route
+}

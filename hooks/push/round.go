@@ -1,0 +1,229 @@
+package push
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/madang-chat/madang/hooks/feed"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+const (
+	// onlineDelay is the time that a user who is online has to read a message.
+	onlineDelay = 5 * time.Second
+	// maxWriters limits the writers whose newest message a round keeps. A member needs a second one only if they wrote the
+	// first, or have blocked its writer.
+	maxWriters = 32
+
+	draftsAtOnce = 256 // that a goroutine passes to the loop
+	entriesPage  = 256
+	entriesBytes = 1 << 20
+	membersPage  = 1000
+)
+
+// candidate is a message for which a member may get a push.
+type candidate struct {
+	seq    uint64
+	ts     int64
+	writer string
+}
+
+// round finds the members whom the new messages of a room notify, and makes a job for each of their devices.
+type round struct {
+	*term
+
+	room     *storage.Room
+	news     span
+	newest   []candidate          // the newest message of each writer, oldest first
+	mentions map[string]candidate // for each user who may have a token, the newest message that mentions them
+}
+
+// runRound passes the jobs for a span of messages to the loop. It returns the number of members who got one.
+func (t *term) runRound(ctx context.Context, of *room, news span) (recipients int, err error) {
+	k := of.key
+	state, err := t.cfg.Store.Room(k)
+	if state == nil {
+		return 0, err
+	}
+	r := &round{term: t, room: state, news: news}
+	users, err := r.findUsers()
+	if err != nil {
+		return 0, err
+	}
+	var drafts []draft
+	for _, user := range users {
+		j, ok := r.jobFor(user)
+		if !ok {
+			continue
+		}
+		before := len(drafts)
+		if drafts = t.appendDrafts(drafts, k, user, j); len(drafts) > before {
+			recipients++
+		}
+		if drafts, ok = t.passDrafts(ctx, of, drafts, draftsAtOnce); !ok {
+			break
+		}
+	}
+	t.passDrafts(ctx, of, drafts, 1)
+	return recipients, nil
+}
+
+// passDrafts passes drafts to the loop once there are enough, and returns those that are left. It waits while
+// the schedule is full. ok is false if the term has ended.
+func (t *term) passDrafts(ctx context.Context, of *room, drafts []draft, enough int) (left []draft, ok bool) {
+	if len(drafts) < enough {
+		return drafts, ctx.Err() == nil
+	}
+	return nil, deliver(ctx, t.batches, batch{of, drafts})
+}
+
+// findUsers reads the messages, and returns the users whom they may notify. Mentioned users come first. It scans the
+// members only if the room's default is all.
+func (r *round) findUsers() (users []string, err error) {
+	isAtAll := storage.Choices{}.EffectiveNotify(r.room) == command.NotifyAll
+	if isAtAll {
+		if users, err = r.cfg.Store.UsersWithPush(r.room.Key); len(users) == 0 {
+			return nil, err
+		}
+	}
+	if err := r.readMessages(); err != nil || len(r.newest) == 0 {
+		return nil, err
+	}
+	if !isAtAll {
+		if users, err = r.membersAtAll(); err != nil {
+			return nil, err
+		}
+	}
+	users = slices.DeleteFunc(users, func(user string) bool { return r.mentions[user].seq != 0 })
+	return append(slices.Sorted(maps.Keys(r.mentions)), users...), nil
+}
+
+// membersAtAll returns the members who have chosen all, and may have a token.
+func (r *round) membersAtAll() (users []string, err error) {
+	store, k := r.cfg.Store, r.room.Key
+	for after := ""; ; {
+		page, err := store.MembersAtAll(k, after, membersPage)
+		for _, user := range page {
+			if after = user; store.MayHavePush(k.NS, user) {
+				users = append(users, user)
+			}
+		}
+		if len(page) < membersPage {
+			return users, err
+		}
+	}
+}
+
+// readMessages fills newest and mentions. It takes each message as it was sent, because edits never notify.
+func (r *round) readMessages() error {
+	store := r.cfg.Store
+	now := store.Now()
+	for from := r.news.from; from <= r.news.to; {
+		entries, err := store.Entries(r.room.Key, from, r.news.to, entriesPage, entriesBytes)
+		if len(entries) == 0 {
+			return err
+		}
+		for _, e := range entries {
+			if !e.Message() || e.Erased > 0 || r.timeToLive(e, now) <= 0 {
+				continue
+			}
+			if m := parseMessage(e.JSON); m.notifies {
+				r.addMessage(e, &m)
+			}
+		}
+		from = entries[len(entries)-1].Seq + 1
+	}
+	return nil
+}
+
+func (r *round) addMessage(e *storage.Entry, m *message) {
+	c := candidate{seq: e.Seq, ts: e.TS, writer: e.User}
+	r.newest = slices.DeleteFunc(r.newest, func(old candidate) bool { return old.writer == c.writer })
+	if len(r.newest) == maxWriters {
+		r.newest = slices.Delete(r.newest, 0, 1)
+	}
+	r.newest = append(r.newest, c)
+	for _, user := range r.mentionedBy(r.room.Key, m) {
+		if r.cfg.Store.MayHavePush(r.room.Key.NS, user) && r.hears(user, c.writer) {
+			if r.mentions == nil {
+				r.mentions = map[string]candidate{}
+			}
+			r.mentions[user] = c
+		}
+	}
+}
+
+// mentionedBy returns the users whom a message names, and the writer of the message to which it replies.
+func (s *Sender) mentionedBy(k storage.RoomKey, m *message) []string {
+	if m.replyTo == 0 {
+		return m.mentions
+	}
+	target := feed.ReadableMessage(s.cfg.Store, k, m.replyTo)
+	if target == nil || !target.Message() {
+		return m.mentions
+	}
+	return append(slices.Clip(m.mentions), target.User)
+}
+
+// hears reports whether the messages of a writer can notify a user.
+func (r *round) hears(user, writer string) bool {
+	isBlocked, err := r.cfg.Store.Blocked(r.room.Key.NS, user, writer)
+	return user != writer && !isBlocked && err == nil
+}
+
+// jobFor returns the job for the newest message that notifies a user. It leaves membership and status to the attempt.
+func (r *round) jobFor(user string) (j job, ok bool) {
+	store, k := r.cfg.Store, r.room.Key
+	mark, err := store.Mark(k, user)
+	if err != nil {
+		return j, false
+	}
+	mention := r.mentions[user]
+	c := mention
+	switch mark.Choices().At(r.room, store.Now()).EffectiveNotify(r.room) {
+	case command.NotifyNone:
+		return j, false
+	case command.NotifyAll:
+		for _, other := range slices.Backward(r.newest) {
+			if r.hears(user, other.writer) {
+				c = other
+				break
+			}
+		}
+	}
+	if c.seq <= mark.Read {
+		return j, false
+	}
+	j = job{from: r.news.from, seq: c.seq, item: r.news.item, rank: rankMessage, due: r.now()}
+	if r.room.Kind == command.Direct || mention.seq > mark.Read {
+		j.rank = rankPersonal
+	}
+	j.due += r.readingTime(k.NS, user, c.ts)
+	return j, true
+}
+
+// readingTime returns how much longer a user may take to read a message from the log time ts. It is 0 for a user who is
+// offline.
+func (s *Sender) readingTime(ns, user string, ts int64) time.Duration {
+	if !s.cfg.IsOnline(ns, user) {
+		return 0
+	}
+	age := time.Duration(s.cfg.Store.Now()-ts) * time.Millisecond
+	return min(max(onlineDelay-age, 0), onlineDelay)
+}
+
+// timeToLive returns how long a service may keep the push of a message, from the log time now. It is not positive for a
+// message that has expired, or is older than push.ttl.
+func (s *Sender) timeToLive(e *storage.Entry, now int64) time.Duration {
+	ttl := s.cfg.Service.Settings().TTL.Milliseconds()
+	if now-e.TS >= ttl {
+		return 0
+	}
+	if e.Expiry != 0 {
+		ttl = min(ttl, e.Expiry-now)
+	}
+	return time.Duration(ttl) * time.Millisecond
+}

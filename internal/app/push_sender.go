@@ -1,0 +1,30 @@
+package app
+
+import (
+	"fmt"
+
+	"github.com/madang-chat/madang/hooks/push"
+	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/storage"
+)
+
+// openPushSender subscribes the sender of pushes to the feed, if a provider is configured.
+func (a *App) openPushSender() error {
+	a.pushSender = push.NewSender(push.SenderConfig{
+		Service: a.push, Store: a.store, Follower: a.follower, Logger: a.log.With("component", "push"), IsOnline: a.people.IsOnline,
+	})
+	a.metrics.MustRegister(a.pushSender.Collector())
+	return a.checkFeedReaders(a.cfg)
+}
+
+// checkFeedReaders refuses a configuration whose webhooks leave no position in the feed for push.
+func (a *App) checkFeedReaders(c *config.Config) error {
+	most := storage.MaxWebhooks - 1
+	if a.custom.Event != nil {
+		most--
+	}
+	if hasPush := c.Push.Contact != "" || len(c.Push.Providers) > 0; hasPush && len(c.Webhooks) > most {
+		return fmt.Errorf("a node with push may have at most %d webhooks; remove some, or join them with a filter", most)
+	}
+	return nil
+}
