@@ -121,7 +121,7 @@ func (d *directory) placeLocked(from string, p *part) error {
 	return ignoreMissing(d.disk.Remove(to + damagedSuffix))
 }
 
-// removeLocked deletes all names of a file. It does not sync: after a power cut the repair pass deletes them again.
+// removeLocked deletes all names of a file. The caller syncs.
 func (d *directory) removeLocked(file digest) error {
 	var errs []error
 	for _, suffix := range suffixes {
@@ -233,12 +233,21 @@ func ignoreMissing(err error) error {
 	return err
 }
 
-// syncAll makes all renames in the directory durable.
-func (d *directory) syncAll() error {
-	errs := []error{d.disk.SyncDir(d.unknown("")), d.disk.SyncDir(d.root)}
-	for first := range len(d.isDurable) {
-		sub := filepath.Dir(d.path(digest{byte(first)}.name(false)))
-		errs = append(errs, ignoreMissing(d.disk.SyncDir(sub)))
+// subdirectories is a set of the subdirectories that have copies, by the first byte of a digest.
+type subdirectories [256]bool
+
+// sync makes the removals from some subdirectories durable.
+func (d *directory) sync(changed *subdirectories) error {
+	var errs []error
+	for first, isChanged := range changed {
+		if isChanged {
+			errs = append(errs, ignoreMissing(d.disk.SyncDir(filepath.Dir(d.path(digest{byte(first)}.name(false))))))
+		}
 	}
 	return errors.Join(errs...)
+}
+
+// syncUnknown makes the files in unknownDir durable.
+func (d *directory) syncUnknown() error {
+	return errors.Join(d.disk.SyncDir(d.unknown("")), d.disk.SyncDir(d.root))
 }

@@ -63,12 +63,14 @@ func (s *Store) keepUnlinking() {
 		s.dropped = nil
 		s.mu.Unlock()
 		var failed error
+		var changed subdirectories
 		for _, k := range dropped {
+			changed[digestOf(k)[0]] = true
 			if err := s.unlink(k); err != nil {
 				failed = err
 			}
 		}
-		if failed != nil && s.ctx.Err() == nil {
+		if failed = errors.Join(failed, s.dir.sync(&changed)); failed != nil && s.ctx.Err() == nil {
 			s.log.Error("cannot delete the copy of a deleted file; the node tries again", "err", failed)
 			s.retryRepair()
 		}

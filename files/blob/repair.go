@@ -182,6 +182,7 @@ func (s *Store) removeOrphans(ctx context.Context, orphans map[digest]nameSet) e
 		remove = s.dir.removeLocked
 	}
 	var failed error
+	var changed subdirectories
 	count := 0
 	for file := range orphans {
 		if ctx.Err() != nil {
@@ -194,6 +195,7 @@ func (s *Store) removeOrphans(ctx context.Context, orphans map[digest]nameSet) e
 				failed = err
 			} else {
 				count++
+				changed[file[0]] = true
 			}
 		}
 		unlock()
@@ -205,13 +207,12 @@ func (s *Store) removeOrphans(ctx context.Context, orphans map[digest]nameSet) e
 		s.log.Warn("files.dir has files that the node's data do not know, as after a restore of an older backup; they were set aside. "+
 			"Delete that directory if the data are the right ones", "files", count, "dir", s.dir.unknown(""))
 	}
-	if isAdopted || failed != nil {
-		return failed
+	if count > 0 && !isAdopted {
+		failed = errors.Join(failed, s.dir.syncUnknown())
 	}
-	if count > 0 { // a power cut must not bring them back after the receipt is written
-		if err := s.dir.syncAll(); err != nil {
-			return err
-		}
+	// The receipt comes last: a power cut must not bring copies back that the next pass would then delete.
+	if failed = errors.Join(failed, s.dir.sync(&changed)); isAdopted || failed != nil {
+		return failed
 	}
 	return s.dir.adopt()
 }
