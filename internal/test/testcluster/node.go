@@ -193,7 +193,11 @@ func (n *Node) tryAwaitReady() error {
 }
 
 // Wipe gives a stopped node an empty disk in memory.
-func (n *Node) Wipe() { n.mem = vfs.NewMem() }
+func (n *Node) Wipe() {
+	if n.mem = vfs.NewMem(); n.o.Memory {
+		n.mem = vfs.NewCrashableMem()
+	}
+}
 
 // TryBegin is Begin for a node that may fail before it is ready.
 func (n *Node) TryBegin() error {
