@@ -33,12 +33,16 @@ const isPaths = shape({ url: isPath, thumb: maybe(isPath) })
 export class Links {
   readonly #kept = new Map<string, Kept>() // oldest first
   readonly #batches = new Map<string, Batch>() // by room, while they take more ids
+  #owner = ''
 
   constructor(readonly host: Host, readonly node: Node) {}
 
   get(room: string, id: string): Promise<FileLink> {
     const { me, clock } = this.host
-    const key = [me.id, room, id].join('/') // a link has the rights of its user
+    const owner = [me.id, this.node.login?.token].join() // a link has the rights of its login, and ends with it
+    if (owner !== this.#owner) this.#kept.clear()
+    this.#owner = owner
+    const key = [room, id].join('/')
     const known = this.#kept.get(key)
     if (known && known.renewAt > clock.now()) return known.link
 

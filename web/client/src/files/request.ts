@@ -6,6 +6,7 @@ import { Alarm } from '../time.js'
 import type { Failure } from '../wire.js'
 
 const longestStall = 90_000 // ms without progress or an answer
+const pieceSize = 256 << 10 // bytes; a Blob in memory is read as one piece, which would show no progress
 const binary = 'application/octet-stream'
 
 export interface Request {
@@ -69,6 +70,11 @@ function sendByXHR({ method, url, token, body, signal, progress }: Required<Requ
 /** sendByFetch counts the bytes that the connection takes from a stream. */
 async function sendByFetch({ method, url, token, body, signal, progress }: Required<Request>): Promise<Answer> {
   const encoded = new Response(body)
+  const cutter = new TransformStream<Uint8Array, Uint8Array>({
+    transform(chunk, next) {
+      for (let at = 0; at < chunk.length; at += pieceSize) next.enqueue(chunk.subarray(at, at + pieceSize))
+    },
+  })
   let sent = 0
   const counter = new TransformStream<Uint8Array, Uint8Array>({
     transform(chunk, next) {
@@ -82,7 +88,7 @@ async function sendByFetch({ method, url, token, body, signal, progress }: Requi
     method,
     signal,
     headers: { ...described, Authorization: `Bearer ${token}` },
-    body: encoded.body?.pipeThrough(counter) ?? null,
+    body: encoded.body?.pipeThrough(cutter).pipeThrough(counter) ?? null,
     duplex: 'half',
     redirect: 'error' as const, // otherwise Node keeps a copy of the whole body
   }

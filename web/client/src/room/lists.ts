@@ -11,7 +11,7 @@ const mostReactionLists = 20
 
 type ListedReaction = From & { emoji: string }
 
-type ListedFile = Omit<RoomFile, 'at' | 'from'> & { ts: number; from: From }
+type ListedFile = Omit<RoomFile, 'at' | 'from'> & { ts: number; from?: From } // a deleted user has no from
 
 interface Reaction {
   user: User
@@ -37,7 +37,8 @@ export class Lists {
   get files(): PagedList<ListedFile, RoomFile> {
     const { people, resources } = this.channel.hub
     const pager = pagerOf<ListedFile>(this.channel, { method: 'files.list', items: 'files', cursor: 'before' })
-    return this.#files ??= new PagedList(resources, pager, ({ ts, from, ...file }) => ({ ...file, at: ts, from: people.of(from) }))
+    const show = ({ ts, from = { user: 'deleted~' }, ...file }: ListedFile) => ({ ...file, at: ts, from: people.of(from) })
+    return this.#files ??= new PagedList(resources, pager, show)
   }
 
   get members(): MemberList {
