@@ -14,7 +14,8 @@ export function Card({ room, file, note, progress }: Props) {
   const link = useLink(room, file.id)
   const player = useRef<HTMLAudioElement>(null)
   const isAudio = kindOf(file) === 'audio'
-  const facts = [isAudio && file.duration && lengthOf(file.duration), link === null ? t.files.gone : sizeOf(file.size, t), note]
+  const format = /\.(\w{1,5})$/.exec(file.name)?.[1]?.toUpperCase() // a long name is cut before its extension
+  const facts = [isAudio && file.duration ? lengthOf(file.duration) : format, link === null ? t.files.gone : sizeOf(file.size, t), note]
   const name = <bdi>{file.name}</bdi>
   const playing = player.current?.currentTime ? player.current.src : undefined // a renewed link would start it again
   return (

@@ -19,7 +19,7 @@ const en = {
   noFiles: 'No pictures or files have been shared here yet.',
 
   chooseAvatar: 'Choose picture',
-  removeAvatar: 'Remove picture',
+  removeAvatar: 'Remove',
   badAvatar: 'This picture can’t be used. Choose a JPEG, PNG, GIF or WebP file.',
 }
 
@@ -41,7 +41,7 @@ const ko: typeof en = {
   noFiles: '아직 주고받은 사진이나 파일이 없습니다.',
 
   chooseAvatar: '사진 선택',
-  removeAvatar: '사진 삭제',
+  removeAvatar: '삭제',
   badAvatar: '사용할 수 없는 사진입니다. JPEG, PNG, GIF, WebP 파일을 선택하세요.',
 }
 

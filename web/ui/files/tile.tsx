@@ -26,7 +26,8 @@ export function Tile({ room, file, open, grow }: Props) {
 
   const note = file.duration && isVideo ? lengthOf(file.duration) : file.type === 'image/gif' && 'GIF'
   return (
-    <button type="button" class="tile" style={{ flexGrow: grow }} aria-label={`${t.files.label(kindOf(file), 1)}: ${file.name}`} onClick={open}>
+    <button type="button" class="tile" style={{ flexGrow: grow }} onClick={open}>
+      <span class="hidden">{t.files.label(kindOf(file), 1)}: {file.name}</span>
       {file.blurhash && !isLoaded && <Blur hash={file.blurhash} />}
       {ownAddress && <img src={ownAddress} alt="" />}
       {address && !isGone && (

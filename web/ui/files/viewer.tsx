@@ -6,7 +6,7 @@ import { useTexts } from '../context'
 import { focusedNear } from '../focus'
 import { Icon, IconButton } from '../icons'
 import { useChanges } from '../live'
-import { exactTime } from '../time'
+import { dayOf, timeOf } from '../time'
 import { useLink } from './hooks'
 import { isVisual, kindOf } from './kinds'
 import { useFileStyles } from './sheet'
@@ -86,7 +86,7 @@ function Slide({ room, file, place, move, close }: SlideProps) {
   return (
     <>
       <div class="viewer-bar">
-        <p aria-live="polite"><b>{nameOf(file.from, t)}</b><small>{[exactTime(file.at, t), place].filter(Boolean).join(' · ')}</small></p>
+        <p aria-live="polite"><b>{nameOf(file.from, t)}</b><small>{[place, dayOf(file.at, t), timeOf(file.at, t)].filter(Boolean).join(' · ')}</small></p>
         {isPicture && !hasFailed && <IconButton icon="expand" label={own.zoom} pressed={isZoomed} onClick={toggleZoom} />}
         {newest && (
           <a
