@@ -28,9 +28,11 @@ async function openDialog(page, item) {
   return dialog
 }
 
-test('the profile takes a name, and only a picture that the page can show', async (t) => {
-  const page = await browser.enter('Ann')
-  const other = await elsewhere(t, node.url, 'ann')
+test('without uploads the profile takes a name, and only a picture that the page can show', async (t) => {
+  const plain = await start({ set: ['files.enabled=false'] })
+  t.after(() => plain.stop())
+  const page = await browser.enter('Ann', { origin: plain.url })
+  const other = await elsewhere(t, plain.url, 'ann')
   await openDialog(page, 'Edit profile')
   await page.getByLabel('Display name').fill('Ann Lee')
   await page.getByLabel('Picture URL').fill('https://example.com/ann.png')

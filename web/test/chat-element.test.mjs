@@ -11,6 +11,7 @@ import { connect, logIn } from '@madang/chat'
 import { SignJWT } from 'jose'
 import { launch } from './browser.mjs'
 import { fillRoom, numbered } from './chats.mjs'
+import { png } from './files.mjs'
 import { start } from './madang.mjs'
 import { bubble, elsewhere, say } from './people.mjs'
 import { until } from './until.mjs'
@@ -244,4 +245,18 @@ test('the refusal of a token names a sub that is no user name', async (t) => {
   t.after(() => chat.close())
   const { title } = await new Promise((resolve) => { chat.on('problem', resolve) })
   assert.match(title, /claim sub.*not a valid user name/)
+})
+
+test('the element sends a picture to its node, and shows it in a viewer within its box', async () => {
+  const page = await host(`<madang-chat room="lobby" lang="en" token="${await tokenOf('painter')}"></madang-chat>`)
+  const chat = page.locator('madang-chat')
+  await chat.locator('input[type=file]').setInputFiles({ name: 'sky.png', mimeType: 'image/png', buffer: png(1600, 1200) })
+  await chat.locator('.tray img').waitFor()
+  assert.equal((await chat.locator('.tray img').boundingBox()).width, 84, 'the tray has its styles')
+  await page.keyboard.press('Enter')
+  await chat.locator('article[data-seq] .tile').click()
+  await until(() => chat.getByAltText('sky.png').evaluate(({ naturalWidth }) => naturalWidth === 1600))
+  await assertInside(chat.getByAltText('sky.png'), chat)
+  const [download] = await Promise.all([page.waitForEvent('download'), chat.getByRole('link', { name: 'Download' }).click()])
+  assert.equal(download.suggestedFilename(), 'sky.png')
 })

@@ -1,6 +1,6 @@
 // Nothing that the client library is given may stop it: no argument, stored item, topic or payload.
 import assert from 'node:assert/strict'
-import { Buffer } from 'node:buffer'
+import { Blob, Buffer } from 'node:buffer'
 import { after, before, test } from 'node:test'
 import { connect, logIn, logOut } from '@madang/chat'
 import fc from 'fast-check'
@@ -14,7 +14,7 @@ before(async () => { node = await start({ set: ['limits.packet=1MiB'] }) })
 after(() => node.stop())
 
 const seed = Number(process.env.MADANG_SEED ?? 1)
-const own = ['cid', 'room', 'type', 'at', 'payload', 'follows', 'seq', 'problem', 'refused']
+const own = ['cid', 'room', 'type', 'at', 'payload', 'follows', 'seq', 'problem', 'refused', 'files', 'local']
 const name = fc.oneof(fc.string({ unit: 'binary', maxLength: 6 }), fc.constantFrom('', '+', '#', 'c#', 'a/b', 'a+b@example.com', '\0', '\ud800', 'x'.repeat(70_000)))
 const anything = fc.oneof(name, fc.jsonValue({ maxDepth: 2 }), fc.constantFrom(undefined, NaN, Infinity, -1, 1n))
 
@@ -39,6 +39,13 @@ const calls = [
   (_, room, a) => { room.markRead(a) },
   (_, room, a, b) => room.send({ data: { text: 'x' }, thread: a, meta: b, inRoom: b }),
   (_, room, a, b) => { room.edit(room.messages.at(-1), { text: 'x' }, { mentions: a, meta: b }) },
+  (_, room, a, b) => room.send({ text: a, files: b }),
+  (_, room, a, b) => room.send({ files: [a, { data: b }] }),
+  (_, room, a, b) => room.send({ files: [{ data: new Blob(['x']), name: a, width: b }] }),
+  (_, room, a, b) => room.send({ files: [{ data: new Blob(['x']), poster: a, original: b }] }),
+  (_, room, a) => room.link(a),
+  (chat, _, a) => read(chat.room(a).files),
+  (chat, _, a) => chat.setAvatar(a),
   (_, room, a) => room.timeline.open(a),
   (_, room, a, b) => room.thread(a).open(b),
   (_, room, a, b) => room.thread(a).post(b),
@@ -109,6 +116,9 @@ async function checkAlive({ chat, client, problems }, room) {
   for (const { event, answers, meta = {} } of room.timeline.messages) {
     assert.ok(typeof (event?.type ?? '') === 'string' && Number.isInteger(answers?.unread ?? 0) && !Array.isArray(meta))
   }
+  for (const { name, type, size, width = 0 } of room.messages.flatMap(({ files }) => files)) {
+    assert.ok(typeof name === 'string' && typeof type === 'string' && size >= 0 && width >= 0)
+  }
   assert.deepEqual(problems.filter((title) => title.includes('was left out')), [], 'the library has thrown')
 }
 
@@ -169,6 +179,25 @@ test('no packet stops a chat, or appears as a message', async (t) => {
     await same.post({ type: 'note', data }).catch(() => {}) // the broker refuses some
     await checkAlive(app, room)
   }), { seed, numRuns: 60, endOnFailure: true })
+})
+
+test('a message has only well-formed files, whatever its entry says', async (t) => {
+  const app = await shared(t, memory())
+  const room = await app.chat.create('described', { kind: 'private' })
+  await room.open()
+  const sound = { id: 'a', name: 'a.png', type: 'image/png', size: 1, width: 2, height: 3, duration: 0.5, blurhash: 'x', thumb: true }
+  const changed = fc.tuple(fc.constantFrom(...Object.keys(sound), 'local'), fc.jsonValue()).map(([field, value]) => ({ ...sound, [field]: value }))
+  let seq = 1000
+  fc.assert(fc.property(fc.oneof(fc.jsonValue(), fc.array(fc.oneof(changed, fc.jsonValue()))), (given) => {
+    const files = Array.isArray(given) ? [...given, sound] : given
+    const entry = { room: room.id, seq: ++seq, n: seq, ts: Date.now(), type: 'text', from: { user: 'bob' }, files }
+    app.client.emit('message', `chat/rooms/${room.id}/msg/text`, Buffer.from(JSON.stringify(entry)))
+    const message = room.messages.at(-1)
+    assert.equal(message.seq, seq)
+    assert.deepEqual(message.files.at(-1), Array.isArray(given) ? sound : undefined)
+    for (const file of message.files) assert.ok(Object.entries(file).every(([field, value]) => typeof value === typeof sound[field]), JSON.stringify(file))
+  }), { seed, numRuns: 200 })
+  assert.deepEqual(app.problems, [])
 })
 
 test('no stored item stops a chat', async (t) => {

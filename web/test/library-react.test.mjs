@@ -1,8 +1,9 @@
 // The hooks of @madang/chat/react in StrictMode, against a real node. The renderer has no DOM, as in React Native.
 import assert from 'node:assert/strict'
+import { Blob } from 'node:buffer'
 import { after, before, test } from 'node:test'
 import { connect, logIn } from '@madang/chat'
-import { ChatProvider, useChat, useContacts, useFeed, useRoom, useRooms, useSnapshot, useUserSearch } from '@madang/chat/react'
+import { ChatProvider, useChat, useContacts, useFeed, useFileLink, useRoom, useRooms, useSnapshot, useUserSearch } from '@madang/chat/react'
 import { createElement as h, memo, startTransition, StrictMode, useLayoutEffect } from 'react'
 import { renderToString } from 'react-dom/server'
 import renderer from 'react-test-renderer'
@@ -216,6 +217,24 @@ test('useFeed follows a thread, and useSnapshot the settings', async (t) => {
   await room.thread(seq).post('answer')
   await chat.settings.set({ theme: 'dark' })
   await until(() => Screen.last === 'answer dark')
+})
+
+test('useFileLink returns the address of its file, and never that of an earlier one', async (t) => {
+  const chat = await chatOf(t, 'fay')
+  const room = await chat.create('linked', { kind: 'private' })
+  const { files: [first, second] } = await room.post({ files: [new Blob(['first']), new Blob(['second'])] })
+  const Probe = probe(({ file }) => ({ file, ...useFileLink('linked', file) }))
+  const update = mount(t, provide(chat, h(Probe, { file: first })))
+  await until(() => Probe.last?.url)
+  assert.equal(await (await fetch(Probe.last.url)).text(), 'first')
+
+  update(provide(chat, h(Probe, { file: second })))
+  await until(() => Probe.last.file === second && Probe.last.url)
+  assert.ok(Probe.all.every(({ file, url }) => url === undefined || url.includes(file.id)))
+
+  update(provide(chat, h(Probe, { file: { id: 'a'.repeat(26) } })))
+  await until(() => Probe.last.problem)
+  assert.deepEqual([Probe.last.problem.code, Probe.last.url], ['not_found', undefined])
 })
 
 test('useContacts follows requests and their answers', async (t) => {

@@ -26,9 +26,9 @@ export async function freePort() {
 }
 
 // start returns a running node. kill ends it as a crash does, run starts it again with the same data and ports.
-export async function start({ set = [], env = {}, config, dev = true } = {}) {
+export async function start({ set = [], env = {}, config, dev = true, clusterPort } = {}) {
   const dir = await mkdtemp(join(tmpdir(), 'madang-web-'))
-  const [mqtt, web, ops, cluster] = await Promise.all([freePort(), freePort(), freePort(), freePort()])
+  const [mqtt, web, ops, cluster] = await Promise.all([freePort(), freePort(), freePort(), clusterPort ?? freePort()])
   const url = `http://127.0.0.1:${web}`
   const args = ['serve', `--dev=${dev}`, '--data-dir', dir]
   const settings = [
@@ -67,4 +67,11 @@ export async function start({ set = [], env = {}, config, dev = true } = {}) {
   }
   await node.run()
   return node
+}
+
+// startCluster returns the running nodes of a new cluster.
+export async function startCluster(size) {
+  const ports = await Promise.all(Array.from({ length: size }, freePort))
+  const shared = [`cluster.bootstrap_expect=${size}`, `cluster.join=${ports.map((port) => `127.0.0.1:${port}`)}`]
+  return Promise.all(ports.map((clusterPort, i) => start({ clusterPort, set: [`node.name=n${i + 1}`, ...shared] })))
 }

@@ -1,0 +1,346 @@
+// Files in the chat page: choosing, sending, showing and viewing them.
+import assert from 'node:assert/strict'
+import { Buffer } from 'node:buffer'
+import { readFile } from 'node:fs/promises'
+import { after, afterEach, before, test } from 'node:test'
+import { fileOf, png, startGate, wav, withOrientation } from './files.mjs'
+import { start, startCluster } from './madang.mjs'
+import { bubble, button, checkAccess, elsewhere, openBrowser, say } from './people.mjs'
+import { until } from './until.mjs'
+
+let node, browser
+before(async () => {
+  node = await start({ set: ['limits.file=5MB'] })
+  browser = await openBrowser(node.url)
+})
+afterEach(() => browser.closePages())
+after(async () => {
+  await browser?.close()
+  await node?.stop()
+  assert.deepEqual(browser.faults, [])
+})
+
+const picture = (name, width = 300, height = 200) => ({ name, mimeType: 'image/png', buffer: png(width, height) })
+const note = (name, text = name) => ({ name, mimeType: 'text/plain', buffer: Buffer.from(text) })
+const forLibrary = ({ name, mimeType, buffer }) => fileOf(name, buffer, mimeType)
+const tile = (place, name) => place.getByRole('button', { name: `Picture: ${name}`, exact: true })
+const stored = (page) => page.locator('article[data-seq]')
+const databasesOf = (page) => page.evaluate(async () => (await window.indexedDB.databases()).filter(({ name }) => name.endsWith(':out:')).length)
+
+// meet opens the page of a user in a private room, which they share with the owner, who uses the library.
+async function meet(t, name, options) {
+  const id = name.toLowerCase()
+  const [page, owner] = await Promise.all([browser.enter(name, options), elsewhere(t, node.url, `host-${id}`)])
+  const room = await owner.create(`with-${id}`, { kind: 'private', name: `With ${name}`, members: [id] })
+  await Promise.all([room.open(), page.evaluate((hash) => { window.location.hash = hash }, room.id)])
+  await button(page.getByRole('region', { name: room.name }), 'Attach files').waitFor()
+  return { page, room, owner }
+}
+
+async function choose(page, opener, files) {
+  const [chooser] = await Promise.all([page.waitForEvent('filechooser'), opener.click()])
+  await chooser.setFiles(files)
+}
+
+async function send(page, ...files) {
+  await choose(page, button(page, 'Attach files'), files)
+  await button(page, 'Send').click()
+}
+
+// transferOf returns the files as a paste or a drop has them.
+const transferOf = (page, files) => page.evaluateHandle((all) => {
+  const transfer = new window.DataTransfer()
+  for (const { name, mimeType, bytes } of all) transfer.items.add(new window.File([new Uint8Array(bytes)], name, { type: mimeType }))
+  return transfer
+}, files.map(({ buffer, ...file }) => ({ ...file, bytes: [...buffer] })))
+
+// loaded waits until an element has a picture from a node, and returns it.
+async function loaded(place) {
+  const image = place.locator('img[src*="/api/"]').last()
+  await until(() => image.evaluate(({ complete, naturalWidth }) => complete && naturalWidth > 0))
+  return image
+}
+
+// keptFiles counts the unsent messages whose files the browser has stored.
+const keptFiles = (page) => page.evaluate(async () => {
+  const done = (request) => new Promise((resolve) => { request.onsuccess = () => resolve(request.result) })
+  const { name } = (await window.indexedDB.databases()).find(({ name }) => name.endsWith(':out:'))
+  const database = await done(window.indexedDB.open(name))
+  const count = await done(database.transaction('files').objectStore('files').count())
+  database.close()
+  return count
+})
+
+test('a photo that was taken upright shows upright for a user on another node', async (t) => {
+  const nodes = await startCluster(2)
+  t.after(() => Promise.all(nodes.map((one) => one.stop())))
+  const probe = await elsewhere(t, nodes[0].url, 'probe')
+  await until(async () => (await probe.fileLimits()).enabled)
+  const ann = await browser.enter('Ann', { origin: nodes[0].url })
+  const bob = await browser.enter('Bob', { origin: nodes[1].url })
+  const lying = await ann.evaluate(() => { // the sensor has the top of the scene, which is red, on its left
+    const canvas = Object.assign(document.createElement('canvas'), { width: 1200, height: 900 })
+    Object.assign(canvas.getContext('2d'), { fillStyle: 'blue' }).fillRect(0, 0, 1200, 900)
+    Object.assign(canvas.getContext('2d'), { fillStyle: 'red' }).fillRect(0, 0, 600, 900)
+    return canvas.toDataURL('image/jpeg').split(',')[1]
+  })
+  await send(ann, { name: 'photo.jpg', mimeType: 'image/jpeg', buffer: withOrientation(Buffer.from(lying, 'base64'), 6) })
+
+  const checkUpright = async (image) => {
+    const { width, height } = await image.boundingBox()
+    assert.ok(Math.abs(width / height - 3 / 4) < 0.01, `${width} by ${height}`)
+    const corners = await image.evaluate((shown) => {
+      const context = new window.OffscreenCanvas(10, 10).getContext('2d')
+      context.drawImage(shown, 0, 0, 10, 10)
+      return [[1, 1], [8, 1], [1, 8], [8, 8]].map(([x, y]) => context.getImageData(x, y, 1, 1).data[0] > 200 ? 'red' : 'blue')
+    })
+    assert.deepEqual(corners, ['red', 'red', 'blue', 'blue'])
+  }
+  await checkUpright(await loaded(tile(bob, 'photo.jpg')))
+  await tile(bob, 'photo.jpg').click()
+  await until(async () => await bob.locator('.stage img').count() === 1 && await bob.getByAltText('photo.jpg').isVisible())
+  await checkUpright(await loaded(bob.locator('.stage')))
+})
+
+test('files come by button, paste and drop, wait in a tray, and are sent with a caption', async (t) => {
+  const { page, room } = await meet(t, 'Cat')
+  const field = page.locator('textarea')
+  await choose(page, button(page, 'Attach files'), [picture('chosen.png'), picture('wrong.png'), note('empty.txt', ''), note('huge.txt', 'x'.repeat(5e6 + 1))])
+  await page.getByText('huge.txt is too large. Files can be up to 5 MB.').waitFor()
+  await page.getByText('empty.txt can’t be sent.').waitFor()
+  await button(page, 'Remove wrong.png').click()
+
+  await field.evaluate((target, clipboardData) => {
+    target.dispatchEvent(new window.ClipboardEvent('paste', { clipboardData, bubbles: true, cancelable: true }))
+  }, await transferOf(page, [picture('pasted.png', 200, 300)]))
+  const dataTransfer = await transferOf(page, [note('dropped.txt', 'the notes')])
+  await page.locator('.room > .bar').dispatchEvent('dragover', { dataTransfer })
+  await page.getByText('Drop files to attach them').waitFor()
+  await page.locator('.room > .bar').dispatchEvent('drop', { dataTransfer })
+  await page.getByText('Drop files to attach them').waitFor({ state: 'detached' })
+  await page.locator('.tray').getByAltText('pasted.png').waitFor()
+  await checkAccess(page, 'tray')
+
+  await page.getByPlaceholder('Add a caption').fill('From the trip')
+  await field.press('Enter')
+  await until(() => room.messages.length > 0, room)
+  const [{ data, files }] = room.messages
+  assert.deepEqual([data.text, ...files.map(({ name }) => name)], ['From the trip', 'chosen.png', 'pasted.png', 'dropped.txt'])
+  assert.equal(await page.locator('.tray').count(), 0)
+  await loaded(tile(page, 'pasted.png'))
+  const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('link', { name: 'dropped.txt' }).click()])
+  assert.deepEqual([download.suggestedFilename(), await readFile(await download.path(), 'utf8')], ['dropped.txt', 'the notes'])
+  await checkAccess(page, 'feed')
+
+  await send(page, ...Array.from({ length: 11 }, (_, i) => note(`${i}.txt`)))
+  await until(() => room.messages.length === 3, room)
+  assert.deepEqual(room.messages.map(({ files }) => files.length), [3, 10, 1])
+})
+
+test('an upload shows its progress, and can be cancelled and tried again', async (t) => {
+  const gate = await startGate(t, node)
+  const { page, room } = await meet(t, 'Dan', { origin: gate.url })
+  gate.hold(({ upload }) => upload)
+  await send(page, picture('held.png'))
+  await page.locator('[role=progressbar][aria-valuenow="100"]').waitFor()
+  await tile(page, 'held.png').locator('img[src^="blob:"]').waitFor()
+  await say(page, 'a text does not wait')
+  await checkAccess(page, 'upload')
+  await button(page, 'Cancel sending').click()
+  await tile(page, 'held.png').waitFor({ state: 'detached' })
+
+  gate.before = ({ upload }) => upload === 'second.png' && { status: 403, code: 'limit' }
+  await send(page, picture('first.png'), picture('second.png'))
+  await page.getByText('You’ve used up your storage.').waitFor()
+  gate.before = undefined
+  await button(page, 'Try again').click()
+  await tile(stored(page), 'second.png').waitFor()
+  await until(() => room.messages.length === 2, room)
+  assert.deepEqual(gate.uploads, ['held.png', 'first.png', 'second.png', 'second.png'])
+})
+
+test('a picture that was written offline is sent once after a reload, also with two tabs, and a logout deletes it', async (t) => {
+  const gate = await startGate(t, node)
+  const { page, room } = await meet(t, 'Eve', { origin: gate.url })
+  gate.setOffline(true)
+  await send(page, picture('later.png'))
+  await until(async () => await keptFiles(page) === 1)
+  await page.reload()
+  const [twin] = await Promise.all([page.waitForEvent('popup'), page.evaluate(() => { window.open(window.location.href) })]) // it has the same login
+  for (const tab of [page, twin]) await tile(tab, 'later.png').locator('img[src^="blob:"]').waitFor()
+  assert.deepEqual(gate.uploads, [])
+
+  gate.setOffline(false)
+  for (const tab of [page, twin]) await tab.evaluate(() => window.dispatchEvent(new window.Event('online')))
+  for (const tab of [page, twin]) await loaded(tile(stored(tab), 'later.png'))
+  await until(async () => await keptFiles(page) === 0)
+  assert.deepEqual([gate.uploads, room.messages.length], [['later.png'], 1])
+  for (const tab of [page, twin]) assert.equal(await tile(tab, 'later.png').count(), 1)
+  await twin.close()
+
+  gate.hold(({ upload }) => upload)
+  await send(page, picture('never.png'))
+  await until(async () => await keptFiles(page) === 1)
+  await button(page, 'Your account').click()
+  await button(page, 'Log out').click()
+  await until(async () => await databasesOf(page) === 0)
+})
+
+test('pictures have their place and a blurred preview before they load', async (t) => {
+  const gate = await startGate(t, node)
+  const { page, room } = await meet(t, 'Fay', { origin: gate.url })
+  const release = gate.hold(({ incoming }) => incoming.url.includes('/files/'))
+  await room.post({ files: [forLibrary(picture('tall.png', 300, 900))] })
+  await room.post({ text: 'two', files: [picture('wide.png', 900, 300), picture('square.png', 50, 50), note('note.txt')].map(forLibrary) })
+  await bubble(page, 'two').waitFor()
+  await until(() => tile(page, 'square.png').locator('canvas').evaluate((blur) => blur.getContext('2d').getImageData(8, 8, 1, 1).data[2] > 150))
+  const boxes = () => page.locator('.bubble, .tile').evaluateAll((all) => all.map((one) => JSON.stringify(one.getBoundingClientRect())))
+  const before = await boxes()
+  release()
+  for (const name of ['tall.png', 'wide.png', 'square.png']) await loaded(tile(page, name))
+  assert.deepEqual(await boxes(), before)
+})
+
+test('the viewer has keys, swipes, the original size and a download, and returns the focus', async (t) => {
+  const { page, room } = await meet(t, 'Gil', { hasTouch: true })
+  await room.post({ files: [picture('one.png', 2000, 1000), picture('two.png')].map(forLibrary) })
+  const last = await room.post({ files: [forLibrary(picture('three.png'))] })
+  await tile(page, 'three.png').waitFor()
+  await tile(page, 'two.png').press('Enter')
+  const viewer = page.getByRole('dialog', { name: 'Pictures and videos' })
+  const shows = (name) => viewer.getByAltText(name).waitFor()
+  await viewer.getByText('2 of 3').waitFor()
+  await checkAccess(page, 'viewer')
+  await page.keyboard.press('ArrowRight')
+  await shows('three.png')
+  await button(viewer, 'Previous').click()
+  await shows('two.png')
+  await viewer.locator('.stage').dispatchEvent('pointerdown', { pointerType: 'touch', isPrimary: true, clientX: 200, clientY: 300 })
+  await viewer.locator('.stage').dispatchEvent('pointerup', { pointerType: 'touch', isPrimary: true, clientX: 400, clientY: 310 })
+  await shows('one.png')
+
+  const width = async () => (await viewer.getByAltText('one.png').boundingBox()).width
+  assert.equal(await width(), 1100)
+  await button(viewer, 'Original size').click()
+  await until(async () => await width() === 2000)
+  const [download] = await Promise.all([page.waitForEvent('download'), viewer.getByRole('link', { name: 'Download' }).click()])
+  assert.equal(download.suggestedFilename(), 'one.png')
+  await button(viewer, 'Next').click()
+  await shows('two.png')
+  await page.keyboard.press('Escape')
+  await tile(page, 'two.png').and(page.locator(':focus')).waitFor()
+
+  await tile(page, 'three.png').click()
+  await shows('three.png')
+  room.delete(last)
+  await viewer.waitFor({ state: 'detached' })
+})
+
+test('a video gets its size, length and poster, and plays by ranges; so does a sound', async (t) => {
+  const { page, room } = await meet(t, 'Hal')
+  const recorded = await page.evaluate(async () => {
+    const canvas = Object.assign(document.createElement('canvas'), { width: 160, height: 120 })
+    const painter = setInterval(() => Object.assign(canvas.getContext('2d'), { fillStyle: `hsl(${Date.now() % 360} 80% 50%)` }).fillRect(0, 0, 160, 120), 30)
+    canvas.getContext('2d')
+    const recorder = new window.MediaRecorder(canvas.captureStream(), { mimeType: 'video/webm;codecs=vp8' })
+    recorder.onstart = () => setTimeout(() => recorder.stop(), 500)
+    recorder.start()
+    const { data } = await new Promise((resolve) => { recorder.ondataavailable = resolve })
+    clearInterval(painter)
+    return [...new Uint8Array(await data.arrayBuffer())]
+  })
+  await send(page, { name: 'clip.webm', mimeType: 'video/webm', buffer: Buffer.from(recorded) }, { name: 'voice.wav', mimeType: 'audio/wav', buffer: wav(2) })
+  await until(() => room.messages.length > 0, room)
+  const [video, sound] = room.messages[0].files
+  assert.deepEqual([video.width, video.height, video.thumb, video.duration > 0, sound.duration], [160, 120, true, true, 2])
+
+  const play = async (selector, file, begin) => {
+    const [answer] = await Promise.all([page.waitForResponse((found) => found.url().includes(`${file.id}?`)), begin()])
+    assert.equal(answer.status(), 206)
+    await until(() => page.locator(selector).evaluate(({ currentTime }) => currentTime > 0))
+  }
+  await play('audio', sound, () => page.locator('audio[src]').evaluate((player) => player.play()))
+  await checkAccess(page, 'players')
+  const preview = stored(page).getByRole('button', { name: 'Video: clip.webm' })
+  await loaded(preview)
+  await play('video', video, () => preview.click())
+})
+
+test('an SVG and an HTML file never run as the site, also when their links are opened', async (t) => {
+  const { page, room } = await meet(t, 'Ivy')
+  const script = '<script>localStorage.setItem("ran", "yes")</script>'
+  const svg = `<svg xmlns="http://www.w3.org/2000/svg" width="9" height="9">${script}</svg>`
+  const html = `<!doctype html><html>${script}</html>`
+  const files = [fileOf('a.svg', svg, 'image/svg+xml'), fileOf('b.html', html, 'text/html'), { data: fileOf('c.png', html, 'image/png'), width: 9, height: 9 }]
+  const message = await room.post({ files })
+  await page.getByRole('link', { name: 'c.png' }).waitFor()
+  assert.equal(await page.locator('.tile').count(), 0)
+  for (const { id, name } of message.files) {
+    await Promise.all([page.waitForEvent('download'), page.getByRole('link', { name }).click()])
+    const tab = await page.context().newPage()
+    await Promise.all([tab.waitForEvent('download'), assert.rejects(tab.goto((await room.link(id)).url), /Download is starting/)])
+  }
+  assert.equal(await page.evaluate(() => window.localStorage.getItem('ran')), null)
+})
+
+test('the list, quotes and pins name files, and the panel has those of the room', async (t) => {
+  const { page, room } = await meet(t, 'Jon')
+  const row = page.locator('.room-row', { hasText: room.name })
+  const { seq } = await room.post({ files: [forLibrary(picture('pinned.png'))] })
+  await row.getByText('Picture').waitFor()
+  await room.moderation.pin(seq, true)
+  await page.locator('.pins', { hasText: 'Picture' }).waitFor()
+  await room.post({ replyTo: seq, files: [forLibrary(note('plan.txt'))] })
+  await page.locator('.quote', { hasText: 'Picture' }).waitFor()
+  await page.reload()
+  await row.getByText('File').waitFor()
+
+  await page.locator('.room > .bar > .icon-button').last().click()
+  await button(page, 'Files').click()
+  const panel = page.getByRole('region', { name: 'Files' })
+  await panel.getByRole('link', { name: 'plan.txt' }).waitFor()
+  await room.post({ files: [forLibrary(picture('new.png'))] })
+  await loaded(tile(panel, 'new.png'))
+  await checkAccess(page, 'panel')
+  await tile(panel, 'pinned.png').click()
+  await page.getByRole('dialog').getByText('2 of 2').waitFor()
+})
+
+test('a file that is dropped on a thread becomes a reply there', async (t) => {
+  const { page, room } = await meet(t, 'Lee', { viewport: { width: 1280, height: 760 } })
+  const { seq } = await room.post('question')
+  await bubble(page, 'question').hover()
+  await button(page, 'Reply in thread').click()
+  const panel = page.locator('.thread-panel')
+  await button(panel, 'Attach files').waitFor()
+  await panel.dispatchEvent('drop', { dataTransfer: await transferOf(page, [picture('answer.png')]) })
+  assert.equal(await page.locator('.room .tray').count(), 0)
+  await button(panel, 'Send').click()
+  await loaded(tile(panel, 'answer.png'))
+  await until(() => room.messages.at(-1).thread === seq, room)
+})
+
+test('users and owners set and remove avatars', async (t) => {
+  const { page, room } = await meet(t, 'Kim')
+  await button(page, 'Your account').click()
+  await button(page, 'Edit profile').click()
+  await choose(page, button(page, 'Choose picture'), note('text.png'))
+  await page.getByRole('alert').getByText('This picture can’t be used.').waitFor()
+  await choose(page, button(page, 'Choose picture'), picture('me.png'))
+  await loaded(page.locator('.own-profile'))
+  await loaded(page.locator('.me'))
+  await checkAccess(page, 'profile')
+  await button(page, 'Remove').click()
+  await page.locator('.me img').waitFor({ state: 'detached' })
+  await button(page, 'Save').click()
+
+  await room.moderation.setRole('kim', 'owner')
+  await page.locator('.room > .bar .icon-people').click()
+  await button(page, 'Room settings').click()
+  await choose(page, button(page, 'Choose picture'), picture('room.png'))
+  await loaded(page.locator('.room > .bar'))
+  await loaded(page.locator('.room-row', { hasText: room.name }))
+  await checkAccess(page, 'settings')
+  await button(page, 'Remove').click()
+  await page.locator('.room > .bar img').waitFor({ state: 'detached' })
+})
