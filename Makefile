@@ -72,7 +72,7 @@ test-faults: deps ## real nodes under faults, under load and during an upgrade
 	$(TEST) $(FAULTS)
 
 .PHONY: test-services
-test-services: ## tests against servers and tools that others wrote, such as SeaweedFS; installs them, with micromamba
+test-services: testdata/webpush/node_modules/.done ## tests against servers and tools that others wrote, such as SeaweedFS; installs them, with micromamba
 	scripts/deps.sh services
 	scripts/services.sh
 	MADANG_TEST_SERVICES=1 $(GO) test -vet=off -count=1 -timeout 30m -exec '$(CURDIR)/scripts/isolated.sh' $(ARGS) ./internal/test/services
@@ -212,6 +212,11 @@ bin/gotestsum:
 # npm ci empties node_modules first, so .done exists only after a complete install.
 testdata/mqttjs/node_modules/.done: testdata/mqttjs/package-lock.json
 	scripts/deps.sh test
+	cd $(@D)/.. && npm ci --no-audit --no-fund --loglevel=error
+	touch $@
+
+testdata/webpush/node_modules/.done: testdata/webpush/package-lock.json
+	scripts/deps.sh services
 	cd $(@D)/.. && npm ci --no-audit --no-fund --loglevel=error
 	touch $@
 

@@ -39,6 +39,8 @@ for what in "${@:-test}"; do
 	services)
 		need exiftool libimage-exiftool-perl
 		need mogrify imagemagick
+		need node nodejs
+		need npm npm
 		[ "$(uname)" != Linux ] || [ -x /usr/sbin/ip ] || [ -x /sbin/ip ] || need ip iproute2
 		;;
 	*)

@@ -10,6 +10,7 @@ need() { # command, package that contains it
 }
 
 need weed seaweedfs=4.18
+need ntfy ntfy=2.21.0
 
 [ -n "$missing" ] || exit 0
 if ! command -v micromamba >/dev/null 2>&1; then
