@@ -30,3 +30,14 @@ export async function launch(tries = 3) {
     return launch(tries - 1)
   }
 }
+
+// launchWithProfile starts a browser that has one lasting profile in dir. Chromium has no push and installs no app in other contexts.
+export async function launchWithProfile(dir, options, tries = 3) {
+  const executablePath = await find()
+  try {
+    return await chromium.launchPersistentContext(dir, { executablePath, args, ...options })
+  } catch (error) {
+    if (tries === 1) throw error
+    return launchWithProfile(dir, options, tries - 1)
+  }
+}
