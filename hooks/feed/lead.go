@@ -41,7 +41,7 @@ func (f *Follower) lead(ctx context.Context) {
 	}
 }
 
-// serveList runs the readers until the subscriptions change, or another one is ready. It returns false if the readers
+// serveList runs the readers until the subscriptions change, or a waiting subscription is ready. It returns false if the readers
 // cannot start yet.
 func (f *Follower) serveList(ctx context.Context) bool {
 	all, changed := f.subscriptions()

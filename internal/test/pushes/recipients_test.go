@@ -1,7 +1,10 @@
 package pushes
 
 import (
+	"encoding/json"
 	"fmt"
+	"image"
+	"image/png"
 	"strings"
 	"testing"
 	"time"
@@ -144,5 +147,25 @@ func TestContentOfAPush(t *testing.T) {
 		w.setToken("ann", w.tokenOf("ann"))
 		w.post("ann", "dm~ann~ann", `{"data":{"text":"a note to herself"}}`)
 		w.expect(time.Second, "asleep: New message")
+	})
+}
+
+func TestPushNamesFiles(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		var picture strings.Builder
+		if err := png.Encode(&picture, image.NewGray(image.Rect(0, 0, 2, 2))); err != nil {
+			t.Fatal(err)
+		}
+		w.room("r", "bob")
+		for content, want := range map[string]string{picture.String(): "Picture", "plain text": "File"} {
+			var file struct{ ID string }
+			if err := json.Unmarshal([]byte(w.call("ann", "POST /rooms/r/files?name=a", content)), &file); err != nil {
+				t.Fatal(err)
+			}
+			w.post("ann", "r", fmt.Sprintf(`{"files":[%q]}`, file.ID))
+			if p := w.expect(3*time.Second, "bob: ann: "+want)[0]; !strings.Contains(string(p.Payload.Message), file.ID) {
+				t.Errorf("the payload lacks the file: %s", p.Raw)
+			}
+		}
 	})
 }
