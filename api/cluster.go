@@ -12,6 +12,7 @@ import (
 
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // Members lets an admin see and change the cluster. Every node can do this for the whole cluster. Errors are of type
@@ -22,6 +23,7 @@ type Members interface {
 	Add(ctx context.Context, node, address string) error
 	Drain(ctx context.Context, node string, on bool) error
 	Backup(w io.Writer) error // writes everything that this node has applied
+	BackupFiles(ctx context.Context, w io.Writer, files []command.FileKey) error
 	Promote(ctx context.Context, node string) error
 	Remove(ctx context.Context, node string, force bool) error
 	Transfer(ctx context.Context, node string) error
@@ -128,6 +130,7 @@ func (a *API) registerCluster(h huma.API) {
 		}
 		return &huma.StreamResponse{Body: a.backup}, nil
 	})
+	a.registerBackupFiles(h)
 	change := func(id, path, summary string) huma.Operation {
 		return huma.Operation{
 			OperationID: id, Method: http.MethodPost, Path: path, Tags: tags, Summary: summary, Security: byToken,

@@ -9,6 +9,7 @@ import (
 
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // members is a cluster that records changes, and accepts them for nodes whose name begins with n.
@@ -44,6 +45,12 @@ func (m *members) Drain(_ context.Context, node string, on bool) error {
 func (m *members) Backup(w io.Writer) error {
 	m.done = append(m.done, "backup")
 	_, err := io.WriteString(w, "a backup")
+	return err
+}
+
+func (m *members) BackupFiles(_ context.Context, w io.Writer, files []command.FileKey) error {
+	m.done = append(m.done, "files")
+	_, err := fmt.Fprint(w, files)
 	return err
 }
 
@@ -119,8 +126,13 @@ func TestBackupIsForAdmins(t *testing.T) {
 	if w.Code != 200 || w.Body.String() != "a backup" || w.Header().Get("Content-Type") != backupType {
 		t.Errorf("%d %v %s", w.Code, w.Header(), w.Body)
 	}
+	const files = `{"files":[{"namespace":"other","room":"r","id":"x"}]}`
+	if w := r.do("admin", "POST /cluster/backup/files", files); w.Code != 200 || w.Body.String() != "[{{other r} x}]" {
+		t.Errorf("files: %d %s", w.Code, w.Body)
+	}
 	m.done = nil
 	for _, user := range []string{"alice", "other/admin", ""} {
+		r.refused(r.do(user, "POST /cluster/backup/files", files), 403, problem.Forbidden, "admin")
 		r.refused(r.do(user, "GET /cluster/backup", ""), 403, problem.Forbidden, "admin")
 	}
 	if len(m.done) > 0 {

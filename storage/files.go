@@ -303,8 +303,8 @@ func fileRecords() []recordKind {
 	return []recordKind{
 		{ // f ns 00 room 00 id: a file, with its uploader and its message (files.go)
 			prefix: string(prefixFile), owner: ofRoom, cbor: []any{fileRecord{}}, check: (*verifier).file,
-			deleteRoom: dropped, exportRoom: isDerived,
-			deleteUser: duty{find: &sweep{isUploadOf, (*tx).forgetUploader}, by: "dropFiles"}, exportUser: isDerived,
+			deleteRoom: dropped, exportRoom: duty{line: "file bytes", reason: "an upload without a message is only the uploader's"},
+			deleteUser: duty{find: &sweep{isUploadOf, (*tx).forgetUploader}, by: "dropFiles"}, exportUser: duty{line: "file"},
 			endMessage: duty{by: "endMessageFiles"},
 		},
 		{ // q ns 00 user: bytes of the user's files

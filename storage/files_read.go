@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"errors"
 	"fmt"
 	"math"
 
@@ -259,5 +260,32 @@ func (p *duePage) addRoom(r pebble.Reader, k RoomKey) error {
 			}
 		}
 		return p.hasSpace(), nil
+	})
+}
+
+// EachStoredFile calls f for the files that are not due in the store in o.Dir, which must not be open.
+func EachStoredFile(o Options, f func(File) error) (err error) {
+	db, err := openReadOnly(&o, nil)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, db.Close()) }()
+	var m meta
+	if err := kv.View(db, []byte(keyMetaApplied), func(b []byte) (err error) {
+		m, err = decodeMeta(b)
+		return err
+	}); err != nil {
+		return err
+	}
+	return kv.Scan(db, []byte{prefixFile}, nil, func(k, b []byte) (bool, error) {
+		name, rec, err := decodeFile(k, b)
+		if err != nil {
+			return false, err
+		}
+		room, err := readRoomOfFiles(db, name.Room)
+		if err != nil || room.isDue(rec, m.Time) {
+			return true, err
+		}
+		return true, f(rec.public(name))
 	})
 }

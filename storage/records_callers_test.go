@@ -3,7 +3,10 @@ package storage_test
 import (
 	"bytes"
 	"context"
+	"errors"
+	"io"
 	"log/slog"
+	"strings"
 	"testing"
 
 	"github.com/madang-chat/madang/hooks/auth"
@@ -18,7 +21,7 @@ import (
 
 func TestExportsAreAsTheTableSays(t *testing.T) {
 	storage.CheckExports(t, func(s *storage.Store, subject string) []byte {
-		c, admin := calls.New(calls.Config{Store: s}), auth.Identity{Namespace: "chat", User: "root", Admin: true}
+		c, admin := calls.New(calls.Config{Store: s, Archive: sampleArchive{Store: s}}), auth.Identity{Namespace: "chat", User: "root", Admin: true}
 		e, err := c.ExportUser(admin, storage.SampleUser)
 		if subject == "room" {
 			e, err = c.ExportRoom(admin, storage.SampleRoom)
@@ -29,6 +32,17 @@ func TestExportsAreAsTheTableSays(t *testing.T) {
 		}
 		return b.Bytes()
 	})
+}
+
+// sampleArchive has the files of the sample. Each consists of the first letter of its id.
+type sampleArchive struct{ *storage.Store }
+
+func (sampleArchive) Open(_ context.Context, f storage.File, _ bool) (io.ReadCloser, error) {
+	return io.NopCloser(strings.NewReader(f.ID[:1])), nil
+}
+
+func (sampleArchive) BeginImport(*command.AddFile) (calls.FileImport, error) {
+	return nil, errors.ErrUnsupported
 }
 
 // soleNode is a cluster whose only node leads, and applies each command at once.

@@ -26,7 +26,9 @@ import (
 //	{"member":{"user","role","since","joined_at","muted_until","banned_until","cleared"}}
 //	{"thread_mark":{"user","thread","seq"}}
 //	{"mark":{"user","seq","delivered"}}
-//	{"end":{"lines":n}}
+//	{"end":{"lines":n,"lost_files":n}}
+//
+// export_files.go has the lines of files.
 const exportVersion = 1
 
 // Sizes of the reads of an export. Nothing is held open between two reads.
@@ -104,6 +106,7 @@ type Export struct {
 	run          func(ctx context.Context) error
 	deletedUsers map[storage.UserKey]bool // see isDeleted
 	reader       auth.Identity            // of a room
+	lostFiles    int
 }
 
 // WriteTo writes the export. After an error the last line is missing.
@@ -115,7 +118,11 @@ func (e *Export) WriteTo(ctx context.Context, w io.Writer) error {
 	if err := e.run(ctx); err != nil {
 		return err
 	}
-	return e.line("end", map[string]int{"lines": e.lines + 1})
+	end := map[string]int{"lines": e.lines + 1}
+	if e.lostFiles > 0 {
+		end["lost_files"] = e.lostFiles
+	}
+	return e.line("end", end)
 }
 
 func (e *Export) line(name string, v any) error {
@@ -195,9 +202,13 @@ func (c *Calls) ExportRoom(id auth.Identity, name string) (*Export, error) {
 	if c.isDeleted(k.NS, owner) {
 		owner = ""
 	}
+	version, err := c.versionOf(room)
+	if err != nil {
+		return nil, c.StoreError(err)
+	}
 	_, now := c.cfg.Store.Applied()
 	e := &Export{c: c, head: ExportHead{
-		Madang: "room", Version: exportVersion, Head: room.Head.Seq, First: room.Head.First, At: now,
+		Madang: "room", Version: version, Head: room.Head.Seq, First: room.Head.First, At: now,
 		Room: &ExportRoom{
 			Room: name, Kind: room.Kind.String(), Name: room.Name, Guest: room.Guest.String(), Frozen: room.Frozen, SlowMode: room.Slow,
 			Pinned: c.readablePins(room), State: room.StateBy.String(), StateInterval: room.StateMS, LiveInterval: room.LiveMS,
@@ -219,6 +230,9 @@ func (c *Calls) readablePins(room *storage.Room) []uint64 {
 
 func (e *Export) room(ctx context.Context, room *storage.Room) error {
 	s, k := e.c.cfg.Store, room.Key
+	if err := e.avatar(ctx, k); err != nil {
+		return err
+	}
 	for from := room.Head.First; from <= room.Head.Seq; {
 		es, err := s.Entries(k, from, room.Head.Seq, exportEntries, exportBytes)
 		if err != nil {
@@ -234,6 +248,9 @@ func (e *Export) room(ctx context.Context, room *storage.Room) error {
 		for _, x := range es {
 			x = storage.StubIfExpired(s, k, x, s.Now()).SeenFrom(k, room.VisibleFrom)
 			form, err := e.withThreadOfStub(room, x)
+			if err == nil {
+				form, err = e.filesOfEntry(ctx, k, form)
+			}
 			if err != nil {
 				return err
 			}

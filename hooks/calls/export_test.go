@@ -3,6 +3,7 @@ package calls
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -341,12 +342,16 @@ func FuzzImportLine(f *testing.F) {
 		`{"entry":{"room":"r","seq":1,"n":1,"ts":5,"type":"text","from":{"user":"a","name":"A","role":"owner","level":3,"device":"d"},"cid":"c","data":{"text":"x"}}}`,
 		`{"state":{"room":"r","key":"k","ver":1,"seq":1,"ts":1,"from":{"user":"a"},"data":{}}}`, `{"member":{"user":"a","role":"owner","since":1}}`,
 		`{"mark":{"user":"a","seq":1}}`, `{"reaction":{"seq":1,"user":"a","emoji":"x"}}`, `{"end":{}}`, `{"end":{"lines":2}}`,
+		`{"bytes":"eA=="}`, `{"file":{"id":"abcdefghijklmnopqrstuvwxyz","size":1,"duration":0.5,"sha256":"` + strings.Repeat("0", 64) + `"}}`,
 		`{"entry":{"data":{},"deleted":true,"ts":1,"from":{"user":"a"}}}`,
 		`{"entry":{"data":{},"ts":1,"from":{"user":"deleted~","deleted":true}}}`,
 	} {
 		f.Add([]byte(s))
 	}
 	f.Fuzz(func(t *testing.T, line []byte) {
+		if add, _, err := parseFileLine(line); err == nil && add != nil && !json.Valid(add.File.AppendJSON(nil)) {
+			t.Fatalf("%+v has no JSON", add.File)
+		}
 		l, _, err := parseImportLine(line)
 		if err != nil {
 			return

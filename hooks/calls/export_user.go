@@ -30,7 +30,7 @@ type userExport struct {
 
 func (e *Export) user(ctx context.Context, ns, user string) error {
 	x := &userExport{Export: e, UserKey: storage.UserKey{NS: ns, User: user}, s: e.c.cfg.Store}
-	for _, write := range []func() error{x.account, x.devices, x.pushTokens, x.relations, x.inbox, x.memberships, x.invitations} {
+	for _, write := range []func() error{x.account, x.devices, x.pushTokens, x.relations, x.inbox, x.memberships, x.invitations, x.files} {
 		if err := write(); err != nil {
 			return err
 		}

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
@@ -55,6 +56,7 @@ func (c *Calls) ImportRoom(ctx context.Context, id auth.Identity, name string, f
 		before = nil
 	}
 	i := &importer{c: c, cmd: command.Import{Room: k, By: ActorOf(id), From: 1}, out: &out, before: before}
+	defer i.files.discard()
 	if err := i.run(ctx, file); err != nil {
 		return out, err
 	}
@@ -78,6 +80,7 @@ type importer struct {
 	upto  [16]byte // hash of the lines read
 	cmd   command.Import
 	bytes int
+	files importedFiles
 }
 
 // run reads the file line by line.
@@ -134,6 +137,17 @@ func (i *importer) failed(code problem.Code, err error) error {
 	return problem.New(code, "line %d: %s. The %d lines before it were imported; correct it and send the file again.", i.n+1, err, i.out.Lines)
 }
 
+// refuseLine commits the lines before the current one, and returns its refusal.
+func (i *importer) refuseLine(ctx context.Context, cause error) error {
+	if err := i.flush(ctx); err != nil {
+		return err
+	}
+	if p, ok := errors.AsType[*problem.Problem](cause); ok {
+		return i.failed(p.Code, errors.New(strings.TrimSuffix(p.Sentence(), ".")))
+	}
+	return i.failed(problem.BadPayload, cause)
+}
+
 func (i *importer) line(ctx context.Context, text []byte) error {
 	h := sha256.New()
 	h.Write(i.upto[:])
@@ -148,10 +162,15 @@ func (i *importer) line(ctx context.Context, text []byte) error {
 	if i.before != nil && i.n < i.before.Lines {
 		return i.skip()
 	}
+	if i.n > 0 && isFileLine(text) {
+		return i.fileLine(ctx, text)
+	}
 	l, lines := command.ImportLine{}, uint64(0)
 	var err error
 	if i.n == 0 {
-		l.Room, err = parseImportHead(text)
+		if l.Room, err = parseImportHead(text); err == nil && announcesFiles(text) {
+			err = i.c.checkImportOfFiles()
+		}
 	} else if l, lines, err = parseImportLine(text); err == nil && lines != 0 && lines != i.n+1 {
 		// Only the line count detects lost lines, since the entries of a room may begin at any seq and have gaps.
 		if err := i.flush(ctx); err != nil {
@@ -160,11 +179,11 @@ func (i *importer) line(ctx context.Context, text []byte) error {
 		return problem.New(problem.BadPayload, "line %d: the file has %d lines and says %d; export the room again, and import that "+
 			"under another name. The %d lines before it were imported, and the room is not opened.", i.n+1, i.n+1, lines, i.out.Lines)
 	}
+	if err == nil {
+		err = i.files.addTo(&l)
+	}
 	if err != nil {
-		if err := i.flush(ctx); err != nil {
-			return err
-		}
-		return i.failed(problem.BadPayload, err)
+		return i.refuseLine(ctx, err)
 	}
 	if i.bytes += len(text); len(i.cmd.Lines) > 0 && (len(i.cmd.Lines) == importLines || i.bytes > importBytes) {
 		if err := i.flush(ctx); err != nil {
@@ -173,7 +192,7 @@ func (i *importer) line(ctx context.Context, text []byte) error {
 		i.bytes = len(text)
 	}
 	if len(i.cmd.Lines) == 0 {
-		i.cmd.From = i.n + 1
+		i.cmd.From = i.n + 1 - uint64(l.FileLines)
 	}
 	l.Upto = i.upto
 	i.cmd.Lines = append(i.cmd.Lines, l)

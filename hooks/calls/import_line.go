@@ -35,9 +35,9 @@ func parseImportHead(b []byte) (*command.ImportRoom, error) {
 	if err := strictLine(b, &h); err != nil {
 		return nil, err
 	}
-	if h.Madang != "room" || h.Version != exportVersion {
-		return nil, fmt.Errorf(`it is no export of a room of version %d: the first line is {"madang":"room","version":%d,"room":{"kind":"private"}}`,
-			exportVersion, exportVersion)
+	if h.Madang != "room" || h.Version != exportVersion && h.Version != exportWithFiles {
+		return nil, fmt.Errorf(`it is no export of a room of version %d or %d: the first line is {"madang":"room","version":%d,"room":{"kind":"private"}}`,
+			exportVersion, exportWithFiles, exportVersion)
 	}
 	if h.Room == nil {
 		h.Room = &ExportRoom{}
@@ -84,6 +84,12 @@ func parseImportHead(b []byte) (*command.ImportRoom, error) {
 		return nil, errors.New(ProblemFrom(err).Sentence())
 	}
 	return out, nil
+}
+
+// announcesFiles reports whether a valid first line has the version of an export with files.
+func announcesFiles(b []byte) bool {
+	var h ExportHead
+	return strictLine(b, &h) == nil && h.Version == exportWithFiles
 }
 
 // strictLine decodes a line of JSON and refuses unknown keys.
@@ -267,6 +273,10 @@ func parseImportEntry(b []byte) (*command.ImportEntry, error) {
 			err = as(&e.Collapse)
 		case "mentions":
 			mentions = f.value
+		case "files": // the log writes their objects from its records
+			if e.Files, err = listedIDs(f.value); err == nil {
+				continue
+			}
 		case "encoding":
 			encoding = put
 			continue

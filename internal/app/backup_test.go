@@ -121,7 +121,7 @@ func TestBackupOfADamagedTable(t *testing.T) {
 		}
 		var c config.Config
 		c.Node.DataDir = t.TempDir()
-		if _, err := Restore(&c, &backup, nil, nil); !errors.Is(err, storage.ErrDamaged) {
+		if _, err := Restore(&c, &backup, "", nil, nil); !errors.Is(err, storage.ErrDamaged) {
 			t.Errorf("restore: %v", err)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/madang-chat/madang/cluster"
+	"github.com/madang-chat/madang/files/archive"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/logentry"
 	"github.com/madang-chat/madang/storage"
@@ -80,8 +81,9 @@ func Verify(c *config.Config, w io.Writer) error {
 	if count > 0 {
 		return errors.Join(append(faults, fmt.Errorf("faults: %d; %s", count, remedy(faults, v.wholeLog, dir)))...)
 	}
-	if err == nil {
-		_, err = fmt.Fprintln(w, "ok")
+	files, filesErr := archive.Dir(c.FilesDir()).CheckCopies(filesOfStore(storage.Options{Dir: store}))
+	if err = cmp.Or(err, filesErr, files.Err("delete them: the node fetches them from another voter, if there is one")); err == nil {
+		_, err = fmt.Fprintf(w, "%sok\n", &files)
 	}
 	return err
 }
@@ -212,7 +214,8 @@ func backupStore(f *os.File) (storage.Options, error) {
 }
 
 // Restore unpacks a backup as the data of this node, which must have none. The data begin a new cluster and a new era.
-func Restore(c *config.Config, backup io.Reader, log *slog.Logger, fatal func(error)) (cluster.BackupInfo, error) {
+// files has the bytes of the backup's files. If some are missing or damaged, the restore is complete, and the error names them.
+func Restore(c *config.Config, backup io.Reader, files archive.Dir, log *slog.Logger, fatal func(error)) (cluster.BackupInfo, error) {
 	dir := c.Node.DataDir
 	lock, err := lockDir(dir)
 	if err != nil {
@@ -236,6 +239,10 @@ func Restore(c *config.Config, backup io.Reader, log *slog.Logger, fatal func(er
 	if _, err := storage.CheckBlocks(storage.Options{Dir: tmp, Logger: log}); err != nil {
 		return info, errors.Join(fmt.Errorf("cannot restore the store in this backup; use another backup: %w", err), os.RemoveAll(tmp))
 	}
+	restored, err := files.Restore(filesOfStore(storage.Options{Dir: tmp, Logger: log}), archive.Dir(c.FilesDir()))
+	if err != nil {
+		return info, errors.Join(err, os.RemoveAll(tmp))
+	}
 	if err := newEra(storage.Options{Dir: tmp, Logger: log, Fatal: fatal}); err != nil {
 		return info, fmt.Errorf("open a new era: %w", err)
 	}
@@ -246,7 +253,7 @@ func Restore(c *config.Config, backup io.Reader, log *slog.Logger, fatal func(er
 		return info, err
 	}
 	_, err = refound(c, storage.Options{Dir: filepath.Join(dir, storeDir), Logger: log, Fatal: fatal}, true)
-	return info, err
+	return info, cmp.Or(err, restored.Err("all else is restored, and the node can start without them"))
 }
 
 // newEra begins a new era in a store and syncs it.

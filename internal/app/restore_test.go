@@ -18,7 +18,7 @@ func TestRestoreWithAClockBehind(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := load(t)
-	if _, err := app.Restore(c, &backup, ahead.Logger, func(err error) { t.Error(err) }); err != nil {
+	if _, err := app.Restore(c, &backup, "", ahead.Logger, func(err error) { t.Error(err) }); err != nil {
 		t.Fatal(err)
 	}
 	if boot := start(t, c, options()).Node().Boot(); boot <= old.Node().Boot() {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/madang-chat/madang/files/archive"
 	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/cli/shell"
 )
@@ -18,25 +20,28 @@ import (
 func newBackupCommand() *cobra.Command {
 	var c apiClient
 	var force bool
+	var files filesFlag
 	cmd := &cobra.Command{
 		Use: "backup FILE", Short: "Write a backup of a running cluster to a file",
 		Long: "Write a backup of a running cluster to a file. It has everything that was acknowledged before.\n" +
-			"The file gets its name after it was read back and checked. `madang restore` creates a new cluster from it.",
+			"The file gets its name after it was read back and checked. `madang restore` creates a new cluster from it.\n" +
+			"Uploaded files go to the directory FILE.files, except those in a bucket.",
 		Args: shell.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if _, err := os.Stat(args[0]); err == nil && !force {
 				return shell.Usagef("%s exists: choose another name, or replace it with --force", args[0])
 			}
-			return backup(cmd, &c, args[0])
+			return backup(cmd, &c, args[0], files.of(args[0]))
 		},
 	}
 	c.register(cmd)
+	files.register(cmd)
 	cmd.Flags().BoolVar(&force, "force", false, "replace the file if it exists")
 	return cmd
 }
 
 // backup writes to a temporary file first, so that an incomplete backup never gets the final name.
-func backup(cmd *cobra.Command, c *apiClient, file string) (err error) {
+func backup(cmd *cobra.Command, c *apiClient, file string, files archive.Dir) (err error) {
 	token, err := c.login(cmd.Context(), cmd)
 	if err != nil {
 		return err
@@ -50,8 +55,9 @@ func backup(cmd *cobra.Command, c *apiClient, file string) (err error) {
 	if err != nil {
 		return err
 	}
+	isNamed := false
 	defer func() {
-		if err != nil {
+		if !isNamed {
 			err = errors.Join(err, os.Remove(part.Name()))
 		}
 	}()
@@ -66,18 +72,23 @@ func backup(cmd *cobra.Command, c *apiClient, file string) (err error) {
 		return fmt.Errorf("write the backup: %w", err)
 	}
 	info, err := app.VerifyBackup(part.Name(), false)
-	if err == nil {
-		err = os.Rename(part.Name(), file)
-	}
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s: %d bytes, of node %s, up to entry %d\n", file, size, info.Node, info.Applied)
-	return err
+	report, err := backupFiles(cmd, c, token, part.Name(), files)
+	if err == nil {
+		err = os.Rename(part.Name(), file)
+	}
+	if isNamed = err == nil; !isNamed {
+		return err
+	}
+	_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s: %d bytes, of node %s, up to entry %d\n%s", file, size, info.Node, info.Applied, &report)
+	return cmp.Or(err, report.Err("the cluster has no good copy of them, and the backup has all else"))
 }
 
 func newRestoreCommand() *cobra.Command {
 	var f configFlags
+	var files filesFlag
 	cmd := &cobra.Command{
 		Use: "restore FILE", Short: "Create the data of this node from a backup, as the first node of a new cluster",
 		Long: "Create the data of this node from a backup, with the configuration of the node. The node must be stopped and must\n" +
@@ -97,7 +108,7 @@ func newRestoreCommand() *cobra.Command {
 			if err := actAsOwner(c.Node.DataDir); err != nil {
 				return err
 			}
-			info, err := app.Restore(c, file, newLogger(c, nil, cmd.ErrOrStderr()), exitOnDiskFault)
+			info, err := app.Restore(c, file, files.of(args[0]), newLogger(c, nil, cmd.ErrOrStderr()), exitOnDiskFault)
 			if err != nil {
 				return err
 			}
@@ -107,6 +118,7 @@ func newRestoreCommand() *cobra.Command {
 		},
 	}
 	f.registerServe(cmd)
+	files.register(cmd)
 	return cmd
 }
 
@@ -118,6 +130,7 @@ func exitOnDiskFault(err error) {
 
 func newVerifyCommand() *cobra.Command {
 	var f configFlags
+	var files filesFlag
 	cmd := &cobra.Command{
 		Use: "verify [BACKUP]", Short: "Check all data of a stopped node, or a backup",
 		Long: "Check all data of a stopped node, or a backup: checksums, numbers, counts, and that log, snapshot and store\n" +
@@ -130,11 +143,10 @@ func newVerifyCommand() *cobra.Command {
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 {
-				info, err := app.VerifyBackup(args[0], true)
-				if err == nil {
-					_, err = fmt.Fprintf(cmd.OutOrStdout(), "backup of node %s, up to entry %d\nok\n", info.Node, info.Applied)
-				}
-				return err
+				return verifyBackup(cmd.OutOrStdout(), args[0], files.of(args[0]))
+			}
+			if files.dir != "" {
+				return shell.Usagef("--files needs a backup; a node has its files in files.dir")
 			}
 			c, err := f.load()
 			if err != nil {
@@ -147,6 +159,7 @@ func newVerifyCommand() *cobra.Command {
 		},
 	}
 	f.registerServe(cmd)
+	files.register(cmd)
 	return cmd
 }
 

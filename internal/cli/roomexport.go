@@ -17,8 +17,8 @@ import (
 func newRoomExport(c *apiClient) *cobra.Command {
 	return &cobra.Command{
 		Use: "export ROOM", Short: "Write a room to stdout as lines of JSON",
-		Long: "Write a room to stdout as lines of JSON: settings, entries, state, members and read marks. The last line confirms that\n" +
-			"the export is complete. `madang room import` creates a room from it.",
+		Long: "Write a room to stdout as lines of JSON: settings, entries, files, state, members and read marks. The last line\n" +
+			"confirms that the export is complete. `madang room import` creates a room from it.",
 		Args: shell.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			token, err := c.login(cmd.Context(), cmd)

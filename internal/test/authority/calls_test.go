@@ -240,6 +240,8 @@ var elsewhere = map[string]string{
 	"POST /cluster/transfer": "TestClusterIsTheAdmins",
 	"POST /cluster/upgrade":  "TestClusterIsTheAdmins",
 
+	"POST /cluster/backup/files": "api.TestBackupIsForAdmins",
+
 	"DELETE /me/devices/{device}":           "package broker: TestDevices",
 	"DELETE /users/{user}/devices/{device}": "the same rule as DELETE /users/{user}/devices",
 	"GET /webhooks":                         "TestWebhooksAreTheAdmins",

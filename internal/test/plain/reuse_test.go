@@ -63,7 +63,7 @@ func TestPacketIDInABackupIsFree(t *testing.T) {
 		n.Stop()
 		var c config.Config
 		c.Node.Name, c.Node.DataDir = "restored", t.TempDir()
-		if _, err := app.Restore(&c, &backup, slog.New(slog.DiscardHandler), func(err error) { t.Error(err) }); err != nil {
+		if _, err := app.Restore(&c, &backup, "", slog.New(slog.DiscardHandler), func(err error) { t.Error(err) }); err != nil {
 			t.Fatal(err)
 		}
 		n = testcluster.Start(t, testcluster.Options{Dir: c.Node.DataDir, Set: []string{"node.name=" + c.Node.Name}})

@@ -1,0 +1,248 @@
+package archive
+
+import (
+	"archive/tar"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"github.com/madang-chat/madang/files/blob"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+const (
+	filesPerRequest = 64
+	faultsNamed     = 100
+)
+
+// Records calls f for each file of a store that is not due, until f fails.
+type Records func(f func(storage.File) error) error
+
+// Report counts the files of a backup.
+type Report struct {
+	Files    int // without those in a bucket
+	InBucket int
+	Copied   int
+	Gone     int // without bytes, because they were deleted or still being uploaded during the backup
+
+	Missing, Damaged int
+	named            []error
+}
+
+// note counts a file whose part is missing or damaged. It returns any other error.
+func (r *Report) note(d Dir, p part, err error) error {
+	switch {
+	case errors.Is(err, errMissing) && d.isGone(p):
+		r.Gone++
+		return nil
+	case errors.Is(err, errMissing):
+		r.Missing++
+		err = errMissing
+	case errors.Is(err, errDamaged):
+		r.Damaged++
+		err = errDamaged
+	default:
+		return err
+	}
+	if k := p.file.Key; len(r.named) < faultsNamed {
+		r.named = append(r.named, fmt.Errorf("%s %w: file %s of room %s/%s", d.path(p), err, k.ID, k.Room.NS, k.Room.Room))
+	}
+	return nil
+}
+
+// Err names the files that are missing or damaged, and adds advice. It is nil if there are none.
+func (r *Report) Err(advice string) error {
+	if len(r.named) == 0 {
+		return nil
+	}
+	return errors.Join(errors.Join(r.named...), fmt.Errorf("of %d files, %d are missing and %d damaged; %s", r.Files, r.Missing, r.Damaged, advice))
+}
+
+// String returns a line with the counts, or "" if the store has no files.
+func (r *Report) String() string {
+	if r.Files+r.InBucket == 0 {
+		return ""
+	}
+	line := fmt.Sprintf("files  %d", r.Files)
+	for _, count := range [...]struct {
+		n    int
+		what string
+	}{{r.Copied, "copied"}, {r.Gone, "deleted or unfinished during the backup"}, {r.InBucket, "more in the bucket"}} {
+		if count.n > 0 {
+			line += fmt.Sprintf(", %d %s", count.n, count.what)
+		}
+	}
+	return line + "\n"
+}
+
+// eachFile counts the records, and calls f for the files that are not in a bucket.
+func (r *Report) eachFile(records Records, f func(*storage.File) error) error {
+	return records(func(file storage.File) error {
+		if file.InBucket {
+			r.InBucket++
+			return nil
+		}
+		r.Files++
+		return f(&file)
+	})
+}
+
+// eachPart calls f for the parts of a file, and notes the first that fails.
+func (r *Report) eachPart(d Dir, file *storage.File, f func(part) error) error {
+	var firstErr error
+	var failed part
+	for _, p := range partsOf(file) {
+		if err := f(p); err != nil && firstErr == nil {
+			firstErr, failed = err, p
+		}
+	}
+	return r.note(d, failed, firstErr)
+}
+
+// Check compares the hash of every file with its record.
+func (d Dir) Check(records Records) (r Report, err error) {
+	err = r.eachFile(records, func(file *storage.File) error {
+		return r.eachPart(d, file, func(p part) error { return d.read(p, io.Discard) })
+	})
+	return r, err
+}
+
+// CheckCopies is Check for the files.dir of a node, which may lack files.
+func (d Dir) CheckCopies(records Records) (r Report, err error) {
+	err = r.eachFile(records, func(file *storage.File) error {
+		return r.eachPart(d, file, func(p part) error {
+			if err := d.read(p, io.Discard); !errors.Is(err, errMissing) {
+				return err
+			}
+			return nil
+		})
+	})
+	return r, err
+}
+
+// Restore copies the files of records to the files.dir of a node, unless they are there already.
+func (d Dir) Restore(records Records, to Dir) (r Report, err error) {
+	err = r.eachFile(records, func(file *storage.File) error {
+		if _, err := os.Stat(string(d)); err != nil {
+			return fmt.Errorf("the backup has files: name their directory with --files, or an empty one to restore without them: %w", err)
+		}
+		return r.eachPart(d, file, func(p part) error {
+			if to.read(p, io.Discard) == nil {
+				return nil
+			}
+			return to.write(to.path(p), func(w io.Writer) error { return d.read(p, w) })
+		})
+	})
+	if err == nil && r.Files > 0 {
+		err = to.sync()
+	}
+	return r, err
+}
+
+// Fetch returns the output of Node.WriteFiles.
+type Fetch func(keys []command.FileKey) (io.ReadCloser, error)
+
+// Fill fetches the files of records that the directory lacks.
+func (d Dir) Fill(records Records, fetch Fetch) (r Report, err error) {
+	var lacking []*storage.File
+	flush := func() error {
+		files := lacking
+		lacking = nil
+		return d.fetchFiles(files, fetch, &r)
+	}
+	err = r.eachFile(records, func(file *storage.File) error {
+		if d.hasAll(file) {
+			return nil
+		}
+		if lacking = append(lacking, file); len(lacking) < filesPerRequest {
+			return nil
+		}
+		return flush()
+	})
+	if err == nil && len(lacking) > 0 {
+		err = flush()
+	}
+	if err == nil && r.Files > 0 {
+		err = d.sync()
+	}
+	return r, err
+}
+
+func (d Dir) hasAll(file *storage.File) bool {
+	parts := partsOf(file)
+	return d.has(parts[0]) && d.has(parts[len(parts)-1])
+}
+
+func (d Dir) fetchFiles(files []*storage.File, fetch Fetch, r *Report) error {
+	keys, wanted := make([]command.FileKey, len(files)), map[string]part{}
+	for i, file := range files {
+		keys[i] = file.Key
+		for _, p := range partsOf(file) {
+			wanted[p.name()] = p
+		}
+	}
+	stream, err := fetch(keys)
+	if err != nil {
+		return err
+	}
+	defer stream.Close()
+	received, err := d.receive(tar.NewReader(stream), wanted)
+	if err != nil {
+		return err
+	}
+	for _, file := range files {
+		if err := d.account(file, received, r); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// receive stores the wanted parts of a stream. It returns the names of all its entries, with errDamaged for a wrong hash.
+func (d Dir) receive(stream *tar.Reader, wanted map[string]part) (map[string]error, error) {
+	received := map[string]error{}
+	for {
+		header, err := stream.Next()
+		if errors.Is(err, io.EOF) {
+			return received, nil
+		}
+		if err != nil {
+			return nil, err
+		}
+		if p, ok := wanted[header.Name]; ok {
+			err = d.write(d.path(p), func(w io.Writer) error { return copyPart(w, stream, p) })
+		} else if _, ok := wanted[strings.TrimSuffix(header.Name, goneSuffix)]; !ok {
+			err = errors.New("the node has sent a file that was not requested")
+		}
+		if err != nil && !errors.Is(err, errDamaged) {
+			return nil, err
+		}
+		received[header.Name] = err
+	}
+}
+
+// account adds a fetched file to the report. An upload has its record before its bytes, so it may lack them too.
+func (d Dir) account(file *storage.File, received map[string]error, r *Report) error {
+	_, wasDropped := received[blob.Name(file.Key, false)+goneSuffix]
+	isUpload := file.Seq == 0 && (!file.Avatar || file.Uploader != "")
+	isComplete := d.hasAll(file)
+	isGone := !isComplete && (wasDropped || isUpload)
+	if err := d.setGone(part{file: file}, isGone); err != nil {
+		return err
+	}
+	if isComplete {
+		r.Copied++
+	}
+	return r.eachPart(d, file, func(p part) error {
+		switch {
+		case d.has(p):
+			return nil
+		case !isGone && received[p.name()] != nil:
+			return errDamaged
+		}
+		return errMissing
+	})
+}

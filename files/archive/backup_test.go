@@ -1,0 +1,85 @@
+package archive_test
+
+import (
+	"bytes"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/madang-chat/madang/files/archive"
+	"github.com/madang-chat/madang/files/blob"
+	"github.com/madang-chat/madang/internal/app"
+	"github.com/madang-chat/madang/internal/test/chat"
+	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// backup returns the records of a new backup.
+func (c *club) backup() archive.Records {
+	c.t.Helper()
+	file := filepath.Join(c.t.TempDir(), "backup")
+	if err := os.WriteFile(file, []byte(c.must(c.admin, "GET /cluster/backup", "")), 0o600); err != nil {
+		c.t.Fatal(err)
+	}
+	return app.FilesOfBackup(file)
+}
+
+func (c *club) fetch(keys []command.FileKey) (io.ReadCloser, error) {
+	var b bytes.Buffer
+	return io.NopCloser(&b), c.BackupFiles(c.t.Context(), &b, keys)
+}
+
+func TestBackupFailsOnlyForLostFiles(t *testing.T) {
+	sim.Test(t, func(t *testing.T) {
+		c := startClub(t)
+		records := c.backup()
+		c.must(c.ann, "POST /rooms/club/messages", `{"type":"delete","target":2,"data":{}}`)
+		sim.Sleep(2 * time.Minute)
+		dir := archive.Dir(t.TempDir())
+		if r, err := dir.Fill(records, c.fetch); err != nil || r.Copied != 2 || r.Gone != 1 || r.Err("") != nil {
+			t.Fatalf("with a deleted file: %+v, %v", r, err)
+		}
+		if r, err := dir.Check(records); err != nil || r.Gone != 1 || r.Err("") != nil {
+			t.Errorf("its check: %+v, %v", r, err)
+		}
+
+		disk, data := c.Disk()
+		if err := disk.Remove(blob.Path(filepath.Join(data, "files"), blob.Name(command.FileKey{Room: chat.RoomKey("club"), ID: c.ids[1]}, false))); err != nil {
+			t.Fatal(err)
+		}
+		records = c.backup()
+		if r, err := dir.Fill(records, nil); err != nil || r.Files != 2 || r.Copied != 0 || r.Err("") != nil {
+			t.Errorf("into the same directory: %+v, %v", r, err)
+		}
+		r, err := archive.Dir(t.TempDir()).Fill(records, c.fetch)
+		if err != nil || r.Copied != 1 || r.Missing != 1 || !strings.Contains(r.Err("").Error(), c.ids[1]) {
+			t.Errorf("with a lost file: %+v, %v", r, err)
+		}
+		export := c.must(c.ann, "GET /rooms/club/export", "")
+		if !strings.Contains(export, `"lost_files":1`) || strings.Contains(export, c.ids[1]) || c.importAs("rest", export).Status != 200 {
+			t.Errorf("the export with a lost file: %s", export)
+		}
+	})
+}
+
+func TestBackupOmitsObjectsAndUnfinishedUploads(t *testing.T) {
+	records := func(f func(storage.File) error) error {
+		if err := f(storage.File{Key: command.FileKey{ID: "object"}, Seq: 1, InBucket: true}); err != nil {
+			return err
+		}
+		return f(storage.File{Key: command.FileKey{ID: "upload"}, Uploader: "ann"})
+	}
+	r, err := archive.Dir(t.TempDir()).Fill(records, func(keys []command.FileKey) (io.ReadCloser, error) {
+		if len(keys) != 1 || keys[0].ID != "upload" {
+			t.Errorf("the backup requests %v", keys)
+		}
+		return io.NopCloser(strings.NewReader("")), nil
+	})
+	if err != nil || r.InBucket != 1 || r.Gone != 1 || r.Err("") != nil {
+		t.Errorf("%+v, %v", r, err)
+	}
+}

@@ -1,0 +1,87 @@
+package archive
+
+import (
+	"archive/tar"
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+
+	"github.com/madang-chat/madang/files/blob"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// A node sends the files for a backup as a tar stream, under their blob.Name. For a file without a record it sends an empty
+// entry whose name ends with goneSuffix. Lost bytes have no entry.
+const goneSuffix = ".gone"
+
+// part is a file or its thumbnail.
+type part struct {
+	command.Content
+	file    *storage.File
+	isThumb bool
+}
+
+func (p part) name() string { return blob.Name(p.file.Key, p.isThumb) }
+
+func partsOf(f *storage.File) []part {
+	parts := []part{{Content: f.Content, file: f}}
+	if f.Thumb != nil {
+		parts = append(parts, part{Content: *f.Thumb, file: f, isThumb: true})
+	}
+	return parts
+}
+
+// WriteFiles writes files and their thumbnails for Dir.Fill. It includes those that are due, since they may be part of a
+// backup that has just been made.
+func (n *Node) WriteFiles(ctx context.Context, w io.Writer, keys []command.FileKey) error {
+	out := tar.NewWriter(w)
+	for _, k := range keys {
+		if err := n.writeFile(ctx, out, k); err != nil {
+			return err
+		}
+	}
+	return out.Close()
+}
+
+func (n *Node) writeFile(ctx context.Context, out *tar.Writer, k command.FileKey) error {
+	f, found, err := n.HasFile(k)
+	if found {
+		for _, p := range partsOf(&f) {
+			if err := n.writePart(ctx, out, p); err != nil {
+				return err
+			}
+		}
+		_, found, err = n.HasFile(k) // it may have been dropped meanwhile
+	}
+	if found || err != nil {
+		return err
+	}
+	return out.WriteHeader(&tar.Header{Name: blob.Name(k, false) + goneSuffix, Mode: fileMode})
+}
+
+// writePart writes zeros in place of bytes that cannot be read. The receiver then finds a wrong hash, and gets the other files.
+func (n *Node) writePart(ctx context.Context, out *tar.Writer, p part) error {
+	r, err := n.Open(ctx, *p.file, p.isThumb)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	if err := out.WriteHeader(&tar.Header{Name: p.name(), Size: p.Size, Mode: fileMode}); err != nil {
+		return err
+	}
+	written, _ := io.CopyN(out, r, p.Size) // an error of out comes again below
+	_, err = io.CopyN(out, zeros{}, p.Size-written)
+	return err
+}
+
+type zeros struct{}
+
+func (zeros) Read(p []byte) (int, error) {
+	clear(p)
+	return len(p), nil
+}

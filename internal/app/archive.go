@@ -1,0 +1,43 @@
+package app
+
+import (
+	"context"
+	"io"
+	"os"
+
+	"github.com/madang-chat/madang/files/archive"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// archive returns the node's files for exports, imports and backups.
+func (a *App) archive() *archive.Node {
+	return &archive.Node{
+		Store: a.store, Blobs: a.blobs, MaxSize: func() int64 { return a.limits().File }, AvatarAddress: func(command.FileKey) string { return "" },
+	}
+}
+
+// BackupFiles writes the bytes of files to w, for the directory of a backup.
+func (a *App) BackupFiles(ctx context.Context, w io.Writer, files []command.FileKey) error {
+	return a.archive().WriteFiles(ctx, w, files)
+}
+
+// FilesOfBackup returns the records of the files in a backup.
+func FilesOfBackup(backup string) archive.Records {
+	return func(f func(storage.File) error) error {
+		file, err := os.Open(backup)
+		if err != nil {
+			return err
+		}
+		defer file.Close()
+		o, err := backupStore(file)
+		if err != nil {
+			return err
+		}
+		return storage.EachStoredFile(o, f)
+	}
+}
+
+func filesOfStore(o storage.Options) archive.Records {
+	return func(f func(storage.File) error) error { return storage.EachStoredFile(o, f) }
+}
