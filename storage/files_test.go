@@ -1,7 +1,9 @@
 package storage
 
 import (
+	"bytes"
 	"crypto/sha256"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -280,5 +282,19 @@ func TestFilesAreDeterministic(t *testing.T) {
 			entries = append(entries, l.entry(l.group("a", drawFileCommand(t))))
 		}
 		return entries
+	})
+}
+
+func FuzzFile(f *testing.F) {
+	c := upload(room("r"), "ann", "a")
+	f.Add(fileKey(command.FileKey{Room: c.Room, ID: c.File.ID}), encodeRecord(fileRecord{Info: c.File, Uploader: "ann"}))
+	f.Fuzz(func(t *testing.T, k, b []byte) {
+		name, rec, err := decodeFile(k, b)
+		if err != nil {
+			return
+		}
+		if !bytes.Equal(fileKey(name)[1:], k[1:]) || rec.Info.Valid() && !json.Valid(rec.Info.AppendJSON(nil)) {
+			t.Fatalf("key %q gives %+v with %+v", k, name, rec)
+		}
 	})
 }

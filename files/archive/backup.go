@@ -53,7 +53,7 @@ func (r *Report) note(d Dir, p part, err error) error {
 	return nil
 }
 
-// Err names the files that are missing or damaged, and adds advice. It is nil if there are none.
+// Err names the files that are missing or damaged, and adds advice. It returns nil if all files are intact.
 func (r *Report) Err(advice string) error {
 	if len(r.named) == 0 {
 		return nil

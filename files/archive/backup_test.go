@@ -14,6 +14,7 @@ import (
 	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/internal/test/webtest"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -22,7 +23,8 @@ import (
 func (c *club) backup() archive.Records {
 	c.t.Helper()
 	file := filepath.Join(c.t.TempDir(), "backup")
-	if err := os.WriteFile(file, []byte(c.must(c.admin, "GET /cluster/backup", "")), 0o600); err != nil {
+	_, backup := webtest.Caller{Addr: c.Addr("web"), Token: c.admin}.Send(c.t, "GET /cluster/backup", "")
+	if err := os.WriteFile(file, backup, 0o600); err != nil {
 		c.t.Fatal(err)
 	}
 	return app.FilesOfBackup(file)
@@ -38,7 +40,7 @@ func TestBackupFailsOnlyForLostFiles(t *testing.T) {
 		c := startClub(t)
 		records := c.backup()
 		c.must(c.ann, "POST /rooms/club/messages", `{"type":"delete","target":2,"data":{}}`)
-		sim.Sleep(2 * time.Minute)
+		sim.Sleep(t, 2*time.Minute)
 		dir := archive.Dir(t.TempDir())
 		if r, err := dir.Fill(records, c.fetch); err != nil || r.Copied != 2 || r.Gone != 1 || r.Err("") != nil {
 			t.Fatalf("with a deleted file: %+v, %v", r, err)

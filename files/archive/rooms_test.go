@@ -37,7 +37,7 @@ func picture(t *testing.T) string {
 func startClub(t *testing.T) *club {
 	n := testcluster.Start(t, testcluster.Options{})
 	c := &club{Node: n, t: t, ann: chat.Login(t, n, "ann"), admin: chat.Login(t, n, "admin"), contents: map[string]string{}}
-	c.must(c.ann, "POST /rooms/club/messages", fmt.Sprintf(`{"data":"look","files":[%q,%q]}`, c.upload(picture(t)), c.upload(strings.Repeat("plum ", 50_000))))
+	c.must(c.ann, "POST /rooms/club/messages", fmt.Sprintf(`{"data":"look","files":[%q,%q]}`, c.upload(picture(t)), c.upload(strings.Repeat("plum ", 50_000)+"end")))
 	sender := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "ann", ClientID: "phone"})
 	sender.Say("club", fmt.Sprintf(`{"files":[%q]}`, c.upload("")))
 	sender.Disconnect()
@@ -73,7 +73,7 @@ func TestRoomMovesWithItsFiles(t *testing.T) {
 
 		// Each try gets one line more, so the import resumes at every place.
 		lines := strings.SplitAfter(export, "\n")
-		for n := 1; n < len(lines)-1; n++ {
+		for n := 1; n < len(lines); n++ {
 			if r := c.importAs("copy", strings.Join(lines[:n], "")); !strings.Contains(r.String(), "last line") {
 				t.Fatalf("%d lines: %s", n, r)
 			}

@@ -27,6 +27,8 @@ var harmless = map[string]string{
 	"cluster/entrysum.go: binary.BigEndian.Uint32(sum) != entrySum(l)":                                      "of a file of ours",
 	"cluster/logrepair.go: crc32.Checksum(b[:at], crcTable) == value":                                       "of a file of ours",
 	"cluster/metastore.go: binary.BigEndian.Uint32(data[len(magic):]) != crc32.Checksum(payload, crcTable)": "of a file of ours",
+	"files/archive/dir.go: [sha256.Size]byte(h.Sum(nil)) != p.SHA256":                                       "of a file, which its readers know",
+	"files/archive/rooms.go: i.staged[n].Sum() != c.SHA256":                                                 "of a file, which its sender knows",
 	"hooks/auth/jwksfile.go: bytes.Equal(stored.Sum, sum)":                                                  "of a file of ours",
 	"hooks/auth/issue.go: bytes.Equal(d.from, secret)":                                                      "of the node's own secret with its own",
 	`hooks/auth/keys.go: bytes.HasPrefix(secret, []byte("-----BEGIN "))`:                                    "whether a file is a PEM, at a start",
