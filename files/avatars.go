@@ -65,12 +65,17 @@ func (u *Upload) FinishAvatar(ctx context.Context) (address string, err error) {
 	if err := u.commit(ctx, cmd); err != nil {
 		return "", err
 	}
-	address = u.s.cfg.Base + "/avatars/" + u.room.NS + "/" + url.PathEscape(u.room.Room) + "/" + cmd.File.ID
+	address = AvatarAddress(u.s.cfg.Base, command.FileKey{Room: u.room, ID: cmd.File.ID})
 	if err := u.s.setAvatar(ctx, &command.SetAvatar{Room: u.room, By: cmd.From, ID: cmd.File.ID, Address: address}); err != nil {
 		u.s.abandon(command.FileKey{Room: u.room, ID: cmd.File.ID}) // has no effect if the avatar was set after all
 		return "", err
 	}
 	return address, nil
+}
+
+// AvatarAddress returns the path of an avatar, below the base path of the API.
+func AvatarAddress(base string, k command.FileKey) string {
+	return base + "/avatars/" + k.Room.NS + "/" + url.PathEscape(k.Room.Room) + "/" + k.ID
 }
 
 // setAvatar commits cmd, and waits until this node shows the change.

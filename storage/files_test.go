@@ -277,9 +277,9 @@ func TestFilesAreDeterministic(t *testing.T) {
 	checkDeterministic(t, func(t *rapid.T) []logentry.Entry {
 		l := newLog(t, nil)
 		entries := []logentry.Entry{l.entry(l.group("a", &command.RaiseLevel{Level: 3}))}
-		for range 40 {
-			l.now += rapid.SampledFrom([]int64{0, 1, 1, 1, 1, 1, 1, 1000, UnattachedFileLife / 2}).Draw(t, "time step")
-			entries = append(entries, l.entry(l.group("a", drawFileCommand(t))))
+		for range 16 {
+			l.now += rapid.SampledFrom([]int64{0, 1, 1, 1, 1000, UnattachedFileLife / 2}).Draw(t, "time step")
+			entries = append(entries, l.entry(l.group("a", drawFileCommand(t), drawFileCommand(t))))
 		}
 		return entries
 	})

@@ -5,6 +5,8 @@ import (
 	"io"
 	"os"
 
+	"github.com/madang-chat/madang/api"
+	"github.com/madang-chat/madang/files"
 	"github.com/madang-chat/madang/files/archive"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -13,13 +15,14 @@ import (
 // archive returns the node's files for exports, imports and backups.
 func (a *App) archive() *archive.Node {
 	return &archive.Node{
-		Store: a.store, Blobs: a.blobs, MaxSize: func() int64 { return a.limits().File }, AvatarAddress: func(command.FileKey) string { return "" },
+		Store: a.store, Blobs: a.blobs, MaxSize: func() int64 { return a.limits().File },
+		AvatarAddress: func(k command.FileKey) string { return files.AvatarAddress(api.Base, k) },
 	}
 }
 
 // BackupFiles writes the bytes of files to w, for the directory of a backup.
-func (a *App) BackupFiles(ctx context.Context, w io.Writer, files []command.FileKey) error {
-	return a.archive().WriteFiles(ctx, w, files)
+func (a *App) BackupFiles(ctx context.Context, w io.Writer, keys []command.FileKey) error {
+	return a.archive().WriteFiles(ctx, w, keys)
 }
 
 // FilesOfBackup returns the records of the files in a backup.
