@@ -49,8 +49,8 @@ func TestBackupFailsOnlyForLostFiles(t *testing.T) {
 			t.Errorf("its check: %+v, %v", r, err)
 		}
 
-		disk, data := c.Disk()
-		if err := disk.Remove(blob.Path(filepath.Join(data, "files"), blob.Name(command.FileKey{Room: chat.RoomKey("club"), ID: c.ids[1]}, false))); err != nil {
+		_, data := c.Disk()
+		if err := c.disk.Remove(blob.Path(filepath.Join(data, "files"), blob.Name(command.FileKey{Room: chat.RoomKey("club"), ID: c.ids[1]}, false))); err != nil {
 			t.Fatal(err)
 		}
 		records = c.backup()

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
@@ -21,6 +23,7 @@ import (
 type club struct {
 	*testcluster.Node
 	t          *testing.T
+	disk       vfs.FS
 	ann, admin string            // tokens
 	ids        []string          // of the files, in that order
 	contents   map[string]string // by id
@@ -35,8 +38,12 @@ func picture(t *testing.T) string {
 }
 
 func startClub(t *testing.T) *club {
-	n := testcluster.Start(t, testcluster.Options{})
-	c := &club{Node: n, t: t, ann: chat.Login(t, n, "ann"), admin: chat.Login(t, n, "admin"), contents: map[string]string{}}
+	var disk vfs.FS
+	n := testcluster.Start(t, testcluster.Options{Memory: true, Faults: func(fs vfs.FS) vfs.FS {
+		disk = fs
+		return fs
+	}})
+	c := &club{Node: n, disk: disk, t: t, ann: chat.Login(t, n, "ann"), admin: chat.Login(t, n, "admin"), contents: map[string]string{}}
 	c.must(c.ann, "POST /rooms/club/messages", fmt.Sprintf(`{"data":"look","files":[%q,%q]}`, c.upload(picture(t)), c.upload(strings.Repeat("plum ", 50_000)+"end")))
 	sender := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "ann", ClientID: "phone"})
 	sender.Say("club", fmt.Sprintf(`{"files":[%q]}`, c.upload("")))

@@ -21,7 +21,9 @@ func TestBackupHasUploadedFiles(t *testing.T) {
 	if _, answer := ann.Send(t, "POST /rooms/r/files?name=a.txt", content, "Content-Type: text/plain"); json.Unmarshal(answer, &file) != nil || file.ID == "" {
 		t.Fatalf("upload: %s", answer)
 	}
-	ann.Must(t, "message.post", map[string]any{"room": "r", "files": []string{file.ID}})
+	if status, answer := ann.Send(t, "POST /rooms/r/messages", `{"files":["`+file.ID+`"]}`); status >= 300 {
+		t.Fatalf("message: %s", answer)
+	}
 	expect := func(code int, want string, args ...string) {
 		t.Helper()
 		if out, why := command(t, "x\n", code, args...); !strings.Contains(out+why, want) {
