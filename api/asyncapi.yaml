@@ -325,7 +325,7 @@ components:
     posted:
       anyOf:
         - type: object
-          anyOf: [{required: [data]}, {required: [files]}]
+          required: [data]
           additionalProperties: false
           properties:
             data: true
@@ -339,6 +339,7 @@ components:
             collapse_key: {type: string}
             if_ver: {$ref: "#/components/schemas/number"}
             meta: true
+        - {description: "an envelope with files may omit data", type: object, required: [files]}
         - true
     set:
       anyOf:

@@ -16,6 +16,7 @@ import (
 // newFields are fields that a release does not know, as "Command.Field", with the level that writes them first.
 var newFields = map[string]int{
 	"RoomCreate.Members": 3, "RoomCreate.MaxMembers": 3, "RoomCreate.Attributes": 3, "Append.ByService": 3, "Take.Will.ByService": 3,
+	"Append.Files": 3, "Take.Will.Files": 3, "Import.Lines.Entry.Files": 3, "Import.Lines.FileLines": 3,
 	"RoomSet.Notify": 3, "Import.Lines.Room.Notify": 3,
 	"Take.Login": 3, "PutUser.Login": 3, "SetPush.Login": 3, "PutDeviceKeys.Login": 3,
 	"Logout.Devices": 3, "Logout.Except": 3, "Logout.Spared": 3, "Logout.Password": 3,

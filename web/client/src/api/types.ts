@@ -1088,8 +1088,8 @@ export interface HttpCalls {
       cid?: string
       /** of your messages with the same key, only the newest counts */
       collapse_key?: string
-      /** the content: any JSON; messages of type text have an object with text; required without files */
-      data?: any
+      /** the content: any JSON; messages of type text have an object with text */
+      data: any
       /** ids of up to 10 of your uploads to the room; only for a new message */
       files?: string[]
       /** condition, for state keys */
@@ -1506,8 +1506,8 @@ export interface HttpCalls {
       cid?: string
       /** of your messages with the same key, only the newest counts */
       collapse_key?: string
-      /** the content: any JSON; messages of type text have an object with text; required without files */
-      data?: any
+      /** the content: any JSON; messages of type text have an object with text */
+      data: any
       /** ids of up to 10 of your uploads to the room; only for a new message */
       files?: string[]
       /** condition, for state keys */
@@ -2319,8 +2319,8 @@ export interface Envelope {
   cid?: string
   /** of your messages with the same key, only the newest counts */
   collapse_key?: string
-  /** the content: any JSON; messages of type text have an object with text; required without files */
-  data?: any
+  /** the content: any JSON; messages of type text have an object with text */
+  data: any
   /** ids of up to 10 of your uploads to the room; only for a new message */
   files?: string[]
   /** condition, for state keys */
