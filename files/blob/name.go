@@ -2,7 +2,9 @@ package blob
 
 import (
 	"crypto/sha256"
+	"crypto/subtle"
 	"encoding/hex"
+	"hash"
 	"path/filepath"
 
 	"github.com/madang-chat/madang/storage"
@@ -74,6 +76,11 @@ type part struct {
 }
 
 func (p *part) name() string { return p.digest.name(p.isThumb) }
+
+// matches reports whether h has the hash of the part.
+func (p *part) matches(h hash.Hash) bool {
+	return subtle.ConstantTimeCompare(h.Sum(nil), p.SHA256[:]) == 1
+}
 
 // partsOf returns the file, and then its thumbnail if it has one.
 func partsOf(f *storage.File) []*part {

@@ -140,7 +140,7 @@ func (t *Staged) check(p *part) error {
 		return t.err
 	case t.file == nil:
 		return fs.ErrClosed
-	case t.size != p.Size || t.Sum() != p.SHA256:
+	case t.size != p.Size || !p.matches(t.hash):
 		return errDamaged
 	}
 	return nil

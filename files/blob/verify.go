@@ -36,7 +36,7 @@ func (v *verifier) Read(p []byte) (int, error) {
 	if isInOrder && n > 0 {
 		v.hash.Write(p[:n])
 		if v.hashed = v.offset; v.hashed >= v.part.Size {
-			isDamaged = [32]byte(v.hash.Sum(nil)) != v.part.SHA256
+			isDamaged = !v.part.matches(v.hash)
 			if !isDamaged && v.onEnd != nil {
 				v.onEnd(true)
 			}
@@ -67,7 +67,7 @@ func (v *verifier) Seek(offset int64, whence int) (int64, error) {
 func checkContent(r io.Reader, p *part) error {
 	h := sha256.New()
 	n, err := copyPooled(h, r)
-	if errors.Is(err, syscall.EIO) || err == nil && (n != p.Size || [32]byte(h.Sum(nil)) != p.SHA256) {
+	if errors.Is(err, syscall.EIO) || err == nil && (n != p.Size || !p.matches(h)) {
 		return errDamaged
 	}
 	return err

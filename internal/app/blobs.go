@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// receiptFile is blob.Config.Receipt. It is in the directory of the log, which a restore or an empty disk makes anew.
+	// receiptFile is blob.Config.Receipt. It is in the directory of the log, so a restored or emptied node has none.
 	receiptFile = "files"
 	filesLock   = "files.lock"
 )
