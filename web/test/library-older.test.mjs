@@ -68,6 +68,7 @@ test('a group is created in steps, members are found, and new calls say that the
   await ann.invitations.load()
   assert.deepEqual(ann.invitations.items, [])
   const refused = [ann.rules.load(), room.threads.load(), room.setNotify('none'), ann.settings.setPrivacy({ hidePresence: true })]
+  refused.push(ann.push.load(), ann.push.test({ title: 'Test' }))
   await Promise.all(refused.map((call) => assert.rejects(call, { code: 'unsupported' })))
   assert.deepEqual([ann.rules.values.createRooms, room.notify], ['all', 'all'])
 })
