@@ -97,6 +97,17 @@ func routeOf(ns string, p provider.Provider, token string) route {
 	return route{hostKey{ns, p.Name(), p.Host(token)}, token}
 }
 
+// guessRoute is routeOf without the parse of a subscription, which would be half the work of a round. The attempt checks
+// the route, and moves the job if the guess was wrong.
+func guessRoute(ns string, p provider.Provider, token string) route {
+	rest, isNormal := strings.CutPrefix(token, `{"endpoint":"https://`)
+	name, _, _ := strings.Cut(rest, "/")
+	if !isNormal || p.Name() != provider.WebPush || name != strings.TrimSuffix(strings.ToLower(name), ":443") || strings.ContainsAny(name, `"?#\`) {
+		return routeOf(ns, p, token)
+	}
+	return route{hostKey{provider: provider.WebPush, name: name}, token}
+}
+
 // draft is a job that is not in the schedule yet.
 type draft struct {
 	job   job

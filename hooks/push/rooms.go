@@ -16,7 +16,7 @@ const (
 
 	// A round is futile if all its jobs are stuck at their hosts. During an outage such rounds would take all the CPU, so their
 	// rooms share one rate of recipients. A round for few recipients costs little more than its message, and is exempt.
-	futilePause      = 500 * time.Microsecond // for each recipient
+	futilePause      = time.Millisecond // for each recipient
 	futileRecipients = 10
 )
 

@@ -135,7 +135,7 @@ func TestShownPushesAreBounded(t *testing.T) {
 	}
 }
 
-// Rooms whose jobs are all stuck share 2,000 recipients a second. Other rooms, and small ones, keep their pause.
+// Rooms whose jobs are all stuck share 1,000 recipients a second. Other rooms, and small ones, keep their pause.
 func TestPausesBetweenRounds(t *testing.T) {
 	var q roomQueue
 	for i, c := range []struct {
@@ -144,10 +144,10 @@ func TestPausesBetweenRounds(t *testing.T) {
 		want       time.Duration
 	}{
 		{false, 2000, 2 * time.Second},
-		{true, 2000, 2 * time.Second},
-		{true, 2000, 2 * time.Second},
-		{true, 2000, 3 * time.Second},
-		{true, 100, 3050 * time.Millisecond},
+		{true, 1000, 2 * time.Second},
+		{true, 1000, 2 * time.Second},
+		{true, 1000, 3 * time.Second},
+		{true, 100, 3100 * time.Millisecond},
 		{true, futileRecipients - 1, 2 * time.Second},
 		{false, 100, 2 * time.Second},
 		{false, 10_000, 10 * time.Second},

@@ -28,7 +28,7 @@ func (s *Sender) appendDrafts(drafts []draft, k storage.RoomKey, user string, j 
 				continue
 			}
 			j.key = target{isClear: isClear, room: k, user: user, provider: token.Provider, device: d.Device}.key()
-			drafts = append(drafts, draft{job: j, route: routeOf(k.NS, p, token.Token)})
+			drafts = append(drafts, draft{job: j, route: guessRoute(k.NS, p, token.Token)})
 		}
 	}
 	return drafts
