@@ -3,7 +3,9 @@ package push
 import (
 	"strings"
 	"testing"
+	"unicode/utf8"
 
+	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -69,4 +71,16 @@ func TestTitles(t *testing.T) {
 			t.Errorf("%+v: got %s|%s", c, title, body)
 		}
 	}
+}
+
+// Whatever an entry contains, its body is valid text within the limit.
+func FuzzParseMessage(f *testing.F) {
+	f.Add(entryWith(`"reply_to":1,"mentions":["bob"],"meta":{"push":"x"},"files":[{"type":"image/png"}]`))
+	f.Add(entryWith(`"data":{"text":"\ud83d` + strings.Repeat("e\u0301", 300) + `"}`))
+	f.Fuzz(func(t *testing.T, entry []byte) {
+		m := parseMessage(entry)
+		if _, body := m.describe(&storage.Room{}, ContentText, &english); body == "" || !utf8.ValidString(body) || !text.Fits(body, maxBody) {
+			t.Errorf("the body is %q", body)
+		}
+	})
 }
