@@ -74,8 +74,8 @@ func (j *job) merge(newer *job) {
 	}
 }
 
-// isRetry reports whether the job has failed, or waits for a host that keeps failing.
-func (j *job) isRetry() bool { return j.tries > 0 || j.host.failures >= maxFailures }
+// isRetry reports whether the job has failed, or waits for a host that keeps failing or is slow.
+func (j *job) isRetry() bool { return j.tries > 0 || j.host.failures >= maxFailures || j.host.isSlow }
 
 // hostKey names one host of one provider.
 type hostKey struct {

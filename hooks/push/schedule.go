@@ -13,6 +13,9 @@ const (
 	maxInFlight = 1024
 	// maxFailures is the number of consecutive failures after which the waiting jobs of a host count as retries.
 	maxFailures = 3
+	// A host is slow if its queue is longer than slowFactor times its results in paceTime. Its jobs count as retries too.
+	slowFactor = 10
+	paceTime   = time.Minute
 
 	holdTime   = time.Minute // how long a retry holds the position
 	retryTime  = time.Hour   // how long a job is kept
@@ -33,8 +36,26 @@ type host struct {
 	failures int // consecutive
 	isReady  bool
 
+	pacedAt time.Duration // start of the measurement of its pace; 0 = its queue was empty in the last sweep
+	results int           // since pacedAt
+	isSlow  bool
+
 	providers *provider.Set // that the window belongs to
 	window    *provider.Window
+}
+
+// measurePace updates isSlow. A user's own endpoint can answer just before the timeout. It never fails, but its jobs would
+// fill the schedule and hold the position for an hour.
+func (h *host) measurePace(now time.Duration) {
+	switch {
+	case len(h.waiting) == 0:
+		h.pacedAt, h.isSlow = 0, false
+	case h.pacedAt == 0:
+		h.pacedAt, h.results = now, 0
+	case now-h.pacedAt >= paceTime:
+		h.isSlow = len(h.waiting) > slowFactor*h.results
+		h.pacedAt, h.results = now, 0
+	}
 }
 
 // schedule has at most one job for each target, and decides which job is attempted next. It reads neither store nor clock.
@@ -170,6 +191,7 @@ type result struct {
 func (s *schedule) endAttempt(r *result, now time.Duration) {
 	j, h := r.job, r.job.host
 	h.inFlight--
+	h.results++
 	s.inFlight--
 	s.wake(h)
 	if r.answer.Status != provider.Skipped && r.answer.Status != provider.Retry {
@@ -215,6 +237,10 @@ func retryPause(failures uint8) time.Duration {
 // sweep adds the jobs to the backlog. It drops jobs that are too old. A full schedule also drops retries and clears, until a
 // tenth of it is free. The result counts the dropped jobs by provider.
 func (s *schedule) sweep(now time.Duration, b *backlog) (dropped map[string]int) {
+	for _, h := range s.hosts {
+		h.measurePace(now)
+		s.wake(h) // other hosts may have held a shared window
+	}
 	dropped = map[string]int{}
 	keep := s.limit
 	if s.isFull() {
@@ -238,9 +264,6 @@ func (s *schedule) sweep(now time.Duration, b *backlog) (dropped map[string]int)
 		if j.tries == 0 && j.state == waitsForHost {
 			b.due = min(b.due, j.due)
 		}
-	}
-	for _, h := range s.hosts {
-		s.wake(h) // push.send may have held its window
 	}
 	return dropped
 }

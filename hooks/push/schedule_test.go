@@ -107,6 +107,27 @@ func TestFullScheduleDropsRetries(t *testing.T) {
 	}
 }
 
+// A host that answers each request after 9 s has no failure. Still it may neither hold the position nor keep the schedule
+// full. A host that works through its queue in a few minutes keeps all its jobs.
+func TestSlowHostGivesWay(t *testing.T) {
+	for pause, isSlow := range map[time.Duration]bool{9 * time.Second: true, time.Second: false} {
+		s := newSchedule(200)
+		users := 0
+		for now := pause; now <= paceTime+3*pause; now += pause {
+			if j := s.takeDue(now, oneAtATime); j != nil {
+				endWith(s, j, provider.Failed, now)
+			}
+			for ; !s.isFull(); users++ {
+				s.add(draftFor(fmt.Sprint(users), "a", 5, rankMessage))
+			}
+			s.sweep(now, &backlog{})
+		}
+		if held := heldItem(s, paceTime+3*pause); s.isFull() == isSlow || (held == 5) == isSlow {
+			t.Errorf("with a result every %v, %d jobs are left and hold item %d", pause, len(s.jobs), held)
+		}
+	}
+}
+
 // A slow host with a wide window leaves requests for other hosts.
 func TestScheduleSharesRequestsAmongHosts(t *testing.T) {
 	s := newSchedule(maxJobs)
