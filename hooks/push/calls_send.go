@@ -20,10 +20,10 @@ import (
 
 // Limits of push.send.
 const (
-	maxSendBytes   = 1500 // title, body and data together; so they fit into a request to each service
-	sendsPerSecond = 1    // to one user on one node; package quota allows a burst of 4
-	sendsOfCall    = 8    // requests in flight
-	sendsOfNode    = 128
+	maxSendBytes   = 1500            // title, body and data together; so they fit into a request to each service
+	sendsPerSecond = 1               // to one user on one node; package quota allows a burst of 4
+	sendsOfCall    = 8               // requests in flight
+	sendsOfNode    = 128             // for service keys, and as many for the tests of users
 	sendWait       = 8 * time.Second // less than the time limit of an rpc, so that the caller gets the result
 )
 
@@ -49,6 +49,9 @@ type PushOutcome struct {
 	Reason   string `json:"reason,omitempty" doc:"why it was not sent and what to do, for people"`
 }
 
+// isByService reports whether a service key makes the call, in its own name or in that of a user.
+func isByService(id auth.Identity) bool { return id.Service || id.By != "" }
+
 func (in *PushSendInput) check(id auth.Identity) error {
 	if err := hooks.RefuseGuest(id, "send pushes"); err != nil {
 		return err
@@ -56,7 +59,7 @@ func (in *PushSendInput) check(id auth.Identity) error {
 	switch {
 	case !topic.ValidUser(in.User):
 		return problem.New(problem.BadPayload, "user must be the id of a user, not %.80q.", in.User)
-	case in.User != id.User && !id.Service && id.By == "": // the table has checked the scope of a service key
+	case in.User != id.User && !isByService(id): // the table has checked the scope of a service key
 		return problem.New(problem.Forbidden, "Only a service key with the scope %s may push to other users; name yourself for a test.", auth.ScopeSendAs)
 	case strings.TrimSpace(in.Title) == "":
 		return problem.New(problem.BadPayload, "title must not be empty, because browsers show no notification without one.")
@@ -106,7 +109,11 @@ func (p pushCalls) send(ctx context.Context, id auth.Identity, in PushSendInput)
 		return out, nil
 	}
 	note := &provider.Note{Title: in.Title, Body: in.Body, Namespace: ns, User: in.User, Badge: int(badge), Data: in.Data, TTL: p.Settings().TTL}
-	for i, a := range p.sendToAll(ctx, tokens, note) {
+	nodeSlots := p.testSlots
+	if isByService(id) {
+		nodeSlots = p.sendSlots
+	}
+	for i, a := range p.sendToAll(ctx, nodeSlots, tokens, note) {
 		out.Devices[i].Status, out.Devices[i].Reason = a.Status.String(), a.Reason
 	}
 	return out, nil
@@ -140,7 +147,7 @@ func (p pushCalls) whySilent(ns, user string) (string, error) {
 
 // sendToAll returns the answer for each token. It does not use the windows of the hosts, so that a test never waits behind
 // the pushes of messages.
-func (p pushCalls) sendToAll(ctx context.Context, tokens []storage.Push, note *provider.Note) []provider.Answer {
+func (p pushCalls) sendToAll(ctx context.Context, nodeSlots chan struct{}, tokens []storage.Push, note *provider.Note) []provider.Answer {
 	ctx, cancel := context.WithTimeout(ctx, sendWait)
 	defer cancel()
 	answers := make([]provider.Answer, len(tokens))
@@ -149,7 +156,7 @@ func (p pushCalls) sendToAll(ctx context.Context, tokens []storage.Push, note *p
 	for i, t := range tokens {
 		slots <- struct{}{}
 		running.Go(func() {
-			answers[i] = p.sendToOne(ctx, t, note)
+			answers[i] = p.sendToOne(ctx, nodeSlots, t, note)
 			<-slots
 		})
 	}
@@ -157,7 +164,7 @@ func (p pushCalls) sendToAll(ctx context.Context, tokens []storage.Push, note *p
 	return answers
 }
 
-func (p pushCalls) sendToOne(ctx context.Context, t storage.Push, note *provider.Note) provider.Answer {
+func (p pushCalls) sendToOne(ctx context.Context, nodeSlots chan struct{}, t storage.Push, note *provider.Note) provider.Answer {
 	to := p.Settings().Providers.Find(note.Namespace, t.Provider)
 	if to == nil {
 		return provider.Answer{Status: provider.Skipped, Reason: "the provider is not configured for this namespace; see push in the configuration"}
@@ -167,12 +174,12 @@ func (p pushCalls) sendToOne(ctx context.Context, t storage.Push, note *provider
 		return late
 	}
 	select {
-	case p.sendSlots <- struct{}{}:
+	case nodeSlots <- struct{}{}:
 	case <-ctx.Done():
 		return late
 	}
 	a := to.Send(ctx, t.Token, t.At, note)
-	<-p.sendSlots
+	<-nodeSlots
 	p.Count(t.Provider, a)
 	if a.Status == provider.Dead {
 		p.Drop(ctx, note.Namespace, note.User, t)

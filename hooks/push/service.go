@@ -50,7 +50,8 @@ type Service struct {
 	warnings sync.Map // *rate.Sometimes by warning
 
 	sendQuotas *quota.Quotas // of push.send, by recipient
-	sendSlots  chan struct{} // has an element for each request of push.send in flight
+	sendSlots  chan struct{} // has an element for each request of push.send in flight for a service key
+	testSlots  chan struct{} // the same for users, who can fill it by endpoints that never answer
 }
 
 // warning is a kind of answer that is logged at most once in warningPause.
@@ -68,7 +69,8 @@ func NewService(c ServiceConfig, first *Settings) *Service {
 		results: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "madang_push_total", Help: "Attempts to send a push, by provider and result.",
 		}, []string{"provider", "result"}),
-		sendQuotas: quota.New(quota.Limits{Messages: sendsPerSecond}), sendSlots: make(chan struct{}, sendsOfNode),
+		sendQuotas: quota.New(quota.Limits{Messages: sendsPerSecond}),
+		sendSlots:  make(chan struct{}, sendsOfNode), testSlots: make(chan struct{}, sendsOfNode),
 	}
 	s.settings.Store(first)
 	s.addSeries(first)

@@ -159,6 +159,42 @@ func TestWhoMaySendPush(t *testing.T) {
 	})
 }
 
+// Users whose endpoints never answer make 128 requests. The push of a service key does not wait for them.
+func TestPushSendOfUsersDelaysNoServiceKey(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		web := pushtest.NewWebPush(t)
+		web.ReplyWith(func(p pushtest.Push) pushtest.Reply { return pushtest.Reply{Hang: p.Device != "bob"} })
+		o, keys := withKeys(t, append(web.Set(), "auth.register=open")...)
+		n := testcluster.Start(t, o)
+		users := []string{"cat", "dan", "eve", "fay"}
+		for _, user := range append([]string{"bob"}, users...) {
+			chat.MustRequest(t, n, "", "POST /users", `{"user":"`+user+`","password":"x"}`)
+		}
+		newPushUser(t, n, "bob").setToken("laptop", "webpush", web.Token("bob"), "200")
+		var calls sync.WaitGroup
+		defer calls.Wait()
+		for _, name := range users {
+			u := newPushUser(t, n, name)
+			for i := range 8 {
+				u.setToken(fmt.Sprint("d", i), "webpush", web.Token(fmt.Sprint(name, i)), "200")
+			}
+			for range 4 {
+				calls.Go(func() { u.expect("POST /users/"+name+"/push", `{"title":"Test"}`, `"retry"`) })
+			}
+		}
+		sim.Sleep(t, time.Second)
+		if got := len(web.Requests()); got != 128 {
+			t.Errorf("%d requests hang", got)
+		}
+		began := time.Now()
+		chat.MustRequest(t, n, keys["send_as"], "POST /users/bob/push", `{"title":"hi"}`)
+		if got := web.Pushes("bob"); len(got) != 1 || time.Since(began) > time.Second {
+			t.Errorf("bob has %d pushes after %v", len(got), time.Since(began))
+		}
+	})
+}
+
 func TestPushTokensAreCheckedAndHaveOneOwner(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {
