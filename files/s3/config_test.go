@@ -47,6 +47,7 @@ var credentialFiles = map[string]string{
 	"copied":           "Access Key: ID\nSecret Key: a/b+c=\n",
 	"console of AWS":   "\ufeffAccess key ID,Secret access key\r\nID,a/b+c=\r\n",
 	"spreadsheet":      "User name;Access key ID;Secret access key\nchat;\"ID\";a/b+c=\n;;\n",
+	"tabs":             "Access key ID\tSecret access key\nID\ta/b+c=\n",
 	"console of MinIO": `{"url":"http://localhost:9000","accessKey":"ID","secretKey":"a/b+c=","api":"s3v4"}`,
 	"aws iam":          "{\n \"AccessKey\": {\n  \"AccessKeyId\": \"ID\",\n  \"SecretAccessKey\": \"a/b+c=\"\n }\n}\n",
 }
@@ -72,7 +73,7 @@ func TestCredentials(t *testing.T) {
 		"hidden":               "must have the lines",
 		"ID:hidden":            "must have the lines",
 		"secret_key=hidden":    "must have the lines",
-		`{"secretKey":"hidden`: "must have the lines",
+		`{"secretKey":"hidden`: "not valid JSON",
 		"[a]\naccess_key=A\nsecret_key=hidden\n[b]\naccess_key=B\nsecret_key=hidden": "several keys",
 		"Access key ID,Secret access key\nA,hidden\nB,hidden":                        "several keys",
 		"access_key=A\nsecret_key=“hidden”":                                          "outside ASCII",

@@ -37,7 +37,7 @@ var (
 	// A value that is not like this has a typographic quote, a variable or a part of another line.
 	plainValue = regexp.MustCompile(`^[!-~]+$`)
 
-	errNoKey       = errors.New("it must have the lines aws_access_key_id=... and aws_secret_access_key=...")
+	errNoKey       = errors.New("it must have the lines aws_access_key_id=... and aws_secret_access_key=..., or be the unchanged CSV or JSON file of a console")
 	errSeveralKeys = errors.New("it has several keys; keep only one, or put it in the profile [default]")
 )
 
@@ -61,7 +61,10 @@ func parseCredentials(text string) (accessKey, error) {
 		object map[string]any
 		err    error
 	)
-	if json.Unmarshal([]byte(text), &object) == nil {
+	if strings.HasPrefix(text, "{") {
+		if json.Unmarshal([]byte(text), &object) != nil {
+			return accessKey{}, errors.New("it begins like JSON, but is not valid JSON")
+		}
 		err = key.setFromJSON(object)
 	} else if key, err = keyOfLines(text); err == nil && key == (accessKey{}) {
 		err = key.setFromCSV(text)
@@ -110,8 +113,9 @@ func (k *accessKey) setFromJSON(object map[string]any) (err error) {
 
 func (k *accessKey) setFromCSV(text string) error {
 	r := csv.NewReader(strings.NewReader(text))
-	if header, _, _ := strings.Cut(text, "\n"); strings.Contains(header, ";") {
-		r.Comma = ';' // a spreadsheet has saved it
+	header, _, _ := strings.Cut(text, "\n")
+	if i := strings.IndexAny(header, ",;\t"); i >= 0 {
+		r.Comma = rune(header[i]) // a spreadsheet may have changed it
 	}
 	rows, err := r.ReadAll()
 	if err != nil || len(rows) == 0 {
