@@ -40,6 +40,7 @@ func (u *Upload) prepare(ctx context.Context, info *command.FileInfo, isOriginal
 	preview, err := u.s.cfg.Pictures.Preview(ctx, contentOf(source), kind)
 	discard(&u.poster)
 	if err != nil {
+		u.s.log.Debug("a file gets no preview", "type", kind, "err", err)
 		return append(warnings, noPreview), nil
 	}
 	if u.poster, err = u.stage(preview.Thumb); err != nil {

@@ -11,8 +11,11 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"github.com/madang-chat/madang/files/blob"
 	"github.com/madang-chat/madang/files/picture"
+	"github.com/madang-chat/madang/files/s3"
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
@@ -69,6 +72,8 @@ type Service struct {
 	barrier barrier
 	orphans orphans
 
+	bucketLog rate.Sometimes // a failed bucket would otherwise cause a line for each request
+
 	ctx     context.Context // of work that outlives its request
 	stop    context.CancelFunc
 	mu      sync.Mutex // orders the start of such work and Close
@@ -78,6 +83,7 @@ type Service struct {
 // New returns a Service, which works until Close. It has no goroutine while nobody uploads.
 func New(cfg Config) *Service {
 	s := &Service{cfg: cfg, log: cfg.Logger.With("component", "files"), turns: make(chan struct{}, max(runtime.GOMAXPROCS(0)/2, 1))}
+	s.bucketLog.Interval = retryBucket
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	return s
 }
@@ -119,8 +125,9 @@ func (s *Service) checkEnabled() error {
 
 // Delays before a client should try again.
 const (
-	retrySoon = time.Second
-	retryFull = time.Minute
+	retrySoon   = time.Second
+	retryBucket = 10 * time.Second
+	retryFull   = time.Minute
 )
 
 // blobProblem returns the refusal for an error of package blob. It leaves a refusal unchanged.
@@ -136,6 +143,10 @@ func (s *Service) blobProblem(err error) error {
 		return problem.New(problem.RateLimited, "This node transfers as many files as its limit of open files allows; try again.").After(retrySoon)
 	case errors.Is(err, blob.ErrLost):
 		return problem.New(problem.NotFound, "No node has the content of this file; ask its sender to upload it again.")
+	case errors.Is(err, s3.ErrFailed) && !errors.Is(err, context.Canceled):
+		s.bucketLog.Do(func() { s.log.Error("the bucket for files cannot be used", "err", err) })
+		return problem.New(problem.NoQuorum,
+			"The bucket that stores files does not answer or refuses this node; try again later. The node's log names the cause.").After(retryBucket)
 	case errors.Is(err, blob.ErrNoQuorum), errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
 		return problem.New(problem.NoQuorum, "The nodes or the bucket that store files do not answer; try again.").After(retrySoon)
 	}
