@@ -6,12 +6,13 @@ import (
 	"image"
 	"image/color"
 	"image/png"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
-	"github.com/madang-chat/madang/files/picture"
+	"github.com/madang-chat/madang/internal/test/process"
 )
 
 // photo is a picture that ImageMagick wrote, and to which exiftool added a location.
@@ -117,22 +118,14 @@ func (p photo) checkCopy(t *testing.T, original string, file, thumb []byte) {
 	}
 }
 
+// The node is a process, so that its binary also starts the child that makes the thumbnails.
 func TestExiftoolFindsNoLocation(t *testing.T) {
-	maker := picture.NewMaker(picture.Config{})
+	n := process.Start(t, process.Build(t), t.TempDir())
 	for _, p := range photos {
 		t.Run(p.name, func(t *testing.T) {
-			original := p.write(t)
-			file := readFile(t, original)
-			contentType, _ := picture.Sniff(file)
-			var cleaned bytes.Buffer
-			if err := picture.Clean(&cleaned, bytes.NewReader(file), contentType); err != nil {
-				t.Fatal(err)
-			}
-			preview, err := maker.Preview(t.Context(), bytes.NewReader(cleaned.Bytes()), contentType)
-			if err != nil {
-				t.Fatal(err)
-			}
-			p.checkCopy(t, original, cleaned.Bytes(), preview.Thumb)
+			ann, original := logIn(t, n), p.write(t)
+			file, _ := ann.send(readFile(t, original))
+			p.checkCopy(t, original, ann.expect(http.StatusOK, "GET "+file, ""), ann.expect(http.StatusOK, "GET "+file+"/thumb", ""))
 		})
 	}
 }
