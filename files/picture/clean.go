@@ -7,7 +7,7 @@ import (
 	"io"
 )
 
-// ErrDamaged means that the structure of a picture is invalid, so that its metadata cannot be told from its pixels.
+// ErrDamaged means that the structure of a picture is invalid, so that Clean cannot find its metadata.
 var ErrDamaged = errors.New("the picture is damaged")
 
 func damaged(why string) error { return fmt.Errorf("%w: %s", ErrDamaged, why) }

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"image"
+	"slices"
 	"strings"
 	"testing"
 	"testing/iotest"
@@ -74,6 +76,30 @@ func FuzzAnswer(f *testing.F) {
 	f.Fuzz(func(t *testing.T, output []byte) {
 		if p, err := parseAnswer(output); err == nil && (!Inline(p.Type) || len(p.Thumb) == 0 || p.Width < 1 || p.Height < 1) {
 			t.Fatalf("%+v", p)
+		}
+	})
+}
+
+// FuzzScale scales what the decoders of the standard library return for small pictures. It leaves out WebP: faults of that
+// decoder are expected, and end only a child.
+func FuzzScale(f *testing.F) {
+	for _, file := range [][]byte{sample("cmyk.jpg"), asPNG(quarters(9, 3)), animatedGIF(image.Rect(32, 0, 64, 32))} {
+		f.Add(file, uint8(4))
+	}
+	f.Fuzz(func(t *testing.T, file []byte, side uint8) {
+		config, format, err := image.DecodeConfig(bytes.NewReader(file))
+		if err != nil || format == "webp" || max(config.Width, config.Height) > 256 || side == 0 {
+			return
+		}
+		s, err := decodePixels(slices.Clip(file), "image/"+format)
+		if err != nil {
+			return
+		}
+		for _, part := range []image.Rectangle{{Max: s.canvas}, centredSquare(s.canvas)} {
+			size := s.scale(part, int(side)).Rect.Size()
+			if min(size.X, size.Y) < 1 || max(size.X, size.Y) != min(int(side), max(part.Dx(), part.Dy())) {
+				t.Fatalf("%v became %v with a limit of %d", part, size, side)
+			}
 		}
 	})
 }

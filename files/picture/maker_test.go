@@ -30,7 +30,7 @@ func TestChildMakesTheSamePreviews(t *testing.T) {
 // pngBomb returns a PNG whose header announces pixels of eight bytes each.
 func pngBomb(width, height uint32) []byte {
 	header := append(binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(nil, width), height), 16, 6, 0, 0, 0)
-	return slices.Concat([]byte(pngSignature), pngChunk("IHDR", header), pngChunk("IDAT", []byte("\x78\x9c\x00")), pngChunk("IEND", nil))
+	return slices.Concat([]byte(pngMagic), pngChunk("IHDR", header), pngChunk("IDAT", []byte("\x78\x9c\x00")), pngChunk("IEND", nil))
 }
 
 func TestBadPicturesEndOnlyTheChild(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	pngSignature = "\x89PNG\r\n\x1a\n"
-	crcBytes     = 4
+	pngMagic = "\x89PNG\r\n\x1a\n"
+	crcBytes = 4
 )
 
 // keptPNGChunks lists the chunks with pixels, colours and animation. Apple's tools write CgBI, and early HDR pictures
@@ -24,14 +24,14 @@ var keptPNGChunks = []string{
 
 // cleanPNG copies the chunks of a PNG up to IEND.
 func (c *cleaner) cleanPNG() error {
-	signature, err := c.next(len(pngSignature))
+	start, err := c.next(len(pngMagic))
 	if err != nil {
 		return err
 	}
-	if string(signature) != pngSignature {
+	if string(start) != pngMagic {
 		return damaged("it does not begin like a PNG")
 	}
-	c.write(signature)
+	c.write(start)
 	for {
 		header, err := c.next(8)
 		if err != nil {

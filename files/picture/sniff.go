@@ -37,7 +37,7 @@ func Sniff(head []byte) (contentType string, inline bool) {
 	switch {
 	case bytes.HasPrefix(head, []byte("\xff\xd8\xff")):
 		return typeJPEG, true
-	case bytes.HasPrefix(head, []byte(pngSignature)):
+	case bytes.HasPrefix(head, []byte(pngMagic)):
 		return typePNG, true
 	case hasWebPSignature(head):
 		return typeWebP, true

@@ -106,7 +106,7 @@ func (b *Bucket) Put(ctx context.Context, name string, r io.Reader, size int64) 
 	return b.explain("write to", err)
 }
 
-// Delete removes an object. It returns nil also if there is none.
+// Delete removes an object. A missing object is not an error.
 func (b *Bucket) Delete(ctx context.Context, name string) error {
 	err := b.explain("delete from", b.client.Load().RemoveObject(ctx, b.bucket, b.prefix+name, minio.RemoveObjectOptions{}))
 	if errors.Is(err, fs.ErrNotExist) { // the answer of Google Cloud Storage

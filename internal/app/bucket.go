@@ -9,7 +9,7 @@ import (
 	"github.com/madang-chat/madang/internal/config"
 )
 
-// NewBucket returns the bucket of files.s3, or nil if there is none. It makes no request. dial may be nil.
+// NewBucket returns the bucket of files.s3, or nil without files.s3.url. It makes no request. dial may be nil.
 func NewBucket(c *config.Config, dial outbound.Dial) (*s3.Bucket, error) {
 	s := c.Files.S3
 	if s.URL == "" {
