@@ -168,7 +168,7 @@ test('an owner changes the settings, announces and deletes the room', async (t) 
   const [owner, member] = await Promise.all(['gil', 'hal'].map((name) => browser.enter(name, { hash: '#club', ...wide })))
   await button(member, 'Members and settings').click()
   await panel(member).locator('.member', { hasText: 'Owner' }).waitFor()
-  assert.deepEqual(await panel(member).locator('.menu > button').allTextContents(), ['Leave room'])
+  assert.deepEqual(await panel(member).locator('.menu > button').allTextContents(), ['Files', 'Leave room'])
   assert.equal(await button(member, 'Manage gil').count(), 0)
   await member.locator('.bar-title').getByRole('img', { name: 'Private room' }).waitFor()
 
