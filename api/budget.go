@@ -12,6 +12,7 @@ import (
 
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/internal/clock"
 )
 
@@ -28,13 +29,14 @@ const (
 type budgets struct {
 	bodies, answers transfers
 	downloads       transfers // each counts as one
+	readers         readers
 	reads           chan struct{}
 }
 
 func newBudgets() *budgets {
 	return &budgets{
 		bodies: transfers{limit: maxBodies}, answers: transfers{limit: maxAnswers}, reads: make(chan struct{}, maxReads),
-		downloads: transfers{limit: maxDownloads},
+		downloads: transfers{limit: maxDownloads}, readers: readers{byName: map[quota.Name]*reader{}},
 	}
 }
 

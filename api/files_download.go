@@ -24,6 +24,12 @@ const (
 )
 
 func (a *API) sendFile(r fileRequest, in *downloadParams, thumb bool) error {
+	checked := clock.Now() // the login may end while the download waits
+	done, err := a.admitDownload(r)
+	if err != nil {
+		return err
+	}
+	defer done()
 	c, err := a.cfg.Files.Open(r.Context(), r.id, in.Room, in.ID, thumb)
 	if err != nil {
 		return err
@@ -34,7 +40,6 @@ func (a *API) sendFile(r fileRequest, in *downloadParams, thumb bool) error {
 		keep = clock.Until(r.id.Expires)
 	}
 	setFileHeaders(r.w.Header(), c, keep, in.Download)
-	checked := clock.Now()
 	return a.sendContent(r, c, func() error {
 		if clock.Since(checked) < recheckInterval {
 			return nil
@@ -45,6 +50,11 @@ func (a *API) sendFile(r fileRequest, in *downloadParams, thumb bool) error {
 }
 
 func (a *API) sendAvatar(r fileRequest, in *avatarParams) error {
+	done, err := a.admitDownload(r)
+	if err != nil {
+		return err
+	}
+	defer done()
 	c, err := a.cfg.Files.OpenAvatar(r.Context(), in.Namespace, in.Room, in.ID)
 	if err != nil {
 		return err

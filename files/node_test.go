@@ -114,12 +114,17 @@ func replyOf(t *testing.T, resp *http.Response) chat.Reply {
 
 // begin sends only the head of an upload. Each header ends with a line break.
 func (c *club) begin(token string, length int, headers string) net.Conn {
+	return c.sendHead(token, uploadLine, fmt.Sprintf("Content-Length: %d\r\n%s", length, headers))
+}
+
+// sendHead sends the head of a request on a new connection. Each header ends with a line break.
+func (c *club) sendHead(token, line, headers string) net.Conn {
 	conn, err := sim.Dial(c.t.Context(), "tcp", c.Addr("web"))
 	if err != nil {
 		c.t.Fatal(err)
 	}
 	c.t.Cleanup(func() { conn.Close() })
-	fmt.Fprintf(conn, "POST /api/v1/rooms/club/files HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer %s\r\nContent-Length: %d\r\n%s\r\n",
-		token, length, headers)
+	method, path, _ := strings.Cut(line, " ")
+	fmt.Fprintf(conn, "%s /api/v1%s HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer %s\r\n%s\r\n", method, path, token, headers)
 	return conn
 }

@@ -3,6 +3,7 @@ package files_test
 import (
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"strings"
 	"sync"
@@ -160,6 +161,36 @@ func TestPagesHaveWholeMessages(t *testing.T) {
 		last := decode[files.FilePage](t, c.must(c.bob, fmt.Sprint("GET /rooms/club/files?limit=2&before=", first.Next), ""))
 		if len(last.Files) != 2 || last.More || last.Files[0].Seq != first.Next-1 {
 			t.Errorf("%+v", last)
+		}
+	})
+}
+
+func TestOneReaderGetsAShareOfTheDownloads(t *testing.T) {
+	inClub(t, func(t *testing.T, c *club) {
+		sim.Only(t)
+		id, _ := chat.SendFile(t, c.Node, c.ann, "club", strings.Repeat("x", 8<<20))
+		line := "GET /rooms/club/files/" + id
+		const firstByte = "Range: bytes=0-0"
+		var stalled []net.Conn
+		for range 32 {
+			conn := c.sendHead(c.bob, line, "")
+			if _, err := io.ReadFull(conn, make([]byte, 1)); err != nil {
+				t.Fatal(err)
+			}
+			stalled = append(stalled, conn)
+		}
+		began := time.Now()
+		if got := c.ask(c.ann, line, "", firstByte).String(); got != "206 x" {
+			t.Errorf("another reader: %s", got)
+		}
+		c.refused(answerOn(t, c.sendHead(c.bob, line, firstByte+"\r\n")), "rate_limited", "32 running downloads")
+		sim.ExpectTime(t, "the refusal arrives", began, 30*time.Second, 31*time.Second)
+
+		waiting := c.sendHead(c.bob, line, firstByte+"\r\n")
+		sim.Sleep(t, time.Second)
+		stalled[0].Close()
+		if got := answerOn(t, waiting).String(); got != "206 x" {
+			t.Errorf("after a download has ended: %s", got)
 		}
 	})
 }
