@@ -11,6 +11,7 @@ import (
 
 	"github.com/madang-chat/madang/files"
 	"github.com/madang-chat/madang/files/picture"
+	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/clock"
 )
@@ -45,8 +46,20 @@ func (a *API) sendFile(r fileRequest, in *downloadParams, thumb bool) error {
 			return nil
 		}
 		checked = clock.Now()
-		return a.cfg.Files.Recheck(r.id, c)
+		return cmp.Or(a.recheckLink(in), a.cfg.Files.Recheck(r.id, c))
 	})
+}
+
+// recheckLink returns an error if a logout has ended the link of a download. The identity in a link names no token, so only the
+// link shows the logout of one token. The link may expire during the download.
+func (a *API) recheckLink(in *downloadParams) error {
+	if in.Link == "" {
+		return nil
+	}
+	if _, err := a.cfg.Files.Identify(in.Room, in.ID, in.Link); err != nil && calls.ProblemFrom(err).Code != problem.TokenExpired {
+		return err
+	}
+	return nil
 }
 
 func (a *API) sendAvatar(r fileRequest, in *avatarParams) error {

@@ -149,6 +149,23 @@ func TestBanEndsADownload(t *testing.T) {
 	})
 }
 
+func TestLogoutEndsADownloadByLink(t *testing.T) {
+	inClub(t, func(t *testing.T, c *club) {
+		sim.Only(t)
+		id, _ := chat.SendFile(t, c.Node, c.ann, "club", strings.Repeat("x", 8<<20))
+		anns := c.open("", chat.Link(t, c.Node, c.ann, "club", id), nil)
+		bobs := c.open("", chat.Link(t, c.Node, c.bob, "club", id), nil)
+		c.must(c.bob, "POST /auth/logout", "")
+		sim.Sleep(t, time.Second)
+		if n, err := io.Copy(io.Discard, bobs.Body); err == nil {
+			t.Errorf("the download went on to %d bytes", n)
+		}
+		if _, err := io.Copy(io.Discard, anns.Body); err != nil {
+			t.Errorf("the download of another user: %v", err)
+		}
+	})
+}
+
 func TestPagesHaveWholeMessages(t *testing.T) {
 	inClub(t, func(t *testing.T, c *club) {
 		for range 3 {
