@@ -18,7 +18,7 @@ import (
 // from a channel.
 const (
 	partsPatience = time.Hour        // an upload ends after this time without progress
-	partsIdle     = time.Minute      // after this time without progress it gives way to an upload that lacks a slot
+	partsIdle     = time.Minute      // after this time without progress it gives way to an upload that lacks a slot or space
 	partsFinish   = 10 * time.Minute // for storing a complete file
 	maxOutcomes   = 1024             // finished uploads whose last part can be repeated
 )

@@ -95,6 +95,20 @@ func TestIdleUploadGivesWay(t *testing.T) {
 	}, "limits.uploads_per_user=1")
 }
 
+func TestIdleUploadGivesUpItsSpace(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		disk := new(chat.Disk)
+		disk.Free.Store(10<<30 + 1e6)
+		c := openClub(t, testcluster.Start(t, testcluster.Options{Usage: disk.Usage, Set: []string{"files.disk_free=10GiB"}}))
+		upload := c.beginParts(1e6)
+		c.refused(c.ask(c.bob, uploadLine, "x"), "storage_full", "files.disk_free")
+		sim.Sleep(t, 61*time.Second)
+		c.must(c.bob, uploadLine, "x")
+		c.refused(c.part(c.ann, map[string]any{"upload": upload}), "not_found", "Start again")
+	})
+}
+
 // TestUploadsInACluster moves one upload between nodes, and loses the majority during another.
 func TestUploadsInACluster(t *testing.T) {
 	t.Parallel()

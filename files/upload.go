@@ -74,7 +74,12 @@ func (u *Upload) begin(length Length) (err error) {
 		return bad
 	}
 	u.isClosed = false
-	if u.file, err = s.cfg.Blobs.Stage(min(length.Most, cmp.Or(u.limits.File, math.MaxInt64))); err != nil {
+	expected := min(length.Most, cmp.Or(u.limits.File, math.MaxInt64))
+	u.file, err = s.cfg.Blobs.Stage(expected)
+	if (errors.Is(err, blob.ErrBusy) || errors.Is(err, blob.ErrFull)) && s.parts.endIdle(u.user(), true) {
+		u.file, err = s.cfg.Blobs.Stage(expected) // the idle upload held a file descriptor, and space for its whole size
+	}
+	if err != nil {
 		u.Close()
 		return s.blobProblem(err)
 	}
