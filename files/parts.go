@@ -11,6 +11,7 @@ import (
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/panics"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -42,6 +43,8 @@ type FileProgress struct {
 
 // parts has the uploads in parts of this node.
 type parts struct {
+	panics panics.Log
+
 	mu       sync.Mutex
 	byID     map[string]*series
 	finished []string // ids, oldest first
@@ -154,7 +157,13 @@ func (x *series) put(ctx context.Context, id auth.Identity, in *FilePutInput) (F
 }
 
 // receive writes parts until the file is complete, and stores it. It returns the answer to the last part.
-func (s *Service) receive(alive context.Context, x *series, u *Upload, size int64, d Description) partAnswer {
+func (s *Service) receive(alive context.Context, x *series, u *Upload, size int64, d Description) (outcome partAnswer) {
+	defer func() { // this goroutine parses the file, and no request recovers for it
+		if v := recover(); v != nil {
+			s.parts.panics.Record(s.log, "an upload in parts panicked", v)
+			outcome = partAnswer{err: problem.New(problem.Internal, "")}
+		}
+	}()
 	patience := time.NewTimer(partsPatience)
 	defer patience.Stop()
 	s.parts.setIdle(x, clock.Now())

@@ -2,6 +2,7 @@ package files
 
 import (
 	"errors"
+	"log/slog"
 	"strings"
 	"testing"
 	"time"
@@ -20,6 +21,17 @@ func TestUploadEndsAfterAnHourWithoutProgress(t *testing.T) {
 			t.Error(outcome.err)
 		}
 	})
+}
+
+func TestPanicEndsOnlyItsUpload(t *testing.T) {
+	var log strings.Builder
+	s := &Service{log: slog.New(slog.NewTextHandler(&log, nil))}
+	x := &series{inbox: make(chan *part, 1)}
+	x.inbox <- new(part)
+	outcome := s.receive(t.Context(), x, nil, 1, Description{}) // the missing upload causes the panic
+	if !errors.Is(outcome.err, problem.New(problem.Internal, "")) || !strings.Contains(log.String(), "panicked") {
+		t.Errorf("%v; the log has %q", outcome.err, &log)
+	}
 }
 
 // olderCluster is the store of a cluster that still has a node of the last release.

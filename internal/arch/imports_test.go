@@ -73,7 +73,7 @@ var own = []struct {
 	{"files/s3", []string{"internal/clock", "internal/textfile"}, "it moves objects, and knows nothing of their records"},
 	{"files/archive", []string{"cluster", "files/blob", "files/picture", "hooks", "storage"}, "it joins the bytes with exports and backups"},
 	{"files/picture", nil, "a leaf: the child process runs as soon as this package is initialised"},
-	{"files", []string{"hooks", "storage", "internal/clock", "internal/text"}, "the rules of files stand on those of chat, and know neither raft nor MQTT"},
+	{"files", []string{"hooks", "storage", "internal/clock", "internal/panics", "internal/text"}, "the rules of files stand on those of chat, and know neither raft nor MQTT"},
 	{"storage", []string{"internal/clock", "internal/logentry", "internal/small", "internal/text", "internal/wildcard", "internal/wire"}, "a leaf: what is applied must not depend on who asked"},
 	{"cluster", []string{"internal/clock", "internal/logentry", "internal/textfile", "internal/trace"}, "a leaf: it moves bytes and knows nothing of chat"},
 	{"hooks", []string{"storage", "internal/clock", "internal/panics", "internal/text", "internal/textfile", "internal/wildcard"}, "the rules of chat are tested without raft, MQTT and sockets"},
