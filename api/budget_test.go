@@ -186,3 +186,12 @@ func TestReadsTakeTurns(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestStateKeyNamedLikeTheRouteOfParts(t *testing.T) {
+	t.Parallel()
+	r := newRig(t, func(c *calls.Config, _ *Config) { c.Limits.Message = 1 << 20 }).rooms()
+	value := `{"data":"` + strings.Repeat("x", 2*maxLargeBody) + `"}`
+	if w := r.do("alice", "PUT /rooms/pub/state/uploads", value, "Content-Type: application/json"); w.Code != http.StatusOK {
+		t.Errorf("%d %s", w.Code, w.Body)
+	}
+}

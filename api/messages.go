@@ -28,10 +28,11 @@ func (a *API) mostOfBody(path string) int64 {
 	if a.cfg.Plain != nil && strings.HasPrefix(path, Base+"/publish") {
 		message = max(message, cmp.Or(a.cfg.Plain.MaxPlain(), mostBody/2))
 	}
-	if strings.HasSuffix(path, "/uploads") {
-		return maxLargeBody + bodySlack
+	least := int64(maxSmallBody)
+	if strings.HasSuffix(path, "/uploads") { // also a state key of that name
+		least = maxLargeBody
 	}
-	return max(2*int64(message), maxSmallBody) + bodySlack
+	return max(2*int64(message), least) + bodySlack
 }
 
 // messageReadTimeout allows clients with a slow connection to send a body of maximal size.
