@@ -71,7 +71,7 @@ func (u *Upload) clean(kind string) error {
 	if err != nil {
 		return u.s.blobProblem(err)
 	}
-	err = picture.Clean(stagedWriter{u.s, cleaned}, contentOf(u.file), kind)
+	err = u.s.cleanInTurns(cleaned, contentOf(u.file), kind)
 	discard(&u.file)
 	u.file = cleaned
 	switch {
@@ -82,6 +82,26 @@ func (u *Upload) clean(kind string) error {
 		return u.s.blobProblem(err)
 	}
 	return nil
+}
+
+// cleanInTurns runs picture.Clean within the turns of stagedWriter. A picture of nothing but padding or tiny segments takes
+// seconds of a processor and writes nothing, so turns for its writes alone would not limit it.
+func (s *Service) cleanInTurns(dst io.Writer, src io.Reader, kind string) error {
+	s.turns <- struct{}{}
+	defer func() { <-s.turns }()
+	return picture.Clean(dst, yieldingReader{src, s.turns}, kind)
+}
+
+// yieldingReader passes the caller's turn to a waiting upload before each read.
+type yieldingReader struct {
+	src   io.Reader
+	turns chan struct{}
+}
+
+func (r yieldingReader) Read(p []byte) (int, error) {
+	<-r.turns
+	r.turns <- struct{}{}
+	return r.src.Read(p)
 }
 
 // stage returns a temporary file with the content.

@@ -2,11 +2,14 @@ package files
 
 import (
 	"errors"
+	"io"
 	"log/slog"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/madang-chat/madang/files/picture"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/test/sim"
@@ -32,6 +35,34 @@ func TestPanicEndsOnlyItsUpload(t *testing.T) {
 	if !errors.Is(outcome.err, problem.New(problem.Internal, "")) || !strings.Contains(log.String(), "panicked") {
 		t.Errorf("%v; the log has %q", outcome.err, &log)
 	}
+}
+
+type readerFunc func([]byte) (int, error)
+
+func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
+
+func TestCleaningTakesTurnsAlsoWithoutWrites(t *testing.T) {
+	sim.Always(t, func(t *testing.T) {
+		s := &Service{turns: make(chan struct{}, 1)}
+		padding := strings.NewReader("\xff\xd8" + strings.Repeat("\xff", 100<<10))
+		var reads, others atomic.Int32
+		err := s.cleanInTurns(io.Discard, readerFunc(func(p []byte) (int, error) {
+			go func() {
+				s.turns <- struct{}{}
+				others.Add(1)
+				<-s.turns
+			}()
+			sim.Settle()
+			if n := reads.Add(1); others.Load() != n-1 {
+				t.Errorf("at read %d, other uploads have had %d turns", n, others.Load())
+			}
+			return padding.Read(p)
+		}), "image/jpeg")
+		sim.Settle()
+		if !errors.Is(err, picture.ErrDamaged) || reads.Load() < 2 || len(s.turns) != 0 {
+			t.Errorf("%v after %d reads, with %d turns taken", err, reads.Load(), len(s.turns))
+		}
+	})
 }
 
 // olderCluster is the store of a cluster that still has a node of the last release.
