@@ -21,7 +21,10 @@ func TestClusterIsTheAdmins(t *testing.T) {
 					continue // package api tests the effect of these calls
 				}
 				params := map[string]any{}
-				if strings.HasPrefix(op, "POST ") {
+				switch {
+				case op == "POST /cluster/backup/files":
+					params["files"] = []any{}
+				case strings.HasPrefix(op, "POST "):
 					params["node"] = "n9"
 				}
 				code := verdict(s.ask(r, op, params))
