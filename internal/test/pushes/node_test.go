@@ -118,7 +118,7 @@ func TestSenderWaitsForTheLevel(t *testing.T) {
 		if got := takeEvents(); !slices.Equal(got, []string{"[{webpush} {huawei}]"}) || len(known) != 1 {
 			t.Errorf("at level 2 the webhook got %q, and the log has the positions %v", got, known)
 		}
-		w.node.Upgrade()
+		w.node.RestartAtNewestLevel()
 		sim.Settle()
 		w.say("r", "at level 3")
 		w.expect(6*time.Second, "bob: ann: at level 3")

@@ -240,8 +240,8 @@ func (n *Node) Restart() {
 	n.Begin()
 }
 
-// Upgrade restarts a single node without its Options.Level, and raises it to the newest level.
-func (n *Node) Upgrade() {
+// RestartAtNewestLevel restarts a single node without its Options.Level, and raises it to the newest level.
+func (n *Node) RestartAtNewestLevel() {
 	n.t.Helper()
 	n.o.Level = 0
 	n.Restart()
