@@ -54,8 +54,12 @@ func (s *Store) dropDue(ctx context.Context) (failed error) {
 	node := s.cfg.Cluster
 	stuck := map[command.FileKey]bool{}
 	isBucketDown := false
-	for node.IsLeader() && !node.DestructionHeld() && len(stuck) < mostStuck {
-		due, err := s.cfg.Records.DueFiles(node.LogTime(), dropPage+len(stuck))
+	for node.IsLeader() && len(stuck) < mostStuck {
+		now := node.LogTime() // first, since this reading may be the one that accepts a jump of the clock
+		if node.DestructionHeld() {
+			break
+		}
+		due, err := s.cfg.Records.DueFiles(now, dropPage+len(stuck))
 		if err != nil {
 			return err
 		}

@@ -59,6 +59,23 @@ func TestDueFilesAreDropped(t *testing.T) {
 	})
 }
 
+// TestClockJumpDropsNothing lets the search for due files be the first to see a jump, as on an idle leader.
+func TestClockJumpDropsNothing(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		r, nodes := newRig(t, "a", nil)
+		u := r.addRecord(10)
+		if err := nodes[0].keep(u); err != nil {
+			t.Fatal(err)
+		}
+		sim.Sleep(t, 15*time.Second)
+		r.jump.Store((48 * time.Hour).Milliseconds())
+		if sim.Sleep(t, time.Minute); !r.isHeld.Load() || !nodes[0].has(u) {
+			t.Errorf("the file is kept: %t; destruction is held: %t", nodes[0].has(u), r.isHeld.Load())
+		}
+	})
+}
+
 // TestDropDuringFetchLeavesNothing drops a file while a voter waits before each step of its fetch.
 func TestDropDuringFetchLeavesNothing(t *testing.T) {
 	t.Parallel()

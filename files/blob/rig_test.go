@@ -47,6 +47,7 @@ type rig struct {
 	bucket blob.Bucket
 	isHeld atomic.Bool
 	ahead  atomic.Int64 // of log time, ms
+	jump   atomic.Int64 // of the wall clock, ms; the next LogTime accepts it and holds destruction
 
 	mu      sync.Mutex
 	nodes   []*node
@@ -202,8 +203,15 @@ func (n *node) barrier(ctx context.Context) error {
 
 func (n *node) NodeID() string        { return n.name }
 func (n *node) IsLeader() bool        { return n.name == "a" }
-func (n *node) LogTime() int64        { return n.rig.now() }
 func (n *node) DestructionHeld() bool { return n.rig.isHeld.Load() }
+
+func (n *node) LogTime() int64 {
+	if by := n.rig.jump.Swap(0); by != 0 {
+		n.rig.isHeld.Store(true)
+		n.rig.ahead.Add(by)
+	}
+	return n.rig.now()
+}
 
 func (n *node) Members() (all []cluster.Member) {
 	n.rig.change(func() {
