@@ -100,6 +100,36 @@ func TestDropDuringFetchLeavesNothing(t *testing.T) {
 	}
 }
 
+// TestReplayedDropKeepsFileAddedAgain restarts a single node whose store has lost a drop and the next record with that id.
+func TestReplayedDropKeepsFileAddedAgain(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		r, nodes := newRig(t, "a", nil)
+		a, u := nodes[0], r.addRecord(10)
+		r.commit(&command.AbandonFile{File: u.Key})
+		sim.Sleep(t, 2*time.Second)
+		r.commit(&command.AddFile{Room: club, From: command.Actor{User: "ann"}, File: u.FileInfo, AutoCreate: command.Public})
+		if err := a.keep(u); err != nil {
+			t.Fatal(err)
+		}
+
+		a.stop()
+		_ = a.records.Close()
+		a.openRecords()
+		ready := make(chan struct{})
+		a.startUntil(ready)
+		for i := range r.entries {
+			if _, err := a.records.Apply(r.entries[i : i+1]); err != nil {
+				t.Fatal(err)
+			}
+			sim.Settle()
+		}
+		close(ready)
+		sim.Sleep(t, 2*time.Second)
+		a.expectReadable(u)
+	})
+}
+
 // memoryBucket is a blob.Bucket.
 type memoryBucket struct {
 	mu      sync.Mutex

@@ -168,6 +168,11 @@ func (n *node) openRecords() {
 func (n *node) start() {
 	ready := make(chan struct{})
 	close(ready)
+	n.startUntil(ready)
+}
+
+// startUntil starts a node that replays its log until ready is closed.
+func (n *node) startUntil(ready <-chan struct{}) {
 	n.rig.change(func() { n.listener = &listener{conns: make(chan net.Conn), closed: make(chan struct{})} })
 	n.Store = blob.New(blob.Config{
 		Dir: filesDir, Disk: faultyDisk{clustertest.Disk(n.fs), n}, Receipt: "/data/raft/files", Descriptors: 64,

@@ -154,8 +154,8 @@ func New(cfg Config) *Store {
 // Start serves other members, and begins the work in the background.
 func (s *Store) Start() {
 	s.spawn(func() { _ = s.server.Serve(s.cfg.Cluster.Listener(Protocol)) }) // it ends only when one of them closes
-	s.spawn(s.keepUnlinking)
-	for _, work := range []func(){s.keepFetching, s.keepRepairing, s.keepDropping} {
+	// Unlinking waits too: a drop that the node replays may be followed by an import of the same id.
+	for _, work := range []func(){s.keepUnlinking, s.keepFetching, s.keepRepairing, s.keepDropping} {
 		s.spawn(func() {
 			select {
 			case <-s.cfg.Ready:
