@@ -227,9 +227,8 @@ func (d Dir) receive(stream *tar.Reader, wanted map[string]part) (map[string]err
 // account adds a fetched file to the report. An upload has its record before its bytes, so it may lack them too.
 func (d Dir) account(file *storage.File, received map[string]error, r *Report) error {
 	_, wasDropped := received[blob.Name(file.Key, false)+goneSuffix]
-	isUpload := file.Seq == 0 && (!file.Avatar || file.Uploader != "")
 	isComplete := d.hasAll(file)
-	isGone := !isComplete && (wasDropped || isUpload)
+	isGone := !isComplete && (wasDropped || isUpload(file))
 	if err := d.setGone(part{file: file}, isGone); err != nil {
 		return err
 	}

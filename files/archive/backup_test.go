@@ -14,6 +14,7 @@ import (
 	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/internal/test/webtest"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -84,4 +85,24 @@ func TestBackupOmitsObjectsAndUnfinishedUploads(t *testing.T) {
 	if err != nil || r.InBucket != 1 || r.Gone != 1 || r.Err("") != nil {
 		t.Errorf("%+v, %v", r, err)
 	}
+}
+
+func TestBackupSucceedsAfterVoterDiedDuringUpload(t *testing.T) {
+	sim.Test(t, func(t *testing.T) {
+		cluster := testcluster.StartCluster(t, 3, 0, testcluster.Options{Memory: true})
+		c := &club{Node: cluster.Leader(), t: t}
+		c.admin = chat.Login(t, c.Node, "admin")
+		chat.SendFile(t, c.Node, c.admin, "club", "bytes")
+		cluster.Kill(cluster.Followers()[0])
+		unfinished := &command.AddFile{
+			Room: chat.RoomKey("club"), From: command.Actor{User: "admin"},
+			File: command.FileInfo{ID: command.NewFileID(), Content: command.Content{Type: "text/plain", Size: 1}},
+		}
+		if r, err := command.Wait(t.Context(), command.NodeLog{Node: c.Node.Node(), Level: c.Store().Level}, unfinished); err != nil || r.Outcome != command.Done {
+			t.Fatalf("%+v, %v", r, err)
+		}
+		if r, err := archive.Dir(t.TempDir()).Fill(c.backup(), c.fetch); err != nil || r.Copied != 1 || r.Gone != 1 || r.Err("") != nil {
+			t.Errorf("%+v, %v", r, err)
+		}
+	})
 }

@@ -33,6 +33,9 @@ func partsOf(f *storage.File) []part {
 	return parts
 }
 
+// isUpload reports whether a file is neither in a message nor an avatar in use. Its upload may be unfinished.
+func isUpload(f *storage.File) bool { return f.Seq == 0 && (!f.Avatar || f.Uploader != "") }
+
 // WriteFiles writes files and their thumbnails for Dir.Fill. It includes those that are due, since they may be part of a
 // backup that has just been made.
 func (n *Node) WriteFiles(ctx context.Context, w io.Writer, keys []command.FileKey) error {
@@ -64,7 +67,8 @@ func (n *Node) writeFile(ctx context.Context, out *tar.Writer, k command.FileKey
 // writePart writes zeros in place of bytes that cannot be read. The receiver then finds a wrong hash, and gets the other files.
 func (n *Node) writePart(ctx context.Context, out *tar.Writer, p part) error {
 	r, err := n.Open(ctx, *p.file, p.isThumb)
-	if errors.Is(err, fs.ErrNotExist) {
+	// A node can die between the record and the bytes of an upload. A finished upload is on a voter that answers.
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, blob.ErrNoQuorum) && isUpload(p.file) {
 		return nil
 	}
 	if err != nil {
