@@ -79,6 +79,7 @@ type event struct {
 		User  string
 		By    string
 		Data  struct{ Text, Event, User string }
+		Files []sentFile
 
 		Online []string
 		Page   int
