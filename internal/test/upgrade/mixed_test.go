@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/madang-chat/madang/hooks/push/pushtest"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/process"
 	"github.com/madang-chat/madang/internal/test/release"
@@ -25,6 +26,10 @@ func TestMixedClusterHasEqualData(t *testing.T) {
 	c.load = mqtttest.StartLoad(t, mqtttest.LoadOptions{Room: room, Nodes: c.clients, Senders: 2, Readers: 2, Every: 100 * time.Millisecond})
 	c.admin(0).Must(t, "POST /rooms", map[string]any{"room": lifeRoom, "kind": "public"})
 	c.live("old")
+	browsers := pushtest.NewWebPush(t)
+	for _, n := range c.nodes {
+		n.settingsOf = map[string][]string{today: browsers.Set()}
+	}
 
 	c.replace(today, c.nodes[0])
 	c.replace(today, c.nodes[3])
@@ -32,6 +37,8 @@ func TestMixedClusterHasEqualData(t *testing.T) {
 		c.lead(leader)
 		c.live(fmt.Sprint("mixed", i))
 		c.connectFleet(c.nodes[i])
+		c.expectNoFiles()
+		c.pushToDeadToken(browsers, fmt.Sprint("mixed", i))
 		if command.Newest > release.Level {
 			status, answer := c.admin(3).Send(t, "POST /cluster/upgrade", "")
 			if status != http.StatusConflict || !strings.Contains(string(answer), "n2") {
@@ -55,6 +62,7 @@ func TestMixedClusterHasEqualData(t *testing.T) {
 	c.admin(3).Must(t, "POST /cluster/upgrade", nil)
 	c.awaitLevel(command.Newest)
 	c.live("raised")
+	c.sendFile()
 	erased := c.lives[slices.IndexFunc(c.lives, func(l *life) bool { return l.mode == "erase" })]
 	c.live("later")
 	c.await("the rules of level 3 erase retained values", func() bool { return c.hasRetained(c.lives[0]) && !c.hasRetained(erased) })

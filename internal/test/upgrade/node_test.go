@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -23,6 +24,7 @@ type node struct {
 	name, dir            string
 	mqtt, web, clusterAt string
 	settings             []string
+	settingsOf           map[string][]string // by binary, for keys that the other does not know
 
 	binary string // of the running process
 	cmd    *exec.Cmd
@@ -63,7 +65,7 @@ func (n *node) start(binary string) {
 	for _, set := range append([]string{
 		"node.name=" + n.name, "listeners.mqtt.bind=" + n.mqtt, "listeners.web.bind=" + n.web, "listeners.ops.bind=" + string(n.Ops),
 		"cluster.bind=" + n.clusterAt, "limits.disk_reserve=16MiB", "limits.disk_free=0",
-	}, n.settings...) {
+	}, slices.Concat(n.settings, n.settingsOf[binary])...) {
 		args = append(args, "--set", set)
 	}
 	n.binary, n.cmd, n.done = binary, exec.Command(binary, args...), make(chan struct{})

@@ -1,0 +1,56 @@
+package upgrade_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/madang-chat/madang/hooks/push/pushtest"
+	"github.com/madang-chat/madang/internal/test/webtest"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+const fileContent = "the bytes of a file"
+
+// expectNoFiles checks that the first node, which runs today's build, refuses files while the cluster is at level 2.
+func (c *cluster) expectNoFiles() {
+	c.t.Helper()
+	admin := c.admin(0)
+	for _, call := range [][2]string{
+		{"POST /rooms/" + lifeRoom + "/files", fileContent},
+		{"POST /rooms/" + lifeRoom + "/uploads", `{"size":2,"data":"aGk="}`},
+		{"POST /rooms/" + lifeRoom + "/messages", fmt.Sprintf(`{"data":"look","files":[%q]}`, command.NewFileID())},
+		{"PUT /users/admin/avatar", fileContent},
+	} {
+		if status, answer := admin.Send(c.t, call[0], call[1]); status != http.StatusConflict || !strings.Contains(string(answer), "upgrade") {
+			c.t.Errorf("%s at level 2: %d %s", call[0], status, answer)
+		}
+	}
+}
+
+// pushToDeadToken sends a push through the first node at level 2. The release knows no command that drops the token.
+func (c *cluster) pushToDeadToken(browsers *pushtest.WebPush, user string) {
+	c.t.Helper()
+	me := webtest.Login(c.t, c.nodes[0].web, user, "x")
+	must(c.t, me, "PUT /me/devices/phone/push", fmt.Sprintf(`{"provider":"webpush","token":%q}`, browsers.Token(user)))
+	browsers.ReplyNext(pushtest.Reply{Status: http.StatusGone})
+	status, answer := me.Send(c.t, "POST /users/"+user+"/push", `{"title":"Test"}`)
+	if status != http.StatusOK || !strings.Contains(string(answer), `"dead"`) {
+		c.t.Errorf("push.send at level 2: %d %s", status, answer)
+	}
+}
+
+// sendFile sends a file through a voter, and reads it through the replica.
+func (c *cluster) sendFile() {
+	c.t.Helper()
+	admin := c.admin(0)
+	var file struct{ ID string }
+	if status, answer := admin.Send(c.t, "POST /rooms/"+lifeRoom+"/files", fileContent); json.Unmarshal(answer, &file) != nil || file.ID == "" {
+		c.t.Fatalf("an upload at level 3: %d %s", status, answer)
+	}
+	post(c.t, admin, `{"files":[%q]}`, file.ID)
+	if status, answer := c.admin(3).Send(c.t, "GET /rooms/"+lifeRoom+"/files/"+file.ID, ""); string(answer) != fileContent {
+		c.t.Errorf("the file through the replica: %d %s", status, answer)
+	}
+}
