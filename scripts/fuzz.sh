@@ -26,7 +26,7 @@ for dir in $dirs; do
 	for target in $targets; do
 		echo "== $target in ${dir#"$PWD"/} for $duration"
 		if ! (cd "$dir" && "$work/fuzz.test" -test.run '^$' -test.fuzz "^$target\$" -test.fuzztime "$duration" \
-			-test.fuzzcachedir "$(go env GOCACHE)/fuzz/$(go list .)" -test.timeout 0) >"$work/out" 2>&1; then
+			-test.fuzzcachedir "$(go env GOCACHE)/fuzz/$(go list .)" -test.fuzzminimizetime 100x -test.timeout 0) >"$work/out" 2>&1; then
 			# Go reports a failure if a worker is still busy at the end, even if it found no error.
 			if ! grep -qx ' *context deadline exceeded' "$work/out" || grep -q 'Failing input\|panic\|terminated' "$work/out"; then
 				cat "$work/out"
