@@ -83,6 +83,14 @@ func (d *Duties) propose(ctx context.Context, cmd command.Command) (r command.Re
 	return r, err == nil
 }
 
+// destroy is propose for the commands of clean. Log time can jump during a pass, so each command checks the hold again.
+func (d *Duties) destroy(ctx context.Context, cmd command.Command) (r command.Result, ok bool) {
+	if d.Cluster.DestructionHeld() {
+		return r, false
+	}
+	return d.propose(ctx, cmd)
+}
+
 // markLost declares nodes lost that do not answer or were removed from the cluster. Their sessions count as disconnected
 // from then on. A lost node that still runs commits that it is up.
 func (d *Duties) markLost(ctx context.Context) {
@@ -170,7 +178,7 @@ func (d *Duties) expire(ctx context.Context) {
 		return
 	}
 	for _, s := range expired {
-		r, ok := d.propose(ctx, &command.Expire{Session: s.ID, Epoch: s.Epoch})
+		r, ok := d.destroy(ctx, &command.Expire{Session: s.ID, Epoch: s.Epoch})
 		if !ok {
 			return
 		}
@@ -213,7 +221,7 @@ func (d *Duties) trimRoom(ctx context.Context, k storage.RoomKey) error {
 	}
 	for before := uint64(0); upto >= r.Head.First && r.Head.First > before; { // until a step has no effect
 		before = r.Head.First
-		d.propose(ctx, &command.Trim{
+		d.destroy(ctx, &command.Trim{
 			Room: k, Upto: min(upto, r.Head.At(trimStep-1)),
 			MaxAge: d.Retention.Age.Milliseconds(), MaxCount: d.Retention.Count, MaxBytes: d.Retention.Bytes,
 		})
@@ -222,7 +230,7 @@ func (d *Duties) trimRoom(ctx context.Context, k storage.RoomKey) error {
 		}
 	}
 	if err := d.Store.ExpiredMessages(r, d.Cluster.LogTime(), func(seqs []uint64) bool {
-		_, ok := d.propose(ctx, &command.ExpireMessages{Room: k, Seqs: seqs})
+		_, ok := d.destroy(ctx, &command.ExpireMessages{Room: k, Seqs: seqs})
 		return ok
 	}); err != nil {
 		return err
@@ -239,7 +247,7 @@ func (d *Duties) trimRoom(ctx context.Context, k storage.RoomKey) error {
 	if err != nil || !ok || seq >= keep || ts >= d.Cluster.LogTime()-window.Milliseconds() {
 		return err
 	}
-	d.propose(ctx, &command.ForgetCIDs{
+	d.destroy(ctx, &command.ForgetCIDs{
 		Room: k, Upto: min(keep-1, seq+trimBatch), Window: window.Milliseconds(), Keep: newest,
 	})
 	return nil

@@ -30,6 +30,9 @@ type node struct {
 	times  atomic.Int64 // calls of LogTime
 	silent atomic.Int64 // calls of Silent
 	passed int64        // ms that are added to the log time; set it before the duties run
+
+	jumps     bool // log time jumps in the reading that follows jumpAfter others
+	jumpAfter int64
 }
 
 func newNode(t testing.TB) *node {
@@ -92,7 +95,7 @@ func (n *node) proposed(kind string) bool {
 func (*node) Space() <-chan struct{}          { return nil }
 func (*node) IsLeader() bool                  { return true }
 func (*node) LeaderChanges() <-chan struct{}  { return nil }
-func (*node) DestructionHeld() bool           { return false }
+func (n *node) DestructionHeld() bool         { return n.jumps && n.times.Load() > n.jumpAfter }
 func (*node) IsMember(string) bool            { return true }
 func (n *node) LogTime() int64                { n.times.Add(1); return 1_000_000 + n.passed }
 func (n *node) Silent(time.Duration) []string { n.silent.Add(1); return nil }
@@ -219,5 +222,21 @@ func TestDeletionsGoPastOneThatFails(t *testing.T) {
 			left, err := n.s.Deletions(9)
 			return err == nil && len(left) == 1 && left[0].Key.User == "ann"
 		})
+	})
+}
+
+// A jump of log time during a pass holds the rest of that pass too.
+func TestJumpDuringAPassRemovesNothing(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		n := newNode(t)
+		n.publish("general")
+		n.publish("general")
+		n.jumps, n.jumpAfter = true, 1 // the search for wills reads the time once at the start
+		n.duties()
+		sim.Sleep(t, 90*time.Second) // one pass
+		if !n.DestructionHeld() || n.proposed("*command.Trim") {
+			t.Errorf("jumped: %v; proposed: %v", n.DestructionHeld(), n.kinds)
+		}
 	})
 }

@@ -31,7 +31,7 @@ func (d *Duties) trimPlain(ctx context.Context) error {
 	}
 	const perCommand = 16 // topics can have 64 KiB
 	for some := range slices.Chunk(expired, perCommand) {
-		if _, ok := d.propose(ctx, &command.PlainTrim{Expired: some}); !ok {
+		if _, ok := d.destroy(ctx, &command.PlainTrim{Expired: some}); !ok {
 			return nil
 		}
 	}
@@ -90,7 +90,7 @@ func (d *Duties) lastWhere(f func(*storage.PlainMessage) bool) (seq uint64, err 
 // repeat proposes a command until its result has no Present, and reports whether it succeeded.
 func (d *Duties) repeat(ctx context.Context, cmd command.Command) bool {
 	for {
-		if r, ok := d.propose(ctx, cmd); !ok || !r.Present {
+		if r, ok := d.destroy(ctx, cmd); !ok || !r.Present {
 			return ok && r.Outcome == command.Done
 		}
 	}
