@@ -82,7 +82,10 @@ func TestImportRestoresUnreadMentions(t *testing.T) {
 	}
 	from.must("bob", "read", `{"room":"old","seq":2}`)
 	from.must("alice", "mod.delete", `{"room":"old","seq":3}`)
-	from.post("alice", "old", `{"type":"edit","target":4,"data":{"text":"nobody"},"mentions":[]}`)
+	edit := PostInput{Room: "old", ContentType: "application/json", Body: []byte(`{"type":"edit","target":4,"data":{"text":"nobody"},"mentions":[]}`)}
+	if _, err := from.Post(t.Context(), as("alice"), edit); err != nil {
+		t.Fatal(err)
+	}
 	if _, err := to.ImportRoom(context.Background(), as("admin"), "old", strings.NewReader(from.export(t, "alice", "old"))); err != nil {
 		t.Fatal(err)
 	}
