@@ -79,10 +79,11 @@ func copyPart(w io.Writer, r io.Reader, p part) error {
 
 // write syncs a new file, and gives it its name if fill succeeds. The name is durable after sync.
 func (d Dir) write(path string, fill func(io.Writer) error) error {
-	if err := os.MkdirAll(filepath.Dir(path), dirMode); err != nil {
+	temporary, pattern := blob.TemporaryPattern(string(d))
+	if err := errors.Join(os.MkdirAll(filepath.Dir(path), dirMode), os.MkdirAll(temporary, dirMode)); err != nil {
 		return err
 	}
-	f, err := os.CreateTemp(filepath.Dir(path), "*.part")
+	f, err := os.CreateTemp(temporary, pattern)
 	if err != nil {
 		return err
 	}

@@ -24,6 +24,11 @@ func Name(k command.FileKey, thumb bool) string { return digestOf(k).name(thumb)
 // Path returns where a node keeps the bytes with a Name, if its files.dir is dir.
 func Path(dir, name string) string { return filepath.Join(dir, name[:2], name) }
 
+// TemporaryPattern returns the directory and the pattern for unfinished files in dir. A node deletes these at its start.
+func TemporaryPattern(dir string) (in, pattern string) {
+	return filepath.Join(dir, incomingDir), "*" + tempSuffix
+}
+
 // digest is the hash of a file's key. The names of the file and of its thumbnail begin with it.
 type digest [16]byte
 
