@@ -73,7 +73,7 @@ func receiveForm(body io.Reader, boundary string, u *files.Upload, d *files.Desc
 		if limited.N <= 0 {
 			return problem.New(problem.BadPayload, "The headers of a part have at most %d bytes.", maxFormField)
 		}
-		if err == io.EOF { // a form that is cut off wraps it
+		if err == io.EOF { //nolint:errorlint // a form that is cut off wraps it
 			if !seen[filePart] {
 				return problem.New(problem.BadPayload, "The form must have a part named %s.", filePart)
 			}

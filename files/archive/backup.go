@@ -66,16 +66,16 @@ func (r *Report) String() string {
 	if r.Files+r.InBucket == 0 {
 		return ""
 	}
-	line := fmt.Sprintf("files  %d", r.Files)
+	line := fmt.Appendf(nil, "files  %d", r.Files)
 	for _, count := range [...]struct {
 		n    int
 		what string
 	}{{r.Copied, "copied"}, {r.Gone, "deleted or unfinished during the backup"}, {r.InBucket, "more in the bucket"}} {
 		if count.n > 0 {
-			line += fmt.Sprintf(", %d %s", count.n, count.what)
+			line = fmt.Appendf(line, ", %d %s", count.n, count.what)
 		}
 	}
-	return line + "\n"
+	return string(line) + "\n"
 }
 
 // eachFile counts the records, and calls f for the files that are not in a bucket.

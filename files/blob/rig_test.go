@@ -74,7 +74,7 @@ type node struct {
 // newRig starts a node for each letter. A capital letter is a replica.
 func newRig(t *testing.T, names string, bucket blob.Bucket) (*rig, []*node) {
 	r := &rig{t: t, bucket: bucket}
-	for _, name := range strings.Split(names, "") {
+	for name := range strings.SplitSeq(names, "") {
 		r.add(strings.ToLower(name), name == strings.ToLower(name))
 	}
 	for level := 2; level <= 3; level++ {

@@ -58,7 +58,7 @@ func clean(dst io.Writer, src io.Reader, contentType string) (appearance, error)
 	if err == nil {
 		_, err = io.Copy(io.Discard, c.in) // such as the video of a motion photo
 	}
-	if err != nil && err != io.EOF {
+	if err != nil && !errors.Is(err, io.EOF) {
 		return appearance{}, err
 	}
 	if !c.hasPixels {

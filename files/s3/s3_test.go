@@ -130,7 +130,9 @@ func TestErrorsSayWhatToDo(t *testing.T) {
 		"that the server runs":         func(_ *testing.T, s *s3test.Server) { s.Stop() },
 		"the secret does not belong":   answer(func(w http.ResponseWriter, r *http.Request) { s3test.Fail(w, r, 403, "SignatureDoesNotMatch") }),
 		"(SlowDown)":                   answer(func(w http.ResponseWriter, r *http.Request) { s3test.Fail(w, r, 503, "SlowDown") }),
-		"502 Bad Gateway":              answer(func(w http.ResponseWriter, r *http.Request) { http.Error(w, r.Header.Get("Authorization"), 502) }),
+		"502 Bad Gateway": answer(func(w http.ResponseWriter, r *http.Request) {
+			http.Error(w, r.Header.Get("Authorization"), http.StatusBadGateway)
+		}),
 	} {
 		t.Run(want, func(t *testing.T) {
 			sim.Test(t, func(t *testing.T) {
