@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// syncEvery bounds the unsynced bytes of a staged file. One large fsync could delay that of raft.
-	syncEvery  = 4 << 20
+	// syncEvery bounds the unsynced bytes of a staged file. The fsync of raft waits until the disk has written them.
+	syncEvery  = 256 << 10
 	bufferSize = 64 << 10
 )
 
