@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"slices"
 	"strings"
 	"sync"
 
@@ -254,12 +255,7 @@ func (s *Store) watch(w *Watcher) *Watcher {
 	w.close = func() {
 		s.watchers.mu.Lock()
 		defer s.watchers.mu.Unlock()
-		for i, o := range s.watchers.all {
-			if o == w {
-				s.watchers.all = append(s.watchers.all[:i:i], s.watchers.all[i+1:]...)
-				return
-			}
-		}
+		s.watchers.all = slices.DeleteFunc(slices.Clone(s.watchers.all), func(o *Watcher) bool { return o == w })
 	}
 	return w
 }

@@ -2,8 +2,10 @@ package storage
 
 import (
 	"fmt"
+	"runtime"
 	"sync"
 	"testing"
+	"weak"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -168,4 +170,17 @@ func TestWatchForWakesOnlyForItsChanges(t *testing.T) {
 	if d := cmp.Diff(Changes{}, w.Take()); d != "" {
 		t.Errorf("the watcher collects changes:\n%s", d)
 	}
+}
+
+// The function of a watcher can hold much memory, such as all waiting pushes of a former leader.
+func TestClosedWatcherIsFreed(t *testing.T) {
+	atLevels(t, func(l *testLog, _ int) {
+		w := l.s.WatchFor(func(*Changes) bool { return false })
+		closed := weak.Make(w)
+		w.Close()
+		runtime.GC()
+		if closed.Value() != nil {
+			t.Error("the store still refers to the watcher")
+		}
+	})
 }
