@@ -233,6 +233,7 @@ func TestFigurePushWithDeadProviders(t *testing.T) {
 	withJobs := liveHeapBytes()
 	b.node.ReloadWith(configure(""))
 	sim.Eventually(t, "the feed is off", func() bool { _, _, on := b.node.Store().Feed(); return !on })
+	sim.Eventually(t, "the jobs are freed", func() bool { return withJobs-liveHeapBytes() > 50*99*int64(rooms) }) // bytes; each takes more
 	jobs := withJobs - liveHeapBytes()
 	after := b.acknowledgementsPerSecond(rooms, loadTime)
 	if sent > 0 || len(b.mock.Requests()) == 0 {
