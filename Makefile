@@ -30,6 +30,9 @@ VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo deve
 # Fails if no test name contains the word. Otherwise a target that runs no tests would succeed.
 some-tests = @$(GO) test -list $(1) $(or $(2),./...) | grep -q '^Test' || { echo "no test is called ...$(1)..." >&2; exit 1; }
 
+# Test nodes live briefly and have small heaps, so the garbage collector would take much of their time.
+test test-simulated race: export GOGC = 400
+
 .DEFAULT_GOAL := help
 .DELETE_ON_ERROR:
 
@@ -154,6 +157,10 @@ bench: ## Go benchmarks: make bench BENCH=Apply
 .PHONY: trace
 trace: ## when a single message passes each step, on one node and on three
 	$(GO) test -tags trace -count=1 -v ./internal/test/latency
+
+.PHONY: figures
+figures: ## times and memory of files and push, for docs/performance.md; writes 10 GB of temporary files
+	MADANG_FIGURES=1 $(GO) test -count=1 -timeout 30m -v -run TestFigure ./internal/test/load
 
 .PHONY: bench-peers
 bench-peers: ## compare with other brokers, into docs/performance.md: make bench-peers ARGS='-rows room -runs 1 -out -'
