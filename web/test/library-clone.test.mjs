@@ -18,10 +18,14 @@ test('a fresh clone packs a package with a version, and with all its entries', a
   assert.match(version, /^\d+\.\d+\.\d+$/)
   assert.notEqual(version, '0.0.0')
 
+  const outputOf = async (program) => (await run(process.execPath, ['--input-type=module', '--eval', program], { cwd: project })).stdout
   for (const [entry, { types }] of Object.entries(exports)) {
     assert.match(await readFile(join(installed, types), 'utf8'), /^export /m)
-    const program = `console.log(Object.keys(await import('${join('@madang/chat', entry)}')).join())`
-    const { stdout } = await run(process.execPath, ['--input-type=module', '--eval', program], { cwd: project })
-    assert.match(stdout, /connect|createService|useChat/)
+    const load = `await import('${join('@madang/chat', entry)}')`
+    if (entry === './push-worker') { // it exports nothing, and listens to the events of a service worker
+      assert.match(await outputOf(`globalThis.self = { addEventListener: (name) => console.log(name) }; ${load}`), /^push$/m)
+    } else {
+      assert.match(await outputOf(`console.log(Object.keys(${load}).join())`), /connect|createService|useChat/)
+    }
   }
 })
