@@ -206,3 +206,17 @@ test('forget removes what is stored for one user, and nothing else', async (t) =
   assert.deepEqual(Array.from({ length: storage.length }, (_, i) => storage.key(i).split(':')[3]), ['max', 'max'])
   assert.deepEqual([lea.chat.local.get('draft'), max.chat.local.get('draft')], [undefined, 'max'])
 })
+
+test('a room shows an update at once, also if an older description arrives before the answer', async (t) => {
+  const { chat, client } = await openShared(t, node, 'uma')
+  const rows = []
+  client.on('message', (topic, payload, packet) => { if (topic === 'chat/me/rooms') rows.push([topic, payload, packet]) })
+  const room = await chat.create('overtaken', { kind: 'private', name: 'Old' })
+  await until(() => rows.length > 0)
+  const emit = client.emit.bind(client)
+  client.emit = (event, topic, ...rest) => !(event === 'message' && /\/(me\/rooms|meta)$/.test(topic)) && emit(event, topic, ...rest)
+  const updated = room.update({ name: 'New' })
+  emit('message', ...rows[0])
+  await updated
+  assert.equal(room.name, 'New')
+})

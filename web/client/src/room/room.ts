@@ -218,9 +218,14 @@ export class ChatRoom extends RoomState implements Room {
   }
 
   async update({ name, kind, attributes, guests, history, notifyDefault }: RoomChange): Promise<void> {
-    const before = this.described
-    const info = await this.channel.call<RoomInfo>('room.set', { name, kind, attributes, guest: guests, history, notify: notifyDefault })
-    if (this.described === before) this.described = info // otherwise a packet has come, and the newest one follows it
+    const change = { name, kind, attributes, guest: guests, history, notify: notifyDefault }
+    let before = this.described
+    let info: RoomInfo | undefined = await this.channel.call<RoomInfo>('room.set', change)
+    while (info && this.described !== before) { // a packet has come, which may be older or newer than the answer
+      before = this.described
+      info = await this.channel.read<RoomInfo>('room.get').catch(() => undefined)
+    }
+    if (info) this.described = info
     this.lists.settingsChanged()
     this.changed()
   }
