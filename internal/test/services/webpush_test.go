@@ -130,7 +130,7 @@ func TestNtfyAcceptsPush(t *testing.T) {
 	startServer(t, func() bool {
 		status, _ := askService(t, http.MethodGet, "http://"+addr+"/v1/health", nil)
 		return status == http.StatusOK
-	}, "ntfy", "serve", "--config", os.DevNull, "--listen-http", addr)
+	}, "ntfy", "serve", "--config", os.DevNull, "--listen-http", addr, "--visitor-request-limit-exempt-hosts", "127.0.0.1") // the test polls
 	key, err := ecdh.P256().GenerateKey(rand.Reader)
 	if err != nil {
 		t.Fatal(err)
@@ -143,7 +143,10 @@ func TestNtfyAcceptsPush(t *testing.T) {
 	room.write(t, "오늘 저녁 한 판?")
 	var lines []byte
 	sim.Eventually(t, "ntfy has the push", func() bool {
-		_, lines = askService(t, http.MethodGet, topic+"/json?poll=1", nil)
+		var status int
+		if status, lines = askService(t, http.MethodGet, topic+"/json?poll=1", nil); status != http.StatusOK {
+			t.Fatalf("ntfy answers %d: %s", status, lines)
+		}
 		return len(lines) > 0
 	})
 	var stored struct{ Message string } // in base64, because it is not UTF-8
