@@ -1,7 +1,6 @@
 package load
 
 import (
-	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -16,9 +15,7 @@ import (
 // TestFigureDeletionOfFiles prints how long the files of a deleted message, and of a deleted room, stay on the disks of
 // three nodes.
 func TestFigureDeletionOfFiles(t *testing.T) {
-	if os.Getenv("MADANG_FIGURES") == "" {
-		t.Skip("set MADANG_FIGURES=1 to measure")
-	}
+	skipWithoutFigures(t)
 	c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
 	n := c.Leader()
 	token, content := chat.Login(t, n, "admin"), strings.Repeat("x", 64<<10)

@@ -27,17 +27,6 @@ import (
 
 // These tests print figures of files, and assert no speed. MADANG_FIGURES=1 runs them, MADANG_FIGURES=small with less data.
 
-// fileFigure skips the test unless figures are asked for, and returns the full or the small amount.
-func fileFigure(t *testing.T, full, small int) int {
-	switch os.Getenv("MADANG_FIGURES") {
-	case "":
-		t.Skip("set MADANG_FIGURES=1 to measure")
-	case "small":
-		return small
-	}
-	return full
-}
-
 // uploaderOn logs a user in, and waits until the node at a web address accepts uploads.
 func uploaderOn(t *testing.T, web, user string) webtest.Caller {
 	c := webtest.Login(t, web, user, "x")
@@ -94,7 +83,7 @@ func noisyPhoto(t *testing.T) []byte {
 }
 
 func TestFigurePhotoOnThreeNodes(t *testing.T) {
-	rounds := fileFigure(t, 15, 2)
+	rounds := figureSize(t, 15, 2)
 	n := testcluster.StartCluster(t, 3, 0, testcluster.Options{}).Followers()[0]
 	ann, photo := uploaderOn(t, n.Addr("web"), "ann"), noisyPhoto(t)
 	var times []time.Duration
@@ -130,7 +119,7 @@ func publishUntil(t *testing.T, n *process.Node, c *mqtttest.Client, done <-chan
 // TestFigureManyLargeUploads writes 10 GB to the temporary directory.
 func TestFigureManyLargeUploads(t *testing.T) {
 	const uploads = 100
-	size := fileFigure(t, 100e6, 10e6)
+	size := figureSize(t, 100e6, 10e6)
 	n := process.Start(t, process.Build(t), t.TempDir())
 	var users []webtest.Caller
 	for i := range uploads {
@@ -154,7 +143,7 @@ func TestFigureManyLargeUploads(t *testing.T) {
 }
 
 func TestFigureDownloads(t *testing.T) {
-	total := fileFigure(t, 1000e6, 100e6)
+	total := figureSize(t, 1000e6, 100e6)
 	n, dir := testcluster.Start(t, testcluster.Options{}), t.TempDir()
 	ann := uploaderOn(t, n.Addr("web"), "ann")
 	reference := httptest.NewServer(http.FileServer(http.Dir(dir)))

@@ -25,13 +25,7 @@ import (
 // pushFigureSize skips the test unless figures are wanted, and returns the size for n.
 func pushFigureSize(t *testing.T, n int) int {
 	t.Helper()
-	switch os.Getenv("MADANG_FIGURES") {
-	case "":
-		t.Skip("MADANG_FIGURES=1 measures it")
-	case "small":
-		return n / 10
-	}
-	return n
+	return figureSize(t, n, n/10)
 }
 
 // pushBench is a node with a mock of Web Push, and the only writer of its rooms.
