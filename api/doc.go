@@ -1,4 +1,4 @@
-// Package api serves HTTP: /api/v1 for users, and the listener for operators.
+// Package api serves /api/v1 over HTTP. Package api/ops serves the listener for operators.
 //
 //	request ─> Front: Host is this node's? ─> /mqtt: WebSocket
 //	                                       ─> everything else:

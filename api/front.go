@@ -32,8 +32,7 @@ type Front struct {
 func (f *Front) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case f.AllowHost != nil && !f.AllowHost(r.Host):
-		securityHeaders(w.Header())
-		writeProblem(w, otherHost(r.Host))
+		RefuseHost(w, r.Host)
 	case r.URL.Path == MQTTPath, r.URL.Path == "/" && asksForMQTT(r):
 		f.MQTT.ServeHTTP(w, r)
 	case f.Pages != nil && f.Pages.Has(r):
@@ -49,12 +48,16 @@ func asksForMQTT(r *http.Request) bool {
 		strings.Contains(strings.ToLower(r.Header.Get("Sec-Websocket-Protocol")), "mqtt")
 }
 
-// otherHost returns the refusal for a request whose Host is not a name of this node.
-func otherHost(host string) *problem.Problem {
-	return withStatus(problem.New(problem.Forbidden, "This node trusts every client, so it refuses "+
+// RefuseHost answers a request whose Host is not a name of this node.
+func RefuseHost(w http.ResponseWriter, host string) {
+	securityHeaders(w.Header())
+	writeProblem(w, withStatus(problem.New(problem.Forbidden, "This node trusts every client, so it refuses "+
 		"the host name %.100q, which a foreign web page could point at it: use localhost or the address, or add the name to "+
-		"listeners.web.origins, or require a login (auth.users_file, auth.jwt).", host), http.StatusMisdirectedRequest)
+		"listeners.web.origins, or require a login (auth.users_file, auth.jwt).", host), http.StatusMisdirectedRequest))
 }
+
+// WriteProblem answers a request outside the API with p.
+func WriteProblem(w http.ResponseWriter, p *problem.Problem) { writeProblem(w, p) }
 
 // Refuse answers a request outside the API, such as a WebSocket handshake, with a status and a reason.
 func Refuse(w http.ResponseWriter, status int, why string) {

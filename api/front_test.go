@@ -1,7 +1,6 @@
 package api
 
 import (
-	"crypto/tls"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -84,26 +83,6 @@ func TestRefuse(t *testing.T) {
 		Refuse(w, status, "because")
 		if got, detail := problemOf(t, w); w.Code != status || got != code || detail != "because" {
 			t.Errorf("%d: %d %s %q", status, w.Code, got, detail)
-		}
-	}
-}
-
-func TestOpsHosts(t *testing.T) {
-	r := newRig(t)
-	h := NewOps(OpsConfig{Node: &node{}, Digester: r.log.Store, AllowHost: func(host string) bool { return host == "localhost" }})
-	for host, status := range map[string]int{"localhost": 200, "evil.example": 421} {
-		w := httptest.NewRecorder()
-		h.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "http://"+host+"/livez", nil))
-		if w.Code != status {
-			t.Errorf("%s: %d %s", host, w.Code, w.Body)
-		}
-	}
-}
-
-func TestVerifyWithoutTLS(t *testing.T) {
-	for _, state := range []*tls.ConnectionState{nil, {}} {
-		if verify(state, nil) == nil {
-			t.Error("nothing was shown and it is enough")
 		}
 	}
 }

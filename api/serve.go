@@ -20,7 +20,7 @@ func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	out := &response{ResponseWriter: w, answers: &a.budgets.answers}
 	badMethod := overrideMethod(&r)
 	a.trimSlash(&r)
-	handler, pattern := a.mux.Handler(r)
+	_, pattern := a.mux.Handler(r)
 	way := a.carries[pattern]
 	switch {
 	case r.Body == nil || r.Body == http.NoBody:
@@ -55,7 +55,7 @@ func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if pattern == "" || !cleanPath(r.URL.EscapedPath()) {
-		writeProblem(out, a.noRoute(out, r, handler))
+		writeProblem(out, a.noRoute(out, r))
 		return
 	}
 	p := checkQuery(r.URL.RawQuery)
@@ -223,15 +223,25 @@ func cleanPath(p string) bool {
 	return path.Clean(p) == p || p != "/" && path.Clean(p)+"/" == p
 }
 
-// noRoute returns the refusal for an unknown path, or for a method that the path does not have.
-func (a *API) noRoute(w http.ResponseWriter, r *http.Request, handler http.Handler) *problem.Problem {
-	answer := &discard{header: http.Header{}}
-	if cleanPath(r.URL.EscapedPath()) {
-		handler.ServeHTTP(answer, r)
+// FindRoute reports whether mux has a route for the request. If only its method is wrong, allow has the header Allow.
+func FindRoute(mux *http.ServeMux, r *http.Request) (found bool, allow string) {
+	if !cleanPath(r.URL.EscapedPath()) {
+		return false, ""
 	}
-	if allow := answer.header.Get("Allow"); answer.status == http.StatusMethodNotAllowed {
+	handler, pattern := mux.Handler(r)
+	if pattern != "" {
+		return true, ""
+	}
+	answer := &discard{header: http.Header{}}
+	handler.ServeHTTP(answer, r)
+	return false, answer.header.Get("Allow")
+}
+
+// noRoute returns the refusal for an unknown path, or for a method that the path does not have.
+func (a *API) noRoute(w http.ResponseWriter, r *http.Request) *problem.Problem {
+	if _, allow := FindRoute(a.mux, r); allow != "" {
 		w.Header().Set("Allow", allow)
-		return withStatus(problem.New(problem.Unsupported, "Method %s is not allowed here; use %s.", r.Method, allow), answer.status)
+		return withStatus(problem.New(problem.Unsupported, "Method %s is not allowed here; use %s.", r.Method, allow), http.StatusMethodNotAllowed)
 	}
 	hint := ""
 	if p, found := strings.CutSuffix(r.URL.Path, "/"); found && a.hasRoute(p, anyMethod...) {
@@ -287,12 +297,11 @@ func (w *response) Write(b []byte) (int, error) {
 // Unwrap returns the original writer, for http.ResponseController.
 func (w *response) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
-// discard is a ResponseWriter that keeps only status and header.
+// discard is a ResponseWriter that keeps only the header.
 type discard struct {
 	header http.Header
-	status int
 }
 
 func (d *discard) Header() http.Header         { return d.header }
-func (d *discard) WriteHeader(status int)      { d.status = status }
+func (d *discard) WriteHeader(int)             {}
 func (d *discard) Write(b []byte) (int, error) { return len(b), nil }

@@ -4,7 +4,7 @@
 //	    |                                               |
 //	transport.Listener (mqtt, mqtts, web)          ops listener
 //	    |            \                                  |
-//	 broker.Broker   api.Handler                   api.Ops
+//	 broker.Broker   api.Handler                   api/ops
 //	    |    \          |                               |
 //	    |   publish.Rules, calls.Calls, auth.Chain      |
 //	    |         |                                     |

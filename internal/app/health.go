@@ -11,18 +11,19 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"github.com/madang-chat/madang/api"
+	"github.com/madang-chat/madang/api/ops"
 )
 
 // Version returns the version from Options.
 func (a *App) Version() string { return a.version }
 
 // Live returns the checks of /livez: the process should be restarted if one fails.
-func (a *App) Live(context.Context) []api.Check {
-	check := api.Check{Name: "log"}
+func (a *App) Live(context.Context) []ops.Check {
+	check := ops.Check{Name: "log"}
 	if err := a.dead.Load(); err != nil {
 		check.Err = *err
 	}
-	return []api.Check{check}
+	return []ops.Check{check}
 }
 
 // Cluster returns the cluster as this node sees it.
@@ -62,13 +63,13 @@ func failedChecks(n nodeEntry) []string {
 type health struct{ *App }
 
 // Ready returns the checks of /readyz: clients should connect elsewhere if one fails.
-func (h health) Ready(context.Context) []api.Check {
-	out := []api.Check{{Name: "log", Err: h.notStarted()}}
+func (h health) Ready(context.Context) []ops.Check {
+	out := []ops.Check{{Name: "log", Err: h.notStarted()}}
 	if err := h.auth.KeysReady(); err != nil {
-		out = append(out, api.Check{Name: "auth", Err: err})
+		out = append(out, ops.Check{Name: "auth", Err: err})
 	}
 	if h.broker.Draining() {
-		out = append(out, api.Check{Name: "drain", Err: errors.New("clients are sent to other nodes")})
+		out = append(out, ops.Check{Name: "drain", Err: errors.New("clients are sent to other nodes")})
 	}
 	if h.full.Load() {
 		err := errors.New("the disk is nearly full")
@@ -78,13 +79,13 @@ func (h health) Ready(context.Context) []api.Check {
 		if free, total, ok := h.space.measure(); ok {
 			err = fmt.Errorf("%w: %d of %d MiB are free, limits.disk_free is %d MiB", err, free>>20, total>>20, h.limits().DiskFree>>20)
 		}
-		out = append(out, api.Check{Name: "disk", Err: err})
+		out = append(out, ops.Check{Name: "disk", Err: err})
 	}
 	if err := h.node.Stalled(); err != nil {
-		out = append(out, api.Check{Name: "disk", Err: fmt.Errorf("%w in %s: nothing is acknowledged until it ends", err, h.space.dir)})
+		out = append(out, ops.Check{Name: "disk", Err: fmt.Errorf("%w in %s: nothing is acknowledged until it ends", err, h.space.dir)})
 	}
 	if h.cfg.Dev {
-		c := api.Check{Name: "lobby"}
+		c := ops.Check{Name: "lobby"}
 		if r, err := h.store.Room(Lobby); err != nil || r == nil {
 			c.Err = errors.New("room lobby does not exist yet")
 		}

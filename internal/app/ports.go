@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/madang-chat/madang/api"
+	"github.com/madang-chat/madang/api/ops"
 	"github.com/madang-chat/madang/broker/transport"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/textfile"
@@ -154,7 +155,7 @@ func (a *App) openOps() error {
 		}
 		token = strings.TrimSpace(string(b))
 	}
-	oc := api.OpsConfig{Node: health{a}, Digester: a.store, Metrics: a.metrics, Token: token, Logger: log}
+	oc := ops.Config{Node: health{a}, Digester: a.store, Metrics: a.metrics, Token: token, Logger: log}
 	if f := c.Listeners.Ops.ClientCAFile; f != "" {
 		pool, err := textfile.Authorities(f)
 		if err != nil {
@@ -173,7 +174,7 @@ func (a *App) openOps() error {
 	if err != nil {
 		return err
 	}
-	h := api.NewOps(oc)
+	h := ops.New(oc)
 	a.ops = &webServer{name: "ops", listener: l, http: transport.NewHTTPServer(h)}
 	a.ops.http.WriteTimeout = 0 // profiles take as long as their request asks
 	a.ops.http.ErrorLog = slog.NewLogLogger(log.Handler(), slog.LevelDebug)

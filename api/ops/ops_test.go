@@ -1,32 +1,39 @@
-package api
+package ops
 
 import (
 	"context"
 	"crypto/sha256"
+	"crypto/tls"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/google/go-cmp/cmp"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/madang-chat/madang/api"
 	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/calls/callstest"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // node has configurable answers for the operator's listener.
 type node struct {
 	live, ready []Check
-	cluster     ClusterStatus
+	cluster     api.ClusterStatus
 }
 
 func (n *node) Live(context.Context) []Check  { return n.live }
 func (n *node) Ready(context.Context) []Check { return n.ready }
-func (n *node) Cluster() ClusterStatus        { return n.cluster }
+func (n *node) Cluster() api.ClusterStatus    { return n.cluster }
 
 type noDigest struct{}
 
@@ -34,17 +41,54 @@ func (noDigest) Digest(storage.RoomKey) (storage.Digest, error) {
 	return storage.Digest{}, errors.New("disk on fire")
 }
 
-func newOps(t *testing.T, r *rig, n *node, change func(*OpsConfig)) func(line string, headers ...string) *httptest.ResponseRecorder {
+var bob = command.Actor{User: "bob"}
+
+// newLog returns a store with the rooms pub and open.
+func newLog(t *testing.T) *callstest.Log {
+	t.Helper()
+	log := callstest.NewLog(t, storage.Options{Dir: "data", FS: vfs.NewMem()})
+	for _, room := range []string{"pub", "open"} {
+		apply(t, log, &command.RoomCreate{Room: storage.RoomKey{NS: "chat", Room: room}, By: bob, Kind: command.Public})
+	}
+	return log
+}
+
+func apply(t *testing.T, log *callstest.Log, c command.Command) {
+	t.Helper()
+	if res := log.Apply(c); res.Outcome != command.Done {
+		t.Fatalf("%T: %+v", c, res)
+	}
+}
+
+func answerOf(w *httptest.ResponseRecorder) string { return strings.TrimSuffix(w.Body.String(), "\n") }
+
+// refused checks the status, code and text of a refusal.
+func refused(t *testing.T, w *httptest.ResponseRecorder, status int, code problem.Code, says string) {
+	t.Helper()
+	var p struct {
+		Code   problem.Code
+		Detail string
+		Status int
+	}
+	if err := json.Unmarshal(w.Body.Bytes(), &p); err != nil || w.Code != status || p.Status != status || p.Code != code || !strings.Contains(p.Detail, says) {
+		t.Errorf("%d %s, want %d %s saying %q", w.Code, w.Body, status, code, says)
+	}
+	if h := w.Header(); h.Get("Content-Type") != problem.ContentType || (h.Get("WWW-Authenticate") != "") != (status == http.StatusUnauthorized) {
+		t.Errorf("%d with %v", w.Code, h)
+	}
+}
+
+func newOps(t *testing.T, log *callstest.Log, n *node, change func(*Config)) func(line string, headers ...string) *httptest.ResponseRecorder {
 	t.Helper()
 	metrics := prometheus.NewRegistry()
 	c := prometheus.NewCounter(prometheus.CounterOpts{Name: "madang_test_total", Help: "Tests."})
 	metrics.MustRegister(c)
 	c.Inc()
-	cfg := OpsConfig{Node: n, Digester: r.log.Store, Metrics: metrics}
+	cfg := Config{Node: n, Digester: log.Store, Metrics: metrics}
 	if change != nil {
 		change(&cfg)
 	}
-	h := NewOps(cfg)
+	h := New(cfg)
 	return func(line string, headers ...string) *httptest.ResponseRecorder {
 		method, path, _ := strings.Cut(line, " ")
 		req := httptest.NewRequest(method, path, nil)
@@ -61,7 +105,7 @@ func newOps(t *testing.T, r *rig, n *node, change func(*OpsConfig)) func(line st
 	}
 }
 
-func TestOpsHealth(t *testing.T) {
+func TestHealth(t *testing.T) {
 	bad := errors.New("no leader")
 	for _, c := range []struct {
 		path          string
@@ -78,7 +122,7 @@ func TestOpsHealth(t *testing.T) {
 		{"/readyz", nil, []Check{{Name: "log"}, {"lobby", bad}}, 503, "[-]lobby: no leader\n1 of 2 checks failed\n", "1"},
 		{"/readyz?verbose", nil, []Check{{Name: "log"}, {"lobby", bad}}, 503, "[+]log ok\n[-]lobby: no leader\n1 of 2 checks failed\n", "1"},
 	} {
-		get := newOps(t, newRig(t), &node{live: c.live, ready: c.ready}, nil)
+		get := newOps(t, newLog(t), &node{live: c.live, ready: c.ready}, nil)
 		w := get("GET " + c.path)
 		if w.Code != c.status || w.Body.String() != c.body || w.Header().Get("Retry-After") != c.retryIn {
 			t.Errorf("%s: %d %q, want %d %q", c.path, w.Code, w.Body, c.status, c.body)
@@ -86,12 +130,12 @@ func TestOpsHealth(t *testing.T) {
 	}
 }
 
-func TestOpsAnswers(t *testing.T) {
-	r := newRig(t).rooms()
-	r.do("bob", "POST /rooms/pub/messages", "one", asText)
-	r.do("ns/bob", "POST /rooms", `{"room":"theirs"}`, asJSON)
-	n := &node{cluster: ClusterStatus{Node: "n1", Leader: "", Role: "follower", Term: 3, Applied: 9, Level: 1}}
-	get := newOps(t, r, n, nil)
+func TestAnswers(t *testing.T) {
+	log := newLog(t)
+	apply(t, log, &command.Append{Room: storage.RoomKey{NS: "chat", Room: "pub"}, From: bob, Type: "text", Tail: []byte(`,"text":"one"`)})
+	apply(t, log, &command.RoomCreate{Room: storage.RoomKey{NS: "ns", Room: "theirs"}, By: bob, Kind: command.Public})
+	n := &node{cluster: api.ClusterStatus{Node: "n1", Leader: "", Role: "follower", Term: 3, Applied: 9, Level: 1}}
+	get := newOps(t, log, n, nil)
 	empty := fmt.Sprintf("%x", sha256.Sum256(nil))
 	for line, want := range map[string]string{
 		"GET /cluster":                   `{"node":"n1","leader":"","role":"follower","term":3,"applied":9,"level":1,"nodes":[]}`,
@@ -108,13 +152,13 @@ func TestOpsAnswers(t *testing.T) {
 			t.Errorf("%s: %s", line, diff)
 		}
 	}
-	n.cluster.Leader, n.cluster.Nodes = "n2", []ClusterNode{{Node: "n2", Address: "127.0.0.2:7946", Voter: true}}
+	n.cluster.Leader, n.cluster.Nodes = "n2", []api.ClusterNode{{Node: "n2", Address: "127.0.0.2:7946", Voter: true}}
 	if got := answerOf(get("GET /cluster")); !strings.Contains(got, `"leader":"n2"`) ||
 		!strings.HasSuffix(got, `"nodes":[{"node":"n2","address":"127.0.0.2:7946","voter":true,"up":false,"connections":0}]}`) {
 		t.Error(got)
 	}
 	first := answerOf(get("GET /digest?room=pub"))
-	r.do("bob", "POST /rooms/pub/messages", "two", asText)
+	apply(t, log, &command.Append{Room: storage.RoomKey{NS: "chat", Room: "pub"}, From: bob, Type: "text", Tail: []byte(`,"text":"two"`)})
 	if second := answerOf(get("GET /digest?room=pub")); first == second || !strings.HasPrefix(second, `{"room":"pub","first":1,"head":2,"sha256":"`) {
 		t.Errorf("%s, then %s", first, second)
 	}
@@ -128,10 +172,10 @@ func TestOpsAnswers(t *testing.T) {
 	}
 }
 
-func TestOpsRefuses(t *testing.T) {
+func TestRefuses(t *testing.T) {
 	var out strings.Builder
-	r := newRig(t).rooms()
-	get := newOps(t, r, &node{}, nil)
+	log := newLog(t)
+	get := newOps(t, log, &node{}, nil)
 	for _, c := range []struct {
 		line   string
 		status int
@@ -152,25 +196,25 @@ func TestOpsRefuses(t *testing.T) {
 		{"GET /digest?room=pub&ns=other", 404, problem.NotFound, "other"},
 	} {
 		w := get(c.line)
-		r.refused(w, c.status, c.code, c.says)
+		refused(t, w, c.status, c.code, c.says)
 		if (w.Header().Get("Allow") != "") != (c.status == 405) {
 			t.Errorf("%s: Allow %q", c.line, w.Header().Get("Allow"))
 		}
 	}
-	get = newOps(t, r, &node{}, func(c *OpsConfig) { c.Digester, c.Logger = noDigest{}, logged(&out) })
+	get = newOps(t, log, &node{}, func(c *Config) { c.Digester, c.Logger = noDigest{}, slog.New(slog.NewTextHandler(&out, nil)) })
 	w := get("GET /digest?room=pub")
-	r.refused(w, 500, calls.Internal, "")
+	refused(t, w, 500, calls.Internal, "")
 	if strings.Contains(w.Body.String(), "fire") || !strings.Contains(out.String(), "fire") {
 		t.Errorf("%s; logged %s", w.Body, out.String())
 	}
 }
 
-func TestOpsToken(t *testing.T) {
-	r := newRig(t)
-	get := newOps(t, r, &node{}, func(c *OpsConfig) { c.Token = "s3cret" })
+func TestToken(t *testing.T) {
+	log := newLog(t)
+	get := newOps(t, log, &node{}, func(c *Config) { c.Token = "s3cret" })
 	for _, p := range []string{"/livez", "/readyz", "/metrics", "/cluster", "/digest?room=pub", "/debug/pprof/", "/nothing"} {
 		for _, h := range []string{"", "s3cret", "Basic s3cret", "Bearer", "Bearer s3cre", "Bearer s3cret2", "Bearer S3CRET"} {
-			r.refused(get("GET "+p, "Authorization: "+h), http.StatusUnauthorized, problem.Unauthenticated, "Bearer TOKEN")
+			refused(t, get("GET "+p, "Authorization: "+h), http.StatusUnauthorized, problem.Unauthenticated, "Bearer TOKEN")
 		}
 	}
 	if w := get("GET /livez", "Authorization: Bearer s3cret"); w.Code != 200 {
@@ -178,5 +222,25 @@ func TestOpsToken(t *testing.T) {
 	}
 	if w := get("GET /livez", "Authorization: bearer  s3cret"); w.Code != 200 {
 		t.Errorf("%d %s", w.Code, w.Body)
+	}
+}
+
+func TestHosts(t *testing.T) {
+	log := newLog(t)
+	h := New(Config{Node: &node{}, Digester: log.Store, AllowHost: func(host string) bool { return host == "localhost" }})
+	for host, status := range map[string]int{"localhost": 200, "evil.example": 421} {
+		w := httptest.NewRecorder()
+		h.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "http://"+host+"/livez", nil))
+		if w.Code != status {
+			t.Errorf("%s: %d %s", host, w.Code, w.Body)
+		}
+	}
+}
+
+func TestVerifyWithoutTLS(t *testing.T) {
+	for _, state := range []*tls.ConnectionState{nil, {}} {
+		if verify(state, nil) == nil {
+			t.Error("nothing was shown and it is enough")
+		}
 	}
 }

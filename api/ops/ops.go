@@ -1,6 +1,9 @@
-package api
+// Package ops serves the listener for operators: probes, metrics, the state of the cluster and profiles. It shows no
+// names of users and changes nothing.
+package ops
 
 import (
+	"cmp"
 	"context"
 	"crypto/subtle"
 	"crypto/tls"
@@ -16,6 +19,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"github.com/madang-chat/madang/api"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
@@ -30,42 +34,11 @@ type Check struct {
 	Err  error
 }
 
-// ClusterStatus is the state of the cluster as one node sees it. Node and Leader are node names; Leader is "" if it is
-// unknown.
-type ClusterStatus struct {
-	Node    string        `json:"node"`
-	Leader  string        `json:"leader"`
-	Role    string        `json:"role"` // leader, follower, candidate, replica
-	Term    uint64        `json:"term"`
-	Applied uint64        `json:"applied"`
-	Level   int           `json:"level" doc:"level of the formats and rules in use; madang cluster upgrade raises it"`
-	Nodes   []ClusterNode `json:"nodes"`
-}
-
-// ClusterNode is one node of the cluster's configuration.
-type ClusterNode struct {
-	Node    string `json:"node"`
-	Address string `json:"address"`
-	Voter   bool   `json:"voter"`
-	Up      bool   `json:"up" doc:"the answering node had contact with it in the last seconds"`
-
-	Zone        string `json:"zone,omitempty"`
-	Connections int    `json:"connections"`
-	Draining    bool   `json:"draining,omitempty"`
-
-	Version string   `json:"version,omitempty" doc:"absent for a node that is not up, and for the first release, which does not report it"`
-	Level   int      `json:"level,omitempty" doc:"highest level that the node supports; absent for a node that is not up"`
-	Failed  []string `json:"failed,omitempty" doc:"checks of /readyz that fail there: disk"`
-
-	FilesMissing int `json:"files_missing,omitempty" doc:"files that the voter has still to fetch from another"`
-	FilesLost    int `json:"files_lost,omitempty" doc:"files that the voter has found on no voter"`
-}
-
 // Node is the part of a node that operators can query. All methods return at once, without contacting other nodes.
 type Node interface {
 	Live(ctx context.Context) []Check  // if a check fails, the node should be restarted
 	Ready(ctx context.Context) []Check // if a check fails, the node should get no clients
-	Cluster() ClusterStatus
+	Cluster() api.ClusterStatus
 }
 
 // Digester computes a digest of a room; *storage.Store implements it.
@@ -73,8 +46,8 @@ type Digester interface {
 	Digest(k storage.RoomKey) (storage.Digest, error)
 }
 
-// OpsConfig configures NewOps. Node, Digester and Metrics are required.
-type OpsConfig struct {
+// Config configures New. Node, Digester and Metrics are required.
+type Config struct {
 	Node             Node
 	Digester         Digester
 	Metrics          prometheus.Gatherer
@@ -85,19 +58,19 @@ type OpsConfig struct {
 	Logger           *slog.Logger
 }
 
-type ops struct {
-	cfg OpsConfig
+type handler struct {
+	cfg Config
 	mux *http.ServeMux
 }
 
-// NewOps returns the handler of the operator's listener: /livez, /readyz, /metrics, /cluster, /digest and
+// New returns the handler of the operator's listener: /livez, /readyz, /metrics, /cluster, /digest and
 // /debug/pprof/. None of these changes anything.
-func NewOps(cfg OpsConfig) http.Handler {
-	setDefault(&cfg.DefaultNamespace, topic.DefaultNamespace)
+func New(cfg Config) http.Handler {
+	cfg.DefaultNamespace = cmp.Or(cfg.DefaultNamespace, topic.DefaultNamespace)
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
-	o := &ops{cfg: cfg, mux: http.NewServeMux()}
+	o := &handler{cfg: cfg, mux: http.NewServeMux()}
 	o.mux.HandleFunc("GET /livez", func(w http.ResponseWriter, r *http.Request) { writeChecks(w, r, cfg.Node.Live(r.Context())) })
 	o.mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) { writeChecks(w, r, cfg.Node.Ready(r.Context())) })
 	o.mux.Handle("GET /metrics", promhttp.HandlerFor(cfg.Metrics, promhttp.HandlerOpts{}))
@@ -112,39 +85,34 @@ func NewOps(cfg OpsConfig) http.Handler {
 }
 
 // ServeHTTP checks the host, the certificate and the token, and then answers the request.
-func (o *ops) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (o *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Cache-Control", "no-store")
 	if o.cfg.AllowHost != nil && !o.cfg.AllowHost(r.Host) {
-		writeProblem(w, otherHost(r.Host))
+		api.RefuseHost(w, r.Host)
 		return
 	}
 	if p := o.admit(r); p != nil {
-		writeProblem(w, p)
+		api.WriteProblem(w, p)
 		return
 	}
-	handler, pattern := o.mux.Handler(r)
-	if !cleanPath(r.URL.EscapedPath()) { // the mux would redirect it
-		handler, pattern = http.NotFoundHandler(), ""
-	}
-	if pattern == "" {
-		answer := &discard{header: http.Header{}}
-		handler.ServeHTTP(answer, r)
-		if allow := answer.header.Get("Allow"); allow != "" {
-			h.Set("Allow", allow)
-			writeProblem(w, withStatus(problem.New(problem.Unsupported, "Only %s is allowed here.", allow), answer.status))
-			return
-		}
-		writeProblem(w, problem.New(problem.NotFound,
+	switch found, allow := api.FindRoute(o.mux, r); {
+	case found:
+		o.mux.ServeHTTP(w, r)
+	case allow != "":
+		h.Set("Allow", allow)
+		p := problem.New(problem.Unsupported, "Only %s is allowed here.", allow)
+		p.Status = http.StatusMethodNotAllowed
+		api.WriteProblem(w, p)
+	default:
+		api.WriteProblem(w, problem.New(problem.NotFound,
 			"Unknown path; use one of /livez, /readyz?verbose, /metrics, /cluster, /digest?room=R and /debug/pprof/."))
-		return
 	}
-	o.mux.ServeHTTP(w, r)
 }
 
 // admit returns a refusal if the caller lacks the required certificate or token.
-func (o *ops) admit(r *http.Request) *problem.Problem {
+func (o *handler) admit(r *http.Request) *problem.Problem {
 	if o.cfg.ClientCAs != nil {
 		if err := verify(r.TLS, o.cfg.ClientCAs); err != nil {
 			o.cfg.Logger.Debug("client certificate refused", "remote", r.RemoteAddr, "err", err)
@@ -204,34 +172,33 @@ func writeChecks(w http.ResponseWriter, r *http.Request, checks []Check) {
 	_, _ = w.Write([]byte(b.String())) // ignore an error: the client is gone
 }
 
-func (o *ops) cluster(w http.ResponseWriter, _ *http.Request) {
+func (o *handler) cluster(w http.ResponseWriter, _ *http.Request) {
 	s := o.cfg.Node.Cluster()
 	if s.Nodes == nil {
-		s.Nodes = []ClusterNode{}
+		s.Nodes = []api.ClusterNode{}
 	}
 	writeJSON(w, s)
 }
 
 // digest returns the digest of a whole room, with which operators can compare nodes.
-func (o *ops) digest(w http.ResponseWriter, r *http.Request) {
+func (o *handler) digest(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
-	k := storage.RoomKey{NS: q.Get("ns"), Room: q.Get("room")}
-	setDefault(&k.NS, o.cfg.DefaultNamespace)
+	k := storage.RoomKey{NS: cmp.Or(q.Get("ns"), o.cfg.DefaultNamespace), Room: q.Get("room")}
 	if k.Room != "" && !topic.IsRoom(k.Room) {
-		writeProblem(w, problem.New(problem.BadPayload, "%s", topic.BadRoom(k.Room).Detail))
+		api.WriteProblem(w, problem.New(problem.BadPayload, "%s", topic.BadRoom(k.Room).Detail))
 		return
 	}
 	if !topic.ValidNamespace(k.NS) || k.Room == "" {
-		writeProblem(w, problem.New(problem.BadPayload, "room is required, as in /digest?room=general; ns selects the namespace."))
+		api.WriteProblem(w, problem.New(problem.BadPayload, "room is required, as in /digest?room=general; ns selects the namespace."))
 		return
 	}
 	d, err := o.cfg.Digester.Digest(k)
 	switch {
 	case errors.Is(err, storage.ErrNoRoom):
-		writeProblem(w, problem.New(problem.NotFound, "There is no room %q in %q.", k.Room, k.NS))
+		api.WriteProblem(w, problem.New(problem.NotFound, "There is no room %q in %q.", k.Room, k.NS))
 	case err != nil:
 		o.cfg.Logger.Error("a digest failed", "room", k.NS+"/"+k.Room, "err", err)
-		writeProblem(w, problem.New(calls.Internal, ""))
+		api.WriteProblem(w, problem.New(calls.Internal, ""))
 	default:
 		writeJSON(w, d)
 	}
@@ -240,7 +207,7 @@ func (o *ops) digest(w http.ResponseWriter, r *http.Request) {
 func writeJSON(w http.ResponseWriter, v any) {
 	b, err := json.Marshal(v)
 	if err != nil {
-		writeProblem(w, problem.New(calls.Internal, ""))
+		api.WriteProblem(w, problem.New(calls.Internal, ""))
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
