@@ -50,17 +50,9 @@ func (i *Identity) ID() string { return i.id }
 // authority from the secret (HKDF-SHA256, Ed25519) and signs a certificate for its own id. The certificate's key lives
 // as long as the process. Anyone who has the secret can act as any node.
 func FromSecret(id string, secret []byte) (*Identity, error) {
-	if len(secret) < MinSecret {
-		return nil, fmt.Errorf("the cluster secret has %d bytes, at least %d are needed: make one with `openssl rand -hex 32`",
-			len(secret), MinSecret)
-	}
-	root, authority, err := authorityOf(secret)
-	if err != nil {
-		return nil, err
-	}
 	pool := x509.NewCertPool()
-	pool.AddCert(root)
-	if err := addForms(pool, secret); err != nil {
+	root, authority, err := addSecret(pool, secret)
+	if err != nil {
 		return nil, err
 	}
 	public, private, err := ed25519.GenerateKey(rand.Reader)
@@ -83,6 +75,26 @@ func FromSecret(id string, secret []byte) (*Identity, error) {
 	return &Identity{
 		id: id, cert: tls.Certificate{Certificate: [][]byte{der}, PrivateKey: private}, pool: pool, key: "cluster.secret_file",
 	}, nil
+}
+
+// AcceptSecret makes the identity also accept nodes that sign with another secret. Call it before the identity is used.
+func (i *Identity) AcceptSecret(secret []byte) error {
+	_, _, err := addSecret(i.pool, secret)
+	return err
+}
+
+// addSecret adds the authority of a secret to pool, and returns it with its key.
+func addSecret(pool *x509.CertPool, secret []byte) (*x509.Certificate, ed25519.PrivateKey, error) {
+	if len(secret) < MinSecret {
+		return nil, nil, fmt.Errorf("the cluster secret has %d bytes, at least %d are needed: make one with `openssl rand -hex 32`",
+			len(secret), MinSecret)
+	}
+	root, authority, err := authorityOf(secret)
+	if err != nil {
+		return nil, nil, err
+	}
+	pool.AddCert(root)
+	return root, authority, addForms(pool, secret)
 }
 
 // authorityOf derives the authority of a cluster from its secret.

@@ -169,8 +169,8 @@ func (c *Chain) CheckPassword(ctx context.Context, id Identity, password string,
 // Taken reports whether the configuration uses a name, so that it cannot be registered. That is a name in the users
 // file or with a role.
 func (c *Chain) Taken(ns, user string) bool {
-	login := ns + "/" + user
-	return c.files.Load().users.has(login) || c.admins[login] || c.auditors[login] || c.cfg.Trust && user == "admin"
+	login, loaded := ns+"/"+user, c.files.Load()
+	return loaded.users.has(login) || loaded.admins[login] || loaded.auditors[login] || c.cfg.Trust && user == "admin"
 }
 
 // TokenLife returns how long a token of the broker may still be valid after a logout of one device. Tokens of other

@@ -21,19 +21,17 @@ import (
 
 // Chain authenticates users. It is safe for concurrent use.
 type Chain struct {
-	cfg      Config
-	log      *slog.Logger
-	admins   map[string]bool // by "ns/user"
-	auditors map[string]bool
-	broker   brokerKey
-	jwks     *keySet // nil without auth.jwt.jwks_url
-	back     *backOff
-	proven   *proven
-	seen     *seenQueue // nil without Config.Log
-	gate     gate
-	checks   []loginCheck
-	nobody   *passwordHash // matches no password
-	hashed   func(cost)    // called for every hash that checks a password; nil = not called
+	cfg    Config
+	log    *slog.Logger
+	broker brokerKey
+	jwks   *keySet // nil without auth.jwt.jwks_url
+	back   *backOff
+	proven *proven
+	seen   *seenQueue // nil without Config.Log
+	gate   gate
+	checks []loginCheck
+	nobody *passwordHash // matches no password
+	hashed func(cost)    // called for every hash that checks a password; nil = not called
 
 	hookFailures rate.Sometimes // limits their warnings
 
@@ -44,13 +42,17 @@ type Chain struct {
 	wait sync.WaitGroup
 }
 
-// files is everything that was read from files, exchanged as a whole.
+// files is everything that a reload replaces, exchanged as a whole.
 type files struct {
 	users    *userTable      // nil without auth.users_file
 	costs    []*passwordHash // one for each cost in use; they match no password
 	keys     keyring
 	signers  map[string][]string // fingerprints of the keys
 	services []serviceKey
+
+	from     Reloadable
+	admins   map[string]bool // by "ns/user"
+	auditors map[string]bool
 }
 
 // New reads the files named in cfg and returns a Chain, which works until Close or until ctx ends. It does not wait for
@@ -74,12 +76,6 @@ func New(ctx context.Context, cfg Config, secret func() []byte) (*Chain, error) 
 		nobody: defaultCost.dummyHash(),
 	}
 	c.checks, c.hookFailures.Interval = c.loginChecks(), time.Minute
-	if c.admins, err = loginSet("auth.admins", cfg.Admins, cfg.DefaultNamespace); err != nil {
-		return nil, err
-	}
-	if c.auditors, err = loginSet("auth.auditors", cfg.Auditors, cfg.DefaultNamespace); err != nil {
-		return nil, err
-	}
 	if cfg.BackOff {
 		c.back = newBackOff()
 	}
@@ -88,7 +84,7 @@ func New(ctx context.Context, cfg Config, secret func() []byte) (*Chain, error) 
 			return nil, err
 		}
 	}
-	loaded, err := c.load()
+	loaded, err := c.load(Reloadable{cfg.Admins, cfg.Auditors, cfg.JWT.HMACPreviousSecretFile})
 	if err != nil {
 		return nil, err
 	}
@@ -118,6 +114,18 @@ func (c *Chain) KeysReady() error {
 	return c.jwks.ready()
 }
 
+// KeysFetched returns the time of the last successful fetch of the key set, which is zero before the first. The second
+// result is false without auth.jwt.jwks_url.
+func (c *Chain) KeysFetched() (time.Time, bool) {
+	if c.jwks == nil {
+		return time.Time{}, false
+	}
+	if keys := c.jwks.keys.Load(); keys != nil {
+		return keys.at, true
+	}
+	return time.Time{}, true
+}
+
 // KeysWithdrawn returns a channel that gets a value after a key has left the key set. Open connections then need a
 // Recheck. The channel is nil without auth.jwt.jwks_url.
 func (c *Chain) KeysWithdrawn() <-chan struct{} {
@@ -129,10 +137,13 @@ func (c *Chain) KeysWithdrawn() <-chan struct{} {
 
 // Reload reads the users file and the key files again, clears the cache of verified passwords, and starts a fetch of
 // the key set. On an error nothing changes. Open connections keep their identity until Recheck is called.
-func (c *Chain) Reload() error {
+func (c *Chain) Reload() error { return c.ReloadWith(c.files.Load().from) }
+
+// ReloadWith is Reload with new values.
+func (c *Chain) ReloadWith(r Reloadable) error {
 	c.reload.Lock()
 	defer c.reload.Unlock()
-	loaded, err := c.load()
+	loaded, err := c.load(r)
 	if err != nil {
 		return err
 	}
@@ -149,17 +160,28 @@ func (c *Chain) Reload() error {
 	return nil
 }
 
-func (c *Chain) load() (*files, error) {
-	keys, err := loadKeys(c.cfg.JWT)
+func (c *Chain) load(r Reloadable) (*files, error) {
+	jwt := c.cfg.JWT
+	jwt.HMACPreviousSecretFile = r.HMACPreviousSecretFile
+	keys, err := loadKeys(jwt)
 	if err != nil {
 		return nil, err
 	}
-	loaded := &files{keys: keys}
+	loaded := &files{keys: keys, from: r}
+	if loaded.admins, err = loginSet("auth.admins", r.Admins, c.cfg.DefaultNamespace); err != nil {
+		return nil, err
+	}
+	if loaded.auditors, err = loginSet("auth.auditors", r.Auditors, c.cfg.DefaultNamespace); err != nil {
+		return nil, err
+	}
 	if loaded.signers, err = keys.fingerprints(); err != nil {
 		return nil, fmt.Errorf("auth.jwt.public_key_file: %w", err)
 	}
-	if c.cfg.JWT.HMACSecretFile != "" {
-		warnReadable(c.cfg.JWT.HMACSecretFile, c.log)
+	for _, f := range jwt.secretFiles() {
+		warnReadable(f.path, c.log)
+	}
+	for _, w := range jwt.Warnings() {
+		c.log.Warn("configuration warning", "warning", w)
 	}
 	if c.cfg.UsersFile != "" {
 		if loaded.users, err = loadUsers(c.cfg.UsersFile, c.cfg.DefaultNamespace, c.log); err != nil {
@@ -327,9 +349,10 @@ func (c *Chain) paused(key backOffKey) error {
 
 // withRoles sets the roles that the configuration gives to an identity.
 func (c *Chain) withRoles(id Identity) Identity {
-	id.Admin = id.AdminByHook || c.admins[id.Login()] || c.cfg.Trust && id.User == "admin"
-	id.Auditor = c.auditors[id.Login()]
-	id.Spelling = c.files.Load().users.spelling(id.Login())
+	loaded := c.files.Load()
+	id.Admin = id.AdminByHook || loaded.admins[id.Login()] || c.cfg.Trust && id.User == "admin"
+	id.Auditor = loaded.auditors[id.Login()]
+	id.Spelling = loaded.users.spelling(id.Login())
 	return id
 }
 

@@ -20,13 +20,14 @@ const (
 
 // JWTConfig has the keys that verify tokens of other issuers, and the claims that these tokens must have.
 type JWTConfig struct {
-	HMACSecretFile string // HS256; at least 32 bytes; one line break at the end is ignored
-	PublicKeyFile  string // PEM, public keys or certificates: RSA (RS256), P-256 (ES256), Ed25519
-	JWKSURL        string // https, or http to a loopback address
-	JWKSCAFile     string // PEM, replaces the system's authorities for JWKSURL; "" = the system's
-	JWKSCache      string // file that stores the last valid key set; "" = none
-	Issuer         string // required "iss"; "" = any
-	Audience       string // required "aud", alone or in a list; "" = any
+	HMACSecretFile         string // HS256; at least 32 bytes; one line break at the end is ignored
+	HMACPreviousSecretFile string // a second secret, during a rotation; it needs HMACSecretFile
+	PublicKeyFile          string // PEM, public keys or certificates: RSA (RS256), P-256 (ES256), Ed25519
+	JWKSURL                string // https, or http to a loopback address
+	JWKSCAFile             string // PEM, replaces the system's authorities for JWKSURL; "" = the system's
+	JWKSCache              string // file that stores the last valid key set; "" = none
+	Issuer                 string // required "iss"; "" = any
+	Audience               string // required "aud", alone or in a list; "" = any
 
 	Dial outbound.Dial // connects to JWKSURL; nil = the operating system's
 }
@@ -59,6 +60,12 @@ type Config struct {
 	GuestTTL        time.Duration // lifetime of tokens issued by GuestToken without a ttl; default 30 days
 
 	Logger *slog.Logger // default: nothing is logged
+}
+
+// Reloadable has the values of Config that can change while the Chain is in use.
+type Reloadable struct {
+	Admins, Auditors       []string
+	HMACPreviousSecretFile string
 }
 
 // withDefaults sets the defaults and refuses contradictory settings.

@@ -16,7 +16,8 @@ func (c *Chain) Imitates(ns, user string) bool {
 		of, name, _ := strings.Cut(login, "/")
 		return of == ns && text.SameID(user, name)
 	}
-	for _, all := range []map[string]bool{c.admins, c.auditors} {
+	loaded := c.files.Load()
+	for _, all := range []map[string]bool{loaded.admins, loaded.auditors} {
 		for login := range all {
 			if same(login) {
 				return true

@@ -10,6 +10,7 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"fmt"
+	"unicode/utf8"
 
 	"github.com/golang-jwt/jwt/v5"
 
@@ -41,15 +42,43 @@ const (
 // keyring has the keys of auth.jwt that come from files, by algorithm. It is immutable.
 type keyring map[string][]any
 
+// secretFile is the file of an HMAC secret, with its key in the configuration.
+type secretFile struct{ key, path string }
+
+// secretFiles returns the files whose secrets verify tokens, the current one first.
+func (c JWTConfig) secretFiles() (all []secretFile) {
+	if c.HMACSecretFile == "" {
+		return nil
+	}
+	all = append(all, secretFile{"auth.jwt.hmac_secret_file", c.HMACSecretFile})
+	if c.HMACPreviousSecretFile != "" {
+		all = append(all, secretFile{"auth.jwt.hmac_previous_secret_file", c.HMACPreviousSecretFile})
+	}
+	return all
+}
+
+// Warnings returns a sentence for each file of an HMAC secret that has several lines of text. Such a file is valid, since
+// the issuer may use all its bytes too.
+func (c JWTConfig) Warnings() (all []string) {
+	for _, f := range c.secretFiles() {
+		secret, _ := ReadSecretFile(f.path) // loadKeys reports the error
+		if text, err := textfile.UTF8(secret); err == nil && utf8.Valid(text) && bytes.ContainsRune(bytes.TrimSpace(text), '\n') {
+			all = append(all, fmt.Sprintf("%s %s has several lines, which together are one secret; "+
+				"to accept two secrets, put one in auth.jwt.hmac_previous_secret_file", f.key, f.path))
+		}
+	}
+	return all
+}
+
 // loadKeys reads the configured key files.
 func loadKeys(cfg JWTConfig) (keyring, error) {
 	ring := keyring{}
-	if cfg.HMACSecretFile != "" {
-		secret, err := ReadSecretFile(cfg.HMACSecretFile)
+	for _, f := range cfg.secretFiles() {
+		secret, err := ReadSecretFile(f.path)
 		if err != nil {
-			return nil, fmt.Errorf("auth.jwt.hmac_secret_file: %w", err)
+			return nil, fmt.Errorf("%s: %w", f.key, err)
 		}
-		ring["HS256"] = formsOf(secret)
+		ring["HS256"] = append(ring["HS256"], formsOf(secret)...)
 	}
 	if cfg.PublicKeyFile != "" {
 		keys, err := readPublicKeys(cfg.PublicKeyFile)

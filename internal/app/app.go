@@ -108,6 +108,7 @@ type App struct {
 	bucket    *s3.Bucket // nil = files stay on the disks
 	auth      *auth.Chain
 	passwords *filePasswords
+	reloads   reloads
 	calls     *calls.Calls
 	table     *calls.Table
 	uploads   *files.Service
@@ -183,7 +184,7 @@ func New(cfg *config.Config, o Options) (app *App, err error) {
 			err = errors.Join(a.space.explain(err), a.Stop(context.Background()))
 		}
 	}()
-	for _, step := range []func(*Options) error{a.openFiles, a.openData, a.openBlobs, a.openRules, a.openPorts} {
+	for _, step := range []func(*Options) error{a.openFiles, a.openData, a.openBlobs, a.openRules, a.openReloads, a.openPorts} {
 		if err := step(&o); err != nil {
 			return nil, err
 		}
@@ -325,7 +326,7 @@ func (a *App) Node() *cluster.Node { return a.node }
 // Broker returns the node's broker.
 func (a *App) Broker() *broker.Broker { return a.broker }
 
-// Reload reads certificates, users, keys and the ACL again. If one of them fails, its old version stays in use and the error
+// Reload reads certificates, users, roles, keys and the ACL again. If one of them fails, its old version stays in use and the error
 // names it.
 func (a *App) Reload() error {
 	var errs []error
@@ -337,7 +338,7 @@ func (a *App) Reload() error {
 			errs = append(errs, s.listener.ReloadCertificate())
 		}
 	}
-	errs = append(errs, a.auth.Reload(), a.loadPolicy(), a.reloadBucket())
+	errs = append(errs, a.reloadAuth(), a.loadPolicy(), a.reloadBucket())
 	a.notePasswords()
 	a.broker.Recheck()
 	return errors.Join(errs...)

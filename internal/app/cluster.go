@@ -14,6 +14,7 @@ import (
 	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/cluster/link"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -27,7 +28,7 @@ func (a *App) openCluster(cc *cluster.Config, o *Options) error {
 	if !c.HasPeers() {
 		return nil
 	}
-	id, err := a.identity()
+	id, err := identityOf(a.cfg)
 	if err != nil {
 		return err
 	}
@@ -57,24 +58,35 @@ func closePort(p *link.Port) error {
 	return p.Close()
 }
 
-// identity returns the certificate with which this node authenticates to other nodes.
-func (a *App) identity() (*link.Identity, error) {
-	c := &a.cfg.Cluster
+// identityOf returns the certificate with which a node authenticates to other nodes. An error of a file begins with its key.
+func identityOf(cfg *config.Config) (id *link.Identity, err error) {
+	c, name := &cfg.Cluster, nodeName(cfg)
 	switch {
 	case c.CertFile != "":
-		return link.FromFiles(a.nodeName(), c.CertFile, c.KeyFile, c.CAFile)
-	case c.SecretFile != "":
-		secret, err := os.ReadFile(c.SecretFile)
-		if err != nil {
-			return nil, fmt.Errorf("cluster.secret_file: %w", err)
-		}
-		id, err := link.FromSecret(a.nodeName(), bytes.TrimSpace(secret))
-		if err != nil {
-			return nil, fmt.Errorf("cluster.secret_file %s: %w", c.SecretFile, err)
-		}
-		return id, nil
+		return link.FromFiles(name, c.CertFile, c.KeyFile, c.CAFile)
+	case c.SecretFile == "":
+		return link.FromSecret(name, []byte(devSecret))
 	}
-	return link.FromSecret(a.nodeName(), []byte(devSecret))
+	err = useSecret("cluster.secret_file", c.SecretFile, func(secret []byte) (err error) {
+		id, err = link.FromSecret(name, secret)
+		return err
+	})
+	if err == nil && c.OtherSecretFile != "" {
+		err = useSecret("cluster.other_secret_file", c.OtherSecretFile, id.AcceptSecret)
+	}
+	return id, err
+}
+
+// useSecret reads the file of a key and passes its secret to use.
+func useSecret(key, file string, use func(secret []byte) error) error {
+	secret, err := os.ReadFile(file)
+	if err != nil {
+		return fmt.Errorf("%s: %w", key, err)
+	}
+	if err := use(bytes.TrimSpace(secret)); err != nil {
+		return fmt.Errorf("%s %s: %w", key, file, err)
+	}
+	return nil
 }
 
 // Promote makes a replica a voter.

@@ -34,9 +34,9 @@ func (a *App) reloadPush(c *config.Config) error {
 	return err
 }
 
-// CheckPush reads the keys of the push providers as a node does. It returns an error for each that cannot be used; its
+// checkPush reads the keys of the push providers as a node does. It returns an error for each that cannot be used; its
 // text begins with the key of the configuration.
-func CheckPush(c *config.Config) []error {
+func checkPush(c *config.Config) []error {
 	_, err := provider.Open(providersOf(c), nil)
 	if all, ok := err.(interface{ Unwrap() []error }); ok {
 		return all.Unwrap()

@@ -27,7 +27,7 @@ func (a *App) openRules(o *Options) error {
 		RenewalTTL: c.Auth.RenewalTTL, Hook: a.custom.Login, Log: quorumLog{log, &a.leaderLost},
 		JWT: auth.JWTConfig{
 			HMACSecretFile: c.Auth.JWT.HMACSecretFile, PublicKeyFile: c.Auth.JWT.PublicKeyFile, JWKSURL: c.Auth.JWT.JWKSURL,
-			JWKSCAFile: c.Auth.JWT.JWKSCAFile, JWKSCache: keys, Dial: a.dial,
+			JWKSCAFile: c.Auth.JWT.JWKSCAFile, JWKSCache: keys, Dial: a.dial, HMACPreviousSecretFile: c.Auth.JWT.HMACPreviousSecretFile,
 			Issuer: c.Auth.JWT.Issuer, Audience: c.Auth.JWT.Audience,
 		},
 		Logger: a.log,

@@ -1,12 +1,14 @@
 package cli
 
 import (
-	"errors"
+	"fmt"
+	"io"
 	"os"
 
 	"github.com/spf13/cobra"
 
 	"github.com/madang-chat/madang/hooks/custom"
+	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/cli/shell"
 	"github.com/madang-chat/madang/internal/config"
 )
@@ -63,19 +65,21 @@ func (f *configFlags) loadValid() (*config.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := checkAll(c); err != nil {
+	if err := app.Check(c); err != nil {
 		return nil, err
 	}
 	return c, nil
 }
 
-// checkAll returns an error if serve must not run with the configuration. It checks the contents of files only if all
-// files exist.
-func checkAll(c *config.Config) error {
-	if err := errors.Join(c.Validate(), c.CheckFiles()); err != nil {
-		return err
+// writeWarnings writes the faults of the files that do not keep a node from running.
+func writeWarnings(w io.Writer, c *config.Config) error {
+	warnings, err := app.FileWarnings(c)
+	for _, text := range warnings {
+		if _, err := fmt.Fprintln(w, "madang: warning:", text); err != nil {
+			return err
+		}
 	}
-	return checkContents(c)
+	return err
 }
 
 func (p Program) newConfigCommand() *cobra.Command {
@@ -100,7 +104,7 @@ func (p Program) newConfigCommand() *cobra.Command {
 					return err
 				}
 			}
-			if err := checkAll(c); err != nil {
+			if err := app.Check(c); err != nil {
 				return err
 			}
 			return writeWarnings(cmd.ErrOrStderr(), c)

@@ -26,7 +26,7 @@ func (p Program) Start(ctx context.Context, o config.Options, log *slog.Logger) 
 	if err != nil {
 		return nil, err
 	}
-	if err := checkAll(c); err != nil {
+	if err := app.Check(c); err != nil {
 		return nil, err
 	}
 	if log == nil {

@@ -71,7 +71,7 @@ func (p Program) serve(ctx context.Context, f *configFlags, c *config.Config, st
 	}
 	banner(stdout, c, a)
 	n := newNotifier(log)
-	err = n.run(ctx, a, func() { reload(f, c, a, level, log) }, hup)
+	err = n.run(ctx, a, func() { reload(f, a, level) }, hup)
 	n.stopping()
 	return shutDown(a, err, log)
 }
@@ -117,26 +117,14 @@ func stop(a *app.App, polite time.Duration) error {
 
 // reload reads the configuration again and applies what can change at runtime. An invalid configuration changes
 // nothing.
-func reload(f *configFlags, running *config.Config, a *app.App, level *slog.LevelVar, log *slog.Logger) {
-	c, err := f.loadValid()
-	if err != nil {
-		log.Error("cannot reload the configuration; the old one stays in use", "err", err)
-		return
-	}
-	if _, restart := config.Changed(running, c); len(restart) > 0 {
-		names := make([]string, len(restart))
-		for i, k := range restart {
-			names[i] = k.Name
+func reload(f *configFlags, a *app.App, level *slog.LevelVar) {
+	_ = a.ReloadFrom(func() (*config.Config, error) { // the node logs the result
+		c, err := f.loadValid()
+		if err == nil {
+			setLevel(level, c)
 		}
-		log.Warn("changed keys that take effect with the next start", "keys", strings.Join(names, " "))
-	}
-	setLevel(level, c)
-	a.ReloadLimits(c)
-	if err := errors.Join(a.Reload(), a.ReloadHooks(c)); err != nil {
-		log.Error("the reload was incomplete; the parts that failed keep their old settings", "err", err)
-		return
-	}
-	log.Info("configuration reloaded")
+		return c, err
+	})
 }
 
 // setLevel sets the minimum level of the log to log.level.

@@ -104,6 +104,7 @@ type Cluster struct {
 	BootstrapExpect   int
 	Join              []string
 	SecretFile        string
+	OtherSecretFile   string // accepted from other nodes, never used to sign
 	CertFile          string
 	KeyFile           string
 	CAFile            string
@@ -136,6 +137,7 @@ type Auth struct {
 	Register        string // "open", "token" or "closed"
 	OwnAttributes   []string
 	JWT             JWT
+	HTTP            AuthHTTP
 	LoginTTL        time.Duration
 	RenewalTTL      time.Duration
 	GuestTTL        time.Duration
@@ -147,22 +149,23 @@ type Auth struct {
 	hasHook bool
 }
 
-// HasHook reports whether the program that embeds the node has a login hook.
-func (a *Auth) HasHook() bool { return a.hasHook }
+// HasHook reports whether a login hook checks passwords: that of the program that embeds the node, or auth.http.
+func (a *Auth) HasHook() bool { return a.hasHook || a.HTTP.URL != "" }
 
 // Configured reports whether the node has a login method that checks a credential.
 func (a *Auth) Configured() bool {
-	return !a.Trust && (a.UsersFile != "" || a.ServiceKeysFile != "" || a.Register == "open" || a.JWT.Configured() || a.hasHook)
+	return !a.Trust && (a.UsersFile != "" || a.ServiceKeysFile != "" || a.Register == "open" || a.JWT.Configured() || a.HasHook())
 }
 
 // JWT configures how tokens are verified and, with a shared secret, signed.
 type JWT struct {
-	HMACSecretFile string
-	PublicKeyFile  string
-	JWKSURL        string
-	JWKSCAFile     string
-	Issuer         string
-	Audience       string
+	HMACSecretFile         string
+	HMACPreviousSecretFile string
+	PublicKeyFile          string
+	JWKSURL                string
+	JWKSCAFile             string
+	Issuer                 string
+	Audience               string
 }
 
 // Configured reports whether the node can verify tokens.

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"slices"
 	"strings"
 	"time"
 )
@@ -110,12 +111,14 @@ var table = func() []*Key {
 		func(c *Config) *Listener { return &c.Listeners.Ops.Listener })...)
 	keys = append(keys, &Key{
 		Name: "listeners.ops.token_file", field: func(c *Config) any { return &c.Listeners.Ops.TokenFile },
-		Doc: "File with the bearer token that every request needs. Empty = no token.",
+		Doc: "File with the bearer tokens that requests may use, one in each line. SIGHUP reads it again. Empty = no token.",
 	}, &Key{
 		Name: "listeners.ops.client_ca_file", field: func(c *Config) any { return &c.Listeners.Ops.ClientCAFile },
-		Doc: "Certificates (PEM) of the authorities whose client certificates are accepted. Empty = no client certificate is needed.",
+		Doc: "Certificates (PEM) of the authorities whose client certificates are accepted. SIGHUP reads the file again. " +
+			"Empty = no client certificate is needed.",
 	})
 	keys = append(keys, restKeys()...)
+	keys = slices.Insert(keys, slices.IndexFunc(keys, func(k *Key) bool { return k.Name == "auth.login_ttl" }), authHTTPKeys()...)
 	keys = append(keys, hookKeys()...)
 	keys = append(keys, fileKeys()...)
 	keys = append(keys, pushKeys()...)
@@ -183,6 +186,10 @@ func restKeys() []*Key {
 			Doc: "File with the secret of the cluster, at least 16 bytes. Anybody who has it can add a node.",
 		},
 		{
+			Name: "cluster.other_secret_file", field: func(c *Config) any { return &c.Cluster.OtherSecretFile },
+			Doc: "File with a second secret that other nodes may use, while the secret is replaced. This node never signs with it.",
+		},
+		{
 			Name: "cluster.cert_file", field: func(c *Config) any { return &c.Cluster.CertFile },
 			Doc: "Certificate of this node (PEM), instead of a secret. Its common name is the node's name.",
 		},
@@ -227,11 +234,11 @@ func restKeys() []*Key {
 			Doc:   "Whether clients without a user name may read public rooms. With `plain` they also use plain topics, with stored sessions.",
 		},
 		{
-			Name: "auth.admins", Dev: new("admin"), field: func(c *Config) any { return &c.Auth.Admins },
+			Name: "auth.admins", Dev: new("admin"), Reload: true, field: func(c *Config) any { return &c.Auth.Admins },
 			Doc: "Admins of their namespace: `alice`, or `ns/alice` for namespace ns.",
 		},
 		{
-			Name: "auth.auditors", field: func(c *Config) any { return &c.Auth.Auditors },
+			Name: "auth.auditors", Reload: true, field: func(c *Config) any { return &c.Auth.Auditors },
 			Doc: "Users who may read all rooms of their namespace.",
 		},
 		{
@@ -265,11 +272,15 @@ func restKeys() []*Key {
 		},
 		{
 			Name: "auth.jwt.hmac_secret_file", field: func(c *Config) any { return &c.Auth.JWT.HMACSecretFile },
-			Doc: "File with the secret (32 bytes or more) that signs tokens with HS256.",
+			Doc: "File with the secret (32 bytes or more) that signs tokens with HS256. SIGHUP reads it again.",
+		},
+		{
+			Name: "auth.jwt.hmac_previous_secret_file", Reload: true, field: func(c *Config) any { return &c.Auth.JWT.HMACPreviousSecretFile },
+			Doc: "File with a second secret whose tokens are accepted, while the secret is replaced.",
 		},
 		{
 			Name: "auth.jwt.public_key_file", field: func(c *Config) any { return &c.Auth.JWT.PublicKeyFile },
-			Doc: "Public key (PEM) of the issuer of tokens.",
+			Doc: "Public keys or certificates (PEM) of the issuer of tokens, one or several. SIGHUP reads the file again.",
 		},
 		{
 			Name: "auth.jwt.jwks_url", field: func(c *Config) any { return &c.Auth.JWT.JWKSURL },

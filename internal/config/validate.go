@@ -29,6 +29,7 @@ func (c *Config) Validate() error {
 	v.listeners()
 	v.open()
 	v.auth()
+	v.authHTTP()
 	v.limits()
 	v.webhooks()
 	v.bucket()
@@ -188,6 +189,9 @@ func (v *validator) cluster() {
 			v.fail("cluster.advertise", "%q is not host:port", c.Advertise)
 		}
 	}
+	if c.OtherSecretFile != "" && c.SecretFile == "" {
+		v.fail("cluster.other_secret_file", "has no effect without cluster.secret_file")
+	}
 	files := c.CertFile != "" || c.KeyFile != "" || c.CAFile != ""
 	switch {
 	case files && (c.CertFile == "" || c.KeyFile == "" || c.CAFile == ""):
@@ -262,6 +266,9 @@ func (v *validator) auth() {
 			// the message omits the URL, which may contain a password
 			v.fail("auth.jwt.jwks_url", "this is not an https URL (http is for this machine only)")
 		}
+	}
+	if a.JWT.HMACPreviousSecretFile != "" && a.JWT.HMACSecretFile == "" {
+		v.fail("auth.jwt.hmac_previous_secret_file", "has no effect without auth.jwt.hmac_secret_file")
 	}
 	if a.JWT.JWKSCAFile != "" && a.JWT.JWKSURL == "" {
 		v.fail("auth.jwt.jwks_ca_file", "has no effect without auth.jwt.jwks_url")

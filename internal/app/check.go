@@ -1,0 +1,162 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/madang-chat/madang/broker/transport"
+	"github.com/madang-chat/madang/hooks/acl"
+	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/outbound"
+	"github.com/madang-chat/madang/hooks/webhook"
+	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/internal/textfile"
+)
+
+// Check returns an error if a node must not run with the configuration. It reads every file as the start does, and makes no
+// request. So a node refuses to start before it opens anything, and a reload fails before it changes anything. Each
+// error names the place to change, and matches config.ErrInvalid.
+func Check(c *config.Config) error {
+	if err := errors.Join(c.Validate(), c.CheckFiles()); err != nil {
+		return err
+	}
+	k := checker{cfg: c}
+	k.listeners()
+	k.logins()
+	k.receivers()
+	if c.Cluster.HasPeers() {
+		_, err := identityOf(c)
+		k.addNamed(err)
+	}
+	_, err := NewBucket(c, nil)
+	k.addNamed(err)
+	for _, err := range checkPush(c) {
+		k.addNamed(err)
+	}
+	return errors.Join(k.errs...)
+}
+
+// checker collects the faults in the contents of files.
+type checker struct {
+	cfg  *config.Config
+	errs []error
+}
+
+// add records the error of a key, if there is one.
+func (k *checker) add(key string, err error) {
+	if err != nil {
+		text := strings.TrimLeft(strings.TrimPrefix(err.Error(), key), ": ")
+		k.errs = append(k.errs, &config.Error{Source: k.cfg.Source(key), Key: key, Msg: text})
+	}
+}
+
+// addNamed is add for an error whose text begins with its key.
+func (k *checker) addNamed(err error) {
+	if err != nil {
+		key, _, _ := strings.Cut(err.Error(), " ")
+		k.add(strings.TrimSuffix(key, ":"), err)
+	}
+}
+
+func (k *checker) listeners() {
+	eachCertificate(k.cfg, func(key string, l *config.Listener) { k.add(key, checkCertificate(l.CertFile, l.KeyFile)) })
+	ops := &k.cfg.Listeners.Ops
+	_, err := readOpsTokens(ops.TokenFile)
+	k.add("listeners.ops.token_file", err)
+	k.add("listeners.ops.client_ca_file", checkAuthorities(ops.ClientCAFile))
+}
+
+func (k *checker) logins() {
+	c, jwt := &k.cfg.Auth, &k.cfg.Auth.JWT
+	k.add("auth.users_file", checkAuth(auth.Config{UsersFile: c.UsersFile}))
+	k.add("auth.service_keys_file", checkAuth(auth.Config{ServiceKeysFile: c.ServiceKeysFile}))
+	k.addNamed(checkAuth(auth.Config{JWT: auth.JWTConfig{HMACSecretFile: jwt.HMACSecretFile, HMACPreviousSecretFile: jwt.HMACPreviousSecretFile}}))
+	k.addNamed(checkAuth(auth.Config{JWT: auth.JWTConfig{PublicKeyFile: jwt.PublicKeyFile}}))
+	k.add("auth.jwt.jwks_ca_file", checkAuthorities(jwt.JWKSCAFile))
+	if c.ACLFile != "" {
+		_, err := acl.Load(c.ACLFile)
+		k.add("auth.acl_file", err)
+	}
+}
+
+// receivers checks the services to which the node sends signed requests.
+func (k *checker) receivers() {
+	for i, w := range k.cfg.Webhooks {
+		k.receiver(fmt.Sprintf("webhooks[%d].", i), webhook.Target{URL: w.URL, SecretFile: w.SecretFile, CAFile: w.CAFile, AllowPrivate: w.AllowPrivate})
+	}
+	b := &k.cfg.Hooks.BeforeSend
+	k.receiver("hooks.before_send.", webhook.Target{URL: b.URL, SecretFile: b.SecretFile, CAFile: b.CAFile, AllowPrivate: b.AllowPrivate})
+}
+
+// receiver checks the keys of one service, which begin with prefix. It does nothing without a URL.
+func (k *checker) receiver(prefix string, t webhook.Target) {
+	if t.URL == "" {
+		return
+	}
+	k.add(prefix+"url", outbound.CheckURL(t.URL, t.AllowPrivate))
+	if t.SecretFile != "" {
+		_, err := webhook.ReadSecrets(t.SecretFile)
+		k.add(prefix+"secret_file", err)
+	}
+	k.add(prefix+"ca_file", checkAuthorities(t.CAFile))
+}
+
+// eachCertificate calls f for each open listener with TLS, with the configuration key of its certificate.
+func eachCertificate(c *config.Config, f func(key string, l *config.Listener)) {
+	for _, part := range []struct {
+		name string
+		l    *config.Listener
+	}{
+		{"mqtt", &c.Listeners.MQTT}, {"mqtts", &c.Listeners.MQTTS}, {"web", &c.Listeners.Web.Listener}, {"ops", &c.Listeners.Ops.Listener},
+	} {
+		if part.l.TLS() && slices.Contains(c.Opened(), part.name) {
+			f("listeners."+part.name+".cert_file", part.l)
+		}
+	}
+}
+
+// FileWarnings returns the faults of the files that do not keep a node from running. These are misread lines of YAML,
+// certificates that clients reject now or soon, secrets with several lines, and ACL lines without effect.
+func FileWarnings(c *config.Config) ([]string, error) {
+	warnings := c.Misread()
+	eachCertificate(c, func(key string, l *config.Listener) {
+		if why := transport.CheckValidity(l.CertFile); why != nil {
+			warnings = append(warnings, fmt.Sprintf("%s %s: %v", key, l.CertFile, why))
+		}
+	})
+	jwt := auth.JWTConfig{HMACSecretFile: c.Auth.JWT.HMACSecretFile, HMACPreviousSecretFile: c.Auth.JWT.HMACPreviousSecretFile}
+	warnings = append(warnings, jwt.Warnings()...)
+	_, rules, err := ReadPolicy(c)
+	for _, text := range rules {
+		warnings = append(warnings, "auth.acl_file "+text)
+	}
+	return warnings, err
+}
+
+func checkCertificate(cert, key string) error {
+	if _, err := textfile.KeyPair(cert, key); err != nil {
+		return fmt.Errorf("%s with the key %s cannot be used: %s; "+
+			"both must be in PEM form, and the key must match the certificate", cert, key, strings.TrimPrefix(err.Error(), "tls: "))
+	}
+	return nil
+}
+
+func checkAuthorities(path string) error {
+	if path == "" {
+		return nil
+	}
+	_, err := textfile.Authorities(path)
+	return err
+}
+
+// checkAuth reads the files of c as a node does at its start.
+func checkAuth(c auth.Config) error {
+	chain, err := auth.New(context.Background(), c, func() []byte { return nil })
+	if err == nil {
+		chain.Close()
+	}
+	return err
+}

@@ -1,0 +1,110 @@
+package app
+
+import (
+	"crypto/sha256"
+	"errors"
+	"os"
+	"strings"
+	"sync/atomic"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/internal/config"
+)
+
+// startKeys name the files that a node reads only at its start.
+var startKeys = []string{
+	"cluster.secret_file", "cluster.other_secret_file", "cluster.cert_file", "cluster.key_file", "cluster.ca_file", "files.s3.ca_file",
+}
+
+// reloads is what a node remembers for SIGHUP.
+type reloads struct {
+	atStart map[string][sha256.Size]byte // hashes of the files of startKeys, by key
+	last    atomic.Pointer[error]        // result of the last reload; nil = there was none
+}
+
+// openReloads records the files that a reload cannot apply, and registers the metrics of reloads and of the key set.
+func (a *App) openReloads(*Options) error {
+	a.reloads.atStart = hashStartFiles(a.cfg)
+	a.metrics.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Namespace: "madang", Name: "reload_ok", Help: "0 if the last SIGHUP failed in whole or in part, else 1.",
+	}, func() float64 {
+		if a.reloadError() != nil {
+			return 0
+		}
+		return 1
+	}))
+	if a.cfg.Auth.JWT.JWKSURL == "" {
+		return nil
+	}
+	a.metrics.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Namespace: "madang", Name: "jwks_fetch_timestamp_seconds", Help: "Time of the last successful fetch of auth.jwt.jwks_url; 0 = never.",
+	}, func() float64 {
+		at, _ := a.auth.KeysFetched()
+		return float64(max(at.Unix(), 0))
+	}))
+	return nil
+}
+
+func hashStartFiles(c *config.Config) map[string][sha256.Size]byte {
+	sums := map[string][sha256.Size]byte{}
+	for _, key := range startKeys {
+		if data, err := os.ReadFile(config.Lookup(key).Value(c)); err == nil {
+			sums[key] = sha256.Sum256(data)
+		}
+	}
+	return sums
+}
+
+// reloadError returns the error of the last SIGHUP; nil if it succeeded or there was none.
+func (a *App) reloadError() error {
+	if err := a.reloads.last.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
+// ReloadFrom applies what can change at runtime, as SIGHUP does, and logs the result. load returns a configuration that has
+// passed Check. If load fails, nothing changes.
+func (a *App) ReloadFrom(load func() (*config.Config, error)) error {
+	c, err := load()
+	if err != nil {
+		a.reloads.last.Store(&err)
+		a.log.Error("cannot reload the configuration; the old one stays in use", "err", err)
+		return err
+	}
+	a.warnOfRestart(c)
+	a.ReloadLimits(c)
+	err = errors.Join(a.Reload(), a.ReloadHooks(c))
+	a.reloads.last.Store(&err)
+	if err != nil {
+		a.log.Error("the reload was incomplete; the parts that failed keep their old settings", "err", err)
+		return err
+	}
+	a.log.Info("configuration reloaded")
+	return nil
+}
+
+// warnOfRestart logs the keys and the files that differ from those of the start, and that a reload cannot apply.
+func (a *App) warnOfRestart(c *config.Config) {
+	if _, restart := config.Changed(a.cfg, c); len(restart) > 0 {
+		names := make([]string, len(restart))
+		for i, k := range restart {
+			names[i] = k.Name
+		}
+		a.log.Warn("changed keys that take effect with the next start", "keys", strings.Join(names, " "))
+	}
+	now := hashStartFiles(c)
+	for _, key := range startKeys {
+		if file := config.Lookup(key).Value(c); file != "" && now[key] != a.reloads.atStart[key] {
+			a.log.Warn("a changed file takes effect with the next start", "key", key, "file", file)
+		}
+	}
+}
+
+// reloadAuth reads users and keys again. Roles and the previous secret come from the newest configuration.
+func (a *App) reloadAuth() error {
+	c := &a.limited.Load().Auth
+	return a.auth.ReloadWith(auth.Reloadable{Admins: c.Admins, Auditors: c.Auditors, HMACPreviousSecretFile: c.JWT.HMACPreviousSecretFile})
+}
