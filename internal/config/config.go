@@ -30,6 +30,7 @@ type Config struct {
 	Log       Log
 	Hooks     Hooks
 	Push      Push
+	Alerts    Alerts
 	Webhooks  []Webhook // only in the file; not part of the key table
 
 	sources   map[string]Source // source of each value by key; absent = the built-in default

@@ -122,6 +122,7 @@ var table = func() []*Key {
 	keys = append(keys, hookKeys()...)
 	keys = append(keys, fileKeys()...)
 	keys = append(keys, pushKeys()...)
+	keys = append(keys, alertKeys()...)
 	return append(keys, limitKeys()...)
 }()
 

@@ -34,6 +34,7 @@ func (c *Config) Validate() error {
 	v.webhooks()
 	v.bucket()
 	v.push()
+	v.alerts()
 	return errors.Join(v.errs...)
 }
 
