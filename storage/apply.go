@@ -160,6 +160,12 @@ func (t *tx) dispatch(c command.Command) command.Result {
 		return t.setRules(c)
 	case *command.Decline:
 		return t.decline(c)
+	case *command.Report:
+		return t.report(c)
+	case *command.ResolveReport:
+		return t.resolveReport(c)
+	case *command.DropReports:
+		return t.dropReports(c)
 	case *command.Secret:
 		return t.secret(c)
 	case *command.PutUser:

@@ -59,7 +59,9 @@ func drawCommand(t *rapid.T) command.Command {
 		}
 		return a
 	}
-	switch rapid.IntRange(0, 58).Draw(t, "command") {
+	switch rapid.IntRange(0, 59).Draw(t, "command") {
+	case 59:
+		return drawReport(t, r, user)
 	case 57:
 		return &command.Clear{Room: r, By: user, Seq: small("cleared", 8)}
 	case 58:

@@ -31,6 +31,9 @@ const (
 	FeedDeleted = "deleted"
 )
 
+// FeedReported is the Event of a report of a message.
+const FeedReported = "reported"
+
 // FeedItem is one event. It refers to an entry (Seq and Type), or describes a change of the room (Event and Data).
 type FeedItem struct {
 	ID    uint64  `cbor:"-"`

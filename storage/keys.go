@@ -63,6 +63,7 @@ const (
 	prefixFile          = 'f'
 	prefixFileBytes     = 'q'
 	prefixFileIndex     = 'v'
+	prefixReport        = 'y'
 	prefixChain         = 'm'
 	separator           = 0x00
 	escape              = 0x01 // in a client id: 00 -> 01 01, 01 -> 01 02

@@ -437,15 +437,16 @@ func (t *tx) announce(d *draft, c *command.Moderate, _ command.Member) (*actResu
 // deleted.
 type AuditRecord struct {
 	At      int64  `cbor:"1,keyasint"` // log time, ms
-	Seq     uint64 `cbor:"2,keyasint"` // of the entry that reports the action in the room
+	Seq     uint64 `cbor:"2,keyasint"` // of the entry of the action; for AuditResolve the head, or 0 if the room was deleted
 	By      string `cbor:"3,keyasint"`
-	Act     string `cbor:"4,keyasint"` // an Act, "delete" or "import"
+	Act     string `cbor:"4,keyasint"` // an Act, "delete", "import" or AuditResolve
 	User    string `cbor:"5,keyasint,omitempty"`
 	Reason  string `cbor:"6,keyasint,omitempty"`
 	Until   int64  `cbor:"7,keyasint,omitempty"` // log time (ms); Forever = no end
 	Seconds int64  `cbor:"8,keyasint,omitempty"`
 	Role    Role   `cbor:"9,keyasint,omitempty"`
 	Target  uint64 `cbor:"10,keyasint,omitempty"` // seq of the message affected
+	Action  string `cbor:"11,keyasint,omitempty"` // of AuditResolve
 
 	Pos uint64 `cbor:"-"` // position over all rooms; identifies the record for the next page
 }

@@ -131,7 +131,7 @@ func userRecords() []recordKind {
 			prefix: string(prefixUserSettings), owner: ofUser, cbor: []any{UserSettings{}}, check: (*verifier).userSettings,
 			deleteUser: singleKey, exportUser: duty{line: "settings"},
 		},
-		{ // Q ns 00 user: counts of sessions, and of rooms made today
+		{ // Q ns 00 user: counts of sessions, and of the rooms and reports of today
 			prefix: string(prefixUserCounts), owner: ofUser, cbor: []any{userCounts{}}, check: (*verifier).counts,
 			deleteUser: duty{run: (*tx).deleteCounts}, exportUser: isDerived,
 		},
@@ -342,7 +342,7 @@ var (
 
 // init builds the table. An initializer cannot, because the deletion of a user's inbox reads the table again.
 func init() {
-	recordKinds = slices.Concat(userRecords(), roomRecords(), threadRecords(), fileRecords(), otherRecords())
+	recordKinds = slices.Concat(userRecords(), roomRecords(), threadRecords(), fileRecords(), reportRecords(), otherRecords())
 	for i, r := range recordKinds {
 		kindByPrefix[r.prefix] = &recordKinds[i]
 		if r.isUncompared {

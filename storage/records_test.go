@@ -89,6 +89,8 @@ func sample(t *testing.T, fs vfs.FS) *testLog {
 		upload(r, SampleUser, "b"),
 		changeOf(r, SampleUser, TypeEdit, sampleSeq, sampleText), counted(changeOf(r, "bob", TypeReaction, sampleSeq, sampleText)),
 		replyTo(say(SampleRoom, "bob", "re"), sampleSeq), &command.Moderate{Room: r, By: admin, Act: command.ActPin, Target: sampleSeq},
+		reportOf(r, "bob", sampleSeq, SampleUser, sampleText), reportOf(r, SampleUser, 1, "bob", "hello"),
+		&command.ResolveReport{Room: r, By: command.Actor{User: SampleUser, Admin: true}, Seq: 1, Action: "dismiss", Note: SampleUser},
 		&command.SetState{Room: r, From: user, Key: "k", Data: []byte(`"` + SampleUser + `"`)},
 		&command.SetChoices{Room: r, User: SampleUser, Notify: new(command.NotifyAll)},
 		&command.Marks{Marks: []command.MarkOf{{Room: r, User: SampleUser, Read: 2}}},
@@ -144,7 +146,7 @@ func constants(t *testing.T, prefix string) map[string]string {
 }
 
 func TestEveryPrefixHasARow(t *testing.T) {
-	for names, first := range map[string]string{"prefix": "", "plainKind": string(prefixPlain), "feed": string(prefixFeed)} {
+	for names, first := range map[string]string{"prefix": "", "plainKind": string(prefixPlain), "feed": string(prefixFeed), "reportKind": string(prefixReport)} {
 		for name, value := range constants(t, names) {
 			if !slices.ContainsFunc(recordKinds, func(r recordKind) bool { return strings.HasPrefix(r.prefix, first+value) }) {
 				t.Errorf("%s has no row in records.go", name)
@@ -221,7 +223,7 @@ func TestRoomIsDeletedAsTheTableSays(t *testing.T) {
 	checkDeleted(t, l, subjects[1])
 }
 
-// A deletion and an expiry leave nothing of a message's text, and only the records of it for which the table has a reason.
+// A deletion and an expiry leave a message's text only in a report, and only the records for which the table has a reason.
 func TestMessageEndsAsTheTableSays(t *testing.T) {
 	for i := range recordKinds {
 		if r := &recordKinds[i]; r.owner == ofRoom && !r.endMessage.isStated() {
@@ -243,7 +245,8 @@ func TestMessageEndsAsTheTableSays(t *testing.T) {
 		for row, keys := range message.keys(t, l.s) {
 			for _, k := range keys {
 				hasText := strings.Contains(k+string(stored[k]), sampleText) && row.endMessage.reason != findsRepeats.reason // the hash of a test is its text
-				if hasText || !row.endMessage.isExcused() || row.endMessage.reason == noMessage.reason {
+				isReportedCopy := row.prefix == string(prefixReport)+string(reportKindCopies)
+				if hasText && !isReportedCopy || !row.endMessage.isExcused() || row.endMessage.reason == noMessage.reason {
 					t.Errorf("row %q: %T leaves %q: %q", row.prefix, end, k, stored[k])
 				}
 			}

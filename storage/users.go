@@ -327,6 +327,9 @@ type userCounts struct {
 	Sessions int   `cbor:"1,keyasint,omitempty"`
 	Day      int64 `cbor:"2,keyasint,omitempty"` // days since the epoch, of log time
 	Made     int   `cbor:"3,keyasint,omitempty"` // rooms created by a first message on that day
+
+	ReportDay int64 `cbor:"4,keyasint,omitempty"`
+	Reports   int   `cbor:"5,keyasint,omitempty"` // messages reported on ReportDay
 }
 
 const msPerDay = 24 * 60 * 60 * 1000

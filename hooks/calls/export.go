@@ -377,6 +377,6 @@ func (c *Calls) ExportUser(id auth.Identity, user string) (*Export, error) {
 	}
 	_, now := c.cfg.Store.Applied()
 	e := &Export{c: c, head: ExportHead{Madang: "user", Version: exportVersion, User: user, At: now}}
-	e.run = func(ctx context.Context) error { return e.user(ctx, id.Namespace, user) }
+	e.run = func(ctx context.Context) error { return e.user(ctx, id.Namespace, user, id.User) }
 	return e, nil
 }

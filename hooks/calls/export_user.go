@@ -18,6 +18,7 @@ import (
 type UserData interface {
 	LastActive(ns, user string) (int64, error)
 	PlainMessagesOf(ctx context.Context, u storage.UserKey, retained bool, f func(*storage.PlainMessage) error) error
+	ReportsBy(u storage.UserKey, f func(*storage.ReportedMessage, storage.UserReport) (more bool)) error
 }
 
 // userExport writes the export of one user.
@@ -25,12 +26,13 @@ type userExport struct {
 	*Export
 	storage.UserKey
 
-	s Store
+	s      Store
+	caller string
 }
 
-func (e *Export) user(ctx context.Context, ns, user string) error {
-	x := &userExport{Export: e, UserKey: storage.UserKey{NS: ns, User: user}, s: e.c.cfg.Store}
-	for _, write := range []func() error{x.account, x.devices, x.pushTokens, x.relations, x.inbox, x.memberships, x.invitations, x.files} {
+func (e *Export) user(ctx context.Context, ns, user, caller string) error {
+	x := &userExport{Export: e, UserKey: storage.UserKey{NS: ns, User: user}, s: e.c.cfg.Store, caller: caller}
+	for _, write := range []func() error{x.account, x.devices, x.pushTokens, x.relations, x.inbox, x.memberships, x.invitations, x.files, x.reports} {
 		if err := write(); err != nil {
 			return err
 		}
@@ -200,6 +202,18 @@ func (x *userExport) invitations() error {
 	})
 }
 
+// reports writes the reports that the user has made. An admin who exports the user gets none about their own messages.
+func (x *userExport) reports() error {
+	var failed error
+	err := x.s.ReportsBy(x.UserKey, func(m *storage.ReportedMessage, r storage.UserReport) bool {
+		if m.From != x.caller {
+			failed = x.line("report", map[string]any{"room": m.Room.Room, "seq": m.Seq, "reason": r.Reason, "text": r.Text, "at": r.At})
+		}
+		return failed == nil
+	})
+	return cmp.Or(err, failed)
+}
+
 // written writes what the user has written in a room.
 func (x *userExport) written(ctx context.Context, k storage.RoomKey) error {
 	room, err := x.s.Room(k)
@@ -260,7 +274,7 @@ func (x *userExport) actions(k storage.RoomKey) error {
 	return eachRecord(func(after storage.AuditRecord) ([]storage.AuditRecord, error) {
 		return x.s.Audit(k, after.Pos, exportRecords)
 	}, func(a storage.AuditRecord) error {
-		if a.By != x.User {
+		if a.By != x.User || a.Act == storage.AuditResolve { // a resolution has no entry
 			return nil
 		}
 		return x.ownEntry("action", k, a.Seq)

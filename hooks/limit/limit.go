@@ -27,6 +27,7 @@ const (
 	Contacts
 	ContactsPerDay
 	RoomsPerDay
+	ReportsPerDay
 	SessionsPerUser
 	SessionExpiry
 	WillDelay
@@ -74,7 +75,7 @@ var names = [end]string{
 	InFlightBytes: "in_flight_bytes", PendingBytes: "pending_bytes", OutboundBytes: "outbound_bytes",
 	ConnectionBytes: "connection_bytes", Window: "window", QoS0Lag: "qos0_lag", QoS0LagTime: "qos0_lag_time", Stalled: "stalled",
 	RoomsPerUser: "rooms_per_user", Contacts: "contacts", ContactsPerDay: "contacts_per_day", RoomsPerDay: "rooms_per_day",
-	SessionsPerUser: "sessions_per_user", SessionExpiry: "session_expiry", WillDelay: "will_delay",
+	ReportsPerDay: "reports_per_day", SessionsPerUser: "sessions_per_user", SessionExpiry: "session_expiry", WillDelay: "will_delay",
 	FiltersPerSubscribe: "filters_per_subscribe", FiltersPerSession: "filters_per_session", TopicLevels: "topic_levels",
 	TopicLength: "topic_length", ClientID: "client_id", StateKeys: "state_keys", StateValue: "state_value", DiskFree: "disk_free",
 	Connections: "connections", ConnectionsPerAddress: "connections_per_address", ConnectRate: "connect_rate",

@@ -53,6 +53,14 @@ func typeOfMessage(typ string) string {
 	return "message.created"
 }
 
+// typeOfChange returns the event type for a feed item without an entry.
+func typeOfChange(event string) string {
+	if event == storage.FeedReported {
+		return "message." + event
+	}
+	return "room." + event
+}
+
 // typeOfEntry returns the event type for an entry.
 func typeOfEntry(e *storage.Entry) string {
 	if t := typeOfMessage(e.Type); t != "" {
@@ -79,7 +87,7 @@ func eventOf(it *storage.FeedItem, e *storage.Entry) Event {
 	switch {
 	case it.Seq == 0:
 		ev.ID = prefix + it.Event + "-" + strconv.FormatUint(it.First(), 10)
-		ev.Type, ev.Data = "room."+it.Event, it.Data
+		ev.Type, ev.Data = typeOfChange(it.Event), it.Data
 	case e == nil:
 		ev.ID = prefix + strconv.FormatUint(it.Seq, 10)
 		ev.Type = TypeGap

@@ -32,6 +32,7 @@ func TestEvents(t *testing.T) {
 		{storage.FeedItem{Seq: 42}, system("restored"), "room.restored", "chat/general/42", ""},
 		{storage.FeedItem{Seq: 42}, nil, "feed.gap", "chat/general/42", `{"room":"general","seq":42,"reason":"removed"}`},
 		{storage.FeedItem{ID: 9, Event: "created", Data: []byte(`{"a":1}`)}, nil, "room.created", "chat/general/created-9", `{"a":1}`},
+		{storage.FeedItem{ID: 9, Event: "reported", Data: []byte(`{"a":1}`)}, nil, "message.reported", "chat/general/reported-9", `{"a":1}`},
 		{storage.FeedItem{ID: 12, Was: 9, Event: "deleted", Data: []byte(`{}`)}, nil, "room.deleted", "chat/general/deleted-9", `{}`},
 	} {
 		tt.item.Room, tt.item.At = room, 1_795_430_000_123

@@ -216,7 +216,7 @@ func (s *sender) mayWant(it *storage.FeedItem) bool {
 		return false
 	}
 	if it.Seq == 0 {
-		return Match(f.Events, "room."+it.Event)
+		return Match(f.Events, typeOfChange(it.Event))
 	}
 	t := typeOfMessage(it.Type)
 	return t == "" || Match(f.Events, t)

@@ -198,6 +198,7 @@ type Limits struct {
 	Contacts            int
 	ContactsPerDay      int
 	RoomsPerDay         int
+	ReportsPerDay       int
 	SessionsPerUser     int
 	SessionExpiry       time.Duration
 	FiltersPerSubscribe int

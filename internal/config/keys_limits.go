@@ -72,6 +72,8 @@ func limitKeys() []*Key {
 		l("rooms_per_day", "100", off, refused, nowhere,
 			"Rooms that a user creates in a day by sending to them (rooms.auto_create).",
 			func(l *Limits) any { return &l.RoomsPerDay }),
+		l("reports_per_day", "50", off, refused, nowhere, "Messages that a user reports in a day.",
+			func(l *Limits) any { return &l.ReportsPerDay }),
 		l("sessions_per_user", "100", nil, "CONNACK "+refused, nowhere,
 			"Stored chat sessions of one user. A new one replaces the oldest that was left and never resumed. Sessions with plain filters do not count.",
 			func(l *Limits) any { return &l.SessionsPerUser }),

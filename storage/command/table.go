@@ -95,6 +95,9 @@ var table = []row{
 	kind[ReadThread](115, 3),
 	kind[SetRules](130, 3),
 	kind[Decline](131, 3),
+	fillsDisk(kind[Report](160, 3)),
+	kind[ResolveReport](161, 3),
+	kind[DropReports](162, 3),
 	// RaiseLevel belongs to level 1, because it leads from level 1 to 2. Package cluster proposes it once all members
 	// know the new level.
 	alone(kind[RaiseLevel](90, 1)),

@@ -69,6 +69,7 @@ func (d *Duties) clean(ctx context.Context) {
 	if d.Cluster.IsLeader() && !d.Cluster.DestructionHeld() {
 		d.expire(ctx)
 		d.trim(ctx)
+		d.dropReports(ctx)
 		d.countRetained(ctx)
 		if err := d.trimPlain(ctx); err != nil {
 			d.Logger.Error("apply retention to plain topics", "err", err)
