@@ -18,7 +18,7 @@ GOLANGCI = $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.1
 comma    = ,
 CORE     = ./storage/... ./cluster/... ./hooks/... ./broker/...
 # These packages run nodes in simulated time.
-SIMULATED = $(addprefix ./internal/test/,node cluster faults authority plain gohooks pushes sim) ./cluster ./api ./broker ./files ./files/archive ./files/blob ./hooks/... ./internal/app ./storage/leader
+SIMULATED = $(addprefix ./internal/test/,node cluster faults authority plain gohooks pushes sim) ./cluster ./cluster/peer ./api ./broker ./files ./files/archive ./files/blob ./hooks/... ./internal/app ./storage/leader
 # Real nodes under faults, under load and during an upgrade.
 FAULTS   = ./internal/test/chaos ./internal/test/load ./internal/test/upgrade
 # These start first, so that the other packages run while they wait.

@@ -120,12 +120,11 @@ func readClaim(b []byte) (sid storage.SessionID, number uint64, rest []byte, err
 	return sid, number, b[size:], nil
 }
 
-// AnswerPeer handles a question of another node. For claims it answers when the older connections have ended here. It
-// does not block.
-func (b *Broker) AnswerPeer(question []byte, answer func([]byte)) {
+// answerClaims handles the claims of another node. It answers when the older connections have ended here, and does not
+// block.
+func (b *Broker) answerClaims(question []byte, answer func([]byte)) {
 	if len(question) > 0 && question[0] == 0 {
-		b.answerOther(question, answer)
-		return
+		return // a kind of question of a newer version
 	}
 	var refused uint64
 	var ending []*client

@@ -36,42 +36,21 @@ type deviceReply struct {
 	Signalled int               `json:"signalled,omitempty"` // connections that got the signal
 }
 
-// answerOther answers the questions of other nodes that are not claims. It does not block.
-func (b *Broker) answerOther(question []byte, answer func([]byte)) {
-	kind := string(question[:min(len(question), 2)])
-	if kind == askPresence {
-		answer([]byte{b.presence.Receive(question[2:])})
+// answerDevices lists the connections of a user, or sends them a signal.
+func (b *Broker) answerDevices(q *deviceQuestion, answer func([]byte)) {
+	if q.Signal != nil {
+		b.goIfRunning(func() { answer(toJSON(deviceReply{Node: b.cfg.Node, Signalled: b.signal(q)})) })
 		return
 	}
-	if kind == askSys {
-		answer(toJSON(b.ownFigures()))
-		return
-	}
-	if kind == askRoomUsers {
-		var q roomQuestion
-		if json.Unmarshal(question[len(kind):], &q) == nil {
-			b.goIfRunning(func() { answer(toJSON(b.roomUsers(&q))) })
-		}
-		return
-	}
-	var q deviceQuestion
-	if json.Unmarshal(question[len(kind):], &q) != nil {
-		return // a newer version sent it
-	}
-	switch kind {
-	case askDevices:
-		if q.Signal != nil {
-			b.goIfRunning(func() { answer(toJSON(deviceReply{Node: b.cfg.Node, Signalled: b.signal(&q)})) })
-			return
-		}
-		answer(toJSON(deviceReply{Node: b.cfg.Node, Connected: b.connected(&q)}))
-	case askDisconnect:
-		ended := func() {
-			b.closeConnections(b.ctx, &q)
-			answer(toJSON(deviceReply{Node: b.cfg.Node}))
-		}
-		b.goIfRunning(ended)
-	}
+	answer(toJSON(deviceReply{Node: b.cfg.Node, Connected: b.connected(q)}))
+}
+
+// answerDisconnect closes connections of a user, and answers when they have ended.
+func (b *Broker) answerDisconnect(q *deviceQuestion, answer func([]byte)) {
+	b.goIfRunning(func() {
+		b.closeConnections(b.ctx, q)
+		answer(toJSON(deviceReply{Node: b.cfg.Node}))
+	})
 }
 
 // clientsFor returns the connections on this node that a question covers.

@@ -28,7 +28,11 @@ func FuzzClaims(f *testing.F) {
 	mqtttest.Dial(f, n.At(), mqtttest.Options{User: "alice", ClientID: "phone"}).Subscribe(chat.MsgFilter("lobby"))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		var answered atomic.Bool
-		n.Broker().AnswerPeer(b, func([]byte) { answered.Store(true) })
+		handlers, kind := n.Broker().PeerQuestions(), string(b[:min(len(b), 2)])
+		if handlers[kind] == nil {
+			kind = ""
+		}
+		handlers[kind](b[len(kind):], func([]byte) { answered.Store(true) })
 		if claims := len(b) == 0 || b[0] != 0; claims && !bytes.Contains(b, []byte("alice")) && !answered.Load() {
 			t.Fatal("no answer")
 		}

@@ -217,6 +217,30 @@ const (
 	askSys        = "\x00s"
 )
 
+// PeerQuestions returns the handlers for the questions of other nodes, by kind. A handler gets a question without its kind,
+// and does not block.
+func (b *Broker) PeerQuestions() map[string]func(body []byte, answer func([]byte)) {
+	return map[string]func([]byte, func([]byte)){
+		"":            b.answerClaims,
+		askPresence:   func(page []byte, answer func([]byte)) { answer([]byte{b.presence.Receive(page)}) },
+		askSys:        func(_ []byte, answer func([]byte)) { answer(toJSON(b.ownFigures())) },
+		askDevices:    withJSONQuestion(b.answerDevices),
+		askDisconnect: withJSONQuestion(b.answerDisconnect),
+		askRoomUsers: withJSONQuestion(func(q *roomQuestion, answer func([]byte)) {
+			b.goIfRunning(func() { answer(toJSON(b.roomUsers(q))) })
+		}),
+	}
+}
+
+// withJSONQuestion decodes questions for a handler. It ignores one that it cannot decode, as from a newer version.
+func withJSONQuestion[Q any](handle func(*Q, func([]byte))) func([]byte, func([]byte)) {
+	return func(body []byte, answer func([]byte)) {
+		if q := new(Q); json.Unmarshal(body, q) == nil {
+			handle(q, answer)
+		}
+	}
+}
+
 // updatePresenceRegularly passes changes of presence to their readers and to Config.UserNews, every presenceTick.
 func (b *Broker) updatePresenceRegularly() {
 	clock.Every(b.ctx, presenceTick, func(context.Context) {

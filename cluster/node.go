@@ -12,6 +12,9 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/madang-chat/madang/cluster/link"
+	"github.com/madang-chat/madang/cluster/peer"
 )
 
 // Node is a running raft node. All methods are safe for concurrent use.
@@ -44,7 +47,7 @@ type Node struct {
 	// forwardMost is the largest batch that this leader accepts from another node. It is equal on all nodes, whatever
 	// their MaxEntryBytes. Tests set it to the limit of a leader of the first release.
 	forwardMost atomic.Int64
-	peers       *Peers
+	peers       *peer.Peers
 	listeners   map[string]*memberListener // by protocol
 	differs     differing
 	newUntil    atomic.Int64 // until when, by Config.Monotonic, the cluster counts as just founded; see level.go
@@ -83,7 +86,7 @@ func newNode(cfg Config, boot uint64, sm StateMachine, fail *failure, logs *logS
 ) *Node {
 	n := &Node{
 		cfg: cfg, log: cfg.Logger.With("component", "cluster"), boot: boot, sm: sm, fail: fail, logs: logs, snaps: snaps,
-		trans: trans, admitted: map[string]uint64{}, permits: map[string]time.Duration{}, peers: newPeers(),
+		trans: trans, admitted: map[string]uint64{}, permits: map[string]time.Duration{},
 		admitMu: newSlowMutex(),
 		ready:   make(chan struct{}),
 		grown:   make(chan struct{}, 1),
@@ -93,6 +96,7 @@ func newNode(cfg Config, boot uint64, sm StateMachine, fail *failure, logs *logS
 		watched: make(chan struct{}),
 		stalls:  newStalls(cfg.Monotonic, cfg.DiskPatience), stallSeen: make(chan struct{}, 1),
 	}
+	n.peers = n.newPeers()
 	n.forwardMost.Store(mostEntryBytes)
 	logs.stalls = n.stalls
 	logs.grown = func() { signal(n.grown) }
@@ -142,9 +146,9 @@ func (n *Node) run(r *raft.Raft) {
 	if port := n.cfg.Port; port != nil {
 		port.Handle(protoForward, n.takeForwarded)
 		port.Handle(protoMembers, n.answerMember)
-		port.Handle(protoPeers, n.readPeerStream)
+		port.Handle(peer.Protocol, func(c *link.Conn) { n.peers.Serve(n.ctx, c) })
 		n.wg.Go(port.Serve)
-		n.wg.Go(n.keepPeers)
+		n.wg.Go(func() { n.peers.Run(n.ctx) })
 		n.wg.Go(n.forward)
 		n.wg.Go(n.maintainMembers)
 		n.wg.Go(n.noticeRemoval)

@@ -1,258 +1,27 @@
 package cluster
 
 import (
-	"sync"
-	"time"
+	"context"
 
 	"github.com/madang-chat/madang/cluster/link"
+	"github.com/madang-chat/madang/cluster/peer"
 )
 
-// protoPeers carries short-lived values between nodes without the log: at most once, and only to nodes that subscribed
-// to their key. Each node opens one stream to each other node. A frame on it has a length of four bytes, a kind, and
-// strings with length prefixes:
-//
-//	W key              subscribe to the values of this key
-//	U key              unsubscribe
-//	V key slot value   a value
-//	Q number question  a question
-//	A number answer    the answer to a question
-const protoPeers = "madang-peers/1"
+// Peers returns the part of this node that exchanges messages with other nodes without the log. On a node without a
+// cluster it reaches no node.
+func (n *Node) Peers() *peer.Peers { return n.peers }
 
-const (
-	peerFrame       = 64 << 10        // largest frame
-	peerQueue       = 1 << 20         // bytes of values queued for one node; the oldest are dropped first
-	peerQueuedBytes = 4 << 20         // bytes of questions and answers queued for one node; more are refused
-	peerWrite       = 2 * time.Second // for one write of the queue
-	peerTend        = 500 * time.Millisecond
-	peerPause       = 100 * time.Millisecond // before the first retry to reach a node; then doubled up to peerBackOff
-	peerBackOff     = 2 * time.Second
-)
-
-const (
-	kindWant   = 'W'
-	kindUnwant = 'U'
-	kindValue  = 'V'
-	kindAsk    = 'Q'
-	kindAnswer = 'A'
-)
-
-// Value is a value that its node keeps, to send it to nodes that subscribe to its key later.
-type Value struct {
-	Slot string
-	Data []byte
-}
-
-// PeerHandler handles the messages of other nodes. Its functions must not block; nil functions are skipped.
-type PeerHandler struct {
-	// OnValue handles a value of another node.
-	OnValue func(key, slot string, data []byte)
-	// CurrentValues returns the current values of a key for a node that has just subscribed to it.
-	CurrentValues func(key string) []Value
-	// OnQuestion handles a question. It must call answer once, immediately or later.
-	OnQuestion func(question []byte, answer func([]byte))
-	// OnReachable is called when a node becomes reachable, for the first time or again.
-	OnReachable func(node string)
-}
-
-// Peers exchanges values and questions with other nodes without the log. Its methods are safe for concurrent use; only
-// Ask blocks.
-type Peers struct {
-	listens chan struct{} // closed by Listen; before that no stream is read or opened
-
-	mu      sync.Mutex
-	handler PeerHandler
-	wants   map[string]int // number of subscriptions of this node, by key
-	nodes   map[string]*peer
-	asked   uint64 // number of questions so far
-	asking  map[uint64]*asking
-}
-
-// peer is another node.
-type peer struct {
-	wants map[string]struct{} // keys that it subscribed to, on its stream to this node
-	from  *link.Conn          // that stream; nil = none
-
-	up           bool            // this node's stream to it is open
-	delta        map[string]bool // changes of this node's subscriptions that were not sent yet
-	values       map[valueKey][]byte
-	order        []valueKey // keys of values, oldest first
-	bytes        int
-	queued       []byte        // frames of questions and answers
-	earlyAnswers []byte        // answers to a node whose stream is open, while this node's stream to it is not
-	late         bool          // it left a question unanswered, and has not answered any since
-	wake         chan struct{} // 1-buffered
-}
-
-type valueKey struct{ key, slot string }
-
-func newPeers() *Peers {
-	return &Peers{listens: make(chan struct{}), wants: map[string]int{}, nodes: map[string]*peer{}, asking: map[uint64]*asking{}}
-}
-
-// Listen sets the handler for messages of other nodes and starts the streams. Call it once.
-func (p *Peers) Listen(h PeerHandler) {
-	p.mu.Lock()
-	p.handler = h
-	p.mu.Unlock()
-	close(p.listens)
-}
-
-func (p *Peers) handlers() PeerHandler {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.handler
-}
-
-// Reached returns the nodes with which streams are open in both directions.
-func (p *Peers) Reached() []string {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	var out []string
-	for id, n := range p.nodes {
-		if n.up && n.from != nil {
-			out = append(out, id)
-		}
-	}
-	return out
-}
-
-// node returns the state of another node. p.mu is held.
-func (p *Peers) node(id string) *peer {
-	n := p.nodes[id]
-	if n == nil {
-		n = &peer{wants: map[string]struct{}{}, wake: make(chan struct{}, 1)}
-		n.clear()
-		p.nodes[id] = n
-	}
-	return n
-}
-
-func (n *peer) clear() {
-	n.delta, n.values, n.order, n.bytes, n.queued = map[string]bool{}, map[valueKey][]byte{}, nil, 0, nil
-}
-
-// Watch subscribes to the values that other nodes send under a key. Each Watch needs an Unwatch to end the subscription.
-func (p *Peers) Watch(key string) { p.want(key, 1) }
-
-// Unwatch ends a subscription made by Watch.
-func (p *Peers) Unwatch(key string) { p.want(key, -1) }
-
-func (p *Peers) want(key string, by int) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	before := p.wants[key] > 0
-	if p.wants[key] += by; p.wants[key] <= 0 {
-		delete(p.wants, key)
-	}
-	after := p.wants[key] > 0
-	if before == after {
-		return
-	}
-	for _, n := range p.nodes {
-		if n.up {
-			n.delta[key] = after
-			signal(n.wake)
-		}
-	}
-}
-
-// Send sends a value to the nodes that subscribed to its key. A newer value of the same slot replaces one that is still
-// queued.
-func (p *Peers) Send(key, slot string, data []byte) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for _, n := range p.nodes {
-		if _, wanted := n.wants[key]; wanted {
-			n.put(valueKey{key, slot}, data)
-		}
-	}
-}
-
-// put queues a value for a node, if the node can be reached.
-func (n *peer) put(k valueKey, data []byte) {
-	if !n.up {
-		return
-	}
-	size := func(k valueKey, data []byte) int { return len(k.key) + len(k.slot) + len(data) + 64 }
-	if old, waits := n.values[k]; waits {
-		n.bytes -= size(k, old)
-	} else {
-		n.order = append(n.order, k)
-	}
-	n.values[k] = data
-	for n.bytes += size(k, data); n.bytes > peerQueue; {
-		oldest := n.order[0]
-		n.order = n.order[1:]
-		n.bytes -= size(oldest, n.values[oldest])
-		delete(n.values, oldest)
-	}
-	signal(n.wake)
-}
-
-// queueValues queues all current values of a key for a node. p.mu is not held, because CurrentValues takes other locks.
-func (p *Peers) queueValues(id, key string) {
-	kept := p.handlers().CurrentValues
-	if kept == nil {
-		return
-	}
-	values := kept(key)
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for _, v := range values {
-		p.node(id).put(valueKey{key, v.Slot}, v.Data)
-	}
-}
-
-// connected prepares a new stream to a node. It queues this node's subscriptions, and the current values of the keys to
-// which the other node subscribed.
-func (p *Peers) connected(id string) *peer {
-	p.mu.Lock()
-	n := p.node(id)
-	n.clear()
-	n.up = true
-	n.queued, n.earlyAnswers = n.earlyAnswers, nil
-	for key := range p.wants {
-		n.delta[key] = true
-	}
-	var keys []string
-	for key := range n.wants {
-		keys = append(keys, key)
-	}
-	p.mu.Unlock()
-	for _, key := range keys {
-		p.queueValues(id, key)
-	}
-	signal(n.wake)
-	if met := p.handlers().OnReachable; met != nil {
-		met(id)
-	}
-	return n
-}
-
-func (p *Peers) disconnected(id string) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	n := p.node(id)
-	n.up = false
-	n.clear()
-	p.forget(id)
-}
-
-// take returns everything queued for a node, as frames.
-func (p *Peers) take(n *peer) []byte {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	out := n.queued // first, because a caller waits for them
-	for key, on := range n.delta {
-		kind := byte(kindUnwant)
-		if on {
-			kind = kindWant
-		}
-		out = appendPeerFrame(out, kind, key, "", nil)
-	}
-	for _, k := range n.order {
-		out = appendPeerFrame(out, kindValue, k.key, k.slot, n.values[k])
-	}
-	n.clear()
-	return out
+func (n *Node) newPeers() *peer.Peers {
+	return peer.New(peer.Config{
+		Node: n.cfg.NodeID, Logger: n.log,
+		Members: func() (out []peer.Member) {
+			for _, m := range n.Members() {
+				out = append(out, peer.Member{ID: m.ID, Address: m.Address})
+			}
+			return out
+		},
+		Dial: func(ctx context.Context, m peer.Member) (*link.Conn, error) {
+			return n.cfg.Port.Dial(ctx, m.Address, peer.Protocol, m.ID)
+		},
+	})
 }

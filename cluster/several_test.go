@@ -334,7 +334,7 @@ func TestARemovedNodeIsNotHeard(t *testing.T) {
 		i := slices.IndexFunc(nodes, func(n running) bool { return n.NodeID() != leader.NodeID() })
 		gone := nodes[i]
 		for _, n := range nodes {
-			n.Peers().Listen(cluster.PeerHandler{})
+			n.Peers().Start(nil)
 		}
 		gone.put(t, "heard")
 		began := time.Now()

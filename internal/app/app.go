@@ -184,7 +184,7 @@ func New(cfg *config.Config, o Options) (app *App, err error) {
 			err = errors.Join(a.space.explain(err), a.Stop(context.Background()))
 		}
 	}()
-	for _, step := range []func(*Options) error{a.openFiles, a.openData, a.openBlobs, a.openRules, a.openReloads, a.openPorts} {
+	for _, step := range []func(*Options) error{a.openFiles, a.openData, a.openBlobs, a.openRules, a.openReloads, a.openPorts, a.handlePeers} {
 		if err := step(&o); err != nil {
 			return nil, err
 		}
@@ -210,7 +210,7 @@ func (a *App) Start() {
 	a.broker.Start()
 	a.blobs.Start()
 	a.running.Go(a.checkBucket)
-	a.node.Peers().Listen(a.peerHandler())
+	a.node.Peers().Start(a.broker.SyncPeer)
 	for name, l := range a.listeners {
 		a.running.Go(func() {
 			if err := l.Serve(a.ctx, a.broker.Serve); err != nil && a.ctx.Err() == nil {

@@ -12,49 +12,53 @@ import (
 
 	"github.com/madang-chat/madang/api"
 	"github.com/madang-chat/madang/cluster"
+	"github.com/madang-chat/madang/cluster/peer"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// These messages go between nodes without the log. Each node sends its roster entry under a key that no room has. The
-// questions of operators begin with a byte that no question of the broker begins with.
+// These messages go between nodes without the log. Each node sends its roster entry under a key that no room has.
 const (
 	rosterKey  = "\x00roster"
 	askDrain   = "\x00drain"
 	askUndrain = "\x00undrain"
 )
 
-// peerHandler returns the handler for messages of other nodes. It passes them to the roster or the broker.
-func (a *App) peerHandler() cluster.PeerHandler {
-	return cluster.PeerHandler{
-		OnValue: func(key, slot string, data []byte) {
-			if key == rosterKey {
-				a.roster.update(slot, data)
-				return
-			}
-			a.broker.ReceiveLive(key, slot, data)
-		},
-		CurrentValues: func(key string) (kept []cluster.Value) {
-			if key == rosterKey {
+// handlePeers registers the handlers for messages of other nodes: those of the roster, of drains and of the broker.
+func (a *App) handlePeers(*Options) error {
+	peers := a.node.Peers()
+	errs := []error{
+		peers.HandleValues(rosterKey, peer.ValueHandler{
+			Receive: func(_, slot string, data []byte) { a.roster.update(slot, data) },
+			Current: func(string) []peer.Value {
 				name, data := a.roster.Own()
-				return []cluster.Value{{Slot: name, Data: data}}
-			}
-			a.broker.OwnLive(key, func(slot string, data []byte) { kept = append(kept, cluster.Value{Slot: slot, Data: data}) })
-			return kept
-		},
-		OnQuestion: func(question []byte, answer func([]byte)) {
-			switch string(question) {
-			case askDrain, askUndrain:
-				text := ""
-				if p := (*problem.Problem)(nil); errors.As(a.drainSelf(string(question) == askDrain), &p) {
-					text = p.Detail
-				}
-				answer([]byte(text))
-			default:
-				a.broker.AnswerPeer(question, answer)
-			}
-		},
-		OnReachable: a.broker.SyncPeer,
+				return []peer.Value{{Slot: name, Data: data}}
+			},
+		}),
+		peers.HandleValues("", peer.ValueHandler{
+			Receive: a.broker.ReceiveLive,
+			Current: func(key string) (kept []peer.Value) {
+				a.broker.OwnLive(key, func(slot string, data []byte) { kept = append(kept, peer.Value{Slot: slot, Data: data}) })
+				return kept
+			},
+		}),
+		peers.HandleQuestions(askDrain, a.answerDrain(true)),
+		peers.HandleQuestions(askUndrain, a.answerDrain(false)),
+	}
+	for kind, handler := range a.broker.PeerQuestions() {
+		errs = append(errs, peers.HandleQuestions(kind, handler))
+	}
+	return errors.Join(errs...)
+}
+
+// answerDrain returns the handler that begins or ends a drain. Its answer is empty, or the reason for a refusal.
+func (a *App) answerDrain(on bool) peer.QuestionHandler {
+	return func(_ []byte, answer func([]byte)) {
+		text := ""
+		if p := (*problem.Problem)(nil); errors.As(a.drainSelf(on), &p) {
+			text = p.Detail
+		}
+		answer([]byte(text))
 	}
 }
 

@@ -75,6 +75,7 @@ var own = []struct {
 	{"files/picture", nil, "a leaf: the child process runs as soon as this package is initialised"},
 	{"files", []string{"hooks", "storage", "internal/clock", "internal/panics", "internal/text"}, "the rules of files stand on those of chat, and know neither raft nor MQTT"},
 	{"storage", []string{"internal/clock", "internal/logentry", "internal/small", "internal/text", "internal/wildcard", "internal/wire"}, "a leaf: what is applied must not depend on who asked"},
+	{"cluster/peer", []string{"cluster/link", "internal/clock"}, "it works without raft, and so without a majority"},
 	{"cluster", []string{"internal/clock", "internal/logentry", "internal/textfile", "internal/trace"}, "a leaf: it moves bytes and knows nothing of chat"},
 	{"hooks", []string{"storage", "internal/clock", "internal/panics", "internal/text", "internal/textfile", "internal/wildcard"}, "the rules of chat are tested without raft, MQTT and sockets"},
 	{"broker", []string{"hooks", "storage", "internal/clock", "internal/panics", "internal/small", "internal/textfile", "internal/trace", "internal/turns", "internal/wildcard", "internal/wire"}, "delivery sees the store and the rules, never the cluster"},

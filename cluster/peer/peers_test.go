@@ -1,4 +1,4 @@
-package cluster
+package peer
 
 import (
 	"bytes"
@@ -15,7 +15,7 @@ import (
 // TestPeerQueueKeepsTheNewest checks that the queue for a node is bounded. If it is full the newest values remain, and
 // of each slot only the newest value is sent.
 func TestPeerQueueKeepsTheNewest(t *testing.T) {
-	p := newPeers()
+	p := New(Config{})
 	n := p.connected("b")
 	p.mu.Lock()
 	n.wants["room"] = struct{}{}
@@ -29,14 +29,14 @@ func TestPeerQueueKeepsTheNewest(t *testing.T) {
 		p.Send("room", fmt.Sprint(i), []byte("newest"+big))
 		p.Send("elsewhere", fmt.Sprint(i), []byte(big))
 	}
-	if n.bytes > peerQueue {
+	if n.bytes > maxQueuedValues {
 		t.Fatalf("%d bytes wait", n.bytes)
 	}
 	out := p.take(n)
 	sent := 0
 	for len(out) > 0 {
 		size := int(out[0])<<24 | int(out[1])<<16 | int(out[2])<<8 | int(out[3])
-		s, err := decodePeerFrame(out[4 : 4+size])
+		s, err := decodeFrame(out[4 : 4+size])
 		out = out[4+size:]
 		if err != nil || s.kind != kindValue || s.key != "room" || !bytes.HasPrefix(s.data, []byte("newest")) {
 			t.Fatalf("%c %q %q %.10q %v", s.kind, s.key, s.slot, s.data, err)
@@ -59,7 +59,7 @@ func TestPeerQueueKeepsTheNewest(t *testing.T) {
 // TestPeerWishes checks that a node receives the current subscriptions, however often they have changed.
 func TestPeerWishes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		p := newPeers()
+		p := New(Config{})
 		n := p.connected("b")
 		want, told := map[string]int{}, map[string]bool{}
 		for range rapid.IntRange(1, 60).Draw(t, "steps") {
@@ -76,7 +76,7 @@ func TestPeerWishes(t *testing.T) {
 			case 2:
 				for b := p.take(n); len(b) > 0; {
 					size := int(b[3])
-					s, err := decodePeerFrame(b[4 : 4+size])
+					s, err := decodeFrame(b[4 : 4+size])
 					if err != nil {
 						t.Fatal(err)
 					}
@@ -94,23 +94,23 @@ func TestPeerWishes(t *testing.T) {
 }
 
 // again encodes a decoded frame.
-func (s *peerMessage) again() []byte {
+func (s *message) again() []byte {
 	if s.kind == kindAsk || s.kind == kindAnswer {
 		return appendNumbered(nil, s.kind, s.number, s.data)
 	}
-	return appendPeerFrame(nil, s.kind, s.key, s.slot, s.data)
+	return appendFrame(nil, s.kind, s.key, s.slot, s.data)
 }
 
 // TestPeerAnswersWait checks that an answer waits until this node's stream to the asking node is open.
 func TestPeerAnswersWait(t *testing.T) {
-	p := newPeers()
+	p := New(Config{})
 	n := p.node("new")
 	p.answer("new", 1, []byte("lost: it is not heard"))
 	n.from = new(link.Conn)
 	p.answer("new", 2, []byte("here"))
-	p.answer("new", 3, bytes.Repeat([]byte("x"), peerQueuedBytes)) // more than the queue accepts
+	p.answer("new", 3, bytes.Repeat([]byte("x"), maxQueuedQuestions)) // more than the queue accepts
 	p.connected("new")
-	s, err := decodePeerFrame(p.take(n)[4:])
+	s, err := decodeFrame(p.take(n)[4:])
 	if err != nil || s.kind != kindAnswer || s.number != 2 || string(s.data) != "here" {
 		t.Fatalf("it was told %+v, %v", s, err)
 	}
@@ -122,10 +122,10 @@ func TestPeerAnswersWait(t *testing.T) {
 }
 
 func TestUnknownPeerFramesAreSkipped(t *testing.T) {
-	p, c := newPeers(), &link.Conn{Peer: "newer"}
+	p, c := New(Config{}), &link.Conn{Peer: "newer"}
 	from := p.node(c.Peer)
 	from.from, from.wants = c, map[string]struct{}{}
-	r := bytes.NewReader(append(appendNumbered(nil, 'z', 7, []byte("of a later release")), appendPeerFrame(nil, kindWant, "key", "", nil)...))
+	r := bytes.NewReader(append(appendNumbered(nil, 'z', 7, []byte("of a later release")), appendFrame(nil, kindWant, "key", "", nil)...))
 	for range 2 {
 		if err := p.handleFrame(r, c); err != nil {
 			t.Fatal(err)
@@ -137,15 +137,15 @@ func TestUnknownPeerFramesAreSkipped(t *testing.T) {
 }
 
 func FuzzPeerFrame(f *testing.F) {
-	f.Add(appendPeerFrame(nil, kindValue, "key", "slot", []byte("data"))[4:])
-	f.Add(appendPeerFrame(nil, kindWant, "key", "", nil)[4:])
+	f.Add(appendFrame(nil, kindValue, "key", "slot", []byte("data"))[4:])
+	f.Add(appendFrame(nil, kindWant, "key", "", nil)[4:])
 	f.Add(appendNumbered(nil, kindAsk, 300, []byte("question"))[4:])
 	f.Fuzz(func(t *testing.T, b []byte) {
-		s, err := decodePeerFrame(b)
+		s, err := decodeFrame(b)
 		if err != nil {
 			return
 		}
-		s2, err := decodePeerFrame(s.again()[4:])
+		s2, err := decodeFrame(s.again()[4:])
 		if err != nil || s2.kind != s.kind || s2.key != s.key || s2.slot != s.slot || s2.number != s.number || !bytes.Equal(s2.data, s.data) {
 			t.Fatalf("%q became %+v, %v", b, s2, err)
 		}
@@ -156,7 +156,7 @@ func FuzzPeerFrame(f *testing.F) {
 func TestPeersAreAsked(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {
-		p := newPeers()
+		p := New(Config{})
 		for _, id := range []string{"quick", "hangs", "away"} {
 			n := p.connected(id)
 			n.from = new(link.Conn)
@@ -171,7 +171,7 @@ func TestPeersAreAsked(t *testing.T) {
 			return got
 		}
 		last := func() uint64 {
-			s, err := decodePeerFrame(p.take(quick)[4:])
+			s, err := decodeFrame(p.take(quick)[4:])
 			if err != nil || s.kind != kindAsk || string(s.data) != "who?" {
 				t.Fatalf("asked %+v, %v", s, err)
 			}

@@ -1,12 +1,12 @@
-package cluster
+package peer
 
 import (
 	"encoding/binary"
 	"errors"
 )
 
-// appendPeerFrame appends a frame about a key.
-func appendPeerFrame(dst []byte, kind byte, key, slot string, data []byte) []byte {
+// appendFrame appends a frame about a key.
+func appendFrame(dst []byte, kind byte, key, slot string, data []byte) []byte {
 	at := len(dst)
 	dst = append(dst, 0, 0, 0, 0, kind)
 	dst = append(binary.AppendUvarint(dst, uint64(len(key))), key...)
@@ -26,25 +26,25 @@ func appendNumbered(dst []byte, kind byte, number uint64, data []byte) []byte {
 	return dst
 }
 
-var errPeerFrame = errors.New("malformed frame from another node")
+var errFrame = errors.New("malformed frame from another node")
 
-// peerMessage is a decoded frame. data aliases the frame.
-type peerMessage struct {
+// message is a decoded frame. data aliases the frame.
+type message struct {
 	kind      byte
 	key, slot string
 	number    uint64
 	data      []byte
 }
 
-func decodePeerFrame(b []byte) (s peerMessage, err error) {
+func decodeFrame(b []byte) (s message, err error) {
 	if len(b) == 0 {
-		return s, errPeerFrame
+		return s, errFrame
 	}
 	s.kind, b = b[0], b[1:]
 	switch s.kind {
 	case kindWant, kindUnwant:
 		if s.key, b, err = cutText(b); err == nil && len(b) > 0 {
-			err = errPeerFrame
+			err = errFrame
 		}
 	case kindValue:
 		if s.key, b, err = cutText(b); err == nil {
@@ -53,7 +53,7 @@ func decodePeerFrame(b []byte) (s peerMessage, err error) {
 	case kindAsk, kindAnswer:
 		n, size := binary.Uvarint(b)
 		if size <= 0 {
-			return s, errPeerFrame
+			return s, errFrame
 		}
 		s.number, s.data = n, b[size:]
 	default:
@@ -66,7 +66,7 @@ func decodePeerFrame(b []byte) (s peerMessage, err error) {
 func cutText(b []byte) (text string, rest []byte, err error) {
 	n, size := binary.Uvarint(b)
 	if size <= 0 || n > uint64(len(b)-size) {
-		return "", nil, errPeerFrame
+		return "", nil, errFrame
 	}
 	return string(b[size : size+int(n)]), b[size+int(n):], nil
 }

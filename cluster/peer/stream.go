@@ -1,4 +1,4 @@
-package cluster
+package peer
 
 import (
 	"bufio"
@@ -16,15 +16,14 @@ import (
 	"github.com/madang-chat/madang/internal/clock"
 )
 
-// readPeerStream reads the stream of another node.
-func (n *Node) readPeerStream(c *link.Conn) {
-	p := n.peers
+// Serve reads the stream of another node. It returns when the stream ends.
+func (p *Peers) Serve(ctx context.Context, c *link.Conn) {
 	select {
-	case <-p.listens:
-	case <-n.ctx.Done():
+	case <-p.started:
+	case <-ctx.Done():
 		return
 	}
-	if !n.IsMember(c.Peer) {
+	if !hasMember(p.cfg.Members(), c.Peer) {
 		return // not a member, or this node does not know it yet; the other node tries again
 	}
 	p.mu.Lock()
@@ -42,7 +41,7 @@ func (n *Node) readPeerStream(c *link.Conn) {
 	for {
 		if err := p.handleFrame(r, c); err != nil {
 			if !errors.Is(err, io.EOF) && !errors.Is(err, net.ErrClosed) {
-				n.log.Debug("stream from another node ended", "node", c.Peer, "err", err)
+				p.cfg.Logger.Debug("stream from another node ended", "node", c.Peer, "err", err)
 			}
 			return
 		}
@@ -56,19 +55,18 @@ func (p *Peers) handleFrame(r io.Reader, c *link.Conn) error {
 		return err
 	}
 	size := binary.BigEndian.Uint32(length[:])
-	if size > peerFrame {
-		return fmt.Errorf("%w: %d bytes", errPeerFrame, size)
+	if size > maxFrame {
+		return fmt.Errorf("%w: %d bytes", errFrame, size)
 	}
 	b := make([]byte, size)
 	if _, err := io.ReadFull(r, b); err != nil {
 		return err
 	}
-	msg, err := decodePeerFrame(b)
+	msg, err := decodeFrame(b)
 	if err != nil {
 		return err
 	}
 	p.mu.Lock()
-	h := p.handler
 	from := p.node(c.Peer)
 	current := from.from == c
 	switch {
@@ -82,48 +80,51 @@ func (p *Peers) handleFrame(r io.Reader, c *link.Conn) error {
 	}
 	p.mu.Unlock()
 	switch {
-	case msg.kind == kindValue && h.OnValue != nil:
-		h.OnValue(msg.key, msg.slot, msg.data)
+	case msg.kind == kindValue:
+		if h, _, found := p.values.find(msg.key); found {
+			h.Receive(msg.key, msg.slot, msg.data)
+		}
 	case msg.kind == kindWant && current:
 		p.queueValues(c.Peer, msg.key)
-	case msg.kind == kindAsk && h.OnQuestion != nil:
-		h.OnQuestion(msg.data, func(answer []byte) { p.answer(c.Peer, msg.number, answer) })
+	case msg.kind == kindAsk:
+		if h, kind, found := p.questions.find(string(msg.data[:min(len(msg.data), maxKind)])); found {
+			h(msg.data[len(kind):], func(answer []byte) { p.answer(c.Peer, msg.number, answer) })
+		}
 	}
 	return nil
 }
 
-// keepPeers keeps a stream open to every other member.
-func (n *Node) keepPeers() {
+// Run keeps a stream open to every other member, until ctx ends.
+func (p *Peers) Run(ctx context.Context) {
 	select {
-	case <-n.peers.listens:
-	case <-n.ctx.Done():
+	case <-p.started:
+	case <-ctx.Done():
 		return
 	}
-	t := time.NewTicker(peerTend)
+	t := time.NewTicker(membersEvery)
 	defer t.Stop()
 	var running sync.WaitGroup
 	defer running.Wait()
 	streams := map[Member]context.CancelFunc{}
 	for {
-		members := n.Members()
+		members := p.cfg.Members()
 		for _, m := range members {
-			m.Voter = false // the stream does not depend on whether the member votes
-			if streams[m] == nil && m.ID != n.cfg.NodeID {
-				ctx, cancel := context.WithCancel(n.ctx)
+			if streams[m] == nil && m.ID != p.cfg.Node {
+				ctx, cancel := context.WithCancel(ctx)
 				streams[m] = cancel
-				running.Go(func() { n.keepPeerStream(ctx, m) })
+				running.Go(func() { p.keepStream(ctx, m) })
 			}
 		}
 		for m, cancel := range streams {
-			if !slices.ContainsFunc(members, func(o Member) bool { return o.ID == m.ID && o.Address == m.Address }) && len(members) > 0 {
+			if !slices.Contains(members, m) && len(members) > 0 {
 				cancel()
 				delete(streams, m)
 			}
 		}
-		n.peers.keepOnly(members)
+		p.keepOnly(members)
 		select {
 		case <-t.C:
-		case <-n.ctx.Done():
+		case <-ctx.Done():
 			for _, cancel := range streams {
 				cancel()
 			}
@@ -132,25 +133,28 @@ func (n *Node) keepPeers() {
 	}
 }
 
-// keepPeerStream keeps a stream open to one member until ctx ends.
-func (n *Node) keepPeerStream(ctx context.Context, m Member) {
-	pause := peerPause
+// keepStream keeps a stream open to one member until ctx ends.
+func (p *Peers) keepStream(ctx context.Context, m Member) {
+	pause := firstPause
 	for ctx.Err() == nil {
-		c, err := n.cfg.Port.Dial(ctx, m.Address, protoPeers, m.ID)
+		c, err := p.cfg.Dial(ctx, m)
 		if err == nil {
-			pause = peerPause
-			err = n.writePeerStream(ctx, c, n.peers.connected(m.ID))
-			n.peers.disconnected(m.ID)
+			pause = firstPause
+			err = p.writeStream(ctx, c, p.connected(m.ID))
+			p.disconnected(m.ID)
 		}
 		if ctx.Err() == nil {
-			n.log.Debug("cannot open or keep the stream to another node", "node", m.ID, "err", err)
-			sleep(ctx, pause)
-			pause = min(2*pause, peerBackOff)
+			p.cfg.Logger.Debug("cannot open or keep the stream to another node", "node", m.ID, "err", err)
+			select {
+			case <-time.After(pause):
+			case <-ctx.Done():
+			}
+			pause = min(2*pause, maxPause)
 		}
 	}
 }
 
-func (n *Node) writePeerStream(ctx context.Context, c *link.Conn, p *peer) error {
+func (p *Peers) writeStream(ctx context.Context, c *link.Conn, n *peer) error {
 	stop := context.AfterFunc(ctx, func() { _ = c.Close() })
 	defer stop()
 	defer c.Close()
@@ -161,14 +165,14 @@ func (n *Node) writePeerStream(ctx context.Context, c *link.Conn, p *peer) error
 	}()
 	for {
 		select {
-		case <-p.wake:
+		case <-n.wake:
 		case err := <-ended:
 			return err
 		case <-ctx.Done():
 			return nil
 		}
-		if out := n.peers.take(p); len(out) > 0 {
-			_ = c.SetWriteDeadline(clock.Deadline(peerWrite))
+		if out := p.take(n); len(out) > 0 {
+			_ = c.SetWriteDeadline(clock.Deadline(writeTimeout))
 			if _, err := c.Write(out); err != nil {
 				return err
 			}
@@ -176,17 +180,17 @@ func (n *Node) writePeerStream(ctx context.Context, c *link.Conn, p *peer) error
 	}
 }
 
-// Peers returns the part of this node that exchanges messages with other nodes without the log. On a node without a
-// cluster it reaches no node.
-func (n *Node) Peers() *Peers { return n.peers }
-
 // keepOnly closes the streams of nodes that are no longer members.
 func (p *Peers) keepOnly(members []Member) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for id, n := range p.nodes {
-		if n.from != nil && len(members) > 0 && !slices.ContainsFunc(members, func(m Member) bool { return m.ID == id }) {
+		if n.from != nil && len(members) > 0 && !hasMember(members, id) {
 			_ = n.from.Close()
 		}
 	}
+}
+
+func hasMember(members []Member, id string) bool {
+	return slices.ContainsFunc(members, func(m Member) bool { return m.ID == id })
 }

@@ -1,13 +1,13 @@
-package cluster
+package peer
 
 import (
 	"context"
 	"time"
 )
 
-// peerAsk is how long Ask waits for answers. A node that takes longer is marked late, and Ask does not wait for it
+// askTimeout is how long Ask waits for answers. A node that takes longer is marked late, and Ask does not wait for it
 // until it answers a question. So a node that hangs delays one question, not each.
-const peerAsk = time.Second
+const askTimeout = time.Second
 
 // asking is a question that waits for answers.
 type asking struct {
@@ -40,7 +40,7 @@ func (p *Peers) Ask(ctx context.Context, node string, question []byte) [][]byte 
 	p.asking[number] = a
 	p.mu.Unlock()
 
-	t := time.NewTimer(peerAsk)
+	t := time.NewTimer(askTimeout)
 	defer t.Stop()
 	late := false
 	select {
@@ -63,7 +63,7 @@ func (p *Peers) Ask(ctx context.Context, node string, question []byte) [][]byte 
 // queueFrameLocked queues a question or an answer for a node. It returns false if the node cannot be reached or has too much queued.
 // p.mu is held.
 func (n *peer) queueFrameLocked(frame []byte) bool {
-	if !n.up || len(n.queued)+len(frame) > peerQueuedBytes {
+	if !n.up || len(n.queued)+len(frame) > maxQueuedQuestions {
 		return false
 	}
 	n.queued = append(n.queued, frame...)
@@ -78,7 +78,7 @@ func (p *Peers) answer(id string, number uint64, answer []byte) {
 	defer p.mu.Unlock()
 	n := p.node(id)
 	frame := appendNumbered(nil, kindAnswer, number, answer)
-	if !n.queueFrameLocked(frame) && !n.up && n.from != nil && len(n.earlyAnswers)+len(frame) <= peerQueuedBytes {
+	if !n.queueFrameLocked(frame) && !n.up && n.from != nil && len(n.earlyAnswers)+len(frame) <= maxQueuedQuestions {
 		n.earlyAnswers = append(n.earlyAnswers, frame...)
 	}
 }
