@@ -12,14 +12,23 @@ const askTimeout = time.Second
 // asking is a question that waits for answers.
 type asking struct {
 	waits   map[string]struct{} // nodes that Ask waits for and that have not answered
-	answers [][]byte
+	answers []Answer[[]byte]
 	done    chan struct{} // closed when waits is empty
 }
 
 // Ask sends a question to all nodes that can be reached, or to one of them, and returns their answers. It returns when
 // all have answered, after a second, or when ctx ends. Delivery is not guaranteed: it skips a node that cannot be
 // reached or has too much queued. If node is set, Ask waits for it even if it was late before.
-func (p *Peers) Ask(ctx context.Context, node string, question []byte) [][]byte {
+func (p *Peers) Ask(ctx context.Context, node string, question []byte) (answers [][]byte) {
+	for _, a := range p.ask(ctx, node, question, false) {
+		answers = append(answers, a.Value)
+	}
+	return answers
+}
+
+// ask implements Ask. With isOptional, a node may not know the question. Then ask waits also for late nodes, and marks no
+// node as late.
+func (p *Peers) ask(ctx context.Context, node string, question []byte, isOptional bool) []Answer[[]byte] {
 	p.mu.Lock()
 	p.asked++
 	number := p.asked
@@ -29,7 +38,7 @@ func (p *Peers) Ask(ctx context.Context, node string, question []byte) [][]byte 
 		if node != "" && id != node || !n.queueFrameLocked(frame) {
 			continue
 		}
-		if node != "" || !n.late && n.from != nil {
+		if node != "" || (isOptional || !n.late) && n.from != nil {
 			a.waits[id] = struct{}{}
 		}
 	}
@@ -46,7 +55,7 @@ func (p *Peers) Ask(ctx context.Context, node string, question []byte) [][]byte 
 	select {
 	case <-a.done:
 	case <-t.C:
-		late = true
+		late = !isOptional
 	case <-ctx.Done():
 	}
 	p.mu.Lock()
@@ -91,7 +100,7 @@ func (p *Peers) answered(id string, number uint64, answer []byte) {
 		return // Ask has already returned
 	}
 	if _, waited := a.waits[id]; waited {
-		a.answers = append(a.answers, answer)
+		a.answers = append(a.answers, Answer[[]byte]{id, answer})
 		a.stopWaitingFor(id)
 	}
 }

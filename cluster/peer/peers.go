@@ -70,6 +70,10 @@ type Peers struct {
 	values      kinds[ValueHandler]
 	onReachable func(node string)
 
+	answering     sync.WaitGroup  // goroutines that answer a Question
+	answerCtx     context.Context // ends with Run
+	cancelAnswers context.CancelFunc
+
 	mu     sync.Mutex
 	wants  map[string]int // number of subscriptions of this node, by key
 	nodes  map[string]*peer
@@ -97,7 +101,9 @@ type valueKey struct{ key, slot string }
 
 // New returns the Peers of a node. Register the handlers, then call Start.
 func New(cfg Config) *Peers {
-	return &Peers{cfg: cfg, started: make(chan struct{}), wants: map[string]int{}, nodes: map[string]*peer{}, asking: map[uint64]*asking{}}
+	p := &Peers{cfg: cfg, started: make(chan struct{}), wants: map[string]int{}, nodes: map[string]*peer{}, asking: map[uint64]*asking{}}
+	p.answerCtx, p.cancelAnswers = context.WithCancel(context.Background())
+	return p
 }
 
 // Start lets the streams begin. Call it once. It calls onReachable when a node becomes reachable, for the first time or

@@ -96,6 +96,7 @@ func (p *Peers) handleFrame(r io.Reader, c *link.Conn) error {
 
 // Run keeps a stream open to every other member, until ctx ends.
 func (p *Peers) Run(ctx context.Context) {
+	defer p.stopAnswers()
 	select {
 	case <-p.started:
 	case <-ctx.Done():
