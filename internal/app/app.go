@@ -52,6 +52,7 @@ import (
 	"github.com/madang-chat/madang/hooks/push"
 	"github.com/madang-chat/madang/hooks/webhook"
 	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/internal/logs"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/leader"
@@ -90,6 +91,7 @@ type Options struct {
 type App struct {
 	cfg     *config.Config
 	log     *slog.Logger
+	events  *logs.Events
 	version string
 	listen  func(bind string) (net.Listener, error) // see Options.Listen
 	dial    outbound.Dial                           // see Options.DialHooks
@@ -167,6 +169,8 @@ func New(cfg *config.Config, o Options) (app *App, err error) {
 	if o.Logger == nil {
 		o.Logger = slog.Default()
 	}
+	backlog := logs.BacklogOf(o.Logger)
+	o.Logger = logs.ForNode(o.Logger, nodeName(cfg))
 	a := &App{
 		cfg: cfg, log: o.Logger, version: o.Version, listen: o.Listen, dial: o.DialHooks,
 		failed: make(chan error, 1), ready: make(chan struct{}), giveWay: make(chan struct{}, 1),
@@ -176,6 +180,7 @@ func New(cfg *config.Config, o Options) (app *App, err error) {
 	if a.custom, err = custom.New(o.Hooks, a.log); err != nil {
 		return nil, err
 	}
+	a.openEvents(o.Logger, backlog)
 	a.newestLevel = cmp.Or(o.Level, command.Newest)
 	a.limited.Store(cfg)
 	a.ctx, a.cancel = context.WithCancel(context.Background())

@@ -72,7 +72,7 @@ func (a *App) openRules(o *Options) error {
 		Rules: a.rules, Visibility: hooks.Visibility{Rooms: a.store, Relations: a.store},
 		Quotas: a.quotas.users, PlainQuotas: a.quotas.plain, Addresses: a.quotas.addresses, Logins: a.quotas.logins, Refusals: a.refusals,
 		Limits: a.brokerLimits(c), Logger: a.log.With("component", "broker"), Alone: !c.Node.IOUring, Version: a.version,
-		CopyPerID: c.Plain.Overlap == "each",
+		Events: a.events, CopyPerID: c.Plain.Overlap == "each",
 	})
 	return a.loadPolicy()
 }

@@ -108,7 +108,9 @@ func newRestoreCommand() *cobra.Command {
 			if err := actAsOwner(c.Node.DataDir); err != nil {
 				return err
 			}
-			info, err := app.Restore(c, file, files.of(args[0]), newLogger(c, nil, cmd.ErrOrStderr()), exitOnDiskFault)
+			log, _ := newLogger(c, cmd.ErrOrStderr())
+			info, err := app.Restore(c, file, files.of(args[0]), log.Logger, exitOnDiskFault)
+			log.Close()
 			if err != nil {
 				return err
 			}
@@ -184,7 +186,9 @@ func newRecoverCommand() *cobra.Command {
 			if err := actAsOwner(c.Node.DataDir); err != nil {
 				return err
 			}
-			r, err := app.Recover(c, newLogger(c, nil, cmd.ErrOrStderr()), exitOnDiskFault)
+			log, _ := newLogger(c, cmd.ErrOrStderr())
+			r, err := app.Recover(c, log.Logger, exitOnDiskFault)
+			log.Close()
 			if err != nil {
 				return err
 			}

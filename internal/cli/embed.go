@@ -29,19 +29,21 @@ func (p Program) Start(ctx context.Context, o config.Options, log *slog.Logger) 
 	if err := app.Check(c); err != nil {
 		return nil, err
 	}
+	closeLog := func() {}
 	if log == nil {
-		level := new(slog.LevelVar)
-		setLevel(level, c)
-		log = newLogger(c, level, os.Stderr)
+		own, _ := newLogger(c, os.Stderr)
+		log, closeLog = own.Logger, own.Close
 	}
 	a, err := p.startNode(c, log)
 	if err != nil {
+		closeLog()
 		return nil, err
 	}
 	running, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	n := &Node{app: a, cancel: cancel, stopped: make(chan struct{})}
 	go func() {
 		defer close(n.stopped)
+		defer closeLog()
 		defer cancel()
 		var failure error
 		select {

@@ -1,62 +1,52 @@
 package cli
 
 import (
-	"fmt"
 	"io"
 	"log/slog"
-	"unicode"
-	"unicode/utf16"
-	"unicode/utf8"
+	"os"
 
+	"github.com/madang-chat/madang/internal/app"
+	"github.com/madang-chat/madang/internal/cli/shell"
 	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/internal/logs"
 )
 
-// newLogger returns the log of a node. Records contain text that clients choose, such as their ids. That text must not
-// forge a record or control a terminal. The text format quotes what is not printable; the JSON format uses plainJSON.
-func newLogger(c *config.Config, level slog.Leveler, w io.Writer) *slog.Logger {
-	o := &slog.HandlerOptions{Level: level}
-	if c.Log.Format == "json" {
-		return slog.New(slog.NewJSONHandler(plainJSON{w}, o))
-	}
-	return slog.New(slog.NewTextHandler(w, o))
+// newLogger returns the log of a node, and its level, which a reload can change.
+func newLogger(c *config.Config, w io.Writer) (*logs.Logger, *slog.LevelVar) {
+	level := new(slog.LevelVar)
+	setLevel(level, c)
+	return logs.New(w, logs.Options{Format: c.Log.Format, Level: level, Node: app.NodeName(c)}), level
 }
 
-// plainJSON writes JSON records and escapes everything that is not printable. JSON itself allows some such characters.
-// NEL ends a line in some programs. The control characters above 0x7f include the ESC [ of terminals. Other marks
-// reverse the direction of text. All these occur only inside strings, so the escapes do not change the meaning.
-type plainJSON struct{ w io.Writer }
-
-// Write implements io.Writer. slog calls it with one record at a time.
-func (p plainJSON) Write(record []byte) (int, error) {
-	if plain(record) {
-		return p.w.Write(record)
+// withLog runs a node with its log, and writes the last lines before it returns. A JSON log gets the error as a line.
+func withLog(c *config.Config, stderr io.Writer, run func(*slog.Logger, *slog.LevelVar) error) error {
+	log, level := newLogger(c, stderr)
+	defer log.Close()
+	if stderr == os.Stderr { // the node has the process: libraries that use package log, such as net/http, write here too
+		slog.SetDefault(log.Logger)
 	}
-	out := make([]byte, 0, len(record)+64)
-	for rest := record; len(rest) > 0; {
-		r, n := utf8.DecodeRune(rest)
-		switch {
-		case r == '\n' || unicode.IsPrint(r) && r != utf8.RuneError:
-			out = append(out, rest[:n]...)
-		case r > 0xffff:
-			high, low := utf16.EncodeRune(r)
-			out = fmt.Appendf(out, `\u%04x\u%04x`, high, low)
-		default:
-			out = fmt.Appendf(out, `\u%04x`, r)
-		}
-		rest = rest[n:]
+	err := run(log.Logger, level)
+	if err == nil || c.Log.Format != "json" {
+		return err
 	}
-	if _, err := p.w.Write(out); err != nil {
-		return 0, err
-	}
-	return len(record), nil
+	log.Error("the node ends with an error", "err", err)
+	return shell.Reported(err)
 }
 
-// plain reports whether a record consists of printable ASCII, as nearly all do.
-func plain(record []byte) bool {
-	for _, b := range record {
-		if b >= 0x7f || b < ' ' && b != '\n' {
-			return false
+// announce says where the node listens: in a JSON log as a line, since collectors read stdout too, and otherwise as a banner.
+func announce(stdout io.Writer, log *slog.Logger, c *config.Config, a *app.App) {
+	if c.Log.Format != "json" {
+		banner(stdout, c, a)
+		return
+	}
+	keys := []any{"version", a.Version()}
+	for _, listener := range []string{"mqtt", "mqtts", "web", "ops", "cluster"} {
+		if addr := a.Addr(listener); addr != "" {
+			keys = append(keys, listener, addr)
 		}
 	}
-	return true
+	log.Info("the node listens", keys...)
+	if c.Auth.TrustNetwork {
+		log.Warn("auth.trust_network is on: every client that reaches these ports is trusted")
+	}
 }

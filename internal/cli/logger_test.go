@@ -11,7 +11,7 @@ import (
 	"testing"
 	"unicode"
 
-	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/internal/logs"
 )
 
 // forgeries are client ids that try to forge a log record, to end or rewrite a line on a terminal, or to hide text.
@@ -124,15 +124,12 @@ func readJSON(line string) (record, error) {
 // unchanged.
 func TestLogRecordsStayOneLine(t *testing.T) {
 	for _, format := range []string{"text", "json"} {
-		c, err := config.Load(config.Options{Set: []string{"log.format=" + format}})
-		if err != nil {
-			t.Fatal(err)
-		}
 		for _, evil := range forgeries {
 			var out bytes.Buffer
-			log := newLogger(c, slog.LevelDebug, &out)
+			log := logs.New(&out, logs.Options{Format: format, Level: slog.LevelDebug, Node: "n1"})
 			log.Info("a client", "user", evil, "err", errors.New(evil), "list", []string{evil}, "raw", []byte(evil))
 			log.With(slog.Group("g", slog.String("in", evil))).Debug(evil) //nolint:sloglint // like text from a client
+			log.Close()
 			records := readLog(t, format, out.String())
 			if len(records) != 2 {
 				t.Fatalf("%s: %q made %d records:\n%s", format, evil, len(records), out.String())

@@ -35,11 +35,16 @@ func (p Program) newServeCommand() *cobra.Command {
 		Long:  serveHelp(),
 		Args:  shell.ExactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := f.loadValid()
+			c, err := f.load()
 			if err != nil {
 				return err
 			}
-			return p.serve(cmd.Context(), &f, c, cmd.OutOrStdout(), cmd.ErrOrStderr())
+			return withLog(c, cmd.ErrOrStderr(), func(log *slog.Logger, level *slog.LevelVar) error {
+				if err := checkAll(c); err != nil {
+					return err
+				}
+				return p.serve(cmd.Context(), &f, c, cmd.OutOrStdout(), log, level)
+			})
 		},
 	}
 	f.registerServe(cmd)
@@ -47,10 +52,7 @@ func (p Program) newServeCommand() *cobra.Command {
 }
 
 // serve runs a node until ctx ends or the node cannot continue.
-func (p Program) serve(ctx context.Context, f *configFlags, c *config.Config, stdout, stderr io.Writer) error {
-	level := new(slog.LevelVar)
-	setLevel(level, c)
-	log := newLogger(c, level, stderr)
+func (p Program) serve(ctx context.Context, f *configFlags, c *config.Config, stdout io.Writer, log *slog.Logger, level *slog.LevelVar) error {
 	hup := make(chan os.Signal, 1)
 	signal.Notify(hup, syscall.SIGHUP) // before other programs can read the pid file
 	defer signal.Stop(hup)
@@ -69,7 +71,7 @@ func (p Program) serve(ctx context.Context, f *configFlags, c *config.Config, st
 		pid.giveBack()
 		return err
 	}
-	banner(stdout, c, a)
+	announce(stdout, log, c, a)
 	n := newNotifier(log)
 	err = n.run(ctx, a, func() { reload(f, a, level) }, hup)
 	n.stopping()

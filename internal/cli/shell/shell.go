@@ -31,8 +31,10 @@ func Run(ctx context.Context, root *cobra.Command, args []string, stdin io.Reade
 	if err == nil {
 		return ExitOK
 	}
-	for line := range strings.SplitSeq(err.Error(), "\n") {
-		fmt.Fprintf(stderr, "madang: %s\n", line)
+	if _, isReported := errors.AsType[*reportedError](err); !isReported {
+		for line := range strings.SplitSeq(err.Error(), "\n") {
+			fmt.Fprintf(stderr, "madang: %s\n", line)
+		}
 	}
 	if _, usage := errors.AsType[*usageError](err); usage {
 		fmt.Fprintf(stderr, "try: %s --help\n", cmd.CommandPath())
@@ -43,6 +45,15 @@ func Run(ctx context.Context, root *cobra.Command, args []string, stdin io.Reade
 	}
 	return ExitFailure
 }
+
+// reportedError is an error that the command has printed itself.
+type reportedError struct{ error }
+
+// Unwrap returns the wrapped error.
+func (e *reportedError) Unwrap() error { return e.error }
+
+// Reported returns an error that decides the exit code like err, and that Run does not print.
+func Reported(err error) error { return &reportedError{err} }
 
 // usageError means that the program was called with wrong arguments (exit code 2).
 type usageError struct{ error }
