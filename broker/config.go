@@ -13,6 +13,7 @@ import (
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/hooks/quota"
+	"github.com/madang-chat/madang/internal/logs"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -115,6 +116,7 @@ type Config struct {
 	Elsewhere func(transport string) string
 	Limits    Limits // initial limits; see SetLimits
 	Logger    *slog.Logger
+	Events    *logs.Events // nil = not recorded
 
 	CopyPerID bool // a plain message that matches several filters is sent once for each subscription identifier
 

@@ -83,11 +83,13 @@ func (b *Broker) connect(a *arrival) *client {
 		return nil
 	}
 	if r := checkConnectProperties(&pk, body); r != nil {
+		b.recordLoginRefused(conn, &pk, r)
 		b.refuse(conn, pk.ProtocolVersion, pk.Properties.MaximumPacketSize, r)
 		return nil
 	}
 	c, err := b.accept(a, &pk)
 	if err != nil {
+		b.recordLoginRefused(conn, &pk, err)
 		b.refuse(conn, pk.ProtocolVersion, pk.Properties.MaximumPacketSize, err)
 		return nil
 	}
@@ -341,6 +343,7 @@ func (b *Broker) open(c *client, pk *packets.Packet) error {
 	if refusedWill != nil {
 		b.count(refusedWill)
 		notice = &problem.Event{Op: problem.OpWill, Topic: pk.Connect.WillTopic, Problem: refusedWill}
+		c.RecordRefusal(*notice)
 		if c.Version != frame.V5 {
 			c.LogUnseen(*notice)
 		}
@@ -360,6 +363,7 @@ func (b *Broker) open(c *client, pk *packets.Packet) error {
 	b.pool.Stats.Packets.Add(1)
 	b.pool.Stats.Bytes.Add(uint64(len(connack)))
 	b.stats.connected.Add(1)
+	c.recordConnected(present)
 	c.Attach(sess, backlog, notice)
 	c.resumePlain(resumed)
 	c.startInherited()

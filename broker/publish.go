@@ -217,7 +217,9 @@ func (c *client) decide(p *publication) (exceeded *problem.Problem) {
 func (c *client) refusePublish(a *delivery.Answer, bad *problem.Problem) {
 	if c.mustWithhold(a, bad) {
 		c.b.count(bad)
-		c.LogUnseen(problem.Event{Op: problem.OpPublish, Topic: a.Topic, Problem: bad})
+		refused := problem.Event{Op: problem.OpPublish, Topic: a.Topic, Problem: bad}
+		c.RecordRefusal(refused)
+		c.LogUnseen(refused)
 		c.withholdAnswer(a, bad)
 		return
 	}

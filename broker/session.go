@@ -151,6 +151,7 @@ func (b *Broker) finish(c *client) {
 	c.countFilters(0)
 	c.address.Done()
 	b.stats.disconnected.Add(1)
+	c.recordDisconnected()
 	b.releaseLocal(c)
 }
 

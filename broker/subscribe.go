@@ -88,6 +88,7 @@ func (c *client) request(pk *packets.Packet) (r *delivery.Request, codes []byte)
 		if bad != nil {
 			c.b.count(bad)
 			r.Refused = append(r.Refused, problem.Event{Op: problem.OpSubscribe, Topic: pk.Filters[i].Filter, MID: pk.PacketID, Problem: bad})
+			c.RecordRefusal(r.Refused[len(r.Refused)-1])
 			if code = subscribeRefused; c.Version == frame.V5 {
 				code = bad.SubackReason()
 			}

@@ -15,6 +15,7 @@ func (w *worker) explain(c *Subscriber, a *Answer) {
 		w.p.Stats.Refused.Add(1)
 		w.p.count(a.Refusal)
 		e := problem.Event{Op: problem.OpPublish, Topic: a.Topic, CID: a.CID, MID: a.PacketID, Problem: a.Refusal}
+		c.RecordRefusal(e)
 		if (c.Version != frame.V5 || a.Kind == 0) && c.wants(topic.MeError) == nil {
 			c.LogUnseen(e)
 		}

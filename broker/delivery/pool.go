@@ -17,6 +17,7 @@ import (
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/logs"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -66,6 +67,7 @@ type Config struct {
 	Refusals   *limit.Refusals // counts refusals by limit
 	Limits     Limits          // initial limits; see SetLimits
 	Logger     *slog.Logger
+	Events     *logs.Events // nil = not recorded
 
 	Workers int  // 0 = one for two processors
 	Alone   bool // one system call for each send, even where the kernel can batch them
