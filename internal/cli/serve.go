@@ -40,7 +40,7 @@ func (p Program) newServeCommand() *cobra.Command {
 				return err
 			}
 			return withLog(c, cmd.ErrOrStderr(), func(log *slog.Logger, level *slog.LevelVar) error {
-				if err := checkAll(c); err != nil {
+				if err := app.Check(c); err != nil {
 					return err
 				}
 				return p.serve(cmd.Context(), &f, c, cmd.OutOrStdout(), log, level)
