@@ -11,7 +11,7 @@ type fieldDoc struct {
 // fieldDocs has the fields that mean the same in several schemas, by name. The name of a schema in front is for that
 // schema alone. TestFieldsAreDescribed finds fields that are missing here.
 var fieldDocs = map[string]fieldDoc{
-	"act":                {doc: "the action", values: []any{"freeze", "unfreeze", "slow", "mute", "unmute", "ban", "unban", "kick", "pin", "unpin", "announce", "role", "invite", "delete"}, example: `"mute"`},
+	"act":                {doc: "the action", values: []any{"freeze", "unfreeze", "slow", "mute", "unmute", "ban", "unban", "kick", "pin", "unpin", "announce", "role", "invite", "delete", "resolve"}, example: `"mute"`},
 	"acts":               {doc: "the actions, newest first"},
 	"address":            {doc: "address of the client", example: `"192.0.2.7:50112"`},
 	"admin":              {doc: "the caller is an admin of the namespace"},
@@ -47,7 +47,7 @@ var fieldDocs = map[string]fieldDoc{
 	"emoji":              {doc: "the reaction", example: `"👍"`},
 	"entries":            {doc: "the entries, oldest first"},
 	"error":              {doc: "why the last attempt failed", example: `"the receiver answered 500"`},
-	"event":              {doc: "for an event of a room without an entry", values: []any{"created", "updated", "deleted"}},
+	"event":              {doc: "for an event of a room without an entry", values: []any{"created", "updated", "deleted", "reported"}},
 	"expires_at":         {doc: "when the token expires, in ms since the epoch", example: `1798177753000`},
 	"first":              {doc: "seq of the oldest stored entry that you can read", example: `1`},
 	"history":            {doc: "new members read nothing from before their joining; absent = they read everything", values: []any{"joined"}},

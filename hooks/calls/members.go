@@ -146,6 +146,7 @@ type Audited struct {
 	Seconds int64        `json:"seconds,omitempty"`
 	Role    storage.Role `json:"role,omitempty"`
 	Target  uint64       `json:"target,omitempty"`
+	Action  string       `json:"action,omitempty" enum:"dismiss,delete,mute,ban" doc:"with the act resolve: the decision about the reported message"`
 }
 
 // AuditPage is a page of a room's audit log, newest first.
@@ -157,6 +158,7 @@ type AuditPage struct {
 
 // Audit returns the moderation actions of a room. Owners, operators, admins and auditors may read them. Admins and
 // auditors may do so also after the room was deleted.
+// The resolution of a report is left out for moderators who may not see the report, such as the writer.
 func (c *Calls) Audit(_ context.Context, id auth.Identity, in AuditInput) (AuditPage, error) {
 	limit, err := PageLimit(in.Limit, defaultMembers, maxMembers)
 	if err != nil {
@@ -178,7 +180,10 @@ func (c *Calls) Audit(_ context.Context, id auth.Identity, in AuditInput) (Audit
 		since = room.MadePos // older actions belong to a deleted room of the same name
 		visibleFrom = room.VisibleFrom
 	}
-	list, err := c.cfg.Store.Audit(k, in.Before, limit+1)
+	list, err := c.auditRecords(k, in.Before, limit+1, func(r *storage.AuditRecord) bool {
+		isOutside := !id.Admin && !id.Auditor && (r.Seq == 0 || r.Target < visibleFrom)
+		return r.Act == storage.AuditResolve && (r.User == id.User || isOutside)
+	})
 	if err != nil {
 		return AuditPage{}, c.StoreError(err)
 	}
@@ -193,9 +198,27 @@ func (c *Calls) Audit(_ context.Context, id auth.Identity, in AuditInput) (Audit
 		}
 		a := Audited{
 			TS: r.At, Seq: r.Seq, By: r.By, Act: r.Act, User: r.User, Reason: r.Reason, Until: endOf(r.Until), Seconds: r.Seconds,
-			Role: r.Role, Target: r.Target,
+			Role: r.Role, Target: r.Target, Action: r.Action,
 		}
 		page.Acts = append(page.Acts, a)
 	}
 	return page, nil
+}
+
+// auditRecords returns at most limit audit records that are not hidden. It reads past hidden ones, since a short page
+// would reveal them.
+func (c *Calls) auditRecords(k storage.RoomKey, before uint64, limit int, isHidden func(*storage.AuditRecord) bool) (out []storage.AuditRecord, _ error) {
+	for len(out) < limit {
+		list, err := c.cfg.Store.Audit(k, before, limit-len(out))
+		if err != nil || len(list) == 0 {
+			return out, err
+		}
+		for i := range list {
+			if !isHidden(&list[i]) {
+				out = append(out, list[i])
+			}
+		}
+		before = list[len(list)-1].Pos
+	}
+	return out, nil
 }

@@ -1,12 +1,16 @@
 package app
 
-import "github.com/madang-chat/madang/hooks/calls"
+import (
+	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/reports"
+)
 
 // joinCalls builds the node's table of calls. Each package that has calls adds its rows here.
 func (a *App) joinCalls(o *Options) (err error) {
 	var rows []*calls.Call
 	rows = append(rows, a.push.Rows(a.calls)...)
 	rows = append(rows, a.uploads.Rows()...)
+	rows = append(rows, reports.Rows(a.calls, a.store, func() int { return a.limits().ReportsPerDay })...)
 	if o.Calls != nil {
 		rows = append(rows, o.Calls(a.calls, a.store)...)
 	}

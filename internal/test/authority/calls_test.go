@@ -54,6 +54,19 @@ func fresh(s *stage, h hall) map[string]any {
 	return map[string]any{"seq": s.post(owner, h, "to be deleted")}
 }
 
+// reported posts a message and reports it. The member writes it; in the frozen room the owner does.
+func reported(s *stage, h hall) map[string]any {
+	seq, writer := uint64(1), member
+	if h == frozen {
+		writer = owner
+	}
+	if h != nowhere {
+		seq = s.post(writer, h, "to be reported")
+		s.must(auditor, "POST /rooms/{room}/messages/{seq}/report", map[string]any{"room": string(h), "seq": seq, "reason": "spam"})
+	}
+	return map[string]any{"seq": seq, "action": "dismiss"}
+}
+
 // by restores a changed room: the admin calls op.
 func by(op string, pairs ...any) func(*stage, role, hall) {
 	return func(s *stage, _ role, h hall) {
@@ -201,6 +214,15 @@ var table = []one{
 	{rpc: "invitations.remove", http: "DELETE /me/invitations/{room}", params: with("room", "any"), may: user, once: true},
 	{rpc: "mod.bans", http: "GET /rooms/{room}/bans", may: oversees},
 	{rpc: "mod.mutes", http: "GET /rooms/{room}/mutes", may: oversees},
+	{rpc: "report", http: "POST /rooms/{room}/messages/{seq}/report", params: func(s *stage, h hall) map[string]any {
+		return map[string]any{"seq": max(s.first[h], 1), "reason": "spam"}
+	}, may: func(r role, h hall) bool { return r.sees(h) && !r.isGuest() && r != owner }}, // the owner has written it
+	{rpc: "reports.list", http: "GET /reports", may: func(r role, h hall) bool {
+		return r.runs(h) && h != direct || r == admin || r == alien // an admin also for deleted rooms, in the own namespace
+	}, own: true},
+	{rpc: "reports.resolve", http: "POST /reports/{room}/{seq}/resolve", params: reported, may: func(r role, h hall) bool {
+		return r.runs(h) && (h != direct || r == admin) && (h != frozen || r != owner)
+	}},
 	{rpc: "mod.announce", http: "POST /rooms/{room}/announce", params: with("text", "hear"), may: role.runs},
 	{rpc: "mod.audit", http: "GET /rooms/{room}/audit", may: func(r role, h hall) bool {
 		// also for deleted rooms; an admin only in the own namespace
@@ -283,7 +305,7 @@ var elsewhere = map[string]string{
 func TestEveryCall(t *testing.T) {
 	t.Parallel()
 	sim.Test(t, func(t *testing.T) {
-		s := newStage(t)
+		s := newStage(t, "limits.reports_per_day=0")
 		for i, r := range cast {
 			for _, as := range scale.InTurn(mqtttest.Flavours[:2], i) {
 				c := s.dial(r, as)

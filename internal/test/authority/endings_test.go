@@ -146,7 +146,7 @@ var endsNoRight = strings.Fields(`
 	register_token auth.renew session.set user.register profiles contacts.add blocks.remove settings.set inbox.read signal
 	room.search room.create room.join room.invite message.post sync replay read mod.delete publish publish.bulk state.set
 	files.upload files.put files.get files.links user.avatar.set user.avatar.remove room.avatar.set room.avatar.remove
-	threads.read list.set push.room push.send
+	report reports.resolve threads.read list.set push.room push.send
 	mod.unfreeze mod.unmute mod.unban mod.pin mod.announce broadcast.post room.import webhooks.retry`)
 
 // TestEveryEnding ends a right on one node of three, and checks on another node what depends on it.

@@ -1,7 +1,7 @@
 import { asError } from '../problem.js'
 import type {
   Announcement, Draft, EditOptions, Feed, FileLink, Hold, LinkListener, List, Member, Message, Moderation, Notify, Room, RoomChange, RoomFile,
-  TextDraft, Thread, User, Value,
+  ReportReason, TextDraft, Thread, User, Value,
 } from '../types/index.js'
 import type { Listed, RoomInfo } from '../wire.js'
 import { History } from './history.js'
@@ -155,6 +155,10 @@ export class ChatRoom extends RoomState implements Room {
 
   react(message: Message, emoji: string, on: boolean): void {
     this.views.sender.change(message, 'reaction', { emoji, on })
+  }
+
+  async report(seq: number, reason: ReportReason, text?: string): Promise<void> {
+    await this.channel.call('report', { seq, reason, text })
   }
 
   retry(message: Message): void {

@@ -1,5 +1,6 @@
 // The events of docs/webhooks.md.
 import type { Message, Sender } from '../api/types.js'
+import type { ReportReason } from '../types/index.js'
 
 /** WebhookEvent is one of the events in WebhookData. Newer brokers may send other types, so ignore those that you do not know. */
 export type WebhookEvent = {
@@ -21,6 +22,7 @@ export interface WebhookData {
   'message.edited': Change
   'message.deleted': Change
   'message.reaction': Change
+  'message.reported': { room: string; seq: number; ts: number; reason: ReportReason; count: number }
   'message.offline': { user: string; devices: { device: string; provider: string; token: string }[]; message: Message }
   'message.before_send': Unsent
   'member.joined': SystemEntry

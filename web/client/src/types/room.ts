@@ -97,6 +97,8 @@ export interface Room extends Events<{ change: void; cheer: Readonly<Record<stri
   edit(message: Message, data: unknown, options?: EditOptions): void
   delete(message: Message): void
   react(message: Message, emoji: string, on: boolean): void
+  /** Reports a message of another user to the moderators. Its writer does not learn of that. */
+  report(seq: number, reason: ReportReason, text?: string): Promise<void>
   /** retry and discard are for refused messages. discard also cancels a message whose files are not uploaded yet. */
   retry(message: Message): void
   discard(message: Message): void
@@ -209,3 +211,6 @@ export interface Moderation {
   announce(text: string): Promise<void>
   deleteMessage(seq: number, reason?: string): Promise<void>
 }
+
+/** ReportReason says what is wrong with a reported message. */
+export type ReportReason = 'spam' | 'abuse' | 'sexual' | 'violence' | 'other'
