@@ -649,6 +649,48 @@ export interface MqttCalls {
       room: string
     }
   }
+  /** Report a message to the moderators */
+  report: {
+    params: {
+      /** what is wrong with the message */
+      reason: 'spam' | 'abuse' | 'sexual' | 'violence' | 'other'
+      /** id of the room */
+      room: string
+      /** seq of the message */
+      seq: number
+      /** details for the moderators, at most 512 characters */
+      text?: string
+    }
+    result: ReportChange
+  }
+  /** List reported messages, as a moderator */
+  'reports.list': {
+    params: {
+      /** next of the previous page */
+      after?: string
+      /** messages per page, 50 by default, at most 200 */
+      limit?: number
+      /** id of the room; without it, admins get the reports of all rooms */
+      room?: string
+      /** open by default */
+      status?: 'open' | 'resolved'
+    }
+    result: ReportsPage
+  }
+  /** Record the decision about a reported message */
+  'reports.resolve': {
+    params: {
+      /** what the moderator has done */
+      action: 'dismiss' | 'delete' | 'mute' | 'ban'
+      /** stored in the audit log of the room, at most 512 characters */
+      note?: string
+      /** id of the room */
+      room: string
+      /** seq of the message */
+      seq: number
+    }
+    result: ReportChange
+  }
   /** Remove the picture of a room, as an owner */
   'room.avatar.remove': {
     params: {
@@ -1899,6 +1941,50 @@ export interface HttpCalls {
     }
     result: Token
   }
+  /** Report a message to the moderators */
+  report: {
+    params: {
+      /** id of the room */
+      room: string
+      /** seq of the message */
+      seq: number
+      /** what is wrong with the message */
+      reason: 'spam' | 'abuse' | 'sexual' | 'violence' | 'other'
+      /** details for the moderators, at most 512 characters */
+      text?: string
+    }
+    result: ReportChange
+  }
+  /** List reported messages, as a moderator */
+  'reports.list': {
+    params: {
+      /** id of the room; without it, admins get the reports of all rooms */
+      room?: string
+      /** open by default */
+      status?: 'open' | 'resolved'
+      /** messages per page, 50 by default, at most 200 */
+      limit?: number
+      /** next of the previous page */
+      after?: string
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: ReportsPage
+  }
+  /** Record the decision about a reported message */
+  'reports.resolve': {
+    params: {
+      /** id of the room */
+      room: string
+      /** seq of the message */
+      seq: number
+      /** what the moderator has done */
+      action: 'dismiss' | 'delete' | 'mute' | 'ban'
+      /** stored in the audit log of the room, at most 512 characters */
+      note?: string
+    }
+    result: ReportChange
+  }
   /** Remove the picture of a room, as an owner */
   'room.avatar.remove': {
     params: {
@@ -2760,6 +2846,24 @@ export interface Token {
   token: string
 }
 
+export interface ReportChange {
+  /** false if there was nothing to change */
+  changed: boolean
+  /** id of the room */
+  room: string
+  /** seq of the message */
+  seq: number
+}
+
+export interface ReportsPage {
+  /** further pages follow */
+  more: boolean
+  /** pass this on to get the next page; absent on the last page */
+  next?: string
+  /** the reported messages, newest report first */
+  reports: Report[]
+}
+
 export interface AvatarRemoved {}
 
 export interface RoomInfo {
@@ -3485,6 +3589,9 @@ export interface Audited {
     | 'role'
     | 'invite'
     | 'delete'
+    | 'resolve'
+  /** with the act resolve: the decision about the reported message */
+  action?: 'dismiss' | 'delete' | 'mute' | 'ban'
   /** the user who did it */
   by: string
   /** the reason that was given */
@@ -3566,6 +3673,37 @@ export interface ListedReaction {
   name?: string
   /** id of the user */
   user: string
+}
+
+export interface Report {
+  /** number of reports, with those of deleted users */
+  count: number
+  /** time of the first report, in ms since the epoch */
+  first_at: number
+  /** the writer */
+  from: string
+  /** time of the newest report, in ms since the epoch */
+  last_at: number
+  /** at most two later versions of the message that were reported too */
+  later?: any[]
+  /** the message as it was reported; absent after its writer was erased */
+  message?: any
+  /** message, later and reporters are left out, because they exceed the size of a page */
+  omitted?: boolean
+  /** number of reports by reason */
+  reasons: {
+    [k: string]: number
+  }
+  /** the newest 20 reports, newest first */
+  reporters: Reporter[]
+  /** the decision, if the status is resolved */
+  resolution?: Resolution
+  /** id of the room */
+  room: string
+  /** seq of the message */
+  seq: number
+  /** a new report opens a resolved message again */
+  status: 'open' | 'resolved'
 }
 
 export interface Announcement {
@@ -3650,7 +3788,7 @@ export interface DeadInfo {
   /** why the last attempt failed */
   error: string
   /** for an event of a room without an entry */
-  event?: 'created' | 'updated' | 'deleted'
+  event?: 'created' | 'updated' | 'deleted' | 'reported'
   /** id of the event */
   id: number
   /** the namespace of users and rooms */
@@ -3726,6 +3864,28 @@ export interface PushToken {
 export interface Uploader {
   /** id of the user */
   user: string
+}
+
+export interface Reporter {
+  /** time of the report, in ms since the epoch */
+  at: number
+  /** what is wrong with the message */
+  reason: 'spam' | 'abuse' | 'sexual' | 'violence' | 'other'
+  /** details that the user gave */
+  text?: string
+  /** id of the user */
+  user: string
+}
+
+export interface Resolution {
+  /** what the moderator has done */
+  action: 'dismiss' | 'delete' | 'mute' | 'ban'
+  /** time of the decision, in ms since the epoch */
+  at: number
+  /** the user who did it */
+  by: string
+  /** the moderator's note */
+  note?: string
 }
 
 export interface Problem {
