@@ -28,6 +28,8 @@ type Members interface {
 	Remove(ctx context.Context, node string, force bool) error
 	Transfer(ctx context.Context, node string) error
 	Upgrade(ctx context.Context) error
+	RotateTokenSecret(ctx context.Context) error
+	RetireTokenSecrets(ctx context.Context) error
 }
 
 type memberRequestBody struct {
@@ -160,6 +162,14 @@ func (a *API) registerCluster(h huma.API) {
 	huma.Register(h, change("cluster.upgrade", "/cluster/upgrade", "Raise the cluster to the newest level; all nodes must run the new version"),
 		func(ctx context.Context, _ *struct{}) (*answer[ClusterStatus], error) {
 			return a.change(ctx, func(ctx context.Context, _ string) error { return m.Upgrade(ctx) }, "")
+		})
+	huma.Register(h, change("cluster.tokens.rotate", "/cluster/tokens/rotate", "Make a new secret for the broker's tokens; earlier tokens stay valid"),
+		func(ctx context.Context, _ *struct{}) (*answer[ClusterStatus], error) {
+			return a.change(ctx, func(ctx context.Context, _ string) error { return m.RotateTokenSecret(ctx) }, "")
+		})
+	huma.Register(h, change("cluster.tokens.retire", "/cluster/tokens/retire", "End the broker's tokens and links of all secrets but the newest"),
+		func(ctx context.Context, _ *struct{}) (*answer[ClusterStatus], error) {
+			return a.change(ctx, func(ctx context.Context, _ string) error { return m.RetireTokenSecrets(ctx) }, "")
 		})
 }
 

@@ -67,6 +67,10 @@ func (m *members) Transfer(_ context.Context, node string) error { return m.do("
 
 func (m *members) Upgrade(context.Context) error { return m.do("upgrade", "") }
 
+func (m *members) RotateTokenSecret(context.Context) error { return m.do("rotate", "") }
+
+func (m *members) RetireTokenSecrets(context.Context) error { return m.do("retire", "") }
+
 func TestClusterIsForAdmins(t *testing.T) {
 	m := &members{}
 	r := newRig(t, func(_ *calls.Config, c *Config) { c.Members = m })
@@ -82,6 +86,8 @@ func TestClusterIsForAdmins(t *testing.T) {
 		{"POST /cluster/transfer", `{"node":"n3"}`, "transfer n3"},
 		{"POST /cluster/transfer", `{}`, "transfer "},
 		{"POST /cluster/upgrade", "", "upgrade "},
+		{"POST /cluster/tokens/rotate", "", "rotate "},
+		{"POST /cluster/tokens/retire", "", "retire "},
 	} {
 		m.done = nil
 		if w := r.do("admin", tc.line, tc.body); w.Code != 200 || answerOf(w) != status {

@@ -256,8 +256,12 @@ func (b *Broker) recheck(c *client) {
 
 // disconnectIfEnded disconnects a client that may no longer be connected.
 func (b *Broker) disconnectIfEnded(c *client) {
-	if _, err := b.cfg.Auth.Recheck(c.Identity()); err != nil {
+	old := c.Identity()
+	now, err := b.cfg.Auth.Recheck(old)
+	if err != nil {
 		c.Disconnect(frame.ReasonNotAuthorized)
+	} else if now.Admin != old.Admin || now.Auditor != old.Auditor || now.Scopes != old.Scopes { // a reload came during the login
+		b.recheck(c)
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/pprof"
+	"slices"
 	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -52,10 +53,15 @@ type Config struct {
 	Digester         Digester
 	Metrics          prometheus.Gatherer
 	DefaultNamespace string                 // "chat"
-	Token            string                 // required bearer token; "" = none
-	ClientCAs        *x509.CertPool         // authorities for the required client certificate; nil = none
+	Access           func() *Access         // called for each request; nil = no login
 	AllowHost        func(host string) bool // as in Front; nil = every name
 	Logger           *slog.Logger
+}
+
+// Access says who may use the listener.
+type Access struct {
+	Tokens    []string       // a request needs one of them as its bearer token; nil = none
+	ClientCAs *x509.CertPool // authorities for the required client certificate; nil = none
 }
 
 type handler struct {
@@ -113,19 +119,24 @@ func (o *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // admit returns a refusal if the caller lacks the required certificate or token.
 func (o *handler) admit(r *http.Request) *problem.Problem {
-	if o.cfg.ClientCAs != nil {
-		if err := verify(r.TLS, o.cfg.ClientCAs); err != nil {
+	if o.cfg.Access == nil {
+		return nil
+	}
+	access := o.cfg.Access()
+	if access.ClientCAs != nil {
+		if err := verify(r.TLS, access.ClientCAs); err != nil {
 			o.cfg.Logger.Debug("client certificate refused", "remote", r.RemoteAddr, "err", err)
 			return problem.New(problem.Unauthenticated, "A client certificate is required; an authority in "+
 				"listeners.ops.client_ca_file must have signed it for client authentication.")
 		}
 	}
-	if o.cfg.Token == "" {
+	if len(access.Tokens) == 0 {
 		return nil
 	}
 	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
 	token = strings.TrimPrefix(strings.TrimSpace(token), textfile.Mark) // a shell copies it from the token file
-	if strings.EqualFold(scheme, "Bearer") && subtle.ConstantTimeCompare([]byte(token), []byte(o.cfg.Token)) == 1 {
+	isSent := func(valid string) bool { return subtle.ConstantTimeCompare([]byte(token), []byte(valid)) == 1 }
+	if strings.EqualFold(scheme, "Bearer") && slices.ContainsFunc(access.Tokens, isSent) {
 		return nil
 	}
 	return problem.New(problem.Unauthenticated, "The header is: Authorization: Bearer TOKEN.")

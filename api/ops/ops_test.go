@@ -211,7 +211,7 @@ func TestRefuses(t *testing.T) {
 
 func TestToken(t *testing.T) {
 	log := newLog(t)
-	get := newOps(t, log, &node{}, func(c *Config) { c.Token = "s3cret" })
+	get := newOps(t, log, &node{}, func(c *Config) { c.Access = func() *Access { return &Access{Tokens: []string{"another", "s3cret"}} } })
 	for _, p := range []string{"/livez", "/readyz", "/metrics", "/cluster", "/digest?room=pub", "/debug/pprof/", "/nothing"} {
 		for _, h := range []string{"", "s3cret", "Basic s3cret", "Bearer", "Bearer s3cre", "Bearer s3cret2", "Bearer S3CRET"} {
 			refused(t, get("GET "+p, "Authorization: "+h), http.StatusUnauthorized, problem.Unauthenticated, "Bearer TOKEN")

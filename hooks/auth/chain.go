@@ -455,6 +455,9 @@ func (c *Chain) Recheck(id Identity) (Identity, error) {
 	if id.Expired(clock.Now()) {
 		return Identity{}, errExpired()
 	}
+	if c.broker.isRetired(id.TokenSecret) {
+		return Identity{}, errRetired()
+	}
 	if !id.Guest && !id.Service {
 		if u, refusal := c.account(id.Namespace, id.User); refusal == nil && u != nil { // else the identity stays valid
 			if refusal := checkEnded(id, u); refusal != nil {

@@ -1,14 +1,10 @@
 package auth
 
 import (
-	"bytes"
-	"crypto/hkdf"
 	"crypto/rand"
-	"crypto/sha256"
 	"encoding/base32"
 	"fmt"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/madang-chat/madang/internal/clock"
@@ -84,31 +80,6 @@ func IssueToken(secret []byte, user string, claims TokenClaims, ttl time.Duratio
 }
 
 const displayNameRule = "a display name must be one line of 1-64 visible characters"
-
-// brokerKey derives the key for the broker's own tokens from the cluster's secret. The secret itself signs nothing.
-type brokerKey struct {
-	secret  func() []byte
-	derived atomic.Pointer[derivedKey]
-}
-
-type derivedKey struct{ from, key []byte }
-
-// get returns the key, or nil while this node does not know the cluster's secret.
-func (b *brokerKey) get() []byte {
-	secret := b.secret()
-	if len(secret) < minSecret {
-		return nil
-	}
-	if d := b.derived.Load(); d != nil && bytes.Equal(d.from, secret) {
-		return d.key
-	}
-	key, err := hkdf.Key(sha256.New, secret, nil, "madang broker tokens 1", sha256.Size)
-	if err != nil { // cannot happen with this length
-		return nil
-	}
-	b.derived.Store(&derivedKey{bytes.Clone(secret), key})
-	return key
-}
 
 // issue returns a token signed by the broker. It returns a *Refusal while the cluster's secret is unknown.
 func (b *brokerKey) issue(id Identity, use, via string, ttl time.Duration) (string, time.Time, error) {

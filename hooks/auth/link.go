@@ -40,6 +40,7 @@ type linkClaims struct {
 	LoginID     string `json:"i,omitempty"`
 	Password    string `json:"p,omitempty"`
 	Signer      string `json:"s,omitempty"`
+	TokenSecret uint16 `json:"g,omitempty"`
 	By          string `json:"b,omitempty"`
 	Key         string `json:"k,omitempty"`
 	Service     bool   `json:"v,omitempty"`
@@ -50,10 +51,11 @@ type linkClaims struct {
 
 // Links returns a function that makes the link to a resource for id, which must not be a guest. The error is a *Refusal.
 func (c *Chain) Links(id Identity) (link func(resource string) string, expires time.Time, err error) {
-	key, err := c.linkKey()
-	if err != nil {
-		return nil, time.Time{}, err
+	key := c.broker.get()
+	if key == nil {
+		return nil, time.Time{}, errNotReady()
 	}
+	key = linkKey(key)
 	expires = clock.Now().Truncate(linkPeriod).Add(2 * linkPeriod)
 	l := claimsOfLink(id)
 	l.Expires = expires.Unix()
@@ -77,7 +79,7 @@ func claimsOfLink(id Identity) linkClaims {
 	l := linkClaims{
 		Namespace: id.Namespace, User: id.User, Method: id.Method, TokenDevice: id.TokenDevice, TokenID: id.TokenID, LoginID: id.LoginID,
 		Password: id.Password, Signer: id.Signer, By: id.By, Key: id.Key, Service: id.Service, Admin: id.Admin, Auditor: id.Auditor,
-		AdminByHook: id.AdminByHook, Logouts: id.Logouts,
+		AdminByHook: id.AdminByHook, Logouts: id.Logouts, TokenSecret: id.TokenSecret,
 	}
 	if id.TokenDevice == "" {
 		l.Device = id.Device
@@ -96,20 +98,22 @@ func claimsOfLink(id Identity) linkClaims {
 
 // VerifyLink returns the identity in a link to a resource, with its current roles. The error is a *Refusal.
 func (c *Chain) VerifyLink(resource, link string) (Identity, error) {
-	key, err := c.linkKey()
-	if err != nil {
-		return Identity{}, err
+	if c.broker.get() == nil {
+		return Identity{}, errNotReady()
 	}
 	text, signature, _ := strings.Cut(link, ".")
+	signer := c.broker.find(func(k *derivedKey) bool {
+		return !c.broker.isRetired(k.number) && hmac.Equal([]byte(signature), []byte(signLink(linkKey(k.key), resource, text)))
+	})
 	raw, err := base64.RawURLEncoding.DecodeString(text)
 	var l linkClaims
-	if err != nil || !hmac.Equal([]byte(signature), []byte(signLink(key, resource, text))) || json.Unmarshal(raw, &l) != nil {
+	if err != nil || signer == nil || json.Unmarshal(raw, &l) != nil {
 		return Identity{}, unauthenticated("the link is not valid for this file; get a new one with files.links")
 	}
 	id := Identity{
 		Namespace: l.Namespace, User: l.User, Method: l.Method, TokenDevice: l.TokenDevice, Device: l.Device, TokenID: l.TokenID,
 		LoginID: l.LoginID, Password: l.Password, Signer: l.Signer, By: l.By, Key: l.Key, Service: l.Service, Admin: l.Admin,
-		Auditor: l.Auditor, AdminByHook: l.AdminByHook, Logouts: l.Logouts, Expires: time.Unix(l.Expires, 0),
+		Auditor: l.Auditor, AdminByHook: l.AdminByHook, Logouts: l.Logouts, TokenSecret: l.TokenSecret, Expires: time.Unix(l.Expires, 0),
 	}
 	if id.Expired(clock.Now()) {
 		return Identity{}, refuse(CodeTokenExpired, "the link has expired; get a new one with files.links")
@@ -147,13 +151,13 @@ func (l *linkClaims) mayHaveEnded(u *storage.User) bool {
 	return known < u.Logouts
 }
 
-// linkKey derives the key for links from the key for tokens.
-func (c *Chain) linkKey() ([]byte, error) {
-	key := c.broker.get()
-	if key == nil {
-		return nil, errNotReady()
+// linkKey derives the key for links from a key for tokens.
+func linkKey(tokenKey []byte) []byte {
+	key, err := hkdf.Expand(sha256.New, tokenKey, "madang links 1", sha256.Size)
+	if err != nil {
+		panic(err) // cannot happen with this length
 	}
-	return hkdf.Expand(sha256.New, key, "madang links 1", sha256.Size)
+	return key
 }
 
 func signLink(key []byte, resource, claims string) string {

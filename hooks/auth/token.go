@@ -29,6 +29,7 @@ type token struct {
 	signed    string // header and payload as encoded in the token
 	payload   string
 	signature []byte
+	secret    uint16 // set by Chain.verify; see Identity.TokenSecret
 	signer    string // set by Chain.verify; see Identity.Signer
 }
 

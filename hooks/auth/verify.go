@@ -20,14 +20,8 @@ func (c *Chain) verify(ctx context.Context, s string) (t token, byBroker bool, r
 		return t, false, refusal
 	}
 	if t.kid == brokerKeyID {
-		key := c.broker.get()
-		switch {
-		case key == nil:
-			return t, true, errNotReady()
-		case t.alg != "HS256" || !t.verifiedBy([]any{key}):
-			return t, true, errBadSignature()
-		}
-		return t, true, nil
+		refusal = c.broker.verify(&t)
+		return t, true, refusal
 	}
 	loaded := c.files.Load()
 	for i := range loaded.keys[t.alg] {
@@ -94,6 +88,7 @@ func (c *Chain) identify(t token, byBroker bool) (Identity, error) {
 	if refusal != nil {
 		return Identity{}, refusal
 	}
+	id.TokenSecret = t.secret
 	if !id.Guest {
 		id.TokenID, id.Signer = tokenID(t.signed), t.signer
 	}

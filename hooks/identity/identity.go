@@ -23,6 +23,7 @@ type Identity struct {
 	Auditor     bool      // may read everything in the namespace; these reads are audited
 	Service     bool      // a service key
 	AdminByHook bool      // a login hook made the user an admin, whatever auth.admins says
+	TokenSecret uint16    // number of the cluster's secret that verified the token, 0 = none
 	Expires     time.Time // zero = never
 	Method      string    // one of the Method constants of package auth
 

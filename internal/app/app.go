@@ -102,6 +102,8 @@ type App struct {
 	roster  *roster
 	giveWay chan struct{} // 1-buffered: makes stepDown check at once whether to step down
 
+	loadingSecrets sync.Mutex // held by loadTokenSecrets
+
 	transferFiles int // file descriptors for uploaded files and their transfers between nodes
 
 	store     *storage.Store
@@ -241,6 +243,7 @@ func (a *App) Start() {
 	a.running.Go(func() { a.people.Run(a.ctx) })
 	a.running.Go(a.endOldPasswords)
 	a.running.Go(a.endWithdrawnKeys)
+	a.running.Go(a.followTokenSecrets)
 	a.running.Go(a.becomeReady)
 	a.running.Go(a.watchSpace)
 	a.running.Go(a.watchQuorum)
@@ -282,6 +285,10 @@ func (a *App) becomeReady() {
 		case <-a.ctx.Done():
 			return
 		}
+	}
+	if err := a.loadTokenSecrets(); err != nil { // followTokenSecrets may lag
+		a.fail(err)
+		return
 	}
 	a.awaitLevel()
 	close(a.ready)
@@ -343,7 +350,7 @@ func (a *App) Reload() error {
 			errs = append(errs, s.listener.ReloadCertificate())
 		}
 	}
-	errs = append(errs, a.reloadAuth(), a.loadPolicy(), a.reloadBucket())
+	errs = append(errs, a.reloadAuth(), a.loadOpsAccess(), a.loadPolicy(), a.reloadBucket())
 	a.notePasswords()
 	a.broker.Recheck()
 	return errors.Join(errs...)

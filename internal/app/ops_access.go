@@ -5,8 +5,27 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/madang-chat/madang/api/ops"
 	"github.com/madang-chat/madang/internal/textfile"
 )
+
+// loadOpsAccess reads the tokens and the authorities of the ops listener. After an error the old ones stay in use.
+func (a *App) loadOpsAccess() (err error) {
+	c, access := &a.cfg.Listeners.Ops, new(ops.Access)
+	if c.Bind == "" {
+		return nil
+	}
+	if access.Tokens, err = readOpsTokens(c.TokenFile); err != nil {
+		return fmt.Errorf("listeners.ops.token_file: %w", err)
+	}
+	if c.ClientCAFile != "" {
+		if access.ClientCAs, err = textfile.Authorities(c.ClientCAFile); err != nil {
+			return fmt.Errorf("listeners.ops.client_ca_file: %w", err)
+		}
+	}
+	a.reloads.opsAccess.Store(access)
+	return nil
+}
 
 // readOpsTokens returns the tokens of listeners.ops.token_file, one for each line; nil without a file. In a file with several
 // lines, those that begin with # are comments. An empty file is an error, because the listener would then need no token.

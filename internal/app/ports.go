@@ -3,18 +3,15 @@ package app
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"net/http"
 	"net/netip"
 	"slices"
-	"strings"
 
 	"github.com/madang-chat/madang/api"
 	"github.com/madang-chat/madang/api/ops"
 	"github.com/madang-chat/madang/broker/transport"
 	"github.com/madang-chat/madang/internal/config"
-	"github.com/madang-chat/madang/internal/textfile"
 	"github.com/madang-chat/madang/web"
 )
 
@@ -147,29 +144,17 @@ func (a *App) openOps() error {
 		return nil
 	}
 	log := a.log.With("component", "ops")
-	token := ""
-	if f := c.Listeners.Ops.TokenFile; f != "" {
-		b, err := textfile.Read(f)
-		if err != nil {
-			return fmt.Errorf("listeners.ops.token_file: %w", err)
-		}
-		token = strings.TrimSpace(string(b))
+	if err := a.loadOpsAccess(); err != nil {
+		return err
 	}
-	oc := ops.Config{Node: health{a}, Digester: a.store, Metrics: a.metrics, Token: token, Logger: log}
-	if f := c.Listeners.Ops.ClientCAFile; f != "" {
-		pool, err := textfile.Authorities(f)
-		if err != nil {
-			return fmt.Errorf("listeners.ops.client_ca_file: %w", err)
-		}
-		oc.ClientCAs = pool
-	}
-	if token == "" && oc.ClientCAs == nil {
+	oc := ops.Config{Node: health{a}, Digester: a.store, Metrics: a.metrics, Access: a.reloads.opsAccess.Load, Logger: log}
+	if c.Listeners.Ops.TokenFile == "" && c.Listeners.Ops.ClientCAFile == "" {
 		known := hostsOf(c, c.Listeners.Ops.Bind)
 		oc.AllowHost = known.allow
 	}
 	lc := a.listenerConfig("ops", &c.Listeners.Ops.Listener)
 	lc.Total, lc.MaxConnections = nil, opsConnections // operators can connect while clients hold every slot
-	lc.AskClientCert = oc.ClientCAs != nil
+	lc.AskClientCert = c.Listeners.Ops.ClientCAFile != ""
 	l, err := transport.Listen(lc, log)
 	if err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/madang-chat/madang/api/ops"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/internal/config"
 )
@@ -20,8 +21,9 @@ var startKeys = []string{
 
 // reloads is what a node remembers for SIGHUP.
 type reloads struct {
-	atStart map[string][sha256.Size]byte // hashes of the files of startKeys, by key
-	last    atomic.Pointer[error]        // result of the last reload; nil = there was none
+	atStart   map[string][sha256.Size]byte // hashes of the files of startKeys, by key
+	opsAccess atomic.Pointer[ops.Access]
+	last      atomic.Pointer[error] // result of the last reload; nil = there was none
 }
 
 // openReloads records the files that a reload cannot apply, and registers the metrics of reloads and of the key set.

@@ -2,6 +2,7 @@ package app
 
 import (
 	"context"
+	"errors"
 	"path/filepath"
 
 	"github.com/madang-chat/madang/broker"
@@ -74,7 +75,7 @@ func (a *App) openRules(o *Options) error {
 		Limits: a.brokerLimits(c), Logger: a.log.With("component", "broker"), Alone: !c.Node.IOUring, Version: a.version,
 		Events: a.events, CopyPerID: c.Plain.Overlap == "each",
 	})
-	return a.loadPolicy()
+	return errors.Join(a.loadTokenSecrets(), a.loadPolicy())
 }
 
 // endWithdrawnKeys closes the connections whose token's key has left auth.jwt.jwks_url, until the node stops.
@@ -87,23 +88,4 @@ func (a *App) endWithdrawnKeys() {
 			a.broker.Recheck()
 		}
 	}
-}
-
-// tokenSecretName names the cluster-wide secret that signs the tokens issued by the broker.
-const (
-	tokenSecretName  = "token"
-	tokenSecretBytes = 32
-)
-
-// tokenSecret returns the cluster's secret for tokens, or nil until the log has one.
-func (a *App) tokenSecret() []byte {
-	if v := a.secret.Load(); v != nil {
-		return *v
-	}
-	v, err := a.store.Secret(tokenSecretName)
-	if err != nil || v == nil {
-		return nil
-	}
-	a.secret.Store(&v)
-	return v
 }

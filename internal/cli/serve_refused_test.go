@@ -94,6 +94,16 @@ func TestServeRefused(t *testing.T) {
 			want: "^--set listeners\\.ops\\.token_file: \\S+/token is empty: make it with `openssl rand -hex 32`$",
 		},
 		{
+			name: "a short cluster secret", code: shell.ExitConfig,
+			args: []string{"--set", "cluster.bootstrap_expect=3", "--set", "cluster.secret_file=" + file("short", "x")},
+			want: `^--set cluster\.secret_file: \S+/short: the cluster secret has 1 bytes`,
+		},
+		{
+			name: "a service keys file with a fault", code: shell.ExitConfig,
+			args: []string{"--set", "auth.service_keys_file=" + file("keys", "game\n")},
+			want: `^--set auth\.service_keys_file: \S+/keys:1: `,
+		},
+		{
 			name: "a public key that is none", code: shell.ExitConfig,
 			args: []string{"--set", "auth.jwt.public_key_file=" + file("public", "x")},
 			want: `^--set auth\.jwt\.public_key_file: \S+/public: `,

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"net/http"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -75,8 +76,23 @@ func newTokenCommand() *cobra.Command {
 	create.Flags().Int64Var(&level, "level", 0, "level of the user")
 	create.Flags().BoolVar(&register, "register", false, "create a token for registration, not for a login (auth.register: token); without --user it is valid for any name")
 	create.Flags().StringSliceVar(&roles, "role", nil, "`role` in the namespace: admin, auditor")
-	group.AddCommand(create, newServiceKeyCommand())
+	group.AddCommand(create, newServiceKeyCommand(),
+		newTokenSecretCommand("rotate", "Make a new secret for the broker's own tokens, as an admin; earlier tokens stay valid"),
+		newTokenSecretCommand("retire", "End the broker's tokens and links of all secrets but the newest, as an admin"))
 	return group
+}
+
+// newTokenSecretCommand returns a command that changes the cluster's secrets for tokens.
+func newTokenSecretCommand(name, summary string) *cobra.Command {
+	var c apiClient
+	cmd := &cobra.Command{
+		Use: name, Short: summary, Args: shell.ExactArgs(0),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return c.call(cmd, http.MethodPost, "/cluster/tokens/"+name, nil, nil)
+		},
+	}
+	c.register(cmd)
+	return cmd
 }
 
 func newServiceKeyCommand() *cobra.Command {

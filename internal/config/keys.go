@@ -188,7 +188,7 @@ func restKeys() []*Key {
 		},
 		{
 			Name: "cluster.other_secret_file", field: func(c *Config) any { return &c.Cluster.OtherSecretFile },
-			Doc: "File with a second secret that other nodes may use, while the secret is replaced. This node never signs with it.",
+			Doc: "File with a second secret that other nodes may use, while the secret is [replaced](secrets.md#the-cluster-secret). This node never signs with it.",
 		},
 		{
 			Name: "cluster.cert_file", field: func(c *Config) any { return &c.Cluster.CertFile },
@@ -277,7 +277,7 @@ func restKeys() []*Key {
 		},
 		{
 			Name: "auth.jwt.hmac_previous_secret_file", Reload: true, field: func(c *Config) any { return &c.Auth.JWT.HMACPreviousSecretFile },
-			Doc: "File with a second secret whose tokens are accepted, while the secret is replaced.",
+			Doc: "File with a second secret whose tokens are accepted, while the secret is [replaced](secrets.md#the-keys-of-your-issuer).",
 		},
 		{
 			Name: "auth.jwt.public_key_file", field: func(c *Config) any { return &c.Auth.JWT.PublicKeyFile },

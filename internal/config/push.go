@@ -72,7 +72,8 @@ func pushKeys() []*Key {
 		},
 		{
 			Name: "push.vapid_key_file", Reload: true, field: func(c *Config) any { return &c.Push.VAPIDKeyFile },
-			Doc: "Private P-256 key for Web Push, as PEM or base64url, to keep the subscriptions of another server. Empty = the cluster's own key.",
+			Doc: "Private P-256 keys for Web Push, as PEM or base64url. Devices subscribe with the first; the others serve older " +
+				"subscriptions. Empty = the cluster's own key.",
 		},
 		{
 			Name: "push.ca_file", Reload: true, field: func(c *Config) any { return &c.Push.CAFile },

@@ -6,8 +6,10 @@ import (
 	"crypto/elliptic"
 	"crypto/rand"
 	"encoding/base64"
+	"encoding/pem"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -70,19 +72,29 @@ func newSigningKey(private *ecdsa.PrivateKey) (*signingKey, error) {
 	return &signingKey{private: private, public: base64.RawURLEncoding.EncodeToString(public)}, nil
 }
 
-// readVAPIDKey reads a private key as PEM, or in base64url as the libraries for Web Push print it.
-func readVAPIDKey(path string) (*signingKey, error) {
+// readVAPIDKeys reads one or more private keys. They are PEM blocks, or lines in base64url as the libraries for Web Push
+// print them.
+func readVAPIDKeys(path string) ([]*signingKey, error) {
 	text, err := textfile.Read(path)
 	if err != nil {
 		return nil, err
 	}
-	if k, err := keyFromPEM(text); err == nil {
-		return k, nil
+	var keys []*signingKey
+	add := func(k *signingKey, _ error) { keys = append(keys, k) } // k is nil after an error
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+		if strings.HasSuffix(block.Type, "PRIVATE KEY") { // `openssl ecparam -genkey` also writes the parameters
+			add(keyFromPEM(pem.EncodeToMemory(block)))
+		}
 	}
-	if k, err := keyFromBytes(fromBase64(strings.TrimSpace(string(text)))); err == nil {
-		return k, nil
+	if keys == nil {
+		for line := range strings.FieldsSeq(string(text)) {
+			add(keyFromBytes(fromBase64(line)))
+		}
 	}
-	return nil, fmt.Errorf("%s must contain a private P-256 key, as PEM or as 32 bytes in base64url", path)
+	if keys == nil || slices.Contains(keys, nil) {
+		return nil, fmt.Errorf("%s must contain a private P-256 key, as PEM or as 32 bytes in base64url", path)
+	}
+	return keys, nil
 }
 
 var toBase64URL = strings.NewReplacer("+", "-", "/", "_")

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -29,7 +30,8 @@ type webPush struct {
 	contact      string
 	allowPrivate bool
 	secret       func() ([]byte, error)
-	key          atomic.Pointer[signingKey] // nil until the secret was read
+	fromFile     []*signingKey              // browsers subscribe with the first
+	key          atomic.Pointer[signingKey] // of the cluster; nil until the secret was read
 	signed       *signedTokens
 	client       *outbound.Client
 }
@@ -37,18 +39,32 @@ type webPush struct {
 func (s *Set) openWebPush(c *Config) (err error) {
 	w := &webPush{contact: c.Contact, allowPrivate: c.AllowPrivate, secret: c.Secret, signed: s.signed}
 	if c.VAPIDKeyFile != "" {
-		k, err := readVAPIDKey(c.VAPIDKeyFile)
-		if err != nil {
+		if w.fromFile, err = readVAPIDKeys(c.VAPIDKeyFile); err != nil {
 			return fmt.Errorf("vapid_key_file: %w", err)
 		}
-		w.key.Store(k)
 	}
 	w.client, err = s.newClient(outbound.Options{CAFile: c.CAFile, AllowPrivate: c.AllowPrivate, Dial: c.Dial, MaxConns: webPushConns})
 	s.webPush = w
 	return err
 }
 
+// signingKey returns the key with which browsers subscribe.
 func (w *webPush) signingKey() (*signingKey, error) {
+	if len(w.fromFile) > 0 {
+		return w.fromFile[0], nil
+	}
+	return w.clusterKey()
+}
+
+// signingKeys returns all keys with which a browser may have subscribed, the current one first.
+func (w *webPush) signingKeys() []*signingKey {
+	if k, err := w.clusterKey(); err == nil {
+		return append(slices.Clip(w.fromFile), k)
+	}
+	return w.fromFile
+}
+
+func (w *webPush) clusterKey() (*signingKey, error) {
 	if k := w.key.Load(); k != nil {
 		return k, nil
 	}
@@ -107,17 +123,16 @@ func (w *webPush) Send(ctx context.Context, token string, _ int64, n *Note) Answ
 	if err != nil {
 		return Answer{Status: Failed, Reason: "cannot encrypt for the subscription's keys"}
 	}
-	authorization, err := w.authorization(s.origin)
-	if err != nil {
+	keys := w.signingKeys()
+	if len(keys) == 0 {
 		return Answer{Status: Retry, Reason: "this node cannot read the VAPID key yet"}
 	}
-	r, err := w.client.Post(ctx, s.endpoint, http.Header{
-		"Authorization":    {authorization},
-		"Content-Encoding": {"aes128gcm"},
-		"Content-Type":     {"application/octet-stream"},
-		"Ttl":              {strconv.FormatInt(n.seconds(), 10)},
-		"Urgency":          {"high"},
-	}, body)
+	var r outbound.Answer
+	for _, k := range keys { // a subscription accepts only the key with which it was made
+		if r, err = w.post(ctx, s, k, n, body); r.Status != http.StatusUnauthorized && r.Status != http.StatusForbidden {
+			break
+		}
+	}
 	if err != nil && !r.OK() {
 		return answerToError(err)
 	}
@@ -132,16 +147,21 @@ func (w *webPush) Send(ctx context.Context, token string, _ int64, n *Note) Answ
 	return a
 }
 
-// authorization returns the header of RFC 8292.
-func (w *webPush) authorization(origin string) (string, error) {
-	k, err := w.signingKey()
-	if err != nil {
-		return "", err
-	}
-	t, err := w.signed.get(k, signer{issuer: w.contact, audience: origin}, vapidRenewal, func(now time.Time) jwt.MapClaims {
-		return jwt.MapClaims{"aud": origin, "sub": w.contact, "exp": now.Add(vapidLifetime).Unix()}
+// post sends an encrypted message, with the header Authorization of RFC 8292.
+func (w *webPush) post(ctx context.Context, s *subscription, k *signingKey, n *Note, body []byte) (outbound.Answer, error) {
+	t, err := w.signed.get(k, signer{issuer: w.contact, audience: s.origin}, vapidRenewal, func(now time.Time) jwt.MapClaims {
+		return jwt.MapClaims{"aud": s.origin, "sub": w.contact, "exp": now.Add(vapidLifetime).Unix()}
 	})
-	return "vapid t=" + t.text + ", k=" + k.public, err
+	if err != nil {
+		return outbound.Answer{}, err
+	}
+	return w.client.Post(ctx, s.endpoint, http.Header{
+		"Authorization":    {"vapid t=" + t.text + ", k=" + k.public},
+		"Content-Encoding": {"aes128gcm"},
+		"Content-Type":     {"application/octet-stream"},
+		"Ttl":              {strconv.FormatInt(n.seconds(), 10)},
+		"Urgency":          {"high"},
+	}, body)
 }
 
 // form returns the message of Declarative Web Push. Versions of Safari differ in where they read app_badge (WebKit#45798).

@@ -264,6 +264,9 @@ var elsewhere = map[string]string{
 
 	"POST /cluster/backup/files": "api.TestBackupIsForAdmins",
 
+	"POST /cluster/tokens/rotate": "TestClusterIsTheAdmins",
+	"POST /cluster/tokens/retire": "TestClusterIsTheAdmins",
+
 	"DELETE /me/devices/{device}":           "package broker: TestDevices",
 	"DELETE /users/{user}/devices/{device}": "the same rule as DELETE /users/{user}/devices",
 	"GET /webhooks":                         "TestWebhooksAreTheAdmins",

@@ -107,13 +107,29 @@ func (n *Node) loadConfig(file string, set []string) (*config.Config, error) {
 	return c, err
 }
 
-func (n *Node) tryStart() error {
-	n.t.Helper()
+// currentConfig reads the configuration of the node from its file and its options.
+func (n *Node) currentConfig() (*config.Config, error) {
 	set := []string{
 		"node.name=" + n.o.name, "node.data_dir=" + n.o.Dir, "listeners.mqtt.bind=127.0.0.1:0", "listeners.web.bind=127.0.0.1:0",
 		"listeners.ops.bind=127.0.0.1:0", "limits.disk_reserve=0",
 	}
-	c, err := n.loadConfig(n.o.File, append(set, n.o.Set...))
+	return n.loadConfig(n.o.File, append(set, n.o.Set...))
+}
+
+// HangUp does all that SIGHUP does, with the file of the node's start.
+func (n *Node) HangUp() error {
+	return n.ReloadFrom(func() (*config.Config, error) {
+		c, err := n.currentConfig()
+		if err != nil {
+			return nil, err
+		}
+		return c, app.Check(c)
+	})
+}
+
+func (n *Node) tryStart() error {
+	n.t.Helper()
+	c, err := n.currentConfig()
 	if err == nil {
 		err = c.Validate()
 	}
