@@ -91,13 +91,17 @@ func (b *brokerKey) find(ok func(*derivedKey) bool) *derivedKey {
 	return nil
 }
 
-// get returns the key that signs now, or nil while this node does not know the cluster's secret.
+// current returns the key that signs now, or nil while this node does not know the cluster's secret.
+func (b *brokerKey) current() *derivedKey {
+	return b.find(func(k *derivedKey) bool { return k.signsFrom.IsZero() || !clock.Now().Before(k.signsFrom) })
+}
+
+// get returns the bytes of the current key, or nil.
 func (b *brokerKey) get() []byte {
-	k := b.find(func(k *derivedKey) bool { return k.signsFrom.IsZero() || !clock.Now().Before(k.signsFrom) })
-	if k == nil {
-		return nil
+	if k := b.current(); k != nil {
+		return k.key
 	}
-	return k.key
+	return nil
 }
 
 // isRetired reports whether the secret with this number is retired. The number 0 stands for no secret.

@@ -395,14 +395,15 @@ func (c *Chain) LoginOn(
 	if !topic.ValidClientID(device) {
 		return "", time.Time{}, Identity{}, refuse(CodeBadPayload, "device must be UTF-8 of at most 128 bytes")
 	}
-	if c.broker.get() == nil {
+	key := c.broker.current()
+	if key == nil {
 		return "", time.Time{}, Identity{}, errNotReady()
 	}
 	id, err = c.password(ctx, hooks.Login{User: user, Password: password, ClientID: device, Addr: addr})
 	if err != nil {
 		return "", time.Time{}, Identity{}, err
 	}
-	id.Device, id.TokenDevice = "", device
+	id.Device, id.TokenDevice, id.TokenSecret = "", device, key.number
 	ttl := c.cfg.LoginTTL
 	if !id.Expires.IsZero() {
 		ttl = min(ttl, clock.Until(id.Expires))

@@ -76,7 +76,7 @@ func TestGuestToken(t *testing.T) {
 			t.Fatal(err)
 		}
 		want := Identity{
-			Namespace: "chat", User: user, Name: "Zoë 🌊", Guest: true, Expires: expires, Method: MethodGuestToken,
+			Namespace: "chat", User: user, Name: "Zoë 🌊", Guest: true, Expires: expires, Method: MethodGuestToken, TokenSecret: 1,
 		}
 		for _, username := range []string{"-", user, "chat/" + user} {
 			if got, err := c.Authenticate(ctx, login(username, token)); err != nil || got != want {

@@ -242,7 +242,7 @@ func TestSecretsRotateUnderLoad(t *testing.T) {
 		sim.Step(t, "roles", func(t *testing.T) {
 			boss := s.as(0, renew())
 			open := mqtttest.Dial(t, s.Nodes[0].At(), mqtttest.Options{Flavour: v5, User: "-", Password: boss.Token})
-			open.Subscribe("$all/chat/rooms/+/messages")
+			open.Subscribe("$all/chat/rooms/+/msg/text")
 			open.Next()
 			s.configure("admins: []", "", "")
 			s.reload()
