@@ -27,7 +27,7 @@ import (
 // client is one MQTT connection after its CONNECT was accepted. It has the fields of the connection's reader. The
 // worker that delivers to it knows only the Subscriber.
 //
-// Small fields stand together, so that a client fits into an allocation of 1 KiB.
+// Small fields stand together, so that a client fits into an allocation of 1,280 bytes.
 type client struct {
 	delivery.Subscriber
 	b     *Broker
@@ -58,11 +58,13 @@ type client struct {
 	noWill         atomic.Bool                      // a DISCONNECT came that does not ask for the will
 	sentDisconnect atomic.Bool                      // a DISCONNECT came, possibly one that asks for the will
 	calling        atomic.Int32                     // running calls
+	throttled      atomic.Uint32                    // packets that a rate limit delayed
 	refusalNow     atomic.Pointer[temporaryRefusal] // refuses further messages for a moment (extendRefusal)
 	shutdown       atomic.Pointer[shutdown]         // the node disconnects the client after answering what it read
 	expiry         atomic.Int64                     // session expiry (s) of a v5 DISCONNECT, -1 = unchanged
 	delayed        atomic.Pointer[delayed]          // publishes that a rate limit delays; nil = none
 	willOwner      atomic.Pointer[command.Owner]    // of the session that has its will in the log; see lost.go
+	received       atomic.Uint64                    // PUBLISH packets
 	flood          flood
 	closing        closeAfterCall
 

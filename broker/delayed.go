@@ -108,7 +108,7 @@ func (c *client) enqueue(d *delayed, p *publication) bool {
 	default: // the connection is about to end
 		c.Answers.Withhold(p.answer)
 	}
-	p.delayed = true
+	c.markDelayed(p)
 	c.Answers.PauseTimeout(p.answer)
 	d.queue = append(d.queue, *p)
 	return true
@@ -304,7 +304,7 @@ func (c *client) attempt(p *publication) (wait time.Duration) {
 		c.b.count(exceeded)
 		p.limit = exceeded.Limit
 	}
-	p.delayed = true
+	c.markDelayed(p)
 	p.attempts++ // wait longer each time: others may use the same limit
 	c.Answers.PauseTimeout(p.answer)
 	return min(max(exceeded.RetryAfter, minDelay)*time.Duration(p.attempts), maxDelay)

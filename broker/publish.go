@@ -87,6 +87,7 @@ func (c *client) beginPublish(pk *packets.Packet, size int64) (a *delivery.Answe
 		}
 	}
 	c.b.stats.published.Add(1)
+	c.received.Add(1)
 	c.b.stats.payloadBytes.Add(uint64(size))
 	if err := c.reserveAnswer(a); err != nil {
 		return nil, true, err

@@ -70,6 +70,7 @@ func (b *Broker) Collectors() []prometheus.Collector {
 			return float64(n)
 		}),
 		gauge("connections", "Open MQTT connections.", func() float64 { return float64(b.Connections()) }),
+		gauge("clients_lagging", "Clients for which entries wait, because their window or socket is full.", func() float64 { return float64(b.pool.Lagging()) }),
 		gauge("outbound_bytes", "Bytes queued for sockets.", func() float64 { return float64(b.pool.QueuedBytes()) }),
 		gauge("tail_bytes", "Bytes of recent entries in memory (limits.tail_bytes).", func() float64 { return float64(b.cfg.Store.TailBytes()) }),
 	}

@@ -13,6 +13,7 @@ func (w *worker) explain(c *Subscriber, a *Answer) {
 	switch {
 	case a.Refusal != nil:
 		w.p.Stats.Refused.Add(1)
+		c.Counts.Refused.Add(1)
 		w.p.count(a.Refusal)
 		e := problem.Event{Op: problem.OpPublish, Topic: a.Topic, CID: a.CID, MID: a.PacketID, Problem: a.Refusal}
 		c.RecordRefusal(e)

@@ -159,7 +159,7 @@ func (w *worker) sendShared(cur *cursor) bool {
 			binary.BigEndian.PutUint16(p.bytes[at:], w.packetID(c, cur, w.entries[i].Seq))
 		}
 	}
-	w.sent.add(p.count, p.count, len(p.bytes), p.payload)
+	w.countSent(c, p.count, len(p.bytes), p.payload)
 	if !w.addShared(c, p, cur.qos > 0) {
 		if done, _ := c.Conn.Send(p.bytes); !done { // the reader cleans up a connection that has ended
 			w.account(c)

@@ -36,6 +36,7 @@ func (w *worker) everySecond() {
 	w.recheckBans()
 	w.sleepQuietRooms()
 	w.tickPlain()
+	w.measureLags()
 }
 
 func (p *Pool) inspect(c *Subscriber) {

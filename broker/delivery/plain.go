@@ -104,7 +104,7 @@ func (c *plainConn) AwaitAck() {
 	}
 }
 
-func (c *plainConn) CountPublish(payloadBytes int) { c.w.sent.add(1, 1, 0, payloadBytes) }
+func (c *plainConn) CountPublish(payloadBytes int) { c.w.countSent(c.Subscriber, 1, 0, payloadBytes) }
 func (c *plainConn) CountControl()                 { c.w.sent.add(1, 0, 0, 0) }
 
 func (c *plainConn) Queue(frames []byte) {

@@ -32,6 +32,7 @@ func (w *worker) hasRoom(c *Subscriber) bool {
 	most, which := w.p.connectionBytes()
 	if c.Conn.Queued() > 0 && c.Conn.StalledFor() > parkedAfter {
 		if w.flush(c); c.Conn.Queued() > 0 {
+			w.watchLag(c)
 			return false
 		}
 	}
@@ -43,6 +44,7 @@ func (w *worker) hasRoom(c *Subscriber) bool {
 		return true
 	}
 	w.p.cfg.Refusals.Add(which)
+	w.watchLag(c)
 	return false
 }
 
@@ -76,7 +78,7 @@ func (w *worker) send(c *Subscriber, f *frame.Frame, cur *cursor, seq uint64) {
 		binary.BigEndian.PutUint16(w.scratch[f.PacketID:], w.packetID(c, cur, seq))
 		c.Conn.Queue(w.scratch, false)
 	}
-	w.sent.add(1, 1, len(f.Bytes), f.Payload)
+	w.countSent(c, 1, len(f.Bytes), f.Payload)
 	w.touch(c)
 }
 

@@ -51,6 +51,7 @@ type Subscriber struct {
 	expiring    atomic.Bool                   // token_expiring was sent
 	ID          atomic.Pointer[auth.Identity] // a new token or new rights replace it
 	LastRead    atomic.Int64                  // when the last packet came, in coarse ms
+	Counts      Counts
 	Answers     Answers
 	pubacks     pubacks
 	hiding      hiding
@@ -63,6 +64,7 @@ type Subscriber struct {
 	gathering    bool  // is in worker.gathered
 	ticking      bool  // see needsTick
 	sizeNoted    bool  // me/error has named the client's Maximum Packet Size
+	isLagWatched bool  // in worker.lagWatched
 	joining      int32 // filters whose joined rooms are being looked up
 	counted      int64 // bytes of its queue in Pool.queuedBytes
 	subs         []*Subscription
@@ -219,6 +221,7 @@ func (c *Subscriber) isWindowFull() bool {
 		c.takeAcks()
 		if c.window.full() && c.pubacks.want() {
 			c.w.p.cfg.Refusals.Add(limit.Window)
+			c.w.watchLag(c)
 			return true
 		}
 	}

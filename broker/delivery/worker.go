@@ -76,6 +76,9 @@ type worker struct {
 	plain    *plain.Router
 	ticking  []*Subscriber // see needsTick
 	seconds  int           // calls of tickPlain
+
+	lagWatched     []*Subscriber // see watchLag
+	laggingClients atomic.Int64  // its length after the last measureLags
 }
 
 func newWorker(p *Pool) *worker {

@@ -61,6 +61,15 @@ func (s *Session) position() uint64 {
 	return max(s.next, s.r.routed+1)
 }
 
+// Lag returns how many messages wait for the session. Those that are still in the log count even if no filter matches them.
+func (s *Session) Lag() uint64 {
+	n := uint64(len(s.queue))
+	if s.isBehind && s.r.routed >= s.next {
+		n += s.r.routed + 1 - s.next
+	}
+	return n
+}
+
 // catchUp fills the empty queue from the log.
 func (s *Session) catchUp() {
 	const comparisons = 4096 // of a topic with a filter, in one turn
