@@ -19,9 +19,10 @@ type arrival struct {
 	b        *Broker
 	conn     *transport.Conn
 	pr       *transport.PacketReader
-	isBridge bool  // the CONNECT came from a bridge of mosquitto
-	answered bool  // the queue has answered, or checkConnectRate refused the address
-	err      error // why the CONNECT is refused, nil = it has its turn
+	since    time.Duration // Pool.Elapsed when the whole CONNECT had arrived
+	isBridge bool          // the CONNECT came from a bridge of mosquitto
+	answered bool          // the queue has answered, or checkConnectRate refused the address
+	err      error         // why the CONNECT is refused, nil = it has its turn
 }
 
 // onFirstBytes queues a client whose complete CONNECT has arrived. An incomplete CONNECT is read before it enters the
@@ -31,6 +32,7 @@ func (a *arrival) onFirstBytes(head []byte, start func()) {
 		start()
 		return
 	}
+	a.since = a.b.pool.Elapsed()
 	answer := func(err error) {
 		a.answered, a.err = true, err
 		start()

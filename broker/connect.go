@@ -74,6 +74,7 @@ func (b *Broker) connect(a *arrival) *client {
 		b.stats.rejected.Add(1)
 		return nil
 	}
+	a.since = cmp.Or(a.since, b.pool.Elapsed())
 	b.stats.countPacket(body)
 	if v := pk.ProtocolVersion; v == bridgeBit|3 || v == bridgeBit|4 {
 		a.isBridge, pk.ProtocolVersion = true, v&^bridgeBit
@@ -93,6 +94,7 @@ func (b *Broker) connect(a *arrival) *client {
 		b.refuse(conn, pk.ProtocolVersion, pk.Properties.MaximumPacketSize, err)
 		return nil
 	}
+	b.stats.connectTimes.Observe(b.pool.Elapsed() - a.since)
 	_ = conn.SetReadDeadline(time.Time{})
 	return c
 }

@@ -77,6 +77,9 @@ func validatePublish(pk *packets.Packet, body []byte) error {
 // done means that the publish is a repeated QoS 2 publish and needs no more work.
 func (c *client) beginPublish(pk *packets.Packet, size int64) (a *delivery.Answer, done bool, err error) {
 	a = &delivery.Answer{PacketID: pk.PacketID, Since: c.b.now(), Size: size, Topic: pk.TopicName}
+	if pk.FixedHeader.Qos > 0 {
+		a.ReadAt = c.b.pool.Elapsed()
+	}
 	switch pk.FixedHeader.Qos {
 	case 1:
 		a.Kind = frame.TypePuback

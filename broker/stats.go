@@ -6,6 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/madang-chat/madang/broker/frame"
+	"github.com/madang-chat/madang/internal/histogram"
 	"github.com/madang-chat/madang/internal/panics"
 )
 
@@ -15,6 +16,7 @@ type stats struct {
 	published                         atomic.Uint64 // PUBLISH packets received
 	live                              atomic.Uint64 // live values sent to readers
 	flooded                           atomic.Uint64 // connections ended for flooding
+	connectTimes                      histogram.Histogram
 
 	// For $SYS.
 	packets, bytes atomic.Uint64 // received, without pubacks
@@ -37,6 +39,28 @@ func (c *client) countFilters(n int) {
 
 // Traffic returns a number that rises with every PUBLISH received or sent.
 func (b *Broker) Traffic() uint64 { return b.stats.published.Load() + b.pool.Stats.Delivered.Load() }
+
+// PublishTimes returns the times from reading a PUBLISH to its acknowledgement.
+func (b *Broker) PublishTimes() *histogram.Histogram { return &b.pool.Stats.PublishTimes }
+
+// DeliveryTimes returns the times from new entries of a room to their last send.
+func (b *Broker) DeliveryTimes() *histogram.Histogram { return &b.pool.Stats.DeliveryTimes }
+
+// ConnectTimes returns the times from a CONNECT to its CONNACK.
+func (b *Broker) ConnectTimes() *histogram.Histogram { return &b.stats.connectTimes }
+
+// Refused returns the number of refused connections and publishes.
+func (b *Broker) Refused() uint64 { return b.stats.rejected.Load() + b.pool.Stats.Refused.Load() }
+
+// UsersConnected returns the number of users with a connection to this node.
+func (b *Broker) UsersConnected() int {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return len(b.users)
+}
+
+// UsersOnline returns the number of users who are online on any node.
+func (b *Broker) UsersOnline() int { return b.presence.UsersOnline() }
 
 // Collectors returns the broker's metrics.
 func (b *Broker) Collectors() []prometheus.Collector {

@@ -15,6 +15,7 @@ import (
 	wal "github.com/hashicorp/raft-wal"
 	"github.com/hashicorp/raft-wal/segment"
 
+	"github.com/madang-chat/madang/internal/histogram"
 	"github.com/madang-chat/madang/internal/trace"
 )
 
@@ -53,6 +54,7 @@ type logStore struct {
 
 	appends, entries, bytes atomic.Uint64
 	appendNanos             atomic.Int64
+	appendTimes             histogram.Histogram
 }
 
 // openLog opens or creates the log in dir.
@@ -113,7 +115,9 @@ func (s *logStore) StoreLogs(logs []*raft.Log) error {
 	if err != nil {
 		return s.failed("append to the log", err, false)
 	}
-	s.appendNanos.Add(int64(s.clock().Sub(start)))
+	took := s.clock().Sub(start)
+	s.appendNanos.Add(int64(took))
+	s.appendTimes.Observe(took)
 	var size int64
 	for _, l := range logs {
 		size += int64(len(l.Data))

@@ -1,6 +1,10 @@
 package cluster
 
-import "time"
+import (
+	"time"
+
+	"github.com/madang-chat/madang/internal/histogram"
+)
 
 // Stats are counters since the start of the node.
 type Stats struct {
@@ -59,3 +63,6 @@ func (n *Node) Stats() Stats {
 		SnapshotsReceived: n.fsm.restored.Load(),
 	}
 }
+
+// AppendTimes returns the durations of appends to the log.
+func (n *Node) AppendTimes() *histogram.Histogram { return &n.logs.appendTimes }

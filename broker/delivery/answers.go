@@ -3,6 +3,7 @@ package delivery
 import (
 	"context"
 	"sync"
+	"time"
 
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/hooks/problem"
@@ -22,6 +23,8 @@ type Answer struct {
 	CID   string
 	Room  string
 	Hash  [16]byte
+
+	ReadAt time.Duration // Pool.Elapsed when the publish was read; 0 = it is not timed
 
 	OnRefusal *command.PlainComplete // to commit before a refusal is sent, nil = nothing
 
@@ -120,7 +123,12 @@ func (q *Answers) removeOnly(a *Answer) bool {
 }
 
 // PauseTimeout stops limits.ack_wait for the answer to a publish that the broker delays.
-func (q *Answers) PauseTimeout(a *Answer) { q.StartTimeout(a, 0) }
+// The publish is no longer timed, since its delay says nothing about the node.
+func (q *Answers) PauseTimeout(a *Answer) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	a.Since, a.ReadAt = 0, 0
+}
 
 // StartTimeout sets the time from which limits.ack_wait counts for an answer.
 func (q *Answers) StartTimeout(a *Answer, since int64) {
@@ -283,6 +291,9 @@ func (w *worker) answer(c *Subscriber) {
 		}
 		w.explain(c, a)
 		w.write(c, a)
+		if a.ReadAt != 0 {
+			w.p.Stats.PublishTimes.Observe(w.p.Elapsed() - a.ReadAt)
+		}
 		if a.Request != nil {
 			w.finishSubscribe(c, a.Request, a.result.Seq)
 		}

@@ -11,6 +11,7 @@ import (
 // changed takes the changes of a committed batch. Members and access come first, so that a user without access any more
 // gets no new entries.
 func (w *worker) changed(ch *storage.Changes) {
+	now := w.p.Elapsed()
 	w.mu.Lock()
 	if ch.Reset {
 		w.tasks = append(w.tasks, w.reset)
@@ -35,7 +36,7 @@ func (w *worker) changed(ch *storage.Changes) {
 			w.tasks = append(w.tasks, func() { w.recheckWatchers(k.NS) })
 		}
 		if rc.Entries {
-			w.grown = append(w.grown, k)
+			w.grown = append(w.grown, grownRoom{k, now})
 		}
 	}
 	for k, rc := range ch.Rooms {

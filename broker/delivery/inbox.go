@@ -2,6 +2,7 @@ package delivery
 
 import (
 	"sync"
+	"time"
 
 	"github.com/madang-chat/madang/storage"
 )
@@ -10,12 +11,18 @@ import (
 type inbox struct {
 	mu      sync.Mutex
 	tasks   []func()
-	chores  []func()          // see postChore
-	grown   []storage.RoomKey // rooms with new entries
+	chores  []func()    // see postChore
+	grown   []grownRoom // rooms with new entries
 	dirty   []*Subscriber
 	wake    chan struct{}
 	stopped bool // the worker's goroutine is about to end
 	alone   bool // a goroutine runs the remaining tasks after the stop
+}
+
+// grownRoom is a room with new entries, and the time of Pool.Elapsed at which the dispatcher passed them on.
+type grownRoom struct {
+	key storage.RoomKey
+	at  time.Duration
 }
 
 // sliceChores is how many chores a round does. Each takes about a tenth of a millisecond.
@@ -38,7 +45,7 @@ func (w *worker) postChore(f func()) {
 }
 
 // takeInbox takes the work of a round. more reports that chores are left.
-func (w *worker) takeInbox() (tasks []func(), grown []storage.RoomKey, dirty []*Subscriber, more bool) {
+func (w *worker) takeInbox() (tasks []func(), grown []grownRoom, dirty []*Subscriber, more bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	n := sliceChores

@@ -17,6 +17,7 @@ import (
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/histogram"
 	"github.com/madang-chat/madang/internal/logs"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -83,6 +84,9 @@ type Stats struct {
 
 	Packets, Bytes atomic.Uint64 // of all types, queued to sockets
 	PayloadBytes   atomic.Uint64
+
+	PublishTimes  histogram.Histogram // from reading a publish to its answer
+	DeliveryTimes histogram.Histogram // from new entries of a room to the end of their sweep
 }
 
 // Pool delivers to all subscribers of a node. It divides them among its workers. Its methods are safe for concurrent
@@ -97,6 +101,7 @@ type Pool struct {
 	limits  atomic.Pointer[Limits]
 	workers []*worker
 	seed    maphash.Seed
+	began   time.Time
 	reads   chan func() // for the catch-up goroutines
 	ctx     context.Context
 	running sync.WaitGroup
@@ -116,7 +121,7 @@ func New(cfg Config) *Pool {
 	if cfg.Workers == 0 {
 		cfg.Workers = max(runtime.GOMAXPROCS(0)/2, 1)
 	}
-	p := &Pool{cfg: cfg, log: cfg.Logger, seed: maphash.MakeSeed(), reads: make(chan func(), 1024)}
+	p := &Pool{cfg: cfg, log: cfg.Logger, seed: maphash.MakeSeed(), began: clock.Now(), reads: make(chan func(), 1024)}
 	p.SetLimits(cfg.Limits)
 	for range cfg.Workers {
 		p.workers = append(p.workers, newWorker(p))

@@ -2,6 +2,7 @@ package delivery
 
 import (
 	"slices"
+	"time"
 
 	"github.com/madang-chat/madang/broker/live"
 	"github.com/madang-chat/madang/storage"
@@ -21,8 +22,10 @@ type room struct {
 
 	// A sweep delivers the entries from first to swept to the cursors, in order.
 	first      uint64
-	swept      uint64 // head at the last sweep
-	nextCursor int    // index in cursors
+	swept      uint64        // head at the last sweep
+	nextCursor int           // index in cursors
+	grownAt    time.Duration // grownRoom.at of the oldest entries that no sweep has; 0 = none
+	sweepSince time.Duration // the same for the entries of this sweep
 	sweeping   bool
 
 	awake  bool

@@ -26,6 +26,7 @@ func (w *worker) beginSweep(r *room) {
 func (w *worker) extendSweep(r *room) bool {
 	head := w.checkedHead(r)
 	r.sweeping = head > r.swept
+	r.sweepSince, r.grownAt = r.grownAt, 0
 	if r.sweeping {
 		r.first, r.swept, r.nextCursor = r.swept+1, head, 0
 		if due := w.mayRepeatHead(r); r.lastHead != nil {
@@ -43,6 +44,9 @@ func (w *worker) sweep() {
 			w.submit() // the first of them have waited long enough
 		}
 		w.deliverSlice(r)
+		if r.nextCursor >= len(r.cursors) && r.sweepSince != 0 {
+			w.sweptSince = append(w.sweptSince, r.sweepSince)
+		}
 		if r.nextCursor < len(r.cursors) || len(r.cursors) > 0 && w.extendSweep(r) {
 			left = append(left, r)
 		} else {

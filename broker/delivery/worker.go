@@ -1,9 +1,11 @@
 package delivery
 
 import (
+	"cmp"
 	"runtime"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/madang-chat/madang/broker/plain"
 	"github.com/madang-chat/madang/broker/presence"
@@ -77,6 +79,8 @@ type worker struct {
 	ticking  []*Subscriber // see needsTick
 	seconds  int           // calls of tickPlain
 
+	sweptSince []time.Duration // room.sweepSince of the sweeps that ended in this round
+
 	lagWatched     []*Subscriber // see watchLag
 	laggingClients atomic.Int64  // its length after the last measureLags
 }
@@ -112,8 +116,8 @@ func (w *worker) run() {
 
 func (w *worker) round() {
 	tasks, grown, dirty, moreChores := w.takeInbox()
-	for _, k := range grown {
-		if r := w.rooms[k]; r != nil {
+	for _, g := range grown {
+		if r := w.rooms[g.key]; r != nil {
 			r.wake()
 			w.roundGrown = append(w.roundGrown, r)
 		}
@@ -122,9 +126,10 @@ func (w *worker) round() {
 		f()
 	}
 	moreChores = w.sendMarks() || moreChores
-	for _, k := range grown {
-		if r := w.rooms[k]; r != nil {
+	for _, g := range grown {
+		if r := w.rooms[g.key]; r != nil {
 			trace.Mark(trace.Wake)
+			r.grownAt = cmp.Or(r.grownAt, g.at)
 			w.beginSweep(r)
 		}
 	}
@@ -147,6 +152,7 @@ func (w *worker) round() {
 		}
 	}
 	w.submit()
+	w.observeDeliveries()
 	w.touched = w.touched[:0]
 	if moreChores || morePlain || len(w.sweeping) > 0 || len(w.waiting) > 0 || len(w.gathered.due) > 0 {
 		w.signal() // the next round continues, together with the new inbox

@@ -122,6 +122,13 @@ func (t *Table) UserNow(k User) (devices int, active int64) {
 	return devices, active
 }
 
+// UsersOnline returns the number of users online over all nodes, as of the last Advance.
+func (t *Table) UsersOnline() int {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return len(t.reported)
+}
+
 // build builds the state of a room from the parts of all nodes.
 func (t *Table) build(k storage.RoomKey) *Room {
 	if here := t.rooms[k]; here != nil && t.isOnlyHere(k) {

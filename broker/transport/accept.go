@@ -61,7 +61,7 @@ func (l *Listener) acceptNet() (*socket, error) {
 	}
 	l.tune(tcp)
 	l.accepted.Add(1)
-	s := &socket{Conn: tcp}
+	s := &socket{Conn: tcp, bytes: &l.host.bytes}
 	if a, ok := tcp.RemoteAddr().(*net.TCPAddr); ok {
 		s.remote = unmapped(a.AddrPort())
 	}

@@ -95,6 +95,7 @@ func (c *Conn) writeAny() error {
 	b := c.wire.head.b
 	c.updateStall(false) // the socket may be full already
 	n, err := c.tcp.(anyStream).Write(b[:min(len(b), maxWrite)])
+	c.host.bytes.sent(n)
 	c.wire.advance(n)
 	c.queued.Add(-int64(n))
 	c.updateStall(n > 0)

@@ -28,8 +28,9 @@ type batched struct {
 	h Held // the zero value means: send the queue
 	// out is the memory that the socket gets without a copy. While it is set, wmu is held. It is nil when the send
 	// goes through Conn.Send or Conn.Flush, and after the send.
-	out []byte
-	own bool // send through Conn.Send or Conn.Flush
+	out  []byte
+	sent int  // bytes that the socket took of out
+	own  bool // send through Conn.Send or Conn.Flush
 }
 
 // Held is a piece of memory that a Batch keeps. It has a frame header for connections that use frames.
@@ -111,6 +112,7 @@ func (b *Batch) Send() (together int) {
 			s.sendByConn()
 		}
 	}
+	b.countSent()
 	clear(b.sends)
 	b.sends, b.bytes = b.sends[:0], b.bytes[:0]
 	b.era++
@@ -170,6 +172,9 @@ func (s *batched) sendAlone() {
 func (s *batched) end(n int, errno syscall.Errno) {
 	defer s.c.wmu.Unlock()
 	s.out = nil
+	if errno == 0 {
+		s.sent = n
+	}
 	switch {
 	case s.h.framed == nil:
 		_, _ = s.c.finishSingle(n, errno)

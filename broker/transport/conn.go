@@ -64,6 +64,7 @@ type host struct {
 	panics    atomic.Int64
 	recovered panics.Log
 	limit     atomic.Int64 // bytes in one outgoing queue
+	bytes     byteCounts
 }
 
 func newHost(name string, queueLimit int, log *slog.Logger) *host {
@@ -191,7 +192,9 @@ func (c *Conn) Read(p []byte) (int, error) {
 
 func (c *Conn) readSocket(p []byte) (int, error) {
 	if c.tls == nil {
-		return c.tcp.Read(p)
+		n, err := c.tcp.Read(p)
+		c.host.bytes.received(n)
+		return n, err
 	}
 	n, err := c.tls.Read(p)
 	c.mu.Lock()

@@ -88,6 +88,7 @@ func (c *Conn) sendDirect(b []byte) (bool, error) {
 		header = appendFrameHeader(c.header[:0], opBinary, len(b))
 	}
 	n, errno := c.sendTwo(header, b)
+	c.host.bytes.sent(n)
 	return c.sentDirect(header, b, n, errno)
 }
 
@@ -385,6 +386,7 @@ func (c *Conn) sendOnce(fd uintptr) bool {
 			return true
 		}
 		progress = true
+		c.host.bytes.sent(n)
 		c.wire.advance(n)
 		c.queued.Add(-int64(n))
 		if n < asked {

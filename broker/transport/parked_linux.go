@@ -87,6 +87,7 @@ func (c *Conn) readable(buf []byte) {
 		if n <= 0 {
 			break
 		}
+		c.host.bytes.received(n)
 		if rest := r.offer(buf[:n]); len(rest) > 0 {
 			c.awakeFor(rest)
 			return
@@ -193,6 +194,7 @@ func (c *Conn) readLazily(r *PacketReader) (int, error) {
 		if err != nil {
 			return 0, c.readError(err)
 		}
+		c.host.bytes.received(n)
 		if n = c.unframe(r.store.b[:n]); n > 0 {
 			return n, nil
 		}
@@ -228,6 +230,7 @@ func (c *Conn) tryRead(r *PacketReader) (n int, err error) {
 		r.release()
 		return 0, c.readError(io.EOF)
 	}
+	c.host.bytes.received(n)
 	rest := r.pubacks(b[:n])
 	if len(rest) == 0 {
 		r.release()

@@ -12,6 +12,7 @@ import (
 // connection. After attach it belongs to a Conn: writes go to that Conn's queue, and write deadlines have no effect.
 type socket struct {
 	net.Conn
+	bytes   *byteCounts
 	remote  netip.AddrPort
 	conn    atomic.Pointer[Conn]
 	release func() // releases the connection under the listener's limits; may be nil
@@ -26,11 +27,23 @@ func (s *socket) Write(p []byte) (int, error) {
 	if c := s.conn.Load(); c != nil {
 		return c.seal(p)
 	}
-	return s.Conn.Write(p)
+	n, err := s.Conn.Write(p)
+	s.bytes.sent(n)
+	return n, err
+}
+
+func (s *socket) Read(p []byte) (int, error) {
+	n, err := s.Conn.Read(p)
+	s.bytes.received(n)
+	return n, err
 }
 
 // ReadFrom lets net/http send a file with sendfile. It must not be called after attach.
-func (s *socket) ReadFrom(r io.Reader) (int64, error) { return io.Copy(s.Conn, r) }
+func (s *socket) ReadFrom(r io.Reader) (int64, error) {
+	n, err := io.Copy(s.Conn, r)
+	s.bytes.sent(int(n))
+	return n, err
+}
 
 // CloseWrite ends the sending half. net/http calls it so that its last answer arrives before a reset.
 func (s *socket) CloseWrite() error { return anyStream{s.Conn}.CloseWrite() }
