@@ -17,9 +17,11 @@ import (
 	"github.com/madang-chat/madang/files"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/limit"
+	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/internal/histogram"
 	"github.com/madang-chat/madang/internal/panics"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -44,20 +46,21 @@ type Config struct {
 	Calls       *calls.Calls
 	Table       *calls.Table // the routes, and the scopes that they need
 	Ready       Readiness
-	Address     func(*http.Request) netip.Addr // client address, for the login back-off; default: RemoteAddr
-	Rules       *publish.Rules                 // rules for publishes; nil = no POST /publish
-	Live        Live                           // takes live values and cheers; nil = no publish of them
-	Plain       Plain                          // rules of plain topics; nil = no publish to them
-	Quotas      *quota.Quotas                  // limits per user or guest address, shared with MQTT; default: no limits
-	Addresses   *quota.Quotas                  // limits per address, shared with MQTT; default: no limits
-	Shared      func(netip.Addr) bool          // whether an address is a proxy that hides its clients; default: no
-	Refusals    *limit.Refusals                // counts refusals by limit; default: not counted
-	AllowOrigin func(origin, host string) bool // whether pages of an origin may call; default: only the node's
-	Barrier     func(context.Context) error    // waits until this node has all acknowledged writes; nil = no wait
-	Level       func() int                     // of the cluster; default: command.Newest
-	Accounts    Accounts                       // for clients that show a login form
-	Files       *files.Service                 // uploads and downloads, whose rows must be in Table; nil = not served
-	Members     Members                        // the cluster, for admins; nil = not served
+	Address     func(*http.Request) netip.Addr                    // client address, for the login back-off; default: RemoteAddr
+	Rules       *publish.Rules                                    // rules for publishes; nil = no POST /publish
+	Live        Live                                              // takes live values and cheers; nil = no publish of them
+	Plain       Plain                                             // rules of plain topics; nil = no publish to them
+	Quotas      *quota.Quotas                                     // limits per user or guest address, shared with MQTT; default: no limits
+	Addresses   *quota.Quotas                                     // limits per address, shared with MQTT; default: no limits
+	Shared      func(netip.Addr) bool                             // whether an address is a proxy that hides its clients; default: no
+	Refusals    *limit.Refusals                                   // counts refusals by limit; default: not counted
+	AllowOrigin func(origin, host string) bool                    // whether pages of an origin may call; default: only the node's
+	Barrier     func(context.Context) error                       // waits until this node has all acknowledged writes; nil = no wait
+	Unready     func(ctx context.Context, needsLeader bool) error // a failed check of /readyz; nil = always ready
+	Level       func() int                                        // of the cluster; default: command.Newest
+	Accounts    Accounts                                          // for clients that show a login form
+	Files       *files.Service                                    // uploads and downloads, whose rows must be in Table; nil = not served
+	Members     Members                                           // the cluster, for admins; nil = not served
 
 	DefaultNamespace string        // admins of this namespace may change the cluster; "chat"
 	Discard          func() int64  // maximal bytes of a refused body to read and discard; 16 MiB
@@ -79,6 +82,7 @@ type API struct {
 	mux     *http.ServeMux
 	budgets *budgets
 	streams *streams
+	times   map[string]*histogram.Histogram // by call
 	doc     *huma.OpenAPI
 	bodies  map[string]*huma.Schema // see jsonBodies
 	cached  map[string]bool         // see cachedRoutes
@@ -124,10 +128,12 @@ func New(cfg Config) (*API, error) {
 	hc := humaConfig(cfg.Version)
 	hc.Transformers = append(hc.Transformers, a.countRefusals)
 	h := humago.NewWithPrefix(a.mux, Base, hc)
+	h.UseMiddleware(a.timeCall)
 	h.UseMiddleware(a.identify, a.passCondition, a.clearCacheAtLogout)
 	if err := a.register(h); err != nil {
 		return nil, err
 	}
+	a.times = timesOfCalls(h.OpenAPI())
 	var err error
 	if a.doc, err = clientDocument(finish(h.OpenAPI())); err != nil {
 		return nil, err
@@ -150,7 +156,7 @@ func (a *API) register(h huma.API) (err error) {
 			err = fmt.Errorf("cannot make HTTP routes from the table of calls: %v", r)
 		}
 	}()
-	registerHealth(h)
+	a.registerHealth(h)
 	a.registerTokens(h)
 	a.registerCalls(h)
 	a.registerMessages(h)
@@ -218,13 +224,23 @@ type health struct {
 	Status string `json:"status" enum:"ok"`
 }
 
-// registerHealth adds a call that shows that this process answers HTTP. The readiness of the node is /readyz of the ops
-// listener.
-func registerHealth(h huma.API) {
+type healthRequest struct {
+	Check string `query:"check" enum:"ready,leader" doc:"ready: fail when /readyz does, as during a drain; leader: also after 10 s without a leader"`
+}
+
+// registerHealth adds a call that shows that this process answers HTTP. Without a check it succeeds during a drain,
+// since a supervisor may restart the process when it fails.
+func (a *API) registerHealth(h huma.API) {
 	huma.Register(h, huma.Operation{
 		OperationID: "health", Method: http.MethodGet, Path: healthPath, Tags: []string{"health"},
-		Summary: "Whether this process answers", Errors: []int{http.StatusBadRequest, http.StatusInternalServerError},
-	}, func(context.Context, *struct{}) (*answer[health], error) { return &answer[health]{health{"ok"}}, nil })
+		Summary: "Whether this process answers, or with a check whether it should get clients",
+		Errors:  []int{http.StatusBadRequest, http.StatusInternalServerError, http.StatusServiceUnavailable},
+	}, func(ctx context.Context, in *healthRequest) (*answer[health], error) {
+		if in.Check != "" && a.cfg.Unready != nil && a.cfg.Unready(ctx, in.Check == "leader") != nil {
+			return nil, fail(problem.New(problem.NoQuorum, "This node fails the check %q; /readyz on its ops listener has the reason.", in.Check))
+		}
+		return &answer[health]{health{"ok"}}, nil
+	})
 }
 
 func remoteAddr(r *http.Request) netip.Addr {

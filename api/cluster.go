@@ -19,7 +19,8 @@ import (
 // *problem.Problem.
 type Members interface {
 	Cluster() ClusterStatus
-	Servers(zone string) []Server // nodes that accept clients, the best first
+	Series(ctx context.Context, since int64) ClusterSeries // points after a time in ms
+	Servers(zone string) []Server                          // nodes that accept clients, the best first
 	Add(ctx context.Context, node, address string) error
 	Drain(ctx context.Context, node string, on bool) error
 	Backup(w io.Writer) error // writes everything that this node has applied
@@ -133,6 +134,7 @@ func (a *API) registerCluster(h huma.API) {
 		return &huma.StreamResponse{Body: a.backup}, nil
 	})
 	a.registerBackupFiles(h)
+	a.registerSeries(h)
 	change := func(id, path, summary string) huma.Operation {
 		return huma.Operation{
 			OperationID: id, Method: http.MethodPost, Path: path, Tags: tags, Summary: summary, Security: byToken,

@@ -10,6 +10,10 @@ type ClusterStatus struct {
 	Applied uint64        `json:"applied"`
 	Level   int           `json:"level" doc:"level of the formats and rules in use; madang cluster upgrade raises it"`
 	Nodes   []ClusterNode `json:"nodes"`
+
+	UsersOnline int  `json:"users_online" doc:"users who are online on any node, each once"`
+	Users       *int `json:"users,omitempty" doc:"users who have a profile or have logged in; absent until they are counted"`
+	Rooms       *int `json:"rooms,omitempty" doc:"rooms, direct ones included; absent until they are counted"`
 }
 
 // ClusterNode is one node of the cluster's configuration.
@@ -29,4 +33,14 @@ type ClusterNode struct {
 
 	FilesMissing int `json:"files_missing,omitempty" doc:"files that the voter has still to fetch from another"`
 	FilesLost    int `json:"files_lost,omitempty" doc:"files that the voter has found on no voter"`
+
+	// These are absent for a node that is not up, or runs a release that does not report them.
+	UsersOnline    *int     `json:"users_online,omitempty" doc:"users with a connection to the node"`
+	CPU            *float64 `json:"cpu,omitempty" doc:"cores in use, over 5 seconds"`
+	Lag            *uint64  `json:"lag,omitempty" doc:"raft entries that other nodes have applied and this one has not"`
+	MemoryBytes    uint64   `json:"memory_bytes,omitempty" doc:"memory of the process"`
+	DiskFreeBytes  *uint64  `json:"disk_free_bytes,omitempty" doc:"free space on the disk of node.data_dir"`
+	DiskTotalBytes uint64   `json:"disk_total_bytes,omitempty" doc:"size of that disk"`
+	StoreBytes     uint64   `json:"store_bytes,omitempty" doc:"size of the store, without the log and uploaded files"`
+	StartedAt      int64    `json:"started_at,omitempty" doc:"when the node started, in ms since the epoch"`
 }

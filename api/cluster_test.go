@@ -19,6 +19,10 @@ func (m *members) Cluster() ClusterStatus {
 	return ClusterStatus{Node: "n1", Leader: "n2", Role: "follower", Term: 3, Applied: 4, Level: 1, Nodes: []ClusterNode{{Node: "n1", Address: "a:1", Voter: true, Up: true, Zone: "z"}}}
 }
 
+func (m *members) Series(context.Context, int64) ClusterSeries {
+	return ClusterSeries{StepSeconds: 5, Nodes: []NodeSeries{}, Silent: []string{}}
+}
+
 func (m *members) do(what, node string) error {
 	switch {
 	case node == "stuck":
@@ -74,7 +78,7 @@ func (m *members) RetireTokenSecrets(context.Context) error { return m.do("retir
 func TestClusterIsForAdmins(t *testing.T) {
 	m := &members{}
 	r := newRig(t, func(_ *calls.Config, c *Config) { c.Members = m })
-	const status = `{"node":"n1","leader":"n2","role":"follower","term":3,"applied":4,"level":1,"nodes":[{"node":"n1","address":"a:1","voter":true,"up":true,"zone":"z","connections":0}]}`
+	const status = `{"node":"n1","leader":"n2","role":"follower","term":3,"applied":4,"level":1,"nodes":[{"node":"n1","address":"a:1","voter":true,"up":true,"zone":"z","connections":0}],"users_online":0}`
 	for _, tc := range []struct{ line, body, did string }{
 		{"GET /cluster", "", ""},
 		{"POST /cluster/promote", `{"node":"n3"}`, "promote n3"},

@@ -364,7 +364,7 @@ func TestNodeAsksOperatorsForACertificate(t *testing.T) {
 				cfg.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return c.cert, nil }
 			}
 			tr := &http.Transport{TLSClientConfig: cfg, DialContext: sim.Dial}
-			for _, path := range []string{"/livez", "/metrics", "/cluster"} {
+			for _, path := range []string{"/cluster/series", "/metrics", "/cluster"} {
 				resp, err := (&http.Client{Transport: tr, Timeout: sim.Patience}).Get("https://" + n.Addr("ops") + path)
 				if err != nil {
 					t.Fatalf("%s: %v", c.who, err)

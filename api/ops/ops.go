@@ -10,11 +10,11 @@ import (
 	"crypto/x509"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"log/slog"
 	"net/http"
 	"net/http/pprof"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -35,11 +35,13 @@ type Check struct {
 	Err  error
 }
 
-// Node is the part of a node that operators can query. All methods return at once, without contacting other nodes.
+// Node is the part of a node that operators can query. Only Series contacts other nodes.
 type Node interface {
 	Live(ctx context.Context) []Check  // if a check fails, the node should be restarted
 	Ready(ctx context.Context) []Check // if a check fails, the node should get no clients
+	Leader() Check                     // fails after some time without a leader
 	Cluster() api.ClusterStatus
+	Series(ctx context.Context, since int64) api.ClusterSeries // waits up to a second for the other nodes
 }
 
 // Digester computes a digest of a room; *storage.Store implements it.
@@ -77,8 +79,9 @@ func New(cfg Config) http.Handler {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
 	o := &handler{cfg: cfg, mux: http.NewServeMux()}
-	o.mux.HandleFunc("GET /livez", func(w http.ResponseWriter, r *http.Request) { writeChecks(w, r, cfg.Node.Live(r.Context())) })
-	o.mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) { writeChecks(w, r, cfg.Node.Ready(r.Context())) })
+	o.mux.HandleFunc("GET /livez", o.probe)
+	o.mux.HandleFunc("GET /readyz", o.probe)
+	o.mux.HandleFunc("GET /cluster/series", o.series)
 	o.mux.Handle("GET /metrics", promhttp.HandlerFor(cfg.Metrics, promhttp.HandlerOpts{}))
 	o.mux.HandleFunc("GET /cluster", o.cluster)
 	o.mux.HandleFunc("GET /digest", o.digest)
@@ -100,6 +103,10 @@ func (o *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if p := o.admit(r); p != nil {
+		if isProbe(r) {
+			writeStatus(w, o.checks(r))
+			return
+		}
 		api.WriteProblem(w, p)
 		return
 	}
@@ -113,7 +120,7 @@ func (o *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		api.WriteProblem(w, p)
 	default:
 		api.WriteProblem(w, problem.New(problem.NotFound,
-			"Unknown path; use one of /livez, /readyz?verbose, /metrics, /cluster, /digest?room=R and /debug/pprof/."))
+			"Unknown path; use one of /livez, /readyz?verbose, /metrics, /cluster, /cluster/series, /digest?room=R and /debug/pprof/."))
 	}
 }
 
@@ -158,37 +165,21 @@ func verify(state *tls.ConnectionState, authorities *x509.CertPool) error {
 	return err
 }
 
-// writeChecks answers 200 if all checks are met, else 503. It lists the failed checks, and with ?verbose also the
-// others.
-func writeChecks(w http.ResponseWriter, r *http.Request, checks []Check) {
-	var b strings.Builder
-	status, failed := http.StatusOK, 0
-	for _, c := range checks {
-		if c.Err != nil {
-			failed++
-			fmt.Fprintf(&b, "[-]%s: %s\n", c.Name, c.Err)
-		} else if r.URL.Query().Has("verbose") {
-			fmt.Fprintf(&b, "[+]%s ok\n", c.Name)
-		}
-	}
-	if failed > 0 {
-		status = http.StatusServiceUnavailable
-		fmt.Fprintf(&b, "%d of %d checks failed\n", failed, len(checks))
-		w.Header().Set("Retry-After", "1")
-	} else {
-		b.WriteString("ok\n")
-	}
-	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-	w.WriteHeader(status)
-	_, _ = w.Write([]byte(b.String())) // ignore an error: the client is gone
-}
-
 func (o *handler) cluster(w http.ResponseWriter, _ *http.Request) {
 	s := o.cfg.Node.Cluster()
 	if s.Nodes == nil {
 		s.Nodes = []api.ClusterNode{}
 	}
 	writeJSON(w, s)
+}
+
+func (o *handler) series(w http.ResponseWriter, r *http.Request) {
+	since, err := strconv.ParseInt(cmp.Or(r.URL.Query().Get("since"), "0"), 10, 64)
+	if err != nil || since < 0 {
+		api.WriteProblem(w, problem.New(problem.BadPayload, "since must be a time in ms since the epoch, such as the at of a point."))
+		return
+	}
+	writeJSON(w, o.cfg.Node.Series(r.Context(), since))
 }
 
 // digest returns the digest of a whole room, with which operators can compare nodes.

@@ -35,6 +35,10 @@ func (n *node) Live(context.Context) []Check  { return n.live }
 func (n *node) Ready(context.Context) []Check { return n.ready }
 func (n *node) Cluster() api.ClusterStatus    { return n.cluster }
 
+func (n *node) Leader() Check { return Check{Name: "leader"} }
+
+func (n *node) Series(context.Context, int64) api.ClusterSeries { return api.ClusterSeries{} }
+
 type noDigest struct{}
 
 func (noDigest) Digest(storage.RoomKey) (storage.Digest, error) {
@@ -138,7 +142,7 @@ func TestAnswers(t *testing.T) {
 	get := newOps(t, log, n, nil)
 	empty := fmt.Sprintf("%x", sha256.Sum256(nil))
 	for line, want := range map[string]string{
-		"GET /cluster":                   `{"node":"n1","leader":"","role":"follower","term":3,"applied":9,"level":1,"nodes":[]}`,
+		"GET /cluster":                   `{"node":"n1","leader":"","role":"follower","term":3,"applied":9,"level":1,"nodes":[],"users_online":0}`,
 		"GET /digest?room=open":          `{"room":"open","first":1,"head":0,"sha256":"` + empty + `"}`,
 		"GET /digest?ns=ns&room=theirs":  `{"room":"theirs","first":1,"head":0,"sha256":"` + empty + `"}`,
 		"GET /digest?ns=chat&room=open":  `{"room":"open","first":1,"head":0,"sha256":"` + empty + `"}`,
@@ -154,7 +158,7 @@ func TestAnswers(t *testing.T) {
 	}
 	n.cluster.Leader, n.cluster.Nodes = "n2", []api.ClusterNode{{Node: "n2", Address: "127.0.0.2:7946", Voter: true}}
 	if got := answerOf(get("GET /cluster")); !strings.Contains(got, `"leader":"n2"`) ||
-		!strings.HasSuffix(got, `"nodes":[{"node":"n2","address":"127.0.0.2:7946","voter":true,"up":false,"connections":0}]}`) {
+		!strings.HasSuffix(got, `"nodes":[{"node":"n2","address":"127.0.0.2:7946","voter":true,"up":false,"connections":0}],"users_online":0}`) {
 		t.Error(got)
 	}
 	first := answerOf(get("GET /digest?room=pub"))
@@ -188,6 +192,7 @@ func TestRefuses(t *testing.T) {
 		{"POST /livez", 405, problem.Unsupported, "GET"},
 		{"DELETE /digest?room=pub", 405, problem.Unsupported, "GET"},
 		{"POST /debug/pprof/profile", 405, problem.Unsupported, "GET"},
+		{"GET /cluster/series?since=x", 400, problem.BadPayload, "since must be"},
 		{"GET /digest", 400, problem.BadPayload, "room is required"},
 		{"GET /digest?room=a%20b", 400, problem.BadPayload, "is not a valid room"},
 		{"GET /digest?room=dm~bob~ann", 400, problem.BadPayload, "dm~ann~bob"},
@@ -212,15 +217,15 @@ func TestRefuses(t *testing.T) {
 func TestToken(t *testing.T) {
 	log := newLog(t)
 	get := newOps(t, log, &node{}, func(c *Config) { c.Access = func() *Access { return &Access{Tokens: []string{"another", "s3cret"}} } })
-	for _, p := range []string{"/livez", "/readyz", "/metrics", "/cluster", "/digest?room=pub", "/debug/pprof/", "/nothing"} {
+	for _, p := range []string{"/livez/x", "/cluster/series", "/metrics", "/cluster", "/digest?room=pub", "/debug/pprof/", "/nothing"} {
 		for _, h := range []string{"", "s3cret", "Basic s3cret", "Bearer", "Bearer s3cre", "Bearer s3cret2", "Bearer S3CRET"} {
 			refused(t, get("GET "+p, "Authorization: "+h), http.StatusUnauthorized, problem.Unauthenticated, "Bearer TOKEN")
 		}
 	}
-	if w := get("GET /livez", "Authorization: Bearer s3cret"); w.Code != 200 {
+	if w := get("GET /metrics", "Authorization: Bearer s3cret"); w.Code != 200 {
 		t.Errorf("%d %s", w.Code, w.Body)
 	}
-	if w := get("GET /livez", "Authorization: bearer  s3cret"); w.Code != 200 {
+	if w := get("GET /metrics", "Authorization: bearer  s3cret"); w.Code != 200 {
 		t.Errorf("%d %s", w.Code, w.Body)
 	}
 }
@@ -241,6 +246,20 @@ func TestVerifyWithoutTLS(t *testing.T) {
 	for _, state := range []*tls.ConnectionState{nil, {}} {
 		if verify(state, nil) == nil {
 			t.Error("nothing was shown and it is enough")
+		}
+	}
+}
+
+func TestProbesWithoutALoginGetTheStatusAlone(t *testing.T) {
+	get := newOps(t, newLog(t), &node{live: []Check{{Name: "log"}}, ready: []Check{{"disk", errors.New("/data is full")}}}, func(c *Config) { c.Access = func() *Access { return &Access{Tokens: []string{"another", "s3cret"}} } })
+	for _, c := range []struct{ path, token, want string }{
+		{"/livez?verbose", "", "200 ok\n"},
+		{"/readyz?verbose", "", "503 not ok\n"},
+		{"/readyz?leader", "wrong", "503 not ok\n"},
+		{"/readyz?leader", "s3cret", "503 [-]disk: /data is full\n1 of 2 checks failed\n"},
+	} {
+		if w := get("GET "+c.path, "Authorization: Bearer "+c.token); fmt.Sprint(w.Code, " ", w.Body) != c.want {
+			t.Errorf("%+v: %d %q", c, w.Code, w.Body)
 		}
 	}
 }

@@ -51,6 +51,7 @@ import (
 	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/hooks/push"
 	"github.com/madang-chat/madang/hooks/webhook"
+	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/logs"
 	"github.com/madang-chat/madang/storage"
@@ -138,6 +139,11 @@ type App struct {
 	leaderLost atomic.Pointer[time.Time] // nil = a leader is known
 	space      space
 
+	startedAt int64         // ms since the epoch
+	messages  atomic.Uint64 // that came through this node and were stored
+	usage     usage
+	series    series
+
 	listeners map[string]*transport.Listener
 	web       *webServer
 	ops       *webServer
@@ -185,6 +191,7 @@ func New(cfg *config.Config, o Options) (app *App, err error) {
 	a.openEvents(o.Logger, backlog)
 	a.newestLevel = cmp.Or(o.Level, command.Newest)
 	a.limited.Store(cfg)
+	a.startedAt, a.usage.scans = clock.UnixMilli(), make(chan chan struct{})
 	a.ctx, a.cancel = context.WithCancel(context.Background())
 	defer func() {
 		if err != nil {
@@ -246,6 +253,8 @@ func (a *App) Start() {
 	a.running.Go(a.followTokenSecrets)
 	a.running.Go(a.becomeReady)
 	a.running.Go(a.watchSpace)
+	a.running.Go(a.watchStore)
+	a.running.Go(a.recordSeries)
 	a.running.Go(a.watchQuorum)
 	a.running.Go(a.watchStalls)
 	a.running.Go(a.stepDown)

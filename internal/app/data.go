@@ -126,7 +126,7 @@ func (a *App) proposer() command.NodeLog { return command.NodeLog{Node: a.node, 
 
 // commands returns the log of commands as calls and broker see it: it refuses commands on a full disk and at shutdown.
 func (a *App) commands() commandLog {
-	return commandLog{a.proposer(), a.store, &a.closing, &a.refusing}
+	return commandLog{a.proposer(), a.store, &a.closing, &a.refusing, &a.messages}
 }
 
 func dataError(dir string, err error) error {

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/madang-chat/madang/api"
 	"github.com/madang-chat/madang/api/ops"
+	"github.com/madang-chat/madang/internal/clock"
 )
 
 // Version returns the version from Options.
@@ -27,7 +29,10 @@ func (a *App) Cluster() api.ClusterStatus {
 	applied, _ := a.store.Applied()
 	out := api.ClusterStatus{
 		Node: a.nodeName(), Leader: a.node.Leader(), Role: a.node.Role(), Term: a.node.Term(), Applied: applied,
-		Level: a.store.Level(),
+		Level: a.store.Level(), UsersOnline: a.broker.UsersOnline(),
+	}
+	if c := a.countStore(); c != nil {
+		out.Users, out.Rooms = new(c.Users), new(c.Rooms)
 	}
 	known := map[string]nodeEntry{}
 	for _, n := range a.roster.All() {
@@ -38,11 +43,19 @@ func (a *App) Cluster() api.ClusterStatus {
 		if up {
 			n.Level = max(n.Level, 1)
 		}
-		out.Nodes = append(out.Nodes, api.ClusterNode{
+		node := api.ClusterNode{
 			Node: m.ID, Address: m.Address, Voter: m.Voter, Up: up, Zone: n.Zone, Connections: n.Connections, Draining: n.Draining,
 			Version: n.Version, Level: n.Level, FilesMissing: n.FilesMissing, FilesLost: n.FilesLost,
-			Failed: failedChecks(n),
-		})
+			Failed:      failedChecks(n),
+			MemoryBytes: n.MemoryBytes, DiskTotalBytes: n.DiskTotal, StoreBytes: n.StoreBytes, StartedAt: n.StartedAt,
+		}
+		if n.StartedAt != 0 {
+			node.UsersOnline, node.CPU, node.Lag = &n.UsersOnline, &n.CPU, &n.Lag
+		}
+		if n.DiskTotal != 0 {
+			node.DiskFreeBytes = &n.DiskFree
+		}
+		out.Nodes = append(out.Nodes, node)
 	}
 	return out
 }
@@ -88,6 +101,26 @@ func (h health) Ready(context.Context) []ops.Check {
 		out = append(out, c)
 	}
 	return out
+}
+
+// leaderPatience is how long a node without a leader passes /readyz?leader. An election takes one or two seconds.
+const leaderPatience = 10 * time.Second
+
+// Leader returns the check that /readyz?leader adds.
+func (h health) Leader() ops.Check {
+	check := ops.Check{Name: "leader"}
+	if lost := h.leaderLost.Load(); lost != nil && clock.Since(*lost) >= leaderPatience {
+		check.Err = fmt.Errorf("no leader is known for %v: writes need a majority of the voters", clock.Since(*lost).Round(time.Second))
+	}
+	return check
+}
+
+// unreadyForProxy is Unready, and with needsLeader also fails as /readyz?leader does.
+func (a *App) unreadyForProxy(ctx context.Context, needsLeader bool) error {
+	if err := a.Unready(ctx); err != nil || !needsLeader {
+		return err
+	}
+	return health{a}.Leader().Err
 }
 
 // notStarted returns why the node does not answer clients yet, or nil if it does.

@@ -18,9 +18,10 @@ import (
 // not import each other. Every other error passes through and means that the outcome is unknown.
 type commandLog struct {
 	command.NodeLog
-	store   *storage.Store
-	closing *atomic.Bool                     // set before the node is closed
-	full    *atomic.Pointer[calls.FullDisks] // why the node refuses writes of clients; nil = it accepts them
+	store    *storage.Store
+	closing  *atomic.Bool                     // set before the node is closed
+	full     *atomic.Pointer[calls.FullDisks] // why the node refuses writes of clients; nil = it accepts them
+	messages *atomic.Uint64                   // counts stored messages
 }
 
 // Propose implements command.Log. After closing is set, it refuses every command with ErrStopping. cluster.ErrClosed
@@ -34,7 +35,26 @@ func (l commandLog) Propose(cmd command.Command, done func(command.Result, error
 		done(command.Result{}, *full)
 		return
 	}
-	l.NodeLog.Propose(cmd, func(r command.Result, err error) { done(r, logError(err)) })
+	counts := isMessage(cmd)
+	l.NodeLog.Propose(cmd, func(r command.Result, err error) {
+		if counts && err == nil && r.Outcome == command.Done && !r.Duplicate {
+			l.messages.Add(1)
+		}
+		done(r, logError(err))
+	})
+}
+
+// isMessage reports whether a command stores a message of a room or a plain topic. Edits and reactions are none.
+func isMessage(cmd command.Command) bool {
+	switch c := cmd.(type) {
+	case *command.Claimed:
+		return isMessage(c.Command)
+	case *command.Append:
+		return (&storage.Entry{Type: c.Type}).Message()
+	case *command.PlainPublish:
+		return true
+	}
+	return false
 }
 
 // fillsDisk reports whether a full disk refuses a command. The deletion of a retained value is also a message in the log

@@ -13,7 +13,7 @@ func (a *App) register() {
 	a.metrics.MustRegister(a.broker.Collectors()...)
 	a.metrics.MustRegister(a.webhooks.Collector())
 	a.metrics.MustRegister(a.before.Collectors()...)
-	a.metrics.MustRegister(limitMetrics{a}, differing{a})
+	a.metrics.MustRegister(limitMetrics{a}, differing{a}, newLoadMetrics(a))
 	counter := func(name, help string, f func() float64) {
 		a.metrics.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{Namespace: "madang", Name: name, Help: help}, f))
 	}

@@ -44,6 +44,7 @@ func (a *App) handlePeers(*Options) error {
 		}),
 		peers.HandleQuestions(askDrain, a.answerDrain(true)),
 		peers.HandleQuestions(askUndrain, a.answerDrain(false)),
+		a.defineSeries(),
 	}
 	for kind, handler := range a.broker.PeerQuestions() {
 		errs = append(errs, peers.HandleQuestions(kind, handler))
@@ -86,6 +87,7 @@ func (a *App) rosterEntry() nodeEntry {
 		Name: a.nodeName(), Zone: a.cfg.Node.Zone, Connections: a.broker.Connections(), Draining: a.broker.Draining(), Full: a.hasDiskTrouble(),
 		Version: a.version, Level: command.Newest,
 	}
+	a.addFigures(&n)
 	copies := a.blobs.Stats()
 	n.FilesMissing, n.FilesLost = copies.Missing, copies.Lost
 	if a.maxConnections() > 0 {

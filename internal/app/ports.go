@@ -21,6 +21,7 @@ type webServer struct {
 	listener *transport.Listener
 	http     *http.Server
 	ws       *transport.WebSocketHandler // only on the web listener
+	api      *api.API                    // likewise
 }
 
 func (s *webServer) start(a *App) {
@@ -107,7 +108,7 @@ func (a *App) openWeb() error {
 			return slices.ContainsFunc(trusted, func(p netip.Prefix) bool { return p.Contains(addr.Unmap()) })
 		},
 		Address:     func(r *http.Request) netip.Addr { return transport.ClientAddr(r, trusted).Addr() },
-		AllowOrigin: ws.AllowOrigin, Members: a, Barrier: a.barrier, Level: a.store.Level, Accounts: accountsOf(&c.Auth),
+		AllowOrigin: ws.AllowOrigin, Members: a, Barrier: a.barrier, Unready: a.unreadyForProxy, Level: a.store.Level, Accounts: accountsOf(&c.Auth),
 	})
 	if err != nil {
 		return errors.Join(err, l.Close())
@@ -120,7 +121,7 @@ func (a *App) openWeb() error {
 		known := hostsOf(c, c.Listeners.Web.Bind)
 		front.AllowHost = known.allow
 	}
-	a.web = &webServer{name: "web", listener: l, http: transport.NewHTTPServer(front), ws: ws}
+	a.web = &webServer{name: "web", listener: l, http: transport.NewHTTPServer(front), ws: ws, api: h}
 	a.web.http.ErrorLog = slog.NewLogLogger(log.Handler(), slog.LevelDebug)
 	a.web.http.RegisterOnShutdown(h.EndStreams)
 	a.onStop("listener web", func(ctx context.Context) error { return a.web.stop(ctx) })

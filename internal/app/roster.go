@@ -27,6 +27,17 @@ type nodeEntry struct {
 
 	FilesMissing int `json:"files_missing,omitempty"`
 	FilesLost    int `json:"files_lost,omitempty"`
+
+	StartedAt   int64   `json:"started_at,omitempty"` // 0 = the node's release sends none of the following fields
+	Applied     uint64  `json:"applied,omitempty"`
+	Lag         uint64  `json:"lag,omitempty"`        // the highest Applied that the node has received, less its own
+	Leaderless  bool    `json:"leaderless,omitempty"` // for leaderPatience or longer
+	UsersOnline int     `json:"users_online,omitempty"`
+	CPU         float64 `json:"cpu,omitempty"`
+	MemoryBytes uint64  `json:"memory_bytes,omitempty"`
+	DiskFree    uint64  `json:"disk_free_bytes,omitempty"`
+	DiskTotal   uint64  `json:"disk_total_bytes,omitempty"`
+	StoreBytes  uint64  `json:"store_bytes,omitempty"`
 }
 
 const (
@@ -94,12 +105,28 @@ func (r *roster) All() []nodeEntry {
 	return out
 }
 
+// newestApplied returns the highest index that another node has reported as applied.
+func (r *roster) newestApplied() (index uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, t := range r.others {
+		index = max(index, t.node.Applied)
+	}
+	return index
+}
+
 // Best returns the nodes that accept clients: nodes in the zone first, then the least busy first. Nodes with a similar
-// load come in random order.
+// load come in random order. Nodes without a leader come last, since they accept no writes.
 func (r *roster) Best(zone string) []nodeEntry {
 	out := slices.DeleteFunc(r.All(), func(n nodeEntry) bool { return n.Draining || n.Full || n.Load >= fullLoad })
 	rand.Shuffle(len(out), func(i, j int) { out[i], out[j] = out[j], out[i] })
 	slices.SortStableFunc(out, func(a, b nodeEntry) int {
+		if a.Leaderless != b.Leaderless {
+			if a.Leaderless {
+				return 1
+			}
+			return -1
+		}
 		if here := zone != "" && a.Zone == zone; zone != "" && here != (b.Zone == zone) {
 			if here {
 				return -1

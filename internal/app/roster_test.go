@@ -78,3 +78,11 @@ func TestWhoSaysNothingIsForgotten(t *testing.T) {
 		}
 	})
 }
+
+func TestNodesWithoutALeaderComeLast(t *testing.T) {
+	r := newRoster(func() nodeEntry { return nodeEntry{Name: "me", Zone: "a", Leaderless: true} })
+	tell(t, r, nodeEntry{Name: "busy", Zone: "b", Load: 0.9})
+	if got := names(r.Best("a")); got != "busy me " {
+		t.Error(got)
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -38,4 +39,11 @@ func openFileLimit() (uint64, error) {
 		return 0, fmt.Errorf("ask for the limit of open files: %w", err)
 	}
 	return r.Cur, nil
+}
+
+// processCPU returns the CPU time that this process has used.
+func processCPU() time.Duration {
+	var u unix.Rusage
+	_ = unix.Getrusage(unix.RUSAGE_SELF, &u) // fails only for invalid arguments
+	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }

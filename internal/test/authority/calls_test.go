@@ -255,6 +255,7 @@ var elsewhere = map[string]string{
 	"POST /publish/bulk":     "the same rules as POST /publish",
 	"GET /cluster":           "TestClusterIsTheAdmins",
 	"GET /cluster/backup":    "TestClusterIsTheAdmins",
+	"GET /cluster/series":    "TestClusterIsTheAdmins",
 	"POST /cluster/add":      "TestClusterIsTheAdmins",
 	"POST /cluster/drain":    "TestClusterIsTheAdmins",
 	"POST /cluster/promote":  "TestClusterIsTheAdmins",
