@@ -39,6 +39,7 @@ for what in "${@:-test}"; do
 	services)
 		need exiftool libimage-exiftool-perl
 		need mogrify imagemagick
+		need promtool prometheus
 		need node nodejs
 		need npm npm
 		[ "$(uname)" != Linux ] || [ -x /usr/sbin/ip ] || [ -x /sbin/ip ] || need ip iproute2
@@ -72,3 +73,4 @@ install() {
 install || { $as_root apt-get update >&2 && install; }
 # Debian starts a new mosquitto as a service, on the port that make run needs.
 case "$missing " in *" mosquitto "*) $as_root systemctl disable --now mosquitto >/dev/null 2>&1 || true ;; esac
+case "$missing " in *" prometheus "*) $as_root systemctl disable --now prometheus >/dev/null 2>&1 || true ;; esac
