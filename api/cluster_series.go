@@ -26,7 +26,7 @@ type SeriesPoint struct {
 	Users       int     `json:"users" doc:"users with a connection to the node"`
 	Connections int     `json:"connections"`
 	Messages    float64 `json:"messages" doc:"messages per second that came through the node and were stored"`
-	Refusals    float64 `json:"refusals" doc:"refusals per second"`
+	Refusals    float64 `json:"refusals" doc:"refused logins and requests per second"`
 	CPU         float64 `json:"cpu" doc:"cores in use"`
 	MemoryBytes uint64  `json:"memory_bytes" doc:"memory of the process"`
 	PublishP99  float64 `json:"publish_p99" doc:"seconds from a PUBLISH to its acknowledgement, 99th percentile; 0 without publishes"`

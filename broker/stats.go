@@ -49,9 +49,6 @@ func (b *Broker) DeliveryTimes() *histogram.Histogram { return &b.pool.Stats.Del
 // ConnectTimes returns the times from a CONNECT to its CONNACK.
 func (b *Broker) ConnectTimes() *histogram.Histogram { return &b.stats.connectTimes }
 
-// Refused returns the number of refused connections and publishes.
-func (b *Broker) Refused() uint64 { return b.stats.rejected.Load() + b.pool.Stats.Refused.Load() }
-
 // UsersConnected returns the number of users with a connection to this node.
 func (b *Broker) UsersConnected() int {
 	b.mu.Lock()

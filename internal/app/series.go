@@ -66,7 +66,7 @@ type totals struct {
 }
 
 func (a *App) readTotals() totals {
-	return totals{clock.Now(), a.messages.Load(), a.broker.Refused(), processCPU(), a.broker.PublishTimes().Snapshot()}
+	return totals{clock.Now(), a.messages.Load(), a.events.Refusals(), processCPU(), a.broker.PublishTimes().Snapshot()}
 }
 
 // recordSeries adds a point at each multiple of seriesStep on the wall clock, so that the points of all nodes line up.
