@@ -37,7 +37,7 @@ func TestFiguresOfACluster(t *testing.T) {
 		chat.Fill(t, writer, "r", 1, 10)
 		chat.Collect(t, reader, "r", 1, 10)
 		sim.Sleep(t, 10*time.Second)
-		for name, want := range map[string]float64{"messages_total": 10, "cluster_users_online": 2, "users": 2, "rooms": 1} {
+		for name, want := range map[string]float64{"messages_total": 10, "cluster_users_online": 2, "users": 2, "rooms": 2} { // with the lobby
 			if got := n.Metric("madang_" + name); got != want {
 				t.Errorf("%s is %v, want %v", name, got, want)
 			}
