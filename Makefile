@@ -200,7 +200,7 @@ test-browser: testdata/browser/node_modules/.done web/node_modules/.done build #
 	$(call some-tests,Browser,./internal/test/interop)
 	MADANG_TEST_BROWSER=1 $(GO) test -count=1 -timeout 30m -run Browser ./internal/test/interop
 	cd web/client && npm run prepack
-	node --test --test-concurrency=2 --test-timeout=600000 web/test/*.test.mjs
+	node --test --test-reporter=spec --test-concurrency=2 --test-timeout=600000 web/test/*.test.mjs
 
 .PHONY: cover
 cover: deps ## coverage of storage, cluster, hooks and broker, by package

@@ -64,8 +64,9 @@ async function loaded(place) {
 // keptFiles counts the unsent messages whose files the browser has stored.
 const keptFiles = (page) => page.evaluate(async () => {
   const done = (request) => new Promise((resolve) => { request.onsuccess = () => resolve(request.result) })
-  const { name } = (await window.indexedDB.databases()).find(({ name }) => name.endsWith(':out:'))
-  const database = await done(window.indexedDB.open(name))
+  const found = (await window.indexedDB.databases()).find(({ name }) => name.endsWith(':out:'))
+  if (!found) return 0
+  const database = await done(window.indexedDB.open(found.name))
   const count = await done(database.transaction('files').objectStore('files').count())
   database.close()
   return count
