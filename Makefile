@@ -8,6 +8,8 @@ RACE     ?= $(SIMULATED)
 # Packages, and tests of one package, that run at the same time. These keep two cores busy; more only delay each other.
 PACKAGES ?= 4
 PARALLEL ?= 6
+# Files of test-browser that run at the same time.
+BROWSERS ?= 2
 ARGS     ?=
 
 # Tests are compiled like the binary. So no package is compiled twice, and none needs the slower external linker.
@@ -200,7 +202,7 @@ test-browser: testdata/browser/node_modules/.done web/node_modules/.done build #
 	$(call some-tests,Browser,./internal/test/interop)
 	MADANG_TEST_BROWSER=1 $(GO) test -count=1 -timeout 30m -run Browser ./internal/test/interop
 	cd web/client && npm run prepack
-	node --test --test-reporter=spec --test-concurrency=2 --test-timeout=600000 web/test/*.test.mjs
+	node --test --test-reporter=spec --test-concurrency=$(BROWSERS) --test-timeout=600000 web/test/*.test.mjs
 
 .PHONY: cover
 cover: deps ## coverage of storage, cluster, hooks and broker, by package

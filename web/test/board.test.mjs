@@ -6,7 +6,7 @@ import axe from 'axe-core'
 import mqtt from 'mqtt'
 import { launch } from './browser.mjs'
 import { start } from './madang.mjs'
-import { until } from './until.mjs'
+import { shows, until } from './until.mjs'
 
 const limit = 180_000
 let node, browser
@@ -59,7 +59,7 @@ test('500 riders move, and an order goes through its steps', { timeout: 2 * limi
   await until(() => [...positions()].every(([key, { lat, lng }]) => lat !== earlier.get(key).lat || lng !== earlier.get(key).lng), room, limit)
 
   const rows = page.getByRole('table', { name: 'Riders' })
-  assert.equal(await rows.getAttribute('aria-rowcount'), '501')
+  await shows(() => rows.getAttribute('aria-rowcount'), '501')
   assert.ok(await rows.getByRole('row').count() < 50, 'only visible rows exist')
   await page.evaluate(axe.source) // the page's policy forbids script tags
   const { violations } = await page.evaluate(() => window.axe.run())

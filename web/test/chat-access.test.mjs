@@ -68,7 +68,7 @@ test('from the sign-up to a group with a second device, a frozen room and a ban'
   await button(ann, 'Room settings').click()
   await button(ann, 'Freeze room').click()
   await bob.getByText('This room is frozen.').waitFor()
-  assert.equal(await bob.locator('textarea').count(), 0)
+  await bob.locator('textarea').waitFor({ state: 'detached' })
   await button(ann, 'Unfreeze room').click()
   await button(ann, 'Back').click()
   await bob.locator('textarea').pressSequentially('I am just')
@@ -93,7 +93,7 @@ test('tabs share a login, and a logout in one of them deletes drafts and unsent 
   const storedKeys = () => second.evaluate(() => (
     Object.keys({ ...window.localStorage, ...window.sessionStorage }).filter((key) => key !== 'madang:device') // the browser's name
   ))
-  assert.equal((await storedKeys()).length, 3)
+  await until(async () => (await storedKeys()).length === 3)
   const storedLogin = () => first.evaluate(() => JSON.parse(window.localStorage.getItem('madang-chat:login')))
   const { token, renewal } = await storedLogin()
   assert.equal(token, '')

@@ -73,13 +73,13 @@ test('a user logs out one device, and then all others', async (t) => {
   const dialog = await openDialog(page, 'Devices')
   const confirm = () => button(page.getByRole('dialog', { name: 'Log out of' }), 'Log out').click()
   await entry(dialog, 'This device').waitFor()
-  assert.equal(await dialog.locator('.entry').count(), 3)
+  await shows(() => dialog.locator('.entry').count(), 3)
   await checkAccess(page)
   await button(entry(dialog, /Chrome.*Active now/), 'Log out').click()
   await confirm()
   await second.getByText('You’ve been logged out.').waitFor()
   assert.equal(third.status, 'online')
-  assert.deepEqual([await draftsOf(second), new URL(second.url()).hash], [0, ''])
+  await shows(async () => [await draftsOf(second), new URL(second.url()).hash], [0, ''])
 
   await third.close() // its login function would log in again
   await button(page, 'Log out of all other devices').click()
@@ -186,12 +186,13 @@ test('an admin sets the rules, and the controls of a user follow them', async (t
   await button(entry(ida, 'Board'), 'Accept').click()
   await ida.locator('.bar-title', { hasText: 'Board' }).waitFor()
   await ida.locator('.requests').waitFor({ state: 'detached' })
-  assert.deepEqual(await ida.locator('a .room-row-name').allTextContents(), ['Board', 'lobby'])
+  await shows(() => ida.locator('a .room-row-name').allTextContents(), ['Board', 'lobby'])
 })
 
 test('an expired login keeps the drafts and the room', async () => {
   const page = await browser.enter('Lou')
   await page.locator('textarea').fill('a draft')
+  await shows(() => draftsOf(page), 1)
   await page.evaluate(() => {
     const login = JSON.parse(window.sessionStorage.getItem('madang-chat:login'))
     window.sessionStorage.setItem('madang-chat:login', JSON.stringify({ ...login, expires_at: 0, renewal: 'ended', renewal_expires_at: 1 }))

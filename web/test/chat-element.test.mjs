@@ -14,7 +14,7 @@ import { fillRoom, numbered } from './chats.mjs'
 import { png } from './files.mjs'
 import { start } from './madang.mjs'
 import { bubble, elsewhere, say } from './people.mjs'
-import { until } from './until.mjs'
+import { shows, until } from './until.mjs'
 
 const guide = await readFile(new URL('../../docs/browser.md', import.meta.url), 'utf8')
 const twoLines = /```html\n(<script[^\n]*element\.js.*?)```/s.exec(guide)[1]
@@ -61,10 +61,10 @@ const tokenOf = async (user) => (await logIn(node.url, user, 'x')).token
 const setAttribute = (element, name, value) => element.evaluate((e, pair) => e.setAttribute(...pair), [name, value])
 const setStyle = (element, css) => element.evaluate((e, text) => { e.style.cssText = text }, css)
 
-async function assertInside(inner, outer) {
+const assertInside = (inner, outer) => shows(async () => {
   const [a, b] = [await inner.boundingBox(), await outer.boundingBox()]
-  assert.ok(a.x >= b.x && a.y >= b.y && a.x + a.width <= b.x + b.width && a.y + a.height <= b.y + b.height, JSON.stringify([a, b]))
-}
+  return a && a.x >= b.x && a.y >= b.y && a.x + a.width <= b.x + b.width && a.y + a.height <= b.y + b.height || [a, b]
+}, true)
 
 test('two lines give the whole chat, and leave the host page alone', async (t) => {
   const page = await host()
@@ -160,6 +160,7 @@ test('an element below the screen neither scrolls the host nor marks messages as
   await page.evaluate(() => document.addEventListener('madang-unread', ({ detail }) => { window.unread = detail.unread }))
   await setAttribute(page.locator('madang-chat'), 'token', await tokenOf('fay'))
   await bubble(page, 'number 3').waitFor()
+  await shows(() => page.evaluate(() => window.unread), 3)
   await page.clock.runFor(2000)
   assert.deepEqual(await page.evaluate(() => [window.scrollY, window.unread]), [0, 3])
   await bubble(page, 'number 3').scrollIntoViewIfNeeded()

@@ -34,11 +34,7 @@ async function group(t, id, members, options = {}) {
 const button = (page, name) => page.getByRole('button', { name, exact: true })
 const rowOf = (page, text) => page.locator('article', { has: page.locator('.text').getByText(text, { exact: true }) })
 
-async function has(locator, wanted) {
-  let texts
-  await until(async () => JSON.stringify(texts = await locator.allTextContents()) === JSON.stringify(wanted), undefined, 30_000)
-    .catch(() => { assert.deepEqual(texts, wanted) })
-}
+const has = (locator, wanted) => shows(() => locator.allTextContents(), wanted)
 
 async function checkAccess(page) {
   await page.evaluate(axe.source)

@@ -6,7 +6,7 @@ import { after, afterEach, before, test } from 'node:test'
 import { fileOf, png, startGate, wav, withOrientation } from './files.mjs'
 import { start, startCluster } from './madang.mjs'
 import { bubble, button, checkAccess, elsewhere, openBrowser, say } from './people.mjs'
-import { until } from './until.mjs'
+import { shows, until } from './until.mjs'
 
 let node, browser
 before(async () => {
@@ -175,8 +175,8 @@ test('a picture that was written offline is sent once after a reload, also with 
   for (const tab of [page, twin]) await tab.evaluate(() => window.dispatchEvent(new window.Event('online')))
   for (const tab of [page, twin]) await loaded(tile(stored(tab), 'later.png'))
   await until(async () => await keptFiles(page) === 0)
-  assert.deepEqual([gate.uploads, room.messages.length], [['later.png'], 1])
-  for (const tab of [page, twin]) assert.equal(await tile(tab, 'later.png').count(), 1)
+  await shows(() => [gate.uploads, room.messages.length], [['later.png'], 1], room)
+  for (const tab of [page, twin]) await shows(() => tile(tab, 'later.png').count(), 1)
   await twin.close()
 
   gate.hold(({ upload }) => upload)
@@ -209,30 +209,30 @@ test('the viewer has keys, swipes, the original size and a download, and returns
   await tile(page, 'three.png').waitFor()
   await tile(page, 'two.png').press('Enter')
   const viewer = page.getByRole('dialog', { name: 'Pictures and videos' })
-  const shows = (name) => viewer.getByAltText(name).waitFor()
+  const views = (name) => viewer.getByAltText(name).waitFor()
   await viewer.getByText('2 of 3').waitFor()
   await checkAccess(page, 'viewer')
   await page.keyboard.press('ArrowRight')
-  await shows('three.png')
+  await views('three.png')
   await button(viewer, 'Previous').click()
-  await shows('two.png')
+  await views('two.png')
   await viewer.locator('.stage').dispatchEvent('pointerdown', { pointerType: 'touch', isPrimary: true, clientX: 200, clientY: 300 })
   await viewer.locator('.stage').dispatchEvent('pointerup', { pointerType: 'touch', isPrimary: true, clientX: 400, clientY: 310 })
-  await shows('one.png')
+  await views('one.png')
 
-  const width = async () => (await viewer.getByAltText('one.png').boundingBox()).width
-  assert.equal(await width(), 1100)
+  const width = async () => (await viewer.getByAltText('one.png').boundingBox())?.width
+  await shows(width, 1100)
   await button(viewer, 'Original size').click()
   await until(async () => await width() === 2000)
   const [download] = await Promise.all([page.waitForEvent('download'), viewer.getByRole('link', { name: 'Download' }).click()])
   assert.equal(download.suggestedFilename(), 'one.png')
   await button(viewer, 'Next').click()
-  await shows('two.png')
+  await views('two.png')
   await page.keyboard.press('Escape')
   await tile(page, 'two.png').and(page.locator(':focus')).waitFor()
 
   await tile(page, 'three.png').click()
-  await shows('three.png')
+  await views('three.png')
   room.delete(last)
   await viewer.waitFor({ state: 'detached' })
 })
@@ -241,13 +241,18 @@ test('a video gets its size, length and poster, and plays by ranges; so does a s
   const { page, room } = await meet(t, 'Hal')
   const recorded = await page.evaluate(async () => {
     const canvas = Object.assign(document.createElement('canvas'), { width: 160, height: 120 })
-    const painter = setInterval(() => Object.assign(canvas.getContext('2d'), { fillStyle: `hsl(${Date.now() % 360} 80% 50%)` }).fillRect(0, 0, 160, 120), 30)
-    canvas.getContext('2d')
+    const context = canvas.getContext('2d')
     const recorder = new window.MediaRecorder(canvas.captureStream(), { mimeType: 'video/webm;codecs=vp8' })
-    recorder.onstart = () => setTimeout(() => recorder.stop(), 500)
+    const recording = new Promise((resolve) => { recorder.ondataavailable = resolve })
+    let hasStarted = false
+    recorder.onstart = () => { hasStarted = true }
     recorder.start()
-    const { data } = await new Promise((resolve) => { recorder.ondataavailable = resolve })
-    clearInterval(painter)
+    for (let frames = 0; frames < 30; frames += hasStarted ? 1 : 0) {
+      Object.assign(context, { fillStyle: `hsl(${Date.now() % 360} 80% 50%)` }).fillRect(0, 0, 160, 120)
+      await new Promise(window.requestAnimationFrame)
+    }
+    recorder.stop()
+    const { data } = await recording
     return [...new Uint8Array(await data.arrayBuffer())]
   })
   await send(page, { name: 'clip.webm', mimeType: 'video/webm', buffer: Buffer.from(recorded) }, { name: 'voice.wav', mimeType: 'audio/wav', buffer: wav(2) })

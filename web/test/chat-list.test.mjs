@@ -4,7 +4,7 @@ import { after, afterEach, before, test } from 'node:test'
 import { fillRoom, numbered } from './chats.mjs'
 import { start } from './madang.mjs'
 import { button, checkAccess, elsewhere, openBrowser, say } from './people.mjs'
-import { until } from './until.mjs'
+import { shows, until } from './until.mjs'
 
 let node, browser
 before(async () => {
@@ -20,13 +20,8 @@ after(async () => {
 
 const row = (page, text) => page.locator('.room-row', { hasText: text })
 const hasTitle = (page, title) => page.waitForFunction((wanted) => document.title === wanted, title)
+const hasTexts = (elements, wanted) => shows(() => elements.allTextContents(), wanted)
 const hasOrder = (page, names) => hasTexts(page.locator('.room-row-name'), names)
-
-// hasTexts waits until the elements have the wanted texts. It fails with the difference.
-async function hasTexts(elements, wanted) {
-  await until(async () => String(await elements.allTextContents()) === String(wanted), undefined, 30_000).catch(() => undefined)
-  assert.deepEqual(await elements.allTextContents(), wanted)
-}
 
 async function choose(page, room, item) {
   await row(page, room).hover()

@@ -49,11 +49,7 @@ async function openSettings(page) {
   await page.locator('dialog select').first().waitFor()
 }
 
-async function expectShown(wanted) {
-  let shown
-  await until(async () => isDeepStrictEqual(shown = await browser.shown(node.url), wanted), undefined, 30_000)
-    .catch(() => { assert.deepEqual(shown, wanted) })
-}
+const expectShown = (wanted) => shows(() => browser.shown(node.url), wanted)
 
 // The tab keeps its login while it is away. A user who is offline gets a push at once.
 const leave = (page) => page.goto('about:blank')
@@ -102,7 +98,7 @@ test('an open, hidden page leaves a message to the push, and a tap opens its roo
   const dan = await elsewhere(t, node.url, 'dan')
   await dan.direct('cat').post('Lunch?')
   await expectShown(['dan: Lunch?'])
-  assert.deepEqual(await page.evaluate(() => [window.own, window.badge]), [[], 1])
+  await shows(() => page.evaluate(() => [window.own, window.badge]), [[], 1])
 
   assert.deepEqual(await browser.tap(node.url, 'dan'), ['focus'])
   await bubble(page, 'Lunch?').waitFor()
@@ -199,7 +195,7 @@ test('a second user of the browser takes over its subscription', async () => {
   assert.ok(first.hasEnded && !browser.subscription.hasEnded)
   await ida.bringToFront()
   await openSettings(ida)
-  assert.equal(await deviceSwitch(ida).isChecked(), false)
+  await shows(() => deviceSwitch(ida).isChecked(), false)
   await ida.keyboard.press('Escape')
   await ida.locator('.me').click()
   await Promise.all([ida.waitForResponse(/auth\/logout/), button(ida, 'Log out').click()])
@@ -258,7 +254,7 @@ test('without a push service the page shows its own notifications, which obey th
   await lee.push.choose({ pausedUntil: null })
   await page.getByRole('option', { name: 'Not paused' }).waitFor({ state: 'attached' })
   await send('a secret')
-  assert.deepEqual(await page.evaluate(() => window.own), ['max: New message'])
+  await shows(() => page.evaluate(() => window.own), ['max: New message'])
 })
 
 const obstacles = {

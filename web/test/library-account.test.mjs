@@ -84,7 +84,7 @@ test('a user has a profile, a presence and a last activity', async (t) => {
   await shows(() => person.attributes.bio, 'by the sea', person)
   await hal.close()
   await shows(shown, ['Harold', '/h.png', false])
-  assert.ok(person.lastActiveAt > 0)
+  await until(() => person.lastActiveAt > 0, person)
 
   await shows(() => ida.user('nobody').exists, false)
   const found = ida.findUsers('haro')

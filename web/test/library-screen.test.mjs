@@ -274,8 +274,10 @@ class Device {
   async check(row) {
     if (!this.#screens.has(row)) await this.open(row)
     const { room, chat, more } = this.#screens.get(row)
-    for (const resource of row.reloads?.(chat, more) ?? []) await resource.reload()
-    await shows(() => row.read(room, chat, more), row.want, room.timeline)
+    await shows(async () => {
+      for (const resource of row.reloads?.(chat, more) ?? []) await resource.reload()
+      return row.read(room, chat, more)
+    }, row.want, room.timeline)
   }
 
   async close() {

@@ -104,7 +104,7 @@ test('the timeline and a thread load in pages, jump, and catch up after a lost c
   client.reconnect()
   await shows(() => lines(thread), [...numbered(120), 'missed answer'], thread)
   await shows(() => lines(timeline), ['question', ...numbered(120), 'frozen'], timeline)
-  assert.equal(timeline.messages[0].answers.count, 121)
+  await shows(() => timeline.messages[0].answers.count, 121, timeline)
 })
 
 test('an expired message leaves the views, the preview and the unread count', async (t) => {

@@ -20,8 +20,8 @@ export async function until(holds, source, limit = 60_000) {
 
 // shows waits until read returns what is wanted. It fails with the difference.
 export async function shows(read, wanted, source, limit = 30_000) {
-  await until(() => isDeepStrictEqual(read(), wanted), source, limit).catch((error) => {
-    assert.deepEqual(read(), wanted)
+  await until(async () => isDeepStrictEqual(await read(), wanted), source, limit).catch(async (error) => {
+    assert.deepEqual(await read(), wanted)
     throw error
   })
 }
