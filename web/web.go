@@ -1,5 +1,5 @@
-// Package web serves the chat page, the status board and the client library to browsers. Their sources are the other
-// files of this directory; make web builds dist from them.
+// Package web serves the chat page, the console, the status board and the client library to browsers. Their sources are
+// the other files of this directory; make web builds dist from them.
 package web
 
 import (
@@ -37,6 +37,7 @@ const chatApp = "; media-src 'self' blob:; manifest-src 'self'; worker-src 'self
 // policies has the content policy of each page, by its directory. A new page runs no script until it has a row here.
 var policies = map[string]string{
 	ChatPath:           strict + ownNode + chatApp,
+	consolePath:        closed + ownNode,
 	"/examples/board/": closed + ownNode,
 }
 
@@ -62,7 +63,7 @@ type Pages struct{ files map[string]func() *file }
 func New() *Pages {
 	p := &Pages{files: map[string]func() *file{}}
 	_ = fs.WalkDir(dist, "dist", func(name string, d fs.DirEntry, _ error) error { // an embedded directory has no errors
-		if !d.IsDir() {
+		if !d.IsDir() && name != "dist"+statusPage {
 			p.files[strings.TrimPrefix(name, "dist")] = sync.OnceValue(func() *file { return read(name) })
 		}
 		return nil
@@ -115,7 +116,11 @@ func (p *Pages) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		redirect(w, path.Base(name)+"/")
 		return
 	}
-	f := p.files[name]()
+	p.files[name]().serve(w, r, name)
+}
+
+// serve sends the file with the headers that its name under dist selects.
+func (f *file) serve(w http.ResponseWriter, r *http.Request, name string) {
 	h := w.Header()
 	h.Set("Content-Type", f.kind)
 	h.Set("Cache-Control", "no-cache") // the browser asks each time whether its copy is still the newest

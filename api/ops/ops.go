@@ -57,7 +57,14 @@ type Config struct {
 	DefaultNamespace string                 // "chat"
 	Access           func() *Access         // called for each request; nil = no login
 	AllowHost        func(host string) bool // as in Front; nil = every name
+	Page             Page                   // nil = no status page
 	Logger           *slog.Logger
+}
+
+// Page serves the files of the status page. They need no login, since the page itself asks for the token.
+type Page interface {
+	http.Handler
+	Has(r *http.Request) bool
 }
 
 // Access says who may use the listener.
@@ -100,6 +107,10 @@ func (o *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.Set("Cache-Control", "no-store")
 	if o.cfg.AllowHost != nil && !o.cfg.AllowHost(r.Host) {
 		api.RefuseHost(w, r.Host)
+		return
+	}
+	if o.cfg.Page != nil && o.cfg.Page.Has(r) {
+		o.cfg.Page.ServeHTTP(w, r)
 		return
 	}
 	if p := o.admit(r); p != nil {

@@ -160,6 +160,7 @@ func (a *App) openOps() error {
 	if err != nil {
 		return err
 	}
+	oc.Page = web.NewStatus()
 	h := ops.New(oc)
 	a.ops = &webServer{name: "ops", listener: l, http: transport.NewHTTPServer(h)}
 	a.ops.http.WriteTimeout = 0 // profiles take as long as their request asks
