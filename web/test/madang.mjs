@@ -40,7 +40,7 @@ export async function start({ set = [], env = {}, config, dev = true, clusterPor
   let child
   let log = ''
   const node = {
-    url, mqtt: `mqtt://127.0.0.1:${mqtt}`,
+    url, ops: `http://127.0.0.1:${ops}`, mqtt: `mqtt://127.0.0.1:${mqtt}`,
     get log() { return log },
     async run() {
       child = spawn(binary, args, { stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, ...env } })

@@ -1,0 +1,90 @@
+// The dialog that asks before an action, runs it, and shows why it failed.
+import { useSignal } from '@preact/signals'
+import { useOverlay } from '../../ui/context'
+import { read } from '../../ui/form'
+import { useConsole, useTexts } from '../context'
+import { duration } from '../format'
+import { explain } from '../texts'
+
+export interface Answers { seconds: number; reason: string | undefined }
+
+export interface Question {
+  title: string
+  text: string
+  action: string
+  done: string
+  isDangerous?: boolean
+  hasReason?: boolean
+  seconds?: { label: string; choices: number[]; chosen: number; zero: string }
+  mustType?: string // a name that the user repeats, for what cannot be undone
+  run: (answers: Answers) => Promise<unknown>
+}
+
+// useConfirm returns the function that asks. After the action, the screen loads again.
+export function useConfirm(): (question: Question) => void {
+  const overlay = useOverlay()
+  const { polls } = useConsole()
+  return question => {
+    const run = async (answers: Answers) => {
+      await question.run(answers).finally(polls.reload)
+      overlay.toast(() => question.done)
+    }
+    void overlay.showDialog(question.title, close => <Form question={{ ...question, run }} close={close} />)
+  }
+}
+
+function Form({ question, close }: { question: Question; close: () => void }) {
+  const t = useTexts()
+  const isBusy = useSignal(false)
+  const problem = useSignal('')
+  const typed = useSignal('')
+  const { seconds, mustType = '' } = question
+
+  const submit = async (event: SubmitEvent) => {
+    event.preventDefault()
+    if (isBusy.value) return
+    isBusy.value = true
+    problem.value = ''
+    try {
+      await question.run({ seconds: Number(read(event.currentTarget, 'seconds')), reason: read(event.currentTarget, 'reason') || undefined })
+      close()
+    } catch (error) {
+      problem.value = explain(error, t)
+      isBusy.value = false
+    }
+  }
+  return (
+    <form onSubmit={event => { void submit(event) }}>
+      <h2>{question.title}</h2>
+      <p class="soft">{question.text}</p>
+      {seconds && <SecondsField {...seconds} />}
+      {question.hasReason && <label class="field">{t.optionalReason}<input name="reason" maxLength={200} autocomplete="off" /></label>}
+      {mustType && (
+        <label class="field">
+          {t.typeToConfirm(mustType)}
+          <input autocomplete="off" autocapitalize="off" onInput={event => { typed.value = event.currentTarget.value.trim() }} />
+        </label>
+      )}
+      {problem.value && <p class="problem" role="alert">{problem.value}</p>}
+      <div class="buttons">
+        <button type="button" class="button" onClick={close}>{t.cancel}</button>
+        <button type="submit" class={`button button-main${question.isDangerous ? ' dangerous' : ''}`} aria-busy={isBusy.value} disabled={typed.value !== mustType}>
+          {question.action}
+        </button>
+      </div>
+    </form>
+  )
+}
+
+function SecondsField({ label, choices, chosen, zero }: NonNullable<Question['seconds']>) {
+  const t = useTexts()
+  const value = useSignal(String(chosen))
+  return (
+    <label class="field">
+      {label}
+      <select name="seconds" value={value.value} onChange={event => { value.value = event.currentTarget.value }}>
+        {choices.map(seconds => <option key={seconds} value={seconds}>{seconds ? duration(seconds, t, 'long') : zero}</option>)}
+      </select>
+    </label>
+  )
+}

@@ -1,0 +1,75 @@
+// One room: its state and actions, and tabs for what it contains.
+import type { RoomInfo } from '../../client/src/api/types'
+import { Avatar } from '../../ui/avatar'
+import { Icon } from '../../ui/icons'
+import { useConsole, useTexts } from '../context'
+import { duration } from '../format'
+import { Action, Badge, Head } from '../parts/card'
+import { useConfirm } from '../parts/confirm'
+import { Tabs } from '../parts/controls'
+import { usePoll } from '../poll'
+import { addressOf, oneOf, type Route } from '../route'
+import { useModeration } from './moderation'
+import { Audit } from './room-audit'
+import { Messages } from './room-messages'
+import { Members, Restricted } from './room-people'
+
+const tabs = ['messages', 'members', 'muted', 'banned', 'audit'] as const
+
+// The tabs do not wait for the room, since its audit log outlives it.
+export function Room({ route }: { route: Route }) {
+  const t = useTexts()
+  const { api } = useConsole()
+  const room = route.id
+  const tab = oneOf(tabs, route.query['tab'])
+  const info = usePoll(() => api.call('room.get', { room }), []).data.value
+  const picture = <Avatar id={room} name={info?.name ?? room} room />
+  return (
+    <>
+      <Head title={room} about={info && <About info={info} />} back={[addressOf('rooms'), t.screens.rooms]} picture={picture}>
+        {info && <Actions info={info} />}
+      </Head>
+      {info && info.kind !== 'public' && !info.role && <p class="notice"><Icon name="lock" />{t.rooms.readIsLogged}</p>}
+      <div class="toolbar"><Tabs route={route} name="tab" label={t.room} choices={tabs} chosen={tab} titles={t.rooms.tabs} /></div>
+      <div class="card" key={tab}>
+        {tab === 'messages' && <Messages room={room} />}
+        {tab === 'members' && <Members route={route} />}
+        {(tab === 'muted' || tab === 'banned') && <Restricted room={room} kind={tab} />}
+        {tab === 'audit' && <Audit room={room} />}
+      </div>
+    </>
+  )
+}
+
+function About({ info }: { info: RoomInfo }) {
+  const t = useTexts()
+  return (
+    <>
+      {info.name && info.name !== info.room && <bdi>{info.name}</bdi>}
+      <Badge>{t.rooms.kinds[info.kind]}</Badge>
+      {info.frozen && <Badge tone="bad">{t.rooms.frozen}</Badge>}
+      {info.slow_mode > 0 && <Badge tone="warn">{t.rooms.slowMode(duration(info.slow_mode, t))}</Badge>}
+      <span>{t.rooms.members(info.members)}</span>
+    </>
+  )
+}
+
+function Actions({ info: { room, frozen, slow_mode: slowMode } }: { info: RoomInfo }) {
+  const t = useTexts()
+  const { api } = useConsole()
+  const confirm = useConfirm()
+  const moderation = useModeration(room)
+  const freeze = moderation.freeze(frozen ? 'unfreeze' : 'freeze')
+  const remove = async () => {
+    await api.call('room.delete', { room })
+    location.hash = addressOf('rooms')
+  }
+  const deletion = { ...t.moderation.deleteRoom(room), isDangerous: true, mustType: room, run: remove }
+  return (
+    <>
+      <Action label={t.moderation.slowMode} onClick={() => { confirm(moderation.slow(slowMode)) }} />
+      <Action label={freeze.action} onClick={() => { confirm(freeze) }} />
+      <Action label={deletion.action} isDangerous onClick={() => { confirm(deletion) }} />
+    </>
+  )
+}

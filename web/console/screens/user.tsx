@@ -1,0 +1,76 @@
+// One user: what happened to them, what they may do now, their devices and their packets.
+import type { Profile } from '../../client/src/api/types'
+import { hasCode } from '../../client/src/problem'
+import { Avatar } from '../../ui/avatar'
+import type { Api } from '../api'
+import { useConsole, useTexts } from '../context'
+import { Action, Badge, Head } from '../parts/card'
+import { useConfirm } from '../parts/confirm'
+import { usePoll } from '../poll'
+import { addressOf, type Route } from '../route'
+import { Trace } from './trace'
+import { Access } from './user-access'
+import { Devices, hasAccount } from './user-devices'
+import { Events } from './user-events'
+
+// loadProfile returns null for a user who is not stored.
+async function loadProfile(api: Api, user: string): Promise<Profile | null> {
+  try {
+    return hasAccount(user) ? await api.call('user.get', { user }) : null
+  } catch (error) {
+    if (hasCode(error, 'not_found')) return null
+    throw error
+  }
+}
+
+export function User({ route }: { route: Route }) {
+  const t = useTexts()
+  const { api } = useConsole()
+  const user = route.id
+  const profile = usePoll(() => loadProfile(api, user), []).data.value
+  const events = usePoll(() => api.call('user.events', { user, limit: 200 }), [])
+  const refusedRoom = events.data.value?.events.find(event => event.code && event.room)?.room
+  const about = (
+    <>
+      {profile?.name && <bdi>{profile.name}</bdi>}
+      {profile === null && <span>{t.user.noProfile}</span>}
+      {profile?.disabled && <Badge tone="bad">{t.user.disabled}</Badge>}
+      {profile?.deleted && <Badge tone="bad">{t.deletedUser}</Badge>}
+    </>
+  )
+  return (
+    <>
+      <Head title={user} about={about} back={[addressOf('users'), t.screens.users]} picture={<Avatar id={user} name={profile?.name ?? user} />}>
+        {hasAccount(user) && profile !== undefined && !profile?.deleted && <Actions user={user} isDisabled={profile?.disabled ?? false} />}
+      </Head>
+      <div class="columns">
+        <Events route={route} poll={events} />
+        {hasAccount(user) && (
+          <div class="stack">
+            <Access route={route} room={route.query['room'] ?? refusedRoom ?? ''} />
+            <Devices user={user} />
+          </div>
+        )}
+      </div>
+      <Trace user={user} />
+    </>
+  )
+}
+
+function Actions({ user, isDisabled }: { user: string; isDisabled: boolean }) {
+  const t = useTexts()
+  const { api } = useConsole()
+  const confirm = useConfirm()
+  const logOut = { ...t.user.logOut(user), isDangerous: true, run: () => api.call('logout', { user, all: true }) }
+  const toggle = {
+    ...isDisabled ? t.user.enable(user) : t.user.disable(user),
+    isDangerous: !isDisabled,
+    run: () => api.call('user.set', { user, disabled: !isDisabled }),
+  }
+  return (
+    <>
+      <Action label={logOut.action} onClick={() => { confirm(logOut) }} />
+      <Action label={toggle.action} isDangerous={!isDisabled} onClick={() => { confirm(toggle) }} />
+    </>
+  )
+}

@@ -1,0 +1,57 @@
+// The search for a user. Any id can be opened, because a user who logs in with a JWT has no stored profile.
+import type { Profile } from '../../client/src/api/types'
+import { Avatar } from '../../ui/avatar'
+import { useConsole, useTexts } from '../context'
+import { moment } from '../format'
+import { Badge, Empty, Head, Loaded } from '../parts/card'
+import { Pager, Search, usePages } from '../parts/controls'
+import { UserLink } from '../parts/names'
+import { Table, type Column } from '../parts/table'
+import { usePoll } from '../poll'
+import { addressOf, type Route } from '../route'
+
+export function Users({ route }: { route: Route }) {
+  const t = useTexts()
+  const { api } = useConsole()
+  const q = route.query['q']
+  const pages = usePages<string>(q)
+  const poll = usePoll(() => api.call('user.search', { q, after: pages.cursor, limit: 50 }), [q, pages.cursor])
+  const open = (user: string) => { location.hash = addressOf('users', user) }
+  const columns: Column<Profile>[] = [
+    { title: t.user.user, kind: 'main', cell: profile => <Person profile={profile} /> },
+    { title: t.user.created, cell: profile => moment(profile.created_at, t) },
+  ]
+  return (
+    <>
+      <Head title={t.screens.users} about={t.user.about} />
+      <div class="toolbar toolbar-start">
+        <Search route={route} label={t.user.search} onEnter={open} />
+        {q && <a class="button" href={addressOf('users', q)}>{t.user.open(q)}</a>}
+      </div>
+      <div class="card">
+        <Loaded poll={poll}>
+          {page => (
+            <>
+              <Table
+                rows={page.users} columns={columns} keyOf={profile => profile.user}
+                empty={<Empty icon="person" title={q ? t.noMatch : t.user.none} hint={t.user.withoutProfile} />}
+              />
+              <Pager pages={pages} page={page} />
+            </>
+          )}
+        </Loaded>
+      </div>
+    </>
+  )
+}
+
+function Person({ profile: { user, name, disabled } }: { profile: Profile }) {
+  const t = useTexts()
+  return (
+    <div class="named">
+      <Avatar id={user} name={name ?? user} small />
+      <UserLink user={user} name={name} />
+      {disabled && <Badge tone="bad">{t.user.disabled}</Badge>}
+    </div>
+  )
+}

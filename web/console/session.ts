@@ -1,0 +1,92 @@
+// The login of an admin. It only reads from the node, so it works without a majority.
+import { signal } from '@preact/signals'
+import { ChatError, hasCode } from '../client/src/problem'
+import { keepInTab, keptInTab } from '../ui/memory'
+import { Api, isRefusedLogin, isToken } from './api'
+import type { Console } from './context'
+import { Polls } from './poll'
+import { explain, type Texts } from './texts'
+
+export interface Login extends Console {
+  user: string
+  mayOperate: boolean // only admins of the default namespace see nodes and webhooks
+}
+
+export class Session {
+  readonly login = signal<Login | null>(null)
+  readonly isResuming = signal(true)
+  readonly problem = signal<((t: Texts) => string) | null>(null)
+  readonly anonymous: Api
+  private readonly base: string
+  private readonly tokenKey: string
+  private readonly issuedKey: string // set while the token is one that the console got for a password
+
+  constructor(url: string) {
+    this.base = `${url}/api/v1`
+    this.tokenKey = `${url}:console-token`
+    this.issuedKey = `${url}:console-issued`
+    this.anonymous = new Api(this.base, '')
+  }
+
+  // resume continues the login of this tab after a reload.
+  async resume(): Promise<void> {
+    const token = keptInTab(this.tokenKey)
+    if (token) await this.attempt(() => this.open(token), t => t.login.ended)
+    this.isResuming.value = false
+  }
+
+  enterWithPassword(user: string, password: string): Promise<void> {
+    return this.attempt(async () => {
+      const { token } = await this.anonymous.call('login', { user, password })
+      await this.open(token)
+      keepInTab(this.issuedKey, 'true')
+    }, t => t.login.wrongPassword)
+  }
+
+  enterWithToken(token: string): Promise<void> {
+    return this.attempt(() => this.open(token), t => t.login.wrongToken)
+  }
+
+  // logOut forgets the token at once. It returns false if the node could not end it. A pasted token stays valid for its other uses.
+  async logOut(): Promise<boolean> {
+    const token = keptInTab(this.issuedKey) && keptInTab(this.tokenKey)
+    this.forget()
+    return !token || await new Api(this.base, token).call('logout', {}).then(() => true, isRefusedLogin)
+  }
+
+  private async open(token: string): Promise<void> {
+    if (!isToken(token)) throw new ChatError('unauthenticated', '')
+    const api: Api = new Api(this.base, token, () => { if (this.login.value?.api === api) this.end() })
+    const { user, namespace, admin } = await api.call('whoami', {})
+    if (!admin) throw new NotAdmin(user)
+    const mayOperate = await api.call('cluster.status', {}).then(() => true, (error: unknown) => !hasCode(error, 'forbidden'))
+    keepInTab(this.tokenKey, token)
+    this.login.value = { api, user, namespace, mayOperate, polls: new Polls(), isReadOnly: false }
+  }
+
+  private async attempt(enter: () => Promise<void>, refusal: (t: Texts) => string): Promise<void> {
+    this.problem.value = null
+    try {
+      await enter()
+    } catch (error) {
+      if (error instanceof NotAdmin) this.problem.value = t => t.login.notAdmin(error.message)
+      else if (isRefusedLogin(error)) this.problem.value = refusal
+      else this.problem.value = t => hasCode(error, 'offline') ? t.failures.offline : explain(error, t)
+      if (!hasCode(error, 'offline', 'no_quorum')) this.forget()
+    }
+  }
+
+  private end(): void {
+    this.forget()
+    this.problem.value = t => t.login.ended
+  }
+
+  private forget(): void {
+    keepInTab(this.tokenKey, null)
+    keepInTab(this.issuedKey, null)
+    this.login.value = null
+  }
+}
+
+// The message of NotAdmin is the name of the user.
+class NotAdmin extends Error {}

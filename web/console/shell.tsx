@@ -1,0 +1,66 @@
+// The menu, and the screen that the address selects.
+import type { FunctionComponent } from 'preact'
+import { useLayoutEffect } from 'preact/hooks'
+import { useOverlay } from '../ui/context'
+import { Icon, IconButton, type IconName } from '../ui/icons'
+import { useTexts } from './context'
+import { Page } from './parts/page'
+import { addressOf, useRoute, type Route } from './route'
+import { Clients } from './screens/clients'
+import { Reports } from './screens/reports'
+import { Room } from './screens/room'
+import { Rooms } from './screens/rooms'
+import { Status } from './screens/status'
+import { User } from './screens/user'
+import { Users } from './screens/users'
+import { Webhooks } from './screens/webhooks'
+import type { Login } from './session'
+import type { Texts } from './texts'
+
+type View = FunctionComponent<{ route: Route }>
+
+interface Screen { name: keyof Texts['screens']; icon: IconName; list: View; item?: View; isOfCluster?: boolean }
+
+const clients: Screen = { name: 'clients', icon: 'device', list: Clients }
+const screens: Screen[] = [
+  { name: 'status', icon: 'pulse', list: Status, isOfCluster: true },
+  clients,
+  { name: 'users', icon: 'person', list: Users, item: User },
+  { name: 'rooms', icon: 'bubble', list: Rooms, item: Room },
+  { name: 'reports', icon: 'alert', list: Reports },
+  { name: 'webhooks', icon: 'link', list: Webhooks, isOfCluster: true },
+]
+
+export function Shell({ login, logOut }: { login: Login; logOut: () => Promise<boolean> }) {
+  const t = useTexts()
+  const overlay = useOverlay()
+  const route = useRoute()
+  const allowed = screens.filter(screen => login.mayOperate || !screen.isOfCluster)
+  const open = allowed.find(screen => screen.name === route.screen) ?? allowed[0] ?? clients
+  const View = route.id && open.item ? open.item : open.list
+  const place = `${open.name}/${route.id}`
+  useLayoutEffect(() => {
+    for (const dialog of overlay.dialogs.peek()) dialog.close() // a question belongs to the screen that asked it
+    overlay.frame.current?.querySelector('.page')?.scrollTo(0, 0)
+  }, [place])
+
+  const leave = async () => {
+    if (!await logOut()) overlay.toast(() => t.login.notEnded)
+  }
+  const account = (
+    <>
+      <span class="account wide-only">{login.mayOperate ? login.user : `${login.namespace}/${login.user}`}</span>
+      <IconButton icon="logOut" label={t.login.logOut} onClick={() => { void leave() }} />
+    </>
+  )
+  const menu = (
+    <nav class="screens" aria-label={t.console}>
+      {allowed.map(screen => (
+        <a key={screen.name} href={addressOf(screen.name)} aria-current={screen === open ? 'page' : undefined}>
+          <Icon name={screen.icon} />{t.screens[screen.name]}
+        </a>
+      ))}
+    </nav>
+  )
+  return <Page name={t.console} account={account} menu={menu}><View key={place} route={{ ...route, screen: open.name }} /></Page>
+}

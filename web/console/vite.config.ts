@@ -1,0 +1,25 @@
+import { defineConfig } from 'vite'
+
+const source = (path: string) => new URL(path, import.meta.url).pathname
+
+// The console and the status page are built apart from the other pages. So they load nothing of the chat page,
+// and the ops listener serves one directory.
+export default defineConfig({
+  base: './',
+  publicDir: false,
+  build: {
+    outDir: '../dist/console',
+    emptyOutDir: true,
+    target: 'es2022',
+    assetsInlineLimit: 0, // the pages' policy forbids data: addresses
+    modulePreload: false,
+    rolldownOptions: {
+      input: { console: source('index.html'), status: source('status.html') },
+      output: { comments: { legal: true }, entryFileNames: '[name].js', chunkFileNames: 'shared.js', assetFileNames: assetName },
+    },
+  },
+})
+
+function assetName({ names }: { names: string[] }): string {
+  return names.some(name => name.endsWith('.css')) ? 'style.css' : '[name][extname]'
+}

@@ -1,0 +1,236 @@
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { after, before, test } from 'node:test'
+import { gzipSync } from 'node:zlib'
+import { act, button, call, link, logIn, openConsoles, post } from './admin.mjs'
+import { start, startCluster } from './madang.mjs'
+import { checkAccess } from './people.mjs'
+import { until } from './until.mjs'
+
+const markup = '<img src=x onerror=alert(1)><b>bold</b>'
+
+let node
+let browser
+before(async () => { [node, browser] = await Promise.all([start(), openConsoles()]) })
+after(() => Promise.all([node.stop(), browser.close()]))
+
+async function scratch(t) {
+  const dir = await mkdtemp(join(tmpdir(), 'madang-console-'))
+  t.after(() => rm(dir, { recursive: true }))
+  return dir
+}
+
+test('the console has at most 60 kB, and no MQTT.js', async () => {
+  const dist = new URL('../dist/console/', import.meta.url)
+  const files = await Promise.all((await readdir(dist)).map((name) => readFile(new URL(name, dist))))
+  const size = files.reduce((sum, file) => sum + gzipSync(file, { level: 9 }).length, 0)
+  assert.ok(size > 10_000 && size <= 60_000, `${size} bytes`)
+  assert.ok(!files.some((file) => /WebSocket|\.\.\/lib\//.test(file)))
+})
+
+test('only an admin gets in, and stays until the login ends', async (t) => {
+  const page = await browser.visit(t, `${node.url}/console/#/webhooks`)
+  await logIn(page, 'ann')
+  await page.getByText('ann is not an admin.').waitFor()
+  await checkAccess(page)
+  await logIn(page, 'admin')
+  await page.getByText('No webhooks').waitFor()
+  await page.reload()
+  await page.getByText('No webhooks').waitFor()
+  await button(page, '한국어').click()
+  await page.getByText('웹훅이 없습니다').waitFor()
+  await button(page, 'English').click()
+
+  const ended = page.waitForResponse('**/auth/logout')
+  await button(page, 'Log out').click()
+  const token = (await ended).request().headers().authorization.replace('Bearer ', '')
+  await button(page, 'Use a token instead').click()
+  await logIn(page, token)
+  await page.getByText('The node did not accept this token.').waitFor()
+})
+
+test('an admin moderates a room, whose names and texts stay text', async (t) => {
+  await call(node, 'ann', 'POST', '/rooms', { room: 'hall', kind: 'public', name: markup, members: ['bob'] })
+  await post(node, 'bob', 'hall', markup)
+  const page = await browser.enter(t, node, '#/rooms/hall', { viewport: { width: 360, height: 740 }, colorScheme: 'dark' })
+  await page.locator('.text').getByText(markup).waitFor()
+  await page.locator('.head').getByText(markup).waitFor()
+  assert.equal(await page.locator('main img').count(), 0)
+  await checkAccess(page)
+  const refusal = async () => (await post(node, 'bob', 'hall', 'again')).code
+
+  await button(page, 'Freeze').click()
+  await button(page, 'Cancel').click()
+  await act(page, 'Delete')
+  await page.getByText('This message was deleted.').waitFor()
+  await act(page, 'Freeze')
+  assert.equal(await refusal(), 'room_frozen')
+  await act(page, 'Unfreeze')
+
+  await link(page, 'Members').click()
+  const bob = page.locator('tr', { hasText: 'bob' })
+  await act(page, 'Mute', bob)
+  assert.equal(await refusal(), 'muted')
+  await act(page, 'Unmute', bob)
+  await act(page, 'Ban', bob)
+  assert.equal(await refusal(), 'banned')
+  await link(page, 'Banned').click()
+  await act(page, 'Unban')
+  await page.getByText('Nobody is banned').waitFor()
+
+  await button(page, 'Slow mode').click()
+  await page.locator('dialog select').selectOption('30')
+  await button(page, 'Save').click()
+  await page.getByText('Slow mode: 30 sec').waitFor()
+  await link(page, 'Audit').click()
+  await page.getByText('Set slow mode').waitFor()
+  assert.equal(await page.getByText('Froze the room', { exact: true }).count(), 1)
+
+  await button(page, 'Delete room').click()
+  await page.locator('dialog [type=submit]:disabled').waitFor()
+  await page.locator('dialog input').fill('hall')
+  await page.keyboard.press('Enter')
+  await page.getByRole('heading', { name: 'Rooms' }).waitFor()
+  assert.equal((await call(node, 'ann', 'GET', '/rooms/hall')).code, 'not_found')
+})
+
+test('an admin resolves reports in each way', async (t) => {
+  await call(node, 'ann', 'POST', '/rooms', { room: 'market', kind: 'public' })
+  for (const user of ['dismissed', 'deleted', 'muted', 'banned']) {
+    const { seq } = await post(node, `is-${user}`, 'market', `to be ${user}`)
+    await call(node, 'ann', 'POST', `/rooms/market/messages/${seq}/report`, { reason: 'spam', text: markup })
+  }
+  const page = await browser.enter(t, node, '#/reports')
+  const report = (user) => page.locator('article', { hasText: `to be ${user}` })
+  await report('muted').getByText(markup).waitFor()
+  await button(report('muted'), 'Show context').click()
+  await page.locator('.context').getByText('to be banned').waitFor()
+  await checkAccess(page)
+  await button(page, 'Hide context').click()
+
+  for (const [name, user] of Object.entries({ Dismiss: 'dismissed', Delete: 'deleted', Mute: 'muted', Ban: 'banned' })) await act(page, name, report(user))
+  await page.getByText('No open reports').waitFor()
+  assert.equal((await post(node, 'is-muted', 'market', 'again')).code, 'muted')
+  assert.equal((await post(node, 'is-banned', 'market', 'again')).code, 'banned')
+  await link(page, 'Resolved').click()
+  for (const outcome of ['Dismissed', 'Message deleted', 'Writer muted', 'Writer banned']) await page.getByText(outcome, { exact: true }).waitFor()
+})
+
+test('an admin finds, disables and logs out a user', async (t) => {
+  await call(node, 'admin', 'POST', '/users', { user: 'cat', name: markup })
+  await call(node, 'cat', 'PUT', '/me/devices/phone/push', { provider: 'other', token: 'abc' })
+  const page = await browser.enter(t, node, '#/users')
+  await page.getByRole('searchbox').fill('ca')
+  await link(page, 'cat').click()
+  await page.locator('.head').getByText(markup).waitFor()
+  await act(page, 'Remove')
+  await page.getByText('No devices').waitFor()
+  await act(page, 'Log out everywhere')
+  await act(page, 'Disable')
+  assert.equal((await call(node, 'admin', 'GET', '/users/cat')).disabled, true)
+  await act(page, 'Enable')
+  await button(page, 'Disable').waitFor()
+})
+
+test('the console polls every 5 s while it is visible, and marks stale figures', async (t) => {
+  const page = await browser.visit(t, 'about:blank')
+  await page.clock.install()
+  await page.addInitScript(() => {
+    const send = window.fetch
+    window.polls = 0
+    window.fetch = (address, options) => {
+      if (address.endsWith('/webhooks')) window.polls++
+      return send(address, options)
+    }
+  })
+  await page.goto(`${node.url}/console/#/webhooks`)
+  await logIn(page, 'admin')
+  await page.getByText('No webhooks').waitFor()
+  const setHidden = (value) => page.evaluate((hidden) => {
+    Object.defineProperty(document, 'hidden', { value: hidden, configurable: true })
+    document.dispatchEvent(new window.Event('visibilitychange'))
+    return window.polls
+  }, value)
+  const polls = await setHidden(true)
+  await page.clock.runFor(60_000)
+  assert.equal(await page.evaluate(() => window.polls), polls)
+
+  await page.route('**/webhooks', (route) => route.abort())
+  assert.equal(await setHidden(false), polls + 1)
+  await page.getByText('These figures are from').waitFor()
+  await page.unroute('**/webhooks')
+  await page.clock.runFor(5000)
+  await page.locator('.stale').waitFor({ state: 'detached' })
+})
+
+test('an admin sends dead letters again', async (t) => {
+  let status = 500
+  let accepted = 0
+  const receiver = createServer((_, answer) => {
+    if (status === 200) accepted++
+    answer.writeHead(status).end()
+  })
+  await once(receiver.listen(0, '127.0.0.1'), 'listening')
+  t.after(() => receiver.close())
+  const dir = await scratch(t)
+  await writeFile(join(dir, 'secret'), `whsec_${'A'.repeat(43)}=`, { mode: 0o600 })
+  const hook = { name: 'crm', url: `http://127.0.0.1:${receiver.address().port}`, secret_file: join(dir, 'secret'), allow_private: true }
+  await writeFile(join(dir, 'madang.yaml'), JSON.stringify({ webhooks: [{ ...hook, events: ['message.created'], retries: ['1s'] }] }))
+  const own = await start({ config: join(dir, 'madang.yaml') })
+  t.after(() => own.stop())
+  const state = async () => (await call(own, 'admin', 'GET', '/webhooks')).webhooks[0]
+  await until(state)
+  await post(own, 'ann', 'lobby', 'hello')
+  await until(async () => (await state()).dead === 1)
+
+  const page = await browser.enter(t, own, '#/webhooks')
+  await button(page, 'Retry').waitFor()
+  await checkAccess(page)
+  status = 200
+  await act(page, 'Retry all')
+  await until(() => accepted > 0)
+})
+
+test('Status drains and transfers, and works without a majority', async (t) => {
+  const nodes = await startCluster(3)
+  t.after(() => Promise.all(nodes.map((each) => each.stop())))
+  const page = await browser.enter(t, nodes[0])
+  await act(page, 'Drain', page.locator('tr', { hasText: 'n2' }))
+  await act(page, 'End drain')
+  const { leader } = await call(nodes[0], 'admin', 'GET', '/cluster')
+  const row = page.locator('tr', { hasText: leader === 'n1' ? 'n3' : 'n1' })
+  await act(page, 'Make leader', row)
+  await row.getByText('Leader', { exact: true }).waitFor()
+
+  await Promise.all(nodes.slice(1).map((each) => each.kill()))
+  await until(async () => (await call(nodes[0], 'admin', 'GET', '/cluster')).leader === '')
+  const later = await browser.enter(t, nodes[0])
+  await later.getByText('The cluster has no leader, so nothing can be written.').waitFor()
+  await later.locator('.charts-section .loaded').waitFor()
+  await checkAccess(later)
+})
+
+test('the status page asks for the ops token, and has no actions', async (t) => {
+  const file = join(await scratch(t), 'token')
+  const token = 'e'.repeat(64)
+  await writeFile(file, token, { mode: 0o600 })
+  const own = await start({ set: [`listeners.ops.token_file=${file}`, 'listeners.web.pages=false'] })
+  t.after(() => own.stop())
+  assert.equal((await fetch(`${own.ops}/cluster`)).status, 401)
+  assert.equal((await fetch(`${own.ops}/console.js`)).status, 401)
+
+  const page = await browser.visit(t, own.ops)
+  await logIn(page, 'wrong')
+  await page.getByText('The node did not accept this token.').waitFor()
+  await logIn(page, token)
+  await page.getByText('Leader', { exact: true }).waitFor()
+  assert.equal(await page.locator('main button, a').count(), 0)
+  await checkAccess(page)
+
+  const open = await browser.visit(t, node.ops)
+  await open.getByText('Leader', { exact: true }).waitFor()
+})
