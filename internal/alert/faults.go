@@ -1,0 +1,173 @@
+package alert
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Facts is the state of a node from which its faults follow. A node reads it from memory.
+type Facts struct {
+	Members         []string  // names of the nodes of the cluster
+	LeaderLost      time.Time // zero = a leader is known
+	IsStarting      bool      // the node has not been ready since its start
+	Applied         uint64    // index of the newest applied raft entry
+	DataDir         string
+	IsDiskLow       bool
+	IsDiskStalled   bool
+	FailingWebhooks map[string]string // last error by name; only the leader has any
+	Certificates    []string          // one sentence for each certificate that has expired or expires soon
+	HasKeySet       bool              // auth.jwt.jwks_url is set
+	KeysFetched     time.Time         // zero = never
+	ReloadError     error
+	Panics          uint64 // recovered since the process started
+}
+
+// fault is a condition that holds now.
+type fault struct {
+	name, node string
+	text       string
+	detail     string        // for notices only, since it may name users and rooms
+	since      time.Time     // zero = since the first evaluation that found it
+	grace      time.Duration // after which it becomes an alert
+	isMuted    bool          // it is listed, but no notice is due now
+	isOpen     bool
+}
+
+func (f *fault) alert() Alert {
+	return Alert{Name: f.name, Node: f.node, Since: f.since.UnixMilli(), Text: f.text}
+}
+
+// findFaultsLocked replaces the faults by those of the facts.
+func (m *Monitor) findFaultsLocked(facts *Facts, now time.Time) {
+	if f := m.faults[subject{name: NoLeader}]; f != nil && f.isOpen {
+		m.leaderlessAt = now
+	}
+	found := slices.Concat(m.memberFaultsLocked(facts, now), m.serviceFaultsLocked(facts, now), m.ownFaultsLocked(facts, now))
+	faults := map[subject]*fault{}
+	for _, f := range found {
+		s := subject{f.name, f.node}
+		old := m.faults[s]
+		switch {
+		case old != nil && (old.isOpen || f.since.IsZero()):
+			f.since, f.isOpen = old.since, old.isOpen
+		case f.since.IsZero():
+			f.since = now
+		}
+		f.isOpen = f.isOpen || now.Sub(f.since) >= f.grace
+		if seen, ok := m.openElsewhereLocked(s, now); ok && !f.isOpen { // that node has watched the fault for longer
+			f.since, f.isOpen = time.UnixMilli(seen.Since), true
+		}
+		faults[s] = f
+	}
+	m.faults = faults
+}
+
+// memberFaultsLocked returns no_leader and node_down.
+func (m *Monitor) memberFaultsLocked(facts *Facts, now time.Time) (faults []*fault) {
+	isLeaderless := !facts.LeaderLost.IsZero()
+	var silent []string
+	for _, name := range facts.Members {
+		p := m.peers[name]
+		if name == m.cfg.Node || p.isHeard(now) {
+			continue
+		}
+		silent = append(silent, name)
+		f := &fault{
+			name: NodeDown, node: name, grace: restartGrace,
+			text: fmt.Sprintf("Node %s does not answer. Start it, or remove it with `madang cluster remove %[1]s`.", name),
+			// no_leader names the silent nodes. When a leader is back, they get time to return too.
+			isMuted: isLeaderless || now.Sub(m.leaderlessAt) < faultGrace,
+		}
+		if p != nil {
+			f.since = p.heardAt
+			if p.report != nil && !p.report.IsStopping { // an older release does not announce a clean stop
+				f.grace = faultGrace
+			}
+		}
+		faults = append(faults, f)
+	}
+	if !isLeaderless {
+		return faults
+	}
+	f := &fault{name: NoLeader, since: facts.LeaderLost, grace: faultGrace, text: "The cluster has no leader, so all writes fail."}
+	if facts.IsStarting {
+		f.grace = restartGrace
+	}
+	if len(silent) > 0 {
+		f.text += fmt.Sprintf(" Start the nodes that %s does not hear, or repair the network: %s.", m.cfg.Node, strings.Join(silent, ", "))
+	}
+	return append(faults, f)
+}
+
+// serviceFaultsLocked returns backup_old and webhook_failing.
+func (m *Monitor) serviceFaultsLocked(facts *Facts, now time.Time) (faults []*fault) {
+	age := m.channels.settings.BackupAge
+	if last := cmp.Or(m.state.LastBackup, m.state.FirstStart); age > 0 && now.Sub(time.UnixMilli(last)) > age {
+		text := "The cluster has no backup."
+		if m.state.LastBackup != 0 {
+			text = fmt.Sprintf("The newest backup is from %s, which is older than alerts.backup_age.", formatTime(last))
+		}
+		faults = append(faults, &fault{name: BackupOld, text: text, grace: faultGrace}) // a node that starts learns of newer ones meanwhile
+	}
+	if names := slices.Sorted(maps.Keys(facts.FailingWebhooks)); len(names) > 0 {
+		faults = append(faults, &fault{
+			name: WebhookFailing, grace: webhookGrace, detail: names[0] + ": " + facts.FailingWebhooks[names[0]],
+			text: fmt.Sprintf("These webhooks accept no events: %s. Repair the receiver; a reload on the leader tries again at once.", strings.Join(names, ", ")),
+		})
+	}
+	return faults
+}
+
+// ownFaultsLocked returns the faults that only this node sees.
+func (m *Monitor) ownFaultsLocked(facts *Facts, now time.Time) (faults []*fault) {
+	add := func(name, format string, args ...any) *fault {
+		f := &fault{name: name, node: m.cfg.Node, text: fmt.Sprintf(format, args...)}
+		faults = append(faults, f)
+		return f
+	}
+	if facts.IsDiskLow {
+		add(DiskLow, "The disk of %s has less free space than limits.disk_free. Free some space.", facts.DataDir)
+	}
+	if facts.IsDiskStalled {
+		add(DiskStalled, "A write to the disk of %s does not end. The node takes no part in the cluster until it does.", facts.DataDir)
+	}
+	if m.trackLagLocked(facts.Applied, now) {
+		f := add(NodeLags, "The node is more than 30 s behind the others. Move its clients, and check its CPU, disk and network.")
+		f.grace, f.isMuted = faultGrace, facts.IsDiskStalled || !facts.LeaderLost.IsZero()
+	}
+	if len(facts.Certificates) > 0 {
+		add(CertificateExpiring, "%s", strings.Join(facts.Certificates, " "))
+	}
+	if facts.HasKeySet && now.Sub(facts.KeysFetched) > jwksAge {
+		add(JWKSOld, "The node cannot fetch auth.jwt.jwks_url. Tokens of new keys fail, and those of withdrawn keys work.").grace = faultGrace
+	}
+	if err := facts.ReloadError; err != nil {
+		add(ReloadFailed, "The last reload failed, so old settings are in use. Correct the files, and reload again.").detail = err.Error()
+	}
+	if s := m.summary; s != nil && now.Sub(m.summaryAt) < summaryEvery {
+		add(Error, "%s", s.text).isMuted = true // summarizeErrorsLocked queues its notices
+	}
+	if m.state.Crashes > 0 {
+		f := add(NodeRestarted, "The node has started again after a crash, a kill or an error. Its log has the cause.")
+		// After one crash the node first learns whether another node has reported the outage.
+		isWaiting := len(facts.Members) > 1 && now.Sub(m.startedAt) < faultGrace
+		f.since, f.isMuted = m.startedAt, m.state.Crashes == 1 && (isWaiting || m.isOutageReported)
+	}
+	return faults
+}
+
+// trackLagLocked records how far the other nodes are. It reports whether this node is behind their position of 30 s ago.
+func (m *Monitor) trackLagLocked(applied uint64, now time.Time) bool {
+	var newest uint64
+	for _, r := range m.heardLocked(now) {
+		newest = max(newest, r.Applied)
+	}
+	if m.positions = append(m.positions, newest); len(m.positions) > int(faultGrace/evaluateEvery)+1 {
+		m.positions = slices.Delete(m.positions, 0, 1)
+	}
+	return applied < m.positions[0]
+}
