@@ -61,6 +61,7 @@ type Config struct {
 	Accounts    Accounts                                          // for clients that show a login form
 	Files       *files.Service                                    // uploads and downloads, whose rows must be in Table; nil = not served
 	Members     Members                                           // the cluster, for admins; nil = not served
+	Alerts      Alerts                                            // nil = not served
 
 	DefaultNamespace string        // admins of this namespace may change the cluster; "chat"
 	Discard          func() int64  // maximal bytes of a refused body to read and discard; 16 MiB
@@ -166,6 +167,7 @@ func (a *API) register(h huma.API) (err error) {
 	a.registerEvents(h)
 	a.registerPublish(h)
 	a.registerCluster(h)
+	a.registerAlerts(h)
 	for _, item := range h.OpenAPI().Paths {
 		for _, op := range operations(item) {
 			// The route would otherwise need the scope of that row.

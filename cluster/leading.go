@@ -51,7 +51,7 @@ func (n *Node) watch() {
 			}
 		case <-failed:
 			failed = nil
-			n.log.Error("node cannot continue", "err", n.fail.get())
+			n.log.Error("node cannot continue", "err", n.fail.get(), "alert", "node_failed")
 			n.endLeading()
 			n.broadcast()
 		case <-n.ctx.Done():

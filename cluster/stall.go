@@ -140,7 +140,7 @@ func (n *Node) watchStalls() {
 		}
 		if err := n.stalls.err(); err != nil {
 			began = time.Duration(n.stalls.since.Load())
-			n.log.Error("the node takes no part in the cluster until its disk responds again", "err", err, "led", n.leading.Load())
+			n.log.Error("the node takes no part in the cluster until its disk responds again", "err", err, "led", n.leading.Load(), "alert", "disk_stalled")
 			if n.suspendTransport != nil {
 				n.suspendTransport(true)
 			}

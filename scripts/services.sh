@@ -11,6 +11,7 @@ need() { # command, package that contains it
 
 need weed seaweedfs=4.18
 need ntfy ntfy=2.21.0
+need mailpit mailpit=1.30.1
 
 [ -n "$missing" ] || exit 0
 if ! command -v micromamba >/dev/null 2>&1; then

@@ -52,6 +52,7 @@ type Digester interface {
 // Config configures New. Node, Digester and Metrics are required.
 type Config struct {
 	Node             Node
+	Alerts           func() api.AlertList // nil = not served
 	Digester         Digester
 	Metrics          prometheus.Gatherer
 	DefaultNamespace string                 // "chat"
@@ -91,6 +92,9 @@ func New(cfg Config) http.Handler {
 	o.mux.HandleFunc("GET /cluster/series", o.series)
 	o.mux.Handle("GET /metrics", promhttp.HandlerFor(cfg.Metrics, promhttp.HandlerOpts{}))
 	o.mux.HandleFunc("GET /cluster", o.cluster)
+	if cfg.Alerts != nil {
+		o.mux.HandleFunc("GET /cluster/alerts", func(w http.ResponseWriter, _ *http.Request) { writeJSON(w, cfg.Alerts()) })
+	}
 	o.mux.HandleFunc("GET /digest", o.digest)
 	o.mux.HandleFunc("GET /debug/pprof/", pprof.Index)
 	o.mux.HandleFunc("GET /debug/pprof/cmdline", pprof.Cmdline)

@@ -122,27 +122,31 @@ func (l *Listener) WarnOfExpiry() {
 	}
 }
 
+// CheckValidity returns an error when the certificate in use is not valid now or ends within 14 days. Without TLS it returns nil.
+func (l *Listener) CheckValidity() error {
+	if l.cert == nil {
+		return nil
+	}
+	return validity(l.cert.served().Leaf, clock.Now())
+}
+
 // CheckValidity returns an error when the first certificate of a PEM file is not valid now or ends within 14 days. It
 // returns nil for a file that it cannot read: reading the file as a key pair reports that.
-func CheckValidity(certFile string) error {
-	rest, err := textfile.Read(certFile)
-	if err != nil {
-		return nil //nolint:nilerr // as documented
-	}
-	for {
-		var block *pem.Block
-		if block, rest = pem.Decode(rest); block == nil {
-			return nil
-		}
+func CheckValidity(certFile string) error { return ValidityCheck(certFile)() }
+
+// ValidityCheck reads a file once, and returns a function that does CheckValidity for that content.
+func ValidityCheck(certFile string) func() error {
+	rest, _ := textfile.Read(certFile) // an unreadable file has no certificate
+	for block, rest := pem.Decode(rest); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type != "CERTIFICATE" {
 			continue
 		}
-		cert, err := x509.ParseCertificate(block.Bytes)
-		if err != nil {
-			return nil //nolint:nilerr // as documented
+		if cert, err := x509.ParseCertificate(block.Bytes); err == nil {
+			return func() error { return validity(cert, clock.Now()) }
 		}
-		return validity(cert, clock.Now())
+		break
 	}
+	return func() error { return nil }
 }
 
 // Errors of CheckValidity.

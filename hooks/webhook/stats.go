@@ -28,6 +28,17 @@ func (h *Hooks) Collector() prometheus.Collector {
 	}
 }
 
+// Failing returns the error of each webhook whose last attempt has failed, by name. Only the leader has any.
+func (h *Hooks) Failing() map[string]string {
+	failing := map[string]string{}
+	for _, p := range h.cfg.Follower.Positions(group) {
+		if p.Error != "" {
+			failing[p.Name] = p.Error
+		}
+	}
+	return failing
+}
+
 // Describe sends the descriptions.
 func (c *collector) Describe(out chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{c.sent, c.failed, c.dead, c.dropped, c.lag, c.lagEvents} {

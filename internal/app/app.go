@@ -36,6 +36,7 @@ import (
 	"github.com/madang-chat/madang/broker"
 	"github.com/madang-chat/madang/broker/transport"
 	"github.com/madang-chat/madang/cluster"
+	"github.com/madang-chat/madang/cluster/peer"
 	"github.com/madang-chat/madang/files"
 	"github.com/madang-chat/madang/files/blob"
 	"github.com/madang-chat/madang/files/picture"
@@ -51,6 +52,7 @@ import (
 	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/hooks/push"
 	"github.com/madang-chat/madang/hooks/webhook"
+	"github.com/madang-chat/madang/internal/alert"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/logs"
@@ -160,6 +162,12 @@ type App struct {
 	pushSender  *push.Sender
 	newestLevel int // see Options.Level
 
+	alerts                  *alert.Monitor
+	errorLog                alert.ErrorLog
+	askStop                 *peer.Question[struct{}, struct{}] // see announceStop
+	checkClusterCertificate func() error
+	isStarted               atomic.Bool
+
 	closers []closer // run in reverse order by Stop
 }
 
@@ -185,6 +193,7 @@ func New(cfg *config.Config, o Options) (app *App, err error) {
 		listeners: map[string]*transport.Listener{}, metrics: prometheus.NewRegistry(), refusals: new(limit.Refusals),
 		pictures: picture.NewMaker(o.Pictures),
 	}
+	a.log = a.errorLog.Wrap(a.log)
 	if a.custom, err = custom.New(o.Hooks, a.log); err != nil {
 		return nil, err
 	}
@@ -195,7 +204,9 @@ func New(cfg *config.Config, o Options) (app *App, err error) {
 	a.ctx, a.cancel = context.WithCancel(context.Background())
 	defer func() {
 		if err != nil {
-			err = errors.Join(a.space.explain(err), a.Stop(context.Background()))
+			err = a.space.explain(err)
+			a.ReportFailure(err)
+			err = errors.Join(err, a.Stop(context.Background()))
 		}
 	}()
 	for _, step := range []func(*Options) error{a.openFiles, a.openData, a.openBlobs, a.openRules, a.openReloads, a.openPorts, a.handlePeers} {
@@ -262,6 +273,8 @@ func (a *App) Start() {
 	a.running.Go(a.keepIndex)
 	a.running.Go(a.keepPurging)
 	a.running.Go(a.watchCertificates)
+	a.running.Go(func() { a.alerts.Run(a.ctx) })
+	a.isStarted.Store(true)
 	if a.cfg.Cluster.HasPeers() {
 		a.running.Go(a.sendRoster)
 	}

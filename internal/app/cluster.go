@@ -101,7 +101,13 @@ func (a *App) Add(ctx context.Context, node, address string) error {
 }
 
 // Backup writes everything that this node has applied to w, as one file.
-func (a *App) Backup(w io.Writer) error { return a.node.Backup(w, a.version) }
+func (a *App) Backup(w io.Writer) error {
+	err := a.node.Backup(w, a.version)
+	if err == nil {
+		a.alerts.RecordBackup()
+	}
+	return err
+}
 
 // Remove removes a node from the cluster. Without force it refuses a running voter while another voter lacks files.
 func (a *App) Remove(ctx context.Context, node string, force bool) error {

@@ -44,6 +44,9 @@ func (a *App) openData(o *Options) error {
 			return dataError(dir, err)
 		}
 	}
+	if err := a.openAlerts(so.FS, dir); err != nil {
+		return err
+	}
 	if err := a.openSpace(dir, so.FS, o); err != nil {
 		return err
 	}

@@ -45,6 +45,7 @@ func (a *App) handlePeers(*Options) error {
 		peers.HandleQuestions(askDrain, a.answerDrain(true)),
 		peers.HandleQuestions(askUndrain, a.answerDrain(false)),
 		a.defineSeries(),
+		a.defineStopQuestion(),
 	}
 	for kind, handler := range a.broker.PeerQuestions() {
 		errs = append(errs, peers.HandleQuestions(kind, handler))
@@ -88,6 +89,7 @@ func (a *App) rosterEntry() nodeEntry {
 		Version: a.version, Level: command.Newest,
 	}
 	a.addFigures(&n)
+	n.Alerts = a.alerts.Report()
 	copies := a.blobs.Stats()
 	n.FilesMissing, n.FilesLost = copies.Missing, copies.Lost
 	if a.maxConnections() > 0 {

@@ -108,7 +108,7 @@ func (a *App) openWeb() error {
 			return slices.ContainsFunc(trusted, func(p netip.Prefix) bool { return p.Contains(addr.Unmap()) })
 		},
 		Address:     func(r *http.Request) netip.Addr { return transport.ClientAddr(r, trusted).Addr() },
-		AllowOrigin: ws.AllowOrigin, Members: a, Barrier: a.barrier, Unready: a.unreadyForProxy, Level: a.store.Level, Accounts: accountsOf(&c.Auth),
+		AllowOrigin: ws.AllowOrigin, Members: a, Alerts: a, Barrier: a.barrier, Unready: a.unreadyForProxy, Level: a.store.Level, Accounts: accountsOf(&c.Auth),
 	})
 	if err != nil {
 		return errors.Join(err, l.Close())
@@ -148,7 +148,7 @@ func (a *App) openOps() error {
 	if err := a.loadOpsAccess(); err != nil {
 		return err
 	}
-	oc := ops.Config{Node: health{a}, Digester: a.store, Metrics: a.metrics, Access: a.reloads.opsAccess.Load, Logger: log}
+	oc := ops.Config{Node: health{a}, Alerts: a.Alerts, Digester: a.store, Metrics: a.metrics, Access: a.reloads.opsAccess.Load, Logger: log}
 	if c.Listeners.Ops.TokenFile == "" && c.Listeners.Ops.ClientCAFile == "" {
 		known := hostsOf(c, c.Listeners.Ops.Bind)
 		oc.AllowHost = known.allow
@@ -171,7 +171,8 @@ func (a *App) openOps() error {
 
 // stopWork stops the broker and its connections first, then the background jobs.
 func (a *App) stopWork(ctx context.Context) error {
-	a.handOver(ctx) // first, so that the publishes of clients on other nodes do not wait for a leader that shuts down
+	a.announceStop(ctx)
+	a.handOver(ctx) // early, so that the publishes of clients on other nodes do not wait for a leader that shuts down
 	a.broker.Stop(ctx)
 	a.cancel()
 	if a.web != nil {

@@ -73,7 +73,7 @@ func (a *App) ReloadFrom(load func() (*config.Config, error)) error {
 	c, err := load()
 	if err != nil {
 		a.reloads.last.Store(&err)
-		a.log.Error("cannot reload the configuration; the old one stays in use", "err", err)
+		a.log.Error("cannot reload the configuration; the old one stays in use", "err", err, "alert", "reload_failed")
 		return err
 	}
 	a.warnOfRestart(c)
@@ -81,7 +81,7 @@ func (a *App) ReloadFrom(load func() (*config.Config, error)) error {
 	err = errors.Join(a.Reload(), a.ReloadHooks(c))
 	a.reloads.last.Store(&err)
 	if err != nil {
-		a.log.Error("the reload was incomplete; the parts that failed keep their old settings", "err", err)
+		a.log.Error("the reload was incomplete; the parts that failed keep their old settings", "err", err, "alert", "reload_failed")
 		return err
 	}
 	a.log.Info("configuration reloaded")

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/madang-chat/madang/internal/alert"
 	"github.com/madang-chat/madang/internal/clock"
 )
 
@@ -38,6 +39,8 @@ type nodeEntry struct {
 	DiskFree    uint64  `json:"disk_free_bytes,omitempty"`
 	DiskTotal   uint64  `json:"disk_total_bytes,omitempty"`
 	StoreBytes  uint64  `json:"store_bytes,omitempty"`
+
+	Alerts *alert.Report `json:"alerts,omitempty"` // nil = the release has no alerts
 }
 
 const (
@@ -55,7 +58,8 @@ const (
 // to redirect clients. Each node sends its entry every second, without the log. Entries expire after a few seconds, and
 // no stored data depends on them. Its methods are safe for concurrent use.
 type roster struct {
-	self func() nodeEntry
+	self    func() nodeEntry
+	onEntry func(nodeEntry) // called for each entry of another node; nil = none
 
 	mu     sync.Mutex
 	others map[string]receivedEntry
@@ -83,6 +87,9 @@ func (r *roster) update(name string, data []byte) {
 	var n nodeEntry
 	if json.Unmarshal(data, &n) != nil || n.Name != name {
 		return // an incompatible version
+	}
+	if r.onEntry != nil {
+		r.onEntry(n)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -47,6 +47,7 @@ func (a *App) openRules(o *Options) error {
 		return err
 	}
 	a.roster = newRoster(a.rosterEntry)
+	a.roster.onEntry = func(n nodeEntry) { a.alerts.Hear(n.Name, n.Alerts) }
 	a.quotas = newQuotas(&c.Limits)
 	kind, _ := command.ParseRoomKind(c.Rooms.AutoCreate)
 	a.calls = calls.New(calls.Config{

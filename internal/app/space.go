@@ -150,7 +150,7 @@ func (a *App) seeSpace(free, total, least uint64) {
 		a.full.Store(true)
 		signal(a.giveWay)
 		a.log.Error("the disk is nearly full: free some space; writes need a majority of nodes with free space",
-			"dir", a.space.dir, "free_mib", free>>20, "of_mib", total>>20, "disk_free_mib", least>>20)
+			"alert", "disk_low", "dir", a.space.dir, "free_mib", free>>20, "of_mib", total>>20, "disk_free_mib", least>>20)
 	case full && free >= least+least*spaceAgain/100:
 		a.full.Store(false)
 		a.log.Info("the disk has free space again", "dir", a.space.dir, "free_mib", free>>20)

@@ -55,11 +55,11 @@ func (a *App) webhooksOf(c *config.Config) (out []webhook.Hook) {
 	return out
 }
 
-// ReloadHooks applies the push providers, the webhooks and the before-send hook of a new configuration. If one of them is
+// ReloadHooks applies the push providers, the alerts, the webhooks and the before-send hook of a new configuration. If one of them is
 // invalid, the old one stays in use and the error names it.
 func (a *App) ReloadHooks(c *config.Config) error {
 	if err := a.checkFeedReaders(c); err != nil {
 		return err
 	}
-	return errors.Join(a.reloadPush(c), a.webhooks.Set(a.webhooksOf(c)), a.before.Set(a.beforeSendOf(c)))
+	return errors.Join(a.reloadPush(c), a.reloadAlerts(c), a.webhooks.Set(a.webhooksOf(c)), a.before.Set(a.beforeSendOf(c)))
 }

@@ -50,7 +50,7 @@ func (p Program) newRootCommand() *cobra.Command {
 	root.SetVersionTemplate("{{.Version}}\n")
 	root.AddCommand(
 		p.newServeCommand(), p.newConfigCommand(), newUserCommand(), newTokenCommand(), newRoomCommand(),
-		newClusterCommand(), newBackupCommand(), newRestoreCommand(), newVerifyCommand(),
+		newClusterCommand(), newAlertCommand(), newBackupCommand(), newRestoreCommand(), newVerifyCommand(),
 		pubsub.NewPubCommand(), pubsub.NewSubCommand(), newBenchCommand(), p.newVersionCommand(),
 	)
 	return root

@@ -9,6 +9,7 @@ import (
 	"os/signal"
 	"runtime"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -94,6 +95,9 @@ func (p Program) startNode(c *config.Config, log *slog.Logger) (*app.App, error)
 // shutDown stops a node. It returns failure, the reason why the node cannot continue, or else the error of the stop.
 func shutDown(a *app.App, failure error, log *slog.Logger) error {
 	if failure != nil {
+		var reporting sync.WaitGroup
+		defer reporting.Wait()
+		reporting.Go(func() { a.ReportFailure(failure) })
 		if late := stop(a, failedTime); late != nil {
 			log.Warn("the node did not shut down cleanly", "err", late)
 		}

@@ -264,6 +264,8 @@ var elsewhere = map[string]string{
 	"POST /cluster/upgrade":  "TestClusterIsTheAdmins",
 
 	"POST /cluster/backup/files": "api.TestBackupIsForAdmins",
+	"GET /cluster/alerts":        "TestClusterIsTheAdmins",
+	"POST /cluster/alerts/test":  "TestClusterIsTheAdmins",
 
 	"POST /cluster/tokens/rotate": "TestClusterIsTheAdmins",
 	"POST /cluster/tokens/retire": "TestClusterIsTheAdmins",
