@@ -1165,6 +1165,11 @@ export interface HttpCalls {
     }
     result: ClusterStatus
   }
+  /** List the open alerts of all nodes */
+  'cluster.alerts': {
+    params: {}
+    result: AlertList
+  }
   /** Move the clients of a node to other nodes and refuse new ones */
   'cluster.drain': {
     params: {
@@ -1193,8 +1198,31 @@ export interface HttpCalls {
     }
     result: ClusterStatus
   }
+  /** Get users, messages, CPU and memory of each node for the last 15 minutes */
+  'cluster.series': {
+    params: {
+      /** return only points whose at is later */
+      since?: number
+    }
+    result: ClusterSeries
+  }
   /** Get the nodes of the cluster */
   'cluster.status': {
+    params: {}
+    result: ClusterStatus
+  }
+  /** Send a test alert from this node, and get the answers of the receivers */
+  'cluster.test_alerts': {
+    params: {}
+    result: AlertTest
+  }
+  /** End the broker's tokens and links of all secrets but the newest */
+  'cluster.tokens.retire': {
+    params: {}
+    result: ClusterStatus
+  }
+  /** Make a new secret for the broker's tokens; earlier tokens stay valid */
+  'cluster.tokens.rotate': {
     params: {}
     result: ClusterStatus
   }
@@ -1376,9 +1404,12 @@ export interface HttpCalls {
     }
     result: GuestToken
   }
-  /** Whether this process answers */
+  /** Whether this process answers, or with a check whether it should get clients */
   health: {
-    params: {}
+    params: {
+      /** ready: fail when /readyz does, as during a drain; leader: also after 10 s without a leader */
+      check?: 'ready' | 'leader'
+    }
     result: Health
   }
   /** Get a page of the log of a room */
@@ -3157,8 +3188,37 @@ export interface ClusterStatus {
   nodes: ClusterNode[]
   /** what the node does in Raft */
   role: 'leader' | 'follower' | 'candidate' | 'replica' | 'shutdown'
+  /** rooms, direct ones included; absent until they are counted */
+  rooms?: number
   /** term of Raft */
   term: number
+  /** users who have a profile or have logged in; absent until they are counted */
+  users?: number
+  /** users who are online on any node, each once */
+  users_online: number
+}
+
+export interface AlertList {
+  /** the oldest first */
+  alerts: Alert[]
+  /** nodes whose alerts are unknown: they do not answer, or run an older release */
+  silent: string[]
+}
+
+export interface ClusterSeries {
+  /** the nodes that answered, by name */
+  nodes: NodeSeries[]
+  /** nodes that did not answer */
+  silent: string[]
+  /** time between two points */
+  step_seconds: number
+}
+
+export interface AlertTest {
+  /** the node that sent the notice */
+  node: string
+  /** one for each configured channel */
+  results: AlertResult[]
 }
 
 export interface Servers {
@@ -3806,6 +3866,12 @@ export interface ClusterNode {
   address: string
   /** number of connections */
   connections: number
+  /** cores in use, over 5 seconds */
+  cpu?: number
+  /** free space on the disk of node.data_dir */
+  disk_free_bytes?: number
+  /** size of that disk */
+  disk_total_bytes?: number
   /** the node moves its clients to others */
   draining?: boolean
   /** checks of /readyz that fail there: disk */
@@ -3814,18 +3880,57 @@ export interface ClusterNode {
   files_lost?: number
   /** files that the voter has still to fetch from another */
   files_missing?: number
+  /** raft entries that other nodes have applied and this one has not */
+  lag?: number
   /** highest level that the node supports; absent for a node that is not up */
   level?: number
+  /** memory of the process */
+  memory_bytes?: number
   /** name of the node */
   node: string
+  /** when the node started, in ms since the epoch */
+  started_at?: number
+  /** size of the store, without the log and uploaded files */
+  store_bytes?: number
   /** the answering node had contact with it in the last seconds */
   up: boolean
+  /** users with a connection to the node */
+  users_online?: number
   /** absent for a node that is not up, and for the first release, which does not report it */
   version?: string
   /** the node has a vote */
   voter: boolean
   /** zone of the node */
   zone?: string
+}
+
+export interface Alert {
+  /** kind of the fault */
+  name: string
+  /** the node that has the fault; empty for a fault of the whole cluster */
+  node: string
+  /** command that ends the fault or shows its cause */
+  remedy: string
+  /** start of the fault, in milliseconds since the epoch */
+  since: number
+  /** what is wrong and what to do */
+  text: string
+}
+
+export interface NodeSeries {
+  /** name of the node */
+  node: string
+  /** oldest first */
+  points: SeriesPoint[]
+}
+
+export interface AlertResult {
+  /** answer of the receiver, or why there is none */
+  answer: string
+  /** the way to the receiver */
+  channel: 'heartbeat' | 'mail' | 'webhook'
+  /** the receiver accepted the notice */
+  ok: boolean
 }
 
 export interface Accounts {
@@ -3925,4 +4030,23 @@ export interface Problem {
   /** urn:madang:problem: and the code */
   type: string
   [k: string]: any
+}
+
+export interface SeriesPoint {
+  /** end of the step, in ms since the epoch; a multiple of the step */
+  at: number
+  /** number of connections */
+  connections: number
+  /** cores in use */
+  cpu: number
+  /** memory of the process */
+  memory_bytes: number
+  /** messages per second that came through the node and were stored */
+  messages: number
+  /** seconds from a PUBLISH to its acknowledgement, 99th percentile; 0 without publishes */
+  publish_p99: number
+  /** refused logins and requests per second */
+  refusals: number
+  /** users with a connection to the node */
+  users: number
 }
