@@ -135,7 +135,7 @@ func (o *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		api.WriteProblem(w, p)
 	default:
 		api.WriteProblem(w, problem.New(problem.NotFound,
-			"Unknown path; use one of /livez, /readyz?verbose, /metrics, /cluster, /cluster/series, /digest?room=R and /debug/pprof/."))
+			"Unknown path; use one of /livez, /readyz?verbose, /metrics, /cluster, /cluster/alerts, /cluster/series, /digest?room=R and /debug/pprof/."))
 	}
 }
 

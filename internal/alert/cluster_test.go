@@ -167,8 +167,8 @@ func TestFailingWebhookOutlastsItsLeader(t *testing.T) {
 func TestNodeLags(t *testing.T) {
 	story(t, "behind for a minute", 2, func(w *world) {
 		w.startAll()
-		w.change(func() { w.nodes["n1"].facts.Applied = 9 })
-		w.expect(60, 71, "n2 firing node_lags n2")
+		w.change(func() { w.nodes["n2"].facts.OthersApplied = 9 })
+		w.expect(60, 65, "n2 firing node_lags n2")
 		w.change(func() { w.nodes["n2"].facts.Applied = 9 })
 		w.expect(10, 15, "n2 resolved node_lags n2")
 	})

@@ -71,7 +71,7 @@ func (e *ErrorLog) add(r *slog.Record) {
 // summary describes the errors of a period.
 type summary struct{ text, detail string }
 
-// take returns the summary of the lines since the last call and of some panics, or nil if there are none.
+// take returns a summary of the panics and of the lines since the last call. Without any it returns nil.
 func (e *ErrorLog) take(panics uint64) *summary {
 	e.mu.Lock()
 	defer e.mu.Unlock()

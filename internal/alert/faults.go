@@ -15,6 +15,7 @@ type Facts struct {
 	LeaderLost      time.Time // zero = a leader is known
 	IsStarting      bool      // the node has not been ready since its start
 	Applied         uint64    // index of the newest applied raft entry
+	OthersApplied   uint64    // the highest such index of the other nodes
 	DataDir         string
 	IsDiskLow       bool
 	IsDiskStalled   bool
@@ -135,7 +136,7 @@ func (m *Monitor) ownFaultsLocked(facts *Facts, now time.Time) (faults []*fault)
 	if facts.IsDiskStalled {
 		add(DiskStalled, "A write to the disk of %s does not end. The node takes no part in the cluster until it does.", facts.DataDir)
 	}
-	if m.trackLagLocked(facts.Applied, now) {
+	if m.trackLagLocked(facts) {
 		f := add(NodeLags, "The node is more than 30 s behind the others. Move its clients, and check its CPU, disk and network.")
 		f.grace, f.isMuted = faultGrace, facts.IsDiskStalled || !facts.LeaderLost.IsZero()
 	}
@@ -161,13 +162,9 @@ func (m *Monitor) ownFaultsLocked(facts *Facts, now time.Time) (faults []*fault)
 }
 
 // trackLagLocked records how far the other nodes are. It reports whether this node is behind their position of 30 s ago.
-func (m *Monitor) trackLagLocked(applied uint64, now time.Time) bool {
-	var newest uint64
-	for _, r := range m.heardLocked(now) {
-		newest = max(newest, r.Applied)
-	}
-	if m.positions = append(m.positions, newest); len(m.positions) > int(faultGrace/evaluateEvery)+1 {
+func (m *Monitor) trackLagLocked(facts *Facts) bool {
+	if m.positions = append(m.positions, facts.OthersApplied); len(m.positions) > int(faultGrace/evaluateEvery)+1 {
 		m.positions = slices.Delete(m.positions, 0, 1)
 	}
-	return applied < m.positions[0]
+	return facts.Applied < m.positions[0]
 }

@@ -41,7 +41,6 @@ type Monitor struct {
 	faults     map[subject]*fault
 	records    map[recordKey]Record
 	dueSince   map[change]time.Time
-	applied    uint64
 	positions  []uint64 // the highest applied index of the other nodes at the last evaluations
 	summary    *summary // the newest; nil = none yet
 	summaryAt  time.Time
@@ -125,7 +124,7 @@ func (m *Monitor) evaluate() {
 	m.mu.Lock()
 	before := m.faults
 	if !m.isStopping {
-		m.members, m.applied = slices.Sorted(slices.Values(facts.Members)), facts.Applied
+		m.members = slices.Sorted(slices.Values(facts.Members))
 		maps.DeleteFunc(m.peers, func(name string, p *peer) bool { return !p.isHeard(now) && !slices.Contains(m.members, name) })
 		if m.state.Crashes > 0 && now.Sub(m.startedAt) >= stableAfter {
 			m.state.Crashes = 0
@@ -144,12 +143,12 @@ func (m *Monitor) evaluate() {
 func (m *Monitor) logChanges(before, after map[subject]*fault) {
 	for s, f := range after {
 		if old := before[s]; f.isOpen && (old == nil || !old.isOpen) {
-			m.cfg.Logger.Warn("alert opened", "alert", s.name, "about", s.node, "text", f.text, "remedy", f.alert().Remedy())
+			m.cfg.Logger.Warn("alert opened", "alert", s.name, "peer", s.node, "text", f.text, "remedy", f.alert().Remedy())
 		}
 	}
 	for s, f := range before {
 		if f.isOpen && after[s] == nil {
-			m.cfg.Logger.Info("alert ended", "alert", s.name, "about", s.node)
+			m.cfg.Logger.Info("alert ended", "alert", s.name, "peer", s.node)
 		}
 	}
 }

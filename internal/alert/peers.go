@@ -16,7 +16,6 @@ type Report struct {
 	Faults     []ReportedFault `json:"faults,omitempty"`
 	Records    []Record        `json:"records,omitempty"` // of shared alerts
 	LastBackup int64           `json:"last_backup,omitempty"`
-	Applied    uint64          `json:"applied,omitempty"`
 	IsStopping bool            `json:"stopping,omitempty"` // the node shuts down on request
 }
 
@@ -49,7 +48,7 @@ func (m *Monitor) Report() *Report { return m.report.Load() }
 
 // updateReportLocked makes the report from the current state.
 func (m *Monitor) updateReportLocked() {
-	r := &Report{LastBackup: m.state.LastBackup, Applied: m.applied, IsStopping: m.isStopping}
+	r := &Report{LastBackup: m.state.LastBackup, IsStopping: m.isStopping}
 	if !m.isStopping {
 		r.Channels = m.channels.names()
 	}

@@ -49,7 +49,7 @@ func (m *Monitor) deliver(ctx context.Context, channel string) {
 			_, err := send(ctx, it.notice)
 			if m.finish(channel, it, err); err != nil && ctx.Err() == nil && (it.attempts == 1 || it.attempts%15 == 0) {
 				m.cfg.Logger.Warn("cannot send an alert, trying again; check with `madang alert test`",
-					"channel", channel, "alert", it.notice.Name, "attempts", it.attempts, "err", err)
+					"channel", channel, "alert", it.notice.Name, "tries", it.attempts, "err", err)
 			}
 			continue
 		}

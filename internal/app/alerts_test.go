@@ -7,15 +7,23 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+
 	"github.com/madang-chat/madang/hooks/webhook"
+	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/internal/test/certtest"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/internal/test/webtest"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // alertReceiver returns the settings for a webhook that checks signatures, and the first lines of the texts that it gets.
@@ -83,5 +91,61 @@ func TestAlertsOfACluster(t *testing.T) {
 		three.Begin()
 		one.Begin()
 		expect("resolved: no_leader seen by one", 5*time.Second, 25*time.Second)
+	})
+}
+
+// TestAlertsOfOneNode checks that each fault of a real node sends one notice, and no summary of its error line.
+func TestAlertsOfOneNode(t *testing.T) {
+	sim.Always(t, func(t *testing.T) {
+		set, titles := alertReceiver(t)
+		expect := func(within time.Duration, want ...string) {
+			t.Helper()
+			sim.Sleep(t, within)
+			var got []string
+			for len(titles) > 0 {
+				got = append(got, strings.TrimPrefix(<-titles, "[madang chat.example.com] "))
+			}
+			if slices.Sort(got); !slices.Equal(got, want) {
+				t.Fatalf("got %q, want %q", got, want)
+			}
+		}
+		authority, path := certtest.New(t), filepath.Join(t.TempDir(), "mqtts.pem")
+		cert, key := authority.IssueBetween(t, path, time.Now().AddDate(0, 0, -80), time.Now().AddDate(0, 0, 10))
+		var isFull, hangs atomic.Bool
+		n := testcluster.Start(t, testcluster.Options{
+			Set: append(set, "listeners.web.advertise=wss://chat.example.com/mqtt", "listeners.mqtts.bind=127.0.0.1:0",
+				"listeners.mqtts.cert_file="+cert, "listeners.mqtts.key_file="+key),
+			Usage: func(string) (free, total uint64, err error) {
+				if isFull.Load() {
+					return 1, 1 << 40, nil
+				}
+				return 1 << 40, 1 << 40, nil
+			},
+			Faults: func(disk vfs.FS) vfs.FS {
+				return errorfs.Wrap(disk, errorfs.InjectorFunc(func(op errorfs.Op) error {
+					if strings.Contains(op.Path, "raft") && hangs.CompareAndSwap(true, false) {
+						sim.Stall(15 * time.Second)
+					}
+					return nil
+				}))
+			},
+		})
+		expect(5*time.Second, "firing: certificate_expiring on one")
+		authority.IssueUntil(t, path, time.Now().AddDate(1, 0, 0))
+		if err := n.Reload(); err != nil {
+			t.Fatal(err)
+		}
+		expect(15*time.Second, "resolved: certificate_expiring on one")
+
+		hangs.Store(true)
+		n.Node().Propose(command.Encode(&command.NodeUp{Node: "one", Boot: n.Node().Boot()}), func([]byte, error) {})
+		expect(14*time.Second, "firing: disk_stalled on one")
+		expect(20*time.Second, "resolved: disk_stalled on one")
+
+		isFull.Store(true)
+		if n.ReloadFrom(func() (*config.Config, error) { return nil, errors.New("line 3") }) == nil {
+			t.Error("the reload did not fail")
+		}
+		expect(10*time.Second, "firing: disk_low on one", "firing: reload_failed on one")
 	})
 }

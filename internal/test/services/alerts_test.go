@@ -174,6 +174,13 @@ func TestAlertCommandAndFailedStart(t *testing.T) {
 			t.Errorf("%v: %s; want a failure with %q", err, out, want)
 		}
 	}
+	plain, api := porttest.Free(t), porttest.Free(t)
+	startServer(t, func() bool { return process.Ops(api).Ask("/readyz", nil) == nil }, "mailpit",
+		"--listen", api, "--smtp", plain, "--disable-version-check", "--smtp-disable-rdns", "--database", "db")
+	withoutTLS := process.Start(t, binary, t.TempDir(), append(slices.Clone(b.set), "--set", "alerts.mail.tls=starttls", "--set", "alerts.mail.server="+plain)...)
+	if out, err := test(withoutTLS); err == nil || !strings.Contains(out, "does not support STARTTLS") {
+		t.Errorf("a server without TLS: %v: %s", err, out)
+	}
 	dir := t.TempDir()
 	for range 3 { // the port is in use
 		args := []string{"serve", "--dev", "--data-dir", dir, "--set", "node.name=n9", "--set", "limits.disk_reserve=0", "--set", "listeners.mqtt.bind=" + n.MQTT}
