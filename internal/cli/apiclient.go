@@ -24,6 +24,8 @@ import (
 const (
 	apiTimeout = 40 * time.Second // longer than limits.ack_wait, so that the broker answers first
 	maxAnswer  = 16 << 20
+
+	defaultServer = "http://127.0.0.1:8080"
 )
 
 // apiClient calls the HTTP API of a running broker.
@@ -34,7 +36,7 @@ type apiClient struct {
 
 func (c *apiClient) register(cmd *cobra.Command) {
 	fl := cmd.Flags()
-	fl.StringVar(&c.server, "server", "http://127.0.0.1:8080", "`URL` of the broker's web listener")
+	fl.StringVar(&c.server, "server", "", "`URL` of the broker's web listener (default: MADANG_SERVER, else "+defaultServer+")")
 	fl.StringVar(&c.token, "token", "", "`token` to log in with (default: MADANG_TOKEN)")
 	fl.StringVar(&c.user, "user", "", "`user` to log in as, with --password-stdin")
 	fl.StringVar(&c.caFile, "cafile", "", "`file` with the certificates (PEM) to trust for https")
@@ -55,7 +57,7 @@ func (c *apiClient) call(cmd *cobra.Command, method, path string, body, result a
 
 // login returns the token for the request. Every command calls it first.
 func (c *apiClient) login(ctx context.Context, cmd *cobra.Command) (string, error) {
-	if err := c.checkServer(); err != nil {
+	if err := c.chooseServer(cmd); err != nil {
 		return "", err
 	}
 	if c.user == "" {

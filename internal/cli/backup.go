@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/madang-chat/madang/cluster"
 	"github.com/madang-chat/madang/files/archive"
 	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/cli/shell"
@@ -20,14 +21,27 @@ import (
 func newBackupCommand() *cobra.Command {
 	var c apiClient
 	var force bool
+	var keep int
 	var files filesFlag
 	cmd := &cobra.Command{
 		Use: "backup FILE", Short: "Write a backup of a running cluster to a file",
 		Long: "Write a backup of a running cluster to a file. It has everything that was acknowledged before.\n" +
 			"The file gets its name after it was read back and checked. `madang restore` creates a new cluster from it.\n" +
-			"Uploaded files go to the directory FILE.files, except those in a bucket.",
+			"Uploaded files go to the directory FILE.files, except those in a bucket.\n\n" +
+			"With - as FILE the backup goes to stdout, without uploaded files.\n" +
+			"With --keep, FILE is a directory. The backup gets the time as its name, and the oldest backups there are deleted.",
 		Args: shell.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			switch isSeries := cmd.Flags().Changed("keep"); {
+			case args[0] == "-" && (isSeries || files.dir != ""):
+				return shell.Usagef("a backup to stdout cannot be combined with --keep or --files")
+			case args[0] == "-":
+				return backupToStdout(cmd, &c)
+			case isSeries && (keep < 1 || force || files.dir != ""):
+				return shell.Usagef("--keep must be at least 1, and cannot be combined with --force or --files")
+			case isSeries:
+				return backupSeries(cmd, &c, args[0], keep)
+			}
 			if _, err := os.Stat(args[0]); err == nil && !force {
 				return shell.Usagef("%s exists: choose another name, or replace it with --force", args[0])
 			}
@@ -37,11 +51,13 @@ func newBackupCommand() *cobra.Command {
 	c.register(cmd)
 	files.register(cmd)
 	cmd.Flags().BoolVar(&force, "force", false, "replace the file if it exists")
+	cmd.Flags().IntVar(&keep, "keep", 0, "write to the directory FILE, and keep this `number` of backups there")
 	return cmd
 }
 
-// backup writes to a temporary file first, so that an incomplete backup never gets the final name.
-func backup(cmd *cobra.Command, c *apiClient, file string, files archive.Dir) (err error) {
+// backup writes to a temporary file first, so that an incomplete backup never gets the final name. It takes
+// uploaded files from the directories of earlier backups where it can.
+func backup(cmd *cobra.Command, c *apiClient, file string, files archive.Dir, earlier ...archive.Dir) (err error) {
 	token, err := c.login(cmd.Context(), cmd)
 	if err != nil {
 		return err
@@ -75,6 +91,9 @@ func backup(cmd *cobra.Command, c *apiClient, file string, files archive.Dir) (e
 	if err != nil {
 		return err
 	}
+	if err := files.Link(app.FilesOfBackup(part.Name()), earlier); err != nil {
+		return fmt.Errorf("take the files of earlier backups: %w", err)
+	}
 	report, err := backupFiles(cmd, c, token, part.Name(), files)
 	if err == nil {
 		err = os.Rename(part.Name(), file)
@@ -82,6 +101,7 @@ func backup(cmd *cobra.Command, c *apiClient, file string, files archive.Dir) (e
 	if isNamed = err == nil; !isNamed {
 		return err
 	}
+	_ = cluster.OSDisk().SyncDir(filepath.Dir(file)) // a directory that accepts files need not be readable
 	_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s: %d bytes, of node %s, up to entry %d\n%s", file, size, info.Node, info.Applied, &report)
 	return cmp.Or(err, report.Err("the cluster has no good copy of them, and the backup has all else"))
 }

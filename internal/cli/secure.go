@@ -5,20 +5,31 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"os"
+
+	"github.com/spf13/cobra"
 
 	"github.com/madang-chat/madang/internal/cli/shell"
 )
 
-// checkServer returns an error if --server is not a URL, or if --cafile is used without https. The flag would then have
-// no effect, and the password or token would be sent in clear text.
-func (c *apiClient) checkServer() error {
+// chooseServer takes the server from --server, MADANG_SERVER or the default. It returns an error if that is not a URL, or
+// if --cafile is used without https. The flag would then have no effect, and the password or token would be sent in
+// clear text.
+func (c *apiClient) chooseServer(cmd *cobra.Command) error {
+	source := "--server"
+	if !cmd.Flags().Changed("server") {
+		c.server = defaultServer
+		if server := os.Getenv("MADANG_SERVER"); server != "" {
+			c.server, source = server, "MADANG_SERVER"
+		}
+	}
 	base, err := url.Parse(c.server)
 	if err != nil || base.Host == "" || base.Scheme != "http" && base.Scheme != "https" {
-		return shell.Usagef("--server %q is not an http or https URL", c.server)
+		return shell.Usagef("%s %q is not an http or https URL", source, c.server)
 	}
 	if c.caFile != "" && base.Scheme != "https" {
 		base.Scheme = "https"
-		return shell.Usagef("--cafile asks for TLS, but --server is %s: write --server %s, or leave --cafile out", c.server, base)
+		return shell.Usagef("--cafile asks for TLS, but %s is %s: write --server %s, or leave --cafile out", source, c.server, base)
 	}
 	return nil
 }

@@ -1,0 +1,42 @@
+package archive
+
+import (
+	"io"
+	"os"
+	"path/filepath"
+
+	"github.com/madang-chat/madang/storage"
+)
+
+// Link gives the directory a hard link to each file of records of which an earlier directory has an intact copy. So
+// backups share the space, and each can be deleted alone. Fill fetches the other files, and makes the links durable.
+func (d Dir) Link(records Records, earlier []Dir) error {
+	if len(earlier) == 0 {
+		return nil
+	}
+	return new(Report).eachFile(records, func(file *storage.File) error {
+		for _, p := range partsOf(file) {
+			if err := d.linkPart(p, earlier); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+func (d Dir) linkPart(p part, earlier []Dir) error {
+	for _, from := range earlier {
+		if from.read(p, io.Discard) != nil {
+			continue
+		}
+		if err := os.MkdirAll(filepath.Dir(d.path(p)), dirMode); err != nil {
+			return err
+		}
+		if os.Link(from.path(p), d.path(p)) == nil {
+			return nil
+		}
+		// The file system has no hard links.
+		return d.write(d.path(p), func(w io.Writer) error { return from.read(p, w) })
+	}
+	return nil
+}
