@@ -1,0 +1,124 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"os/user"
+	"path"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/madang-chat/madang/internal/app"
+	"github.com/madang-chat/madang/internal/cli/setup"
+	"github.com/madang-chat/madang/internal/cli/shell"
+	"github.com/madang-chat/madang/internal/config"
+)
+
+// serviceGroup is the group of the systemd units.
+const serviceGroup = "madang"
+
+func newInitCommand() *cobra.Command {
+	var o setup.Options
+	var out string
+	cmd := &cobra.Command{
+		Use: "init", Short: "Write the configuration, secrets and first admin of a new node or cluster",
+		Long: "Write the files of a new installation, check them, and print the next commands. No file is overwritten.\n" +
+			"Alone, init fills " + setup.DefaultDir + " for one node: configuration, certificate, secrets, an admin and a key for backups.\n" +
+			"With --nodes and --out, it writes a directory for each node, and a job for Prometheus.",
+		Example: "  madang init --domain chat.example.com\n" +
+			"  madang init --domain chat.example.com --nodes 10.0.0.1,10.0.0.2,10.0.0.3 --proxy haproxy --out cluster",
+		Args: shell.ExactArgs(0),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			switch {
+			case (len(o.Nodes) == 0) != (out == ""):
+				return shell.Usagef("--nodes and --out must be given together; --dir names the directory of a single node")
+			case o.Dir == "" || strings.ContainsAny(o.Dir, "\r\n"):
+				return shell.Usagef("--dir must name a directory, in one line")
+			case out == "":
+				return initNode(cmd.OutOrStdout(), o)
+			case !path.IsAbs(o.Dir):
+				return shell.Usagef("--dir must be an absolute path, because it names a directory on the nodes")
+			}
+			o.Dir = path.Clean(o.Dir)
+			return initialise(cmd.OutOrStdout(), o, filepath.Clean(out), setup.NoGroup)
+		},
+	}
+	fl := cmd.Flags()
+	fl.StringVar(&o.Domain, "domain", "", "host `name` under which clients reach the service")
+	fl.StringVar(&o.Admin, "admin", "admin", "`name` of the first admin")
+	fl.StringVar(&o.CertFile, "cert", "", "`file` with the certificate chain (PEM) to copy (default: a self-signed certificate)")
+	fl.StringVar(&o.KeyFile, "key", "", "`file` with the key (PEM) of --cert")
+	fl.StringVar(&o.Dir, "dir", setup.DefaultDir, "`directory` in which a node reads its files")
+	fl.StringSliceVar(&o.Nodes, "nodes", nil, "the 3 or 5 `nodes` of a cluster, each as HOST or NAME=HOST")
+	fl.StringVar(&out, "out", "", "`directory` for the files of a cluster")
+	fl.StringVar(&o.Proxy, "proxy", "", "also configure a `proxy` that ends TLS: haproxy or nginx")
+	fl.StringSliceVar(&o.ProxyAddresses, "proxy-address", nil, "IP `addresses` or networks of the proxy (default: those of the nodes)")
+	return cmd
+}
+
+// initNode writes the files of a single node on this machine.
+func initNode(stdout io.Writer, o setup.Options) error {
+	dir, err := filepath.Abs(o.Dir)
+	if err != nil {
+		return err
+	}
+	o.Dir = filepath.ToSlash(dir)
+	if o.Name, err = os.Hostname(); err != nil {
+		return fmt.Errorf("cannot name the node after its host: %w", err)
+	}
+	group := setup.NoGroup
+	if g, err := user.LookupGroup(serviceGroup); err == nil && os.Geteuid() == 0 {
+		if group, err = strconv.Atoi(g.Gid); err != nil {
+			return err
+		}
+	}
+	err = initialise(stdout, o, dir, group)
+	if errors.Is(err, fs.ErrPermission) {
+		return fmt.Errorf("%w; run this as root, or choose a directory with --dir", err)
+	}
+	if err == nil && group == setup.NoGroup && o.Dir == setup.DefaultDir {
+		_, err = fmt.Fprintf(stdout, "The files do not have the group %s, which the systemd unit needs. A container needs no group.\n", serviceGroup)
+	}
+	return err
+}
+
+// initialise writes and checks the files, and prints the password. It keeps no files if the password cannot be printed.
+func initialise(stdout io.Writer, o setup.Options, out string, group int) error {
+	plan, err := setup.New(o)
+	if err != nil {
+		return shell.Usagef("%w", err)
+	}
+	return plan.Write(out, group, func() error {
+		for _, dir := range plan.NodeDirs() {
+			if err := checkMoved(filepath.Join(out, dir), o.Dir); err != nil {
+				return err
+			}
+		}
+		_, err := stdout.Write(plan.Instructions(out))
+		return err
+	})
+}
+
+// checkMoved checks the files of a node as serve does. They are in dir now, and the configuration names them in target.
+func checkMoved(dir, target string) error {
+	o := config.Options{File: filepath.Join(dir, setup.ConfigFile)}
+	c, err := config.Load(o)
+	if err != nil {
+		return err
+	}
+	for _, k := range config.Keys() {
+		if name, isInside := strings.CutPrefix(k.Value(c), target); isInside && strings.HasSuffix(k.Name, "_file") {
+			o.Set = append(o.Set, k.Name+"="+filepath.Join(dir, name))
+		}
+	}
+	if c, err = config.Load(o); err != nil {
+		return err
+	}
+	return app.Check(c)
+}

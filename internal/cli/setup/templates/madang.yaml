@@ -1,0 +1,62 @@
+# Written by `madang init`; change it as you need. `madang config --keys` describes all keys.
+# After a change, run `madang config --check --config {{word (.Path "madang.yaml")}}`.
+
+node:
+  name: {{quote .Node.Name}} # do not change it after the first start
+
+listeners:
+{{- if .Proxy}}
+  # The proxy ends TLS. Only the proxy should reach these two ports.
+  mqtt:
+    bind: {{quote (.Node.Bind "1883")}}
+    proxy_protocol: true
+    trusted_proxies: {{list .TrustedProxies}}
+    advertise: {{quote (print "mqtts://" (.Public "8883"))}}
+  web: # HTTP API and MQTT over WebSocket
+    bind: {{quote (.Node.Bind "8080")}}
+    trusted_proxies: {{list .TrustedProxies}}
+    advertise: {{quote (print "wss://" .Web "/mqtt")}}
+{{- else}}
+  mqtt:
+    bind: "off" # no MQTT without TLS
+  mqtts:
+    bind: ":8883"
+    cert_file: {{quote (.Path "tls/fullchain.pem")}}
+    key_file: {{quote (.Path "tls/privkey.pem")}}
+    {{- if .Domain}}
+    advertise: {{quote (.Public "8883")}}
+    {{- end}}
+  web: # HTTP API and MQTT over WebSocket
+    bind: ":8443"
+    cert_file: {{quote (.Path "tls/fullchain.pem")}}
+    key_file: {{quote (.Path "tls/privkey.pem")}}
+    {{- if .Domain}}
+    advertise: {{quote .Web}}
+    {{- end}}
+{{- end}}
+    pages: true # the chat page
+  ops: # health and metrics
+    bind: {{quote (.Node.Bind "8081")}}
+    {{- if .IsCluster}}
+    token_file: {{quote (.Path "ops.token")}}
+    {{- end}}
+
+cluster:
+  secret_file: {{quote (.Path "cluster.secret")}}
+  {{- if .IsCluster}}
+  bind: {{quote (.Node.Bind "7946")}}
+  {{- if not .Node.HasIP}}
+  advertise: {{quote (.Node.Address "7946")}}
+  {{- end}}
+  bootstrap_expect: {{len .Members}}
+  join: {{list (.Addresses "7946")}}
+  {{- end}}
+
+auth:
+  users_file: {{quote (.Path "users")}} # `madang user` edits it
+  service_keys_file: {{quote (.Path "service.keys")}}
+  admins: [{{quote .Admin}}]
+  register: closed # only admins add users; open = anybody can register
+
+files:
+  enabled: false # true = users can upload pictures and files
