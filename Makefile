@@ -47,6 +47,18 @@ help:
 build: ## bin/madang, one static binary
 	$(GO) build -ldflags '-X main.version=$(VERSION)' -o bin/madang ./cmd/madang
 
+.PHONY: install
+install: ## after make build, as root: the binary, the systemd units and the user madang; with DESTDIR only the files
+	scripts/install.sh bin/madang '$(if $(DESTDIR),$(abspath $(DESTDIR)))'
+
+ARCHS ?= amd64 arm64
+.PHONY: package
+package: bin/nfpm ## .deb, .rpm and image for each of ARCHS (amd64 arm64), and the file for Kubernetes, into dist/
+	scripts/package.sh $(VERSION) $(ARCHS)
+
+bin/nfpm:
+	GOBIN=$(CURDIR)/bin $(GO) install github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.48.0
+
 .PHONY: run
 run: build ## build, then start a node for development: make run ARGS='--set log.level=debug'
 	./bin/madang serve --dev $(ARGS)
@@ -81,6 +93,16 @@ test-services: testdata/webpush/node_modules/.done ## tests against servers and 
 	scripts/deps.sh services
 	scripts/services.sh
 	MADANG_TEST_SERVICES=1 $(GO) test -vet=off -count=1 -timeout 30m -exec '$(CURDIR)/scripts/isolated.sh' $(ARGS) ./internal/test/services
+
+DEBIAN_ROOT ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/madang/debian
+.PHONY: test-packages
+test-packages: web/node_modules/.done ## as root on Debian: the .deb under real systemd, the image with runc, the file for Kubernetes
+	scripts/deps.sh packages browser
+	scripts/services.sh kubernetes
+	scripts/debian-root.sh '$(DEBIAN_ROOT)'
+	$(MAKE) package ARCHS=$$($(GO) env GOARCH)
+	MADANG_TEST_DEBIAN='$(abspath $(DEBIAN_ROOT))' $(GO) test -vet=off -count=1 -timeout 30m -v $(ARGS) \
+		-exec 'unshare --net --mount' ./internal/test/packages
 
 .PHONY: test-full
 test-full: ## test and test-faults with more clients, rounds and combinations

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Installs the missing Debian packages that a make target needs besides Go.
-# usage: scripts/deps.sh [test] [race] [unit] [browser] [chaos] [peers] [services]
+# usage: scripts/deps.sh [test] [race] [unit] [browser] [chaos] [peers] [services] [packages]
 set -eu
 
 missing=
@@ -40,12 +40,24 @@ for what in "${@:-test}"; do
 		need exiftool libimage-exiftool-perl
 		need mogrify imagemagick
 		need promtool prometheus
+		[ -x /usr/sbin/haproxy ] || need haproxy haproxy
+		[ -e /usr/lib/nginx/modules/ngx_stream_module.so ] || missing="$missing nginx libnginx-mod-stream"
 		need node nodejs
 		need npm npm
 		[ "$(uname)" != Linux ] || [ -x /usr/sbin/ip ] || [ -x /sbin/ip ] || need ip iproute2
 		;;
+	packages)
+		[ -x /usr/sbin/debootstrap ] || need debootstrap debootstrap
+		[ -x /usr/sbin/runc ] || need runc runc
+		[ -x /usr/sbin/ip ] || [ -x /sbin/ip ] || need ip iproute2
+		[ -d /usr/share/ca-certificates/mozilla ] || missing="$missing ca-certificates"
+		need systemd-nspawn systemd-container
+		need umoci umoci
+		need rpm rpm
+		need openssl openssl
+		;;
 	*)
-		echo "deps.sh: unknown group $what; one of test race unit browser chaos peers services" >&2
+		echo "deps.sh: unknown group $what; one of test race unit browser chaos peers services packages" >&2
 		exit 2
 		;;
 	esac

@@ -9,6 +9,14 @@ need() { # command, package that contains it
 	[ -x "$prefix/bin/$1" ] || command -v "$1" >/dev/null 2>&1 || missing="$missing $2"
 }
 
+if [ "${1:-}" = kubernetes ]; then # for make test-packages
+	prefix=$PWD/bin/kubernetes
+	need kube-apiserver kubernetes-server=1.34.3
+	need kubectl kubernetes-client=1.34.3
+	need etcd etcd
+	need() { :; } # none of the servers below
+fi
+
 need weed seaweedfs=4.18
 need ntfy ntfy=2.21.0
 need mailpit mailpit=1.30.1

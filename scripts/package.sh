@@ -1,0 +1,61 @@
+#!/bin/sh
+# Builds a .deb, an .rpm and an image for each architecture into dist/, and the file for Kubernetes.
+# The same commit, Go version and certificates give the same files.
+#   IMAGE      name of the image, without a tag
+#   CA_BUNDLE  file with the certificate authorities for the image; by default Mozilla's, from Debian's ca-certificates
+# usage: scripts/package.sh PROGRAM-VERSION ARCHITECTURE...
+set -eu
+cd "$(dirname "$0")/.."
+umask 022
+
+program_version=$1
+shift
+image=${IMAGE:-madang}
+SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct)}
+export SOURCE_DATE_EPOCH
+
+# A package's version must begin with a digit and rise. A commit without a tag adds its time to the last tag.
+if ! version=$(git describe --tags --match 'v[0-9]*' --exact-match 2>/dev/null); then
+	last=$(git describe --tags --match 'v[0-9]*' --abbrev=0 2>/dev/null || echo 0.0.0)
+	version=$last+$(TZ=UTC git log -1 --date=format-local:%Y%m%d%H%M%S --format=%cd.%h)
+fi
+version=$(echo "${version#v}" | tr - '~') # 1.0.0~rc1 sorts before 1.0.0
+tag=$(echo "$version" | tr '+~' '--')
+
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+rm -rf dist
+mkdir dist
+
+# pack runs tar so that its output depends only on names, modes and contents.
+pack() { tar --format=gnu --sort=name --mtime="@$SOURCE_DATE_EPOCH" --numeric-owner "$@"; }
+
+build_image() { # binary, architecture
+	layer=$work/layer-$2
+	install -D -m 0755 "$1" "$layer/usr/bin/madang"
+	install -D -m 0644 LICENSE "$layer/usr/share/doc/madang/copyright"
+	mkdir -p "$layer/etc/ssl/certs" "$layer/var/lib"
+	# The bundle in /etc would also have the private authorities of this machine.
+	if [ -n "${CA_BUNDLE:-}" ]; then cat "$CA_BUNDLE"; else cat /usr/share/ca-certificates/mozilla/*.crt; fi >"$layer/etc/ssl/certs/ca-certificates.crt"
+	echo 'madang:x:65532:65532::/var/lib/madang:' >"$layer/etc/passwd"
+	echo 'madang:x:65532:' >"$layer/etc/group"
+	pack -C "$layer" --owner=0 --group=0 -cf "$layer.tar" etc usr var
+	# A new volume takes the owner of its directory.
+	mkdir -m 0700 "$layer/etc/madang" "$layer/var/lib/madang"
+	pack -C "$layer" --owner=65532 --group=65532 -rf "$layer.tar" etc/madang var/lib/madang
+	go -C deploy/container run . -layer "$layer.tar" -arch "$2" -name "$image:$tag" -time "$SOURCE_DATE_EPOCH" -out "$layer.image"
+	pack -C "$layer.image" --owner=0 --group=0 -cf "dist/madang-image-$2.tar" blobs index.json manifest.json oci-layout
+}
+
+for arch; do
+	binary=$work/madang-$arch
+	GOOS=linux GOARCH=$arch CGO_ENABLED=0 go build -trimpath -ldflags "-s -w -X main.version=$program_version" -o "$binary" ./cmd/madang
+	scripts/install.sh "$binary" "$work/tree-$arch"
+	find "$work/tree-$arch" -exec touch -d "@$SOURCE_DATE_EPOCH" {} +
+	for format in deb rpm; do
+		ARCH=$arch VERSION=$version TREE=$work/tree-$arch bin/nfpm package --config deploy/packages/nfpm.yaml --packager $format --target dist
+	done
+	build_image "$binary" "$arch"
+done
+sed "s|image: madang:latest|image: $image:$tag|" deploy/kubernetes/madang.yaml >dist/madang-kubernetes.yaml
+(cd dist && sha256sum madang* >SHA256SUMS && ls)
