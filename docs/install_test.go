@@ -3,7 +3,6 @@
 package docs_test
 
 import (
-	"fmt"
 	"net/http"
 	"os"
 	"os/exec"
@@ -32,34 +31,28 @@ func found(t *testing.T, file, pattern string) string {
 // loopback its name, and the test's user the user madang. The test starts the command of the unit in place of systemd.
 func followInstallation(t *testing.T, file string) {
 	tool.Find(t, "openssl")
-	tool.Find(t, "systemd-sysusers")
 	const host = "127.88.79.1"
 	root, server := built(t), t.TempDir()
-	local := strings.NewReplacer(
-		"/etc/", server+"/etc/", "/usr/", server+"/usr/", "/var/", server+"/var/",
-		"DNS:", "IP:", "chat.example.com", host, "127.0.0.1", host, `":8`, `"`+host+":8",
-		"-o madang", fmt.Sprint("-o ", os.Getuid()), "-g madang", fmt.Sprint("-g ", os.Getgid()),
-		"chgrp madang", fmt.Sprint("chgrp ", os.Getgid()), "systemd-sysusers", "systemd-sysusers --dry-run --root="+server,
+		local := strings.NewReplacer(
+		"make -s install", "make -s install DESTDIR="+server, "madang init", "madang init --dir "+server+"/etc/madang",
+		"--admin alice", "--admin alice | tee "+server+"/printed",
+		"read -rs PASSWORD", "PASSWORD=$(sed -n 's/.*password: //p' "+server+"/printed)",
+		"/etc/", server+"/etc/", "/usr/", server+"/usr/", "chat.example.com", host, "127.0.0.1", host,
 	)
-	for _, dir := range []string{"/usr/bin", "/etc/madang"} {
-		if err := os.MkdirAll(server+dir, 0o700); err != nil {
-			t.Fatal(err)
-		}
+	env := []string{
+		"PATH=" + server + "/usr/bin:" + os.Getenv("PATH"), "MADANG_NODE__DATA_DIR=" + server + "/var/lib/madang", "no_proxy=" + host,
+		"MADANG_LISTENERS__MQTTS__BIND=" + host + ":8883", "MADANG_LISTENERS__WEB__BIND=" + host + ":8443",
+		"MADANG_LISTENERS__OPS__BIND=" + host + ":8081",
 	}
-	yaml := local.Replace(found(t, file, "(?s)```yaml\n(.*?)```"))
-	if err := os.WriteFile(server+"/etc/madang/madang.yaml", []byte(yaml), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	env := []string{"PATH=" + server + "/usr/bin:" + os.Getenv("PATH"), "MADANG_NODE__DATA_DIR=" + server + "/var/lib/madang", "no_proxy=" + host}
 	shell, out := start(t, root, "env", append(env, "bash")...)
 	for _, block := range commands(t, file) {
 		for _, c := range block {
-			if c.text != "systemctl enable --now madang" {
+			if !strings.HasPrefix(c.text, "systemctl enable --now madang ") {
 				ask(t, shell, out, nil, file, c, local.Replace(c.text))
 				continue
 			}
-			serve := local.Replace(found(t, server+"/etc/systemd/system/madang.service", `(?m)^ExecStart=(.*)$`))
-			_, banner := start(t, server, "env", append(env, strings.Fields(serve)...)...)
+			serve := local.Replace(found(t, server+"/usr/lib/systemd/system/madang.service", `(?m)^ExecStart=(.*)$`))
+_, banner := start(t, server, "env", append(env, strings.Fields(serve)...)...)
 			next(t, banner, "banner", func(l string) bool { return strings.Contains(l, "/readyz") })
 			sim.Eventually(t, "the node is ready, for which systemctl waits", func() bool {
 				status, _ := webtest.Get(t, "http://"+host+":8081/readyz")
