@@ -31,7 +31,7 @@ func TestDebian(t *testing.T) {
 	}
 
 	began := time.Now()
-	server("apt-get install -y /opt/madang.deb")
+	server("apt-get install -y --no-install-recommends /opt/madang.deb")
 	expect("systemctl show --value -p ActiveState madang", "inactive")
 	password := passwordIn(t, server("madang init --domain chat.example.com"))
 	server("systemctl enable --now madang madang-backup.timer")
