@@ -47,7 +47,7 @@ func TestInitBehindProxy(t *testing.T) {
 		t.Run(proxy, func(t *testing.T) {
 			out := t.TempDir()
 			start := func(dir, target string, command ...string) (kill func()) {
-				args := []string{"--map-root-user", "--mount", "sh", "-ec", onOwnMachine, "sh", filepath.Join(out, dir), target}
+				args := []string{"--mount", "sh", "-ec", onOwnMachine, "sh", filepath.Join(out, dir), target}
 				return startServer(t, func() bool { return true }, "unshare", append(args, command...)...)
 			}
 			printed := run(t, madang, "init", "--domain=127.0.0.1", "--nodes=127.0.0.2,127.0.0.3,127.0.0.4", "--out="+out,
