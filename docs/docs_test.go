@@ -179,6 +179,7 @@ var special = map[string]func(t *testing.T, file string){
 	"operations.md":  func(t *testing.T, file string) { followCluster(t, file, "127.88.77.", true) },
 	"upgrading.md":   func(t *testing.T, file string) { followCluster(t, file, "127.88.78.", false) },
 	"performance.md": measure,
+	"auth-http.md":   followHTTPLogin,
 	"install.md":     followInstallation,
 }
 

@@ -203,7 +203,7 @@ func (c *Chain) load(r Reloadable) (*files, error) {
 // Enabled reports whether users must authenticate: passwords, keys or a hook are set, and Trust is off. With Trust, any
 // client can be any user, so the port must not be opened to a network.
 func (c *Chain) Enabled() bool {
-	return !c.cfg.Trust && (c.cfg.UsersFile != "" || c.cfg.ServiceKeysFile != "" || c.cfg.JWT.keys() || c.cfg.Hook != nil)
+	return !c.cfg.Trust && (c.cfg.UsersFile != "" || c.cfg.ServiceKeysFile != "" || c.cfg.JWT.keys() || c.hasHook())
 }
 
 // GuestsAdmitted reports whether auth.guest allows clients without a user name.
@@ -255,8 +255,8 @@ func (c *Chain) tokenOf(ctx context.Context, cr Credentials) (Identity, error) {
 		case refusal.Code != CodeUnauthenticated:
 		case c.cfg.Trust:
 			return c.password(ctx, cr.login())
-		case c.cfg.Hook != nil:
-			return c.firstDecision(ctx, []loginCheck{{limitedHook{c}, MethodHook}}, cr.login(), refusal)
+		case c.hasHook():
+			return c.firstDecision(ctx, c.hookChecks(), cr.login(), refusal)
 		}
 		return Identity{}, refusal
 	}

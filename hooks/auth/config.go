@@ -51,7 +51,9 @@ type Config struct {
 	Auditors         []string // logins that are auditor of their namespace, likewise
 	BackOff          bool     // slow down password guessing; off in --dev
 
-	Hook hooks.LoginHook // asked before Trust and the stored passwords; nil = none
+	Hook         hooks.LoginHook // asked before Trust and the stored passwords; nil = none
+	Remote       hooks.LoginHook // asked after Hook, for users without a stored password; nil = none
+	RemoteAdmins bool            // Remote may make admins
 
 	HashConcurrency int           // concurrent password hashes; default half of the processors, at least 1
 	CacheTTL        time.Duration // how long a verified password is cached; default 5 min, negative = not at all

@@ -22,10 +22,8 @@ type loginCheck struct {
 }
 
 // loginChecks returns the checks in their order. The built-in check is the last, and leaves no login undecided.
-func (c *Chain) loginChecks() (all []loginCheck) {
-	if c.cfg.Hook != nil {
-		all = append(all, loginCheck{limitedHook{c}, MethodHook})
-	}
+func (c *Chain) loginChecks() []loginCheck {
+	all := c.hookChecks()
 	if c.cfg.Trust {
 		return append(all, loginCheck{trustAll{}, MethodTrust})
 	}
@@ -136,8 +134,11 @@ func (s storedPasswords) CheckLogin(ctx context.Context, l hooks.Login) (*hooks.
 	return &hooks.Account{User: id.Login(), Name: c.files.Load().users.spelling(id.Login())}, nil
 }
 
-// limitedHook is Config.Hook behind the back-off, which it shares with the stored passwords.
-type limitedHook struct{ c *Chain }
+// limitedHook is a hook behind the back-off, which it shares with the stored passwords.
+type limitedHook struct {
+	c    *Chain
+	hook hooks.LoginHook
+}
 
 // CheckLogin implements hooks.LoginHook.
 func (h limitedHook) CheckLogin(ctx context.Context, l hooks.Login) (*hooks.Account, error) {
@@ -200,6 +201,6 @@ func callAround(ctx context.Context, call func()) {
 }
 
 func (h limitedHook) ask(ctx context.Context, l hooks.Login) (account *hooks.Account, err error) {
-	callAround(ctx, func() { account, err = h.c.cfg.Hook.CheckLogin(ctx, l) })
+	callAround(ctx, func() { account, err = h.hook.CheckLogin(ctx, l) })
 	return account, err
 }

@@ -168,8 +168,8 @@ func (c *Chain) identifyOwn(p claims) (Identity, *Refusal) {
 	case use == useLogin && ValidUser(user):
 		id.Method, id.TokenDevice = MethodLogin, p.text("dev")
 		switch via := p.text("via"); {
-		case via == MethodHook && c.cfg.Hook != nil:
-			id.Method, id.AdminByHook = MethodHook, p["adm"] == true
+		case via == MethodHook && c.hasHook():
+			id.Method, id.AdminByHook = MethodHook, p["adm"] == true && (c.cfg.Hook != nil || c.cfg.RemoteAdmins)
 			issued, _ := p.seconds("iat")
 			id.Claims = newClaims(id.Name, "", issued, expires)
 		case via == MethodHook, via == MethodTrust && !c.cfg.Trust, !c.exists(id):

@@ -16,9 +16,9 @@ import (
 
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/envelope"
+	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/webhook"
-	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -40,12 +40,10 @@ type Rooms interface {
 }
 
 const (
-	maxWaiting  = 10_000   // questions in progress; above it readers are paused
-	maxBytes    = 64 << 20 // total size of the messages in question
-	maxFailures = 5        // consecutive failures after which the hook is not asked for a while
-	pauseTime   = 5 * time.Second
-	retryAfter  = 5 * time.Second
-	aroundData  = 4 << 10 // size of an answer without its data
+	maxWaiting = 10_000   // questions in progress; above it readers are paused
+	maxBytes   = 64 << 20 // total size of the messages in question
+	retryAfter = 5 * time.Second
+	aroundData = 4 << 10 // size of an answer without its data
 )
 
 // Client asks the before-send hook about messages. It is safe for concurrent use. A nil Client asks about none.
@@ -72,15 +70,14 @@ type activeHook struct {
 	disconnect func()     // closes idle connections; nil for the hook of a program
 	limit      func() int // returns the maximal size of a message's data in bytes
 
-	mu          sync.Mutex
-	queue       []*question
-	workers     int
-	bytes       int64         // of all unanswered questions
-	open        int           // number of unanswered questions
-	space       chan struct{} // closed when there is space again; nil while there is
-	failures    int           // consecutive failures
-	pausedUntil time.Time     // the hook is not asked before this time, if failures is at least maxFailures
-	probing     bool          // one question tests whether the hook answers again
+	mu      sync.Mutex
+	queue   []*question
+	workers int
+	bytes   int64         // of all unanswered questions
+	open    int           // number of unanswered questions
+	space   chan struct{} // closed when there is space again; nil while there is
+
+	breaker outbound.Breaker
 }
 
 type question struct {
@@ -353,23 +350,8 @@ func (g *activeHook) answer(q *question) {
 	}
 }
 
-// mayAsk reports whether the hook may be asked now. After repeated failures, only one question at a time tests whether
-// the hook answers again.
-func (g *activeHook) mayAsk() bool {
-	if g.a.ctx.Err() != nil {
-		return false
-	}
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if g.failures < maxFailures {
-		return true
-	}
-	if g.probing || clock.Now().Before(g.pausedUntil) {
-		return false
-	}
-	g.probing = true
-	return true
-}
+// mayAsk reports whether the hook may be asked now.
+func (g *activeHook) mayAsk() bool { return g.a.ctx.Err() == nil && g.breaker.Allow() }
 
 // record records whether a question was answered.
 func (g *activeHook) record(err error) {
@@ -379,29 +361,12 @@ func (g *activeHook) record(err error) {
 		}
 		return
 	}
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.probing = false
-	if err == nil {
-		if g.failures >= maxFailures {
-			g.a.log.Info("the hook answers again")
-		}
-		g.failures = 0
-		return
+	switch hasChanged := g.breaker.Record(err == nil); {
+	case hasChanged && err == nil:
+		g.a.log.Info("the hook answers again")
+	case hasChanged:
+		g.a.log.Warn("the hook does not answer; it is not asked for a while", "err", err)
 	}
-	if g.failures++; g.failures >= maxFailures {
-		if g.failures == maxFailures {
-			g.a.log.Warn("the hook does not answer; it is not asked for a while", "err", err)
-		}
-		g.pausedUntil = clock.Now().Add(pauseTime)
-	}
-}
-
-// isSuspended reports whether the hook is currently not asked because of repeated failures.
-func (g *activeHook) isSuspended() bool {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	return g.failures >= maxFailures
 }
 
 // fallback returns the outcome for a message if the hook does not answer.

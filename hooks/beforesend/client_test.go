@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/webhook"
 	"github.com/madang-chat/madang/internal/clock"
@@ -179,20 +180,20 @@ func TestBreaker(t *testing.T) {
 			for range 100 {
 				ask()
 			}
-			if d := clock.Since(began); d != maxFailures*timeout || to.count() != maxFailures {
+			if d := clock.Since(began); d != outbound.BreakerFailures*timeout || to.count() != outbound.BreakerFailures {
 				t.Errorf("100 messages took %v and %d questions", d, to.count())
 			}
-			time.Sleep(pauseTime)
+			time.Sleep(outbound.BreakerPause)
 			var all sync.WaitGroup
 			for range 10 {
 				all.Go(ask)
 			}
 			all.Wait()
-			if to.count() != maxFailures+1 {
-				t.Errorf("%d questions to find out whether it is back", to.count()-maxFailures)
+			if to.count() != outbound.BreakerFailures+1 {
+				t.Errorf("%d questions to find out whether it is back", to.count()-outbound.BreakerFailures)
 			}
 			hangs = false
-			time.Sleep(pauseTime)
+			time.Sleep(outbound.BreakerPause)
 			before := to.count()
 			if bad := a.Wait(t.Context(), message("r", "hi")); bad != nil {
 				t.Error(bad)

@@ -41,7 +41,7 @@ func (a *Client) Collectors() []prometheus.Collector {
 			return float64(g.open)
 		}),
 		gauge("broken", "1 while the before-send hook is not asked because it does not answer.", func(g *activeHook) float64 {
-			if g.isSuspended() {
+			if g.breaker.IsOpen() {
 				return 1
 			}
 			return 0

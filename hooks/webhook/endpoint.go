@@ -3,12 +3,10 @@ package webhook
 import (
 	"context"
 	"net/http"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/madang-chat/madang/hooks/outbound"
-	"github.com/madang-chat/madang/internal/clock"
 )
 
 // Target is the address of a receiver and the settings for posting to it.
@@ -60,12 +58,7 @@ func (e *Endpoint) Close() { e.client.Close() }
 // Dots in the id become commas, because dots separate the signed parts. Names of rooms and users contain no comma, so
 // ids stay unique.
 func (e *Endpoint) Post(ctx context.Context, id string, body []byte) (Answer, error) {
-	id = strings.ReplaceAll(id, ".", ",")
-	now := clock.Now().Unix()
-	header := http.Header{}
-	header.Set("Content-Type", "application/json")
-	header.Set(HeaderID, id)
-	header.Set(HeaderTimestamp, strconv.FormatInt(now, 10))
-	header.Set(HeaderSignature, e.signer.Sign(id, now, body))
+	header := http.Header{"Content-Type": {"application/json"}}
+	e.signer.SetHeaders(header, strings.ReplaceAll(id, ".", ","), body)
 	return e.client.Post(ctx, e.url, header, body)
 }

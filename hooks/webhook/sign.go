@@ -6,9 +6,11 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"net/http"
 	"strconv"
 	"strings"
 
+	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/textfile"
 )
 
@@ -67,6 +69,14 @@ func ParseSecrets(text string) (Signer, error) {
 		return Signer{}, ErrSecret
 	}
 	return s, nil
+}
+
+// SetHeaders sets the headers that sign a request at this moment. The id must have no dot.
+func (s Signer) SetHeaders(header http.Header, id string, body []byte) {
+	now := clock.Now().Unix()
+	header.Set(HeaderID, id)
+	header.Set(HeaderTimestamp, strconv.FormatInt(now, 10))
+	header.Set(HeaderSignature, s.Sign(id, now, body))
 }
 
 // Sign returns the value of the header webhook-signature: for each secret, "v1," and the HMAC of id, time and body.

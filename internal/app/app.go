@@ -47,6 +47,7 @@ import (
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/custom"
 	"github.com/madang-chat/madang/hooks/feed"
+	"github.com/madang-chat/madang/hooks/httplogin"
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/hooks/publish"
@@ -115,6 +116,7 @@ type App struct {
 	bucket    *s3.Bucket // nil = files stay on the disks
 	auth      *auth.Chain
 	passwords *filePasswords
+	httpLogin *httplogin.Client // nil without auth.http.url
 	reloads   reloads
 	calls     *calls.Calls
 	table     *calls.Table
@@ -372,7 +374,7 @@ func (a *App) Reload() error {
 			errs = append(errs, s.listener.ReloadCertificate())
 		}
 	}
-	errs = append(errs, a.reloadAuth(), a.loadOpsAccess(), a.loadPolicy(), a.reloadBucket())
+	errs = append(errs, a.reloadAuth(), a.reloadHTTPLogin(), a.loadOpsAccess(), a.loadPolicy(), a.reloadBucket())
 	a.notePasswords()
 	a.broker.Recheck()
 	return errors.Join(errs...)

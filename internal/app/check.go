@@ -78,6 +78,8 @@ func (k *checker) logins() {
 	k.addNamed(checkAuth(auth.Config{JWT: auth.JWTConfig{HMACSecretFile: jwt.HMACSecretFile, HMACPreviousSecretFile: jwt.HMACPreviousSecretFile}}))
 	k.addNamed(checkAuth(auth.Config{JWT: auth.JWTConfig{PublicKeyFile: jwt.PublicKeyFile}}))
 	k.add("auth.jwt.jwks_ca_file", checkAuthorities(jwt.JWKSCAFile))
+	_, err := NewHTTPLogin(k.cfg, nil, nil)
+	k.addNamed(err)
 	if c.ACLFile != "" {
 		_, err := acl.Load(c.ACLFile)
 		k.add("auth.acl_file", err)

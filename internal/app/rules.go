@@ -21,11 +21,15 @@ func (a *App) openRules(o *Options) error {
 		keys = filepath.Join(c.Node.DataDir, keysFile)
 	}
 	log := a.commands()
+	remote, err := a.openHTTPLogin()
+	if err != nil {
+		return err
+	}
 	chain, err := auth.New(a.ctx, auth.Config{
 		Trust: c.Auth.Trust, UsersFile: c.Auth.UsersFile, Guest: c.Auth.Guest, Admins: c.Auth.Admins, Auditors: c.Auth.Auditors,
 		Accounts: a.store, Level: a.store.Level, ServiceKeysFile: c.Auth.ServiceKeysFile,
 		BackOff: c.Auth.BackOff, HashConcurrency: c.Auth.HashConcurrency, LoginTTL: c.Auth.LoginTTL, GuestTTL: c.Auth.GuestTTL,
-		RenewalTTL: c.Auth.RenewalTTL, Hook: a.custom.Login, Log: quorumLog{log, &a.leaderLost},
+		RenewalTTL: c.Auth.RenewalTTL, Hook: a.custom.Login, Remote: remote, RemoteAdmins: c.Auth.HTTP.Superuser, Log: quorumLog{log, &a.leaderLost},
 		JWT: auth.JWTConfig{
 			HMACSecretFile: c.Auth.JWT.HMACSecretFile, PublicKeyFile: c.Auth.JWT.PublicKeyFile, JWKSURL: c.Auth.JWT.JWKSURL,
 			JWKSCAFile: c.Auth.JWT.JWKSCAFile, JWKSCache: keys, Dial: a.dial, HMACPreviousSecretFile: c.Auth.JWT.HMACPreviousSecretFile,

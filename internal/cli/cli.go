@@ -49,7 +49,7 @@ func (p Program) newRootCommand() *cobra.Command {
 	root.Version = p.build().String()
 	root.SetVersionTemplate("{{.Version}}\n")
 	root.AddCommand(
-		newInitCommand(), p.newServeCommand(), p.newConfigCommand(), newUserCommand(), newTokenCommand(), newRoomCommand(),
+		newInitCommand(), p.newServeCommand(), p.newConfigCommand(), newUserCommand(), p.newAuthCommand(), newTokenCommand(), newRoomCommand(),
 		newClusterCommand(), newAlertCommand(), newBackupCommand(), newRestoreCommand(), newVerifyCommand(),
 		pubsub.NewPubCommand(), pubsub.NewSubCommand(), newBenchCommand(), p.newVersionCommand(),
 	)
