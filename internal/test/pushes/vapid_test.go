@@ -18,21 +18,22 @@ func TestSubscriptionsOutliveANewVAPIDKey(t *testing.T) {
 		w, mock := newWorld(t)
 		w.node = testcluster.Start(t, testcluster.Options{Set: mock.Set()})
 		w.room("r", "bob")
-		keys := ""
-		for i := range 2 { // first the cluster's key is the old one, then that of the file
+		sim.Settle()
+		keys, last := "", ""
+		for range 2 { // first the cluster's key is the old one, then that of the file
 			var info struct {
 				Key string `json:"vapid_key"`
 			}
-			if err := json.Unmarshal([]byte(w.call("bob", "GET /me/push", "")), &info); err != nil || info.Key == "" {
-				t.Fatalf("no key: %v", err)
+			if err := json.Unmarshal([]byte(w.call("bob", "GET /me/push", "")), &info); err != nil || info.Key == last {
+				t.Fatalf("no new key: %v", err)
 			}
-			mock.RestrictTo(info.Key)
+			last = info.Key
+			mock.RestrictTo(last)
 			keys = base64.RawURLEncoding.EncodeToString(provider.NewSecret()) + "\n" + keys
 			w.node.ReloadWith(writeFile(t, fmt.Sprintf("push: {vapid_key_file: %q}\n", writeFile(t, keys))))
+			sim.Settle()
 			w.say("r", "hello")
-			if requests := w.take(time.Minute); len(requests) != 2 || len(mock.Pushes("bob")) != i+1 {
-				t.Errorf("round %d: %d requests, %d pushes in all", i, len(requests), len(mock.Pushes("bob")))
-			}
+			w.expect(time.Minute, "bob: ann: hello")
 		}
 	})
 }
