@@ -28,14 +28,13 @@ export class Api {
     }
   }
 
-  // stream returns the lines of an answer as they arrive, in batches. The first batch is empty, and means that the node has accepted the call.
+  // stream returns the lines of an answer as they arrive, in batches.
   async * stream<Line>(target: string, signal: AbortSignal): AsyncGenerator<Line[]> {
     const answer = await fetch(this.base + target, { headers: this.headers, signal })
     if (!answer.ok || !answer.body) {
       const { code = 'offline', detail = '' } = await answer.json() as { code?: string; detail?: string }
       throw new ChatError(code, detail)
     }
-    yield []
     const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader()
     let rest = ''
     for (let part = await reader.read(); !part.done; part = await reader.read()) {

@@ -5,39 +5,25 @@ import { requestOf as generatedRequestOf } from '../client/src/server/request'
 
 type Figures<Name extends string> = Record<Name, number>
 
-export type ClusterNode = Generated.ClusterNode &
-  Partial<Figures<'users_online' | 'cpu' | 'lag' | 'memory_bytes' | 'disk_free_bytes' | 'disk_total_bytes' | 'store_bytes' | 'started_at'>>
-
-export type ClusterStatus = Omit<Generated.ClusterStatus, 'nodes'> & Partial<Figures<'users_online' | 'users' | 'rooms'>> & { nodes: ClusterNode[] }
-
-type Point = Figures<'at' | 'users' | 'connections' | 'messages' | 'refusals' | 'cpu' | 'memory_bytes' | 'publish_p99'>
-
 type Client = Record<'node' | 'user' | 'device' | 'addr' | 'listener' | 'protocol', string> &
   Figures<'connected_at' | 'received' | 'sent' | 'refused' | 'throttled' | 'queued' | 'lag'>
 
 type UserEvent = { at: number; node: string; event: string } & Partial<Figures<'count' | 'last_at' | 'lag'>> &
   Partial<Record<'device' | 'addr' | 'room' | 'topic' | 'op' | 'code' | 'limit' | 'reason' | 'detail', string>>
 
-interface Alert { name: string; node?: string; since: number; text: string; remedy?: string }
-
-interface Verdict { allowed: boolean; code?: string; detail?: string }
+interface Verdict { allowed: boolean; code?: string; detail?: string; until?: number }
 
 interface OperatorCalls {
-  'cluster.status': { params: object; result: ClusterStatus }
-  'cluster.alerts': { params: object; result: { alerts: Alert[]; silent: string[] } }
-  'cluster.series': { params: { since?: number }; result: { step_seconds: number; nodes: { node: string; points: Point[] }[]; silent: string[] } }
-  'clients.list': { params: { sort: string; q?: string; limit: number }; result: { clients: Client[]; silent: string[] } }
+  clients: { params: { sort: string; q?: string; limit: number }; result: { clients: Client[]; silent: string[] } }
   'user.events': { params: { user: string; limit: number }; result: { events: UserEvent[]; silent: string[] } }
   'room.access': { params: { room: string; user: string }; result: { read: Verdict; write: Verdict; role?: string } }
-  'rooms.list': { params: { all: true; q?: string; after?: string; limit: number }; result: Generated.RoomsPage }
+  'rooms.list': { params: { all: true; q?: string; after?: string; limit: number }; result: Omit<Generated.RoomsPage, 'rooms'> & { rooms: (Generated.ListedRoom & { recent?: number })[] } }
 }
 
 export type Calls = Omit<Generated.HttpCalls, keyof OperatorCalls> & OperatorCalls
 
 const paths: Partial<Record<keyof Calls, string>> = {
-  'cluster.alerts': '/cluster/alerts',
-  'cluster.series': '/cluster/series',
-  'clients.list': '/clients',
+  clients: '/clients',
   'user.events': '/users/{user}/events',
   'room.access': '/rooms/{room}/access',
 }

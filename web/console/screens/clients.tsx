@@ -10,7 +10,7 @@ import { usePoll } from '../poll'
 import { oneOf, type Route } from '../route'
 import { Disconnect, hasAccount } from './user-devices'
 
-type Client = Result<'clients.list'>['clients'][number]
+type Client = Result<'clients'>['clients'][number]
 
 const sorts = ['received', 'throttled', 'refused', 'lag', 'queued'] as const
 const limit = 50
@@ -20,7 +20,7 @@ export function Clients({ route }: { route: Route }) {
   const { api } = useConsole()
   const sort = oneOf(sorts, route.query['sort'])
   const q = route.query['q']
-  const poll = usePoll(() => api.call('clients.list', { sort, q, limit }), [sort, q])
+  const poll = usePoll(() => api.call('clients', { sort, q, limit }), [sort, q])
 
   const figure = (name: typeof sorts[number] | 'sent', format = number): Column<Client> => ({
     title: t.clients.figures[name],

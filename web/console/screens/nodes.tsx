@@ -1,10 +1,10 @@
 // The table of the nodes, with drain and transfer.
+import type { ClusterNode, ClusterStatus } from '../../client/src/api/types'
 import { useConsole, useTexts } from '../context'
 import { age, bytes, cpu, dotted, number, unknown } from '../format'
 import { Action, Badge } from '../parts/card'
 import { useConfirm } from '../parts/confirm'
 import { Lines, Table, type Column } from '../parts/table'
-import type { ClusterNode, ClusterStatus } from '../wire'
 
 export function Nodes({ status }: { status: ClusterStatus }) {
   const t = useTexts()

@@ -2,7 +2,7 @@
 import { Avatar } from '../../ui/avatar'
 import type { Result } from '../api'
 import { useConsole, useTexts } from '../context'
-import { moment, number } from '../format'
+import { number } from '../format'
 import { Badge, Empty, Head, Loaded } from '../parts/card'
 import { Pager, Search, usePages } from '../parts/controls'
 import { RoomLink } from '../parts/names'
@@ -23,7 +23,7 @@ export function Rooms({ route }: { route: Route }) {
     { title: t.rooms.kind, cell: room => <Badge>{t.rooms.kinds[room.kind]}</Badge> },
     { title: t.rooms.tabs.members, kind: 'figure', cell: room => number(room.members, t) },
     { title: t.rooms.tabs.messages, kind: 'figure', cell: room => number(room.n, t) },
-    { title: t.rooms.lastMessage, kind: 'figure', cell: room => moment(room.last?.ts, t) },
+    { title: t.rooms.recent, kind: 'figure', isSorted: true, cell: room => number(room.recent ?? 0, t) },
   ]
   return (
     <>

@@ -1,10 +1,10 @@
 // The figures of the last 15 minutes, and their charts.
+import type { ClusterNode } from '../../client/src/api/types'
 import type { Api, Result } from '../api'
 import { useTexts } from '../context'
 import { bytes, cpu, latency, number } from '../format'
 import { Empty } from '../parts/card'
 import { Chart } from '../parts/chart'
-import type { ClusterNode } from '../wire'
 
 export type Series = Result<'cluster.series'>
 type Points = Series['nodes'][number]['points']

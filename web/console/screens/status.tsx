@@ -1,4 +1,5 @@
 // The first screen: what is wrong, how much is going on, and the state of each node.
+import type { ClusterStatus } from '../../client/src/api/types'
 import { Icon } from '../../ui/icons'
 import type { Result } from '../api'
 import { useConsole, useTexts } from '../context'
@@ -6,7 +7,6 @@ import { dotted, moment, number } from '../format'
 import { Badge, Card, Head, Loaded, Silent, type Tone } from '../parts/card'
 import { usePoll } from '../poll'
 import { wordsFor, type Texts } from '../texts'
-import type { ClusterStatus } from '../wire'
 import { Nodes } from './nodes'
 import { Charts, currentTotal, loadSeries, type Series } from './series'
 
@@ -77,8 +77,8 @@ function AlertRow({ alert }: { alert: Alert }) {
           <b>{wordsFor(t.alerts, alert.name)}</b>
           <span class="hint">{dotted(alert.node, t.status.since(moment(alert.since, t)))}</span>
         </p>
-        <p lang="en">{alert.text}</p>
-        {alert.remedy && <p class="remedy"><b>{t.status.remedy}</b> <span lang="en"><Commands text={alert.remedy} /></span></p>}
+        <p lang="en"><Commands text={alert.text} /></p>
+        {alert.remedy && <p class="remedy">{t.status.remedy} <code>{alert.remedy}</code></p>}
       </div>
     </li>
   )

@@ -3,6 +3,7 @@ import { read } from '../../ui/form'
 import { Icon } from '../../ui/icons'
 import type { Result } from '../api'
 import { useConsole, useTexts } from '../context'
+import { moment } from '../format'
 import { Card, Loaded } from '../parts/card'
 import { RoomLink } from '../parts/names'
 import { usePoll } from '../poll'
@@ -44,13 +45,13 @@ function Verdicts({ user, room }: { user: string; room: string }) {
   )
 }
 
-function Verdict({ verdict: { allowed, code, detail }, yes, no }: { verdict: Result<'room.access'>['read']; yes: string; no: string }) {
+function Verdict({ verdict: { allowed, code, detail, until }, yes, no }: { verdict: Result<'room.access'>['read']; yes: string; no: string }) {
   const t = useTexts()
   return (
     <div class={allowed ? 'verdict good' : 'verdict bad'}>
       <Icon name={allowed ? 'check' : 'block'} />
       <div>
-        <b>{allowed ? yes : no}</b>
+        <b>{allowed ? yes : no}</b> {until !== undefined && t.audit.until(moment(until, t))}
         {code && <p>{wordsFor(t.codes, code)}</p>}
         {detail && needsDetail(code) && <p lang="en">{detail}</p>}
       </div>
