@@ -22,6 +22,7 @@ func TestFullDiskAcceptsDeletions(t *testing.T) {
 		{&Join{}, &Leave{}},
 		{&AddFile{}, &DropFiles{}},
 		{&SeeUsers{}, &DeleteUser{}},
+		{&Report{}, &DropReports{}},
 	} {
 		listed[reflect.TypeOf(c.stores)] = true
 		if !FillsDisk(c.stores) || !FillsDisk(&Claimed{Command: c.stores}) {
