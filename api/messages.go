@@ -122,7 +122,7 @@ func envelopeSchema() *huma.Schema {
 	return &huma.Schema{
 		Type: huma.TypeObject,
 		Properties: map[string]*huma.Schema{
-			"data":         {Description: "the content: any JSON; messages of type text have an object with text"},
+			"data":         {Description: "the content: any JSON; messages of type text have an object with text. Required, unless a message to a room has files"},
 			"type":         {Type: huma.TypeString, Description: "message type; text when not given"},
 			"cid":          {Type: huma.TypeString, Description: "your id of the message, 1-64 characters; a message that is sent again with it is stored once"},
 			"target":       seq("seq of the message that an edit, a deletion or a reaction changes"),
@@ -135,7 +135,6 @@ func envelopeSchema() *huma.Schema {
 			"meta":         {Type: huma.TypeObject, AdditionalProperties: true, Description: "up to 4 KiB for your app; an edit replaces it if it has this key"},
 			"files":        {Type: huma.TypeArray, Items: &huma.Schema{Type: huma.TypeString}, Description: "ids of up to 10 of your uploads to the room; only for a new message"},
 		},
-		Required:             []string{"data"},
 		AdditionalProperties: false,
 	}
 }
