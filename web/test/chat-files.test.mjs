@@ -350,3 +350,15 @@ test('users and owners set and remove avatars', async (t) => {
   await button(page, 'Remove').click()
   await page.locator('.room > .bar img').waitFor({ state: 'detached' })
 })
+
+test('the tray warns of a file that keeps its location', async (t) => {
+  const { page } = await meet(t, 'Hedy')
+  const warning = page.getByText('They may show where they were taken.')
+  for (const [name, mimeType] of [['beach.HEIC', 'application/octet-stream'], ['waves.mp4', 'video/mp4']]) {
+    await choose(page, button(page, 'Attach files'), [picture(`${name}.png`), { name, mimeType, buffer: Buffer.from('bytes') }])
+    await warning.waitFor()
+    await checkAccess(page)
+    await button(page, `Remove ${name}`).click()
+    await warning.waitFor({ state: 'detached' })
+  }
+})

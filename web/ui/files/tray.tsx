@@ -68,8 +68,15 @@ export function Tray({ picked, limits, input, field }: Props) {
           {picked.value.map(one => <Preview key={one} {...one} remove={() => { drop(one.file) }} />)}
         </ul>
       )}
+      {picked.value.some(({ file }) => mayKeepLocation(file)) && <p class="tray-warning" role="status"><Icon name="alert" />{own.keepsLocation}</p>}
     </>
   )
+}
+
+// mayKeepLocation reports whether a file is a video or a picture from which the node cannot remove a location. GIF and SVG
+// do not come from cameras. Some browsers give a HEIC file no type.
+function mayKeepLocation({ name, type }: File): boolean {
+  return /^(video\/|image\/(?!jpeg|png|webp|gif|svg))/.test(type) || /\.hei[cf]$/i.test(name)
 }
 
 // useArrivals takes the files that are pasted or dropped in the room or thread around an element. It reports a drag above it.
