@@ -8,6 +8,7 @@ import type { Actions } from '../ui/message'
 import { markUnread } from './choices'
 import { useApp } from './context'
 import { showProfile } from './profile-card'
+import { showReport } from './report-opening'
 import { useRights } from './rights'
 import type { Panel } from './side-panel'
 
@@ -26,6 +27,7 @@ export function useActions(chat: Chat, room: Room, intent: Signal<Intent | null>
     showUser: (user, anchor) => { showProfile(app, chat, user, anchor) },
     linkTo: ({ seq = 0 }) => route.linkToMessage(room.id, seq),
     openThread: isOlderNode ? undefined : seq => { panel.value = { kind: 'thread', seq } },
+    report: isOlderNode || isGuest ? undefined : message => showReport(app, chat, room, message),
     markUnread: isOlderNode ? undefined : () => markUnread(app, room),
   }), [room, me, isGuest, canModerate, isOlderNode])
 }

@@ -36,6 +36,8 @@ export interface Actions {
   showUser?: ((user: User, anchor: Element) => void) | undefined
   // linkTo returns the absolute address of a stored message. The row copies it and confirms that.
   linkTo?: ((message: Message) => string) | undefined
+  // report lets the user report a message of another user.
+  report?: ((message: Message) => unknown) | undefined
   // markUnread flags the room and should close it. The feed of a thread does not offer it.
   markUnread?: (() => unknown) | undefined
 }

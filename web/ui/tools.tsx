@@ -47,7 +47,7 @@ export function Tools(props: Props) {
 
 function Menu({ anchor, isHeld, ...props }: Props & { anchor: Element; isHeld: boolean }) {
   const { message, actions, view, pinned, inThread, hasCounts } = props
-  const { ui, room, linkTo, markUnread } = actions
+  const { ui, room, linkTo, markUnread, report } = actions
   const t = useTexts()
   const text = textOf(message, t)
   const isOwn = message.from.id === actions.me
@@ -65,6 +65,7 @@ function Menu({ anchor, isHeld, ...props }: Props & { anchor: Element; isHeld: b
       {markUnread && room.role && !inThread && <MenuItem icon="unread" label={t.markAsUnread} run={markUnread} />}
       {isOwn && message.type === 'text' && <MenuItem icon="edit" label={t.edit} run={() => { actions.edit(message) }} />}
       {actions.canModerate && <MenuItem icon="pin" label={pinned ? t.unpin : t.pin} run={() => { actions.pin(message, !pinned) }} />}
+      {report && !isOwn && <MenuItem icon="alert" label={t.report} run={() => report(message)} />}
       {(isOwn || actions.canModerate) && <MenuItem icon="trash" label={t.delete} run={remove} isDanger />}
       <p class="hint">{exactTime(message.at, t)}</p>
     </div>

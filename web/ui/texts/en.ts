@@ -91,6 +91,7 @@ export const en = {
   delete: 'Delete',
   deleteAsk: 'Delete this message for everyone?',
   pin: 'Pin',
+  report: 'Report',
   unpin: 'Unpin',
   copy: 'Copy text',
   copyLink: 'Copy link',

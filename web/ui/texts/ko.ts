@@ -83,6 +83,7 @@ export const ko: Texts = {
   delete: '삭제',
   deleteAsk: '모든 사람에게서 이 메시지를 삭제할까요?',
   pin: '고정',
+  report: '신고',
   unpin: '고정 해제',
   copy: '텍스트 복사',
   copyLink: '링크 복사',

@@ -1,0 +1,67 @@
+// The dialog in which a user reports a message, and can block its writer.
+import type { Chat, ReportReason, Room, User } from '@madang/chat'
+import { useSignal } from '@preact/signals'
+import { useOverlay } from '../ui/context'
+import { read } from '../ui/form'
+import { useChanges } from '../ui/live'
+import { useTexts } from './context'
+import { DialogForm } from './dialog-form'
+
+const reasons = ['spam', 'abuse', 'sexual', 'violence', 'other'] as const
+
+const en = {
+  title: 'Report message',
+  hint: (who: string) => `Moderators get a copy of this message. ${who} won’t be told that you reported it.`,
+  why: 'What’s wrong with it?',
+  reason: { spam: 'Spam or scam', abuse: 'Harassment or hate', sexual: 'Sexual content', violence: 'Violence or threats', other: 'Something else' },
+  details: 'Details (optional)',
+  block: (who: string) => `Also block ${who}`,
+  sent: 'Thanks. Your report was sent.',
+}
+
+const ko: typeof en = {
+  title: '메시지 신고',
+  hint: who => `이 메시지가 운영자에게 전달됩니다. ${who} 님에게는 신고 사실을 알리지 않아요.`,
+  why: '신고 사유',
+  reason: { spam: '스팸 또는 사기', abuse: '괴롭힘 또는 혐오 표현', sexual: '성적인 콘텐츠', violence: '폭력 또는 위협', other: '기타' },
+  details: '상세 내용 (선택)',
+  block: who => `${who} 님도 차단하기`,
+  sent: '신고가 접수되었습니다.',
+}
+
+interface Props { chat: Chat; room: Room; seq: number; writer: User; close: () => void }
+
+export function Report({ chat, room, seq, writer, close }: Props) {
+  const texts = useTexts()
+  const t = texts.code === 'ko' ? ko : en
+  const { toast } = useOverlay()
+  const reason = useSignal<ReportReason | undefined>(undefined)
+  useChanges(chat.blocks)
+  const isUser = !writer.id.includes('~') // guests, services and deleted users cannot be blocked
+  const canBlock = isUser && !chat.blocks.items.some(({ id }) => id === writer.id)
+  const send = async (form: HTMLFormElement) => {
+    const blocks = new FormData(form).has('block')
+    await room.report(seq, reason.value ?? 'other', read(form, 'text'))
+    if (blocks) await chat.blocks.add(writer.id)
+    toast(() => t.sent)
+  }
+  return (
+    <DialogForm title={t.title} action={texts.report} submit={send} close={close} isIncomplete={!reason.value} isDanger>
+      <p class="hint">{t.hint(writer.name)}</p>
+      <fieldset class="options">
+        <legend>{t.why}</legend>
+        {reasons.map(one => (
+          <label class="option" key={one}>
+            <input type="radio" name="reason" checked={reason.value === one} onChange={() => { reason.value = one }} />
+            {t.reason[one]}
+          </label>
+        ))}
+      </fieldset>
+      <label class="field">
+        <span>{t.details}</span>
+        <input name="text" maxLength={512} autocomplete="off" />
+      </label>
+      {canBlock && <label class="option"><input type="checkbox" name="block" />{t.block(writer.name)}</label>}
+    </DialogForm>
+  )
+}
