@@ -1130,8 +1130,8 @@ export interface HttpCalls {
       cid?: string
       /** of your messages with the same key, only the newest counts */
       collapse_key?: string
-      /** the content: any JSON; messages of type text have an object with text */
-      data: any
+      /** the content: any JSON; messages of type text have an object with text. Required, unless a message to a room has files */
+      data?: any
       /** ids of up to 10 of your uploads to the room; only for a new message */
       files?: string[]
       /** condition, for state keys */
@@ -1579,8 +1579,8 @@ export interface HttpCalls {
       cid?: string
       /** of your messages with the same key, only the newest counts */
       collapse_key?: string
-      /** the content: any JSON; messages of type text have an object with text */
-      data: any
+      /** the content: any JSON; messages of type text have an object with text. Required, unless a message to a room has files */
+      data?: any
       /** ids of up to 10 of your uploads to the room; only for a new message */
       files?: string[]
       /** condition, for state keys */
@@ -2436,8 +2436,8 @@ export interface Envelope {
   cid?: string
   /** of your messages with the same key, only the newest counts */
   collapse_key?: string
-  /** the content: any JSON; messages of type text have an object with text */
-  data: any
+  /** the content: any JSON; messages of type text have an object with text. Required, unless a message to a room has files */
+  data?: any
   /** ids of up to 10 of your uploads to the room; only for a new message */
   files?: string[]
   /** condition, for state keys */
