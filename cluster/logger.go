@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-	"github.com/hashicorp/raft"
 
 	"github.com/madang-chat/madang/internal/clock"
 )
@@ -43,7 +42,7 @@ func slogLevel(l hclog.Level) slog.Level {
 
 // Log implements hclog.Logger.
 func (h *hcLogger) Log(level hclog.Level, msg string, args ...any) {
-	if firstElection(msg, args) || slices.Contains(ordinary, msg) {
+	if hasPrefixIn(msg, ordinary) {
 		level = hclog.Debug
 	}
 	level = h.gate.level(level, msg, args)
@@ -60,25 +59,17 @@ func (h *hcLogger) Log(level hclog.Level, msg string, args ...any) {
 	h.log.Log(context.Background(), slogLevel(level), msg, plain...) //nolint:sloglint // the text is raft's
 }
 
-// ordinary are warnings and errors of raft that are normal at a start and at a change of leader. A node with an empty
-// disk takes part in no election, and a leader that returns learns of the new one.
+// ordinary are the beginnings of raft's warnings and errors that are normal at a start, a join and an election. The node
+// itself logs when it loses or finds a leader.
 var ordinary = []string{
 	"no known peers, aborting election", "not part of stable configuration, aborting election",
-	"peer has newer term, stopping replication",
+	"peer has newer term, stopping replication", "heartbeat timeout reached", "Election timeout reached", "rejecting vote request",
+	"rejecting pre-vote request", "duplicate requestVote", "new leader elected, stepping down", "failed to get previous log",
+	"appendEntries rejected, sending older logs", "previous log term mis-match", "clearing log suffix",
 }
 
-// firstElection reports whether this is the first line of every start of a single voter. Raft then warns of a lost
-// leader although there was none.
-func firstElection(msg string, args []any) bool {
-	if !strings.HasPrefix(msg, "heartbeat timeout reached") {
-		return false
-	}
-	for i := 0; i+1 < len(args); i += 2 {
-		if id, ok := args[i+1].(raft.ServerID); ok && args[i] == "last-leader-id" {
-			return id == ""
-		}
-	}
-	return false
+func hasPrefixIn(msg string, prefixes []string) bool {
+	return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(msg, p) })
 }
 
 // Trace implements hclog.Logger.
@@ -170,7 +161,7 @@ var _ hclog.Logger = (*hcLogger)(nil)
 var peerTroubles = []string{
 	"failed to heartbeat to", "failed to appendEntries to", "failed to pipeline appendEntries to",
 	"failed to make requestVote RPC", "failed to make requestPreVote RPC", "failed to decode incoming command",
-	"failed to get previous log", "appendEntries rejected, sending older logs", "failed to contact",
+	"failed to contact",
 }
 
 const (
@@ -186,7 +177,7 @@ type troubleGate struct {
 
 // level returns the level at which to log a line.
 func (g *troubleGate) level(level hclog.Level, msg string, args []any) hclog.Level {
-	if level < hclog.Warn || !slices.ContainsFunc(peerTroubles, func(s string) bool { return strings.HasPrefix(msg, s) }) {
+	if level < hclog.Warn || !hasPrefixIn(msg, peerTroubles) {
 		return level
 	}
 	key := msg

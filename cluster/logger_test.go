@@ -19,6 +19,9 @@ func TestOrdinaryLinesAreForDebugging(t *testing.T) {
 	l.Error("peer has newer term, stopping replication", "peer", "b:1")
 	l.Warn("not part of stable configuration, aborting election")
 	l.Warn("no known peers, aborting election")
+	l.Warn("heartbeat timeout reached, starting election", "last-leader-id", "n1")
+	l.Warn("rejecting pre-vote request since we have a leader")
+	l.Warn("failed to get previous log", "previous-index", 7)
 	if b.Len() > 0 {
 		t.Errorf("logged:\n%s", &b)
 	}
