@@ -22,6 +22,7 @@ import (
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/histogram"
+	"github.com/madang-chat/madang/internal/logs"
 	"github.com/madang-chat/madang/internal/panics"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -69,6 +70,7 @@ type Config struct {
 	ReadyWait        time.Duration // how long a request waits while the node starts; 5 s
 	Timeout          time.Duration // for a request; the AckWait of the calls and 5 s
 	Logger           *slog.Logger  // default: nothing is logged
+	Events           *logs.Events  // nil = not recorded
 }
 
 const (
@@ -130,7 +132,7 @@ func New(cfg Config) (*API, error) {
 	hc.Transformers = append(hc.Transformers, a.countRefusals)
 	h := humago.NewWithPrefix(a.mux, Base, hc)
 	h.UseMiddleware(a.timeCall)
-	h.UseMiddleware(a.identify, a.passCondition, a.clearCacheAtLogout)
+	h.UseMiddleware(a.observe, a.identify, a.passCondition, a.clearCacheAtLogout)
 	if err := a.register(h); err != nil {
 		return nil, err
 	}

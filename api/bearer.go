@@ -43,8 +43,14 @@ func (a *API) identify(ctx huma.Context, next func(huma.Context)) {
 	} else {
 		id, err = a.caller(r, ctx.Operation().Metadata["nobody"] != nil)
 	}
-	if err == nil {
+	v := visitOf(ctx.Context())
+	v.noteSubject(err)
+	if v.isKnown = err == nil; v.isKnown {
 		id, err = a.cfg.Table.Allow(id, ctx.Operation().OperationID)
+		v.Caller = id
+	}
+	if err == nil {
+		err = a.cfg.Table.CheckAudit(id, v.Call)
 	}
 	if err != nil {
 		a.writeProblem(w, calls.ProblemFrom(err))

@@ -178,6 +178,7 @@ func (a *API) operation(name string) huma.Operation {
 
 // do makes a call with the params in a request.
 func (a *API) do(ctx context.Context, r *route, hc huma.Context, body []byte) (*answer[any], error) {
+	visitOf(ctx).Body = body
 	params := r.NewParams()
 	consistency, err := r.read(hc, body, params)
 	if err != nil {

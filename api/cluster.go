@@ -3,6 +3,7 @@ package api
 import (
 	"bufio"
 	"context"
+	"encoding/json"
 	"io"
 	"net/http"
 	"time"
@@ -216,6 +217,7 @@ func (a *API) operator(ctx context.Context) error {
 
 // change makes a change for an admin and returns the new state of the cluster.
 func (a *API) change(ctx context.Context, f func(context.Context, string) error, node string) (*answer[ClusterStatus], error) {
+	visitOf(ctx).Body, _ = json.Marshal(map[string]string{"node": node}) // strings: never fails
 	if err := a.operator(ctx); err != nil {
 		return nil, err
 	}

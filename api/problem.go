@@ -143,9 +143,10 @@ func withStatus(p *problem.Problem, status int) *problem.Problem {
 }
 
 // countRefusals counts the refusals that huma returns, by limit. It returns v unchanged.
-func (a *API) countRefusals(_ huma.Context, _ string, v any) (any, error) {
+func (a *API) countRefusals(ctx huma.Context, _ string, v any) (any, error) {
 	if p, ok := v.(*problemDetails); ok {
 		a.cfg.Refusals.Add(p.Limit)
+		visitOf(ctx.Context()).Refusal = p.Problem
 	}
 	return v, nil
 }
@@ -158,6 +159,7 @@ func (a *API) writeProblem(w http.ResponseWriter, p *problem.Problem) {
 
 // writeProblem answers a request with p.
 func writeProblem(w http.ResponseWriter, p *problem.Problem) {
+	noteRefusal(w, p)
 	h := w.Header()
 	maps.Copy(h, (&problemDetails{p}).GetHeaders())
 	h.Set("Content-Type", problem.ContentType)

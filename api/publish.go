@@ -171,6 +171,7 @@ func (a *API) publishAll(ctx context.Context, all []published) *bulkReply {
 		out[i].ID, out[i].Seq, out[i].TS = got.ID, got.Seq, got.TS
 		if err != nil {
 			p := calls.ProblemFrom(err)
+			visitOf(ctx).recordPublish(all[i].Topic, p)
 			out[i].ReasonCode, out[i].Message, out[i].Code, out[i].RetryAfter = int(p.Reason()), p.Sentence(), p.Code, p.RetryAfterSeconds()
 			if refused++; p.Status == http.StatusTooManyRequests || p.Status >= http.StatusInternalServerError {
 				later++
@@ -197,6 +198,7 @@ func bulkStatus(all, refused, later int) int {
 // publish starts a publish, after the earlier ones in line. wait returns its result. With alone it may be a call, whose
 // result can be large.
 func (a *API) publish(ctx context.Context, line *beforesend.Queue, p *published, alone bool) (wait func() (publishAnswer, error), err error) {
+	visitOf(ctx).Topic = p.Topic
 	if !topic.ValidClientID(p.ClientID) {
 		return nil, problem.New(problem.BadPayload, "clientid must be UTF-8 of at most %d bytes.", topic.MaxClientID)
 	}

@@ -41,6 +41,7 @@ func (a *API) call(ctx context.Context, c *publish.Call) (publishAnswer, error) 
 		return publishAnswer{}, err
 	}
 	defer done()
+	visitOf(ctx).isDone = true // Dispatch records the call under its own name
 	result, err := a.cfg.Table.Dispatch(ctx, identityOf(ctx), c.Method, request.Params)
 	if err != nil {
 		return publishAnswer{}, err

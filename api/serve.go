@@ -271,6 +271,7 @@ type response struct {
 	http.ResponseWriter
 	answers *transfers
 	upload  *uploadBody // nil if the request is not an upload
+	visit   *visit      // nil if the request has no operation
 	wrote   bool
 }
 
@@ -279,6 +280,7 @@ func (w *response) begin() {
 		w.upload.prepareAnswer(w.Header())
 	}
 	w.wrote = true
+	w.visit.record()
 }
 
 func (w *response) WriteHeader(status int) {

@@ -9,6 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
+	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
 )
 
@@ -86,6 +87,9 @@ func (a *API) registerTokens(h huma.API) {
 		Summary:      "Get a token for a user and password",
 		MaxBodyBytes: maxSmallBody, Errors: bodyErrors(), Middlewares: huma.Middlewares{a.address},
 	}, func(ctx context.Context, in *loginRequest) (*answer[calls.Token], error) {
+		login := &visitOf(ctx).login
+		login.NS, login.User = auth.LoggedLogin(in.Body.User, a.cfg.DefaultNamespace)
+		login.Device = in.Body.Device
 		return answered(c.Login(ctx, in.addr, in.Body))
 	})
 	huma.Register(h, huma.Operation{

@@ -11,8 +11,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/time/rate"
-
 	"github.com/madang-chat/madang/broker/delivery"
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/broker/gate"
@@ -45,10 +43,10 @@ type Broker struct {
 	panics         panics.Log
 	live           *live.Values
 	hashSeed       maphash.Seed
-	claimSuffix    byte           // last byte of this node's claims (claims.go)
-	refusals       rate.Sometimes // limits the log lines about refused CONNECTs
+	claimSuffix    byte // last byte of this node's claims (claims.go)
 	presence       *presence.Table
 	refusalCounts  refusalCounts
+	troubles       troubles
 	delayedBytes   atomic.Int64 // memory of all delayed publishes
 	connects       *gate.Connects
 	releases       *turns.Queue
@@ -94,7 +92,6 @@ func New(cfg Config) *Broker {
 		inTransition: map[*client]uint64{}, linkSyncs: map[string]context.CancelFunc{}, hashSeed: maphash.MakeSeed(),
 		claimSuffix: claimSuffix(cfg.Node), marks: newWaitingMarks(),
 	}
-	b.refusals = rate.Sometimes{First: 10, Interval: time.Second}
 	b.ctx, b.cancel = context.WithCancel(context.Background())
 	limits := cfg.Limits.withoutEnd()
 	b.lim.Store(&limits)
@@ -158,6 +155,7 @@ func (b *Broker) tick() {
 		b.pool.Tick()
 		if n%int(time.Second/clock.CoarseTick) == 0 {
 			b.pool.Inspect()
+			b.inspectTroubles()
 			b.expireLive()
 			b.endLeft()
 			b.sendTallies()
@@ -177,6 +175,7 @@ func (b *Broker) dispatch(watch *storage.Watcher) {
 		}
 		pos := b.cfg.Store.Pos() // before Take: changes up to pos are then in this result or in an earlier one
 		ch := watch.Take()
+		b.forgetDeleted(ch.Users)
 		b.usersChanged(ch.Users) // before their sessions, so that clients get the right reason
 		for k, u := range ch.Users {
 			if u.Renamed {
@@ -192,6 +191,7 @@ func (b *Broker) dispatch(watch *storage.Watcher) {
 		if ch.Reset {
 			b.goIfRunning(b.Recheck) // a snapshot does not say which users changed: check all clients
 			b.goIfRunning(b.recheckHiding)
+			b.cfg.Events.ForgetAll() // some may be deleted
 			b.loadNodes()
 		}
 		for _, n := range ch.Nodes {

@@ -113,7 +113,7 @@ func (b *Broker) decode(f func() error) (err error) {
 // refuse answers a CONNECT with the reason of the refusal and closes the connection. most is the client's Maximum Packet
 // Size, 0 = none.
 func (b *Broker) refuse(conn *transport.Conn, version byte, most uint32, err error) {
-	total := b.stats.rejected.Add(1)
+	b.stats.rejected.Add(1)
 	if errors.Is(err, errClientLeft) {
 		_ = conn.Close()
 		return
@@ -137,9 +137,6 @@ func (b *Broker) refuse(conn *transport.Conn, version byte, most uint32, err err
 	if r.delayed {
 		b.connects.DelayRefusal(b.ctx)
 	}
-	b.refusals.Do(func() {
-		b.log.Info("connect refused", "addr", conn.RemoteAddr(), "why", r.why, "refused_so_far", total)
-	})
 	if version != frame.V5 && r.v3 == 0 {
 		_ = conn.Close()
 		return
@@ -464,8 +461,10 @@ func (b *Broker) refuseLargeConnect(conn *transport.Conn, pr *transport.PacketRe
 	if err != nil || len(head) <= len(name) || string(head[:len(name)]) != name {
 		return
 	}
-	b.refuse(conn, head[len(name)], 0, &refusal{
+	r := &refusal{
 		v5: frame.ReasonPacketTooLarge, v3: frame.V3Unavailable, limit: limit.ConnectPacket,
 		why: fmt.Sprintf("a CONNECT has at most %d bytes; this one has %d", e.Limit, e.Length),
-	})
+	}
+	b.recordLoginRefused(conn, &packets.Packet{}, r)
+	b.refuse(conn, head[len(name)], 0, r)
 }

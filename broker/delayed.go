@@ -300,6 +300,7 @@ func (c *client) attempt(p *publication) (wait time.Duration) {
 			return 0
 		}
 	}
+	c.noteThrottled(exceeded.Limit)
 	if exceeded.Limit != p.limit {
 		c.b.count(exceeded)
 		p.limit = exceeded.Limit

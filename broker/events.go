@@ -13,6 +13,7 @@ import (
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/logs"
+	"github.com/madang-chat/madang/storage"
 )
 
 // protocols names the versions of MQTT in the log.
@@ -21,13 +22,15 @@ var protocols = map[byte]string{3: "3.1", 4: "3.1.1", 5: "5"}
 // recordConnected records an accepted CONNECT.
 func (c *client) recordConnected(resumed bool) {
 	e := c.Event(logs.ClientConnected)
-	e.Protocol, e.Resumed = protocols[c.Version], resumed
+	e.Listener, e.Protocol, e.Resumed = c.Conn.Listener(), protocols[c.Version], resumed
 	c.b.cfg.Events.Record(e)
 }
 
 // recordDisconnected records the end of an accepted connection.
 func (c *client) recordDisconnected() {
-	e := c.Event(logs.ClientDisconnected)
+	c.endTroubles()
+	e, counts := c.Event(logs.ClientDisconnected), c.counts()
+	e.Received, e.Sent, e.Refused = counts.Received, counts.Sent, counts.Refused
 	e.Reason, e.Seconds = c.disconnectReason(), (c.b.now()-c.since)/1000
 	c.b.cfg.Events.Record(e)
 }
@@ -54,10 +57,13 @@ func (c *client) disconnectReason() string {
 		return logs.ReasonToken
 	case frame.ReasonNotAuthorized, frame.ReasonAdministrative:
 		return logs.ReasonLogout
-	case frame.ReasonUseAnother:
+	case frame.ReasonUseAnother, frame.ReasonShuttingDown:
+		c.b.mu.Lock()
+		defer c.b.mu.Unlock()
+		if c.b.stopping {
+			return logs.ReasonShutdown
+		}
 		return logs.ReasonDrain
-	case frame.ReasonShuttingDown:
-		return logs.ReasonShutdown
 	case frame.ReasonServerBusy:
 		return logs.ReasonUnknownOutcome
 	case frame.ReasonImplementation:
@@ -72,8 +78,10 @@ func (b *Broker) recordLoginRefused(conn *transport.Conn, pk *packets.Packet, er
 		return
 	}
 	e := logs.Event{Name: logs.LoginRefused, Device: pk.Connect.ClientIdentifier, Addr: logs.Addr(conn.RemoteAddr().Addr())}
-	if ns, user, bad := auth.SplitLogin(string(pk.Connect.Username), topic.DefaultNamespace); bad == nil { // any other text may be a token
-		e.NS, e.User = ns, user
+	e.Listener = conn.Listener()
+	e.NS, e.User = auth.LoggedLogin(string(pk.Connect.Username), topic.DefaultNamespace)
+	if r, ok := errors.AsType[*auth.Refusal](err); ok {
+		e.SetSubject(r.Subject)
 	}
 	r, ok := errors.AsType[*refusal](err)
 	if !ok {
@@ -89,4 +97,28 @@ func (b *Broker) recordLoginRefused(conn *transport.Conn, pk *packets.Packet, er
 		e.Code = string(problem.NoQuorum)
 	}
 	b.cfg.Events.Record(e)
+}
+
+// auditReadAll records a subscription to all rooms. It refuses it while the log has no space for the line.
+func (c *client) auditReadAll(filter string) *problem.Problem {
+	if !c.b.cfg.Events.CanAudit() {
+		return calls.ErrLogBlocked
+	}
+	c.b.cfg.Events.Record(logs.Event{
+		Name: logs.Audit, Message: "audit: everything is read", By: c.Identity().Login(), Device: c.Session.Client,
+		Addr: logs.Addr(c.Conn.RemoteAddr().Addr()), Action: "subscribe", Target: "filter:" + filter, Code: "ok",
+	})
+	return nil
+}
+
+// forgetDeleted removes the events of users who were deleted.
+func (b *Broker) forgetDeleted(users map[storage.UserKey]storage.UserChange) {
+	for k, change := range users {
+		if !change.Ended {
+			continue
+		}
+		if u, err := b.cfg.Store.User(k.NS, k.User); err != nil || u != nil && u.Deleted != "" {
+			b.cfg.Events.Forget(k.NS, k.User)
+		}
+	}
 }

@@ -222,6 +222,7 @@ func (c *client) throttle() error {
 		return c.overLimit(limit.FloodRefusals, frame.ReasonRate, "%d messages were refused; slow down", n)
 	}
 	c.flood.due.Store(false)
+	c.noteThrottled(limit.FloodRefusals)
 	c.throttled.Add(1)
 	defer c.pauseReading()()
 	t := time.NewTimer(min(time.Duration(n)*refusalPause, maxRefusalPause))

@@ -225,7 +225,9 @@ func (c *client) authPacket(body []byte) error {
 	ctx, cancel := context.WithTimeout(c.Context, c.b.limits().ConnectTimeout)
 	defer cancel()
 	if bad := c.renew(ctx, string(pk.Properties.AuthenticationData)); bad != nil {
-		c.Notify(problem.Event{Op: problem.OpSession, Problem: bad})
+		refused := problem.Event{Op: problem.OpSession, Problem: bad}
+		c.RecordRefusal(refused)
+		c.Notify(refused)
 		return closeError{bad.Reason()}
 	}
 	out := packets.Packet{ProtocolVersion: frame.V5, FixedHeader: packets.FixedHeader{Type: packets.Auth}}

@@ -184,7 +184,9 @@ func (c *client) grant(pk *packets.Packet, f *packets.Subscription) (*delivery.S
 	s := &delivery.Subscription{Filter: filter, QoS: min(f.Qos, 1), NoLocal: f.NoLocal, RetainAsPublished: f.RetainAsPublished}
 	if filter.All {
 		s.QoS = 0
-		c.b.log.Info("audit: everything is read", "reader", ident, "device", c.Session.Client, "filter", filter.Raw)
+		if bad := c.auditReadAll(filter.Raw); bad != nil {
+			return nil, 0, bad
+		}
 	}
 	start := uint64(0)
 	if room, named := filter.Room(); named {

@@ -55,7 +55,7 @@ func (w *worker) addCursors(c *Subscriber, find func() ([]start, error), done fu
 	w.p.read(func() {
 		starts, err := find()
 		if err != nil {
-			w.p.log.Error("read rooms for $all", "user", c.Session.User, "err", err)
+			w.p.log.Error("read rooms for $all", "user", c.Session.NS+"/"+c.Session.User, "err", err)
 			c.Disconnect(frame.ReasonImplementation)
 			return
 		}

@@ -144,7 +144,7 @@ func (w *worker) rejoin(c *Subscriber) {
 			return nil
 		})
 		if err != nil {
-			w.p.log.Error("read room list", "user", c.Session.User, "err", err)
+			w.p.log.Error("read room list", "user", c.Session.NS+"/"+c.Session.User, "err", err)
 		}
 		w.post(func() {
 			if !c.detached {

@@ -9,7 +9,7 @@ import (
 func (p *Pool) displayOf(ns, user string) calls.Display {
 	d, err := p.cfg.Calls.DisplayOf(ns, user)
 	if err != nil {
-		p.log.Error("read the name of a user", "user", user, "err", err)
+		p.log.Error("read the name of a user", "user", ns+"/"+user, "err", err)
 	}
 	return d
 }
@@ -18,7 +18,7 @@ func (p *Pool) displayOf(ns, user string) calls.Display {
 func (p *Pool) lastActive(k presence.User) int64 {
 	at, err := p.cfg.Store.LastActive(k.NS, k.User)
 	if err != nil {
-		p.log.Error("read a user's last activity", "user", k.User, "err", err)
+		p.log.Error("read a user's last activity", "user", k.NS+"/"+k.User, "err", err)
 	}
 	return at
 }

@@ -1,8 +1,6 @@
 package delivery
 
 import (
-	"strings"
-
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/logs"
 )
@@ -19,10 +17,8 @@ func (c *Subscriber) RecordRefusal(refused problem.Event) {
 		return
 	}
 	e := c.Event(logs.RequestRefused)
-	e.Op, e.Topic = string(refused.Op), refused.Topic
-	if rest, ok := strings.CutPrefix(e.Topic, e.NS+"/rooms/"); ok {
-		e.Room, _, _ = strings.Cut(rest, "/")
-	}
+	e.Op = string(refused.Op)
+	e.SetTopic(refused.Topic)
 	e.SetProblem(refused.Problem)
 	events.Record(e)
 }

@@ -37,7 +37,7 @@ func (w *worker) joinRooms(c *Subscriber, r *Request, committed uint64) {
 			switch {
 			case c.detached:
 			case err != nil:
-				w.p.log.Error("read room list", "user", c.Session.User, "err", err)
+				w.p.log.Error("read room list", "user", c.Session.NS+"/"+c.Session.User, "err", err)
 				c.Disconnect(frame.ReasonImplementation)
 			default:
 				w.finishJoin(c, read.requests, starts)

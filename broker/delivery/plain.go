@@ -120,7 +120,7 @@ func (c *plainConn) TooLarge(topic string, bytes int) {
 }
 
 func (c *plainConn) Fail(err error) {
-	c.w.p.log.Error("read messages of plain topics", "user", c.Session.User, "device", c.Session.Client, "err", err)
+	c.w.p.log.Error("read messages of plain topics", "user", c.Session.NS+"/"+c.Session.User, "device", c.Session.Client, "err", err)
 	c.Disconnect(frame.ReasonImplementation)
 }
 
@@ -130,7 +130,7 @@ func (c *plainConn) NotifyLoss() {
 
 func (c *plainConn) Lost() {
 	c.w.p.log.Warn("a client is disconnected because it reads plain topics too slowly, and has lost messages",
-		"user", c.Session.User, "device", c.Session.Client)
+		"user", c.Session.NS+"/"+c.Session.User, "device", c.Session.Client)
 	c.DisconnectWith(frame.ReasonQuota, "", plain.LossText)
 }
 

@@ -15,7 +15,7 @@ import (
 func (p *Pool) hides(k presence.User, what command.Privacy) bool {
 	u, err := p.cfg.Store.User(k.NS, k.User)
 	if err != nil {
-		p.log.Error("read what a user hides", "user", k.User, "err", err)
+		p.log.Error("read what a user hides", "user", k.NS+"/"+k.User, "err", err)
 	}
 	return err != nil || u.Hides(what)
 }

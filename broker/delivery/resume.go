@@ -41,7 +41,7 @@ func (w *worker) resume(c *Subscriber, sess *storage.Session) {
 				return
 			}
 			if err != nil {
-				w.p.log.Error("resume session", "user", c.Session.User, "device", c.Session.Client, "err", err)
+				w.p.log.Error("resume session", "user", c.Session.NS+"/"+c.Session.User, "device", c.Session.Client, "err", err)
 				c.Disconnect(frame.ReasonImplementation)
 				return
 			}

@@ -71,7 +71,7 @@ func (w *worker) loadRooms(c *Subscriber, all bool) {
 			return err
 		})
 		if err != nil {
-			w.p.log.Error("read room list", "user", c.Session.User, "err", err)
+			w.p.log.Error("read room list", "user", c.Session.NS+"/"+c.Session.User, "err", err)
 			c.Disconnect(frame.ReasonImplementation)
 		}
 		w.postChore(func() {
@@ -141,7 +141,7 @@ func (p *Pool) peerRenamed(u storage.UserKey) {
 		for after := topic.BeforeDirect; after < topic.AfterDirect; {
 			page, err := p.cfg.Store.UserRooms(u.NS, u.User, after, roomsPage)
 			if err != nil {
-				p.log.Error("read the direct rooms of a user", "user", u.User, "err", err)
+				p.log.Error("read the direct rooms of a user", "user", u.NS+"/"+u.User, "err", err)
 			}
 			if len(page) == 0 {
 				return

@@ -33,7 +33,7 @@ func (c *Subscriber) settingsFor(filters []*Subscription) *storage.UserSettings 
 func (c *Subscriber) readSettings() *storage.UserSettings {
 	s, err := c.w.p.cfg.Store.UserSettings(storage.UserKey(c.user()))
 	if err != nil {
-		c.w.p.log.Error("read settings", "user", c.Session.User, "err", err)
+		c.w.p.log.Error("read settings", "user", c.Session.NS+"/"+c.Session.User, "err", err)
 		c.Disconnect(frame.ReasonImplementation) // the client must not miss a change
 		return nil
 	}

@@ -142,7 +142,7 @@ func (w *worker) sendContacts(c *Subscriber, perhaps ...string) {
 	w.p.read(func() {
 		known, err := w.p.cfg.Visibility.Knows(c.Session.NS, c.Session.User)
 		if err != nil {
-			w.p.log.Error("read a user's contacts for presence", "user", c.Session.User, "err", err)
+			w.p.log.Error("read a user's contacts for presence", "user", c.Session.NS+"/"+c.Session.User, "err", err)
 		}
 		active := w.p.readUsers(c.Session.NS, known...)
 		w.post(func() {
@@ -177,7 +177,7 @@ func (w *worker) checkMaySee(c *Subscriber, user string, give bool) {
 	w.p.read(func() {
 		may, err := w.p.cfg.Visibility.SeesUser(id, user)
 		if err != nil {
-			w.p.log.Error("read who may see a user", "user", user, "err", err)
+			w.p.log.Error("read who may see a user", "user", c.Session.NS+"/"+user, "err", err)
 		}
 		active := w.p.readUsers(c.Session.NS, user)[0]
 		w.post(func() {
@@ -294,7 +294,7 @@ func (p *Pool) SendUserPresence(news []presence.UserNews) {
 	for i, n := range news {
 		known, err := p.cfg.Visibility.Knows(n.NS, n.User.User)
 		if err != nil {
-			p.log.Error("read a user's contacts for presence", "user", n.User.User, "err", err)
+			p.log.Error("read a user's contacts for presence", "user", n.User.NS+"/"+n.User.User, "err", err)
 		}
 		active := max(n.Active, p.lastActive(n.User))
 		is := p.userPresence(n.User, n.Devices, active)

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/hooks/limit"
+	"github.com/madang-chat/madang/internal/logs"
 )
 
 const defaultProxyTimeout = 5 * time.Second
@@ -40,6 +41,7 @@ type ListenerConfig struct {
 	QueueLimit       int             // hard limit of an outgoing queue in bytes; default DefaultQueueLimit
 	SendBuffer       int             // SO_SNDBUF of the connections; 0 = the kernel's choice
 	Refusals         *limit.Refusals // counts the clients that a limit refuses; nil = not counted
+	Events           *logs.Events    // records refused connections; default: they are only logged
 
 	// Listen opens the port on another network than the operating system's, such as one in memory; nil = TCP.
 	Listen func(bind string) (net.Listener, error)
@@ -82,7 +84,7 @@ type Listener struct {
 
 	active, accepted, acceptErrors, refusedLimit, refusedProxy, handshakeFailed atomic.Int64
 
-	acceptGate, limitGate logGate
+	acceptGate logGate
 }
 
 // Listen opens the port. The kernel queues connections until Serve or the first Accept.
@@ -92,6 +94,9 @@ func Listen(cfg ListenerConfig, log *slog.Logger) (*Listener, error) {
 	}
 	if cfg.HandshakeTimeout <= 0 {
 		cfg.HandshakeTimeout = defaultHandshake
+	}
+	if cfg.Events == nil {
+		cfg.Events = logs.NewEvents(log, nil)
 	}
 	l := &Listener{
 		cfg: cfg, log: log,
@@ -289,7 +294,7 @@ func (l *Listener) prepare(s *socket) (t *tls.Conn, key netip.Addr, err error) {
 	if err = l.runRecovered(s.remote, func() error { return l.runWithTimeout(s.Conn, l.cfg.HandshakeTimeout, t.Handshake) }); err != nil {
 		l.handshakeFailed.Add(1)
 		l.limit.release(key)
-		l.refused(s.remote, err)
+		l.refused(s.remote, logs.ReasonTLS, err)
 	}
 	return t, key, err
 }
@@ -316,7 +321,7 @@ func (l *Listener) admit(conn io.ReadCloser, peer netip.AddrPort) (remote netip.
 		})
 		if err != nil {
 			l.refusedProxy.Add(1)
-			l.refused(remote, err)
+			l.refused(remote, logs.ReasonProxyHeader, err)
 			return remote, key, err
 		}
 	}
@@ -326,16 +331,9 @@ func (l *Listener) admit(conn io.ReadCloser, peer netip.AddrPort) (remote netip.
 	if err = l.limit.take(key); err != nil {
 		l.cfg.Refusals.Add(limitOf(err))
 		l.refusedLimit.Add(1)
-		if n, ok := l.limitGate.pass(); ok {
-			l.log.Warn("connections refused", "listener", l.cfg.Name, "remote", remote, "err", err, "since_last", n)
-		}
-		l.refused(remote, err)
+		l.refused(remote, logs.ReasonLimit, err)
 	}
 	return remote, key, err
-}
-
-func (l *Listener) refused(remote netip.AddrPort, err error) {
-	l.log.Debug("connection refused", "listener", l.cfg.Name, "remote", remote, "err", err)
 }
 
 // readProxy returns the address in the PROXY header, or the peer's address when the header has none.

@@ -50,6 +50,9 @@ func readProxyHeader(r io.Reader) (addr netip.AddrPort, ok bool, err error) {
 					"enable the PROXY protocol in the proxy, or set proxy_protocol to false for this listener", ErrProxyHeader)
 			}
 		}
+		if have == 0 && errors.Is(err, io.EOF) {
+			return netip.AddrPort{}, false, fmt.Errorf("%w: %w", shortHeader(err), errNoBytes)
+		}
 		if err != nil && have < len(head) {
 			return netip.AddrPort{}, false, shortHeader(err)
 		}

@@ -18,6 +18,7 @@ import (
 	"github.com/gorilla/websocket"
 
 	"github.com/madang-chat/madang/hooks/limit"
+	"github.com/madang-chat/madang/internal/logs"
 )
 
 const (
@@ -45,6 +46,7 @@ type WSConfig struct {
 	MaxConnections int             // 0 = no limit
 	PerAddress     int             // connections per client address (IPv6: per /64); 0 = no limit
 	Refusals       *limit.Refusals // counts the clients that a limit refuses; nil = not counted
+	Events         *logs.Events    // nil = not recorded
 
 	// Busy returns after how long a refused client should retry, while no more clients can connect; 0 or nil =
 	// clients can connect.
@@ -207,6 +209,7 @@ func (h *WebSocketHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		h.refusedOther.Add(1)
 		h.cfg.Refusals.Add(limitOf(err))
+		h.cfg.Events.Record(refusal("web", addr, logs.ReasonLimit, err))
 		w.Header().Set("Retry-After", "10")
 		h.cfg.Refuse(w, http.StatusServiceUnavailable, err.Error())
 		return

@@ -374,7 +374,8 @@ func (c *Chain) verifyToken(ctx context.Context, token string) (Identity, error)
 	if refusal != nil {
 		return Identity{}, refusal
 	}
-	return c.identify(t, byBroker)
+	id, err := c.identify(t, byBroker)
+	return id, c.withSubject(err, t)
 }
 
 // Login checks a user name and password and issues a token that is valid until expires. The identity is the one that

@@ -39,6 +39,7 @@ type Refusal struct {
 	Code       string
 	Title      string
 	RetryAfter time.Duration
+	Subject    string // ns/user of a refused token whose signature is valid, for the log
 }
 
 // Error returns code and title.

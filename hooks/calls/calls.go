@@ -15,6 +15,7 @@ import (
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/internal/logs"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -112,6 +113,7 @@ type Config struct {
 	SettleWait       time.Duration              // how long a write waits until this node's store shows it; 3 s
 	RPCWait          time.Duration              // time limit for a call by Dispatch; 10 s
 	Logger           *slog.Logger               // default: nothing is logged
+	Events           *logs.Events               // nil = not recorded
 	Online           Online                     // connected users; default: none
 	Relations        hooks.Relations            // contacts and blocks; nil = none
 	Audit            func(audit AuditedRead)    // called for reads that need the role admin or auditor; nil = log them
@@ -187,9 +189,7 @@ func New(cfg Config) *Calls {
 		c.cfg.Online = nobody{}
 	}
 	if c.cfg.Audit == nil {
-		c.cfg.Audit = func(a AuditedRead) {
-			c.log.Info("audit: room read without membership", "reader", a.Reader, "room", a.Room.NS+"/"+a.Room.Room)
-		}
+		c.cfg.Audit = c.auditRead
 	}
 	return c
 }

@@ -39,7 +39,8 @@ func (t *Table) Dispatch(
 // dispatch looks up the method first among those of the connection, then in the table.
 func (t *Table) dispatch(
 	ctx context.Context, id auth.Identity, method string, params json.RawMessage, own map[string]Method,
-) (json.RawMessage, error) {
+) (_ json.RawMessage, err error) {
+	defer func() { t.recordRPC(ctx, id, method, params, err) }()
 	run := own[method]
 	if run == nil {
 		run = t.method(method)
@@ -49,7 +50,10 @@ func (t *Table) dispatch(
 		p.Detail = fmt.Sprintf("There is no method %.40q; there are %s.", method, t.names(own)) // New would cut it
 		return nil, p
 	}
-	id, err := t.Allow(id, method)
+	id, err = t.Allow(id, method)
+	if row := t.Find(method); err == nil && row != nil {
+		err = t.CheckAudit(id, row)
+	}
 	if err != nil {
 		return nil, t.asProblem(method, err)
 	}

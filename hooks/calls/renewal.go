@@ -39,7 +39,7 @@ func (c *Calls) loginRenewable(ctx context.Context, addr netip.Addr, in LoginInp
 	}
 	res, err := c.Write(ctx, cmd)
 	if err != nil {
-		c.log.Debug("a login gets no renewal secret", "user", r.Device.User, "device", r.Device.Client, "reason", err)
+		c.log.Debug("a login gets no renewal secret", "user", r.Device.NS+"/"+r.Device.User, "device", r.Device.Client, "reason", err)
 		return out, nil
 	}
 	out.Renewal, out.RenewalExpiresAt = r.Secret, res.TS

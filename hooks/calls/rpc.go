@@ -79,6 +79,7 @@ func (t *Table) Serve(
 ) []byte {
 	req, p := ParseRequest(payload)
 	if p != nil {
+		t.recordRPC(ctx, id, method, nil, p)
 		return AppendReply(nil, req.ID, nil, p)
 	}
 	run := func() []byte {

@@ -3,6 +3,7 @@ package calls
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/netip"
 	"time"
 
@@ -113,7 +114,7 @@ func (c *Calls) Identify(ctx context.Context, token string) (auth.Identity, erro
 	}
 	id, err := c.cfg.Auth.VerifyToken(ctx, token)
 	if err != nil {
-		return auth.Identity{}, ProblemFrom(err)
+		return auth.Identity{}, fmt.Errorf("%w (%w)", ProblemFrom(err), err) // the log needs the subject in err
 	}
 	return id, nil
 }

@@ -59,6 +59,6 @@ func (c *Calls) UserDelete(ctx context.Context, id auth.Identity, in UserDeleteI
 	if err != nil {
 		return UserDeleted{}, c.StoreError(err)
 	}
-	c.log.Info("audit: user deleted", "user", k.NS+"/"+k.User, "mode", in.Mode, "by", id)
+	c.log.Info("audit: user deleted", "user", k.NS+"/"+k.User, "mode", in.Mode, "by", id.Login())
 	return UserDeleted{User: in.User, Mode: in.Mode, Deleting: deleting}, nil
 }

@@ -234,6 +234,8 @@ func nodeName(c *config.Config) string {
 
 // Start starts all parts and returns at once. Ready reports when the node answers clients.
 func (a *App) Start() {
+	a.warnOfAdvertise()
+	a.onStop("notice", func(context.Context) error { a.recordStopping(); return nil })
 	a.broker.Start()
 	a.blobs.Start()
 	a.running.Go(a.checkBucket)
@@ -269,6 +271,7 @@ func (a *App) Start() {
 	a.running.Go(a.watchStore)
 	a.running.Go(a.recordSeries)
 	a.running.Go(a.watchQuorum)
+	a.running.Go(a.recordLeaders)
 	a.running.Go(a.watchStalls)
 	a.running.Go(a.stepDown)
 	a.running.Go(a.watchLog)
@@ -279,6 +282,7 @@ func (a *App) Start() {
 	a.isStarted.Store(true)
 	if a.cfg.Cluster.HasPeers() {
 		a.running.Go(a.sendRoster)
+		a.running.Go(a.recordMembers)
 	}
 }
 
@@ -315,6 +319,7 @@ func (a *App) becomeReady() {
 		return
 	}
 	a.awaitLevel()
+	a.events.Record(logs.Event{Name: logs.NodeReady})
 	close(a.ready)
 }
 

@@ -76,7 +76,7 @@ func (a *App) listenerConfig(name string, l *config.Listener) transport.Listener
 		Name: name, Bind: l.Bind, CertFile: l.CertFile, KeyFile: l.KeyFile, ProxyProtocol: l.ProxyProtocol,
 		TrustedProxies: prefixes(l.TrustedProxies), Total: a.places,
 		PerAddress: a.cfg.Limits.ConnectionsPerAddress, QueueLimit: queueLimit(a.cfg), SendBuffer: sendBuffer, Refusals: a.refusals,
-		Traffic: a.broker.Traffic, Listen: a.listen,
+		Events: a.events, Traffic: a.broker.Traffic, Listen: a.listen,
 	}
 }
 
@@ -99,11 +99,11 @@ func (a *App) openWeb() error {
 	ws := transport.NewWebSocketHandler(transport.WSConfig{
 		Origins: c.Listeners.Web.Origins, TrustedProxies: trusted, ReadLimit: readLimit(c),
 		QueueLimit: queueLimit(c), PerAddress: c.Limits.ConnectionsPerAddress, // behind a proxy, only it knows the client
-		Refuse: api.Refuse, Refusals: a.refusals, Busy: a.broker.Busy,
+		Events: a.events, Refuse: api.Refuse, Refusals: a.refusals, Busy: a.broker.Busy,
 	}, a.broker.Serve, log)
 	h, err := api.New(api.Config{
 		Calls: a.calls, Table: a.table, Ready: a, Rules: a.rules, Live: a.broker, Plain: a.broker, Version: a.version, Logger: a.log, Quotas: a.quotas.users, Addresses: a.quotas.addresses,
-		Files: a.uploads, Refusals: a.refusals, Discard: func() int64 { return a.limits().Packet },
+		Events: a.events, Files: a.uploads, Refusals: a.refusals, Discard: func() int64 { return a.limits().Packet },
 		Shared: func(addr netip.Addr) bool {
 			return slices.ContainsFunc(trusted, func(p netip.Prefix) bool { return p.Contains(addr.Unmap()) })
 		},
@@ -122,6 +122,9 @@ func (a *App) openWeb() error {
 		front.AllowHost = known.allow
 	}
 	a.web = &webServer{name: "web", listener: l, http: transport.NewHTTPServer(front), ws: ws, api: h}
+	if !c.Listeners.Web.ProxyProtocol { // the PROXY header has given the address
+		a.web.http.Handler = transport.WarnOfForwarded(a.web.http.Handler, "web", trusted, a.events)
+	}
 	a.web.http.ErrorLog = slog.NewLogLogger(log.Handler(), slog.LevelDebug)
 	a.web.http.RegisterOnShutdown(h.EndStreams)
 	a.onStop("listener web", func(ctx context.Context) error { return a.web.stop(ctx) })

@@ -57,7 +57,7 @@ func (a *App) openRules(o *Options) error {
 	a.calls = calls.New(calls.Config{
 		Log: quorumLog{log, &a.leaderLost}, Store: a.store, Auth: chain, Before: a.before, Node: a.nodeName(), AutoCreate: kind,
 		Limits: callLimits(&c.Limits), RoomMembers: c.Rooms.Members, Rooms: a.quotas.rooms, Refusals: a.refusals,
-		NoSearch: !c.Search.Enabled, Logger: a.log, Online: online{a}, Relations: a.store, Push: a.push,
+		Events: a.events, NoSearch: !c.Search.Enabled, Logger: a.log, Online: online{a}, Relations: a.store, Push: a.push,
 		Register: c.Auth.Register, Registers: a.quotas.registers, OwnAttributes: c.Auth.OwnAttributes,
 		Files: func() bool { return c.Files.Enabled }, Archive: a.archive(),
 		Level: a.store.Level, InACL: func(ns, user string) bool { return a.policy.Load().Names(ns, user) },

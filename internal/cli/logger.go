@@ -46,7 +46,4 @@ func announce(stdout io.Writer, log *slog.Logger, c *config.Config, a *app.App) 
 		}
 	}
 	log.Info("the node listens", keys...)
-	if c.Auth.TrustNetwork {
-		log.Warn("auth.trust_network is on: every client that reaches these ports is trusted")
-	}
 }

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"io"
@@ -11,7 +12,9 @@ import (
 	"testing"
 	"unicode"
 
+	"github.com/madang-chat/madang/internal/cli/shell"
 	"github.com/madang-chat/madang/internal/logs"
+	"github.com/madang-chat/madang/internal/test/sim"
 )
 
 // forgeries are client ids that try to forge a log record, to end or rewrite a line on a terminal, or to hide text.
@@ -140,6 +143,37 @@ func TestLogRecordsStayOneLine(t *testing.T) {
 			if got := records[1]; got["level"] != "DEBUG" || got["msg"] != evil {
 				t.Errorf("%s: %q is read as %v", format, evil, got)
 			}
+		}
+	}
+}
+
+// TestJSONLogHasOnlyJSON checks the whole output of a node from its start to its stop, and that of a start that fails.
+func TestJSONLogHasOnlyJSON(t *testing.T) {
+	t.Parallel()
+	serve := func(ctx context.Context, out io.Writer, more ...string) int {
+		args := append([]string{"--dev", "--set", "log.format=json", "--set", "log.level=debug"}, more...)
+		return Program{}.run(ctx, nodeArgs(t.TempDir(), args...), nil, out, out)
+	}
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	out, code := newOutput(), make(chan int, 1)
+	go func() { code <- serve(ctx, out, "--set", "listeners.web.trusted_proxies=192.0.2.1") }()
+	sim.Eventually(t, "the node is ready", func() bool { return strings.Contains(out.String(), logs.NodeReady) })
+	stop()
+	if got := <-code; got != shell.ExitOK {
+		t.Errorf("exit code %d", got)
+	}
+	if got := serve(t.Context(), out, "--set", "auth.users_file="+t.TempDir()+"/none"); got != shell.ExitConfig {
+		t.Errorf("exit code %d without the users file", got)
+	}
+	for _, r := range readLog(t, "json", out.String()) {
+		if r["node"] == "" {
+			t.Errorf("no node in %v", r)
+		}
+	}
+	for _, want := range []string{"the node listens", "listeners.web.advertise", logs.NodeStopping, "the node ends with an error"} {
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("the log lacks %q", want)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -166,12 +167,27 @@ func startNode(t testing.TB, args ...string) *node {
 // node waits until the process has printed its banner.
 func (p *process) node() *node {
 	p.t.Helper()
+	if slices.Contains(p.cmd.Args, "log.format=json") {
+		return p.nodeWithJSONLog()
+	}
 	const last = "for operators" // the banner is written at once, and always has this line
 	banner, err := p.out.until(p.done, func(s string) bool { return strings.Contains(s, last) })
 	if err != nil {
 		p.t.Fatalf("no banner: %v; stderr:\n%s", err, p.err)
 	}
 	return &node{p, banner}
+}
+
+// nodeWithJSONLog waits for the line that a JSON log has in place of the banner. The listeners must not have TLS.
+func (p *process) nodeWithJSONLog() *node {
+	p.t.Helper()
+	line := regexp.MustCompile(`"the node listens".*"mqtt":"([^"]+)".*"web":"([^"]+)","ops":"([^"]+)"`)
+	log, err := p.err.until(p.done, line.MatchString)
+	if err != nil {
+		p.t.Fatalf("no addresses: %v; stderr:\n%s", err, log)
+	}
+	at := line.FindStringSubmatch(log)
+	return &node{p, fmt.Sprintf("  MQTT mqtt://%s\n  HTTP API http://%s/api/v1\n  for operators http://%s/readyz?verbose\n", at[1], at[2], at[3])}
 }
 
 var bannerURL = regexp.MustCompile(`(?m)^  (\S.*?) +([a-z]+://\S+)$`)

@@ -101,7 +101,7 @@ var kinds = map[string]kind{
 	LoginRefused:       {"login refused", slog.LevelInfo, loginLines, true},
 	RequestRefused:     {"request refused", slog.LevelInfo, troubleLines, true},
 	Audit:              {"audit", slog.LevelInfo, unlimitedLines, false},
-	ListenerRefused:    {"connection refused", slog.LevelWarn, unlimitedLines, true},
+	ListenerRefused:    {"connections refused", slog.LevelWarn, unlimitedLines, true},
 	NodeReady:          {"the node is ready", slog.LevelInfo, unlimitedLines, false},
 	NodeStopping:       {"the node stops", slog.LevelInfo, unlimitedLines, false},
 	NodeLost:           {"another node is silent", slog.LevelWarn, unlimitedLines, false},
@@ -154,23 +154,42 @@ const (
 	ReasonProxyHeader    = "proxy_header"
 	ReasonTLS            = "tls"
 	ReasonLimit          = "limit"
-	ReasonOrigin         = "origin"
-	ReasonWebSocket      = "websocket"
+	ReasonForwardedFor   = "forwarded_for"
 )
 
 // ListenerReasons lists the reasons of ListenerRefused.
-var ListenerReasons = []string{ReasonUntrustedProxy, ReasonProxyHeader, ReasonTLS, ReasonLimit, ReasonOrigin, ReasonWebSocket}
+var ListenerReasons = []string{ReasonUntrustedProxy, ReasonProxyHeader, ReasonTLS, ReasonLimit, ReasonForwardedFor}
 
 // SetProblem sets code, limit and detail from a refusal. It leaves out a detail that may quote a payload.
 func (e *Event) SetProblem(p *problem.Problem) {
 	e.Code = string(p.Code)
-	if p.Limit != limit.None {
-		e.Limit = p.Limit.String()
-	}
+	e.SetLimit(p.Limit)
 	switch p.Code {
 	case problem.BadPayload, problem.Filtered, problem.CIDConflict, problem.Conflict, problem.Unsupported:
 	default:
 		e.Detail = p.Detail
+	}
+}
+
+// SetLimit sets the configuration key of a limit, if there is one.
+func (e *Event) SetLimit(key limit.Key) {
+	if key != limit.None {
+		e.Limit = key.String()
+	}
+}
+
+// SetTopic sets the topic, and the room if the topic names one in the user's namespace.
+func (e *Event) SetTopic(topic string) {
+	e.Topic = topic
+	if rest, ok := strings.CutPrefix(topic, e.NS+"/rooms/"); ok {
+		e.Room, _, _ = strings.Cut(rest, "/")
+	}
+}
+
+// SetSubject sets the user of a token whose signature is valid. subject is ns/name, or "" for none.
+func (e *Event) SetSubject(subject string) {
+	if ns, user, ok := strings.Cut(subject, "/"); ok {
+		e.Sub, e.NS, e.User = subject, ns, user
 	}
 }
 

@@ -156,7 +156,7 @@ func (d *Duties) publishWills(ctx context.Context) time.Duration {
 	}
 	for _, s := range due {
 		if r, ok := d.propose(ctx, &command.FireWill{Session: s.ID, Epoch: s.Epoch}); ok && r.Outcome != command.Done && r.Outcome != command.Fenced {
-			d.Logger.Info("will refused", "user", s.ID.User, "device", s.ID.Client, "why", r.Outcome.String(), "detail", r.Text())
+			d.Logger.Info("will refused", "user", s.ID.NS+"/"+s.ID.User, "device", s.ID.Client, "why", r.Outcome.String(), "detail", r.Text())
 		}
 	}
 	if next == math.MaxInt64 {
@@ -185,7 +185,7 @@ func (d *Duties) expire(ctx context.Context) {
 		}
 		if r.Outcome == command.Done && s.Expiry > 0 && len(s.Plain) > 0 {
 			d.Logger.Info("a session with plain filters has expired, and with it any waiting messages (limits.session_expiry)",
-				"user", s.ID.User, "device", s.ID.Client, "expiry", time.Duration(s.Expiry)*time.Second)
+				"user", s.ID.NS+"/"+s.ID.User, "device", s.ID.Client, "expiry", time.Duration(s.Expiry)*time.Second)
 		}
 	}
 }

@@ -188,7 +188,7 @@ func (d *Duties) declareLosses(ctx context.Context, readers []*waitingReader) bo
 		sessions = append(sessions, r.Sessions...)
 		if i < loggedLosses {
 			d.Logger.Warn("a session loses messages of plain topics; raise limits.plain_log_age or limits.plain_log_bytes",
-				"user", r.Sessions[0].User, "device", r.Sessions[0].Client, "group", r.Group, "readers_with_loss", len(lost))
+				"user", r.Sessions[0].NS+"/"+r.Sessions[0].User, "device", r.Sessions[0].Client, "group", r.Group, "readers_with_loss", len(lost))
 		}
 	}
 	for some := range slices.Chunk(sessions, evictItems) {

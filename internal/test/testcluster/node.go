@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -144,6 +145,9 @@ func (n *Node) tryStart() error {
 		n.o.Log = newWarnings(n.t, n.o.name)
 	}
 	o := app.Options{Logger: slog.New(slog.NewTextHandler(n.o.Log, nil)), Version: "test", Usage: n.o.Usage, ShortLog: n.o.ShortLog}
+	if slices.Contains(n.o.Set, "log.format=json") {
+		o.Logger = slog.New(slog.NewJSONHandler(n.o.Log, nil))
+	}
 	o.Hooks, o.Level = n.o.Hooks, n.o.Level
 	if sim.IsActive() {
 		o.Listen, o.DialHooks = sim.Listen, sim.Dial
