@@ -14,6 +14,7 @@ for what in "${@:-test}"; do
 	case $what in
 	test)
 		need curl curl
+		need jq jq
 		need openssl openssl
 		need mosquitto_sub mosquitto-clients
 		[ -x /usr/sbin/mosquitto ] || need mosquitto mosquitto # for the test of a bridge
