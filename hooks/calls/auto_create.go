@@ -12,6 +12,6 @@ func (c *Calls) LogCreated(k storage.RoomKey, user string) {
 		return
 	}
 	c.created.Do(func() {
-		c.log.Info("a message created a room (rooms.auto_create); delete the room if its name is a mistake", "room", k.NS+"/"+k.Room, "by", k.NS+"/"+user)
+		c.log.Info("a message created a room (rooms.auto_create); delete the room if its name is a mistake", "room", k.NS+"/"+k.Room, "by", user)
 	})
 }
