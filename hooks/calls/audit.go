@@ -54,7 +54,7 @@ type Outcome struct {
 	Call    *Call
 	Caller  auth.Identity
 	Addr    string
-	Param   func(name string) string // from the path or the query; nil = there are none
+	Param   func(name string) string // from the path or the query; nil = no such params
 	Body    []byte                   // JSON with the other params
 	Topic   string                   // of a publish
 	Refusal *problem.Problem         // nil = it succeeded

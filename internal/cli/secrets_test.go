@@ -128,7 +128,7 @@ auth:
   guest: read
   jwt: {hmac_secret_file: %s}
 rooms: {auto_create: public}
-log: {level: debug, format: %s}
+log: {level: debug}
 limits: {register_rate: 0}
 listeners:
   ops: {token_file: %s}
@@ -136,10 +136,10 @@ hooks:
   before_send: {url: "%s/%s?token=%s", secret_file: %s, allow_private: true, timeout: 5s}
 webhooks:
   - {name: push, url: "%s/%s?token=%s", secret_file: %s, allow_private: true, retries: [1s]}
-`, users, file("keys", line+"\n"), file("hmac", hmac), format, file("ops", s.opsToken),
+`, users, file("keys", line+"\n"), file("hmac", hmac), file("ops", s.opsToken),
 		echo.URL, s.make("hook-path"), s.make("hook-query"), file("whsec", "whsec_"+base64.StdEncoding.EncodeToString(whsec)),
 		echo.URL, s.make("hook-path"), s.make("hook-query"), filepath.Join(dir, "whsec")))
-	s.node = startNode(t, nodeArgs(filepath.Join(dir, "data"), "--config", s.config)...)
+	s.node = startNode(t, nodeArgs(filepath.Join(dir, "data"), "--set", "log.format="+format, "--config", s.config)...)
 	return s
 }
 

@@ -67,11 +67,15 @@ func floods(room string) []attack {
 	}
 }
 
-// logged counts the lines of a node's log.
-type logged struct{ lines atomic.Int64 }
+// logged counts the lines of a node's log: the events of clients, and all others.
+type logged struct{ events, lines atomic.Int64 }
 
 func (l *logged) Write(b []byte) (int, error) {
-	l.lines.Add(int64(bytes.Count(b, []byte{'\n'})))
+	if bytes.Contains(b, []byte(" event=client.")) || bytes.Contains(b, []byte(".refused ")) {
+		l.events.Add(1)
+	} else {
+		l.lines.Add(int64(bytes.Count(b, []byte{'\n'})))
+	}
 	return len(b), nil
 }
 
@@ -95,6 +99,10 @@ func TestFloodWithoutEnd(t *testing.T) {
 			}
 			if lines := log.lines.Load() - before; lines > 15 {
 				t.Errorf("%d lines in the log", lines)
+			}
+			// Each flood has two connections with a begin and an end, one throttling with its end, and two kinds of refusal.
+			if events := log.events.Load(); events > int64(8*len(all)) {
+				t.Errorf("%d events in the log for %d floods", events, len(all))
 			}
 			if got := n.Metric("madang_flood_closed_total"); got != float64(len(all)) {
 				t.Errorf("%v connections were sent away for flooding, not %d", got, len(all))
