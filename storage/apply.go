@@ -346,6 +346,7 @@ func (t *tx) publish() {
 		t.changed.addDraft(d)
 	}
 	s.tail.trim(t.meta.Time)
+	s.activity.add(t.order, t.meta.Time)
 	s.rules.Store(t.rules)
 	s.users.forget(t.changed.Users)
 	s.removed.addSpans(t.spans)

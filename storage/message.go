@@ -10,7 +10,7 @@ import (
 
 // append appends a message to its room, or returns why it is refused. The order of the checks matters. A sender that
 // lost its session is refused first. A repeated message then gets its first answer, even if the rules of the room have
-// changed since.
+// changed since. A new check of the sender also belongs in checkSender.
 func (t *tx) append(c *command.Append) command.Result {
 	if c.Epoch != 0 && t.fenced(sessionOf(c), c.Epoch) {
 		return command.Result{Outcome: command.Fenced}

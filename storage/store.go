@@ -60,6 +60,8 @@ const (
 
 // Store is the replicated state of one node. The package comment says which methods may be called concurrently.
 type Store struct {
+	activity activity
+
 	opts Options
 	log  *slog.Logger
 

@@ -1,0 +1,40 @@
+package storage
+
+import "github.com/madang-chat/madang/storage/command"
+
+// CheckSender returns the refusal that Apply would give the sender of a message now, or Done. It changes nothing. It leaves
+// out the checks of the content, and the limit of new rooms per day. Apply waits while it runs.
+func (s *Store) CheckSender(c *command.Append) (command.Result, error) {
+	now := s.Now()
+	s.applyMu.Lock()
+	defer s.applyMu.Unlock()
+	s.dbMu.RLock()
+	defer s.dbMu.RUnlock()
+	if s.db == nil {
+		return command.Result{}, ErrClosed
+	}
+	t := s.begin()
+	defer t.close() // without a commit
+	t.now = max(now, t.meta.Time)
+	r := t.checkSender(c)
+	return r, t.err
+}
+
+// checkSender runs the checks of appendMessage that concern the sender, in the same order.
+func (t *tx) checkSender(c *command.Append) command.Result {
+	if r := t.checkAccount(c.Room.NS, c.From.User); r.Outcome != command.Done {
+		return r
+	}
+	d := t.room(c.Room)
+	if r := t.checkBlocks(d.key, c.From); r.Outcome != command.Done {
+		return r
+	}
+	if !d.exists() {
+		return t.checkAutoCreate(c)
+	}
+	role, r := t.checkWriter(d, c.From)
+	if r.Outcome != command.Done {
+		return r
+	}
+	return t.checkSlowMode(d, c, role)
+}
