@@ -64,6 +64,7 @@ type Broker struct {
 	sessions  map[storage.SessionID]*client // the one live connection of each device
 	clients   map[*client]struct{}          // all live connections
 	users     clientsByUser                 // live connections by user, without guests
+	taps      map[storage.UserKey]*userTaps // of the users who are traced
 	// inTransition has the clients whose session is being taken over or released. The value is an epoch below that of
 	// the session (positions.go).
 	inTransition map[*client]uint64
@@ -90,7 +91,7 @@ func New(cfg Config) *Broker {
 	b := &Broker{
 		cfg: cfg, log: cfg.Logger, sessions: map[storage.SessionID]*client{}, clients: map[*client]struct{}{}, users: clientsByUser{},
 		inTransition: map[*client]uint64{}, linkSyncs: map[string]context.CancelFunc{}, hashSeed: maphash.MakeSeed(),
-		claimSuffix: claimSuffix(cfg.Node), marks: newWaitingMarks(),
+		claimSuffix: claimSuffix(cfg.Node), marks: newWaitingMarks(), taps: map[storage.UserKey]*userTaps{},
 	}
 	b.ctx, b.cancel = context.WithCancel(context.Background())
 	limits := cfg.Limits.withoutEnd()
@@ -230,6 +231,7 @@ func (b *Broker) serveFirst(c *client, pr *transport.PacketReader) transport.Han
 	pr.OnPuback(func(id uint16) {
 		c.LastRead.Store(b.now())
 		b.stats.pubacks.Add(1)
+		c.traceSummary(frame.Summary{Type: "PUBACK", ID: id, Bytes: 4})
 		c.Acked(id)
 	})
 	pr.OnPart(c.receivedPart)
@@ -259,6 +261,7 @@ func (b *Broker) addClient(c *client) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.clients[c] = struct{}{}
+	b.setTapLocked(c)
 	b.mostClients = max(b.mostClients, len(b.clients))
 	if !c.Identity().Guest {
 		b.users.add(c)
@@ -268,6 +271,7 @@ func (b *Broker) addClient(c *client) bool {
 
 // removeClient removes a client whose connection has ended.
 func (b *Broker) removeClient(c *client) {
+	c.traceSummary(frame.Summary{})
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	delete(b.clients, c)

@@ -358,7 +358,8 @@ func (b *Broker) open(c *client, pk *packets.Packet) error {
 	c.Online = b.presence.Connect(c.Session, id.Guest, b.now())
 	c.admitted = b.addClient(c) // before the CONNACK: limits.connections counts a client that has one
 	connack := b.connack(c, pk, present, expiry, refusedWill)
-	c.Conn.Queue(connack, false)
+	c.traceSummary(frame.Summary{Type: "CONNECT", Bytes: frame.Size(pk.FixedHeader.Remaining)})
+	c.Queue(connack, false)
 	b.pool.Stats.Packets.Add(1)
 	b.pool.Stats.Bytes.Add(uint64(len(connack)))
 	b.stats.connected.Add(1)

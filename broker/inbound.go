@@ -41,6 +41,7 @@ func (c *client) read(pr *transport.PacketReader) (isIdle bool) {
 			c.LastRead.Store(c.b.now())
 			err = c.packet(first, body)
 		case errors.As(err, &large):
+			c.traceOversize(large)
 			err = c.refuseOversize(pr, large)
 			c.LastRead.Store(c.b.now())
 		}
@@ -108,6 +109,7 @@ func (c *client) handleParked(first byte, body []byte) bool {
 // packet handles one packet. body is valid during the call only.
 func (c *client) packet(first byte, body []byte) error {
 	c.b.stats.countPacket(body)
+	c.traceReceived(first, body)
 	if !validFlags(first) && c.Version != v31 {
 		return closeError{frame.ReasonMalformed}
 	}
@@ -236,7 +238,7 @@ func (c *client) authPacket(body []byte) error {
 	if err := out.AuthEncode(&buf); err != nil {
 		return closeError{frame.ReasonImplementation}
 	}
-	c.Conn.Queue(buf.Bytes(), false)
+	c.Queue(buf.Bytes(), false)
 	c.Wake()
 	return nil
 }

@@ -159,6 +159,7 @@ func (w *worker) sendShared(cur *cursor) bool {
 			binary.BigEndian.PutUint16(p.bytes[at:], w.packetID(c, cur, w.entries[i].Seq))
 		}
 	}
+	c.traceSent(p.bytes)
 	w.countSent(c, p.count, len(p.bytes), p.payload)
 	if !w.addShared(c, p, cur.qos > 0) {
 		if done, _ := c.Conn.Send(p.bytes); !done { // the reader cleans up a connection that has ended

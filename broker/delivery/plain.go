@@ -108,7 +108,7 @@ func (c *plainConn) CountPublish(payloadBytes int) { c.w.countSent(c.Subscriber,
 func (c *plainConn) CountControl()                 { c.w.sent.add(1, 0, 0, 0) }
 
 func (c *plainConn) Queue(frames []byte) {
-	c.Conn.Queue(frames, false)
+	c.Subscriber.Queue(frames, false)
 	c.w.sent.add(0, 0, len(frames), 0)
 	c.w.touch(c.Subscriber)
 	c.needsTick()

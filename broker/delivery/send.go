@@ -72,11 +72,11 @@ func (w *worker) send(c *Subscriber, f *frame.Frame, cur *cursor, seq uint64) {
 		return
 	}
 	if f.PacketID == 0 {
-		c.Conn.Queue(f.Bytes, len(f.Bytes) > maxCopiedBytes)
+		c.Queue(f.Bytes, len(f.Bytes) > maxCopiedBytes)
 	} else {
 		w.scratch = append(w.scratch[:0], f.Bytes...)
 		binary.BigEndian.PutUint16(w.scratch[f.PacketID:], w.packetID(c, cur, seq))
-		c.Conn.Queue(w.scratch, false)
+		c.Queue(w.scratch, false)
 	}
 	w.countSent(c, 1, len(f.Bytes), f.Payload)
 	w.touch(c)
@@ -92,7 +92,7 @@ func (w *worker) packetID(c *Subscriber, cur *cursor, seq uint64) uint16 {
 
 // queueControl queues a packet that is not a PUBLISH.
 func (w *worker) queueControl(c *Subscriber, packet []byte) {
-	c.Conn.Queue(packet, false)
+	c.Queue(packet, false)
 	w.sent.add(1, 0, len(packet), 0)
 }
 

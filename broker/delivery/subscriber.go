@@ -51,6 +51,7 @@ type Subscriber struct {
 	expiring    atomic.Bool                   // token_expiring was sent
 	ID          atomic.Pointer[auth.Identity] // a new token or new rights replace it
 	LastRead    atomic.Int64                  // when the last packet came, in coarse ms
+	Tap         atomic.Pointer[Tap]           // nil = no trace
 	Counts      Counts
 	Answers     Answers
 	pubacks     pubacks
@@ -245,6 +246,7 @@ func (c *Subscriber) DisconnectWith(reason byte, reference, why string) {
 				pk = frame.Disconnect(reason, shorter, "")
 			}
 		}
+		c.traceSent(pk)
 		c.Conn.QueueLast(pk)
 	}
 	c.Conn.CloseAfterFlush(DisconnectGrace)
