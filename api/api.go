@@ -61,6 +61,7 @@ type Config struct {
 	Level       func() int                                        // of the cluster; default: command.Newest
 	Accounts    Accounts                                          // for clients that show a login form
 	Files       *files.Service                                    // uploads and downloads, whose rows must be in Table; nil = not served
+	Tracer      Tracer                                            // traces of users, whose row must be in Table; nil = not served
 	Members     Members                                           // the cluster, for admins; nil = not served
 	Alerts      Alerts                                            // nil = not served
 
@@ -167,6 +168,7 @@ func (a *API) register(h huma.API) (err error) {
 	a.registerExport(h)
 	a.registerFiles(h)
 	a.registerEvents(h)
+	a.registerTrace(h)
 	a.registerPublish(h)
 	a.registerCluster(h)
 	a.registerAlerts(h)

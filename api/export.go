@@ -186,8 +186,11 @@ func takesGzip(accept string) bool {
 	return false
 }
 
-// isLong reports whether a request has no time limit: event streams, exports and imports.
+// isLong reports whether a request has no time limit: event streams, traces, exports and imports.
 func isLong(r *http.Request) bool {
+	if r.URL.Path == Base+tracePath {
+		return true
+	}
 	rest, ok := strings.CutPrefix(r.URL.Path, Base+"/rooms/")
 	if !ok {
 		rest, ok = strings.CutPrefix(r.URL.Path, Base+"/users/")

@@ -95,6 +95,7 @@ type Config struct {
 
 	Level            func() int                 // of the cluster; nil = 2
 	Files            func() bool                // reports whether files are enabled; nil = never
+	Directory        Directory                  // for the list of all rooms; nil = not offered
 	Archive          Archive                    // the files for exports and imports; nil = none
 	InACL            func(ns, user string) bool // reports whether auth.acl_file has a section for a user; nil = never
 	Before           *beforesend.Client         // the before-send hook, asked before a message is committed; nil = no hook

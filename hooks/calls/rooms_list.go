@@ -25,7 +25,8 @@ type RoomsListInput struct {
 	After  string `json:"after,omitempty" doc:"next of the previous page"`
 	Sort   string `json:"sort,omitempty" enum:"id,newest" doc:"newest: your own rooms, those with the newest messages first; id: by id, the default"`
 	Public bool   `json:"public,omitempty" doc:"list public rooms instead of your own"`
-	Query  string `json:"q,omitempty" doc:"only public rooms whose id or name contains this, ignoring case and accents"`
+	Query  string `json:"q,omitempty" doc:"with public or all: only rooms whose id or name contains this, ignoring case and accents"`
+	All    bool   `json:"all,omitempty" doc:"list all rooms of the namespace, busiest first, as an admin or auditor"`
 
 	PageSize
 }
@@ -46,6 +47,7 @@ type ListedRoom struct {
 
 	Attributes map[string]json.RawMessage `json:"attributes,omitempty"`
 	Peer       *Peer                      `json:"peer,omitempty"` // the other user of a direct room
+	Recent     uint64                     `json:"recent,omitempty" doc:"entries of the last five minutes; only in the list of all rooms"`
 
 	OwnFields
 }
@@ -76,6 +78,9 @@ func (c *Calls) RoomsList(_ context.Context, id auth.Identity, in RoomsListInput
 	limit, err := PageLimit(in.Limit, defaultRooms, maxRooms)
 	if err != nil {
 		return RoomsPage{}, err
+	}
+	if in.All {
+		return c.allRooms(id, in, limit)
 	}
 	var from *newestPlace
 	switch {

@@ -70,7 +70,7 @@ func (c *Calls) rows() []*Call {
 		About("rooms",
 			Define("home", "GET /me/home", auth.ScopeUsers, "Get all that the first screen of an app shows\n"+
 				"Your profile, the rooms with the newest messages, unread counts, and contact requests to you.", c.Home, Strong),
-			Define("rooms.list", "GET /rooms", auth.ScopeRead, "List your rooms, or the public rooms", c.RoomsList, Strong),
+			Define("rooms.list", "GET /rooms", auth.ScopeRead, "List your rooms, the public rooms, or as an admin all rooms", c.RoomsList, Strong),
 			Define("list.set", "PATCH /me/rooms/{room}", auth.ScopeRooms, "Pin, archive or hide a room in your list, or mark it as unread",
 				c.ListSet, Conflict, NeedsBody),
 			Define("push.room", "PUT /rooms/{room}/push", auth.ScopeRooms, "Choose which messages of a room notify you", c.PushRoom, Conflict),

@@ -56,6 +56,7 @@ import (
 	"github.com/madang-chat/madang/internal/alert"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/internal/inspect"
 	"github.com/madang-chat/madang/internal/logs"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -121,6 +122,7 @@ type App struct {
 	calls     *calls.Calls
 	table     *calls.Table
 	uploads   *files.Service
+	inspect   *inspect.Service
 	rules     *publish.Rules
 	custom    custom.Hooks
 	follower  *feed.Follower

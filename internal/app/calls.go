@@ -7,10 +7,14 @@ import (
 
 // joinCalls builds the node's table of calls. Each package that has calls adds its rows here.
 func (a *App) joinCalls(o *Options) (err error) {
+	if err := a.openInspect(); err != nil {
+		return err
+	}
 	var rows []*calls.Call
 	rows = append(rows, a.push.Rows(a.calls)...)
 	rows = append(rows, a.uploads.Rows()...)
 	rows = append(rows, reports.Rows(a.calls, a.store, func() int { return a.limits().ReportsPerDay })...)
+	rows = append(rows, a.inspect.Rows()...)
 	if o.Calls != nil {
 		rows = append(rows, o.Calls(a.calls, a.store)...)
 	}

@@ -103,7 +103,7 @@ func (a *App) openWeb() error {
 	}, a.broker.Serve, log)
 	h, err := api.New(api.Config{
 		Calls: a.calls, Table: a.table, Ready: a, Rules: a.rules, Live: a.broker, Plain: a.broker, Version: a.version, Logger: a.log, Quotas: a.quotas.users, Addresses: a.quotas.addresses,
-		Events: a.events, Files: a.uploads, Refusals: a.refusals, Discard: func() int64 { return a.limits().Packet },
+		Events: a.events, Files: a.uploads, Tracer: a.inspect, Refusals: a.refusals, Discard: func() int64 { return a.limits().Packet },
 		Shared: func(addr netip.Addr) bool {
 			return slices.ContainsFunc(trusted, func(p netip.Prefix) bool { return p.Contains(addr.Unmap()) })
 		},

@@ -95,6 +95,7 @@ var own = []struct {
 	{"internal/config", []string{"internal/textfile"}, "what a value means to a package is decided where the packages are wired"},
 	{"web", nil, "it serves built files and knows nothing of the node"},
 	{"internal/alert", []string{"hooks/outbound", "hooks/webhook", "internal/clock", "internal/config", "internal/text", "internal/textfile"}, "it must work when the log and the store do not"},
+	{"internal/inspect", []string{"broker", "cluster/peer", "hooks", "storage", "internal/clock", "internal/logs"}, "it joins the clients of all nodes for admins"},
 	{"internal/app", []string{""}, "it builds a whole node, so that the command and the tests build the same one"},
 	{"internal/lab/bench", []string{"internal/clock"}, "it measures any broker from outside"},
 	{"internal/lab/peers", []string{"internal/clock"}, "it runs brokers side by side"},
