@@ -56,7 +56,7 @@ func startTrace(t *testing.T, n *testcluster.Node, token, query string) (rest fu
 func TestOneCallNamesTheClient(t *testing.T) {
 	t.Parallel()
 	sim.Test(t, func(t *testing.T) {
-		c := testcluster.StartCluster(t, 3, 0, testcluster.Options{Set: []string{"limits.publish_rate=20", "limits.publish_burst=20"}})
+		c := testcluster.StartCluster(t, 3, 0, testcluster.Options{Set: []string{"limits.messages_per_second=5"}})
 		c.Meet()
 		here, one, two := c.Leader(), c.Followers()[0], c.Followers()[1]
 		chat.OpenRoom(t, []*testcluster.Node{here, one, two}, "r")
