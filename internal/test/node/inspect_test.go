@@ -66,7 +66,7 @@ func TestOneCallNamesTheClient(t *testing.T) {
 		ann := mqtttest.Dial(t, one.At(), mqtttest.Options{Flavour: mqtttest.Flavours[1], User: "ann", Password: "SECRET", ClientID: "phone"})
 		ann.Subscribe(chat.MsgFilter("r"))
 		ann.Publish(mqtttest.Message(chat.SendTopic("r"), "SECRET", 1))
-		if _, err := ann.TryPublish(mqtttest.Message("other/rooms/r/send", "SECRET", 1)); err != nil {
+		if _, err := ann.TryPublish(mqtttest.Message("chat/rooms/r/meta", "SECRET", 1)); err != nil {
 			t.Fatal(err)
 		}
 		sim.Sleep(t, 100*time.Millisecond)
