@@ -77,6 +77,9 @@ func (s *Service) Events(ctx context.Context, id auth.Identity, in UserEventsInp
 }
 
 func (s *Service) ownEvents(_ context.Context, q eventsQuestion) (out []UserEvent) {
+	if u, err := s.cfg.Store.User(q.NS, q.User); err != nil || u != nil && u.Deleted != "" {
+		return nil // the connections of a deleted user end after the deletion
+	}
 	for _, e := range s.cfg.Events.Of(q.NS, q.User, min(q.Limit, maxEvents)) {
 		x := UserEvent{
 			At: e.At.UnixMilli(), Count: max(e.Count, 1), Node: s.cfg.Node, Event: e.Name, Device: e.Device, Addr: e.Addr,

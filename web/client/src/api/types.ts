@@ -827,16 +827,18 @@ export interface MqttCalls {
     }
     result: RoomInfo
   }
-  /** List your rooms, or the public rooms */
+  /** List your rooms, the public rooms, or as an admin all rooms */
   'rooms.list': {
     params: {
       /** next of the previous page */
       after?: string
+      /** list all rooms of the namespace, busiest first, as an admin or auditor */
+      all?: boolean
       /** rooms per page, 100 by default, at most 1000 */
       limit?: number
       /** list public rooms instead of your own */
       public?: boolean
-      /** only public rooms whose id or name contains this, ignoring case and accents */
+      /** with public or all: only rooms whose id or name contains this, ignoring case and accents */
       q?: string
       /** newest: your own rooms, those with the newest messages first; id: by id, the default */
       sort?: 'id' | 'newest'
@@ -1154,6 +1156,18 @@ export interface HttpCalls {
       type?: string
     }
     result: Posted
+  }
+  /** List the slowest or busiest connections of all nodes, as an admin */
+  clients: {
+    params: {
+      /** the figure whose highest values come first; lag by default */
+      sort?: 'lag' | 'queued' | 'received' | 'sent' | 'throttled' | 'refused'
+      /** only connections whose user, device or address contains this, ignoring case */
+      q?: string
+      /** number of connections, 100 by default and at most */
+      limit?: number
+    }
+    result: ClientList
   }
   /** Allow a node to join; with an address also invite it */
   'cluster.add': {
@@ -2016,6 +2030,18 @@ export interface HttpCalls {
     }
     result: ReportChange
   }
+  /** Explain whether a user may read a room and write to it, as an admin */
+  'room.access': {
+    params: {
+      /** id of the room, which need not exist */
+      room: string
+      /** id of the user or guest, who need not be registered; required */
+      user?: string
+      /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
+      consistency?: 'strong'
+    }
+    result: RoomAccess
+  }
   /** Remove the picture of a room, as an owner */
   'room.avatar.remove': {
     params: {
@@ -2144,7 +2170,7 @@ export interface HttpCalls {
     }
     result: RoomInfo
   }
-  /** List your rooms, or the public rooms */
+  /** List your rooms, the public rooms, or as an admin all rooms */
   'rooms.list': {
     params: {
       /** rooms per page, 100 by default, at most 1000 */
@@ -2155,8 +2181,10 @@ export interface HttpCalls {
       sort?: 'id' | 'newest'
       /** list public rooms instead of your own */
       public?: boolean
-      /** only public rooms whose id or name contains this, ignoring case and accents */
+      /** with public or all: only rooms whose id or name contains this, ignoring case and accents */
       q?: string
+      /** list all rooms of the namespace, busiest first, as an admin or auditor */
+      all?: boolean
       /** strong: the answer includes every write that any node acknowledged before, except read marks sent over MQTT */
       consistency?: 'strong'
     }
@@ -2299,6 +2327,16 @@ export interface HttpCalls {
       mode?: 'anonymise' | 'erase'
     }
     result: UserDeleted
+  }
+  /** List the recent connections and refusals of a user, as an admin */
+  'user.events': {
+    params: {
+      /** id of the user, who need not be registered */
+      user: string
+      /** number of events, 100 by default, at most 200 */
+      limit?: number
+    }
+    result: UserEventList
   }
   /** Get a user */
   'user.get': {
@@ -2685,6 +2723,8 @@ export interface ListedRoom {
   pinned_at?: number
   /** all entries up to this seq have been read */
   read?: number
+  /** entries of the last five minutes; only in the list of all rooms */
+  recent?: number
   /** your role; absent if you are not a member */
   role?: string
   /** id of the room */
@@ -3175,6 +3215,13 @@ export interface Self {
   user: string
 }
 
+export interface ClientList {
+  /** the connections, highest value first */
+  clients: ClientRow[]
+  /** nodes that did not answer */
+  silent: string[]
+}
+
 export interface ClusterStatus {
   /** index of the newest log entry that the store has applied */
   applied: number
@@ -3274,6 +3321,22 @@ export interface PublishAnswer {
   seq?: number
   /** ms since the epoch */
   ts?: number
+}
+
+export interface RoomAccess {
+  /** whether the user may read the room */
+  read: AccessVerdict
+  /** role of the member; absent for a user who is not a member */
+  role?: 'owner' | 'operator' | 'member'
+  /** whether the user may send a message to it */
+  write: AccessVerdict
+}
+
+export interface UserEventList {
+  /** the events, newest first */
+  events: UserEvent[]
+  /** nodes that did not answer */
+  silent: string[]
 }
 
 export interface BlockedUser {
@@ -3861,6 +3924,35 @@ export interface DeadInfo {
   tries: number
 }
 
+export interface ClientRow {
+  /** address of the client */
+  addr: string
+  /** when it connected, in ms since the epoch */
+  connected_at: number
+  /** client id of the device */
+  device: string
+  /** entries that wait because its window or socket is full */
+  lag: number
+  /** the listener that accepted it */
+  listener: string
+  /** name of the node */
+  node: string
+  /** version of MQTT */
+  protocol: 'mqtt 3.1' | 'mqtt 3.1.1' | 'mqtt 5'
+  /** bytes that wait for its socket */
+  queued: number
+  /** PUBLISH packets from the client */
+  received: number
+  /** its publishes that were refused */
+  refused: number
+  /** PUBLISH packets to the client */
+  sent: number
+  /** its packets that a rate limit delayed */
+  throttled: number
+  /** id of the user */
+  user: string
+}
+
 export interface ClusterNode {
   /** cluster.bind of the node */
   address: string
@@ -3955,6 +4047,68 @@ export interface Server {
   ws?: string
   /** zone of the node */
   zone?: string
+}
+
+export interface AccessVerdict {
+  /** no rule refuses it */
+  allowed: boolean
+  /** stable name of the error, for programs */
+  code?: string
+  /** the sentence that the user would get */
+  detail?: string
+  /** when the refusal ends, in ms since the epoch; absent if it has no known end */
+  until?: number
+}
+
+export interface UserEvent {
+  /** address of the client */
+  addr?: string
+  /** when it happened first, in ms since the epoch */
+  at: number
+  /** stable name of the error, for programs */
+  code?: string
+  /** how often it happened */
+  count: number
+  /** a sentence about this case */
+  detail?: string
+  /** client id of the device */
+  device?: string
+  /** name of the event, as in the log */
+  event: 'created' | 'updated' | 'deleted' | 'reported'
+  /** entries that waited for the client */
+  lag?: number
+  /** when it happened last, if it was repeated */
+  last_at?: number
+  /** configuration key of the limit that was reached */
+  limit?: string
+  /** the listener that accepted the connection */
+  listener?: string
+  /** name of the node */
+  node: string
+  /** publish, subscribe, will, or the name of a call */
+  op?: string
+  /** protocol of the connection */
+  protocol?: 'mqtt 3.1' | 'mqtt 3.1.1' | 'mqtt 5'
+  /** bytes that waited for its socket */
+  queued?: number
+  /** why the connection ended */
+  reason?: string
+  /** PUBLISH packets from the client */
+  received?: number
+  /** its publishes that were refused */
+  refused?: number
+  /** the connection continues a stored session */
+  resumed?: boolean
+  /** id of the room */
+  room?: string
+  /** how long the connection or the condition lasted */
+  seconds?: number
+  /** PUBLISH packets to the client */
+  sent?: number
+  /** its packets that a rate limit delayed */
+  throttled?: number
+  /** topic or filter of the request */
+  topic?: string
 }
 
 export interface PushToken {
