@@ -13,9 +13,9 @@ type remoteCheck struct{ c *Chain }
 // CheckLogin implements hooks.LoginHook.
 func (r remoteCheck) CheckLogin(ctx context.Context, l hooks.Login) (*hooks.Account, error) {
 	c := r.c
-	namespace, user, err := c.splitLogin(l.User)
-	if err != nil {
-		return nil, unauthenticated(err.Error())
+	namespace, user, invalid := SplitLogin(l.User, c.cfg.DefaultNamespace)
+	if invalid != nil || c.isServiceKey(l.Password) {
+		return nil, nil //nolint:nilerr // the stored passwords decide: the users file may have such a name
 	}
 	u, refusal := c.account(namespace, user)
 	if refusal != nil {
@@ -29,6 +29,15 @@ func (r remoteCheck) CheckLogin(ctx context.Context, l hooks.Login) (*hooks.Acco
 		account.Admin = false
 	}
 	return account, err
+}
+
+// isServiceKey reports whether a password is a valid service key, as when a backend sends its key with a user name.
+func (c *Chain) isServiceKey(password string) bool {
+	if !looksLikeServiceKey(password) {
+		return false
+	}
+	_, err := c.service(password)
+	return err == nil
 }
 
 // hookChecks returns the checks that come before Trust and the stored passwords.
