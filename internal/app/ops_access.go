@@ -27,8 +27,9 @@ func (a *App) loadOpsAccess() (err error) {
 	return nil
 }
 
-// readOpsTokens returns the tokens of listeners.ops.token_file, one for each line; nil without a file. In a file with several
-// lines, those that begin with # are comments. An empty file is an error, because the listener would then need no token.
+// readOpsTokens returns the tokens of listeners.ops.token_file, one for each line; nil without a file. Lines that begin
+// with # are comments. A single line also needs a space after the #, since a token may begin with #. A file without a token is
+// an error, because the listener would then need none.
 func readOpsTokens(path string) ([]string, error) {
 	if path == "" {
 		return nil, nil
@@ -43,9 +44,10 @@ func readOpsTokens(path string) ([]string, error) {
 			tokens = append(tokens, line)
 		}
 	}
-	if len(tokens) > 1 {
-		tokens = slices.DeleteFunc(tokens, func(line string) bool { return strings.HasPrefix(line, "#") })
-	}
+	hasSeveral := len(tokens) > 1
+	tokens = slices.DeleteFunc(tokens, func(line string) bool {
+		return hasSeveral && strings.HasPrefix(line, "#") || strings.Fields(line)[0] == "#"
+	})
 	if len(tokens) == 0 {
 		return nil, fmt.Errorf("%s is empty: make it with `openssl rand -hex 32`", path)
 	}
