@@ -363,5 +363,6 @@ func (c *Calls) SetPush(ctx context.Context, id auth.Identity, in PushInput) (Pu
 	if err != nil {
 		return PushSet{}, err
 	}
+	c.awaitPush(ctx, id.Namespace, &in)
 	return PushSet{Device: in.Device, Provider: in.Provider, Set: in.Token != ""}, nil
 }

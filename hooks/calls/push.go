@@ -1,6 +1,7 @@
 package calls
 
 import (
+	"context"
 	"errors"
 
 	"github.com/madang-chat/madang/hooks/problem"
@@ -11,6 +12,8 @@ import (
 type PushChecks interface {
 	CheckToken(ns, provider, token string) (stored string, err error)
 	CheckSetting(name string, value []byte) error
+	// HasBegun returns false while new messages cause no pushes yet for a provider to which the node sends.
+	HasBegun(ns, provider string) (bool, error)
 }
 
 // checkToken returns the token of devices.push in the form to store.
@@ -23,6 +26,14 @@ func (c *Calls) checkToken(ns string, in *PushInput) (string, error) {
 		return "", problem.New(problem.BadPayload, "token must have at most %d bytes in the form that browsers write.", maxPush)
 	}
 	return token, err
+}
+
+// awaitPush waits until new messages cause pushes. The leader turns the feed on only after the cluster's first token, and
+// a message before that has no feed item. A broken store is logged elsewhere.
+func (c *Calls) awaitPush(ctx context.Context, ns string, in *PushInput) {
+	if c.cfg.Push != nil && in.Token != "" {
+		_ = c.Settle(ctx, func() (bool, error) { return c.cfg.Push.HasBegun(ns, in.Provider) })
+	}
 }
 
 // checkPushSettings checks the new values of settings.set that concern push.

@@ -2,12 +2,15 @@ package push
 
 import (
 	"context"
+	"slices"
 
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/feed"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/push/provider"
+	"github.com/madang-chat/madang/storage"
 )
 
 // pushCalls implements the calls of this package.
@@ -66,4 +69,14 @@ func (s *Service) CheckToken(ns, name, token string) (string, error) {
 		return "", problem.New(problem.BadPayload, "token is not valid for the provider %s: %s.", name, err)
 	}
 	return token, nil
+}
+
+// HasBegun reports whether the log has the sender's position in the feed. It is also true if the sender does not serve the
+// provider, because there is then nothing to wait for.
+func (s *Service) HasBegun(ns, name string) (bool, error) {
+	if s.Settings().Providers.Find(ns, name) == nil || s.store.Level() < senderLevel {
+		return true, nil
+	}
+	known, err := s.store.Webhooks()
+	return slices.ContainsFunc(known, func(w storage.Webhook) bool { return w.Name == feed.PushName }), err
 }

@@ -20,6 +20,7 @@ import (
 type ServiceStore interface {
 	Level() int
 	Now() int64
+	Webhooks() ([]storage.Webhook, error)
 	User(ns, user string) (*storage.User, error)
 	PushDevices(ns, user string) ([]storage.PushOf, error)
 	UserSettings(k storage.UserKey) (storage.UserSettings, error)

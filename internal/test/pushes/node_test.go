@@ -103,6 +103,25 @@ func TestTurningPushOnAndOff(t *testing.T) {
 	})
 }
 
+// The cluster's first token turns the feed on. Its call returns when that is done, so the next message causes a push.
+func TestMessageRightAfterTheFirstToken(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		w, mock := newWorld(t)
+		w.node = testcluster.StartCluster(t, 3, 0, testcluster.Options{Set: mock.Set()}).Followers()[0]
+		w.room("r")
+		w.call("bob", "POST /rooms/r/join", "")
+		began := time.Now()
+		w.setToken("bob", w.tokenOf("bob"))
+		if _, _, on := w.node.Store().Feed(); !on {
+			t.Error("the feed is off after the answer")
+		}
+		sim.ExpectTime(t, "the answer", began, 0, time.Second)
+		w.say("r", "hello")
+		w.expect(time.Second, "bob: ann: hello")
+	})
+}
+
 // Below level 3 the sender waits, and message.offline has all tokens. Afterwards it has those of other providers.
 func TestSenderWaitsForTheLevel(t *testing.T) {
 	t.Parallel()

@@ -18,7 +18,6 @@ func TestSubscriptionsOutliveANewVAPIDKey(t *testing.T) {
 		w, mock := newWorld(t)
 		w.node = testcluster.Start(t, testcluster.Options{Set: mock.Set()})
 		w.room("r", "bob")
-		sim.Settle()
 		keys, last := "", ""
 		for range 2 { // first the cluster's key is the old one, then that of the file
 			var info struct {
@@ -31,7 +30,6 @@ func TestSubscriptionsOutliveANewVAPIDKey(t *testing.T) {
 			mock.RestrictTo(last)
 			keys = base64.RawURLEncoding.EncodeToString(provider.NewSecret()) + "\n" + keys
 			w.node.ReloadWith(writeFile(t, fmt.Sprintf("push: {vapid_key_file: %q}\n", writeFile(t, keys))))
-			sim.Settle()
 			w.say("r", "hello")
 			w.expect(time.Minute, "bob: ann: hello")
 		}
