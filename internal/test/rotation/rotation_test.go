@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
@@ -31,6 +32,7 @@ type site struct {
 	turn   chan struct{} // held by a round of the load, and while down changes
 	down   int           // index of the node that restarts; -1 = none
 	logins atomic.Int64
+	also   func(n *testcluster.Node) error // a further login of each round; nil = none
 }
 
 func (s *site) must(err error) {
@@ -49,7 +51,7 @@ func (s *site) write(name, text string) string {
 // configure writes the configuration. The arguments add to the sections auth, auth.jwt and cluster.
 func (s *site) configure(roles, jwt, cluster string) string {
 	return s.write("madang.yaml", fmt.Sprintf("auth: {%[2]s, service_keys_file: %[1]s/keys, jwt: {hmac_secret_file: %[1]s/jwt, %[3]s}}\n"+
-		"cluster: {secret_file: %[1]s/cluster, %[4]s}\nlisteners: {ops: {token_file: %[1]s/ops}}\nrooms: {auto_create: public}\n",
+		"cluster: {secret_file: %[1]s/cluster, %[4]s}\nlisteners: {ops: {token_file: %[1]s/ops}}\nrooms: {auto_create: public}\nfiles: {enabled: true}\n",
 		s.dir, roles, jwt, cluster))
 }
 
@@ -72,8 +74,25 @@ func (s *site) load(stop <-chan struct{}) {
 				}
 				s.logins.Add(1)
 			}
+			if s.also == nil {
+				continue
+			}
+			if err := s.also(s.Nodes[i]); err != nil {
+				s.t.Errorf("node %d: %v", i, err)
+			}
 		}
 		<-s.turn
+	}
+}
+
+// startLoad runs the load until stop is called.
+func (s *site) startLoad() (stop func()) {
+	stopped := make(chan struct{})
+	var load sync.WaitGroup
+	load.Go(func() { s.load(stopped) })
+	return func() {
+		close(stopped)
+		load.Wait()
 	}
 }
 
@@ -129,6 +148,15 @@ func (s *site) expectRefused(token string) {
 	}
 }
 
+func (s *site) expectLink(link string, isValid bool) {
+	s.t.Helper()
+	for i := range s.Nodes {
+		if status, answer := s.as(i, "").Send(s.t, link, ""); (status == http.StatusOK) != isValid || status >= http.StatusInternalServerError {
+			s.t.Errorf("node %d answers the link with %d %s", i, status, answer)
+		}
+	}
+}
+
 func (s *site) expectOps(token string, want int) {
 	s.t.Helper()
 	for _, n := range s.Nodes {
@@ -176,11 +204,7 @@ func TestSecretsRotateUnderLoad(t *testing.T) {
 		s.use("jwt", s.jwt(oldJWT))
 		s.use("service key", oldKey)
 		s.use("login", oldToken)
-		stop := make(chan struct{})
-		var load sync.WaitGroup
-		load.Go(func() { s.load(stop) })
-		defer load.Wait()
-		defer close(stop)
+		defer s.startLoad()()
 
 		sim.Step(t, "HMAC secret, service key and ops token", func(t *testing.T) {
 			newJWT := rand.Text() + rand.Text()
@@ -205,15 +229,21 @@ func TestSecretsRotateUnderLoad(t *testing.T) {
 		})
 		sim.Step(t, "the secret of the broker's tokens", func(t *testing.T) {
 			open := mqtttest.Dial(t, s.Nodes[2].At(), mqtttest.Options{Flavour: v5, User: "-", Password: oldToken})
+			file, _ := chat.SendFile(t, s.Nodes[0], oldToken, "lobby", "bytes")
+			oldLink := chat.Link(t, s.Nodes[0], oldToken, "lobby", file)
 			s.as(0, oldToken).Must(t, "POST /cluster/tokens/rotate", nil)
 			sim.Sleep(t, time.Minute)
+			s.expectLink(oldLink, true)
 			newToken := renew()
 			s.use("login", newToken)
 			s.must(open.Ping())
+			newLink := chat.Link(t, s.Nodes[0], newToken, "lobby", file)
 			s.as(1, newToken).Must(t, "POST /cluster/tokens/retire", nil)
 			open.Ended()
 			sim.Settle()
 			s.expectRefused(oldToken)
+			s.expectLink(oldLink, false)
+			s.expectLink(newLink, true)
 			s.use("login", renew())
 		})
 		sim.Step(t, "cluster secret", func(t *testing.T) {
