@@ -146,6 +146,7 @@ var fieldDocs = map[string]fieldDoc{
 	"AddRequestBody.node":         {example: `"n2"`},
 	"BroadcastPage.messages":      {doc: "the broadcasts, oldest first", items: "Broadcast"},
 	"BulkAnswer.code":             {doc: "code of the error; absent if it was stored"},
+	"UserEvent.event":             {doc: "name of the event, as in the log", example: `"request.refused"`},
 	"BulkAnswer.id":               {example: `"club/42"`},
 	"ClusterNode.address":         {doc: "cluster.bind of the node", example: `"10.0.0.1:7946"`},
 	"ClusterNode.level":           {example: `2`},

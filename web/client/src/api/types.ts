@@ -4074,7 +4074,7 @@ export interface UserEvent {
   /** client id of the device */
   device?: string
   /** name of the event, as in the log */
-  event: 'created' | 'updated' | 'deleted' | 'reported'
+  event: string
   /** entries that waited for the client */
   lag?: number
   /** when it happened last, if it was repeated */
