@@ -1,10 +1,10 @@
 // The HTTP calls of one login.
 import type { Input } from '../client/src/api/call'
+import type { HttpCalls } from '../client/src/api/types'
 import { ChatError, hasCode } from '../client/src/problem'
-import { send } from '../client/src/server/request'
-import { requestOf, type Calls } from './wire'
+import { requestOf, send } from '../client/src/server/request'
 
-export type Result<Name extends keyof Calls> = Calls[Name]['result']
+export type Result<Name extends keyof HttpCalls> = HttpCalls[Name]['result']
 
 const readTimeout = 10_000
 const writeTimeout = 35_000 // the node answers after 30 s at the latest
@@ -17,7 +17,7 @@ export class Api {
     this.headers = token ? { Authorization: `Bearer ${token}` } : {}
   }
 
-  async call<Name extends keyof Calls>(name: Name, params: Input<Calls[Name]['params']>): Promise<Result<Name>> {
+  async call<Name extends keyof HttpCalls>(name: Name, params: Input<HttpCalls[Name]['params']>): Promise<Result<Name>> {
     const request = requestOf(name, params)
     const isRead = request.method === 'GET'
     try {

@@ -41,7 +41,7 @@ export function Events({ route, poll }: { route: Route; poll: Poll<Answer> }) {
 
 function EventRow({ event }: { event: UserEvent }) {
   const t = useTexts()
-  const { count = 1 } = event
+  const { count } = event
   const why = reasonOf(event, t)
   return (
     <li>
