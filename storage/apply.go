@@ -3,6 +3,8 @@ package storage
 import (
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -275,6 +277,8 @@ type tx struct {
 	plain      plainDraft
 	erasedUpto map[UserKey]uint64 // erased users, with the newest seq of plain topics at that time
 
+	newPushes []UserKey // users whose push tokens have changed
+
 	changed Changes
 	renamed bool // the index of users changed
 	stats   Stats
@@ -348,7 +352,12 @@ func (t *tx) publish() {
 	s.tail.trim(t.meta.Time)
 	s.activity.add(t.order, t.meta.Time)
 	s.rules.Store(t.rules)
-	s.users.forget(t.changed.Users)
+	if len(t.changed.Users) > 0 {
+		s.users.forget(maps.Keys(t.changed.Users))
+	}
+	if len(t.newPushes) > 0 {
+		s.pushes.forget(slices.Values(t.newPushes))
+	}
 	s.removed.addSpans(t.spans)
 	s.plain.add(&t.plain)
 	s.plain.erase(t.erasedUpto)

@@ -13,6 +13,7 @@ import (
 // cachedReads is what the caches of a store answer about the users and rooms of drawLog.
 type cachedReads struct {
 	Users   []*User
+	Pushes  [][]PushOf
 	Members []command.Member
 	Marks   []Mark
 	Marked  []bool
@@ -28,7 +29,9 @@ func readThroughCaches(t *rapid.T, s *Store) (r cachedReads) {
 	for _, user := range testUsers {
 		u, err := s.User("chat", user)
 		check(err)
-		r.Users = append(r.Users, u)
+		pushes, err := s.PushDevices("chat", user)
+		check(err)
+		r.Users, r.Pushes = append(r.Users, u), append(r.Pushes, pushes)
 		for _, name := range testRooms {
 			m, err := s.Member(room(name), user)
 			check(err)
@@ -46,7 +49,7 @@ func readThroughCaches(t *rapid.T, s *Store) (r cachedReads) {
 }
 
 // TestCachesFollowApply applies a random log to two stores, and reads both after each entry. One keeps what it has read,
-// and the other forgets it before each read. Both must give the same users, members, marks and blocks.
+// and the other forgets it before each read. Both must give the same users, push tokens, members, marks and blocks.
 func TestCachesFollowApply(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		entries := drawLog(t)
@@ -59,7 +62,8 @@ func TestCachesFollowApply(t *testing.T) {
 				}
 			}
 			cold.rooms.reset(defaultRooms)
-			clear(cold.users.users)
+			clear(cold.users.records)
+			clear(cold.pushes.records)
 			if err := cold.loadBlocks(); err != nil {
 				t.Fatal(err)
 			}

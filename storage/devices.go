@@ -51,6 +51,7 @@ func (t *tx) readPushRecord(ns, user string) (rec pushRecord) {
 }
 
 func (t *tx) setPushes(ns, user string, rec pushRecord) {
+	t.newPushes = append(t.newPushes, UserKey{NS: ns, User: user})
 	if t.level >= 3 {
 		t.releasePushes(UserKey{NS: ns, User: user}, &rec)
 	}
@@ -156,15 +157,22 @@ func (t *tx) endDevice(c *command.EndDevice) command.Result {
 	return command.Result{Present: had || rec != nil}
 }
 
-// PushDevices returns the devices of a user that have push tokens, with their tokens.
+// deletePushRecord removes the tokens of an erased user.
+func (t *tx) deletePushRecord(x *deleteTarget) {
+	t.newPushes = append(t.newPushes, x.user)
+	t.deleteOfUser(x)
+}
+
+// PushDevices returns the devices of a user that have push tokens, with their tokens. The result is shared and must not be
+// changed.
 func (s *Store) PushDevices(ns, user string) ([]PushOf, error) {
-	b, err := s.read(pushKey(ns, user))
-	if b == nil || err != nil {
-		return nil, err
-	}
+	return s.pushes.read(s, UserKey{NS: ns, User: user}, func(k UserKey) []byte { return pushKey(k.NS, k.User) }, readPushes)
+}
+
+func readPushes(k UserKey, b []byte) ([]PushOf, error) {
 	var rec pushRecord
 	if err := decodeRecord(b, &rec); err != nil {
-		return nil, fmt.Errorf("devices of %q: %w", user, err)
+		return nil, fmt.Errorf("devices of %q: %w", k.User, err)
 	}
 	return rec.Devices, nil
 }

@@ -125,7 +125,7 @@ func userRecords() []recordKind {
 		},
 		{ // d ns 00 user: push tokens of the user's devices (devices.go)
 			prefix: string(prefixPush), owner: ofUser, cbor: []any{pushRecord{}}, check: (*verifier).checkPushRecord,
-			deleteUser: singleKey, exportUser: duty{line: "push"},
+			deleteUser: duty{run: (*tx).deletePushRecord}, exportUser: duty{line: "push"},
 		},
 		{ // s ns 00 user: private settings (user_settings.go)
 			prefix: string(prefixUserSettings), owner: ofUser, cbor: []any{UserSettings{}}, check: (*verifier).userSettings,

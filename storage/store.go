@@ -89,7 +89,8 @@ type Store struct {
 	txMemory txMemory // for the next batch; owned by Apply
 
 	rooms     roomCache
-	users     userCache
+	users     userCache[*User]
+	pushes    userCache[[]PushOf]
 	blocked   *keyFilter // guarded like db
 	tail      tailBudget
 	rules     atomic.Pointer[rulesByNamespace]
@@ -243,7 +244,8 @@ func (s *Store) open(mustExist bool) error {
 	wal.SetDB(db)
 	s.nodes = map[string]nodeState{}
 	s.epochs = map[SessionID]uint64{}
-	s.users.users = map[UserKey]*User{}
+	s.users.reset(usersKept)
+	s.pushes.reset(pushUsersKept)
 	s.accounts = map[UserKey]*account{}
 	s.rooms.reset(s.opts.Rooms)
 	s.tail.reset(s.tailBytes.Load())
