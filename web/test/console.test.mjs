@@ -199,9 +199,9 @@ test('Status drains and transfers, and works without a majority', async (t) => {
   const nodes = await startCluster(3)
   t.after(() => Promise.all(nodes.map((each) => each.stop())))
   const page = await browser.enter(t, nodes[0])
-  await act(page, 'Drain', page.locator('tr', { hasText: 'n2' }))
-  await act(page, 'End drain')
   const { leader } = await call(nodes[0], 'admin', 'GET', '/cluster')
+  await act(page, 'Drain', page.locator('tr', { hasText: leader === 'n2' ? 'n3' : 'n2' })) // a drained leader would hand over by itself
+  await act(page, 'End drain')
   const row = page.locator('tr', { hasText: leader === 'n1' ? 'n3' : 'n1' })
   await act(page, 'Make leader', row)
   await row.getByText('Leader', { exact: true }).waitFor()
