@@ -44,7 +44,7 @@ func (l commandLog) Propose(cmd command.Command, done func(command.Result, error
 	})
 }
 
-// isMessage reports whether a command stores a message of a room or a plain topic. Edits and reactions are none.
+// isMessage reports whether a command stores a message of a room or a plain topic. Edits and reactions do not count.
 func isMessage(cmd command.Command) bool {
 	switch c := cmd.(type) {
 	case *command.Claimed:
