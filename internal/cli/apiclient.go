@@ -36,7 +36,7 @@ type apiClient struct {
 
 func (c *apiClient) register(cmd *cobra.Command) {
 	fl := cmd.Flags()
-	fl.StringVar(&c.server, "server", "", "`URL` of the broker's web listener (default: MADANG_SERVER, else "+defaultServer+")")
+	fl.StringVar(&c.server, "server", defaultServer, "`URL` of the broker's web listener; MADANG_SERVER replaces the default")
 	fl.StringVar(&c.token, "token", "", "`token` to log in with (default: MADANG_TOKEN)")
 	fl.StringVar(&c.user, "user", "", "`user` to log in as, with --password-stdin")
 	fl.StringVar(&c.caFile, "cafile", "", "`file` with the certificates (PEM) to trust for https")

@@ -17,11 +17,8 @@ import (
 // clear text.
 func (c *apiClient) chooseServer(cmd *cobra.Command) error {
 	source := "--server"
-	if !cmd.Flags().Changed("server") {
-		c.server = defaultServer
-		if server := os.Getenv("MADANG_SERVER"); server != "" {
-			c.server, source = server, "MADANG_SERVER"
-		}
+	if server := os.Getenv("MADANG_SERVER"); server != "" && !cmd.Flags().Changed("server") {
+		c.server, source = server, "MADANG_SERVER"
 	}
 	base, err := url.Parse(c.server)
 	if err != nil || base.Host == "" || base.Scheme != "http" && base.Scheme != "https" {
