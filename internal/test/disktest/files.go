@@ -38,6 +38,7 @@ var Kinds = []Kind{
 	{Name: "boot and name of the node", Path: regexp.MustCompile(`^raft/boot$`)},
 	{Name: "marks of snapshots", Path: regexp.MustCompile(`^raft/snapshots/[^/]*/mark$`)},
 	{Name: "promise to the founder", Path: regexp.MustCompile(`^raft/promise$`), Optional: true},
+	{Name: "sent alerts", Path: regexp.MustCompile(`^alerts\.json$`), Optional: true},
 	{Name: "key set of the issuer", Path: regexp.MustCompile(`^jwks\.json$`), Optional: true, OwnTest: "TestFlippedBitInTheStoredKeySet"},
 	{Name: "accepted passwords", Path: regexp.MustCompile(`^passwords$`), Optional: true, OwnTest: "TestFlippedBitInThePasswords"},
 	{Name: "copies of files", Path: regexp.MustCompile(`^files/(\w\w|incoming|unknown)/`), Optional: true, OwnTest: "TestDamagedCopyIsNeverReadWhole"},
