@@ -33,7 +33,7 @@ func followInstallation(t *testing.T, file string) {
 	tool.Find(t, "openssl")
 	const host = "127.88.79.1"
 	root, server := built(t), t.TempDir()
-		local := strings.NewReplacer(
+	local := strings.NewReplacer(
 		"make -s install", "make -s install DESTDIR="+server, "madang init", "madang init --dir "+server+"/etc/madang",
 		"--admin alice", "--admin alice | tee "+server+"/printed",
 		"read -rs PASSWORD", "PASSWORD=$(sed -n 's/.*password: //p' "+server+"/printed)",

@@ -1,11 +1,11 @@
 package alert
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"log/slog"
 	"slices"
@@ -111,7 +111,7 @@ func (w *world) open(name string) *Monitor {
 	if !n.isOld && !n.hasNoKey {
 		channels.senders = map[string]sender{byMail: w.send}
 	}
-	n.log = errorLog.Wrap(slog.New(slog.NewTextHandler(io.Discard, nil)))
+	n.log = errorLog.Wrap(slog.New(slog.NewTextHandler(new(bytes.Buffer), nil))) // a DiscardHandler would turn all levels off
 	return New(Config{Node: name, Channels: channels, File: &n.file, Errors: errorLog, Logger: n.log, Facts: func() Facts {
 		w.mu.Lock()
 		defer w.mu.Unlock()
