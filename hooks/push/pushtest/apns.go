@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -35,17 +36,39 @@ type APNs struct {
 	// node sends.
 	LimitsUpdates bool
 
-	key    *ecdsa.PrivateKey
+	keys   keyRing
 	issued time.Time // iat of the newest JWT; guarded by mu
 }
 
 // NewAPNs starts a mock that runs until the test ends.
 func NewAPNs(t testing.TB) *APNs {
 	t.Helper()
-	m := &APNs{Server: newServer(t, Reply{Status: http.StatusOK}), key: must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))}
-	m.KeyFile = m.writeFile("key.p8", privatePEM(m.key))
+	m := &APNs{Server: newServer(t, Reply{Status: http.StatusOK})}
+	m.KeyFile = m.AddKey(KeyID)
 	m.start(http.HandlerFunc(m.serve))
 	return m
+}
+
+// AddKey creates a further key of the team, and returns its file.
+func (m *APNs) AddKey(id string) (file string) {
+	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
+	m.keys.Store(id, &key.PublicKey)
+	return m.writeFile(id+".p8", privatePEM(key))
+}
+
+// RevokeFirstKey makes the key in KeyFile invalid.
+func (m *APNs) RevokeFirstKey() { m.keys.Delete(KeyID) }
+
+// keyRing has the valid public keys of an account, by their ids.
+type keyRing struct{ sync.Map }
+
+// find returns the key that the header of a JWT names.
+func (k *keyRing) find(t *jwt.Token) (any, error) {
+	key, ok := k.Load(fmt.Sprint(t.Header["kid"]))
+	if !ok {
+		return nil, fmt.Errorf("the account has no key %v", t.Header["kid"])
+	}
+	return key, nil
 }
 
 func privatePEM(key any) []byte {
@@ -105,10 +128,10 @@ func (m *APNs) serve(w http.ResponseWriter, r *http.Request) {
 func (m *APNs) authorize(h http.Header) Reply {
 	bearer, _ := strings.CutPrefix(h.Get("Authorization"), "bearer ")
 	var claims jwt.RegisteredClaims
-	t, err := jwt.ParseWithClaims(bearer, &claims, func(*jwt.Token) (any, error) { return &m.key.PublicKey, nil },
+	_, err := jwt.ParseWithClaims(bearer, &claims, m.keys.find,
 		jwt.WithValidMethods([]string{"ES256"}), jwt.WithIssuer(TeamID), jwt.WithIssuedAt())
 	switch {
-	case err != nil || t.Header["kid"] != KeyID || claims.IssuedAt == nil:
+	case err != nil || claims.IssuedAt == nil:
 		return APNsError(http.StatusForbidden, "InvalidProviderToken")
 	case clock.Since(claims.IssuedAt.Time) > time.Hour:
 		return APNsError(http.StatusForbidden, "ExpiredProviderToken")

@@ -35,6 +35,8 @@ type FCM struct {
 	*Server
 	KeyFile string
 
+	keys keyRing
+
 	// guarded by mu
 	expiries    map[string]time.Time // of the access tokens
 	grants      int
@@ -46,11 +48,27 @@ func NewFCM(t testing.TB) *FCM {
 	t.Helper()
 	m := &FCM{Server: newServer(t, Reply{Status: http.StatusOK, Body: `{"name":"projects/` + fcmProject + `/messages/1"}`}), expiries: map[string]time.Time{}}
 	m.start(http.HandlerFunc(m.serve))
-	m.KeyFile = m.writeFile("account.json", must(json.Marshal(map[string]string{
-		"type": "service_account", "project_id": fcmProject, "private_key_id": fcmKeyID, "private_key": string(privatePEM(accountKey())),
+	m.KeyFile = m.addKey(fcmKeyID, accountKey())
+	return m
+}
+
+// AddKey creates a further key of the account, and returns its file.
+func (m *FCM) AddKey(id string) (file string) {
+	return m.addKey(id, must(rsa.GenerateKey(rand.Reader, 2048)))
+}
+
+// RevokeFirstKey makes the key in KeyFile invalid, and all access tokens.
+func (m *FCM) RevokeFirstKey() {
+	m.keys.Delete(fcmKeyID)
+	m.RevokeAccess(Reply{})
+}
+
+func (m *FCM) addKey(id string, key *rsa.PrivateKey) (file string) {
+	m.keys.Store(id, &key.PublicKey)
+	return m.writeFile(id+".json", must(json.Marshal(map[string]string{
+		"type": "service_account", "project_id": fcmProject, "private_key_id": id, "private_key": string(privatePEM(key)),
 		"client_email": fcmAccount, "token_uri": m.URL + "/token",
 	})))
-	return m
 }
 
 // Element returns the keys of a provider that sends to the mock, for ConfigFile. More can follow after a comma.
@@ -107,9 +125,9 @@ func (m *FCM) grant(w http.ResponseWriter, r *http.Request, body []byte) {
 		jwt.RegisteredClaims
 		Scope string `json:"scope"`
 	}
-	t, err := jwt.ParseWithClaims(form.Get("assertion"), &claims, func(*jwt.Token) (any, error) { return &accountKey().PublicKey, nil },
+	_, err := jwt.ParseWithClaims(form.Get("assertion"), &claims, m.keys.find,
 		jwt.WithValidMethods([]string{"RS256"}), jwt.WithIssuer(fcmAccount), jwt.WithAudience(m.URL+"/token"), jwt.WithExpirationRequired(), jwt.WithIssuedAt())
-	if err != nil || t.Header["kid"] != fcmKeyID || claims.IssuedAt == nil || claims.ExpiresAt.Sub(claims.IssuedAt.Time) > time.Hour ||
+	if err != nil || claims.IssuedAt == nil || claims.ExpiresAt.Sub(claims.IssuedAt.Time) > time.Hour ||
 		claims.Scope != "https://www.googleapis.com/auth/firebase.messaging" || form.Get("grant_type") != "urn:ietf:params:oauth:grant-type:jwt-bearer" ||
 		r.Header.Get("Content-Type") != "application/x-www-form-urlencoded" {
 		m.reject(w, errors.Join(fmt.Errorf("the grant for %+v", claims), err))

@@ -15,10 +15,12 @@ import (
 	"maps"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -67,6 +69,8 @@ type Server struct {
 	dir      string
 	accepted Reply
 	closing  chan struct{}
+	server   *httptest.Server
+	renewed  atomic.Pointer[tls.Config] // set by UseCertificate
 
 	mu     sync.Mutex
 	pushes []Push
@@ -83,6 +87,7 @@ func (s *Server) start(h http.Handler) {
 	srv := sim.UnstartedServer(s.t, h)
 	srv.EnableHTTP2 = true
 	srv.TLS = &tls.Config{Certificates: []tls.Certificate{certificateFor(srv.Listener.Addr())}}
+	srv.TLS.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) { return s.renewed.Load(), nil }
 	srv.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)
 	srv.Config.ConnState = func(_ net.Conn, state http.ConnState) {
 		if state == http.StateNew {
@@ -96,8 +101,14 @@ func (s *Server) start(h http.Handler) {
 		close(s.closing)
 		srv.CloseClientConnections()
 	})
-	s.URL = srv.URL
+	s.server, s.URL = srv, srv.URL
 	s.CAFile = s.writeFile("ca.pem", pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: srv.Certificate().Raw}))
+}
+
+// UseCertificate replaces the server's certificate, and closes its connections. CAFile does not change.
+func (s *Server) UseCertificate(cert tls.Certificate) {
+	s.renewed.Store(&tls.Config{Certificates: []tls.Certificate{cert}, NextProtos: []string{"h2"}})
+	s.server.CloseClientConnections()
 }
 
 func (s *Server) writeFile(name string, content []byte) string {

@@ -21,9 +21,10 @@ import (
 
 // Authority signs certificates for 127.0.0.1 that are valid for an hour.
 type Authority struct {
-	Pool *x509.CertPool // contains only this authority
-	cert *x509.Certificate
-	key  *ecdsa.PrivateKey
+	Pool  *x509.CertPool // contains only this authority
+	Hosts []net.IP       // further addresses of the certificates that it issues
+	cert  *x509.Certificate
+	key   *ecdsa.PrivateKey
 }
 
 // New returns a new authority.
@@ -57,7 +58,7 @@ func (a *Authority) IssueBetween(t testing.TB, path string, start, end time.Time
 	base := strings.TrimSuffix(path, filepath.Ext(path))
 	tmpl := template(filepath.Base(base))
 	tmpl.NotBefore, tmpl.NotAfter = start, end
-	tmpl.IPAddresses = []net.IP{net.IPv4(127, 0, 0, 1)}
+	tmpl.IPAddresses = append([]net.IP{net.IPv4(127, 0, 0, 1)}, a.Hosts...)
 	tmpl.KeyUsage, tmpl.ExtKeyUsage = x509.KeyUsageDigitalSignature, use
 	key := newKey(t)
 	cert := sign(t, tmpl, a.cert, key, a.key)

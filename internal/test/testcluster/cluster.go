@@ -67,7 +67,7 @@ func (c *Cluster) Meet() {
 			}
 		}
 		for _, n := range c.Nodes {
-			if n.App != nil && len(n.App.Node().Peers().Reached()) < running-1 {
+			if running > 1 && n.App != nil && len(n.App.Node().Peers().Reached()) < running-1 {
 				return false
 			}
 		}

@@ -30,6 +30,7 @@ const ChatOnly = "auth.acl_file=" + os.DevNull
 // Options configures a node.
 type Options struct {
 	Set      []string                                         // configuration, key=value
+	SetOf    func(node string) []string                       // more configuration for one node, read at each start; nil = none
 	File     string                                           // path of a configuration file; "" = none
 	Hooks    []any                                            // of a Go program; the nodes of a cluster share them
 	Dir      string                                           // data; "" = memory in simulated time, else a directory of the test
@@ -114,7 +115,11 @@ func (n *Node) currentConfig() (*config.Config, error) {
 		"node.name=" + n.o.name, "node.data_dir=" + n.o.Dir, "listeners.mqtt.bind=127.0.0.1:0", "listeners.web.bind=127.0.0.1:0",
 		"listeners.ops.bind=127.0.0.1:0", "limits.disk_reserve=0",
 	}
-	return n.loadConfig(n.o.File, append(set, n.o.Set...))
+	set = append(set, n.o.Set...)
+	if n.o.SetOf != nil {
+		set = append(set, n.o.SetOf(n.o.name)...)
+	}
+	return n.loadConfig(n.o.File, set)
 }
 
 // HangUp does all that SIGHUP does, with the file of the node's start.
