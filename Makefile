@@ -183,7 +183,7 @@ trace: ## when a single message passes each step, on one node and on three
 	$(GO) test -tags trace -count=1 -v ./internal/test/latency
 
 .PHONY: figures
-figures: ## times and memory of files and push, for docs/performance.md; writes 10 GB of temporary files
+figures: ## times and memory of files, push and monitoring, for docs/performance.md; writes 10 GB of temporary files
 	MADANG_FIGURES=1 $(GO) test -count=1 -timeout 30m -v -run TestFigure ./internal/test/load
 
 .PHONY: bench-peers

@@ -12,7 +12,7 @@ make deps || exit
 scripts/deps.sh race chaos || exit
 
 # Tests of real nodes mostly wait. Meanwhile the checks without timeouts use the idle processors.
-in_background make -k race RACE='./broker/... ./cluster/link ./storage/...' systems fuzz FUZZTIME="${FUZZTIME:-2s}"
+in_background make -k race RACE='./broker/... ./cluster/link ./storage/... ./internal/alert ./internal/logs' systems fuzz FUZZTIME="${FUZZTIME:-2s}"
 check vulnerabilities
 check test-sockets
 check test-full
