@@ -220,3 +220,17 @@ test('a room shows an update at once, also if an older description arrives befor
   await updated
   assert.equal(room.name, 'New')
 })
+
+test('a room shows a choice at once, also if an older row arrives before the answer', async (t) => {
+  const { chat, client } = await openShared(t, node, 'val')
+  const rows = []
+  client.on('message', (topic, payload, packet) => { if (topic === 'chat/me/rooms') rows.push([topic, payload, packet]) })
+  const room = await chat.create('arranged', { kind: 'private' })
+  await until(() => rows.length > 0)
+  const emit = client.emit.bind(client)
+  client.emit = (event, topic, ...rest) => !(event === 'message' && topic === 'chat/me/rooms') && emit(event, topic, ...rest)
+  const arranged = room.arrange({ pinned: true })
+  emit('message', ...rows[0])
+  await arranged
+  assert.ok(room.pinnedAt > 0)
+})

@@ -6,6 +6,10 @@ import { headOf } from './preview.js'
 const mostDue = 100 // times at which a row is checked
 const previewDepth = 20 // messages among which one that is not deleted is sought
 
+const ownFields = [
+  'mentions', 'notify', 'notify_own', 'notify_until', 'muted', 'muted_until', 'pinned_at', 'archived', 'hidden', 'marked_unread', 'visible_from',
+] as const
+
 /** Listing is the row of a room in the user's list: its newest message, counts and marks. */
 export class Listing {
   row: Listed | undefined // missing unless the user is a member
@@ -52,11 +56,13 @@ export class Listing {
     this.#delivered = 0
   }
 
-  /** write makes a call that answers with the row. A row that has come meanwhile is newer, or a newer one follows it. */
+  /** write makes a call that answers with the row. A row that has come meanwhile may be older or newer than the answer. */
   async write(method: string, params: object): Promise<void> {
     const taken = this.#rowsTaken
     const row = await this.channel.call<Listed>(method, params)
-    if (taken === this.#rowsTaken && this.row) this.channel.hub.list.put(row)
+    if (!this.row) return
+    if (taken === this.#rowsTaken) this.channel.hub.list.put(row)
+    else await this.#loadOwnFields().catch(() => {}) // it fails only if the user has left
   }
 
   /** headed records the newest message. The number of unread ones is an estimate until the broker's answer to sendDelivered. */
@@ -192,8 +198,9 @@ export class Listing {
 
   async #loadOwnFields(): Promise<void> {
     const taken = this.#rowsTaken
-    const { mentions, notify, notify_own, notify_until, muted, muted_until } = await this.channel.read<RoomInfo>('room.get')
-    if (taken === this.#rowsTaken) this.#update(() => ({ mentions, notify, notify_own, notify_until, muted, muted_until }) as Partial<Listed>)
+    const info = await this.channel.read<RoomInfo>('room.get')
+    if (taken !== this.#rowsTaken) return this.#loadOwnFields()
+    this.#update(() => Object.fromEntries(ownFields.map(name => [name, info[name]])))
   }
 
   #update(change: (row: Listed) => Partial<Listed>): void {
