@@ -109,10 +109,11 @@ test-full: ## test and test-faults with more clients, rounds and combinations
 	MADANG_LOAD=full MADANG_TEST_SLOW=1 $(MAKE) test test-faults
 
 # With several processors, timers in simulated time can crash the race detector (https://go.dev/issue/78156).
+# .ci/run gives this target only the idle time of the processors, so its timeout is longer.
 .PHONY: race
 race: deps ## the simulated tests with the race detector; other packages with RACE=./broker/...
 	scripts/deps.sh race
-	CGO_ENABLED=1 $(TEST) -race -short -cpu 1 $(RACE)
+	CGO_ENABLED=1 $(TEST) -timeout 60m -race -short -cpu 1 $(RACE)
 
 .PHONY: nightly
 nightly: ## all checks that .ci/run leaves out; longer with ROUNDS=30 DURATION=10m FUZZTIME=30s
