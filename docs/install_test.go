@@ -52,7 +52,7 @@ func followInstallation(t *testing.T, file string) {
 				continue
 			}
 			serve := local.Replace(found(t, server+"/usr/lib/systemd/system/madang.service", `(?m)^ExecStart=(.*)$`))
-_, banner := start(t, server, "env", append(env, strings.Fields(serve)...)...)
+			_, banner := start(t, server, "env", append(env, strings.Fields(serve)...)...)
 			next(t, banner, "banner", func(l string) bool { return strings.Contains(l, "/readyz") })
 			sim.Eventually(t, "the node is ready, for which systemctl waits", func() bool {
 				status, _ := webtest.Get(t, "http://"+host+":8081/readyz")
