@@ -55,14 +55,19 @@ func newBackupCommand() *cobra.Command {
 	return cmd
 }
 
+// requestBackup logs in and asks the node for a backup. The caller must close the body.
+func requestBackup(cmd *cobra.Command, c *apiClient) (resp *http.Response, token string, err error) {
+	if token, err = c.login(cmd.Context(), cmd); err != nil {
+		return nil, "", err
+	}
+	resp, err = c.open(cmd.Context(), http.MethodGet, "/cluster/backup", token, nil)
+	return resp, token, err
+}
+
 // backup writes to a temporary file first, so that an incomplete backup never gets the final name. It takes
 // uploaded files from the directories of earlier backups where it can.
 func backup(cmd *cobra.Command, c *apiClient, file string, files archive.Dir, earlier ...archive.Dir) (err error) {
-	token, err := c.login(cmd.Context(), cmd)
-	if err != nil {
-		return err
-	}
-	resp, err := c.open(cmd.Context(), http.MethodGet, "/cluster/backup", token, nil)
+	resp, token, err := requestBackup(cmd, c)
 	if err != nil {
 		return err
 	}

@@ -3,7 +3,6 @@ package cli
 import (
 	"fmt"
 	"io"
-	"net/http"
 	"os"
 
 	"github.com/spf13/cobra"
@@ -17,11 +16,7 @@ func backupToStdout(cmd *cobra.Command, c *apiClient) error {
 	if f, ok := cmd.OutOrStdout().(*os.File); ok && shell.IsTerminal(f) {
 		return shell.Usagef("a backup is not text: redirect stdout to a file or a pipe")
 	}
-	token, err := c.login(cmd.Context(), cmd)
-	if err != nil {
-		return err
-	}
-	resp, err := c.open(cmd.Context(), http.MethodGet, "/cluster/backup", token, nil)
+	resp, _, err := requestBackup(cmd, c)
 	if err != nil {
 		return err
 	}
