@@ -51,3 +51,6 @@ func (n *Node) ApplyEntry() <-chan error {
 	go func() { done <- n.prop.raft.Apply(nil, 0).Error() }()
 	return done
 }
+
+// Drain does the first step of Close: the node refuses commands, but still leads.
+func (n *Node) Drain() { n.prop.drain(nil) }

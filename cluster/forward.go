@@ -9,7 +9,10 @@ import (
 	"io"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
+
+	"github.com/hashicorp/raft"
 
 	"github.com/madang-chat/madang/cluster/link"
 	"github.com/madang-chat/madang/internal/clock"
@@ -58,6 +61,8 @@ type forwardLink struct {
 	conn   net.Conn
 	frames chan []byte
 	broken chan struct{} // closed by the first error
+
+	hasAnswer atomic.Bool // the leader has acknowledged a batch
 
 	mu      sync.Mutex
 	err     error
@@ -179,6 +184,7 @@ func (l *forwardLink) answered() bool {
 	if len(l.waiting) == 0 {
 		return false
 	}
+	l.hasAnswer.Store(true)
 	close(l.waiting[0].done)
 	l.waiting[0], l.large = nil, 0
 	if l.waiting = l.waiting[1:]; len(l.waiting) == 0 {
@@ -218,29 +224,24 @@ func (l *forwardLink) end(err error) {
 	l.waiting = nil
 }
 
-// forward keeps a stream to the current leader, until Close.
+// forward keeps a stream to the current leader, until Close. It backs off while that leader acknowledges nothing: a leader
+// that stops still accepts streams, and closes each at its first batch.
 func (n *Node) forward() {
 	pause := time.Duration(0)
 	var refused refusal
+	var last raft.ServerID
 	for n.ctx.Err() == nil {
 		changed := n.LeaderChanges()
 		address, leader := n.raft.LeaderWithID()
+		if leader != last {
+			last, pause = leader, 0
+		}
 		var again <-chan time.Time
 		if leader != "" && string(leader) != n.cfg.NodeID {
-			l, err := openForward(n.ctx, n.cfg.Port, string(address), string(leader), n.boot, n.cfg.InFlight)
-			if err == nil {
+			if n.forwardTo(string(address), string(leader), &refused) {
 				pause = 0
-				n.prop.follow(l)
-				n.awaitStreamEnd(l, string(leader))
-				n.prop.follow(nil)
-				l.end(errLinkClosed)
-				if refused.countRepeat(string(leader), n.raft.CurrentTerm(), l.closedAt()) {
-					n.log.Warn("the leader refused a command as too large: limits.message must be the same on all nodes", "leader", leader)
-					n.prop.giveUp(refused.command)
-				}
 				continue
 			}
-			n.log.Debug("cannot reach the leader", "leader", leader, "address", address, "err", err)
 			pause = min(max(2*pause, forwardRetry), forwardRetryMax)
 			again = time.After(pause)
 		}
@@ -250,6 +251,24 @@ func (n *Node) forward() {
 		case <-n.ctx.Done():
 		}
 	}
+}
+
+// forwardTo sends commands on one stream until it ends. It reports whether the leader has acknowledged any.
+func (n *Node) forwardTo(address, leader string, refused *refusal) bool {
+	l, err := openForward(n.ctx, n.cfg.Port, address, leader, n.boot, n.cfg.InFlight)
+	if err != nil {
+		n.log.Debug("cannot reach the leader", "leader", leader, "address", address, "err", err)
+		return false
+	}
+	n.prop.follow(l)
+	n.awaitStreamEnd(l, leader)
+	n.prop.follow(nil)
+	l.end(errLinkClosed)
+	if refused.countRepeat(leader, n.raft.CurrentTerm(), l.closedAt()) {
+		n.log.Warn("the leader refused a command as too large: limits.message must be the same on all nodes", "leader", leader)
+		n.prop.giveUp(refused.command)
+	}
+	return l.hasAnswer.Load()
 }
 
 // refusal counts how often a leader has closed the stream at the same large command.

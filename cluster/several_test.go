@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -141,6 +143,41 @@ func TestTheLeaderLeaves(t *testing.T) {
 		sim.Eventually(t, "both have all", func() bool {
 			return len(others[0].sm.Commands()) == 3 && slices.Equal(others[0].sm.Commands(), others[1].sm.Commands())
 		})
+	})
+}
+
+func TestFollowerBacksOffFromAStoppingLeader(t *testing.T) {
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		const mostDials = 20
+		configs := several(t, 3)
+		var dials atomic.Int64
+		configs[1].Port.DialWith(func(ctx context.Context, network, address string) (net.Conn, error) {
+			if dials.Add(1) > 5*mostDials { // a loop without a pause would stop the simulated time
+				return nil, net.ErrClosed
+			}
+			return sim.Dial(ctx, network, address)
+		})
+		nodes := founded(t, configs)
+		leader, follower := nodes[0], nodes[1]
+		if !leader.IsLeader() {
+			leader.takeLead(t, nodes)
+		}
+		follower.put(t, "before")
+		leader.Drain()
+		dials.Store(0)
+		result := make(chan error, 1)
+		follower.Propose([]byte("during"), func(_ []byte, err error) { result <- err })
+		sim.Sleep(t, 3*time.Second)
+		if n := dials.Swap(0); n < 5 || n > mostDials {
+			t.Errorf("the follower dialled %d times in 3 s", n)
+		}
+		began := time.Now()
+		leader.close(t)
+		if err := wait(t, result, "the command has a result"); err != nil {
+			t.Error(err)
+		}
+		sim.ExpectTime(t, "the new leader gets the command without the pause", began, 0, heartbeat/4)
 	})
 }
 
