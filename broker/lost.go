@@ -37,10 +37,7 @@ func (b *Broker) checkWill(id storage.SessionID) {
 	if id.User != command.PlainUser { // see client.device
 		id.User = strings.TrimPrefix(id.User, command.PlainUser)
 	}
-	b.mu.Lock()
-	c := b.sessions[id]
-	b.mu.Unlock()
-	if c != nil {
+	if c := b.connectionOf(id); c != nil {
 		c.disconnectIfWillPublished()
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"math"
 	"slices"
 	"sync"
@@ -350,19 +351,26 @@ func TestLagBeforeTheSessionsPositionStays(t *testing.T) {
 	})
 }
 
+// abandonTake makes the log hold its commands, and proposes a Take for a connection that has already given up.
+func (r *rig) abandonTake(t *testing.T) *command.Take {
+	t.Helper()
+	r.log.hold(true)
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	take := &command.Take{Session: storage.SessionID{NS: "chat", User: "ann", Client: "a"}, Node: "one", Boot: 1, Expiry: 60}
+	if _, err := r.b.take(ended, take); err == nil {
+		t.Fatal("the Take has a result")
+	}
+	return take
+}
+
 // TestLateTakeIsNotClaimed lets the log apply a Take after its connection gave up. The session has no cursors, so the
 // node's position must not cover it before its Release is proposed.
 func TestLateTakeIsNotClaimed(t *testing.T) {
 	t.Parallel()
 	sim.Test(t, func(t *testing.T) {
 		r := newRig(t)
-		r.log.hold(true)
-		ended, cancel := context.WithCancel(t.Context())
-		cancel()
-		take := &command.Take{Session: storage.SessionID{NS: "chat", User: "ann", Client: "a"}, Node: "one", Boot: 1, Expiry: 60}
-		if _, err := r.b.take(ended, take); err == nil {
-			t.Fatal("the Take has a result")
-		}
+		r.abandonTake(t)
 		covered := make(chan bool, 1)
 		r.log.mu.Lock()
 		r.log.watch = func(cmd command.Command) {
@@ -377,4 +385,33 @@ func TestLateTakeIsNotClaimed(t *testing.T) {
 		}
 		sim.Eventually(t, "positions cover all sessions again", func() bool { return r.b.settledEpoch() == r.b.cfg.Store.Epoch() })
 	})
+}
+
+// TestForgottenTakeIsReleased lets the log apply a Take and lose its result, as on a node that has received a snapshot.
+// The session must end all the same, or the node's position would skip its messages. A newer connection keeps it.
+func TestForgottenTakeIsReleased(t *testing.T) {
+	t.Parallel()
+	for name, hasNewer := range map[string]bool{"alone": false, "before a newer connection": true} {
+		sim.Run(t, name, func(t *testing.T) {
+			r := newRig(t)
+			take := r.abandonTake(t)
+			r.log.mu.Lock()
+			answer := r.log.waiting[0].done
+			r.log.waiting[0].done = func(command.Result, error) {}
+			r.log.mu.Unlock()
+			r.log.hold(false)
+			if hasNewer {
+				mqtttest.Dial(t, mqtttest.Addresses{MQTT: r.addr}, mqtttest.Options{User: "ann", ClientID: "a", Keep: true})
+			}
+			answer(command.Result{}, io.ErrUnexpectedEOF)
+			sim.Eventually(t, "positions cover all sessions again", func() bool { return r.b.settledEpoch() == r.b.cfg.Store.Epoch() })
+			sess, err := r.b.cfg.Store.Session(take.Session)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if isOpen := sess.EndedAt == 0; isOpen != hasNewer {
+				t.Errorf("the session is open: %v, want %v", isOpen, hasNewer)
+			}
+		})
+	}
 }

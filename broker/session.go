@@ -398,11 +398,14 @@ func (b *Broker) take(ctx context.Context, cmd *command.Take) (command.Result, e
 	late, before := make(chan command.Result, 1), b.cfg.Store.Epoch()
 	r, err := proposeWait(ctx, resultCopier{b.cfg.Log, late}, cmd)
 	if err != nil {
-		end := b.extendTransition(before)
+		end, taker := b.extendTransition(before), b.connectionOf(cmd.Session)
 		b.goIfRunning(func() {
 			select {
 			case r := <-late:
 				defer end() // not when the broker stops: the Take may still be committed
+				if r.Epoch == 0 {
+					r.Epoch = b.abandonedEpoch(cmd, taker, before)
+				}
 				if r.Epoch > 0 {
 					b.cfg.Log.Propose(&command.Release{Session: cmd.Session, Epoch: r.Epoch}, command.Ignore)
 				}
@@ -415,6 +418,26 @@ func (b *Broker) take(ctx context.Context, cmd *command.Take) (command.Result, e
 		return r, bad
 	}
 	return r, nil
+}
+
+// abandonedEpoch reads from the store which epoch a Take has given its session. A node that has received a snapshot can lack
+// the result of an applied Take. It returns 0 if the epoch is not above before, or if a newer connection takes the session.
+func (b *Broker) abandonedEpoch(cmd *command.Take, taker *client, before uint64) uint64 {
+	sess, err := b.cfg.Store.Session(cmd.Session)
+	if err != nil || sess == nil || sess.Node != cmd.Node || sess.Boot != cmd.Boot || sess.Epoch <= before || sess.EndedAt != 0 {
+		return 0
+	}
+	if c := b.connectionOf(cmd.Session); c != nil && c != taker {
+		return 0
+	}
+	return sess.Epoch
+}
+
+// connectionOf returns the connection of a device on this node, nil if it has none.
+func (b *Broker) connectionOf(device storage.SessionID) *client {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.sessions[device]
 }
 
 // resultCopier is a log that also sends the result of its one command to a channel.
