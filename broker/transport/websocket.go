@@ -232,7 +232,8 @@ func (h *WebSocketHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.accepted.Add(1)
 	h.active.Add(1)
 	// The goroutine of net/http ends here. This frees the request, the response and their buffers.
-	browser := r.Header.Get("Origin") != ""
+	// Paho Python sends an Origin too, but no User-Agent. Its pongs are not masked, so a ping would end its connection.
+	browser := r.Header.Get("Origin") != "" && r.UserAgent() != ""
 	h.running.Go(func() {
 		defer release()
 		defer h.active.Add(-1)

@@ -160,15 +160,17 @@ func TestWebSocketProtocolErrors(t *testing.T) {
 }
 
 // TestWebSocketPings checks that a browser that answers pings stays connected and one that does not is closed. The
-// pinger's goroutine then ends. Other clients get no pings.
+// pinger's goroutine then ends. Other clients get no pings, also if they send an Origin, as Paho Python does.
 func TestWebSocketPings(t *testing.T) {
 	sim.Always(t, func(t *testing.T) {
 		s, _, ended := serveBytes(t, WSConfig{})
-		library := s.dial(t, nil)
+		libraries := []*client{s.dial(t, nil), s.dial(t, http.Header{"Origin": {"http://" + s.addr()}, "User-Agent": {""}})}
 		var pinged atomic.Bool
-		library.ws.SetPingHandler(func(string) error { pinged.Store(true); return nil })
 		var reading sync.WaitGroup
-		reading.Go(func() { _, _, _ = library.ws.ReadMessage() })
+		for _, library := range libraries {
+			library.ws.SetPingHandler(func(string) error { pinged.Store(true); return nil })
+			reading.Go(func() { _, _, _ = library.ws.ReadMessage() })
+		}
 		cl := s.dial(t, http.Header{"Origin": {"http://" + s.addr()}})
 		pings, last := 0, time.Now()
 		cl.ws.SetPingHandler(func(text string) error {
@@ -189,9 +191,11 @@ func TestWebSocketPings(t *testing.T) {
 			t.Fatal(err)
 		}
 		sim.ExpectTime(t, "the connection without pongs ends", last, time.Minute, time.Minute)
-		sim.Eventually(t, "counted", func() bool { st := s.ws.Stats(); return st.PingTimeouts == 1 && st.Active == 1 })
+		sim.Eventually(t, "counted", func() bool { st := s.ws.Stats(); return st.PingTimeouts == 1 && st.Active == 2 })
 		sim.Eventually(t, "pinger idle", func() bool { s.ws.pings.mu.Lock(); defer s.ws.pings.mu.Unlock(); return s.ws.pings.stop == nil })
-		_ = library.Close()
+		for _, library := range libraries {
+			_ = library.Close()
+		}
 		if reading.Wait(); pinged.Load() {
 			t.Error("a client that is no browser got a ping")
 		}
