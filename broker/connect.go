@@ -382,7 +382,11 @@ func (b *Broker) connack(c *client, pk *packets.Packet, present bool, expiry uin
 		p.AuthenticationMethod = pk.Properties.AuthenticationMethod // MQTT 5, 4.12
 		p.ReceiveMaximum = uint16(min(c.announced.inFlight, math.MaxUint16))
 		p.MaximumPacketSize = uint32(c.announced.packet)
-		p.TopicAliasMaximum = topicAliasMaximum
+		// Paho Java uses aliases whenever they are offered, and repeats a PUBLISH with the alias of its last connection.
+		// It has no setting against that, but it can send this property.
+		if userProperty(pk.Properties.User, "aliases") != "off" {
+			p.TopicAliasMaximum = topicAliasMaximum
+		}
 		p.RetainAvailableFlag, p.RetainAvailable = true, 1
 		p.WildcardSubAvailableFlag, p.WildcardSubAvailable = true, 1
 		p.SubIDAvailableFlag, p.SubIDAvailable = true, 1

@@ -285,11 +285,25 @@ func checkAssignedIDs(t *testing.T, n *testcluster.Node, o options) {
 	a.must(a.Ping())
 }
 
-// checkAliases checks that all announced aliases work, and only on their connection.
+// checkAliases checks that all aliases work, and only on their connection. A client can decline the offer.
 func checkAliases(t *testing.T, n *testcluster.Node, o options) {
+	const most = 16
+	declines := func(p *packets.Properties) { p.User = []packets.UserProperty{{Key: "aliases", Val: "off"}} }
+	for name, tc := range map[string]struct {
+		options
+		want uint16
+	}{
+		"clean":    {options{Flavour: v5, ClientID: "clean"}, most},
+		"resumes":  {options{Flavour: v5, ClientID: "resumes", Keep: true}, most},
+		"declines": {options{Flavour: v5, ClientID: "declines", Keep: true, Properties: declines}, 0},
+	} {
+		if got := dial(t, n, tc.options).Connack.Properties.TopicAliasMaximum; got != tc.want {
+			t.Errorf("%s: Topic Alias Maximum %d, want %d", name, got, tc.want)
+		}
+	}
 	c := dial(t, n, o).on("t", 0)
 	set, use := message("t", "", 1), message("", "", 1)
-	for alias := range c.Connack.Properties.TopicAliasMaximum {
+	for alias := range uint16(most) {
 		set.Properties = packets.Properties{TopicAliasFlag: true, TopicAlias: alias + 1}
 		use.Properties = set.Properties
 		for _, pk := range []packets.Packet{set, use} {
