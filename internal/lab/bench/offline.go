@@ -290,11 +290,12 @@ func (r *offline) resumeSessions(ctx context.Context, rep *Report) error {
 func (r *offline) awaitRest(ctx context.Context, rep *Report) error {
 	var all int64
 	r.locked(func() { all = r.sent * int64(len(r.orders)) })
-	if err := r.until(ctx, func() bool { return r.arrived >= all || r.now-r.lastProgress > int64(r.o.giveUp) }); err != nil {
-		return err
-	}
-	r.locked(func() { rep.Lost, rep.OutOfOrder, rep.Repeated = new(all-r.arrived), new(r.late), new(r.repeats) })
-	return nil
+	err := r.until(ctx, func() bool { return r.arrived >= all || r.endedWhy != nil || r.now-r.lastProgress > int64(r.o.giveUp) })
+	r.locked(func() {
+		err = cmp.Or(err, r.endedWhy)
+		rep.Lost, rep.OutOfOrder, rep.Repeated = new(all-r.arrived), new(r.late), new(r.repeats)
+	})
+	return err
 }
 
 // removeSessions removes all sessions from the broker, even if the run failed or ctx has ended. The broker would

@@ -106,7 +106,7 @@ func TestOfflineFails(t *testing.T) {
 		{
 			"a live reader is disconnected",
 			&fake{deliver: func(to string, n int) []delivery {
-				if to == "c-3" && n == 15 {
+				if to == "c-3" && n == 11 { // the first live message; a busy machine may send no second
 					return []delivery{{raw: []byte{typeDisconnect << 4, 1, 0x98}}}
 				}
 				return []delivery{{n: n}}
