@@ -43,6 +43,7 @@ func followInstallation(t *testing.T, file string) {
 		"PATH=" + server + "/usr/bin:" + os.Getenv("PATH"), "MADANG_NODE__DATA_DIR=" + server + "/var/lib/madang", "no_proxy=" + host,
 		"MADANG_LISTENERS__MQTTS__BIND=" + host + ":8883", "MADANG_LISTENERS__WEB__BIND=" + host + ":8443",
 		"MADANG_LISTENERS__OPS__BIND=" + host + ":8081",
+		"MAKEFLAGS=", "MAKELEVEL=", // the reader's make does not run inside another, which would pass on its flags
 	}
 	shell, out := start(t, root, "env", append(env, "bash")...)
 	for _, block := range commands(t, file) {

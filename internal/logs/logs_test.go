@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net/netip"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -16,16 +17,26 @@ import (
 
 // output is a log whose writes wait for open, and fail while isFailing is set.
 type output struct {
-	bytes.Buffer
 	open      chan struct{}
 	isFailing atomic.Bool
+
+	mu      sync.Mutex
+	written bytes.Buffer
+}
+
+func (o *output) String() string {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.written.String()
 }
 
 func (o *output) Write(p []byte) (int, error) {
 	if <-o.open; o.isFailing.Load() {
 		return 0, errors.New("no space left")
 	}
-	return o.Buffer.Write(p)
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.written.Write(p)
 }
 
 // lines returns the lines with an event.

@@ -165,9 +165,11 @@ func TestTheLeaderStopsUnderLoad(t *testing.T) {
 			p := mqtttest.Dial(t, others[i%2].At(), mqtttest.Options{Flavour: mqtttest.Flavours[i], User: fmt.Sprint("w", i), ClientID: "w"})
 			half.Add(1)
 			done.Go(func() {
+				reachHalf := sync.OnceFunc(half.Done)
+				defer reachHalf() // a writer that fails must not leave the test waiting
 				for k := range each {
 					if k == each/2 {
-						half.Done()
+						reachHalf()
 					}
 					p.Say(room, fmt.Sprint(k))
 				}

@@ -111,9 +111,15 @@ func TestClusterFlappingFollower(t *testing.T) {
 			sim.ExpectTime(t, "it knows that it hears nobody", began, earliestElection, latestElection+poll)
 			l.Await(t, some)
 			began = time.Now()
+			applied, _ := flapping.Store().Applied()
 			c.Heal()
 			sim.Eventually(t, "it hears the leader", func() bool { return flapping.Node().Leader() == leader.Name() })
 			sim.ExpectTime(t, "it hears the leader", began, 0, heartbeat)
+			// A heartbeat bypasses raft's main loop. Only an append makes that loop drop the candidate's timer.
+			sim.Eventually(t, "it follows again", func() bool {
+				now, _ := flapping.Store().Applied()
+				return now > applied
+			})
 		}
 		expectPause(t, l, "the other nodes", 0, pace)
 		entries := l.Finish(t)

@@ -82,6 +82,7 @@ type follower struct {
 	got   [][]byte  // received entries by seq, from 1
 	order Order     // of the received messages
 	came  time.Time // when the newest entry arrived
+	ended string    // how its last connection ended
 	age   int
 }
 
@@ -256,7 +257,10 @@ func (l *Load) state() string {
 		out = append(out, fmt.Sprintf("%s made %d, %d open", s.user, s.made, len(s.open)))
 	}
 	for _, r := range l.readers {
-		out = append(out, fmt.Sprintf("%s at %d", r.o.User, r.last))
+		out = append(out, fmt.Sprintf("%s at %d (%s)", r.o.User, r.last, r.ended))
+	}
+	if l.fault != nil {
+		out = append(out, l.fault.Error())
 	}
 	return strings.Join(out, "; ")
 }

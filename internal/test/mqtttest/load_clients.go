@@ -158,21 +158,24 @@ func (r *follower) run(t testing.TB) {
 				again.Filters = packets.Subscriptions{{Filter: r.l.filter(), Qos: 1}}
 				_ = c.write(&again) // read reports the end of the connection
 			}
-			r.read(c)
+			err = r.read(c)
 			c.Cut()
 		}
+		r.l.mu.Lock()
+		r.ended = fmt.Sprintf("connection %d: %v", node-r.home+1, err)
+		r.l.mu.Unlock()
 		if !r.l.wait(r.l.done, loadComes) {
 			return
 		}
 	}
 }
 
-// read reads entries until the connection ends or becomes silent.
-func (r *follower) read(c *Client) {
+// read reads entries until the connection ends or becomes silent, and returns that error. It records faults in the load.
+func (r *follower) read(c *Client) error {
 	for next := uint64(0); !r.l.ended(r.l.done); {
 		pk, err := c.TryNext()
 		if err != nil {
-			return
+			return fmt.Errorf("before entry %d: %w", next, err)
 		}
 		var e struct {
 			Seq  uint64
@@ -181,23 +184,23 @@ func (r *follower) read(c *Client) {
 		}
 		if err := json.Unmarshal(pk.Payload, &e); err != nil {
 			r.l.failed("%s: %s carries %q: %w", r.o.User, pk.TopicName, pk.Payload, err)
-			return
+			return nil
 		}
 		number, err := strconv.Atoi(e.Data.Text)
 		if err != nil {
 			r.l.failed("%s: %s carries %q: %w", r.o.User, pk.TopicName, pk.Payload, err)
-			return
+			return nil
 		}
 		if r.l.believes(r.age) && (next == 0 && e.Seq > r.last+1 || next != 0 && e.Seq != next) {
 			r.l.failed("%s: entry %d came after %d (on the connection before: %d)", r.o.User, e.Seq, next-1, r.last)
-			return
+			return nil
 		}
 		next = e.Seq + 1
 		r.l.mu.Lock()
 		switch {
 		case r.l.ghost(r.age):
 			r.l.mu.Unlock()
-			return
+			return nil
 		case e.Seq == r.last+1:
 			r.last, r.got, r.came = e.Seq, append(r.got, pk.Payload), clock.Now()
 			if _, err := r.order.Add(e.From.User, number); err != nil {
@@ -207,8 +210,9 @@ func (r *follower) read(c *Client) {
 			r.l.fault = errors.Join(r.l.fault, fmt.Errorf("%s: entry %d changed from %s to %s", r.o.User, e.Seq, r.got[e.Seq-1], pk.Payload))
 		}
 		r.l.mu.Unlock()
-		if c.Ack(pk.PacketID) != nil {
-			return
+		if err := c.Ack(pk.PacketID); err != nil {
+			return err
 		}
 	}
+	return nil
 }
