@@ -37,6 +37,8 @@ type PushInfo struct {
 	Providers []string `json:"providers" doc:"providers of your namespace to which the node sends, for devices.push"`
 	VAPIDKey  string   `json:"vapid_key,omitempty" doc:"applicationServerKey for Web Push, in base64url; absent if Web Push is off"`
 	Badge     uint64   `json:"badge" doc:"your unread messages and mentions that notify, over all rooms"`
+
+	Services map[string]string `json:"services,omitempty" doc:"service of each provider for phones: fcm, apns or apns-sandbox"`
 }
 
 func (p pushCalls) get(_ context.Context, id auth.Identity, _ PushInfoInput) (out PushInfo, err error) {
@@ -44,7 +46,7 @@ func (p pushCalls) get(_ context.Context, id auth.Identity, _ PushInfoInput) (ou
 		return out, err
 	}
 	providers := p.Settings().Providers
-	out.Providers = providers.Names(id.Namespace)
+	out.Providers, out.Services = providers.Names(id.Namespace), providers.Services(id.Namespace)
 	if out.VAPIDKey, err = providers.VAPIDKey(); err != nil {
 		return PushInfo{}, p.calls.StoreError(err)
 	}

@@ -17,6 +17,9 @@ import (
 const (
 	fcmURL       = "https://fcm.googleapis.com"
 	fcmErrorType = "type.googleapis.com/google.firebase.fcm.v1.FcmError"
+
+	// androidChannel is the channel of all notifications. An app that has not created it gets them in its default channel.
+	androidChannel = "messages"
 )
 
 var (
@@ -148,9 +151,10 @@ type fcmMessage struct {
 }
 
 type androidNotification struct {
-	Title string `json:"title,omitempty"`
-	Body  string `json:"body,omitempty"`
-	Tag   string `json:"tag,omitempty"`
+	Title   string `json:"title,omitempty"`
+	Body    string `json:"body,omitempty"`
+	Tag     string `json:"tag,omitempty"`
+	Channel string `json:"channel_id"`
 }
 
 func (p *fcm) form(token string, n *Note) any {
@@ -162,11 +166,12 @@ func (p *fcm) form(token string, n *Note) any {
 		m.Android.Priority = "normal"
 	case p.appDisplays: // the names that expo-notifications reads
 		m.Data["title"], m.Data["message"], m.Data["badge"] = n.Title, n.Body, strconv.Itoa(n.Badge)
+		m.Data["channelId"] = androidChannel
 		if tag := n.Tag(); tag != "" {
 			m.Data["tag"] = tag
 		}
 	default:
-		m.Android.Notification = &androidNotification{Title: n.Title, Body: n.Body, Tag: n.Tag()}
+		m.Android.Notification = &androidNotification{Title: n.Title, Body: n.Body, Tag: n.Tag(), Channel: androidChannel}
 	}
 	return map[string]any{"message": m}
 }

@@ -21,11 +21,12 @@ func TestFCMRequest(t *testing.T) {
 			`"payload":{"aps":{"alert":{"title":"Club","body":"Ann: <hi>"},"badge":3,"sound":"default","thread-id":%[1]q,"mutable-content":1}}`,
 			tag, time.Now().Add(time.Hour).Unix())
 		expectRaw(t, r.deliver(note()), form(fmt.Sprintf(`"madang":%q`, notePayload),
-			`"priority":"high","ttl":"3600s","notification":{"title":"Club","body":"Ann: <hi>","tag":"`+tag+`"}`, apple))
+			`"priority":"high","ttl":"3600s","notification":{"title":"Club","body":"Ann: <hi>","tag":"`+tag+`","channel_id":"messages"}`, apple))
 
 		r.config.Apps[0].AppDisplays = true
-		expectRaw(t, r.reload().deliver(note()), form(fmt.Sprintf(`"badge":"3","madang":%q,"message":"Ann: <hi>","tag":%q,"title":"Club"`, notePayload, tag),
-			`"priority":"high","ttl":"3600s"`, apple))
+		expectRaw(t, r.reload().deliver(note()),
+			form(fmt.Sprintf(`"badge":"3","channelId":"messages","madang":%q,"message":"Ann: <hi>","tag":%q,"title":"Club"`, notePayload, tag),
+				`"priority":"high","ttl":"3600s"`, apple))
 
 		expectRaw(t, r.deliver(&provider.Note{Clear: true, Namespace: "chat", User: "bob", Room: "club", Seq: 42, TTL: 1000 * time.Hour}),
 			form(fmt.Sprintf(`"madang":%q`, `{"type":"clear","namespace":"chat","user":"bob","room":"club","seq":42,"badge":0}`),

@@ -48,6 +48,7 @@ type App struct {
 type Set struct {
 	webPush     *webPush // nil = off
 	byNamespace map[string][]Provider
+	services    map[Provider]string
 	clients     []*outbound.Client
 	windows     windows
 	signed      *signedTokens
@@ -57,6 +58,7 @@ type Set struct {
 // configuration and never shows the content of a file. previous is the set that a reload replaces, or nil; its signed tokens stay in use.
 func Open(c Config, previous *Set) (*Set, error) {
 	s := &Set{byNamespace: map[string][]Provider{}, windows: windows{byHost: map[windowKey]*Window{}}, signed: newSignedTokens()}
+	s.services = map[Provider]string{}
 	if previous != nil {
 		s.signed = previous.signed
 	}
@@ -74,6 +76,10 @@ func Open(c Config, previous *Set) (*Set, error) {
 			continue
 		}
 		s.byNamespace[app.Namespace] = append(s.byNamespace[app.Namespace], p)
+		s.services[p] = app.Service
+		if app.Service == APNs && app.Sandbox {
+			s.services[p] = "apns-sandbox"
+		}
 	}
 	if err := errors.Join(errs...); err != nil {
 		return nil, err
@@ -148,6 +154,16 @@ func (s *Set) Names(namespace string) []string {
 	}
 	slices.Sort(names)
 	return names
+}
+
+// Services returns the service of each provider of a namespace, apart from Web Push. Apple's sandbox counts as a service of
+// its own, because it has other tokens.
+func (s *Set) Services(namespace string) map[string]string {
+	services := map[string]string{}
+	for _, p := range s.byNamespace[namespace] {
+		services[p.Name()] = s.services[p]
+	}
+	return services
 }
 
 // AllNames returns the sorted names of the providers of all namespaces.

@@ -7,6 +7,7 @@ import (
 	"crypto/x509"
 	"encoding/base64"
 	"encoding/pem"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -54,6 +55,25 @@ func TestWrongKeyFileIsExplained(t *testing.T) {
 			if _, err := provider.Open(c.config, nil); err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "PRIVATE") {
 				t.Errorf("%v, want %q", err, c.want)
 			}
+		}
+	})
+}
+
+func TestServicesSeparateApplesSandbox(t *testing.T) {
+	sim.Always(t, func(t *testing.T) {
+		google, apple := pushtest.NewFCM(t), pushtest.NewAPNs(t)
+		set, err := provider.Open(provider.Config{Contact: "mailto:a@example.com", Apps: []provider.App{
+			{Name: "android", Service: provider.FCM, Namespace: "chat", KeyFile: google.KeyFile},
+			{Name: "store", Service: provider.APNs, Namespace: "chat", KeyFile: apple.KeyFile},
+			{Name: "xcode", Service: provider.APNs, Namespace: "chat", KeyFile: apple.KeyFile, Sandbox: true},
+			{Name: "other", Service: provider.APNs, Namespace: "shop", KeyFile: apple.KeyFile},
+		}}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		want := map[string]string{"android": "fcm", "store": "apns", "xcode": "apns-sandbox"}
+		if got := set.Services("chat"); !maps.Equal(got, want) {
+			t.Errorf("%v, want %v", got, want)
 		}
 	})
 }

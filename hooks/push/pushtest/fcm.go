@@ -158,7 +158,10 @@ type fcmMessage struct {
 	Data    map[string]string
 	Android struct {
 		Priority, TTL string
-		Notification  *struct{ Title, Body, Tag string }
+		Notification  *struct {
+			Title, Body, Tag string
+			Channel          string `json:"channel_id"`
+		}
 	}
 	APNs struct {
 		Headers map[string]string
@@ -201,7 +204,7 @@ func (msg *fcmMessage) check() error {
 	}
 	a := &msg.Android
 	if n := a.Notification; n != nil {
-		size += len(n.Title) + len(n.Body) + len(n.Tag)
+		size += len(n.Title) + len(n.Body) + len(n.Tag) + len(n.Channel)
 	}
 	ttl, _ := time.ParseDuration(a.TTL) // fcmDuration checks its form
 	shows := a.Notification != nil || msg.Data["title"] != ""

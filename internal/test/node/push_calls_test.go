@@ -228,6 +228,7 @@ func TestPushProvidersServeOneNamespaceAndReload(t *testing.T) {
 		n := testcluster.Start(t, testcluster.Options{Set: web.Set(), File: pushtest.ConfigFile(t, own.Element("apns"))})
 		bob, buyer := newPushUser(t, n, "bob"), newPushUser(t, n, "shop/bob")
 		info := bob.expect("GET /me/push", "", `{"providers":["apns","webpush"],"vapid_key":"B`)
+		bob.expect("GET /me/push", "", `"services":{"apns":"apns"}`)
 		buyer.expect("GET /me/push", "", `{"providers":["webpush"],`)
 		bob.setToken("phone", "apns", own.Token("bob"), "200")
 		buyer.setToken("phone", "apns", shop.Token("buyer"), "200")
