@@ -31,6 +31,9 @@ type Limits struct {
 	Bytes    int64 // per second
 	Largest  int64 // size of the largest message, which must be possible whatever Bytes is
 
+	// Period replaces the second of Messages, for slow rates. All messages of a period may come at once.
+	Period time.Duration
+
 	// For refusals: the keys of the limits, and the beginning of the sentence, such as "A user sends at most".
 	MessagesKey, BytesKey limit.Key
 	Says                  string
@@ -208,8 +211,12 @@ func (h *Quota) take(bytes int) (wait time.Duration, inBytes bool) {
 	}
 	now, cost := h.of.now(), int64(0)
 	if l.Messages > 0 {
-		cost = int64(time.Second) / int64(l.Messages)
-		if wait := h.messages.take(now, cost, burst*int64(time.Second)); wait > 0 {
+		period, deep := time.Second, burst*time.Second
+		if l.Period > 0 {
+			period, deep = l.Period, l.Period
+		}
+		cost = int64(period) / int64(l.Messages)
+		if wait := h.messages.take(now, cost, int64(deep)); wait > 0 {
 			return time.Duration(wait), false
 		}
 	}
