@@ -67,6 +67,11 @@ const (
 	FileBytesPerUser
 	UploadsPerUser
 	Uploads
+	VisitorsPerHour
+	VisitorMessage
+	VisitorMessagesPerMinute
+	VisitorFileBytes
+	Tickets
 	end
 )
 
@@ -88,6 +93,8 @@ var names = [end]string{
 	PlainMessage: "plain_message", PlainFilters: "plain_filters", PlainSessions: "plain_sessions",
 	RetainedBytes: "retained_bytes", SharedGroups: "shared_groups", GuestSessions: "guest_sessions",
 	File: "file", FileBytesPerUser: "file_bytes_per_user", UploadsPerUser: "uploads_per_user", Uploads: "uploads",
+	VisitorsPerHour: "visitors_per_hour", VisitorMessage: "visitor_message", VisitorMessagesPerMinute: "visitor_messages_per_minute",
+	VisitorFileBytes: "visitor_file_bytes", Tickets: "tickets",
 }
 
 // prefix is the common prefix of the configuration keys.

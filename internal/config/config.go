@@ -32,6 +32,7 @@ type Config struct {
 	Push      Push
 	Alerts    Alerts
 	Webhooks  []Webhook // only in the file; not part of the key table
+	Support   []Desk    // likewise
 
 	sources   map[string]Source // source of each value by key; absent = the built-in default
 	hookLines []int             // line in the file at which each of Webhooks starts
@@ -243,6 +244,12 @@ type Limits struct {
 	FileBytesPerUser int64
 	UploadsPerUser   int // unfinished uploads of one user on this node
 	Uploads          int // unfinished uploads on this node
+
+	VisitorsPerHour          int   // new visitors from one address
+	VisitorMessage           int64 // size of one message of a visitor in bytes
+	VisitorMessagesPerMinute int
+	VisitorFileBytes         int64 // size of all files of one visitor
+	Tickets                  int   // tickets of a desk from which it accepts no new anonymous visitors
 }
 
 // Rate limits what one user, room or address may send per second. 0 = off.

@@ -128,7 +128,7 @@ func TestKeysCoverConfig(t *testing.T) {
 			t.Errorf("%s: %q is no sentence", k.Name, k.Doc)
 		}
 	}
-	if fields := countFields(*c) - 2; len(seen) != fields { // Webhooks and Push.Providers can only be set in the file
+	if fields := countFields(*c) - 3; len(seen) != fields { // Webhooks, Support and Push.Providers can only be set in the file
 		t.Errorf("%d keys for %d fields", len(seen), fields)
 	}
 }

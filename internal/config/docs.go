@@ -111,6 +111,7 @@ func WriteMarkdown(w io.Writer) error {
 	writeLimitDocs(&b)
 	writeWebhookDocs(&b)
 	writeProviderDocs(&b)
+	writeDeskDocs(&b)
 	_, err := io.WriteString(w, b.String())
 	return err
 }

@@ -178,5 +178,15 @@ func limitKeys() []*Key {
 			func(l *Limits) any { return &l.UploadsPerUser }),
 		l("uploads", "256", nil, "`rate_limited`", nowhere, "Unfinished uploads on a node.",
 			func(l *Limits) any { return &l.Uploads }),
+		l("visitors_per_hour", "20", off, "HTTP 429 `rate_limited`", nowhere, "New visitors of support desks from one address (IPv6: one /64) in an hour.",
+			func(l *Limits) any { return &l.VisitorsPerHour }),
+		l("visitor_message", "4KiB", nil, large, nowhere, "Bytes of one message of a visitor.",
+			func(l *Limits) any { return &l.VisitorMessage }),
+		l("visitor_messages_per_minute", "30", nil, "stored later, read more slowly", nowhere, "Messages of one visitor in a minute.",
+			func(l *Limits) any { return &l.VisitorMessagesPerMinute }),
+		l("visitor_file_bytes", "20MB", nil, "`limit`", nowhere, "Bytes of all files of one visitor. Visitors can upload only after an operator's answer.",
+			func(l *Limits) any { return &l.VisitorFileBytes }),
+		l("tickets", "500", nil, "`limit`", nowhere, "Tickets of a support desk from which it accepts no new anonymous visitors.",
+			func(l *Limits) any { return &l.Tickets }),
 	}
 }

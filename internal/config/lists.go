@@ -17,7 +17,9 @@ type listForm struct {
 }
 
 // isList reports whether a key is a list of mappings.
-func isList(name string) bool { return name == webhooksKey || name == providersKey }
+func isList(name string) bool {
+	return name == webhooksKey || name == providersKey || name == supportKey
+}
 
 // elements reads a list, and calls add for each element with its line.
 func (r *yamlReader) elements(form listForm, n *yaml.Node, add func(c *Config, line int)) {
@@ -25,7 +27,7 @@ func (r *yamlReader) elements(form listForm, n *yaml.Node, add func(c *Config, l
 		return
 	}
 	if n.Kind != yaml.SequenceNode {
-		r.fail(n.Line, form.key, "must be a list; each element begins with `- name:`")
+		r.fail(n.Line, form.key, "must be a list; each element begins with `- %s:`", form.table[0].Name)
 		return
 	}
 	for i, el := range n.Content {

@@ -35,6 +35,7 @@ func Load(o Options) (*Config, error) {
 		}
 	}
 	if o.Dev {
+		c.Support = devDesks()
 		for _, k := range table {
 			if k.Dev == nil {
 				continue
@@ -58,6 +59,7 @@ func Load(o Options) (*Config, error) {
 		r := readYAML(o.File, data)
 		all, errs, c.Webhooks, c.hookLines = r.found, r.errs, r.hooks, r.hookLines
 		c.setProviders(o.File, r.providers)
+		c.setDesks(o.File, r.support, r.deskLines)
 		c.misread = r.misread()
 		c.sources[webhooksKey] = Source{Layer: File, Name: o.File}
 	}

@@ -23,8 +23,8 @@ type lineMistake struct {
 // lineMistakes is ordered from the certain to the likely. In a pattern, KEY stands for a level of any key, and VALUE for
 // all that precedes a value.
 var lineMistakes = func() (all []lineMistake) {
-	words := []string{webhooksKey, "providers"}
-	for _, k := range slices.Concat(table, webhookTable, providerTable) {
+	words := []string{webhooksKey, "providers", supportKey}
+	for _, k := range slices.Concat(table, webhookTable, providerTable, deskTable) {
 		words = append(words, strings.Split(k.Name, ".")...)
 	}
 	key := `^ *(?:- +)?(` + strings.Join(slices.Compact(sorted(words)), "|") + `)`

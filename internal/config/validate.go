@@ -35,6 +35,7 @@ func (c *Config) Validate() error {
 	v.bucket()
 	v.push()
 	v.alerts()
+	v.support()
 	return errors.Join(v.errs...)
 }
 

@@ -78,6 +78,8 @@ type yamlReader struct {
 	hooks     []Webhook
 	hookLines []int
 	providers []PushProvider
+	support   []Desk
+	deskLines []int
 }
 
 // fail records an error. If the line has a known mistake, that is the cause, and replaces the message.
@@ -174,6 +176,8 @@ func (r *yamlReader) section(path string, n *yaml.Node) {
 			r.webhooks(val)
 		case name == providersKey:
 			r.pushProviders(val)
+		case name == supportKey:
+			r.desks(val)
 		case sections[name]:
 			r.section(name, val)
 		case i > 0 && isNull(n.Content[i-1]) && isKnown(join(path, n.Content[i-2].Value)+"."+key.Value):

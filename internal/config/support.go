@@ -1,0 +1,117 @@
+package config
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// Desk is one support desk. Desks are a list in the file; no flag or variable can set them.
+type Desk struct {
+	Namespace          string
+	Origins            []string // sites that may show the panel in a frame
+	IdentitySecretFile string   // "" = all visitors are anonymous
+	Keep               time.Duration
+}
+
+const (
+	supportKey = "support"
+	devDesk    = "shop"
+	devKeep    = 180 * 24 * time.Hour
+)
+
+var (
+	deskName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._:-]{0,59}$`)
+	// deskOrigin matches the origins that a content policy can name. Its characters cannot end a directive.
+	deskOrigin = regexp.MustCompile(`^https?://(\*\.)?[a-z0-9-]+(\.[a-z0-9-]+)*(:(\d{1,5}|\*))?$`)
+)
+
+// desk returns the desk to which the rows of deskTable refer.
+func (c *Config) desk() *Desk {
+	if len(c.Support) == 0 {
+		c.Support = make([]Desk, 1)
+	}
+	return &c.Support[0]
+}
+
+// deskTable contains the keys of an element of support.
+var deskTable = []*Key{
+	{
+		Name: "namespace", field: func(c *Config) any { return &c.desk().Namespace },
+		Doc: "Namespace of the desk's operators and conversations. It is also the name of the desk.",
+	},
+	{
+		Name: "origins", field: func(c *Config) any { return &c.desk().Origins },
+		Doc: "Sites that may show the panel, such as `https://shop.example` or `https://*.shop.example`. Empty = only the node's own pages.",
+	},
+	{
+		Name: "identity_secret_file", field: func(c *Config) any { return &c.desk().IdentitySecretFile },
+		Doc: "File with the secrets (HS256, one a line, at least 32 bytes) with which the site identifies its customers. " +
+			"A reload reads it again. Empty = all visitors are anonymous.",
+	},
+	{
+		Name: "keep", Default: "180d", Min: 1, field: func(c *Config) any { return &c.desk().Keep },
+		Doc: "Time without a message after which a conversation is erased.",
+	},
+}
+
+// desks reads the list of desks.
+func (r *yamlReader) desks(n *yaml.Node) {
+	r.elements(listForm{key: supportKey, element: "desk", needs: "namespace, origins", table: deskTable}, n, func(c *Config, line int) {
+		r.support, r.deskLines = append(r.support, *c.desk()), append(r.deskLines, line)
+	})
+}
+
+// DeskKey returns the name of a key of the desk with index i, for Source and for errors.
+func DeskKey(i int, key string) string { return fmt.Sprintf("%s[%d].%s", supportKey, i, key) }
+
+// setDesks sets the desks of the file. If it has none, the desk of --dev stays.
+func (c *Config) setDesks(file string, desks []Desk, lines []int) {
+	if len(desks) > 0 {
+		c.Support = desks
+	}
+	for i, line := range lines {
+		for _, k := range deskTable {
+			c.sources[DeskKey(i, k.Name)] = Source{Layer: File, Name: file, Line: line}
+		}
+	}
+}
+
+// devDesks returns the desk of --dev, which any page on this machine may show.
+func devDesks() []Desk {
+	return []Desk{{Namespace: devDesk, Origins: []string{"http://127.0.0.1:*", "http://localhost:*"}, Keep: devKeep}}
+}
+
+// support checks the desks.
+func (v *validator) support() {
+	for i, d := range v.c.Support {
+		name := DeskKey(i, "namespace")
+		switch {
+		case !deskName.MatchString(d.Namespace):
+			v.fail(name, "must be 1 to 60 letters, digits and . _ : -, and begin with a letter or digit")
+		case d.Namespace == "chat":
+			v.fail(name, "cannot be chat, the default namespace, because a desk needs its own; choose another name")
+		case d.Namespace == "inbox", d.Namespace == "panel":
+			v.fail(name, "cannot be %s, because /support/%[1]s/ is a page; choose another name", d.Namespace)
+		case slices.ContainsFunc(v.c.Support[:i], func(o Desk) bool { return o.Namespace == d.Namespace }):
+			v.fail(name, "%q is the namespace of another desk", d.Namespace)
+		}
+		for _, o := range d.Origins {
+			if !deskOrigin.MatchString(o) {
+				v.fail(DeskKey(i, "origins"), "%q is not an origin such as https://shop.example, in lower case and without a path", o)
+			}
+		}
+	}
+}
+
+// writeDeskDocs writes a table with the keys of a desk.
+func writeDeskDocs(b *strings.Builder) {
+	fmt.Fprintf(b, "\n## %s\n\nA list of support desks in the file; there is no flag or variable for it. All nodes need the same list, and a change needs a restart. "+
+		"Without one, `--dev` has the desk `%s`.\n\n", supportKey, devDesk)
+	b.WriteString("```yaml\nsupport:\n  - namespace: shop\n    origins: [https://shop.example]\n```\n\n")
+	writeElementDocs(b, deskTable)
+}
