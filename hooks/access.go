@@ -19,7 +19,10 @@ type Rooms interface {
 }
 
 // Access decides who may read and write. The broker asks it at every subscription, and again whenever a room changes.
-type Access struct{ Rooms Rooms }
+type Access struct {
+	Rooms Rooms
+	Desks Desks // only Read needs them
+}
 
 // Verdict says whether an identity may read a room, or why not.
 type Verdict uint8
@@ -46,9 +49,16 @@ type Reading struct {
 
 // Read decides whether id may read the room now. Nobody may read a room that does not exist. An inbox may be read by its
 // user, and broadcasts by all users, even before their first entry. Read ignores the scopes of a service key, because
-// each call names the scope that it needs.
+// each call names the scope that it needs. The operators of a support desk may read its conversations here, but MayRead
+// lets them subscribe only as members.
 func (a Access) Read(id identity.Identity, k storage.RoomKey) (Reading, error) {
 	r, err := a.read(&id, k, needRole)
+	if r.Verdict == NotMember || r.Verdict == Audited {
+		var isOperator bool
+		if isOperator, err = a.readsAsOperator(&id, r.Room); isOperator {
+			r.Verdict = Allowed
+		}
+	}
 	if r.Room != nil {
 		r.Room = r.Room.From(r.visibleFrom)
 	}
@@ -92,6 +102,9 @@ const (
 // read is the only decision about who reads a room. It reads the member only if what the caller needs depends on it. So
 // delivery in a public room reads no members, unless it has bans or a member has cleared its history.
 func (a Access) read(id *identity.Identity, k storage.RoomKey, needs need) (Reading, error) {
+	if IsClosedToVisitor(id, k.Room) {
+		return Reading{Verdict: NoRoom}, nil
+	}
 	if !k.IsRoom() {
 		if user, inbox := k.InboxUser(); !HasOwnLogs(*id) || inbox && user != id.User {
 			return Reading{Verdict: NoRoom}, nil
@@ -234,6 +247,9 @@ func (a Access) Grant(id identity.Identity, f topic.Filter) *problem.Problem {
 	}
 	if id.Guest {
 		return a.grantGuest(id, f, r)
+	}
+	if id.Visitor {
+		return grantVisitor(id, f, r)
 	}
 	return f.Grant(r)
 }

@@ -39,8 +39,8 @@ func CheckGuestAccess(kind command.RoomKind, guest command.GuestAccess) error {
 // HasRooms reports whether id can be a member of rooms, and create rooms by a first message. Guests cannot.
 func HasRooms(id identity.Identity) bool { return !id.Guest }
 
-// HasOwnLogs reports whether id reads an inbox and the broadcasts. Guests do not.
-func HasOwnLogs(id identity.Identity) bool { return !id.Guest }
+// HasOwnLogs reports whether id reads an inbox and the broadcasts. Guests and visitors do not.
+func HasOwnLogs(id identity.Identity) bool { return !id.Guest && !id.Visitor }
 
 // HasSessions reports whether id may choose a client id and store a session. Guests may not.
 func HasSessions(id identity.Identity) bool { return !id.Guest }

@@ -35,7 +35,7 @@ type Visibility struct {
 // everybody.
 func (v Visibility) SeesUser(id identity.Identity, user string) (bool, error) {
 	switch {
-	case !SeesPeople(id):
+	case !SeesPeople(id), id.Visitor:
 		return false, nil
 	case id.User == user, id.Admin, id.Auditor:
 		return true, nil

@@ -19,6 +19,7 @@ type Identity struct {
 	Name        string    // display name, "" = none
 	Level       *int64    // the token's claim "level", nil = none
 	Guest       bool      // may only read, unless a room allows more; nothing is stored for guests
+	Visitor     bool      // of a support desk; may only read and write one conversation
 	Admin       bool      // admin of the namespace
 	Auditor     bool      // may read everything in the namespace; these reads are audited
 	Service     bool      // a service key

@@ -113,6 +113,11 @@ func (r *Rules) Decide(p *Packet) (Action, *problem.Problem) {
 	if t.Namespace != p.From.Namespace {
 		return Action{}, problem.New(problem.Forbidden, "You are in namespace %s and may write only there.", p.From.Namespace)
 	}
+	if p.From.Visitor {
+		if bad := hooks.CheckVisitorPublish(p.From, t, p.Will); bad != nil {
+			return Action{}, bad
+		}
+	}
 	if t.Kind == topic.RPC {
 		return Action{Call: &Call{Method: t.Method, Payload: p.Payload}}, nil
 	}

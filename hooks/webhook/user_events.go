@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/feed"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
@@ -295,8 +296,11 @@ func (p *UserEvents) recipients(k storage.RoomKey, e *storage.Entry) (out []stri
 	return out
 }
 
-// awaits reports whether a message is news for a user who has not muted it.
+// awaits reports whether a message is news for a user who has not muted it. The owner of a support desk's rooms reads nothing.
 func (p *UserEvents) awaits(k storage.RoomKey, user string, e *storage.Entry) bool {
+	if user == hooks.SupportUser {
+		return false
+	}
 	choices, isNews := feed.IsNews(p.cfg.Store, k, user, e)
 	return isNews && !p.isMuted(k, user, choices, e)
 }
