@@ -65,11 +65,14 @@ func (c *Chain) begin(id Identity) (Identity, error) {
 	if refusal != nil {
 		return Identity{}, refusal
 	}
-	return withAccount(id, u)
+	return c.withAccount(id, u)
 }
 
 // withAccount is begin with the user's record, nil = none.
-func withAccount(id Identity, u *storage.User) (Identity, error) {
+func (c *Chain) withAccount(id Identity, u *storage.User) (Identity, error) {
+	if refusal := c.refuseVisitorName(&id); refusal != nil {
+		return Identity{}, refusal
+	}
 	if u == nil {
 		return id, nil
 	}
@@ -94,7 +97,7 @@ func (c *Chain) now(id Identity) (Identity, error) {
 	if u != nil {
 		id.Logouts = u.Logouts
 	}
-	return withAccount(id, u)
+	return c.withAccount(id, u)
 }
 
 // checkEnded returns why an identity has ended according to the user's record, or nil if it is still valid.

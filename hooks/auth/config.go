@@ -46,10 +46,11 @@ type Config struct {
 	ServiceKeysFile  string      // "" = none
 	Guest            string      // GuestOff (default), GuestRead or GuestPlain
 	JWT              JWTConfig
-	DefaultNamespace string   // default "chat"
-	Admins           []string // logins that are admin of their namespace, except by a JWT of another issuer
-	Auditors         []string // logins that are auditor of their namespace, likewise
-	BackOff          bool     // slow down password guessing; off in --dev
+	DefaultNamespace string      // default "chat"
+	Admins           []string    // logins that are admin of their namespace, except by a JWT of another issuer
+	Auditors         []string    // logins that are auditor of their namespace, likewise
+	Desks            hooks.Desks // namespaces that have visitors
+	BackOff          bool        // slow down password guessing; off in --dev
 
 	Hook         hooks.LoginHook // asked before Trust and the stored passwords; nil = none
 	Remote       hooks.LoginHook // asked after Hook, for users without a stored password; nil = none

@@ -16,8 +16,9 @@ const (
 	brokerKeyID  = "madang.broker.1"
 	brokerIssuer = "madang"
 
-	useLogin = "login"
-	useGuest = "guest"
+	useLogin   = "login"
+	useGuest   = "guest"
+	useVisitor = "visitor" // releases without support desks refuse it
 
 	useRegister = "register" // allows its bearer to register, and nothing else
 )

@@ -115,6 +115,7 @@ func (c *Chain) VerifyLink(resource, link string) (Identity, error) {
 		LoginID: l.LoginID, Password: l.Password, Signer: l.Signer, By: l.By, Key: l.Key, Service: l.Service, Admin: l.Admin,
 		Auditor: l.Auditor, AdminByHook: l.AdminByHook, Logouts: l.Logouts, TokenSecret: l.TokenSecret, Expires: time.Unix(l.Expires, 0),
 	}
+	id.Visitor = l.Method == MethodVisitor || l.Method == MethodIdentified
 	if id.Expired(clock.Now()) {
 		return Identity{}, refuse(CodeTokenExpired, "the link has expired; get a new one with files.links")
 	}

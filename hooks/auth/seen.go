@@ -46,7 +46,7 @@ func (c *Chain) record(ctx context.Context, id Identity, wait bool) Identity {
 	if id.Claims != nil {
 		claims, id.Claims = command.Claims(*id.Claims), nil
 	}
-	if c.seen == nil || id.Guest || id.Service || c.cfg.Level() < 3 {
+	if c.seen == nil || id.Guest || id.Visitor || id.Service || c.cfg.Level() < 3 {
 		return id
 	}
 	u, refusal := c.account(id.Namespace, id.User)

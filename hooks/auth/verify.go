@@ -165,6 +165,8 @@ func (c *Chain) identifyOwn(p claims) (Identity, *Refusal) {
 		}
 		id.Guest, id.Method = true, MethodGuestToken
 		return id, nil
+	case use == useVisitor && ValidUser(user):
+		return c.identifyVisitor(id, p)
 	case use == useLogin && ValidUser(user):
 		id.Method, id.TokenDevice = MethodLogin, p.text("dev")
 		switch via := p.text("via"); {
