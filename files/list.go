@@ -80,7 +80,7 @@ type FileQuota struct {
 
 // Quota returns the limits of the caller's uploads.
 func (s *Service) Quota(_ context.Context, id auth.Identity, _ struct{}) (FileQuota, error) {
-	l := s.cfg.Limits()
+	l := s.limitsOf(id)
 	used, err := s.cfg.Store.FileBytesOf(id.Namespace, id.User)
 	if err != nil {
 		return FileQuota{}, s.cfg.Calls.StoreError(err)

@@ -103,7 +103,7 @@ func (s *Service) open(ctx context.Context, f storage.File, thumb bool) (c *Cont
 
 // Recheck returns an error if the caller of Open may not read the file any more. Long downloads call it.
 func (s *Service) Recheck(id auth.Identity, c *Content) error {
-	r, err := hooks.Access{Rooms: s.cfg.Store}.Read(id, c.key.Room) // Readable would log an audited read again
+	r, err := s.cfg.Calls.Access().Read(id, c.key.Room) // Readable would log an audited read again
 	v := view{id: id, room: c.key.Room}
 	switch {
 	case err != nil:

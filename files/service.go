@@ -41,10 +41,11 @@ type Signer interface {
 
 // Limits are the settings that may change while the node runs. 0 = no limit.
 type Limits struct {
-	File           int64 // bytes
-	BytesPerUser   int64
-	UploadsPerUser int // unfinished on this node
-	Uploads        int
+	File            int64 // bytes
+	BytesPerUser    int64
+	BytesPerVisitor int64
+	UploadsPerUser  int // unfinished on this node
+	Uploads         int
 }
 
 // Config configures New. All fields are required.

@@ -59,7 +59,7 @@ func (s *Service) Begin(ctx context.Context, id auth.Identity, room string, leng
 // begin checks the limits, and takes a slot and a temporary file.
 func (u *Upload) begin(length Length) (err error) {
 	s := u.s
-	u.limits, u.isClosed = s.cfg.Limits(), true
+	u.limits, u.isClosed = s.limitsOf(u.id), true
 	if u.used, err = s.cfg.Store.FileBytesOf(u.id.Namespace, u.id.User); err != nil {
 		return s.cfg.Calls.StoreError(err)
 	}
@@ -86,6 +86,15 @@ func (u *Upload) begin(length Length) (err error) {
 	return nil
 }
 
+// limitsOf returns the limits of a caller. A visitor has the lower of the two quotas.
+func (s *Service) limitsOf(id auth.Identity) Limits {
+	l := s.cfg.Limits()
+	if id.Visitor && l.BytesPerVisitor > 0 && (l.BytesPerUser == 0 || l.BytesPerVisitor < l.BytesPerUser) {
+		l.BytesPerUser = l.BytesPerVisitor
+	}
+	return l
+}
+
 func (u *Upload) user() storage.UserKey { return storage.UserKey{NS: u.id.Namespace, User: u.id.User} }
 
 // checkSize refuses a file of at least that many bytes if it is too large, or exceeds the quota.
@@ -94,6 +103,9 @@ func (u *Upload) checkSize(size int64) error {
 	case l.File > 0 && size > l.File:
 		return problem.Over(problem.TooLarge, limit.File, "A file has at most %d bytes; send a smaller one.", l.File)
 	case l.BytesPerUser > 0 && max(size, storage.MinFileCharge) > l.BytesPerUser-u.used:
+		if u.id.Visitor && l.BytesPerUser == l.BytesPerVisitor {
+			return problem.Over(problem.Limit, limit.VisitorFileBytes, "A visitor's files have at most %d bytes together, so this one does not fit.", l.BytesPerUser)
+		}
 		return problem.Over(problem.Limit, limit.FileBytesPerUser,
 			"Your files take %d of %d bytes, so this one does not fit; delete messages with files.", u.used, l.BytesPerUser)
 	}

@@ -14,6 +14,9 @@ func roomKey(id auth.Identity, room string) (storage.RoomKey, error) {
 	if !topic.IsRoom(room) {
 		return storage.RoomKey{}, topic.BadRoom(room)
 	}
+	if hooks.IsClosedToVisitor(&id, room) {
+		return storage.RoomKey{}, hooks.RefuseVisitor(id, "use this room")
+	}
 	return storage.RoomKey{NS: id.Namespace, Room: room}, nil
 }
 
@@ -26,7 +29,8 @@ func noRoom(room string) error {
 	return problem.New(problem.NotFound, "There is no room %q.", room)
 }
 
-func (c *Calls) access() hooks.Access { return hooks.Access{Rooms: c.cfg.Store} }
+// Access returns the rules by which the calls decide who reads a room.
+func (c *Calls) Access() hooks.Access { return hooks.Access{Rooms: c.cfg.Store, Desks: c.cfg.Desks} }
 
 func (c *Calls) visibility() hooks.Visibility {
 	return hooks.Visibility{Rooms: c.cfg.Store, Relations: c.cfg.Relations}
@@ -40,7 +44,7 @@ func (c *Calls) Readable(id auth.Identity, name string) (*storage.Room, storage.
 	if err != nil {
 		return nil, "", err
 	}
-	r, err := c.access().Read(id, k)
+	r, err := c.Access().Read(id, k)
 	if err != nil {
 		return nil, "", c.StoreError(err)
 	}
@@ -62,6 +66,6 @@ func (c *Calls) Readable(id auth.Identity, name string) (*storage.Room, storage.
 
 // isBanned reports whether a ban in m, the caller's state in a room, keeps the caller from reading it.
 func (c *Calls) isBanned(id auth.Identity, m command.Member) bool {
-	_, banned := c.access().BanLeft(id, m)
+	_, banned := c.Access().BanLeft(id, m)
 	return banned
 }

@@ -128,7 +128,7 @@ func (t *Table) recordRPC(ctx context.Context, id auth.Identity, method string, 
 	if err != nil {
 		o.Refusal = ProblemFrom(err)
 	}
-	o.Addr = logs.Addr(addrOf(ctx))
+	o.Addr = logs.Addr(AddrOf(ctx))
 	t.Record(&o)
 }
 

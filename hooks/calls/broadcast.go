@@ -104,7 +104,7 @@ func (c *Calls) readLog(id auth.Identity, name string) (*storage.Room, error) {
 		room, _, err := c.Readable(id, name)
 		return room, err
 	}
-	if r, err := c.access().Read(id, k); err != nil {
+	if r, err := c.Access().Read(id, k); err != nil {
 		return nil, c.StoreError(err)
 	} else if r.Verdict != hooks.Allowed {
 		return nil, problem.New(problem.NotFound, "There is no room %.40q.", name)

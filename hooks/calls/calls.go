@@ -109,6 +109,8 @@ type Config struct {
 	Refusals         *limit.Refusals            // counts rpc calls that a limit refuses; nil = not counted
 	Register         string                     // who may register: RegisterOpen, RegisterToken, RegisterClosed (the default)
 	Registers        *quota.Quotas              // limits for registrations per address; nil = no limits
+	Desks            hooks.Desks                // namespaces that have a support desk
+	Visitors         *quota.Quotas              // limits for the messages of a visitor; nil = no limits
 	OwnAttributes    []string                   // attributes that users may set for themselves; "*" = all but the level
 	NoSearch         bool                       // this node has no search index
 	SettleWait       time.Duration              // how long a write waits until this node's store shows it; 3 s
@@ -129,6 +131,7 @@ type Limits struct {
 	ContactsPerDay int           // added by a user
 	StateKeys      int           // of a room
 	StateValue     int           // bytes, as sent
+	VisitorMessage int           // bytes of data and meta
 	AckWait        time.Duration // for the outcome of a write; 30 s
 }
 

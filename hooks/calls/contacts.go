@@ -145,6 +145,9 @@ func (c *Calls) contact(ctx context.Context, id auth.Identity, user string, on b
 	if err := c.checkOtherUser(id, user); err != nil {
 		return ContactChange{}, err
 	}
+	if err := c.cfg.Desks.CheckRecipient(id.Namespace, user); err != nil {
+		return ContactChange{}, err
+	}
 	res, err := c.Write(ctx, &command.Contact{
 		NS: id.Namespace, User: id.User, Name: id.Name, Other: user, On: on, Max: c.limits().Contacts, PerDay: c.limits().ContactsPerDay,
 	})

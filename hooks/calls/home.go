@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/storage"
@@ -46,8 +47,10 @@ func (c *Calls) Home(ctx context.Context, id auth.Identity, in HomeInput) (out H
 		return Home{}, err
 	}
 	left -= profileSize(&out.User)
-	if out.Inbox, err = c.readMark(command.InboxLog(id.Namespace, id.User), id.User); err != nil {
-		return Home{}, err
+	if hooks.HasOwnLogs(id) {
+		if out.Inbox, err = c.readMark(command.InboxLog(id.Namespace, id.User), id.User); err != nil {
+			return Home{}, err
+		}
 	}
 	if out.Requests, err = c.requests(id); err != nil {
 		return Home{}, err

@@ -146,6 +146,9 @@ func (c *Calls) checkInvitee(ns, user string) error {
 	if !topic.ValidUser(user) {
 		return problem.New(problem.NotFound, "%.40q is not a valid user name; guests cannot be members.", user)
 	}
+	if err := c.cfg.Desks.CheckRecipient(ns, user); err != nil {
+		return err
+	}
 	if c.cfg.Store.Rules(ns).AcceptInvitations { // RoomJoin checks the limit
 		return nil
 	}

@@ -142,6 +142,11 @@ func (c *Calls) commandOf(id auth.Identity, k storage.RoomKey, m *envelope.Messa
 	if len(m.Files) > 0 && c.cfg.Level() < 3 {
 		return nil, logProblem(command.ErrLevel)
 	}
+	if c.cfg.Desks.Has(k.NS) {
+		if err := c.checkDeskMessage(id, k, m); err != nil {
+			return nil, err
+		}
+	}
 	cmd := draftOf(id, k, m)
 	if len(m.Mentions) > 0 {
 		if err := c.correctMentions(cmd, m); err != nil {
@@ -163,7 +168,7 @@ func (c *Calls) commandOf(id auth.Identity, k storage.RoomKey, m *envelope.Messa
 		}
 		cmd.AutoCreate, cmd.RoomsPerDay = command.Direct, c.limits().RoomsPerDay
 		cmd.ByService = id.By != "" && c.cfg.Store.Rules(k.NS).WriteToStrangers == command.OnlyContacts
-	case c.cfg.AutoCreate != 0 && hooks.HasRooms(id) && topic.ValidRoom(k.Room):
+	case c.cfg.AutoCreate != 0 && hooks.HasRooms(id) && topic.ValidRoom(k.Room) && !c.cfg.Desks.ReservesRoom(k):
 		cmd.AutoCreate, cmd.RoomsPerDay = c.cfg.AutoCreate, c.limits().RoomsPerDay
 		if room, err := c.cfg.Store.Room(k); err == nil && room == nil { // the message would create it
 			if !topic.MayName(k.Room) {

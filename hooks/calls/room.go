@@ -150,6 +150,8 @@ func (c *Calls) RoomCreate(ctx context.Context, id auth.Identity, in RoomCreateI
 	case !topic.ValidRoom(in.Room):
 		return RoomInfo{}, problem.New(problem.BadPayload,
 			"room: %.40q is not a valid room name; use 1-%d characters of A-Z a-z 0-9 . _ : -", in.Room, topic.MaxRoom)
+	case c.cfg.Desks.ReservesRoom(storage.RoomKey{NS: id.Namespace, Room: in.Room}):
+		return RoomInfo{}, problem.New(problem.Forbidden, "room: the names desk and talk.* belong to the support desk of this namespace; choose another.")
 	}
 	if !topic.MayName(in.Room) {
 		return RoomInfo{}, unreachable(problem.BadPayload, "room", in.Room)

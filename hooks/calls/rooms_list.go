@@ -86,6 +86,8 @@ func (c *Calls) RoomsList(_ context.Context, id auth.Identity, in RoomsListInput
 	switch {
 	case in.Sort != "" && in.Sort != sortID && in.Sort != sortNewest:
 		return RoomsPage{}, problem.New(problem.BadPayload, "sort must be id or newest, not %.40q.", in.Sort)
+	case in.Public && id.Visitor:
+		return RoomsPage{}, hooks.RefuseVisitor(id, "list the public rooms")
 	case in.Sort == sortNewest && in.Public:
 		return RoomsPage{}, problem.New(problem.BadPayload, "Public rooms are sorted by id; sort=newest is for your own rooms.")
 	case in.Sort == sortNewest && in.After != "":

@@ -4,14 +4,18 @@ import (
 	"context"
 	"net/netip"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/problem"
 )
 
 // Allow returns the identity to use for a call. Users keep theirs. A service key with the required scope may act on all
 // rooms and users of its namespace. A user on whose behalf a key acts keeps their own rights, but the key needs the
-// scope too.
+// scope too. Visitors have only a few calls.
 func (t *Table) Allow(id auth.Identity, call string) (auth.Identity, error) {
+	if id.Visitor {
+		return id, hooks.CheckVisitorCall(id, call)
+	}
 	if !id.Service && id.By == "" {
 		return id, nil
 	}
@@ -60,7 +64,8 @@ func WithAddr(ctx context.Context, addr netip.Addr) context.Context {
 	return context.WithValue(ctx, addrKey{}, addr)
 }
 
-func addrOf(ctx context.Context) netip.Addr {
+// AddrOf returns the address that WithAddr has stored.
+func AddrOf(ctx context.Context) netip.Addr {
 	addr, _ := ctx.Value(addrKey{}).(netip.Addr)
 	return addr
 }

@@ -28,6 +28,7 @@ const (
 type SearchInput struct {
 	Query   string `json:"q,omitempty" doc:"words that a message must contain, the last one as a prefix; in quotes: this exact text"`
 	Room    string `json:"room,omitempty" doc:"only this room; by default all rooms of which you are a member"`
+	Desk    bool   `json:"desk,omitempty" doc:"without room: the conversations and the room desk of a support desk, for its operators"`
 	From    string `json:"from,omitempty" doc:"only messages of this user; q is then optional"`
 	FromTS  int64  `json:"from_ts,omitempty" minimum:"0" doc:"only messages since this time, in ms since the epoch"`
 	UntilTS int64  `json:"until_ts,omitempty" minimum:"0" doc:"only messages before this time, in ms since the epoch"`
@@ -78,6 +79,9 @@ func (in *SearchInput) hash() uint32 {
 	h := fnv.New32a()
 	for _, s := range []string{in.Query, in.Room, in.From, strconv.FormatInt(in.FromTS, 10), strconv.FormatInt(in.UntilTS, 10)} {
 		_, _ = io.WriteString(h, s+"\x00")
+	}
+	if in.Desk {
+		_, _ = io.WriteString(h, hooks.DeskRoom)
 	}
 	return h.Sum32()
 }
@@ -153,6 +157,11 @@ func (c *Calls) Search(_ context.Context, id auth.Identity, in SearchInput) (Fou
 	}
 	if !hooks.HasRooms(id) {
 		return Found{}, problem.New(problem.GuestReadOnly, "Guests have no rooms; name the room to search in.")
+	}
+	if in.Desk {
+		if id, err = c.asDesk(id); err != nil {
+			return Found{}, err
+		}
 	}
 	rooms, err := s.rooms(id)
 	if err != nil {

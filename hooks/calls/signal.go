@@ -88,6 +88,9 @@ func (c *Calls) maySignal(id auth.Identity, user string) error {
 	if !topic.ValidUser(user) {
 		return badUser(user)
 	}
+	if err := c.cfg.Desks.CheckRecipient(id.Namespace, user); err != nil {
+		return err
+	}
 	if id.Service || id.User == user {
 		return nil
 	}

@@ -122,6 +122,9 @@ func (c *Calls) stateOf(
 	if !topic.ValidType(key) {
 		return nil, noStateKey(key)
 	}
+	if err := c.cfg.Desks.CheckState(id, k, key); err != nil {
+		return nil, err
+	}
 	cmd := &command.SetState{Room: k, From: ActorOf(id), Key: key, MaxKeys: uint64(c.limits().StateKeys)}
 	if size == 0 {
 		return c.spendState(cmd, 0)

@@ -178,6 +178,8 @@ func (c *Calls) Logout(ctx context.Context, id auth.Identity, in LogoutInput) (L
 		return LoggedOut{}, problem.New(problem.Unsupported, "A service key cannot log out; remove it from auth.service_keys_file, or name a user.")
 	case in.User != id.User && !id.Admin:
 		return LoggedOut{}, problem.New(problem.Forbidden, "Only admins may log out other users.")
+	case id.Visitor && in.Device != "": // each name would add a record
+		return LoggedOut{}, hooks.RefuseVisitor(id, "log out other devices")
 	case !topic.ValidUser(in.User):
 		return LoggedOut{}, noUser(in.User)
 	case in.All && in.Device != "", in.User != id.User && !in.All && in.Device == "":
@@ -193,6 +195,8 @@ func (c *Calls) Logout(ctx context.Context, id auth.Identity, in LogoutInput) (L
 	case in.All:
 	case in.Device != "":
 		cmd.Keep = c.cfg.Auth.TokenLife().Milliseconds()
+	case id.Visitor:
+		cmd.Device, cmd.Keep = id.TokenDevice, auth.VisitorTTL.Milliseconds()
 	case id.TokenDevice != "":
 		cmd.Device, cmd.Keep = id.TokenDevice, c.cfg.Auth.TokenLife().Milliseconds()
 	case id.TokenID == "":

@@ -157,7 +157,7 @@ func (c *Calls) UserSet(ctx context.Context, id auth.Identity, in UserSetInput) 
 // logins of the user but the one that sets it.
 func (c *Calls) setPassword(ctx context.Context, id auth.Identity, cmd *command.PutUser, in *UserSetInput) error {
 	if !id.Admin {
-		old, err := c.cfg.Auth.CheckPassword(ctx, id, in.OldPassword, addrOf(ctx))
+		old, err := c.cfg.Auth.CheckPassword(ctx, id, in.OldPassword, AddrOf(ctx))
 		if err != nil {
 			p := ProblemFrom(err)
 			if p.Code == problem.Unauthenticated {

@@ -40,6 +40,9 @@ func (c *Calls) UserRegister(ctx context.Context, id auth.Identity, in UserRegis
 	if err := c.protectConfigured(id, ns, user); err != nil {
 		return Profile{}, err
 	}
+	if c.cfg.Desks.ReservesUser(ns, user) {
+		return Profile{}, problem.New(problem.Forbidden, "user: names that begin with visitor. belong to the support desk of this namespace; choose another.")
+	}
 	if topic.IsDots(user) {
 		if u, err := c.cfg.Store.User(ns, user); err == nil && !u.HasAccount() {
 			return Profile{}, unreachable(problem.BadPayload, "user", user)
@@ -92,7 +95,7 @@ func (c *Calls) mayRegister(ctx context.Context, id auth.Identity, in *UserRegis
 		}
 		return ns, user, nil
 	}
-	q := c.cfg.Registers.Acquire(quota.Address(addrOf(ctx)))
+	q := c.cfg.Registers.Acquire(quota.Address(AddrOf(ctx)))
 	defer q.Done()
 	if wait := q.Take(0); wait > 0 {
 		return "", "", problem.Over(problem.RateLimited, limit.RegisterRate, "Too many registrations from this address; try again later.").After(wait)

@@ -51,6 +51,9 @@ func (c *Calls) UserSearch(_ context.Context, id auth.Identity, in UserSearchInp
 	page := UsersPage{Users: make([]Profile, 0, len(found.Users))}
 	left := maxResult - pageAround
 	for i, u := range found.Users {
+		if c.cfg.Desks.ReservesUser(id.Namespace, u.Key.User) { // an admin has given the visitor a profile
+			continue
+		}
 		p := c.profile(u, id.Admin || u.Key.User == id.User && !id.Service)
 		size := profileSize(&p)
 		if left -= size; left < 0 && i > 0 {

@@ -18,12 +18,17 @@ func (c *Calls) Writable(id auth.Identity, name string) (k storage.RoomKey, crea
 		return k, 0, err
 	}
 	switch {
+	case id.Visitor:
+		err = c.checkAnswered(id)
 	case topic.InDirect(name, id.User) && !id.Service:
-		creates = command.Direct
-	case topic.ValidRoom(name) && topic.MayName(name):
+		creates, err = command.Direct, c.checkDirectRoom(k)
+	case topic.ValidRoom(name) && topic.MayName(name) && !c.cfg.Desks.ReservesRoom(k):
 		creates = c.cfg.AutoCreate
 	}
-	if bad := c.access().MayWriteLive(id, k); bad != nil && (bad.Code != problem.NotFound || creates == 0) {
+	if err != nil {
+		return k, 0, err
+	}
+	if bad := c.Access().MayWriteLive(id, k); bad != nil && (bad.Code != problem.NotFound || creates == 0) {
 		return k, 0, bad
 	}
 	return k, creates, nil
@@ -38,7 +43,7 @@ func (c *Calls) ChangeableRoom(id auth.Identity, name string) (storage.RoomKey, 
 	if err != nil {
 		return k, err
 	}
-	r, err := c.access().Read(id, k)
+	r, err := c.Access().Read(id, k)
 	switch {
 	case err != nil:
 		return k, c.StoreError(err)
