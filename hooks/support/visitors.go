@@ -1,0 +1,204 @@
+package support
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/limit"
+	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/hooks/quota"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// VisitorStore is the part of *storage.Store that the calls of visitors read.
+type VisitorStore interface {
+	DeskState
+	Delivered(item uint64) (bool, error)
+	Now() int64 // log time
+	Level() int
+}
+
+// Visitors implements the calls that describe a desk and admit its visitors. Its fields must not change after the first use.
+type Visitors struct {
+	Desks      func() []Desk // a reload replaces their secrets
+	ClusterKey func() []byte // a secret that never changes; nil until the log has it
+	Calls      *calls.Calls
+	Store      VisitorStore
+	Token      func(auth.Identity) (token string, expires time.Time, err error) // see auth.Chain.VisitorToken
+	Barrier    func(context.Context) error                                      // waits until this node has all acknowledged writes
+	Arrivals   *quota.Quotas                                                    // limits.visitors_per_hour
+	MaxTickets func() int                                                       // limits.tickets
+	Files      bool                                                             // uploads are enabled
+}
+
+// Rows returns the calls for the node's table.
+func (v *Visitors) Rows() []*calls.Call {
+	return calls.About("support",
+		calls.Define("support.get", "GET /support/{desk}", 0, "Get the greeting of a support desk, and whether it is open",
+			v.Describe, calls.NoRPC, calls.NoLogin),
+		calls.Define("support.visitor", "POST /support/{desk}/visitor", 0, "Get a visitor's token and conversation\n"+
+			"With a visitor's token in the header, the call renews it. The token is valid only in that conversation.",
+			v.Admit, calls.NoRPC, calls.NoLogin, calls.NoQuota, calls.Conflict),
+	)
+}
+
+// DeskInput are the params of Describe.
+type DeskInput struct {
+	Desk string `json:"desk" doc:"namespace of the desk"`
+}
+
+// DeskInfo is what the panel shows before the first message.
+type DeskInfo struct {
+	Desk     string `json:"desk" doc:"namespace of the desk" example:"shop"`
+	Name     string `json:"name" doc:"title of the panel; empty if no admin has set one" example:"Shop"`
+	Greeting string `json:"greeting" doc:"first text of the panel; empty if no admin has set one" example:"How can we help?"`
+	Color    string `json:"color" doc:"colour of the panel; empty if no admin has set one" example:"#2456d6"`
+	Open     bool   `json:"open" doc:"it is within the office hours, and an operator is on duty" example:"true"`
+	OpensAt  int64  `json:"opens_at,omitempty" doc:"outside the office hours, their next start in ms since the epoch" example:"1798177753000"`
+	Files    bool   `json:"files" doc:"uploads are enabled" example:"true"`
+
+	Origins []string `json:"origins,omitempty" doc:"sites that may show the panel; the inbox links only their pages"`
+}
+
+func (v *Visitors) find(name string) (*Desk, error) {
+	desks := v.Desks()
+	i := slices.IndexFunc(desks, func(d Desk) bool { return d.Namespace == name })
+	if i < 0 {
+		return nil, problem.New(problem.NotFound, "There is no support desk %.60q; the key support of the configuration lists the desks.", name)
+	}
+	return &desks[i], nil
+}
+
+// Describe returns the public settings of a desk, and whether it is open.
+func (v *Visitors) Describe(_ context.Context, _ auth.Identity, in DeskInput) (DeskInfo, error) {
+	desk, err := v.find(in.Desk)
+	if err != nil {
+		return DeskInfo{}, err
+	}
+	s, err := ReadSettings(v.Store, in.Desk)
+	if err != nil {
+		return DeskInfo{}, v.Calls.StoreError(err)
+	}
+	out := DeskInfo{Desk: in.Desk, Name: s.Name, Greeting: s.Greeting, Color: s.Color, Files: v.Files, Origins: desk.Origins}
+	if now := time.UnixMilli(v.Store.Now()); !s.Hours.IsOpen(now) {
+		if next := s.Hours.NextOpening(now); !next.IsZero() {
+			out.OpensAt = next.UnixMilli()
+		}
+		return out, nil
+	}
+	onDuty, err := OnDuty(v.Store, in.Desk)
+	if err != nil {
+		return DeskInfo{}, v.Calls.StoreError(err)
+	}
+	out.Open = len(onDuty) > 0
+	return out, nil
+}
+
+// VisitorInput are the params of Admit.
+type VisitorInput struct {
+	Desk     string `json:"desk" doc:"namespace of the desk"`
+	Identity string `json:"identity,omitempty" doc:"JWT (HS256) with sub, name and an exp within an hour, signed by the site; without it the visitor is anonymous"`
+}
+
+// VisitorLogin is a visitor's token with their conversation.
+type VisitorLogin struct {
+	User      string `json:"user" doc:"the visitor" example:"visitor.k3vq5xw2m7hc4t6y"`
+	Token     string `json:"token"`
+	ExpiresAt int64  `json:"expires_at"`
+	Namespace string `json:"namespace" doc:"namespace of the desk" example:"shop"`
+	Room      string `json:"room" doc:"id of the conversation" example:"talk.k3vq5xw2m7hc4t6y"`
+	Name      string `json:"name,omitempty" doc:"the name in the identity"`
+}
+
+// Admit returns a token for a new, an identified or a returning visitor. On return, this node shows the visitor in their conversation.
+func (v *Visitors) Admit(ctx context.Context, caller auth.Identity, in VisitorInput) (VisitorLogin, error) {
+	id, err := v.visitorOf(ctx, caller, in)
+	if err != nil {
+		return VisitorLogin{}, err
+	}
+	token, expires, err := v.Token(id)
+	if err != nil {
+		return VisitorLogin{}, calls.ProblemFrom(err)
+	}
+	k := storage.RoomKey{NS: id.Namespace, Room: hooks.ConversationOf(id.User)}
+	if err := v.enter(ctx, id, k); err != nil {
+		return VisitorLogin{}, err
+	}
+	return VisitorLogin{User: id.User, Token: token, ExpiresAt: expires.UnixMilli(), Namespace: k.NS, Room: k.Room, Name: id.Name}, nil
+}
+
+// visitorOf returns the visitor of a request. Only a new anonymous visitor counts against the limits.
+func (v *Visitors) visitorOf(ctx context.Context, caller auth.Identity, in VisitorInput) (auth.Identity, error) {
+	d, err := v.find(in.Desk)
+	switch {
+	case err != nil:
+		return auth.Identity{}, err
+	case v.Store.Level() < 3: // a node of an older release would let users take the names of visitors
+		return auth.Identity{}, problem.New(problem.Unsupported, "Support desks need level 3 of the cluster; upgrade all nodes.")
+	case in.Identity != "":
+		return v.identify(d, in.Identity)
+	case caller.Visitor && caller.Namespace == d.Namespace:
+		return caller, nil
+	case caller.User != "":
+		return auth.Identity{}, problem.New(problem.Forbidden, "The token is not that of a visitor of this desk; send no token for a new visitor.")
+	}
+	if most := v.MaxTickets(); most > 0 {
+		if n, err := CountTickets(v.Store, d.Namespace); err != nil {
+			return auth.Identity{}, v.Calls.StoreError(err)
+		} else if n >= most {
+			return auth.Identity{}, problem.Over(problem.Limit, limit.Tickets, "The desk has too many open conversations; try again later.")
+		}
+	}
+	q := v.Arrivals.Acquire(quota.Address(calls.AddrOf(ctx)))
+	defer q.Done()
+	if wait := q.Take(0); wait > 0 {
+		return auth.Identity{}, problem.Over(problem.RateLimited, limit.VisitorsPerHour, "Too many new visitors from this address; try again later.").After(wait)
+	}
+	return auth.NewVisitor(d.Namespace), nil
+}
+
+// enter makes a visitor a member of their conversation, and creates it if it is new or erased. Each step is harmless when
+// another device of the visitor takes it at the same time.
+func (v *Visitors) enter(ctx context.Context, id auth.Identity, k storage.RoomKey) error {
+	if id.TokenID != "" || id.Method == auth.MethodIdentified { // this node may not show a recent erasure or ban yet
+		if err := v.Barrier(ctx); err != nil {
+			return err
+		}
+	}
+	m, err := v.Store.Member(k, id.User)
+	if err != nil {
+		return v.Calls.StoreError(err)
+	}
+	if is, ms := m.Silenced(v.Store.Now()); is == command.Banned {
+		return calls.ProblemOf(command.Result{Outcome: is, TS: ms})
+	}
+	if m.Role != "" {
+		return nil
+	}
+	by := command.Actor{User: hooks.SupportUser, Admin: true}
+	res, err := v.Calls.Write(ctx, &command.RoomCreate{Room: k, By: by, Kind: command.Private, Name: id.Name, Members: []string{id.User}})
+	if res.Outcome == command.Conflict {
+		res, err = v.Calls.Write(ctx, &command.Moderate{Room: k, By: by, Act: command.ActInvite, User: id.User})
+	}
+	if err == nil && res.Pending { // the namespace has accept_invitations
+		res, err = v.Calls.Write(ctx, &command.Join{Room: k, By: calls.ActorOf(id)})
+	}
+	if err != nil {
+		return err
+	}
+	err = v.Calls.Settle(ctx, func() (bool, error) {
+		m, err := v.Store.Member(k, id.User)
+		listed, listErr := v.Store.Delivered(res.Outbox)
+		return m.Role != "" && listed, cmp.Or(err, listErr)
+	})
+	if err != nil {
+		return v.Calls.StoreError(err)
+	}
+	return nil
+}
