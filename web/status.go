@@ -37,7 +37,7 @@ func (s *Status) Has(r *http.Request) bool {
 // ServeHTTP answers a request for which Has reported true.
 func (s *Status) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	name := statusFile(r)
-	s.files[name]().serve(w, r, name)
+	s.files[name]().serve(w, r, name, policyOf(name))
 }
 
 // statusFile returns the name under dist of the file that a request asks for.

@@ -21,7 +21,7 @@ func TestStatusServesOnlyItsOwnFiles(t *testing.T) {
 	if s.Has(httptest.NewRequest(http.MethodGet, "/", http.NoBody)) {
 		t.Error("a program that asks for no HTML gets the page")
 	}
-	if New().Has(httptest.NewRequest(http.MethodGet, statusPage, http.NoBody)) {
+	if New(nil).Has(httptest.NewRequest(http.MethodGet, statusPage, http.NoBody)) {
 		t.Error("the web listener serves the status page, whose calls it lacks")
 	}
 }

@@ -21,6 +21,12 @@ import (
 // ChatPath is the address of the chat page.
 const ChatPath = "/chat/"
 
+// Addresses of the support widget. Other sites load the loader, which shows the panel in a frame.
+const (
+	loaderPath = "/support/loader.js"
+	panelPath  = "/support/panel/"
+)
+
 // strict is the start of every content policy.
 const strict = "default-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'"
 
@@ -39,6 +45,9 @@ var policies = map[string]string{
 	ChatPath:           strict + ownNode + chatApp,
 	consolePath:        closed + ownNode,
 	"/examples/board/": closed + ownNode,
+	"/examples/shop/":  closed + ownNode + "; frame-src 'self'",
+	"/support/inbox/":  strict + ownNode + chatApp,
+	panelPath:          closed + ownNode + "; media-src 'self' blob:",
 }
 
 // policyOf returns the content policy of a file.
@@ -57,11 +66,18 @@ type file struct {
 }
 
 // Pages serves the files under dist.
-type Pages struct{ files map[string]func() *file }
+type Pages struct {
+	files  map[string]func() *file
+	panels map[string]string // content policy of the panel, by desk
+}
 
-// New returns the handler of all pages.
-func New() *Pages {
-	p := &Pages{files: map[string]func() *file{}}
+// New returns the handler of all pages. origins has for each support desk the sites that may show its panel.
+func New(origins map[string][]string) *Pages {
+	p := &Pages{files: map[string]func() *file{}, panels: map[string]string{}}
+	for desk, sites := range origins {
+		ancestors := strings.Join(append([]string{"frame-ancestors 'self'"}, sites...), " ")
+		p.panels[desk] = strings.Replace(policies[panelPath], "frame-ancestors 'none'", ancestors, 1)
+	}
 	_ = fs.WalkDir(dist, "dist", func(name string, d fs.DirEntry, _ error) error { // an embedded directory has no errors
 		if !d.IsDir() && name != "dist"+statusPage {
 			p.files[strings.TrimPrefix(name, "dist")] = sync.OnceValue(func() *file { return read(name) })
@@ -113,21 +129,25 @@ func (p *Pages) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case strings.HasSuffix(name, "/"):
 		name += "index.html"
 	default: // the page's own links need the slash
-		redirect(w, path.Base(name)+"/")
+		redirect(w, strings.TrimSuffix(path.Base(name)+"/?"+r.URL.RawQuery, "?"))
 		return
 	}
-	p.files[name]().serve(w, r, name)
+	policy := policyOf(name)
+	if name == panelPath+"index.html" {
+		policy = cmp.Or(p.panels[r.URL.Query().Get("desk")], policy)
+	}
+	p.files[name]().serve(w, r, name, policy)
 }
 
-// serve sends the file with the headers that its name under dist selects.
-func (f *file) serve(w http.ResponseWriter, r *http.Request, name string) {
+// serve sends the file with a content policy, and with the headers that its name under dist selects.
+func (f *file) serve(w http.ResponseWriter, r *http.Request, name, policy string) {
 	h := w.Header()
 	h.Set("Content-Type", f.kind)
 	h.Set("Cache-Control", "no-cache") // the browser asks each time whether its copy is still the newest
-	h.Set("Content-Security-Policy", policyOf(name))
+	h.Set("Content-Security-Policy", policy)
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Referrer-Policy", "no-referrer")
-	if strings.HasPrefix(name, "/lib/") { // pages of other origins may import the library
+	if strings.HasPrefix(name, "/lib/") || name == loaderPath { // pages of other origins may import these
 		h.Set("Access-Control-Allow-Origin", "*")
 		h.Set("Cross-Origin-Resource-Policy", "cross-origin")
 	}

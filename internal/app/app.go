@@ -52,6 +52,7 @@ import (
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/hooks/push"
+	"github.com/madang-chat/madang/hooks/support"
 	"github.com/madang-chat/madang/hooks/webhook"
 	"github.com/madang-chat/madang/internal/alert"
 	"github.com/madang-chat/madang/internal/clock"
@@ -137,6 +138,7 @@ type App struct {
 	refusals  *limit.Refusals
 	limited   atomic.Pointer[config.Config] // the configuration whose limits are in effect
 	policy    atomic.Pointer[acl.Policy]
+	desks     atomic.Pointer[[]support.Desk]
 	secret    atomic.Pointer[[]byte]
 	closing   atomic.Bool                     // the log accepts no more commands
 	full      atomic.Bool                     // the disk is nearly full
@@ -265,6 +267,7 @@ func (a *App) Start() {
 	a.running.Go(func() { a.follower.Run(a.ctx) })
 	a.running.Go(func() { a.webhooks.Run(a.ctx) })
 	a.running.Go(func() { a.people.Run(a.ctx) })
+	a.startDeskJobs()
 	a.running.Go(a.endOldPasswords)
 	a.running.Go(a.endWithdrawnKeys)
 	a.running.Go(a.followTokenSecrets)
@@ -381,7 +384,7 @@ func (a *App) Reload() error {
 			errs = append(errs, s.listener.ReloadCertificate())
 		}
 	}
-	errs = append(errs, a.reloadAuth(), a.reloadHTTPLogin(), a.loadOpsAccess(), a.loadPolicy(), a.reloadBucket())
+	errs = append(errs, a.reloadAuth(), a.reloadHTTPLogin(), a.loadOpsAccess(), a.loadPolicy(), a.loadDesks(), a.reloadBucket())
 	a.notePasswords()
 	a.broker.Recheck()
 	return errors.Join(errs...)

@@ -10,7 +10,7 @@ func (a *App) joinCalls(o *Options) (err error) {
 	if err := a.openInspect(); err != nil {
 		return err
 	}
-	var rows []*calls.Call
+	rows := a.visitorRows()
 	rows = append(rows, a.push.Rows(a.calls)...)
 	rows = append(rows, a.uploads.Rows()...)
 	rows = append(rows, reports.Rows(a.calls, a.store, func() int { return a.limits().ReportsPerDay })...)

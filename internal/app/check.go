@@ -35,6 +35,8 @@ func Check(c *config.Config) error {
 	k.addNamed(err)
 	_, err = alertChannels(c, nil)
 	k.addNamed(err)
+	_, err = readDesks(c)
+	k.addNamed(err)
 	for _, err := range checkPush(c) {
 		k.addNamed(err)
 	}
@@ -74,7 +76,7 @@ func (k *checker) listeners() {
 func (k *checker) logins() {
 	c, jwt := &k.cfg.Auth, &k.cfg.Auth.JWT
 	k.add("auth.users_file", checkAuth(auth.Config{UsersFile: c.UsersFile}))
-	k.add("auth.service_keys_file", checkAuth(auth.Config{ServiceKeysFile: c.ServiceKeysFile}))
+	k.add("auth.service_keys_file", checkAuth(auth.Config{ServiceKeysFile: c.ServiceKeysFile, Desks: deskNames(k.cfg)}))
 	k.addNamed(checkAuth(auth.Config{JWT: auth.JWTConfig{HMACSecretFile: jwt.HMACSecretFile, HMACPreviousSecretFile: jwt.HMACPreviousSecretFile}}))
 	k.addNamed(checkAuth(auth.Config{JWT: auth.JWTConfig{PublicKeyFile: jwt.PublicKeyFile}}))
 	k.add("auth.jwt.jwks_ca_file", checkAuthorities(jwt.JWKSCAFile))

@@ -31,11 +31,13 @@ type quotas struct {
 	logins    *quota.Quotas
 	registers *quota.Quotas
 	plain     *quota.Quotas
+	arrivals  *quota.Quotas // new visitors of an address
+	visitors  *quota.Quotas // messages of a visitor
 }
 
 func newQuotas(l *config.Limits) quotas {
 	none := func() *quota.Quotas { return quota.New(quota.Limits{}) }
-	q := quotas{none(), none(), none(), none(), none(), none()}
+	q := quotas{none(), none(), none(), none(), none(), none(), none(), none()}
 	q.set(l)
 	return q
 }
@@ -52,12 +54,15 @@ func (q *quotas) set(l *config.Limits) {
 	q.plain.Set(rate(l.OfPlain, "A device sends at most", limit.PlainMessagesPerSecond, limit.PlainBytesPerSecond, l.PlainMessage))
 	q.logins.Set(quota.Limits{Messages: l.ConnectRate})
 	q.registers.Set(quota.Limits{Messages: l.RegisterRate})
+	q.arrivals.Set(quota.Limits{Messages: l.VisitorsPerHour, Period: time.Hour})
+	q.visitors.Set(quota.Limits{Messages: l.VisitorMessagesPerMinute, Period: time.Minute})
 }
 
 func callLimits(l *config.Limits) calls.Limits {
 	return calls.Limits{
 		Message: int(cmp.Or(l.Message, mostEntry)), RoomsPerDay: l.RoomsPerDay, RoomsPerUser: l.RoomsPerUser, Contacts: l.Contacts,
 		ContactsPerDay: l.ContactsPerDay, StateKeys: l.StateKeys, StateValue: int(l.StateValue), AckWait: l.AckWait,
+		VisitorMessage: int(l.VisitorMessage),
 	}
 }
 

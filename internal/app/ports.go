@@ -115,7 +115,7 @@ func (a *App) openWeb() error {
 	}
 	front := &api.Front{MQTT: ws, API: h}
 	if c.Listeners.Web.Pages {
-		front.Pages = web.New()
+		front.Pages = web.New(deskOrigins(c))
 	}
 	if c.Auth.Trust {
 		known := hostsOf(c, c.Listeners.Web.Bind)

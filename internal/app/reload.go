@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"os"
+	"reflect"
 	"strings"
 	"sync/atomic"
 
@@ -90,11 +91,15 @@ func (a *App) ReloadFrom(load func() (*config.Config, error)) error {
 
 // warnOfRestart logs the keys and the files that differ from those of the start, and that a reload cannot apply.
 func (a *App) warnOfRestart(c *config.Config) {
-	if _, restart := config.Changed(a.cfg, c); len(restart) > 0 {
-		names := make([]string, len(restart))
-		for i, k := range restart {
-			names[i] = k.Name
-		}
+	_, restart := config.Changed(a.cfg, c)
+	var names []string
+	for _, k := range restart {
+		names = append(names, k.Name)
+	}
+	if !reflect.DeepEqual(a.cfg.Support, c.Support) { // a list, which is not among the keys
+		names = append(names, "support")
+	}
+	if len(names) > 0 {
 		a.log.Warn("changed keys that take effect with the next start", "keys", strings.Join(names, " "))
 	}
 	now := hashStartFiles(c)

@@ -27,7 +27,7 @@ func (a *App) openRules(o *Options) error {
 	}
 	chain, err := auth.New(a.ctx, auth.Config{
 		Trust: c.Auth.Trust, UsersFile: c.Auth.UsersFile, Guest: c.Auth.Guest, Admins: c.Auth.Admins, Auditors: c.Auth.Auditors,
-		Accounts: a.store, Level: a.store.Level, ServiceKeysFile: c.Auth.ServiceKeysFile,
+		Accounts: a.store, Level: a.store.Level, ServiceKeysFile: c.Auth.ServiceKeysFile, Desks: deskNames(c),
 		BackOff: c.Auth.BackOff, HashConcurrency: c.Auth.HashConcurrency, LoginTTL: c.Auth.LoginTTL, GuestTTL: c.Auth.GuestTTL,
 		RenewalTTL: c.Auth.RenewalTTL, Hook: a.custom.Login, Remote: remote, RemoteAdmins: c.Auth.HTTP.Superuser, Log: quorumLog{log, &a.leaderLost},
 		JWT: auth.JWTConfig{
@@ -58,7 +58,7 @@ func (a *App) openRules(o *Options) error {
 		Log: quorumLog{log, &a.leaderLost}, Store: a.store, Auth: chain, Before: a.before, Node: a.nodeName(), AutoCreate: kind,
 		Limits: callLimits(&c.Limits), RoomMembers: c.Rooms.Members, Rooms: a.quotas.rooms, Refusals: a.refusals,
 		Events: a.events, NoSearch: !c.Search.Enabled, Logger: a.log, Online: online{a}, Relations: a.store, Push: a.push,
-		Register: c.Auth.Register, Registers: a.quotas.registers, OwnAttributes: c.Auth.OwnAttributes,
+		Register: c.Auth.Register, Registers: a.quotas.registers, OwnAttributes: c.Auth.OwnAttributes, Desks: deskNames(c), Visitors: a.quotas.visitors,
 		Files: func() bool { return c.Files.Enabled }, Archive: a.archive(), Directory: a.store,
 		Level: a.store.Level, InACL: func(ns, user string) bool { return a.policy.Load().Names(ns, user) },
 	})
@@ -80,7 +80,7 @@ func (a *App) openRules(o *Options) error {
 		Limits: a.brokerLimits(c), Logger: a.log.With("component", "broker"), Alone: !c.Node.IOUring, Version: a.version,
 		Events: a.events, CopyPerID: c.Plain.Overlap == "each",
 	})
-	return errors.Join(a.loadTokenSecrets(), a.loadPolicy())
+	return errors.Join(a.loadTokenSecrets(), a.loadPolicy(), a.loadDesks())
 }
 
 // endWithdrawnKeys closes the connections whose token's key has left auth.jwt.jwks_url, until the node stops.

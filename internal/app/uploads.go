@@ -20,5 +20,7 @@ func (a *App) openUploads() {
 
 func (a *App) uploadLimits() files.Limits {
 	l := a.limits()
-	return files.Limits{File: l.File, BytesPerUser: l.FileBytesPerUser, UploadsPerUser: l.UploadsPerUser, Uploads: l.Uploads}
+	return files.Limits{
+		File: l.File, BytesPerUser: l.FileBytesPerUser, BytesPerVisitor: l.VisitorFileBytes, UploadsPerUser: l.UploadsPerUser, Uploads: l.Uploads,
+	}
 }

@@ -36,6 +36,7 @@ type Options struct {
 	Dir      string                                           // data; "" = memory in simulated time, else a directory of the test
 	Memory   bool                                             // keep the data on a file system in memory, for PowerCut, Crash and Disk
 	Prod     bool                                             // without --dev
+	Desk     bool                                             // with the support desk of --dev
 	Log      io.Writer                                        // nil = a failed test prints the last warnings
 	Clock    func(node string) time.Time                      // wall clock of each node; nil = the real time
 	Level    int                                              // see app.Options
@@ -100,11 +101,15 @@ func (n *Node) start() {
 	}
 }
 
-// loadConfig leaves Web Push off unless the test turns it on, although --dev would.
+// loadConfig leaves Web Push and the support desk off unless the test turns them on, although --dev would. A desk creates its
+// room after the start, which would disturb tests that count commands, rooms or events.
 func (n *Node) loadConfig(file string, set []string) (*config.Config, error) {
 	c, err := config.Load(config.Options{Dev: !n.o.Prod, File: file, Set: set})
 	if err == nil && c.Source("push.contact").Layer == config.DevDefault {
 		c.Push.Contact = ""
+	}
+	if err == nil && !n.o.Desk && c.Source(config.DeskKey(0, "namespace")).Layer != config.File {
+		c.Support = nil
 	}
 	return c, err
 }

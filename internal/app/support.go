@@ -1,0 +1,69 @@
+package app
+
+import (
+	"fmt"
+
+	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/support"
+	"github.com/madang-chat/madang/internal/config"
+)
+
+// deskNames returns the namespaces that have a support desk.
+func deskNames(c *config.Config) (names hooks.Desks) {
+	for _, d := range c.Support {
+		names = append(names, d.Namespace)
+	}
+	return names
+}
+
+// deskOrigins returns the sites that may show the panel, by desk.
+func deskOrigins(c *config.Config) map[string][]string {
+	origins := map[string][]string{}
+	for _, d := range c.Support {
+		origins[d.Namespace] = d.Origins
+	}
+	return origins
+}
+
+// readDesks returns the desks with their secrets. The error begins with its key.
+func readDesks(c *config.Config) (desks []support.Desk, err error) {
+	for i, d := range c.Support {
+		desk := support.Desk{Namespace: d.Namespace, Origins: d.Origins, Keep: d.Keep}
+		if d.IdentitySecretFile != "" {
+			if desk.Secrets, err = auth.ReadCustomerSecrets(d.IdentitySecretFile); err != nil {
+				return nil, fmt.Errorf("%s: %w", config.DeskKey(i, "identity_secret_file"), err)
+			}
+		}
+		desks = append(desks, desk)
+	}
+	return desks, nil
+}
+
+// loadDesks reads the secrets of the desks with which the node has started.
+func (a *App) loadDesks() error {
+	desks, err := readDesks(a.cfg)
+	if err == nil {
+		a.desks.Store(&desks)
+	}
+	return err
+}
+
+// visitorRows returns the calls that admit visitors.
+func (a *App) visitorRows() []*calls.Call {
+	v := &support.Visitors{
+		Desks: func() []support.Desk { return *a.desks.Load() }, ClusterKey: a.tokenSecret, Calls: a.calls, Store: a.store,
+		Token: a.auth.VisitorToken, Barrier: a.barrier, Arrivals: a.quotas.arrivals,
+		MaxTickets: func() int { return a.limits().Tickets }, Files: a.cfg.Files.Enabled,
+	}
+	return v.Rows()
+}
+
+// startDeskJobs starts the job of each support desk. A node without a desk starts nothing.
+func (a *App) startDeskJobs() {
+	for _, d := range *a.desks.Load() {
+		job := &support.Job{Desk: d, Store: a.store, Log: a.commands(), Leader: a.node, Logger: a.log.With("component", "support")}
+		a.running.Go(func() { job.Run(a.ctx) })
+	}
+}
