@@ -300,6 +300,9 @@ var elsewhere = map[string]string{
 	"POST /users/{user}/signal": "calls.TestWhoMaySignal",
 	"signal":                    "calls.TestWhoMaySignal",
 
+	"GET /support/{desk}":          "open to anybody",
+	"POST /support/{desk}/visitor": "TestVisitorCalls, which also has the calls of visitors",
+
 	"POST /auth/logout": "package broker: TestLogout",
 	"logout":            "package broker: TestLogout",
 

@@ -18,7 +18,8 @@ import (
 )
 
 // This file has the table of endings. Its rows are the ways in which a right ends, and its columns are the things that
-// depend on a login (dependants_test.go). A cell must end unless its row names it in stays.
+// depend on a login (dependants_test.go). A cell must end unless its row names it in stays. Visitors have other columns, and
+// so a table of their own: visitorEndings.
 
 // ending is a row of the table.
 type ending struct {
@@ -146,7 +147,7 @@ var endsNoRight = strings.Fields(`
 	register_token auth.renew session.set user.register profiles contacts.add blocks.remove settings.set inbox.read signal
 	room.search room.create room.join room.invite message.post sync replay read mod.delete publish publish.bulk state.set
 	files.upload files.put files.get files.links user.avatar.set user.avatar.remove room.avatar.set room.avatar.remove
-	report reports.resolve threads.read list.set push.room push.send
+	report reports.resolve threads.read list.set push.room push.send support.visitor
 	mod.unfreeze mod.unmute mod.unban mod.pin mod.announce broadcast.post room.import webhooks.retry`)
 
 // TestEveryEnding ends a right on one node of three, and checks on another node what depends on it.

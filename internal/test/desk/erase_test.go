@@ -1,0 +1,129 @@
+package desk
+
+import (
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/internal/test/testcluster"
+)
+
+func (c *talk) awaitErased() {
+	c.t.Helper()
+	sim.Eventually(c.t, "the room, the ticket and the notes are gone", func() bool {
+		return !c.exists() && c.ticket() == nil && len(c.records("note")) == 0
+	})
+}
+
+func TestErase(t *testing.T) {
+	inShop(t, func(t *testing.T, s *shop) {
+		other := s.waitingTalk()
+		for name, erase := range map[string]func(c *talk){
+			"an open ticket": func(c *talk) { c.change("ann", object{"status": "erase"}) },
+			"without a ticket": func(c *talk) {
+				c.change("ann", object{"status": "closed"})
+				c.await(nil, object{"status": "closed"})
+				c.change("ann", object{"status": "erase"})
+			},
+			"an admin deletes the room": func(c *talk) { c.call("admin", "DELETE /rooms/"+c.room.Room, nil) },
+			"an admin erases the user":  func(c *talk) { c.call("admin", "DELETE /users/"+c.visitor+"?mode=erase", nil) },
+		} {
+			sim.Step(t, name, func(*testing.T) {
+				c := s.waitingTalk()
+				c.claim("ann")
+				c.note("first")
+				c.note("second")
+				other.note("like " + c.id)
+				erase(c)
+				c.awaitErased()
+			})
+		}
+		other.expectRecords("note", object{}, object{}, object{}, object{})
+	})
+}
+
+func TestDeletedUsers(t *testing.T) {
+	inShop(t, func(t *testing.T, s *shop) {
+		closed, open := s.waitingTalk(), s.waitingTalk()
+		closed.claim("bob")
+		closed.change("bob", object{"status": "closed"})
+		closed.await(nil, object{"operator": object{"id": "bob", "name": "BOB"}})
+		open.claim("bob")
+		s.call("admin", "DELETE /users/bob?mode=erase", nil)
+		closed.await(nil, object{"status": "closed", "operator": nil})
+		open.await(object{"status": "waiting", "operator": nil}, object{"status": "waiting", "operator": nil})
+
+		s.call("admin", "DELETE /users/"+open.visitor+"?mode=anonymise", nil)
+		open.await(nil, object{"status": "closed"})
+		open.expectRecords("closed", object{"answered": nil})
+		if history := s.call("admin", "GET /rooms/"+open.room.Room+"/messages", nil); !strings.Contains(history, "from visitor.") {
+			t.Errorf("the anonymised conversation has lost its text: %s", history)
+		}
+	})
+}
+
+func TestSilentConversationsExpire(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		o := options()
+		o.File = writeFile(t, "support: [{namespace: shop, keep: 62m}]")
+		s := openShop(t, testcluster.Start(t, o))
+		began := time.Now()
+		empty, waiting, closed, active := s.newTalk(), s.waitingTalk(), s.waitingTalk(), s.waitingTalk()
+		waiting.note("a note")
+		closed.change("ann", object{"status": "closed"})
+		sim.Sleep(t, time.Minute)
+		active.say(active.visitor)
+		s.node.Restart() // the deadlines follow from the store
+
+		for _, step := range []struct {
+			after time.Duration
+			talks []*talk
+		}{{time.Hour, []*talk{empty}}, {62 * time.Minute, []*talk{waiting, closed}}} {
+			sim.Sleep(t, time.Until(began.Add(step.after-time.Second)))
+			for _, c := range step.talks {
+				c.awaitErased()
+				sim.ExpectTime(t, "the end of a conversation", began, step.after, step.after+2*time.Second)
+			}
+		}
+		active.await(object{"status": "waiting"}, object{"place": 1})
+		closed.expectRecords("closed", object{"status": "closed"})
+	})
+}
+
+func TestDeletedDeskIsCreatedAgain(t *testing.T) {
+	inShop(t, func(_ *testing.T, s *shop) {
+		c := s.waitingTalk()
+		c.claim("ann")
+		s.call("admin", "DELETE /rooms/desk", nil)
+		s.awaitDesk()
+		c.await(object{"status": "waiting"}, object{"status": "waiting", "place": 1})
+	})
+}
+
+// Rooms that users have created before the namespace became a desk are not the job's.
+func TestForeignRoomsStay(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		o := options()
+		o.File = writeFile(t, "support: [{namespace: other}]")
+		s := &shop{t: t, node: testcluster.Start(t, o), tokens: map[string]string{}}
+		for _, room := range []string{"desk", "talk.team"} {
+			s.call("eve", "POST /rooms", object{"room": room, "kind": "public"})
+		}
+		s.check(os.WriteFile(o.File, []byte("support: [{namespace: shop, keep: 1s}]"), 0o600))
+		s.node.Restart()
+		sim.Sleep(t, 2*time.Second)
+		if room := s.call("admin", "GET /rooms/desk", nil); !strings.Contains(room, `"public"`) {
+			t.Errorf("the job has taken a user's room: %s", room)
+		}
+		s.call("admin", "DELETE /rooms/desk", nil)
+		s.awaitDesk()
+		sim.Sleep(t, 2*time.Second)
+		if !s.talkOf("talk.team", "").exists() {
+			t.Error("the job has erased a user's room")
+		}
+	})
+}
