@@ -57,10 +57,10 @@ func Start(t testing.TB) *Server {
 	return s
 }
 
-// WriteKey replaces the access key in CredentialsFile.
+// WriteKey replaces the access key in CredentialsFile. Its secret is Secret followed by id.
 func (s *Server) WriteKey(t testing.TB, id string) {
 	t.Helper()
-	text := "[default]\naws_access_key_id = " + id + "\naws_secret_access_key = " + Secret + "\n"
+	text := "[default]\naws_access_key_id = " + id + "\naws_secret_access_key = " + Secret + id + "\n"
 	if err := os.WriteFile(s.CredentialsFile, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}

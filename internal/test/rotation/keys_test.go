@@ -13,7 +13,6 @@ import (
 	"io"
 	"maps"
 	"net/http"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -91,17 +90,19 @@ func (s *site) newIssuerKey() (block, token string) {
 	return string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: der})), token
 }
 
-// logInOverTLS connects to the listener mqtts with a password. The caller closes the connection.
-func (s *site) logInOverTLS(n *testcluster.Node, roots *x509.CertPool, client string) (*tls.Conn, error) {
+const firstPassword = "a long password"
+
+// logInOverTLS connects to a listener of MQTT with a password. The caller closes the connection.
+func (s *site) logInOverTLS(address string, roots *x509.CertPool, user, password string) (*tls.Conn, error) {
 	var connect bytes.Buffer
 	pk := packets.Packet{FixedHeader: packets.FixedHeader{Type: packets.Connect}, ProtocolVersion: mqtttest.V311, Connect: packets.ConnectParams{
-		ProtocolName: []byte("MQTT"), Clean: true, ClientIdentifier: client,
-		UsernameFlag: true, Username: []byte("eve"), PasswordFlag: true, Password: []byte("a long password"),
+		ProtocolName: []byte("MQTT"), Clean: true, ClientIdentifier: rand.Text(),
+		UsernameFlag: true, Username: []byte(user), PasswordFlag: true, Password: []byte(password),
 	}}
 	if err := pk.ConnectEncode(&connect); err != nil {
 		return nil, err
 	}
-	plain, err := sim.Dial(s.t.Context(), "tcp", n.Addr("mqtts"))
+	plain, err := sim.Dial(s.t.Context(), "tcp", address)
 	if err != nil {
 		return nil, err
 	}
@@ -127,6 +128,24 @@ func exchange(conn io.ReadWriter, packet, want []byte) error {
 	return nil
 }
 
+// rotateCertificate replaces node.pem, the certificate of a listener of MQTT, while eve is connected.
+func (s *site) rotateCertificate(listener string, authority *certtest.Authority) {
+	open, err := s.logInOverTLS(s.Nodes[0].Addr(listener), authority.Pool, "eve", firstPassword)
+	s.must(err)
+	defer open.Close()
+	cert := s.issue(authority, "node")
+	s.reload()
+	s.must(exchange(open, []byte{packets.Pingreq << 4, 0}, []byte{packets.Pingresp << 4, 0}))
+	for _, n := range s.Nodes {
+		conn, err := s.logInOverTLS(n.Addr(listener), authority.Pool, "eve", firstPassword)
+		s.must(err)
+		if !conn.ConnectionState().PeerCertificates[0].Equal(cert.Leaf) {
+			s.t.Errorf("%s shows the old certificate", n.Name())
+		}
+		_ = conn.Close()
+	}
+}
+
 const keysConfiguration = `
 auth:
   jwt: {public_key_file: %[1]s/issuer}
@@ -141,8 +160,8 @@ alerts: {webhook: {url: "%[2]s/alerts", secret_file: %[1]s/hooks, allow_private:
 func TestKeysAndHookSecretsRotateUnderLoad(t *testing.T) {
 	sim.Always(t, func(t *testing.T) {
 		s := &site{t: t, dir: t.TempDir(), turn: make(chan struct{}, 1), down: -1}
-		authority, certFile := certtest.New(t), filepath.Join(s.dir, "node.pem")
-		authority.IssueUntil(t, certFile, time.Now().AddDate(0, 2, 0))
+		authority := certtest.New(t)
+		s.issue(authority, "node")
 		oldSecret := newHookSecret()
 		oldKey, oldToken := s.newIssuerKey()
 		s.write("hooks", oldSecret)
@@ -155,7 +174,7 @@ func TestKeysAndHookSecretsRotateUnderLoad(t *testing.T) {
 		s.as(0, oldToken).Must(t, "POST /rooms", map[string]any{"room": "lobby", "kind": "public"})
 		s.use("jwt", oldToken)
 		s.also = func(n *testcluster.Node) error {
-			conn, err := s.logInOverTLS(n, authority.Pool, n.Name())
+			conn, err := s.logInOverTLS(n.Addr("mqtts"), authority.Pool, "eve", firstPassword)
 			if err == nil {
 				_ = conn.Close()
 			}
@@ -192,23 +211,7 @@ func TestKeysAndHookSecretsRotateUnderLoad(t *testing.T) {
 			s.reload()
 			s.expectRefused(oldToken)
 		})
-		sim.Step(t, "certificate of a listener", func(t *testing.T) {
-			open, err := s.logInOverTLS(s.Nodes[0], authority.Pool, "stays")
-			s.must(err)
-			defer open.Close()
-			end := time.Now().AddDate(0, 3, 0).Truncate(time.Second)
-			authority.IssueUntil(t, certFile, end)
-			s.reload()
-			s.must(exchange(open, []byte{packets.Pingreq << 4, 0}, []byte{packets.Pingresp << 4, 0}))
-			for _, n := range s.Nodes {
-				conn, err := s.logInOverTLS(n, authority.Pool, "new")
-				s.must(err)
-				if got := conn.ConnectionState().PeerCertificates[0].NotAfter; !got.Equal(end) {
-					t.Errorf("%s shows a certificate that ends at %v", n.Name(), got)
-				}
-				_ = conn.Close()
-			}
-		})
+		sim.Step(t, "certificate of a listener", func(*testing.T) { s.rotateCertificate("mqtts", authority) })
 		if s.logins.Load() < 50 {
 			t.Errorf("the load made only %d logins", s.logins.Load())
 		}

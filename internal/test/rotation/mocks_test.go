@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/golang-jwt/jwt/v5"
+	"github.com/minio/minio-go/v7/pkg/signer"
 
 	"github.com/madang-chat/madang/files/s3/s3test"
 	"github.com/madang-chat/madang/internal/test/sim"
@@ -80,13 +81,31 @@ func (a *accounts) expectUse(f func(), secrets ...string) {
 func (a *accounts) guardBucket(bucket *s3test.Server) {
 	bucket.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
 		_, credential, _ := strings.Cut(r.Header.Get("Authorization"), "Credential=")
-		if key, _, _ := strings.Cut(credential, "/"); !a.accepts(key) {
+		key, _, _ := strings.Cut(credential, "/")
+		if !a.accepts(key) {
 			s3test.Fail(w, r, http.StatusForbidden, "InvalidAccessKeyId")
 			return true
+		}
+		if !isSignedBy(r, key) {
+			a.t.Errorf("%s %s is not signed with the secret of %s", r.Method, r.URL, key)
 		}
 		r.Header.Set("Authorization", "Credential="+s3test.AccessKey+"/")
 		return false
 	})
+}
+
+// isSignedBy signs a request to the bucket again, and compares the signatures. No simulated time has passed since its signing.
+func isSignedBy(r *http.Request, key string) bool {
+	signed := r.Header.Get("Authorization")
+	_, names, _ := strings.Cut(signed, "SignedHeaders=")
+	names, _, _ = strings.Cut(names, ",")
+	again := http.Request{Method: r.Method, URL: r.URL, Host: r.Host, Header: http.Header{}}
+	for name := range strings.SplitSeq(names, ";") {
+		if name != "host" {
+			again.Header.Set(name, r.Header.Get(name))
+		}
+	}
+	return signer.SignV4(again, key, s3test.Secret+key, "", "us-east-1").Header.Get("Authorization") == signed
 }
 
 // startMail starts an SMTP server with implicit TLS, and returns its address.
