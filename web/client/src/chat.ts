@@ -9,7 +9,7 @@ import { Session } from './session.js'
 import { Store } from './store.js'
 import { pause } from './time.js'
 import type {
-  Blocks, Broadcasts, Chat, Contacts, Devices, FileLimits, FoundRoom, Inbox, Invitations, List, Local, Message, Notice, Person, ProfileChange,
+  Blocks, Broadcasts, Chat, Contacts, Devices, DiskFile, FileLimits, FoundRoom, Inbox, Invitations, List, Local, Message, Notice, Person, ProfileChange,
   Room, Rules, Settings, User,
 } from './types/index.js'
 
@@ -92,7 +92,7 @@ export class MadangChat extends Session implements Chat {
     return this.account.setProfile(change)
   }
 
-  async setAvatar(picture: Blob | null): Promise<void> {
+  async setAvatar(picture: Blob | DiskFile | null): Promise<void> {
     return (await this.transfers()).setAvatar(picture)
   }
 
@@ -142,9 +142,12 @@ export class MadangChat extends Session implements Chat {
   async forget(): Promise<void> {
     const stopped = this.#stop()
     this.#isForgotten = true
+    const emptied = this.keeper?.forget()
     this.#clearStorage()
     await stopped
+    await emptied
     this.#clearStorage() // a login that was under way has named the user only now
+    await this.options.vault?.clear().catch(() => {})
     await this.push.forget().catch(() => {}) // the logout has to go on
   }
 

@@ -1,3 +1,4 @@
+import type { MqttClient } from 'mqtt'
 import { browser, randomID } from './globals.js'
 import { Link } from './link.js'
 import { unreachable, whyRefused } from './login.js'
@@ -18,8 +19,9 @@ export interface Handlers {
 
 interface Connack { properties?: { maximumPacketSize?: number | undefined } | undefined }
 
-const decoder = new TextDecoder()
-const text = (payload: unknown) => typeof payload === 'string' ? payload : decoder.decode(payload as Uint8Array)
+// React Native without Expo has no TextDecoder. There, the Buffer of MQTT.js decodes itself.
+const decoder = typeof TextDecoder === 'function' && new TextDecoder()
+const text = (payload: unknown) => decoder && typeof payload !== 'string' ? decoder.decode(payload as Uint8Array) : String(payload)
 
 /** Reason codes of a CONNACK that a new token can cure: bad user name or password, not authorized, banned. */
 const refusedLogin: unknown[] = [0x86, 0x87, 0x8a]
@@ -34,13 +36,22 @@ function checked(login: Login | null | undefined): Login | null {
   throw new ChatError('unauthenticated', 'The function login must return { user, token, expires_at }, or null for a guest.')
 }
 
+/** leave sends DISCONNECT after the last acknowledgement. MQTT.js would wait with a timer, which Android stops in the background. */
+async function leave(client: MqttClient): Promise<void> {
+  while (Object.keys(client.outgoing).length > 0) await new Promise(go => client.once('packetreceive', go))
+  await client.endAsync()
+}
+
 /** Connection keeps one MQTT connection open. After a loss it opens a new one, with a client and a client id of its own. */
 export class Connection {
   login: Login | null | undefined // null: guest
+  isPaused = false // no connection is opened and no token is renewed
   #link: Link | undefined
   #clientID: string | undefined
   #stopped = false
   #ended: Promise<void> | undefined
+  #attempt: Promise<void> | undefined // ends with the newest connection
+  #failures = 0
   #hurried = false // retry was called since the last attempt began
   #endPause = () => {}
   drop = () => {}  // closes a connection that no longer answers, and opens a new one
@@ -94,6 +105,19 @@ export class Connection {
     this.#endPause()
   }
 
+  /** disconnect closes the connection or ends the attempt to open one, and returns when that is done. */
+  async disconnect(): Promise<void> {
+    this.drop()
+    await this.#attempt?.catch(() => {})
+  }
+
+  /** resume begins a new attempt unless a connection is open. An attempt over the last network could take long to fail. */
+  resume(): void {
+    this.isPaused = false
+    this.#failures = 0
+    if (!this.link) this.drop()
+  }
+
   /** stop closes the connection and returns when that is done. */
   async stop(): Promise<void> {
     this.#stopped = true
@@ -106,11 +130,18 @@ export class Connection {
     return this.#stopped
   }
 
+  #isLeaving(): boolean {
+    return this.#stopped || this.isPaused
+  }
+
   async #keepConnected(): Promise<void> {
-    let failures = 0
     let refused = false
     while (!this.isStopped()) {
       this.#hurried = false
+      if (this.isPaused) {
+        await new Promise<void>(resolve => { this.#endPause = resolve })
+        continue
+      }
       const fresh = refused || !this.login || this.login.expires_at < Date.now() + 60_000
       try {
         if (fresh) {
@@ -118,8 +149,8 @@ export class Connection {
           this.handlers.loggedIn(this.login)
         }
         refused = false
-        await this.#connect()
-        failures = 0
+        await (this.#attempt = this.#connect())
+        this.#failures = 0
       } catch (thrown) {
         const error = asError(thrown)
         const wasRefused = endedLogin.includes(error.code)
@@ -129,11 +160,11 @@ export class Connection {
         }
         refused = wasRefused
         if (!refused) {
-          failures++
+          this.#failures++
           this.handlers.closed(error)
         }
       }
-      if (!this.isStopped() && !refused) await this.#pause(Math.random() * Math.min(30_000, 500 * 2 ** failures))
+      if (!this.isStopped() && !refused) await this.#pause(Math.random() * Math.min(30_000, 500 * 2 ** this.#failures))
     }
   }
 
@@ -159,7 +190,7 @@ export class Connection {
 
   /** renew passes the next login to the open connection. If that fails, the broker closes it, and the next one logs in again. */
   async renew(pass: (token: string) => Promise<unknown>): Promise<void> {
-    const next = this.login && await this.options.login?.(this.login)
+    const next = !this.isPaused && this.login && await this.options.login?.(this.login)
     if (!next) return
     this.login = next // also if the connection is lost now: its renewal secret may have replaced the last one
     await pass(next.token)
@@ -178,7 +209,7 @@ export class Connection {
   /** connect opens a connection and returns when it has ended. It throws if none was opened. */
   async #connect(): Promise<void> {
     const { default: mqtt } = await import('mqtt')
-    if (this.isStopped()) return
+    if (this.#isLeaving()) return
     this.#clientID = randomID()
     const client = mqtt.connect(`${this.url.replace(/^http/, 'ws').replace(/\/$/, '')}/mqtt`, {
       protocolVersion: 5,
@@ -211,7 +242,7 @@ export class Connection {
       this.#link = undefined
       if (last) this.handlers.closed()
       // The DISCONNECT says that the user has left. A dead socket would take long to close.
-      if (this.isStopped() && client.connected) await Promise.race([client.endAsync(), pause(500)])
+      if (this.#isLeaving() && client.connected) await Promise.race([leave(client), pause(500)])
       client.end(true)
     }
   }

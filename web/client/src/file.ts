@@ -28,7 +28,7 @@ export function filesOf(files: unknown): MessageFile[] {
 export function attach(given: readonly (Blob | Attachment)[]): { files: MessageFile[]; local: Attachment[] } {
   const local = given.map(file => file instanceof Blob ? { data: file } : file)
   const files = local.map(({ data, name = (data as Partial<File> | undefined)?.name || 'file', width, height, duration, blurhash }) => (
-    data instanceof Blob && { name, type: data.type, size: data.size, width, height, duration, blurhash, progress: 0 }
+    (data instanceof Blob || shape({ uri: isText })(data)) && { name, type: data.type, size: data.size, width, height, duration, blurhash, progress: 0 }
   ))
   if (!listOf(isFile)(files)) throw new ChatError('bad_payload', 'A file must be a Blob or an Attachment.')
   return { files: files as MessageFile[], local }

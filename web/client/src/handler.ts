@@ -5,7 +5,7 @@ import { isCount } from './shape.js'
 import type { Store } from './store.js'
 import { pause } from './time.js'
 import type { Message, Problem, Room } from './types/index.js'
-import type { Entry, Listed, Synced } from './wire.js'
+import type { Entry, Listed, StateValue, Synced } from './wire.js'
 
 export type Work = (message: Message, room: Room) => Promise<void>
 
@@ -23,10 +23,12 @@ interface Line {
   tail: number
   complete: boolean
   running: boolean
+  isNew: boolean // a conversation of a support desk in which the bot has no position yet
 }
 
 const pageSize = 100
 const longestQueue = 1000 // later entries are loaded when there is room
+const mayBeConversation = (room: string): boolean => room.startsWith('talk.')
 const started = '#started' // no room has this name
 
 /** Handler passes the messages of all joined rooms to a bot: those of a room in order, each until the bot has handled it. */
@@ -55,15 +57,15 @@ export class Handler {
     this.store.set(started, true)
     for (const { room, head, read = head } of rooms) {
       const stored = this.store.get(room)
-      const line = this.#lines.get(room) ?? this.#begin(room, isFirst ? head : isCount(stored) ? stored : read)
-      line.complete = line.tail >= head
+      const line = this.#lines.get(room) ?? this.#begin(room, isFirst ? head : isCount(stored) ? stored : read, !isFirst && !isCount(stored))
+      line.complete = !line.isNew && line.tail >= head
       void this.#run(room, line)
     }
   }
 
   arrived(entry: Entry): void {
     if (this.isStopped()) return
-    const line = this.#lines.get(entry.room) ?? this.#begin(entry.room, entry.seq - 1)
+    const line = this.#lines.get(entry.room) ?? this.#begin(entry.room, entry.seq - 1, true)
     if (entry.seq <= line.tail) return
     if (line.complete && entry.seq === line.tail + 1 && line.queue.length < longestQueue) {
       line.queue.push(entry)
@@ -72,8 +74,9 @@ export class Handler {
     void this.#run(entry.room, line)
   }
 
-  #begin(room: string, position: number): Line {
-    const line: Line = { queue: [], tail: position, complete: true, running: false }
+  #begin(room: string, position: number, hasJoined: boolean): Line {
+    const isNew = hasJoined && mayBeConversation(room)
+    const line: Line = { queue: [], tail: position, complete: !isNew, running: false, isNew }
     this.#lines.set(room, line)
     this.store.set(room, position)
     return line
@@ -94,6 +97,9 @@ export class Handler {
 
   /** load gets the next missing entries. It returns false if the room cannot be read. */
   async #load(room: string, line: Line): Promise<boolean> {
+    const closed = mayBeConversation(room) ? await this.#lastClose(room) : undefined
+    if (closed !== undefined) line.tail = line.isNew ? closed : Math.max(line.tail, closed)
+    line.isNew = false
     line.complete = true // an entry that arrives during the call and does not fit makes it false again
     const answer = await this.bot.calls.read<Synced>('sync', { rooms: { [room]: line.tail }, limit: pageSize }).catch(() => null)
     const part = answer?.rooms[0]
@@ -105,6 +111,17 @@ export class Handler {
     line.tail = Math.max(line.tail, part.to)
     if (!part.live) line.complete = false
     return true
+  }
+
+  /**
+   * lastClose returns the seq at which a support desk has last closed a conversation, and undefined for any other room.
+   * The desk admits its bot only after a returning visitor's message, and operators have answered all earlier ones.
+   */
+  async #lastClose(room: string): Promise<number | undefined> {
+    const status = await this.bot.calls.read<StateValue>('state.get', { room, key: 'status' }).catch(() => null)
+    if (status?.from.user !== 'svc~support') return undefined
+    const seq = (status.data as { seq?: unknown } | undefined)?.seq
+    return isCount(seq) ? seq : 0
   }
 
   async #handle(entry: Entry): Promise<void> {

@@ -1,4 +1,5 @@
 import type { Calls } from './calls.js'
+import type { Keeper } from './keeper.js'
 import type { Link } from './link.js'
 import type { Outbox } from './outbox.js'
 import type { People } from './people.js'
@@ -7,7 +8,7 @@ import type { Resources } from './resource.js'
 import type { Row } from './room/row.js'
 import type { Clock } from './time.js'
 import type { Topics } from './topics.js'
-import type { FileLimits, FileLink, LinkListener, Problem, User } from './types/index.js'
+import type { DiskFile, FileLimits, FileLink, LinkListener, Problem, User } from './types/index.js'
 import type { Listed, Removed } from './wire.js'
 
 /** Transfers is the part of a chat that uploads files and gets their links. */
@@ -18,7 +19,7 @@ export interface Transfers {
   link(room: string, id: string): Promise<FileLink>
   followLink(room: string, id: string, listener: LinkListener): () => void
   /** setAvatar sets the picture of a room, or without one that of the user. */
-  setAvatar(picture: Blob | null, room?: string): Promise<void>
+  setAvatar(picture: Blob | DiskFile | null, room?: string): Promise<void>
 }
 
 /** Hub is what the rooms and the account of a chat share. */
@@ -26,6 +27,7 @@ export interface Hub {
   readonly me: User
   /** The open connection, if there is one. */
   readonly link: Link | undefined
+  readonly keeper: Keeper | undefined
   readonly calls: Calls
   readonly clock: Clock
   readonly outbox: Outbox

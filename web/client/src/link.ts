@@ -1,8 +1,6 @@
 import { ChatError, sendError } from './problem.js'
 import type { Client } from './types/index.js'
 
-export interface Puback { properties?: { userProperties?: { seq?: string } } }
-
 /** Path is a topic below the namespace, by its levels. */
 export type Path = readonly string[]
 
@@ -33,17 +31,17 @@ export class Link {
   }
 
   /**
-   * publish calls done with the refusal, or with the PUBACK. After a lost connection the code is "offline". It returns
+   * publish calls done with the refusal, or without one after the PUBACK. After a lost connection the code is "offline". It returns
    * false if it has refused the packet itself.
    */
-  publish(path: Path, payload: string, qos: 0 | 1, done: (problem?: ChatError, puback?: Puback) => void): boolean {
+  publish(path: Path, payload: string, qos: 0 | 1, done: (problem?: ChatError) => void): boolean {
     const problem = badLevel([this.namespace(), ...path]) ?? this.#tooLarge(payload)
     if (problem) {
       done(problem)
       return false
     }
-    this.client.publish(this.topic(path), payload, { qos }, (error?: unknown, puback?: Puback) => {
-      done(error ? sendError(error) : undefined, puback)
+    this.client.publish(this.topic(path), payload, { qos }, (error?: unknown) => {
+      done(error ? sendError(error) : undefined)
     })
     return true
   }

@@ -13,6 +13,7 @@ const dedupeWindow = 72 * 3_600_000 // limits.dedupe_window: after it, a repeat 
 
 /** Reports are the calls that an outbox makes to its chat. */
 export interface Reports {
+  adding(item: Item): void // before the storage has it
   changed(item: Item): void
   stored(item: Item): void
   dropped(problem: Problem): void // of a refused reaction, which no message can show
@@ -35,6 +36,7 @@ export class Outbox {
   #store: Store | undefined
   #link: Link | undefined
   readonly #lanes = new Map<string, Lane>() // by room
+  readonly #idleWaits: (() => void)[] = []
   readonly #awaited = new Map<Item, (problem?: Problem) => void>()
 
   constructor(readonly reports: Reports) {}
@@ -71,6 +73,11 @@ export class Outbox {
     for (const room of this.#lanes.keys()) this.#free(room)
   }
 
+  /** drain returns when no item waits for its acknowledgement. It does not wait for uploads, or for the repeat of a refused item. */
+  async drain(): Promise<void> {
+    while ([...this.#lanes.values()].some(({ item }) => item)) await new Promise<void>(go => { this.#idleWaits.push(go) })
+  }
+
   /** end fails all waits for items. The items stay in the storage. */
   end(reason: Problem): void {
     this.ended = reason
@@ -104,6 +111,7 @@ export class Outbox {
     const cid = content.cid || randomID()
     const at = Math.max(Date.now(), (this.items.at(-1)?.at ?? 0) + 0.001) // keeps the order after a reload
     const item: Item = { cid, room, type, at, payload: JSON.stringify({ ...content, cid }), ...more }
+    if (this.#store) this.reports.adding(item)
     this.items.push(item)
     this.update(item)
     return item
@@ -192,10 +200,9 @@ export class Outbox {
     }
     const lane = { item, timer: setTimeout(this.reports.silent, longestSend) }
     this.#lanes.set(room, lane)
-    link.publish(pathOf(item), item.payload, 1, (problem, puback) => {
+    link.publish(pathOf(item), item.payload, 1, problem => {
       if (this.#lanes.get(room) !== lane) return // its answer came before, on me/ack or me/error
-      const seq = Number(puback?.properties?.userProperties?.seq ?? 0)
-      if (!problem) this.acknowledged({ cid: item.cid, room, seq, ts: item.at })
+      if (!problem) this.acknowledged({ cid: item.cid, room, seq: 0, ts: item.at }) // only me/ack has the seq
       else if (problem.code !== 'offline') this.#refuse(item, problem)
     })
   }
@@ -203,6 +210,7 @@ export class Outbox {
   #free(room: string): void {
     clearTimeout(this.#lanes.get(room)?.timer)
     this.#lanes.delete(room)
+    for (const go of this.#idleWaits.splice(0)) go()
   }
 
   #done(room: string): void {

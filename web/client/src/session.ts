@@ -7,6 +7,8 @@ import { browser } from './globals.js'
 import type { Handler } from './handler.js'
 import type { Hub, Transfers } from './hub.js'
 import { readPacket, type Incoming } from './incoming.js'
+import { keyOf } from './item.js'
+import type { Keeper } from './keeper.js'
 import type { Link } from './link.js'
 import { Outbox } from './outbox.js'
 import { People, personOf } from './people.js'
@@ -36,6 +38,7 @@ interface ChatEvents {
 export class Session extends Emitter<ChatEvents> implements Hub {
   status: Chat['status'] = 'connecting'
   me: User = { id: '', name: '' }
+  keeper: Keeper | undefined
   readonly calls = new Calls(() => { this.connection.drop() })
   readonly clock = new Clock()
   readonly people = new People(users => this.calls.call('profiles', { users }), () => { this.#renamed() })
@@ -44,6 +47,9 @@ export class Session extends Emitter<ChatEvents> implements Hub {
   readonly topics = new Topics()
   readonly list: Rooms = new Rooms(this, () => { this.changed() })
   readonly outbox = new Outbox({
+    adding: item => {
+      if (item.local) this.options.vault?.set(keyOf(item), item.local).catch(() => {}) // the upload repeats it, and reports why
+    },
     changed: item => {
       for (const { views } of this.list.known(item.room)) views.refresh()
       if (item.files) this.#updateTransfers()
@@ -60,8 +66,9 @@ export class Session extends Emitter<ChatEvents> implements Hub {
   })
   protected readonly connection: Connection
   protected handler: Handler | undefined
-  protected namespace: string
+  namespace: string
   #transfers: Promise<Transfers> | undefined
+  #loadingHome: Promise<void> | undefined // ends when a new connection has sent the read marks
   #wasOpened = false // since the last loss
 
   /** wake checks the connection when the page or the network returns. */
@@ -82,7 +89,12 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     })
     browser.window?.addEventListener?.('online', this.#wake)
     browser.document?.addEventListener('visibilitychange', this.#wake)
+    if (options.user) this.#identify(options.user)
     this.connection.start()
+  }
+
+  get paused(): boolean {
+    return this.connection.isPaused
   }
 
   get link(): Link | undefined {
@@ -99,9 +111,29 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     else this.connection.retry()
   }
 
+  async pause(): Promise<void> {
+    this.connection.isPaused = true
+    this.changed()
+    if (this.link) {
+      await this.#loadingHome?.catch(() => {})
+      await this.outbox.drain()
+    }
+    if (!this.paused) return
+    if (this.status === 'connecting') this.status = 'offline'
+    await this.connection.disconnect()
+  }
+
+  resume(): void {
+    this.connection.resume()
+    this.reconnect()
+    this.changed()
+  }
+
   /** store returns the part of the storage that this user has for one use. */
   store(use: 'out' | 'bot' | 'app'): Store {
-    return new Store(this.options.storage, `madang:${this.connection.url}:${this.namespace}:${this.me.id}:${use}:`)
+    return new Store(this.options.storage, `madang:${this.connection.url}:${this.namespace}:${this.me.id}:${use}:`, error => {
+      this.report(new ChatError('not_saved', `Cannot write to the storage, so a restart loses unsent messages: ${asError(error).title}`))
+    })
   }
 
   transfers(): Promise<Transfers> {
@@ -113,7 +145,8 @@ export class Session extends Emitter<ChatEvents> implements Hub {
 
   /** updateTransfers fails only without a network, and is called again on the next connection. */
   #updateTransfers(): void {
-    if (this.#transfers ?? this.outbox.items.some(({ files }) => files)) this.transfers().then(files => { files.update() }, () => {})
+    const hasFiles = this.options.vault ?? this.outbox.items.some(({ files }) => files) // a vault can have orphans
+    if (this.#transfers ?? hasFiles) this.transfers().then(files => { files.update() }, () => {})
   }
 
   /** startHandler lets a bot continue in all joined rooms. */
@@ -127,6 +160,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     browser.window?.removeEventListener?.('online', this.#wake)
     browser.document?.removeEventListener('visibilitychange', this.#wake)
     this.handler?.stop()
+    this.keeper?.stop()
     this.calls.end(reason)
     this.outbox.end(reason)
     this.#updateTransfers()
@@ -146,12 +180,15 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     this.me = { id, name: id }
     if (hadUser) this.#reset()
     this.list.nameDirectRooms()
+    if (!hadUser) this.keeper = this.options.cache?.attach(this) as Keeper | undefined
     this.outbox.load(this.store('out'))
     this.#updateTransfers()
   }
 
   /** reset drops what the last user has loaded and read. */
   #reset(): void {
+    this.keeper?.stop()
+    this.keeper = undefined
     this.topics.unfollow(this)
     this.account.reset()
     this.list.reset()
@@ -171,11 +208,12 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     link.subscribe('rooms/+/head', 'users/+/inbox', 'broadcast/#')
     this.calls.opened(link)
     this.resources.opened()
-    await this.#loadHome()
+    await (this.#loadingHome = this.#loadHome())
     this.outbox.opened(link)
     this.#updateTransfers()
     this.startHandler()
     await this.list.catchUp()
+    this.keeper?.opened()
   }
 
   async #loadHome(): Promise<void> {
@@ -270,6 +308,7 @@ export class Session extends Emitter<ChatEvents> implements Hub {
       default:
         if (packet.kind === 'rooms/msg') this.clock.set(packet.value.ts)
         for (const room of list.known(packet.owner)) room.received(packet)
+        this.keeper?.received(packet)
         if (packet.kind === 'rooms/msg') this.handler?.arrived(packet.value)
     }
   }

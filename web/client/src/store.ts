@@ -1,10 +1,13 @@
 import { browser } from './globals.js'
 
-/** Store keeps values under keys that begin with a prefix. Where storage is forbidden or full, the app goes on without it. */
+/**
+ * Store keeps values under keys that begin with a prefix. Where storage is forbidden or full, the app goes on without it.
+ * failed is called for each value that could not be written.
+ */
 export class Store {
   readonly #storage: Storage | undefined
 
-  constructor(storage: Storage | undefined, readonly prefix: string) {
+  constructor(storage: Storage | undefined, readonly prefix: string, readonly failed?: (error: unknown) => void) {
     this.#storage = storage ?? attempt(() => globalThis.localStorage)
   }
 
@@ -14,7 +17,7 @@ export class Store {
   }
 
   set(key: string, value: unknown): void {
-    attempt(() => { this.#storage?.setItem(this.prefix + key, JSON.stringify(value)) })
+    attempt(() => { this.#storage?.setItem(this.prefix + key, JSON.stringify(value)) }, this.failed)
   }
 
   remove(key: string): void {
@@ -36,10 +39,11 @@ export class Store {
   }
 }
 
-function attempt<T>(use: () => T): T | undefined {
+function attempt<T>(use: () => T, failed?: (error: unknown) => void): T | undefined {
   try {
     return use()
-  } catch {
+  } catch (error) {
+    failed?.(error)
     return undefined // private windows throw
   }
 }

@@ -53,6 +53,7 @@ export interface SyncedRoom {
   room: string
   from: number
   to: number
+  first: number
   gap: boolean
   live: boolean
   messages: Entry[]

@@ -850,6 +850,8 @@ export interface MqttCalls {
     params: {
       /** next of the previous page */
       cursor?: string
+      /** without room: the conversations and the room desk of a support desk, for its operators */
+      desk?: boolean
       /** only messages of this user; q is then optional */
       from?: string
       /** only messages since this time, in ms since the epoch */
@@ -2197,6 +2199,8 @@ export interface HttpCalls {
       q?: string
       /** only this room; by default all rooms of which you are a member */
       room?: string
+      /** without room: the conversations and the room desk of a support desk, for its operators */
+      desk?: boolean
       /** only messages of this user; q is then optional */
       from?: string
       /** only messages since this time, in ms since the epoch */
@@ -2269,6 +2273,24 @@ export interface HttpCalls {
       if_ver?: number
     }
     result: StateSet
+  }
+  /** Get the greeting of a support desk, and whether it is open */
+  'support.get': {
+    params: {
+      /** namespace of the desk */
+      desk: string
+    }
+    result: DeskInfo
+  }
+  /** Get a visitor's token and conversation */
+  'support.visitor': {
+    params: {
+      /** namespace of the desk */
+      desk: string
+      /** JWT (HS256) with sub, name and an exp within an hour, signed by the site; without it the visitor is anonymous */
+      identity?: string
+    }
+    result: VisitorLogin
   }
   /** Get the missing entries of up to 100 rooms */
   sync: {
@@ -2873,6 +2895,10 @@ export interface PushInfo {
   badge: number
   /** providers of your namespace to which the node sends, for devices.push */
   providers: string[]
+  /** service of each provider for phones: fcm, apns or apns-sandbox */
+  services?: {
+    [k: string]: string
+  }
   /** applicationServerKey for Web Push, in base64url; absent if Web Push is off */
   vapid_key?: string
 }
@@ -3330,6 +3356,40 @@ export interface RoomAccess {
   role?: 'owner' | 'operator' | 'member'
   /** whether the user may send a message to it */
   write: AccessVerdict
+}
+
+export interface DeskInfo {
+  /** colour of the panel; empty if no admin has set one */
+  color: string
+  /** namespace of the desk */
+  desk: string
+  /** uploads are enabled */
+  files: boolean
+  /** first text of the panel; empty if no admin has set one */
+  greeting: string
+  /** title of the panel; empty if no admin has set one */
+  name: string
+  /** it is within the office hours, and an operator is on duty */
+  open: boolean
+  /** outside the office hours, their next start in ms since the epoch */
+  opens_at?: number
+  /** sites that may show the panel; the inbox links only their pages */
+  origins?: string[]
+}
+
+export interface VisitorLogin {
+  /** when the token expires, in ms since the epoch */
+  expires_at: number
+  /** the name in the identity */
+  name?: string
+  /** namespace of the desk */
+  namespace: string
+  /** id of the conversation */
+  room: string
+  /** the token, for the header Authorization or as MQTT password */
+  token: string
+  /** the visitor */
+  user: string
 }
 
 export interface UserEventList {

@@ -1,8 +1,10 @@
 import type { Hub } from '../hub.js'
 import type { Store } from '../store.js'
+import type { Options } from '../types/index.js'
 
 /** Host is what uploads and links need of their chat. */
 export interface Host extends Hub {
+  readonly options: Pick<Options, 'vault'>
   store(use: 'out'): Store
 }
 

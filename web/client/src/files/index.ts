@@ -2,7 +2,7 @@
 
 import type { Transfers } from '../hub.js'
 import { ChatError } from '../problem.js'
-import type { FileLimits, FileLink, LinkListener } from '../types/index.js'
+import type { DiskFile, FileLimits, FileLink, LinkListener } from '../types/index.js'
 import { addressOf, roomPath, type Host, type Node } from './host.js'
 import { limitsOf } from './limits.js'
 import { Links } from './links.js'
@@ -34,7 +34,7 @@ export class Files implements Transfers {
     return this.#links.follow(room, id, listener)
   }
 
-  async setAvatar(picture: Blob | null, room?: string): Promise<void> {
+  async setAvatar(picture: Blob | DiskFile | null, room?: string): Promise<void> {
     const { calls, people } = this.host
     const { user } = await calls.read<{ user: string }>('whoami') // it waits for the login
     const token = this.node.login?.token

@@ -3,6 +3,7 @@
 import { ChatError, problemFrom } from '../problem.js'
 import { fromJSON, isText, shape } from '../shape.js'
 import { Alarm } from '../time.js'
+import type { DiskFile } from '../types/index.js'
 import type { Failure } from '../wire.js'
 
 const longestStall = 90_000 // ms without progress or an answer
@@ -13,7 +14,7 @@ export interface Request {
   method: string
   url: string
   token: string
-  body: Blob | FormData | null
+  body: Blob | DiskFile | FormData | null
   signal?: AbortSignal
   progress?: (bytes: number) => void
 }
@@ -23,8 +24,20 @@ interface Answer {
   text: string
 }
 
+/** isOnDisk also accepts the File of expo-file-system, which React Native cannot send as a Blob. */
+export function isOnDisk(body: Request['body']): body is DiskFile {
+  return body !== null && 'uri' in body
+}
+
+/** partOf returns a file in the form that XMLHttpRequest and FormData take. React Native reads a plain object with a uri. */
+export function partOf(file: Blob | DiskFile): Blob {
+  return isOnDisk(file) ? { uri: file.uri, name: 'file', type: binary } as unknown as Blob : file
+}
+
 /** request returns the JSON of the answer, or throws a ChatError. */
 export async function request(wanted: Request): Promise<unknown> {
+  const hasXHR = typeof XMLHttpRequest === 'function'
+  if (isOnDisk(wanted.body) && !hasXHR) throw new ChatError('unsupported', 'Only React Native can send a file by its uri. Pass a Blob.')
   const stop = new AbortController()
   const abort = () => { stop.abort() }
   const stall = new Alarm(abort)
@@ -32,7 +45,7 @@ export async function request(wanted: Request): Promise<unknown> {
     stall.set(longestStall)
     wanted.progress?.(bytes)
   }
-  const send = typeof XMLHttpRequest === 'function' ? sendByXHR : sendByFetch
+  const send = hasXHR ? sendByXHR : sendByFetch
   wanted.signal?.addEventListener('abort', abort)
   progress(0)
   const answer = await send({ ...wanted, signal: stop.signal, progress }).catch(() => undefined)
@@ -57,19 +70,21 @@ function sendByXHR({ method, url, token, body, signal, progress }: Required<Requ
     const xhr = new XMLHttpRequest()
     xhr.open(method, url)
     xhr.setRequestHeader('Authorization', `Bearer ${token}`)
-    if (body instanceof Blob) xhr.setRequestHeader('Content-Type', binary)
+    const isOneFile = body !== null && !(body instanceof FormData)
+    if (isOneFile) xhr.setRequestHeader('Content-Type', binary) // Android refuses a body without it
     xhr.upload.onprogress = ({ loaded }) => { progress(loaded) }
     xhr.onload = () => { resolve({ status: xhr.status, text: xhr.responseText }) }
     xhr.onerror = reject
     xhr.onabort = reject
+    xhr.ontimeout = reject // React Native reports a timeout of the system so
     signal.addEventListener('abort', () => { xhr.abort() })
-    xhr.send(body)
+    xhr.send(isOneFile ? partOf(body) : body)
   })
 }
 
 /** sendByFetch counts the bytes that the connection takes from a stream. */
 async function sendByFetch({ method, url, token, body, signal, progress }: Required<Request>): Promise<Answer> {
-  const encoded = new Response(body)
+  const encoded = new Response(body as BodyInit | null)
   const cutter = new TransformStream<Uint8Array, Uint8Array>({
     transform(chunk, next) {
       for (let at = 0; at < chunk.length; at += pieceSize) next.enqueue(chunk.subarray(at, at + pieceSize))

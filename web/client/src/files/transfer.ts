@@ -4,7 +4,7 @@ import { isFile } from '../file.js'
 import { ChatError } from '../problem.js'
 import type { Attachment, MessageFile } from '../types/index.js'
 import { addressOf, roomPath, type Host, type Node } from './host.js'
-import { request } from './request.js'
+import { isOnDisk, partOf, request, type Request } from './request.js'
 
 const partSize = 128 << 10
 
@@ -35,16 +35,17 @@ function post(node: Node, token: string, wanted: Transfer): Promise<unknown> {
   return request({ method: 'POST', url, token, body: bodyOf(attachment), signal, progress })
 }
 
-function bodyOf({ data, poster }: Attachment): Blob | FormData {
+function bodyOf({ data, poster }: Attachment): Request['body'] {
   if (!poster) return data
   const form = new FormData()
-  form.append('thumb', poster)
-  form.append('file', data)
+  form.append('thumb', partOf(poster))
+  form.append('file', partOf(data))
   return form
 }
 
 async function putParts({ calls }: Host, wanted: Transfer): Promise<unknown> {
   const { room, attachment: { data }, signal, progress } = wanted
+  if (isOnDisk(data)) throw new ChatError('unsupported', 'A file with a uri needs a token. Connect with the options url and login.')
   let params: object = { ...Object.fromEntries(factsOf(wanted)), size: data.size }
   let offset = 0
   while (!signal.aborted) {

@@ -6,7 +6,7 @@ import type { Attachment, MessageFile } from '../types/index.js'
 import type { Host, Node } from './host.js'
 import { checkLimits, limitsOf } from './limits.js'
 import { transfer } from './transfer.js'
-import type { Vault } from './vault.js'
+import type { Keeper } from './vault.js'
 
 const mostFailures = 5 // in a row while the connection lasts; then the user decides
 const tabDelay = 500 // ms until the writes of another tab can be read
@@ -20,11 +20,11 @@ export class Upload {
   readonly #prepared: Promise<void>
   #isClaimed = false
 
-  constructor(readonly host: Host, readonly node: Node, readonly vault: Vault, readonly item: Item) {
+  constructor(readonly host: Host, readonly node: Node, readonly vault: Keeper, readonly item: Item) {
     this.#store = host.store('out')
     this.#key = keyOf(item)
     this.#isShared = !item.local || this.#store.get(this.#key) !== undefined
-    this.#prepared = item.local ? vault.set(this.#key, item.local) : this.#restore()
+    this.#prepared = item.local ? this.#keep(item.local) : this.#restore()
   }
 
   /** claim reports whether the caller must call run. */
@@ -42,7 +42,7 @@ export class Upload {
     const work = () => this.#uploadAll()
     try {
       await this.#prepared
-      await (locks ? locks.request(this.vault.name + this.#key, { signal: this.#stop.signal }, work) : work())
+      await (locks ? locks.request(this.#store.prefix + this.#key, { signal: this.#stop.signal }, work) : work())
     } catch (error) {
       if (this.#merge()) this.#save({ refused: true, problem: asError(error) })
     }
@@ -57,15 +57,29 @@ export class Upload {
   remove(): void {
     this.stop()
     this.#store.remove(this.#key)
-    void this.vault.remove(this.#key)
+    this.#prepared.then(() => this.vault.remove(this.#key)).catch(() => {}) // the next start removes an orphan
   }
 
   get #files(): readonly MessageFile[] {
     return this.item.files ?? []
   }
 
+  /** keep stores the files, unless the app's vault has them already. If that fails, the upload goes on with those that the app has given. */
+  async #keep(attachments: readonly Attachment[]): Promise<void> {
+    if (this.host.options.vault && await this.#kept()) return
+    try {
+      await this.vault.set(this.#key, attachments)
+    } catch (error) {
+      this.host.report(new ChatError('not_saved', `A restart would lose an unsent file: ${asError(error).title}`))
+    }
+  }
+
+  #kept(): Promise<readonly Attachment[] | undefined> {
+    return this.vault.get(this.#key).catch(() => undefined)
+  }
+
   async #restore(): Promise<void> {
-    this.item.local = await this.vault.get(this.#key)
+    this.item.local = await this.#kept()
     this.host.outbox.reports.changed(this.item)
   }
 
@@ -115,7 +129,9 @@ export class Upload {
 
   /** attachments looks twice, because another tab may be storing the files now, or may just have sent them. */
   async #attachments(): Promise<readonly Attachment[] | undefined> {
-    if (this.item.local) return this.item.local
+    const { local } = this.item
+    if (local?.every(({ data }) => data instanceof Blob)) return local
+    if (local) return await this.#kept() ?? local // the system may have emptied the cache directory of the original
     await this.#pause(tabDelay)
     await this.#restore()
     return this.item.local

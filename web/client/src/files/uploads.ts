@@ -1,13 +1,13 @@
 import type { Item } from '../item.js'
 import type { Host, Node } from './host.js'
 import { Upload } from './upload.js'
-import { Vault } from './vault.js'
+import { BrowserVault, type Keeper } from './vault.js'
 
 /** Uploads has an upload for each item of the outbox that has files. Those of one room run one after the other. */
 export class Uploads {
   readonly #byItem = new Map<Item, Upload>()
   readonly #turns = new Map<string, Promise<void>>() // the end of the last upload of each room
-  #vault: Vault | undefined
+  #sweptPrefix = '' // of the user whose orphans were removed
 
   constructor(readonly host: Host, readonly node: Node) {}
 
@@ -40,16 +40,16 @@ export class Uploads {
     this.#turns.set(room, turn)
   }
 
-  #userVault(): Vault {
+  #userVault(): Keeper {
     const { prefix } = this.host.store('out')
-    if (this.#vault?.name === prefix) return this.#vault
-    this.#vault = new Vault(prefix)
-    void this.#removeOrphans(this.#vault)
-    return this.#vault
+    const vault = this.host.options.vault ?? new BrowserVault(prefix)
+    if (this.#sweptPrefix !== prefix) this.#removeOrphans(vault).catch(() => {}) // the next start tries again
+    this.#sweptPrefix = prefix
+    return vault
   }
 
   /** removeOrphans deletes the files whose tab has closed between the end of their message and their removal. */
-  async #removeOrphans(vault: Vault): Promise<void> {
+  async #removeOrphans(vault: Keeper): Promise<void> {
     const store = this.host.store('out')
     for (const key of await vault.keys()) {
       if (!store.get(key) && !this.host.outbox.ended) await vault.remove(key)

@@ -1,16 +1,19 @@
 import { listOf, maybe, shape } from '../shape.js'
-import type { Attachment } from '../types/index.js'
+import type { Attachment, Vault } from '../types/index.js'
 
 const table = 'files'
 
 const isBlob = (value: unknown) => value instanceof Blob
 const isAttachments = listOf(shape({ data: isBlob, poster: maybe(isBlob) }))
 
+/** Keeper is the part of a vault that uploads use. */
+export type Keeper = Omit<Vault, 'clear'>
+
 /**
- * Vault keeps the files of one user's unsent messages in IndexedDB. Where that is missing, forbidden or full, the chat goes on
+ * BrowserVault keeps the files of one user's unsent messages in IndexedDB. Where that is missing, forbidden or full, the chat goes on
  * without it. The database has the name of the user's outbox, so that a logout can delete it without this module.
  */
-export class Vault {
+export class BrowserVault implements Keeper {
   constructor(readonly name: string) {}
 
   async get(key: string): Promise<Attachment[] | undefined> {

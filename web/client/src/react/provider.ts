@@ -4,7 +4,7 @@ import { connect, type Chat, type Options, type Problem } from '../index.js'
 const ChatContext = createContext<Chat | undefined>(undefined)
 
 /** With these props the provider connects when it mounts, and closes the chat when it unmounts. */
-interface ConnectingProps extends Omit<Options, 'mqtt'> {
+interface ConnectingProps extends Omit<Options, 'mqtt' | 'user'> {
   /** Names the user whom login logs in. Another user, url or namespace gets a new chat, and the children mount again. */
   user?: string | undefined
   /** Gets the chat's event problem, such as a refused login. */
@@ -58,11 +58,12 @@ function ConnectingProvider(props: ConnectingProps): ReactNode {
 
 /** connectWith opens a chat that calls the functions of the newest props. A new function therefore needs no new connection. */
 function connectWith(latest: { readonly current: ConnectingProps }): Chat {
-  const { url, namespace, storage } = latest.current
+  const { url, namespace, storage, cache, user } = latest.current
   const chat = connect({
     ...url !== undefined && { url },
     ...namespace !== undefined && { namespace },
     ...storage && { storage },
+    ...cache && user && { cache, user },
     login: async last => await latest.current.login?.(last) ?? null,
   })
   chat.on('problem', problem => latest.current.onProblem?.(problem))

@@ -1,5 +1,6 @@
 import { Emitter } from '../events.js'
 import { contentOf, type Item } from '../item.js'
+import type { SavedView } from '../keeper.js'
 import { Alarm } from '../time.js'
 import type { Feed, Hold, Message } from '../types/index.js'
 import type { Entry, Page, ThreadMark } from '../wire.js'
@@ -30,6 +31,7 @@ export class ChatFeed extends Emitter implements Feed {
   protected readonly shown = new Shown()
   #hasPage = false
   #remembered: readonly Row[] | undefined // the rows of an earlier opening, until the first page comes
+  #saved: SavedView | undefined // the rows of the cache, until the first page comes
   #messages: readonly Message[] | undefined
   #stored: Item[] = [] // acknowledged, but their entries are still to come
   #loading: Promise<void> = Promise.resolve()
@@ -55,11 +57,11 @@ export class ChatFeed extends Emitter implements Feed {
   }
 
   get hasOlder(): boolean {
-    return this.log.hasOlder && (this.log.rows[0]?.entry.seq ?? Infinity) > this.owner.visibleFrom
+    return this.#saved?.hasOlder ?? (this.log.hasOlder && (this.log.rows[0]?.entry.seq ?? Infinity) > this.owner.visibleFrom)
   }
 
   get hasNewer(): boolean {
-    return this.isOpen && !this.#remembered && this.log.hasNewer
+    return this.isOpen && !this.#remembered && !this.#saved && this.log.hasNewer
   }
 
   async open(around?: number): Promise<void> {
@@ -67,19 +69,26 @@ export class ChatFeed extends Emitter implements Feed {
     const closings = this.#closings
     this.isOpen = true
     if (!wasOpen) this.owner.toggled()
-    if (!this.owner.channel.hub.link) this.#remember()
-    try {
+    const { hub } = this.owner.channel
+    const saved = wasOpen || around !== undefined ? undefined : this.#saved = hub.keeper?.view(this.history)
+    if (saved || !hub.link) this.#remember()
+    const load = async () => {
       await this.#inTurn(() => this.loadFirst(around))
-    } catch (error) {
-      this.owner.channel.hub.recent.remove(this)
-      if (!wasOpen && closings === this.#closings) this.close() // otherwise a later opening owns the view
-      throw error
+      if (this.#hasPage) this.owner.loaded()
     }
-    if (this.#hasPage) this.owner.loaded()
+    const fail = () => {
+      hub.recent.remove(this)
+      if (!wasOpen && closings === this.#closings) this.close() // otherwise a later opening owns the view
+    }
+    if (saved) saved.loadBehind(load, fail)
+    else await load().catch((error: unknown) => {
+      fail()
+      throw error
+    })
   }
 
-  older(): Promise<void> {
-    return this.#inTurn(async () => {
+  async older(): Promise<void> {
+    if (!this.#saved?.showOlder()) await this.#inTurn(async () => {
       const before = this.log.rows[0]?.entry.seq
       if (before && this.hasOlder) await this.load(() => this.history.page({ before }), page => { this.log.prepend(page) })
     })
@@ -98,7 +107,7 @@ export class ChatFeed extends Emitter implements Feed {
     this.#closings++
     this.#hasPage = false
     this.#held = undefined
-    this.#remembered = undefined
+    this.#remembered = this.#saved = undefined
     this.#stored = []
     this.#expiry.set(Infinity)
     this.log.clear()
@@ -210,10 +219,11 @@ export class ChatFeed extends Emitter implements Feed {
   }
 
   protected async loadFirst(around: number | undefined): Promise<void> {
-    await this.load(() => this.history.page(around === undefined ? {} : { before: around + 1 }), page => {
+    const ask = () => around === undefined ? (this.#saved ?? this.history).page({}) : this.history.page({ before: around + 1 })
+    await this.load(ask, page => {
       this.log.reset(page, around !== undefined)
       this.#hasPage = true
-      this.#remembered = undefined
+      this.#remembered = this.#saved = undefined
     })
     if (around !== undefined) await this.#loadAfter(around)
   }
@@ -277,7 +287,7 @@ export class ChatFeed extends Emitter implements Feed {
   }
 
   #build(): Message[] {
-    const rows = (this.#remembered ?? this.log.rows).filter(row => this.isVisible(row))
+    const rows = (this.#saved?.rows ?? this.#remembered ?? this.log.rows).filter(row => this.isVisible(row))
     const { root } = this.log
     const expiries = [...rows, ...root && this.isVisible(root) ? [root] : []].map(({ entry }) => expiryOf(entry))
     this.#expiry.set(Math.min(...expiries) - this.owner.channel.hub.clock.now())

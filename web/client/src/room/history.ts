@@ -1,3 +1,4 @@
+import type { Where } from '../keeper.js'
 import { hasCode } from '../problem.js'
 import { isObject } from '../shape.js'
 import type { Entry, Page } from '../wire.js'
@@ -6,12 +7,6 @@ import { isMessage } from './row.js'
 
 const pageSize = 50
 const mostEvents = 200 // beside one page of an older node
-
-/** Where selects a page. Without a field it is the newest one. */
-export interface Where {
-  before?: number
-  after?: number
-}
 
 /** Placed has the fields that decide in which views a message stands. */
 export interface Placed {
@@ -22,7 +17,7 @@ export interface Placed {
 
 /** History reads the pages of one view of a room. This one has all messages. */
 export class History {
-  constructor(protected readonly channel: Channel) {}
+  constructor(readonly channel: Channel) {}
 
   /** shows reports whether a new entry belongs to the view. */
   shows(entry: Placed): boolean {
@@ -40,6 +35,7 @@ export class History {
     while (page.messages.length === 0 && page.more && page.next !== undefined) {
       page = await this.ask(where.after === undefined ? { before: page.next } : { after: page.next })
     }
+    this.channel.hub.keeper?.paged(this, where, page)
     return page
   }
 

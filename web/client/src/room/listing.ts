@@ -17,6 +17,7 @@ export class Listing {
   #read = 0 // the marks that this device has set
   #delivered = 0
   #rowsTaken = 0
+  #hasHead = false // without one, the row may come from a cache, and from before a restore of the broker
   #due: number[] = [] // times at which the row changes without a packet, earliest first
   readonly #alarm = new Alarm(() => { void this.#expire() })
 
@@ -44,7 +45,7 @@ export class Listing {
     if (isNew && !old) this.#since = Date.now()
     this.#rowsTaken++
     this.row = row
-    if (row && old?.last && old.n > row.n) this.headed({ ...old.last, seq: old.head, n: old.n })
+    if (row && old?.last && this.#hasHead && old.n > row.n) this.headed({ ...old.last, seq: old.head, n: old.n })
     if (row && this.#read > (row.read ?? 0) && this.#read <= (this.row?.head ?? 0)) this.#clearIfRead()
     for (const time of [row?.last?.expires_at, row?.notify_until, row?.muted_until]) this.#checkAt(time)
     this.changed()
@@ -70,6 +71,7 @@ export class Listing {
     const { row } = this
     const { seq, n = 0, from } = head
     if (!row || seq < row.head) return
+    this.#hasHead = true
     const added = Math.max(0, n - row.n)
     const isOwn = from?.user === this.channel.hub.me.id
     const unread = (row.unread ?? 0) + (isOwn || !from ? 0 : added)

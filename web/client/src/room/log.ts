@@ -181,7 +181,7 @@ export class Log {
   #count(entry: Entry): void {
     const quoted = this.#behind(entry.reply_to, entry)
     const root = this.#behind(entry.thread, entry)
-    if (quoted) quoted.replies++
+    if (quoted && !quoted.deleted) quoted.replies++
     if (root && beginsThread(root)) this.#addAnswer(root, entry)
     for (const row of [quoted, root]) {
       if (!row) continue
@@ -225,6 +225,8 @@ export class Log {
     }
     row.entry = withoutContent(row.entry)
     row.deleted = true
+    row.edited = false
+    row.replies = 0
     row.reactions = []
   }
 

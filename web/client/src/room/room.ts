@@ -1,6 +1,6 @@
 import { asError } from '../problem.js'
 import type {
-  Announcement, Draft, EditOptions, Feed, FileLink, Hold, LinkListener, List, Member, Message, Moderation, Notify, Room, RoomChange, RoomFile,
+  Announcement, Draft, EditOptions, Feed, DiskFile, FileLink, Hold, LinkListener, List, Member, Message, Moderation, Notify, Room, RoomChange, RoomFile,
   ReportReason, TextDraft, Thread, User, Value,
 } from '../types/index.js'
 import type { Listed, RoomInfo } from '../wire.js'
@@ -234,7 +234,7 @@ export class ChatRoom extends RoomState implements Room {
     this.changed()
   }
 
-  async setAvatar(picture: Blob | null): Promise<void> {
+  async setAvatar(picture: Blob | DiskFile | null): Promise<void> {
     return (await this.hub.transfers()).setAvatar(picture, this.id)
   }
 

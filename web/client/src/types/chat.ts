@@ -5,17 +5,20 @@ import type {
   Blocks, Broadcast, Broadcasts, Contacts, Devices, Inbox, Invitations, Local, Notice, Person, ProfileChange, Rules, Settings, Signal,
 } from './account.js'
 import type { Events, List, Problem, User } from './base.js'
-import type { FileLimits } from './files.js'
+import type { DiskFile, FileLimits } from './files.js'
 import type { Message } from './messages.js'
 import type { Push } from './push.js'
 import type { Room } from './room.js'
 
 /**
- * The event problem reports a refused login, reaction or live value, an error of a bot's handler, or why the first connection
- * failed. Refused messages have their own problem. Signals and broadcasts are events only while the chat is connected.
+ * The event problem reports a refused login, reaction or live value, an error of a bot's handler, a failed write to the
+ * storage, or why the first connection failed. Refused messages have their own problem.
+ * Signals and broadcasts are events only while the chat is connected.
  */
 export interface Chat extends Events<{ change: void; notice: Notice; problem: Problem; signal: Signal; broadcast: Broadcast }> {
   readonly status: 'connecting' | 'online' | 'offline' | 'logged-out'
+  /** True from pause until resume. The status of a paused chat is "offline" once its connection has ended. */
+  readonly paused: boolean
   readonly me: User
   /** The joined rooms, newest message first. Archived and hidden rooms are among them. */
   readonly rooms: readonly Room[]
@@ -42,7 +45,7 @@ export interface Chat extends Events<{ change: void; notice: Notice; problem: Pr
   user(id: string): Person
   setProfile(change: ProfileChange): Promise<void>
   /** setAvatar uploads a picture, and sets me.avatar to its path on the node. null removes it. */
-  setAvatar(picture: Blob | null): Promise<void>
+  setAvatar(picture: Blob | DiskFile | null): Promise<void>
   /** fileLimits says whether the user can send files. It also loads the code for uploads, which a page without a network cannot do. */
   fileLimits(): Promise<FileLimits>
   /** signal sends data to one connected device of a user, or to all of them. */
@@ -66,6 +69,13 @@ export interface Chat extends Events<{ change: void; notice: Notice; problem: Pr
   call<T = any>(method: string, params?: object): Promise<T>
   /** reconnect tries now instead of after its pause. It checks an open connection. */
   reconnect(): void
+  /**
+   * pause sends the read marks and unsent messages over an open connection, and then disconnects. It returns when the
+   * connection has ended. Until resume, the chat neither connects nor renews its token.
+   */
+  pause(): Promise<void>
+  /** resume connects at once, or checks the open connection. Call it also when the device changes its network. */
+  resume(): void
   /** close first sends what is waiting, for up to 5 s. */
   close(): Promise<void>
 

@@ -2,9 +2,16 @@
 
 import type { Problem, User } from './base.js'
 
+/** DiskFile is a file of a React Native app. The system uploads it from its address, so its bytes never enter JavaScript. */
+export interface DiskFile {
+  readonly uri: string
+  readonly type: string
+  readonly size: number
+}
+
 /** Attachment is a file to send, with what the app knows about it. The node measures most pictures itself. */
 export interface Attachment {
-  data: Blob
+  data: Blob | DiskFile
   /** Default: the name of a File, or "file". */
   name?: string
   width?: number
@@ -13,9 +20,20 @@ export interface Attachment {
   duration?: number
   blurhash?: string
   /** A picture that becomes the preview of a video. */
-  poster?: Blob
+  poster?: Blob | DiskFile
   /** Keeps the metadata of a picture, such as its location. */
   original?: boolean
+}
+
+/** Vault keeps the files of one user's unsent messages across a restart. A key names a message. */
+export interface Vault {
+  get(key: string): Promise<readonly Attachment[] | undefined>
+  /** send calls set before it stores the message. A set that finishes at once lets no crash lose a file. */
+  set(key: string, attachments: readonly Attachment[]): Promise<void>
+  remove(key: string): Promise<void>
+  keys(): Promise<string[]>
+  /** chat.forget calls clear. */
+  clear(): Promise<void>
 }
 
 export interface MessageFile {

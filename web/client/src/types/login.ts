@@ -1,5 +1,7 @@
 // Logins, and the options of connect.
 
+import type { Vault } from './files.js'
+
 export interface Login {
   user: string
   token: string
@@ -28,12 +30,24 @@ export interface Options {
   url?: string
   /** Called at the start, and with the last login a minute before its token ends. null connects as a guest. */
   login?: (last?: Login) => Promise<Login | null>
+  /** Names the user before the first login, as Login.user does. A start without a network then has their unsent messages and cache. */
+  user?: string
+  /** Keeps the list of rooms and their messages on the device. */
+  cache?: Cache
   /** A connected MQTT.js client, instead of url and login. */
   mqtt?: Client
   /** The namespace of guests, and of a client that was handed in. Default: chat. */
   namespace?: string
   /** Keeps unsent messages, the positions of a bot and chat.local. Default: localStorage. */
   storage?: Storage
+  /** Keeps the files of unsent messages. Default: IndexedDB. */
+  vault?: Vault
+}
+
+/** Cache has the saved rooms of one user. createCache of @madang/chat/cache makes one. */
+export interface Cache {
+  /** Only the library calls attach. Its argument and result can change in any version. */
+  attach(session: object): unknown
 }
 
 /** Client is the part of MQTT.js that the library uses. A smaller client may replace it. */

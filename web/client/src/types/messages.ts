@@ -109,7 +109,7 @@ export interface Feed extends Events<{ change: void }> {
   readonly hasNewer: boolean
   /**
    * open loads the newest messages, or those around a seq, and follows the room until close. Without a connection it waits.
-   * Meanwhile a view that was closed in the last ten minutes shows its earlier messages.
+   * Meanwhile a view that was closed in the last ten minutes shows its earlier messages. With saved messages it returns at once.
    */
   open(around?: number): Promise<void>
   older(): Promise<void>

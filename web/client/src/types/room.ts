@@ -1,7 +1,7 @@
 // Rooms, their members and their moderation.
 
 import type { Events, List, User } from './base.js'
-import type { FileLink, LinkListener, RoomFile } from './files.js'
+import type { DiskFile, FileLink, LinkListener, RoomFile } from './files.js'
 import type { Draft, EditOptions, Feed, Hold, Message, TextDraft, Thread } from './messages.js'
 
 export type Notify = 'all' | 'mentions' | 'none'
@@ -132,7 +132,7 @@ export interface Room extends Events<{ change: void; cheer: Readonly<Record<stri
   update(change: RoomChange): Promise<void>
   destroy(): Promise<void>
   /** setAvatar sets the attribute picture to a path on the node. null removes it. */
-  setAvatar(picture: Blob | null): Promise<void>
+  setAvatar(picture: Blob | DiskFile | null): Promise<void>
   readonly moderation: Moderation
 }
 
