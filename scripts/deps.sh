@@ -1,6 +1,6 @@
 #!/bin/sh
 # Installs the missing Debian packages that a make target needs besides Go.
-# usage: scripts/deps.sh [test] [race] [unit] [browser] [chaos] [peers] [services] [packages]
+# usage: scripts/deps.sh [test] [race] [unit] [browser] [chaos] [peers] [clients] [services] [packages]
 set -eu
 
 missing=
@@ -20,7 +20,7 @@ for what in "${@:-test}"; do
 		[ -x /usr/sbin/mosquitto ] || need mosquitto mosquitto # for the test of a bridge
 		need node nodejs
 		need npm npm
-		/usr/bin/python3 -c 'import paho.mqtt' 2>/dev/null || missing="$missing python3-paho-mqtt"
+		need python3 python3
 		;;
 	race) need gcc gcc libc6-dev ;;
 	unit) need systemd-analyze systemd ;;
@@ -36,6 +36,11 @@ for what in "${@:-test}"; do
 	peers)
 		# It is in /usr/sbin, which may not be in the PATH.
 		[ -x /usr/sbin/mosquitto ] || need mosquitto mosquitto
+		;;
+	clients)
+		need javac default-jdk-headless
+		need mvn maven
+		python3 -m pip --version >/dev/null 2>&1 || missing="$missing python3-pip"
 		;;
 	services)
 		need exiftool libimage-exiftool-perl
@@ -58,7 +63,7 @@ for what in "${@:-test}"; do
 		need openssl openssl
 		;;
 	*)
-		echo "deps.sh: unknown group $what; one of test race unit browser chaos peers services packages" >&2
+		echo "deps.sh: unknown group $what; one of test race unit browser chaos peers clients services packages" >&2
 		exit 2
 		;;
 	esac

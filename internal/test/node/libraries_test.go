@@ -16,25 +16,20 @@ import (
 )
 
 // library describes the packets of a client library that the tests do not run, with its default settings. They were
-// read from its source.
+// read from its source. internal/test/stock and internal/test/interop run other libraries themselves.
 type library struct {
 	name        string
 	protocol    string // name and level in CONNECT
 	keepAlive   string
 	perPacket   int  // filters in one SUBSCRIBE; the next one does not wait for the SUBACK
-	identifiers bool // each SUBSCRIBE has a subscription identifier
-	firstID     int  // packet id of the first SUBSCRIBE
 	inFlight    int  // PUBLISHes that wait for their PUBACK
 	unsubscribe byte // first byte of UNSUBSCRIBE
 	disconnect  string
 }
 
 var unrunLibraries = []library{
-	{"Paho Java", "\x00\x04MQTT\x04", "\x00\x3c", 300, false, 1, 10, 0xa2, "\xe0\x00"},
-	{"Paho Java, MQTT 5", "\x00\x04MQTT\x05", "\x00\x3c", 300, false, 1, 100, 0xa2, "\xe0\x02\x00\x00"},
-	{"HiveMQ, MQTT 5", "\x00\x04MQTT\x05", "\x00\x3c", 1, true, 65236, 100, 0xa2, "\xe0\x00"},
-	{"MQTTnet, MQTT 5", "\x00\x04MQTT\x05", "\x00\x0f", 300, false, 1, 1, 0xa2, "\xe0\x02\x00\x00"},
-	{"mqtt_client of Dart", "\x00\x06MQIsdp\x03", "\x00\x3c", 1, false, 1, 2000, 0xa0, "\xe0\x00"},
+	{"MQTTnet, MQTT 5", "\x00\x04MQTT\x05", "\x00\x0f", 300, 1, 0xa2, "\xe0\x02\x00\x00"},
+	{"mqtt_client of Dart", "\x00\x06MQIsdp\x03", "\x00\x3c", 1, 2000, 0xa0, "\xe0\x00"},
 }
 
 // version returns the protocol level.
@@ -61,7 +56,7 @@ func TestPacketsOfLibraries(t *testing.T) {
 				writer := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "ann", ClientID: name})
 				a := openApp(t, n, lib, web, name)
 				for at := 0; at < rooms; at += lib.perPacket {
-					a.subscribe(lib.firstID+at/lib.perPacket, at, lib.perPacket)
+					a.subscribe(1+at/lib.perPacket, at, lib.perPacket)
 				}
 				for range rooms / lib.perPacket {
 					for _, code := range a.expect(packets.Suback).ReasonCodes {
@@ -132,13 +127,7 @@ func (a *app) room(i int) string { return fmt.Sprintf("%s-%d", a.name, i) }
 // subscribe sends a SUBSCRIBE for count rooms.
 func (a *app) subscribe(id, from, count int) {
 	a.t.Helper()
-	b := string(binary.BigEndian.AppendUint16(nil, uint16(id)))
-	if a.identifiers {
-		identifier := string(binary.AppendUvarint([]byte{0x0b}, uint64(1+from)))
-		b += string(rune(len(identifier))) + identifier
-	} else {
-		b += a.properties()
-	}
+	b := string(binary.BigEndian.AppendUint16(nil, uint16(id))) + a.properties()
 	for i := range count {
 		b += text(chat.MsgFilter(a.room(from+i))) + "\x01"
 	}

@@ -17,8 +17,11 @@ func (o *Output) Write(b []byte) (int, error) {
 	return o.text.Write(b)
 }
 
-func (o *Output) String() string {
+func (o *Output) String() string { return o.From(0) }
+
+// From returns the output without its first bytes.
+func (o *Output) From(offset int) string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.text.String()
+	return string(o.text.Bytes()[offset:])
 }

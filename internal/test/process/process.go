@@ -58,7 +58,7 @@ type Node struct {
 
 	t      testing.TB
 	cmd    *exec.Cmd
-	output bytes.Buffer // read it after exited is closed
+	output Output
 	exited chan struct{}
 	err    error // of the exit
 }
@@ -140,6 +140,9 @@ func (n *Node) Kill() {
 	_ = n.cmd.Process.Kill()
 	<-n.exited
 }
+
+// Log returns what the node has written so far.
+func (n *Node) Log() string { return n.output.String() }
 
 // Get returns a page of the node, as the user admin.
 func (n *Node) Get(url string) []byte {

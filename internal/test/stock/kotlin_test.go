@@ -1,0 +1,217 @@
+package stock
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/madang-chat/madang/internal/test/porttest"
+	"github.com/madang-chat/madang/internal/test/process"
+	"github.com/madang-chat/madang/internal/test/relay"
+	"github.com/madang-chat/madang/internal/test/sim"
+	"github.com/madang-chat/madang/internal/test/webtest"
+)
+
+const kotlinExample = root + "/examples/kotlin"
+
+func readKotlinFile(t *testing.T, name string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(kotlinExample, name))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+func TestKotlinClientHasAtMost400Lines(t *testing.T) {
+	files, err := os.ReadDir(kotlinExample + "/src/main/kotlin/client")
+	if err != nil {
+		t.Fatal(err)
+	}
+	lines := 0
+	for _, file := range files {
+		lines += strings.Count(readKotlinFile(t, "src/main/kotlin/client/"+file.Name()), "\n")
+	}
+	if lines == 0 || lines > 400 {
+		t.Errorf("the client has %d lines", lines)
+	}
+}
+
+// kotlinChat is a node with Bob's room "team", and Ann's Kotlin client behind a relay.
+type kotlinChat struct {
+	t       *testing.T
+	node    *process.Node
+	runNode func() *process.Node // with the same data and addresses
+	web     string
+	network *relay.Relay
+	appData string
+	app     *program
+}
+
+func startKotlinChat(t *testing.T, args ...string) *kotlinChat {
+	t.Helper()
+	binary, data, mqtt := process.Build(t), t.TempDir(), porttest.Free(t)
+	k := &kotlinChat{t: t, web: porttest.Free(t), network: relay.Start(t, mqtt), appData: t.TempDir()}
+	args = append(args, "--set", "listeners.mqtt.bind="+mqtt, "--set", "listeners.web.bind="+k.web)
+	k.runNode = func() *process.Node { return process.Start(t, binary, data, args...) }
+	k.node = k.runNode()
+	k.call("bob", "POST /rooms", `{"room":"team","kind":"public"}`)
+	k.call("ann", "POST /rooms/team/join", "")
+	k.startApp("ann", "x")
+	k.expect("ONLINE | team (0) |  |")
+	k.app.send(t, "/open team")
+	return k
+}
+
+// startApp starts the class that the README of the example names.
+func (k *kotlinChat) startApp(login ...string) {
+	k.t.Helper()
+	command := regexp.MustCompile(`(?m)^java -cp '(\S+)' (\S+) `).FindStringSubmatch(readKotlinFile(k.t, "README.md"))
+	classPath := strings.ReplaceAll(command[1], "target/", kotlinExample+"/target/")
+	args := append([]string{"http://" + k.web, "mqtt://" + k.network.Addr, k.appData}, login...)
+	k.app = startProgram(k.t, append(java(classPath, command[2]), args...)...)
+}
+
+func (k *kotlinChat) call(user, line, body string) string {
+	k.t.Helper()
+	status, answer := webtest.Login(k.t, k.web, user, "x").Send(k.t, line, body)
+	if status >= 300 {
+		k.t.Fatalf("%s: %d %s", line, status, answer)
+	}
+	return string(answer)
+}
+
+func (k *kotlinChat) bobWrites(envelope string) {
+	k.t.Helper()
+	k.call("bob", "POST /rooms/team/messages", envelope)
+}
+
+// expect waits until the app's newest line is this one: status | rooms | messages | outbox.
+func (k *kotlinChat) expect(state string) {
+	k.t.Helper()
+	sim.Eventually(k.t, "the app shows "+state, func() bool {
+		lines := k.app.events("")
+		return len(lines) > 0 && lines[len(lines)-1] == state
+	})
+}
+
+func TestKotlinClientFoldsAndCatchesUp(t *testing.T) {
+	t.Parallel()
+	k := startKotlinChat(t)
+	k.app.send(t, "helo")
+	k.expect("ONLINE | team (0) | 2 ann: helo |")
+	k.app.send(t, "/edit 2 hello")
+	k.expect("ONLINE | team (0) | 2 ann: hello (edited) |")
+	k.bobWrites(`{"data":{"text":"one"}}`)
+	k.expect("ONLINE | team (1) | 2 ann: hello (edited), 4 bob: one |")
+	k.app.send(t, "/read")
+	k.app.send(t, "/delete 2")
+	k.expect("ONLINE | team (0) | 2 ann: (deleted), 4 bob: one |")
+
+	k.network.Cut()
+	k.expect("OFFLINE | team (0) | 2 ann: (deleted), 4 bob: one |")
+	k.bobWrites(`{"type":"edit","target":4,"data":{"text":"two"}}`)
+	k.bobWrites(`{"type":"poll","data":[1,null]}`)
+	k.app.send(t, "offline")
+	k.expect("OFFLINE | team (0) | 2 ann: (deleted), 4 bob: one | text waiting")
+	k.network.Mend()
+	const messages = " | 2 ann: (deleted), 4 bob: two (edited), 7 bob: null, 8 ann: offline"
+	k.expect("ONLINE | team (1)" + messages + " |")
+
+	k.node.Kill()
+	k.app.send(t, "no node")
+	k.app.send(t, "/read")
+	k.expect("OFFLINE | team (1)" + messages + " | text waiting")
+	k.runNode()
+	k.expect("ONLINE | team (0)" + messages + ", 9 ann: no node |")
+}
+
+func TestKotlinClientShowsEachOwnMessageOnce(t *testing.T) {
+	t.Parallel()
+	k := startKotlinChat(t)
+	const count = 20
+	var rows []string
+	for i := range count {
+		k.app.send(t, "hi")
+		rows = append(rows, fmt.Sprintf("%d ann: hi", i+2))
+	}
+	k.expect("ONLINE | team (0) | " + strings.Join(rows, ", ") + " |")
+	before := 0
+	for _, state := range k.app.events("") {
+		shown := strings.Count(state, "ann: hi") + strings.Count(state, "text waiting")
+		if shown < before {
+			t.Fatalf("after %d messages the app shows %s", before, state)
+		}
+		before = shown
+	}
+}
+
+func TestKotlinClientKeepsItsOutbox(t *testing.T) {
+	t.Parallel()
+	k := startKotlinChat(t)
+	k.network.Cut()
+	k.expect("OFFLINE | team (0) |  |")
+	k.app.send(t, "one")
+	k.app.send(t, "two")
+	k.expect("OFFLINE | team (0) |  | text waiting, text waiting")
+	k.app.kill()
+
+	// The second start from this copy is that of an app which was killed before the acknowledgements came.
+	before := t.TempDir()
+	if err := os.CopyFS(before, os.DirFS(k.appData)); err != nil {
+		t.Fatal(err)
+	}
+	k.network.Mend()
+	for _, k.appData = range []string{k.appData, before} {
+		k.app.kill()
+		k.startApp()
+		k.expect("ONLINE | team (0) |  |")
+		k.app.send(t, "/open team")
+		k.expect("ONLINE | team (0) | 2 ann: one, 3 ann: two |")
+	}
+
+	k.call("bob", "POST /rooms/team/mute", `{"user":"ann"}`)
+	k.app.send(t, "three")
+	k.expect("ONLINE | team (0) | 2 ann: one, 3 ann: two | text muted")
+	k.call("bob", "POST /rooms/team/unmute", `{"user":"ann"}`)
+	k.call("bob", "POST /rooms/team/slow", `{"seconds":1}`)
+	k.app.send(t, "/retry")
+	k.app.send(t, "four")
+	const messages = " | team (0) | 2 ann: one, 3 ann: two, 7 ann: three, 8 ann: four |"
+	k.expect("ONLINE" + messages)
+
+	k.app.send(t, "/pause")
+	k.expect("PAUSED" + messages)
+	k.app.send(t, "never sent")
+	k.expect("PAUSED" + messages + " text waiting")
+	k.app.send(t, "/logout")
+	k.expect("LOGGED_OUT |  |  |")
+	sim.Eventually(t, "the app has only the name of its device", func() bool {
+		files, err := os.ReadDir(k.appData)
+		return err == nil && len(files) == 1 && files[0].Name() == "device"
+	})
+}
+
+func TestKotlinClientRenewsItsToken(t *testing.T) {
+	t.Parallel()
+	k := startKotlinChat(t, "--set", "auth.login_ttl=62s") // token_expiring comes after 2 s
+	losses := len(k.app.events("OFFLINE"))
+	// The broker warns once for each token of a connection, so a third one shows that it has accepted the second.
+	logins := map[string]bool{}
+	sim.Eventually(t, "the app has stored several tokens", func() bool {
+		login, err := os.ReadFile(filepath.Join(k.appData, "login"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		logins[string(login)] = true
+		return len(logins) > 3
+	})
+	if len(k.app.events("OFFLINE")) != losses {
+		t.Error("the app has reconnected")
+	}
+	k.call("ann", "POST /auth/logout", `{"all":true}`)
+	k.expect("LOGGED_OUT | team (0) |  |")
+}
