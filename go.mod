@@ -2,7 +2,10 @@ module github.com/madang-chat/madang
 
 go 1.26.8
 
-ignore ./web/node_modules
+ignore (
+	./mobile/node_modules
+	./web/node_modules
+)
 
 require (
 	github.com/MicahParks/jwkset v0.12.0

@@ -1,0 +1,54 @@
+// Where a phone has pictures: picked ones in the cache until the next start, unsent ones among the app's documents.
+
+import type { Attachment } from '@madang/chat'
+import { Directory, File, Paths } from 'expo-file-system'
+import type { Pictures } from '../phone'
+
+const picked = () => new Directory(Paths.cache, 'madang-picked')
+let hasPicked = false // in this run
+
+function remove(entry: File | Directory): void {
+  if (entry.exists) entry.delete()
+}
+
+/** takePicture returns a converted picture as the data of an attachment. It deletes the picker's copy of the original. */
+export async function takePicture(uri: string, original: string): Promise<Attachment['data']> {
+  if (!hasPicked) remove(picked())
+  hasPicked = true
+  picked().create({ intermediates: true, idempotent: true })
+  const source = new File(uri)
+  const file = new File(picked(), source.name)
+  await source.move(file)
+  if (original.startsWith(Paths.cache.uri)) remove(new File(original))
+  return { uri: file.uri, type: 'image/jpeg', size: file.size }
+}
+
+export const folder: Pictures['folder'] = name => {
+  const directory = new Directory(Paths.document, 'madang-unsent', name)
+  if (!hasPicked) remove(picked())
+  return {
+    add(name, uri) {
+      directory.create({ intermediates: true, idempotent: true })
+      const part = new File(directory, 'part') // a copy that a crash has cut short must not get the name
+      remove(part)
+      try {
+        new File(uri).copySync(part)
+      } catch (error) {
+        remove(part)
+        throw error
+      }
+      part.rename(name)
+    },
+    find(name) {
+      const file = new File(directory, name)
+      return file.exists ? file.uri : undefined
+    },
+    remove(name) {
+      remove(new File(directory, name))
+    },
+    clear() {
+      remove(directory)
+      remove(picked())
+    },
+  }
+}

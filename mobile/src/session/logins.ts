@@ -1,0 +1,95 @@
+// Gets, renews and ends logins over HTTP.
+
+import { ChatError, logIn, renew, type Login, type Problem } from '@madang/chat'
+import type { Phone } from '../phone'
+import type { DeviceLogin } from './keys'
+
+const patience = 20_000 // ms; the fetch of React Native has no timeout on Android
+
+export const loggedOutByApp = new ChatError('logged_out', 'The app has ended this login. Log in again.')
+export const revoked = new ChatError('unauthenticated', 'Another device or an admin has ended this login, or the password or account has changed. Log in again.')
+export const expired = new ChatError('token_expired', 'The login has expired. Log in again; unsent messages are kept.')
+
+export function problemOf(thrown: unknown, code: string): ChatError {
+  return thrown instanceof ChatError ? thrown : new ChatError(code, thrown instanceof Error ? thrown.message : String(thrown))
+}
+
+/** isRefusal reports whether the broker will never accept the login again. */
+export function isRefusal({ code }: Problem): boolean {
+  return ['unauthenticated', 'token_expired', 'forbidden', 'banned'].includes(code)
+}
+
+export function hasExpired(login: DeviceLogin): boolean {
+  return Date.now() >= (login.renewal_expires_at ?? login.expires_at)
+}
+
+/** userID returns the user without their namespace. */
+function userID(user: string): string {
+  return user.slice(user.lastIndexOf('/') + 1)
+}
+
+/** newDevice returns another name for each login. So a delayed logout never ends the same user's next login. */
+function newDevice(model: string): string {
+  const suffix = Array.from(crypto.getRandomValues(new Uint8Array(4)), byte => byte.toString(16).padStart(2, '0')).join('')
+  return `${model.replace(/[^\w ().,-]/g, '').trim().slice(0, 60) || 'Phone'} ${suffix}`
+}
+
+/** inTime fails if an answer takes too long. source names where it must come from. */
+export function inTime<T>(source: string, answer: Promise<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => { reject(new ChatError('offline', `${source} does not answer. Check the network and try again.`)) }, patience)
+    void answer.then(resolve, reject).finally(() => { clearTimeout(timer) })
+  })
+}
+
+async function request<T>(url: string, token: string, method: string, path: string, body?: object): Promise<T> {
+  const answer = await inTime(url, fetch(`${url.replace(/\/$/, '')}/api/v1/${path}`, {
+    method,
+    headers: { Authorization: `Bearer ${token}`, ...body && { 'Content-Type': 'application/json' } },
+    ...body && { body: JSON.stringify(body) },
+  }).catch(() => { throw new ChatError('offline', `${url} cannot be reached. Check the network and try again.`) }))
+  const result = await answer.json().catch(() => null) as { code?: string; title: string; detail?: string } | null
+  if (answer.ok && result) return result as T
+  // A proxy or the login page of a Wi-Fi answers without a code.
+  throw result?.code ? new ChatError(result.code, result.detail ?? result.title) : new ChatError('offline', `The server answered ${answer.status}. Try again later.`)
+}
+
+/** passwordLogin names the user as the broker does, which escapes some names of its users file. */
+export async function passwordLogin({ url, model }: Phone, name: string, password: string): Promise<DeviceLogin> {
+  const device = newDevice(model)
+  const login = await inTime(url, logIn(url, name, password, { device }))
+  const { user } = await request<{ user: string }>(url, login.token, 'GET', 'whoami')
+  return { ...login, device, user: name.slice(0, name.lastIndexOf('/') + 1) + user }
+}
+
+/** issuerLogin asks the app for a token. The device keeps its name as long as the user is the same. */
+export async function issuerLogin(phone: Phone, last?: DeviceLogin): Promise<DeviceLogin | null> {
+  const login: Partial<Login> | null | undefined = await phone.login?.(last)
+  if (!login) return null
+  const { user, token, expires_at } = login
+  if (!user || typeof user !== 'string' || typeof token !== 'string' || typeof expires_at !== 'number') {
+    throw new ChatError('bad_payload', 'The function login must return { user, token, expires_at }, or null if nobody is logged in.')
+  }
+  return { ...login, user, token, expires_at, device: last?.user === user ? last.device : newDevice(phone.model) }
+}
+
+/** renewed returns the login with a new token. A login without a renewal secret lasts as long as its token. */
+export async function renewed(url: string, login: DeviceLogin): Promise<DeviceLogin> {
+  if (login.renewal) return { ...login, ...await inTime(url, renew(url, login)) }
+  if (hasExpired(login)) throw expired
+  return login
+}
+
+/** endLogin ends a login with its push token. It returns false if it must be tried again. */
+export async function endLogin(url: string, login: DeviceLogin): Promise<boolean> {
+  try {
+    await request(url, (await renewed(url, login)).token, 'POST', 'auth/logout', { device: login.device })
+    return true
+  } catch (thrown) {
+    return isRefusal(problemOf(thrown, 'offline'))
+  }
+}
+
+export async function eraseUser(url: string, { user, token }: Login): Promise<void> {
+  await request(url, token, 'DELETE', `users/${encodeURIComponent(userID(user))}?mode=erase`)
+}
