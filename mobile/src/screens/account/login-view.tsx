@@ -1,0 +1,103 @@
+import { accounts, type Accounts, type Problem } from '@madang/chat'
+import { useEffect, useRef, useState } from 'react'
+import { ScrollView, StyleSheet, View, type TextInput } from 'react-native'
+import { usePhone, useSession } from '../../session/context'
+import { useTexts, useTheme, type LookProps } from '../look'
+import { Button, Icon, Label, layout, ProblemText } from '../parts/basics'
+import { Field, verbatim } from '../parts/fields'
+import { useSubmit } from '../parts/form'
+import { Page, Screen } from '../parts/screen'
+
+const allowedName = /^[\w.:@|=-]{1,60}$/
+
+/** LoginView logs a user in with a password, and creates accounts if the node allows that. */
+export function LoginView(props: LookProps) {
+  return <Screen {...props}><Login /></Screen>
+}
+
+/** useAccounts returns how people can come in. Until the node answers, the form offers both ways, and a refusal says the rest. */
+function useAccounts(url: string): Accounts {
+  const [ways, setWays] = useState<Accounts>({ password: 'needed', register: 'open', guest: false })
+  useEffect(() => { accounts(url).then(setWays, () => {}) }, [url])
+  return ways
+}
+
+function Login() {
+  const theme = useTheme()
+  const t = useTexts()
+  const phone = usePhone()
+  const ways = useAccounts(phone.url)
+  const [isNew, setNew] = useState(false)
+  const hasPasswords = ways.password !== 'none' && !phone.login
+  return (
+    <Page>
+      <ScrollView keyboardShouldPersistTaps="handled" contentContainerStyle={styles.page}>
+        <View style={[styles.mark, { backgroundColor: theme.accent }]}><Icon name="bubble" size={40} color={theme.onAccent} /></View>
+        <Label role="heading" kind="title" style={layout.centred}>{isNew ? t.signUp : t.welcome}</Label>
+        <Label kind="note" style={[layout.centred, styles.hint]}>{!hasPasswords && !phone.login ? t.noPasswords : isNew ? t.signUpHint : t.logInHint}</Label>
+        {phone.login && <OwnIssuer />}
+        {hasPasswords && <Form key={String(isNew)} isNew={isNew} needsToken={ways.register === 'token'} />}
+        {hasPasswords && (isNew || ways.register !== 'closed') && <Button title={isNew ? t.haveAccount : t.signUp} kind="link" onPress={() => { setNew(!isNew) }} />}
+      </ScrollView>
+    </Page>
+  )
+}
+
+/** OwnIssuer asks the app for a token again. */
+function OwnIssuer() {
+  const t = useTexts()
+  const session = useSession()
+  const { submit, isBusy, problem } = useSubmit(() => session.logIn())
+  return (
+    <>
+      <ProblemText>{problem || (session.problem && t.loggedOut)}</ProblemText>
+      <Button title={t.logIn} isBusy={isBusy} onPress={submit} />
+    </>
+  )
+}
+
+function Form({ isNew, needsToken }: { isNew: boolean; needsToken: boolean }) {
+  const t = useTexts()
+  const session = useSession()
+  const [typedUser, setUser] = useState('')
+  const [password, setPassword] = useState('')
+  const [name, setName] = useState('')
+  const [token, setToken] = useState('')
+  const nameField = useRef<TextInput>(null)
+  const passwordField = useRef<TextInput>(null)
+  const user = typedUser.trim()
+  const enter = () => isNew
+    ? session.register({ user, password, name: name.trim() || undefined, token: token.trim() || undefined })
+    : session.logIn(user, password)
+  const { submit, isBusy, problem } = useSubmit(enter, thrown => {
+    if (!isNew) return undefined
+    if (!allowedName.test(user)) return t.badUserName
+    return (thrown as Partial<Problem>).code === 'conflict' ? t.nameInUse : undefined
+  })
+  const isComplete = user !== '' && password !== ''
+  return (
+    <>
+      <Field
+        label={t.userName} onChangeText={setUser} autoComplete={isNew ? 'username-new' : 'username'} {...verbatim}
+        returnKeyType="next" submitBehavior="submit" onSubmitEditing={() => (nameField.current ?? passwordField.current)?.focus()}
+      />
+      {isNew && (
+        <Field ref={nameField} label={t.displayName} onChangeText={setName} autoComplete="name" returnKeyType="next" submitBehavior="submit" onSubmitEditing={() => passwordField.current?.focus()} />
+      )}
+      <Field
+        ref={passwordField} label={t.password} onChangeText={setPassword} secureTextEntry autoComplete={isNew ? 'new-password' : 'current-password'} {...verbatim}
+        returnKeyType="go" onSubmitEditing={() => { if (isComplete) submit() }}
+      />
+      {isNew && needsToken && <Field label={t.registrationToken} onChangeText={setToken} {...verbatim} />}
+      <ProblemText>{problem || (session.problem && !isNew && t.loggedOut)}</ProblemText>
+      <View style={styles.submit}><Button title={isNew ? t.signUp : t.logIn} isBusy={isBusy} isDisabled={!isComplete} onPress={submit} /></View>
+    </>
+  )
+}
+
+const styles = StyleSheet.create({
+  page: { flexGrow: 1, justifyContent: 'center', gap: 12, width: '100%', maxWidth: 420, alignSelf: 'center', padding: 24 },
+  mark: { width: 72, height: 72, borderRadius: 22, alignSelf: 'center', alignItems: 'center', justifyContent: 'center' },
+  hint: { marginTop: -8, marginBottom: 8 },
+  submit: { marginTop: 8 },
+})

@@ -1,0 +1,98 @@
+import type { Room } from '@madang/chat'
+import { useChat, useRooms, useSnapshot } from '@madang/chat/react'
+import { useState, type ReactElement } from 'react'
+import { FlatList } from 'react-native'
+import { useBlocked } from './blocked'
+import { useTexts, type LookProps } from './look'
+import { Avatar } from './parts/avatar'
+import { Button, IconButton, layout } from './parts/basics'
+import { SearchField } from './parts/fields'
+import { useOverlay } from './parts/overlay'
+import { Notice, Row, Section, Spinner } from './parts/rows'
+import { Header, Page, Screen, useBackButton } from './parts/screen'
+import { useStable } from './parts/stable'
+import { PushOffer } from './push-offer'
+import { RoomRow } from './room-row'
+import { titleOf, today } from './words'
+
+export interface RoomListProps extends LookProps {
+  onOpen: (room: string) => void
+  /** Without it, the list has no button for a new group. */
+  onNewGroup?: () => void
+  /** Replaces or wraps the row of a room. */
+  renderRow?: (room: Room, row: ReactElement) => ReactElement | null
+}
+
+/** RoomList shows the user's rooms and invitations. Pinned rooms come first. */
+export function RoomList({ theme, texts, ...props }: RoomListProps) {
+  return <Screen theme={theme} texts={texts}><Rooms {...props} /></Screen>
+}
+
+function Rooms({ onOpen, onNewGroup, renderRow }: RoomListProps) {
+  const t = useTexts()
+  const chat = useChat()
+  const rooms = useRooms()
+  const blocked = useBlocked()
+  const open = useStable(onOpen)
+  const [text, setText] = useState('')
+  const [wantsArchive, setWantsArchive] = useState(false)
+  const hasArchive = rooms.some(room => room.archived && !room.hidden)
+  const isArchive = wantsArchive && hasArchive
+  if (wantsArchive && !hasArchive) setWantsArchive(false)
+  const leaveArchive = isArchive ? () => { setWantsArchive(false) } : undefined
+  useBackButton(leaveArchive)
+
+  const words = text.trim().toLowerCase()
+  const shown = rooms
+    .filter(room => words ? titleOf(room, chat.me.id, t).toLowerCase().includes(words) : !room.hidden && room.archived === isArchive)
+    .sort((a, b) => (b.pinnedAt ?? 0) - (a.pinnedAt ?? 0))
+  const day = today()
+  const renderItem = ({ item }: { item: Room }) => {
+    const row = <RoomRow chat={chat} room={item} today={day} blocked={blocked} onOpen={open} />
+    return renderRow ? renderRow(item, row) : row
+  }
+  const top = (
+    <>
+      {rooms.length > 0 && <PushOffer />}
+      <Invitations onOpen={open} hasRooms={shown.length > 0} />
+      {hasArchive && <Row icon="archive" title={t.archived} onPress={() => { setWantsArchive(true) }} />}
+    </>
+  )
+  const nothing = chat.status === 'connecting' ? <Spinner /> : <Notice icon="bubble" title={t.noChats} hint={t.noChatsHint} />
+  return (
+    <Page>
+      <Header title={isArchive ? t.archived : t.chats} onBack={leaveArchive}>
+        {onNewGroup && <IconButton icon="plus" label={t.newGroup} onPress={onNewGroup} />}
+      </Header>
+      <SearchField label={t.searchChats} text={text} onChange={setText} />
+      <FlatList
+        data={shown} keyExtractor={room => room.id} renderItem={renderItem} initialNumToRender={8} windowSize={5}
+        ListHeaderComponent={words || isArchive ? null : top} ListEmptyComponent={words ? <Notice hint={t.nothingFound(text.trim())} /> : nothing}
+        keyboardShouldPersistTaps="handled" contentContainerStyle={layout.grow}
+      />
+    </Page>
+  )
+}
+
+function Invitations({ onOpen, hasRooms }: { onOpen: (room: string) => void; hasRooms: boolean }) {
+  const t = useTexts()
+  const { attempt } = useOverlay()
+  const invitations = useSnapshot(useChat().invitations)
+  if (invitations.items.length === 0) return null
+  const accept = async (room: string) => {
+    await invitations.accept(room)
+    onOpen(room)
+  }
+  return (
+    <>
+      <Section title={t.invitations} />
+      {invitations.items.map(({ room, name, by }) => (
+        <Row key={room} title={name} note={t.invitedBy(by.name)} picture={<Avatar user={{ id: room, name }} isRoom />}>
+          <Button title={t.accept} label={t.about(t.accept, name)} isSmall onPress={() => { attempt(() => accept(room)) }} />
+          <IconButton icon="close" label={t.about(t.decline, name)} onPress={() => { attempt(() => invitations.decline(room)) }} />
+        </Row>
+      ))}
+      {hasRooms && <Section title={t.chats} />}
+    </>
+  )
+}

@@ -1,0 +1,136 @@
+// The text field of a room, or the reason why the user cannot write there.
+
+import type { Room } from '@madang/chat'
+import { useChat, useSnapshot } from '@madang/chat/react'
+import { useEffect, useRef, useState, type ReactNode } from 'react'
+import { Platform, StyleSheet, View, type TextInput } from 'react-native'
+import { useIsInForeground, usePhone } from '../../session/context'
+import { draftsOf } from '../drafts'
+import { useTexts, useTheme } from '../look'
+import { Button, Icon, IconButton, Label, layout, onWeb, target } from '../parts/basics'
+import { Input } from '../parts/fields'
+import { useOverlay } from '../parts/overlay'
+import { nameOf, summaryOf, textOf, whenOf } from '../words'
+import type { Intent } from './context'
+import { canWrite, isInside } from './rights'
+
+const mostPictures = 10 // of one message
+const focusPause = 100 // ms; a field gets no keyboard while the sheet above it is closing
+
+interface Props {
+  room: Room
+  intent: Intent | undefined
+  onIntentEnd: () => void
+  onSent: () => void
+}
+
+export function Foot(props: Props) {
+  const t = useTexts()
+  const { attempt } = useOverlay()
+  const blocks = useSnapshot(useChat().blocks)
+  const { room } = props
+  const { peer, mutedUntil } = room
+  if (peer && blocks.items.some(({ id }) => id === peer.id)) {
+    return <Instead text={t.isBlocked(peer.name)}><Button title={t.unblock} kind="link" onPress={() => { attempt(() => blocks.remove(peer.id)) }} /></Instead>
+  }
+  if (!isInside(room)) return room.kind === 'public' ? <Instead><Button title={t.join} onPress={() => { attempt(() => room.join()) }} /></Instead> : null
+  if (room.muted) return <Instead text={t.youAreMuted(mutedUntil ? whenOf(mutedUntil, t) : '')} />
+  return canWrite(room) ? <Composer {...props} /> : <Instead text={t.problems.room_frozen} />
+}
+
+function Instead({ text, children }: { text?: string; children?: ReactNode }) {
+  return <View style={styles.instead}>{text ? <Label kind="note" style={layout.centred}>{text}</Label> : null}{children}</View>
+}
+
+function Composer(props: Props) {
+  const theme = useTheme()
+  const t = useTexts()
+  const { intent, onIntentEnd } = props
+  return (
+    <>
+      {intent && (
+        <View style={styles.intent}>
+          <Icon name={intent.kind} color={theme.accent} />
+          <View style={layout.fill}>
+            <Label kind="note" color={theme.accent} numberOfLines={1}>{intent.kind === 'edit' ? t.editing : t.replyingTo(nameOf(intent.message.from, t))}</Label>
+            <Label kind="note" numberOfLines={1}>{summaryOf(intent.message, t)}</Label>
+          </View>
+          <IconButton icon="close" label={t.cancel} color={theme.secondaryText} onPress={onIntentEnd} />
+        </View>
+      )}
+      <Writer key={intent?.kind === 'edit' ? intent.message.key : ''} {...props} />
+    </>
+  )
+}
+
+/** Writer never sets the text of its field, which would break the input of Korean. An edit mounts a new one. */
+function Writer({ room, intent, onIntentEnd, onSent }: Props) {
+  const theme = useTheme()
+  const t = useTexts()
+  const { pictures } = usePhone()
+  const { attempt } = useOverlay()
+  const drafts = draftsOf(useChat())
+  const isInForeground = useIsInForeground()
+  const edited = intent?.kind === 'edit' ? intent.message : undefined
+  const replyTo = intent?.kind === 'reply' ? intent.message.seq : undefined
+  const [first] = useState(() => edited ? textOf(edited) ?? '' : drafts.get(room.id))
+  const [hasText, setHasText] = useState(first.trim() !== '')
+  const text = useRef(first)
+  const input = useRef<TextInput>(null)
+
+  useEffect(() => drafts.save, [drafts, isInForeground]) // timers can stop in the background
+  useEffect(() => {
+    if (!intent) return undefined
+    const timer = setTimeout(() => input.current?.focus(), focusPause)
+    return () => { clearTimeout(timer) }
+  }, [intent])
+
+  const change = (typed: string) => {
+    text.current = typed
+    setHasText(typed.trim() !== '')
+    if (edited) return
+    drafts.set(room.id, typed)
+    if (typed) room.startTyping()
+  }
+  const send = () => {
+    const written = text.current.trim()
+    if (!written) return
+    if (!edited) {
+      room.send({ text: written, replyTo })
+      input.current?.clear()
+      if (Platform.OS === 'web') input.current?.focus() // a browser has moved the focus to the button
+      change('')
+      onSent()
+    } else if (written !== first) {
+      room.edit(edited, { ...typeof edited.data === 'object' && edited.data as object, text: written })
+    }
+    onIntentEnd()
+  }
+  const sendPictures = async () => {
+    const files = await pictures?.pick(mostPictures) ?? []
+    if (files.length === 0) return
+    room.send({ files, replyTo })
+    onSent()
+    onIntentEnd()
+  }
+  return (
+    <View style={styles.writer}>
+      {pictures && !edited
+        ? <IconButton icon="picture" label={t.sendPictures} color={theme.secondaryText} onPress={() => { attempt(sendPictures) }} />
+        : <View style={styles.margin} />}
+      <Input ref={input} label={t.writeMessage} placeholder={t.writeMessage} defaultValue={first} onChangeText={change} multiline style={styles.input} />
+      <IconButton
+        icon={edited ? 'check' : 'send'} label={edited ? t.save : t.send} isDisabled={!hasText} onPress={() => { attempt(send) }}
+        fill={hasText ? theme.accent : theme.surface} color={hasText ? theme.onAccent : theme.secondaryText}
+      />
+    </View>
+  )
+}
+
+const styles = StyleSheet.create({
+  instead: { minHeight: 56, justifyContent: 'center', paddingHorizontal: 16, paddingVertical: 8 },
+  intent: { flexDirection: 'row', alignItems: 'center', gap: 14, paddingLeft: 14, paddingRight: 6, paddingTop: 6 },
+  writer: { flexDirection: 'row', alignItems: 'flex-end', gap: 2, paddingLeft: 4, paddingRight: 6, paddingVertical: 6 },
+  margin: { width: 6 },
+  input: { flex: 1, minHeight: target, maxHeight: 132, paddingTop: 11, paddingBottom: 11, borderRadius: 22, ...onWeb({ fieldSizing: 'content', lineHeight: 22 }) },
+})

@@ -1,0 +1,117 @@
+// The sheet that a long press on a message opens.
+
+import type { Message, Room, User } from '@madang/chat'
+import { useChat, useSnapshot } from '@madang/chat/react'
+import { Linking, Pressable, StyleSheet, Text, View } from 'react-native'
+import { usePhone } from '../../session/context'
+import { piecesOf } from '../links'
+import { useTexts, useTheme } from '../look'
+import { Avatar } from '../parts/avatar'
+import { Label, layout } from '../parts/basics'
+import { MenuItem, useOverlay } from '../parts/overlay'
+import { Row, Section } from '../parts/rows'
+import { ReportSheet } from '../people/report'
+import { cut, explain, longestText, nameOf, summaryOf, textOf } from '../words'
+import type { Intent } from './context'
+import { canModerate, canWrite } from './rights'
+
+const emojis = ['👍', '❤️', '😂', '😮', '😢', '🙏']
+
+interface Props {
+  room: Room
+  messageKey: string
+  /** The menu of a hidden message shows nothing of its content. */
+  isHidden: boolean
+  onIntent: (intent: Intent) => void
+}
+
+/** MessageMenu follows its message, which may be stored, edited or deleted while the sheet is open. */
+export function MessageMenu({ room, messageKey, ...rest }: Props) {
+  const t = useTexts()
+  const message = useSnapshot(room.timeline).messages.find(({ key }) => key === messageKey)
+  if (!message || (message.deleted && message.status !== 'refused')) return <View style={layout.form}><Label>{t.messageIsGone}</Label></View>
+  return <Actions room={room} message={message} {...rest} />
+}
+
+function Actions({ room, message, isHidden, onIntent }: Omit<Props, 'messageKey'> & { message: Message }) {
+  const t = useTexts()
+  const phone = usePhone()
+  const { me } = useChat()
+  const { confirm, show, toast } = useOverlay()
+  const { seq, status, problem, files, readBy, unreadBy } = message
+  const text = isHidden ? '' : textOf(message) ?? ''
+  const isMine = message.from.id === me.id
+  const isRefused = status === 'refused'
+  const isUploading = status === 'waiting' && files.some(({ id }) => id === undefined)
+  const canAnswer = seq !== undefined && !isRefused && !isHidden && canWrite(room)
+  // A screen reader cannot reach a link inside a bubble.
+  const links = [...new Set(piecesOf(cut(text, longestText)).flatMap(({ url }) => url ?? []))].slice(0, 3)
+  const askToDelete = (action: () => unknown) => () => { confirm(t.deleteAsk, t.delete, action) }
+  return (
+    <>
+      <Label kind="note" numberOfLines={isRefused ? 3 : 1} style={styles.summary}>{isRefused ? explain(problem, t) : isHidden ? t.blockedMessage : summaryOf(message, t)}</Label>
+      {canAnswer && <Emojis room={room} message={message} />}
+      {isRefused && <MenuItem icon="send" title={t.resend} action={() => { room.retry(message) }} />}
+      {canAnswer && <MenuItem icon="reply" title={t.reply} action={() => { onIntent({ kind: 'reply', message }) }} />}
+      {phone.copy && text !== '' && <MenuItem icon="copy" title={t.copy} action={() => phone.copy?.(text).then(() => { toast(t.copied) })} />}
+      {links.map(url => <MenuItem key={url} icon="link" title={url} action={() => Linking.openURL(url)} />)}
+      {isMine && !isRefused && !isUploading && message.type === 'text' && text !== '' && canWrite(room) && (
+        <MenuItem icon="edit" title={t.edit} action={() => { onIntent({ kind: 'edit', message }) }} />
+      )}
+      {seq !== undefined && !room.peer && readBy.length + unreadBy.length > 0 && (
+        <MenuItem icon="people" title={t.receipts} action={() => { show(t.receipts, <><Readers title={t.notRead} users={unreadBy} /><Readers title={t.read} users={readBy} /></>) }} />
+      )}
+      {(isRefused || isUploading) && <MenuItem icon="trash" title={t.discard} isDanger action={() => { room.discard(message) }} />}
+      {isMine && !isRefused && !isUploading && <MenuItem icon="trash" title={t.delete} isDanger action={askToDelete(() => { room.delete(message) })} />}
+      {!isMine && seq !== undefined && (
+        <>
+          {canModerate(room) && !room.peer && <MenuItem icon="trash" title={t.delete} isDanger action={askToDelete(() => room.moderation.deleteMessage(seq))} />}
+          <MenuItem icon="flag" title={t.report} isDanger action={() => { show(t.reportMessage, <ReportSheet title={t.reportMessage} message={message} seq={seq} />) }} />
+        </>
+      )}
+    </>
+  )
+}
+
+function Emojis({ room, message }: { room: Room; message: Message }) {
+  const theme = useTheme()
+  const t = useTexts()
+  const { close } = useOverlay()
+  return (
+    <View style={styles.emojis}>
+      {emojis.map(emoji => {
+        const isGiven = message.reactions.some(reaction => reaction.mine && reaction.emoji === emoji)
+        const react = () => {
+          close()
+          room.react(message, emoji, !isGiven)
+        }
+        return (
+          <Pressable
+            key={emoji} role="checkbox" aria-label={t.reactWith(emoji)} aria-checked={isGiven} onPress={react}
+            style={[styles.emoji, { backgroundColor: theme.surface, borderColor: isGiven ? theme.accent : theme.surface }]}
+          >
+            <Text allowFontScaling={false} style={[styles.sign, { color: theme.text }]}>{emoji}</Text>
+          </Pressable>
+        )
+      })}
+    </View>
+  )
+}
+
+function Readers({ title, users }: { title: string; users: readonly User[] }) {
+  const t = useTexts()
+  if (users.length === 0) return null
+  return (
+    <>
+      <Section title={`${title} ${users.length}`} />
+      {users.map(user => <Row key={user.id} title={nameOf(user, t)} picture={<Avatar user={user} size={36} />} />)}
+    </>
+  )
+}
+
+const styles = StyleSheet.create({
+  summary: { paddingHorizontal: 16, paddingVertical: 6 },
+  emojis: { flexDirection: 'row', justifyContent: 'space-between', paddingHorizontal: 16, paddingVertical: 8 },
+  emoji: { width: 46, height: 46, borderRadius: 23, borderWidth: 2, alignItems: 'center', justifyContent: 'center' },
+  sign: { fontSize: 22 },
+})

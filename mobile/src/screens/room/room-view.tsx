@@ -1,0 +1,94 @@
+import type { Room, User } from '@madang/chat'
+import { useChat, useSnapshot } from '@madang/chat/react'
+import { useRef, useState } from 'react'
+import { View } from 'react-native'
+import { useShownRoom } from '../../session/context'
+import { useTexts, useTheme, type LookProps } from '../look'
+import { RoomAvatar } from '../parts/avatar'
+import { IconButton, layout } from '../parts/basics'
+import { useOverlay } from '../parts/overlay'
+import { Header, Layer, Page, Screen } from '../parts/screen'
+import { PersonSheet } from '../people/person'
+import { isAccount, presenceOf, titleOf } from '../words'
+import { Foot } from './composer'
+import type { Intent, RenderMessage } from './context'
+import { Details } from './details'
+import { Messages, type MessagesHandle } from './messages'
+import { isInside } from './rights'
+
+export interface RoomViewProps extends LookProps {
+  room: string
+  /** Also called when the user has left the room. Without it, the header has no back button. */
+  onBack?: () => void
+  /** Opens the direct room with a person of this room. Without it, their sheet does not offer that. */
+  onOpen?: (room: string) => void
+  renderMessage?: RenderMessage
+}
+
+/** RoomView shows a room, and marks its messages as read. Mount it only while the user can see it. */
+export function RoomView({ theme, texts, ...props }: RoomViewProps) {
+  return <Screen theme={theme} texts={texts}><OpenRoom key={props.room} {...props} /></Screen>
+}
+
+function OpenRoom({ room: id, onBack, onOpen, renderMessage }: RoomViewProps) {
+  const theme = useTheme()
+  const { show } = useOverlay()
+  const room = useSnapshot(useChat().room(id))
+  const messages = useRef<MessagesHandle>(null)
+  const [intent, setIntent] = useState<Intent>()
+  const [wantsDetails, setWantsDetails] = useState(false)
+  const [tries, setTries] = useState(0)
+  useShownRoom(id)
+
+  const hasDetails = wantsDetails && room.role !== undefined
+  const closeDetails = () => { setWantsDetails(false) }
+  const showPerson = (user: User) => { if (isAccount(user)) show(user.name, <PersonSheet user={user} room={id} onOpen={onOpen} />) }
+  const showDetails = () => {
+    if (room.peer && room.role === undefined) showPerson(room.peer)
+    else setWantsDetails(true)
+  }
+  return (
+    <View style={layout.fill}>
+      <Layer isCovered={hasDetails}>
+        <Page>
+          {room.peer ? <DirectHeader room={room} peer={room.peer} onBack={onBack} onDetails={showDetails} /> : <RoomHeader room={room} onBack={onBack} onDetails={showDetails} />}
+          <View style={[layout.fill, { backgroundColor: theme.wallpaper }]}>
+            <Messages
+              key={tries} ref={messages} room={room} isCovered={hasDetails} renderMessage={renderMessage}
+              onIntent={setIntent} onPerson={showPerson} onRetry={() => { setTries(tries + 1) }}
+            />
+          </View>
+          <Foot room={room} intent={intent} onIntentEnd={() => { setIntent(undefined) }} onSent={() => messages.current?.toNewest()} />
+        </Page>
+      </Layer>
+      {hasDetails && <Layer><Details room={room} onPerson={showPerson} onBack={closeDetails} onLeft={onBack ?? closeDetails} /></Layer>}
+    </View>
+  )
+}
+
+interface HeaderProps {
+  room: Room
+  onBack: (() => void) | undefined
+  onDetails: () => void
+}
+
+function DirectHeader({ peer, ...props }: HeaderProps & { peer: User }) {
+  const t = useTexts()
+  const chat = useChat()
+  const { online, lastActiveAt } = useSnapshot(chat.user(peer.id))
+  return <RoomHeader {...props} note={peer.id === chat.me.id || chat.status !== 'online' ? '' : presenceOf(online, lastActiveAt, t)} />
+}
+
+function RoomHeader({ room, onBack, onDetails, note }: HeaderProps & { note?: string }) {
+  const t = useTexts()
+  const me = useChat().me.id
+  const { typing, members } = room
+  return (
+    <Header
+      title={titleOf(room, me, t)} picture={<RoomAvatar room={room} me={me} size={36} />} onBack={onBack}
+      note={typing.length > 0 ? t.typing(typing.map(({ name }) => name)) : note ?? (members ? t.members(members) : '')}
+    >
+      {isInside(room) && <IconButton icon="more" label={t.roomDetails} onPress={onDetails} />}
+    </Header>
+  )
+}

@@ -1,0 +1,95 @@
+// Describes users, rooms, messages, times and problems in words. Other users can put any JSON into a message.
+
+import type { Message, MessageFile, Problem, Room, User } from '@madang/chat'
+import type { Texts } from './texts/en'
+
+export const longestText = 4000 // characters that a bubble shows; a copy has all
+const dayLength = 86_400_000 // ms
+const mostPixels = 50e6 // of a picture without a preview, which the phone must decode whole
+
+/** entryOf looks up a key that comes from the network, and so may be "constructor". */
+function entryOf<T>(table: Record<string, T>, key: string): T | undefined {
+  return Object.hasOwn(table, key) ? table[key] : undefined
+}
+
+export const nameOf = (user: User, t: Texts): string => user.id === 'deleted~' ? t.deletedUser : user.name
+
+/** isAccount is false for guests, services and deleted users. Nobody can write to them or block them. */
+export const isAccount = (user: User): boolean => !user.id.includes('~')
+
+export function titleOf({ peer, name }: Room, me: string, t: Texts): string {
+  if (!peer) return name
+  return peer.id === me ? t.savedMessages : nameOf(peer, t)
+}
+
+/** cut returns the start of a text, and splits no surrogate pair. */
+export function cut(text: string, length: number): string {
+  return text.length <= length ? text : `${text.slice(0, length).replace(/[\ud800-\udbff]$/, '')}…`
+}
+
+export const oneLine = (text: string): string => cut(text, 200).replace(/\s+/g, ' ').trim()
+
+/** textOf returns the text of a message, also of one with a type of another app. */
+export function textOf({ data }: Message): string | undefined {
+  const text: unknown = typeof data === 'string' ? data : (data as { text?: unknown } | null | undefined)?.text
+  return typeof text === 'string' ? text : undefined
+}
+
+export function isPicture({ type, width = 0, height = 0, thumb }: MessageFile): boolean {
+  return /^image\/(jpeg|png|gif|webp)$/.test(type) && (thumb === true || width * height <= mostPixels)
+}
+
+/** summaryOf returns one line that stands for a message. */
+export function summaryOf(message: Message, t: Texts): string {
+  if (message.deleted) return t.deletedMessage
+  const { files } = message
+  const text = oneLine(textOf(message) ?? '')
+  if (text) return text
+  if (files.length === 0) return t.unknownMessage
+  return files.every(isPicture) ? t.pictures(files.length) : t.files(files.length)
+}
+
+/** lastLineOf describes the newest message of a room. isBlocked is about its writer. */
+export function lastLineOf({ last, peer }: Room, me: string, isBlocked: boolean, t: Texts): string {
+  if (!last) return ''
+  if (isBlocked && !peer) return t.blockedMessage
+  const file = last.file?.startsWith('image/') ? t.pictures(1) : t.files(1)
+  const line = oneLine(last.text) || (last.file ? file : t.message)
+  if (peer) return line
+  return t.said(last.from.id === me ? t.you : nameOf(last.from, t), line)
+}
+
+export function sentenceOf({ event, from }: Message, others: number, t: Texts): string {
+  const describe = entryOf<(by: string, user: string, others: number) => string>(t.events, event?.type ?? '')
+  return describe?.(nameOf(from, t), nameOf(event?.user ?? from, t), others) ?? t.otherEvent
+}
+
+/** dayOf numbers the days of the phone's time zone. */
+export const dayOf = (at: number): number => Math.floor((at - new Date(at).getTimezoneOffset() * 60_000) / dayLength)
+
+export const today = (): number => dayOf(Date.now())
+
+/** whenOf returns the time for a moment of today, and else its day. */
+export function whenOf(at: number, t: Texts): string {
+  const [date, now] = [new Date(at), new Date()]
+  const age = today() - dayOf(at)
+  if (age === 0) return t.time(date)
+  return age === 1 ? t.yesterday : t.shortDate(date, date.getFullYear() !== now.getFullYear())
+}
+
+export function presenceOf(online: boolean | undefined, lastActiveAt: number | undefined, t: Texts): string {
+  if (online) return t.online
+  return lastActiveAt ? t.lastSeen(whenOf(lastActiveAt, t)) : ''
+}
+
+// Only the broker's own text says which limit or field is meant.
+const needsDetail = ['limit', 'bad_payload', 'conflict']
+
+/** explain returns the reason of a failure for the user. */
+export function explain(thrown: unknown, t: Texts): string {
+  const { code, title = '', mayHaveEffect } = (thrown ?? {}) as Partial<Problem>
+  if (typeof code !== 'string') return t.otherProblem
+  if (mayHaveEffect) return t.answerLost
+  const text = entryOf(t.problems, code)
+  return text && !needsDetail.includes(code) ? text : `${text ?? t.otherProblem} (${title || code})`
+}
