@@ -1,0 +1,10 @@
+// React Native's environment of Jest, and what a test needs from outside its sandbox to reach a real node.
+const ReactNativeEnvironment = require('@react-native/jest-preset/jest/react-native-env')
+
+module.exports = class extends ReactNativeEnvironment {
+  async setup() {
+    await super.setup()
+    const { start } = await import('../../web/test/madang.mjs')
+    this.global.outside = { start, fetch, WebSocket: require('ws') }
+  }
+}

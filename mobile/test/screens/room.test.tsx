@@ -1,0 +1,242 @@
+/** @jest-environment ./test/environment.js */
+
+import type { Message, Room } from '@madang/chat'
+import { useChat, useSnapshot } from '@madang/chat/react'
+import { fireEvent, screen } from '@testing-library/react-native'
+import { Linking, Text } from 'react-native'
+import { RoomList, RoomView, type RoomViewProps } from '../../src'
+import { useReadMark } from '../../src/screens/room/reading'
+import { network } from '../network'
+import { find, gone, group, hold, newPhone, person, press, sees, show, type, until, write } from './stage'
+
+/** trip returns a room of Bob, with Ann as a member. theirs is Bob's view of it. */
+async function trip() {
+  const [ann, bob] = await Promise.all([person('Ann'), person('Bob')])
+  const id = await group(bob, 'Trip', ann)
+  const theirs = bob.room(id)
+  await theirs.open()
+  const open = (props?: Partial<RoomViewProps>, phone = newPhone()) => show(<RoomView room={id} {...props} />, { as: ann, phone })
+  return { ann, bob, id, theirs, open }
+}
+
+function scrollTo(y: number): void {
+  const nativeEvent = { contentOffset: { x: 0, y }, contentSize: { width: 360, height: 2000 }, layoutMeasurement: { width: 360, height: 500 } }
+  fireEvent.scroll(screen.getByLabelText('Messages'), { nativeEvent })
+}
+
+const lastOf = (room: Room, expected: object) => until(() => { expect(room.messages.at(-1)).toMatchObject(expected) })
+
+test('a message is answered, edited and deleted, with receipts, typing and reactions', async () => {
+  const { theirs, open } = await trip()
+  const { seq } = await theirs.post('Where to?')
+  const phone = await open()
+  await sees('Bob invited Ann')
+  await sees('New messages')
+  await lastOf(theirs, { unreadCount: 0 })
+
+  await hold('Bob: Where to?')
+  await press('React with 👍', 'checkbox')
+  await lastOf(theirs, { reactions: [{ emoji: '👍', count: 1 }] })
+  await press('👍 1 reaction', 'checkbox')
+  await lastOf(theirs, { reactions: [] })
+  await hold('Bob: Where to?')
+  await press('Copy text')
+  await until(() => { expect(phone.system.clipboard).toBe('Where to?') })
+
+  await hold('Bob: Where to?')
+  await press('Reply')
+  await write(' Jeju ')
+  await lastOf(theirs, { data: { text: 'Jeju' }, replyTo: seq })
+  await find('Not read by 1 member', 'img')
+  theirs.markRead(theirs.messages.at(-1)?.seq)
+  await gone('Not read by 1 member')
+  theirs.startTyping()
+  await sees('Bob is typing…')
+
+  await hold('You: Jeju')
+  await press('Edit')
+  expect(screen.getByLabelText('Write a message')).toHaveProp('defaultValue', 'Jeju')
+  await type('Write a message', 'Busan')
+  await press('Save')
+  await lastOf(theirs, { data: { text: 'Busan' }, edited: true })
+  await hold('You: Busan')
+  await press('Delete')
+  await sees('Delete this message for everyone?')
+  await press('Delete')
+  await lastOf(theirs, { deleted: true })
+  await sees('This message was deleted.')
+})
+
+test('the field has neither value nor maxLength, and a draft and an unsent message survive a restart', async () => {
+  const { theirs, bob, open } = await trip()
+  const phone = await open()
+  await sees('Bob invited Ann')
+  network.set('down')
+  await sees(/^No connection/)
+  await write('on the train')
+  await find('Waiting to be sent', 'img')
+  await type('Write a message', '안녕하세')
+  expect(screen.getByLabelText('Write a message')).not.toHaveProp('value')
+  expect(screen.getByLabelText('Write a message')).not.toHaveProp('maxLength')
+
+  await open({}, phone)
+  await sees('on the train')
+  expect(await screen.findByLabelText('Write a message')).toHaveProp('defaultValue', '안녕하세')
+  network.set('up')
+  phone.changeNetwork()
+  bob.reconnect()
+  await until(() => { expect(theirs.messages.map(({ data }) => data as unknown)).toEqual([{ text: 'on the train' }]) })
+})
+
+test('any data is shown as text, links open, and an expired message leaves', async () => {
+  const { theirs, open } = await trip()
+  await theirs.post({ type: 'poll', data: { text: { not: 'text' } } })
+  await theirs.post({ type: 'card', data: { text: 'ace' } })
+  await theirs.post('See www.example.com/a.')
+  await open({ renderMessage: (message, bubble) => message.type === 'card' ? <Text>A card</Text> : bubble })
+  await sees('Unsupported message')
+  await sees('A card')
+  await press('www.example.com/a', 'link')
+  expect(jest.mocked(Linking).openURL.mock.calls).toEqual([['https://www.example.com/a']])
+
+  const { seq } = await theirs.post({ text: 'secret', ttl: 1 })
+  await theirs.post({ text: 'an answer', replyTo: seq })
+  await sees('an answer')
+  await sees('Earlier message')
+  await gone('secret')
+})
+
+test('a room is marked as read only while its end is on the screen', async () => {
+  const { ann, id, theirs, open } = await trip()
+  await open()
+  await sees('Bob invited Ann')
+  scrollTo(400)
+  await theirs.post('below')
+  await until(() => { expect(screen.getByLabelText('Jump to latest')).toHaveTextContent('1') })
+  expect(ann.room(id).readUntil).toBeLessThan(theirs.messages.at(-1)?.seq ?? 0)
+  scrollTo(0)
+  await lastOf(theirs, { unreadCount: 0 })
+  expect(screen.queryByText('New messages')).toBeNull()
+})
+
+test('the mark stays at the saved messages while newer ones are missing, and then passes the answers of a thread', async () => {
+  const { ann, id, theirs } = await trip()
+  const [saved, missing] = [await theirs.post('saved'), await theirs.post('missing')]
+  const answer = await theirs.thread(saved.seq ?? 0).post('in a thread')
+  function Reader({ messages }: { messages: Message[] }) {
+    useReadMark(useSnapshot(useChat().room(id)), { messages }, true)
+    return null
+  }
+  const phone = await show(<Reader messages={[saved]} />, { as: ann })
+  await until(() => { expect([ann.room(id).readUntil, ann.room(id).unread]).toEqual([saved.seq, 2]) })
+  await show(<Reader messages={[saved, missing]} />, { as: ann, phone })
+  await until(() => { expect([ann.room(id).readUntil, ann.room(id).unread]).toEqual([answer.seq, 0]) })
+})
+
+test('a refused message can be sent again, and a mute, a freeze and a ban replace the field', async () => {
+  const { ann, theirs, open } = await trip()
+  await open()
+  await sees('Bob invited Ann')
+  await write('x'.repeat(300_000))
+  await press('Not sent')
+  await press('Send again')
+  await press('Not sent')
+  await press('Discard')
+  await gone(/^xxx/)
+
+  await theirs.moderation.mute(ann.me.id)
+  await sees('You’re muted in this chat.')
+  await theirs.moderation.unmute(ann.me.id)
+  await theirs.moderation.freeze(true)
+  await sees(/^This chat is frozen/)
+  await theirs.moderation.ban(ann.me.id)
+  await find('Try again')
+  expect([screen.queryByLabelText('Write a message'), screen.queryByText('Bob invited Ann')]).toEqual([null, null])
+  await theirs.moderation.unban(ann.me.id)
+  await theirs.invite(ann.me.id)
+  await sees('Bob unbanned Ann')
+})
+
+test('a report reaches the owner, and a block hides the writer', async () => {
+  const { ann, bob, id, theirs, open } = await trip()
+  const eve = await person('Eve')
+  await theirs.invite(eve.me.id)
+  await eve.room(id).post('Buy now')
+  await open()
+  await hold('Eve: Buy now')
+  await press('Report')
+  await press('Spam or scam', 'radio')
+  await press('Also block Eve', 'checkbox')
+  await press('Report')
+  await sees('Message from a blocked user')
+  expect(await bob.call('reports.list', { room: id })).toMatchObject({ reports: [{ room: id }] })
+  await ann.blocks.reload()
+  expect(ann.blocks.items).toMatchObject([{ id: eve.me.id }])
+
+  await press('Options for Eve')
+  await press('Unblock')
+  await sees('Buy now')
+  await press('Options for Eve')
+  const sheet: unknown = await find('Close')
+  await press('Report')
+  await sees('Report Eve')
+  expect(screen.getByLabelText('Close') === sheet).toBe(true) // iOS cannot open a second Modal while the first one closes
+})
+
+test('the text of a blocked user is in no quote, menu or list, also after a start without a network', async () => {
+  const { ann, id, theirs, open } = await trip()
+  const eve = await person('Eve')
+  await theirs.invite(eve.me.id)
+  await ann.blocks.add(eve.me.id)
+  const { seq } = await eve.room(id).post('Buy at www.example.com')
+  await theirs.post({ text: 'No', replyTo: seq })
+  await eve.room(id).post('Buy now')
+  const phone = await show(<RoomList onOpen={() => {}} />, { as: ann })
+  await find(/^Trip, .*Message from a blocked user/)
+  await open({}, phone)
+  await sees('No')
+  await gone(/Buy/)
+
+  network.set('down')
+  await open({}, phone)
+  await sees('No')
+  fireEvent(screen.getAllByLabelText('Eve: Message from a blocked user').at(-1) ?? screen.root, 'longPress')
+  await find('Report')
+  expect(screen.queryAllByText(/Buy|example/).length).toBe(0)
+})
+
+test('the details list the members, invite and leave', async () => {
+  const [ann, bob, cy] = await Promise.all([person('Ann'), person('Bob'), person('Cy')])
+  const id = await group(ann, 'Choir', bob)
+  const onBack = jest.fn()
+  await show(<RoomView room={id} onBack={onBack} />, { as: ann })
+  await press('Chat details')
+  await find('Ann, You · Owner')
+  await press('Notifications', 'switch')
+  await until(() => { expect(ann.room(id).notify).toBe('none') })
+  await press('Invite people')
+  await type('Search people', cy.me.id)
+  await press(`Cy, @${cy.me.id}`, 'checkbox')
+  await press('Invite')
+  await find(`Cy, @${cy.me.id}`)
+  await press('Leave chat')
+  await sees('Leave “Choir”?')
+  await press('Leave chat')
+  await until(() => { expect([onBack.mock.calls.length, ann.room(id).role]).toEqual([1, undefined]) })
+})
+
+test('an unsent picture is shown from the phone, in the viewer too, and can be discarded', async () => {
+  const { open } = await trip()
+  const data = { uri: 'file:///cache/a.jpg', type: 'image/jpeg', size: 1000 }
+  await open({}, newPhone({ pictures: { pick: () => Promise.resolve([{ data, name: 'a.jpg', width: 4, height: 3 }]) } }))
+  await sees('Bob invited Ann')
+  network.set('down')
+  await sees(/^No connection/)
+  await press('Send photos')
+  await press('Photo')
+  expect(await screen.findByLabelText('a.jpg')).toHaveProp('source', { uri: data.uri })
+  await press('Close')
+  await hold('Photo')
+  await press('Discard')
+  await gone('Photo')
+})
