@@ -5,8 +5,8 @@ import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
 import { Ui, type Place } from '../ui/context'
 import { Notifier } from './notify'
-import type { Route } from './route'
-import { Session } from './session'
+import type { Route } from '../ui/route'
+import { Session } from '../ui/session'
 import { withPageTexts, type Texts } from './texts'
 
 export class AppState {

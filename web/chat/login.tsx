@@ -3,6 +3,7 @@ import { accounts, type Accounts } from '@madang/chat'
 import { useSignal } from '@preact/signals'
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks'
 import { read } from '../ui/form'
+import { Mark } from '../ui/mark'
 import { explain } from '../ui/texts'
 import { useApp, useTexts } from './context'
 
@@ -99,16 +100,5 @@ export function LogIn({ ended }: { ended: boolean }) {
       </div>
       <button type="button" class="link" lang={t.otherLanguageCode} onClick={() => { ui.chooseLanguage(t.otherLanguageCode) }}>{t.otherLanguage}</button>
     </div>
-  )
-}
-
-// Mark is the sign of the project: a courtyard between four houses.
-export function Mark() {
-  return (
-    <svg class="mark" viewBox="0 0 48 48" aria-hidden="true">
-      <rect width="48" height="48" rx="14" />
-      <path d="M13 20v-7h15M35 15v13M35 35H20M13 33V27" />
-      <circle cx="24" cy="24" r="4" />
-    </svg>
   )
 }

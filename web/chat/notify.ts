@@ -4,7 +4,7 @@ import type { Chat, PushChoices, PushOptions, Room } from '@madang/chat'
 import { effect, signal, type ReadonlySignal } from '@preact/signals'
 import { keep, kept } from '../ui/memory'
 import { lastLine } from './preview'
-import type { Route } from './route'
+import type { Route } from '../ui/route'
 import type { Texts } from './texts'
 
 export const canNotify = 'Notification' in window && window.isSecureContext && !navigator.userAgent.includes('Android')

@@ -13,7 +13,7 @@ import { NotifyOffer } from './notify-offer'
 import { ContactRequests, Invitations } from './requests'
 import { Badge, RoomRow } from './room-row'
 import { useIsOlderNode } from './older-node'
-import { SearchField } from './search-field'
+import { SearchField } from '../ui/search-field'
 import { sectionsOf } from './sections'
 
 export function Rooms({ chat }: { chat: Chat }) {
@@ -28,7 +28,7 @@ export function Rooms({ chat }: { chat: Chat }) {
         <h1>{t.rooms}</h1>
         {!isGuest && <NewButton chat={chat} />}
       </header>
-      <SearchField label={isGuest ? t.list.searchRooms : t.searchFor} words={words} />
+      <SearchField label={isGuest ? t.list.searchRooms : t.searchFor} words={words} t={t} />
       {isGuest || words.value.trim() ? <Found chat={chat} words={words.value.trim()} done={clear} /> : <OwnRooms chat={chat} />}
     </section>
   )

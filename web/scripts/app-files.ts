@@ -6,7 +6,7 @@ const source = (path: string) => new URL(`../${path}`, import.meta.url).pathname
 const workers = { 'lib/push-worker.js': 'client/src/push/worker.ts', 'chat/worker.js': 'chat/worker.ts' }
 
 // bundle returns a script without imports. Such a script runs as a classic worker, by importScripts, and as a module.
-async function bundle(entry: string): Promise<string> {
+export async function bundle(entry: string): Promise<string> {
   const [result] = await build({
     configFile: false,
     publicDir: false,

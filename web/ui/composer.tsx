@@ -1,5 +1,5 @@
 // The field in which messages are written, with drafts, answers, edits and mentions.
-import type { Attachment, FileLimits, Message, Room, Thread, User } from '@madang/chat'
+import type { Attachment, FileLimits, Message, Room, TextDraft, Thread, User } from '@madang/chat'
 import { useSignal, type Signal } from '@preact/signals'
 import { useId, useLayoutEffect, useMemo, useRef } from 'preact/hooks'
 import { nameOf, previewOf, textOf } from './content'
@@ -22,9 +22,12 @@ interface Props {
   room: Room
   me: string
   thread?: Thread | undefined   // The composer writes into this thread. Use a new key for another thread.
+  label?: string                // names the field instead of the room's name
+  gate?: (send: () => void) => void // It decides when the content is sent. Until then it stays in the field.
   limits?: FileLimits | undefined // With limits the composer takes files.
   intent: Signal<Intent | null> // Each composer has its own signal. Set it in reply and edit of the feed's Actions.
   sent: () => void              // Call toNewest of the feed here.
+  outlet?: { send(draft: TextDraft): { key: string } } // It takes new messages instead of the room or thread.
 }
 
 // Composer gives way to a note while the user is muted. The draft returns with the field.
@@ -40,7 +43,7 @@ export function Composer(props: Props) {
   )
 }
 
-function Field({ room, me, thread, limits, intent, sent }: Props) {
+function Field({ room, me, thread, label, gate, limits, intent, sent, outlet }: Props) {
   const ui = useUi()
   const t = useTexts()
   const view = thread ?? room.timeline
@@ -73,7 +76,7 @@ function Field({ room, me, thread, limits, intent, sent }: Props) {
 
   const post = (text: string, replyTo: number | undefined, inRoom: boolean, files: Attachment[] = []) => {
     const ids = mentions.idsIn(text)
-    const destination = thread ?? room
+    const destination = outlet ?? thread ?? room
     const { key } = destination.send({ text, files, inRoom, ...ids.length && { mentions: ids }, ...replyTo && { replyTo } })
     watchMask(key, text)
     sent()
@@ -111,6 +114,10 @@ function Field({ room, me, thread, limits, intent, sent }: Props) {
     ui.drafts.set(me, draftKey, '')
     fill('')
   }
+  const request = () => {
+    if (gate && (ref.current?.value.trim() || picked.value.length > 0)) gate(send)
+    else send()
+  }
 
   // The word before the cursor, if it begins with @.
   const typedMention = () => /(?:^|\s)@([^\s@]*)$/.exec(ref.current?.value.slice(0, ref.current.selectionStart) ?? '')?.[1]
@@ -135,7 +142,7 @@ function Field({ room, me, thread, limits, intent, sent }: Props) {
   // Enter takes the chosen person while there is a choice. The last syllable of a Korean name is still being written then.
   const enter = () => {
     if (suggestions.chosen) mention(suggestions.chosen)
-    else send()
+    else request()
   }
   useLayoutEffect(() => {
     const draft = ui.drafts.get(me, draftKey)
@@ -188,7 +195,7 @@ function Field({ room, me, thread, limits, intent, sent }: Props) {
   }
   const submit = (event: Event) => {
     event.preventDefault()
-    send()
+    request()
     ref.current?.focus()
   }
   const pickEmoji = (event: MouseEvent) => {
@@ -212,7 +219,7 @@ function Field({ room, me, thread, limits, intent, sent }: Props) {
         <IconButton icon="smile" label={t.emoji} onClick={pickEmoji} />
         <textarea
           ref={ref} rows={1} dir="auto" onInput={input} onBlur={() => { suggestions.show() }}
-          aria-label={thread ? t.threadLink.reply : t.writeTo(room.name)} placeholder={hasFiles ? t.files.caption : placeholder}
+          aria-label={label ?? (thread ? t.threadLink.reply : t.writeTo(room.name))} placeholder={hasFiles ? t.files.caption : placeholder}
           aria-autocomplete="list" aria-controls={hasSuggestions ? listId : undefined}
           aria-activedescendant={hasSuggestions ? `${listId}-${suggestions.index.value}` : undefined}
         />

@@ -291,7 +291,7 @@ this.loading = false
         root: thread ? undefined : loaded(message.thread),
         run: runs.get(message.key),
         inThread: thread !== undefined,
-        hasCounts: !thread && !actions.room.peer,
+        hasCounts: !thread && !actions.room.peer && !actions.isPlain,
         continues: !newDay && message !== firstNew && isJoined(above, message) && message.at - above.at < together,
         timed: !next || !isJoined(message, next) || !isSameMinute(next.at, message.at),
         firstNew: message === firstNew,

@@ -11,7 +11,7 @@ import { exactTime } from './time'
 
 type Props = Pick<RowProps, 'message' | 'actions' | 'view' | 'pinned' | 'inThread' | 'hasCounts'>
 
-export const hasTools = ({ message }: Props): boolean => message.seq !== undefined && !message.deleted && !message.event
+export const hasTools = ({ message, actions }: Props): boolean => !actions.isPlain && message.seq !== undefined && !message.deleted && !message.event
 
 function pickReaction({ message, actions: { ui, room } }: Props, anchor: Element): void {
   showEmoji(ui.overlay, anchor, ui.texts.value.react, emoji => { toggleReaction(room, message, emoji) })

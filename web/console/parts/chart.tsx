@@ -1,5 +1,6 @@
 // A line chart with one line for each node. The legend has the newest values, or those under the pointer.
 import { useSignal } from '@preact/signals'
+import { ceilingOf } from '../../ui/axis'
 import { useTexts } from '../context'
 import { clock, unknown } from '../format'
 
@@ -11,12 +12,6 @@ export interface Span { from: number; to: number; gap: number }
 const width = 600
 const height = 100
 const colours = 6
-
-// ceilingOf returns a round value at or above the highest one. Its half is round too.
-function ceilingOf(highest: number, unit: number): number {
-  const power = 10 ** Math.floor(Math.log10(highest / unit)) * unit
-  return power * ([1, 2, 4, 6, 8].find(factor => factor * power >= highest) ?? 10)
-}
 
 // runsOf splits a line where its node was silent.
 function runsOf(points: Line['points'], gap: number): Line['points'][] {

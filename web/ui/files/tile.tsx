@@ -21,7 +21,7 @@ export function Tile({ room, file, open, grow }: Props) {
 
   // The writer's own copy stays until that of the node has loaded.
   const own = useRef<Blob>(undefined)
-  own.current = isLoaded ? undefined : own.current ?? (isVideo ? file.local?.poster : file.local?.data)
+  own.current = isLoaded ? undefined : own.current ?? (isVideo ? file.local?.poster : file.local?.data) as Blob | undefined
   const ownAddress = useBlobAddress(own.current)
 
   const note = file.duration && isVideo ? lengthOf(file.duration) : file.type === 'image/gif' && 'GIF'

@@ -118,7 +118,7 @@ function Preview({ file, attachment, remove }: Picked & { remove: () => void }) 
   const [measured, setMeasured] = useState<Attachment>()
   useEffect(() => { void attachment.then(setMeasured) }, [attachment])
   const isPicture = file.type.startsWith('image/') && measured?.width !== undefined
-  const address = useBlobAddress(isPicture ? file : measured?.poster)
+  const address = useBlobAddress(isPicture ? file : measured?.poster as Blob | undefined)
   return (
     <li title={file.name}>
       {address

@@ -184,6 +184,7 @@ export const en = {
     outcome_unknown: 'The server didn’t confirm this. Check whether it went through.',
     internal: 'Something went wrong on the server. Try again.',
     file_lost: 'The file is no longer on this device. Send it again.',
+    not_saved: 'This browser could not save your unsent messages. Keep this page open until they are sent.',
     too_old: 'This message has been waiting for a long time. Do you still want to send it?',
     refused: 'The server didn’t accept this.',
     closed: 'The chat was closed. Reload the page.',

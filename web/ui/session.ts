@@ -1,9 +1,9 @@
 // Who uses the app, and the connection of that user.
 import { connect, logIn, logOut, register, renew, type Chat, type Login } from '@madang/chat'
 import { signal } from '@preact/signals'
-import type { Ui } from '../ui/context'
-import { keepInTab, keptInTab } from '../ui/memory'
-import { userFor } from '../ui/names'
+import type { Ui } from './context'
+import { keepInTab, keptInTab } from './memory'
+import { userFor } from './names'
 import type { Route } from './route'
 import { SharedLogin, type TabLogin } from './shared-login'
 

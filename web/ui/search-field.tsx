@@ -1,9 +1,7 @@
 import type { Signal } from '@preact/signals'
-import { Icon, IconButton } from '../ui/icons'
-import { useTexts } from './context'
+import { Icon, IconButton } from './icons'
 
-export function SearchField({ label, words }: { label: string; words: Signal<string> }) {
-  const t = useTexts()
+export function SearchField({ label, words, t }: { label: string; words: Signal<string>; t: { search: string; clear: string } }) {
   return (
     <div class="search-field">
       <Icon name="search" />

@@ -2,8 +2,8 @@
 // Its renewal secret rotates, and the use of an outdated one ends the login. So a tab looks for a newer copy before it renews,
 // and passes on what it gets. localStorage never has the token: a new tab gets it from an open tab, or renews.
 import { renew, type Login } from '@madang/chat'
-import type { Place } from '../ui/context'
-import { keep, keepInTab, kept, keptInTab } from '../ui/memory'
+import type { Place } from './context'
+import { keep, keepInTab, kept, keptInTab } from './memory'
 
 // TabLogin has the same id in all its copies.
 export interface TabLogin extends Login { id?: string; renewal_expires_at?: number }

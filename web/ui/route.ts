@@ -1,6 +1,6 @@
 // Which room is open, and which message in it is wanted.
 import { computed, signal } from '@preact/signals'
-import type { Target } from '../ui/feed'
+import type { Target } from './feed'
 
 export class Route {
   readonly onlyRoom = signal('') // if set, the app shows this room and has no list
