@@ -1,0 +1,139 @@
+// The script that a site embeds. It draws the button, and creates the panel's frame at a click or for a returning visitor.
+// It uses no inline style, no HTML text and no request, so the site's content policy needs only script-src and frame-src.
+import styles from './loader.css?inline'
+import type { PageState, PanelState } from './messages'
+
+const patience = 4000 // ms from the frame's load event to the panel's answer
+
+const { src, dataset } = document.currentScript as HTMLScriptElement
+const address = new URL(`panel/?desk=${dataset.desk ?? ''}`, src)
+const language = dataset.lang ?? (document.documentElement.lang || navigator.language)
+const [label, failure] = /^ko\b/i.test(language) ? ['채팅 상담', '지금은 채팅을 열 수 없습니다.'] : ['Support chat', 'The chat is not available.']
+
+// stored reads this desk's value, after it has written one or deleted it with ''.
+function stored(area: 'localStorage' | 'sessionStorage', value?: string): string | null {
+  const key = `madang:${address.href}`
+  try {
+    if (value) window[area].setItem(key, value)
+    else if (value === '') window[area].removeItem(key)
+    return window[area].getItem(key)
+  } catch {
+    return null // the visitor then opens the panel with a click on each page
+  }
+}
+
+const create = <Name extends keyof HTMLElementTagNameMap>(name: Name) => document.createElement(name)
+const createShape = (name: string) => document.createElementNS('http://www.w3.org/2000/svg', name)
+const host = create('div')
+const root = host.attachShadow({ mode: 'open' })
+const sheet = new CSSStyleSheet()
+const note = create('p')
+const button = create('button')
+const badge = create('b')
+const icon = createShape('svg')
+const path = createShape('path')
+
+let frame: HTMLIFrameElement | undefined
+let panel: PanelState | undefined // missing until the panel has answered
+let identity = dataset.identity
+let isOpen = !!stored('sessionStorage')
+let mustReset = stored('localStorage') === 'reset' // a logout often leaves the page before the panel has heard of it
+
+function draw(): void {
+  const isShown = isOpen && !!panel
+  const unread = isShown ? 0 : panel?.unread
+  if (frame) frame.hidden = !isShown
+  badge.textContent = unread ? String(unread) : ''
+  button.ariaLabel = unread ? `${label} (${unread})` : label
+  button.ariaExpanded = String(isShown)
+  path.setAttribute('d', isOpen ? 'M6 9l6 6 6-6' : 'M12 3a9 9 0 0 0-8 13l-1 5 5-1a9 9 0 1 0 4-17zM8.5 13.5q3.5 3 7 0')
+  host.style.setProperty('--color', panel?.color ?? dataset.color ?? '')
+  if (panel && !mustReset) stored('sessionStorage', isOpen && panel.hasWritten ? 'open' : '')
+}
+
+function post(): void {
+  const state: PageState = { isOpen, identity, mustReset, language, page: location.href }
+  frame?.contentWindow?.postMessage(state, address.origin)
+  mustReset = false
+}
+
+function update(): void {
+  draw()
+  if (panel) post()
+}
+
+function load(): void {
+  if (frame) return
+  const created = frame = create('iframe')
+  created.title = label
+  created.allow = 'clipboard-write; fullscreen'
+  created.src = address.href
+  created.onload = () => {
+    post()
+    setTimeout(() => {
+      if (panel) return
+      console.error(`Madang: ${address.href} is blocked or down. Add ${location.origin} to the desk's origins, allow the node in this page's frame-src, and remove X-Frame-Options from proxies.`)
+      if (isOpen) note.textContent = failure
+      created.remove()
+      frame = undefined
+      toggle(false)
+    }, patience)
+  }
+  root.prepend(created)
+}
+
+function toggle(wanted: boolean): void {
+  isOpen = wanted
+  if (wanted) {
+    note.textContent = ''
+    load()
+  }
+  update()
+}
+
+addEventListener('message', ({ source, origin, data }: MessageEvent<PanelState>) => {
+  if (source !== frame?.contentWindow || origin !== address.origin) return
+  const isFirst = !panel
+  panel = data
+  stored('localStorage', data.hasWritten ? 'known' : '')
+  if (data.wantsClose) isOpen = false
+  if (isFirst || data.wantsClose) update() // the page's state may have changed while the frame was loading
+  else draw()
+  if (data.wantsClose) button.focus()
+})
+;(window as { navigation?: EventTarget }).navigation?.addEventListener('currententrychange', update)
+
+Object.assign(window, {
+  Madang: {
+    open() { toggle(true) },
+    identify(jwt: string) {
+      identity = jwt
+      update()
+    },
+    reset() {
+      identity = undefined
+      mustReset = true
+      stored('sessionStorage', '')
+      if (stored('localStorage')) stored('localStorage', 'reset')
+      toggle(false)
+    },
+  },
+})
+
+function start(): void {
+  document.body.append(host)
+  if (stored('localStorage')) load()
+  else isOpen &&= !!frame
+  draw()
+}
+
+sheet.replaceSync(styles)
+root.adoptedStyleSheets = [sheet]
+note.role = 'alert'
+icon.setAttribute('viewBox', '0 0 24 24')
+icon.append(path)
+button.append(icon, badge)
+button.onclick = () => { toggle(!isOpen) }
+root.append(note, button)
+if (document.readyState === 'loading') addEventListener('DOMContentLoaded', start)
+else start()

@@ -1,0 +1,16 @@
+// The messages between the loader in a site's page and the panel in its frame. Each carries the sender's whole state.
+
+export interface PageState {
+  isOpen: boolean
+  page: string
+  language: string
+  identity: string | undefined
+  mustReset: boolean // the panel forgets its visitor before it applies the rest
+}
+
+export interface PanelState {
+  unread: number
+  hasWritten: boolean // the loader creates the frame at once on later pages
+  color?: string | undefined
+  wantsClose?: boolean
+}

@@ -1,0 +1,19 @@
+// Stands in for ui/formatted.tsx in the panel's build. Markdown and links need a quarter of the panel's code, so that code
+// loads only for a text that may have them.
+import { useEffect, useState } from 'preact/hooks'
+import { languageOf } from '../../ui/content'
+
+const mayHaveFormat = /[*_~`[>@]|^ *(?:-|\d+[.)]) |https?:|www\./im
+const longestPlain = 3000
+
+let loaded: typeof import('../../ui/formatted') | undefined
+
+export function Formatted(props: { text: string; hasMentions: boolean }) {
+  const { text } = props
+  const [formatter, setFormatter] = useState(loaded)
+  const isNeeded = text.length > longestPlain || mayHaveFormat.test(text)
+  useEffect(() => {
+    if (isNeeded) import('../../ui/formatted').then(found => { setFormatter(loaded = found) }, () => undefined) // the plain text stays
+  }, [isNeeded])
+  return formatter ? <formatter.Formatted {...props} /> : <div class="text" dir="auto" lang={languageOf(text)}>{text}</div>
+}

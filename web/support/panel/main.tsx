@@ -1,0 +1,75 @@
+// The panel's page. It follows the loader of the site around it. Without a site, it is a chat page of its own.
+import { effect, signal } from '@preact/signals'
+import { render } from 'preact'
+import type { PageState, PanelState } from '../loader/messages'
+import type { DeskInfo } from '../wire'
+import { describeDesk } from './desk'
+import { Panel } from './panel'
+import { PanelUi } from './ui'
+import { Visit } from './visit'
+import './panel.css'
+
+const refreshEvery = 60_000
+const longestPage = 500 // characters; the address counts against the size of a message
+
+const isFramed = parent !== window
+const visit = new Visit()
+const ui = new PanelUi(visit)
+const info = signal<DeskInfo | undefined>(undefined)
+const isOpen = signal(!isFramed)
+const unread = signal(0)
+let site: string | undefined // the origin of the page around the frame
+
+function report(wantsClose = false): void {
+  const state: PanelState = { unread: unread.value, hasWritten: visit.hasWritten.value, color: info.value?.color || undefined, wantsClose }
+  if (site) parent.postMessage(state, site)
+}
+
+function refresh(): void {
+  describeDesk().then(found => { info.value = found }, () => undefined) // the first message shows what is wrong
+}
+
+// The node's policy lets only the desk's origins be the parent. Messages of other windows and origins are ignored.
+addEventListener('message', ({ source, origin, data }: MessageEvent<Partial<PageState> | null>) => {
+  if (source !== parent || origin !== (site ?? origin) || typeof data?.page !== 'string') return
+  site = origin
+  if (data.mustReset) {
+    ui.drafts.clear()
+    ui.overlay.clear()
+    visit.reset()
+  }
+  ui.language.value = data.language ?? navigator.language
+  visit.page = data.page.replace(/#.*/, '').slice(0, longestPage)
+  visit.identify(data.identity)
+  isOpen.value = data.isOpen === true
+  report()
+})
+
+// MQTT.js loads while the visitor types, so that the first message does not wait for it. The library reports a failure later.
+addEventListener('input', () => { import('mqtt').catch(() => undefined) }, { once: true })
+
+effect(() => { report() })
+effect(() => {
+  const { room } = visit.connection.value
+  const count = () => { unread.value = room.unread }
+  count()
+  return room.on('change', count)
+})
+effect(() => {
+  document.documentElement.lang = ui.texts.value.code
+  document.title = info.value?.name || ui.texts.value.panel.title
+  document.documentElement.style.setProperty('--brand', info.value?.color ?? '')
+})
+effect(() => {
+  if (!isOpen.value) return undefined
+  refresh()
+  const timer = setInterval(refresh, refreshEvery)
+  return () => { clearInterval(timer) }
+})
+
+if (isFramed) refresh()
+else visit.identify(undefined)
+render(
+  <Panel ui={ui} visit={visit} info={info} isOpen={isOpen} close={isFramed ? () => { report(true) } : undefined} />,
+  document.body.appendChild(document.createElement('main')),
+)

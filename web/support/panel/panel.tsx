@@ -1,0 +1,149 @@
+// The panel: the desk's header, the greeting or the conversation, and the text field.
+import type { Message } from '@madang/chat'
+import { useSignal, type ReadonlySignal } from '@preact/signals'
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
+import { Announcer } from '../../ui/announcer'
+import { Avatar } from '../../ui/avatar'
+import { Composer, type Intent } from '../../ui/composer'
+import { Feed } from '../../ui/feed'
+import { useFileLimits } from '../../ui/files/hooks'
+import { hasTouch } from '../../ui/focus'
+import { Frame } from '../../ui/frame'
+import { Icon, IconButton } from '../../ui/icons'
+import { useChanges } from '../../ui/live'
+import type { Actions } from '../../ui/message'
+import { explain } from '../../ui/texts'
+import type { DeskInfo, Status } from '../wire'
+import { Away, Progress } from './progress'
+import { usePanelTexts, type PanelUi } from './ui'
+import type { Connection, Visit } from './visit'
+
+const retryAfter = 3000
+
+interface Props {
+  ui: PanelUi
+  visit: Visit
+  info: ReadonlySignal<DeskInfo | undefined>
+  isOpen: ReadonlySignal<boolean>
+  close: (() => void) | undefined
+}
+
+export function Panel(props: Props) {
+  return <Frame ui={props.ui} chat={null}><Content {...props} /></Frame>
+}
+
+// useConversation opens the room while the visitor is its member, and reports whether its messages have loaded.
+function useConversation({ room }: Connection): boolean {
+  const [loaded, setLoaded] = useState<object>()
+  const [tries, setTries] = useState(0)
+  const isMember = room.role !== undefined
+  useEffect(() => {
+    if (!isMember) return undefined
+    let timer = 0
+    room.open().then(() => { setLoaded(room) }, () => { timer = window.setTimeout(() => { setTries(n => n + 1) }, retryAfter) })
+    return () => {
+      clearTimeout(timer)
+      room.close()
+    }
+  }, [room, isMember, tries])
+  return isMember && loaded === room
+}
+
+function Content({ ui, visit, info: { value: info }, isOpen: { value: isOpen }, close }: Props) {
+  const t = usePanelTexts()
+  const connection = visit.connection.value
+  const { chat, room, login } = connection
+  useChanges(chat)
+  useChanges(room)
+  const isLoaded = useConversation(connection)
+  const limits = useFileLimits(chat)
+  const intent = useSignal<Intent | null>(null)
+  const feed = useRef<Feed>(null)
+  const me = chat.me.id
+  const actions = useMemo((): Actions => {
+    const nothing = () => undefined
+    const edit = (message: Message) => { intent.value = { kind: 'edit', message } }
+    return { ui, chat, room, me, isGuest: true, isPlain: true, canModerate: false, edit, reply: nothing, jump: nothing, pin: nothing }
+  }, [room, me])
+
+  // Visitors cannot edit a stored message. They can only correct one that was refused.
+  useEffect(() => intent.subscribe(now => { if (now?.message.seq !== undefined) intent.value = null }), [])
+  useEffect(() => {
+    if (!isOpen) return undefined
+    const target = ui.overlay.frame.current?.querySelector<HTMLElement>(hasTouch ? 'h1' : 'textarea') // a phone's keyboard would cover the greeting
+    const watcher = new ResizeObserver(() => { // the loader may show the frame a moment later
+      if (!target?.offsetWidth) return
+      target.focus()
+      watcher.disconnect()
+    })
+    if (target) watcher.observe(target)
+    return () => { watcher.disconnect() }
+  }, [isOpen])
+
+  const hasEnded = chat.status === 'logged-out' || (chat.status === 'online' && room.role === undefined && !room.messages.length)
+  const status = hasEnded ? undefined : room.state.get('status')?.data as Status | undefined
+  const hasFeed = !hasEnded && room.messages.length > 0
+  const isAnswered = room.messages.some(({ from }) => from.id === status?.operator?.id)
+  const escape = (event: KeyboardEvent) => { if (event.key === 'Escape' && !event.isComposing) close?.() }
+  return (
+    <div class="panel" onKeyDown={escape}>
+      <Header info={info} status={status} isOffline={!!login && chat.status === 'offline'} close={close} />
+      {hasFeed && <Feed key={room} ref={feed} view={room} actions={actions} language={t.code} line={0} />}
+      {!hasFeed && <Welcome info={info} visit={visit} isLoading={!!login && !isLoaded && !hasEnded} hasEnded={hasEnded} />}
+      <Held visit={visit} />
+      {isLoaded && <Announcer view={room} me={me} />}
+      {hasFeed && <Progress visit={visit} room={room} info={info} status={status} />}
+      <Composer
+        room={room} me={me} label={t.write} intent={intent} outlet={visit} limits={info?.files && isAnswered ? limits : undefined}
+        sent={() => { feed.current?.toNewest() }}
+      />
+    </div>
+  )
+}
+
+function Header({ info, status, isOffline, close }: { info: DeskInfo | undefined; status: Status | undefined; isOffline: boolean; close: Props['close'] }) {
+  const t = usePanelTexts().panel
+  const operator = status?.status === 'open' ? status.operator : undefined
+  const name = operator?.name || operator?.id
+  const presence = name ? t.helping(name) : info && (info.open ? t.here : t.away)
+  return (
+    <header class="panel-head">
+      {operator ? <Avatar id={operator.id} name={operator.name} /> : <span class="avatar panel-logo"><Icon name="bubble" /></span>}
+      <div>
+        <h1 tabIndex={-1}>{info?.name || t.title}</h1>
+        <p role="status" class={!isOffline && (operator ?? info?.open) ? 'is-here' : undefined}>{isOffline ? t.connecting : presence}</p>
+      </div>
+      {close && <IconButton icon="close" label={t.minimize} onClick={close} />}
+    </header>
+  )
+}
+
+function Welcome({ info, visit, isLoading, hasEnded }: { info: DeskInfo | undefined; visit: Visit; isLoading: boolean; hasEnded: boolean }) {
+  const t = usePanelTexts().panel
+  if (isLoading) return <div class="welcome"><p class="hint" role="status">{t.loading}</p></div>
+  return (
+    <div class="welcome">
+      <p class="greeting" dir="auto">{info?.greeting || t.greeting}</p>
+      <p class="hint">{hasEnded && visit.hasWritten.value ? t.ended : t.hint}</p>
+      {info && !info.open && <div class="card"><Away info={info} /><p class="hint">{t.leaveMessage}</p></div>}
+    </div>
+  )
+}
+
+// Held shows the messages that wait for a conversation, and why the desk has refused one.
+function Held({ visit }: { visit: Visit }) {
+  const t = usePanelTexts()
+  const { held: { value: held }, problem: { value: problem } } = visit
+  if (!held.length && !problem) return null
+  return (
+    <div class="held row-own">
+      {held.map(draft => 'text' in draft && <div class="line" key={draft}><p class="bubble" dir="auto">{draft.text}</p></div>)}
+      {problem !== undefined && (
+        <div class="refusal">
+          <span role="alert">{explain(problem, t, t.panel.start)}</span>
+          <button type="button" class="link" onClick={() => { void visit.start() }}>{t.retry}</button>
+        </div>
+      )}
+    </div>
+  )
+}

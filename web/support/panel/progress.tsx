@@ -1,0 +1,107 @@
+// What stands between the messages and the text field: typing, the place in the queue, and the forms for an address and a rating.
+import type { Room } from '@madang/chat'
+import { useSignal } from '@preact/signals'
+import { Icon } from '../../ui/icons'
+import { useChanges } from '../../ui/live'
+import type { Contact, DeskInfo, Rating, Status } from '../wire'
+import { usePanelTexts } from './ui'
+import type { Visit } from './visit'
+
+const week = 6 * 86_400_000 // a later opening needs its date
+
+interface Props { visit: Visit; room: Room; info: DeskInfo | undefined; status: Status | undefined }
+
+// lastOf returns the newest message of a type that is stored or on its way, if it follows the given seq.
+function lastOf(room: Room, type: string, after = 0) {
+  return room.messages.findLast(message => message.type === type && message.status !== 'refused' && (message.seq ?? Infinity) > after)
+}
+
+export function Progress(props: Props) {
+  const t = usePanelTexts().panel
+  useChanges(props.room)
+  const [typist] = props.room.typing
+  return (
+    <div class="progress">
+      <p class="typing">{typist && t.typing(typist.name)}</p>
+      <div aria-live="polite"><Step {...props} /></div>
+    </div>
+  )
+}
+
+function Step({ visit, room, info, status }: Props) {
+  useChanges(room)
+  const t = usePanelTexts().panel
+  if (status?.status === 'open') return null
+  if (status?.status === 'bot') {
+    const ask = () => { visit.send({ type: 'handover', data: {} }) }
+    return <p class="step">{t.bot}<button type="button" class="button" onClick={ask}><Icon name="person" />{t.person}</button></p>
+  }
+  if (status?.status === 'closed') {
+    const isRated = status.rated === true || lastOf(room, 'rating', status.seq) !== undefined
+    return (
+      <>
+        {!isRated && <RatingForm key={status.seq} send={data => { visit.send({ type: 'rating', data }) }} />}
+        <p class="step">{isRated && `${t.thanks} `}{t.closed}</p>
+      </>
+    )
+  }
+  if (!info || info.open) return status ? <p class="step"><Icon name="clock" />{t.place(status.place)}</p> : null
+  const contact = lastOf(room, 'contact')?.data as Contact | undefined
+  return (
+    <div class="card">
+      <Away info={info} />
+      {contact ? <p class="hint">{t.answerTo(contact.email)}</p> : <ContactForm send={data => { visit.send({ type: 'contact', data }) }} />}
+    </div>
+  )
+}
+
+// Away names the next opening in the visitor's own time zone.
+export function Away({ info: { opens_at: opensAt } }: { info: DeskInfo }) {
+  const { code, panel: t } = usePanelTexts()
+  const date = opensAt && opensAt - Date.now() > week ? { month: 'long', day: 'numeric' } as const : {}
+  const time = opensAt && new Date(opensAt).toLocaleString(code, { ...date, weekday: 'long', hour: 'numeric', minute: '2-digit' })
+  return <p class="card-title"><Icon name="clock" />{time ? t.backAt(time) : t.backSoon}</p>
+}
+
+// submitted returns a handler that passes on the text of a form's field.
+const submitted = (field: string, work: (text: string) => void) => (event: Event) => {
+  event.preventDefault()
+  work((new FormData(event.currentTarget as HTMLFormElement).get(field) as string).trim())
+}
+
+function ContactForm({ send }: { send: (contact: Contact) => void }) {
+  const { panel: t, save } = usePanelTexts()
+  return (
+    <form onSubmit={submitted('email', email => { send({ email }) })}>
+      <p class="hint">{t.leaveAddress}</p>
+      <div class="field card-row">
+        <input name="email" type="email" required maxLength={254} autocomplete="email" aria-label={t.email} placeholder={t.email} />
+        <button type="submit" class="button button-main">{save}</button>
+      </div>
+    </form>
+  )
+}
+
+function RatingForm({ send }: { send: (rating: Rating) => void }) {
+  const t = usePanelTexts().panel
+  const score = useSignal(0)
+  return (
+    <form class="card" onSubmit={submitted('text', text => { send({ score: score.value, ...text && { text } }) })}>
+      <fieldset class="stars">
+        <legend class="card-title">{t.rate}</legend>
+        {[1, 2, 3, 4, 5].map(n => (
+          <label key={n} class={n <= score.value ? 'is-lit' : undefined}>
+            <input type="radio" name="score" aria-label={t.score(n)} onChange={() => { score.value = n }} />
+            <svg class="icon" viewBox="0 0 24 24" aria-hidden="true"><path d="M12 3l2.8 5.8 6.2.9-4.5 4.4 1.1 6.3-5.6-3-5.6 3 1.1-6.3L3 9.7l6.2-.9z" /></svg>
+          </label>
+        ))}
+      </fieldset>
+      {score.value > 0 && (
+        <>
+          <div class="field"><input name="text" maxLength={500} autocomplete="off" aria-label={t.comment} placeholder={t.comment} /></div>
+          <button type="submit" class="button button-main">{t.sendRating}</button>
+        </>
+      )}
+    </form>
+  )
+}

@@ -1,0 +1,36 @@
+// The state of the shared parts, with the panel's texts and drafts.
+import { computed } from '@preact/signals'
+import { Ui, useTexts } from '../../ui/context'
+import { Drafts } from '../../ui/drafts'
+import { url } from './desk'
+import { panelTextsFor, type PanelTexts } from './texts'
+import { scope, type Visit } from './visit'
+
+// VisitDrafts stores nothing before the first message. The text stays in the field while the conversation is created.
+class VisitDrafts extends Drafts {
+  private early = ''
+
+  constructor(private readonly visit: Visit) { super(scope) }
+
+  override get(user: string, room: string): string { return super.get(user, room) || this.early }
+
+  override set(user: string, room: string, text: string): void {
+    const mayStore = user !== '' && this.visit.hasWritten.peek()
+    this.early = mayStore ? '' : text
+    if (mayStore) super.set(user, room, text)
+  }
+
+  override clear(): void { this.early = '' }
+}
+
+export class PanelUi extends Ui {
+  override readonly texts = computed(() => panelTextsFor(this.language.value))
+  override readonly drafts: VisitDrafts
+
+  constructor(visit: Visit) {
+    super({ url, scope, mayFocus: () => document.hasFocus() })
+    this.drafts = new VisitDrafts(visit)
+  }
+}
+
+export const usePanelTexts = (): PanelTexts => useTexts() as PanelTexts

@@ -1,0 +1,141 @@
+// The visitor's login and connection. Neither exists before the first message, unless the site has identified the visitor.
+import { connect, logOut, type Chat, type Draft, type Room, type TextDraft } from '@madang/chat'
+import { signal } from '@preact/signals'
+import { forget, keep, kept } from '../../ui/memory'
+import { talkPrefix, type VisitorLogin } from '../wire'
+import { desk, isEndedLogin, logInVisitor, url } from './desk'
+
+export const scope = `support:${url}:${desk}:`
+const loginKey = `${scope}login`
+const writtenKey = `${scope}written`
+const renewBelow = 29 * 86_400_000 // a token lasts 30 days, so a returning visitor renews it once a day
+
+export interface Connection { chat: Chat; room: Room; login?: VisitorLogin }
+
+// unconnected returns a chat that never logs in and opens no socket. The composer needs its room before the first message.
+function unconnected(): Connection {
+  const chat = connect({ url, login: () => new Promise(() => undefined) })
+  return { chat, room: chat.room(talkPrefix) }
+}
+
+function storedLogin(): VisitorLogin | undefined {
+  try {
+    const login = JSON.parse(kept(loginKey) ?? 'null') as VisitorLogin | null
+    return login?.token && login.room ? login : undefined
+  } catch {
+    return undefined // a damaged value counts as none
+  }
+}
+
+export class Visit {
+  readonly connection = signal(unconnected())
+  readonly held = signal<readonly (Draft | TextDraft)[]>([]) // messages that wait for the conversation
+  readonly problem = signal<unknown>(undefined)              // why there is no conversation
+  readonly hasWritten = signal(kept(writtenKey) !== null)
+  page = ''
+  private identity: string | undefined
+  private turn = 0 // rises when the visitor changes, so that a late answer for the last one is dropped
+  private isStarting = false
+
+  // identify continues with the user whom the site has signed, or without an identity with this browser's anonymous visitor.
+  identify(identity: string | undefined): void {
+    if (identity !== this.identity) {
+      this.identity = identity
+      this.turn++
+      this.isStarting = false
+      this.problem.value = undefined
+      if (identity) void this.start(true)
+    }
+    const login = identity ?? this.connection.value.login ? undefined : storedLogin()
+    if (!login) return
+    this.adopt(login)
+    if (login.expires_at < Date.now() + renewBelow) this.renew(login).catch(() => undefined) // the old token still serves
+  }
+
+  // reset ends the login, and removes all that this browser has of the visitor.
+  reset(): void {
+    const { chat, login } = this.connection.value
+    const stored = storedLogin()
+    void chat.forget()
+    if (login) logOut(url, login).catch(() => undefined)
+    if (stored && stored.token !== login?.token) {
+      void connect({ url, user: `${stored.namespace}/${stored.user}`, login: () => new Promise(() => undefined) }).forget()
+      logOut(url, stored).catch(() => undefined)
+    }
+    forget(scope)
+    this.turn++
+    this.isStarting = this.hasWritten.value = false
+    this.identity = this.problem.value = undefined
+    this.held.value = []
+    this.connection.value = unconnected()
+  }
+
+  // send leaves out mentions, which the broker refuses from visitors.
+  send(written: Draft | TextDraft): { key: string } {
+    const draft = { ...written, ...!written.type && this.page && { meta: { page: this.page } } }
+    delete draft.mentions
+    const { chat, room, login } = this.connection.value
+    const isGone = chat.status === 'logged-out' || (chat.status === 'online' && !room.role && !room.messages.length)
+    if (login && !isGone && !this.isStarting && !this.held.value.length) return this.deliver(draft)
+    this.held.value = [...this.held.value, draft]
+    void this.start()
+    return { key: '' }
+  }
+
+  // start gets a conversation and sends the held messages. It also replaces a conversation that was erased.
+  async start(isNewIdentity = false): Promise<void> {
+    if (this.isStarting) return
+    const { turn } = this
+    this.isStarting = true
+    this.problem.value = undefined
+    try {
+      const login = await this.logIn(isNewIdentity)
+      if (turn !== this.turn) return
+      if (!isNewIdentity || login.user !== this.connection.value.login?.user) this.adopt(login)
+      for (const draft of this.held.value) this.deliver(draft)
+      this.held.value = []
+    } catch (error) {
+      if (turn !== this.turn) return
+      if (isNewIdentity) this.replace(unconnected()) // the last user's conversation must not stay
+      if (this.identity && isEndedLogin(error)) console.error('Madang: the desk has refused the identity.', error)
+      this.problem.value = error
+    }
+    this.isStarting = false
+  }
+
+  private async logIn(isNewIdentity: boolean): Promise<VisitorLogin> {
+    const { identity } = this
+    const current = isNewIdentity ? undefined : this.connection.value.login
+    const last = identity ? current : storedLogin() ?? current // another tab may have written first
+    try {
+      if (last) return await logInVisitor({ token: last.token })
+    } catch (error) {
+      if (!isEndedLogin(error)) throw error
+    }
+    return logInVisitor({ identity })
+  }
+
+  private async renew(last: VisitorLogin): Promise<VisitorLogin> {
+    const login = await logInVisitor({ token: last.token })
+    if (storedLogin()?.user === login.user) keep(loginKey, JSON.stringify(login))
+    return login
+  }
+
+  private adopt(login: VisitorLogin): void {
+    if (!this.identity) keep(loginKey, JSON.stringify(login))
+    const named = (next: VisitorLogin) => ({ ...next, user: `${next.namespace}/${next.user}` })
+    const chat = connect({ url, user: named(login).user, login: async last => named(last ? await this.renew({ ...login, token: last.token }) : login) })
+    this.replace({ chat, room: chat.room(login.room), login })
+  }
+
+  private replace(next: Connection): void {
+    void this.connection.value.chat.close()
+    this.connection.value = next
+  }
+
+  private deliver(draft: Draft | TextDraft): { key: string } {
+    keep(writtenKey, 'yes')
+    this.hasWritten.value = true
+    return this.connection.value.room.send(draft)
+  }
+}
