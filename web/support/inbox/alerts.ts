@@ -1,0 +1,50 @@
+// Draws the operator's attention to conversations: the title of the tab, toasts, and the tap on a notification.
+import { useEffect } from 'preact/hooks'
+import type { Page } from '../../client/src/wire'
+import { useValue } from '../../ui/live'
+import { explain } from '../../ui/texts'
+import { deskRoom, roomOf } from '../wire'
+import { useApp } from './context'
+import { textIn, type Desk } from './desk'
+
+export function useAlerts(desk: Desk): void {
+  const { route, texts, ui: { overlay } } = useApp()
+  const { chat, room } = desk
+  const isLoaded = desk.isLoaded.value
+  const title = texts.value.inbox
+  const unread = useValue(chat, c => c?.rooms.filter(other => other !== room && other.unread > 0).length) ?? 0
+  const count = desk.waiting.value.length + unread
+  useEffect(() => { document.title = count ? `(${count}) ${title}` : title }, [count, title])
+
+  useEffect(() => {
+    // The node pushes an alert that stays unread. An operator who looks at the inbox needs none.
+    const markRead = () => { if (room.unread + room.mentions > 0 && !document.hidden && document.hasFocus()) room.markRead() }
+    window.addEventListener('focus', markRead)
+    const stops = [
+      () => { window.removeEventListener('focus', markRead) },
+      room.on('change', markRead),
+      chat.on('problem', problem => { if (chat.status === 'online') overlay.toast(() => explain(problem, texts.value)) }),
+    ]
+    return () => { for (const stop of stops) stop() }
+  }, [desk])
+
+  useEffect(() => {
+    let known: string[] | undefined
+    return desk.mine.subscribe(mine => {
+      const given = mine.find(([id]) => known?.includes(id) === false && !desk.claimed.delete(id))?.[0]
+      if (isLoaded) known = mine.map(([id]) => id)
+      if (given) overlay.toast(() => texts.value.handedToYou, { label: texts.value.open, run: () => { route.go(roomOf(given)) } })
+    })
+  }, [isLoaded])
+
+  // The push of an alert links to the room "desk". It has replaced all earlier ones, so it stands for the newest mention.
+  const isTapped = route.openRoom.value === deskRoom
+  useEffect(() => {
+    if (!isTapped) return
+    void overlay.attempt(async () => {
+      const { messages: [alert] } = await chat.call<Page>('history', { room: deskRoom, mention: desk.me, limit: 1 })
+      const id = textIn(alert?.data, 'conversation')
+      if (route.openRoom.value === deskRoom) location.replace(route.linkTo(id && roomOf(id)))
+    })
+  }, [isTapped])
+}

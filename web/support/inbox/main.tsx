@@ -1,0 +1,14 @@
+// The inbox of a desk's operators.
+import { effect } from '@preact/signals'
+import { render } from 'preact'
+import '../../ui/styles/base.css'
+import './styles/index.css'
+import { App } from './app'
+import { AppState } from './context'
+
+// The page is two levels below the API, also if a proxy serves both under a longer path.
+const app = new AppState(new URL('../..', location.href).href.replace(/\/$/, ''))
+
+effect(() => { document.documentElement.lang = app.texts.value.code })
+app.resume()
+render(<App app={app} />, document.body.appendChild(document.createElement('main')))

@@ -1,0 +1,119 @@
+// The messages of one conversation. Its operator follows the room. Other operators may not subscribe, and read it through calls.
+import type { Chat, Feed, Hold, Message, Room } from '@madang/chat'
+import { Emitter } from '../../client/src/events'
+import { People } from '../../client/src/people'
+import { foundMessage } from '../../client/src/room/messages'
+import type { Page } from '../../client/src/wire'
+
+const pageSize = 100
+
+// Reader is a view of a room that loads only when it is asked to.
+class Reader extends Emitter {
+  messages: readonly Message[] = []
+  hasOlder = false
+  readonly hasNewer = false
+  private readonly people = new People(() => Promise.resolve({ users: [] }), () => undefined) // the names in the messages are enough
+  private turn: Promise<unknown> = Promise.resolve()
+
+  constructor(private readonly chat: Chat, private readonly room: string) { super() }
+
+  // open loads the newest page. It keeps the older messages if no gap lies between them and the page.
+  open(): Promise<void> {
+    return this.load(() => ({}), (page, more) => {
+      const start = more ? this.messages.findIndex(({ seq }) => seq === page[0]?.seq) : -1
+      this.messages = [...this.messages.slice(0, Math.max(start, 0)), ...page]
+      if (start < 0) this.hasOlder = more
+    })
+  }
+
+  older(): Promise<void> {
+    return this.load(() => ({ before: this.messages[0]?.seq }), (page, more) => {
+      this.messages = [...page, ...this.messages]
+      this.hasOlder = more
+    })
+  }
+
+  private load(where: () => object, put: (page: Message[], more: boolean) => void): Promise<void> {
+    const loaded = this.turn.then(async () => {
+      const { messages, more } = await this.chat.call<Page>('history', { room: this.room, limit: pageSize, ...where() })
+      put(messages.map(entry => foundMessage(entry, { me: this.chat.me, people: this.people })), more)
+      this.changed()
+    })
+    this.turn = loaded.catch(() => undefined) // the caller handles the error
+    return loaded
+  }
+}
+
+// Transcript changes between the two ways of reading without an empty screen in between. It leaves out the events of the room.
+export class Transcript extends Emitter implements Feed {
+  isLoaded = false
+  problem: unknown
+  private readonly reader: Reader
+  private source: Reader | Feed
+  private cached: { from: readonly Message[]; shown: readonly Message[] } | undefined
+  private forms = new WeakMap<Message, Message>()
+  private present = (message: Message) => message
+
+  constructor(chat: Chat, private readonly room: Room) {
+    super()
+    this.source = this.reader = new Reader(chat, room.id)
+    this.reader.on('change', () => { this.changed() })
+  }
+
+  // stored has the messages as they were written.
+  get stored(): readonly Message[] { return this.source.messages }
+  get hasOlder(): boolean { return this.source.hasOlder }
+  get hasNewer(): boolean { return this.source.hasNewer }
+
+  get messages(): readonly Message[] {
+    const from = this.stored
+    if (this.cached?.from !== from) this.cached = { from, shown: from.filter(({ event }) => !event).map(message => this.formOf(message)) }
+    return this.cached.shown
+  }
+
+  // presentWith sets the function that gives each message the form in which the feed shows it.
+  presentWith(present: (message: Message) => Message): void {
+    this.present = present
+    this.forms = new WeakMap()
+    this.cached = undefined
+    this.changed()
+  }
+
+  // read loads the newest messages through a call.
+  read(): void { this.report(this.reader.open()) }
+
+  // hold follows the room until the release. The user must be a member.
+  hold(): Hold {
+    const { timeline } = this.room
+    const { opened, release } = timeline.hold()
+    const stop = timeline.on('change', () => { this.changed() })
+    let isHeld = true
+    this.report(opened.then(() => { if (isHeld) this.source = timeline }))
+    const leave = () => {
+      isHeld = false
+      if (this.source === timeline) this.reader.messages = timeline.messages.filter(({ seq }) => seq !== undefined)
+      this.source = this.reader
+      stop()
+      release()
+    }
+    return { opened, release: leave }
+  }
+
+  open(): Promise<void> { return this.source.open() }
+  older(): Promise<void> { return this.source.older() }
+  async newer(): Promise<void> { if ('newer' in this.source) await this.source.newer() }
+  close(): void { this.source = this.reader }
+
+  private formOf(message: Message): Message {
+    const form = this.forms.get(message) ?? this.present(message)
+    this.forms.set(message, form)
+    return form
+  }
+
+  private report(load: Promise<void>): void {
+    load.then(() => {
+      this.isLoaded = true
+      this.problem = undefined
+    }, (error: unknown) => { this.problem = error }).finally(() => { this.changed() })
+  }
+}

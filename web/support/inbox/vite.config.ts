@@ -1,0 +1,41 @@
+import { defineConfig, type Plugin } from 'vite'
+import { bundle } from '../../scripts/app-files.ts'
+import { emojiData } from '../../scripts/emoji-data.ts'
+
+const source = (path: string) => new URL(path, import.meta.url).pathname
+
+const appFiles: Plugin = {
+  name: 'inbox-files',
+  async generateBundle() {
+    this.emitFile({ type: 'asset', fileName: 'worker.js', source: await bundle(source('worker.ts')) })
+    this.emitFile({ type: 'asset', fileName: 'manifest.webmanifest', source: await this.fs.readFile(source('manifest.webmanifest')) })
+  },
+}
+
+// The inbox is built apart from the chat page, so that it does not change the chunks of that page.
+// It loads MQTT.js and the icons from their places on the node.
+export default defineConfig({
+  base: './',
+  publicDir: false,
+  plugins: [emojiData, appFiles],
+  resolve: { alias: { '@madang/chat': source('../../client/src/index.ts') } },
+  build: {
+    outDir: '../../dist/support/inbox',
+    emptyOutDir: true,
+    target: 'es2022',
+    assetsInlineLimit: 0, // the pages' policy forbids data: addresses
+    modulePreload: false,
+    rolldownOptions: {
+      input: { inbox: source('index.html') },
+      external: ['mqtt'],
+      output: {
+        comments: { legal: true },
+        paths: { mqtt: '../../lib/mqtt.js' },
+        codeSplitting: { groups: [{ name: 'app', tags: ['$initial'] }] },
+        entryFileNames: '[name].js',
+        chunkFileNames: '[name].js',
+        assetFileNames: '[name][extname]',
+      },
+    },
+  },
+})
