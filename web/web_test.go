@@ -27,7 +27,7 @@ func get(t *testing.T, p *Pages, path string, headers ...string) *httptest.Respo
 }
 
 func TestPages(t *testing.T) {
-	p := New()
+	p := New(nil)
 	for path, kind := range map[string]string{
 		"/chat/": "text/html", "/examples/board/": "text/html", "/chat/chat.js": "text/javascript", "/lib/madang-chat.js": "text/javascript",
 		"/lib/mqtt.js": "text/javascript", "/lib/chat.css": "text/css", "/lib/icon.svg": "image/svg+xml",
@@ -62,7 +62,7 @@ func TestPages(t *testing.T) {
 }
 
 func TestEachPageHasItsPolicy(t *testing.T) {
-	p := New()
+	p := New(nil)
 	for name := range p.files {
 		policy := get(t, p, name).Header().Get("Content-Security-Policy")
 		isPage := strings.HasSuffix(name, "/index.html")
@@ -73,17 +73,17 @@ func TestEachPageHasItsPolicy(t *testing.T) {
 	}
 }
 
-func TestOnlyTheChatPageHasAWorker(t *testing.T) {
-	p := New()
+func TestOnlyAppsHaveAWorker(t *testing.T) {
+	p := New(nil)
 	for name := range p.files {
 		policy := get(t, p, name).Header().Get("Content-Security-Policy")
-		want, isChat := "trusted-types 'none'", strings.HasPrefix(name, ChatPath)
-		if isChat {
+		want, isApp := "trusted-types 'none'", strings.HasPrefix(name, ChatPath) || strings.HasPrefix(name, "/support/inbox/")
+		if isApp {
 			want = "trusted-types madang-worker"
 		}
 		directives := strings.Split(policy, "; ")
 		if !slices.Contains(directives, want) || !slices.Contains(directives, "require-trusted-types-for 'script'") ||
-			slices.Contains(directives, "worker-src 'self'") != isChat {
+			slices.Contains(directives, "worker-src 'self'") != isApp {
 			t.Errorf("%s has the policy %q", name, policy)
 		}
 	}
@@ -92,7 +92,7 @@ func TestOnlyTheChatPageHasAWorker(t *testing.T) {
 // Only browsers are sent from the address of the node to the chat page. The addresses are relative, for proxies that
 // serve the node under a path.
 func TestRedirects(t *testing.T) {
-	p := New()
+	p := New(nil)
 	for path, want := range map[string]string{"/": "chat/", "/chat": "chat/", "/examples/board": "board/"} {
 		if w := get(t, p, path, "Accept: text/html,*/*;q=0.8"); w.Code != http.StatusFound || w.Header().Get("Location") != want {
 			t.Errorf("%s: %d to %q, want %q", path, w.Code, w.Header().Get("Location"), want)
@@ -106,5 +106,26 @@ func TestRedirects(t *testing.T) {
 		if p.Has(r) {
 			t.Errorf("%s %s is taken from the API", r.Method, r.URL)
 		}
+	}
+}
+
+func TestOnlyADesksSitesFrameThePanel(t *testing.T) {
+	p := New(map[string][]string{"shop": {"https://shop.example"}, "help": nil})
+	for _, name := range []string{panelPath + "index.html", loaderPath, "/support/inbox/index.html"} {
+		p.files[name] = func() *file { return &file{} }
+	}
+	for path, want := range map[string]string{
+		panelPath + "?desk=shop": "'self' https://shop.example", panelPath + "?desk=help": "'self'", panelPath + "?desk=none": "'none'",
+		panelPath: "'none'", "/support/inbox/?desk=shop": "'none'", ChatPath + "?desk=shop": "'none'",
+	} {
+		if policy := get(t, p, path).Header().Get("Content-Security-Policy"); !strings.Contains(policy, "frame-ancestors "+want+";") {
+			t.Errorf("%s has the policy %s", path, policy)
+		}
+	}
+	if to := get(t, p, "/support/inbox?desk=shop").Header().Get("Location"); to != "inbox/?desk=shop" {
+		t.Errorf("the redirect leads to %s", to)
+	}
+	if shared := get(t, p, loaderPath).Header().Get("Cross-Origin-Resource-Policy"); shared != "cross-origin" {
+		t.Errorf("other sites cannot load the loader: %q", shared)
 	}
 }

@@ -1,0 +1,192 @@
+// The loader and the panel on a shop of another origin. Operators use the library here; support-story.test.mjs has the inbox.
+import assert from 'node:assert/strict'
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { after, before, test } from 'node:test'
+import { TextEncoder } from 'node:util'
+import { gzipSync } from 'node:zlib'
+import { SignJWT } from 'jose'
+import { start } from './madang.mjs'
+import { bubble, button, checkAccess, say } from './people.mjs'
+import { addOperator, changeTicket, conversationOf, deskAdmin, launcher, member, openPages, openPanel, screenshot, startShop } from './support.mjs'
+import { shows, until } from './until.mjs'
+
+const secret = 'the secret that the shop shares with its desk'
+const endings = []
+const all = { after: (end) => endings.unshift(end) }
+let node, pages, shop, admin, mina
+
+before(async () => {
+  const dir = await mkdtemp(join(tmpdir(), 'madang-desk-'))
+  all.after(() => rm(dir, { recursive: true }))
+  await writeFile(join(dir, 'secret'), secret, { mode: 0o600 })
+  await writeFile(join(dir, 'madang.yaml'), `support:\n  - namespace: shop\n    origins: ["http://127.0.0.1:*", "http://localhost:*"]\n    identity_secret_file: ${join(dir, 'secret')}\n`)
+  node = await start({ config: join(dir, 'madang.yaml') })
+  all.after(() => node.stop())
+  pages = await openPages()
+  shop = await startShop(all, node.url)
+  admin = await deskAdmin(all, node.url)
+  mina = await addOperator(all, node.url, admin, 'mina', 'Mina')
+  await mina.call('state.set', { room: 'desk', key: 'duty', data: { mina: true } })
+})
+after(async () => {
+  await pages.close().finally(async () => { for (const end of endings) await end() })
+})
+
+const setSettings = (data) => admin.call('state.set', { room: 'desk', key: 'settings', data })
+const storedKeys = (place) => place.evaluate(() => [...Object.keys(window.localStorage), ...Object.keys(window.sessionStorage)])
+
+// joined waits until the job has invited a user, and returns the open room.
+async function joined(chat, conversation) {
+  const room = chat.room(`talk.${conversation}`)
+  await until(() => room.role, chat)
+  await room.open()
+  return room
+}
+
+test('the loader has at most 2 kB, and the panel 80 kB beside MQTT.js', async () => {
+  const dist = new URL('../dist/support/', import.meta.url)
+  const sizes = new Map()
+  const add = async (file) => {
+    if (sizes.has(file.href)) return
+    const text = await readFile(file)
+    sizes.set(file.href, gzipSync(text, { level: 9 }).length)
+    for (const [, next] of String(text).matchAll(/(?:from|import|href=|src=)\s*"(\.[^"]+)"/g)) await add(new URL(next, file))
+  }
+  await add(new URL('panel/index.html', dist))
+  assert.ok([...sizes.keys()].some((name) => name.endsWith('/lib/madang-chat.js')))
+  const panel = [...sizes.values()].reduce((sum, size) => sum + size)
+  assert.ok(panel <= 80_000, `the panel has ${panel} bytes`)
+  const loader = gzipSync(await readFile(new URL('loader.js', dist)), { level: 9 }).length
+  assert.ok(loader <= 2000, `the loader has ${loader} bytes`)
+})
+
+test('a visitor leaves no trace before the first message, and then sees each step of the conversation', async (t) => {
+  await setSettings({ name: 'Onggi Pottery', greeting: 'Ask us <b>anything</b>', color: '#2456d6' })
+  const requests = []
+  const sockets = []
+  const prepare = (page) => page.on('request', (request) => requests.push(request.url())).on('websocket', (socket) => sockets.push(socket))
+  const page = await pages.visit(t, `${shop}?item=7#token`, { prepare })
+  await launcher(page).waitFor()
+  assert.deepEqual(requests.filter((url) => url.startsWith(node.url)), [`${node.url}/support/loader.js`])
+
+  const panel = await openPanel(page)
+  await panel.getByText('Ask us <b>anything</b>').waitFor()
+  await until(() => panel.evaluate(() => document.hasFocus() && document.activeElement.matches('textarea')))
+  await page.keyboard.type('Is the jar in stock, @mina?')
+  assert.deepEqual([await storedKeys(page), await storedKeys(panel), sockets], [[], [], []])
+  await checkAccess(panel, 'greeting')
+  await screenshot(page, 'widget-greeting')
+  await page.keyboard.press('Enter')
+  await panel.getByText('You’re next in line.').waitFor()
+
+  const conversation = await conversationOf(panel)
+  await changeTicket(mina, conversation, { status: 'open', operator: 'mina' })
+  const room = await joined(mina, conversation)
+  assert.deepEqual(room.messages.map(({ data, meta }) => [data.text, meta.page]), [['Is the jar in stock, @mina?', `${shop}?item=7`]])
+  await panel.getByText('Mina is helping you').waitFor()
+  room.markRead()
+  await panel.locator('.delivery.is-read').waitFor()
+  await until(() => {
+    room.startTyping()
+    return panel.getByText('Mina is typing…').isVisible()
+  })
+
+  await page.keyboard.press('Escape')
+  await page.locator('iframe').waitFor({ state: 'hidden' })
+  await room.post('**Yes**, see https://shop.example/jar')
+  await button(page, 'Support chat (1)').waitFor()
+  await page.reload()
+  await button(page, 'Support chat (1)').click()
+  const again = await openPanel(page)
+  await again.getByRole('link', { name: 'https://shop.example/jar' }).waitFor()
+  await until(() => room.messages.at(-1).readBy.length === 1, room)
+  await button(again, 'Attach files').waitFor()
+
+  await again.locator('textarea').fill('가'.repeat(2000))
+  await page.keyboard.press('Enter')
+  await again.getByText('This is too long.').waitFor()
+  await button(again, 'Edit').click()
+  await say(again, 'Thanks')
+  await screenshot(page, 'widget-conversation')
+  await changeTicket(mina, conversation, { status: 'spam' })
+  await again.getByText('This conversation has ended.').waitFor()
+  await again.locator('textarea').fill('Hello?')
+  await button(again, 'Send').click()
+  await again.getByText('You can’t write to us in this chat.').waitFor()
+})
+
+test('outside office hours the panel names the next opening and takes an address, also without storage', async (t) => {
+  const day = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat'][(new Date().getUTCDay() + 3) % 7]
+  await setSettings({ hours: { zone: 'UTC', week: { [day]: [['09:00', '10:00']] } } })
+  const prepare = (page) => page.addInitScript(() => {
+    for (const area of ['localStorage', 'sessionStorage']) Object.defineProperty(window, area, { get() { throw new Error('denied') } })
+  })
+  const page = await pages.visit(t, await startShop(t, node.url, 'localhost'), { prepare, colorScheme: 'dark', timezoneId: 'Asia/Seoul' })
+  const panel = await openPanel(page)
+  await panel.getByText(/We’re back \w+day.*6:00\sPM/).waitFor()
+  await say(panel, 'Do you ship to Jeju?')
+  await panel.getByLabel('E-mail address').fill('hana@example.com')
+  await checkAccess(panel, 'away')
+  await screenshot(page, 'widget-away')
+  await button(panel, 'Save').click()
+  await panel.getByText('We’ll also answer to hana@example.com.').waitFor()
+  await say(panel, 'Thank you')
+})
+
+test('a visitor leaves a bot for a person, and writes again after the conversation was erased', async (t) => {
+  const bot = await member(t, node.url, 'helper')
+  await setSettings({ bot: 'helper' })
+  const page = await pages.visit(t, `${node.url}/examples/shop/`)
+  const panel = await openPanel(page)
+  await say(panel, 'Where is my order?')
+  const conversation = await conversationOf(panel)
+  await (await joined(bot, conversation)).post('What is its number?')
+  await bubble(panel, 'What is its number?').waitFor()
+  await screenshot(page, 'widget-bot')
+  await button(panel, 'Talk to a person').click()
+  await panel.getByText(/in line\./).waitFor()
+
+  await changeTicket(mina, conversation, { status: 'erase' })
+  await panel.getByText('This conversation has ended.').waitFor()
+  await say(panel, 'A new question')
+  await shows(() => panel.locator('article .text').allTextContents(), ['A new question'])
+})
+
+test('an identified visitor has one conversation on each device, until the shop resets it', async (t) => {
+  await setSettings({})
+  const sign = (sub, key = secret) => new SignJWT({ name: sub }).setProtectedHeader({ alg: 'HS256' }).setSubject(sub).setExpirationTime('30m')
+    .sign(new TextEncoder().encode(key))
+  const identify = async (page, jwt) => {
+    await launcher(page).waitFor()
+    await page.evaluate((token) => { window.Madang.identify(token) }, await jwt)
+    return openPanel(page)
+  }
+  const [laptop, phone] = [await pages.visit(t, shop), await pages.visit(t, shop)]
+  const first = await identify(laptop, sign('hana'))
+  await say(first, 'My order is late')
+  assert.deepEqual((await storedKeys(first)).filter((key) => key.endsWith(':login')), [])
+  const second = await identify(phone, sign('hana'))
+  await bubble(second, 'My order is late').waitFor()
+
+  await first.locator('textarea').fill('a private draft')
+  await laptop.evaluate(() => { window.Madang.reset() })
+  await shows(async () => [await storedKeys(laptop), await storedKeys(first), await first.locator('article').count()], [[], [], 0])
+  await shows(() => first.locator('textarea').inputValue(), '')
+  await say(second, 'The phone stays logged in')
+
+  await identify(phone, sign('hana', `${secret}, but another`))
+  await second.getByText('We couldn’t confirm who you are.').waitFor()
+  await shows(() => second.locator('article').count(), 0)
+})
+
+test('a site outside origins cannot show the panel, and the loader logs why', async (t) => {
+  const errors = []
+  const page = await pages.visit(t, await startShop(t, node.url, 'other.localhost'), { prepare: (opened) => opened.on('console', (line) => errors.push(line.text())) })
+  await launcher(page).click()
+  await page.getByText('The chat is not available.').waitFor()
+  assert.match(errors.join('\n'), /Madang: .* Add http:\/\/other\.localhost:\d+ to the desk's origins.*X-Frame-Options/)
+  assert.match(pages.faults.splice(0).join('\n'), /frame-ancestors/)
+  assert.equal(await page.locator('iframe').count(), 0)
+})
