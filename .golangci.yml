@@ -1,7 +1,7 @@
 version: "2"
 
 run:
-  timeout: 15m
+  timeout: 60m # .ci/run gives the linter only the idle time of the processors
 
 linters:
   default: none

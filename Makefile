@@ -8,7 +8,7 @@ RACE     ?= $(SIMULATED)
 # Packages, and tests of one package, that run at the same time. These keep two cores busy; more only delay each other.
 PACKAGES ?= 4
 PARALLEL ?= 6
-# Files of test-browser that run at the same time.
+# Files of test-browser, and steps of test-mobile, that run at the same time.
 BROWSERS ?= 2
 ARGS     ?=
 
@@ -20,7 +20,7 @@ GOLANGCI = $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.1
 comma    = ,
 CORE     = ./storage/... ./cluster/... ./hooks/... ./broker/...
 # These packages run nodes in simulated time.
-SIMULATED = $(addprefix ./internal/test/,node cluster faults authority plain gohooks pushes sim) ./cluster ./cluster/peer ./api ./broker ./files ./files/archive ./files/blob ./hooks/... ./internal/app ./storage/leader
+SIMULATED = $(addprefix ./internal/test/,node cluster faults authority plain gohooks pushes desk sim) ./cluster ./cluster/peer ./api ./broker ./files ./files/archive ./files/blob ./hooks/... ./internal/app ./storage/leader
 # Real nodes under faults, under load and during an upgrade.
 FAULTS   = ./internal/test/chaos ./internal/test/load ./internal/test/upgrade
 # These start first, so that the other packages run while they wait.
@@ -72,7 +72,7 @@ node: build ## one of three nodes on this machine: make node N=1, N=2 and N=3, e
 		--set cluster.join=$(NET)1:7946,$(NET)2:7946,$(NET)3:7946 $(ARGS)
 
 .PHONY: test
-test: deps ## all tests except those of test-faults, test-services and test-browser; ARGS are flags of go test
+test: deps ## all tests except those of test-faults, test-clients, test-services, test-mobile and test-browser; ARGS are flags of go test
 	$(GO) vet ./...
 	$(TEST) $(SLOWEST) $(OTHERS)
 
@@ -93,6 +93,34 @@ test-services: testdata/webpush/node_modules/.done ## tests against servers and 
 	scripts/deps.sh services
 	scripts/services.sh
 	MADANG_TEST_SERVICES=1 $(GO) test -vet=off -count=1 -timeout 30m -exec '$(CURDIR)/scripts/isolated.sh' $(ARGS) ./internal/test/services
+
+.PHONY: test-clients
+test-clients: bin/clients/phones/.done bin/clients/python/.done examples/kotlin/target/.done ## the HiveMQ client, Paho Java, Paho Python and examples/kotlin against real nodes; installs them, with Maven and pip
+	scripts/deps.sh clients
+	MADANG_TEST_CLIENTS=1 $(GO) test -vet=off -count=1 -parallel $(PARALLEL) -timeout 30m $(ARGS) ./internal/test/stock
+
+bin/clients/jvm/.done: testdata/jvm/pom.xml
+	scripts/deps.sh clients
+	rm -rf $(@D)
+	mvn --batch-mode --quiet --file $< dependency:copy-dependencies -DoutputDirectory='$(CURDIR)/$(@D)'
+	touch $@
+
+bin/clients/phones/.done: bin/clients/jvm/.done $(wildcard testdata/jvm/*.java)
+	javac -Xlint:all,-classfile -Werror -cp 'bin/clients/jvm/*' -d $(@D) testdata/jvm/*.java
+	touch $@
+
+# The build also runs ktlint, and checks that Android has each class that the example uses.
+examples/kotlin/target/.done: examples/kotlin/pom.xml examples/kotlin/.editorconfig $(wildcard examples/kotlin/src/main/kotlin/*/*.kt)
+	scripts/deps.sh clients
+	rm -rf $(@D)
+	cd examples/kotlin && mvn --batch-mode --quiet process-classes
+	touch $@
+
+bin/clients/python/.done: testdata/python/requirements.txt
+	scripts/deps.sh clients
+	rm -rf $(@D)
+	python3 -m pip install --quiet --target $(@D) --requirement $<
+	touch $@
 
 DEBIAN_ROOT ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/madang/debian
 .PHONY: test-packages
@@ -184,8 +212,8 @@ trace: ## when a single message passes each step, on one node and on three
 	$(GO) test -tags trace -count=1 -v ./internal/test/latency
 
 .PHONY: figures
-figures: ## times and memory of files, push and monitoring, for docs/performance.md; writes 10 GB of temporary files
-	MADANG_FIGURES=1 $(GO) test -count=1 -timeout 30m -v -run TestFigure ./internal/test/load
+figures: ## times and memory of files, push, monitoring and tickets, for docs/performance.md; writes 10 GB of temporary files
+	MADANG_FIGURES=1 $(GO) test -count=1 -timeout 30m -v -p 1 -run TestFigure ./internal/test/load ./internal/test/desk
 
 .PHONY: bench-peers
 bench-peers: ## compare with other brokers, into docs/performance.md: make bench-peers ARGS='-rows room -runs 1 -out -'
@@ -216,6 +244,12 @@ web: web/node_modules/.done ## build the pages and the client library into web/d
 api-types: web/node_modules/.done build ## write the types of all calls into the client library, after a change of a call
 	node web/scripts/api-types.mjs
 
+RULES ?=
+.PHONY: contract
+contract: web/node_modules/.done build ## record testdata/contract again from a real node; only some with RULES='3 12'
+	cd web/client && npm run prepack
+	node web/test/contract/record.mjs $(RULES)
+
 web/node_modules/.done: web/package-lock.json
 	cd web && npm ci --no-audit --no-fund --loglevel=error
 	touch $@
@@ -226,6 +260,35 @@ test-browser: testdata/browser/node_modules/.done web/node_modules/.done build #
 	MADANG_TEST_BROWSER=1 $(GO) test -count=1 -timeout 30m -run Browser ./internal/test/interop
 	cd web/client && npm run prepack
 	node --test --test-reporter=spec --test-concurrency=$(BROWSERS) --test-timeout=600000 web/test/*.test.mjs
+
+MOBILE = mobile-package mobile-sample mobile-jest mobile-node mobile-check
+.PHONY: test-mobile
+test-mobile: export EXPO_OFFLINE = 1
+test-mobile: export EXPO_NO_TELEMETRY = 1
+test-mobile: mobile/node_modules/.done web/node_modules/.done build ## the package for React Native: linter, Jest, bundles for Android and iOS, the sample in Chromium
+	scripts/deps.sh browser
+	cd web/client && npm run prepack
+	cd mobile && npm run build
+	$(MAKE) -j$(BROWSERS) -k --output-sync $(MOBILE)
+
+# The steps of test-mobile, the longest first.
+.PHONY: $(MOBILE)
+NODE_TEST = node --test --test-reporter=spec --test-concurrency=1 --test-timeout=1200000
+mobile-package:
+	$(NODE_TEST) mobile/test/package.test.mjs
+mobile-sample:
+	node mobile/test/browser/export.mjs
+	$(NODE_TEST) mobile/test/browser/*.test.mjs
+mobile-jest:
+	cd mobile && npm test -- --runInBand
+mobile-node:
+	$(NODE_TEST) $(filter-out %/package.test.mjs,$(wildcard mobile/test/*.test.mjs)) web/test/library-native.test.mjs
+mobile-check:
+	cd mobile && npm run check
+
+mobile/node_modules/.done: mobile/package-lock.json
+	cd mobile && npm ci --ignore-scripts --prefer-offline --no-audit --no-fund --loglevel=error
+	touch $@
 
 .PHONY: cover
 cover: deps ## coverage of storage, cluster, hooks and broker, by package

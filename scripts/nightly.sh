@@ -18,6 +18,7 @@ check test-sockets
 check test-full
 check test-portable
 check test-services
+check test-mobile
 if [ "$(id -u)" -eq 0 ]; then check test-packages; else echo "SKIPPED: make test-packages needs root"; fi
 [ -z "${ROUNDS:-}" ] || check crash ROUNDS="$ROUNDS" # test-full has run three rounds
 check upgrade ROUNDS="${ROUNDS:-1}"
