@@ -76,7 +76,7 @@ test('a closed page shows one notification for a room and none for a muted room,
   await shows(() => received.map(({ notification }) => notification.data.room), ['club'])
 
   await browser.deliver(node.url, JSON.stringify(received[0])) // as a new leader may do
-  const rings = () => browser.worker(node.url).evaluate(async () => (await globalThis.registration.getNotifications()).map((one) => one.renotify))
+  const rings = () => browser.withShown(node.url, (all) => all.map((one) => one.renotify))
   await until(async () => isDeepStrictEqual(await rings(), [false]))
   await bob.room('club').post('At eight')
   await expectShown(['Club: bob: At eight'])
@@ -85,6 +85,44 @@ test('a closed page shows one notification for a room and none for a muted room,
   await comeBack(page, 'club')
   await bubble(page, 'At eight').waitFor()
   await expectShown([])
+})
+
+// pushFrom gives the worker a push for a room, without the node.
+const pushFrom = (room, user) => browser.deliver(node.url, JSON.stringify({
+  notification: { title: room, body: 'Hi', tag: room, data: { namespace: 'chat', user, room, seq: 1 } },
+}))
+
+test('pushes that arrive together, as after a night offline, all keep their notifications', async () => {
+  await leave(await enterWithPush('Rob'))
+  // Chromium loses a notification only in some overlaps of these calls, so the test allows none.
+  const calls = await browser.worker(node.url).evaluateHandle(() => {
+    const calls = { running: 0, most: 0 }
+    for (const name of ['showNotification', 'getNotifications']) {
+      const call = globalThis.registration[name].bind(globalThis.registration)
+      globalThis.registration[name] = (...args) => {
+        calls.most = Math.max(calls.most, ++calls.running)
+        return call(...args).finally(() => { calls.running-- })
+      }
+    }
+    return calls
+  })
+  const rooms = ['a', 'b', 'c', 'd', 'e']
+  await Promise.all(rooms.map((room) => pushFrom(room, 'rob')))
+  await expectShown(rooms.map((room) => `${room}: Hi`))
+  assert.equal(await calls.evaluate(({ most }) => most), 1)
+})
+
+test('a page that hangs while it closes notifications cannot prevent a push', async () => {
+  const page = await enterWithPush('Sam')
+  await page.evaluate(() => new Promise((locked) => {
+    const shown = new Promise((resolve) => { window.navigator.serviceWorker.onmessage = resolve })
+    void window.navigator.locks.request('madang-notifications', () => {
+      locked()
+      return shown
+    })
+  }))
+  await pushFrom('club', 'another')
+  await expectShown(['club: Hi'])
 })
 
 test('an open, hidden page leaves a message to the push, and a tap opens its room', async (t) => {
@@ -100,7 +138,7 @@ test('an open, hidden page leaves a message to the push, and a tap opens its roo
   await expectShown(['dan: Lunch?'])
   await shows(() => page.evaluate(() => [window.own, window.badge]), [[], 1])
 
-  assert.deepEqual(await browser.tap(node.url, 'dan'), ['focus'])
+  assert.deepEqual(await browser.tap(node.url, 'Lunch?'), ['focus'])
   await bubble(page, 'Lunch?').waitFor()
   assert.deepEqual(await page.evaluate(() => window.own), [], 'the page was not loaded again')
   await expectShown([])
@@ -108,7 +146,7 @@ test('an open, hidden page leaves a message to the push, and a tap opens its roo
   await leave(page)
   await browser.deliver(node.url, JSON.stringify(browser.subscription.received[0]))
   await expectShown(['dan: Lunch?'])
-  assert.deepEqual(await browser.tap(node.url, 'dan'), [`${node.url}/chat/#dm~cat~dan`])
+  assert.deepEqual(await browser.tap(node.url, 'Lunch?'), [`${node.url}/chat/#dm~cat~dan`])
 })
 
 test('a logout unsubscribes and closes the notifications, and the node sends no more', async (t) => {

@@ -102,7 +102,7 @@ test('the page of the manual gets a push', async (t) => {
   await ida.direct('joe').post('Are you there?')
   await until(async () => (await browser.shown(origin)).length > 0)
   assert.deepEqual(await browser.shown(origin), ['ida: Are you there?'])
-  assert.deepEqual(await browser.tap(origin, 'ida'), [`${origin}/#dm~ida~joe`])
+  assert.deepEqual(await browser.tap(origin, 'Are you there?'), [`${origin}/#dm~ida~joe`])
   assert.deepEqual(browser.faults, [])
 })
 

@@ -22,8 +22,8 @@ export async function startPushService() {
     const text = String(ece.decrypt(await buffer(request), { version: 'aes128gcm', privateKey, authSecret: keys.auth }))
     const isSigned = !vapidKey || request.headers.authorization.endsWith(`k=${vapidKey}`)
     const status = subscription.hasEnded ? 410 : isSigned ? 201 : 403
-    if (status === 201) await subscription.deliver?.(text)
     subscription.received.push(JSON.parse(text))
+    if (status === 201) await subscription.deliver?.(text)
     answer.writeHead(status).end()
   }).listen(0, '127.0.0.1')
   await once(server, 'listening')
@@ -78,16 +78,12 @@ export async function openPushBrowser(service) {
     refusesToSubscribe: false,
     deliver: (origin, data) => devtools.send('ServiceWorker.deliverPushMessage', { origin, registrationId: registrations.get(origin), data }),
     worker: (origin) => context.serviceWorkers().findLast((worker) => worker.url().startsWith(`${origin}/`)),
-    // shown returns the notifications on the screen.
-    shown: (origin) => browser.worker(origin).evaluate(async () => {
-      const all = await globalThis.registration.getNotifications()
-      return all.map(({ title, body }) => `${title}: ${body}`).sort()
-    }),
-    tap: (origin, title) => browser.worker(origin).evaluate(tapInWorker, title),
+    // withShown runs a function in the worker, with the notifications on the screen.
+    withShown: async (origin, run, argument) => (await browser.worker(origin)?.evaluateHandle(listInWorker))?.evaluate(run, argument),
+    shown: async (origin) => await browser.withShown(origin, (all) => all.map(({ title, body }) => `${title}: ${body}`).sort()) ?? [],
+    tap: (origin, text) => browser.withShown(origin, tapInWorker, text),
     async reset(origin) {
-      await browser.worker(origin)?.evaluate(async () => {
-        for (const notification of await globalThis.registration.getNotifications()) notification.close()
-      })
+      await browser.withShown(origin, (all) => { for (const notification of all) notification.close() })
       await Promise.all(context.pages().filter((page) => page !== blank).map((page) => page.close()))
       const page = await context.newPage()
       await page.goto(`${origin}/lib/icon.svg`)
@@ -116,12 +112,15 @@ export async function openPushBrowser(service) {
   return browser
 }
 
-// tapInWorker sends the event of a tap. Only a real tap may focus or open a window, so it returns which of them the worker tried.
-async function tapInWorker(title) {
+// listInWorker takes the library's lock; client/src/push/lock.ts says why.
+const listInWorker = () => globalThis.navigator.locks.request('madang-notifications', () => globalThis.registration.getNotifications())
+
+// tapInWorker taps the notification whose body has a text. Only a real tap may focus or open a window, so it returns which of them the worker tried.
+async function tapInWorker(all, text) {
   const tried = []
   globalThis.WindowClient.prototype.focus = async () => tried.push('focus')
   globalThis.clients.openWindow = async (url) => tried.push(url)
-  const notification = (await globalThis.registration.getNotifications()).find((one) => one.title === title)
+  const notification = all.find(({ body }) => body.includes(text))
   const event = new globalThis.NotificationEvent('notificationclick', { notification })
   await new Promise((done) => {
     event.waitUntil = done

@@ -325,7 +325,7 @@ test('the page installs, and a tap on the push of a waiting visitor opens the co
   await until(async () => (await browser.shown(node.url)).length > 0)
   const [{ notification }] = browser.subscription.received
   assert.doesNotMatch(JSON.stringify(notification), /secret/)
-  const [link] = await browser.tap(node.url, notification.title)
+  const [link] = await browser.tap(node.url, 'A visitor is waiting.')
   await page.goto(link)
   await bubble(page, 'My secret question').waitFor()
 
@@ -335,8 +335,7 @@ test('the page installs, and a tap on the push of a waiting visitor opens the co
   await page.goto('about:blank')
   await guest.room.post('Thank you')
   await until(async () => (await browser.shown(node.url)).some((text) => text.includes('Thank you')))
-  const { title } = browser.subscription.received.at(-1).notification
-  assert.deepEqual(await browser.tap(node.url, title), [`${node.url}/support/inbox/#${guest.room.id}`])
+  assert.deepEqual(await browser.tap(node.url, 'Thank you'), [`${node.url}/support/inbox/#${guest.room.id}`])
   assert.deepEqual(browser.faults, [])
 })
 

@@ -3,6 +3,7 @@
 import { browser } from '../globals.js'
 import { ChatError } from '../problem.js'
 import type { PushOptions } from '../types/index.js'
+import { lockNotifications } from './lock.js'
 
 const remedies = {
   insecure: 'Push needs a page with https, or on localhost.',
@@ -85,7 +86,8 @@ export async function unsubscribe(scope: string): Promise<void> {
 /** closeNotifications closes those of a node's notifications for which isOver returns true. The app's own ones stay. */
 export async function closeNotifications(scope: string, isOver: (about: About) => boolean): Promise<void> {
   const registration = await findWorker(scope)
-  for (const notification of await registration?.getNotifications() ?? []) {
+  if (!registration) return
+  for (const notification of await lockNotifications(() => registration.getNotifications())) {
     const about = notification.data as Partial<About> | null
     if (about?.namespace && about.user && isOver(about as About)) notification.close()
   }

@@ -2,6 +2,7 @@
 // It handles no requests and has no cache, and it ignores the pushes and notifications of other senders.
 
 import type { About } from './browser.js'
+import { lockNotifications } from './lock.js'
 
 // TypeScript cannot load the types of a worker beside those of a page, so these are the parts in use.
 interface Tab {
@@ -58,10 +59,12 @@ function readPayload({ data }: WorkerEvents['push']): Payload | undefined {
 
 /** show replaces the room's notification. A new leader may repeat a push, and the repeat makes no sound. */
 async function show({ app_badge, notification: { title, body = '', tag = '', navigate, data } }: Payload): Promise<void> {
-  const [old] = tag ? await self.registration.getNotifications({ tag }) : []
-  const isRepeat = data.seq !== undefined && (old?.data as About | undefined)?.seq === data.seq
-  const options = { ...self.madangNotification, body, tag, renotify: tag !== '' && !isRepeat, data: { ...data, link: navigate } }
-  await self.registration.showNotification(title, options)
+  await lockNotifications(async () => {
+    const [old] = tag ? await self.registration.getNotifications({ tag }) : []
+    const isRepeat = data.seq !== undefined && (old?.data as About | undefined)?.seq === data.seq
+    const options = { ...self.madangNotification, body, tag, renotify: tag !== '' && !isRepeat, data: { ...data, link: navigate } }
+    await self.registration.showNotification(title, options)
+  })
   if (app_badge !== undefined) await self.navigator.setAppBadge?.(Number(app_badge)).catch(() => {}) // only an installed page has one
   await notifyTabs('shown')
 }
