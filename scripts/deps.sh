@@ -28,6 +28,8 @@ for what in "${@:-test}"; do
 		need node nodejs
 		need npm npm
 		command -v chromium-browser >/dev/null 2>&1 || command -v google-chrome >/dev/null 2>&1 || need chromium chromium
+		# The tests are faster with this, but not every system has it.
+		! apt-cache show chromium-headless-shell >/dev/null 2>&1 || need chromium-headless-shell chromium-headless-shell
 		;;
 	chaos)
 		[ -x /usr/sbin/ip ] || [ -x /sbin/ip ] || need ip iproute2

@@ -3,14 +3,14 @@ import { access } from 'node:fs/promises'
 import { delimiter, join } from 'node:path'
 import { chromium } from 'playwright-core'
 
-const names = ['chromium', 'chromium-browser', 'google-chrome']
+const browsers = ['chromium', 'chromium-browser', 'google-chrome']
 const args = [
   '--disable-background-networking', '--disable-component-update', '--disable-sync', '--no-first-run', '--disable-quic', '--disable-gpu',
 ]
 if (process.getuid?.() === 0) args.push('--no-sandbox') // the sandbox refuses to run as root
 
 // find returns the path of the first browser on PATH.
-async function find() {
+async function find(names) {
   for (const name of names) {
     for (const dir of process.env.PATH.split(delimiter)) {
       const path = join(dir, name)
@@ -20,24 +20,15 @@ async function find() {
   throw new Error(`These tests need a Chromium on PATH (${names.join(', ')}); on Debian: apt-get install chromium`)
 }
 
-// launch starts the browser. Now and then Chromium crashes while it starts; that is not what is tested.
-export async function launch(tries = 3) {
-  const executablePath = await find()
-  try {
-    return await chromium.launch({ executablePath, args })
-  } catch (error) {
-    if (tries === 1) throw error
-    return launch(tries - 1)
-  }
+// start passes the options of a browser to open. Now and then Chromium crashes while it starts; that is not what is tested.
+async function start(names, open) {
+  const executablePath = await find(names)
+  const attempt = () => open({ executablePath, args })
+  return attempt().catch(attempt).catch(attempt)
 }
 
-// launchWithProfile starts a browser that has one lasting profile in dir. Chromium has no push and installs no app in other contexts.
-export async function launchWithProfile(dir, options, tries = 3) {
-  const executablePath = await find()
-  try {
-    return await chromium.launchPersistentContext(dir, { executablePath, args, ...options })
-  } catch (error) {
-    if (tries === 1) throw error
-    return launchWithProfile(dir, options, tries - 1)
-  }
-}
+// launch prefers the headless shell. It has the same engine, but builds no window with toolbars for each person.
+export const launch = () => start(['chromium-headless-shell', ...browsers], (found) => chromium.launch(found))
+
+// launchWithProfile starts a whole browser that has one lasting profile in dir. Only this has push and installs an app.
+export const launchWithProfile = (dir, options) => start(browsers, (found) => chromium.launchPersistentContext(dir, { ...found, ...options }))
