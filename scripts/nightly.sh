@@ -11,6 +11,9 @@ check() { step make "$@" || failed+=("make $*"); }
 make deps || exit
 scripts/deps.sh race chaos || exit
 
+# Chromium gets no priority over a job in the background; see .ci/run.
+check test-mobile MADANG_TEST_SLOW=1
+
 # Tests of real nodes mostly wait. Meanwhile the checks without timeouts use the idle processors.
 in_background make -k race RACE='./broker/... ./cluster/link ./storage/... ./internal/alert ./internal/logs' systems fuzz FUZZTIME="${FUZZTIME:-2s}"
 check vulnerabilities
@@ -18,7 +21,6 @@ check test-sockets
 check test-full
 check test-portable
 check test-services
-check test-mobile
 if [ "$(id -u)" -eq 0 ]; then check test-packages; else echo "SKIPPED: make test-packages needs root"; fi
 [ -z "${ROUNDS:-}" ] || check crash ROUNDS="$ROUNDS" # test-full has run three rounds
 check upgrade ROUNDS="${ROUNDS:-1}"
