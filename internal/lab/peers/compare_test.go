@@ -89,8 +89,9 @@ func TestCompare(t *testing.T) {
 	c, journal := built(t)
 
 	t.Run("measures", func(t *testing.T) {
-		c.groups = tiny("-q=1")
-		c.groups[0].rows[0].synced = true
+		// A number of messages ends each run, since one slow sync can take all of a short time.
+		c.groups = tiny("-q=1", "-L=100", "--warmup=0s", "-d=1h")
+		c.groups[0].rows[0].synced, c.groups[0].rows[0].timed = true, false
 		if err := c.compare(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -108,7 +109,7 @@ func TestCompare(t *testing.T) {
 			if err := json.Unmarshal(s.Bytes(), &rec); err != nil {
 				t.Fatal(err)
 			}
-			if r, err := parseReport(rec.Report); err != nil || r.Delivered == 0 || rec.Row != "tiny" || rec.Error != "" {
+			if r, err := parseReport(rec.Report); err != nil || r.Delivered != 500 || rec.Row != "tiny" || rec.Error != "" {
 				t.Errorf("%s\n%v", s.Text(), err)
 			}
 		}
