@@ -6,6 +6,17 @@ import (
 	"time"
 )
 
+func TestNewMemberIsListedAtOnce(t *testing.T) {
+	story(t, "between two evaluations", 2, func(w *world) {
+		w.change(func() { w.members = nil })
+		w.start("n1")
+		w.change(func() { w.members = []string{"n1", "n2"} })
+		w.expectList("n1", "[] [n2]")
+		w.start("n2")
+		w.expectList("n1", "[] []")
+	})
+}
+
 func TestNodeDown(t *testing.T) {
 	story(t, "killed and back", 3, func(w *world) {
 		w.startAll()

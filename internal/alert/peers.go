@@ -118,11 +118,12 @@ func (m *Monitor) openElsewhereLocked(s subject, now time.Time) (Alert, bool) {
 
 // List returns the open alerts of all nodes, the oldest first, and the members whose alerts are unknown.
 func (m *Monitor) List() (alerts []Alert, silent []string) {
+	members := slices.Sorted(slices.Values(m.cfg.Facts().Members)) // m.members is as old as the last evaluation
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	heard := maps.Collect(m.heardLocked(clock.Now()))
 	reports := []*Report{m.Report()}
-	for _, name := range m.members {
+	for _, name := range members {
 		if r := heard[name]; r != nil {
 			reports = append(reports, r)
 		} else if name != m.cfg.Node {
