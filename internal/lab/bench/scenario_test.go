@@ -99,10 +99,10 @@ func TestRoomsWithRate(t *testing.T) {
 			o := &Rooms{
 				Target: n.target(t, "tcp", 4), Rooms: 4, Readers: 2, Stuck: 1, Publishers: 3, QoS: qos, Rate: 500, Size: 200,
 				SendTopic: "chat/rooms/rate-%r/send", ReadTopic: "chat/rooms/rate-%r/msg/+", ConnRate: 500,
-				Warmup: 100 * time.Millisecond, Duration: 300 * time.Millisecond,
+				Duration: forever, Limit: 120,
 			}
 			r := check(t, o)
-			if got := faults(r); got != flawless || r.Connections != 15 || r.Published == 0 || r.Delivered == 0 {
+			if got := faults(r); got != flawless || r.Connections != 15 || r.Published != 120 || r.Delivered != 240 {
 				t.Errorf("%s; %+v", got, r)
 			}
 		})
