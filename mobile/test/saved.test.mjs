@@ -30,15 +30,14 @@ test('a start without a network shows the list, and opens saved rooms at once', 
   await friend.direct('ann').post('hello')
   await shows(() => [device.texts('ann'), device.texts('dm~ann~ann-friend')], [['a game?', 'at eight'], ['hello']])
   await until(() => device.rows('ann').at(-1).entry.type === 'system' && device.rows('ann').some(({ answers }) => answers))
-  await shows(() => [device.chat.unread, device.chat.direct('ann-friend').name], [3, 'Bob Kim'], device.chat)
-  await shows(() => device.chat.room('ann').last.text, 'at eight', device.chat) // the broker sends one head a second
+  // The broker sends one head a second. After each, the unread count is an estimate until the broker corrects it.
+  const rows = () => device.chat.rooms.map(({ name, last, unread }) => [name, last?.from.name, last?.text, unread])
+  const listed = [['Bob Kim', 'Bob Kim', 'hello', 1], ['The Club', 'Bob Kim', 'at eight', 2]]
+  await shows(rows, listed, device.chat)
 
   await device.restartOffline()
   const { chat } = device
-  assert.deepEqual(chat.rooms.map(({ name, last, unread }) => [name, last.from.name, last.text, unread]), [
-    ['Bob Kim', 'Bob Kim', 'hello', 1],
-    ['The Club', 'Bob Kim', 'at eight', 2],
-  ])
+  assert.deepEqual(rows(), listed)
   assert.deepEqual([chat.me.name, chat.unread], ['Ann Lee', 3])
   const club = chat.room('ann')
   await Promise.all([club.open(), club.timeline.hold().opened])
@@ -56,7 +55,7 @@ test('messages and read marks from a time without a network outlast a restart, a
   const { device, room } = await meet(t, 'cat')
   await room.open()
   const { seq } = await room.post('read me')
-  await shows(() => device.texts('cat'), ['read me'])
+  await shows(() => [device.texts('cat'), device.chat.room('cat').unread], [['read me'], 1])
   await device.restartOffline()
   device.chat.room('cat').markRead()
   await device.saved.flush()
@@ -112,7 +111,7 @@ test('a closed room loses what is deleted, edited, expired or cleared', async (t
   assert.ok(!Buffer.from(device.file.export()).includes('wrong room'), 'the free pages of the file do not have it')
 
   await room.post({ text: 'fleeting', ttl: 3600 })
-  await until(() => device.texts('eve').includes('fleeting'))
+  await until(() => device.texts('eve').includes('fleeting') && device.chat.room('eve').last?.text === 'fleeting')
   await device.saved.flush()
   await device.kill()
   t.mock.timers.enable({ apis: ['Date'], now: Date.now() + 3_601_000 })

@@ -1,13 +1,21 @@
 /** @jest-environment ./test/environment.js */
 
 import type { Message, Room } from '@madang/chat'
-import { useChat, useSnapshot } from '@madang/chat/react'
+import { useChat, useFeed, useSnapshot } from '@madang/chat/react'
 import { fireEvent, screen } from '@testing-library/react-native'
 import { Linking, Text } from 'react-native'
 import { RoomList, RoomView, type RoomViewProps } from '../../src'
 import { useReadMark } from '../../src/screens/room/reading'
 import { network } from '../network'
 import { find, gone, group, hold, newPhone, person, press, sees, show, type, until, write } from './stage'
+
+/** Live shows that a room has finished opening. Its first rows appear earlier. */
+function Live({ id }: { id: string }) {
+  const chat = useChat()
+  const { role } = useSnapshot(chat.room(id))
+  const { status } = useFeed(chat.room(id).timeline)
+  return role !== undefined && status === 'ready' && chat.status === 'online' && <Text>live</Text>
+}
 
 /** trip returns a room of Bob, with Ann as a member. theirs is Bob's view of it. */
 async function trip() {
@@ -16,7 +24,13 @@ async function trip() {
   const theirs = bob.room(id)
   await theirs.open()
   const open = (props?: Partial<RoomViewProps>, phone = newPhone()) => show(<RoomView room={id} {...props} />, { as: ann, phone })
-  return { ann, bob, id, theirs, open }
+  const watch = async (phone = newPhone()) => {
+    await show(<><RoomView room={id} /><Live id={id} /></>, { as: ann, phone })
+    await sees('live')
+    await sees('Bob invited Ann')
+    return phone
+  }
+  return { ann, bob, id, theirs, open, watch }
 }
 
 function scrollTo(y: number): void {
@@ -68,9 +82,8 @@ test('a message is answered, edited and deleted, with receipts, typing and react
 })
 
 test('the field has neither value nor maxLength, and a draft and an unsent message survive a restart', async () => {
-  const { theirs, bob, open } = await trip()
-  const phone = await open()
-  await sees('Bob invited Ann')
+  const { theirs, bob, open, watch } = await trip()
+  const phone = await watch()
   network.set('down')
   await sees(/^No connection/)
   await write('on the train')
@@ -107,9 +120,8 @@ test('any data is shown as text, links open, and an expired message leaves', asy
 })
 
 test('a room is marked as read only while its end is on the screen', async () => {
-  const { ann, id, theirs, open } = await trip()
-  await open()
-  await sees('Bob invited Ann')
+  const { ann, id, theirs, watch } = await trip()
+  await watch()
   scrollTo(400)
   await theirs.post('below')
   await until(() => { expect(screen.getByLabelText('Jump to latest')).toHaveTextContent('1') })
@@ -226,10 +238,9 @@ test('the details list the members, invite and leave', async () => {
 })
 
 test('an unsent picture is shown from the phone, in the viewer too, and can be discarded', async () => {
-  const { open } = await trip()
+  const { watch } = await trip()
   const data = { uri: 'file:///cache/a.jpg', type: 'image/jpeg', size: 1000 }
-  await open({}, newPhone({ pictures: { pick: () => Promise.resolve([{ data, name: 'a.jpg', width: 4, height: 3 }]) } }))
-  await sees('Bob invited Ann')
+  await watch(newPhone({ pictures: { pick: () => Promise.resolve([{ data, name: 'a.jpg', width: 4, height: 3 }]) } }))
   network.set('down')
   await sees(/^No connection/)
   await press('Send photos')
