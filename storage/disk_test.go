@@ -2,12 +2,14 @@ package storage
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
@@ -108,29 +110,87 @@ func TestSlowDiskIsCounted(t *testing.T) {
 	}
 }
 
-// TestFaultAtANewLogIsFatal fails each kind of write with which Pebble ends a write-ahead log and begins the next. The
-// store must call Fatal before Pebble gets the error.
+// closingFS passes the Close of a created file to an injector, which errorfs does not do.
+type closingFS struct {
+	vfs.FS
+	faults errorfs.Injector
+}
+
+func (fs closingFS) Create(name string, c vfs.DiskWriteCategory) (vfs.File, error) {
+	f, err := fs.FS.Create(name, c)
+	return closingFile{f, name, fs.faults}, err
+}
+
+type closingFile struct {
+	vfs.File
+	name   string
+	faults errorfs.Injector
+}
+
+func (f closingFile) Close() error {
+	return errors.Join(f.File.Close(), f.faults.MaybeError(errorfs.Op{Kind: errorfs.OpFileClose, Path: f.name}))
+}
+
+// TestFaultAtANewLogIsFatal fails each operation in turn with which Pebble ends a write-ahead log and begins the next. The
+// store must call Fatal before Pebble gets the error, or the process crashes.
 func TestFaultAtANewLogIsFatal(t *testing.T) {
-	for _, kind := range []errorfs.OpKind{errorfs.OpFileWrite, errorfs.OpFileSyncData, errorfs.OpCreate} {
-		var broken atomic.Bool
-		fs := errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
-			if broken.Load() && op.Kind == kind && strings.HasSuffix(op.Path, ".log") {
-				return syscall.EIO
-			}
-			return nil
-		}))
-		fatal := make(chan error)
-		s := openOn(t, fs, func(o *Options) {
-			o.Fatal = func(err error) {
-				fatal <- err
-				select {}
-			}
-		})
-		newLog(t, s).done(say("r", "ann", "x"))
-		broken.Store(true)
-		go func() { fatal <- s.db.Flush() }()
-		if err := <-fatal; !errors.Is(err, syscall.EIO) || !strings.HasPrefix(err.Error(), "the store cannot be written") {
-			t.Errorf("operation %v: %v", kind, err)
+	var failed []errorfs.OpKind
+	for {
+		kind, wasReached := failInFlush(t, len(failed)+1)
+		if !wasReached {
+			break
+		}
+		failed = append(failed, kind)
+	}
+	for _, kind := range []errorfs.OpKind{errorfs.OpFileWrite, errorfs.OpFileSyncData, errorfs.OpFileClose, errorfs.OpCreate, errorfs.OpFileSync} {
+		if !slices.Contains(failed, kind) {
+			t.Errorf("operation %v is not among those that failed: %v", kind, failed)
 		}
 	}
+}
+
+// failInFlush fails the n-th operation of a flush on a log or on the store's directory, and expects Fatal. It reports
+// whether the flush had so many.
+func failInFlush(t *testing.T, n int) (kind errorfs.OpKind, wasReached bool) {
+	t.Helper()
+	const dir = "store"
+	var left atomic.Int64
+	failed := make(chan errorfs.OpKind, 1)
+	faults := errorfs.InjectorFunc(func(op errorfs.Op) error {
+		if slices.Contains([]errorfs.OpKind{errorfs.OpStat, errorfs.OpRemove, errorfs.OpGetDiskUsage}, op.Kind) { // after the flush
+			return nil
+		}
+		if (strings.HasSuffix(op.Path, ".log") || op.Path == dir) && left.Add(-1) == 0 {
+			failed <- op.Kind
+			return syscall.EIO
+		}
+		return nil
+	})
+	ended := make(chan error)
+	s := openOn(t, closingFS{errorfs.Wrap(vfs.NewMem(), faults), faults}, func(o *Options) {
+		o.Dir = dir
+		o.Fatal = func(err error) {
+			ended <- err
+			select {}
+		}
+	})
+	newLog(t, s).done(say("r", "ann", "x"))
+	if err := s.db.LogData(nil, pebble.Sync); err != nil { // a write in the background would change the count
+		t.Fatal(err)
+	}
+	left.Store(int64(n))
+	go func() { ended <- s.db.Flush() }()
+	err := <-ended
+	if len(failed) == 0 {
+		left.Store(0)
+		if err := errors.Join(err, s.Close()); err != nil {
+			t.Fatal(err)
+		}
+		return 0, false
+	}
+	kind = <-failed
+	if !errors.Is(err, syscall.EIO) || !strings.HasPrefix(err.Error(), "the store cannot be written") {
+		t.Errorf("operation %d, of kind %v: %v", n, kind, err)
+	}
+	return kind, true
 }

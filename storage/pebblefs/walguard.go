@@ -7,8 +7,9 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// WALGuard is a file system that stops the node when Pebble's write-ahead log cannot be written. If Pebble got such an
-// error while it begins a new log, it would crash the process in a way that recover cannot catch.
+// WALGuard is a file system that stops the node when Pebble's write-ahead log cannot be written, or its directory cannot
+// be synced. If Pebble got such an error while it begins a new log, it would crash the process in a way that recover
+// cannot catch.
 type WALGuard struct {
 	vfs.FS
 	Dir     string // of the store; errors in copies of a log, as for a checkpoint, are not fatal
@@ -31,6 +32,15 @@ func (g *WALGuard) ReuseForWrite(old, name string, category vfs.DiskWriteCategor
 	return g.wrap(name, f, err)
 }
 
+// OpenDir implements vfs.FS. Pebble syncs the store's directory after it has created a log.
+func (g *WALGuard) OpenDir(name string) (vfs.File, error) {
+	f, err := g.FS.OpenDir(name)
+	if err != nil || name != g.Dir {
+		return f, err
+	}
+	return &guardedFile{File: f, guard: g}, nil
+}
+
 // Unwrap implements vfs.FS.
 func (g *WALGuard) Unwrap() vfs.FS { return g.FS }
 
@@ -42,7 +52,7 @@ func (g *WALGuard) wrap(name string, f vfs.File, err error) (vfs.File, error) {
 	if err != nil {
 		return nil, g.check(err)
 	}
-	return &walFile{File: f, guard: g}, nil
+	return &guardedFile{File: f, guard: g}, nil
 }
 
 func (g *WALGuard) check(err error) error {
@@ -52,21 +62,22 @@ func (g *WALGuard) check(err error) error {
 	return err
 }
 
-// walFile passes the errors of writes and syncs to its guard.
-type walFile struct {
+// guardedFile passes the errors of writes, syncs and Close to its guard.
+type guardedFile struct {
 	vfs.File
 	guard *WALGuard
 }
 
-func (f *walFile) Write(p []byte) (int, error) {
+func (f *guardedFile) Write(p []byte) (int, error) {
 	n, err := f.File.Write(p)
 	return n, f.guard.check(err)
 }
 
-func (f *walFile) SyncTo(length int64) (bool, error) {
+func (f *guardedFile) SyncTo(length int64) (bool, error) {
 	full, err := f.File.SyncTo(length)
 	return full, f.guard.check(err)
 }
 
-func (f *walFile) Sync() error     { return f.guard.check(f.File.Sync()) }
-func (f *walFile) SyncData() error { return f.guard.check(f.File.SyncData()) }
+func (f *guardedFile) Sync() error     { return f.guard.check(f.File.Sync()) }
+func (f *guardedFile) SyncData() error { return f.guard.check(f.File.SyncData()) }
+func (f *guardedFile) Close() error    { return f.guard.check(f.File.Close()) }
