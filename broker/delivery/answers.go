@@ -47,6 +47,8 @@ type Answers struct {
 	queue  []*Answer
 	bytes  int64
 	closed bool
+	// The worker has taken an answer from the queue, and may not have passed it to the socket yet.
+	isWriting bool
 
 	qos2 map[uint16]*received
 }
@@ -146,13 +148,19 @@ func (q *Answers) Withhold(a *Answer) {
 	q.wakeLocked()
 }
 
-// next takes the front answer if it is ready. A QoS 2 publish stays in the table until its PUBREL.
+// next takes the front answer if it is ready. The worker calls it until it returns nil, so each call also means that the
+// previous answer has been passed to the socket. A QoS 2 publish stays in the table until its PUBREL.
 func (q *Answers) next() *Answer {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if len(q.queue) == 0 || !q.queue[0].Ready || q.closed {
+		if q.isWriting {
+			q.isWriting = false
+			q.wakeLocked()
+		}
 		return nil
 	}
+	q.isWriting = true
 	a := q.queue[0]
 	q.queue[0] = nil
 	q.queue = q.queue[1:]
@@ -194,7 +202,7 @@ func (q *Answers) Wait(ctx context.Context) {
 	defer stop()
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	for !q.closed && len(q.queue) > 0 && !q.queue[0].withheld && ctx.Err() == nil {
+	for !q.closed && (q.isWriting || len(q.queue) > 0 && !q.queue[0].withheld) && ctx.Err() == nil {
 		q.waitLocked()
 	}
 }
