@@ -88,6 +88,7 @@ func (b *Broker) connect(a *arrival) *client {
 		b.refuse(conn, pk.ProtocolVersion, pk.Properties.MaximumPacketSize, r)
 		return nil
 	}
+	_ = conn.SetReadDeadline(time.Time{}) // not later: shutDown can set a deadline as soon as the broker has the client
 	c, err := b.accept(a, &pk)
 	if err != nil {
 		b.recordLoginRefused(conn, &pk, err)
@@ -95,7 +96,6 @@ func (b *Broker) connect(a *arrival) *client {
 		return nil
 	}
 	b.stats.connectTimes.Observe(b.pool.Elapsed() - a.since)
-	_ = conn.SetReadDeadline(time.Time{})
 	return c
 }
 
