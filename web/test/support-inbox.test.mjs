@@ -7,7 +7,7 @@ import { png } from './files.mjs'
 import { start } from './madang.mjs'
 import { bubble, button, checkAccess, textsOf } from './people.mjs'
 import { openPushBrowser, pushSettings, startPushService } from './push-service.mjs'
-import { addOperator, changeTicket, deskAdmin, deskState, openPages, screenshot, visitor } from './support.mjs'
+import { addOperator, answer, changeTicket, deskAdmin, deskState, field, openPages, screenshot, visitor } from './support.mjs'
 import { shows, until } from './until.mjs'
 
 const endings = []
@@ -26,7 +26,6 @@ after(async () => {
   await pages?.close()
 })
 
-const field = (page, name) => page.getByRole('textbox', { name, exact: true })
 const tab = (page, name) => page.getByRole('tab', { name })
 const row = (page, text) => page.locator('.ticket', { hasText: text })
 const ticketOf = async ({ conversation }) => (await deskState(admin, `ticket.${conversation}`))?.data
@@ -56,11 +55,6 @@ async function ask(t, text, meta) {
     await until(async () => !await ticketOf(guest))
   })
   return guest
-}
-
-async function answer(page, text) {
-  await field(page, 'Answer').fill(text)
-  await field(page, 'Answer').press('Enter')
 }
 
 async function choose(page, action, confirmation) {

@@ -6,7 +6,7 @@ import { call } from './admin.mjs'
 import { png } from './files.mjs'
 import { start, startCluster } from './madang.mjs'
 import { bubble, button, checkAccess, textsOf } from './people.mjs'
-import { addOperator, deskAdmin, launcher, openPages, openPanel, screenshot, startShop } from './support.mjs'
+import { addOperator, answer, deskAdmin, field, launcher, openPages, openPanel, screenshot, startShop } from './support.mjs'
 import { shows, until } from './until.mjs'
 
 const question = '배송이 늦어요'
@@ -16,7 +16,6 @@ let pages
 before(async () => { pages = await openPages() })
 after(() => pages.close())
 
-const field = (page, name) => page.getByRole('textbox', { name, exact: true })
 const hasPicture = (place) => place.locator('article img').evaluateAll((all) => all.some(({ naturalWidth }) => naturalWidth > 0))
 
 async function enterInbox(t, url, admin, name) {
@@ -27,11 +26,6 @@ async function enterInbox(t, url, admin, name) {
   await page.getByRole('switch', { name: 'On duty' }).click()
   await page.getByRole('switch', { name: 'On duty', checked: true }).waitFor()
   return page
-}
-
-async function answer(page, text) {
-  await field(page, 'Answer').fill(text)
-  await field(page, 'Answer').press('Enter')
 }
 
 // compose types Korean as an input method does, and presses Enter while the last syllable is still open.

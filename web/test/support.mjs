@@ -55,9 +55,9 @@ export async function changeTicket(chat, conversation, change) {
 
 // visitor connects a new visitor with the library, as the panel does.
 export async function visitor(t, url, body = {}) {
-  const answer = await fetch(`${url}/api/v1/support/shop/visitor`, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) })
-  const login = await answer.json()
-  assert.ok(answer.ok, JSON.stringify(login))
+  const response = await fetch(`${url}/api/v1/support/shop/visitor`, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) })
+  const login = await response.json()
+  assert.ok(response.ok, JSON.stringify(login))
   const chat = await online(t, { url, namespace: login.namespace, login: async () => login })
   return { chat, login, room: chat.room(login.room), conversation: login.room.replace('talk.', '') }
 }
@@ -124,4 +124,12 @@ export async function conversationOf(panel) {
   const read = () => Object.entries(window.localStorage).find(([key]) => key.endsWith(':login'))?.[1]
   await until(() => panel.evaluate(read))
   return JSON.parse(await panel.evaluate(read)).room.replace('talk.', '')
+}
+
+export const field = (page, name) => page.getByRole('textbox', { name, exact: true })
+
+// answer sends a text from the open conversation of an inbox.
+export async function answer(page, text) {
+  await field(page, 'Answer').fill(text)
+  await field(page, 'Answer').press('Enter')
 }
