@@ -1,6 +1,9 @@
 // The interface Databases on a real SQLite, for tests in Node.
 import { setImmediate } from 'node:timers/promises'
 import initSqlJs from 'sql.js'
+import { importBuilt } from './built.mjs'
+
+export const { runIn } = await importBuilt('expo/memory')
 
 // memoryDatabases returns databases whose files stay in memory, by name in files. A file outlasts close, as on a phone.
 // crash ends all open databases as the end of the process does: transactions that have not run yet are lost.
@@ -15,7 +18,7 @@ export async function memoryDatabases() {
     const database = {
       query(sql, params = []) {
         if (!opened.has(database)) throw new Error('the database is closed')
-        return queryFile(file, sql, params)
+        return runIn(file, sql, params)
       },
       async write(statements) {
         await setImmediate()
@@ -39,17 +42,5 @@ export async function memoryDatabases() {
     open: async (name) => open(name),
     async remove(name) { files.delete(name) },
     crash() { opened.clear() },
-  }
-}
-
-// queryFile returns the rows of one statement.
-export function queryFile(file, sql, params = []) {
-  const statement = file.prepare(sql, params)
-  try {
-    const rows = []
-    while (statement.step()) rows.push(statement.getAsObject())
-    return rows
-  } finally {
-    statement.free()
   }
 }

@@ -3,7 +3,7 @@ import { register } from 'node:module'
 import { connect, logIn } from '@madang/chat'
 import { startProxy } from '../../web/test/proxy.mjs'
 import { until } from '../../web/test/until.mjs'
-import { memoryDatabases, queryFile } from './database.mjs'
+import { memoryDatabases, runIn } from './database.mjs'
 
 register('./typescript.mjs', import.meta.url)
 export const { fileName, openSaved } = await import('../src/saved/index.ts')
@@ -42,7 +42,7 @@ export async function startDevice(t, node, user) {
       await until(() => device.chat.status === 'online', device.chat)
     },
     get file() { return [...databases.files.values()][0] },
-    query: (sql, params) => queryFile(device.file, sql, params),
+    query: (sql, params) => runIn(device.file, sql, params),
     // rows returns the saved messages and events of a room.
     rows: (room) => device.query('SELECT json FROM messages WHERE room = ? ORDER BY seq', [room]).map(({ json }) => JSON.parse(json)),
     texts: (room) => device.rows(room).flatMap(({ entry }) => entry.data.text ?? []),
