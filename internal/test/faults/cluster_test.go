@@ -96,9 +96,10 @@ func TestClusterTransferToAHangingNode(t *testing.T) {
 }
 
 // TestClusterFlappingFollower isolates a follower again and again. There must be no election and no lost message.
+// On the wall clock a busy machine can cause an election, so TestChaosFlappingFollower runs alone for real sockets.
 func TestClusterFlappingFollower(t *testing.T) {
 	t.Parallel()
-	sim.Test(t, func(t *testing.T) {
+	sim.Always(t, func(t *testing.T) {
 		c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
 		leader := c.Leader()
 		flapping := c.Followers()[0]
