@@ -357,42 +357,52 @@ func (s *keySet) find(alg, kid string) (keys []setKey, loaded bool) {
 	return keys, true
 }
 
-// refresh waits a short time for the running fetch, or starts one if the last is not too recent. It returns false at
-// once if no fetch is allowed yet.
-func (s *keySet) refresh(ctx context.Context) bool {
-	s.mu.Lock()
-	if !s.pending {
-		if !s.demand.AllowN(clock.Now(), 1) {
-			s.mu.Unlock()
-			return false
-		}
-		s.wakeLocked()
+// findFresh is find, but waits up to jwksWait for a newer set if no key matches.
+func (s *keySet) findFresh(ctx context.Context, alg, kid string) (keys []setKey, loaded bool) {
+	if keys, loaded = s.find(alg, kid); len(keys) > 0 {
+		return keys, loaded
 	}
+	ctx, cancel := context.WithTimeout(ctx, jwksWait)
+	defer cancel()
+	if s.awaitFetch(ctx, alg, kid) {
+		s.awaitFetch(ctx, alg, kid) // the first fetch may have begun before the issuer added the key
+	}
+	return s.find(alg, kid)
+}
+
+// awaitFetch waits for the running fetch, or starts one if the last is not too recent. It reports whether a fetch has
+// ended. It returns at once if the set has the key.
+func (s *keySet) awaitFetch(ctx context.Context, alg, kid string) bool {
+	s.mu.Lock() // no fetch can end between the search and the decision
+	if keys, _ := s.find(alg, kid); len(keys) > 0 || !s.pending && !s.demand.AllowN(clock.Now(), 1) {
+		s.mu.Unlock()
+		return false
+	}
+	s.wakeLocked()
 	fetched := s.fetched
 	s.mu.Unlock()
 
-	timer := time.NewTimer(jwksWait)
-	defer timer.Stop()
 	select {
 	case <-fetched:
 		return true
-	case <-timer.C:
 	case <-ctx.Done():
+		return false
 	}
-	return false
 }
 
 // refreshSoon requests a fetch and does not wait for it.
 func (s *keySet) refreshSoon() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.pending {
-		s.wakeLocked()
-	}
+	s.wakeLocked()
 }
 
-// wakeLocked requests a fetch from run; mu must be held. A value that is still in the slot has the same effect.
+// wakeLocked requests a fetch from run, unless one is requested or running; mu must be held.
+// A value that is still in the slot has the same effect.
 func (s *keySet) wakeLocked() {
+	if s.pending {
+		return
+	}
 	s.pending = true
 	select {
 	case s.wake <- struct{}{}:

@@ -155,6 +155,24 @@ func TestKeySetChange(t *testing.T) {
 	})
 }
 
+// TestKeySetChangeDuringFetch checks that a new key id is accepted although the running fetch brings the set before it.
+func TestKeySetChangeDuringFetch(t *testing.T) {
+	sim.Always(t, func(t *testing.T) {
+		idp := newIssuer(t, jwkRSA("old"))
+		slow := sim.Server(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			idp.Config.Handler.ServeHTTP(w, r)
+			time.Sleep(time.Second) // the response leaves when the handler returns
+		}))
+		c := newChain(t, Config{JWT: JWTConfig{JWKSURL: slow.URL}})
+		sim.Settle()
+		idp.set(jwkEC("new", &ecKey.PublicKey))
+		if _, err := c.VerifyToken(t.Context(), mint(t, "ES256", ecKey, with(), "kid", "new")); err != nil {
+			t.Fatal(err)
+		}
+		sim.ExpectTime(t, "the login ends after the second fetch", sim.Start, 2*time.Second, 2*time.Second)
+	})
+}
+
 // TestKeySetOutOfReach checks that the start does not wait for the key set. Until the first set is loaded, tokens are
 // refused with a retry time. Later the last valid set stays in use.
 func TestKeySetOutOfReach(t *testing.T) {
@@ -211,13 +229,11 @@ func TestKeySetOutOfReach(t *testing.T) {
 func refetch(t *testing.T, c *Chain) {
 	t.Helper()
 	c.jwks.demand.SetLimit(rate.Inf)
-	if !c.jwks.refresh(t.Context()) {
-		t.Fatal("no fetch")
+	for range 2 { // the first fetch may have begun before the change
+		if !c.jwks.awaitFetch(t.Context(), "RS256", "unknown") {
+			t.Fatal("no fetch")
+		}
 	}
-	if c.jwks.refresh(t.Context()) { // the first fetch may have begun before the change
-		return
-	}
-	t.Fatal("no second fetch")
 }
 
 // TestKeySetSchedule checks the pauses between fetches. After failures they double from 5 s up to the regular 5 minutes.

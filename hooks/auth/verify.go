@@ -42,10 +42,7 @@ func (c *Chain) verifyByKeySet(ctx context.Context, t *token) *Refusal {
 		}
 		return errBadSignature()
 	}
-	keys, loaded := c.jwks.find(t.alg, t.kid)
-	if len(keys) == 0 && c.jwks.refresh(ctx) {
-		keys, loaded = c.jwks.find(t.alg, t.kid)
-	}
+	keys, loaded := c.jwks.findFresh(ctx, t.alg, t.kid)
 	for _, k := range keys {
 		if t.verifiedBy([]any{k.key}) {
 			t.signer = k.signer
