@@ -161,7 +161,7 @@ func TestKeySetChangeDuringFetch(t *testing.T) {
 		idp := newIssuer(t, jwkRSA("old"))
 		slow := sim.Server(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			idp.Config.Handler.ServeHTTP(w, r)
-			time.Sleep(time.Second) // the response leaves when the handler returns
+			sim.Stall(time.Second) // the response leaves when the handler returns
 		}))
 		c := newChain(t, Config{JWT: JWTConfig{JWKSURL: slow.URL}})
 		sim.Settle()
