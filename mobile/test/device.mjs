@@ -1,12 +1,11 @@
 // An app with saved messages, behind a network that the test switches.
-import { register } from 'node:module'
 import { connect, logIn } from '@madang/chat'
 import { startProxy } from '../../web/test/proxy.mjs'
 import { until } from '../../web/test/until.mjs'
+import { importBuilt } from './built.mjs'
 import { memoryDatabases, runIn } from './database.mjs'
 
-register('./typescript.mjs', import.meta.url)
-export const { fileName, openSaved } = await import('../src/saved/index.ts')
+export const { fileName, openSaved } = await importBuilt('saved')
 
 // startDevice returns a device whose chat is online. It ends with the test.
 export async function startDevice(t, node, user) {
