@@ -206,6 +206,27 @@ test('flush empties the write-ahead log, which has the text of deleted rows', as
   await Promise.all([saved.flush(), saved.close()])
 })
 
+test('the storage reads a key once, and again after each change', async (t) => {
+  const databases = await memoryDatabases()
+  const database = await databases.open('file')
+  const { storage, close } = await openSaved({ open: async () => database }, node.url, 'ann')
+  const query = t.mock.method(database, 'query')
+  const readTwice = () => [storage.getItem('draft'), storage.getItem('draft')]
+
+  assert.deepEqual(readTwice(), [null, null])
+  assert.equal(query.mock.callCount(), 1)
+  for (const erase of [() => storage.removeItem('draft'), () => storage.clear(), close]) {
+    storage.setItem('draft', 'hello')
+    assert.deepEqual(readTwice(), ['hello', 'hello'])
+    database.query('PRAGMA query_only = ON')
+    assert.throws(() => storage.setItem('draft', 'not stored'), /readonly/)
+    database.query('PRAGMA query_only = OFF')
+    assert.deepEqual(readTwice(), ['hello', 'hello'])
+    await erase()
+    assert.deepEqual(readTwice(), [null, null])
+  }
+})
+
 test('each broker and user has a file, and the chat of another user gets none of it', async (t) => {
   const databases = await memoryDatabases()
   for (const [url, user] of [['http://a', 'kim'], ['http://a/', 'kim'], ['http://a', 'Kim'], ['http://b', 'kim']]) await openSaved(databases, url, user)

@@ -4,6 +4,7 @@ import type { Database } from '../phone'
 export class KeptStorage implements Storage {
   #database: Database | undefined
   #keys: string[] | undefined
+  readonly #values = new Map<string, string | null>() // screens read at each render, and a query first finishes all waiting writes
 
   constructor(database: Database) {
     this.#database = database
@@ -18,7 +19,12 @@ export class KeptStorage implements Storage {
   }
 
   getItem(key: string): string | null {
-    return this.#database?.query<{ value: string }>('SELECT value FROM kept WHERE key = ?', [key])[0]?.value ?? null
+    let value = this.#values.get(key)
+    if (value === undefined) {
+      value = this.#database?.query<{ value: string }>('SELECT value FROM kept WHERE key = ?', [key])[0]?.value ?? null
+      this.#values.set(key, value)
+    }
+    return value
   }
 
   setItem(key: string, value: string): void {
@@ -37,10 +43,12 @@ export class KeptStorage implements Storage {
   /** close makes the storage appear empty. setItem throws from now on. */
   close(): void {
     this.#database = this.#keys = undefined
+    this.#values.clear()
   }
 
   #change(sql: string, params: string[]): void {
     this.#keys = undefined
+    this.#values.clear()
     this.#database?.query(sql, params)
   }
 
