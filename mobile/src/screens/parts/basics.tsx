@@ -41,7 +41,13 @@ export function Label({ kind = 'body', color, style, ...rest }: TextProps & { ki
 
 export function Icon({ name, color, size = 24, label }: { name: IconName; color?: string; size?: number; label?: string }) {
   const theme = useTheme()
-  return <Image {...asPicture(label)} source={{ uri: icons[name] }} tintColor={color ?? theme.text} fadeDuration={0} style={{ width: size, height: size }} />
+  const box = { width: size, height: size }
+  if (Platform.OS === 'web') {
+    // There an Image renders three times until it is loaded, and needs an SVG filter for its colour.
+    const mask = onWeb({ mask: `url(${icons[name]}) center / contain`, forcedColorAdjust: 'none' })
+    return <View {...asPicture(label)} style={[box, mask, { backgroundColor: color ?? theme.text }]} />
+  }
+  return <Image {...asPicture(label)} source={{ uri: icons[name] }} tintColor={color ?? theme.text} fadeDuration={0} style={box} />
 }
 
 interface IconButtonProps {

@@ -30,10 +30,13 @@ function continuesRun({ message: first, others }: Item, { event, from }: Message
 export function itemsOf(all: readonly Message[], firstUnread: string | undefined): Item[] {
   const messages = all.filter(({ event, deleted }) => !(event && deleted))
   const items: Item[] = []
+  let lastDay: number | undefined
   for (const message of messages) {
     const above = items.at(-1)
     const before = above?.message
-    const startsDay = !before || dayOf(before.at) !== dayOf(message.at)
+    const day = dayOf(message.at)
+    const startsDay = !before || day !== lastDay
+    lastDay = day
     if (above && !startsDay && continuesRun(above, message)) {
       above.others++
       continue
