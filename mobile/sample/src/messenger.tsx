@@ -1,44 +1,54 @@
 // The navigation of the sample. The screens only call back, so React Navigation or Expo Router can replace this file.
 
-import { AccountView, NewGroupView, PeopleList, RoomList, RoomView, useNotificationTap } from '@madang/react-native'
-import { useEffect, useState } from 'react'
+import { AccountView, Layer, NewGroupView, PeopleList, RoomList, RoomView, useNotificationTap } from '@madang/react-native'
+import { useEffect, useMemo, useState } from 'react'
 import { BackHandler, Platform, View } from 'react-native'
 import { SafeAreaInsetsContext, useSafeAreaInsets } from 'react-native-safe-area-context'
 import { TabBar, type Tab } from './tab-bar'
 
-type Place = { tab: Tab } | { room: string } | 'new-group'
-
-const home: Place = { tab: 'chats' }
+type Page = { room: string } | 'new-group'
 
 export function Messenger() {
-  const insets = useSafeAreaInsets()
-  const [place, setPlace] = useState(home)
-  const open = (room: string) => { setPlace({ room }) }
-  const goHome = () => { setPlace(home) }
+  const [tab, setTab] = useState<Tab>('chats')
+  const [page, setPage] = useState<Page>()
+  const open = (room: string) => { setPage({ room }) }
+  const close = () => { setPage(undefined) }
   useNotificationTap(open)
 
   useEffect(() => {
-    if (place === home || Platform.OS !== 'android') return undefined
+    if ((!page && tab === 'chats') || Platform.OS !== 'android') return undefined
     const subscription = BackHandler.addEventListener('hardwareBackPress', () => {
-      setPlace(home)
+      if (page) setPage(undefined)
+      else setTab('chats')
       return true
     })
     return () => { subscription.remove() }
-  }, [place])
+  }, [page, tab])
 
-  if (place === 'new-group') return <NewGroupView onOpen={open} onBack={goHome} />
-  if ('room' in place) return <RoomView room={place.room} onOpen={open} onBack={goHome} />
+  // The tabs stay mounted below a page, so their lists keep their place. They do not render again with it.
+  const tabs = useMemo(() => <Tabs tab={tab} onChoose={setTab} onPage={setPage} />, [tab])
+  return (
+    <>
+      <Layer isCovered={page !== undefined}>{tabs}</Layer>
+      {page && <Layer>{page === 'new-group' ? <NewGroupView onOpen={open} onBack={close} /> : <RoomView room={page.room} onOpen={open} onBack={close} />}</Layer>}
+    </>
+  )
+}
+
+function Tabs({ tab, onChoose, onPage }: { tab: Tab; onChoose: (tab: Tab) => void; onPage: (page: Page) => void }) {
+  const insets = useSafeAreaInsets()
+  const open = (room: string) => { onPage({ room }) }
   return (
     <>
       {/* The tab bar covers the lower inset. */}
       <SafeAreaInsetsContext.Provider value={{ ...insets, bottom: 0 }}>
         <View style={{ flex: 1 }}>
-          {place.tab === 'people' && <PeopleList onOpen={open} />}
-          {place.tab === 'chats' && <RoomList onOpen={open} onNewGroup={() => { setPlace('new-group') }} />}
-          {place.tab === 'account' && <AccountView />}
+          {tab === 'people' && <PeopleList onOpen={open} />}
+          {tab === 'chats' && <RoomList onOpen={open} onNewGroup={() => { onPage('new-group') }} />}
+          {tab === 'account' && <AccountView />}
         </View>
       </SafeAreaInsetsContext.Provider>
-      <TabBar chosen={place.tab} onChoose={tab => { setPlace(tab === 'chats' ? home : { tab }) }} />
+      <TabBar chosen={tab} onChoose={onChoose} />
     </>
   )
 }

@@ -12,7 +12,8 @@ function watch() {
   window.wanted = 'The last word'
   new window.MutationObserver(() => {
     const { wanted } = window
-    if (!wanted || !document.getElementById('root')?.textContent.includes(wanted)) return
+    const shown = document.querySelector('[role=log]') ?? document.getElementById('root') // the covered list has the last message too
+    if (!wanted || !shown?.textContent.includes(wanted)) return
     window.wanted = undefined
     window.requestAnimationFrame(() => setTimeout(() => { times[wanted] = window.performance.now() - times.start }))
   }).observe(document, { subtree: true, childList: true, characterData: true })

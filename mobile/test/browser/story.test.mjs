@@ -203,3 +203,17 @@ test('the app and the chat page', async t => {
     assert.equal(ann.network.sockets().length, 0)
   })
 })
+
+test('the list of rooms keeps its place during a visit to a room', async t => {
+  const [phone, eve] = await Promise.all([world.phone(t), world.user('eve')])
+  for (let i = 0; i < 20; i++) await (await eve.create(`list-${i}`, { kind: 'private', name: `List ${i}` })).post(`in ${i}`)
+  await phone.logIn('eve')
+  const row = phone.row('List 1')
+  await row.scrollIntoViewIfNeeded()
+  const place = await row.boundingBox()
+  await row.click()
+  await phone.bubble('in 1').waitFor()
+  assert.equal(await row.count(), 0) // a screen reader does not reach the covered list
+  await phone.press('Back')
+  assert.deepEqual(await row.boundingBox(), place)
+})
