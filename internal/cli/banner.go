@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"strings"
 
 	"github.com/madang-chat/madang/internal/app"
@@ -14,16 +15,23 @@ import (
 func banner(w io.Writer, c *config.Config, a *app.App) {
 	var b strings.Builder
 	fmt.Fprintf(&b, "madang %s\n", a.Version())
-	for _, l := range []struct{ name, scheme, tls, path, what string }{
-		{"web", "http", "https", "/", "chat page"},
-		{"mqtt", "mqtt", "mqtts", "", "MQTT"},
-		{"mqtts", "mqtt", "mqtts", "", "MQTT over TLS"},
-		{"web", "ws", "wss", "/mqtt", "MQTT over WebSocket"},
-		{"web", "http", "https", "/api/v1", "HTTP API"},
-		{"ops", "http", "https", "/readyz?verbose", "for operators"},
+	hasPages := c.Listeners.Web.Pages
+	hasShop := hasPages && c.Dev && slices.ContainsFunc(c.Support, func(d config.Desk) bool { return d.Namespace == config.DevDesk })
+	for _, l := range []struct {
+		name, scheme, tls, path, what string
+		isServed                      bool
+	}{
+		{"web", "http", "https", "/", "chat page", hasPages},
+		{"web", "http", "https", "/console/", "console", hasPages},
+		{"web", "http", "https", "/examples/shop/", "example shop", hasShop},
+		{"mqtt", "mqtt", "mqtts", "", "MQTT", true},
+		{"mqtts", "mqtt", "mqtts", "", "MQTT over TLS", true},
+		{"web", "ws", "wss", "/mqtt", "MQTT over WebSocket", true},
+		{"web", "http", "https", "/api/v1", "HTTP API", true},
+		{"ops", "http", "https", "/readyz?verbose", "for operators", true},
 	} {
 		addr := a.Addr(l.name)
-		if addr == "" || l.what == "chat page" && !c.Listeners.Web.Pages {
+		if addr == "" || !l.isServed {
 			continue
 		}
 		scheme := l.scheme

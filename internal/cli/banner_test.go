@@ -3,11 +3,13 @@
 package cli
 
 import (
+	"maps"
 	"net"
 	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -28,7 +30,9 @@ func TestBanner(t *testing.T) {
 	if ws := n.url("MQTT over WebSocket"); ws != "ws://"+at.Web+"/mqtt" {
 		t.Errorf("WebSocket at %s, HTTP at %s", ws, at.Web)
 	}
-	for _, u := range []string{n.url("HTTP API") + "/openapi.json", n.url("for operators"), n.url("chat page") + "chat/"} {
+	for _, u := range []string{
+		n.url("HTTP API") + "/openapi.json", n.url("for operators"), n.url("chat page") + "chat/", n.url("console"), n.url("example shop"),
+	} {
 		u = strings.Replace(u, "/api/v1/openapi.json", "/api/openapi.json", 1)
 		resp, err := webtest.Client.Get(u)
 		if err != nil {
@@ -63,6 +67,17 @@ func TestBanner(t *testing.T) {
 		if code, _, stderr := call(t, "", args...); code != shell.ExitOK {
 			t.Errorf("%s: exit code %d: %s", line[0], code, stderr)
 		}
+	}
+	n.stop()
+}
+
+// TestBannerWithoutPages checks that the banner names no page that the node does not serve.
+func TestBannerWithoutPages(t *testing.T) {
+	t.Parallel()
+	n := startNode(t, nodeArgs(t.TempDir(), "--dev", "--set", "listeners.web.pages=false")...)
+	want := []string{"HTTP API", "MQTT", "MQTT over WebSocket", "for operators"}
+	if got := slices.Sorted(maps.Keys(n.urls())); !slices.Equal(got, want) {
+		t.Errorf("the banner names %q, want %q", got, want)
 	}
 	n.stop()
 }

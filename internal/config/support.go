@@ -18,9 +18,11 @@ type Desk struct {
 	Keep               time.Duration
 }
 
+// DevDesk is the namespace of the desk that --dev adds. The example shop uses it.
+const DevDesk = "shop"
+
 const (
 	supportKey = "support"
-	devDesk    = "shop"
 	devKeep    = 180 * 24 * time.Hour
 )
 
@@ -83,7 +85,7 @@ func (c *Config) setDesks(file string, desks []Desk, lines []int) {
 
 // devDesks returns the desk of --dev, which any page on this machine may show.
 func devDesks() []Desk {
-	return []Desk{{Namespace: devDesk, Origins: []string{"http://127.0.0.1:*", "http://localhost:*"}, Keep: devKeep}}
+	return []Desk{{Namespace: DevDesk, Origins: []string{"http://127.0.0.1:*", "http://localhost:*"}, Keep: devKeep}}
 }
 
 // support checks the desks.
@@ -111,7 +113,7 @@ func (v *validator) support() {
 // writeDeskDocs writes a table with the keys of a desk.
 func writeDeskDocs(b *strings.Builder) {
 	fmt.Fprintf(b, "\n## %s\n\nA list of support desks in the file; there is no flag or variable for it. All nodes need the same list, and a change needs a restart. "+
-		"Without one, `--dev` has the desk `%s`.\n\n", supportKey, devDesk)
+		"Without one, `--dev` has the desk `%s`.\n\n", supportKey, DevDesk)
 	b.WriteString("```yaml\nsupport:\n  - namespace: shop\n    origins: [https://shop.example]\n```\n\n")
 	writeElementDocs(b, deskTable)
 }

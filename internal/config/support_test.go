@@ -29,7 +29,7 @@ func TestDesks(t *testing.T) {
 		if err := c.Validate(); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", desks, err, want)
 		}
-		if d := c.Support[0]; d.Keep != devKeep || (d.Namespace == devDesk) != (desks == "") {
+		if d := c.Support[0]; d.Keep != devKeep || (d.Namespace == DevDesk) != (desks == "") {
 			t.Errorf("%s: the first desk is %+v", desks, d)
 		}
 	}
