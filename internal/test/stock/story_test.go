@@ -139,9 +139,10 @@ func (s *story) restartApps() {
 
 func (s *story) killNode() {
 	s.interrupt("crash", func() {
-		// A node that lags would deliver the missed round to a clean session as new.
+		// A node that lags would deliver the missed round to a clean session as new. Only the writer's node has surely
+		// applied the round: the leader can apply it later than a follower.
 		digest := func(node int) string { return process.Ops(s.nodes[node].Ops).Digest(room(rooms - 1)) }
-		sim.Eventually(s.t, "the next node has the missed round", func() bool { return digest(1) != "" && digest(1) == digest(0) })
+		sim.Eventually(s.t, "the next node has the missed round", func() bool { return digest(1) != "" && digest(1) == digest(2) })
 		s.nodes[0].Kill()
 	})
 	s.writeToAll("after-crash", "first", "tunnel", "after-tunnel", "closed", "reopened")
