@@ -180,12 +180,14 @@ func (s *shop) talkOf(room, token string) *talk {
 	return c
 }
 
-// waitingTalk returns a conversation that is in the queue.
+// waitingTalk returns a conversation that is in the queue, ahead of all later ones.
 func (s *shop) waitingTalk() *talk {
 	s.t.Helper()
 	c := s.newTalk()
-	c.say(c.visitor)
+	first := c.say(c.visitor)
 	c.await(object{"status": "waiting"}, object{"status": "waiting"})
+	// The queue orders the conversations of one millisecond by their random ids.
+	sim.Eventually(s.t, "the message's millisecond is over", func() bool { return time.Now().UnixMilli() > first.TS })
 	return c
 }
 
