@@ -1,9 +1,10 @@
 /** @jest-environment ./test/environment.js */
 
 import { act, screen } from '@testing-library/react-native'
+import { useState } from 'react'
 import { BackHandler, DeviceEventEmitter, KeyboardAvoidingView, Text } from 'react-native'
 import { SafeAreaInsetsContext } from 'react-native-safe-area-context'
-import { AccountView, ChatApp, LoginView, NewGroupView, PeopleList, RoomList, useSession } from '../../src'
+import { AccountView, ChatApp, Layer, LoginView, NewGroupView, PeopleList, RoomList, useSession } from '../../src'
 import { find, gone, group, hold, newID, password, person, press, sees, show, type, until, write } from './stage'
 
 jest.mock('react-native/Libraries/Utilities/BackHandler', () => jest.requireActual<object>('react-native/Libraries/Utilities/BackHandler.android'))
@@ -71,6 +72,29 @@ test('a sheet does not take the insets that an app has set for its tabs', async 
   await find('Close')
   const views = screen.UNSAFE_getAllByType(KeyboardAvoidingView) as { props: { style: object[] } }[]
   expect(views.at(-1)?.props.style).toContainEqual({ paddingTop: 0 })
+})
+
+test('a covered Layer closes the sheets of its screens', async () => {
+  function Pages() {
+    const [isCovered, setCovered] = useState(false)
+    return (
+      <>
+        <Layer isCovered={isCovered}><Layer><RoomList onOpen={jest.fn()} /></Layer></Layer>
+        <Text role="button" onPress={() => { setCovered(!isCovered) }}>{isCovered ? 'Uncover' : 'Cover'}</Text>
+      </>
+    )
+  }
+  const ann = await person('Ann')
+  await group(ann, 'Trip')
+  await show(<Pages />, { as: ann })
+  await hold(/^Trip/)
+  await find('Pin')
+  await press('Cover')
+  await find('Uncover')
+  expect(screen.queryAllByText('Pin', { includeHiddenElements: true }).length).toBe(0)
+  await press('Uncover')
+  await find('Cover')
+  expect(screen.queryAllByText('Pin').length).toBe(0)
 })
 
 test('PeopleList finds, adds, accepts and blocks people', async () => {

@@ -27,6 +27,9 @@ export interface Overlay {
 
 export const OverlayContext = createContext<Overlay | undefined>(undefined)
 
+/** CoveredContext is true inside a covered Layer. */
+export const CoveredContext = createContext(false)
+
 export function useOverlay(): Overlay {
   const overlay = useContext(OverlayContext)
   if (!overlay) throw new Error('useOverlay needs a <Screen> above its component.')
@@ -37,6 +40,8 @@ export function OverlayProvider({ children }: { children: ReactNode }) {
   const t = useTexts()
   const [sheet, setSheet] = useState<{ label: string; content: ReactNode }>()
   const [toast, setToast] = useState<{ text: string }>()
+  const isCovered = useContext(CoveredContext)
+  if (isCovered && sheet) setSheet(undefined) // a Modal would stay above the covering page
 
   const overlay = useMemo(() => {
     const made: Overlay = {

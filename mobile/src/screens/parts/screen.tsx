@@ -6,7 +6,7 @@ import { BackHandler, Keyboard, KeyboardAvoidingView, Platform, StyleSheet, View
 import { useSafeAreaInsets } from 'react-native-safe-area-context'
 import { LookProvider, useTexts, useTheme, type LookProps } from '../look'
 import { IconButton, Label, layout, onWeb } from './basics'
-import { OverlayContext, OverlayProvider } from './overlay'
+import { CoveredContext, OverlayContext, OverlayProvider } from './overlay'
 
 const connectingPause = 1000 // ms in which a usual connect ends, so that the line does not flash
 
@@ -33,10 +33,15 @@ export function Page({ children }: { children: ReactNode }) {
   )
 }
 
-/** Layer fills its parent. A covered layer keeps its state and its scroll position, but is out of the user's reach. */
+/** Layer fills its parent. A covered layer keeps its state and its scroll position, but closes its sheets and is out of the user's reach. */
 export function Layer({ isCovered = false, children }: { isCovered?: boolean; children: ReactNode }) {
   useEffect(() => { if (isCovered) Keyboard.dismiss() }, [isCovered])
-  return <View aria-hidden={isCovered} style={[StyleSheet.absoluteFill, isCovered && styles.covered]}>{children}</View>
+  const isParentCovered = useContext(CoveredContext)
+  return (
+    <View aria-hidden={isCovered} style={[StyleSheet.absoluteFill, isCovered && styles.covered]}>
+      <CoveredContext.Provider value={isCovered || isParentCovered}>{children}</CoveredContext.Provider>
+    </View>
+  )
 }
 
 /** useBackButton handles Android's back button while it has an action. The action that was set last comes first. */
