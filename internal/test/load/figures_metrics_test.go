@@ -14,7 +14,7 @@ import (
 // TestFigureCostOfWatching prints the CPU time of a node with idle connections: alone, scraped, and with an open console.
 func TestFigureCostOfWatching(t *testing.T) {
 	const every = 5 * time.Second
-	// Go collects garbage at least every two minutes. In a shorter phase, one collection would decide the result.
+	// Go collects garbage at least every two minutes. In a shorter phase, one collection can decide the result.
 	count, rounds := figureSize(t, 15_000, 200), figureSize(t, 24, 1)
 	n := process.Start(t, process.Build(t), t.TempDir(), "--set", "limits.connect_rate=0", "--set", "limits.connections_per_address=0")
 	ops := "http://" + n.Ops

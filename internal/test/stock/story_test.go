@@ -139,8 +139,8 @@ func (s *story) restartApps() {
 
 func (s *story) killNode() {
 	s.interrupt("crash", func() {
-		// A node that lags would deliver the missed round to a clean session as new. Only the writer's node has surely
-		// applied the round: the leader can apply it later than a follower.
+		// A node that lags would deliver the missed round to a clean session as new. The test compares with the writer's
+		// node, which applied the round before its PUBACKs. The leader can apply it later.
 		digest := func(node int) string { return process.Ops(s.nodes[node].Ops).Digest(room(rooms - 1)) }
 		sim.Eventually(s.t, "the next node has the missed round", func() bool { return digest(1) != "" && digest(1) == digest(2) })
 		s.nodes[0].Kill()

@@ -25,7 +25,7 @@ export function Messenger() {
     return () => { subscription.remove() }
   }, [page, tab])
 
-  // The tabs stay mounted below a page, so their lists keep their place. They do not render again with it.
+  // The tabs stay mounted below a page, so their lists keep their scroll position. Opening a page does not render them again.
   const tabs = useMemo(() => <Tabs tab={tab} onChoose={setTab} onPage={setPage} />, [tab])
   return (
     <>

@@ -4,7 +4,8 @@ import type { Database } from '../phone'
 export class KeptStorage implements Storage {
   #database: Database | undefined
   #keys: string[] | undefined
-  readonly #values = new Map<string, string | null>() // screens read at each render, and a query first finishes all waiting writes
+  // #values caches reads. Screens read at each render, and each query would first finish all waiting writes.
+  readonly #values = new Map<string, string | null>()
 
   constructor(database: Database) {
     this.#database = database

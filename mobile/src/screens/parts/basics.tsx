@@ -43,7 +43,7 @@ export function Icon({ name, color, size = 24, label }: { name: IconName; color?
   const theme = useTheme()
   const box = { width: size, height: size }
   if (Platform.OS === 'web') {
-    // There an Image renders three times until it is loaded, and needs an SVG filter for its colour.
+    // A CSS mask is cheaper than an Image, which on the web renders three times and needs an SVG filter for its colour.
     const mask = onWeb({ mask: `url(${icons[name]}) center / contain`, forcedColorAdjust: 'none' })
     return <View {...asPicture(label)} style={[box, mask, { backgroundColor: color ?? theme.text }]} />
   }
