@@ -21,7 +21,6 @@ import (
 	"github.com/madang-chat/madang/hooks/publish"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/hooks/topic"
-	"github.com/madang-chat/madang/internal/histogram"
 	"github.com/madang-chat/madang/internal/logs"
 	"github.com/madang-chat/madang/internal/panics"
 	"github.com/madang-chat/madang/storage/command"
@@ -72,6 +71,8 @@ type Config struct {
 	Timeout          time.Duration // for a request; the AckWait of the calls and 5 s
 	Logger           *slog.Logger  // default: nothing is logged
 	Events           *logs.Events  // nil = not recorded
+	// LazyRoutes builds the routes at the first request, for tests. New then reports no conflict between routes.
+	LazyRoutes bool
 }
 
 const (
@@ -86,7 +87,8 @@ type API struct {
 	mux     *http.ServeMux
 	budgets *budgets
 	streams *streams
-	times   map[string]*histogram.Histogram // by call
+	routes  func() error              // runs buildRoutes once
+	times   atomic.Pointer[callTimes] // nil until the routes are built
 	doc     *huma.OpenAPI
 	bodies  map[string]*huma.Schema // see jsonBodies
 	cached  map[string]bool         // see cachedRoutes
@@ -128,6 +130,18 @@ func New(cfg Config) (*API, error) {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
 	a := &API{cfg: cfg, log: cfg.Logger.With("component", "api"), mux: http.NewServeMux(), budgets: newBudgets(), streams: newStreams(), exports: make(chan struct{}, maxExports)}
+	a.routes = sync.OnceValue(a.buildRoutes)
+	if !cfg.LazyRoutes {
+		if err := a.routes(); err != nil {
+			return nil, err
+		}
+	}
+	return a, nil
+}
+
+// buildRoutes fills the mux, and sets the fields that follow from the OpenAPI document.
+func (a *API) buildRoutes() error {
+	cfg := &a.cfg
 	a.carries = map[string]direction{}
 	hc := humaConfig(cfg.Version)
 	hc.Transformers = append(hc.Transformers, a.countRefusals)
@@ -135,12 +149,12 @@ func New(cfg Config) (*API, error) {
 	h.UseMiddleware(a.timeCall)
 	h.UseMiddleware(a.observe, a.identify, a.passCondition, a.clearCacheAtLogout)
 	if err := a.register(h); err != nil {
-		return nil, err
+		return err
 	}
-	a.times = timesOfCalls(h.OpenAPI())
+	a.times.Store(new(timesOfCalls(h.OpenAPI())))
 	var err error
 	if a.doc, err = clientDocument(finish(h.OpenAPI())); err != nil {
-		return nil, err
+		return err
 	}
 	a.bodies, a.cached = jsonBodies(a.doc), cachedRoutes(a.doc)
 	a.openAPI = sync.OnceValues(func() ([]byte, error) { return json.Marshal(withRPC(a.doc, cfg.Table)) })
@@ -149,7 +163,7 @@ func New(cfg Config) (*API, error) {
 	a.mux.HandleFunc("GET "+OpenAPIPath, a.serveOpenAPI)
 	a.mux.HandleFunc("GET "+AsyncAPIPath, a.serveAsyncAPI)
 	a.mux.HandleFunc("GET "+DocsPath, a.serveDocs)
-	return a, nil
+	return nil
 }
 
 // register adds all routes. It fails if a row of the table has the name or the route of another operation, such as one

@@ -17,6 +17,10 @@ import (
 
 // ServeHTTP answers all requests below /api.
 func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if err := a.routes(); err != nil { // only with LazyRoutes
+		http.Error(w, err.Error(), http.StatusInternalServerError)
+		return
+	}
 	out := &response{ResponseWriter: w, answers: &a.budgets.answers}
 	badMethod := overrideMethod(&r)
 	a.trimSlash(&r)

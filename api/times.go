@@ -8,9 +8,12 @@ import (
 	"github.com/madang-chat/madang/internal/histogram"
 )
 
+// callTimes has the durations of requests by the name of their call.
+type callTimes = map[string]*histogram.Histogram
+
 // timesOfCalls returns an empty histogram for each operation.
-func timesOfCalls(doc *huma.OpenAPI) map[string]*histogram.Histogram {
-	times := map[string]*histogram.Histogram{}
+func timesOfCalls(doc *huma.OpenAPI) callTimes {
+	times := callTimes{}
 	for _, item := range doc.Paths {
 		for _, op := range operations(item) {
 			times[op.OperationID] = new(histogram.Histogram)
@@ -21,7 +24,7 @@ func timesOfCalls(doc *huma.OpenAPI) map[string]*histogram.Histogram {
 
 // timeCall samples the duration of a request. It leaves out streams, long polls, exports and imports.
 func (a *API) timeCall(ctx huma.Context, next func(huma.Context)) {
-	times := a.times[ctx.Operation().OperationID]
+	times := a.CallTimes()[ctx.Operation().OperationID]
 	if r, _ := humago.Unwrap(ctx); times == nil || isLong(r) {
 		next(ctx)
 		return
@@ -32,7 +35,12 @@ func (a *API) timeCall(ctx huma.Context, next func(huma.Context)) {
 }
 
 // CallTimes returns the durations of requests by the name of their call. The map must not be changed.
-func (a *API) CallTimes() map[string]*histogram.Histogram { return a.times }
+func (a *API) CallTimes() map[string]*histogram.Histogram {
+	if times := a.times.Load(); times != nil {
+		return *times
+	}
+	return nil
+}
 
 // Streams returns the number of open event streams and long polls.
 func (a *API) Streams() int {

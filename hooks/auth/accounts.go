@@ -143,7 +143,7 @@ func (c *Chain) HashPassword(ctx context.Context, password string) (string, erro
 		return "", err
 	}
 	defer c.gate.leave()
-	hash, err := HashPassword([]byte(password))
+	hash, err := c.cfg.hashCost().hash([]byte(password))
 	if err != nil {
 		return "", refuse(CodeBadPayload, strings.TrimPrefix(err.Error(), ErrBadPassword.Error()+": "))
 	}

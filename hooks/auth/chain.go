@@ -59,7 +59,7 @@ func New(ctx context.Context, cfg Config, secret func() []byte) (*Chain, error) 
 		broker: brokerKey{secret: secret},
 		proven: newProven(cfg.CacheTTL),
 		gate:   make(gate, cfg.HashConcurrency),
-		nobody: defaultCost.dummyHash(),
+		nobody: cfg.hashCost().dummyHash(),
 	}
 	c.checks, c.hookFailures.Interval = c.loginChecks(), time.Minute
 	if cfg.BackOff {

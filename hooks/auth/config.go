@@ -57,6 +57,7 @@ type Config struct {
 	RemoteAdmins bool            // Remote may make admins
 
 	HashConcurrency int           // concurrent password hashes; default half of the processors, at least 1
+	WeakHashes      bool          // new hashes have the lowest cost; only for tests
 	CacheTTL        time.Duration // how long a verified password is cached; default 5 min, negative = not at all
 	LoginTTL        time.Duration // lifetime of tokens issued by Login; default 12 h
 	RenewalTTL      time.Duration // how long a renewal secret is valid after its last use; default 30 days

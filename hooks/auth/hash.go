@@ -70,7 +70,10 @@ type passwordHash struct {
 
 // HashPassword returns a new argon2id hash of the password in the format of the users file. It returns ErrBadPassword
 // if the password is empty or longer than 4096 bytes.
-func HashPassword(password []byte) (string, error) {
+func HashPassword(password []byte) (string, error) { return defaultCost.hash(password) }
+
+// hash is HashPassword with this cost, which must be one of argon2id.
+func (c cost) hash(password []byte) (string, error) {
 	if len(password) == 0 {
 		return "", fmt.Errorf("%w: it is empty", ErrBadPassword)
 	}
@@ -79,9 +82,9 @@ func HashPassword(password []byte) (string, error) {
 	}
 	salt := make([]byte, newSalt)
 	rand.Read(salt) // never fails
-	sum := argon2.IDKey(password, salt, newArgon2Passes, newArgon2Memory, newArgon2Lanes, newSum)
-	return fmt.Sprintf("$argon2id$v=%d$m=%d,t=%d,p=%d$%s$%s", argon2.Version, newArgon2Memory, newArgon2Passes,
-		newArgon2Lanes, base64.RawStdEncoding.EncodeToString(salt), base64.RawStdEncoding.EncodeToString(sum)), nil
+	sum := argon2.IDKey(password, salt, c.passes, c.memory, c.lanes, uint32(c.sum))
+	return fmt.Sprintf("$argon2id$v=%d$m=%d,t=%d,p=%d$%s$%s", argon2.Version, c.memory, c.passes,
+		c.lanes, base64.RawStdEncoding.EncodeToString(salt), base64.RawStdEncoding.EncodeToString(sum)), nil
 }
 
 // parseHash parses a stored hash. The error wraps ErrBadHash, says what is wrong, and does not quote the hash.
@@ -225,4 +228,12 @@ const fewIterations = 10_000
 // defaultCost is the cost of HashPassword. Unknown users have this cost while the users file is empty.
 var defaultCost = cost{
 	kind: kindArgon2id, memory: newArgon2Memory, passes: newArgon2Passes, lanes: newArgon2Lanes, sum: newSum,
+}
+
+// hashCost returns the cost of the hashes that a Chain makes.
+func (c *Config) hashCost() cost {
+	if c.WeakHashes {
+		return cost{kind: kindArgon2id, memory: 8, passes: 1, lanes: 1, sum: newSum}
+	}
+	return defaultCost
 }

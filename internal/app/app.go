@@ -91,6 +91,10 @@ type Options struct {
 	DialHooks outbound.Dial
 	// Pictures configures the making of previews. Tests in simulated time need no child process.
 	Pictures picture.Config
+	// LazyRoutes builds the HTTP routes at the first request. Most nodes of tests never get one.
+	LazyRoutes bool
+	// WeakHashes gives new password hashes the lowest cost. It is only for tests.
+	WeakHashes bool
 }
 
 // App is one node. Start it once, Stop it once.

@@ -48,7 +48,7 @@ func (s *webServer) stop(ctx context.Context) error {
 }
 
 // openPorts opens every configured listener, so that New fails if an address is in use.
-func (a *App) openPorts(*Options) error {
+func (a *App) openPorts(o *Options) error {
 	c := a.cfg
 	a.onStop("work", a.stopWork)
 	for _, p := range []struct {
@@ -65,7 +65,7 @@ func (a *App) openPorts(*Options) error {
 		a.listeners[p.name] = l
 		a.onStop("listener "+p.name, func(context.Context) error { return l.Close() })
 	}
-	if err := a.openWeb(); err != nil {
+	if err := a.openWeb(o); err != nil {
 		return err
 	}
 	return a.openOps()
@@ -85,7 +85,7 @@ func (a *App) listenerConfig(name string, l *config.Listener) transport.Listener
 // disconnects loses its content. 512 KB in flight still allow 2.5 MB/s to the other side of the world.
 const sendBuffer = 256 << 10
 
-func (a *App) openWeb() error {
+func (a *App) openWeb(o *Options) error {
 	c := a.cfg
 	if c.Listeners.Web.Bind == "" {
 		return nil
@@ -109,6 +109,7 @@ func (a *App) openWeb() error {
 		},
 		Address:     func(r *http.Request) netip.Addr { return transport.ClientAddr(r, trusted).Addr() },
 		AllowOrigin: ws.AllowOrigin, Members: a, Alerts: a, Barrier: a.barrier, Unready: a.unreadyForProxy, Level: a.store.Level, Accounts: accountsOf(&c.Auth),
+		LazyRoutes: o.LazyRoutes,
 	})
 	if err != nil {
 		return errors.Join(err, l.Close())

@@ -35,7 +35,7 @@ func (a *App) openRules(o *Options) error {
 			JWKSCAFile: c.Auth.JWT.JWKSCAFile, JWKSCache: keys, Dial: a.dial, HMACPreviousSecretFile: c.Auth.JWT.HMACPreviousSecretFile,
 			Issuer: c.Auth.JWT.Issuer, Audience: c.Auth.JWT.Audience,
 		},
-		Logger: a.log,
+		Logger: a.log, WeakHashes: o.WeakHashes,
 	}, a.tokenSecret)
 	if err != nil {
 		return err

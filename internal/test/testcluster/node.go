@@ -159,6 +159,7 @@ func (n *Node) tryStart() error {
 		o.Logger = slog.New(slog.NewJSONHandler(n.o.Log, nil))
 	}
 	o.Hooks, o.Level = n.o.Hooks, n.o.Level
+	o.LazyRoutes, o.WeakHashes = true, true
 	if sim.IsActive() {
 		o.Listen, o.DialHooks = sim.Listen, sim.Dial
 		o.Pictures.InProcess = true
