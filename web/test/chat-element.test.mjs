@@ -79,7 +79,7 @@ test('two lines give the whole chat, and leave the host page alone', async (t) =
   await page.evaluate(() => document.addEventListener('madang-unread', ({ detail }) => { window.counts = detail }))
   ;(await elsewhere(t, node.url, 'bob')).direct('ann').send('psst')
   await page.waitForFunction(() => window.counts?.unread === 1)
-  assert.deepEqual(await page.evaluate(() => window.counts), { badge: 1, unread: 1, rooms: { 'dm~ann~bob': 1 } })
+  await shows(() => page.evaluate(() => window.counts), { badge: 1, unread: 1, rooms: { 'dm~ann~bob': 1 } })
   assert.equal(await page.title(), 'Host')
   await chat.locator('.room-row', { hasText: 'psst' }).click()
   await page.waitForFunction(() => window.counts.unread === 0)
@@ -89,7 +89,7 @@ test('two lines give the whole chat, and leave the host page alone', async (t) =
   assert.equal(await chat.locator('textarea').inputValue(), '')
   await bubble(page, 'psst').click()
   await page.keyboard.type('xyz')
-  assert.equal(await chat.locator('textarea').inputValue(), 'xyz')
+  await shows(() => chat.locator('textarea').inputValue(), 'xyz')
   const hostState = () => [window.location.hash, document.documentElement.lang, document.styleSheets.length + document.adoptedStyleSheets.length]
   assert.deepEqual(await page.evaluate(hostState), ['#own-hash', 'de', 0])
 

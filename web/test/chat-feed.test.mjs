@@ -132,14 +132,14 @@ test('the menu copies a text and a link, and marks the room as unread', async (t
   const copied = () => page.evaluate(() => window.navigator.clipboard.readText())
   await choose('Copy text')
   await page.getByText('Text copied').waitFor()
-  assert.equal(await copied(), 'keep *this*')
+  await shows(copied, 'keep *this*')
   await choose('Copy link')
   await page.getByText('Link copied').waitFor()
   const link = await copied()
 
   await page.evaluate(() => { Object.defineProperty(window.navigator, 'clipboard', { value: undefined }) }) // as without https
   await choose('Copy link')
-  assert.equal(await page.getByRole('textbox', { name: 'Select and copy' }).inputValue(), link)
+  await shows(() => page.getByRole('textbox', { name: 'Select and copy' }).inputValue(), link)
   await page.keyboard.press('Escape')
 
   await choose('Mark as unread')
@@ -194,7 +194,7 @@ test('a muted user sees until when, and gets the field back with its draft', asy
   assert.equal(await page.locator('textarea').count(), 0)
   await room.moderation.mute('mia', { seconds: 3 })
   await page.locator('.compose-muted', { hasText: /until .*\d:\d\d/ }).waitFor()
-  assert.equal(await page.locator('textarea').inputValue(), 'my draft')
+  await shows(() => page.locator('textarea').inputValue(), 'my draft')
 })
 
 test('a filtered message explains itself and can be corrected', async (t) => {
@@ -248,7 +248,7 @@ test('the picker loads on demand and searches in both languages, and reactions s
   await has(first, ['🦊']) // the last one used
   await button(page, 'Change skin tone').click()
   await button(page, '👍🏻').click()
-  assert.equal(await page.locator('textarea').inputValue(), '👍🏻')
+  await shows(() => page.locator('textarea').inputValue(), '👍🏻')
 })
 
 test('a picker that cannot load says so and offers the common emoji', async (t) => {
@@ -257,7 +257,7 @@ test('a picker that cannot load says so and offers the common emoji', async (t) 
   await button(page, 'Emoji').click()
   await page.getByText('Couldn’t load all emoji').waitFor()
   await button(page, '🎉').click()
-  assert.equal(await page.locator('textarea').inputValue(), '🎉')
+  await shows(() => page.locator('textarea').inputValue(), '🎉')
 })
 
 test('a group counts who has not read, and a direct room has ticks', async (t) => {

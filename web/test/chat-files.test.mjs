@@ -127,7 +127,7 @@ test('files come by button, paste and drop, wait in a tray, and are sent with a 
   await until(() => room.messages.length > 0, room)
   const [{ data, files }] = room.messages
   assert.deepEqual([data.text, ...files.map(({ name }) => name)], ['From the trip', 'chosen.png', 'pasted.png', 'dropped.txt'])
-  assert.equal(await page.locator('.tray').count(), 0)
+  await shows(() => page.locator('.tray').count(), 0)
   await loaded(tile(page, 'pasted.png'))
   const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('link', { name: 'dropped.txt' }).click()])
   assert.deepEqual([download.suggestedFilename(), await readFile(await download.path(), 'utf8')], ['dropped.txt', 'the notes'])
@@ -320,6 +320,7 @@ test('a file that is dropped on a thread becomes a reply there', async (t) => {
   const panel = page.locator('.thread-panel')
   await button(panel, 'Attach files').waitFor()
   await panel.dispatchEvent('drop', { dataTransfer: await transferOf(page, [picture('answer.png')]) })
+  await panel.locator('.tray').waitFor()
   assert.equal(await page.locator('.room .tray').count(), 0)
   await button(panel, 'Send').click()
   await loaded(tile(panel, 'answer.png'))

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { after, afterEach, before, test } from 'node:test'
 import { start } from './madang.mjs'
 import { bubble, elsewhere, openBrowser, say, textsOf } from './people.mjs'
-import { until } from './until.mjs'
+import { shows, until } from './until.mjs'
 
 let node, browser
 before(async () => {
@@ -41,7 +41,7 @@ test('Enter during Korean, Japanese and Chinese input sends once, whatever the o
     await bubble(page, text).waitFor()
     expected.push(text)
     assert.deepEqual(await textsOf(page), expected, Object.keys(orders)[i])
-    assert.equal(await page.locator('textarea').inputValue(), '')
+    await shows(() => page.locator('textarea').inputValue(), '')
   }
 
   // While there is a choice of people, Enter takes one of them.
@@ -52,7 +52,7 @@ test('Enter during Korean, Japanese and Chinese input sends once, whatever the o
   await page.getByRole('option', { name: '이준호' }).waitFor()
   await orders['keydown 229, end, keydown 13']('준')
   await key('keyUp', 13)
-  assert.equal(await page.locator('textarea').inputValue(), '@이준호 ')
+  await shows(() => page.locator('textarea').inputValue(), '@이준호 ')
   await page.locator('textarea').fill('')
 
   // In Japanese and Chinese Enter accepts the candidate, and only the next Enter sends.
@@ -67,7 +67,7 @@ test('Enter during Korean, Japanese and Chinese input sends once, whatever the o
       expected.push(candidate)
       await until(async () => (await textsOf(page)).length >= expected.length)
       assert.deepEqual(await textsOf(page), expected, order)
-      assert.equal(await page.locator('textarea').inputValue(), '')
+      await shows(() => page.locator('textarea').inputValue(), '')
     }
   }
 })

@@ -45,7 +45,7 @@ test('the list shows pinned, archived, hidden, muted and unread rooms, and the t
   await hasTitle(page, '(3) Madang')
   await row(page, 'bob: Photo').getByRole('img', { name: 'Private' }).waitFor()
   await row(page, 'lobby').getByRole('img', { name: 'Public' }).waitFor()
-  assert.equal(await row(page, 'Alpha').locator('.room-row-last').textContent(), 'bob: bold words')
+  await shows(() => row(page, 'Alpha').locator('.room-row-last').textContent(), 'bob: bold words')
 
   await choose(page, 'Alpha', 'Pin to top')
   await hasOrder(page, ['Alpha', 'Gamma', 'Beta', 'lobby'])
@@ -190,7 +190,7 @@ test('search results name their room, mark the found words, and load more', asyn
     await button(found, 'Show more').click()
     await until(async () => await found.locator('li').count() === count)
   }
-  assert.equal(await button(found, 'Show more').count(), 0)
+  await shows(() => button(found, 'Show more').count(), 0)
   await page.getByRole('searchbox').fill('zzz')
   await page.getByText('No results for “zzz”.').waitFor()
 })

@@ -7,6 +7,7 @@ import { gzipSync } from 'node:zlib'
 import { writeConversation } from './conversation.mjs'
 import { start } from './madang.mjs'
 import { bubble, checkAccess, openBrowser, say } from './people.mjs'
+import { shows } from './until.mjs'
 
 let node, browser
 before(async () => {
@@ -57,7 +58,7 @@ test('axe-core finds nothing, on a phone and a screen, light and dark, in both l
       await page.locator('.details .icon-close').click()
       await page.locator('.icon-back').click()
       await page.locator('.room-row').waitFor()
-      assert.equal(await page.locator('.composer').isVisible(), false)
+      await shows(() => page.locator('.composer').isVisible(), false)
       await checkAccess(page, 'rooms')
     }
   }

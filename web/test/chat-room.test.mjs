@@ -168,7 +168,7 @@ test('an owner changes the settings, announces and deletes the room', async (t) 
   const [owner, member] = await Promise.all(['gil', 'hal'].map((name) => browser.enter(name, { hash: '#club', ...wide })))
   await button(member, 'Members and settings').click()
   await panel(member).locator('.member', { hasText: 'Owner' }).waitFor()
-  assert.deepEqual(await panel(member).locator('.menu > button').allTextContents(), ['Files', 'Leave room'])
+  await shows(() => panel(member).locator('.menu > button').allTextContents(), ['Files', 'Leave room'])
   assert.equal(await button(member, 'Manage gil').count(), 0)
   await member.locator('.bar-title').getByRole('img', { name: 'Private room' }).waitFor()
 
@@ -327,7 +327,7 @@ test('axe-core finds nothing in the panels, on a screen, a tablet and a phone', 
     await look('menu', '.room > .bar .icon-more', '.popup .icon-archive')
     await look('threads', '.popup .icon-thread', '.thread-row')
     await look('thread', '.thread-row', '.details article')
-    assert.equal(await page.locator('.room').isVisible(), size === 'screen')
+    await shows(() => page.locator('.room').isVisible(), size === 'screen')
     await page.locator('.details > .bar .icon-close').click()
     await look('details', '.room > .bar .icon-people', '.member')
     await look('invite', '.details .icon-addPerson', '.people-picker')
@@ -410,7 +410,7 @@ test('the tools of a message do not return when its thread closes', async (t) =>
   await bubble(panel(page), 'answer').waitFor()
   await button(panel(page), 'Close').click()
   await page.locator('.thread-summary:focus').waitFor()
-  assert.equal(await page.locator('.tools').count(), 0)
+  await shows(() => page.locator('.tools').count(), 0)
 })
 
 test('a muted admin keeps the text field and can write', async (t) => {

@@ -6,6 +6,7 @@ import { fillRoom } from './chats.mjs'
 import { start } from './madang.mjs'
 import { bubble, elsewhere, openBrowser, say } from './people.mjs'
 import { startProxy } from './proxy.mjs'
+import { shows } from './until.mjs'
 
 let node, browser
 before(async () => {
@@ -107,14 +108,14 @@ test('a draft returns after an edit', async () => {
   }
   await edit('older')
   await say(page, 'changed')
-  assert.equal(await field.inputValue(), 'my draft')
+  await shows(() => field.inputValue(), 'my draft')
   await edit('changed')
   await bubble(page, 'changed').hover()
   await page.getByRole('button', { name: 'Reply', exact: true }).click()
   await page.getByText('Replying to Cat').waitFor()
-  assert.equal(await field.inputValue(), 'my draft')
+  await shows(() => field.inputValue(), 'my draft')
   await page.reload()
-  assert.equal(await field.inputValue(), 'my draft')
+  await shows(() => field.inputValue(), 'my draft')
 })
 
 test('an address with a stray percent sign shows the page', async () => {

@@ -4,7 +4,7 @@ import { after, afterEach, before, test } from 'node:test'
 import { fillRoom, numbered } from './chats.mjs'
 import { start } from './madang.mjs'
 import { bubble, elsewhere, openBrowser, say, textsOf, write } from './people.mjs'
-import { until } from './until.mjs'
+import { shows, until } from './until.mjs'
 
 let node, browser
 before(async () => {
@@ -47,7 +47,7 @@ test('two tabs with two names are a chat', async () => {
   await ann.locator('textarea').fill('nice to see you')
   await ann.locator('textarea').press('Enter')
   await bubble(hana, 'nice to see you').waitFor()
-  assert.equal(await hana.locator('.edited').count(), 1)
+  await shows(() => hana.locator('.edited').count(), 1)
 
   await ann.evaluate(() => { window.location.hash = '' }) // to the list of rooms
   await ann.getByText('Choose a room').waitFor()

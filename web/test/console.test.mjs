@@ -9,7 +9,7 @@ import { gzipSync } from 'node:zlib'
 import { act, button, call, link, logIn, openConsoles, post } from './admin.mjs'
 import { start, startCluster } from './madang.mjs'
 import { checkAccess } from './people.mjs'
-import { until } from './until.mjs'
+import { shows, until } from './until.mjs'
 
 const markup = '<img src=x onerror=alert(1)><b>bold</b>'
 
@@ -88,7 +88,7 @@ test('an admin moderates a room, whose names and texts stay text', async (t) => 
   await page.getByText('Slow mode: 30 sec').waitFor()
   await link(page, 'Audit').click()
   await page.getByText('Set slow mode').waitFor()
-  assert.equal(await page.getByText('Froze the room', { exact: true }).count(), 1)
+  await shows(() => page.getByText('Froze the room', { exact: true }).count(), 1)
 
   await button(page, 'Delete room').click()
   await page.locator('dialog [type=submit]:disabled').waitFor()

@@ -11,7 +11,7 @@ import { SignJWT } from 'jose'
 import { launch } from './browser.mjs'
 import { freePort, start } from './madang.mjs'
 import { blocks, newProject, run, web } from './package.mjs'
-import { until } from './until.mjs'
+import { shows, until } from './until.mjs'
 
 const example = join(web, 'examples/react')
 const issuerPage = await readFile(join(web, '../docs/issuer.md'), 'utf8')
@@ -105,7 +105,7 @@ test('two users find each other and chat', async (t) => {
   await click(ann, 'Bob Lee')
   await say(ann, '안녕 <b>Bob</b>')
   await shown(ann, 'Ann Kim: 안녕 <b>Bob</b>')
-  assert.equal(await ann.getByLabel('Message').inputValue(), '')
+  await shows(() => ann.getByLabel('Message').inputValue(), '')
 
   await click(bob, 'Ann Kim (1)')
   await shown(bob, 'Ann Kim: 안녕 <b>Bob</b>')
@@ -124,7 +124,7 @@ test('two users find each other and chat', async (t) => {
   await click(ann, 'Bob Lee (50)')
   await click(ann, 'Older messages')
   await shown(ann, 'Ann Kim: 안녕 <b>Bob</b>')
-  assert.equal(await ann.locator('main p b').count(), 52)
+  await shows(() => ann.locator('main p b').count(), 52)
 })
 
 test('the components of docs/react.md work', async () => {
@@ -135,7 +135,7 @@ test('the components of docs/react.md work', async () => {
   await page.getByLabel('Find a person').fill('zo')
   await click(page, 'Add Zoe')
   await click(page, 'Zoe (pending)')
-  assert.equal(await page.title(), 'dm~ann~zoe')
+  await shows(() => page.title(), 'dm~ann~zoe')
 })
 
 test('the program of docs/issuer.md prints what it says', async () => {
