@@ -2,6 +2,7 @@ package testcluster
 
 import (
 	"bytes"
+	"fmt"
 	"strings"
 	"sync"
 	"testing"
@@ -22,7 +23,7 @@ func newWarnings(t testing.TB, node string) *warnings {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		if t.Failed() && len(w.lines) > 0 {
-			t.Logf("last warnings of node %s (MADANG_TEST_LOG=1 prints the whole log):\n%s", node, strings.Join(w.lines, ""))
+			fmt.Fprintf(t.Output(), "last warnings of node %s (MADANG_TEST_LOG=1 prints the whole log):\n%s", node, strings.Join(w.lines, ""))
 		}
 	})
 	return w

@@ -1,0 +1,65 @@
+//go:build real && linux
+
+package main
+
+import (
+	"os"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// nightlyCommands returns the commands of all targets that scripts/nightly.sh names.
+func nightlyCommands(t *testing.T) string {
+	t.Helper()
+	script, err := os.ReadFile(root + "/scripts/nightly.sh")
+	if err != nil {
+		t.Fatal(err)
+	}
+	args := []string{"--dry-run", "-C", root}
+	for _, m := range regexp.MustCompile(`(?m)^[^#\n]*\b(?:check|make -k)((?: [a-z-]+)+)`).FindAllSubmatch(script, -1) {
+		args = append(args, strings.Fields(string(m[1]))...)
+	}
+	cmd := exec.CommandContext(t.Context(), "make", args...)
+	cmd.Env = append(os.Environ(), "MAKEFLAGS=")
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s", cmd, err, out)
+	}
+	return string(out)
+}
+
+func TestEveryTestFileHasATarget(t *testing.T) {
+	commands, tree := nightlyCommands(t), os.DirFS(root)
+	all, err := findTests(tree)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, found := range all {
+		if suite := found.suite(); !suites[suite](found) || !strings.Contains(commands, "runner "+suite+" ") {
+			t.Errorf("make nightly does not run %s of %s in its suite %q", found.name, found.dir, suite)
+		}
+	}
+	script := regexp.MustCompile(`\.(test|spec)\.[cm]?[jt]sx?$|(^|/)test_\w+\.py$|Test\.(kt|java)$`)
+	jest := regexp.MustCompile(`^mobile/(src|test)/.*\.test\.tsx?$`)
+	err = walk(tree, func(file string) error {
+		hasTarget := true
+		switch {
+		case strings.HasSuffix(file, "_test.go"):
+			_, hasTarget = tagOf(tree, file, "linux", slices.Concat(tags, []string{"race"}))
+		case jest.MatchString(file):
+			hasTarget = strings.Contains(commands, "cd mobile && npm test")
+		case script.MatchString(file):
+			hasTarget = slices.Contains(strings.Fields(commands), file)
+		}
+		if !hasTarget {
+			t.Errorf("no target of make nightly runs %s; check its build tag and its folder", file)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
