@@ -5,6 +5,7 @@ module.exports = {
   ...android,
   roots: ['<rootDir>/src', '<rootDir>/test'],
   testMatch: ['**/*.test.ts?(x)'],
+  reporters: ['default', '<rootDir>/test/reporter.mjs'],
   testTimeout: 120_000, // the first render compiles React Native
   setupFiles: [...android.setupFiles, '<rootDir>/test/setup.ts'],
   transformIgnorePatterns: android.transformIgnorePatterns.map(pattern => pattern.replace('(.pnpm|', '(.pnpm|mqtt/dist|')),

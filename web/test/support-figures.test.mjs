@@ -120,7 +120,7 @@ test('the figures of a scripted day', async (t) => {
   })
 })
 
-test('the times for 20,000 conversations', { skip: !process.env.MADANG_FIGURES }, async (t) => {
+test('the times for 20,000 conversations', { skip: !process.env.MADANG_FIGURES && 'it only measures; set MADANG_FIGURES=1' }, async (t) => {
   const count = 20_000
   const questions = ['배송이 너무 늦어요. 주문한 상품은 언제 도착하나요?', 'I would like a refund for order 1234, the size is wrong.', '쿠폰을 적용했는데 결제가 안 됩니다', 'Can I change the address of my parcel?']
   const begin = Date.now() - 28 * dayLength

@@ -66,4 +66,6 @@ if (process.env.MADANG_FIGURES === '1') {
       t.diagnostic(`${name}: median ${sorted[runs >> 1]} ms, of ${sorted.join(', ')}`)
     }
   })
+} else {
+  test('figures', { skip: 'it only measures; set MADANG_FIGURES=1' }, () => {})
 }
