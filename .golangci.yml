@@ -1,7 +1,8 @@
 version: "2"
 
 run:
-  timeout: 60m # .ci/run gives the linter only the idle time of the processors
+  build-tags: [real]
+  timeout: 60m # make nightly gives the linter only the idle time of the processors
 
 linters:
   default: none

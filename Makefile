@@ -4,7 +4,6 @@ FUZZTIME ?= 30s
 ROUNDS   ?= 30
 DURATION ?= 10m
 BENCH    ?= .
-RACE     ?= $(SIMULATED)
 # Packages, and tests of one package, that run at the same time. These keep two cores busy; more only delay each other.
 PACKAGES ?= 4
 PARALLEL ?= 6
@@ -19,21 +18,16 @@ export GOFLAGS := $(GOFLAGS) -trimpath
 GOLANGCI = $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
 comma    = ,
 CORE     = ./storage/... ./cluster/... ./hooks/... ./broker/...
-# These packages run nodes in simulated time.
-SIMULATED = $(addprefix ./internal/test/,node cluster faults authority plain gohooks pushes desk sim) ./cluster ./cluster/peer ./api ./broker ./files ./files/archive ./files/blob ./hooks/... ./internal/app ./storage/leader
-# Real nodes under faults, under load and during an upgrade.
-FAULTS   = ./internal/test/chaos ./internal/test/load ./internal/test/upgrade
-# These start first, so that the other packages run while they wait.
-SLOWEST  = ./internal/cli ./docs ./internal/test/node ./internal/test/interop ./storage
-OTHERS   = $(filter-out $(FAULTS),$(patsubst $(shell $(GO) list -m)%,.%,$(shell $(GO) list ./...)))
-TEST     = scripts/test.sh -p $(PACKAGES) -parallel $(PARALLEL) -timeout 30m $(ARGS)
+RUNNER   = $(GO) run ./internal/test/runner
+# Runs a suite of internal/test/runner/suites.go, with more flags of go test.
+suite    = $(RUNNER) $(1) -p $(PACKAGES) -parallel $(PARALLEL) -timeout 30m $(2) $(ARGS)
+# The same for tests that start programs. The cache of go test cannot see those, and a missing one must fail its test.
+real-suite = MADANG_TEST_TOOLS=required $(call suite,$(1),-count=1 $(2))
+NODE_TEST = MADANG_TEST_TOOLS=required node --test --test-reporter=./web/test/reporter.mjs --test-timeout=1200000
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo devel)
 
-# Fails if no test name contains the word. Otherwise a target that runs no tests would succeed.
-some-tests = @$(GO) test -list $(1) $(or $(2),./...) | grep -q '^Test' || { echo "no test is called ...$(1)..." >&2; exit 1; }
-
 # Test nodes live briefly and have small heaps, so the garbage collector would take much of their time.
-test test-simulated race: export GOGC = 400
+test test-simulated test-sockets test-portable race race-short stress: export GOGC = 400
 
 .DEFAULT_GOAL := help
 .DELETE_ON_ERROR:
@@ -72,32 +66,40 @@ node: build ## one of three nodes on this machine: make node N=1, N=2 and N=3, e
 		--set cluster.join=$(NET)1:7946,$(NET)2:7946,$(NET)3:7946 $(ARGS)
 
 .PHONY: test
-test: deps ## all tests except those of test-faults, test-clients, test-services, test-mobile and test-browser; ARGS are flags of go test
-	$(GO) vet ./...
-	$(TEST) $(SLOWEST) $(OTHERS)
+test: ## all tests that need only Go; ARGS are flags of go test
+	$(call suite,unit)
+
+.PHONY: test-real
+test-real: testdata/mqttjs/node_modules/.done ## tests that start programs, such as madang, mosquitto and MQTT.js; after make deps
+	scripts/deps.sh test unit
+	$(call real-suite,real)
 
 .PHONY: test-simulated
-test-simulated: deps ## only the packages that run nodes in simulated time
-	$(TEST) $(SIMULATED)
+test-simulated: ## only the tests that run in simulated time
+	$(call suite,simulated)
 
 .PHONY: test-sockets
-test-sockets: deps ## the same tests on real sockets and the wall clock, as far as they do not depend on time
-	MADANG_TEST_SOCKETS=1 $(TEST) $(SIMULATED)
+test-sockets: ## the same tests on real sockets and the wall clock, as far as they do not depend on time
+	MADANG_TEST_SOCKETS=1 $(call suite,simulated,-count=1)
 
 .PHONY: test-faults
-test-faults: deps ## real nodes under faults, under load and during an upgrade
-	$(TEST) $(FAULTS)
+test-faults: ## real nodes under faults, under load and during an upgrade
+	$(call real-suite,faults)
+
+.PHONY: stress
+stress: ## repeat new and changed tests beside busy processes: make stress SINCE=COMMIT SIMULATED=200 REAL=10
+	scripts/stress.sh -p $(PACKAGES) -parallel $(PARALLEL) $(ARGS)
 
 .PHONY: test-services
 test-services: testdata/webpush/node_modules/.done ## tests against servers and tools that others wrote, such as SeaweedFS; installs them, with micromamba
 	scripts/deps.sh services
 	scripts/services.sh
-	MADANG_TEST_SERVICES=1 $(GO) test -vet=off -count=1 -timeout 30m -exec '$(CURDIR)/scripts/isolated.sh' $(ARGS) ./internal/test/services
+	MADANG_TEST_SERVICES=1 $(call real-suite,services,-parallel 2 -exec '$(CURDIR)/scripts/isolated.sh')
 
 .PHONY: test-clients
 test-clients: bin/clients/phones/.done bin/clients/python/.done examples/kotlin/target/.done ## the HiveMQ client, Paho Java, Paho Python and examples/kotlin against real nodes; installs them, with Maven and pip
 	scripts/deps.sh clients
-	MADANG_TEST_CLIENTS=1 $(GO) test -vet=off -count=1 -parallel $(PARALLEL) -timeout 30m $(ARGS) ./internal/test/stock
+	MADANG_TEST_CLIENTS=1 $(call real-suite,clients)
 
 bin/clients/jvm/.done: testdata/jvm/pom.xml
 	scripts/deps.sh clients
@@ -129,22 +131,27 @@ test-packages: web/node_modules/.done ## as root on Debian: the .deb under real 
 	scripts/services.sh kubernetes
 	scripts/debian-root.sh '$(DEBIAN_ROOT)'
 	$(MAKE) package ARCHS=$$($(GO) env GOARCH)
-	MADANG_TEST_DEBIAN='$(abspath $(DEBIAN_ROOT))' $(GO) test -vet=off -count=1 -timeout 30m -v $(ARGS) \
-		-exec 'unshare --net --mount' ./internal/test/packages
+	MADANG_TEST_DEBIAN='$(abspath $(DEBIAN_ROOT))' $(call real-suite,packages,-v -exec 'unshare --net --mount')
 
 .PHONY: test-full
-test-full: ## test and test-faults with more clients, rounds and combinations
-	MADANG_LOAD=full MADANG_TEST_SLOW=1 $(MAKE) test test-faults
+test-full: ## test, test-real and test-faults with more clients, rounds and combinations
+	MADANG_LOAD=full MADANG_TEST_SLOW=1 $(MAKE) -k test test-real test-faults ARGS='-count=1 $(ARGS)'
 
 # With several processors, timers in simulated time can crash the race detector (https://go.dev/issue/78156).
-# .ci/run gives this target only the idle time of the processors, so its timeout is longer.
+# The timeout is longer, since these targets may get only the idle time of the processors.
+RACE = -race -cpu 1 -count=1 -timeout 90m
 .PHONY: race
-race: deps ## the simulated tests with the race detector; other packages with RACE=./broker/...
+race: ## the tests of make test with the race detector
 	scripts/deps.sh race
-	CGO_ENABLED=1 $(TEST) -timeout 60m -race -short -cpu 1 $(RACE)
+	CGO_ENABLED=1 $(call suite,unit,$(RACE))
+
+.PHONY: race-short
+race-short: ## those of them that start goroutines, with one MQTT version and transport
+	scripts/deps.sh race
+	CGO_ENABLED=1 $(call suite,concurrent,$(RACE) -short)
 
 .PHONY: nightly
-nightly: ## all checks that .ci/run leaves out; longer with ROUNDS=30 DURATION=10m FUZZTIME=30s
+nightly: ## all checks; longer with ROUNDS=30 DURATION=10m FUZZTIME=30s
 	scripts/nightly.sh
 
 # Code that never runs needs no optimisation, which saves a third of the time.
@@ -152,12 +159,12 @@ UNOPTIMISED = -gcflags='all=-N -l -dwarf=false'
 .PHONY: systems
 systems: ## build and vet for macOS and Windows
 	for os in darwin windows; do \
-		GOOS=$$os $(GO) build $(UNOPTIMISED) -o /dev/null ./cmd/madang && GOOS=$$os $(GO) vet $(UNOPTIMISED) ./... || exit; \
+		GOOS=$$os $(GO) build $(UNOPTIMISED) -o /dev/null ./cmd/madang && GOOS=$$os $(GO) vet -tags real $(UNOPTIMISED) ./... || exit; \
 	done
 
 .PHONY: test-portable
-test-portable: deps ## the tests of the broker, with the sockets that it uses on macOS and Windows
-	MADANG_TEST_SOCKETS=1 $(TEST) -tags portable ./broker/... ./internal/test/node
+test-portable: ## the tests of the broker, with the sockets that it uses on macOS and Windows
+	MADANG_TEST_SOCKETS=1 $(call suite,portable,-count=1 -tags portable)
 
 .PHONY: lint
 lint: ## golangci-lint with .golangci.yml, gofumpt included
@@ -175,24 +182,22 @@ fuzz: ## every fuzz target, each for FUZZTIME (30s)
 
 .PHONY: crash
 crash: ## kill and power-cut tests, ROUNDS (30) of each
-	$(call some-tests,Crash)
-	MADANG_CRASH_ROUNDS=$(ROUNDS) $(GO) test -count=1 -timeout 60m -run Crash ./...
+	MADANG_CRASH_ROUNDS=$(ROUNDS) $(call real-suite,crash,-timeout 60m)
 
 CHAOS ?= Chaos
 .PHONY: chaos
 chaos: ## process, network, power and disk failures in clusters, ROUNDS (30) of each; more tests as root
 	scripts/deps.sh chaos
-	$(call some-tests,$(CHAOS),./internal/test/chaos)
-	MADANG_CHAOS_ROUNDS=$(ROUNDS) $(GO) test -count=1 -timeout 120m -p 1 -v -run '$(CHAOS)' ./internal/test/chaos ./internal/cli
+	MADANG_CHAOS_ROUNDS=$(ROUNDS) $(call real-suite,chaos,-timeout 120m -p 1 -parallel 2 -v -run '$(CHAOS)')
 
 .PHONY: upgrade
 upgrade: ## rolling upgrade from the last release and back under load, ROUNDS (30) times
-	MADANG_UPGRADE_ROUNDS=$(ROUNDS) $(GO) test -count=1 -timeout 120m -v ./internal/test/upgrade
+	MADANG_UPGRADE_ROUNDS=$(ROUNDS) $(GO) test -tags real -count=1 -timeout 120m -v ./internal/test/upgrade
 
 .PHONY: soak
 soak: ## random load and faults on three nodes for DURATION (10m, up to 24h), to find leaks; more faults as root
 	scripts/deps.sh chaos
-	MADANG_SOAK=$(DURATION) $(GO) test -count=1 -timeout 26h -v -run '^TestS(oak|lope)$$' ./internal/test/chaos
+	MADANG_SOAK=$(DURATION) $(GO) test -tags real -count=1 -timeout 26h -v -run '^TestS(oak|lope)$$' ./internal/test/chaos
 
 RELEASE ?= $(error usage: make golden RELEASE=COMMIT)
 .PHONY: golden
@@ -205,15 +210,15 @@ conformance: build ## the Eclipse Paho suites, from a checkout of eclipse/paho.m
 
 .PHONY: bench
 bench: ## Go benchmarks: make bench BENCH=Apply
-	$(GO) test -run '^$$' -bench '$(BENCH)' -benchmem ./...
+	$(GO) test -tags real -run '^$$' -bench '$(BENCH)' -benchmem ./...
 
 .PHONY: trace
 trace: ## when a single message passes each step, on one node and on three
-	$(GO) test -tags trace -count=1 -v ./internal/test/latency
+	$(call real-suite,trace,-tags trace -v)
 
 .PHONY: figures
 figures: ## times and memory of files, push, monitoring and tickets, for docs/performance.md; writes 10 GB of temporary files
-	MADANG_FIGURES=1 $(GO) test -count=1 -timeout 30m -v -p 1 -run TestFigure ./internal/test/load ./internal/test/desk
+	MADANG_FIGURES=1 $(GO) test -tags real -count=1 -timeout 30m -v -p 1 -run TestFigure ./internal/test/load ./internal/test/desk
 
 .PHONY: bench-peers
 bench-peers: ## compare with other brokers, into docs/performance.md: make bench-peers ARGS='-rows room -runs 1 -out -'
@@ -227,18 +232,16 @@ bench-hostile: ## effect of hostile clients on others, compared with mosquitto, 
 
 .PHONY: load
 load: ## tests under load with ten times as many clients and packets as in make test-faults
-	MADANG_LOAD=full $(GO) test -count=1 -timeout 30m -v ./internal/test/load
+	MADANG_LOAD=full $(GO) test -tags real -count=1 -timeout 30m -v ./internal/test/load
 
 CLIENTS ?= 8000
 .PHONY: storm
 storm: ## CLIENTS (8000) stored sessions that reconnect at once after a node failure, with one node and three
-	$(call some-tests,ReconnectStorm)
-	MADANG_STORM_CLIENTS=$(CLIENTS) $(GO) test -count=1 -timeout 30m -v -run ReconnectStorm ./internal/test/load
+	MADANG_STORM_CLIENTS=$(CLIENTS) $(GO) test -tags real -count=1 -timeout 30m -v -run ReconnectStorm ./internal/test/load
 
 .PHONY: web
-web: web/node_modules/.done ## build the pages and the client library into web/dist, after their linter and type check
+web: library ## build the pages and the client library into web/dist, after their linter and type check
 	cd web && npm run check && npm run build
-	cd web/client && npm run prepack
 
 .PHONY: api-types
 api-types: web/node_modules/.done build ## write the types of all calls into the client library, after a change of a call
@@ -246,43 +249,61 @@ api-types: web/node_modules/.done build ## write the types of all calls into the
 
 RULES ?=
 .PHONY: contract
-contract: web/node_modules/.done build ## record testdata/contract again from a real node; only some with RULES='3 12'
-	cd web/client && npm run prepack
+contract: library build ## record testdata/contract again from a real node; only some with RULES='3 12'
 	node web/test/contract/record.mjs $(RULES)
 
 web/node_modules/.done: web/package-lock.json
 	cd web && npm ci --no-audit --no-fund --loglevel=error
 	touch $@
 
-.PHONY: test-browser
-test-browser: testdata/browser/node_modules/.done web/node_modules/.done build ## tests with a real Chromium
-	$(call some-tests,Browser,./internal/test/interop)
-	MADANG_TEST_BROWSER=1 $(GO) test -count=1 -timeout 30m -run Browser ./internal/test/interop
+.PHONY: library
+library: web/node_modules/.done
 	cd web/client && npm run prepack
-	node --test --test-reporter=spec --test-concurrency=$(BROWSERS) --test-timeout=600000 web/test/*.test.mjs
 
+# A test of web/test needs Chromium if it imports one of these helpers.
+BROWSER_TESTS = $(shell grep -lE "\./(admin|browser|people|support)\.mjs" web/test/*.test.mjs)
+# The files of the stories, and the start of their names. The reporter fails a file in which no test matches.
+STORIES = $(patsubst %,web/test/%.test.mjs,support-story chat-push console chat-element chat)
+STORY_NAMES = a visitor asks|a closed page shows one|an admin moderates|two lines give|two tabs with two names
+
+.PHONY: test-library
+test-library: library build ## the tests of web/test that need no browser
+	$(NODE_TEST) --test-concurrency=$(PACKAGES) $(filter-out $(BROWSER_TESTS),$(wildcard web/test/*.test.mjs))
+
+.PHONY: test-stories
+test-stories: library build ## one story each for chat page, element, push, console and support, in Chromium
+	scripts/deps.sh browser
+	$(NODE_TEST) --test-concurrency=$(BROWSERS) --test-name-pattern='^($(STORY_NAMES))' $(STORIES)
+
+.PHONY: test-browser
+test-browser: testdata/browser/node_modules/.done library build ## all tests of the pages, in Chromium
+	scripts/deps.sh browser
+	MADANG_TEST_BROWSER=1 $(call real-suite,browser)
+	$(NODE_TEST) --test-concurrency=$(BROWSERS) $(BROWSER_TESTS)
+
+export EXPO_OFFLINE = 1
+export EXPO_NO_TELEMETRY = 1
 MOBILE = mobile-package mobile-sample mobile-jest mobile-node mobile-check
 .PHONY: test-mobile
-test-mobile: export EXPO_OFFLINE = 1
-test-mobile: export EXPO_NO_TELEMETRY = 1
-test-mobile: mobile/node_modules/.done web/node_modules/.done build ## the package for React Native: linter, Jest, bundles for Android and iOS, the sample in Chromium
+test-mobile: ## the package for React Native: linter, Jest, bundles for Android and iOS, the sample in Chromium
 	scripts/deps.sh browser
-	cd web/client && npm run prepack
-	cd mobile && npm run build
 	$(MAKE) -j$(BROWSERS) -k --output-sync $(MOBILE)
 
-# The steps of test-mobile, the longest first.
-.PHONY: $(MOBILE)
-NODE_TEST = node --test --test-reporter=spec --test-concurrency=1 --test-timeout=1200000
+# The steps of test-mobile, the longest first. The first two make bundles with Expo.
+.PHONY: $(MOBILE) mobile-build
+$(MOBILE): mobile-build build
+mobile-build: mobile/node_modules/.done library
+	cd mobile && npm run build
+BUNDLE_TESTS = mobile/test/package.test.mjs mobile/test/sample.test.mjs
 mobile-package:
-	$(NODE_TEST) mobile/test/package.test.mjs
+	$(NODE_TEST) --test-concurrency=1 $(BUNDLE_TESTS)
 mobile-sample:
 	node mobile/test/browser/export.mjs
-	$(NODE_TEST) mobile/test/browser/*.test.mjs
+	$(NODE_TEST) --test-concurrency=1 $(wildcard mobile/test/browser/*.test.mjs)
 mobile-jest:
 	cd mobile && npm test -- --runInBand
 mobile-node:
-	$(NODE_TEST) $(filter-out %/package.test.mjs,$(wildcard mobile/test/*.test.mjs)) web/test/library-native.test.mjs
+	$(NODE_TEST) --test-concurrency=$(BROWSERS) $(filter-out $(BUNDLE_TESTS),$(wildcard mobile/test/*.test.mjs))
 mobile-check:
 	cd mobile && npm run check
 
@@ -291,18 +312,16 @@ mobile/node_modules/.done: mobile/package-lock.json
 	touch $@
 
 .PHONY: cover
-cover: deps ## coverage of storage, cluster, hooks and broker, by package
+cover: ## coverage of storage, cluster, hooks and broker, by package
 	rm -rf bin/cover && mkdir -p bin/cover
 	$(GO) test -parallel $(PARALLEL) -timeout 30m -cover -coverpkg=$(subst $() ,$(comma),$(CORE)) \
 		$(CORE) ./internal/test/... -args -test.gocoverdir=$(CURDIR)/bin/cover
 	$(GO) tool covdata percent -i=bin/cover
 
+DEPS ?= test unit race chaos clients browser
 .PHONY: deps
-deps: testdata/mqttjs/node_modules/.done bin/gotestsum ## install what the tests need (Debian packages, npm modules)
-	scripts/deps.sh test unit
-
-bin/gotestsum:
-	GOBIN=$(CURDIR)/bin $(GO) install gotest.tools/gotestsum@v1.13.0
+deps: ## install the Debian packages for all tests of .ci/run; for make nightly with DEPS=all
+	scripts/deps.sh --install $(DEPS)
 
 # npm ci empties node_modules first, so .done exists only after a complete install.
 testdata/mqttjs/node_modules/.done: testdata/mqttjs/package-lock.json

@@ -1,3 +1,5 @@
+//go:build real
+
 // Package deploy_test checks the files that are delivered with the binary.
 package deploy_test
 

@@ -1,7 +1,11 @@
 #!/bin/sh
-# Installs the missing Debian packages that a make target needs besides Go.
-# usage: scripts/deps.sh [test] [race] [unit] [browser] [chaos] [peers] [clients] [services] [packages]
+# Checks that the programs are there which a make target needs besides Go. With --install it installs their Debian packages.
+# usage: scripts/deps.sh [--install] all | [test] [race] [unit] [browser] [chaos] [peers] [clients] [services] [packages]
 set -eu
+
+installs=
+[ "${1:-}" != --install ] || { installs=1; shift; }
+[ "${1:-}" != all ] || set -- test race unit browser chaos peers clients services packages
 
 missing=
 need() { # command, packages that contain it
@@ -23,13 +27,13 @@ for what in "${@:-test}"; do
 		need python3 python3
 		;;
 	race) need gcc gcc libc6-dev ;;
-	unit) need systemd-analyze systemd ;;
+	unit) [ "$(uname)" != Linux ] || need systemd-analyze systemd ;;
 	browser)
 		need node nodejs
 		need npm npm
 		command -v chromium-browser >/dev/null 2>&1 || command -v google-chrome >/dev/null 2>&1 || need chromium chromium
 		# The tests are faster with this, but not every system has it.
-		! apt-cache show chromium-headless-shell >/dev/null 2>&1 || need chromium-headless-shell chromium-headless-shell
+		[ -z "$installs" ] || ! apt-cache show chromium-headless-shell >/dev/null 2>&1 || need chromium-headless-shell chromium-headless-shell
 		;;
 	chaos)
 		[ -x /usr/sbin/ip ] || [ -x /sbin/ip ] || need ip iproute2
@@ -72,6 +76,10 @@ for what in "${@:-test}"; do
 done
 [ -n "$missing" ] || exit 0
 
+if [ -z "$installs" ]; then
+	echo "deps.sh: this target needs the Debian packages$missing; run make deps DEPS='$*', or install them yourself" >&2
+	exit 1
+fi
 if ! command -v apt-get >/dev/null 2>&1; then
 	echo "deps.sh: these are missing, and this system has no apt-get to install them:$missing" >&2
 	exit 1

@@ -9,7 +9,7 @@ duration=${1:-30s}
 [ $# -eq 0 ] || shift
 [ $# -gt 0 ] || set -- ./...
 
-dirs=$(go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.Dir}}{{end}}' "$@")
+dirs=$(go list -tags real -f '{{if or .TestGoFiles .XTestGoFiles}}{{.Dir}}{{end}}' "$@")
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 instrument=-fuzz=.
@@ -22,7 +22,7 @@ for dir in $dirs; do
 	if [ -n "${SINCE:-}" ] && git diff --quiet "$SINCE" -- "$dir"; then
 		continue
 	fi
-	go test -c -vet=off "$instrument" -o "$work/fuzz.test" "$dir" # once, and not for each target
+	go test -tags real -c -vet=off "$instrument" -o "$work/fuzz.test" "$dir" # once, and not for each target
 	for target in $targets; do
 		echo "== $target in ${dir#"$PWD"/} for $duration"
 		if ! (cd "$dir" && "$work/fuzz.test" -test.run '^$' -test.fuzz "^$target\$" -test.fuzztime "$duration" \

@@ -7,8 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -40,31 +38,6 @@ func TestHashesOfOtherTools(t *testing.T) {
 				t.Errorf("%s: %q is accepted", user, wrong)
 			}
 		}
-	}
-}
-
-// TestMosquittoPasswd exchanges users files with mosquitto_passwd in both directions, if that tool is installed.
-func TestMosquittoPasswd(t *testing.T) {
-	tool, err := exec.LookPath("mosquitto_passwd")
-	if err != nil {
-		t.Skip("mosquitto_passwd is not installed; testdata/mosquitto.passwd holds what it wrote")
-	}
-	path := filepath.Join(t.TempDir(), "passwd")
-	f := NewUsersFile(path)
-	if err := f.Set("ours", []byte("x")); err != nil {
-		t.Fatal(err)
-	}
-	if err := f.Save(); err != nil {
-		t.Fatal(err)
-	}
-	if out, err := exec.Command(tool, "-b", path, "theirs", "s3cret").CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	if f, err = LoadUsersFile(path); err != nil || f.Check() != nil {
-		t.Fatal(err, f.Check())
-	}
-	if !f.Has("ours") || !f.lines[f.byName["theirs"]].hash.verify([]byte("s3cret")) {
-		t.Errorf("after mosquitto_passwd: users %v", f.List())
 	}
 }
 

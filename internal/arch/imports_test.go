@@ -1,3 +1,5 @@
+//go:build real
+
 package arch
 
 import (
@@ -53,13 +55,6 @@ func list(t *testing.T) []*pkg {
 		}
 		all = append(all, p)
 	}
-}
-
-// under reports whether path is one of the trees or below one of them.
-func under(path string, trees []string) bool {
-	return slices.ContainsFunc(trees, func(tree string) bool {
-		return path == tree || strings.HasPrefix(path, tree+"/")
-	})
 }
 
 // own lists the packages of this module that the packages of a tree may import besides their own tree. The test fails

@@ -54,6 +54,13 @@ func files(t *testing.T, do func(path string, text []byte)) {
 	}
 }
 
+// under reports whether path is one of the trees or below one of them.
+func under(path string, trees []string) bool {
+	return slices.ContainsFunc(trees, func(tree string) bool {
+		return path == tree || strings.HasPrefix(path, tree+"/")
+	})
+}
+
 // TestCalls checks that only internal/clock reads the wall clock. So tests can change it, and only the leader
 // determines the time of the log. Tests must wait for conditions instead of sleeping. In a testing/synctest bubble a
 // sleep is allowed, because it takes no time.

@@ -1,3 +1,5 @@
+//go:build real
+
 package cli
 
 import (
@@ -18,17 +20,6 @@ func writeConfig(t testing.TB, text string) string {
 	path := filepath.Join(t.TempDir(), "madang.yaml")
 	rewrite(t, path, text)
 	return path
-}
-
-// rewrite replaces a file atomically, as editors do.
-func rewrite(t testing.TB, path, text string) {
-	t.Helper()
-	if err := os.WriteFile(path+".new", []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.Rename(path+".new", path); err != nil {
-		t.Fatal(err)
-	}
 }
 
 // Results of a reload in the log.

@@ -17,8 +17,8 @@ func Find(t testing.TB, program string) string {
 	return path
 }
 
-// Missing skips a test that needs a tool. It fails the test if MADANG_TEST_TOOLS is set: make test sets it after it has
-// installed all tools.
+// Missing skips a test that needs a tool. It fails the test if MADANG_TEST_TOOLS is set: each target of the
+// Makefile that starts programs sets it.
 func Missing(t testing.TB, why string) {
 	t.Helper()
 	if os.Getenv("MADANG_TEST_TOOLS") != "" {
