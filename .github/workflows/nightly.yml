@@ -22,7 +22,7 @@ jobs:
       # Root can create the network namespaces and small disks of the chaos tests.
       - run: |
           sudo git config --global --add safe.directory "$PWD"
-          sudo env "PATH=$PATH" make nightly ROUNDS=30 DURATION=10m FUZZTIME=30s
+          sudo env "PATH=$PATH" make deps nightly DEPS=all ROUNDS=30 DURATION=10m FUZZTIME=30s
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
