@@ -17,7 +17,7 @@ export default defineConfig({
     enforce: 'pre',
     load: (id) => (id.includes('vite/preload-helper') ? 'export const __vitePreload = (load) => load()' : undefined),
   }, emojiData, appFiles],
-  resolve: { alias: { '@madang/chat': source('client/src/index.ts') } },
+  resolve: { tsconfigPaths: true },
   build: {
     outDir: 'dist',
     target: 'es2022',

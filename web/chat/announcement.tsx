@@ -1,7 +1,7 @@
 // The newest announcement of a room, below its header. It stays away on this browser once the user has dismissed it.
 import type { Chat, Room } from '@madang/chat'
+import { cut } from '@madang/chat/display'
 import { useSignal } from '@preact/signals'
-import { cut } from '../ui/content'
 import { Icon, IconButton } from '../ui/icons'
 import { useChanges } from '../ui/live'
 import { useApp, useTexts } from './context'

@@ -1,22 +1,16 @@
 // The row for messages that admins have sent to all users.
-import type { Broadcast, Chat } from '@madang/chat'
+import type { Chat } from '@madang/chat'
+import { cut } from '@madang/chat/display'
 import { useSignal } from '@preact/signals'
-import { cut } from '../ui/content'
 import { Icon } from '../ui/icons'
 import { useChanges } from '../ui/live'
 import { shortTime } from '../ui/time'
 import { useTexts } from './context'
 import { useDialogs } from './dialog'
-import { plainLine } from './preview'
+import { plainLine, textOfBroadcast } from './preview'
 import { Badge } from './room-row'
 
 const seenKey = 'broadcast-seen'
-
-// textOfBroadcast returns an empty text for a broadcast that is meant for programs.
-export function textOfBroadcast({ data }: Broadcast): string {
-  const text: unknown = typeof data === 'string' ? data : (data as { text?: unknown } | null)?.text
-  return typeof text === 'string' ? text : ''
-}
 
 export function BroadcastRow({ chat }: { chat: Chat }) {
   useChanges(chat.broadcasts)

@@ -1,7 +1,7 @@
 // One line that stands for a message, in lists and notifications.
-import type { Room } from '@madang/chat'
+import type { Broadcast, Room } from '@madang/chat'
+import { previewOfRoom, textOfData } from '@madang/chat/display'
 import { nameOf } from '../ui/content'
-import { kindOfType } from '../ui/files/kinds'
 import { parseMarkdown, type Part } from '../ui/markdown'
 import type { Texts } from './texts'
 
@@ -17,12 +17,14 @@ function flatten(part: Part): string {
 export const plainLine = (text: string): string => parseMarkdown(text).map(flatten).join('').replace(/[ \t\r\n]+/g, ' ').trim()
 
 // lastLine describes the newest message of a room. A message without text is named by its file or its type.
-export function lastLine({ last, peer }: Room, me: string, t: Texts): string {
-  if (!last) return ''
-  const type = last.type ?? 'text'
+export function lastLine(room: Room, me: string, t: Texts): string {
+  const preview = previewOfRoom(room)
+  if (!preview) return ''
+  const { text, type, file, writer } = preview
   const kinds: Record<string, string> = t.list.kinds
-  const file = last.file && t.files.label(kindOfType(last.file), 1)
-  const line = plainLine(last.text) || file || (Object.hasOwn(kinds, type) ? kinds[type] : undefined) || t.list.otherKind
-  if (last.from.id === me) return peer?.id === me ? line : t.said(t.you, line)
-  return peer ? line : t.said(nameOf(last.from, t), line)
+  const line = plainLine(text) || (file && t.files.label(file, 1)) || (Object.hasOwn(kinds, type) ? kinds[type] : undefined) || t.list.otherKind
+  return writer ? t.said(writer.id === me ? t.you : nameOf(writer, t), line) : line
 }
+
+// textOfBroadcast returns an empty text for a broadcast that is meant for programs.
+export const textOfBroadcast = ({ data }: Broadcast): string => textOfData(data) ?? ''

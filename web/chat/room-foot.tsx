@@ -14,14 +14,14 @@ interface Props { chat: Chat; room: Room; thread?: Thread; intent: Signal<Intent
 export function Foot({ chat, room, thread, intent, sent }: Props) {
   const t = useTexts()
   const { session } = useApp()
-  const { canModerate } = useRights(chat, room)
+  const { canModerate, isFrozen } = useRights(chat, room)
   const limits = useFileLimits(chat)
   const blocks = room.peer && !session.isGuest.value ? chat.blocks : null
   useChanges(blocks)
   const blocked = blocks?.items.find(({ id }) => id === room.peer?.id)
   if (session.isGuest.value) return <GuestNote />
   if (blocked) return <BlockedNote chat={chat} user={blocked} />
-  if (room.frozen && !canModerate) return <div class="instead"><p><Icon name="lock" /> {t.frozen}</p></div>
+  if (isFrozen) return <div class="instead"><p><Icon name="lock" /> {t.frozen}</p></div>
   return (
     <>
       {room.frozen && <p class="foot-note">{t.frozen}</p>}

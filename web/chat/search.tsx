@@ -1,10 +1,11 @@
 // Results of the search above the list of rooms: own rooms, public rooms, people and messages.
 import type { Chat, FoundRoom, List, Message, Room } from '@madang/chat'
+import { cut } from '@madang/chat/display'
 import { useSignal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useMemo } from 'preact/hooks'
 import { Avatar, PersonAvatar, pictureOf } from '../ui/avatar'
-import { cut, languageOf, nameOf, summaryOf } from '../ui/content'
+import { languageOf, nameOf, summaryOf } from '../ui/content'
 import { useChanges } from '../ui/live'
 import { shortTime } from '../ui/time'
 import { useApp, useTexts } from './context'

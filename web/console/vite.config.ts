@@ -7,6 +7,7 @@ const source = (path: string) => new URL(path, import.meta.url).pathname
 export default defineConfig({
   base: './',
   publicDir: false,
+  resolve: { tsconfigPaths: true },
   build: {
     outDir: '../dist/console',
     emptyOutDir: true,

@@ -8,7 +8,7 @@ const panel: UserConfig = {
   base: './',
   publicDir: false,
   plugins: [emojiData],
-  resolve: { alias: [{ find: /^\.\/formatted$/, replacement: source('panel/formatted.tsx') }] },
+  resolve: { tsconfigPaths: true, alias: [{ find: /^\.\/formatted$/, replacement: source('panel/formatted.tsx') }] },
   build: {
     outDir: source('../dist/support'),
     emptyOutDir: false, // the inbox has a build of its own

@@ -16,7 +16,7 @@ export async function newProject(packages, { clone, parent = tmpdir() } = {}) {
   const pack = ['pack', '--silent', `--ignore-scripts=${!clone}`, '--pack-destination', project]
   const { stdout } = await run('npm', pack, { cwd: clone ?? join(web, 'client') })
   const archive = join(project, stdout.trim())
-  const links = ['standardwebhooks', ...packages].map((name) => join(web, 'node_modules', name))
+  const links = ['linkifyjs', 'standardwebhooks', ...packages].map((name) => join(web, 'node_modules', name))
   await writeFile(join(project, 'package.json'), '{"name":"app","private":true,"type":"module"}')
   await run('npm', ['install', '--no-audit', '--no-fund', '--offline', '--legacy-peer-deps', '--ignore-scripts', archive, ...links], { cwd: project })
   return project

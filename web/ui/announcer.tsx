@@ -1,8 +1,9 @@
 // Reads new messages to users of screen readers, at most every two seconds. The feed itself is silent.
 import type { Feed, Message } from '@madang/chat'
+import { cut } from '@madang/chat/display'
 import { useSignal } from '@preact/signals'
 import { useLayoutEffect } from 'preact/hooks'
-import { cut, summaryOf } from './content'
+import { summaryOf } from './content'
 import { useUi } from './context'
 
 const pause = 2000

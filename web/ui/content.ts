@@ -1,5 +1,6 @@
 // What a message says, as plain text.
 import type { Message, User } from '@madang/chat'
+import { cut, isDeletedUser, textOfData } from '@madang/chat/display'
 import { labelOf } from './files/kinds'
 import type { Texts } from './texts'
 
@@ -7,23 +8,13 @@ import type { Texts } from './texts'
 export function textOf(message: Message, t: Texts): string {
   if (message.deleted) return t.deletedMessage
   const data: unknown = message.event ? (message.data as { announcement?: unknown } | null)?.announcement : message.data
-  if (typeof data === 'string') return data
-  const text = (data as { text?: unknown } | null)?.text
-  if (typeof text === 'string') return text
-  return message.files.length > 0 ? '' : t.unknownMessage(message.event?.type ?? message.type)
+  return textOfData(data) ?? (message.files.length > 0 ? '' : t.unknownMessage(message.event?.type ?? message.type))
 }
 
 // summaryOf also has words for files without a caption.
 export const summaryOf = (message: Message, t: Texts): string => textOf(message, t) || (message.files.length > 0 ? labelOf(message.files, t) : '')
 
-export const isDeletedUser = (user: User): boolean => user.id === 'deleted~'
-
 export const nameOf = (user: User, t: Texts): string => isDeletedUser(user) ? t.deletedUser : user.name
-
-// cut returns the start of a text, and splits no surrogate pair.
-export function cut(text: string, length: number): string {
-  return text.length <= length ? text : text.slice(0, length).replace(/[\ud800-\udbff]$/, '')
-}
 
 // previewOf returns the start of a message, for places that show one line of it.
 export const previewOf = (message: Message, t: Texts): string => cut(summaryOf(message, t), 300)

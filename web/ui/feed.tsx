@@ -1,19 +1,17 @@
 // The messages of a room. The scroller is a reversed column, so rows that are added above move nothing, in any browser.
 import type { Feed as View, Message, Thread } from '@madang/chat'
+import { isSameDay, rowsOf, sharesName, sharesTime, type FeedRows } from '@madang/chat/display'
 import type { Signal } from '@preact/signals'
 import { Component, createRef, type ComponentChildren } from 'preact'
 import { focusedNear } from './focus'
 import { IconButton } from './icons'
 import { onLongPress } from './long-press'
 import { Row, type Actions, type RowProps } from './message'
-import { foldRuns, type Folded } from './runs'
-import { isSameDay, isSameMinute } from './time'
 import { hasTools, showMenu } from './tools'
 
 const maxRows = 300
 const step = 100         // rows by which the part of the feed in the page moves
 const nearEnd = 40       // pixels from the newest message that still count as reading it
-const together = 5 * 60_000 // messages of one writer within this time share a name
 
 // Target is a message to which the feed scrolls.
 export interface Target { room: string; seq: number }
@@ -51,7 +49,7 @@ export class Feed extends Component<Props, State> {
   })
   private stops: (() => void)[] = []
   private hasFailed = false // the last page did not load; only the reader's scrolling tries again
-  private folded: Folded & { source: readonly Message[] } | undefined
+  private folded: FeedRows & { source: readonly Message[] } | undefined
   private rowProps: RowProps[] = []
 
   private get thread(): Thread | undefined {
@@ -59,9 +57,9 @@ export class Feed extends Component<Props, State> {
     return 'seq' in view ? view : undefined
   }
 
-    private get lines(): Folded {
+    private get lines(): FeedRows {
     const source = this.props.view.messages
-    if (this.folded?.source !== source) this.folded = { ...foldRuns(source), source }
+    if (this.folded?.source !== source) this.folded = { ...rowsOf(source), source }
     return this.folded
   }
 
@@ -278,9 +276,6 @@ this.loading = false
     const firstNew = line > 0 ? shown.find(m => m !== root && (m.seq ?? 0) > line && this.isNews(m)) : undefined
     const tabStop = shown.find(m => m.key === active) ?? shown.at(-1)
     const loaded = (seq: number | undefined) => seq === undefined ? undefined : [...root ? [root] : [], ...messages].find(m => m.seq === seq)
-    const isJoined = (above: Message | undefined, below: Message | undefined) => (
-      !!above && !!below && above !== root && !above.event && !below.event && above.from.id === below.from.id
-    )
     return shown.map((message, i) => {
       const above = shown[i - 1] ?? messages[start - 1]
       const next = shown[i + 1]
@@ -292,8 +287,8 @@ this.loading = false
         run: runs.get(message.key),
         inThread: thread !== undefined,
         hasCounts: !thread && !actions.room.peer && !actions.isPlain,
-        continues: !newDay && message !== firstNew && isJoined(above, message) && message.at - above.at < together,
-        timed: !next || !isJoined(message, next) || !isSameMinute(next.at, message.at),
+        continues: !newDay && message !== firstNew && above !== root && sharesName(above, message),
+        timed: !next || message === root || !sharesTime(message, next),
         firstNew: message === firstNew,
         active: message.key === active,
         inTabOrder: message === tabStop,

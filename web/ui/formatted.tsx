@@ -1,9 +1,10 @@
 // The text of a message with its formatting, links and mentions. It builds elements and never sets HTML.
+import { cut, findLinks } from '@madang/chat/display'
 import { h, type ComponentChildren } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
-import { cut, languageOf } from './content'
+import { languageOf } from './content'
 import { useTexts } from './context'
-import { findLinks } from './links'
+import { safeAddress } from './links'
 import { parseMarkdown, type Part } from './markdown'
 
 // These lengths bound the work for one message, which can have 256 KiB.
@@ -63,7 +64,9 @@ function withLinks(text: string, hasMentions: boolean): ComponentChildren[] {
   const parts: ComponentChildren[] = []
   let done = 0
   for (const { start, end, href } of findLinks(text)) {
-    parts.push(between(text.slice(done, start)), anchor(text.slice(start, end), href))
+    const address = safeAddress(href)
+    if (!address) continue
+    parts.push(between(text.slice(done, start)), anchor(text.slice(start, end), address))
     done = end
   }
   return [...parts, between(text.slice(done))]

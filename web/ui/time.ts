@@ -1,4 +1,5 @@
 // Times and days as the reader's language writes them.
+import { isSameDay } from '@madang/chat/display'
 import type { Texts } from './texts'
 
 const formats = new Map<string, Intl.DateTimeFormat>()
@@ -11,20 +12,6 @@ function format(t: Texts, kind: string, options: Intl.DateTimeFormatOptions): In
 }
 
 export const timeOf = (at: number, t: Texts): string => format(t, 'time', { hour: 'numeric', minute: '2-digit' }).format(at)
-export const isSameMinute = (a: number, b: number): boolean => Math.floor(a / 60_000) === Math.floor(b / 60_000)
-
-// A feed asks for hundreds of neighbours, nearly always of the same day, so the last day is kept.
-let dayStart = 0
-let dayEnd = 0
-
-export function isSameDay(a: number, b: number): boolean {
-  if (a < dayStart || a >= dayEnd) {
-    const day = new Date(a)
-    dayStart = day.setHours(0, 0, 0, 0)
-    dayEnd = day.setDate(day.getDate() + 1)
-  }
-  return b >= dayStart && b < dayEnd
-}
 
 function isYesterday(at: number): boolean {
   return isSameDay(new Date().setHours(0, 0, 0, 0) - 1, at)

@@ -1,8 +1,9 @@
 // Users as the feed shows them: above a message, and in the lists of readers and reactions.
 import type { User } from '@madang/chat'
+import { isDeletedUser } from '@madang/chat/display'
 import type { ComponentChildren } from 'preact'
 import { PersonAvatar } from './avatar'
-import { isDeletedUser, nameOf } from './content'
+import { nameOf } from './content'
 import { useTexts } from './context'
 import type { Actions } from './message'
 

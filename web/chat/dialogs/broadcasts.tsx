@@ -2,10 +2,10 @@
 import { Formatted } from '../../ui/formatted'
 import { useChanges } from '../../ui/live'
 import { dayOf, timeOf } from '../../ui/time'
-import { textOfBroadcast } from '../broadcasts'
 import { useTexts } from '../context'
 import type { DialogProps } from '../dialog'
 import { Action } from '../entry'
+import { textOfBroadcast } from '../preview'
 import { Sheet } from './parts'
 
 export function Broadcasts({ chat: { broadcasts }, title, close }: DialogProps) {

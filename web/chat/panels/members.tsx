@@ -1,5 +1,6 @@
 // The members of a room, each with a menu for moderators.
 import type { Chat, Member, Role, Room, User } from '@madang/chat'
+import { rankOf } from '@madang/chat/display'
 import { useOverlay } from '../../ui/context'
 import { read } from '../../ui/form'
 import { IconButton } from '../../ui/icons'
@@ -9,7 +10,7 @@ import { DialogForm } from '../dialog-form'
 import { MenuItem } from '../../ui/menu-item'
 import { handleOf, PersonLine } from '../person'
 import { showProfile } from '../profile-card'
-import { rankOf, useRights } from '../rights'
+import { useRights } from '../rights'
 import { MemberSearch } from './member-search'
 import { usePanelTexts } from './texts'
 

@@ -1,8 +1,9 @@
 // The messages of a room, newest first, as plain text.
+import { cut, textOfData } from '@madang/chat/display'
 import type { ComponentChildren } from 'preact'
 import type { Message } from '../../client/src/api/types'
 import { Avatar } from '../../ui/avatar'
-import { cut, languageOf } from '../../ui/content'
+import { languageOf } from '../../ui/content'
 import { Icon } from '../../ui/icons'
 import { useConsole, useTexts } from '../context'
 import { bytes, dotted, moment } from '../format'
@@ -71,7 +72,5 @@ const longestText = 20_000
 
 // textOf returns the text of a message. Data of another form is shown as JSON, so that nothing is hidden from a moderator.
 function textOf({ data }: { data: unknown }): string {
-  const text = typeof data === 'string' ? data : (data as { text?: unknown } | null)?.text
-  const whole = typeof text === 'string' ? text : JSON.stringify(data ?? {}).replace(/^\{\}$/, '')
-  return whole.length > longestText ? `${cut(whole, longestText)}…` : whole
+  return cut(textOfData(data) ?? JSON.stringify(data ?? {}).replace(/^\{\}$/, ''), longestText, '…')
 }

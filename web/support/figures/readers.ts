@@ -1,5 +1,6 @@
 // Reads records and visitors' texts from the node. The calls share the operator's quota and connection, so at most three run at once.
 import type { Chat } from '@madang/chat'
+import { textOfData } from '@madang/chat/display'
 import { deskRoom, roomOf, visitorOf } from '../wire'
 import { Records, type Entry, type Round } from './rounds'
 import { wordsOf } from './words'
@@ -63,7 +64,7 @@ export class WordReader {
       const end = endOf(reading.round)
       for (const { seq, type, from, data } of messages ?? []) {
         if (seq > end || type !== 'text' || from?.user !== visitorOf(reading.round.conversation)) continue
-        const text = typeof data === 'string' ? data : (data as { text?: unknown } | null | undefined)?.text
+        const text = textOfData(data)
         if (typeof text === 'string') for (const word of wordsOf(text)) reading.words.add(word)
       }
       reading.read = error || live ? end : Math.min(to, end) // an erased room has an error

@@ -1,7 +1,7 @@
 // What is known of the visitor. Only the name that the shop has signed is verified; the visitor has typed or sent all the rest.
 import type { Message } from '@madang/chat'
+import { cut } from '@madang/chat/display'
 import { useEffect, useState } from 'preact/hooks'
-import { cut } from '../../ui/content'
 import { roomOf, type DeskInfo } from '../wire'
 import { useApp, useDesk, useTexts } from './context'
 import { isVisitor, textIn } from './desk'

@@ -1,9 +1,9 @@
 // The rows of the lists: tickets, closed conversations, and the results of a search.
+import { cut } from '@madang/chat/display'
 import { useSignal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useEffect } from 'preact/hooks'
 import { Avatar } from '../../ui/avatar'
-import { cut } from '../../ui/content'
 import { useValue } from '../../ui/live'
 import { explain } from '../../ui/texts'
 import { shortTime } from '../../ui/time'

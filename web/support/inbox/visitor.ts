@@ -1,6 +1,6 @@
 // What the inbox shows of a visitor. A visitor can send any JSON, so every field is checked and stays text.
 import type { Message } from '@madang/chat'
-import { cut } from '../../ui/content'
+import { cut } from '@madang/chat/display'
 import type { Ticket } from '../wire'
 import { fieldsOf, isVisitor, textIn } from './desk'
 import type { Texts } from './texts'

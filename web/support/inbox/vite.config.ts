@@ -18,7 +18,7 @@ export default defineConfig({
   base: './',
   publicDir: false,
   plugins: [emojiData, appFiles],
-  resolve: { alias: { '@madang/chat': source('../../client/src/index.ts') } },
+  resolve: { tsconfigPaths: true },
   build: {
     outDir: '../../dist/support/inbox',
     emptyOutDir: true,

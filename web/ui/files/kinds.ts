@@ -1,22 +1,12 @@
 // How a file is shown and named.
 import type { MessageFile } from '@madang/chat'
+import { isTooLargeToShow, kindOfType, type FileKind } from '@madang/chat/display'
 import type { Texts } from '../texts'
 
-export type Kind = 'picture' | 'video' | 'audio' | 'file'
-
-const mostPixels = 50e6 // of a picture without a preview, which the browser must decode whole
-
-export function kindOfType(type: string): Kind {
-  if (/^image\/(jpeg|png|gif|webp|avif)$/.test(type)) return 'picture'
-  if (/^video\/(mp4|webm|quicktime|ogg)$/.test(type)) return 'video'
-  return type.startsWith('audio/') ? 'audio' : 'file'
-}
-
 // kindOf treats a picture that nobody could measure as a plain file.
-export function kindOf({ type, width = 0, height = 0, thumb }: MessageFile): Kind {
-  const kind = kindOfType(type)
-  const pixels = width * height
-  return kind === 'picture' && (pixels === 0 || (!thumb && pixels > mostPixels)) ? 'file' : kind
+export function kindOf(file: MessageFile): FileKind {
+  const kind = kindOfType(file.type)
+  return kind === 'picture' && (!file.width || !file.height || isTooLargeToShow(file)) ? 'file' : kind
 }
 
 export const isVisual = (file: MessageFile): boolean => ['picture', 'video'].includes(kindOf(file))

@@ -1,6 +1,6 @@
 // Finds the size, length and poster of a file before its upload, as far as the browser can read it.
 import type { Attachment } from '@madang/chat'
-import { kindOfType } from './kinds'
+import { kindOfType } from '@madang/chat/display'
 
 const patience = 4000 // ms; some browsers load no video before it plays
 const posterSize = 800 // pixels

@@ -1,4 +1,4 @@
-import type { Kind } from '../files/kinds'
+import type { FileKind } from '@madang/chat/display'
 
 const plural = new Intl.PluralRules('en')
 export const count = (n: number, one: string, many: string) => `${n.toLocaleString('en')} ${plural.select(n) === 'one' ? one : many}`
@@ -116,7 +116,7 @@ export const en = {
   masked: 'Some words or links aren’t allowed here, so they were replaced with *.',
 
   files: {
-    label: (kind: Kind, n: number) => n === 1 ? kinds[kind] : count(n, '', `${kind === 'audio' ? 'file' : kind}s`),
+    label: (kind: FileKind, n: number) => n === 1 ? kinds[kind] : count(n, '', `${kind === 'audio' ? 'file' : kind}s`),
     attach: 'Attach files',
     caption: 'Add a caption',
     uploading: 'Uploading',

@@ -1,0 +1,50 @@
+// What a message says in short. Other users can put any JSON into its data.
+
+import type { MessageFile, Room, User } from '../types/index.js'
+
+export type FileKind = 'picture' | 'video' | 'audio' | 'file'
+
+export interface RoomPreview {
+  text: string
+  type: string
+  /** The kind of the first file. */
+  file: FileKind | undefined
+  /** Left out if the writer is the peer of a direct room, whose title has that name. */
+  writer: User | undefined
+}
+
+const maxPixels = 50e6
+
+/** textOfData returns the text in the data of a message, also of one with a type of another app. */
+export function textOfData(data: unknown): string | undefined {
+  const text = typeof data === 'string' ? data : (data as { text?: unknown } | null | undefined)?.text
+  return typeof text === 'string' ? text : undefined
+}
+
+/** cut returns the start of a text, and splits no surrogate pair. It appends the ending if it has left something out. */
+export function cut(text: string, length: number, ending?: string): string {
+  return text.length <= length ? text : text.slice(0, length).replace(/[\ud800-\udbff]$/, '') + (ending ?? '')
+}
+
+export function isDeletedUser({ id }: Pick<User, 'id'>): boolean {
+  return id === 'deleted~'
+}
+
+export function kindOfType(type: string): FileKind {
+  if (/^image\/(jpeg|png|gif|webp|avif)$/.test(type)) return 'picture'
+  if (/^video\/(mp4|webm|quicktime|ogg)$/.test(type)) return 'video'
+  return type.startsWith('audio/') ? 'audio' : 'file'
+}
+
+/** isTooLargeToShow reports whether a picture has no thumbnail, and more pixels than a device should decode. */
+export function isTooLargeToShow({ width = 0, height = 0, thumb }: MessageFile): boolean {
+  return !thumb && width * height > maxPixels
+}
+
+/** previewOfRoom describes the newest message for a list of rooms. */
+export function previewOfRoom({ last, peer }: Room): RoomPreview | undefined {
+  if (!last) return undefined
+  const { text, type = 'text', file, from } = last
+  const isPeers = peer && (from.id === peer.id || isDeletedUser(from))
+  return { text, type, file: file ? kindOfType(file) : undefined, writer: isPeers ? undefined : from }
+}

@@ -1,0 +1,42 @@
+// The rights of the user in a room. The broker decides; a client only hides the controls that it would refuse.
+
+import type { Room, Rules } from '../types/index.js'
+
+export interface Rights {
+  /** A moderator can act on the members whose rankOf is lower. Admins rank above all roles. */
+  rank: number
+  canModerate: boolean
+  /** Covers the settings, the roles and the deletion of the room. */
+  canManage: boolean
+  canInvite: boolean
+  /** The user is inside the room, and neither a mute nor a freeze applies. */
+  canWrite: boolean
+  /** A mute applies to this user. None applies to an admin. */
+  isMuted: boolean
+  /** A freeze applies to this user. None applies to a moderator. */
+  isFrozen: boolean
+}
+
+const roles = ['member', 'operator', 'owner']
+const inviters = { members: 'member', operators: 'operator', owners: 'owner' }
+
+/** rankOf returns 0 without a role. */
+export function rankOf(role: string | undefined): number {
+  return roles.indexOf(role ?? '') + 1
+}
+
+/** isInside is also true for a direct room, which has no members before its first message. */
+export function isInside({ role, peer }: Room): boolean {
+  return role !== undefined || peer !== undefined
+}
+
+/** rightsOf takes chat.rules. Call it again when the room or the rules change. */
+export function rightsOf(room: Room, { isAdmin, values }: Rules): Rights {
+  const rank = isAdmin ? roles.length + 1 : rankOf(room.role)
+  const canModerate = rank >= rankOf('operator')
+  const isMuted = room.muted && !isAdmin
+  const isFrozen = room.frozen && !canModerate
+  const canWrite = isInside(room) && !isMuted && !isFrozen
+  const canInvite = rank >= rankOf(inviters[values.invite]) && (canModerate || canWrite)
+  return { rank, canModerate, canManage: rank >= rankOf('owner'), canInvite, canWrite, isMuted, isFrozen }
+}
