@@ -1,18 +1,18 @@
 // Describes users, rooms, messages, times and problems in words. Other users can put any JSON into a message.
 
 import type { Message, MessageFile, Problem, Room, User } from '@madang/chat'
+import { cut as cutText, isDeletedUser, isTooLargeToShow, kindOfType, previewOfRoom, textOfData } from '@madang/chat/display'
 import type { Texts } from './texts/en'
 
 export const longestText = 4000 // characters that a bubble shows; a copy has all
 const dayLength = 86_400_000 // ms
-const mostPixels = 50e6 // of a picture without a preview, which the phone must decode whole
 
 /** entryOf looks up a key that comes from the network, and so may be "constructor". */
 function entryOf<T>(table: Record<string, T>, key: string): T | undefined {
   return Object.hasOwn(table, key) ? table[key] : undefined
 }
 
-export const nameOf = (user: User, t: Texts): string => user.id === 'deleted~' ? t.deletedUser : user.name
+export const nameOf = (user: User, t: Texts): string => isDeletedUser(user) ? t.deletedUser : user.name
 
 /** isAccount is false for guests, services and deleted users. Nobody can write to them or block them. */
 export const isAccount = (user: User): boolean => !user.id.includes('~')
@@ -22,22 +22,14 @@ export function titleOf({ peer, name }: Room, me: string, t: Texts): string {
   return peer.id === me ? t.savedMessages : nameOf(peer, t)
 }
 
-/** cut returns the start of a text, and splits no surrogate pair. */
-export function cut(text: string, length: number): string {
-  return text.length <= length ? text : `${text.slice(0, length).replace(/[\ud800-\udbff]$/, '')}…`
-}
+export const cut = (text: string, length: number): string => cutText(text, length, '…')
 
 export const oneLine = (text: string): string => cut(text, 200).replace(/\s+/g, ' ').trim()
 
-/** textOf returns the text of a message, also of one with a type of another app. */
-export function textOf({ data }: Message): string | undefined {
-  const text: unknown = typeof data === 'string' ? data : (data as { text?: unknown } | null | undefined)?.text
-  return typeof text === 'string' ? text : undefined
-}
+export const textOf = ({ data }: Message): string | undefined => textOfData(data)
 
-export function isPicture({ type, width = 0, height = 0, thumb }: MessageFile): boolean {
-  return /^image\/(jpeg|png|gif|webp)$/.test(type) && (thumb === true || width * height <= mostPixels)
-}
+/** isPicture leaves out AVIF, which older phones cannot decode. */
+export const isPicture = (file: MessageFile): boolean => kindOfType(file.type) === 'picture' && file.type !== 'image/avif' && !isTooLargeToShow(file)
 
 /** summaryOf returns one line that stands for a message. */
 export function summaryOf(message: Message, t: Texts): string {
@@ -50,13 +42,13 @@ export function summaryOf(message: Message, t: Texts): string {
 }
 
 /** lastLineOf describes the newest message of a room. isBlocked is about its writer. */
-export function lastLineOf({ last, peer }: Room, me: string, isBlocked: boolean, t: Texts): string {
-  if (!last) return ''
-  if (isBlocked && !peer) return t.blockedMessage
-  const file = last.file?.startsWith('image/') ? t.pictures(1) : t.files(1)
-  const line = oneLine(last.text) || (last.file ? file : t.message)
-  if (peer) return line
-  return t.said(last.from.id === me ? t.you : nameOf(last.from, t), line)
+export function lastLineOf(room: Room, me: string, isBlocked: boolean, t: Texts): string {
+  const preview = previewOfRoom(room)
+  if (!preview) return ''
+  const { text, file, writer } = preview
+  const line = oneLine(text) || (file === 'picture' ? t.pictures(1) : file ? t.files(1) : t.message)
+  if (room.peer || !writer) return line
+  return isBlocked ? t.blockedMessage : t.said(writer.id === me ? t.you : nameOf(writer, t), line)
 }
 
 export function sentenceOf({ event, from }: Message, others: number, t: Texts): string {
@@ -65,7 +57,7 @@ export function sentenceOf({ event, from }: Message, others: number, t: Texts): 
 }
 
 /** dayOf numbers the days of the phone's time zone. */
-export const dayOf = (at: number): number => Math.floor((at - new Date(at).getTimezoneOffset() * 60_000) / dayLength)
+const dayOf = (at: number): number => Math.floor((at - new Date(at).getTimezoneOffset() * 60_000) / dayLength)
 
 export const today = (): number => dayOf(Date.now())
 

@@ -1,12 +1,12 @@
 /** @jest-environment ./test/environment.js */
 
-import type { Message, Room } from '@madang/chat'
+import { connect, logIn, type Message, type Room } from '@madang/chat'
 import { useChat, useFeed, useSnapshot } from '@madang/chat/react'
 import { fireEvent, screen } from '@testing-library/react-native'
 import { Linking, Text } from 'react-native'
 import { RoomList, RoomView, type RoomViewProps } from '../../src'
 import { useReadMark } from '../../src/screens/room/reading'
-import { network } from '../network'
+import { network, startNode } from '../network'
 import { find, gone, group, hold, newPhone, person, press, sees, show, type, until, write } from './stage'
 
 /** Live shows that a room has finished opening. Its first rows appear earlier. */
@@ -250,4 +250,24 @@ test('an unsent picture is shown from the phone, in the viewer too, and can be d
   await hold('Photo')
   await press('Discard')
   await gone('Photo')
+})
+
+test('an admin who is a plain member writes in a frozen room, also when muted', async () => {
+  const node = await startNode({ dev: true })
+  const chatOf = (user: string) => connect({ url: node.url, login: () => logIn(node.url, user, 'x') })
+  const [admin, bob] = [chatOf('admin'), chatOf('bob')]
+  try {
+    await until(() => { expect(admin.status).toBe('online') })
+    const theirs = bob.room(await group(bob, 'Trip', admin))
+    await theirs.open()
+    await theirs.moderation.freeze(true)
+    await theirs.moderation.mute('admin')
+    await show(<><RoomView room={theirs.id} /><Live id={theirs.id} /></>, { as: admin, phone: newPhone({ url: node.url }) })
+    await sees('live')
+    await write('Calm down')
+    await lastOf(theirs, { from: { id: 'admin' }, data: { text: 'Calm down' } })
+  } finally {
+    await Promise.all([admin.forget(), bob.forget()])
+    await node.stop()
+  }
 })

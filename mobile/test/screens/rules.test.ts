@@ -13,6 +13,7 @@ test.each([
   ['(www.example.com)', ['https://www.example.com']],
   ['HTTPS://example.com/a_(b)', ['https://example.com/a_(b)']],
   ['https://example.com에서 https://example.com/제주도', ['https://example.com', 'https://example.com/제주도']],
+  ['https://example.com처럼', ['https://example.com']],
   ['main.py tel:123 javascript:alert(1) www.. https://.', []],
   ['https://example.com@example.org https://example.com\\a https://exa\u202emple.com', []],
 ])('the links of %s', (text, urls) => {

@@ -1,6 +1,7 @@
 // The text field of a room, or the reason why the user cannot write there.
 
 import type { Room } from '@madang/chat'
+import { isInside } from '@madang/chat/display'
 import { useChat, useSnapshot } from '@madang/chat/react'
 import { useEffect, useRef, useState, type ReactNode } from 'react'
 import { Platform, StyleSheet, View, type TextInput } from 'react-native'
@@ -12,7 +13,7 @@ import { Input } from '../parts/fields'
 import { useOverlay } from '../parts/overlay'
 import { nameOf, summaryOf, textOf, whenOf } from '../words'
 import type { Intent } from './context'
-import { canWrite, isInside } from './rights'
+import { useRights } from './rights'
 
 const mostPictures = 10 // of one message
 const focusPause = 100 // ms; a field gets no keyboard while the sheet above it is closing
@@ -30,12 +31,13 @@ export function Foot(props: Props) {
   const blocks = useSnapshot(useChat().blocks)
   const { room } = props
   const { peer, mutedUntil } = room
+  const { canWrite, isMuted } = useRights(room)
   if (peer && blocks.items.some(({ id }) => id === peer.id)) {
     return <Instead text={t.isBlocked(peer.name)}><Button title={t.unblock} kind="link" onPress={() => { attempt(() => blocks.remove(peer.id)) }} /></Instead>
   }
   if (!isInside(room)) return room.kind === 'public' ? <Instead><Button title={t.join} onPress={() => { attempt(() => room.join()) }} /></Instead> : null
-  if (room.muted) return <Instead text={t.youAreMuted(mutedUntil ? whenOf(mutedUntil, t) : '')} />
-  return canWrite(room) ? <Composer {...props} /> : <Instead text={t.problems.room_frozen} />
+  if (isMuted) return <Instead text={t.youAreMuted(mutedUntil ? whenOf(mutedUntil, t) : '')} />
+  return canWrite ? <Composer {...props} /> : <Instead text={t.problems.room_frozen} />
 }
 
 function Instead({ text, children }: { text?: string; children?: ReactNode }) {

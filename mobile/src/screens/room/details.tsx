@@ -13,7 +13,7 @@ import { Profile } from '../people/person'
 import { Picker } from '../people/picker'
 import { isSilent, LeaveItem, setSilent } from '../room-actions'
 import { nameOf, oneLine, titleOf } from '../words'
-import { canInvite } from './rights'
+import { useRights } from './rights'
 
 interface Props {
   room: Room
@@ -26,7 +26,7 @@ export function Details({ room, onPerson, onBack, onLeft }: Props) {
   const t = useTexts()
   const chat = useChat()
   const { attempt, toast } = useOverlay()
-  const rules = useSnapshot(chat.rules)
+  const { canInvite } = useRights(room)
   const members = useSnapshot(room.memberList)
   const [isInviting, setInviting] = useState(false)
   const goBack = isInviting ? () => { setInviting(false) } : onBack
@@ -46,7 +46,7 @@ export function Details({ room, onPerson, onBack, onLeft }: Props) {
     <>
       <Profile picture={<RoomAvatar room={room} me={chat.me.id} size={80} />} name={titleOf(room, chat.me.id, t)} note={typeof topic === 'string' ? oneLine(topic) : ''} />
       <SwitchRow icon="bell" title={t.notifications} isOn={!isSilent(room)} onChange={isOn => { attempt(() => setSilent(room, !isOn)) }} />
-      {!room.peer && canInvite(room, rules) && <Row icon="addPerson" title={t.invitePeople} onPress={() => { setInviting(true) }} />}
+      {!room.peer && canInvite && <Row icon="addPerson" title={t.invitePeople} onPress={() => { setInviting(true) }} />}
       {!room.peer && <LeaveItem room={room} onLeft={onLeft} />}
       <Section title={t.members(room.members ?? members.items.length)} />
     </>

@@ -13,7 +13,7 @@ import { Row, Section } from '../parts/rows'
 import { ReportSheet } from '../people/report'
 import { cut, explain, longestText, nameOf, summaryOf, textOf } from '../words'
 import type { Intent } from './context'
-import { canModerate, canWrite } from './rights'
+import { useRights } from './rights'
 
 const emojis = ['👍', '❤️', '😂', '😮', '😢', '🙏']
 
@@ -37,13 +37,14 @@ function Actions({ room, message, isHidden, onIntent }: Omit<Props, 'messageKey'
   const t = useTexts()
   const phone = usePhone()
   const { me } = useChat()
+  const { canModerate, canWrite } = useRights(room)
   const { confirm, show, toast } = useOverlay()
   const { seq, status, problem, files, readBy, unreadBy } = message
   const text = isHidden ? '' : textOf(message) ?? ''
   const isMine = message.from.id === me.id
   const isRefused = status === 'refused'
   const isUploading = status === 'waiting' && files.some(({ id }) => id === undefined)
-  const canAnswer = seq !== undefined && !isRefused && !isHidden && canWrite(room)
+  const canAnswer = seq !== undefined && !isRefused && !isHidden && canWrite
   // A screen reader cannot reach a link inside a bubble.
   const links = [...new Set(piecesOf(cut(text, longestText)).flatMap(({ url }) => url ?? []))].slice(0, 3)
   const askToDelete = (action: () => unknown) => () => { confirm(t.deleteAsk, t.delete, action) }
@@ -55,7 +56,7 @@ function Actions({ room, message, isHidden, onIntent }: Omit<Props, 'messageKey'
       {canAnswer && <MenuItem icon="reply" title={t.reply} action={() => { onIntent({ kind: 'reply', message }) }} />}
       {phone.copy && text !== '' && <MenuItem icon="copy" title={t.copy} action={() => phone.copy?.(text).then(() => { toast(t.copied) })} />}
       {links.map(url => <MenuItem key={url} icon="link" title={url} action={() => Linking.openURL(url)} />)}
-      {isMine && !isRefused && !isUploading && message.type === 'text' && text !== '' && canWrite(room) && (
+      {isMine && !isRefused && !isUploading && message.type === 'text' && text !== '' && canWrite && (
         <MenuItem icon="edit" title={t.edit} action={() => { onIntent({ kind: 'edit', message }) }} />
       )}
       {seq !== undefined && !room.peer && readBy.length + unreadBy.length > 0 && (
@@ -65,7 +66,7 @@ function Actions({ room, message, isHidden, onIntent }: Omit<Props, 'messageKey'
       {isMine && !isRefused && !isUploading && <MenuItem icon="trash" title={t.delete} isDanger action={askToDelete(() => { room.delete(message) })} />}
       {!isMine && seq !== undefined && (
         <>
-          {canModerate(room) && !room.peer && <MenuItem icon="trash" title={t.delete} isDanger action={askToDelete(() => room.moderation.deleteMessage(seq))} />}
+          {canModerate && !room.peer && <MenuItem icon="trash" title={t.delete} isDanger action={askToDelete(() => room.moderation.deleteMessage(seq))} />}
           <MenuItem icon="flag" title={t.report} isDanger action={() => { show(t.reportMessage, <ReportSheet title={t.reportMessage} message={message} seq={seq} />) }} />
         </>
       )}

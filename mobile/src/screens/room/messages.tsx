@@ -1,6 +1,7 @@
 // The list of a room's messages.
 
 import type { Message, Room, User } from '@madang/chat'
+import { isInside } from '@madang/chat/display'
 import { useChat, useFeed } from '@madang/chat/react'
 import { useEffect, useImperativeHandle, useMemo, useRef, useState, type Ref } from 'react'
 import { ActivityIndicator, FlatList, Platform, Pressable, StyleSheet, View, type ViewToken } from 'react-native'
@@ -17,7 +18,6 @@ import { itemsOf, type Item } from './items'
 import { MessageMenu } from './message-menu'
 import { MessageRow } from './message-row'
 import { firstUnreadOf, useReadMark, useUnreadLine } from './reading'
-import { isInside } from './rights'
 import { nearEnd, useScrolling } from './scrolling'
 
 export interface MessagesHandle {

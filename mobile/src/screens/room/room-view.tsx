@@ -1,4 +1,5 @@
 import type { Room, User } from '@madang/chat'
+import { isInside } from '@madang/chat/display'
 import { useChat, useSnapshot } from '@madang/chat/react'
 import { useRef, useState } from 'react'
 import { View } from 'react-native'
@@ -14,7 +15,6 @@ import { Foot } from './composer'
 import type { Intent, RenderMessage } from './context'
 import { Details } from './details'
 import { Messages, type MessagesHandle } from './messages'
-import { isInside } from './rights'
 
 export interface RoomViewProps extends LookProps {
   room: string
