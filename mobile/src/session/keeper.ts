@@ -72,7 +72,7 @@ export class Keeper {
 
   readonly register = async ({ user, password, name, token }: Registration): Promise<void> => {
     if (this.phone.login) throw new ChatError('unsupported', 'This app has its own accounts. Register there.')
-    await inTime(this.phone.url, register(this.phone.url, { user, password, ...name && { name }, ...token && { token } }))
+    await register(this.phone.url, { user, password, ...name && { name }, ...token && { token } })
     await this.logIn(user, password)
   }
 

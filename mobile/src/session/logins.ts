@@ -1,10 +1,10 @@
 // Gets, renews and ends logins over HTTP.
 
-import { ChatError, logIn, renew, type Login, type Problem } from '@madang/chat'
+import { ChatError, logIn, renew, request, type Login, type Problem } from '@madang/chat'
 import type { Phone } from '../phone'
 import type { DeviceLogin } from './keys'
 
-const patience = 20_000 // ms; the fetch of React Native has no timeout on Android
+const patience = 20_000 // ms for the app's own function login
 
 export const loggedOutByApp = new ChatError('logged_out', 'The app has ended this login. Log in again.')
 export const revoked = new ChatError('unauthenticated', 'Another device or an admin has ended this login, or the password or account has changed. Log in again.')
@@ -42,23 +42,11 @@ export function inTime<T>(source: string, answer: Promise<T>): Promise<T> {
   })
 }
 
-async function request<T>(url: string, token: string, method: string, path: string, body?: object): Promise<T> {
-  const answer = await inTime(url, fetch(`${url.replace(/\/$/, '')}/api/v1/${path}`, {
-    method,
-    headers: { Authorization: `Bearer ${token}`, ...body && { 'Content-Type': 'application/json' } },
-    ...body && { body: JSON.stringify(body) },
-  }).catch(() => { throw new ChatError('offline', `${url} cannot be reached. Check the network and try again.`) }))
-  const result = await answer.json().catch(() => null) as { code?: string; title: string; detail?: string } | null
-  if (answer.ok && result) return result as T
-  // A proxy or the login page of a Wi-Fi answers without a code.
-  throw result?.code ? new ChatError(result.code, result.detail ?? result.title) : new ChatError('offline', `The server answered ${answer.status}. Try again later.`)
-}
-
 /** passwordLogin names the user as the broker does, which escapes some names of its users file. */
 export async function passwordLogin({ url, model }: Phone, name: string, password: string): Promise<DeviceLogin> {
   const device = newDevice(model)
-  const login = await inTime(url, logIn(url, name, password, { device }))
-  const { user } = await request<{ user: string }>(url, login.token, 'GET', 'whoami')
+  const login = await logIn(url, name, password, { device })
+  const { user } = await request<{ user: string }>(url, '/api/v1/whoami', { token: login.token })
   return { ...login, device, user: name.slice(0, name.lastIndexOf('/') + 1) + user }
 }
 
@@ -75,7 +63,7 @@ export async function issuerLogin(phone: Phone, last?: DeviceLogin): Promise<Dev
 
 /** renewed returns the login with a new token. A login without a renewal secret lasts as long as its token. */
 export async function renewed(url: string, login: DeviceLogin): Promise<DeviceLogin> {
-  if (login.renewal) return { ...login, ...await inTime(url, renew(url, login)) }
+  if (login.renewal) return { ...login, ...await renew(url, login) }
   if (hasExpired(login)) throw expired
   return login
 }
@@ -83,7 +71,7 @@ export async function renewed(url: string, login: DeviceLogin): Promise<DeviceLo
 /** endLogin ends a login with its push token. It returns false if it must be tried again. */
 export async function endLogin(url: string, login: DeviceLogin): Promise<boolean> {
   try {
-    await request(url, (await renewed(url, login)).token, 'POST', 'auth/logout', { device: login.device })
+    await request(url, '/api/v1/auth/logout', { token: (await renewed(url, login)).token, body: { device: login.device } })
     return true
   } catch (thrown) {
     return isRefusal(problemOf(thrown, 'offline'))
@@ -91,5 +79,5 @@ export async function endLogin(url: string, login: DeviceLogin): Promise<boolean
 }
 
 export async function eraseUser(url: string, { user, token }: Login): Promise<void> {
-  await request(url, token, 'DELETE', `users/${encodeURIComponent(userID(user))}?mode=erase`)
+  await request(url, `/api/v1/users/${encodeURIComponent(userID(user))}?mode=erase`, { method: 'DELETE', token })
 }

@@ -1,8 +1,9 @@
 import type { MqttClient } from 'mqtt'
 import { browser, randomID } from './globals.js'
 import { Link } from './link.js'
-import { unreachable, whyRefused } from './login.js'
-import { asError, ChatError } from './problem.js'
+import { whyRefused } from './login.js'
+import { asError, ChatError, endsLogin } from './problem.js'
+import { unreachable } from './request.js'
 import { isText, maybe, shape } from './shape.js'
 import { pause } from './time.js'
 import type { Client, Login, Options } from './types/index.js'
@@ -25,7 +26,6 @@ const text = (payload: unknown) => decoder && typeof payload !== 'string' ? deco
 
 /** Reason codes of a CONNACK that a new token can cure: bad user name or password, not authorized, banned. */
 const refusedLogin: unknown[] = [0x86, 0x87, 0x8a]
-const endedLogin = ['unauthenticated', 'token_expired', 'forbidden', 'banned']
 
 const refusedToken = new ChatError('unauthenticated', 'The server has refused the login. Check the token, or whether guests may connect.')
 
@@ -153,7 +153,7 @@ export class Connection {
         this.#failures = 0
       } catch (thrown) {
         const error = asError(thrown)
-        const wasRefused = endedLogin.includes(error.code)
+        const wasRefused = endsLogin(error)
         if (wasRefused && fresh) {
           await this.#giveUp(error)
           return
@@ -183,7 +183,7 @@ export class Connection {
     try {
       return await login(this.login)
     } catch (error) {
-      if (!endedLogin.includes(asError(error).code)) throw error
+      if (!endsLogin(error)) throw error
       return login()
     }
   }

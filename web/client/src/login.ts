@@ -1,13 +1,12 @@
 import { defaultDevice } from './device.js'
-import { browser } from './globals.js'
-import { asError, ChatError, problemFrom } from './problem.js'
+import { asError, ChatError } from './problem.js'
+import { request } from './request.js'
 import type { Accounts, Login, LoginOptions } from './types/index.js'
-import type { Failure } from './wire.js'
 
 /** logIn exchanges a password for a token. The login belongs to a device, and replaces that device's renewal secret. */
 export async function logIn(url: string, user: string, password: string, options?: LoginOptions): Promise<Login> {
   const device = options?.device ?? defaultDevice(options?.storage)
-  return { device, ...await request<Login>(url, 'auth/login', { user, password, device }), user }
+  return { device, ...await request<Login>(url, '/api/v1/auth/login', { body: { user, password, device } }), user }
 }
 
 /**
@@ -18,7 +17,7 @@ export async function renew(url: string, last: Login, { rotate }: { rotate?: boo
   if (!last.renewal) throw new ChatError('unauthenticated', 'Log in again.')
   const plain = { renewal: last.renewal }
   try {
-    return { ...last, ...await request<Login>(url, 'auth/renew', rotate ? { ...plain, rotate } : plain) }
+    return { ...last, ...await request<Login>(url, '/api/v1/auth/renew', { body: rotate ? { ...plain, rotate } : plain }) }
   } catch (error) {
     if (rotate && asError(error).code === 'bad_payload') return renew(url, last) // an older node refuses the option
     throw error
@@ -27,39 +26,22 @@ export async function renew(url: string, last: Login, { rotate }: { rotate?: boo
 
 /** logOut ends a login: its token, its renewal secret and the connections that use it. */
 export async function logOut(url: string, login: Login): Promise<void> {
-  await request(url, 'auth/logout', {}, login.token)
+  await request(url, '/api/v1/auth/logout', { body: {}, token: login.token })
 }
 
 /** register creates a user who can then log in. The broker's settings say who may do that. */
 export async function register(url: string, user: { user: string; password: string; name?: string; token?: string }): Promise<void> {
-  await request(url, 'users', user)
+  await request(url, '/api/v1/users', { body: user })
 }
 
 /** accounts returns how people can come in, so that a page shows the right form. */
 export async function accounts(url: string): Promise<Accounts> {
-  const answer = await request<{ accounts: Accounts }>(url, 'connect')
+  const answer = await request<{ accounts: Accounts }>(url, '/api/v1/connect')
   return answer.accounts
 }
 
 /** whyRefused asks the broker why it has refused a token, since a CONNACK only has a number. */
 export async function whyRefused(url: string, token: string): Promise<string | undefined> {
-  const problem = await request(url, 'whoami', undefined, token).then(() => undefined, asError)
+  const problem = await request(url, '/api/v1/whoami', { token }).then(() => undefined, asError)
   return problem?.code === 'offline' ? undefined : problem?.title
-}
-
-/** unreachable explains a failed request or connection. A browser does not tell a refused origin from a server that is down. */
-export function unreachable(url: string): ChatError {
-  const origin = browser.location?.origin
-  const hint = origin && !url.startsWith(origin) ? `, and that listeners.web.origins has ${origin}` : ''
-  return new ChatError('offline', `${url} cannot be reached. Check the address and the network${hint}.`)
-}
-
-async function request<T>(url: string, path: string, body?: object, token?: string): Promise<T> {
-  const answer = await fetch(`${url.replace(/\/$/, '')}/api/v1/${path}`, {
-    headers: { ...body && { 'Content-Type': 'application/json' }, ...token && { Authorization: `Bearer ${token}` } },
-    ...body && { method: 'POST', body: JSON.stringify(body) },
-  }).catch(() => { throw unreachable(url) })
-  if (answer.ok) return await answer.json() as T
-  const failure = await answer.json().catch(() => null) as Failure | null // a proxy may answer with a page
-  throw failure?.code ? problemFrom(failure) : new ChatError('offline', `The server answered ${answer.status}. Try again later.`)
 }

@@ -25,6 +25,11 @@ export function hasCode(thrown: unknown, ...codes: string[]): thrown is ChatErro
   return thrown instanceof ChatError && codes.includes(thrown.code)
 }
 
+/** endsLogin reports whether the broker has refused a login for good. Keep the login after any other error. */
+export function endsLogin(thrown: unknown): boolean {
+  return hasCode(thrown, 'unauthenticated', 'token_expired', 'forbidden', 'banned')
+}
+
 /** isTemporary reports whether the same request can succeed later. */
 export function isTemporary({ code }: Problem): boolean {
   return ['slow_mode', 'rate_limited', 'no_quorum', 'storage_full', 'outcome_unknown'].includes(code)

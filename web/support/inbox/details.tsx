@@ -1,5 +1,5 @@
 // What is known of the visitor. Only the name that the shop has signed is verified; the visitor has typed or sent all the rest.
-import type { Message } from '@madang/chat'
+import { request, type Message } from '@madang/chat'
 import { cut } from '@madang/chat/display'
 import { useEffect, useState } from 'preact/hooks'
 import { roomOf, type DeskInfo } from '../wire'
@@ -13,8 +13,7 @@ function useOrigins(): string[] {
   const { ui, namespace } = useApp()
   const [origins, setOrigins] = useState<string[]>([])
   useEffect(() => {
-    fetch(`${ui.place.url}/api/v1/support/${encodeURIComponent(namespace)}`)
-      .then(answer => answer.json() as Promise<DeskInfo>)
+    request<DeskInfo>(ui.place.url, `/api/v1/support/${encodeURIComponent(namespace)}`)
       .then(desk => { setOrigins(desk.origins ?? []) }, () => undefined)
   }, [])
   return origins

@@ -115,7 +115,7 @@ export class Network {
   receive(packet) {
     const { client } = this
     if ('status' in packet) {
-      this.#answer({ ok: packet.status < 300, status: packet.status, json: async () => packet.body })
+      this.#answer({ ok: packet.status < 300, status: packet.status, text: async () => JSON.stringify(packet.body) })
     } else if ('connack' in packet) {
       client.connected = packet.connack === 0
       if (client.connected) client.emit('connect', {})

@@ -1,10 +1,10 @@
 // HTTP requests that report how much of their body was sent.
 
-import { ChatError, problemFrom } from '../problem.js'
-import { fromJSON, isText, shape } from '../shape.js'
+import { ChatError } from '../problem.js'
+import { errorOfAnswer } from '../request.js'
+import { fromJSON } from '../shape.js'
 import { Alarm } from '../time.js'
 import type { DiskFile } from '../types/index.js'
-import type { Failure } from '../wire.js'
 
 const longestStall = 90_000 // ms without progress or an answer
 const pieceSize = 256 << 10 // bytes; a Blob in memory is read as one piece, which would show no progress
@@ -59,9 +59,9 @@ export async function request(wanted: Request): Promise<unknown> {
 function resultOf({ status, text }: Answer): unknown {
   const result = fromJSON(text)
   if (status >= 200 && status < 300) return result
-  if (shape({ code: isText, title: isText })(result)) throw problemFrom(result as Failure)
-  if (status === 413) throw new ChatError('too_large', 'A proxy in front of the server has refused the size of this file.')
-  throw new ChatError('offline', `The server answered ${status}. Try again later.`)
+  const error = errorOfAnswer(status, result)
+  if (status === 413 && error.code === 'offline') throw new ChatError('too_large', 'A proxy in front of the server has refused the size of this file.')
+  throw error
 }
 
 /** sendByXHR is for browsers and React Native, whose fetch cannot report the progress of a body. */

@@ -1,13 +1,13 @@
 // Turns a call into an HTTP request, and its answer into a result or a ChatError.
 import { routes } from '../api/routes.js'
-import type { Problem } from '../api/types.js'
 import { answerLost, ChatError } from '../problem.js'
+import { request } from '../request.js'
 
-interface CallRequest {
+export interface CallRequest {
   method: string
   /** The path below /api/v1, with its query. */
   target: string
-  body: string | null
+  body: object | undefined
 }
 
 /** requestOf divides the params of a call among path, query and body. */
@@ -32,7 +32,7 @@ export function requestOf(name: string, params: object): CallRequest {
   }
 
   const target = query.size > 0 ? `${path}?${query.toString()}` : path
-  return { method, target, body: hasBody ? JSON.stringify(Object.fromEntries(rest)) : null }
+  return { method, target, body: hasBody ? Object.fromEntries(rest) : undefined }
 }
 
 /** segmentOf encodes a param for the path. It refuses values with which the address would name another route. */
@@ -43,36 +43,11 @@ function segmentOf(name: string, param: string, value: unknown): string {
 }
 
 /** send makes a request and returns its result. */
-export async function send(base: string, request: CallRequest, headers: Record<string, string>, timeout: number): Promise<unknown> {
-  let answer: Response
-  let text: string
+export async function send(base: string, { target, ...call }: CallRequest, headers: Record<string, string>, timeout: number): Promise<unknown> {
   try {
-    answer = await fetch(base + request.target, {
-      method: request.method,
-      headers: request.body === null ? headers : { ...headers, 'Content-Type': 'application/json' },
-      body: request.body,
-      redirect: 'manual', // a redirect would turn a POST into a GET
-      signal: AbortSignal.timeout(timeout),
-    })
-    text = await answer.text()
-  } catch (cause) {
-    const error = answerLost(`${base} did not answer. Check the address, and whether the call had its effect.`)
-    error.cause = cause
-    throw error
-  }
-
-  const result = parse(text)
-  if (answer.ok && result !== undefined) return result
-  const problem = result as Partial<Problem> | null | undefined
-  if (typeof problem?.code === 'string') throw new ChatError(problem.code, problem.detail ?? problem.title ?? problem.code, problem.retry_after)
-  throw new ChatError('offline', `${base} answered ${answer.status}, but not as a broker does. Check the address and the proxy.`)
-}
-
-/** parse returns undefined for a text that is not JSON, such as the error page of a proxy. */
-function parse(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
+    return await request(base, target, { ...call, headers, timeout, redirect: 'manual' }) // a redirect would turn a POST into a GET
+  } catch (error) {
+    if (!(error instanceof ChatError && 'cause' in error)) throw error
+    throw Object.assign(answerLost(`${base} did not answer. Check the address, and whether the call had its effect.`), { cause: error.cause })
   }
 }

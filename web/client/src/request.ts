@@ -1,0 +1,68 @@
+// The HTTP request of all clients. Only uploads have another, in files/request.ts, because they report their progress.
+
+import { browser } from './globals.js'
+import { ChatError, problemFrom } from './problem.js'
+import { fromJSON } from './shape.js'
+import type { Failure } from './wire.js'
+
+export interface RequestOptions {
+  /** Default: POST with a body, and GET without one. */
+  method?: string
+  /** It is sent as JSON. */
+  body?: object | undefined
+  token?: string | undefined
+  headers?: Record<string, string>
+  /** The longest time until the end of the answer, in ms. Default: 20 s. */
+  timeout?: number
+  redirect?: 'follow' | 'manual'
+}
+
+/** request returns the JSON of the answer, or throws a ChatError. That error has a cause if no whole answer came. */
+export async function request<T>(url: string, path: string, options: RequestOptions = {}): Promise<T> {
+  const { body, token, headers, timeout = 20_000, ...rest } = options
+  const stop = new AbortController() // React Native has no AbortSignal.timeout
+  const init = {
+    ...(body && { method: 'POST', body: JSON.stringify(body) }),
+    ...rest,
+    headers: {
+      ...headers,
+      ...(body && { 'Content-Type': 'application/json' }),
+      ...(token && { Authorization: `Bearer ${token}` }),
+    },
+    signal: stop.signal,
+  }
+  const [answer, text] = await new Promise<[Response, string]>((resolve, reject) => {
+    const fail = (cause: unknown) => {
+      reject(Object.assign(unreachable(url), { cause }))
+    }
+    const timer = setTimeout(() => {
+      stop.abort()
+      fail(stop.signal.reason) // an app may have replaced fetch with one that ignores the signal
+    }, timeout)
+    void fetch(url.replace(/\/$/, '') + path, init)
+      .then(async response => {
+        resolve([response, await response.text()])
+      })
+      .catch(fail)
+      .finally(() => {
+        clearTimeout(timer)
+      })
+  })
+  const result = fromJSON(text)
+  if (answer.ok && result) return result as T
+  throw errorOfAnswer(answer.status, result)
+}
+
+/** errorOfAnswer reads the JSON of a failed request. A proxy or the login page of a Wi-Fi answers without a code. */
+export function errorOfAnswer(status: number, body: unknown): ChatError {
+  return typeof (body as Partial<Failure> | null | undefined)?.code === 'string'
+    ? problemFrom(body as Failure)
+    : new ChatError('offline', `The server answered ${status}. Check the address, or try again later.`)
+}
+
+/** unreachable explains a failed request or connection. In a browser, a refused origin looks like a dead server. */
+export function unreachable(url: string): ChatError {
+  const origin = browser.location?.origin
+  const hint = origin && !url.startsWith(origin) ? `, and that listeners.web.origins has ${origin}` : ''
+  return new ChatError('offline', `${url} cannot be reached. Check the address and the network${hint}.`)
+}
