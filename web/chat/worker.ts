@@ -1,5 +1,5 @@
 // The service worker of the chat page. It only shows pushes, so a new version can replace the old one at once.
-import '../client/src/push/worker'
+import '@madang/chat/push-worker'
 
 declare const self: { madangNotification: NotificationOptions; skipWaiting(): Promise<void> } & EventTarget
 

@@ -1,8 +1,5 @@
 // The HTTP calls of one login.
-import type { Input } from '../client/src/api/call'
-import type { HttpCalls } from '../client/src/api/types'
-import { ChatError, hasCode } from '../client/src/problem'
-import { requestOf, send } from '../client/src/server/request'
+import { ChatError, errorOfAnswer, hasCode, requestOf, send, type HttpCalls, type Input } from '@madang/chat/api'
 
 export type Result<Name extends keyof HttpCalls> = HttpCalls[Name]['result']
 
@@ -31,10 +28,7 @@ export class Api {
   // stream returns the lines of an answer as they arrive, in batches.
   async * stream<Line>(target: string, signal: AbortSignal): AsyncGenerator<Line[]> {
     const answer = await fetch(this.base + target, { headers: this.headers, signal })
-    if (!answer.ok || !answer.body) {
-      const { code = 'offline', detail = '' } = await answer.json() as { code?: string; detail?: string }
-      throw new ChatError(code, detail)
-    }
+    if (!answer.ok || !answer.body) throw errorOfAnswer(answer.status, await answer.json().catch(() => null))
     const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader()
     let rest = ''
     for (let part = await reader.read(); !part.done; part = await reader.read()) {

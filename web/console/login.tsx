@@ -1,7 +1,7 @@
 // The login. A node for development asks for a name only, and one without passwords for a token.
+import type { Accounts } from '@madang/chat/api'
 import { useSignal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
-import type { Accounts } from '../client/src/api/types'
 import { useTexts } from './context'
 import { fieldOf, Gate, GateForm, TokenField } from './parts/gate'
 import type { Session } from './session'

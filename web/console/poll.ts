@@ -1,7 +1,7 @@
 // Loads what a screen shows, again every 5 s while the page is visible.
+import { hasCode } from '@madang/chat/api'
 import { batch, signal } from '@preact/signals'
 import { useLayoutEffect, useMemo } from 'preact/hooks'
-import { hasCode } from '../client/src/problem'
 import { useConsole } from './context'
 
 const interval = 5000

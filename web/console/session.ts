@@ -1,6 +1,6 @@
 // The login of an admin. It only reads from the node, so it works without a majority.
+import { ChatError, hasCode } from '@madang/chat/api'
 import { signal } from '@preact/signals'
-import { ChatError, hasCode } from '../client/src/problem'
 import { keepInTab, keptInTab } from '../ui/memory'
 import { Api, isRefusedLogin, isToken } from './api'
 import type { Console } from './context'

@@ -11,6 +11,7 @@ export async function bundle(entry: string): Promise<string> {
     configFile: false,
     publicDir: false,
     logLevel: 'warn',
+    resolve: { tsconfigPaths: true },
     build: { write: false, target: 'es2022', lib: { entry, formats: ['iife'], name: 'madangWorker' } },
   }) as [Rolldown.RolldownOutput]
   return result.output[0].code

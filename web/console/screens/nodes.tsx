@@ -1,5 +1,5 @@
 // The table of the nodes, with drain and transfer.
-import type { ClusterNode, ClusterStatus } from '../../client/src/api/types'
+import type { ClusterNode, ClusterStatus } from '@madang/chat/api'
 import { useConsole, useTexts } from '../context'
 import { age, bytes, cpu, dotted, number, unknown } from '../format'
 import { Action, Badge } from '../parts/card'

@@ -1,6 +1,6 @@
 // Reported messages, with the conversation around them and the actions that resolve them.
+import type { Message } from '@madang/chat/api'
 import { useSignal } from '@preact/signals'
-import type { Message } from '../../client/src/api/types'
 import type { Result } from '../api'
 import { useConsole, useTexts } from '../context'
 import { dotted, moment } from '../format'

@@ -1,5 +1,5 @@
 // The audit log of a room: who did what, and why.
-import type { Audited } from '../../client/src/api/types'
+import type { Audited } from '@madang/chat/api'
 import { useConsole, useTexts } from '../context'
 import { dotted, duration, moment } from '../format'
 import { Empty, Loaded } from '../parts/card'

@@ -1,7 +1,7 @@
 // The messages of a room, newest first, as plain text.
+import type { Message } from '@madang/chat/api'
 import { cut, textOfData } from '@madang/chat/display'
 import type { ComponentChildren } from 'preact'
-import type { Message } from '../../client/src/api/types'
 import { Avatar } from '../../ui/avatar'
 import { languageOf } from '../../ui/content'
 import { Icon } from '../../ui/icons'

@@ -1,5 +1,5 @@
 // The members of a room, and the users who are muted or banned there.
-import type { ListedMember, RoomUser } from '../../client/src/api/types'
+import type { ListedMember, RoomUser } from '@madang/chat/api'
 import { Avatar } from '../../ui/avatar'
 import { useConsole, useTexts } from '../context'
 import { moment } from '../format'

@@ -1,5 +1,5 @@
 // One room: its state and actions, and tabs for what it contains.
-import type { RoomInfo } from '../../client/src/api/types'
+import type { RoomInfo } from '@madang/chat/api'
 import { Avatar } from '../../ui/avatar'
 import { Icon } from '../../ui/icons'
 import { useConsole, useTexts } from '../context'

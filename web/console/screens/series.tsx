@@ -1,5 +1,5 @@
 // The figures of the last 15 minutes, and their charts.
-import type { ClusterNode } from '../../client/src/api/types'
+import type { ClusterNode } from '@madang/chat/api'
 import type { Api, Result } from '../api'
 import { useTexts } from '../context'
 import { bytes, cpu, latency, number } from '../format'

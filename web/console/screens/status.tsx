@@ -1,5 +1,5 @@
 // The first screen: what is wrong, how much is going on, and the state of each node.
-import type { ClusterStatus } from '../../client/src/api/types'
+import type { ClusterStatus } from '@madang/chat/api'
 import { Icon } from '../../ui/icons'
 import type { Result } from '../api'
 import { useConsole, useTexts } from '../context'

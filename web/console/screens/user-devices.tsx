@@ -1,5 +1,5 @@
 // The devices of a user, and the action that disconnects one.
-import type { Device } from '../../client/src/api/types'
+import type { Device } from '@madang/chat/api'
 import { useConsole, useTexts } from '../context'
 import { age, dotted, moment } from '../format'
 import { Action, Card, Empty, Loaded, Silent } from '../parts/card'

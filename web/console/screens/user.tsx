@@ -1,6 +1,5 @@
 // One user: what happened to them, what they may do now, their devices and their packets.
-import type { Profile } from '../../client/src/api/types'
-import { hasCode } from '../../client/src/problem'
+import { hasCode, type Profile } from '@madang/chat/api'
 import { Avatar } from '../../ui/avatar'
 import type { Api } from '../api'
 import { useConsole, useTexts } from '../context'

@@ -1,5 +1,5 @@
 // The search for a user. Any id can be opened, because a user who logs in with a JWT has no stored profile.
-import type { Profile } from '../../client/src/api/types'
+import type { Profile } from '@madang/chat/api'
 import { Avatar } from '../../ui/avatar'
 import { useConsole, useTexts } from '../context'
 import { moment } from '../format'

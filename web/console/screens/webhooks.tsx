@@ -1,5 +1,5 @@
 // The webhooks of the cluster, and the events that their receivers did not accept.
-import type { DeadInfo, WebhookInfo } from '../../client/src/api/types'
+import type { DeadInfo, WebhookInfo } from '@madang/chat/api'
 import { useConsole, useTexts } from '../context'
 import { dotted, moment, number } from '../format'
 import { Action, Badge, Card, Empty, Head, Loaded } from '../parts/card'

@@ -1,4 +1,4 @@
-import type { Problem } from '../../client/src/api/types'
+import type { Problem } from '@madang/chat/api'
 import { count } from '../../ui/texts/en'
 
 // question returns the texts of a dialog: its title, what will happen, its button, and the message after it.

@@ -1,5 +1,5 @@
 // The texts of the console. Korean and English have one type, so a missing text fails the build.
-import { asError } from '../../client/src/problem'
+import { asError } from '@madang/chat/api'
 import { en, type Texts } from './en'
 import { ko } from './ko'
 

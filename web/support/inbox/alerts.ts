@@ -1,6 +1,6 @@
 // Draws the operator's attention to conversations: the title of the tab, toasts, and the tap on a notification.
+import type { Page } from '@madang/chat/api'
 import { useEffect } from 'preact/hooks'
-import type { Page } from '../../client/src/wire'
 import { useValue } from '../../ui/live'
 import { explain } from '../../ui/texts'
 import { deskRoom, roomOf } from '../wire'

@@ -1,7 +1,6 @@
 // The room "desk" as one operator sees it: tickets, duty, settings and records, and the changes to them.
 import type { Chat, Message, Room, User } from '@madang/chat'
 import { batch, computed, signal } from '@preact/signals'
-import { pause } from '../../client/src/time'
 import { deskRoom, jobUser, talkPrefix, ticketPrefix, visitorPrefix, type Canned as CannedList, type Duty, type Settings, type Ticket } from '../wire'
 
 export type Canned = CannedList[number]
@@ -145,7 +144,7 @@ export class Desk {
       } catch (error) {
         if (!hasCode(error, 'conflict') || tries === mostTries) throw error
       }
-      await pause(20 * (tries - 1) ** 2) // this node may not have the newer value yet
+      await new Promise(resolve => setTimeout(resolve, 20 * (tries - 1) ** 2)) // this node may not have the newer value yet
       old = await this.readState(key)
     }
   }

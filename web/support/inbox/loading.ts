@@ -1,7 +1,6 @@
 // Hooks that read through calls what the operator has no subscription for. Each reads again after a reconnect.
+import { isMessage, type Entry, type Synced, type SyncedRoom } from '@madang/chat/api'
 import { useEffect, useState } from 'preact/hooks'
-import { isMessage } from '../../client/src/room/row'
-import type { Entry, Synced, SyncedRoom } from '../../client/src/wire'
 import { useValue } from '../../ui/live'
 import { roomOf } from '../wire'
 import { useDesk } from './context'

@@ -1,9 +1,6 @@
 // The messages of one conversation. Its operator follows the room. Other operators may not subscribe, and read it through calls.
 import type { Chat, Feed, Hold, Message, Room } from '@madang/chat'
-import { Emitter } from '../../client/src/events'
-import { People } from '../../client/src/people'
-import { foundMessage } from '../../client/src/room/messages'
-import type { Page } from '../../client/src/wire'
+import { createMessageReader, Emitter, type Entry, type Page } from '@madang/chat/api'
 
 const pageSize = 100
 
@@ -12,10 +9,13 @@ class Reader extends Emitter {
   messages: readonly Message[] = []
   hasOlder = false
   readonly hasNewer = false
-  private readonly people = new People(() => Promise.resolve({ users: [] }), () => undefined) // the names in the messages are enough
+  private readonly messageOf: (entry: Entry) => Message
   private turn: Promise<unknown> = Promise.resolve()
 
-  constructor(private readonly chat: Chat, private readonly room: string) { super() }
+  constructor(private readonly chat: Chat, private readonly room: string) {
+    super()
+    this.messageOf = createMessageReader(chat)
+  }
 
   // open loads the newest page. It keeps the older messages if no gap lies between them and the page.
   open(): Promise<void> {
@@ -36,7 +36,7 @@ class Reader extends Emitter {
   private load(where: () => object, put: (page: Message[], more: boolean) => void): Promise<void> {
     const loaded = this.turn.then(async () => {
       const { messages, more } = await this.chat.call<Page>('history', { room: this.room, limit: pageSize, ...where() })
-      put(messages.map(entry => foundMessage(entry, { me: this.chat.me, people: this.people })), more)
+      put(messages.map(this.messageOf), more)
       this.changed()
     })
     this.turn = loaded.catch(() => undefined) // the caller handles the error
