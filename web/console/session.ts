@@ -1,5 +1,5 @@
 // The login of an admin. It only reads from the node, so it works without a majority.
-import { ChatError, hasCode } from '@madang/chat/api'
+import { ChatError, endsLogin, hasCode } from '@madang/chat/api'
 import { signal } from '@preact/signals'
 import { keepInTab, keptInTab } from '../ui/memory'
 import { Api, isRefusedLogin, isToken } from './api'
@@ -72,7 +72,7 @@ export class Session {
       if (error instanceof NotAdmin) this.problem.value = t => t.login.notAdmin(error.message)
       else if (isRefusedLogin(error)) this.problem.value = refusal
       else this.problem.value = t => hasCode(error, 'offline') ? t.failures.offline : explain(error, t)
-      if (!hasCode(error, 'offline', 'no_quorum')) this.forget()
+      if (error instanceof NotAdmin || endsLogin(error)) this.forget()
     }
   }
 
