@@ -42,6 +42,8 @@ export default defineConfig({
             { name: 'base', test: /node_modules\/@?preact\/|\/ui\/(styles\/base\.css|form\.ts|memory\.ts)$/ },
             // The library stays one file, also where its parts that load later share its modules.
             { name: 'madang-chat', test: /\/client\/src\/index\.ts$/ },
+            // The board needs the login without the rest of the chat page.
+            { name: 'login', test: /\/ui\/shared-login\.ts$/ },
             // One chunk for what the chat loads first compresses better than one for each set of later parts that share it.
             { name: 'app', test: /\/(ui|chat)\/(?!main\.|element\.)[^?]*\.tsx?$/, tags: ['$initial'] },
             // Sites copy the released files, so these must not need the bundler's helpers from lib/parts.

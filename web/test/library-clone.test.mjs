@@ -25,7 +25,7 @@ test('a fresh clone packs a package with a version, and with all its entries', a
     if (entry === './push-worker') { // it exports nothing, and listens to the events of a service worker
       assert.match(await outputOf(`globalThis.self = { addEventListener: (name) => console.log(name) }; ${load}`), /^push$/m)
     } else {
-      assert.match(await outputOf(`console.log(Object.keys(${load}).join())`), /connect|createCache|createService|requestOf|rightsOf|useChat/)
+      assert.match(await outputOf(`console.log(Object.keys(${load}).join())`), /connect|createCache|createService|requestOf|rightsOf|storedLogin|useChat/)
     }
   }
 })

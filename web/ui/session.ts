@@ -27,7 +27,7 @@ export class Session {
   constructor(private readonly ui: Ui, private readonly route: Route) {
     this.url = ui.place.url
     this.trialKey = `${ui.place.scope}trial`
-    this.login = new SharedLogin(ui.place, {
+    this.login = new SharedLogin(this.url, `${ui.place.scope}login`, {
       loggedIn: login => { if (!this.isAlive && !this.isHosted.value) this.start(login) },
       loggedOut: () => { void this.forgetUser() },
     })
@@ -110,7 +110,7 @@ export class Session {
     keepInTab(this.trialKey, isTrial ? 'yes' : null)
     this.isTrial.value = isTrial
     this.isGuest.value = first === null
-    const chat = connect({ url: this.url, login: last => this.login.fresh(last) })
+    const chat = connect({ url: this.url, login: this.login.source() })
     chat.on('problem', () => { if (chat.status === 'logged-out' && this.chat.value === chat) this.endLogin() })
     return this.chat.value = chat
   }

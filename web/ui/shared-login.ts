@@ -1,8 +1,8 @@
-// The login that the form has made. All tabs of a browser share it, except on a node for development.
+// The login that the form has made. All tabs of a browser share it, except on the board and on a node for development.
 // Its renewal secret rotates, and the use of an outdated one ends the login. So a tab looks for a newer copy before it renews,
 // and passes on what it gets. localStorage never has the token: a new tab gets it from an open tab, or renews.
-import { renew, type Login } from '@madang/chat'
-import type { Place } from './context'
+import type { Login } from '@madang/chat'
+import { storedLogin } from '@madang/chat/login'
 import { keep, keepInTab, kept, keptInTab } from './memory'
 
 // TabLogin has the same id in all its copies.
@@ -29,10 +29,8 @@ export class SharedLogin {
   current: TabLogin | null = null
   private isInTab = false
   private channel: BroadcastChannel | undefined
-  private readonly key: string
 
-  constructor(private readonly place: Place, private readonly others: OtherTabs) {
-    this.key = `${place.scope}login`
+  constructor(private readonly url: string, private readonly key: string, private readonly others?: OtherTabs) {
     this.channel = new BroadcastChannel(`madang-chat:${this.key}`)
     this.channel.onmessage = ({ data }: MessageEvent<Note>) => { this.receive(data) }
   }
@@ -60,23 +58,24 @@ export class SharedLogin {
     if (this.current) this.channel?.postMessage({ ended: this.current.id })
   }
 
-  // fresh returns a login whose token is valid for a minute more. last is the one that the library wants to replace.
-  async fresh(last?: Login): Promise<Login | null> {
-    const old = this.current
-    if (!old || (!last && !isEnding(old))) return old
-    this.announce()
-    await new Promise(resolve => setTimeout(resolve, answerTime))
-    this.adopt(parse(kept(this.key)))
-    const now = this.current
-    if (!now || !this.isCurrent(old)) return null // the user has logged out meanwhile
-    if (now.token !== (last ?? old).token && !isEnding(now)) return now
-    const next = await renew(this.place.url, now, { rotate: true })
-    if (this.isCurrent(old)) {
-      this.current = next
-      this.store()
-      this.announce()
-    }
-    return next
+  // source returns the option login of connect. It never returns a login that begins later.
+  source(): (last?: Login) => Promise<Login | null> {
+    const first = this.current
+    return storedLogin<TabLogin>(this.url, {
+      load: () => {
+        this.adopt(parse(kept(this.key)))
+        return this.isCurrent(first) ? this.current : null
+      },
+      save: next => {
+        this.current = next
+        this.store()
+        this.announce()
+      },
+      sync: () => {
+        this.announce()
+        return new Promise(resolve => setTimeout(resolve, answerTime))
+      },
+    })
   }
 
   close(): void {
@@ -85,9 +84,9 @@ export class SharedLogin {
   }
 
   private receive(note: Note): void {
-    if (note.started) this.others.loggedIn(note.started)
+    if (note.started) this.others?.loggedIn(note.started)
     if (!this.current?.id) return
-    if (note.ended === this.current.id) this.others.loggedOut()
+    if (note.ended === this.current.id) this.others?.loggedOut()
     else if (this.isCurrent(note) && isBetter(this.current, note)) this.announce()
     else this.adopt(note)
   }
@@ -109,8 +108,6 @@ export class SharedLogin {
     else keep(this.key, JSON.stringify({ ...this.current, token: '' }))
   }
 }
-
-const isEnding = (login: Login) => !login.token || login.expires_at < Date.now() + 60_000
 
 // isBetter reports whether a copy of a login is newer than another, or has the token that the other lacks.
 function isBetter(copy: Login, other: Login): boolean {

@@ -1,12 +1,14 @@
 // Who uses this tab, and the room that the board shows.
-import { connect, logIn, renew, type Chat, type ChatError, type Login, type Room } from '@madang/chat'
+import { connect, logIn, type Chat, type ChatError, type Room } from '@madang/chat'
 import { signal } from '@preact/signals'
-import { keep, keepInTab, kept, keptInTab } from '../../ui/memory'
+import { keep, kept } from '../../ui/memory'
+import { SharedLogin, type TabLogin } from '../../ui/shared-login'
 import { t } from './texts'
 
 // The page is two levels below the API, also if a proxy serves both under a longer path.
 export const broker = new URL('../..', location.href).href.replace(/\/$/, '')
 const roomID = 'deliveries'
+const login = new SharedLogin(broker, 'board')
 
 export type Access = 'opening' | 'open' | 'not-invited'
 export const chat = signal<Chat | null>(null)
@@ -25,8 +27,9 @@ export const lastUser = (): string => kept('board-user') ?? ''
 
 // resume continues after a reload. The login belongs to the tab, so two tabs can be two dispatchers.
 export function resume(): void {
-  const kept = keptInTab('board')
-  if (kept) start(JSON.parse(kept) as Login)
+  const stored = login.stored()
+  // A login of release 0.3.0 has no id. Its copies in duplicated tabs must get the same one.
+  if (stored) start({ id: (stored.renewal ?? stored.token).slice(-12), ...stored })
 }
 
 export async function enter(user: string, password: string): Promise<void> {
@@ -34,23 +37,16 @@ export async function enter(user: string, password: string): Promise<void> {
   keep('board-user', user)
 }
 
-function start(login: Login): void {
-  const remember = (next: Login) => {
-    keepInTab('board', JSON.stringify(next))
-    return next
-  }
-  remember(login)
-  const now = connect({
-    url: broker,
-    login: async last => !last && login.expires_at > Date.now() + 60_000 ? login : remember(await renew(broker, last ?? login)),
-  })
+function start(first: TabLogin): void {
+  login.begin(first, true)
+  const now = connect({ url: broker, login: login.source() })
   chat.value = now
   access.value = 'opening'
   openBoard(now).catch(report)
 }
 
 export async function leave(): Promise<void> {
-  keepInTab('board', null)
+  login.drop()
   const old = chat.value
   chat.value = null
   await old?.close()
