@@ -84,6 +84,27 @@ test('a start without a network is logged in, and its message arrives once after
   await until(async () => { expect(await texts()).toEqual(['from the tunnel']) })
 })
 
+test('each start rotates the secret, and a key store that cannot be written ends no login', async () => {
+  const { phone, app } = await signUp()
+  const { renewal } = keysOf(phone).login
+  await app.quit()
+  const set = jest.spyOn(phone.secrets, 'set').mockRejectedValue(new Error('The disk is full.'))
+  const unsaved = await launch(phone)
+  await online(unsaved)
+  expect(unsaved.problems).toMatchObject([{ code: 'storage' }])
+
+  const clock = jest.spyOn(Date, 'now').mockReturnValue(Date.now() + 86_400_000) // the next connection renews again
+  await unsaved.chat.pause()
+  unsaved.chat.resume()
+  await until(() => { expect(set).toHaveBeenCalledTimes(2) })
+  clock.mockRestore()
+  await unsaved.quit()
+  set.mockRestore()
+
+  await online(await launch(phone))
+  expect(keysOf(phone).login.renewal).not.toBe(renewal)
+})
+
 test('the socket is open only in the foreground', async () => {
   const { phone, app, user, texts } = await signUp()
   app.chat.room(user).send('last words')

@@ -1,4 +1,5 @@
 import { ChatError, register, type Chat, type Problem } from '@madang/chat'
+import { storedLogin } from '@madang/chat/login'
 import type { Phone } from '../phone'
 import type { Registration, Session } from './context'
 import { readKeys, writeKeys, type DeviceLogin, type Keys } from './keys'
@@ -33,6 +34,7 @@ export class Keeper {
   #keys = unread
   #logoutCalls = 0
   #visit: Visit | undefined
+  #rotate: (() => Promise<DeviceLogin | null>) | undefined // renews the login of the visit
   #queue: Promise<unknown> = Promise.resolve()
   #stopListening: (() => void)[] | undefined // set while it runs
   #retryStart: (() => Promise<void>) | undefined
@@ -194,6 +196,16 @@ export class Keeper {
 
   /** connect renews a stored login first. The library would take the refusal of an old token for the end of the login. */
   #connect(visit: Visit, fresh?: DeviceLogin): void {
+    this.#rotate = storedLogin<DeviceLogin>(this.phone.url, {
+      load: () => this.#visit === visit && this.#keys.login ? { ...this.#keys.login, token: '' } : null,
+      save: login => this.#enqueue(async () => {
+        if (this.#visit !== visit) return
+        const keys = { ...this.#keys, login }
+        await writeKeys(this.phone, keys) // first, because the use of an unsaved secret would outdate the saved one
+        this.#keys = keys
+      }),
+      onSaveError: thrown => { this.#report(problemOf(thrown, 'storage')) },
+    })
     const chat = visit.connect({
       navigation: this.navigation,
       login: async () => {
@@ -212,7 +224,8 @@ export class Keeper {
   async #nextLogin(visit: Visit): Promise<DeviceLogin> {
     const last = this.#visit === visit ? this.#keys.login : undefined
     if (!last) throw notLoggedIn
-    const login = this.phone.login ? await inTime(issuer, issuerLogin(this.phone, last)) : await renewed(this.phone.url, last)
+    if (!this.phone.login) return (last.renewal ? await this.#rotate?.() : await renewed(this.phone.url, last)) ?? Promise.reject(notLoggedIn)
+    const login = await inTime(issuer, issuerLogin(this.phone, last))
     if (login?.user === visit.user) {
       this.#whileOpen(visit, () => this.#keep({ ...this.#keys, login }))
       return login

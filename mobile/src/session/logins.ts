@@ -1,6 +1,7 @@
 // Gets, renews and ends logins over HTTP.
 
-import { ChatError, logIn, renew, request, type Login, type Problem } from '@madang/chat'
+import { ChatError, logIn, renew, request, type Login } from '@madang/chat'
+import { endsLogin } from '@madang/chat/login'
 import type { Phone } from '../phone'
 import type { DeviceLogin } from './keys'
 
@@ -12,11 +13,6 @@ export const expired = new ChatError('token_expired', 'The login has expired. Lo
 
 export function problemOf(thrown: unknown, code: string): ChatError {
   return thrown instanceof ChatError ? thrown : new ChatError(code, thrown instanceof Error ? thrown.message : String(thrown))
-}
-
-/** isRefusal reports whether the broker will never accept the login again. */
-export function isRefusal({ code }: Problem): boolean {
-  return ['unauthenticated', 'token_expired', 'forbidden', 'banned'].includes(code)
 }
 
 export function hasExpired(login: DeviceLogin): boolean {
@@ -61,7 +57,7 @@ export async function issuerLogin(phone: Phone, last?: DeviceLogin): Promise<Dev
   return { ...login, user, token, expires_at, device: last?.user === user ? last.device : newDevice(phone.model) }
 }
 
-/** renewed returns the login with a new token. A login without a renewal secret lasts as long as its token. */
+/** renewed returns the login with a new token, and does not rotate. A login without a renewal secret lasts as long as its token. */
 export async function renewed(url: string, login: DeviceLogin): Promise<DeviceLogin> {
   if (login.renewal) return { ...login, ...await renew(url, login) }
   if (hasExpired(login)) throw expired
@@ -74,7 +70,7 @@ export async function endLogin(url: string, login: DeviceLogin): Promise<boolean
     await request(url, '/api/v1/auth/logout', { token: (await renewed(url, login)).token, body: { device: login.device } })
     return true
   } catch (thrown) {
-    return isRefusal(problemOf(thrown, 'offline'))
+    return endsLogin(thrown)
   }
 }
 
