@@ -3,8 +3,6 @@ import type { Chat } from '@madang/chat'
 import { useApp } from './context'
 import type * as Dialogs from './dialogs/dialogs'
 
-export interface DialogProps { chat: Chat; title: string; close: () => void }
-
 export function useDialogs(chat: Chat): (name: keyof typeof Dialogs, title: string) => Promise<void> {
   const { session, texts, ui: { overlay } } = useApp()
   return async (name, title) => {

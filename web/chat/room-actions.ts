@@ -4,13 +4,13 @@ import type { Signal } from '@preact/signals'
 import { useMemo } from 'preact/hooks'
 import type { Intent } from '../ui/composer'
 import { useValue } from '../ui/live'
-import type { Actions } from '../ui/message'
+import type { Actions } from '../ui/row-props'
 import { markUnread } from './choices'
 import { useApp } from './context'
+import type { Panel } from './panel-frame'
 import { showProfile } from './profile-card'
 import { showReport } from './report-opening'
 import { useRights } from './rights'
-import type { Panel } from './side-panel'
 
 export function useActions(chat: Chat, room: Room, intent: Signal<Intent | null>, panel: Signal<Panel | null>): Actions {
   const app = useApp()

@@ -9,11 +9,11 @@ import { AccountButton } from './account'
 import { RoomChoices } from './choices'
 import { useApp, useTexts } from './context'
 import { MenuItem } from '../ui/menu-item'
+import type { Panel } from './panel-frame'
 import { usePresence } from './person'
 import { PersonChoices, showProfile } from './profile-card'
 import { useRights } from './rights'
 import { isSavedMessages, RoomPicture, titleOf, topicOf } from './room-name'
-import type { Panel } from './side-panel'
 import type { Texts } from './texts'
 
 interface Props { chat: Chat; room: Room; panel: Signal<Panel | null> }

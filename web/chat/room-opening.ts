@@ -4,7 +4,7 @@ import { useSignal, type Signal } from '@preact/signals'
 import { useEffect, useRef } from 'preact/hooks'
 import { useValue } from '../ui/live'
 import { useApp } from './context'
-import type { Panel } from './side-panel'
+import type { Panel } from './panel-frame'
 
 const mostUnreadAtEnd = 50 // with more unread messages, the room opens at the first of them
 

@@ -10,13 +10,14 @@ import { explain } from '../ui/texts'
 import { AccountButton } from './account'
 import { AnnouncementBar } from './announcement'
 import { useApp, useTexts } from './context'
+import type { Panel } from './panel-frame'
 import { Pins } from './pins'
 import { useActions } from './room-actions'
 import { Foot } from './room-foot'
 import { Header } from './room-header'
 import { isSavedMessages, titleOf } from './room-name'
 import { useOpening, useTarget, type Opening } from './room-opening'
-import { SidePanel, type Panel } from './side-panel'
+import { SidePanel } from './side-panel'
 
 export function RoomView({ chat, room }: { chat: Chat; room: Room }) {
   const { route, session } = useApp()

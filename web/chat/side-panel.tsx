@@ -1,17 +1,8 @@
 // The panel beside the open room. Its contents load at their first use.
-import type { Chat, Room } from '@madang/chat'
-import type { Signal } from '@preact/signals'
-import type { ComponentChildren } from 'preact'
-import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks'
 import { focusedNear } from '../ui/focus'
-import { IconButton } from '../ui/icons'
 import { useApp, useTexts } from './context'
-
-export type Panel =
-  | { kind: 'details' | 'settings' | 'bans' | 'mutes' | 'invited' | 'threads' | 'files' }
-  | { kind: 'thread'; seq: number; answer?: number } // the thread opens at this answer
-
-export interface PanelProps { chat: Chat; room: Room; panel: Signal<Panel | null> }
+import { PanelFrame, type PanelProps } from './panel-frame'
 
 export function SidePanel(props: PanelProps) {
   const t = useTexts()
@@ -35,31 +26,5 @@ export function SidePanel(props: PanelProps) {
     <PanelFrame title={props.panel.value?.kind.startsWith('thread') ? t.threads : t.details} panel={props.panel}>
       <div class="nothing">{loaded ? <p role="alert">{t.panelFailed}</p> : <p role="status">{t.loading}</p>}</div>
     </PanelFrame>
-  )
-}
-
-interface FrameProps { title: string; panel: Signal<Panel | null>; parent?: Panel; class?: string; children: ComponentChildren }
-
-// PanelFrame has the title of a panel. Its back button leads to the parent.
-export function PanelFrame({ title, panel, parent, class: kind = '', children }: FrameProps) {
-  const t = useTexts()
-  const { ui } = useApp()
-  const ref = useRef<HTMLElement>(null)
-  useLayoutEffect(() => {
-    if (!ref.current?.contains(focusedNear(ref.current))) ui.offerFocus(ref.current)
-  }, [])
-  const close = () => { panel.value = null }
-  const press = (event: KeyboardEvent) => {
-    if (event.key === 'Escape' && !event.isComposing) close()
-  }
-  return (
-    <section ref={ref} class={`details ${kind}`} aria-label={title} tabIndex={-1} onKeyDown={press}>
-      <header class="bar">
-        {parent && <IconButton icon="back" label={t.panelBack} onClick={() => { panel.value = parent }} />}
-        <h1>{title}</h1>
-        <IconButton icon="close" label={t.close} onClick={close} />
-      </header>
-      {children}
-    </section>
   )
 }

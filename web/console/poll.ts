@@ -1,8 +1,6 @@
 // Loads what a screen shows, again every 5 s while the page is visible.
 import { hasCode } from '@madang/chat/api'
 import { batch, signal } from '@preact/signals'
-import { useLayoutEffect, useMemo } from 'preact/hooks'
-import { useConsole } from './context'
 
 const interval = 5000
 const staleAfter = 3 * interval
@@ -11,7 +9,7 @@ const staleAfter = 3 * interval
 const finalCodes = ['not_found', 'forbidden', 'not_member', 'banned', 'bad_payload', 'unsupported']
 
 // Source loads the data. It gets its last answer, if there is one.
-type Source<T> = (last: T | undefined) => Promise<T>
+export type Source<T> = (last: T | undefined) => Promise<T>
 
 export class Poll<T> {
   readonly data = signal<T | undefined>(undefined)
@@ -79,22 +77,4 @@ export class Polls {
   readonly reload = (): void => {
     for (const poll of this.all.peek()) poll.reload()
   }
-}
-
-// usePoll polls while its component is shown. It begins again when one of the inputs changes.
-export function usePoll<T>(source: Source<T>, inputs: unknown[]): Poll<T> {
-  const { polls } = useConsole()
-  const poll = useMemo(() => new Poll<T>(), [])
-  useLayoutEffect(() => {
-    const resume = () => { poll.reload() }
-    const remove = polls.add(poll)
-    document.addEventListener('visibilitychange', resume)
-    return () => {
-      document.removeEventListener('visibilitychange', resume)
-      remove()
-      poll.stop()
-    }
-  }, [])
-  useLayoutEffect(() => { poll.start(source) }, inputs)
-  return poll
 }

@@ -1,8 +1,8 @@
 // The emoji picker: search, categories, skin tones and the emoji that were last used in this browser.
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { useTexts } from './context'
-import { commonEmoji, withoutSelectors } from './emoji'
 import { allEmoji, emojiOf, searchEmoji, type Emoji } from './emoji-data'
+import { commonEmoji, withoutSelectors } from './emoji-text'
 import { hasTouch } from './focus'
 import { keep, kept } from './memory'
 

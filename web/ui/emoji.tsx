@@ -1,13 +1,8 @@
 // Opens the emoji picker, for reactions and for the text field. Its code and data load at the first use.
 import { useEffect, useState } from 'preact/hooks'
 import { useTexts } from './context'
+import { commonEmoji } from './emoji-text'
 import type { Overlay } from './overlay'
-
-export const commonEmoji = '👍 ❤️ 😂 😮 😢 🙏 🎉 👏 😊 😍 🥰 😎 🤔 😅 😭 😡 🥳 👀 👌 💪 🙌 👋 ✅ ❌ 🔥 ✨ 💯 💡 ☕ 🎂 🚀 ⏰ 🙂 😉 🥺 😴 🤝 ⭐ 🍺 🌸'.split(' ')
-
-// Keyboards, data sets and the broker differ in where they put variation selectors.
-export const withoutSelectors = (emoji: string): string => emoji.replaceAll('\ufe0f', '')
-export const isSameEmoji = (one: string, other: string): boolean => withoutSelectors(one) === withoutSelectors(other)
 
 export function showEmoji({ showPopup, closePopup }: Overlay, button: Element, label: string, chosen: (emoji: string) => void): void {
   const choose = (emoji: string) => {

@@ -4,7 +4,7 @@ import { nameOf, textOf } from './content'
 import { useTexts } from './context'
 import { Formatted } from './formatted'
 import { Icon } from './icons'
-import type { Actions } from './message'
+import type { Actions } from './row-props'
 import type { Texts } from './texts'
 import { durationOf, endOf, exactTime, timeOf } from './time'
 

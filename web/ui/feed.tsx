@@ -6,7 +6,8 @@ import { Component, createRef, type ComponentChildren } from 'preact'
 import { focusedNear } from './focus'
 import { IconButton } from './icons'
 import { onLongPress } from './long-press'
-import { Row, type Actions, type RowProps } from './message'
+import { Row } from './message'
+import type { Actions, RowProps } from './row-props'
 import { hasTools, showMenu } from './tools'
 
 const maxRows = 300

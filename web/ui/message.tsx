@@ -1,8 +1,8 @@
 // One row of the feed: a message with its reactions, receipts and tools, or an event.
-import type { Chat, Feed, Message, Room, User } from '@madang/chat'
+import type { Message } from '@madang/chat'
 import { Component, type ComponentChildren } from 'preact'
 import { isOnlyEmoji, nameOf, textOf } from './content'
-import { useTexts, type Ui } from './context'
+import { useTexts } from './context'
 import { useEarlier } from './earlier'
 import { Announcement, EventLine } from './events'
 import { widthOf } from './files/album'
@@ -11,57 +11,13 @@ import { isVisual } from './files/kinds'
 import { Formatted } from './formatted'
 import { Reactions } from './reactions'
 import { Delivery, UnreadCount } from './receipts'
+import type { Actions, RowProps } from './row-props'
 import { explain } from './texts'
 import { ThreadOrigin, ThreadSummary } from './thread-links'
 import { dayOf, exactTime, timeOf } from './time'
 import { useToday } from './today'
 import { hasTools, Tools } from './tools'
 import { Writer } from './writer'
-
-// Actions is what the rows of one feed can do. Keep the object the same between renders. A missing function hides its control.
-export interface Actions {
-  ui: Ui
-  chat: Chat
-  room: Room
-  me: string
-  isGuest: boolean
-  canModerate: boolean
-  isPlain?: boolean // the rows have no tools, and ticks instead of the number of readers
-  reply(message: Message): void
-  edit(message: Message): void
-  jump(seq: number): void
-  pin(message: Message, on: boolean): void
-  // openThread shows the thread whose first message has this seq. The feed of a thread does not offer it.
-  openThread?: ((seq: number) => void) | undefined
-  // showUser shows a profile. The anchor is the picture or name that was pressed, for showPopup.
-  showUser?: ((user: User, anchor: Element) => void) | undefined
-  // linkTo returns the absolute address of a stored message. The row copies it and confirms that.
-  linkTo?: ((message: Message) => string) | undefined
-  // report lets the user report a message of another user.
-  report?: ((message: Message) => unknown) | undefined
-  // markUnread flags the room and should close it. The feed of a thread does not offer it.
-  markUnread?: (() => unknown) | undefined
-}
-
-export interface RowProps {
-  message: Message
-  quoted: Message | undefined // what the message answers, if it is loaded
-  root: Message | undefined   // the first message of its thread, if it is loaded
-  run: readonly Message[] | undefined // the events for which the row stands
-  view: Feed
-  inThread: boolean           // the view is a thread
-  hasCounts: boolean          // the view is the timeline of a group, which shows how many members have not read
-  actions: Actions
-  language: string
-  newDay: boolean
-  continues: boolean          // the row above has the same writer
-  timed: boolean              // the row below does not have the same writer and time
-  firstNew: boolean
-  active: boolean             // the pointer or the focus is here
-  inTabOrder: boolean
-  pinned: boolean
-  marked: boolean             // the reader has jumped here
-}
 
 // Row renders again only if one of its properties has changed: a feed has up to 300 rows.
 export class Row extends Component<RowProps> {

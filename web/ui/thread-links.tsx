@@ -5,7 +5,7 @@ import { nameOf } from './content'
 import { useTexts } from './context'
 import { useEarlier } from './earlier'
 import { Icon } from './icons'
-import type { Actions } from './message'
+import type { Actions } from './row-props'
 import { exactTime, shortTime } from './time'
 import { useToday } from './today'
 

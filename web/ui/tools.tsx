@@ -1,12 +1,13 @@
 // What a user can do with a message: the buttons beside it, and its menu.
 import { textOf } from './content'
 import { useTexts, type Ui } from './context'
-import { commonEmoji, showEmoji } from './emoji'
+import { showEmoji } from './emoji'
+import { commonEmoji } from './emoji-text'
 import { IconButton } from './icons'
 import { MenuItem } from './menu-item'
-import type { RowProps } from './message'
 import { toggleReaction } from './reactions'
 import { Readers } from './receipts'
+import type { RowProps } from './row-props'
 import { exactTime } from './time'
 
 type Props = Pick<RowProps, 'message' | 'actions' | 'view' | 'pinned' | 'inThread' | 'hasCounts'>

@@ -5,7 +5,7 @@ import type { ComponentChildren } from 'preact'
 import { PersonAvatar } from './avatar'
 import { nameOf } from './content'
 import { useTexts } from './context'
-import type { Actions } from './message'
+import type { Actions } from './row-props'
 
 export function Writer({ user, actions, isTabStop }: { user: User; actions: Actions; isTabStop: boolean }) {
   const name = nameOf(user, useTexts())

@@ -3,10 +3,10 @@ import { Formatted } from '../../ui/formatted'
 import { useChanges } from '../../ui/live'
 import { dayOf, timeOf } from '../../ui/time'
 import { useTexts } from '../context'
-import type { DialogProps } from '../dialog'
 import { Action } from '../entry'
 import { textOfBroadcast } from '../preview'
 import { Sheet } from './parts'
+import type { DialogProps } from './props'
 
 export function Broadcasts({ chat: { broadcasts }, title, close }: DialogProps) {
   useChanges(broadcasts)

@@ -1,10 +1,10 @@
 // The dialog that lists public rooms.
 import { useSignal } from '@preact/signals'
 import { useTexts } from '../context'
-import type { DialogProps } from '../dialog'
 import { PublicRooms } from '../search'
 import { SearchField } from '../../ui/search-field'
 import { Sheet } from './parts'
+import type { DialogProps } from './props'
 
 export function Browse({ chat, title, close }: DialogProps) {
   const t = useTexts()

@@ -3,12 +3,12 @@ import type { Chat, Contact, User } from '@madang/chat'
 import { useSignal } from '@preact/signals'
 import { useChanges } from '../../ui/live'
 import { useApp } from '../context'
-import type { DialogProps } from '../dialog'
 import { Action, PersonRow } from '../entry'
 import { isEmpty, LoadState } from '../loading'
 import { PeoplePicker } from '../people-picker'
 import { usePresence } from '../person'
 import { Sheet } from './parts'
+import type { DialogProps } from './props'
 import { useAccountTexts } from './texts'
 
 export function Contacts({ chat, title, close }: DialogProps) {

@@ -5,10 +5,10 @@ import { Icon } from '../../ui/icons'
 import { useChanges } from '../../ui/live'
 import { endOf } from '../../ui/time'
 import { useApp } from '../context'
-import type { DialogProps } from '../dialog'
 import { Action, Entry } from '../entry'
 import { LoadState } from '../loading'
 import { Sheet } from './parts'
+import type { DialogProps } from './props'
 import { useAccountTexts, type AccountTexts } from './texts'
 
 // nameOf leaves out the random end of the names that the library gives to browsers.

@@ -3,9 +3,9 @@ import type { User } from '@madang/chat'
 import { useSignal } from '@preact/signals'
 import { useChanges } from '../../ui/live'
 import { useApp, useTexts } from '../context'
-import type { DialogProps } from '../dialog'
 import { PeoplePicker } from '../people-picker'
 import { Sheet } from './parts'
+import type { DialogProps } from './props'
 
 export function NewDirect({ chat, title, close }: DialogProps) {
   useChanges(chat.rules)

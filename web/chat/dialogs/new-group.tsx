@@ -4,10 +4,10 @@ import { useSignal } from '@preact/signals'
 import { read } from '../../ui/form'
 import { useChanges } from '../../ui/live'
 import { useApp, useTexts } from '../context'
-import type { DialogProps } from '../dialog'
 import { DialogForm } from '../dialog-form'
 import { PeoplePicker } from '../people-picker'
 import { notBlank } from './parts'
+import type { DialogProps } from './props'
 
 // newId returns an id that nobody has, with the words of the name where ids can have them.
 function newId(name: string): string {

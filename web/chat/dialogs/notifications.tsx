@@ -5,12 +5,12 @@ import { Icon } from '../../ui/icons'
 import { useChanges } from '../../ui/live'
 import { explain } from '../../ui/texts'
 import { useApp } from '../context'
-import type { DialogProps } from '../dialog'
 import { Action } from '../entry'
 import { LoadState } from '../loading'
 import { canNotify } from '../notify'
 import { NotifyChoices } from './notify-choices'
 import { Sheet, Switch } from './parts'
+import type { DialogProps } from './props'
 import { useAccountTexts, type AccountTexts } from './texts'
 
 type NotifyTexts = AccountTexts['account']['notify']

@@ -4,11 +4,11 @@ import { useSignal } from '@preact/signals'
 import { useRef } from 'preact/hooks'
 import { useChanges } from '../../ui/live'
 import { useApp } from '../context'
-import type { DialogProps } from '../dialog'
 import { Action, PersonRow } from '../entry'
 import { isEmpty, LoadState } from '../loading'
 import { useIsOlderNode } from '../older-node'
 import { Sheet, Switch } from './parts'
+import type { DialogProps } from './props'
 import { useAccountTexts } from './texts'
 
 export function Privacy({ chat, title, close }: DialogProps) {

@@ -5,9 +5,9 @@ import { AvatarChoice } from '../../ui/files/avatar-choice'
 import { useFileLimits } from '../../ui/files/hooks'
 import { useChanges } from '../../ui/live'
 import { useApp } from '../context'
-import type { DialogProps } from '../dialog'
 import { DialogForm } from '../dialog-form'
 import { notBlank } from './parts'
+import type { DialogProps } from './props'
 import { useAccountTexts } from './texts'
 
 export function Profile({ chat, title, close }: DialogProps) {

@@ -10,7 +10,7 @@ import { Tile } from '../../ui/files/tile'
 import { useChanges } from '../../ui/live'
 import { shortTime } from '../../ui/time'
 import { useApp, useTexts } from '../context'
-import { PanelFrame, type PanelProps } from '../side-panel'
+import { PanelFrame, type PanelProps } from '../panel-frame'
 import { Paged } from './paged'
 
 export function RoomFiles({ room, panel }: PanelProps) {

@@ -1,6 +1,6 @@
 // Chooses the content of the panel beside a room.
+import type { PanelProps } from '../panel-frame'
 import { useRights } from '../rights'
-import type { PanelProps } from '../side-panel'
 import { Details } from './details'
 import { RoomFiles } from './files'
 import { RestrictedUsers } from './restricted'

@@ -8,9 +8,9 @@ import { useFileLimits } from '../../ui/files/hooks'
 import { useChanges } from '../../ui/live'
 import { durationOf } from '../../ui/time'
 import { useApp, useTexts } from '../context'
+import { PanelFrame, type PanelProps } from '../panel-frame'
 import { useRights } from '../rights'
 import { topicOf } from '../room-name'
-import { PanelFrame, type PanelProps } from '../side-panel'
 import { usePanelTexts } from './texts'
 
 const slowSeconds = [0, 5, 10, 30, 60, 300, 900, 3600]

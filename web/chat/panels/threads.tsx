@@ -4,7 +4,7 @@ import { PersonAvatar } from '../../ui/avatar'
 import { nameOf, previewOf } from '../../ui/content'
 import { shortTime } from '../../ui/time'
 import { useTexts } from '../context'
-import { PanelFrame, type PanelProps } from '../side-panel'
+import { PanelFrame, type PanelProps } from '../panel-frame'
 import { Paged } from './paged'
 import { usePanelTexts } from './texts'
 

@@ -6,8 +6,8 @@ import { Empty, Head, Loaded, Silent } from '../parts/card'
 import { Search, Tabs } from '../parts/controls'
 import { UserLink } from '../parts/names'
 import { Lines, Table, type Column } from '../parts/table'
-import { usePoll } from '../poll'
 import { oneOf, type Route } from '../route'
+import { usePoll } from '../use-poll'
 import { Disconnect, hasAccount } from './user-devices'
 
 type Client = Result<'clients'>['clients'][number]

@@ -6,8 +6,8 @@ import { Empty, Loaded } from '../parts/card'
 import { Pager, usePages } from '../parts/controls'
 import { UserLink } from '../parts/names'
 import { Lines, Table, type Column } from '../parts/table'
-import { usePoll } from '../poll'
 import { wordsFor } from '../texts'
+import { usePoll } from '../use-poll'
 
 export function Audit({ room }: { room: string }) {
   const t = useTexts()

@@ -11,7 +11,7 @@ import { Action, Empty, Loaded } from '../parts/card'
 import { useConfirm } from '../parts/confirm'
 import { Pager, usePages } from '../parts/controls'
 import { UserLink } from '../parts/names'
-import { usePoll } from '../poll'
+import { usePoll } from '../use-poll'
 import { useModeration } from './moderation'
 
 export function Messages({ room }: { room: string }) {

@@ -8,8 +8,8 @@ import { useConfirm } from '../parts/confirm'
 import { Pager, Search, usePages } from '../parts/controls'
 import { UserLink } from '../parts/names'
 import { Table, type Column } from '../parts/table'
-import { usePoll } from '../poll'
 import type { Route } from '../route'
+import { usePoll } from '../use-poll'
 import { useModeration } from './moderation'
 
 const limit = 50

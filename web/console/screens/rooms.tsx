@@ -7,8 +7,8 @@ import { Badge, Empty, Head, Loaded } from '../parts/card'
 import { Pager, Search, usePages } from '../parts/controls'
 import { RoomLink } from '../parts/names'
 import { Lines, Table, type Column } from '../parts/table'
-import { usePoll } from '../poll'
 import type { Route } from '../route'
+import { usePoll } from '../use-poll'
 
 type Listed = Result<'rooms.list'>['rooms'][number]
 

@@ -6,9 +6,9 @@ import { useConsole, useTexts } from '../context'
 import { moment } from '../format'
 import { Card, Loaded } from '../parts/card'
 import { RoomLink } from '../parts/names'
-import { usePoll } from '../poll'
 import { changed, type Route } from '../route'
 import { wordsFor } from '../texts'
+import { usePoll } from '../use-poll'
 import { needsDetail } from './user-events'
 
 export function Access({ route, room }: { route: Route; room: string }) {

@@ -5,8 +5,8 @@ import { age, dotted, moment } from '../format'
 import { Action, Card, Empty, Loaded, Silent } from '../parts/card'
 import { useConfirm } from '../parts/confirm'
 import { Lines } from '../parts/table'
-import { usePoll } from '../poll'
 import type { Texts } from '../texts'
+import { usePoll } from '../use-poll'
 
 // Names with ~ are those of guests and service keys, which have neither a profile nor devices.
 export const hasAccount = (user: string): boolean => !user.includes('~')

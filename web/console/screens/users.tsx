@@ -7,8 +7,8 @@ import { Badge, Empty, Head, Loaded } from '../parts/card'
 import { Pager, Search, usePages } from '../parts/controls'
 import { UserLink } from '../parts/names'
 import { Table, type Column } from '../parts/table'
-import { usePoll } from '../poll'
 import { addressOf, type Route } from '../route'
+import { usePoll } from '../use-poll'
 
 export function Users({ route }: { route: Route }) {
   const t = useTexts()

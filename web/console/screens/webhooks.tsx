@@ -7,7 +7,7 @@ import { useConfirm } from '../parts/confirm'
 import { Pager, usePages } from '../parts/controls'
 import { RoomLink } from '../parts/names'
 import { Lines, Table, type Column } from '../parts/table'
-import { usePoll } from '../poll'
+import { usePoll } from '../use-poll'
 
 export function Webhooks() {
   const t = useTexts()

@@ -1,12 +1,9 @@
 // Joins the tray of files to a composer.
 import type { Attachment } from '@madang/chat'
 import { useEffect, useState } from 'preact/hooks'
-import type { Tray } from './tray'
+import type { Picked, Tray } from './tray'
 
 const filesPerMessage = 10
-
-// Picked is a file in the tray. Its attachment is ready when the file has been measured.
-export interface Picked { file: File; attachment: Promise<Attachment> }
 
 // groupsOf returns the files for each of the messages that they need.
 export async function groupsOf(picked: readonly Picked[]): Promise<Attachment[][]> {

@@ -8,9 +8,11 @@ import { Icon, IconButton } from '../icons'
 import { useBlobAddress } from './hooks'
 import { sizeOf } from './kinds'
 import { measure } from './measure'
-import type { Picked } from './picking'
 import { useFileStyles } from './sheet'
 import { useFileTexts } from './texts'
+
+// Picked is a file in the tray. Its attachment is ready when the file has been measured.
+export interface Picked { file: File; attachment: Promise<Attachment> }
 
 const mostFiles = 30
 

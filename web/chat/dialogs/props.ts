@@ -1,0 +1,7 @@
+import type { Chat } from '@madang/chat'
+
+export interface DialogProps {
+  chat: Chat
+  title: string
+  close: () => void
+}
