@@ -7,6 +7,7 @@ import { ChatKeeper } from './keeper.js'
 import type { Shelf } from './shelf.js'
 
 export * from './shelf.js'
+export type { Shelf as CacheStore } from './shelf.js'
 
 export interface ShelfCache extends Cache {
   /** flush returns when the shelf has all changes. Without it, they are written within 250 ms. */
