@@ -31,6 +31,7 @@ export default defineConfig({
         'lib/madang-chat': source('client/src/index.ts'),
         'lib/element': source('chat/element.tsx'),
         'lib/mqtt': source('lib/mqtt.ts'),
+        'lib/parts/emoji': source('lib/emoji.ts'),
       },
       preserveEntrySignatures: 'allow-extension', // pages without a build step import the modules in lib
       output: {

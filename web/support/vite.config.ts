@@ -1,13 +1,11 @@
 import { defineConfig, type Plugin, type UserConfig } from 'vite'
-import { emojiData } from '../scripts/emoji-data.ts'
 
 const source = (path: string) => new URL(path, import.meta.url).pathname
 
-// The panel imports the library, and through it MQTT.js, from /lib/ of its node.
+// The panel imports the library, MQTT.js and the emoji data from /lib/ of its node.
 const panel: UserConfig = {
   base: './',
   publicDir: false,
-  plugins: [emojiData],
   resolve: { tsconfigPaths: true, alias: [{ find: /^\.\/formatted$/, replacement: source('panel/formatted.tsx') }] },
   build: {
     outDir: source('../dist/support'),
@@ -17,9 +15,9 @@ const panel: UserConfig = {
     modulePreload: false,
     rolldownOptions: {
       input: source('panel/index.html'),
-      external: ['@madang/chat', 'mqtt'],
+      external: ['@madang/chat', 'mqtt', '#emoji'],
       output: {
-        paths: { '@madang/chat': '../../lib/madang-chat.js', mqtt: '../../lib/mqtt.esm.js' },
+        paths: { '@madang/chat': '../../lib/madang-chat.js', mqtt: '../../lib/mqtt.esm.js', '#emoji': '../../lib/parts/emoji.js' },
         comments: { legal: true },
         codeSplitting: { groups: [{ name: 'app', test: /\.(tsx?|m?js)$/, tags: ['$initial'] }] },
         entryFileNames: 'panel/panel.js',

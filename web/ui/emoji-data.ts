@@ -1,7 +1,6 @@
 // All emoji that this device can draw, with their English and Korean names. scripts/emoji-data.ts reduces the data of emojibase-data.
+import { english, korean } from '#emoji'
 import { withoutSelectors } from './emoji-text'
-import english from 'emojibase-data/en/data.json?forms'
-import korean from 'emojibase-data/ko/data.json?words'
 
 export interface Emoji {
   text: string

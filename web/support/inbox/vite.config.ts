@@ -1,6 +1,5 @@
 import { defineConfig, type Plugin } from 'vite'
 import { bundle } from '../../scripts/app-files.ts'
-import { emojiData } from '../../scripts/emoji-data.ts'
 
 const source = (path: string) => new URL(path, import.meta.url).pathname
 
@@ -13,11 +12,11 @@ const appFiles: Plugin = {
 }
 
 // The inbox is built apart from the chat page, so that it does not change the chunks of that page.
-// It loads MQTT.js and the icons from their places on the node.
+// It loads MQTT.js, the emoji data and the icons from their places on the node.
 export default defineConfig({
   base: './',
   publicDir: false,
-  plugins: [emojiData, appFiles],
+  plugins: [appFiles],
   resolve: { tsconfigPaths: true },
   build: {
     outDir: '../../dist/support/inbox',
@@ -27,10 +26,10 @@ export default defineConfig({
     modulePreload: false,
     rolldownOptions: {
       input: { inbox: source('index.html') },
-      external: ['mqtt'],
+      external: ['mqtt', '#emoji'],
       output: {
         comments: { legal: true },
-        paths: { mqtt: '../../lib/mqtt.js' },
+        paths: { mqtt: '../../lib/mqtt.js', '#emoji': '../../lib/parts/emoji.js' },
         codeSplitting: { groups: [{ name: 'app', tags: ['$initial'] }] },
         entryFileNames: '[name].js',
         chunkFileNames: '[name].js',
