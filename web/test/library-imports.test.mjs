@@ -26,7 +26,7 @@ function importsOf(file) {
     if (!fileName.startsWith('.')) return fileName
     const path = join(dirname(file), fileName)
     const endings = ['', '.js', '.ts', '.web.ts', '.tsx', '/index.ts', '/index.tsx']
-    const found = endings.map((ending) => path.replace(/\.js$/, '') + ending).filter((name) => files.includes(name))
+    const found = endings.map((ending) => path.replace(/\.js$/, '') + ending).filter((name) => name !== file && files.includes(name))
     return found.length > 0 ? found : path
   })
 }
