@@ -11,4 +11,4 @@ if (!existsSync(new URL('node_modules/typescript', web))) {
   run('npm ci --include=dev --dry-run=false --prefer-offline --no-audit --no-fund') // npm passes on the options of npm pack, such as --dry-run
 }
 rmSync(new URL('client/dist', web), { recursive: true, force: true })
-run('node node_modules/typescript/bin/tsc -p client')
+run('node node_modules/typescript/bin/tsc -p client --noCheck') // npm run check has the type check
