@@ -1,0 +1,45 @@
+// The rules of @madang/chat/display, in a process without a DOM.
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { cut, findLinks, isSafeAddress, previewOfRoom, rightsOf, rowsOf, textOfData } from '@madang/chat/display'
+
+test('a link ends before a Korean particle, and misleading addresses are no links', () => {
+  assert.deepEqual(findLinks('https://example.com처럼'), [{ start: 0, end: 19, href: 'https://example.com' }])
+  assert.deepEqual(findLinks('main.py ann@example.com').map(({ href }) => href), ['mailto:ann@example.com'])
+  const misleading = ['javascript:1', 'https://a.com@b.org', 'https:///a@b.org', 'https://a.com\\b', 'https://a\u202e.com', 'https://a b']
+  assert.deepEqual(misleading.filter(isSafeAddress), [])
+})
+
+test('rights follow the role, a freeze and a mute, and an admin has all', () => {
+  const all = 'canModerate canManage canInvite canWrite'
+  for (const [room, isAdmin, invite, wanted] of [
+    [{}, false, 'members', ''],
+    [{ peer: {} }, false, 'members', 'canWrite'],
+    [{ role: 'member' }, false, 'members', 'canInvite canWrite'],
+    [{ role: 'member' }, false, 'operators', 'canWrite'],
+    [{ role: 'member', frozen: true }, false, 'members', 'isFrozen'],
+    [{ role: 'member', muted: true }, false, 'members', 'isMuted'],
+    [{ role: 'operator', frozen: true }, false, 'owners', 'canModerate canWrite'],
+    [{ role: 'owner' }, false, 'owners', all],
+    [{ role: 'member', frozen: true, muted: true }, true, 'owners', all],
+  ]) {
+    const rights = rightsOf(room, { isAdmin, values: { invite } })
+    assert.equal(Object.keys(rights).filter((name) => rights[name] === true).join(' '), wanted, JSON.stringify(room))
+  }
+})
+
+test('a run has at most 20 joins of one day', () => {
+  const joins = Array.from({ length: 24 }, (_, i) => (
+    { key: `k${i}`, from: { id: `u${i}` }, at: i < 23 ? 0 : 86_400_000, event: { type: 'joined' }, deleted: i === 22 }
+  ))
+  const { messages, runs } = rowsOf(joins)
+  assert.deepEqual(messages.map(({ key }) => runs.get(key).length), [20, 2, 1])
+})
+
+test('a preview accepts any data, and does not name the peer', () => {
+  assert.deepEqual(['a', { text: 'b' }, { text: 1 }, null].map(textOfData), ['a', 'b', undefined, undefined])
+  assert.deepEqual([cut('a😀', 2, '…'), cut('a😀', 3, '…')], ['a…', 'a😀'])
+  const last = { text: '', file: 'image/png', from: { id: 'bob' } }
+  assert.deepEqual(previewOfRoom({ last }), { text: '', type: 'text', file: 'picture', writer: last.from })
+  assert.equal(previewOfRoom({ last, peer: { id: 'bob' } }).writer, undefined)
+})
