@@ -12,6 +12,7 @@ export default ts.config(
       '@typescript-eslint/restrict-template-expressions': ['error', { allowNumber: true }],
       '@typescript-eslint/no-explicit-any': 'off', // messages and values hold any JSON, as the app decides
       '@typescript-eslint/no-invalid-void-type': 'off', // an event without a value has the type void
+      '@typescript-eslint/no-unsafe-enum-assignment': 'off', // there are no enums, and it takes a tenth of the time of all rules
     },
   },
   {
