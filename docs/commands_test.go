@@ -1,4 +1,4 @@
-//go:build linux
+//go:build linux && real
 
 package docs_test
 
@@ -16,7 +16,7 @@ import (
 
 const commandsHead = `# Commands
 
-<!-- Generated. After a change run: go test ./docs -run TestCommandList -update -->
+<!-- Generated. After a change run: go test -tags real ./docs -run TestCommandList -update -->
 
 With ` + "`--help`" + ` each command prints its flags. The [reference](reference.md#exit-codes) has the exit codes. ` + "`madang bench`" + ` runs
 only on Linux.

@@ -1,4 +1,4 @@
-//go:build unix
+//go:build unix && real
 
 // Package docs_test runs what the documents tell people to type.
 package docs_test
