@@ -1,7 +1,7 @@
 //go:build linux
 
 // Command peers compares Madang with other brokers on this machine. It builds Madang, finds the other brokers and
-// runs the same scenarios of madang bench with each. It writes the medians as tables to docs/performance.md.
+// runs the same scenarios of madang bench with each. It writes the medians as tables to docs/benchmarks.md.
 //
 //	main -> find      builds and finds brokers: *broker
 //	     -> compare   every row, every run, every broker: measure -> *outcome
@@ -66,7 +66,7 @@ func parse(args []string, stderr io.Writer) (*options, error) {
 	fl.IntVar(&o.runs, "runs", 3, "`number` of runs, of which the median counts")
 	fl.DurationVar(&o.duration, "duration", 10*time.Second, "`time` that is measured in a run")
 	fl.DurationVar(&o.timeout, "timeout", 3*time.Minute, "longest `time` of a run, including setup and cleanup")
-	fl.StringVar(&o.out, "out", "docs/performance.md", "`file` to write the tables into; - = standard output")
+	fl.StringVar(&o.out, "out", tablesFile, "`file` to write the tables into; - = standard output")
 	fl.StringVar(&o.json, "json", "", "`file` for the report of every run, one line of JSON each")
 	fl.StringVar(&o.madang, ours, "", "`program` to measure, instead of a new build")
 	fl.StringVar(&o.previous, previous, "", "`program` of an earlier madang, which runs in turn; prints a table of the changes")
@@ -158,7 +158,13 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 		_, err := io.WriteString(stdout, document)
 		return err
 	}
-	return os.WriteFile(o.out, []byte(document), 0o644)
+	if err := os.WriteFile(o.out, []byte(document), 0o644); err != nil || o.out != tablesFile {
+		return err
+	}
+	if document, err = summarised("."); err != nil {
+		return err
+	}
+	return os.WriteFile(summaryFile, []byte(document), 0o644)
 }
 
 // document returns the text for the file that -out names. With -rows, the other rows of its tables stay.

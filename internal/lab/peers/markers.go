@@ -13,7 +13,7 @@ import (
 // markers contains the lines that enclose a generated part of a document.
 type markers struct{ begin, end string }
 
-// The generated parts of a document. The summary is optional.
+// The generated parts of the documents.
 var (
 	tables  = markers{"<!-- bench-peers: begin -->", "<!-- bench-peers: end -->"}
 	summary = markers{"<!-- bench-peers summary: begin -->", "<!-- bench-peers summary: end -->"}
@@ -55,8 +55,8 @@ func (m markers) replace(document, text string) (string, error) {
 	return before + "\n" + strings.Trim(text, "\n") + "\n\n" + after, nil
 }
 
-// revised returns the content of a document with new tables, and with their summary if it has one. revise gets the
-// present tables and returns the new ones. A file that does not exist counts as blank.
+// revised returns the content of a document with new tables. revise gets the present tables and returns the new ones.
+// A file that does not exist counts as blank.
 func revised(file string, revise func(page string) (string, error)) (string, error) {
 	text, err := os.ReadFile(file)
 	document := string(text)
@@ -79,12 +79,5 @@ func revisedText(document string, revise func(page string) (string, error)) (str
 	if page, err = revise(page); err != nil {
 		return "", err
 	}
-	if document, err = tables.replace(document, page); err != nil || !strings.Contains(document, summary.begin) {
-		return document, err
-	}
-	table, err := summarise(page)
-	if err != nil {
-		return "", err
-	}
-	return summary.replace(document, table)
+	return tables.replace(document, page)
 }

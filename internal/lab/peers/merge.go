@@ -39,7 +39,7 @@ func (c *comparison) merge(page string, day time.Time, m machine) (string, error
 	if err := c.checkPeers(s); err != nil {
 		return "", err
 	}
-	origin := fmt.Sprintf("  # measured again on %s: madang %s, %s, %s",
+	origin := fmt.Sprintf("  # %s: madang %s, %s, %s",
 		day.Format(time.DateOnly), c.brokers[0].version, plural(c.runs, "run", "runs"), m)
 	list := s.find(0, scenarios)
 	for i := range c.groups {

@@ -39,7 +39,7 @@ func TestMergeReplacesOnlyItsRows(t *testing.T) {
 	single.brokers[0].version = "v2"
 	command := single.commandOf(&single.groups[0].rows[0])
 	want := strings.Replace(whole.page(someDay, someMachine), command,
-		command+"  # measured again on 2026-01-03: madang v2, 3 runs, Some CPU, 2 cores, Linux 6.1.0; the data is on ext4", 1)
+		command+"  # 2026-01-03: madang v2, 3 runs, Some CPU, 2 cores, Linux 6.1.0; the data is on ext4", 1)
 	for range 2 {
 		var err error
 		if page, err = single.merge(page, someDay.AddDate(0, 0, 1), someMachine); err != nil || page != want {
@@ -71,8 +71,8 @@ func TestMergeRefuses(t *testing.T) {
 
 // TestSummaryIsThatOfTheTables checks that the first table of docs/performance.md has the measured figures.
 func TestSummaryIsThatOfTheTables(t *testing.T) {
-	const file = "../../../docs/performance.md"
-	want, err := revised(file, func(page string) (string, error) { return page, nil })
+	const file = "../../../" + summaryFile
+	want, err := summarised("../../..")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -115,7 +115,7 @@ func messengerGroup() group {
 	killed.args = slices.Concat(three.args, []string{"--reconnect", "--progress"})
 	return group{
 		"A messenger",
-		"[The load of a messenger](#the-load-of-a-messenger), with MQTT 5. Unless a row says otherwise, 5,000 users with stored " +
+		"[The load of a messenger](bench.md#the-load-of-a-messenger), with MQTT 5. Unless a row says otherwise, 5,000 users with stored " +
 			"sessions send 300 messages/s.",
 		slices.Concat(stored, clean, []row{
 			withFloor(messengerRow("users-1500", "1,500 users", 1500, rate, sized)),

@@ -4,9 +4,17 @@ package main
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+)
+
+// The pages of the manual with all tables and with their summary.
+const (
+	tablesFile  = "docs/benchmarks.md"
+	summaryFile = "docs/performance.md"
 )
 
 // highlights are the lines of the summary: a row, the index of its figure, and a label that needs no table around it.
@@ -18,6 +26,7 @@ var highlights = []struct {
 }{
 	{"messenger-300", 0, "a messenger, 5,000 users, 300 messages/s"},
 	{"messenger-300", 2, "the same"},
+	{"messenger-300", 3, "the same"},
 	{"room-q0-10000", 0, "one room, 10,000 readers, QoS 0, full load"},
 	{"room-q1-500", 0, "one room, 500 readers, QoS 1, full load"},
 	{"offered-q1-500", 0, "one room, 500 readers, QoS 1, 40 messages/s"},
@@ -28,6 +37,23 @@ var highlights = []struct {
 	{"return-100", 0, "100 sessions resume after 1,000 messages"},
 	{"conn", 1, "10,000 idle connections"},
 	{"plain-q1-500", 0, "one plain topic, 500 subscribers, QoS 1, full load"},
+}
+
+// summarised returns the content of summaryFile with the highlights of tablesFile. Both are below root.
+func summarised(root string) (string, error) {
+	page, err := os.ReadFile(filepath.Join(root, tablesFile))
+	if err != nil {
+		return "", err
+	}
+	table, err := summarise(string(page))
+	if err != nil {
+		return "", err
+	}
+	document, err := os.ReadFile(filepath.Join(root, summaryFile))
+	if err != nil {
+		return "", err
+	}
+	return summary.replace(string(document), table)
 }
 
 // summarise returns a table with the highlights of a page. It copies the cells, without the null broker.
