@@ -36,9 +36,9 @@ const referenceHead = `# Reference
 A call has the same parameters and result over HTTP and MQTT. HTTP paths begin with ` + "`/api/v1`" + `. Over HTTP the parameters are in path,
 query and body, over MQTT in ` + "`params`" + ` (see [MQTT](mqtt.md#calls)). A running node shows types and results at ` + "`/api/docs`" + `.
 
-* **Scope** is what a [service key](auth.md#service-keys) needs. Users need no scope.
+* **Scope** is what a [service key](auth.md#api-keys-service-keys) needs. Users need no scope.
 * Over HTTP, reads take ` + "`consistency=strong`" + `: the result includes everything that any node acknowledged before, except read marks sent over MQTT.
-  Only a [read mark](messages.md#read-marks) that was published over MQTT can follow its PUBACK by about a second.
+  Only a [read mark](messages.md#read-receipts-and-read-marks) that was published over MQTT can follow its PUBACK by about a second.
 * The header ` + "`Idempotency-Key`" + ` is the ` + "`cid`" + ` of a message.
 
 | MQTT | HTTP | parameters | scope | |
