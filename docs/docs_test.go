@@ -128,6 +128,12 @@ func start(t *testing.T, dir string, name string, args ...string) (io.Writer, <-
 	return in, all
 }
 
+// startShell starts a shell that finds the built program as madang.
+func startShell(t *testing.T, root string) (io.Writer, <-chan string) {
+	t.Helper()
+	return start(t, root, "env", "PATH="+filepath.Join(root, "bin")+":"+os.Getenv("PATH"), "bash")
+}
+
 // matches reports whether a line is what the document shows.
 func matches(want, got string) bool {
 	parts := strings.Split(want, "…")
@@ -245,7 +251,7 @@ func followCluster(t *testing.T, file, network string, grows bool) {
 		return out
 	}
 	banners := []<-chan string{run("3", ""), run("1", ""), run("2", "")}
-	shell, out := start(t, root, "bash")
+	shell, out := startShell(t, root)
 	const backup = "before-upgrade.backup"
 	local := strings.NewReplacer("127.0.0.", network, backup, filepath.Join(t.TempDir(), backup))
 	nodes := 3
@@ -337,10 +343,10 @@ func follow(t *testing.T, file string) {
 	mqtt, web := address("MQTT"), address("HTTP API")
 	port := mqtt[strings.LastIndexByte(mqtt, ':')+1:]
 	local := strings.NewReplacer("127.0.0.1:8080", web, "-h 127.0.0.1", "-h 127.0.0.1 -p "+port,
-		"bin/madang pub", "bin/madang pub -p "+port, "bin/madang sub", "bin/madang sub -p "+port,
-		"bin/madang bench room", "bin/madang bench room -p "+port)
+		"madang pub", "madang pub -p "+port, "madang sub", "madang sub -p "+port,
+		"madang bench room", "madang bench room -p "+port)
 
-	shell, out := start(t, root, "bash")
+	shell, out := startShell(t, root)
 	api := commands(t, "guide.md")[0][0] // the shell function that the pages share
 	ask(t, shell, out, nil, "guide.md", api, local.Replace(api.text))
 	for _, block := range commands(t, file) {
