@@ -63,8 +63,8 @@ func followInstallation(t *testing.T, file string) {
 	}
 }
 
-// TestGoInstall runs the README's go install, and gets the chat page from the installed program. Git reads a repository
-// with the files of this tree in place of the public one. The other modules come from the module cache.
+// TestGoInstall installs the program from a local git URL, and gets the chat page from it. Git reads a repository
+// with the files of this tree in place of the module's path. The other modules come from the module cache.
 func TestGoInstall(t *testing.T) {
 	if !scale.IsFull() {
 		t.Skip("it compiles the whole module a second time; make test-full runs it")
@@ -72,8 +72,7 @@ func TestGoInstall(t *testing.T) {
 	t.Parallel()
 	tool.Find(t, "git")
 	root, dir := built(t), t.TempDir()
-	install := found(t, "../README.md", `(?m)^(go install \S+)`)
-	serve := found(t, "../README.md", `(?m)^(madang serve --dev)`)
+	const install = "go install github.com/madang-chat/madang/cmd/madang@latest"
 	// The fixed tag and -trimpath let the build cache reuse packages, although the module cache is new. The module's
 	// own packages are compiled a second time, so they are not optimised.
 	cmd := exec.CommandContext(t.Context(), "bash", "-ec", `
@@ -86,14 +85,47 @@ func TestGoInstall(t *testing.T) {
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(),
 		"GOFLAGS=-trimpath -modcacherw -ldflags=-w '-gcflags=github.com/madang-chat/...=-N -l -dwarf=false'",
-		"TREE="+root, "CGO_ENABLED=0", "GONOPROXY=github.com/madang-chat", "GOSUMDB=off",
+		"TREE="+root, "CGO_ENABLED=0", "GOPRIVATE=github.com/madang-chat", "GONOPROXY=github.com/madang-chat", "GOSUMDB=off",
 		"GIT_CONFIG_GLOBAL="+os.DevNull, "GIT_ALLOW_PROTOCOL=file", "GIT_CONFIG_COUNT=1",
 		"GIT_CONFIG_KEY_0=url.file://"+dir+"/repository.insteadOf", "GIT_CONFIG_VALUE_0=https://github.com/madang-chat/madang")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v\n%s", install, err, out)
 	}
-	_, banner := start(t, dir, "bash", "-c", "exec "+filepath.Join(dir, "bin", serve)+freePorts)
-	next(t, banner, "the version", func(l string) bool { return strings.HasPrefix(l, "madang v0.0.1") })
+	expectChat(t, filepath.Join(dir, "bin", "madang"), "v0.0.1")
+}
+
+// TestGoInstallFromClone runs the go install of the guide.
+func TestGoInstallFromClone(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	runScript(t, built(t), found(t, "guide.md", `(?m)^(.*go install .*)$`), "GOBIN="+dir)
+	expectChat(t, filepath.Join(dir, "madang"), "")
+}
+
+// TestModuleBesideClone runs the commands of go.md that build a program with hooks.
+func TestModuleBesideClone(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	runScript(t, dir, strings.ReplaceAll(found(t, "go.md", "(?s)```sh\n(.*?)```"), "../madang", `"$TREE"`), "TREE="+built(t))
+	expectChat(t, filepath.Join(dir, "mybroker"), "")
+}
+
+// runScript runs shell commands in dir, and fails the test at their first error.
+func runScript(t *testing.T, dir, text string, env ...string) {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), "bash", "-ec", text)
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), env...)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v\n%s", text, err, out)
+	}
+}
+
+// expectChat starts a program as the guide does, and checks the beginning of its version and its chat page.
+func expectChat(t *testing.T, program, version string) {
+	t.Helper()
+	args := strings.Fields(found(t, "guide.md", `(?m)^madang (serve .*)$`) + freePorts)
+	_, banner := start(t, filepath.Dir(program), program, args...)
+	next(t, banner, "the version", func(l string) bool { return strings.HasPrefix(l, "madang "+version) })
 	if page := get(t, "http://"+addressIn(t, banner, "chat page")+"/chat/"); !strings.Contains(string(page), "chat.js") {
 		t.Errorf("the chat page has no script:\n%s", page)
 	}

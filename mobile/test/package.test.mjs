@@ -28,11 +28,6 @@ async function shell(script) {
   await run('bash', ['-ec', script], { cwd: project, env }).catch(({ stdout, stderr }) => assert.fail(`${script}\n${stdout}${stderr}`))
 }
 
-async function pack(directory) {
-  const { stdout } = await run('npm', ['pack', '--silent', '--ignore-scripts', '--pack-destination', project], { cwd: directory })
-  return `file:${stdout.trim()}`
-}
-
 before(async () => {
   [project, node] = await Promise.all([mkdtemp(join(tmpdir(), 'madang-expo-')), start()])
   await write('package.json', {
@@ -45,10 +40,12 @@ before(async () => {
   await copyFile(join(mobile, 'package-lock.json'), join(project, 'package-lock.json')) // npm keeps only what the project needs
   await shell('npm install')
 
-  const [own, library] = await Promise.all([pack(mobile), pack(join(mobile, '../web/client'))])
+  const [pack, install] = blocks(readme, 'sh')
+  // make has run npm ci and the builds.
+  await shell(`cd '${mobile}..' && ${/^npm pack .*/m.exec(pack)[0]} --ignore-scripts --pack-destination '${project}'`)
   // Each package gets the version of this directory, so that a new release of Expo changes no result.
-  const exact = { ...versions, '@madang/react-native': own, '@madang/chat': library, expo: undefined }
-  await shell(blocks(readme, 'sh')[0].replace(/\S+/g, word => exact[word] ? `${word}@${exact[word]}` : word))
+  const exact = { ...versions, expo: undefined }
+  await shell(install.replaceAll('../madang/', './').replace(/\S+/g, word => exact[word] ? `${word}@${exact[word]}` : word))
   await write('App.tsx', blocks(readme, 'tsx')[0].replace('https://chat.example.com', node.url))
   await shell('npx expo export --platform all --source-maps')
 })

@@ -9,9 +9,9 @@ import { newProject, run, web } from './package.mjs'
 test('a fresh clone packs a package with a version, and with all its entries', async (t) => {
   const clone = await mkdtemp(join(tmpdir(), 'madang-clone-'))
   t.after(() => rm(clone, { recursive: true, force: true }))
-  await cp(web, clone, { recursive: true, filter: (path) => !['node_modules', 'dist'].includes(basename(path)) })
+  await cp(web, join(clone, 'web'), { recursive: true, filter: (path) => !['node_modules', 'dist'].includes(basename(path)) })
 
-  const project = await newProject(['mqtt', 'react'], { clone: join(clone, 'client') })
+  const project = await newProject(['mqtt', 'react'], { clone })
   t.after(() => rm(project, { recursive: true, force: true }))
   const installed = join(project, 'node_modules/@madang/chat')
   const { version, exports } = JSON.parse(await readFile(join(installed, 'package.json'), 'utf8'))

@@ -1,4 +1,4 @@
-// The npm package of the client library, as an app installs it: its types, its README's examples and its size.
+// The npm package of the client library, as an app installs it: its types, its first examples and its size.
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { readFile, rm, writeFile } from 'node:fs/promises'
@@ -11,9 +11,8 @@ import { start } from './madang.mjs'
 import { blocks, newProject, run, web } from './package.mjs'
 import { until } from './until.mjs'
 
-const client = join(web, 'client')
-const readme = await readFile(join(client, 'README.md'), 'utf8')
-const examples = (language) => blocks(readme, language)
+const pages = await Promise.all(['../docs/javascript.md', '../README.md'].map((page) => readFile(join(web, page), 'utf8')))
+const examples = (language) => pages.flatMap((page) => blocks(page, language))
 
 let app // an empty project with the package
 before(async () => { app = await newProject(['mqtt']) })
@@ -42,8 +41,8 @@ export const title: string = last?.from.name ?? room.name
 test('the examples of the README run and print what they say', async (t) => {
   const node = await start()
   t.after(() => node.stop())
-  const codes = examples('js')
-  assert.equal(codes.length, 4)
+  const codes = examples('javascript')
+  assert.equal(codes.length, 5)
   for (const [i, code] of codes.entries()) {
     const file = join(app, `example${i}.js`)
     await writeFile(file, code.replaceAll('http://127.0.0.1:8080', node.url).replaceAll('ws://127.0.0.1:8080', node.url.replace('http', 'ws')))

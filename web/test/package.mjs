@@ -1,6 +1,6 @@
-// Makes empty projects that have installed the packed library, as an app does.
+// Makes empty projects that have installed the packed library, with the commands of docs/javascript.md.
 import { execFile } from 'node:child_process'
-import { mkdtemp, writeFile } from 'node:fs/promises'
+import { mkdtemp, readFile, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -10,15 +10,16 @@ export const web = new URL('..', import.meta.url).pathname
 
 // newProject returns the directory of a project with the library and the named packages. These are links into
 // web/node_modules, so they have the versions of the lock file and need no registry.
-// It packs web/client as make test-browser has built it. With clone, it builds and packs that copy of the directory.
+// It packs web/client as make test-browser has built it. With clone, it builds and packs that copy of the repository.
 export async function newProject(packages, { clone, parent = tmpdir() } = {}) {
   const project = await mkdtemp(join(parent, 'madang-app-'))
-  const pack = ['pack', '--silent', `--ignore-scripts=${!clone}`, '--pack-destination', project]
-  const { stdout } = await run('npm', pack, { cwd: clone ?? join(web, 'client') })
-  const archive = join(project, stdout.trim())
+  const [pack, install] = blocks(await readFile(join(web, '../docs/javascript.md'), 'utf8'), 'sh')
+  const shell = (command, args, cwd) => run('sh', ['-ec', `${command.trim()} "$@"`, 'sh', ...args], { cwd })
+  await shell(pack, ['--silent', `--ignore-scripts=${!clone}`, '--pack-destination', project], clone ?? join(web, '..'))
   const links = ['linkifyjs', 'standardwebhooks', ...packages].map((name) => join(web, 'node_modules', name))
   await writeFile(join(project, 'package.json'), '{"name":"app","private":true,"type":"module"}')
-  await run('npm', ['install', '--no-audit', '--no-fund', '--offline', '--legacy-peer-deps', '--ignore-scripts', archive, ...links], { cwd: project })
+  const flags = ['--no-audit', '--no-fund', '--offline', '--legacy-peer-deps', '--ignore-scripts']
+  await shell(install.replace('../madang/', './').replace(' mqtt', ''), [...flags, ...links], project)
   return project
 }
 

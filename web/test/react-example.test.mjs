@@ -29,7 +29,7 @@ before(async () => {
   await writeFile(config, blocks(issuerPage, 'yaml')[0].replace('jwt.secret', join(home, 'jwt.secret')).replace('5173', port))
   node = await start({ config, dev: false, set: ['rooms.typing_ttl=1m'] })
 
-  const packages = /npm install @madang\/chat (.*)/.exec(reactPage)[1].split(' ')
+  const packages = /npm install \.\.\/madang\/madang-chat-\*\.tgz (.*)/.exec(reactPage)[1].split(' ')
   project = await newProject([...packages, 'jose'], { parent: home })
   await cp(example, project, { recursive: true })
   await save('main.jsx', await readFile(join(example, 'main.jsx'), 'utf8'))
