@@ -338,3 +338,17 @@ testdata/browser/node_modules/.done: testdata/browser/package-lock.json
 	scripts/deps.sh browser
 	cd $(@D)/.. && npm ci --no-audit --no-fund --loglevel=error
 	touch $@
+
+.PHONY: docs
+docs: docs/node_modules/.done ## the manual as a site with search, into docs/.vitepress/dist; a dead link or an unlisted page fails it
+	cd docs && npm run build
+	@echo "To read it: npm run preview --prefix docs"
+
+.PHONY: test-docs
+test-docs: docs web/node_modules/.done ## the site's types and format, and its search and layout in Chromium
+	cd docs && npm run check
+	node --test --test-reporter=spec --test-timeout=600000 docs/site.test.mjs
+
+docs/node_modules/.done: docs/package-lock.json
+	cd docs && npm ci --ignore-scripts --no-audit --no-fund --loglevel=error
+	touch $@

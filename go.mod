@@ -3,6 +3,7 @@ module github.com/madang-chat/madang
 go 1.26.8
 
 ignore (
+	./docs/node_modules
 	./mobile/node_modules
 	./web/node_modules
 )

@@ -1,0 +1,22 @@
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path/posix'
+import type { DefaultTheme } from 'vitepress'
+import { index, routeOf } from './collect'
+
+/** Returns the groups of the index with their pages. It throws if a page of docs/ is in no group. */
+export function readSidebar(root: string): DefaultTheme.SidebarItem[] {
+  const unlisted = new Set(
+    readdirSync(join(root, 'docs')).filter((name) => name.endsWith('.md') && name !== 'README.md'),
+  )
+  const [, ...sections] = readFileSync(join(root, index), 'utf8').split(/^## /m)
+  const groups = sections.map((section) => ({
+    text: section.split('\n')[0],
+    collapsed: false,
+    items: [...section.matchAll(/^\* \[(.+?)\]\((.+?)\)/gm)].map(([, text, path = '']) => {
+      unlisted.delete(path)
+      return { text, link: routeOf(join('docs', path)) }
+    }),
+  }))
+  if (unlisted.size > 0) throw new Error(`${index} must list ${[...unlisted].join(', ')}`)
+  return groups
+}
