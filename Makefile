@@ -217,11 +217,11 @@ trace: ## when a single message passes each step, on one node and on three
 	$(call real-suite,trace,-tags trace -v)
 
 .PHONY: figures
-figures: ## times and memory of files, push, monitoring and tickets, for docs/performance.md; writes 10 GB of temporary files
+figures: ## times and memory of files, push, monitoring and tickets, for docs/timings.md; writes 10 GB of temporary files
 	MADANG_FIGURES=1 $(GO) test -tags real -count=1 -timeout 30m -v -p 1 -run TestFigure ./internal/test/load ./internal/test/desk
 
 .PHONY: bench-peers
-bench-peers: ## compare with other brokers, into docs/performance.md: make bench-peers ARGS='-rows room -runs 1 -out -'
+bench-peers: ## compare with other brokers, into docs/benchmarks.md: make bench-peers ARGS='-rows room -runs 1 -out -'
 	scripts/deps.sh peers
 	$(GO) run ./internal/lab/peers $(ARGS)
 
@@ -344,10 +344,13 @@ docs: docs/node_modules/.done ## the manual as a site with search, into docs/.vi
 	cd docs && npm run build
 	@echo "To read it: npm run preview --prefix docs"
 
-.PHONY: test-docs
-test-docs: docs web/node_modules/.done ## the site's types and format, and its search and layout in Chromium
+.PHONY: docs-check
+docs-check: docs/node_modules/.done
 	cd docs && npm run check
-	node --test --test-reporter=spec --test-timeout=600000 docs/site.test.mjs
+
+.PHONY: test-docs
+test-docs: docs docs-check web/node_modules/.done ## the site's types and format, and its search and layout in Chromium
+	$(NODE_TEST) docs/site.test.mjs
 
 docs/node_modules/.done: docs/package-lock.json
 	cd docs && npm ci --ignore-scripts --no-audit --no-fund --loglevel=error

@@ -45,7 +45,7 @@ type duty struct {
 	by   string                   // the method of tx that deletes them with other records, or in a later command
 	line string                   // the names of their lines in the export, which hooks/calls writes
 
-	reason string // why they stay, or are not exported, by design; docs/auth.md has the reasons that users can notice
+	reason string // why they stay, or are not exported, by design; docs/privacy.md has the reasons that users can notice
 }
 
 // Duties that several rows share.

@@ -1,4 +1,4 @@
-// <madang-chat>: the chat app inside a page of any framework. docs/browser.md describes its attributes.
+// <madang-chat>: the chat app inside a page of any framework. docs/element.md describes its attributes.
 import type { Login } from '@madang/chat'
 import { render } from 'preact'
 import { preferredLanguage } from '../ui/context'
