@@ -1,4 +1,5 @@
-// Package frozen holds the names, types and defaults that users of the releases depend on.
+//go:build real
+
 package frozen
 
 import (
@@ -24,11 +25,11 @@ const root = "../../.."
 const reason = " ## "
 
 // TestFrozen checks that each row in testdata is true for today's build, because users depend on it. Additions are
-// allowed. The release that contains them adds their rows with `go test ./internal/test/frozen -update`.
+// allowed. The release that contains them adds their rows with `go test ./internal/test/frozen -tags real -update`.
 func TestFrozen(t *testing.T) {
 	binary, source := process.Build(t), root
 	if *update {
-		binary, source = release.Binary(t), release.Source(t)
+		binary, source = release.Last.Binary(t), release.Last.Source(t)
 		updateTypes(t, source)
 	}
 	all := gather(t, binary, source)
@@ -50,10 +51,10 @@ func TestFrozen(t *testing.T) {
 	}
 }
 
-// updateTypes adds the types of the client library in source to testdata/types.txt. They need the TypeScript compiler,
-// so make web checks them.
+// updateTypes adds the types of the npm packages, the element and the widget in source to testdata/types.txt.
+// They need the TypeScript compiler, so make web checks them.
 func updateTypes(t *testing.T, source string) {
-	out, err := exec.CommandContext(t.Context(), "node", root+"/web/test/frozen-types.mjs", "--update", source+"/web").CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), "node", root+"/web/test/frozen-types.mjs", "--update", source).CombinedOutput()
 	if err != nil {
 		t.Fatalf("cannot list the types of the client library; run make web first: %v\n%s", err, out)
 	}

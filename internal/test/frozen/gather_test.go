@@ -1,3 +1,5 @@
+//go:build real
+
 package frozen
 
 import (
@@ -7,6 +9,7 @@ import (
 	"fmt"
 	"maps"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,6 +20,7 @@ import (
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/process"
+	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
@@ -25,6 +29,9 @@ import (
 func gather(t *testing.T, binary, source string) map[string][]string {
 	t.Helper()
 	n := process.Start(t, binary, t.TempDir(), "--config", "testdata/webhooks.yaml")
+	sim.Eventually(t, "the node has counted its store", func() bool { // some metrics are missing before
+		return bytes.Contains(n.Get("http://"+n.Ops+"/metrics"), []byte("\nmadang_rooms "))
+	})
 	return map[string][]string{
 		"commands": commands(t, binary),
 		"exits":    exits(t, binary),
@@ -34,6 +41,7 @@ func gather(t *testing.T, binary, source string) map[string][]string {
 		"mqtt":     document(t, n.Get("http://"+n.Web+"/api/asyncapi.json")),
 		"rpc":      calls(t, n),
 		"lib":      library(t, n, source),
+		"pages":    pages(t, n),
 	}
 }
 
@@ -51,19 +59,43 @@ func library(t *testing.T, n *process.Node, source string) (rows []string) {
 			continue
 		}
 		path := "/lib/" + f.Name()
-		response, err := webtest.Client.Head("http://" + n.Web + path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		_ = response.Body.Close()
-		kind, _, _ := strings.Cut(response.Header.Get("Content-Type"), ";")
-		rows = append(rows, path+" = "+kind)
+		rows = append(rows, path+" = "+mediaType(t, n, path))
 		text := string(n.Get("http://" + n.Web + path))
 		if i := strings.LastIndex(text, "export{"); i >= 0 {
 			for _, name := range exportedName.FindAllStringSubmatch(text[i:], -1) {
 				rows = append(rows, path+" exports = "+name[1])
 			}
 		}
+	}
+	return rows
+}
+
+// mediaType returns the media type of a file that the node serves, or else the status of its answer.
+func mediaType(t *testing.T, n *process.Node, path string) string {
+	response, err := webtest.Client.Head("http://" + n.Web + path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_ = response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return response.Status
+	}
+	kind, _, _ := strings.Cut(response.Header.Get("Content-Type"), ";")
+	return kind
+}
+
+var cssProperty = regexp.MustCompile(`var\((--madang-[a-z-]+)`)
+
+// pages lists the addresses that sites, bookmarks and installed apps contain, and the CSS properties of the element.
+func pages(t *testing.T, n *process.Node) (rows []string) {
+	for _, path := range []string{
+		"/chat/", "/chat/worker.js", "/chat/manifest.webmanifest", "/console/", "/examples/board/", "/support/loader.js",
+		"/support/panel/?desk=shop", "/support/inbox/", "/support/inbox/worker.js", "/support/inbox/manifest.webmanifest",
+	} {
+		rows = append(rows, path+" = "+mediaType(t, n, path))
+	}
+	for _, m := range cssProperty.FindAllSubmatch(n.Get("http://"+n.Web+"/lib/element.js"), -1) {
+		rows = append(rows, "<madang-chat> CSS property = "+string(m[1]))
 	}
 	return rows
 }

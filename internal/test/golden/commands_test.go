@@ -32,7 +32,8 @@ var newFields = map[string]int{
 // TestCommandBytes checks that today's build encodes and decodes each command of a release in the same way. The levels
 // of the release must have no other command, and no command may have a field that the release would ignore.
 func TestCommandBytes(t *testing.T) {
-	for commit, level := range levels {
+	for _, r := range release.All {
+		commit, level := r.Short(), r.Level
 		file := filepath.Join("testdata", commit, "commands.txt")
 		released := map[byte]bool{command.KindOf(new(command.RaiseLevel)): true} // it leads away from the first release
 		text, err := os.ReadFile(file)

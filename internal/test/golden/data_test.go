@@ -1,8 +1,9 @@
+//go:build real
+
 package golden_test
 
 import (
 	"encoding/json"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -11,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/madang-chat/madang/internal/test/golden"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/process"
 	"github.com/madang-chat/madang/internal/test/release"
@@ -22,24 +22,18 @@ import (
 // firstSessionEnds is the last day of the stored session in the data of the first release, which has the default expiry.
 var firstSessionEnds = time.Date(2027, time.January, 23, 0, 0, 0, 0, time.UTC)
 
-// TestData checks that today's build opens the data of each release and gives the same answers. The last release must
+// TestData checks that today's build opens the data of each release and gives the same answers. The release must
 // then open the data that today's build has used: until the level is raised, an operator can go back.
 func TestData(t *testing.T) {
 	today := process.Build(t)
-	for commit, level := range levels {
-		file := filepath.Join("testdata", commit, "data.gob.gz")
-		var data Data
-		if err := golden.Read(file, &data); err != nil {
-			t.Fatalf("%s: %v", file, err)
-		}
+	for _, r := range release.All {
+		commit, level := r.Short(), r.Level
+		data := readData(t, r)
 		t.Run(commit+" data directory", func(t *testing.T) {
-			dir := t.TempDir()
-			if err := golden.Unpack(dir, data.Folder); err != nil {
-				t.Fatal(err)
-			}
+			dir := unpack(t, data.Folder)
 			run(t, today, "verify", "--data-dir", dir)
 			n := process.Start(t, today, dir, lasting...)
-			compareAnswers(t, data.Answers, ask(t, n, data.Answers))
+			compareAnswers(t, data.Answers, ask(t, n.Web, data.Answers))
 			if level > 1 || time.Now().Before(firstSessionEnds) {
 				resume(t, n)
 			}
@@ -47,27 +41,35 @@ func TestData(t *testing.T) {
 				resumePlain(t, n)
 				checkRecordsOfLevel2(t, n, &data)
 			}
+			if level >= 3 {
+				checkRecordsOfLevel3(t, n, &data)
+			}
 			post(t, webtest.Login(t, n.Web, "ann", "x"), "fruit", `{"data":{"text":"from the new build"}}`)
 			n.Stop()
 			run(t, today, "verify", "--data-dir", dir)
 
-			last := release.Binary(t)
+			last := release.OfLevel(max(level, 2)).Binary(t) // 0.1.0 is no way back
 			run(t, last, "verify", "--data-dir", dir)
 			n = process.Start(t, last, dir)
 			page := webCall(t, webtest.Login(t, n.Web, "ann", "x"), "GET /rooms/fruit/messages?limit=1", "")
 			if !strings.Contains(string(page), "from the new build") {
-				t.Errorf("the last release does not serve the message of today's build: %s", page)
+				t.Errorf("the release does not serve the message of today's build: %s", page)
 			}
 			n.Stop()
 		})
 		if level < command.Newest {
-			t.Run(commit+" at the newest level", func(t *testing.T) { raise(t, today, &data) })
+			t.Run(commit+" at the newest level", func(t *testing.T) { raise(t, today, level, &data) })
 		}
 		t.Run(commit+" backup and export", func(t *testing.T) {
 			dir := t.TempDir()
 			backup := filepath.Join(dir, "backup")
 			if err := os.WriteFile(backup, data.Backup, 0o600); err != nil {
 				t.Fatal(err)
+			}
+			if level >= 3 {
+				if err := os.Rename(unpack(t, data.BackupFiles), backup+".files"); err != nil {
+					t.Fatal(err)
+				}
 			}
 			run(t, today, "verify", backup)
 			run(t, today, "restore", backup, "--data-dir", filepath.Join(dir, "data"), "--set", "node.name=n1", "--set", "limits.disk_reserve=0")
@@ -76,6 +78,9 @@ func TestData(t *testing.T) {
 			webCall(t, admin, "POST /rooms/copy/import", string(data.Export))
 			if level >= 2 {
 				checkRecordsOfLevel2(t, n, &data)
+			}
+			if level >= 3 {
+				checkRecordsOfLevel3(t, n, &data)
 			}
 
 			i := slices.IndexFunc(data.Answers, func(a Answer) bool { return strings.Contains(a.Path, "view=log") })
@@ -89,24 +94,31 @@ func TestData(t *testing.T) {
 				if difference := missing(room, want, got); difference != "" {
 					t.Error(difference)
 				}
+				downloads := slices.Clone(data.Downloads)
+				for i := range downloads {
+					downloads[i].Path = strings.Replace(downloads[i].Path, "/rooms/fruit/", "/rooms/"+room+"/", 1)
+				}
+				compareDownloads(t, n.Web, downloads)
 			}
 		})
 	}
 }
 
 // raise raises the level on the data of an older release. The answers stay the same, and the new commands work.
-func raise(t *testing.T, binary string, data *Data) {
-	dir := t.TempDir()
-	if err := golden.Unpack(dir, data.Folder); err != nil {
-		t.Fatal(err)
-	}
+func raise(t *testing.T, binary string, level int, data *Data) {
+	dir := unpack(t, data.Folder)
 	n := process.Start(t, binary, dir)
 	webCall(t, webtest.Login(t, n.Web, "admin", "x"), "POST /cluster/upgrade", "")
 	if level := process.Ops(n.Ops).Status().Level; level != command.Newest {
 		t.Fatalf("level %d after the upgrade, want %d", level, command.Newest)
 	}
-	compareAnswers(t, data.Answers, ask(t, n, data.Answers))
-	talkAtLevel2(t, n)
+	compareAnswers(t, data.Answers, ask(t, n.Web, data.Answers))
+	if level < 3 {
+		talkAtLevel2(t, n)
+		talkAtLevel3(t, n, new(Data))
+	} else {
+		checkRecordsOfLevel3(t, n, data)
+	}
 	n.Stop()
 	run(t, binary, "verify", "--data-dir", dir)
 }
@@ -171,50 +183,4 @@ func resume(t *testing.T, n *process.Node) {
 	if err := json.Unmarshal(c.Next().Payload, &first); err != nil || first.Data.Text != "apple 0" {
 		t.Errorf("the stored session continues with %+v, %v; want the first message", first, err)
 	}
-}
-
-// compareAnswers reports what an answer no longer contains. New fields are allowed.
-func compareAnswers(t *testing.T, want, got []Answer) {
-	t.Helper()
-	for i, w := range want {
-		var a, b any
-		if err := json.Unmarshal([]byte(w.Body), &a); err != nil {
-			t.Fatal(err)
-		}
-		if err := json.Unmarshal([]byte(got[i].Body), &b); err != nil {
-			t.Fatalf("GET %s: %v: %s", w.Path, err, got[i].Body)
-		}
-		if difference := missing("", a, b); difference != "" {
-			t.Errorf("GET %s as %s: %s", w.Path, w.User, difference)
-		}
-	}
-}
-
-// missing describes the first value of want that is not in got.
-func missing(path string, want, got any) string {
-	switch w := want.(type) {
-	case map[string]any:
-		g, _ := got.(map[string]any)
-		for k, v := range w {
-			if d := missing(path+"."+k, v, g[k]); d != "" {
-				return d
-			}
-		}
-		return ""
-	case []any:
-		g, _ := got.([]any)
-		if len(g) != len(w) {
-			return fmt.Sprintf("%s has %d elements, in the release %d", path, len(g), len(w))
-		}
-		for i, v := range w {
-			if d := missing(fmt.Sprintf("%s[%d]", path, i), v, g[i]); d != "" {
-				return d
-			}
-		}
-		return ""
-	}
-	if want != got {
-		return fmt.Sprintf("%s is %v, in the release %v", path, got, want)
-	}
-	return ""
 }

@@ -14,16 +14,13 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// levels has the newest level of each release, by its folder in testdata.
-var levels = map[string]int{"5798eb3": 1, "10e6f18": 2}
-
 // lastRelease is the folder of the last release.
-var lastRelease = filepath.Join("testdata", release.Last[:7])
+var lastRelease = filepath.Join("testdata", release.Last.Short())
 
 func TestEveryReleaseIsListed(t *testing.T) {
 	folders, err := filepath.Glob("testdata/*/commands.txt")
-	if err != nil || len(folders) != len(levels) || levels[release.Last[:7]] != release.Level {
-		t.Errorf("levels must name the folders of %v, and %s with level %d: %v", folders, release.Last[:7], release.Level, err)
+	if err != nil || len(folders) != len(release.All) {
+		t.Errorf("release.All must have a row for each folder of %v, and no other: %v", folders, err)
 	}
 }
 

@@ -7,14 +7,16 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/internal/test/golden"
+	"github.com/madang-chat/madang/internal/test/release"
 	"github.com/madang-chat/madang/storage/command"
 )
 
 // TestLogs checks that a log of a release gives the same answers and the same store with today's build, key by key.
 // Otherwise nodes of two versions in one cluster would have different data.
 func TestLogs(t *testing.T) {
-	for commit := range levels {
-		file := filepath.Join("testdata", commit, "logs.gob.gz")
+	t.Parallel()
+	for _, r := range release.All {
+		file := filepath.Join("testdata", r.Short(), "logs.gob.gz")
 		var logs []*golden.Log
 		if err := golden.Read(file, &logs); err != nil {
 			t.Fatalf("%s: %v", file, err)

@@ -1,8 +1,9 @@
+//go:build real
+
 package golden_test
 
 import (
 	"fmt"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,18 +15,6 @@ import (
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/webtest"
 )
-
-// Data contains what a release stored, and its answers from that data.
-type Data struct {
-	Folder  []golden.File // of a node that was killed
-	Answers []Answer
-	Backup  []byte
-	Export  []byte // of the room fruit
-	Renewal string // secret of carl's tablet; from level 2 on
-}
-
-// Answer is the body of a GET.
-type Answer struct{ User, Path, Body string }
 
 // questions are asked of a new release, and stored with its answers. The answers do not depend on the time.
 var questions = []Answer{
@@ -46,6 +35,17 @@ var questions = []Answer{
 	{User: "admin", Path: "/users/carl"},
 	{User: "ann", Path: "/me/settings"},
 	{User: "ann", Path: "/users/ann/keys"},
+	{User: "ann", Path: "/rooms/fruit/files"},
+	{User: "ann", Path: "/me/files"},
+	{User: "ann", Path: "/users/ann"},
+	{User: "bob", Path: "/rooms"},
+	{User: "bob", Path: "/rooms/fruit/threads"},
+	{User: "bob", Path: "/rooms/attic/messages"},
+	{User: "bob", Path: "/me/settings"},
+	{User: "bob", Path: "/me/invitations"},
+	{User: "ann", Path: "/rooms/cellar/invitations"},
+	{User: "ann", Path: "/rooms/attic"},
+	{User: "admin", Path: "/namespace"},
 }
 
 // lasting are the settings that keep sessions, renewal secrets and plain messages for as long as tests open them.
@@ -65,6 +65,7 @@ func TestMake(t *testing.T) {
 	webCall(t, webtest.Login(t, n.Web, "admin", "x"), "POST /cluster/upgrade", "")
 	talk(t, n)
 	data := Data{Renewal: talkAtLevel2(t, n)}
+	talkAtLevel3(t, n, &data)
 	sim.Eventually(t, "a snapshot", func() bool {
 		snapshots, err := os.ReadDir(filepath.Join(dir, "raft", "snapshots"))
 		return err == nil && len(snapshots) > 0
@@ -76,14 +77,21 @@ func TestMake(t *testing.T) {
 	for i := range 20 {
 		post(t, ann, "fruit", fmt.Sprintf(`{"data":{"text":"after the restart %d"}}`, i))
 	}
-	data.Answers = ask(t, n, questions)
-	data.Backup = webCall(t, webtest.Login(t, n.Web, "admin", "x"), "GET /cluster/backup", "")
+	data.Answers = ask(t, n.Web, questions)
+	backup := filepath.Join(t.TempDir(), "backup")
+	run(t, binary, "backup", backup, "--server", "http://"+n.Web, "--token", webtest.Login(t, n.Web, "admin", "x").Token)
 	data.Export = webCall(t, webtest.Login(t, n.Web, "admin", "x"), "GET /rooms/fruit/export", "")
 	n.Kill()
 	if out, err := exec.CommandContext(t.Context(), binary, "verify", "--data-dir", dir).CombinedOutput(); err != nil {
 		t.Fatalf("verify: %v\n%s", err, out)
 	}
 	var err error
+	if data.Backup, err = os.ReadFile(backup); err != nil {
+		t.Fatal(err)
+	}
+	if data.BackupFiles, err = golden.Pack(backup + ".files"); err != nil {
+		t.Fatal(err)
+	}
 	if data.Folder, err = golden.Pack(dir); err != nil {
 		t.Fatal(err)
 	}
@@ -164,28 +172,4 @@ func talkAtLevel2(t *testing.T, n *process.Node) string {
 func post(t *testing.T, by webtest.Caller, room, body string) {
 	t.Helper()
 	webCall(t, by, "POST /rooms/"+room+"/messages", body)
-}
-
-// webCall returns the answer to a call that must succeed.
-func webCall(t *testing.T, by webtest.Caller, line, body string) []byte {
-	t.Helper()
-	status, answer := by.Send(t, line, body)
-	if status >= http.StatusMultipleChoices {
-		t.Fatalf("%s %s: %d %s", line, body, status, answer)
-	}
-	return answer
-}
-
-// ask returns the answers of a node to the questions.
-func ask(t *testing.T, n *process.Node, questions []Answer) []Answer {
-	t.Helper()
-	callers := map[string]webtest.Caller{}
-	answers := make([]Answer, len(questions))
-	for i, q := range questions {
-		if callers[q.User].Token == "" {
-			callers[q.User] = webtest.Login(t, n.Web, q.User, "x")
-		}
-		answers[i] = Answer{q.User, q.Path, string(webCall(t, callers[q.User], "GET "+q.Path, ""))}
-	}
-	return answers
 }

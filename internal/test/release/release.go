@@ -1,123 +1,34 @@
-// Package release builds the last released version from the history of this repository, so that a test can run it
-// together with today's build.
+// Package release lists the released versions. It builds them from the history of this repository, so that a test can
+// run them together with today's build.
 package release
 
-import (
-	"bytes"
-	"context"
-	"errors"
-	"fmt"
-	"io/fs"
-	"os"
-	"os/exec"
-	"path/filepath"
-	"runtime"
-	"strings"
-	"testing"
+import "slices"
 
-	"github.com/rogpeppe/go-internal/lockedfile"
-)
+// Release is a released version.
+type Release struct {
+	Version string
+	Commit  string
+	Level   int // the newest that it knows
+}
 
-// Last is the commit of the last release. Today's build shares a cluster with it. Each release moves this constant.
-const Last = "10e6f18c9af5f2200a7fda3a7120d4d69c64c145"
+// All has the releases, oldest first. Each release adds a row.
+var All = []Release{
+	{"0.1.0", "5798eb32c6b24024dc5fe1d66eab42e42e08b8d9", 1},
+	{"0.2.0", "10e6f18c9af5f2200a7fda3a7120d4d69c64c145", 2},
+	{"0.3.0", "bc1337aebd175b0b478b01b0643c63a6065dbd85", 3},
+}
+
+// Last is the last release. Today's build shares a cluster with it.
+var Last = All[len(All)-1]
 
 // Level is the newest level of the last release. It is closed, like those below it: new commands, fields and rules begin
-// above it. Each release moves this constant too.
-const Level = 2
+// above it.
+var Level = Last.Level
 
-// Binary returns the path of the madang binary of the last release. The first call on a machine builds it, which can
-// take a minute; later calls find it in the user's cache folder. The test is skipped when this is no git repository.
-func Binary(t testing.TB) string {
-	t.Helper()
-	source := Source(t)
-	dir := filepath.Dir(source)
-	binary := filepath.Join(dir, "madang-"+runtime.Version()+"-"+runtime.GOOS+"-"+runtime.GOARCH)
-	if runtime.GOOS == "windows" {
-		binary += ".exe"
-	}
-	err := once(t.Context(), dir, binary, func(ctx context.Context, to string) error {
-		cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=false",
-			"-ldflags", "-X main.version="+Last[:7], "-o", to, "./cmd/madang")
-		cmd.Dir = source
-		cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off")
-		return run(cmd)
-	})
-	if err != nil {
-		t.Fatalf("build the release %s: %v", Last[:7], err)
-	}
-	return binary
+// OfLevel returns the first release that knows a closed level.
+func OfLevel(level int) Release {
+	return All[slices.IndexFunc(All, func(r Release) bool { return r.Level >= level })]
 }
 
-// Source returns a folder with the source files of the last release. All tests share it: do not change it. The test is
-// skipped when this is no git repository.
-func Source(t testing.TB) string {
-	t.Helper()
-	repository, err := output(exec.CommandContext(t.Context(), "git", "rev-parse", "--show-toplevel"))
-	if err != nil {
-		t.Skipf("the source of the last release is in the git history only, and git does not find that here: %v", err)
-	}
-	repository = strings.TrimSpace(repository)
-	if _, err := output(exec.CommandContext(t.Context(), "git", "-C", repository, "cat-file", "-e", Last+"^{commit}")); err != nil {
-		t.Skipf("the git history does not reach back to the last release; run git fetch --unshallow: %v", err)
-	}
-	cache, err := os.UserCacheDir()
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir := filepath.Join(cache, "madang-test", Last)
-	source := filepath.Join(dir, "source")
-	err = once(t.Context(), dir, source, func(ctx context.Context, to string) error {
-		archive := to + ".tar"
-		defer os.Remove(archive)
-		if err := run(exec.CommandContext(ctx, "git", "-C", repository, "archive", "--output", archive, Last)); err != nil {
-			return err
-		}
-		if err := os.Mkdir(to, 0o755); err != nil {
-			return err
-		}
-		return run(exec.CommandContext(ctx, "tar", "-xf", archive, "-C", to))
-	})
-	if err != nil {
-		t.Fatalf("unpack the source of the release %s: %v", Last[:7], err)
-	}
-	return source
-}
-
-// once creates path with the function unless it exists. Other tests and processes wait meanwhile. The function writes
-// to a temporary path in the same folder, so that an interrupted run leaves nothing that looks complete.
-func once(ctx context.Context, dir, path string, create func(ctx context.Context, to string) error) error {
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return err
-	}
-	unlock, err := lockedfile.MutexAt(filepath.Join(dir, "lock")).Lock()
-	if err != nil {
-		return err
-	}
-	defer unlock()
-	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	temporary := path + ".new"
-	if err := os.RemoveAll(temporary); err != nil {
-		return err
-	}
-	if err := create(ctx, temporary); err != nil {
-		return err
-	}
-	return os.Rename(temporary, path)
-}
-
-func run(cmd *exec.Cmd) error {
-	_, err := output(cmd)
-	return err
-}
-
-// output returns what the command printed. Its error contains what the command printed to stderr.
-func output(cmd *exec.Cmd) (string, error) {
-	var stdout, stderr bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &stdout, &stderr
-	if err := cmd.Run(); err != nil {
-		return "", fmt.Errorf("%s: %w\n%s", cmd, err, &stderr)
-	}
-	return stdout.String(), nil
-}
+// Short returns the abbreviated commit, which names the folder of the release's golden data.
+func (r Release) Short() string { return r.Commit[:7] }

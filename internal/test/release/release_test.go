@@ -1,23 +1,22 @@
 package release_test
 
 import (
-	"os/exec"
-	"strconv"
-	"strings"
+	"encoding/json"
+	"os"
 	"testing"
 
 	"github.com/madang-chat/madang/internal/test/release"
 )
 
-func TestBinary(t *testing.T) {
-	for i := range 3 { // only one of them builds
-		t.Run(strconv.Itoa(i), func(t *testing.T) {
-			t.Parallel()
-			binary := release.Binary(t)
-			out, err := exec.CommandContext(t.Context(), binary, "version").CombinedOutput()
-			if err != nil || !strings.Contains(string(out), release.Last[:7]) {
-				t.Errorf("%s version: %s, %v; want commit %s", binary, out, err, release.Last[:7])
-			}
-		})
+func TestPackagesHaveTheLastVersion(t *testing.T) {
+	for _, file := range []string{"web/client/package.json", "mobile/package.json"} {
+		text, err := os.ReadFile("../../../" + file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var p struct{ Version string }
+		if err := json.Unmarshal(text, &p); err != nil || p.Version != release.Last.Version {
+			t.Errorf("%s has the version %q, %v; want %s", file, p.Version, err, release.Last.Version)
+		}
 	}
 }

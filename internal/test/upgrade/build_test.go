@@ -1,3 +1,5 @@
+//go:build real
+
 package upgrade_test
 
 import (
@@ -17,10 +19,11 @@ import (
 // one command kind more, which each node proposes all the time, and another rule for an old kind. In a mixed cluster
 // neither may have an effect.
 const (
-	nextLevel = release.Level + 1
 	probeRoom = "probe"              // the new command makes this room
 	newRule   = " at the next level" // the new rule appends this to the name of a new room
 )
+
+var nextLevel = release.Level + 1
 
 // added are the files of the new version that today's tree does not have.
 var added = map[string]string{

@@ -1,3 +1,5 @@
+//go:build real
+
 package upgrade_test
 
 import (
@@ -29,7 +31,7 @@ func (c *cluster) expectNoFiles() {
 	}
 }
 
-// pushToDeadToken sends a push through the first node at level 2. The release knows no command that drops the token.
+// pushToDeadToken sends a push through the first node. Level 2 has no command that drops the token.
 func (c *cluster) pushToDeadToken(browsers *pushtest.WebPush, user string) {
 	c.t.Helper()
 	me := webtest.Login(c.t, c.nodes[0].web, user, "x")
@@ -37,20 +39,21 @@ func (c *cluster) pushToDeadToken(browsers *pushtest.WebPush, user string) {
 	browsers.ReplyNext(pushtest.Reply{Status: http.StatusGone})
 	status, answer := me.Send(c.t, "POST /users/"+user+"/push", `{"title":"Test"}`)
 	if status != http.StatusOK || !strings.Contains(string(answer), `"dead"`) {
-		c.t.Errorf("push.send at level 2: %d %s", status, answer)
+		c.t.Errorf("push.send: %d %s", status, answer)
 	}
 }
 
-// sendFile sends a file through a voter, and reads it through the replica.
-func (c *cluster) sendFile() {
+// sendFile sends a file through one node, and reads it through another.
+func (c *cluster) sendFile(from, to int) {
 	c.t.Helper()
-	admin := c.admin(0)
+	admin := c.admin(from)
 	var file struct{ ID string }
 	if status, answer := admin.Send(c.t, "POST /rooms/"+lifeRoom+"/files", fileContent); json.Unmarshal(answer, &file) != nil || file.ID == "" {
-		c.t.Fatalf("an upload at level 3: %d %s", status, answer)
+		c.t.Fatalf("an upload: %d %s", status, answer)
 	}
 	post(c.t, admin, `{"files":[%q]}`, file.ID)
-	if status, answer := c.admin(3).Send(c.t, "GET /rooms/"+lifeRoom+"/files/"+file.ID, ""); string(answer) != fileContent {
-		c.t.Errorf("the file through the replica: %d %s", status, answer)
+	c.awaitReady(c.nodes[to])
+	if status, answer := c.admin(to).Send(c.t, "GET /rooms/"+lifeRoom+"/files/"+file.ID, ""); string(answer) != fileContent {
+		c.t.Errorf("the file through %s: %d %s", c.nodes[to].name, status, answer)
 	}
 }

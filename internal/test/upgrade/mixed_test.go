@@ -1,3 +1,5 @@
+//go:build real
+
 package upgrade_test
 
 import (
@@ -13,6 +15,7 @@ import (
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/process"
 	"github.com/madang-chat/madang/internal/test/release"
+	"github.com/madang-chat/madang/internal/test/scale"
 	"github.com/madang-chat/madang/storage/command"
 )
 
@@ -20,9 +23,20 @@ import (
 // changes. The checksums of all nodes must be equal in the mixed cluster, after the way back, and after the level rose.
 func TestMixedClusterHasEqualData(t *testing.T) {
 	t.Parallel()
-	old, today := release.Binary(t), process.Build(t)
+	mix(t, release.Last)
+}
+
+// TestMixedClusterAtLevel2 does the same with a release that knows no files, and has the rules that level 3 replaces.
+// Only its full form takes the way back.
+func TestMixedClusterAtLevel2(t *testing.T) {
+	t.Parallel()
+	mix(t, release.OfLevel(2))
+}
+
+func mix(t *testing.T, from release.Release) {
+	old, today := from.Binary(t), process.Build(t)
 	rng := rand.New(rand.NewPCG(1, 2))
-	c := startRelease(t, old)
+	c := startRelease(t, from)
 	c.load = mqtttest.StartLoad(t, mqtttest.LoadOptions{Room: room, Nodes: c.clients, Senders: 2, Readers: 2, Every: 100 * time.Millisecond})
 	c.admin(0).Must(t, "POST /rooms", map[string]any{"room": lifeRoom, "kind": "public"})
 	c.live("old")
@@ -37,9 +51,13 @@ func TestMixedClusterHasEqualData(t *testing.T) {
 		c.lead(leader)
 		c.live(fmt.Sprint("mixed", i))
 		c.connectFleet(c.nodes[i])
-		c.expectNoFiles()
+		if from.Level < 3 {
+			c.expectNoFiles()
+		} else {
+			c.sendFile(i, 1-i) // each version reads a file of the other
+		}
 		c.pushToDeadToken(browsers, fmt.Sprint("mixed", i))
-		if command.Newest > release.Level {
+		if command.Newest > from.Level {
 			status, answer := c.admin(3).Send(t, "POST /cluster/upgrade", "")
 			if status != http.StatusConflict || !strings.Contains(string(answer), "n2") {
 				t.Errorf("upgrade while %s leads and n2 is old: %d %s", leader.name, status, answer)
@@ -48,21 +66,23 @@ func TestMixedClusterHasEqualData(t *testing.T) {
 	}
 	c.compare("in the mixed cluster")
 
-	c.replaceAll(today, rng, false)
-	c.live("new")
-	c.replace(old, c.nodes[1]) // each version goes on with data that the other has written
-	c.replace(old, c.nodes[3])
-	c.live("returning")
-	c.replaceAll(old, rng, true)
-	c.live("back")
-	c.compare("after the way back")
+	if from == release.Last || scale.IsFull() {
+		c.replaceAll(today, rng, false)
+		c.live("new")
+		c.replace(old, c.nodes[1]) // each version goes on with data that the other has written
+		c.replace(old, c.nodes[3])
+		c.live("returning")
+		c.replaceAll(old, rng, true)
+		c.live("back")
+		c.compare("after the way back")
+	}
 
 	c.replaceAll(today, rng, true)
-	c.awaitLevel(release.Level)
+	c.awaitLevel(from.Level)
 	c.admin(3).Must(t, "POST /cluster/upgrade", nil)
 	c.awaitLevel(command.Newest)
 	c.live("raised")
-	c.sendFile()
+	c.sendFile(0, 3)
 	erased := c.lives[slices.IndexFunc(c.lives, func(l *life) bool { return l.mode == "erase" })]
 	c.live("later")
 	c.await("the rules of level 3 erase retained values", func() bool { return c.hasRetained(c.lives[0]) && !c.hasRetained(erased) })
@@ -73,7 +93,7 @@ func TestMixedClusterHasEqualData(t *testing.T) {
 		n.stop()
 		n.verify(today)
 	}
-	if n := c.nodes[3]; command.Newest > release.Level {
+	if n := c.nodes[3]; command.Newest > from.Level {
 		n.start(old)
 		if code := n.exitCode(); code == 0 || !strings.Contains(n.log(), "newer madang") {
 			t.Errorf("the release ends with %d on data of level %d:\n%s", code, command.Newest, n.log())

@@ -1,3 +1,5 @@
+//go:build real
+
 package upgrade_test
 
 import (
@@ -47,12 +49,12 @@ const room = "load"
 // knows; see build_test.go.
 func TestRollingUpgrade(t *testing.T) {
 	t.Parallel()
-	old, latest := release.Binary(t), newVersion(t)
+	old, latest := release.Last.Binary(t), newVersion(t)
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
 	rng := rand.New(rand.NewPCG(seed, 0))
 
-	c := startRelease(t, old)
+	c := startRelease(t, release.Last)
 	c.load = mqtttest.StartLoad(t, mqtttest.LoadOptions{Room: room, Nodes: c.clients, Senders: 4, Readers: 4, Every: 5 * time.Millisecond})
 	people := crowd.New(t, c.clients, func() (peers []string) {
 		for _, n := range c.nodes {
@@ -105,9 +107,10 @@ func TestRollingUpgrade(t *testing.T) {
 	c.agree()
 }
 
-// startRelease founds a cluster of the last release.
-func startRelease(t testing.TB, binary string) *cluster {
+// startRelease founds a cluster of a release.
+func startRelease(t testing.TB, r release.Release) *cluster {
 	t.Helper()
+	binary := r.Binary(t)
 	c := &cluster{t: t, nodes: newNodes(t, 3, 1)}
 	for _, n := range c.nodes {
 		n.start(binary)
@@ -115,7 +118,7 @@ func startRelease(t testing.TB, binary string) *cluster {
 	for _, n := range c.nodes {
 		c.awaitReady(n)
 	}
-	c.awaitLevel(release.Level)
+	c.awaitLevel(r.Level)
 	return c
 }
 

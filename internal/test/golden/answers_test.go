@@ -1,0 +1,144 @@
+package golden_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/madang-chat/madang/internal/test/golden"
+	"github.com/madang-chat/madang/internal/test/release"
+	"github.com/madang-chat/madang/internal/test/testcluster"
+	"github.com/madang-chat/madang/internal/test/webtest"
+)
+
+// Data contains what a release stored, and its answers from that data.
+type Data struct {
+	Folder  []golden.File // of a node that was killed
+	Answers []Answer
+	Backup  []byte
+	Export  []byte // of the room fruit
+	Renewal string // secret of carl's tablet; from level 2 on
+
+	// From level 3 on:
+	BackupFiles []golden.File // the directory of files beside the backup
+	Downloads   []Answer      // files, previews and avatars
+	Rotated     string        // secret of carl's laptop, after a rotation
+	Reported    time.Time     // a node removes reports after 90 days
+}
+
+// Answer is the body of a GET.
+type Answer struct{ User, Path, Body string }
+
+func readData(t *testing.T, r release.Release) (data Data) {
+	t.Helper()
+	if err := golden.Read(filepath.Join("testdata", r.Short(), "data.gob.gz"), &data); err != nil {
+		t.Fatalf("the data of %s: %v", r.Version, err)
+	}
+	return data
+}
+
+// unpack returns a new directory with the files.
+func unpack(t *testing.T, files []golden.File) string {
+	t.Helper()
+	dir := t.TempDir()
+	if err := golden.Unpack(dir, files); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+// TestAnswers checks that a node on the data directory of each release gives the same answers and files. TestData
+// checks more, with binaries.
+func TestAnswers(t *testing.T) {
+	for _, r := range release.All {
+		t.Run(r.Version, func(t *testing.T) {
+			t.Parallel()
+			data := readData(t, r)
+			web := testcluster.Start(t, testcluster.Options{Dir: unpack(t, data.Folder), Set: []string{"node.name=n1"}}).Addr("web")
+			compareAnswers(t, data.Answers, ask(t, web, data.Answers))
+			compareDownloads(t, web, data.Downloads)
+		})
+	}
+}
+
+func compareDownloads(t *testing.T, web string, want []Answer) {
+	t.Helper()
+	for i, got := range ask(t, web, want) {
+		if got != want[i] {
+			t.Errorf("GET %s: %q, in the release %q", got.Path, got.Body, want[i].Body)
+		}
+	}
+}
+
+// webCall returns the answer to a call that must succeed.
+func webCall(t *testing.T, by webtest.Caller, line, body string) []byte {
+	t.Helper()
+	status, answer := by.Send(t, line, body)
+	if status >= http.StatusMultipleChoices {
+		t.Fatalf("%s %s: %d %s", line, body, status, answer)
+	}
+	return answer
+}
+
+// ask returns the answers of a node to the questions.
+func ask(t *testing.T, web string, questions []Answer) []Answer {
+	t.Helper()
+	callers := map[string]webtest.Caller{}
+	answers := make([]Answer, len(questions))
+	for i, q := range questions {
+		if callers[q.User].Token == "" {
+			callers[q.User] = webtest.Login(t, web, q.User, "x")
+		}
+		answers[i] = Answer{q.User, q.Path, string(webCall(t, callers[q.User], "GET "+q.Path, ""))}
+	}
+	return answers
+}
+
+// compareAnswers reports what an answer no longer contains. New fields are allowed.
+func compareAnswers(t *testing.T, want, got []Answer) {
+	t.Helper()
+	for i, w := range want {
+		var a, b any
+		if err := json.Unmarshal([]byte(w.Body), &a); err != nil {
+			t.Fatal(err)
+		}
+		if err := json.Unmarshal([]byte(got[i].Body), &b); err != nil {
+			t.Fatalf("GET %s: %v: %s", w.Path, err, got[i].Body)
+		}
+		if difference := missing("", a, b); difference != "" {
+			t.Errorf("GET %s as %s: %s", w.Path, w.User, difference)
+		}
+	}
+}
+
+// missing describes the first value of want that is not in got.
+func missing(path string, want, got any) string {
+	switch w := want.(type) {
+	case map[string]any:
+		g, _ := got.(map[string]any)
+		for k, v := range w {
+			if d := missing(path+"."+k, v, g[k]); d != "" {
+				return d
+			}
+		}
+		return ""
+	case []any:
+		g, _ := got.([]any)
+		if len(g) != len(w) {
+			return fmt.Sprintf("%s has %d elements, in the release %d", path, len(g), len(w))
+		}
+		for i, v := range w {
+			if d := missing(fmt.Sprintf("%s[%d]", path, i), v, g[i]); d != "" {
+				return d
+			}
+		}
+		return ""
+	}
+	if want != got {
+		return fmt.Sprintf("%s is %v, in the release %v", path, got, want)
+	}
+	return ""
+}
