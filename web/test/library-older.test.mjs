@@ -1,4 +1,4 @@
-// The client library with a node of the release 10e6f18, whose refusals are played here.
+// The client library with a node of 0.2.0, whose refusals are played here.
 import assert from 'node:assert/strict'
 import { Buffer } from 'node:buffer'
 import { after, before, test } from 'node:test'

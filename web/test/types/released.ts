@@ -1,4 +1,4 @@
-// Programs for call<T = any>(method: string, params?: object): Promise<T>, as 10e6f18 has released it. They must compile.
+// Programs for call<T = any>(method: string, params?: object): Promise<T>, as 0.2.0 has released it. They must compile.
 import { connect, type Chat } from '@madang/chat'
 
 const chat = connect()
