@@ -5,6 +5,7 @@ module.exports = class extends ReactNativeEnvironment {
   async setup() {
     await super.setup()
     const { start } = await import('../../web/test/madang.mjs')
-    this.global.outside = { start, fetch, WebSocket: require('ws') }
+    const golden = await import('../../web/test/golden/fixtures.mjs')
+    this.global.outside = { start, golden, fetch, WebSocket: require('ws') }
   }
 }

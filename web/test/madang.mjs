@@ -26,8 +26,10 @@ export async function freePort() {
 }
 
 // start returns a running node. kill ends it as a crash does, run starts it again with the same data and ports.
-export async function start({ set = [], env = {}, config, dev = true, clusterPort } = {}) {
+// fill gets the data directory before the first start.
+export async function start({ set = [], env = {}, config, dev = true, clusterPort, fill } = {}) {
   const dir = await mkdtemp(join(tmpdir(), 'madang-web-'))
+  await fill?.(dir)
   const [mqtt, web, ops, cluster] = await Promise.all([freePort(), freePort(), freePort(), clusterPort ?? freePort()])
   const url = `http://127.0.0.1:${web}`
   const args = ['serve', `--dev=${dev}`, '--data-dir', dir]
@@ -40,7 +42,7 @@ export async function start({ set = [], env = {}, config, dev = true, clusterPor
   let child
   let log = ''
   const node = {
-    url, ops: `http://127.0.0.1:${ops}`, mqtt: `mqtt://127.0.0.1:${mqtt}`,
+    dir, url, ops: `http://127.0.0.1:${ops}`, mqtt: `mqtt://127.0.0.1:${mqtt}`,
     get log() { return log },
     async run() {
       child = spawn(binary, args, { stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, ...env } })
