@@ -9,6 +9,8 @@ const today = fileURLToPath(new URL('../..', import.meta.url))
 const file = join(today, 'internal/test/frozen/testdata/types.txt')
 const release = process.argv[2] === '--update' ? process.argv[3] : undefined
 const root = release ?? today
+const frozen = readFileSync(file, 'utf8').split('\n').filter(Boolean)
+const facts = new Set(frozen.map((row) => row.split(' ## ')[0])) // a reason after ## marks a row that no longer holds
 
 // Apps make the values of these types themselves.
 const inputs = new RegExp(`(Options|Props|Draft)$|^(${[
@@ -129,7 +131,9 @@ for (const [entry, path] of entries) {
   const module = checker.getSymbolAtLocation(program.getSourceFile(path))
   for (const symbol of module ? checker.getExportsOfModule(module) : []) {
     const isValue = checker.getTypeOfSymbol(module).getProperty(symbol.name) && !isTypeOnly(symbol)
-    add(`${entry} exports ${isValue ? 'value' : 'type'}`, symbol.name)
+    const place = `${entry} exports ${isValue ? 'value' : 'type'}`
+    add(place, symbol.name)
+    if (!release && !facts.has(`${place} = ${symbol.name}`)) continue // a new export may reach another type with a frozen name
     for (const node of declarationsOf(symbol)) declarations.add(node)
   }
 }
@@ -163,8 +167,6 @@ for (const node of declarations) { // it also visits those that it adds
   for (const base of node.heritageClauses?.flatMap(({ types }) => types) ?? []) addType(`${place} extends`, base, false)
 }
 
-const frozen = readFileSync(file, 'utf8').split('\n').filter(Boolean)
-const facts = new Set(frozen.map((row) => row.split(' ## ')[0])) // a reason after ## marks a row that no longer holds
 const added = [...rows.keys()].filter((row) => !facts.has(row))
 if (release) {
   writeFileSync(file, [...frozen, ...added].sort().join('\n') + '\n')
