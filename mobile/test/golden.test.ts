@@ -15,7 +15,8 @@ test.each(golden.releases)('the phone opens the login, messages, draft and outbo
     routeTo(node)
     network.set('down')
     const app = startApp()
-    await until(() => ['Fruit', 'Name of bob', 'apple', 'pear', 'unsent', 'unsent with a file'].map(text => screen.getByText(text)))
+    const texts = ['Fruit', 'Name of bob', 'apple', 'pear', 'unsent', 'unsent with a file']
+    await until(() => { expect(texts.filter(text => screen.queryByText(text))).toEqual(texts) })
     expect(screen.getByDisplayValue('a draft')).toBeOnTheScreen()
 
     network.set('up')

@@ -3,7 +3,7 @@
 import { url, type Disk } from './system'
 import type { Chat } from '@madang/chat'
 import { render } from '@testing-library/react-native'
-import { Madang, RoomView, useChat, useSession, type Session } from '../../src'
+import { Madang, RoomView, useChat, useFeed, useSession, type Session } from '../../src'
 import { expoPhone } from '../../src/expo'
 import type { Node } from '../network'
 import { mockPhone } from '../phone'
@@ -27,7 +27,8 @@ export function startApp() {
   const app = { phone } as { phone: typeof phone; session: Session; chat: Chat }
   function Room() {
     app.chat = useChat()
-    return <RoomView room="fruit" />
+    // Without a layout, the list keeps the rows of its first render.
+    return useFeed(app.chat.room('fruit').timeline).status === 'ready' && <RoomView room="fruit" />
   }
   function Screen() {
     app.session = useSession()
