@@ -69,7 +69,7 @@ export function routeTo(node: Node): void {
       setRequestHeader(name: string, value: string) { this.headers[name] = value }
       abort() {}
       send({ uri }: { uri: string }) {
-        fetch(this.address, { method: 'POST', headers: this.headers, body: disk.files[uri] })
+        void fetch(this.address, { method: 'POST', headers: this.headers, body: disk.files[uri] })
           .then(async answer => Object.assign(this, { status: answer.status, responseText: await answer.text() }))
           .then(this.onload, this.onerror)
       }
