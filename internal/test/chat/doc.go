@@ -16,7 +16,7 @@ import (
 // EachFlavour runs f in simulated time for each MQTT version over TCP and WebSocket, each time with a new node.
 func EachFlavour(t *testing.T, f func(t *testing.T, n *testcluster.Node, as mqtttest.Flavour), set ...string) {
 	t.Helper()
-	for _, as := range mqtttest.Flavours {
+	for _, as := range mqtttest.FlavoursOf(t) {
 		sim.Run(t, as.String(), func(t *testing.T) { f(t, testcluster.Start(t, testcluster.Options{Set: set}), as) })
 	}
 }

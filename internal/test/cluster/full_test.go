@@ -28,7 +28,7 @@ import (
 // space.
 func TestFullDisk(t *testing.T) {
 	t.Parallel()
-	for _, as := range mqtttest.Flavours {
+	for _, as := range mqtttest.FlavoursOf(t) {
 		sim.Run(t, as.String(), func(t *testing.T) {
 			d := new(chat.Disk)
 			d.Free.Store(10 << 30)

@@ -31,7 +31,7 @@ func inOrder(t testing.TB, all []chat.Entry) {
 // TestSeveralNodesOneRoom checks that readers on any node get the same messages, whichever node they were published on.
 func TestSeveralNodesOneRoom(t *testing.T) {
 	t.Parallel()
-	for _, as := range mqtttest.Flavours {
+	for _, as := range mqtttest.FlavoursOf(t) {
 		sim.Run(t, as.String(), func(t *testing.T) {
 			c := testcluster.StartCluster(t, 3, 1, testcluster.Options{})
 			room := chat.Room(t)
@@ -71,7 +71,7 @@ func TestSeveralNodesOneRoom(t *testing.T) {
 // log. The device goes offline on one node, is cut off half-way on the next nodes, and gets the rest on the last.
 func TestASessionGoesFromNodeToNode(t *testing.T) {
 	t.Parallel()
-	for _, as := range mqtttest.Flavours {
+	for _, as := range mqtttest.FlavoursOf(t) {
 		sim.Run(t, as.String(), func(t *testing.T) {
 			c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
 			room := chat.Room(t)
@@ -119,7 +119,7 @@ func TestASessionGoesFromNodeToNode(t *testing.T) {
 // CONNACK no message of the older connection is appended.
 func TestTakeOverFromAnotherNode(t *testing.T) {
 	t.Parallel()
-	for _, as := range mqtttest.Flavours {
+	for _, as := range mqtttest.FlavoursOf(t) {
 		sim.Run(t, as.String(), func(t *testing.T) {
 			c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
 			takesOver(t, c, as, true, true)
@@ -192,7 +192,7 @@ func TestTheLeaderStopsUnderLoad(t *testing.T) {
 // the newest value as a retained message.
 func TestLiveOnSeveralNodes(t *testing.T) {
 	t.Parallel()
-	for _, as := range mqtttest.Flavours {
+	for _, as := range mqtttest.FlavoursOf(t) {
 		sim.Run(t, as.String(), func(t *testing.T) {
 			c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
 			room, user := chat.Room(t), "alice."+as.String()

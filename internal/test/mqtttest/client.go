@@ -48,6 +48,14 @@ func (f Flavour) String() string {
 // Flavours contains all flavours.
 var Flavours = []Flavour{{V311, false}, {V5, false}, {V311, true}, {V5, true}}
 
+// FlavoursOf returns the flavours for the subtests of a test: all, or with -short one that depends on the test's name.
+func FlavoursOf(t testing.TB) []Flavour {
+	if testing.Short() {
+		return Flavours[len(t.Name())%len(Flavours):][:1]
+	}
+	return Flavours
+}
+
 // Addresses contains the addresses of a node for clients.
 type Addresses struct{ MQTT, Web string }
 

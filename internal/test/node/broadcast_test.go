@@ -36,7 +36,7 @@ func nextBroadcast(t testing.TB, c *mqtttest.Client, typ string, seq uint64) str
 // send one.
 func TestBroadcast(t *testing.T) {
 	t.Parallel()
-	for _, as := range mqtttest.Flavours {
+	for _, as := range mqtttest.FlavoursOf(t) {
 		sim.Run(t, as.String(), func(t *testing.T) {
 			c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
 			sent := uint64(0)

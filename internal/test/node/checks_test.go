@@ -169,7 +169,7 @@ func TestWillDelayOfLiveValues(t *testing.T) {
 // and ends when hardly any do.
 func TestSlowLink(t *testing.T) {
 	t.Parallel()
-	for _, as := range mqtttest.Flavours {
+	for _, as := range mqtttest.FlavoursOf(t) {
 		sim.Run(t, as.String(), func(t *testing.T) {
 			sim.Only(t)
 			n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.keepalive_min=0"}})

@@ -79,7 +79,7 @@ func away(t testing.TB, n *testcluster.Node, as mqtttest.Flavour, room string, m
 // gap on me/sync.
 func TestQoS0ReaderSkipsWithADeclaredGap(t *testing.T) {
 	t.Parallel()
-	for _, as := range mqtttest.Flavours {
+	for _, as := range mqtttest.FlavoursOf(t) {
 		sim.Run(t, as.String(), func(t *testing.T) {
 			n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.qos0_lag=100", "limits.message=32KiB", "limits.connection_bytes=64KiB"}})
 			room := chat.Room(t)

@@ -85,8 +85,8 @@ func TestLimitsOfReaders(t *testing.T) {
 				t.Error("counted already")
 			}
 			l.set("1s")
-			sim.Eventually(t, "it is counted", func() bool { return l.refusals() == 1 })
-			sim.Eventually(t, "it is closed", func() bool { return n.Metric("madang_connections") == 0 })
+			sim.EventuallyWithBackoff(t, "it is counted", func() bool { return l.refusals() == 1 })
+			sim.EventuallyWithBackoff(t, "it is closed", func() bool { return n.Metric("madang_connections") == 0 })
 		})
 		sim.Step(t, "window", func(t *testing.T) {
 			l.t, l.key = t, limit.Window.String()

@@ -27,7 +27,7 @@ func overseer(t *testing.T, n *testcluster.Node, as mqtttest.Flavour, keep bool,
 // TestEveryRoom checks that $all/ shows rooms that the reader has not joined: existing, new, private and direct ones.
 func TestEveryRoom(t *testing.T) {
 	t.Parallel()
-	for _, as := range mqtttest.Flavours {
+	for _, as := range mqtttest.FlavoursOf(t) {
 		sim.Run(t, as.String(), func(t *testing.T) {
 			n := testcluster.Start(t, testcluster.Options{})
 			ann := chat.Caller(t, n, as, "ann")
@@ -71,7 +71,7 @@ func TestEveryRoom(t *testing.T) {
 // the values of the rooms.
 func TestEveryRoomAfterReturn(t *testing.T) {
 	t.Parallel()
-	for _, as := range mqtttest.Flavours {
+	for _, as := range mqtttest.FlavoursOf(t) {
 		sim.Run(t, as.String(), func(t *testing.T) {
 			n := testcluster.Start(t, testcluster.Options{})
 			ann := chat.Caller(t, n, as, "ann")

@@ -102,7 +102,7 @@ func TestUnreadClientStays(t *testing.T) {
 // before those that the device sends on its next connection.
 func TestDelayedPublishesOutliveTheConnection(t *testing.T) {
 	t.Parallel()
-	for _, as := range mqtttest.Flavours {
+	for _, as := range mqtttest.FlavoursOf(t) {
 		sim.Run(t, as.String(), func(t *testing.T) {
 			n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.messages_per_second=20"}})
 			room := chat.Room(t)
@@ -121,7 +121,7 @@ func TestDelayedPublishesOutliveTheConnection(t *testing.T) {
 // Every acknowledged message is stored.
 func TestStopWithDelayedPublishes(t *testing.T) {
 	t.Parallel()
-	for _, as := range mqtttest.Flavours {
+	for _, as := range mqtttest.FlavoursOf(t) {
 		sim.Run(t, as.String(), func(t *testing.T) {
 			n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.messages_per_second=1", "limits.in_flight=50"}})
 			room := chat.Room(t)
@@ -193,7 +193,7 @@ func TestDelayedPublishesAreBounded(t *testing.T) {
 // TestManyCallsAtOnce sends more calls at once than run at the same time. Each gets its reply.
 func TestManyCallsAtOnce(t *testing.T) {
 	t.Parallel()
-	for _, as := range mqtttest.Flavours {
+	for _, as := range mqtttest.FlavoursOf(t) {
 		sim.Run(t, as.String(), func(t *testing.T) {
 			n := testcluster.Start(t, testcluster.Options{})
 			c := mqtttest.Dial(t, n.At(), mqtttest.Options{Flavour: as, User: "ann", ClientID: as.String()})

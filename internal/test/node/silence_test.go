@@ -43,7 +43,7 @@ const lookEvery = time.Second
 // session continues where it stopped.
 func TestStalledConnectionIsCutAndComesBack(t *testing.T) {
 	t.Parallel()
-	for _, as := range mqtttest.Flavours {
+	for _, as := range mqtttest.FlavoursOf(t) {
 		sim.Run(t, as.String(), func(t *testing.T) {
 			n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.message=64KiB", "limits.connection_bytes=64KiB"}})
 			room := chat.Room(t)

@@ -100,7 +100,7 @@ func TestNoLocal(t *testing.T) {
 // filter, in one packet, in several, or after a reconnect, count once.
 func TestFiltersPerSession(t *testing.T) {
 	t.Parallel()
-	for _, as := range mqtttest.Flavours {
+	for _, as := range mqtttest.FlavoursOf(t) {
 		sim.Run(t, as.String(), func(t *testing.T) {
 			n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.filters_per_session=3"}})
 			refused := byte(0x80)

@@ -102,7 +102,7 @@ func TestClientIDsAreScopedToUsers(t *testing.T) {
 // the session present flag agrees.
 func TestSessionPresent(t *testing.T) {
 	t.Parallel()
-	for _, as := range mqtttest.Flavours {
+	for _, as := range mqtttest.FlavoursOf(t) {
 		sim.Run(t, as.String(), func(t *testing.T) {
 			n := testcluster.Start(t, testcluster.Options{})
 			room := "r"

@@ -22,7 +22,7 @@ import (
 // of the same user, and ends when that token expires. The session stays.
 func TestTokenEndsAndIsRenewed(t *testing.T) {
 	t.Parallel()
-	for _, as := range mqtttest.Flavours {
+	for _, as := range mqtttest.FlavoursOf(t) {
 		sim.Run(t, as.String(), func(t *testing.T) {
 			n := testcluster.Start(t, testcluster.Options{Set: []string{issuerKey(t)}})
 			token := func(user string, lasts time.Duration) string {

@@ -35,7 +35,7 @@ func start(t *testing.T, set ...string) *testcluster.Node {
 // eachFlavour runs f with a new node for each version and transport.
 func eachFlavour(t *testing.T, f func(t *testing.T, n *testcluster.Node, as mqtttest.Flavour)) {
 	t.Parallel()
-	for _, as := range mqtttest.Flavours {
+	for _, as := range mqtttest.FlavoursOf(t) {
 		sim.Run(t, as.String(), func(t *testing.T) { f(t, start(t), as) })
 	}
 }

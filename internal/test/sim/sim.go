@@ -111,12 +111,28 @@ func Settle() {
 // Eventually waits until ok returns true, but no longer than Patience. Only the goroutine of the test may call it.
 func Eventually(t testing.TB, what string, ok func() bool) {
 	t.Helper()
+	poll(t, what, shortestPoll, ok)
+}
+
+// EventuallyWithBackoff is Eventually for a costly check, such as a scrape. It can return half a second late, so the
+// state must last, and the test must not assert its time.
+func EventuallyWithBackoff(t testing.TB, what string, ok func() bool) {
+	t.Helper()
+	poll(t, what, 500*time.Millisecond, ok)
+}
+
+const shortestPoll = 5 * time.Millisecond
+
+func poll(t testing.TB, what string, longest time.Duration, ok func() bool) {
+	t.Helper()
 	deadline := time.After(Patience)
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for !ok() {
+	for pause := shortestPoll; ; pause = min(2*pause, longest) {
+		next := time.After(pause)
+		if ok() {
+			return
+		}
 		select {
-		case <-tick.C:
+		case <-next:
 		case <-deadline:
 			t.Fatalf("not within %v: %s", Patience, what)
 		}
