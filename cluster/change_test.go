@@ -243,11 +243,11 @@ func (c *clusterChange) try(t *testing.T, asked, victim, limit int) (steps int, 
 // the call times out. The full form tries many moments.
 func TestChangesReportWhatHappened(t *testing.T) {
 	t.Parallel()
-	for _, c := range clusterChanges {
+	for i, c := range clusterChanges {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			const a, b, other = 0, 1, 2
-			c.walk(t, b, scale.Of([]int{a, b}, []int{a, b, other}))
+			c.walk(t, b, scale.Of(scale.InTurn([]int{a, b}, i), []int{a, b, other}))
 			if scale.IsFull() {
 				c.walk(t, a, []int{a, other})
 			}

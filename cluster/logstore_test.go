@@ -13,6 +13,8 @@ import (
 	"github.com/hashicorp/raft"
 	"github.com/hashicorp/raft-wal/segment"
 	"github.com/hashicorp/raft-wal/types"
+
+	"github.com/madang-chat/madang/internal/test/scale"
 )
 
 func testLog(t *testing.T, dir string) *logStore {
@@ -194,7 +196,7 @@ func TestTornAppend(t *testing.T) {
 			}
 			return tryTestLog(dir)
 		}
-		for cut := from; cut <= to; cut += 7 {
+		for cut := from; cut <= to; cut += scale.Of(35, 7) {
 			// The bytes before the cut are missing and the ones after it are present. Most disks do less harm.
 			content := append([]byte(nil), after...)
 			copy(content[from:cut], make([]byte, cut-from))

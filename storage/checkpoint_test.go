@@ -17,6 +17,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/madang-chat/madang/internal/test/disktest"
+	"github.com/madang-chat/madang/internal/test/scale"
 )
 
 // betweenReads calls a function between two reads of a write-ahead log.
@@ -86,7 +87,7 @@ func TestCheckpointWhileTheLogIsWritten(t *testing.T) {
 
 // MADANG_CHECKPOINTS sets the number of checkpoints under load, for measurements.
 func TestCheckpointsUnderLoadOpen(t *testing.T) {
-	count := 10
+	count := scale.Of(3, 10)
 	if n, err := strconv.Atoi(os.Getenv("MADANG_CHECKPOINTS")); err == nil {
 		count = n
 	}

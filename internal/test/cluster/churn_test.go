@@ -264,7 +264,7 @@ func TestALostNodesUsersGoOffline(t *testing.T) {
 		c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
 		chat.OpenRoom(t, c.Nodes, "r")
 		gone, stay := c.Followers()[0], c.Leader()
-		const each = 150
+		each := scale.Of(30, 150)
 		for i := range 2 * each {
 			n := gone
 			if i%2 == 1 {

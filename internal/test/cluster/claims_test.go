@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/internal/test/mqtttest"
+	"github.com/madang-chat/madang/internal/test/scale"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/storage"
@@ -15,8 +16,8 @@ import (
 // with their connection, which the log does not know.
 func TestACleanSessionIsUnique(t *testing.T) {
 	t.Parallel()
-	for _, as := range mqtttest.Flavours {
-		for _, keep := range [][2]bool{{false, false}, {false, true}, {true, false}} {
+	for i, as := range mqtttest.Flavours {
+		for _, keep := range scale.InTurn([][2]bool{{false, false}, {false, true}, {true, false}}, i) {
 			sim.Run(t, fmt.Sprintf("%v-%v-%v", as, keep[0], keep[1]), func(t *testing.T) {
 				c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
 				takesOver(t, c, as, keep[0], keep[1])

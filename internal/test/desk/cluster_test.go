@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/madang-chat/madang/internal/test/chat"
+	"github.com/madang-chat/madang/internal/test/scale"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/storage"
@@ -109,7 +110,7 @@ func TestOneOperatorWinsEachClaim(t *testing.T) {
 		s := openShop(t, cluster.Leader())
 		operators := []string{"ann", "bob", "cyd"}
 		s.setDuty(operators...)
-		for range 200 {
+		for range scale.Of(40, 200) {
 			c := s.waitingTalk()
 			ticket, ver := s.state(deskRoom, c.key())
 			answers := make([]chat.Reply, len(operators))
