@@ -16,7 +16,9 @@ test.each(golden.releases)('the phone opens the login, messages, draft and outbo
     network.set('down')
     const app = startApp()
     const texts = ['Fruit', 'Name of bob', 'apple', 'pear', 'unsent', 'unsent with a file']
-    await until(() => { expect(texts.filter(text => screen.queryByText(text))).toEqual(texts) })
+    await until(() => {
+      expect(texts.filter(text => screen.queryByText(text))).toEqual(texts)
+    })
     expect(screen.getByDisplayValue('a draft')).toBeOnTheScreen()
 
     network.set('up')
@@ -24,13 +26,18 @@ test.each(golden.releases)('the phone opens the login, messages, draft and outbo
     const bob = (await api(node, '', 'POST', 'auth/login', { user: 'bob', password })).token as string
     await until(async () => {
       expect(await golden.storedMessages(node, bob, 'fruit')).toEqual([
-        'bob: apple', 'ann: pear', 'ann: unsent', 'ann: unsent with a file, note.txt: an unsent file',
+        'bob: apple',
+        'ann: pear',
+        'ann: unsent',
+        'ann: unsent with a file, note.txt: an unsent file',
       ])
       expect(disk.files).toEqual({})
     })
     disk.databases = {}
     screen.unmount()
-    await until(() => { expect(Object.keys(disk.databases)).toEqual(Object.keys(device.databases)) })
+    await until(() => {
+      expect(Object.keys(disk.databases)).toEqual(Object.keys(device.databases))
+    })
   } finally {
     await node.stop()
   }

@@ -34,7 +34,11 @@ export function startApp() {
     app.session = useSession()
     return app.session.status === 'logged-in' && <Room />
   }
-  render(<Madang phone={phone} language="en"><Screen /></Madang>)
+  render(
+    <Madang phone={phone} language="en">
+      <Screen />
+    </Madang>,
+  )
   Object.assign(globalThis, { IS_REACT_ACT_ENVIRONMENT: false }) // the node decides when states change
   return app
 }

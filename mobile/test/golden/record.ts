@@ -17,24 +17,37 @@ test('record the phone', async () => {
     await api(node, bob, 'POST', 'rooms/fruit/messages', { data: { text: 'apple' } })
 
     const app = startApp()
-    await until(() => { expect(app.session.status).toBe('logged-out') })
+    await until(() => {
+      expect(app.session.status).toBe('logged-out')
+    })
     await app.session.logIn('ann', password)
     await until(() => screen.getByText('apple'))
     const room = app.chat.room('fruit')
     await room.post('pear')
-    await until(() => { expect(room.timeline.messages.at(-1)).toMatchObject({ status: 'sent', data: { text: 'pear' } }) })
+    await until(() => {
+      expect(room.timeline.messages.at(-1)).toMatchObject({ status: 'sent', data: { text: 'pear' } })
+    })
 
     network.set('down')
-    await until(() => { expect(app.chat.status).not.toBe('online') })
+    await until(() => {
+      expect(app.chat.status).not.toBe('online')
+    })
     const uri = 'file:///cache/picked.txt'
     disk.files[uri] = 'an unsent file'
     room.send('unsent')
-    room.send({ text: 'unsent with a file', files: [{ name: 'note.txt', data: { uri, type: 'text/plain', size: 14 } }] })
+    room.send({
+      text: 'unsent with a file',
+      files: [{ name: 'note.txt', data: { uri, type: 'text/plain', size: 14 } }],
+    })
     fireEvent.changeText(screen.getByDisplayValue(''), 'a draft')
-    await until(() => { expect([app.chat.local.get('draft:fruit'), Object.keys(disk.files).length]).toEqual(['a draft', 2]) })
+    await until(() => {
+      expect([app.chat.local.get('draft:fruit'), Object.keys(disk.files).length]).toEqual(['a draft', 2])
+    })
     Reflect.deleteProperty(disk.files, uri) // the system empties the cache
     screen.unmount()
-    await until(() => { expect(Object.keys(disk.databases)).toHaveLength(1) })
+    await until(() => {
+      expect(Object.keys(disk.databases)).toHaveLength(1)
+    })
     await golden.writeFixture('phone', node, disk)
   } finally {
     await node.stop()

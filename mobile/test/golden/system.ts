@@ -17,25 +17,35 @@ async function mockOpen(name: string) {
     execAsync: () => Promise.resolve(),
     isInTransactionAsync: () => Promise.resolve(),
     getAllSync: runIn.bind(null, engine),
-    closeAsync: () => Promise.resolve(disk.databases[name] = Buffer.from(engine.export()).toString('base64')),
+    closeAsync: () => Promise.resolve((disk.databases[name] = Buffer.from(engine.export()).toString('base64'))),
   }
 }
 
 jest.mock('expo-sqlite', () => ({ openDatabaseAsync: mockOpen }))
 jest.mock('expo-secure-store', () => ({
   getItemAsync: (key: string) => Promise.resolve(mockDisk.secrets[key] ?? null),
-  setItemAsync: (key: string, value: string) => Promise.resolve(mockDisk.secrets[key] = value),
+  setItemAsync: (key: string, value: string) => Promise.resolve((mockDisk.secrets[key] = value)),
   deleteItemAsync: (key: string) => Promise.resolve(Reflect.deleteProperty(mockDisk.secrets, key)),
 }))
 jest.mock('expo-file-system', () => {
   class Entry {
     uri: string
-    constructor(...parts: unknown[]) { this.uri = parts.join('/') }
-    get exists() { return this.uri in mockDisk.files }
-    toString() { return this.uri }
+    constructor(...parts: unknown[]) {
+      this.uri = parts.join('/')
+    }
+    get exists() {
+      return this.uri in mockDisk.files
+    }
+    toString() {
+      return this.uri
+    }
     create() {}
-    delete() { Reflect.deleteProperty(mockDisk.files, this.uri) }
-    copySync(to: Entry) { mockDisk.files[to.uri] = mockDisk.files[this.uri] ?? '' }
+    delete() {
+      Reflect.deleteProperty(mockDisk.files, this.uri)
+    }
+    copySync(to: Entry) {
+      mockDisk.files[to.uri] = mockDisk.files[this.uri] ?? ''
+    }
     rename(name: string) {
       this.copySync(new Entry(this.uri.replace(/[^/]*$/, name)))
       this.delete()
@@ -57,7 +67,9 @@ export function routeTo(node: Node): void {
   Object.assign(globalThis, {
     fetch: (address: string, options: RequestInit) => plainFetch(routed(address), options),
     WebSocket: class extends PlainSocket {
-      constructor(address: string, protocols: string[]) { super(routed(address), protocols) }
+      constructor(address: string, protocols: string[]) {
+        super(routed(address), protocols)
+      }
     },
     XMLHttpRequest: class {
       upload = {}
@@ -65,8 +77,12 @@ export function routeTo(node: Node): void {
       headers: Record<string, string> = {}
       onload?: () => void
       onerror?: () => void
-      open(_: string, address: string) { this.address = address }
-      setRequestHeader(name: string, value: string) { this.headers[name] = value }
+      open(_: string, address: string) {
+        this.address = address
+      }
+      setRequestHeader(name: string, value: string) {
+        this.headers[name] = value
+      }
       abort() {}
       send({ uri }: { uri: string }) {
         void fetch(this.address, { method: 'POST', headers: this.headers, body: disk.files[uri] })
