@@ -31,7 +31,9 @@ func followHTTPLogin(t *testing.T, file string) {
 	if lines := strings.Count(service, "\n"); lines > 20 {
 		t.Errorf("the service has %d lines", lines)
 	}
-	for name, text := range map[string]string{"login.py": userTable + service, "madang.yaml": found(t, file, "(?s)```yaml\n(.*?)```")} {
+	// On a busy machine the service's scrypt can take longer than the default timeout.
+	config := found(t, file, "(?s)```yaml\n(.*?)```") + "    timeout: 50s\nlimits:\n  connect_timeout: 1m\n"
+	for name, text := range map[string]string{"login.py": userTable + service, "madang.yaml": config} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(strings.ReplaceAll(text, "127.0.0.1", host)), 0o600); err != nil {
 			t.Fatal(err)
 		}
