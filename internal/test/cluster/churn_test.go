@@ -306,7 +306,7 @@ func TestALostNodesUsersGoOffline(t *testing.T) {
 		sim.ExpectTime(t, "the node is lost", began, 10*time.Second-700*time.Millisecond, 11*time.Second) // 10 s after its last answer
 		sim.Eventually(t, "its users are offline, and no others", func() bool { return online(stay) == [2]int{0, each} })
 		sim.Eventually(t, "the room knows it", func() bool {
-			return stay.Broker().RoomPresence(chat.RoomKey("r")).Connections == each
+			return stay.Broker().RoomPresence(chat.RoomKey("r")).Connections == uint64(each)
 		})
 		if of := online(gone); of != [2]int{each, each} {
 			t.Errorf("the node that is cut off says %v", of)
