@@ -49,7 +49,7 @@ func findTests(tree fs.FS) ([]*test, error) {
 		if !strings.HasSuffix(file, ".go") || !strings.Contains(file, "test") || strings.Contains(file, "testdata/") {
 			return nil
 		}
-		if tag, ok := tagOf(tree, file, build.Default.GOOS, tags); ok {
+		if tag, ok := tagOf(tree, file); ok {
 			return funcs.parse(tree, file, tag)
 		}
 		return nil
@@ -78,10 +78,10 @@ func walk(tree fs.FS, visit func(file string) error) error {
 	})
 }
 
-// tagOf returns the first of the tags with which a system compiles the file.
-func tagOf(tree fs.FS, file, system string, tags []string) (string, bool) {
+// tagOf returns the first of the tags with which this system compiles the file.
+func tagOf(tree fs.FS, file string) (string, bool) {
 	c := build.Default
-	c.GOOS, c.JoinPath = system, path.Join
+	c.JoinPath = path.Join
 	c.OpenFile = func(name string) (io.ReadCloser, error) { return tree.Open(name) }
 	for _, tag := range tags {
 		c.BuildTags = []string{tag}

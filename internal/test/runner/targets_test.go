@@ -3,6 +3,7 @@
 package main
 
 import (
+	"io/fs"
 	"os"
 	"os/exec"
 	"regexp"
@@ -43,12 +44,18 @@ func TestEveryTestFileHasATarget(t *testing.T) {
 		}
 	}
 	script := regexp.MustCompile(`\.(test|spec)\.[cm]?[jt]sx?$|(^|/)test_\w+\.py$|Test\.(kt|java)$`)
+	testFunc := regexp.MustCompile(`(?m)^func (Test|Fuzz|Example)`)
 	jest := regexp.MustCompile(`^mobile/(src|test)/.*\.test\.tsx?$`)
 	err = walk(tree, func(file string) error {
 		hasTarget := true
 		switch {
 		case strings.HasSuffix(file, "_test.go"):
-			_, hasTarget = tagOf(tree, file, "linux", slices.Concat(tags, []string{"race"}))
+			text, err := fs.ReadFile(tree, file)
+			if err != nil {
+				return err
+			}
+			_, hasTarget = tagOf(tree, file)
+			hasTarget = hasTarget || !testFunc.Match(text) // helpers for other systems, or for the race detector
 		case jest.MatchString(file):
 			hasTarget = strings.Contains(commands, "cd mobile && npm test")
 		case script.MatchString(file):
