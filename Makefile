@@ -138,7 +138,6 @@ test-full: ## test, test-real and test-faults with more clients, rounds and comb
 	MADANG_LOAD=full MADANG_TEST_SLOW=1 $(MAKE) -k test test-real test-faults ARGS='-count=1 $(ARGS)'
 
 # With several processors, timers in simulated time can crash the race detector (https://go.dev/issue/78156).
-# The timeout is longer, since these targets may get only the idle time of the processors.
 RACE = -race -cpu 1 -count=1 -timeout 90m
 .PHONY: race
 race: ## the tests of make test with the race detector
@@ -240,8 +239,12 @@ storm: ## CLIENTS (8000) stored sessions that reconnect at once after a node fai
 	MADANG_STORM_CLIENTS=$(CLIENTS) $(GO) test -tags real -count=1 -timeout 30m -v -run ReconnectStorm ./internal/test/load
 
 .PHONY: web
-web: library ## build the pages and the client library into web/dist, after their linter and type check
-	cd web && npm run check && npm run build
+web: web-check ## build the pages and the client library into web/dist, after their linter and type check
+	cd web && npm run build
+
+.PHONY: web-check
+web-check: library
+	cd web && npm run check
 
 .PHONY: api-types
 api-types: web/node_modules/.done build ## write the types of all calls into the client library, after a change of a call
@@ -291,7 +294,8 @@ test-mobile: ## the package for React Native: linter, Jest, bundles for Android 
 
 # The steps of test-mobile, the longest first. The first two make bundles with Expo.
 .PHONY: $(MOBILE) mobile-build
-$(MOBILE): mobile-build build
+$(MOBILE): mobile-build
+$(filter-out mobile-check,$(MOBILE)): build
 mobile-build: mobile/node_modules/.done library
 	cd mobile && npm run build
 BUNDLE_TESTS = mobile/test/package.test.mjs mobile/test/sample.test.mjs
