@@ -31,8 +31,8 @@ function readAsMarkdown(root: string, path: string): string {
   const file = join(root, path)
   const head = `---\nsearch: false\n---\n\n# \`${path}\`\n\n`
   if (statSync(file).isDirectory()) {
-    const names = readdirSync(file).filter((name) => !/^(\..*|node_modules|dist|target)$/.test(name))
-    return head + names.map((name) => `* [\`${name}\`](${basename(path)}/${name})\n`).join('')
+    const names = readdirSync(file).filter(name => !/^(\..*|node_modules|dist|target)$/.test(name))
+    return head + names.map(name => `* [\`${name}\`](${basename(path)}/${name})\n`).join('')
   }
   const text = readFileSync(file, 'utf8')
   const extension = extname(path).slice(1)

@@ -14,7 +14,7 @@ export default defineConfig({
   srcDir,
   ignoreDeadLinks: 'localhostLinks',
   markdown: {
-    anchor: { slugify: (title) => slug(title) },
+    anchor: { slugify: title => slug(title) },
     attrs: { disable: true }, // braces are parts of topics and routes
     config(markdown) {
       const { rules } = markdown.renderer

@@ -5,11 +5,9 @@ import { index, routeOf } from './collect'
 
 /** Returns the groups of the index with their pages. It throws if a page of docs/ is in no group. */
 export function readSidebar(root: string): DefaultTheme.SidebarItem[] {
-  const unlisted = new Set(
-    readdirSync(join(root, 'docs')).filter((name) => name.endsWith('.md') && name !== 'README.md'),
-  )
+  const unlisted = new Set(readdirSync(join(root, 'docs')).filter(name => name.endsWith('.md') && name !== 'README.md'))
   const [, ...sections] = readFileSync(join(root, index), 'utf8').split(/^## /m)
-  const groups = sections.map((section) => ({
+  const groups = sections.map(section => ({
     text: section.split('\n')[0],
     collapsed: false,
     items: [...section.matchAll(/^\* \[(.+?)\]\((.+?)\)/gm)].map(([, text, path = '']) => {
