@@ -13,7 +13,7 @@ ARGS     ?=
 
 # Tests are compiled like the binary. So no package is compiled twice, and none needs the slower external linker.
 export CGO_ENABLED = 0
-export GOFLAGS := $(GOFLAGS) -trimpath
+export GOFLAGS := $(filter-out -trimpath,$(GOFLAGS)) -trimpath
 
 GOLANGCI = $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
 comma    = ,
@@ -23,6 +23,8 @@ RUNNER   = $(GO) run ./internal/test/runner
 suite    = $(RUNNER) $(1) -p $(PACKAGES) -parallel $(PARALLEL) -timeout 30m $(2) $(ARGS)
 # The same for tests that start programs. The cache of go test cannot see those, and a missing one must fail its test.
 real-suite = MADANG_TEST_TOOLS=required $(call suite,$(1),-count=1 $(2))
+# The same for tests that print times.
+measuring-suite = $(call real-suite,$(1),-p 1 -parallel 2 -v $(2))
 NODE_TEST = MADANG_TEST_TOOLS=required node --test --test-reporter=./web/test/reporter.mjs --test-timeout=1200000
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo devel)
 
@@ -187,16 +189,16 @@ CHAOS ?= Chaos
 .PHONY: chaos
 chaos: ## process, network, power and disk failures in clusters, ROUNDS (30) of each; more tests as root
 	scripts/deps.sh chaos
-	MADANG_CHAOS_ROUNDS=$(ROUNDS) $(call real-suite,chaos,-timeout 120m -p 1 -parallel 2 -v -run '$(CHAOS)')
+	MADANG_CHAOS_ROUNDS=$(ROUNDS) $(call measuring-suite,chaos,-timeout 120m -run '$(CHAOS)')
 
 .PHONY: upgrade
 upgrade: ## rolling upgrade from the last release and back under load, ROUNDS (30) times
-	MADANG_UPGRADE_ROUNDS=$(ROUNDS) $(GO) test -tags real -count=1 -timeout 120m -v ./internal/test/upgrade
+	MADANG_UPGRADE_ROUNDS=$(ROUNDS) $(call measuring-suite,upgrade,-timeout 120m)
 
 .PHONY: soak
 soak: ## random load and faults on three nodes for DURATION (10m, up to 24h), to find leaks; more faults as root
 	scripts/deps.sh chaos
-	MADANG_SOAK=$(DURATION) $(GO) test -tags real -count=1 -timeout 26h -v -run '^TestS(oak|lope)$$' ./internal/test/chaos
+	MADANG_SOAK=$(DURATION) $(call measuring-suite,soak,-timeout 26h)
 
 RELEASE ?= $(error usage: make golden RELEASE=COMMIT)
 .PHONY: golden
@@ -217,7 +219,7 @@ trace: ## when a single message passes each step, on one node and on three
 
 .PHONY: figures
 figures: ## times and memory of files, push, monitoring and tickets, for docs/timings.md; writes 10 GB of temporary files
-	MADANG_FIGURES=1 $(GO) test -tags real -count=1 -timeout 30m -v -p 1 -run TestFigure ./internal/test/load ./internal/test/desk
+	MADANG_FIGURES=1 $(call measuring-suite,figures)
 
 .PHONY: bench-peers
 bench-peers: ## compare with other brokers, into docs/benchmarks.md: make bench-peers ARGS='-rows room -runs 1 -out -'
@@ -231,12 +233,12 @@ bench-hostile: ## effect of hostile clients on others, compared with mosquitto, 
 
 .PHONY: load
 load: ## tests under load with ten times as many clients and packets as in make test-faults
-	MADANG_LOAD=full $(GO) test -tags real -count=1 -timeout 30m -v ./internal/test/load
+	MADANG_LOAD=full $(call measuring-suite,load)
 
 CLIENTS ?= 8000
 .PHONY: storm
 storm: ## CLIENTS (8000) stored sessions that reconnect at once after a node failure, with one node and three
-	MADANG_STORM_CLIENTS=$(CLIENTS) $(GO) test -tags real -count=1 -timeout 30m -v -run ReconnectStorm ./internal/test/load
+	MADANG_STORM_CLIENTS=$(CLIENTS) $(call measuring-suite,storm)
 
 .PHONY: web
 web: web-check ## build the pages and the client library into web/dist, after their linter and type check

@@ -32,6 +32,11 @@ var suites = map[string]func(*test) bool{
 	},
 	"chaos":   named("Chaos"),
 	"crash":   named("Crash"),
+	"storm":   named("ReconnectStorm"),
+	"figures": func(t *test) bool { return named("TestFigure")(t) && !named("TestFigures")(t) },
+	"soak":    func(t *test) bool { return t.name == "TestSoak" || t.name == "TestSlope" },
+	"upgrade": func(t *test) bool { return t.dir == "internal/test/upgrade" },
+	"load":    func(t *test) bool { return t.dir == "internal/test/load" },
 	"browser": func(t *test) bool { return t.dir == "internal/test/interop" && named("Browser")(t) },
 }
 
