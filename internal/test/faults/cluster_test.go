@@ -158,7 +158,7 @@ func TestClusterRollingRestart(t *testing.T) {
 	t.Parallel()
 	sim.Test(t, func(t *testing.T) {
 		c := testcluster.StartCluster(t, 3, 1, testcluster.Options{})
-		l := startLoad(t, c, "rolling")
+		l := startLoadWaiting(t, c, "rolling", sim.Patience)
 		for _, n := range append([]*testcluster.Node{c.Leader()}, c.Followers()...) {
 			n.Stop()
 			l.Await(t, some)
@@ -212,7 +212,7 @@ func TestClusterReplicasComeAndGo(t *testing.T) {
 	t.Parallel()
 	sim.Test(t, func(t *testing.T) {
 		c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
-		l := startLoad(t, c, "replicas")
+		l := startLoadWaiting(t, c, "replicas", sim.Patience)
 		for range 2 {
 			r := c.Add(true)
 			reader := mqtttest.Dial(t, r.At(), mqtttest.Options{User: "near", ClientID: r.Name()})

@@ -37,7 +37,14 @@ var (
 // startLoad starts a steady load on all nodes.
 func startLoad(t *testing.T, c *testcluster.Cluster, room string) *mqtttest.Load {
 	t.Helper()
-	l := mqtttest.StartLoad(t, mqtttest.LoadOptions{Room: room, Nodes: c.At, Senders: 4, Readers: len(c.Nodes), Every: pace})
+	return startLoadWaiting(t, c, room, 0)
+}
+
+// startLoadWaiting is startLoad with a time for acknowledgements. A sender that gives up during a slow election repeats its
+// message by itself, so tests that count repeats must let it wait.
+func startLoadWaiting(t *testing.T, c *testcluster.Cluster, room string, ackWait time.Duration) *mqtttest.Load {
+	t.Helper()
+	l := mqtttest.StartLoad(t, mqtttest.LoadOptions{Room: room, Nodes: c.At, Senders: 4, Readers: len(c.Nodes), Every: pace, AckWait: ackWait})
 	l.Await(t, some)
 	return l
 }

@@ -2,6 +2,7 @@ package mqtttest
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -48,6 +49,7 @@ type LoadOptions struct {
 	Window  int           // unacknowledged messages of a sender; 0 = 4
 	Every   time.Duration // time between two messages of a sender; 0 = as fast as they are acknowledged
 	Hears   time.Duration // a client that receives nothing for this long changes the node; 0 = 2 s
+	AckWait time.Duration // replaces Hears for senders; 0 = the same
 	Repeats bool          // senders repeat messages that were refused for a full disk; otherwise a refusal is a fault
 }
 
@@ -107,7 +109,7 @@ func StartLoad(t testing.TB, o LoadOptions) *Load {
 	}
 	for i := range o.Senders {
 		s := &sender{l: l, home: i, cid: i%2 == 0, user: fmt.Sprint("sender", i)}
-		s.o = Options{Flavour: Flavours[i%len(Flavours)], User: s.user, ClientID: o.Room, Keep: true, Hears: o.Hears}
+		s.o = Options{Flavour: Flavours[i%len(Flavours)], User: s.user, ClientID: o.Room, Keep: true, Hears: cmp.Or(o.AckWait, o.Hears)}
 		l.senders = append(l.senders, s)
 	}
 	for _, r := range l.readers {
