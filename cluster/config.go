@@ -60,13 +60,15 @@ type Config struct {
 	SegmentBytes      int           // size of a log segment
 
 	MaxEntryBytes    int   // limit of the commands in one entry, and of a single command
-	MaxEntryCommands int   // number of commands in one entry
+	MaxEntryCommands int   // number of commands in one entry, those of other nodes included
 	InFlight         int   // entries handed to raft without an answer yet
 	PendingBytes     int64 // from here on Space makes callers wait; at twice this Propose refuses
 
 	// DiskPatience is how long a write that raft waits for may take. After that the node takes no part in the cluster
 	// until the write ends. 0 means no limit.
 	DiskPatience time.Duration
+	// StoreWait returns for how long the oldest file operation of the state machine has been running. nil: it has no files.
+	StoreWait func() time.Duration
 
 	Version string // of this build; other nodes see it
 	// The level of a cluster says which commands its log may hold and by which rules they are applied. This build supports
@@ -125,8 +127,9 @@ func DefaultConfig(dir, nodeID string) Config {
 		SegmentBytes: 64 << 20,
 
 		// Large enough that many commands share an fsync, small enough to send an entry in well under a heartbeat.
-		MaxEntryBytes:    1 << 20,
-		MaxEntryCommands: 4096,
+		MaxEntryBytes: 1 << 20,
+		// All nodes apply an entry at the same time, and answer none of its commands before the last.
+		MaxEntryCommands: 1024,
 		// One entry is being synced while the next ones fill. More would only make the entries smaller.
 		InFlight:     2,
 		PendingBytes: 256 << 20,

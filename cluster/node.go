@@ -94,7 +94,7 @@ func newNode(cfg Config, boot uint64, sm StateMachine, fail *failure, logs *logS
 		change:  make(chan struct{}),
 		closed:  make(chan struct{}),
 		watched: make(chan struct{}),
-		stalls:  newStalls(cfg.Monotonic, cfg.DiskPatience), stallSeen: make(chan struct{}, 1),
+		stalls:  newStalls(&cfg), stallSeen: make(chan struct{}, 1),
 	}
 	n.peers = n.newPeers()
 	n.forwardMost.Store(mostEntryBytes)

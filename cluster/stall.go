@@ -12,7 +12,8 @@ import (
 // the write while other goroutines continue the heartbeats, so the leader stays and nothing is committed (consul issue
 // 3552).
 //
-// So the node watches the writes for which raft waits: appends to the log, term and vote, and the store's Apply. If one
+// So the node watches the writes for which raft waits: appends to the log, term and vote, and the store's Apply. Apply
+// counts only while a single file operation of the store takes as long, since a busy processor delays it too. If one
 // of them takes longer than Config.DiskPatience, the node leaves raft: it makes no calls and refuses those of other
 // nodes. If it led, the other nodes elect a new leader after their heartbeat timeout. If it followed, the leader does
 // not count on it. No acknowledged command is lost, since acknowledgements come from Apply, which follows those writes.
@@ -21,7 +22,8 @@ import (
 // A transfer of leadership would not help: it goes through raft's main loop, which is blocked.
 type stalls struct {
 	monotonic func() time.Duration
-	patience  time.Duration // 0 = not watched
+	patience  time.Duration        // 0 = not watched
+	storeWait func() time.Duration // Config.StoreWait
 	under     [stallKinds]atomic.Int64
 	since     atomic.Int64 // start of the write that hangs, 0 = none hangs
 	kind      atomic.Int32 // the write that hangs
@@ -46,8 +48,8 @@ func (k stallKind) String() string {
 	return [...]string{"append to the log", "write of raft's term and vote", "write that shortens the log", "write of the store"}[k]
 }
 
-func newStalls(monotonic func() time.Duration, patience time.Duration) *stalls {
-	return &stalls{monotonic: monotonic, patience: patience, change: make(chan struct{})}
+func newStalls(cfg *Config) *stalls {
+	return &stalls{monotonic: cfg.Monotonic, patience: cfg.DiskPatience, storeWait: cfg.StoreWait, change: make(chan struct{})}
 }
 
 // begin records the start of a write, and end its end. A nil *stalls watches nothing.
@@ -68,6 +70,9 @@ func (s *stalls) checkWrites() (changed bool) {
 	now := int64(s.monotonic())
 	oldest, kind := int64(0), stallKind(0)
 	for k := range s.under {
+		if stallKind(k) == stallApply && (s.storeWait == nil || s.storeWait() < s.patience) {
+			continue
+		}
 		if since := s.under[k].Load(); since != 0 && (oldest == 0 || since < oldest) {
 			oldest, kind = since, stallKind(k)
 		}

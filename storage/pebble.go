@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/cespare/xxhash/v2"
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"golang.org/x/time/rate"
@@ -147,4 +148,14 @@ func (s *Store) slowDisk(i vfs.DiskSlowInfo) {
 	s.slow.log.Do(func() {
 		s.log.Warn("the disk is slow: a write of the store has not ended", "file", i.Path, "for", i.Duration.Round(time.Millisecond))
 	})
+}
+
+// DiskWait returns for how long the oldest file operation of the store has been running, or 0. It never waits for the disk.
+func (s *Store) DiskWait() time.Duration { return s.diskTimer.Longest() }
+
+// memTableSizeOf returns a size up to an eighth below memTableSize. A full memtable makes Apply wait for a sync, and nodes
+// with equal sizes would all wait at the same entry.
+func memTableSizeOf(node string) uint64 {
+	const page = 4096
+	return memTableSize - xxhash.Sum64String(node)%(memTableSize/8/page)*page
 }

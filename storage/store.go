@@ -24,6 +24,7 @@ import (
 // Options of Open. The zero value of an optional field selects the default in its comment.
 type Options struct {
 	Dir       string
+	Node      string       // name of the node, which varies the times of its flushes
 	FS        vfs.FS       // default: the operating system's
 	TailBytes int64        // memory for recent entries of all rooms; default 64 MiB
 	Rooms     int          // rooms whose head and settings are cached; default 100,000
@@ -102,6 +103,7 @@ type Store struct {
 	compared  comparisons
 	removed   removals
 	faults    diskFaults
+	diskTimer pebblefs.Timer
 	damages   atomic.Uint64 // reports of Pebble
 	slow      struct {
 		times atomic.Uint64
@@ -211,13 +213,13 @@ func Open(o Options) (*Store, error) {
 // open opens Pebble and loads the state that Apply keeps in memory. With mustExist it does not create a new store.
 // Callers hold applyMu and dbMu, or nothing else uses the store yet.
 func (s *Store) open(mustExist bool) error {
-	guard := &pebblefs.WALGuard{FS: s.opts.FS, Dir: s.opts.Dir, Fatal: func(err error) { s.opts.Fatal(cannotWrite(err)) }}
+	guard := &pebblefs.WALGuard{FS: s.diskTimer.Wrap(s.opts.FS), Dir: s.opts.Dir, Fatal: func(err error) { s.opts.Fatal(cannotWrite(err)) }}
 	wal := &pebblefs.WALReader{FS: guard}
 	po := &pebble.Options{
 		FS:                 wal,
 		Cache:              s.cache,
 		Cleaner:            deleteAtOnce{},
-		MemTableSize:       memTableSize,
+		MemTableSize:       memTableSizeOf(s.opts.Node),
 		WALBytesPerSync:    walBytesPerSync,
 		MaxOpenFiles:       s.opts.Files,
 		ErrorIfNotExists:   mustExist,

@@ -21,7 +21,7 @@ import (
 func (a *App) openData(o *Options) error {
 	dir := a.cfg.Node.DataDir
 	so := storage.Options{
-		Dir: filepath.Join(dir, storeDir), FS: o.FS, TailBytes: a.cfg.Limits.TailBytes, Files: a.files,
+		Dir: filepath.Join(dir, storeDir), FS: o.FS, TailBytes: a.cfg.Limits.TailBytes, Files: a.files, Node: a.nodeName(),
 		Logger:  a.log.With("component", "storage"),
 		Damaged: a.fail,
 		Fatal: func(line error) {
@@ -74,7 +74,7 @@ func (a *App) openData(o *Options) error {
 	}
 	cc.LogAge = a.cfg.Cluster.LogAge
 	cc.PendingBytes = pendingBytes(&a.cfg.Limits)
-	cc.DiskPatience = a.cfg.Limits.DiskPatience
+	cc.DiskPatience, cc.StoreWait = a.cfg.Limits.DiskPatience, store.DiskWait
 	cc.DiskFull, cc.LastBoot = a.full.Load, a.lastBoot
 	cc.MaxEntryBytes = entryBytes(&a.cfg.Limits, cc.MaxEntryBytes)
 	a.setLevels(&cc)

@@ -152,34 +152,6 @@ func (a *App) Unready(ctx context.Context) error {
 // CatchingUp reports whether the node knows a leader but has not yet applied everything committed before its start.
 func (a *App) CatchingUp() bool { return a.node.Leader() != "" && a.notStarted() != nil }
 
-// When a disk hangs, the node takes no part in the cluster until the write ends, so that another node leads; see
-// package cluster. This file moves the node's clients to nodes with working disks and logs it. Messages that clients
-// have sent stay unacknowledged until the disk continues. The clients send them again to another node, as after a
-// crash.
-
-// watchStalls drains the node while its disk hangs.
-func (a *App) watchStalls() {
-	drained := false // by this function, not by an admin
-	for {
-		changed := a.node.StallChanges()
-		switch hangs := a.node.Stalled() != nil; {
-		case hangs && !drained && !a.broker.Draining() && a.hasOtherNode():
-			a.log.Warn("sending clients to other nodes until the disk responds again", "dir", a.space.dir)
-			drained = true
-			a.broker.Drain(true)
-		case !hangs && drained:
-			drained = false
-			a.broker.Drain(false)
-			a.log.Info("accepting clients again")
-		}
-		select {
-		case <-changed:
-		case <-a.ctx.Done():
-			return
-		}
-	}
-}
-
 // hasOtherNode reports whether another node can take clients.
 func (a *App) hasOtherNode() bool {
 	return slices.ContainsFunc(a.roster.Best(""), func(n nodeEntry) bool { return n.Name != a.nodeName() })

@@ -73,6 +73,7 @@ func (a *App) sendRoster() {
 	for {
 		name, data := a.roster.Own()
 		peers.Send(rosterKey, name, data)
+		a.showProgress()
 		select {
 		case <-t.C:
 		case <-a.ctx.Done():
@@ -86,7 +87,7 @@ func (a *App) rosterEntry() nodeEntry {
 	c := &a.cfg.Listeners
 	n := nodeEntry{
 		Name: a.nodeName(), Zone: a.cfg.Node.Zone, Connections: a.broker.Connections(), Draining: a.broker.Draining(), Full: a.hasDiskTrouble(),
-		Version: a.version, Level: command.Newest,
+		Version: a.version, Level: command.Newest, IsStalled: a.node.Stalled() != nil,
 	}
 	a.addFigures(&n)
 	n.Alerts = a.alerts.Report()

@@ -26,6 +26,8 @@ type nodeEntry struct {
 	Version     string  `json:"version,omitempty"`
 	Level       int     `json:"level,omitempty"` // newest level that this version supports; 0 means 1
 
+	IsStalled bool `json:"stalled,omitempty"` // the disk hangs
+
 	FilesMissing int `json:"files_missing,omitempty"`
 	FilesLost    int `json:"files_lost,omitempty"`
 
@@ -110,6 +112,18 @@ func (r *roster) All() []nodeEntry {
 	}
 	slices.SortFunc(out[1:], func(a, b nodeEntry) int { return strings.Compare(a.Name, b.Name) })
 	return out
+}
+
+// hasOther reports whether the valid entry of another node matches.
+func (r *roster) hasOther(matches func(*nodeEntry) bool) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, t := range r.others {
+		if clock.Since(t.at) <= rosterFresh && matches(&t.node) {
+			return true
+		}
+	}
+	return false
 }
 
 // newestApplied returns the highest index that another node has reported as applied.

@@ -30,16 +30,19 @@ func (d *disks) wrap(node string, disk vfs.FS) vfs.FS {
 
 // watch calls f before each write of n whose path contains under. It ends the previous watch.
 func (d *disks) watch(n *testcluster.Node, under string, f func()) {
-	name := n.Name()
+	name := ""
+	if n != nil {
+		name = n.Name()
+	}
 	onWrite := func(node, path string) {
-		if node == name && strings.Contains(path, under) {
+		if (n == nil || node == name) && strings.Contains(path, under) {
 			f()
 		}
 	}
 	d.onWrite.Store(&onWrite)
 }
 
-// hang makes the writes of n hang if their path contains under, until goOn is called or the test ends.
+// hang makes the writes of n, or with nil of all nodes, hang if their path contains under, until goOn is called or the test ends.
 func (d *disks) hang(t *testing.T, n *testcluster.Node, under string) (goOn func()) {
 	sim.Sleep(t, 0) // Pebble upgrades the format of a new store under a mutex, and a wait for that would stop the clock
 	on := make(chan struct{})

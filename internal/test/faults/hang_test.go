@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"cmp"
 	"net/http"
 	"strings"
 	"testing"
@@ -173,5 +174,41 @@ func TestDiskOfANodeAloneHangs(t *testing.T) {
 				t.Errorf("the room is %+v after %d messages, %v", r, id, err)
 			}
 		})
+	}
+}
+
+// TestClientsLeaveOnlyForABetterNode makes disks hang in a cluster whose only client is on one of these nodes.
+func TestClientsLeaveOnlyForABetterNode(t *testing.T) {
+	t.Parallel()
+	for _, under := range places {
+		for _, which := range []string{"leader", "follower", "all"} {
+			sim.Run(t, which+" under "+under, func(t *testing.T) {
+				sim.Only(t)
+				var d disks
+				c := testcluster.StartCluster(t, 3, 0, testcluster.Options{FaultsOf: d.wrap})
+				all := append(c.Followers(), c.Leader())
+				hung := map[string]*testcluster.Node{"leader": all[2], "follower": all[0]}[which]
+				home := cmp.Or(hung, all[2])
+				client := mqtttest.Dial(t, home.At(), mqtttest.Options{User: "ann", ClientID: "a"})
+				client.Say("filler", "before")
+				sim.Sleep(t, time.Second)
+				goOn := d.hang(t, hung, under)
+				id := blockWrite(t, home, client, under)
+				expectStall(t, home)
+				sim.Sleep(t, latestElection+secondElection+3*time.Second)
+				for _, n := range all {
+					if got, want := n.Broker().Draining(), n == hung; got != want {
+						t.Errorf("%s sends its clients away: %v, want %v", n.Name(), got, want)
+					}
+				}
+				goOn()
+				isWell(t, home)
+				if which == "all" {
+					if _, err := client.Outcome(id, 1); err != nil {
+						t.Errorf("after the pause: %v", err)
+					}
+				}
+			})
+		}
 	}
 }
