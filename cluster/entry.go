@@ -10,24 +10,28 @@ import (
 // scratch. A command for which Config.Alone is true gets its own entry. p.mu is held.
 func (p *proposer) takeEntry() (first uint64, forwarded []forwardedGroup) {
 	if p.sent < p.tail && p.alone(p.at(p.sent).data) {
-		return p.take(p.limits.entryBytes), nil
+		return p.take(p.limits.entryBytes, 1), nil
 	}
-	forwarded, size := p.takeForwarded(p.limits.entryBytes / 2)
+	own := min(int(p.tail-p.sent), p.limits.share())
+	forwarded, size, count := p.takeForwarded(p.limits.entryBytes/2, p.limits.entryCommands-own)
 	if len(forwarded) == 1 && p.standsAlone(&forwarded[0]) {
 		p.scratch = p.scratch[:0]
 		p.stats.entries++
 		return p.sent, forwarded
 	}
-	return p.take(p.limits.entryBytes - size), forwarded
+	return p.take(p.limits.entryBytes-size, max(own, p.limits.entryCommands-count)), forwarded
 }
 
-// take moves the next waiting commands into scratch: at least one, at most limit bytes. A command for which
-// Config.Alone is true is taken alone. p.mu is held.
-func (p *proposer) take(limit int) (first uint64) {
+// share returns the commands of an entry that one node gets while other nodes need the rest.
+func (l *proposeLimits) share() int { return max(l.entryCommands/2, 1) }
+
+// take moves the next waiting commands into scratch: at least one, at most limit bytes and maxCount commands. A
+// command for which Config.Alone is true is taken alone. p.mu is held.
+func (p *proposer) take(limit, maxCount int) (first uint64) {
 	first = p.sent
 	p.scratch = p.scratch[:0]
 	size := 0
-	for p.sent < p.tail && len(p.scratch) < p.limits.entryCommands {
+	for p.sent < p.tail && len(p.scratch) < maxCount {
 		data := p.at(p.sent).data
 		if size += len(data); size > limit && len(p.scratch) > 0 {
 			break
@@ -100,12 +104,16 @@ func (p *proposer) offer(f forwardedGroup) bool {
 	return ok
 }
 
-// takeForwarded removes and returns the oldest groups of other nodes: at least one, and as many as fit into limit bytes. A
-// command that needs its own entry is returned alone. p.mu is held.
-func (p *proposer) takeForwarded(limit int) (out []forwardedGroup, size int) {
+// takeForwarded removes and returns the oldest groups of other nodes: at least one, and as many as fit into limit bytes and
+// maxCount commands. A command that needs its own entry is returned alone. p.mu is held.
+func (p *proposer) takeForwarded(limit, maxCount int) (out []forwardedGroup, size, count int) {
 	n := 0
-	for n < len(p.forwarded) && n < logentry.MaxGroups-1 && (n == 0 || size+p.forwarded[n].size <= limit) {
-		size += p.forwarded[n].size
+	for n < len(p.forwarded) && n < logentry.MaxGroups-1 {
+		next := &p.forwarded[n]
+		if n > 0 && (size+next.size > limit || count+len(next.group.Commands) > maxCount) {
+			break
+		}
+		size, count = size+next.size, count+len(next.group.Commands)
 		n++
 		if p.standsAlone(&p.forwarded[n-1]) || n < len(p.forwarded) && p.standsAlone(&p.forwarded[n]) {
 			break
@@ -115,5 +123,5 @@ func (p *proposer) takeForwarded(limit int) (out []forwardedGroup, size int) {
 	if p.forwarded = p.forwarded[n:]; len(p.forwarded) == 0 {
 		p.forwarded = nil
 	}
-	return out, size
+	return out, size, count
 }

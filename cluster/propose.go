@@ -326,7 +326,7 @@ func (p *proposer) run() {
 		case !send:
 		case !p.leading:
 			via = p.via
-			first = p.take(min(p.limits.entryBytes/2, forwardGather))
+			first = p.take(min(p.limits.entryBytes/2, forwardGather), p.limits.share())
 			p.inFlight++
 		default:
 			first, forwarded = p.takeEntry()

@@ -13,7 +13,7 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// Apply applies entries in order, in one batch unless an entry needs a batch of its own. results[i][g][c] is the answer
+// Apply applies entries in order, in as few batches as batchEnd allows. results[i][g][c] is the answer
 // to entries[i].Groups[g].Commands[c], nil if the command was ignored. Entries at or below Applied are skipped: their
 // results[i] is nil.
 //

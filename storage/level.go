@@ -93,6 +93,10 @@ func needsOwnBatch(e *logentry.Entry) bool {
 	return len(e.Groups) == 1 && len(e.Groups[0].Commands) == 1 && command.Alone(e.Groups[0].Commands[0])
 }
 
+// batchCommands is the number of commands from which a batch takes no further entry. Raft gives a node that lags up to
+// 64 entries at once, and readers see none of them before their batch ends.
+const batchCommands = 1024
+
 // batchEnd returns the end of the batch that begins at from. Nodes split the same entries into different batches, and
 // write each changed record once per batch. A command that depends on the exact position in the log therefore needs its
 // own batch.
@@ -100,9 +104,11 @@ func batchEnd(entries []logentry.Entry, from int) int {
 	if needsOwnBatch(&entries[from]) {
 		return from + 1
 	}
-	to := from + 1
-	for to < len(entries) && !needsOwnBatch(&entries[to]) {
-		to++
+	to := from
+	for commands := 0; to < len(entries) && commands < batchCommands && !needsOwnBatch(&entries[to]); to++ {
+		for _, g := range entries[to].Groups {
+			commands += len(g.Commands)
+		}
 	}
 	return to
 }
