@@ -49,9 +49,11 @@ func (u *Upload) FinishAvatar(ctx context.Context) (address string, err error) {
 	if err != nil {
 		return "", err
 	}
-	square, err := u.s.cfg.Pictures.Square(ctx, contentOf(u.file), kind)
+	square, err := u.s.decodeInTurn(ctx, u.user(), func() (picture.Preview, error) {
+		return u.s.cfg.Pictures.Square(ctx, contentOf(u.file), kind)
+	})
 	switch {
-	case errors.Is(err, picture.ErrBusy):
+	case errors.Is(err, errDecodersBusy):
 		return "", problem.New(problem.RateLimited, "This node has too many pictures to scale; try again.").After(retrySoon)
 	case err != nil:
 		return "", problem.New(problem.BadPayload,

@@ -37,7 +37,9 @@ func (u *Upload) prepare(ctx context.Context, info *command.FileInfo, isOriginal
 			return nil, err
 		}
 	}
-	preview, err := u.s.cfg.Pictures.Preview(ctx, contentOf(source), kind)
+	preview, err := u.s.decodeInTurn(ctx, u.user(), func() (picture.Preview, error) {
+		return u.s.cfg.Pictures.Preview(ctx, contentOf(source), kind)
+	})
 	discard(&u.poster)
 	if err != nil {
 		u.s.log.Debug("a file gets no preview", "type", kind, "err", err)

@@ -20,6 +20,7 @@ import (
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
+	"github.com/madang-chat/madang/internal/turns"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -65,13 +66,15 @@ type Config struct {
 
 // Service implements the calls of files. It is safe for concurrent use.
 type Service struct {
-	cfg     Config
-	log     *slog.Logger
-	slots   slots
-	turns   chan struct{} // one value for each upload that writes now
-	parts   parts
-	barrier barrier
-	orphans orphans
+	cfg   Config
+	log   *slog.Logger
+	slots slots
+	turns chan struct{} // one value for each upload that writes now
+
+	decoders *turns.Fair[storage.UserKey]
+	parts    parts
+	barrier  barrier
+	orphans  orphans
 
 	bucketLog rate.Sometimes // a failed bucket would otherwise cause a line for each request
 
@@ -84,6 +87,7 @@ type Service struct {
 // New returns a Service, which works until Close. It has no goroutine while nobody uploads.
 func New(cfg Config) *Service {
 	s := &Service{cfg: cfg, log: cfg.Logger.With("component", "files"), turns: make(chan struct{}, max(runtime.GOMAXPROCS(0)/2, 1))}
+	s.decoders = turns.NewFair[storage.UserKey](cap(s.turns), cap(s.turns))
 	s.bucketLog.Interval = retryBucket
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	return s

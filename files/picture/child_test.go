@@ -34,7 +34,7 @@ func pngBomb(width, height uint32) []byte {
 }
 
 func TestBadPicturesEndOnlyTheChild(t *testing.T) {
-	m := NewMaker(Config{Children: 1})
+	m := NewMaker(Config{})
 	jpg, still := asJPEG(quarters(64, 32)), asPNG(quarters(64, 32))
 	flipped := slices.Clone(still)
 	flipped[len(flipped)-20] ^= 0xff

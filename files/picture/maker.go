@@ -9,12 +9,10 @@ import (
 	"fmt"
 	"io"
 	"os/exec"
-	"runtime"
 	"time"
 )
 
 const (
-	queueTimeout = 10 * time.Second
 	childTimeout = 10 * time.Second
 
 	// maxAnswerBytes has room for a PNG of 800 by 800 pixels of noise, in base64.
@@ -22,12 +20,8 @@ const (
 	maxReasonBytes = 200
 )
 
-var (
-	// ErrUnsupported means that files of this type get no preview.
-	ErrUnsupported = errors.New("the file is not a JPEG, PNG, GIF or WebP")
-	// ErrBusy means that the picture has waited too long for a child process. A later attempt may succeed.
-	ErrBusy = errors.New("too many pictures wait for their previews")
-)
+// ErrUnsupported means that files of this type get no preview.
+var ErrUnsupported = errors.New("the file is not a JPEG, PNG, GIF or WebP")
 
 // Preview describes a picture and has its thumbnail.
 type Preview struct {
@@ -41,23 +35,20 @@ type Preview struct {
 type Config struct {
 	// InProcess decodes in the calling goroutine, without limits of time and memory. It is for tests in simulated time.
 	InProcess bool
-	// Children is the number of pictures that are decoded at once; 0 = one for two processors.
-	Children int
 	// Timeout ends a child; 0 = 10 s.
 	Timeout time.Duration
 }
 
 // Maker makes previews in child processes, so that a faulty decoder cannot end the node. It has no goroutine and no
-// child between calls, and is safe for concurrent use.
+// child between calls, and is safe for concurrent use. The caller limits the calls that run at once.
 type Maker struct {
 	config Config
-	slots  chan struct{}
 }
 
 // NewMaker returns a Maker.
 func NewMaker(c Config) *Maker {
 	c.Timeout = cmp.Or(c.Timeout, childTimeout)
-	return &Maker{config: c, slots: make(chan struct{}, cmp.Or(c.Children, max(1, runtime.GOMAXPROCS(0)/2)))}
+	return &Maker{config: c}
 }
 
 // Preview returns the first frame of a picture, upright and reduced to at most 800 pixels on its longer side. After an
@@ -74,14 +65,6 @@ func (m *Maker) Square(ctx context.Context, src io.Reader, contentType string) (
 func (m *Maker) run(ctx context.Context, src io.Reader, contentType string, s shape) (Preview, error) {
 	if !HasPreview(contentType) {
 		return Preview{}, ErrUnsupported
-	}
-	select {
-	case m.slots <- struct{}{}:
-		defer func() { <-m.slots }()
-	case <-time.After(queueTimeout):
-		return Preview{}, ErrBusy
-	case <-ctx.Done():
-		return Preview{}, context.Cause(ctx)
 	}
 	if m.config.InProcess {
 		return render(src, contentType, s)

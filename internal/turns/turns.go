@@ -1,4 +1,4 @@
-// Package turns has a queue for thousands of jobs that arrive at once.
+// Package turns has queues for thousands of jobs that arrive at once.
 package turns
 
 import (

@@ -1,0 +1,25 @@
+package files
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/madang-chat/madang/files/picture"
+	"github.com/madang-chat/madang/storage"
+)
+
+const decoderTimeout = 10 * time.Second // of the wait for a decoder
+
+var errDecodersBusy = errors.New("too many pictures wait for their previews")
+
+// decodeInTurn calls decode when a decoder is free and it is the user's turn.
+func (s *Service) decodeInTurn(ctx context.Context, user storage.UserKey, decode func() (picture.Preview, error)) (picture.Preview, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, decoderTimeout, errDecodersBusy)
+	defer cancel()
+	if err := s.decoders.Acquire(ctx, user); err != nil {
+		return picture.Preview{}, err
+	}
+	defer s.decoders.Release(user)
+	return decode()
+}
