@@ -139,10 +139,10 @@ func errLoggedOut() *Refusal {
 // HashPassword hashes a new password. It waits for its turn, since the number of concurrent hashes is limited. The
 // error is a *Refusal.
 func (c *Chain) HashPassword(ctx context.Context, password string) (string, error) {
-	if err := c.gate.enter(ctx); err != nil {
+	if err := c.gate.enter(ctx, netip.Addr{}); err != nil {
 		return "", err
 	}
-	defer c.gate.leave()
+	defer c.gate.Release(netip.Addr{})
 	hash, err := c.cfg.hashCost().hash([]byte(password))
 	if err != nil {
 		return "", refuse(CodeBadPayload, strings.TrimPrefix(err.Error(), ErrBadPassword.Error()+": "))

@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/internal/clock"
 )
 
@@ -49,12 +50,7 @@ func newBackOff() *backOff {
 }
 
 func newBackOffKey(login string, addr netip.Addr) backOffKey {
-	addr = addr.Unmap().WithZone("")
-	if addr.Is6() {
-		p, _ := addr.Prefix(64) // 64 is always in range
-		addr = p.Addr()
-	}
-	return backOffKey{login, addr}
+	return backOffKey{login, hooks.OriginOf(addr)}
 }
 
 // pause returns how long key must still wait; 0 = it may try. A nil backOff never pauses.

@@ -16,6 +16,7 @@ import (
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/text"
+	"github.com/madang-chat/madang/internal/turns"
 )
 
 // Chain authenticates users. It is safe for concurrent use.
@@ -58,7 +59,7 @@ func New(ctx context.Context, cfg Config, secret func() []byte) (*Chain, error) 
 		log:    cfg.Logger.With("component", "auth"),
 		broker: brokerKey{secret: secret},
 		proven: newProven(cfg.CacheTTL),
-		gate:   make(gate, cfg.HashConcurrency),
+		gate:   gate{turns.NewFair[netip.Addr](cfg.HashConcurrency, cfg.HashConcurrency)},
 		nobody: cfg.hashCost().dummyHash(),
 	}
 	c.checks, c.hookFailures.Interval = c.loginChecks(), time.Minute
@@ -210,10 +211,10 @@ func (c *Chain) check(
 	if c.back.isKnownWrong(key, password, hash) {
 		return errWrongPassword()
 	}
-	if err := c.gate.enter(ctx); err != nil {
+	if err := c.gate.enter(ctx, key.addr); err != nil {
 		return err
 	}
-	defer c.gate.leave()
+	defer c.gate.Release(key.addr)
 	// While this login waited, the same pair may have failed, or the same password may have been verified.
 	if err := c.paused(key); err != nil {
 		return err

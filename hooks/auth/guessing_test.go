@@ -133,8 +133,8 @@ func TestBackOffHoldsInAQueue(t *testing.T) {
 	path := cheapUsers(t, map[string]string{"alice": "right"})
 	synctest.Test(t, func(t *testing.T) {
 		c := newChain(t, Config{UsersFile: path, BackOff: true, HashConcurrency: 2})
-		c.gate <- struct{}{}
-		c.gate <- struct{}{}
+		takeTurn(t, c)
+		takeTurn(t, c)
 		const guesses = 100
 		var wrong, limited int
 		var mu sync.Mutex
@@ -153,8 +153,8 @@ func TestBackOffHoldsInAQueue(t *testing.T) {
 			})
 		}
 		synctest.Wait()
-		<-c.gate
-		<-c.gate
+		c.gate.Release(netip.Addr{})
+		c.gate.Release(netip.Addr{})
 		wg.Wait()
 		if wrong > freeFailures+1 || wrong+limited != guesses {
 			t.Errorf("%d guesses heard, %d refused unheard", wrong, limited)
@@ -167,7 +167,7 @@ func TestGate(t *testing.T) {
 	path := cheapUsers(t, map[string]string{"alice": "right"})
 	synctest.Test(t, func(t *testing.T) {
 		c := newChain(t, Config{UsersFile: path, HashConcurrency: 1})
-		c.gate <- struct{}{}
+		takeTurn(t, c)
 		for _, limit := range []time.Duration{time.Second, time.Hour} {
 			ctx, cancel := context.WithTimeout(t.Context(), limit)
 			start := time.Now()
@@ -180,13 +180,11 @@ func TestGate(t *testing.T) {
 				t.Errorf("waited for %v, want %v", got, want)
 			}
 		}
-		<-c.gate
+		c.gate.Release(netip.Addr{})
 		if _, err := c.Authenticate(t.Context(), login("alice", "right")); err != nil {
 			t.Error(err)
 		}
-		if len(c.gate) != 0 {
-			t.Error("a turn was not given back")
-		}
+		takeTurn(t, c)
 	})
 }
 
@@ -203,7 +201,7 @@ func TestProven(t *testing.T) {
 		if err := ask("right"); err != nil {
 			t.Fatal(err)
 		}
-		c.gate <- struct{}{} // no further hash can run
+		takeTurn(t, c) // no further hash can run
 		for range 100 {
 			if err := ask("right"); err != nil {
 				t.Fatalf("a remembered password is hashed again: %v", err)
@@ -289,5 +287,13 @@ func TestUnknownUserCostsTheSame(t *testing.T) {
 	}
 	if h, _ := empty.lookup("chat/x"); h.cost != defaultCost {
 		t.Errorf("with no users an unknown one costs %+v", h.cost)
+	}
+}
+
+// takeTurn takes a turn to hash, which must be free.
+func takeTurn(t *testing.T, c *Chain) {
+	t.Helper()
+	if c.gate.enter(t.Context(), netip.Addr{}) != nil {
+		t.Error("a turn was not given back")
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"net/netip"
 	"net/url"
 	"sync"
 	"sync/atomic"
@@ -18,10 +19,14 @@ import (
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/hooks/webhook"
+	"github.com/madang-chat/madang/internal/turns"
 )
 
-// maxConns limits the connections of a node to the service.
-const maxConns = 64
+// Limits of a node's running requests. One client must not fill the service's own queue, since timeouts open the breaker.
+const (
+	maxConns           = 64
+	maxConnsPerAddress = 16
+)
 
 // Config describes the service. Target.SecretFile may be empty: requests are then not signed.
 type Config struct {
@@ -33,10 +38,11 @@ type Config struct {
 
 // Client asks the service. It caches no answer, and is safe for concurrent use.
 type Client struct {
-	cfg     Config
-	link    atomic.Pointer[link]
-	breaker outbound.Breaker
-	warnACL sync.Once
+	cfg      Config
+	link     atomic.Pointer[link]
+	breaker  outbound.Breaker
+	requests *turns.Fair[netip.Addr]
+	warnACL  sync.Once
 }
 
 // link is what Reload replaces.
@@ -50,7 +56,7 @@ func New(c Config) (*Client, error) {
 	if err := outbound.CheckURL(c.Target.URL, c.Target.AllowPrivate); err != nil {
 		return nil, fmt.Errorf("auth.http.url: %w", err)
 	}
-	client := &Client{cfg: c}
+	client := &Client{cfg: c, requests: turns.NewFair[netip.Addr](maxConns, maxConnsPerAddress)}
 	if err := client.Reload(); err != nil {
 		return nil, err
 	}
@@ -114,6 +120,13 @@ func (c *Client) CheckLogin(ctx context.Context, l hooks.Login) (*hooks.Account,
 	if !c.cfg.IsForm && !utf8.ValidString(l.Password) { // JSON would turn different passwords into the same text
 		return nil, hooks.Refuse("")
 	}
+	origin := hooks.OriginOf(l.Addr)
+	queued, cancel := context.WithTimeout(ctx, c.cfg.Target.Timeout)
+	defer cancel()
+	if err := c.requests.Acquire(queued, origin); err != nil {
+		return nil, fmt.Errorf("too many logins wait for auth.http.url: %w", err)
+	}
+	defer c.requests.Release(origin)
 	if !c.breaker.Allow() {
 		return nil, errors.New("auth.http.url is not asked for a while, because it does not answer")
 	}
