@@ -175,12 +175,13 @@ func (w *worker) setFilters(cur *cursor, filters []*Subscription) {
 	var takes values
 	for _, s := range filters {
 		cur.qos = max(cur.qos, s.QoS)
-		if s.NoLocal || s.ID != 0 || !s.acceptsType(k, anyType) {
-			cur.matchesAll = false
-		}
-		takes |= valuesOf(s, k)
+		cur.matchesAll = cur.matchesAll && !s.NoLocal && s.ID == 0 && s.acceptsType(k, anyType)
+		takes |= s.values
 		cur.identified = cur.identified || s.ID != 0
 		cur.joined = cur.joined || s.Filter.JoinedRooms()
+	}
+	if !k.IsRoom() {
+		takes = 0
 	}
 	w.setValues(cur, takes)
 	w.setPresent(cur)

@@ -1,8 +1,6 @@
 package delivery
 
 import (
-	"slices"
-
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/broker/live"
 	"github.com/madang-chat/madang/hooks/publish"
@@ -83,11 +81,14 @@ func (w *worker) sendMatched(c *Subscriber, filters []*Subscription, p *frame.Pu
 
 // sendLiveValues sends a new subscription the current live values, retained.
 func (w *worker) sendLiveValues(c *Subscriber, s *Subscription) {
-	for _, cur := range c.cursors.All() {
-		if !cur.noAccess && slices.Contains(cur.filters, s) {
+	if s.values&valueLive == 0 {
+		return
+	}
+	c.eachCursor(s, func(cur *cursor) {
+		if !cur.noAccess {
 			w.sendLiveOf(cur, []*Subscription{s})
 		}
-	}
+	})
 }
 
 // sendLiveOf sends the live values of a room that the filters take.

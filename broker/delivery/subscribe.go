@@ -6,6 +6,7 @@ import (
 	"github.com/madang-chat/madang/broker/plain"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/internal/small"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -126,8 +127,15 @@ func (w *worker) startSubscriptions(c *Subscriber, r *Request) map[string]uint64
 	positions := w.replayPositions(c, r.starts)
 	r.pos = w.p.cfg.Store.Pos()
 	c.subscribing = r
+	// attach reads all filters of a room, so it runs once after all of them are added.
+	var hasMore small.Map[storage.RoomKey, bool] // the rooms so far; true = a later filter names it too
+	hasWildcard := false
 	for i, s := range r.Granted {
-		rooms := c.logsOf(s)
+		rooms := slices.DeleteFunc(c.logsOf(s), func(k storage.RoomKey) bool {
+			isRepeat := hasMore.Has(k)
+			hasMore.Put(k, isRepeat)
+			return isRepeat
+		})
 		covered := make([]bool, len(rooms))
 		for n, k := range rooms {
 			covered[n] = len(w.subscriptionsFor(c, k)) > 0
@@ -163,10 +171,16 @@ func (w *worker) startSubscriptions(c *Subscriber, r *Request) map[string]uint64
 		if s.Filter.AllRooms() {
 			c.allRoomsFrom = r.pos
 		}
-		if s.Filter.JoinedRooms() || s.Filter.AllRooms() {
-			for room := range c.cursors.All() {
-				w.attach(c, room.key, 0)
-			}
+		hasWildcard = hasWildcard || s.Filter.JoinedRooms() || s.Filter.AllRooms()
+	}
+	for k, isStale := range hasMore.All() {
+		if isStale && c.cursor(k) != nil {
+			w.attach(c, k, 0)
+		}
+	}
+	if hasWildcard {
+		for room := range c.cursors.All() {
+			w.attach(c, room.key, 0)
 		}
 	}
 	return positions
@@ -214,11 +228,16 @@ func (w *worker) finishSubscribe(c *Subscriber, r *Request, pos uint64) {
 		w.sendError(c, e)
 	}
 	all := false
+	var begun small.Map[storage.RoomKey, struct{}]
 	for i, s := range r.Granted {
 		if !slices.Contains(c.subs, s) {
 			continue // an UNSUBSCRIBE or a newer SUBSCRIBE came meanwhile
 		}
 		for _, k := range c.logsOf(s) {
+			if begun.Has(k) {
+				continue
+			}
+			begun.Add(k)
 			start := r.starts[k.Room]
 			if start == 0 && c.resuming != nil && c.cursor(k) == nil {
 				continue // resume creates the cursor and sends the values

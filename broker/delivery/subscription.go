@@ -9,13 +9,14 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// Subscription is one subscription of a client. It does not change.
+// Subscription is one subscription of a client. It does not change after addSub.
 type Subscription struct {
 	Filter            topic.Filter
 	QoS               byte
 	ID                uint32 // Subscription Identifier, 0 = none
 	NoLocal           bool
 	RetainAsPublished bool
+	values            values // that it covers in each of its rooms
 	pos               uint64 // position at which a stored one began
 }
 
@@ -124,6 +125,8 @@ func (w *worker) subscriptionsFor(c *Subscriber, k storage.RoomKey) []*Subscript
 
 // addSub adds a subscription, or replaces the one with the same filter.
 func (w *worker) addSub(c *Subscriber, s *Subscription) (existed bool) {
+	room, _ := s.Filter.Room()
+	s.values = valuesOf(s, storage.RoomKey{NS: c.Session.NS, Room: room})
 	for i, old := range c.subs {
 		if old.Filter.Raw == s.Filter.Raw {
 			subs := slices.Clone(c.subs)
@@ -207,4 +210,23 @@ func (c *Subscriber) wants(name string) *meFilters {
 	}
 	c.me[name] = all
 	return all
+}
+
+// eachCursor calls f for the cursors of the rooms that a subscription covers, without inbox and broadcasts.
+func (c *Subscriber) eachCursor(s *Subscription, f func(*cursor)) {
+	if room, named := s.Filter.Room(); named {
+		if cur := c.cursor(storage.RoomKey{NS: c.Session.NS, Room: room}); cur != nil && slices.Contains(cur.filters, s) {
+			f(cur)
+		}
+		return
+	}
+	at := -1 // most cursors share one list of filters
+	for r, cur := range c.cursors.All() {
+		if at < 0 || at >= len(cur.filters) || cur.filters[at] != s {
+			at = slices.Index(cur.filters, s)
+		}
+		if at >= 0 && r.key.IsRoom() {
+			f(cur)
+		}
+	}
 }

@@ -2,7 +2,6 @@ package delivery
 
 import (
 	"encoding/json"
-	"slices"
 
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/broker/presence"
@@ -256,16 +255,15 @@ func (w *worker) settingsChanged(k storage.RoomKey) {
 
 // sendRoomValues sends a new or resumed subscription the values of its rooms.
 func (w *worker) sendRoomValues(c *Subscriber, s *Subscription) {
-	for r, cur := range c.cursors.All() {
-		if !slices.Contains(cur.filters, s) {
-			continue
-		}
-		v := valuesOf(s, r.key)
-		w.markPending(cur, v, true)
-		if v&valueState != 0 {
+	if s.values == 0 {
+		return
+	}
+	c.eachCursor(s, func(cur *cursor) {
+		w.markPending(cur, s.values, true)
+		if s.values&valueState != 0 {
 			w.sendStates(cur, s)
 		}
-	}
+	})
 }
 
 // toJSON encodes a value whose encoding cannot fail.
