@@ -258,7 +258,8 @@ type tx struct {
 
 	s             *Store
 	batch         *pebble.Batch
-	removedRanges []keyRange // ranges deleted by this batch; written has no older keys in them
+	removedRanges []keyRange // ranges deleted by this batch; written has no older values in them
+	sets          setKeys
 	spans         []keyRange // deletions of this batch, for ReclaimSpace
 	maxSpans      int
 	meta          meta

@@ -78,7 +78,7 @@ func (t *tx) link(before uint64) {
 	}
 	t.setUncached(chainKey(t.meta.Applied), binary.BigEndian.AppendUint64(nil, before))
 	if cut := c.due(); cut > c.begin {
-		t.delRangeUncached(chainKey(0), chainKey(cut+1))
+		t.delRange(chainKey(0), chainKey(cut+1))
 		c.begin = cut
 		t.setUncached([]byte{prefixChain}, binary.BigEndian.AppendUint64(nil, cut))
 	}

@@ -138,7 +138,7 @@ func (s *Store) updateIndex(f func(r pebble.Reader, b *pebble.Batch) error) erro
 
 // dropIndex deletes the search index.
 func (s *Store) dropIndex() error {
-	return s.updateIndex(func(_ pebble.Reader, b *pebble.Batch) error { return search.DeleteAll(b) })
+	return s.updateIndex(search.DeleteAll)
 }
 
 // indexStep does one step of the index of a room; see search.Step.
@@ -148,7 +148,7 @@ func (s *Store) indexStep(k RoomKey, size uint64) (more bool, next uint64, err e
 		switch {
 		case err != nil:
 		case room == nil:
-			err = search.Delete(b, k)
+			err = search.Delete(r, b, k)
 		default:
 			more, next, err = search.Step(r, b, room, size)
 		}

@@ -5,6 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/batchrepr"
+
 	"github.com/madang-chat/madang/storage/kv"
 )
 
@@ -115,23 +118,51 @@ func (t *tx) delUncached(k []byte) {
 	}
 }
 
-// delRangeUncached deletes the keys in [from, to), including those written by this batch. Keys that get may read must
-// be deleted with delRange.
-func (t *tx) delRangeUncached(from, to []byte) {
-	t.noteRemoval(from, to)
-	if err := t.batch.DeleteRange(from, to, nil); err != nil {
+// delRange deletes the keys in [from, to), including those written by this batch.
+func (t *tx) delRange(from, to []byte) {
+	r := keyRange{from, to}
+	stored, areFew, err := kv.FewKeys(t.s.db, from, to)
+	if err == nil && !areFew {
+		t.noteRemoval(from, to)
+		stored, t.removedRanges, err = nil, append(t.removedRanges, r), t.batch.DeleteRange(from, to, nil)
+	}
+	if err != nil {
 		t.fail(err)
+	}
+	for _, k := range append(stored, t.takeSetKeys(r)...) {
+		t.del(k)
 	}
 }
 
-// delRange is like delRangeUncached, for keys that a later get or eachKey of this batch may read.
-func (t *tx) delRange(from, to []byte) {
-	t.delRangeUncached(from, to)
-	r := keyRange{from, to}
-	for k := range t.written {
-		if r.holds([]byte(k)) {
-			delete(t.written, k)
+// setKeys has the keys that a batch has set. Only delRange needs them, so it reads them from the batch.
+type setKeys struct {
+	byPrefix map[byte][][]byte
+	offset   int // in the batch, up to which they were read
+}
+
+// takeSetKeys returns the keys in a range of one prefix that this batch has set, and forgets them.
+func (t *tx) takeSetKeys(r keyRange) (keys [][]byte) {
+	if t.sets.byPrefix == nil {
+		t.sets = setKeys{byPrefix: map[byte][][]byte{}, offset: batchrepr.HeaderLen}
+	}
+	all, batch := t.sets.byPrefix, t.batch.Repr()
+	for records := batchrepr.Reader(batch[t.sets.offset:]); len(records) > 0; {
+		kind, k, _, _, err := records.Next()
+		if err != nil {
+			t.fail(err)
+			break
+		}
+		if kind == pebble.InternalKeyKindSet {
+			all[k[0]] = append(all[k[0]], k)
 		}
 	}
-	t.removedRanges = append(t.removedRanges, r)
+	t.sets.offset = len(batch)
+	all[r.from[0]] = slices.DeleteFunc(all[r.from[0]], func(k []byte) bool {
+		if !r.holds(k) {
+			return false
+		}
+		keys = append(keys, k)
+		return true
+	})
+	return keys
 }

@@ -187,7 +187,7 @@ func roomRecords() []recordKind {
 		},
 		{ // E ns 00 room 00 seq: entry (entry.go)
 			prefix: string(prefixEntry), owner: ofRoom, check: (*verifier).entry, isNumbered: true,
-			deleteRoom: duty{run: (*tx).deleteEntries}, exportRoom: duty{line: "entry"},
+			deleteRoom: wholeRoom, exportRoom: duty{line: "entry"},
 			deleteUser: duty{
 				run: (*tx).deleteInbox, by: "removeName",
 				reason: "a former contact's notice has the id, so that clients find the contact to remove",

@@ -41,11 +41,6 @@ func (t *tx) deleteMembers(x *deleteTarget) {
 	}
 }
 
-func (t *tx) deleteEntries(x *deleteTarget) {
-	from := key(prefixEntry, x.room.key.NS, x.room.key.Room)
-	t.delRangeUncached(from, kv.End(from))
-}
-
 func (t *tx) markRoomDeleted(x *deleteTarget) {
 	st := x.room.changeSettings()
 	st.Deleted, st.Members, st.States, st.Tombs = true, 0, 0, 0

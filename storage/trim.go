@@ -18,7 +18,7 @@ func (t *tx) trim(c *command.Trim) command.Result {
 	if !tooOld && !tooMany && !tooLarge {
 		return command.Result{Outcome: command.Conflict, Detail: "no limit allows removing this entry"}
 	}
-	t.delRangeUncached(entryKey(c.Room, d.head.First), entryKey(c.Room, c.Upto+1))
+	t.delRange(entryKey(c.Room, d.head.First), entryKey(c.Room, c.Upto+1))
 	t.deleteFolds(c.Room, d.head.First, c.Upto+1)
 	t.deleteCollapseKeys(c.Room, d.head.First, c.Upto)
 	t.trimThreads(d, c.Upto)

@@ -2,6 +2,7 @@
 package kv
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -85,4 +86,20 @@ func ScanRange(r pebble.Reader, from, to []byte, f func(k, v []byte) (more bool,
 		return fmt.Errorf("read the store: %w", err)
 	}
 	return nil
+}
+
+// fewKeys is the size up to which a range is deleted key by key. After each range deletion Pebble rebuilds its list of
+// all those in the memtable, so their cost is quadratic until the next flush.
+const fewKeys = 64
+
+// FewKeys returns the keys in [from, to). areFew is false if there are enough for a range deletion.
+func FewKeys(r pebble.Reader, from, to []byte) (keys [][]byte, areFew bool, err error) {
+	if bytes.Compare(from, to) >= 0 {
+		return nil, true, nil
+	}
+	err = ScanRange(r, from, to, func(k, _ []byte) (bool, error) {
+		keys = append(keys, bytes.Clone(k))
+		return len(keys) <= fewKeys, nil
+	})
+	return keys, len(keys) <= fewKeys, err
 }

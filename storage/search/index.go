@@ -102,19 +102,29 @@ func ChangeKey(k command.RoomKey, seq, pos uint64) []byte {
 	return kv.AppendNumber(kv.AppendNumber(keyPrefix(kindChange, k), seq), pos)
 }
 
-// Delete deletes the index of a room.
-func Delete(b *pebble.Batch, k command.RoomKey) (err error) {
+// Delete deletes the index of a room, as r has it.
+func Delete(r pebble.Reader, b *pebble.Batch, k command.RoomKey) (err error) {
 	for _, kind := range kinds {
-		from := keyPrefix(kind, k)
-		err = errors.Join(err, b.DeleteRange(from, kv.End(from), nil))
+		err = errors.Join(err, deletePrefix(r, b, keyPrefix(kind, k)))
 	}
 	return err
 }
 
-// DeleteAll deletes the indexes of all rooms.
-func DeleteAll(b *pebble.Batch) (err error) {
+// DeleteAll deletes the indexes of all rooms, as r has them.
+func DeleteAll(r pebble.Reader, b *pebble.Batch) (err error) {
 	for _, kind := range kinds {
-		err = errors.Join(err, b.DeleteRange([]byte{Prefix, kind}, []byte{Prefix, kind + 1}, nil))
+		err = errors.Join(err, deletePrefix(r, b, []byte{Prefix, kind}))
+	}
+	return err
+}
+
+func deletePrefix(r pebble.Reader, b *pebble.Batch, prefix []byte) error {
+	keys, areFew, err := kv.FewKeys(r, prefix, kv.End(prefix))
+	if !areFew {
+		return errors.Join(err, b.DeleteRange(prefix, kv.End(prefix), nil))
+	}
+	for _, k := range keys {
+		err = errors.Join(err, b.Delete(k, nil))
 	}
 	return err
 }

@@ -32,7 +32,7 @@ func Step(r pebble.Reader, b *pebble.Batch, room Room, size uint64) (more bool, 
 	if record == nil {
 		u.progress = progress{MadePos: u.info.MadePos, Next: u.info.First, First: u.info.First}
 	} else if !current || u.progress.MadePos != u.info.MadePos {
-		return true, 0, Delete(b, u.info.Key) // of other terms, or of an older room with this name
+		return true, 0, Delete(r, b, u.info.Key) // of other terms, or of an older room with this name
 	}
 	for _, do := range []func() (bool, error){u.removeTrimmed, u.updateChanged, u.addBlock} {
 		if did, err := do(); did || err != nil {
