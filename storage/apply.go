@@ -112,6 +112,10 @@ func (t *tx) dispatch(c command.Command) command.Result {
 		return t.roomSet(c)
 	case *command.RoomDelete:
 		return t.roomDelete(c)
+	case *command.RemoveMembers:
+		return t.removeMembers(c)
+	case *command.EndRestrictions:
+		return t.endRestrictions(c)
 	case *command.Join:
 		return t.join(c)
 	case *command.Leave:

@@ -133,7 +133,15 @@ func (s *Store) Member(k RoomKey, user string) (command.Member, error) {
 	if s.db == nil {
 		return command.Member{}, ErrClosed
 	}
-	return s.rooms.forReader(k).member(s, user)
+	c := s.rooms.forReader(k)
+	m, err := c.member(s, user)
+	if !m.Known() {
+		return m, err
+	}
+	if r, err := c.load(s); err != nil || r != nil && r.isBeingDeleted() {
+		return command.Member{}, err
+	}
+	return m, nil
 }
 
 // storedMark returns the mark of a member; ok is false for other users.

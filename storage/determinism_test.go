@@ -59,7 +59,12 @@ func drawCommand(t *rapid.T) command.Command {
 		}
 		return a
 	}
-	switch rapid.IntRange(0, 59).Draw(t, "command") {
+	switch rapid.IntRange(0, 60).Draw(t, "command") {
+	case 60:
+		return rapid.SampledFrom([]command.Command{
+			crowd(r.Room, MaxPageUsers+1, command.Member{Role: command.RoleMember}), &command.EndRestrictions{Room: r, Users: testUsers},
+			&command.RemoveMembers{Room: r, Users: append([]string{"u0"}, testUsers...)},
+		}).Draw(t, "of many users")
 	case 59:
 		return drawReport(t, r, user)
 	case 57:

@@ -54,7 +54,7 @@ func (t *tx) importLines(c *command.Import) command.Result {
 	}
 	same := p.Lines > 0 && p.File == c.File && d.exists() && d.settings.MadePos == p.MadePos
 	if c.From == 1 && !same {
-		if d.exists() || d.head.Seq > 0 {
+		if d.exists() || d.head.Seq > 0 || d.settings.isBeingDeleted() {
 			return command.Result{Outcome: command.Conflict, Detail: fmt.Sprintf("room %q exists or has existed; an import needs a new name", c.Room.Room)}
 		}
 		p = Imported{File: c.File}

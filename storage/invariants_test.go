@@ -2,6 +2,7 @@ package storage
 
 import (
 	"bytes"
+	"slices"
 
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -39,12 +40,16 @@ func checkStore(t fataler, s *Store) {
 		if err != nil {
 			t.Fatalf("entries: %v", err)
 		}
-		members, err := s.Members(k, "", 100)
+		members, err := s.Members(k, "", 1000)
 		if err != nil {
 			t.Fatalf("members: %v", err)
 		}
 		if r == nil {
-			if len(entries) != 0 || len(members) != 0 {
+			left := uint64(0) // for the leader to remove
+			if deleted := noError(s.storedRoom(k)); slices.Contains(noError(s.RoomDeletions(len(testRooms))), k) {
+				left = deleted.Members
+			}
+			if len(entries) != 0 || uint64(len(members)) != left {
 				t.Fatalf("room %s is gone and has %d entries, %d members", name, len(entries), len(members))
 			}
 		} else {

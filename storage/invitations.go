@@ -56,7 +56,7 @@ func (t *tx) invitationAt(k []byte) *Invitation {
 
 // invitation returns the invitation of a user to a room, or nil. It reads nothing for a room without invitations.
 func (t *tx) invitation(d *draft, user string) *Invitation {
-	if !d.exists() || d.settings.Invited == 0 {
+	if d.settings == nil || d.settings.Invited == 0 {
 		return nil
 	}
 	return t.invitationAt(invitedKey(d.key, user))
@@ -144,7 +144,7 @@ func (t *tx) refuseInvitations(ns, user, blocked string) {
 
 // deleteInvitations ends the invitations to a room that is deleted.
 func (t *tx) deleteInvitations(x *deleteTarget) {
-	if d := x.room; d.settings.Invited > 0 {
+	if d := x.room; d.settings.Invited > 0 && !x.isPaged {
 		for _, user := range t.firstNames(key(prefixInvited, d.key.NS, d.key.Room), maxInvitedToRoom) {
 			t.endInvitation(d, user)
 		}
@@ -178,7 +178,11 @@ func (s *Store) InvitationsOf(ns, user, after string, limit int) ([]Invitation, 
 // IsInvited reports whether a room has an invitation for a user. The user's list shows a change a moment later.
 func (s *Store) IsInvited(k RoomKey, user string) (bool, error) {
 	b, err := s.read(invitedKey(k, user))
-	return b != nil, err
+	if b == nil {
+		return false, err
+	}
+	r, err := s.Room(k) // a large room loses its invitations after its deletion
+	return r != nil, err
 }
 
 func (s *Store) invitations(prefix []byte, after string, limit int) (out []Invitation, err error) {

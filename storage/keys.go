@@ -2,6 +2,7 @@ package storage
 
 import (
 	"bytes"
+	"fmt"
 
 	"github.com/madang-chat/madang/storage/kv"
 	"github.com/madang-chat/madang/storage/search"
@@ -55,6 +56,7 @@ const (
 	prefixRules         = 'z'
 	prefixInvited       = '0'
 	prefixInvitation    = '1'
+	prefixDeletingRoom  = '2'
 	prefixClaim         = 'n'
 	prefixPlain         = 't'
 	prefixSearch        = search.Prefix
@@ -170,4 +172,13 @@ func splitKey(k []byte, n int) []string {
 		names, k = append(names, string(name)), rest
 	}
 	return append(names, string(k))
+}
+
+// roomOfKey returns the room with which a key begins.
+func roomOfKey(k []byte) (RoomKey, error) {
+	n := splitKey(k, 2)
+	if n == nil {
+		return RoomKey{}, fmt.Errorf("%w: key %q", ErrEntry, k)
+	}
+	return RoomKey{NS: n[0], Room: n[1]}, nil
 }

@@ -197,6 +197,9 @@ func (t *tx) autoCreate(d *draft, c *command.Append) command.Result {
 	if r := t.checkAutoCreate(c); r.Outcome != command.Done {
 		return r
 	}
+	if d.settings.isBeingDeleted() {
+		return stillBeingDeleted(c.Room)
+	}
 	if c.RoomsPerDay > 0 && !t.countRoomMade(c.Room.NS, c.From.User, c.RoomsPerDay) {
 		return command.Result{
 			Outcome: command.Limit, Limit: "limits.rooms_per_day",

@@ -229,21 +229,9 @@ func (t *tx) checkRestricted(d *draft, m command.Member) command.Result {
 	if m.Restricted() || d.settings.Restricted < maxRestricted {
 		return command.Result{}
 	}
-	if t.now >= d.settings.Swept+sweepEach {
+	if t.level < 4 && t.now >= d.settings.Swept+sweepEach { // later levels have EndRestrictions
 		d.changeSettings().Swept = t.now
-		for _, u := range t.usersIn(d) {
-			old := t.member(d, u)
-			left := old
-			if left.Muted <= t.now {
-				left.Muted = 0
-			}
-			if left.Banned <= t.now {
-				left.Banned = 0
-			}
-			if left != old {
-				t.setMember(d, u, left)
-			}
-		}
+		t.removeEndedRestrictions(d, t.usersIn(d))
 	}
 	if d.settings.Restricted < maxRestricted {
 		return command.Result{}

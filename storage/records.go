@@ -164,6 +164,11 @@ func roomRecords() []recordKind {
 			exportUser: duty{reason: "the user's list of rooms has the memberships, and mutes and bans are the room's"},
 			endMessage: noMessage,
 		},
+		{ // 2 ns 00 room 00: a deleted room that still has members, with the user who deleted it (rooms_delete_pages.go)
+			prefix: string(prefixDeletingRoom), owner: ofRoom, cbor: []any{roomDeletion{}}, check: isRecord[roomDeletion],
+			deleteRoom: duty{by: "removeMembers"}, exportRoom: isDelivery,
+			deleteUser: duty{by: "removeMembers"}, exportUser: isDelivery, endMessage: noMessage,
+		},
 		{ // u ns 00 room 00 user: a member who chose all notifications (choices.go)
 			prefix: string(prefixNotifyAll), owner: ofRoom, check: (*verifier).notifyAll,
 			deleteRoom: duty{by: "writeNotifyAll"}, exportRoom: isDerived,
@@ -370,8 +375,9 @@ type deleteTarget struct {
 	user      UserKey
 	was, next *userRecord // before and after the deletion
 
-	room *draft
-	by   command.Actor // deletes the room
+	room    *draft
+	by      command.Actor // deletes the room
+	isPaged bool          // RemoveMembers ends its memberships and invitations later
 
 	message *Entry // of room
 }

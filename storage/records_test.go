@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -116,6 +117,8 @@ func sample(t *testing.T, fs vfs.FS) *testLog {
 		&command.RoomCreate{Room: room("shed"), By: from("bob"), Kind: command.Private, Members: []string{SampleUser}},
 		&command.RoomCreate{Room: room("barn"), By: user, Kind: command.Private, Members: []string{"fay"}},
 		ruled(command.SetRules{AcceptInvitations: new(false)}),
+		crowd(SampleRoom+"3", MaxPageUsers+1, command.Member{Role: command.RoleMember}),
+		&command.RoomDelete{Room: room(SampleRoom + "3"), By: command.Actor{User: SampleUser, Admin: true}},
 		&command.Claimed{Claim: command.Claim{IsContested: true}, Command: plain},
 	} {
 		l.done(c)
@@ -220,6 +223,7 @@ func TestRoomIsDeletedAsTheTableSays(t *testing.T) {
 	for _, name := range []string{SampleRoom, SampleRoom + "2"} {
 		l.done(&command.RoomDelete{Room: room(name), By: command.Actor{User: "root", Admin: true}})
 	}
+	l.emptyRoom(room(SampleRoom + "3"))
 	checkDeleted(t, l, subjects[1])
 }
 
@@ -262,7 +266,10 @@ func CheckDeletionOfUser(t *testing.T, finish func(s *Store, apply func(command.
 	l := sample(t, vfs.NewMem())
 	l.done(&command.DeleteUser{Key: someone(SampleUser), By: from(SampleUser), Mode: command.Erase})
 	l.carry()
+	var mu sync.Mutex
 	finish(l.s, func(c command.Command) command.Result {
+		mu.Lock()
+		defer mu.Unlock()
 		defer l.carry()
 		return l.done(c)
 	})

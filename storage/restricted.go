@@ -50,3 +50,55 @@ func (s *Store) RestrictedUsers(r *Room, until func(*command.Member) int64, afte
 	})
 	return out, err
 }
+
+// withoutEnded returns a member without a mute or ban that has ended.
+func withoutEnded(m command.Member, now int64) command.Member {
+	if m.Muted <= now {
+		m.Muted = 0
+	}
+	if m.Banned <= now {
+		m.Banned = 0
+	}
+	return m
+}
+
+func (t *tx) removeEndedRestrictions(d *draft, users []string) {
+	for _, u := range users {
+		if old := t.member(d, u); withoutEnded(old, t.now) != old {
+			t.setMember(d, u, withoutEnded(old, t.now))
+		}
+	}
+}
+
+func (t *tx) endRestrictions(c *command.EndRestrictions) command.Result {
+	d := t.room(c.Room)
+	switch {
+	case !d.exists():
+		return noRoom(c.Room)
+	case len(c.Users) > MaxPageUsers:
+		return tooManyUsers()
+	case len(c.Users) < MaxPageUsers: // the room has no others
+		d.changeSettings().Swept = t.now
+	}
+	t.removeEndedRestrictions(d, c.Users)
+	return command.Result{}
+}
+
+// EndedRestrictions returns the command that frees places in a room at its limit of mutes and bans, or nil. It reads all
+// members, so it returns nil for an hour after it has found too few.
+func (s *Store) EndedRestrictions(k RoomKey) (*command.EndRestrictions, error) {
+	r, err := s.Room(k)
+	now := s.Now()
+	if r == nil || s.Level() < 4 || r.Restricted < maxRestricted || now < r.Swept+sweepEach {
+		return nil, err
+	}
+	c, prefix := &command.EndRestrictions{Room: k}, key(prefixMember, k.NS, k.Room)
+	return c, s.scan(prefix, nil, func(k, v []byte) (bool, error) {
+		var m command.Member
+		err := decodeRecord(v, &m)
+		if left := withoutEnded(m, now); m.Restricted() && !left.Restricted() {
+			c.Users = append(c.Users, string(k[len(prefix):]))
+		}
+		return len(c.Users) < MaxPageUsers, err
+	})
+}

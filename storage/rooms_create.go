@@ -15,6 +15,9 @@ func (t *tx) roomCreate(c *command.RoomCreate) command.Result {
 	if d.exists() {
 		return command.Result{Outcome: command.Conflict, Detail: fmt.Sprintf("room %q exists", c.Room.Room)}
 	}
+	if d.settings.isBeingDeleted() {
+		return stillBeingDeleted(c.Room)
+	}
 	if c.By.Guest {
 		return command.Result{Outcome: command.GuestReadOnly, Detail: "guests cannot create rooms; log in first"}
 	}

@@ -17,7 +17,7 @@ func (t *tx) roomDelete(c *command.RoomDelete) command.Result {
 	if r := t.checkCondition(c.If, d.version); r.Outcome != command.Done {
 		return r
 	}
-	t.deleteRecords(&deleteTarget{room: d, by: c.By})
+	t.deleteRecords(&deleteTarget{room: d, by: c.By, isPaged: t.level >= 4 && d.settings.users() > MaxPageUsers})
 	t.appendFeedChange(d, FeedDeleted, c.By.User)
 	t.changed.indexed(d.key)
 	return command.Result{Seq: d.head.Seq}
@@ -29,21 +29,34 @@ func (t *tx) deleteOfRoom(x *deleteTarget) {
 	t.delRange(from, kv.End(from))
 }
 
-// deleteMembers ends all memberships, mutes and bans, and notifies the members.
+// deleteMembers ends all memberships, mutes and bans, or leaves that to the leader.
 func (t *tx) deleteMembers(x *deleteTarget) {
-	d := x.room
-	for _, u := range t.usersIn(d) {
-		was, m := t.member(d, u), command.Member{Since: d.head.Seq, At: t.now}
-		t.setMember(d, u, m)
-		if was.Role != "" {
-			t.queueMembership(d.key, u, m, newNotification(InboxRemoved, d.key, x.by, u, d.head.Seq, []byte(`,"event":"deleted"`)))
-		}
+	if x.isPaged {
+		t.set(deletingRoomKey(x.room.key), encodeRecord(roomDeletion{User: x.by.User, Name: x.by.Name}))
+		t.changed.Deletions = true
+		return
 	}
+	for _, u := range t.usersIn(x.room) {
+		t.deleteMember(x.room, u, x.by)
+	}
+}
+
+// deleteMember deletes the record of a user in a deleted room, and notifies a member.
+func (t *tx) deleteMember(d *draft, user string, by command.Actor) (wasMember bool) {
+	was, m := t.member(d, user), command.Member{Since: d.head.Seq, At: t.now}
+	t.setMember(d, user, m)
+	if was.Role != "" {
+		t.queueMembership(d.key, user, m, newNotification(InboxRemoved, d.key, by, user, d.head.Seq, []byte(`,"event":"deleted"`)))
+	}
+	return was.Role != ""
 }
 
 func (t *tx) markRoomDeleted(x *deleteTarget) {
 	st := x.room.changeSettings()
-	st.Deleted, st.Members, st.States, st.Tombs = true, 0, 0, 0
+	if !x.isPaged {
+		st.Members = 0
+	}
+	st.Deleted, st.States, st.Tombs = true, 0, 0
 	st.Attributes = nil
 	x.room.accessChanged = true
 }

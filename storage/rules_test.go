@@ -72,6 +72,9 @@ var rulesOfLevels = map[string]string{
 	"setPushes":         "TestPushTokenHasOneOwner",
 	"hasExpired":        "TestEndingOfDeviceStays",
 	"willHasEnded":      "TestEndingsByLevel",
+
+	"roomDelete":      "TestLargeRoomIsDeletedInPagesFromLevel4",
+	"checkRestricted": "TestEndedRestrictionsNeedTheirCommandFromLevel4",
 }
 
 // releasedRules counts the comparisons with each level that a release has. These levels are closed, so a count never

@@ -109,6 +109,9 @@ func TestDeletionLeavesNoKeysOfTheUser(t *testing.T) {
 				l.do(c)
 			}
 		}
+		for _, name := range testRooms {
+			l.emptyRoom(room(name))
+		}
 		l.carry()
 		for _, user := range testUsers {
 			l.do(&command.DeleteUser{Key: someone(user), By: command.Actor{User: "root", Admin: true}, Mode: command.Anonymise})

@@ -25,7 +25,7 @@ type Changes struct {
 	Lost       []SessionID            // sessions whose messages of plain topics a limit removes
 	Groups     bool                   // a shared group needs a PlainDrain
 	Outbox     bool                   // the outbox has waiting items
-	Deletions  bool                   // the deletion of a user has begun
+	Deletions  bool                   // the deletion of a user or of a large room has begun
 	FollowedUp bool                   // FollowUps were applied
 	Wills      bool                   // a will waits for its delay
 	Secrets    bool

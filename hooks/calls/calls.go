@@ -33,6 +33,8 @@ type Store interface {
 	MarkedRooms(ns, user string, f func(r storage.MarkedRoom) (more bool)) error
 	NewestAt(r *storage.Room, pos uint64) (ts int64, err error)
 	Pos() uint64
+	IsBeingDeleted(k storage.RoomKey) (bool, error)
+	EndedRestrictions(k storage.RoomKey) (*command.EndRestrictions, error)
 	Folds(k storage.RoomKey, from, to uint64) ([]storage.Fold, error)
 	EditOf(k storage.RoomKey, f *storage.Fold) (*storage.Entry, error)
 	LastMessage(k storage.RoomKey) (last, edit *storage.Entry, err error)

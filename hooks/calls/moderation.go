@@ -257,6 +257,14 @@ func (c *Calls) commitAction(ctx context.Context, id auth.Identity, room string,
 		return Acted{}, err
 	}
 	cmd.Room, cmd.By, cmd.MaxMembers = k, ActorOf(id), uint64(c.cfg.RoomMembers)
+	if cmd.Act == command.ActMute || cmd.Act == command.ActBan {
+		switch ended, err := c.cfg.Store.EndedRestrictions(k); {
+		case err != nil:
+			return Acted{}, c.StoreError(err)
+		case ended != nil:
+			c.cfg.Log.Propose(ended, command.Ignore) // the log keeps it before the action
+		}
+	}
 	res, err := c.Write(ctx, cmd)
 	if err != nil {
 		return Acted{}, err

@@ -41,3 +41,12 @@ func (c *Moderate) valid() bool {
 
 // Actor returns the user who moderates.
 func (c *Moderate) Actor() UserKey { return c.By.in(c.Room) }
+
+// EndRestrictions removes the mutes and bans of some users, as far as they have ended. They count for the room's limit
+// until then.
+type EndRestrictions struct {
+	Room  RoomKey  `cbor:"1,keyasint"`
+	Users []string `cbor:"2,keyasint,omitempty"`
+}
+
+func (c *EndRestrictions) valid() bool { return isRoom(c.Room) && validNames(c.Users) }

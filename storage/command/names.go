@@ -1,6 +1,9 @@
 package command
 
-import "unicode/utf8"
+import (
+	"slices"
+	"unicode/utf8"
+)
 
 func validRoom(k RoomKey) bool { return k.Room != "" && ValidName(k.NS) && ValidName(k.Room) }
 
@@ -15,6 +18,10 @@ func validUser(k UserKey) bool {
 }
 
 func validSession(id SessionID) bool { return ValidName(id.NS) && ValidName(id.User) }
+
+func validNames(names []string) bool {
+	return !slices.ContainsFunc(names, func(name string) bool { return !ValidName(name) })
+}
 
 // ValidName reports whether a name can be part of keys, and of JSON without escapes.
 func ValidName(name string) bool {

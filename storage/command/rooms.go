@@ -82,6 +82,14 @@ func (c *RoomDelete) valid() bool { return isRoom(c.Room) && ValidName(c.By.User
 // Actor returns the user who deletes the room.
 func (c *RoomDelete) Actor() UserKey { return c.By.in(c.Room) }
 
+// RemoveMembers ends the memberships, restrictions and invitations of some users in a large room that was deleted.
+type RemoveMembers struct {
+	Room  RoomKey  `cbor:"1,keyasint"`
+	Users []string `cbor:"2,keyasint"`
+}
+
+func (c *RemoveMembers) valid() bool { return isRoom(c.Room) && validNames(c.Users) }
+
 // Join makes a user a member of a public room and appends a system entry. Admins and invited users can join private rooms
 // too. Joining twice changes nothing.
 type Join struct {

@@ -7,7 +7,7 @@ import "reflect"
 //
 // The levels of a release are closed. Newest rises with the first command, field or rule after a release, and not
 // before: a cluster that enters a level cannot return to the previous release.
-const Newest = 3
+const Newest = 4
 
 // row describes one kind of command.
 type row struct {
@@ -98,6 +98,8 @@ var table = []row{
 	fillsDisk(kind[Report](160, 3)),
 	kind[ResolveReport](161, 3),
 	kind[DropReports](162, 3),
+	kind[RemoveMembers](170, 4),
+	kind[EndRestrictions](171, 4),
 	// RaiseLevel belongs to level 1, because it leads from level 1 to 2. Package cluster proposes it once all members
 	// know the new level.
 	alone(kind[RaiseLevel](90, 1)),

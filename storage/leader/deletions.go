@@ -6,13 +6,14 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// Deletions completes the deletion of users, on the leader. It ends memberships and removes the user's name from
+// Deletions completes the deletion of users and large rooms, on the leader. It ends memberships and removes the user's name from
 // entries and other records, page by page. Apply stores the progress of each deletion, so that a new leader continues there. Repeating a
 // page changes nothing.
 type Deletions struct {
@@ -42,10 +43,16 @@ func (d *Deletions) Run(ctx context.Context) {
 	if every == 0 {
 		every = defaultEvery
 	}
-	runOnLeader(ctx, d.Store, d.Cluster, func(ch *storage.Changes) bool { return ch.Deletions }, func(ctx context.Context) time.Duration {
-		d.work(ctx)
-		return every
-	})
+	var running sync.WaitGroup
+	for _, work := range []func(context.Context){d.work, d.workOnRooms} {
+		running.Go(func() {
+			runOnLeader(ctx, d.Store, d.Cluster, func(ch *storage.Changes) bool { return ch.Deletions }, func(ctx context.Context) time.Duration {
+				work(ctx)
+				return every
+			})
+		})
+	}
+	running.Wait()
 }
 
 // work carries out all pending deletions. A failed one is tried again at the next check and does not delay the rest.
@@ -92,6 +99,9 @@ func (d *Deletions) carryOut(ctx context.Context, del *storage.Deletion) error {
 	if err := d.Store.RecordsNaming(ctx, del.Key, func(keys [][]byte) error {
 		return d.propose(ctx, &command.ForgetUser{Key: del.Key, Run: del.Run, Keys: keys})
 	}); err != nil {
+		return err
+	}
+	if err := d.emptyRooms(ctx); err != nil { // they may have the user as a member
 		return err
 	}
 	return d.propose(ctx, &command.DeletePage{Key: del.Key, Run: del.Run, Done: true})
@@ -155,7 +165,7 @@ func (d *Deletions) memberships(ctx context.Context, del *storage.Deletion) erro
 
 // waitForOutbox waits until all current items of the outbox have been delivered.
 func (d *Deletions) waitForOutbox(ctx context.Context) error {
-	watch := d.Store.Watch()
+	watch := d.Store.WatchFor(func(ch *storage.Changes) bool { return ch.FollowedUp })
 	defer watch.Close()
 	last := d.Store.LastOutbox()
 	for {
@@ -164,7 +174,6 @@ func (d *Deletions) waitForOutbox(ctx context.Context) error {
 		}
 		select {
 		case <-watch.Wake():
-			watch.Take()
 		case <-d.Cluster.LeaderChanges():
 			if !d.Cluster.IsLeader() {
 				return errNotLeader
