@@ -244,6 +244,8 @@ func (t *tx) dispatch(c command.Command) command.Result {
 		return t.plainCount()
 	case *command.RaiseLevel:
 		return t.raiseLevel(c)
+	case *command.Migrate:
+		return t.migrate()
 	case *command.Compare:
 		return t.compare(c)
 	}
@@ -270,6 +272,7 @@ type tx struct {
 	feed          feed
 	rules         *rulesByNamespace
 	level         int   // level whose rules apply to the batch (level.go)
+	isMigrated    bool  // see migration.go
 	ownBatch      bool  // the batch has one entry with one command
 	now           int64 // log time of the current entry
 	group         group
@@ -311,7 +314,7 @@ func (m *txMemory) reset() {
 }
 
 func (s *Store) begin() *tx {
-	t := &tx{s: s, batch: s.db.NewBatch(), meta: s.current(), feed: s.feed, level: s.level, rules: s.rules.Load()}
+	t := &tx{s: s, batch: s.db.NewBatch(), meta: s.current(), feed: s.feed, level: s.level, isMigrated: s.isMigrated, rules: s.rules.Load()}
 	t.txMemory, s.txMemory = s.txMemory, txMemory{}
 	t.txMemory.reset()
 	t.plain.head, t.maxSpans = s.plain.head, s.removed.freeSpans()
@@ -372,7 +375,7 @@ func (t *tx) publish() {
 		s.names.changes.Add(1)
 	}
 	s.metaMu.Lock()
-	s.meta, s.feed, s.level = t.meta, t.feed, t.level
+	s.meta, s.feed, s.level, s.isMigrated = t.meta, t.feed, t.level, t.isMigrated
 	s.stats.add(&t.stats)
 	s.metaMu.Unlock()
 	s.watchers.wake(&t.changed)

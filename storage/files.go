@@ -155,6 +155,7 @@ func (t *tx) setFile(k command.FileKey, was, next *fileRecord) {
 	if next.Due != 0 {
 		t.setUncached(dueFileKey(next.Due, k), []byte{recordVersion})
 	}
+	t.indexName(k.Room, next.Uploader, 0)
 	t.set(fileKey(k), encodeRecord(next))
 }
 
@@ -304,8 +305,8 @@ func fileRecords() []recordKind {
 		{ // f ns 00 room 00 id: a file, with its uploader and its message (files.go)
 			prefix: string(prefixFile), owner: ofRoom, cbor: []any{fileRecord{}}, check: (*verifier).file,
 			deleteRoom: dropped, exportRoom: duty{line: "file bytes", reason: "an upload without a message is only the uploader's"},
-			deleteUser: duty{find: &sweep{isUploadOf, (*tx).forgetUploader}, by: "dropFiles"}, exportUser: duty{line: "file"},
-			endMessage: duty{by: "endMessageFiles"},
+			deleteUser: duty{find: &sweep{isUploadOf, (*tx).forgetUploader}, within: allKeys, by: "dropFiles"}, exportUser: duty{line: "file"},
+			endMessage: duty{by: "endMessageFiles"}, migrate: migrateField(func(f *fileRecord) string { return f.Uploader }),
 		},
 		{ // q ns 00 user: bytes of the user's files
 			prefix: string(prefixFileBytes), owner: ofUser, check: (*verifier).fileBytes,

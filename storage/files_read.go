@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"math"
@@ -155,12 +156,12 @@ func eachMessageFiles(r pebble.Reader, k RoomKey, newest, oldest uint64, f func(
 // EachFile calls f for the record of every file, also if it is due, until f fails. f may be slow and use the store.
 func (s *Store) EachFile(f func(File) error) error { return s.eachFile([]byte{prefixFile}, f) }
 
-// EachFileOf is EachFile for the files that a user has uploaded and that are not due. It reads those of the whole namespace.
+// EachFileOf is EachFile for the files that a user has uploaded and that are not due.
 func (s *Store) EachFileOf(u UserKey, f func(File) error) error {
 	if used, err := s.FileBytesOf(u.NS, u.User); used == 0 || err != nil {
 		return err
 	}
-	return s.eachFile(key(prefixFile, u.NS), func(file File) error {
+	ofUser := func(file File) error {
 		if file.Uploader != u.User {
 			return nil
 		}
@@ -169,7 +170,8 @@ func (s *Store) EachFileOf(u UserKey, f func(File) error) error {
 			return err
 		}
 		return f(file)
-	})
+	}
+	return s.rangesNaming(context.Background(), kindByPrefix[string(prefixFile)], u, func(keys keyRange) error { return s.eachFile(keys.from, ofUser) })
 }
 
 func (s *Store) eachFile(prefix []byte, f func(File) error) (failed error) {

@@ -167,6 +167,7 @@ func (t *tx) react(d *draft, c *command.Append) (do func(e *Entry), repeated boo
 			t.set(k, []byte{recordVersion})
 			f.Reactions[i].N++
 		}
+		t.indexName(d.key, c.From.User, c.Target)
 		t.setFold(d.key, c.Target, &f)
 	}
 	if d.settings.Members <= largeRoom && !c.Many {

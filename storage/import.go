@@ -167,6 +167,7 @@ func (t *tx) importRoom(d *draft, p *Imported, r *command.ImportRoom, by command
 	st := d.changeSettings()
 	st.Attributes, st.Notify = attributes, r.Notify
 	st.Owner, st.StateBy, st.StateMS, st.LiveMS, st.BeforeSend = r.Owner, r.StateBy, r.StateMS, r.LiveMS, r.BeforeSend
+	t.indexName(d.key, r.Owner, 0)
 	if r.Made > 0 {
 		st.Made = min(r.Made, t.now)
 	}
@@ -283,6 +284,7 @@ func (t *tx) importReaction(d *draft, seq uint64, user, emoji string) {
 	default:
 		f.Reactions = append(f.Reactions, Reaction{Emoji: emoji, N: 1})
 	}
+	t.indexName(d.key, user, seq)
 	t.set(reactionKey(d.key, seq, user, emoji), []byte{recordVersion})
 	t.setFold(d.key, seq, &f)
 }
@@ -314,6 +316,7 @@ func (t *tx) importState(d *draft, c *command.ImportState) command.Result {
 	}
 	b := append([]byte(`{"room":"`), d.key.Room...)
 	b = append(append(b, '"'), c.Tail...)
+	t.indexName(d.key, writerOf(b), 0)
 	t.countState(d, false, false, true)
 	t.set(k, append(binary.AppendUvarint([]byte{stateVersion}, c.Ver), b...))
 	t.changed.state(StateName{Room: d.key, Key: c.Key}, StateWriter{})

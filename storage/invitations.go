@@ -93,6 +93,8 @@ func (t *tx) addInvitation(d *draft, c *command.Moderate) command.Result {
 		return r
 	}
 	d.changeSettings().Invited++
+	t.indexName(d.key, c.User, 0)
+	t.indexName(d.key, c.By.User, 0)
 	t.set(invitedKey(d.key, c.User), encodeRecord(Invitation{By: c.By.User, At: t.now}))
 	name := command.AppendString([]byte(`,"name":`), d.settings.Name)
 	return command.Result{Pending: true, Seq: d.head.Seq, TS: t.now, Outbox: t.queueFollowUp(&outboxItem{

@@ -57,6 +57,8 @@ const (
 	prefixInvited       = '0'
 	prefixInvitation    = '1'
 	prefixDeletingRoom  = '2'
+	prefixNamingRoom    = 'I'
+	prefixNamingSection = '3'
 	prefixClaim         = 'n'
 	prefixPlain         = 't'
 	prefixSearch        = search.Prefix

@@ -83,8 +83,12 @@ func (t *tx) raiseLevel(c *command.RaiseLevel) command.Result {
 	if t.level < 3 && c.Level >= 3 {
 		t.setUncached([]byte(keyLevel3Pos), encodeRecord(t.meta.Pos))
 	}
+	was := t.level
 	t.level = c.Level
 	t.setUncached([]byte(keyLevel), encodeLevel(t.level))
+	if was < command.MigratedLevel && t.level >= command.MigratedLevel {
+		t.migrateFrom(nil) // a new store needs no further page
+	}
 	return command.Result{}
 }
 

@@ -175,6 +175,7 @@ func (t *tx) pushAt(d *draft, e *Entry, ts int64, from command.Actor, role Role,
 	if t.level >= 2 {
 		t.meta.sumEntry(t.buf)
 	}
+	t.indexNamesOf(d.key, e)
 	if e.Message() {
 		t.countMessage(d, e)
 		t.addToThread(d, e)

@@ -282,12 +282,16 @@ const pageSize = 256
 // functions are called until one returns false. No lock is held during the calls, so they may be slow and use the
 // store.
 func (s *Store) pages(prefix []byte, read func(r pebble.Reader, k, v []byte) (func() bool, error)) error {
-	var start []byte
-	for {
+	return s.pagesIn(keyRange{prefix, kv.End(prefix)}, read)
+}
+
+// pagesIn is pages for a range of keys.
+func (s *Store) pagesIn(keys keyRange, read func(r pebble.Reader, k, v []byte) (func() bool, error)) error {
+	for start := keys.from; ; {
 		var calls []func() bool
 		n := 0
 		err := s.snapshot(func(r pebble.Reader) error {
-			return kv.Scan(r, prefix, start, func(k, v []byte) (bool, error) {
+			return kv.ScanRange(r, start, keys.to, func(k, v []byte) (bool, error) {
 				call, err := read(r, k, v)
 				if err != nil {
 					return false, err

@@ -31,6 +31,9 @@ type recordKind struct {
 	isUncompared   bool // nodes may differ in all keys with this first byte, so comparisons leave them out
 	showsNamespace bool // Namespaces lists the first names of the keys
 
+	// migrate brings a record of a room from an earlier level up to date (migration.go). rest is its key after the room.
+	migrate func(t *tx, room RoomKey, rest, v []byte) error
+
 	deleteUser, exportUser duty
 	deleteRoom, exportRoom duty
 
@@ -44,6 +47,8 @@ type duty struct {
 	find *sweep                   // lets the leader find them for ForgetUser, since their keys do not begin with the user
 	by   string                   // the method of tx that deletes them with other records, or in a later command
 	line string                   // the names of their lines in the export, which hooks/calls writes
+
+	within keysInRoom // narrows find to the rooms that name the user; nil = it reads the whole row
 
 	reason string // why they stay, or are not exported, by design; docs/privacy.md has the reasons that users can notice
 }
@@ -177,21 +182,21 @@ func roomRecords() []recordKind {
 		{ // 0 ns 00 room 00 user: invitation that the user has not answered (invitations.go)
 			prefix: string(prefixInvited), owner: ofRoom, check: isRecord[Invitation],
 			deleteRoom: duty{run: (*tx).deleteInvitations}, exportRoom: duty{reason: "an import notifies nobody, so it cannot invite"},
-			deleteUser: duty{find: &sweep{isInvitationWith, (*tx).forgetInvitation}},
+			deleteUser: duty{find: &sweep{isInvitationWith, (*tx).forgetInvitation}, within: allKeys}, migrate: (*tx).migrateInvitation,
 			exportUser: duty{reason: "the user's list has the received invitations, and the given ones are the room's"}, endMessage: noMessage,
 		},
 		{ // L ns 00 room 00 user: log time of the user's last message, while the room is in slow mode (moderate.go)
-			prefix: string(prefixLastMessage), owner: ofRoom, check: (*verifier).lastMessage,
+			prefix: string(prefixLastMessage), owner: ofRoom, check: (*verifier).lastMessage, migrate: (*tx).migrateByUser,
 			deleteRoom: wholeRoom, exportRoom: isDerived,
-			deleteUser: duty{find: &sweep{isLastMessageOf, (*tx).forgetLastMessage}}, exportUser: isDerived, endMessage: noMessage,
+			deleteUser: duty{find: &sweep{isLastMessageOf, (*tx).forgetLastMessage}, within: userKeys}, exportUser: isDerived, endMessage: noMessage,
 		},
 		{ // T ns 00 room 00 key: value of a state key (state.go)
-			prefix: string(prefixState), owner: ofRoom, check: decodesWith(decodeState),
+			prefix: string(prefixState), owner: ofRoom, check: decodesWith(decodeState), migrate: (*tx).migrateState,
 			deleteRoom: wholeRoom, exportRoom: duty{line: "state"},
 			deleteUser: duty{by: "removeNameFromState"}, exportUser: duty{line: "state"}, endMessage: noMessage,
 		},
 		{ // E ns 00 room 00 seq: entry (entry.go)
-			prefix: string(prefixEntry), owner: ofRoom, check: (*verifier).entry, isNumbered: true,
+			prefix: string(prefixEntry), owner: ofRoom, check: (*verifier).entry, isNumbered: true, migrate: (*tx).migrateEntry,
 			deleteRoom: wholeRoom, exportRoom: duty{line: "entry"},
 			deleteUser: duty{
 				run: (*tx).deleteInbox, by: "removeName",
@@ -199,14 +204,14 @@ func roomRecords() []recordKind {
 			},
 			exportUser: duty{
 				line:   "entry version action notice",
-				reason: "only a read of all rooms would find reactions that the user took back, and deletions of their own messages",
+				reason: "it leaves out reactions that the user took back, and deletions of their own messages, which have no content",
 			},
 			endMessage: duty{by: "replaceByStub", reason: "a stub keeps the numbers, and entries of other users keep the seq that they refer to"},
 		},
 		{ // D ns 00 room 00 user 00 cid: seq and hash of the message with a cid (duplicates.go)
-			prefix: string(prefixCID), owner: ofRoom, check: (*verifier).cid,
+			prefix: string(prefixCID), owner: ofRoom, check: (*verifier).cid, migrate: (*tx).migrateByUser,
 			deleteRoom: duty{run: func(t *tx, x *deleteTarget) { t.deleteOfRoom(x); x.room.cids = nil }}, exportRoom: isDerived,
-			deleteUser: duty{find: &sweep{isCIDOf, (*tx).forgetCID}}, exportUser: isDerived, endMessage: findsRepeats,
+			deleteUser: duty{find: &sweep{isCIDOf, (*tx).forgetCID}, within: userKeys}, exportUser: isDerived, endMessage: findsRepeats,
 		},
 		{ // C ns 00 room 00 seq: user and cid of a message, to forget cids by age
 			prefix: string(prefixCIDBySeq), owner: ofRoom, check: (*verifier).cidBySeq, isNumbered: true,
@@ -219,9 +224,9 @@ func roomRecords() []recordKind {
 			endMessage: duty{run: func(t *tx, x *deleteTarget) { t.removeFold(x.room, x.message) }, reason: "the count of replies stays with the replies"},
 		},
 		{ // V ns 00 room 00 seq user 00 emoji: a user's reaction to a message; the check of the fold reads it
-			prefix: string(prefixReaction), owner: ofRoom, check: checkedElsewhere,
+			prefix: string(prefixReaction), owner: ofRoom, check: checkedElsewhere, migrate: (*tx).migrateReaction,
 			deleteRoom: duty{by: "deleteFolds"}, exportRoom: duty{line: "reaction"},
-			deleteUser: duty{find: &sweep{isReactionOf, (*tx).forgetReaction}, by: "removeName"}, exportUser: duty{line: "reaction"},
+			deleteUser: duty{find: &sweep{isReactionOf, (*tx).forgetReaction}, within: seqKeys, by: "removeName"}, exportUser: duty{line: "reaction"},
 			endMessage: duty{by: "removeFold"},
 		},
 		{ // Y ns 00 room 00 user 00 collapse key: seq of the newest message with that key (collapse.go)
@@ -240,7 +245,11 @@ func roomRecords() []recordKind {
 		{ // R ns 00 room 00: settings (rooms.go)
 			prefix: string(prefixRoom), owner: ofRoom, cbor: []any{settings{}}, check: (*verifier).settings, showsNamespace: true,
 			deleteRoom: duty{run: (*tx).markRoomDeleted, reason: "the record says that the room is deleted"}, exportRoom: duty{line: "madang"},
-			deleteUser: duty{find: &sweep{isCreatedBy, (*tx).forgetCreator}, by: "deleteInbox", reason: "the record of the inbox says that it is deleted"},
+			deleteUser: duty{
+				find: &sweep{isCreatedBy, (*tx).forgetCreator}, within: allKeys, by: "deleteInbox",
+				reason: "the record of the inbox says that it is deleted",
+			},
+			migrate:    migrateField(func(st *settings) string { return st.Owner }),
 			exportUser: duty{line: "created", reason: "the other settings are the room's"},
 			endMessage: duty{run: func(_ *tx, x *deleteTarget) { x.room.unpin(x.message.Seq) }},
 		},
@@ -257,7 +266,7 @@ func roomRecords() []recordKind {
 		{ // g 'I' ns 00 room 00: progress of an import into the room (import.go)
 			prefix: string(prefixSearch) + importKind, owner: ofRoom, cbor: []any{Imported{}}, check: isRecord[Imported],
 			deleteRoom: duty{run: (*tx).deleteImport}, exportRoom: isDerived,
-			deleteUser: duty{find: rewriting(importWithout)}, exportUser: isDerived, endMessage: noMessage,
+			deleteUser: duty{find: rewriting(importWithout), within: allKeys}, exportUser: isDerived, endMessage: noMessage,
 		},
 	}
 }
@@ -282,7 +291,8 @@ func otherRecords() []recordKind {
 			check:      func(c *verifier, k, b []byte) error { return c.index.Check(k, b) },
 			deleteRoom: followsEntries, exportRoom: isDerived, endMessage: followsEntries,
 		},
-		{ // M, M 'l', M '3', M 'c': meta record (store.go), level, position at which level 3 began, and newest comparison; verifier.meta checks the first
+		{ // M, M 'l', M '3', M '4', M 'c': meta record (store.go), level, position at which level 3 began, progress of the
+			// migration, and newest comparison; verifier.meta checks the first
 			prefix: string(prefixMeta), owner: ofCluster, check: checkedElsewhere,
 		},
 		{ // K name: secret of the cluster (secret.go)
@@ -347,7 +357,7 @@ var (
 
 // init builds the table. An initializer cannot, because the deletion of a user's inbox reads the table again.
 func init() {
-	recordKinds = slices.Concat(userRecords(), roomRecords(), threadRecords(), fileRecords(), reportRecords(), otherRecords())
+	recordKinds = slices.Concat(userRecords(), roomRecords(), threadRecords(), fileRecords(), reportRecords(), otherRecords(), namingRecords())
 	for i, r := range recordKinds {
 		kindByPrefix[r.prefix] = &recordKinds[i]
 		if r.isUncompared {

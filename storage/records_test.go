@@ -65,10 +65,15 @@ func (d duty) isStated() bool { return d.deletes() || d.line != "" || d.isExcuse
 // sample returns the log of a store with a record of every kind. The outbox has items.
 func sample(t *testing.T, fs vfs.FS) *testLog {
 	t.Helper()
+	return sampleAt(t, fs, command.Newest)
+}
+
+func sampleAt(t *testing.T, fs vfs.FS, level int) *testLog {
+	t.Helper()
 	l := newLog(t, openOn(t, fs))
 	t.Cleanup(func() { _ = l.s.Close() }) // the test may have closed it
 	l.boot("a")
-	l.raise(command.Newest)
+	l.raise(level)
 	r, user, admin := room(SampleRoom), from(SampleUser), command.Actor{User: "root", Admin: true}
 	device := SessionID{NS: "chat", User: SampleUser, Client: "phone"}
 	owner := command.Owner{Session: device, Epoch: 1}
@@ -100,6 +105,7 @@ func sample(t *testing.T, fs vfs.FS) *testLog {
 		&command.Moderate{Room: r, By: admin, Act: command.ActMute, User: SampleUser},
 		&command.Import{Room: room(SampleRoom + "2"), By: admin, From: 1, Lines: []command.ImportLine{
 			{Room: &command.ImportRoom{Kind: command.Public, Owner: SampleUser}},
+			{Entry: &command.ImportEntry{Seq: 5 * sectionSeqs, Type: TypeText, From: user, Tail: []byte(`,"data":{}`)}},
 		}},
 		uploadAvatar(inbox, SampleUser, "c"), avatar(inbox, SampleUser, "c"), uploadAvatar(inbox, SampleUser, "d"),
 		taking(device, 60), &command.Subscribe{Session: device, Epoch: 1, Positions: []command.RoomSeq{{Room: SampleRoom, Seq: 1}}},
@@ -263,17 +269,24 @@ func TestMessageEndsAsTheTableSays(t *testing.T) {
 
 // CheckDeletionOfUser erases the user of the sample. finish does the leader's part with commands that it gives to apply.
 func CheckDeletionOfUser(t *testing.T, finish func(s *Store, apply func(command.Command) command.Result)) {
-	l := sample(t, vfs.NewMem())
-	l.done(&command.DeleteUser{Key: someone(SampleUser), By: from(SampleUser), Mode: command.Erase})
-	l.carry()
-	var mu sync.Mutex
-	finish(l.s, func(c command.Command) command.Result {
-		mu.Lock()
-		defer mu.Unlock()
-		defer l.carry()
-		return l.done(c)
-	})
-	checkDeleted(t, l, subjects[0])
+	migrating, migrated := sampleAt(t, vfs.NewMem(), 3), sampleAt(t, vfs.NewMem(), 3)
+	migrating.fill("long", 2*migrationPage)
+	migrating.raise(4)
+	migrated.migrate()
+	for name, l := range map[string]*testLog{"new": sample(t, vfs.NewMem()), "migrating": migrating, "migrated": migrated} {
+		t.Run(name, func(t *testing.T) {
+			l.done(&command.DeleteUser{Key: someone(SampleUser), By: from(SampleUser), Mode: command.Erase})
+			l.carry()
+			var mu sync.Mutex
+			finish(l.s, func(c command.Command) command.Result {
+				mu.Lock()
+				defer mu.Unlock()
+				defer l.carry()
+				return l.done(c)
+			})
+			checkDeleted(t, l, subjects[0])
+		})
+	}
 }
 
 // CheckExports compares the table with the exports of the sample, which export returns for "user" and "room". A row must

@@ -27,6 +27,7 @@ func (t *tx) makeRoom(
 		return 0
 	}
 	t.appendFeedChange(d, FeedCreated, owner)
+	t.indexName(d.key, owner, 0)
 	st.Members = 1
 	m := command.Member{Role: command.RoleOwner, Since: d.head.Seq, At: t.now}
 	t.setMember(d, owner, m)
@@ -68,6 +69,7 @@ func (t *tx) makeDirect(d *draft, by string) command.Result {
 	t.makeRoom(d, "", command.Direct, "", command.GuestDefault)
 	st := d.changeSettings()
 	st.Members, st.Owner = uint64(len(users)), by
+	t.indexName(d.key, by, 0)
 	t.appendFeedChange(d, FeedCreated, by)
 	for _, u := range users {
 		m := command.Member{Role: command.RoleMember, Since: d.head.Seq, At: t.now}

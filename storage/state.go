@@ -104,6 +104,7 @@ func (t *tx) setState(c *command.SetState) command.Result {
 		}
 	}
 	t.countState(d, old != nil, was.set(), c.Data != nil)
+	t.indexName(d.key, c.From.User, 0)
 	ver++
 	ts := max(t.now, d.head.TS)
 	b := stateJSON(t, d, c, ver, ts, role)

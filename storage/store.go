@@ -17,6 +17,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/madang-chat/madang/internal/wire"
+	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
 	"github.com/madang-chat/madang/storage/pebblefs"
 )
@@ -87,7 +88,9 @@ type Store struct {
 	metaMu   sync.RWMutex
 	stats    Stats // guarded by metaMu
 
-	txMemory txMemory // for the next batch; owned by Apply
+	isMigrated   bool         // guarded like meta; see migration.go
+	indexedNames indexedNames // owned by Apply
+	txMemory     txMemory     // for the next batch; owned by Apply
 
 	rooms     roomCache
 	users     userCache[*User]
@@ -245,6 +248,7 @@ func (s *Store) open(mustExist bool) error {
 	s.db, s.wal, s.chain = db, wal, links
 	wal.SetDB(db)
 	s.nodes = map[string]nodeState{}
+	s.indexedNames = nil
 	s.epochs = map[SessionID]uint64{}
 	s.users.reset(usersKept)
 	s.pushes.reset(pushUsersKept)
@@ -304,8 +308,11 @@ func (s *Store) load() error {
 	if s.chain.begin, s.chain.begun, err = readChain(s.db, m.Applied); err != nil {
 		return err
 	}
+	if b, err = s.get([]byte(keyMigration)); err != nil {
+		return err
+	}
 	s.metaMu.Lock()
-	s.meta, s.feed, s.level = m, f, level
+	s.meta, s.feed, s.level, s.isMigrated = m, f, level, level >= command.MigratedLevel && b == nil
 	s.metaMu.Unlock()
 	s.chain.opened()
 	if err := errors.Join(s.loadPlain(), s.loadClaims(), s.loadBlocks(), s.loadPushUsers(), s.loadRules()); err != nil {

@@ -22,6 +22,7 @@ func (t *tx) trim(c *command.Trim) command.Result {
 	t.deleteFolds(c.Room, d.head.First, c.Upto+1)
 	t.deleteCollapseKeys(c.Room, d.head.First, c.Upto)
 	t.trimThreads(d, c.Upto)
+	t.trimSections(d, c.Upto)
 	d.head.trimTo(c.Upto + 1)
 	t.trimFiles(d)
 	d.head.Gone, d.head.GonePos = e.Total, e.Pos

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"fmt"
@@ -15,8 +16,8 @@ import (
 	"github.com/madang-chat/madang/storage/kv"
 )
 
-// sweep removes a deleted user from the records of a row, where no index leads from the user to them. The leader reads the
-// row, and proposes the keys of the records that name the user.
+// sweep removes a deleted user from the records of a row. The leader reads the keys of rangesNaming,
+// and proposes the keys of the records that name the user.
 type sweep struct {
 	names func(k, v []byte, u UserKey) bool
 
@@ -46,11 +47,7 @@ func (s *Store) RecordsNaming(ctx context.Context, u UserKey, f func(keys [][]by
 		if r.deleteUser.find == nil {
 			continue
 		}
-		prefix := []byte(r.prefix)
-		if r.owner == ofRoom {
-			prefix = append(append(prefix, u.NS...), separator)
-		}
-		if err := s.pages(prefix, func(_ pebble.Reader, k, v []byte) (func() bool, error) {
+		read := func(_ pebble.Reader, k, v []byte) (func() bool, error) {
 			if !r.deleteUser.find.names(k, v, u) {
 				return nil, ctx.Err()
 			}
@@ -59,10 +56,14 @@ func (s *Store) RecordsNaming(ctx context.Context, u UserKey, f func(keys [][]by
 				keys, size = append(keys, k), size+len(k)
 				return len(keys) < MaxPageEntries && size < maxPageBytes || flush()
 			}, nil
+		}
+		if err := s.rangesNaming(ctx, r, u, func(keys keyRange) error {
+			err := s.pagesIn(keys, read)
+			return cmp.Or(err, failed)
 		}); err != nil {
 			return err
 		}
-		if failed != nil || !flush() {
+		if !flush() {
 			return failed
 		}
 	}

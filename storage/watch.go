@@ -37,6 +37,9 @@ type Changes struct {
 	AddedFiles   []command.FileKey // in log order
 	DroppedFiles []command.FileKey // in log order
 	FilesDue     bool              // a deletion has made files due
+
+	// Only the function of WatchFor sees the rest.
+	Migration bool // the store needs another Migrate
 }
 
 // MarkChange is the new read position of a member.

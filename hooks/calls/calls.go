@@ -45,7 +45,6 @@ type Store interface {
 	Webhooks() ([]storage.Webhook, error)
 	DeadLetters(hook string, after uint64, limit int) ([]storage.DeadLetter, error)
 	Search(k storage.RoomKey, f storage.Find, before uint64) (found []*storage.Entry, next uint64, err error)
-	RoomKeys(f func(storage.RoomKey) (more bool)) error
 	States(k storage.RoomKey, after string, deleted bool, f func(storage.StateValue) (more bool)) error
 	RoomUsers(k storage.RoomKey, after string, limit int) ([]storage.RoomMember, error)
 	ReactionsBy(k storage.RoomKey, user string, seqs []uint64) (map[uint64][]string, error)

@@ -266,7 +266,7 @@ func (e *Export) room(ctx context.Context, room *storage.Room) error {
 	if err := e.states(k, ""); err != nil {
 		return err
 	}
-	if err := e.reactions(room, ""); err != nil {
+	if err := e.reactions(room, "", storage.SeqRange{To: room.Head.Seq}); err != nil {
 		return err
 	}
 	return e.people(k)
@@ -305,11 +305,13 @@ func (e *Export) states(k storage.RoomKey, user string) error {
 	})
 }
 
-// reactions writes the reactions of a user in a room; "" = of any user. It leaves out those to expired messages.
-func (e *Export) reactions(room *storage.Room, user string) error {
+// reactions writes the reactions of a user in a range of a room; "" = of any user. It leaves out those to expired messages.
+func (e *Export) reactions(room *storage.Room, user string, seqs storage.SeqRange) error {
 	s, checked, hasExpired := e.c.cfg.Store, uint64(0), false
 	return eachRecord(func(after storage.UserReaction) ([]storage.UserReaction, error) {
-		return s.Reactions(room.Key, after, exportRecords)
+		after.Seq = max(after.Seq, seqs.From)
+		page, err := s.Reactions(room.Key, after, exportRecords)
+		return slices.DeleteFunc(page, func(r storage.UserReaction) bool { return r.Seq > seqs.To }), err
 	}, func(r storage.UserReaction) error {
 		if r.Seq < room.VisibleFrom || r.Seq > room.Head.Seq || user != "" && r.User != user {
 			return nil

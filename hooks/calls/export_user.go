@@ -16,6 +16,8 @@ import (
 
 // UserData is the part of *storage.Store that only the export of a user reads.
 type UserData interface {
+	RoomsNaming(ctx context.Context, u storage.UserKey, f func(storage.RoomKey) error) error
+	SectionsNaming(k storage.RoomKey, user string) ([]storage.SeqRange, error)
 	LastActive(ns, user string) (int64, error)
 	PlainMessagesOf(ctx context.Context, u storage.UserKey, retained bool, f func(*storage.PlainMessage) error) error
 	ReportsBy(u storage.UserKey, f func(*storage.ReportedMessage, storage.UserReport) (more bool)) error
@@ -37,14 +39,12 @@ func (e *Export) user(ctx context.Context, ns, user, caller string) error {
 			return err
 		}
 	}
-	var failed error
-	err := x.s.RoomKeys(func(k storage.RoomKey) bool {
-		if k.NS == ns {
-			failed = x.written(ctx, k)
+	if err := x.s.RoomsNaming(ctx, x.UserKey, func(k storage.RoomKey) error {
+		if !k.IsRoom() {
+			return nil
 		}
-		return failed == nil && ctx.Err() == nil
-	})
-	if err = cmp.Or(err, failed, ctx.Err()); err != nil {
+		return x.written(ctx, k)
+	}); err != nil {
 		return err
 	}
 	if err := x.written(ctx, command.BroadcastLog(ns)); err != nil {
@@ -225,23 +225,28 @@ func (x *userExport) written(ctx context.Context, k storage.RoomKey) error {
 			return err
 		}
 	}
-	if err := x.messages(ctx, room); err != nil {
+	sections, err := x.s.SectionsNaming(k, x.User)
+	for i := len(sections) - 1; i >= 0 && err == nil; i-- {
+		err = x.messages(ctx, room, sections[i])
+	}
+	if err != nil {
 		return err
 	}
 	if err := x.actions(k); err != nil {
 		return err
 	}
-	if err := x.states(k, x.User); err != nil {
-		return err
+	err = x.states(k, x.User)
+	for i := 0; i < len(sections) && err == nil; i++ {
+		err = x.reactions(room, x.User, sections[i])
 	}
-	return x.reactions(room, x.User)
+	return err
 }
 
-// messages writes the user's messages in a room, newest first. It uses the search index if there is one.
-func (x *userExport) messages(ctx context.Context, room *storage.Room) error {
+// messages writes the user's messages in a range of a room, newest first. It uses the search index if there is one.
+func (x *userExport) messages(ctx context.Context, room *storage.Room, seqs storage.SeqRange) error {
 	for before := ^uint64(0); before != 0 && ctx.Err() == nil; {
 		work := searchWork
-		es, next, err := x.s.Search(room.Key, storage.Find{From: x.User, Limit: exportEntries, Work: &work}, before)
+		es, next, err := x.s.Search(room.Key, storage.Find{From: x.User, Low: seqs.From, High: seqs.To, Limit: exportEntries, Work: &work}, before)
 		for i := 0; i < len(es) && err == nil; i++ {
 			err = x.message(room, es[i])
 		}

@@ -11,6 +11,14 @@ func (c *RaiseLevel) valid() bool { return true }
 // Raise returns the encoded command that raises the level.
 func Raise(level int) []byte { return Encode(&RaiseLevel{Level: level}) }
 
+// MigratedLevel is the level whose indexes and forms Migrate gives to older records.
+const MigratedLevel = 4
+
+// Migrate brings the next page of older records up to MigratedLevel. After the last page it changes nothing.
+type Migrate struct{}
+
+func (c *Migrate) valid() bool { return true }
+
 // Compare makes every node compute a checksum of its data at this position of the log. It covers Bytes bytes, starting
 // at the key From. The nodes then compare their results.
 type Compare struct {

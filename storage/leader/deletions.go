@@ -184,48 +184,45 @@ func (d *Deletions) waitForOutbox(ctx context.Context) error {
 	}
 }
 
-// entries removes the user's name from all entries of the namespace, room by room. There is no index of authors: a
-// user is deleted once at most, and an index would need a key for each message.
+// entries removes the user's name from the entries of all rooms, inboxes and broadcasts.
 func (d *Deletions) entries(ctx context.Context, del *storage.Deletion) error {
-	var rooms []string
-	if err := d.Store.LogKeys(func(k storage.RoomKey) bool { // broadcasts and inboxes contain user names too
-		if k.NS == del.Key.NS && k.Room >= del.To.Room {
-			rooms = append(rooms, k.Room)
-		}
-		return true
-	}); err != nil {
-		return err
-	}
 	pagesRead := 0
-	for _, name := range rooms {
-		from := uint64(1)
-		if name == del.To.Room {
-			from = del.To.Seq + 1
+	return d.Store.RoomsNaming(ctx, del.Key, func(k storage.RoomKey) error {
+		switch {
+		case k.Room < del.To.Room:
+			return nil
+		case k.Room == del.To.Room:
+			return d.room(ctx, del, k, del.To.Seq+1, &pagesRead)
 		}
-		if err := d.room(ctx, del, name, from, &pagesRead); err != nil {
-			return err
-		}
-	}
-	return nil
+		return d.room(ctx, del, k, 1, &pagesRead)
+	})
 }
 
 // room removes the name from the entries of one room, beginning at from.
-func (d *Deletions) room(ctx context.Context, del *storage.Deletion, name string, from uint64, pagesRead *int) error {
-	k := storage.RoomKey{NS: del.Key.NS, Room: name}
+func (d *Deletions) room(ctx context.Context, del *storage.Deletion, k storage.RoomKey, from uint64, pagesRead *int) error {
 	r, err := d.Store.Room(k)
 	if err != nil || r == nil {
 		return err
 	}
-	if err := d.states(ctx, del, k, command.DeletedTo{Room: name, Seq: from - 1}); err != nil {
+	if err := d.states(ctx, del, k, command.DeletedTo{Room: k.Room, Seq: from - 1}); err != nil {
 		return err
 	}
 	head := r.Head.Seq // later entries are by other users, and the entries for leaving the room come earlier
-	for from = max(from, r.Head.First); from <= head && ctx.Err() == nil; {
-		entries, err := d.Store.Entries(k, from, head, readEntries, readBytes)
+	sections, err := d.Store.SectionsNaming(k, del.Key.User)
+	for i := 0; i < len(sections) && err == nil; i++ {
+		err = d.section(ctx, del, k, max(from, sections[i].From, r.Head.First), min(sections[i].To, head), pagesRead)
+	}
+	return err
+}
+
+// section removes the name from the entries from..to of a room.
+func (d *Deletions) section(ctx context.Context, del *storage.Deletion, k storage.RoomKey, from, to uint64, pagesRead *int) error {
+	for from <= to && ctx.Err() == nil {
+		entries, err := d.Store.Entries(k, from, to, readEntries, readBytes)
 		if err != nil || len(entries) == 0 {
 			return err
 		}
-		p := &command.DeletePage{Key: del.Key, Run: del.Run, Room: name, To: command.DeletedTo{Room: name}}
+		p := &command.DeletePage{Key: del.Key, Run: del.Run, Room: k.Room, To: command.DeletedTo{Room: k.Room}}
 		for _, e := range entries {
 			p.To.Seq = e.Seq
 			if e.Concerns(k, del.Key.User) || e.Mentions(del.Key.User) {

@@ -59,6 +59,9 @@ func (d *Duties) Run(ctx context.Context) {
 	running.Go(func() {
 		runOnLeader(ctx, d.Store, d.Cluster, func(ch *storage.Changes) bool { return ch.Groups }, d.drainGroups)
 	})
+	running.Go(func() {
+		runOnLeader(ctx, d.Store, d.Cluster, func(ch *storage.Changes) bool { return ch.Migration }, d.migrate)
+	})
 	running.Go(func() { clock.Every(ctx, time.Second, d.markLost) })
 	running.Go(func() { clock.Every(ctx, every, d.clean) })
 	running.Wait()
