@@ -4,6 +4,9 @@ import (
 	"encoding/binary"
 	"fmt"
 	"slices"
+	"strings"
+
+	"github.com/cespare/xxhash/v2"
 
 	"github.com/madang-chat/madang/internal/wire"
 	"github.com/madang-chat/madang/storage/command"
@@ -73,7 +76,10 @@ func (t *tx) forgetCIDs(c *command.ForgetCIDs) command.Result {
 // HasCID reports whether the room has a message of that user with that cid. Another message with the same cid is a
 // repeat.
 func (s *Store) HasCID(k RoomKey, user, cid string) (bool, error) {
-	b, err := s.read(cidKey(k, user, cid))
+	b, err := s.read(cidKey(k, user, cid)) // first, since a migration may replace it meanwhile
+	if b == nil && err == nil {
+		b, err = s.read(cidKey(k, user, shortCID(cid)))
+	}
 	return b != nil, err
 }
 
@@ -81,13 +87,13 @@ func (s *Store) HasCID(k RoomKey, user, cid string) (bool, error) {
 // if that is certain.
 func (t *tx) findDuplicate(c *command.Append) (command.Result, bool) {
 	if c.CID != "" {
-		if b := t.get(cidKey(c.Room, c.From.User, c.CID)); b != nil {
+		if b, want := t.cidRecord(c); b != nil {
 			seq, ts, hash, err := decodeCID(b)
 			if err != nil {
 				t.fail(fmt.Errorf("room %q: %w", c.Room.Room, err))
 				return command.Result{}, true
 			}
-			if hash != c.Hash {
+			if hash != want {
 				return command.Result{Outcome: command.CIDConflict, Detail: fmt.Sprintf("cid %q was used for another message (seq %d)", c.CID, seq), Seq: seq}, true
 			}
 			return command.Result{Seq: seq, TS: ts, Duplicate: true}, true
@@ -113,27 +119,75 @@ func (t *tx) findDuplicate(c *command.Append) (command.Result, bool) {
 	return command.Result{}, false
 }
 
+// From level 4 on, a cid is stored as 64 bits of its hash, with 48 bits of a hash of cid and content. Equal hashes of two
+// cids of one user in one room only refuse the second message; it counts as a repeat only if all 112 bits are equal. The
+// entry cannot confirm a match, since it may be trimmed or a stub.
 const (
 	cidVersion      = 1
+	cidVersionShort = 2
 	cidBySeqVersion = 1
+
+	shortHashBytes = 6
 )
 
-// storeCID stores a cid: version, hash, uvarint seq, uvarint ts. It also stores the sender and the cid by seq.
+// shortCID returns the stored form of a cid. No UTF-8 begins with its first byte.
+func shortCID(cid string) string {
+	return string(kv.AppendNumber([]byte{0xff}, xxhash.Sum64String(cid)))
+}
+
+func shortHash(cid string, content [16]byte) (short [16]byte) {
+	binary.LittleEndian.PutUint64(short[:], xxhash.Sum64(append(append(make([]byte, 0, keyCapacity), content[:]...), cid...)))
+	clear(short[shortHashBytes:])
+	return short
+}
+
+// cidRecord returns the record of a message's cid or nil, and the hash that the record has for a repeat.
+func (t *tx) cidRecord(c *command.Append) (stored []byte, hash [16]byte) {
+	if !t.isMigrated {
+		if b := t.get(cidKey(c.Room, c.From.User, c.CID)); b != nil || t.level < 4 {
+			return b, c.Hash
+		}
+	}
+	return t.get(cidKey(c.Room, c.From.User, shortCID(c.CID))), shortHash(c.CID, c.Hash)
+}
+
 func (t *tx) storeCID(d *draft, c *command.Append, e *Entry) {
-	b := append(make([]byte, 0, 32), cidVersion)
-	b = append(b, c.Hash[:]...)
-	b = binary.AppendUvarint(b, e.Seq)
-	b = binary.AppendUvarint(b, uint64(e.TS))
-	t.set(cidKey(c.Room, c.From.User, c.CID), b)
-	x := cidBySeq{seq: e.Seq, ts: e.TS, user: c.From.User, cid: c.CID}
+	d.cids = append(d.cids, t.writeCID(d.key, cidBySeq{seq: e.Seq, ts: e.TS, user: c.From.User, cid: c.CID}, c.Hash))
+}
+
+// writeCID stores a cid: version, hash, uvarint seq, uvarint ts. It also stores the sender and the cid by seq, and returns
+// that record.
+func (t *tx) writeCID(k RoomKey, x cidBySeq, hash [16]byte) cidBySeq {
+	b := append(append(make([]byte, 0, 32), cidVersion), hash[:]...)
+	if t.level >= 4 {
+		hash = shortHash(x.cid, hash)
+		b, x.cid = append(append(b[:0], cidVersionShort), hash[:shortHashBytes]...), shortCID(x.cid)
+	}
+	t.set(cidKey(k, x.user, x.cid), binary.AppendUvarint(binary.AppendUvarint(b, x.seq), uint64(x.ts)))
 	t.buf = x.appendTo(t.buf[:0])
-	t.setUncached(cidBySeqKey(d.key, e.Seq), t.buf)
-	d.cids = append(d.cids, x)
+	t.setUncached(cidBySeqKey(k, x.seq), t.buf)
+	return x
+}
+
+// migrateCID shortens a cid of an earlier level.
+func (t *tx) migrateCID(k RoomKey, rest, v []byte) error {
+	seq, ts, hash, err := decodeCID(v)
+	if err == nil && v[0] == cidVersion {
+		user, cid, _ := strings.Cut(string(rest), "\x00")
+		t.indexName(k, user, 0)
+		t.del(cidKey(k, user, cid))
+		t.writeCID(k, cidBySeq{seq: seq, ts: ts, user: user, cid: cid}, hash)
+	}
+	return err
 }
 
 func decodeCID(b []byte) (seq uint64, ts int64, hash [16]byte, err error) {
-	r := readRecord(b, cidVersion)
-	copy(hash[:], r.Fixed(uint64(len(hash))))
+	version, size := byte(cidVersion), uint64(len(hash))
+	if len(b) > 0 && b[0] == cidVersionShort {
+		version, size = cidVersionShort, shortHashBytes
+	}
+	r := readRecord(b, version)
+	copy(hash[:], r.Fixed(size))
 	seq, ts = r.Uvarint(), int64(r.Uvarint())
 	if !r.End() {
 		return 0, 0, hash, fmt.Errorf("%w: cid", r.Fault(ErrEntry))

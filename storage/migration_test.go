@@ -3,6 +3,7 @@ package storage
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -88,5 +89,35 @@ func TestMigrationIndexesWhatApplyIndexes(t *testing.T) {
 			t.Errorf("after a trim, and in a new room of the same name: %s", got)
 		}
 		noError(0, l.s.Close())
+	}
+}
+
+func TestRepeatsAreFoundAcrossTheMigration(t *testing.T) {
+	const cid = "5f0c7a9e-0d1b-4c57-9a53-1e6b2f8d4c70"
+	l := newTestLog(t)
+	l.raise(3)
+	l.fill("a", 2*migrationPage)
+	l.done(sayAs("r", "ann", "old", cid))
+	for i, step := range []func(){func() {}, func() { l.raise(4) }, l.migrate} {
+		step()
+		fresh := sayAs("r", "ann", "new", fmt.Sprint(cid, i))
+		r := l.as("a", sayAs("r", "ann", "old", cid), sayAs("r", "ann", "other", cid), fresh, fresh)
+		if !r[0].Duplicate || r[0].Seq != 1 || r[1].Outcome != command.CIDConflict || r[2].Duplicate || !r[3].Duplicate {
+			t.Errorf("step %d: %+v", i, r)
+		}
+		if !noError(l.s.HasCID(room("r"), "ann", cid)) || noError(l.s.HasCID(room("r"), "bob", cid)) {
+			t.Errorf("step %d: readers do not find the cid, or find it for another user", i)
+		}
+		l.verify()
+	}
+	for k, v := range dump(t, l.s) {
+		if k[0] != prefixEntry && k[0] != prefixGroup && strings.Contains(k+string(v), cid) {
+			t.Errorf("%q still has the whole cid", k)
+		}
+	}
+	l.now += 10
+	l.done(&command.ForgetCIDs{Room: room("r"), Upto: 1, Window: 1, Keep: 1})
+	if l.done(sayAs("r", "ann", "other", cid)).Duplicate {
+		t.Error("the migrated cid was not forgotten")
 	}
 }

@@ -186,7 +186,7 @@ func roomRecords() []recordKind {
 			exportUser: duty{reason: "the user's list has the received invitations, and the given ones are the room's"}, endMessage: noMessage,
 		},
 		{ // L ns 00 room 00 user: log time of the user's last message, while the room is in slow mode (moderate.go)
-			prefix: string(prefixLastMessage), owner: ofRoom, check: (*verifier).lastMessage, migrate: (*tx).migrateByUser,
+			prefix: string(prefixLastMessage), owner: ofRoom, check: (*verifier).lastMessage, migrate: (*tx).migrateLastMessage,
 			deleteRoom: wholeRoom, exportRoom: isDerived,
 			deleteUser: duty{find: &sweep{isLastMessageOf, (*tx).forgetLastMessage}, within: userKeys}, exportUser: isDerived, endMessage: noMessage,
 		},
@@ -209,7 +209,7 @@ func roomRecords() []recordKind {
 			endMessage: duty{by: "replaceByStub", reason: "a stub keeps the numbers, and entries of other users keep the seq that they refer to"},
 		},
 		{ // D ns 00 room 00 user 00 cid: seq and hash of the message with a cid (duplicates.go)
-			prefix: string(prefixCID), owner: ofRoom, check: (*verifier).cid, migrate: (*tx).migrateByUser,
+			prefix: string(prefixCID), owner: ofRoom, check: (*verifier).cid, migrate: (*tx).migrateCID,
 			deleteRoom: duty{run: func(t *tx, x *deleteTarget) { t.deleteOfRoom(x); x.room.cids = nil }}, exportRoom: isDerived,
 			deleteUser: duty{find: &sweep{isCIDOf, (*tx).forgetCID}, within: userKeys}, exportUser: isDerived, endMessage: findsRepeats,
 		},

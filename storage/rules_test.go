@@ -76,6 +76,8 @@ var rulesOfLevels = map[string]string{
 	"roomDelete":      "TestLargeRoomIsDeletedInPagesFromLevel4",
 	"checkRestricted": "TestEndedRestrictionsNeedTheirCommandFromLevel4",
 	"indexName":       "TestMigrationIndexesWhatApplyIndexes",
+	"cidRecord":       "TestRepeatsAreFoundAcrossTheMigration",
+	"writeCID":        "TestRepeatsAreFoundAcrossTheMigration",
 }
 
 // releasedRules counts the comparisons with each level that a release has. These levels are closed, so a count never

@@ -146,9 +146,7 @@ func (t *tx) migrateEntry(k RoomKey, rest, v []byte) error {
 	return err
 }
 
-// migrateByUser is for rows whose keys have a user after the room.
-func (t *tx) migrateByUser(k RoomKey, rest, _ []byte) error {
-	user, _, _ := bytes.Cut(rest, []byte{separator})
+func (t *tx) migrateLastMessage(k RoomKey, user, _ []byte) error {
 	t.indexName(k, string(user), 0)
 	return nil
 }
