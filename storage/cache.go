@@ -194,6 +194,20 @@ func (s *Store) Room(k RoomKey) (*Room, error) {
 	return r, nil
 }
 
+// PeekRoom is Room for housekeeping. It neither adds the room to the cache nor keeps it there.
+func (s *Store) PeekRoom(k RoomKey) (room *Room, err error) {
+	if c := s.rooms.cached(k); c != nil {
+		if room = c.room.Load(); room != nil {
+			return room, nil
+		}
+	}
+	err = s.snapshot(func(r pebble.Reader) error {
+		room, err = readRoom(r, k)
+		return err
+	})
+	return room, err
+}
+
 // head returns the head of the room, also of a deleted one; the zero Head if the room never existed.
 func (s *Store) head(k RoomKey) (Head, error) {
 	r, err := s.storedRoom(k)

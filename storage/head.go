@@ -25,6 +25,8 @@ type Head struct {
 	GoneN   uint64 // number of messages up to the newest trimmed entry
 	Removed uint64 // newest message that was removed or can expire, by its N (unread_removed.go)
 
+	OldestTS int64 // no stored entry is older; 0 before level 4
+
 	Holes []Hole // ascending, between First and Seq; made by new eras (era.go) and imports
 }
 
@@ -108,10 +110,12 @@ func (h *Head) trimTo(seq uint64) {
 }
 
 // Versions of the stored head. A head with holes is rare. Version 3 has the fields of level 2, and may have holes.
+// Version 4 also has OldestTS.
 const (
 	headVersion       = 1
 	headVersionHoles  = 2
 	headVersionUnread = 3
+	headVersionOldest = 4
 )
 
 // appendTo appends the stored head: version, then uvarints in the order of the fields. Every batch that touches the
@@ -125,14 +129,20 @@ func (h Head) appendTo(b []byte) []byte {
 	if more != [len(more)]uint64{} {
 		version = headVersionUnread
 	}
+	if h.OldestTS != 0 {
+		version = headVersionOldest
+	}
 	b = append(b, version)
 	for _, v := range [...]uint64{h.Seq, h.N, uint64(h.TS), h.First, h.Pos, h.Total, h.Gone, h.GonePos} {
 		b = binary.AppendUvarint(b, v)
 	}
-	if version == headVersionUnread {
+	if version >= headVersionUnread {
 		for _, v := range more {
 			b = binary.AppendUvarint(b, v)
 		}
+	}
+	if version == headVersionOldest {
+		b = binary.AppendUvarint(b, uint64(h.OldestTS))
 	}
 	for _, hole := range h.Holes {
 		b = binary.AppendUvarint(binary.AppendUvarint(b, hole.From), hole.To)
@@ -142,7 +152,7 @@ func (h Head) appendTo(b []byte) []byte {
 
 func decodeHead(b []byte) (Head, error) {
 	version := byte(headVersion)
-	if len(b) > 0 && (b[0] == headVersionHoles || b[0] == headVersionUnread) {
+	if len(b) > 0 && b[0] >= headVersionHoles && b[0] <= headVersionOldest {
 		version = b[0]
 	}
 	r := readRecord(b, version)
@@ -150,8 +160,11 @@ func decodeHead(b []byte) (Head, error) {
 		Seq: r.Uvarint(), N: r.Uvarint(), TS: int64(r.Uvarint()), First: r.Uvarint(), Pos: r.Uvarint(),
 		Total: r.Uvarint(), Gone: r.Uvarint(), GonePos: r.Uvarint(),
 	}
-	if version == headVersionUnread {
+	if version >= headVersionUnread {
 		h.Said, h.SaidTS, h.GoneN, h.Removed = r.Uvarint(), int64(r.Uvarint()), r.Uvarint(), r.Uvarint()
+	}
+	if version == headVersionOldest {
+		h.OldestTS = int64(r.Uvarint())
 	}
 	at := h.First
 	for version != headVersion && !r.Bad && len(r.Rest) > 0 {

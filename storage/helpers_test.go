@@ -2,6 +2,8 @@ package storage
 
 import (
 	"bytes"
+	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"testing"
@@ -172,4 +174,14 @@ func diffDumps(t fataler, want, got map[string][]byte) {
 func (l *testLog) raise(level int) {
 	l.t.Helper()
 	l.done(&command.RaiseLevel{Level: level})
+}
+
+// RoomKeys calls f for each existing room of users that the leader's scan finds, until f returns false.
+func (s *Store) RoomKeys(f func(RoomKey) bool) (failed error) {
+	err := s.RoomsDue(context.Background(), func(*Head) int64 { return 0 }, 1, func(k RoomKey, _ int64) bool {
+		var r *Room
+		r, failed = s.PeekRoom(k)
+		return failed == nil && (r == nil || !k.IsRoom() || f(k))
+	})
+	return errors.Join(err, failed)
 }

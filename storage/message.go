@@ -169,7 +169,9 @@ func (t *tx) pushAt(d *draft, e *Entry, ts int64, from command.Actor, role Role,
 	h.Total += uint64(len(e.JSON))
 	e.Total = h.Total
 	d.headChanged = true
-	d.entries = append(d.entries, e)
+	if d.entries = append(d.entries, e); h.First == h.Seq {
+		t.noteOldest(d)
+	}
 	t.buf = e.appendTo(t.buf[:0])
 	t.setUncached(entryKey(d.key, e.Seq), t.buf)
 	if t.level >= 2 {

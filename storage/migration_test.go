@@ -121,3 +121,25 @@ func TestRepeatsAreFoundAcrossTheMigration(t *testing.T) {
 		t.Error("the migrated cid was not forgotten")
 	}
 }
+
+func TestHeadHasTheOldestTimeFromLevel4(t *testing.T) {
+	l := newTestLog(t)
+	l.raise(3)
+	for i, step := range []struct {
+		do   command.Command
+		want int64
+	}{
+		{say("r", "ann", "at 1"), 0},
+		{&command.RaiseLevel{Level: 4}, 1},
+		{say("r", "ann", "at 3"), 1},
+		{&command.Trim{Room: room("r"), Upto: 1, MaxAge: 1}, 3},
+		{&command.Trim{Room: room("r"), Upto: 2, MaxAge: 1}, 3},
+		{say("r", "ann", "at 6"), 6},
+	} {
+		l.now = int64(i+1) * 1e7
+		l.done(step.do)
+		if got := noError(l.s.storedHead(room("r"))).OldestTS; got != step.want*1e7 {
+			t.Errorf("after step %d: %d, want %d", i, got, step.want*1e7)
+		}
+	}
+}

@@ -60,7 +60,7 @@ func (t *tx) endBoot(node string, st nodeState) {
 		p.Ended = st.Lost
 	}
 	t.set(bootPositionKey(node, st.Boot), p.encode())
-	t.changed.Wills = true
+	t.changed.Wills, t.changed.BootEnded = true, true
 }
 
 // node returns the state of a node, including the changes of the current group.
@@ -103,7 +103,7 @@ func (t *tx) nodeLost(c *command.NodeLost) command.Result {
 	}
 	if st.Lost == 0 {
 		t.setLost(c.Node, st, max(t.now, 1))
-		t.changed.Wills = true
+		t.changed.Wills, t.changed.BootEnded = true, true
 		t.rebalanceGroups()
 	}
 	return command.Result{}

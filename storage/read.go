@@ -251,30 +251,6 @@ func (s *Store) RoomIDs(ns, after string, limit int) ([]string, error) {
 // roomsLook is the number of rooms checked per read.
 const roomsLook = 1000
 
-// RoomKeys calls f for each existing room of users, in byte order, until f returns false. f may use the store.
-func (s *Store) RoomKeys(f func(RoomKey) (more bool)) error {
-	return s.LogKeys(func(k RoomKey) bool { return !k.IsRoom() || f(k) })
-}
-
-// LogKeys is like RoomKeys, but includes the broker's own logs.
-func (s *Store) LogKeys(f func(RoomKey) (more bool)) error {
-	return s.pages([]byte{prefixRoom}, func(r pebble.Reader, k, v []byte) (func() bool, error) {
-		n := splitKey(k, 2)
-		var st settings
-		err := decodeRecord(v, &st)
-		if err == nil && n == nil {
-			err = ErrEntry
-		}
-		if err != nil {
-			return nil, fmt.Errorf("settings of room %q: %w", k, err)
-		}
-		if st.Deleted {
-			return nil, nil
-		}
-		return func() bool { return f(RoomKey{NS: n[0], Room: n[1]}) }, nil
-	})
-}
-
 // pageSize is the number of records per read when all records of a kind are read.
 const pageSize = 256
 

@@ -254,7 +254,7 @@ func roomRecords() []recordKind {
 			endMessage: duty{run: func(_ *tx, x *deleteTarget) { x.room.unpin(x.message.Seq) }},
 		},
 		{ // H ns 00 room 00: head, with seq, n, ts, first, pos and bytes (head.go)
-			prefix: string(prefixHead), owner: ofRoom, check: (*verifier).checkHead,
+			prefix: string(prefixHead), owner: ofRoom, check: (*verifier).checkHead, migrate: (*tx).migrateHead,
 			deleteRoom: duty{run: (*tx).emptyHead, reason: "a new room of that name continues the numbers"}, exportRoom: duty{line: "madang"},
 			deleteUser: duty{by: "deleteInbox", reason: "the inbox of a new user of that name continues the numbers"}, exportUser: isDerived,
 			endMessage: noMessage,

@@ -78,6 +78,7 @@ var rulesOfLevels = map[string]string{
 	"indexName":       "TestMigrationIndexesWhatApplyIndexes",
 	"cidRecord":       "TestRepeatsAreFoundAcrossTheMigration",
 	"writeCID":        "TestRepeatsAreFoundAcrossTheMigration",
+	"noteOldest":      "TestHeadHasTheOldestTimeFromLevel4",
 }
 
 // releasedRules counts the comparisons with each level that a release has. These levels are closed, so a count never

@@ -172,6 +172,7 @@ func (t *tx) take(c *command.Take) command.Result {
 		t.endPlain(c.Session, rec)
 	}
 	t.setSession(c.Session, next)
+	t.noteDisconnect(c.Session, next) // its node may count as lost
 	t.setChatSession(c.Session, len(next.Plain) == 0 && (len(next.Filters) > 0 || !c.MayUsePlain))
 	t.drainGroups(next.Plain)
 	// MQTT 5, 3.1.3.2.2: a will is not published if a new connection takes the session before the will delay has
@@ -297,7 +298,7 @@ func (t *tx) release(c *command.Release) command.Result {
 		t.publishWill(c.Session, rec)
 		rec.Will, rec.PlainWill = nil, nil
 	}
-	t.changed.Wills = t.changed.Wills || rec.hasWill()
+	t.noteDisconnect(c.Session, rec)
 	for _, l := range c.Lag {
 		t.setLag(c.Session, l.Room, l.Seq)
 	}

@@ -24,6 +24,7 @@ func (t *tx) trim(c *command.Trim) command.Result {
 	t.trimThreads(d, c.Upto)
 	t.trimSections(d, c.Upto)
 	d.head.trimTo(c.Upto + 1)
+	t.noteOldest(d)
 	t.trimFiles(d)
 	d.head.Gone, d.head.GonePos = e.Total, e.Pos
 	if t.level >= 2 {

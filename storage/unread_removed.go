@@ -175,6 +175,7 @@ func (t *tx) removeReplaced(d *draft, e *Entry) {
 func (t *tx) addExpiring(d *draft, e *Entry) {
 	r := t.changeRemoved(d, e.N)
 	r.expiring = append(r.expiring, expiring{byte(e.N % removedBlock), e.Expiry})
+	t.changed.Expiring = append(t.changed.Expiring, Expiring{d.key, e.Expiry})
 }
 
 // trimRemoved deletes the blocks of trimmed messages. n is the newest of them.

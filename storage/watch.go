@@ -39,7 +39,10 @@ type Changes struct {
 	FilesDue     bool              // a deletion has made files due
 
 	// Only the function of WatchFor sees the rest.
-	Migration bool // the store needs another Migrate
+	Migration   bool // the store needs another Migrate
+	Disconnects []Disconnect
+	BootEnded   bool // a node has restarted or is lost, which disconnects all its sessions
+	Expiring    []Expiring
 }
 
 // MarkChange is the new read position of a member.

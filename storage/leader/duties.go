@@ -2,12 +2,13 @@ package leader
 
 import (
 	"context"
+	"errors"
 	"log/slog"
-	"math"
 	"slices"
-	"sort"
 	"sync"
 	"time"
+
+	"golang.org/x/sync/semaphore"
 
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/storage"
@@ -34,12 +35,20 @@ type Duties struct {
 	Dedupe func() (window time.Duration, keep uint64)
 	Logger *slog.Logger
 	Every  time.Duration // between passes over rooms and sessions; 0 = one minute
+
+	wills, sessions schedule[storage.SessionID]
+	trims, expiries schedule[storage.RoomKey]
+	dedupe          dedupe // for which trims was filled
+	removing        *semaphore.Weighted
 }
 
+// errInterrupted ends a pass if the log does not answer, or if this node must not remove anything now.
+var errInterrupted = errors.New("the pass was interrupted")
+
 const (
-	outboxBatch = 256
-	trimBatch   = 10_000           // entries of a room per command
-	lostAfter   = 10 * time.Second // a node is lost when it has not answered for so long
+	outboxBatch   = 256
+	removedAtOnce = 1024             // entries, cids and sessions in all commands that wait for their result
+	lostAfter     = 10 * time.Second // a node is lost when it has not answered for so long
 )
 
 // Run does the duties while this node is the leader, until ctx ends. Each duty has its own goroutine, so that a long
@@ -49,6 +58,12 @@ func (d *Duties) Run(ctx context.Context) {
 	if every == 0 {
 		every = defaultEvery
 	}
+	d.removing = semaphore.NewWeighted(removedAtOnce)
+	d.scheduleSessions(&d.wills, willTime, d.publishWill)
+	d.scheduleSessions(&d.sessions, expiryTime, d.expireSession)
+	d.trims.scan, d.trims.visit = d.scanHeads, d.visitRoom
+	d.expiries.scan, d.expiries.visit = d.Store.RoomsExpiring, d.expireMessages
+	defer d.Store.WatchFor(d.schedule).Close() // before the watcher of wills, which then finds them in its schedule
 	var running sync.WaitGroup
 	running.Go(func() {
 		runOnLeader(ctx, d.Store, d.Cluster, func(ch *storage.Changes) bool { return ch.Outbox }, d.followUps)
@@ -63,20 +78,59 @@ func (d *Duties) Run(ctx context.Context) {
 		runOnLeader(ctx, d.Store, d.Cluster, func(ch *storage.Changes) bool { return ch.Migration }, d.migrate)
 	})
 	running.Go(func() { clock.Every(ctx, time.Second, d.markLost) })
-	running.Go(func() { clock.Every(ctx, every, d.clean) })
+	for _, pass := range []func(context.Context){d.clean, d.applyRetention} {
+		running.Go(func() {
+			clock.Every(ctx, every, func(ctx context.Context) {
+				if d.Cluster.IsLeader() && !d.Cluster.DestructionHeld() {
+					pass(ctx)
+				}
+			})
+		})
+	}
 	running.Wait()
 }
 
-// clean expires sessions and applies retention to all logs.
-func (d *Duties) clean(ctx context.Context) {
-	if d.Cluster.IsLeader() && !d.Cluster.DestructionHeld() {
-		d.expire(ctx)
-		d.trim(ctx)
-		d.dropReports(ctx)
-		d.countRetained(ctx)
-		if err := d.trimPlain(ctx); err != nil {
-			d.Logger.Error("apply retention to plain topics", "err", err)
+// schedule adds the changes of a batch to the schedules. Apply calls it, and it wakes nobody.
+func (d *Duties) schedule(ch *storage.Changes) bool {
+	isStale := ch.Reset || !d.Cluster.IsLeader()
+	if isStale || ch.BootEnded {
+		d.wills.invalidate()
+		d.sessions.invalidate()
+	}
+	if isStale {
+		d.trims.invalidate()
+		d.expiries.invalidate()
+		return false
+	}
+	for _, x := range ch.Disconnects {
+		d.wills.add(x.Session, x.WillDue)
+		d.sessions.add(x.Session, x.Expiry)
+	}
+	for _, x := range ch.Expiring {
+		d.expiries.add(x.Room, x.At)
+	}
+	for k, change := range ch.Rooms {
+		if change.Entries {
+			d.trims.add(k, 0)
 		}
+	}
+	return false
+}
+
+// clean removes expired sessions, messages and reports, and applies retention to plain topics.
+func (d *Duties) clean(ctx context.Context) {
+	now := d.Cluster.LogTime()
+	d.report(ctx, "expire sessions", d.sessions.run(ctx, now))
+	d.report(ctx, "expire messages", d.expiries.run(ctx, now))
+	d.dropReports(ctx)
+	d.countRetained(ctx)
+	d.report(ctx, "apply retention to plain topics", d.trimPlain(ctx))
+}
+
+// report logs the error of a pass.
+func (d *Duties) report(ctx context.Context, pass string, err error) {
+	if err != nil && !errors.Is(err, errInterrupted) && ctx.Err() == nil {
+		d.Logger.Error("housekeeping failed", "pass", pass, "err", err)
 	}
 }
 
@@ -93,6 +147,20 @@ func (d *Duties) destroy(ctx context.Context, cmd command.Command) (r command.Re
 		return r, false
 	}
 	return d.propose(ctx, cmd)
+}
+
+// remove is destroy for visits, which run at once. It limits the records that their commands remove together.
+func (d *Duties) remove(ctx context.Context, records int, cmd command.Command) (command.Result, error) {
+	weight := int64(min(records, removedAtOnce))
+	if !d.Cluster.IsLeader() || d.removing.Acquire(ctx, weight) != nil {
+		return command.Result{}, errInterrupted
+	}
+	defer d.removing.Release(weight)
+	r, ok := d.destroy(ctx, cmd)
+	if !ok {
+		return r, errInterrupted
+	}
+	return r, nil
 }
 
 // markLost declares nodes lost that do not answer or were removed from the cluster. Their sessions count as disconnected
@@ -136,152 +204,4 @@ func (d *Duties) followUps(ctx context.Context) time.Duration {
 		}
 	}
 	return never
-}
-
-// publishWills publishes the wills that are due and returns the time until the next one.
-func (d *Duties) publishWills(ctx context.Context) time.Duration {
-	var due []*storage.Session
-	next := int64(math.MaxInt64)
-	now := d.Cluster.LogTime()
-	err := d.Store.Sessions(func(s *storage.Session) bool {
-		switch {
-		case !s.HasWill || s.Connected:
-		case s.WillDue <= now:
-			due = append(due, s)
-		default:
-			next = min(next, s.WillDue)
-		}
-		return true
-	})
-	if err != nil {
-		d.Logger.Error("read wills", "err", err)
-		return time.Minute
-	}
-	for _, s := range due {
-		if r, ok := d.propose(ctx, &command.FireWill{Session: s.ID, Epoch: s.Epoch}); ok && r.Outcome != command.Done && r.Outcome != command.Fenced {
-			d.Logger.Info("will refused", "user", s.ID.NS+"/"+s.ID.User, "device", s.ID.Client, "why", r.Outcome.String(), "detail", r.Text())
-		}
-	}
-	if next == math.MaxInt64 {
-		return never
-	}
-	return max(time.Duration(next-now)*time.Millisecond, 10*time.Millisecond)
-}
-
-func (d *Duties) expire(ctx context.Context) {
-	var expired []*storage.Session
-	now := d.Cluster.LogTime()
-	err := d.Store.Sessions(func(s *storage.Session) bool {
-		if !s.Connected && s.Expiry != storage.NeverExpires && s.EndedAt+int64(s.Expiry)*1000 <= now {
-			expired = append(expired, s)
-		}
-		return len(expired) < outboxBatch
-	})
-	if err != nil {
-		d.Logger.Error("read sessions", "err", err)
-		return
-	}
-	for _, s := range expired {
-		r, ok := d.destroy(ctx, &command.Expire{Session: s.ID, Epoch: s.Epoch})
-		if !ok {
-			return
-		}
-		if r.Outcome == command.Done && s.Expiry > 0 && len(s.Plain) > 0 {
-			d.Logger.Info("a session with plain filters has expired, and with it any waiting messages (limits.session_expiry)",
-				"user", s.ID.NS+"/"+s.ID.User, "device", s.ID.Client, "expiry", time.Duration(s.Expiry)*time.Second)
-		}
-	}
-}
-
-// trim applies retention, and removes expired messages and old cids, log by log.
-func (d *Duties) trim(ctx context.Context) {
-	var rooms []storage.RoomKey
-	err := d.Store.LogKeys(func(k storage.RoomKey) bool {
-		rooms = append(rooms, k)
-		return true
-	})
-	for _, k := range rooms {
-		if err != nil || ctx.Err() != nil {
-			break
-		}
-		err = d.trimRoom(ctx, k)
-	}
-	if err != nil {
-		d.Logger.Error("apply retention", "err", err)
-	}
-}
-
-// trimStep limits the entries that one command removes, since Apply deletes the keys of their threads one by one.
-const trimStep = 5000
-
-func (d *Duties) trimRoom(ctx context.Context, k storage.RoomKey) error {
-	r, err := d.Store.Room(k)
-	if err != nil || r == nil {
-		return err
-	}
-	upto, err := d.excess(k, r.Head)
-	if err != nil {
-		return err
-	}
-	for before := uint64(0); upto >= r.Head.First && r.Head.First > before; { // until a step has no effect
-		before = r.Head.First
-		d.destroy(ctx, &command.Trim{
-			Room: k, Upto: min(upto, r.Head.At(trimStep-1)),
-			MaxAge: d.Retention.Age.Milliseconds(), MaxCount: d.Retention.Count, MaxBytes: d.Retention.Bytes,
-		})
-		if r, err = d.Store.Room(k); err != nil || r == nil { // the search for expired messages begins at the first entry
-			return err
-		}
-	}
-	if err := d.Store.ExpiredMessages(r, d.Cluster.LogTime(), func(seqs []uint64) bool {
-		_, ok := d.destroy(ctx, &command.ExpireMessages{Room: k, Seqs: seqs})
-		return ok
-	}); err != nil {
-		return err
-	}
-	if d.Dedupe == nil {
-		return nil
-	}
-	window, newest := d.Dedupe()
-	keep := r.Head.StartOfNewest(newest) // keep the cids from this seq on
-	if window <= 0 || keep <= 1 {
-		return nil
-	}
-	seq, ts, ok, err := d.Store.OldestCID(k)
-	if err != nil || !ok || seq >= keep || ts >= d.Cluster.LogTime()-window.Milliseconds() {
-		return err
-	}
-	d.destroy(ctx, &command.ForgetCIDs{
-		Room: k, Upto: min(keep-1, seq+trimBatch), Window: window.Milliseconds(), Keep: newest,
-	})
-	return nil
-}
-
-// excess returns the newest entry that retention removes, 0 when it removes nothing. Older entries exceed every bound
-// that a newer one exceeds, so a binary search finds it.
-func (d *Duties) excess(k storage.RoomKey, h storage.Head) (uint64, error) {
-	oldest := d.Cluster.LogTime() - d.Retention.Age.Milliseconds()
-	var err error
-	n := int(h.Kept())
-	kept := sort.Search(n, func(i int) bool {
-		seq := h.At(uint64(i))
-		if err != nil || d.Retention.Count > 0 && uint64(n-1-i) >= d.Retention.Count {
-			return false
-		}
-		if d.Retention.Age == 0 && d.Retention.Bytes == 0 {
-			return true
-		}
-		es, readErr := d.Store.Entries(k, seq, seq, 1, 1)
-		if err = readErr; err != nil || len(es) == 0 {
-			return true
-		}
-		e := es[0]
-		old := d.Retention.Age > 0 && e.TS < oldest
-		large := d.Retention.Bytes > 0 && h.Total-e.Total >= d.Retention.Bytes
-		return !old && !large
-	})
-	if err != nil || kept == 0 {
-		return 0, err
-	}
-	return h.At(uint64(kept) - 1), nil
 }

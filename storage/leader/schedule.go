@@ -1,0 +1,158 @@
+package leader
+
+import (
+	"cmp"
+	"container/heap"
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/madang-chat/madang/storage"
+)
+
+const (
+	horizon      = 24 * time.Hour
+	visitsAtOnce = 64 // their commands share raft entries
+	scanPage     = 1024
+)
+
+// schedule knows when rooms or sessions need the leader, up to a horizon. One scan of the store fills it, and the changes of
+// each batch keep it current. The next scan comes at the horizon, or after invalidate.
+//
+// It is in memory, since due times depend on the leader's configuration. A replicated index would also cost every node a
+// key for each change. Times are log times in ms; one that is too early costs only a visit.
+type schedule[K comparable] struct {
+	// scan calls f for all that is due before a time, until f returns false.
+	scan func(ctx context.Context, before int64, f func(k K, at int64) (more bool)) error
+	// visit does what is due, and returns the next time or storage.Never.
+	visit func(ctx context.Context, k K, now int64) (next int64, err error)
+
+	mu    sync.Mutex
+	until int64 // the horizon; 0 = the next run scans
+	queue dueQueue[K]
+}
+
+// add asks for a visit at a time, unless one comes earlier. It is safe for concurrent use.
+func (s *schedule[K]) add(k K, at int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch i, has := s.queue.index[k]; {
+	case max(at, 0) >= s.until:
+	case !has:
+		heap.Push(&s.queue, due[K]{k, at})
+	case at < s.queue.items[i].at:
+		s.queue.items[i].at = at
+		heap.Fix(&s.queue, i)
+	}
+}
+
+// invalidate empties the schedule, because it has missed changes. It is safe for concurrent use.
+func (s *schedule[K]) invalidate() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.until, s.queue = 0, dueQueue[K]{}
+}
+
+// next returns the time of the next visit or scan.
+func (s *schedule[K]) next() int64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.queue.Len() == 0 {
+		return s.until
+	}
+	return s.queue.items[0].at
+}
+
+// run visits all that is due, once. Only one goroutine may call it.
+func (s *schedule[K]) run(ctx context.Context, now int64) (err error) {
+	keys, scanBefore := s.takeDue(now)
+	if scanBefore > 0 {
+		scanErr := s.scan(ctx, scanBefore, func(k K, at int64) bool {
+			if at > now {
+				s.add(k, at)
+			} else if keys = append(keys, k); len(keys) == scanPage { // a new retention makes all rooms due
+				keys, err = nil, s.visitAll(ctx, keys, now)
+			}
+			return err == nil
+		})
+		err = cmp.Or(err, scanErr)
+	}
+	if err == nil {
+		err = s.visitAll(ctx, keys, now)
+	}
+	if err != nil {
+		s.invalidate()
+	}
+	return err
+}
+
+// takeDue removes and returns all that is due. At the horizon it returns the next horizon instead.
+func (s *schedule[K]) takeDue(now int64) (keys []K, scanBefore int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if now >= s.until {
+		s.until, s.queue = now+horizon.Milliseconds(), dueQueue[K]{index: map[K]int{}}
+		return nil, s.until
+	}
+	for s.queue.Len() > 0 && s.queue.items[0].at <= now {
+		keys = append(keys, s.queue.items[0].key)
+		heap.Pop(&s.queue)
+	}
+	return keys, 0
+}
+
+func (s *schedule[K]) visitAll(ctx context.Context, keys []K, now int64) error {
+	visits, ctx := errgroup.WithContext(ctx)
+	var taken atomic.Int64
+	for range min(visitsAtOnce, len(keys)) {
+		visits.Go(func() error {
+			for i := taken.Add(1); i <= int64(len(keys)) && ctx.Err() == nil; i = taken.Add(1) {
+				next, err := s.visit(ctx, keys[i-1], now)
+				if err != nil {
+					return err
+				}
+				if next != storage.Never {
+					s.add(keys[i-1], next)
+				}
+			}
+			return ctx.Err()
+		})
+	}
+	return visits.Wait()
+}
+
+type due[K comparable] struct {
+	key K
+	at  int64
+}
+
+// dueQueue implements heap.Interface, with the earliest first.
+type dueQueue[K comparable] struct {
+	items []due[K]
+	index map[K]int
+}
+
+func (q *dueQueue[K]) Len() int { return len(q.items) }
+
+func (q *dueQueue[K]) Less(i, j int) bool { return q.items[i].at < q.items[j].at }
+
+func (q *dueQueue[K]) Swap(i, j int) {
+	q.items[i], q.items[j] = q.items[j], q.items[i]
+	q.index[q.items[i].key], q.index[q.items[j].key] = i, j
+}
+
+func (q *dueQueue[K]) Push(x any) {
+	d, _ := x.(due[K])
+	q.index[d.key], q.items = len(q.items), append(q.items, d)
+}
+
+func (q *dueQueue[K]) Pop() any {
+	last := len(q.items) - 1
+	delete(q.index, q.items[last].key)
+	q.items = slices.Delete(q.items, last, last+1)
+	return nil
+}

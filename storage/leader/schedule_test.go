@@ -1,0 +1,55 @@
+package leader
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"testing"
+
+	"github.com/madang-chat/madang/storage"
+)
+
+// The store has 10,000 items, one for each minute.
+func TestScheduleVisitsOnlyWhatIsDue(t *testing.T) {
+	const minute, items = 60_000, 10_000
+	var isDone [items]atomic.Bool
+	var scans, visits atomic.Int64
+	var failure error
+	s := &schedule[int]{
+		scan: func(_ context.Context, _ int64, f func(int, int64) bool) error {
+			scans.Add(1)
+			for i := 0; i < items && (isDone[i].Load() || f(i, int64(i)*minute)); {
+				i++
+			}
+			return nil
+		},
+		visit: func(_ context.Context, i int, now int64) (int64, error) {
+			if visits.Add(1); int64(i)*minute > now || failure != nil {
+				return int64(i) * minute, failure
+			}
+			isDone[i].Store(true)
+			return storage.Never, nil
+		},
+	}
+	for _, step := range []struct {
+		name              string
+		do                func()
+		at, scans, visits int64
+	}{
+		{"the start, with a backlog", func() {}, 2999, 1, 3000},
+		{"nothing is due", func() {}, 2999, 0, 0},
+		{"two minutes later", func() {}, 3001, 0, 2},
+		{"changes", func() { s.add(3003, 0); s.add(3003, 0); s.add(9000, 0); s.add(3002, 3003*minute) }, 3001, 0, 2},
+		{"a later time does not postpone", func() {}, 3002, 0, 1},
+		{"a visit fails", func() { failure = errInterrupted }, 3003, 0, 1},
+		{"it is repeated", func() { failure = nil }, 3003, 1, 1},
+		{"before the horizon", func() {}, 3003 + 1439, 0, 1439},
+		{"at the horizon", func() {}, 3003 + 1440, 1, 1},
+	} {
+		step.do()
+		err := s.run(t.Context(), step.at*minute)
+		if n, m := scans.Swap(0), visits.Swap(0); !errors.Is(err, failure) || n != step.scans || m != step.visits || s.queue.Len() > 1440 {
+			t.Errorf("%s: %d scans and %d visits, %d items in memory; %v", step.name, n, m, s.queue.Len(), err)
+		}
+	}
+}
