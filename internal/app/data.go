@@ -89,10 +89,20 @@ func (a *App) openData(o *Options) error {
 	node.SetNoEffect(command.Encode(&command.NodeUp{Node: a.nodeName(), Boot: node.Boot()}))
 	store.Clock(node.LogTime)
 	a.onStop("log", func(ctx context.Context) error {
+		a.commitTime()
 		a.closing.Store(true)
 		return node.Close(ctx)
 	})
 	return nil
+}
+
+// commitTime lets a quiet leader commit a command without effect before it stops. Otherwise the next start would take the
+// quiet time for a jump of the clock, and suspend retention for an hour.
+func (a *App) commitTime() {
+	const quiet = 10 * time.Second
+	if _, last := a.store.Applied(); a.node.IsLeader() && a.node.LogTime()-last > quiet.Milliseconds() {
+		a.commands().Propose(&command.NodeUp{Node: a.nodeName(), Boot: a.node.Boot()}, command.Ignore)
+	}
 }
 
 // lastBoot returns the newest boot of this node that the store knows, or 0.
