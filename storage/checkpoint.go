@@ -165,7 +165,7 @@ func openReadOnly(o *Options, fault func(error)) (*pebble.DB, error) {
 			}
 		}},
 	}
-	setFilters(po)
+	setTables(po)
 	db, err := pebble.Open(o.Dir, po)
 	if err != nil {
 		return nil, fmt.Errorf("open the store in %s: %w", o.Dir, unreadable(err))

@@ -142,7 +142,7 @@ func (e *Entry) stub(k RoomKey, tail []byte) *Entry {
 // replaceEntry overwrites an entry in the store. The copy in memory is replaced when the batch is published.
 func (t *tx) replaceEntry(d *draft, e *Entry) {
 	t.buf = e.appendTo(t.buf[:0])
-	t.setUncached(entryKey(d.key, e.Seq), t.buf)
+	t.supersede(entryKey(d.key, e.Seq), t.buf)
 	t.s.removed.addBytes(e.Erased)
 	if e.Message() {
 		t.queueReindex(d.key, e.Seq)

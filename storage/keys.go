@@ -59,6 +59,7 @@ const (
 	prefixDeletingRoom  = '2'
 	prefixNamingRoom    = 'I'
 	prefixNamingSection = '3'
+	prefixPurged        = '4'
 	prefixClaim         = 'n'
 	prefixPlain         = 't'
 	prefixSearch        = search.Prefix

@@ -105,6 +105,14 @@ func (t *tx) setUncached(k, v []byte) {
 	}
 }
 
+// supersede is like setUncached, and makes the next purge remove the old value from a row with onlyGrows.
+func (t *tx) supersede(k, v []byte) {
+	if err := t.batch.Delete(k, nil); err != nil {
+		t.fail(err)
+	}
+	t.setUncached(k, v)
+}
+
 func (t *tx) del(k []byte) {
 	t.written[string(k)] = nil
 	t.delUncached(k)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"golang.org/x/time/rate"
 
@@ -158,4 +159,13 @@ func (s *Store) DiskWait() time.Duration { return s.diskTimer.Longest() }
 func memTableSizeOf(node string) uint64 {
 	const page = 4096
 	return memTableSize - xxhash.Sum64String(node)%(memTableSize/8/page)*page
+}
+
+// setTables sets the form of Pebble's tables. With Bloom filters, Pebble skips tables that do not have a key.
+func setTables(po *pebble.Options) {
+	for i := range po.Levels {
+		po.Levels[i].FilterPolicy = bloom.FilterPolicy(bloomBits)
+	}
+	po.Experimental.SpanPolicyFunc = spanOfKey
+	po.BlockPropertyCollectors = []func() pebble.BlockPropertyCollector{func() pebble.BlockPropertyCollector { return new(supersedesCollector) }}
 }

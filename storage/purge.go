@@ -2,6 +2,7 @@ package storage
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -9,30 +10,67 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
 )
 
 // Pebble keeps a deleted or overwritten value until a compaction meets it together with the newer record. Only new
 // writes cause compactions, so on a quiet node the value would stay for ever.
 
-// Purge removes from the files everything that was deleted or overwritten before the call. It compacts all tables into
-// the last level, one at a time, so it needs little extra space. At most it rewrites the whole store, and it pauses
-// for half of the time. A value that a running read still sees stays until the next Purge.
+// keyPurged is present if the tables have no value that a write before level 4 superseded. Those writes do not show that they do.
+const keyPurged = string(prefixPurged)
+
+// Purge removes from the files the personal data that was deleted or overwritten before the call. It compacts the tables that
+// supersede others into the last level, one at a time, so it needs little extra space. It pauses for half of the time. A
+// value that a running read still sees stays until the next Purge.
+//
+// Up to the first Purge at level 4, all tables count. Those purges may rewrite the whole store.
 func (s *Store) Purge(ctx context.Context) error {
 	s.removed.reset()
-	if err := s.withDB((*pebble.DB).Flush); err != nil {
+	var began *pebble.DB // Swap replaces it
+	var purged []byte
+	level := 0
+	if err := s.withDB(func(db *pebble.DB) (err error) {
+		began, level = db, s.Level()
+		purged, err = kv.Get(db, []byte(keyPurged))
+		return errors.Join(err, db.Flush())
+	}); err != nil {
 		return err
 	}
+	if err := s.purgeUpperLevels(ctx, purged == nil); err != nil {
+		return err
+	}
+	if err := s.purgeLastLevel(ctx); err != nil || purged != nil || level < command.MigratedLevel {
+		return err
+	}
+	return s.updateIndex(func(_ pebble.Reader, b *pebble.Batch) error {
+		if s.db != began {
+			return nil
+		}
+		return b.Set([]byte(keyPurged), []byte{recordVersion}, nil)
+	})
+}
+
+// purgeUpperLevels moves the current tables into the last level: all, or those that supersede others.
+func (s *Store) purgeUpperLevels(ctx context.Context, all bool) error {
 	levels, err := s.tables()
 	newest := pebble.SeqNum(0)
 	for _, table := range slices.Concat(levels...) {
 		newest = max(newest, table.LargestSeqNum)
 	}
+	stays := map[pebble.TableNum]bool{}
 	for ; err == nil; levels, err = s.tables() {
 		upper := slices.Concat(levels[:len(levels)-1]...)
-		i := slices.IndexFunc(upper, func(t pebble.SSTableInfo) bool { return t.SmallestSeqNum <= newest })
-		if i < 0 {
-			return s.purgeLastLevel(ctx)
+		i := slices.IndexFunc(upper, func(t pebble.SSTableInfo) bool {
+			isDue := t.SmallestSeqNum <= newest && !stays[t.FileNum]
+			if isDue && !all {
+				isDue, err = s.supersedes(&t)
+				stays[t.FileNum] = !isDue
+			}
+			return isDue
+		})
+		if i < 0 || err != nil {
+			break
 		}
 		if err := s.compactAt(ctx, upper[i].Smallest.UserKey); err != nil {
 			return err

@@ -6,6 +6,8 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -144,4 +146,57 @@ func TestDeletedKeyIsCopiedOnce(t *testing.T) {
 	if n := len(s.removed.takeSpans()); n != removalsKept {
 		t.Errorf("%d spans are kept, want %d", n, removalsKept)
 	}
+}
+
+func TestPurgeRewritesOnlyWhatWasErased(t *testing.T) {
+	sim.Always(t, func(t *testing.T) {
+		const rooms, word = 20, "qzjxkvwpyb"
+		fs := vfs.NewMem()
+		l := newLog(t, openOn(t, fs))
+		defer func() { _ = l.s.Close() }()
+		purge := func() (percent uint64) {
+			x := l.s.Indexer(false)
+			for noError(x.Step()) {
+				continue
+			}
+			x.Close()
+			before := slices.Concat(noError(l.s.tables())...)
+			noError(0, l.s.Close()) // what is left to purge must outlast a restart
+			l.s = openOn(t, fs)
+			noError(0, l.s.Purge(t.Context()))
+			after, total := slices.Concat(noError(l.s.tables())...), uint64(1)
+			for _, table := range before {
+				total += table.Size
+				percent += 100 * table.Size * countIf(!slices.ContainsFunc(after, func(a pebble.SSTableInfo) bool { return a.FileNum == table.FileNum }))
+			}
+			return percent / total
+		}
+		l.raise(4)
+		l.done(say("r", "ann", word))
+		l.fill("r", 256) // a block of the search index
+		for _, size := range []int{50_000, 8} {
+			for i := range rooms {
+				l.done(sayAs(fmt.Sprint("r", i), "ann", randomText(size), fmt.Sprint(size)))
+			}
+			if percent := purge(); percent >= 5 {
+				t.Errorf("with nothing erased, the purge has rewritten %d %% of the store", percent)
+			}
+		}
+		has := func() (n int) {
+			sim.Sleep(t, 0)
+			for _, name := range noError(fs.List(l.s.opts.Dir)) {
+				if strings.HasSuffix(name, ".sst") {
+					n += bytes.Count(disktest.Uncompressed(t, fs, fs.PathJoin(l.s.opts.Dir, name)), []byte(word))
+				}
+			}
+			return n
+		}
+		if n := has(); n < 3 {
+			t.Fatalf("the word is stored %d times, want the entry, the block and the term", n)
+		}
+		l.done(deletion("ann", 1))
+		if purge(); has() > 0 {
+			t.Error("the tables still have the deleted word")
+		}
+	})
 }

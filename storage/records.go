@@ -31,6 +31,10 @@ type recordKind struct {
 	isUncompared   bool // nodes may differ in all keys with this first byte, so comparisons leave them out
 	showsNamespace bool // Namespaces lists the first names of the keys
 
+	// onlyGrows lets purges skip plain writes of the row (obsolete.go). They add keys or change numbers. Code that replaces
+	// personal data in such a row must delete the key first.
+	onlyGrows bool
+
 	// migrate brings a record of a room from an earlier level up to date (migration.go). rest is its key after the room.
 	migrate func(t *tx, room RoomKey, rest, v []byte) error
 
@@ -151,7 +155,7 @@ func userRecords() []recordKind {
 			deleteRoom: duty{by: "followUp"}, exportRoom: isDerived,
 		},
 		{ // W ns 00 user 00 room: read mark of a member, with their choices and unread mentions (marks.go)
-			prefix: string(prefixMark), owner: ofUser, cbor: []any{Mark{}}, check: (*verifier).mark,
+			prefix: string(prefixMark), onlyGrows: true, owner: ofUser, cbor: []any{Mark{}}, check: (*verifier).mark,
 			deleteUser: duty{by: "setMember"}, exportUser: duty{line: "mark"},
 			deleteRoom: duty{by: "setMember"}, exportRoom: duty{line: "mark", reason: "choices and unread mentions are private"},
 			endMessage: duty{run: func(t *tx, x *deleteTarget) { t.endMentions(x.room, x.message) }},
@@ -196,7 +200,7 @@ func roomRecords() []recordKind {
 			deleteUser: duty{by: "removeNameFromState"}, exportUser: duty{line: "state"}, endMessage: noMessage,
 		},
 		{ // E ns 00 room 00 seq: entry (entry.go)
-			prefix: string(prefixEntry), owner: ofRoom, check: (*verifier).entry, isNumbered: true, migrate: (*tx).migrateEntry,
+			prefix: string(prefixEntry), onlyGrows: true, owner: ofRoom, check: (*verifier).entry, isNumbered: true, migrate: (*tx).migrateEntry,
 			deleteRoom: wholeRoom, exportRoom: duty{line: "entry"},
 			deleteUser: duty{
 				run: (*tx).deleteInbox, by: "removeName",
@@ -209,12 +213,12 @@ func roomRecords() []recordKind {
 			endMessage: duty{by: "replaceByStub", reason: "a stub keeps the numbers, and entries of other users keep the seq that they refer to"},
 		},
 		{ // D ns 00 room 00 user 00 cid: seq and hash of the message with a cid (duplicates.go)
-			prefix: string(prefixCID), owner: ofRoom, check: (*verifier).cid, migrate: (*tx).migrateCID,
+			prefix: string(prefixCID), onlyGrows: true, owner: ofRoom, check: (*verifier).cid, migrate: (*tx).migrateCID,
 			deleteRoom: duty{run: func(t *tx, x *deleteTarget) { t.deleteOfRoom(x); x.room.cids = nil }}, exportRoom: isDerived,
 			deleteUser: duty{find: &sweep{isCIDOf, (*tx).forgetCID}, within: userKeys}, exportUser: isDerived, endMessage: findsRepeats,
 		},
 		{ // C ns 00 room 00 seq: user and cid of a message, to forget cids by age
-			prefix: string(prefixCIDBySeq), owner: ofRoom, check: (*verifier).cidBySeq, isNumbered: true,
+			prefix: string(prefixCIDBySeq), onlyGrows: true, owner: ofRoom, check: (*verifier).cidBySeq, isNumbered: true,
 			deleteRoom: wholeRoom, exportRoom: isDerived, deleteUser: duty{by: "forgetCID"}, exportUser: isDerived, endMessage: findsRepeats,
 		},
 		{ // F ns 00 room 00 seq: edits, reactions and replies of a message (fold.go)
@@ -224,7 +228,7 @@ func roomRecords() []recordKind {
 			endMessage: duty{run: func(t *tx, x *deleteTarget) { t.removeFold(x.room, x.message) }, reason: "the count of replies stays with the replies"},
 		},
 		{ // V ns 00 room 00 seq user 00 emoji: a user's reaction to a message; the check of the fold reads it
-			prefix: string(prefixReaction), owner: ofRoom, check: checkedElsewhere, migrate: (*tx).migrateReaction,
+			prefix: string(prefixReaction), onlyGrows: true, owner: ofRoom, check: checkedElsewhere, migrate: (*tx).migrateReaction,
 			deleteRoom: duty{by: "deleteFolds"}, exportRoom: duty{line: "reaction"},
 			deleteUser: duty{find: &sweep{isReactionOf, (*tx).forgetReaction}, within: seqKeys, by: "removeName"}, exportUser: duty{line: "reaction"},
 			endMessage: duty{by: "removeFold"},
@@ -254,7 +258,7 @@ func roomRecords() []recordKind {
 			endMessage: duty{run: func(_ *tx, x *deleteTarget) { x.room.unpin(x.message.Seq) }},
 		},
 		{ // H ns 00 room 00: head, with seq, n, ts, first, pos and bytes (head.go)
-			prefix: string(prefixHead), owner: ofRoom, check: (*verifier).checkHead, migrate: (*tx).migrateHead,
+			prefix: string(prefixHead), onlyGrows: true, owner: ofRoom, check: (*verifier).checkHead, migrate: (*tx).migrateHead,
 			deleteRoom: duty{run: (*tx).emptyHead, reason: "a new room of that name continues the numbers"}, exportRoom: duty{line: "madang"},
 			deleteUser: duty{by: "deleteInbox", reason: "the inbox of a new user of that name continues the numbers"}, exportUser: isDerived,
 			endMessage: noMessage,
@@ -286,8 +290,11 @@ func otherRecords() []recordKind {
 		{ // m, m index: chain of this node's batches (chain.go); verifier.meta checks it
 			prefix: string(prefixChain), owner: ofNode, check: checkedElsewhere, isUncompared: true,
 		},
+		{ // 4: the files have had a whole purge at level 4 (purge.go)
+			prefix: keyPurged, owner: ofNode, check: hasVersion(recordVersion), isUncompared: true,
+		},
 		{ // g ...: search index, which each node builds from the entries (package search)
-			prefix: string(prefixSearch), owner: ofNode, isUncompared: true,
+			prefix: string(prefixSearch), onlyGrows: true, owner: ofNode, isUncompared: true,
 			check:      func(c *verifier, k, b []byte) error { return c.index.Check(k, b) },
 			deleteRoom: followsEntries, exportRoom: isDerived, endMessage: followsEntries,
 		},

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
-	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"golang.org/x/time/rate"
 
@@ -231,7 +230,7 @@ func (s *Store) open(mustExist bool) error {
 		Logger:             pebbleLogger{s.log, s.opts.Fatal, &rate.Sometimes{First: 10, Interval: time.Second}},
 	}
 	po.WithFSDefaults() // enables reports of slow disk writes
-	setFilters(po)
+	setTables(po)
 	links := new(chain)
 	po.EventListener.FlushEnd = func(i pebble.FlushInfo) {
 		if i.Err == nil {
@@ -262,13 +261,6 @@ func (s *Store) open(mustExist bool) error {
 	s.upgradeFiles()
 	guard.Enable()
 	return nil
-}
-
-// setFilters enables Bloom filters, with which Pebble skips tables that do not have a key.
-func setFilters(po *pebble.Options) {
-	for i := range po.Levels {
-		po.Levels[i].FilterPolicy = bloom.FilterPolicy(bloomBits)
-	}
 }
 
 func (s *Store) load() error {

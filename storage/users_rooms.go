@@ -126,12 +126,12 @@ func isNamingRoomOf(k []byte, u UserKey) bool {
 func namingRecords() []recordKind {
 	return []recordKind{
 		{ // 3 ns 00 room 00 section user: entries or reactions in this section of the log name the user
-			prefix: string(prefixNamingSection), owner: ofRoom, check: hasVersion(recordVersion),
+			prefix: string(prefixNamingSection), onlyGrows: true, owner: ofRoom, check: hasVersion(recordVersion),
 			deleteRoom: duty{run: (*tx).deleteSections}, exportRoom: isDerived, endMessage: noMessage,
 			deleteUser: duty{find: unindexing(isNamingSectionOf), within: sectionKeys}, exportUser: isDerived,
 		},
 		{ // I ns 00 user 00 room: records of the room name the user, or have named them
-			prefix: string(prefixNamingRoom), owner: ofUser, check: hasVersion(recordVersion),
+			prefix: string(prefixNamingRoom), onlyGrows: true, owner: ofUser, check: hasVersion(recordVersion),
 			deleteUser: duty{find: unindexing(isNamingRoomOf)}, exportUser: isDerived,
 			deleteRoom: duty{reason: "a deleted room still names its creator, and for a while its uploaders"}, exportRoom: isDerived,
 		},

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -98,10 +99,13 @@ func TestBackupOfADamagedTable(t *testing.T) {
 			t.Fatal(err)
 		}
 		tables, err := filepath.Glob(filepath.Join(dir, storeDir, "*.sst"))
-		if err != nil || len(tables) != 1 {
+		if err != nil || len(tables) == 0 {
 			t.Fatalf("tables %v, %v", tables, err)
 		}
-		disktest.FlipBit(t, vfs.Default, tables[0], 0.3)
+		entries := slices.MaxFunc(tables, func(a, b string) int {
+			return len(disktest.Content(t, vfs.Default, a)) - len(disktest.Content(t, vfs.Default, b))
+		})
+		disktest.FlipBit(t, vfs.Default, entries, 0.3)
 		var backup bytes.Buffer
 		err = node.Backup(&backup, "test")
 		if !careless {

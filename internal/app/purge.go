@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"errors"
 	"time"
 
@@ -13,10 +14,10 @@ import (
 // reclaimEvery is how often the node checks whether deleted data holds much space.
 const reclaimEvery = 30 * time.Second
 
-// keepPurging removes deleted data from the files of the store: twice per cluster.log_age, and when it holds much space.
+// keepPurging removes deleted data from the files of the store: four times per node.erase_within, and when it holds much space.
 // The regular purges follow the wall clock, so restarts do not postpone them. Each node has other times, by its name.
 func (a *App) keepPurging() {
-	period, every := a.cfg.Cluster.LogAge/2, reclaimEvery
+	period, every := cmp.Or(a.cfg.Node.EraseWithin, 2*a.cfg.Cluster.LogAge)/4, reclaimEvery
 	turn := func() int64 { return 0 }
 	if period > 0 {
 		every = min(every, max(period/4, time.Second))

@@ -270,9 +270,14 @@ func TestCrashQuorumLost(t *testing.T) {
 func TestVerifyOfDamagedData(t *testing.T) {
 	t.Parallel()
 	for name, damage := range map[string]func(t *testing.T, dir string){
-		"log":   func(t *testing.T, dir string) { flip(t, dir+"/raft/wal/*.wal", 200) },
-		"store": func(t *testing.T, dir string) { flip(t, dir+"/db/*.sst", 20) },
-		"meta":  func(t *testing.T, dir string) { flip(t, dir+"/raft/wal/meta", 20) },
+		"log": func(t *testing.T, dir string) { flip(t, dir+"/raft/wal/*.wal", 200) },
+		"store": func(t *testing.T, dir string) { // each kind of record has its tables, and the node reads only some kinds
+			tables, _ := filepath.Glob(dir + "/db/*.sst")
+			for _, table := range tables {
+				flip(t, table, 20)
+			}
+		},
+		"meta": func(t *testing.T, dir string) { flip(t, dir+"/raft/wal/meta", 20) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()

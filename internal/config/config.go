@@ -57,6 +57,8 @@ type Node struct {
 	DataDir string
 	PidFile string
 	IOUring bool // send to many clients with one system call, where the kernel supports it
+
+	EraseWithin time.Duration // 0 = twice Cluster.LogAge
 }
 
 // Listener configures one port.

@@ -82,6 +82,10 @@ var table = func() []*Key {
 			Doc:   "Directory of the node's data (flag --data-dir).",
 		},
 		{
+			Name: "node.erase_within", Default: "0", field: func(c *Config) any { return &c.Node.EraseWithin },
+			Doc: "Time within which erased data leaves the disk. A longer time rewrites the store less often. 0 = twice cluster.log_age, the least.",
+		},
+		{
 			Name: "node.pid_file", field: func(c *Config) any { return &c.Node.PidFile },
 			Doc: "File that holds the process id while the node runs (flag --pid-file).",
 		},
@@ -214,7 +218,7 @@ func restKeys() []*Key {
 		},
 		{
 			Name: "cluster.log_age", Default: "12h", field: func(c *Config) any { return &c.Cluster.LogAge },
-			Doc: "Age at which log entries are deleted. Erased data leaves the disk within twice this time. 0 sets no limit.",
+			Doc: "Age at which log entries are deleted. Erased data leaves the disk within twice this time, or node.erase_within. 0 sets no limit.",
 		},
 		{
 			Name: "cluster.heartbeat", Default: "700ms", Min: 1,

@@ -103,7 +103,7 @@ func limitKeys() []*Key {
 			"Size of a reserve file in the data directory. It is deleted when the disk is full, so that the node can stop cleanly.",
 			func(l *Limits) any { return &l.DiskReserve })),
 		start(l("disk_patience", "3s", nil, nowhere, nowhere,
-			"How long a write to the disk may take. Then the node gives up leadership and sends its clients to other nodes until the write ends.",
+			"How long a write to the disk may take. Then the node gives up leadership until the write ends. Its clients move if other nodes continue.",
 			func(l *Limits) any { return &l.DiskPatience })),
 		l("connections", "100000", nil, "CONNACK 0x89, or 0x9C with another node", nowhere, "Connections of the node.",
 			func(l *Limits) any { return &l.Connections }),

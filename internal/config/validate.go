@@ -85,6 +85,9 @@ func (v *validator) node() {
 	if v.c.Node.DataDir == "" {
 		v.fail("node.data_dir", "must not be empty")
 	}
+	if within, logAge := v.c.Node.EraseWithin, v.c.Cluster.LogAge; within > 0 && (logAge == 0 || within < 2*logAge) {
+		v.fail("node.erase_within", "must be at least twice cluster.log_age, because the log has erased data too; set a shorter cluster.log_age, but not 0")
+	}
 }
 
 // named is a listener with the name of its section.

@@ -174,8 +174,9 @@ func (u *update) rebuild(first uint64, old *block) error {
 			err = errors.Join(err, u.b.Set(termKey(u.info.Key, term, first), nil, nil))
 		}
 	}
-	if !stored {
-		return errors.Join(err, u.b.Delete(blockKey(u.info.Key, first), nil))
+	// The deletion also makes the store's next purge remove the old terms.
+	if err = errors.Join(err, u.b.Delete(blockKey(u.info.Key, first), nil)); !stored {
+		return err
 	}
 	return errors.Join(err, u.b.Set(blockKey(u.info.Key, first), fresh.encode(), nil))
 }

@@ -25,7 +25,7 @@ func hasBytes(t *testing.T, n *testcluster.Node, text string) bool {
 	t.Helper()
 	disk, dir := n.Disk()
 	return slices.ContainsFunc(disktest.Files(t, disk, dir), func(name string) bool {
-		return bytes.Contains(disktest.Content(t, disk, path.Join(dir, name)), []byte(text))
+		return bytes.Contains(disktest.Uncompressed(t, disk, path.Join(dir, name)), []byte(text))
 	})
 }
 

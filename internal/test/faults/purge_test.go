@@ -39,7 +39,7 @@ func TestErasedTextLeavesTheDisk(t *testing.T) {
 			kindsWith := func(n *testcluster.Node, text string) []string {
 				kinds := map[string]bool{}
 				for _, file := range disktest.Files(t, disks[n.Name()], n.Dir()) {
-					if bytes.Contains(disktest.Content(t, disks[n.Name()], path.Join(n.Dir(), file)), []byte(text)) {
+					if bytes.Contains(disktest.Uncompressed(t, disks[n.Name()], path.Join(n.Dir(), file)), []byte(text)) {
 						kinds[disktest.KindOf(t, file).Name] = true
 					}
 				}

@@ -1,0 +1,64 @@
+package storage
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/sstable"
+
+	"github.com/madang-chat/madang/storage/kv"
+)
+
+// A deleted or overwritten value is gone when the newer record has reached the last level. So a purge needs only the upper
+// tables that have such newer records. Each table says so in a property. The tables are thus the list of what is left to
+// purge, also after a crash, a snapshot or a restore.
+
+const supersedesProperty = "madang.supersedes"
+
+// supersedesCollector computes that property. Any record may supersede another, except a plain write of a row with
+// onlyGrows. Pebble keeps a write that follows a deletion of its key apart from those.
+type supersedesCollector struct{ supersedes bool }
+
+func (c *supersedesCollector) AddPointKey(k sstable.InternalKey, _ []byte) error {
+	if !c.supersedes {
+		r := kindOf(k.UserKey)
+		c.supersedes = k.Kind() != pebble.InternalKeyKindSet || r == nil || !r.onlyGrows
+	}
+	return nil
+}
+
+func (c *supersedesCollector) FinishTable(buf []byte) ([]byte, error) {
+	return append(buf, byte(countIf(c.supersedes))), nil
+}
+
+func (*supersedesCollector) Name() string                                { return supersedesProperty }
+func (*supersedesCollector) AddRangeKeys(sstable.Span) error             { return nil }
+func (*supersedesCollector) FinishDataBlock(buf []byte) ([]byte, error)  { return buf, nil }
+func (*supersedesCollector) AddPrevDataBlockToIndexBlock()               {}
+func (*supersedesCollector) FinishIndexBlock(buf []byte) ([]byte, error) { return buf, nil }
+func (*supersedesCollector) SupportsSuffixReplacement() bool             { return false }
+
+func (*supersedesCollector) AddCollectedWithSuffixReplacement(_, _, _ []byte) error {
+	return errors.ErrUnsupported
+}
+
+// supersedes reports whether a table may delete or overwrite personal data in older tables. A table that has meanwhile been
+// compacted does.
+func (s *Store) supersedes(table *pebble.SSTableInfo) (bool, error) {
+	k := table.Smallest.UserKey
+	levels, err := s.tables(pebble.WithProperties(), pebble.WithKeyRangeFilter(k, append(slices.Clip(k), 0)))
+	for _, t := range slices.Concat(levels...) {
+		if t.FileNum == table.FileNum {
+			property := t.Properties.UserProperties[supersedesProperty] // Pebble puts the collector's number first
+			return t.Properties.NumDeletions > 0 || len(property) != 2 || property[1] != 0, nil
+		}
+	}
+	return true, err
+}
+
+// spanOfKey ends each table with its kind of keys. Every flush has a few deletions, and purging them must not take new
+// messages along, which touch all older tables.
+func spanOfKey(first []byte) (policy pebble.SpanPolicy, end []byte, err error) {
+	return policy, kv.End(first[:min(len(first), 1)]), nil
+}
