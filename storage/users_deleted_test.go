@@ -121,13 +121,14 @@ func TestDeletionLeavesNoKeysOfTheUser(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, d := range deletions { // the steps of the leader
+			l.done(&command.DeletePage{Key: d.Key, Run: d.Run, Leave: testRooms})
 			if err := l.s.RecordsNaming(t.Context(), d.Key, func(keys [][]byte) error {
 				l.done(&command.ForgetUser{Key: d.Key, Run: d.Run, Keys: keys})
 				return nil
 			}); err != nil {
 				t.Fatal(err)
 			}
-			l.done(&command.DeletePage{Key: d.Key, Run: d.Run, Leave: testRooms, Done: true})
+			l.done(&command.DeletePage{Key: d.Key, Run: d.Run, Done: true})
 		}
 		l.carry()
 		for k := range dump(t, l.s) {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"hash/maphash"
+	"math"
 	"strings"
 
 	"github.com/madang-chat/madang/internal/text"
@@ -14,7 +15,8 @@ import (
 // From level 4 on, an index leads from a user to all rooms whose records name them. A long room also has a key for each
 // section of its log that names them. Erasure and export read only these. The index may list too much, never too little.
 
-// sectionSeqs is the length of a section. The first one has no keys, and is always read.
+// sectionSeqs is the length of a section. The first one is always read, and needs no keys. In an inbox its keys list all
+// users that were ever named, since their keys have the name of the inbox's user and must go with that user.
 const sectionSeqs = 1024
 
 func namingRoomKey(k RoomKey, user string) []byte {
@@ -60,6 +62,10 @@ func (t *tx) indexName(k RoomKey, user string, seq uint64) {
 	if section > 0 {
 		t.setUncached(namingSectionKey(k, section, user), []byte{recordVersion})
 	}
+	if owner, isInbox := k.InboxUser(); isInbox {
+		t.setUncached(namingSectionKey(k, 0, user), []byte{recordVersion})
+		t.setUncached(namingRoomKey(k, owner), []byte{recordVersion})
+	}
 }
 
 // indexNamesOf indexes all users whom removeName would remove from an entry.
@@ -90,36 +96,41 @@ func writerOf(state []byte) string {
 
 // trimSections deletes the keys of the sections that a trim up to a seq empties.
 func (t *tx) trimSections(d *draft, upto uint64) {
-	t.delRange(namingSectionKey(d.key, d.head.First/sectionSeqs, ""), namingSectionKey(d.key, (upto+1)/sectionSeqs, ""))
+	t.delRange(namingSectionKey(d.key, max(d.head.First/sectionSeqs, 1), ""), namingSectionKey(d.key, (upto+1)/sectionSeqs, ""))
 }
 
 func (t *tx) deleteSections(x *deleteTarget) {
 	if x.room.head.Seq >= sectionSeqs {
-		t.deleteOfRoom(x)
+		t.delRange(namingSectionKey(x.room.key, 1, ""), namingSectionKey(x.room.key, math.MaxUint64, ""))
 		t.s.indexedNames = nil
 	}
 }
 
-// unindexing returns the sweep that deletes keys of the index.
-func unindexing(isOf func(k []byte, u UserKey) bool) *sweep {
-	return &sweep{
-		names: func(k, _ []byte, u UserKey) bool { return isOf(k, u) },
-		forget: func(t *tx, x *deleteTarget, k []byte) {
-			if isOf(k, x.user) {
-				t.delUncached(k)
-				t.s.indexedNames = nil
-			}
-		},
+func isNamingSectionOf(k, _ []byte, u UserKey) bool {
+	room, rest := cutRoom(k, u.NS)
+	return len(rest) > kv.NumberBytes && (rest[kv.NumberBytes:] == u.User || room == command.InboxLog(u.NS, u.User))
+}
+
+func (t *tx) forgetSection(x *deleteTarget, k []byte) {
+	if !isNamingSectionOf(k, nil, x.user) {
+		return
 	}
+	if room, rest := cutRoom(k, x.user.NS); rest[kv.NumberBytes:] != x.user.User {
+		t.delUncached(namingRoomKey(room, rest[kv.NumberBytes:]))
+	}
+	t.delUncached(k)
+	t.s.indexedNames = nil
 }
 
-func isNamingSectionOf(k []byte, u UserKey) bool {
-	_, rest := cutRoom(k, u.NS)
-	return len(rest) > kv.NumberBytes && rest[kv.NumberBytes:] == u.User
-}
-
-func isNamingRoomOf(k []byte, u UserKey) bool {
+func isNamingRoomOf(k, _ []byte, u UserKey) bool {
 	return bytes.HasPrefix(k, key(prefixNamingRoom, u.NS, u.User))
+}
+
+func (t *tx) forgetNamingRoom(x *deleteTarget, k []byte) {
+	if isNamingRoomOf(k, nil, x.user) {
+		t.delUncached(k)
+		t.s.indexedNames = nil
+	}
 }
 
 // namingRecords are the rows of the index. They come last, since the other sweeps read them.
@@ -128,11 +139,11 @@ func namingRecords() []recordKind {
 		{ // 3 ns 00 room 00 section user: entries or reactions in this section of the log name the user
 			prefix: string(prefixNamingSection), onlyGrows: true, owner: ofRoom, check: hasVersion(recordVersion),
 			deleteRoom: duty{run: (*tx).deleteSections}, exportRoom: isDerived, endMessage: noMessage,
-			deleteUser: duty{find: unindexing(isNamingSectionOf), within: sectionKeys}, exportUser: isDerived,
+			deleteUser: duty{find: &sweep{isNamingSectionOf, (*tx).forgetSection}, within: sectionKeys}, exportUser: isDerived,
 		},
 		{ // I ns 00 user 00 room: records of the room name the user, or have named them
 			prefix: string(prefixNamingRoom), onlyGrows: true, owner: ofUser, check: hasVersion(recordVersion),
-			deleteUser: duty{find: unindexing(isNamingRoomOf)}, exportUser: isDerived,
+			deleteUser: duty{find: &sweep{isNamingRoomOf, (*tx).forgetNamingRoom}}, exportUser: isDerived,
 			deleteRoom: duty{reason: "a deleted room still names its creator, and for a while its uploaders"}, exportRoom: isDerived,
 		},
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
 )
 
@@ -82,7 +83,10 @@ func seqKeys(prefix []byte, _ string, sections []SeqRange) (all []keyRange) {
 }
 
 func sectionKeys(prefix []byte, user string, sections []SeqRange) (all []keyRange) {
-	for _, s := range sections[1:] {
+	if room, _ := roomOfKey(prefix); room == command.InboxLog(room.NS, user) {
+		return allKeys(prefix, user, nil)
+	}
+	for _, s := range sections {
 		all = append(all, userKeys(kv.AppendNumber(slices.Clip(prefix), s.From/sectionSeqs), user, nil)...)
 	}
 	return all

@@ -22,6 +22,7 @@ func TestFullDiskAcceptsDeletions(t *testing.T) {
 		{&Join{}, &Leave{}},
 		{&AddFile{}, &DropFiles{}},
 		{&SeeUsers{}, &DeleteUser{}},
+		{&Migrate{}, &ForgetUser{}},
 		{&Report{}, &DropReports{}},
 	} {
 		listed[reflect.TypeOf(c.stores)] = true
