@@ -31,6 +31,8 @@ type ClusterNode struct {
 	Level   int      `json:"level,omitempty" doc:"highest level that the node supports; absent for a node that is not up"`
 	Failed  []string `json:"failed,omitempty" doc:"checks of /readyz that fail there: disk"`
 
+	SnapshotPercent *int `json:"snapshot_percent,omitempty" doc:"how much of the leader's store the node has received; only during a transfer"`
+
 	FilesMissing int `json:"files_missing,omitempty" doc:"files that the voter has still to fetch from another"`
 	FilesLost    int `json:"files_lost,omitempty" doc:"files that the voter has found on no voter"`
 

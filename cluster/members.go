@@ -107,6 +107,7 @@ type question struct {
 	Boot    uint64   `json:"boot,omitempty"`
 	Founder string   `json:"founder,omitempty"`
 	Voters  []Member `json:"voters,omitempty"`
+	After   string   `json:"after,omitempty"` // the last name of the previous reply to askKept
 	levels           // of the node that wants to join
 }
 
@@ -125,6 +126,7 @@ type reply struct {
 	Members       []Member `json:"members,omitempty"`
 	levels
 	Comparisons []Comparison `json:"comparisons,omitempty"`
+	Kept        []string     `json:"kept,omitempty"`
 }
 
 // coded are the errors that other nodes can recognize by their code.
@@ -218,6 +220,9 @@ func (n *Node) answerMember(c *link.Conn) {
 	defer cancel()
 	err := n.do(ctx, c.Peer, q)
 	r := n.describeSelf()
+	if q.Ask == askKept {
+		r.Kept = n.snaps.kept(q.After)
+	}
 	if err != nil {
 		r.fail(err)
 	}
@@ -236,7 +241,7 @@ func (n *Node) describeSelf() *reply {
 // do carries out the request of a node.
 func (n *Node) do(ctx context.Context, from string, q question) error {
 	switch q.Ask {
-	case askHello:
+	case askHello, askKept:
 		return nil
 	case askPromise:
 		return n.promise(from, q)

@@ -56,6 +56,7 @@ type Node struct {
 	ready   chan struct{} // closed once
 	seenFSM atomic.Uint64 // last index that the fsm has processed
 
+	transfers sync.Map // of *progress, by receiver
 	stalls    *stalls
 	stallSeen chan struct{} // 1-buffered: the disk has begun or ceased to hang
 

@@ -51,13 +51,15 @@ type raftTransport struct {
 	// leads is called by replicates; nil until raft has started.
 	leads atomic.Pointer[func(term uint64, id raft.ServerID, at raft.ServerAddress) bool]
 
-	port      *link.Port
-	address   raft.ServerAddress // at which other nodes reach this one
-	log       *slog.Logger
-	rpcs      chan raft.RPC
-	done      chan struct{}
-	running   sync.WaitGroup
-	gate      atomic.Bool // calls of other nodes are accepted
+	port         *link.Port
+	address      raft.ServerAddress // at which other nodes reach this one
+	log          *slog.Logger
+	rpcs         chan raft.RPC
+	done         chan struct{}
+	running      sync.WaitGroup
+	gate         atomic.Bool // calls of other nodes are accepted
+	sendSnapshot func(raft.ServerID, raft.ServerAddress, *streamWriter, func(data io.Reader, size int64) error) error
+
 	suspended atomic.Bool // the disk hangs: no calls are made, and those of other nodes are refused
 
 	mu        sync.Mutex
@@ -322,7 +324,14 @@ func (t *raftTransport) InstallSnapshot(id raft.ServerID, at raft.ServerAddress,
 	if t.suspended.Load() {
 		return ErrStalled
 	}
-	return t.NetworkTransport.InstallSnapshot(id, target(id, at), args, resp, data)
+	send := func(data io.Reader, size int64) error {
+		args.Size = size
+		return t.NetworkTransport.InstallSnapshot(id, target(id, at), args, resp, data)
+	}
+	if stream, ok := data.(*streamWriter); ok {
+		return t.sendSnapshot(id, at, stream, send)
+	}
+	return send(data, args.Size)
 }
 
 // TimeoutNow implements raft.Transport.

@@ -22,6 +22,7 @@ import (
 //	snapshots/<term>-<index>-<nr>/mark
 //	snapshots/<term>-<index>-<nr>/db/     a received store, until it is restored
 //	snapshots/tmp-<nr>/                   one that is being created; removed at boot
+//	snapshots/partial/                    the files of a transfer that is not complete
 //	snapshots/stream-<nr>/                a checkpoint that is being sent; removed at boot
 //
 // A directory gets its final name after its content is durable. The newest snapshot is kept. A received snapshot does
@@ -32,6 +33,8 @@ type snapshotStore struct {
 	sm   StateMachine
 	hold func() (sent func(isComplete bool)) // blocks compaction of the log until some time after the snapshot was sent
 	log  *slog.Logger
+
+	receiving sync.Mutex // held while a transfer uses partialDir
 
 	mu    sync.Mutex
 	marks []mark // newest first
@@ -128,6 +131,9 @@ func openSnapshots(d Disk, dir string, sm StateMachine) (*snapshotStore, error) 
 		return nil, err
 	}
 	for _, name := range names {
+		if name == partialDir {
+			continue
+		}
 		if strings.HasPrefix(name, "tmp-") || strings.HasPrefix(name, "stream-") {
 			if err := d.RemoveAll(filepath.Join(dir, name)); err != nil {
 				return nil, err
@@ -353,7 +359,7 @@ func (k *snapshotSink) Write(p []byte) (int, error) {
 		r, w := io.Pipe()
 		k.pipe, k.result = w, make(chan streamResult, 1)
 		go func() {
-			applied, err := receiveStream(r, k.store.disk, filepath.Join(k.tmp, storeDir))
+			applied, err := k.store.receive(r, filepath.Join(k.tmp, storeDir))
 			r.CloseWithError(errors.Join(err, io.ErrClosedPipe))
 			k.result <- streamResult{applied, err}
 		}()
@@ -375,7 +381,7 @@ func (k *snapshotSink) Close() error {
 	if err := k.store.publish(k.m, k.tmp); err != nil {
 		return errors.Join(err, k.store.disk.RemoveAll(k.tmp))
 	}
-	return nil
+	return k.store.dropPartial()
 }
 
 func (k *snapshotSink) received() error {

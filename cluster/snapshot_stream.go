@@ -40,6 +40,7 @@ type streamFile struct {
 type streamWriter struct {
 	disk    Disk
 	dir     string
+	applied uint64
 	files   []streamFile            // still to be sent
 	size    int64                   // of the whole stream
 	check   func(name string) error // of each file, before its first byte is sent
@@ -63,10 +64,7 @@ func newStreamWriter(d Disk, dir string, applied uint64, check func(name string)
 	if len(paths) > streamMaxFiles {
 		return nil, fmt.Errorf("the store has %d files, a snapshot at most %d", len(paths), streamMaxFiles)
 	}
-	w := &streamWriter{disk: d, dir: dir, check: check, sum: crc32.New(crcTable), onClose: func() error { return nil }}
-	head := append([]byte(nil), streamMagic...)
-	head = binary.BigEndian.AppendUint64(head, applied)
-	head = binary.BigEndian.AppendUint32(head, uint32(len(paths)))
+	w := &streamWriter{disk: d, dir: dir, applied: applied, check: check, sum: crc32.New(crcTable), onClose: func() error { return nil }}
 	for _, p := range paths {
 		if len(p) > streamMaxPath {
 			return nil, fmt.Errorf("a path in the store is too long (%d bytes)", len(p))
@@ -75,15 +73,24 @@ func newStreamWriter(d Disk, dir string, applied uint64, check func(name string)
 		if err != nil {
 			return nil, err
 		}
-		head = binary.BigEndian.AppendUint16(head, uint16(len(p)))
-		head = append(head, p...)
-		head = binary.BigEndian.AppendUint64(head, uint64(size))
 		w.files = append(w.files, streamFile{p, uint64(size)})
-		w.size += size + crc32.Size
+	}
+	w.begin()
+	return w, nil
+}
+
+// begin sets the head and the size of the stream.
+func (w *streamWriter) begin() {
+	head := binary.BigEndian.AppendUint64([]byte(streamMagic), w.applied)
+	head = binary.BigEndian.AppendUint32(head, uint32(len(w.files)))
+	w.size = 0
+	for _, f := range w.files {
+		head = append(binary.BigEndian.AppendUint16(head, uint16(len(f.path))), f.path...)
+		head = binary.BigEndian.AppendUint64(head, f.size)
+		w.size += int64(f.size) + crc32.Size
 	}
 	w.buf = binary.BigEndian.AppendUint32(head, crc32.Checksum(head, crcTable))
 	w.size += int64(len(w.buf))
-	return w, nil
 }
 
 func fileSize(d Disk, name string) (int64, error) {
@@ -108,6 +115,8 @@ func (w *streamWriter) Read(p []byte) (int, error) {
 		case w.file == nil && len(w.files) == 0:
 			w.isComplete = true
 			return 0, io.EOF
+		case w.file == nil && strings.HasPrefix(w.files[0].path, keptPrefix):
+			w.buf, w.files = make([]byte, crc32.Size), w.files[1:]
 		case w.file == nil:
 			name := filepath.Join(w.dir, filepath.FromSlash(w.files[0].path))
 			if err := w.check(name); err != nil {
@@ -215,6 +224,15 @@ func receiveStream(r io.Reader, d Disk, dir string) (applied uint64, err error) 
 	if err != nil {
 		return 0, err
 	}
+	buf := make([]byte, 1<<17)
+	return applied, placeFiles(in, d, dir, files, func(i int, to string) error {
+		_, err := receiveFile(in, d, to, files[i].size, buf)
+		return err
+	})
+}
+
+// placeFiles lets place create each file below dir, and syncs the directories. The stream must then be at its end.
+func placeFiles(in *bufio.Reader, d Disk, dir string, files []streamFile, place func(i int, to string) error) error {
 	dirs := map[string]bool{".": true}
 	for _, f := range files {
 		for p := path.Dir(f.path); p != "."; p = path.Dir(p) {
@@ -223,48 +241,47 @@ func receiveStream(r io.Reader, d Disk, dir string) (applied uint64, err error) 
 	}
 	for p := range dirs {
 		if err := d.MkdirAll(filepath.Join(dir, filepath.FromSlash(p))); err != nil {
-			return 0, err
+			return err
 		}
 	}
-	buf := make([]byte, 1<<17)
-	for _, f := range files {
-		if err := receiveFile(in, d, filepath.Join(dir, filepath.FromSlash(f.path)), f.size, buf); err != nil {
-			return 0, fmt.Errorf("receive %s: %w", f.path, err)
+	for i, f := range files {
+		if err := place(i, filepath.Join(dir, filepath.FromSlash(f.path))); err != nil {
+			return fmt.Errorf("receive %s: %w", f.path, err)
 		}
 	}
 	if _, err := in.ReadByte(); err != io.EOF {
-		return 0, fmt.Errorf("%w: bytes after the last file", errStream)
+		return fmt.Errorf("%w: bytes after the last file", errStream)
 	}
 	for p := range dirs {
 		if err := d.SyncDir(filepath.Join(dir, filepath.FromSlash(p))); err != nil {
-			return 0, err
+			return err
 		}
 	}
-	return applied, nil
+	return nil
 }
 
-func receiveFile(r io.Reader, d Disk, name string, size uint64, buf []byte) (err error) {
+func receiveFile(r io.Reader, d Disk, name string, size uint64, buf []byte) (checksum uint32, err error) {
 	f, err := d.Create(name)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
 	sum := crc32.New(crcTable)
 	for size > 0 {
 		n, err := io.ReadFull(r, buf[:min(size, uint64(len(buf)))])
 		if err != nil {
-			return fmt.Errorf("%w: %w", errStream, noEOF(err))
+			return 0, fmt.Errorf("%w: %w", errStream, noEOF(err))
 		}
 		sum.Write(buf[:n])
 		if _, err := f.Write(buf[:n]); err != nil { // may use buf as scratch space
-			return err
+			return 0, err
 		}
 		size -= uint64(n)
 	}
 	if err := checkSum(r, sum.Sum32()); err != nil {
-		return fmt.Errorf("%w: %w", errStream, err)
+		return 0, fmt.Errorf("%w: %w", errStream, err)
 	}
-	return f.Sync()
+	return sum.Sum32(), f.Sync()
 }
 
 // checkSum reads a checksum and compares it with want.

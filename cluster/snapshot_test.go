@@ -4,6 +4,7 @@ import (
 	"io"
 	"path/filepath"
 	"slices"
+	"sync/atomic"
 	"testing"
 
 	"github.com/hashicorp/raft"
@@ -168,6 +169,41 @@ func TestDamagedStreamIsRefused(t *testing.T) {
 		}
 		if err := receive(good); err != nil {
 			t.Fatal(err)
+		}
+	})
+}
+
+// breakingDisk fails the first transfer after its last file has arrived, and counts the files that arrive later.
+type breakingDisk struct {
+	cluster.Disk
+	hasFailed atomic.Bool
+	again     atomic.Int32
+}
+
+func (d *breakingDisk) Rename(from, to string) error {
+	switch {
+	case filepath.Base(from) == "incoming" && d.hasFailed.Load():
+		d.again.Add(1)
+	case filepath.Base(filepath.Dir(from)) == "partial" && filepath.Base(from) != "incoming" && !d.hasFailed.Swap(true):
+		return io.ErrUnexpectedEOF
+	}
+	return d.Disk.Rename(from, to)
+}
+
+func TestLeaderSkipsTheFilesThatHaveArrived(t *testing.T) {
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		a, config := pair(t)
+		fill(t, a, 100)
+		if err := a.Raft().Snapshot().Error(); err != nil {
+			t.Fatal(err)
+		}
+		disk := &breakingDisk{Disk: config.Disk}
+		config.Disk = disk
+		b := open(t, config)
+		sim.Eventually(t, "b has what a has", func() bool { return slices.Equal(a.sm.Commands(), b.sm.Commands()) })
+		if !disk.hasFailed.Load() || disk.again.Load() > 0 {
+			t.Errorf("the transfer broke off: %v; %d files came again", disk.hasFailed.Load(), disk.again.Load())
 		}
 	})
 }

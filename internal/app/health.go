@@ -52,6 +52,9 @@ func (a *App) Cluster() api.ClusterStatus {
 		if n.StartedAt != 0 {
 			node.UsersOnline, node.CPU, node.Lag = &n.UsersOnline, &n.CPU, &n.Lag
 		}
+		if percent, ok := known[out.Leader].Transfers[m.ID]; ok {
+			node.SnapshotPercent = &percent
+		}
 		if n.DiskTotal != 0 {
 			node.DiskFreeBytes = &n.DiskFree
 		}

@@ -90,7 +90,7 @@ func (a *App) rosterEntry() nodeEntry {
 		Version: a.version, Level: command.Newest, IsStalled: a.node.Stalled() != nil,
 	}
 	a.addFigures(&n)
-	n.Alerts = a.alerts.Report()
+	n.Alerts, n.Transfers = a.alerts.Report(), a.node.Transfers()
 	copies := a.blobs.Stats()
 	n.FilesMissing, n.FilesLost = copies.Missing, copies.Lost
 	if a.maxConnections() > 0 {

@@ -26,7 +26,8 @@ type nodeEntry struct {
 	Version     string  `json:"version,omitempty"`
 	Level       int     `json:"level,omitempty"` // newest level that this version supports; 0 means 1
 
-	IsStalled bool `json:"stalled,omitempty"` // the disk hangs
+	IsStalled bool           `json:"stalled,omitempty"`   // the disk hangs
+	Transfers map[string]int `json:"transfers,omitempty"` // see cluster.Node.Transfers
 
 	FilesMissing int `json:"files_missing,omitempty"`
 	FilesLost    int `json:"files_lost,omitempty"`

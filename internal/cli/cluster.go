@@ -170,6 +170,8 @@ func printCluster(w io.Writer, answer []byte) error {
 		}
 		state := "up"
 		switch {
+		case n.SnapshotPercent != nil:
+			state = fmt.Sprintf("receiving: %d %%", *n.SnapshotPercent)
 		case !n.Up:
 			state = "silent"
 		case n.Draining:

@@ -37,6 +37,7 @@ function Name({ node, isLeader }: { node: ClusterNode; isLeader: boolean }) {
       {isLeader && <Badge tone="good">{t.status.leader}</Badge>}
       {!node.voter && <Badge>{t.status.replica}</Badge>}
       {!node.up && <Badge tone="bad">{t.status.down}</Badge>}
+      {node.snapshot_percent !== undefined && <Badge tone="warn">{t.status.receiving(node.snapshot_percent)}</Badge>}
       {node.draining && <Badge tone="warn">{t.status.draining}</Badge>}
       {node.failed?.map(check => <Badge key={check} tone="bad">{t.status.fails(check)}</Badge>)}
       {node.files_lost ? <Badge tone="bad">{t.status.filesLost(node.files_lost)}</Badge> : null}

@@ -118,6 +118,7 @@ export const en = {
     replica: 'Replica',
     down: 'Down',
     draining: 'Draining',
+    receiving: (percent: number) => `Receiving data: ${String(percent)}%`,
     fails: (check: string) => `Check fails: ${check}`,
     filesLost: (n: number) => `${count(n, 'file', 'files')} lost`,
     charts: 'Last 15 minutes',

@@ -112,6 +112,7 @@ export const ko: Texts = {
     replica: '레플리카',
     down: '중단',
     draining: '드레인 중',
+    receiving: (percent: number) => `데이터 받는 중: ${String(percent)}%`,
     fails: check => `점검 실패: ${check}`,
     filesLost: n => `파일 ${digits(n)}개 유실`,
     charts: '최근 15분',

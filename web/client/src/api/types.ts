@@ -4040,6 +4040,8 @@ export interface ClusterNode {
   memory_bytes?: number
   /** name of the node */
   node: string
+  /** how much of the leader's store the node has received; only during a transfer */
+  snapshot_percent?: number
   /** when the node started, in ms since the epoch */
   started_at?: number
   /** size of the store, without the log and uploaded files */
