@@ -59,6 +59,11 @@ type Config struct {
 	LogAge            time.Duration // older entries are deleted in spite of these two; 0: no limit. See logage.go
 	SegmentBytes      int           // size of a log segment
 
+	// FreeBytes returns the space that the log may still take on its disk. Compaction then keeps further segments for nodes
+	// that are away: up to a quarter of that space and the log together, and MaxSegments. nil: it keeps no more.
+	FreeBytes   func() int64
+	MaxSegments int // each has a file descriptor
+
 	MaxEntryBytes    int   // limit of the commands in one entry, and of a single command
 	MaxEntryCommands int   // number of commands in one entry, those of other nodes included
 	InFlight         int   // entries handed to raft without an answer yet
@@ -146,6 +151,19 @@ func DefaultConfig(dir, nodeID string) Config {
 // which a follower starts an election. An isolated leader steps down after half of that. The default is 700 ms.
 func (c *Config) SetHeartbeat(heartbeat time.Duration) {
 	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = heartbeat, heartbeat, heartbeat/2
+}
+
+// minSegments returns the number of full segments that compaction never deletes.
+func (c *Config) minSegments() int {
+	return int((c.KeepLogBytes + int64(c.SegmentBytes) - 1) / int64(c.SegmentBytes))
+}
+
+// keptSegments returns how many of the log's full segments compaction keeps.
+func (c *Config) keptSegments(full int) int {
+	if c.FreeBytes == nil {
+		return c.minSegments()
+	}
+	return max(c.minSegments(), min(c.MaxSegments, (full+int(c.FreeBytes()/int64(c.SegmentBytes)))/4))
 }
 
 // urgentTime is the time limit of calls whose answer is useless when late. A follower that takes longer for a heartbeat

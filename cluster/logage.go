@@ -33,7 +33,7 @@ func isOlder(t time.Time, age time.Duration) bool { return clock.Now().Sub(t).Ab
 func (n *Node) expireLog() {
 	step := n.cfg.LogAge / logAgeSteps
 	for range n.ticks(min(max(step, logAgeCheckLeast), logAgeCheckMost)) {
-		if err := n.deleteOldSegments(); err != nil {
+		if err := errors.Join(n.deleteOldSegments(), n.freeSpace()); err != nil {
 			n.log.Warn("old segments of the log were not deleted", "err", err)
 		}
 		if last, err := n.logs.LastIndex(); err == nil && n.IsLeader() && n.logs.isEntryOlder(last, step) {
@@ -61,6 +61,20 @@ func (n *Node) deleteOldSegments() error {
 		return nil
 	}
 	return n.logs.compact(last)
+}
+
+// freeSpace shortens a log that has more than its share of the disk. Raft does that only after a snapshot, and a full disk
+// allows no entries that would cause one.
+func (n *Node) freeSpace() error {
+	if n.cfg.FreeBytes == nil {
+		return nil
+	}
+	limit, err := n.logs.deletable()
+	mark, _ := n.snaps.newest()
+	if err != nil || limit == 0 || mark.Received || mark.Index <= n.cfg.TrailingLogs+1 {
+		return err
+	}
+	return n.logs.compact(min(limit, mark.Index-n.cfg.TrailingLogs-1))
 }
 
 // isEntryOlder reports whether an entry is at least age old. An entry that cannot be read counts as old.

@@ -26,8 +26,8 @@ import (
 //	the list has a sealed segment without an index    raft-wal cannot read the segment. The index is written. Only
 //	                                                  raft-wal v0.4.0 left this state, when the log's end was deleted.
 //
-// repairLog also checks every segment that is kept, because raft-wal ignores checksums when it reads. A changed entry
-// would otherwise be applied here and sent to other nodes.
+// repairLog also checks the newest segments, because raft-wal ignores checksums when it reads. Older entries are checked when
+// they are read (entrysum.go), so that a long log does not delay the start.
 //
 // A segment has a header of 32 bytes, followed by frames. Each frame has a header of 8 bytes (type, length or CRC) and
 // is padded to 8 bytes. Integers are little endian. An append consists of entry frames, an index frame if it seals the
@@ -37,6 +37,8 @@ const (
 	segmentHeader = 32
 	segmentMagic  = 0x58eb6b0d // first four bytes; the version is byte 7
 	frameHeader   = 8
+
+	checkedAtStart = 1 << 30 // bytes of the newest segments
 )
 
 // segmentScan describes a segment up to its last complete append.
@@ -194,7 +196,7 @@ func repairLog(d Disk, dir string, meta *metaStore, segmentBytes int, now time.T
 			err = repairTail(f, info, now)
 		case fresh:
 			err = repairIndex(f, info)
-		default:
+		case int64(len(state.Segments)-i)*int64(segmentBytes) <= checkedAtStart:
 			err = checkSealed(f, info)
 		}
 		if err := errors.Join(err, f.Close()); err != nil {

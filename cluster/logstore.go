@@ -31,14 +31,14 @@ const logCacheEntries = 128
 //
 // Raft still panics if its log lacks an entry that should be there.
 //
-// Raft deletes all but TrailingLogs entries after a snapshot. DeleteRange also keeps the newest whole segments that
-// hold KeepLogBytes. Raft does not depend on the deletion.
+// Raft deletes all but TrailingLogs entries after a snapshot. DeleteRange also keeps the newest whole segments; see
+// Config.keptSegments. Raft does not depend on the deletion.
 type logStore struct {
 	wal     *wal.WAL
 	fail    *failure
 	fs      *walFS
 	dir     string
-	keep    int // compaction never deletes this many of the newest segments
+	keep    func(full int) int // Config.keptSegments
 	clock   func() time.Time
 	started atomic.Bool // raft runs: its goroutines may be ended
 	stalls  *stalls     // records writes in progress
@@ -77,7 +77,7 @@ func openLog(c *Config, dir string, fail *failure) (*logStore, error) {
 	}
 	return &logStore{
 		wal: w, fail: fail, fs: fs, dir: dir, clock: c.Clock, grown: func() {},
-		keep:          int((c.KeepLogBytes + int64(c.SegmentBytes) - 1) / int64(c.SegmentBytes)),
+		keep:          c.keptSegments,
 		snapshotBytes: c.SnapshotBytes,
 	}, nil
 }
@@ -241,12 +241,13 @@ func (s *logStore) positionOf(index uint64) (position, error) {
 
 // deletable returns the last index that compaction may delete, which is before the newest segments to keep.
 func (s *logStore) deletable() (uint64, error) {
-	if s.keep == 0 {
-		return math.MaxUint64, nil
-	}
 	bases, err := s.segmentBases()
-	// The newest segment is still being filled and does not count.
-	if i := len(bases) - 1 - s.keep; i >= 0 && bases[i] > 0 {
+	full := len(bases) - 1 // the newest segment is still being filled
+	keep := s.keep(full)
+	if keep == 0 {
+		return math.MaxUint64, err
+	}
+	if i := full - keep; i >= 0 && bases[i] > 0 {
 		return bases[i] - 1, err
 	}
 	return 0, err

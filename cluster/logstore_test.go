@@ -476,3 +476,22 @@ func TestEntryDamagedAfterTheStartIsNotRead(t *testing.T) {
 		t.Errorf("%d reads were refused, and the node ends with %v", refused, s.fail.get())
 	}
 }
+
+func TestLongLogTakesAShareOfTheDisk(t *testing.T) {
+	s, free := testLog(t, t.TempDir()), int64(0)
+	cfg := Config{SegmentBytes: 4096, KeepLogBytes: 2 * 4096, MaxSegments: 12, FreeBytes: func() int64 { return free * 4096 }}
+	s.keep = cfg.keptSegments
+	appendEntries(t, s, 1, 200)
+	for _, step := range []struct {
+		free int64
+		kept int
+	}{{1000, 12}, {20, 8}, {24, 8}, {-5, 2}} {
+		free = step.free
+		if err := s.DeleteRange(1, 199); err != nil {
+			t.Fatal(err)
+		}
+		if bases, err := s.segmentBases(); err != nil || len(bases)-1 != step.kept {
+			t.Errorf("with space for %d more, %d full segments are kept, want %d; %v", free, len(bases)-1, step.kept, err)
+		}
+	}
+}

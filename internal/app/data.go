@@ -21,7 +21,7 @@ import (
 func (a *App) openData(o *Options) error {
 	dir := a.cfg.Node.DataDir
 	so := storage.Options{
-		Dir: filepath.Join(dir, storeDir), FS: o.FS, TailBytes: a.cfg.Limits.TailBytes, Files: a.files, Node: a.nodeName(),
+		Dir: filepath.Join(dir, storeDir), FS: o.FS, TailBytes: a.cfg.Limits.TailBytes, Files: a.files - a.logFiles(), Node: a.nodeName(),
 		Logger:  a.log.With("component", "storage"),
 		Damaged: a.fail,
 		Fatal: func(line error) {
@@ -72,7 +72,13 @@ func (a *App) openData(o *Options) error {
 	if n := a.cfg.Cluster.TrailingLogs; n > 0 {
 		cc.TrailingLogs = uint64(n)
 	}
-	cc.LogAge = a.cfg.Cluster.LogAge
+	cc.LogAge, cc.MaxSegments = a.cfg.Cluster.LogAge, a.logFiles()
+	if cc.MaxSegments > 0 && !o.ShortLog {
+		cc.FreeBytes = func() int64 {
+			free, _, _ := a.space.measure()
+			return int64(free) - a.limits().DiskFree
+		}
+	}
 	cc.PendingBytes = pendingBytes(&a.cfg.Limits)
 	cc.DiskPatience, cc.StoreWait = a.cfg.Limits.DiskPatience, store.DiskWait
 	cc.DiskFull, cc.LastBoot = a.full.Load, a.lastBoot
@@ -94,6 +100,15 @@ func (a *App) openData(o *Options) error {
 		return node.Close(ctx)
 	})
 	return nil
+}
+
+// logFiles returns the file descriptors that the store leaves to a long log. Only nodes that are away need one, and without
+// cluster.log_age it would keep erased data.
+func (a *App) logFiles() int {
+	if !a.cfg.Cluster.HasPeers() || a.cfg.Cluster.LogAge == 0 {
+		return 0
+	}
+	return a.files / 4
 }
 
 // commitTime lets a quiet leader commit a command without effect before it stops. Otherwise the next start would take the
