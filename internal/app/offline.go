@@ -215,45 +215,26 @@ func backupStore(f *os.File) (storage.Options, error) {
 
 // Restore unpacks a backup as the data of this node, which must have none. The data begin a new cluster and a new era.
 // files has the bytes of the backup's files. If some are missing or damaged, the restore is complete, and the error names them.
-func Restore(c *config.Config, backup io.Reader, files archive.Dir, log *slog.Logger, fatal func(error)) (cluster.BackupInfo, error) {
-	dir := c.Node.DataDir
-	lock, err := lockDir(dir)
-	if err != nil {
-		return cluster.BackupInfo{}, err
-	}
-	defer lock.Close()
-	for _, name := range []string{storeDir, logDir} {
-		if _, err := os.Stat(filepath.Join(dir, name)); err == nil {
-			return cluster.BackupInfo{}, fmt.Errorf("there is data in %s already: choose another directory, or move it away", dir)
+func Restore(c *config.Config, backup io.Reader, files archive.Dir, log *slog.Logger, fatal func(error)) (info cluster.BackupInfo, err error) {
+	var missing error
+	err = createData(c, storage.Options{Logger: log, Fatal: fatal}, func(o storage.Options) (err error) {
+		if info, err = cluster.ReadBackup(backup, cluster.OSDisk(), o.Dir); err != nil {
+			return fmt.Errorf("unpack the backup: %w", err)
 		}
-	}
-	tmp := filepath.Join(dir, restoreDir)
-	if err := os.RemoveAll(tmp); err != nil { // left by an interrupted restore
-		return cluster.BackupInfo{}, err
-	}
-	d := cluster.OSDisk()
-	info, err := cluster.ReadBackup(backup, d, tmp)
-	if err != nil {
-		return info, errors.Join(fmt.Errorf("unpack the backup: %w", err), os.RemoveAll(tmp))
-	}
-	if _, err := storage.CheckBlocks(storage.Options{Dir: tmp, Logger: log}); err != nil {
-		return info, errors.Join(fmt.Errorf("cannot restore the store in this backup; use another backup: %w", err), os.RemoveAll(tmp))
-	}
-	restored, err := files.Restore(filesOfStore(storage.Options{Dir: tmp, Logger: log}), archive.Dir(c.FilesDir()))
-	if err != nil {
-		return info, errors.Join(err, os.RemoveAll(tmp))
-	}
-	if err := newEra(storage.Options{Dir: tmp, Logger: log, Fatal: fatal}); err != nil {
-		return info, fmt.Errorf("open a new era: %w", err)
-	}
-	if err := d.Rename(tmp, filepath.Join(dir, storeDir)); err != nil {
-		return info, err
-	}
-	if err := d.SyncDir(dir); err != nil {
-		return info, err
-	}
-	_, err = refound(c, storage.Options{Dir: filepath.Join(dir, storeDir), Logger: log, Fatal: fatal}, true)
-	return info, cmp.Or(err, restored.Err("all else is restored, and the node can start without them"))
+		if _, err := storage.CheckBlocks(o); err != nil {
+			return fmt.Errorf("cannot restore the store in this backup; use another backup: %w", err)
+		}
+		restored, err := files.Restore(filesOfStore(storage.Options{Dir: o.Dir, Logger: log}), archive.Dir(c.FilesDir()))
+		if err != nil {
+			return err
+		}
+		missing = restored.Err("all else is restored, and the node can start without them")
+		if err := newEra(o); err != nil {
+			return fmt.Errorf("open a new era: %w", err)
+		}
+		return nil
+	})
+	return info, cmp.Or(err, missing)
 }
 
 // newEra begins a new era in a store and syncs it.

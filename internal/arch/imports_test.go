@@ -94,6 +94,7 @@ var own = []struct {
 	{"internal/app", []string{""}, "it builds a whole node, so that the command and the tests build the same one"},
 	{"internal/lab/bench", []string{"internal/clock"}, "it measures any broker from outside"},
 	{"internal/lab/peers", []string{"internal/clock"}, "it runs brokers side by side"},
+	{"internal/lab/fill", []string{"storage", "internal/logentry"}, "it writes a store as the log would"},
 	{"internal/lab/flame", nil, "it draws a profile, whatever was profiled"},
 	{"internal/arch", nil, "it looks at the others from outside"},
 	{"internal/cli", []string{""}, "the commands use every part"},

@@ -31,7 +31,7 @@ func newBenchCommand() *cobra.Command {
 	cmd.AddCommand(
 		newBenchMessengerCommand(), newBenchConnCommand(), newBenchPubCommand(), newBenchSubCommand(),
 		newBenchRoomCommand(), newBenchRoomsCommand(), newBenchOfflineCommand(),
-		newBenchStormCommand(), newBenchFloodCommand(),
+		newBenchStormCommand(), newBenchFloodCommand(), newBenchFillCommand(),
 	)
 	return cmd
 }

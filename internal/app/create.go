@@ -1,0 +1,55 @@
+package app
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+
+	"github.com/madang-chat/madang/cluster"
+	"github.com/madang-chat/madang/internal/config"
+	"github.com/madang-chat/madang/storage"
+)
+
+// Create lets fill write the store of a node that has no data. The node becomes a new cluster.
+func Create(c *config.Config, log *slog.Logger, fatal func(error), fill func(s *storage.Store, node string) error) error {
+	return createData(c, storage.Options{Logger: log, Fatal: fatal}, func(o storage.Options) error {
+		s, err := storage.Open(o)
+		if err != nil {
+			return err
+		}
+		return errors.Join(fill(s, nodeName(c)), s.Close())
+	})
+}
+
+// createData lets build make a store in a temporary directory, and then makes that the data of a new cluster.
+func createData(c *config.Config, o storage.Options, build func(storage.Options) error) error {
+	dir, d := c.Node.DataDir, cluster.OSDisk()
+	lock, err := lockDir(dir)
+	if err != nil {
+		return err
+	}
+	defer lock.Close()
+	for _, name := range []string{storeDir, logDir} {
+		if _, err := os.Stat(filepath.Join(dir, name)); err == nil {
+			return fmt.Errorf("there is data in %s already: choose another directory, or move it away", dir)
+		}
+	}
+	o.Dir = filepath.Join(dir, restoreDir)
+	if err := os.RemoveAll(o.Dir); err != nil { // left by an interrupted call
+		return err
+	}
+	if err := build(o); err != nil {
+		return errors.Join(err, os.RemoveAll(o.Dir))
+	}
+	if err := d.Rename(o.Dir, filepath.Join(dir, storeDir)); err != nil {
+		return err
+	}
+	if err := d.SyncDir(dir); err != nil {
+		return err
+	}
+	o.Dir = filepath.Join(dir, storeDir)
+	_, err = refound(c, o, true)
+	return err
+}
