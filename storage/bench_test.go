@@ -19,7 +19,10 @@ func BenchmarkApply(b *testing.B) {
 		rooms int
 		cid   bool
 		level int
-	}{"one room": {1, false, 1}, "64 rooms": {64, false, 1}, "one room with cids": {1, true, 1}, "one room at level 2": {1, false, 2}, "64 rooms at level 2": {64, false, 2}} {
+	}{
+		"one room": {1, false, 1}, "64 rooms": {64, false, 1}, "one room with cids": {1, true, 1}, "one room at level 2": {1, false, 2}, "64 rooms at level 2": {64, false, 2},
+		"64 rooms with cids at level 3": {64, true, 3}, "64 rooms with cids at level 4": {64, true, 4},
+	} {
 		b.Run(name, func(b *testing.B) {
 			s := openOn(b, vfs.Default, func(o *Options) { o.Dir, o.CacheSize = b.TempDir()+"/db", 0 })
 			defer func() { _ = s.Close() }()

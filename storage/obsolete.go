@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"bytes"
 	"errors"
 	"slices"
 
@@ -58,7 +59,10 @@ func (s *Store) supersedes(table *pebble.SSTableInfo) (bool, error) {
 }
 
 // spanOfKey ends each table with its kind of keys. Every flush has a few deletions, and purging them must not take new
-// messages along, which touch all older tables.
+// messages along, which touch all older tables. Only kinds that a new message does not read get zstd, which triples
+// the time of a read.
 func spanOfKey(first []byte) (policy pebble.SpanPolicy, end []byte, err error) {
-	return policy, kv.End(first[:min(len(first), 1)]), nil
+	kind := first[:min(len(first), 1)]
+	policy.PreferFastCompression = !bytes.Contains([]byte{prefixEntry, prefixCIDBySeq, prefixSearch, prefixNamingRoom, prefixNamingSection}, kind)
+	return policy, kv.End(kind), nil
 }

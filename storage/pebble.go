@@ -14,6 +14,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/bloom"
+	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"golang.org/x/time/rate"
 
@@ -161,10 +162,22 @@ func memTableSizeOf(node string) uint64 {
 	return memTableSize - xxhash.Sum64String(node)%(memTableSize/8/page)*page
 }
 
-// setTables sets the form of Pebble's tables. With Bloom filters, Pebble skips tables that do not have a key.
+// The last level has most of the bytes and the fewest reads. Blocks of 32 KB would save 5 % more, but each new cid reads one.
+const (
+	lastLevelBlock = 16 << 10
+	largestTable   = 16 << 20 // a purge rewrites whole tables
+)
+
+// setTables sets the form of Pebble's tables. With Bloom filters, Pebble skips tables that do not have a key. It uses none
+// in the last level.
 func setTables(po *pebble.Options) {
 	for i := range po.Levels {
 		po.Levels[i].FilterPolicy = bloom.FilterPolicy(bloomBits)
+		po.TargetFileSizes[i] = min(int64(2<<20)<<i, largestTable)
+	}
+	po.Levels[len(po.Levels)-1] = pebble.LevelOptions{
+		FilterPolicy: pebble.NoFilterPolicy, BlockSize: lastLevelBlock,
+		Compression: func() *sstable.CompressionProfile { return sstable.ZstdCompression },
 	}
 	po.Experimental.SpanPolicyFunc = spanOfKey
 	po.BlockPropertyCollectors = []func() pebble.BlockPropertyCollector{func() pebble.BlockPropertyCollector { return new(supersedesCollector) }}

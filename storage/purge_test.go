@@ -25,8 +25,8 @@ func randomText(size int) string {
 	return base64.StdEncoding.EncodeToString(b)
 }
 
-// filesOf returns the content of all files of a store.
-func filesOf(t *testing.T, s *Store) (all []byte) {
+// filesOf returns the content of all files of a store, as read returns it.
+func filesOf(t *testing.T, s *Store, read func(testing.TB, vfs.FS, string) []byte) (all []byte) {
 	t.Helper()
 	sim.Sleep(t, 0) // Pebble deletes files in the background
 	names, err := s.opts.FS.List(s.opts.Dir)
@@ -34,7 +34,7 @@ func filesOf(t *testing.T, s *Store) (all []byte) {
 		t.Fatal(err)
 	}
 	for _, name := range names {
-		all = append(all, disktest.Content(t, s.opts.FS, s.opts.FS.PathJoin(s.opts.Dir, name))...)
+		all = append(all, read(t, s.opts.FS, s.opts.FS.PathJoin(s.opts.Dir, name))...)
 	}
 	return all
 }
@@ -52,13 +52,13 @@ func TestPurgeRemovesWhatAReadHasKept(t *testing.T) {
 		if err := errors.Join(l.s.Purge(t.Context()), read.Close()); err != nil {
 			t.Fatal(err)
 		}
-		if !bytes.Contains(filesOf(t, l.s), []byte(gone[4:])) {
+		if !bytes.Contains(filesOf(t, l.s, disktest.Uncompressed), []byte(gone[4:])) {
 			t.Fatal("the open read has not kept the text")
 		}
 		if err := l.s.Purge(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if files := filesOf(t, l.s); bytes.Contains(files, []byte(gone[4:])) || !bytes.Contains(files, []byte(kept[4:])) {
+		if files := filesOf(t, l.s, disktest.Uncompressed); bytes.Contains(files, []byte(gone[4:])) || !bytes.Contains(files, []byte(kept[4:])) {
 			t.Error("the files must have the second message and not the first")
 		}
 		if _, err := Verify(Options{Dir: l.s.opts.Dir, FS: l.s.opts.FS}, func(err error) { t.Error(err) }); err != nil {
@@ -114,7 +114,7 @@ func TestSpaceReturnsOnAQuietStore(t *testing.T) {
 				if err := errors.Join(s.Purge(t.Context()), s.ReclaimSpace(t.Context())); err != nil {
 					t.Fatal(err)
 				}
-				before := len(filesOf(t, s))
+				before := len(filesOf(t, s, disktest.Content))
 				tc.remove(l)
 				for range 2 {
 					if err := s.ReclaimSpace(t.Context()); err != nil {
@@ -122,7 +122,7 @@ func TestSpaceReturnsOnAQuietStore(t *testing.T) {
 					}
 					sim.Sleep(t, 0)
 				}
-				if after := len(filesOf(t, s)); before < count*size || after > 2*size {
+				if after := len(filesOf(t, s, disktest.Content)); before < count*size || after > 2*size {
 					t.Errorf("the files had %d bytes, and have %d after the deletion", before, after)
 				}
 			})
