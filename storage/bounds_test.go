@@ -1,0 +1,93 @@
+package storage
+
+import (
+	"fmt"
+	"reflect"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// bounds says what limits the work of each command. The size of a room, of a namespace or of the store must not.
+var bounds = map[string]string{
+	"a fixed number of records": `RoomSet Join Leave Clear Decline Moderate SetChoices ReadThread Contact InboxRead SetRules Report
+		ResolveReport Secret Renew PutSettings PutDeviceKeys DropPush AddFile SetAvatar AbandonFile PlainComplete PlainForgetLoss Compare`,
+	"maxMentions, maxEdits and MaxFiles":         "Append FireWill",
+	"the command inside":                         "Claimed",
+	"MaxFirstMembers":                            "RoomCreate",
+	"MaxPageUsers":                               "RoomDelete RemoveMembers EndRestrictions",
+	"inboxStep and maxInvitationsOfUser":         "FollowUp Block",
+	"maxTombstones":                              "SetState",
+	"MaxPageRooms and MaxPageEntries":            "DeletePage ForgetUser",
+	"removedBlock":                               "ExpireMessages",
+	"migrationPage":                              "Migrate RaiseLevel",
+	"usersIndexedAtOnce":                         "SetPush",
+	"MaxDroppedFiles and maxDroppedReports":      "DropFiles DropReports",
+	"sessionsPerEnd":                             "Logout PutUser EndDevice",
+	"sessionsPerEnd and limits.contacts":         "DeleteUser",
+	"limits.rooms_per_user, for a session's lag": "Take Drop Release Expire",
+	"limits.filters_per_subscribe":               "Subscribe PlainSubscribe",
+	"limits.shared_groups and maxAssignments":    "NodeUp NodeLost PlainPublish PlainSave PlainDrain",
+	"scanWork":                                   "PlainCount PlainEvict",
+	"MaxWebhooks and their dead letters":         "FeedHooks SaveHookPositions FeedDead FeedRetry",
+	"one range of keys":                          "FeedTrim PlainTrim",
+	"the page that its proposer chooses":         "Trim ForgetCIDs Marks Active SavePositions SeeUsers Import",
+}
+
+func TestEveryCommandHasABound(t *testing.T) {
+	listed := map[string]int{}
+	for _, names := range bounds {
+		for name := range strings.FieldsSeq(names) {
+			listed[name]++
+		}
+	}
+	all := []command.Command{new(command.Append), new(command.Claimed)} // the others are CBOR
+	for kind := range 256 {
+		if c, err := command.Decode([]byte{1, byte(kind), 0xa0}); err == nil {
+			all = append(all, c)
+		}
+	}
+	for _, c := range all {
+		if name := reflect.TypeOf(c).Elem().Name(); listed[name] != 1 {
+			t.Errorf("%s needs one row in bounds; let the leader do larger work in pages", name)
+		}
+	}
+	if len(listed) != len(all) {
+		t.Errorf("bounds has %d commands, and the log %d", len(listed), len(all))
+	}
+}
+
+// Random commands meet rooms with 1,000 members, messages, cids and reactions. None is committed, so all meet the same store.
+func TestCommandsWriteFewKeysInLargeRooms(t *testing.T) {
+	const size = 1000
+	l := newTestLog(t)
+	l.raise(command.Newest)
+	for _, name := range testRooms[:3] {
+		l.done(crowd(name, size, command.Member{Role: command.RoleMember}))
+		l.done(&command.RoomSet{Room: room(name), By: byAdmin, Kind: new(command.Public)})
+		all := []command.Command{say(name, "a", "first"), &command.Join{Room: room(name), By: from("a")}}
+		for i := range size {
+			user := fmt.Sprint("u", i)
+			all = append(all, inThread(sayAs(name, user, "answer", "c"), 1), changeOf(room(name), user, TypeReaction, 1, "x"))
+		}
+		l.as("a", all...)
+	}
+	commands := []command.Command{&command.RoomDelete{Room: room("r"), By: byAdmin}, changeOf(room("r"), "a", TypeDelete, 1, "")}
+	for seed := range 1000 {
+		commands = append(commands, rapid.Custom(drawCommand).Example(seed))
+	}
+	for _, c := range commands {
+		batch := l.s.begin()
+		batch.now = l.now
+		batch.applyCommand(command.Encode(c))
+		if keys := int(batch.batch.Count()) + len(batch.draftMarks); keys >= size/2 || batch.err != nil {
+			t.Errorf("%T writes %d keys; %v", c, keys, batch.err)
+		}
+		batch.close()
+		clear(l.s.accounts)
+		clear(l.s.epochs)
+	}
+}
