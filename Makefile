@@ -221,6 +221,11 @@ trace: ## when a single message passes each step, on one node and on three
 figures: ## times and memory of files, push, monitoring and tickets, for docs/timings.md; writes 10 GB of temporary files
 	MADANG_FIGURES=1 $(call measuring-suite,figures)
 
+USERS ?= 5000
+.PHONY: growth
+growth: ## cost of housekeeping with a year of USERS (5000) users and of ten times as many, for docs/timings.md
+	MADANG_GROWTH_USERS=$(USERS) $(call measuring-suite,growth,-timeout 4h)
+
 .PHONY: bench-peers
 bench-peers: ## compare with other brokers, into docs/benchmarks.md: make bench-peers ARGS='-rows room -runs 1 -out -'
 	scripts/deps.sh peers

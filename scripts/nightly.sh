@@ -29,6 +29,7 @@ if [ -n "${SUITES:-}" ]; then check conformance; else echo "SKIPPED: make confor
 if [ "$(id -u)" -eq 0 ]; then check test-packages; else echo "SKIPPED: make test-packages needs root"; fi
 [ -z "${ROUNDS:-}" ] || check crash ROUNDS="$ROUNDS" # test-full has run three rounds
 check upgrade ROUNDS="${ROUNDS:-1}"
+check growth USERS="${USERS:-500}"
 await_background
 
 # These run alone, since they limit or measure times.
