@@ -60,6 +60,11 @@ func (s *snapshotStore) receive(r io.Reader, dir string) (applied uint64, err er
 			names[i], err = s.receiveOne(p, files[i], buf)
 		}
 	}
+	for i := 0; i < len(files) && err == nil; i++ { // only now, since the sender has a deadline
+		if path := s.partial(names[i]); isKept[names[i]] && !isKeptAs(s.disk, path, files[i], names[i]) {
+			err = errors.Join(fmt.Errorf("%w: %s has changed since it arrived", errStream, path), s.disk.Remove(path))
+		}
+	}
 	if err == nil {
 		err = placeFiles(in, s.disk, dir, files, func(i int, to string) error { return s.disk.Rename(s.partial(names[i]), to) })
 	}

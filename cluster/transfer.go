@@ -98,23 +98,21 @@ func (n *Node) keptBy(id, address string) map[string]string {
 // skip leaves out the content of the files that the receiver has kept. It must be called before Read.
 func (w *streamWriter) skip(ctx context.Context, kept map[string]string) error {
 	for i, f := range w.files {
-		name := keptName(f)
-		if kept[name] == "" {
-			continue
-		}
-		file, err := w.disk.Open(filepath.Join(w.dir, filepath.FromSlash(f.path)))
-		if err != nil {
-			return err
-		}
-		sum := crc32.New(crcTable)
-		_, err = io.Copy(sum, file)
-		if err := errors.Join(err, file.Close(), ctx.Err()); err != nil {
-			return err
-		}
-		if kept[name] == withSum(name, sum.Sum32()) {
-			w.files[i] = streamFile{path: keptPrefix + kept[name]}
+		if name := kept[keptName(f)]; name != "" && ctx.Err() == nil && isKeptAs(w.disk, filepath.Join(w.dir, filepath.FromSlash(f.path)), f, name) {
+			w.files[i] = streamFile{path: keptPrefix + name}
 		}
 	}
 	w.begin()
-	return nil
+	return ctx.Err()
+}
+
+// isKeptAs reports whether the file at a path can be read, and has the checksum in a name of withSum.
+func isKeptAs(d Disk, path string, f streamFile, name string) bool {
+	file, err := d.Open(path)
+	if err != nil {
+		return false
+	}
+	sum := crc32.New(crcTable)
+	_, err = io.Copy(sum, file)
+	return errors.Join(err, file.Close()) == nil && name == withSum(keptName(f), sum.Sum32())
 }

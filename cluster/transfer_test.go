@@ -11,7 +11,8 @@ import (
 	"testing"
 )
 
-// The transfer breaks off in the fifth of six files, and the receiver restarts. Meanwhile one file changes, and one goes.
+// The transfer breaks off in the fifth of six files, and the receiver restarts. Meanwhile one file changes, one goes,
+// and one is damaged at the receiver.
 func TestTransferResumes(t *testing.T) {
 	const size = 10_000
 	from, snapshots, to := t.TempDir(), t.TempDir(), t.TempDir()
@@ -46,9 +47,13 @@ func TestTransferResumes(t *testing.T) {
 	}
 	write(1, 'x')
 	must(os.Remove(filepath.Join(from, "table-2")))
-	sent, err := transfer(1 << 30)
-	if must(err); sent/size != 3 {
-		t.Errorf("the second attempt has %d bytes, want three files", sent)
+	damaged, _ := filepath.Glob(filepath.Join(snapshots, partialDir, "*table-3"))
+	must(os.WriteFile(damaged[0], make([]byte, size), 0o600))
+	if sent, err := transfer(1 << 30); !errors.Is(err, errStream) || sent/size != 3 {
+		t.Errorf("the second attempt has %d bytes, want three files and a refusal; %v", sent, err)
+	}
+	if sent, err := transfer(1 << 30); err != nil || sent/size != 1 {
+		t.Errorf("the third attempt has %d bytes, want one file; %v", sent, err)
 	}
 	for i := range 6 {
 		want, _ := os.ReadFile(filepath.Join(from, fmt.Sprint("table-", i)))
@@ -61,10 +66,13 @@ func TestTransferResumes(t *testing.T) {
 	}
 }
 
-func TestKeptFileStaysInItsDirectory(t *testing.T) {
-	for _, name := range []string{"0-1-..%2Fboot", "0-1-%2Fetc", "a/b-1-c", "0-x-a", "0-1-", "0-1-%"} {
-		if f, err := parseKept(name); !errors.Is(err, errStream) {
-			t.Errorf("%q is accepted as %+v", name, f)
-		}
+func FuzzKeptName(f *testing.F) {
+	for _, name := range []string{"0-1-a", "0-1-..%2Fboot", "0-1-%2Fetc", "a/b-1-c", "0-x-a", "0-1-", "0-1-%"} {
+		f.Add(name)
 	}
+	f.Fuzz(func(t *testing.T, name string) {
+		if file, err := parseKept(name); err == nil && (!filepath.IsLocal(file.path) || filepath.Base(name) != name) {
+			t.Errorf("%q leaves its directory as %+v", name, file)
+		}
+	})
 }

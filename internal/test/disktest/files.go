@@ -37,6 +37,7 @@ var Kinds = []Kind{
 	{Name: "record of the synced log", Path: regexp.MustCompile(`^raft/wal/synced$`)},
 	{Name: "boot and name of the node", Path: regexp.MustCompile(`^raft/boot$`)},
 	{Name: "marks of snapshots", Path: regexp.MustCompile(`^raft/snapshots/[^/]*/mark$`)},
+	{Name: "parts of a transfer", Path: regexp.MustCompile(`^raft/snapshots/partial/`), Optional: true, OwnTest: "TestTransferResumes"},
 	{Name: "promise to the founder", Path: regexp.MustCompile(`^raft/promise$`), Optional: true},
 	{Name: "sent alerts", Path: regexp.MustCompile(`^alerts\.json$`), Optional: true},
 	{Name: "key set of the issuer", Path: regexp.MustCompile(`^jwks\.json$`), Optional: true, OwnTest: "TestFlippedBitInTheStoredKeySet"},

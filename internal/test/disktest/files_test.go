@@ -38,6 +38,9 @@ func TestKindsAreComplete(t *testing.T) {
 	}
 	for _, c := range constants {
 		if !slices.ContainsFunc([]string{"", "db/", "files/", "raft/", "raft/wal/", "raft/snapshots/1/"}, func(dir string) bool {
+			if c[1] == "incomingFile" { // every name in that directory has a row
+				dir = "raft/snapshots/partial/"
+			}
 			return slices.ContainsFunc(Kinds, func(k Kind) bool { return k.Path.MatchString(dir + c[2]) })
 		}) {
 			t.Errorf("%s (%s) is a new kind of file; add its row to disktest.Kinds", c[2], c[1])
