@@ -214,6 +214,9 @@ func New(cfg *config.Config, o Options) (app *App, err error) {
 	a.ctx, a.cancel = context.WithCancel(context.Background())
 	defer func() {
 		if err != nil {
+			if dead := a.dead.Load(); dead != nil && errors.Is(*dead, storage.ErrDamaged) && !errors.Is(err, storage.ErrDamaged) {
+				err = *dead // it has the file and the remedy, which the failed read lacks
+			}
 			err = a.space.explain(err)
 			a.ReportFailure(err)
 			err = errors.Join(err, a.Stop(context.Background()))
