@@ -132,7 +132,9 @@ const (
 
 // shortCID returns the stored form of a cid. No UTF-8 begins with its first byte.
 func shortCID(cid string) string {
-	return string(kv.AppendNumber([]byte{0xff}, xxhash.Sum64String(cid)))
+	short := [1 + kv.NumberBytes]byte{0xff}
+	binary.BigEndian.PutUint64(short[1:], xxhash.Sum64String(cid))
+	return string(short[:])
 }
 
 func shortHash(cid string, content [16]byte) (short [16]byte) {

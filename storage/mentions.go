@@ -51,8 +51,13 @@ func (m *Mark) hasMention(seq uint64) bool {
 }
 
 // mentionsIn returns the users in the mentions of a delivered entry.
-func mentionsIn(entry []byte) (users []string) {
-	if list := text.Member(entry, "mentions"); list != nil && json.Unmarshal(list, &users) != nil {
+func mentionsIn(entry []byte) []string {
+	list := text.Member(entry, "mentions")
+	if list == nil {
+		return nil // before users is allocated
+	}
+	var users []string
+	if json.Unmarshal(list, &users) != nil {
 		return nil
 	}
 	return users
