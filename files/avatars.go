@@ -49,7 +49,7 @@ func (u *Upload) FinishAvatar(ctx context.Context) (address string, err error) {
 	if err != nil {
 		return "", err
 	}
-	square, err := u.s.decodeInTurn(ctx, u.user(), func() (picture.Preview, error) {
+	square, err := u.s.withDecoder(ctx, u.user(), kind, func() (picture.Preview, error) {
 		return u.s.cfg.Pictures.Square(ctx, contentOf(u.file), kind)
 	})
 	switch {

@@ -37,7 +37,7 @@ func (u *Upload) prepare(ctx context.Context, info *command.FileInfo, isOriginal
 			return nil, err
 		}
 	}
-	preview, err := u.s.decodeInTurn(ctx, u.user(), func() (picture.Preview, error) {
+	preview, err := u.s.withDecoder(ctx, u.user(), kind, func() (picture.Preview, error) {
 		return u.s.cfg.Pictures.Preview(ctx, contentOf(source), kind)
 	})
 	discard(&u.poster)

@@ -13,8 +13,11 @@ const decoderTimeout = 10 * time.Second // of the wait for a decoder
 
 var errDecodersBusy = errors.New("too many pictures wait for their previews")
 
-// decodeInTurn calls decode when a decoder is free and it is the user's turn.
-func (s *Service) decodeInTurn(ctx context.Context, user storage.UserKey, decode func() (picture.Preview, error)) (picture.Preview, error) {
+// withDecoder calls decode when a decoder is free and it is the user's turn. It refuses an unsupported type at once.
+func (s *Service) withDecoder(ctx context.Context, user storage.UserKey, kind string, decode func() (picture.Preview, error)) (picture.Preview, error) {
+	if !picture.HasPreview(kind) {
+		return picture.Preview{}, picture.ErrUnsupported
+	}
 	ctx, cancel := context.WithTimeoutCause(ctx, decoderTimeout, errDecodersBusy)
 	defer cancel()
 	if err := s.decoders.Acquire(ctx, user); err != nil {

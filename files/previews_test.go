@@ -18,7 +18,7 @@ func TestQueue(t *testing.T) {
 		start := func(ctx context.Context, user string) chan error {
 			done := make(chan error, 1)
 			go func() {
-				_, err := s.decodeInTurn(ctx, storage.UserKey{User: user}, func() (picture.Preview, error) { return picture.Preview{}, <-finish })
+				_, err := s.withDecoder(ctx, storage.UserKey{User: user}, "image/png", func() (picture.Preview, error) { return picture.Preview{}, <-finish })
 				done <- err
 			}()
 			synctest.Wait()
@@ -41,6 +41,20 @@ func TestQueue(t *testing.T) {
 			if err := <-done; err != nil {
 				t.Errorf("picture %d: %v", i, err)
 			}
+		}
+	})
+}
+
+func TestUnsupportedFileDoesNotWaitForADecoder(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &Service{decoders: turns.NewFair[storage.UserKey](1, 1)}
+		if err := s.decoders.Acquire(t.Context(), storage.UserKey{User: "ann"}); err != nil {
+			t.Fatal(err)
+		}
+		began := time.Now()
+		_, err := s.withDecoder(t.Context(), storage.UserKey{User: "bob"}, "application/pdf", nil)
+		if !errors.Is(err, picture.ErrUnsupported) || time.Since(began) != 0 {
+			t.Errorf("after %v: %v", time.Since(began), err)
 		}
 	})
 }
