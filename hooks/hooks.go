@@ -39,15 +39,6 @@ type Login struct {
 	Addr     netip.Addr // of the client
 }
 
-// OriginOf returns the address that limits count for a client. For IPv6 that is its /64, since one host can have all of it.
-func OriginOf(addr netip.Addr) netip.Addr {
-	if addr = addr.Unmap().WithZone(""); addr.Is6() {
-		p, _ := addr.Prefix(64) // 64 is always in range
-		return p.Addr()
-	}
-	return addr
-}
-
 // Account is the user whom a LoginHook accepts. The zero value accepts the user of the Login.
 type Account struct {
 	User    string    // "ns/alice", or "alice" in the namespace of the Login; "" = the user of the Login

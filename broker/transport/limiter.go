@@ -88,7 +88,7 @@ func (l *limiter) setPer(per int) {
 // acquire reserves a connection for a client, or returns an error that wraps ErrTooManyConnections. release frees it
 // and must be called once.
 func (l *limiter) acquire(addr netip.Addr) (release func(), err error) {
-	key := addressKey(addr)
+	key := limit.OriginOf(addr)
 	if err := l.take(key); err != nil {
 		return nil, err
 	}
@@ -126,17 +126,4 @@ func (l *limiter) release(key netip.Addr) {
 			delete(l.addrs, key)
 		}
 	}
-}
-
-// addressKey returns the key for the limit per address: an IPv4 address, or the /64 that one IPv6 customer has.
-func addressKey(addr netip.Addr) netip.Addr {
-	addr = addr.Unmap()
-	if !addr.Is6() {
-		return addr
-	}
-	p, err := addr.WithZone("").Prefix(64)
-	if err != nil {
-		return addr
-	}
-	return p.Addr()
 }

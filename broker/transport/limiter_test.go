@@ -15,17 +15,6 @@ import (
 	"github.com/madang-chat/madang/internal/test/sim"
 )
 
-func TestAddressKey(t *testing.T) {
-	for in, want := range map[string]string{
-		"192.0.2.1": "192.0.2.1", "::ffff:192.0.2.1": "192.0.2.1", "2001:db8:1:2:3:4:5:6": "2001:db8:1:2::",
-		"fe80::1%eth0": "fe80::", "::1": "::",
-	} {
-		if got := addressKey(netip.MustParseAddr(in)); got.String() != want {
-			t.Errorf("%s counts as %v, want %s", in, got, want)
-		}
-	}
-}
-
 func TestLimiter(t *testing.T) {
 	l := newLimiter(4, 2)
 	take := func(addr string) func() {

@@ -326,7 +326,7 @@ func (l *Listener) admit(conn io.ReadCloser, peer netip.AddrPort) (remote netip.
 		}
 	}
 	if !contains(l.cfg.TrustedProxies, remote.Addr()) {
-		key = addressKey(remote.Addr())
+		key = limit.OriginOf(remote.Addr())
 	}
 	if err = l.limit.take(key); err != nil {
 		l.cfg.Refusals.Add(limitOf(err))

@@ -4,7 +4,7 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/internal/clock"
 )
 
@@ -50,7 +50,7 @@ func newBackOff() *backOff {
 }
 
 func newBackOffKey(login string, addr netip.Addr) backOffKey {
-	return backOffKey{login, hooks.OriginOf(addr)}
+	return backOffKey{login, limit.OriginOf(addr)}
 }
 
 // pause returns how long key must still wait; 0 = it may try. A nil backOff never pauses.

@@ -17,6 +17,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/hooks/webhook"
 	"github.com/madang-chat/madang/internal/turns"
@@ -120,7 +121,7 @@ func (c *Client) CheckLogin(ctx context.Context, l hooks.Login) (*hooks.Account,
 	if !c.cfg.IsForm && !utf8.ValidString(l.Password) { // JSON would turn different passwords into the same text
 		return nil, hooks.Refuse("")
 	}
-	origin := hooks.OriginOf(l.Addr)
+	origin := limit.OriginOf(l.Addr)
 	queued, cancel := context.WithTimeout(ctx, c.cfg.Target.Timeout)
 	defer cancel()
 	if err := c.requests.Acquire(queued, origin); err != nil {

@@ -94,12 +94,7 @@ func Holder(id auth.Identity, addr netip.Addr) Name {
 // Address returns the name of the quota for an address. An IPv6 address counts as its /64, which is what one customer
 // usually gets.
 func Address(addr netip.Addr) Name {
-	addr = addr.Unmap().WithZone("")
-	if addr.Is6() {
-		p, _ := addr.Prefix(64) // 64 is always in range
-		addr = p.Addr()
-	}
-	return Name{"", addr.String()}
+	return Name{"", limit.OriginOf(addr).String()}
 }
 
 // Quota is the quota of one holder. A nil Quota has no limits.
