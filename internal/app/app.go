@@ -231,6 +231,11 @@ func New(cfg *config.Config, o Options) (app *App, err error) {
 	return a, nil
 }
 
+// nodeUp returns the command that announces this start of the node. Repeating it has no effect.
+func (a *App) nodeUp() *command.NodeUp {
+	return &command.NodeUp{Node: a.nodeName(), Boot: a.node.Boot()}
+}
+
 func (a *App) nodeName() string { return nodeName(a.cfg) }
 
 func nodeName(c *config.Config) string {
@@ -301,7 +306,7 @@ func (a *App) Start() {
 // becomeReady commits the start of this node. If needed it also commits the secret of a new cluster and the room of
 // --dev. When all of it is applied, the node accepts clients.
 func (a *App) becomeReady() {
-	first := []command.Command{&command.NodeUp{Node: a.nodeName(), Boot: a.node.Boot()}}
+	first := []command.Command{a.nodeUp()}
 	if a.tokenSecret() == nil {
 		secret := make([]byte, tokenSecretBytes)
 		_, _ = rand.Read(secret)                                                     // never fails (crypto/rand)

@@ -201,7 +201,7 @@ func (a *App) awaitLog(ctx context.Context) error {
 		return nil // a single node has applied what it acknowledged
 	}
 	done := make(chan error, 1)
-	a.commands().Propose(&command.NodeUp{Node: a.nodeName(), Boot: a.node.Boot()}, func(_ command.Result, err error) { done <- err })
+	a.commands().Propose(a.nodeUp(), func(_ command.Result, err error) { done <- err })
 	if a.node.Leader() == "" {
 		return problem.New(problem.NoQuorum, "")
 	}

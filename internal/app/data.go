@@ -92,7 +92,7 @@ func (a *App) openData(o *Options) error {
 		return dataError(dir, errors.Join(err, closePort(cc.Port)))
 	}
 	a.node = node
-	node.SetNoEffect(command.Encode(&command.NodeUp{Node: a.nodeName(), Boot: node.Boot()}))
+	node.SetNoEffect(command.Encode(a.nodeUp()))
 	store.Clock(node.LogTime)
 	a.onStop("log", func(ctx context.Context) error {
 		a.commitTime()
@@ -116,7 +116,7 @@ func (a *App) logFiles() int {
 func (a *App) commitTime() {
 	const quiet = 10 * time.Second
 	if _, last := a.store.Applied(); a.node.IsLeader() && a.node.LogTime()-last > quiet.Milliseconds() {
-		a.commands().Propose(&command.NodeUp{Node: a.nodeName(), Boot: a.node.Boot()}, command.Ignore)
+		a.commands().Propose(a.nodeUp(), command.Ignore)
 	}
 }
 

@@ -55,6 +55,6 @@ func (a *App) awaitOthersProgress(ended <-chan struct{}) bool {
 // cluster would not show that node that it works.
 func (a *App) showProgress() {
 	if a.node.IsLeader() && a.roster.hasOther(func(n *nodeEntry) bool { return n.IsStalled && !n.Draining }) {
-		a.commands().Propose(&command.NodeUp{Node: a.nodeName(), Boot: a.node.Boot()}, command.Ignore)
+		a.commands().Propose(a.nodeUp(), command.Ignore)
 	}
 }
