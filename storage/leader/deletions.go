@@ -165,7 +165,7 @@ func (d *Deletions) memberships(ctx context.Context, del *storage.Deletion) erro
 
 // waitForOutbox waits until all current items of the outbox have been delivered.
 func (d *Deletions) waitForOutbox(ctx context.Context) error {
-	watch := d.Store.WatchFor(func(ch *storage.Changes) bool { return ch.FollowedUp })
+	watch := d.Store.WatchFor(func(ch *storage.Changes) bool { return ch.FollowedUp || ch.Reset })
 	defer watch.Close()
 	last := d.Store.LastOutbox()
 	for {
