@@ -131,8 +131,10 @@ func (t *tx) delRange(from, to []byte) {
 	r := keyRange{from, to}
 	stored, areFew, err := kv.FewKeys(t.s.db, from, to)
 	if err == nil && !areFew {
+		stored = nil // the range deletion covers them
 		t.noteRemoval(from, to)
-		stored, t.removedRanges, err = nil, append(t.removedRanges, r), t.batch.DeleteRange(from, to, nil)
+		t.removedRanges = append(t.removedRanges, r)
+		err = t.batch.DeleteRange(from, to, nil)
 	}
 	if err != nil {
 		t.fail(err)

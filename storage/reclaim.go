@@ -73,7 +73,7 @@ type removals struct {
 
 // noteRemoval records a deletion of the batch for ReclaimSpace. A single key has no end.
 func (t *tx) noteRemoval(from, to []byte) {
-	if len(t.spans) >= t.maxSpans || to != nil && bytes.Compare(from, to) > 0 {
+	if len(t.spans) >= t.maxSpans {
 		return
 	}
 	from = bytes.Clone(from)
