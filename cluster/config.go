@@ -59,8 +59,8 @@ type Config struct {
 	LogAge            time.Duration // older entries are deleted in spite of these two; 0: no limit. See logage.go
 	SegmentBytes      int           // size of a log segment
 
-	// FreeBytes returns the space that the log may still take on its disk. Compaction then keeps further segments for nodes
-	// that are away: up to a quarter of that space and the log together, and MaxSegments. nil: it keeps no more.
+	// FreeBytes returns the disk space that the log may still take. If it is set, compaction keeps extra segments for nodes
+	// that are away. The limit is a quarter of the sum of that space and the log's size, and at most MaxSegments.
 	FreeBytes   func() int64
 	MaxSegments int // each has a file descriptor
 

@@ -12,12 +12,13 @@ import (
 // the write while other goroutines continue the heartbeats, so the leader stays and nothing is committed (consul issue
 // 3552).
 //
-// So the node watches the writes for which raft waits: appends to the log, term and vote, and the store's Apply. Apply
-// counts only while a single file operation of the store takes as long, since a busy processor delays it too. If one
+// So the node watches the writes for which raft waits: appends to the log, term and vote, and the store's Apply. If one
 // of them takes longer than Config.DiskPatience, the node leaves raft: it makes no calls and refuses those of other
 // nodes. If it led, the other nodes elect a new leader after their heartbeat timeout. If it followed, the leader does
 // not count on it. No acknowledged command is lost, since acknowledgements come from Apply, which follows those writes.
 // When the write ends, the node takes part again and learns who leads.
+//
+// A busy processor also delays Apply. So a slow Apply counts only while a file operation of the store exceeds DiskPatience too.
 //
 // A transfer of leadership would not help: it goes through raft's main loop, which is blocked.
 type stalls struct {

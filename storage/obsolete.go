@@ -18,7 +18,7 @@ import (
 const supersedesProperty = "madang.supersedes"
 
 // supersedesCollector computes that property. Any record may supersede another, except a plain write of a row with
-// onlyGrows. Pebble keeps a write that follows a deletion of its key apart from those.
+// onlyGrows. A write after a deletion of its key is not plain: Pebble gives it another kind.
 type supersedesCollector struct{ supersedes bool }
 
 func (c *supersedesCollector) AddPointKey(k sstable.InternalKey, _ []byte) error {
@@ -44,8 +44,8 @@ func (*supersedesCollector) AddCollectedWithSuffixReplacement(_, _, _ []byte) er
 	return errors.ErrUnsupported
 }
 
-// supersedes reports whether a table may delete or overwrite personal data in older tables. A table that has meanwhile been
-// compacted does.
+// supersedes reports whether a table may delete or overwrite personal data in older tables. It returns true for a table
+// that a compaction has replaced meanwhile.
 func (s *Store) supersedes(table *pebble.SSTableInfo) (bool, error) {
 	k := table.Smallest.UserKey
 	levels, err := s.tables(pebble.WithProperties(), pebble.WithKeyRangeFilter(k, append(slices.Clip(k), 0)))
@@ -58,9 +58,10 @@ func (s *Store) supersedes(table *pebble.SSTableInfo) (bool, error) {
 	return true, err
 }
 
-// spanOfKey ends each table with its kind of keys. Every flush has a few deletions, and purging them must not take new
-// messages along, which touch all older tables. Only kinds that a new message does not read get zstd, which triples
-// the time of a read.
+// spanOfKey gives each kind of key its own tables. Otherwise a purge of a few deletions would also compact the new messages,
+// which overlap all older tables.
+//
+// zstd makes an uncached read several times slower. So it is used only for kinds that Apply does not read for a new message.
 func spanOfKey(first []byte) (policy pebble.SpanPolicy, end []byte, err error) {
 	kind := first[:min(len(first), 1)]
 	policy.PreferFastCompression = !bytes.Contains([]byte{prefixEntry, prefixCIDBySeq, prefixSearch, prefixNamingRoom, prefixNamingSection}, kind)

@@ -17,7 +17,8 @@ import (
 // Pebble keeps a deleted or overwritten value until a compaction meets it together with the newer record. Only new
 // writes cause compactions, so on a quiet node the value would stay for ever.
 
-// keyPurged is present if the tables have no value that a write before level 4 superseded. Those writes do not show that they do.
+// keyPurged is present if the tables have no value that was deleted or overwritten before level 4. The tables' property
+// does not reveal all of those older writes.
 const keyPurged = string(prefixPurged)
 
 // Purge removes from the files the personal data that was deleted or overwritten before the call. It compacts the tables that

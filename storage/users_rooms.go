@@ -15,8 +15,10 @@ import (
 // From level 4 on, an index leads from a user to all rooms whose records name them. A long room also has a key for each
 // section of its log that names them. Erasure and export read only these. The index may list too much, never too little.
 
-// sectionSeqs is the length of a section. The first one is always read, and needs no keys. In an inbox its keys list all
-// users that were ever named, since their keys have the name of the inbox's user and must go with that user.
+// sectionSeqs is the number of seqs in a section. Section 0 is always read, so a room needs no keys for it.
+//
+// An inbox uses the keys of section 0 to list every user it has ever named. The index keys of these users contain the name
+// of the inbox's owner. The list lets an erasure of the owner find and delete those keys.
 const sectionSeqs = 1024
 
 func namingRoomKey(k RoomKey, user string) []byte {

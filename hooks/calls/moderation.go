@@ -262,7 +262,7 @@ func (c *Calls) commitAction(ctx context.Context, id auth.Identity, room string,
 		case err != nil:
 			return Acted{}, c.StoreError(err)
 		case ended != nil:
-			c.cfg.Log.Propose(ended, command.Ignore) // the log keeps it before the action
+			c.cfg.Log.Propose(ended, command.Ignore) // no need to wait: it is applied before cmd
 		}
 	}
 	res, err := c.Write(ctx, cmd)

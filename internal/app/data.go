@@ -102,8 +102,8 @@ func (a *App) openData(o *Options) error {
 	return nil
 }
 
-// logFiles returns the file descriptors that the store leaves to a long log. Only nodes that are away need one, and without
-// cluster.log_age it would keep erased data.
+// logFiles returns the number of file descriptors reserved for a long raft log, from which returning nodes catch up.
+// Without cluster.log_age the log stays short, since it would keep erased data.
 func (a *App) logFiles() int {
 	if !a.cfg.Cluster.HasPeers() || a.cfg.Cluster.LogAge == 0 {
 		return 0

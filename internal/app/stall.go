@@ -51,8 +51,8 @@ func (a *App) awaitOthersProgress(ended <-chan struct{}) bool {
 	return true
 }
 
-// showProgress lets the leader commit a command without effect while a node with a hung disk keeps its clients. A quiet
-// cluster would not show that node that it works.
+// showProgress lets the leader commit a command without effect while a node with a hung disk keeps its clients. From new
+// commits, that node learns that the cluster works without it.
 func (a *App) showProgress() {
 	if a.node.IsLeader() && a.roster.hasOther(func(n *nodeEntry) bool { return n.IsStalled && !n.Draining }) {
 		a.commands().Propose(a.nodeUp(), command.Ignore)
