@@ -10,17 +10,12 @@ check() { step make "$@"; }
 
 scripts/deps.sh test unit race chaos clients browser services || exit
 
-# Nothing runs beside Chromium. It has its own process session, and Linux applies nice only within one (autogroup in sched(7)).
-check web test-docs -j2 --output-sync
-check test-browser
-check test-mobile MADANG_TEST_SLOW=1
-
 # Tests of real nodes mostly wait. Meanwhile the checks without timeouts use the idle processors.
 in_background make -k lint systems fuzz FUZZTIME="${FUZZTIME:-2s}"
 check vulnerabilities
-check test-sockets
 check test-full
 check race
+check test-sockets
 check test-portable
 check test-library
 check test-clients
@@ -36,6 +31,11 @@ await_background
 check chaos ROUNDS="${ROUNDS:-1}"
 check soak DURATION="${DURATION:-1m}"
 check trace
+
+# Nothing runs beside Chromium. It has its own process session, and Linux applies nice only within one (autogroup in sched(7)).
+check web test-docs -j2 --output-sync
+check test-browser
+check test-mobile MADANG_TEST_SLOW=1
 
 print_times
 ! has_failures
