@@ -69,8 +69,9 @@ func TestWritesPerMessage(t *testing.T) {
 				t.Errorf("%d commands for %d messages", commands, messages)
 			}
 			// Entry, head, numbering, answers, applied index, chain and the writer's mark (storage.TestWritesPerMessage).
-			if keys > 7+2*placesSpare/float64(messages) {
-				t.Errorf("%.2f keys per message", keys)
+			// The new room takes five more, and so does each periodic command. One of these may still lack its answer.
+			if want := 7*messages + 5 + 5*(commands-messages+1); storeAfter.BatchKeys-store.BatchKeys > want {
+				t.Errorf("%.2f keys per message, want %d in all", keys, want)
 			}
 		})
 	}
