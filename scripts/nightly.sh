@@ -13,10 +13,10 @@ scripts/deps.sh test unit race chaos clients browser services || exit
 # Tests of real nodes mostly wait. Meanwhile the checks without timeouts use the idle processors.
 in_background make -k lint systems fuzz FUZZTIME="${FUZZTIME:-2s}"
 check vulnerabilities
-check test-full
-check race
 check test-sockets
 check test-portable
+check test-full
+check race
 check test-library
 check test-clients
 check test-services
