@@ -287,11 +287,11 @@ type tx struct {
 
 	newPushes []UserKey // users whose push tokens have changed
 
-	changed Changes
-	renamed bool // the index of users changed
-	stats   Stats
-	scratch command.Append
-	err     error
+	changed  Changes
+	newNames []indexedUser
+	stats    Stats
+	scratch  command.Append
+	err      error
 }
 
 // txMemory is the part of a tx that the next batch uses again.
@@ -371,8 +371,8 @@ func (t *tx) publish() {
 	s.plain.erase(t.erasedUpto)
 	s.rooms.evict(t.drafts)
 	s.watchers.add(&t.changed)
-	if t.renamed {
-		s.names.changes.Add(1)
+	if len(t.newNames) > 0 {
+		s.names.add(t.newNames)
 	}
 	s.metaMu.Lock()
 	s.meta, s.feed, s.level, s.isMigrated = t.meta, t.feed, t.level, t.isMigrated

@@ -42,7 +42,7 @@ func (s *Store) Swap(dir string) error {
 	if err == nil {
 		err = s.replace(dir)
 	}
-	s.names.changes.Add(1)
+	s.names.invalidate()
 	s.watchers.wake(reset)
 	if err != nil {
 		s.rooms.reset(s.opts.Rooms)

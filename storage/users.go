@@ -309,7 +309,6 @@ func (t *tx) updateUserIndex(k UserKey, was, is *userRecord) {
 		return out
 	}
 	before, after := places(was), places(is)
-	t.renamed = t.renamed || !slices.Equal(before, after)
 	for _, fold := range before {
 		if !slices.Contains(after, fold) {
 			t.delUncached(userIndexKey(k, fold))
@@ -318,6 +317,7 @@ func (t *tx) updateUserIndex(k UserKey, was, is *userRecord) {
 	for _, fold := range after {
 		if !slices.Contains(before, fold) {
 			t.setUncached(userIndexKey(k, fold), []byte{recordVersion})
+			t.newNames = append(t.newNames, indexedUser{k.NS, fold, k.User})
 		}
 	}
 }

@@ -3,6 +3,7 @@ package storage
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -38,7 +39,7 @@ func (s *Store) findUsers(ns, fold, after string, limit, work int) (out FoundUse
 	if limit <= 0 || ns == "" {
 		return out, nil
 	}
-	changes := s.names.changes.Load() // before the snapshot, which therefore has these changes
+	recent, count := s.names.recent() // before the snapshot, which therefore has these keys
 	err = s.snapshot(func(r pebble.Reader) error {
 		f := &userFinder{
 			r: r, ns: ns, prefix: key(prefixUserIndex, ns), fold: []byte(fold), part: []byte(text.Fold(fold)), limit: limit, work: work, out: &out,
@@ -58,11 +59,11 @@ func (s *Store) findUsers(ns, fold, after string, limit, work int) (out FoundUse
 		if len(f.part) == 0 {
 			return nil
 		}
-		rows, err := s.names.rowsOf(r, ns, changes)
+		rows, added, err := s.names.rowsOf(r, ns, recent, count)
 		if err != nil {
 			return err
 		}
-		return f.addBySubstring(rows, found, user)
+		return f.addBySubstring(rows, added, found, user)
 	})
 	return out, err
 }
@@ -121,7 +122,7 @@ func (f *userFinder) addByPrefix(found, user string) error {
 
 // addBySubstring adds the users whose id or name contains f.fold, without those of addByPrefix. It looks at the whole index, in
 // memory unless rows is nil.
-func (f *userFinder) addBySubstring(rows *nameRows, found, user string) error {
+func (f *userFinder) addBySubstring(rows *nameRows, added []indexedUser, found, user string) error {
 	collect := f.collect(inside, func(found, id []byte) (bool, error) {
 		if !f.contains(found) || bytes.HasPrefix(found, f.fold) {
 			return false, nil
@@ -142,7 +143,39 @@ func (f *userFinder) addBySubstring(rows *nameRows, found, user string) error {
 	if rows == nil {
 		return f.scan(f.after(found, user), kv.End(f.prefix), collect)
 	}
-	return rows.each(f.part, found, user, collect)
+	return f.merge(rows, added, indexedUser{found: found, user: user}, collect)
+}
+
+// merge calls collect for the matching rows and added keys after a key, in the order of the index.
+func (f *userFinder) merge(rows *nameRows, added []indexedUser, after indexedUser, collect func(found, user []byte) (bool, error)) error {
+	var waiting []indexedUser
+	for _, k := range added {
+		if k.ns == f.ns && k.compare(after) > 0 && f.contains([]byte(k.found)) {
+			waiting = append(waiting, k)
+		}
+	}
+	slices.SortFunc(waiting, indexedUser.compare)
+	waiting = slices.Compact(waiting)
+	more := true
+	err := rows.each(f.part, after.found, after.user, func(found, user []byte) (_ bool, err error) {
+		for ; more && err == nil && len(waiting) > 0; waiting = waiting[1:] {
+			order := waiting[0].compare(indexedUser{found: string(found), user: string(user)})
+			if order > 0 {
+				break
+			}
+			if order < 0 {
+				more, err = collect([]byte(waiting[0].found), []byte(waiting[0].user))
+			}
+		}
+		if more && err == nil {
+			more, err = collect(found, user)
+		}
+		return more, err
+	})
+	for ; more && err == nil && len(waiting) > 0; waiting = waiting[1:] {
+		more, err = collect([]byte(waiting[0].found), []byte(waiting[0].user))
+	}
+	return err
 }
 
 // scan calls collect for a part of the index.

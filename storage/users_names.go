@@ -2,10 +2,11 @@ package storage
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
+	"maps"
 	"sort"
 	"sync"
-	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -13,18 +14,56 @@ import (
 	"github.com/madang-chat/madang/storage/kv"
 )
 
-// userNames keeps the user index of a namespace in memory, as one text. A search for a part of a name reads all of it,
-// which takes much longer from the store. The text is made at the first search after a name has changed.
+// userNames keeps the user index of each searched namespace in memory, as one text. A search for a part of a name reads
+// all of it, which takes much longer from the store. Keys that came later are in a short list, and the text is made again
+// when that list has dropped one of them. Deleted keys stay, since the search checks each match in the store.
 type userNames struct {
-	changes atomic.Uint64 // number of batches that changed the index of any namespace
+	mu    sync.Mutex // held while a text is made, so Apply never takes it
+	texts map[string]nameText
 
-	mu   sync.Mutex
-	ns   string    // the namespace that was searched last
-	made uint64    // value of changes before the text was made
-	rows *nameRows // nil = too large
+	addedMu sync.Mutex
+	added   []indexedUser // oldest first
+	dropped uint64        // number of keys before added
 }
 
-// maxNames limits the text, in bytes. It is enough for about a million users; larger namespaces are read from the store.
+type nameText struct {
+	rows *nameRows // nil = too large
+	made uint64    // number of added keys that it has
+}
+
+// indexedUser is a key of the user index.
+type indexedUser struct{ ns, found, user string }
+
+func (a indexedUser) compare(b indexedUser) int {
+	return cmp.Or(cmp.Compare(a.found, b.found), cmp.Compare(a.user, b.user))
+}
+
+const maxAddedNames = 4096
+
+// add records the keys of a committed batch.
+func (n *userNames) add(keys []indexedUser) {
+	n.addedMu.Lock()
+	defer n.addedMu.Unlock()
+	n.added = append(n.added, keys...)
+	excess := max(len(n.added)-maxAddedNames, 0)
+	n.added, n.dropped = n.added[excess:], n.dropped+uint64(excess)
+}
+
+// invalidate outdates all texts.
+func (n *userNames) invalidate() {
+	n.addedMu.Lock()
+	defer n.addedMu.Unlock()
+	n.added, n.dropped = nil, n.dropped+uint64(len(n.added))+1
+}
+
+// recent returns the newest keys, and the number of all keys so far.
+func (n *userNames) recent() (keys []indexedUser, count uint64) {
+	n.addedMu.Lock()
+	defer n.addedMu.Unlock()
+	return n.added, n.dropped + uint64(len(n.added))
+}
+
+// maxNames limits all texts together, in bytes. It is enough for about a million users; larger namespaces are read from the store.
 const maxNames = 64 << 20
 
 // nameRows has the keys of a user index, in order. A row is the text without case and accents, the text in the index if
@@ -34,13 +73,43 @@ type nameRows struct {
 	starts []uint32
 }
 
-// rowsOf returns the rows of a namespace, or nil if they are too large. changes is the value from before r was made.
-func (n *userNames) rowsOf(r pebble.Reader, ns string, changes uint64) (*nameRows, error) {
+// rowsOf returns the rows of a namespace, or nil if they are too large, and those of the recent keys that the rows may
+// lack. recent and count are from before r was made.
+func (n *userNames) rowsOf(r pebble.Reader, ns string, recent []indexedUser, count uint64) (*nameRows, []indexedUser, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.ns == ns && (n.made >= changes || n.rows == nil) {
-		return n.rows, nil
+	t, isKnown := n.texts[ns]
+	if isKnown && t.rows == nil {
+		return nil, nil, nil
 	}
+	if behind := count - min(t.made, count); isKnown && behind <= uint64(len(recent)) {
+		return t.rows, recent[len(recent)-int(behind):], nil
+	}
+	rows, err := readNameRows(r, ns)
+	if err != nil {
+		return nil, nil, err
+	}
+	if n.texts == nil {
+		n.texts = map[string]nameText{}
+	}
+	delete(n.texts, ns)
+	size := rows.size()
+	maps.DeleteFunc(n.texts, func(_ string, t nameText) bool {
+		size += t.rows.size()
+		return size > maxNames
+	})
+	n.texts[ns] = nameText{rows, count}
+	return rows, nil, nil
+}
+
+func (n *nameRows) size() int {
+	if n == nil {
+		return 0
+	}
+	return len(n.all)
+}
+
+func readNameRows(r pebble.Reader, ns string) (*nameRows, error) {
 	rows := &nameRows{}
 	prefix := key(prefixUserIndex, ns)
 	err := kv.Scan(r, prefix, nil, func(k, _ []byte) (bool, error) {
@@ -63,7 +132,6 @@ func (n *userNames) rowsOf(r pebble.Reader, ns string, changes uint64) (*nameRow
 	if len(rows.all) >= maxNames {
 		rows = nil
 	}
-	n.ns, n.made, n.rows = ns, changes, rows
 	return rows, nil
 }
 

@@ -214,9 +214,9 @@ func TestFindUsers(t *testing.T) {
 		"철수": {"kim"}, "nn": {"Anna", "ann", "bob"}, "b": {"bob"}, "ed": {"ann"}, "i": {"kim"}, "o": {"bob"}, "/": {"bob"},
 	} {
 		for i, work := range []int{findWork, 3, 2, 1, findWork, 3, 2, 1} {
-			l.s.names.ns, l.s.names.rows = "", nil
+			l.s.names.texts = nil
 			if i < 4 { // as if there were too many for the memory
-				l.s.names.ns = "chat"
+				l.s.names.texts = map[string]nameText{"chat": {}}
 			}
 			var got []string
 			for after := ""; ; {
