@@ -104,8 +104,9 @@ func (s *Store) ReportsBy(u UserKey, f func(*ReportedMessage, UserReport) (more 
 }
 
 // OldReports calls f with the room and the seqs for each DropReports that removes the reports before a log time, until f
-// returns false. f may use the store.
-func (s *Store) OldReports(before int64, f func(k RoomKey, seqs []uint64) (more bool)) error {
+// returns false. f may use the store. oldest is the earliest time of all reports that it has seen, or Never.
+func (s *Store) OldReports(before int64, f func(k RoomKey, seqs []uint64) (more bool)) (oldest int64, err error) {
+	oldest = Never
 	var room RoomKey
 	var seqs []uint64
 	more := true
@@ -114,12 +115,12 @@ func (s *Store) OldReports(before int64, f func(k RoomKey, seqs []uint64) (more 
 			more, seqs = f(room, seqs), nil
 		}
 	}
-	err := s.pages(reportPrefix(reportKindMessage), func(_ pebble.Reader, k, v []byte) (func() bool, error) {
+	err = s.pages(reportPrefix(reportKindMessage), func(_ pebble.Reader, k, v []byte) (func() bool, error) {
 		var m ReportedMessage
 		if err := decodeRecord(v, &m); err != nil {
 			return nil, fmt.Errorf("reports %q: %w", k, err)
 		}
-		if m.LastAt >= before {
+		if oldest = min(oldest, m.LastAt); m.LastAt >= before {
 			return nil, nil
 		}
 		return func() bool {
@@ -131,5 +132,5 @@ func (s *Store) OldReports(before int64, f func(k RoomKey, seqs []uint64) (more 
 		}, nil
 	})
 	flush()
-	return err
+	return oldest, err
 }

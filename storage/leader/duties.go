@@ -39,6 +39,7 @@ type Duties struct {
 	wills, sessions schedule[storage.SessionID]
 	trims, expiries schedule[storage.RoomKey]
 	dedupe          dedupe // for which trims was filled
+	reportsDue      int64  // log time until which no report is too old
 	removing        *semaphore.Weighted
 }
 
