@@ -26,8 +26,9 @@ type ids map[string]struct{}
 // news is what has changed in a desk since the last round.
 type news struct {
 	conversations ids
-	isTeam        bool // the room desk, its state or a user
-	isAll         bool // any conversation may be affected
+	isTeam        bool     // the room desk, its state or a user
+	isAll         bool     // any conversation may be affected
+	deleted       []string // users, other than visitors, whose deletion may have begun
 }
 
 // term is the memory of the job while this node leads. It only says which conversations to compare, and when.
@@ -39,6 +40,7 @@ type term struct {
 
 	situation situation
 	tickets   map[string]ticket
+	operators map[string]bool  // that the status of a compared conversation has named
 	backlog   ids              // to compare when no change waits
 	due       map[string]int64 // log times of the next comparisons
 	nextDue   int64            // not after any of them
@@ -48,7 +50,7 @@ type term struct {
 func runTerm(ctx context.Context, j *Job) error {
 	t := &term{
 		Job: j, news: news{conversations: ids{}, isTeam: true, isAll: true}, situation: situation{ns: j.Desk.Namespace, keep: j.Desk.Keep},
-		tickets: map[string]ticket{}, backlog: ids{}, due: map[string]int64{}, nextDue: math.MaxInt64,
+		tickets: map[string]ticket{}, operators: map[string]bool{}, backlog: ids{}, due: map[string]int64{}, nextDue: math.MaxInt64,
 	}
 	watch := j.Store.WatchFor(t.collect)
 	defer watch.Close()
@@ -97,7 +99,9 @@ func (t *term) collect(c *storage.Changes) (isNews bool) {
 	}
 	for k := range c.Users {
 		if k.NS == ns && !note(k.User, hooks.VisitorPrefix) {
-			n.isTeam, n.isAll = true, n.isAll || c.Deletions // the status of any room may name a deleted operator
+			if n.isTeam = true; c.Deletions {
+				n.deleted = append(n.deleted, strings.Clone(k.User))
+			}
 		}
 	}
 	if c.Reset {
@@ -126,7 +130,7 @@ func (t *term) takeWork() (ids, error) {
 			}
 		}
 	}
-	if n.isAll {
+	if n.isAll || slices.ContainsFunc(n.deleted, func(user string) bool { return t.operators[user] }) {
 		if err := t.findAll(work); err != nil {
 			return nil, err
 		}
@@ -189,7 +193,7 @@ func (t *term) runRound(ctx context.Context, work ids) {
 		delete(t.due, id)
 		c, err := readConversation(t.Store, &t.situation, id)
 		if err == nil {
-			read = append(read, c)
+			read, t.operators[c.status.value.Operator.ID] = append(read, c), true
 		} else if !errors.Is(err, errForeignRoom) {
 			failed[id] = err
 		}
