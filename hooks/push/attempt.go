@@ -111,6 +111,7 @@ func (a *attempt) makeNote() (*provider.Note, result) {
 		if a.shown.has(k, user) || !a.isActive(k.NS, user) { // a newer push has replaced the notification
 			return nil, r
 		}
+		a.cfg.Service.badges.Delete(a.userKey()) // no later push would correct a badge that is too high
 		note.Badge = a.badge()
 		return note, r
 	}
@@ -222,6 +223,9 @@ func (s *Sender) isActive(ns, user string) bool {
 
 // badge returns the number for the icon of the user's app. After an error of the store it may be too low.
 func (a *attempt) badge() int {
-	sum, _ := a.cfg.Service.Badge(a.to.room.NS, a.to.user)
-	return int(sum)
+	return int(a.cfg.Service.recentBadge(a.userKey()))
+}
+
+func (a *attempt) userKey() storage.UserKey {
+	return storage.UserKey{NS: a.to.room.NS, User: a.to.user}
 }

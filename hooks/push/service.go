@@ -48,6 +48,7 @@ type Service struct {
 	log      *slog.Logger
 	settings atomic.Pointer[Settings]
 	results  *prometheus.CounterVec
+	badges   sync.Map // uint64 by storage.UserKey; see recentBadge
 	warnings sync.Map // *rate.Sometimes by warning
 
 	sendQuotas *quota.Quotas // of push.send, by recipient
@@ -124,14 +125,4 @@ func (s *Service) Drop(ctx context.Context, ns, user string, p storage.Push) {
 	case <-done:
 	case <-ctx.Done():
 	}
-}
-
-// Badge returns the number of unread messages and mentions that notify a user, over all rooms.
-func (s *Service) Badge(ns, user string) (badge uint64, err error) {
-	now := s.store.Now()
-	err = s.store.MarkedRooms(ns, user, func(r storage.MarkedRoom) bool {
-		badge += r.Badge(now)
-		return true
-	})
-	return badge, err
 }
