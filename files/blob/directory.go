@@ -3,9 +3,11 @@ package blob
 import (
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -143,23 +145,29 @@ func (d *directory) setAsideLocked(file digest) error {
 // unknown returns the path of a name in unknownDir.
 func (d *directory) unknown(name string) string { return filepath.Join(d.root, unknownDir, name) }
 
-// list returns the names of each file in the directory. Until endListing, wasPlaced reports the files that arrive later.
-func (d *directory) list() (map[digest]nameSet, error) {
+// beginListing makes wasPlaced report the files that arrive from now on, until endListing.
+func (d *directory) beginListing() {
 	d.mu.Lock()
+	defer d.mu.Unlock()
 	d.placed = map[digest]struct{}{}
-	d.mu.Unlock()
+}
+
+// list returns the names of each file whose digest begins with a byte from first to below end. It ends after the
+// subdirectory with which it has maxFiles.
+func (d *directory) list(first, maxFiles int) (all map[digest]nameSet, end int, err error) {
 	subs, err := d.disk.List(d.root)
 	if err != nil {
-		return nil, ignoreMissing(err)
+		return nil, len(subdirectories{}), ignoreMissing(err)
 	}
-	all := map[digest]nameSet{}
-	for _, sub := range subs {
-		if len(sub) != 2 || strings.Trim(sub, "0123456789abcdef") != "" {
+	all = map[digest]nameSet{}
+	for end = first; end < len(subdirectories{}) && len(all) < maxFiles; end++ {
+		sub := fmt.Sprintf("%02x", end)
+		if !slices.Contains(subs, sub) {
 			continue
 		}
 		names, err := d.disk.List(filepath.Join(d.root, sub))
 		if ignoreMissing(err) != nil {
-			return nil, err
+			return nil, 0, err
 		}
 		for _, name := range names {
 			if file, ending, ok := splitName(name); ok && name[:2] == sub {
@@ -167,7 +175,7 @@ func (d *directory) list() (map[digest]nameSet, error) {
 			}
 		}
 	}
-	return all, nil
+	return all, end, nil
 }
 
 func (d *directory) notePlacedLocked(file digest) {

@@ -1,6 +1,7 @@
 package blob
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -128,46 +129,67 @@ func (s *Store) repair(ctx context.Context, isVoter bool) (compareTime time.Dura
 	return compareTime, err
 }
 
-// compare lists the directory, waits for the log, and then reads the records. A record is committed before its bytes
-// are stored. So a listed copy without a record was dropped, however far the node lagged.
+// maxListed limits the names in memory to about 40 MB. A larger directory needs several passes over the records.
+const maxListed = 1 << 20
+
+// compare finds the missing files, and removes the copies without a record.
 func (s *Store) compare(ctx context.Context, isVoter bool) (hasCopies bool, err error) {
-	copies, err := s.dir.list()
+	s.dir.beginListing()
 	defer s.dir.endListing()
-	if err != nil {
-		return false, err
+	orphans := map[digest]nameSet{}
+	for first := 0; first < len(subdirectories{}); {
+		copies, end, err := s.dir.list(first, cmp.Or(s.cfg.MaxListed, maxListed))
+		if hasCopies = hasCopies || len(copies) > 0; err == nil {
+			err = s.comparePart(ctx, isVoter, copies, func(file digest) bool { return int(file[0]) >= first && int(file[0]) < end })
+		}
+		if err != nil {
+			return false, err
+		}
+		maps.Copy(orphans, copies)
+		first = end
 	}
-	if hasCopies = len(copies) > 0; hasCopies {
+	s.mu.Lock()
+	s.lacks.isCounted = isVoter && !s.repairs.isDue
+	s.mu.Unlock()
+	return hasCopies, s.removeOrphans(ctx, orphans)
+}
+
+// comparePart waits for the log, reads the records, and leaves only the orphans in copies. A record is committed before
+// its bytes are stored. So a listed copy without a record was dropped, however far the node lagged.
+func (s *Store) comparePart(ctx context.Context, isVoter bool, copies map[digest]nameSet, isInPart func(digest) bool) error {
+	if len(copies) > 0 {
 		waiting, cancel := context.WithTimeout(ctx, barrierTime)
 		defer cancel()
 		if err := s.cfg.Barrier(waiting); err != nil {
-			return false, err
+			return err
 		}
 	}
 	s.mu.Lock()
 	stale := maps.Clone(s.lacks.files)
 	s.mu.Unlock()
-	err = s.cfg.Records.EachFile(func(f storage.File) error {
+	err := s.cfg.Records.EachFile(func(f storage.File) error {
 		file := digestOf(f.Key)
 		need := hasFile
 		if f.Thumb != nil {
 			need |= hasThumb
 		}
-		if isVoter && !f.InBucket && copies[file]&need != need && s.findLack(f.Key) {
+		if isVoter && !f.InBucket && isInPart(file) && copies[file]&need != need && s.findLack(f.Key) {
 			delete(stale, file)
 		}
 		delete(copies, file)
 		return ctx.Err()
 	})
 	if err != nil {
-		return false, err
+		return err
 	}
 	s.mu.Lock()
+	defer s.mu.Unlock()
 	for file := range stale {
-		s.lacks.set(file, notLacking)
+		if isInPart(file) {
+			s.lacks.set(file, notLacking)
+		}
 	}
-	s.lacks.isCounted = isVoter && !s.repairs.isDue
-	s.mu.Unlock()
-	return hasCopies, s.removeOrphans(ctx, copies)
+	return nil
 }
 
 // removeOrphans deletes the copies that have no record. If the directory is older than the node's data, the data may be

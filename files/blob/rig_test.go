@@ -175,7 +175,8 @@ func (n *node) start() {
 func (n *node) startUntil(ready <-chan struct{}) {
 	n.rig.change(func() { n.listener = &listener{conns: make(chan net.Conn), closed: make(chan struct{})} })
 	n.Store = blob.New(blob.Config{
-		Dir: filesDir, Disk: faultyDisk{clustertest.Disk(n.fs), n}, Receipt: "/data/raft/files", Descriptors: 64,
+		MaxListed: 2, // so that repairs need several passes
+		Dir:       filesDir, Disk: faultyDisk{clustertest.Disk(n.fs), n}, Receipt: "/data/raft/files", Descriptors: 64,
 		Usage:    func(string) (uint64, uint64, error) { return n.free.Load(), 1 << 40, nil },
 		DiskFree: func() int64 { return diskFree },
 		Records:  n.records, Log: n.rig, Cluster: n, Ready: ready, Barrier: n.barrier, Bucket: n.rig.bucket,

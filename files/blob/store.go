@@ -74,6 +74,7 @@ type Config struct {
 	Usage       func(dir string) (free, total uint64, err error)
 	DiskFree    func() int64 // files.disk_free
 	Descriptors int          // file descriptors for files and their connections
+	MaxListed   int          // names in memory during a repair; 0 = maxListed
 
 	Records Records
 	Log     command.Log
