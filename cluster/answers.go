@@ -71,7 +71,7 @@ func (p *proposer) advance() {
 		return
 	}
 	p.sent = max(p.sent, p.head)
-	if full := p.full.Load(); full != nil && p.bytes < p.limits.pendingBytes {
+	if full := p.full.Load(); full != nil && !p.isFullLocked() {
 		p.full.Store(nil)
 		close(*full)
 	}

@@ -261,7 +261,7 @@ func (n *Node) Ready() <-chan struct{} { return n.ready }
 // Pending returns the number of commands without an answer and their approximate memory.
 func (n *Node) Pending() (commands int, bytes int64) { return n.prop.pending() }
 
-// Space returns nil while less than Config.PendingBytes are pending. Otherwise it returns a channel that is closed when
+// Space returns nil while less than Config.PendingBytes and maxPending commands wait. Otherwise it returns a channel that is closed when
 // there is space again. Callers should not read from their clients until then. It costs one atomic load.
 func (n *Node) Space() <-chan struct{} { return n.prop.space() }
 

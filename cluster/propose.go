@@ -180,7 +180,7 @@ func (p *proposer) propose(data []byte, done func([]byte, error)) {
 	*p.at(p.tail) = command{data: data, done: done}
 	p.tail++
 	p.bytes += size
-	if p.bytes >= p.limits.pendingBytes && p.full.Load() == nil {
+	if p.isFullLocked() && p.full.Load() == nil {
 		full := make(chan struct{})
 		p.full.Store(&full)
 	}
@@ -199,7 +199,7 @@ func (p *proposer) setPending(bytes int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.limits.pendingBytes = bytes
-	if full := p.full.Load(); full != nil && p.bytes < bytes {
+	if full := p.full.Load(); full != nil && !p.isFullLocked() {
 		p.full.Store(nil)
 		close(*full)
 	}
@@ -452,6 +452,14 @@ func (p *proposer) stop(giveUp <-chan struct{}) {
 	case <-giveUp:
 	case <-time.After(stuckAfter):
 	}
+}
+
+// maxPending is the number of commands from which callers wait. The limit of bytes alone admits a million small ones, and
+// their clients would time out.
+const maxPending = 1 << 15
+
+func (p *proposer) isFullLocked() bool {
+	return p.bytes >= p.limits.pendingBytes || p.tail-p.head >= maxPending
 }
 
 // space returns nil while there is space for commands. Otherwise it returns a channel that is closed when there is

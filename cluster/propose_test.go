@@ -278,3 +278,19 @@ func TestWhatArrivesGathersWhileEntriesAreInFlight(t *testing.T) {
 		t.Fatal("propose after stop is not answered")
 	}
 }
+
+func TestManySmallCommandsMakeCallersWait(t *testing.T) {
+	p := newProposer("node", 7, nil, nil, proposeLimits{entryBytes: 1000, entryCommands: 100, inFlight: 1, pendingBytes: 1 << 30})
+	for i := range maxPending {
+		if p.space() != nil {
+			t.Fatalf("callers wait after %d commands", i)
+		}
+		p.propose([]byte("x"), func([]byte, error) {})
+	}
+	if p.space() == nil {
+		t.Fatal("callers do not wait")
+	}
+	if p.resolve(1, make([][]byte, 1), [][]byte{{1}}); p.space() != nil {
+		t.Error("callers still wait after an answer")
+	}
+}
