@@ -73,12 +73,16 @@ func growStack(i int) byte {
 
 // accept makes a client of the connection, and ends its turn.
 func (a *arrival) accept() *client {
-	defer func() {
-		if a.answered && a.err == nil {
-			a.b.connects.Leave()
-		}
-	}()
+	defer a.endTurn()
 	return a.b.connect(a)
+}
+
+// endTurn lets the next CONNECT proceed, if this one has a turn.
+func (a *arrival) endTurn() {
+	if a.answered && a.err == nil {
+		a.answered = false
+		a.b.connects.Leave()
+	}
 }
 
 // awaitTurn waits until the CONNECT may be handled. It returns an error when the CONNECT is refused.

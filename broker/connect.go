@@ -91,6 +91,7 @@ func (b *Broker) connect(a *arrival) *client {
 	_ = conn.SetReadDeadline(time.Time{}) // not later: shutDown can set a deadline as soon as the broker has the client
 	c, err := b.accept(a, &pk)
 	if err != nil {
+		a.endTurn() // a refusal can be delayed
 		b.recordLoginRefused(conn, &pk, err)
 		b.refuse(conn, pk.ProtocolVersion, pk.Properties.MaximumPacketSize, err)
 		return nil

@@ -211,7 +211,8 @@ func (c *Chain) check(
 	if c.back.isKnownWrong(key, password, hash) {
 		return errWrongPassword()
 	}
-	if err := c.gate.enter(ctx, key.addr); err != nil {
+	var err error
+	if callAround(ctx, func() { err = c.gate.enter(ctx, key.addr) }); err != nil {
 		return err
 	}
 	defer c.gate.Release(key.addr)

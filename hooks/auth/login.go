@@ -185,7 +185,7 @@ func (h limitedHook) countFailure(key backOffKey, l hooks.Login) {
 
 type aroundKey struct{}
 
-// AroundHook returns a context with which a login calls Config.Hook, and waits for the log, through around. The broker uses it to
+// AroundHook returns a context with which a login calls Config.Hook, and waits for a hash or the log, through around. The broker uses it to
 // pass on the turn of a CONNECT that waits.
 func AroundHook(ctx context.Context, around func(call func())) context.Context {
 	return context.WithValue(ctx, aroundKey{}, around)

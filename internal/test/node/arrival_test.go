@@ -2,8 +2,10 @@ package node
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 	"net"
+	"sync"
 	"testing"
 	"time"
 
@@ -14,6 +16,7 @@ import (
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
+	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
 // TestConnectInPieces sends a hundred incomplete CONNECTs to a node that handles one CONNECT at a time. They must not
@@ -79,4 +82,24 @@ func expect(t *testing.T, conn net.Conn, b []byte) {
 	if _, err := io.ReadFull(conn, b); err != nil {
 		t.Fatal(err)
 	}
+}
+
+func TestDelayedRefusalsHoldNoTurn(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.connecting=1"}})
+		webtest.Login(t, n.At().Web, "admin", "x").Must(t, "POST /users", map[string]any{"user": "eve", "password": "the right one"})
+		began := clock.Now()
+		var guesses sync.WaitGroup
+		for i := range 9 {
+			guesses.Go(func() {
+				_, _ = mqtttest.TryDial(t, n.At(), mqtttest.Options{User: "eve", Password: fmt.Sprint("wrong", i), ClientID: "c"})
+			})
+			sim.Sleep(t, time.Millisecond)
+		}
+		mqtttest.Dial(t, n.At(), mqtttest.Options{User: "bob", ClientID: "c"})
+		sim.ExpectTime(t, "another user connects", began, 0, 100*time.Millisecond)
+		guesses.Wait()
+		sim.ExpectTime(t, "the guesses are refused", began, time.Second, 1100*time.Millisecond)
+	})
 }
