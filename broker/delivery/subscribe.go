@@ -292,18 +292,25 @@ func (w *worker) unsubscribe(c *Subscriber, names []string) (codes []byte, forge
 	if c.detached {
 		return codes, nil
 	}
+	var named small.Map[storage.RoomKey, struct{}] // only these change, unless a filter has a wildcard for the room
+	hasWildcard := false
 	for i, name := range names {
 		at := slices.IndexFunc(c.subs, func(s *Subscription) bool { return s.Filter.Raw == name })
 		if at < 0 {
 			codes[i] = 0x11 // no subscription existed (MQTT 5, 3.11.3)
 			continue
 		}
+		s := c.subs[at]
+		for _, k := range c.logsOf(s) {
+			named.Add(k)
+		}
+		hasWildcard = hasWildcard || s.Filter.JoinedRooms() || s.Filter.AllRooms()
 		c.setSubs(slices.Delete(slices.Clone(c.subs), at, at+1))
 	}
 	w.leaveUnusedIndexes(c)
 	c.joinRead = nil // without a filter on joined rooms, the client misses joins that the read lacks too
 	for r, cur := range c.cursors.All() {
-		if w.attach(c, r.key, 0) == nil && cur.lagStored {
+		if (hasWildcard || named.Has(r.key)) && w.attach(c, r.key, 0) == nil && cur.lagStored {
 			forget = append(forget, command.RoomSeq{Room: r.key.Room})
 		}
 	}
