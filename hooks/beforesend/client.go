@@ -64,6 +64,8 @@ type Client struct {
 
 // activeHook is one configuration of the hook, with its open questions.
 type activeHook struct {
+	rejections rate.Sometimes // only the first is logged
+
 	a          *Client
 	hook       Hook
 	to         hooks.MessageHook
@@ -360,6 +362,10 @@ func (g *activeHook) record(err error) {
 			a.programFailures.Do(func() { a.log.Warn("the message hook failed; the message is refused", "err", err) })
 		}
 		return
+	}
+	if errors.Is(err, errOfMessage) {
+		g.rejections.Do(func() { g.a.log.Warn("the hook has rejected a request; on_failure decides", "err", err) })
+		err = nil
 	}
 	switch hasChanged := g.breaker.Record(err == nil); {
 	case hasChanged && err == nil:

@@ -324,3 +324,16 @@ func TestProgramIsAskedBeforeReceiver(t *testing.T) {
 		t.Errorf("the receiver got %s", to.asked[0])
 	}
 }
+
+func TestRejectedMessagesLeaveTheBreakerClosed(t *testing.T) {
+	for _, status := range statusesOfMessage {
+		to := &fakePost{answer: func(context.Context, string) (webhook.Answer, error) { return webhook.Answer{Status: status}, nil }}
+		a := newClient(Hook{Closed: true, Concurrency: 2}, &fakeRooms{}, to)
+		for i := range 2 * outbound.BreakerFailures {
+			if bad := a.Wait(t.Context(), message("r", "hi")); bad == nil || bad.Status != 503 || to.count() != i+1 {
+				t.Errorf("status %d: message %d has got %v, after %d questions", status, i+1, bad, to.count())
+			}
+		}
+		a.Close()
+	}
+}

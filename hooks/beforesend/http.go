@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/envelope"
@@ -19,6 +20,12 @@ type poster interface {
 	Close()
 }
 
+// A receiver or its firewall can reject a single message. That must not open the breaker, or any user could switch the hook off.
+var (
+	statusesOfMessage = []int{http.StatusBadRequest, http.StatusForbidden, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity}
+	errOfMessage      = errors.New("to this message")
+)
+
 // httpHook is the hooks.MessageHook that asks a receiver by a signed POST.
 type httpHook struct{ poster }
 
@@ -28,6 +35,8 @@ func (h httpHook) CheckMessage(ctx context.Context, m *hooks.Message) error {
 	switch {
 	case err != nil:
 		return err
+	case slices.Contains(statusesOfMessage, resp.Status):
+		return fmt.Errorf("it answered %d %w", resp.Status, errOfMessage)
 	case resp.Cut:
 		return errors.New("its answer is too long")
 	case resp.Status != http.StatusOK:
