@@ -262,8 +262,8 @@ func (s *sender) advance() {
 
 func (s *sender) isDown() bool { return s.failures >= maxFailures }
 
-// startAttempts starts as many attempts as are allowed. While the receiver is down, it tries only the oldest event. It
-// does so when the event is due, and every ten minutes, since that may be hours away.
+// startAttempts starts as many attempts as are allowed. While the receiver is down, it retries only the oldest event
+// when that is due. It probes every ten minutes, since that may be hours away.
 func (s *sender) startAttempts(ctx context.Context) {
 	now := clock.Now()
 	for l := range s.waiting {
@@ -282,7 +282,7 @@ func (s *sender) startAttempts(ctx context.Context) {
 				s.ready = slices.Delete(s.ready, i, i+1)
 				s.attempt(ctx, oldest)
 			} else if !s.probe.After(now) {
-				s.probeReceiver(ctx, oldest)
+				s.probeReceiver(ctx, s.takeProbeLane(oldest))
 			}
 		}
 		return
@@ -311,7 +311,17 @@ func (s *sender) blocksOthers(l *lane, p *pending) bool {
 		s.hook.HoldUp > 0 && len(l.queue) > 1 && clock.Since(p.first) >= s.hook.HoldUp
 }
 
-// probeReceiver tries the first event of a waiting lane without counting the attempt.
+// takeProbeLane prefers the ready lane with the fewest attempts. The receiver may reject only the events that were tried.
+func (s *sender) takeProbeLane(oldest *lane) *lane {
+	if len(s.ready) == 0 {
+		return oldest
+	}
+	l := slices.MinFunc(s.ready, func(a, b *lane) int { return cmp.Compare(a.queue[0].attempts, b.queue[0].attempts) })
+	s.ready = slices.DeleteFunc(s.ready, func(other *lane) bool { return other == l })
+	return l
+}
+
+// probeReceiver tries the first event of a lane without counting the attempt.
 func (s *sender) probeReceiver(ctx context.Context, l *lane) {
 	s.inFlight++
 	delete(s.waiting, l)

@@ -431,3 +431,23 @@ func TestSenderSlowsDown(t *testing.T) {
 		})
 	}
 }
+
+func TestRejectedEventsDoNotStopOtherRoomsForHours(t *testing.T) {
+	inBubble(t, func(h *Hook) { h.Retries = []time.Duration{24 * time.Hour} }, func(r *rig) {
+		r.to.answer = func(id string, _ int) (Answer, error) {
+			if strings.Contains(id, "rejected") {
+				return Answer{Status: 413}, nil
+			}
+			return Answer{Status: 200}, nil
+		}
+		for i := range maxFailures {
+			r.say(fmt.Sprint("rejected", i), 1)
+		}
+		r.run(time.Minute)
+		r.say("other", 1)
+		r.run(probeEvery)
+		if !slices.ContainsFunc(r.to.took, func(id string) bool { return strings.Contains(id, "other") }) || len(r.to.asked) <= maxFailures {
+			t.Errorf("the receiver took %q of %q", r.to.took, r.to.asked)
+		}
+	})
+}
