@@ -96,7 +96,6 @@ type API struct {
 	backing atomic.Bool             // a backup is running
 	panics  panics.Log
 
-	exports   chan struct{} // one value for each running export
 	importing atomic.Bool
 
 	// These documents are made for their first request, since that takes longer than the rest of a node's start.
@@ -129,7 +128,7 @@ func New(cfg Config) (*API, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
-	a := &API{cfg: cfg, log: cfg.Logger.With("component", "api"), mux: http.NewServeMux(), budgets: newBudgets(), streams: newStreams(), exports: make(chan struct{}, maxExports)}
+	a := &API{cfg: cfg, log: cfg.Logger.With("component", "api"), mux: http.NewServeMux(), budgets: newBudgets(), streams: newStreams()}
 	a.routes = sync.OnceValue(a.buildRoutes)
 	if !cfg.LazyRoutes {
 		if err := a.routes(); err != nil {

@@ -134,6 +134,14 @@ func (a *API) bearer(r *http.Request, headers []string) (auth.Identity, error) {
 	return a.cfg.Calls.Identify(r.Context(), token)
 }
 
+// holderOf returns the name under which the caller of such an operation has shares.
+func holderOf(ctx context.Context) quota.Name {
+	if w, ok := ctx.Value(identityKey{}).(*who); ok {
+		return quota.Holder(w.Identity, w.addr)
+	}
+	return quota.Name{}
+}
+
 // identityOf returns the identity that identify stored for an operation marked with byToken.
 func identityOf(ctx context.Context) auth.Identity {
 	if w, ok := ctx.Value(identityKey{}).(*who); ok {

@@ -3,25 +3,30 @@ package api
 import (
 	"container/list"
 	"context"
+	"crypto/rand"
 	"errors"
 	"io"
 	"net/http"
+	"net/netip"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/quota"
 	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/internal/turns"
 )
 
 // Limits for the memory of all requests together.
 const (
-	maxBodies   = 64 << 20         // received bodies; their buffers take about twice as much
-	maxAnswers  = 64 << 20         // large answers that are being sent
-	largeAnswer = 64 << 10         // smaller answers are not counted, since they fit in the socket's buffer
-	maxReads    = 16               // pages that are built at the same time; other requests wait
+	maxBodies   = 64 << 20 // received bodies; their buffers take about twice as much
+	maxAnswers  = 64 << 20 // large answers that are being sent
+	largeAnswer = 64 << 10 // smaller answers are not counted, since they fit in the socket's buffer
+	maxReads    = 16       // pages that are built at the same time; other requests wait
+	readsOfUser = 12
 	discardTime = 10 * time.Second // for reading and discarding the rest of a refused body
 )
 
@@ -30,50 +35,68 @@ type budgets struct {
 	bodies, answers transfers
 	downloads       transfers // each counts as one
 	readers         readers
-	reads           chan struct{}
+	reads           *turns.Fair[quota.Name]
+	exports         *turns.Fair[quota.Name]
 }
 
 func newBudgets() *budgets {
 	return &budgets{
-		bodies: transfers{limit: maxBodies}, answers: transfers{limit: maxAnswers}, reads: make(chan struct{}, maxReads),
+		bodies: transfers{limit: maxBodies}, answers: transfers{limit: maxAnswers},
+		reads: turns.NewFair[quota.Name](maxReads, readsOfUser), exports: turns.NewFair[quota.Name](maxExports, exportsOfUser),
 		downloads: transfers{limit: maxDownloads}, readers: readers{byName: map[quota.Name]*reader{}},
 	}
 }
 
 // read waits for a turn to build a page. Without an error the caller must call done.
 func (b *budgets) read(ctx context.Context) (done func(), err error) {
-	select {
-	case b.reads <- struct{}{}:
-		return func() { <-b.reads }, nil
-	case <-ctx.Done():
+	return takeTurn(ctx, b.reads, holderOf(ctx))
+}
+
+// export is read for an export, but it does not wait. Admins and services can take all turns.
+func (b *budgets) export(ctx context.Context) (done func(), err error) {
+	holder := holderOf(ctx)
+	if id := identityOf(ctx); id.Admin || id.Auditor || id.Service {
+		holder = quota.Holder(auth.Identity{User: rand.Text()}, netip.Addr{})
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	cancel()
+	return takeTurn(ctx, b.exports, holder)
+}
+
+func takeTurn(ctx context.Context, of *turns.Fair[quota.Name], holder quota.Name) (done func(), err error) {
+	if of.Acquire(ctx, holder) != nil {
 		return nil, overloaded()
 	}
+	return func() { of.Release(holder) }, nil
 }
 
 func overloaded() *problem.Problem { return calls.Refused(calls.ErrOverloaded) }
 
 // transfers are the bodies or answers in transit, oldest first. Normal clients finish quickly, so the oldest transfer
-// belongs to the slowest client. When the limit is exceeded, that transfer is cut.
+// belongs to the slowest client. When the limit is exceeded, that transfer is cut. An address with over half of the limit
+// loses its transfers first.
 type transfers struct {
 	limit int64
 
-	mu    sync.Mutex
-	held  int64
-	order list.List // of *transfer
+	mu     sync.Mutex
+	held   int64
+	heldBy map[netip.Addr]int64
+	order  list.List // of *transfer
 }
 
 type transfer struct {
-	of    *transfers
-	cut   func() // called at most once, with of.mu held; must not block
-	place *list.Element
-	bytes int64
+	of     *transfers
+	cut    func() // called at most once, with of.mu held; must not block
+	place  *list.Element
+	origin netip.Addr
+	bytes  int64
 }
 
 // begin adds a transfer, which lasts until its end is called.
-func (t *transfers) begin(cut func()) *transfer {
+func (t *transfers) begin(origin netip.Addr, cut func()) *transfer {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	mine := &transfer{of: t, cut: cut}
+	mine := &transfer{of: t, cut: cut, origin: origin}
 	mine.place = t.order.PushBack(mine)
 	return mine
 }
@@ -86,13 +109,32 @@ func (x *transfer) grow(bytes int64) {
 	if x.place == nil {
 		return
 	}
-	x.bytes += bytes
-	x.of.held += bytes
+	x.countLocked(bytes)
 	for x.of.held > x.of.limit && x.of.order.Len() > 1 {
-		oldest := x.of.order.Front().Value.(*transfer)
+		oldest := x.of.nextToCutLocked()
 		oldest.drop()
 		oldest.cut()
 	}
+}
+
+func (x *transfer) countLocked(bytes int64) {
+	t := x.of
+	if t.heldBy == nil {
+		t.heldBy = map[netip.Addr]int64{}
+	}
+	x.bytes, t.held = x.bytes+bytes, t.held+bytes
+	if t.heldBy[x.origin] += bytes; t.heldBy[x.origin] == 0 {
+		delete(t.heldBy, x.origin)
+	}
+}
+
+func (t *transfers) nextToCutLocked() *transfer {
+	for e := t.order.Front(); e != nil; e = e.Next() {
+		if x := e.Value.(*transfer); t.heldBy[x.origin] > t.limit/2 {
+			return x
+		}
+	}
+	return t.order.Front().Value.(*transfer)
 }
 
 // end removes the transfer. It may have been cut before.
@@ -107,7 +149,7 @@ func (x *transfer) drop() {
 	if x.place == nil {
 		return
 	}
-	x.of.held -= x.bytes
+	x.countLocked(-x.bytes)
 	x.of.order.Remove(x.place)
 	x.place = nil
 }
@@ -116,9 +158,9 @@ func (x *transfer) drop() {
 var long = time.Unix(1, 0)
 
 // send writes a large answer. It may be cut meanwhile.
-func (t *transfers) send(w http.ResponseWriter, b []byte) (int, error) {
+func (t *transfers) send(w http.ResponseWriter, origin netip.Addr, b []byte) (int, error) {
 	control := http.NewResponseController(w)
-	x := t.begin(func() { _ = control.SetWriteDeadline(long) })
+	x := t.begin(origin, func() { _ = control.SetWriteDeadline(long) })
 	defer x.end()
 	x.grow(int64(len(b)))
 	return w.Write(b)
@@ -135,6 +177,7 @@ type body struct {
 	io.ReadCloser
 	sent    io.Reader // the same body as it arrives, before decompression
 	of      *transfers
+	origin  netip.Addr
 	control *http.ResponseController
 	mine    *transfer // nil before the first Read
 	cut     atomic.Bool
@@ -145,7 +188,7 @@ type body struct {
 // Read reads as long as the memory limit allows it.
 func (b *body) Read(p []byte) (n int, err error) {
 	if b.mine == nil {
-		b.mine = b.of.begin(func() {
+		b.mine = b.of.begin(b.origin, func() {
 			b.cut.Store(true)
 			_ = b.control.SetReadDeadline(long)
 		})

@@ -3,14 +3,17 @@ package api
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/netip"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/internal/test/sim"
@@ -68,7 +71,7 @@ func TestTransfers(t *testing.T) {
 	ts := transfers{limit: 100}
 	var cut []string
 	begin := func(name string, bytes int64) *transfer {
-		x := ts.begin(func() { cut = append(cut, name) })
+		x := ts.begin(netip.Addr{}, func() { cut = append(cut, name) })
 		x.grow(bytes)
 		return x
 	}
@@ -126,13 +129,13 @@ func TestUnreadAnswerIsCut(t *testing.T) {
 	sim.Test(t, func(t *testing.T) {
 		ts := transfers{limit: 20 << 20}
 		conn, done := unfinished(t, "GET / HTTP/1.1\r\nHost: x\r\n\r\n", func(w http.ResponseWriter, _ *http.Request) error {
-			_, err := ts.send(w, make([]byte, 20<<20))
+			_, err := ts.send(w, netip.Addr{}, make([]byte, 20<<20))
 			return err
 		})
 		if _, err := io.ReadFull(conn, make([]byte, 15)); err != nil { // the answer is being sent
 			t.Fatal(err)
 		}
-		x := ts.begin(func() { t.Error("the newest was cut") })
+		x := ts.begin(netip.Addr{}, func() { t.Error("the newest was cut") })
 		x.grow(1)
 		cutSoon(t, done)
 		x.end()
@@ -159,7 +162,7 @@ func TestUnsentBodyIsCut(t *testing.T) {
 			return err
 		})
 		<-read
-		x := ts.begin(func() { t.Error("the newest was cut") })
+		x := ts.begin(netip.Addr{}, func() { t.Error("the newest was cut") })
 		x.grow(6)
 		cutSoon(t, done)
 		x.end()
@@ -169,8 +172,9 @@ func TestUnsentBodyIsCut(t *testing.T) {
 // The number of pages built at the same time is limited. A request waits for its turn no longer than it lasts.
 func TestReadsTakeTurns(t *testing.T) {
 	r := newRig(t).rooms()
-	for range maxReads {
-		r.budgets.reads <- struct{}{}
+	var done func()
+	for i := range maxReads {
+		done, _ = r.budgets.read(contextOf(auth.Identity{User: fmt.Sprint("u", i)}))
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
@@ -178,7 +182,7 @@ func TestReadsTakeTurns(t *testing.T) {
 		w := r.serve(request("alice", "GET "+page, "").WithContext(ctx))
 		r.refused(w, 503, problem.RateLimited, "")
 	}
-	<-r.budgets.reads
+	done()
 	if w := r.do("alice", "GET /rooms/pub/messages", ""); w.Code != 200 {
 		t.Errorf("%d %s", w.Code, w.Body)
 	}
@@ -193,5 +197,41 @@ func TestStateKeyNamedLikeTheRouteOfParts(t *testing.T) {
 	value := `{"data":"` + strings.Repeat("x", 2*maxLargeBody) + `"}`
 	if w := r.do("alice", "PUT /rooms/pub/state/uploads", value, "Content-Type: application/json"); w.Code != http.StatusOK {
 		t.Errorf("%d %s", w.Code, w.Body)
+	}
+}
+
+// contextOf returns the context of a request that does not wait.
+func contextOf(id auth.Identity) context.Context {
+	ctx, cancel := context.WithCancel(context.WithValue(context.Background(), identityKey{}, &who{Identity: id}))
+	cancel()
+	return ctx
+}
+
+func TestOneUserGetsOnlyAShareOfReadsAndExports(t *testing.T) {
+	takeAll := func(take func(context.Context) (func(), error), id auth.Identity) int {
+		for n := 0; ; n++ {
+			if _, err := take(contextOf(id)); err != nil {
+				return n
+			}
+		}
+	}
+	b, eve, bob := newBudgets(), auth.Identity{User: "eve"}, auth.Identity{User: "bob"}
+	got := [...]int{
+		takeAll(b.read, eve), takeAll(b.read, bob), takeAll(b.export, eve), takeAll(b.export, bob),
+		takeAll(newBudgets().export, auth.Identity{Service: true}),
+	}
+	if want := [...]int{12, 4, 2, 2, 4}; got != want {
+		t.Errorf("got %v turns, want %v", got, want)
+	}
+}
+
+func TestFloodingAddressLosesItsOwnTransfers(t *testing.T) {
+	ts, cuts := transfers{limit: 100}, 0
+	ts.begin(netip.MustParseAddr("192.0.2.1"), func() { t.Error("the slow client was cut") }).grow(10)
+	for range 20 {
+		ts.begin(netip.MustParseAddr("192.0.2.2"), func() { cuts++ }).grow(10)
+	}
+	if cuts != 11 {
+		t.Errorf("%d transfers were cut", cuts)
 	}
 }

@@ -22,11 +22,12 @@ import (
 // Exports and imports have no size limit. They hold a few pages in memory. Between two pages they keep nothing of the
 // store open, however slow the client is.
 const (
-	linesType  = "application/x-ndjson"
-	exportPart = 64 << 10
-	exportStep = 60 * time.Second // for the client to read a part
-	importStep = 60 * time.Second // for the client to send more data
-	maxExports = 4                // at the same time
+	linesType     = "application/x-ndjson"
+	exportPart    = 64 << 10
+	exportStep    = 60 * time.Second // for the client to read a part
+	importStep    = 60 * time.Second // for the client to send more data
+	maxExports    = 4                // at the same time
+	exportsOfUser = 2
 )
 
 type exportRoomRequest struct {
@@ -57,13 +58,13 @@ func (a *API) registerExport(h huma.API) {
 		if err := a.await(ctx, in.Consistency); err != nil {
 			return nil, fail(err)
 		}
-		return a.export(identityOf(ctx), in.AcceptEncoding, func() (*calls.Export, error) { return a.cfg.Calls.ExportRoom(identityOf(ctx), in.Room) })
+		return a.export(ctx, in.AcceptEncoding, func() (*calls.Export, error) { return a.cfg.Calls.ExportRoom(identityOf(ctx), in.Room) })
 	})
 	huma.Register(h, lines("user.export"), func(ctx context.Context, in *exportUserRequest) (*huma.StreamResponse, error) {
 		if err := a.await(ctx, in.Consistency); err != nil {
 			return nil, fail(err)
 		}
-		return a.export(identityOf(ctx), in.AcceptEncoding, func() (*calls.Export, error) { return a.cfg.Calls.ExportUser(identityOf(ctx), in.User) })
+		return a.export(ctx, in.AcceptEncoding, func() (*calls.Export, error) { return a.cfg.Calls.ExportUser(identityOf(ctx), in.User) })
 	})
 	imports := a.operation("room.import")
 	imports.Errors = append(imports.Errors, http.StatusRequestEntityTooLarge)
@@ -106,18 +107,17 @@ func answerJSON(w http.ResponseWriter, v any) {
 
 // export streams an export. If it fails, the connection is cut, so that the client notices that the export is
 // incomplete.
-func (a *API) export(id auth.Identity, accept string, of func() (*calls.Export, error)) (*huma.StreamResponse, error) {
+func (a *API) export(ctx context.Context, accept string, of func() (*calls.Export, error)) (*huma.StreamResponse, error) {
 	e, err := of()
 	if err != nil {
 		return nil, fail(err)
 	}
-	select {
-	case a.exports <- struct{}{}:
-	default:
-		return nil, fail(overloaded())
+	done, err := a.budgets.export(ctx)
+	if err != nil {
+		return nil, fail(err)
 	}
 	return &huma.StreamResponse{Body: func(hc huma.Context) {
-		defer func() { <-a.exports }()
+		defer done()
 		r, w := humago.Unwrap(hc)
 		h := w.Header()
 		h.Set("Content-Type", linesType)
@@ -125,7 +125,7 @@ func (a *API) export(id auth.Identity, accept string, of func() (*calls.Export, 
 			return
 		}
 		out := bufio.NewWriterSize(&whileLoggedIn{
-			w: &patient{w: w, control: http.NewResponseController(w), step: exportStep}, calls: a.cfg.Calls, id: id,
+			w: &patient{w: w, control: http.NewResponseController(w), step: exportStep}, calls: a.cfg.Calls, id: identityOf(ctx),
 		}, exportPart)
 		var to io.Writer = out
 		end := out.Flush

@@ -106,7 +106,7 @@ type download struct {
 func (b *budgets) beginDownload(w *response, check func() error) *download {
 	w.wrote = true
 	d := &download{ResponseWriter: w.ResponseWriter, control: http.NewResponseController(w), check: check}
-	d.slot = b.downloads.begin(func() {
+	d.slot = b.downloads.begin(w.origin, func() {
 		d.cut.Store(true)
 		_ = d.control.SetWriteDeadline(long)
 	})

@@ -5,6 +5,7 @@ import (
 	"io"
 	"mime"
 	"net/http"
+	"net/netip"
 	"net/url"
 	"path"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/problem"
 )
 
@@ -21,7 +23,7 @@ func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
 	}
-	out := &response{ResponseWriter: w, answers: &a.budgets.answers}
+	out := &response{ResponseWriter: w, answers: &a.budgets.answers, origin: limit.OriginOf(remoteAddr(r))}
 	badMethod := overrideMethod(&r)
 	a.trimSlash(&r)
 	_, pattern := a.mux.Handler(r)
@@ -41,7 +43,10 @@ func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		r = r.WithContext(r.Context())
 		r.Body = body
 	default:
-		b := &body{ReadCloser: decompress(encodingOf(r.Header), r.Body), sent: r.Body, of: &a.budgets.bodies, left: a.mostOfBody(r.URL.Path), control: http.NewResponseController(w)}
+		b := &body{
+			ReadCloser: decompress(encodingOf(r.Header), r.Body), sent: r.Body, of: &a.budgets.bodies, origin: out.origin,
+			left: a.mostOfBody(r.URL.Path), control: http.NewResponseController(w),
+		}
 		if r.ContentLength > b.left {
 			b.left = -1
 		}
@@ -274,6 +279,7 @@ func (a *API) recover(w *response, r *http.Request) {
 type response struct {
 	http.ResponseWriter
 	answers *transfers
+	origin  netip.Addr
 	upload  *uploadBody // nil if the request is not an upload
 	visit   *visit      // nil if the request has no operation
 	wrote   bool
@@ -295,7 +301,7 @@ func (w *response) WriteHeader(status int) {
 func (w *response) Write(b []byte) (int, error) {
 	w.begin()
 	if len(b) >= largeAnswer {
-		return w.answers.send(w.ResponseWriter, b)
+		return w.answers.send(w.ResponseWriter, w.origin, b)
 	}
 	return w.ResponseWriter.Write(b)
 }
