@@ -20,15 +20,19 @@ const eraRooms = 256
 
 // NewEra starts a new era in every room. Nothing else may use the store meanwhile. The era is durable after Sync. If
 // NewEra is interrupted, call it again: it starts over, so some rooms skip numbers twice.
-func (s *Store) NewEra() error {
-	if err := s.feedEra(); err != nil {
+func (s *Store) NewEra() error { return s.NewEraAfter(0) }
+
+// NewEraAfter is NewEra for data from which other eras may have begun. Rooms skip the numbers of these too.
+func (s *Store) NewEraAfter(others int) error {
+	jump := uint64(1+others) * EraJump
+	if err := s.feedEra(jump); err != nil {
 		return err
 	}
 	var rooms []RoomKey
 	err := s.headKeys(func(k RoomKey) { rooms = append(rooms, k) })
 	for err == nil && len(rooms) > 0 {
 		n := min(len(rooms), eraRooms)
-		err = s.newEra(rooms[:n])
+		err = s.newEra(rooms[:n], jump)
 		rooms = rooms[n:]
 	}
 	return err
@@ -44,7 +48,7 @@ func (s *Store) headKeys(f func(RoomKey)) error {
 	})
 }
 
-func (s *Store) newEra(rooms []RoomKey) error {
+func (s *Store) newEra(rooms []RoomKey, jump uint64) error {
 	s.applyMu.Lock()
 	defer s.applyMu.Unlock()
 	s.dbMu.RLock()
@@ -54,7 +58,7 @@ func (s *Store) newEra(rooms []RoomKey) error {
 	t.now = t.meta.Time
 	for _, k := range rooms {
 		d := t.room(k)
-		hole := Hole{From: d.head.Seq + 1, To: d.head.Seq + EraJump}
+		hole := Hole{From: d.head.Seq + 1, To: d.head.Seq + jump}
 		empty := d.head.First > d.head.Seq
 		d.head.Seq, d.headChanged = hole.To, true
 		if empty {

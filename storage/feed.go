@@ -440,7 +440,7 @@ func (s *Store) DeadLetters(hook string, after uint64, limit int) (out []DeadLet
 }
 
 // feedEra starts a new era of the feed, so that ids known to receivers are not assigned again.
-func (s *Store) feedEra() error {
+func (s *Store) feedEra(jump uint64) error {
 	s.applyMu.Lock()
 	defer s.applyMu.Unlock()
 	s.dbMu.RLock()
@@ -448,7 +448,7 @@ func (s *Store) feedEra() error {
 	t := s.begin()
 	defer t.close()
 	f := t.feed
-	f.Next += EraJump
+	f.Next += jump
 	t.setFeed(f)
 	if t.err != nil {
 		return t.err
