@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"bufio"
+	"bytes"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -37,7 +38,14 @@ var ErrBackup = errors.New("the file is not a backup, or is damaged")
 
 // Backup writes the store to w, with everything that this node had applied at the time of the call. The node continues
 // to apply entries. The disk keeps the replaced files of the store until Backup returns.
-func (n *Node) Backup(w io.Writer, version string) (err error) {
+func (n *Node) Backup(w io.Writer, version string) error {
+	return n.WithCheckpoint(version, func(dir string, info BackupInfo) error {
+		return writeBackup(w, n.cfg.Disk, dir, info, n.sm.CheckFile)
+	})
+}
+
+// WithCheckpoint calls f with a copy of the store, and then removes the copy. After a crash the next start removes it.
+func (n *Node) WithCheckpoint(version string, f func(dir string, info BackupInfo) error) (err error) {
 	applied, logTime := n.sm.Applied()
 	info := BackupInfo{
 		Node: n.cfg.NodeID, Made: n.cfg.Clock().UnixMilli(), Applied: applied, LogTime: logTime, Version: version,
@@ -51,7 +59,7 @@ func (n *Node) Backup(w io.Writer, version string) (err error) {
 	if err := n.sm.Checkpoint(db); err != nil {
 		return fmt.Errorf("checkpoint the store: %w", err)
 	}
-	return writeBackup(w, n.cfg.Disk, db, info, n.sm.CheckFile)
+	return f(db, info)
 }
 
 func writeBackup(w io.Writer, d Disk, db string, info BackupInfo, check func(name string) error) error {
@@ -125,6 +133,11 @@ func readBackupInfo(r io.Reader) (info BackupInfo, err error) {
 // CheckBackup reads a whole backup and checks every byte.
 func CheckBackup(r io.Reader) (BackupInfo, error) { return ReadBackup(r, discardDisk{}, "") }
 
+// EachBackupFile calls f with each file of the store in a backup, after it has checked its bytes. f must not keep data.
+func EachBackupFile(r io.Reader, f func(name string, data []byte) error) (BackupInfo, error) {
+	return ReadBackup(r, &bufferDisk{emit: f}, "")
+}
+
 // BackupFile is the location of a file of the store inside a backup.
 type BackupFile struct {
 	Name   string // with slashes
@@ -173,3 +186,21 @@ type discardFile struct{ File }
 func (discardFile) Write(p []byte) (int, error) { return len(p), nil }
 func (discardFile) Sync() error                 { return nil }
 func (discardFile) Close() error                { return nil }
+
+// bufferDisk is a Disk with one file at a time, in memory. It passes the file to emit when that is synced.
+type bufferDisk struct {
+	discardDisk
+	discardFile
+	name string
+	data bytes.Buffer
+	emit func(name string, data []byte) error
+}
+
+func (d *bufferDisk) Create(name string) (File, error) {
+	d.name = name
+	d.data.Reset()
+	return d, nil
+}
+
+func (d *bufferDisk) Write(p []byte) (int, error) { return d.data.Write(p) }
+func (d *bufferDisk) Sync() error                 { return d.emit(d.name, d.data.Bytes()) }
