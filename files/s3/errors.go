@@ -27,16 +27,16 @@ func (e *requestError) Unwrap() error        { return e.cause }
 func (e *requestError) Is(target error) bool { return target == ErrFailed }
 
 const (
-	checkRegion  = "the region is wrong; check files.s3.region and files.s3.url"
-	renewSession = "the session token is not valid; renew files.s3.credentials_file and send SIGHUP"
+	checkRegion  = "the region is wrong; check {section}.region and {section}.url"
+	renewSession = "the session token is not valid; renew {section}.credentials_file and send SIGHUP"
 )
 
 // remedies explains the error codes of S3.
 var remedies = map[string]string{
-	"InvalidAccessKeyId":           "the server does not know the access key; check files.s3.credentials_file",
-	"SignatureDoesNotMatch":        "the secret does not belong to the access key; check files.s3.credentials_file",
+	"InvalidAccessKeyId":           "the server does not know the access key; check {section}.credentials_file",
+	"SignatureDoesNotMatch":        "the secret does not belong to the access key; check {section}.credentials_file",
 	"AccessDenied":                 "the key must be valid and allow s3:GetObject, s3:PutObject, s3:DeleteObject and s3:ListBucket",
-	"NoSuchBucket":                 "the bucket does not exist; create it, or check files.s3.url",
+	"NoSuchBucket":                 "the bucket does not exist; create it, or check {section}.url",
 	"RequestTimeTooSkewed":         "the clocks of this node and the server differ; synchronise them",
 	"EntityTooLarge":               "the file is too large for one request; lower limits.file",
 	"ExpiredToken":                 renewSession,
@@ -60,22 +60,22 @@ func (b *Bucket) explain(action string, err error) error {
 		if u, ok := errors.AsType[*url.Error](err); ok {
 			err = u.Err
 		}
-		remedy := "; check files.s3.url, and that the server runs"
+		remedy := "; check {section}.url, and that the server runs"
 		if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-			remedy = "; check files.s3.url and files.s3.ca_file"
+			remedy = "; check {section}.url and {section}.ca_file"
 		} else if errors.Is(err, context.Canceled) {
 			remedy = ""
 		}
-		return &requestError{fmt.Sprintf("%s: %v%s", failed, err, remedy), err}
+		return &requestError{fmt.Sprintf("%s: %v%s", failed, err, b.config.withKeys(remedy)), err}
 	}
 	switch remedy := remedies[answer.Code]; {
 	case answer.Code == minio.NoSuchKey:
 		return fmt.Errorf("%s: %w", failed, fs.ErrNotExist)
 	case remedy != "":
-		return &requestError{text: fmt.Sprintf("%s (%s): %s", failed, answer.Code, remedy)}
+		return &requestError{text: fmt.Sprintf("%s (%s): %s", failed, answer.Code, b.config.withKeys(remedy))}
 	case errorCode.MatchString(answer.Code):
 		failed += " (" + answer.Code + ")"
 	}
-	return &requestError{text: fmt.Sprintf("%s: the server answered %d %s; check files.s3.url and the server's log",
-		failed, answer.StatusCode, http.StatusText(answer.StatusCode))}
+	return &requestError{text: fmt.Sprintf("%s: the server answered %d %s; check %s.url and the server's log",
+		failed, answer.StatusCode, http.StatusText(answer.StatusCode), b.config.Section)}
 }

@@ -29,7 +29,7 @@ func parseLocation(raw string) (location, error) {
 	case err != nil || u.Hostname() == "" || u.Scheme != "https" && u.Scheme != "http":
 		return location{}, errors.New("must be https://HOST/BUCKET/PREFIX, such as https://s3.eu-central-1.amazonaws.com/my-bucket/chat")
 	case strings.Contains(raw, "@") || u.RawQuery != "" || u.Fragment != "":
-		return location{}, errors.New("must have no user, query or fragment; the key belongs in files.s3.credentials_file")
+		return location{}, errors.New("must have no user, query or fragment; the key belongs in {section}.credentials_file")
 	}
 	l := location{isSecure: u.Scheme == "https", host: strings.ToLower(u.Host)}
 	names := path.Clean("/" + u.Path)

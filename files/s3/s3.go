@@ -1,9 +1,10 @@
-// Package s3 keeps the bytes of files in a bucket of an S3 server. Bucket implements blob.Bucket.
+// Package s3 keeps the bytes of files in a bucket of an S3 server. Bucket implements blob.Bucket and backup.Target.
 //
 // The only source of credentials is a file. The package reads no variables of AWS and asks no metadata service.
 package s3
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -13,6 +14,8 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"path"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -32,8 +35,9 @@ const (
 	idleTimeout  = 15 * time.Second // AWS closes idle connections after about 20 s
 )
 
-// Config has the keys under files.s3, and the network.
+// Config has the keys of a bucket, and the network.
 type Config struct {
+	Section         string // of the keys, for messages; "" = files.s3
 	URL             string // https://host/bucket/prefix
 	Region          string // "" = from the URL, or ask the server
 	CredentialsFile string
@@ -41,6 +45,11 @@ type Config struct {
 
 	Dial  func(ctx context.Context, network, address string) (net.Conn, error) // nil = the operating system's
 	Proxy func(*url.URL) (*url.URL, error)                                     // nil = none
+}
+
+// withKeys completes the names of keys in a message.
+func (c *Config) withKeys(text string) string {
+	return strings.ReplaceAll(text, "{section}", c.Section)
 }
 
 // Bucket is a prefix in a bucket. It is safe for concurrent use.
@@ -53,9 +62,10 @@ type Bucket struct {
 
 // New reads the files of c, and makes no request. Each error begins with the configuration key to change.
 func New(c Config) (*Bucket, error) {
+	c.Section = cmp.Or(c.Section, "files.s3")
 	l, err := parseLocation(c.URL)
 	if err != nil {
-		return nil, fmt.Errorf("files.s3.url: %w", err)
+		return nil, errors.New(c.withKeys("{section}.url: " + err.Error()))
 	}
 	if c.Dial == nil {
 		c.Dial = new(net.Dialer).DialContext
@@ -71,7 +81,7 @@ func New(c Config) (*Bucket, error) {
 	}
 	if c.CAFile != "" {
 		if b.transport.TLSClientConfig.RootCAs, err = textfile.Authorities(c.CAFile); err != nil {
-			return nil, fmt.Errorf("files.s3.ca_file: %w", err)
+			return nil, fmt.Errorf("%s.ca_file: %w", c.Section, err)
 		}
 	}
 	if err := b.Reload(); err != nil {
@@ -84,14 +94,14 @@ func New(c Config) (*Bucket, error) {
 func (b *Bucket) Reload() error {
 	key, err := readCredentials(b.config.CredentialsFile)
 	if err != nil {
-		return fmt.Errorf("files.s3.credentials_file: %w", err)
+		return fmt.Errorf("%s.credentials_file: %w", b.config.Section, err)
 	}
 	client, err := minio.NewCore(b.host, &minio.Options{
 		Creds:  credentials.NewStaticV4(key[fieldID], key[fieldSecret], key[fieldToken]),
 		Secure: b.isSecure, Region: b.config.Region, Transport: b.transport, MaxRetries: attempts,
 	})
 	if err != nil {
-		return fmt.Errorf("files.s3.url: %w", err)
+		return fmt.Errorf("%s.url: %w", b.config.Section, err)
 	}
 	b.client.Store(client)
 	return nil
@@ -113,6 +123,25 @@ func (b *Bucket) Delete(ctx context.Context, name string) error {
 		return nil
 	}
 	return err
+}
+
+// List calls f with the base name of each object and common prefix directly below dir.
+func (b *Bucket) List(ctx context.Context, dir string, f func(name string, size int64, modified time.Time)) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	stall := time.AfterFunc(attempts*stallTimeout, func() { cancel(errStalled) })
+	defer stall.Stop()
+	prefix := b.prefix + dir + "/"
+	for o := range b.client.Load().ListObjectsIter(ctx, b.bucket, minio.ListObjectsOptions{Prefix: prefix}) {
+		if o.Err != nil {
+			return b.explain("list", o.Err)
+		}
+		stall.Reset(attempts * stallTimeout)
+		if o.Key != prefix { // some tools create an object for a directory
+			f(path.Base(o.Key), o.Size, o.LastModified)
+		}
+	}
+	return b.explain("list", context.Cause(ctx)) // the iterator can end early without an error
 }
 
 // Check returns an error unless the server answers, accepts the key and has the bucket. It writes nothing.

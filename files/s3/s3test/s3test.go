@@ -10,8 +10,10 @@ import (
 	"io"
 	"maps"
 	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -35,6 +37,7 @@ type Server struct {
 
 	mu        sync.Mutex
 	objects   map[string][]byte
+	modified  map[string]time.Time
 	intercept func(http.ResponseWriter, *http.Request) bool
 }
 
@@ -47,7 +50,7 @@ func Start(t testing.TB) *Server {
 	}
 	s := &Server{
 		URL:             fmt.Sprintf("http://%s/%s/files", listener.Addr(), Bucket),
-		CredentialsFile: filepath.Join(t.TempDir(), "credentials"), objects: map[string][]byte{},
+		CredentialsFile: filepath.Join(t.TempDir(), "credentials"), objects: map[string][]byte{}, modified: map[string]time.Time{},
 	}
 	s.WriteKey(t, AccessKey)
 	server := &http.Server{Handler: s}
@@ -106,6 +109,10 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		Fail(w, r, http.StatusNotFound, "NoSuchBucket")
 	case r.URL.Query().Has("location"):
 		fmt.Fprint(w, "<LocationConstraint/>")
+	case r.URL.Query().Has("list-type"):
+		var page bytes.Buffer
+		s.list(&page, r.URL.Query())
+		_, _ = page.WriteTo(w)
 	case r.Method == http.MethodPut:
 		s.put(w, r, key)
 	case r.Method == http.MethodDelete:
@@ -133,7 +140,35 @@ func (s *Server) put(w http.ResponseWriter, r *http.Request, key string) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.objects[key] = object
+	s.objects[key], s.modified[key] = object, time.Now()
+}
+
+// listPage is far below the 1,000 of S3, so that tests need several pages.
+const listPage = 20
+
+// list answers ListObjectsV2 with the delimiter "/".
+func (s *Server) list(w io.Writer, query url.Values) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	prefix, items := query.Get("prefix"), map[string]string{}
+	for key, object := range s.objects {
+		rest, matches := strings.CutPrefix(key, prefix)
+		if dir, _, isBelow := strings.Cut(rest, "/"); matches && isBelow {
+			items[dir+"/"] = fmt.Sprintf("<CommonPrefixes><Prefix>%s%s/</Prefix></CommonPrefixes>", prefix, dir)
+		} else if matches {
+			items[rest] = fmt.Sprintf("<Contents><Key>%s</Key><Size>%d</Size><LastModified>%s</LastModified></Contents>",
+				key, len(object), s.modified[key].UTC().Format(time.RFC3339))
+		}
+	}
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(items)), func(name string) bool { return name < query.Get("continuation-token") })
+	fmt.Fprint(w, "<ListBucketResult>")
+	if len(names) > listPage {
+		fmt.Fprintf(w, "<IsTruncated>true</IsTruncated><NextContinuationToken>%s</NextContinuationToken>", names[listPage])
+	}
+	for _, name := range names[:min(len(names), listPage)] {
+		fmt.Fprint(w, items[name])
+	}
+	fmt.Fprint(w, "</ListBucketResult>")
 }
 
 // readChunks reads a body in the encoding aws-chunked.
