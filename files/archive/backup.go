@@ -32,8 +32,14 @@ type Report struct {
 	named            []error
 }
 
+// place is where a backup has its files.
+type place interface {
+	path(Part) string
+	isGone(Part) bool // the backup need not have the bytes
+}
+
 // note counts a file whose part is missing or damaged. It returns any other error.
-func (r *Report) note(d Dir, p part, err error) error {
+func (r *Report) note(d place, p Part, err error) error {
 	switch {
 	case errors.Is(err, errMissing) && d.isGone(p):
 		r.Gone++
@@ -91,21 +97,25 @@ func (r *Report) eachFile(records Records, f func(*storage.File) error) error {
 }
 
 // eachPart calls f for the parts of a file, and notes the first that fails.
-func (r *Report) eachPart(d Dir, file *storage.File, f func(part) error) error {
-	var firstErr error
-	var failed part
-	for _, p := range partsOf(file) {
+func (r *Report) eachPart(d Dir, file *storage.File, f func(Part) error) error {
+	failed, err := firstFailure(file, f)
+	return r.note(d, failed, err)
+}
+
+// firstFailure calls f for all parts of a file, and returns the first that fails.
+func firstFailure(file *storage.File, f func(Part) error) (failed Part, firstErr error) {
+	for _, p := range Parts(file) {
 		if err := f(p); err != nil && firstErr == nil {
 			firstErr, failed = err, p
 		}
 	}
-	return r.note(d, failed, firstErr)
+	return failed, firstErr
 }
 
 // Check compares the hash of every file with its record.
 func (d Dir) Check(records Records) (r Report, err error) {
 	err = r.eachFile(records, func(file *storage.File) error {
-		return r.eachPart(d, file, func(p part) error { return d.read(p, io.Discard) })
+		return r.eachPart(d, file, func(p Part) error { return d.read(p, io.Discard) })
 	})
 	return r, err
 }
@@ -113,7 +123,7 @@ func (d Dir) Check(records Records) (r Report, err error) {
 // CheckCopies is Check for the files.dir of a node, which may lack files.
 func (d Dir) CheckCopies(records Records) (r Report, err error) {
 	err = r.eachFile(records, func(file *storage.File) error {
-		return r.eachPart(d, file, func(p part) error {
+		return r.eachPart(d, file, func(p Part) error {
 			if err := d.read(p, io.Discard); !errors.Is(err, errMissing) {
 				return err
 			}
@@ -129,7 +139,7 @@ func (d Dir) Restore(records Records, to Dir) (r Report, err error) {
 		if _, err := os.Stat(string(d)); err != nil {
 			return fmt.Errorf("the backup has files: name their directory with --files, or an empty one to restore without them: %w", err)
 		}
-		return r.eachPart(d, file, func(p part) error {
+		return r.eachPart(d, file, func(p Part) error {
 			if to.read(p, io.Discard) == nil {
 				return nil
 			}
@@ -172,16 +182,16 @@ func (d Dir) Fill(records Records, fetch Fetch) (r Report, err error) {
 }
 
 func (d Dir) hasAll(file *storage.File) bool {
-	parts := partsOf(file)
+	parts := Parts(file)
 	return d.has(parts[0]) && d.has(parts[len(parts)-1])
 }
 
 func (d Dir) fetchFiles(files []*storage.File, fetch Fetch, r *Report) error {
-	keys, wanted := make([]command.FileKey, len(files)), map[string]part{}
+	keys, wanted := make([]command.FileKey, len(files)), map[string]Part{}
 	for i, file := range files {
 		keys[i] = file.Key
-		for _, p := range partsOf(file) {
-			wanted[p.name()] = p
+		for _, p := range Parts(file) {
+			wanted[p.Name()] = p
 		}
 	}
 	stream, err := fetch(keys)
@@ -202,7 +212,7 @@ func (d Dir) fetchFiles(files []*storage.File, fetch Fetch, r *Report) error {
 }
 
 // receive stores the wanted parts of a stream. It returns the names of all its entries, with errDamaged for a wrong hash.
-func (d Dir) receive(stream *tar.Reader, wanted map[string]part) (map[string]error, error) {
+func (d Dir) receive(stream *tar.Reader, wanted map[string]Part) (map[string]error, error) {
 	received := map[string]error{}
 	for {
 		header, err := stream.Next()
@@ -229,17 +239,17 @@ func (d Dir) account(file *storage.File, received map[string]error, r *Report) e
 	_, wasDropped := received[blob.Name(file.Key, false)+goneSuffix]
 	isComplete := d.hasAll(file)
 	isGone := !isComplete && (wasDropped || isUpload(file))
-	if err := d.setGone(part{file: file}, isGone); err != nil {
+	if err := d.setGone(Part{file: file}, isGone); err != nil {
 		return err
 	}
 	if isComplete {
 		r.Copied++
 	}
-	return r.eachPart(d, file, func(p part) error {
+	return r.eachPart(d, file, func(p Part) error {
 		switch {
 		case d.has(p):
 			return nil
-		case !isGone && received[p.name()] != nil:
+		case !isGone && received[p.Name()] != nil:
 			return errDamaged
 		}
 		return errMissing

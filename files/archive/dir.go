@@ -27,24 +27,24 @@ var (
 // says that a backup has the record of a file, but could not have its bytes.
 type Dir string
 
-func (d Dir) path(p part) string { return blob.Path(string(d), p.name()) }
+func (d Dir) path(p Part) string { return blob.Path(string(d), p.Name()) }
 
-func (d Dir) gonePath(p part) string {
+func (d Dir) gonePath(p Part) string {
 	return blob.Path(string(d), blob.Name(p.file.Key, false)+goneSuffix)
 }
 
 // has reports whether the directory has a part with the right size.
-func (d Dir) has(p part) bool {
+func (d Dir) has(p Part) bool {
 	info, err := os.Stat(d.path(p))
 	return err == nil && info.Size() == p.Size
 }
 
-func (d Dir) isGone(p part) bool {
+func (d Dir) isGone(p Part) bool {
 	_, err := os.Stat(d.gonePath(p))
 	return err == nil
 }
 
-func (d Dir) setGone(p part, isGone bool) error {
+func (d Dir) setGone(p Part, isGone bool) error {
 	if isGone {
 		return d.write(d.gonePath(p), func(io.Writer) error { return nil })
 	}
@@ -55,7 +55,7 @@ func (d Dir) setGone(p part, isGone bool) error {
 }
 
 // read copies a part to w. It returns errMissing or errDamaged unless the directory has exactly its bytes.
-func (d Dir) read(p part, w io.Writer) error {
+func (d Dir) read(p Part, w io.Writer) error {
 	f, err := os.Open(d.path(p))
 	if errors.Is(err, fs.ErrNotExist) {
 		return errMissing
@@ -68,7 +68,7 @@ func (d Dir) read(p part, w io.Writer) error {
 }
 
 // copyPart copies r to its end, and returns errDamaged if these are not the bytes of a part.
-func copyPart(w io.Writer, r io.Reader, p part) error {
+func copyPart(w io.Writer, r io.Reader, p Part) error {
 	h := sha256.New()
 	n, err := io.Copy(io.MultiWriter(w, h), r)
 	if err == nil && (n != p.Size || [sha256.Size]byte(h.Sum(nil)) != p.SHA256) {

@@ -15,7 +15,7 @@ func (d Dir) Link(records Records, earlier []Dir) error {
 		return nil
 	}
 	return new(Report).eachFile(records, func(file *storage.File) error {
-		for _, p := range partsOf(file) {
+		for _, p := range Parts(file) {
 			if err := d.linkPart(p, earlier); err != nil {
 				return err
 			}
@@ -24,7 +24,7 @@ func (d Dir) Link(records Records, earlier []Dir) error {
 	})
 }
 
-func (d Dir) linkPart(p part, earlier []Dir) error {
+func (d Dir) linkPart(p Part, earlier []Dir) error {
 	for _, from := range earlier {
 		if from.read(p, io.Discard) != nil {
 			continue

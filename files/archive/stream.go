@@ -16,19 +16,21 @@ import (
 // entry whose name ends with goneSuffix. Lost bytes have no entry.
 const goneSuffix = ".gone"
 
-// part is a file or its thumbnail.
-type part struct {
+// Part is a file or its thumbnail.
+type Part struct {
 	command.Content
 	file    *storage.File
 	isThumb bool
 }
 
-func (p part) name() string { return blob.Name(p.file.Key, p.isThumb) }
+// Name returns the name of the bytes on a disk and in a bucket.
+func (p Part) Name() string { return blob.Name(p.file.Key, p.isThumb) }
 
-func partsOf(f *storage.File) []part {
-	parts := []part{{Content: f.Content, file: f}}
+// Parts returns a file, and then its thumbnail if it has one.
+func Parts(f *storage.File) []Part {
+	parts := []Part{{Content: f.Content, file: f}}
 	if f.Thumb != nil {
-		parts = append(parts, part{Content: *f.Thumb, file: f, isThumb: true})
+		parts = append(parts, Part{Content: *f.Thumb, file: f, isThumb: true})
 	}
 	return parts
 }
@@ -51,7 +53,7 @@ func (n *Node) WriteFiles(ctx context.Context, w io.Writer, keys []command.FileK
 func (n *Node) writeFile(ctx context.Context, out *tar.Writer, k command.FileKey) error {
 	f, found, err := n.HasFile(k)
 	if found {
-		for _, p := range partsOf(&f) {
+		for _, p := range Parts(&f) {
 			if err := n.writePart(ctx, out, p); err != nil {
 				return err
 			}
@@ -64,18 +66,27 @@ func (n *Node) writeFile(ctx context.Context, out *tar.Writer, k command.FileKey
 	return out.WriteHeader(&tar.Header{Name: blob.Name(k, false) + goneSuffix, Mode: fileMode})
 }
 
-// writePart writes zeros in place of bytes that cannot be read. The receiver then finds a wrong hash, and gets the other files.
-func (n *Node) writePart(ctx context.Context, out *tar.Writer, p part) error {
+// OpenPart returns the bytes of a part, or fs.ErrNotExist if the cluster does not have them.
+func (n *Node) OpenPart(ctx context.Context, p Part) (io.ReadCloser, error) {
 	r, err := n.Open(ctx, *p.file, p.isThumb)
 	// A node can die between the record and the bytes of an upload. A finished upload is on a voter that answers.
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, blob.ErrNoQuorum) && isUpload(p.file) {
+	if errors.Is(err, blob.ErrNoQuorum) && isUpload(p.file) {
+		return nil, fs.ErrNotExist
+	}
+	return r, err
+}
+
+// writePart writes zeros in place of bytes that cannot be read. The receiver then finds a wrong hash, and gets the other files.
+func (n *Node) writePart(ctx context.Context, out *tar.Writer, p Part) error {
+	r, err := n.OpenPart(ctx, p)
+	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
 	defer r.Close()
-	if err := out.WriteHeader(&tar.Header{Name: p.name(), Size: p.Size, Mode: fileMode}); err != nil {
+	if err := out.WriteHeader(&tar.Header{Name: p.Name(), Size: p.Size, Mode: fileMode}); err != nil {
 		return err
 	}
 	written, _ := io.CopyN(out, r, p.Size) // an error of out comes again below
