@@ -1,0 +1,161 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/time/rate"
+
+	"github.com/madang-chat/madang/cluster"
+	"github.com/madang-chat/madang/files/archive"
+	"github.com/madang-chat/madang/internal/logentry"
+	"github.com/madang-chat/madang/storage"
+)
+
+// segmentsAtOnce is the number of segments that a restore downloads at the same time. Most are small.
+const segmentsAtOnce = 32
+
+// Plan restores one moment.
+type Plan struct {
+	// LaterTimelines counts those that began after the one of the moment. Each can be a restore, whose numbers clients know.
+	LaterTimelines int
+
+	at       int64
+	isLatest bool
+	chains   []chain // each reaches the moment; oldest first
+}
+
+// Time returns the moment.
+func (p *Plan) Time() time.Time { return time.UnixMilli(p.at) }
+
+// Restore creates the store of the moment in o.Dir, and returns its last entry. If a base is damaged, it uses an older one.
+func (p *Plan) Restore(ctx context.Context, o storage.Options) (applied uint64, err error) {
+	for _, c := range slices.Backward(p.chains) {
+		if err != nil {
+			o.Logger.Warn("a base cannot be used, so the restore starts from the one before", "err", err)
+		}
+		if err = c.unpack(ctx, o); err == nil {
+			return p.replay(ctx, &c, o)
+		}
+		if err := errors.Join(ctx.Err(), os.RemoveAll(o.Dir)); err != nil {
+			return 0, err
+		}
+	}
+	return 0, err
+}
+
+func (c *chain) unpack(ctx context.Context, o storage.Options) error {
+	o.Logger.Info("downloading a base", "of", formatTime(c.base.time))
+	m, err := c.timeline.manifest(ctx, c.base)
+	if err == nil {
+		err = m.unpack(ctx, c.timeline.target, func(c content) string { return c.ID.name() }, o.Dir)
+	}
+	if err == nil {
+		_, err = storage.CheckBlocks(o)
+	}
+	if err != nil {
+		return fmt.Errorf("restore the base of %s: %w", formatTime(c.base.time), err)
+	}
+	return nil
+}
+
+// neededSegments returns the segments with entries between the base and the moment.
+func (p *Plan) neededSegments(c *chain) (needed []segment) {
+	index, reached := c.base.index, c.base.time
+	for _, s := range c.segments {
+		if !p.isLatest && reached >= p.at && s.reach > reached {
+			break
+		}
+		if reached = max(reached, s.reach); s.last.Index > index {
+			needed, index = append(needed, s), s.last.Index
+		}
+	}
+	return needed
+}
+
+func (p *Plan) replay(ctx context.Context, c *chain, o storage.Options) (applied uint64, err error) {
+	store, err := storage.Open(o)
+	if err != nil {
+		return 0, err
+	}
+	if err = p.applySegments(ctx, c, store, o.Logger); errors.Is(err, errReached) {
+		err = nil
+	}
+	applied, _ = store.Applied()
+	return applied, errors.Join(err, store.Close())
+}
+
+func (p *Plan) applySegments(ctx context.Context, c *chain, store *storage.Store, log *slog.Logger) error {
+	reached, progress := c.base.time, rate.Sometimes{Interval: 10 * time.Second}
+	for page := range slices.Chunk(p.neededSegments(c), segmentsAtOnce) {
+		progress.Do(func() { log.Info("applying the log", "at", formatTime(reached), "until", formatTime(p.at)) })
+		entries, errs := c.timeline.download(ctx, page)
+		for i, s := range page {
+			if errors.Is(errs[i], ErrDamaged) {
+				return fmt.Errorf("%w; the last moment before the damage is --at %s", errs[i], formatTime(reached))
+			}
+			if errs[i] == nil {
+				errs[i] = p.apply(store, entries[i])
+			}
+			if errs[i] != nil {
+				return errs[i]
+			}
+			reached = max(reached, s.reach)
+		}
+	}
+	return nil
+}
+
+// download returns the entries or the error of each segment.
+func (l timeline) download(ctx context.Context, segments []segment) ([][]cluster.RawEntry, []error) {
+	entries, errs := make([][]cluster.RawEntry, len(segments)), make([]error, len(segments))
+	var downloads sync.WaitGroup
+	for i, s := range segments {
+		downloads.Go(func() { errs[i] = getRecord(ctx, l.target, l.segmentName(s), s.size, &entries[i]) })
+	}
+	downloads.Wait()
+	return entries, errs
+}
+
+// errReached ends a replay at the first entry after the moment.
+var errReached = errors.New("the moment is reached")
+
+// apply applies the entries of a segment. As in package cluster, their times never decrease.
+func (p *Plan) apply(store *storage.Store, raw []cluster.RawEntry) error {
+	_, last := store.Applied()
+	entries := make([]logentry.Entry, 0, len(raw))
+	for _, r := range raw {
+		e, err := logentry.Decode(r.Index, r.Data)
+		if err != nil {
+			return err
+		}
+		if last = max(last, e.Time); !p.isLatest && last > p.at {
+			break
+		}
+		e.Time = last
+		entries = append(entries, e)
+	}
+	_, err := store.Apply(entries)
+	if err == nil && len(entries) < len(raw) {
+		return errReached
+	}
+	return err
+}
+
+// Uploads returns the uploaded files of the backup.
+func (p *Plan) Uploads() archive.Source { return uploadSource{p.chains[0].timeline.target} }
+
+type uploadSource struct{ target Target }
+
+func (uploadSource) Path(p archive.Part) string { return uploadID(p).name() }
+
+func (s uploadSource) Open(ctx context.Context, p archive.Part) (io.ReadCloser, error) {
+	return s.target.Open(ctx, s.Path(p), p.Size)
+}

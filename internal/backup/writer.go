@@ -1,0 +1,187 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/madang-chat/madang/cluster"
+	"github.com/madang-chat/madang/files/archive"
+	"github.com/madang-chat/madang/internal/clock"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+// Writer keeps the continuous backup while its node leads. It reads the log from the disk, so no message waits for it.
+type Writer struct {
+	Target    Target
+	Retention time.Duration
+	Node      *cluster.Node
+	Store     *storage.Store
+	FS        vfs.FS // of the store
+	Log       command.Log
+	Files     *archive.Node
+	Version   string
+	Logger    *slog.Logger
+	OnBase    func() // is called after each complete base
+
+	term atomic.Pointer[term]
+}
+
+// Lag returns the age of the oldest change that a restore would lack, and the cause. It is 0 on a follower.
+func (w *Writer) Lag() (lag time.Duration, cause error) {
+	t := w.term.Load()
+	if t == nil {
+		return 0, nil
+	}
+	for _, j := range []*job{&t.logJob, &t.baseJob, &t.sweepJob, &t.uploadJob} {
+		if l, err := j.lag(); l > lag {
+			lag, cause = l, err
+		}
+	}
+	return lag, cause
+}
+
+// Run writes the backup during each leadership of this node, until ctx ends.
+func (w *Writer) Run(ctx context.Context) {
+	for w.awaitRole(ctx, true) {
+		leading, stop := context.WithCancel(ctx)
+		var running sync.WaitGroup
+		running.Go(func() { w.lead(leading) })
+		w.awaitRole(ctx, false)
+		stop()
+		running.Wait()
+	}
+}
+
+// awaitRole waits until the node leads or follows. It returns false if ctx ends first.
+func (w *Writer) awaitRole(ctx context.Context, isLeader bool) bool {
+	for ctx.Err() == nil {
+		changes := w.Node.LeaderChanges()
+		if w.Node.IsLeader() == isLeader {
+			return true
+		}
+		select {
+		case <-changes:
+		case <-ctx.Done():
+		}
+	}
+	return false
+}
+
+// term is the work of one leadership.
+type term struct {
+	*Writer
+	logJob, baseJob, sweepJob, uploadJob job
+
+	uploads  uploadQueue
+	uploaded atomic.Uint64 // index of the last entry that the timeline has
+	isReset  atomic.Bool   // a snapshot has replaced the store
+}
+
+func (w *Writer) lead(ctx context.Context) {
+	t := &term{Writer: w}
+	t.logJob.name, t.baseJob.name, t.sweepJob.name, t.uploadJob.name = "log", "base", "older files", "new files"
+	t.logJob.fallBehind()
+	t.uploads.needsSweep.Store(true) // the last leader may have left some
+	defer w.Store.WatchFor(t.noteChanges).Close()
+	w.term.Store(t)
+	defer w.term.Store(nil)
+	for ctx.Err() == nil {
+		l, at, err := t.findTimeline(ctx)
+		if err == nil {
+			t.writeTimeline(ctx, l, at)
+		} else {
+			t.report(ctx, &t.logJob, err)
+		}
+		pause(ctx, segmentEvery)
+	}
+}
+
+// noteChanges queues new files. Apply calls it.
+func (t *term) noteChanges(ch *storage.Changes) bool {
+	for _, k := range ch.AddedFiles {
+		t.uploads.add(k)
+	}
+	if ch.Reset {
+		t.isReset.Store(true)
+	}
+	return false
+}
+
+// writeTimeline runs all jobs until ctx ends, or the log no longer continues the timeline.
+func (t *term) writeTimeline(ctx context.Context, l timeline, at cluster.Position) {
+	ctx, stop := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer stop()
+	t.uploaded.Store(at.Index)
+	running.Go(func() { t.keepBases(ctx, l) })
+	running.Go(func() { t.keepUploading(ctx) })
+	running.Go(func() { t.keepSweeping(ctx) })
+	t.streamLog(ctx, l, at)
+}
+
+// pause waits, and reports whether ctx is still active.
+func pause(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}
+
+// job is the state of one part of the work.
+type job struct {
+	name string
+
+	mu       sync.Mutex
+	since    time.Time // of the oldest change that the target may lack; zero = none
+	err      error
+	loggedAt time.Time
+}
+
+func (j *job) setSince(since time.Time) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.since = since
+}
+
+// fallBehind starts the lag, unless there is one.
+func (j *job) fallBehind() {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if j.since.IsZero() {
+		j.since = clock.Now()
+	}
+}
+
+func (j *job) lag() (time.Duration, error) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	switch {
+	case j.since.IsZero():
+		return 0, nil
+	case j.err == nil:
+		return clock.Since(j.since), errors.New("the upload of the " + j.name + " has not ended")
+	}
+	return clock.Since(j.since), j.err
+}
+
+// report records the outcome of an attempt, and logs one failure a minute.
+func (t *term) report(ctx context.Context, j *job, err error) {
+	if ctx.Err() != nil {
+		return
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if j.err = err; err != nil && clock.Since(j.loggedAt) > time.Minute {
+		j.loggedAt = clock.Now()
+		t.Logger.Warn("the continuous backup has failed; the leader keeps trying", "part", j.name, "err", err)
+	}
+}
