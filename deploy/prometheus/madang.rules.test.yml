@@ -155,6 +155,17 @@ tests:
               summary: The last backup is older than alerts.backup_age. Run madang backup.
   - interval: 1m
     input_series:
+      - {series: 'madang_backup_lag_seconds{job="good", instance="n1"}', values: '1+0x20'}
+      - {series: 'madang_backup_lag_seconds{job="bad", instance="n1"}', values: '1+60x20'}
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: MadangBackupLags
+        exp_alerts:
+          - exp_labels: {severity: warning, job: bad}
+            exp_annotations:
+              summary: The continuous backup is more than a minute behind. The leader's log has the cause.
+  - interval: 1m
+    input_series:
       - {series: 'madang_alert{name="error", job="good", instance="n1"}', values: '0+0x20'}
       - {series: 'madang_alert{name="error", job="bad", instance="n1"}', values: '1+0x20'}
       - {series: 'madang_panics_total{job="good", instance="n1"}', values: '0+0x20'}

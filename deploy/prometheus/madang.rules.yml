@@ -68,6 +68,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The last backup is older than alerts.backup_age. Run madang backup.
+      - alert: MadangBackupLags
+        expr: max by (job) (madang_backup_lag_seconds) > 60
+        labels: {severity: warning}
+        annotations:
+          summary: The continuous backup is more than a minute behind. The leader's log has the cause.
       - alert: MadangError
         expr: max by (job, instance) (madang_alert{name="error"}) == 1 or increase(madang_panics_total[15m]) > 0
         labels: {severity: warning}

@@ -28,7 +28,7 @@ func (c *club) backup() archive.Records {
 	if err := os.WriteFile(file, backup, 0o600); err != nil {
 		c.t.Fatal(err)
 	}
-	return app.FilesOfBackup(file)
+	return app.FilesOfBackup(file, "")
 }
 
 func (c *club) fetch(keys []command.FileKey) (io.ReadCloser, error) {

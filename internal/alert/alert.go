@@ -19,6 +19,7 @@ const (
 	NoLeader            = "no_leader"
 	NodeDown            = "node_down"
 	BackupOld           = "backup_old"
+	BackupLags          = "backup_lags"
 	DiskLow             = "disk_low"
 	DiskStalled         = "disk_stalled"
 	NodeLags            = "node_lags"
@@ -42,6 +43,7 @@ const (
 	summaryEvery  = 15 * time.Minute // of errors
 	stableAfter   = 15 * time.Minute // a node that runs for this long is in no restart loop
 	webhookGrace  = time.Minute
+	maxBackupLag  = time.Minute
 	jwksAge       = time.Hour // a node fetches the key set every 5 minutes
 )
 
@@ -79,6 +81,7 @@ var rules = map[string]rule{
 	NodeDown:            {isShared: true, remedy: "systemctl start madang"},
 	BackupOld:           {isShared: true, remedy: "madang backup madang.backup"},
 	WebhookFailing:      {isShared: true, remedy: "systemctl reload madang"},
+	BackupLags:          {remedy: readLog},
 	DiskLow:             {remedy: "df -h"},
 	DiskStalled:         {remedy: "journalctl -k -n 200"},
 	NodeLags:            {remedy: "madang cluster drain NODE"},

@@ -24,7 +24,9 @@ type Facts struct {
 	HasKeySet       bool              // auth.jwt.jwks_url is set
 	KeysFetched     time.Time         // zero = never
 	ReloadError     error
-	Panics          uint64 // recovered since the process started
+	BackupLag       time.Duration // of the continuous backup; only the leader has one
+	BackupError     error         // its cause
+	Panics          uint64        // recovered since the process started
 }
 
 // fault is a condition that holds now.
@@ -139,6 +141,9 @@ func (m *Monitor) ownFaultsLocked(facts *Facts, now time.Time) (faults []*fault)
 	if m.trackLagLocked(facts) {
 		f := add(NodeLags, "The node is more than 30 s behind the others. Move its clients, and check its CPU, disk and network.")
 		f.grace, f.isMuted = faultGrace, facts.IsDiskStalled || !facts.LeaderLost.IsZero()
+	}
+	if facts.BackupLag > maxBackupLag {
+		add(BackupLags, "The continuous backup is more than a minute behind. Check that backup.url can be reached and has space.").detail = fmt.Sprint(facts.BackupError)
 	}
 	if len(facts.Certificates) > 0 {
 		add(CertificateExpiring, "%s", strings.Join(facts.Certificates, " "))

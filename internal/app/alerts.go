@@ -76,6 +76,7 @@ func (a *App) alertFacts() alert.Facts {
 		FailingWebhooks: a.webhooks.Failing(), Certificates: a.certificateFaults(), ReloadError: a.reloadError(), Panics: panics.Total(),
 	}
 	f.Applied, _ = a.store.Applied()
+	f.BackupLag, f.BackupError = a.backup.Lag()
 	f.OthersApplied = a.roster.newestApplied()
 	f.KeysFetched, f.HasKeySet = a.auth.KeysFetched()
 	if lost := a.leaderLost.Load(); lost != nil {

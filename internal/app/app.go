@@ -55,6 +55,7 @@ import (
 	"github.com/madang-chat/madang/hooks/support"
 	"github.com/madang-chat/madang/hooks/webhook"
 	"github.com/madang-chat/madang/internal/alert"
+	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/inspect"
@@ -119,7 +120,8 @@ type App struct {
 	store     *storage.Store
 	node      *cluster.Node
 	blobs     *blob.Store
-	bucket    *s3.Bucket // nil = files stay on the disks
+	bucket    *s3.Bucket     // nil = files stay on the disks
+	backup    *backup.Writer // without a Target if backup.url is empty
 	auth      *auth.Chain
 	passwords *filePasswords
 	httpLogin *httplogin.Client // nil without auth.http.url
@@ -222,7 +224,7 @@ func New(cfg *config.Config, o Options) (app *App, err error) {
 			err = errors.Join(err, a.Stop(context.Background()))
 		}
 	}()
-	for _, step := range []func(*Options) error{a.openFiles, a.openData, a.openBlobs, a.openRules, a.openReloads, a.openPorts, a.handlePeers} {
+	for _, step := range []func(*Options) error{a.openFiles, a.openData, a.openBlobs, a.openBackup, a.openRules, a.openReloads, a.openPorts, a.handlePeers} {
 		if err := step(&o); err != nil {
 			return nil, err
 		}
@@ -294,6 +296,7 @@ func (a *App) Start() {
 	a.running.Go(a.watchLog)
 	a.running.Go(a.keepIndex)
 	a.running.Go(a.keepPurging)
+	a.running.Go(a.keepBackup)
 	a.running.Go(a.watchCertificates)
 	a.running.Go(func() { a.alerts.Run(a.ctx) })
 	a.isStarted.Store(true)
@@ -396,7 +399,7 @@ func (a *App) Reload() error {
 			errs = append(errs, s.listener.ReloadCertificate())
 		}
 	}
-	errs = append(errs, a.reloadAuth(), a.reloadHTTPLogin(), a.loadOpsAccess(), a.loadPolicy(), a.loadDesks(), a.reloadBucket())
+	errs = append(errs, a.reloadAuth(), a.reloadHTTPLogin(), a.loadOpsAccess(), a.loadPolicy(), a.loadDesks(), a.reloadBucket(), a.reloadBackup())
 	a.notePasswords()
 	a.broker.Recheck()
 	return errors.Join(errs...)

@@ -26,14 +26,14 @@ func (a *App) BackupFiles(ctx context.Context, w io.Writer, keys []command.FileK
 }
 
 // FilesOfBackup returns the records of the files in a backup.
-func FilesOfBackup(backup string) archive.Records {
+func FilesOfBackup(backup string, dir archive.Dir) archive.Records {
 	return func(f func(storage.File) error) error {
 		file, err := os.Open(backup)
 		if err != nil {
 			return err
 		}
 		defer file.Close()
-		o, err := backupStore(file)
+		o, err := backupStore(file, dir)
 		if err != nil {
 			return err
 		}

@@ -57,7 +57,7 @@ func TestBackupWhoseStoreDoesNotOpenIsRefused(t *testing.T) {
 	if _, err := cluster.CheckBackup(f); err != nil {
 		t.Fatalf("the checksums: %v", err)
 	}
-	if _, err := VerifyBackup(name, false); !errors.Is(err, cluster.ErrBackup) {
+	if _, err := VerifyBackup(name, "", false); !errors.Is(err, cluster.ErrBackup) {
 		t.Fatalf("a backup without a store: %v", err)
 	}
 }
@@ -119,7 +119,7 @@ func TestBackupOfADamagedTable(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, records := range []bool{false, true} {
-			if _, err := VerifyBackup(name, records); !errors.Is(err, cluster.ErrBackup) {
+			if _, err := VerifyBackup(name, "", records); !errors.Is(err, cluster.ErrBackup) {
 				t.Errorf("verify: %v", err)
 			}
 		}

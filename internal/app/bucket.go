@@ -11,12 +11,15 @@ import (
 
 // NewBucket returns the bucket of files.s3, or nil without files.s3.url. It makes no request. dial may be nil.
 func NewBucket(c *config.Config, dial outbound.Dial) (*s3.Bucket, error) {
-	s := c.Files.S3
-	if s.URL == "" {
+	if c.Files.S3.URL == "" {
 		return nil, nil
 	}
+	return newBucket("files.s3", c.Files.S3, dial)
+}
+
+func newBucket(section string, s config.S3, dial outbound.Dial) (*s3.Bucket, error) {
 	return s3.New(s3.Config{
-		URL: s.URL, Region: s.Region, CredentialsFile: s.CredentialsFile, CAFile: s.CAFile, Dial: dial, Proxy: outbound.Proxy,
+		Section: section, URL: s.URL, Region: s.Region, CredentialsFile: s.CredentialsFile, CAFile: s.CAFile, Dial: dial, Proxy: outbound.Proxy,
 	})
 }
 

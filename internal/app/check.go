@@ -33,6 +33,8 @@ func Check(c *config.Config) error {
 	}
 	_, err := NewBucket(c, nil)
 	k.addNamed(err)
+	_, err = BackupTarget(c, nil)
+	k.addNamed(err)
 	_, err = alertChannels(c, nil)
 	k.addNamed(err)
 	_, err = readDesks(c)

@@ -102,10 +102,10 @@ func (a *App) openData(o *Options) error {
 	return nil
 }
 
-// logFiles returns the number of file descriptors reserved for a long raft log, from which returning nodes catch up.
+// logFiles returns the number of file descriptors reserved for a long raft log, from which nodes and the backup catch up.
 // Without cluster.log_age the log stays short, since it would keep erased data.
 func (a *App) logFiles() int {
-	if !a.cfg.Cluster.HasPeers() || a.cfg.Cluster.LogAge == 0 {
+	if !a.cfg.Cluster.HasPeers() && a.cfg.Backup.URL == "" || a.cfg.Cluster.LogAge == 0 {
 		return 0
 	}
 	return a.files / 4

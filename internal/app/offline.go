@@ -17,7 +17,6 @@ import (
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/logentry"
 	"github.com/madang-chat/madang/storage"
-	"github.com/madang-chat/madang/storage/pebblefs"
 )
 
 // These commands work on the data of a stopped node. The data directory holds:
@@ -164,86 +163,13 @@ func VerifyOn(fs vfs.FS, d cluster.Disk, dir string, fault func(error)) error {
 	return err
 }
 
-// VerifyBackup checks every byte of a backup and every block of the store in it, without unpacking it. With records it
-// also checks every record of the store.
-func VerifyBackup(file string, records bool) (cluster.BackupInfo, error) {
-	f, err := os.Open(file)
-	if err != nil {
-		return cluster.BackupInfo{}, err
-	}
-	defer f.Close()
-	info, err := cluster.CheckBackup(f)
-	if err != nil {
-		return info, fmt.Errorf("%s: %w", file, err)
-	}
-	o, err := backupStore(f)
-	if err != nil {
-		return info, fmt.Errorf("%s: %w", file, err)
-	}
-	var faults []error
-	if records {
-		_, err = storage.Verify(o, func(err error) {
-			if len(faults) < faultsShown {
-				faults = append(faults, err)
-			}
-		})
-	} else {
-		_, err = storage.CheckBlocks(o)
-	}
-	if err = errors.Join(append(faults, err)...); err != nil {
-		return info, fmt.Errorf("%s: %w: a restore would fail; make another backup: %w", file, cluster.ErrBackup, err)
-	}
-	return info, nil
-}
-
-// backupStore returns options that open the store inside a backup file.
-func backupStore(f *os.File) (storage.Options, error) {
-	if _, err := f.Seek(0, io.SeekStart); err != nil {
-		return storage.Options{}, err
-	}
-	files, err := cluster.BackupFiles(f)
-	if err != nil {
-		return storage.Options{}, err
-	}
-	sections := make([]pebblefs.Section, len(files))
-	for i, b := range files {
-		sections[i] = pebblefs.Section(b)
-	}
-	fs, err := pebblefs.Sections(f, sections)
-	return storage.Options{Dir: pebblefs.SectionsDir, FS: fs}, err
-}
-
-// Restore unpacks a backup as the data of this node, which must have none. The data begin a new cluster and a new era.
-// files has the bytes of the backup's files. If some are missing or damaged, the restore is complete, and the error names them.
-func Restore(c *config.Config, backup io.Reader, files archive.Dir, log *slog.Logger, fatal func(error)) (info cluster.BackupInfo, err error) {
-	var missing error
-	err = createData(c, storage.Options{Logger: log, Fatal: fatal}, func(o storage.Options) (err error) {
-		if info, err = cluster.ReadBackup(backup, cluster.OSDisk(), o.Dir); err != nil {
-			return fmt.Errorf("unpack the backup: %w", err)
-		}
-		if _, err := storage.CheckBlocks(o); err != nil {
-			return fmt.Errorf("cannot restore the store in this backup; use another backup: %w", err)
-		}
-		restored, err := files.Restore(filesOfStore(storage.Options{Dir: o.Dir, Logger: log}), archive.Dir(c.FilesDir()))
-		if err != nil {
-			return err
-		}
-		missing = restored.Err("all else is restored, and the node can start without them")
-		if err := newEra(o); err != nil {
-			return fmt.Errorf("open a new era: %w", err)
-		}
-		return nil
-	})
-	return info, cmp.Or(err, missing)
-}
-
 // newEra begins a new era in a store and syncs it.
-func newEra(o storage.Options) error {
+func newEra(o storage.Options, otherEras int) error {
 	s, err := storage.Open(o)
 	if err != nil {
 		return err
 	}
-	return errors.Join(s.NewEra(), s.Close())
+	return errors.Join(s.NewEraAfter(otherEras), s.Close())
 }
 
 // Recover turns the data of one node into a new cluster with a new era, when the old cluster has no majority left. If
@@ -274,7 +200,7 @@ func Recover(c *config.Config, log *slog.Logger, fatal func(error)) (out cluster
 	if out, err = refound(c, o, false); err != nil {
 		return out, errors.Join(err, os.Remove(mark)) // the old cluster is unchanged
 	}
-	if err := newEra(o); err != nil {
+	if err := newEra(o, 0); err != nil {
 		return out, err
 	}
 	if err := os.Remove(mark); err != nil {

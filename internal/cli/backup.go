@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -29,7 +28,8 @@ func newBackupCommand() *cobra.Command {
 			"The file gets its name after it was read back and checked. `madang restore` creates a new cluster from it.\n" +
 			"Uploaded files go to the directory FILE.files, except those in a bucket.\n\n" +
 			"With - as FILE the backup goes to stdout, without uploaded files.\n" +
-			"With --keep, FILE is a directory. The backup gets the time as its name, and the oldest backups there are deleted.",
+			"With --keep, FILE is a directory. The backup gets the time as its name, and the oldest backups there are deleted.\n" +
+			"It stores only what is new, and cannot be restored without its directory NAME.files.",
 		Args: shell.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch isSeries := cmd.Flags().Changed("keep"); {
@@ -45,7 +45,7 @@ func newBackupCommand() *cobra.Command {
 			if _, err := os.Stat(args[0]); err == nil && !force {
 				return shell.Usagef("%s exists: choose another name, or replace it with --force", args[0])
 			}
-			return backup(cmd, &c, args[0], files.of(args[0]))
+			return saveBackup(cmd, &c, args[0], files.of(args[0]), io.Copy)
 		},
 	}
 	c.register(cmd)
@@ -64,9 +64,11 @@ func requestBackup(cmd *cobra.Command, c *apiClient) (resp *http.Response, token
 	return resp, token, err
 }
 
-// backup writes to a temporary file first, so that an incomplete backup never gets the final name. It takes
+// saveBackup writes to a temporary file first, so that an incomplete backup never gets the final name. It takes
 // uploaded files from the directories of earlier backups where it can.
-func backup(cmd *cobra.Command, c *apiClient, file string, files archive.Dir, earlier ...archive.Dir) (err error) {
+func saveBackup(
+	cmd *cobra.Command, c *apiClient, file string, files archive.Dir, write func(io.Writer, io.Reader) (int64, error), earlier ...archive.Dir,
+) (err error) {
 	resp, token, err := requestBackup(cmd, c)
 	if err != nil {
 		return err
@@ -82,7 +84,7 @@ func backup(cmd *cobra.Command, c *apiClient, file string, files archive.Dir, ea
 			err = errors.Join(err, os.Remove(part.Name()))
 		}
 	}()
-	size, err := io.Copy(part, resp.Body)
+	size, err := write(part, resp.Body)
 	if errors.Is(err, io.ErrUnexpectedEOF) {
 		err = fmt.Errorf("%w: the node did not send all of it; read the node's log, or ask another node", err)
 	}
@@ -92,11 +94,11 @@ func backup(cmd *cobra.Command, c *apiClient, file string, files archive.Dir, ea
 	if err = errors.Join(err, part.Close()); err != nil {
 		return fmt.Errorf("write the backup: %w", err)
 	}
-	info, err := app.VerifyBackup(part.Name(), false)
+	info, err := app.VerifyBackup(part.Name(), files, false)
 	if err != nil {
 		return err
 	}
-	if err := files.Link(app.FilesOfBackup(part.Name()), earlier); err != nil {
+	if err := files.Link(app.FilesOfBackup(part.Name(), files), earlier); err != nil {
 		return fmt.Errorf("take the files of earlier backups: %w", err)
 	}
 	report, err := backupFiles(cmd, c, token, part.Name(), files)
@@ -109,44 +111,6 @@ func backup(cmd *cobra.Command, c *apiClient, file string, files archive.Dir, ea
 	_ = cluster.OSDisk().SyncDir(filepath.Dir(file)) // a directory that accepts files need not be readable
 	_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s: %d bytes, of node %s, up to entry %d\n%s", file, size, info.Node, info.Applied, &report)
 	return cmp.Or(err, report.Err("the cluster has no good copy of them, and the backup has all else"))
-}
-
-func newRestoreCommand() *cobra.Command {
-	var f configFlags
-	var files filesFlag
-	cmd := &cobra.Command{
-		Use: "restore FILE", Short: "Create the data of this node from a backup, as the first node of a new cluster",
-		Long: "Create the data of this node from a backup, with the configuration of the node. The node must be stopped and must\n" +
-			"have no data. It becomes a new cluster; the other nodes join it with empty disks. The numbers of every room\n" +
-			"continue a million later (a new era), so that clients do not mistake new messages for lost ones.",
-		Args: shell.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := f.load()
-			if err != nil {
-				return err
-			}
-			file, err := os.Open(args[0])
-			if err != nil {
-				return err
-			}
-			defer file.Close()
-			if err := actAsOwner(c.Node.DataDir); err != nil {
-				return err
-			}
-			log, _ := newLogger(c, cmd.ErrOrStderr())
-			info, err := app.Restore(c, file, files.of(args[0]), log.Logger, exitOnDiskFault)
-			log.Close()
-			if err != nil {
-				return err
-			}
-			_, err = fmt.Fprintf(cmd.OutOrStdout(), "restored the backup of node %s from %s, up to entry %d; start the node, then the others with empty disks\n",
-				info.Node, time.UnixMilli(info.Made).UTC().Format(time.RFC3339), info.Applied)
-			return err
-		},
-	}
-	f.registerServe(cmd)
-	files.register(cmd)
-	return cmd
 }
 
 // exitOnDiskFault ends the process when the store cannot be written, because Pebble would retry forever.

@@ -26,7 +26,7 @@ func (f *filesFlag) of(backup string) archive.Dir { return archive.Dir(cmp.Or(f.
 
 // backupFiles copies the files that a backup has records of, unless dir has them.
 func backupFiles(cmd *cobra.Command, c *apiClient, token, backup string, dir archive.Dir) (archive.Report, error) {
-	report, err := dir.Fill(app.FilesOfBackup(backup), func(keys []logcommand.FileKey) (io.ReadCloser, error) {
+	report, err := dir.Fill(app.FilesOfBackup(backup, dir), func(keys []logcommand.FileKey) (io.ReadCloser, error) {
 		files := make([]api.BackupFile, len(keys))
 		for i, k := range keys {
 			files[i] = api.BackupFile{Namespace: k.Room.NS, Room: k.Room.Room, ID: k.ID}
@@ -48,11 +48,11 @@ func backupFiles(cmd *cobra.Command, c *apiClient, token, backup string, dir arc
 
 // verifyBackup checks a backup and its files.
 func verifyBackup(out io.Writer, backup string, dir archive.Dir) error {
-	info, err := app.VerifyBackup(backup, true)
+	info, err := app.VerifyBackup(backup, dir, true)
 	if err != nil {
 		return err
 	}
-	report, err := dir.Check(app.FilesOfBackup(backup))
+	report, err := dir.Check(app.FilesOfBackup(backup, dir))
 	if err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -11,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/madang-chat/madang/files/archive"
+	"github.com/madang-chat/madang/internal/backup"
 	"github.com/madang-chat/madang/internal/clock"
 )
 
@@ -43,8 +45,15 @@ func backupSeries(cmd *cobra.Command, c *apiClient, dir string, keep int) error 
 		}
 	}
 	file := filepath.Join(dir, name)
-	err = backup(cmd, c, file, archive.Dir(file+".files"), oldFiles...)
+	files := archive.Dir(file + ".files")
+	split := func(w io.Writer, r io.Reader) (int64, error) { return backup.WriteSplit(w, r, files, oldFiles) }
+	if err := os.Mkdir(string(files), 0o700); err != nil {
+		return err
+	}
+	err = saveBackup(cmd, c, file, files, split, oldFiles...)
 	if _, missing := os.Stat(file); missing != nil {
+		err = errors.Join(err, os.RemoveAll(backup.StoreDir(files)))
+		_ = os.Remove(string(files)) // it stays if it has uploaded files, which the next backup takes
 		return err
 	}
 	// A backup that lacks a lost file counts too. Otherwise one lost file would let the backups fill the disk.

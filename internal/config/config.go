@@ -27,6 +27,7 @@ type Config struct {
 	Plain     Plain
 	Search    Search
 	Files     Files
+	Backup    Backup
 	Log       Log
 	Hooks     Hooks
 	Push      Push

@@ -125,6 +125,7 @@ var table = func() []*Key {
 	keys = slices.Insert(keys, slices.IndexFunc(keys, func(k *Key) bool { return k.Name == "auth.login_ttl" }), authHTTPKeys()...)
 	keys = append(keys, hookKeys()...)
 	keys = append(keys, fileKeys()...)
+	keys = append(keys, backupKeys()...)
 	keys = append(keys, pushKeys()...)
 	keys = append(keys, alertKeys()...)
 	return append(keys, limitKeys()...)

@@ -33,6 +33,7 @@ func (c *Config) Validate() error {
 	v.limits()
 	v.webhooks()
 	v.bucket()
+	v.backup()
 	v.push()
 	v.alerts()
 	v.support()

@@ -44,8 +44,8 @@ func TestDebian(t *testing.T) {
 
 	server("install -d -o madang -m 0700 /var/lib/madang-backup && for day in 1 2 3 4 5 6 7; do touch /var/lib/madang-backup/madang-2020010${day}T030000Z.backup; done")
 	server("systemctl is-active madang-backup.timer && systemctl start madang-backup")
-	expect("cd /var/lib/madang-backup && ls | wc -l && ls | head -n 1", "7\nmadang-20200102T030000Z.backup")
-	server("cd /var/lib/madang-backup && madang verify $(ls | tail -n 1)")
+	expect("cd /var/lib/madang-backup && ls *.backup | wc -l && ls | head -n 1", "7\nmadang-20200102T030000Z.backup")
+	server("cd /var/lib/madang-backup && madang verify $(ls *.backup | tail -n 1)")
 
 	const mainPID = "systemctl show --value -p MainPID madang"
 	running := server(mainPID)

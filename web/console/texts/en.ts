@@ -130,6 +130,7 @@ export const en = {
   alerts: {
     no_leader: 'No leader',
     node_down: 'Node down',
+    backup_lags: 'Continuous backup is behind',
     backup_old: 'Backup is overdue',
     disk_low: 'Disk is nearly full',
     disk_stalled: 'Disk is stalled',

@@ -124,6 +124,7 @@ export const ko: Texts = {
   alerts: {
     no_leader: '리더 없음',
     node_down: '노드 중단',
+    backup_lags: '연속 백업 지연',
     backup_old: '백업 기한 초과',
     disk_low: '디스크 공간 부족',
     disk_stalled: '디스크 응답 없음',

@@ -1,0 +1,142 @@
+package cli
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/madang-chat/madang/internal/app"
+	"github.com/madang-chat/madang/internal/backup"
+	"github.com/madang-chat/madang/internal/cli/shell"
+	"github.com/madang-chat/madang/internal/config"
+)
+
+const afterRestore = "start the node, then the others with empty disks"
+
+type restoreFlags struct {
+	files        filesFlag
+	at, timeline string
+	list         bool
+}
+
+func newRestoreCommand() *cobra.Command {
+	var f configFlags
+	var r restoreFlags
+	cmd := &cobra.Command{
+		Use: "restore {FILE | --at TIME [URL] | --list [URL]}", Short: "Create the data of this node from a backup, as the first node of a new cluster",
+		Long: "Create the data of this node from a backup, with the configuration of the node. The node must be stopped and must\n" +
+			"have no data. It becomes a new cluster; the other nodes join it with empty disks. The numbers of every room\n" +
+			"continue a million later (a new era), so that clients do not mistake new messages for lost ones.\n\n" +
+			"--at and --list read the continuous backup in URL, a directory or a bucket. The default is backup.url.",
+		Args: r.check,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, err := f.load()
+			switch {
+			case err != nil:
+				return err
+			case !r.isContinuous():
+				return r.restoreFile(cmd, c, args[0])
+			case len(args) > 0:
+				c.Backup.URL = args[0]
+			}
+			return r.restoreMoment(cmd, c)
+		},
+	}
+	f.registerServe(cmd)
+	r.files.register(cmd)
+	cmd.Flags().StringVar(&r.at, "at", "", "restore this `time` of the continuous backup, such as 2026-05-17T09:30:00+09:00, or latest")
+	cmd.Flags().BoolVar(&r.list, "list", false, "print the periods that --at can restore")
+	cmd.Flags().StringVar(&r.timeline, "timeline", "", "use only the timeline with this `name`, if two copies of the cluster ran at once")
+	return cmd
+}
+
+func (r *restoreFlags) isContinuous() bool { return r.at != "" || r.list }
+
+func (r *restoreFlags) check(cmd *cobra.Command, args []string) error {
+	switch {
+	case !r.isContinuous() && r.timeline != "":
+		return shell.Usagef("--timeline needs --at or --list")
+	case !r.isContinuous():
+		return shell.ExactArgs(1)(cmd, args)
+	case len(args) > 1 || r.files.dir != "" || r.at != "" && r.list:
+		return shell.Usagef("give either --at or --list, with one directory or URL at most, and without --files")
+	}
+	return nil
+}
+
+// moment returns the time of --at, which is zero for the latest. It needs a zone, since a guess could be hours off.
+func (r *restoreFlags) moment() (time.Time, error) {
+	if r.list || r.at == "latest" {
+		return time.Time{}, nil
+	}
+	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04Z07:00", "2006-01-02T15:04:05Z0700", "2006-01-02T15:04:05 Z0700"} {
+		if at, err := time.Parse(layout, strings.Replace(r.at, " ", "T", 1)); err == nil && !at.IsZero() {
+			return at, nil
+		}
+	}
+	return time.Time{}, shell.Usagef("--at must be latest, or a time with its zone, such as 2026-05-17T09:30:00+09:00 or 2026-05-17T00:30:00Z")
+}
+
+func (r *restoreFlags) restoreFile(cmd *cobra.Command, c *config.Config, name string) error {
+	file, err := os.Open(name)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	if info, err := file.Stat(); err == nil && info.IsDir() {
+		return fmt.Errorf("%s is a directory; name a backup in it, or add --at for a continuous backup", name)
+	}
+	if err := actAsOwner(c.Node.DataDir); err != nil {
+		return err
+	}
+	log, _ := newLogger(c, cmd.ErrOrStderr())
+	info, err := app.Restore(c, file, r.files.of(name), log.Logger, exitOnDiskFault)
+	log.Close()
+	if err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(cmd.OutOrStdout(), "restored the backup of node %s from %s, up to entry %d; %s\n",
+		info.Node, time.UnixMilli(info.Made).UTC().Format(time.RFC3339), info.Applied, afterRestore)
+	return err
+}
+
+func (r *restoreFlags) restoreMoment(cmd *cobra.Command, c *config.Config) error {
+	at, err := r.moment()
+	if err != nil {
+		return err
+	}
+	target, err := app.BackupTarget(c, nil)
+	if err != nil {
+		return shell.Usagef("%v", err)
+	}
+	if target == nil {
+		return shell.Usagef("backup.url is not set; give the node's --config, or name the directory or URL of the backup")
+	}
+	catalog, err := backup.ReadCatalog(cmd.Context(), target, r.timeline)
+	if err != nil {
+		return err
+	}
+	if r.list {
+		_, err = fmt.Fprint(cmd.OutOrStdout(), catalog)
+		return err
+	}
+	plan, err := catalog.Plan(at)
+	if err == nil {
+		err = actAsOwner(c.Node.DataDir)
+	}
+	if err != nil {
+		return err
+	}
+	log, _ := newLogger(c, cmd.ErrOrStderr())
+	applied, err := app.RestoreMoment(cmd.Context(), c, plan, nil, log.Logger, exitOnDiskFault)
+	log.Close()
+	if err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(cmd.OutOrStdout(), "restored the cluster as of %s, up to entry %d; %s\n",
+		plan.Time().UTC().Format(backup.TimeLayout), applied, afterRestore)
+	return err
+}

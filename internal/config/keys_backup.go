@@ -1,0 +1,46 @@
+package config
+
+import (
+	"strings"
+	"time"
+)
+
+// Backup configures the continuous backup. Its URL can also be a directory.
+type Backup struct {
+	S3
+	Retention time.Duration
+}
+
+// IsBucket reports whether URL names a server, and not a directory.
+func (b *Backup) IsBucket() bool { return strings.Contains(b.URL, "://") }
+
+func backupKeys() []*Key {
+	return []*Key{
+		{
+			Name: "backup.url", field: func(c *Config) any { return &c.Backup.URL },
+			Doc: "Keep a continuous backup in this directory, or in S3 at `https://HOST/BUCKET/PREFIX`. All voters must reach the same place.",
+		},
+		{
+			Name: "backup.retention", Default: "168h", field: func(c *Config) any { return &c.Backup.Retention },
+			Doc: "How far back `madang restore --at` can go; at least 1h. Erased data stays in the backup for this long too.",
+		},
+		{
+			Name: "backup.region", field: func(c *Config) any { return &c.Backup.Region },
+			Doc: "Like files.s3.region, for the bucket of the backup.",
+		},
+		{
+			Name: "backup.credentials_file", field: func(c *Config) any { return &c.Backup.CredentialsFile },
+			Doc: "Like files.s3.credentials_file, for the bucket of the backup.",
+		},
+		{
+			Name: "backup.ca_file", field: func(c *Config) any { return &c.Backup.CAFile },
+			Doc: "Like files.s3.ca_file, for the bucket of the backup.",
+		},
+	}
+}
+
+func (v *validator) backup() {
+	if v.c.Backup.Retention < time.Hour {
+		v.fail("backup.retention", "must be at least 1h")
+	}
+}
