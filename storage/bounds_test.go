@@ -30,7 +30,7 @@ var bounds = map[string]string{
 	"sessionsPerEnd and limits.contacts":         "DeleteUser",
 	"limits.rooms_per_user, for a session's lag": "Take Drop Release Expire",
 	"limits.filters_per_subscribe":               "Subscribe PlainSubscribe",
-	"limits.shared_groups and maxAssignments":    "NodeUp NodeLost PlainPublish PlainSave PlainDrain",
+	"limits.shared_groups, times their members":  "NodeUp NodeLost PlainPublish PlainSave PlainDrain",
 	"scanWork":                                   "PlainCount PlainEvict",
 	"MaxWebhooks and their dead letters":         "FeedHooks SaveHookPositions FeedDead FeedRetry",
 	"one range of keys":                          "FeedTrim PlainTrim",
@@ -89,5 +89,13 @@ func TestCommandsWriteFewKeysInLargeRooms(t *testing.T) {
 		batch.close()
 		clear(l.s.accounts)
 		clear(l.s.epochs)
+	}
+}
+
+func TestCachesFollowTheMemory(t *testing.T) {
+	for memory, want := range map[int64][2]int64{0: {32 << 20, 100_000}, 1 << 30: {32 << 20, 100_000}, 32 << 30: {1 << 30, 262_144}} {
+		if blocks, rooms := cacheSizes(memory); [2]int64{blocks, int64(rooms)} != want {
+			t.Errorf("%d bytes give %d for blocks, and %d rooms", memory, blocks, rooms)
+		}
 	}
 }

@@ -27,8 +27,9 @@ type Options struct {
 	Node      string       // name of the node, which varies the times of its flushes
 	FS        vfs.FS       // default: the operating system's
 	TailBytes int64        // memory for recent entries of all rooms; default 64 MiB
-	Rooms     int          // rooms whose head and settings are cached; default 100,000
-	CacheSize int64        // Pebble's block cache; default 32 MiB
+	Memory    int64        // of the node, which the defaults of the caches follow; see cacheSizes
+	Rooms     int          // rooms whose head and settings are cached
+	CacheSize int64        // Pebble's block cache
 	Files     int          // approximate limit of open files; default 1,000
 	Logger    *slog.Logger // default: slog.Default
 	// Fatal is called when Pebble cannot continue, because a write failed. It must not return, and may be called more
@@ -58,6 +59,13 @@ const (
 	// sync for a snapshot then has little left to write, so publishers do not wait for it.
 	walBytesPerSync = 512 << 10
 )
+
+// cacheSizes gives the blocks a 32nd of the memory, and the rooms about half as much. Both are on the heap, so garbage
+// collection doubles that.
+func cacheSizes(memory int64) (blockBytes int64, rooms int) {
+	const bytesOfRoom = 2 << 10
+	return max(memory/32, defaultCache), max(int(memory/64/bytesOfRoom), defaultRooms)
+}
 
 // Store is the replicated state of one node. The package comment says which methods may be called concurrently.
 type Store struct {
@@ -183,12 +191,8 @@ func Open(o Options) (*Store, error) {
 	if o.TailBytes == 0 {
 		o.TailBytes = defaultTailBytes
 	}
-	if o.Rooms == 0 {
-		o.Rooms = defaultRooms
-	}
-	if o.CacheSize == 0 {
-		o.CacheSize = defaultCache
-	}
+	blockBytes, rooms := cacheSizes(o.Memory)
+	o.CacheSize, o.Rooms = cmp.Or(o.CacheSize, blockBytes), cmp.Or(o.Rooms, rooms)
 	if o.Logger == nil {
 		o.Logger = slog.Default()
 	}

@@ -36,7 +36,7 @@ func createData(c *config.Config, o storage.Options, build func(storage.Options)
 			return fmt.Errorf("there is data in %s already: choose another directory, or move it away", dir)
 		}
 	}
-	o.Dir = filepath.Join(dir, restoreDir)
+	o.Dir, o.Memory = filepath.Join(dir, restoreDir), nodeMemory()
 	if err := os.RemoveAll(o.Dir); err != nil { // left by an interrupted call
 		return err
 	}

@@ -31,7 +31,7 @@ func (a *App) openData(o *Options) error {
 		},
 	}
 	if o.FS == nil {
-		so.FS = vfs.Default
+		so.FS, so.Memory = vfs.Default, nodeMemory()
 		if err := a.lockData(dir); err != nil {
 			return err
 		}
