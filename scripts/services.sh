@@ -18,6 +18,7 @@ if [ "${1:-}" = kubernetes ]; then # for make test-packages
 fi
 
 need weed seaweedfs=4.18
+need minio minio-server=2025.01.20.14.49.07
 need ntfy ntfy=2.21.0
 need mailpit mailpit=1.30.1
 

@@ -71,6 +71,25 @@ func Start(t testing.TB, binary, data string, args ...string) *Node {
 	return n
 }
 
+// StartCluster runs voters with empty data directories, and waits until all are ready.
+func StartCluster(t testing.TB, binary string, count int, args ...string) (nodes []*Node) {
+	t.Helper()
+	var seeds []string
+	for range count {
+		seeds = append(seeds, porttest.Free(t))
+	}
+	for i, seed := range seeds {
+		nodes = append(nodes, Launch(t, binary, t.TempDir(), append([]string{
+			"--set", fmt.Sprint("node.name=n", i+1), "--set", "cluster.bind=" + seed,
+			"--set", "cluster.join=" + strings.Join(seeds, ","), "--set", fmt.Sprint("cluster.bootstrap_expect=", count),
+		}, args...)...))
+	}
+	for _, n := range nodes {
+		n.AwaitReady()
+	}
+	return nodes
+}
+
 // Launch is Start without the wait, for nodes that become ready together.
 func Launch(t testing.TB, binary, data string, args ...string) *Node {
 	t.Helper()
