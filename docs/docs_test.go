@@ -186,6 +186,7 @@ var special = map[string]func(t *testing.T, file string){
 	"upgrading.md":   func(t *testing.T, file string) { followCluster(t, file, "127.88.78.", false) },
 	"performance.md": measure,
 	"auth-http.md":   followHTTPLogin,
+	"backup.md":      followBackup,
 	"install.md":     followInstallation,
 }
 
