@@ -18,7 +18,7 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// randomText returns a text that does not compress.
+// randomText returns a text that compresses to three quarters at best. Only the zstd of builds with cgo achieves that.
 func randomText(size int) string {
 	b := make([]byte, size*3/4)
 	_, _ = rand.Read(b)
@@ -83,7 +83,7 @@ func TestSpaceReturnsOnAQuietStore(t *testing.T) {
 		}},
 		"keys": {
 			write: func(l *testLog, i int) {
-				if err := l.s.db.Set(rawKey(i), []byte(randomText(size)), pebble.NoSync); err != nil {
+				if err := l.s.db.Set(rawKey(i), []byte(randomText(size*4/3)), pebble.NoSync); err != nil {
 					l.t.Fatalf("%v", err)
 				}
 			},
@@ -108,7 +108,7 @@ func TestSpaceReturnsOnAQuietStore(t *testing.T) {
 					if tc.write != nil {
 						tc.write(l, i)
 					} else {
-						l.done(say("r", "ann", randomText(size)))
+						l.done(say("r", "ann", randomText(size*4/3)))
 					}
 				}
 				if err := errors.Join(s.Purge(t.Context()), s.ReclaimSpace(t.Context())); err != nil {
