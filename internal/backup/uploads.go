@@ -174,10 +174,14 @@ func (t *term) sweep(ctx context.Context) error {
 		if len(parts) == 0 {
 			return ctx.Err()
 		}
+		isOld := t.Node.LogTime()-f.At > bytesTimeout.Milliseconds()
+		if _, isLive, err := t.Store.File(f.Key); err != nil || isOld && !isLive { // pruning may have removed it
+			return err
+		}
 		t.sweepJob.fallBehind()
 		copies.Go(func() error {
 			err := t.putParts(ctx, parts)
-			isLost := errors.Is(err, errNoBytes) && t.Node.LogTime()-f.At > bytesTimeout.Milliseconds()
+			isLost := errors.Is(err, errNoBytes) && isOld
 			if err != nil && !isLost && !t.uploads.add(f.Key) {
 				return fmt.Errorf("%w: %w", errQueueFull, err)
 			}

@@ -19,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/test/sim"
 )
 
@@ -140,7 +141,7 @@ func (s *Server) put(w http.ResponseWriter, r *http.Request, key string) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.objects[key], s.modified[key] = object, time.Now()
+	s.objects[key], s.modified[key] = object, clock.Now()
 }
 
 // listPage is far below the 1,000 of S3, so that tests need several pages.
