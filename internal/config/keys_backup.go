@@ -21,7 +21,7 @@ func backupKeys() []*Key {
 			Doc: "Keep a continuous backup in this directory, or in S3 at `https://HOST/BUCKET/PREFIX`. All voters must reach the same place.",
 		},
 		{
-			Name: "backup.retention", Default: "168h", field: func(c *Config) any { return &c.Backup.Retention },
+			Name: "backup.retention", Default: "7d", field: func(c *Config) any { return &c.Backup.Retention },
 			Doc: "How far back `madang restore --at` can go; at least 1h. Erased data stays in the backup for this long too.",
 		},
 		{
