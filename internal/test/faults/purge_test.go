@@ -94,3 +94,30 @@ func TestErasedTextLeavesTheDisk(t *testing.T) {
 		})
 	}
 }
+
+func TestEraseWithinPostponesPurges(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		disks := fileSystems{}
+		n := testcluster.Start(t, testcluster.Options{FaultsOf: disks.keep, Set: []string{"cluster.log_age=8s", "node.erase_within=4m"}})
+		ann := chat.Login(t, n, "ann")
+		erase := func(text string) {
+			chat.MustRequest(t, n, ann, "POST /rooms/r/messages", `{"data":{"text":"`+text+`"}}`)
+			if err := n.Store().Purge(t.Context()); err != nil { // puts it into a table
+				t.Fatal(err)
+			}
+			chat.MustRequest(t, n, ann, "DELETE /rooms/r", "")
+			sim.Settle()
+			hasText := func(file string) bool {
+				return bytes.Contains(disktest.Uncompressed(t, disks[n.Name()], path.Join(n.Dir(), file)), []byte(text))
+			}
+			for i := 0; i < 60 && slices.ContainsFunc(disktest.Files(t, disks[n.Name()], n.Dir()), hasText); i++ {
+				sim.Sleep(t, 5*time.Second)
+			}
+		}
+		erase("QKZJXWVQ7H") // ends soon after a purge
+		began := time.Now()
+		erase("ZQ9XJVKW3P")
+		sim.ExpectTime(t, "the text leaves the disk", began, 40*time.Second, 65*time.Second)
+	})
+}
