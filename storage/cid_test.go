@@ -97,7 +97,7 @@ func TestForgottenCIDCanBeReused(t *testing.T) {
 	l.now += 101
 	l.done(sayAs("r", "ann", "hi", "c3"))
 
-	if seq, ts, ok, err := l.s.OldestCID(room("r")); seq != 1 || ts != 1_000_000 || !ok || err != nil {
+	if seq, ts, ok, err := l.s.OldestCID(room("r"), 0); seq != 1 || ts != 1_000_000 || !ok || err != nil {
 		t.Fatalf("oldest: %d, %d, %v, %v", seq, ts, ok, err)
 	}
 	if r := l.done(&command.ForgetCIDs{Room: room("r"), Upto: 1, Window: 100}); r.Seq != 1 {
@@ -112,7 +112,7 @@ func TestForgottenCIDCanBeReused(t *testing.T) {
 	if r := l.done(sayAs("r", "ann", "hi", "c2")); !r.Duplicate || r.Seq != 2 {
 		t.Fatalf("c2 is known: %+v", r)
 	}
-	if seq, _, ok, err := l.s.OldestCID(room("r")); seq != 2 || !ok || err != nil {
+	if seq, _, ok, err := l.s.OldestCID(room("r"), 0); seq != 2 || !ok || err != nil {
 		t.Fatalf("oldest: %d, %v, %v", seq, ok, err)
 	}
 }
@@ -126,6 +126,8 @@ func TestForgetKeepsWindowAndNewestCIDs(t *testing.T) {
 		"too young":                 {command.ForgetCIDs{Upto: 3, Window: 100}, command.Done, 1},
 		"one is old":                {command.ForgetCIDs{Upto: 3, Window: 99}, command.Done, 2},
 		"all are old":               {command.ForgetCIDs{Upto: 3, Window: -1}, command.Done, 0},
+		"from the first":            {command.ForgetCIDs{From: 1, Upto: 2, Window: -1}, command.Done, 3},
+		"from the second":           {command.ForgetCIDs{From: 2, Upto: 3, Window: -1}, command.Done, 1},
 		"up to the second":          {command.ForgetCIDs{Upto: 2, Window: -1}, command.Done, 3},
 		"the newest two stay":       {command.ForgetCIDs{Upto: 1, Window: -1, Keep: 2}, command.Done, 2},
 		"among the newest":          {command.ForgetCIDs{Upto: 2, Window: -1, Keep: 2}, command.Conflict, 1},
@@ -148,7 +150,7 @@ func TestForgetKeepsWindowAndNewestCIDs(t *testing.T) {
 					l.as("a", cmds[1:]...)
 					r = l.do(&tc.c)
 				}
-				seq, _, _, err := l.s.OldestCID(room("r"))
+				seq, _, _, err := l.s.OldestCID(room("r"), 0)
 				if r.Outcome != tc.want || seq != tc.kept || err != nil {
 					t.Fatalf("in one entry %v: %+v, oldest %d, %v; want %v, %d", together, r, seq, err, tc.want, tc.kept)
 				}

@@ -48,7 +48,7 @@ func records() map[string]record {
 		"room of a user":       {userRoomKey("chat", "ann", "r"), func(l *testLog) error { _, err := l.s.UserRooms("chat", "ann", "", 9); return err }},
 		"cid":                  {cidKey(r, "ann", "c1"), applies(sayAs("r", "ann", "1", "c1"))},
 		"cid by seq":           {cidBySeqKey(r, 1), applies(&command.ForgetCIDs{Room: r, Upto: 1, Window: -1})},
-		"oldest cid":           {cidBySeqKey(r, 1), func(l *testLog) error { _, _, _, err := l.s.OldestCID(r); return err }},
+		"oldest cid":           {cidBySeqKey(r, 1), func(l *testLog) error { _, _, _, err := l.s.OldestCID(r, 0); return err }},
 		"session":              {sessionKey(phone), session},
 		"session, for Apply":   {sessionKey(phone), applies(taking(phone, 60))},
 		"session, for a list":  {sessionKey(phone), func(l *testLog) error { return l.s.Sessions(func(*Session) bool { return true }) }},

@@ -14,10 +14,10 @@ import (
 )
 
 // OldestCID returns the oldest entry of the room whose cid is still stored, and its log time in ms. ok is false if
-// the room has no cids.
-func (s *Store) OldestCID(k RoomKey) (seq uint64, ts int64, ok bool, err error) {
+// the room has no cids. It ignores the entries before from.
+func (s *Store) OldestCID(k RoomKey, from uint64) (seq uint64, ts int64, ok bool, err error) {
 	prefix := key(prefixCIDBySeq, k.NS, k.Room)
-	err = s.scan(prefix, nil, func(key, v []byte) (bool, error) {
+	err = s.scan(prefix, cidBySeqKey(k, from), func(key, v []byte) (bool, error) {
 		if len(key) != len(prefix)+kv.NumberBytes {
 			return false, fmt.Errorf("%w: cid index of room %q", ErrEntry, k.Room)
 		}
@@ -50,7 +50,7 @@ func (t *tx) forgetCIDs(c *command.ForgetCIDs) command.Result {
 	prefix := key(prefixCIDBySeq, c.Room.NS, c.Room.Room)
 	all := true // all cids in the store were deleted
 	if !t.removed(prefix) {
-		err := kv.Scan(t.s.db, prefix, nil, func(k, v []byte) (bool, error) {
+		err := kv.Scan(t.s.db, prefix, cidBySeqKey(c.Room, c.From), func(k, v []byte) (bool, error) {
 			if _, gone := t.written[string(k)]; gone {
 				return true, nil // deleted by this batch; the cid may be in use again
 			}
@@ -65,11 +65,13 @@ func (t *tx) forgetCIDs(c *command.ForgetCIDs) command.Result {
 			t.fail(err)
 		}
 	}
-	for all && len(d.cids) > 0 {
-		if all = due(&d.cids[0]); all {
-			d.cids = d.cids[1:]
+	d.cids = slices.DeleteFunc(d.cids, func(x cidBySeq) bool {
+		if x.seq < c.From {
+			return false
 		}
-	}
+		all = all && due(&x)
+		return all
+	})
 	return command.Result{Seq: upto}
 }
 

@@ -128,7 +128,7 @@ func everyRead(s *Store) map[string]error {
 	_, out["Secret"] = s.Secret("k")
 	_, out["Digest"] = s.Digest(k)
 	_, out["SeqAfter"] = s.SeqAfter(k, 0)
-	_, _, _, out["OldestCID"] = s.OldestCID(k)
+	_, _, _, out["OldestCID"] = s.OldestCID(k, 0)
 	out["RoomKeys"] = s.RoomKeys(func(RoomKey) bool { return true })
 	_, out["EntriesBefore"] = s.EntriesBefore(k, 9, 9, 9)
 	out["Sync"] = s.Sync()

@@ -138,6 +138,15 @@ type ForgetCIDs struct {
 	Upto   uint64  `cbor:"2,keyasint"`
 	Window int64   `cbor:"3,keyasint"`
 	Keep   uint64  `cbor:"4,keyasint"`
+	// From is the first entry to look at. Without it, Apply steps over the tombstones of all earlier commands.
+	From uint64 `cbor:"5,keyasint,omitempty"`
+}
+
+func (c *ForgetCIDs) fieldsSince() int {
+	if c.From > 0 {
+		return 4
+	}
+	return 1
 }
 
 func (c *ForgetCIDs) valid() bool { return validRoom(c.Room) }

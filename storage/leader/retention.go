@@ -98,7 +98,7 @@ func (d *Duties) trimRoom(ctx context.Context, r *storage.Room, now int64) (int6
 func (d *Duties) forgetCIDs(ctx context.Context, r *storage.Room, now int64) (int64, error) {
 	window, keep := d.dedupe.window.Milliseconds(), r.Head.StartOfNewest(d.dedupe.keep) // the cids from this seq on stay
 	for before := uint64(0); ; {
-		seq, ts, ok, err := d.Store.OldestCID(r.Key)
+		seq, ts, ok, err := d.Store.OldestCID(r.Key, before)
 		if err != nil || !ok || seq >= keep {
 			return storage.Never, err
 		}
@@ -107,7 +107,11 @@ func (d *Duties) forgetCIDs(ctx context.Context, r *storage.Room, now int64) (in
 		}
 		before = seq
 		upto := min(keep, seq+cidStep) - 1
-		if _, err := d.remove(ctx, int(upto-seq+1), &command.ForgetCIDs{Room: r.Key, Upto: upto, Window: window, Keep: d.dedupe.keep}); err != nil {
+		cmd := &command.ForgetCIDs{Room: r.Key, Upto: upto, Window: window, Keep: d.dedupe.keep}
+		if d.Store.Level() >= 4 {
+			cmd.From = seq
+		}
+		if _, err := d.remove(ctx, int(upto-seq+1), cmd); err != nil {
 			return 0, err
 		}
 	}
