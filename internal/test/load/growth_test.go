@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -102,8 +103,13 @@ func TestGrowth(t *testing.T) {
 				}
 				t.Logf("%s: %.0f ms of CPU", what, 1000*(cpu()-before)/float64(times))
 			}
-			measure("the first 70 s, with the leader's scan", 1, func(string) { <-time.After(70 * time.Second) })
+			// After one minute the leader scans all rooms, and removes the old cids that the fill has left.
+			measure("the first two minutes", 1, func(string) { <-time.After(2 * time.Minute) })
+			if strings.Contains(n.Log(), "destruction_held=true") {
+				t.Fatal("a jump of the clock has suspended the housekeeping")
+			}
 			measure("an idle minute", 1, func(string) { <-time.After(time.Minute) })
+			checkNextBackup(t, n, admin)
 			measure("the export of a user", 10, func(user string) { exportUser(t, admin, user) })
 			measure("the erasure of a user", 10, func(user string) { eraseUser(t, admin, user) })
 		})
@@ -131,5 +137,26 @@ func checkPurge(t *testing.T, dir string, users int) {
 	t.Logf("the store has %d MB, %d bytes for a message; a purge with nothing erased wrote %d KB", total/1e6, total/int64(users*messagesOfUser), written/1e3)
 	if err != nil || written > total/20 {
 		t.Errorf("the purge wrote over 5 %% of the store, or failed: %v", err)
+	}
+}
+
+// checkNextBackup checks that a backup of a series writes little, one message after the last.
+func checkNextBackup(t *testing.T, n *process.Node, admin webtest.Caller) {
+	t.Helper()
+	dir := t.TempDir()
+	var written [2]int64
+	for i := range written {
+		admin.Must(t, "POST /rooms/all/messages", map[string]any{"data": map[string]any{"text": "new"}})
+		second := time.Now().Unix()
+		sim.Eventually(t, "the backup gets another name", func() bool { return time.Now().Unix() > second })
+		cmd := exec.CommandContext(t.Context(), process.Build(t), "backup", "--keep=2", dir, "--server=http://"+n.Web, "--user=admin", "--password-stdin")
+		cmd.Stdin = strings.NewReader("x\n")
+		out, err := cmd.CombinedOutput()
+		if _, scanErr := fmt.Sscan(string(out), new(string), &written[i]); err != nil || scanErr != nil {
+			t.Fatalf("backup: %v\n%s", err, out)
+		}
+	}
+	if t.Logf("a backup wrote %d KB, and the next %d KB", written[0]/1e3, written[1]/1e3); written[1] > written[0]/20 {
+		t.Error("the next backup wrote over 5 % of the store")
 	}
 }

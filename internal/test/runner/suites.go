@@ -32,7 +32,7 @@ var suites = map[string]func(*test) bool{
 	},
 	"chaos":   named("Chaos"),
 	"crash":   named("Crash"),
-	"growth":  func(t *test) bool { return t.name == "TestGrowth" },
+	"growth":  func(t *test) bool { return t.name == "TestGrowth" || t.name == "TestOverload" },
 	"storm":   named("ReconnectStorm"),
 	"figures": func(t *test) bool { return named("TestFigure")(t) && !named("TestFigures")(t) },
 	"soak":    func(t *test) bool { return t.name == "TestSoak" || t.name == "TestSlope" },
