@@ -30,7 +30,13 @@ type usage struct {
 
 type storeCounts struct {
 	storage.Counts
-	at time.Time
+	at      time.Time
+	applied uint64 // before the scan
+}
+
+// isFresh reports whether no new scan is due. A quiet store needs none.
+func (c *storeCounts) isFresh(applied uint64) bool {
+	return c.applied == applied || clock.Since(c.at) < max(countsAge, time.Duration(c.Scanned)*countsAgePerRecord)
 }
 
 // watchStore measures the disk regularly, and scans the store when countStore asks for it.
@@ -50,8 +56,9 @@ func (a *App) watchStore() {
 		case <-tick.C:
 			measure()
 		case done := <-u.scans:
+			applied, _ := a.store.Applied()
 			if counts, err := a.store.Count(a.ctx); err == nil {
-				u.counts.Store(&storeCounts{counts, clock.Now()})
+				u.counts.Store(&storeCounts{counts, clock.Now(), applied})
 			} else if a.ctx.Err() == nil {
 				a.log.Warn("cannot count users, rooms and sessions", "err", err)
 			}
@@ -65,7 +72,8 @@ func (a *App) watchStore() {
 // countStore returns the numbers of users, rooms and sessions, or nil before the first scan has ended.
 func (a *App) countStore() *storeCounts {
 	u := &a.usage
-	if c := u.counts.Load(); c != nil && clock.Since(c.at) < max(countsAge, time.Duration(c.Scanned)*countsAgePerRecord) {
+	applied, _ := a.store.Applied()
+	if c := u.counts.Load(); c != nil && c.isFresh(applied) {
 		return c
 	}
 	done := make(chan struct{})
