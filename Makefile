@@ -223,7 +223,7 @@ figures: ## times and memory of files, push, monitoring and tickets, for docs/ti
 
 USERS ?= 5000
 .PHONY: growth
-growth: ## cost of housekeeping with a year of USERS (5000) users and of ten times as many, for docs/timings.md
+growth: ## cost of housekeeping with a year of USERS (5000) users and of ten times as many, and an overload, for docs/timings.md
 	MADANG_GROWTH_USERS=$(USERS) $(call measuring-suite,growth,-timeout 4h)
 
 .PHONY: bench-peers
