@@ -30,7 +30,7 @@ var bounds = map[string]string{
 	"sessionsPerEnd and limits.contacts":         "DeleteUser",
 	"limits.rooms_per_user, for a session's lag": "Take Drop Release Expire",
 	"limits.filters_per_subscribe":               "Subscribe PlainSubscribe",
-	"limits.shared_groups times their members":   "NodeUp NodeLost PlainPublish PlainSave PlainDrain",
+	"limits.shared_groups, and their members":    "NodeUp NodeLost PlainPublish PlainSave PlainDrain",
 	"scanWork":                                   "PlainCount PlainEvict",
 	"MaxWebhooks and their dead letters":         "FeedHooks SaveHookPositions FeedDead FeedRetry",
 	"one range of keys":                          "FeedTrim PlainTrim",
