@@ -2,21 +2,24 @@ package node
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"net"
+	"os"
+	"path/filepath"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/mochi-mqtt/server/v2/packets"
 
+	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/internal/clock"
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
-	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
 // TestConnectInPieces sends a hundred incomplete CONNECTs to a node that handles one CONNECT at a time. They must not
@@ -87,8 +90,12 @@ func expect(t *testing.T, conn net.Conn, b []byte) {
 func TestDelayedRefusalsHoldNoTurn(t *testing.T) {
 	t.Parallel()
 	sim.Always(t, func(t *testing.T) {
-		n := testcluster.Start(t, testcluster.Options{Set: []string{"limits.connecting=1"}})
-		webtest.Login(t, n.At().Web, "admin", "x").Must(t, "POST /users", map[string]any{"user": "eve", "password": "the right one"})
+		file := filepath.Join(t.TempDir(), "users")
+		hash, err := auth.HashPassword([]byte("x"))
+		if err := errors.Join(err, os.WriteFile(file, []byte("bob:"+hash+"\n"), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		n := testcluster.Start(t, testcluster.Options{Prod: true, Set: []string{"limits.connecting=1", "auth.users_file=" + file}})
 		began := clock.Now()
 		var guesses sync.WaitGroup
 		for i := range 9 {
@@ -97,7 +104,7 @@ func TestDelayedRefusalsHoldNoTurn(t *testing.T) {
 			})
 			sim.Sleep(t, time.Millisecond)
 		}
-		mqtttest.Dial(t, n.At(), mqtttest.Options{User: "bob", ClientID: "c"})
+		mqtttest.Dial(t, n.At(), mqtttest.Options{User: "bob", Password: "x", ClientID: "c"})
 		sim.ExpectTime(t, "another user connects", began, 0, 100*time.Millisecond)
 		guesses.Wait()
 		sim.ExpectTime(t, "the guesses are refused", began, time.Second, 1100*time.Millisecond)
