@@ -48,7 +48,9 @@ func (w *worker) setAccess(cur *cursor, next uint64) {
 		w.wait(cur)
 		w.markPending(cur, cur.values, true)
 		w.sendStates(cur, nil)
-		w.sendLiveOf(cur, cur.filters)
+		for _, l := range w.liveValuesOf(cur) {
+			w.sendLive(cur.client, cur.filters, &l, nil, true)
+		}
 	case !may:
 		if !cur.noAccess {
 			cur.change().accessLostAt = cur.next

@@ -104,22 +104,22 @@ func (c *Subscriber) cursor(k storage.RoomKey) *cursor { return c.cursors.Get(c.
 // new cursor starts at the head and an existing one stays. attach returns nil when no filter of c covers the room.
 func (w *worker) attach(c *Subscriber, k storage.RoomKey, next uint64) *cursor {
 	cur := c.cursor(k)
-	filters := w.subscriptionsFor(c, k)
-	if len(filters) == 0 {
+	by := w.coverageOf(c, k)
+	if len(by.filters) == 0 {
 		if cur != nil {
 			w.drop(cur)
 		}
 		return nil
 	}
 	if cur == nil {
-		cur = w.newCursor(c, k, next, includesAll(filters))
+		cur = w.newCursor(c, k, next, by.readsAll)
 	} else {
 		w.recheckAccess(cur)
 		if next > 0 && next < cur.next {
 			cur.next, cur.change().page = next, nil
 		}
 	}
-	w.setFilters(cur, filters)
+	w.setFilters(cur, by)
 	w.mayLag(cur)
 	return cur
 }
@@ -163,36 +163,15 @@ func (w *worker) wait(cur *cursor) {
 }
 
 // setFilters sets the subscriptions that cover the room of the cursor.
-func (w *worker) setFilters(cur *cursor, filters []*Subscription) {
-	k := cur.room.key
-	cur.filters = cur.client.shareFilters(filters)
-	if seen := includesAll(filters); seen != cur.readsAll {
-		cur.readsAll = seen
+func (w *worker) setFilters(cur *cursor, by coverage) {
+	cur.filters = by.filters
+	if by.readsAll != cur.readsAll {
+		cur.readsAll = by.readsAll
 		w.setAccess(cur, cur.room.swept+1)
 	}
-	cur.qos, cur.matchesAll = 0, true
-	cur.identified, cur.joined = false, false
-	var takes values
-	for _, s := range filters {
-		cur.qos = max(cur.qos, s.QoS)
-		cur.matchesAll = cur.matchesAll && !s.NoLocal && s.ID == 0 && s.acceptsType(k, anyType)
-		takes |= s.values
-		cur.identified = cur.identified || s.ID != 0
-		cur.joined = cur.joined || s.Filter.JoinedRooms()
-	}
-	if !k.IsRoom() {
-		takes = 0
-	}
-	w.setValues(cur, takes)
+	cur.qos, cur.matchesAll, cur.identified, cur.joined = by.qos, by.matchesAll, by.identified, by.joined
+	w.setValues(cur, by.values)
 	w.setPresent(cur)
-}
-
-// shareFilters returns a list with these filters. Most rooms of a client have the same, and share its memory.
-func (c *Subscriber) shareFilters(filters []*Subscription) []*Subscription {
-	if !slices.Equal(filters, c.lastFilters) {
-		c.lastFilters = filters
-	}
-	return c.lastFilters
 }
 
 // drop removes the cursor. The client may still acknowledge what it sent.

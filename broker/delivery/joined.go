@@ -2,6 +2,7 @@ package delivery
 
 import (
 	"github.com/madang-chat/madang/broker/frame"
+	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
 )
 
@@ -62,14 +63,11 @@ func (w *worker) finishJoin(c *Subscriber, requests []joinRequest, starts []star
 			cur.startPos = max(cur.startPos, committed)
 		}
 	}
+	var subs []*Subscription
 	for _, r := range requests {
-		for i, s := range r.Granted {
-			if s.Filter.JoinedRooms() && r.retain[i] != retainNever {
-				w.sendLiveValues(c, s)
-				w.sendRoomValues(c, s)
-			}
-		}
+		subs = append(subs, r.withRetained(topic.Filter.JoinedRooms)...)
 	}
+	w.sendRetained(c, subs...)
 	w.serve(c)
 }
 

@@ -79,24 +79,13 @@ func (w *worker) sendMatched(c *Subscriber, filters []*Subscription, p *frame.Pu
 	}
 }
 
-// sendLiveValues sends a new subscription the current live values, retained.
-func (w *worker) sendLiveValues(c *Subscriber, s *Subscription) {
-	if s.values&valueLive == 0 {
-		return
+// liveValuesOf returns the current live values that the cursor may get.
+func (w *worker) liveValuesOf(cur *cursor) []publish.Live {
+	if cur.values&valueLive == 0 {
+		return nil
 	}
-	c.eachCursor(s, func(cur *cursor) {
-		if !cur.noAccess {
-			w.sendLiveOf(cur, []*Subscription{s})
-		}
-	})
-}
-
-// sendLiveOf sends the live values of a room that the filters take.
-func (w *worker) sendLiveOf(cur *cursor, filters []*Subscription) {
-	if cur.values&valueLive == 0 || w.blocked(cur) {
-		return
+	if all := w.p.cfg.Live.In(cur.room.key, w.p.cfg.Clock.Now()); len(all) > 0 && !w.blocked(cur) {
+		return all
 	}
-	for _, l := range w.p.cfg.Live.In(cur.room.key, w.p.cfg.Clock.Now()) {
-		w.sendLive(cur.client, filters, &l, nil, true)
-	}
+	return nil
 }

@@ -7,6 +7,8 @@ import (
 
 	"github.com/madang-chat/madang/broker/frame"
 	"github.com/madang-chat/madang/hooks/topic"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // manyFilters returns a function that handles one SUBSCRIBE of a new client, with n filters of one room.
@@ -55,5 +57,81 @@ func BenchmarkSubscribeWithManyFilters(b *testing.B) {
 		subscribe := r.manyFilters(b, 1000)
 		b.StartTimer()
 		subscribe()
+	}
+}
+
+// joinMany makes ann the owner of n rooms.
+func (r *rig) joinMany(tb testing.TB, n int) {
+	tb.Helper()
+	for i := range n {
+		r.commit(tb, &command.RoomCreate{Room: storage.RoomKey{NS: "chat", Room: fmt.Sprint("r", i)}, By: command.Actor{User: "ann"}, Kind: command.Public})
+	}
+	for id := range r.store.LastOutbox() {
+		r.commit(tb, &command.FollowUp{ID: id + 1})
+	}
+	r.dispatch()
+}
+
+// subscribeToJoined handles a SUBSCRIBE with n filters on the joined rooms, until the client has its cursors.
+func subscribeToJoined(tb testing.TB, c *Subscriber, n int) (filters []string) {
+	tb.Helper()
+	req := new(Request)
+	for i := range n {
+		filters = append(filters, fmt.Sprint("chat/rooms/+/", [...]string{"live/typing/user", "state/key"}[i%2], i))
+		f, bad := topic.ParseFilter(filters[i])
+		if bad != nil {
+			tb.Fatal(bad)
+		}
+		c.Grant(req, &Subscription{Filter: f}, 0, 0)
+	}
+	c.Subscribe(req)
+	c.w.call(func() { c.w.finishSubscribe(c, req, 0) })
+	for isJoining := true; isJoining; runtime.Gosched() {
+		c.w.call(func() { isJoining = c.joining > 0 })
+	}
+	return filters
+}
+
+func TestSubscribeDoesNotMatchEachFilterWithAllRooms(t *testing.T) {
+	const filters, rooms = 1000, 300
+	r := newRig(t)
+	r.joinMany(t, rooms)
+	c, conn := r.connect(t, frame.V5, "ann", nil)
+	r.subscribe(t, c, conn, "chat/rooms/r7/msg/#", 1)
+	names := subscribeToJoined(t, c, filters)
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	c.Unsubscribe(names[:1])
+	runtime.ReadMemStats(&after)
+	if each := (after.TotalAlloc - before.TotalAlloc) / rooms; each > 4*filters {
+		t.Errorf("%d bytes were allocated for each room", each)
+	}
+	c.w.call(func() {
+		for room, cur := range c.cursors.All() {
+			want := [2]int{filters - 1, 0}
+			if room.key.Room == "r7" {
+				want = [2]int{filters, 1}
+			}
+			if got := [2]int{len(cur.filters), int(cur.qos)}; got != want {
+				t.Errorf("%s has filters and QoS %v, want %v", room.key.Room, got, want)
+			}
+		}
+		if c.w.attach(c, room0, 0) != nil || c.cursors.Len() != rooms {
+			t.Errorf("%d cursors for %d joined rooms", c.cursors.Len(), rooms)
+		}
+	})
+}
+
+func BenchmarkSubscribeToJoinedRooms(b *testing.B) {
+	for _, size := range [][2]int{{3, 30}, {1000, 10_000}} {
+		b.Run(fmt.Sprintf("%d filters, %d rooms", size[0], size[1]), func(b *testing.B) {
+			r := newRig(b)
+			r.joinMany(b, size[1])
+			c, _ := r.connect(b, frame.V5, "ann", nil)
+			subscribeToJoined(b, c, size[0])
+			for b.Loop() {
+				subscribeToJoined(b, c, size[0])
+			}
+		})
 	}
 }

@@ -48,9 +48,8 @@ func (w *worker) resume(c *Subscriber, sess *storage.Session) {
 			for _, s := range starts {
 				w.resumeAt(c, s)
 			}
+			w.sendRetained(c, c.subs...)
 			for _, s := range c.subs {
-				w.sendLiveValues(c, s)
-				w.sendRoomValues(c, s)
 				w.sendUsers(c, s)
 				w.settingsDue(c, s, settings)
 			}

@@ -1,6 +1,8 @@
 package delivery
 
 import (
+	"slices"
+
 	"github.com/madang-chat/madang/broker/presence"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/topic"
@@ -37,12 +39,9 @@ func (p *Pool) SendRoomPresence(news []presence.RoomNews) {
 
 // setPresent updates whether the client of a cursor is present in its room.
 func (w *worker) setPresent(cur *cursor) {
-	present := false
-	if !cur.noAccess && !cur.client.hiding.applied {
-		for _, s := range cur.filters {
-			present = present || s.Filter.ReadsContent() && !s.Filter.All // a reader of $all/ is not present in the rooms
-		}
-	}
+	present := !cur.noAccess && !cur.client.hiding.applied && slices.ContainsFunc(cur.filters, func(s *Subscription) bool {
+		return s.Filter.ReadsContent() && !s.Filter.All // a reader of $all/ is not present in the rooms
+	})
 	if present == cur.present || cur.client.Online == nil {
 		return
 	}

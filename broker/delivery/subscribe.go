@@ -65,6 +65,16 @@ func (c *Subscriber) Grant(r *Request, s *Subscription, retain byte, start uint6
 	}
 }
 
+// withRetained returns the granted subscriptions of a kind that get retained values.
+func (r *Request) withRetained(isOfKind func(topic.Filter) bool) (subs []*Subscription) {
+	for i, s := range r.Granted {
+		if isOfKind(s.Filter) && r.retain[i] != retainNever {
+			subs = append(subs, s)
+		}
+	}
+	return subs
+}
+
 // replay records where the replay of a room begins. Of several the earliest counts.
 func (r *Request) replay(room string, start uint64) {
 	if start == 0 {
@@ -257,8 +267,7 @@ func (w *worker) finishSubscribe(c *Subscriber, r *Request, pos uint64) {
 		case s.Filter.AllRooms():
 			all = true
 		case r.retain[i] != retainNever:
-			w.sendLiveValues(c, s)
-			w.sendRoomValues(c, s)
+			w.sendRetained(c, s)
 		}
 		if r.retain[i] != retainNever {
 			w.sendUsers(c, s)
@@ -273,14 +282,7 @@ func (w *worker) finishSubscribe(c *Subscriber, r *Request, pos uint64) {
 		w.joinRooms(c, r, pos)
 	}
 	if all {
-		w.readAllRooms(c, r.pos, func() {
-			for i, s := range r.Granted {
-				if s.Filter.AllRooms() && r.retain[i] != retainNever {
-					w.sendLiveValues(c, s)
-					w.sendRoomValues(c, s)
-				}
-			}
-		})
+		w.readAllRooms(c, r.pos, func() { w.sendRetained(c, r.withRetained(topic.Filter.AllRooms)...) })
 	}
 	w.serve(c)
 }

@@ -69,7 +69,7 @@ type Subscriber struct {
 	joining      int32 // filters whose joined rooms are being looked up
 	counted      int64 // bytes of its queue in Pool.queuedBytes
 	subs         []*Subscription
-	lastFilters  []*Subscription // of the cursor that has got filters last
+	wildcards    *wildcardCoverage // nil until a room needs it
 	me           map[string]*meFilters
 	cursors      small.Map[*room, *cursor]
 	behind       []*cursor

@@ -82,47 +82,6 @@ func (c *Subscriber) logsOf(s *Subscription) []storage.RoomKey {
 // anyType is not a valid message type. Only a filter with a wildcard in place of the type matches it.
 const anyType = "\x01"
 
-// subscriptionsFor returns the subscriptions of c that cover the room.
-func (w *worker) subscriptionsFor(c *Subscriber, k storage.RoomKey) []*Subscription {
-	var out []*Subscription
-	cur := c.cursor(k)
-	joined := cur != nil && cur.joined // so a change of filters reads nothing about the client's quiet rooms
-	known := joined
-	all := includesAll(c.subs) && mayReadAll(c.Identity())
-	for _, s := range c.subs {
-		if !k.IsRoom() {
-			if s.coversLog(k) {
-				out = append(out, s)
-			}
-			continue
-		}
-		if s.Filter.All && !all {
-			continue
-		}
-		if name, named := s.Filter.Room(); named {
-			if name == k.Room {
-				out = append(out, s)
-			}
-			continue
-		}
-		if s.Filter.AllRooms() {
-			out = append(out, s)
-		}
-		if !s.Filter.JoinedRooms() {
-			continue
-		}
-		if !known {
-			var err error
-			joined, err = w.p.cfg.Access.Joined(c.Identity(), k)
-			known = err == nil
-		}
-		if joined {
-			out = append(out, s)
-		}
-	}
-	return out
-}
-
 // addSub adds a subscription, or replaces the one with the same filter.
 func (w *worker) addSub(c *Subscriber, s *Subscription) (existed bool) {
 	room, _ := s.Filter.Room()
@@ -173,7 +132,7 @@ func (w *worker) leaveUnusedIndexes(c *Subscriber) {
 }
 
 // setSubs replaces the subscriptions of the client.
-func (c *Subscriber) setSubs(subs []*Subscription) { c.subs, c.me = subs, nil }
+func (c *Subscriber) setSubs(subs []*Subscription) { c.subs, c.me, c.wildcards = subs, nil, nil }
 
 // meFilters has what the filters that cover a topic under me say together (MQTT 5, 3.3.4).
 type meFilters struct {
@@ -210,23 +169,4 @@ func (c *Subscriber) wants(name string) *meFilters {
 	}
 	c.me[name] = all
 	return all
-}
-
-// eachCursor calls f for the cursors of the rooms that a subscription covers, without inbox and broadcasts.
-func (c *Subscriber) eachCursor(s *Subscription, f func(*cursor)) {
-	if room, named := s.Filter.Room(); named {
-		if cur := c.cursor(storage.RoomKey{NS: c.Session.NS, Room: room}); cur != nil && slices.Contains(cur.filters, s) {
-			f(cur)
-		}
-		return
-	}
-	at := -1 // most cursors share one list of filters
-	for r, cur := range c.cursors.All() {
-		if at < 0 || at >= len(cur.filters) || cur.filters[at] != s {
-			at = slices.Index(cur.filters, s)
-		}
-		if at >= 0 && r.key.IsRoom() {
-			f(cur)
-		}
-	}
 }

@@ -253,19 +253,6 @@ func (w *worker) settingsChanged(k storage.RoomKey) {
 	}
 }
 
-// sendRoomValues sends a new or resumed subscription the values of its rooms.
-func (w *worker) sendRoomValues(c *Subscriber, s *Subscription) {
-	if s.values == 0 {
-		return
-	}
-	c.eachCursor(s, func(cur *cursor) {
-		w.markPending(cur, s.values, true)
-		if s.values&valueState != 0 {
-			w.sendStates(cur, s)
-		}
-	})
-}
-
 // toJSON encodes a value whose encoding cannot fail.
 func toJSON(v any) []byte {
 	b, err := json.Marshal(v)

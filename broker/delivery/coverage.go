@@ -1,0 +1,124 @@
+package delivery
+
+import (
+	"slices"
+
+	"github.com/madang-chat/madang/internal/small"
+	"github.com/madang-chat/madang/storage"
+)
+
+// coverage has the filters of a client that cover a room, and what they say together. See the same fields of cursor.
+type coverage struct {
+	filters                                  []*Subscription
+	values                                   values
+	qos                                      byte
+	matchesAll, identified, joined, readsAll bool
+}
+
+// wildcardCoverage caches the coverage of the rooms that no filter of a client names. Their cursors share its list of
+// filters, and a SUBSCRIBE costs filters plus rooms, not their product.
+type wildcardCoverage struct {
+	coverage
+
+	named        small.Set[string] // the other rooms
+	coversJoined bool              // the client has a filter on its joined rooms
+	mayReadAll   bool              // of the identity for which coverage holds
+}
+
+// coverageOf returns the coverage of a room by the filters of c.
+func (w *worker) coverageOf(c *Subscriber, k storage.RoomKey) coverage {
+	cache, mayRead := c.wildcards, mayReadAll(c.Identity())
+	if !k.IsRoom() || c.namesRoom(k.Room) {
+		return newCoverage(k, w.subscriptionsFor(c, k))
+	}
+	if cache == nil {
+		cache = newWildcardCoverage(c.subs)
+		c.wildcards = cache
+	} else if cache.mayReadAll == mayRead && cache.joined == (cache.coversJoined && w.hasJoined(c, k)) {
+		return cache.coverage
+	}
+	cache.coverage, cache.mayReadAll = newCoverage(k, w.subscriptionsFor(c, k)), mayRead
+	return cache.coverage
+}
+
+func newWildcardCoverage(subs []*Subscription) *wildcardCoverage {
+	cache := new(wildcardCoverage)
+	for _, s := range subs {
+		if room, named := s.Filter.Room(); named {
+			cache.named.Add(room)
+		}
+		cache.coversJoined = cache.coversJoined || s.Filter.JoinedRooms()
+	}
+	return cache
+}
+
+func (c *Subscriber) namesRoom(room string) bool {
+	if c.wildcards != nil {
+		return c.wildcards.named.Has(room)
+	}
+	return slices.ContainsFunc(c.subs, func(s *Subscription) bool {
+		name, _ := s.Filter.Room()
+		return name == room
+	})
+}
+
+func newCoverage(k storage.RoomKey, filters []*Subscription) coverage {
+	all := coverage{filters: filters, matchesAll: true, readsAll: includesAll(filters)}
+	for _, s := range filters {
+		all.qos = max(all.qos, s.QoS)
+		all.matchesAll = all.matchesAll && !s.NoLocal && s.ID == 0 && s.acceptsType(k, anyType)
+		all.values |= s.values
+		all.identified = all.identified || s.ID != 0
+		all.joined = all.joined || s.Filter.JoinedRooms()
+	}
+	if !k.IsRoom() {
+		all.values = 0
+	}
+	return all
+}
+
+// hasJoined reports whether the user of c is a member of the room. It is false if the store cannot be read.
+func (w *worker) hasJoined(c *Subscriber, k storage.RoomKey) bool {
+	if cur := c.cursor(k); cur != nil && cur.joined { // so a change of filters reads nothing about the client's quiet rooms
+		return true
+	}
+	joined, _ := w.p.cfg.Access.Joined(c.Identity(), k)
+	return joined
+}
+
+// subscriptionsFor returns the subscriptions of c that cover the room.
+func (w *worker) subscriptionsFor(c *Subscriber, k storage.RoomKey) []*Subscription {
+	var out []*Subscription
+	var joined, known bool
+	all := includesAll(c.subs) && mayReadAll(c.Identity())
+	for _, s := range c.subs {
+		if !k.IsRoom() {
+			if s.coversLog(k) {
+				out = append(out, s)
+			}
+			continue
+		}
+		if s.Filter.All && !all {
+			continue
+		}
+		if name, named := s.Filter.Room(); named {
+			if name == k.Room {
+				out = append(out, s)
+			}
+			continue
+		}
+		if s.Filter.AllRooms() {
+			out = append(out, s)
+		}
+		if !s.Filter.JoinedRooms() {
+			continue
+		}
+		if !known {
+			joined, known = w.hasJoined(c, k), true
+		}
+		if joined {
+			out = append(out, s)
+		}
+	}
+	return out
+}
