@@ -36,8 +36,10 @@ type Hook struct {
 }
 
 const (
-	window        = 4096 // feed items read ahead of the position; a failover may repeat as many
-	maxFailures   = 5    // consecutive failures after which only the oldest event is tried
+	window        = 4096    // feed items read ahead of the position; with the overflow, a failover may repeat as many
+	laneShare     = 64      // waiting events of one room that count for the window, so that its burst does not fill it
+	maxOverflow   = 100_000 // further events of all rooms
+	maxFailures   = 5       // consecutive failures after which only the oldest event is tried
 	jitter        = 0.2
 	probeEvery    = 10 * time.Minute // between extra attempts at a receiver that is down, beside those of Retries
 	maxRetryAfter = time.Hour        // limit for Retry-After
@@ -78,6 +80,7 @@ type sender struct {
 
 	next     uint64 // next feed id to read
 	order    []*pending
+	overflow int // events of order that wait in their lanes beyond laneShare
 	lanes    map[storage.RoomKey]*lane
 	ready    []*lane
 	waiting  map[*lane]struct{} // for their next attempt
@@ -187,7 +190,7 @@ func (s *sender) readFeed() error {
 		s.add(&pending{item: storage.FeedItem{ID: first - 1}, gap: s.next})
 		s.next = first
 	}
-	for len(s.order) < window && s.next < next {
+	for len(s.order) < window+min(s.overflow, maxOverflow) && s.next < next {
 		items, err := s.feed.FeedItems(s.next, feed.Page)
 		if err != nil {
 			return err
@@ -238,8 +241,12 @@ func (s *sender) add(p *pending) {
 		s.lanes[l.room] = l
 		s.ready = append(s.ready, l)
 	}
-	l.queue = append(l.queue, p)
+	if l.queue = append(l.queue, p); s.overflows(l) {
+		s.overflow++
+	}
 }
+
+func (s *sender) overflows(l *lane) bool { return len(l.queue) > laneShare && !s.hook.isStrict }
 
 // advance moves the position over items that are done.
 func (s *sender) advance() {
@@ -247,9 +254,8 @@ func (s *sender) advance() {
 	for n < len(s.order) && s.order[n].done {
 		n++
 	}
-	if n > 0 {
-		s.order = append(s.order[:0], s.order[n:]...)
-	}
+	clear(s.order[:n])
+	s.order = s.order[n:]
 	position := s.next - 1
 	if len(s.order) > 0 {
 		position = s.order[0].item.ID - 1
@@ -405,7 +411,9 @@ func (s *sender) handle(r result) {
 	}
 	switch {
 	case r.done:
-		p.done = true
+		if p.done = true; s.overflows(l) {
+			s.overflow--
+		}
 		l.queue[0] = nil
 		if l.queue = l.queue[1:]; len(l.queue) == 0 {
 			delete(s.lanes, l.room)

@@ -451,3 +451,17 @@ func TestRejectedEventsDoNotStopOtherRoomsForHours(t *testing.T) {
 		}
 	})
 }
+
+func TestBurstOfOneRoomDoesNotDelayOthers(t *testing.T) {
+	inBubble(t, nil, func(r *rig) {
+		r.say("busy", 2*window)
+		r.say("quiet", 1)
+		r.run(time.Hour)
+		if i := slices.Index(r.to.took, "chat/quiet/1"); i < 0 || i > 3 {
+			t.Errorf("the message of the quiet room is event %d", i)
+		}
+		if r.place(2*window + 3); r.s.overflow != 0 || len(r.to.took) != 2*window+3 {
+			t.Errorf("%d events were sent, and %d count as waiting", len(r.to.took), r.s.overflow)
+		}
+	})
+}
