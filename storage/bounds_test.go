@@ -99,3 +99,21 @@ func TestCachesFollowTheMemory(t *testing.T) {
 		}
 	}
 }
+
+// The record of a session has all its filters, so decoding it for each group is quadratic.
+func TestGroupsDecodeASessionOnce(t *testing.T) {
+	const groups = 500
+	l, _ := absentGroups(t, command.Newest, groups)
+	defer l.s.Close()
+	if each := testing.AllocsPerRun(1, func() { l.as("n1", &command.NodeUp{Node: "n1", Boot: 1}) }) / groups; each > groups/4 {
+		t.Errorf("%.0f allocations for each of %d groups", each, groups)
+	}
+}
+
+func BenchmarkNodeUpWithManyGroups(b *testing.B) {
+	l, _ := absentGroups(b, command.Newest, 1000)
+	defer l.s.Close()
+	for b.Loop() {
+		l.as("n1", &command.NodeUp{Node: "n1", Boot: 1})
+	}
+}

@@ -121,6 +121,7 @@ type plainDraft struct {
 	messages    []*PlainMessage
 	work        scanWork // of the current command
 	assignments map[SessionID]*assignments
+	members     map[SessionID]*sessionRecord // caches the records of group members, to read; see connectedEpoch
 }
 
 func (t *tx) plainPublish(c *command.PlainPublish) command.Result {

@@ -195,9 +195,18 @@ func (t *tx) addBacklog(group string, q *groupQueue, item backlogItem, n uint64)
 	t.set(backlogKey(group, n), encodeRecord(item))
 }
 
-// connectedEpoch returns the epoch of a session that has a connection, otherwise 0.
+// connectedEpoch returns the epoch of a session that has a connection, otherwise 0. A batch decodes the record once,
+// since it has a filter for each of the session's groups.
 func (t *tx) connectedEpoch(id SessionID) uint64 {
-	if rec := t.session(id); rec != nil {
+	rec, isCached := t.plain.members[id]
+	if !isCached {
+		if t.plain.members == nil {
+			t.plain.members = map[SessionID]*sessionRecord{}
+		}
+		rec = t.session(id)
+		t.plain.members[id] = rec
+	}
+	if rec != nil {
 		if _, ended := t.sessionPosition(rec); ended == 0 {
 			return rec.Epoch
 		}
@@ -315,11 +324,13 @@ func (t *tx) returnToGroups(id SessionID, a *assignments, returns func(Assignmen
 
 // rebalanceGroups moves messages to connected members, after a node was lost or has come back.
 func (t *tx) rebalanceGroups() {
+	isVisited := map[SessionID]bool{}
 	for _, group := range t.s.groups.names() {
 		for _, m := range t.s.groups.members[group] {
-			if t.connectedEpoch(m.Session) == 0 {
+			if !isVisited[m.Session] && t.connectedEpoch(m.Session) == 0 {
 				t.reassign(m.Session)
 			}
+			isVisited[m.Session] = true
 		}
 		t.drainGroup(group)
 	}

@@ -53,6 +53,7 @@ func (t *tx) session(id SessionID) *sessionRecord {
 
 func (t *tx) setSession(id SessionID, rec *sessionRecord) {
 	t.set(sessionKey(id), encodeRecord(rec))
+	delete(t.plain.members, id)
 	t.cacheEpoch(id, rec.Epoch)
 }
 
@@ -205,6 +206,7 @@ const NeverExpires = 0xffffffff
 // endSession removes a session and publishes its will, if it still has one.
 func (t *tx) endSession(id SessionID, rec *sessionRecord) {
 	t.del(sessionKey(id))
+	delete(t.plain.members, id)
 	t.setChatSession(id, false)
 	t.deleteLags(id)
 	t.endPlain(id, rec)
