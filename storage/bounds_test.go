@@ -27,7 +27,7 @@ var bounds = map[string]string{
 	"usersIndexedAtOnce":                         "SetPush",
 	"MaxDroppedFiles and maxDroppedReports":      "DropFiles DropReports",
 	"sessionsPerEnd":                             "Logout PutUser EndDevice",
-	"sessionsPerEnd and limits.contacts":         "DeleteUser",
+	"sessionsPerEnd and MaxPageUsers":            "DeleteUser",
 	"limits.rooms_per_user, for a session's lag": "Take Drop Release Expire",
 	"limits.filters_per_subscribe":               "Subscribe PlainSubscribe",
 	"limits.shared_groups, and their members":    "NodeUp NodeLost PlainPublish PlainSave PlainDrain",
@@ -115,5 +115,27 @@ func BenchmarkNodeUpWithManyGroups(b *testing.B) {
 	defer l.s.Close()
 	for b.Loop() {
 		l.as("n1", &command.NodeUp{Node: "n1", Boot: 1})
+	}
+}
+
+func TestRelationsAreDeletedInPagesFromLevel4(t *testing.T) {
+	for level, want := range map[int]int{3: 0, 4: 2} {
+		l := newTestLog(t)
+		l.raise(level)
+		for i := range MaxPageUsers + 1 {
+			l.as("a", &command.Contact{NS: "chat", User: "ann", Other: fmt.Sprint("c", i), On: true},
+				&command.Block{NS: "chat", User: "ann", Other: fmt.Sprint("b", i), On: true})
+		}
+		l.settle()
+		l.done(&command.DeleteUser{Key: someone("ann"), By: byAdmin, Mode: command.Erase})
+		pages := 0
+		for ; noError(l.s.HasRelations(someone("ann"))) && pages <= want; pages++ {
+			l.verify()
+			l.done(&command.DeletePage{Key: someone("ann"), Run: 1})
+		}
+		l.settle()
+		if l.verify(); pages != want || noError(l.s.HasRelations(someone("c99"))) {
+			t.Errorf("level %d needs %d pages, want %d; the last contact has %q", level, pages, want, l.contacts("c99"))
+		}
 	}
 }

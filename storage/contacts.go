@@ -276,6 +276,15 @@ func (s *Store) EachContact(ns, user string, f func(other string) (more bool)) e
 	})
 }
 
+// HasRelations reports whether a user has a contact, a request or a block.
+func (s *Store) HasRelations(k UserKey) (found bool, err error) {
+	err = s.relations(k.NS, k.User, "", func(string, relation) bool {
+		found = true
+		return false
+	})
+	return found, err
+}
+
 // relations calls f for each record that a user has of other users, in byte order, starting after the given name, until
 // f returns false.
 func (s *Store) relations(ns, user, after string, f func(other string, r relation) (more bool)) error {

@@ -4,12 +4,12 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage/command"
-	"github.com/madang-chat/madang/storage/kv"
 )
 
 // DeletedUser is the sender of messages whose writer was deleted. All deleted users share this name.
@@ -93,6 +93,9 @@ func (t *tx) deletePage(c *command.DeletePage) command.Result {
 	rec, refusal := t.checkPage(c.Key, c.Run, len(c.Leave) > MaxPageRooms || len(c.Entries)+len(c.States) > MaxPageEntries)
 	if rec == nil {
 		return refusal
+	}
+	if t.level >= 4 && c.Room == "" && len(c.Leave) == 0 {
+		t.deleteRelations(&deleteTarget{user: c.Key})
 	}
 	removed := Removed{}
 	if rec.Removed != nil {
@@ -368,14 +371,14 @@ func (t *tx) replaceUser(x *deleteTarget) {
 }
 
 // deleteRelations deletes the user's contacts, requests and blocks. Through the outbox, other users are notified as if
-// the user had removed them as contacts. The limits of contacts, requests and blocks also limit the work.
+// the user had removed them as contacts. From level 4 on it deletes one page of them; see command.DeletePage.
 func (t *tx) deleteRelations(x *deleteTarget) {
 	k := x.user
-	prefix := key(prefixRelation, k.NS, k.User)
-	var others []string
-	t.eachKey(prefix, kv.End(prefix), func(name, _ []byte) { others = append(others, string(bytes.TrimPrefix(name, prefix))) })
-	slices.Sort(others) // all nodes must number the outbox items in the same order
-	for _, other := range others {
+	page := math.MaxInt
+	if t.level >= 4 {
+		page = MaxPageUsers
+	}
+	for _, other := range t.firstNames(key(prefixRelation, k.NS, k.User), page) {
 		r := t.relation(k.NS, k.User, other)
 		t.queueFollowUp(&outboxItem{Do: followGone, Room: RoomKey{NS: k.NS}, User: other, Other: k.User})
 		if r.Blocked != 0 {

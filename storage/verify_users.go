@@ -73,7 +73,7 @@ func (c *verifier) userIndex(k, b []byte) error {
 	return nil
 }
 
-// relation checks that the user has the record that counts the relation.
+// relation checks that the user has the record that counts the relation, or is being deleted.
 func (c *verifier) relation(k, b []byte) error {
 	if err := decodeRecord(b, new(relation)); err != nil {
 		return err
@@ -82,7 +82,10 @@ func (c *verifier) relation(k, b []byte) error {
 	if err != nil {
 		return err
 	}
-	return c.mustExist(userSummaryKey(n[0], n[1]))
+	if err := c.mustExist(userSummaryKey(n[0], n[1])); err != nil && c.mustExist(deletingKey(UserKey{NS: n[0], User: n[1]})) != nil {
+		return err
+	}
+	return nil
 }
 
 // pair checks that each block is also in the list of the user who set it.

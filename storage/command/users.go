@@ -164,7 +164,7 @@ func (c *DeleteUser) valid() bool { return validUser(c.Key) }
 
 // DeletePage is one step of a deletion. It ends memberships, or removes the name from entries and state keys of one
 // room. The position reached is stored, so that another leader can continue. A page of an older deletion changes
-// nothing.
+// nothing. From level 4 on, a page without rooms deletes some of the user's contacts, requests and blocks.
 type DeletePage struct {
 	Key     UserKey   `cbor:"1,keyasint"`
 	Run     uint64    `cbor:"2,keyasint"`           // Deletion.Run

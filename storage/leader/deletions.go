@@ -89,6 +89,9 @@ func (d *Deletions) carryOut(ctx context.Context, del *storage.Deletion) error {
 				return err
 			}
 		}
+		if err := d.relations(ctx, del); err != nil {
+			return err
+		}
 		if err := d.memberships(ctx, del); err != nil {
 			return err
 		}
@@ -138,6 +141,23 @@ func (d *Deletions) sessions(ctx context.Context, ns, user string) error {
 			}
 		}
 	}
+}
+
+// relations deletes the contacts, requests and blocks that the deletion itself left. Each page waits for the outbox, so that
+// the notifications of other users do not queue behind all of them.
+func (d *Deletions) relations(ctx context.Context, del *storage.Deletion) error {
+	for d.Store.Level() >= 4 {
+		if found, err := d.Store.HasRelations(del.Key); err != nil || !found {
+			return err
+		}
+		if err := d.waitForOutbox(ctx); err != nil {
+			return err
+		}
+		if err := d.propose(ctx, &command.DeletePage{Key: del.Key, Run: del.Run}); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // memberships removes the user from all rooms. The outbox updates the user's room list, so memberships waits for

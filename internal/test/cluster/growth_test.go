@@ -99,3 +99,21 @@ func TestRestartOfAQuietNodeDoesNotSuspendRetention(t *testing.T) {
 		}
 	})
 }
+
+func TestDeletionEndsMoreContactsThanOnePage(t *testing.T) {
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		ann := webtest.Login(t, n.At().Web, "ann", "x")
+		for i := range 2*storage.MaxPageUsers + 1 {
+			ann.Must(t, fmt.Sprint("PUT /me/contacts/u", i), nil)
+		}
+		hasRequest := func() bool {
+			status, err := n.Store().ContactStatus("chat", "u99", "ann")
+			return err != nil || status != storage.ContactNone
+		}
+		sim.Eventually(t, "the last name has the request", hasRequest)
+		webtest.Login(t, n.At().Web, "admin", "x").Must(t, "DELETE /users/ann", map[string]any{"mode": "erase"})
+		sim.Eventually(t, "the request is withdrawn", func() bool { return !hasRequest() })
+	})
+}
