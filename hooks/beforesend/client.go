@@ -19,6 +19,7 @@ import (
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/webhook"
+	"github.com/madang-chat/madang/internal/turns"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -73,7 +74,7 @@ type activeHook struct {
 	limit      func() int // returns the maximal size of a message's data in bytes
 
 	mu      sync.Mutex
-	queue   []*question
+	queue   turns.Backlog[storage.UserKey, *question] // by sender
 	workers int
 	bytes   int64         // of all unanswered questions
 	open    int           // number of unanswered questions
@@ -248,7 +249,7 @@ func (g *activeHook) ask(cmd *command.Append, done func(bad *problem.Problem)) {
 	if run {
 		g.workers++
 	} else {
-		g.queue = append(g.queue, q)
+		g.queue.Push(storage.UserKey{NS: cmd.Room.NS, User: cmd.From.User}, q)
 	}
 	g.mu.Unlock()
 	if run {
@@ -301,13 +302,8 @@ func (g *activeHook) next() (q *question) {
 		close(g.space)
 		g.space = nil
 	}
-	if len(g.queue) == 0 {
+	if q = g.queue.Pop(); q == nil {
 		g.workers--
-		return nil
-	}
-	q, g.queue = g.queue[0], g.queue[1:]
-	if len(g.queue) == 0 {
-		g.queue = nil
 	}
 	return q
 }

@@ -337,3 +337,24 @@ func TestRejectedMessagesLeaveTheBreakerClosed(t *testing.T) {
 		a.Close()
 	}
 }
+
+func TestSendersTakeTurns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		open := make(chan struct{})
+		a := newClient(Hook{}, &fakeRooms{}, &fakePost{answer: func(context.Context, string) (webhook.Answer, error) {
+			<-open
+			return says(`{"action":"allow"}`)
+		}})
+		var answered []string
+		for name := range strings.FieldsSeq("a1 a2 a3 a4 b1 b2 c1") {
+			m := message("r", name)
+			m.From.User = name[:1]
+			a.Ask(m, func(*problem.Problem) { answered = append(answered, name) })
+		}
+		close(open)
+		synctest.Wait()
+		if a.Close(); strings.Join(answered, " ") != "a1 a2 b1 c1 a3 b2 a4" {
+			t.Errorf("the order is %v", answered)
+		}
+	})
+}
