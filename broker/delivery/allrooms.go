@@ -52,7 +52,7 @@ func (w *worker) readAllRooms(c *Subscriber, pos uint64, done func()) {
 // addCursors gives c the cursors that find returns, then calls done on the worker. find may read the disk and runs
 // outside the worker.
 func (w *worker) addCursors(c *Subscriber, find func() ([]start, error), done func([]start)) {
-	w.p.read(func() {
+	w.p.readFor(c.user(), func() {
 		starts, err := find()
 		if err != nil {
 			w.p.log.Error("read rooms for $all", "user", c.Session.NS+"/"+c.Session.User, "err", err)

@@ -104,7 +104,7 @@ func (w *worker) catchUp(cur *cursor) {
 func (w *worker) fetch(cur *cursor, head uint64) {
 	cur.fetching = true
 	k, from := cur.room.key, cur.next
-	w.p.read(func() {
+	w.p.readFor(cur.client.user(), func() {
 		page, err := w.p.cfg.Store.Entries(k, from, head, pageEntries, pageBytes)
 		ends := map[uint64]entryEnd{}
 		for _, e := range page {

@@ -135,7 +135,7 @@ func (w *worker) memberships(changes []storage.MemberChange) {
 
 // rejoin gives a client with a filter on joined rooms the rooms that its user has joined meanwhile.
 func (w *worker) rejoin(c *Subscriber) {
-	w.p.read(func() {
+	w.p.readFor(c.user(), func() {
 		var joined []storage.MemberChange
 		err := w.p.eachRoom(c, func(r storage.UserRoom) error {
 			joined = append(joined, storage.MemberChange{

@@ -24,7 +24,7 @@ func (w *worker) joinRooms(c *Subscriber, r *Request, committed uint64) {
 	if w.joinedReaders.has(c.user(), c) { // otherwise an UNSUBSCRIBE has come, and memberships leaves the client out
 		c.joinRead = read
 	}
-	w.p.read(func() {
+	w.p.readFor(c.user(), func() {
 		starts, err := w.p.joinedStarts(c, r.pos, r.joined)
 		rooms := holdStarts(c, starts)
 		w.postChore(func() {

@@ -102,7 +102,7 @@ type Pool struct {
 	workers []*worker
 	seed    maphash.Seed
 	began   time.Time
-	reads   chan func() // for the catch-up goroutines
+	reads   readQueue
 	ctx     context.Context
 	running sync.WaitGroup
 
@@ -112,16 +112,13 @@ type Pool struct {
 	sysFilters       atomic.Int64  // filters on $SYS
 }
 
-// catchUpReaders is the number of goroutines that read for cursors that are behind. Two keep a disk busy and leave the
-// processors to delivery.
-const catchUpReaders = 2
-
 // New makes a Pool. Start runs it.
 func New(cfg Config) *Pool {
 	if cfg.Workers == 0 {
 		cfg.Workers = max(runtime.GOMAXPROCS(0)/2, 1)
 	}
-	p := &Pool{cfg: cfg, log: cfg.Logger, seed: maphash.MakeSeed(), began: clock.Now(), reads: make(chan func(), 1024)}
+	p := &Pool{cfg: cfg, log: cfg.Logger, seed: maphash.MakeSeed(), began: clock.Now()}
+	p.reads.wake = make(chan struct{}, catchUpReaders)
 	p.SetLimits(cfg.Limits)
 	for range cfg.Workers {
 		p.workers = append(p.workers, newWorker(p))
@@ -191,32 +188,6 @@ func (p *Pool) workerOf(id storage.SessionID) *worker {
 		return p.workers[0]
 	}
 	return p.workers[maphash.Comparable(p.seed, id)%uint64(len(p.workers))]
-}
-
-// catchUp runs reads that may touch the disk, so that no worker waits for them.
-func (p *Pool) catchUp() {
-	for {
-		select {
-		case <-p.ctx.Done():
-			return
-		case f := <-p.reads:
-			f()
-		}
-	}
-}
-
-// read passes f to the catch-up goroutines. When the Pool stops, f may be dropped.
-func (p *Pool) read(f func()) {
-	select {
-	case p.reads <- f:
-	default:
-		p.running.Go(func() { // the queue is full: wait outside the worker
-			select {
-			case p.reads <- f:
-			case <-p.ctx.Done():
-			}
-		})
-	}
 }
 
 // count counts a refusal by its limit.

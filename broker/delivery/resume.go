@@ -32,7 +32,7 @@ func (w *worker) resume(c *Subscriber, sess *storage.Session) {
 	}
 	c.allRoomsFrom = w.p.cfg.Store.Pos() // roomsChanged may need it before the positions are found
 	subs := c.subs
-	w.p.read(func() {
+	w.p.readFor(c.user(), func() {
 		starts, err := w.p.resumePoints(c, sess, subs)
 		rooms, settings := holdStarts(c, starts), c.settingsFor(subs)
 		w.postChore(func() {

@@ -59,7 +59,7 @@ func (w *worker) unfollowRooms(c *Subscriber) {
 func (w *worker) loadRooms(c *Subscriber, all bool) {
 	load := &roomLoad{changed: map[storage.RoomKey]struct{}{}}
 	w.lists.loads[load] = struct{}{}
-	w.p.read(func() {
+	w.p.readFor(c.user(), func() {
 		var rooms []storage.RoomKey
 		err := w.p.eachRoom(c, func(r storage.UserRoom) error {
 			k := storage.RoomKey{NS: c.Session.NS, Room: r.Room}
@@ -137,7 +137,7 @@ func (w *worker) roomDescribed(k storage.RoomKey, except string) {
 
 // peerRenamed sends the direct rooms of a user to the other users, whose lists show the name and avatar.
 func (p *Pool) peerRenamed(u storage.UserKey) {
-	p.read(func() {
+	p.readFor(presence.User{NS: u.NS, User: u.User}, func() {
 		for after := topic.BeforeDirect; after < topic.AfterDirect; {
 			page, err := p.cfg.Store.UserRooms(u.NS, u.User, after, roomsPage)
 			if err != nil {

@@ -92,7 +92,7 @@ func (w *worker) sendPendingSettings(c *Subscriber) {
 // askSettings reads the settings of a client again, and serves it then.
 func (w *worker) askSettings(c *Subscriber) {
 	c.settings.asked, c.settings.ver = true, 0 // the read includes all changes so far
-	w.p.read(func() {
+	w.p.readFor(c.user(), func() {
 		if s := c.readSettings(); s != nil {
 			w.post(func() {
 				c.settings.asked, c.settings.ready, c.settings.ver = false, s, max(c.settings.ver, s.Ver)

@@ -227,7 +227,7 @@ func (w *worker) sendPendingStates(cur *cursor) bool {
 func (w *worker) readStates(cur *cursor, scan *stateScan) {
 	scan.reading, scan.newer = true, nil
 	k, after, deleted := cur.room.key, scan.after, !scan.deleted.isEmpty()
-	w.p.read(func() {
+	w.p.readFor(cur.client.user(), func() {
 		var page []storage.StateValue
 		bytes, done := 0, true
 		err := w.p.cfg.Store.States(k, after, deleted, func(v storage.StateValue) bool {

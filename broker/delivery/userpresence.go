@@ -139,7 +139,7 @@ func (w *worker) sendContacts(c *Subscriber, perhaps ...string) {
 	w.presenceReads++
 	read := w.presenceReads
 	c.followed.contactsRead, c.followed.perhapsGone = read, append(c.followed.perhapsGone, perhaps...)
-	w.p.read(func() {
+	w.p.readFor(c.user(), func() {
 		known, err := w.p.cfg.Visibility.Knows(c.Session.NS, c.Session.User)
 		if err != nil {
 			w.p.log.Error("read a user's contacts for presence", "user", c.Session.NS+"/"+c.Session.User, "err", err)
@@ -174,7 +174,7 @@ func (w *worker) checkMaySee(c *Subscriber, user string, give bool) {
 	asked.read, asked.give = w.presenceReads, asked.give || give
 	c.followed.named[user] = asked
 	id := c.Identity()
-	w.p.read(func() {
+	w.p.readFor(c.user(), func() {
 		may, err := w.p.cfg.Visibility.SeesUser(id, user)
 		if err != nil {
 			w.p.log.Error("read who may see a user", "user", c.Session.NS+"/"+user, "err", err)
@@ -412,7 +412,7 @@ func (w *worker) sendPendingUsers(c *Subscriber) {
 // sendNamedAgain sends a client the presence of all users that its filters name.
 func (w *worker) sendNamedAgain(c *Subscriber) {
 	users := slices.Collect(maps.Keys(c.followed.named))
-	w.p.read(func() {
+	w.p.readFor(c.user(), func() {
 		active := w.p.readUsers(c.Session.NS, users...)
 		w.post(func() {
 			for i, user := range users {
