@@ -36,7 +36,7 @@ type Hook struct {
 }
 
 const (
-	window        = 4096    // feed items read ahead of the position; with the overflow, a failover may repeat as many
+	window        = 4096    // feed items read ahead of the position, without the overflow; a failover may repeat them
 	laneShare     = 64      // waiting events of one room that count for the window, so that its burst does not fill it
 	maxOverflow   = 100_000 // further events of all rooms
 	maxFailures   = 5       // consecutive failures after which only the oldest event is tried
