@@ -135,6 +135,8 @@ func inBubble(t *testing.T, change func(*Hook), f func(r *rig)) {
 		h.to = httpHook{r.to}
 		r.s = newSender(h, r.feed, func() watcher { return noNews{} }, 0, slog.New(slog.DiscardHandler), &counters{})
 		r.s.commitDead = func(_ context.Context, c *command.FeedDead) bool {
+			r.to.mu.Lock() // the attempts of several rooms run at once
+			defer r.to.mu.Unlock()
 			r.feed.letters = append(r.feed.letters, *c)
 			return true
 		}
