@@ -79,6 +79,7 @@ var rulesOfLevels = map[string]string{
 	"cidRecord":       "TestRepeatsAreFoundAcrossTheMigration",
 	"writeCID":        "TestRepeatsAreFoundAcrossTheMigration",
 	"noteOldest":      "TestHeadHasTheOldestTimeFromLevel4",
+	"deleteRelations": "TestRelationsAreDeletedInPagesFromLevel4",
 }
 
 // releasedRules counts the comparisons with each level that a release has. These levels are closed, so a count never
