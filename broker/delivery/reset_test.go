@@ -29,7 +29,7 @@ func TestReset(t *testing.T) {
 		before = len(r.w.rooms)
 		for _, c := range r.w.clients { // as if the snapshot had removed the user
 			if c.Session.User == "ann" {
-				c.subs = nil
+				c.setSubs(nil)
 			}
 		}
 		r.w.reset()
