@@ -36,7 +36,7 @@ type Hook struct {
 }
 
 const (
-	window        = 4096    // feed items read ahead of the position, without the overflow; a failover may repeat them
+	window        = 4096    // feed items read ahead of the position, without the overflow; and sent ahead of it
 	laneShare     = 64      // waiting events of one room that count for the window, so that its burst does not fill it
 	maxOverflow   = 100_000 // further events of all rooms
 	maxFailures   = 5       // consecutive failures after which only the oldest event is tried
@@ -81,6 +81,7 @@ type sender struct {
 	next     uint64 // next feed id to read
 	order    []*pending
 	overflow int // events of order that wait in their lanes beyond laneShare
+	ahead    int // events of order that are done
 	lanes    map[storage.RoomKey]*lane
 	ready    []*lane
 	waiting  map[*lane]struct{} // for their next attempt
@@ -255,7 +256,7 @@ func (s *sender) advance() {
 		n++
 	}
 	clear(s.order[:n])
-	s.order = s.order[n:]
+	s.order, s.ahead = s.order[n:], s.ahead-n
 	position := s.next - 1
 	if len(s.order) > 0 {
 		position = s.order[0].item.ID - 1
@@ -282,22 +283,35 @@ func (s *sender) startAttempts(ctx context.Context) {
 		return
 	}
 	if s.isDown() {
-		if s.inFlight == 0 && len(s.order) > 0 {
-			oldest := s.lanes[s.laneKey(s.order[0])]
-			if i := slices.Index(s.ready, oldest); i >= 0 {
-				s.ready = slices.Delete(s.ready, i, i+1)
-				s.attempt(ctx, oldest)
-			} else if !s.probe.After(now) {
-				s.probeReceiver(ctx, s.takeProbeLane(oldest))
-			}
+		if s.inFlight == 0 && len(s.order) > 0 && !s.attemptOldest(ctx) && !s.probe.After(now) {
+			s.probeReceiver(ctx, s.takeProbeLane(s.oldestLane()))
 		}
 		return
 	}
 	for s.inFlight < s.hook.Concurrency && len(s.ready) > 0 {
+		if s.isFarAhead() {
+			s.attemptOldest(ctx)
+			return
+		}
 		l := s.ready[0]
 		s.ready = s.ready[1:]
 		s.attempt(ctx, l)
 	}
+}
+
+// isFarAhead reports whether a failover would repeat a whole window. Then only the oldest event is sent.
+func (s *sender) isFarAhead() bool { return s.ahead >= window }
+
+func (s *sender) oldestLane() *lane { return s.lanes[s.laneKey(s.order[0])] }
+
+// attemptOldest tries the oldest event. It returns false if that is in flight, or waits for its next attempt.
+func (s *sender) attemptOldest(ctx context.Context) bool {
+	i := slices.Index(s.ready, s.oldestLane())
+	if i >= 0 {
+		s.ready = slices.Delete(s.ready, i, i+1)
+		s.attempt(ctx, s.oldestLane())
+	}
+	return i >= 0
 }
 
 func (s *sender) attempt(ctx context.Context, l *lane) {
@@ -411,7 +425,7 @@ func (s *sender) handle(r result) {
 	}
 	switch {
 	case r.done:
-		if p.done = true; s.overflows(l) {
+		if p.done, s.ahead = true, s.ahead+1; s.overflows(l) {
 			s.overflow--
 		}
 		l.queue[0] = nil

@@ -467,3 +467,25 @@ func TestBurstOfOneRoomDoesNotDelayOthers(t *testing.T) {
 		}
 	})
 }
+
+func TestFailoverRepeatsAtMostAWindow(t *testing.T) {
+	inBubble(t, func(h *Hook) {
+		h.Retries = []time.Duration{10 * time.Hour, 100 * time.Hour}
+		h.Filter.Events = []string{"message.*"}
+	}, func(r *rig) {
+		r.to.answer = func(id string, _ int) (Answer, error) {
+			if id == "chat/bad/1" {
+				return Answer{Status: 500}, nil
+			}
+			return Answer{Status: 200}, nil
+		}
+		r.say("bad", 1)
+		r.say("busy", 3*window)
+		if r.run(time.Hour); len(r.to.took) != window {
+			t.Errorf("%d events were sent after the oldest waiting one, want %d", len(r.to.took), window)
+		}
+		if r.run(20 * time.Hour); len(r.to.took) != 3*window || r.s.stats.dead.Load() != 1 || r.s.ahead != 0 {
+			t.Errorf("after its next attempt: %d sent, %d dead letters, %d ahead", len(r.to.took), r.s.stats.dead.Load(), r.s.ahead)
+		}
+	})
+}
