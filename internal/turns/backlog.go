@@ -26,10 +26,13 @@ func (b *Backlog[K, V]) Pop() (item V) {
 	owner := b.owners[0]
 	waiting := b.items[owner]
 	item, waiting[0], b.owners = waiting[0], item, b.owners[1:]
-	if len(waiting) == 1 {
-		delete(b.items, owner)
-	} else {
+	switch {
+	case len(waiting) > 1:
 		b.items[owner], b.owners = waiting[1:], append(b.owners, owner)
+	case len(b.owners) > 0:
+		delete(b.items, owner)
+	default:
+		*b = Backlog[K, V]{} // a map keeps the memory of its largest size
 	}
 	return item
 }
