@@ -1,6 +1,10 @@
 package cluster
 
-import "bytes"
+import (
+	"bytes"
+
+	"github.com/madang-chat/madang/internal/clock"
+)
 
 // answer is a pending call of a command's done function.
 type answer struct {
@@ -71,6 +75,7 @@ func (p *proposer) advance() {
 		return
 	}
 	p.sent = max(p.sent, p.head)
+	p.window.record(clock.Now(), p.head-from)
 	if full := p.full.Load(); full != nil && !p.isFullLocked() {
 		p.full.Store(nil)
 		close(*full)

@@ -261,9 +261,13 @@ func (n *Node) Ready() <-chan struct{} { return n.ready }
 // Pending returns the number of commands without an answer and their approximate memory.
 func (n *Node) Pending() (commands int, bytes int64) { return n.prop.pending() }
 
-// Space returns nil while less than Config.PendingBytes and maxPending commands wait. Otherwise it returns a channel that is closed when
+// Space returns nil while less than Config.PendingBytes and a window of commands wait. Otherwise it returns a channel that is closed when
 // there is space again. Callers should not read from their clients until then. It costs one atomic load.
 func (n *Node) Space() <-chan struct{} { return n.prop.space() }
+
+// IsOverloaded reports whether callers that cannot wait for Space should refuse their requests. A small window does not cause that, so
+// a slow node still serves these callers.
+func (n *Node) IsOverloaded() bool { return n.prop.isOverloaded() }
 
 // SetPendingBytes changes Config.PendingBytes. A value of 0 or less changes nothing.
 func (n *Node) SetPendingBytes(bytes int64) { n.prop.setPending(bytes) }

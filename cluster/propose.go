@@ -88,6 +88,7 @@ type proposer struct {
 	via       carrier          // set while another node leads and can be reached
 	forwarded []forwardedGroup // groups of other nodes that wait for an entry
 	pace      pace
+	window    window
 	closing   bool   // Propose refuses
 	ended     bool   // no more results will come
 	bytes     int64  // of commands whose done was not called
@@ -188,20 +189,6 @@ func (p *proposer) propose(data []byte, done func([]byte, error)) {
 	p.mu.Unlock()
 	if wake {
 		signal(p.kick)
-	}
-}
-
-// setPending changes the limit at which callers wait. If the new limit leaves space, waiting callers continue.
-func (p *proposer) setPending(bytes int64) {
-	if bytes <= 0 {
-		return
-	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.limits.pendingBytes = bytes
-	if full := p.full.Load(); full != nil && !p.isFullLocked() {
-		p.full.Store(nil)
-		close(*full)
 	}
 }
 
@@ -452,29 +439,6 @@ func (p *proposer) stop(giveUp <-chan struct{}) {
 	case <-giveUp:
 	case <-time.After(stuckAfter):
 	}
-}
-
-// maxPending is the number of commands from which callers wait. The limit of bytes alone admits a million small ones, and
-// their clients would time out.
-const maxPending = 1 << 15
-
-func (p *proposer) isFullLocked() bool {
-	return p.bytes >= p.limits.pendingBytes || p.tail-p.head >= maxPending
-}
-
-// space returns nil while there is space for commands. Otherwise it returns a channel that is closed when there is
-// space again.
-func (p *proposer) space() <-chan struct{} {
-	if full := p.full.Load(); full != nil {
-		return *full
-	}
-	return nil
-}
-
-func (p *proposer) pending() (commands int, bytes int64) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return int(p.tail - p.head), p.bytes
 }
 
 // signal wakes the receiver of a 1-buffered channel.

@@ -281,7 +281,7 @@ func TestWhatArrivesGathersWhileEntriesAreInFlight(t *testing.T) {
 
 func TestManySmallCommandsMakeCallersWait(t *testing.T) {
 	p := newProposer("node", 7, nil, nil, proposeLimits{entryBytes: 1000, entryCommands: 100, inFlight: 1, pendingBytes: 1 << 30})
-	for i := range maxPending {
+	for i := range minPending {
 		if p.space() != nil {
 			t.Fatalf("callers wait after %d commands", i)
 		}
@@ -292,5 +292,31 @@ func TestManySmallCommandsMakeCallersWait(t *testing.T) {
 	}
 	if p.resolve(1, make([][]byte, 1), [][]byte{{1}}); p.space() != nil {
 		t.Error("callers still wait after an answer")
+	}
+	for i := minPending - 1; i < maxPending; i++ {
+		if p.isOverloaded() {
+			t.Fatalf("callers are refused after %d commands", i)
+		}
+		p.propose([]byte("x"), func([]byte, error) {})
+	}
+	if !p.isOverloaded() {
+		t.Error("callers are not refused")
+	}
+}
+
+func TestWindowFollowsTheRateOfAnswers(t *testing.T) {
+	var w window
+	now := time.Unix(1e9, 0)
+	for _, c := range []struct{ rate, want uint64 }{{100_000, maxPending}, {10_000, 10_000}, {600, minPending}, {20_000, 20_000}} {
+		for range 80 {
+			now = now.Add(time.Second / 10)
+			w.record(now, c.rate/10)
+		}
+		if got := w.size(); got < c.want*99/100 || got > c.want*101/100 {
+			t.Errorf("at %d answers a second the window is %d, want %d", c.rate, got, c.want)
+		}
+	}
+	if w.record(now.Add(time.Minute), 1); w.size() != minPending {
+		t.Errorf("after a pause the window is %d", w.size())
 	}
 }

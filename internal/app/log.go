@@ -87,7 +87,20 @@ const quorumPatience = 5 * time.Second
 // command that waits longer would end with an unknown outcome, which is worse for the caller.
 type quorumLog struct {
 	command.Log
-	lost *atomic.Pointer[time.Time] // when the leader was lost; nil = a leader is known
+	lost         *atomic.Pointer[time.Time] // when the leader was lost; nil = a leader is known
+	isOverloaded func() bool
+}
+
+func (a *App) logOfCalls(log command.Log) quorumLog {
+	return quorumLog{log, &a.leaderLost, a.node.IsOverloaded}
+}
+
+// Space returns nil while MQTT clients only wait, since a call without space is refused.
+func (l quorumLog) Space() <-chan struct{} {
+	if space := l.Log.Space(); space != nil && l.isOverloaded() {
+		return space
+	}
+	return nil
 }
 
 // Propose implements command.Log.

@@ -29,7 +29,7 @@ func (a *App) openRules(o *Options) error {
 		Trust: c.Auth.Trust, UsersFile: c.Auth.UsersFile, Guest: c.Auth.Guest, Admins: c.Auth.Admins, Auditors: c.Auth.Auditors,
 		Accounts: a.store, Level: a.store.Level, ServiceKeysFile: c.Auth.ServiceKeysFile, Desks: deskNames(c),
 		BackOff: c.Auth.BackOff, HashConcurrency: c.Auth.HashConcurrency, LoginTTL: c.Auth.LoginTTL, GuestTTL: c.Auth.GuestTTL,
-		RenewalTTL: c.Auth.RenewalTTL, Hook: a.custom.Login, Remote: remote, RemoteAdmins: c.Auth.HTTP.Superuser, Log: quorumLog{log, &a.leaderLost},
+		RenewalTTL: c.Auth.RenewalTTL, Hook: a.custom.Login, Remote: remote, RemoteAdmins: c.Auth.HTTP.Superuser, Log: a.logOfCalls(log),
 		JWT: auth.JWTConfig{
 			HMACSecretFile: c.Auth.JWT.HMACSecretFile, PublicKeyFile: c.Auth.JWT.PublicKeyFile, JWKSURL: c.Auth.JWT.JWKSURL,
 			JWKSCAFile: c.Auth.JWT.JWKSCAFile, JWKSCache: keys, Dial: a.dial, HMACPreviousSecretFile: c.Auth.JWT.HMACPreviousSecretFile,
@@ -55,7 +55,7 @@ func (a *App) openRules(o *Options) error {
 	a.quotas = newQuotas(&c.Limits)
 	kind, _ := command.ParseRoomKind(c.Rooms.AutoCreate)
 	a.calls = calls.New(calls.Config{
-		Log: quorumLog{log, &a.leaderLost}, Store: a.store, Auth: chain, Before: a.before, Node: a.nodeName(), AutoCreate: kind,
+		Log: a.logOfCalls(log), Store: a.store, Auth: chain, Before: a.before, Node: a.nodeName(), AutoCreate: kind,
 		Limits: callLimits(&c.Limits), RoomMembers: c.Rooms.Members, Rooms: a.quotas.rooms, Refusals: a.refusals,
 		Events: a.events, NoSearch: !c.Search.Enabled, Logger: a.log, Online: online{a}, Relations: a.store, Push: a.push,
 		Register: c.Auth.Register, Registers: a.quotas.registers, OwnAttributes: c.Auth.OwnAttributes, Desks: deskNames(c), Visitors: a.quotas.visitors,

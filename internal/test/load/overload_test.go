@@ -27,10 +27,11 @@ type publisher struct {
 	*mqtttest.Client
 	room        string
 	sent, acked int
+	err         error // of a write
 }
 
 // offer sends a message at each interval, with a limit of messages in flight. It returns their latencies.
-func (p *publisher) offer(t *testing.T, d, interval time.Duration, window int) (latencies []time.Duration) {
+func (p *publisher) offer(d, interval time.Duration, window int) (latencies []time.Duration) {
 	type message struct {
 		id uint16
 		at time.Time
@@ -43,8 +44,7 @@ func (p *publisher) offer(t *testing.T, d, interval time.Duration, window int) (
 			<-time.After(time.Until(due))
 			p.sent++
 			id, err := p.Send(mqtttest.Message(chat.SendTopic(p.room), fmt.Sprintf(`{"cid":"c%d","data":{"text":"hello"}}`, p.sent), 1))
-			if err != nil {
-				t.Errorf("%s: %v", p.room, err)
+			if p.err = err; err != nil {
 				return
 			}
 			inFlight <- message{id, time.Now()}
@@ -65,12 +65,15 @@ func offerAll(t *testing.T, all []*publisher, d time.Duration, rate float64, win
 	began, results := time.Now(), make([][]time.Duration, len(all))
 	var running sync.WaitGroup
 	for i, p := range all {
-		running.Go(func() { results[i] = p.offer(t, d, time.Duration(float64(len(all))/rate*float64(time.Second)), window) })
+		running.Go(func() { results[i] = p.offer(d, time.Duration(float64(len(all))/rate*float64(time.Second)), window) })
 	}
 	running.Wait()
 	latencies := slices.Concat(results...)
-	if t.Failed() || len(latencies) == 0 {
-		t.Fatal("the cluster has dropped publishers")
+	if dropped := slices.DeleteFunc(slices.Clone(all), func(p *publisher) bool { return p.err == nil }); len(dropped) > 0 {
+		t.Fatalf("the cluster has dropped %d publishers; %s: %v", len(dropped), dropped[0].room, dropped[0].err)
+	}
+	if len(latencies) == 0 {
+		t.Fatal("no message was acknowledged")
 	}
 	slices.Sort(latencies)
 	return float64(len(latencies)) / time.Since(began).Seconds(), latencies[len(latencies)*99/100]
@@ -82,6 +85,14 @@ func TestOverload(t *testing.T) {
 		t.Skip("make growth runs it")
 	}
 	nodes := process.StartCluster(t, process.Build(t), 3)
+	t.Cleanup(func() {
+		for _, n := range nodes {
+			if t.Failed() {
+				t.Logf("%q", regexp.MustCompile(`.*level=(WARN|ERROR).*`).FindAllString(n.Log(), 10))
+				t.Log("timeouts:", webtest.Metric(t, "http://"+n.Ops, `madang_limit_refusals_total{limit="limits.ack_wait"}`))
+			}
+		}
+	})
 	all := make([]*publisher, 1500)
 	for i := range all {
 		o := mqtttest.Options{User: fmt.Sprint("u", i), ClientID: "phone", Hears: 5 * time.Minute}

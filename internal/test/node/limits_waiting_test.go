@@ -13,6 +13,8 @@ import (
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
 	"github.com/madang-chat/madang/internal/test/webtest"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 // TestLimitsOfWhatWaits checks the limits on commands that wait for their outcome, on a node without a link to the
@@ -140,5 +142,33 @@ func TestLimitsOfWhatWaits(t *testing.T) {
 		}
 		c.Heal()
 		c.Meet()
+	})
+}
+
+func TestCallsAreServedWhilePublishersWait(t *testing.T) {
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		c := testcluster.StartCluster(t, 3, 0, testcluster.Options{})
+		n, room := c.Followers()[0], chat.Room(t)
+		web, node := webtest.Login(t, n.At().Web, "web", "x"), n.App.Node()
+		mqtttest.Dial(t, n.At(), mqtttest.Options{User: "ann"}).Say(room, "here")
+		c.Isolate(n)
+		for node.Space() == nil {
+			command.NodeLog{Node: node}.Propose(&command.Trim{Room: storage.RoomKey{NS: "chat", Room: room}}, command.Ignore)
+		}
+		waiting, _ := node.Pending()
+		answer := make(chan int, 1)
+		go func() {
+			status, _ := web.Send(t, "POST /rooms/"+room+"/messages", "hello", "Content-Type: text/plain")
+			answer <- status
+		}()
+		sim.Eventually(t, "the call waits or is refused", func() bool {
+			now, _ := node.Pending()
+			return now > waiting || len(answer) > 0
+		})
+		c.Heal()
+		if status := <-answer; status != http.StatusCreated {
+			t.Errorf("the call got %d beside %d waiting commands", status, waiting)
+		}
 	})
 }
