@@ -11,7 +11,18 @@ import org.eclipse.paho.mqttv5.common.packet.UserProperty;
 /** An app on Paho Java, with MQTT 5. */
 final class Paho5 extends Phone implements MqttCallback {
   private final List<String> subscribed = new CopyOnWriteArrayList<>();
-  private MqttAsyncClient client;
+  private Client client;
+
+  private static final class Client extends MqttAsyncClient {
+    Client(Settings settings) throws MqttException {
+      super(settings.url().toString(), settings.name(), new MemoryPersistence());
+    }
+
+    /** Paho opens its offline queue only after the callback disconnected has returned. Until then publish throws. */
+    boolean acceptsMessages() {
+      return isConnected() || comms.isResting();
+    }
+  }
 
   Paho5(Settings settings) {
     super(settings);
@@ -19,7 +30,7 @@ final class Paho5 extends Phone implements MqttCallback {
 
   @Override
   void open() throws MqttException {
-    client = new MqttAsyncClient(settings.url().toString(), settings.name(), new MemoryPersistence());
+    client = new Client(settings);
     client.setCallback(this);
     var buffer = new DisconnectedBufferOptions();
     buffer.setBufferEnabled(true);
@@ -57,6 +68,9 @@ final class Paho5 extends Phone implements MqttCallback {
 
   @Override
   void publish(String topic, byte[] payload) throws MqttException {
+    while (!client.acceptsMessages()) {
+      Thread.yield();
+    }
     client.publish(topic, payload, 1, false);
   }
 

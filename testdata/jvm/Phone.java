@@ -44,6 +44,7 @@ abstract class Phone {
   }
 
   final void fail(Throwable error) {
+    error.printStackTrace();
     print("error " + error);
   }
 }
