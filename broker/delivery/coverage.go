@@ -18,31 +18,33 @@ type coverage struct {
 // wildcardCoverage caches the coverage of the rooms that no filter of a client names. Their cursors share its list of
 // filters, and a SUBSCRIBE costs filters plus rooms, not their product.
 type wildcardCoverage struct {
-	coverage
+	joined, others *coverage // nil = not known yet
 
-	named        small.Set[string] // the other rooms
+	named        small.Set[string] // rooms for which the cache does not hold
 	coversJoined bool              // the client has a filter on its joined rooms
-	mayReadAll   bool              // of the identity for which coverage holds
+	mayReadAll   bool              // of the identity for which the cache holds
 }
 
 // coverageOf returns the coverage of a room by the filters of c.
 func (w *worker) coverageOf(c *Subscriber, k storage.RoomKey) coverage {
-	cache, mayRead := c.wildcards, mayReadAll(c.Identity())
 	if !k.IsRoom() || c.namesRoom(k.Room) {
 		return newCoverage(k, w.subscriptionsFor(c, k))
 	}
-	if cache == nil {
-		cache = newWildcardCoverage(c.subs)
-		c.wildcards = cache
-	} else if cache.mayReadAll == mayRead && cache.joined == (cache.coversJoined && w.hasJoined(c, k)) {
-		return cache.coverage
+	if mayRead := mayReadAll(c.Identity()); c.wildcards == nil || c.wildcards.mayReadAll != mayRead {
+		c.wildcards = newWildcardCoverage(c.subs, mayRead)
 	}
-	cache.coverage, cache.mayReadAll = newCoverage(k, w.subscriptionsFor(c, k)), mayRead
-	return cache.coverage
+	cached, isJoined := &c.wildcards.others, c.wildcards.coversJoined && w.hasJoined(c, k)
+	if isJoined {
+		cached = &c.wildcards.joined
+	}
+	if *cached == nil {
+		*cached = new(newCoverage(k, c.filtersOf(k, func() bool { return isJoined })))
+	}
+	return **cached
 }
 
-func newWildcardCoverage(subs []*Subscription) *wildcardCoverage {
-	cache := new(wildcardCoverage)
+func newWildcardCoverage(subs []*Subscription, mayRead bool) *wildcardCoverage {
+	cache := &wildcardCoverage{mayReadAll: mayRead}
 	for _, s := range subs {
 		if room, named := s.Filter.Room(); named {
 			cache.named.Add(room)
@@ -88,6 +90,11 @@ func (w *worker) hasJoined(c *Subscriber, k storage.RoomKey) bool {
 
 // subscriptionsFor returns the subscriptions of c that cover the room.
 func (w *worker) subscriptionsFor(c *Subscriber, k storage.RoomKey) []*Subscription {
+	return c.filtersOf(k, func() bool { return w.hasJoined(c, k) })
+}
+
+// filtersOf is subscriptionsFor. It calls hasJoined at most once, since that can read the store.
+func (c *Subscriber) filtersOf(k storage.RoomKey, hasJoined func() bool) []*Subscription {
 	var out []*Subscription
 	var joined, known bool
 	all := includesAll(c.subs) && mayReadAll(c.Identity())
@@ -114,7 +121,7 @@ func (w *worker) subscriptionsFor(c *Subscriber, k storage.RoomKey) []*Subscript
 			continue
 		}
 		if !known {
-			joined, known = w.hasJoined(c, k), true
+			joined, known = hasJoined(), true
 		}
 		if joined {
 			out = append(out, s)

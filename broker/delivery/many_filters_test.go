@@ -37,15 +37,19 @@ func (r *rig) manyFilters(tb testing.TB, n int) (subscribe func()) {
 	}
 }
 
+// allocated returns the bytes that the process allocates during f.
+func allocated(f func()) uint64 {
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	f()
+	runtime.ReadMemStats(&after)
+	return after.TotalAlloc - before.TotalAlloc
+}
+
 // Each pass over the filters of a room allocates a list of them.
 func TestSubscribeDoesNotMatchEachFilterWithAllOthers(t *testing.T) {
 	const filters = 1000
-	subscribe := newRig(t).manyFilters(t, filters)
-	var before, after runtime.MemStats
-	runtime.ReadMemStats(&before)
-	subscribe()
-	runtime.ReadMemStats(&after)
-	if each := (after.TotalAlloc - before.TotalAlloc) / filters; each > 4*filters {
+	if each := allocated(newRig(t).manyFilters(t, filters)) / filters; each > 4*filters {
 		t.Errorf("%d bytes were allocated for each of %d filters", each, filters)
 	}
 }
@@ -98,12 +102,11 @@ func TestSubscribeDoesNotMatchEachFilterWithAllRooms(t *testing.T) {
 	r.joinMany(t, rooms)
 	c, conn := r.connect(t, frame.V5, "ann", nil)
 	r.subscribe(t, c, conn, "chat/rooms/r7/msg/#", 1)
-	names := subscribeToJoined(t, c, filters)
-	var before, after runtime.MemStats
-	runtime.ReadMemStats(&before)
-	c.Unsubscribe(names[:1])
-	runtime.ReadMemStats(&after)
-	if each := (after.TotalAlloc - before.TotalAlloc) / rooms; each > 4*filters {
+	var names []string
+	if each := allocated(func() { names = subscribeToJoined(t, c, filters) }) / rooms; each > 8*filters {
+		t.Errorf("the SUBSCRIBE allocated %d bytes for each room, enough for a list of the filters", each)
+	}
+	if each := allocated(func() { c.Unsubscribe(names[:1]) }) / rooms; each > 4*filters {
 		t.Errorf("%d bytes were allocated for each room", each)
 	}
 	c.w.call(func() {
@@ -134,4 +137,20 @@ func BenchmarkSubscribeToJoinedRooms(b *testing.B) {
 			}
 		})
 	}
+}
+
+func TestRoomsShareTheirFiltersByMembership(t *testing.T) {
+	r := newRig(t)
+	r.joinMany(t, 2)
+	c, _ := r.connect(t, frame.V5, "ann", nil)
+	subscribeToJoined(t, c, 2)
+	c.w.call(func() {
+		of := func(room string) []*Subscription {
+			return c.w.coverageOf(c, storage.RoomKey{NS: "chat", Room: room}).filters
+		}
+		first, other, second := of("r0"), of("other"), of("r1")
+		if len(first) != 2 || len(other) != 0 || len(second) != 2 || &first[0] != &second[0] {
+			t.Errorf("joined rooms have the filters %p and %p, and another room has %d", first, second, len(other))
+		}
+	})
 }

@@ -22,24 +22,30 @@ func (r *retainedReaders) add(s *Subscription) {
 	}
 }
 
-// sendRetained sends new or resumed subscriptions the current values of their rooms. It visits each room once for all
-// filters with a wildcard.
+// sendRetained sends new or resumed subscriptions the current values of their rooms. If one has a wildcard, it visits each room
+// once for all of them.
 func (w *worker) sendRetained(c *Subscriber, subs ...*Subscription) {
-	var wildcards small.Set[*Subscription]
+	if slices.ContainsFunc(subs, func(s *Subscription) bool { _, named := s.Filter.Room(); return !named && s.values != 0 }) {
+		w.sendRetainedOfAllRooms(c, subs)
+		return
+	}
 	for _, s := range subs {
 		if s.values == 0 {
 			continue
 		}
-		if room, named := s.Filter.Room(); !named {
-			wildcards.Add(s)
-		} else if cur := c.cursor(storage.RoomKey{NS: c.Session.NS, Room: room}); cur != nil && slices.Contains(cur.filters, s) {
+		room, _ := s.Filter.Room()
+		if cur := c.cursor(storage.RoomKey{NS: c.Session.NS, Room: room}); cur != nil && slices.Contains(cur.filters, s) {
 			var readers retainedReaders
 			readers.add(s)
 			w.sendRetainedOf(cur, &readers)
 		}
 	}
-	if wildcards.Len() == 0 {
-		return
+}
+
+func (w *worker) sendRetainedOfAllRooms(c *Subscriber, subs []*Subscription) {
+	var wanted small.Set[*Subscription]
+	for _, s := range subs {
+		wanted.Add(s)
 	}
 	var byList small.Map[**Subscription, retainedReaders] // most cursors share one list of filters
 	for r, cur := range c.cursors.All() {
@@ -49,7 +55,7 @@ func (w *worker) sendRetained(c *Subscriber, subs ...*Subscription) {
 		readers, isKnown := byList.Lookup(&cur.filters[0])
 		if !isKnown {
 			for _, s := range cur.filters {
-				if wildcards.Has(s) {
+				if wanted.Has(s) {
 					readers.add(s)
 				}
 			}
