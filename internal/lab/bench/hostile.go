@@ -45,6 +45,8 @@ type Hostile struct {
 	// connected
 	Each     time.Duration
 	Progress func(string)
+
+	awaitsSamples bool // for tests on a busy machine: a part also lasts until it has something to report
 }
 
 const stormPatience = 2 * time.Minute // time for all sessions to reconnect
@@ -188,7 +190,7 @@ func (r *hostile) phase(ctx context.Context, h *phase, over func() bool) error {
 		wait, why := longWait, error(nil)
 		r.locked(func() {
 			r.tick()
-			if done = over(); done {
+			if done = over() && (!r.o.awaitsSamples || r.hasSamples(h)); done {
 				return
 			}
 			wait, why = r.postDue(), r.endedWhy
@@ -209,6 +211,11 @@ func (r *hostile) phase(ctx context.Context, h *phase, over func() bool) error {
 	h.nanoseconds += r.clock() - from
 	h.cpu += after.cpu - before.cpu
 	return err
+}
+
+// hasSamples reports whether a phase has a delivery, and its flood an acknowledgement.
+func (r *hostile) hasSamples(h *phase) bool {
+	return h.delivered > 0 && (h == &r.alone || r.o.Floods == 0 || r.mob.acks.Load() > 0)
 }
 
 func (r *hostile) postDue() time.Duration {

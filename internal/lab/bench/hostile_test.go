@@ -15,7 +15,7 @@ import (
 func hostileTo(n *testcluster.Node, at Target, version byte) *Hostile {
 	prefix := fmt.Sprintf("hostile-%d", version)
 	return &Hostile{
-		Target: at, Readers: 3, Publishers: 2, Rate: 200, Size: 128, Turns: 2, Each: 200 * time.Millisecond,
+		Target: at, Readers: 3, Publishers: 2, Rate: 200, Size: 128, Turns: 2, Each: 200 * time.Millisecond, awaitsSamples: true,
 		SendTopic: "chat/rooms/" + prefix + "/send", ReadTopic: "chat/rooms/" + prefix + "/msg/+",
 		SessionTopic: "chat/rooms/" + prefix + "-sessions/msg/+",
 		FloodTopic:   "chat/rooms/" + prefix + "-flood/send", FloodMessage: `{"cid":"again","data":{"text":"again"}}`,

@@ -33,7 +33,7 @@ type mob struct {
 	refusals uint64
 	why      string // reason of the first refusal
 	flood    []byte
-	acks     uint64
+	acks     atomic.Uint64
 }
 
 // newMob connects the sessions. Their client numbers follow those of the readers and publishers.
@@ -170,7 +170,7 @@ func (m *mob) step() error {
 	return nil
 }
 
-func (m *mob) acked(*conn, uint16, byte) { m.acks++ }
+func (m *mob) acked(*conn, uint16, byte) { m.acks.Add(1) }
 
 func (m *mob) up(c *conn) {
 	m.crowd.up(c)
@@ -210,7 +210,7 @@ func (m *mob) report(rep *Report) {
 	if at := &m.o.At; at.Host != "" {
 		rep.HostileAt = net.JoinHostPort(at.Host, fmt.Sprint(at.Port))
 	}
-	rep.Attempts, rep.AttemptsWhy, rep.FloodAcked, rep.SessionsPresent = m.refusals, m.why, m.acks, m.present
+	rep.Attempts, rep.AttemptsWhy, rep.FloodAcked, rep.SessionsPresent = m.refusals, m.why, m.acks.Load(), m.present
 }
 
 var _ events = (*mob)(nil)
