@@ -103,6 +103,8 @@ export class Range {
     const isAdjacent = high >= bounds.from[name] - 1 && low <= bounds.tail + 1
     const old = new Map(this.rows.map(row => [row.entry.seq, row]))
     const rows = new Map(old)
+    const isOutdated = page.head < bounds.seen // the asOf of a row does not show that one of its replies was deleted
+    const uncounted = new Set(bounds.uncounted)
     for (const [seq, row] of old) {
       if (seq < low || seq > high) continue
       if (name === 'timeline' && (row.deleted || row.entry.thread)) rows.set(seq, withPlace(row, false))
@@ -112,12 +114,13 @@ export class Range {
       const before = old.get(entry.seq)
       if (!before && (!isAdjacent || entry.seq > bounds.tail)) continue
       if (!before) bounds.seen = Math.min(bounds.seen, page.head) // the new row lacks later changes, so they are applied again
-      const content = before && before.asOf > page.head ? before : rowOf(entry, page.head)
+      const content = before && (isOutdated || before.asOf > page.head) ? before : rowOf(entry, page.head)
+      if (content !== before) uncounted.delete(entry.seq)
       const row = name === 'timeline' ? withPlace(content, true) : before ? withPlace(content, isInTimeline(before)) : content
       const isConfirmed = before && page.head <= bounds.seen && isSameContent(before, row) // it needs no write
       rows.set(entry.seq, isConfirmed ? before : row)
     }
-    bounds.uncounted = bounds.uncounted.filter(seq => seq < low || seq > high || page.head < bounds.seen)
+    bounds.uncounted = [...uncounted].filter(seq => rows.has(seq))
     if (isAdjacent) bounds.from[name] = Math.min(bounds.from[name], low)
 
     const kept = [...rows.values()].sort((a, b) => a.entry.seq - b.entry.seq).slice(-mostRows)
