@@ -89,12 +89,16 @@ func FuzzBootPosition(f *testing.F) {
 
 func FuzzCID(f *testing.F) {
 	f.Add(append(append([]byte{cidVersion}, make([]byte, 16)...), 7, 9))
+	f.Add(append(append([]byte{cidVersionShort}, bytes.Repeat([]byte{1}, shortHashBytes)...), 7, 9))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		seq, ts, hash, err := decodeCID(data)
 		if err != nil {
 			return
 		}
-		if data[0] != cidVersion || !bytes.Equal(hash[:], data[1:17]) || len(data) < 19 {
+		size, isKnown := map[byte]int{cidVersion: len(hash), cidVersionShort: shortHashBytes}[data[0]]
+		var want [16]byte
+		copy(want[:size], data[1:])
+		if !isKnown || hash != want || len(data) < 1+size+2 {
 			t.Fatalf("%q gives seq %d, ts %d, hash %x", data, seq, ts, hash)
 		}
 	})
