@@ -16,7 +16,7 @@ import (
 
 const (
 	horizon      = 24 * time.Hour
-	visitsAtOnce = 64 // their commands share raft entries
+	visitsAtOnce = 8 // their commands share a raft entry, and messages wait until it is applied
 	scanPage     = 1024
 )
 
