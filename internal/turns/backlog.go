@@ -5,7 +5,11 @@ package turns
 type Backlog[K comparable, V any] struct {
 	items  map[K][]V // oldest first
 	owners []K       // the next one first
+
+	hadBurst bool // items has had more than burstOwners keys
 }
+
+const burstOwners = 64
 
 // Push adds an item after the other items of its owner.
 func (b *Backlog[K, V]) Push(owner K, item V) {
@@ -14,6 +18,7 @@ func (b *Backlog[K, V]) Push(owner K, item V) {
 	}
 	if b.items[owner] == nil {
 		b.owners = append(b.owners, owner)
+		b.hadBurst = b.hadBurst || len(b.owners) > burstOwners
 	}
 	b.items[owner] = append(b.items[owner], item)
 }
@@ -29,7 +34,7 @@ func (b *Backlog[K, V]) Pop() (item V) {
 	switch {
 	case len(waiting) > 1:
 		b.items[owner], b.owners = waiting[1:], append(b.owners, owner)
-	case len(b.owners) > 0:
+	case len(b.owners) > 0 || !b.hadBurst:
 		delete(b.items, owner)
 	default:
 		*b = Backlog[K, V]{} // a map keeps the memory of its largest size
