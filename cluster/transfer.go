@@ -69,7 +69,7 @@ func (n *Node) Transfers() (all map[string]int) {
 
 // sendSnapshot calls send with the part of a snapshot that a node lacks.
 func (n *Node) sendSnapshot(id raft.ServerID, at raft.ServerAddress, stream *streamWriter, send func(data io.Reader, size int64) error) error {
-	p := &progress{Reader: stream, log: n.log.With("to", id), total: stream.size}
+	p := &progress{Reader: stream, log: n.log.With("peer", id), total: stream.size}
 	if err := stream.skip(n.ctx, n.keptBy(string(id), string(at))); err != nil {
 		return err
 	}
