@@ -93,7 +93,7 @@ func (w *worker) subscriptionsFor(c *Subscriber, k storage.RoomKey) []*Subscript
 	return c.filtersOf(k, func() bool { return w.hasJoined(c, k) })
 }
 
-// filtersOf is subscriptionsFor. It calls hasJoined at most once, since that can read the store.
+// filtersOf returns the subscriptions that cover a log. It calls hasJoined at most once, since that can read the store.
 func (c *Subscriber) filtersOf(k storage.RoomKey, hasJoined func() bool) []*Subscription {
 	var out []*Subscription
 	var joined, known bool

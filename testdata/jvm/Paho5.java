@@ -18,7 +18,7 @@ final class Paho5 extends Phone implements MqttCallback {
       super(settings.url().toString(), settings.name(), new MemoryPersistence());
     }
 
-    /** Paho opens its offline queue only after the callback disconnected has returned. Until then publish throws. */
+    /** Paho opens its offline queue shortly after the callback disconnected has returned. Until then publish throws. */
     boolean acceptsMessages() {
       return isConnected() || comms.isResting();
     }
