@@ -3,6 +3,7 @@ package storage
 import (
 	"errors"
 	"fmt"
+	"reflect"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -318,12 +319,13 @@ func TestDamagedRecordsOfUnreadMessages(t *testing.T) {
 
 func FuzzMark(f *testing.F) {
 	f.Add((&Mark{Read: 9, N: 5, Delivered: 9, own: ownRuns("").with(7).with(9)}).appendTo(nil))
+	f.Add([]byte("\x0359\x01\x01\x01\x01\x01\x01\x01\x0100")) // with a markExtra
 	f.Fuzz(func(t *testing.T, data []byte) {
 		m, err := decodeMark(data)
 		if err != nil {
 			return
 		}
-		if again, err := decodeMark(m.appendTo(nil)); err != nil || again != m {
+		if again, err := decodeMark(m.appendTo(nil)); err != nil || !reflect.DeepEqual(again, m) {
 			t.Fatalf("%+v becomes %+v, %v", m, again, err)
 		}
 	})
