@@ -1,5 +1,5 @@
 #!/bin/sh
-# Runs all fuzz targets of the module in turn, and stops at the first failure.
+# Runs all fuzz targets of the module in turn. A failed target does not stop the others.
 # usage: [SINCE=COMMIT] scripts/fuzz.sh [DURATION] [PACKAGE PATTERN...]
 # With SINCE it is a quick check: it leaves out packages without a change since that commit, and only the code of this
 # module guides the fuzzer. The libraries then need no second compilation. go test runs the corpora of all packages.
@@ -15,6 +15,7 @@ trap 'rm -rf "$work"' EXIT
 instrument=-fuzz=.
 [ -z "${SINCE:-}" ] || instrument="-gcflags=$(go list -m)/...=-d=libfuzzer"
 count=0
+failed=
 for dir in $dirs; do
 	targets=$(grep -hoE '^func Fuzz[A-Za-z0-9_]+\([a-z]+ \*testing\.F\)' "$dir"/*_test.go |
 		sed 's/^func //; s/(.*//' | sort)
@@ -30,7 +31,8 @@ for dir in $dirs; do
 			# Go reports a failure if a worker is still busy at the end, even if it found no error.
 			if ! grep -qx ' *context deadline exceeded' "$work/out" || grep -q 'Failing input\|panic\|terminated' "$work/out"; then
 				cat "$work/out"
-				exit 1
+				failed="$failed $target"
+				continue
 			fi
 			echo "PASS (a worker was still busy at the end)" >"$work/out"
 		fi
@@ -38,6 +40,10 @@ for dir in $dirs; do
 		count=$((count + 1))
 	done
 done
+if [ -n "$failed" ]; then
+	echo "FAILED:$failed" >&2
+	exit 1
+fi
 if [ "$count" -eq 0 ] && [ -z "${SINCE:-}" ]; then
 	echo "fuzz.sh: no fuzz target found" >&2
 	exit 1
