@@ -324,6 +324,10 @@ func (t *raftTransport) InstallSnapshot(id raft.ServerID, at raft.ServerAddress,
 	if t.suspended.Load() {
 		return ErrStalled
 	}
+	if has, err := t.hasSnapshotEntries(id, at, args); has || err != nil {
+		resp.Term, resp.Success = args.Term, has
+		return err
+	}
 	send := func(data io.Reader, size int64) error {
 		args.Size = size
 		return t.NetworkTransport.InstallSnapshot(id, target(id, at), args, resp, data)

@@ -67,6 +67,15 @@ func (n *Node) Transfers() (all map[string]int) {
 	return all
 }
 
+// hasSnapshotEntries asks a node whether its log has all entries of a snapshot. Raft does not know that if the node's answers were
+// lost. The snapshot would then cost a transfer, and stop the node with errOverlap.
+func (t *raftTransport) hasSnapshotEntries(id raft.ServerID, at raft.ServerAddress, s *raft.InstallSnapshotRequest) (bool, error) {
+	probe := raft.AppendEntriesRequest{RPCHeader: s.RPCHeader, Term: s.Term, PrevLogEntry: s.LastLogIndex, PrevLogTerm: s.LastLogTerm}
+	var answer raft.AppendEntriesResponse
+	err := t.NetworkTransport.AppendEntries(id, target(id, at), &probe, &answer)
+	return err == nil && answer.Success, err
+}
+
 // sendSnapshot calls send with the part of a snapshot that a node lacks.
 func (n *Node) sendSnapshot(id raft.ServerID, at raft.ServerAddress, stream *streamWriter, send func(data io.Reader, size int64) error) error {
 	p := &progress{Reader: stream, log: n.log.With("peer", id), total: stream.size}
