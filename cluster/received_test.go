@@ -114,3 +114,35 @@ func TestSnapshotInsideALogEndsTheNode(t *testing.T) {
 		}
 	})
 }
+
+// The node gets a copy of the leader's log, as if it had received the entries and its answers were lost.
+func TestNodeWithAllEntriesGetsNoSnapshot(t *testing.T) {
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		a, config := pair(t)
+		b := open(t, config)
+		wait(t, b.Ready(), "b is ready")
+		b.close(t)
+		fill(t, a, 100)
+		for _, name := range glob(t, config, "wal", "*") {
+			removeAll(t, config, name)
+		}
+		for _, name := range glob(t, a.cfg, "wal", "*") {
+			writeFile(t, config, filepath.Join(config.Dir, "wal", filepath.Base(name)), readFile(t, a.cfg, name))
+		}
+		if err := a.Raft().Snapshot().Error(); err != nil {
+			t.Fatal(err)
+		}
+		if first := a.Stats().LogFirst; first < 80 {
+			t.Fatalf("the leader's log still begins at %d", first)
+		}
+		withPort(t, &config)
+		b = open(t, config)
+		wait(t, b.Ready(), "b is ready again")
+		fill(t, a, 1)
+		sim.Eventually(t, "b has what a has", func() bool { return slices.Equal(a.sm.Commands(), b.sm.Commands()) })
+		if got := b.Stats().SnapshotsReceived; got != 0 {
+			t.Errorf("b received %d snapshots", got)
+		}
+	})
+}
