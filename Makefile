@@ -277,8 +277,8 @@ STORIES = $(patsubst %,web/test/%.test.mjs,support-story chat-push console chat-
 STORY_NAMES = a visitor asks|a closed page shows one|an admin moderates|two lines give|two tabs with two names
 
 .PHONY: test-library
-test-library: library build ## the tests of web/test that need no browser
-	$(NODE_TEST) --test-concurrency=$(PACKAGES) $(filter-out $(BROWSER_TESTS),$(wildcard web/test/*.test.mjs))
+test-library: library build ## the tests of web that need no browser
+	$(NODE_TEST) --test-concurrency=$(PACKAGES) $(filter-out $(BROWSER_TESTS),$(wildcard web/test/*.test.mjs web/client/src/*/*.test.mjs))
 
 .PHONY: test-stories
 test-stories: library build ## one story each for chat page, element, push, console and support, in Chromium

@@ -1,7 +1,7 @@
 // The saved range of a room against a model of the broker, with pages and entries that arrive in any order.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Range } from '../client/dist/cache/range.js'
+import { Range } from '../../dist/cache/range.js'
 
 // Room keeps a log as the broker does: the stub of a deleted message names neither its thread nor what it replied to.
 class Room {
