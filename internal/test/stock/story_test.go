@@ -140,13 +140,7 @@ func (s *story) restartApps() {
 }
 
 func (s *story) killNode() {
-	s.interrupt("crash", func() {
-		// A node that lags would deliver the missed round to a clean session as new. The test compares with the writer's
-		// node, which applied the round before its PUBACKs. The leader can apply it later.
-		digest := func(node int) string { return process.Ops(s.nodes[node].Ops).Digest(room(rooms - 1)) }
-		sim.Eventually(s.t, "the next node has the missed round", func() bool { return digest(1) != "" && digest(1) == digest(2) })
-		s.nodes[0].Kill()
-	})
+	s.interrupt("crash", func() { s.nodes[0].Kill() })
 	s.writeToAll("after-crash", "first", "tunnel", "after-tunnel", "closed", "reopened")
 }
 
@@ -223,6 +217,15 @@ func (s *story) write(round string, areOnline bool) {
 		if pk, err := s.writer.Outcome(id, 1); err != nil || pk.ReasonCode >= 0x80 {
 			s.t.Fatalf("round %s: PUBACK with %#x, %v", round, pk.ReasonCode, err)
 		}
+	}
+	if !areOnline {
+		// A node that lags would deliver the missed round to a clean session as new. The test compares with the writer's
+		// node, which applied the round before its PUBACKs. The leader can apply it later.
+		digest := func(node int) string { return process.Ops(s.nodes[node].Ops).Digest(room(rooms - 1)) }
+		sim.Eventually(s.t, "all nodes have the missed round", func() bool {
+			want := digest(2)
+			return want != "" && digest(0) == want && digest(1) == want
+		})
 	}
 	for _, a := range s.phones {
 		if areOnline || a.keepsSession {
