@@ -265,8 +265,8 @@ func (n *Node) Pending() (commands int, bytes int64) { return n.prop.pending() }
 // there is space again. Callers should not read from their clients until then. It costs one atomic load.
 func (n *Node) Space() <-chan struct{} { return n.prop.space() }
 
-// IsOverloaded reports whether callers that cannot wait for Space should refuse their requests. Its limit is above that of Space.
-// Otherwise the waiting callers of a slow node would take all the space.
+// IsOverloaded reports whether callers that cannot wait for Space should refuse their requests. On a slow node it allows more
+// commands than Space does. Otherwise the waiting callers would take all the space.
 func (n *Node) IsOverloaded() bool { return n.prop.isOverloaded() }
 
 // SetPendingBytes changes Config.PendingBytes. A value of 0 or less changes nothing.

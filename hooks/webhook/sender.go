@@ -30,7 +30,7 @@ type Hook struct {
 }
 
 const (
-	window        = 4096    // limits the unsent events beside the overflow, and the sent events after the position
+	window        = 4096    // limits the events after the position, sent ones too; the overflow comes on top
 	laneShare     = 64      // waiting events of one room that count for the window, so that its burst does not fill it
 	maxOverflow   = 100_000 // further events of all rooms
 	maxFailures   = 5       // consecutive failures after which only the oldest event is tried
