@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -25,7 +26,8 @@ const (
 	heap        = "live heap, MiB" // after a garbage collection
 	resident    = "RSS, MiB"
 	goroutines  = "goroutines"
-	descriptors = "descriptors"
+	descriptors = "descriptors" // without the open tables
+	openTables  = "open tables"
 	storeDisk   = "store on disk, MiB"
 	logDisk     = "log on disk, MiB"
 )
@@ -39,11 +41,12 @@ var soakBounds = map[string]bound{
 	resident:    {0.20, 128},    // the collector allows as much garbage as live memory
 	goroutines:  {0.05, 16 + 6}, // a node that has led and followed has more, for the announcement of commits
 	descriptors: {0.05, 16 + 4},
+	openTables:  {0.05, 4 * 32}, // a flush writes a table for each of about 32 kinds of key, and few flushes wait for a compaction
 	storeDisk:   {0.25, 96},
 	logDisk:     {0.25, 256 + 2*64},
 }
 
-var soakOrder = []string{heap, resident, goroutines, descriptors, storeDisk, logDisk}
+var soakOrder = []string{heap, resident, goroutines, descriptors, openTables, storeDisk, logDisk}
 
 const mib = 1 << 20
 
@@ -63,12 +66,9 @@ func (h *host) measure() (map[string]float64, error) {
 		return nil, err
 	}
 	out[goroutines] = v
-	proc := fmt.Sprint("/proc/", h.proc.Process.Pid)
-	open, err := os.ReadDir(proc + "/fd")
-	if err != nil {
+	if out[openTables], out[descriptors], err = countDescriptors(h.proc.Process.Pid); err != nil {
 		return nil, err
 	}
-	out[descriptors] = float64(len(open))
 	if out[resident], err = h.resident(); err != nil {
 		return nil, err
 	}
@@ -80,6 +80,50 @@ func (h *host) measure() (map[string]float64, error) {
 		out[what] = n / mib
 	}
 	return out, nil
+}
+
+// countDescriptors counts the tables that a process has open, and its other descriptors. Pebble keeps one descriptor
+// for each table that it reads. A second one, or one of a deleted table, counts among the others.
+func countDescriptors(pid int) (tables, others float64, err error) {
+	dir := fmt.Sprintf("/proc/%d/fd", pid)
+	open, err := os.ReadDir(dir)
+	if err != nil {
+		return 0, 0, err
+	}
+	paths := map[string]bool{}
+	for _, fd := range open {
+		path, err := os.Readlink(filepath.Join(dir, fd.Name()))
+		if ignoreGone(err) != nil {
+			return 0, 0, err
+		}
+		if strings.HasSuffix(path, ".sst") { // the path of a deleted file ends in " (deleted)"
+			paths[path] = true
+		}
+	}
+	return float64(len(paths)), float64(len(open) - len(paths)), nil
+}
+
+func TestLeakedTablesCountAsDescriptors(t *testing.T) {
+	dir := t.TempDir()
+	holder := exec.CommandContext(t.Context(), "sh", "-c", "exec 3>1.sst 4>2.sst 5<2.sst 6>3.sst 7>4.log; rm 3.sst; echo; read line")
+	holder.Dir = dir
+	in, inErr := holder.StdinPipe()
+	out, outErr := holder.StdoutPipe()
+	if err := errors.Join(inErr, outErr, holder.Start()); err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _, _ = in.Close(), holder.Wait() }()
+	if _, err := out.Read(make([]byte, 1)); err != nil {
+		t.Fatal(err)
+	}
+	all, err := os.ReadDir(fmt.Sprintf("/proc/%d/fd", holder.Process.Pid))
+	if err != nil {
+		t.Fatal(err)
+	}
+	tables, others, err := countDescriptors(holder.Process.Pid)
+	if err != nil || tables != 2 || int(others) != len(all)-2 {
+		t.Errorf("%v tables and %v other descriptors (%v), want 2 and %d", tables, others, err, len(all)-2)
+	}
 }
 
 // resident returns the resident memory of the process in MiB (see proc_pid_statm(5)).
