@@ -200,6 +200,13 @@ func (p *person) caller(user string) webtest.Caller {
 	return webtest.Login(p.visitor, p.node().Web, user, "x")
 }
 
+// ask makes a call that the state of the cluster may refuse. Invalid params fail the test, since such a call does nothing.
+func (p *person) ask(c webtest.Caller, op string, params map[string]any) {
+	if _, answer := c.Ask(p.visitor, op, params); answer["code"] == "bad_payload" {
+		p.Errorf("%s with %v: %v", op, params, answer)
+	}
+}
+
 // acts are the kinds of actions.
 var acts = map[string]func(p *person){
 	"talk": func(p *person) {
@@ -288,38 +295,47 @@ var acts = map[string]func(p *person){
 			panic(gone{fmt.Sprint("posting: ", status)})
 		}
 		for _, op := range []string{"GET /rooms", "GET /rooms/{room}/messages", "GET /rooms/{room}/members", "POST /rooms/{room}/join", "GET /rooms/{room}", "GET /search", "POST /rooms/{room}/leave", "GET /me/inbox", "GET /me/devices"} {
-			params := map[string]any{"room": room}
-			if op == "GET /search" {
-				params = map[string]any{"q": "madang"}
+			params := map[string]any{}
+			if strings.Contains(op, "{room}") {
+				params["room"] = room
 			}
-			c.Ask(p.visitor, op, params)
+			if op == "GET /search" {
+				params["q"] = "madang"
+			}
+			p.ask(c, op, params)
 		}
 	},
 	"rooms come and go": func(p *person) {
 		admin, room := p.caller("admin"), p.room()
 		if p.rng.IntN(4) == 0 {
-			admin.Ask(p.visitor, "DELETE /rooms/{room}", map[string]any{"room": room})
+			p.ask(admin, "DELETE /rooms/{room}", map[string]any{"room": room})
 		}
 		kind := []string{"public", "public", "private"}[p.rng.IntN(3)]
-		admin.Ask(p.visitor, "POST /rooms", map[string]any{"room": room, "kind": kind, "name": room})
+		p.ask(admin, "POST /rooms", map[string]any{"room": room, "kind": kind, "name": room})
 		for range 3 {
-			admin.Ask(p.visitor, "POST /rooms/{room}/invite", map[string]any{"room": room, "user": p.user()})
+			p.ask(admin, "POST /rooms/{room}/invite", map[string]any{"room": room, "user": p.user()})
 		}
 	},
 	"moderate": func(p *person) {
-		admin := p.caller("admin")
-		with := map[string]any{"room": p.room(), "user": p.user(), "seconds": 1 + p.rng.IntN(3), "reason": "crowd", "seq": 1, "role": "operator"}
+		admin, room, user, seconds := p.caller("admin"), p.room(), p.user(), 1+p.rng.IntN(3)
+		onRoom := map[string]any{"room": room, "reason": "crowd"}
+		onUser := map[string]any{"room": room, "user": user}
+		forTime := map[string]any{"room": room, "user": user, "seconds": seconds}
+		params := map[string]map[string]any{
+			"freeze": onRoom, "unfreeze": onRoom, "mute": forTime, "unmute": onUser, "ban": forTime, "unban": onUser,
+			"kick": onUser, "invite": onUser, "slow": {"room": room, "seconds": seconds}, "pin": {"room": room, "seq": 1 + p.rng.IntN(20)},
+		}
 		for _, pair := range [][2]string{{"freeze", "unfreeze"}, {"mute", "unmute"}, {"ban", "unban"}, {"kick", "invite"}, {"slow", "pin"}} {
 			if p.rng.IntN(2) == 0 {
 				continue
 			}
 			for _, verb := range pair {
-				admin.Ask(p.visitor, "POST /rooms/{room}/"+verb, with)
+				p.ask(admin, "POST /rooms/{room}/"+verb, params[verb])
 			}
 		}
 		// an earlier action may have failed to do this because its node was down
-		admin.Ask(p.visitor, "POST /rooms/{room}/unfreeze", with)
-		admin.Ask(p.visitor, "POST /rooms/{room}/slow", map[string]any{"room": with["room"], "seconds": 0})
+		p.ask(admin, "POST /rooms/{room}/unfreeze", onRoom)
+		p.ask(admin, "POST /rooms/{room}/slow", map[string]any{"room": room, "seconds": 0})
 	},
 	"stream": func(p *person) {
 		room := p.room()
