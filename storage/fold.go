@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cockroachdb/pebble/v2"
-
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage/command"
 	"github.com/madang-chat/madang/storage/kv"
@@ -216,45 +214,6 @@ func (s *Store) Fold(k RoomKey, seq uint64) (f Fold, err error) {
 		return f, fmt.Errorf("fold of message %d of room %q: %w", seq, k.Room, err)
 	}
 	return f, nil
-}
-
-// Folds returns the folds of the messages from..to of a room, in order of their seq. Messages without a fold are left
-// out.
-func (s *Store) Folds(k RoomKey, from, to uint64) (out []Fold, err error) {
-	err = s.snapshot(func(r pebble.Reader) error {
-		prefix := key(prefixFold, k.NS, k.Room)
-		return kv.Scan(r, prefix, foldKey(k, from), func(key, v []byte) (bool, error) {
-			f := Fold{Seq: kv.LastNumber(key)}
-			if f.Seq > to {
-				return false, nil
-			}
-			if err := decodeRecord(v, &f); err != nil {
-				return false, fmt.Errorf("fold of message %d of room %q: %w", f.Seq, k.Room, err)
-			}
-			out = append(out, f)
-			return true, nil
-		})
-	})
-	return out, err
-}
-
-// ReactionsBy returns the emojis with which a user reacted to each of the messages. Messages without a reaction of the
-// user are left out.
-func (s *Store) ReactionsBy(k RoomKey, user string, seqs []uint64) (map[uint64][]string, error) {
-	out := map[uint64][]string{}
-	err := s.snapshot(func(r pebble.Reader) error {
-		for _, seq := range seqs {
-			prefix := reactionKey(k, seq, user, "")
-			if err := kv.Scan(r, prefix, nil, func(key, _ []byte) (bool, error) {
-				out[seq] = append(out[seq], string(key[len(prefix):]))
-				return true, nil
-			}); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-	return out, err
 }
 
 // UserReaction is the reaction of a user to a message.

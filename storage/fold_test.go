@@ -2,6 +2,8 @@ package storage
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -26,11 +28,15 @@ func reacted(user string, target uint64, emoji string, on bool) *command.Append 
 
 func (l *testLog) folds() []Fold {
 	l.t.Helper()
-	f, err := l.s.Folds(room("r"), 1, 1<<60)
+	bySeq, err := l.s.Folds(room("r"), FoldQuery{From: 1, To: 1 << 60})
 	if err != nil {
 		l.t.Fatalf("folds: %v", err)
 	}
-	return f
+	var folds []Fold
+	for _, seq := range slices.Sorted(maps.Keys(bySeq)) {
+		folds = append(folds, bySeq[seq].Fold)
+	}
+	return folds
 }
 
 func TestFolds(t *testing.T) {

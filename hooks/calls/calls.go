@@ -35,7 +35,7 @@ type Store interface {
 	Pos() uint64
 	IsBeingDeleted(k storage.RoomKey) (bool, error)
 	EndedRestrictions(k storage.RoomKey) (*command.EndRestrictions, error)
-	Folds(k storage.RoomKey, from, to uint64) ([]storage.Fold, error)
+	Folds(k storage.RoomKey, q storage.FoldQuery) (map[uint64]*storage.ReaderFold, error)
 	EditOf(k storage.RoomKey, f *storage.Fold) (*storage.Entry, error)
 	LastMessage(k storage.RoomKey) (last, edit *storage.Entry, err error)
 	PublicRooms(ns, after string, look int, match func(room, name string) bool, limit int) (storage.RoomsPage, error)
@@ -47,7 +47,6 @@ type Store interface {
 	Search(k storage.RoomKey, f storage.Find, before uint64) (found []*storage.Entry, next uint64, err error)
 	States(k storage.RoomKey, after string, deleted bool, f func(storage.StateValue) (more bool)) error
 	RoomUsers(k storage.RoomKey, after string, limit int) ([]storage.RoomMember, error)
-	ReactionsBy(k storage.RoomKey, user string, seqs []uint64) (map[uint64][]string, error)
 	Reactions(k storage.RoomKey, after storage.UserReaction, limit int) ([]storage.UserReaction, error)
 	Import(k storage.RoomKey) (*storage.Imported, error)
 	SeqAfter(k storage.RoomKey, pos uint64) (uint64, error)

@@ -120,7 +120,7 @@ func (c *Calls) History(_ context.Context, id auth.Identity, in HistoryInput) (P
 	setDefault(&in.budget, pageBytes)
 	page := Page{Head: room.Head.Seq, First: room.Head.First}
 	w := c.windowOf(room, in.View != ViewLog, in.budget)
-	w.late, w.reader, w.timeline = w.chat, id.User, in.View == ViewTimeline
+	w.late, w.reader, w.timeline, w.head = w.chat, id.User, in.View == ViewTimeline, page.Head
 	if err := w.limitToTimes(&in.HistoryFilter); err != nil {
 		return Page{}, c.StoreError(err)
 	}
@@ -173,15 +173,15 @@ type window struct {
 	threads     *pageThreads // nil = the page shows nothing of threads
 	indexedFrom uint64       // with the filter thread: the index applies from this seq on; 0 = all entries are read
 
-	filter *HistoryFilter           // nil = all entries
-	low    uint64                   // with a filter: the first entry,
-	high   uint64                   // and the last, that may match
-	err    error                    // error while a message was brought into its current form
-	late   bool                     // leave out messages replaced by a newer one with the same collapse_key
-	reader string                   // the page shows which reactions are theirs; "" = nobody's
-	mine   map[uint64][]string      // these reactions, of the entries read so far
-	folds  map[uint64]*storage.Fold // of the entries read so far
-	forms  map[uint64][]byte        // messages in their current form, if it differs from the delivered one
+	filter *HistoryFilter                 // nil = all entries
+	low    uint64                         // with a filter: the first entry,
+	high   uint64                         // and the last, that may match
+	err    error                          // error while a message was brought into its current form
+	late   bool                           // leave out messages replaced by a newer one with the same collapse_key
+	reader string                         // the page shows which reactions are theirs; "" = nobody's
+	head   uint64                         // the head that the page reports, at which its counts end; 0 = none
+	folds  map[uint64]*storage.ReaderFold // of the entries read so far
+	forms  map[uint64][]byte              // messages in their current form, if it differs from the delivered one
 }
 
 func (c *Calls) windowOf(room *storage.Room, chat bool, budget int) *window {
@@ -212,25 +212,11 @@ func (w *window) fold(es []*storage.Entry) error {
 	if err := w.readThreads(es[0].Seq, es[len(es)-1].Seq); err != nil {
 		return err
 	}
-	folds, err := w.store.Folds(w.room.Key, es[0].Seq, es[len(es)-1].Seq)
-	var reacted []uint64
-	for i := range folds {
-		if w.folds == nil {
-			w.folds = map[uint64]*storage.Fold{}
-		}
-		w.folds[folds[i].Seq] = &folds[i]
-		if len(folds[i].Reactions) > 0 {
-			reacted = append(reacted, folds[i].Seq)
-		}
-	}
-	if err != nil || w.reader == "" || len(reacted) == 0 {
-		return err
-	}
-	mine, err := w.store.ReactionsBy(w.room.Key, w.reader, reacted)
-	if w.mine == nil {
-		w.mine = mine
+	folds, err := w.store.Folds(w.room.Key, storage.FoldQuery{From: es[0].Seq, To: es[len(es)-1].Seq, Reader: w.reader, Head: w.head})
+	if w.folds == nil {
+		w.folds = folds
 	} else {
-		maps.Copy(w.mine, mine)
+		maps.Copy(w.folds, folds)
 	}
 	return err
 }
@@ -245,14 +231,14 @@ func (w *window) formOf(e *storage.Entry) ([]byte, error) {
 	if form := w.forms[e.Seq]; form != nil {
 		return form, nil
 	}
-	edit, err := w.store.EditOf(w.room.Key, f)
+	edit, err := w.store.EditOf(w.room.Key, &f.Fold)
 	if err != nil {
 		return nil, err
 	}
 	if w.forms == nil {
 		w.forms = map[uint64][]byte{}
 	}
-	w.forms[e.Seq] = present(nil, e, f, edit, w.mine[e.Seq])
+	w.forms[e.Seq] = present(nil, e, &f.Fold, edit, f.Mine)
 	return w.forms[e.Seq], nil
 }
 
