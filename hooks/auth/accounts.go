@@ -203,11 +203,11 @@ func (c *Chain) VerifyRegister(ctx context.Context, s string) (ns, user string, 
 		return "", "", refusal
 	}
 	p := claims(decodeObject(t.payload))
-	switch want := c.cfg.JWT; {
+	switch {
 	case p.text("use") != useRegister:
 		return "", "", unauthenticated("the token is not a registration token")
 	case byBroker && (p.text("iss") != brokerIssuer || !p.hasAudience(brokerIssuer)),
-		!byBroker && (want.Issuer != "" && p.text("iss") != want.Issuer || want.Audience != "" && !p.hasAudience(want.Audience)):
+		!byBroker && c.checkIssuer(p) != nil:
 		return "", "", unauthenticated("the token was not issued for this broker")
 	}
 	if _, refusal := p.checkTimes(clock.Now(), byBroker); refusal != nil {

@@ -174,7 +174,7 @@ func TestRegisterTokens(t *testing.T) {
 		wantRefusal(t, err, CodeUnauthenticated, "for registering")
 	}
 	for sub, want := range map[string][2]string{"*": {"chat", ""}, "acme/*": {"acme", ""}, "zoe": {"chat", "zoe"}, "acme/zoe": {"acme", "zoe"}} {
-		token, err := IssueToken(hmacSecret, sub, TokenClaims{Register: true, Issuer: "us"}, time.Minute)
+		token, err := IssueToken(hmacSecret, sub, TokenClaims{Register: true, For: JWTConfig{Issuer: "us"}}, time.Minute)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -184,7 +184,7 @@ func TestRegisterTokens(t *testing.T) {
 		_, err = c.VerifyToken(ctx, token)
 		wantRefusal(t, err, CodeUnauthenticated, "for registering")
 	}
-	for _, claims := range []TokenClaims{{Issuer: "us"}, {Register: true}, {Register: true, Issuer: "them"}} {
+	for _, claims := range []TokenClaims{{For: JWTConfig{Issuer: "us"}}, {Register: true}, {Register: true, For: JWTConfig{Issuer: "them"}}} {
 		token, err := IssueToken(hmacSecret, "zoe", claims, time.Minute)
 		if err != nil {
 			t.Fatal(err)

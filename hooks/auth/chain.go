@@ -35,6 +35,8 @@ type Chain struct {
 
 	hookFailures rate.Sometimes // limits their warnings
 
+	warnOfSharedKeys, warnOfAnonymous sync.Once
+
 	reload sync.Mutex            // one Reload at a time
 	files  atomic.Pointer[files] // what Reload replaces
 
@@ -190,7 +192,8 @@ func (c *Chain) tokenOf(ctx context.Context, cr Credentials) (Identity, error) {
 	if !found {
 		namespace, user = c.cfg.DefaultNamespace, cr.Username
 	}
-	if (id.Namespace != namespace || id.User != user) && id.Spelling != cr.Username {
+	isClaim := !byBroker && claims(decodeObject(t.payload)).has(c.cfg.JWT.UserClaim, cr.Username)
+	if (id.Namespace != namespace || id.User != user) && id.Spelling != cr.Username && !isClaim {
 		return Identity{}, unauthenticated(`the token is another user's; the username must be its subject, or "-"`)
 	}
 	return id, nil
@@ -298,7 +301,7 @@ func (c *Chain) verifyToken(ctx context.Context, token string) (Identity, error)
 		return Identity{}, refusal
 	}
 	id, err := c.identify(t, byBroker)
-	return id, c.withSubject(err, t)
+	return id, c.withSubject(err, t, byBroker)
 }
 
 // Login checks a user name and password and issues a token that is valid until expires. The identity is the one that

@@ -20,16 +20,33 @@ const (
 
 // JWTConfig has the keys that verify tokens of other issuers, and the claims that these tokens must have.
 type JWTConfig struct {
-	HMACSecretFile         string // HS256; at least 32 bytes; one line break at the end is ignored
-	HMACPreviousSecretFile string // a second secret, during a rotation; it needs HMACSecretFile
-	PublicKeyFile          string // PEM, public keys or certificates: RSA (RS256), P-256 (ES256), Ed25519
-	JWKSURL                string // https, or http to a loopback address
-	JWKSCAFile             string // PEM, replaces the system's authorities for JWKSURL; "" = the system's
-	JWKSCache              string // file that stores the last valid key set; "" = none
-	Issuer                 string // required "iss"; "" = any
-	Audience               string // required "aud", alone or in a list; "" = any
+	HMACSecretFile         string              // HS256; at least 32 bytes; one line break at the end is ignored
+	HMACPreviousSecretFile string              // a second secret, during a rotation; it needs HMACSecretFile
+	PublicKeyFile          string              // PEM, public keys or certificates: RSA (RS256), P-256 (ES256), Ed25519
+	JWKSURL                string              // https, or http to a loopback address
+	JWKSCAFile             string              // PEM, replaces the system's authorities for JWKSURL; "" = the system's
+	JWKSCache              string              // file that stores the last valid key set; "" = none
+	Issuer                 string              // required "iss"; "" = any
+	Audience               string              // required "aud", alone or in a list; "" = any
+	RequiredClaims         map[string][]string // by the name of a claim; one of the values must match
+	RefuseAnonymous        bool                // refuse the anonymous logins of Firebase and Supabase
+
+	// Names of claims.
+	UserClaim    string   // default "sub"
+	NameClaims   []string // the first one with a value counts; default "name"
+	PictureClaim string   // default "picture"
+	RolesClaim   string   // default "roles"
 
 	Dial outbound.Dial // connects to JWKSURL; nil = the operating system's
+}
+
+func (c *JWTConfig) setDefaults() {
+	setDefault(&c.UserClaim, claimSubject)
+	setDefault(&c.PictureClaim, "picture")
+	setDefault(&c.RolesClaim, "roles")
+	if len(c.NameClaims) == 0 {
+		c.NameClaims = []string{"name"}
+	}
 }
 
 func (c JWTConfig) keys() bool {
@@ -81,6 +98,7 @@ func (c Config) withDefaults() (Config, error) {
 	setDefault(&c.LoginTTL, 12*time.Hour)
 	setDefault(&c.RenewalTTL, 30*24*time.Hour)
 	setDefault(&c.GuestTTL, 30*24*time.Hour)
+	c.JWT.setDefaults()
 	if c.Level == nil {
 		c.Level = func() int { return 2 }
 	}

@@ -28,9 +28,9 @@ type TokenClaims struct {
 	Name     string
 	Level    *int64
 	Roles    []string // of "admin" and "auditor"
-	Issuer   string   // must equal auth.jwt.issuer, if that is set
-	Audience string   // must equal auth.jwt.audience, if that is set
 	Register bool     // for registering as the user, or with "*" or "ns/*" under any name; not valid for a login
+
+	For JWTConfig // of the nodes; the token gets the claims that they require, under their names
 }
 
 // IssueToken returns a token for user ("alice" or "ns/alice") that is valid for ttl. It is signed with the secret of
@@ -50,15 +50,26 @@ func IssueToken(secret []byte, user string, claims TokenClaims, ttl time.Duratio
 		return "", fmt.Errorf("%w: a token must be valid for at least one second", ErrBadConfig)
 	}
 	now := clock.Now()
-	payload := map[string]any{"sub": user, "iat": now.Unix(), "exp": now.Add(ttl).Unix()}
-	if claims.Register {
+	want := &claims.For
+	want.setDefaults()
+	payload := map[string]any{}
+	for name, values := range want.RequiredClaims {
+		payload[name] = values[0]
+	}
+	payload[claimSubject], payload["iat"], payload["exp"] = user, now.Unix(), now.Add(ttl).Unix()
+	switch {
+	case claims.Register:
 		payload["use"] = useRegister
+	case want.UserClaim != claimSubject && strings.Contains(user, "/"):
+		return "", fmt.Errorf("%w: auth.jwt.user_claim is %s, which cannot name a namespace", ErrBadName, want.UserClaim)
+	default:
+		payload[want.UserClaim] = user
 	}
 	if claims.Name != "" {
 		if !ValidDisplayName(claims.Name) {
 			return "", fmt.Errorf("%w: %s", ErrBadName, displayNameRule)
 		}
-		payload["name"] = claims.Name
+		payload[want.NameClaims[0]] = claims.Name
 	}
 	if claims.Level != nil {
 		payload["level"] = *claims.Level
@@ -69,13 +80,13 @@ func IssueToken(secret []byte, user string, claims TokenClaims, ttl time.Duratio
 		}
 	}
 	if len(claims.Roles) > 0 {
-		payload["roles"] = claims.Roles
+		payload[want.RolesClaim] = claims.Roles
 	}
-	if claims.Issuer != "" {
-		payload["iss"] = claims.Issuer
+	if want.Issuer != "" {
+		payload["iss"] = want.Issuer
 	}
-	if claims.Audience != "" {
-		payload["aud"] = claims.Audience
+	if want.Audience != "" {
+		payload["aud"] = want.Audience
 	}
 	return sign(secret, "", payload)
 }

@@ -2,7 +2,6 @@ package auth
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -15,7 +14,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/MicahParks/jwkset"
 	"golang.org/x/time/rate"
 
 	"github.com/madang-chat/madang/hooks/outbound"
@@ -52,6 +50,7 @@ type keySet struct {
 	wake   chan struct{} // has one slot; a value requests a fetch
 
 	withdrawn chan struct{} // has one slot; a value says that a key has left the set
+	skipped   []skippedKey  // of the last fetch; only run uses it
 
 	mu      sync.Mutex
 	fetched chan struct{} // closed and replaced after every fetch, also a failed one
@@ -270,8 +269,9 @@ func (s *keySet) fetch(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	s.logSkipped(skipped)
 	if len(keys) == 0 {
-		return fmt.Errorf("%w; %d were left out", errNoKeys, skipped)
+		return fmt.Errorf("%w; %d were left out", errNoKeys, len(skipped))
 	}
 	now := clock.Now()
 	set := &loadedKeys{byID: keys, at: now}
@@ -288,56 +288,15 @@ func (s *keySet) fetch(ctx context.Context) error {
 	return nil
 }
 
-// parseKeySet parses a JWK set. It skips symmetric keys, since a key in a public document is not secret.
-func parseKeySet(body []byte) (keys map[string][]setKey, skipped int, err error) {
-	var doc struct {
-		Keys []json.RawMessage `json:"keys"`
-	}
-	if err := json.Unmarshal(body, &doc); err != nil {
-		return nil, 0, fmt.Errorf("%w: not a JSON key set", ErrBadKey)
-	}
-	if doc.Keys == nil {
-		return nil, 0, fmt.Errorf("%w: no member \"keys\"", ErrBadKey)
-	}
-	keys = map[string][]setKey{}
-	for i, raw := range doc.Keys {
-		if i >= maxJWKSKeys {
-			return keys, skipped + len(doc.Keys) - i, nil
+// logSkipped logs the skipped keys that the last fetch did not have.
+func (s *keySet) logSkipped(skipped []skippedKey) {
+	skipped = skipped[:min(len(skipped), maxJWKSKeys)]
+	for _, k := range skipped {
+		if !slices.Contains(s.skipped, k) {
+			s.log.Info("a key of the key set is left out, so it verifies no token", "kid", k.id, "reason", k.reason)
 		}
-		raw = withOldName(raw)
-		jwk, err := jwkset.NewJWKFromRawJSON(raw, jwkset.JWKMarshalOptions{}, jwkset.JWKValidateOptions{})
-		if err != nil {
-			skipped++
-			continue
-		}
-		alg, err := algorithmOf(jwk.Key())
-		m := jwk.Marshal()
-		if err != nil || m.ALG != "" && string(m.ALG) != alg || m.USE != "" && m.USE != jwkset.UseSig {
-			skipped++
-			continue
-		}
-		signer, err := keyFingerprint(jwk.Key())
-		if err != nil {
-			skipped++
-			continue
-		}
-		keys[m.KID] = append(keys[m.KID], setKey{alg, jwk.Key(), signer})
 	}
-	return keys, skipped, nil
-}
-
-// withOldName renames the algorithm Ed25519 (RFC 9864) in a JWK to EdDSA, the name that the library knows.
-func withOldName(raw json.RawMessage) json.RawMessage {
-	var jwk map[string]json.RawMessage
-	if json.Unmarshal(raw, &jwk) != nil || string(jwk["alg"]) != `"`+algEd25519+`"` {
-		return raw
-	}
-	jwk["alg"] = json.RawMessage(`"` + algEdDSA + `"`)
-	b, err := json.Marshal(jwk)
-	if err != nil {
-		return raw
-	}
-	return b
+	s.skipped = skipped
 }
 
 // find returns the keys that may have signed a token with this algorithm and key id. Without a key id these are all

@@ -335,8 +335,8 @@ func TestParseKeySetIsBounded(t *testing.T) {
 	}
 	body, _ := json.Marshal(map[string]any{"keys": keys})
 	got, skipped, err := parseKeySet(body)
-	if err != nil || len(got) != maxJWKSKeys || skipped != 200-maxJWKSKeys {
-		t.Errorf("%d keys, %d skipped, %v", len(got), skipped, err)
+	if err != nil || len(got) != maxJWKSKeys || len(skipped) != 200-maxJWKSKeys {
+		t.Errorf("%d keys, %d skipped, %v", len(got), len(skipped), err)
 	}
 }
 

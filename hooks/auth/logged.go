@@ -3,12 +3,16 @@ package auth
 import "errors"
 
 // withSubject adds the user of a token to its refusal. The signature of the token must be valid.
-func (c *Chain) withSubject(err error, t token) error {
+func (c *Chain) withSubject(err error, t token, byBroker bool) error {
 	refusal, ok := errors.AsType[*Refusal](err)
 	if !ok {
 		return err
 	}
-	ns, user, bad := SplitLogin(claims(decodeObject(t.payload)).text("sub"), c.cfg.DefaultNamespace)
+	p := claims(decodeObject(t.payload))
+	ns, user, bad := c.userOf(p)
+	if byBroker {
+		ns, user, bad = SplitLogin(p.text(claimSubject), c.cfg.DefaultNamespace)
+	}
 	if bad != nil {
 		return err
 	}

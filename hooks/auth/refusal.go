@@ -2,6 +2,7 @@ package auth
 
 import (
 	"errors"
+	"fmt"
 	"time"
 )
 
@@ -40,6 +41,13 @@ type Refusal struct {
 	Title      string
 	RetryAfter time.Duration
 	Subject    string // ns/user of a refused token whose signature is valid, for the log
+	Hint       string // compares a token with the configuration; only for operators
+	IsRevoked  bool   // somebody has ended the login or the user, so no setting or clock causes the refusal
+}
+
+func (r *Refusal) withHint(format string, args ...any) *Refusal {
+	r.Hint = fmt.Sprintf(format, args...)
+	return r
 }
 
 // Error returns code and title.

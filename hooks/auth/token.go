@@ -179,11 +179,12 @@ func (c claims) checkTimes(now time.Time, own bool) (expires time.Time, refusal 
 			return expires, unauthenticated("the token's claim " + name + " is not a time in seconds")
 		}
 		if !own && now.Add(leeway).Before(from) {
-			return expires, unauthenticated("the token is not valid yet (claim " + name + "); check the clocks")
+			return expires, unauthenticated("the token is not valid yet (claim "+name+"); check the clocks").
+				withHint("%s is %v ahead of this machine's clock, and %v are allowed", name, from.Sub(now).Round(time.Second), leeway)
 		}
 	}
 	if !now.Before(expires) {
-		return expires, refuse(CodeTokenExpired, "the token has expired")
+		return expires, errExpired().withHint("exp was %v ago by this machine's clock", now.Sub(expires).Round(time.Second))
 	}
 	return expires, nil
 }
@@ -218,9 +219,9 @@ func (c claims) count(name string) (n uint64, ok bool) {
 
 // roles returns the namespace roles that the token grants. It ignores unknown roles, which are meant for other
 // services. ok is false if the claim is not a list of strings.
-func (c claims) roles() (admin, auditor, ok bool) {
-	v, there := c["roles"]
-	if !there || v == nil {
+func (c claims) roles(claim string) (admin, auditor, ok bool) {
+	v := c.find(claim)
+	if v == nil {
 		return false, false, true
 	}
 	list, isList := v.([]any)

@@ -206,7 +206,7 @@ func TestVerifyToken(t *testing.T) {
 		{"subject as number", all, hs(with("sub", 7)), "unauthenticated: claim sub"},
 		{"subject is a guest", all, hs(with("sub", "guest~x")), "unauthenticated: claim sub"},
 		{"subject is a service", all, hs(with("sub", "svc~x")), "unauthenticated: claim sub"},
-		{"subject is a wildcard", all, hs(with("sub", "+")), "unauthenticated: claim sub"},
+		{"subject is a wildcard", all, hs(with("sub", "+")), "chat/id=a318c24216defe206feeb73ef5be0003 jwt"},
 		{"subject is the dash", all, hs(with("sub", "-")), "unauthenticated: claim sub"},
 		{"subject with two slashes", all, hs(with("sub", "a/b/c")), "unauthenticated: claim sub"},
 		{"guest", all, hs(with("guest", true)), "unauthenticated: only the broker itself"},

@@ -56,7 +56,8 @@ func (c *Chain) verifyByKeySet(ctx context.Context, t *token) *Refusal {
 			RetryAfter: jwksRetry,
 		}
 	case len(keys) == 0:
-		return unauthenticated("the token's key id is not in the key set")
+		return unauthenticated("the token's key id is not in the key set").
+			withHint("auth.jwt.jwks_url has no %s key with the id %q; check that it belongs to the token's issuer", t.alg, t.kid)
 	}
 	return errBadSignature()
 }
@@ -96,47 +97,6 @@ func (c *Chain) identify(t token, byBroker bool) (Identity, error) {
 func tokenID(signed string) string {
 	sum := sha256.Sum256([]byte(signed))
 	return base64.RawURLEncoding.EncodeToString(sum[:16])
-}
-
-// identifyExternal returns the identity of a token that a key of auth.jwt has signed.
-func (c *Chain) identifyExternal(p claims) (Identity, *Refusal) {
-	want := c.cfg.JWT
-	if want.Issuer != "" && p.text("iss") != want.Issuer {
-		return Identity{}, unauthenticated("the token's issuer (claim iss) is not the one configured here")
-	}
-	if want.Audience != "" && !p.hasAudience(want.Audience) {
-		return Identity{}, unauthenticated("the token is not meant for this service (claim aud)")
-	}
-	namespace, user, err := SplitLogin(p.text("sub"), c.cfg.DefaultNamespace)
-	if err != nil {
-		return Identity{}, unauthenticated("the token's subject (claim sub) is not a valid user name: " + err.Error())
-	}
-	id := Identity{Namespace: namespace, User: user, Method: MethodJWT}
-	if name, ok := p["name"]; ok && name != nil {
-		s, ok := name.(string)
-		if !ok {
-			return Identity{}, unauthenticated("the token's claim name is not a string")
-		}
-		id.Name = displayName(s)
-	}
-	var ok bool
-	if id.Level, ok = p.level(); !ok {
-		return Identity{}, unauthenticated("the token's claim level is not an integer")
-	}
-	if id.Admin, id.Auditor, ok = p.roles(); !ok {
-		return Identity{}, unauthenticated("the token's claim roles is not a list of strings")
-	}
-	// A token meant for a guest must not be accepted as one for a user.
-	if guest, ok := p["guest"]; ok && guest != nil && guest != false {
-		return Identity{}, unauthenticated("only the broker itself issues tokens for guests (POST /auth/guest)")
-	}
-	id.Issued, _ = p.seconds("iat") // checkTimes refuses an invalid iat
-	var refusal *Refusal
-	if id.Expires, refusal = p.checkTimes(clock.Now(), false); refusal != nil {
-		return Identity{}, refusal
-	}
-	id.Claims = newClaims(id.Name, p.text("picture"), id.Issued, id.Expires)
-	return id, nil
 }
 
 // identifyOwn returns the identity of a token that the broker issued.

@@ -4,21 +4,40 @@ import (
 	"context"
 	"errors"
 	"path/filepath"
+	"strings"
 
 	"github.com/madang-chat/madang/broker"
 	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/calls"
 	"github.com/madang-chat/madang/hooks/publish"
+	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/storage/command"
 )
+
+// JWTConfig returns the settings of auth.jwt.
+func JWTConfig(c *config.Config) auth.JWTConfig {
+	j, required := &c.Auth.JWT, map[string][]string{}
+	for _, pair := range j.RequiredClaims {
+		name, value, _ := strings.Cut(pair, "=")
+		name = strings.TrimSpace(name)
+		required[name] = append(required[name], strings.TrimSpace(value))
+	}
+	return auth.JWTConfig{
+		HMACSecretFile: j.HMACSecretFile, HMACPreviousSecretFile: j.HMACPreviousSecretFile, PublicKeyFile: j.PublicKeyFile,
+		JWKSURL: j.JWKSURL, JWKSCAFile: j.JWKSCAFile,
+		Issuer: j.Issuer, Audience: j.Audience, RequiredClaims: required, RefuseAnonymous: j.RefuseAnonymous,
+		UserClaim: j.UserClaim, NameClaims: j.NameClaims, PictureClaim: j.PictureClaim, RolesClaim: j.RolesClaim,
+	}
+}
 
 // openRules builds authentication, quotas, calls and the broker.
 func (a *App) openRules(o *Options) error {
 	c := a.cfg
-	keys := ""
+	jwt := JWTConfig(c)
+	jwt.Dial = a.dial
 	if o.FS == nil {
-		keys = filepath.Join(c.Node.DataDir, keysFile)
+		jwt.JWKSCache = filepath.Join(c.Node.DataDir, keysFile)
 	}
 	log := a.commands()
 	remote, err := a.openHTTPLogin()
@@ -30,11 +49,7 @@ func (a *App) openRules(o *Options) error {
 		Accounts: a.store, Level: a.store.Level, ServiceKeysFile: c.Auth.ServiceKeysFile, Desks: deskNames(c),
 		BackOff: c.Auth.BackOff, HashConcurrency: c.Auth.HashConcurrency, LoginTTL: c.Auth.LoginTTL, GuestTTL: c.Auth.GuestTTL,
 		RenewalTTL: c.Auth.RenewalTTL, Hook: a.custom.Login, Remote: remote, RemoteAdmins: c.Auth.HTTP.Superuser, Log: a.logOfCalls(log),
-		JWT: auth.JWTConfig{
-			HMACSecretFile: c.Auth.JWT.HMACSecretFile, PublicKeyFile: c.Auth.JWT.PublicKeyFile, JWKSURL: c.Auth.JWT.JWKSURL,
-			JWKSCAFile: c.Auth.JWT.JWKSCAFile, JWKSCache: keys, Dial: a.dial, HMACPreviousSecretFile: c.Auth.JWT.HMACPreviousSecretFile,
-			Issuer: c.Auth.JWT.Issuer, Audience: c.Auth.JWT.Audience,
-		},
+		JWT:    jwt,
 		Logger: a.log, WeakHashes: o.WeakHashes,
 	}, a.tokenSecret)
 	if err != nil {

@@ -8,12 +8,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/madang-chat/madang/hooks/auth"
+	"github.com/madang-chat/madang/internal/app"
 	"github.com/madang-chat/madang/internal/cli/shell"
 	"github.com/madang-chat/madang/internal/config"
 )
 
 func newTokenCommand() *cobra.Command {
-	group := shell.NewGroup("token", "Create tokens for users and keys for services")
+	group := shell.NewGroup("token", "Create and check tokens for users, and create keys for services")
 	var f configFlags
 	var secretFile, user, name, ttl string
 	var roles []string
@@ -54,9 +55,7 @@ func newTokenCommand() *cobra.Command {
 			if err != nil {
 				return fmt.Errorf("read secret: %w", err)
 			}
-			claims := auth.TokenClaims{
-				Register: register, Name: name, Roles: roles, Issuer: c.Auth.JWT.Issuer, Audience: c.Auth.JWT.Audience,
-			}
+			claims := auth.TokenClaims{Register: register, Name: name, Roles: roles, For: app.JWTConfig(c)}
 			if cmd.Flags().Changed("level") {
 				claims.Level = &level
 			}
@@ -76,7 +75,7 @@ func newTokenCommand() *cobra.Command {
 	create.Flags().Int64Var(&level, "level", 0, "level of the user")
 	create.Flags().BoolVar(&register, "register", false, "create a token for registration, not for a login (auth.register: token); without --user it is valid for any name")
 	create.Flags().StringSliceVar(&roles, "role", nil, "`role` in the namespace: admin, auditor")
-	group.AddCommand(create, newServiceKeyCommand(),
+	group.AddCommand(create, newTokenCheckCommand(), newServiceKeyCommand(),
 		newTokenSecretCommand("rotate", "Make a new secret for the broker's own tokens, as an admin; earlier tokens stay valid"),
 		newTokenSecretCommand("retire", "End the broker's tokens and links of all secrets but the newest, as an admin"))
 	return group

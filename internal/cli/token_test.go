@@ -78,3 +78,23 @@ func TestTokensForOthers(t *testing.T) {
 		}
 	}
 }
+
+func TestTokenCheck(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "secret")
+	if err := os.WriteFile(file, []byte("0123456789abcdef0123456789abcdef"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	key := "--set=auth.jwt.hmac_secret_file=" + file
+	_, token, _ := call(t, "", "token", "create", "--user", "ann", "--ttl", "1h", key, "--set=auth.jwt.required_claims=azp=web")
+	signature := strings.TrimSpace(token[strings.LastIndexByte(token, '.'):])
+	for _, pasted := range []string{token, "Bearer " + token, `"` + strings.TrimSpace(token) + "\"\r\n", "\ufeff" + token[:40] + "\n  " + token[40:]} {
+		code, out, why := call(t, pasted, "token", "check", key, "--set=auth.jwt.required_claims=azp=phone,azp = web")
+		if code != shell.ExitOK || !strings.Contains(out, "accepted: user chat/ann,") || strings.Contains(out, signature) {
+			t.Errorf("%q: code %d: %s%s", pasted, code, out, why)
+		}
+	}
+	code, out, why := call(t, token, "token", "check", key, "--set=auth.jwt.required_claims=azp=phone")
+	if code != shell.ExitFailure || !strings.Contains(out, `"azp":"web"`) || !strings.Contains(why, `allows ["phone"], and the token has "web"`) {
+		t.Errorf("another app's token: code %d: %s%s", code, out, why)
+	}
+}

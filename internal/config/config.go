@@ -171,6 +171,12 @@ type JWT struct {
 	JWKSCAFile             string
 	Issuer                 string
 	Audience               string
+	RequiredClaims         []string // NAME=VALUE
+	RefuseAnonymous        bool
+	UserClaim              string
+	NameClaims             []string
+	PictureClaim           string
+	RolesClaim             string
 }
 
 // Configured reports whether the node can verify tokens.

@@ -305,6 +305,30 @@ func restKeys() []*Key {
 			Doc: "Value that `aud` of a token must contain. Empty = any, so tokens for other services of the issuer are accepted too.",
 		},
 		{
+			Name: "auth.jwt.required_claims", field: func(c *Config) any { return &c.Auth.JWT.RequiredClaims },
+			Doc: "[Claims](issuer.md#claims) that a token must have, such as `azp=my-app`. Of several values for one claim, one must match.",
+		},
+		{
+			Name: "auth.jwt.refuse_anonymous", Default: "false", field: func(c *Config) any { return &c.Auth.JWT.RefuseAnonymous },
+			Doc: "Refuse the tokens of anonymous logins at Firebase and Supabase. Otherwise anybody can become a user there.",
+		},
+		{
+			Name: "auth.jwt.user_claim", Default: "sub", field: func(c *Config) any { return &c.Auth.JWT.UserClaim },
+			Doc: "Claim with the user's id. Choose one that users cannot change. Only `sub` can name a namespace.",
+		},
+		{
+			Name: "auth.jwt.name_claims", Default: "name", field: func(c *Config) any { return &c.Auth.JWT.NameClaims },
+			Doc: "Claims with the display name. The first one with a value counts.",
+		},
+		{
+			Name: "auth.jwt.picture_claim", Default: "picture", field: func(c *Config) any { return &c.Auth.JWT.PictureClaim },
+			Doc: "Claim with the address of the avatar.",
+		},
+		{
+			Name: "auth.jwt.roles_claim", Default: "roles", field: func(c *Config) any { return &c.Auth.JWT.RolesClaim },
+			Doc: "Claim with a list of roles, of which `admin` and `auditor` count. Choose one that users cannot change.",
+		},
+		{
 			Name: "auth.login_ttl", Default: "12h", Min: 1, field: func(c *Config) any { return &c.Auth.LoginTTL },
 			Doc: "Lifetime of a token from POST /auth/login.",
 		},

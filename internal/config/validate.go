@@ -60,7 +60,7 @@ func (c *Config) Warnings() []string {
 	if c.Auth.hasHook && c.Auth.Register == "open" {
 		w = append(w, "auth.register is open beside a login hook: anybody can register the name of a user of the hook; set it to closed")
 	}
-	if c.Auth.JWT.Configured() && c.Auth.JWT.Audience == "" {
+	if c.Auth.JWT.Configured() && c.Auth.JWT.Audience == "" && len(c.Auth.JWT.RequiredClaims) == 0 {
 		w = append(w, "auth.jwt.audience is empty: tokens that the same issuer made for other services log in here too; "+
 			"set it to what the claim aud of your tokens holds")
 	}
@@ -279,7 +279,17 @@ func (v *validator) auth() {
 	if a.JWT.JWKSCAFile != "" && a.JWT.JWKSURL == "" {
 		v.fail("auth.jwt.jwks_ca_file", "has no effect without auth.jwt.jwks_url")
 	}
-	for _, key := range []string{"auth.jwt.issuer", "auth.jwt.audience"} {
+	for _, pair := range a.JWT.RequiredClaims {
+		if name, value, _ := strings.Cut(pair, "="); name == "" || value == "" || strings.HasSuffix(name, "!") {
+			v.fail("auth.jwt.required_claims", "%q must be NAME=VALUE, such as azp=my-app", pair)
+		}
+	}
+	for _, key := range []string{"auth.jwt.user_claim", "auth.jwt.name_claims", "auth.jwt.picture_claim", "auth.jwt.roles_claim"} {
+		if byName[key].Value(v.c) == "" {
+			v.fail(key, "must name a claim; to use none, name one that the tokens do not have")
+		}
+	}
+	for _, key := range []string{"auth.jwt.issuer", "auth.jwt.audience", "auth.jwt.required_claims"} {
 		if byName[key].Value(v.c) != "" && !a.JWT.Configured() {
 			v.fail(key, "has no effect without a key in auth.jwt that verifies tokens")
 		}

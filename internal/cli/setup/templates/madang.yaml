@@ -57,6 +57,8 @@ auth:
   service_keys_file: {{quote (.Path "service.keys")}}
   admins: [{{quote .Admin}}]
   register: closed # only admins add users; open = anybody can register
+  jwt:
+    refuse_anonymous: true # takes effect if you add Firebase or Supabase as issuer
 
 files:
   enabled: false # true = users can upload pictures and files
