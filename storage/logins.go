@@ -74,6 +74,14 @@ func (u *User) HasEnded(l *command.Login) bool {
 	return ends(endingOfAll(u.EndedAll, u.NotBefore, u.Spared)) || slices.ContainsFunc(u.Endings, ends)
 }
 
+// HasRevoked reports whether somebody has ended a login or its user on purpose. A change of the users file does not
+// count, since it may be a mistake. A merged ending does not either, since it also selects tokens that nobody has ended.
+func (u *User) HasRevoked(l *command.Login) bool {
+	meant := *u
+	meant.Endings = slices.DeleteFunc(slices.Clone(u.Endings), func(e Ending) bool { return e.Password != "" || e.Merged })
+	return u.InactiveReason() != "" || meant.HasEnded(l)
+}
+
 // endingOfAll returns the ending of all logins but spared, which may be nil.
 func endingOfAll(logouts uint64, at int64, spared *command.Login) Ending {
 	e := Ending{Devices: true, Logouts: logouts, At: at}

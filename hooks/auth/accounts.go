@@ -102,13 +102,25 @@ func (c *Chain) now(id Identity) (Identity, error) {
 
 // checkEnded returns why an identity has ended according to the user's record, or nil if it is still valid.
 func checkEnded(id Identity, u *storage.User) *Refusal {
-	if why := u.InactiveReason(); why != "" {
-		return unauthenticated(why)
+	var r *Refusal
+	l := LoginOf(id)
+	switch why := u.InactiveReason(); {
+	case why != "":
+		r = unauthenticated(why)
+	case u.HasEnded(&l):
+		r = loggedOut(id)
+	default:
+		return nil
 	}
-	if l := LoginOf(id); u.HasEnded(&l) {
-		return loggedOut(id)
-	}
-	return nil
+	r.IsRevoked = u.HasRevoked(&l)
+	return r
+}
+
+// markRevoked sets IsRevoked of a refusal that an expiry, a changed users file or a restored backup can cause too.
+func (c *Chain) markRevoked(r *Refusal, id Identity) *Refusal {
+	u, _ := c.account(id.Namespace, id.User) // in doubt the login is not revoked
+	r.IsRevoked = u != nil && u.HasRevoked(new(LoginOf(id)))
+	return r
 }
 
 // LoginOf returns an identity in the form in which the log decides whether it has ended.

@@ -65,6 +65,7 @@ func (c *Chain) LoginRenewable(
 	payload := claims{"use": useRenewal, "sub": id.Login(), "dev": device, "jti": newID()}
 	if c.cfg.Level() >= 3 {
 		payload["sid"], payload["pw"], payload["trust"] = id.LoginID, id.Password, c.cfg.Trust
+		payload["lo"] = id.Logouts
 		r = c.rotatingRenewal(id, key, payload, 1)
 		r.Secret, err = r.SecretOf(1)
 		return token, expires, r, err
@@ -126,6 +127,10 @@ func (c *Chain) Renew(
 	case refusal != nil || !byBroker:
 		return "", time.Time{}, c.renewalFailed(key)
 	}
+	payload, signed := claims(decodeObject(t.payload)), id
+	signed.LoginID, signed.Password = payload.text("sid"), payload.text("pw")
+	signed.Logouts, _ = payload.count("lo")
+	hasEnded := func() *Refusal { return c.markRevoked(c.renewalFailed(key), signed) }
 	var hash *passwordHash
 	if !c.cfg.Trust {
 		known := false
@@ -133,16 +138,16 @@ func (c *Chain) Renew(
 			return "", time.Time{}, refusal
 		}
 		if !known {
-			return "", time.Time{}, c.renewalFailed(key)
+			return "", time.Time{}, hasEnded()
 		}
 	}
-	r, payload := c.renewal(id, secret, hash), claims(decodeObject(t.payload))
+	r := c.renewal(id, secret, hash)
 	if !c.cfg.Trust {
 		id.Password = c.filePassword(id.Login())
 	}
 	if id.LoginID = payload.text("sid"); id.LoginID != "" {
 		if payload.text("pw") != id.Password || payload["trust"] != c.cfg.Trust {
-			return "", time.Time{}, c.renewalFailed(key)
+			return "", time.Time{}, hasEnded()
 		}
 		generation, _ := payload.count("gen")
 		r = c.rotatingRenewal(id, c.broker.get(), payload, generation)
@@ -152,7 +157,7 @@ func (c *Chain) Renew(
 		return "", time.Time{}, err
 	}
 	if !got.Valid {
-		return "", time.Time{}, c.renewalFailed(key)
+		return "", time.Time{}, hasEnded()
 	}
 	c.back.succeeded(key)
 	id.Logouts = got.Logouts

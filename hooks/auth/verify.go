@@ -126,16 +126,16 @@ func (c *Chain) identifyOwn(p claims) (Identity, *Refusal) {
 		return c.identifyVisitor(id, p)
 	case use == useLogin && ValidUser(user):
 		id.Method, id.TokenDevice = MethodLogin, p.text("dev")
+		id.LoginID, id.Password = p.text("sid"), p.text("pw")
+		id.Logouts, _ = p.count("lo")
 		switch via := p.text("via"); {
 		case via == MethodHook && c.hasHook():
 			id.Method, id.AdminByHook = MethodHook, p["adm"] == true && (c.cfg.Hook != nil || c.cfg.RemoteAdmins)
 			issued, _ := p.seconds("iat")
 			id.Claims = newClaims(id.Name, "", issued, expires)
 		case via == MethodHook, via == MethodTrust && !c.cfg.Trust, !c.exists(id):
-			return Identity{}, errUserGone()
+			return Identity{}, c.markRevoked(errUserGone(), id)
 		}
-		id.LoginID, id.Password = p.text("sid"), p.text("pw")
-		id.Logouts, _ = p.count("lo")
 		return c.withRoles(id), nil
 	}
 	return Identity{}, unauthenticated("the token is of a kind that is not known here")

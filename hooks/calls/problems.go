@@ -129,7 +129,9 @@ func ProblemFrom(err error) *problem.Problem {
 		return p
 	}
 	if r := (*auth.Refusal)(nil); errors.As(err, &r) {
-		return problem.New(problem.Code(r.Code), "%s", sentence(r.Title)).After(r.RetryAfter)
+		p := problem.New(problem.Code(r.Code), "%s", sentence(r.Title)).After(r.RetryAfter)
+		p.IsRevoked = r.IsRevoked
+		return p
 	}
 	return problem.New(Internal, "")
 }

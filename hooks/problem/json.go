@@ -13,9 +13,9 @@ const typePrefix = "urn:madang:problem:"
 
 // AppendJSON appends the problem as JSON in the format of RFC 9457, which is also the "error" of an rpc answer:
 //
-//	{"type","title","status","code","detail","retry_after"}
+//	{"type","title","status","code","detail","revoked","retry_after"}
 //
-// detail and retry_after (whole seconds, rounded up) are absent if they are empty or 0.
+// detail, revoked and retry_after (whole seconds, rounded up) are absent if they are empty, false or 0.
 func (p *Problem) AppendJSON(dst []byte) []byte {
 	dst = append(dst, `{"type":`...)
 	dst = AppendString(dst, typePrefix+string(p.Code))
@@ -28,6 +28,9 @@ func (p *Problem) AppendJSON(dst []byte) []byte {
 	if p.Detail != "" {
 		dst = append(dst, `,"detail":`...)
 		dst = AppendString(dst, p.Detail)
+	}
+	if p.IsRevoked {
+		dst = append(dst, `,"revoked":true`...)
 	}
 	return append(p.appendRetry(dst), '}')
 }

@@ -1,7 +1,7 @@
 /** @jest-environment ./test/environment.js */
 // Logins with tokens of the app's own issuer, against a real node.
 
-import type { Login } from '@madang/chat'
+import { ChatError, type Login } from '@madang/chat'
 import { createHmac, randomUUID } from 'node:crypto'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -129,4 +129,38 @@ test('a user of the issuer deletes their account', async () => {
   await app.session.deleteAccount()
   expect([phone.files.size, phone.keyStore.size]).toEqual([0, 0])
   expect(await api(node, issue('auth0|gus', 5).token, 'GET', 'whoami')).not.toMatchObject({ status: 200 })
+})
+
+test.each([
+  ['a clock that is 40 s ahead', 'hal', (user: string) => Promise.resolve(issue(user, 40))],
+  ['a clock that is two hours behind', 'ida', (user: string) => Promise.resolve(issue(user, -7200))],
+  ['a wrong key', 'jon', (user: string) => Promise.resolve({ ...issue(user), token: issue(user).token.replace(/[^.]+$/, 'AAAA') })],
+  ['a refusal of the issuer', 'kim', () => Promise.reject(new ChatError('unauthenticated', 'Log in.'))],
+])('%s deletes no unsent message', async (_, user, faulty) => {
+  const { login, phone, app } = await begin(user)
+  await online(app)
+  await app.chat.create(user, { kind: 'private' })
+  network.set('down')
+  await until(() => { expect(app.chat.status).toBe('offline') })
+  app.chat.room(user).send('unsent')
+  await app.quit()
+
+  network.set('up')
+  login.mockImplementation(() => faulty(user))
+  const next = await launch(phone)
+  await until(() => { expect([next.session.status, !!next.session.problem]).toEqual(['logged-out', true]) })
+  login.mockImplementation(() => Promise.resolve(issue(user)))
+  await until(async () => {
+    phone.changeNetwork()
+    expect(JSON.stringify(await api(node, issue(user).token, 'GET', `rooms/${user}/messages`))).toContain('unsent')
+  })
+})
+
+test('a logout from all devices deletes the data of an older token', async () => {
+  const old = issue('lee', -5)
+  const phone = mockPhone({ url: node.url, login: () => Promise.resolve(old) })
+  const app = await launch(phone)
+  await online(app)
+  await api(node, issue('lee').token, 'POST', 'auth/logout', { all: true })
+  await until(() => { expect([app.session.problem?.isRevoked, phone.files.size, phone.keyStore.size]).toEqual([true, 0, 0]) })
 })

@@ -1,5 +1,5 @@
 // Who uses the app, and the connection of that user.
-import { connect, logIn, logOut, register, renew, type Chat, type Login } from '@madang/chat'
+import { connect, logIn, logOut, register, renew, type Chat, type Login, type Problem } from '@madang/chat'
 import { signal } from '@preact/signals'
 import type { Ui } from './context'
 import { keepInTab, keptInTab } from './memory'
@@ -111,16 +111,16 @@ export class Session {
     this.isTrial.value = isTrial
     this.isGuest.value = first === null
     const chat = connect({ url: this.url, login: this.login.source() })
-    chat.on('problem', () => { if (chat.status === 'logged-out' && this.chat.value === chat) this.endLogin() })
+    chat.on('problem', problem => { if (chat.status === 'logged-out' && this.chat.value === chat) this.endLogin(problem) })
     return this.chat.value = chat
   }
 
-  // endLogin drops a login that the node has refused. The refusal names no cause, but a login that ends early was revoked.
-  // Then the user's texts are deleted too. After an expiry they stay for the next login.
-  private endLogin(): void {
+  // endLogin drops a login that the node has refused. A revocation before its expiry deletes the user's texts too.
+  // Otherwise they stay for the next login.
+  private endLogin({ isRevoked }: Problem): void {
     const login = this.login.current
     this.login.drop()
-    if (!login || Date.now() >= (login.renewal_expires_at ?? 0)) return
+    if (!login || !isRevoked || Date.now() >= (login.renewal_expires_at ?? 0)) return
     this.route.go('')
     void this.clearStorage(login.user)
   }

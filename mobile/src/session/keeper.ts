@@ -140,7 +140,7 @@ export class Keeper {
       else this.#set({ status: 'logged-out', problem: undefined })
       this.#inBackground(this.#finishLogouts())
     } catch (thrown) { // a locked key store or a full disk; nothing is deleted
-      this.#retryStart = () => this.#enqueue(async () => { if (this.#stopListening && !this.#visit) await this.#start() })
+      this.#retryStartAtWake()
       await this.#detach({ status: 'logged-out', problem: problemOf(thrown, 'storage') })?.close()
     }
   }
@@ -238,13 +238,19 @@ export class Keeper {
     throw loggedOutByApp
   }
 
-  /** refused keeps the data after an expiry. A login that ends before its time was revoked, perhaps because the phone was stolen. */
+  /** refused deletes the data only after a revocation, as of a stolen phone. A wrong clock or key causes the same code. */
   async #refused(problem: Problem): Promise<void> {
     const { login } = this.#keys
+    const isExpired = !!login && hasExpired(login)
     // The broker's reason helps with a token of the app's issuer. For a renewal secret it names no single cause.
-    if (!login || !hasExpired(login)) return this.#erase({ isLoginAlive: false, problem: this.phone.login ? problem : revoked })
-    await this.#detach({ status: 'logged-out', problem: expired })?.close()
-    await this.#keep({ ...this.#keys, login: undefined })
+    if (problem.isRevoked && !isExpired) return this.#erase({ isLoginAlive: false, problem: this.phone.login ? problem : revoked })
+    await this.#detach({ status: 'logged-out', problem: isExpired ? expired : problem })?.close()
+    if (this.phone.login) this.#retryStartAtWake()
+    else await this.#keep({ ...this.#keys, login: undefined })
+  }
+
+  #retryStartAtWake(): void {
+    this.#retryStart = () => this.#enqueue(async () => { if (this.#stopListening && !this.#visit) await this.#start() })
   }
 
   /** erase deletes the owner's data. It records that intent first, so the next start finishes it after a crash. */

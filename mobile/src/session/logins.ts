@@ -8,7 +8,10 @@ import type { DeviceLogin } from './keys'
 const patience = 20_000 // ms for the app's own function login
 
 export const loggedOutByApp = new ChatError('logged_out', 'The app has ended this login. Log in again.')
-export const revoked = new ChatError('unauthenticated', 'Another device or an admin has ended this login, or the password or account has changed. Log in again.')
+export const revoked = Object.assign(
+  new ChatError('unauthenticated', 'Another device or an admin has ended this login, or the password or account has changed. Log in again.'),
+  { isRevoked: true },
+)
 export const expired = new ChatError('token_expired', 'The login has expired. Log in again; unsent messages are kept.')
 
 export function problemOf(thrown: unknown, code: string): ChatError {

@@ -172,7 +172,7 @@ export class Connection {
   async #giveUp(error: ChatError): Promise<void> {
     const why = error === refusedToken && this.login && await whyRefused(this.url, this.login.token)
     this.#stopped = true
-    this.handlers.loggedOut(why ? new ChatError(error.code, why) : error)
+    this.handlers.loggedOut(why ? Object.assign(why, { code: error.code }) : error)
   }
 
   /** logIn asks the app for a login. If the last one cannot be renewed, it asks for a new one. */

@@ -41,7 +41,7 @@ export async function accounts(url: string): Promise<Accounts> {
 }
 
 /** whyRefused asks the broker why it has refused a token, since a CONNACK only has a number. */
-export async function whyRefused(url: string, token: string): Promise<string | undefined> {
+export async function whyRefused(url: string, token: string): Promise<ChatError | undefined> {
   const problem = await request(url, '/api/v1/whoami', { token }).then(() => undefined, asError)
-  return problem?.code === 'offline' ? undefined : problem?.title
+  return problem?.code === 'offline' ? undefined : problem
 }

@@ -7,6 +7,7 @@ export class ChatError extends Error implements Problem {
   readonly title: string
   readonly retryAfter?: number
   declare readonly mayHaveEffect?: boolean
+  declare readonly isRevoked?: boolean
 
   constructor(code: string, title: string, retryAfter?: number) {
     super(title)
@@ -18,7 +19,8 @@ export class ChatError extends Error implements Problem {
 }
 
 export function problemFrom(failure: Failure): ChatError {
-  return new ChatError(failure.code, failure.detail ?? failure.title, failure.retry_after)
+  const error = new ChatError(failure.code, failure.detail ?? failure.title, failure.retry_after)
+  return failure.revoked ? Object.assign(error, { isRevoked: true }) : error
 }
 
 export function hasCode(thrown: unknown, ...codes: string[]): thrown is ChatError {

@@ -220,6 +220,7 @@ export interface Failure {
   detail?: string
   status: number
   retry_after?: number
+  revoked?: boolean
 }
 
 export interface Reply {

@@ -13,6 +13,8 @@ export interface Problem {
   retryAfter?: number
   /** True if the request was sent and its answer was lost. Check its effect before you repeat it. */
   mayHaveEffect?: boolean
+  /** True if somebody has ended the login or the user. Only then delete the user's data; a wrong clock or key has the same code. */
+  isRevoked?: boolean
 }
 
 export interface User {
