@@ -3,9 +3,11 @@ package delivery
 import (
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/madang-chat/madang/broker/frame"
+	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/hooks/limit"
 	"github.com/madang-chat/madang/hooks/problem"
 	"github.com/madang-chat/madang/hooks/topic"
@@ -63,19 +65,32 @@ func (p *Pool) inspect(c *Subscriber) {
 	c.inspectToken()
 }
 
+// tokenNotice says when a client gets token_expiring. Each token gets one notice, also a renewal that does not move the end.
+type tokenNotice struct {
+	id      *auth.Identity                // at the last check; only Inspect uses it
+	lead    time.Duration                 // before the expiry; only Inspect uses it
+	pending atomic.Pointer[auth.Identity] // id, until its notice is sent
+}
+
 func (c *Subscriber) inspectToken() {
-	expires := c.ID.Load().Expires
-	if expires.IsZero() {
+	id, n := c.ID.Load(), &c.expiry
+	if id.Expires.IsZero() {
 		return
 	}
-	switch left := clock.Until(expires); {
+	left := clock.Until(id.Expires)
+	if id != n.id {
+		if n.lead = expiringNotice; n.id != nil {
+			n.lead = min(n.lead, left/2) // otherwise a client with short tokens would renew without a pause
+		}
+		n.id = id
+		n.pending.Store(id)
+	}
+	switch {
 	case left <= 0:
 		c.Disconnect(frame.ReasonTokenExpired)
-	case left > expiringNotice:
-		c.expiring.Store(false)
-	case !c.expiring.Load():
+	case left <= n.lead && n.pending.Load() != nil:
 		c.w.post(func() { // without a subscription to me/error, the next check tries again
-			if !c.detached && c.wants(topic.MeError) != nil && !c.expiring.Swap(true) {
+			if !c.detached && c.wants(topic.MeError) != nil && n.pending.CompareAndSwap(id, nil) {
 				c.w.sendError(c, problem.Event{Op: problem.OpSession, Problem: problem.New(problem.TokenExpiring, "").After(left)})
 			}
 		})

@@ -48,10 +48,10 @@ type Subscriber struct {
 	queued      atomic.Bool                   // in the inbox of the worker
 	greeted     atomic.Bool                   // has its CONNACK
 	readsJoined atomic.Bool                   // it has had a filter on its joined rooms
-	expiring    atomic.Bool                   // token_expiring was sent
 	ID          atomic.Pointer[auth.Identity] // a new token or new rights replace it
 	LastRead    atomic.Int64                  // when the last packet came, in coarse ms
 	Tap         atomic.Pointer[Tap]           // nil = no trace
+	expiry      tokenNotice
 	Counts      Counts
 	Answers     Answers
 	pubacks     pubacks

@@ -86,6 +86,39 @@ func TestTokenEndsAndIsRenewed(t *testing.T) {
 	}
 }
 
+// TestShortTokensKeepAConnection renews a token at each notice, for five minutes. The tokens of Clerk and Keycloak last
+// 60 s. Firebase's library returns the old token until 30 s before its end.
+func TestShortTokensKeepAConnection(t *testing.T) {
+	t.Parallel()
+	for name, keepsFor := range map[string]time.Duration{"always new": 0, "old until 25 s before its end": 35 * time.Second} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			sim.Always(t, func(t *testing.T) {
+				n := testcluster.Start(t, testcluster.Options{Set: []string{issuerKey(t)}})
+				var made time.Time
+				token := func() string {
+					if clock.Since(made) >= keepsFor {
+						made = clock.Now()
+					}
+					return issued(t, jwt.MapClaims{"sub": "bob", "exp": made.Add(time.Minute).Unix()})
+				}
+				c := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "-", Password: token()})
+				c.Subscribe("chat/me/error")
+				notices := 0
+				for began := clock.Now(); clock.Since(began) < 5*time.Minute; notices++ {
+					if pk := c.Next(); !strings.Contains(string(pk.Payload), `"code":"token_expiring"`) {
+						t.Fatalf("%s %s", pk.TopicName, pk.Payload)
+					}
+					c.Publish(mqtttest.Message("chat/me/rpc/auth.renew", fmt.Sprintf(`{"id":%d,"params":{"token":%q}}`, notices, token()), 1))
+				}
+				if err := c.Ping(); err != nil || notices < 10 || notices > 16 {
+					t.Errorf("%d notices, %v", notices, err)
+				}
+			})
+		})
+	}
+}
+
 // secretOfIssuer signs the tokens of another issuer.
 var secretOfIssuer = []byte(strings.Repeat("k", 32))
 
