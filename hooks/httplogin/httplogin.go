@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"unicode/utf8"
@@ -29,12 +30,19 @@ const (
 	maxConnsPerAddress = 16
 )
 
+// Values of Config.Encoding.
+const (
+	EncodingForm  = "form"
+	EncodingQuery = "query" // a GET with the fields in its URL
+)
+
 // Config describes the service. Target.SecretFile may be empty: requests are then not signed.
 type Config struct {
-	Target webhook.Target
-	Format string // FormatEMQX, FormatJSON or FormatStatus
-	IsForm bool   // post a form instead of JSON
-	Logger *slog.Logger
+	Target      webhook.Target
+	Format      string // FormatEMQX, FormatJSON or FormatStatus
+	Encoding    string // EncodingForm or EncodingQuery; any other value means JSON
+	HeadersFile string // with lines "Name: value" for each request; "" = none
+	Logger      *slog.Logger
 }
 
 // Client asks the service. It caches no answer, and is safe for concurrent use.
@@ -50,6 +58,7 @@ type Client struct {
 type link struct {
 	http   *outbound.Client
 	signer *webhook.Signer // nil = no signature
+	header http.Header
 }
 
 // New reads the files of c, and makes no request.
@@ -64,7 +73,7 @@ func New(c Config) (*Client, error) {
 	return client, nil
 }
 
-// Reload reads the secrets and the authorities again. After an error the old ones stay in use.
+// Reload reads the secrets, the headers and the authorities again. After an error the old ones stay in use.
 func (c *Client) Reload() (err error) {
 	t, l := &c.cfg.Target, new(link)
 	if t.SecretFile != "" {
@@ -73,6 +82,9 @@ func (c *Client) Reload() (err error) {
 			return fmt.Errorf("auth.http.secret_file: %w", err)
 		}
 		l.signer = &signer
+	}
+	if l.header, err = readHeaders(c.cfg.HeadersFile); err != nil {
+		return fmt.Errorf("auth.http.headers_file: %w", err)
 	}
 	l.http, err = outbound.NewClient(outbound.Options{
 		CAFile: t.CAFile, AllowPrivate: t.AllowPrivate, Timeout: t.Timeout, IdleConns: maxConns, MaxConns: maxConns, Dial: t.Dial,
@@ -89,13 +101,13 @@ func (c *Client) Reload() (err error) {
 // Close closes idle connections.
 func (c *Client) Close() { c.link.Load().http.Close() }
 
-// Body returns the body of the request for a login, and its content type.
+// Body returns the body or the query of the request for a login, and its content type.
 func (c *Client) Body(l hooks.Login) (body []byte, contentType string) {
 	fields := map[string]string{"username": l.User, "password": l.Password, "clientid": l.ClientID, "peerhost": ""}
 	if l.Addr.IsValid() {
 		fields["peerhost"] = l.Addr.Unmap().String()
 	}
-	if !c.cfg.IsForm {
+	if c.isJSON() {
 		body, _ = json.Marshal(fields) // strings cannot fail
 		return body, "application/json"
 	}
@@ -109,16 +121,27 @@ func (c *Client) Body(l hooks.Login) (body []byte, contentType string) {
 // Post sends a login to the service, whatever the breaker says.
 func (c *Client) Post(ctx context.Context, l hooks.Login) (outbound.Answer, error) {
 	body, contentType := c.Body(l)
-	header, link := http.Header{"Content-Type": {contentType}, "Accept": {"application/json"}}, c.link.Load()
+	link := c.link.Load()
+	header := link.header.Clone()
 	if link.signer != nil {
 		link.signer.SetHeaders(header, "login_"+rand.Text(), body)
 	}
-	return link.http.Post(ctx, c.cfg.Target.URL, header, body)
+	if c.cfg.Encoding != EncodingQuery {
+		header.Set("Content-Type", contentType)
+		return link.http.Post(ctx, c.cfg.Target.URL, header, body)
+	}
+	to, _ := url.Parse(c.cfg.Target.URL) // New has checked it
+	to.RawQuery = strings.TrimPrefix(to.RawQuery+"&"+string(body), "&")
+	return link.http.Do(ctx, http.MethodGet, to.String(), header, nil)
+}
+
+func (c *Client) isJSON() bool {
+	return c.cfg.Encoding != EncodingForm && c.cfg.Encoding != EncodingQuery
 }
 
 // CheckLogin implements hooks.LoginHook. It leaves no login undecided.
 func (c *Client) CheckLogin(ctx context.Context, l hooks.Login) (*hooks.Account, error) {
-	if !c.cfg.IsForm && !utf8.ValidString(l.Password) { // JSON would turn different passwords into the same text
+	if c.isJSON() && !utf8.ValidString(l.Password) { // JSON would turn different passwords into the same text
 		return nil, hooks.Refuse("")
 	}
 	origin := limit.OriginOf(l.Addr)

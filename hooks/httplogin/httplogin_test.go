@@ -4,6 +4,9 @@ import (
 	"log/slog"
 	"net/http"
 	"net/netip"
+	"os"
+	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -44,6 +47,38 @@ func TestOneHostLocksOutNobodyElse(t *testing.T) {
 				t.Errorf("the other user is refused: %v", err)
 			}
 			sim.ExpectTime(t, "the login", began, 200*time.Millisecond, time.Second)
+		}
+	})
+}
+
+func TestQueryAndHeaders(t *testing.T) {
+	sim.Always(t, func(t *testing.T) {
+		var got string
+		service := sim.Server(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			got = r.Method + " " + r.URL.RawQuery + " " + r.Header.Get("X-Api-Key")
+		}))
+		file := filepath.Join(t.TempDir(), "headers")
+		write := func(text string) {
+			if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		write("\ufeff# of the service\r\n\r\n  x-api-key: a:b \r\n")
+		c, err := New(Config{
+			Target: webhook.Target{URL: service.URL + "/?app=chat", AllowPrivate: true, Timeout: time.Second, Dial: sim.Dial},
+			Format: FormatStatus, Encoding: EncodingQuery, HeadersFile: file,
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		write("the-secret-alone")
+		if err := c.Reload(); err == nil || !strings.Contains(err.Error(), "headers:1: ") || strings.Contains(err.Error(), "the-secret") {
+			t.Errorf("a line without a name: %v", err)
+		}
+		_, err = c.CheckLogin(t.Context(), hooks.Login{User: "ann", Password: "a&b c"})
+		if want := "GET app=chat&clientid=&password=a%26b+c&peerhost=&username=ann a:b"; err != nil || got != want {
+			t.Errorf("%q, %v; want %q", got, err, want)
 		}
 	})
 }

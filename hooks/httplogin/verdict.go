@@ -33,9 +33,9 @@ func (c *Client) Judge(a *outbound.Answer) (Verdict, error) {
 	switch class := a.Status / 100; {
 	case class != 2 && class != 4, a.Status == http.StatusRequestTimeout, a.Status == http.StatusTooManyRequests:
 		return Verdict{}, fmt.Errorf("the service answered %d", a.Status)
-	case a.Status == http.StatusNoContent && c.cfg.Format == FormatEMQX, a.Status == http.StatusOK && c.cfg.Format == FormatStatus:
+	case a.Status == http.StatusNoContent && c.cfg.Format == FormatEMQX, class == 2 && c.cfg.Format == FormatStatus:
 		return Verdict{Account: &hooks.Account{}}, nil
-	case a.Status != http.StatusOK:
+	case class == 4, a.Status == http.StatusNoContent, a.Status != http.StatusOK && c.cfg.Format == FormatEMQX:
 		return Verdict{}, nil
 	case a.Cut:
 		return Verdict{}, errors.New("the answer is too long")

@@ -120,9 +120,14 @@ func (c *Client) Close() {
 
 // Post sends a body and returns the response. It adds User-Agent to header. The text of an error does not contain the URL.
 func (c *Client) Post(ctx context.Context, to string, header http.Header, body []byte) (Answer, error) {
+	return c.Do(ctx, http.MethodPost, to, header, body)
+}
+
+// Do is Post with any method.
+func (c *Client) Do(ctx context.Context, method, to string, header http.Header, body []byte) (Answer, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, to, bytes.NewReader(body))
+	req, err := http.NewRequestWithContext(ctx, method, to, bytes.NewReader(body))
 	if err != nil {
 		return Answer{}, errors.New("the url is invalid")
 	}

@@ -19,7 +19,7 @@ func NewHTTPLogin(c *config.Config, dial outbound.Dial, log *slog.Logger) (*http
 	}
 	return httplogin.New(httplogin.Config{
 		Target: webhook.Target{URL: h.URL, SecretFile: h.SecretFile, CAFile: h.CAFile, AllowPrivate: h.AllowPrivate, Timeout: h.Timeout, Dial: dial},
-		Format: h.Format, IsForm: h.Encoding == "form", Logger: log,
+		Format: h.Format, Encoding: h.Encoding, HeadersFile: h.HeadersFile, Logger: log,
 	})
 }
 

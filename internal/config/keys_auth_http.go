@@ -6,7 +6,8 @@ import "time"
 type AuthHTTP struct {
 	URL          string // "" = no service
 	Format       string // of the answers
-	Encoding     string // of the requests: "json" or "form"
+	Encoding     string // of the requests: "json", "form" or "query"
+	HeadersFile  string
 	SecretFile   string
 	CAFile       string
 	Timeout      time.Duration
@@ -28,8 +29,12 @@ func authHTTPKeys() []*Key {
 			Doc:   "Form of the service's answers: that of EMQX 5, or a response mode of mosquitto-go-auth.",
 		},
 		{
-			Name: "auth.http.encoding", Default: "json", OneOf: []string{"json", "form"}, field: func(c *Config) any { return &h(c).Encoding },
-			Doc: "Form of the request's body.",
+			Name: "auth.http.encoding", Default: "json", OneOf: []string{"json", "form", "query"}, field: func(c *Config) any { return &h(c).Encoding },
+			Doc: "Form of the request: a POST with JSON or a form, or a GET with a query. Services often log queries, and so the passwords.",
+		},
+		{
+			Name: "auth.http.headers_file", field: func(c *Config) any { return &h(c).HeadersFile },
+			Doc: "File with headers for each request, such as an API key, as lines of `Name: value`. SIGHUP reads it again.",
 		},
 		{
 			Name: "auth.http.secret_file", field: func(c *Config) any { return &h(c).SecretFile },

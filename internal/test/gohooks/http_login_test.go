@@ -43,11 +43,11 @@ func TestFormatsOfHTTPLogin(t *testing.T) {
 	for format, answers := range map[string]map[string]byte{
 		"emqx": {
 			`200 {"result":"allow"}`: 0, "204": 0, `200 {"result":"deny"}`: badPassword, `200 {"result":"ignore"}`: badPassword,
-			`403 {"result":"allow"}`: badPassword, `200 {"result":"allow","expire_at":1}`: badPassword, "200 ok": unavailable,
+			`403 {"result":"allow"}`: badPassword, `201 {"result":"allow"}`: badPassword, `200 {"result":"allow","expire_at":1}`: badPassword, "200 ok": unavailable,
 			`200 {"result":"allow","expire_at":"soon"}`: unavailable, `200 {"result":"allow","expire_at":1900000000000}`: unavailable,
 		},
-		"mosquitto-json":   {`200 {"ok":true}`: 0, `200 {"Ok":true}`: 0, `200 {"ok":false}`: badPassword, "204": badPassword, "200 ok": unavailable},
-		"mosquitto-status": {"200": 0, "204": badPassword, "401": badPassword, "302": unavailable, "429": unavailable, "500": unavailable},
+		"mosquitto-json":   {`200 {"ok":true}`: 0, `201 {"Ok":true}`: 0, `200 {"ok":false}`: badPassword, "204": badPassword, "200 ok": unavailable},
+		"mosquitto-status": {"200": 0, "201": 0, "204": 0, "401": badPassword, "302": unavailable, "429": unavailable, "500": unavailable},
 	} {
 		sim.Run(t, format, func(t *testing.T) {
 			n, asked := startWithService(t, "auth.http.format="+format)
