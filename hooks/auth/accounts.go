@@ -162,6 +162,18 @@ func (c *Chain) HashPassword(ctx context.Context, password string) (string, erro
 	return hash, nil
 }
 
+// MaySetPassword returns a *Refusal if a password that by stores for a user would have no effect, or would outlive the
+// account at a login hook.
+func (c *Chain) MaySetPassword(by Identity, ns, user string) error {
+	switch {
+	case c.files.Load().users.has(ns + "/" + user):
+		return refuse(CodeConflict, "the password of this user is in auth.users_file; change it there with `madang user passwd`, on each node")
+	case by.AdminByHook && (by.User == user || c.cfg.Remote != nil):
+		return refuse(CodeForbidden, "your role comes from a login hook, and a stored password would bypass that hook; change the password in your own service")
+	}
+	return nil
+}
+
 // CheckPassword checks the password of a registered user and returns the matching hash. The error is a *Refusal, and is
 // the same for a wrong password and for a user without one.
 func (c *Chain) CheckPassword(ctx context.Context, id Identity, password string, addr netip.Addr) (hash string, err error) {

@@ -57,6 +57,9 @@ func (c *Chain) Links(id Identity) (link func(resource string) string, expires t
 	}
 	key = linkKey(key)
 	expires = clock.Now().Truncate(linkPeriod).Add(2 * linkPeriod)
+	if id.Method == MethodHook && !id.Expires.IsZero() && id.Expires.Before(expires) { // such a login cannot be renewed
+		expires = id.Expires
+	}
 	l := claimsOfLink(id)
 	l.Expires = expires.Unix()
 	u, refusal := c.account(id.Namespace, id.User)

@@ -94,3 +94,20 @@ func TestLinkStaysEnded(t *testing.T) {
 		}
 	}
 }
+
+func TestLinkEndsWithTheAccountOfAHook(t *testing.T) {
+	sim.Always(t, func(t *testing.T) {
+		c, ends := newChain(t, Config{}), time.Now().Add(time.Hour)
+		link, expires, err := c.Links(Identity{Namespace: "chat", User: "ann", Method: MethodHook, Expires: ends})
+		if err != nil || !expires.Equal(ends) {
+			t.Fatalf("the link expires at %v, %v", expires, err)
+		}
+		sim.Sleep(t, time.Hour-time.Second)
+		if _, err := c.VerifyLink("file", link("file")); err != nil {
+			t.Error(err)
+		}
+		sim.Sleep(t, time.Second)
+		_, err = c.VerifyLink("file", link("file"))
+		wantRefusal(t, err, CodeTokenExpired, "link has expired")
+	})
+}

@@ -13,6 +13,7 @@ const (
 	CodeRateLimited     = "rate_limited"    // retry after RetryAfter
 	CodeNoQuorum        = "no_quorum"       // this node cannot check it yet; retry after RetryAfter
 	CodeForbidden       = "forbidden"       // disabled by the configuration
+	CodeConflict        = "conflict"        // the configuration decides this instead
 	CodeBadPayload      = "bad_payload"     // an argument breaks a rule
 )
 

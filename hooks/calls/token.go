@@ -225,6 +225,9 @@ func (c *Calls) RegisterToken(_ context.Context, id auth.Identity, in RegisterTo
 	if err := c.protectConfigured(id, id.Namespace, in.User); err != nil {
 		return Token{}, err
 	}
+	if err := c.cfg.Auth.MaySetPassword(id, id.Namespace, in.User); err != nil {
+		return Token{}, ProblemFrom(err)
+	}
 	ttl := time.Duration(in.TTL) * time.Second
 	if in.TTL < 0 || in.TTL > int64(maxInvite/time.Second) {
 		return Token{}, problem.New(problem.BadPayload, "ttl must be between 0 and %d seconds.", int64(maxInvite/time.Second))

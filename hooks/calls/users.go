@@ -36,6 +36,7 @@ const (
 // Passwords hashes and checks passwords, and issues registration tokens; *auth.Chain implements it.
 type Passwords interface {
 	HashPassword(ctx context.Context, password string) (string, error)
+	MaySetPassword(by auth.Identity, ns, user string) error
 	CheckPassword(ctx context.Context, id auth.Identity, password string, addr netip.Addr) (hash string, err error)
 	Taken(ns, user string) bool
 	Imitates(ns, user string) bool
@@ -156,6 +157,9 @@ func (c *Calls) UserSet(ctx context.Context, id auth.Identity, in UserSetInput) 
 // setPassword sets a new password. Users need their old password for that, admins do not. It ends all
 // logins of the user but the one that sets it.
 func (c *Calls) setPassword(ctx context.Context, id auth.Identity, cmd *command.PutUser, in *UserSetInput) error {
+	if err := c.cfg.Auth.MaySetPassword(id, cmd.Key.NS, cmd.Key.User); err != nil {
+		return ProblemFrom(err)
+	}
 	if !id.Admin {
 		old, err := c.cfg.Auth.CheckPassword(ctx, id, in.OldPassword, AddrOf(ctx))
 		if err != nil {

@@ -65,6 +65,9 @@ func (c *Calls) UserRegister(ctx context.Context, id auth.Identity, in UserRegis
 	}
 	switch { // last, because hashing is the most expensive step
 	case in.Password != "":
+		if err := c.cfg.Auth.MaySetPassword(id, ns, user); err != nil {
+			return Profile{}, ProblemFrom(err)
+		}
 		hash, err := c.cfg.Auth.HashPassword(ctx, in.Password)
 		if err != nil {
 			return Profile{}, ProblemFrom(err)

@@ -257,6 +257,9 @@ func (t *Tokens) As(id auth.Identity, login string) (auth.Identity, error) {
 	return auth.Identity{Namespace: id.Namespace, User: login, Method: auth.MethodService, By: id.User, Scopes: id.Scopes}, nil
 }
 
+// MaySetPassword allows every password.
+func (*Tokens) MaySetPassword(auth.Identity, string, string) error { return nil }
+
 // HashPassword returns "hash of " and the password.
 func (t *Tokens) HashPassword(_ context.Context, password string) (string, error) {
 	return "hash of " + password, nil

@@ -300,6 +300,27 @@ func TestEmptyUsersFile(t *testing.T) {
 	})
 }
 
+func TestUserOfTheFileHasOnePassword(t *testing.T) {
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		f := newFiles(t)
+		f.setUser("boss", "old")
+		n := testcluster.Start(t, f.options("auth.admins=boss"))
+		boss := webtest.Login(t, n.Addr("web"), "boss", "old").Token
+		for _, token := range []string{boss, f.admin} {
+			for line, body := range map[string]string{
+				"PATCH /users/boss": `{"old_password":"old","password":"new"}`, "POST /users": `{"user":"boss","password":"new"}`,
+				"POST /auth/register_token": `{"user":"boss"}`,
+			} {
+				if code, detail := chat.Request(t, n, token, line, body).Code(); code != "conflict" || !strings.Contains(detail, "madang user passwd") {
+					t.Errorf("%s: %s: %s", line, code, detail)
+				}
+			}
+		}
+		chat.MustRequest(t, n, boss, "GET /whoami", "")
+	})
+}
+
 // TestConfiguredNamesAreProtected checks what strangers and keys with the scope users can do with the names of the
 // configuration.
 func TestConfiguredNamesAreProtected(t *testing.T) {

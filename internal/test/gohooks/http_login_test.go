@@ -14,6 +14,7 @@ import (
 
 	"github.com/madang-chat/madang/hooks/outbound"
 	"github.com/madang-chat/madang/hooks/webhook"
+	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/mqtttest"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
@@ -142,5 +143,25 @@ func TestSecretOfHTTPLoginRotates(t *testing.T) {
 				t.Errorf("step %d: CONNACK %#x, reload: %v", i, code, err)
 			}
 		}
+	})
+}
+
+// A stored password is checked instead of the service, so it would outlive the account there.
+func TestSuperuserOfHTTPLoginStoresNoPassword(t *testing.T) {
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		n, _ := startWithService(t, "auth.http.superuser=true")
+		ann := webtest.Login(t, n.At().Web, "ann", `200 {"result":"allow","is_superuser":true}`)
+		for _, call := range [][2]string{
+			{"PATCH /users/ann", `{"password":"mine"}`},
+			{"PATCH /users/bob", `{"password":"mine"}`},
+			{"POST /users", `{"user":"cat","password":"mine"}`},
+			{"POST /auth/register_token", `{}`},
+		} {
+			if r := chat.Request(t, n, ann.Token, call[0], call[1]); r.Status != http.StatusForbidden || !strings.Contains(r.String(), "login hook") {
+				t.Errorf("%s: %v", call[0], r)
+			}
+		}
+		chat.MustRequest(t, n, ann.Token, "PATCH /users/bob", `{"name":"Bob"}`)
 	})
 }
