@@ -69,11 +69,11 @@ func (c *certificate) reload() error {
 	if c.keyFile == "" {
 		return fmt.Errorf("%s is set but %s is not: TLS needs both", key("cert_file"), key("key_file"))
 	}
-	certPEM, err := textfile.Read(c.certFile)
+	certPEM, err := textfile.ReadPEM(c.certFile)
 	if err != nil {
 		return fmt.Errorf("%s: %w", key("cert_file"), err)
 	}
-	keyPEM, err := textfile.Read(c.keyFile)
+	keyPEM, err := textfile.ReadPEM(c.keyFile)
 	if err != nil {
 		return fmt.Errorf("%s: %w", key("key_file"), err)
 	}
@@ -136,7 +136,7 @@ func CheckValidity(certFile string) error { return ValidityCheck(certFile)() }
 
 // ValidityCheck reads a file once, and returns a function that does CheckValidity for that content.
 func ValidityCheck(certFile string) func() error {
-	rest, _ := textfile.Read(certFile) // an unreadable file has no certificate
+	rest, _ := textfile.ReadPEM(certFile) // an unreadable file has no certificate
 	for block, rest := pem.Decode(rest); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type != "CERTIFICATE" {
 			continue

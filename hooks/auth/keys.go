@@ -147,6 +147,7 @@ func readPublicKeys(path string) ([]crypto.PublicKey, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
+	rest = textfile.TidyPEM(rest)
 	var keys []crypto.PublicKey
 	for {
 		var block *pem.Block

@@ -1,7 +1,6 @@
 package app
 
 import (
-	"crypto/tls"
 	"maps"
 	"time"
 
@@ -44,9 +43,7 @@ type loadMetrics struct {
 func newLoadMetrics(a *App) loadMetrics {
 	m := loadMetrics{a: a}
 	if c := &a.cfg.Cluster; c.CertFile != "" {
-		cert, _ := textfile.Read(c.CertFile) // X509KeyPair fails after an error
-		key, _ := textfile.Read(c.KeyFile)
-		if pair, err := tls.X509KeyPair(cert, key); err == nil {
+		if pair, err := textfile.KeyPair(c.CertFile, c.KeyFile); err == nil {
 			m.clusterCertificateUntil = pair.Leaf.NotAfter
 		}
 	}

@@ -44,7 +44,7 @@ func Read(path string) ([]byte, error) {
 
 // Authorities reads CA certificates (PEM) from a file. Its errors name the file.
 func Authorities(file string) (*x509.CertPool, error) {
-	pem, err := Read(file)
+	pem, err := ReadPEM(file)
 	if err != nil {
 		return nil, err
 	}
@@ -57,11 +57,11 @@ func Authorities(file string) (*x509.CertPool, error) {
 
 // KeyPair returns the certificate and private key of two PEM files. The errors name the file that cannot be read.
 func KeyPair(certFile, keyFile string) (tls.Certificate, error) {
-	cert, err := Read(certFile)
+	cert, err := ReadPEM(certFile)
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	key, err := Read(keyFile)
+	key, err := ReadPEM(keyFile)
 	if err != nil {
 		return tls.Certificate{}, err
 	}

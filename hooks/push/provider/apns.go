@@ -63,7 +63,7 @@ type apns struct {
 
 func openAPNs(app *App, client *outbound.Client, signed *signedTokens) (Provider, error) {
 	p := &apns{name: app.Name, topic: app.Topic, signer: signer{keyID: app.KeyID, issuer: app.TeamID}, signed: signed, client: client}
-	text, err := textfile.Read(app.KeyFile)
+	text, err := textfile.ReadPEM(app.KeyFile)
 	if err != nil {
 		return nil, fmt.Errorf("key_file: %w", err)
 	}

@@ -75,7 +75,7 @@ func newSigningKey(private *ecdsa.PrivateKey) (*signingKey, error) {
 // readVAPIDKeys reads one or more private keys. They are PEM blocks, or lines in base64url as the libraries for Web Push
 // print them.
 func readVAPIDKeys(path string) ([]*signingKey, error) {
-	text, err := textfile.Read(path)
+	text, err := textfile.ReadPEM(path)
 	if err != nil {
 		return nil, err
 	}
