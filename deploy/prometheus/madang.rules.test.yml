@@ -119,7 +119,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: bad, instance: n1}
             exp_annotations:
-              summary: A certificate ends within a week. Renew it and reload; the cluster port needs a restart.
+              summary: A certificate ends within a week. Renew it; the cluster port needs a restart.
   - interval: 1m
     input_series:
       - {series: 'madang_jwks_fetch_timestamp_seconds{job="good", instance="n1"}', values: '300+0x20'}

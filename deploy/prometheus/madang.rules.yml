@@ -52,7 +52,7 @@ groups:
         expr: madang_certificate_expiry_timestamp_seconds - time() < 7 * 86400
         labels: {severity: warning}
         annotations:
-          summary: A certificate ends within a week. Renew it and reload; the cluster port needs a restart.
+          summary: A certificate ends within a week. Renew it; the cluster port needs a restart.
       - alert: MadangKeysOld
         expr: time() - madang_jwks_fetch_timestamp_seconds > 3600
         labels: {severity: warning}

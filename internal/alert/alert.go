@@ -85,7 +85,7 @@ var rules = map[string]rule{
 	DiskLow:             {remedy: "df -h"},
 	DiskStalled:         {remedy: "journalctl -k -n 200"},
 	NodeLags:            {remedy: "madang cluster drain NODE"},
-	CertificateExpiring: {remedy: "systemctl reload madang"},
+	CertificateExpiring: {remedy: readLog},
 	JWKSOld:             {remedy: readLog},
 	ReloadFailed:        {remedy: "madang config --check --config /etc/madang/madang.yaml"},
 	Error:               {remedy: readLog},

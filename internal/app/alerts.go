@@ -90,15 +90,10 @@ func (a *App) alertFacts() alert.Facts {
 
 // certificateFaults returns one sentence for each certificate in use that has expired or expires soon.
 func (a *App) certificateFaults() (faults []string) {
-	listeners := maps.Clone(a.listeners)
-	for _, s := range []*webServer{a.web, a.ops} {
-		if s != nil {
-			listeners[s.name] = s.listener
-		}
-	}
+	listeners := a.allListeners()
 	for _, name := range slices.Sorted(maps.Keys(listeners)) {
 		if err := listeners[name].CheckValidity(); err != nil {
-			faults = append(faults, fmt.Sprintf("Renew listeners.%s.cert_file and reload: %v.", name, err))
+			faults = append(faults, fmt.Sprintf("Renew listeners.%s.cert_file; the node loads it within 30 s: %v.", name, err))
 		}
 	}
 	if err := a.checkClusterCertificate(); err != nil {

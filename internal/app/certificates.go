@@ -1,37 +1,52 @@
 package app
 
 import (
+	"maps"
 	"time"
 
 	"github.com/madang-chat/madang/broker/transport"
 )
 
-// certificateCheck is the time between two checks of the expiry of certificates.
-const certificateCheck = 24 * time.Hour
+// Times between two checks of the certificates.
+const (
+	certificateCheck     = 24 * time.Hour   // of their expiry
+	certificateFileCheck = 30 * time.Second // of their files
+)
 
-// watchCertificates logs a warning each day while a certificate has expired or expires soon.
+// watchCertificates loads renewed certificates, and logs a warning each day while one has expired or expires soon.
 func (a *App) watchCertificates() {
 	a.warnOfClusterCertificate() // listeners check theirs when they open
-	tick := time.NewTicker(certificateCheck)
-	defer tick.Stop()
+	expiry, files := time.NewTicker(certificateCheck), time.NewTicker(certificateFileCheck)
+	defer expiry.Stop()
+	defer files.Stop()
 	for {
 		select {
-		case <-tick.C:
+		case <-expiry.C:
 			a.warnOfCertificates()
+		case <-files.C:
+			for _, l := range a.allListeners() {
+				l.ReloadChangedCertificate()
+			}
 		case <-a.ctx.Done():
 			return
 		}
 	}
 }
 
-func (a *App) warnOfCertificates() {
-	for _, l := range a.listeners {
-		l.WarnOfExpiry()
-	}
+// allListeners returns the open listeners for MQTT and HTTP by name.
+func (a *App) allListeners() map[string]*transport.Listener {
+	all := maps.Clone(a.listeners)
 	for _, s := range []*webServer{a.web, a.ops} {
 		if s != nil {
-			s.listener.WarnOfExpiry()
+			all[s.name] = s.listener
 		}
+	}
+	return all
+}
+
+func (a *App) warnOfCertificates() {
+	for _, l := range a.allListeners() {
+		l.WarnOfExpiry()
 	}
 	a.warnOfClusterCertificate()
 }
