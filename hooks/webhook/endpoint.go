@@ -12,7 +12,7 @@ import (
 // Target is the address of a receiver and the settings for posting to it.
 type Target struct {
 	URL          string
-	SecretFile   string
+	SecretFile   string // "" = requests are not signed
 	CAFile       string // certificate authorities to trust (PEM); "" = those of the system
 	AllowPrivate bool
 	Timeout      time.Duration
@@ -24,7 +24,7 @@ type Target struct {
 // Endpoint posts to one receiver. It is safe for concurrent use.
 type Endpoint struct {
 	url    string
-	signer Signer
+	signer *Signer // nil = no signature
 	client *outbound.Client
 }
 
@@ -36,9 +36,13 @@ func NewEndpoint(t Target) (*Endpoint, error) {
 	if err := outbound.CheckURL(t.URL, t.AllowPrivate); err != nil {
 		return nil, err
 	}
-	signer, err := ReadSecrets(t.SecretFile)
-	if err != nil {
-		return nil, err
+	var signer *Signer
+	if t.SecretFile != "" {
+		secrets, err := ReadSecrets(t.SecretFile)
+		if err != nil {
+			return nil, err
+		}
+		signer = &secrets
 	}
 	client, err := outbound.NewClient(outbound.Options{
 		CAFile: t.CAFile, AllowPrivate: t.AllowPrivate, Timeout: t.Timeout, IdleConns: t.Conns, Answer: t.Answer, Dial: t.Dial,
@@ -59,6 +63,8 @@ func (e *Endpoint) Close() { e.client.Close() }
 // ids stay unique.
 func (e *Endpoint) Post(ctx context.Context, id string, body []byte) (Answer, error) {
 	header := http.Header{"Content-Type": {"application/json"}}
-	e.signer.SetHeaders(header, strings.ReplaceAll(id, ".", ","), body)
+	if e.signer != nil {
+		e.signer.SetHeaders(header, strings.ReplaceAll(id, ".", ","), body)
+	}
 	return e.client.Post(ctx, e.url, header, body)
 }

@@ -24,7 +24,8 @@ const (
 
 const (
 	sendTimeout = 15 * time.Second
-	maxAnswer   = 200 // bytes of a receiver's answer that are shown
+	maxAnswer   = 200  // bytes of a receiver's answer that are shown
+	maxContent  = 2000 // the limit of Discord
 )
 
 // Settings are the part of a Monitor that a reload changes.
@@ -79,10 +80,11 @@ func NewChannels(s Settings) (_ *Channels, err error) {
 
 func (c *Channels) names() []string { return slices.Sorted(maps.Keys(c.senders)) }
 
-// post sends a notice to the webhook. Chat services show the field text and read markup in it, so it has no detail.
+// post sends a notice to the webhook. Slack shows the field text, and Discord content. They read markup in it, so it has no detail.
 func (c *Channels) post(ctx context.Context, n *notice) (string, error) {
+	shown := n.title() + "\n" + n.body()
 	body, err := json.Marshal(map[string]any{
-		"type": "alert." + n.state, "timestamp": n.at.UTC().Format(time.RFC3339), "text": n.title() + "\n" + n.body(),
+		"type": "alert." + n.state, "timestamp": n.at.UTC().Format(time.RFC3339), "text": shown, "content": text.FirstBytes(shown, maxContent),
 		"data": map[string]any{
 			"cluster": n.cluster, "name": n.Name, "node": n.Node, "since": n.Since, "text": n.Text, "remedy": n.remedy(),
 			"detail": oneLine(n.detail), "sender": n.sender,

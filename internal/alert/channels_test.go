@@ -2,17 +2,20 @@ package alert
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"io"
 	"mime/quotedprintable"
 	"net"
 	"net/http"
 	"net/mail"
+	"net/textproto"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/madang-chat/madang/hooks/webhook"
 	"github.com/madang-chat/madang/internal/config"
 	"github.com/madang-chat/madang/internal/test/sim"
 )
@@ -20,7 +23,7 @@ import (
 func TestNamesStayTextInMail(t *testing.T) {
 	const name = "<b>x</b>\r\nBcc: eve@example.com\u202e"
 	m := &mailer{AlertMail: config.AlertMail{From: "a@example.com", To: []string{"b@example.com"}}}
-	message, err := m.compose(&notice{Alert: Alert{Name: NodeLags, Node: name, Text: name}, state: firing, cluster: name, sender: name, detail: name})
+	message, err := m.compose(&notice{Alert: Alert{Name: NodeLags, Node: name, Text: name}, state: firing, cluster: name, sender: name, detail: name}, m.To[0])
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -67,6 +70,75 @@ func TestSilentMailServerDelaysNoExit(t *testing.T) {
 		w.nodes["n1"].ReportFailure(errors.New("damaged"))
 		sim.ExpectTime(w.t, "the report", began, 4*time.Second, 5*time.Second)
 		(<-accepted).Close()
+	})
+}
+
+// serveMail is an SMTP server that answers RCPT with the next code for the mailbox, and else with 250. It reports each RCPT.
+func serveMail(l net.Listener, codes map[string][]string, asked chan<- string) {
+	for {
+		conn, err := l.Accept()
+		if err != nil {
+			return
+		}
+		c := textproto.NewConn(conn)
+		for answer := "220"; c.PrintfLine("%s text", answer) == nil; {
+			line, err := c.ReadLine()
+			if err != nil {
+				break
+			}
+			mailbox, isRecipient := strings.CutPrefix(line, "RCPT TO:<")
+			mailbox, _, _ = strings.Cut(mailbox, "@")
+			if answer = "250"; len(codes[mailbox]) > 0 {
+				answer, codes[mailbox] = codes[mailbox][0], codes[mailbox][1:]
+			}
+			switch {
+			case isRecipient:
+				asked <- mailbox + " " + answer
+			case line == "DATA":
+				_ = c.PrintfLine("354 go on")
+				_, _ = c.ReadDotBytes()
+			case line == "QUIT":
+				answer = "221"
+			}
+		}
+		conn.Close()
+	}
+}
+
+func TestOneMailboxStopsNoOther(t *testing.T) {
+	story(t, "closed and full", 1, func(w *world) {
+		server, asked := sim.MustListen(w.t, "127.0.0.1:0"), make(chan string, 100)
+		defer server.Close()
+		go serveMail(server, map[string][]string{"closed": {"550", "550"}, "full": {"452", "452"}}, asked)
+		w.startAll()
+		w.setChannels("n1", config.Alerts{Mail: config.AlertMail{
+			Server: server.Addr().String(), TLS: "none", From: "a@example.com", To: []string{"closed@example.com", "ops@example.com", "full@example.com"},
+		}})
+		w.change(func() { w.nodes["n1"].facts.IsDiskLow = true })
+		w.wait(10 * time.Minute)
+		var got []string
+		for len(asked) > 0 {
+			got = append(got, <-asked)
+		}
+		if want := "closed 550, ops 250, full 452, full 452, full 250"; strings.Join(got, ", ") != want {
+			w.t.Errorf("the server was asked for %q, want %s", got, want)
+		}
+	})
+}
+
+func TestWebhookOfAChatService(t *testing.T) {
+	story(t, "without a secret", 1, func(w *world) {
+		var body struct{ Text, Content string }
+		var signature string
+		server := sim.Server(w.t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			signature = r.Header.Get(webhook.HeaderSignature)
+			_ = json.NewDecoder(r.Body).Decode(&body)
+		}))
+		w.startAll()
+		w.setChannels("n1", config.Alerts{Webhook: config.AlertWebhook{URL: server.URL, AllowPrivate: true}})
+		if r := w.nodes["n1"].Test(w.t.Context()); !r[0].OK || body.Text == "" || body.Content != body.Text || signature != "" {
+			w.t.Errorf("%+v: %+v with the signature %q", r, body, signature)
+		}
 	})
 }
 

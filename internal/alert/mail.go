@@ -63,12 +63,45 @@ func newMailer(c config.AlertMail, dial outbound.Dial) (*mailer, error) {
 	return m, nil
 }
 
-// send sends a notice and returns the answer of the server.
-func (m *mailer) send(ctx context.Context, n *notice) (string, error) {
-	message, err := m.compose(n)
-	if err != nil {
+// errSomeRefused means that some recipients have a notice, and others do not.
+var errSomeRefused = errors.New("not all recipients got the mail")
+
+// send sends a notice to the recipients who lack it, and returns the answer of the server. Each gets a mail of their own,
+// because the library gives up a mail if the server refuses one of its recipients.
+func (m *mailer) send(ctx context.Context, n *notice) (answer string, err error) {
+	to := slices.DeleteFunc(slices.Clone(m.To), func(address string) bool { return slices.Contains(n.mailed, address) })
+	messages := make([]*mail.Msg, len(to))
+	for i := range to {
+		if messages[i], err = m.compose(n, to[i]); err != nil {
+			return "", err
+		}
+	}
+	if len(to) == 0 {
+		return "", nil
+	}
+	err = m.transmit(ctx, messages)
+	var closed []string
+	isComplete := true
+	for i, message := range messages {
+		refusal, _ := errors.AsType[*mail.SendError](message.SendError())
+		if message.IsDelivered() { // a failed QUIT must not repeat the mail
+			answer, n.mailed = message.ServerResponse(), append(n.mailed, to[i])
+		} else if isComplete = false; refusal != nil && refusal.Reason == mail.ErrSMTPRcptTo && refusal.ErrorCode() >= 500 {
+			closed = append(closed, to[i])
+		}
+	}
+	switch {
+	case isComplete:
+		return answer, nil
+	case len(n.mailed) == 0: // the settings may be the cause, so all are tried again
 		return "", err
 	}
+	n.mailed = append(n.mailed, closed...)
+	return "", fmt.Errorf("%w: %w", errSomeRefused, err)
+}
+
+// transmit passes mails to the server, on one connection.
+func (m *mailer) transmit(ctx context.Context, messages []*mail.Msg) error {
 	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
 	defer cancel()
 	// The library neither follows ctx after the dial nor closes the connection after a failed login.
@@ -85,21 +118,21 @@ func (m *mailer) send(ctx context.Context, n *notice) (string, error) {
 	}
 	client, err := mail.NewClient(m.host, slices.Concat(m.options, []mail.Option{mail.WithDialContextFunc(dial)})...)
 	if err != nil {
-		return "", err
+		return err
 	}
-	switch err := client.DialAndSendWithContext(ctx, message); {
-	case err == nil || message.IsDelivered(): // a failed QUIT must not repeat the mail
-		return message.ServerResponse(), nil
+	switch err := client.DialAndSendWithContext(ctx, messages...); {
+	case err == nil:
+		return nil
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		return "", fmt.Errorf("%s did not answer in time; check the port and alerts.mail.tls", m.Server)
+		return fmt.Errorf("%s did not answer in time; check the port and alerts.mail.tls", m.Server)
 	default:
-		return "", fmt.Errorf("%s: %w", m.Server, err)
+		return fmt.Errorf("%s: %w", m.Server, err)
 	}
 }
 
-func (m *mailer) compose(n *notice) (*mail.Msg, error) {
+func (m *mailer) compose(n *notice, to string) (*mail.Msg, error) {
 	message := mail.NewMsg(mail.WithNoDefaultUserAgent())
-	if err := errors.Join(message.From(m.From), message.To(m.To...)); err != nil {
+	if err := errors.Join(message.From(m.From), message.To(to)); err != nil {
 		return nil, err
 	}
 	message.Subject(n.title())

@@ -22,7 +22,7 @@ const (
 
 const maxLine = 1000 // bytes of a text before it is escaped
 
-// notice is one message about an alert. It is immutable.
+// notice is one message about an alert. Only mailed changes.
 type notice struct {
 	Alert
 	id      string // the same in each attempt
@@ -31,6 +31,8 @@ type notice struct {
 	cluster string
 	sender  string // the node
 	detail  string
+
+	mailed []string // recipients who have it, or whom the server refuses for good; only the mailer uses it
 }
 
 func (m *Monitor) newNoticeLocked(state string, a Alert, detail string, now time.Time) *notice {

@@ -2,6 +2,7 @@ package alert
 
 import (
 	"context"
+	"errors"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -86,6 +87,10 @@ func (m *Monitor) finish(channel string, it *item, err error) {
 	now := clock.Now()
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if it.change != nil && (err == nil || errors.Is(err, errSomeRefused)) { // another node would repeat it for all recipients
+		m.recordLocked(*it.change, it.notice.Alert, now)
+		it.change = nil
+	}
 	if err != nil {
 		pause := min(firstRetry<<min(it.attempts, 8), lastRetry)
 		it.attempts++
@@ -94,9 +99,6 @@ func (m *Monitor) finish(channel string, it *item, err error) {
 	}
 	q := m.queues[channel]
 	q.items = slices.DeleteFunc(q.items, func(other *item) bool { return other == it })
-	if it.change != nil {
-		m.recordLocked(*it.change, it.notice.Alert, now)
-	}
 }
 
 // signal wakes the goroutine that waits on a 1-buffered channel.

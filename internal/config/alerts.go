@@ -66,11 +66,11 @@ func alertKeys() []*Key {
 		},
 		{
 			Name: "alerts.webhook.url", Reload: true, field: func(c *Config) any { return &c.Alerts.Webhook.URL },
-			Doc: "URL that gets each alert as signed JSON. Empty = no webhook.",
+			Doc: "URL that gets each alert as JSON. Empty = no webhook.",
 		},
 		{
 			Name: "alerts.webhook.secret_file", Reload: true, field: func(c *Config) any { return &c.Alerts.Webhook.SecretFile },
-			Doc: "File with the secrets that sign the requests, as for other webhooks.",
+			Doc: "File with the secrets that sign the requests, as for other webhooks. Empty = no signature.",
 		},
 		{
 			Name: "alerts.webhook.ca_file", Reload: true, field: func(c *Config) any { return &c.Alerts.Webhook.CAFile },
@@ -107,8 +107,6 @@ func (v *validator) alerts() {
 		}
 	}
 	switch {
-	case a.Webhook.URL != "" && a.Webhook.SecretFile == "":
-		v.fail("alerts.webhook.url", "needs alerts.webhook.secret_file: `echo whsec_$(openssl rand -base64 32)` makes its content")
 	case a.Webhook.URL == "" && a.Webhook.SecretFile != "":
 		v.fail("alerts.webhook.secret_file", "has no effect without alerts.webhook.url")
 	}

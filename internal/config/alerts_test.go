@@ -20,7 +20,7 @@ func TestAlertKeysAreValidated(t *testing.T) {
 		mail + "mail.password_file=p":                                "needs alerts.mail.user",
 		"mail.server=smtp.example.com:587":                           "needs alerts.mail.from",
 		"mail.to=a@example.com":                                      "no effect without alerts.mail.server",
-		"webhook.url=https://example.com/a":                          "needs alerts.webhook.secret_file",
+		"webhook.url=https://example.com/a":                          "",
 		"webhook.secret_file=s":                                      "no effect without alerts.webhook.url",
 		"heartbeat_url=example.com":                                  "must be https://",
 		"heartbeat_url=http://127.0.0.1/":                            "alerts.webhook.allow_private",
