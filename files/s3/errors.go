@@ -68,6 +68,9 @@ func (b *Bucket) explain(action string, err error) error {
 		}
 		return &requestError{fmt.Sprintf("%s: %v%s", failed, err, b.config.withKeys(remedy)), err}
 	}
+	if answer.StatusCode == http.StatusNotFound && answer.XMLName.Local == "" {
+		answer.Code = "" // minio-go has made it up; a proxy answers like this while the server restarts
+	}
 	switch remedy := remedies[answer.Code]; {
 	case answer.Code == minio.NoSuchKey:
 		return fmt.Errorf("%s: %w", failed, fs.ErrNotExist)

@@ -16,6 +16,7 @@ import (
 	"net/url"
 	"path"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -45,6 +46,10 @@ type Config struct {
 
 	Dial  func(ctx context.Context, network, address string) (net.Conn, error) // nil = the operating system's
 	Proxy func(*url.URL) (*url.URL, error)                                     // nil = none
+
+	// KeptVersions makes Delete remove the versions of an object too. It is called once if the server refuses that. With
+	// nil, a bucket keeps its versions.
+	KeptVersions func(error)
 }
 
 // withKeys completes the names of keys in a message.
@@ -58,6 +63,7 @@ type Bucket struct {
 	location
 	transport *http.Transport
 	client    atomic.Pointer[minio.Core]
+	warn      sync.Once // calls KeptVersions
 }
 
 // New reads the files of c, and makes no request. Each error begins with the configuration key to change.
@@ -98,7 +104,7 @@ func (b *Bucket) Reload() error {
 	}
 	client, err := minio.NewCore(b.host, &minio.Options{
 		Creds:  credentials.NewStaticV4(key[fieldID], key[fieldSecret], key[fieldToken]),
-		Secure: b.isSecure, Region: b.config.Region, Transport: b.transport, MaxRetries: attempts,
+		Secure: b.isSecure, Region: b.config.Region, Transport: markerTransport{b.transport}, MaxRetries: attempts,
 	})
 	if err != nil {
 		return fmt.Errorf("%s.url: %w", b.config.Section, err)
@@ -114,15 +120,6 @@ func (b *Bucket) Close() { b.transport.CloseIdleConnections() }
 func (b *Bucket) Put(ctx context.Context, name string, r io.Reader, size int64) error {
 	_, err := b.client.Load().Client.PutObject(ctx, b.bucket, b.prefix+name, r, size, minio.PutObjectOptions{DisableMultipart: true})
 	return b.explain("write to", err)
-}
-
-// Delete removes an object. A missing object is not an error.
-func (b *Bucket) Delete(ctx context.Context, name string) error {
-	err := b.explain("delete from", b.client.Load().RemoveObject(ctx, b.bucket, b.prefix+name, minio.RemoveObjectOptions{}))
-	if errors.Is(err, fs.ErrNotExist) { // the answer of Google Cloud Storage
-		return nil
-	}
-	return err
 }
 
 // List calls f with the base name of each object and common prefix directly below dir.

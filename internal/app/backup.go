@@ -30,7 +30,7 @@ func BackupTarget(c *config.Config, dial outbound.Dial) (backup.Target, error) {
 	case b.CredentialsFile == "":
 		return nil, errors.New("backup.url: a bucket needs backup.credentials_file; the node uses no variables of AWS and no role of the machine")
 	}
-	return newBucket("backup", c.Backup.S3, dial)
+	return newBucket("backup", c.Backup.S3, dial, nil)
 }
 
 // openBackup prepares the continuous backup.

@@ -9,22 +9,27 @@ import (
 	"github.com/madang-chat/madang/internal/config"
 )
 
-// NewBucket returns the bucket of files.s3, or nil without files.s3.url. It makes no request. dial may be nil.
-func NewBucket(c *config.Config, dial outbound.Dial) (*s3.Bucket, error) {
+// filesBucket returns the bucket of files.s3, or nil without files.s3.url. It makes no request. dial and keptVersions may be nil.
+func filesBucket(c *config.Config, dial outbound.Dial, keptVersions func(error)) (*s3.Bucket, error) {
 	if c.Files.S3.URL == "" {
 		return nil, nil
 	}
-	return newBucket("files.s3", c.Files.S3, dial)
+	return newBucket("files.s3", c.Files.S3, dial, keptVersions)
 }
 
-func newBucket(section string, s config.S3, dial outbound.Dial) (*s3.Bucket, error) {
+func newBucket(section string, s config.S3, dial outbound.Dial, keptVersions func(error)) (*s3.Bucket, error) {
 	return s3.New(s3.Config{
 		Section: section, URL: s.URL, Region: s.Region, CredentialsFile: s.CredentialsFile, CAFile: s.CAFile, Dial: dial, Proxy: outbound.Proxy,
+		KeptVersions: keptVersions,
 	})
 }
 
 func (a *App) openBucket() (_ blob.Bucket, err error) {
-	if a.bucket, err = NewBucket(a.cfg, a.dial); a.bucket == nil {
+	a.bucket, err = filesBucket(a.cfg, a.dial, func(err error) {
+		a.log.Warn("the bucket keeps versions of deleted files; allow s3:ListBucketVersions and s3:DeleteObjectVersion, or add a lifecycle rule",
+			"component", "files", "err", err)
+	})
+	if a.bucket == nil {
 		return nil, err
 	}
 	a.onStop("bucket", func(context.Context) error {

@@ -31,7 +31,7 @@ func Check(c *config.Config) error {
 		_, err := identityOf(c)
 		k.addNamed(err)
 	}
-	_, err := NewBucket(c, nil)
+	_, err := filesBucket(c, nil, nil)
 	k.addNamed(err)
 	_, err = BackupTarget(c, nil)
 	k.addNamed(err)

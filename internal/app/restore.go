@@ -96,7 +96,7 @@ func RestoreMoment(
 	ctx context.Context, c *config.Config, plan *backup.Plan, dial outbound.Dial, log *slog.Logger, fatal func(error),
 ) (applied uint64, err error) {
 	var bucket blob.Bucket
-	switch b, err := NewBucket(c, dial); {
+	switch b, err := filesBucket(c, dial, nil); {
 	case err != nil:
 		return 0, err
 	case b != nil:
