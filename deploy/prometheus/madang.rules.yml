@@ -48,6 +48,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: A receiver accepts no events. See GET /api/v1/webhooks.
+      - alert: MadangPushFailing
+        expr: madang_alert{name="push_failing"} == 1
+        labels: {severity: warning}
+        annotations:
+          summary: A push provider accepts no pushes. The log of the leader has the reason.
       - alert: MadangCertificateExpiring
         expr: madang_certificate_expiry_timestamp_seconds - time() < 7 * 86400
         labels: {severity: warning}

@@ -90,6 +90,7 @@ func (a *attempt) run(ctx context.Context) result {
 		return result{answer: skipped}
 	}
 	service.Count(p.Name(), r.answer)
+	a.failures.record(a.host, r.answer)
 	switch r.answer.Status {
 	case provider.Sent:
 		if !note.Clear && takesClears(p) {

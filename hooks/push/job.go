@@ -64,11 +64,17 @@ type job struct {
 	tries uint8         // failed attempts
 	rank  rank
 	state jobState
+
+	isThrottled bool // the service has asked for the pause after the last attempt
 }
 
-// merge makes a job stand for a newer one too. The pause after a failure stays, since the service may have asked for it.
+// merge makes a job stand for a newer one too. The pause after a failure ends, unless the service has asked for it or
+// the whole host fails. The failure may have concerned only one payload or one server.
 func (j *job) merge(newer *job) {
 	j.seq, j.item, j.since, j.rank = newer.seq, newer.item, max(j.since, newer.since), min(j.rank, newer.rank)
+	if j.tries > 0 && !j.isThrottled && j.host.failures < maxFailures {
+		j.tries = 0
+	}
 	if j.tries == 0 {
 		j.due = min(j.due, newer.due)
 	}

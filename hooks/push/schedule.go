@@ -1,6 +1,7 @@
 package push
 
 import (
+	"maps"
 	"math/rand/v2"
 	"time"
 
@@ -22,6 +23,10 @@ const (
 	firstRetry = 5 * time.Second
 	lastRetry  = 5 * time.Minute // the pause doubles up to this
 	jitter     = 0.2             // a pause is longer by up to this part
+
+	// iOS ignores the tag of a Web Push, so each push of a room stays on the screen (https://webkit.org/b/258922).
+	appleWebPush  = "web.push.apple.com"
+	untaggedPause = time.Minute // between two pushes of a room there, unless the second is personal
 
 	rankStep = time.Duration(1) << 60 // above every time of a term
 )
@@ -66,10 +71,12 @@ type schedule struct {
 	hosts    map[hostKey]*host
 	ready    []*host // may be able to start an attempt; they take turns
 	inFlight int
+
+	pausedUntil map[jobKey]time.Duration // see untaggedPause
 }
 
 func newSchedule(limit int) *schedule {
-	return &schedule{limit: limit, jobs: map[jobKey]*job{}, hosts: map[hostKey]*host{}}
+	return &schedule{limit: limit, jobs: map[jobKey]*job{}, hosts: map[hostKey]*host{}, pausedUntil: map[jobKey]time.Duration{}}
 }
 
 func (s *schedule) isFull() bool { return len(s.jobs) >= s.limit }
@@ -77,6 +84,7 @@ func (s *schedule) isFull() bool { return len(s.jobs) >= s.limit }
 // add adds a job, or merges it into the job of its target. isStuck reports whether the job cannot be sent for now: its host
 // fails, or the target's last job still waits for that host.
 func (s *schedule) add(d *draft) (isStuck bool) {
+	s.delayUntagged(&d.job)
 	d.job.since = d.job.due
 	j := s.jobs[d.job.key]
 	switch {
@@ -100,6 +108,12 @@ func (s *schedule) add(d *draft) (isStuck bool) {
 	j.next.job.merge(&d.job)
 	j.next.route = d.route
 	return true
+}
+
+func (s *schedule) delayUntagged(j *job) {
+	if j.rank == rankMessage {
+		j.due = max(j.due, s.pausedUntil[j.key])
+	}
 }
 
 // setHost moves a job that is in no queue to a host. The pause after a failure at another host ends.
@@ -199,6 +213,11 @@ func (s *schedule) endAttempt(r *result, now time.Duration) {
 	}
 	next := j.next
 	j.next = nil
+	if r.answer.Status == provider.Sent && h.key.name == appleWebPush {
+		if s.pausedUntil[j.key] = now + untaggedPause; next != nil {
+			s.delayUntagged(&next.job)
+		}
+	}
 	switch {
 	case r.answer.Status == provider.Retry:
 		if !j.isRetry() { // otherwise each job of a dead host would hold the position for another minute
@@ -206,7 +225,7 @@ func (s *schedule) endAttempt(r *result, now time.Duration) {
 		}
 		h.failures++
 		j.due = now + min(max(r.answer.RetryAfter, retryPause(j.tries)), retryTime)
-		j.tries = min(j.tries, maxDoublings) + 1
+		j.tries, j.isThrottled = min(j.tries, maxDoublings)+1, r.answer.IsThrottled
 	case r.moved != nil:
 		s.setHost(j, *r.moved)
 	case r.wait > 0:
@@ -241,6 +260,7 @@ func (s *schedule) sweep(now time.Duration, b *backlog) (dropped map[string]int)
 		h.measurePace(now)
 		s.wake(h) // other hosts may have held a shared window
 	}
+	maps.DeleteFunc(s.pausedUntil, func(_ jobKey, until time.Duration) bool { return until <= now })
 	dropped = map[string]int{}
 	keep := s.limit
 	if s.isFull() {

@@ -191,3 +191,45 @@ func TestJobIsStuckBehindItsHost(t *testing.T) {
 		t.Error("only the job that waited for its host must be stuck")
 	}
 }
+
+func TestNewMessageEndsThePauseOfOneFailure(t *testing.T) {
+	unavailable := provider.Answer{Status: provider.Retry, RetryAfter: 15 * time.Minute}
+	for name, tt := range map[string]struct {
+		answer     provider.Answer
+		failures   int
+		isTriedNow bool
+	}{
+		"one 503":           {unavailable, 1, true},
+		"a failing host":    {unavailable, maxFailures, false},
+		"a requested pause": {provider.Answer{Status: provider.Retry, IsThrottled: true}, 1, false},
+	} {
+		s := newSchedule(10)
+		for i := range tt.failures {
+			s.add(draftFor(fmt.Sprint(i), "a", 1, rankMessage))
+			s.endAttempt(&result{job: s.takeDue(0, anyHost), answer: tt.answer}, 0)
+		}
+		s.add(draftFor("0", "a", 2, rankMessage))
+		if j := s.takeDue(0, anyHost); (j != nil) != tt.isTriedNow {
+			t.Errorf("%s: the due job is %+v", name, j)
+		}
+	}
+}
+
+func TestPauseBetweenWebPushesToApple(t *testing.T) {
+	for _, tt := range []struct {
+		host string
+		rank rank
+		due  time.Duration
+	}{{appleWebPush, rankMessage, time.Minute}, {appleWebPush, rankPersonal, 0}, {"other", rankMessage, 0}} {
+		s := newSchedule(10)
+		s.add(draftFor("bob", tt.host, 1, rankMessage))
+		endWith(s, s.takeDue(0, anyHost), provider.Sent, 0)
+		s.add(draftFor("bob", tt.host, 2, tt.rank))
+		if s.takeDue(tt.due-1, anyHost) != nil || s.takeDue(tt.due, anyHost) == nil {
+			t.Errorf("%+v: the second push has another time", tt)
+		}
+		if heldItem(s, time.Minute); len(s.pausedUntil) > 0 {
+			t.Errorf("%+v: the pause is not forgotten", tt)
+		}
+	}
+}

@@ -29,6 +29,7 @@ type SenderConfig struct {
 type Sender struct {
 	cfg       SenderConfig
 	suspended suspensions
+	failures  failures
 	lag       atomic.Int64                  // a time.Duration
 	large     atomic.Pointer[parsedMessage] // the last large message that an attempt has parsed
 
@@ -47,6 +48,7 @@ func NewSender(cfg SenderConfig) *Sender {
 // tried again, since the new settings may suit them.
 func (s *Sender) Reload() {
 	s.suspended.clear()
+	s.failures.clear()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	isOn := !s.cfg.Service.Settings().Providers.Empty()

@@ -66,6 +66,7 @@ func (t *term) now() time.Duration { return clock.Since(t.began) }
 // Run implements feed.Reader. Before it returns, it waits for its rounds and attempts.
 func (t *term) Run(ctx context.Context) {
 	defer t.lag.Store(0)
+	defer t.failures.clear()
 	defer t.working.Wait()
 	watch := t.cfg.Store.WatchFor(t.observe)
 	defer watch.Close()

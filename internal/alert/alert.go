@@ -24,6 +24,7 @@ const (
 	DiskStalled         = "disk_stalled"
 	NodeLags            = "node_lags"
 	WebhookFailing      = "webhook_failing"
+	PushFailing         = "push_failing"
 	CertificateExpiring = "certificate_expiring"
 	JWKSOld             = "jwks_old"
 	ReloadFailed        = "reload_failed"
@@ -42,7 +43,7 @@ const (
 	repeatAfter   = 4 * time.Hour
 	summaryEvery  = 15 * time.Minute // of errors
 	stableAfter   = 15 * time.Minute // a node that runs for this long is in no restart loop
-	webhookGrace  = time.Minute
+	serviceGrace  = time.Minute      // of a webhook or a push provider
 	maxBackupLag  = time.Minute
 	jwksAge       = time.Hour // a node fetches the key set every 5 minutes
 )
@@ -81,6 +82,7 @@ var rules = map[string]rule{
 	NodeDown:            {isShared: true, remedy: "systemctl start madang"},
 	BackupOld:           {isShared: true, remedy: "madang backup madang.backup"},
 	WebhookFailing:      {isShared: true, remedy: "systemctl reload madang"},
+	PushFailing:         {isShared: true, remedy: readLog},
 	BackupLags:          {remedy: readLog},
 	DiskLow:             {remedy: "df -h"},
 	DiskStalled:         {remedy: "journalctl -k -n 200"},

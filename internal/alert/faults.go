@@ -20,6 +20,7 @@ type Facts struct {
 	IsDiskLow       bool
 	IsDiskStalled   bool
 	FailingWebhooks map[string]string // last error by name; only the leader has any
+	FailingPushes   map[string]string // the same for push providers
 	Certificates    []string          // one sentence for each certificate that has expired or expires soon
 	HasKeySet       bool              // auth.jwt.jwks_url is set
 	KeysFetched     time.Time         // zero = never
@@ -106,7 +107,7 @@ func (m *Monitor) memberFaultsLocked(facts *Facts, now time.Time) (faults []*fau
 	return append(faults, f)
 }
 
-// serviceFaultsLocked returns backup_old and webhook_failing.
+// serviceFaultsLocked returns backup_old, webhook_failing and push_failing.
 func (m *Monitor) serviceFaultsLocked(facts *Facts, now time.Time) (faults []*fault) {
 	age := m.channels.settings.BackupAge
 	if last := cmp.Or(m.state.LastBackup, m.state.FirstStart); age > 0 && now.Sub(time.UnixMilli(last)) > age {
@@ -118,8 +119,14 @@ func (m *Monitor) serviceFaultsLocked(facts *Facts, now time.Time) (faults []*fa
 	}
 	if names := slices.Sorted(maps.Keys(facts.FailingWebhooks)); len(names) > 0 {
 		faults = append(faults, &fault{
-			name: WebhookFailing, grace: webhookGrace, detail: names[0] + ": " + facts.FailingWebhooks[names[0]],
+			name: WebhookFailing, grace: serviceGrace, detail: names[0] + ": " + facts.FailingWebhooks[names[0]],
 			text: fmt.Sprintf("These webhooks accept no events: %s. Repair the receiver; a reload on the leader tries again at once.", strings.Join(names, ", ")),
+		})
+	}
+	if names := slices.Sorted(maps.Keys(facts.FailingPushes)); len(names) > 0 {
+		faults = append(faults, &fault{
+			name: PushFailing, grace: serviceGrace, detail: names[0] + ": " + facts.FailingPushes[names[0]],
+			text: fmt.Sprintf("These push providers accept no pushes: %s. Check their keys and the network, and test them with push.send.", strings.Join(names, ", ")),
 		})
 	}
 	return faults

@@ -97,8 +97,8 @@ func (m *Monitor) isOverLocked(record Record, now time.Time) bool {
 // send it gets its time first.
 func (m *Monitor) delayLocked(c change, now time.Time) (delay time.Duration) {
 	switch {
-	case c.isEnd && c.name == WebhookFailing:
-		delay = webhookGrace // a new leader needs an attempt to see the fault
+	case c.isEnd && (c.name == WebhookFailing || c.name == PushFailing):
+		delay = serviceGrace // a new leader needs an attempt to see the fault
 	case c.isEnd:
 		delay = endAfter
 	}

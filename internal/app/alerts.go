@@ -75,6 +75,7 @@ func (a *App) alertFacts() alert.Facts {
 		IsStarting: a.notStarted() != nil, DataDir: a.space.dir, IsDiskLow: a.full.Load(), IsDiskStalled: a.node.Stalled() != nil,
 		FailingWebhooks: a.webhooks.Failing(), Certificates: a.certificateFaults(), ReloadError: a.reloadError(), Panics: panics.Total(),
 	}
+	f.FailingPushes = a.pushSender.Failing()
 	f.Applied, _ = a.store.Applied()
 	f.BackupLag, f.BackupError = a.backup.Lag()
 	f.OthersApplied = a.roster.newestApplied()

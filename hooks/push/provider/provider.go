@@ -51,10 +51,11 @@ func (s Status) String() string {
 
 // Answer is the result of an attempt.
 type Answer struct {
-	Status     Status
-	Reason     string        // for people; never contains a key, a token, or an endpoint's body or path
-	RetryAfter time.Duration // least pause before the next attempt; 0 = the caller chooses
-	TimedOut   bool
+	Status      Status
+	Reason      string        // for people; never contains a key, a token, or an endpoint's body or path
+	RetryAfter  time.Duration // least pause before the next attempt; 0 = the caller chooses
+	TimedOut    bool
+	IsThrottled bool // the service has asked for the pause, so it applies to newer pushes too
 }
 
 // answerToError classifies a request that got no response. The reasons are fixed texts, because errors can quote the
@@ -88,10 +89,10 @@ func answerToStatus(r *outbound.Answer, code string, p pauses) Answer {
 		a.Reason += " " + code
 	}
 	switch {
-	case r.Status == http.StatusTooManyRequests:
-		a.Status, a.RetryAfter = Retry, cmp.Or(r.RetryAfter, p.throttled)
-	case r.Status >= http.StatusInternalServerError:
-		a.Status, a.RetryAfter = Retry, cmp.Or(r.RetryAfter, p.unavailable)
+	case r.Status == http.StatusTooManyRequests, r.Status == http.StatusNotAcceptable: // WNS, the service of Edge, throttles with 406
+		a.Status, a.RetryAfter, a.IsThrottled = Retry, cmp.Or(r.RetryAfter, p.throttled), true
+	case r.Status >= http.StatusInternalServerError, r.Status == http.StatusRequestTimeout:
+		a.Status, a.RetryAfter, a.IsThrottled = Retry, cmp.Or(r.RetryAfter, p.unavailable), r.RetryAfter > 0
 	}
 	return a
 }

@@ -37,6 +37,8 @@ func TestWebPushAnswers(t *testing.T) {
 			outcome{status(404), provider.Dead, "subscribe again", 0},
 			outcome{status(410), provider.Dead, "subscribe again", 0},
 			outcome{status(413), provider.Failed, "HTTP 413", 0},
+			outcome{after("3", status(406)), provider.Retry, "HTTP 406", 3 * time.Second},
+			outcome{status(408), provider.Retry, "HTTP 408", 0},
 			outcome{status(429), provider.Retry, "HTTP 429", 0},
 			outcome{after("7", status(429)), provider.Retry, "HTTP 429", 7 * time.Second},
 			outcome{status(500), provider.Retry, "HTTP 500", 0},

@@ -75,3 +75,23 @@ func TestSuspendedToken(t *testing.T) {
 		w.expect(time.Second, "bob: ann: after the reload")
 	})
 }
+
+func TestFailingProviderOpensAnAlert(t *testing.T) {
+	withPhones(t, func(t *testing.T, w *world, _ *pushtest.WebPush, _ string) {
+		expectAlert := func(after time.Duration, want float64) {
+			t.Helper()
+			sim.Sleep(t, after)
+			if got := w.node.Metric(`madang_alert{name="push_failing"}`); got != want {
+				t.Fatalf("the gauge is %v, want %v", got, want)
+			}
+		}
+		denied := pushtest.FCMError(http.StatusForbidden, "PERMISSION_DENIED", "")
+		w.service.ReplyNext(denied, denied, denied)
+		w.room("r", "bob", "cat", "dan")
+		w.say("r", "refused")
+		expectAlert(55*time.Second, 0)
+		expectAlert(15*time.Second, 1)
+		w.say("r", "sent")
+		expectAlert(10*time.Second, 0)
+	})
+}

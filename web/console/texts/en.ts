@@ -135,6 +135,7 @@ export const en = {
     disk_low: 'Disk is nearly full',
     disk_stalled: 'Disk is stalled',
     node_lags: 'Node lags behind',
+    push_failing: 'Push is failing',
     webhook_failing: 'Webhook is failing',
     certificate_expiring: 'Certificate expires soon',
     jwks_old: 'JWT keys are outdated',

@@ -129,6 +129,7 @@ export const ko: Texts = {
     disk_low: '디스크 공간 부족',
     disk_stalled: '디스크 응답 없음',
     node_lags: '노드 복제 지연',
+    push_failing: '푸시 전송 실패',
     webhook_failing: '웹훅 전송 실패',
     certificate_expiring: '인증서 만료 임박',
     jwks_old: 'JWT 키 갱신 지연',
