@@ -7,9 +7,12 @@ import (
 	"mime"
 	"mime/multipart"
 	"net/http"
+	"net/url"
 	"os"
 	"reflect"
+	"regexp"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/madang-chat/madang/files"
 	"github.com/madang-chat/madang/hooks/problem"
@@ -102,7 +105,7 @@ func receivePart(part *multipart.Part, u *files.Upload, d *files.Description) (e
 	switch name := part.FormName(); {
 	case name == filePart:
 		if d.Name == "" {
-			d.Name = strings.ReplaceAll(part.FileName(), "%22", `"`) // as browsers write it
+			d.Name = decodeFileName(part.FileName())
 		}
 		_, err = io.Copy(u, part)
 	case name == posterPart:
@@ -134,4 +137,15 @@ func receiveField(part *multipart.Part, d *files.Description) error {
 		}
 	}
 	return nil
+}
+
+// encodedName matches a name in which all but the unreserved characters of a URL are percent-encoded.
+var encodedName = regexp.MustCompile(`^(?:[\w.~!*'()-]|%[0-9A-Fa-f]{2})+$`)
+
+// decodeFileName returns the name of a file in a form. React Native and aiohttp percent-encode all of it, browsers only its quotes.
+func decodeFileName(name string) string {
+	if decoded, err := url.PathUnescape(name); err == nil && encodedName.MatchString(name) && utf8.ValidString(decoded) {
+		return decoded
+	}
+	return strings.ReplaceAll(name, "%22", `"`)
 }

@@ -60,6 +60,10 @@ func TestEveryClientCanUpload(t *testing.T) {
 
 		body, header := chat.Form(t, "relativePath", "null", `file:C:\사진\%22가%22.txt`, content)
 		check("a form", c.upload("", body, header), `"가".txt`, content)
+		for sent, want := range map[string]string{"%ED%9A%8C%EC%9D%98%20(1).pdf": "회의 (1).pdf", "100% a+b%20c.txt": "100% a+b%20c.txt", "%FF.txt": "%FF.txt", "..%2Fa": "a"} {
+			body, header = chat.Form(t, "file:"+sent, content)
+			check("a form of React Native", c.upload("", body, header), want, content)
+		}
 		parts := [][]string{{"file:clip.bin", content}, {"thumb:p.png", chat.Picture(t, 4, 2)}, {"name", "b.mp4"}, {"duration", "1.5"}}
 		for range 2 {
 			body, header := chat.Form(t, slices.Concat(parts...)...)
