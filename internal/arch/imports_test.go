@@ -67,6 +67,7 @@ var own = []struct {
 	{"files/blob", []string{"cluster", "storage", "internal/clock"}, "it moves and keeps bytes, and knows nothing of rights"},
 	{"files/s3", []string{"internal/clock", "internal/textfile"}, "it moves objects, and knows nothing of their records"},
 	{"files/archive", []string{"cluster", "files/blob", "files/picture", "hooks", "storage"}, "it joins the bytes with exports and backups"},
+	{"files/container", nil, "a leaf: it reads and copies bytes"},
 	{"files/picture", nil, "a leaf: the child process runs as soon as this package is initialised"},
 	{"files", []string{"hooks", "storage", "internal/clock", "internal/panics", "internal/text", "internal/turns"}, "the rules of files stand on those of chat, and know neither raft nor MQTT"},
 	{"storage", []string{"internal/clock", "internal/logentry", "internal/small", "internal/text", "internal/wildcard", "internal/wire"}, "a leaf: what is applied must not depend on who asked"},
