@@ -15,7 +15,7 @@ var errDecodersBusy = errors.New("too many pictures wait for their previews")
 
 // withDecoder calls decode when a decoder is free and it is the user's turn. It refuses an unsupported type at once.
 func (s *Service) withDecoder(ctx context.Context, user storage.UserKey, kind string, decode func() (picture.Preview, error)) (picture.Preview, error) {
-	if !picture.HasPreview(kind) {
+	if !s.cfg.Pictures.Decodes(kind) {
 		return picture.Preview{}, picture.ErrUnsupported
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, decoderTimeout, errDecodersBusy)

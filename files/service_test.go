@@ -57,7 +57,7 @@ func TestCleaningTakesTurnsAlsoWithoutWrites(t *testing.T) {
 				t.Errorf("at read %d, other uploads have had %d turns", n, others.Load())
 			}
 			return padding.Read(p)
-		}), "image/jpeg")
+		}), func(dst io.Writer, src io.Reader) error { return picture.Clean(dst, src, "image/jpeg") })
 		sim.Settle()
 		if !errors.Is(err, picture.ErrDamaged) || reads.Load() < 2 || len(s.turns) != 0 {
 			t.Errorf("%v after %d reads, with %d turns taken", err, reads.Load(), len(s.turns))

@@ -13,6 +13,11 @@ description: |-
   Each room is a topic with a numbered, replicated history. Run "madang init" after the installation.
 depends: [systemd]
 recommends: [ca-certificates]
+overrides: # the command vips makes the previews of HEIC and of huge pictures
+  deb:
+    recommends: [ca-certificates, libvips-tools]
+  rpm:
+    recommends: [ca-certificates, vips-tools]
 
 # The package owns nothing in /etc and /var, so its removal keeps configuration, data and backups.
 contents:

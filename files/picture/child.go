@@ -44,6 +44,7 @@ func serveChild(s shape, contentType string) error {
 		return fmt.Errorf("cannot limit the memory: %w", err)
 	}
 	go watchLimits()
+	vipsProgram = os.Getenv(vipsVariable)
 	p, err := render(os.Stdin, contentType, s)
 	a := answer{Preview: p}
 	if err != nil {

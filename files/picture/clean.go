@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"errors"
 	"fmt"
+	"image"
 	"io"
 )
 
@@ -28,7 +29,22 @@ func Clean(dst io.Writer, src io.Reader, contentType string) error {
 // appearance has the metadata that says how to show the pixels.
 type appearance struct {
 	orientation orientation
-	profile     []byte // the whole segment of a JPEG with a small RGB profile; nil = none
+	profile     []byte      // the whole segment of a JPEG with a small RGB profile; nil = none
+	hasProfile  bool        // of any kind
+	stored      image.Point // size in the header of a JPEG or PNG, before the orientation
+}
+
+// SizeInHeader returns the upright size of a JPEG or PNG without decoding it, or zero.
+func SizeInHeader(src io.Reader, contentType string) image.Point {
+	if contentType != typeJPEG && contentType != typePNG {
+		return image.Point{}
+	}
+	const maxHeader = 1 << 20
+	look, _ := clean(io.Discard, io.LimitReader(src, maxHeader), contentType) // look is zero after an error
+	if min(look.stored.X, look.stored.Y) < 1 || max(look.stored.X, look.stored.Y) > maxSide {
+		return image.Point{}
+	}
+	return look.orientation.size(look.stored)
 }
 
 // cleaner copies the parts of one picture that are known to hold no location. Its methods return io.EOF only where the

@@ -87,6 +87,8 @@ func TestCleanKeepsWhatShowsThePicture(t *testing.T) {
 		"fill bytes":              {filled, restarts},
 		"padding":                 {withSegments(jpg, segment(0xfe, ""), []byte(place+"\xff\x00")), jpg},
 		"no end before the next":  {slices.Concat(jpg[:len(jpg)-2], tagged(jpg, nil)), jpg},
+		"panorama of Samsung":     {slices.Concat(jpg[:len(jpg)-2], []byte("\x00\x00\x01\n\x0e\x00\x00\x00Image_UTC_Data\xff\x42"+place)), jpg},
+		"no end before a video":   {slices.Concat(jpg[:len(jpg)-2], []byte("\x00\x00\x00\x18ftypmp42\xff\x42"+place)), jpg},
 		"chunk within a frame":    {frame(riffChunk("note", []byte(place))), frame(riffChunk("JUNK", make([]byte, len(place))))},
 		"other type":              {[]byte(place), []byte(place)},
 		"thumbnail of JFIF": {

@@ -3,6 +3,8 @@ package picture
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
+	"image"
 	"io"
 	"slices"
 )
@@ -11,6 +13,7 @@ import (
 const (
 	markerTEM   = 0x01
 	markerSOF0  = 0xc0
+	markerSOF2  = 0xc2
 	markerRST0  = 0xd0
 	markerRST7  = 0xd7
 	markerSOI   = 0xd8
@@ -61,6 +64,9 @@ func (c *cleaner) cleanJPEG() error {
 		if err != nil {
 			return err
 		}
+		if marker <= markerSOF2 && len(body) >= 5 {
+			c.stored = image.Pt(int(binary.BigEndian.Uint16(body[3:])), int(binary.BigEndian.Uint16(body[1:])))
+		}
 		if marker < markerJFIF {
 			c.write(segmentHeader(marker, body), body)
 		} else if kept := c.keptMetadata(marker, body); kept != nil {
@@ -83,17 +89,19 @@ func (c *cleaner) nextMarker(inScan bool) (byte, error) {
 		w = c.out
 	}
 	for {
-		b, err := c.buffered()
-		if err != nil {
-			return 0, err
+		n, hasTrailer, err := c.scanAhead(inScan)
+		if err == nil {
+			err = c.pass(w, int64(n))
 		}
-		if n := scanBytes(b); n > 0 {
-			if err := c.pass(w, int64(n)); err != nil {
-				return 0, err
-			}
+		switch {
+		case err != nil:
+			return 0, err
+		case hasTrailer:
+			return markerEOI, nil
+		case n > 0:
 			continue
 		}
-		b, err = c.in.Peek(2)
+		b, err := c.in.Peek(2)
 		if err != nil {
 			return 0, err
 		}
@@ -107,6 +115,41 @@ func (c *cleaner) nextMarker(inScan bool) (byte, error) {
 		}
 		if err != nil {
 			return 0, err
+		}
+	}
+}
+
+// scanAhead returns how many of the next bytes are no marker, and whether a trailer follows them.
+func (c *cleaner) scanAhead(inScan bool) (n int, hasTrailer bool, err error) {
+	b, err := c.in.Peek(max(c.in.Buffered(), 2*trailerBytes))
+	if err != nil && (len(b) == 0 || !errors.Is(err, io.EOF)) {
+		return 0, false, err
+	}
+	if n = scanBytes(b); err == nil && n > len(b)-trailerBytes { // a trailer could begin in the last bytes
+		n = scanBytes(b[:len(b)-trailerBytes])
+	}
+	if at := trailerAt(b[:min(len(b), n+trailerBytes)]); inScan && at >= 0 && at <= n {
+		return at, true, nil
+	}
+	return n, false, nil
+}
+
+// trailerBytes is the length of the signature that trailerAt finds.
+const trailerBytes = 16
+
+// trailerAt returns where the data of a Samsung phone or a video begins, or -1. In panoramas it follows the pixels without an end
+// marker. Samsung's data begins with two zeros, a type, and a name after its length in four bytes.
+func trailerAt(b []byte) int {
+	isName := func(s []byte) bool {
+		return !slices.ContainsFunc(s, func(c byte) bool { return c != '_' && isNoLetter(rune(c)) })
+	}
+	for at := 0; ; at++ {
+		i := bytes.Index(b[at:], []byte{0, 0})
+		if at += i; i < 0 || len(b)-at < trailerBytes {
+			return -1
+		}
+		if s := b[at:]; string(s[4:8]) == "ftyp" || s[4] >= 8 && string(s[5:8]) == "\x00\x00\x00" && isName(s[8:trailerBytes]) {
+			return at
 		}
 	}
 }
@@ -138,6 +181,7 @@ func (c *cleaner) keptMetadata(marker byte, body []byte) []byte {
 	case marker == markerExif && begins(exifPrefix) && c.noteOrientation(body):
 		return append([]byte(exifPrefix), c.orientation.exif()...)
 	case marker == markerICC && begins(iccPrefix):
+		c.hasProfile = true
 		// A profile in one segment is number 1 of 1. Its header has the colour space at offset 16.
 		if begins(iccPrefix+"\x01\x01") && len(body) >= 34 && len(body) <= maxPreviewProfile && string(body[30:34]) == "RGB " {
 			c.profile = append(segmentHeader(marker, body), body...)

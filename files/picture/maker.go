@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"os/exec"
+	"slices"
 	"time"
 )
 
@@ -37,6 +38,8 @@ type Config struct {
 	InProcess bool
 	// Timeout ends a child; 0 = 10 s.
 	Timeout time.Duration
+	// Vips is the path of libvips' command; "" = none. A child uses it for HEIF, huge pictures and colour profiles.
+	Vips string
 }
 
 // Maker makes previews in child processes, so that a faulty decoder cannot end the node. It has no goroutine and no
@@ -51,7 +54,12 @@ func NewMaker(c Config) *Maker {
 	return &Maker{config: c}
 }
 
-// Preview returns the first frame of a picture, upright and reduced to at most 800 pixels on its longer side. After an
+// Decodes reports whether files of a type get a preview.
+func (m *Maker) Decodes(contentType string) bool {
+	return HasPreview(contentType) || m.config.Vips != "" && !m.config.InProcess && slices.Contains(vipsTypes, contentType)
+}
+
+// Preview returns the first frame of a picture, upright and reduced to at most the pixels of 800 by 800. After an
 // error the file has no preview. src should be a file: the call does not return while a Read blocks.
 func (m *Maker) Preview(ctx context.Context, src io.Reader, contentType string) (Preview, error) {
 	return m.run(ctx, src, contentType, whole)
@@ -63,7 +71,7 @@ func (m *Maker) Square(ctx context.Context, src io.Reader, contentType string) (
 }
 
 func (m *Maker) run(ctx context.Context, src io.Reader, contentType string, s shape) (Preview, error) {
-	if !HasPreview(contentType) {
+	if !m.Decodes(contentType) {
 		return Preview{}, ErrUnsupported
 	}
 	if m.config.InProcess {
@@ -83,7 +91,7 @@ func (m *Maker) runChild(ctx context.Context, src io.Reader, contentType string,
 	answer, reason := &headWriter{limit: maxAnswerBytes}, &headWriter{limit: maxReasonBytes}
 	cmd := exec.CommandContext(ctx, program, childCommand, string(s), contentType)
 	cmd.Args[0] = "madang"
-	cmd.Env = []string{} // the environment of the node may hold secrets
+	cmd.Env = []string{vipsVariable + "=" + m.config.Vips} // the environment of the node may hold secrets
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = src, answer, reason
 	err = cmd.Run()
 	switch {

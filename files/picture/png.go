@@ -3,6 +3,7 @@ package picture
 import (
 	"encoding/binary"
 	"hash/crc32"
+	"image"
 	"io"
 	"math"
 	"slices"
@@ -43,8 +44,9 @@ func (c *cleaner) cleanPNG() error {
 			return damaged("a chunk has an invalid name or length")
 		case slices.Contains(keptPNGChunks, name):
 			c.hasPixels = c.hasPixels || name == "IDAT"
+			c.hasProfile = c.hasProfile || name == "iCCP"
 			c.write(header)
-			err = c.pass(c.out, size+crcBytes)
+			err = c.passPNGChunk(name, size)
 		case name == "eXIf":
 			err = c.cleanPNGExif(size)
 		case name[0] <= 'Z':
@@ -56,6 +58,18 @@ func (c *cleaner) cleanPNG() error {
 			return err
 		}
 	}
+}
+
+// passPNGChunk copies the content of a chunk, and records the size of the picture.
+func (c *cleaner) passPNGChunk(name string, size int64) error {
+	if name == "IHDR" && size >= 8 {
+		b, err := c.in.Peek(8)
+		if err != nil {
+			return err
+		}
+		c.stored = image.Pt(int(binary.BigEndian.Uint32(b)), int(binary.BigEndian.Uint32(b[4:])))
+	}
+	return c.pass(c.out, size+crcBytes)
 }
 
 func isNoLetter(r rune) bool { return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') }

@@ -2,12 +2,14 @@ package picture
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"image"
 	"image/gif"
 	"image/jpeg"
 	"image/png"
 	"io"
+	"math"
 	"slices"
 
 	"github.com/bbrks/go-blurhash"
@@ -24,10 +26,12 @@ const (
 )
 
 const (
-	previewSide  = 800
-	squareSide   = 256
-	blurhashSide = 32
-	jpegQuality  = 80
+	previewSide   = 800
+	narrowSide    = 320  // a long picture keeps this width, within the pixels of a square of previewSide
+	maxLongerSide = 4096 // the largest texture of older phones
+	squareSide    = 256
+	blurhashSide  = 32
+	jpegQuality   = 80
 
 	maxFileBytes = 100 << 20
 	maxPixels    = 128_000_000
@@ -52,16 +56,20 @@ func render(src io.Reader, contentType string, s shape) (Preview, error) {
 	if limited.N == 0 {
 		return Preview{}, fmt.Errorf("the file has more than %d MiB", maxFileBytes>>20)
 	}
-	picture, err := decodePixels(file.Bytes(), contentType)
-	if err != nil {
+	size := look.orientation.size(look.stored)
+	picture, isConverted := decodeByVips(file.Bytes(), contentType, look, s)
+	if isConverted {
+		look, size = appearance{}, cmp.Or(size, picture.canvas)
+	} else if picture, err = decodePixels(file.Bytes(), contentType); err != nil {
 		return Preview{}, err
+	} else {
+		size = look.orientation.size(picture.canvas)
 	}
-	part, side := image.Rectangle{Max: picture.canvas}, previewSide
+	part, side := image.Rectangle{Max: picture.canvas}, longerSide(picture.canvas)
 	if s == square {
 		part, side = centredSquare(picture.canvas), squareSide
 	}
 	thumb := look.orientation.apply(picture.scale(part, side))
-	size := look.orientation.size(picture.canvas)
 	p := Preview{Width: size.X, Height: size.Y}
 	if p.Blurhash, err = blurhashOf(thumb); err != nil {
 		return Preview{}, err
@@ -103,6 +111,12 @@ func decodePixels(file []byte, contentType string) (source, error) {
 		return s, fmt.Errorf("cannot decode the picture: %w", err)
 	}
 	return s, nil
+}
+
+// longerSide returns the longer side of the preview of a picture. Pages crop a long screenshot, so its preview must stay wide.
+func longerSide(size image.Point) int {
+	ratio := float64(max(size.X, size.Y, 1)) / float64(max(min(size.X, size.Y), 1))
+	return max(previewSide, int(min(narrowSide*ratio, previewSide*math.Sqrt(ratio), maxLongerSide)))
 }
 
 func centredSquare(size image.Point) image.Rectangle {

@@ -45,8 +45,9 @@ func TestThumbnails(t *testing.T) {
 		size, thumb       image.Point
 		colours, wantType string
 	}{
-		{"reduced", asJPEG(quarters(1700, 170)), whole, image.Pt(1700, 170), image.Pt(800, 80), "rgby", typeJPEG},
-		{"thin", asPNG(quarters(2, 9000).SubImage(image.Rect(0, 0, 1, 9000))), whole, image.Pt(1, 9000), image.Pt(1, 800), "rrbb", typeJPEG},
+		{"reduced", asJPEG(quarters(1000, 450)), whole, image.Pt(1000, 450), image.Pt(800, 360), "rgby", typeJPEG},
+		{"long", asJPEG(quarters(330, 1320)), whole, image.Pt(330, 1320), image.Pt(320, 1280), "rgby", typeJPEG},
+		{"thin", asPNG(quarters(2, 9000).SubImage(image.Rect(0, 0, 1, 9000))), whole, image.Pt(1, 9000), image.Pt(1, 4096), "rrbb", typeJPEG},
 		{"16 bits", asPNG(deep), whole, image.Pt(64, 32), image.Pt(64, 32), "rgby", typeJPEG},
 		{"no end marker", jpg[:len(jpg)-2], whole, image.Pt(64, 32), image.Pt(64, 32), "rgby", typeJPEG},
 		{"transparent", sample("transparent.webp"), whole, image.Pt(64, 32), image.Pt(64, 32), "-gby", typePNG},
@@ -82,6 +83,26 @@ func TestPreviewKeepsOnlyAnRGBProfile(t *testing.T) {
 		p := must(render(bytes.NewReader(withSegments(asJPEG(quarters(64, 32)), profile)), typeJPEG, whole))
 		if bytes.Contains(p.Thumb, profile) != want || quartersOf(thumbOf(t, p)) != "rgby" {
 			t.Errorf("the profile for %s should be kept: %v", space, want)
+		}
+	}
+}
+
+func TestLongPreviewHasNoMorePixelsThanASquare(t *testing.T) {
+	for _, size := range []image.Point{{720, 8000}, {1080, 30000}, {16000, 3600}} {
+		if got := fit(size, longerSide(size)); got.X*got.Y > (previewSide+1)*(previewSide+1) || min(got.X, got.Y) < 140 {
+			t.Errorf("%v becomes %v", size, got)
+		}
+	}
+}
+
+func TestSizeInHeader(t *testing.T) {
+	for name, plain := range samples() {
+		want := image.Pt(32, 64)
+		if typeOf(plain) == typeWebP {
+			want = image.Point{}
+		}
+		if got := SizeInHeader(bytes.NewReader(tagged(plain, cameraExif(binary.BigEndian, 6))), typeOf(plain)); got != want {
+			t.Errorf("%s: %v", name, got)
 		}
 	}
 }

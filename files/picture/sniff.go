@@ -24,7 +24,7 @@ const (
 // inlineTypes lists the types that a browser shows or plays without running a script.
 var inlineTypes = []string{
 	typeJPEG, typePNG, typeGIF, typeWebP, "image/avif",
-	"audio/aac", "audio/flac", "audio/mp4", "audio/mpeg", "audio/ogg", "audio/wav",
+	"audio/3gpp", "audio/aac", "audio/flac", "audio/mp4", "audio/mpeg", "audio/ogg", "audio/wav", "audio/webm",
 	"video/3gpp", "video/mp4", "video/ogg", "video/quicktime", "video/webm",
 }
 
@@ -53,7 +53,7 @@ func Sniff(head []byte) (contentType string, inline bool) {
 // application/octet-stream.
 func Inline(contentType string) bool { return slices.Contains(inlineTypes, contentType) }
 
-// HasPreview reports whether a Maker can decode files of a type.
+// HasPreview reports whether each Maker can decode files of a type, also without libvips.
 func HasPreview(contentType string) bool {
 	return contentType == typeJPEG || contentType == typePNG || contentType == typeGIF || contentType == typeWebP
 }

@@ -2,6 +2,7 @@ package picture
 
 import (
 	"os"
+	"os/exec"
 	"runtime/debug"
 	"slices"
 	"syscall"
@@ -9,6 +10,9 @@ import (
 
 // ownProgram returns a path of the running binary. It stays valid when an upgrade replaces the file.
 func ownProgram() (string, error) { return "/proc/self/exe", nil }
+
+// endWithParent makes the kernel kill a command when its parent ends. The child calls it from its main thread.
+func endWithParent(cmd *exec.Cmd) { cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} }
 
 // limitMemory makes allocations above childMemory fail. The systemd unit allows prlimit64, which Setrlimit calls.
 func limitMemory() error {

@@ -63,6 +63,7 @@ func (c *cleaner) cleanWebPChunk(name string, size int64, inFrame bool) error {
 	switch {
 	case name == "VP8 ", name == "VP8L", name == "ALPH", name == "ICCP", name == "ANIM":
 		c.hasPixels = c.hasPixels || name == "VP8 " || name == "VP8L"
+		c.hasProfile = c.hasProfile || name == "ICCP"
 		c.write(chunkHeader(name, size))
 		return c.pass(c.out, size)
 	case name == "VP8X" && size == canvasBytes:

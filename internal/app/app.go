@@ -25,6 +25,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"os/exec"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -199,6 +200,7 @@ func New(cfg *config.Config, o Options) (app *App, err error) {
 	}
 	backlog := logs.BacklogOf(o.Logger)
 	o.Logger = logs.ForNode(o.Logger, nodeName(cfg))
+	o.Pictures.Vips, _ = exec.LookPath("vips") // without it, fewer pictures get a preview
 	a := &App{
 		cfg: cfg, log: o.Logger, version: o.Version, listen: o.Listen, dial: o.DialHooks,
 		failed: make(chan error, 1), ready: make(chan struct{}), giveWay: make(chan struct{}, 1),

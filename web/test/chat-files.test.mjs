@@ -355,7 +355,7 @@ test('users and owners set and remove avatars', async (t) => {
 test('the tray warns of a file that keeps its location', async (t) => {
   const { page } = await meet(t, 'Hedy')
   const warning = page.getByText('They may show where they were taken.')
-  for (const [name, mimeType] of [['beach.HEIC', 'application/octet-stream'], ['waves.mp4', 'video/mp4']]) {
+  for (const [name, mimeType] of [['beach.jxl', 'image/jxl'], ['waves.avi', 'video/x-msvideo']]) {
     await choose(page, button(page, 'Attach files'), [picture(`${name}.png`), { name, mimeType, buffer: Buffer.from('bytes') }])
     await warning.waitFor()
     await checkAccess(page)

@@ -8,7 +8,7 @@ const en = {
   tooLarge: (name: string, limit: string) => `${name} is too large. Files can be up to ${limit}.`,
   tooMany: (most: number) => `You can attach up to ${most} files at once.`,
   unreadable: (name: string) => `${name} can’t be sent. It’s empty, or a folder.`,
-  keepsLocation: 'Videos and some photos, such as HEIC, are sent unchanged. They may show where they were taken.',
+  keepsLocation: 'Some formats, such as AVI, are sent unchanged. They may show where they were taken.',
 
   previous: 'Previous',
   next: 'Next',
@@ -31,7 +31,7 @@ const ko: typeof en = {
   tooLarge: (name, limit) => `${name} 파일이 너무 큽니다. ${limit}까지 보낼 수 있어요.`,
   tooMany: most => `한 번에 ${most}개까지 첨부할 수 있어요.`,
   unreadable: name => `빈 파일이나 폴더는 보낼 수 없어요. (${name})`,
-  keepsLocation: '동영상과 HEIC 등 일부 사진은 원본 그대로 전송되어 촬영 위치가 포함될 수 있어요.',
+  keepsLocation: 'AVI 등 일부 형식은 원본 그대로 전송되어 촬영 위치가 포함될 수 있어요.',
 
   previous: '이전',
   next: '다음',

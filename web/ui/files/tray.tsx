@@ -76,9 +76,9 @@ export function Tray({ picked, limits, input, field }: Props) {
 }
 
 // mayKeepLocation reports whether a file is a video or a picture from which the node cannot remove a location. GIF and SVG
-// do not come from cameras. Some browsers give a HEIC file no type.
-function mayKeepLocation({ name, type }: File): boolean {
-  return /^(video\/|image\/(?!jpeg|png|webp|gif|svg))/.test(type) || /\.hei[cf]$/i.test(name)
+// do not come from cameras.
+function mayKeepLocation({ type }: File): boolean {
+  return /^(video\/(?!mp4|quicktime|3gpp|webm|(x-)?matroska)|image\/(?!jpeg|png|webp|hei[cf]|avif|tiff|.*dng|gif|svg))/.test(type)
 }
 
 // useArrivals takes the files that are pasted or dropped in the room or thread around an element. It reports a drag above it.
