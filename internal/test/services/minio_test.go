@@ -21,8 +21,8 @@ import (
 	"github.com/madang-chat/madang/internal/test/webtest"
 )
 
-// startMinIO returns the URL of a bucket, and the file with its key.
-func startMinIO(t *testing.T) (url, key string) {
+// startMinIO returns the URL of a bucket, the file with its key, and a client.
+func startMinIO(t *testing.T) (url, key string, client *minio.Client) {
 	t.Helper()
 	address := porttest.Free(t)
 	client, err := minio.New(address, &minio.Options{Creds: credentials.NewStaticV4(weedKey, weedSecret, ""), MaxRetries: 1})
@@ -32,7 +32,7 @@ func startMinIO(t *testing.T) (url, key string) {
 	startServer(t, func() bool { return client.MakeBucket(t.Context(), "backups", minio.MakeBucketOptions{}) == nil },
 		"env", "MINIO_ROOT_USER="+weedKey, "MINIO_ROOT_PASSWORD="+weedSecret, "MINIO_UPDATE=off", "MINIO_BROWSER=off",
 		find(t, "minio"), "server", "--address", address, "--certs-dir", t.TempDir(), t.TempDir())
-	return "http://" + address + "/backups", keyFile(t, weedKey, weedSecret)
+	return "http://" + address + "/backups", keyFile(t, weedKey, weedSecret), client
 }
 
 // restoreAt runs a node with a moment of a backup.
@@ -71,7 +71,7 @@ func expectSmallLoss(t *testing.T, flags []string, acked []time.Time) {
 }
 
 func TestContinuousBackupInMinIO(t *testing.T) {
-	url, key := startMinIO(t)
+	url, key, _ := startMinIO(t)
 	flagsOf := func(prefix string) []string {
 		return []string{"--set", "backup.url=" + url + prefix, "--set", "backup.credentials_file=" + key}
 	}
@@ -113,4 +113,28 @@ func TestContinuousBackupInMinIO(t *testing.T) {
 		nodes[1].Kill()
 		expectSmallLoss(t, flags, acked)
 	})
+}
+
+func TestDeletedFileLeavesNoVersionInMinIO(t *testing.T) {
+	url, key, client := startMinIO(t)
+	if err := client.EnableVersioning(t.Context(), "backups"); err != nil {
+		t.Fatal(err)
+	}
+	versions := func() (n int) {
+		for o := range client.ListObjectsIter(t.Context(), "backups", minio.ListObjectsOptions{Recursive: true, WithVersions: true}) {
+			if n++; o.Err != nil {
+				t.Fatal(o.Err)
+			}
+		}
+		return n
+	}
+	ann := logIn(t, process.Start(t, process.Build(t), t.TempDir(), "--set", "files.s3.url="+url+"/files", "--set", "files.s3.credentials_file="+key))
+	kept, _ := ann.send([]byte("kept"))
+	_, message := ann.send([]byte("deleted"))
+	if n := versions(); n != 2 {
+		t.Fatalf("two files have %d versions", n)
+	}
+	ann.expect(http.StatusOK, "DELETE "+message, "")
+	sim.Eventually(t, "the bucket has neither the version nor a delete marker", func() bool { return versions() == 1 })
+	ann.expectFile(kept, []byte("kept"))
 }
