@@ -6,9 +6,11 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"strings"
 	"testing"
 	"time"
+	"unicode/utf8"
 )
 
 // FuzzRequest sends arbitrary HTTP requests. The answer must be one of the API, and never an internal error.
@@ -42,6 +44,21 @@ func FuzzRequest(f *testing.F) {
 		}
 		if kind := w.Header().Get("Content-Type"); strings.HasSuffix(kind, "json") && w.Body.Len() > 0 && !json.Valid(w.Body.Bytes()) {
 			t.Fatalf("%q: %q is no JSON", text, w.Body)
+		}
+	})
+}
+
+func FuzzFileName(f *testing.F) {
+	for _, name := range []string{"a b.txt", "%ED%95%9C.png", "50%.txt", "%22a%22 b", "%FF"} {
+		f.Add(name)
+	}
+	f.Fuzz(func(t *testing.T, name string) {
+		if !utf8.ValidString(name) {
+			decodeFileName(name)
+		} else if got := decodeFileName(strings.ReplaceAll(url.QueryEscape(name), "+", "%20")); got != name {
+			t.Fatalf("%q, encoded, is read as %q", name, got)
+		} else if got := decodeFileName(name); !utf8.ValidString(got) {
+			t.Fatalf("%q is read as %q", name, got)
 		}
 	})
 }

@@ -14,7 +14,7 @@ import (
 
 func TestQueue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, finish := &Service{decoders: turns.NewFair[storage.UserKey](1, 1)}, make(chan error)
+		s, finish := &Service{cfg: Config{Pictures: picture.NewMaker(picture.Config{})}, decoders: turns.NewFair[storage.UserKey](1, 1)}, make(chan error)
 		start := func(ctx context.Context, user string) chan error {
 			done := make(chan error, 1)
 			go func() {
@@ -47,7 +47,7 @@ func TestQueue(t *testing.T) {
 
 func TestUnsupportedFileDoesNotWaitForADecoder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &Service{decoders: turns.NewFair[storage.UserKey](1, 1)}
+		s := &Service{cfg: Config{Pictures: picture.NewMaker(picture.Config{})}, decoders: turns.NewFair[storage.UserKey](1, 1)}
 		if err := s.decoders.Acquire(t.Context(), storage.UserKey{User: "ann"}); err != nil {
 			t.Fatal(err)
 		}

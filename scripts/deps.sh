@@ -53,7 +53,6 @@ for what in "${@:-test}"; do
 		need mogrify imagemagick
 		need ffmpeg ffmpeg
 		need vips libvips-tools
-		need mvn maven
 		need promtool prometheus
 		[ -x /usr/sbin/haproxy ] || need haproxy haproxy
 		[ -e /usr/lib/nginx/modules/ngx_stream_module.so ] || missing="$missing nginx libnginx-mod-stream"

@@ -44,7 +44,7 @@ func (p *parser) boxes(s span) iter.Seq[box] {
 	}
 }
 
-// find returns the content of the first box at a path. It is empty if there is none.
+// find returns the content of the first box at a path, or an empty span.
 func (p *parser) find(s span, path ...string) span {
 	if len(path) == 0 {
 		return s

@@ -415,6 +415,7 @@ func FuzzVerifyToken(f *testing.F) {
 	f.Add(mint(f, "EdDSA", edKey, with()))
 	f.Fuzz(func(t *testing.T, s string) {
 		looksLikeToken([]byte(s))
+		DecodeToken(s)
 		id, err := c.VerifyToken(t.Context(), s)
 		if err == nil {
 			t.Fatalf("accepted as %+v", id)
