@@ -45,7 +45,7 @@ func (c *Calls) infoFor(r *storage.Room, id auth.Identity, role storage.Role) (i
 			return info, err
 		}
 	}
-	info = infoOf(r, role)
+	info = c.infoOf(r, role)
 	info.OwnFields, err = c.ownFields(&x)
 	return info, err
 }

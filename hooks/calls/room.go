@@ -106,13 +106,13 @@ func beforeSendOf(r *storage.Room) string {
 	return r.BeforeSend.String()
 }
 
-func infoOf(r *storage.Room, role storage.Role) RoomInfo {
+func (c *Calls) infoOf(r *storage.Room, role storage.Role) RoomInfo {
 	return RoomInfo{
 		History: historyOf(r), BeforeSend: beforeSendOf(r), Attributes: attributesOf(r.Attributes),
 		Room: r.Key.Room, Kind: r.Kind.String(), Name: r.Name, Guest: r.GuestMay().String(), Frozen: r.Frozen,
 		SlowMode: r.Slow, State: r.StateBy.String(), StateInterval: r.StateMS, LiveInterval: r.LiveMS,
 		NotifyDefault: notifyName(r.Notify),
-		Pinned:        r.VisiblePins(), Members: r.Members, Head: r.Head.Seq, N: r.Head.N, First: r.Head.First, CreatedAt: r.Made, Role: role,
+		Pinned:        c.readablePins(r), Members: r.Members, Head: r.Head.Seq, N: r.Head.N, First: r.Head.First, CreatedAt: r.Made, Role: role,
 	}
 }
 
@@ -204,7 +204,7 @@ func (c *Calls) RoomCreate(ctx context.Context, id auth.Identity, in RoomCreateI
 	if err != nil {
 		return RoomInfo{}, c.StoreError(err)
 	}
-	info := infoOf(room, role)
+	info := c.infoOf(room, role)
 	info.Pending = res.Pending
 	return info, nil
 }

@@ -243,17 +243,17 @@ func (w *world) endMessages(how string, ttl int) {
 		return ttl == 0 && match == word+"reaction" && strings.Contains(a.body, `"type":"reaction"`)
 	})
 	for _, r := range more {
-		sim.Eventually(w.t, "the pin and the count of replies are gone", func() bool {
-			sim.Sleep(w.t, time.Second)
-			var room struct{ Pinned []uint64 }
-			in := params{"room": r.params["room"]}
-			_ = json.Unmarshal([]byte(w.call("room.get", "bob", in).Body), &room) // readAll has checked the answer
-			return !slices.Contains(room.Pinned, r.params["seq"].(uint64))
-		})
+		var room struct{ Pinned []uint64 }
+		in := params{"room": r.params["room"]}
+		_ = json.Unmarshal([]byte(w.call("room.get", "bob", in).Body), &room) // readAll has checked the answer
+		if slices.Contains(room.Pinned, r.params["seq"].(uint64)) {
+			w.t.Errorf("a message that is %s is still pinned in %s", how, in["room"])
+		}
 	}
-	if body := w.call("history", "bob", params{"room": direct}).Body; strings.Contains(body, `"replies"`) {
-		w.t.Errorf("a reply that is %s still counts: %s", how, body)
-	}
+	sim.Eventually(w.t, "a reply that is "+how+" no longer counts", func() bool { // the leader's next pass lowers the count
+		sim.Sleep(w.t, time.Second)
+		return !strings.Contains(w.call("history", "bob", params{"room": direct}).Body, `"replies"`)
+	})
 }
 
 func (w *world) erase(marks []string, wake func() string) {
