@@ -40,7 +40,7 @@ const (
 // Reading is the decision whether an identity may read a room.
 type Reading struct {
 	Verdict Verdict
-	Room    *storage.Room // as the reader sees it; nil for NoRoom, and for inboxes and broadcasts
+	Room    *storage.Room // as the reader sees it; nil for NoRoom, for a stranger, and for inboxes and broadcasts
 	Role    storage.Role  // of an allowed reader; "" = not a member
 	BanLeft int64         // with Banned, the ms until the ban ends; 0 = it does not end
 
@@ -53,7 +53,7 @@ type Reading struct {
 // lets them subscribe only as members.
 func (a Access) Read(id identity.Identity, k storage.RoomKey) (Reading, error) {
 	r, err := a.read(&id, k, needRole)
-	if r.Verdict == NotMember || r.Verdict == Audited {
+	if r.Room != nil && (r.Verdict == NotMember || r.Verdict == Audited) {
 		var isOperator bool
 		if isOperator, err = a.readsAsOperator(&id, r.Room); isOperator {
 			r.Verdict = Allowed
@@ -111,6 +111,12 @@ func (a Access) read(id *identity.Identity, k storage.RoomKey, needs need) (Read
 		}
 		return Reading{Verdict: Allowed}, nil
 	}
+	switch isStranger := IsStranger(id, k.Room); {
+	case isStranger && id.Guest:
+		return Reading{Verdict: ClosedToGuests}, nil
+	case isStranger:
+		return Reading{Verdict: NotMember}, nil
+	}
 	room, err := a.Rooms.Room(k)
 	if err != nil || room == nil {
 		return Reading{Verdict: NoRoom}, err
@@ -137,6 +143,13 @@ func (a Access) read(id *identity.Identity, k storage.RoomKey, needs need) (Read
 		return Reading{Verdict: Audited, Room: room}, nil
 	}
 	return Reading{Verdict: NotMember, Room: room}, nil
+}
+
+// IsStranger reports whether room is a direct room of other users, to which id has no access. Anybody can compute the
+// name of such a room. So a stranger is refused by the name alone, and does not learn whether the room exists.
+func IsStranger(id *identity.Identity, room string) bool {
+	one, other, isDirect := topic.SplitDirect(room)
+	return isDirect && !id.Admin && !id.Auditor && !id.Service && (id.Guest || id.User != one && id.User != other)
 }
 
 // BanLeft reports whether a ban in m, the state of id in a room, keeps id from reading it now. It also returns the ms
@@ -177,6 +190,9 @@ func (a Access) Joined(id identity.Identity, k storage.RoomKey) (bool, error) {
 // MayWriteLive returns why id may not send live values to the room, nil if it may. Live values are not in the log, so
 // the checks that the log makes for messages are made here. The caller has checked that a guest may write.
 func (a Access) MayWriteLive(id identity.Identity, k storage.RoomKey) *problem.Problem {
+	if IsStranger(&id, k.Room) {
+		return problem.New(problem.NotMember, "")
+	}
 	r, err := a.Rooms.Room(k)
 	if err != nil {
 		return problem.From(err)

@@ -9,8 +9,12 @@ import (
 	"github.com/madang-chat/madang/storage/command"
 )
 
-// roomKey returns the key of a room in the caller's namespace. An invalid name is not_found.
+// roomKey returns the key of a room in the caller's namespace. An invalid name is not_found, and a user who is a
+// stranger to a direct room is not_member. Each call has its own refusal for guests.
 func roomKey(id auth.Identity, room string) (storage.RoomKey, error) {
+	if !id.Guest && hooks.IsStranger(&id, room) {
+		return storage.RoomKey{}, problem.New(problem.NotMember, "")
+	}
 	if !topic.IsRoom(room) {
 		return storage.RoomKey{}, topic.BadRoom(room)
 	}
@@ -18,6 +22,14 @@ func roomKey(id auth.Identity, room string) (storage.RoomKey, error) {
 		return storage.RoomKey{}, hooks.RefuseVisitor(id, "use this room")
 	}
 	return storage.RoomKey{NS: id.Namespace, Room: room}, nil
+}
+
+// managedRoomKey is roomKey for calls that need a role or an invitation. Their refusal is forbidden.
+func managedRoomKey(id auth.Identity, room string) (storage.RoomKey, error) {
+	if hooks.IsStranger(&id, room) {
+		return storage.RoomKey{}, problem.New(problem.Forbidden, "A direct room belongs to its two users, and you are not one of them.")
+	}
+	return roomKey(id, room)
 }
 
 // unreachable refuses to create a room or user (what) whose name cannot stand in the path of a URL.

@@ -251,7 +251,7 @@ func TestPost(t *testing.T) {
 		{"no name", "bob", PostInput{Room: "a/b", Body: []byte(`x`)}, Posted{}, problem.NotFound},
 		{"direct", "bob", PostInput{Room: "dm~alice~bob", Body: []byte(`x`)}, Posted{Seq: 1}, ""},
 		{"direct, of others", "carol", PostInput{Room: "dm~alice~bob", Body: []byte(`x`)}, Posted{}, problem.NotMember},
-		{"direct, of others, new", "carol", PostInput{Room: "dm~alice~zoe", Body: []byte(`x`)}, Posted{}, problem.NotFound},
+		{"direct, of others, new", "carol", PostInput{Room: "dm~alice~zoe", Body: []byte(`x`)}, Posted{}, problem.NotMember},
 		{"private", "carol", PostInput{Room: "priv", Body: []byte(`x`)}, Posted{}, problem.NotMember},
 		{"member", "bob", PostInput{Room: "priv", Body: []byte(`x`)}, Posted{Seq: 2}, ""},
 		{"admin", "admin", PostInput{Room: "priv", Body: []byte(`x`)}, Posted{Seq: 3}, ""},

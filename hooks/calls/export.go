@@ -174,7 +174,7 @@ func (c *Calls) ExportRoom(id auth.Identity, name string) (*Export, error) {
 	if err := hooks.RefuseGuest(id, "export rooms"); err != nil {
 		return nil, err
 	}
-	k, err := roomKey(id, name)
+	k, err := managedRoomKey(id, name)
 	if err != nil {
 		return nil, err
 	}

@@ -3,6 +3,7 @@ package calls
 import (
 	"context"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/auth"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -90,6 +91,9 @@ func (c *Calls) appendInvitation(all []Invitation, id auth.Identity, s storage.I
 func (c *Calls) Decline(ctx context.Context, id auth.Identity, in RoomInput) (Declined, error) {
 	if err := onlyUsers(id, "invitations"); err != nil {
 		return Declined{}, err
+	}
+	if hooks.IsStranger(&id, in.Room) {
+		return Declined{Room: in.Room}, nil
 	}
 	k, err := roomKey(id, in.Room)
 	if err != nil {

@@ -25,7 +25,7 @@ func (c *Calls) RoomJoin(ctx context.Context, id auth.Identity, in RoomInput) (M
 	if err := hooks.RefuseGuest(id, "join rooms"); err != nil {
 		return Membership{}, err
 	}
-	k, err := roomKey(id, in.Room)
+	k, err := managedRoomKey(id, in.Room)
 	if err != nil {
 		return Membership{}, err
 	}
@@ -53,6 +53,9 @@ func (c *Calls) RoomJoin(ctx context.Context, id auth.Identity, in RoomInput) (M
 func (c *Calls) RoomLeave(ctx context.Context, id auth.Identity, in RoomInput) (Membership, error) {
 	if err := hooks.RefuseGuest(id, "leave rooms"); err != nil {
 		return Membership{}, err
+	}
+	if hooks.IsStranger(&id, in.Room) {
+		return Membership{Room: in.Room}, nil
 	}
 	k, err := roomKey(id, in.Room)
 	if err != nil {

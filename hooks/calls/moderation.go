@@ -249,7 +249,7 @@ func (c *Calls) commitAction(ctx context.Context, id auth.Identity, room string,
 	if err := hooks.RefuseGuest(id, "moderate rooms"); err != nil {
 		return Acted{}, err
 	}
-	k, err := roomKey(id, room)
+	k, err := managedRoomKey(id, room)
 	if err != nil {
 		return Acted{}, err
 	}

@@ -231,7 +231,7 @@ func (c *Calls) RoomSet(ctx context.Context, id auth.Identity, in RoomSetInput) 
 	if err := hooks.RefuseGuest(id, "change rooms"); err != nil {
 		return RoomInfo{}, err
 	}
-	k, err := roomKey(id, in.Room)
+	k, err := managedRoomKey(id, in.Room)
 	if err != nil {
 		return RoomInfo{}, err
 	}
@@ -317,7 +317,7 @@ func (c *Calls) RoomDelete(ctx context.Context, id auth.Identity, in RoomInput) 
 	if err := hooks.RefuseGuest(id, "delete rooms"); err != nil {
 		return RoomDeleted{}, err
 	}
-	k, err := roomKey(id, in.Room)
+	k, err := managedRoomKey(id, in.Room)
 	if err != nil {
 		return RoomDeleted{}, err
 	}
