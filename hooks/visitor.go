@@ -17,11 +17,11 @@ import (
 
 // Names in the namespace of a support desk.
 const (
-	DeskRoom      = "desk"        // the private room of the operators
-	DeskSettings  = "settings"    // the state key of that room that admins set
-	TalkPrefix    = "talk."       // with an id, the room of a conversation
-	VisitorPrefix = "visitor."    // with the same id, its visitor
-	SupportUser   = "svc~support" // the owner of these rooms
+	DeskRoom      = "desk"                // the private room of the operators
+	DeskSettings  = "settings"            // the state key of that room that admins set
+	TalkPrefix    = "talk."               // with an id, the room of a conversation
+	VisitorPrefix = command.VisitorPrefix // with the same id, its visitor
+	SupportUser   = command.SupportUser   // the owner of these rooms
 )
 
 // Desks has the namespaces that have a support desk.

@@ -16,7 +16,7 @@ const TypeDelete = command.TypeDelete
 func (t *tx) referencedMessage(d *draft, seq uint64) (*Entry, command.Result) {
 	h := &d.head
 	if seq < h.First || seq > h.Seq || h.Index(seq) == h.Index(seq+1) {
-		return nil, command.Result{Outcome: command.NotFound, Detail: fmt.Sprintf("room %q has no message %d", d.key.Room, seq)}
+		return nil, noSuchMessage(d.key, seq)
 	}
 	e := t.entry(d, seq)
 	if e == nil {
@@ -26,6 +26,10 @@ func (t *tx) referencedMessage(d *draft, seq uint64) (*Entry, command.Result) {
 		return nil, command.Result{Outcome: command.Conflict, Detail: fmt.Sprintf("entry %d is not a message", seq)}
 	}
 	return e, command.Result{}
+}
+
+func noSuchMessage(k RoomKey, seq uint64) command.Result {
+	return command.Result{Outcome: command.NotFound, Detail: fmt.Sprintf("room %q has no message %d", k.Room, seq)}
 }
 
 // unexpiredMessage is like referencedMessage, but also refuses expired messages. It is for entries that add something to a

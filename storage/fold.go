@@ -77,6 +77,9 @@ func (t *tx) deleteFolds(k RoomKey, from, to uint64) {
 // that updates this message after the entry was appended. repeated is true if no entry is to be appended: the reaction
 // has been counted already.
 func (t *tx) checkReference(d *draft, c *command.Append, role Role) (do func(e *Entry), repeated bool, r command.Result) {
+	if (c.Type == TypeDelete || changesMessage(c.Type)) && t.isHiddenFrom(d, c.From, c.Target) {
+		return nil, false, noSuchMessage(d.key, c.Target)
+	}
 	switch c.Type {
 	case TypeDelete:
 		target, r := t.messageToDelete(d, c, role)

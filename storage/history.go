@@ -24,6 +24,12 @@ func (st *settings) FirstVisible(m command.Member, readsEarlier bool) (seq uint6
 	return seq
 }
 
+// isHiddenFrom reports whether an entry is before the history that a user sees, who therefore cannot change it.
+func (t *tx) isHiddenFrom(d *draft, by command.Actor, seq uint64) bool {
+	hasLimits := d.settings.HistoryFrom > 0 || d.settings.Clears > 0
+	return t.level >= 4 && hasLimits && !by.Admin && seq < d.settings.FirstVisible(t.member(d, by.User), false)
+}
+
 // historyFromAfter returns settings.HistoryFrom after a RoomSet that leaves the room with the given kind.
 func historyFromAfter(d *draft, c *command.RoomSet, kind command.RoomKind) (uint64, command.Result) {
 	hides := d.settings.HistoryFrom > 0 && kind == command.Private

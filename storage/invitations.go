@@ -97,9 +97,13 @@ func (t *tx) addInvitation(d *draft, c *command.Moderate) command.Result {
 	t.indexName(d.key, c.By.User, 0)
 	t.set(invitedKey(d.key, c.User), encodeRecord(Invitation{By: c.By.User, At: t.now}))
 	name := command.AppendString([]byte(`,"name":`), d.settings.Name)
+	reason := c.Reason
+	if t.isStrangerTo(d.key.NS, c.By, c.User) {
+		reason = ""
+	}
 	return command.Result{Pending: true, Seq: d.head.Seq, TS: t.now, Outbox: t.queueFollowUp(&outboxItem{
 		Do: followInvitation, Room: d.key, User: c.User, Other: c.By.User, At: t.now,
-		Note: newNotification(InboxInvitation, d.key, c.By, c.User, d.head.Seq, name).withReason(c.Reason),
+		Note: newNotification(InboxInvitation, d.key, c.By, c.User, d.head.Seq, name).withReason(reason),
 	})}
 }
 

@@ -278,6 +278,9 @@ func (t *tx) ban(d *draft, c *command.Moderate, m command.Member) (*actResult, c
 	return &actResult{extra: untilJSON(until), until: until, after: func(e *Entry) uint64 {
 		more := append([]byte(`,"event":"banned"`), untilJSON(until)...)
 		n := newNotification(InboxRemoved, d.key, c.By, c.User, e.Seq, more).withReason(c.Reason)
+		if m.Role == "" && t.isStrangerTo(d.key.NS, c.By, c.User) {
+			n = nil
+		}
 		return t.endMembership(d, c.User, m, command.Member{Since: e.Seq, At: t.now, Muted: m.Muted, Banned: until}, n)
 	}}, command.Result{}
 }

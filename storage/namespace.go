@@ -106,17 +106,26 @@ func (t *tx) checkFirstMessage(c *command.Append) command.Result {
 	if c.AutoCreate != command.Direct {
 		return t.checkCreator(c.Room, c.From)
 	}
-	if t.rules.of(c.Room.NS).WriteToStrangers != command.OnlyContacts || c.From.Admin || c.ByService {
-		return command.Result{}
-	}
 	a, b, _ := directPair(c.Room.Room)
-	if a == b || t.relation(c.Room.NS, a, b).Added != 0 && t.relation(c.Room.NS, b, a).Added != 0 {
+	if c.From.Admin || c.ByService || t.mayWriteToEachOther(c.Room.NS, a, b) {
 		return command.Result{}
 	}
 	return command.Result{
 		Outcome: command.Forbidden,
 		Detail:  fmt.Sprintf("you can only write to your contacts; request %q as a contact first", otherUser(a, b, c.From.User)),
 	}
+}
+
+// mayWriteToEachOther reports whether the rule write_to_strangers lets two users begin a direct room.
+func (t *tx) mayWriteToEachOther(ns, a, b string) bool {
+	return t.rules.of(ns).WriteToStrangers != command.OnlyContacts || a == b ||
+		t.relation(ns, a, b).Added != 0 && t.relation(ns, b, a).Added != 0
+}
+
+// isStrangerTo reports whether the rule write_to_strangers keeps the words of a moderator from the inbox of a user who
+// is no member of the room.
+func (t *tx) isStrangerTo(ns string, by command.Actor, user string) bool {
+	return t.level >= 4 && !by.Admin && command.HasInbox(by.User) && !t.mayWriteToEachOther(ns, by.User, user)
 }
 
 // inviters returns the lowest rank that may invite.

@@ -58,6 +58,9 @@ func (t *tx) markRoomDeleted(x *deleteTarget) {
 	}
 	st.Deleted, st.States, st.Tombs = true, 0, 0
 	st.Attributes = nil
+	if t.level >= 4 {
+		st.Name = ""
+	}
 	x.room.accessChanged = true
 }
 

@@ -80,6 +80,11 @@ var rulesOfLevels = map[string]string{
 	"writeCID":        "TestRepeatsAreFoundAcrossTheMigration",
 	"noteOldest":      "TestHeadHasTheOldestTimeFromLevel4",
 	"deleteRelations": "TestRelationsAreDeletedInPagesFromLevel4",
+
+	"isStrangerTo":    "TestStrangersReachNoInboxFromLevel4",
+	"isHiddenFrom":    "TestHiddenMessagesCannotBeChangedFromLevel4",
+	"markRoomDeleted": "TestDeletedRoomLosesItsNameFromLevel4",
+	"isStateOfDesk":   "TestErasureLeavesTheStateOfADeskFromLevel4",
 }
 
 // releasedRules counts the comparisons with each level that a release has. These levels are closed, so a count never

@@ -327,7 +327,7 @@ func (t *tx) removeNameFromState(d *draft, name, user string, mode command.Delet
 	if !d.exists() || !v.ChangedBy(user) {
 		return false
 	}
-	if mode == command.Erase && v.set() {
+	if mode == command.Erase && v.set() && !t.isStateOfDesk(d, user) {
 		t.setState(&command.SetState{Room: d.key, From: command.Actor{User: DeletedUser, Admin: true}, Key: name})
 		return true
 	}
@@ -341,6 +341,12 @@ func (t *tx) removeNameFromState(d *draft, name, user string, mode command.Delet
 	t.set(k, slices.Concat(head, before, appendFrom(nil, command.Actor{User: DeletedUser}, "", ""), tail))
 	t.changed.state(StateName{Room: d.key, Key: strings.Clone(name)}, StateWriter{})
 	return true
+}
+
+// isStateOfDesk reports whether the state that a user has set in a room belongs to a support desk, as who is on duty and
+// the tickets do. The state of a visitor is their own.
+func (t *tx) isStateOfDesk(d *draft, user string) bool {
+	return t.level >= 4 && d.settings.Owner == command.SupportUser && !strings.HasPrefix(user, command.VisitorPrefix)
 }
 
 // removeNameFromEvent removes a name from the data of a system entry, which begins with the event and the affected
