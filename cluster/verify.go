@@ -28,7 +28,7 @@ type LogReport struct {
 	Mark      uint64 // last entry that the newest snapshot covers
 	Alone     bool   // this node is the only member in that snapshot
 	Synced    uint64 // what the store had durably applied when the snapshot was created
-	others    bool   // other nodes have a vote
+	Others    bool   // other nodes have a vote
 	CanRefill bool   // the node would start with a damaged end of its log, and get the entries from the leader
 	Received  string // directory of a received store that the next start restores, "" = none
 }
@@ -117,7 +117,7 @@ func Verify(d Disk, dir string, report func(what error)) (LogReport, error) {
 	synced, err := readSynced(d, filepath.Join(dir, "wal"))
 	switch have := (position{r.Term, max(r.Last, r.Mark)}); {
 	case !intact || !have.before(synced): // damage elsewhere hides the end of the log, and maybe the other members
-	case r.others:
+	case r.Others:
 		fault(fmt.Errorf("%w (it ends at entry %d and was synced up to entry %d)", ErrEndMissing, have.index, synced.index))
 	default:
 		fault(endLost(have, synced))
@@ -153,7 +153,7 @@ func (r *LogReport) verifyMarks(d Disk, dir string, fault func(error)) error {
 		if m.Index > r.Mark {
 			r.Mark, r.Synced, r.Term = m.Index, m.StoreApplied, m.Term
 			r.Alone = len(m.Servers) == 1
-			r.others = othersVote(m.meta().Configuration, r.Node)
+			r.Others = othersVote(m.meta().Configuration, r.Node)
 			r.Received = ""
 			if m.Received {
 				r.Synced, r.Received = m.StoreApplied, filepath.Join(dir, name, storeDir)
@@ -203,7 +203,7 @@ func (r *LogReport) verifyLog(d Disk, dir string, fault func(error)) error {
 			next = info.MaxIndex + 1
 		}
 	}
-	r.CanRefill = r.others && meta.content.Stable[string(keyCurrentTerm)] != nil
+	r.CanRefill = r.Others && meta.content.Stable[string(keyCurrentTerm)] != nil
 	return nil
 }
 
@@ -242,7 +242,7 @@ func (r *LogReport) verifySegment(f File, info *types.SegmentInfo, tail bool) (e
 		}
 		r.Last, r.Term = index, entry.Term
 		if entry.Type == raft.LogConfiguration {
-			r.others = othersVote(raft.DecodeConfiguration(entry.Data), r.Node)
+			r.Others = othersVote(raft.DecodeConfiguration(entry.Data), r.Node)
 		}
 		if entry.Type != raft.LogCommand {
 			continue

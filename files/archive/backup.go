@@ -120,11 +120,12 @@ func (d Dir) Check(records Records) (r Report, err error) {
 	return r, err
 }
 
-// CheckCopies is Check for the files.dir of a node, which may lack files.
-func (d Dir) CheckCopies(records Records) (r Report, err error) {
+// CheckCopies is Check for the files.dir of a node. Any node may lack a file that no message has yet. A node with other
+// voters may lack any file.
+func (d Dir) CheckCopies(records Records, hasOtherVoters bool) (r Report, err error) {
 	err = r.eachFile(records, func(file *storage.File) error {
 		return r.eachPart(d, file, func(p Part) error {
-			if err := d.read(p, io.Discard); !errors.Is(err, errMissing) {
+			if err := d.read(p, io.Discard); !errors.Is(err, errMissing) || file.Seq > 0 && !hasOtherVoters {
 				return err
 			}
 			return nil

@@ -80,8 +80,12 @@ func Verify(c *config.Config, w io.Writer) error {
 	if count > 0 {
 		return errors.Join(append(faults, fmt.Errorf("faults: %d; %s", count, remedy(faults, v.wholeLog, dir)))...)
 	}
-	files, filesErr := archive.Dir(c.FilesDir()).CheckCopies(filesOfStore(storage.Options{Dir: store}))
-	if err = cmp.Or(err, filesErr, files.Err("delete them: the node fetches them from another voter, if there is one")); err == nil {
+	files, filesErr := archive.Dir(c.FilesDir()).CheckCopies(filesOfStore(storage.Options{Dir: store}), l.Others)
+	advice := "this node has the only copy, so check files.dir, or take them from a backup"
+	if l.Others {
+		advice = "delete them: the node fetches them from another voter"
+	}
+	if err = cmp.Or(err, filesErr, files.Err(advice)); err == nil {
 		_, err = fmt.Fprintf(w, "%sok\n", &files)
 	}
 	return err
