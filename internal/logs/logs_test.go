@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -199,4 +200,27 @@ func TestRingIsBoundedAndForgets(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestErasureLeavesTheEventsOfOthers(t *testing.T) {
+	var r ring
+	for _, e := range []Event{
+		{User: "ann", Room: "rooms", Topic: "chat/rooms/rooms/send", Detail: "Guests cannot join rooms."},
+		{User: "bob", Room: "r", Detail: `"rooms" is banned`},
+		{User: "cat", Topic: "chat/users/rooms/presence"},
+		{User: "dan", Topic: "chat/rooms/dm~dan~rooms/send"},
+	} {
+		e.NS = "chat"
+		r.add(&e)
+	}
+	r.erase("chat", "rooms", time.Time{})
+	for user, want := range map[string][]string{"ann": {"Guests cannot join rooms."}, "bob": {""}, "cat": nil, "dan": nil} {
+		var got []string
+		for _, e := range r.of("chat", user, 9) {
+			got = append(got, e.Detail)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%s has events with the details %q, want %q", user, got, want)
+		}
+	}
 }

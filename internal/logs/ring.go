@@ -3,6 +3,7 @@ package logs
 import (
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -56,11 +57,16 @@ func (r *ring) of(ns, user string, limit int) (found []Event) {
 	return found
 }
 
-// erase removes the events of a user, and the events of other users that name this one, as a direct room does.
+// erase removes the events of a user, and those of other users about this one. Other events lose a detail that quotes the name.
 func (r *ring) erase(ns, user string, now time.Time) {
+	quoted := strconv.Quote(user)
 	for i, e := range r.events {
-		if e != nil && e.NS == ns && (e.User == user || hasName(e.Room, user) || hasName(e.Topic, user) || hasName(e.Detail, user)) {
+		switch {
+		case e == nil || e.NS != ns:
+		case e.User == user || isAbout(e.Room, user) || isAbout(e.Topic, user):
 			r.events[i] = nil
+		case strings.Contains(e.Detail, quoted) || strings.Contains(e.Detail, "~"+user):
+			e.Detail = ""
 		}
 	}
 	if r.erased == nil {
@@ -69,13 +75,19 @@ func (r *ring) erase(ns, user string, now time.Time) {
 	r.erased[userKey{ns, user}] = now
 }
 
-// hasName reports whether a room, a topic or a sentence has a name as one of its words.
-func hasName(s, name string) bool {
-	if !strings.Contains(s, name) {
+// isAbout reports whether a room or a topic has the name of a user in a place for one: in a direct room, or after "users".
+func isAbout(path, user string) bool {
+	if !strings.Contains(path, user) {
 		return false
 	}
-	words := strings.FieldsFunc(s, func(r rune) bool { return strings.ContainsRune(`/~ ",;:()`, r) })
-	return slices.ContainsFunc(words, func(word string) bool { return word == name || word == name+"." })
+	levels := strings.Split(path, "/")
+	for i, level := range levels {
+		pair, isDirect := strings.CutPrefix(level, "dm~")
+		if isDirect && slices.Contains(strings.Split(pair, "~"), user) || level == user && i > 0 && levels[i-1] == "users" {
+			return true
+		}
+	}
+	return false
 }
 
 func (r *ring) expire(now time.Time) {
