@@ -104,8 +104,11 @@ func CheckVisitorPublish(id identity.Identity, t topic.Publish, isWill bool) *pr
 	return nil
 }
 
+// TypeContact is the type of the message in which a visitor leaves a mail address.
+const TypeContact = "contact"
+
 // visitorTypes has the types of the messages of visitors.
-var visitorTypes = []string{envelope.TypeText, "contact", "rating", "handover"}
+var visitorTypes = []string{envelope.TypeText, TypeContact, "rating", "handover"}
 
 // CheckVisitorMessage refuses the visitor id a message that could notify a user, or that an operator might never see.
 func CheckVisitorMessage(id identity.Identity, m *envelope.Message) error {

@@ -22,6 +22,7 @@ type Rules struct {
 	ForbiddenWords []string     `cbor:"7,keyasint,omitempty"`
 	ForbiddenLinks []string     `cbor:"8,keyasint,omitempty"`
 	OnForbidden    command.Rule `cbor:"9,keyasint,omitempty"`
+	AllowedWords   []string     `cbor:"10,keyasint,omitempty"`
 }
 
 // rulesByNamespace has the rules of all namespaces that have changed one. A batch that changes rules replaces the whole map.
@@ -74,6 +75,9 @@ func (t *tx) setRules(c *command.SetRules) command.Result {
 	}
 	if c.ForbiddenLinks != nil {
 		next.ForbiddenLinks = c.ForbiddenLinks.Items
+	}
+	if c.AllowedWords != nil {
+		next.AllowedWords = c.AllowedWords.Items
 	}
 	if bytes.Equal(encodeRecord(&next), encodeRecord(was)) {
 		return command.Result{Present: true, Epoch: was.Ver}

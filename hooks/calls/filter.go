@@ -1,10 +1,12 @@
 package calls
 
 import (
+	"net/mail"
 	"slices"
 	"strings"
 	"sync"
 
+	"github.com/madang-chat/madang/hooks"
 	"github.com/madang-chat/madang/hooks/envelope"
 	"github.com/madang-chat/madang/hooks/filter"
 	"github.com/madang-chat/madang/hooks/problem"
@@ -27,7 +29,9 @@ func (f *filters) of(ns string, rules *storage.Rules) *filter.Filter {
 	if v, ok := f.byNamespace.Load(ns); ok && v.(*builtFilter).rules == rules {
 		return v.(*builtFilter).get()
 	}
-	built := &builtFilter{rules, sync.OnceValue(func() *filter.Filter { return filter.New(rules.ForbiddenWords, rules.ForbiddenLinks) })}
+	built := &builtFilter{rules, sync.OnceValue(func() *filter.Filter {
+		return filter.New(rules.ForbiddenWords, rules.ForbiddenLinks, rules.AllowedWords...)
+	})}
 	f.byNamespace.Store(strings.Clone(ns), built)
 	return built.get()
 }
@@ -43,7 +47,11 @@ func (c *Calls) filterMessage(cmd *command.Append) error {
 	if isBinary {
 		return nil
 	}
-	masked := envelope.ReplaceTexts(cmd.Type, data, c.filters.of(cmd.Room.NS, rules).Mask)
+	mask := c.filters.of(cmd.Room.NS, rules).Mask
+	if cmd.Type == hooks.TypeContact && c.cfg.Desks.ReservesUser(cmd.Room.NS, cmd.From.User) {
+		mask = exceptMailAddresses(mask)
+	}
+	masked := envelope.ReplaceTexts(cmd.Type, data, mask)
 	if masked == nil {
 		return nil
 	}
@@ -61,4 +69,14 @@ func (c *Calls) filterMessage(cmd *command.Append) error {
 		}
 	}
 	return problem.New(problem.Filtered, "")
+}
+
+// exceptMailAddresses returns a mask that leaves a text that is only a mail address. A desk asks its visitors for one.
+func exceptMailAddresses(mask func(string) (string, bool)) func(string) (string, bool) {
+	return func(s string) (string, bool) {
+		if address, err := mail.ParseAddress(s); err == nil && address.Address == s && !strings.Contains(s, "/") {
+			return s, false
+		}
+		return mask(s)
+	}
 }

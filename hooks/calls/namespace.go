@@ -39,6 +39,7 @@ type NamespaceRules struct {
 	OnForbidden       string `json:"on_forbidden" enum:"refuse,mask" doc:"what happens to a message with a forbidden word or link"`
 
 	ForbiddenWords []string `json:"forbidden_words,omitempty" doc:"only for admins; * at an end matches the rest of a word"`
+	AllowedWords   []string `json:"allowed_words,omitempty" doc:"only for admins; words that stay although a forbidden word matches within them"`
 	ForbiddenLinks []string `json:"forbidden_links,omitempty" doc:"only for admins; hosts with their subdomains, or * for all links"`
 	Admin          bool     `json:"admin,omitempty" doc:"the caller is an admin of the namespace"`
 }
@@ -53,6 +54,7 @@ type NamespaceSetInput struct {
 	OnForbidden       *string `json:"on_forbidden,omitempty" enum:"refuse,mask" doc:"what happens to a message with a forbidden word or link"`
 
 	ForbiddenWords *[]string `json:"forbidden_words,omitempty" doc:"replaces the list; * at an end matches the rest of a word"`
+	AllowedWords   *[]string `json:"allowed_words,omitempty" doc:"replaces the list; words that stay although a forbidden word matches within them"`
 	ForbiddenLinks *[]string `json:"forbidden_links,omitempty" doc:"replaces the list; hosts with their subdomains, or * for all links"`
 }
 
@@ -99,12 +101,13 @@ func readList(param string, list *[]string, check func(string) error, into **com
 	if b, err := encode(*list); err != nil || len(*list) > maxForbidden || len(b) > maxForbiddenBytes {
 		return problem.New(problem.BadPayload, "%s must have at most %d items, and at most %d bytes as JSON.", param, maxForbidden, maxForbiddenBytes)
 	}
-	for _, item := range *list {
+	items := slices.DeleteFunc(slices.Clone(*list), func(item string) bool { return strings.TrimSpace(item) == "" }) // empty lines of a file
+	for _, item := range items {
 		if err := check(item); err != nil {
 			return problem.New(problem.BadPayload, "%s: %.40q: %v.", param, item, err)
 		}
 	}
-	*into = &command.List{Items: *list}
+	*into = &command.List{Items: items}
 	return nil
 }
 
@@ -117,7 +120,7 @@ func (c *Calls) Namespace(_ context.Context, id auth.Identity, _ NamespaceInput)
 		FindUsers: findUsersRule.show(r.FindUsers), OnForbidden: onForbiddenRule.show(r.OnForbidden),
 	}
 	if id.Admin {
-		out.Admin, out.ForbiddenWords, out.ForbiddenLinks = true, r.ForbiddenWords, r.ForbiddenLinks
+		out.Admin, out.ForbiddenWords, out.AllowedWords, out.ForbiddenLinks = true, r.ForbiddenWords, r.AllowedWords, r.ForbiddenLinks
 	}
 	return out, nil
 }
@@ -130,6 +133,9 @@ func (c *Calls) SetNamespace(ctx context.Context, id auth.Identity, in Namespace
 	if in == (NamespaceSetInput{}) {
 		return NamespaceRules{}, problem.New(problem.BadPayload, `There is nothing to change; give a rule, such as {"create_rooms":"admins"}.`)
 	}
+	if in.AllowedWords != nil && c.cfg.Level() < 4 {
+		return NamespaceRules{}, logProblem(command.ErrLevel)
+	}
 	cmd := &command.SetRules{NS: id.Namespace, By: ActorOf(id), AcceptInvitations: in.AcceptInvitations}
 	if err := errors.Join(
 		createRoomsRule.read(in.CreateRooms, &cmd.CreateRooms),
@@ -138,6 +144,7 @@ func (c *Calls) SetNamespace(ctx context.Context, id auth.Identity, in Namespace
 		findUsersRule.read(in.FindUsers, &cmd.FindUsers),
 		onForbiddenRule.read(in.OnForbidden, &cmd.OnForbidden),
 		readList("forbidden_words", in.ForbiddenWords, filter.CheckWord, &cmd.ForbiddenWords),
+		readList("allowed_words", in.AllowedWords, filter.CheckWord, &cmd.AllowedWords),
 		readList("forbidden_links", in.ForbiddenLinks, filter.CheckHost, &cmd.ForbiddenLinks),
 	); err != nil {
 		return NamespaceRules{}, ProblemFrom(err)

@@ -18,13 +18,15 @@ import (
 
 // Filter has the forbidden words and links of a namespace. It is safe for concurrent use.
 type Filter struct {
-	words *automaton
-	links *hostSet
+	words   wordList
+	allowed wordList
+	links   *hostSet
 }
 
-// New returns the filter for two lists. It ignores items that CheckWord or CheckHost refuse.
-func New(words, links []string) *Filter {
-	return &Filter{words: newAutomaton(words), links: newHostSet(links)}
+// New returns the filter for the lists. A forbidden word within an allowed one stays. New ignores items that CheckWord or
+// CheckHost refuse.
+func New(words, links []string, allowed ...string) *Filter {
+	return &Filter{words: newWordList(words), allowed: newWordList(allowed), links: newHostSet(links)}
 }
 
 // Mask returns s with a * for each character of its forbidden words and links, and whether it has found any.
@@ -32,7 +34,7 @@ func (f *Filter) Mask(s string) (masked string, found bool) {
 	var short [256]char // most texts need no allocation
 	chars := fold(short[:0], s)
 	f.links.mark(chars) // first, since it takes a marked character for a part of a link
-	f.words.mark(chars)
+	f.markWords(chars, s)
 	if !slices.ContainsFunc(chars, func(c char) bool { return c.isForbidden }) {
 		return s, false
 	}
@@ -49,11 +51,36 @@ func (f *Filter) Mask(s string) (masked string, found bool) {
 	return out.String(), true
 }
 
+// markWords marks the forbidden words of s, whose folded form is chars. A match in a part of a word marks the whole word.
+func (f *Filter) markWords(chars []char, s string) {
+	if f.words.isEmpty() {
+		return
+	}
+	f.allowed.find(chars, s, func(from, to int) {
+		for i := from; i < to; i++ {
+			chars[i].isAllowed = true
+		}
+	})
+	f.words.find(chars, s, func(from, to int) {
+		if slices.ContainsFunc(chars[from:to], func(c char) bool { return !c.isAllowed }) {
+			forbid(chars[from:to])
+		}
+	})
+	spread := func(from, to *char) { to.isForbidden = to.isForbidden || from.isForbidden && from.inWord && to.inWord }
+	for i := 1; i < len(chars); i++ {
+		spread(&chars[i-1], &chars[i])
+	}
+	for i := len(chars) - 1; i > 0; i-- {
+		spread(&chars[i], &chars[i-1])
+	}
+}
+
 // char is a code point of a folded text.
 type char struct {
 	r           rune
 	at          int32 // offset of its cluster in the original text
 	inWord      bool  // it belongs to a word of a script with spaces
+	isAllowed   bool
 	isForbidden bool
 }
 
@@ -84,6 +111,32 @@ func fold(chars []char, s string) []char {
 		at += length
 	}
 	return chars
+}
+
+// withAccents returns chars, the folded form of s, with the accents that its Latin letters have in s. It returns nil if
+// they have none.
+func withAccents(chars []char, s string) (accented []char) {
+	for i, c := range chars {
+		cluster := s[c.at:]
+		cluster = cluster[:clusterLength(cluster)]
+		if len(cluster) == 1 || c.r < 'a' || c.r > 'z' {
+			continue
+		}
+		visible := strings.Map(func(r rune) rune {
+			if unicode.Is(unicode.Cf, r) {
+				return -1
+			}
+			return unicode.ToLower(r)
+		}, cluster)
+		letter, _ := utf8.DecodeRuneInString(norm.NFKC.String(visible))
+		if letter >= utf8.RuneSelf && text.Fold(string(letter)) == string(c.r) {
+			if accented == nil {
+				accented = slices.Clone(chars)
+			}
+			accented[i].r = letter
+		}
+	}
+	return accented
 }
 
 // clusterLength returns the bytes of the first code point of s, with the following ones that folding may join to it or remove.

@@ -12,6 +12,7 @@ func TestMask(t *testing.T) {
 		[]string{"ass", "darn*", "*heck", "bad egg", "Crétin", "바보", "保険", "バカ", "โง่", "дурак", "a$$", "바보야호"},
 		[]string{"Evil.com", "마당.한국"})
 	all := New(nil, []string{"*"})
+	excepted := New([]string{"グロ", "시발", "*darn*"}, []string{"darnell.example"}, "グローバル", "시발점", "darnell")
 	for _, tc := range []struct {
 		filter     *Filter
 		text, want string // "" = unchanged
@@ -20,7 +21,10 @@ func TestMask(t *testing.T) {
 		{listed, "ASS! _ass_ a$$", "***! _***_ ***"},
 		{listed, "Darned, wheck", "******, *****"},
 		{listed, "a BAD \n egg.", "a ****\n ***."},
-		{listed, "cretin CRE\u0301TIN", "****** ******"},
+		{listed, "cretin crètin CRE\u0301TIN cre\u200b\u0301tin", "cretin crètin ****** ******"},
+		{New([]string{"chó", "đĩ"}, nil), "chờ đi chợ cho CHÓ đĩ", "chờ đi chợ cho *** **"},
+		{excepted, "グローバル 시발점 グロ 시발 Darnell xdarnx", "グローバル 시발점 ** ** Darnell ******"},
+		{excepted, "darnell.example", "***************"},
 		{listed, "ａｓｓ a\u200bs\u200cs a\u200b\u0301ss a\u3164ss", "*** *** *** *\u3164**"},
 		{listed, "너는바보야 \u1107\u1161\u1107\u1169 ㅂㅏㅂㅗ ass야", "너는**야 ** ** ***야"},
 		{listed, "我的保険です ﾊﾞｶ คนโง่มาก ДУРАК дураки", "我的**です ** คน**มาก ***** дураки"},
@@ -63,7 +67,10 @@ func FuzzMask(f *testing.F) {
 			t.Fatalf("%q becomes %q", s, masked)
 		}
 		var symbols []rune
-		eachSymbol(fold(nil, s), func(symbol rune, _ int) { symbols = append(symbols, symbol) })
+		for _, chars := range [][]char{fold(nil, s), withAccents(fold(nil, s), s)} {
+			eachSymbol(chars, func(symbol rune, _ int) { symbols = append(symbols, symbol) })
+			symbols = append(symbols, wordEnd-1) // no pattern spans both forms
+		}
 		spelled := func(all []rune) string { return " " + strings.Trim(fmt.Sprint(all), "[]") + " " }
 		want := false
 		for _, word := range words {

@@ -29,10 +29,20 @@ func eachSymbol(chars []char, f func(symbol rune, read int)) {
 	}
 }
 
-// patternOf returns the symbols of a forbidden word, and how many of them are code points. A * at an end removes the edge there.
+// lettersOf returns the folded form of a listed word without its stars. Latin letters keep their accents.
+func lettersOf(word string) (chars []char, hasAccents bool) {
+	word = strings.TrimSpace(strings.Trim(strings.TrimSpace(word), "*"))
+	chars = fold(nil, word)
+	if accented := withAccents(chars, word); accented != nil {
+		return accented, true
+	}
+	return chars, false
+}
+
+// patternOf returns the symbols of a listed word, and how many of them are code points. A * at an end removes the edge there.
 func patternOf(word string) (symbols []rune, length int) {
 	word = strings.TrimSpace(word)
-	chars := fold(nil, strings.TrimSpace(strings.Trim(word, "*")))
+	chars, _ := lettersOf(word)
 	eachSymbol(chars, func(symbol rune, read int) {
 		isOpen := symbol == wordStart && read == 0 && strings.HasPrefix(word, "*") ||
 			symbol == wordEnd && read == len(chars) && strings.HasSuffix(word, "*")
@@ -52,6 +62,32 @@ func CheckWord(word string) error {
 		return fmt.Errorf("a word must have at most %d characters", maxWord)
 	}
 	return nil
+}
+
+// wordList finds listed words. One with accents matches only with them, since other accents make another word. One without
+// matches with any.
+type wordList struct{ plain, accented *automaton }
+
+func newWordList(words []string) wordList {
+	var plain, accented []string
+	for _, word := range words {
+		if _, hasAccents := lettersOf(word); hasAccents {
+			accented = append(accented, word)
+		} else {
+			plain = append(plain, word)
+		}
+	}
+	return wordList{newAutomaton(plain), newAutomaton(accented)}
+}
+
+func (l wordList) isEmpty() bool { return len(l.plain.edges)+len(l.accented.edges) == 0 }
+
+// find calls f with the range of each match in chars, the folded form of s.
+func (l wordList) find(chars []char, s string, f func(from, to int)) {
+	l.plain.find(chars, f)
+	if len(l.accented.edges) > 0 {
+		l.accented.find(withAccents(chars, s), f)
+	}
 }
 
 // automaton finds all patterns in one pass over a text (Aho and Corasick). State 0 is the root of their trie.
@@ -123,21 +159,16 @@ func (a *automaton) next(from int32, symbol rune) int32 {
 	}
 }
 
-// mark marks the forbidden words of a text. A match in a part of a word marks the whole word.
-func (a *automaton) mark(chars []char) {
+// find calls f with the range of the longest match that ends at each place of a text.
+func (a *automaton) find(chars []char, f func(from, to int)) {
 	if len(a.edges) == 0 {
 		return
 	}
 	var at int32
 	eachSymbol(chars, func(symbol rune, read int) {
 		at = a.next(at, symbol)
-		forbid(chars[read-int(a.states[at].longest) : read])
+		if length := int(a.states[at].longest); length > 0 {
+			f(read-length, read)
+		}
 	})
-	spread := func(from, to *char) { to.isForbidden = to.isForbidden || from.isForbidden && from.inWord && to.inWord }
-	for i := 1; i < len(chars); i++ {
-		spread(&chars[i-1], &chars[i])
-	}
-	for i := len(chars) - 1; i > 0; i-- {
-		spread(&chars[i], &chars[i-1])
-	}
 }

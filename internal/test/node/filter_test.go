@@ -16,7 +16,7 @@ func TestFilterCoversPublishesAndWills(t *testing.T) {
 		n := testcluster.Start(t, testcluster.Options{})
 		admin := chat.Login(t, n, "admin")
 		chat.MustRequest(t, n, admin, "POST /rooms", `{"room":"r","kind":"public"}`)
-		chat.MustRequest(t, n, admin, "PATCH /namespace", `{"forbidden_words":["darn"]}`)
+		chat.MustRequest(t, n, admin, "PATCH /namespace", `{"forbidden_words":["darn",""],"allowed_words":["darn it all"]}`)
 		ann := mqtttest.Dial(t, n.At(), mqtttest.Options{User: "ann", ClientID: "phone"})
 		ann.Subscribe(chat.MsgFilter("r"))
 		ann.Subscribe("chat/me/error")
@@ -28,6 +28,8 @@ func TestFilterCoversPublishesAndWills(t *testing.T) {
 		}
 		ann.Publish(mqtttest.Message(chat.SendTopic("r"), "darn", 0))
 		expect(`"code":"filtered"`)
+		ann.Publish(mqtttest.Message(chat.SendTopic("r"), "darn it all", 0))
+		expect(`"text":"darn it all"`)
 
 		chat.MustRequest(t, n, admin, "PATCH /namespace", `{"on_forbidden":"mask"}`)
 		will := mqtttest.Message(chat.SendTopic("r"), "darn, gone", 1)

@@ -505,6 +505,8 @@ export interface MqttCalls {
     params: {
       /** an invited user becomes a member only by room.join */
       accept_invitations?: boolean
+      /** replaces the list; words that stay although a forbidden word matches within them */
+      allowed_words?: string[]
       /** who may create public and private rooms */
       create_rooms?: 'all' | 'admins'
       /** which users user.search finds; none: only admins search */
@@ -1819,6 +1821,8 @@ export interface HttpCalls {
     params: {
       /** an invited user becomes a member only by room.join */
       accept_invitations?: boolean
+      /** replaces the list; words that stay although a forbidden word matches within them */
+      allowed_words?: string[]
       /** who may create public and private rooms */
       create_rooms?: 'all' | 'admins'
       /** which users user.search finds; none: only admins search */
@@ -2813,6 +2817,8 @@ export interface NamespaceRules {
   accept_invitations: boolean
   /** the caller is an admin of the namespace */
   admin?: boolean
+  /** only for admins; words that stay although a forbidden word matches within them */
+  allowed_words?: string[]
   /** who may create public and private rooms */
   create_rooms: 'all' | 'admins'
   /** which users user.search finds; none: only admins search */
@@ -4239,6 +4245,8 @@ export interface Problem {
   detail?: string
   /** seconds after which the same request may succeed */
   retry_after?: number
+  /** with unauthenticated: somebody has ended the login or the user */
+  revoked?: boolean
   /** the HTTP status */
   status: number
   /** what the code means */
