@@ -216,7 +216,7 @@ func searchedText(e, edit *Entry) string {
 	if edit != nil && edit.Erased == 0 {
 		current = edit.JSON
 	}
-	return search.Text(current, e.Type == TypeText)
+	return search.WithFileNames(search.Text(current, e.Type == TypeText), e.JSON)
 }
 
 // readEdits returns the newest edit of each edited message in from..to.

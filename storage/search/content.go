@@ -16,6 +16,26 @@ func Text(message []byte, textOnly bool) string {
 	return normalize(content(message, textOnly))
 }
 
+// WithFileNames puts the names of a message's files before its text, which Text has returned.
+func WithFileNames(text string, message []byte) string {
+	if !bytes.Contains(message, filesMember) {
+		return text
+	}
+	var m struct {
+		Files []struct {
+			Name string `json:"name"`
+		} `json:"files"`
+	}
+	_ = json.Unmarshal(message, &m) // a message of another form has no names
+	var names strings.Builder
+	for _, file := range m.Files {
+		names.WriteString(file.Name + "\n")
+	}
+	return truncate(normalize(names.String()) + text)
+}
+
+var filesMember = []byte(`,"files":[`)
+
 // textMember is the beginning of the data of a message of type text.
 var textMember = []byte(`,"data":{"text":"`)
 

@@ -89,7 +89,7 @@ func Parse(s string) (*Query, error) {
 		return nil, errLong
 	}
 	q := &Query{}
-	s = normalize(strings.NewReplacer("“", `"`, "”", `"`, "＂", `"`).Replace(strings.ToValidUTF8(s, " ")))
+	s = normalize(strings.Map(straightQuote, strings.ToValidUTF8(s, " ")))
 	for s != "" {
 		words, rest, quoted := strings.Cut(s, `"`)
 		q.words(words, quoted)
@@ -114,6 +114,14 @@ func Parse(s string) (*Query, error) {
 	})
 	q.patterns = slices.Compact(q.patterns)
 	return q, nil
+}
+
+// straightQuote returns " for the quotation marks of all languages, and other characters unchanged.
+func straightQuote(r rune) rune {
+	if strings.ContainsRune("“”„‟«»＂「」", r) {
+		return '"'
+	}
+	return r
 }
 
 // words adds the words and runs outside of quotes. closed reports that a quoted part follows, so the last word is

@@ -23,6 +23,11 @@ func TestMatch(t *testing.T) {
 		{`"hello world"`, "Hello, World", false},
 		{"world hello ", "Hello, World", true},
 		{"don't", "I don't know", true},
+		{`"don't know"`, "I don’t know", true},
+		{"„don’t know“", "I don't know", true},
+		{"„red apple“", "the apple is red", false},
+		{"« red apple »", "a red apple", true},
+		{"«red apple»", "the apple is red", false},
 		{"straße ", "STRASSE", true},
 		{"ＡＢＣ ", "abc", true},   // full width
 		{"é ", "E\u0301", true}, // composed and decomposed
@@ -60,6 +65,18 @@ func TestMatch(t *testing.T) {
 		}
 		if got := q.Match(normalize(c.text)); got != c.want {
 			t.Errorf("%q in %q: %v", c.query, c.text, got)
+		}
+	}
+}
+
+func TestFileNamesAreSearched(t *testing.T) {
+	for message, want := range map[string]string{
+		`{"seq":1,"files":[{"name":"Invoice_März.pdf"},{"name":"b.png"}],"data":{"text":"Hi"}}`: "invoice_marz.pdf\nb.png\nhi",
+		`{"seq":1,"files":[{"name":"a.png"}],"data":{}}`:                                        "a.png\n",
+		`{"seq":1,"data":{"text":"Hi","files":[{"name":"of the app"}]}}`:                        "hi",
+	} {
+		if got := WithFileNames(Text([]byte(message), true), []byte(message)); got != want {
+			t.Errorf("%s: %q, want %q", message, got, want)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package search
 
 import (
+	"strings"
 	"unicode"
 	"unicode/utf8"
 
@@ -17,8 +18,8 @@ const (
 	maxTerm = 64   // bytes of a word that an index stores
 )
 
-// termsVersion must be raised when the output of normalize or eachTerm changes. Indexes of another version are rebuilt.
-const termsVersion = 3
+// termsVersion must be raised when the output of normalize, eachTerm or WithFileNames changes. Indexes of another version are rebuilt.
+const termsVersion = 4
 
 // Terms that are not part of the text.
 const (
@@ -28,8 +29,11 @@ const (
 	longWord = "\x02"
 )
 
-// normalize returns the form of s that searches compare: the first maxText code points, folded.
-func normalize(s string) string { return truncate(text.Fold(truncate(s))) }
+// normalize returns the form of s that searches compare: the first maxText code points, folded, with a straight
+// apostrophe for the curly one that phones type.
+func normalize(s string) string {
+	return strings.ReplaceAll(truncate(text.Fold(truncate(s))), "’", "'")
+}
 
 // truncate returns the first maxText code points of s.
 func truncate(s string) string {
