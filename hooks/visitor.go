@@ -48,9 +48,14 @@ func (d Desks) CheckRecipient(ns, user string) error {
 	return nil
 }
 
+// IsSettings reports whether a state key has the settings of a desk.
+func (d Desks) IsSettings(k storage.RoomKey, key string) bool {
+	return key == DeskSettings && k.Room == DeskRoom && d.Has(k.NS)
+}
+
 // CheckState refuses operators the settings of their desk. These name the bot, which reads what visitors write.
 func (d Desks) CheckState(id identity.Identity, k storage.RoomKey, key string) error {
-	if key == DeskSettings && k.Room == DeskRoom && !id.Admin && d.Has(k.NS) {
+	if !id.Admin && d.IsSettings(k, key) {
 		return problem.New(problem.Forbidden, "Only admins may change the settings of a support desk; ask one.")
 	}
 	return nil

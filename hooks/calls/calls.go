@@ -93,33 +93,34 @@ type Config struct {
 	Store Store
 	Auth  Tokens
 
-	Level            func() int                 // of the cluster; nil = 2
-	Files            func() bool                // reports whether files are enabled; nil = never
-	Directory        Directory                  // for the list of all rooms; nil = not offered
-	Archive          Archive                    // the files for exports and imports; nil = none
-	InACL            func(ns, user string) bool // reports whether auth.acl_file has a section for a user; nil = never
-	Before           *beforesend.Client         // the before-send hook, asked before a message is committed; nil = no hook
-	Push             PushChecks                 // nil = push tokens and madang.push are not checked
-	DefaultNamespace string                     // "chat"
-	Node             string                     // shown by whoami; "" = not shown
-	Limits                                      // initial limits; see SetLimits
-	AutoCreate       command.RoomKind           // kind of rooms that are created by their first message; 0 = off
-	RoomMembers      int                        // of a room; 0 = no limit
-	Rooms            *quota.Quotas              // limits for the messages of a room; nil = no limits
-	Refusals         *limit.Refusals            // counts rpc calls that a limit refuses; nil = not counted
-	Register         string                     // who may register: RegisterOpen, RegisterToken, RegisterClosed (the default)
-	Registers        *quota.Quotas              // limits for registrations per address; nil = no limits
-	Desks            hooks.Desks                // namespaces that have a support desk
-	Visitors         *quota.Quotas              // limits for the messages of a visitor; nil = no limits
-	OwnAttributes    []string                   // attributes that users may set for themselves; "*" = all but the level
-	NoSearch         bool                       // this node has no search index
-	SettleWait       time.Duration              // how long a write waits until this node's store shows it; 3 s
-	RPCWait          time.Duration              // time limit for a call by Dispatch; 10 s
-	Logger           *slog.Logger               // default: nothing is logged
-	Events           *logs.Events               // nil = not recorded
-	Online           Online                     // connected users; default: none
-	Relations        hooks.Relations            // contacts and blocks; nil = none
-	Audit            func(audit AuditedRead)    // called for reads that need the role admin or auditor; nil = log them
+	Level             func() int                 // of the cluster; nil = 2
+	Files             func() bool                // reports whether files are enabled; nil = never
+	Directory         Directory                  // for the list of all rooms; nil = not offered
+	Archive           Archive                    // the files for exports and imports; nil = none
+	InACL             func(ns, user string) bool // reports whether auth.acl_file has a section for a user; nil = never
+	Before            *beforesend.Client         // the before-send hook, asked before a message is committed; nil = no hook
+	Push              PushChecks                 // nil = push tokens and madang.push are not checked
+	DefaultNamespace  string                     // "chat"
+	Node              string                     // shown by whoami; "" = not shown
+	Limits                                       // initial limits; see SetLimits
+	AutoCreate        command.RoomKind           // kind of rooms that are created by their first message; 0 = off
+	RoomMembers       int                        // of a room; 0 = no limit
+	Rooms             *quota.Quotas              // limits for the messages of a room; nil = no limits
+	Refusals          *limit.Refusals            // counts rpc calls that a limit refuses; nil = not counted
+	Register          string                     // who may register: RegisterOpen, RegisterToken, RegisterClosed (the default)
+	Registers         *quota.Quotas              // limits for registrations per address; nil = no limits
+	Desks             hooks.Desks                // namespaces that have a support desk
+	CheckDeskSettings func(data []byte) error    // nil = all are accepted
+	Visitors          *quota.Quotas              // limits for the messages of a visitor; nil = no limits
+	OwnAttributes     []string                   // attributes that users may set for themselves; "*" = all but the level
+	NoSearch          bool                       // this node has no search index
+	SettleWait        time.Duration              // how long a write waits until this node's store shows it; 3 s
+	RPCWait           time.Duration              // time limit for a call by Dispatch; 10 s
+	Logger            *slog.Logger               // default: nothing is logged
+	Events            *logs.Events               // nil = not recorded
+	Online            Online                     // connected users; default: none
+	Relations         hooks.Relations            // contacts and blocks; nil = none
+	Audit             func(audit AuditedRead)    // called for reads that need the role admin or auditor; nil = log them
 }
 
 // Limits are the settings that may change while the node runs. 0 = no limit, except where a default is given.

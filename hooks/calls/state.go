@@ -150,6 +150,11 @@ func (c *Calls) stateOf(
 	if string(cmd.Data) == "null" { // {"data":null} is a deletion that may have a condition
 		cmd.Data = nil
 	}
+	if c.cfg.CheckDeskSettings != nil && c.cfg.Desks.IsSettings(k, key) {
+		if err := c.cfg.CheckDeskSettings(cmd.Data); err != nil {
+			return nil, problem.New(problem.BadPayload, "The desk cannot use these settings: %v.", err)
+		}
+	}
 	return c.spendState(cmd, size)
 }
 

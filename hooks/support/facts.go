@@ -3,7 +3,6 @@ package support
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"math"
 	"strconv"
 	"strings"
@@ -13,7 +12,6 @@ import (
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
-	"github.com/madang-chat/madang/storage/search"
 )
 
 // This file reads from the store what plan compares.
@@ -103,7 +101,7 @@ func readConversation(store *storage.Store, s *situation, id string) (c *convers
 		}
 	}
 	if s.mustErase(c) {
-		c.notes, err = findNotes(store, s.ns, id)
+		c.notes, err = s.allNotes.find(store, s.ns, id)
 	}
 	return c, err
 }
@@ -188,25 +186,4 @@ func (c *conversation) readAlerts(store *storage.Store, s *situation) (err error
 		}
 	}
 	return err
-}
-
-// findNotes returns the seqs of the notes about a conversation.
-func findNotes(store *storage.Store, ns, id string) (seqs []uint64, err error) {
-	query, err := search.Parse(id)
-	if err != nil {
-		return nil, nil //nolint:nilerr // no visitor has such an id
-	}
-	for before := uint64(math.MaxUint64); before != 0; {
-		var found []*storage.Entry
-		found, before, err = store.Search(deskRoomOf(ns), storage.Find{Query: query, Limit: entriesRead, Work: new(math.MaxInt32)}, before)
-		if err != nil {
-			return nil, fmt.Errorf("search the notes: %w", err)
-		}
-		for _, e := range found {
-			if e.Type == typeNote && fieldOf[string](e.JSON, "data", "conversation") == id {
-				seqs = append(seqs, e.Seq)
-			}
-		}
-	}
-	return seqs, nil
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"iter"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 	_ "time/tzdata" // containers often have no time zones
@@ -24,8 +25,6 @@ type Hours struct {
 type shift struct{ from, to int }
 
 const minutesOfDay = 24 * 60
-
-var weekdays = []string{"sun", "mon", "tue", "wed", "thu", "fri", "sat"}
 
 // zones has the time zones by name, since time.LoadLocation reads a file at each call.
 var zones sync.Map
@@ -60,8 +59,12 @@ func (h *Hours) UnmarshalJSON(b []byte) error {
 		return err
 	}
 	out := Hours{zone: zone, closed: in.Closed}
-	for day, name := range weekdays {
-		for _, times := range in.Week[name] {
+	for name, shifts := range in.Week {
+		day := weekdayOf(name)
+		if day < 0 { // an older release has stored it; CheckSettings refuses it
+			continue
+		}
+		for _, times := range shifts {
 			s := shift{minuteOf(times[0]), minuteOf(times[1])}
 			if s.from < 0 || s.from == minutesOfDay || s.to < 0 {
 				return fmt.Errorf(`hours.week.%s must have pairs of times such as ["09:00","18:00"], not %.10q`, name, times)
@@ -77,8 +80,21 @@ func (h *Hours) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// minuteOf returns the minutes after midnight of a time from 00:00 to 24:00, or -1.
+// weekdayOf returns the time.Weekday of a name such as tue, Tue or Tuesday, or -1.
+func weekdayOf(name string) int {
+	for day := range 7 {
+		if whole := time.Weekday(day).String(); strings.EqualFold(name, whole) || strings.EqualFold(name, whole[:3]) {
+			return day
+		}
+	}
+	return -1
+}
+
+// minuteOf returns the minutes after midnight of a time from 00:00 to 24:00, or -1. The time may end in 00 seconds.
 func minuteOf(clock string) int {
+	if strings.Count(clock, ":") == 2 {
+		clock = strings.TrimSuffix(clock, ":00")
+	}
 	if clock == "24:00" {
 		return minutesOfDay
 	}

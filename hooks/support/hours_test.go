@@ -2,6 +2,8 @@ package support
 
 import (
 	"encoding/json"
+	"errors"
+	"strings"
 	"testing"
 	"time"
 )
@@ -91,4 +93,29 @@ func FuzzHours(f *testing.F) {
 			t.Errorf("after %v the desk opens at %v", at, next)
 		}
 	})
+}
+
+func TestHoursAreUnderstoodOrRefused(t *testing.T) {
+	tuesday := time.Date(2027, 1, 5, 10, 0, 0, 0, time.UTC)
+	for _, week := range []string{`"tue":[["09:00:00","18:00:00"]]`, `"Tue":[["9:00","24:00:00"]]`, `"TUESDAY":[["09:00","02:00"]]`} {
+		var h Hours
+		hours := `{"zone":"UTC","week":{` + week + `}}`
+		if err := errors.Join(CheckSettings([]byte(`{"hours":`+hours+`}`)), h.UnmarshalJSON([]byte(hours))); err != nil {
+			t.Errorf("%s: %v", week, err)
+		} else if !h.IsOpen(tuesday) || h.IsOpen(tuesday.Add(-2*time.Hour)) {
+			t.Errorf("%s is misread", week)
+		}
+	}
+	for hours, cause := range map[string]string{
+		`"9 to 5"`:         "hours must be like",
+		`{"zone":"Seoul"}`: "hours.zone",
+		`{"week":{"weekdays":[["09:00","18:00"]]}}`:    "days such as",
+		`{"week":{"mon":[["09:00","12:00","13:00"]]}}`: "pairs of times",
+		`{"week":{"mon":[["9am","18:00"]]}}`:           "pairs of times",
+		`{"closed":["1/1/2027"]}`:                      "hours.closed",
+	} {
+		if err := CheckSettings([]byte(`{"hours":` + hours + `}`)); err == nil || !strings.Contains(err.Error(), cause) {
+			t.Errorf("%s: %v, want %q", hours, err, cause)
+		}
+	}
 }

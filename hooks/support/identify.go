@@ -1,6 +1,7 @@
 package support
 
 import (
+	"context"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/base32"
@@ -17,7 +18,8 @@ const customerIDBytes = 15
 
 // identify returns the visitor whom the site has named in a signed token. The id is the same on each device, and does not
 // reveal the site's id of the customer. Its key belongs to the cluster, so that the site can replace its secret.
-func (v *Visitors) identify(d *Desk, token string) (auth.Identity, error) {
+// The name of a deleted user stays taken, so a customer who returns after a deletion gets the next id of their series.
+func (v *Visitors) identify(ctx context.Context, d *Desk, token string) (auth.Identity, error) {
 	if len(d.Secrets) == 0 {
 		return auth.Identity{}, problem.New(problem.Unsupported, "This desk cannot check identities; set its identity_secret_file, or send none.")
 	}
@@ -29,8 +31,20 @@ func (v *Visitors) identify(d *Desk, token string) (auth.Identity, error) {
 	if key == nil {
 		return auth.Identity{}, problem.New(problem.NoQuorum, "The node is starting; try again in a moment.")
 	}
-	mac := hmac.New(sha256.New, key)
-	mac.Write([]byte("visitor\x00" + d.Namespace + "\x00" + sub))
-	id := strings.ToLower(base32.StdEncoding.EncodeToString(mac.Sum(nil)[:customerIDBytes]))
-	return auth.Identity{Namespace: d.Namespace, User: hooks.VisitorPrefix + id, Name: name, Visitor: true, Method: auth.MethodIdentified}, nil
+	if err := v.Barrier(ctx); err != nil { // this node may not show a recent erasure or ban yet
+		return auth.Identity{}, err
+	}
+	for seed := "visitor\x00" + d.Namespace + "\x00" + sub; ; {
+		mac := hmac.New(sha256.New, key)
+		mac.Write([]byte(seed))
+		user := hooks.VisitorPrefix + strings.ToLower(base32.StdEncoding.EncodeToString(mac.Sum(nil)[:customerIDBytes]))
+		stored, err := v.Store.User(d.Namespace, user)
+		if err != nil {
+			return auth.Identity{}, v.Calls.StoreError(err)
+		}
+		if stored == nil || stored.Deleted == "" {
+			return auth.Identity{Namespace: d.Namespace, User: user, Name: name, Visitor: true, Method: auth.MethodIdentified}, nil
+		}
+		seed = "after\x00" + user
+	}
 }

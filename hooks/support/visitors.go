@@ -142,7 +142,7 @@ func (v *Visitors) visitorOf(ctx context.Context, caller auth.Identity, in Visit
 	case v.Store.Level() < 3: // a node of an older release would let users take the names of visitors
 		return auth.Identity{}, problem.New(problem.Unsupported, "Support desks need level 3 of the cluster; upgrade all nodes.")
 	case in.Identity != "":
-		return v.identify(d, in.Identity)
+		return v.identify(ctx, d, in.Identity)
 	case caller.Visitor && caller.Namespace == d.Namespace:
 		return caller, nil
 	case caller.User != "":
@@ -166,7 +166,7 @@ func (v *Visitors) visitorOf(ctx context.Context, caller auth.Identity, in Visit
 // enter makes a visitor a member of their conversation, and creates it if it is new or erased. Each step is harmless when
 // another device of the visitor takes it at the same time.
 func (v *Visitors) enter(ctx context.Context, id auth.Identity, k storage.RoomKey) error {
-	if id.TokenID != "" || id.Method == auth.MethodIdentified { // this node may not show a recent erasure or ban yet
+	if id.TokenID != "" { // this node may not show a recent erasure or ban yet
 		if err := v.Barrier(ctx); err != nil {
 			return err
 		}

@@ -228,6 +228,24 @@ func TestIdentifiedVisitors(t *testing.T) {
 	})
 }
 
+func TestDeletedCustomerBeginsAnew(t *testing.T) {
+	t.Parallel()
+	sim.Always(t, func(t *testing.T) {
+		s := newShop(t)
+		var rooms []string
+		for _, mode := range []string{"erase", "anonymise", "erase"} {
+			kim := s.sign(siteSecret, "7", time.Hour)
+			phone, laptop := s.admit("", kim), s.admit("", kim)
+			if phone.Room != laptop.Room || slices.Contains(rooms, phone.Room) {
+				t.Errorf("after %q the customer has %s and %s", rooms, phone.Room, laptop.Room)
+			}
+			rooms = append(rooms, phone.Room)
+			s.expect(phone.Token, "GET /rooms/"+phone.Room+"/messages", "", "")
+			s.expect(s.admin, "DELETE /users/"+phone.User+"?mode="+mode, "", "")
+		}
+	})
+}
+
 // TestCustomersKeepTheirConversation replaces the secret of the site and that of the broker's tokens.
 func TestCustomersKeepTheirConversation(t *testing.T) {
 	t.Parallel()

@@ -1,6 +1,7 @@
 package desk
 
 import (
+	"encoding/json"
 	"os"
 	"strings"
 	"testing"
@@ -34,13 +35,46 @@ func TestErase(t *testing.T) {
 				c := s.waitingTalk()
 				c.claim("ann")
 				c.note("first")
-				c.note("second")
+				c.note(strings.Repeat("more than the search covers ", 80))
 				other.note("like " + c.id)
 				erase(c)
 				c.awaitErased()
 			})
 		}
 		other.expectRecords("note", object{}, object{}, object{}, object{})
+	})
+}
+
+// The erased operator has written the duty and a ticket last.
+func TestErasedOperatorLeavesTheDeskOfOthers(t *testing.T) {
+	inShop(t, func(t *testing.T, s *shop) {
+		c := s.waitingTalk()
+		c.claim("ann")
+		c.change("bob", object{"status": "open"})
+		s.call("bob", "PUT /rooms/desk/state/duty", object{"data": object{"ann": true, "bob": true}})
+		s.call("admin", "DELETE /users/bob?mode=erase", nil)
+		sim.Eventually(t, "the deletion is complete", func() bool {
+			left, err := s.node.Store().Deletions(1)
+			return err == nil && len(left) == 0
+		})
+		if duty, _ := s.state(deskRoom, "duty"); duty["ann"] != true || !s.has(c.ticket(), object{"status": "open", "operator": "ann"}) {
+			t.Errorf("the duty is %v, and the ticket %v", duty, c.ticket())
+		}
+	})
+}
+
+func TestErasureFindsEditedNotes(t *testing.T) {
+	inShop(t, func(t *testing.T, s *shop) {
+		c := s.waitingTalk()
+		var note sent
+		body := object{"data": object{"conversation": c.id, "text": "SECRET"}}
+		s.check(json.Unmarshal([]byte(s.call("ann", "POST /rooms/desk/messages?type=note", body)), &note))
+		s.call("ann", "POST /rooms/desk/messages", object{"type": "edit", "target": note.Seq, "data": object{"text": "SECRET too"}})
+		c.change("ann", object{"status": "erase"})
+		c.awaitErased()
+		if log := s.call("ann", "GET /rooms/desk/messages?view=log", nil); strings.Contains(log, "SECRET") {
+			t.Errorf("the desk still has the note: %s", log)
+		}
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/madang-chat/madang/internal/test/chat"
 	"github.com/madang-chat/madang/internal/test/sim"
 	"github.com/madang-chat/madang/internal/test/testcluster"
+	"github.com/madang-chat/madang/storage/command"
 )
 
 func TestStoryOfATicket(t *testing.T) {
@@ -239,8 +240,28 @@ func TestMalformedValues(t *testing.T) {
 				s.talkOf("talk.nobody", "").await(nil, nil)
 			})
 		}
-		s.setState("settings", object{"bot": "a\x00b", "hours": object{"zone": "Mars/Base"}})
+		settings := object{"bot": "a\x00b", "hours": object{"zone": "Mars/Base"}}
+		r := chat.Request(t, s.node, s.token("admin"), "PUT /rooms/desk/state/settings", s.encode(object{"data": settings}))
+		if !strings.Contains(r.Body, `"bad_payload"`) || !strings.Contains(r.Body, "hours.zone") {
+			t.Errorf("an unknown zone: %d %s", r.Status, r.Body)
+		}
+		commitEach(t, s.node, 1, func(int) []command.Command { // as an older release has stored them
+			admin := command.Actor{User: "admin", Admin: true}
+			return []command.Command{&command.SetState{Room: deskRoom, From: admin, Key: "settings", Data: []byte(s.encode(settings))}}
+		})
 		s.waitingTalk()
+	})
+}
+
+func TestRuleAgainstLinksLeavesTheMailAddress(t *testing.T) {
+	inShop(t, func(t *testing.T, s *shop) {
+		s.call("admin", "PATCH /namespace", object{"forbidden_links": []string{"*"}, "on_forbidden": "mask"})
+		c := s.waitingTalk()
+		c.send(c.visitor, "contact", object{"email": "kim@example.com", "name": "see example.com"})
+		got := s.call("admin", "GET /rooms/"+c.room.Room+"/messages", nil)
+		if !strings.Contains(got, `"kim@example.com"`) || !strings.Contains(got, `"see ***********"`) {
+			t.Errorf("the conversation has %s", got)
+		}
 	})
 }
 
