@@ -223,6 +223,17 @@ test('a refused message stays with its reason until the user sends it again or d
   assert.deepEqual(same.messages.map(({ status, data }) => [status, data.text]), [['sent', 'two']])
 })
 
+test('without an open view, a refused edit is a problem of the chat', async (t) => {
+  const [ann, bot] = await Promise.all([user(t, 'ann'), user(t, 'bot')])
+  await (await ann.create('answers', { kind: 'private' })).invite('bot')
+  const room = bot.room('answers')
+  const message = await room.post('draft')
+  await ann.call('mod.freeze', { room: 'answers' })
+  const problem = new Promise((resolve) => bot.on('problem', resolve))
+  room.edit(message, { text: 'final' })
+  assert.equal((await problem).code, 'room_frozen')
+})
+
 test('in slow mode messages wait for their turn', async (t) => {
   const [ann, bob] = await Promise.all([user(t, 'ann'), user(t, 'bob')])
   const room = await ann.create('slow', { kind: 'public' })

@@ -16,7 +16,7 @@ export interface Reports {
   adding(item: Item): void // before the storage has it
   changed(item: Item): void
   stored(item: Item): void
-  dropped(problem: Problem): void // of a refused reaction, which no message can show
+  refused(item: Item, problem: Problem): void // for good
   silent: () => void              // no answer came in time
 }
 
@@ -179,10 +179,9 @@ export class Outbox {
     item.problem = problem
     item.refused = !isTemporary(problem)
     if (item.refused) this.#settle(item, problem)
-    if (item.refused && item.type === 'reaction') {
-      this.#remove(item)
-      this.reports.dropped(problem)
-    } else this.#save(item)
+    if (item.refused && item.type === 'reaction') this.#remove(item)
+    else this.#save(item)
+    if (item.refused) this.reports.refused(item, problem)
     this.reports.changed(item)
     this.#free(item.room)
     if (item.refused) this.#next(item.room)

@@ -57,7 +57,10 @@ export class Session extends Emitter<ChatEvents> implements Hub {
     stored: item => {
       for (const { views } of this.list.known(item.room)) views.storedItem(item)
     },
-    dropped: problem => { this.report(problem) },
+    refused: ({ room, type }, problem) => { // no message shows a refused reaction, and only an open view a refused change
+      const isShown = this.list.known(room).some(({ views }) => views.hasOpen)
+      if (type === 'reaction' || (['edit', 'delete'].includes(type) && !isShown)) this.report(problem)
+    },
     silent: () => { this.#wake() },
   })
   protected readonly account: Account = new Account(this, {

@@ -179,6 +179,10 @@ export class Views implements ThreadOwner {
     void this.readers.load()
   }
 
+  get hasOpen(): boolean {
+    return this.#open.length > 0
+  }
+
   get #all(): ChatFeed[] {
     return [this.chat, ...this.#timeline ? [this.#timeline] : [], ...this.#threads.values()]
   }
