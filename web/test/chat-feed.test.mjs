@@ -184,6 +184,12 @@ test('a mention reaches a member who has not written, and an edit changes it', a
   await field.fill('@zoe님, mail press@ann.example or read `@yan` at example.com/@ann today')
   await field.press('Enter')
   await shows(mentions, ['zoe'], room.timeline)
+
+  for (const [text, user] of [['@yan에게 전달', 'yan'], ['@zoeさん 確認', 'zoe'], ['请@yan 确认', 'yan']]) {
+    await field.fill(text)
+    await field.press('Enter')
+    await shows(mentions, [user], room.timeline)
+  }
 })
 
 test('a muted user sees until when, and gets the field back with its draft', async (t) => {

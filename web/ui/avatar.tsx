@@ -1,6 +1,7 @@
 // Pictures of people and rooms: the person's own picture, else letters of the name on one of eight colours.
 import type { Room, User } from '@madang/chat'
 import { useUi } from './context'
+import { parseAddress } from './parse-address'
 
 const colours = 8
 
@@ -19,7 +20,7 @@ function initials(name: string): string {
 
 // ownPicture returns the address of a picture if it is on the node. Other servers must not learn who reads a room.
 export function ownPicture(address: string | undefined, node: string): string | undefined {
-  if (!address || !URL.canParse(address, node)) return undefined
+  if (!address || !parseAddress(address, node)) return undefined
   const url = new URL(address.startsWith('/api/') ? node + address : address, `${node}/chat/`) // a proxy may add a path
   return url.origin === new URL(node).origin ? url.href : undefined
 }

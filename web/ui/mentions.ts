@@ -5,14 +5,20 @@ import { mentionOf } from './content'
 const mostMentions = 50 // the broker's limit
 
 const code = /```[^]*?```|`[^`\n]*`/g
-const mention = /(?<![\p{L}\p{N}_.+/-])@[^ \n\t]+/gu
+// Chinese and Japanese have no space before a word.
+const mention = /(?:(?<![\p{L}\p{N}_.+/-])|(?<=[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}]))@[^ \n\t]+/gu
 const typedId = /^@([\w.:@=|-]{0,59}\w)(?![\w.:@=|/-]*[\w/])/
 const afterName = /^(?:$|[님씨]|[^\p{L}\p{N}_.@-]|[.-]+(?![\p{L}\p{N}.-]))/u // the end, an honorific or punctuation
+// Korean particles end their word. Japanese ones and titles stand directly before the next word.
+const koreanParticles = /^(?:에게|한테|께서|[께이가은는을를와과도의아야랑만서]|하고){1,2}(?![\p{L}\p{N}])/u
+const japaneseParticle = /^(?:さん|さま|くん|ちゃん|から|[様君氏にへはがのともを])/u
 
 const mentionsIn = (text: string): string[] => text.replace(code, ' ').match(mention) ?? []
 
 function startsWithName(typed: string, name: string): boolean {
-  return typed.slice(0, name.length).toLowerCase() === name.toLowerCase() && afterName.test(typed.slice(name.length))
+  const rest = typed.slice(name.length)
+  return typed.slice(0, name.length).toLowerCase() === name.toLowerCase() &&
+    [afterName, koreanParticles, japaneseParticle].some(ending => ending.test(rest))
 }
 
 // Mentions knows the users whom the writer of one composer may mean.
@@ -75,7 +81,8 @@ export class Mentions {
     const picked = [...this.picked].filter(([name]) => startsWithName(typed, name)).sort(([a], [b]) => b.length - a.length)
     if (picked[0]) return picked[0][1]
     const known = this.known()
-    const named = known.filter(({ name }) => startsWithName(typed, mentionOf(name)))
+    const fitting = known.filter(({ name }) => startsWithName(typed, mentionOf(name)))
+    const named = fitting.filter(({ name }) => fitting.every(other => other.name.length <= name.length)) // a name can end like a particle
     return named.length === 1 ? named[0] : known.find(({ id }) => startsWithName(typed, `@${id}`))
   }
 }

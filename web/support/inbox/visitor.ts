@@ -1,6 +1,7 @@
 // What the inbox shows of a visitor. A visitor can send any JSON, so every field is checked and stays text.
 import type { Message } from '@madang/chat'
 import { cut } from '@madang/chat/display'
+import { parseAddress } from '../../ui/parse-address'
 import type { Ticket } from '../wire'
 import { fieldsOf, isVisitor, textIn } from './desk'
 import type { Texts } from './texts'
@@ -24,7 +25,7 @@ export function lineOf({ type, data }: Pick<Message, 'type' | 'data'>, t: Texts)
 
 // linkTo returns the address of a page if it is on one of the desk's origins. An origin may end in ":*" or begin its host with "*.".
 export function linkTo(page: string, origins: readonly string[]): string | undefined {
-  if (!/^https?:\/\//.test(page) || !URL.canParse(page)) return undefined
+  if (!/^https?:\/\//.test(page) || !parseAddress(page)) return undefined
   const { protocol, hostname, port, username, password, href } = new URL(page)
   const matches = (origin: string) => {
     const [, scheme, host = '', wanted = ''] = /^(https?:)\/\/(.+?)(?::(\d+|\*))?$/.exec(origin.toLowerCase()) ?? []
