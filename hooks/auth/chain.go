@@ -192,8 +192,8 @@ func (c *Chain) tokenOf(ctx context.Context, cr Credentials) (Identity, error) {
 	if !found {
 		namespace, user = c.cfg.DefaultNamespace, cr.Username
 	}
-	isClaim := !byBroker && claims(decodeObject(t.payload)).has(c.cfg.JWT.UserClaim, cr.Username)
-	if (id.Namespace != namespace || id.User != user) && id.Spelling != cr.Username && !isClaim {
+	isClaim := func() bool { return !byBroker && claims(decodeObject(t.payload)).has(c.cfg.JWT.UserClaim, cr.Username) }
+	if (id.Namespace != namespace || id.User != user) && id.Spelling != cr.Username && !isClaim() {
 		return Identity{}, unauthenticated(`the token is another user's; the username must be its subject, or "-"`)
 	}
 	return id, nil
