@@ -1,4 +1,4 @@
-// parseAddress returns an address as a URL, or undefined if it is none. URL.canParse and URL.parse need iOS 17 and 18.
+// parseAddress returns the URL, or undefined for an invalid address. URL.canParse would need iOS 17.
 export function parseAddress(address: string, base?: string): URL | undefined {
   try {
     return base === undefined ? new URL(address) : new URL(address, base)
