@@ -91,7 +91,10 @@ func (m *Maker) runChild(ctx context.Context, src io.Reader, contentType string,
 	answer, reason := &headWriter{limit: maxAnswerBytes}, &headWriter{limit: maxReasonBytes}
 	cmd := exec.CommandContext(ctx, program, childCommand, string(s), contentType)
 	cmd.Args[0] = "madang"
-	cmd.Env = []string{vipsVariable + "=" + m.config.Vips} // the environment of the node may hold secrets
+	cmd.Env = []string{} // the environment of the node may hold secrets
+	if m.config.Vips != "" {
+		cmd.Env = append(cmd.Env, vipsVariable+"="+m.config.Vips)
+	}
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = src, answer, reason
 	err = cmd.Run()
 	switch {
