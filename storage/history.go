@@ -65,11 +65,8 @@ func (t *tx) clear(c *command.Clear) command.Result {
 	}
 	m.Cleared = seq
 	t.setMember(d, c.By.User, m)
-	mark := t.mark(d, c.By.User) // a later edit may have added a mention, which the read mark would not clear
-	if kept := withoutMentions(mark.mentions(), func(x mention) bool { return x.seq <= seq }); len(kept) < len(mark.mentions()) {
-		mark.setExtra(mark.Choices(), kept)
-		t.recountInbox(d.key.NS, c.By.User)
-	}
+	// The read mark would not clear a mention in a thread, or one that a later edit has added.
+	t.removeMentions(d, c.By.User, func(x mention) bool { return x.seq <= seq })
 	t.moveMark(&command.MarkOf{Room: d.key, User: c.By.User, Read: seq})
 	t.changed.list(d.key, c.By.User)
 	return command.Result{Seq: seq}

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"github.com/madang-chat/madang/internal/wire"
 	"github.com/madang-chat/madang/storage/command"
@@ -48,14 +49,25 @@ func (m *draftMark) setExtra(ch Choices, mentions []mention) {
 }
 
 // extraAfterRead returns the extra of a mark that moves to a seq: without MarkedUnread, and without the mentions up to it.
+// A mention that only its thread shows stays for threadMentionMs.
 func (t *tx) extraAfterRead(d *draft, m *draftMark, seq uint64) *markExtra {
 	if m.extra == nil {
 		return nil
 	}
-	ch, unread := m.extra.choices, withoutMentions(m.extra.mentions, func(x mention) bool { return x.by <= seq })
+	ch, unread := m.extra.choices, withoutMentions(m.extra.mentions, func(x mention) bool {
+		return x.by <= seq && (!x.isOutside || x.hasExpired(t.now) || !t.isThreadShown(d, m.user, x.thread))
+	})
 	if len(unread) < len(m.extra.mentions) {
 		t.recountInbox(d.key.NS, m.user)
-	} else if !ch.MarkedUnread {
+	}
+	for i, x := range unread {
+		if end := t.now + threadMentionMs; x.by <= seq && (x.expiry == 0 || x.expiry > end) {
+			unread = slices.Clone(unread)
+			unread[i].expiry = end
+			t.changed.list(d.key, m.user) // clients expect that the mark has cleared it
+		}
+	}
+	if !ch.MarkedUnread && slices.Equal(unread, m.extra.mentions) {
 		return m.extra
 	}
 	ch.MarkedUnread = false
@@ -66,6 +78,7 @@ func (t *tx) extraAfterRead(d *draft, m *draftMark, seq uint64) *markExtra {
 const (
 	extraArchived = 1 << iota
 	extraMarkedUnread
+	extraThreads    // each mention ends with its thread, doubled, plus 1 for isOutside; from level 4 on
 	extraFlagsKnown = 1<<iota - 1
 )
 
@@ -73,12 +86,17 @@ const (
 func (x *markExtra) appendTo(b []byte) []byte {
 	ch := &x.choices
 	flags := countIf(ch.Archived)*extraArchived | countIf(ch.MarkedUnread)*extraMarkedUnread
+	hasThreads := slices.ContainsFunc(x.mentions, func(m mention) bool { return m.thread != 0 })
+	flags |= countIf(hasThreads) * extraThreads
 	for _, v := range [...]uint64{flags, uint64(ch.Notify), uint64(ch.NotifyUntil), uint64(ch.PinnedAt), ch.HiddenBefore, uint64(len(x.mentions))} {
 		b = binary.AppendUvarint(b, v)
 	}
 	for _, m := range x.mentions {
 		for _, v := range [...]uint64{m.seq, m.by - m.seq, uint64(m.expiry)} {
 			b = binary.AppendUvarint(b, v)
+		}
+		if hasThreads {
+			b = binary.AppendUvarint(b, m.thread<<1|countIf(m.isOutside))
 		}
 	}
 	return b
@@ -99,6 +117,10 @@ func readMarkExtra(r *wire.Reader) *markExtra {
 	for i := range mentions {
 		seq := r.Uvarint()
 		mentions[i] = mention{seq: seq, by: seq + r.Uvarint(), expiry: int64(r.Uvarint())}
+		if flags&extraThreads != 0 {
+			v := r.Uvarint()
+			mentions[i].thread, mentions[i].isOutside = v>>1, v&1 != 0
+		}
 	}
 	return newMarkExtra(ch, mentions)
 }

@@ -21,14 +21,22 @@ const (
 	maxWaiting = 100_000
 	// importedMentions is the number of newest entries in which an import looks for unread mentions.
 	importedMentions = 1000
+	// threadMentionMs is how long a mention in a thread outlasts the read mark of the room. Some apps never read threads.
+	threadMentionMs = 7 * msPerDay
 )
 
 // mention is an unread mention of a member.
 type mention struct {
 	seq    uint64 // of the message
 	by     uint64 // a read mark at this seq clears it; the seq of the edit, if the member had read the message before
-	expiry int64  // of the message
+	expiry int64  // of the message, or the end of threadMentionMs
+
+	// From level 4 on, the mark in a thread clears the mentions in its answers.
+	thread    uint64
+	isOutside bool // the timeline leaves the answer out, so the read mark of the room does not clear the mention
 }
+
+func (x *mention) hasExpired(now int64) bool { return x.expiry != 0 && x.expiry <= now }
 
 // withoutMentions returns the mentions for which isGone is false. It leaves the slice unchanged.
 func withoutMentions(all []mention, isGone func(mention) bool) []mention {
@@ -41,13 +49,18 @@ func withoutMentions(all []mention, isGone func(mention) bool) []mention {
 // Mentions returns the number of the member's unread mentions at a log time, without expired and trimmed messages.
 func (m *Mark) Mentions(r *Room, now int64) (n uint64) {
 	for _, x := range m.mentions() {
-		n += countIf(x.seq >= r.Head.First && (x.expiry == 0 || x.expiry > now))
+		n += countIf(x.seq >= r.Head.First && !x.hasExpired(now))
 	}
 	return n
 }
 
 func (m *Mark) hasMention(seq uint64) bool {
 	return slices.ContainsFunc(m.mentions(), func(x mention) bool { return x.seq == seq })
+}
+
+// IsMentionedBy reports whether the mention of the member in a message is unread at a log time.
+func (m *Mark) IsMentionedBy(seq uint64, now int64) bool {
+	return slices.ContainsFunc(m.mentions(), func(x mention) bool { return x.seq == seq && !x.hasExpired(now) })
 }
 
 // mentionsIn returns the users in the mentions of a delivered entry.
@@ -86,7 +99,7 @@ func (t *tx) mention(d *draft, from command.Actor, users []string, message, by *
 func (t *tx) addMention(d *draft, user string, message, by *Entry) {
 	m := t.mark(d, user)
 	x := mention{seq: message.Seq, by: message.Seq, expiry: message.Expiry}
-	if m.Read >= message.Seq {
+	if x.thread, x.isOutside = t.unreadThreadOf(d, user, message.Seq); m.Read >= message.Seq {
 		x.by = by.Seq
 	}
 	kept := withoutMentions(m.mentions(), func(old mention) bool { return old.seq == x.seq })
@@ -117,8 +130,14 @@ func (t *tx) importMentions(d *draft) {
 
 // removeMention removes the unread mention of a user in a message, if there is one.
 func (t *tx) removeMention(d *draft, user string, seq uint64) {
-	if m := t.mark(d, user); m.hasMention(seq) {
-		m.setExtra(m.Choices(), withoutMentions(m.mentions(), func(x mention) bool { return x.seq == seq }))
+	t.removeMentions(d, user, func(x mention) bool { return x.seq == seq })
+}
+
+// removeMentions removes the unread mentions of a user for which isGone is true.
+func (t *tx) removeMentions(d *draft, user string, isGone func(mention) bool) {
+	m := t.mark(d, user)
+	if kept := withoutMentions(m.mentions(), isGone); len(kept) < len(m.mentions()) {
+		m.setExtra(m.Choices(), kept)
 		t.changed.list(d.key, user)
 		t.recountInbox(d.key.NS, user)
 	}
@@ -188,11 +207,35 @@ func (s *Store) CurrentMentions(k RoomKey, message *Entry) ([]string, error) {
 	return mentionsIn(message.JSON), nil
 }
 
+// AddedMentions returns the message of an edit, and the users whom the edit names for the first time or again.
+func (s *Store) AddedMentions(k RoomKey, edit *Entry) (message uint64, users []string, err error) {
+	if users = mentionsIn(edit.JSON); len(users) == 0 {
+		return 0, nil, nil
+	}
+	f, err := s.Fold(k, edit.target())
+	if err != nil {
+		return 0, nil, err
+	}
+	for _, seq := range slices.Backward(append([]uint64{edit.target()}, f.Edits...)) {
+		if seq >= edit.Seq {
+			continue
+		}
+		before, err := s.storedEntry(k, seq)
+		if before == nil || err != nil {
+			return 0, nil, err
+		}
+		if named := mentionsIn(before.JSON); named != nil {
+			return edit.target(), slices.DeleteFunc(users, func(u string) bool { return slices.Contains(named, u) }), nil
+		}
+	}
+	return edit.target(), users, nil
+}
+
 // isMentionUnread reports whether a mention in a user's inbox is still unread in its room. The mark lacks older mentions
 // and those from before level 3, so the message decides for them.
 func (s *Store) isMentionUnread(k RoomKey, user string, seq uint64) (bool, error) {
 	m, isMember, err := s.storedMark(k, user)
-	if err != nil || !isMember || m.Read >= seq && !m.hasMention(seq) {
+	if err != nil || !isMember || m.Read >= seq && !m.IsMentionedBy(seq, s.Now()) {
 		return false, err
 	}
 	e, err := s.storedEntry(k, seq)
@@ -201,6 +244,11 @@ func (s *Store) isMentionUnread(k RoomKey, user string, seq uint64) (bool, error
 	}
 	if m.hasMention(seq) {
 		return true, nil
+	}
+	if thread := e.thread(); thread != 0 {
+		if marks, err := s.ThreadMarks(k, user); err != nil || marks.ReadIn(thread) >= seq {
+			return false, err
+		}
 	}
 	if isReplaced, err := s.Collapsed(k, e); isReplaced || err != nil {
 		return false, err

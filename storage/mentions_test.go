@@ -156,3 +156,38 @@ func TestImportHasMentionsFromLevel3(t *testing.T) {
 		}
 	})
 }
+
+func TestMentionFollowsItsThreadFromLevel4(t *testing.T) {
+	for level, inThread4 := range map[int]uint64{3: 0, 4: 1} {
+		l := newListLog(t, level)
+		root := l.done(say("r", "ann", "where?")).Seq
+		answer := func() uint64 { return l.done(mentioning(inThread(say("r", "ann", "you"), root), "bob")).Seq }
+		readThread := func(seq uint64) { l.done(&command.ReadThread{Room: room("r"), User: "bob", Thread: root, Seq: seq}) }
+		seq := answer()
+		l.read("r", "bob", seq, 0)
+		l.wantMentions(t, "the room is read", "bob", inThread4, inThread4)
+		readThread(seq)
+		l.wantMentions(t, "both are read", "bob", 0, 0)
+
+		seq = answer()
+		other := l.done(say("r", "ann", "another matter")).Seq
+		readThread(answer())
+		if r := l.ownRoom(t, "r", "bob"); level == 4 && (r.Mark.Read != seq || r.Mark.Mentions(r.Room, l.now) != 0) || level == 3 && r.Unread != 3 {
+			t.Errorf("level %d: after the thread is read, the mark is %d before message %d, with %d unread", level, r.Mark.Read, other, r.Unread)
+		}
+
+		l.read("r", "bob", answer(), 0)
+		l.now += threadMentionMs - 1000
+		l.read("r", "bob", l.done(say("r", "ann", "later")).Seq, 0)
+		l.wantMentions(t, "within a week", "bob", inThread4, inThread4)
+		l.now += 1000
+		l.done(say("r", "ann", "later"))
+		l.wantMentions(t, "after a week", "bob", 0, 0)
+
+		seq = answer()
+		l.done(&command.Clear{Room: room("r"), By: from("bob"), Seq: root})
+		l.read("r", "bob", seq, 0)
+		l.wantMentions(t, "the answer stands in the timeline", "bob", 0, 0)
+		l.verify()
+	}
+}

@@ -81,6 +81,9 @@ var rulesOfLevels = map[string]string{
 	"noteOldest":      "TestHeadHasTheOldestTimeFromLevel4",
 	"deleteRelations": "TestRelationsAreDeletedInPagesFromLevel4",
 
+	"readAnswers":       "TestMentionFollowsItsThreadFromLevel4",
+	"unreadThreadOf":    "TestMentionFollowsItsThreadFromLevel4",
+
 	"isStrangerTo":    "TestStrangersReachNoInboxFromLevel4",
 	"isHiddenFrom":    "TestHiddenMessagesCannotBeChangedFromLevel4",
 	"markRoomDeleted": "TestDeletedRoomLosesItsNameFromLevel4",

@@ -11,6 +11,9 @@ import (
 // maxThreadMarks limits the marks of one member in one room. Above it, the lowest mark applies to all threads.
 const maxThreadMarks = 256
 
+// maxPassed limits the entries over which the read mark of a room follows a mark in a thread.
+const maxPassed = 200
+
 // ThreadMarks are the read marks of a member in the threads of a room. They are one record, so that a page needs one
 // read, and the end of a membership one deletion.
 type ThreadMarks struct {
@@ -74,8 +77,62 @@ func (t *tx) readThread(c *command.ReadThread) command.Result {
 	read, hasMoved := t.moveThreadMark(d, c.User, c.Thread, c.Seq)
 	if hasMoved {
 		t.changed.ThreadMarks = append(t.changed.ThreadMarks, ThreadMarkChange{Room: d.key, User: c.User, Thread: c.Thread})
+		t.readAnswers(d, c.User)
 	}
 	return command.Result{Seq: read, Present: !hasMoved}
+}
+
+// readAnswers ends the mentions in the answers that a member has read in their threads. The read mark of the room passes
+// these answers, up to the first other unread message.
+func (t *tx) readAnswers(d *draft, user string) {
+	if t.level < 4 {
+		return
+	}
+	var marks ThreadMarks
+	t.threadRecord(threadMarksKey(d.key, user), &marks)
+	t.removeMentions(d, user, func(x mention) bool { return x.thread != 0 && x.seq <= marks.ReadIn(x.thread) })
+	m := t.mark(d, user)
+	if m.Choices().MarkedUnread {
+		return
+	}
+	first := max(m.Read+1, d.head.First)
+	last, read := min(d.head.Seq, first+maxPassed-1), m.Read
+	for _, x := range m.mentions() {
+		if x.by >= first {
+			last = min(last, x.by-1)
+		}
+	}
+	for seq := first; seq <= last; seq++ {
+		e, _ := t.referencedMessage(d, seq)
+		if e == nil || e.Erased > 0 || e.User == user {
+			continue
+		}
+		if thread := t.indexingThread(d, seq); thread == 0 || marks.ReadIn(thread) < seq {
+			break
+		}
+		read = seq
+	}
+	t.moveMark(&command.MarkOf{Room: d.key, User: user, Read: read})
+}
+
+// unreadThreadOf returns the thread of an answer that a member has not read there, or 0. isOutside reports whether the
+// timeline leaves the answer out.
+func (t *tx) unreadThreadOf(d *draft, user string, seq uint64) (thread uint64, isOutside bool) {
+	var of messageThread
+	if t.level < 4 || !d.settings.HasThreads || !t.threadRecord(threadKey(threadKindBySeq, d.key, seq), &of) {
+		return 0, false
+	}
+	var marks ThreadMarks
+	if t.threadRecord(threadMarksKey(d.key, user), &marks); marks.ReadIn(of.Thread) >= seq {
+		return 0, false
+	}
+	return of.Thread, of.IsOutside
+}
+
+// isThreadShown reports whether a member can open a thread. Otherwise its answers stand in the timeline.
+func (t *tx) isThreadShown(d *draft, user string, thread uint64) bool {
+	first, _ := t.unexpiredMessage(d, thread)
+	return first != nil && thread >= d.settings.FirstVisible(t.member(d, user), false)
 }
 
 // moveThreadMark moves the mark of a member forward, at most to the head, and returns it.

@@ -45,7 +45,7 @@ export function RoomChoices({ chat, room }: { chat: Chat; room: Room }) {
         <span class="menu-value">{t.level[room.notify]}</span>
       </MenuItem>
       {room.unread > 0 || room.mentions > 0 || room.markedUnread
-        ? <MenuItem icon="checks" label={t.markRead} run={() => { room.markRead() }} />
+        ? <MenuItem icon="checks" label={t.markRead} run={() => { room.markRead(undefined, { threads: true }) }} />
         : <MenuItem icon="unread" label={t.markUnread} run={() => markUnread(app, room)} />}
       {!app.route.onlyRoom.value && (
         <>

@@ -284,3 +284,29 @@ test('the read mark of a deleted room hides no message of the next room with its
     await until(() => !same.role, same)
   }
 })
+
+test('a mention in a thread outlasts the timeline, but not the view of all messages', async (t) => {
+  const [ann, { chat: bob }] = await Promise.all([user(t, 'ann'), openShared(t, node, 'bob')])
+  const room = await ann.create('asked', { kind: 'private', members: ['bob'] })
+  const { seq } = await room.post('question')
+  const same = bob.room('asked')
+  const mention = async () => {
+    const answer = await room.thread(seq).post({ data: { text: 'you?' }, mentions: ['bob'] })
+    await until(() => same.mentions === 1 && same.last?.seq === answer.seq, same)
+    return answer.seq
+  }
+  const storedMentions = async () => (await bob.call('room.get', { room: 'asked' })).mentions ?? 0
+  await same.timeline.open()
+  same.markRead(await mention())
+  await until(() => same.mentions === 1 && same.unread === 0, same)
+  assert.equal(await storedMentions(), 1)
+  same.markRead(undefined, { threads: true })
+  await until(() => same.mentions === 0, same)
+
+  same.timeline.close()
+  const last = await mention()
+  same.markRead(last)
+  await same.thread(seq).open()
+  await until(() => same.thread(seq).root?.answers?.read === last, same.thread(seq))
+  assert.equal(await storedMentions(), 0)
+})

@@ -47,6 +47,9 @@ func TestThreadMarkReachesAllDevices(t *testing.T) {
 		other := dial("theo", "web", "chat/me/threads")
 		chat.MustRequest(t, n, chat.Login(t, n, "tara"), numbers.Replace("POST /rooms/canteen/threads/{lunch}/read"), numbers.Replace(`{"seq":{rice}}`))
 		want := numbers.Replace(`{"room":"canteen","thread":{lunch},"read":{rice},"unread":0}`)
+		if pk, err := devices[1].TryNext(); err != nil || !strings.Contains(string(pk.Payload), numbers.Replace(`"seq":{rice},`)) {
+			t.Errorf("the mark of the room does not follow: %+v, %v", pk, err)
+		}
 		for _, c := range devices {
 			if pk, err := c.TryNext(); err != nil || pk.TopicName != "chat/me/threads" || string(pk.Payload) != want {
 				t.Errorf("%+v, %v", pk, err)

@@ -36,7 +36,7 @@ export function useReadMark({ id, role, unread, mentions }: Room, { messages }: 
     // Answers in threads and mentions in edits count as unread, and have no row. The mark passes them if no row is missing.
     let isWanted = true
     chat.call('history', { room: id, view: 'timeline', after: newest, limit: 1 }).then(page => {
-      if (isWanted && page.messages.length === 0 && !page.more) room.markRead(page.head)
+      if (isWanted && page.messages.length === 0 && !page.more) room.markRead(page.head, { threads: true }) // no screen shows threads
     }, () => {}) // the count stays until the next message or connection
     return () => { isWanted = false }
   }, [chat, id, role, isAtEnd, isOnline, newest, unread, mentions])

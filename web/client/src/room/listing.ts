@@ -2,6 +2,7 @@ import { Alarm } from '../time.js'
 import type { Head, Listed, Mark, Page, RoomInfo } from '../wire.js'
 import { smallRoom, type Channel } from './channel.js'
 import { headOf } from './preview.js'
+import { readMentionedThreads } from './mentions.js'
 
 const mostDue = 100 // times at which a row is checked
 const previewDepth = 20 // messages among which one that is not deleted is sought
@@ -17,6 +18,7 @@ export class Listing {
   #read = 0 // the marks that this device has set
   #delivered = 0
   #rowsTaken = 0
+  #threadsRead = 0 // mentions in threads up to this seq are to be read, once the broker has the mark of the room
   #hasHead = false // without one, the row may come from a cache, and from before a restore of the broker
   #due: number[] = [] // times at which the row changes without a packet, earliest first
   readonly #alarm = new Alarm(() => { void this.#expire() })
@@ -48,6 +50,7 @@ export class Listing {
     if (row && old?.last && this.#hasHead && old.n > row.n) this.headed({ ...old.last, seq: old.head, n: old.n })
     if (row && this.#read > (row.read ?? 0) && this.#read <= (this.row?.head ?? 0)) this.#clearIfRead()
     for (const time of [row?.last?.expires_at, row?.notify_until, row?.muted_until]) this.#checkAt(time)
+    this.#readThreads()
     this.changed()
   }
 
@@ -55,6 +58,7 @@ export class Listing {
   reset(): void {
     this.#read = 0
     this.#delivered = 0
+    this.#threadsRead = 0
   }
 
   /** write makes a call that answers with the row. A row that has come meanwhile may be older or newer than the answer. */
@@ -112,8 +116,10 @@ export class Listing {
     this.changed()
   }
 
-  markRead(seq: number): void {
+  markRead(seq: number, withThreads: boolean): void {
     if (!Number.isSafeInteger(seq)) return
+    if (withThreads && this.row?.mentions) this.#threadsRead = Math.max(this.#threadsRead, seq)
+    this.#readThreads()
     if (this.row?.marked_unread) {
       this.row = { ...this.row, marked_unread: false }
       this.write('list.set', { marked_unread: false }).catch(() => {}) // the next row brings the flag back
@@ -152,6 +158,13 @@ export class Listing {
     const { row } = this
     if (!row || this.#read < (row.last?.seq ?? 0)) return
     this.row = { ...row, unread: 0, ...this.#read >= row.head && { mentions: 0 } } // an edit after the last message can be a mention
+  }
+
+  #readThreads(): void {
+    const upTo = this.#threadsRead
+    if (upTo === 0 || upTo > (this.row?.read ?? 0)) return
+    this.#threadsRead = 0
+    if (this.row?.mentions) readMentionedThreads(this.channel, upTo).catch(() => {}) // the next markRead tries again
   }
 
   #sendRead(): void {

@@ -186,8 +186,8 @@ export class ChatRoom extends RoomState implements Room {
     return { data, from: this.hub.me, at: ts, version: ver }
   }
 
-  markRead(seq = Math.max(this.views.seen, this.listed?.head ?? 0)): void {
-    this.listing.markRead(seq)
+  markRead(seq = Math.max(this.views.seen, this.listed?.head ?? 0), options: { threads?: boolean } = {}): void {
+    this.listing.markRead(seq, options.threads ?? !this.views.isTimelineOpen)
   }
 
   markUnread(): Promise<void> {

@@ -60,6 +60,10 @@ export class Views implements ThreadOwner {
     return this.#open.length > 0
   }
 
+  get isTimelineOpen(): boolean {
+    return this.#timeline?.isOpen ?? false
+  }
+
   /** seen is the seq of the newest entry that an open view has. */
   get seen(): number {
     return Math.max(0, ...this.#open.map(({ log }) => log.seen))

@@ -110,8 +110,8 @@ export interface Room extends Events<{ change: void; cheer: Readonly<Record<stri
   setLive(name: string, data: unknown): boolean
   cheer(name: string): boolean
 
-  /** markRead also ends markedUnread. */
-  markRead(seq?: number): void
+  /** markRead also ends markedUnread. With threads it ends the mentions in threads too; that is the default unless the timeline is open. */
+  markRead(seq?: number, options?: { threads?: boolean }): void
   markUnread(): Promise<void>
   /** setNotify sets the user's own level, for some seconds or without an end. */
   setNotify(level: Notify | 'default', seconds?: number): Promise<void>
