@@ -79,6 +79,9 @@ func (ch Choices) EffectiveNotify(r *Room) command.Notify {
 	return command.NotifyAll
 }
 
+// IsNearLarge reports whether the last joins or leavings may have changed the default of notify.
+func (r *Room) IsNearLarge() bool { return r.Members >= largeRoom-10 && r.Members <= largeRoom+50 }
+
 // Badge returns what a room adds to the badge of its member at a log time.
 func (r *MarkedRoom) Badge(now int64) uint64 {
 	ch := r.Mark.Choices().At(r.Room, now)

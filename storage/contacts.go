@@ -214,8 +214,11 @@ func (t *tx) followContact(it *outboxItem) {
 	if r != was {
 		t.setRelation(ns, it.User, it.Other, r)
 	}
-	if event != "" {
-		t.notifyContact(ns, it.User, it.Other, it.Name, event, r, own)
+	if event == "" {
+		return
+	}
+	if e := t.notifyContact(ns, it.User, it.Other, it.Name, event, r, own); event == "requested" {
+		t.appendFeedRequest(ns, it.User, e)
 	}
 }
 

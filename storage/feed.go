@@ -24,6 +24,9 @@ import (
 // MaxWebhooks is the maximum number of webhooks of a cluster.
 const MaxWebhooks = 64
 
+// PushHook is the name under which push reads the feed. No webhook can have it.
+const PushHook = "~push"
+
 // Changes of a room that append no entry.
 const (
 	FeedCreated = "created"
@@ -142,6 +145,13 @@ func (t *tx) appendFeed(it FeedItem) {
 func (t *tx) appendFeedEntry(d *draft, e *Entry) {
 	if t.feed.On && isRoomLog(d) {
 		t.appendFeed(FeedItem{Room: d.key, At: e.TS, Seq: e.Seq, Type: e.Type})
+	}
+}
+
+// appendFeedRequest adds the inbox entry of an invitation or a contact request to the feed, for push alone.
+func (t *tx) appendFeedRequest(ns, user string, e *Entry) {
+	if t.level >= 4 && t.feed.On && t.webhook(PushHook) != nil {
+		t.appendFeed(FeedItem{Room: command.InboxLog(ns, user), At: e.TS, Seq: e.Seq, Type: e.Type, Only: PushHook})
 	}
 }
 

@@ -243,3 +243,28 @@ func TestFeedItemsWaitForTheirEntries(t *testing.T) {
 		t.Errorf("(-want +got):\n%s", d)
 	}
 }
+
+func TestRequestsReachTheFeedFromLevel4(t *testing.T) {
+	beforeAndAtLevel4(t, func(l *testLog, level int) {
+		l.done(&command.FeedHooks{Names: []string{"w"}})
+		l.done(&command.Contact{NS: "chat", User: "eve", Other: "bob", On: true})
+		l.carry()
+		l.done(&command.FeedHooks{Names: []string{"w", PushHook}})
+		l.done(&command.Contact{NS: "chat", User: "ann", Other: "bob", On: true})
+		l.carry()
+		l.done(&command.Contact{NS: "chat", User: "bob", Other: "ann", On: true})
+		l.carry()
+		items, err := l.s.FeedItems(1, 10)
+		if err != nil || len(items) != level-3 {
+			t.Fatalf("level %d: the feed has %+v, %v", level, items, err)
+		}
+		for _, it := range items {
+			if it.Room != command.InboxLog("chat", "bob") || it.Seq != 2 || it.Only != PushHook {
+				t.Errorf("the item is %+v", it)
+			}
+			if !it.removeActor(UserKey{NS: "chat", User: "bob"}) || strings.Contains(it.Room.Room, "bob") {
+				t.Errorf("after the deletion of bob the item is %+v", it)
+			}
+		}
+	})
+}

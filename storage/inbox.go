@@ -81,7 +81,9 @@ func (t *tx) notify(ns, user string, n *notification) {
 	} else if n.Reason != "" {
 		data = append(append(data[:len(data)-1:len(data)-1], reasonJSON(n.Reason)...), '}')
 	}
-	t.appendInbox(ns, user, n.Type, data, false)
+	if e := t.appendInbox(ns, user, n.Type, data, false); n.Type == InboxInvitation {
+		t.appendFeedRequest(ns, user, e)
+	}
 }
 
 // isKnownUser reports whether the store knows a user: by an account, stored sessions, created rooms, contacts or an

@@ -130,6 +130,7 @@ func (t *tx) applyInvitationItem(it *outboxItem) {
 		t.set(invitationKey(it.Room, it.User), encodeRecord(Invitation{By: it.Other, At: it.At}))
 	case followInvitationEnd:
 		t.del(invitationKey(it.Room, it.User))
+		t.changed.Uninvited = append(t.changed.Uninvited, UserKey{NS: it.Room.NS, User: it.User})
 	default:
 		d := t.room(it.Room)
 		if inv := t.invitation(d, it.User); inv != nil && inv.By == it.Other {

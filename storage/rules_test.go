@@ -81,6 +81,7 @@ var rulesOfLevels = map[string]string{
 	"noteOldest":      "TestHeadHasTheOldestTimeFromLevel4",
 	"deleteRelations": "TestRelationsAreDeletedInPagesFromLevel4",
 
+	"appendFeedRequest": "TestRequestsReachTheFeedFromLevel4",
 	"readAnswers":       "TestMentionFollowsItsThreadFromLevel4",
 	"unreadThreadOf":    "TestMentionFollowsItsThreadFromLevel4",
 

@@ -3,6 +3,7 @@ package storage
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -53,6 +54,23 @@ func (s *Store) Answers(r *Room, thread uint64, reader string, read uint64) (a A
 		return Answers{}, fmt.Errorf("thread %d of room %q: %w", thread, r.Key.Room, err)
 	}
 	return a, nil
+}
+
+// ThreadWriters returns the writers of the newest answersChecked answers before a seq in a thread.
+func (s *Store) ThreadWriters(k RoomKey, thread, before uint64) (users []string, err error) {
+	checked := 0
+	err = s.scan(threadKey(threadKindIndex, k, thread), threadIndexKey(k, thread, before-1), func(_, b []byte) (bool, error) {
+		var m indexedMessage
+		if err := decodeRecord(b, &m); err != nil {
+			return false, fmt.Errorf("thread %d of room %q: %w", thread, k.Room, err)
+		}
+		if !slices.Contains(users, m.User) {
+			users = append(users, m.User)
+		}
+		checked++
+		return checked < answersChecked, nil
+	})
+	return users, err
 }
 
 // Threads returns the messages from..to of a room that have answers.

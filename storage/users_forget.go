@@ -195,8 +195,13 @@ func deadLetterWithout(_, v []byte, u UserKey) []byte {
 	return encodeRecord(l)
 }
 
-// removeActor replaces the user who changed a room by DeletedUser. It returns false for an event of another user.
+// removeActor replaces the user who changed a room, or got a request, by DeletedUser. It returns false for an event of
+// another user.
 func (it *FeedItem) removeActor(u UserKey) bool {
+	if it.Room == command.InboxLog(u.NS, u.User) {
+		it.Room = command.InboxLog(u.NS, DeletedUser)
+		return true
+	}
 	if it.Room.NS != u.NS || string(text.Member(it.Data, "by")) != `"`+u.User+`"` {
 		return false
 	}

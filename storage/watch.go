@@ -43,6 +43,7 @@ type Changes struct {
 	Disconnects []Disconnect
 	BootEnded   bool // a node has restarted or is lost, which disconnects all its sessions
 	Expiring    []Expiring
+	Uninvited   []UserKey // an invitation of theirs has ended
 }
 
 // MarkChange is the new read position of a member.

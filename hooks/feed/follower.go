@@ -17,7 +17,7 @@ const Page = 256
 
 // PushName is the name of the position of push. No webhook can have it. Unlike that of a webhook, the position is removed as
 // soon as the leader has no reader for it: a late push is of no use.
-const PushName = "~push"
+const PushName = storage.PushHook
 
 // commitWait is how long a command may take to commit.
 const commitWait = 10 * time.Second

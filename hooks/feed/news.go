@@ -35,14 +35,14 @@ func ReadableMessage(s Rooms, k storage.RoomKey, seq uint64) *storage.Entry {
 }
 
 // IsNews reports whether a message is news for a user, and returns their choices for the room. The user must be an active
-// member who is not banned, has not read the message, and has not blocked its sender. A member's mark is never before the
-// history that is hidden from them.
+// member who is not banned, has not read the message or its mention, and has not blocked its sender. A member's mark is
+// never before the history that is hidden from them.
 func IsNews(s Rooms, k storage.RoomKey, user string, e *storage.Entry) (choices storage.Choices, ok bool) {
 	if m, err := s.Member(k, user); err != nil || m.Role == "" || m.Banned > s.Now() {
 		return choices, false
 	}
 	mark, err := s.Mark(k, user)
-	if err != nil || mark.Read >= e.Seq {
+	if err != nil || mark.Read >= e.Seq && !mark.IsMentionedBy(e.Seq, s.Now()) {
 		return choices, false
 	}
 	if u, err := s.User(k.NS, user); err != nil || u != nil && u.InactiveReason() != "" {

@@ -2,22 +2,11 @@ package push
 
 import (
 	"context"
-	"slices"
 	"time"
 
-	"github.com/madang-chat/madang/hooks/calls"
-	"github.com/madang-chat/madang/hooks/feed"
 	"github.com/madang-chat/madang/hooks/push/provider"
+	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/clock"
-	"github.com/madang-chat/madang/storage"
-	"github.com/madang-chat/madang/storage/command"
-)
-
-const (
-	// lookBack limits the entries in which an attempt searches for a message, if the newest one of its job has gone.
-	lookBack = 32
-	// largeMessage is the size above which no push can contain an entry.
-	largeMessage = 4096
 )
 
 // skipped is the answer of an attempt without a request.
@@ -65,6 +54,7 @@ type attempt struct {
 
 	to      target
 	choices Choices
+	shows   *shownPush // after the note was sent; nil for a clear
 }
 
 func (a *attempt) run(ctx context.Context) result {
@@ -78,14 +68,26 @@ func (a *attempt) run(ctx context.Context) result {
 		return result{answer: skipped, moved: &now}
 	}
 	var err error
-	if a.choices, err = service.ChoicesOf(k.NS, a.to.user); err != nil || a.choices.Silent(clock.Now()) {
+	if a.choices, err = service.ChoicesOf(k.NS, a.to.user); err != nil {
 		return result{answer: skipped}
 	}
-	note, r := a.makeNote()
-	if note == nil {
+	note := &provider.Note{Clear: a.to.isClear, Namespace: k.NS, User: a.to.user, Room: k.Room, Seq: a.seq, TTL: service.Settings().TTL}
+	_, _, isDirect := topic.SplitDirect(k.Room) // its name has both users, which FCM and APNs could read
+	note.HidesRoom = !k.IsRoom() || isDirect && a.choices.Content == ContentNone && takesClears(p)
+	r := result{answer: skipped}
+	if !a.fill(note, &r) {
+		if !note.Clear && r.wait == 0 {
+			a.shown.suspect(k, a.to.user) // the job may have been the one for its edit
+			a.badges.suspect(a.to.userKey(), mayBeHigher)
+		}
 		return r
 	}
-	r.answer = p.Send(ctx, token.Token, token.At, note)
+	if takesClears(p) { // before the request, so that a change meanwhile is noticed
+		a.badges.set(&a.to, note.Badge, a.now())
+	}
+	if r.answer = p.Send(ctx, token.Token, token.At, note); r.answer.Status != provider.Sent && takesClears(p) {
+		a.badges.set(&a.to, unknownBadge, -badgePause)
+	}
 	if ctx.Err() != nil { // the next leader repeats the job
 		return result{answer: skipped}
 	}
@@ -93,8 +95,8 @@ func (a *attempt) run(ctx context.Context) result {
 	a.failures.record(a.host, r.answer)
 	switch r.answer.Status {
 	case provider.Sent:
-		if !note.Clear && takesClears(p) {
-			a.shown.add(k, a.to.user, note.Seq)
+		if a.shows != nil {
+			a.shown.add(a.shows)
 		}
 	case provider.Suspend:
 		a.suspended.add(k.NS, token)
@@ -104,129 +106,76 @@ func (a *attempt) run(ctx context.Context) result {
 	return r
 }
 
-// makeNote returns the note to send. Without one, the result says what becomes of the job.
-func (a *attempt) makeNote() (*provider.Note, result) {
-	k, user, r := a.to.room, a.to.user, result{answer: skipped}
-	note := &provider.Note{Clear: a.to.isClear, Namespace: k.NS, User: user, Room: k.Room, Seq: a.seq, TTL: a.cfg.Service.Settings().TTL}
-	if note.Clear {
-		if a.shown.has(k, user) || !a.isActive(k.NS, user) { // a newer push has replaced the notification
-			return nil, r
-		}
-		a.cfg.Service.badges.Delete(a.userKey()) // no later push would correct a badge that is too high
-		note.Badge = a.badge()
-		return note, r
+// fill completes a note, and reports whether it is to be sent. If not, r says what becomes of the job.
+func (a *attempt) fill(note *provider.Note, r *result) bool {
+	switch {
+	case note.Clear:
+		return a.fillClear(note, r)
+	case a.choices.Silent(clock.Now()):
+		return false
+	case !a.to.room.IsRoom():
+		return a.fillRequest(note)
 	}
+	return a.fillMessage(note, r)
+}
+
+func (a *attempt) fillClear(note *provider.Note, r *result) bool {
+	user := a.to.userKey()
+	if !a.isActive(user.NS, user.User) {
+		return false
+	}
+	if a.shown.find(a.to.room, user.User) != nil { // a newer push has replaced the notification
+		a.badges.suspect(user, mayBeLower|mayBeHigher)
+		return false
+	}
+	a.cfg.Service.badges.Delete(user) // no later push would correct a badge that is too high
+	note.Badge = a.badge(a.shown.hasMessage(user))
+	if note.Room != "" {
+		return true
+	}
+	last := a.badges.get(&a.to)
+	if note.Badge > last.badge {
+		r.wait = max(last.at+badgePause-a.now(), 0)
+	}
+	return note.Badge != last.badge && r.wait == 0
+}
+
+func (a *attempt) fillMessage(note *provider.Note, r *result) bool {
+	k, user := a.to.room, a.to.user
 	state, err := a.cfg.Store.Room(k)
 	if state == nil || err != nil {
-		return nil, r
+		return false
 	}
-	e, m := a.findMessage(state)
-	if e == nil {
-		return nil, r
+	by, m := a.findMessage(state, user, a.choices, a.from, a.seq)
+	if m.message == nil {
+		return false
 	}
-	if wait := a.readingTime(k.NS, user, e.TS); wait > 0 {
+	if wait := a.readingTime(k.NS, user, by.TS); wait > 0 {
 		if read := a.readUpTo(k, user, m.thread); read >= a.from {
-			r.wait, r.read = wait, read
-			return nil, r
+			r.wait, r.read = wait, min(read, by.Seq-1)
+			return false
 		}
 	}
-	note.Title, note.Body = m.describe(state, a.choices.Content, textsIn(a.choices.Lang))
+	a.shows = &shownPush{room: k, user: user, seq: m.entry.Seq, by: by.Seq}
+	note.Title, note.Body = m.describe(state, a.choices.Content, a.choices.Lang)
 	if a.choices.Content == ContentText {
-		note.Message = m.form
+		note.Message, a.shows.text = m.form, m.version()
 	}
-	note.Seq, note.TTL, note.Badge = e.Seq, a.timeToLive(e, a.cfg.Store.Now()), max(a.badge(), 1)
-	return note, r
-}
-
-// findMessage returns the newest message of the job that still notifies its user, or nil.
-func (a *attempt) findMessage(state *storage.Room) (*storage.Entry, *message) {
-	store, k, user := a.cfg.Store, a.to.room, a.to.user
-	mark, err := store.Mark(k, user)
-	now := store.Now()
-	notify := mark.Choices().At(state, now).EffectiveNotify(state)
-	if err != nil || notify == command.NotifyNone {
-		return nil, nil
-	}
-	for seq := a.seq; seq >= a.from && seq > mark.Read && a.seq-seq < lookBack; seq-- {
-		e := feed.ReadableMessage(store, k, seq)
-		if e == nil || !e.Message() || e.User == user || a.timeToLive(e, now) <= 0 || a.choices.Silent(time.UnixMilli(e.TS)) {
-			continue
-		}
-		if _, isNews := feed.IsNews(store, k, user, e); !isNews || a.isErased(k.NS, e.User) {
-			continue
-		}
-		m := a.currentMessage(k, e)
-		if m == nil || !m.notifies || m.thread != 0 && a.readUpTo(k, user, m.thread) >= seq {
-			continue
-		}
-		if notify == command.NotifyAll || slices.Contains(a.mentionedBy(k, m), user) {
-			return e, m
+	if old := a.shown.find(k, user); old != nil && old.by == by.Seq {
+		if a.shows.edits = old.edits; old.text != a.shows.text {
+			a.shows.edits++
 		}
 	}
-	return nil, nil
+	note.Seq, note.TTL, note.Badge, note.IsEdit = m.entry.Seq, a.timeToLive(by, a.cfg.Store.Now()), a.badge(true), a.shows.edits > 0
+	return true
 }
 
-// parsedMessage is a message after one of its edits.
-type parsedMessage struct {
-	room      storage.RoomKey
-	seq, edit uint64
-	message   message
-}
-
-// currentMessage returns a message after its newest edit, or nil if the store fails. The recipients of a large message
-// share one parse.
-func (s *Sender) currentMessage(k storage.RoomKey, e *storage.Entry) *message {
-	fold, err := s.cfg.Store.Fold(k, e.Seq)
-	if err != nil {
-		return nil
+// badge returns the number for the icon of the user's app, at least 1 beside a message. After an error of the store it may be
+// too low.
+func (a *attempt) badge(showsMessage bool) int {
+	badge := int(a.cfg.Service.recentBadge(a.to.userKey()))
+	if showsMessage {
+		return max(badge, 1)
 	}
-	var editSeq uint64
-	if n := len(fold.Edits); n > 0 {
-		editSeq = fold.Edits[n-1]
-	}
-	if p := s.large.Load(); p != nil && p.room == k && p.seq == e.Seq && p.edit == editSeq {
-		return &p.message
-	}
-	edit, err := s.cfg.Store.EditOf(k, &fold)
-	if err != nil {
-		return nil
-	}
-	form := calls.CurrentForm(e, &fold, edit)
-	p := &parsedMessage{room: k, seq: e.Seq, edit: editSeq, message: parseMessage(form)}
-	if len(form) > largeMessage {
-		s.large.Store(p)
-	} else {
-		p.message.form = form
-	}
-	return &p.message
-}
-
-// readUpTo returns a member's read mark in a room, or their mark in a thread if that is higher; thread 0 = none.
-func (s *Sender) readUpTo(k storage.RoomKey, user string, thread uint64) uint64 {
-	mark, _ := s.cfg.Store.Mark(k, user) // a broken store is logged elsewhere
-	if thread == 0 {
-		return mark.Read
-	}
-	threads, _ := s.cfg.Store.ThreadMarks(k, user)
-	return max(mark.Read, threads.ReadIn(thread))
-}
-
-// isErased reports whether a writer was deleted. Their entries are rewritten only later.
-func (s *Sender) isErased(ns, writer string) bool {
-	u, err := s.cfg.Store.User(ns, writer)
-	return err != nil || writer == storage.DeletedUser || u != nil && u.Deleted != ""
-}
-
-func (s *Sender) isActive(ns, user string) bool {
-	u, err := s.cfg.Store.User(ns, user)
-	return err == nil && (u == nil || u.InactiveReason() == "")
-}
-
-// badge returns the number for the icon of the user's app. After an error of the store it may be too low.
-func (a *attempt) badge() int {
-	return int(a.cfg.Service.recentBadge(a.userKey()))
-}
-
-func (a *attempt) userKey() storage.UserKey {
-	return storage.UserKey{NS: a.to.room.NS, User: a.to.user}
+	return badge
 }

@@ -9,8 +9,11 @@
 //     Otherwise it reads the mentioned members and those who have chosen all.
 //  3. The schedule keeps one job for each room and device (schedule.go). A newer message merges into it. Each host has its
 //     own queue, so waiting jobs need no goroutine.
-//  4. An attempt reads token, choices, membership and message again, and sends the push (attempt.go, texts.go).
-//  5. The term remembers the push, and makes a job for a clear when its message is read or deleted (clear.go).
+//  4. An attempt reads token, choices, membership and message again, and sends the push (attempt.go, find.go, texts.go).
+//  5. The term remembers what each device shows (shown.go, badge_sent.go). When the store differs from that, a correction
+//     makes a job that replaces the text, clears the notification or sets the badge (correct.go).
+//
+// Invitations and contact requests take the same steps, with the user's inbox as their room (request.go).
 //
 // Only the position in the feed is durable. It stays before a message until the first attempts of its jobs have ended, and
 // a minute longer after a failure. A new leader makes the jobs again from there. Later retries are only in memory, so that

@@ -8,12 +8,14 @@ import (
 	"github.com/madang-chat/madang/storage"
 )
 
-// target is the notification of one room on one device.
+// target is the notification of one room or inbox on one device. A clear without a room only sets the badge.
 type target struct {
 	isClear                bool // the job removes the notification
 	room                   storage.RoomKey
 	user, provider, device string
 }
+
+func (t target) userKey() storage.UserKey { return storage.UserKey{NS: t.room.NS, User: t.user} }
 
 // jobKey is a target in one string, which takes less than half the memory.
 type jobKey string
@@ -71,7 +73,10 @@ type job struct {
 // merge makes a job stand for a newer one too. The pause after a failure ends, unless the service has asked for it or
 // the whole host fails. The failure may have concerned only one payload or one server.
 func (j *job) merge(newer *job) {
-	j.seq, j.item, j.since, j.rank = newer.seq, newer.item, max(j.since, newer.since), min(j.rank, newer.rank)
+	if newer.seq > j.seq || newer.item != 0 { // the job for an edit has an earlier seq and no item
+		j.seq, j.item = newer.seq, newer.item
+	}
+	j.since, j.rank = max(j.since, newer.since), min(j.rank, newer.rank)
 	if j.tries > 0 && !j.isThrottled && j.host.failures < maxFailures {
 		j.tries = 0
 	}

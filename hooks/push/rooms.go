@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/madang-chat/madang/hooks/feed"
 	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/storage"
 )
@@ -20,10 +21,12 @@ const (
 	futileRecipients = 10
 )
 
-// span is a run of a room's entries that begins and ends with a message.
+// span is a run of a room's entries that begins and ends with a message, an edit or a request.
 type span struct {
 	from, to uint64 // seqs
 	item     uint64 // feed item of the first message; 0 = the span is empty
+
+	hasMessages bool
 }
 
 // room is a room with new messages, or with a recent round.
@@ -63,7 +66,7 @@ func (q *roomQueue) add(it *storage.FeedItem, now time.Duration) {
 	if r.news.item == 0 {
 		r.news = span{from: it.Seq, item: it.ID}
 	}
-	r.news.to = it.Seq
+	r.news.to, r.news.hasMessages = it.Seq, r.news.hasMessages || feed.IsMessage(it)
 }
 
 // endRound sets the time of a room's next round.
@@ -89,10 +92,17 @@ func (q *roomQueue) addTo(b *backlog) {
 	}
 }
 
-// mayHaveRecipients returns false for a direct room whose users have no token. Such a room needs no round.
-func (t *term) mayHaveRecipients(k storage.RoomKey) bool {
+// mayNotify reports whether an item needs a round: a message, an edit or a request, unless its only users have no token.
+func (t *term) mayNotify(it *storage.FeedItem) bool {
+	store, k := t.cfg.Store, it.Room
+	if user, isInbox := k.InboxUser(); isInbox {
+		return store.MayHavePush(k.NS, user)
+	}
+	if !feed.IsMessage(it) && (it.Type != storage.TypeEdit || it.Only != "") {
+		return false
+	}
 	one, two, isDirect := topic.SplitDirect(k.Room)
-	return !isDirect || t.cfg.Store.MayHavePush(k.NS, one) || t.cfg.Store.MayHavePush(k.NS, two)
+	return !isDirect || store.MayHavePush(k.NS, one) || store.MayHavePush(k.NS, two)
 }
 
 func (t *term) mayStartRound() bool { return t.rooms.rounds < maxRounds && !t.schedule.isFull() }

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/madang-chat/madang/hooks/feed"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
 )
@@ -44,6 +43,10 @@ type round struct {
 // runRound passes the jobs for a span of messages to the loop. It returns the number of members who got one.
 func (t *term) runRound(ctx context.Context, of *room, news span) (recipients int, err error) {
 	k := of.key
+	if user, isInbox := k.InboxUser(); isInbox {
+		t.passDrafts(ctx, of, t.requestDrafts(k, user, news), 1)
+		return 1, nil
+	}
 	state, err := t.cfg.Store.Room(k)
 	if state == nil {
 		return 0, err
@@ -57,6 +60,7 @@ func (t *term) runRound(ctx context.Context, of *room, news span) (recipients in
 	for _, user := range users {
 		j, ok := r.jobFor(user)
 		if !ok {
+			t.badges.suspect(storage.UserKey{NS: k.NS, User: user}, mayBeHigher)
 			continue
 		}
 		before := len(drafts)
@@ -80,30 +84,31 @@ func (t *term) passDrafts(ctx context.Context, of *room, drafts []draft, enough 
 	return nil, deliver(ctx, t.batches, batch{of, drafts})
 }
 
-// findUsers reads the messages, and returns the users whom they may notify. Mentioned users come first. It scans the
-// members only if the room's default is all.
+// findUsers reads the messages, and returns the users whose badges they may raise. Mentioned users come first.
 func (r *round) findUsers() (users []string, err error) {
-	isAtAll := storage.Choices{}.EffectiveNotify(r.room) == command.NotifyAll
-	if isAtAll {
-		if users, err = r.cfg.Store.UsersWithPush(r.room.Key); len(users) == 0 {
+	if r.news.hasMessages {
+		if users, err = r.usersAtAll(r.room); err != nil || len(users) == 0 && isAtAll(r.room) {
 			return nil, err
 		}
 	}
-	if err := r.readMessages(); err != nil || len(r.newest) == 0 {
+	if err := r.readMessages(); err != nil {
 		return nil, err
-	}
-	if !isAtAll {
-		if users, err = r.membersAtAll(); err != nil {
-			return nil, err
-		}
 	}
 	users = slices.DeleteFunc(users, func(user string) bool { return r.mentions[user].seq != 0 })
 	return append(slices.Sorted(maps.Keys(r.mentions)), users...), nil
 }
 
-// membersAtAll returns the members who have chosen all, and may have a token.
-func (r *round) membersAtAll() (users []string, err error) {
-	store, k := r.cfg.Store, r.room.Key
+// isAtAll reports whether all messages of a room notify the members without a choice.
+func isAtAll(room *storage.Room) bool {
+	return storage.Choices{}.EffectiveNotify(room) == command.NotifyAll
+}
+
+// usersAtAll returns the members with a token for whom each message of a room may count in the badge.
+func (s *Sender) usersAtAll(room *storage.Room) (users []string, err error) {
+	store, k := s.cfg.Store, room.Key
+	if isAtAll(room) {
+		return store.UsersWithPush(k)
+	}
 	for after := ""; ; {
 		page, err := store.MembersAtAll(k, after, membersPage)
 		for _, user := range page {
@@ -117,7 +122,7 @@ func (r *round) membersAtAll() (users []string, err error) {
 	}
 }
 
-// readMessages fills newest and mentions. It takes each message as it was sent, because edits never notify.
+// readMessages fills newest and mentions. It takes each message as it was sent; an edit notifies only the users whom it adds.
 func (r *round) readMessages() error {
 	store := r.cfg.Store
 	now := store.Now()
@@ -127,11 +132,18 @@ func (r *round) readMessages() error {
 			return err
 		}
 		for _, e := range entries {
-			if !e.Message() || e.Erased > 0 || r.timeToLive(e, now) <= 0 {
-				continue
-			}
-			if m := parseMessage(e.JSON); m.notifies {
-				r.addMessage(e, &m)
+			switch {
+			case e.Erased > 0 || r.timeToLive(e, now) <= 0:
+			case e.Message():
+				if m := parseMessage(e.JSON); m.notifies {
+					r.addMessage(e, &m)
+				}
+			case e.Type == storage.TypeEdit:
+				_, users, err := store.AddedMentions(r.room.Key, e)
+				if err != nil {
+					return err
+				}
+				r.addMentions(users, candidate{seq: e.Seq, ts: e.TS, writer: e.User})
 			}
 		}
 		from = entries[len(entries)-1].Seq + 1
@@ -146,7 +158,11 @@ func (r *round) addMessage(e *storage.Entry, m *message) {
 		r.newest = slices.Delete(r.newest, 0, 1)
 	}
 	r.newest = append(r.newest, c)
-	for _, user := range r.mentionedBy(r.room.Key, m) {
+	r.addMentions(r.addressees(r.room.Key, pushedMessage{e, m}), c)
+}
+
+func (r *round) addMentions(users []string, c candidate) {
+	for _, user := range users {
 		if r.cfg.Store.MayHavePush(r.room.Key.NS, user) && r.hears(user, c.writer) {
 			if r.mentions == nil {
 				r.mentions = map[string]candidate{}
@@ -154,18 +170,6 @@ func (r *round) addMessage(e *storage.Entry, m *message) {
 			r.mentions[user] = c
 		}
 	}
-}
-
-// mentionedBy returns the users whom a message names, and the writer of the message to which it replies.
-func (s *Sender) mentionedBy(k storage.RoomKey, m *message) []string {
-	if m.replyTo == 0 {
-		return m.mentions
-	}
-	target := feed.ReadableMessage(s.cfg.Store, k, m.replyTo)
-	if target == nil || !target.Message() {
-		return m.mentions
-	}
-	return append(slices.Clip(m.mentions), target.User)
 }
 
 // hears reports whether the messages of a writer can notify a user.
@@ -182,23 +186,26 @@ func (r *round) jobFor(user string) (j job, ok bool) {
 		return j, false
 	}
 	mention := r.mentions[user]
+	if mention.seq <= mark.Read && mark.Mentions(r.room, store.Now()) == 0 { // a mention in a thread outlasts the mark
+		mention = candidate{}
+	}
 	c := mention
 	switch mark.Choices().At(r.room, store.Now()).EffectiveNotify(r.room) {
 	case command.NotifyNone:
 		return j, false
 	case command.NotifyAll:
 		for _, other := range slices.Backward(r.newest) {
-			if r.hears(user, other.writer) {
+			if other.seq > max(c.seq, mark.Read) && r.hears(user, other.writer) {
 				c = other
 				break
 			}
 		}
 	}
-	if c.seq <= mark.Read {
+	if c.seq == 0 {
 		return j, false
 	}
 	j = job{from: r.news.from, seq: c.seq, item: r.news.item, rank: rankMessage, due: r.now()}
-	if r.room.Kind == command.Direct || mention.seq > mark.Read {
+	if r.room.Kind == command.Direct || mention.seq != 0 {
 		j.rank = rankPersonal
 	}
 	j.due += r.readingTime(k.NS, user, c.ts)

@@ -149,9 +149,10 @@ func TestShownPushesAreBounded(t *testing.T) {
 	s := newShownPushes(3)
 	room := func(i int) storage.RoomKey { return storage.RoomKey{NS: "chat", Room: fmt.Sprint(i)} }
 	for i := range 5 {
-		s.add(room(i), "bob", 1)
+		s.add(&shownPush{room: room(i), user: "bob", seq: 1})
 	}
-	if marked, _ := s.take(); len(marked) != 3 || len(s.byRoom) != 3 || s.has(room(1), "bob") || !s.has(room(2), "bob") {
+	bob := storage.UserKey{NS: "chat", User: "bob"}
+	if len(s.take()) != 3 || len(s.byRoom) != 3 || s.counts[bob] != 3 || s.find(room(1), "bob") != nil || s.find(room(2), "bob") == nil {
 		t.Errorf("it has %v", s.byRoom)
 	}
 }

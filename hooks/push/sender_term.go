@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	sweepTick    = time.Second           // between updates of the position and the lag, and between searches for clears
+	sweepTick    = time.Second           // between updates of the position and the lag, and between corrections
 	readPause    = 10 * time.Millisecond // between reads of the feed, so that one read serves many batches
 	pagesPerRead = 16
 )
@@ -23,8 +23,8 @@ const (
 // goroutines of their own, and return their results to the loop.
 //
 //	feed ──> rooms ──> round ──> schedule: timers, then the host's queue ──> attempt ──> provider
-//	                     ^                                                      │
-//	     marks, deletions └──────────────────── shown <─────────────────────────┘
+//	                                ^                                           │
+//	marks, edits, deletions ──> correction <──────── shown, badges <────────────┘
 type term struct {
 	*Sender
 
@@ -34,22 +34,25 @@ type term struct {
 	rooms    roomQueue
 	schedule *schedule
 	shown    *shownPushes
+	badges   sentBadges
 
-	isClearing bool // a goroutine searches for clears
+	isCorrecting bool
+	badgeJobs    map[storage.UserKey]time.Duration // when each user's last one is due; only the correction uses it
 
-	position  atomic.Uint64
-	working   sync.WaitGroup
-	batches   chan batch
-	roundEnds chan roundEnd
-	clearEnds chan struct{}
-	results   chan result
+	position       atomic.Uint64
+	working        sync.WaitGroup
+	batches        chan batch
+	roundEnds      chan roundEnd
+	correctionEnds chan struct{}
+	results        chan result
 }
 
 func (s *Sender) newTerm(position uint64) feed.Reader {
 	t := &term{
 		Sender: s, began: clock.Now(), next: position + 1, rooms: roomQueue{byKey: map[storage.RoomKey]*room{}},
-		schedule: newSchedule(maxJobs), shown: newShownPushes(maxShown),
-		batches: make(chan batch), roundEnds: make(chan roundEnd), clearEnds: make(chan struct{}), results: make(chan result, maxInFlight),
+		schedule: newSchedule(maxJobs), shown: newShownPushes(maxShown), badgeJobs: map[storage.UserKey]time.Duration{},
+		batches: make(chan batch), roundEnds: make(chan roundEnd), correctionEnds: make(chan struct{}),
+		results: make(chan result, maxInFlight),
 	}
 	t.position.Store(position)
 	return t
@@ -94,13 +97,13 @@ func (t *term) Run(ctx context.Context) {
 		case <-timer.C:
 		case <-tick.C:
 			t.sweep()
-			t.startClearing(ctx)
+			t.startCorrecting(ctx)
 		case b := <-batches:
 			t.addBatch(b)
 		case end := <-t.roundEnds:
 			t.rooms.endRound(end)
-		case <-t.clearEnds:
-			t.isClearing = false
+		case <-t.correctionEnds:
+			t.isCorrecting = false
 		case r := <-t.results:
 			t.schedule.endAttempt(&r, t.now())
 		}
@@ -109,7 +112,7 @@ func (t *term) Run(ctx context.Context) {
 
 // batch is a part of the jobs that a goroutine has made.
 type batch struct {
-	room   *room // whose round made them; nil for clears
+	room   *room // whose round made them; nil for corrections
 	drafts []draft
 }
 
@@ -124,6 +127,7 @@ func (t *term) addBatch(b batch) {
 // observe sees each applied batch, and reports whether the loop must read the feed. Apply calls it.
 func (t *term) observe(c *storage.Changes) bool {
 	t.shown.observe(c)
+	t.badges.observe(c)
 	return len(c.Rooms) > 0
 }
 
@@ -161,7 +165,7 @@ func (t *term) readFeed(now time.Duration) {
 		}
 		for i := range items {
 			it := &items[i]
-			if t.next = it.ID + 1; feed.IsMessage(it) && t.mayHaveRecipients(it.Room) {
+			if t.next = it.ID + 1; t.mayNotify(it) {
 				t.rooms.add(it, now)
 			}
 		}

@@ -3,9 +3,12 @@ package push
 import (
 	"cmp"
 	"encoding/json"
+	"hash/maphash"
 	"strconv"
 	"strings"
 
+	"github.com/madang-chat/madang/hooks"
+	"github.com/madang-chat/madang/hooks/topic"
 	"github.com/madang-chat/madang/internal/text"
 	"github.com/madang-chat/madang/storage"
 	"github.com/madang-chat/madang/storage/command"
@@ -14,13 +17,29 @@ import (
 // maxBody limits the body of a push, in characters.
 const maxBody = 200
 
-// generalTexts stand for a message whose text a push does not show.
-type generalTexts struct{ message, picture, file string }
+// maxSource limits the text of which a body is made, in characters. Its links may have long addresses.
+const maxSource = 4 * maxBody
+
+// generalTexts stand for what a push does not show, or has no name for.
+type generalTexts struct{ message, picture, file, visitor, invitation, contact string }
 
 var (
-	english = generalTexts{message: "New message", picture: "Picture", file: "File"}
-	korean  = generalTexts{message: "새 메시지", picture: "사진", file: "파일"}
+	english = generalTexts{"New message", "Picture", "File", "Visitor", "Invitation to a room", "Contact request"}
+	korean  = generalTexts{"새 메시지", "사진", "파일", "방문자", "대화방 초대", "친구 요청"}
 )
+
+// nameOf returns the name to show for a user. It is "" for a service without a display name.
+func (t *generalTexts) nameOf(user, name string) string {
+	switch {
+	case name != "":
+		return name
+	case strings.HasPrefix(user, command.VisitorPrefix):
+		return t.visitor
+	case topic.IsService(user):
+		return ""
+	}
+	return user
+}
 
 // textsIn returns the general texts for a language. They are English unless the language has its own.
 func textsIn(lang string) *generalTexts {
@@ -42,9 +61,10 @@ const (
 // message is what a push needs of an entry.
 type message struct {
 	notifies bool
-	text     string     // at most maxBody+1 characters; "" = a general text
-	files    attachment // that the general text names
-	writer   string     // name to show
+	text     string          // of data, in Markdown; at most maxSource characters
+	own      json.RawMessage // meta.push, if it is a text or has texts by language
+	files    attachment      // that the general text names
+	writer   struct{ User, Name string }
 	mentions []string
 	replyTo  uint64
 	thread   uint64
@@ -59,19 +79,35 @@ func parseMessage(entry []byte) (m message) {
 	case "true":
 		m.notifies = true
 	default:
-		if m.text = textOf(own); m.text == "" {
-			m.text = textOf(membersOf(entry, "data")["text"])
+		if ownText(own, "") != "" {
+			m.own = own
+		} else {
+			m.text, m.files = textOf(membersOf(entry, "data")["text"]), attachmentOf(entry)
 		}
-		m.files = attachmentOf(entry)
-		m.notifies = m.text != "" || m.files != noFiles
+		m.notifies = m.own != nil || m.text != "" || m.files != noFiles
 	}
-	var from struct{ User, Name string }
-	_ = json.Unmarshal(text.Member(entry, "from"), &from) // the broker wrote both, and they may be absent
+	_ = json.Unmarshal(text.Member(entry, "from"), &m.writer) // the broker wrote both, and they may be absent
 	if list := text.Member(entry, "mentions"); list != nil {
 		_ = json.Unmarshal(list, &m.mentions)
 	}
-	m.writer, m.replyTo, m.thread = cmp.Or(from.Name, from.User), numberIn(entry, "reply_to"), numberIn(entry, "thread")
+	m.replyTo, m.thread = numberIn(entry, "reply_to"), numberIn(entry, "thread")
 	return m
+}
+
+// ownText returns the text of meta.push. Of texts by language it returns that for lang, or else the English one.
+func ownText(own json.RawMessage, lang string) string {
+	var byLang map[string]json.RawMessage
+	if len(own) > 0 && own[0] == '{' && json.Unmarshal(own, &byLang) == nil {
+		return cmp.Or(textOf(byLang[lang]), textOf(byLang["en"]))
+	}
+	return textOf(own)
+}
+
+var textSeed = maphash.MakeSeed()
+
+// version returns a number above 0 that changes with the text of the push, and with the mentions.
+func (m *message) version() uint64 {
+	return maphash.Comparable(textSeed, [...]string{m.text, string(m.own), strings.Join(m.mentions, " ")}) | 1
 }
 
 // membersOf returns the members of an object in an entry, or nil if it is no object. A struct would also match "Text",
@@ -93,13 +129,13 @@ func numberIn(entry []byte, name string) uint64 {
 	return n
 }
 
-// textOf returns the beginning of a JSON string, or "" for other values. It is longer than a body if the string is.
+// textOf returns the beginning of a JSON string, or "" for other values.
 func textOf(raw json.RawMessage) string {
 	var s string
 	if raw == nil || json.Unmarshal(raw, &s) != nil {
 		return ""
 	}
-	return strings.Clone(text.First(strings.TrimSpace(s), maxBody+1))
+	return strings.Clone(text.First(strings.TrimSpace(s), maxSource))
 }
 
 func attachmentOf(entry []byte) attachment {
@@ -116,14 +152,17 @@ func attachmentOf(entry []byte) attachment {
 }
 
 // describe returns the title and the body of a message's push.
-func (m *message) describe(r *storage.Room, content Content, texts *generalTexts) (title, body string) {
+func (m *message) describe(r *storage.Room, content Content, lang string) (title, body string) {
+	texts := textsIn(lang)
 	switch {
 	case content == ContentNone:
 		return texts.message, ""
 	case content != ContentText:
 		body = texts.message
+	case m.own != nil:
+		body = ownText(m.own, lang)
 	case m.text != "":
-		body = m.text
+		body = withoutMarkdown(m.text)
 	case m.files == onlyPictures:
 		body = texts.picture
 	case m.files == otherFiles:
@@ -131,12 +170,15 @@ func (m *message) describe(r *storage.Room, content Content, texts *generalTexts
 	default:
 		body = texts.message
 	}
-	title = m.writer
-	if r.Kind != command.Direct {
+	writer := texts.nameOf(m.writer.User, m.writer.Name)
+	switch isTalk := strings.HasPrefix(r.Key.Room, hooks.TalkPrefix) && r.Owner == command.SupportUser; {
+	case r.Kind == command.Direct || isTalk:
+		title = cmp.Or(writer, texts.message)
+	case writer != "":
+		body = writer + ": " + body
+		fallthrough
+	default:
 		title = cmp.Or(r.Name, r.Key.Room)
-		if m.writer != "" {
-			body = m.writer + ": " + body
-		}
 	}
 	if !text.Fits(body, maxBody) {
 		body = text.First(body, maxBody-1) + "…"

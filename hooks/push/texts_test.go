@@ -32,6 +32,9 @@ func TestBodies(t *testing.T) {
 		`"meta":{"push":false},"data":{"text":"hi"}`:              "",
 		`"meta":{"push":true},"data":{"text":"hi"}`:               "New message",
 		`"meta":{"push":"Your turn"},"data":{"move":"e4"}`:        "Your turn",
+		`"meta":{"push":{"ko":"차례","en":"Turn"}},"data":{"x":1}`:  "Turn",
+		`"meta":{"push":{"x":1}},"data":{"text":"**hi**"}`:        "hi",
+		`"meta":{"push":"**as it is**"},"data":{"text":"hi"}`:     "**as it is**",
 		`"meta":{"push":null},"data":{"text":"hi"}`:               "hi",
 		`"files":[` + picture + `]`:                               "Picture",
 		`"files":[` + picture + `,{"type":"application/pdf"}]`:    "File",
@@ -42,7 +45,7 @@ func TestBodies(t *testing.T) {
 	} {
 		m, got := parseMessage(entryWith(members)), ""
 		if m.notifies {
-			_, got = m.describe(direct, ContentText, &english)
+			_, got = m.describe(direct, ContentText, "")
 		}
 		if got != want {
 			t.Errorf("%s has the body %q, want %q", members, got, want)
@@ -67,8 +70,54 @@ func TestTitles(t *testing.T) {
 	} {
 		r := &storage.Room{Key: storage.RoomKey{Room: "club"}}
 		r.Kind, r.Name = c.kind, c.name
-		if title, body := m.describe(r, c.content, textsIn(c.lang)); title+"|"+body != c.want {
+		if title, body := m.describe(r, c.content, c.lang); title+"|"+body != c.want {
 			t.Errorf("%+v: got %s|%s", c, title, body)
+		}
+	}
+}
+
+func TestPushesShowNoInternalIDs(t *testing.T) {
+	for _, c := range []struct{ room, owner, from, lang, want string }{
+		{"desk", command.SupportUser, `"user":"svc~support"`, "ko", "desk|기다립니다"},
+		{"news", "ann", `"user":"svc~cms","name":"Newsroom"`, "", "news|Newsroom: Waiting"},
+		{"talk.k3", command.SupportUser, `"user":"visitor.k3"`, "de", "Visitor|Waiting"},
+		{"talk.k3", command.SupportUser, `"user":"visitor.k3","name":"Ann"`, "", "Ann|Waiting"},
+		{"talk.k3", command.SupportUser, `"user":"svc~support"`, "", "New message|Waiting"},
+		{"talk.shop", "ann", `"user":"ann"`, "", "talk.shop|ann: Waiting"},
+	} {
+		r := &storage.Room{Key: storage.RoomKey{Room: c.room}}
+		r.Kind, r.Owner = command.Private, c.owner
+		m := parseMessage([]byte(`{"seq":1,"from":{` + c.from + `},"meta":{"push":{"en":"Waiting","ko":"기다립니다"}},"data":{}}`))
+		if title, body := m.describe(r, ContentText, c.lang); title+"|"+body != c.want {
+			t.Errorf("%+v: got %s|%s", c, title, body)
+		}
+	}
+}
+
+// The texts are those of the chat page's tests.
+func TestMarkdownIsRemoved(t *testing.T) {
+	for text, want := range map[string]string{
+		"**bold** *slanted* _too_ ~~gone~~ `a*b* <i>`":         "bold slanted too gone a*b* <i>",
+		"이건 **중요**합니다\n둘째 줄":                                   "이건 중요합니다\n둘째 줄",
+		"***both*** &amp; <b>":                                 "both &amp; <b>",
+		"look:\n```js\nif (a) {\n  **b**\n}\n```\ndone":        "look:\nif (a) {\n  **b**\n}\ndone",
+		"```no language\nhere```":                              "no language\nhere",
+		"- one\n* **two**":                                     "- one\n* two",
+		"> said\n\nanswer":                                     "said\n\nanswer",
+		"**Done**, see [the plan](https://example.com/Go_(1))": "Done, see the plan",
+		"**https://example.com/__a__/_b_**":                    "https://example.com/__a__/_b_",
+		"**👍** and **a *b* c**":                                "👍 and a b c",
+	} {
+		if got := withoutMarkdown(text); got != want {
+			t.Errorf("%q becomes %q, want %q", text, got, want)
+		}
+	}
+	for _, text := range []string{
+		"2*3*4", "2 * 3 * 4", "2**3**4", "snake_case_name", "__init__", "<b>x</b>", "# 1", `¯\_(ツ)_/¯ ¯\_(ツ)_/¯`, ">_<", "^_^ ^_^", "-_- -_-",
+		"*^^*", "1~2, 3~4", "좋아~~ 그래~~", `C:\*\_x`, "src/*/a/*.go", "[x]: y", "[a](javascript:alert(1))", "`", "```", "> ",
+	} {
+		if got := withoutMarkdown(text); got != text {
+			t.Errorf("%q becomes %q", text, got)
 		}
 	}
 }
@@ -77,9 +126,10 @@ func TestTitles(t *testing.T) {
 func FuzzParseMessage(f *testing.F) {
 	f.Add(entryWith(`"reply_to":1,"mentions":["bob"],"meta":{"push":"x"},"files":[{"type":"image/png"}]`))
 	f.Add(entryWith(`"data":{"text":"\ud83d` + strings.Repeat("e\u0301", 300) + `"}`))
+	f.Add(entryWith(`"data":{"text":"> ***a*** [b](https://c.example) ~~d~~ _e_"}`))
 	f.Fuzz(func(t *testing.T, entry []byte) {
 		m := parseMessage(entry)
-		if _, body := m.describe(&storage.Room{}, ContentText, &english); body == "" || !utf8.ValidString(body) || !text.Fits(body, maxBody) {
+		if _, body := m.describe(&storage.Room{}, ContentText, ""); body == "" || !utf8.ValidString(body) || !text.Fits(body, maxBody) {
 			t.Errorf("the body is %q", body)
 		}
 	})

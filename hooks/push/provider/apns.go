@@ -155,12 +155,13 @@ type applePayload struct {
 }
 
 type aps struct {
-	Alert            *appleAlert `json:"alert,omitempty"`
-	Badge            int         `json:"badge"`
-	Sound            string      `json:"sound,omitempty"`
-	ThreadID         string      `json:"thread-id,omitempty"`
-	MutableContent   int         `json:"mutable-content,omitempty"`
-	ContentAvailable int         `json:"content-available,omitempty"`
+	Alert             *appleAlert `json:"alert,omitempty"`
+	Badge             int         `json:"badge"`
+	Sound             string      `json:"sound,omitempty"`
+	ThreadID          string      `json:"thread-id,omitempty"`
+	MutableContent    int         `json:"mutable-content,omitempty"`
+	ContentAvailable  int         `json:"content-available,omitempty"`
+	InterruptionLevel string      `json:"interruption-level,omitempty"`
 }
 
 type appleAlert struct {
@@ -172,7 +173,11 @@ func apsOf(n *Note) aps {
 	if n.Clear {
 		return aps{Badge: n.Badge, ContentAvailable: 1}
 	}
-	return aps{Alert: &appleAlert{n.Title, n.Body}, Badge: n.Badge, Sound: "default", ThreadID: n.Tag(), MutableContent: 1}
+	a := aps{Alert: &appleAlert{n.Title, n.Body}, Badge: n.Badge, Sound: "default", ThreadID: n.Tag(), MutableContent: 1}
+	if n.IsEdit {
+		a.Sound, a.InterruptionLevel = "", "passive"
+	}
+	return a
 }
 
 // appleHeaders returns the headers that depend on the note. A push that sets the badge has the type alert, also a clear.

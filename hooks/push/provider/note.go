@@ -2,6 +2,7 @@ package provider
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
@@ -12,16 +13,29 @@ import (
 // Note is one notification for one user.
 type Note struct {
 	Clear       bool // removes the room's notification, and shows nothing
+	IsEdit      bool // replaces the text of the room's notification, without a sound
 	Title, Body string
+	Request     Request
 
 	Namespace, User string
-	Room            string // "" for push.send
+	Room            string // "" for push.send, and for a clear that only sets the badge
+	HidesRoom       bool   // the payload has the tag in place of the room
 	Seq             uint64
 	Badge           int
 	Message         json.RawMessage // the entry; left out if the request would be too large
 	Data            json.RawMessage // of push.send
 	TTL             time.Duration   // how long the service keeps the push for a device that is offline
 }
+
+// Request is an invitation or a contact request. It is empty in other notes.
+type Request struct {
+	Type      string `json:"-"`
+	From      string `json:"from,omitempty"`
+	InvitedTo string `json:"invited_to,omitempty"`
+}
+
+// noRoom stands in a clear that names no room. Apps expect one there, and no room can have this name.
+const noRoom = "~"
 
 const (
 	// smallRequest is the largest request that contains the entry. Firefox on Android refuses bodies near 3,000 bytes
@@ -43,13 +57,22 @@ type payload struct {
 	Badge     int             `json:"badge"`
 	Message   json.RawMessage `json:"message,omitempty"`
 	Data      json.RawMessage `json:"data,omitempty"`
+	Tag       string          `json:"tag,omitempty"`
+	IsEdit    bool            `json:"edited,omitempty"`
+	Request
 }
 
 func (n *Note) payload() payload {
-	p := payload{Type: "message", Namespace: n.Namespace, User: n.User, Room: n.Room, Seq: n.Seq, Badge: n.Badge, Message: n.Message, Data: n.Data}
+	p := payload{
+		Type: cmp.Or(n.Request.Type, "message"), Namespace: n.Namespace, User: n.User, Room: n.Room, Seq: n.Seq, Badge: n.Badge,
+		Message: n.Message, Data: n.Data, IsEdit: n.IsEdit, Request: n.Request,
+	}
+	if n.HidesRoom {
+		p.Room, p.Tag = "", n.Tag()
+	}
 	switch {
 	case n.Clear:
-		p.Type = "clear"
+		p.Type, p.Room = "clear", cmp.Or(p.Room, noRoom)
 	case n.Room == "":
 		p.Type = "custom"
 	}

@@ -171,12 +171,14 @@ func (s *subscription) form(n *Note) any {
 		Body     string  `json:"body"`
 		Tag      string  `json:"tag,omitempty"`
 		Navigate string  `json:"navigate,omitempty"`
+		Silent   bool    `json:"silent,omitempty"`
 		AppBadge int     `json:"app_badge"`
 		Data     payload `json:"data"`
 	}
+	data := n.payload()
 	return struct {
 		WebPush      int          `json:"web_push"`
 		AppBadge     int          `json:"app_badge"`
 		Notification notification `json:"notification"`
-	}{declarative, n.Badge, notification{n.Title, n.Body, n.Tag(), s.linkTo(n.Room), n.Badge, n.payload()}}
+	}{declarative, n.Badge, notification{n.Title, n.Body, n.Tag(), s.linkTo(data.Room), n.IsEdit, n.Badge, data}}
 }

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -150,12 +151,13 @@ func (m *APNs) authorize(h http.Header) Reply {
 }
 
 type aps struct {
-	Alert            *struct{ Title, Body string }
-	Badge            *uint
-	Sound            string
-	ThreadID         string `json:"thread-id"`
-	MutableContent   int    `json:"mutable-content"`
-	ContentAvailable int    `json:"content-available"`
+	Alert             *struct{ Title, Body string }
+	Badge             *uint
+	Sound             string
+	ThreadID          string `json:"thread-id"`
+	MutableContent    int    `json:"mutable-content"`
+	ContentAvailable  int    `json:"content-available"`
+	InterruptionLevel string `json:"interruption-level"`
 }
 
 // check compares aps with the headers of its request.
@@ -170,6 +172,8 @@ func (a *aps) check(header func(name string) string) error {
 		return fmt.Errorf("apns-priority is %q", priority)
 	case interacts && kind != "alert", !interacts && kind != "background":
 		return fmt.Errorf("apns-push-type is %q", kind)
+	case !slices.Contains([]string{"", "passive", "active", "time-sensitive", "critical"}, a.InterruptionLevel):
+		return fmt.Errorf("interruption-level is %q", a.InterruptionLevel)
 	case len(header("apns-collapse-id")) > 64:
 		return errors.New("apns-collapse-id has more than 64 bytes")
 	}

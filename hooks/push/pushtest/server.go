@@ -50,6 +50,10 @@ type Payload struct {
 	Badge     int             `json:"badge"`
 	Message   json.RawMessage `json:"message"`
 	Data      json.RawMessage `json:"data"`
+	Tag       string          `json:"tag"`
+	IsEdit    bool            `json:"edited"`
+	From      string          `json:"from"`
+	InvitedTo string          `json:"invited_to"`
 }
 
 // Reply is a response of a mock. The zero value accepts the push.

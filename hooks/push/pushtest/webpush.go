@@ -136,6 +136,7 @@ func (m *WebPush) read(r *http.Request, body []byte) (Push, error) {
 		Notification struct {
 			Title, Body, Tag, Navigate string
 
+			Silent   bool
 			AppBadge int `json:"app_badge"`
 			Data     Payload
 		}

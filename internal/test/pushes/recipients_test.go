@@ -32,6 +32,11 @@ func TestRecipientsInSmallRoom(t *testing.T) {
 		w.expect(3*time.Second, "plain: ann: hi", "named: ann: hi", "replied: ann: hi", "ended: ann: hi")
 
 		w.post("ann", "r", fmt.Sprintf(`{"type":"edit","target":%d,"data":{"text":"ho"},"mentions":["unnamed"]}`, seq))
+		for _, p := range w.expect(3*time.Second, "plain: ann: ho", "unnamed: ann: ho", "replied: ann: ho", "ended: ann: ho") {
+			if p.Payload.Seq != seq || p.Payload.IsEdit == (p.Device == "unnamed") {
+				t.Errorf("%s got %s", p.Device, p.Raw)
+			}
+		}
 		w.post("ann", "r", fmt.Sprintf(`{"type":"reaction","target":%d,"data":{"emoji":"👍","on":true}}`, seq))
 		w.post("ann", "r", `{"type":"move","data":{"to":"e4"}}`)
 		w.call("ann", "POST /rooms/r/announce", `{"text":"an event"}`)
@@ -55,6 +60,23 @@ func TestRecipientsInLargeRoom(t *testing.T) {
 		w.call("ann", "PATCH /rooms/r", `{"notify":"all"}`)
 		w.say("r", "four")
 		w.expect(3*time.Second, "eager: ann: four", "named: ann: four", "plain: ann: four")
+	})
+}
+
+// An answer notifies the writer of the first message, and those who have answered before.
+func TestRecipientsInThread(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		w.room("r", "asker", "helper", "other")
+		w.call("ann", "PATCH /rooms/r", `{"notify":"mentions"}`)
+		root := w.post("asker", "r", `{"data":{"text":"where?"}}`)
+		w.post("helper", "r", fmt.Sprintf(`{"thread":%d,"data":{"text":"upstairs"}}`, root))
+		w.expect(5*time.Second, "asker: helper: upstairs")
+		w.post("ann", "r", fmt.Sprintf(`{"thread":%d,"data":{"text":"no"}}`, root))
+		w.expect(5*time.Second, "asker: ann: no", "helper: ann: no")
+
+		w.connect("other") // the open timeline does not show the answer
+		w.read("other", "r", w.post("asker", "r", fmt.Sprintf(`{"thread":%d,"mentions":["other"],"data":{"text":"you?"}}`, root)))
+		w.expect(10*time.Second, "helper: asker: you?", "other: asker: you?")
 	})
 }
 

@@ -35,7 +35,7 @@ declare const self: {
 
 interface Payload {
   app_badge?: number | string
-  notification: { title: string; body?: string; tag?: string; navigate?: string; data: About }
+  notification: { title: string; body?: string; tag?: string; navigate?: string; silent?: boolean; data: About }
 }
 
 const isOfNode = (data: Partial<About> | null | undefined) => Boolean(data?.namespace && data.user)
@@ -57,12 +57,12 @@ function readPayload({ data }: WorkerEvents['push']): Payload | undefined {
   }
 }
 
-/** show replaces the room's notification. A new leader may repeat a push, and the repeat makes no sound. */
-async function show({ app_badge, notification: { title, body = '', tag = '', navigate, data } }: Payload): Promise<void> {
+/** show replaces the room's notification. A new leader may repeat a push, and neither that nor an edit makes a sound. */
+async function show({ app_badge, notification: { title, body = '', tag = '', navigate, silent, data } }: Payload): Promise<void> {
   await lockNotifications(async () => {
     const [old] = tag ? await self.registration.getNotifications({ tag }) : []
     const isRepeat = data.seq !== undefined && (old?.data as About | undefined)?.seq === data.seq
-    const options = { ...self.madangNotification, body, tag, renotify: tag !== '' && !isRepeat, data: { ...data, link: navigate } }
+    const options = { ...self.madangNotification, body, tag, renotify: tag !== '' && !isRepeat, ...silent && { silent }, data: { ...data, link: navigate } }
     await self.registration.showNotification(title, options)
   })
   if (app_badge !== undefined) await self.navigator.setAppBadge?.(Number(app_badge)).catch(() => {}) // only an installed page has one

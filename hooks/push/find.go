@@ -1,0 +1,146 @@
+package push
+
+import (
+	"slices"
+	"time"
+
+	"github.com/madang-chat/madang/hooks/calls"
+	"github.com/madang-chat/madang/hooks/feed"
+	"github.com/madang-chat/madang/storage"
+	"github.com/madang-chat/madang/storage/command"
+)
+
+const (
+	// lookBack limits the entries in which an attempt searches for a message, if the newest one of its job has gone.
+	lookBack = 32
+	// largeMessage is the size above which no push can contain an entry.
+	largeMessage = 4096
+)
+
+// pushedMessage is a message as it is now. It is empty if the message has gone.
+type pushedMessage struct {
+	entry *storage.Entry
+	*message
+}
+
+// findMessage returns the newest of the entries from..to that still notifies a user, and its message. The entry is the
+// message itself, or an edit that has added a mention of the user.
+func (s *Sender) findMessage(state *storage.Room, user string, choices Choices, from, to uint64) (by *storage.Entry, _ pushedMessage) {
+	store, k := s.cfg.Store, state.Key
+	mark, err := store.Mark(k, user)
+	now := store.Now()
+	notify := mark.Choices().At(state, now).EffectiveNotify(state)
+	if err != nil || notify == command.NotifyNone {
+		return nil, pushedMessage{}
+	}
+	if mark.Mentions(state, now) == 0 {
+		from = max(from, mark.Read+1)
+	}
+	for seq := to; seq >= max(from, 1) && to-seq < lookBack; seq-- {
+		by = feed.ReadableMessage(store, k, seq)
+		if by == nil || by.User == user || s.timeToLive(by, now) <= 0 || choices.Silent(time.UnixMilli(by.TS)) {
+			continue
+		}
+		e := by
+		if by.Type == storage.TypeEdit {
+			if target, users, _ := store.AddedMentions(k, by); slices.Contains(users, user) && mark.IsMentionedBy(target, now) {
+				e = feed.ReadableMessage(store, k, target)
+			}
+		}
+		if e == nil || !e.Message() || s.isErased(k.NS, e.User) {
+			continue
+		}
+		m := pushedMessage{e, s.currentMessage(k, e)}
+		if m.message == nil || !m.notifies || !s.isUnread(k, user, m) {
+			continue
+		}
+		if notify == command.NotifyAll || slices.Contains(s.addressees(k, m), user) {
+			return by, m
+		}
+	}
+	return nil, pushedMessage{}
+}
+
+// isUnread reports whether a message is news for a user, also by the mark in its thread.
+func (s *Sender) isUnread(k storage.RoomKey, user string, m pushedMessage) bool {
+	if _, isNews := feed.IsNews(s.cfg.Store, k, user, m.entry); !isNews || m.thread == 0 {
+		return isNews
+	}
+	mark, _ := s.cfg.Store.Mark(k, user) // a broken store is logged elsewhere
+	return mark.IsMentionedBy(m.entry.Seq, s.cfg.Store.Now()) || s.readUpTo(k, user, m.thread) < m.entry.Seq
+}
+
+// addressees returns the users whom a message names, the writer of the message to which it replies, and the writers of its
+// thread.
+func (s *Sender) addressees(k storage.RoomKey, m pushedMessage) []string {
+	users := slices.Clip(m.mentions)
+	for _, seq := range [...]uint64{m.replyTo, m.thread} {
+		if seq == 0 {
+			continue
+		}
+		if target := feed.ReadableMessage(s.cfg.Store, k, seq); target != nil && target.Message() {
+			users = append(users, target.User)
+		}
+	}
+	if m.thread != 0 {
+		writers, _ := s.cfg.Store.ThreadWriters(k, m.thread, m.entry.Seq) // a broken store is logged elsewhere
+		users = append(users, writers...)
+	}
+	return users
+}
+
+// parsedMessage is a message after one of its edits.
+type parsedMessage struct {
+	room      storage.RoomKey
+	seq, edit uint64
+	message   message
+}
+
+// currentMessage returns a message after its newest edit, or nil if the store fails. The recipients of a large message
+// share one parse.
+func (s *Sender) currentMessage(k storage.RoomKey, e *storage.Entry) *message {
+	fold, err := s.cfg.Store.Fold(k, e.Seq)
+	if err != nil {
+		return nil
+	}
+	var editSeq uint64
+	if n := len(fold.Edits); n > 0 {
+		editSeq = fold.Edits[n-1]
+	}
+	if p := s.large.Load(); p != nil && p.room == k && p.seq == e.Seq && p.edit == editSeq {
+		return &p.message
+	}
+	edit, err := s.cfg.Store.EditOf(k, &fold)
+	if err != nil {
+		return nil
+	}
+	form := calls.CurrentForm(e, &fold, edit)
+	p := &parsedMessage{room: k, seq: e.Seq, edit: editSeq, message: parseMessage(form)}
+	if len(form) > largeMessage {
+		s.large.Store(p)
+	} else {
+		p.message.form = form
+	}
+	return &p.message
+}
+
+// readUpTo returns a member's read mark in a room, or their mark in a thread if that is higher; thread 0 = none.
+func (s *Sender) readUpTo(k storage.RoomKey, user string, thread uint64) uint64 {
+	mark, _ := s.cfg.Store.Mark(k, user) // a broken store is logged elsewhere
+	if thread == 0 {
+		return mark.Read
+	}
+	threads, _ := s.cfg.Store.ThreadMarks(k, user)
+	return max(mark.Read, threads.ReadIn(thread))
+}
+
+// isErased reports whether a writer was deleted. Their entries are rewritten only later.
+func (s *Sender) isErased(ns, writer string) bool {
+	u, err := s.cfg.Store.User(ns, writer)
+	return err != nil || writer == storage.DeletedUser || u != nil && u.Deleted != ""
+}
+
+func (s *Sender) isActive(ns, user string) bool {
+	u, err := s.cfg.Store.User(ns, user)
+	return err == nil && (u == nil || u.InactiveReason() == "")
+}

@@ -1,0 +1,83 @@
+package push
+
+import (
+	"cmp"
+	"regexp"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// These are the marks that the chat page formats (web/ui/markdown.ts). A library for CommonMark would also change 2*3*4,
+// __init__ and faces, which the page leaves as typed.
+var (
+	quoteMark = regexp.MustCompile(`(?m)^ *>+ +`)
+	// verbatim matches a block of code, a span of code, a link with its label, or an address.
+	verbatim = regexp.MustCompile("(?s)```(?:[\\w+#.-]* *\\n)?(.+?)(?:```|$)|`([^`\\n]+)`|" +
+		`\[([^\]\n]+)\]\((?:https?://|mailto:)(?:[^\s()]|\([^\s()]*\))+\)|(https?://\S*[^\s*~])`)
+	emphases = []emphasis{newEmphasis("**"), newEmphasis("~~"), newEmphasis("*"), newEmphasis("_")}
+)
+
+// placeholder stands for a verbatim part while the emphases are removed.
+const placeholder = "\ufffc"
+
+// withoutMarkdown returns a text without the marks for quotes, code, links and emphasis. Lists keep theirs.
+func withoutMarkdown(s string) string {
+	if !strings.ContainsAny(s, "*_~`[>") || strings.Contains(s, placeholder) {
+		return s
+	}
+	var parts []string
+	plain := verbatim.ReplaceAllStringFunc(s, func(match string) string {
+		parts = append(parts, strings.TrimSpace(cmp.Or(verbatim.FindStringSubmatch(match)[1:]...)))
+		return placeholder
+	})
+	plain = quoteMark.ReplaceAllString(plain, "")
+	for _, e := range emphases {
+		plain = e.remove(plain)
+	}
+	for _, part := range parts {
+		plain = strings.Replace(plain, placeholder, part, 1)
+	}
+	return cmp.Or(strings.TrimSpace(plain), s)
+}
+
+// emphasis is a pair of marks around words.
+type emphasis struct {
+	mark    string
+	pattern *regexp.Regexp
+}
+
+func newEmphasis(mark string) emphasis {
+	m, c := regexp.QuoteMeta(mark), regexp.QuoteMeta(mark[:1])
+	inner := `[^\s` + c + `](?:[^` + c + `\n]*[^\s` + c + `])?`
+	if len(mark) == 2 { // it may contain a single mark
+		inner = `\S(?:.*?\S)??`
+	}
+	return emphasis{mark, regexp.MustCompile(m + inner + m)}
+}
+
+func (e emphasis) remove(s string) string {
+	var out strings.Builder
+	done := 0
+	for _, at := range e.pattern.FindAllStringIndex(s, -1) {
+		words := s[at[0]+len(e.mark) : at[1]-len(e.mark)]
+		before, _ := utf8.DecodeLastRuneInString(" " + s[:at[0]])
+		after, _ := utf8.DecodeRuneInString(s[at[1]:] + " ")
+		if e.isMeant(before, after) && strings.ContainsFunc(words, isWordLike) {
+			out.WriteString(s[done:at[0]] + words)
+			done = at[1]
+		}
+	}
+	return out.String() + s[done:]
+}
+
+// isMeant reports whether the characters around a pair of marks let them be an emphasis.
+func (e emphasis) isMeant(before, after rune) bool {
+	if e.mark == "_" {
+		return (unicode.IsSpace(before) || strings.ContainsRune(`(["'`, before)) && after != '_' && !isWordLike(after)
+	}
+	isInWord := before < utf8.RuneSelf && isWordLike(before)
+	return !isInWord && !strings.ContainsRune(`)]/\`+e.mark, before)
+}
+
+func isWordLike(r rune) bool { return unicode.In(r, unicode.L, unicode.N, unicode.So) }
