@@ -331,3 +331,23 @@ func TestLoginsAreDeterministic(t *testing.T) {
 		return entries
 	})
 }
+
+func TestRetiredSecretSignsNoNewGeneration(t *testing.T) {
+	l := newTestLog(t)
+	l.raise(4)
+	use := command.Renew{Device: deviceOf("ann", "phone"), Sum: []byte("s"), TTL: 1 << 30, Generation: 1}
+	first := use
+	first.New, first.Login = true, &command.Login{ID: "1", Device: "phone"}
+	l.done(&first)
+	for i, s := range []struct {
+		generation uint64
+		signer     uint16
+		want       uint64 // 0 = refused
+	}{{9, 0, 0}, {1, 0, 2}, {1, 0, 2}, {2, 1, 3}, {3, 0, 0}, {2, 0, 0}, {3, 1, 4}} {
+		c := use
+		c.Generation, c.Signer, c.IsRetired, c.Rotate = s.generation, s.signer, s.signer == 0, true
+		if r := l.as("a", &c)[0]; r.Seq != s.want || (r.Outcome == command.NotFound) != (s.want == 0) {
+			t.Errorf("step %d: %+v", i, r)
+		}
+	}
+}

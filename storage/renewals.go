@@ -26,6 +26,15 @@ type Renewal struct {
 	Generation uint64         `cbor:"6,keyasint,omitempty"` // the newest that was issued
 	Previous   uint64         `cbor:"7,keyasint,omitempty"` // the generation that was used last
 	Rotated    int64          `cbor:"8,keyasint,omitempty"` // log time (ms) at which Generation was issued
+
+	// Since level 4.
+	Signer uint16 `cbor:"9,keyasint,omitempty"` // the highest Signer of a use
+}
+
+// isForged reports whether a retired token secret has signed a generation that it cannot have issued. With an outdated
+// renewal secret, its holder could otherwise make the newest generation.
+func (r *Renewal) isForged(c *command.Renew) bool {
+	return c.IsRetired && (c.Signer < r.Signer || c.Generation > r.Generation)
 }
 
 // rotationGrace is how long, in ms, a repeated rotation returns the same generation. Two tabs of a browser that renew
@@ -77,7 +86,8 @@ func (t *tx) renew(c *command.Renew) command.Result {
 	k := UserKey{NS: c.Device.NS, User: c.Device.User}
 	rec := t.renewals(k)
 	i := slices.IndexFunc(rec.Secrets, func(r Renewal) bool { return r.Device == c.Device.Client })
-	if !c.New && (i < 0 || rec.Secrets[i].Until <= t.now || subtle.ConstantTimeCompare(rec.Secrets[i].Sum, c.Sum) == 0) {
+	if !c.New && (i < 0 || rec.Secrets[i].Until <= t.now || subtle.ConstantTimeCompare(rec.Secrets[i].Sum, c.Sum) == 0 ||
+		rec.Secrets[i].isForged(c)) {
 		return command.Result{Outcome: command.NotFound, Detail: "the device has no such renewal secret"}
 	}
 	if r := t.checkLogin(k.NS, k.User, c.Login); r.Outcome != command.Done {
@@ -93,6 +103,7 @@ func (t *tx) renew(c *command.Renew) command.Result {
 	rec.Secrets = slices.DeleteFunc(rec.Secrets, func(r Renewal) bool {
 		return r.Device == c.Device.Client || r.Until <= t.now
 	})
+	next.Signer = max(next.Signer, c.Signer)
 	next.Used, next.Until = t.now, t.now+min(max(c.TTL, 0), maxTTL)
 	rec.Secrets = append(rec.Secrets, next)
 	if n := len(rec.Secrets); n > MaxRenewals {

@@ -33,6 +33,8 @@ type Renewal struct {
 	Login      command.Login
 	Generation uint64
 	SecretOf   func(generation uint64) (string, error)
+	Signer     uint16 // number of the token secret that has signed it, from 0 on; only for a use
+	IsRetired  bool   // that token secret is retired
 }
 
 // Renewed is the answer of the log to the use of a renewal secret.
@@ -151,6 +153,7 @@ func (c *Chain) Renew(
 		}
 		generation, _ := payload.count("gen")
 		r = c.rotatingRenewal(id, c.broker.get(), payload, generation)
+		r.Signer, r.IsRetired = t.secret-1, c.broker.isRetired(t.secret)
 	}
 	got, err := use(r)
 	if err != nil {

@@ -58,6 +58,9 @@ func (c *Calls) Renew(ctx context.Context, addr netip.Addr, in RenewInput) (Toke
 		if r.Generation > 0 {
 			cmd.Rotate, cmd.Keep = in.Rotate, c.cfg.Auth.TokenLife().Milliseconds()
 		}
+		if c.cfg.Level() >= 4 {
+			cmd.Signer, cmd.IsRetired = r.Signer, r.IsRetired
+		}
 		res, err := c.Write(ctx, cmd)
 		if err != nil {
 			switch ProblemFrom(err).Code {

@@ -64,9 +64,16 @@ type Renew struct {
 	Generation uint64 `cbor:"6,keyasint,omitempty"` // of the used secret, from 1 on; 0 = it cannot rotate
 	Rotate     bool   `cbor:"7,keyasint,omitempty"`
 	Keep       int64  `cbor:"8,keyasint,omitempty"` // as in Logout
+
+	// Since level 4.
+	Signer    uint16 `cbor:"9,keyasint,omitempty"`  // number of the token secret that signed the used secret; 0 = the first
+	IsRetired bool   `cbor:"10,keyasint,omitempty"` // that token secret may have leaked
 }
 
 func (c *Renew) fieldsSince() int {
+	if c.Signer != 0 || c.IsRetired {
+		return 4
+	}
 	if c.Generation != 0 || c.Rotate || c.Keep != 0 {
 		return 3
 	}

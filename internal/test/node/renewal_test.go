@@ -93,3 +93,29 @@ func TestRenewal(t *testing.T) {
 		}
 	})
 }
+
+// Once a device uses the new token secret, the retired one can neither renew its login nor end it.
+func TestRetiredSecretLosesTheDevice(t *testing.T) {
+	t.Parallel()
+	sim.Test(t, func(t *testing.T) {
+		n := testcluster.Start(t, testcluster.Options{})
+		secretIn := func(body string) string {
+			var answer struct{ Renewal string }
+			if err := json.Unmarshal([]byte(body), &answer); err != nil {
+				t.Fatal(err)
+			}
+			return fmt.Sprintf(`{"renewal":%q,"rotate":true}`, answer.Renewal)
+		}
+		rotate := func(secret string) string { return secretIn(chat.MustRequest(t, n, "", "POST /auth/renew", secret)) }
+		leaked := secretIn(chat.MustRequest(t, n, "", "POST /auth/login", `{"user":"ann","password":"pw","device":"phone"}`))
+		admin := chat.Login(t, n, "admin")
+		chat.MustRequest(t, n, admin, "POST /cluster/tokens/rotate", "")
+		chat.MustRequest(t, n, admin, "POST /cluster/tokens/retire", "")
+		sim.Eventually(t, "the end of the admin's token", func() bool { return chat.Request(t, n, admin, "GET /whoami", "").Status != http.StatusOK })
+		current := rotate(rotate(leaked))
+		if r := chat.Request(t, n, "", "POST /auth/renew", leaked); r.Status != http.StatusUnauthorized {
+			t.Errorf("the leaked secret: %v", r)
+		}
+		rotate(current)
+	})
+}
