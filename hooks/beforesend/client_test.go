@@ -135,6 +135,9 @@ func TestClientAnswers(t *testing.T) {
 		if (bad == nil) != (tt.code == "") || bad != nil && (string(bad.Code) != tt.code || !strings.Contains(bad.Sentence(), tt.detail)) {
 			t.Errorf("%.60s: %v", tt.answer, bad)
 		}
+		if bad != nil && strings.Contains(bad.Title, "slow down") {
+			t.Errorf("%.60s: the title blames the sender: %s", tt.answer, bad.Title)
+		}
 		if tt.tail != "" && string(m.Tail) != tt.tail || m.Hash != [16]byte{1} {
 			t.Errorf("%.60s: tail %s", tt.answer, m.Tail)
 		}

@@ -99,9 +99,7 @@ func Refused(err error) *problem.Problem {
 	case errors.Is(err, ErrTooLarge):
 		return problem.New(problem.TooLarge, "After JSON encoding this is too large for a log entry; send less.")
 	case errors.Is(err, ErrOverloaded):
-		p := problem.Over(problem.RateLimited, limit.PendingBytes, "This node has too much to write at the moment; try again.").After(retrySoon)
-		p.Status = http.StatusServiceUnavailable
-		return p
+		return problem.Over(problem.RateLimited, limit.PendingBytes, "This node has too much to write at the moment; try again.").NotByClient().After(retrySoon)
 	}
 	return nil
 }

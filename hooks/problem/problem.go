@@ -5,6 +5,7 @@ package problem
 import (
 	"errors"
 	"fmt"
+	"net/http"
 	"strings"
 	"time"
 	"unicode"
@@ -22,7 +23,7 @@ const maxDetail = 400
 type Problem struct {
 	Code       Code
 	Status     int           // HTTP status
-	Title      string        // meaning of the code, always the same
+	Title      string        // meaning of the code and the status, always the same
 	Detail     string        // a full sentence about this case, or empty
 	RetryAfter time.Duration // 0 = unknown
 	Limit      limit.Key     // the limit that was exceeded, which the detail names
@@ -48,6 +49,14 @@ func Over(code Code, key limit.Key, detailFormat string, args ...any) *Problem {
 	}
 	p.Limit, p.Detail = key, strings.TrimSuffix(p.Detail, ".")+" ("+key.String()+")."
 	return p
+}
+
+// NotByClient returns a copy of p for a refusal that the client has not caused. It has status 503, and its title does not ask
+// the client to slow down.
+func (p *Problem) NotByClient() *Problem {
+	q := *p
+	q.Status, q.Title = http.StatusServiceUnavailable, "The node cannot take this at the moment; try again."
+	return &q
 }
 
 // SharedSubscription returns the refusal of a $share filter: unsupported, with the reason code of MQTT v5 for this
