@@ -1,8 +1,10 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"io"
+	"net/url"
 	"strings"
 	"text/tabwriter"
 )
@@ -29,13 +31,36 @@ func WriteKeys(w io.Writer) error {
 	return err
 }
 
-// WriteValues writes every key of c with its value and source.
+// WriteValues writes every key of c with its value and source. The source of a key in a list is the line of its element.
 func WriteValues(w io.Writer, c *Config) error {
-	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	var b strings.Builder
 	for _, k := range table {
-		if _, err := fmt.Fprintf(tw, "%s\t%s\t%s\n", k.Name, k.Value(c), c.Source(k.Name)); err != nil {
-			return err
+		fmt.Fprintf(&b, "%s\t%s\t%s\n", k.Name, k.Value(c), c.Source(k.Name))
+	}
+	writeElement := func(list string, i int, keys []*Key, element *Config, source Source) {
+		for _, k := range keys {
+			fmt.Fprintf(&b, "%s[%d].%s\t%s\t%s\n", list, i, k.Name, k.Value(element), source)
 		}
+	}
+	for i, hook := range c.Webhooks {
+		if u, err := url.Parse(hook.URL); err == nil { // its path or query may be a secret
+			hook.URL = u.Scheme + "://" + u.Host + "/..."
+		}
+		source := c.Source(webhooksKey)
+		source.Line = c.hookLines[i]
+		writeElement(webhooksKey, i, webhookTable, &Config{Webhooks: []Webhook{hook}}, source)
+	}
+	for i, p := range c.Push.Providers {
+		element := new(Config)
+		*element.provider() = p
+		writeElement(providersKey, i, providerTable, element, c.Source(fmt.Sprintf("%s[%d].name", providersKey, i)))
+	}
+	for i, d := range c.Support {
+		writeElement(supportKey, i, deskTable, &Config{Support: []Desk{d}}, cmp.Or(c.Source(DeskKey(i, "namespace")), Source{Layer: DevDefault}))
+	}
+	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	if _, err := io.WriteString(tw, b.String()); err != nil {
+		return err
 	}
 	return tw.Flush()
 }
